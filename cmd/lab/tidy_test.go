@@ -70,12 +70,13 @@ var arrows = []struct {
 // What a system may not import: it acts on the world through its Env alone, or a run could not be repeated.
 var outside = []string{"os", "net", "sync", "context", "math/rand", "crypto/rand", "runtime", "syscall", "log", "plugin", "unsafe"}
 
-// What a system may take from those packages nevertheless: generators that somebody seeded, tables that are worked out once, and
-// the end of what another library holds.
+// What a system may take from those packages nevertheless: generators that somebody seeded, tables that are worked out once,
+// the end of what another library holds, room that is used again, and a string of bytes that never change.
 var harmless = map[string][]string{
 	"math/rand/v2": {"Rand", "New", "PCG", "NewPCG", "ChaCha8", "NewChaCha8"},
-	"sync":         {"OnceValue"},
+	"sync":         {"OnceValue", "Pool"},
 	"runtime":      {"AddCleanup"},
+	"unsafe":       {"String", "SliceData"},
 }
 
 // The files that may do something at the start of the program: they undo what a library does there.

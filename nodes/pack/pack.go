@@ -6,12 +6,19 @@
 // It keeps no versions and checks nothing: who reads must know what was written, and that it is whole.
 package pack
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"slices"
+	"sync"
+	"unsafe"
+)
 
-// A Pack is bytes being written, or being read. Its methods take a pointer to a field, which they write or fill.
+// A Pack is bytes being written, or being read. Its methods take a pointer to a field, which they write or fill. It is
+// good for the call that it is passed to, and no longer.
 type Pack struct {
-	data    []byte // written so far, or still to be read
-	text    string // what is read, from the first string on; strings are parts of it
+	data    []byte // written so far, or all that is read
+	at      int    // how much of it has been read
+	text    string // the same bytes, once a string has been read; strings are parts of it
 	reading bool
 }
 
@@ -22,30 +29,66 @@ func Write(size int, fill func(*Pack)) []byte {
 	return p.data
 }
 
+// Bytes is Write without a guess: it writes to memory that is used again and again, and returns a copy of just the right size.
+func Bytes(fill func(*Pack)) []byte {
+	p := spare.Get().(*Pack)
+	p.data = p.data[:0]
+	fill(p)
+	data := append([]byte{}, p.data...)
+	spare.Put(p)
+	return slices.Clip(data)
+}
+
+// spare holds room, and nothing that anybody reads: no run can tell what another has left in it.
+var spare = sync.Pool{New: func() any { return new(Pack) }}
+
 // Read has fill take a value off the bytes that Write made. It panics if they are others: what is read lies on disks that
 // check what they return, so only our own mistake can make it wrong.
 func Read(data []byte, fill func(*Pack)) {
-	p := Pack{data: data, reading: true}
-	fill(&p)
-	if len(p.data) > 0 {
+	read(data, "", fill)
+}
+
+// Share is Read for bytes that nobody changes ever again, as those of an entry or a snapshot: strings are parts of them, and
+// no copies. So the replicas in one simulator hold a value once.
+func Share(data []byte, fill func(*Pack)) {
+	read(data, unsafe.String(unsafe.SliceData(data), len(data)), fill)
+}
+
+func read(data []byte, text string, fill func(*Pack)) {
+	p := spare.Get().(*Pack)
+	before := *p
+	*p = Pack{data: data, text: text, reading: true}
+	fill(p)
+	if p.Left() {
 		panic("pack: bytes are left over")
 	}
+	*p = before
+	spare.Put(p)
 }
 
 // Reading says that fields are being filled.
 func (p *Pack) Reading() bool { return p.reading }
 
 // Left says whether there is more to be read.
-func (p *Pack) Left() bool { return len(p.data) > 0 }
+func (p *Pack) Left() bool { return p.at < len(p.data) }
 
 // Octet is one byte.
 func (p *Pack) Octet(v *byte) {
 	if p.reading {
-		*v = p.data[0]
-		p.data = p.data[1:]
+		*v = p.data[p.at]
+		p.at++
 		return
 	}
 	p.data = append(p.data, *v)
+}
+
+// Octets is as many bytes as v has, without their number.
+func (p *Pack) Octets(v []byte) {
+	if p.reading {
+		p.at += copy(v, p.data[p.at:p.at+len(v):len(p.data)])
+		return
+	}
+	p.data = append(p.data, v...)
 }
 
 // Flag is a truth value.
@@ -60,25 +103,38 @@ func (p *Pack) Flag(v *bool) {
 
 // Number is small more often than large.
 func (p *Pack) Number(v *uint64) {
-	if p.reading {
-		if len(p.data) > 0 && p.data[0] < 0x80 { // most are
-			*v, p.data = uint64(p.data[0]), p.data[1:]
-			return
+	if !p.reading {
+		n := *v
+		for ; n >= 0x80; n >>= 7 {
+			p.data = append(p.data, byte(n)|0x80)
 		}
-		n := 0
-		*v, n = binary.Uvarint(p.data)
-		p.data = p.data[n:]
+		p.data = append(p.data, byte(n))
 		return
 	}
-	p.data = binary.AppendUvarint(p.data, *v)
+	if p.Left() && p.data[p.at] < 0x80 { // most are
+		*v = uint64(p.data[p.at])
+		p.at++
+		return
+	}
+	n := 0
+	*v, n = binary.Uvarint(p.data[p.at:])
+	p.skip(n)
+}
+
+// skip passes over a varint of which package binary says that it has n bytes.
+func (p *Pack) skip(n int) {
+	if n < 0 {
+		panic("pack: a number has more than 64 bits")
+	}
+	p.at += n
 }
 
 // Signed is near zero more often than far.
 func (p *Pack) Signed(v *int64) {
 	if p.reading {
 		n := 0
-		*v, n = binary.Varint(p.data)
-		p.data = p.data[n:]
+		*v, n = binary.Varint(p.data[p.at:])
+		p.skip(n)
 		return
 	}
 	p.data = binary.AppendVarint(p.data, *v)
@@ -87,8 +143,8 @@ func (p *Pack) Signed(v *int64) {
 // Sum is a number of which every value is as likely.
 func (p *Pack) Sum(v *uint64) {
 	if p.reading {
-		*v = binary.BigEndian.Uint64(p.data)
-		p.data = p.data[8:]
+		*v = binary.BigEndian.Uint64(p.data[p.at:])
+		p.at += 8
 		return
 	}
 	p.data = binary.BigEndian.AppendUint64(p.data, *v)
@@ -106,9 +162,8 @@ func (p *Pack) Text(v *string) {
 		if p.text == "" {
 			p.text = string(p.data)
 		}
-		at := len(p.text) - len(p.data)
-		p.data = p.data[n:]
-		*v = p.text[at : at+int(n)]
+		*v = p.text[p.at:][:n]
+		p.at += int(n)
 		return
 	}
 	p.data = append(p.data, *v...)

@@ -15,7 +15,7 @@ func same(a, b reflect.Value) bool {
 		return a.IsNil() == b.IsNil() && (a.IsNil() || same(a.Elem(), b.Elem()))
 	case reflect.Struct:
 		for i := range a.NumField() {
-			if a.Type().Field(i).Tag.Get("pack") != "-" && !same(a.Field(i), b.Field(i)) {
+			if !same(a.Field(i), b.Field(i)) && a.Type().Field(i).Tag.Get("pack") != "-" { // a tag takes long to find
 				return false
 			}
 		}
@@ -31,5 +31,5 @@ func same(a, b reflect.Value) bool {
 		}
 		return true
 	}
-	return a.Equal(b)
+	return a.Type().Comparable() && a.Equal(b)
 }
