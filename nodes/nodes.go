@@ -209,6 +209,9 @@ func (t Topology) In(region string) []ID {
 	var ids []ID
 	for _, m := range t.Members {
 		if m.Region == region {
+			if ids == nil {
+				ids = make([]ID, 0, 4) // clients ask for each request
+			}
 			ids = append(ids, m.ID)
 		}
 	}

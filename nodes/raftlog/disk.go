@@ -137,7 +137,7 @@ func (d *disk) recover() (b base, entries []raftpb.Entry, machine []byte, err er
 	if conf := r.bytes(); r.bad || b.conf.Unmarshal(conf) != nil {
 		return b, nil, nil, errDamaged
 	}
-	machine = r.rest
+	machine, entries = r.rest, make([]raftpb.Entry, 0, len(records))
 	for i, rec := range records {
 		r := reader{rest: rec}
 		hard := r.hard()

@@ -26,7 +26,7 @@ type Group struct {
 
 	id      uint64 // this member's consensus id, see peers
 	rn      *raft.RawNode
-	storage *raft.MemoryStorage
+	storage *storage
 	disk    disk
 	conf    raftpb.ConfState // as of applied
 	seated  uint64           // see Seated

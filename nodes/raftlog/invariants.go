@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
-	"math/bits"
 	"slices"
 	"time"
 
@@ -98,7 +97,7 @@ func (g *Group) sign(m *raftpb.Message) {
 		g.broken("what raft appends to a message's entries is seen by nobody else")
 	}
 	if m.To != g.id {
-		g.broken("a member takes what is for it, and not what is for a former self: %v", m)
+		g.broken("a member takes what is for it, and not what is for a former self: %v", *m) // a copy, or each message would move to the heap
 	}
 	if (m.Type == raftpb.MsgApp || m.Type == raftpb.MsgHeartbeat || m.Type == raftpb.MsgSnap) && m.Term >= g.hard.Term {
 		g.silence, g.signs = -1, true // the next look may come at once
@@ -226,6 +225,9 @@ func (g *Group) checkLeads() {
 		g.broken("a transfer ends: this one has not in %d ticks", g.handing)
 	}
 	g.checkQuorum()
+	if g.rn.BasicStatus().RaftState == raft.StateLeader { // who steps down at this tick has forgotten what others have
+		g.checkMatched()
+	}
 	if id := g.logs.peers.node(g.id); slices.Contains(g.conf.Voters, g.id) && g.member(g.conf.Voters, id) != g.id {
 		g.broken("members are found by their names: not %s", id)
 	}
@@ -404,12 +406,18 @@ func (g *Group) checkAnswer(m *raftpb.Message) {
 	if !f.beaten || f.answered != g.ticks {
 		g.broken("who answers a heartbeat is there: %s", g.logs.peers.node(m.From))
 	}
+	g.checkHears(f)
+}
+
+// checkMatched panics if a follower is taken to have more than it has said.
+func (g *Group) checkMatched() {
 	g.rn.WithProgress(func(id uint64, _ raft.ProgressType, p tracker.Progress) {
-		if id == m.From && f.matched > p.Match {
-			g.broken("a follower has what it says: %s has %d, and is taken to have %d", g.logs.peers.node(id), p.Match, f.matched)
+		for i := range g.followers {
+			if f := &g.followers[i]; f.id == id && f.matched > p.Match {
+				g.broken("a follower has what it says: %s has %d, and is taken to have %d", g.logs.peers.node(id), p.Match, f.matched)
+			}
 		}
 	})
-	g.checkHears(f)
 }
 
 // checkHears panics if a follower answers again and again and never gets what it lacks.
@@ -431,10 +439,10 @@ func (g *Group) checkHears(f *follower) {
 // checkPulse panics if a heartbeat gets the answer to another one.
 func (g *Group) checkPulse(m *raftpb.Message) {
 	if m.From != g.lead || m.Term != g.hard.Term || m.Commit > g.hard.Commit {
-		g.broken("raft sees what is new to it: not %v", m)
+		g.broken("raft sees what is new to it: not %v", *m)
 	}
 	if a, _ := g.pulse.(Raft); a.Message == nil || a.Message.To != m.From || a.Message.Term != m.Term || !bytes.Equal(a.Message.Context, m.Context) {
-		g.broken("a heartbeat has its own answer: %v has %v", m, a.Message)
+		g.broken("a heartbeat has its own answer: %v has %v", *m, a.Message)
 	}
 }
 
@@ -505,7 +513,10 @@ func (g *Group) wrote() {
 		g.broken("what is written is counted, so that a snapshot comes in its time")
 	}
 	g.writes++
-	g.due = g.due || g.writes < 1000 && bits.OnesCount(uint(g.writes)) == 1 && bits.TrailingZeros(uint(g.writes))%2 == 0
+	switch g.writes {
+	case 1, 4, 16, 64: // a long log of before this boot is read once, by one member of three
+		g.due = g.due || len(g.disk.marks) <= 2*g.writes || g.writes == 4 && g.id%3 == 0
+	}
 }
 
 func (g *Group) kept() {

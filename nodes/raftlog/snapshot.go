@@ -69,8 +69,8 @@ func (g *Group) durable() raftpb.HardState {
 }
 
 // newStorage makes what raft reads: the entries after tail, and the last snapshot.
-func newStorage(g *Group, b base, entries []raftpb.Entry, machine []byte) *raft.MemoryStorage {
-	s := raft.NewMemoryStorage()
+func newStorage(g *Group, b base, entries []raftpb.Entry, machine []byte) *storage {
+	s := &storage{MemoryStorage: raft.NewMemoryStorage()}
 	check := func(err error) {
 		if err != nil {
 			panic(fmt.Sprintf("raftlog: group %s: recovering: %v", g.cfg.Name, err))

@@ -22,16 +22,17 @@ type Codec interface {
 type vocabulary struct {
 	types map[string]reflect.Type
 	names map[reflect.Type]string
+	sorts map[reflect.Type]string // see parcel.sort
 }
 
 func newVocabulary(bodies []any) *vocabulary {
-	v := &vocabulary{map[string]reflect.Type{}, map[reflect.Type]string{}}
+	v := &vocabulary{map[string]reflect.Type{}, map[reflect.Type]string{}, map[reflect.Type]string{}}
 	for _, b := range bodies {
 		t := reflect.TypeOf(b)
 		if other := v.types[t.Name()]; other != nil && other != t {
 			panic(fmt.Sprintf("replicated: %s and %s have one name", other, t))
 		}
-		v.types[t.Name()], v.names[t] = t, t.Name()
+		v.types[t.Name()], v.names[t], v.sorts[t] = t, t.Name(), sortOf(t.Name())
 	}
 	return v
 }
@@ -110,7 +111,7 @@ func (p parcel) empty() bool { return p.body == nil && p.bytes == nil }
 // sort names what is in a parcel as messages name it: GetBalance is get_balance.
 func (p parcel) sort() string {
 	if p.bytes == nil {
-		return sortOf(reflect.TypeOf(p.body).Name())
+		return p.words.sorts[reflect.TypeOf(p.body)]
 	}
 	var n named
 	if _, err := cbor.UnmarshalFirst(p.bytes, &n); err != nil {

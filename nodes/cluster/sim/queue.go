@@ -1,6 +1,10 @@
 package sim
 
-import "faultlab/nodes"
+import (
+	"time"
+
+	"faultlab/nodes"
+)
 
 type kind uint8
 
@@ -34,15 +38,38 @@ type entry struct {
 
 func (a entry) before(b entry) bool { return a.at < b.at || a.at == b.at && a.seq < b.seq }
 
-// A queue is events by time and then number: a heap of four children a parent over a slab of events.
+// A queue is events by time and then number, over a slab of events. Most events are messages and fsyncs that are due within a
+// millisecond, and few of them at a time; most that wait are timers. So the first stand in a short list of their own, and pass
+// the others by.
 type queue struct {
-	heap   []entry
+	soon   []entry // in order, the next one last
+	heap   []entry // all others; a parent has four children
+	now    int64   // when the last entry was due
 	events []event
 	spare  []int32 // slots of events that are free
 }
 
-func (q *queue) len() int   { return len(q.heap) }
-func (q *queue) min() entry { return q.heap[0] }
+const (
+	soonWithin = int64(2 * time.Millisecond)
+	soonMax    = 32
+)
+
+func (q *queue) len() int { return len(q.soon) + len(q.heap) }
+
+// next removes the first entry if it is due by then; its event stays in the slab until release.
+func (q *queue) next(until int64) (x entry, due bool) {
+	switch last := len(q.soon) - 1; {
+	case last >= 0 && q.soon[last].at <= until && (len(q.heap) == 0 || q.soon[last].before(q.heap[0])):
+		x, q.soon = q.soon[last], q.soon[:last]
+	case len(q.heap) > 0 && q.heap[0].at <= until:
+		x = q.heap[0]
+		q.pop()
+	default:
+		return x, false
+	}
+	q.now = x.at
+	return x, true
+}
 
 func (q *queue) push(at int64, seq uint64, e event) {
 	var slot int32
@@ -59,6 +86,14 @@ func (q *queue) push(at int64, seq uint64, e event) {
 
 // repush puts an entry whose event is in the slab.
 func (q *queue) repush(x entry) {
+	if i := len(q.soon); i < soonMax && x.at-q.now < soonWithin {
+		q.soon = append(q.soon, x)
+		for ; i > 0 && q.soon[i-1].before(x); i-- {
+			q.soon[i] = q.soon[i-1]
+		}
+		q.soon[i] = x
+		return
+	}
 	q.heap = append(q.heap, x)
 	h, i := q.heap, len(q.heap)-1
 	for i > 0 {
@@ -72,7 +107,7 @@ func (q *queue) repush(x entry) {
 	h[i] = x
 }
 
-// pop removes the minimum from the heap; its event stays in the slab until release.
+// pop removes the minimum from the heap.
 func (q *queue) pop() {
 	n := len(q.heap) - 1
 	x := q.heap[n]

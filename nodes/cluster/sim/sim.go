@@ -247,12 +247,11 @@ func (c *Cluster) loop(until int64) (broken *nodes.Broken) {
 		broken = &nodes.Broken{Node: m.id, At: c.Now(), What: nodes.Panicked(what)}
 		m.die()
 	}()
-	for c.queue.len() > 0 {
-		top := c.queue.min()
-		if top.at > until {
+	for {
+		top, due := c.queue.next(until)
+		if !due {
 			return nil
 		}
-		c.queue.pop()
 		if top.at > c.now {
 			c.now, c.instant = top.at, 0
 		}
@@ -261,7 +260,6 @@ func (c *Cluster) loop(until int64) (broken *nodes.Broken) {
 		}
 		c.dispatch(top)
 	}
-	return nil
 }
 
 // stuck ends a loop of events that time never leaves: a timer of no time that is set again and again.
