@@ -29,22 +29,24 @@ func (c Digests) Check(h *history.History) history.Result {
 		Digest
 		event int
 	}
-	var reports []report
+	var reports []*report
 	for i := range h.Events {
 		if d, ok := c.View(&h.Events[i]); ok {
-			reports = append(reports, report{d, i})
+			reports = append(reports, &report{d, i})
 		}
 	}
-	slices.SortFunc(reports, func(a, b report) int {
-		return cmp.Or(cmp.Compare(a.Index, b.Index), strings.Compare(a.Group, b.Group), cmp.Compare(a.event, b.event))
+	slices.SortFunc(reports, func(a, b *report) int {
+		if a.Index != b.Index {
+			return cmp.Compare(a.Index, b.Index)
+		}
+		return cmp.Or(strings.Compare(a.Group, b.Group), cmp.Compare(a.event, b.event))
 	})
 	compared := 0
 	for i := 0; i < len(reports); {
 		j := i
-		nodes := map[string]bool{}
-		differ := false
+		several, differ := false, false
 		for ; j < len(reports) && reports[j].Index == reports[i].Index && reports[j].Group == reports[i].Group; j++ {
-			nodes[h.Events[reports[j].event].Node] = true
+			several = several || h.Events[reports[j].event].Node != h.Events[reports[i].event].Node
 			differ = differ || reports[j].Sum != reports[i].Sum
 		}
 		if differ {
@@ -61,7 +63,7 @@ func (c Digests) Check(h *history.History) history.Result {
 			r.Evidence = map[string]any{"group": reports[i].Group, "index": reports[i].Index, "said": said}
 			return r
 		}
-		if len(nodes) > 1 {
+		if several {
 			compared++
 		}
 		i = j

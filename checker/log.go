@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"faultlab/checker/history"
 )
@@ -78,6 +79,7 @@ type logState[V comparable] struct {
 	first  map[string]history.Result
 	logs   map[string]*oneLog[V]
 	order  []*oneLog[V]
+	last   *oneLog[V] // that was asked for, and as a rule is next
 	values map[V]*sent
 	proofs map[int]int // of operations of unknown outcome that took effect: position of a poll that shows it
 }
@@ -97,21 +99,23 @@ type place[V comparable] struct {
 
 // sent is one value.
 type sent struct {
-	op     int // position of its send, the one that says most; -1: none
-	called int // position of the first send that may have taken effect; -1: none
-	log    string
-	offset int64 // where it was first said to be; negative: not known
-	at     int   // position of the operation that said so
-	polled int   // position of its first poll; -1: never
+	op      int // position of its send, the one that says most; -1: none
+	called  int // position of the first send that may have taken effect; -1: none
+	log     string
+	offset  int64 // where it was first said to be; negative: not known
+	at      int   // position of the operation that said so
+	polled  int   // position of its first poll; -1: never
+	settled bool  // the log has it at that place, so that to be told so again says nothing
 }
 
 // Check judges all of h.
 func (c Log[V]) Check(h *history.History) history.Result {
-	s := &logState[V]{Log: c, h: h, counts: map[string]int{}, first: map[string]history.Result{}, logs: map[string]*oneLog[V]{}, values: map[V]*sent{}, proofs: map[int]int{}}
-	ops := make([]LogOp[V], len(h.Ops))
+	s := &logState[V]{Log: c, h: h, counts: map[string]int{}, first: map[string]history.Result{}, logs: map[string]*oneLog[V]{}, values: make(map[V]*sent, len(h.Ops)), proofs: map[int]int{}}
+	ops, nothing := make([]*LogOp[V], len(h.Ops)), new(LogOp[V])
 	for i := range h.Ops {
+		ops[i] = nothing
 		if l, ok := c.View(&h.Ops[i]); ok {
-			ops[i] = l
+			ops[i] = new(l)
 			for _, r := range l.Sends {
 				s.send(i, r)
 			}
@@ -121,15 +125,12 @@ func (c Log[V]) Check(h *history.History) history.Result {
 		for _, r := range ops[i].Polls {
 			s.poll(i, r)
 		}
-		s.precommitted(i, &ops[i])
+		s.precommitted(i, ops[i])
 	}
 	for i := range h.Ops {
-		s.prove(i, &ops[i])
+		s.prove(i, ops[i])
 	}
 	for _, l := range s.order {
-		for offset := range l.at {
-			l.offsets = append(l.offsets, offset)
-		}
 		slices.Sort(l.offsets)
 	}
 	s.sequences(ops)
@@ -145,12 +146,16 @@ func (s *logState[V]) note(kind string, ops []int, format string, args ...any) {
 }
 
 func (s *logState[V]) log(name string) *oneLog[V] {
+	if s.last != nil && s.last.name == name {
+		return s.last
+	}
 	l := s.logs[name]
 	if l == nil {
 		l = &oneLog[V]{name: name, at: map[int64]place[V]{}, polled: -1}
 		s.logs[name] = l
 		s.order = append(s.order, l)
 	}
+	s.last = l
 	return l
 }
 
@@ -161,24 +166,29 @@ func (s *logState[V]) send(i int, r Record[V]) {
 		v = &sent{op: i, called: -1, log: r.Log, offset: -1, polled: -1}
 		s.values[r.Value] = v
 	} else if v.op < 0 || rank(op.Outcome) > rank(s.h.Ops[v.op].Outcome) {
-		v.op, v.log = i, r.Log
+		v.op, v.log, v.settled = i, r.Log, false
 	}
 	if v.called < 0 && op.Outcome != history.Failed {
 		v.called = i
 	}
 	if op.Outcome == history.OK && r.Offset >= 0 {
-		s.place(i, r)
+		s.place(i, r, v)
 	}
 }
 
 // place notes that a record stands somewhere.
-func (s *logState[V]) place(i int, r Record[V]) {
-	l, v := s.log(r.Log), s.values[r.Value]
+func (s *logState[V]) place(i int, r Record[V], v *sent) {
+	if v.offset >= 0 && v.offset == r.Offset && v.log == r.Log && v.settled {
+		return
+	}
+	l := s.log(r.Log)
 	if there, known := l.at[r.Offset]; known && there.value != r.Value {
 		s.note(InconsistentOffsets, indices(s.h, there.op, i), "%s has %v at place %d of %s, and %s has %v there",
 			name(&s.h.Ops[there.op]), there.value, r.Offset, r.Log, name(&s.h.Ops[i]), r.Value)
 	} else if !known {
 		l.at[r.Offset] = place[V]{r.Value, i}
+		l.offsets = append(l.offsets, r.Offset)
+		v.settled = v.settled || v.offset < 0
 	}
 	switch {
 	case v.offset < 0:
@@ -209,7 +219,7 @@ func (s *logState[V]) poll(i int, r Record[V]) {
 		l := s.log(r.Log)
 		l.polled = max(l.polled, r.Offset)
 	}
-	s.place(i, r)
+	s.place(i, r, v)
 }
 
 // precommitted looks for a record that was polled by who sent it.
@@ -237,7 +247,7 @@ func (s *logState[V]) prove(i int, l *LogOp[V]) {
 	}
 	for _, r := range l.Sends {
 		if r.Offset >= 0 {
-			s.place(i, r)
+			s.place(i, r, s.values[r.Value])
 		}
 	}
 }
@@ -261,7 +271,7 @@ func (s *logState[V]) hole(l *oneLog[V], after, before int64) (offset int64, fou
 }
 
 // sequences looks at what each client polls and sends, one after another, and at sends in real time.
-func (s *logState[V]) sequences(ops []LogOp[V]) {
+func (s *logState[V]) sequences(ops []*LogOp[V]) {
 	type who struct{ client, log string }
 	type step struct {
 		offset int64
@@ -272,6 +282,9 @@ func (s *logState[V]) sequences(ops []LogOp[V]) {
 	marks := newWatermarks(s.h)
 	for i := range s.h.Ops {
 		op := &s.h.Ops[i]
+		if len(ops[i].Polls)+len(ops[i].Sends)+len(ops[i].Rebalanced) == 0 && !ops[i].Moved {
+			continue
+		}
 		mine := polls[op.Client]
 		if mine == nil {
 			mine = map[string]step{}
@@ -284,7 +297,10 @@ func (s *logState[V]) sequences(ops []LogOp[V]) {
 			delete(mine, log)
 		}
 		clear(here)
-		for _, r := range ops[i].Polls {
+		for k, r := range ops[i].Polls {
+			if rest := ops[i].Polls[k+1:]; len(rest) > 0 && rest[0].Log == r.Log && slices.Contains(ops[i].Rebalanced, r.Log) {
+				continue // of these only the last one counts
+			}
 			last, known := here[r.Log]
 			back, skip := PollBackIn, PollSkipIn
 			if !known {
@@ -350,18 +366,21 @@ func (s *logState[V]) sequences(ops []LogOp[V]) {
 
 // offset is where a record that was sent stands, as its sender or a reader was told; negative if nobody was told.
 func (s *logState[V]) offset(i int, r Record[V]) int64 {
-	if v := s.values[r.Value]; r.Offset < 0 && v.op == i && v.log == r.Log {
+	if r.Offset >= 0 {
+		return r.Offset
+	}
+	if v := s.values[r.Value]; v.op == i && v.log == r.Log {
 		return v.offset
 	}
 	return r.Offset
 }
 
 // commits looks for records before a committed place that had not been delivered to the group.
-func (s *logState[V]) commits(ops []LogOp[V]) {
+func (s *logState[V]) commits(ops []*LogOp[V]) {
 	type who struct{ group, log string }
 	type cursor struct {
-		delivered map[int64]bool
-		next      int // all of the log's offsets before this one were delivered
+		delivered []bool // by position in the log's offsets
+		next      int    // all of the log's offsets before this one were delivered
 	}
 	cursors := map[who]*cursor{}
 	byEnd := make([]int, 0, len(s.h.Ops)) // polls
@@ -374,7 +393,7 @@ func (s *logState[V]) commits(ops []LogOp[V]) {
 	get := func(group, log string) *cursor {
 		c := cursors[who{group, log}]
 		if c == nil {
-			c = &cursor{delivered: map[int64]bool{}}
+			c = &cursor{delivered: make([]bool, len(s.log(log).offsets))}
 			cursors[who{group, log}] = c
 		}
 		return c
@@ -386,13 +405,20 @@ func (s *logState[V]) commits(ops []LogOp[V]) {
 			continue
 		}
 		for ; ended < len(byEnd) && s.h.Ops[byEnd[ended]].Return <= op.Call; ended++ {
-			for _, r := range ops[byEnd[ended]].Polls {
-				get(ops[byEnd[ended]].Group, r.Log).delivered[r.Offset] = true
+			var c *cursor
+			polls := ops[byEnd[ended]].Polls
+			for k, r := range polls {
+				if k == 0 || r.Log != polls[k-1].Log {
+					c = get(ops[byEnd[ended]].Group, r.Log)
+				}
+				if at, known := slices.BinarySearch(s.log(r.Log).offsets, r.Offset); known {
+					c.delivered[at] = true
+				}
 			}
 		}
 		for _, r := range ops[i].Commits {
 			c, l := get(ops[i].Group, r.Log), s.log(r.Log)
-			for c.next < len(l.offsets) && c.delivered[l.offsets[c.next]] {
+			for c.next < len(l.offsets) && c.delivered[c.next] {
 				c.next++
 			}
 			if c.next < len(l.offsets) && l.offsets[c.next] <= r.Offset {
@@ -405,21 +431,19 @@ func (s *logState[V]) commits(ops []LogOp[V]) {
 }
 
 // losses counts acknowledged values, and those of them that were polled.
-func (s *logState[V]) losses(ops []LogOp[V]) (acked, seen int) {
+func (s *logState[V]) losses(ops []*LogOp[V]) (acked, seen int) {
 	type who struct{ client, log string }
-	after := map[who]int{} // the last send of a client to a log that was polled
-	for i := len(s.h.Ops) - 1; i >= 0; i-- {
-		op := &s.h.Ops[i]
-		for _, r := range ops[i].Sends {
-			v := s.values[r.Value]
-			w := who{op.Client, r.Log}
-			if v.polled >= 0 {
-				if _, known := after[w]; !known {
-					after[w] = i
+	after := sync.OnceValue(func() map[who]int { // the last send of a client to a log that was polled
+		last := map[who]int{}
+		for i := range s.h.Ops {
+			for _, r := range ops[i].Sends {
+				if s.values[r.Value].polled >= 0 {
+					last[who{s.h.Ops[i].Client, r.Log}] = i
 				}
 			}
 		}
-	}
+		return last
+	})
 	for i := range s.h.Ops {
 		op := &s.h.Ops[i]
 		proof, proved := s.proofs[i]
@@ -440,10 +464,12 @@ func (s *logState[V]) losses(ops []LogOp[V]) (acked, seen int) {
 				continue
 			}
 			acked++
-			later, known := after[who{op.Client, r.Log}]
-			switch {
-			case v.polled >= 0:
+			if v.polled >= 0 {
 				seen++
+				continue
+			}
+			later, known := after()[who{op.Client, r.Log}]
+			switch {
 			case missed:
 				s.note(LostWrite, indices(s.h, i), "%s sent %v to place %d of %s and was acknowledged; no operation that succeeded polled it, though place %d was polled",
 					name(op), r.Value, v.offset, v.log, s.log(v.log).polled)

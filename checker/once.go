@@ -27,7 +27,7 @@ func (c Once[E]) Check(h *history.History) history.Result {
 	for _, e := range effects {
 		count[e]++
 	}
-	asked := map[E]int{} // position of the operation that says most
+	asked := make(map[E]int, len(effects)) // position of the operation that says most
 	for i := range h.Ops {
 		if id, ok := c.Asked(&h.Ops[i]); ok {
 			before, known := asked[id]

@@ -47,6 +47,9 @@ func (c Recovery) Check(h *history.History) history.Result {
 	}
 	missed := func(op *history.Op) bool { return !c.Served(op) }
 	return excused(h, missed, func(h *history.History, stalls []history.Stall) history.Result {
+		if len(stalls) == 0 {
+			return c.check(h) // and no copy of it: labs know by the pointer what they have worked out
+		}
 		later := *h
 		later.Healed = calm(h.Healed, c.Within, stalls)
 		return c.check(&later)

@@ -55,7 +55,8 @@ func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
 	if c, waits := e.cluster.(interface{ Within(context.Context) }); waits {
 		c.Within(ctx)
 	}
-	if e.run.Schedule, e.run.Skipped, err = schedule(lab, o, lab.ground(topology, o), e.cluster); err != nil {
+	e.ground = lab.ground(topology, o)
+	if e.run.Schedule, e.run.Skipped, err = schedule(lab, o, e.ground, e.cluster); err != nil {
 		return nil, err
 	}
 	e.work = lab.Workload(topology, generator(o.Seed, "workload"))
@@ -142,6 +143,7 @@ type engine struct {
 	lab     Lab
 	o       Options
 	cluster Cluster
+	ground  nemesis.Ground
 	work    Workload
 	clients []*client
 	run     *Run
@@ -187,6 +189,7 @@ func (e *engine) live(ctx context.Context, p phases) error {
 	if e.h.Windows, err = strikes.heal(steady); err != nil {
 		return err
 	}
+	e.unwatch()
 	e.amend()
 	e.h.Healed = e.cluster.Now()
 	e.phase = history.Recovery

@@ -215,7 +215,7 @@ func (e *engine) unleash(ctx context.Context) *strikes {
 	if e.lab.Resolve != nil {
 		target.Resolve = func(role string) []nodes.ID { return e.lab.Resolve(e.h, role) }
 	}
-	target.Operate, target.Clients, target.Ground = e.operate, crowd{e}, e.lab.ground(e.run.Topology, e.o)
+	target.Operate, target.Clients, target.Ground = e.operate, crowd{e}, e.ground
 	e.watch(&target)
 	s.player = nemesis.Play(ctx, target, e.run.Schedule, e.cluster.Now(), func(i int, w nemesis.Window) {
 		e.run.Struck[i] = w.Strike.Nodes

@@ -152,6 +152,14 @@ func KeepsVotes(h *history.History, groups []string, voters func(group string) [
 			}
 		}
 	}
+	askedBy := func(at time.Duration, id nodes.ID) bool {
+		for i := range h.Ops {
+			if op := &h.Ops[i]; op.Call <= at && asked(op, id) {
+				return true
+			}
+		}
+		return false
+	}
 	changes := 0
 	for i := range h.Events {
 		e := &h.Events[i]
@@ -163,7 +171,7 @@ func KeepsVotes(h *history.History, groups []string, voters func(group string) [
 		for _, id := range voters(b.Group) {
 			if slices.Contains(b.Voters, id) || slices.ContainsFunc(h.Windows, func(w history.Window) bool {
 				return w.Start <= e.At && slices.Contains([]string{"wipe", "disk", "membership"}, w.Kind) && (slices.Contains(w.Nodes, string(id)) || slices.Contains(w.Down, string(id)))
-			}) || slices.ContainsFunc(h.Ops, func(op history.Op) bool { return op.Call <= e.At && asked(&op, id) }) {
+			}) || askedBy(e.At, id) {
 				continue
 			}
 			return history.Refuted(nil, "%s has no vote in group %s any more at %.3f s, though its disk had suffered nothing and nobody had asked for it", id, b.Group, e.At.Seconds())

@@ -32,7 +32,7 @@ type Helm struct {
 // the faults of a plan do, so that these strike at the same points when the run is done again.
 func (e *engine) steered(ctx context.Context, s *strikes, until time.Duration) {
 	now := e.cluster.Now()
-	e.helm = &Helm{e: e, ctx: ctx, strikes: s, ground: e.lab.ground(e.run.Topology, e.o), began: now, limit: until - now}
+	e.helm = &Helm{e: e, ctx: ctx, strikes: s, ground: e.ground, began: now, limit: until - now}
 	for at := Beat; at < e.helm.limit; at += Beat {
 		e.cluster.After(at, func() {
 			if !e.helm.over && !e.healing {

@@ -238,9 +238,10 @@ func doKept(ctx context.Context, lab Lab, o Options, keep func(*Run) (string, er
 		return nil, err
 	}
 	*line = Line{Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason, Operations: run.operations(), chance: run.Chance, faults: run.struck(), drilled: drilled(run.Schedule)}
+	within := !line.drilled && run.beyond(lab) == ""
 	for _, j := range run.Judged {
 		line.verdicts = append(line.verdicts, j.Verdict)
-		line.could = append(line.could, !drilled(run.Schedule) && run.beyond(lab) == "" && o.unseen(j.Guarantee) == "" && j.Unexercised(run.Schedule) == "")
+		line.could = append(line.could, within && o.unseen(j.Guarantee) == "" && j.Unexercised(run.Schedule) == "")
 		if j.Verdict > history.Pass {
 			line.Findings = append(line.Findings, Finding{j.ID, j.Name, j.Verdict, j.Reason, j.Chance})
 		}

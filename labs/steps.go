@@ -82,9 +82,18 @@ func (e *engine) watch(t *nemesis.Target) {
 	if !able || !drilled(e.run.Schedule) {
 		return
 	}
-	e.steps = &steps{codec: e.lab.codec(), marks: map[string]*mark{}}
-	c.Watch(func(from, to nodes.ID, what any) { e.steps.take(e.cluster.Now(), e.steps.markOf(what), from, to) })
-	t.Steps = func(f func(nemesis.Taken) bool) { e.steps.listeners = append(e.steps.listeners, f) }
+	s := &steps{codec: e.lab.codec(), marks: map[string]*mark{}}
+	e.steps = s
+	c.Watch(func(from, to nodes.ID, what any) { s.take(e.cluster.Now(), s.markOf(what), from, to) })
+	t.Steps = func(f func(nemesis.Taken) bool) { s.listeners = append(s.listeners, f) }
+}
+
+// unwatch ends that: no fault strikes after the last heal.
+func (e *engine) unwatch() {
+	if e.steps != nil {
+		e.cluster.(nemesis.Watched).Watch(nil)
+		e.steps = nil
+	}
 }
 
 // took tells of an event or a probe.

@@ -3,6 +3,7 @@ package multimaster
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"faultlab/checker"
@@ -16,7 +17,7 @@ const prepareGrace = time.Second
 
 // attempt names one attempt of a transaction.
 func attempt(id mm.ID, n uint64) string {
-	return fmt.Sprintf("%s/%d attempt %d", id.Session, id.Number, n)
+	return id.Session + "/" + strconv.FormatUint(id.Number, 10) + " attempt " + strconv.FormatUint(n, 10)
 }
 
 // locks judges O9. A range can release a lock without the coordinator's word if it reaches the group that keeps the

@@ -82,7 +82,7 @@ func (o *owners) at(key string, at time.Duration) *mm.Range {
 // under returns of those tenures of a key that are wanted the one with the highest epoch, as its owner if there is one.
 func (o *owners) under(key string, wanted func(*tenure) bool) (last *tenure) {
 	for i := range o.list {
-		if t := &o.list[i]; t.holds(key) && wanted(t) && (last == nil || t.epoch > last.epoch || t.epoch == last.epoch && t.group != "") {
+		if t := &o.list[i]; (last == nil || t.epoch > last.epoch || t.epoch == last.epoch && t.group != "") && wanted(t) && t.holds(key) {
 			last = t
 		}
 	}
@@ -251,6 +251,9 @@ func (j *judge) independent(h *history.History) history.Result {
 // together says that some keys were never in different ranges.
 func (o *owners) together(keys []string) bool {
 	for _, key := range keys {
+		if key == keys[0] {
+			continue
+		}
 		if o.layout.Find(key) != o.layout.Find(keys[0]) || slices.ContainsFunc(o.list, func(t tenure) bool { return t.holds(key) != t.holds(keys[0]) }) {
 			return false
 		}

@@ -101,7 +101,7 @@ func (j *judge) repaired(h *history.History) history.Result {
 	if vain := f.comparedNothing(); len(vain) > 2 {
 		return history.Refuted(vain, "copies of keyspaces that other regions serve were compared %d times in calm, and each time there were none", len(vain))
 	}
-	readers := map[id][]string{} // the regions whose copies showed a record
+	readers := make(map[*sent][]string, len(f.names)) // the regions whose copies showed a record
 	for i := range h.Ops {
 		switch out := h.Ops[i].Out.(type) {
 		case q.Reconciled:
@@ -118,8 +118,8 @@ func (j *judge) repaired(h *history.History) history.Result {
 			}
 			for k, r := range out.Records {
 				read++
-				at := id{r.Producer, r.Number}
-				if f.of(f.values[i][k]) == nil {
+				at := f.of(f.values[i][k])
+				if at == nil {
 					return history.Refuted([]int{i}, "operation %d was shown %s by a copy of %s, which nobody sent", i, name(r.Producer, r.Number), out.Shard)
 				}
 				if region := h.Ops[i].Region; !slices.Contains(readers[at], region) {
@@ -129,10 +129,10 @@ func (j *judge) repaired(h *history.History) history.Result {
 		}
 	}
 	acknowledged, everywhere := 0, 0
-	for at, n := range f.names {
+	for _, n := range f.names {
 		if n.acked && !n.tail {
 			acknowledged++
-			if len(readers[at]) >= len(j.regions)-1 {
+			if len(readers[n]) >= len(j.regions)-1 {
 				everywhere++
 			}
 		}
@@ -401,8 +401,10 @@ func (j *judge) conserved(h *history.History) history.Result {
 				continue
 			}
 			for k := range in.Values {
-				at := id{in.Producer, in.Number + uint64(k)}
-				if _, in := tail[at]; !in && !f.names[at].placed {
+				if f.of(f.values[i][k]).placed {
+					continue
+				}
+				if _, listed := tail[id{in.Producer, in.Number + uint64(k)}]; !listed {
 					return history.Refuted([]int{i}, "operation %d was given place %d of %s, which is neither in the log nor in a report", i, out.Seq+uint64(k), out.Shard)
 				}
 			}
@@ -431,16 +433,17 @@ func lastly(op *history.Op, but func(q.Shard) bool) (copies []checker.Copy) {
 	if !ok || op.Phase != history.Final {
 		return nil
 	}
+	copies, who := make([]checker.Copy, 0, len(d.Shards)), "region "+op.Region
 	for _, s := range d.Shards {
 		if but(s.Shard) {
 			continue
 		}
 		of := s.Shard.String()
 		if !s.Sealed {
-			of = fmt.Sprintf("%s up to place %d", of, s.End)
+			of = of + " up to place " + strconv.FormatUint(s.End, 10)
 		}
 		copies = append(copies, checker.Copy{
-			Of: of, Who: "region " + op.Region, State: fmt.Sprintf("%d records with sum %x", s.End, s.Sum),
+			Of: of, Who: who, State: strconv.FormatUint(s.End, 10) + " records with sum " + strconv.FormatUint(s.Sum, 16),
 		})
 	}
 	return copies
@@ -501,14 +504,14 @@ func (j *judge) once(h *history.History) history.Result {
 		return history.Refuted(nil, "the sink of %s was asked again and again at the end what took effect, and never said", home)
 	}
 	f := j.facts(h)
-	each := &history.History{End: h.End}
+	each := &history.History{End: h.End, Ops: make([]history.Op, 0, len(f.names))}
 	for i := range f.merged.Ops {
 		op := &f.merged.Ops[i]
 		if in, ok := op.In.(q.Send); ok && !f.passed[i] {
 			for k := range in.Values {
 				one := *op
 				one.In = name(in.Producer, in.Number+uint64(k))
-				if n := f.names[id{in.Producer, in.Number + uint64(k)}]; n.tail && !n.placed {
+				if n := f.of(f.values[i][k]); n.tail && !n.placed {
 					one.Outcome = history.Unknown // it may have been delivered where it stood
 				}
 				each.Ops = append(each.Ops, one)
@@ -519,7 +522,7 @@ func (j *judge) once(h *history.History) history.Result {
 		Asked:   func(op *history.Op) (string, bool) { return op.In.(string), true },
 		Effects: func(*history.History) ([]string, bool) { return j.effects(h) },
 		Again: func(*history.History) int {
-			delivered, again := map[string]bool{}, 0
+			delivered, again := make(map[string]bool, len(f.names)), 0
 			for i := range h.Ops {
 				if in, ok := h.Ops[i].In.(q.Deliver); ok {
 					for _, n := range in.Names {

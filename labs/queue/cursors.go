@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"faultlab/checker"
@@ -24,7 +25,7 @@ type cursorFact struct {
 
 // cursorFacts are in the order of time; what is asked counts from when it is asked, what is shown when it is.
 func (f *facts) cursorFacts() []cursorFact {
-	var list []cursorFact
+	list := make([]cursorFact, 0, len(f.h.Ops)/2)
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		switch in := op.In.(type) {
@@ -82,7 +83,7 @@ func (j *judge) fencing(h *history.History) history.Result {
 	r := checker.Epochs{View: func(op *history.Op) (checker.Epoch, bool) {
 		of := func(home, group, member string, s q.Shard, generation uint64) (checker.Epoch, bool) {
 			return checker.Epoch{
-				Of:     fmt.Sprintf("group %s %s of %s (keyspace promoted %d times)", home, group, s, regime(generation)),
+				Of:     "group " + home + " " + group + " of " + s.String() + " (keyspace promoted " + strconv.FormatUint(regime(generation), 10) + " times)",
 				Number: int64(generation), Owner: member,
 			}, true
 		}

@@ -82,7 +82,8 @@ type facts struct {
 	limits     map[q.Shard]uint64
 	seals      map[q.Shard]seal
 	names      map[id]*sent
-	values     [][]*value // by operation: those that it sent or was shown
+	values     [][]*value                 // by operation: those that it sent or was shown
+	logged     [][]checker.Record[*value] // by position in merged: see sends
 	shards     map[q.Shard]string
 	reports    map[string]map[string][]report // by keyspace and region, in the order of time
 	arrivals   map[string][]arrival           // by keyspace
@@ -217,13 +218,21 @@ func records(op *history.Op) (out q.Records, ok bool) {
 
 // intern finds all values there are.
 func (f *facts) intern() {
-	known, others := make(map[id]*value, len(f.h.Ops)), map[value]*value{}
+	producers, others := map[string]map[uint64]*value{}, map[value]*value{}
+	var known map[uint64]*value // by number, of the last producer
+	last := ""
 	one := func(producer string, number uint64, text string) *value {
-		v := known[id{producer, number}]
+		if known == nil || producer != last {
+			if last, known = producer, producers[producer]; known == nil {
+				known = map[uint64]*value{}
+				producers[producer] = known
+			}
+		}
+		v := known[number]
 		switch {
 		case v == nil:
 			v = &value{producer, number, text, nil}
-			known[id{producer, number}] = v
+			known[number] = v
 		case v.Text != text: // that of a name is another one here
 			w := value{producer, number, text, nil}
 			if others[w] == nil {
@@ -279,7 +288,7 @@ func (f *facts) places() {
 		}
 		for k, v := range f.values[i] {
 			at := id{in.Producer, in.Number + uint64(k)}
-			n := f.names[at]
+			n := f.of(v)
 			if n == nil {
 				n = &sent{op: i}
 				f.names[at], v.sent = n, n
@@ -323,7 +332,7 @@ func (f *facts) places() {
 // was done; if it stood on a tail, or nobody heard anything, nobody can know.
 func (f *facts) merge() {
 	f.merged = &history.History{Members: f.h.Members, Ops: slices.Clone(f.h.Ops), Events: f.h.Events, Windows: f.h.Windows, Healed: f.h.Healed, End: f.h.End}
-	f.passed = make([]bool, len(f.h.Ops))
+	f.passed, f.logged = make([]bool, len(f.h.Ops)), make([][]checker.Record[*value], len(f.h.Ops))
 	for i := range f.merged.Ops {
 		op := &f.merged.Ops[i]
 		in, ok := op.In.(q.Send)
@@ -374,7 +383,7 @@ func (f *facts) sends(op *history.Op) []checker.Record[*value] {
 	// All of a send stands together, so that one of its records tells the places of all; but for a tail that was sent again.
 	base, tail := place{}, false
 	for k := range in.Values {
-		n := f.names[id{in.Producer, in.Number + uint64(k)}]
+		n := f.of(f.values[op.Index][k])
 		tail = tail || n.tail
 		if n.placed && n.at.seq > uint64(k) {
 			base = place{n.at.shard, n.at.seq - uint64(k)}
@@ -382,7 +391,7 @@ func (f *facts) sends(op *history.Op) []checker.Record[*value] {
 	}
 	for k := range in.Values {
 		r := checker.Record[*value]{Offset: -1, Value: f.values[op.Index][k]}
-		switch n := f.names[id{in.Producer, r.Value.Number}]; {
+		switch n := f.of(r.Value); {
 		case acked:
 			r.Log, r.Offset = f.called(out.Shard), int64(out.Seq)+int64(k)
 		case tail && n.placed:
@@ -403,7 +412,10 @@ func (f *facts) logView(group string) func(op *history.Op) (checker.LogOp[*value
 			if f.passed[op.Index] {
 				return l, false
 			}
-			l.Sends = f.sends(op)
+			if f.logged[op.Index] == nil {
+				f.logged[op.Index] = f.sends(op)
+			}
+			l.Sends = f.logged[op.Index]
 		case q.Poll:
 			out, shown := records(op)
 			if !shown || group != "" && in.Group != group {
@@ -412,6 +424,7 @@ func (f *facts) logView(group string) func(op *history.Op) (checker.LogOp[*value
 			l.Group = in.Group
 			log, limit := f.called(out.Shard), f.limit(out.Shard)
 			l.Rebalanced = []string{log} // a poll says itself from where on it reads: see dense
+			l.Polls = make([]checker.Record[*value], 0, len(out.Records))
 			for k := range out.Records {
 				if r := &out.Records[k]; r.Seq <= limit {
 					l.Polls = append(l.Polls, checker.Record[*value]{Log: log, Offset: int64(r.Seq), Value: f.values[op.Index][k]})

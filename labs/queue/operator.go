@@ -57,7 +57,7 @@ func (w *workload) operator(c *labs.Client) *operator {
 
 // after is the region that takes over from another, so that no two do.
 func (w *workload) after(region string) string {
-	regions := w.topology.Regions()
+	regions := w.regions
 	for i, r := range regions {
 		if r == region {
 			return regions[(i+1)%len(regions)]
@@ -191,7 +191,7 @@ func (o *operator) next(w *workload, c *labs.Client) any {
 		}
 		return q.Promote{Home: o.takes, To: c.Region}
 	}
-	regions := w.topology.Regions()
+	regions := w.regions
 	for range regions {
 		o.turn++
 		if home := regions[o.turn%len(regions)]; home != c.Region {
@@ -233,7 +233,7 @@ func (o *operator) flip(w *workload, c *labs.Client, home string) any {
 // nearest is the keyspace of the region that is nearest to another one.
 func (w *workload) nearest(region string) (home string) {
 	least := time.Duration(1<<63 - 1)
-	for _, r := range w.topology.Regions() {
+	for _, r := range w.regions {
 		if way := w.topology.RoundTrip(nodes.Member{Region: region}, nodes.Member{Region: r}); r != region && way < least {
 			home, least = r, way
 		}

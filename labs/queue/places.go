@@ -123,8 +123,8 @@ func (j *judge) producerOrder(h *history.History) history.Result {
 		place
 		op int
 	}
-	var list []stands
-	asked, again := map[id]bool{}, 0
+	list := make([]*stands, 0, len(f.names))
+	asked, again := make(map[id]bool, len(f.names)), 0
 	for i := range h.Ops {
 		in, ok := h.Ops[i].In.(q.Send)
 		if !ok {
@@ -141,14 +141,17 @@ func (j *judge) producerOrder(h *history.History) history.Result {
 		key := "key " + in.Key + " of " + in.Home
 		for k := range in.Values {
 			name := id{in.Producer, in.Number + uint64(k)}
-			if n := f.names[name]; n.op == i && n.placed && !n.tail {
-				list = append(list, stands{name, [2]string{f.called(n.at.shard), key}, n.at, i})
+			if n := f.of(f.values[i][k]); n.op == i && n.placed && !n.tail {
+				list = append(list, &stands{name, [2]string{f.called(n.at.shard), key}, n.at, i})
 			}
 		}
 	}
 	for by := range 2 {
-		slices.SortFunc(list, func(a, b stands) int {
-			return cmp.Or(strings.Compare(a.producer, b.producer), strings.Compare(a.of[by], b.of[by]), cmp.Compare(order(a.shard, a.seq), order(b.shard, b.seq)), cmp.Compare(a.number, b.number))
+		slices.SortFunc(list, func(a, b *stands) int {
+			if a.producer != b.producer {
+				return strings.Compare(a.producer, b.producer)
+			}
+			return cmp.Or(strings.Compare(a.of[by], b.of[by]), cmp.Compare(order(a.shard, a.seq), order(b.shard, b.seq)), cmp.Compare(a.number, b.number))
 		})
 		for i := 1; i < len(list); i++ {
 			a, b := list[i-1], list[i]

@@ -73,8 +73,10 @@ func (j *judge) undrained(h *history.History) (left []string) {
 		for _, s := range out.Shards {
 			for _, c := range s.Cursors {
 				p := progress{c.Group, s.Shard}
-				done[p] = max(done[p], c.Seq)
-				joined[[2]string{op.In.(q.Describe).Home, c.Group}] = true
+				if seq, known := done[p]; !known || c.Seq > seq {
+					done[p] = c.Seq
+					joined[[2]string{op.In.(q.Describe).Home, c.Group}] = true
+				}
 			}
 		}
 	}

@@ -40,6 +40,7 @@ const (
 // mirrors, and consumers, who are members of both groups of their region's keyspace.
 type workload struct {
 	topology nodes.Topology
+	regions  []string
 	foreign  bool // somebody else made the nodes
 	resends  bool // in this run a tail is sent again
 	watched  bool // in this run operators have a keyspace taken over whose region is cut off
@@ -84,7 +85,7 @@ type progress struct {
 
 func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	w := &workload{
-		topology: t, resends: r.IntN(5) > 0, watched: r.IntN(4) > 0, quiet: 1 + r.IntN(q.GroupsPerRegion-1),
+		topology: t, regions: t.Regions(), resends: r.IntN(5) > 0, watched: r.IntN(4) > 0, quiet: 1 + r.IntN(q.GroupsPerRegion-1),
 		operators: map[nodes.ID]*operator{}, moved: map[string]bool{}, sent: map[string]int{},
 		producers: map[nodes.ID]*producer{}, readers: map[nodes.ID]*reader{}, consumers: map[nodes.ID]*consumer{}, gateways: map[nodes.ID]nodes.ID{},
 		shards: map[view][]q.State{}, grew: map[q.Shard]time.Duration{}, busy: map[string]int{}, agreed: map[string][]q.State{}, said: map[view][]q.State{},
@@ -105,7 +106,7 @@ func (w *workload) Foreign() { w.foreign = true }
 // rank is the place of a client among those of its region, from 0; they are dealt to the regions in turn.
 func (w *workload) rank(c *labs.Client) int {
 	n, _ := strconv.Atoi(string(c.ID[1:])) // clients are c1, c2 and so on
-	return (n - 1) / len(w.topology.Regions())
+	return (n - 1) / len(w.regions)
 }
 
 // Next draws the next request of a client.
@@ -449,7 +450,7 @@ func (w *workload) quarters(home string) (busy, quiet, other int) {
 	return busy, (busy + w.quiet) % q.GroupsPerRegion, (busy + w.quiet%(q.GroupsPerRegion-1) + 1) % q.GroupsPerRegion
 }
 
-func key(home string, n int) string { return fmt.Sprintf("%s/k%d", home, n) }
+func key(home string, n int) string { return home + "/k" + strconv.Itoa(n) }
 
 // payload draws a value: mostly short, some of them awkward.
 func payload(r *rand.Rand) string {
@@ -500,7 +501,7 @@ func (r *reader) next(w *workload, c *labs.Client, rank int) any {
 
 // other is a keyspace of another region.
 func (w *workload) other(c *labs.Client) string {
-	regions := w.topology.Regions()
+	regions := w.regions
 	return regions[(slices.Index(regions, c.Region)+1+c.Rand.IntN(len(regions)-1))%len(regions)]
 }
 
@@ -527,7 +528,7 @@ func (r *reader) finish(w *workload, c *labs.Client, rank int) any {
 	if r.last != nil { // it did not succeed
 		return r.last
 	}
-	regions := w.topology.Regions()
+	regions := w.regions
 	if r.asks == 1 {
 		for _, home := range regions {
 			if rank == 0 || rank == 2 && home != c.Region {

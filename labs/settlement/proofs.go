@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"time"
 
@@ -91,13 +92,17 @@ func (f *facts) honestHeads() (history.Result, int) {
 func (f *facts) checkHeads() (history.Result, int) {
 	checked := 0
 	keys := map[string]ed25519.PublicKey{}
+	signed := map[string]*ledger.Head{} // by signature: a node shows one head many times
 	for i := range f.heads {
 		t := &f.heads[i]
 		if keys[t.Node] == nil {
 			keys[t.Node] = ledger.Key(t.Node)
 		}
-		if t.op >= 0 && !t.Signed(keys[t.Node]) {
-			return history.Refuted(t.ops(), "%s: the head is not signed by that node", t), 0
+		if t.op >= 0 && !reflect.DeepEqual(signed[string(t.Sig)], &t.Head) {
+			if !t.Signed(keys[t.Node]) {
+				return history.Refuted(t.ops(), "%s: the head is not signed by that node", t), 0
+			}
+			signed[string(t.Sig)] = &t.Head
 		}
 		if root, known := f.roots[t.Shard][t.Size]; known {
 			checked++
