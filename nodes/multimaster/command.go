@@ -101,11 +101,11 @@ func (r *Result) pack(p *pack.Pack) {
 	pack.List(p, &r.List, func(v *int64, p *pack.Pack) { p.Signed(v) })
 }
 
-func (c *command) encode() []byte { return pack.Write(64+32*len(c.Ops), c.pack) }
+func (c *command) encode() []byte { return pack.Bytes(c.pack) }
 
 func decodeCommand(data []byte) *command {
 	c := new(command)
-	pack.Read(data, c.pack)
+	pack.Share(data, c.pack)
 	return c
 }
 

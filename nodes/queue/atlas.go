@@ -27,7 +27,7 @@ func (a *atlas) learn(l Location) {
 		return
 	}
 	a.numbers[l.Shard] = l.Number
-	var newest []entry
+	newest := make([]entry, 0, 32) // so many need no memory of the heap
 	for _, e := range a.newest {
 		switch {
 		case e.from <= at.from && at.to <= e.to && e.Shard.Epoch > l.Shard.Epoch:
@@ -37,7 +37,7 @@ func (a *atlas) learn(l Location) {
 			newest = append(newest, e)
 		}
 	}
-	a.newest = append(newest, entry{at, l})
+	a.newest = append(append(a.newest[:0], newest...), entry{at, l})
 	a.checkLearned(l)
 }
 

@@ -71,16 +71,7 @@ type commands struct{}
 
 // Encode implements replicated.Codec. Sends that follow one another are one command.
 func (commands) Encode(requests []any) []byte {
-	size := 128
-	for _, r := range requests {
-		if s, is := r.(*put); is {
-			size += 48 + len(s.Key)
-			for _, v := range s.Values {
-				size += 4 + len(v)
-			}
-		}
-	}
-	entry := pack.Write(size, func(p *pack.Pack) {
+	entry := pack.Bytes(func(p *pack.Pack) {
 		for i := 0; i < len(requests); {
 			sends := uint64(0)
 			for ; i < len(requests) && isPut(requests[i]); i++ {
@@ -110,7 +101,7 @@ func isPut(request any) bool {
 
 // Decode implements replicated.Codec.
 func (commands) Decode(entry []byte) (requests []any) {
-	pack.Read(entry, func(p *pack.Pack) {
+	pack.Share(entry, func(p *pack.Pack) {
 		for p.Left() {
 			var k byte
 			p.Octet(&k)
@@ -183,14 +174,14 @@ func packCommand(c command, p *pack.Pack) {
 }
 
 // encode writes one command, and decode reads it.
-func encode(c command, size int) []byte {
-	data := pack.Write(size, func(p *pack.Pack) { packCommand(c, p) })
+func encode(c command) []byte {
+	data := pack.Bytes(func(p *pack.Pack) { packCommand(c, p) })
 	checkCommand([]any{c}, data)
 	return data
 }
 
 func decode(data []byte) (c command) {
-	pack.Read(data, func(p *pack.Pack) {
+	pack.Share(data, func(p *pack.Pack) {
 		var k byte
 		p.Octet(&k)
 		c = kinds[k]()

@@ -69,13 +69,12 @@ type Standing struct {
 // readable returns the shards that a group of consumers may read now: those of which it has not read all, and whose
 // parents it has. A parent of which nothing is known is one that it has not read.
 func readable(all []Standing) []Cursor {
-	over := map[Shard]bool{}
-	for _, s := range all {
-		over[s.Shard] = s.Over
+	unread := func(p Location) bool {
+		return !slices.ContainsFunc(all, func(s Standing) bool { return s.Over && s.Shard == p.Shard })
 	}
 	var list []Cursor
 	for _, s := range all {
-		if !s.Over && !slices.ContainsFunc(s.Parents, func(p Location) bool { return !over[p.Shard] }) {
+		if !s.Over && !slices.ContainsFunc(s.Parents, unread) {
 			list = append(list, Cursor{Shard: s.Shard, Seq: s.Seq})
 		}
 	}
@@ -104,11 +103,11 @@ func (m *machine) progress(q Progress) any {
 	if !m.serves(q.Home, q.Generation) {
 		return NotYet{Why: "another region serves the keyspace"}
 	}
-	var a Progressed
+	a := Progressed{make([]Standing, 0, len(m.list)/2)}
 	for _, s := range m.list {
 		if s.home == q.Home {
 			st := Standing{Shard: s.Shard, Parents: s.Parents, Over: s.finished(q.Consumers)}
-			if c := s.groups[q.Consumers]; c != nil {
+			if c := s.groups.of(q.Consumers); c != nil {
 				st.Seq = c.Seq
 			}
 			a.Standing = append(a.Standing, st)
@@ -124,7 +123,7 @@ func (l *leader) welcome(env nodes.Env, q Progress) {
 		return
 	}
 	for _, s := range l.m.list {
-		if s.home == q.Home && s.groups[q.Consumers] == nil {
+		if s.home == q.Home && s.groups.of(q.Consumers) == nil {
 			l.offer(env, &claim{Shard: s.Shard, Group: q.Consumers})
 		}
 	}
@@ -133,6 +132,7 @@ func (l *leader) welcome(env nodes.Env, q Progress) {
 // A coordination is what a coordinator knows of a group of consumers besides its log.
 type coordination struct {
 	home, group string
+	name        string             // see coordinated; and what members wait for that join
 	heard       map[string]int     // by member: in which of the leader's ticks
 	progress    map[int][]Standing // by number of the group that told
 	since       int                // in which of the leader's ticks it began
@@ -143,15 +143,12 @@ type coordination struct {
 // coordinated is the name under which a group of consumers is kept.
 func coordinated(home, group string) string { return home + "/" + group }
 
-// name is that, and what members wait for that join.
-func (c *coordination) name() string { return coordinated(c.home, c.group) }
-
 // coordination returns what is known of a group, and makes it if need be.
 func (l *leader) coordination(home, group string) *coordination {
 	key := coordinated(home, group)
 	c := l.coordinations[key]
 	if c == nil {
-		c = &coordination{home: home, group: group, heard: map[string]int{}, progress: map[int][]Standing{}, since: l.ticks, quiet: progressTicks}
+		c = &coordination{home: home, group: group, name: key, heard: map[string]int{}, progress: map[int][]Standing{}, since: l.ticks, quiet: progressTicks}
 		if m := l.m.memberships[key]; m != nil { // those of a former leader have all their time again
 			for _, member := range m.Members {
 				c.heard[member] = l.ticks
@@ -165,7 +162,7 @@ func (l *leader) coordination(home, group string) *coordination {
 
 // join hears of a member, and tells it what to read; perhaps once the log has taken it in.
 func (l *leader) join(env nodes.Env, a replicated.Asker, b Join) {
-	if !l.m.serves(b.Home, l.m.regimes[b.Home].Generation) {
+	if !l.m.serves(b.Home, l.m.regime(b.Home).Generation) {
 		l.group.Answer(env, a, Elsewhere{})
 		return
 	}
@@ -175,14 +172,14 @@ func (l *leader) join(env nodes.Env, a replicated.Asker, b Join) {
 		l.group.Answer(env, a, l.assigned(c, m, b.Member))
 		return
 	}
-	l.group.Wait(c.name(), a, b)
+	l.group.Wait(c.name, a, b)
 	l.lookAhead(env, c)
 	l.spread(env, c)
 }
 
 // leave ends a membership.
 func (l *leader) leave(env nodes.Env, a replicated.Asker, b Leave) {
-	if !l.m.serves(b.Home, l.m.regimes[b.Home].Generation) {
+	if !l.m.serves(b.Home, l.m.regime(b.Home).Generation) {
 		l.group.Answer(env, a, Elsewhere{})
 		return
 	}
@@ -193,12 +190,12 @@ func (l *leader) leave(env nodes.Env, a replicated.Asker, b Leave) {
 	if is := l.m.memberships[coordinated(b.Home, b.Group)]; is != nil {
 		m = *is
 	}
-	l.group.Answer(env, a, Assigned{Generation: m.generation(l.m.regimes[b.Home].Generation)})
+	l.group.Answer(env, a, Assigned{Generation: m.generation(l.m.regime(b.Home).Generation)})
 }
 
 // assigned is what a member is to read, and from where.
 func (l *leader) assigned(c *coordination, m *membership, member string) Assigned {
-	a := Assigned{Generation: m.generation(l.m.regimes[c.home].Generation)}
+	a := Assigned{Generation: m.generation(l.m.regime(c.home).Generation)}
 	for _, s := range m.of(member) {
 		at := Cursor{Shard: s}
 		for number := range GroupsPerRegion {
@@ -218,16 +215,16 @@ func (l *leader) spread(env nodes.Env, c *coordination) {
 	if len(c.progress) < GroupsPerRegion {
 		return
 	}
-	var all []Standing
+	all := make([]Standing, 0, 128) // so many need no memory of the heap
 	for number := range GroupsPerRegion {
 		all = append(all, c.progress[number+1]...)
 	}
-	e := &enlist{Generation: l.m.regimes[c.home].Generation}
+	e := &enlist{Generation: l.m.regime(c.home).Generation}
 	e.Home, e.Group, e.Members = c.home, c.group, slices.Sorted(maps.Keys(c.heard))
 	for _, r := range readable(all) {
 		e.Shards = append(e.Shards, r.Shard)
 	}
-	m := l.m.memberships[c.name()]
+	m := l.m.memberships[c.name]
 	if m == nil && len(e.Members) == 0 || m != nil && slices.Equal(m.Members, e.Members) && slices.Equal(m.Shards, e.Shards) {
 		return
 	}
@@ -241,7 +238,7 @@ func (l *leader) lookAhead(env nodes.Env, c *coordination) {
 		return
 	}
 	c.looking, c.quiet = true, 0
-	q := Progress{c.home, l.m.regimes[c.home].Generation, c.group, l.ticks-c.since > 2*sessionTicks}
+	q := Progress{c.home, l.m.regime(c.home).Generation, c.group, l.ticks-c.since > 2*sessionTicks}
 	l.n.askAll(env, l.Region, q, func(env nodes.Env, answers []any) {
 		c.looking = false
 		if l.m.lead != l || !l.m.serves(q.Home, q.Generation) {
@@ -262,7 +259,7 @@ func (l *leader) consumersTick(env nodes.Env) {
 		return
 	}
 	for _, c := range sorted(l.coordinations) {
-		l.group.Reply(env, c.name(), func(w *replicated.Waiter) any {
+		l.group.Reply(env, c.name, func(w *replicated.Waiter) any {
 			if w.Ticks < claimTicks {
 				return nil
 			}
@@ -275,7 +272,7 @@ func (l *leader) consumersTick(env nodes.Env) {
 		if len(c.heard) == 0 {
 			clear(c.progress) // nobody looks how far the shards are, until somebody joins
 		}
-		if l.m.memberships[c.name()] == nil && len(c.heard) == 0 {
+		if l.m.memberships[c.name] == nil && len(c.heard) == 0 {
 			l.checkGone(c)
 			l.dissolve(env, c, "it has left")
 		}
@@ -336,7 +333,7 @@ func (l *leader) enlisted(env nodes.Env, m *membership) {
 		return
 	}
 	c := l.coordination(m.Home, m.Group)
-	l.group.Reply(env, c.name(), func(w *replicated.Waiter) any {
+	l.group.Reply(env, c.name, func(w *replicated.Waiter) any {
 		if member := w.Request.(Join).Member; slices.Contains(m.Members, member) {
 			return l.assigned(c, m, member)
 		}
@@ -362,7 +359,7 @@ func (m *machine) dismiss(env nodes.Env, home string) {
 
 // dissolve forgets a group of consumers.
 func (l *leader) dissolve(env nodes.Env, c *coordination, why string) {
-	l.group.Reply(env, c.name(), func(*replicated.Waiter) any { return NotNow{Why: why} })
-	delete(l.coordinations, c.name())
+	l.group.Reply(env, c.name, func(*replicated.Waiter) any { return NotNow{Why: why} })
+	delete(l.coordinations, c.name)
 	l.checkDissolved(c)
 }

@@ -2,6 +2,8 @@ package queue
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"faultlab/nodes"
 	"faultlab/nodes/pack"
@@ -24,6 +26,27 @@ func (c *cursor) pack(p *pack.Pack) {
 	p.Flag(&c.Open)
 }
 
+// cursors are those of a shard, in the order of their groups' names.
+type cursors []*cursor
+
+// of returns that of a group, or nil.
+func (all cursors) of(group string) *cursor {
+	for _, c := range all {
+		if c.Group == group {
+			return c
+		}
+	}
+	return nil
+}
+
+// put adds a cursor, unless its group has one.
+func (all *cursors) put(c *cursor) {
+	at, has := slices.BinarySearchFunc(*all, c, func(a, b *cursor) int { return strings.Compare(a.Group, b.Group) })
+	if !has {
+		*all = slices.Insert(*all, at, c)
+	}
+}
+
 // follows panics if a cursor has gone back.
 func (c *cursor) follows(before cursor, s *shard) {
 	if c.Generation < before.Generation || c.Seq < before.Seq {
@@ -34,10 +57,10 @@ func (c *cursor) follows(before cursor, s *shard) {
 
 // cursor returns the group's, and makes it if need be.
 func (s *shard) cursor(group string) *cursor {
-	c := s.groups[group]
+	c := s.groups.of(group)
 	if c == nil {
 		c = s.newCursor(group)
-		s.groups[group] = c
+		s.groups.put(c)
 	}
 	return c
 }
@@ -48,13 +71,13 @@ func (s *shard) newCursor(group string) *cursor {
 
 // isOpen says whether a group may read.
 func (s *shard) isOpen(group string) bool {
-	c := s.groups[group]
+	c := s.groups.of(group)
 	return c == nil && len(s.Parents) == 0 || c != nil && c.Open
 }
 
 // finished says whether a group has dealt with all that a shard will ever hold.
 func (s *shard) finished(group string) bool {
-	c := s.groups[group]
+	c := s.groups.of(group)
 	return s.Sealed && c != nil && c.Open && c.Seq == s.end()
 }
 
@@ -74,7 +97,7 @@ func (c *claim) pack(p *pack.Pack) {
 }
 
 func (c *claim) apply(_ nodes.Env, m *machine) any {
-	if s := m.shards[c.Shard]; s != nil && m.regimes[s.home].Region == m.Region {
+	if s := m.shards[c.Shard]; s != nil && m.regime(s.home).Region == m.Region {
 		at := s.cursor(c.Group)
 		before := *at
 		at.Generation = max(at.Generation, c.Generation)
@@ -99,7 +122,7 @@ func (c *open) pack(p *pack.Pack) {
 }
 
 func (c *open) apply(_ nodes.Env, m *machine) any {
-	if s := m.shards[c.Shard]; s != nil && m.regimes[s.home].Region == m.Region {
+	if s := m.shards[c.Shard]; s != nil && m.regime(s.home).Region == m.Region {
 		s.cursor(c.Group).Open = true
 		s.touched = m.index
 		m.lead.stir(c.Shard)
@@ -132,14 +155,14 @@ func (m *machine) commit(env nodes.Env, c *commit) any {
 	if s == nil {
 		return Elsewhere{}
 	}
-	at := s.groups[c.Group]
+	at := s.groups.of(c.Group)
 	if at == nil { // it is kept if the commit is accepted: what a group has not read is not dropped
 		at = s.newCursor(c.Group)
 	}
 	switch {
-	case m.regimes[s.home].Region != m.Region:
+	case m.regime(s.home).Region != m.Region:
 		return Elsewhere{}
-	case c.Generation < max(at.Generation, m.regimes[s.home].Generation*generations) && m.bug != zombieCommits:
+	case c.Generation < max(at.Generation, m.regime(s.home).Generation*generations) && m.bug != zombieCommits:
 		env.Reached("queue: a commit of an old generation was refused")
 		return Refused{Why: "a newer generation of the group has been seen"}
 	case c.Seq > s.end():
@@ -148,7 +171,7 @@ func (m *machine) commit(env nodes.Env, c *commit) any {
 		return NotNow{Why: "the group has not dealt with all of the parent"}
 	}
 	before := *at
-	s.groups[c.Group] = at
+	s.groups.put(at)
 	at.Generation = max(at.Generation, c.Generation)
 	if c.Seq > at.Seq || m.bug == cursorGoesBack {
 		at.Seq = c.Seq
@@ -200,7 +223,7 @@ func (l *leader) finish(env nodes.Env, b Finish) any {
 		return Done{}
 	case s.Sealed && !s.isOpen(b.Consumer):
 		l.open(env, s, b.Consumer)
-	case s.Sealed && s.end() == 0 && s.groups[b.Consumer] == nil:
+	case s.Sealed && s.end() == 0 && s.groups.of(b.Consumer) == nil:
 		l.offer(env, &claim{Shard: b.Shard, Group: b.Consumer})
 	}
 	return NotYet{Why: "the group has not dealt with all of the shard"}

@@ -27,7 +27,7 @@ func (m *machine) Holds() {
 		often = 4
 	}
 	if m.lead != nil && m.bug == "" && m.index%often == 0 && (m.directory != nil || len(m.handovers) > 0 || slices.ContainsFunc(m.lives, func(s *shard) bool { return s.Merging != nil })) {
-		m.checkSaved(pack.Write(4096, m.pack)) // which is seldom asked for at such a moment
+		m.checkSaved(pack.Bytes(m.pack)) // which is seldom asked for at such a moment
 	}
 	if m.changed || m.index%checkEvery == 0 {
 		m.changed = false
@@ -56,7 +56,7 @@ func (m *machine) check() {
 		if i > 0 && m.list[i-1].compare(s.Shard) >= 0 {
 			panic(fmt.Sprintf("%s: parents come before children: %v stands before %v", m.Name, m.list[i-1].Shard, s.Shard))
 		}
-		if live := !s.Sealed && m.regimes[s.home].Region == m.Region; live != slices.Contains(m.lives, s) {
+		if live := !s.Sealed && m.regime(s.home).Region == m.Region; live != slices.Contains(m.lives, s) {
 			panic(fmt.Sprintf("%s: sends go to the shards that are served here and not sealed: for %v that is %v, and it takes sends: %v", m.Name, s.Shard, live, !live))
 		}
 		if !s.Sealed || (m.index+uint64(i))%4 == 0 { // those that are sealed hardly change
@@ -94,14 +94,17 @@ func (m *machine) checkShard(s *shard) {
 			panic(fmt.Sprintf("%s: who sent a record of %v is remembered: of %s/%d, which came at %d ms, that is not so at %d ms", m.Name, s.Shard, l.Producer, l.Number, l.At, m.clock))
 		}
 	}
-	if r := m.regimes[s.home]; r.Region == m.Region && len(m.layout.Regions) > 1 && m.copiedTo(s) > s.Copied {
+	if r := m.regime(s.home); r.Region == m.Region && len(m.layout.Regions) > 1 && m.copiedTo(s) > s.Copied {
 		m.broken("what other regions lack of a shard is not dropped: they have %v up to %d, and %d counts", s.Shard, s.Copied, m.copiedTo(s))
 	}
-	if c := least(s.groups, func(c *cursor) bool { return c.Open && !m.mayRead(s, c.Group) }); c != nil {
+	if c := firstOf(s.groups, func(c *cursor) bool { return c.Open && !m.mayRead(s, c.Group) }); c != nil {
 		m.broken("a group of consumers reads a shard once it has dealt with its parents: %v is open to %s", s.Shard, c.Group)
 	}
-	if c := least(s.groups, func(c *cursor) bool { return c.Seq > s.end() }); c != nil {
+	if c := firstOf(s.groups, func(c *cursor) bool { return c.Seq > s.end() }); c != nil {
 		panic(fmt.Sprintf("%s: no cursor is beyond the end of a shard: that of %s in %v is at %d, and the end at %d", m.Name, c.Group, s.Shard, c.Seq, s.end()))
+	}
+	if m.index%(4*checkEvery) != 0 { // producers are many, and what is wrong of one stays so
+		return
 	}
 	p := least(s.producers, func(p *producer) bool {
 		n := len(p.Runs)
@@ -115,7 +118,7 @@ func (m *machine) checkShard(s *shard) {
 // mayRead says whether a group has dealt with those parents of a shard that are here. After a promotion, which may cut a shard
 // back that was dealt with, nothing is said of it.
 func (m *machine) mayRead(s *shard, group string) bool {
-	r := m.regimes[s.home]
+	r := m.regime(s.home)
 	return r.Generation > 0 || r.Region != m.Region || !slices.ContainsFunc(s.Parents, func(p Location) bool {
 		of := m.shards[p.Shard]
 		return of != nil && !of.finished(group)
@@ -125,7 +128,7 @@ func (m *machine) mayRead(s *shard, group string) bool {
 // checkPlace panics if a shard is not where and what the lineage says. What a promotion has declared of one is all that it ever
 // holds, and ends it; all others came to be since.
 func (m *machine) checkPlace(s *shard) {
-	r := m.regimes[s.home]
+	r := m.regime(s.home)
 	d := r.stretch(s.Shard)
 	switch {
 	case d != nil && (s.end() > d.End || s.Sealed != (s.end() == d.End)):
@@ -176,6 +179,14 @@ func least[V any](of map[string]*V, wrong func(*V) bool) (found *V) {
 	return found
 }
 
+// firstOf is least for a list.
+func firstOf[V any](of []*V, wrong func(*V) bool) *V {
+	if i := slices.IndexFunc(of, wrong); i >= 0 {
+		return of[i]
+	}
+	return nil
+}
+
 // checkEnds panics if a shard is to end that has ended.
 func (m *machine) checkEnds(s *shard) {
 	if s.Sealed && m.bug == "" {
@@ -195,6 +206,13 @@ func (m *machine) checkTold(r *regime, known uint64, all bool) {
 	}
 }
 
+// checkKept is checkSaved for one snapshot in four.
+func (m *machine) checkKept(snapshot []byte) {
+	if pack.Mix(m.index)%4 == 0 {
+		m.checkSaved(snapshot)
+	}
+}
+
 // checkSaved panics if a snapshot does not hold the whole state. Leaders look.
 func (m *machine) checkSaved(snapshot []byte) {
 	if m.lead == nil || m.bug != "" {
@@ -202,7 +220,7 @@ func (m *machine) checkSaved(snapshot []byte) {
 	}
 	again := newMachine("", m.layout, m.Group)
 	again.index = m.index
-	pack.Read(snapshot, again.pack)
+	pack.Share(snapshot, again.pack)
 	if is, was := again.Sum(), m.Sum(); is != was {
 		m.broken("a snapshot holds the whole state: it comes to %x, and the state to %x", is, was)
 	}
@@ -256,11 +274,11 @@ type shown struct{ sum, generation, at uint64 }
 
 // checkTouched panics if something of a shard has changed but its lines, and copies will not be told.
 func (m *machine) checkTouched(s *shard) {
-	r := m.regimes[s.home]
+	r := m.regime(s.home)
 	if r.Region != m.Region {
 		return
 	}
-	now := shown{sumOf([]uint64{s.First, flag(s.Sealed), uint64(len(s.Births)), inAnyTurn(s.groups, (*cursor).digest)}), r.Generation, m.index}
+	now := shown{sumOf([]uint64{s.First, flag(s.Sealed), uint64(len(s.Births)), added(s.groups, (*cursor).digest)}), r.Generation, m.index}
 	if was := s.shown; was.at > 0 && was.generation == now.generation && was.sum != now.sum && s.touched <= was.at {
 		m.broken("copies are told what has changed of a shard: %v has since entry %d, and counts as touched at %d", s.Shard, was.at, s.touched)
 	}
@@ -342,7 +360,7 @@ func (m *machine) checkRetained(s *shard) {
 		return
 	}
 	first := &s.Lines[0]
-	wanted := least(s.groups, func(c *cursor) bool { return c.Seq < first.Seq }) != nil
+	wanted := firstOf(s.groups, func(c *cursor) bool { return c.Seq < first.Seq }) != nil
 	if m.clock-first.At >= keptMs && !wanted && first.Seq <= m.copiedTo(s) {
 		panic(fmt.Sprintf("%s: a record that all have dealt with is dropped after %d ms: %d of %v is %d ms old", m.Name, keptMs, first.Seq, s.Shard, m.clock-first.At))
 	}

@@ -13,7 +13,7 @@ func (m *machine) Sum() uint64 {
 	})
 	return sumOf([]uint64{
 		uint64(m.clock), shards, inTurn(m.handovers, (*handover).digest), ends(m.tails, (*Tail).digest),
-		inAnyTurn(m.regimes, (*regime).digest), inAnyTurn(m.memberships, (*membership).digest), inAnyTurn(m.sinks, (*sink).digest),
+		added(m.regimes, (*regime).digest), inAnyTurn(m.memberships, (*membership).digest), inAnyTurn(m.sinks, (*sink).digest),
 		m.directory.digest(),
 	})
 }
@@ -35,6 +35,14 @@ func inTurn[V any](all []*V, digest func(*V) uint64) (sum uint64) {
 func inAnyTurn[V any](all map[string]*V, digest func(*V) uint64) (sum uint64) {
 	for name, v := range all {
 		sum += pack.Mix(pack.Hash(name) ^ digest(v))
+	}
+	return sum
+}
+
+// added is inAnyTurn for what has its name in its digest.
+func added[V any](all []*V, digest func(*V) uint64) (sum uint64) {
+	for _, v := range all {
+		sum += pack.Mix(digest(v))
 	}
 	return sum
 }
@@ -66,7 +74,7 @@ func (s *shard) digest(whole bool) uint64 {
 	return sumOf([]uint64{
 		s.Shard.digest(), s.First, s.end(), s.sum(), s.Copied, ends(s.Parents, (*Location).digest), ends(s.Births, func(b *birth) uint64 { return b.Child.digest() }), flag(s.Sealed), flag(s.Own), flag(s.Merging != nil),
 		ends(s.Lines, func(l *line) uint64 { return uint64(l.At) }),
-		producers, inAnyTurn(s.groups, (*cursor).digest),
+		producers, added(s.groups, (*cursor).digest),
 	})
 }
 
@@ -82,9 +90,11 @@ func (p *producer) digest() uint64 {
 	})})
 }
 
-func (c *cursor) digest() uint64 { return sumOf([]uint64{c.Generation, c.Seq, flag(c.Open)}) }
+func (c *cursor) digest() uint64 {
+	return pack.Hash(c.Group) ^ sumOf([]uint64{c.Generation, c.Seq, flag(c.Open)})
+}
 
-func (r *regime) digest() uint64 { return r.Keyspace.digest() ^ pack.Mix(r.known) }
+func (r *regime) digest() uint64 { return pack.Hash(r.Home) ^ r.Keyspace.digest() ^ pack.Mix(r.known) }
 
 func (k *Keyspace) digest() uint64 {
 	return sumOf([]uint64{k.Generation, pack.Hash(k.Region), uint64(len(k.Lineage))})
@@ -105,7 +115,7 @@ func (s *sink) digest() (sum uint64) {
 	for _, n := range s.read {
 		sum += pack.Mix(n)
 	}
-	return sum ^ ends(s.names, hashOf)
+	return sum ^ ends(s.names.All(), hashOf)
 }
 
 func hashOf(name *string) uint64 { return pack.Hash(*name) }

@@ -28,7 +28,7 @@ func TestADigestIsThatOfTheStateHoweverItCame(t *testing.T) {
 	if other.Sum() != m.Sum() {
 		t.Error("a member that began with a snapshot has another digest")
 	}
-	other.list[0].groups["g"].Generation++
+	other.list[0].groups.of("g").Generation++
 	if other.Sum() == m.Sum() {
 		t.Error("a generation is no part of the digest")
 	}

@@ -80,10 +80,10 @@ func (l *leader) checkPolls() {
 	for _, w := range l.group.Waiters(forRecords) {
 		p := w.Request.(*poll)
 		s := l.m.shards[p.Shard]
-		if s == nil || l.m.regimes[s.home].Region != l.Region {
+		if s == nil || l.m.regime(s.home).Region != l.Region {
 			l.m.broken("nobody waits for records of a shard that is not served here: somebody does for %v", p.Shard)
 		}
-		if c := s.groups[p.Group]; c != nil && c.Open && c.Generation == p.Generation && (s.Sealed || p.After < s.end()) {
+		if c := s.groups.of(p.Group); c != nil && c.Open && c.Generation == p.Generation && (s.Sealed || p.After < s.end()) {
 			l.m.broken("who waits for records gets them once they are there: %v ends at %d, sealed: %t, and %s waits for what is behind %d", p.Shard, s.end(), s.Sealed, p.Group, p.After)
 		}
 	}
@@ -121,8 +121,8 @@ func (a *atlas) checkLearned(l Location) {
 
 // checkLeft panics if a group of consumers is looked after that has left.
 func (l *leader) checkLeft(c *coordination) {
-	if l.coordinations[c.name()] == c && l.m.memberships[c.name()] == nil && len(c.heard) == 0 && l.m.bug == "" {
-		l.m.broken("a group of consumers is looked after while it is there: %s has left", c.name())
+	if len(c.heard) == 0 && l.coordinations[c.name] == c && l.m.memberships[c.name] == nil && l.m.bug == "" {
+		l.m.broken("a group of consumers is looked after while it is there: %s has left", c.name)
 	}
 }
 
@@ -154,7 +154,7 @@ const waitedMost = 600 // ticks
 
 // checkNamed panics if a group of consumers is kept under another name than it is looked for.
 func (l *leader) checkNamed(c *coordination) {
-	if l.coordinations[c.name()] != c {
+	if l.coordinations[coordinated(c.home, c.group)] != c || l.coordinations[c.name] != c {
 		l.m.broken("a group of consumers has one name: %s of %s is not found by it", c.group, c.home)
 	}
 }
@@ -162,21 +162,21 @@ func (l *leader) checkNamed(c *coordination) {
 // checkNews panics if the log is to be told of a group of consumers what it has.
 func (l *leader) checkNews(c *coordination, e *enlist) {
 	if m := l.m.memberships[coordinated(c.home, c.group)]; m == nil && len(e.Members) == 0 || m != nil && slices.Equal(m.Members, e.Members) && slices.Equal(m.Shards, e.Shards) {
-		l.m.broken("the log is told what has changed: of %s nothing has", c.name())
+		l.m.broken("the log is told what has changed: of %s nothing has", c.name)
 	}
 }
 
 // checkGone panics if a group of consumers is to be forgotten that is there.
 func (l *leader) checkGone(c *coordination) {
 	if l.m.memberships[coordinated(c.home, c.group)] != nil || len(c.heard) > 0 {
-		l.m.broken("a group of consumers is forgotten when it has left: %s has %d members", c.name(), len(c.heard))
+		l.m.broken("a group of consumers is forgotten when it has left: %s has %d members", c.name, len(c.heard))
 	}
 }
 
 // checkDissolved panics if somebody waits for a group of consumers that was forgotten.
 func (l *leader) checkDissolved(c *coordination) {
-	if n := len(l.group.Waiters(c.name())); n > 0 {
-		l.m.broken("whoever waits for a group of consumers hears that it is forgotten: %d still wait for %s", n, c.name())
+	if n := len(l.group.Waiters(c.name)); n > 0 {
+		l.m.broken("whoever waits for a group of consumers hears that it is forgotten: %d still wait for %s", n, c.name)
 	}
 }
 
@@ -323,6 +323,8 @@ func checkCommand(requests []any, entry []byte) {
 	switch c.kind() {
 	case putKind, copiedKind, commitKind, claimKind, deliverKind:
 		few = 32
+	case adoptKind, learntKind:
+		few = 8
 	}
 	if pack.Hash(string(entry[:min(len(entry), 64)]))%few > 0 {
 		return
@@ -392,7 +394,7 @@ func (l *leader) checkCancelled(child Shard) {
 
 // checkComparing panics if somebody waits for a comparison that nobody makes.
 func (l *leader) checkComparing() {
-	if r := least(l.m.regimes, func(r *regime) bool { return len(l.group.Waiters(comparing(r.Home))) > 0 && !l.compares[r.Home] }); r != nil {
+	if r := firstOf(l.m.regimes, func(r *regime) bool { return len(l.group.Waiters(comparing(r.Home))) > 0 && !l.compares[r.Home] }); r != nil {
 		l.m.broken("whoever asks for a comparison gets one: for keyspace %s nobody compares", r.Home)
 	}
 }

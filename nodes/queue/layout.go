@@ -99,17 +99,17 @@ func (s span) holds(home string, hash uint16) bool {
 	return s.home == home && s.from <= hash && hash <= s.to
 }
 
-// spanOf reads a range.
+// spanOf reads a range, which must be as String writes it.
 func spanOf(text string) (s span, ok bool) {
-	home, rest, found := strings.Cut(text, "/")
-	from, to, dash := strings.Cut(rest, "-")
-	if !found || !dash {
+	home, rest, _ := strings.Cut(text, "/")
+	from, to, _ := strings.Cut(rest, "-")
+	if len(from) != 4 || len(to) != 4 {
 		return span{}, false
 	}
 	a, err := strconv.ParseUint(from, 16, 16)
 	b, err2 := strconv.ParseUint(to, 16, 16)
 	s = span{home, uint16(a), uint16(b)}
-	return s, err == nil && err2 == nil && a <= b && s.String() == text
+	return s, err == nil && err2 == nil && a <= b && rest == strings.ToLower(rest)
 }
 
 // Home returns the keyspace that a shard is part of, "" if its range is none.

@@ -17,7 +17,7 @@ type leader struct {
 	n     *node
 	group *replicated.Lead
 
-	stirred map[Shard]bool     // shards in which polls may find something, since the last look
+	stirred []Shard            // shards in which polls may find something, since the last look
 	ahead   map[Shard][]Record // what is proposed for them, for three mistakes (foresee)
 	frozen  map[string]int     // by keyspace: until which tick no sends are taken
 
@@ -54,7 +54,7 @@ func (m *machine) Lead(env nodes.Env, group *replicated.Lead) replicated.Leader 
 	n := group.Node.Beside().(*node)
 	l := &leader{
 		Group: m.Group, m: m, n: n, group: group,
-		stirred: map[Shard]bool{}, ahead: map[Shard][]Record{}, frozen: map[string]int{},
+		ahead: map[Shard][]Record{}, frozen: map[string]int{},
 		errands: map[string]int{}, done: map[finishing]bool{}, load: load{}, ends: map[Shard]uint64{},
 		mirrors: newMirrors(n.layout, m.Group), coordinations: map[string]*coordination{},
 	}
@@ -140,7 +140,7 @@ func (l *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 	case Leave:
 		l.leave(env, a, b)
 	case Deliver:
-		l.group.Propose(env, a, &deliver{b.Home, l.m.regimes[b.Home].Generation, b.Names})
+		l.group.Propose(env, a, &deliver{b.Home, l.m.regime(b.Home).Generation, b.Names})
 	case Effects:
 		l.group.Confirm(env, a, func(nodes.Env) any { return l.m.effects(b) })
 	}
@@ -181,7 +181,7 @@ func (l *leader) try(env nodes.Env, a replicated.Asker, p *poll, ticks int) (ans
 		return true
 	}
 	s := l.m.shards[p.Shard]
-	c := s.groups[p.Group]
+	c := s.groups.of(p.Group)
 	switch ahead := l.ahead[p.Shard]; {
 	case c == nil || p.Generation > c.Generation:
 		if !p.claimed {
@@ -210,10 +210,10 @@ func (l *leader) try(env nodes.Env, a replicated.Asker, p *poll, ticks int) (ans
 // denied is what a poll is answered that will be shown nothing here; nil if it may be.
 func (l *leader) denied(env nodes.Env, p *poll) any {
 	s := l.m.shards[p.Shard]
-	if s == nil || l.m.regimes[s.home].Region != l.Region {
+	if s == nil || l.m.regime(s.home).Region != l.Region {
 		return Elsewhere{}
 	}
-	if c := s.groups[p.Group]; p.Generation < l.m.regimes[s.home].Generation*generations || c != nil && p.Generation < c.Generation {
+	if c := s.groups.of(p.Group); p.Generation < l.m.regime(s.home).Generation*generations || c != nil && p.Generation < c.Generation {
 		env.Reached("queue: a poll of an old generation was refused")
 		return Refused{Why: "a newer generation of the group has been seen"}
 	}
@@ -239,7 +239,7 @@ func (l *leader) foresee(env nodes.Env, a replicated.Asker, b Send) {
 // added notes that a shard has more records.
 func (l *leader) added(s *shard, n int) {
 	if l != nil {
-		l.stirred[s.Shard] = true
+		l.stir(s.Shard)
 		if ahead := l.ahead[s.Shard]; len(ahead) > 0 {
 			l.ahead[s.Shard] = ahead[min(n, len(ahead)):]
 		}
@@ -250,7 +250,7 @@ func (l *leader) added(s *shard, n int) {
 // stir notes that polls of a shard may find something.
 func (l *leader) stir(s Shard) {
 	if l != nil {
-		l.stirred[s] = true
+		l.stirred = append(l.stirred, s)
 	}
 }
 
@@ -258,8 +258,8 @@ func (l *leader) stir(s Shard) {
 func (l *leader) Applied(env nodes.Env) {
 	if len(l.stirred) > 0 {
 		stirred := l.stirred
-		l.stirred = map[Shard]bool{}
-		l.look(env, func(p *poll) bool { return stirred[p.Shard] })
+		l.stirred = nil
+		l.look(env, func(p *poll) bool { return slices.Contains(stirred, p.Shard) })
 	}
 }
 

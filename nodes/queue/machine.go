@@ -26,7 +26,7 @@ type machine struct {
 	lives     []*shard    // those that take sends
 	handovers []*handover // children that another group has yet to adopt
 
-	regimes     map[string]*regime     // by keyspace: who serves it
+	regimes     []*regime              // who serves each keyspace, in the order of their names
 	tails       []Tail                 // what was acknowledged here and is on no lineage
 	memberships map[string]*membership // of consumer groups that are coordinated here
 	sinks       map[string]*sink       // by keyspace
@@ -51,13 +51,13 @@ func newMachine(bug string, l *Layout, g *Group) *machine {
 // shard of its number of each, its own or a copy.
 func (m *machine) clear() {
 	m.clock, m.shards, m.list, m.lives, m.handovers = 0, map[Shard]*shard{}, nil, nil, nil
-	m.regimes, m.tails, m.memberships, m.sinks, m.directory = map[string]*regime{}, nil, map[string]*membership{}, map[string]*sink{}, nil
+	m.regimes, m.tails, m.memberships, m.sinks, m.directory = nil, nil, map[string]*membership{}, map[string]*sink{}, nil
 	if m.Region == "" {
 		m.directory = newRegimes(m.layout.Regions)
 		return
 	}
-	for _, home := range m.layout.Regions {
-		m.regimes[home] = &regime{Keyspace: Keyspace{Home: home, Region: home}}
+	for _, home := range slices.Sorted(slices.Values(m.layout.Regions)) {
+		m.regimes = append(m.regimes, &regime{Keyspace: Keyspace{Home: home, Region: home}})
 		m.sinks[home] = newSink()
 		s := newShard(First(home)[m.Number-1])
 		s.Own = home == m.Region
@@ -68,8 +68,7 @@ func (m *machine) clear() {
 func newShard(name Shard) *shard {
 	at, _ := spanOf(name.Range)
 	return &shard{
-		Shard: name, span: at, First: 1, groups: map[string]*cursor{},
-		base: map[string]*producer{}, producers: map[string]*producer{},
+		Shard: name, span: at, First: 1, base: map[string]*producer{}, producers: map[string]*producer{},
 	}
 }
 
@@ -85,7 +84,7 @@ func (m *machine) add(s *shard) {
 func (m *machine) sort() {
 	m.lives, m.changed = nil, true
 	for _, s := range m.list {
-		if !s.Sealed && m.regimes[s.home].Region == m.Region {
+		if !s.Sealed && m.regime(s.home).Region == m.Region {
 			m.lives = append(m.lives, s)
 		}
 	}
@@ -137,7 +136,7 @@ func (c *put) apply(env nodes.Env, m *machine) any {
 }
 
 // taken is an acknowledgement on its way to a gateway.
-func (m *machine) taken(ok SendOK) Taken { return Taken{ok, m.regimes[ok.Shard.Home()].Generation} }
+func (m *machine) taken(ok SendOK) Taken { return Taken{ok, m.regime(ok.Shard.Home()).Generation} }
 
 // put puts a send in the shard that takes its key, unless it is there already, and returns the answer to it.
 func (m *machine) put(env nodes.Env, b *Send) any {
@@ -172,7 +171,7 @@ func (m *machine) put(env nodes.Env, b *Send) any {
 	}
 	if p := s.producers[b.Producer]; m.bug == dedupUnorderedCache && len(p.Runs) == Window {
 		at := int(pack.Mix(seq) % Window)
-		p.Runs = slices.Delete(p.Runs, at, at+1)
+		p.Runs = slices.Delete(p.own(), at, at+1)
 	}
 	if extra := len(s.Lines) - maxLines; extra >= maxLines/16 {
 		s.drop(min(s.First+uint64(extra), m.copiedTo(s)+1))
@@ -231,7 +230,7 @@ func (c *age) apply(_ nodes.Env, m *machine) any {
 	}
 	for _, s := range m.list {
 		s.forget(m.clock - rememberedMs)
-		if m.regimes[s.home].Region == m.Region { // a copy is dropped when its origin is
+		if m.regime(s.home).Region == m.Region { // a copy is dropped when its origin is
 			m.retain(s)
 			m.checkRetained(s)
 		}
@@ -267,7 +266,7 @@ func (m *machine) retain(s *shard) {
 		if last := s.Lines[first-s.First-1]; m.clock-last.At < keptMs || first > m.copiedTo(s)+1 {
 			panic(fmt.Sprintf("%s: a record is kept for %d ms, and until all regions have it: %d of %v is %d ms old, and they have all up to %d", m.Name, keptMs, last.Seq, s.Shard, m.clock-last.At, m.copiedTo(s)))
 		}
-		for _, c := range sorted(s.groups) {
+		for _, c := range s.groups {
 			if first > c.Seq+1 {
 				panic(fmt.Sprintf("%s: a record is kept until all groups have dealt with it: %s is at %d of %v, and %d would be the first", m.Name, c.Group, c.Seq, s.Shard, first))
 			}
@@ -287,7 +286,7 @@ func sorted[V any](of map[string]V) []V {
 	if len(of) == 0 {
 		return nil
 	}
-	names := make([]string, 0, len(of))
+	names := make([]string, 0, 64) // so many need no memory of the heap
 	for name := range of {
 		names = append(names, name)
 	}

@@ -96,14 +96,14 @@ type heldPull struct {
 type mirrors struct {
 	pulls  []*pull
 	held   []*heldPull
-	looked uint64                      // after which entry it was last looked for news for those
-	fresh  map[string]uint64           // by keyspace: when, by this node's clock, what is here was all there was
-	begun  map[string]uint64           // and when a copy last began here: what was asked before says nothing of that
-	copies map[string]map[Shard]uint64 // by group of another region: how far its copies are
+	looked uint64              // after which entry it was last looked for news for those
+	fresh  map[string]uint64   // by keyspace: when, by this node's clock, what is here was all there was
+	begun  map[string]uint64   // and when a copy last began here: what was asked before says nothing of that
+	copies map[string][]Cursor // by group of another region: how far its copies are
 }
 
 func newMirrors(l *Layout, g *Group) mirrors {
-	m := mirrors{fresh: map[string]uint64{}, begun: map[string]uint64{}, copies: map[string]map[Shard]uint64{}}
+	m := mirrors{fresh: map[string]uint64{}, begun: map[string]uint64{}, copies: map[string][]Cursor{}}
 	for _, r := range l.Regions {
 		if g.Region != "" && r != g.Region {
 			m.pulls = append(m.pulls, &pull{region: r, group: name(r, g.Number)})
@@ -159,10 +159,11 @@ func (l *leader) Told(env nodes.Env, message any) {
 
 // wanted is what the group has of the keyspaces that a region serves.
 func (m *machine) wanted(region string) []Wanted {
-	var all []Wanted
-	for _, r := range sorted(m.regimes) {
+	all := make([]Wanted, 0, len(m.regimes))
+	for _, r := range m.regimes {
 		w := Wanted{Home: r.Home, Generation: r.Generation, Known: r.known, Names: m.sinks[r.Home].read[region]}
 		if r.Region == region {
+			w.Shards = make([]Cursor, 0, len(m.list)/2)
 			for _, s := range m.list {
 				// One that has dropped all need not be told of, but to who has begun to serve since, and may hold it yet.
 				if s.home == r.Home && (!s.Sealed || len(s.Lines) > 0 || s.generation() < r.Generation) {
@@ -177,12 +178,10 @@ func (m *machine) wanted(region string) []Wanted {
 
 // pulled answers a pull if there is anything new, or keeps it until there is. A second one of the same group replaces the first.
 func (l *leader) pulled(env nodes.Env, p *Pull) {
-	copies := map[Shard]uint64{}
+	copies := l.copies[p.By][:0]
 	for _, w := range p.Keyspaces {
-		for _, c := range w.Shards {
-			if l.m.serves(w.Home, w.Generation) {
-				copies[c.Shard] = c.Seq
-			}
+		if l.m.serves(w.Home, w.Generation) {
+			copies = append(copies, w.Shards...)
 		}
 	}
 	l.copies[p.By] = copies
@@ -198,16 +197,27 @@ func (l *leader) pulled(env nodes.Env, p *Pull) {
 func (l *leader) copied(s *shard) uint64 {
 	least := s.end()
 	for _, p := range l.pulls {
-		least = min(least, l.copies[p.group][s.Shard])
+		seq, _ := placeIn(l.copies[p.group], s.Shard)
+		least = min(least, seq)
 	}
 	return least
+}
+
+// placeIn returns the place that a list has for a shard.
+func placeIn(all []Cursor, s Shard) (seq uint64, has bool) {
+	for i := range all {
+		if all[i].Shard == s {
+			return all[i].Seq, true
+		}
+	}
+	return seq, false
 }
 
 // copiedAll is that of all shards that are served here and still have lines.
 func (l *leader) copiedAll() []Cursor {
 	var all []Cursor
 	for _, s := range l.m.list {
-		if len(s.Lines) > 0 && l.m.regimes[s.home].Region == l.Region {
+		if len(s.Lines) > 0 && l.m.regime(s.home).Region == l.Region {
 			if at := l.copied(s); at > s.Copied {
 				all = append(all, Cursor{Shard: s.Shard, Seq: at})
 			}
@@ -219,7 +229,7 @@ func (l *leader) copiedAll() []Cursor {
 // labelled says of a copy that it is one, and how old.
 func (l *leader) labelled(env nodes.Env, answer any) any {
 	r, ok := answer.(Records)
-	if !ok || l.m.regimes[r.Shard.Home()].Region == l.Region {
+	if !ok || l.m.regime(r.Shard.Home()).Region == l.Region {
 		return answer
 	}
 	r.Copy = true
@@ -275,7 +285,7 @@ func (l *leader) foreseen(wanted []Wanted, all []Brought) []Brought {
 func (m *machine) brought(p *Pull) (all []Brought, news bool) {
 	for _, w := range p.Keyspaces {
 		b := Brought{Home: w.Home, Generation: w.Generation, Known: w.Known, After: w.Names}
-		if names := m.sinks[w.Home].names; uint64(len(names)) > w.Names {
+		if names := m.sinks[w.Home].names.All(); uint64(len(names)) > w.Names {
 			b.Names = names[w.Names:min(w.Names+pullNames, uint64(len(names)))]
 		}
 		if m.serves(w.Home, w.Generation) {
@@ -286,18 +296,16 @@ func (m *machine) brought(p *Pull) (all []Brought, news bool) {
 					continue
 				}
 				u := Update{Shard: s.Shard, After: s.end(), End: s.end(), Sealed: s.Sealed, Births: s.Births, First: s.First}
-				if i := slices.IndexFunc(w.Shards, func(c Cursor) bool { return c.Shard == s.Shard }); i >= 0 {
-					u.After = w.Shards[i].Seq
-					for _, l := range s.whole(u.After, room) {
-						u.Records = append(u.Records, l.Record)
-					}
+				if seq, has := placeIn(w.Shards, s.Shard); has {
+					u.After = seq
+					u.Records = recordsOf(s.whole(u.After, room))
 					room -= len(u.Records)
 				}
 				left := room <= 0 && len(s.whole(u.After, 1)) > 0 // for the next pull; without a word the copy would seem to be whole
 				if len(u.Records) == 0 && !left && s.touched <= w.Known {
 					continue
 				}
-				for _, c := range sorted(s.groups) {
+				for _, c := range s.groups {
 					u.Cursors = append(u.Cursors, *c)
 				}
 				b.Shards = append(b.Shards, u)
@@ -434,7 +442,7 @@ func (c *copied) apply(env nodes.Env, m *machine) any {
 	for i := range c.Keyspaces {
 		b := &c.Keyspaces[i]
 		m.sinks[b.Home].merge(c.From, b.After, b.Names)
-		r := m.regimes[b.Home]
+		r := m.regime(b.Home)
 		if r.Generation != b.Generation || r.Region != c.From {
 			continue
 		}
@@ -472,21 +480,23 @@ func (m *machine) copy(env nodes.Env, u *Update) (taken, whole bool) {
 		return false, s.end() >= u.End
 	}
 	if !s.Sealed {
+		had := len(s.Lines)
 		for _, r := range u.Records {
 			if m.bug == geoDedup && len(s.Lines) > 0 && r.Number <= s.Lines[len(s.Lines)-1].Number {
 				continue
 			}
 			s.add(r, m.clock)
-			if m.bug != dedupNotCopied {
-				recognize(s.producers, s.Shard, &s.Lines[len(s.Lines)-1])
-			}
 			m.prefix(env, s, s.end())
 		}
+		if m.bug != dedupNotCopied {
+			recognize(s.producers, s.Shard, s.Lines[had:])
+		}
 	}
-	s.groups = map[string]*cursor{}
-	for _, c := range u.Cursors {
+	s.groups = s.groups[:0]
+	for i := range u.Cursors { // which were read from the entry for this replica alone
+		c := &u.Cursors[i]
 		c.Seq = min(c.Seq, s.end())
-		s.groups[c.Group] = &c
+		s.groups = append(s.groups, c)
 	}
 	if s.end() == u.End && u.Sealed && !s.Sealed {
 		m.end(env, s, u.Births)

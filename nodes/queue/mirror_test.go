@@ -21,7 +21,7 @@ func TestAPullThatIsFullNamesWhatItLeavesOut(t *testing.T) {
 	short.add(Record{Producer: "p", Key: "k"}, 0)
 	known := m.index
 	for _, left := range []uint64{1, 0} { // the second time it has all of the first
-		wanted := Wanted{Home: "A", Generation: m.regimes["A"].Generation, Known: known, Shards: []Cursor{{long.Shard, pullLines * (1 - left)}, {Shard: short.Shard}}}
+		wanted := Wanted{Home: "A", Generation: m.regime("A").Generation, Known: known, Shards: []Cursor{{long.Shard, pullLines * (1 - left)}, {Shard: short.Shard}}}
 		all, _ := m.brought(&Pull{Keyspaces: []Wanted{wanted}})
 		last := all[0].Shards[len(all[0].Shards)-1]
 		if last.Shard != short.Shard || last.End != 1 || uint64(len(last.Records)) != 1-left {
@@ -50,7 +50,7 @@ func TestAnOlderAnswerDoesNotTakeCursorsBack(t *testing.T) {
 		}
 		c.apply(silent{}, m)
 	}
-	if at := s.groups["g"]; at == nil || at.Seq != 7 {
+	if at := s.groups.of("g"); at == nil || at.Seq != 7 {
 		t.Errorf("the cursor is at %+v", at)
 	}
 }

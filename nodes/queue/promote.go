@@ -190,7 +190,7 @@ func (c *freeze) pack(p *pack.Pack) {
 
 func (c *freeze) apply(_ nodes.Env, m *machine) any {
 	if !m.serves(c.Home, c.Generation) {
-		return Frozen{Generation: m.regimes[c.Home].Generation}
+		return Frozen{Generation: m.regime(c.Home).Generation}
 	}
 	m.frozen[c.Home] = m.clock
 	if l := m.lead; l != nil {
@@ -216,7 +216,7 @@ func (l *leader) freeze(env nodes.Env, a replicated.Asker, b Freeze) {
 
 // survey says what is here of a keyspace.
 func (m *machine) survey(home string) Surveyed {
-	a := Surveyed{Generation: m.regimes[home].Generation}
+	a := Surveyed{Generation: m.regime(home).Generation}
 	for _, s := range m.list {
 		if s.home == home {
 			a.Held = append(a.Held, Held{Location{s.Shard, m.Number}, s.Parents, s.end(), s.Sealed, s.Births})

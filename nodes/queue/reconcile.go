@@ -91,7 +91,7 @@ func (l *leader) compare(env nodes.Env, a replicated.Asker, b Compare) {
 		return
 	}
 	l.comparing(b.Home, true)
-	r := l.m.regimes[b.Home]
+	r := l.m.regime(b.Home)
 	c := &comparison{Keyspace: r.Keyspace}
 	for _, s := range l.m.list {
 		if s.home == b.Home && r.Region != l.Region && len(s.Lines) > 0 {
@@ -221,7 +221,7 @@ func (c *repair) pack(p *pack.Pack) {
 }
 
 func (c *repair) apply(env nodes.Env, m *machine) any {
-	r := m.regimes[c.Home]
+	r := m.regime(c.Home)
 	if r.Generation != c.Generation || r.Region == m.Region {
 		m.lead.compared(env, c.Home, NotYet{Why: "promoted meanwhile"})
 		return nil
@@ -263,7 +263,7 @@ func (c *flip) pack(p *pack.Pack) {
 
 func (c *flip) apply(env nodes.Env, m *machine) any {
 	s := m.shards[c.Shard]
-	if s == nil || !s.Sealed || m.regimes[s.home].Region == m.Region || c.Seq < s.First || c.Seq > s.end() || m.clock-s.Lines[c.Seq-s.First].At > keptMs/2 {
+	if s == nil || !s.Sealed || m.regime(s.home).Region == m.Region || c.Seq < s.First || c.Seq > s.end() || m.clock-s.Lines[c.Seq-s.First].At > keptMs/2 {
 		return NotYet{Why: "there is no such record in a copy that is whole, or it is to be dropped soon"}
 	}
 	sum, _ := s.sumAt(c.Seq - 1)

@@ -19,6 +19,16 @@ type regime struct {
 	known uint64 // of the log of who serves it: up to this entry all that is not records is here
 }
 
+// regime returns that of a keyspace, or nil.
+func (m *machine) regime(home string) *regime {
+	for _, r := range m.regimes {
+		if r.Home == home {
+			return r
+		}
+	}
+	return nil
+}
+
 // A learnt brings a promotion into force in a group.
 type learnt struct{ Keyspace Keyspace }
 
@@ -47,7 +57,7 @@ func (n *node) learn(env nodes.Env, r Regimes) {
 		return
 	}
 	log := env.Disk().Log(regimesLog)
-	data := pack.Write(1024, r.pack)
+	data := pack.Bytes(r.pack)
 	r.checkWritten(data)
 	log.Snapshot(log.Append(data), data)
 	env.Disk().Sync()
@@ -99,7 +109,7 @@ func (l *leader) enforce(env nodes.Env) {
 		return
 	}
 	for _, k := range l.n.known.Keyspaces {
-		if k.Generation > l.m.regimes[k.Home].Generation {
+		if k.Generation > l.m.regime(k.Home).Generation {
 			l.offer(env, &learnt{k})
 		}
 	}
@@ -107,13 +117,13 @@ func (l *leader) enforce(env nodes.Env) {
 
 // serves says whether this group's region serves a keyspace, under this generation.
 func (m *machine) serves(home string, generation uint64) bool {
-	r := m.regimes[home]
+	r := m.regime(home)
 	return r != nil && r.Generation == generation && r.Region == m.Region
 }
 
 func (c *learnt) apply(env nodes.Env, m *machine) any {
 	k := c.Keyspace
-	r := m.regimes[k.Home]
+	r := m.regime(k.Home)
 	if k.Generation <= r.Generation {
 		return nil
 	}
@@ -141,7 +151,7 @@ func (c *learnt) apply(env nodes.Env, m *machine) any {
 // uphold makes of a shard what the lineage says that it is. What goes beyond is no part of it: where it was acknowledged it
 // is kept as tail, elsewhere dropped.
 func (m *machine) uphold(env nodes.Env, s *shard) {
-	r := m.regimes[s.home]
+	r := m.regime(s.home)
 	d := r.stretch(s.Shard)
 	end := uint64(0)
 	if d != nil {
@@ -149,10 +159,7 @@ func (m *machine) uphold(env nodes.Env, s *shard) {
 	}
 	if s.end() > end && s.Own && m.bug != healDiscardsMinority {
 		env.Reached("queue: a tail was set aside")
-		t := Tail{Shard: s.Shard}
-		for _, l := range s.after(max(end, s.First-1), len(s.Lines)) {
-			t.Records = append(t.Records, l.Record)
-		}
+		t := Tail{Shard: s.Shard, Records: recordsOf(s.after(max(end, s.First-1), len(s.Lines)))}
 		if n := s.end() - max(end, s.First-1); uint64(len(t.Records)) != n {
 			panic(fmt.Sprintf("%s: what was acknowledged beyond a declared end is kept as tail: %v has %d records beyond %d, and %d are kept", m.Name, s.Shard, n, end, len(t.Records)))
 		}
@@ -172,7 +179,7 @@ func (m *machine) uphold(env nodes.Env, s *shard) {
 // close seals a shard of which all is here that the last promotion has declared; its children are those on the lineage, or
 // its successor.
 func (m *machine) close(env nodes.Env, s *shard) {
-	r := m.regimes[s.home]
+	r := m.regime(s.home)
 	d := r.stretch(s.Shard)
 	if d == nil || s.Sealed || s.end() < d.End {
 		return
@@ -223,9 +230,7 @@ func (m *machine) remove(s *shard) {
 func (s *shard) cut(end uint64) {
 	s.Lines = slices.Clone(s.Lines[:max(end+1, s.First)-s.First])
 	s.producers = cloned(s.base)
-	for i := range s.Lines {
-		recognize(s.producers, s.Shard, &s.Lines[i])
-	}
+	recognize(s.producers, s.Shard, s.Lines)
 	for _, c := range s.groups {
 		c.Seq = min(c.Seq, s.end())
 	}
@@ -234,22 +239,28 @@ func (s *shard) cut(end uint64) {
 	}
 }
 
-// recognize adds a line to what is remembered of producers.
-func recognize(producers map[string]*producer, in Shard, l *line) {
-	p := producers[l.Producer]
-	if p == nil {
-		p = &producer{Name: l.Producer}
-		producers[l.Producer] = p
+// recognize adds lines to what is remembered of producers.
+func recognize(producers map[string]*producer, in Shard, lines []line) {
+	var p *producer
+	for i := range lines {
+		l := &lines[i]
+		if p == nil || p.Name != l.Producer {
+			p = producers[l.Producer]
+		}
+		if p == nil {
+			p = &producer{Name: l.Producer}
+			producers[l.Producer] = p
+		}
+		p.At = max(p.At, l.At)
+		p.checkHeard(l.At)
+		p.grow(run{l.Number, 1, in, l.Seq})
 	}
-	p.At = max(p.At, l.At)
-	p.checkHeard(l.At)
-	p.grow(run{l.Number, 1, in, l.Seq})
 }
 
 func cloned(producers map[string]*producer) map[string]*producer {
 	all := make(map[string]*producer, len(producers))
 	for name, p := range producers {
-		all[name] = &producer{p.Name, p.Last, p.Floor, slices.Clone(p.Runs), slices.Clone(p.Since), p.At}
+		all[name] = p.clone()
 	}
 	return all
 }

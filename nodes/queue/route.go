@@ -220,15 +220,16 @@ func (n *node) describe(env nodes.Env, from nodes.ID, b Describe) {
 	}
 	n.askAll(env, n.region, b, func(env nodes.Env, answers []any) {
 		var d Described
+		var shards [GroupsPerRegion][]State
 		for i, answer := range answers {
 			part, ok := answer.(Described)
 			if !ok || i > 0 && part.Generation != d.Generation {
 				env.Send(from, NotNow{Why: "not all groups of the region answer alike"})
 				return
 			}
-			part.Shards = append(d.Shards, part.Shards...)
-			d = part
+			d, shards[i] = part, part.Shards
 		}
+		d.Shards = slices.Concat(shards[:]...)
 		slices.SortFunc(d.Shards, func(a, b State) int { return a.Shard.compare(b.Shard) })
 		env.Send(from, d)
 	})

@@ -86,12 +86,12 @@ func (n told) state() map[string]string {
 				}
 			case s.Merging != nil:
 				says = fmt.Sprintf("to become %s with %s in %d", s.Merging.Child, s.Merging.Right.Shard, s.Merging.Right.Number)
-			case m.regimes[s.home].Region != m.Region && s.end() == 0 && s.Epoch == 1:
+			case m.regime(s.home).Region != m.Region && s.end() == 0 && s.Epoch == 1:
 				continue
-			case m.regimes[s.home].Region != m.Region:
+			case m.regime(s.home).Region != m.Region:
 				says = fmt.Sprintf("a copy to %d", s.end())
 			}
-			if r := m.regimes[s.home]; s.Sealed && r.Region != m.Region {
+			if r := m.regime(s.home); s.Sealed && r.Region != m.Region {
 				says = "a copy " + says
 			}
 			now[m.Name+" has "+s.Shard.String()] = says

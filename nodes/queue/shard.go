@@ -30,7 +30,7 @@ type shard struct {
 	Lines     []line
 	base      map[string]*producer // as they were before First
 	producers map[string]*producer
-	groups    map[string]*cursor
+	groups    cursors
 	Copied    uint64 // up to here all other regions have it, as far as the log knows
 	touched   uint64 // index of the last entry that changed anything but lines
 
@@ -53,6 +53,21 @@ type producer struct {
 	Runs  []run   // the last sends, by Number
 	Since numbers // all that came since the first promotion
 	At    int64   // the machine's clock when it last sent
+}
+
+// clone returns a producer that remembers the same. The two share their runs until one of them changes: a shard inherits all
+// producers, and most of them never send to it.
+func (p *producer) clone() *producer {
+	p.Runs = slices.Clip(p.Runs)
+	return &producer{p.Name, p.Last, p.Floor, p.Runs, slices.Clone(p.Since), p.At}
+}
+
+// own returns the runs, to be changed. Those that may be shared have no room to spare, and are copied.
+func (p *producer) own() []run {
+	if len(p.Runs) == cap(p.Runs) {
+		p.Runs = append(make([]run, 0, len(p.Runs)*5/4+4), p.Runs...)
+	}
+	return p.Runs
 }
 
 // A run is a send that was taken: so many numbers from Number on have places from Seq on, in this shard or in a parent.
@@ -102,9 +117,7 @@ func (s *shard) drop(first uint64) {
 	if n <= 0 {
 		return
 	}
-	for i := range s.Lines[:n] {
-		recognize(s.base, s.Shard, &s.Lines[i])
-	}
+	recognize(s.base, s.Shard, s.Lines[:n])
 	s.Before = s.Lines[n-1].Sum
 	if s.Lines = s.Lines[n:]; len(s.Lines) == 0 {
 		s.Lines = nil // or the old ones would be kept in memory; else they are until the list grows next
@@ -157,6 +170,9 @@ func (s *shard) remember(name string, r run, at int64) {
 // forget forgets producers that have sent nothing since: who is silent for so long and asks again is somebody else. Those
 // who sent since a promotion are kept, since what a tail holds of theirs may be sent again at any time.
 func (s *shard) forget(since int64) {
+	if since < 0 {
+		return // the clock has not run for so long
+	}
 	old := func(_ string, p *producer) bool { return p.At < since && p.Since == nil }
 	maps.DeleteFunc(s.base, old)
 	maps.DeleteFunc(s.producers, old)
@@ -175,7 +191,7 @@ func (p *producer) grow(r run) {
 	at, _ := p.find(r.Number)
 	if at > 0 {
 		if b := &p.Runs[at-1]; b.Shard == r.Shard && b.Number+b.Count == r.Number && b.Seq+b.Count == r.Seq {
-			b.Count++
+			p.own()[at-1].Count++
 			p.taken(r)
 			return
 		}
@@ -200,11 +216,7 @@ func (p *producer) take(r run) {
 		return // both parents of a merge had it from theirs
 	}
 	p.taken(r)
-	if at == len(p.Runs) {
-		p.Runs = append(p.Runs, r)
-	} else {
-		p.Runs = slices.Insert(p.Runs, at, r)
-	}
+	p.Runs = slices.Insert(p.own(), at, r)
 	p.checkRuns(at)
 	for len(p.Runs) > Window {
 		p.Floor = max(p.Floor, p.Runs[0].Number+p.Runs[0].Count-1)
@@ -216,9 +228,8 @@ func (p *producer) take(r run) {
 func (s *shard) inherit(from *producer, at int64) {
 	p := s.producers[from.Name]
 	if p == nil { // as is nearly always so
-		p = new(producer)
-		*p = *from
-		p.Runs, p.Since, p.At = slices.Clone(from.Runs), slices.Clone(from.Since), at
+		p = from.clone()
+		p.At = at
 		s.producers[from.Name] = p
 		return
 	}

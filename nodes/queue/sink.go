@@ -1,7 +1,6 @@
 package queue
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"sort"
@@ -15,36 +14,27 @@ import (
 // have delivered what nobody copied, and its successor delivers that again; the two are one row when they meet, since a
 // row is known by its name.
 type sink struct {
-	names  []string          // in the order in which they came here
-	counts map[string]uint64 // how often each took effect
-	read   map[string]uint64 // by region: how many of its names are here
+	names pack.Names        // in the order in which they came here
+	again map[string]uint64 // how often one took effect after the first time, which takes a mistake
+	read  map[string]uint64 // by region: how many of its names are here
 
 	sorted []string // the names, in order; made anew when there are more
 }
 
-func newSink() *sink { return &sink{counts: map[string]uint64{}, read: map[string]uint64{}} }
+func newSink() *sink { return &sink{again: map[string]uint64{}, read: map[string]uint64{}} }
 
 // deliver lets names take effect that had none, and says how many those were.
 func (s *sink) deliver(names []string, bug string) (fresh int) {
 	for _, name := range names {
-		if s.counts[name] > 0 {
+		if !s.names.Add(name) {
 			if bug == sinkNotIdempotent {
-				s.counts[name]++
+				s.again[name]++
 			}
 			continue
 		}
-		s.add(name, 1)
 		fresh++
 	}
 	return fresh
-}
-
-func (s *sink) add(name string, count uint64) {
-	s.names = append(s.names, name)
-	s.counts[name] = count
-	if len(s.names) != len(s.counts) {
-		panic(fmt.Sprintf("a name takes effect once: %s is the %d. of %d names", name, len(s.names), len(s.counts)))
-	}
 }
 
 // merge takes in what another region has from the place after after on, unless something before is missing here.
@@ -54,23 +44,21 @@ func (s *sink) merge(region string, after uint64, names []string) {
 		return
 	}
 	for _, name := range names[have-after:] {
-		if s.counts[name] == 0 {
-			s.add(name, 1)
-		}
+		s.names.Add(name)
 	}
 	s.read[region] = after + uint64(len(names))
 }
 
 // effects returns up to max names after a name, in order, and how often each took effect.
 func (s *sink) effects(after string, max int) Effected {
-	if len(s.sorted) != len(s.names) {
-		s.sorted = slices.Sorted(slices.Values(s.names))
+	if len(s.sorted) != len(s.names.All()) {
+		s.sorted = slices.Sorted(slices.Values(s.names.All()))
 	}
 	from := sort.Search(len(s.sorted), func(i int) bool { return s.sorted[i] > after })
 	to := min(len(s.sorted), from+max)
 	e := Effected{Names: s.sorted[from:to:to], More: to < len(s.sorted)}
 	for _, name := range e.Names {
-		e.Counts = append(e.Counts, s.counts[name])
+		e.Counts = append(e.Counts, 1+s.again[name])
 	}
 	return e
 }
@@ -79,11 +67,13 @@ func (s *sink) pack(p *pack.Pack) {
 	if p.Reading() {
 		*s = *newSink()
 	}
-	pack.List(p, &s.names, func(v *string, p *pack.Pack) { p.Text(v) })
-	for _, name := range s.names {
-		n := s.counts[name]
+	s.names.Pack(p)
+	for _, name := range s.names.All() {
+		n := 1 + s.again[name]
 		p.Number(&n)
-		s.counts[name] = n
+		if n != 1 {
+			s.again[name] = n - 1
+		}
 	}
 	regions := slices.Sorted(maps.Keys(s.read))
 	pack.List(p, &regions, func(v *string, p *pack.Pack) { p.Text(v) })
@@ -119,7 +109,7 @@ func (c *deliver) apply(_ nodes.Env, m *machine) any {
 
 // effects shows what took effect, if the keyspace is served here.
 func (m *machine) effects(b Effects) any {
-	if m.regimes[b.Home].Region != m.Region {
+	if m.regime(b.Home).Region != m.Region {
 		return Elsewhere{}
 	}
 	return m.sinks[b.Home].effects(b.After, limited(b.Max))

@@ -33,10 +33,10 @@ func TestSinksThatMeetHaveOneRowOfEachName(t *testing.T) {
 	a, b := newSink(), newSink()
 	a.deliver([]string{"x", "y"}, "")
 	b.deliver([]string{"y", "z"}, "")
-	b.merge("A", 0, a.names)
-	b.merge("A", 0, a.names)       // once more, late
+	b.merge("A", 0, a.names.All())
+	b.merge("A", 0, a.names.All()) // once more, late
 	b.merge("A", 3, []string{"w"}) // beyond a hole
-	a.merge("B", 0, b.names)
+	a.merge("B", 0, b.names.All())
 	for _, s := range []*sink{a, b} {
 		if e := s.effects("", 10); fmt.Sprint(e.Names, e.Counts) != "[x y z] [1 1 1]" {
 			t.Errorf("the rows are %v", e)

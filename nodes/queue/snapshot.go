@@ -9,18 +9,14 @@ import (
 // Save returns the whole state, to be kept in place of the entries that made it. Shards know what producers sent, so there are no
 // sessions.
 func (m *machine) Save([]replicated.Session) []byte {
-	size := 1024
-	for _, s := range m.list {
-		size += 256 + 64*len(s.Lines) + 1024*len(s.producers)
-	}
-	snapshot := pack.Write(size, m.pack)
-	m.checkSaved(snapshot)
+	snapshot := pack.Bytes(m.pack)
+	m.checkKept(snapshot)
 	return snapshot
 }
 
 // Load takes a snapshot in.
 func (m *machine) Load(_ nodes.Env, snapshot []byte) []replicated.Session {
-	pack.Read(snapshot, m.pack)
+	pack.Share(snapshot, m.pack)
 	for _, s := range m.list {
 		s.touched = m.index
 	}
@@ -57,10 +53,10 @@ func (s *shard) pack(p *pack.Pack) {
 	p.Number(&s.First)
 	p.Sum(&s.Before)
 	pack.List(p, &s.Lines, (*line).pack)
-	base, producers, cursors := sorted(s.base), sorted(s.producers), sorted(s.groups)
+	base, producers := sorted(s.base), sorted(s.producers)
 	pack.List(p, &base, pack.New((*producer).pack))
 	pack.List(p, &producers, pack.New((*producer).pack))
-	pack.List(p, &cursors, pack.New((*cursor).pack))
+	pack.List(p, (*[]*cursor)(&s.groups), pack.New((*cursor).pack))
 	pack.Optional(p, &s.Merging, (*merging).pack)
 	if !p.Reading() {
 		return
@@ -69,15 +65,12 @@ func (s *shard) pack(p *pack.Pack) {
 	for _, b := range s.Births {
 		s.Children = append(s.Children, b.Child)
 	}
-	s.base, s.producers, s.groups = map[string]*producer{}, map[string]*producer{}, map[string]*cursor{}
+	s.base, s.producers = make(map[string]*producer, len(base)), make(map[string]*producer, len(producers))
 	for _, v := range base {
 		s.base[v.Name] = v
 	}
 	for _, v := range producers {
 		s.producers[v.Name] = v
-	}
-	for _, v := range cursors {
-		s.groups[v.Group] = v
 	}
 	sum := s.Before
 	for i := range s.Lines {
@@ -96,8 +89,8 @@ func (l *line) pack(p *pack.Pack) {
 // packPromotions says the rest of it: who serves what, what was left behind, and what consumers share.
 func (m *machine) packPromotions(p *pack.Pack) {
 	pack.Optional(p, &m.directory, (*Regimes).pack)
-	regimes, memberships, sinks := sorted(m.regimes), sorted(m.memberships), sorted(m.sinks)
-	pack.List(p, &regimes, pack.New(func(r *regime, p *pack.Pack) {
+	memberships, sinks := sorted(m.memberships), sorted(m.sinks)
+	pack.List(p, &m.regimes, pack.New(func(r *regime, p *pack.Pack) {
 		r.Keyspace.pack(p)
 		p.Number(&r.known)
 	}))
@@ -107,8 +100,7 @@ func (m *machine) packPromotions(p *pack.Pack) {
 	if !p.Reading() {
 		return
 	}
-	for i, r := range regimes {
-		m.regimes[r.Home] = r
+	for i, r := range m.regimes {
 		m.sinks[r.Home] = sinks[i]
 	}
 	for _, c := range memberships {

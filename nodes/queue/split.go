@@ -72,7 +72,7 @@ func (c *seal) pack(p *pack.Pack) {
 
 func (c *seal) apply(env nodes.Env, m *machine) any {
 	s := m.shards[c.Shard]
-	if s == nil || s.Sealed || s.Merging != nil || m.regimes[s.home].Region != m.Region {
+	if s == nil || s.Sealed || s.Merging != nil || m.regime(s.home).Region != m.Region {
 		return NotYet{Why: "the shard is sealed, or to be merged"}
 	}
 	m.end(env, s, c.Births)
@@ -98,7 +98,7 @@ func (m *machine) end(env nodes.Env, s *shard, births []birth) {
 		children = append(children, b.Child.Shard)
 	}
 	m.sort()
-	if s.Own || m.regimes[s.home].Region == m.Region {
+	if s.Own || m.regime(s.home).Region == m.Region {
 		env.Emit(Sealed{m.Name, s.Shard, s.end(), children})
 	}
 	m.prefix(env, s, s.end())
@@ -128,8 +128,8 @@ func (c *adopt) pack(p *pack.Pack) {
 // adoption is what a sealed shard hands over to a child. The result shares memory with the shard.
 func (m *machine) adoption(b birth, from *shard) *adopt {
 	return &adopt{
-		birth: b, Generation: m.regimes[from.home].Generation, From: from.Shard,
-		Producers: sorted(from.producers), Cursors: sorted(from.groups),
+		birth: b, Generation: m.regime(from.home).Generation, From: from.Shard,
+		Producers: sorted(from.producers), Cursors: from.groups,
 	}
 }
 
@@ -150,7 +150,7 @@ func (m *machine) adopt(env nodes.Env, c *adopt) bool {
 		m.remove(old)
 	}
 	s := newShard(c.Child.Shard)
-	r := m.regimes[s.home]
+	r := m.regime(s.home)
 	if r.Generation != c.Generation {
 		return false // from before a promotion, or behind one that has not come here
 	}
@@ -236,7 +236,7 @@ func (c *startMerge) pack(p *pack.Pack) {
 }
 
 func (c *startMerge) apply(env nodes.Env, m *machine) any {
-	if s := m.shards[c.Shard]; s != nil && !s.Sealed && s.Merging == nil && m.regimes[s.home].Region == m.Region {
+	if s := m.shards[c.Shard]; s != nil && !s.Sealed && s.Merging == nil && m.regime(s.home).Region == m.Region {
 		e := c.merging
 		s.Merging = &e
 		m.lead.askRight(env, s)
@@ -329,8 +329,12 @@ func (l *leader) handOver(env nodes.Env) {
 		return
 	}
 	for _, h := range l.m.handovers {
-		entry := encode(l.m.adoption(h.birth, l.m.shards[h.From]), 4096)
-		l.errand(env, "adopt "+h.Child.Shard.String(), h.Child.Number, Adopt{h.Child.Shard, entry}, func(env nodes.Env, l *leader, answer any) {
+		about := "adopt " + h.Child.Shard.String()
+		if !l.due(about) {
+			continue
+		}
+		entry := encode(l.m.adoption(h.birth, l.m.shards[h.From]))
+		l.errand(env, about, h.Child.Number, Adopt{h.Child.Shard, entry}, func(env nodes.Env, l *leader, answer any) {
 			if answer == (Done{}) {
 				l.offer(env, &handed{h.Child.Shard, h.From})
 			}
@@ -352,7 +356,7 @@ func (l *leader) adopt(env nodes.Env, a replicated.Asker, b Adopt) {
 // errand asks the leader of another group of this region, once at a time for each thing that it is about, and not again
 // for a while. then is called if there is an answer and this member still leads.
 func (l *leader) errand(env nodes.Env, about string, number int, body any, then func(env nodes.Env, l *leader, answer any)) {
-	if l.ticks < l.errands[about] {
+	if !l.due(about) {
 		return
 	}
 	l.checkErrand(about)
@@ -364,6 +368,9 @@ func (l *leader) errand(env nodes.Env, about string, number int, body any, then 
 		}
 	})
 }
+
+// due says whether another group may be asked about something now.
+func (l *leader) due(about string) bool { return l.ticks >= l.errands[about] }
 
 // merge sees to it that one shard has both sides of where two ranges meet.
 func (l *leader) merge(env nodes.Env, a replicated.Asker, b Merge) {

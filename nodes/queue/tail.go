@@ -146,7 +146,7 @@ func (n *node) tail(env nodes.Env, from nodes.ID, home string, done func(env nod
 
 // tailOf is the group's part of a tail.
 func (m *machine) tailOf(home string) TailHeld {
-	a := TailHeld{Generation: m.regimes[home].Generation}
+	a := TailHeld{Generation: m.regime(home).Generation}
 	for _, t := range m.tails {
 		if t.Shard.Home() == home {
 			a.Tail = append(a.Tail, t)
@@ -208,7 +208,7 @@ func (c *putBack) apply(env nodes.Env, m *machine) any {
 				continue
 			}
 			s.add(r, m.clock)
-			recognize(s.producers, s.Shard, &s.Lines[len(s.Lines)-1])
+			recognize(s.producers, s.Shard, s.Lines[len(s.Lines)-1:])
 			m.prefix(env, s, s.end())
 			m.lead.added(s, 1)
 		}

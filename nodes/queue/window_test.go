@@ -2,6 +2,7 @@ package queue
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"faultlab/nodes"
@@ -69,5 +70,25 @@ func TestARefusedCommitHoldsNothingBack(t *testing.T) {
 	}
 	if got := m.commit(nil, &commit{Shard: s.Shard, Group: "g"}); got != (Committed{}) || len(s.groups) != 1 {
 		t.Errorf("%v, and %d groups are waited for", got, len(s.groups))
+	}
+}
+
+func TestAProducerAndItsCloneChangeApart(t *testing.T) {
+	in := First("A")[0]
+	for name, change := range map[string]func(*producer){
+		"a send goes on":    func(p *producer) { p.grow(run{6, 1, in, 3}) },
+		"one comes last":    func(p *producer) { p.take(run{9, 1, in, 3}) },
+		"one comes between": func(p *producer) { p.take(run{3, 1, in, 3}) },
+	} {
+		for changed := range 2 {
+			p := &producer{Name: "p"}
+			p.take(run{1, 1, in, 1})
+			p.take(run{5, 1, in, 2})
+			before, both := slices.Clone(p.Runs), [2]*producer{p, p.clone()}
+			change(both[changed])
+			if slices.Equal(both[changed].Runs, before) || !slices.Equal(both[1-changed].Runs, before) {
+				t.Errorf("%s in number %d: they have %v and %v", name, changed, both[0].Runs, both[1].Runs)
+			}
+		}
 	}
 }

@@ -134,10 +134,10 @@ func (commands) Decode(entry []byte) []any {
 	return []any{c}
 }
 
-func (c *command) encode() []byte { return pack.Write(room, c.pack) }
+func (c *command) encode() []byte { return pack.Bytes(c.pack) }
 
 func decodeCommand(data []byte) *command {
 	c := new(command)
-	pack.Read(data, c.pack)
+	pack.Share(data, c.pack)
 	return c
 }

@@ -152,17 +152,10 @@ func (b *Block) pack(p *pack.Pack) {
 	p.Signed(&b.Time)
 }
 
-func (h *Hash) pack(p *pack.Pack) {
-	for i := range h {
-		p.Octet(&h[i])
-	}
-}
-
-// room is how many bytes are set aside at first for something of ours that is written: there is more if it takes more.
-const room = 256
+func (h *Hash) pack(p *pack.Pack) { p.Octets(h[:]) }
 
 // Canonical returns the bytes of an entry, whose leaf hash is SHA-256 of a zero octet and them (RFC 6962, 2.1).
-func (e *Entry) Canonical() []byte { return pack.Write(room, e.pack) }
+func (e *Entry) Canonical() []byte { return pack.Bytes(e.pack) }
 
 // ParseEntry is the inverse of Canonical. It panics at bytes that are none.
 func ParseEntry(data []byte) *Entry {
@@ -172,7 +165,7 @@ func ParseEntry(data []byte) *Entry {
 }
 
 // Canonical returns the bytes of a block.
-func (b *Block) Canonical() []byte { return pack.Write(room, b.pack) }
+func (b *Block) Canonical() []byte { return pack.Bytes(b.pack) }
 
 // Hash returns the hash of a block: SHA-256 of an octet 2 and its bytes.
 func (b *Block) Hash() Hash { return blockHash(b.Canonical()) }
@@ -184,7 +177,7 @@ func (b *Pay) BodyHash() Hash {
 	if b.Quote != nil {
 		quote = b.Quote.ID
 	}
-	return sha256.Sum256(pack.Write(room, func(p *pack.Pack) {
+	return sha256.Sum256(pack.Bytes(func(p *pack.Pack) {
 		p.Text(&what)
 		p.Text(&b.Client)
 		p.Text(&b.Key)
@@ -200,7 +193,7 @@ func (b *Pay) BodyHash() Hash {
 // BodyHash is SHA-256 of "reverse", Client, Key and Payment.
 func (b *Reverse) BodyHash() Hash {
 	what := "reverse"
-	return sha256.Sum256(pack.Write(room, func(p *pack.Pack) {
+	return sha256.Sum256(pack.Bytes(func(p *pack.Pack) {
 		p.Text(&what)
 		p.Text(&b.Client)
 		p.Text(&b.Key)
@@ -211,7 +204,7 @@ func (b *Reverse) BodyHash() Hash {
 // HeadBytes are what a node signs in a head: the string "settlement head", then all fields before Sig in order.
 func HeadBytes(h *Head) []byte {
 	what := "settlement head"
-	return pack.Write(room, func(p *pack.Pack) {
+	return pack.Bytes(func(p *pack.Pack) {
 		p.Text(&what)
 		p.Text(&h.Shard)
 		p.Number(&h.Size)
@@ -226,7 +219,7 @@ func HeadBytes(h *Head) []byte {
 func QuoteBytes(q *Quote) []byte {
 	what, plain := "settlement quote", *q
 	plain.Sig = nil
-	return pack.Write(room, func(p *pack.Pack) {
+	return pack.Bytes(func(p *pack.Pack) {
 		p.Text(&what)
 		plain.pack(p) // ends with the length of no signature
 	})
@@ -235,7 +228,7 @@ func QuoteBytes(q *Quote) []byte {
 // BlockSigBytes are what a node signs of a block that it stores: the string "settlement block", then the block's bytes.
 func BlockSigBytes(b *Block) []byte {
 	what := "settlement block"
-	return pack.Write(room, func(p *pack.Pack) {
+	return pack.Bytes(func(p *pack.Pack) {
 		p.Text(&what)
 		b.pack(p)
 	})

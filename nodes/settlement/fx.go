@@ -1,7 +1,6 @@
 package settlement
 
 import (
-	"crypto/ed25519"
 	"fmt"
 	"time"
 
@@ -17,6 +16,7 @@ const (
 
 // An engine gives quotes. What it knows is lost when it dies, and made anew: it keeps no promise but its signature.
 type engine struct {
+	signer
 	rates   map[string]int64 // by "EUR/USD", times RateUnit
 	age     int              // times that the source has not answered
 	be      string
@@ -84,7 +84,7 @@ func (e *engine) price(env nodes.Env, from nodes.ID, b PriceQuote) {
 			ID: fmt.Sprintf("q%x.%d", e.life, e.issued), Client: b.Client, From: b.From, To: b.To, Rate: rate,
 			Issued: now, Until: now + int64(QuoteFor),
 		}
-		q.Sig = ed25519.Sign(keyOf(env.ID()), QuoteBytes(&q))
+		q.Sig = e.sign(env, QuoteBytes(&q))
 		env.Emit(Issued{q})
 		p.Quote = &q
 	}

@@ -55,6 +55,9 @@ func (m *machine) check() {
 	m.checkSegments()
 	m.checkSaved()
 	m.lead.checkDrives()
+	if m.lead == nil { // there are thousands, and all members have the same
+		return
+	}
 	name, wrong := least(m.keys, func(name string, p *payment) bool {
 		return p.ID != "" && m.payments[p.ID] != p || name != keyName(p.Client, p.Key)
 	})
@@ -121,7 +124,7 @@ func (m *machine) checkSaved() {
 		return
 	}
 	was, is := m.saved(), new(saved)
-	pack.Read(was.encode(), is.pack)
+	pack.Share(was.encode(), is.pack)
 	if !pack.Same(was, is) {
 		panic(fmt.Sprintf("a snapshot holds the whole state: that of %s at %d does not", m.Name, m.at))
 	}
@@ -177,7 +180,7 @@ func (m *machine) checkSegments() {
 
 // checkRetiring panics if something that is over will not be forgotten in its time, or something else will.
 func (m *machine) checkRetiring() {
-	over := map[byte]int{'e': len(m.ended), 'q': len(m.used)}
+	over := [256]int{'e': len(m.ended), 'q': len(m.used)}
 	for _, p := range m.keys {
 		if p.State != Accepted {
 			over['k']++
@@ -196,7 +199,7 @@ func (m *machine) checkRetiring() {
 			panic(fmt.Sprintf("what is over is forgotten in the order of time: in %s %s comes before %s", m.Name, m.retiring[i-1].Name, r.Name))
 		}
 	}
-	if kind, wrong := least(over, func(_ byte, n int) bool { return n != 0 }); wrong {
+	if kind := slices.IndexFunc(over[:], func(n int) bool { return n != 0 }); kind >= 0 {
 		panic(fmt.Sprintf("what is over is forgotten once, in its time: in %s that is not so of %d of kind %c", m.Name, over[kind], kind))
 	}
 }

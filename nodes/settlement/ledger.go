@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -16,18 +17,18 @@ import (
 // entries themselves on disk, which may be damaged or missing; see scrub.go. Nothing is served off the disk that does
 // not hash to what the tree says.
 type ledger struct {
+	signer
 	shard    string
 	bug      string
 	tree     tree
 	blocks   []sealed // all, in order
 	written  uint64   // blocks on disk
 	segments []*segment
-	base     uint64             // entries below are compacted
-	opening  []SavedBalance     // that they left
-	cursor   uint64             // the segment to be scrubbed next
-	scanned  uint64             // entries read since the last round
-	key      ed25519.PrivateKey // see sign
-	ill      bool               // the consensus log is damaged, and that was told
+	base     uint64         // entries below are compacted
+	opening  []SavedBalance // that they left
+	cursor   uint64         // the segment to be scrubbed next
+	scanned  uint64         // entries read since the last round
+	ill      bool           // the consensus log is damaged, and that was told
 }
 
 // A sealed is what is known of a block, whose root the tree tells.
@@ -59,7 +60,9 @@ func (l *ledger) log(env nodes.Env, segment uint64) nodes.Log {
 	return env.Disk().Log(l.segmentLog(segment))
 }
 
-func (l *ledger) segmentLog(segment uint64) string { return fmt.Sprint(l.shard, ".", segment) }
+func (l *ledger) segmentLog(segment uint64) string {
+	return l.shard + "." + strconv.FormatUint(segment, 10)
+}
 
 func (l *ledger) segment(n uint64) *segment {
 	for uint64(len(l.segments)) <= n {
@@ -174,12 +177,14 @@ func (l *ledger) head(env nodes.Env, size uint64) (Head, error) {
 	return h, nil
 }
 
-// sign signs with the node's key, which takes as long to make as a signature.
-func (l *ledger) sign(env nodes.Env, what []byte) []byte {
-	if l.key == nil {
-		l.key = keyOf(env.ID())
+// A signer keeps its node's key, which takes as long to make as a signature.
+type signer struct{ key ed25519.PrivateKey }
+
+func (s *signer) sign(env nodes.Env, what []byte) []byte {
+	if s.key == nil {
+		s.key = keyOf(env.ID())
 	}
-	return ed25519.Sign(l.key, what)
+	return ed25519.Sign(s.key, what)
 }
 
 func keyOf(id nodes.ID) ed25519.PrivateKey {
@@ -215,7 +220,7 @@ func packBytes(b *[]byte, p *pack.Pack) {
 
 // rewrite replaces a segment on disk.
 func (l *ledger) rewrite(env nodes.Env, n uint64, entries [][]byte, leaves []tlog.Hash) {
-	data := pack.Write(room+room*len(entries)+len(Hash{})*len(leaves), func(p *pack.Pack) {
+	data := pack.Bytes(func(p *pack.Pack) {
 		kind := byte(snapEntries)
 		if leaves != nil {
 			kind = snapLeaves
@@ -298,7 +303,7 @@ func (l *ledger) compact(env nodes.Env, base uint64, opening []SavedBalance) {
 // writeBase puts on disk what the log below its base came to, for whoever has only the files. The node reads it in its
 // snapshots.
 func (l *ledger) writeBase(env nodes.Env) {
-	data := pack.Write(room+len(Hash{})*len(l.opening), func(p *pack.Pack) {
+	data := pack.Bytes(func(p *pack.Pack) {
 		p.Number(&l.base)
 		pack.List(p, &l.opening, (*SavedBalance).pack)
 	})

@@ -43,7 +43,7 @@ type savedWindow struct {
 // Save returns the whole state but the entries. A payment has its key, so there are no sessions.
 func (m *machine) Save([]replicated.Session) []byte { return m.saved().encode() }
 
-func (s *saved) encode() []byte { return pack.Write(room+room*len(s.Payments), s.pack) }
+func (s *saved) encode() []byte { return pack.Bytes(s.pack) }
 
 func (m *machine) saved() *saved {
 	s := &saved{
