@@ -17,6 +17,9 @@ import (
 
 // doSet does many runs, keeps those that are worth it and prints what they came to.
 func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlags, st store, known covered) error {
+	if len(o.Program) == 0 {
+		defer pace()()
+	}
 	bar := a.bar(f.output.quiet)
 	keep := func(run *labs.Run) (string, error) {
 		if f.keep != "all" && run.Verdict == history.Pass {
