@@ -162,9 +162,25 @@ func (b *breaks) Receive(env nodes.Env, m nodes.Message) {
 	b.Node.Receive(env, m)
 }
 
-func TestTheMarksAreRead(t *testing.T) {
-	marks, err := readMarks("../..", "cmd/mutants/harmless/*.txt")
+func TestEachMarkFitsAPlace(t *testing.T) {
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	marks, err := readMarks(root, "cmd/mutants/harmless/*.txt")
 	if err != nil || len(marks) == 0 {
-		t.Errorf("%d marks, %v", len(marks), err)
+		t.Fatalf("%d marks, %v", len(marks), err)
+	}
+	folders := []string{beneath}
+	for _, d := range designs {
+		folders = append(folders, d.folder)
+	}
+	c, err := load(t.Context(), root, folders)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, stale := fit(marks, c.places)
+	for _, m := range stale {
+		t.Errorf("%s: no code is like this any more: %s", m.at, m.place)
 	}
 }

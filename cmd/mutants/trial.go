@@ -24,7 +24,7 @@ const trialWord = "trial"
 
 // do runs the seeds of a trial as lab run --seeds would, and keeps nothing.
 func do(all []labs.Lab, t mutant.Trial, say func(mutant.Result)) error {
-	debug.SetGCPercent(400) // as cmd.Main has it
+	debug.SetGCPercent(200)
 	i := slices.IndexFunc(all, func(l labs.Lab) bool { return l.Name == t.Lab })
 	lab := all[i]
 	codec, err := wire.New(append(slices.Clip(lab.System.Bodies), wire.Error{})...)
@@ -33,8 +33,15 @@ func do(all []labs.Lab, t mutant.Trial, say func(mutant.Result)) error {
 	}
 	o := labs.Options{
 		Seed: t.Seed, Time: t.Time, Nemesis: t.Nemesis, On: "sim",
-		Start: func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
-		Tick:  func(time.Duration, time.Duration, int) { mutant.Tick() },
+		Brief: true,
+		Start: func(s nodes.Spec) (labs.Cluster, error) {
+			c, err := sim.Start(s)
+			if t.Mutant == 0 {
+				return c, err
+			}
+			return brittle{c, func(b *nodes.Broken) { say(mutant.Result{Seed: s.Seed, Node: true, Reason: b.Error()}) }}, err
+		},
+		Tick: func(time.Duration, time.Duration, int) { mutant.Tick() },
 	}
 	_, err = labs.DoSet(context.Background(), lab, o, t.Seeds, func(run *labs.Run) (string, error) {
 		r, err := sum(run, codec)
@@ -45,6 +52,20 @@ func do(all []labs.Lab, t mutant.Trial, say func(mutant.Result)) error {
 	}, nil)
 	if crash := (*labs.Crash)(nil); errors.As(err, &crash) {
 		return fmt.Errorf("%w, at %s", err, where(crash.Stack))
+	}
+	return err
+}
+
+// A brittle cluster tells at once of a node that broke: its run fails whatever follows, so nobody need wait for that.
+type brittle struct {
+	*sim.Cluster
+	broke func(*nodes.Broken)
+}
+
+func (c brittle) Run(until time.Duration) error {
+	err := c.Cluster.Run(until)
+	if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
+		c.broke(broken)
 	}
 	return err
 }
