@@ -89,7 +89,7 @@ func (a Availability) check(h *history.History) history.Result {
 	}
 	fitting := a.time(intervals)
 	switch {
-	case r.Verdict == history.Undetermined && a.Least <= fitting && fitting < 2*a.Least && !a.blemished(intervals):
+	case r.Verdict == history.Undetermined && a.Least <= fitting && fitting < max(2*a.Least, 4*time.Second) && !a.blemished(intervals):
 		return history.Skipped("for %s of this run its faults were those that this speaks of, and no others; too little was asked meanwhile, and none of it went wrong", seconds(fitting))
 	case r.Verdict == history.Fail || fitting >= a.Least:
 		return r

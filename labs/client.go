@@ -219,6 +219,10 @@ func (c *client) answered(reply any, ok bool) {
 		c.e.cluster.After(pause, c.next)
 		return
 	}
+	if c.reading && c.asked.Rest > 0 {
+		c.e.cluster.After(c.asked.Rest, c.next)
+		return
+	}
 	c.proceed()
 }
 

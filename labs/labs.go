@@ -172,6 +172,7 @@ type Request struct {
 	To       []nodes.ID    // members to try, one after another, within the deadline
 	Wait     time.Duration // how long to wait for one of them before the next is tried with the same body; 0: the whole deadline
 	Deadline time.Duration // when the client gives up and the outcome is unknown; 0: one second
+	Rest     time.Duration // after a final read that succeeded, before the next one: for a client that waits for something to change
 }
 
 // A Client is one client for the whole run, through all identities that it takes on.

@@ -134,10 +134,10 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Checker:   checker.Func(j.caused),
 		}, {
 			ID: "O17", Name: "orders-are-done", Since: 1,
-			Statement: "When nothing has been wrong for 10 s, a leadership is handed over, members changed, a range moved, split or fenced and a log cut within 3 s after an administrator first asked for it; from 5 s on a range that moves in its region is without an owner for no longer than 200 ms; nothing is said to be done that is not.",
+			Statement: "When nothing has been wrong for 10 s, a leadership is handed over, members changed, a range moved, split or fenced and a log cut within 3 s after an administrator first asked for it; from 5 s on a range that moves in its region is without an owner for no longer than 200 ms; nothing is said to be done that is not. A range that is asked 1,100 times a second is split unasked, after 2 to 4.2 s and in the middle of its load, and a second later another group of its region has the upper part.",
 			Under:     everything,
 			Inside:    true,
-			Checker:   checker.Func(j.ordered),
+			Checker:   checker.All{checker.Func(j.ordered), checker.Func(j.cooled)},
 		}, {
 			ID: "O18", Name: "repairs-memory", Since: 1,
 			Statement: "If a bit changes in the memory of one replica, that is found within 128 entries of the log after what was changed is written again; from then on no client reads what it made of that, and within as many more the replica has the state of the others.",

@@ -290,6 +290,10 @@ func (j *judge) ordered(h *history.History) history.Result {
 		if fence, is := op.In.(mm.Fence); is && op.Phase == history.Recovery && op.Call > calm && op.Outcome != history.OK && h.End > op.Return {
 			return history.Refuted([]int{i}, "a fence of %s was asked for %.1f s after the last heal, and not granted", fence.Range, (op.Call - h.Healed).Seconds())
 		}
+		_, fence := op.In.(mm.Fence)
+		if _, fenced := op.Out.(mm.Fenced); op.Outcome == history.OK && fence != fenced {
+			return history.Refuted([]int{i}, "operation %d, %T, is answered with %T", i, op.In, op.Out)
+		}
 		if !byOperator(op) {
 			continue
 		}

@@ -24,6 +24,7 @@ const (
 	tableKind    = "t" // the journal of a table, a list
 	rowKind      = "u" // and its rows
 	memoryKind   = "m" // what the operator uses in calm: see operator.go
+	rushKind     = "y" // what is read to make a range hot: see rush.go
 
 	surviving      = "W1" // the range that survives the loss of a region
 	survivingGroup = "S1" // where it lives
@@ -34,6 +35,9 @@ const (
 	deposit   = 100 // in every account, at first
 	readMost  = 8   // retired keys read by one transaction
 	onceEvery = 5   // one of so many keys is used once, and never again
+
+	// In calm one of so many requests is on both ranges of its region: chance alone brings too few for O15 now and then.
+	togetherEvery = 80
 )
 
 func key(rng, kind string, n int) string { return fmt.Sprintf("%s/%s%d", rng, kind, n) }
@@ -79,6 +83,7 @@ type workload struct {
 	tables    []*pool // journals of tables: one in each region
 	banks     [][]string
 	funded    bool
+	drawn     int              // requests
 	set       map[string]int64 // by range, what was last asked to be put in its register
 	visits    map[string]int   // by region, how often its clients went to any range by itself
 	value     int64            // the last one appended or written: every value is unique in the run
@@ -90,6 +95,7 @@ type workload struct {
 
 	healed, now time.Duration // when the recovery phase began, and when the last operation returned
 	operator    operator
+	rush        rush
 }
 
 // A debt is what one client still has to read.
@@ -117,6 +123,9 @@ func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 		w.registers[rng.Name] = newPool(1, func(n int) []string { return []string{key(rng.Name, registerKind, n)} })
 	}
 	regions := t.Regions()
+	if r != nil && r.IntN(rushEvery) == 0 { // who only asks for the banks has no generator
+		w.rush.region = regions[r.IntN(len(regions))]
+	}
 	for i := range regions {
 		here, next := w.homes(regions[i]), w.homes(regions[(i+1)%len(regions)])
 		w.doctors = append(w.doctors,
@@ -176,7 +185,10 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	}
 	home := w.homes(c.Region)
 	here := home[c.Rand.IntN(len(home))]
+	w.drawn++
 	switch n := c.Rand.IntN(1000); {
+	case phase == history.Recovery && w.drawn%togetherEvery == 0:
+		return w.request(c, w.list(c.Rand, home[0], home[1])), true
 	case n < 3:
 		return w.fence(c), true
 	case n < 30:
@@ -382,6 +394,7 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if op.Phase == history.Recovery && w.healed == 0 {
 		w.healed = op.Call
 	}
+	w.rush.learn(op)
 	if byOperator(op) {
 		w.operator.learn(op)
 		return
@@ -499,5 +512,5 @@ func (w *workload) final(c *labs.Client, d *debt) (labs.Request, bool) {
 		d.last = keys
 		return w.request(c, look(keys)), true
 	}
-	return labs.Request{}, false
+	return w.rushing(c)
 }

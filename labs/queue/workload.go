@@ -26,7 +26,8 @@ const (
 	readMax    = 256
 	glimpsed   = 17 // records that a read asks for that one gateway is asked for alone
 	effectMax  = 500
-	finishMax  = 3000 // requests of a reader in the end: some ten seconds, if it goes on asking whether a copy is whole
+	finishMax  = 3000                   // requests of a reader in the end: some ten seconds, if it goes on asking whether a copy is whole
+	lookAgain  = 100 * time.Millisecond // between two such questions
 )
 
 // The two groups of consumers that every keyspace has.
@@ -41,9 +42,10 @@ const (
 type workload struct {
 	topology nodes.Topology
 	regions  []string
-	foreign  bool // somebody else made the nodes
-	resends  bool // in this run a tail is sent again
-	watched  bool // in this run operators have a keyspace taken over whose region is cut off
+	visited  map[view]bool // see unvisited
+	foreign  bool          // somebody else made the nodes
+	resends  bool          // in this run a tail is sent again
+	watched  bool          // in this run operators have a keyspace taken over whose region is cut off
 	phase    history.Phase
 	healed   time.Duration   // when the last fault was over
 	now      time.Duration   // when the last operation returned
@@ -85,7 +87,7 @@ type progress struct {
 
 func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	w := &workload{
-		topology: t, regions: t.Regions(), resends: r.IntN(5) > 0, watched: r.IntN(4) > 0, quiet: 1 + r.IntN(q.GroupsPerRegion-1),
+		topology: t, regions: t.Regions(), visited: map[view]bool{}, resends: r.IntN(5) > 0, watched: r.IntN(4) > 0, quiet: 1 + r.IntN(q.GroupsPerRegion-1),
 		operators: map[nodes.ID]*operator{}, moved: map[string]bool{}, sent: map[string]int{},
 		producers: map[nodes.ID]*producer{}, readers: map[nodes.ID]*reader{}, consumers: map[nodes.ID]*consumer{}, gateways: map[nodes.ID]nodes.ID{},
 		shards: map[view][]q.State{}, grew: map[q.Shard]time.Duration{}, busy: map[string]int{}, agreed: map[string][]q.State{}, said: map[view][]q.State{},
@@ -132,7 +134,11 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	if body == nil {
 		return labs.Request{}, false
 	}
-	return w.request(c, body), true
+	r := w.request(c, body)
+	if _, waits := body.(q.Describe); waits && w.rank(c) == 0 {
+		r.Rest = lookAgain
+	}
+	return r, true
 }
 
 // aloneAfter is how long after the last heal each client asks the nearest gateway alone: others hide what one cannot do.
@@ -317,6 +323,9 @@ func (p *producer) next(w *workload, c *labs.Client) any {
 	if away {
 		s.Home = w.other(c)
 	}
+	if home := w.unvisited(c.Region); home != "" {
+		s.Home, away = home, true
+	}
 	s.Key = key(s.Home, r.IntN(keys))
 	if w.phase == history.Recovery {
 		s.Key = w.thinned(s.Home, s.Key, r)
@@ -354,6 +363,9 @@ func (p *producer) next(w *workload, c *labs.Client) any {
 	}
 	for range n {
 		s.Values = append(s.Values, payload(r))
+	}
+	if w.phase == history.Recovery {
+		w.visited[view{c.Region, s.Home}] = w.now > w.healed+electedWithin
 	}
 	n = len(s.Values)
 	if p.first == nil && s.Values[0] == keepsake {
@@ -551,6 +563,7 @@ func (r *reader) finish(w *workload, c *labs.Client, rank int) any {
 			r.turn++
 			if home := regions[r.turn%len(regions)]; !w.alike(home, c.Region) {
 				r.last = q.Describe{Home: home}
+				r.asks += int(finishMax * lookAgain / (10 * time.Second))
 				return r.last
 			}
 		}
@@ -605,4 +618,15 @@ func (r *reader) done(w *workload, c *labs.Client, op *history.Op) {
 	case q.Gone:
 		r.at[in.Shard] = max(r.at[in.Shard], out.First-min(out.First, 1))
 	}
+}
+
+// unvisited is another region's keyspace to which the clients of a region have sent nothing since all had healed and elected;
+// "" if there is none. R1 needs a send to each, which chance alone leaves out in one run of some hundred.
+func (w *workload) unvisited(region string) string {
+	for _, home := range w.regions {
+		if w.phase == history.Recovery && w.now > w.healed+electedWithin && home != region && !w.visited[view{region, home}] {
+			return home
+		}
+	}
+	return ""
 }

@@ -12,7 +12,7 @@ import (
 // finish asks for what is asked in the end, each until it is answered: the state of what a payer paid last, with its
 // receipt; of the first payer of a region the balances there; of the second, what each replica says of each shard, and
 // of its disk; of the third, statements of accounts, the ledger's own too. The region's operator closes a window, compacts a
-// log, has a snapshot taken and hands a shard over and back, while somebody pays there; one of them plants a break and reconciles, twice. One payer looks
+// log, has a snapshot taken and hands a shard over and back, while somebody pays there; one of them plants a break and reconciles, each twice. One payer looks
 // at quotes while rates have no source.
 func (p *payer) finish(w *workload, c *labs.Client) (any, []nodes.ID) {
 	if p.asked++; p.asked > finalMax {
@@ -30,6 +30,8 @@ func (p *payer) finish(w *workload, c *labs.Client) (any, []nodes.ID) {
 	switch owed := p.owed.(type) {
 	case at:
 		return owed.body, []nodes.ID{owed.node}
+	case mended:
+		return s.Scrub{}, []nodes.ID{nodes.ID(owed)}
 	case until:
 		return owed.asked[p.asked%len(owed.asked)], w.gates(c)
 	}
@@ -93,6 +95,9 @@ func (p *payer) list(w *workload, c *labs.Client) {
 			if m, _ := w.topology.Member(id); m.Region != c.Region {
 				continue
 			}
+			if id == w.layout.ledger[0] && w.rank(c) == 1 {
+				p.last = append(p.last, w.flip(c, id)...)
+			}
 			p.last = append(p.last, at{id, s.Scrub{}})
 			for _, shard := range w.layout.shards {
 				p.last = append(p.last, at{id, s.GetHead{Shard: shard.name}})
@@ -133,7 +138,8 @@ func (p *payer) list(w *workload, c *labs.Client) {
 			p.last = append(p.last, s.Compact{Shard: first})
 		}
 		if c.Region == w.layout.regions[0] {
-			p.last = append(p.last, s.Plant{Shard: first, With: w.layout.shards[1].name, Currency: w.currency(first), Item: "the last slip", Amount: 1}, s.Reconcile{}, s.Reconcile{})
+			slip := s.Plant{Shard: first, With: w.layout.shards[1].name, Currency: w.currency(first), Item: "the last slip", Amount: 1}
+			p.last = append(p.last, slip, slip, s.Reconcile{}, s.Reconcile{})
 		}
 		voters := w.layout.shard(first).voters
 		p.last = append(p.last, s.Lead{Shard: first, Node: voters[1]}, s.GetBalance{Account: first + "/hot/" + w.currency(first)}, s.Lead{Shard: first, Node: voters[0]},

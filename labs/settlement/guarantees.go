@@ -155,6 +155,11 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Statement: "A shard's group has one leader in a term, and while no messages are late or lost, hardly a term passes without one: no more than three in a run, and one for each twenty that have one.",
 			Under:     everything, Inside: true,
 			Checker: checker.All{checker.Func(labs.OneLeader), checker.Func(labs.LedTerms)},
+		}, {
+			ID: "L25", Name: "changes-are-found", Since: 4,
+			Statement: "An entry and a block that are changed on the disk of a running replica, with checksums that are right, are found when it next reads them; in calm the entry is repaired from another replica within 3 s.",
+			Under:     everything, Inside: true,
+			Checker: check(j.flipsFound),
 		},
 	}, j.available()...)
 }

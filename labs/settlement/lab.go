@@ -28,7 +28,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  3,
+		Edition:  4,
 		Outcome:  outcome,
 
 		FailureIsFinal: true, // a payment has a key, under which it is done once; what was refused was refused for good

@@ -234,7 +234,7 @@ func (j *judge) tamperEvident(f *facts) history.Result {
 			if x.Log == fmt.Sprint(x.Shard, ".", x.Segment) {
 				open[segment{e.Node, x.Shard, x.Segment}] = true
 			}
-			if x.How != "missing" && !f.harmed(e) {
+			if x.How != "missing" && !f.harmed(e) && !(x.How == "changed" && f.flipped(e.Node, e.At)) {
 				return history.Refuted(nil, "%s found at %.3f s that entries from %d on of %s are %s: that is later than %v after its last boot from harm", e.Node, e.At.Seconds(), x.First, x.Shard, x.How, s.TScrub)
 			}
 		case s.Repaired:
@@ -256,7 +256,7 @@ func (j *judge) tamperEvident(f *facts) history.Result {
 		op := &f.h.Ops[i]
 		if out, ok := op.Out.(s.Scrubbed); ok && op.Phase == history.Final {
 			scrubbed++
-			if out.Damaged > 0 {
+			if out.Damaged > 0 && !f.flipped(op.Node, op.Return) {
 				return history.Refuted([]int{i}, "operation %d has %s read its disk again, and %d segments are damaged that it did not know of", i, out.Node, out.Damaged)
 			}
 		}

@@ -231,7 +231,7 @@ func misfit(in, out any) string {
 		}
 	case s.Done:
 		switch in.(type) {
-		case s.Plant, s.Compact, s.TakeSnapshot, s.Lead, s.Service:
+		case s.Plant, s.Compact, s.TakeSnapshot, s.Lead, s.Service, s.Flip:
 			return ""
 		}
 	default:
@@ -261,6 +261,9 @@ func (f *facts) outdated(op *history.Op) string {
 // refusable says whether the history has a cause for refusing what makes sense.
 func (j *judge) refusable(f *facts, seen *sights, op *history.Op) bool {
 	settled := op.Call >= f.h.Healed+restoreWithin
+	if anyNode(op.In) { // what is being repaired is not served
+		settled = settled && (!f.flipped(op.Node, op.Return) || f.flipped(op.Node, op.Call-mendedWithin))
+	}
 	unread := func(shard string) bool { log := f.book.Logs[shard]; return log == nil || log.First > 0 || log.Open }
 	switch in := op.In.(type) {
 	case s.Pay:
@@ -299,6 +302,8 @@ func (j *judge) refusable(f *facts, seen *sights, op *history.Op) bool {
 		}
 		_, told, _ := f.span(p)
 		return op.Call < told+caughtUp || p.Accepted.Index < seen.gone[p.Accepted.Shard]
+	case s.Flip:
+		return max(in.Back, s.BlockSize) >= seen.size(op, in.Shard) || len(f.h.Stalls) > 0
 	case s.GetHead:
 		return !settled || in.Size > seen.size(op, in.Shard)
 	case s.GetConsistency:

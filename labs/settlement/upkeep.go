@@ -21,6 +21,9 @@ func (j *judge) upkeep(f *facts) history.Result {
 	if r, bad := f.staleRates(); bad {
 		return r
 	}
+	if r, bad := f.sourceHeeded(); bad {
+		return r
+	}
 	if r, bad := f.longTails(); bad {
 		return r
 	}
@@ -66,6 +69,30 @@ func (f *facts) staleRates() (r history.Result, bad bool) {
 		if old[of] = true; len(old) > 1 {
 			return history.Refuted(nil, "%s quotes %d for %s to %s at %.3f s, as at %.3f s, and no rate has moved since: none is good for longer than %s",
 				e.Node, x.Quote.Rate, of.from, of.to, e.At.Seconds(), before.At.Seconds(), freshFor), true
+		}
+	}
+	return r, false
+}
+
+// sourceHeeded finds an engine that in the end quotes long after its source has fallen silent, or does not long after that is back.
+func (f *facts) sourceHeeded() (r history.Result, bad bool) {
+	var told *history.Op
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		switch in := op.In.(type) {
+		case s.Service:
+			if told != nil && told.Client != op.Client {
+				return r, false // several clients tell it how to be
+			}
+			told = op
+		case s.GetQuote:
+			if told == nil || told.Outcome != history.OK || op.Client != told.Client || op.Call < told.Return+freshFor || len(f.h.Stalls) > 0 {
+				continue
+			}
+			be := told.In.(s.Service).Be
+			if _, quoted := op.Out.(s.Quote); be == "down" && quoted || be == "up" && op.Outcome == history.Failed {
+				return history.Refuted([]int{told.Index, i}, "the source of rates has been %s for %s, and %s to %s is answered with %T", be, freshFor, in.From, in.To, op.Out), true
+			}
 		}
 	}
 	return r, false

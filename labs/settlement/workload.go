@@ -35,6 +35,7 @@ type workload struct {
 	joint     map[string]*owner // by shard: a name that several clients pay under
 	windows   map[string]uint64 // by region: the last that is known to be closed
 	items     int
+	foreign   bool
 	read      *reading
 	finishing map[nodes.ID]bool // clients that are not auditors and have last requests to make
 	begun     bool              // the final phase
@@ -79,7 +80,11 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 			w.finishing[c.ID] = false
 			return labs.Request{}, false
 		}
-		return labs.Request{Body: body, To: to, Wait: wait(body), Deadline: patience}, true
+		r := labs.Request{Body: body, To: to, Wait: wait(body), Deadline: patience}
+		if _, waits := p.owed.(mended); waits {
+			r.Rest = scrubAgain
+		}
+		return r, true
 	}
 	body := p.next(w, c)
 	to := w.gates(c)
@@ -324,7 +329,7 @@ func (p *payer) pay(w *workload, o *owner, r *rand.Rand) any {
 		case n < 24:
 			return fmt.Sprint("sanctioned", r.IntN(3))
 		case n < 25:
-			return "review"
+			return "reviewed"
 		}
 		return holders[r.IntN(len(holders))]
 	}
@@ -564,6 +569,10 @@ func (p *payer) done(w *workload, op *history.Op) {
 	_, passing := op.Out.(s.NotYet)
 	if u, ok := p.owed.(until); ok {
 		passing = u.refused != (op.Outcome == history.Failed)
+	}
+	if _, waits := p.owed.(mended); waits {
+		out, _ := op.Out.(s.Scrubbed)
+		passing = out.Missing > 0
 	}
 	if op.Outcome != history.Unknown && !passing {
 		p.owed = nil

@@ -131,6 +131,7 @@ func (l *leader) vote(env nodes.Env, c *command, v Vote) {
 		return
 	}
 	l.voted++
+	l.checkVote(c, v)
 	v.Range, v.Participant, v.ID, v.Attempt = c.Coordinator, l.name, c.ID, c.Attempt
 	env.Send(l.n().leaderOf(c.Coordinator), v)
 }
@@ -169,6 +170,7 @@ func (l *leader) onVote(env nodes.Env, v Vote) {
 			l.decideNow(env, d, command{Commit: true, Reply: Reply{Results: d.results}})
 		}
 	case v.Conflict && d.age < retryTicks:
+		l.checkRetry(d, v)
 		l.decideNow(env, d, command{Again: true, Parts: l.parties(d.r.Ops)})
 	default:
 		l.decideNow(env, d, command{Reply: Reply{Abort: v.Reason}})

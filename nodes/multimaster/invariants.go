@@ -21,6 +21,7 @@ const (
 
 // Holds looks at what is under way, and now and then at all there is.
 func (g *group) Holds() {
+	g.checkBusy()
 	if g.flipped || g.index%checkEvery > 0 {
 		return
 	}
@@ -200,15 +201,6 @@ func (p *pace) tick() { p.ticks++ }
 func (p *pace) asks(what string, patience int) {
 	if p.again++; p.again > 1+p.ticks/patience {
 		panic(fmt.Sprintf("who is silent has %d ticks to answer: %s was repeated %d times in %d", patience, what, p.again, p.ticks))
-	}
-}
-
-// checkWaiting panics if a query waits that could be answered.
-func (r *replica) checkWaiting() {
-	for _, q := range r.waiting {
-		if r.mark >= q.after() {
-			panic(fmt.Sprintf("a query waits no longer than for the watermark: one for %d does at %d", q.after(), r.mark))
-		}
 	}
 }
 

@@ -3,12 +3,16 @@ package multimaster
 import (
 	"fmt"
 	"slices"
+	"strings"
+
+	"faultlab/nodes"
+	"faultlab/nodes/replicated"
 )
 
 // What always holds of a leader, and of a range that changes hands: as in invariants.go.
 
 func (m *machine) broken(format string, values ...any) {
-	if m.bug == "" && !m.group.flipped {
+	if m.bug == "" && (m.group == nil || !m.group.flipped) {
 		panic(m.name + ": " + fmt.Sprintf(format, values...))
 	}
 }
@@ -74,6 +78,9 @@ func (l *leader) checkDriven(d *drive, before [4]int) {
 
 // checkDraining panics if a range gives out no locks for longer than it may.
 func (l *leader) checkDraining() {
+	if l.spreading < 0 {
+		l.broken("a range is offered for a while after it was split off a hot one, and not else")
+	}
 	if l.draining == 0 {
 		l.drained = 0
 		return
@@ -135,5 +142,75 @@ func (m *machine) checkAgain(r *record, c *command) {
 func (a *Aggregated) checkCount() {
 	if a.Count == 0 && a.Sum != 0 {
 		panic(fmt.Sprintf("what holds something is counted: integers come to %d, and there are none", a.Sum))
+	}
+}
+
+// checkBusy panics if a leader with a transaction in hand would get no tick.
+func (g *group) checkBusy() {
+	if g.lead == nil {
+		return
+	}
+	for _, name := range g.order {
+		if l := g.ranges[name].lead; l != nil && len(l.drives)+len(l.prepared) > 0 && !g.Busy() {
+			l.broken("a leader with work in hand is woken: this one is not")
+		}
+	}
+}
+
+// waiters are those at the leader of a group who wait for what one range would do, and all others.
+type waiters struct{ its, others int }
+
+func (m *machine) waiters(env nodes.Env) (n waiters) {
+	m.group.lead.Late(env, 0, func(name string, _ *replicated.Waiter) any {
+		if strings.HasPrefix(name, m.wait("")) && name != m.wait(moving) {
+			n.its++
+		} else {
+			n.others++
+		}
+		return nil
+	})
+	return n
+}
+
+// checkResigned panics if somebody waits for a range that is not led here any more, or if others were sent away.
+func (m *machine) checkResigned(env nodes.Env, before waiters) {
+	if now := m.waiters(env); now.its > 0 || now.others < before.others {
+		m.broken("who waits for a range that leaves is sent after it, and nobody else: %+v waited, and %+v do", before, now)
+	}
+}
+
+// checkReady panics if a range is to be given up to a group that has not said that it is ready for it as it is.
+func (l *leader) checkReady(answer any, epoch uint64) {
+	if _, ready := answer.(Ready); !ready || l.epoch != epoch || l.machine.lead != l {
+		l.broken("a range is given up to a group that is ready: that has said %v of epoch %d, and it is %d", answer, epoch, l.epoch)
+	}
+}
+
+// checkHands panics if a range is handed over by a follower or twice at a time, or if nobody would be told where it went.
+func (m *machine) checkHands() {
+	if m.group.lead == nil || m.handing || !slices.Contains(m.elsewhere(), m.place()) {
+		m.broken("a leader hands a range over, once at a time, and says where it went: this is led: %t, and says %v", m.group.lead != nil, m.elsewhere())
+	}
+}
+
+// checkParted panics if a range that has been split still gives out no locks.
+func (l *leader) checkParted() {
+	if l.draining > 0 {
+		l.broken("a range that has been split gives out locks again: this one will not for %d ticks", l.draining)
+	}
+}
+
+// checkNewest panics if a node goes by what it knew of a range before.
+func (m *machine) checkNewest(other *machine) {
+	if other != nil && m.epoch < other.epoch {
+		m.broken("a node goes by the newest that it knows of a range: by epoch %d, and it knows %d", m.epoch, other.epoch)
+	}
+}
+
+// checkHeat panics if a second counts as hot that was not, or twice, or again after it has led to a split.
+func (l *leader) checkHeat(before heat) {
+	now := l.heat
+	if now.since != before.since && now.seconds > 0 && (before.total < hotRate || now.seconds != before.seconds+1 || now.seconds >= hotFor && l.keyed) {
+		l.broken("hot seconds in a row are counted: one with %d requests makes %d of %d", before.total, now.seconds, before.seconds)
 	}
 }

@@ -47,7 +47,9 @@ func (m *machine) submit(env nodes.Env, a replicated.Asker, t Txn) {
 	l, lead := m.lead, m.group.lead
 	local := m.holdsAll(t.Ops)
 	if l != nil {
+		before := l.heat
 		l.warm(env, t.Ops)
+		l.checkHeat(before)
 		if !local {
 			env.Emit(Crossed{m.name, t.id()})
 		}
@@ -64,10 +66,12 @@ func (m *machine) submit(env nodes.Env, a replicated.Asker, t Txn) {
 			case m.lead == nil || !m.holdsAll(t.Ops):
 				return Moved{Places: m.elsewhere()}
 			case m.blocked(t.Ops):
+				m.checkWaits(t.Ops, true)
 				lead.Wait(m.wait(locks), a, t.Ops)
 				env.Reached("multi-master: a read waited for a lock")
 				return nil
 			}
+			m.checkWaits(t.Ops, false)
 			m.group.lease = asked.Add(leaseFor)
 			return Executed{Range: m.name, Reply: m.show(t.Ops)}
 		})
@@ -162,6 +166,7 @@ func (m *machine) resign(env nodes.Env) {
 		return
 	}
 	m.lead = nil
+	defer m.checkResigned(env, m.waiters(env))
 	m.group.lead.Late(env, 0, func(name string, _ *replicated.Waiter) any {
 		if what, here := strings.CutPrefix(name, m.wait("")); !here || what == moving {
 			return nil
@@ -217,6 +222,7 @@ func (l *leader) tick(env nodes.Env) {
 	for _, p := range l.parts() {
 		p.ticks++
 		p.pace.tick()
+		l.checkHeld(p)
 		if p.ticks >= resolveTicks && (p.ticks-resolveTicks)%resendTicks == 0 {
 			p.pace.asks("a participant's question", resendTicks)
 			if p.ticks > resolveTicks {

@@ -124,6 +124,7 @@ func (m *machine) apply(env nodes.Env, c *command) (answer any) {
 		}
 		return Moved{Places: m.elsewhere()}
 	}
+	m.checkOwned(c)
 	switch c.Kind {
 	case execute:
 		m.execute(env, c)
@@ -194,6 +195,7 @@ func (m *machine) execute(env nodes.Env, c *command) {
 	w := waiter{c, keys(c.Ops, m.holds)}
 	if !m.try(env, w) {
 		m.queue = append(m.queue, w)
+		m.checkWaits(c.Ops, true)
 		env.Reached("multi-master: a transaction waited for a lock")
 	}
 }
@@ -224,6 +226,7 @@ func (m *machine) try(env nodes.Env, w waiter) bool {
 	case wait:
 		return false
 	case c.Kind == execute:
+		m.checkWaits(c.Ops, false)
 		results, abort := m.write(c.Ops, m.mark+1)
 		m.answer(env, c.ID, Reply{results, abort})
 	default:
@@ -259,6 +262,7 @@ func (m *machine) prepare(env nodes.Env, c *command) {
 		}
 		return
 	}
+	m.checkAttempt(c, s)
 	s.prepared, s.attempt = c.ID.Number, c.Attempt
 	m.unqueue(c.ID, c.Attempt)
 	w := waiter{c, held}
@@ -278,6 +282,7 @@ func (m *machine) lock(env nodes.Env, w waiter) {
 	}
 	p := &part{ID: c.ID, Attempt: c.Attempt, Priority: c.Priority, Coordinator: c.Coordinator, Ops: c.Ops, Mark: m.mark, keys: w.keys}
 	m.hold(p)
+	m.checkLocked(p)
 	env.Emit(Locked{m.name, p.Coordinator, p.ID, p.Attempt, p.keys})
 	m.voteYes(env, p)
 }

@@ -97,6 +97,7 @@ func (n *node) machine(name string) (best *machine) {
 			if m := g.ranges[name]; m != nil && m.later(best) {
 				best = m
 			}
+			best.checkNewest(g.ranges[name])
 		}
 	}
 	return best

@@ -124,6 +124,7 @@ func (n *node) pull(env nodes.Env) {
 		r.waiting[i].left--
 	}
 	r.waiting = slices.DeleteFunc(r.waiting, func(q query) bool { return q.left < 0 })
+	r.checkWaiting()
 }
 
 // onPulled takes in what a range says of itself.
@@ -153,6 +154,7 @@ func (n *node) onPulled(env nodes.Env, p Pulled) {
 	for _, v := range p.Changes {
 		r.put(v)
 	}
+	n.checkVersions(p.Changes)
 	n.advance(env)
 }
 
@@ -200,6 +202,7 @@ func (n *node) advance(env nodes.Env) {
 	if !all || closed <= r.mark || closed < whole {
 		return
 	}
+	checkCovered(spans)
 	r.mark = closed
 	waiting := r.waiting
 	r.waiting = nil
@@ -229,6 +232,7 @@ func (n *node) ask(env nodes.Env, q query) {
 	case r.mark == 0 || r.mark < q.after() && n.bug != forgetsSession:
 		env.Reached("multi-master: a query waited for the watermark")
 		r.waiting = append(r.waiting, q)
+		r.checkKept(q)
 		return
 	}
 	switch b := q.body.(type) {

@@ -227,6 +227,9 @@ func (g *Group) checkLeads() {
 	g.checkQuorum()
 	if g.rn.BasicStatus().RaftState == raft.StateLeader { // who steps down at this tick has forgotten what others have
 		g.checkMatched()
+		if g.ticks%8 == 0 { // it is seldom asked of those who cannot, and looks at its own answer
+			g.CanLead(g.logs.peers.ids[g.ticks/8%len(g.logs.peers.ids)])
+		}
 	}
 	if id := g.logs.peers.node(g.id); slices.Contains(g.conf.Voters, g.id) && g.member(g.conf.Voters, id) != g.id {
 		g.broken("members are found by their names: not %s", id)
@@ -465,6 +468,9 @@ func (g *Group) checkOpen() {
 	if has := g.rn.BasicStatus().HardState; has != g.hard {
 		g.broken("raft has %v, and this member %v", has, g.hard)
 	}
+	if g.logs.named[g.cfg.Name] != g {
+		g.broken("a group is found by its name")
+	}
 	g.checkMembers()
 }
 
@@ -528,7 +534,11 @@ func (g *Group) kept() {
 	g.due = g.due || g.copies == 2 && g.id%3 == 0 // one member of three does
 }
 
-func (g *Group) installed() { g.due = true }
+func (g *Group) installed() {
+	if g.due = true; g.at != g.rd.Snapshot.Metadata.Index {
+		g.broken("a snapshot that was sent counts as the last one: that of %d does not", g.rd.Snapshot.Metadata.Index)
+	}
+}
 
 // checkDisk panics if this member would not be at a restart what it is now. A disk that cannot be read says nothing of it.
 func (g *Group) checkDisk() {

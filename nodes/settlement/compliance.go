@@ -1,7 +1,6 @@
 package settlement
 
 import (
-	"fmt"
 	"strings"
 
 	"faultlab/nodes"
@@ -9,12 +8,9 @@ import (
 
 // An office is a region's compliance service. What it says follows from the payment alone, so it needs no memory.
 type office struct {
-	region  string
-	layout  *Layout
-	be      string
-	waiting []Screening
-	to      []nodes.ID
-	count   int
+	service
+	region string
+	layout *Layout
 }
 
 // verdict looks at the holders of the region.
@@ -40,11 +36,5 @@ func (o *office) screen(env nodes.Env, from nodes.ID, b Screen) {
 	}
 	s := Screening{b.Shard, b.Payment, b.Region, o.verdict(b)}
 	env.Emit(Screened{b.Payment, b.Region, s.Verdict})
-	if o.be == "slow" {
-		o.count++
-		o.waiting, o.to = append(o.waiting, s), append(o.to, from)
-		env.After(slowBy, fmt.Sprint("slow ", o.count))
-		return
-	}
-	env.Send(from, s)
+	o.answer(env, from, s)
 }

@@ -140,7 +140,7 @@ func System() nodes.System {
 		Bodies: []any{
 			Paid{}, Conflict{}, Quote{}, NoQuote{}, Balance{},
 			GetStatement{}, Statement{}, GetReceipt{}, Receipt{}, GetHead{}, Head{}, GetConsistency{}, Consistency{},
-			GetEntries{}, Entries{}, WindowClosed{}, Reconcile{}, Reconciled{}, Scrub{}, Scrubbed{},
+			GetEntries{}, Entries{}, WindowClosed{}, Reconcile{}, Reconciled{}, Scrub{}, Scrubbed{}, Flip{},
 			TakeSnapshot{}, Lead{}, Service{}, Items{},
 			Prepare{}, Vote{}, Resolve{}, Resolved{}, Query{}, Screen{}, Screening{},
 			PriceQuote{}, Priced{}, CloseShard{}, ShardClosed{}, Fetch{}, Fetched{},

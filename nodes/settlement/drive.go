@@ -24,6 +24,7 @@ type drive struct {
 	decided bool     // a decision is on its way into the log
 	ticks   int
 	quiet   int
+	idle    int      // the same, counted again
 	pursued uint64   // the last command behind which somebody was asked
 	late    *command // by mistake: a decision that was told and is yet to be put in the log
 }
@@ -93,7 +94,9 @@ func (l *leader) accepted(env nodes.Env, name string, p *payment) {
 	if l == nil {
 		return
 	}
-	l.remembers[name] = p
+	if l.bug == idemInMemory {
+		l.remembers[name] = p
+	}
 	l.settleAsked(env, name, p)
 	if l.bug == asksEveryShard {
 		for _, s := range l.layout.Shards {
@@ -110,12 +113,14 @@ func (l *leader) accepted(env nodes.Env, name string, p *payment) {
 func (l *leader) follow(env nodes.Env, p *payment) {
 	d := &drive{p: p}
 	l.drives = append(l.drives, d)
+	l.checkBusy()
 	l.pursue(env, d)
 }
 
 // pursue asks whoever has to do something next.
 func (l *leader) pursue(env nodes.Env, d *drive) {
 	d.quiet, d.pursued = 0, l.at
+	d.stirs()
 	p := d.p
 	switch {
 	case p.State == Accepted && !p.Ready:
@@ -177,7 +182,6 @@ func (l *leader) prepare(env nodes.Env, p *payment) {
 	if d := l.drive(p.ID); d != nil {
 		l.pursue(env, d)
 	}
-	l.checkPursued(p)
 }
 
 // askPrepare puts a coordinator's wish in the participant's log.
@@ -230,6 +234,7 @@ func (l *leader) onVote(env nodes.Env, v Vote) {
 func (l *leader) decideNow(env nodes.Env, d *drive, c *command) {
 	l.checkExpires(env, d.p, c)
 	d.decided, d.quiet = true, 0
+	d.stirs()
 	c.Do, c.Payment = decide, d.p.ID
 	if l.bug == decideBeforeLog && c.State == Posted {
 		for _, shard := range partsOf(&d.p.Order) {
@@ -312,7 +317,7 @@ func (l *leader) driveTick(env nodes.Env, d *drive) {
 	d.ticks++
 	d.quiet++
 	p := d.p
-	if d.late != nil && d.quiet >= lateTicks {
+	if l.bug == decideBeforeLog && d.late != nil && d.quiet >= lateTicks {
 		l.propose(env, d.late)
 		d.late = nil
 	}

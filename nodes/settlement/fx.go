@@ -11,19 +11,16 @@ import (
 const (
 	rateEvery = 500 * time.Millisecond // the rate source is asked
 	staleTick = 4                      // rates that were not renewed so many times are not quoted
-	slowBy    = 1500 * time.Millisecond
 )
 
 // An engine gives quotes. What it knows is lost when it dies, and made anew: it keeps no promise but its signature.
 type engine struct {
+	service
 	signer
-	rates   map[string]int64 // by "EUR/USD", times RateUnit
-	age     int              // times that the source has not answered
-	be      string
-	issued  uint64
-	life    uint64 // no two lives give quotes of one name
-	waiting []Priced
-	to      []nodes.ID
+	rates  map[string]int64 // by "EUR/USD", times RateUnit
+	age    int              // times that the source has not answered
+	issued uint64
+	life   uint64 // no two lives give quotes of one name
 }
 
 // pairs are the currencies with their rates at first: minor units of the second for one of the first.
@@ -35,7 +32,7 @@ var pairs = []struct {
 }
 
 func newEngine(env nodes.Env) *engine {
-	e := &engine{rates: map[string]int64{}, be: "up", life: env.Rand().Uint64() >> 24}
+	e := &engine{rates: map[string]int64{}, service: newService(), life: env.Rand().Uint64() >> 24}
 	for _, p := range pairs {
 		e.rates[p.name] = p.rate
 	}
@@ -88,12 +85,8 @@ func (e *engine) price(env nodes.Env, from nodes.ID, b PriceQuote) {
 		env.Emit(Issued{q})
 		p.Quote = &q
 	}
-	if e.be == "slow" {
-		e.waiting, e.to = append(e.waiting, p), append(e.to, from)
-		env.After(slowBy, fmt.Sprint("slow ", e.issued))
-		return
-	}
-	env.Send(from, p)
+	p.checkWhy()
+	e.answer(env, from, p)
 }
 
 // price asks the engine for a quote for a client, who waits for it.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"faultlab/nodes"
 	"faultlab/nodes/pack"
 	"faultlab/nodes/replicated"
 )
@@ -53,7 +54,7 @@ func (m *machine) check() {
 	}
 	m.checkRetiring()
 	m.checkSegments()
-	m.checkSaved()
+	checkNets(m.nets)
 	m.lead.checkDrives()
 	if m.lead == nil { // there are thousands, and all members have the same
 		return
@@ -118,20 +119,23 @@ func (l *leader) checkClosers() {
 	}
 }
 
-// checkSaved panics if a snapshot does not hold the whole state. One leader in a while looks.
+// checkSaved panics if a snapshot does not hold the whole state, or a machine does not take all of it in. Leaders look.
 func (m *machine) checkSaved() {
-	if m.lead == nil || m.at%(2*wholeEvery) != 0 {
+	if m.lead == nil || m.bug != "" {
 		return
 	}
-	was, is := m.saved(), new(saved)
+	was, is, again := m.saved(), new(saved), newMachine("", m.Shard)
 	pack.Share(was.encode(), is.pack)
-	if !pack.Same(was, is) {
+	if again.restore(is); !pack.Same(was, again.saved()) {
 		panic(fmt.Sprintf("a snapshot holds the whole state: that of %s at %d does not", m.Name, m.at))
 	}
 }
 
 // checkCommand and checkEntry panic if what is written lacks something of what was meant. They look at a few.
-func (l *leader) checkCommand(c *command) {
+func (l *leader) checkCommand(env nodes.Env, c *command) {
+	if c.Now == 0 && env.Now().UnixNano() != 0 {
+		panic(fmt.Sprintf("a command has the time of its leader: one of kind %d in %s has none", c.Do, l.Name))
+	}
 	if l.bug == "" && l.at%checkFew == 0 && !pack.Same(c, decodeCommand(c.encode())) {
 		panic(fmt.Sprintf("a command is written whole: one of kind %d in %s is not", c.Do, l.Name))
 	}
@@ -166,6 +170,9 @@ func (m *machine) checkSegments() {
 				}
 			}
 		}
+	}
+	if _, err := m.tree.root((m.written + 1) * BlockSize); whole && err == nil && m.written < uint64(len(m.blocks)) {
+		panic(fmt.Sprintf("a block is on disk once it is sealed: %s has %d, and %d there", m.Name, len(m.blocks), m.written))
 	}
 	if !whole || m.at%wholeEvery != 0 {
 		return
@@ -218,7 +225,7 @@ func (m *machine) Sum() uint64 {
 		sum += pack.Mix(pack.Hash(name) ^ uint64(p.Order.Out))
 	}
 	if m.at%wholeEvery == 0 {
-		sum += pack.Hash(string(m.Save(nil)))
+		sum += pack.Hash(string(m.saved().encode()))
 	}
 	return sum
 }
@@ -318,5 +325,22 @@ func (m *machine) checkTurn() {
 func checkBooked(o *Order, shard string, legs []Leg) {
 	if rounds := slices.ContainsFunc(legs, func(l Leg) bool { return HolderOf(l.Account) == "@round" }); ShardOf(o.To) == shard && !o.Refund && rounds != (o.Residue != 0) {
 		panic(fmt.Sprintf("what is rounded off is booked: %d of %s is, in %s: %t", o.Residue, o.Payment, shard, rounds))
+	}
+}
+
+// checkTime panics if the time of a shard stands still: nothing would expire, and no window close.
+func (m *machine) checkTime(c *command) {
+	if m.now < c.Now || c.Now > 0 && m.opened == 0 {
+		panic(fmt.Sprintf("commands move the time of a shard on: one of %d leaves %s at %d, with a window of %d", c.Now, m.Name, m.now, m.opened))
+	}
+}
+
+// checkAdvanced panics if a payment that has all it needs has neither ended nor is being prepared.
+func (m *machine) checkAdvanced(p *payment) {
+	if p.State == Accepted && !p.Live {
+		panic(fmt.Sprintf("a payment that is ready ends, or is prepared: %s does neither", p.ID))
+	}
+	if m.lead != nil {
+		m.lead.checkPursued(p)
 	}
 }

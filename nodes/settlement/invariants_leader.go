@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 
 	"faultlab/nodes"
 	"faultlab/nodes/pack"
@@ -36,10 +37,49 @@ func (l *leader) checkPursued(p *payment) {
 	}
 }
 
-// checkQuiet panics if nothing was done about a payment after silence.
+// stirs notes that something is done about a payment.
+func (d *drive) stirs() { d.idle = 0 }
+
+// checkQuiet panics if nothing was done about a payment after silence, or if it is driven though all shards are done with it. It
+// is called at each tick.
 func (l *leader) checkQuiet(d *drive) {
-	if d.quiet >= resendTicks && slices.Contains(l.drives, d) && l.bug == "" {
-		panic(fmt.Sprintf("a payment is driven on after %d ticks of silence: %s is not after %d", resendTicks, d.p.ID, d.quiet))
+	if l.bug != "" || !slices.Contains(l.drives, d) {
+		return
+	}
+	if d.idle++; d.quiet >= resendTicks || d.idle > resendTicks {
+		panic(fmt.Sprintf("a payment is driven on after %d ticks of silence: %s is not after %d", resendTicks, d.p.ID, d.idle))
+	}
+	owes := func(shard string) bool { return shard != l.Name && !slices.Contains(d.done, shard) }
+	if d.p.State != Accepted && !slices.ContainsFunc(partsOf(&d.p.Order), owes) {
+		panic(fmt.Sprintf("a payment is over when all shards say so: all have, and %s goes on", d.p.ID))
+	}
+}
+
+// checkBusy panics if a leader that has just taken something on would get no tick.
+func (l *leader) checkBusy() {
+	if !l.Busy() {
+		panic(fmt.Sprintf("a leader with work in hand is woken: that of %s is not", l.Name))
+	}
+}
+
+// checkResumed panics if a new leader has not taken over what is unfinished, or closes a window before its time.
+func (l *leader) checkResumed() {
+	if l.bug != "" {
+		return
+	}
+	l.checkDrives()
+	if slices.ContainsFunc(l.closers, func(c *closer) bool { return c.window >= l.window }) {
+		panic(fmt.Sprintf("a new leader leaves the open window open: that of %s does not", l.Name))
+	}
+}
+
+// orders notes that a window's settlement is proposed.
+func (c *closer) orders() { c.ordered = true }
+
+// checkOrdered panics if a window waits that all shards have closed.
+func (l *leader) checkOrdered(c *closer) {
+	if len(c.nets) == len(l.layout.Of(l.Region)) && !(c.ordered && c.settled) {
+		panic(fmt.Sprintf("a window is settled once all shards have closed it: %d of %s is not", c.window, l.Region))
 	}
 }
 
@@ -107,6 +147,7 @@ func (m *machine) checkCompacted(env nodes.Env) {
 	if m.bug != "" {
 		return
 	}
+	m.checkSaved()
 	if full := m.tree.size / SegmentSize; m.base > (full-min(full, keptMarks-1))*SegmentSize {
 		panic(fmt.Sprintf("the last %d full segments are kept: of %s, with %d entries, the first %d are gone", keptMarks-1, m.Name, m.tree.size, m.base))
 	}
@@ -164,5 +205,38 @@ func (l *ledger) checkScanned() {
 func (l *ledger) checkTurn(s *segment) {
 	if s.asked == 0 {
 		panic(fmt.Sprintf("replicas are asked for a segment in turn: for segment %d of %s one is all the time", s.number, l.shard))
+	}
+}
+
+// checkHalts panics if a replica says twice that nobody has a segment, or before it has asked all.
+func (l *ledger) checkHalts(s *segment, peers int) {
+	if s.told || s.asked < peers {
+		panic(fmt.Sprintf("a replica halts once, when all were asked: for segment %d of %s %d of %d were", s.number, l.shard, s.asked, peers))
+	}
+}
+
+// checkWhy panics if there is neither a quote nor a reason.
+func (p *Priced) checkWhy() {
+	if p.Quote == nil && p.Why == "" {
+		panic("who gets no quote is told why: " + p.Request + " is not")
+	}
+}
+
+// checkHeld panics unless a slow service holds an answer for a timer, or none, as it should.
+func (s *service) checkHeld(timer string, should bool) {
+	if _, holds := s.held[timer]; holds != should {
+		panic(fmt.Sprintf("an answer is held back for a timer of its own, until that goes off: for %q that is %t", timer, holds))
+	}
+}
+
+// checkPaired panics if a shard is not to hear of just those of its items that were newly found on both sides: it would keep
+// them for ever.
+func (r *reconciler) checkPaired(shard string, matched []string) {
+	for _, b := range r.looks[0][shard].All {
+		other := r.looks[2][b.with()].All
+		at, both := slices.BinarySearchFunc(other, b.Item, func(o Break, item string) int { return strings.Compare(o.Item, item) })
+		if _, told := slices.BinarySearch(matched, b.Item); told != (both && other[at].with() == shard && !b.Matched) {
+			panic(fmt.Sprintf("items on both sides are matched, once: %s of %s is on both: %t, and is to be matched: %t", b.Item, shard, both, told))
+		}
 	}
 }

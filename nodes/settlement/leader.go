@@ -36,6 +36,7 @@ func (m *machine) Lead(env nodes.Env, group *replicated.Lead) replicated.Leader 
 		p.ticks, p.held = 0, 0
 	}
 	l.resumeWindows(env)
+	l.checkResumed()
 	return l
 }
 
@@ -114,7 +115,7 @@ func (l *leader) propose(env nodes.Env, c *command) { l.order(env, replicated.As
 // order does so for somebody who is to hear that it is done.
 func (l *leader) order(env nodes.Env, a replicated.Asker, c *command) {
 	c.Now = env.Now().UnixNano()
-	l.checkCommand(c)
+	l.checkCommand(env, c)
 	l.group.Propose(env, a, c)
 }
 

@@ -118,6 +118,7 @@ func (m *machine) Do(env nodes.Env, request any) (answer any) {
 	if m.opened == 0 {
 		m.opened = m.now
 	}
+	m.checkTime(c)
 	m.retire()
 	switch c.Do {
 	case accept:

@@ -14,13 +14,14 @@ import (
 // A node is what a member does beside its part in the shards' groups: it looks at what clients ask, answers what any replica
 // can, and reads its disk; or it is the FX engine or a compliance service, as its name says.
 type node struct {
-	bug    string
-	groups *replicated.Node
-	layout *Layout
-	fx     ed25519.PublicKey // the engine's
-	engine *engine
-	office *office
-	scrubs uint64
+	bug     string
+	groups  *replicated.Node
+	layout  *Layout
+	fx      ed25519.PublicKey // the engine's
+	engine  *engine
+	office  *office
+	service *service // of whichever of the two this node is
+	scrubs  uint64
 }
 
 // Boot tells of consensus logs that are damaged, before they are read and written anew.
@@ -42,8 +43,10 @@ func (n *node) Start(env nodes.Env) {
 	switch {
 	case n.layout.FX == env.ID():
 		n.engine = newEngine(env)
+		n.service = &n.engine.service
 	case n.layout.Compliance[me.Region] == env.ID():
-		n.office = &office{region: me.Region, layout: n.layout, be: "up"}
+		n.office = &office{region: me.Region, layout: n.layout, service: newService()}
+		n.service = &n.office.service
 	case slices.Contains(n.layout.Ledger, env.ID()):
 		env.After(ScrubEvery, "scrub")
 	}
@@ -65,17 +68,19 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 	case Reconcile:
 		n.reconcile(env, m.From)
 	case GetStatement:
-		n.local(env, m.From, ShardOf(b.Account), func(r *machine) { r.statement(env, m.From, b) })
+		n.local(env, m.From, ShardOf(b.Account), func(r *machine) any { return r.statement(env, b) })
 	case GetReceipt:
-		n.local(env, m.From, ShardOf(b.Client), func(r *machine) { r.receipt(env, m.From, b) })
+		n.local(env, m.From, ShardOf(b.Client), func(r *machine) any { return r.receipt(env, b) })
 	case GetHead:
-		n.local(env, m.From, b.Shard, func(r *machine) { r.heads(env, m.From, b) })
+		n.local(env, m.From, b.Shard, func(r *machine) any { return r.heads(env, b) })
 	case GetConsistency:
-		n.local(env, m.From, b.Shard, func(r *machine) { r.consistency(env, m.From, b) })
+		n.local(env, m.From, b.Shard, func(r *machine) any { return r.consistency(env, b) })
 	case GetEntries:
-		n.local(env, m.From, b.Shard, func(r *machine) { env.Send(m.From, r.list(env, b)) })
+		n.local(env, m.From, b.Shard, func(r *machine) any { return r.list(env, b) })
+	case Flip:
+		n.local(env, m.From, b.Shard, func(r *machine) any { return r.flip(env, b) })
 	case TakeSnapshot:
-		n.local(env, m.From, b.Shard, func(*machine) { env.Send(m.From, n.groups.Snapshot(env, b.Shard)) })
+		n.local(env, m.From, b.Shard, func(*machine) any { return n.groups.Snapshot(env, b.Shard) })
 	case Scrub:
 		n.scrubNow(env, m.From)
 	case Service:
@@ -107,21 +112,21 @@ func (n *node) Wake(env nodes.Env, timer string) {
 	case timer == "rates":
 		n.engine.renew(env)
 	case strings.HasPrefix(timer, "slow "):
-		n.release(env)
+		n.service.release(env, timer)
+		n.service.checkHeld(timer, false)
 	}
 }
 
-// local does what this replica does by itself.
-func (n *node) local(env nodes.Env, client nodes.ID, shard string, do func(*machine)) {
-	if r := n.replica(shard); r != nil {
-		do(r)
-		return
-	}
-	if n.layout.Shard(shard) == nil {
+// local answers what this replica answers by itself.
+func (n *node) local(env nodes.Env, client nodes.ID, shard string, answer func(*machine) any) {
+	switch r := n.replica(shard); {
+	case r != nil:
+		env.Send(client, answer(r))
+	case n.layout.Shard(shard) == nil:
 		env.Send(client, Refused{Why: "there is no shard " + shard})
-		return
+	default:
+		env.Send(client, NotYet{Why: "not a replica of " + shard})
 	}
-	env.Send(client, NotYet{Why: "not a replica of " + shard})
 }
 
 // scrub reads back one segment, of the shards in turn, and asks for what is lost.
@@ -146,28 +151,14 @@ func (n *node) serve(env nodes.Env, client nodes.ID, b Service) {
 	case b.Be != "up" && b.Be != "slow" && b.Be != "down":
 		env.Send(client, NotYet{Why: `a service is "up", "slow" or "down"`})
 		return
-	case n.engine != nil:
-		n.engine.be = b.Be
-	case n.office != nil:
-		n.office.be = b.Be
+	case n.service != nil:
+		n.service.be = b.Be
 	default:
 		env.Send(client, NotYet{Why: "not a service"})
 		return
 	}
 	env.Reached("settlement: a service was told to be " + b.Be)
 	env.Send(client, Done{})
-}
-
-// release sends the first answer of a slow service that is still held back.
-func (n *node) release(env nodes.Env) {
-	switch {
-	case n.engine != nil && len(n.engine.to) > 0:
-		env.Send(n.engine.to[0], n.engine.waiting[0])
-		n.engine.to, n.engine.waiting = n.engine.to[1:], n.engine.waiting[1:]
-	case n.office != nil && len(n.office.to) > 0:
-		env.Send(n.office.to[0], n.office.waiting[0])
-		n.office.to, n.office.waiting = n.office.to[1:], n.office.waiting[1:]
-	}
 }
 
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }

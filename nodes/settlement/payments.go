@@ -176,6 +176,7 @@ func (m *machine) advance(env nodes.Env, p *payment) {
 		p.Live = true
 		m.lead.prepare(env, p)
 	}
+	m.checkAdvanced(p)
 }
 
 // decide ends a payment, unless it has ended: the first decision in the log is the one that counts.

@@ -12,22 +12,20 @@ import (
 // What one replica answers by itself, from what it has applied: it may be behind, and says of which size it speaks.
 
 // statement folds the log for one account. Size is never beyond what is applied, and so committed.
-func (r *machine) statement(env nodes.Env, client nodes.ID, b GetStatement) {
+func (r *machine) statement(env nodes.Env, b GetStatement) any {
 	size := b.AsOf
 	if size == 0 {
 		size = r.tree.size
 	}
 	switch {
 	case size > r.tree.size:
-		env.Send(client, Refused{Why: "this replica is not there yet"})
-		return
+		return Refused{Why: "this replica is not there yet"}
 	case b.From < r.base && b.From > 0 || size < r.base || b.From > size:
-		env.Send(client, Refused{Why: "the log is compacted there, or that is no range"})
-		return
+		return Refused{Why: "the log is compacted there, or that is no range"}
 	}
 	s := Statement{Account: b.Account, From: max(b.From, r.base)}
 	for _, saved := range r.opening {
-		if saved.Account == b.Account && r.base > 0 {
+		if saved.Account == b.Account {
 			s.Opening = saved.Posted
 		}
 	}
@@ -35,8 +33,7 @@ func (r *machine) statement(env nodes.Env, client nodes.ID, b GetStatement) {
 	for n := r.base / SegmentSize; n*SegmentSize < size; n++ {
 		part := r.segment(n)
 		if part.lost {
-			env.Send(client, Refused{Why: "that part of the log is being repaired"})
-			return
+			return Refused{Why: "that part of the log is being repaired"}
 		}
 		for _, line := range part.lines[b.Account] {
 			switch {
@@ -52,19 +49,17 @@ func (r *machine) statement(env nodes.Env, client nodes.ID, b GetStatement) {
 	}
 	head, err := r.head(env, size)
 	if err != nil {
-		env.Send(client, Refused{Why: err.Error()})
-		return
+		return Refused{Why: err.Error()}
 	}
 	s.Head = head
-	env.Send(client, s)
+	return s
 }
 
 // receipt proves that a payment is in the log.
-func (r *machine) receipt(env nodes.Env, client nodes.ID, b GetReceipt) {
+func (r *machine) receipt(env nodes.Env, b GetReceipt) any {
 	p := r.keys[keyName(b.Client, b.Key)]
 	if p == nil || p.State == refused {
-		env.Send(client, Refused{Why: "this replica knows of no such payment"})
-		return
+		return Refused{Why: "this replica knows of no such payment"}
 	}
 	index := p.Decided
 	if b.Accepted || p.State == Accepted {
@@ -74,10 +69,9 @@ func (r *machine) receipt(env nodes.Env, client nodes.ID, b GetReceipt) {
 	head, unknown := r.head(env, r.tree.size)
 	proof, wrong := tlog.ProveRecord(int64(r.tree.size), int64(index), &r.tree)
 	if err := cmp.Or(gone, unknown, wrong); err != nil {
-		env.Send(client, Refused{Why: err.Error()})
-		return
+		return Refused{Why: err.Error()}
 	}
-	env.Send(client, Receipt{Entry: *e, Head: head, Proof: hashes(proof)})
+	return Receipt{Entry: *e, Head: head, Proof: hashes(proof)}
 }
 
 func hashes[T ~[]tlog.Hash](proof T) []Hash {
@@ -89,29 +83,27 @@ func hashes[T ~[]tlog.Hash](proof T) []Hash {
 }
 
 // heads answers GetHead.
-func (r *machine) heads(env nodes.Env, client nodes.ID, b GetHead) {
+func (r *machine) heads(env nodes.Env, b GetHead) any {
 	if b.Size == 0 {
 		b.Size = r.tree.size
 	}
 	h, err := r.head(env, b.Size)
 	if err != nil {
-		env.Send(client, Refused{Why: err.Error()})
-		return
+		return Refused{Why: err.Error()}
 	}
 	r.checkHead(&h)
-	env.Send(client, h)
+	return h
 }
 
 // consistency proves that an older tree is a prefix of a newer one.
-func (r *machine) consistency(env nodes.Env, client nodes.ID, b GetConsistency) {
+func (r *machine) consistency(env nodes.Env, b GetConsistency) any {
 	proof, wrong := tlog.ProveTree(int64(b.New), int64(b.Old), &r.tree)
 	before, older := r.head(env, b.Old)
 	after, newer := r.head(env, b.New)
 	if err := cmp.Or(older, newer, wrong); err != nil {
-		env.Send(client, Refused{Why: fmt.Sprintf("there is no proof from %d entries to %d: %v", b.Old, b.New, err)})
-		return
+		return Refused{Why: fmt.Sprintf("there is no proof from %d entries to %d: %v", b.Old, b.New, err)}
 	}
-	env.Send(client, Consistency{Shard: r.Name, Old: before, New: after, Proof: hashes(proof)})
+	return Consistency{Shard: r.Name, Old: before, New: after, Proof: hashes(proof)}
 }
 
 // list answers GetEntries.

@@ -132,6 +132,7 @@ func (n *node) compare(env nodes.Env, r *reconciler) {
 				r.breaks = append(r.breaks, b)
 			}
 		}
+		r.checkPaired(s.Name, matched)
 		if matched != nil {
 			n.groups.Ask(env, s.Name, Matched{matched}, func(nodes.Env, any) {})
 		}

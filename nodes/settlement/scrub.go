@@ -131,9 +131,11 @@ func (l *ledger) isBlock(rec []byte, n int) bool {
 func (l *ledger) loseBlocks(env nodes.Env, how string) {
 	env.Reached("settlement: a replica found " + how + " blocks")
 	env.Emit(Damaged{Shard: l.shard, Log: l.shard + ".blocks", How: how})
-	replaceLog(l.blockLog(env), []byte{0})
+	l.clearBlocks(env)
 	l.written = 0
 }
+
+func (l *ledger) clearBlocks(env nodes.Env) { replaceLog(l.blockLog(env), []byte{0}) }
 
 // scrubRest reads back what is not entries, and says how many blocks there were.
 func (l *ledger) scrubRest(env nodes.Env) (blocks uint64) {
@@ -229,6 +231,7 @@ func (l *ledger) mend(env nodes.Env, all []nodes.ID) {
 		return
 	}
 	if s.asked >= 2*len(peers) && !s.told {
+		l.checkHalts(s, len(peers))
 		s.told = true
 		env.Reached("settlement: a replica halted, since nobody has what it lacks")
 		env.Emit(Halted{l.shard, s.number})

@@ -41,7 +41,10 @@ type savedWindow struct {
 }
 
 // Save returns the whole state but the entries. A payment has its key, so there are no sessions.
-func (m *machine) Save([]replicated.Session) []byte { return m.saved().encode() }
+func (m *machine) Save([]replicated.Session) []byte {
+	m.checkSaved()
+	return m.saved().encode()
+}
 
 func (s *saved) encode() []byte { return pack.Bytes(s.pack) }
 
@@ -74,6 +77,15 @@ func (m *machine) saved() *saved {
 func (m *machine) Load(env nodes.Env, snapshot []byte) []replicated.Session {
 	var s saved
 	pack.Read(snapshot, s.pack)
+	m.restore(&s)
+	if _, _, written, _ := m.blockLog(env).Read(); m.bug == syncBreaksChain && len(written) < len(m.blocks) {
+		m.blocks[len(m.blocks)-1].hash = Hash{}
+	}
+	m.recover(env)
+	return nil
+}
+
+func (m *machine) restore(s *saved) {
 	m.now, m.base, m.blocks, m.retiring = s.Now, s.Base, s.Blocks, s.Retiring
 	m.window, m.opened, m.nets, m.marks, m.opening = s.Window, s.Opened, s.Nets, s.Marks, s.Opening
 	m.tree.load(s.Tree)
@@ -102,11 +114,6 @@ func (m *machine) Load(env nodes.Env, snapshot []byte) []replicated.Session {
 	for _, b := range s.Items {
 		m.items[b.Item] = b
 	}
-	if _, _, written, _ := m.blockLog(env).Read(); m.bug == syncBreaksChain && len(written) < len(m.blocks) {
-		m.blocks[len(m.blocks)-1].hash = Hash{}
-	}
-	m.recover(env)
-	return nil
 }
 
 func fill(set map[string]bool, names []string) {

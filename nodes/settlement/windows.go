@@ -74,6 +74,7 @@ type closer struct {
 	ticks   int
 	settled bool // proposed
 	asked   int  // the tick of this leader in which shards were last asked
+	ordered bool // see checkOrdered
 	rounds  int  // and how often they were
 }
 
@@ -155,10 +156,12 @@ func (l *leader) partClosed(env nodes.Env, s ShardClosed) {
 			c.settled = true
 			l.settleNow(env, c)
 		}
+		l.checkOrdered(c)
 	}
 }
 
 func (l *leader) settleNow(env nodes.Env, c *closer) {
+	c.orders()
 	var sum []Net
 	for _, s := range l.layout.Of(l.Region) {
 		sum = add(sum, c.nets[s.Name])

@@ -1,0 +1,126 @@
+package multimaster
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes"
+	mm "faultlab/nodes/multimaster"
+	"faultlab/nodes/raftlog"
+)
+
+// One run in three ends with a rush: clients of one region that have made their final reads go on to read four keys of one
+// range, in turn and as fast as they are answered. That makes the range hot, which the load of a run does not.
+const (
+	rushEvery = 3 // runs
+	rushKeys  = 4
+	rushers   = 4
+
+	hotRate      = 1100                    // requests a second: a tenth more than the design takes for hot
+	hotAfter     = 2 * time.Second         // three hot seconds take longer, though the first may have begun before the rush
+	splitWithin  = 4200 * time.Millisecond // and no longer than this
+	spreadWithin = time.Second             // from the split until another group has the upper part
+)
+
+type rush struct {
+	region  string // "" if the run has none
+	clients []nodes.ID
+	asked   int
+	epoch   uint64        // under which the first read was answered
+	until   time.Duration // when it ends
+	split   bool          // the epoch is another one now
+}
+
+// Foreign implements labs.Guest: nodes of others need not split what is hot.
+func (w *workload) Foreign() { w.rush.region = "" }
+
+// rushing draws a client's next read of the rush; ok is false if it has no part in that, or no longer.
+func (w *workload) rushing(c *labs.Client) (_ labs.Request, ok bool) {
+	r := &w.rush
+	if c.Region != r.region {
+		return labs.Request{}, false
+	}
+	if len(r.clients) < rushers && !slices.Contains(r.clients, c.ID) && !r.split {
+		r.clients, r.until = append(r.clients, c.ID), w.now+splitWithin+spreadWithin
+	}
+	if at := slices.Index(r.clients, c.ID); at < 0 || at > 0 && r.split || w.now > r.until { // one stays to see the move
+		return labs.Request{}, false
+	}
+	r.asked++
+	return w.request(c, []mm.Op{{F: mm.Read, Key: key(w.homes(c.Region)[0], rushKind, r.asked%rushKeys)}}), true
+}
+
+// learn has the rush end a while after its range was split.
+func (r *rush) learn(op *history.Op) {
+	switch seen := results(op); {
+	case !rushed(op) || len(seen) == 0 || r.split:
+	case r.epoch == 0:
+		r.epoch = seen[0].Epoch
+	case r.epoch != seen[0].Epoch:
+		r.split, r.until = true, op.Return+spreadWithin
+	}
+}
+
+func rushed(op *history.Op) bool {
+	return op.Phase == history.Final && len(steps(op)) == 1 && kindOf(steps(op)[0].Key) == rushKind
+}
+
+// cooled judges what O17 says of a hot range.
+func (j *judge) cooled(h *history.History) history.Result {
+	var calls []time.Duration
+	var middle string
+	for i := range h.Ops {
+		if op := &h.Ops[i]; rushed(op) && op.Outcome == history.OK {
+			if calls = append(calls, op.Call); middle == "" {
+				middle = key(j.layout.Find(steps(op)[0].Key).Name, rushKind, rushKeys/2)
+			}
+		}
+	}
+	if len(calls) == 0 || len(h.Stalls) > 0 {
+		return history.Skipped("no range was made hot")
+	}
+	finals := slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.Phase == history.Final })
+	began, o := h.Ops[finals].Call, j.homes(h)
+	if float64(finals) > began.Seconds()*hotRate/2 {
+		return history.Skipped("the load itself may have made ranges hot")
+	}
+	before := o.under(middle, func(t *tenure) bool { return t.at <= calls[0] })
+	if before == nil || before.group == "" || slices.ContainsFunc(h.Events, func(e history.Event) bool {
+		_, leads := e.Event.(raftlog.Leads)
+		return leads && e.At > calls[0]
+	}) {
+		return history.Skipped("leaders changed while a range was hot, and each counts anew")
+	}
+	first := slices.IndexFunc(o.list, func(t tenure) bool { return t.at > calls[0] && t.from != before.from && before.holds(t.from) })
+	if first < 0 {
+		if long := hottest(calls); long > splitWithin {
+			return history.Refuted(nil, "range %s was asked more than %d times a second for %.1f s, and not split", before.rng, hotRate, long.Seconds())
+		}
+		return history.Skipped("range %s was not asked fast enough to become hot", before.rng)
+	}
+	upper := o.list[first]
+	switch moved := o.at(upper.from, upper.at+spreadWithin); {
+	case upper.at < began+hotAfter:
+		return history.Refuted(nil, "range %s was split unasked, %.1f s after it began to be hot", before.rng, (upper.at - began).Seconds())
+	case upper.from != middle:
+		return history.Refuted(nil, "hot range %s was split at %s, and half of its load is from %s on", before.rng, upper.from, middle)
+	case upper.at+spreadWithin <= h.End && (moved == nil || moved.Name == before.group || moved.Region != j.layout.Group(before.group).Region):
+		return history.Refuted(nil, "%s was split off a hot range, and %s later no other group of its region had it", upper.rng, spreadWithin)
+	}
+	return history.Passed("hot range %s was split after %.1f s, and its upper part moved", before.rng, (upper.at - calls[0]).Seconds())
+}
+
+// hottest is the longest time in each second of which more than hotRate of these calls came.
+func hottest(calls []time.Duration) (longest time.Duration) {
+	from := 0
+	for i := hotRate; i < len(calls); i++ {
+		if calls[i]-calls[i-hotRate] >= time.Second {
+			from = i - hotRate + 1
+			continue
+		}
+		longest = max(longest, calls[i]-calls[from])
+	}
+	return longest
+}
