@@ -83,7 +83,8 @@
 // (members and roles), node.go (what a member does beside its groups), requests.go (what clients ask), leader.go (what only
 // the leader of a shard does), machine.go (the replicated state), payments.go (accept, screen, decide), legs.go (prepare
 // and post), drive.go (the leader's side of a payment), windows.go, reconcile.go, tree.go and ledger.go (the tree and
-// its entries on disk), scrub.go, query.go (proofs and statements), fx.go, compliance.go. What always holds of the state,
+// its entries on disk), scrub.go, query.go (proofs and statements), fx.go, compliance.go, service.go (how
+// both answer), flip.go (harm on request). What always holds of the state,
 // and is checked, is in invariants.go.
 package settlement
 
