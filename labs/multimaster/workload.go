@@ -11,6 +11,7 @@ import (
 	"faultlab/labs"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
+	"faultlab/nodes/wire"
 )
 
 // Keys are named range/kind and a number. Lists, registers and doctors retire after keyLife uses: the key is read once
@@ -83,6 +84,7 @@ type workload struct {
 	tables    []*pool // journals of tables: one in each region
 	banks     [][]string
 	funded    bool
+	findless  bool             // nodes of others have said that they cannot search: journals are read without their tables
 	drawn     int              // requests
 	set       map[string]int64 // by range, what was last asked to be put in its register
 	visits    map[string]int   // by region, how often its clients went to any range by itself
@@ -390,6 +392,9 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if !w.funded && op.Outcome == history.OK && len(ops) > 0 && ops[0].F == mm.Write && kindOf(ops[0].Key) == accountKind {
 		w.funded = true
 	}
+	if e, refused := op.Out.(wire.Error); refused && e.Code == wire.NotSupported {
+		w.findless = w.findless || slices.ContainsFunc(ops, func(op mm.Op) bool { return op.F == mm.Find })
+	}
 	w.now = max(w.now, op.Return)
 	if op.Phase == history.Recovery && w.healed == 0 {
 		w.healed = op.Call
@@ -476,7 +481,7 @@ func (w *workload) settle(d *debt) []mm.Op {
 			d.byPiece[r] = keys[n:]
 			d.total -= n
 			d.last = keys[:n]
-			return look(keys[:n])
+			return slices.DeleteFunc(look(keys[:n]), func(op mm.Op) bool { return w.findless && op.F == mm.Find })
 		}
 	}
 	return nil
