@@ -30,7 +30,7 @@ func handOver(request any) time.Duration {
 	if _, is := request.(s.CloseWindow); is {
 		return 400 * time.Millisecond
 	}
-	return 200 * time.Millisecond
+	return 300 * time.Millisecond // after which a gateway asks another member
 }
 
 // restless is how many hand-overs excuse a request that is not answered: many operators in the end have many of them. A
