@@ -170,6 +170,12 @@ const (
 
 // brief judges O22.
 func (j *judge) brief(h *history.History) history.Result {
+	o, scattered := j.homes(h), map[string]bool{} // regions of which a range was left elsewhere: their transactions cross regions
+	for _, t := range o.list {
+		if g, home := o.at(t.rng, h.Healed+restoreWithin), j.layout.Find(t.rng).Region; g != nil && g.Region != home {
+			scattered[home] = true
+		}
+	}
 	judged := 0
 	for _, c := range []struct {
 		name   string
@@ -178,7 +184,8 @@ func (j *judge) brief(h *history.History) history.Result {
 	}{{"in a region", false, heldHome}, {"across regions", true, heldFar}} {
 		all, long := 0, 0
 		for _, locks := range locksOf(h, func(l mm.Locked) bool {
-			return isStatus(j.layout, l.Coordinator) == c.across && j.layout.Find(l.Range).Region != ""
+			region := j.layout.Find(l.Range).Region
+			return isStatus(j.layout, l.Coordinator) == c.across && region != "" && (c.across || !scattered[region])
 		}) {
 			for _, l := range locks {
 				if l.from > h.Healed+restoreWithin && l.from+time.Second < h.End {
