@@ -22,8 +22,8 @@ import (
 //
 // It is not judged if too little of the scheduled time could fit for so many operations, and undetermined if enough
 // could but the faults never struck or too little was asked. Near that least time chance alone says whether enough is
-// asked: so up to twice as long, too few operations are not judged either, if all of them went well. It is undetermined
-// too if it fails by no more than what overlaps a stall of the lab.
+// asked: so up to twice as long, and to 4 s at least, too few operations are not judged either, if all of them went well. It is
+// undetermined too if it fails by no more than what overlaps a stall of the lab.
 type Availability struct {
 	Class string // what is asked and by whom, for the reason: "single-range transactions by clients outside the cut"
 

@@ -563,7 +563,7 @@ func (r *reader) finish(w *workload, c *labs.Client, rank int) any {
 			r.turn++
 			if home := regions[r.turn%len(regions)]; !w.alike(home, c.Region) {
 				r.last = q.Describe{Home: home}
-				r.asks += int(finishMax * lookAgain / (10 * time.Second))
+				r.asks += int(finishMax * lookAgain / (10 * time.Second)) // its rest counts towards those ten seconds
 				return r.last
 			}
 		}

@@ -1,7 +1,7 @@
 // Package pack writes values as bytes and reads them back, for the logs and snapshots of systems. A value says what it is
 // made of once, field by field, and that serves both ways: numbers are varints, a string or a list is its length and
 // what it holds. It is written by hand, without reflection, because every replica reads every entry of its log: a general
-// decoder made that an eighth of a whole run.
+// decoder made that an eighth of a whole run. It also has [Names], a large set of strings that is packed as a list.
 //
 // It keeps no versions and checks nothing: who reads must know what was written, and that it is whole.
 package pack
