@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
@@ -12,34 +13,56 @@ const headroom = 200
 // pace has the collector use all the memory that earlier runs have needed before it works again, until stop is called. What is
 // live rises from nothing with each run. A collector that goes by what is live now would work often while a run is young, give
 // memory back to the system, and ask for it again a moment later.
-func pace() (stop func()) {
-	done, ended := make(chan struct{}), make(chan struct{})
+//
+// ended is to be called when a run is over. On one processor next to nothing is live then, and a collection costs as little: so one
+// is made if it would come in the next run. On several another run is always under way, and this costs more than it spares.
+func pace() (ended, stop func()) {
+	ends, done, over := make(chan struct{}, 1), make(chan struct{}), make(chan struct{})
 	before := debug.SetGCPercent(headroom)
 	go func() {
-		defer close(ended)
+		defer close(over)
 		tick := time.NewTicker(10 * time.Millisecond)
 		defer tick.Stop()
 		var most peak
-		var last uint64
-		sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+		var last, allocated uint64
 		for {
-			metrics.Read(sample)
-			if live := sample[0].Value.Uint64(); live != last { // there was a collection
+			if live := bytesOf("/gc/heap/live"); live != last { // there was a collection
 				last = live
 				debug.SetGCPercent(most.percent(live))
 			}
 			select {
 			case <-tick.C:
+			case <-ends:
+				run := bytesOf("/gc/heap/allocs") - allocated
+				allocated += run
+				if runtime.GOMAXPROCS(0) == 1 && bytesOf("/memory/classes/heap/objects")+run > bytesOf("/gc/heap/goal") {
+					debug.SetGCPercent(most.percent(0)) // or the next would follow at once, before it is known how little is left
+					runtime.GC()
+					last = 0
+				}
 			case <-done:
 				return
 			}
 		}
 	}()
-	return func() {
+	ended = func() {
+		select {
+		case ends <- struct{}{}:
+		default:
+		}
+	}
+	return ended, func() {
 		close(done)
-		<-ended
+		<-over
 		debug.SetGCPercent(before)
 	}
+}
+
+// bytesOf reads one of the runtime's metrics.
+func bytesOf(metric string) uint64 {
+	sample := []metrics.Sample{{Name: metric + ":bytes"}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
 }
 
 // A peak is the most bytes that were live of late: a run that needed much is forgotten by and by.

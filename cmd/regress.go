@@ -185,6 +185,7 @@ func (a *app) test(ctx context.Context, name string, r *regression, some map[str
 	st.command = func(uint64, ...uint64) string { return again }
 	t = tested{File: name, Lab: lab.Name, Promise: r.Promise, Since: r.Holds, Command: again}
 	var mu sync.Mutex
+	var first firsts
 	cited, unjudged := map[uint64][]string{}, ""
 	keep := func(run *labs.Run) (string, error) {
 		for _, j := range run.Judged {
@@ -197,13 +198,12 @@ func (a *app) test(ctx context.Context, name string, r *regression, some map[str
 			}
 			mu.Unlock()
 		}
-		if run.Verdict != history.Fail {
+		if run.Verdict != history.Fail || !first.may(run) {
 			return "", nil
 		}
 		return st.save(run, lab)
 	}
 	o.Brief = true
-	var first firsts
 	set, err := labs.DoSet(ctx, lab, o, f.seeds, keep, first.see)
 	if err != nil {
 		return t, classed(fmt.Errorf("%s: %w", name, err))

@@ -17,12 +17,16 @@ import (
 
 // doSet does many runs, keeps those that are worth it and prints what they came to.
 func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlags, st store, known covered) error {
+	ended := func() {}
 	if len(o.Program) == 0 {
-		defer pace()()
+		var stop func()
+		ended, stop = pace()
+		defer stop()
 	}
 	bar := a.bar(f.output.quiet)
+	var first firsts
 	keep := func(run *labs.Run) (string, error) {
-		if f.keep != "all" && run.Verdict == history.Pass {
+		if f.keep != "all" && run.Verdict == history.Pass || f.keep == "first" && !first.may(run) {
 			return "", nil
 		}
 		return st.save(run, lab)
@@ -30,8 +34,8 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	o.Brief = f.keep != "all"
 	counts := map[history.Verdict]int{}
 	lines := 0
-	var first firsts
 	done := func(l labs.Line) {
+		ended()
 		lines++
 		counts[l.Verdict]++
 		if f.keep == "first" {
@@ -94,37 +98,6 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		return err
 	}
 	return status(set.Verdict)
-}
-
-// firsts removes the folders of runs that broke no promise that no run of a lower seed had broken.
-type firsts struct {
-	broken  map[string]bool
-	dropped map[uint64]bool
-}
-
-// see is told of the runs of a set in the order of seeds.
-func (f *firsts) see(l labs.Line) {
-	if f.broken == nil {
-		f.broken, f.dropped = map[string]bool{}, map[uint64]bool{}
-	}
-	news := []string{}
-	for _, found := range l.Findings {
-		if found.Verdict == l.Verdict {
-			news = append(news, found.ID)
-		}
-	}
-	if l.Reason != "" && l.Whole == l.Verdict {
-		news = append(news, "")
-	}
-	keep := false
-	for _, id := range news {
-		id = l.Verdict.String() + " " + id
-		keep = keep || !f.broken[id]
-		f.broken[id] = true
-	}
-	if !keep && l.Folder != "" && os.RemoveAll(l.Folder) == nil {
-		f.dropped[l.Seed] = true
-	}
 }
 
 // classed gives an error of package labs its exit status.
