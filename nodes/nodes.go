@@ -92,6 +92,13 @@ type Disk interface {
 	Sync()
 }
 
+// Unsynced says that a log was written to, and no Sync has followed: what the node says now may outlive what it rests on. It
+// is for a node's assertions, and is false on a disk that does not keep track, as all but the simulator's.
+func Unsynced(d Disk, log string) bool {
+	t, tracks := d.(interface{ Unsynced(log string) bool })
+	return tracks && t.Unsynced(log)
+}
+
 // A Log is a list of records, numbered from 1 and never renumbered. A snapshot may have replaced the first of them. Append and Snapshot write at once, so a killed node keeps them; power loss keeps only what was synced and
 // may tear the rest, and a torn tail is cut when the log is read.
 type Log interface {

@@ -26,6 +26,7 @@ type Node struct {
 	env     nodes.Env         // of the call under way, for what a log calls without one
 	awake   bool              // the tick is set
 	asking  []Asker           // those of whom a leader is about to take note
+	doubts  int
 	gateway
 }
 
@@ -203,7 +204,10 @@ func (n *Node) Heard(group string, leader nodes.ID) {
 }
 
 // Doubt has Leader name another member, since that one does not answer.
-func (n *Node) Doubt(group string) { n.seeker.Rotate(group, n.logs.Group(group), n.place(group).seats) }
+func (n *Node) Doubt(group string) {
+	n.doubts++
+	n.seeker.Rotate(group, n.logs.Group(group), n.place(group).seats)
+}
 
 // Wake handles a timer.
 func (n *Node) Wake(env nodes.Env, timer string) {

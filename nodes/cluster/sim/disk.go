@@ -26,6 +26,7 @@ type disk struct {
 	wanted      bool   // another begins when this one ends
 	barrier     uint64 // what is sent now waits for this fsync
 	failures    uint32 // of power; an fsync from before one never ends
+	syncs       uint64 // calls of Sync
 
 	failing []nodes.DamageForm // why an fsync fails, if it does; see damage.go
 	slow    time.Duration      // added to every fsync
@@ -36,6 +37,7 @@ type log struct {
 	d                     *disk
 	name                  string
 	dirty                 bool
+	after                 uint64 // so many calls of Sync it was last written
 	written, next, synced version
 	earlier, kept         version // what was synced a while ago, noted at notedAt and once before: see damage.go
 	notedAt               int64
@@ -69,6 +71,7 @@ func (d *disk) Sync() {
 		return
 	}
 	d.m.limit()
+	d.syncs++
 	switch {
 	case len(d.dirty) == 0:
 		d.barrier = d.begun
@@ -80,6 +83,12 @@ func (d *disk) Sync() {
 		d.barrier = d.begun + 1
 	}
 	d.m.wrote(nodes.Syncing)
+}
+
+// Unsynced is what nodes.Unsynced asks.
+func (d *disk) Unsynced(name string) bool {
+	l := d.byName[name]
+	return l != nil && l.dirty && l.after == d.syncs && d.m.acting()
 }
 
 func (d *disk) begin() {
@@ -179,6 +188,7 @@ func (l *log) Read() (snapshot []byte, first uint64, records [][]byte, err error
 }
 
 func (l *log) soil() {
+	l.after = l.d.syncs
 	if !l.dirty {
 		l.dirty = true
 		l.d.dirty = append(l.d.dirty, l)

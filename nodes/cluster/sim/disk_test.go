@@ -15,7 +15,7 @@ import (
 )
 
 // teller writes to one log as it is told, word by word: a letter is appended, "!" is a sync, "^n" a snapshot up to n,
-// ">x" sends x to b1 and "*x" emits it.
+// ">x" sends x to b1 and "*x" emits it; "?" says whether something is not synced.
 var teller = funcs{
 	start: func(env nodes.Env) {
 		if env.Boot() == nodes.Restart {
@@ -38,6 +38,8 @@ var teller = funcs{
 				log.Snapshot(n, []byte("to"+rest))
 			case '>':
 				env.Send("a2", Say{rest})
+			case '?':
+				env.Logf("unsynced: %t", nodes.Unsynced(env.Disk(), "log"))
 			case '*':
 				env.Emit(Noted{rest})
 			default:
@@ -60,6 +62,17 @@ func (w *world) tell(at time.Duration, words string) {
 }
 
 const ms = time.Millisecond
+
+func TestANodeCanTellWhatItHasNotSynced(t *testing.T) {
+	for words, want := range map[string]string{"?": "false", "x ?": "true", "x ! ?": "false", "x ! y ?": "true", "x ! y ! ?": "false", "x ! ^1 ?": "true"} {
+		w := start(t, teller, nodes.Spec{Seed: 1})
+		w.tell(0, words)
+		w.run(5 * ms)
+		if said := w.said(); !strings.Contains(said, "unsynced: "+want) {
+			t.Errorf("after %q: %s; want %s", words, said, want)
+		}
+	}
+}
 
 func TestAKillKeepsAllAndPowerLossKeepsWhatWasSynced(t *testing.T) {
 	for _, tc := range []struct {
