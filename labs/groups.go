@@ -192,3 +192,44 @@ func unnoticed(h *history.History, group string, id nodes.ID) (at time.Duration,
 	}
 	return 0, false
 }
+
+// Succeeded judges that a group whose leader dies has another one within so long, where nothing else is wrong meanwhile and no
+// member may still be on its way back.
+func Succeeded(h *history.History, within time.Duration) history.Result {
+	const back = 10 * time.Second // a member that lost its disk, or its seat, votes again
+	judged := 0
+	for i, w := range h.Windows {
+		alone := slices.Contains([]string{"kill", "power-loss", "wipe", "disk"}, w.Kind) && len(w.Down) == 1 && w.Took && w.Start+within < h.End && len(h.Stalls) == 0
+		for k, o := range h.Windows {
+			end := o.End
+			if o.Kind == "wipe" || o.Kind == "disk" || o.Kind == "membership" {
+				end += back
+			}
+			harmless := !o.Took || slices.Contains([]string{"ops", "duplicate", "duplicate-submit", "lost-reply", "client-crash"}, o.Kind)
+			alone = alone && (k == i || harmless || o.Start > w.Start+within || end < w.Start)
+		}
+		if !alone {
+			continue
+		}
+		before, after := map[string]raftlog.Leads{}, map[string]bool{}
+		for _, e := range h.Events {
+			if b, is := e.Event.(raftlog.Leads); is && e.At >= w.Start && e.At <= w.Start+within {
+				after[b.Group] = true
+			} else if is && e.At < w.Start && b.Term > before[b.Group].Term {
+				before[b.Group] = b
+			}
+		}
+		for _, group := range slices.Sorted(maps.Keys(before)) {
+			if string(before[group].Node) != w.Down[0] {
+				continue
+			}
+			if judged++; !after[group] {
+				return history.Refuted(nil, "%s, which led group %s, died at %.3f s; nothing else was wrong, and %v later nobody led it", w.Down[0], group, w.Start.Seconds(), within)
+			}
+		}
+	}
+	if judged == 0 {
+		return history.Skipped("no leader died while nothing else was wrong")
+	}
+	return history.Passed("each of %d leaders that died was followed within %v", judged, within)
+}

@@ -52,3 +52,29 @@ func TestTheLeaderIsThatOfTheHighestTerm(t *testing.T) {
 		t.Errorf("C1 is led by %v, and nobody ever led it", got)
 	}
 }
+
+func TestALeaderThatDiesIsFollowed(t *testing.T) {
+	led := func(at time.Duration, node nodes.ID, term uint64) history.Event {
+		return history.Event{At: at, Node: string(node), Event: raftlog.Leads{Group: "A1", Node: node, Term: term}}
+	}
+	kill := func(node string) history.Window {
+		return history.Window{Kind: "kill", Took: true, Down: []string{node}, Start: 10 * time.Second, End: 11 * time.Second}
+	}
+	for _, c := range []struct {
+		name    string
+		windows []history.Window
+		next    time.Duration
+		want    history.Verdict
+	}{
+		{"in time", []history.Window{kill("a1")}, 11 * time.Second, history.Pass},
+		{"late", []history.Window{kill("a1")}, 15 * time.Second, history.Fail},
+		{"a follower died", []history.Window{kill("a3")}, 15 * time.Second, history.NotJudged},
+		{"links were cut too", []history.Window{kill("a1"), {Kind: "partition", Took: true, Start: 12 * time.Second, End: 14 * time.Second}}, 15 * time.Second, history.NotJudged},
+		{"a disk was lost before", []history.Window{{Kind: "wipe", Took: true, Start: time.Second, End: 2 * time.Second}, kill("a1")}, 15 * time.Second, history.NotJudged},
+	} {
+		h := &history.History{Events: []history.Event{led(0, "a1", 2), led(c.next, "a2", 3)}, Windows: c.windows, End: time.Minute}
+		if r := labs.Succeeded(h, 3*time.Second); r.Verdict != c.want {
+			t.Errorf("%s: %v (%s), want %v", c.name, r.Verdict, r.Reason, c.want)
+		}
+	}
+}

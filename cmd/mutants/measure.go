@@ -206,12 +206,12 @@ func begins(text, start string) bool {
 
 // tryAll tries each mutant with one seed after another until one catches it, as many at a time as there are processors.
 // One that is marked as harmless has one seed, to say otherwise.
-func (m *measure) tryAll(ctx context.Context, program string, s subject, from sample, marked map[*place]*mark) ([]*trialled, error) {
+func (m *measure) tryAll(ctx context.Context, program string, s subject, from sample, marked map[*place][]*mark) ([]*trialled, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	tried := make([]*trialled, len(from.drawn))
 	for i, p := range from.drawn {
-		tried[i] = &trialled{place: p, mark: marked[p]}
+		tried[i] = &trialled{place: p, mark: holding(marked[p], s)}
 	}
 	next := make(chan int)
 	var workers sync.WaitGroup

@@ -162,6 +162,24 @@ func (b *breaks) Receive(env nodes.Env, m nodes.Message) {
 	b.Node.Receive(env, m)
 }
 
+func TestADesignMarksWhatIsBeneathItForItselfAlone(t *testing.T) {
+	dir := t.TempDir()
+	for name, place := range map[string]string{"queue.txt": "x", "cdn.txt": "x", "raftlog.txt": "y"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(beneath+"/a.go f: "+place+" -> z\n\tIt is never read.\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	marks, err := readMarks(dir, "*.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	x, y := marks[:2], marks[2:]
+	queue, edge := subject{folders: []string{"nodes/queue", beneath}}, subject{folders: []string{"nodes/edge", beneath}}
+	if m := holding(x, queue); m == nil || m.at != "queue.txt:1" || holding(x, edge) != nil || holding(y, edge) == nil {
+		t.Errorf("for the queue x has %v; for the edge x has %v, and y %v", m, holding(x, edge), holding(y, edge))
+	}
+}
+
 func TestEachMarkFitsAPlace(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	if err != nil {

@@ -1,6 +1,7 @@
 package multimaster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -275,11 +276,16 @@ func replicasAvailable() checker.Checker {
 // fillsIn is the time that a replica, which keeps nothing on disk, needs from its boot on until it has a copy of each range.
 const fillsIn = 3 * time.Second
 
-// emptied says that a node was down so shortly before a moment that its replica may have had no copy of each range then.
+// emptied says that a node was down so shortly before a moment that its replica may have had no copy of each range then. Time in
+// which links were cut or stalled does not count: a range beyond them is not copied.
 func emptied(h *history.History, at time.Duration) bool {
-	return slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-		return len(w.Down) > 0 && w.Start < at && at < w.End+fillsIn
-	})
+	var whole time.Duration // when all replicas are
+	for _, w := range slices.SortedStableFunc(slices.Values(h.Windows), func(a, b history.Window) int { return cmp.Compare(a.Start, b.Start) }) {
+		if w.Start < at && (len(w.Down) > 0 || w.Start < whole && w.Took && (w.Kind == "partition" || w.Kind == "clog")) {
+			whole = max(whole, w.End+fillsIn)
+		}
+	}
+	return at < whole
 }
 
 // framed says whether queries were answered with keys of the spans that they asked for, in order, and no more than they

@@ -187,10 +187,10 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Checker:   checker.Func(fits),
 		}, {
 			ID: "O26", Name: "elections-succeed", Since: 4,
-			Statement: "While no messages are late or lost, hardly a term of a group passes without a leader: no more than three in a run, and one for each twenty that have one.",
+			Statement: "While no messages are late or lost, hardly a term of a group passes without a leader: no more than three in a run, and one for each twenty that have one. A leader that dies while nothing else is wrong is followed within T_elect (3 s).",
 			Under:     everything,
 			Inside:    true,
-			Checker:   checker.Func(labs.LedTerms),
+			Checker:   checker.All{checker.Func(labs.LedTerms), checker.Func(func(h *history.History) history.Result { return labs.Succeeded(h, electedWithin) })},
 		}, {
 			ID: "O27", Name: "all-answered", Since: 4, Timed: true,
 			Statement: "When nothing has been wrong for 10 s, each request is answered within a second, be it that it cannot be done yet; but for transactions on several ranges, and those under a number that their session has left behind.",

@@ -48,7 +48,7 @@ func byOperator(op *history.Op) bool {
 	case mm.Fence:
 		return strings.Contains(in.Range, "/"+memoryKind)
 	case mm.Txn:
-		return in.Session == operatorSession
+		return strings.HasPrefix(in.Session, operatorSession)
 	}
 	return false
 }
@@ -65,7 +65,7 @@ func impossible(in any) bool {
 	case mm.MoveRange:
 		return b.To == nowhere
 	case mm.Txn:
-		return len(b.Ops) > 0 && b.Ops[0].F == mm.Transfer || isStale(b)
+		return len(b.Ops) > 0 && (b.Ops[0].F == mm.Transfer || b.Ops[0].F == mm.Find) || isStale(b)
 	}
 	return false
 }
@@ -156,6 +156,9 @@ func (w *workload) orders(c *labs.Client) (list []order) {
 	list = append(list,
 		order{body: mm.MoveRange{Range: surviving, To: away.Name}, to: routers},
 		order{body: mm.MoveRange{Range: surviving, To: survivingGroup}, to: routers})
+	if !w.foreign { // a search is for one range, and this one goes on to the end of all keys, or into the next range
+		list = append(list, never(mm.Txn{Session: operatorSession + " searching", Number: 1, Ops: []mm.Op{{F: mm.Find, Key: key, To: []string{"", there.Name + "/a"}[c.Rand.IntN(2)], High: kept}}}, routers))
+	}
 	return append(list,
 		order{body: mm.Compact{Group: here.Name}, to: here.Voters[:1]},
 		never(mm.Lead{Group: nowhere, Node: here.Voters[0]}, routers),

@@ -34,7 +34,7 @@ type rush struct {
 }
 
 // Foreign implements labs.Guest: nodes of others need not split what is hot.
-func (w *workload) Foreign() { w.rush.region = "" }
+func (w *workload) Foreign() { w.rush.region, w.foreign = "", true }
 
 // rushing draws a client's next read of the rush; ok is false if it has no part in that, or no longer.
 func (w *workload) rushing(c *labs.Client) (_ labs.Request, ok bool) {

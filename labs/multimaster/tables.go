@@ -85,7 +85,7 @@ func (w *workload) table(c *labs.Client) []mm.Op {
 		if r.IntN(4) == 0 { // up to a row that there is, and without it
 			page.To = max(page.Key, row(journal, 2+r.IntN(tableRows-1)))
 		}
-		page.Limit = pageRows
+		page.Limit = pageRows - uint32(r.IntN(4)/3) // now and then a page is one row
 		for range 1 + r.IntN(3) {
 			ops = append(ops, page)
 			page.Skip += page.Limit

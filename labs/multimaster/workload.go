@@ -84,6 +84,7 @@ type workload struct {
 	tables    []*pool // journals of tables: one in each region
 	banks     [][]string
 	funded    bool
+	foreign   bool             // somebody else made the nodes
 	findless  bool             // nodes of others have said that they cannot search: journals are read without their tables
 	drawn     int              // requests
 	set       map[string]int64 // by range, what was last asked to be put in its register

@@ -90,6 +90,9 @@ func (j *judge) misfit(op *history.Op) string {
 		var all []q.Shard
 		for _, s := range out.Shards {
 			all = append(all, s.Shard)
+			if at := slices.IndexFunc(out.Shards[len(all):], func(p q.State) bool { return slices.Contains(s.Parents, p.Shard) }); at >= 0 {
+				return fmt.Sprintf("was told of %s before its parent %s", s.Shard, out.Shards[len(all)+at].Shard)
+			}
 			if out.Region == out.Served && !s.Sealed && generationOf(s.Shard) != out.Generation {
 				return fmt.Sprintf("was told by region %s, which serves it under generation %d, that %s is open, which is of another one", out.Region, out.Generation, s.Shard)
 			}

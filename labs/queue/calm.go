@@ -304,12 +304,13 @@ func refusable(op *history.Op) bool {
 // done judges Q20: what was asked for in calm, again and again for long enough, came to be.
 func (j *judge) done(h *history.History) history.Result {
 	type wish struct {
+		key   string
 		first time.Duration
 		ops   []int
 		done  bool
 	}
 	wishes := map[string]*wish{}
-	var order []string
+	var order []*wish
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		switch op.In.(type) {
@@ -323,23 +324,28 @@ func (j *judge) done(h *history.History) history.Result {
 		key := fmt.Sprintf("%s %s %v", op.Region, nodeWords(op.In), op.In)
 		w := wishes[key]
 		if w == nil {
-			w = &wish{first: op.Call}
+			w = &wish{key: key, first: op.Call}
 			wishes[key] = w
-			order = append(order, key)
+			order = append(order, w)
+		}
+		switch op.In.(type) {
+		case q.Resend, q.Reconcile, q.SnapshotNow: // there is something new to do each time
+			if op.Outcome == history.OK {
+				delete(wishes, key)
+			}
 		}
 		w.ops = append(w.ops, i)
 		w.done = w.done || op.Outcome == history.OK
 	}
 	done := 0
-	for _, key := range order {
-		w := wishes[key]
+	for _, w := range order {
 		last := &h.Ops[w.ops[len(w.ops)-1]]
 		switch {
 		case w.done:
 			done++
 		case last.Return-w.first > doneWithin && len(w.ops) >= 5:
 			return history.Refuted(w.ops[len(w.ops)-5:], "in calm %s was asked for %d times in %v, and never done; the last answer was %v",
-				key, len(w.ops), (last.Return - w.first).Round(time.Millisecond), last.Out)
+				w.key, len(w.ops), (last.Return - w.first).Round(time.Millisecond), last.Out)
 		}
 	}
 	if done == 0 {

@@ -52,6 +52,11 @@ func TestWhatIsPromisedInCalm(t *testing.T) {
 			at(s.op("A", q.Split{Range: q.First("A")[i].Range}, q.Done{}), time.Second, history.Recovery)
 		}
 	}
+	resent := func(s *story, standing ...int) {
+		at(s.op("A", q.Resend{Home: "A"}, q.Done{}), 5*time.Second, history.Recovery)
+		tail := q.Tail{Shard: first, Records: []q.Record{{Seq: 1, Producer: "p", Number: 1}, {Seq: 2, Producer: "p", Number: 2}}, Resent: standing}
+		at(s.op("A", q.Report{Home: "A"}, q.Reported{Tail: []q.Tail{tail}}), 6*time.Second, history.Recovery)
+	}
 	busy := func(s *story, values int) {
 		s.op("A", q.Send{Home: "A", Key: keyIn(first), Producer: "o", Number: 1, Values: texts(1, values)}, q.SendOK{Shard: first, Seq: 1})
 	}
@@ -85,6 +90,9 @@ func TestWhatIsPromisedInCalm(t *testing.T) {
 		}},
 		{"Q18", "a description of one keyspace lists a shard of another", history.Fail, func(s *story) {
 			described(s, time.Second, q.State{Shard: q.First("B")[0], First: 1})
+		}},
+		{"Q18", "a description has a child before its parent", history.Fail, func(s *story) {
+			described(s, time.Second, q.State{Shard: left, Parents: []q.Shard{first}, First: 1}, q.State{Shard: first, First: 1, Sealed: true})
 		}},
 		{"Q18", "a commit is answered as if it were a send", history.Fail, func(s *story) {
 			s.op("A", q.Commit{Home: "A", Shard: first}, q.SendOK{Shard: first, Seq: 1})
@@ -125,6 +133,14 @@ func TestWhatIsPromisedInCalm(t *testing.T) {
 			at(s.op("A", q.Merge{Left: left.Range, Right: right.Range}, q.Done{}), 10*time.Second, history.Recovery)
 		}},
 		{"Q20", "a merge is never done", history.Fail, func(s *story) { ask(s, q.NotYet{}) }},
+		{"Q20", "a tail is sent again once, and never after", history.Fail, func(s *story) {
+			at(s.op("A", q.Resend{Home: "A"}, q.Done{}), 0, history.Recovery)
+			for i := range 10 {
+				at(s.op("A", q.Resend{Home: "A"}, q.NotYet{}), time.Duration(i+1)*time.Second, history.Recovery)
+			}
+		}},
+		{"Q20", "a tail that was sent again stands", history.Pass, func(s *story) { resent(s, 0, 1) }},
+		{"Q20", "a tail that was sent again lacks a record", history.Fail, func(s *story) { resent(s, 0) }},
 
 		{"Q21", "a shard is split to whose keys much is sent", history.Pass, func(s *story) { busy(s, 200); s.split(200) }},
 		{"Q21", "a shard is split for nothing", history.Fail, func(s *story) { busy(s, 20); s.split(20) }},
@@ -249,6 +265,15 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 		}},
 
 		{"Q27", "each gateway answers", history.Pass, func(s *story) { asked(s, "a1", 3*time.Millisecond); asked(s, "a2", 3*time.Millisecond) }},
+		{"Q27", "a join is not answered in calm", history.Fail, func(s *story) {
+			asked(s, "a1", 3*time.Millisecond)
+			at(s.op("A", q.Join{Home: "A", Group: plainGroup}, nil), 7500*time.Millisecond, history.Recovery)
+		}},
+		{"Q27", "its client went from gateway to gateway, since calm had begun later for it", history.Pass, func(s *story) {
+			at(s.op("A", q.Join{Home: "A", Group: plainGroup}, nil), 0, history.Safety).Return = time.Second
+			asked(s, "a1", 3*time.Millisecond)
+			at(s.op("A", q.Join{Home: "A", Group: plainGroup}, nil), 7500*time.Millisecond, history.Recovery)
+		}},
 		{"Q27", "one gateway is slow", history.Fail, func(s *story) { asked(s, "a1", 3*time.Millisecond); asked(s, "a2", 30*time.Millisecond) }},
 
 		{"Q28", "both children are there at once", history.Pass, func(s *story) { split(s, 2*time.Millisecond) }},
@@ -293,6 +318,11 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 		{"Q38", "halves are served by two groups", history.Pass, func(s *story) { halve(s, "A2") }},
 		{"Q38", "one half is larger", history.Fail, func(s *story) {
 			s.event("a1", q.Sealed{Group: "A1", Shard: first, Children: []q.Shard{{Range: "A/0000-1555", Epoch: 2}, {Range: "A/1556-3fff", Epoch: 2}}})
+		}},
+		{"Q38", "all keys are in one shard", history.Fail, func(s *story) {
+			for i := range uint64(keys) {
+				s.op("A", q.Send{Home: "A", Key: key("A", int(i)), Producer: "p", Number: i + 1, Values: texts(i+1, 1)}, q.SendOK{Shard: first, Seq: i + 1})
+			}
 		}},
 		{"Q38", "one group serves both", history.Fail, func(s *story) { halve(s, "A1") }},
 

@@ -3,6 +3,7 @@ package queue
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
@@ -15,6 +16,8 @@ const (
 	away      = 20  // by a member that left
 	awayCalm  = 6   // in calm, where members leave more often
 	drainMax  = 300 // requests of a consumer in the end, since its region last got on
+
+	stallUntil = 50 * time.Second // from the end of the warm-up, 5 s: records are kept for 30 s by a clock that may be late
 )
 
 // A consumer is a client that is a member of both groups of its region's keyspace.
@@ -75,6 +78,8 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 	case m.away > 0:
 		m.away--
 		return nil
+	case m.group == sinkGroup && w.stalled(c.Region): // it stays a member
+		return q.Join{Home: c.Region, Group: m.group, Member: m.name}
 	case m.joined && c.Rand.IntN(1000) == 0:
 		m.away, m.joined = away, false
 		return q.Leave{Home: c.Region, Group: m.group, Member: m.name}
@@ -89,6 +94,11 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 		return m.next(c, 200)
 	}
 	return m.next(c, 0)
+}
+
+// stalled says that the sink group of a region reads nothing now. What it has not read is to be kept for it, however old.
+func (w *workload) stalled(region string) bool {
+	return region == w.stalls && w.phase == history.Safety && w.now < stallUntil
 }
 
 // next goes on with what the member has in hand; a poll waits so long for records.

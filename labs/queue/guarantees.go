@@ -152,9 +152,9 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Checker: check(j.kept),
 		}, {
 			ID: "Q20", Name: "done-in-calm", Since: 1,
-			Statement: "What an administrator asks for in calm is done within 5 s: a split, a merge, a promotion, a snapshot, copies compared, a tail sent again; and what is said to be merged is.",
+			Statement: "What an administrator asks for in calm is done within 5 s: a split, a merge, a promotion, a snapshot, copies compared, a tail sent again; and what is said to be merged, or sent again, is.",
 			Under:     everything, Inside: true,
-			Checker: checker.All{check(j.done), check(j.united)},
+			Checker: checker.All{check(j.done), check(j.united), check(j.resent)},
 		}, {
 			ID: "Q21", Name: "split-with-cause", Since: 1,
 			Statement: "Unasked, a shard is split only when much is sent to it and merged only when little is; and two parts of what was one shard at first are merged once both have had little to do for 13.5 s.",
@@ -248,7 +248,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Checker: check(j.patient),
 		}, {
 			ID: "Q38", Name: "halves-apart", Since: 4,
-			Statement: "A shard is split in the middle, of itself or of the range that was asked for; and when nothing is wrong its halves are served by two groups, unless all others serve more shards of the keyspace than the one that had it.",
+			Statement: "Keys are spread over the shards. A shard is split in the middle, of itself or of the range that was asked for; and when nothing is wrong its halves are served by two groups, unless all others serve more shards of the keyspace than the one that had it.",
 			Under:     everything, Inside: true,
 			Checker: check(j.halved),
 		}, {
@@ -272,9 +272,9 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			ID: "A3", Name: "available-inside-cut",
 			Statement: "While one region is cut off, 99 % of what its own clients ask of the keyspace that it serves succeeds, with no gap over 2 s.",
 			Under:     everything, Exercised: labs.CutsRegion,
-			Checker: j.available("requests at home, inside the cut region", 20, func(f *facts, op *history.Op, cut string) bool {
+			Checker: j.unlessTaken(j.available("requests at home, inside the cut region", 20, func(f *facts, op *history.Op, cut string) bool {
 				return op.Region == cut && f.atHome(op)
-			}),
+			})),
 		}, {
 			ID: "A4", Name: "refused-across-cut",
 			Statement: "While one region is cut off, no send across the cut is acknowledged.",
@@ -399,6 +399,24 @@ func (j *judge) available(class string, atLeast int, of func(f *facts, op *histo
 			},
 			Served: answered, AtLeast: atLeast, Least: cutAtLeast,
 		}.Check(h)
+	})
+}
+
+// unlessTaken makes a run one that does not judge where too little was asked at home, since a region that was cut off had lost its
+// keyspace.
+func (j *judge) unlessTaken(c checker.Checker) checker.Checker {
+	return checker.Func(func(h *history.History) history.Result {
+		r := c.Check(h)
+		for _, w := range h.Windows {
+			if r.Verdict != history.Undetermined || !r.Chance || !labs.IsRegionCut(w) {
+				continue
+			}
+			home := labs.RegionOf(w.Nodes[0])
+			if region, since := j.facts(h).served(home, w.End); region != home || since > 0 && since > w.Start-electedWithin {
+				return history.Skipped("region %s was cut off, and had lost its keyspace, or only just got it back", home)
+			}
+		}
+		return r
 	})
 }
 

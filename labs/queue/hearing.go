@@ -18,10 +18,13 @@ const (
 
 // heard judges, for Q27, that a request gets some answer, be it that it is not so yet.
 func (j *judge) heard(h *history.History) history.Result {
-	asked := 0
+	asked, healed := 0, h.Healed
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if op.Phase != history.Recovery && op.Phase != history.Final || op.Call < h.Healed+inCalm || senseless(op.In) {
+		if op.Phase == history.Safety { // clients count from the end of the last of these: until then they wait for no gateway long
+			healed = max(healed, op.Return)
+		}
+		if op.Phase != history.Recovery && op.Phase != history.Final || op.Call < healed+inCalm || senseless(op.In) {
 			continue
 		}
 		switch op.In.(type) {
@@ -111,6 +114,30 @@ func (j *judge) counted(h *history.History) history.Result {
 		}
 	}
 	return history.Passed("as many names took effect as were new")
+}
+
+// resent judges, for Q20, that a tail stands once it is said to have been sent again.
+func (j *judge) resent(h *history.History) history.Result {
+	f := j.facts(h)
+	done := map[view]*history.Op{}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if in, is := op.In.(q.Resend); is && op.Outcome == history.OK && op.Phase == history.Recovery {
+			done[view{op.Region, in.Home}] = op
+		}
+		in, _ := op.In.(q.Report)
+		out, _ := op.Out.(q.Reported)
+		said := done[view{op.Region, in.Home}]
+		if said == nil || !said.Before(op) || f.changed(in.Home, said.Call-electedWithin, op.Return) {
+			continue
+		}
+		for _, t := range out.Tail {
+			if len(t.Resent) < len(t.Records) {
+				return history.Refuted([]int{said.Index, i}, "operation %d was told that the tail of keyspace %s was sent again, and operation %d that %d records of %s were not", said.Index, in.Home, i, len(t.Records)-len(t.Resent), t.Shard)
+			}
+		}
+	}
+	return history.Skipped("no report lacks what was said to be sent again")
 }
 
 // united judges, for Q20, that what was said to be merged is: no shard ends where the two met.

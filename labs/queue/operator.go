@@ -326,6 +326,9 @@ func mistakes(w *workload, c *labs.Client) []any {
 		q.Merge{Left: home + "/c000-ffff", Right: home + "/0000-3fff"},
 		q.Merge{Left: home + backwards, Right: home + "/0001-3fff"},
 		q.Merge{Left: home + backwards, Right: home + "/0001-3fff"},
+		q.Merge{Left: home + "/0000-3ffe", Right: home + backwards},
+		q.Split{Range: home + clipped},
+		q.Split{Range: home + clipped},
 	}
 }
 
@@ -334,6 +337,7 @@ const (
 	never   = 999 // the epoch of no shard: none is split as often between two promotions
 
 	backwards = "/3fff-0000" // the range of nothing
+	clipped   = "/0-3fff"    // and what is none: hashes have four digits
 )
 
 // senseless says that a request is one of those that cannot be done, whoever leads and whatever was done before.
@@ -368,7 +372,7 @@ func senseless(in any) bool {
 		from, to, _ := q.Shard{Range: in.Range}.Span()
 		return strings.HasSuffix(in.Range, backwards) || homeOf(q.Shard{Range: in.Range}) == nowhere || from == to
 	case q.Merge:
-		return strings.HasSuffix(in.Left, backwards) || apart(in.Left, in.Right)
+		return strings.HasSuffix(in.Left, backwards) || strings.HasSuffix(in.Right, backwards) || apart(in.Left, in.Right)
 	}
 	return false
 }

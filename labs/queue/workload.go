@@ -15,14 +15,15 @@ import (
 )
 
 const (
-	keys       = 24  // of a keyspace
-	batchMax   = 12  // values in one send
-	burst      = 22  // sends in a row that a burst puts on one key
-	burstMax   = 32  // values in each of them: a region that is cut off for some seconds is more than one pull behind
-	quietShare = 16  // in calm one send in so many is to the quiet quarter of a keyspace: one a second
-	pollMax    = 100 // records
-	floods     = 4   // sends to a keyspace just before it is taken at once
-	floodMax   = 256 // values in each of them: all are more than one pull brings
+	keys       = 24        // of a keyspace
+	batchMax   = 12        // values in one send
+	burst      = 22        // sends in a row that a burst puts on one key
+	burstMax   = 32        // values in each of them: a region that is cut off for some seconds is more than one pull behind
+	quietShare = 16        // in calm one send in so many is to the quiet quarter of a keyspace: one a second
+	pollMax    = 100       // records
+	floods     = 4         // sends to a keyspace just before it is taken at once
+	floodMax   = 256       // values in each of them: all are more than one pull brings
+	hugeValue  = 257 << 10 // bytes: more than an answer holds of several records
 	readMax    = 256
 	glimpsed   = 17 // records that a read asks for that one gateway is asked for alone
 	effectMax  = 500
@@ -55,6 +56,8 @@ type workload struct {
 	lent     time.Duration   // until when the one that was taken at once is kept
 	flooded  int             // sends to the one that is about to be taken at once
 	mistaken int             // requests that made no sense
+	stalls   string          // a region whose sink group reads nothing for longer than records are kept; "" in two runs of three
+	huge     bool            // a huge value is still to be sent, in calm
 	quiet    int             // which quarter of each keyspace gets little in calm, so that its parts are cold; see quarters
 	sent     map[string]int  // to each keyspace, in calm
 	moved    map[string]bool // keyspaces that operators had taken over, and not yet given back
@@ -99,11 +102,15 @@ func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 		w.raced = w.after(w.seized)
 	}
 	w.mistaken = r.IntN(100)
+	if r.IntN(3) == 0 {
+		w.stalls = regions[r.IntN(len(regions))]
+	}
+	w.huge = r.IntN(3) == 0
 	return w
 }
 
 // Foreign is called if somebody else made the nodes: they need not know what only administrators ask.
-func (w *workload) Foreign() { w.foreign = true }
+func (w *workload) Foreign() { w.foreign, w.stalls, w.huge = true, "", false }
 
 // rank is the place of a client among those of its region, from 0; they are dealt to the regions in turn.
 func (w *workload) rank(c *labs.Client) int {
@@ -330,20 +337,25 @@ func (p *producer) next(w *workload, c *labs.Client) any {
 	if w.phase == history.Recovery {
 		s.Key = w.thinned(s.Home, s.Key, r)
 	}
-	n := 1
+	n, retried := 1, true
 	switch k := r.IntN(10); {
 	case w.eve(c.Region) && w.flooded < floods:
 		w.flooded++
+		retried = w.flooded%2 == 1 // the others come back only if the tail is sent again
 		s.Home, s.Key, n = c.Region, key(c.Region, 0), floodMax/2+r.IntN(floodMax/2)
 	case p.crowd > 0 && !away:
 		p.crowd--
 		s.Home, s.Key = c.Region, p.hot
 		n = burstMax/2 + r.IntN(burstMax/2)
 	case w.calmed(s.Key):
+	case w.huge && w.phase == history.Recovery && w.now > w.healed+inCalm:
+		w.huge, retried, s.Values = false, false, []string{strings.Repeat("h", hugeValue)}
 	case s.Home == c.Region && r.IntN(1000) == 0:
 		p.crowd, p.hot = burst, s.Key
 	case r.IntN(4) == 0:
 		s.Key = key(s.Home, 0)
+	case r.IntN(40) == 0 && w.phase == history.Safety:
+		s.Key = edgeKey(s.Home, r)
 	case r.IntN(40) == 0: // a key that is used once
 		s.Key = fmt.Sprintf("%s/once %s", s.Home, name(p.name, s.Number))
 	case k == 0:
@@ -372,7 +384,9 @@ func (p *producer) next(w *workload, c *labs.Client) any {
 		p.first = &s
 	}
 	p.number = s.Number + uint64(n) - 1
-	p.recent = append(p.recent, s)
+	if retried {
+		p.recent = append(p.recent, s)
+	}
 	return s
 }
 
@@ -499,16 +513,20 @@ func (r *reader) next(w *workload, c *labs.Client, rank int) any {
 		return q.Report{Home: c.Region}
 	case n < 50 && rank == 0 && w.resends:
 		return q.Resend{Home: c.Region}
-	case n < 13 && rank == 2:
+	case n < 25 && rank == 2:
 		return q.Reconcile{Home: home}
 	}
 	if shards := w.shards[view{c.Region, home}]; len(shards) > 0 && c.Rand.IntN(20) == 0 { // from the beginning, or what is left of it
 		return q.Read{Shard: shards[c.Rand.IntN(len(shards))].Shard, Max: readMax}
 	}
-	if body := r.read(w, view{c.Region, home}); body != nil {
-		return body
+	read, ok := r.read(w, view{c.Region, home}).(q.Read)
+	if !ok {
+		return q.Describe{Home: home}
 	}
-	return q.Describe{Home: home}
+	if !w.foreign && c.Rand.IntN(10) == 0 {
+		read.Max = c.Rand.IntN(3) // as many as there may be, one, or two
+	}
+	return read
 }
 
 // other is a keyspace of another region.

@@ -95,7 +95,7 @@ func (p *payer) list(w *workload, c *labs.Client) {
 			if m, _ := w.topology.Member(id); m.Region != c.Region {
 				continue
 			}
-			if id == w.layout.ledger[0] && w.rank(c) == 1 {
+			if w.rank(c) == 1 {
 				p.last = append(p.last, w.flip(c, id)...)
 			}
 			p.last = append(p.last, at{id, s.Scrub{}})

@@ -1,6 +1,7 @@
 package settlement
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -24,12 +25,25 @@ type mended nodes.ID
 // Foreign implements labs.Guest: nodes of others are not asked to harm themselves.
 func (w *workload) Foreign() { w.foreign = true }
 
-// flip draws a change so near the end of a log that no compaction takes it away.
+// forms are what the first replicas do to their disks, one each.
+var forms = []s.FlipForm{s.FlipEntry, s.FlipCut, s.FlipHash}
+
+// flip draws a change so near the end of a log that no compaction takes it away, or near the end of what is compacted. Entries
+// are changed and cut in different shards, so that all others have what is lacking.
 func (w *workload) flip(c *labs.Client, node nodes.ID) []any {
-	if w.foreign {
+	turn := slices.Index(w.layout.ledger, node)
+	if w.foreign || turn >= len(forms) {
 		return nil
 	}
-	return []any{at{node, s.Flip{Shard: w.shard(c.Rand), Back: c.Rand.Uint64N(s.SegmentSize)}}, mended(node)}
+	shards := w.layout.shards
+	if forms[turn] == s.FlipHash {
+		shards = slices.DeleteFunc(slices.Clone(shards), func(of shard) bool { return w.read.base[of.name] == 0 })
+	}
+	if len(shards) == 0 {
+		return nil
+	}
+	flip := s.Flip{Shard: shards[(w.keys+turn)%len(shards)].name, Back: c.Rand.Uint64N(s.SegmentSize), Form: forms[turn]}
+	return []any{at{node, flip}, mended(node)}
 }
 
 // flipped says whether a node had been asked to change its disk by then.
@@ -59,7 +73,7 @@ func (j *judge) flipsFound(f *facts) history.Result {
 			continue
 		}
 		scrub, both := &f.h.Ops[i+k], []int{i, i + k}
-		entry, block, repaired := f.found(op, in.Shard)
+		entry, block, repaired := f.found(op, in)
 		switch out := scrub.Out.(s.Scrubbed); {
 		case entry > scrub.Return:
 			return history.Refuted(both, "an entry of %s was changed on the disk of %s, which has read all of it since and found nothing", in.Shard, op.Node)
@@ -76,7 +90,8 @@ func (j *judge) flipsFound(f *facts) history.Result {
 }
 
 // found says when a node first told, after a flip, of a changed entry, a changed block and a repair; after the end if never.
-func (f *facts) found(flip *history.Op, shard string) (entry, block, repaired time.Duration) {
+func (f *facts) found(flip *history.Op, in s.Flip) (entry, block, repaired time.Duration) {
+	shard := in.Shard
 	entry, block, repaired = f.h.End+1, f.h.End+1, f.h.End+1
 	for _, e := range f.h.Events {
 		if e.Node != flip.Node || e.At < flip.Call {
@@ -86,7 +101,7 @@ func (f *facts) found(flip *history.Op, shard string) (entry, block, repaired ti
 		case s.Damaged:
 			if x.How == "changed" && x.Log == shard+".blocks" {
 				block = min(block, e.At)
-			} else if x.How == "changed" && x.Shard == shard && x.Count == 1 {
+			} else if x.Log == fmt.Sprint(shard, ".", x.Segment) && (in.Form != s.FlipEntry || x.How == "changed" && x.Count == 1) {
 				entry = min(entry, e.At)
 			}
 		case s.Repaired:
@@ -96,4 +111,14 @@ func (f *facts) found(flip *history.Op, shard string) (entry, block, repaired ti
 		}
 	}
 	return entry, block, repaired
+}
+
+// compactedAt is when an auditor first heard that a shard is compacted; the return of op if none had by then.
+func (f *facts) compactedAt(op *history.Op, shard string) time.Duration {
+	for i := range f.h.Ops[:op.Index] {
+		if out, is := f.h.Ops[i].Out.(s.Entries); is && out.Shard == shard && out.Base > 0 {
+			return f.h.Ops[i].Return
+		}
+	}
+	return op.Return
 }

@@ -157,7 +157,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Checker: checker.All{checker.Func(labs.OneLeader), checker.Func(labs.LedTerms)},
 		}, {
 			ID: "L25", Name: "changes-are-found", Since: 4,
-			Statement: "An entry and a block that are changed on the disk of a running replica, with checksums that are right, are found when it next reads them; in calm the entry is repaired from another replica within 3 s.",
+			Statement: "An entry that is changed or cut off, the hash of a compacted one, and a block that are changed on the disk of a running replica, with checksums that are right, are found when it next reads them; in calm the entry is repaired from another replica within 3 s.",
 			Under:     everything, Inside: true,
 			Checker: check(j.flipsFound),
 		},

@@ -234,7 +234,7 @@ func (j *judge) tamperEvident(f *facts) history.Result {
 			if x.Log == fmt.Sprint(x.Shard, ".", x.Segment) {
 				open[segment{e.Node, x.Shard, x.Segment}] = true
 			}
-			if x.How != "missing" && !f.harmed(e) && !(x.How == "changed" && f.flipped(e.Node, e.At)) {
+			if x.How != "missing" && !f.harmed(e) && !f.flipped(e.Node, e.At) {
 				return history.Refuted(nil, "%s found at %.3f s that entries from %d on of %s are %s: that is later than %v after its last boot from harm", e.Node, e.At.Seconds(), x.First, x.Shard, x.How, s.TScrub)
 			}
 		case s.Repaired:

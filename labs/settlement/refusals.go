@@ -303,7 +303,7 @@ func (j *judge) refusable(f *facts, seen *sights, op *history.Op) bool {
 		_, told, _ := f.span(p)
 		return op.Call < told+caughtUp || p.Accepted.Index < seen.gone[p.Accepted.Shard]
 	case s.Flip:
-		return max(in.Back, s.BlockSize) >= seen.size(op, in.Shard) || len(f.h.Stalls) > 0
+		return max(in.Back, s.BlockSize) >= seen.size(op, in.Shard) || len(f.h.Stalls) > 0 || in.Form == s.FlipHash && op.Call < f.compactedAt(op, in.Shard)+caughtUp
 	case s.GetHead:
 		return !settled || in.Size > seen.size(op, in.Shard)
 	case s.GetConsistency:

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"faultlab/nodes"
+	"faultlab/nodes/replicated"
 )
 
 // Two-phase commit, as the leader of the coordinating group drives it. What must not be lost is in the log: the record
@@ -27,6 +28,7 @@ type drive struct {
 
 	mark uint64 // the highest of its votes
 	pace pace
+	last resend
 
 	late *command // by mistake: a decision that was told and is yet to be put in the log
 }
@@ -110,6 +112,7 @@ func (l *leader) find(id ID) *drive {
 func (l *leader) askPrepare(env nodes.Env, p Prepare) {
 	c := &command{Kind: prepare, ID: p.ID, Attempt: p.Attempt, Ops: p.Ops, Priority: p.Priority, Coordinator: p.Coordinator, Keys: p.Keys}
 	if l.draining > 0 && l.find(p.ID) == nil { // what this range coordinates itself has to end before the split
+		defer l.checkAnswered(c, l.votes())
 		l.vote(env, c, Vote{Conflict: true, Reason: "the range is to be split"})
 		return
 	}
@@ -147,9 +150,11 @@ func (l *leader) divided(env nodes.Env, c *command) {
 	if l == nil {
 		return
 	}
+	counted := &replicated.Counted{Env: env}
 	if len(l.children) > 0 {
-		env.Send(l.n().leaderOf(c.Coordinator), Moved{Places: l.children})
+		counted.Send(l.n().leaderOf(c.Coordinator), Moved{Places: l.children})
 	}
+	l.checkDivided(counted.Sent)
 	l.vote(env, c, Vote{Conflict: true, Reason: "the range has been split"})
 }
 
@@ -242,6 +247,7 @@ func (l *leader) onResolved(v Resolved) {
 	if d == nil || d.r.State == pending || v.Attempt != d.r.Attempt {
 		return
 	}
+	l.checkTold(d, v)
 	for i, p := range d.parts {
 		d.done[i] = d.done[i] || p == v.Participant
 	}
@@ -273,7 +279,6 @@ func (l *leader) onQuery(env nodes.Env, from nodes.ID, q Query) {
 			l.decideNow(env, d, command{Reply: Reply{Abort: "a participant waited too long"}})
 		}
 	}
-	l.checkForced(q)
 }
 
 // driveTick sends again what was not answered, and gives up on votes after ResolveAfter.
@@ -303,11 +308,13 @@ func (l *leader) driveTick(env nodes.Env) {
 			env.Reached("multi-master: a coordinator gave up on votes")
 			l.decideNow(env, d, command{Reply: Reply{Abort: "not all participants voted in time"}})
 		case d.quiet >= resendTicks:
+			doubts := l.n().groups.Doubts()
 			for i, p := range d.parts {
 				if !d.done[i] && d.silent {
 					l.n().doubt(p)
 				}
 			}
+			l.checkDoubted(d, doubts)
 			d.silent = true
 			d.pace.asks("what a coordinator wants", resendTicks)
 			l.send(env, d)

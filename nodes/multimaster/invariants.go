@@ -1,6 +1,7 @@
 package multimaster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -74,7 +75,9 @@ func (s *store) checkWritten(t *touched) {
 func (m *machine) checkLocks() {
 	held := 0
 	for id, p := range m.prepared {
-		held += len(p.keys)
+		if held += len(p.keys); !slices.Equal(p.keys, keys(p.Ops, m.holds)) {
+			panic(fmt.Sprintf("who is prepared has locked all its keys: %v has %v of %s", id, p.keys, m.name))
+		}
 		for _, key := range p.keys {
 			if m.locks[key] != p {
 				panic(fmt.Sprintf("who is prepared holds the locks on its keys: %v does not hold %s of %s", id, key, m.name))
@@ -97,8 +100,14 @@ func (m *machine) checkLocks() {
 	}
 }
 
-// checkTried panics if a part that was neither prepared nor refused does not wait: its coordinator would never hear of it.
+// checkTried panics if a part that was neither prepared nor refused does not wait: its coordinator would never hear of it. Nor may it
+// wait for an older one, or two could wait for each other.
 func (m *machine) checkTried(c *command, done bool) {
+	for i := range c.Ops {
+		if p := m.locks[c.Ops[i].Key]; !done && p != nil && older(p.Priority, p.ID, c.Priority, c.ID) {
+			m.broken("the older waits for the younger: %v waits for %v", c.ID, p.ID)
+		}
+	}
 	if !done && !m.waits(c.ID) {
 		panic(fmt.Sprintf("what can be neither prepared nor refused waits: attempt %d of %v in %s does not", c.Attempt, c.ID, m.name))
 	}
@@ -141,10 +150,12 @@ func (l *leader) checkDrives() {
 func (g *group) checkWaiter(name string, w *replicated.Waiter) {
 	where, _, _ := strings.Cut(name, "\x00")
 	m := g.ranges[where]
-	if g.n.bug != "" || g.flipped || m.lead == nil {
+	if g.n.bug != "" || g.flipped || m == nil || m.lead == nil {
 		return
 	}
 	switch what := w.Request.(type) {
+	case nil:
+		panic(fmt.Sprintf("an administrator hears after %d ticks that it is not so yet: one waits on in %s", lateTicks, m.name))
 	case []Op:
 		if !m.blocked(what) {
 			panic(fmt.Sprintf("a read waits for a lock: one waits in %s, and its keys are free", m.name))
@@ -184,6 +195,9 @@ func (m *machine) checkStore() {
 
 // checkCommand panics if what is written lacks something of what was meant. It looks at a few.
 func (g *group) checkCommand(c *command) {
+	if c.Kind == prepare {
+		g.ranges[cmp.Or(c.Range, g.Name)].lead.checkGives(c)
+	}
 	if g.n.bug == "" && c.Kind == execute && !slices.ContainsFunc(c.Ops, func(op Op) bool { return op.F != Read && op.F != Find }) {
 		panic(fmt.Sprintf("what only reads needs no entry: %v in %s gets one", c.ID, g.Name))
 	}

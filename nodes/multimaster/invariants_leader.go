@@ -46,10 +46,16 @@ func (l *leader) checkParts(d *drive, r *record) {
 	}
 }
 
-// checkForced panics if a participant has waited too long, and the transaction is neither decided nor about to be.
-func (l *leader) checkForced(q Query) {
-	if r := l.records[q.ID]; r != nil && r.State == pending && r.Attempt == q.Attempt && !l.find(q.ID).decided {
-		l.broken("who waits too long for a coordinator forces a decision: %v has none", q.ID)
+// checkQueried panics if a participant has waited too long, and is neither told the outcome nor is one about to be decided.
+func (l *leader) checkQueried(q Query, sent int) {
+	switch r := l.records[q.ID]; {
+	case r == nil:
+	case r.State == pending && r.Attempt <= q.Attempt:
+		if !l.find(q.ID).decided {
+			l.broken("who waits too long for a coordinator forces a decision: %v has none", q.ID)
+		}
+	case sent != 1:
+		l.broken("who asks after an attempt that is over is told: of %d of %v nobody is", q.Attempt, q.ID)
 	}
 }
 
@@ -85,7 +91,7 @@ func (l *leader) checkDraining() {
 		l.drained = 0
 		return
 	}
-	if l.drained++; l.drained > drainTicks {
+	if l.drained++; l.drained+l.draining != drainTicks {
 		l.broken("a range that is to be split gives out no locks for %d ticks: it has given none for %d", drainTicks, l.drained)
 	}
 }
@@ -195,14 +201,14 @@ func (m *machine) checkHands() {
 
 // checkParted panics if a range that has been split still gives out no locks.
 func (l *leader) checkParted() {
-	if l.draining > 0 {
+	if l.drained = 0; l.draining > 0 {
 		l.broken("a range that has been split gives out locks again: this one will not for %d ticks", l.draining)
 	}
 }
 
 // checkNewest panics if a node goes by what it knew of a range before.
 func (m *machine) checkNewest(other *machine) {
-	if other != nil && m.epoch < other.epoch {
+	if other != nil && (m.epoch < other.epoch || m.epoch == other.epoch && m.stage != owned && other.stage == owned) {
 		m.broken("a node goes by the newest that it knows of a range: by epoch %d, and it knows %d", m.epoch, other.epoch)
 	}
 }
@@ -212,5 +218,101 @@ func (l *leader) checkHeat(before heat) {
 	now := l.heat
 	if now.since != before.since && now.seconds > 0 && (before.total < hotRate || now.seconds != before.seconds+1 || now.seconds >= hotFor && l.keyed) {
 		l.broken("hot seconds in a row are counted: one with %d requests makes %d of %d", before.total, now.seconds, before.seconds)
+	}
+}
+
+// checkRedirected panics if what went to the wrong member is not sent again at once.
+func (g *group) checkRedirected(name string) {
+	g.each(func(l *leader) {
+		for _, d := range l.drives {
+			if i := slices.Index(d.parts, name); i >= 0 && !d.done[i] && d.backoff == 0 && d.decided == (d.r.State != pending) && d.hops == 0 {
+				l.broken("who hears where a range is asks there: about %v nobody asks %s", d.r.ID, name)
+			}
+		}
+	})
+}
+
+// A resend is what a coordinator has last sent again.
+type resend struct {
+	attempt uint64
+	state   state
+}
+
+// checkDoubted panics unless a coordinator doubts just those that are silent for the second time. The node had so many doubts before.
+func (l *leader) checkDoubted(d *drive, before int) {
+	now, silent := resend{d.r.Attempt, d.r.State}, 0
+	for _, done := range d.done {
+		if !done && now == d.last {
+			silent++
+		}
+	}
+	if doubted := l.n().groups.Doubts() - before; doubted != silent {
+		l.broken("who is silent twice is doubted: about %v %d are silent, and %d doubted", d.r.ID, silent, doubted)
+	}
+	d.last = now
+}
+
+// checkAsks does so for a participant that asks after an outcome.
+func (l *leader) checkAsks(p *part, before int) {
+	if doubted := l.n().groups.Doubts() > before; doubted != (p.ticks >= resolveTicks+resendTicks) {
+		l.broken("a coordinator that does not answer is doubted: after %d ticks that of %v is: %t", p.ticks, p.ID, doubted)
+	}
+}
+
+// checkTold panics if a participant counts as told of a decision that has spoken of another attempt.
+func (l *leader) checkTold(d *drive, v Resolved) {
+	if d.r.State == pending || v.Attempt != d.r.Attempt {
+		l.broken("a record is kept until all have its decision: %s has ended attempt %d of %v, which is at %d", v.Participant, v.Attempt, v.ID, d.r.Attempt)
+	}
+}
+
+// checkDivided panics if a coordinator does not hear what was split off.
+func (l *leader) checkDivided(sent int) {
+	if sent != min(len(l.children), 1) {
+		l.broken("who asks for keys that were split off hears where they are: %v is not told", l.children)
+	}
+}
+
+// checkGives panics if a range that is to be split gives out locks to others.
+func (l *leader) checkGives(c *command) {
+	if l.draining > 0 && l.find(c.ID) == nil {
+		l.broken("a range that is to be split gives out no locks: %v is to get some", c.ID)
+	}
+}
+
+// checkSplits panics if a range is to be split while something is under way in it, outside its keys, or under another epoch than the next.
+func (m *machine) checkSplits(c *command) {
+	if len(m.locks)+len(m.queue) > 0 || c.Epoch != m.epoch+1 || !m.holds(c.To) {
+		m.broken("a range is split when it is idle: at %s under epoch %d it has %d locks, and epoch %d", c.To, c.Epoch, len(m.locks), m.epoch)
+	}
+}
+
+// checkAnswers panics if an offer that was answered stands in the way of the next.
+func (l *leader) checkAnswers() {
+	if l.offered {
+		l.broken("an offer ends with its answer: this one goes on")
+	}
+}
+
+// checkOnce panics unless somebody was answered, once.
+func checkOnce(env *replicated.Counted) {
+	if env.Sent != 1 {
+		panic(fmt.Sprintf("who asks is answered once: %s is %d times", env.To, env.Sent))
+	}
+}
+
+// answering returns then, and panics unless that answers a client.
+func answering(client nodes.ID, then func(nodes.Env, any)) func(nodes.Env, any) {
+	return func(env nodes.Env, answer any) {
+		counted := &replicated.Counted{Env: env, To: client}
+		then(counted, answer)
+		checkOnce(counted)
+	}
+}
+
+// checkOutcome panics if a transaction is answered as an order is.
+func checkOutcome(answer any) {
+	if o, is := answer.(Ordered); is {
+		panic(fmt.Sprintf("a transaction is answered with its outcome: one is with %+v", o))
 	}
 }

@@ -3,6 +3,8 @@ package multimaster
 import (
 	"fmt"
 	"slices"
+
+	"faultlab/nodes/replicated"
 )
 
 // What always holds where a transaction takes locks or passes them: as in invariants.go. A history shows a breach of these only
@@ -77,5 +79,26 @@ func (l *leader) checkHeld(p *part) {
 func (c *cell) checkShort(op *Op) {
 	if c.value >= op.Value {
 		panic(fmt.Sprintf("all that an account holds can be transferred: %s has %d, and %d are refused", op.Key, c.value, op.Value))
+	}
+}
+
+// checkStraggler panics if a transaction is taken for an old one that is the newest of its session.
+func (m *machine) checkStraggler(id ID, last *replicated.Last[memory]) {
+	if id.Number >= max(last.Number, last.Answer.prepared) {
+		m.broken("what a session has gone past is refused: it has not gone past %v", id)
+	}
+}
+
+// checkChanged panics if replicas are to be told of a key that was only read.
+func (c *cell) checkChanged(mark uint64) {
+	if c.mark != mark {
+		panic(fmt.Sprintf("replicas are told what was written: a key of mark %d is told at %d", c.mark, mark))
+	}
+}
+
+// checkPart panics if a key is taken to be in another of these ranges than the last that begins at or before it.
+func checkPart(names []string, i int, key string) {
+	if i > 0 && key < names[i] || i+1 < len(names) && key >= names[i+1] {
+		panic(fmt.Sprintf("a key is in one part: %s is not in %s, of %v", key, names[i], names))
 	}
 }

@@ -166,8 +166,9 @@ func (l *Layout) Home(t *Txn) *Range {
 // partOf returns which of some ranges, in the order of their keys, holds a key that one of them does hold.
 func partOf(names []string, key string) int {
 	i, found := slices.BinarySearch(names, key)
-	if found {
-		return i
+	if !found {
+		i = max(i-1, 0)
 	}
-	return max(i-1, 0)
+	checkPart(names, i, key)
+	return i
 }

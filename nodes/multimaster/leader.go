@@ -225,9 +225,11 @@ func (l *leader) tick(env nodes.Env) {
 		l.checkHeld(p)
 		if p.ticks >= resolveTicks && (p.ticks-resolveTicks)%resendTicks == 0 {
 			p.pace.asks("a participant's question", resendTicks)
+			doubts := l.n().groups.Doubts()
 			if p.ticks > resolveTicks {
 				l.n().doubt(p.Coordinator)
 			}
+			l.checkAsks(p, doubts)
 			env.Reached("multi-master: a participant asked for an outcome")
 			env.Send(l.n().leaderOf(p.Coordinator), Query{Range: p.Coordinator, Participant: l.name, ID: p.ID, Attempt: p.Attempt})
 		}

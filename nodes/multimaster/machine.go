@@ -162,6 +162,7 @@ func (m *machine) admit(env nodes.Env, id ID) bool {
 	switch {
 	case turn == replicated.Straggler:
 		env.Reached("multi-master: a straggler was refused")
+		m.checkStraggler(id, last)
 		m.lead.drop(id)
 		return false
 	case turn == replicated.Duplicate && m.bug != dedupInMemory:
@@ -294,6 +295,7 @@ func (m *machine) write(ops []Op, mark uint64) (results []Result, abort string) 
 	if abort == "" && !readOnly(ops) {
 		for _, t := range m.store.touched {
 			if c := t.cell; m.group != nil && c.mark == mark {
+				c.checkChanged(mark)
 				m.feed.add(m.group.index, Change{t.key, mark, c.n, c.list, c.value})
 			}
 		}

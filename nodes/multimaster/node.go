@@ -70,10 +70,14 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 		}
 	case Query:
 		if l := n.leading(env, m.From, b.Range); l != nil {
-			l.onQuery(env, m.From, b)
+			counted := &replicated.Counted{Env: env}
+			l.onQuery(counted, m.From, b)
+			l.checkQueried(b, counted.Sent)
 		}
 	case Pull:
-		n.onPull(env, m.From, b)
+		counted := &replicated.Counted{Env: env, To: m.From}
+		n.onPull(counted, m.From, b)
+		checkOnce(counted)
 	case Pulled:
 		n.onPulled(env, b)
 	case Scan, Aggregate:
@@ -172,6 +176,7 @@ func (n *node) redirected(env nodes.Env, name string) {
 	for _, own := range n.own {
 		if g := n.group(own); g != nil {
 			g.each(func(l *leader) { l.redirected(env, name) })
+			g.checkRedirected(name)
 		}
 	}
 }

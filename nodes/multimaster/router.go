@@ -66,6 +66,7 @@ func (n *node) route(env nodes.Env, client nodes.ID, t Txn) {
 		}
 	}
 	n.groups.Seek(env, &way{n: n, txn: &t}, t, func(env nodes.Env, answer any) {
+		checkOutcome(answer)
 		if e, done := answer.(Executed); done {
 			tell(env, e.Reply)
 		}
@@ -75,7 +76,7 @@ func (n *node) route(env nodes.Env, client nodes.ID, t Txn) {
 // order sees what an administrator asks of a range through.
 func (n *node) order(env nodes.Env, client nodes.ID, asked any, o Order) {
 	w := &way{n: n, key: o.Key}
-	n.groups.Seek(env, w, o, func(env nodes.Env, answer any) {
+	n.groups.Seek(env, w, o, answering(client, func(env nodes.Env, answer any) {
 		_, fence := asked.(Fence)
 		switch a, answered := answer.(Ordered); {
 		case !answered:
@@ -87,12 +88,12 @@ func (n *node) order(env nodes.Env, client nodes.ID, asked any, o Order) {
 		default:
 			env.Send(client, Done{})
 		}
-	})
+	}))
 }
 
 // manage sees what an administrator asks of a group through.
 func (n *node) manage(env nodes.Env, client nodes.ID, group string, asked any) {
-	n.groups.Ask(env, group, asked, func(env nodes.Env, answer any) {
+	n.groups.Ask(env, group, asked, answering(client, func(env nodes.Env, answer any) {
 		switch a := answer.(type) {
 		case Done, NotYet:
 			env.Send(client, a)
@@ -101,5 +102,5 @@ func (n *node) manage(env nodes.Env, client nodes.ID, group string, asked any) {
 		default:
 			env.Send(client, NotYet{Why: "no leader of " + group + " has answered"})
 		}
-	})
+	}))
 }

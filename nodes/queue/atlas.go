@@ -65,5 +65,6 @@ func (a *atlas) find(hash uint16) int {
 			best = e
 		}
 	}
+	best.checkHolds(hash)
 	return best.Number
 }

@@ -85,7 +85,8 @@ func readable(all []Standing) []Cursor {
 }
 
 // Progress asks a group how far a group of consumers is with the shards that it holds. Consumers that are Settled have
-// been there for a while.
+// been there for a while. No quorum confirms the answer: what a deposed leader says is behind, so that members may be given
+// what they have read, and each shard's own group sees to it that nobody reads too soon.
 type Progress struct {
 	Home       string `json:"home"`
 	Generation uint64 `json:"generation"`
@@ -265,8 +266,8 @@ func (l *leader) consumersTick(env nodes.Env) {
 			}
 			return NotNow{Why: "not all groups say how far their shards are"}
 		})
+		l.part(env, c)
 		if c.quiet++; c.quiet >= progressTicks {
-			l.part(env, c)
 			l.lookAhead(env, c)
 		}
 		if len(c.heard) == 0 {

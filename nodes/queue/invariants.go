@@ -30,8 +30,9 @@ func (m *machine) Holds() {
 		m.checkSaved(pack.Bytes(m.pack)) // which is seldom asked for at such a moment
 	}
 	if m.changed || m.index%checkEvery == 0 {
-		m.changed = false
-		m.check()
+		if m.changed = false; m.lead != nil || m.index%(4*checkEvery) == 0 { // followers have the same state, which their sums show
+			m.check()
+		}
 	}
 }
 
@@ -48,6 +49,9 @@ func (m *machine) check() {
 	}
 	if m.lead != nil && !m.lead.group.Leads() {
 		m.broken("what a leader knows is lost with its leadership: this one leads no more")
+	}
+	if r := firstOf(m.regimes, func(r *regime) bool { _, still := m.frozen[r.Home]; return still && r.Region != m.Region }); r != nil {
+		m.broken("a group holds still what its region serves: keyspace %s is served by %s", r.Home, r.Region)
 	}
 	if len(m.list) != len(m.shards) {
 		panic(fmt.Sprintf("%s: each shard is in the list once: there are %d in it, and %d shards", m.Name, len(m.list), len(m.shards)))
@@ -374,5 +378,67 @@ func (r *Records) checkSize() {
 	}
 	if bytes > maxBytes && len(r.Records) > 1 {
 		panic(fmt.Sprintf("an answer holds %d bytes of records at most: this one has %d", maxBytes, bytes))
+	}
+}
+
+// checkOrigin panics if a copy is to take in what another region says than the one that serves, or said before a promotion.
+func (m *machine) checkOrigin(r *regime, region string, generation uint64) {
+	if r.Region != region || r.Generation != generation {
+		m.broken("a copy follows who serves: keyspace %s is with %s under %d, and is copied from %s under %d", r.Home, r.Region, r.Generation, region, generation)
+	}
+}
+
+// checkFrozen panics if whoever leads next would not know that a keyspace holds still.
+func (m *machine) checkFrozen(c *freeze) {
+	if at, still := m.frozen[c.Home]; !still || at != m.clock || !m.serves(c.Home, c.Generation) {
+		m.broken("the log knows when a keyspace that is served here was to hold still: not of %s under %d", c.Home, c.Generation)
+	}
+}
+
+// checkPutBack panics if a record of a tail is not in the shard that takes its key.
+func (m *machine) checkPutBack(c *putBack) {
+	for _, r := range c.Records {
+		if s := m.live(c.Home, HashOf(r.Key)); s != nil && m.serves(c.Home, c.Generation) && !s.stands(r.Producer, r.Number) {
+			m.broken("a tail that is sent again stands: %s/%d does not in %v", r.Producer, r.Number, s.Shard)
+		}
+	}
+}
+
+// checkInherited panics if a child knows less of a producer than a parent did, or would forget it early.
+func (m *machine) checkInherited(s *shard, from *producer) {
+	p := s.producers[from.Name]
+	if p == nil || p.Last < from.Last || p.Floor < from.Floor || p.At != m.clock || slices.ContainsFunc(from.Since, func(i interval) bool {
+		at, has := p.Since.find(i.from)
+		return !has || p.Since[at].to < i.to
+	}) {
+		m.broken("a child remembers what its parents did, from now on: %v does not of %s", s.Shard, from.Name)
+	}
+}
+
+// checkDropped panics if a shard that is cut back would not know who sent a line that it has dropped.
+func (s *shard) checkDropped(l *line) {
+	if p := s.base[l.Producer]; p == nil || p.Last < l.Number {
+		panic(fmt.Sprintf("who sent what is dropped is remembered: %s/%d of %v is not", l.Producer, l.Number, s.Shard))
+	}
+}
+
+// checkOwn panics if runs are to be changed that another shard may have too.
+func (p *producer) checkOwn() {
+	if len(p.Runs) == cap(p.Runs) {
+		panic(fmt.Sprintf("what shards share of a producer is copied before it changes: that of %s is not", p.Name))
+	}
+}
+
+// checkFresh panics if another number of names is said to be new than there are more rows.
+func (s *sink) checkFresh(had, fresh int) {
+	if rows := len(s.names.All()); rows != had+fresh {
+		panic(fmt.Sprintf("each new name is a row: %d are new, and %d rows follow %d", fresh, rows, had))
+	}
+}
+
+// checkOvertaken panics if an answer to a pull is passed over that is as new as any: what a full pull left out would wait.
+func (m *machine) checkOvertaken(r *regime, b *Brought) {
+	if b.Known >= r.known {
+		m.broken("the newest answer to a pull is taken in: that of entry %d of keyspace %s is not", b.Known, b.Home)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// What always holds of a leader, of a promotion that a node has in hand, and of a gateway: as in invariants.go.
+// What always holds of a leader: as in invariants.go.
 
 // A shadow is what a leader notes for these checks alone.
 type shadow struct {
@@ -20,6 +20,8 @@ type shadow struct {
 
 	refused  map[Shard]int   // how often a merge was said to be none any more, by child
 	compares map[string]bool // keyspaces whose copies are being compared
+
+	last [agreeKind + 1]command // of each kind, that was applied
 }
 
 // checkCounted panics if the load of a shard is not what has come to it since the last window.
@@ -77,6 +79,9 @@ func (l *leader) checkPolls() {
 	if l.m.bug != "" {
 		return
 	}
+	if len(l.stirred) > 0 {
+		l.m.broken("polls are looked at once after each entry: those of %v are still to be", l.stirred[0])
+	}
 	for _, w := range l.group.Waiters(forRecords) {
 		p := w.Request.(*poll)
 		s := l.m.shards[p.Shard]
@@ -89,40 +94,18 @@ func (l *leader) checkPolls() {
 	}
 }
 
-// checkSurveyed panics if a promotion is to rest on what a group had under another generation, or on silence.
-func (m *move) checkSurveyed(answers []any) {
-	for _, a := range answers {
-		if s, ok := a.(Surveyed); !ok || s.Generation != m.generation {
-			panic(fmt.Sprintf("a promotion declares what all groups have under the generation that it ends, %d: one of them says %v", m.generation, a))
-		}
-	}
-}
-
-// checkWaits panics if a promotion that is to wait for nobody waits for who serves.
-func (m *move) checkWaits() {
-	if m.now {
-		panic(fmt.Sprintf("a promotion that is to wait for nobody begins with what there is: that of keyspace %s asks who serves", m.home))
-	}
-}
-
-// checkAsked panics if a shard counts as unknown that not all groups were asked for.
-func (r *route) checkAsked() {
-	if r.turn < GroupsPerRegion {
-		panic(fmt.Sprintf("each group is asked for a shard before it counts as unknown: for %v only %d were", r.shard, r.turn))
-	}
-}
-
-// checkLearned panics if a gateway does not know where a shard is that it has just heard of, or knows one twice.
-func (a *atlas) checkLearned(l Location) {
-	if a.numbers[l.Shard] != l.Number || len(a.newest) > len(a.numbers) {
-		panic(fmt.Sprintf("a gateway knows where each shard is, once: %v is in group %d, and not in %d; %d entries are of %d shards", l.Shard, l.Number, a.numbers[l.Shard], len(a.newest), len(a.numbers)))
-	}
-}
-
-// checkLeft panics if a group of consumers is looked after that has left.
+// checkLeft panics if a group of consumers is looked after that has left, or if it has a member that has long been silent.
 func (l *leader) checkLeft(c *coordination) {
 	if len(c.heard) == 0 && l.coordinations[c.name] == c && l.m.memberships[c.name] == nil && l.m.bug == "" {
 		l.m.broken("a group of consumers is looked after while it is there: %s has left", c.name)
+	}
+	if len(c.heard) == 0 && len(c.progress) > 0 {
+		l.m.broken("who joins hears how far the shards are now: %s has no members, and keeps how far they were", c.name)
+	}
+	for _, at := range c.heard {
+		if l.ticks-at > sessionTicks {
+			l.m.broken("who is silent for %d ticks is a member no more: %s has such a member", sessionTicks, c.name)
+		}
 	}
 }
 
@@ -139,6 +122,7 @@ func (l *leader) checkPulls(region string) {
 		if p.region == region && p.asked != "" {
 			l.m.broken("a region that has answered is asked for more: %s is not", region)
 		}
+		p.open = p.open && p.region != region
 	}
 }
 
@@ -152,8 +136,11 @@ func (l *leader) checkWaiting(env nodes.Env) {
 
 const waitedMost = 600 // ticks
 
-// checkNamed panics if a group of consumers is kept under another name than it is looked for.
+// checkNamed panics if a group of consumers is kept under another name than it is looked for, or in another region.
 func (l *leader) checkNamed(c *coordination) {
+	if r := l.m.regime(c.home); r.Region != l.Region {
+		l.m.broken("who serves a keyspace looks after its consumers: for %s that is region %s", c.name, r.Region)
+	}
 	if l.coordinations[coordinated(c.home, c.group)] != c || l.coordinations[c.name] != c {
 		l.m.broken("a group of consumers has one name: %s of %s is not found by it", c.group, c.home)
 	}
@@ -224,16 +211,25 @@ func (l *leader) checkPulled(by string, brought int) {
 	}
 }
 
-// checkBrought panics if what is brought holds nothing new.
+// checkBrought panics if what is brought holds nothing new, or too much, or passes over a shard whose copy lacks something.
 func (m *machine) checkBrought(p *Pull, all []Brought, news bool) {
 	some := false
 	for _, b := range all {
 		w := p.Keyspaces[slices.IndexFunc(p.Keyspaces, func(w Wanted) bool { return w.Home == b.Home })]
 		some = some || len(b.Shards)+len(b.Names) > 0
+		lines := 0
 		for i := range b.Shards {
-			if u := &b.Shards[i]; len(u.Records) == 0 && u.After >= u.End && m.shards[u.Shard].touched <= w.Known {
+			u := &b.Shards[i]
+			if len(u.Records) == 0 && u.After >= u.End && m.shards[u.Shard].touched <= w.Known {
 				m.broken("a copy is told what is new: of %v nothing is since entry %d", u.Shard, w.Known)
 			}
+			if n := len(u.Records); n > 0 && lines+n > pullLines {
+				m.checkFull(u, pullLines-lines)
+			}
+			lines += len(u.Records)
+		}
+		if lines >= pullLines {
+			m.checkNamed(w.Shards, b.Shards)
 		}
 	}
 	if news != some {
@@ -257,59 +253,6 @@ func (l *leader) checkCopied(c *copied) {
 func (l *leader) checkHolds(f Freeze) {
 	if l.m.serves(f.Home, f.Generation) && l.frozen[f.Home] <= l.ticks {
 		l.m.broken("a keyspace holds still from when it is asked to: %s does not", f.Home)
-	}
-}
-
-// checkMoves panics if a keyspace is being promoted twice, or waits for somebody though it is not to.
-func (n *node) checkMoves(home string, now bool) {
-	moves := 0
-	for _, m := range n.moves {
-		if m.home == home {
-			moves++
-			now = now && !m.now
-		}
-	}
-	if moves != 1 || now {
-		panic(fmt.Sprintf("a node has one promotion of a keyspace in hand, which waits for nobody if it was told so: of %s there are %d", home, moves))
-	}
-}
-
-// begins and ends count the questions of a promotion that are under way: there is one at a time.
-func (m *move) begins() {
-	if m.rounds++; m.rounds > 1 {
-		panic(fmt.Sprintf("a promotion asks one thing at a time: that of keyspace %s asks %d", m.home, m.rounds))
-	}
-}
-
-func (m *move) ends() { m.rounds-- }
-
-// checkRound panics if a promotion waits for an answer that it has.
-func (m *move) checkRound() {
-	if m.asking != (m.rounds > 0) {
-		panic(fmt.Sprintf("a promotion goes on when it has an answer: that of keyspace %s waits: %t, for %d", m.home, m.asking, m.rounds))
-	}
-}
-
-// checkFrozen panics if a promotion is to rest on where groups were under another generation, or on silence.
-func (m *move) checkFrozen(answers []any) {
-	for _, a := range answers {
-		if f, ok := a.(Frozen); !ok || f.Generation != m.generation {
-			panic(fmt.Sprintf("a promotion rests on where all groups hold still under the generation that it ends, %d: one of them says %v", m.generation, a))
-		}
-	}
-}
-
-// checkDeclared panics if a gateway knows of other shards than those of a lineage and what follows them.
-func (a *atlas) checkDeclared(k *Keyspace) {
-	on := map[Shard]bool{}
-	for i := range k.Lineage {
-		on[k.Lineage[i].At.Shard] = true
-		for _, b := range k.births(&k.Lineage[i]) {
-			on[b.Child.Shard] = true
-		}
-	}
-	if len(a.numbers) != len(on) {
-		panic(fmt.Sprintf("after a promotion a gateway knows the shards that were declared, and what follows them: it knows %d, and there are %d", len(a.numbers), len(on)))
 	}
 }
 
@@ -399,18 +342,89 @@ func (l *leader) checkComparing() {
 	}
 }
 
-// checkWritten panics if what a node has written of who serves what lacks something.
-func (r *Regimes) checkWritten(data []byte) {
-	var again Regimes
-	if pack.Read(data, again.pack); !pack.Same(*r, again) {
-		panic(fmt.Sprintf("what a node has learnt is written whole: version %d is not", r.Version))
-	}
-}
-
 // comparing notes that copies of a keyspace are being compared, or that this is over.
 func (l *leader) comparing(home string, begins bool) {
 	if l.compares == nil {
 		l.compares = map[string]bool{}
 	}
 	l.compares[home] = begins
+}
+
+// checkFull panics if a pull brings more than there is room for, but for the rest of a send.
+func (m *machine) checkFull(u *Update, room int) {
+	if room <= 0 || u.Records[room-1].Number+uint64(len(u.Records)-room) != u.Records[len(u.Records)-1].Number {
+		m.broken("a pull brings %d records, and the rest of a send: of %v there are %d, with room for %d", pullLines, u.Shard, len(u.Records), room)
+	}
+}
+
+// checkNamed panics if a pull that is full says nothing of a shard whose copy lacks records: that would count as whole.
+func (m *machine) checkNamed(copies []Cursor, told []Update) {
+	for _, c := range copies {
+		if s := m.shards[c.Shard]; s != nil && c.Seq < s.end() && c.Seq+1 >= s.First && !slices.ContainsFunc(told, func(u Update) bool { return u.Shard == c.Shard }) {
+			m.broken("a copy hears that it lacks something: that of %v has %d of %d", c.Shard, c.Seq, s.end())
+		}
+	}
+}
+
+// checkPull panics if a region counts as having answered that has not, or if anybody is doubted but a member that was silent.
+// known is who was to be asked until now, and doubts how many the node had.
+func (l *leader) checkPull(p *pull, known nodes.ID, doubts int) {
+	if doubted := l.n.groups.Doubts() > doubts; p.asked == "" && p.open || doubted != (p.asked == known) {
+		l.m.broken("who has answered a pull is asked for more, and who is silent doubted: %s of %s has answered: %t, and is doubted: %t", known, p.group, !p.open, doubted)
+	}
+	p.open = true
+}
+
+// brings counts a pull that is answered, and panics if that has nothing to tell yet.
+func (l *leader) brings(due bool) {
+	if l.brought++; !due {
+		l.m.broken("a pull is answered when there is news, or after %d ticks: one is before", holdTicks)
+	}
+}
+
+// checkLeads panics if one that was deposed is to say what there is.
+func (l *leader) checkLeads() {
+	if l.m.lead != l {
+		l.m.broken("a leader says what there is: this one leads no more")
+	}
+}
+
+// checkShown panics if records are to be shown to a generation that is over.
+func (l *leader) checkShown(p *poll) {
+	s := l.m.shards[p.Shard]
+	if c := s.groups.of(p.Group); c != nil && c.Generation > p.Generation || l.m.regime(s.home).Region != l.Region {
+		l.m.broken("the newest generation reads a shard that is served here: %d of %s is to read %v", p.Generation, p.Group, p.Shard)
+	}
+}
+
+// checkStill panics if a new leader goes on with a keyspace that was to hold still a moment ago.
+func (l *leader) checkStill() {
+	for _, r := range l.m.regimes {
+		if at, still := l.m.frozen[r.Home]; still && l.m.clock-at <= ageMs && l.frozen[r.Home] <= l.ticks {
+			l.m.broken("whoever leads next holds still too: keyspace %s goes on", r.Home)
+		}
+	}
+}
+
+// checkCompared panics if a copy that holds records is left out of a comparison.
+func (l *leader) checkCompared(c *comparison) {
+	for _, s := range l.m.list {
+		if s.home == c.Home && c.Region != l.Region && s.end() >= s.First && !slices.ContainsFunc(c.differ, func(d *differing) bool { return d.shard == s.Shard }) {
+			l.m.broken("all copies are compared: that of %v is not", s.Shard)
+		}
+	}
+}
+
+// checkNarrows panics if a comparison goes on that is said to be over, or under a leader that is none any more.
+func (l *leader) checkNarrows(c *comparison) {
+	if !l.compares[c.Home] || l.m.lead != l {
+		l.m.broken("a comparison ends with its answer, or its leader: that of keyspace %s goes on", c.Home)
+	}
+}
+
+// checkSealedFor panics if a shard is said to be sealed for a child that is not its own.
+func (l *leader) checkSealedFor(s *shard, child Location) {
+	if len(s.Births) != 1 || s.Births[0].Child != child {
+		l.m.broken("a merge goes on when its right part is sealed for it: %v is for %v, and not for %v", s.Shard, s.Children, child.Shard)
+	}
 }

@@ -64,6 +64,7 @@ func (m *machine) Lead(env nodes.Env, group *replicated.Lead) replicated.Leader 
 			l.frozen[home] = freezeTicks
 		}
 	}
+	l.checkStill()
 	l.enforce(env)
 	for _, s := range m.lives {
 		l.serves(env, s)
@@ -132,7 +133,7 @@ func (l *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 		l.group.Confirm(env, a, func(nodes.Env) any { return l.m.sums(b) })
 	case Progress:
 		l.welcome(env, b)
-		l.group.Confirm(env, a, func(nodes.Env) any { return l.m.progress(b) })
+		l.group.Answer(env, a, l.m.progress(b))
 	case Flip:
 		l.group.Propose(env, a, &flip{b})
 	case Join:
@@ -202,6 +203,7 @@ func (l *leader) try(env nodes.Env, a replicated.Asker, p *poll, ticks int) (ans
 		if no := l.denied(env, p); no != nil {
 			return no
 		}
+		l.checkShown(p)
 		return l.m.read(Read{p.Shard, p.After, p.Max})
 	})
 	return true

@@ -111,7 +111,12 @@ func (m *machine) live(home string, hash uint16) *shard {
 func (m *machine) At(index uint64) { m.index = index }
 
 // Do does one command of the log.
-func (m *machine) Do(env nodes.Env, request any) (answer any) { return request.(command).apply(env, m) }
+func (m *machine) Do(env nodes.Env, request any) (answer any) {
+	c := request.(command)
+	answer = c.apply(env, m)
+	m.checkRepeats(env, c)
+	return answer
+}
 
 // A put is a send. In the log, those that follow one another are one command.
 type put struct{ Send }

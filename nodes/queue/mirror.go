@@ -83,6 +83,7 @@ type pull struct {
 	group  string   // of that region, with the same number
 	wait   int      // ticks until it asks (again)
 	asked  nodes.ID // who has not answered yet; "" if nobody was asked
+	open   bool     // the same, noted again
 }
 
 // A heldPull is one that this leader has not answered yet.
@@ -116,12 +117,14 @@ func newMirrors(l *Layout, g *Group) mirrors {
 func (l *leader) mirrorTick(env nodes.Env) {
 	for _, p := range l.pulls {
 		p.wait--
-		switch redirected := p.asked != "" && l.n.groups.Leader(p.group) != p.asked; {
+		known, doubts := l.n.groups.Leader(p.group), l.n.groups.Doubts()
+		switch redirected := p.asked != "" && known != p.asked; {
 		case p.wait > 0 && !redirected:
 			continue
 		case p.asked != "" && !redirected:
 			l.n.groups.Doubt(p.group)
 		}
+		l.checkPull(p, known, doubts)
 		p.asked, p.wait = l.n.groups.Leader(p.group), longTicks
 		env.Send(p.asked, Pull{p.group, l.Name, clock(env), l.m.wanted(p.region), env.ID()})
 	}
@@ -248,7 +251,7 @@ func (l *leader) bring(env nodes.Env, p *Pull, late bool) (answered bool) {
 	if !news && !late {
 		return false
 	}
-	l.brought++
+	l.brings(news || late)
 	if l.m.bug == copyUncommitted {
 		env.Send(p.Node, Pulled{p.By, l.Region, p.Asked, l.foreseen(p.Keyspaces, all)})
 		return true
@@ -258,6 +261,7 @@ func (l *leader) bring(env nodes.Env, p *Pull, late bool) (answered bool) {
 		if !ok || l.m.lead != l {
 			return
 		}
+		l.checkLeads()
 		if l.m.index > index {
 			all, _ = l.m.brought(p)
 		}
@@ -447,8 +451,10 @@ func (c *copied) apply(env nodes.Env, m *machine) any {
 			continue
 		}
 		if b.Known < r.known { // a newer answer has overtaken it, and what it says of cursors and ends is not said again
+			m.checkOvertaken(r, b)
 			continue
 		}
+		m.checkOrigin(r, c.From, b.Generation)
 		all, told := b.Served, true
 		r.known = max(r.known, b.Known)
 		for k := range b.Shards {

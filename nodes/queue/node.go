@@ -15,6 +15,7 @@ type node struct {
 	atlas  map[string]*atlas // by keyspace
 	known  Regimes           // who serves what, as this node has learnt it
 	moves  []*move
+	rounds int // of questions to all groups on behalf of clients
 }
 
 // Boot finds out what the node knows, before any of its groups begins.

@@ -53,6 +53,7 @@ type move struct {
 	wait       int  // ticks to the next round
 	asking     bool // a round is on its way
 	rounds     int  // the same, counted
+	woken      int  // ticks, counted again
 	heard      int  // ticks when the region that serves last answered, or what it had answered had been used
 	whole      bool // the directory was asked for a promotion that leaves nothing behind
 	now        bool // the region that serves is not to be waited for
@@ -153,6 +154,7 @@ func (n *node) survey(env nodes.Env, m *move, ends []Cursor) {
 		}
 		m.checkSurveyed(answers)
 		all, ok := lineage(held)
+		checkWhole(held, all, ok)
 		missing := slices.ContainsFunc(ends, func(c Cursor) bool {
 			return !slices.ContainsFunc(all, func(s Stretch) bool { return s.At.Shard == c.Shard && s.End == c.Seq })
 		})
@@ -196,6 +198,7 @@ func (c *freeze) apply(_ nodes.Env, m *machine) any {
 	if l := m.lead; l != nil {
 		l.frozen[c.Home] = l.ticks + freezeTicks
 	}
+	m.checkFrozen(c)
 	a := Frozen{Generation: c.Generation}
 	for _, s := range m.list {
 		if s.home == c.Home {

@@ -7,7 +7,7 @@
 // group does), machine.go and shard.go (the replicated state), read.go, cursor.go (consumer groups), split.go and load.go (splits
 // and merges). Between regions: mirror.go (copies), promote.go, lineage.go and directory.go (how one comes to serve another's
 // keyspace), regime.go (what that does to a group), tail.go (what it leaves behind), reconcile.go. What consumers share:
-// consumers.go and sink.go. What always holds of the state, and is checked: invariants.go; what it adds up to: invariants_digest.go. The log
+// consumers.go and sink.go. What always holds of the state, and is checked: invariants.go and its like; what it adds up to: invariants_digest.go. The log
 // is in command.go, each kind of command beside what it does.
 package queue
 
@@ -60,7 +60,7 @@ func System() nodes.System {
 		},
 		Beside:      func(bug string, n *replicated.Node) nodes.Node { return &node{bug: bug, groups: n} },
 		Leader:      addressee,
-		Patience:    patience,
+		Patience:    inTime(patience),
 		Entries:     commands{},
 		DigestEvery: checkEvery, SnapshotEvery: 1000,
 		Digest: func(d replicated.StateDigest, _ replicated.State) any {

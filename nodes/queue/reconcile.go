@@ -52,7 +52,7 @@ func (n *node) reconcile(env nodes.Env, from nodes.ID, home string) {
 		env.Send(from, NotYet{Why: "there is no keyspace " + home})
 		return
 	}
-	n.askAll(env, n.region, Compare{home}, func(env nodes.Env, answers []any) {
+	n.askFor(env, from, n.region, Compare{home}, func(env nodes.Env, answers []any) {
 		var r Reconciled
 		for _, answer := range answers {
 			a, ok := answer.(Compared)
@@ -99,6 +99,7 @@ func (l *leader) compare(env nodes.Env, a replicated.Asker, b Compare) {
 		}
 	}
 	c.compared = len(c.differ)
+	l.checkCompared(c)
 	l.narrow(env, c)
 }
 
@@ -115,6 +116,7 @@ func (l *leader) compared(env nodes.Env, home string, answer any) {
 
 // narrow asks for the next sums, or repairs and answers when all is known.
 func (l *leader) narrow(env nodes.Env, c *comparison) {
+	l.checkNarrows(c)
 	q := SumsAt{Home: c.Home, Generation: c.Generation}
 	for _, d := range c.differ {
 		q.Places = append(q.Places, Cursor{Shard: d.shard, Seq: d.ask})

@@ -6,6 +6,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/pack"
+	"faultlab/nodes/replicated"
 )
 
 // Regimes. A promotion comes into force in each group by an entry of that group's log: what is before it in the log is of
@@ -67,11 +68,13 @@ func (n *node) learn(env nodes.Env, r Regimes) {
 			env.Emit(Learnt{k.Home, k.Generation})
 		}
 	}
+	others := &replicated.Counted{Env: env}
 	for _, m := range env.Topology().In(n.region) {
 		if m != env.ID() {
-			env.Send(m, r)
+			others.Send(m, r)
 		}
 	}
+	n.checkLearnt(others)
 	if n.bug == promoteWithoutFence {
 		r.Keyspaces = slices.Clone(r.Keyspaces)
 		for i := range r.Keyspaces {

@@ -67,6 +67,7 @@ func (p *producer) own() []run {
 	if len(p.Runs) == cap(p.Runs) {
 		p.Runs = append(make([]run, 0, len(p.Runs)*5/4+4), p.Runs...)
 	}
+	p.checkOwn()
 	return p.Runs
 }
 
@@ -118,6 +119,7 @@ func (s *shard) drop(first uint64) {
 		return
 	}
 	recognize(s.base, s.Shard, s.Lines[:n])
+	s.checkDropped(&s.Lines[n-1])
 	s.Before = s.Lines[n-1].Sum
 	if s.Lines = s.Lines[n:]; len(s.Lines) == 0 {
 		s.Lines = nil // or the old ones would be kept in memory; else they are until the list grows next

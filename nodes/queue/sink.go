@@ -25,6 +25,7 @@ func newSink() *sink { return &sink{again: map[string]uint64{}, read: map[string
 
 // deliver lets names take effect that had none, and says how many those were.
 func (s *sink) deliver(names []string, bug string) (fresh int) {
+	had := len(s.names.All())
 	for _, name := range names {
 		if !s.names.Add(name) {
 			if bug == sinkNotIdempotent {
@@ -34,6 +35,7 @@ func (s *sink) deliver(names []string, bug string) (fresh int) {
 		}
 		fresh++
 	}
+	s.checkFresh(had, fresh)
 	return fresh
 }
 

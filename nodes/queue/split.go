@@ -195,6 +195,7 @@ func (m *machine) inherit(s *shard, c *adopt) {
 	for _, p := range c.Producers {
 		if m.bug != dedupResetOnEpochBump {
 			s.inherit(p, m.clock)
+			m.checkInherited(s, p)
 		}
 	}
 	for _, from := range c.Cursors {
@@ -444,6 +445,7 @@ func (l *leader) sealRight(env nodes.Env, a replicated.Asker, b SealRight) {
 	case s == nil:
 		l.group.Answer(env, a, NotYet{Why: "there is no such shard here"})
 	case s.Sealed && slices.Contains(s.Children, b.Child):
+		l.checkSealedFor(s, b.Child)
 		l.group.Answer(env, a, Done{})
 	case s.Sealed:
 		l.group.Answer(env, a, Refused{Why: "the shard has been sealed for another child"})

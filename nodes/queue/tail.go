@@ -83,7 +83,7 @@ func (n *node) resend(env nodes.Env, from nodes.ID, home string) {
 		}
 		env.Reached("queue: a tail was sent again")
 		q := PutBack{home, generation, missing[:min(len(missing), putBackRecords)]}
-		n.askAll(env, k.Region, q, func(env nodes.Env, _ []any) { env.Send(from, NotYet{Why: "it is being sent again"}) })
+		n.askFor(env, from, k.Region, q, func(env nodes.Env, _ []any) { env.Send(from, NotYet{Why: "it is being sent again"}) })
 	})
 }
 
@@ -93,7 +93,7 @@ func (n *node) tail(env nodes.Env, from nodes.ID, home string, done func(env nod
 		env.Send(from, NotYet{Why: "there is no keyspace " + home})
 		return
 	}
-	n.askAll(env, n.region, TailOf{home}, func(env nodes.Env, answers []any) {
+	n.askFor(env, from, n.region, TailOf{home}, func(env nodes.Env, answers []any) {
 		k := *n.known.keyspace(home)
 		var tail []Tail
 		for _, a := range answers {
@@ -104,6 +104,7 @@ func (n *node) tail(env nodes.Env, from nodes.ID, home string, done func(env nod
 			}
 			tail = append(tail, h.Tail...)
 		}
+		checkAlike(answers, k.Generation)
 		slices.SortStableFunc(tail, func(a, b Tail) int { return a.Shard.compare(b.Shard) })
 		var names []Name
 		for _, t := range tail {
@@ -115,7 +116,7 @@ func (n *node) tail(env nodes.Env, from nodes.ID, home string, done func(env nod
 			done(env, k.Generation, nil)
 			return
 		}
-		n.askAll(env, k.Region, Stand{home, k.Generation, names}, func(env nodes.Env, answers []any) {
+		n.askFor(env, from, k.Region, Stand{home, k.Generation, names}, func(env nodes.Env, answers []any) {
 			judged, standing := map[int]bool{}, map[int]bool{}
 			for _, a := range answers {
 				s, _ := a.(Stands)
@@ -213,6 +214,7 @@ func (c *putBack) apply(env nodes.Env, m *machine) any {
 			m.lead.added(s, 1)
 		}
 	}
+	m.checkPutBack(c)
 	return Done{}
 }
 

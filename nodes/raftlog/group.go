@@ -297,6 +297,7 @@ func (g *Group) send(env nodes.Env, m *raftpb.Message) {
 		// Nobody reports the fate of a snapshot here. Taken for arrived, the next probe finds out whether it did, and
 		// one that was lost is sent again.
 		g.rn.ReportSnapshot(m.To, raft.SnapshotFinish)
+		g.checkReported(m.To)
 	}
 }
 

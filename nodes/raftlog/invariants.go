@@ -71,6 +71,7 @@ type shadow struct {
 	loose   bool   // the last of them is not durable
 	due     bool   // the disk is to be read
 	none    bool   // the machine had no snapshot to keep when it was last asked
+	wanted  bool   // a snapshot was asked for, and is not taken yet
 	oldest  uint64 // the read that has waited for longest
 	waited  int    // and for how many ticks
 	held    bool   // raft would not take what was offered
@@ -341,9 +342,12 @@ func (g *Group) checkDue() {
 	}
 }
 
+// wants notes that a snapshot is asked for.
+func (g *Group) wants() { g.wanted = true }
+
 // checkShort panics if the log goes on without a snapshot that is due.
 func (g *Group) checkShort() {
-	if !g.none && (g.changed || g.applied >= g.at+uint64(g.cfg.SnapshotEvery) && g.bytes >= g.size) {
+	if !g.none && (g.changed || g.wanted || g.applied >= g.at+uint64(g.cfg.SnapshotEvery) && g.bytes >= g.size) {
 		g.broken("a snapshot is taken when it is due: not at %d, and the last one was at %d", g.applied, g.at)
 	}
 }
@@ -529,12 +533,15 @@ func (g *Group) kept() {
 	if first, _ := g.storage.FirstIndex(); g.applied+1-first > uint64(g.cfg.SnapshotEvery/2) {
 		g.broken("behind a snapshot a tail is kept for those who lag, and no more: from %d to %d", first, g.applied)
 	}
-	g.none, g.loose = false, true
+	g.none, g.wanted, g.loose = false, false, true
 	g.copies++
 	g.due = g.due || g.copies == 2 && g.id%3 == 0 // one member of three does
 }
 
 func (g *Group) installed() {
+	if g.wanted = false; !g.disk.owes || len(g.disk.marks) > 0 {
+		g.broken("a snapshot that was sent is written in place of all entries: that of %d is not", g.rd.Snapshot.Metadata.Index)
+	}
 	if g.due = true; g.at != g.rd.Snapshot.Metadata.Index {
 		g.broken("a snapshot that was sent counts as the last one: that of %d does not", g.rd.Snapshot.Metadata.Index)
 	}
@@ -600,5 +607,12 @@ func (s *Seeker) checkRotated(name string, g *Group, voters []nodes.ID, was node
 func (g *Group) checkReady(id uint64) {
 	if p, known := g.rn.Status().Progress[id]; !known || !p.IsLearner || p.State != tracker.StateReplicate || p.Match+caughtUp < g.hard.Commit {
 		g.broken("a learner gets its vote when it has caught up: %s has not", g.logs.peers.node(id))
+	}
+}
+
+// checkReported panics if a leader would wait for ever to hear of a snapshot that is lost.
+func (g *Group) checkReported(to uint64) {
+	if g.rn.Status().Progress[to].State == tracker.StateSnapshot {
+		g.broken("who was sent a snapshot is asked what it has: %s is not", g.logs.peers.node(to))
 	}
 }

@@ -148,7 +148,10 @@ func (g *Group) snapshot(env nodes.Env, every uint64) {
 
 // SnapshotSoon has this member take a snapshot once the entries at hand are applied, as if one were due. It is called from
 // Machine.Apply.
-func (g *Group) SnapshotSoon() { g.changed = true }
+func (g *Group) SnapshotSoon() {
+	g.changed = true
+	g.wants()
+}
 
 // install stores a snapshot that the leader sent in place of all entries.
 func (g *Group) install(env nodes.Env) {

@@ -85,7 +85,7 @@
 // and post), drive.go (the leader's side of a payment), windows.go, reconcile.go, tree.go and ledger.go (the tree and
 // its entries on disk), scrub.go, query.go (proofs and statements), fx.go, compliance.go, service.go (how
 // both answer), flip.go (harm on request). What always holds of the state,
-// and is checked, is in invariants.go.
+// and is checked, is in invariants.go and its like.
 package settlement
 
 import (
@@ -130,7 +130,7 @@ func System() nodes.System {
 		New:      func(bug string, g replicated.Group) replicated.State { return newMachine(bug, g.About.(*Shard)) },
 		Beside:   func(bug string, n *replicated.Node) nodes.Node { return &node{bug: bug, groups: n} },
 		Leader:   addressee,
-		Patience: patience,
+		Patience: askingAgain(patience),
 		Entries:  commands{}, Batch: 1,
 		DigestEvery: sumsEvery, SnapshotEvery: 1000,
 		Digest: func(d replicated.StateDigest, _ replicated.State) any { return Digest{d.Group, d.Index, d.Sum} },

@@ -216,6 +216,7 @@ func (l *leader) onVote(env nodes.Env, v Vote) {
 	if d == nil || d.decided || d.p.State != Accepted || !d.p.Ready {
 		return
 	}
+	l.checkCounts(d)
 	if !v.Yes {
 		l.decideNow(env, d, &command{State: Voided, Why: v.Why})
 		return

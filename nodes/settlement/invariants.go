@@ -344,3 +344,30 @@ func (m *machine) checkAdvanced(p *payment) {
 		m.lead.checkPursued(p)
 	}
 }
+
+// checkCorrected panics if something is to be taken back that nobody planted: all else is posted on both sides.
+func (m *machine) checkCorrected(item string) {
+	if !m.planted[item] && m.bug == "" {
+		panic(fmt.Sprintf("what is taken back is a break: %s in %s is a payment", item, m.Name))
+	}
+}
+
+// checkRepeats panics if a command would do something a second time. It may be in the log twice, since who hears nothing asks again;
+// but runs seldom have such a log. So a leader does it again, as a follower would, and one of a few of those that come all the time.
+func (m *machine) checkRepeats(env nodes.Env, c *command) {
+	if m.lead == nil || m.bug != "" || c.Do <= resolve && m.at%checkFew != 1 {
+		return
+	}
+	if c.Do == compact && m.tree.size%SegmentSize == 0 { // its own entry has filled a segment, so there is more to compact
+		return
+	}
+	shape := func() [6]int {
+		return [...]int{int(m.tree.size), len(m.keys), len(m.parts), len(m.retiring), len(m.items), int(m.window)}
+	}
+	lead, before := m.lead, shape()
+	m.lead = nil
+	m.apply(replicated.Mute{Env: env}, c)
+	if m.lead = lead; shape() != before {
+		panic(fmt.Sprintf("a command that comes twice is done once: one of kind %d in %s is not", c.Do, m.Name))
+	}
+}

@@ -1,16 +1,16 @@
 package settlement
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"faultlab/nodes"
-	"faultlab/nodes/pack"
+	"faultlab/nodes/replicated"
 )
 
-// What always holds of a leader, of the services, and of a replica's disk: as in invariants.go.
+// What always holds of a leader, and of the services: as in invariants.go.
 
 const forgottenBy = 100 // ticks
 
@@ -142,79 +142,6 @@ func checkNets(all []Net) {
 	}
 }
 
-// checkCompacted panics if entries are still there that were dropped, or if too many were.
-func (m *machine) checkCompacted(env nodes.Env) {
-	if m.bug != "" {
-		return
-	}
-	m.checkSaved()
-	if full := m.tree.size / SegmentSize; m.base > (full-min(full, keptMarks-1))*SegmentSize {
-		panic(fmt.Sprintf("the last %d full segments are kept: of %s, with %d entries, the first %d are gone", keptMarks-1, m.Name, m.tree.size, m.base))
-	}
-	for _, s := range m.segments[:m.base/SegmentSize] {
-		if !s.bare && !s.lost {
-			panic(fmt.Sprintf("a log that is compacted keeps hashes alone: segment %d of %s has its entries", s.number, m.Name))
-		}
-	}
-	there, _, _, err := env.Disk().Log(m.Name + ".base").Read()
-	if err != nil {
-		return
-	}
-	var base uint64
-	var opening []SavedBalance
-	pack.Read(there, func(p *pack.Pack) {
-		if p.Number(&base); p.Left() {
-			pack.List(p, &opening, (*SavedBalance).pack)
-		}
-	})
-	if base != m.base || !slices.Equal(opening, m.opening) {
-		panic(fmt.Sprintf("what a log was compacted to is on disk: that of %s says %d, with %d balances, and it is %d, with %d", m.Name, base, len(opening), m.base, len(m.opening)))
-	}
-}
-
-// checkMended panics if the entries of a segment that was repaired are not on disk.
-func (l *ledger) checkMended(env nodes.Env, n uint64, entries [][]byte) {
-	if should := min(l.tree.size-n*SegmentSize, SegmentSize); uint64(len(entries)) != should {
-		panic(fmt.Sprintf("a segment that was repaired is whole: segment %d of %s has %d entries, and %d are there", n, l.shard, should, len(entries)))
-	}
-	if there, _, err := l.read(env, n); err == nil && !slices.EqualFunc(there, entries, bytes.Equal) {
-		panic(fmt.Sprintf("a segment that was repaired is on disk: segment %d of %s has %d entries there, and %d", n, l.shard, len(there), len(entries)))
-	}
-}
-
-// checkLost panics if what is told to be lost of a segment is no part of it, or is there.
-func (l *ledger) checkLost(env nodes.Env, s *segment, first, count uint64) {
-	if s.bare && l.bug == "" {
-		if _, leaves, err := l.read(env, s.number); err == nil && l.tree.fits(s.number, leaves) {
-			panic(fmt.Sprintf("%s: what is told to be lost is not there: segment %d, which was compacted, is", l.shard, s.number))
-		}
-	}
-	if begin := s.number * SegmentSize; first < begin || first+count > begin+SegmentSize {
-		panic(fmt.Sprintf("%s: what is lost of a segment lies in it: of segment %d that is not entry %d and %d more", l.shard, s.number, first, count))
-	}
-}
-
-// checkScanned panics if a round has read more than there is.
-func (l *ledger) checkScanned() {
-	if l.scanned > l.tree.size {
-		panic(fmt.Sprintf("%s: a round reads each entry once: this one has read %d of %d", l.shard, l.scanned, l.tree.size))
-	}
-}
-
-// checkTurn panics if nobody notes that a replica was asked for a segment: the next one would not be.
-func (l *ledger) checkTurn(s *segment) {
-	if s.asked == 0 {
-		panic(fmt.Sprintf("replicas are asked for a segment in turn: for segment %d of %s one is all the time", s.number, l.shard))
-	}
-}
-
-// checkHalts panics if a replica says twice that nobody has a segment, or before it has asked all.
-func (l *ledger) checkHalts(s *segment, peers int) {
-	if s.told || s.asked < peers {
-		panic(fmt.Sprintf("a replica halts once, when all were asked: for segment %d of %s %d of %d were", s.number, l.shard, s.asked, peers))
-	}
-}
-
 // checkWhy panics if there is neither a quote nor a reason.
 func (p *Priced) checkWhy() {
 	if p.Quote == nil && p.Why == "" {
@@ -238,5 +165,74 @@ func (r *reconciler) checkPaired(shard string, matched []string) {
 		if _, told := slices.BinarySearch(matched, b.Item); told != (both && other[at].with() == shard && !b.Matched) {
 			panic(fmt.Sprintf("items on both sides are matched, once: %s of %s is on both: %t, and is to be matched: %t", b.Item, shard, both, told))
 		}
+	}
+}
+
+// checkCounts panics if a vote is to count for a payment that is decided.
+func (l *leader) checkCounts(d *drive) {
+	if d.decided || d.p.State != Accepted {
+		panic(fmt.Sprintf("a payment is decided once: %s is, and a vote counts", d.p.ID))
+	}
+}
+
+// checkQueried panics if a participant that asks after a payment which has ended is not told.
+func (l *leader) checkQueried(q Query, sent int) {
+	if p := l.payments[q.Payment]; p != nil && p.State != Accepted && sent != 1 {
+		panic(fmt.Sprintf("who asks after a payment that has ended is told: %s is not of %s", q.Participant, q.Payment))
+	}
+}
+
+// checkWindow panics if what a shard says of one window is to count for another.
+func (c *closer) checkWindow(s ShardClosed) {
+	if c.window != s.Window {
+		panic(fmt.Sprintf("a window comes to what its shards say of it: %s speaks of %d, and counts for %d", s.Part, s.Window, c.window))
+	}
+}
+
+// checkService panics if a service could not be told how to be.
+func (n *node) checkService() {
+	if (n.engine != nil || n.office != nil) != (n.service != nil) {
+		panic("the FX engine and compliance are services: this one is none")
+	}
+}
+
+// checkAnswered panics unless a service has answered at once, or has set a timer for that if it is slow.
+func (s *service) checkAnswered(env *replicated.Counted) {
+	if env.Sent+env.Set != 1 || (env.Set == 1) != (s.be == "slow") {
+		panic(fmt.Sprintf("a service answers once: this one is %s, has sent %d answers, and holds %d back", s.be, env.Sent, env.Set))
+	}
+}
+
+// checkReleased panics if an answer that was held back is not sent in its time, and forgotten.
+func (s *service) checkReleased(timer string, sent int) {
+	if s.checkHeld(timer, false); sent != 1 {
+		panic(fmt.Sprintf("a slow service answers late: %q is over, and it has not", timer))
+	}
+}
+
+// checkMatching panics unless a shard is asked to match items just if there are some. The node had asked so often before.
+func (n *node) checkMatching(matched []string, before uint64) {
+	if asked := n.groups.Asks() > before; asked != (len(matched) > 0) {
+		panic(fmt.Sprintf("a shard hears which items are on both sides: %d are, and it hears of them: %t", len(matched), asked))
+	}
+}
+
+// checkBreaks panics if something is to be taken back that is under way, or was on both sides.
+func (r *reconciler) checkBreaks(live map[string]bool) {
+	for _, b := range r.breaks {
+		_, there := slices.BinarySearchFunc(r.looks[2][b.Shard].All, b.Item, func(o Break, item string) int { return strings.Compare(o.Item, item) })
+		if live[b.Item] || b.Matched || !there {
+			panic(fmt.Sprintf("a break is on one side, and has ended everywhere: %s of %s is none", b.Item, b.Shard))
+		}
+	}
+}
+
+// askingAgain returns patience, and panics if a gateway would give up before it has asked a second member.
+func askingAgain(patience func(any) (silence, whole time.Duration)) func(any) (silence, whole time.Duration) {
+	return func(request any) (silence, whole time.Duration) {
+		if silence, whole = patience(request); silence >= whole {
+			panic(fmt.Sprintf("a gateway asks another member after silence: for a %T it waits %v, and gives up after %v", request, silence, whole))
+		}
+		return silence, whole
 	}
 }

@@ -97,7 +97,9 @@ func (l *leader) Told(env nodes.Env, message any) {
 	case Resolved:
 		l.onResolved(env, b)
 	case Query:
-		l.onQuery(env, b)
+		counted := &replicated.Counted{Env: env}
+		l.onQuery(counted, b)
+		l.checkQueried(b, counted.Sent)
 	case CloseShard:
 		l.askClose(env, b.Window)
 	case ShardClosed:

@@ -29,6 +29,7 @@ type ledger struct {
 	cursor   uint64         // the segment to be scrubbed next
 	scanned  uint64         // entries read since the last round
 	ill      bool           // the consensus log is damaged, and that was told
+	rewrites int            // of the log of blocks, counted for checks
 }
 
 // A sealed is what is known of a block, whose root the tree tells.
@@ -149,6 +150,7 @@ func (l *ledger) writeBlocks(env nodes.Env) {
 			return
 		}
 		b := l.block(l.written, l.blocks[l.written].time)
+		b.checkSigned()
 		l.blockLog(env).Append(append(b.Canonical(), l.sign(env, BlockSigBytes(b))...))
 	}
 }
@@ -173,6 +175,7 @@ func (l *ledger) head(env nodes.Env, size uint64) (Head, error) {
 	if n := size / BlockSize; n > 0 {
 		h.Time = l.blocks[n-1].time
 	}
+	h.checkRoot()
 	h.Sig = l.sign(env, HeadBytes(&h))
 	return h, nil
 }
@@ -295,6 +298,7 @@ func (l *ledger) compact(env nodes.Env, base uint64, opening []SavedBalance) {
 			s.lost, s.held = false, nil
 			l.strip(env, s, leaves)
 		}
+		l.checkStripped(n, leaves)
 	}
 	l.base, l.opening = base, opening
 	l.writeBase(env)
@@ -303,6 +307,7 @@ func (l *ledger) compact(env nodes.Env, base uint64, opening []SavedBalance) {
 // writeBase puts on disk what the log below its base came to, for whoever has only the files. The node reads it in its
 // snapshots.
 func (l *ledger) writeBase(env nodes.Env) {
+	l.checkBase()
 	data := pack.Bytes(func(p *pack.Pack) {
 		p.Number(&l.base)
 		pack.List(p, &l.opening, (*SavedBalance).pack)

@@ -120,6 +120,13 @@ func (m *machine) Do(env nodes.Env, request any) (answer any) {
 	}
 	m.checkTime(c)
 	m.retire()
+	m.apply(env, c)
+	m.checkRepeats(env, c)
+	m.lead.windowDue(env)
+	return Done{}
+}
+
+func (m *machine) apply(env nodes.Env, c *command) {
 	switch c.Do {
 	case accept:
 		m.accept(env, c)
@@ -147,16 +154,12 @@ func (m *machine) Do(env nodes.Env, request any) (answer any) {
 		m.plant(env, c)
 	case match:
 		m.match(c.IDs)
+		m.checkMatched(c.IDs)
 	case correct:
 		m.correct(env, c)
 	case compact:
 		m.compactTo(env)
 	}
-	if c.Do == match {
-		m.checkMatched(c.IDs)
-	}
-	m.lead.windowDue(env)
-	return Done{}
 }
 
 // write adds an entry, and does to balances what it says.

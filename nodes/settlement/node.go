@@ -50,6 +50,7 @@ func (n *node) Start(env nodes.Env) {
 	case slices.Contains(n.layout.Ledger, env.ID()):
 		env.After(ScrubEvery, "scrub")
 	}
+	n.checkService()
 }
 
 // replica returns this node's copy of a shard, nil if it has none.
@@ -112,8 +113,9 @@ func (n *node) Wake(env nodes.Env, timer string) {
 	case timer == "rates":
 		n.engine.renew(env)
 	case strings.HasPrefix(timer, "slow "):
-		n.service.release(env, timer)
-		n.service.checkHeld(timer, false)
+		counted := &replicated.Counted{Env: env}
+		n.service.release(counted, timer)
+		n.service.checkReleased(timer, counted.Sent)
 	}
 }
 

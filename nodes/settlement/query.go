@@ -35,6 +35,7 @@ func (r *machine) statement(env nodes.Env, b GetStatement) any {
 		if part.lost {
 			return Refused{Why: "that part of the log is being repaired"}
 		}
+		part.checkServed()
 		for _, line := range part.lines[b.Account] {
 			switch {
 			case line.Index >= size:
@@ -134,6 +135,7 @@ func (n *node) scrubNow(env nodes.Env, client nodes.ID) {
 		if r == nil {
 			continue // as on a router, or while it is given the state of the others
 		}
+		lost, damaged := r.lostSegments(), s.Damaged
 		for _, part := range r.segments {
 			before := part.lost
 			s.Entries += r.look(env, part)
@@ -141,6 +143,7 @@ func (n *node) scrubNow(env nodes.Env, client nodes.ID) {
 				s.Damaged++
 			}
 		}
+		r.checkDamaged(lost, int(s.Damaged-damaged))
 		r.scrubRest(env)
 		s.Missing += r.missing()
 		r.mend(env, n.layout.Ledger)

@@ -24,6 +24,7 @@ func (m *machine) plant(env nodes.Env, c *command) {
 // correct takes an item back.
 func (m *machine) correct(env nodes.Env, c *command) {
 	if _, open := m.items[c.Item]; open {
+		m.checkCorrected(c.Item)
 		delete(m.items, c.Item)
 		if m.bug != reconcileRewrites {
 			m.write(env, Entry{Kind: KindCorrected, Item: c.Item, Legs: m.against(c.From, -c.Amount)})
@@ -133,10 +134,13 @@ func (n *node) compare(env nodes.Env, r *reconciler) {
 			}
 		}
 		r.checkPaired(s.Name, matched)
+		asks := n.groups.Asks()
 		if matched != nil {
 			n.groups.Ask(env, s.Name, Matched{matched}, func(nodes.Env, any) {})
 		}
+		n.checkMatching(matched, asks)
 	}
+	r.checkBreaks(live)
 	slices.SortFunc(r.breaks, func(a, b Break) int { return strings.Compare(a.Item, b.Item) })
 	r.left = len(r.breaks)
 	for _, b := range r.breaks {

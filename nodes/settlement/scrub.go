@@ -60,6 +60,7 @@ func (l *ledger) recover(env nodes.Env) {
 	if l.base > 0 {
 		l.writeBase(env)
 	}
+	l.checkRecovered(env)
 }
 
 func (l *ledger) there(env nodes.Env, n uint64) bool {
@@ -99,6 +100,7 @@ func (l *ledger) checked(env nodes.Env, s *segment, entries [][]byte) bool {
 			break
 		}
 	}
+	l.checkChanged(s, leaves, first, count)
 	l.lose(env, s, "changed", first, count)
 	return false
 }
@@ -107,6 +109,7 @@ func (l *ledger) checked(env nodes.Env, s *segment, entries [][]byte) bool {
 // should be is told, and all are written anew from the tree and the chain.
 func (l *ledger) recoverBlocks(env nodes.Env) {
 	_, _, records, err := l.blockLog(env).Read()
+	defer l.checkBlocks(env, err, l.rewrites)
 	same := 0
 	for same < min(len(records), len(l.blocks)) && l.isBlock(records[same], same) {
 		same++
@@ -131,6 +134,7 @@ func (l *ledger) isBlock(rec []byte, n int) bool {
 func (l *ledger) loseBlocks(env nodes.Env, how string) {
 	env.Reached("settlement: a replica found " + how + " blocks")
 	env.Emit(Damaged{Shard: l.shard, Log: l.shard + ".blocks", How: how})
+	l.rewritesBlocks()
 	l.clearBlocks(env)
 	l.written = 0
 }
@@ -140,6 +144,7 @@ func (l *ledger) clearBlocks(env nodes.Env) { replaceLog(l.blockLog(env), []byte
 // scrubRest reads back what is not entries, and says how many blocks there were.
 func (l *ledger) scrubRest(env nodes.Env) (blocks uint64) {
 	_, _, records, err := l.blockLog(env).Read()
+	defer l.checkBlocks(env, err, l.rewrites)
 	changed := func() bool {
 		for i, rec := range records[:min(len(records), len(l.blocks))] {
 			if !l.isBlock(rec, i) {
@@ -296,12 +301,14 @@ func (l *ledger) fetched(env nodes.Env, f Fetched, from nodes.ID, all []nodes.ID
 		entries = append(entries, data)
 		leaves = append(leaves, tlog.RecordHash(data))
 	}
+	s.checkFetched(f, len(leaves), should)
 	if !l.tree.fits(s.number, leaves) && l.bug != misdirectedOK {
 		env.Reached("settlement: another replica sent what does not fit")
 		return
 	}
 	l.mended(env, s, entries, leaves)
 	env.Disk().Sync()
+	l.checkSynced(env, s)
 	if l.bug != misdirectedOK {
 		env.Reached("settlement: a segment was repaired from another replica")
 		env.Emit(Repaired{l.shard, s.number, from})

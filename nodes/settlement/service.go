@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/replicated"
 )
 
 const slowBy = 1500 * time.Millisecond
@@ -18,7 +19,9 @@ type service struct {
 
 func newService() service { return service{be: "up", held: map[string]nodes.Message{}} }
 
-func (s *service) answer(env nodes.Env, to nodes.ID, body any) {
+func (s *service) answer(plain nodes.Env, to nodes.ID, body any) {
+	env := &replicated.Counted{Env: plain}
+	defer s.checkAnswered(env)
 	if s.be != "slow" {
 		env.Send(to, body)
 		return

@@ -151,6 +151,7 @@ func (l *leader) partClosed(env nodes.Env, s ShardClosed) {
 		if c.window != s.Window {
 			continue
 		}
+		c.checkWindow(s)
 		c.nets[s.Part] = s.Nets
 		if shards := l.layout.Of(l.Region); len(c.nets) == len(shards) && !c.settled {
 			c.settled = true

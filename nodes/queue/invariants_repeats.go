@@ -1,0 +1,109 @@
+package queue
+
+import (
+	"slices"
+
+	"faultlab/nodes"
+	"faultlab/nodes/replicated"
+)
+
+// A command may be in the log twice, and behind others that came between its proposal and its turn: then it must change nothing.
+// Runs seldom have such a log, since proposals take a millisecond. So a leader does commands again where nothing may come of
+// them, and panics if something does.
+
+// checkRepeats does a command a second time. Where the command ends shards or a generation, it also does the last one of each kind
+// that this has overtaken.
+func (m *machine) checkRepeats(env nodes.Env, c command) {
+	l := m.lead
+	if l == nil || m.bug != "" {
+		return
+	}
+	l.last[c.kind()] = c
+	var again []command
+	switch c.kind() {
+	case sealKind, adoptKind, learntKind:
+		for _, old := range l.last {
+			if pulled, is := old.(*copied); is {
+				again = append(again, &copied{From: pulled.From, Keyspaces: slices.DeleteFunc(slices.Clone(pulled.Keyspaces), func(b Brought) bool {
+					return b.Generation >= m.regime(b.Home).Generation
+				})})
+			} else if old == c || m.overtaken(old) {
+				again = append(again, old)
+			}
+		}
+	case startMergeKind, cancelMergeKind, takeoverKind, putBackKind:
+		again = append(again, c)
+	case putKind, commitKind, deliverKind, enlistKind, claimKind, openKind:
+		if m.index%repeatEvery != 0 {
+			return
+		}
+		again = append(again, c)
+	default:
+		return
+	}
+	m.lead = nil // so that nobody hears of it
+	before := m.shape()
+	for _, c := range again {
+		c.apply(replicated.Mute{Env: env}, m)
+		if m.shape() != before {
+			m.broken("a command that comes twice, or too late, changes nothing: a %T does", c)
+		}
+	}
+	m.lead = l
+}
+
+const repeatEvery = 61 // entries; one of so many of the commands that come all the time is done twice
+
+// overtaken says that what a command is about is over.
+func (m *machine) overtaken(c command) bool {
+	away := func(home string) bool { return m.regime(home).Region != m.Region }
+	ended := func(name Shard) bool { s := m.shards[name]; return s == nil || s.Sealed }
+	before := func(home string, generation uint64) bool { return generation < m.regime(home).Generation }
+	switch c := c.(type) {
+	case *put:
+		return away(c.Home)
+	case *claim:
+		return away(c.Shard.Home())
+	case *open:
+		return away(c.Shard.Home())
+	case *commit:
+		return away(c.Shard.Home())
+	case *seal:
+		return ended(c.Shard)
+	case *startMerge:
+		return ended(c.Shard)
+	case *cancelMerge:
+		return ended(c.Shard)
+	case *adopt:
+		return before(c.From.Home(), c.Generation)
+	case *enlist:
+		return before(c.Home, c.Generation)
+	case *deliver:
+		return before(c.Home, c.Generation)
+	case *freeze:
+		return before(c.Home, c.Generation)
+	case *putBack:
+		return before(c.Home, c.Generation)
+	case *repair:
+		return before(c.Home, c.Generation)
+	}
+	return false
+}
+
+// shape adds up what commands change, without a look at any record or name.
+func (m *machine) shape() uint64 {
+	sum := sumOf([]uint64{uint64(len(m.list)), uint64(len(m.handovers)), uint64(len(m.tails)), uint64(len(m.frozen))})
+	for _, s := range m.list {
+		sum = sum*31 + s.end()<<2 + flag(s.Sealed)<<1 + flag(s.Merging != nil)
+		for _, c := range s.groups {
+			sum = sum*31 + c.Generation<<32 + c.Seq<<1 + flag(c.Open)
+		}
+	}
+	for _, r := range m.regimes {
+		sum = sum*31 + r.Generation<<32 + uint64(len(m.sinks[r.Home].names.All()))
+	}
+	for _, c := range m.memberships {
+		sum += c.Number
+	}
+	return sum + m.directory.digest()
+}
