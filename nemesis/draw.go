@@ -57,7 +57,7 @@ func Draw(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster an
 		at += span
 	}
 	slices.SortStableFunc(s, func(a, b Fault) int { return int(a.At - b.At) })
-	return s, skipped
+	return s.borne(g), skipped
 }
 
 // Swarm returns a random subset of specs that is not empty (if they are not), each with how hard it is to strike: in a

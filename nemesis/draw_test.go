@@ -305,6 +305,13 @@ func TestMembersThatLostTheirPromisesCountUntilTheyAreReplaced(t *testing.T) {
 		if got := c.s.Excess(g); (got == "") != c.ok {
 			t.Errorf("%v: %q", c.s, got)
 		}
+		want := len(c.s)
+		if !c.ok {
+			want--
+		}
+		if kept := c.s.borne(g); len(kept) != want || kept.Excess(g) != "" {
+			t.Errorf("of %v a drawn schedule keeps %v", c.s, kept)
+		}
 	}
 }
 

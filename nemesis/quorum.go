@@ -55,6 +55,20 @@ func (s Schedule) Excess(g Ground) string { return s.excess(g, false) }
 // when another member loses its promises: then the group may never have a majority again.
 func (s Schedule) overdrawn(g Ground) bool { return !g.Beyond && s.excess(g, true) != "" }
 
+// borne is a schedule without those faults that make it an excess. Each of two that meet is dealt as if it alone met the loss of a
+// disk, and once in a thousand schedules the three are too much.
+func (s Schedule) borne(g Ground) (kept Schedule) {
+	if g.Beyond || s.Excess(g) == "" {
+		return s
+	}
+	for _, f := range s {
+		if next := append(kept, f); next.Excess(g) == "" {
+			kept = next
+		}
+	}
+	return kept
+}
+
 func (s Schedule) excess(g Ground, reseats bool) string {
 	if !slices.ContainsFunc(s, func(f Fault) bool { return f.takes() == Promises }) {
 		return ""
