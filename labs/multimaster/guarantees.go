@@ -146,7 +146,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Checker:   checker.Func(j.memory),
 		}, {
 			ID: "O19", Name: "waits-for-locks-alone", Since: 2, Timed: true,
-			Statement: "From 5 s after the last fault on, also while ranges move and leaders change, each fence, each move and each transaction at home is answered within 150 ms (on several ranges, if none of their groups changes its leader meanwhile), and one on a single range elsewhere within 150 ms and six round trips, or 900 ms if that lives in all regions; as much again for each further leader that its group gets meanwhile, and not counting the time in which others hold locks on its keys.",
+			Statement: "From 5 s after the last fault on, also while ranges move and leaders change, each fence, each move and each transaction at home is answered within 150 ms (on several ranges, if none of their groups changes its leader meanwhile), and one on a single range elsewhere within 150 ms and six round trips to the farthest region that has had it, or 900 ms if that lives in all regions; as much again for each further leader that its group gets meanwhile, and not counting the time in which others hold locks on its keys.",
 			Under:     everything,
 			Inside:    true,
 			Checker:   checker.Func(j.prompt),

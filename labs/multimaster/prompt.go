@@ -139,7 +139,13 @@ func (j *judge) within(h *history.History, op *history.Op) time.Duration {
 	case g.Region == "":
 		return promptWorld
 	default:
-		return promptHome + promptHops*j.apart(g.Region, op.Region)
+		way := j.apart(g.Region, op.Region)
+		for _, t := range o.list { // a router that has not asked since looks where the range was
+			if was := j.layout.Group(t.group); was != nil && was.Region != "" && was.Region != op.Region && t.at < op.Call && t.holds(keys[0]) {
+				way = max(way, j.apart(was.Region, op.Region))
+			}
+		}
+		return promptHome + promptHops*way
 	}
 }
 

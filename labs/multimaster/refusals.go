@@ -55,7 +55,9 @@ func (j *judge) baseless(h *history.History, op *history.Op, reason string) stri
 			}
 		}
 	case kind == "find":
-		beyond := func(s mm.Op) bool { return s.F == mm.Find && (s.To == "" || j.layout.Find(s.To) != j.layout.Find(s.Key)) }
+		beyond := func(s mm.Op) bool {
+			return s.F == mm.Find && (s.To == "" || j.layout.Find(s.To) != j.layout.Find(s.Key))
+		}
 		if j.homes(h).together(keysOf(op)) && !slices.ContainsFunc(steps(op), beyond) {
 			return "all that it touches was always in one range"
 		}

@@ -70,10 +70,10 @@ func elections(h *history.History, leads map[string][]*history.Event) (took []ti
 }
 
 const (
-	followedUsual  = time.Second     // from the loss of a leader to the next one
-	followedLeast  = 5               // elections
-	followedChance = 1               // of them may be late beside the half: where two candidates meet, the votes are split
-	followedBy     = 2 * time.Second // until a copy is as it should be after a shard or a group changed hands
+	followedUsual  = 1200 * time.Millisecond // from the loss of a leader to the next one: five looks, and up to two turns of others
+	followedLeast  = 5                       // elections
+	followedChance = 1                       // of them may be late beside the half: where two candidates meet, the votes are split
+	followedBy     = 2 * time.Second         // until a copy is as it should be after a shard or a group changed hands
 
 	// copiedMost is how old a copy is in calm. An origin with no news answers after 0.8 s, and the next answer comes as much
 	// later; each is up to 0.2 s on its way, and waits for a tick.

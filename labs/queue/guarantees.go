@@ -228,7 +228,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Checker:   check(j.undone),
 		}, {
 			ID: "Q34", Name: "leaders-are-followed", Since: 3, Timed: true,
-			Statement: "Half of the groups that lose their leader have another one within 1 s; and in calm no copy is older than 2.2 s by its label, but in the 2 s after a shard or a group changed hands.",
+			Statement: "Half of the groups that lose their leader have another one within 1.2 s; and in calm no copy is older than 2.2 s by its label, but in the 2 s after a shard or a group changed hands.",
 			Under:     everything, Inside: true,
 			Checker: check(j.followed),
 		}, {
@@ -253,14 +253,17 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Checker: check(j.halved),
 		}, {
 			ID: "A1", Name: "available-one-node-down",
-			Statement: "While no more than one node is down, frozen or cut off, 99 % of all requests of producers and consumers are answered from T_elect (3 s) on, with no gap over 2 s.",
+			Statement: "While no more than one node is down, frozen or cut off, 99 % of all requests of producers and consumers are answered from T_elect (3 s) on, with no gap over 2 s; but for those about a keyspace that changes hands just then.",
 			Under:     everything, Exercised: labs.DownsOne,
-			Checker: checker.Availability{
-				Class:  "requests with one node down at most",
-				When:   func(f checker.Faults) bool { return labs.OneDown(j.members, f.All()) },
-				Of:     func(op *history.Op, _ checker.Faults) bool { return daily(op) },
-				Served: answered, Settle: electedWithin, AtLeast: 200,
-			},
+			Checker: check(func(h *history.History) history.Result {
+				f := j.facts(h)
+				return checker.Availability{
+					Class:  "requests with one node down at most",
+					When:   func(f checker.Faults) bool { return labs.OneDown(j.members, f.All()) },
+					Of:     func(op *history.Op, _ checker.Faults) bool { return daily(op) && !f.changesHands(op) },
+					Served: answered, Settle: electedWithin, AtLeast: 200,
+				}.Check(h)
+			}),
 		}, {
 			ID: "A2", Name: "available-outside-cut",
 			Statement: "While one region is cut off, 99 % of what clients of the other regions ask of the keyspaces that their own regions serve succeeds, with no gap over 2 s.",
@@ -385,6 +388,18 @@ func (f *facts) atHome(op *history.Op) bool {
 	region, since := f.served(home, op.Call)
 	next, _ := f.served(home, op.Return)
 	return daily(op) && home == op.Region && region == home && next == home && (since == 0 || op.Call-since > electedWithin)
+}
+
+// changesHands says that the keyspace which an operation is about holds still for a promotion, or has just been promoted.
+func (f *facts) changesHands(op *history.Op) bool {
+	home := keyspace(op)
+	switch in := op.In.(type) {
+	case q.Read:
+		home = homeOf(in.Shard)
+	case q.Describe:
+		home = in.Home
+	}
+	return f.changed(home, op.Call-time.Second, op.Return+waitsLeast)
 }
 
 // available judges AVAIL while one region is cut off.

@@ -150,6 +150,9 @@ func (j *judge) united(h *history.History) history.Result {
 		if !is || op.Outcome != history.OK || senseless(in) {
 			continue
 		}
+		if f.changed(homeOf(q.Shard{Range: in.Left}), op.Call-electedWithin, op.Return) {
+			continue // the region that said so may not have heard yet that the lineage goes on without it
+		}
 		merged++
 		_, middle, _ := q.Shard{Range: in.Left}.Span()
 		for k := range h.Events {

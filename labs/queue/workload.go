@@ -60,6 +60,7 @@ type workload struct {
 	huge     bool            // a huge value is still to be sent, in calm
 	quiet    int             // which quarter of each keyspace gets little in calm, so that its parts are cold; see quarters
 	sent     map[string]int  // to each keyspace, in calm
+	heard    map[string]bool // keyspaces whose quiet quarter has answered a send from home, in calm
 	moved    map[string]bool // keyspaces that operators had taken over, and not yet given back
 
 	producers map[nodes.ID]*producer
@@ -91,7 +92,7 @@ type progress struct {
 func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	w := &workload{
 		topology: t, regions: t.Regions(), visited: map[view]bool{}, resends: r.IntN(5) > 0, watched: r.IntN(4) > 0, quiet: 1 + r.IntN(q.GroupsPerRegion-1),
-		operators: map[nodes.ID]*operator{}, moved: map[string]bool{}, sent: map[string]int{},
+		operators: map[nodes.ID]*operator{}, moved: map[string]bool{}, sent: map[string]int{}, heard: map[string]bool{},
 		producers: map[nodes.ID]*producer{}, readers: map[nodes.ID]*reader{}, consumers: map[nodes.ID]*consumer{}, gateways: map[nodes.ID]nodes.ID{},
 		shards: map[view][]q.State{}, grew: map[q.Shard]time.Duration{}, busy: map[string]int{}, agreed: map[string][]q.State{}, said: map[view][]q.State{},
 	}
@@ -195,6 +196,9 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	switch in := op.In.(type) {
 	case q.Send:
 		w.producer(c).done(c, in, op)
+		if op.Phase == history.Recovery && op.Outcome == history.OK && in.Home == c.Region && w.calmed(in.Key) {
+			w.heard[in.Home] = true
+		}
 	case q.Join, q.Leave, q.Poll, q.Commit, q.Deliver:
 		w.consumer(c).done(w, c, op)
 	case q.Split, q.Merge, q.SnapshotNow, q.Promote, q.PromoteNow, q.Lead, q.Flip:
@@ -335,7 +339,7 @@ func (p *producer) next(w *workload, c *labs.Client) any {
 	}
 	s.Key = key(s.Home, r.IntN(keys))
 	if w.phase == history.Recovery {
-		s.Key = w.thinned(s.Home, s.Key, r)
+		s.Key = w.thinned(s.Home, s.Key, r, s.Home == c.Region)
 	}
 	n, retried := 1, true
 	switch k := r.IntN(10); {
@@ -455,11 +459,13 @@ func (w *workload) calmed(key string) bool {
 	return w.phase == history.Recovery && quarterOf(key) == quiet
 }
 
-// thinned sees to it that the quiet quarter of a keyspace gets one send in so many, no more and no less.
-func (w *workload) thinned(home, at string, r *rand.Rand) string {
+// thinned sees to it that the quiet quarter of a keyspace gets one send in so many, no more and no less. R1 needs one from
+// the keyspace's own region that is answered, so after half of its time each from there is one, until it is.
+func (w *workload) thinned(home, at string, r *rand.Rand, own bool) string {
 	w.sent[home]++
+	due := w.sent[home]%quietShare == 0 || own && !w.heard[home] && w.now > w.healed+restoreWithin/2
 	for range 100 {
-		if w.calmed(at) == (w.sent[home]%quietShare == 0) {
+		if w.calmed(at) == due {
 			break
 		}
 		at = key(home, r.IntN(keys))

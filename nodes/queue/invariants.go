@@ -225,7 +225,7 @@ func (m *machine) checkSaved(snapshot []byte) {
 	again := newMachine("", m.layout, m.Group)
 	again.index = m.index
 	pack.Share(snapshot, again.pack)
-	if is, was := again.Sum(), m.Sum(); is != was {
+	if is, was := again.Sum(), m.Sum(); is != was || !slices.Equal(again.still(), m.still()) {
 		m.broken("a snapshot holds the whole state: it comes to %x, and the state to %x", is, was)
 	}
 }
@@ -392,6 +392,9 @@ func (m *machine) checkOrigin(r *regime, region string, generation uint64) {
 func (m *machine) checkFrozen(c *freeze) {
 	if at, still := m.frozen[c.Home]; !still || at != m.clock || !m.serves(c.Home, c.Generation) {
 		m.broken("the log knows when a keyspace that is served here was to hold still: not of %s under %d", c.Home, c.Generation)
+	}
+	if m.lead != nil && m.Number == 1 && m.index%4 == 0 { // snapshots are seldom taken at such a moment
+		m.checkSaved(pack.Bytes(m.pack))
 	}
 }
 

@@ -59,10 +59,8 @@ func (m *machine) Lead(env nodes.Env, group *replicated.Lead) replicated.Leader 
 		mirrors: newMirrors(n.layout, m.Group), coordinations: map[string]*coordination{},
 	}
 	m.lead = l
-	for home, at := range m.frozen {
-		if m.clock-at <= 2*ageMs {
-			l.frozen[home] = freezeTicks
-		}
+	for _, home := range m.still() {
+		l.frozen[home] = freezeTicks
 	}
 	l.checkStill()
 	l.enforce(env)
@@ -157,13 +155,21 @@ func (l *leader) send(env nodes.Env, a replicated.Asker, b Send) {
 		return
 	}
 	if l.m.live(b.Home, HashOf(b.Key)) == nil {
-		l.group.Answer(env, a, l.m.elsewhere(b.Home, HashOf(b.Key)))
+		l.group.Answer(env, a, l.elsewhere(b.Home, HashOf(b.Key)))
 		return
 	}
 	if l.m.bug == ackBeforeQuorum || l.m.bug == readPastApplied || l.m.bug == copyUncommitted {
 		l.foresee(env, a, b)
 	}
 	l.group.Propose(env, a, &put{b})
+}
+
+// elsewhere says where a hash lives now, by all groups of this node: a gateway far away would need a round trip for each split.
+func (l *leader) elsewhere(home string, hash uint16) (e Elsewhere) {
+	for _, m := range l.n.machines() {
+		e.Known = append(e.Known, m.elsewhere(home, hash).Known...)
+	}
+	return e
 }
 
 // poll answers with records, or has who asks wait for some.

@@ -208,6 +208,16 @@ func (c *freeze) apply(_ nodes.Env, m *machine) any {
 	return a
 }
 
+// still returns the keyspaces that were to hold still so lately, by the clock of the group, that a promotion may rest on that.
+func (m *machine) still() (homes []string) {
+	for _, r := range m.regimes {
+		if at, frozen := m.frozen[r.Home]; frozen && m.clock-at <= 2*ageMs {
+			homes = append(homes, r.Home)
+		}
+	}
+	return homes
+}
+
 // freeze makes the group take no sends of a keyspace for a while, and tells where it is then.
 func (l *leader) freeze(env nodes.Env, a replicated.Asker, b Freeze) {
 	if l.m.serves(b.Home, b.Generation) {

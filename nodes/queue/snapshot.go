@@ -35,6 +35,7 @@ func (m *machine) pack(p *pack.Pack) {
 	pack.List(p, &m.list, pack.New((*shard).pack))
 	pack.List(p, &m.handovers, pack.New((*handover).pack))
 	m.packPromotions(p)
+	m.packFrozen(p)
 	if p.Reading() {
 		m.shards = map[Shard]*shard{}
 		for _, s := range m.list {
@@ -106,6 +107,21 @@ func (m *machine) packPromotions(p *pack.Pack) {
 	for _, c := range memberships {
 		m.memberships[coordinated(c.Home, c.Group)] = c
 	}
+}
+
+// packFrozen says which keyspaces hold still, for who begins with the snapshot and leads next. It stands last, and only if there are
+// some: the first release wrote nothing of it.
+func (m *machine) packFrozen(p *pack.Pack) {
+	homes := m.still()
+	if p.Reading() && !p.Left() || !p.Reading() && len(homes) == 0 {
+		return
+	}
+	pack.List(p, &homes, func(home *string, p *pack.Pack) {
+		p.Text(home)
+		at := m.frozen[*home]
+		p.Signed(&at)
+		m.frozen[*home] = at
+	})
 }
 
 func (t *Tail) pack(p *pack.Pack) {
