@@ -37,8 +37,7 @@ func pace() (ended, stop func()) {
 				allocated += run
 				if runtime.GOMAXPROCS(0) == 1 && bytesOf("/memory/classes/heap/objects")+run > bytesOf("/gc/heap/goal") {
 					debug.SetGCPercent(most.percent(0)) // or the next would follow at once, before it is known how little is left
-					runtime.GC()
-					last = 0
+					go runtime.GC()                     // which returns only when all is swept, runs later: the pace is to be set before that
 				}
 			case <-done:
 				return
