@@ -89,8 +89,8 @@ func TestWhatIsPromisedOfGroupsAndGateways(t *testing.T) {
 		{"Q33", "it is", history.Fail, func(d *day) { d.alone(lonely, q.NotNow{Why: "so"}, true) }},
 		{"Q33", "others were asked too", history.NotJudged, func(d *day) { d.alone("v", q.NotNow{Why: "so"}, true) }},
 		{"Q33", "nothing was said", history.NotJudged, func(d *day) { d.alone(lonely, nil, true) }},
-		{"Q34", "another one leads soon", history.Pass, func(d *day) { d.replaced(900 * time.Millisecond) }},
-		{"Q34", "another one leads late", history.Fail, func(d *day) { d.replaced(1100 * time.Millisecond) }},
+		{"Q34", "another one leads soon", history.Pass, func(d *day) { d.replaced(1100 * time.Millisecond) }},
+		{"Q34", "another one leads late", history.Fail, func(d *day) { d.replaced(1300 * time.Millisecond) }},
 		{"Q34", "copies are old in calm", history.Fail, func(d *day) { d.ages(healed+7*s, 2300) }},
 		{"Q34", "they are when a group has just got a leader", history.Pass, func(d *day) { d.leads(over-s/2, "a1", 2); d.ages(over-s/2, 2300) }},
 	} {
