@@ -157,7 +157,7 @@ func queue() func(Body) (Body, error) {
 				g.members, g.generation = append(g.members[:at:at], g.members[at+1:]...), g.generation+1
 			}
 			reply := Body{"type": "assigned", "generation": g.generation}
-			if b["type"] == "join" && g.members[0] == b["member"] {
+			if b["type"] == "join" && g.members[len(g.members)-1] == b["member"] { // the newest: an older one may have crashed
 				reply["shards"] = []Body{{"shard": shard(home), "seq": g.seq}}
 			}
 			return reply, nil
