@@ -69,6 +69,9 @@ type Log[V comparable] struct {
 	Forbid  []string // those that it is not, though others are: SendSkipIn is allowed where it does not stand here
 	Dense   bool     // places have no holes, so that a poll that leaves one out skips even if nobody knows a record there
 	AtLeast int      // acknowledged sends that were polled that a pass needs; 0: 1
+
+	// Unordered leaves out all that is about the order of polls and of sends, for who judges that in another view of the history.
+	Unordered bool
 }
 
 // A logState is a Log at work.
@@ -81,6 +84,7 @@ type logState[V comparable] struct {
 	order  []*oneLog[V]
 	last   *oneLog[V] // that was asked for, and as a rule is next
 	values map[V]*sent
+	room   []sent      // for more of them
 	proofs map[int]int // of operations of unknown outcome that took effect: position of a poll that shows it
 }
 
@@ -90,6 +94,16 @@ type oneLog[V comparable] struct {
 	at      map[int64]place[V]
 	offsets []int64 // known, sorted once all is read
 	polled  int64   // the highest place polled, -1: none
+}
+
+// find returns the position of an offset among the sorted ones, or where it would stand.
+func (l *oneLog[V]) find(offset int64) (at int, known bool) {
+	if len(l.offsets) > 0 {
+		if at := uint64(offset - l.offsets[0]); at < uint64(len(l.offsets)) && l.offsets[at] == offset { // there is no hole before it
+			return int(at), true
+		}
+	}
+	return slices.BinarySearch(l.offsets, offset)
 }
 
 type place[V comparable] struct {
@@ -133,7 +147,9 @@ func (c Log[V]) Check(h *history.History) history.Result {
 	for _, l := range s.order {
 		slices.Sort(l.offsets)
 	}
-	s.sequences(ops)
+	if !c.Unordered {
+		s.sequences(ops)
+	}
 	s.commits(ops)
 	acked, seen := s.losses(ops)
 	return s.result(acked, seen)
@@ -163,7 +179,11 @@ func (s *logState[V]) send(i int, r Record[V]) {
 	op := &s.h.Ops[i]
 	v := s.values[r.Value]
 	if v == nil {
-		v = &sent{op: i, called: -1, log: r.Log, offset: -1, polled: -1}
+		if len(s.room) == 0 {
+			s.room = make([]sent, 256)
+		}
+		v, s.room = &s.room[0], s.room[1:]
+		*v = sent{op: i, called: -1, log: r.Log, offset: -1, polled: -1}
 		s.values[r.Value] = v
 	} else if v.op < 0 || rank(op.Outcome) > rank(s.h.Ops[v.op].Outcome) {
 		v.op, v.log, v.settled = i, r.Log, false
@@ -263,7 +283,7 @@ func (s *logState[V]) hole(l *oneLog[V], after, before int64) (offset int64, fou
 	if s.Dense && after+1 < before {
 		return after + 1, true
 	}
-	i, _ := slices.BinarySearch(l.offsets, after+1)
+	i, _ := l.find(after + 1)
 	if i < len(l.offsets) && l.offsets[i] < before {
 		return l.offsets[i], true
 	}
@@ -277,8 +297,8 @@ func (s *logState[V]) sequences(ops []*LogOp[V]) {
 		offset int64
 		op     int
 	}
-	polls, sends := map[string]map[string]step{}, map[who]step{} // polls by client, then by log
-	here := map[string]step{}                                    // polls of one operation
+	polls, sends := map[string]map[string]step{}, map[who]*step{} // polls by client, then by log
+	here := map[string]step{}                                     // polls of one operation
 	marks := newWatermarks(s.h)
 	for i := range s.h.Ops {
 		op := &s.h.Ops[i]
@@ -329,13 +349,18 @@ func (s *logState[V]) sequences(ops []*LogOp[V]) {
 		if !s.landed(i) {
 			continue
 		}
+		var last *step // of this client in the log of w
+		var w who
 		for _, r := range ops[i].Sends {
 			offset := s.offset(i, r)
 			if offset < 0 {
 				continue
 			}
-			w := who{op.Client, r.Log}
-			last, known := sends[w]
+			if last == nil || r.Log != w.log {
+				w = who{op.Client, r.Log}
+				last = sends[w]
+			}
+			known := last != nil
 			if known && offset <= last.offset {
 				kind := SendBack
 				if last.op == i {
@@ -352,7 +377,11 @@ func (s *logState[V]) sequences(ops []*LogOp[V]) {
 					s.note(SendSkipIn, indices(s.h, i), "%s sent to place %d of %s straight after place %d, and not to place %d", name(op), offset, r.Log, last.offset, at)
 				}
 			}
-			sends[w] = step{offset, i}
+			if !known {
+				last = new(step)
+				sends[w] = last
+			}
+			*last = step{offset, i}
 		}
 		if op.Outcome == history.OK {
 			for _, r := range ops[i].Sends {
@@ -411,7 +440,7 @@ func (s *logState[V]) commits(ops []*LogOp[V]) {
 				if k == 0 || r.Log != polls[k-1].Log {
 					c = get(ops[byEnd[ended]].Group, r.Log)
 				}
-				if at, known := slices.BinarySearch(s.log(r.Log).offsets, r.Offset); known {
+				if at, known := s.log(r.Log).find(r.Offset); known {
 					c.delivered[at] = true
 				}
 			}

@@ -250,4 +250,9 @@ func TestLog(t *testing.T) {
 	expect(t, checker.Log[int]{View: as[l], Dense: true}.Check(gap), history.Fail, "skipped place 2", 2)
 	back := sent(did("c", 7, 8, poll(1, 2, 3)), did("c", 9, 10, poll(2)))
 	expect(t, checker.Log[int]{View: as[l], Allow: []string{checker.PollBack}}.Check(back), history.Pass, "")
+	expect(t, checker.Log[int]{View: as[l], Unordered: true}.Check(back), history.Pass, "")
+	ahead := sent(did("c", 7, 8, poll(1)), did("c", 9, 10, commit(2)), did("c", 11, 12, poll(2, 3)))
+	expect(t, checker.Log[int]{View: as[l], Unordered: true}.Check(ahead), history.Fail, "committed place 2", 1, 4)
+	holes := ops(did("a", 1, 2, send(1, 1)), did("a", 3, 4, send(3, 3)), did("a", 5, 6, send(4, 4)), did("c", 7, 8, poll(1, 3)), did("c", 9, 10, commit(3)), did("c", 11, 12, poll(4)))
+	expect(t, checker.Log[int]{View: as[l]}.Check(holes), history.Pass, "")
 }
