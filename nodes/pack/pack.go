@@ -104,21 +104,29 @@ func (p *Pack) Flag(v *bool) {
 // Number is small more often than large.
 func (p *Pack) Number(v *uint64) {
 	if !p.reading {
-		n := *v
-		for ; n >= 0x80; n >>= 7 {
-			p.data = append(p.data, byte(n)|0x80)
-		}
-		p.data = append(p.data, byte(n))
+		p.write(*v)
 		return
 	}
-	if p.Left() && p.data[p.at] < 0x80 { // most are
-		*v = uint64(p.data[p.at])
+	switch rest := p.data[p.at:]; {
+	case len(rest) > 0 && rest[0] < 0x80: // most are
+		*v = uint64(rest[0])
 		p.at++
-		return
+	case len(rest) > 1 && rest[1] < 0x80:
+		*v = uint64(rest[0]&0x7f) | uint64(rest[1])<<7
+		p.at += 2
+	default:
+		n := 0
+		*v, n = binary.Uvarint(rest)
+		p.skip(n)
 	}
-	n := 0
-	*v, n = binary.Uvarint(p.data[p.at:])
-	p.skip(n)
+}
+
+// write adds a number.
+func (p *Pack) write(n uint64) {
+	for ; n >= 0x80; n >>= 7 {
+		p.data = append(p.data, byte(n)|0x80)
+	}
+	p.data = append(p.data, byte(n))
 }
 
 // skip passes over a varint of which package binary says that it has n bytes.
@@ -152,21 +160,21 @@ func (p *Pack) Sum(v *uint64) {
 
 // Text is a string. What is read shares its memory with all that was read together with it.
 func (p *Pack) Text(v *string) {
-	n := uint64(len(*v))
-	p.Number(&n)
-	if p.reading {
-		if n == 0 {
-			*v = ""
-			return
-		}
-		if p.text == "" {
-			p.text = string(p.data)
-		}
-		*v = p.text[p.at:][:n]
-		p.at += int(n)
+	if !p.reading {
+		p.write(uint64(len(*v)))
+		p.data = append(p.data, *v...)
 		return
 	}
-	p.data = append(p.data, *v...)
+	var n uint64
+	if p.Number(&n); n == 0 {
+		*v = ""
+		return
+	}
+	if p.text == "" {
+		p.text = string(p.data)
+	}
+	*v = p.text[p.at:][:n]
+	p.at += int(n)
 }
 
 // Count is the length of a list; of an empty one nothing is kept but that.

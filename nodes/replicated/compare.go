@@ -87,7 +87,7 @@ func (m *member) compare(env nodes.Env, from nodes.ID, d StateDigest) {
 	}
 	for sum, n := range said { // one at most is a majority's
 		if m.lead != nil && len(said) > 1 && n > len(voters)/2 {
-			m.lead.queue = append(m.lead.queue, proposal{body: Agreed{d.Index, sum}})
+			m.lead.enqueue(proposal{body: Agreed{d.Index, sum}})
 		}
 	}
 }

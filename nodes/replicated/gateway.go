@@ -102,7 +102,7 @@ func (n *Node) end(env nodes.Env, r *request, answer any) {
 
 // leader returns the member that most probably leads a group, of those that are there as far as anybody knows.
 func (n *Node) leader(p *place) nodes.ID {
-	id := n.seeker.Leader(p.Name, n.logs.Group(p.Name), p.seats)
+	id := n.seeker.Leader(p.Name, p.log, p.seats)
 	for range p.seats {
 		if !n.gone[id] {
 			break

@@ -65,9 +65,12 @@ type proposal struct {
 // Propose puts a request in the log. Whoever asks is told what State.Do answers, once it is done.
 func (l *Lead) Propose(env nodes.Env, a Asker, request any) {
 	l.Node.heed(a)
-	l.queue = append(l.queue, proposal{a, request})
+	l.enqueue(proposal{a, request})
 	l.propose(env)
 }
+
+// enqueue keeps a request for the log. It is proposed at the end of the call, if it is not before.
+func (l *Lead) enqueue(p proposal) { l.queue, l.Node.queued = append(l.queue, p), true }
 
 // Answer answers a request.
 func (l *Lead) Answer(env nodes.Env, a Asker, answer any) {

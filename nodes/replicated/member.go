@@ -54,7 +54,7 @@ func (n *Node) asked(env nodes.Env, a Asker, ask Relay) {
 		} else if m.lead.own != nil {
 			n.serve(env, m.lead.own, a, body)
 		} else {
-			m.lead.queue = append(m.lead.queue, proposal{a, body})
+			m.lead.enqueue(proposal{a, body})
 		}
 	}
 }

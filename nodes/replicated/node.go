@@ -25,6 +25,7 @@ type Node struct {
 	nodes   map[nodes.ID]bool // all there are
 	env     nodes.Env         // of the call under way, for what a log calls without one
 	awake   bool              // the tick is set
+	queued  bool              // a leader may have requests that are not yet proposed: after most calls none has
 	asking  []Asker           // those of whom a leader is about to take note
 	doubts  int
 	gateway
@@ -41,8 +42,9 @@ func newNode(d *Design, words *vocabulary, bug string) *Node {
 // A place is a group as any node knows it.
 type place struct {
 	Group
-	seats    []nodes.ID // all that may ever be members
-	patience int        // ticks after which another of them is asked
+	seats    []nodes.ID     // all that may ever be members
+	patience int            // ticks after which another of them is asked
+	log      *raftlog.Group // nil if this node has no seat
 }
 
 // newPlace works out what follows from distances: how long members wait for a leader, if the design does not say, and how long
@@ -105,6 +107,7 @@ func (n *Node) join(p *place) *member {
 		n.d.Log(n.bug, &c)
 	}
 	m.log = n.logs.Add(c, m)
+	p.log = m.log
 	return m
 }
 
@@ -238,9 +241,11 @@ func (n *Node) Member(env nodes.Env, id nodes.ID, state nodes.MemberState) {
 
 // rest hands what was asked meanwhile to the logs, and sets the tick if there is work that may need it.
 func (n *Node) rest(env nodes.Env) {
-	for _, m := range n.members {
-		if l := m.lead; l != nil && len(l.queue) > 0 {
-			l.propose(env)
+	if n.queued {
+		n.queued = false
+		for _, m := range n.members {
+			m.lead.propose(env)
+			n.queued = n.queued || m.lead != nil && len(m.lead.queue) > 0
 		}
 	}
 	n.logs.Flush(env)
