@@ -8,7 +8,7 @@ import (
 )
 
 // headroom is how far the heap of a set of runs may grow beyond the most that was live, in percent.
-const headroom = 200
+const headroom = 260
 
 // pace has the collector use all the memory that earlier runs have needed before it works again, until stop is called. What is
 // live rises from nothing with each run. A collector that goes by what is live now would work often while a run is young, give

@@ -1,6 +1,12 @@
 package cmd
 
-import "testing"
+import (
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+	"testing"
+	"time"
+)
 
 func TestAYoungRunHasTheMemoryOfEarlierOnesButNotForEver(t *testing.T) {
 	var most peak
@@ -13,5 +19,29 @@ func TestAYoungRunHasTheMemoryOfEarlierOnesButNotForEver(t *testing.T) {
 	}
 	if got := goal(20); got != 20*(100+headroom)/100 {
 		t.Errorf("long after, it may have %d MiB with 20 live", got)
+	}
+}
+
+var garbage []byte
+
+func TestOnOneProcessorWhatARunLeftIsCollectedBeforeTheNext(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	defer debug.SetGCPercent(debug.SetGCPercent(123))
+	forced := func() uint64 {
+		sample := []metrics.Sample{{Name: "/gc/cycles/forced:gc-cycles"}}
+		metrics.Read(sample)
+		return sample[0].Value.Uint64()
+	}
+	before := forced()
+	ended, stop := pace()
+	for limit := time.Now().Add(time.Minute); forced() == before && time.Now().Before(limit); time.Sleep(20 * time.Millisecond) {
+		for range bytesOf("/gc/heap/goal") >> 20 { // a run that would not fit in what is left
+			garbage = make([]byte, 1<<20)
+		}
+		ended()
+	}
+	stop()
+	if percent := debug.SetGCPercent(123); forced() == before || percent != 123 {
+		t.Errorf("%d collections between runs, and the collector is left at %d %%", forced()-before, percent)
 	}
 }
