@@ -17,6 +17,10 @@ func TestInCalmATransactionWaitsForLocksAlone(t *testing.T) {
 			{At: healed + to, Node: "a1", Event: mm.Unlocked{Range: "A1", ID: id}},
 		}
 	}
+	back := []history.Event{
+		{At: second, Node: "c1", Event: mm.Owns{Place: mm.Place{Range: "B1", Epoch: 2, Group: "C1"}, From: "B1", To: "B2"}},
+		{At: 2 * second, Node: "b1", Event: mm.Owns{Place: mm.Place{Range: "B1", Epoch: 3, Group: "B1"}, From: "B1", To: "B2"}},
+	}
 	for _, c := range []struct {
 		name   string
 		key    string
@@ -32,6 +36,8 @@ func TestInCalmATransactionWaitsForLocksAlone(t *testing.T) {
 		{"after one new leader", "A1/l1", 203 * ms, []history.Event{leads(7*second+ms, "a2", 3)}, history.Fail},
 		{"after two new leaders", "A1/l1", 203 * ms, []history.Event{leads(7*second+ms, "a2", 3), leads(7*second+90*ms, "a1", 4)}, history.Pass},
 		{"a few redirections from afar", "B1/l1", 170 * ms, nil, history.Pass},
+		{"more redirections than from that far", "B1/l1", 700 * ms, nil, history.Fail},
+		{"the same where the range once was farther off", "B1/l1", 700 * ms, back, history.Pass},
 		{"silence from afar", "B1/l1", 444 * ms, nil, history.Fail},
 	} {
 		read := func(key string) mm.Txn { return program("c1", 1, mm.Op{F: mm.Read, Key: key}) }
