@@ -46,7 +46,7 @@ type arrival struct {
 // arrive notes all sends by keyspace, in the order of their calls, and how long the longest took.
 func (f *facts) arrive() {
 	f.arrivals = map[string][]arrival{}
-	asked := map[id]bool{}
+	asked := make(map[id]bool, len(f.h.Ops)/2)
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		if in, ok := op.In.(q.Send); ok {

@@ -132,6 +132,8 @@ func TestWhatIsPromisedInCalm(t *testing.T) {
 			ask(s, q.NotYet{})
 			at(s.op("A", q.Merge{Left: left.Range, Right: right.Range}, q.Done{}), 10*time.Second, history.Recovery)
 		}},
+		{"Q20", "what is said to be merged is still served apart", history.Fail, func(s *story) { apartStill(s, time.Minute) }},
+		{"Q20", "the region that says so has just lost the keyspace", history.Pass, func(s *story) { apartStill(s, time.Second) }},
 		{"Q20", "a merge is never done", history.Fail, func(s *story) { ask(s, q.NotYet{}) }},
 		{"Q20", "a tail is sent again once, and never after", history.Fail, func(s *story) {
 			at(s.op("A", q.Resend{Home: "A"}, q.Done{}), 0, history.Recovery)
@@ -414,4 +416,11 @@ func flip(s *story, repaired ...q.Cursor) {
 	s.op("B", q.Read{Shard: first}, q.Records{Shard: first, Records: listed(1, 1, 60), End: 60, Copy: true})
 	s.op("B", q.Flip{Shard: first, Seq: 3}, q.Done{})
 	s.op("B", q.Reconcile{Home: "A"}, q.Reconciled{Compared: 1, Repaired: repaired})
+}
+
+// apartStill has region A say that two shards are merged, so long after region B began to serve the left one as it was.
+func apartStill(s *story, after time.Duration) {
+	s.promoted(0)
+	s.event("b1", q.Serves{Group: "B1", Shard: q.Shard{Range: left.Range, Epoch: 1002}})
+	at(s.op("A", q.Merge{Left: left.Range, Right: right.Range}, q.Done{}), after, history.Recovery)
 }

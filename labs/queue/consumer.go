@@ -11,29 +11,29 @@ import (
 )
 
 const (
-	joinEvery = 5   // requests of a member, from one Join to the next: under a second
-	sleep     = 40  // requests not made by a consumer that hangs: some five seconds
-	away      = 20  // by a member that left
-	awayCalm  = 6   // in calm, where members leave more often
-	drainMax  = 300 // requests of a consumer in the end, since its region last got on
+	joinEvery = 5  // requests of a member, from one Join to the next: under a second
+	sleep     = 40 // requests not made by a consumer that hangs: some five seconds
+	away      = 20 // by a member that left
+	awayCalm  = 6  // in calm, where members leave more often
 
 	stallUntil = 50 * time.Second // from the end of the warm-up, 5 s: records are kept for 30 s by a clock that may be late
 )
 
 // A consumer is a client that is a member of both groups of its region's keyspace.
 type consumer struct {
-	members [2]*member
-	turn    int
-	asleep  int
-	asks    int    // in the end
-	idle    int    // those since its region last got on
-	left    uint64 // records that its region had not committed then
-	drained bool
-	after   string // how far the effects have been read, in the end
-	counted bool
-	last    bool
-	own     int    // groups that it was the only member of
-	visits  string // the one that it is in now
+	members  [2]*member
+	turn     int
+	asleep   int
+	asks     int    // in the end
+	idle     int    // those since its region last got on
+	left     uint64 // records that its region had not committed then
+	rejoined int    // members that have asked what to read since neither had anything to do
+	drained  bool
+	after    string // how far the effects have been read, in the end
+	counted  bool
+	last     bool
+	own      int    // groups that it was the only member of
+	visits   string // the one that it is in now
 }
 
 // A member reads the shards that it is assigned, hands on what it read, and commits it.
@@ -45,13 +45,14 @@ type member struct {
 	at          map[q.Shard]uint64 // where it reads on
 	turn, age   int
 	away        int
-	deliver     []string  // for the sink
-	commit      *q.Commit // once that is done
-	late        *q.Commit // of a place behind the last one that was committed, as one that was long on its way
+	deliver     []string           // for the sink
+	commit      *q.Commit          // once that is done
+	ended       map[q.Shard]uint64 // in which generation it was shown that nothing more will come
+	late        *q.Commit          // of a place behind the last one that was committed, as one that was long on its way
 }
 
 func newMember(c *labs.Client, group string, n uint64) *member {
-	return &member{group: group, name: fmt.Sprintf("%s-%d", c.ID, n), at: map[q.Shard]uint64{}}
+	return &member{group: group, name: fmt.Sprintf("%s-%d", c.ID, n), at: map[q.Shard]uint64{}, ended: map[q.Shard]uint64{}}
 }
 
 // next draws the next request under load.
@@ -106,8 +107,7 @@ func (m *member) next(c *labs.Client, waitMs int) any {
 	m.age++
 	switch {
 	case !m.joined || m.age > joinEvery:
-		m.age = 0
-		return q.Join{Home: c.Region, Group: m.group, Member: m.name}
+		return m.join(c)
 	case len(m.deliver) > 0:
 		return q.Deliver{Home: c.Region, Names: m.deliver}
 	case m.commit != nil:
@@ -119,7 +119,15 @@ func (m *member) next(c *labs.Client, waitMs int) any {
 		return nil
 	}
 	m.turn++
-	s := m.shards[m.turn%len(m.shards)]
+	return m.poll(c, m.shards[m.turn%len(m.shards)], waitMs)
+}
+
+func (m *member) join(c *labs.Client) q.Join {
+	m.age = 0
+	return q.Join{Home: c.Region, Group: m.group, Member: m.name}
+}
+
+func (m *member) poll(c *labs.Client, s q.Shard, waitMs int) q.Poll {
 	return q.Poll{Home: c.Region, Group: m.group, Member: m.name, Generation: m.generation, Shard: s, After: m.at[s], Max: pollMax, WaitMs: waitMs}
 }
 
@@ -165,7 +173,7 @@ func (k *consumer) member(group, name string) *member {
 			return m
 		}
 	}
-	return &member{at: map[q.Shard]uint64{}}
+	return &member{at: map[q.Shard]uint64{}, ended: map[q.Shard]uint64{}}
 }
 
 func (m *member) assigned(op *history.Op) {
@@ -207,7 +215,7 @@ func (m *member) polled(in q.Poll, op *history.Op) {
 			}
 		} else if out.Sealed && in.After >= out.End { // the shard is done with
 			m.commit = &q.Commit{Home: in.Home, Group: m.group, Member: m.name, Generation: m.generation, Shard: in.Shard, Seq: out.End}
-			m.age = joinEvery
+			m.age, m.ended[in.Shard] = joinEvery, in.Generation
 		}
 	case q.Gone:
 		m.at[in.Shard] = out.First - min(out.First, 1)
@@ -228,58 +236,4 @@ func (m *member) committed(in q.Commit, op *history.Op) {
 	case q.Refused:
 		m.joined, m.commit, m.deliver = false, nil, nil
 	}
-}
-
-// drain draws the next request in the end: each consumer goes on until all that its keyspace holds is committed in both
-// groups, or it has asked for long enough. The last of a region then reads what the sink did.
-func (k *consumer) drain(w *workload, c *labs.Client) any {
-	k.asks++
-	k.idle++
-	left, known := w.left(c.Region)
-	if left != k.left {
-		k.left, k.idle = left, 0
-	}
-	if !k.drained && (k.idle > drainMax || known && left == 0) {
-		k.drained = true
-		w.busy[c.Region]--
-		k.last = w.busy[c.Region] == 0
-	}
-	if !k.drained && k.asks%10 == 1 {
-		return q.Describe{Home: c.Region}
-	}
-	switch {
-	case !k.drained:
-		k.turn++
-		for range k.members {
-			if body := k.members[k.turn%2].next(c, 100); body != nil {
-				return body
-			}
-			k.turn++
-		}
-		return q.Describe{Home: c.Region} // neither has anything to read yet
-	case k.last && !k.counted:
-		return q.Effects{Home: c.Region, After: k.after, Max: effectMax}
-	}
-	return nil
-}
-
-// left counts what a region has not committed of its own keyspace, in both groups, as that was last described in the end.
-func (w *workload) left(region string) (n uint64, known bool) {
-	shards, known := w.said[view{region, region}]
-	for _, s := range shards {
-		for _, group := range []string{plainGroup, sinkGroup} {
-			n += s.End - min(s.End, cursorOf(s, group))
-		}
-	}
-	return n, known
-}
-
-// cursorOf returns how far a group has dealt with a shard, as that is described.
-func cursorOf(s q.State, group string) uint64 {
-	for _, c := range s.Cursors {
-		if c.Group == group {
-			return c.Seq
-		}
-	}
-	return 0
 }

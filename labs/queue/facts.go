@@ -389,11 +389,15 @@ func (f *facts) sends(op *history.Op) []checker.Record[*value] {
 			base = place{n.at.shard, n.at.seq - uint64(k)}
 		}
 	}
+	log := ""
+	if acked {
+		log = f.called(out.Shard)
+	}
 	for k := range in.Values {
 		r := checker.Record[*value]{Offset: -1, Value: f.values[op.Index][k]}
 		switch n := f.of(r.Value); {
 		case acked:
-			r.Log, r.Offset = f.called(out.Shard), int64(out.Seq)+int64(k)
+			r.Log, r.Offset = log, int64(out.Seq)+int64(k)
 		case tail && n.placed:
 			r.Log, r.Offset = f.called(n.at.shard), int64(n.at.seq)
 		case !tail && base.seq > 0:
@@ -450,7 +454,7 @@ func (j *judge) log(h *history.History, group string) history.Result {
 	defer j.mu.Unlock()
 	r, known := j.logs[group]
 	if !known {
-		r = checker.Log[*value]{View: f.logView(group), Dense: true, AtLeast: 50}.Check(f.merged)
+		r = checker.Log[*value]{View: f.logView(group), Unordered: group != "", Dense: true, AtLeast: 50}.Check(f.merged)
 		j.logs[group] = r
 	}
 	return r

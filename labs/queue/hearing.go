@@ -89,7 +89,8 @@ func (j *judge) resumed(h *history.History) history.Result {
 // that had to ask a new leader may have been heard by the old one.
 func (j *judge) counted(h *history.History) history.Result {
 	f := j.facts(h)
-	delivered := map[string]bool{}
+	type effect struct{ home, name string }
+	delivered := make(map[effect]bool, len(f.names))
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		in, is := op.In.(q.Deliver)
@@ -98,10 +99,10 @@ func (j *judge) counted(h *history.History) history.Result {
 		}
 		fresh := 0
 		for _, n := range in.Names {
-			if !delivered[in.Home+" "+n] {
+			if e := (effect{in.Home, n}); !delivered[e] {
 				fresh++
+				delivered[e] = true
 			}
-			delivered[in.Home+" "+n] = true
 		}
 		for k := i + 1; k < len(h.Ops) && h.Ops[k].Call < op.Return; k++ { // which may have been first
 			if other, is := h.Ops[k].In.(q.Deliver); is && other.Home == in.Home && slices.ContainsFunc(other.Names, func(n string) bool { return slices.Contains(in.Names, n) }) {

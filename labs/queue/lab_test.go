@@ -53,3 +53,15 @@ func TestATakeoverLeavesATail(t *testing.T) {
 		})
 	}
 }
+
+// A second in the end costs nearly what one under load does.
+func TestConsumersDrainWithoutWaitingForWhatCannotCome(t *testing.T) {
+	for seed := uint64(1); seed <= 3; seed++ {
+		run := trial.Do(t, labs.Options{Seed: seed, Time: 10 * time.Second, Nemesis: []string{"none"}})
+		ops := run.History.Ops
+		final := ops[slices.IndexFunc(ops, func(op history.Op) bool { return op.Phase == history.Final }):]
+		if took := run.History.End - final[0].Call; run.Verdict != history.Pass || took > 2500*time.Millisecond {
+			t.Errorf("seed %d: %v, and the end took %v", seed, run.Verdict, took)
+		}
+	}
+}

@@ -123,7 +123,7 @@ func (j *judge) producerOrder(h *history.History) history.Result {
 		place
 		op int
 	}
-	list := make([]*stands, 0, len(f.names))
+	list := make([]stands, 0, len(f.names))
 	asked, again := make(map[id]bool, len(f.names)), 0
 	for i := range h.Ops {
 		in, ok := h.Ops[i].In.(q.Send)
@@ -142,16 +142,25 @@ func (j *judge) producerOrder(h *history.History) history.Result {
 		for k := range in.Values {
 			name := id{in.Producer, in.Number + uint64(k)}
 			if n := f.of(f.values[i][k]); n.op == i && n.placed && !n.tail {
-				list = append(list, &stands{name, [2]string{f.called(n.at.shard), key}, n.at, i})
+				list = append(list, stands{name, [2]string{f.called(n.at.shard), key}, n.at, i})
 			}
 		}
 	}
 	for by := range 2 {
-		slices.SortFunc(list, func(a, b *stands) int {
-			if a.producer != b.producer {
-				return strings.Compare(a.producer, b.producer)
-			}
-			return cmp.Or(strings.Compare(a.of[by], b.of[by]), cmp.Compare(order(a.shard, a.seq), order(b.shard, b.seq)), cmp.Compare(a.number, b.number))
+		// Where numbers and places rise together as they were asked for, as nearly all do, nothing need be sorted.
+		last, rising := map[[2]string]*stands{}, true
+		for i := 0; i < len(list) && rising; i++ {
+			b := &list[i]
+			line := [2]string{b.producer, b.of[by]}
+			a := last[line]
+			rising = a == nil || a.number < b.number && order(a.shard, a.seq) < order(b.shard, b.seq)
+			last[line] = b
+		}
+		if rising {
+			continue
+		}
+		slices.SortFunc(list, func(a, b stands) int {
+			return cmp.Or(strings.Compare(a.producer, b.producer), strings.Compare(a.of[by], b.of[by]), cmp.Compare(order(a.shard, a.seq), order(b.shard, b.seq)), cmp.Compare(a.number, b.number))
 		})
 		for i := 1; i < len(list); i++ {
 			a, b := list[i-1], list[i]

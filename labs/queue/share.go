@@ -149,7 +149,7 @@ func (f *facts) changed(home string, from, to time.Duration) bool {
 // recalled judges Q25: what is asked for again is told its place, for as long as it is among the last sends of its producer.
 func (j *judge) recalled(h *history.History) history.Result {
 	f := j.facts(h)
-	turn := map[id]int{}
+	turn := make(map[id]int, len(h.Ops)/2)
 	last := map[string]int{}
 	again := 0
 	for i := range h.Ops {

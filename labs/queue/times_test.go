@@ -125,6 +125,12 @@ func (d *day) killed(from, to time.Duration, ids ...string) {
 	d.Windows = append(d.Windows, history.Window{Kind: "kill", Form: "one", Start: from, End: to, Nodes: ids, Down: ids, Took: true})
 }
 
+// unserved has nobody's sends to a keyspace answered from 11 s to 12.8 s, long after a node was killed.
+func (d *day) unserved(home string) {
+	d.killed(5*time.Second, 20*time.Second, "c1")
+	d.silence(11*time.Second, 12800*time.Millisecond, func(op *history.Op) bool { in, ok := op.In.(q.Send); return ok && in.Home == home })
+}
+
 // promoted is keyspace A to region B, at 12 s.
 func (d *day) promoted() {
 	p := q.Promoted{Home: "A", Generation: 1, Region: "B"}
@@ -153,6 +159,9 @@ func TestPromisesAboutTimeAreKeptAndBroken(t *testing.T) {
 		{"A1", "a node is down, and all are answered", history.Pass, func(d *day) { d.killed(10*s, 20*s, "a1") }},
 		{"A1", "not until others have been elected", history.Pass, func(d *day) { d.killed(10*s, 20*s, "a1"); d.silence(10*s, 13*s, in("A", near)) }},
 		{"A1", "and not after that either", history.Fail, func(d *day) { d.killed(10*s, 20*s, "a1"); d.silence(10*s, 16*s, in("A", near)) }},
+		{"A1", "a keyspace is not served for a while, with a node down for long", history.Fail, func(d *day) { d.unserved("A") }},
+		{"A1", "it changes hands just then", history.Pass, func(d *day) { d.unserved("A"); d.promoted() }},
+		{"A1", "another one does", history.Fail, func(d *day) { d.unserved("B"); d.promoted() }},
 		{"A1", "two nodes were down", history.Pass, func(d *day) { d.killed(10*s, 20*s, "a1", "a2"); d.silence(10*s, 22*s, in("A", near)) }},
 		{"A2", "others are served at home while region A is cut off", history.Pass, func(d *day) { d.cut() }},
 		{"A2", "those of B are not", history.Fail, func(d *day) { d.cut(); d.silence(14*s, 15*s, in("B", near)) }},

@@ -143,7 +143,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		return labs.Request{}, false
 	}
 	r := w.request(c, body)
-	if _, waits := body.(q.Describe); waits && w.rank(c) == 0 {
+	if _, looks := body.(q.Describe); looks && (w.rank(c) == 0 || w.rank(c)%2 == 1 && w.consumer(c).waits()) {
 		r.Rest = lookAgain
 	}
 	return r, true
@@ -484,6 +484,9 @@ func (w *workload) quarters(home string) (busy, quiet, other int) {
 
 func key(home string, n int) string { return home + "/k" + strconv.Itoa(n) }
 
+// long are values of 1, 4 and 8 KiB.
+var long = [...]string{strings.Repeat("x", 1024), strings.Repeat("p", 4096), strings.Repeat("pq", 4096)}
+
 // payload draws a value: mostly short, some of them awkward.
 func payload(r *rand.Rand) string {
 	switch n := r.IntN(1000); {
@@ -492,13 +495,13 @@ func payload(r *rand.Rand) string {
 	case n < 40:
 		return []string{"žluťoučký kůň", "日本語のテキスト", "\u0000\u0001\n\t\"\\", "a\u2028b", "🐎", " "}[r.IntN(6)]
 	case n < 55:
-		return strings.Repeat("x", 1024)
+		return long[0]
 	case n < 60:
-		return strings.Repeat("p", 4096)
+		return long[1]
 	case n < 62:
-		return strings.Repeat("pq", 4096)
+		return long[2]
 	}
-	return fmt.Sprintf("v%d", r.IntN(100000))
+	return "v" + strconv.Itoa(r.IntN(100000))
 }
 
 // A reader reads copies of the keyspaces of other regions, and asks what administrators ask.
