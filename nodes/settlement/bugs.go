@@ -105,7 +105,7 @@ var bugs = []nodes.Bug{
 	}, {
 		Name:    misdirectedOK,
 		About:   "what cannot be read back from disk is replaced in silence, by whatever the first other replica sends (TigerBeetle #2711)",
-		Refutes: []string{"L6"}, Nemesis: "disk", Seeds: 6,
+		Refutes: []string{"L6", "L25"}, Nemesis: "disk", Seeds: 6,
 	}, {
 		Name:    decideBeforeLog,
 		About:   "the coordinator tells its decision and puts it in the log a little later, so its successor may decide anew",
