@@ -217,6 +217,20 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 			at(s.op(region, q.Describe{Home: "A"}, out), call, history.Final)
 		}
 	}
+	// stays has a member join and leave, and the group be in that generation from when it leaves until 1.5 s later.
+	stays := func(s *story, generation uint64) {
+		at(join(s, "m", 1, left), 7*time.Second, history.Recovery)
+		at(s.op("A", q.Leave{Home: "A", Group: plainGroup, Member: "m"}, q.Assigned{Generation: generation}), 7500*time.Millisecond, history.Recovery)
+		at(join(s, "n", generation, right), 9*time.Second, history.Recovery)
+	}
+	// unheard is a poll in calm that gets no answer, while these nodes begin to lead.
+	unheard := func(s *story, leaders ...string) {
+		asked(s, "a1", 3*time.Millisecond)
+		at(s.op("A", q.Poll{Home: "A", Shard: first}, nil), 7500*time.Millisecond, history.Recovery).Return += time.Second
+		for _, node := range leaders {
+			s.handOver(node, 8*time.Second)
+		}
+	}
 	for _, c := range []struct {
 		id   string
 		name string
@@ -241,11 +255,10 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 			joined(s)
 			s.op("A", q.Join{Home: "A", Group: ownGroup + " c1 1", Member: "c1"}, q.Assigned{Generation: 1, Shards: []q.Cursor{{Shard: first}}})
 		}},
-		{"Q23", "who left is still a member", history.Fail, func(s *story) {
-			at(join(s, "m", 1, left), 7*time.Second, history.Recovery)
-			at(s.op("A", q.Leave{Home: "A", Group: plainGroup, Member: "m"}, q.Assigned{Generation: 1}), 7500*time.Millisecond, history.Recovery)
-			at(join(s, "n", 1, right), 9*time.Second, history.Recovery)
-		}},
+		{"Q23", "who left is still a member", history.Fail, func(s *story) { stays(s, 1) }},
+		{"Q23", "it had been one before a promotion, and was none", history.Pass, func(s *story) { joined(s); stays(s, 1_000_001) }},
+		{"Q23", "its coordinator was new", history.Pass, func(s *story) { joined(s); stays(s, 1); s.handOver("a2", 7400*time.Millisecond) }},
+		{"Q23", "a leader of another region was", history.Fail, func(s *story) { stays(s, 1); s.handOver("b2", 7400*time.Millisecond) }},
 
 		{"Q24", "a poll waits for its time", history.Pass, func(s *story) { waiting(s, 180*time.Millisecond) }},
 		{"Q24", "a poll that is to wait does not", history.Fail, func(s *story) { waiting(s, 3*time.Millisecond) }},
@@ -276,6 +289,8 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 			asked(s, "a1", 3*time.Millisecond)
 			at(s.op("A", q.Join{Home: "A", Group: plainGroup}, nil), 7500*time.Millisecond, history.Recovery)
 		}},
+		{"Q27", "a poll meets a new leader, and hears nothing", history.Fail, func(s *story) { unheard(s, "a2") }},
+		{"Q27", "it meets two", history.Pass, func(s *story) { unheard(s, "a2", "a3") }},
 		{"Q27", "one gateway is slow", history.Fail, func(s *story) { asked(s, "a1", 3*time.Millisecond); asked(s, "a2", 30*time.Millisecond) }},
 
 		{"Q28", "both children are there at once", history.Pass, func(s *story) { split(s, 2*time.Millisecond) }},
@@ -315,6 +330,10 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 		{"Q37", "it has not waited for all", history.Fail, func(s *story) { takeover(s, 300*time.Millisecond, 8) }},
 		{"Q37", "it has waited in vain", history.NotJudged, func(s *story) { takeover(s, 2*time.Second, 8) }},
 		{"Q37", "a region that is cut off is replaced", history.Pass, func(s *story) { s.isolated(); takeover(s, 2*time.Second, 8) }},
+		{"Q37", "a region that there is not does not replace it", history.NotJudged, func(s *story) {
+			s.isolated()
+			at(s.op("B", q.Promote{Home: "A", To: nowhere}, q.NotYet{}), 5*time.Second, history.Safety)
+		}},
 		{"Q37", "that takes long", history.Fail, func(s *story) { s.isolated(); takeover(s, 4*time.Second, 8) }},
 
 		{"Q38", "halves are served by two groups", history.Pass, func(s *story) { halve(s, "A2") }},
@@ -423,4 +442,9 @@ func apartStill(s *story, after time.Duration) {
 	s.promoted(0)
 	s.event("b1", q.Serves{Group: "B1", Shard: q.Shard{Range: left.Range, Epoch: 1002}})
 	at(s.op("A", q.Merge{Left: left.Range, Right: right.Range}, q.Done{}), after, history.Recovery)
+}
+
+// handOver has a node begin to lead the first group of its region.
+func (s *story) handOver(node string, at time.Duration) {
+	s.h.Events = append(s.h.Events, history.Event{At: at, Node: node, Event: raftlog.Leads{Group: strings.ToUpper(node[:1]) + "1"}})
 }

@@ -12,6 +12,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs"
 	"faultlab/nodes"
 	q "faultlab/nodes/queue"
 )
@@ -99,6 +100,7 @@ type promotion struct {
 	q.Promoted
 	at   time.Duration
 	ends map[q.Shard]uint64
+	told map[string]time.Duration // by region: when the first of its nodes did
 }
 
 // A seal is the end of a shard by a split or merge.
@@ -156,10 +158,12 @@ func (f *facts) events() {
 		switch b := e.Event.(type) {
 		case q.Promoted:
 			list := f.promotions[b.Home]
-			if slices.ContainsFunc(list, func(p promotion) bool { return p.Generation == b.Generation }) {
+			region := labs.RegionOf(e.Node)
+			if at := slices.IndexFunc(list, func(p promotion) bool { return p.Generation == b.Generation }); at >= 0 {
+				list[at].told[region] = cmp.Or(list[at].told[region], e.At)
 				continue
 			}
-			p := promotion{b, e.At, map[q.Shard]uint64{}}
+			p := promotion{b, e.At, map[q.Shard]uint64{}, map[string]time.Duration{region: e.At}}
 			for _, c := range b.Declared {
 				p.ends[c.Shard] = c.Seq
 			}
@@ -498,4 +502,15 @@ func (f *facts) served(home string, at time.Duration) (region string, since time
 		}
 	}
 	return region, since
+}
+
+// knows says that a region had heard by a time of the last promotion of a keyspace, if there was one.
+func (f *facts) knows(region, home string, at time.Duration) bool {
+	for _, p := range slices.Backward(f.promotions[home]) {
+		if p.at <= at {
+			told, ever := p.told[region]
+			return ever && told <= at
+		}
+	}
+	return true
 }

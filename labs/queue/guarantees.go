@@ -167,7 +167,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Checker: checker.All{checker.Digests{View: states, AtLeast: 10}, check(j.snapshots)},
 		}, {
 			ID: "Q23", Name: "shared-evenly", Since: 2,
-			Statement: "Under one generation each shard is for one member of a group to read, and no member has two more of them than another; who is alone has all; and a member that left in calm is none 1 s later.",
+			Statement: "Under one generation each shard is for one member of a group to read, and no member has two more of them than another; who is alone has all; and a member that left in calm is none 1 s later, unless a leader of the region changed just then.",
 			Under:     everything, Inside: true,
 			Checker: check(j.shared),
 		}, {
@@ -187,7 +187,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Checker: check(j.planned),
 		}, {
 			ID: "Q27", Name: "each-gateway-serves", Since: 2, Timed: true,
-			Statement: "Once nothing has been wrong for 10 s, each gateway answers each kind of request, alone, and half of them within 15 ms beyond three round trips to the region that serves the keyspace; from 7 s on it says something to each.",
+			Statement: "Once nothing has been wrong for 10 s, each gateway answers each kind of request, alone, and half of them within 15 ms beyond three round trips to the region that serves the keyspace; from 7 s on it says something to each, but to a poll during which a group changes its leader twice.",
 			Under:     everything, Inside: true,
 			Checker: checker.All{check(j.eachKind), check(j.heard)},
 		}, {
@@ -276,7 +276,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Statement: "While one region is cut off, 99 % of what its own clients ask of the keyspace that it serves succeeds, with no gap over 2 s.",
 			Under:     everything, Exercised: labs.CutsRegion,
 			Checker: j.unlessTaken(j.available("requests at home, inside the cut region", 20, func(f *facts, op *history.Op, cut string) bool {
-				return op.Region == cut && f.atHome(op)
+				return op.Region == cut && f.atHome(op) && f.knows(cut, cut, op.Call) // the word that it serves may have come too late
 			})),
 		}, {
 			ID: "A4", Name: "refused-across-cut",

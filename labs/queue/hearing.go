@@ -31,6 +31,9 @@ func (j *judge) heard(h *history.History) history.Result {
 		case q.Send, q.Commit, q.Deliver, q.Flip: // of which nothing is said when nobody knows what became of them
 			continue
 		}
+		if in, waits := op.In.(q.Poll); waits && op.Out == nil && j.facts(h).handOvers(in.Home, op.Call, op.Return) > 1 {
+			continue // it waits anew at each leader, and its client has less patience
+		}
 		if asked++; op.Out == nil {
 			return history.Refuted([]int{i}, "operation %d asked %s for %s in calm, and heard nothing for %v", i, op.Node, nodeWords(op.In), (op.Return - op.Call).Round(time.Millisecond))
 		}

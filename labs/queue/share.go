@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
 	q "faultlab/nodes/queue"
+	"faultlab/nodes/raftlog"
 )
 
 // This file judges how the consumers of a group share the work (Q23), and what is told to those that wait (Q24).
@@ -29,7 +31,7 @@ func (j *judge) shared(h *history.History) history.Result {
 	}
 	owners := map[generation]map[q.Shard]string{}
 	sizes := map[generation][2]int{} // the fewest and the most shards of a member
-	joined := map[member]time.Duration{}
+	joined := map[member]*history.Op{}
 	type left struct {
 		generation
 		op int
@@ -44,14 +46,17 @@ func (j *judge) shared(h *history.History) history.Result {
 		}
 		if in, leaves := op.In.(q.Leave); leaves {
 			g := generation{in.Home, in.Group, out.Generation}
-			if at, is := joined[member{generation{in.Home, in.Group, 0}, in.Member}]; is && op.Call-at < leftWithin && op.Phase == history.Recovery && op.Call > h.Healed+healthy {
+			// A promotion ends all memberships. A coordinator answers before its log has the change, so that a new one may miss it.
+			join := joined[member{generation{in.Home, in.Group, regime(out.Generation)}, in.Member}]
+			if join != nil && op.Call-join.Return < leftWithin && op.Phase == history.Recovery && op.Call > h.Healed+healthy &&
+				j.facts(h).handOvers(in.Home, join.Call, op.Return+askedOnce) == 0 {
 				gone = append(gone, left{g, i})
 			}
 			continue
 		}
 		in := op.In.(q.Join)
 		g := generation{in.Home, in.Group, out.Generation}
-		joined[member{generation{in.Home, in.Group, 0}, in.Member}] = op.Return
+		joined[member{generation{in.Home, in.Group, regime(out.Generation)}, in.Member}] = op
 		for _, l := range gone {
 			if l.home == g.home && l.group == g.group && op.Call > h.Ops[l.op].Return+leftWithin && g.number <= l.number {
 				return history.Refuted([]int{l.op, i}, "operation %d took a member out of group %s of keyspace %s, and %v later the group is in the same generation, %d (operation %d)",
@@ -144,6 +149,20 @@ func (j *judge) waited(h *history.History) history.Result {
 // changed says that a keyspace was promoted between two times.
 func (f *facts) changed(home string, from, to time.Duration) bool {
 	return slices.ContainsFunc(f.promotions[home], func(p promotion) bool { return from < p.at && p.at < to })
+}
+
+// handOvers is how often the group changed its leader between two times that did so most, of the region that served a keyspace.
+func (f *facts) handOvers(home string, from, to time.Duration) (most int) {
+	region, _ := f.served(home, from)
+	times := map[string]int{}
+	for i := range f.h.Events {
+		e := &f.h.Events[i]
+		if b, is := e.Event.(raftlog.Leads); is && from <= e.At && e.At <= to && b.Group != q.Directory && labs.RegionOf(e.Node) == region {
+			times[b.Group]++
+			most = max(most, times[b.Group])
+		}
+	}
+	return most
 }
 
 // recalled judges Q25: what is asked for again is told its place, for as long as it is among the last sends of its producer.

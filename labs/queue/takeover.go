@@ -93,7 +93,7 @@ func (j *judge) patient(h *history.History) history.Result {
 		}
 	}
 	for i, r := range all {
-		if r.op < 0 || r.now || r.to == r.home {
+		if r.op < 0 || r.now || r.to == r.home || senseless(h.Ops[r.op].In) {
 			continue
 		}
 		served, _ := f.served(r.home, r.from)

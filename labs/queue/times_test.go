@@ -140,6 +140,14 @@ func (d *day) promoted() {
 	d.Events = append(d.Events, history.Event{At: 12 * time.Second, Node: "b1", Event: p})
 }
 
+// givenBack is keyspace A to its own region at 10 s, as these nodes say. Nothing is served there while it is cut off.
+func (d *day) givenBack(nodes ...string) {
+	for _, node := range nodes {
+		d.Events = append(d.Events, history.Event{At: 10 * time.Second, Node: node, Event: q.Promoted{Home: "A", Generation: 2, Region: "A"}})
+	}
+	d.silence(10*time.Second, 20*time.Second, in("A", near))
+}
+
 // sealed is a shard of keyspace A that is split at 10 s.
 func (d *day) sealed() {
 	d.Events = append(d.Events, history.Event{At: 10 * time.Second, Node: "a1", Event: q.Sealed{Shard: first, Seq: 1, Children: []q.Shard{left, right}}})
@@ -168,6 +176,8 @@ func TestPromisesAboutTimeAreKeptAndBroken(t *testing.T) {
 		{"A2", "those of A are not, which is for A3", history.Pass, func(d *day) { d.cut(); d.silence(14*s, 15*s, in("A", near)) }},
 		{"A3", "those inside are served at home", history.Pass, func(d *day) { d.cut() }},
 		{"A3", "they are not", history.Fail, func(d *day) { d.cut(); d.silence(14*s, 15*s, in("A", near)) }},
+		{"A3", "their keyspace was given back as the cut began, and they have not heard", history.NotJudged, func(d *day) { d.cut(); d.givenBack("b1") }},
+		{"A3", "they have, and are not served", history.Fail, func(d *day) { d.cut(); d.givenBack("b1", "a1") }},
 		{"A4", "no send across the cut is acknowledged", history.Pass, func(d *day) { d.cut() }},
 		{"A4", "one is", history.Fail, func(d *day) {
 			d.cut()

@@ -250,6 +250,9 @@ func (l *leader) lookAhead(env nodes.Env, c *coordination) {
 				c.progress[i+1] = a.Standing
 			}
 		}
+		if m := l.m.memberships[c.name]; m != nil && len(c.progress) == GroupsPerRegion {
+			l.assign(env, c, m) // members of a former leader's time have waited for this, and for no entry
+		}
 		l.spread(env, c)
 	})
 }
@@ -260,6 +263,7 @@ func (l *leader) consumersTick(env nodes.Env) {
 		return
 	}
 	for _, c := range sorted(l.coordinations) {
+		l.checkJoining(c)
 		l.group.Reply(env, c.name, func(w *replicated.Waiter) any {
 			if w.Ticks < claimTicks {
 				return nil
@@ -330,10 +334,13 @@ func (c *enlist) apply(env nodes.Env, m *machine) any {
 
 // enlisted tells those who waited for it.
 func (l *leader) enlisted(env nodes.Env, m *membership) {
-	if l == nil {
-		return
+	if l != nil {
+		l.assign(env, l.coordination(m.Home, m.Group), m)
 	}
-	c := l.coordination(m.Home, m.Group)
+}
+
+// assign tells the members that wait what they are to read.
+func (l *leader) assign(env nodes.Env, c *coordination, m *membership) {
 	l.group.Reply(env, c.name, func(w *replicated.Waiter) any {
 		if member := w.Request.(Join).Member; slices.Contains(m.Members, member) {
 			return l.assigned(c, m, member)

@@ -109,6 +109,19 @@ func (l *leader) checkLeft(c *coordination) {
 	}
 }
 
+// checkJoining panics if a member waits that would be answered at once if it asked again: it would wait until its gateway does.
+func (l *leader) checkJoining(c *coordination) {
+	m := l.m.memberships[c.name]
+	if m == nil || len(c.progress) < GroupsPerRegion {
+		return
+	}
+	for _, w := range l.group.Waiters(c.name) {
+		if member := w.Request.(Join).Member; slices.Contains(m.Members, member) {
+			l.m.broken("a member is told what to read once it is known how far the shards are: %s of %s still waits", member, c.name)
+		}
+	}
+}
+
 // checkErrand panics if another group is asked for something again that it was just asked for.
 func (l *leader) checkErrand(about string) {
 	if at := l.errands[about]; at > l.ticks {
