@@ -324,6 +324,8 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 		{"Q36", "it is dead", history.NotJudged, func(s *story) { glance(s, "kill", nil) }},
 
 		{"Q36", "what cannot be is said not to be", history.Pass, func(s *story) { nowhereAt(s, 5*time.Millisecond) }},
+		{"Q36", "a poll of no generation takes long at home", history.Fail, func(s *story) { early(s, "A") }},
+		{"Q36", "it goes to each group of another region", history.Pass, func(s *story) { early(s, "C") }},
 		{"Q36", "that is said late", history.Fail, func(s *story) { nowhereAt(s, 900*time.Millisecond) }},
 
 		{"Q37", "a promotion has all there was", history.Pass, func(s *story) { takeover(s, 300*time.Millisecond, 9) }},
@@ -447,4 +449,10 @@ func apartStill(s *story, after time.Duration) {
 // handOver has a node begin to lead the first group of its region.
 func (s *story) handOver(node string, at time.Duration) {
 	s.h.Events = append(s.h.Events, history.Event{At: at, Node: node, Event: raftlog.Leads{Group: strings.ToUpper(node[:1]) + "1"}})
+}
+
+// early is a poll of keyspace A, under a generation that will never be, which a gateway of a region refuses after 900 ms.
+func early(s *story, region string) {
+	op := at(s.op(region, q.Poll{Home: "A", Generation: unborn, Shard: first}, q.NotNow{}), 10*time.Second, history.Safety)
+	op.Return = op.Call + 900*time.Millisecond
 }

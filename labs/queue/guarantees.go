@@ -238,7 +238,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Checker:   check(j.torn),
 		}, {
 			ID: "Q36", Name: "says-that-it-cannot", Since: 4, Timed: true,
-			Statement: "A gateway that is up answers a read within 1 s, be it that it cannot, though it does not reach other members; and when nothing is wrong it says of what cannot be that it cannot within 40 ms beyond three round trips.",
+			Statement: "A gateway that is up answers a read within 1 s, be it that it cannot, though it does not reach other members; and when nothing is wrong it says of what cannot be that it cannot within 40 ms beyond three round trips, and eight more to the region that serves for a poll or a commit.",
 			Under:     everything,
 			Checker:   check(j.says),
 		}, {

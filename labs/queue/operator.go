@@ -312,6 +312,8 @@ func mistakes(w *workload, c *labs.Client) []any {
 		q.Leave{Home: nowhere, Group: plainGroup, Member: "lost"},
 		q.Poll{Home: nowhere, Group: plainGroup, Member: "lost", Shard: q.First(nowhere)[0]},
 		q.Commit{Home: nowhere, Group: plainGroup, Member: "lost", Shard: q.First(nowhere)[0], Seq: 1},
+		q.Poll{Home: home, Group: plainGroup, Member: "early", Generation: unborn, Shard: q.First(home)[0]},
+		q.Commit{Home: home, Group: plainGroup, Member: "early", Generation: unborn, Shard: q.First(home)[0]},
 		q.Read{Shard: q.Shard{Range: q.First(home)[0].Range, Epoch: never}},
 		q.Promote{Home: home, To: nowhere},
 		q.Promote{Home: nowhere, To: home},
@@ -333,8 +335,9 @@ func mistakes(w *workload, c *labs.Client) []any {
 }
 
 const (
-	nowhere = "Z" // no region, and no keyspace
-	never   = 999 // the epoch of no shard: none is split as often between two promotions
+	nowhere = "Z"     // no region, and no keyspace
+	never   = 999     // the epoch of no shard: none is split as often between two promotions
+	unborn  = 1 << 50 // a generation of consumers after more promotions than there will be
 
 	backwards = "/3fff-0000" // the range of nothing
 	clipped   = "/0-3fff"    // and what is none: hashes have four digits
@@ -360,7 +363,11 @@ func senseless(in any) bool {
 		return in.Home == nowhere
 	case q.Read:
 		return in.Shard.Epoch == never
-	case q.Join, q.Leave, q.Poll, q.Commit, q.Deliver:
+	case q.Poll:
+		return in.Home == nowhere || in.Generation == unborn
+	case q.Commit:
+		return in.Home == nowhere || in.Generation == unborn
+	case q.Join, q.Leave, q.Deliver:
 		return keyspaceOf(in) == nowhere
 	case q.Promote:
 		return in.Home == nowhere || in.To == nowhere

@@ -106,6 +106,11 @@ func (j *judge) says(h *history.History) history.Result {
 			if home := keyspaceOf(op.In); f.changed(home, op.Call-electedWithin, op.Return) {
 				continue
 			}
+			switch op.In.(type) {
+			case q.Poll, q.Commit: // each group of the region that serves is asked, and may say first who leads it
+				region, _ := f.served(keyspaceOf(op.In), op.Call)
+				within += 2 * q.GroupsPerRegion * j.way(op.Region, region)
+			}
 			if asked++; op.Out == nil || op.Return-op.Call > within {
 				return history.Refuted([]int{i}, "operation %d asked for %s that cannot be, and heard of it after %v, though nothing was wrong; %v is promised", i, nodeWords(op.In), (op.Return - op.Call).Round(time.Millisecond), within)
 			}

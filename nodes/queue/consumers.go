@@ -45,6 +45,12 @@ const generations = 1_000_000
 // generation is what fences members of former assignments.
 func (c *membership) generation(regime uint64) uint64 { return regime*generations + c.Number }
 
+// outdated says that a generation of consumers is of a promotion that this group has not heard of. The cursors of that one are
+// another region's, and so is the newest generation.
+func (m *machine) outdated(s *shard, generation uint64) bool {
+	return generation/generations > m.regime(s.home).Generation
+}
+
 // of returns the shards that a member is to read: every so manieth of the list.
 func (c *membership) of(member string) []Shard {
 	at, is := slices.BinarySearch(c.Members, member)

@@ -94,7 +94,7 @@ func (l *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 	case Poll:
 		l.poll(env, a, b)
 	case Commit:
-		l.group.Propose(env, a, &commit{Shard: b.Shard, Group: b.Group, Generation: b.Generation, Seq: b.Seq})
+		l.commit(env, a, b)
 	case Read:
 		l.group.Confirm(env, a, func(env nodes.Env) any { return l.labelled(env, l.m.read(b)) })
 	case Describe:
@@ -172,6 +172,15 @@ func (l *leader) elsewhere(home string, hash uint16) (e Elsewhere) {
 	return e
 }
 
+// commit proposes a commit.
+func (l *leader) commit(env nodes.Env, a replicated.Asker, b Commit) {
+	if s := l.m.shards[b.Shard]; s != nil && l.m.outdated(s, b.Generation) {
+		l.group.Answer(env, a, Elsewhere{})
+		return
+	}
+	l.group.Propose(env, a, &commit{Shard: b.Shard, Group: b.Group, Generation: b.Generation, Seq: b.Seq})
+}
+
 // poll answers with records, or has who asks wait for some.
 func (l *leader) poll(env nodes.Env, a replicated.Asker, b Poll) {
 	p := &poll{Poll: b, wait: max(0, min(b.WaitMs, maxWaitMs)) / int(tick.Milliseconds())}
@@ -218,7 +227,7 @@ func (l *leader) try(env nodes.Env, a replicated.Asker, p *poll, ticks int) (ans
 // denied is what a poll is answered that will be shown nothing here; nil if it may be.
 func (l *leader) denied(env nodes.Env, p *poll) any {
 	s := l.m.shards[p.Shard]
-	if s == nil || l.m.regime(s.home).Region != l.Region {
+	if s == nil || l.m.regime(s.home).Region != l.Region || l.m.outdated(s, p.Generation) {
 		return Elsewhere{}
 	}
 	if c := s.groups.of(p.Group); p.Generation < l.m.regime(s.home).Generation*generations || c != nil && p.Generation < c.Generation {

@@ -47,3 +47,21 @@ func TestAPlannedPromotionLeavesNothingBehindThoughTheDirectoryAnswersLate(t *te
 		t.Errorf("%d of %d sends were acknowledged in %v and left behind", len(tail.Records), acknowledged, tail.Shard)
 	}
 }
+
+// A member that has heard of a promotion can come to a group of the former region that has not.
+func TestAGroupTakesNothingFromConsumersOfALaterPromotion(t *testing.T) {
+	w := newWorld(t, "", 1)
+	at := until[SendOK](w, "A", 5*time.Second, Send{Home: "A", Key: "k", Producer: "p", Number: 1, Values: []string{"v"}})
+	for _, request := range []any{
+		Poll{Home: "A", Group: "g", Member: "m", Generation: generations + 1, Shard: at.Shard},
+		Commit{Home: "A", Group: "g", Member: "m", Generation: generations + 1, Shard: at.Shard, Seq: 1},
+	} {
+		var answer any
+		w.c.Call(client("A"), "a2", request, time.Second, func(b any, _ bool) { answer = b })
+		w.run(time.Second)
+		if _, later := answer.(NotNow); !later {
+			t.Errorf("%T is answered with %#v", request, answer)
+		}
+	}
+	until[Committed](w, "A", time.Second, Commit{Home: "A", Group: "g", Member: "m", Generation: generations - 1, Shard: at.Shard, Seq: 1})
+}
