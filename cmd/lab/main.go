@@ -27,7 +27,7 @@ import (
 )
 
 func main() {
-	runtime.MemProfileRate = 0 // the client of a broker links Go's profiler in, whose samples nobody reads: they cost 1 % of a run
+	runtime.MemProfileRate = 0 // the server of NATS (cmd/nats.go) links Go's profiler in, whose samples nobody reads: they cost 1 % of a run
 	designs := []labs.Lab{multimaster.Lab(), queue.Lab(), settlement.Lab(), rollout.Lab(), controlplane.Lab(), multicloud.Lab(), edge.Lab(), cdn.Lab(), training.Lab(), identity.Lab(), analytics.Lab(), recommender.Lab(), lakehouse.Lab(), graph.Lab()}
 	os.Exit(cmd.Main(slices.Concat(designs, maelstrom.Labs(), databases.Labs())...))
 }

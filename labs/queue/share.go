@@ -151,7 +151,7 @@ func (f *facts) changed(home string, from, to time.Duration) bool {
 	return slices.ContainsFunc(f.promotions[home], func(p promotion) bool { return from < p.at && p.at < to })
 }
 
-// handOvers is how often the group changed its leader between two times that did so most, of the region that served a keyspace.
+// handOvers is the most changes of leader that one group had between two times, in the region that served a keyspace then.
 func (f *facts) handOvers(home string, from, to time.Duration) (most int) {
 	region, _ := f.served(home, from)
 	times := map[string]int{}
