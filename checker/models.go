@@ -69,6 +69,9 @@ type Judgement struct {
 	Anomalies map[string][]Example // by name, with a few examples
 	Holds     []string             // of transactions: the strongest consistency models that stand
 	Broken    []string             // the weakest that do not
+
+	// Assumptions lists, one sentence each, the facts that the verdict relies on and that the history does not state.
+	Assumptions []string
 }
 
 // An Example shows one anomaly.
@@ -340,6 +343,11 @@ func (s *splitter) answer() Judgement {
 		one := s.pieces[key].answer()
 		if one.Verdict == history.NotJudged {
 			one.Verdict = history.Undetermined
+		}
+		for _, assumption := range one.Assumptions {
+			if !slices.Contains(a.Assumptions, assumption) {
+				a.Assumptions = append(a.Assumptions, assumption)
+			}
 		}
 		for name, examples := range one.Anomalies {
 			a.Anomalies[name] = append(a.Anomalies[name], examples...)

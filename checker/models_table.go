@@ -3,47 +3,32 @@ package checker
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
-	"faultlab/checker/txn"
 )
 
-// Models are all there are. The first ones ask for a linearizable object; each file models_*.go has how a kind of them
-// reads operations.
-var Models = []Model{
-	object("register", "a register is linearizable", "read v, write v", register, registerModel(linear.Register)),
-	object("cas-register", "a register with compare-and-set is linearizable", "read v, write v, cas [old new]", register, registerModel(linear.CASRegister)),
-	object("multi-register", "registers that are read and written together are linearizable", "txn [[read key v] [write key v]]", multiRegister, checkMultiRegister),
-	keyed(object("kv", "a store of keys is linearizable", "read [key v], write [key v], cas [key [old new]], delete key", keyValue, registerModel(linear.KeyValue))),
-	object("fifo-queue", "a queue is linearizable, first in first out", "enqueue v, dequeue v (nothing: it was empty)", queue, plain(linear.FIFOQueue)),
-	object("unordered-queue", "a queue that may give its values in any order is linearizable", "enqueue v, dequeue v (nothing: it was empty)", queue, plain(linear.UnorderedQueue)),
-	object("stack", "a stack is linearizable", "push v, pop v (nothing: it was empty)", stack, plain(linear.Stack)),
-	object("linearizable-set", "a set is linearizable", "add v, remove v, contains v (true or false), read [v ...]", set, plain(linear.Set)),
-	object("mutex", "a lock is linearizable, whoever releases it", "acquire, release", mutex, plain(linear.Mutex)),
-	object("owned-mutex", "a lock is linearizable, and only the process that holds it releases it", "acquire, release", ownedMutex, plain(linear.Mutex)),
-	object("fenced-lease", "tokens of a lease only grow, and a lower one is refused once a higher one was used", "acquire token, use token", lease, plain(linear.FencedLease)),
-	object("linearizable-counter", "a counter is linearizable", "add n, read n", counter, checkCounter),
-	object("append-log", "a log is linearizable", "append v ([offset v] in the reply, if it is told), read [v ...]", appendLog, plain(linear.AppendLog)),
+// Models lists every model that lab check supports.
+var Models = slices.Concat(objectModels(), transactionModels(), wholeModels())
 
-	transactions("list-append", "transactions that append to lists and read them, by consistency models", "txn [[append key v] [r key [v ...]]]", false),
-	transactions("rw-register", "transactions that write registers and read them, by consistency models", "txn [[w key v] [r key v]]", true),
-	longFork(),
-
-	whole("set", "what was added is in the last read, and nothing else (Jepsen's set lets failed additions show: jepsen-set)", "add v, read [v ...]", nil, func(Question) reader { return setReader{} }),
-	whole("jepsen-set", "what was added is in the last read, and nothing that nobody tried to add, as Jepsen's set has it", "add v, read [v ...]", nil, func(Question) reader { return setReader{tried: true} }),
-	whole("set-full", "what was added stays in all later reads, once it was known, and no read has more, or anything twice (Jepsen's set-full lets that pass: jepsen-set-full)", "add v, read [v ...]", nil, func(Question) reader { return setReader{full: true} }),
-	whole("jepsen-set-full", "what was added stays in all later reads, once it was known, whatever else they have, as Jepsen's set-full has it", "add v, read [v ...]", nil, func(Question) reader { return setReader{full: true, tried: true} }),
-	whole("total-queue", "what was enqueued comes out, once (Jepsen's total-queue lets it come out twice, and failed enqueues too: jepsen-total-queue)", "enqueue v, dequeue v, drain [v ...]", nil, func(Question) reader { return totalReader{} }),
-	whole("jepsen-total-queue", "what was enqueued comes out, perhaps more than once, and nothing that nobody tried to enqueue, as Jepsen's total-queue has it", "enqueue v, dequeue v, drain [v ...]", nil, func(Question) reader { return totalReader{duplicates: true, tried: true} }),
-	whole("ordered-queue", "what was enqueued comes out, once and in order", "enqueue v, dequeue v, drain [v ...]", nil, func(Question) reader { return totalReader{ordered: true} }),
-	whole("at-least-once-queue", "what was enqueued comes out, perhaps more than once", "enqueue v, dequeue v, drain [v ...]", nil, func(Question) reader { return totalReader{duplicates: true} }),
-	whole("counter", "each read of a counter lies between the least and the most that it can be", "add n, read n", nil, func(q Question) reader { return &counterReader{initial: number(q.Initial)} }),
-	whole("unique-ids", "no id is given twice", "generate id", nil, func(Question) reader { return idReader{} }),
-	whole("bank", "money moves between accounts and is neither made nor lost, and no account is below 0", "transfer {from a to b amount n}, read {account n ...}", nil, func(q Question) reader { return &bankReader{total: q.Initial} }),
-	fails(whole("log", "a partitioned log as Kafka has it: what is sent is polled, at one place, in order", "send/poll/txn [[send log v] [poll {log [[offset v] ...]}]] (replies to sends have [offset v]), assign, subscribe, commit {log offset}", logAnomalies[:], func(q Question) reader { return logReader{only: q.Txn.Anomalies} })),
-	whole("causal-reverse", "no read shows what was written without what had been acknowledged before that", "write v, read [v ...]", nil, func(Question) reader { return reverseReader{} }),
-	whole("monotonic", "numbers that are read never go back in real time", "read n", nil, func(Question) reader { return monotonicReader{} }),
+// objectModels returns the models that check one object for linearizability.
+func objectModels() []Model {
+	return []Model{
+		object("register", "a register is linearizable", "read v, write v", register, registerModel(linear.Register)),
+		object("cas-register", "a register with compare-and-set is linearizable", "read v, write v, cas [old new]", register, registerModel(linear.CASRegister)),
+		object("multi-register", "registers that are read and written together are linearizable", "txn [[read key v] [write key v]]", multiRegister, checkMultiRegister),
+		keyed(object("kv", "a store of keys is linearizable", "read [key v], write [key v], cas [key [old new]], delete key", keyValue, registerModel(linear.KeyValue))),
+		object("fifo-queue", "a queue is linearizable, first in first out", "enqueue v, dequeue v (nothing: it was empty)", queue, plain(linear.FIFOQueue)),
+		object("unordered-queue", "a queue that may give its values in any order is linearizable", "enqueue v, dequeue v (nothing: it was empty)", queue, plain(linear.UnorderedQueue)),
+		object("stack", "a stack is linearizable", "push v, pop v (nothing: it was empty)", stack, plain(linear.Stack)),
+		object("linearizable-set", "a set is linearizable", "add v, remove v, contains v (true or false), read [v ...]", set, plain(linear.Set)),
+		object("mutex", "a lock is linearizable, whoever releases it", "acquire, release", mutex, plain(linear.Mutex)),
+		object("owned-mutex", "a lock is linearizable, and only the process that holds it releases it", "acquire, release", ownedMutex, plain(linear.Mutex)),
+		object("fenced-lease", "tokens of a lease only grow, and a lower one is refused once a higher one was used", "acquire token, use token", lease, plain(linear.FencedLease)),
+		object("linearizable-counter", "a counter is linearizable", "add n, read n", counter, checkCounter),
+		object("append-log", "a log is linearizable", "append v ([offset v] in the reply, if it is told), read [v ...]", appendLog, plain(linear.AppendLog)),
+	}
 }
 
 func keyed(m Model) Model {
@@ -153,23 +138,4 @@ func number(v *history.Value) int64 {
 	}
 	n, _ := v.Int()
 	return n
-}
-
-// longFork is rw-register, asked for one anomaly unless the question names others.
-func longFork() Model {
-	m := transactions("long-fork", "no two reads disagree which of two writes came first", "txn [[w key v]], txn [[r key v] [r key v]]", true)
-	open := m.open
-	m.open = func(q Question) piece {
-		if len(q.Txn.Models) == 0 && len(q.Txn.Anomalies) == 0 {
-			q.Txn.Anomalies = []string{"long-fork"}
-		}
-		return open(q)
-	}
-	return m
-}
-
-func transactions(name, about, words string, registers bool) Model {
-	return Model{Name: name, About: about, Words: words, Transactions: true, Anomalies: txn.Anomalies(), open: func(q Question) piece {
-		return &txns{name: name, words: words, registers: registers, q: q}
-	}}
 }

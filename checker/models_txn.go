@@ -325,3 +325,31 @@ func (t *txns) answer() Judgement {
 	}
 	return a
 }
+
+// transactionModels returns the models that check transactions for isolation anomalies.
+func transactionModels() []Model {
+	return []Model{
+		transactions("list-append", "transactions that append to lists and read them, by consistency models", "txn [[append key v] [r key [v ...]]]", false),
+		transactions("rw-register", "transactions that write registers and read them, by consistency models", "txn [[w key v] [r key v]]", true),
+		longFork(),
+	}
+}
+
+// longFork is rw-register, asked for one anomaly unless the question names others.
+func longFork() Model {
+	m := transactions("long-fork", "no two reads disagree which of two writes came first", "txn [[w key v]], txn [[r key v] [r key v]]", true)
+	open := m.open
+	m.open = func(q Question) piece {
+		if len(q.Txn.Models) == 0 && len(q.Txn.Anomalies) == 0 {
+			q.Txn.Anomalies = []string{"long-fork"}
+		}
+		return open(q)
+	}
+	return m
+}
+
+func transactions(name, about, words string, registers bool) Model {
+	return Model{Name: name, About: about, Words: words, Transactions: true, Anomalies: txn.Anomalies(), open: func(q Question) piece {
+		return &txns{name: name, words: words, registers: registers, q: q}
+	}}
+}

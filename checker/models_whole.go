@@ -234,3 +234,23 @@ func (monotonicReader) read(c call) (any, bool) {
 func (monotonicReader) checker(*history.History) Checker {
 	return Monotonic{View: viewed[Reading], Compared: true}
 }
+
+// wholeModels returns the models that check an invariant of the whole history.
+func wholeModels() []Model {
+	return []Model{
+		whole("set", "what was added is in the last read, and nothing else (Jepsen's set lets failed additions show: jepsen-set)", "add v, read [v ...]", nil, func(Question) reader { return setReader{} }),
+		whole("jepsen-set", "what was added is in the last read, and nothing that nobody tried to add, as Jepsen's set has it", "add v, read [v ...]", nil, func(Question) reader { return setReader{tried: true} }),
+		whole("set-full", "what was added stays in all later reads, once it was known, and no read has more, or anything twice (Jepsen's set-full lets that pass: jepsen-set-full)", "add v, read [v ...]", nil, func(Question) reader { return setReader{full: true} }),
+		whole("jepsen-set-full", "what was added stays in all later reads, once it was known, whatever else they have, as Jepsen's set-full has it", "add v, read [v ...]", nil, func(Question) reader { return setReader{full: true, tried: true} }),
+		whole("total-queue", "what was enqueued comes out, once (Jepsen's total-queue lets it come out twice, and failed enqueues too: jepsen-total-queue)", "enqueue v, dequeue v, drain [v ...]", nil, func(Question) reader { return totalReader{} }),
+		whole("jepsen-total-queue", "what was enqueued comes out, perhaps more than once, and nothing that nobody tried to enqueue, as Jepsen's total-queue has it", "enqueue v, dequeue v, drain [v ...]", nil, func(Question) reader { return totalReader{duplicates: true, tried: true} }),
+		whole("ordered-queue", "what was enqueued comes out, once and in order", "enqueue v, dequeue v, drain [v ...]", nil, func(Question) reader { return totalReader{ordered: true} }),
+		whole("at-least-once-queue", "what was enqueued comes out, perhaps more than once", "enqueue v, dequeue v, drain [v ...]", nil, func(Question) reader { return totalReader{duplicates: true} }),
+		whole("counter", "each read of a counter lies between the least and the most that it can be", "add n, read n", nil, func(q Question) reader { return &counterReader{initial: number(q.Initial)} }),
+		whole("unique-ids", "no id is given twice", "generate id", nil, func(Question) reader { return idReader{} }),
+		whole("bank", "money moves between accounts and is neither made nor lost, and no account is below 0", "transfer {from a to b amount n}, read {account n ...}", nil, func(q Question) reader { return &bankReader{total: q.Initial} }),
+		fails(whole("log", "a partitioned log as Kafka has it: what is sent is polled, at one place, in order", "send/poll/txn [[send log v] [poll {log [[offset v] ...]}]] (replies to sends have [offset v]), assign, subscribe, commit {log offset}", logAnomalies[:], func(q Question) reader { return logReader{only: q.Txn.Anomalies} })),
+		whole("causal-reverse", "no read shows what was written without what had been acknowledged before that", "write v, read [v ...]", nil, func(Question) reader { return reverseReader{} }),
+		whole("monotonic", "numbers that are read never go back in real time", "read n", nil, func(Question) reader { return monotonicReader{} }),
+	}
+}
