@@ -143,12 +143,18 @@ func inits(tree *ast.File, say say) {
 	}
 }
 
+// owner returns the folder whose import rules apply to an internal package: the parent of its internal folder.
+func owner(folder string) string {
+	parent, _, _ := strings.Cut(folder, "/internal/")
+	return parent
+}
+
 func imports(tree *ast.File, folder string, say say) {
 	row := slices.IndexFunc(arrows, func(a struct {
 		folder string
 		may    []string
 	}) bool {
-		return matches(a.folder, folder)
+		return matches(a.folder, owner(folder))
 	})
 	if row < 0 {
 		say(tree.Package, "no Go code has its place in %s", folder)
@@ -156,6 +162,9 @@ func imports(tree *ast.File, folder string, say say) {
 	}
 	for _, i := range tree.Imports {
 		to, ours := strings.CutPrefix(imported(i), module)
+		if strings.Contains(to, "/internal/") {
+			continue // the compiler limits who may import an internal package
+		}
 		if ours && !slices.ContainsFunc(arrows[row].may, func(pattern string) bool { return matches(pattern, to) }) {
 			say(i.Pos(), "%s may not import %s", folder, to)
 		}
