@@ -44,7 +44,7 @@ type regression struct {
 }
 
 // regressionFlags are the flags of lab run that a regression may have, in the order in which they are written.
-var regressionFlags = []string{"seed", "seeds", "time", "calm", "rate", "clients", "nodes", "on", "bin", "image", "set", "bug", "nemesis", "vary", "beyond", "consistency", "availability"}
+var regressionFlags = []string{"seed", "seeds", "time", "calm", "rate", "clients", "nodes", "on", "bin", "image", "set", "bug", "nemesis", "vary", "beyond", "consistency", "availability", "disk-model"}
 
 // regressionMembers are the members of a regression, for its page.
 var regressionMembers = []nemesis.Member{
@@ -193,6 +193,7 @@ func newRegression(run *labs.Run, lab labs.Lab) (*regression, error) {
 		set := server.Words(o.Settings.Map())
 		add("set", strings.Join(set, ","), len(set) > 0)
 	}
+	add("disk-model", o.DiskModel, o.DiskModel != "")
 	add("bug", o.Bug, o.Bug != "")
 	add("beyond", "true", o.Beyond)
 	add("consistency", o.Consistency, o.Consistency != "")

@@ -48,6 +48,8 @@ type runFlags struct {
 	args []string // of bin, after --
 
 	consistency, availability string // as they were typed
+
+	diskModel string // "" if the flag was not given
 }
 
 // keeps are the words of --keep.
@@ -74,6 +76,8 @@ func (f *runFlags) flags(a *app, c *cobra.Command) {
 	flags.StringSliceVar(&f.set, "set", nil, "`settings` of a lab whose nodes are a server that is installed here, as sync_interval=always (its README lists them)")
 	flags.StringVar(&f.consistency, "consistency", "", "the `model` that a lab of transactions is judged by, as read-committed or strict-serializable (default: the lab's)")
 	flags.StringVar(&f.availability, "availability", "", "the `share` of operations that must succeed: total, or a fraction as 0.95")
+	flags.StringVar(&f.diskModel, "disk-model", "", "the `model` of what survives a power loss, for WebAssembly programs, images and servers: ext4 (default), or strict (anything that POSIX allows)")
+	c.RegisterFlagCompletionFunc("disk-model", cobra.FixedCompletions(diskModels, cobra.ShellCompDirectiveNoFileComp))
 	c.RegisterFlagCompletionFunc("nemesis", completeFaults)
 	c.RegisterFlagCompletionFunc("on", cobra.FixedCompletions(placeNames(), cobra.ShellCompDirectiveNoFileComp))
 	c.RegisterFlagCompletionFunc("bug", func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
@@ -200,7 +204,12 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 	if o.Program, err = f.command(lab, p); err != nil {
 		return o, err
 	}
-	o.Start, o.Real = p.begin(o.Program), p.real
+	o.Start, o.Real, o.DiskModel = p.begin(o.Program), p.real, f.diskModel
+	if c.Flags().Changed("disk-model") {
+		if err := f.checkDiskModel(lab, p); err != nil {
+			return o, err
+		}
+	}
 	for _, text := range f.vary {
 		seed, err := strconv.ParseUint(strings.TrimSpace(text), 10, 64)
 		if err != nil {
@@ -226,6 +235,24 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 		return o, err
 	}
 	return o, nil
+}
+
+// diskModels are the values of --disk-model.
+var diskModels = []string{"ext4", "strict"}
+
+// checkDiskModel refuses an unknown model, and any model for nodes that do not run on a modelled file system.
+func (f runFlags) checkDiskModel(lab labs.Lab, p place) error {
+	switch {
+	case !slices.Contains(diskModels, f.diskModel):
+		return badly("--disk-model: %s", unknown("model", f.diskModel, diskModels))
+	case f.bin != "" && p.real:
+		return badly("--disk-model %s has no effect on a program that runs as a process, which uses the real file system: "+
+			"compile it to WebAssembly, or give it as an --image", f.diskModel)
+	case f.bin == "" && f.image == "" && lab.System.Server == nil:
+		return badly("--disk-model %s has no effect on the built-in nodes of lab %s, which use logs and no file system: "+
+			"it applies to a WebAssembly program (--bin), an --image or a database", f.diskModel, lab.Name)
+	}
+	return nil
 }
 
 // command is the program that nodes are to be, with its arguments: both by absolute path, since each node works in a

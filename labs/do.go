@@ -43,7 +43,7 @@ func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
 		e.h.Members = append(e.h.Members, history.Member{ID: string(m.ID), Region: m.Region, Zone: m.Zone})
 	}
 	began := time.Now()
-	e.cluster, err = o.Start(nodes.Spec{System: lab.System, Bug: o.Bug, Topology: topology, Seed: o.Seed, Observer: e, Recode: o.Recode, Program: o.Program, Settings: o.Settings.Map()})
+	e.cluster, err = o.Start(o.spec(lab, topology, e))
 	if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
 		e.run.Broken = append(e.run.Broken, broken)
 		return e.judged()

@@ -183,7 +183,7 @@ func Plan(lab Lab, o Options) (s nemesis.Schedule, skipped []string, err error) 
 	if err != nil {
 		return nil, nil, &Invalid{err}
 	}
-	cluster, err := o.Start(nodes.Spec{System: lab.System, Bug: o.Bug, Topology: topology, Seed: o.Seed, Program: o.Program, Settings: o.Settings.Map()})
+	cluster, err := o.Start(o.spec(lab, topology, nil))
 	if err != nil {
 		return nil, nil, err
 	}

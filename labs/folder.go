@@ -93,6 +93,8 @@ type arguments struct {
 	Vary []uint64      `json:"vary,omitempty"`
 
 	Settings map[string]string `json:"settings,omitempty"`
+
+	DiskModel string `json:"disk_model,omitempty"`
 }
 
 // recorded counts the lines of the other files, so that one cut off at the end of a line is not taken for whole.
@@ -158,7 +160,7 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 			a := run.Options
 			return writeJSON(w, runJSON{
 				Format: Format, Lab: run.Lab, Edition: run.Edition, Seed: a.Seed,
-				Arguments: arguments{a.On, a.Nemesis, a.Time, a.Rate, a.Clients, a.Nodes, a.Bug, a.Image, a.Beyond, a.Consistency, a.Availability, a.Program, a.Calm, a.Vary, a.Settings.Map()},
+				Arguments: arguments{a.On, a.Nemesis, a.Time, a.Rate, a.Clients, a.Nodes, a.Bug, a.Image, a.Beyond, a.Consistency, a.Availability, a.Program, a.Calm, a.Vary, a.Settings.Map(), a.DiskModel},
 				Build:     o.Build, Started: o.Started.UTC().Truncate(time.Second),
 				Topology: run.Topology, Schedule: run.Schedule, Skipped: run.Skipped, Struck: run.Struck, Taken: run.Taken, Windows: h.Windows, Stalls: h.Stalls, Carried: h.Carried, Healed: h.Healed, End: h.End, Stopped: run.Stopped,
 				Recorded: recorded{len(h.Ops), len(h.Events)}, Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
@@ -387,7 +389,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		Lab: j.Lab, Edition: j.Edition,
 		Options: Options{
 			Seed: j.Seed, Time: a.Time, Calm: a.Calm, Rate: a.Rate, Clients: a.Clients, Nodes: a.Nodes, Bug: a.Bug, Image: a.Image, Beyond: a.Beyond, Nemesis: a.Nemesis, Vary: a.Vary, On: a.On,
-			Demands: Demands{Consistency: a.Consistency, Availability: a.Availability, Settings: NewSettings(a.Settings)}, Program: a.Program,
+			Demands: Demands{Consistency: a.Consistency, Availability: a.Availability, Settings: NewSettings(a.Settings)}, Program: a.Program, DiskModel: a.DiskModel,
 		},
 		Topology: j.Topology, Schedule: j.Schedule, Skipped: j.Skipped, Struck: j.Struck, Taken: j.Taken, Reached: j.Reached, Stopped: j.Stopped, Unfit: j.Unfit, Logs: map[nodes.ID][]string{},
 		History: &history.History{Windows: j.Windows, Stalls: j.Stalls, Carried: j.Carried, Healed: j.Healed, End: j.End},

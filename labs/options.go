@@ -32,6 +32,16 @@ type Options struct {
 	Brief   bool                                  // of a run that passes only the verdicts are wanted: it has no Logs, and Evidence only where that costs nothing
 	Steer   func(*Helm)                           // if not nil, faults are not drawn but done by hand: see Helm
 	Tick    func(now, end time.Duration, ops int) // called now and then, for a progress line; may be nil
+
+	DiskModel string // crash-consistency model, "ext4" or "strict"; "" means "ext4"; see nodes.Spec
+}
+
+// spec returns the specification from which a runtime starts the cluster of a run. The observer may be nil.
+func (o Options) spec(lab Lab, t nodes.Topology, observer nodes.Observer) nodes.Spec {
+	return nodes.Spec{
+		System: lab.System, Bug: o.Bug, Topology: t, Seed: o.Seed, Observer: observer, Recode: o.Recode,
+		Program: o.Program, Settings: o.Settings.Map(), DiskModel: o.DiskModel,
+	}
 }
 
 // foreign says that somebody else made the nodes: what they say of themselves, and who leads them, is not known.

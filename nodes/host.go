@@ -23,6 +23,10 @@ type Spec struct {
 	Program []string
 	// Settings are those of System.Server; nil: the defaults.
 	Settings map[string]string
+
+	// DiskModel is the crash-consistency model of the file system under programs in WebAssembly and under images and
+	// servers in containers: "ext4" (ext4 in ordered mode) or "strict" (anything that POSIX allows). "" means "ext4".
+	DiskModel string
 }
 
 // A StoredLog is what a saved file holds of a log of a node's Disk, read without the node. Damage says that something is
