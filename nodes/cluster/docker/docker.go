@@ -16,6 +16,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker/holder"
+	"faultlab/nodes/cluster/internal/silent"
 	"faultlab/nodes/cluster/live"
 	"faultlab/nodes/wire"
 )
@@ -83,6 +84,9 @@ type call struct {
 // Start makes a cluster of the topology's members and returns when all have booted, which is time zero. It first removes
 // what labs that are no more left behind. Whatever it started is gone if it fails. The error is a *Cannot if this
 // machine cannot do it.
+//
+// Each node is this program, run with the command node. The program must therefore pass its arguments to cmd.Main; a test
+// binary does so in TestMain. [StartImage] has no such requirement.
 func Start(spec nodes.Spec) (*Cluster, error) { return start(spec, "") }
 
 // start starts a cluster of nodes of our own or, if one is named, of an image. Then the error is a *nodes.Broken if a node
@@ -109,6 +113,7 @@ func begin(spec nodes.Spec, find func(context.Context, *engine) (*image, error))
 	if err != nil {
 		return nil, fmt.Errorf("docker: system %s: %w", spec.System.Name, err)
 	}
+	spec.Observer = silent.IfNil(spec.Observer)
 	ctx := context.Background()
 	e, err := connect(ctx)
 	if err != nil {
@@ -147,6 +152,9 @@ func begin(spec nodes.Spec, find func(context.Context, *engine) (*image, error))
 	if err := c.bringUp(ctx, image); err != nil {
 		if bad := (*BadImage)(nil); errors.As(err, &bad) { // said once, and not by each node
 			err = bad
+		}
+		if theirs == nil || theirs.lab {
+			err = explainTestBinary(err)
 		}
 		if left := c.Close(); left != nil {
 			err = fmt.Errorf("%w (and not all of it could be removed: %v)", err, left)

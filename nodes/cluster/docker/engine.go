@@ -170,12 +170,12 @@ func disk(run string, id nodes.ID) mount.Mount {
 
 // holder starts the container that holds a node's network and disk.
 func (e *engine) holder(ctx context.Context, run, image string, id nodes.ID) (pair, error) {
-	return e.holding(ctx, run, image, labels(run, id), disk(run, id), []string{"node-net"}, func(*container.HostConfig) {})
+	return e.holding(ctx, run, image, labels(run, id), disk(run, id), []string{sidecarCommand}, func(*container.HostConfig) {})
 }
 
 // openHolder is a holder for a node that may run as any user.
 func (e *engine) openHolder(ctx context.Context, run, image string, id nodes.ID) (pair, error) {
-	return e.holding(ctx, run, image, labels(run, id), disk(run, id), []string{"node-net", "--open"}, func(c *container.HostConfig) {
+	return e.holding(ctx, run, image, labels(run, id), disk(run, id), []string{sidecarCommand, "--open"}, func(c *container.HostConfig) {
 		c.CapAdd = append(c.CapAdd, "DAC_OVERRIDE")
 	})
 }

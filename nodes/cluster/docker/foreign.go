@@ -81,7 +81,7 @@ type saying struct {
 }
 
 // StartImage is Start with nodes of that image, which must be on the engine: it is never pulled. The error is a *BadImage
-// if it cannot be run.
+// if it cannot be run. Any program may call it, including a test binary without a TestMain.
 func StartImage(spec nodes.Spec, ref string) (*Foreign, error) {
 	c, err := start(spec, ref)
 	if err != nil {

@@ -27,7 +27,7 @@ func watch(run string) *guard {
 	if err != nil {
 		return nil
 	}
-	g := &guard{process: exec.Command(self, "node-sweep", run)}
+	g := &guard{process: exec.Command(self, sweepCommand, run)}
 	apart(g.process)
 	if g.in, err = g.process.StdinPipe(); err == nil {
 		err = g.process.Start()

@@ -29,6 +29,7 @@ import (
 const serverUser = "1000"
 
 // StartServer is StartImage with the server of the system, as it is installed here. Its image is built if it is not there.
+// The adapter runs in a copy of this program, which must pass its arguments to cmd.Main, as for [Start].
 func StartServer(spec nodes.Spec) (*Foreign, error) {
 	c, err := begin(spec, func(ctx context.Context, e *engine) (*image, error) {
 		ref, err := e.server(ctx, spec.System)

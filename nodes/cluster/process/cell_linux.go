@@ -206,9 +206,9 @@ func (c *Cell) confine(cmd *exec.Cmd) error {
 	if user < c.first || user >= c.first+usersMost {
 		return fmt.Errorf("process: %s is no folder of the cell", cmd.Dir)
 	}
-	self, err := os.Executable()
+	self, err := executable()
 	if err != nil {
-		return fmt.Errorf("process: find this program: %w", err)
+		return err
 	}
 	text, err := json.Marshal(sentence{user, c.first, c.lent})
 	if err != nil {

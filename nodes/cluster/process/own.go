@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
-	"os"
 	"slices"
 	"time"
 
@@ -48,15 +47,18 @@ func (o *own) word() string {
 }
 
 // StartOwn makes a cluster of the topology's members, each the system's own node in a process of this very program, which
-// must have the command node. It returns as Start does.
+// must pass its arguments to cmd.Main; a test binary does so in TestMain. It returns as Start does.
 func StartOwn(spec nodes.Spec) (*Own, error) {
-	self, err := os.Executable()
-	if err != nil {
-		return nil, fmt.Errorf("process: find this program: %w", err)
-	}
-	c, err := start(spec, []string{self, "node", spec.System.Name, "--stdio", "--data", "."}, true, nil)
+	self, err := executable()
 	if err != nil {
 		return nil, err
+	}
+	c, err := start(spec, append([]string{self}, nodeArgs(spec.System.Name)...), true, nil)
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(c.broken, notLab) {
+		return nil, errors.Join(errNotLab, c.Close())
 	}
 	o := &Own{c}
 	for i, m := range c.members {

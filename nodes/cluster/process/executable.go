@@ -1,0 +1,47 @@
+package process
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"faultlab/nodes"
+)
+
+// nodeArgs returns the arguments that make lab one node of a system.
+func nodeArgs(system string) []string { return []string{"node", system, "--stdio", "--data", "."} }
+
+// isCopy reports whether this package started the current process from its own executable. It is computed at start-up
+// because a program may overwrite os.Args.
+var isCopy = startsCopy(os.Args)
+
+func startsCopy(args []string) bool {
+	if len(args) < 3 {
+		return false
+	}
+	return slices.Equal(args[1:], nodeArgs(args[2])) || args[1] == Confined && strings.HasPrefix(args[2], "{")
+}
+
+var errNotLab = errors.New("process: this program cannot run as a node: main (in a test binary, TestMain) " +
+	"must call cmd.Main if the first argument is not a flag")
+
+// executable returns the path of the current program, for starting a copy of it.
+//
+// A copy that gets here has ignored its arguments and is repeating the work of its parent, as a test binary does. It exits,
+// because its own copies would do the same without end.
+func executable() (string, error) {
+	if isCopy {
+		fmt.Fprintln(os.Stderr, errNotLab)
+		os.Exit(1)
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return "", fmt.Errorf("process: find this program: %w", err)
+	}
+	return self, nil
+}
+
+// notLab reports whether a node exited in executable.
+func notLab(b *nodes.Broken) bool { return strings.Contains(b.What, errNotLab.Error()) }
