@@ -50,6 +50,8 @@ type runFlags struct {
 	consistency, availability string // as they were typed
 
 	diskModel string // "" if the flag was not given
+
+	parsedPart *labs.Share // nil without --part
 }
 
 // keeps are the words of --keep.
