@@ -68,7 +68,7 @@ func (f *runFlags) flags(a *app, c *cobra.Command) {
 	flags.Var(seedFlag{f}, "seed", "what all chance is drawn from: a number, a commit's hash, or next, which follows those that the store knows of")
 	flags.IntVar(&f.seeds, "seeds", 1, "do so many runs, of this seed and those after it")
 	flags.StringSliceVar(&f.vary, "vary", nil, "do not draw faults, but change those of these `seeds` a little: of the first, for each of the others and then for --seed, as a set does")
-	flags.DurationVar(&f.time, "time", time.Minute, "length of the phase with faults; of a workload for nodes of others, of the run, which ends 15s later at most")
+	flags.DurationVar(&f.time, "time", time.Minute, "length of the phase with faults; of a workload for nodes of others, of the run, which ends 15s later at most (the start of containers is not counted)")
 	flags.DurationVar(&f.calm, "calm", 0, "length of the recovery phase at most, however long the run then is (default: the lab's)")
 	flags.IntVar(&f.rate, "rate", 0, "requests a second, over all clients (default: the lab's)")
 	flags.IntVar(&f.clients, "clients", 0, "clients, over all regions (default: the lab's)")

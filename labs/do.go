@@ -46,6 +46,7 @@ func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
 	e.cluster, err = o.Start(o.spec(lab, topology, e))
 	if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
 		e.run.Broken = append(e.run.Broken, broken)
+		e.run.measure(lab, 0)
 		return e.judged()
 	}
 	if err != nil {
@@ -75,9 +76,10 @@ func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
 		}
 	}
 	spent := time.Since(began)
-	if !o.Real {
+	if !o.Real || o.Image != "" { // the clock of an image starts when its containers are ready
 		spent = 0
 	}
+	o.Plan = e.run.Schedule
 	if err := e.live(ctx, lab.phases(o, spent)); err != nil {
 		return nil, err
 	}
@@ -181,6 +183,7 @@ func (e *engine) live(ctx context.Context, p phases) error {
 	if err := e.until(ctx, p.safety, end); err != nil {
 		return err
 	}
+	lasted := min(e.cluster.Now(), p.safety) - p.warm
 	if e.helm != nil {
 		p = p.less(p.safety - e.helm.release())
 	}
@@ -217,6 +220,7 @@ func (e *engine) live(ctx context.Context, p phases) error {
 		}
 	}
 	e.run.Stopped = ctx.Err() != nil
+	e.run.measure(e.lab, lasted)
 	for _, c := range e.clients {
 		c.abandon()
 	}

@@ -65,6 +65,7 @@ type runJSON struct {
 	Windows   []history.Window  `json:"windows"`         // what each fault really did
 	Stalls    []history.Stall   `json:"stalls,omitempty"`
 	Carried   []history.Carried `json:"carried,omitempty"`
+	Phase     *time.Duration    `json:"fault_phase_ns,omitempty"` // real length, if it differs from arguments.time_ns
 	Healed    time.Duration     `json:"healed_ns"`
 	End       time.Duration     `json:"end_ns"`
 	Stopped   bool              `json:"stopped,omitempty"`
@@ -158,12 +159,16 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 	}{
 		{runFile, func(w io.Writer) error {
 			a := run.Options
+			var phase *time.Duration
+			if d, _ := run.Injected(); d != a.Time {
+				phase = &d
+			}
 			return writeJSON(w, runJSON{
 				Format: Format, Lab: run.Lab, Edition: run.Edition, Seed: a.Seed,
 				Arguments: arguments{a.On, a.Nemesis, a.Time, a.Rate, a.Clients, a.Nodes, a.Bug, a.Image, a.Beyond, a.Consistency, a.Availability, a.Program, a.Calm, a.Vary, a.Settings.Map(), a.DiskModel},
 				Build:     o.Build, Started: o.Started.UTC().Truncate(time.Second),
 				Topology: run.Topology, Schedule: run.Schedule, Skipped: run.Skipped, Struck: run.Struck, Taken: run.Taken, Windows: h.Windows, Stalls: h.Stalls, Carried: h.Carried, Healed: h.Healed, End: h.End, Stopped: run.Stopped,
-				Recorded: recorded{len(h.Ops), len(h.Events)}, Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
+				Phase: phase, Recorded: recorded{len(h.Ops), len(h.Events)}, Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
 			})
 		}},
 		{historyFile, func(w io.Writer) error { return history.WriteOps(w, h.Ops, codec) }},
@@ -313,9 +318,6 @@ func Load(dir string, labs []Lab) (run *Run, lab Lab, o Origin, err error) {
 	for _, m := range j.Topology.Members {
 		h.Members = append(h.Members, history.Member{ID: string(m.ID), Region: m.Region, Zone: m.Zone})
 	}
-	for _, b := range j.Broken {
-		run.Broken = append(run.Broken, &nodes.Broken{Node: nodes.ID(b.Node), At: b.At, What: b.What})
-	}
 	if h.Ops, err = readFile(filepath.Join(dir, historyFile), codec, j.Recorded.Operations, history.ReadOps); err != nil {
 		return fail("%w", err)
 	}
@@ -393,6 +395,14 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		},
 		Topology: j.Topology, Schedule: j.Schedule, Skipped: j.Skipped, Struck: j.Struck, Taken: j.Taken, Reached: j.Reached, Stopped: j.Stopped, Unfit: j.Unfit, Logs: map[nodes.ID][]string{},
 		History: &history.History{Windows: j.Windows, Stalls: j.Stalls, Carried: j.Carried, Healed: j.Healed, End: j.End},
+	}
+	for _, b := range j.Broken {
+		run.Broken = append(run.Broken, &nodes.Broken{Node: nodes.ID(b.Node), At: b.At, What: b.What})
+	}
+	if j.Phase != nil {
+		run.measure(lab, *j.Phase)
+	} else { // the phase had its full length, or an earlier version did not record it
+		run.measure(lab, j.Healed-lab.warmUp())
 	}
 	return run, lab, j, nil
 }

@@ -115,9 +115,10 @@ type Defaults struct {
 	Most    int           // the most that the design is built for, so that lab run refuses more; 0: nobody has found a limit
 	WarmUp  time.Duration // before the safety phase: the cluster elects its leaders
 	Calm    time.Duration // length of the recovery phase
-	// Over is how long a run on real time may take beyond Options.Time, whatever its nodes do. What start-up, warm-up and
-	// recovery need beyond that is taken from the phase with faults. The recovery phase ends early at a Settler's word; what
-	// a machine that was too busy took from it is made up for while there is time. 0: each phase has its time.
+	// Over is how long a run on real time may take beyond Options.Time, whatever its nodes do. The start of an image's
+	// containers is not counted. Time that start-up, warm-up and recovery need beyond Over is taken from the phase with
+	// faults; see Run.Shortened. The recovery phase ends early when a Settler has settled, and is extended by the time that
+	// a busy machine lost, while time is left. 0: each phase has its full time.
 	Over time.Duration
 }
 

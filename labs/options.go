@@ -73,6 +73,8 @@ type Run struct {
 
 	made    bool              // by this process: what History says is what nodes said
 	undrawn map[string]string // by guarantee, why there is no picture of its failure
+	unused  time.Duration     // part of Options.Time that the safety phase did not get
+	cut     time.Duration     // part of unused that a slow start-up took
 }
 
 // A Judged is one guarantee's result.

@@ -1,6 +1,12 @@
 package labs
 
-import "time"
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
 
 const (
 	lastPart  = 9 * time.Second         // of the time of a run that has a bound: no faults fall in it
@@ -19,8 +25,8 @@ type phases struct {
 // certain recovery phase has all of it.
 func (lab Lab) bounded(o Options) bool { return lab.Defaults.Over > 0 && o.Real && o.Calm == 0 }
 
-// faulty is the length of the safety phase. A plan may have all of Options.Time on every runtime, and recovery then has what
-// Defaults.Over leaves it.
+// faulty returns the length of the safety phase. The faults of Options.Plan may use all of Options.Time on every runtime;
+// recovery then gets the time that Defaults.Over leaves.
 func (lab Lab) faulty(o Options) time.Duration {
 	if !lab.bounded(o) {
 		return o.Time
@@ -32,20 +38,15 @@ func (lab Lab) faulty(o Options) time.Duration {
 	return long
 }
 
+// warmUp returns the length of the phase before the first fault.
+func (lab Lab) warmUp() time.Duration { return cmp.Or(lab.Defaults.WarmUp, 5*time.Second) }
+
 // phases plans a run whose cluster took so long to start. A slow start takes nothing from recovery while the phase with
 // faults has something to give.
 func (lab Lab) phases(o Options, spent time.Duration) (p phases) {
-	or := func(all ...time.Duration) time.Duration {
-		for _, d := range all {
-			if d > 0 {
-				return d
-			}
-		}
-		return 0
-	}
-	p.warm = or(lab.Defaults.WarmUp, 5*time.Second)
+	p.warm = lab.warmUp()
 	p.safety = p.warm + lab.faulty(o)
-	p.rest = or(o.Calm, lab.Defaults.Calm, 20*time.Second)
+	p.rest = cmp.Or(o.Calm, lab.Defaults.Calm, 20*time.Second)
 	p.calm = p.safety + p.rest
 	p.end = p.calm + finalMax
 	if p.bounded = lab.bounded(o); p.bounded {
@@ -71,4 +72,62 @@ func (p phases) calmed(healed, lost time.Duration) time.Duration {
 func (p phases) less(by time.Duration) phases {
 	p.safety, p.calm, p.end = p.safety-by, p.calm-by, p.end-by
 	return p
+}
+
+// measure records that the safety phase of a run lasted for d, or for its planned length if that is shorter.
+func (run *Run) measure(lab Lab, d time.Duration) {
+	o := run.Options
+	o.Plan, o.Real = run.Schedule, o.Real || o.On == "process" || o.On == "docker"
+	planned := lab.faulty(o)
+	d = min(max(d, 0), planned)
+	run.unused, run.cut = o.Time-d, 0
+	if lab.bounded(o) && !run.Stopped && !run.wrecked() {
+		run.cut = planned - d
+	}
+}
+
+// Injected returns how long the phase with faults really lasted, and how many faults took effect in it. The phase is
+// shorter than Options.Time if the run ended early, or if Defaults.Over bounds the run.
+func (run *Run) Injected() (phase time.Duration, faults int) {
+	for _, w := range run.History.Windows {
+		if w.Took {
+			faults++
+		}
+	}
+	return run.Options.Time - run.unused, faults
+}
+
+// Shortened returns a note if a slow start-up took time from the phase with faults, and "" otherwise.
+func (run *Run) Shortened() string {
+	if run.cut == 0 {
+		return ""
+	}
+	phase, _ := run.Injected()
+	return fmt.Sprintf("a slow start-up cut the phase with faults from %.1f s to %.1f s; with --calm, each phase gets its full time",
+		(phase + run.cut).Seconds(), phase.Seconds())
+}
+
+// incomplete returns why a run with a shortened phase did not test its schedule, and "" if it did. A fault that ended
+// early counts only if the user chose its duration.
+func (run *Run) incomplete() string {
+	if run.cut == 0 {
+		return ""
+	}
+	phase, _ := run.Injected()
+	chosen := slices.ContainsFunc(run.Options.Nemesis, func(spec string) bool {
+		return spec == planned || strings.Contains(spec, ":for=")
+	})
+	dropped, ended := 0, 0
+	for _, f := range run.Schedule {
+		if f.At >= phase {
+			dropped++
+		} else if f.At+f.For > phase {
+			ended++
+		}
+	}
+	if dropped == 0 && (ended == 0 || !chosen) {
+		return ""
+	}
+	return fmt.Sprintf("a slow start-up left no time for the whole schedule (faults scheduled: %d, not injected: %d, ended early: %d)",
+		len(run.Schedule), dropped, ended)
 }
