@@ -53,7 +53,12 @@ func TestPartsOfASetAddUpToTheWhole(t *testing.T) {
 // Whoever reaches the server can send a task. It must not start a program or a container on the machine of a worker.
 func TestWorkersStartNothingButTheLabsOwnNodes(t *testing.T) {
 	a := &app{labs: []labs.Lab{register.Lab()}, name: "lab", out: &bytes.Buffer{}, err: &bytes.Buffer{}}
-	for _, run := range []string{"{bin: /bin/true}", "{bin: /bin/true, on: process}", "{on: process}", "{image: debian}"} {
+	for _, run := range []string{
+		"{bin: /bin/true}", "{bin: /bin/true, on: process}", "{on: process}", "{image: debian}",
+		"{bin: no/such/file}", // refused before the file is looked up
+		"{on: process, nemesis: 'upgrade:bin=/bin/true'}",
+		"{}\nfaults: [{kind: upgrade, form: one, at: 1s, for: 1s, nodes: [n1], bin: /bin/true}]",
+	} {
 		text := "format: 1\nlab: register\nrun: " + run + "\n"
 		_, task := a.task(t.Context(), campaign.Task{Run: text, Seed: 1, Seeds: 1})
 		_, result := a.smallest(t.Context(), text, store{dir: t.TempDir()})

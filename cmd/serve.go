@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -28,6 +29,7 @@ type served struct {
 	store    string
 	listen   string
 	readOnly bool
+	allow    []string
 }
 
 func (a *app) serveCommand() *cobra.Command {
@@ -41,15 +43,20 @@ faults done by hand to a cluster that clients use.
 
 It listens on this machine alone. With another address to listen on, as --listen :7077, it prints
 an address with a token, without which it answers nobody; the environment variable LAB_TOKEN sets
-the token. Whoever has it can begin runs here, unless --read-only is given.`,
+the token. Whoever has it can begin runs here, unless --read-only is given.
+
+A request can start the labs' own nodes and servers. Any other program, program argument or image
+must be named with --allow, also for the replay of a stored run.`,
 		Example: `  lab serve
-  lab serve --store /var/lib/lab --read-only --listen :7077`,
+  lab serve --store /var/lib/lab --read-only --listen :7077
+  lab serve --allow ./mynode --allow my-store:1`,
 		Args: atMost(0, "no argument"),
 		RunE: func(c *cobra.Command, _ []string) error { return a.doServe(c.Context(), f, c.Flags().Changed("store")) },
 	}
 	c.Flags().StringVar(&f.store, "store", defaultStore, "the `folder` whose runs are shown")
 	c.Flags().StringVar(&f.listen, "listen", "127.0.0.1:7077", "the `address` to listen on; with port 0 a free one is taken")
 	c.Flags().BoolVar(&f.readOnly, "read-only", false, "runs can be looked at, and none begun")
+	c.Flags().StringArrayVar(&f.allow, "allow", nil, "let requests use the program, argument, image or setting of this `name`; may be given more than once")
 	return c
 }
 
@@ -64,7 +71,7 @@ func (a *app) doServe(ctx context.Context, f served, named bool) error {
 	if err != nil {
 		return err
 	}
-	o := serve.Options{Store: f.store, Labs: a.labs, Typed: a.typed, Again: a.commandAgain}
+	o := serve.Options{Store: f.store, Labs: a.labs, Typed: a.typed, Again: a.commandAgain, Allow: spellings(f.allow)}
 	if !f.readOnly {
 		o.Begin = begin
 		for _, p := range places {
@@ -101,6 +108,18 @@ func (a *app) doServe(ctx context.Context, f served, named bool) error {
 		return fmt.Errorf("serve: %w", err)
 	}
 	return nil
+}
+
+// spellings returns the names of --allow as they were typed and, for files, as the absolute paths that runs record.
+func spellings(names []string) []string {
+	all := slices.Clone(names)
+	for _, name := range names {
+		path, err := filepath.Abs(found(name))
+		if _, missing := os.Stat(path); err == nil && missing == nil {
+			all = append(all, path)
+		}
+	}
+	return all
 }
 
 // listening strips from an error what the sentence around it says.
@@ -156,6 +175,7 @@ func (a *app) commandAgain(run *labs.Run, dir string) string {
 	}
 	f := runFlags{
 		nemesis: o.Nemesis, beyond: o.Beyond, on: o.On, seed: o.Seed, seeds: 1, time: o.Time, calm: o.Calm, bug: o.Bug, image: o.Image, consistency: o.Consistency,
+		diskModel: o.DiskModel,
 	}
 	if server := lab.System.Server; server != nil {
 		f.set = server.Words(o.Settings.Map())

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -11,6 +12,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/campaign"
+	"faultlab/nemesis"
 )
 
 // defaultServer is where lab nats listens.
@@ -105,10 +107,24 @@ func (a *app) sent(name, text string) (lab labs.Lab, o labs.Options, f runFlags,
 	if err != nil {
 		return lab, o, f, err
 	}
-	if lab, o, f, err = r.options(a, name, nil); err == nil && (o.Real || len(o.Program) > 0) {
-		err = badly("%s: it is for the simulator and the labs' own nodes alone", name)
+	refused := badly("%s: it is for the simulator and the labs' own nodes alone", name)
+	if namesFile(r) { // before options, which opens the program
+		return lab, o, f, refused
+	}
+	if lab, o, f, err = r.options(a, name, nil); err == nil && o.Real {
+		err = refused
 	}
 	return lab, o, f, err
+}
+
+// namesFile reports whether a regression names a program or an image, in its flags or in its faults.
+func namesFile(r *regression) bool {
+	for i := 0; i < len(r.Run.Content); i += 2 {
+		if flag := r.Run.Content[i].Value; flag == "bin" || flag == "image" {
+			return true
+		}
+	}
+	return r.Faults != nil && slices.ContainsFunc(*r.Faults, func(f nemesis.Fault) bool { return f.Bin != "" })
 }
 
 // repeatable gives each kind of failure the command that repeats its first run.

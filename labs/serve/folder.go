@@ -85,8 +85,11 @@ func (s *Server) report(w http.ResponseWriter, r *http.Request, at string) {
 	text, err := s.root.ReadFile(at + "/report.html")
 	if errors.Is(err, fs.ErrNotExist) {
 		var run *labs.Run
-		dir := filepath.Join(s.o.Store, filepath.FromSlash(at))
-		if run, _, _, err = labs.Load(dir, s.o.Labs); err == nil {
+		var dir string
+		if dir, _, _, err = s.saved(r.PathValue("lab"), r.PathValue("name")); err == nil {
+			run, _, _, err = labs.Load(dir, s.o.Labs)
+		}
+		if err == nil {
 			var b bytes.Buffer
 			err = report.Write(&b, run, report.Options{Command: s.o.Again(run, dir), Files: labs.Files()})
 			text = b.Bytes()

@@ -9,6 +9,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -176,7 +177,7 @@ func (s *Server) choices() (all []labChoice) {
 	return all
 }
 
-// The fields of the form, each a flag of lab run.
+// The fields of the form, each a flag of lab run. Only nemesis can name a file.
 var fields = []string{"nemesis", "seed", "seeds", "time", "on", "bug"}
 
 func (s *Server) newPage(w http.ResponseWriter, r *http.Request) {
@@ -190,30 +191,46 @@ func (s *Server) newPage(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) begin(w http.ResponseWriter, r *http.Request) {
-	lab := strings.TrimSpace(r.PostFormValue("lab"))
-	args := []string{"run", lab}
-	asked := map[string]string{"lab": lab}
-	for _, name := range fields {
-		v := strings.TrimSpace(r.PostFormValue(name))
-		asked[name] = v
-		if v != "" && !(name == "seeds" && v == "1") {
-			args = append(args, "--"+name+"="+v)
-		}
-	}
-	known := false
-	for _, l := range s.choices() {
-		known = known || l.Name == lab
+	form := map[string]string{}
+	for _, name := range append([]string{"lab"}, fields...) {
+		form[name] = strings.TrimSpace(r.PostFormValue(name))
 	}
 	var j *job
-	err := fmt.Errorf("there is no lab %q", lab)
-	if known {
+	args, err := s.runArgs(form)
+	if err == nil {
 		j, err = s.do(args...)
 	}
 	if err != nil {
-		s.showAs(w, http.StatusBadRequest, "new", page{Title: "New run", Here: "new", Body: newBody{Labs: s.choices(), Places: s.o.Places, Asked: asked, Why: sentence(err.Error())}})
+		status := http.StatusBadRequest
+		if errors.As(err, new(*forbidden)) {
+			status = http.StatusForbidden
+		}
+		body := newBody{Labs: s.choices(), Places: s.o.Places, Asked: form, Why: sentence(err.Error())}
+		s.showAs(w, status, "new", page{Title: "New run", Here: "new", Body: body})
 		return
 	}
 	http.Redirect(w, r, fmt.Sprintf("/job/%d", j.Number), http.StatusSeeOther)
+}
+
+// runArgs returns the arguments of lab run for a form. Each value is joined to its flag, so it cannot become a flag.
+func (s *Server) runArgs(form map[string]string) (args []string, err error) {
+	if !slices.ContainsFunc(s.choices(), func(l labChoice) bool { return l.Name == form["lab"] }) {
+		return nil, fmt.Errorf("there is no lab %q", form["lab"])
+	}
+	args = []string{"run", form["lab"]}
+	for _, name := range fields {
+		value := form[name]
+		if value == "" || name == "seeds" && value == "1" {
+			continue
+		}
+		if name == "nemesis" {
+			if value, err = allowList(s.o.Allow).nemesis(value); err != nil {
+				return nil, err
+			}
+		}
+		args = append(args, "--"+name+"="+value)
+	}
+	return args, nil
 }
 
 // againPage says how a saved run is done again, and does it.
@@ -247,7 +264,7 @@ func (v *view) state(at string) *runState {
 }
 
 func (s *Server) beginAgain(w http.ResponseWriter, r *http.Request) {
-	dir, _, _, err := s.saved(r.PathValue("lab"), r.PathValue("name"))
+	dir, run, lab, err := s.saved(r.PathValue("lab"), r.PathValue("name"))
 	if err != nil {
 		s.refuse(w, http.StatusNotFound, sentence(err.Error()))
 		return
@@ -255,6 +272,10 @@ func (s *Server) beginAgain(w http.ResponseWriter, r *http.Request) {
 	do := r.PostFormValue("do")
 	if do != "replay" && do != "shrink" {
 		s.refuse(w, http.StatusBadRequest, "A run can be replayed, or shrunk.")
+		return
+	}
+	if err := allowList(s.o.Allow).run(run, lab); err != nil {
+		s.refuse(w, http.StatusForbidden, sentence(err.Error()))
 		return
 	}
 	j, err := s.do(do, dir)

@@ -206,7 +206,7 @@ func (s *Server) order(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	words := strings.Fields(r.PostFormValue("do"))
-	do, err := h.parse(words, strings.TrimSpace(r.PostFormValue("fault")))
+	do, err := h.parse(words, strings.TrimSpace(r.PostFormValue("fault")), s.o.Allow)
 	if err == nil {
 		err = h.command(r.Context(), do)
 	}
@@ -225,7 +225,7 @@ func (s *Server) order(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, r.URL.Path, http.StatusSeeOther)
 }
 
-func (h *hand) parse(words []string, spec string) (func(*labs.Helm) error, error) {
+func (h *hand) parse(words []string, spec string, allowed allowList) (func(*labs.Helm) error, error) {
 	if len(words) == 0 {
 		return nil, errors.New("nothing was asked for")
 	}
@@ -258,6 +258,9 @@ func (h *hand) parse(words []string, spec string) (func(*labs.Helm) error, error
 	case name == "fault" && spec != "":
 		return func(helm *labs.Helm) error {
 			f, err := helm.Draw(spec)
+			if err == nil {
+				err = allowed.fault(f)
+			}
 			if err != nil {
 				return err
 			}

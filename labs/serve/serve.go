@@ -32,6 +32,9 @@ type Options struct {
 	Store string // the folder
 	Labs  []labs.Lab
 	Token string // what others must know; "": it answers to names of this machine alone
+	// Allow lists the programs, program arguments, images and server settings (NAME=VALUE) that a request may name,
+	// directly or through a stored run. Names are compared exactly. By default a request can name none.
+	Allow []string
 
 	// Typed is what is typed for a command of lab's with these arguments.
 	Typed func(args ...string) string
@@ -256,13 +259,16 @@ func (s *Server) saved(lab, name string) (dir string, run *labs.Run, l labs.Lab,
 		return "", nil, labs.Lab{}, errors.New("there is no such run")
 	}
 	// The root does not follow links out of the store, and what it refuses is not read in another way.
-	f, err := s.root.Open(at + "/run.json")
-	if err != nil {
+	if !s.holds(at) {
 		return "", nil, labs.Lab{}, fmt.Errorf("there is no run %s in this store", at)
 	}
-	f.Close()
 	dir = filepath.Join(s.o.Store, lab, name)
-	run, l, _, err = labs.Outline(dir, s.o.Labs)
+	if strings.HasPrefix(dir, "-") { // a command would read it as a flag
+		dir = "." + string(filepath.Separator) + dir
+	}
+	if run, l, _, err = labs.Outline(dir, s.o.Labs); err == nil {
+		err = s.inStore(at, run)
+	}
 	return dir, run, l, err
 }
 
