@@ -21,6 +21,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
 	"faultlab/labs"
 	"faultlab/labs/campaign"
 	"faultlab/nodes/host"
@@ -451,7 +452,7 @@ func markdownCampaign(w io.Writer, _ screen, r shownCampaign) error {
 		p.item(g.Verdict, what(g), told(g, r.Runs))
 		if g.Command != "" {
 			p.line("")
-			p.line("      " + g.Command)
+			p.line("      " + escape.Line(g.Command))
 			p.line("")
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
 	"faultlab/labs"
 )
 
@@ -102,6 +103,9 @@ func status(v history.Verdict) error {
 
 // run does what the arguments say, and returns the exit status.
 func (a *app) run(ctx context.Context, args []string) int {
+	// Output quotes nodes, files and students, so all of it is escaped here.
+	stderr := escape.NewWriter(a.err)
+	a.out, a.err = escape.NewWriter(a.out), stderr
 	err := a.guarded(ctx, args)
 	if err == nil {
 		return Held
@@ -122,7 +126,7 @@ func (a *app) run(ctx context.Context, args []string) int {
 			text += " (LAB_DEBUG=1 shows where)"
 		}
 	}
-	fmt.Fprintf(a.err, "lab: %s\n", text)
+	fmt.Fprintf(stderr, "lab: %s\n", text)
 	return code
 }
 
@@ -188,8 +192,14 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 	root.CompletionOptions.HiddenDefaultCmd = false
 	root.Version = versionText()
 	root.SetVersionTemplate("{{.Version}}\n")
-	root.AddCommand(a.runCommand(), a.listCommand(), a.checkCommand(), a.exportCommand(), a.replayCommand(), a.shrinkCommand(), a.regressCommand(), a.workerCommand(), a.summaryCommand(), a.natsCommand(), a.reportCommand(), a.gradeCommand(), a.courseCommand(), a.confinedCommand(), a.imageCommand(), a.doctorCommand(), a.tablesCommand(), a.versionCommand(), a.serveCommand(), a.nodeCommand(), a.nodeNetCommand(), a.nodeServerCommand(), a.nodeSweepCommand(), a.nodeInitCommand())
+	root.AddCommand(a.runCommand(), a.listCommand(), a.checkCommand(), a.verbatim(a.exportCommand()), a.replayCommand(), a.shrinkCommand(), a.regressCommand(), a.workerCommand(), a.summaryCommand(), a.natsCommand(), a.reportCommand(), a.gradeCommand(), a.courseCommand(), a.confinedCommand(), a.imageCommand(), a.doctorCommand(), a.tablesCommand(), a.versionCommand(), a.serveCommand(), a.verbatim(a.nodeCommand()), a.verbatim(a.nodeServerCommand()), a.nodeInitCommand())
 	return root
+}
+
+// verbatim turns escaping off for a command whose output is data for another program. Its final error is still escaped.
+func (a *app) verbatim(c *cobra.Command) *cobra.Command {
+	c.PersistentPreRun = func(*cobra.Command, []string) { a.out, a.err = escape.Raw(a.out), escape.Raw(a.err) }
+	return c
 }
 
 // wantedOf says what a flag of a type takes.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
 	"faultlab/labs"
 )
 
@@ -91,7 +92,8 @@ func (p *printer) annotate(v history.Verdict, title, text string) {
 	if command == "" {
 		return
 	}
-	data := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A")
-	property := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
-	p.line(fmt.Sprintf("::%s title=%s::%s", command, property.Replace(title), data.Replace(text)))
+	data := strings.NewReplacer("%", "%25", "\n", "%0A")
+	property := strings.NewReplacer("%", "%25", ":", "%3A", ",", "%2C")
+	title, text = property.Replace(escape.Line(title)), data.Replace(escape.Text(text))
+	p.line(fmt.Sprintf("%s:%s title=%s::%s", escape.Trusted(":"), command, title, text))
 }

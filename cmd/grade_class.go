@@ -23,6 +23,7 @@ import (
 	"sync"
 	"time"
 
+	"faultlab/cmd/internal/escape"
 	"faultlab/labs/grade"
 )
 
@@ -72,7 +73,7 @@ func (m *marker) class(ctx context.Context) error {
 			if r.Grade != nil {
 				got = fmt.Sprintf("%s of %d points%s", points(r.Grade.Points), r.Grade.Most, because(strings.SplitN(r.Grade.Note, "\n", 2)[0]))
 			}
-			fmt.Fprintf(m.out, "%s: %s\n", r.student, got)
+			fmt.Fprintf(m.out, "%s: %s\n", escape.Line(r.student), got)
 		}
 		return m.summary(records)
 	}
@@ -126,7 +127,7 @@ func (m *marker) class(ctx context.Context) error {
 	var without []string
 	for _, r := range records {
 		if r.Grade == nil {
-			without = append(without, r.student)
+			without = append(without, escape.Line(r.student))
 		}
 	}
 	if !m.quiet {
@@ -145,7 +146,7 @@ func (m *marker) kept(r *record, end string) string {
 // fileName is a name as that of a file, which no other student has.
 func fileName(student string, taken map[string]bool) string {
 	name := strings.Trim(strings.Map(func(c rune) rune {
-		if c < ' ' || strings.ContainsRune(`/\:*?"<>|%#`, c) {
+		if escape.Control(c) || strings.ContainsRune(`/\:*?"<>|%#`, c) {
 			return '-'
 		}
 		return c
@@ -199,7 +200,7 @@ func (m *marker) hash(rules hash.Hash, s grade.Submission) (string, error) {
 // ended before it was done.
 func (m *marker) apart(ctx context.Context, s grade.Submission, blank *record) (*record, error) {
 	r := &record{Of: blank.Of, student: blank.student, file: blank.file}
-	self, err := os.Executable()
+	self, err := executable()
 	if err != nil {
 		return nil, err
 	}
@@ -319,7 +320,7 @@ func (m *marker) summary(records []*record) error {
 	p.Lost = p.Lost[:min(len(p.Lost), 12)]
 	err := writeWhole(filepath.Join(m.to, "grades.csv"), func(w io.Writer) error { return p.csv(w) })
 	if err == nil {
-		err = writeWhole(filepath.Join(m.to, "grades.html"), func(w io.Writer) error { return gradePage().ExecuteTemplate(w, "class", p) })
+		err = writeWhole(filepath.Join(m.to, "grades.html"), func(w io.Writer) error { return writeGradePage(w, "class", p) })
 	}
 	if err != nil {
 		return badly("cannot write to %s: %w", m.to, cause(err))
@@ -353,9 +354,7 @@ func (p *classPage) csv(w io.Writer) error {
 
 func inert(cells []string) []string {
 	for i, text := range cells {
-		if text != "" && strings.ContainsRune("=+-@\t\r", rune(text[0])) {
-			cells[i] = "'" + text
-		}
+		cells[i] = escape.Cell(text)
 	}
 	return cells
 }

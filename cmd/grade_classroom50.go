@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/cmd/internal/escape"
 	"faultlab/labs/grade"
 )
 
@@ -78,7 +79,7 @@ func classroom50(w io.Writer, _ screen, g *grade.Grade) error {
 		}
 	}
 	if g.Note != "" && len(r.Tests) > 0 {
-		r.Tests[0].Output = strings.TrimSpace(g.Note + "\n" + r.Tests[0].Output)
+		r.Tests[0].Output = strings.TrimSpace(escape.Text(g.Note) + "\n" + r.Tests[0].Output)
 	}
 	return writeJSON(w, r)
 }

@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
 	"faultlab/labs/grade"
 )
 
@@ -100,7 +101,7 @@ func (o *gradeOutput) update(g *grade.Grade) error {
 			continue
 		}
 		s.written = true
-		err := writeWhole(s.path, func(w io.Writer) error { return s.write(w, screen{width: 80}, g) })
+		err := writeWhole(s.path, func(w io.Writer) error { return s.write(escape.NewWriter(w), screen{width: 80}, g) })
 		if err != nil {
 			return badly("cannot write %s: %w", s.path, cause(err))
 		}
@@ -118,7 +119,8 @@ func (o *gradeOutput) finish(g *grade.Grade) error {
 			continue
 		}
 		if o.quiet && s.name == gradeFormats[0].name {
-			fmt.Fprintf(o.out, "%s  %s of %d points%s\n", strings.TrimSpace(g.Assignment+" "+g.Student), points(g.Points), g.Most, because(g.Note))
+			name := escape.Line(strings.TrimSpace(g.Assignment + " " + g.Student))
+			fmt.Fprintf(o.out, "%s  %s of %d points%s\n", name, points(g.Points), g.Most, because(g.Note))
 			continue
 		}
 		var text bytes.Buffer
@@ -223,7 +225,7 @@ func said(e grade.Earned) string {
 	if e.Repeat != "" {
 		lines = append(lines, "see it: "+e.Repeat)
 	}
-	return strings.Join(lines, "\n")
+	return escape.Text(strings.Join(lines, "\n"))
 }
 
 // gradeJUnit is XML as continuous integration reads it. What could not be judged is an error there.
@@ -260,5 +262,15 @@ func dataURI(svg string) string {
 }
 
 func gradeHTML(w io.Writer, _ screen, g *grade.Grade) error {
-	return gradePage().ExecuteTemplate(w, "grade", g)
+	return writeGradePage(w, "grade", g)
+}
+
+// writeGradePage executes a template of grade.html, and makes control characters visible.
+func writeGradePage(w io.Writer, name string, data any) error {
+	var page strings.Builder
+	if err := gradePage().ExecuteTemplate(&page, name, data); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, escape.Text(page.String()))
+	return err
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
 	"faultlab/labs/grade"
 )
 
@@ -33,7 +34,7 @@ type gradescopeTest struct {
 // gradescope writes a test for each promise of each task. A picture needs HTML, of which Gradescope leaves out what it does not
 // trust: the words are there without it.
 func gradescope(w io.Writer, _ screen, g *grade.Grade) error {
-	r := gradescopeResults{Output: g.Note, OutputFormat: "text", StdoutVisibility: "hidden", Tests: []gradescopeTest{}}
+	r := gradescopeResults{Output: escape.Text(g.Note), OutputFormat: "text", StdoutVisibility: "hidden", Tests: []gradescopeTest{}}
 	for i, t := range g.Tasks {
 		for k, e := range t.Earned {
 			x := gradescopeTest{

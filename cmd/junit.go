@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
 	"faultlab/labs"
 )
 
@@ -46,7 +47,8 @@ func (s *junitSuite) add(class, name string, v history.Verdict, reason, text str
 	if reason != "" {
 		text = strings.TrimSpace(reason + "\n" + text)
 	}
-	c, why := junitCase{Class: class, Name: name}, &junitWhy{reason, text}
+	c := junitCase{Class: escape.Line(class), Name: escape.Line(name)}
+	why := &junitWhy{escape.Text(reason), escape.Text(text)}
 	s.Tests++
 	switch v {
 	case history.Fail:

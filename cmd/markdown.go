@@ -3,9 +3,9 @@ package cmd
 import (
 	"fmt"
 	"io"
-	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
 	"faultlab/labs"
 )
 
@@ -99,26 +99,10 @@ func (p *page) end(held int, command string, v history.Verdict) {
 		p.line("")
 		p.line("Repeat it:")
 		p.line("")
-		p.line("    " + command)
+		p.line("    " + escape.Line(command))
 	}
 	p.line("")
 }
 
 // plain is text that Markdown leaves as it is, on one line.
-func plain(text string) string {
-	var b strings.Builder
-	for _, r := range strings.Join(strings.Fields(text), " ") {
-		switch {
-		case r == '<':
-			b.WriteString("&lt;")
-			continue
-		case r == '&':
-			b.WriteString("&amp;")
-			continue
-		case strings.ContainsRune("\\`*_[]|~@#$!", r):
-			b.WriteByte('\\')
-		}
-		b.WriteRune(r)
-	}
-	return b.String()
-}
+func plain(text string) string { return escape.Markdown(text) }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/escape"
 	"faultlab/labs"
 )
 
@@ -179,7 +180,7 @@ func (o *output) each(print func(format, io.Writer, screen) error) error {
 			}
 			continue
 		}
-		_, err := s.file.Write(text.Bytes())
+		_, err := escape.NewWriter(s.file).Write(text.Bytes())
 		err = errors.Join(err, s.file.Chmod(0o644), s.file.Close())
 		if err == nil {
 			err = os.Rename(s.file.Name(), s.path)
@@ -214,9 +215,12 @@ func (b *bar) show(line func() string) {
 		return
 	}
 	b.next, b.on = time.Now().Add(100*time.Millisecond), true
-	text := []rune(line())
-	fmt.Fprintf(b.w, "\r%s\x1b[K", string(text[:min(len(text), b.wide)]))
+	text := []rune(escape.Line(line()))
+	b.replace(string(text[:min(len(text), b.wide)]))
 }
+
+// replace overwrites the terminal's current line.
+func (b *bar) replace(text string) { fmt.Fprint(b.w, escape.Trusted("\r")+text+ansi("K")) }
 
 // tick shows how far one run has got.
 func (b *bar) tick(now, end time.Duration, ops int) {
@@ -227,6 +231,6 @@ func (b *bar) tick(now, end time.Duration, ops int) {
 
 func (b *bar) clear() {
 	if b != nil && b.on {
-		fmt.Fprint(b.w, "\r\x1b[K")
+		b.replace("")
 	}
 }

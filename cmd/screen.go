@@ -8,6 +8,7 @@ import (
 	"golang.org/x/term"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
 )
 
 // A screen is what text is laid out for.
@@ -34,14 +35,18 @@ func (s screen) paint(v history.Verdict, text string) string {
 		return text
 	}
 	code := map[history.Verdict]string{history.Pass: "32", history.Fail: "1;31", history.Undetermined: "33", history.NotJudged: "2"}[v]
-	return "\x1b[" + code + "m" + text + "\x1b[0m"
+	return ansi(code+"m") + text + ansi("0m")
 }
+
+// ansi returns a control sequence of our own, which an escape.Writer lets through.
+func ansi(code string) string { return escape.Trusted("\x1b") + "[" + code }
 
 // wrap breaks text into lines of at most width columns, at spaces where there are any.
 func wrap(text string, width int) []string {
 	var lines []string
 	line, used := "", 0
 	for _, word := range strings.Fields(text) {
+		word = escape.Line(word) // before it is measured
 		n := utf8.RuneCountInString(word)
 		if used > 0 && used+1+n > width {
 			lines, line, used = append(lines, line), "", 0

@@ -133,7 +133,7 @@ func listening(err error) error {
 // begin does a command of this program in a process of its own: so its memory is given back, and it ends alone if it
 // breaks. It is interrupted when ctx ends, and then has some time to judge what it has.
 func begin(ctx context.Context, args []string, out io.Writer) error {
-	self, err := os.Executable()
+	self, err := executable()
 	if err != nil {
 		return err
 	}

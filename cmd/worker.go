@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
 	"faultlab/labs"
 	"faultlab/labs/campaign"
 	"faultlab/nemesis"
@@ -142,12 +143,18 @@ func (a *app) repeatable(lab labs.Lab, f runFlags, sum *labs.Sum) {
 	}
 }
 
-// whyBroke says why a promise broke, and cites the operations: what stands above a regression.
+// whyBroke says why a promise broke, and cites the operations: what stands above a regression. The lines are
+// escaped, because YAML forbids control characters even in comments.
 func whyBroke(run *labs.Run, lab labs.Lab, id string) []string {
+	lines := []string{run.Reason}
 	for _, j := range run.Judged {
 		if j.Verdict == history.Fail && (id == "" || j.ID == id) {
-			return append([]string{j.ID + " " + j.Name + ": " + j.Reason}, run.Cited(lab.System, j.Result, 5)...)
+			lines = append([]string{j.ID + " " + j.Name + ": " + j.Reason}, run.Cited(lab.System, j.Result, 5)...)
+			break
 		}
 	}
-	return []string{run.Reason}
+	for i, line := range lines {
+		lines[i] = escape.Text(line)
+	}
+	return lines
 }
