@@ -53,6 +53,9 @@ type Broken struct {
 	Node ID
 	At   time.Duration
 	What string // "panic: index out of range [3] with length 3 (queue.go:41)"
+
+	// Starved is true if the node missed its init deadline because the machine was too busy. That is not the node's failure.
+	Starved bool
 }
 
 func (b *Broken) Error() string {
