@@ -39,12 +39,15 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 		if _, why := doable(plan, cluster); len(why) > 0 {
 			return nil, nil, &Unsupported{strings.Join(why, "; ")}
 		}
-		return plan, nil, nil
+		return plan, plan.Ignored(g, nil), nil
+	}
+	if o.named() {
+		return named(lab, o, g, cluster)
 	}
 	if len(o.Vary) > 0 {
 		return varied(lab, o, g, cluster)
 	}
-	specs, named := o.Nemesis, false
+	specs := o.Nemesis
 	var unasked []string
 	switch strings.Join(specs, ",") {
 	case "none":
@@ -63,8 +66,6 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 		}
 	case "swarm":
 		specs, unasked = o.asked(nemesis.Swarm(generator(o.Seed, "swarm"), lab.Faults))
-	default:
-		named = true
 	}
 	for _, spec := range specs {
 		if _, _, err := nemesis.Parse(spec); err != nil {
@@ -73,23 +74,51 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 	}
 	s, skipped = nemesis.Draw(generator(o.Seed, "nemesis"), g, specs, lab.faulty(o), cluster)
 	s, why := doable(s, cluster)
-	skipped = append(append(unasked, skipped...), why...)
-	if named && len(skipped) > 0 {
-		return nil, nil, &Unsupported{strings.Join(skipped, "; ")}
-	}
-	return s, skipped, nil
+	return s, slices.Concat(unasked, skipped, why), nil
 }
 
-// varied draws the faults of another seed and changes them.
+// named reports whether Options.Nemesis lists faults, and is not one of the words that stand for a list.
+func (o Options) named() bool {
+	return !slices.Contains([]string{"none", stepped, "all", "swarm"}, strings.Join(o.Nemesis, ","))
+}
+
+// named draws the faults that the user listed, with exactly their options. It returns an error if one of them cannot be
+// injected as it was specified.
+func named(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, ignored []string, err error) {
+	for _, spec := range o.Nemesis {
+		if _, _, err := nemesis.Parse(spec); err != nil {
+			return nil, nil, &Invalid{err}
+		}
+	}
+	seeds := append(slices.Clone(o.Vary), o.Seed)
+	s, skipped, err := nemesis.DrawExact(generator(seeds[0], "nemesis"), g, o.Nemesis, lab.faulty(o), cluster)
+	if err != nil && lab.faulty(o) < o.Time { // like a plan, the faults may use all of the time
+		s, skipped, err = nemesis.DrawExact(generator(seeds[0], "nemesis"), g, o.Nemesis, o.Time, cluster)
+	}
+	_, why := doable(s, cluster)
+	if skipped = append(skipped, why...); len(skipped) > 0 {
+		return nil, nil, &Unsupported{strings.Join(skipped, "; ")}
+	}
+	if err != nil {
+		return nil, nil, &Invalid{err}
+	}
+	o.Plan = s
+	for _, seed := range seeds[1:] {
+		s = nemesis.VaryExact(generator(seed, "vary"), g, o.Nemesis, lab.faulty(o), cluster, s)
+	}
+	return s, s.Ignored(g, o.Nemesis), nil
+}
+
+// varied draws the lab's own faults for another seed and changes them.
 func varied(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
 	seeds := append(slices.Clone(o.Vary), o.Seed)
 	o.Seed, o.Vary = seeds[0], nil
 	if s, skipped, err = schedule(lab, o, g, cluster); err != nil {
 		return nil, nil, err
 	}
-	specs := o.Nemesis
-	if len(specs) == 1 && slices.Contains([]string{"all", "swarm", stepped}, specs[0]) {
-		specs, _ = o.asked(lab.Faults)
+	specs, _ := o.asked(lab.Faults)
+	if o.Nemesis[0] == "none" {
+		specs = nil
 	}
 	for _, seed := range seeds[1:] {
 		s = nemesis.Vary(generator(seed, "vary"), g, specs, lab.faulty(o), cluster, s)

@@ -116,7 +116,7 @@ func (h *Helm) Strike(f nemesis.Fault) error {
 		return errors.New("a fault by hand strikes now, and waits for no step")
 	}
 	f.At = h.Now()
-	if f.For <= 0 || f.For > h.limit-f.At {
+	if f.For <= 0 {
 		f.For = h.limit - f.At
 	}
 	g := h.ground

@@ -31,18 +31,22 @@ func (lab Lab) faulty(o Options) time.Duration {
 	if !lab.bounded(o) {
 		return o.Time
 	}
-	long := max(o.Time-lastPart, o.Time*3/5)
+	return max(o.Time-lastPart, o.Time*3/5, o.lastHeal())
+}
+
+// lastHeal returns when the last fault of the plan ends, counted from the start of the safety phase.
+func (o Options) lastHeal() (end time.Duration) {
 	for _, f := range o.Plan {
-		long = max(long, min(f.At+f.For, o.Time))
+		end = max(end, min(f.At+f.For, o.Time))
 	}
-	return long
+	return end
 }
 
 // warmUp returns the length of the phase before the first fault.
 func (lab Lab) warmUp() time.Duration { return cmp.Or(lab.Defaults.WarmUp, 5*time.Second) }
 
-// phases plans a run whose cluster took so long to start. A slow start takes nothing from recovery while the phase with
-// faults has something to give.
+// phases plans a run whose cluster took spent to start. In a bounded run, a slow start first uses up the spare time, then
+// the time after the last fault, then half of the recovery phase, and only then the time of faults.
 func (lab Lab) phases(o Options, spent time.Duration) (p phases) {
 	p.warm = lab.warmUp()
 	p.safety = p.warm + lab.faulty(o)
@@ -54,7 +58,8 @@ func (lab Lab) phases(o Options, spent time.Duration) (p phases) {
 		p.rest = min(p.rest, p.end-lastReads-p.safety)
 		p.end = max(p.end-spent, lastReads)
 		p.calm = p.end - lastReads
-		p.safety = min(p.safety, max(p.warm, p.calm-p.rest), p.calm)
+		needed := min(p.warm+o.lastHeal(), p.calm-p.rest/2)
+		p.safety = min(p.safety, max(p.warm, p.calm-p.rest, needed), p.calm)
 	}
 	return p
 }

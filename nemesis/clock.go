@@ -47,6 +47,17 @@ var clock = Kind{
 		}},
 		optionEvery,
 	},
+	implies: func(set settings) (string, bool) {
+		switch {
+		case set.has("drift"):
+			return "drift", false
+		case set.has(optionEvery.Name):
+			return "strobe", false
+		case set.has("offset"):
+			return "jump", false
+		}
+		return "", false
+	},
 	Inject: skewed,
 }.with(form{"jump", jump}, form{"drift", drift}, form{"strobe", strobe})
 

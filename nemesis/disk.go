@@ -52,6 +52,12 @@ var disk = Kind{
 		}
 		return err == nil && d > 0
 	}}},
+	implies: func(set settings) (string, bool) {
+		if set.has("delay") {
+			return "slow", true
+		}
+		return "", false
+	},
 	Inject: func(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
 		if f.Damage.Form.Stored() {
 			return fell(ctx, t, f, func(ids []nodes.ID) error { return spoil(ctx, t, *f.Damage, ids) })

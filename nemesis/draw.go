@@ -25,17 +25,22 @@ const (
 //
 // A spec that this cluster cannot suffer, or this ground has no place for, is not drawn but skipped: a sentence for each
 // says which and why. A caller for whom it was named explicitly makes that an error.
+//
+// The option for= is a preference here, as in the list of a lab: a fault is shortened if the phase is too short, or if it
+// leaves no group a majority. DrawExact keeps every option.
 func Draw(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
-	seed := seedOf(r)
-	specs, skipped = able(g, specs, cluster, seed)
+	d := deck{seed: seedOf(r), g: g, cluster: cluster}
+	specs, skipped = d.able(specs)
 	if len(specs) == 0 || over <= 0 {
 		return nil, skipped
 	}
-	d := deck{g: g}
-	for _, spec := range specs {
-		k, form, _ := Parse(spec)
-		d.sources = append(d.sources, &source{kind: k, form: form, faults: seed.stream("faults of " + spec), turns: seed.stream("turns of " + spec)})
-	}
+	return d.draw(specs, over).anonymous(), skipped
+}
+
+// draw deals faults of the specs over a phase.
+func (d *deck) draw(specs []string, over time.Duration) (s Schedule) {
+	seed := d.seed
+	d.sources = sources(seed, specs)
 	at, spans := rhythm(seed.stream("rhythm"), over)
 	paired := pairs(seed.stream("pairs"), len(spans), len(specs))
 	shape := seed.stream("shape")
@@ -57,7 +62,16 @@ func Draw(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster an
 		at += span
 	}
 	slices.SortStableFunc(s, func(a, b Fault) int { return int(a.At - b.At) })
-	return s.borne(g), skipped
+	return s.borne(d.g)
+}
+
+// sources returns a source for each of the specs, which must be valid.
+func sources(seed seed, specs []string) (all []*source) {
+	for _, spec := range specs {
+		k, form, _ := Parse(spec)
+		all = append(all, &source{spec: spec, kind: k, form: form, faults: seed.stream("faults of " + spec), turns: seed.stream("turns of " + spec)})
+	}
+	return all
 }
 
 // Swarm returns a random subset of specs that is not empty (if they are not), each with how hard it is to strike: in a
@@ -74,33 +88,47 @@ func Swarm(r *rand.Rand, specs []string) []string {
 	return chosen
 }
 
-// able parts the specs, each but once, in those that can be drawn and, in sentences, those that cannot.
-func able(g Ground, specs []string, cluster any, seed seed) (can, cannot []string) {
+// able splits the specs, without duplicates, into those that can be drawn and sentences about those that cannot.
+func (d *deck) able(specs []string) (can, cannot []string) {
 	for i, spec := range specs {
+		if slices.Contains(specs[:i], spec) {
+			continue
+		}
 		k, form, err := Parse(spec)
-		switch {
-		case slices.Contains(specs[:i], spec):
-		case err != nil:
+		if err != nil {
 			cannot = append(cannot, err.Error())
-		default:
-			f := k.Draw(seed.stream("trial"), g, form)
-			switch {
-			case k.refuses(cluster, f) != "":
-				cannot = append(cannot, spec+": "+k.refuses(cluster, f))
-			case k.Lacks != nil && k.Lacks(g) != "":
-				cannot = append(cannot, spec+": "+k.Lacks(g))
-			case k.Open && f.Kind == "":
-				cannot = append(cannot, fmt.Sprintf("%s: there is no such operation: use one of [%s]", spec, strings.Join(g.operations(k.Name), ", ")))
-			case f.Kind == "":
-				cannot = append(cannot, spec+": this topology has no place for it")
-			case form != "" && !g.within(f):
-				cannot = append(cannot, spec+": it takes more from a consensus group than that tolerates, which is allowed by --beyond alone")
-			default:
-				can = append(can, spec)
-			}
+			continue
+		}
+		trial := d.seed.stream("trial")
+		why := d.obstacle(k, form, k.Draw(trial, d.g, form))
+		for n := 0; d.exact && why != "" && n < exactTries; n++ { // one unlucky sample must not refuse a command line
+			why = d.obstacle(k, form, k.Draw(trial, d.g, form))
+		}
+		if why == "" {
+			can = append(can, spec)
+		} else {
+			cannot = append(cannot, spec+": "+why)
 		}
 	}
 	return can, cannot
+}
+
+// obstacle returns why f, a sample of a kind and form, cannot be injected; "" if it can.
+func (d *deck) obstacle(k Kind, form string, f Fault) string {
+	g := d.g
+	switch {
+	case k.refuses(d.cluster, f) != "":
+		return k.refuses(d.cluster, f)
+	case k.Lacks != nil && k.Lacks(g) != "":
+		return k.Lacks(g)
+	case k.Open && f.Kind == "":
+		return fmt.Sprintf("there is no such operation: use one of [%s]", strings.Join(g.operations(k.Name), ", "))
+	case f.Kind == "":
+		return "this topology has no place for it"
+	case (form != "" || d.exact) && !g.within(f):
+		return "it takes more from a consensus group than that tolerates, which is allowed by --beyond alone"
+	}
+	return ""
 }
 
 // rhythm cuts the phase in spans. Each begins with a fault and ends in calm.
@@ -144,7 +172,10 @@ func pairs(r *rand.Rand, spans, specs int) []bool {
 
 // A deck deals faults: each source once in every round, in an order drawn for each round.
 type deck struct {
+	seed    seed
 	g       Ground
+	cluster any
+	exact   bool // for= is kept, also for a fault that leaves no group a majority
 	sources []*source
 	round   []*source
 	last    *source
@@ -153,6 +184,7 @@ type deck struct {
 
 // A source is one spec with the generators that are its own.
 type source struct {
+	spec   string
 	kind   Kind
 	form   string
 	faults *rand.Rand
@@ -166,7 +198,17 @@ func (s *source) fault(g Ground) Fault {
 	if form == "" && !s.dealt {
 		form = g.First[s.kind.Name]
 	}
-	return s.kind.Draw(s.faults, g, form)
+	f := s.kind.Draw(s.faults, g, form)
+	f.from = s
+	return f
+}
+
+// anonymous removes the sources from the faults of s, and returns s.
+func (s Schedule) anonymous() Schedule {
+	for i := range s {
+		s[i].from = nil
+	}
+	return s
 }
 
 // next returns whose turn it is; the same twice in a row only if there is no other.
@@ -219,11 +261,15 @@ func (d *deck) lay(r *rand.Rand, e episode, at, harm time.Duration) []Fault {
 		return (harm * time.Duration(hundredths) / 100).Truncate(time.Microsecond)
 	}
 	done := func(f Fault, from, to int) Fault {
+		asked := f.For
 		if f.For == 0 || f.For > part(100)-part(from) {
 			f.For = part(to) - part(from)
 		}
 		f.At = at + part(from)
-		return d.brief(r, f)
+		if brief := d.brief(r, f); !d.exact || asked == 0 {
+			return brief
+		}
+		return f
 	}
 	takes := func(f Fault) time.Duration { return max(f.For, d.g.takes(f)) }
 	switch {
@@ -262,7 +308,7 @@ func (d *deck) deal(at time.Duration, other Fault) (f Fault, ok bool) {
 		for range tries {
 			f = from.fault(d.g)
 			f.At = at
-			if !d.g.within(f) || !owing.allow(d.g, f) {
+			if from.kind.refuses(d.cluster, f) != "" || !d.g.within(f) || !owing.allow(d.g, f) {
 				continue
 			}
 			// What f itself takes must be bearable together with what is owed and with other.

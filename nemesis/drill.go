@@ -68,6 +68,7 @@ type drill struct {
 	specs   []string
 	cluster any
 	over    time.Duration
+	exact   []*source // the specs again, if their options must be kept
 }
 
 // may says whether a fault is one of the specs, and can be done here.

@@ -44,10 +44,16 @@ func Parse(spec string) (Kind, string, error) {
 				return Kind{}, "", fmt.Errorf("%s has no form %q: use one of %s", name, form, strings.Join(k.accepted(), ", "))
 			}
 		}
-		var err error
-		if k, err = k.optioned(words); err != nil {
+		set, err := k.settings(words)
+		if err != nil {
 			return Kind{}, "", err
 		}
+		if k.implies != nil && form != "" {
+			if implied, only := k.implies(set); only && form != implied {
+				return Kind{}, "", fmt.Errorf("%s: these options apply only to %s:%s", spec, name, implied)
+			}
+		}
+		k = k.optioned(set)
 	}
 	return k, form, nil
 }

@@ -33,6 +33,8 @@ type Fault struct {
 	Bin      string         `json:"bin,omitempty"`       // upgrade: the path of the other build; "" for the same again
 
 	Step *Step `json:"step,omitempty"` // it waits for this from At on, and lasts from then
+
+	from *source // the spec that it came from; nil once its schedule has been drawn
 }
 
 // A Schedule is faults in the order of At.
@@ -118,6 +120,11 @@ type Kind struct {
 	// Inject does f and returns what undoes it, and what it really did: the window, as yet without its times.
 	// Healing twice is the same as once.
 	Inject func(ctx context.Context, t Target, f Fault) (heal func(context.Context) error, w Strike, err error)
+
+	// implies returns the form that these options select if the spec names no form; "" for any form. If only is true,
+	// the options apply to no other form. It is nil if options never select a form.
+	implies func(set settings) (form string, only bool)
+	set     settings // the options of the spec that Parse read
 }
 
 // A Loss is what a fault takes from a consensus group, by the members that it hits.

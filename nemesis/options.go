@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -25,10 +26,22 @@ const (
 	takesPercent  = "a percentage, 1 to 1000"
 )
 
+// Limits of the durations in a fault. They keep sums of times far from overflow.
+const (
+	maxDuration = 365 * 24 * time.Hour
+	maxOffset   = 100 * maxDuration // of a clock, in either direction
+)
+
+// Names of the options that other code refers to.
+const (
+	nameFor  = "for"
+	nameHard = "hard"
+)
+
 // common are the options of all kinds.
 var common = []Option{
-	{"for", takesDuration, durationOf(func(f *Fault) *time.Duration { return &f.For })},
-	{"hard", takesPercent, func(f *Fault, text string) bool {
+	{nameFor, takesDuration, durationOf(func(f *Fault) *time.Duration { return &f.For })},
+	{nameHard, takesPercent, func(f *Fault, text string) bool {
 		n, ok := number(text, 1, 1000)
 		if ok {
 			f.harden(n)
@@ -41,19 +54,28 @@ var common = []Option{
 func Common() []Option { return common }
 
 var (
-	optionDelay = Option{"delay", takesDuration, durationOf(func(f *Fault) *time.Duration { return &f.quality().Delay })}
-	optionEvery = Option{"every", takesDuration, func(f *Fault, text string) bool {
+	optionDelay = Option{"delay", takesDuration, func(f *Fault, text string) bool {
+		d, err := time.ParseDuration(text)
+		q := f.quality()
+		q.Delay, q.Jitter = d, 0 // the random jitter belongs to the random delay
+		return err == nil && d > 0
+	}}
+	optionEvery = Option{"every", "a duration of 10ms or more", func(f *Fault, text string) bool {
 		d, err := time.ParseDuration(text)
 		f.Every = d
 		return err == nil && d >= leastEvery
 	}}
-	// What was drawn of jitter goes: the spread is in its place.
+	// The spread replaces the random jitter.
 	optionSpread = Option{"spread", "how the delay, then a mean, is spread: uniform, normal, exponential or pareto", func(f *Fault, text string) bool {
 		q := f.quality()
 		q.Spread, q.Jitter = nodes.Spread(text), 0
 		return slices.Contains(nodes.Spreads, q.Spread)
 	}}
-	optionJitter = Option{"jitter", takesDuration, durationOf(func(f *Fault) *time.Duration { return &f.quality().Jitter })}
+	optionJitter = Option{"jitter", "a duration, as 20ms, or 0", func(f *Fault, text string) bool {
+		d, err := time.ParseDuration(text)
+		f.quality().Jitter = d
+		return err == nil && d >= 0
+	}}
 )
 
 // perMille is an option of links: a share of the messages.
@@ -112,46 +134,102 @@ func (f *Fault) harden(percent int) {
 	f.DriftPPM = max(part(f.DriftPPM, fastest/10), slowest/10)
 }
 
-// optioned is the kind with options, each "name=value", that change what it draws.
-func (k Kind) optioned(words []string) (Kind, error) {
-	type setting struct {
-		o    Option
-		text string
+// checkLimits returns an error if a duration of f is above its limit.
+func (f Fault) checkLimits() error {
+	all := []time.Duration{f.For, f.Every, f.Wait}
+	if f.Quality != nil {
+		all = append(all, f.Quality.Delay, f.Quality.Jitter)
 	}
-	var set []setting
-	all := append(k.Options[:len(k.Options):len(k.Options)], common...)
+	if f.Damage != nil {
+		all = append(all, f.Damage.Delay)
+	}
+	if f.Step != nil {
+		all = append(all, f.Step.After, f.Step.Within)
+	}
+	if d := slices.Max(all); d > maxDuration {
+		return fmt.Errorf("%s is above the limit of %dh (one year)", d, maxDuration/time.Hour)
+	}
+	if f.Offset > maxOffset || f.Offset < -maxOffset {
+		return fmt.Errorf("the offset is above the limit of %dh (100 years)", maxOffset/time.Hour)
+	}
+	return nil
+}
+
+// A setting is an option with its value.
+type setting struct {
+	Option
+	text string
+}
+
+// settings are the options of one spec, in the order in which they are applied.
+type settings []setting
+
+func (s settings) has(name string) bool {
+	return slices.ContainsFunc(s, func(x setting) bool { return x.Name == name })
+}
+
+// absolute returns the settings that give a value: all except hard, which scales a random one.
+func (s settings) absolute() settings {
+	return only(s, func(x setting) bool { return x.Name != nameHard })
+}
+
+// apply returns f with the settings.
+func (s settings) apply(f Fault) Fault {
+	for _, x := range s {
+		x.Set(&f, x.text)
+	}
+	return f
+}
+
+// settings parses the options of a spec, each "name=value". The result does not depend on their order: hard comes first,
+// so that it scales random values only, and jitter comes last, because delay and spread remove the random jitter.
+func (k Kind) settings(words []string) (settings, error) {
+	var set settings
+	all := slices.Concat(k.Options, common)
+	var known []string
+	for _, o := range all {
+		known = append(known, o.Name)
+	}
 	for _, word := range words {
 		name, text, is := strings.Cut(word, "=")
-		var o Option
-		var known []string
-		for _, x := range all {
-			known = append(known, x.Name)
-			if x.Name == name {
-				o = x
-			}
-		}
+		i := slices.Index(known, name)
+		trial := Fault{Damage: &nodes.Damage{Form: nodes.SlowFsync}}
 		switch {
 		case !is:
-			return k, fmt.Errorf("%s:%s: after its form a fault takes options, as for=4s: there are %s", k.Name, word, strings.Join(known, ", "))
-		case o.Set == nil:
-			return k, fmt.Errorf("%s has no option %q: use one of %s", k.Name, name, strings.Join(known, ", "))
-		case !o.Set(&Fault{}, text):
-			return k, fmt.Errorf("%s:%s: %s takes %s", k.Name, word, name, o.Takes)
+			return nil, fmt.Errorf("%s:%s: after its form a fault takes options, as for=4s: there are %s", k.Name, word, strings.Join(known, ", "))
+		case i < 0:
+			return nil, fmt.Errorf("%s has no option %q: use one of %s", k.Name, name, strings.Join(known, ", "))
+		case !all[i].Set(&trial, text):
+			return nil, fmt.Errorf("%s:%s: %s takes %s", k.Name, word, name, all[i].Takes)
+		case slices.ContainsFunc(set.absolute(), func(x setting) bool { return x.Name == name && x.text != text }):
+			return nil, fmt.Errorf("%s:%s: %s is given twice; for two different faults, list %s twice", k.Name, word, name, k.Name)
 		}
-		set = append(set, setting{o, text})
+		if err := trial.checkLimits(); err != nil {
+			return nil, fmt.Errorf("%s:%s: %w", k.Name, word, err)
+		}
+		set = append(set, setting{all[i], text})
 	}
+	rank := map[string]int{nameHard: -1, optionJitter.Name: 1}
+	slices.SortStableFunc(set, func(a, b setting) int { return rank[a.Name] - rank[b.Name] })
+	return set, nil
+}
+
+// optioned returns the kind with a Draw that applies the settings.
+func (k Kind) optioned(set settings) Kind {
 	if len(set) == 0 {
-		return k, nil
+		return k
 	}
-	draw := k.Draw
+	draw, implied := k.Draw, ""
+	if k.implies != nil {
+		implied, _ = k.implies(set)
+	}
+	k.set = set
 	k.Draw = func(r *rand.Rand, g Ground, form string) Fault {
-		f := draw(r, g, form)
-		if f.Kind != "" {
-			for _, s := range set {
-				s.o.Set(&f, s.text)
-			}
+		f := draw(r, g, cmp.Or(form, implied))
+		if f.Kind == "" {
+			return f
 		}
-		return f
+		return set.apply(f)
 	}
-	return k, nil
+	return k
 }

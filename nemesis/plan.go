@@ -222,7 +222,11 @@ func (f Fault) validate(g Ground, over time.Duration) error {
 		return fmt.Errorf("it comes every %s: use %s or more", f.Every, leastEvery)
 	}
 	if f.At > over || f.For > over-f.At {
-		return fmt.Errorf("it lasts %s from %s on, which is beyond the %s of the safety phase", rounded(f.For), rounded(f.At), over)
+		return fmt.Errorf("it lasts %s from %s on, which is beyond the %s of the safety phase: shorten it, or raise --time",
+			rounded(f.For), rounded(f.At), over)
+	}
+	if err := f.checkLimits(); err != nil {
+		return err
 	}
 	if roles := slices.Concat(g.Roles, g.Moments); f.Role != "" && !slices.Contains(roles, f.Role) {
 		return fmt.Errorf("there is no role %q: use one of [%s]", f.Role, strings.Join(roles, ", "))

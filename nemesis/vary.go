@@ -13,17 +13,38 @@ import (
 // was. What is new is of the specs and such as this cluster can suffer, and takes no more from a group than that tolerates.
 func Vary(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any, s Schedule) Schedule {
 	d := drill{seed: seedOf(r), g: g, specs: specs, cluster: cluster, over: over}
+	return d.vary(s)
+}
+
+// VaryExact is like Vary for a schedule from DrawExact. Every fault keeps the options of its spec, and every spec with
+// options keeps a fault.
+func VaryExact(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any, s Schedule) Schedule {
+	d := drill{seed: seedOf(r), g: g, specs: specs, cluster: cluster, over: over}
+	d.exact = sources(d.seed, only(specs, func(spec string) bool { _, _, err := Parse(spec); return err == nil }))
+	return d.vary(s)
+}
+
+func (d *drill) vary(s Schedule) Schedule {
 	d.r = d.seed.stream("vary")
 	changes := []func(Schedule) Schedule{d.otherStep, d.otherStep, d.otherTime, d.without, d.repeated, d.further, d.further}
 	for range within(d.r, 1, 3) {
 		for range tries { // not every change can be made to every schedule
-			if next := changes[d.r.IntN(len(changes))](s); next != nil {
+			if next := changes[d.r.IntN(len(changes))](s); next != nil && d.keepsOptions(next) {
 				s = next
 				break
 			}
 		}
 	}
 	return s
+}
+
+// keepsOptions reports whether s has a fault for each exact spec with options, and is still valid with these options.
+func (d *drill) keepsOptions(s Schedule) bool {
+	optioned := only(d.exact, (*source).optioned)
+	if slices.ContainsFunc(optioned, func(x *source) bool { return !slices.ContainsFunc(s, x.describes) }) {
+		return false
+	}
+	return len(optioned) == 0 || s.Validate(d.g, d.over) == nil
 }
 
 // place is that of a fault for which keep holds, -1 if keep holds for no fault.
@@ -72,7 +93,10 @@ func (d *drill) otherTime(s Schedule) Schedule {
 	}
 	f := s[i]
 	f.At = max(0, f.At+uniform(d.r, -2*time.Second, 2*time.Second))
-	f.For = max(time.Millisecond, f.For*time.Duration(within(d.r, 50, 150))/100).Truncate(time.Microsecond)
+	percent := time.Duration(within(d.r, 50, 150))
+	if !slices.ContainsFunc(d.exact, func(x *source) bool { return x.kind.set.has(nameFor) && x.describes(f) }) {
+		f.For = max(time.Millisecond, f.For*percent/100).Truncate(time.Microsecond)
+	}
 	return d.fitted(slices.Delete(slices.Clone(s), i, i+1), f)
 }
 
@@ -103,6 +127,9 @@ func (d *drill) further(s Schedule) Schedule {
 	next := s
 	for _, f := range act {
 		f.At += at
+		if i := slices.IndexFunc(d.exact, func(x *source) bool { return x.names(f) }); i >= 0 {
+			f = d.exact[i].kind.set.apply(f)
+		}
 		if more := d.fitted(next, f); more != nil {
 			next = more
 		}

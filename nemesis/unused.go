@@ -1,0 +1,71 @@
+package nemesis
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// Ignored returns a sentence for each thing that a user wrote and that has no effect in s: a spec without a fault, an
+// option that does not change its kind, and a field that the kind of its fault does not use. specs are those that s was
+// drawn from; nil for a plan.
+func (s Schedule) Ignored(g Ground, specs []string) (notes []string) {
+	for i, spec := range specs {
+		if _, _, err := Parse(spec); err != nil || slices.Contains(specs[:i], spec) {
+			continue
+		}
+		x := sources(seed{}, specs[i:i+1])[0]
+		if !slices.ContainsFunc(s, x.names) {
+			notes = append(notes, spec+": this seed's schedule has no room for it; raise --time, or run more seeds")
+		}
+		if x.kind.set.has(nameHard) && !x.hardens(g) {
+			notes = append(notes, spec+": hard has no effect, because it scales only random shares, delays and clock errors")
+		}
+		if x.kind.Name == restartAll.Name && x.kind.set.has(nameFor) {
+			notes = append(notes, fmt.Sprintf("%s: each node is down for only %s; use kill:all to keep nodes down", spec, restartPause))
+		}
+	}
+	for i, f := range s {
+		if unused := f.unusedFields(); len(unused) > 0 {
+			notes = append(notes, fmt.Sprintf("fault %d: %s does not use %s", i+1, f.Kind, strings.Join(unused, ", ")))
+		}
+	}
+	return notes
+}
+
+// hardens reports whether the option hard can change the faults of a spec.
+func (s *source) hardens(g Ground) bool {
+	for range exactTries {
+		f := s.kind.Draw(s.faults, g, s.form)
+		softer := f
+		softer.harden(1)
+		if !reflect.DeepEqual(f, s.kind.set.absolute().apply(softer)) {
+			return true
+		}
+	}
+	return false
+}
+
+// unusedFields returns the names of the fields that are set in f and that its kind ignores.
+func (f Fault) unusedFields() (names []string) {
+	k, _ := Find(f.Kind)
+	onLinks, onClocks := k.Links != nil, f.Kind == clock.Name
+	for _, field := range []struct {
+		name      string
+		set, used bool
+	}{
+		{"links", len(f.Links) > 0, onLinks},
+		{"quality", f.Quality != nil, onLinks},
+		{"every", f.Every != 0, onLinks || onClocks},
+		{"offset", f.Offset != 0, onClocks},
+		{"drift_ppm", f.DriftPPM != 0, onClocks},
+		{"damage", f.Damage != nil, f.Kind == disk.Name},
+		{"bin", f.Bin != "", f.Kind == upgrade.Name},
+	} {
+		if field.set && !field.used {
+			names = append(names, field.name)
+		}
+	}
+	return names
+}
