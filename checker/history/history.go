@@ -87,6 +87,9 @@ type Window struct {
 	// Undone is when a group was known to have the members again that it had before this change of them; 0: at End. Until then the
 	// change may be felt, also one that nobody was told of as done, for which Took is false.
 	Undone time.Duration `json:"undone_ns,omitempty"`
+
+	// FsyncDelay is the time that a slow disk added to every fsync. It is 0 for other faults, and in runs that did not record it.
+	FsyncDelay time.Duration `json:"fsync_delay_ns,omitempty"`
 }
 
 // Felt returns the window with the time in which a change of members may be felt, after it was over or given up.
