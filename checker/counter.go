@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"fmt"
 	"math"
 	"sort"
 	"time"
@@ -28,44 +27,64 @@ type Counter struct {
 
 // Check judges every read that is OK.
 func (c Counter) Check(h *history.History) history.Result {
+	return c.check(h, amount{n: c.Initial}, func(op *history.Op) (counterStep, bool) {
+		x, ok := c.View(op)
+		if x.Read {
+			return counterStep{reads: true, value: amount{n: x.Value}}, ok
+		}
+		return counterStep{adds: true, delta: amount{n: x.Add}}, ok
+	})
+}
+
+// A counterStep is a CounterOp with exact numbers. A step that adds and reads returns the value after its own change.
+type counterStep struct {
+	adds, reads  bool
+	delta, value amount
+}
+
+// check is Check with initial and view in place of c.Initial and c.View.
+func (c Counter) check(h *history.History, initial amount, view func(*history.Op) (counterStep, bool)) history.Result {
 	var called, done sums // of changes that did not fail, by call; of those that are OK, by return
 	var reads []*history.Op
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		x, ok := c.View(op)
-		switch {
-		case !ok || op.Outcome == history.Failed:
-		case x.Read:
+		x, ok := view(op)
+		if !ok || op.Outcome == history.Failed {
+			continue
+		}
+		if x.reads && op.Outcome == history.OK {
+			reads = append(reads, op)
+		}
+		if x.adds {
+			called.add(op.Call, x.delta)
 			if op.Outcome == history.OK {
-				reads = append(reads, op)
-			}
-		default:
-			called.add(op.Call, x.Add)
-			if op.Outcome == history.OK {
-				done.add(op.Return, x.Add)
+				done.add(op.Return, x.delta)
 			}
 		}
 	}
 	called.sum()
 	done.sum()
-	for _, op := range reads {
-		x, _ := c.View(op)
-		surely := done.before(op.Call)                        // happened before the read
-		perhaps := called.before(op.Return + 1)               // or by its end
-		least := add(add(c.Initial, surely.up), perhaps.down) // what goes down may have, what goes up beyond surely has not
-		most := add(add(c.Initial, surely.down), perhaps.up)
-		wrong := ""
-		if x.Value < least || x.Value > most {
-			wrong = fmt.Sprintf("by what was added then it was from %d to %d", least, most)
-		}
-		if b := c.Bounds; b != nil && (x.Value < b[0] || x.Value > b[1]) {
-			wrong = fmt.Sprintf("it may hold from %d to %d", b[0], b[1])
-		}
-		if wrong != "" {
-			return history.Refuted([]int{op.Index}, "%s read %d, but %s", name(op), x.Value, wrong)
-		}
-	}
 	r := history.Passed("all of %s are possible", plural(len(reads), "read"))
+	for _, op := range reads {
+		x, _ := view(op)
+		definite := done.before(op.Call)         // acknowledged before the read started
+		possible := called.before(op.Return + 1) // invoked before the read returned
+		own := changeBy(op.Call, x.delta)
+		least := initial.plus(definite.up).plus(own.up).plus(possible.down)
+		most := initial.plus(definite.down).plus(own.down).plus(possible.up)
+		if b := c.Bounds; b != nil && !x.value.within(amount{n: b[0]}, amount{n: b[1]}) {
+			return history.Refuted([]int{op.Index}, "%s read %s, but it may hold from %d to %d", name(op), x.value, b[0], b[1])
+		}
+		if x.value.within(least, most) {
+			continue
+		}
+		failure := history.Refuted([]int{op.Index}, "%s read %s, but by what was added then it was from %s to %s",
+			name(op), x.value, least, most)
+		if !x.value.roundsTo(least) && !x.value.roundsTo(most) {
+			return failure
+		}
+		r = roundingDoubt(failure)
+	}
 	if least := or(c.AtLeast, 1); len(reads) < least {
 		r = history.Scarce("only %s; %d are needed", plural(len(reads), "read"), least)
 	}
@@ -89,18 +108,23 @@ type sums struct{ list []change }
 
 type change struct {
 	at       time.Duration
-	up, down int64
+	up, down amount
 }
 
-func (s *sums) add(at time.Duration, by int64) {
-	s.list = append(s.list, change{at, max(by, 0), min(by, 0)})
+func changeBy(at time.Duration, delta amount) change {
+	if delta.sign() < 0 {
+		return change{at: at, down: delta}
+	}
+	return change{at: at, up: delta}
 }
+
+func (s *sums) add(at time.Duration, delta amount) { s.list = append(s.list, changeBy(at, delta)) }
 
 func (s *sums) sum() {
 	sortBy(s.list, func(c change) time.Duration { return c.at })
 	for i := 1; i < len(s.list); i++ {
-		s.list[i].up = add(s.list[i].up, s.list[i-1].up)
-		s.list[i].down = add(s.list[i].down, s.list[i-1].down)
+		s.list[i].up = s.list[i].up.plus(s.list[i-1].up)
+		s.list[i].down = s.list[i].down.plus(s.list[i-1].down)
 	}
 }
 

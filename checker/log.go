@@ -2,7 +2,6 @@ package checker
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -27,6 +26,8 @@ type LogOp[V comparable] struct {
 
 	Group   string      // on whose behalf it polls and commits
 	Commits []Record[V] // offsets up to which all was dealt with; values mean nothing
+
+	assigns, subscribes bool // the client picks its logs itself, or lets the broker move them between its polls
 }
 
 // A Record is a value at a place of a log.
@@ -44,6 +45,7 @@ const (
 	PhantomRead         = "phantom"               // a value polled that nobody sent
 	FutureRead          = "future-read"           // a value polled before its send was called
 	PrecommittedRead    = "precommitted-read"     // a transaction polled what it sent itself, before it was committed
+	CircularRead        = "G1c"                   // a transaction polled a value that depends on its own sends, or on later ones
 	LostWrite           = "lost-write"            // acknowledged, never polled, and something after it was: lost in the middle
 	DuplicateValue      = "duplicate"             // one value at two places
 	CommitAhead         = "commit-ahead"          // committed past a record that had not been delivered to the group
@@ -58,8 +60,8 @@ const (
 	Unseen              = "unseen"                // acknowledged, never polled, and nothing after it was: lost at the end, or the readers are slow
 )
 
-var logAnomalies = [...]string{InconsistentOffsets, AbortedRead, PhantomRead, FutureRead, PrecommittedRead, LostWrite, DuplicateValue,
-	CommitAhead, PollBackIn, PollSkipIn, PollBack, PollSkip, SendBackIn, SendBack, SendSkipIn, RealTimeSend, Unseen}
+var logAnomalies = [...]string{InconsistentOffsets, AbortedRead, PhantomRead, FutureRead, PrecommittedRead, CircularRead, LostWrite,
+	DuplicateValue, CommitAhead, PollBackIn, PollSkipIn, PollBack, PollSkip, SendBackIn, SendBack, SendSkipIn, RealTimeSend, Unseen}
 
 // Log judges partitioned logs as Kafka has them. Values are sent once each. What is unseen leaves the verdict open,
 // since a reader may be slow; everything else that is found, and not allowed, is a failure.
@@ -72,6 +74,8 @@ type Log[V comparable] struct {
 
 	// Unordered leaves out all that is about the order of polls and of sends, for who judges that in another view of the history.
 	Unordered bool
+
+	unobserved bool // the result of some poll is missing, so a value that no poll shows may not be lost
 }
 
 // A logState is a Log at work.
@@ -86,6 +90,8 @@ type logState[V comparable] struct {
 	values map[V]*sent
 	room   []sent      // for more of them
 	proofs map[int]int // of operations of unknown outcome that took effect: position of a poll that shows it
+
+	regrouped bool // a subscriber skipped or went back between two polls, which was taken for a rebalance
 }
 
 // oneLog is one partition.
@@ -120,10 +126,17 @@ type sent struct {
 	at      int   // position of the operation that said so
 	polled  int   // position of its first poll; -1: never
 	settled bool  // the log has it at that place, so that to be told so again says nothing
+	resent  bool  // more than one send may have taken effect
 }
 
 // Check judges all of h.
 func (c Log[V]) Check(h *history.History) history.Result {
+	r, _ := c.check(h)
+	return r
+}
+
+// check is Check, and also returns the final state.
+func (c Log[V]) check(h *history.History) (history.Result, *logState[V]) {
 	s := &logState[V]{Log: c, h: h, counts: map[string]int{}, first: map[string]history.Result{}, logs: map[string]*oneLog[V]{}, values: make(map[V]*sent, len(h.Ops)), proofs: map[int]int{}}
 	ops, nothing := make([]*LogOp[V], len(h.Ops)), new(LogOp[V])
 	for i := range h.Ops {
@@ -150,9 +163,12 @@ func (c Log[V]) Check(h *history.History) history.Result {
 	if !c.Unordered {
 		s.sequences(ops)
 	}
-	s.commits(ops)
+	s.cycles(ops)
+	if !c.unobserved {
+		s.commits(ops)
+	}
 	acked, seen := s.losses(ops)
-	return s.result(acked, seen)
+	return s.result(acked, seen), s
 }
 
 func (s *logState[V]) note(kind string, ops []int, format string, args ...any) {
@@ -188,8 +204,12 @@ func (s *logState[V]) send(i int, r Record[V]) {
 	} else if v.op < 0 || rank(op.Outcome) > rank(s.h.Ops[v.op].Outcome) {
 		v.op, v.log, v.settled = i, r.Log, false
 	}
-	if v.called < 0 && op.Outcome != history.Failed {
+	switch {
+	case op.Outcome == history.Failed:
+	case v.called < 0:
 		v.called = i
+	default:
+		v.resent = true
 	}
 	if op.Outcome == history.OK && r.Offset >= 0 {
 		s.place(i, r, v)
@@ -278,132 +298,6 @@ func (s *logState[V]) landed(i int) bool {
 	return proved || s.h.Ops[i].Outcome == history.OK
 }
 
-// hole finds a place between two that something is known to stand at, or, if the log is dense, any.
-func (s *logState[V]) hole(l *oneLog[V], after, before int64) (offset int64, found bool) {
-	if s.Dense && after+1 < before {
-		return after + 1, true
-	}
-	i, _ := l.find(after + 1)
-	if i < len(l.offsets) && l.offsets[i] < before {
-		return l.offsets[i], true
-	}
-	return 0, false
-}
-
-// sequences looks at what each client polls and sends, one after another, and at sends in real time.
-func (s *logState[V]) sequences(ops []*LogOp[V]) {
-	type who struct{ client, log string }
-	type step struct {
-		offset int64
-		op     int
-	}
-	polls, sends := map[string]map[string]step{}, map[who]*step{} // polls by client, then by log
-	here := map[string]step{}                                     // polls of one operation
-	marks := newWatermarks(s.h)
-	for i := range s.h.Ops {
-		op := &s.h.Ops[i]
-		if len(ops[i].Polls)+len(ops[i].Sends)+len(ops[i].Rebalanced) == 0 && !ops[i].Moved {
-			continue
-		}
-		mine := polls[op.Client]
-		if mine == nil {
-			mine = map[string]step{}
-			polls[op.Client] = mine
-		}
-		if ops[i].Moved && op.Outcome != history.Failed {
-			maps.DeleteFunc(mine, func(log string, _ step) bool { return !slices.Contains(ops[i].Keeps, log) })
-		}
-		for _, log := range ops[i].Rebalanced {
-			delete(mine, log)
-		}
-		clear(here)
-		for k, r := range ops[i].Polls {
-			if rest := ops[i].Polls[k+1:]; len(rest) > 0 && rest[0].Log == r.Log && slices.Contains(ops[i].Rebalanced, r.Log) {
-				continue // of these only the last one counts
-			}
-			last, known := here[r.Log]
-			back, skip := PollBackIn, PollSkipIn
-			if !known {
-				last, known = mine[r.Log]
-				back, skip = PollBack, PollSkip
-			}
-			here[r.Log] = step{r.Offset, i}
-			if !known || slices.Contains(ops[i].Rebalanced, r.Log) {
-				continue
-			}
-			if r.Offset <= last.offset {
-				s.note(back, indices(s.h, last.op, i), "%s polled place %d of %s, after place %d (%s)", name(op), r.Offset, r.Log, last.offset, name(&s.h.Ops[last.op]))
-			} else if at, skipped := s.hole(s.log(r.Log), last.offset, r.Offset); skipped {
-				s.note(skip, indices(s.h, last.op, i), "%s polled place %d of %s straight after place %d (%s), and skipped place %d", name(op), r.Offset, r.Log, last.offset, name(&s.h.Ops[last.op]), at)
-			}
-		}
-		// Who fails goes back to where it was; of an unknown outcome nobody knows where its client goes on.
-		for log, last := range here {
-			switch op.Outcome {
-			case history.OK:
-				mine[log] = last
-			case history.Unknown:
-				delete(mine, log)
-			}
-		}
-		if !s.landed(i) {
-			continue
-		}
-		var last *step // of this client in the log of w
-		var w who
-		for _, r := range ops[i].Sends {
-			offset := s.offset(i, r)
-			if offset < 0 {
-				continue
-			}
-			if last == nil || r.Log != w.log {
-				w = who{op.Client, r.Log}
-				last = sends[w]
-			}
-			known := last != nil
-			if known && offset <= last.offset {
-				kind := SendBack
-				if last.op == i {
-					kind = SendBackIn
-				}
-				s.note(kind, indices(s.h, last.op, i), "%s sent %v to place %d of %s, before what the same client sent earlier, to place %d (%s)",
-					name(op), r.Value, offset, r.Log, last.offset, name(&s.h.Ops[last.op]))
-			} else if high, known := marks.before(r.Log, op.Call); known && high.number >= offset {
-				s.note(RealTimeSend, indices(s.h, high.op, i), "%s sent %v to place %d of %s, before place %d, which %s had been given before",
-					name(op), r.Value, offset, r.Log, high.number, name(&s.h.Ops[high.op]))
-			}
-			if known && last.op == i {
-				if at, skipped := s.hole(s.log(r.Log), last.offset, offset); skipped {
-					s.note(SendSkipIn, indices(s.h, i), "%s sent to place %d of %s straight after place %d, and not to place %d", name(op), offset, r.Log, last.offset, at)
-				}
-			}
-			if !known {
-				last = new(step)
-				sends[w] = last
-			}
-			*last = step{offset, i}
-		}
-		if op.Outcome == history.OK {
-			for _, r := range ops[i].Sends {
-				if offset := s.offset(i, r); offset >= 0 {
-					marks.add(r.Log, mark{offset, i})
-				}
-			}
-		}
-	}
-}
-
-// offset is where a record that was sent stands, as its sender or a reader was told; negative if nobody was told.
-func (s *logState[V]) offset(i int, r Record[V]) int64 {
-	if r.Offset >= 0 {
-		return r.Offset
-	}
-	if v := s.values[r.Value]; v.op == i && v.log == r.Log {
-		return v.offset
-	}
-	return r.Offset
-}
-
 // commits looks for records before a committed place that had not been delivered to the group.
 func (s *logState[V]) commits(ops []*LogOp[V]) {
 	type who struct{ group, log string }
@@ -484,7 +378,7 @@ func (s *logState[V]) losses(ops []*LogOp[V]) (acked, seen int) {
 			if v.op != i {
 				continue
 			}
-			missed := v.polled < 0 && v.offset >= 0 && s.log(v.log).polled > v.offset
+			missed := !s.unobserved && v.polled < 0 && v.offset >= 0 && s.log(v.log).polled > v.offset
 			if proved {
 				if missed {
 					s.note(LostWrite, indices(s.h, i, proof), "%s sent %v to place %d of %s, and took effect, since %s polled what it sent beside it; no operation that succeeded polled it, though place %d was polled",
@@ -502,7 +396,7 @@ func (s *logState[V]) losses(ops []*LogOp[V]) (acked, seen int) {
 			case missed:
 				s.note(LostWrite, indices(s.h, i), "%s sent %v to place %d of %s and was acknowledged; no operation that succeeded polled it, though place %d was polled",
 					name(op), r.Value, v.offset, v.log, s.log(v.log).polled)
-			case known && op.Before(&s.h.Ops[later]):
+			case known && !s.unobserved && op.Before(&s.h.Ops[later]):
 				s.note(LostWrite, indices(s.h, i, later), "%s sent %v to %s and was acknowledged; no operation that succeeded polled it, though what %s sent later was polled",
 					name(op), r.Value, r.Log, name(&s.h.Ops[later]))
 			default:

@@ -2,157 +2,333 @@ package checker
 
 import (
 	"cmp"
+	"fmt"
+	"maps"
+	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/checker/history"
 )
 
-// bankReader reads Jepsen's bank: transfers of one currency, and reads of all accounts. total is what there is at first,
-// in one sum or by account; nil: nobody says.
-type bankReader struct{ total *history.Value }
+// bankReader reads Jepsen's bank workload with exact arithmetic. Its views are transfers and statements.
+type bankReader struct{}
 
-// A moved is a transfer of some money.
-type moved struct{}
-
-// A torn is a read with a balance that is not a number.
-type torn struct{ account, balance string }
-
-func (*bankReader) read(c call) (any, bool) {
-	switch c.f {
-	case "transfer":
-		amount, _ := c.asked.Get("amount").Int()
-		if amount == 0 || named(c.asked.Get("from")) == named(c.asked.Get("to")) {
-			return nil, true
-		}
-		return moved{}, true
-	case "read":
-		if c.answered.Kind != history.Map {
-			return nil, c.answered.Kind == history.Nil
-		}
-		balances, wrong := accounts(c.answered)
-		if wrong != nil {
-			return *wrong, true
-		}
-		return balances, true
-	}
-	return nil, false
+type bankTransfer struct {
+	from, to string
+	amount   amount
 }
 
-// accounts are the balances of a map, in the order of their accounts; wrong is the first that is not a whole number.
-func accounts(all history.Value) (balances []Balance, wrong *torn) {
-	list := all.List()
-	balances = make([]Balance, 0, len(list)/2)
-	for i := 0; i+1 < len(list); i += 2 {
-		n, whole := list[i+1].Int()
-		if !whole {
-			return nil, &torn{named(list[i]), shown(list[i+1])}
-		}
-		balances = append(balances, Balance{Account: named(list[i]), Amount: n})
-	}
-	slices.SortFunc(balances, func(a, b Balance) int { return cmp.Compare(a.Account, b.Account) })
-	return balances, nil
+// A statement is one read of all accounts. An account that it omits has the balance 0.
+type statement struct {
+	accounts []accountBalance // sorted by account
+	total    amount
+	invalid  string // describes an entry that no correct bank returns; "" if there is none
 }
 
-func (r *bankReader) checker(h *history.History) Checker {
-	sums := map[int64]int{}
-	var total int64
-	var open, begun []Balance // as the first read has the accounts, and as they were at first if that is known
-	reads := 0
-	first, last := time.Duration(-1), time.Duration(-1) // the first return of a read, and the last call of one
-	for i := range h.Ops {
-		op := &h.Ops[i]
-		if t, is := op.In.(torn); is && op.Outcome == history.OK {
-			return Func(func(*history.History) history.Result {
-				return history.Refuted([]int{op.Index}, "%s read %s in account %s, which is no balance", name(op), t.balance, t.account)
-			})
-		}
-		balances, is := op.In.([]Balance)
-		if !is || op.Outcome != history.OK {
+type accountBalance struct {
+	account string
+	amount  amount
+}
+
+func (*bankReader) read(c call, p *premises) (any, error) {
+	switch {
+	case c.f == "transfer":
+		return readTransfer(c)
+	case c.f != "read":
+		return nil, errUnknownOperation
+	case !p.observed(c):
+		return nil, nil
+	}
+	if err := p.collection(c, history.Map); err != nil {
+		return nil, err
+	}
+	s, unreadable := statementOf(c.answered)
+	if unreadable != "" {
+		return nil, c.wrong("a number as a balance, not %s", unreadable)
+	}
+	return s, nil
+}
+
+func readTransfer(c call) (any, error) {
+	if c.Outcome == history.Failed {
+		return nil, nil
+	}
+	v, err := operand(c)
+	if err != nil {
+		return nil, err
+	}
+	if c.Outcome == history.OK && repeatsTransfer(v, c.answered) {
+		// The completion may fill in fields that the invocation left open.
+		v = history.Members(slices.Concat(c.answered.List(), v.List())...)
+	} else if err := acknowledged(c); err != nil {
+		return nil, err
+	}
+	from, to := v.Get("from"), v.Get("to")
+	n, ok := amountOf(v.Get("amount"))
+	if !ok || from.Kind == history.Nil || to.Kind == history.Nil {
+		return nil, errUnknownOperation
+	}
+	return bankTransfer{keyName(from), keyName(to), n}, nil
+}
+
+// repeatsTransfer reports whether a completion has some fields of a transfer, and none that contradicts the invocation.
+func repeatsTransfer(invoked, completed history.Value) (repeats bool) {
+	for _, field := range [...]string{"from", "to", "amount"} {
+		a, b := invoked.Get(field), completed.Get(field)
+		if b.Kind == history.Nil {
 			continue
 		}
-		reads++
-		var sum int64
-		for _, b := range balances {
-			sum += b.Amount
+		x, number := amountOf(a)
+		y, also := amountOf(b)
+		sameAmount := field == "amount" && number && also && x.compare(y) == 0
+		if a.Kind != history.Nil && keyName(a) != keyName(b) && !sameAmount {
+			return false
 		}
-		if sums[sum]++; sums[sum] > sums[total] || len(sums) == 1 {
-			total = sum
+		repeats = true
+	}
+	return repeats
+}
+
+// statementOf parses a map of balances. A null or NaN balance is the system's error and makes the statement invalid.
+// Any other balance that is not a number is described in unreadable.
+func statementOf(balances history.Value) (s statement, unreadable string) {
+	list := balances.List()
+	s.accounts = make([]accountBalance, 0, len(list)/2)
+	for i := 0; i+1 < len(list); i += 2 {
+		account, v := keyName(list[i]), list[i+1]
+		n, ok := amountOf(v)
+		if !ok {
+			entry := fmt.Sprintf("%s in account %s", v, account)
+			if f, _ := v.Float(); v.Kind != history.Nil && (v.Kind != history.Float || !math.IsNaN(f)) {
+				return s, entry
+			}
+			s.invalid = entry + ", which is no balance"
 		}
-		if open == nil {
-			open = balances
+		s.accounts, s.total = append(s.accounts, accountBalance{account, n}), s.total.plus(n)
+	}
+	slices.SortFunc(s.accounts, func(a, b accountBalance) int { return cmp.Compare(a.account, b.account) })
+	for i := 1; i < len(s.accounts); i++ {
+		if s.accounts[i].account == s.accounts[i-1].account {
+			s.invalid = "account " + s.accounts[i].account + " twice"
 		}
-		if first < 0 || op.Return < first {
-			first = op.Return
+	}
+	return s, ""
+}
+
+// bankBegins reports an error unless initial is a bank's total or its balances.
+func bankBegins(initial history.Value) error {
+	_, err := bankStart(initial)
+	return err
+}
+
+// bankStart returns the initial state of a bank. It has no accounts if initial is only a total.
+func bankStart(initial history.Value) (statement, error) {
+	const want = `a bank begins with a total, 100, or with balances that are no less than 0, {"1":50,"2":50}`
+	if initial.Kind != history.Map {
+		total, ok := amountOf(initial)
+		if !ok || total.sign() < 0 {
+			return statement{}, fmt.Errorf("%s, and not with %s", want, initial)
 		}
-		last = max(last, op.Call)
+		return statement{total: total}, nil
 	}
-	known := r.total != nil && r.total.Kind != history.Nil
-	if known {
-		total, begun, _ = deposits(*r.total)
+	s, unreadable := statementOf(initial)
+	wrong := cmp.Or(unreadable, s.invalid)
+	if b := s.overdrawn(); b != nil {
+		wrong = fmt.Sprintf("%s in account %s", b.amount, b.account)
 	}
-	if begun != nil {
-		open = begun
+	if wrong != "" || len(s.accounts) == 0 {
+		return statement{}, fmt.Errorf("%s, and not with %s", want, cmp.Or(wrong, "no account"))
 	}
-	var names []string
-	for _, b := range open {
-		names = append(names, b.Account)
-	}
-	bank := Bank{
-		View:     viewed[[]Balance],
-		Totals:   map[string]int64{"": total},
-		Accounts: names,
-		Limit:    func(string) int64 { return 0 },
-		// A snapshot can only be seen to be frozen by reads before and after.
-		Moves:   func(op *history.Op) bool { return moves(op) && op.Call > first && op.Return < last },
-		AtLeast: 1,
-	}
-	return Func(func(h *history.History) history.Result {
-		result := bank.Check(h)
-		switch early := untouched(h, begun); {
-		case result.Verdict == history.Fail:
-		case early != nil:
-			return history.Refuted([]int{early.Index}, "%s read other balances than there were at first, before any transfer", name(early))
-		case result.Verdict == history.Pass && reads == 1 && !known:
-			unsure := history.Doubted("the only read of all accounts has a total of %d, and nothing says that this is right: a second read is needed, or the total that there was at first", total)
-			unsure.Evidence = result.Evidence
-			return unsure
+	return s, nil
+}
+
+// overdrawn returns the lowest balance if it is negative, or nil.
+func (s statement) overdrawn() (lowest *accountBalance) {
+	for i := range s.accounts {
+		if b := &s.accounts[i]; b.amount.sign() < 0 && (lowest == nil || b.amount.compare(lowest.amount) < 0) {
+			lowest = b
 		}
-		return result
+	}
+	return lowest
+}
+
+func (s statement) has(account string) bool {
+	_, found := slices.BinarySearchFunc(s.accounts, account, func(b accountBalance, account string) int {
+		return cmp.Compare(b.account, account)
+	})
+	return found
+}
+
+// equal reports whether every account has the same balance in s and t.
+func (s statement) equal(t statement) bool {
+	funded := func(s statement) []accountBalance {
+		return slices.DeleteFunc(slices.Clone(s.accounts), func(b accountBalance) bool { return b.amount.sign() == 0 })
+	}
+	return slices.EqualFunc(funded(s), funded(t), func(a, b accountBalance) bool {
+		return a.account == b.account && a.amount.compare(b.amount) == 0
 	})
 }
 
-// moves says that an operation may have moved money.
-func moves(op *history.Op) bool {
-	_, is := op.In.(moved)
-	return is && op.Outcome != history.Failed
+func (s statement) String() string {
+	var parts []string
+	for _, b := range s.accounts {
+		parts = append(parts, b.account+"="+b.amount.String())
+	}
+	return cmp.Or(strings.Join(parts, " "), "no accounts")
 }
 
-// untouched finds a read that was over before any transfer was called, and yet has other balances than there were at
-// first; those are nil if nobody knows them.
-func untouched(h *history.History, begun []Balance) *history.Op {
-	for i := range h.Ops { // in the order of call
+// A bankAudit holds a bank's history, sorted by invocation, while it is checked.
+type bankAudit struct {
+	reads     []*history.Op
+	transfers []*history.Op   // those that may have moved money
+	involved  map[string]bool // the accounts of all transfers that did not fail
+	start     statement
+}
+
+func (*bankReader) check(h *history.History, p *premises) history.Result {
+	a := bankAudit{involved: map[string]bool{}}
+	for i := range h.Ops {
 		op := &h.Ops[i]
-		balances, is := op.In.([]Balance)
-		if begun == nil || moves(op) {
-			return nil
-		}
-		if is && op.Outcome == history.OK && !slices.Equal(balances, begun) && !meets(h.Ops[i+1:], op) {
-			return op
+		if t, is := op.In.(bankTransfer); !is {
+			a.reads = append(a.reads, op)
+		} else if op.Outcome != history.Failed {
+			a.involved[t.from], a.involved[t.to] = true, true
+			if t.amount.sign() != 0 && t.from != t.to {
+				a.transfers = append(a.transfers, op)
+			}
 		}
 	}
-	return nil
+	if !slices.ContainsFunc(a.reads, func(op *history.Op) bool { return len(op.In.(statement).accounts) > 0 }) && !p.hasInitial() {
+		return history.Scarce("no read returned an account")
+	}
+	if p.hasInitial() {
+		a.start, _ = bankStart(*p.Initial) // Model.Begins has validated it
+	} else {
+		a.start.total = a.commonTotal()
+		p.assume(fmt.Sprintf("the bank's total is %s, the most common total of its reads (see --initial)", a.start.total))
+	}
+	result, moves := a.balances(), a.transfersBetweenReads()
+	if result.Verdict != history.Fail {
+		if failure, found := a.unexplained(p); found {
+			return failure
+		}
+	}
+	switch {
+	case result.Verdict != history.Pass:
+	case len(a.reads) == 0:
+		result = history.Scarce("the accounts were never read")
+	case moves > 0 && a.frozen():
+		result = history.Doubted("all of %s are the same, though %s acknowledged: the snapshot is frozen",
+			plural(len(a.reads), "read"), plural(moves, "transfer"))
+	case len(a.reads) == 1 && !p.hasInitial():
+		result = history.Doubted("the only read of all accounts has a total of %s, and nothing says that this is right: "+
+			"a second read is needed, or the total that there was at first", a.start.total)
+	}
+	result.Evidence = map[string]any{"reads": len(a.reads), "transfers": moves}
+	return result
 }
 
-// meets says that a transfer was called before a read was over.
-func meets(later []history.Op, read *history.Op) bool {
-	for i := range later {
-		if later[i].Call > read.Return {
-			return false
+// commonTotal returns the total that most reads with accounts have.
+func (a *bankAudit) commonTotal() (total amount) {
+	counts, most := map[string]int{}, 0
+	for _, op := range a.reads {
+		s := op.In.(statement)
+		if len(s.accounts) == 0 {
+			continue
 		}
-		if moves(&later[i]) {
-			return true
+		sum := s.total.String()
+		if counts[sum]++; counts[sum] > most {
+			total, most = s.total, counts[sum]
 		}
 	}
-	return false
+	return total
+}
+
+// balances checks each read by itself: its total is the bank's total, and no balance is negative.
+func (a *bankAudit) balances() history.Result {
+	result := history.Passed("in all of %s the totals are right and no account is below its limit", plural(len(a.reads), "read"))
+	total := a.start.total
+	for _, op := range a.reads {
+		s := op.In.(statement)
+		wrong, rounding := s.invalid, s.invalid == ""
+		if b := s.overdrawn(); b != nil && rounding {
+			wrong = fmt.Sprintf("%s in %s, below its limit of 0", b.amount, b.account)
+			rounding = total.plus(b.amount).roundsTo(total)
+		}
+		if s.total.compare(total) != 0 && rounding {
+			wrong = fmt.Sprintf("a total of %s where there are %s (%s)", s.total, total, s)
+			rounding = s.total.roundsTo(total)
+		}
+		if wrong == "" {
+			continue
+		}
+		failure := history.Refuted([]int{op.Index}, "%s read %s", name(op), wrong)
+		if !rounding {
+			return failure
+		}
+		result = roundingDoubt(failure)
+	}
+	return result
+}
+
+// unexplained finds a change that needs a transfer and has none: an account with money appears or disappears, or a read
+// differs from the initial balances before the first transfer.
+func (a *bankAudit) unexplained(p *premises) (failure history.Result, found bool) {
+	all, idle := map[string]bool{}, map[string]bool{} // idle accounts hold money and are in no transfer
+	collect := func(s statement) {
+		for _, b := range s.accounts {
+			all[b.account] = true
+			if b.amount.sign() != 0 && !a.involved[b.account] {
+				idle[b.account] = true
+			}
+		}
+	}
+	collect(a.start)
+	for _, op := range a.reads {
+		collect(op.In.(statement))
+	}
+	required := slices.Sorted(maps.Keys(idle))
+	for _, op := range a.reads {
+		s, ops := op.In.(statement), []int{op.Index}
+		for _, account := range required {
+			switch {
+			case a.start.accounts != nil && !a.start.has(account):
+				if s.has(account) {
+					return history.Refuted(ops, "%s read account %s, which is not in --initial or in any transfer", name(op), account), true
+				}
+			case !s.has(account):
+				return history.Refuted(ops, "%s read no account %s, which holds money and is in no transfer", name(op), account), true
+			}
+		}
+		early := len(a.transfers) == 0 || op.Return < a.transfers[0].Call
+		if early && a.start.accounts != nil && !s.equal(a.start) {
+			return history.Refuted(ops, "%s read other balances than there were at first, before any transfer", name(op)), true
+		}
+		if len(s.accounts) < len(all) {
+			p.assume("an account that a read omits has the balance 0")
+		}
+	}
+	return history.Result{}, false
+}
+
+// transfersBetweenReads counts the acknowledged transfers that have a read before them and a read after them.
+func (a *bankAudit) transfersBetweenReads() (n int) {
+	first, last := history.Endless, time.Duration(-1)
+	for _, op := range a.reads {
+		first, last = min(first, op.Return), max(last, op.Call)
+	}
+	for _, op := range a.transfers {
+		if op.Outcome == history.OK && op.Call > first && op.Return < last {
+			n++
+		}
+	}
+	return n
+}
+
+// frozen reports whether all reads are equal.
+func (a *bankAudit) frozen() bool {
+	first := a.reads[0].In.(statement)
+	return !slices.ContainsFunc(a.reads, func(op *history.Op) bool { return !op.In.(statement).equal(first) })
 }

@@ -1,127 +1,108 @@
 package checker
 
 import (
-	"fmt"
+	"slices"
+	"strings"
 
 	"faultlab/checker/history"
 )
 
-// logReader reads Jepsen's Kafka workload. Values are unique in a log, so that a value is told with its log.
-type logReader struct{ only []string }
+// logReader reads Jepsen's Kafka workload. Its view is a LogOp[logMessage].
+type logReader struct {
+	pairs        map[logMessage]sentPair // sends that are either [offset message] or a message with two elements
+	pairMessages bool                    // some message is known to have two elements
+	unobserved   bool                    // the result of some poll is missing
+}
 
-func (logReader) read(c call) (any, bool) {
+// A logMessage identifies a message. Values have to be unique only within one log.
+type logMessage struct{ log, value string }
+
+func (m logMessage) String() string { return m.log + ":" + m.value }
+
+// logGroup is the consumer group of every client.
+const logGroup = "all"
+
+func (r *logReader) read(c call, p *premises) (any, error) {
+	if c.f == "send" || c.f == "poll" || c.f == "txn" {
+		return r.readSteps(c, p)
+	}
+	if hasLogSteps(c.asked) || hasLogSteps(c.answered) {
+		return nil, errUnknownOperation
+	}
 	switch c.f {
 	case "assign", "subscribe":
-		l := LogOp[string]{Moved: true}
-		if begins, _ := c.more("seek-to-beginning?").Bool(); begins {
-			return l, true
-		}
-		for _, log := range c.asked.List() {
-			l.Keeps = append(l.Keeps, named(log))
-		}
-		return l, true
+		return readAssignment(c)
 	case "commit":
-		l := LogOp[string]{Group: "all"}
-		v := c.asked
-		for i, list := 0, v.List(); i+1 < len(list); i += 2 {
-			offset, whole := list[i+1].Int()
-			if !whole {
-				return nil, false
-			}
-			l.Commits = append(l.Commits, Record[string]{Log: named(list[i]), Offset: offset})
-		}
-		return l, v.Kind == history.Map || v.Kind == history.Nil
-	case "send", "poll", "txn":
-		return logSteps(c)
+		return readCommit(c, p)
+	case "crash": // Jepsen replaces the client, so the consumer loses its positions
+		return LogOp[logMessage]{Moved: true}, nil
+	case "debug-topic-partitions": // Jepsen logs the broker's metadata
+		return nil, nil
 	}
-	return nil, true // crash, debug-topic-partitions and the like say nothing of a log
+	return nil, errUnknownOperation
 }
 
-func logSteps(c call) (any, bool) {
-	l := LogOp[string]{Group: "all"}
-	for _, change := range c.more("rebalance-log").List() {
-		for _, log := range change.Get("keys").List() {
-			l.Rebalanced = append(l.Rebalanced, named(log))
+func readAssignment(c call) (any, error) {
+	if c.asked.Kind != history.List && c.asked.Kind != history.Nil && c.Outcome == history.OK {
+		return nil, errUnknownOperation
+	}
+	names := func(logs history.Value) (list []string) {
+		for _, log := range logs.List() {
+			list = append(list, keyName(log))
+		}
+		slices.Sort(list)
+		return slices.Compact(list)
+	}
+	l := LogOp[logMessage]{Moved: true, Keeps: names(c.asked), assigns: c.f == "assign", subscribes: c.f == "subscribe"}
+	if c.answered.Kind != history.List || !slices.Equal(l.Keeps, names(c.answered)) {
+		if err := acknowledged(c); err != nil {
+			return nil, err
 		}
 	}
-	steps := c.asked
-	if c.answered.Kind == history.List {
-		if c.Outcome == history.OK && !sendsAgree(c.asked.List(), c.answered.List()) {
-			return refusal(fmt.Sprintf("an answer to %s, which was asked for, and not %s", c.asked, c.answered)), true
-		}
-		steps = c.answered
+	if seeks, _ := c.more("seek-to-beginning?").Bool(); seeks {
+		l.Keeps = nil
 	}
-	for _, m := range steps.List() {
-		parts := m.List()
-		if len(parts) == 0 {
-			return nil, false
-		}
-		switch f := parts[0].Text(); {
-		case f == "send" && len(parts) == 3:
-			r := Record[string]{Log: named(parts[1]), Offset: -1, Value: named(parts[1]) + ":" + shown(parts[2])}
-			if pair := parts[2].List(); parts[2].Kind == history.List && len(pair) == 2 {
-				r.Value = r.Log + ":" + shown(pair[1])
-				if offset, whole := pair[0].Int(); whole {
-					r.Offset = offset
-				}
-			}
-			l.Sends = append(l.Sends, r)
-		case f == "poll" && len(parts) == 1:
-		case f == "poll" && len(parts) == 2:
-			for i, logs := 0, parts[1].List(); i+1 < len(logs); i += 2 {
-				for _, record := range logs[i+1].List() {
-					pair := record.List()
-					if len(pair) != 2 {
-						return nil, false
-					}
-					offset, whole := pair[0].Int()
-					if !whole {
-						return nil, false
-					}
-					l.Polls = append(l.Polls, Record[string]{Log: named(logs[i]), Offset: offset, Value: named(logs[i]) + ":" + shown(pair[1])})
-				}
-			}
-		default:
-			return nil, false
-		}
-	}
-	return l, steps.Kind == history.List
+	return l, nil
 }
 
-// sendsAgree says that an answer has the steps that were asked for, and that what it sent is what was to be sent, with its
-// place or without.
-func sendsAgree(asked, answered []history.Value) bool {
-	if len(asked) != len(answered) {
-		return false
+func readCommit(c call, p *premises) (any, error) {
+	if c.Outcome != history.OK {
+		return nil, nil // only an acknowledged commit is checked
 	}
-	for i := range asked {
-		a, b := asked[i].List(), answered[i].List()
-		if len(a) == 0 || len(b) == 0 || a[0].Text() != b[0].Text() {
-			return false
-		}
-		if a[0].Text() != "send" {
-			continue
-		}
-		if len(a) != 3 || len(b) != 3 || named(a[1]) != named(b[1]) {
-			return false
-		}
-		if pair := b[2].List(); !alike(a[2], b[2]) && (len(pair) != 2 || !alike(a[2], pair[1])) {
-			return false
-		}
+	if c.asked.Kind != history.Map && c.asked.Kind != history.Nil {
+		return nil, errUnknownOperation
 	}
-	return true
+	l := LogOp[logMessage]{Group: logGroup}
+	for i, list := 0, c.asked.List(); i+1 < len(list); i += 2 {
+		offset, whole := list[i+1].Int()
+		if !whole {
+			return nil, errUnknownOperation
+		}
+		l.Commits = append(l.Commits, Record[logMessage]{Log: keyName(list[i]), Offset: offset})
+		p.assume("all clients are in one consumer group, and a commit names the last offset consumed")
+	}
+	return l, acknowledged(c)
 }
 
-func (r logReader) checker(*history.History) Checker {
-	l := Log[string]{View: viewed[LogOp[string]], Forbid: r.only}
-	for _, kind := range logAnomalies {
-		asked := len(r.only) == 0
-		for _, name := range r.only {
-			asked = asked || name == kind
-		}
-		if !asked {
-			l.Allow = append(l.Allow, kind)
+func (r *logReader) check(h *history.History, p *premises) history.Result {
+	only := p.Txn.Anomalies
+	l := Log[logMessage]{View: viewed[LogOp[logMessage]], Forbid: only, unobserved: r.unobserved}
+	if len(only) > 0 {
+		l.Allow = slices.DeleteFunc(slices.Clone(logAnomalies[:]), func(kind string) bool { return slices.Contains(only, kind) })
+	}
+	result, state := l.check(r.resolvePairs(h, p))
+	if len(only) > 0 && result.Verdict == history.Pass {
+		result.Reason = "found no " + strings.Join(only, ", ") + "; --anomalies excludes the other anomalies"
+	}
+	if state.regrouped {
+		p.assume("a subscriber that skips or repeats offsets between two polls was rebalanced (--anomalies " +
+			PollSkip + "," + PollBack + " reports these)")
+	}
+	for _, v := range state.values {
+		if v.resent {
+			p.assume("sends of one value to one log are retries of a single message")
+			break
 		}
 	}
-	return l
+	return result
 }

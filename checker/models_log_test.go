@@ -35,6 +35,8 @@ func TestALogIsJudgedAsJepsenHasIt(t *testing.T) {
 		second   = "1 ok poll [[:poll {0 [[1 2]]}]]"
 		third    = "1 ok poll [[:poll {0 [[2 3]]}]]"
 		assigned = "1 ok assign [0]"
+
+		subscribed = "1 ok subscribe [0]"
 	)
 	for _, c := range []struct {
 		name   string
@@ -46,7 +48,17 @@ func TestALogIsJudgedAsJepsenHasIt(t *testing.T) {
 		{"one that was given up in between does not", []string{sent123, polled, assigned, first, "1 ok assign [1]", "1 ok assign [0 1]", third}, history.Pass, ""},
 		{"an assignment that may have been taken gives up too", []string{sent123, polled, assigned, first, "1 info assign [1]", third}, history.Pass, ""},
 		{"one that failed does not", []string{sent123, polled, assigned, first, "1 fail assign [1]", third}, history.Fail, "skipped place 1"},
-		{"a subscription is the same", []string{sent123, polled, "1 ok subscribe [0]", third, "1 ok subscribe [0]", first}, history.Fail, "place 0 of 0, after place 2"},
+		{"a subscriber may go back", []string{sent123, polled, subscribed, third, subscribed, first}, history.Pass, ""},
+		{"a subscriber may skip", []string{sent123, polled, subscribed, first, third}, history.Pass, ""},
+		{"a subscription that may have happened counts", []string{sent123, polled, "1 info subscribe [0]", first, third}, history.Pass, ""},
+		{"a failed subscription does not", []string{sent123, polled, assigned, "1 fail subscribe [0]", first, third}, history.Fail, "skipped place 1"},
+		{"another client's subscription does not", []string{sent123, polled, "2 ok subscribe [0]", assigned, first, third}, history.Fail, "skipped place 1"},
+		{"an assignment ends a subscription", []string{sent123, polled, subscribed, assigned, first, third}, history.Fail, "skipped place 1"},
+		{"and starts wherever the group is", []string{sent123, polled, subscribed, first, assigned, third}, history.Pass, ""},
+		{"a subscriber may not skip within a poll", []string{sent123, polled, subscribed, "1 ok poll [[:poll {0 [[0 1] [2 3]]}]]"}, history.Fail, "skipped place 1"},
+		{"a message that all subscribers skip is lost", []string{sent123, subscribed, first, third}, history.Fail, "no operation that succeeded polled it"},
+		{"a message that no subscriber reaches is unseen", []string{sent123, subscribed, first, second}, history.Undetermined, "nobody polled it"},
+		{"a crashed client has no position", []string{sent123, polled, first, "1 info crash nil", "1 ok debug-topic-partitions [0]", first}, history.Pass, ""},
 		{"who seeks the beginning goes back", []string{sent123, polled, assigned, first, "1 invoke assign [0] :seek-to-beginning? true", assigned, first}, history.Pass, ""},
 		{"who does not may not", []string{sent123, polled, assigned, first, "1 invoke assign [0]", assigned, first}, history.Fail, "place 0 of 0, after place 0"},
 

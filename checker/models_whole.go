@@ -2,45 +2,67 @@ package checker
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 
 	"faultlab/checker/history"
 )
 
-// A reader makes operations in Jepsen's words those of a checker.
+// A reader translates the operations of one object for a checker that needs the whole history.
 type reader interface {
-	// read returns what a checker's View will find in Op.In: ok is false if the model does not know the operation, and
-	// nil means that it is passed over.
-	read(c call) (view any, ok bool)
-	checker(h *history.History) Checker
+	// read returns the value that check will find in Op.In, or nil if the operation constrains nothing.
+	// The error is errUnknownOperation or comes from call.wrong.
+	read(c call, p *premises) (view any, err error)
+	// check must not modify h. It is called several times if timestamps are tied.
+	check(h *history.History, p *premises) history.Result
 }
 
-// calls gathers a history for a checker that needs all of it.
+var errUnknownOperation = errors.New("unknown operation")
+
+// premises holds what a verdict depends on besides the history: the user's options and the assumptions made so far.
+type premises struct {
+	Question
+	assumptions []string
+}
+
+// assume records an assumption. The sentence should have no counts, so that it is printed once for all keys.
+func (p *premises) assume(sentence string) {
+	if !slices.Contains(p.assumptions, sentence) {
+		p.assumptions = append(p.assumptions, sentence)
+	}
+}
+
+func (p *premises) hasInitial() bool { return p.Initial != nil && p.Initial.Kind != history.Nil }
+
+// calls collects the history of one object for a reader.
 type calls struct {
 	name, words string
 	reader      reader
+	premises    premises
 	h           history.History
 }
 
-func whole(name, about, words string, anomalies []string, open func(Question) reader) Model {
-	return Model{Name: name, About: about, Words: words, Anomalies: anomalies, open: func(q Question) piece {
-		return &calls{name: name, words: words, reader: open(q)}
+// whole returns a model that uses a copy of r for each object.
+func whole[R any, P interface {
+	*R
+	reader
+}](name, words string, r R, about string) Model {
+	return Model{Name: name, About: about, Words: words, open: func(q Question) piece {
+		return &calls{name: name, words: words, reader: P(new(r)), premises: premises{Question: q}}
 	}}
 }
 
 func (w *calls) add(c call) error {
-	view, ok := w.reader.read(c)
-	if !ok {
+	op := *c.Op
+	c.Op = &op // a reader may change the outcome
+	view, err := w.reader.read(c, &w.premises)
+	if errors.Is(err, errUnknownOperation) {
 		return c.wrong("an operation of %s (%s), not %s", w.name, w.words, c.told())
 	}
-	if why, refused := view.(refusal); refused {
-		return c.wrong("%s", string(why))
+	if err != nil || view == nil {
+		return err
 	}
-	if view == nil {
-		return nil
-	}
-	op := *c.Op
 	op.In, op.Out = view, nil
 	w.h.Ops = append(w.h.Ops, op)
 	w.h.End = max(w.h.End, op.Return)
@@ -51,15 +73,16 @@ func (w *calls) answer() Judgement {
 	slices.SortStableFunc(w.h.Ops, func(a, b history.Op) int { return cmp.Compare(a.Call, b.Call) })
 	w.h.Healed = w.h.End
 	h, more := w.h.Apart()
-	a := Judgement{Result: w.reader.checker(h).Check(h)}
+	a := Judgement{Result: w.reader.check(h, &w.premises)}
 	if a.Verdict != history.Fail {
 		for h := range more {
-			if r := w.reader.checker(h).Check(h); r.Verdict == history.Fail {
+			if r := w.reader.check(h, &w.premises); r.Verdict == history.Fail {
 				a.Result = r
 				break
 			}
 		}
 	}
+	a.Assumptions = w.premises.assumptions
 	if found, ok := a.Evidence["examples"].(map[string]history.Result); ok {
 		a.Anomalies = map[string][]Example{}
 		for name, r := range found {
@@ -69,188 +92,137 @@ func (w *calls) answer() Judgement {
 	return a
 }
 
-// viewed is the View of what a reader made.
+// viewed is the View of a checker whose history a reader produced.
 func viewed[T any](op *history.Op) (T, bool) {
 	v, ok := op.In.(T)
 	return v, ok
 }
 
-// attempted takes each attempt, also one that failed, for one that may have taken effect at any time, as Jepsen's checkers
-// of sets and queues do.
-func attempted(h *history.History, attempt func(view any) bool) {
-	for i := range h.Ops {
-		if op := &h.Ops[i]; attempt(op.In) {
-			op.Call = 0
-			if op.Outcome == history.Failed {
-				op.Outcome = history.Unknown
-			}
+// rewritten returns a copy of h in which edit has been applied to each operation.
+func rewritten(h *history.History, edit func(op *history.Op)) *history.History {
+	c := *h
+	c.Ops = slices.Clone(h.Ops)
+	for i := range c.Ops {
+		edit(&c.Ops[i])
+	}
+	return &c
+}
+
+// attempted lets op take effect at any time, even if it failed, as Jepsen's set and queue checkers do.
+func attempted(op *history.Op) {
+	op.Call = 0
+	if op.Outcome == history.Failed {
+		op.Outcome = history.Unknown
+	}
+}
+
+// operand returns the argument of an update. The completion supplies it if the invocation has none.
+// It is Nil only for a failed update.
+func operand(c call) (history.Value, error) {
+	v := c.asked
+	if v.Kind == history.Nil {
+		v = c.answered
+	}
+	if v.Kind == history.Nil && c.Outcome != history.Failed {
+		return v, c.wrong("a value for %s, in its invocation or its completion", c.f)
+	}
+	return v, nil
+}
+
+// acknowledged checks the value of an update's ok completion, which must repeat the invocation or be a plain
+// acknowledgement.
+func acknowledged(c call) error {
+	if c.Outcome != history.OK || c.answered.Kind == history.Nil || alike(c.asked, c.answered) {
+		return nil
+	}
+	if applied, is := c.answered.Bool(); applied && is {
+		return nil
+	} else if is {
+		return c.wrong("the type fail if %s did not take effect, not ok with the value false", c.told())
+	}
+	switch strings.ToLower(c.answered.Text()) {
+	case "ok", "done", "success", c.f + "_ok", c.f + "-ok":
+		return nil
+	}
+	return c.wrong("a completion of %s, which was asked for, and not %s", c.told(), c.answered)
+}
+
+// observed reports whether a read has a result to check. Only an ok read does.
+func (p *premises) observed(c call) bool {
+	if c.Outcome == history.Unknown && c.answered.Kind != history.Nil {
+		p.assume("the value of a read that ended in info is not an observation")
+	}
+	if c.Outcome == history.OK && c.answered.Kind == history.Nil && p.NullRead == "unobserved" {
+		p.assume("a read of null observed nothing (--null-read unobserved)")
+		return false
+	}
+	return c.Outcome == history.OK
+}
+
+// collection checks that a read returned a list or a map, as kind says. Null is the empty collection, because Go and
+// Clojure clients write an empty collection that way.
+func (p *premises) collection(c call, kind history.Kind) error {
+	switch c.answered.Kind {
+	case history.Nil:
+		if p.NullRead == "" {
+			p.assume("a " + c.f + " of null returned an empty collection (see --null-read)")
+		}
+	case kind:
+	default:
+		return errUnknownOperation
+	}
+	return nil
+}
+
+// keyName returns the name of an account or a log. JSON has only strings as map keys, so a composite name and a string
+// that holds its JSON or EDN form are the same name.
+func keyName(v history.Value) string {
+	if text := v.Text(); strings.HasPrefix(text, "[") || strings.HasPrefix(text, "{") {
+		if composite, err := history.Parse(text); err == nil {
+			return shown(composite)
 		}
 	}
-}
-
-type setReader struct{ full, tried bool }
-
-func (setReader) read(c call) (any, bool) {
-	switch c.f {
-	case "add", "broadcast":
-		return SetOp[string]{Element: shown(c.asked)}, true
-	case "read":
-		if c.answered.Kind == history.Nil {
-			return nil, true
-		}
-		return SetOp[string]{Read: true, All: texts(c.answered)}, c.answered.Kind == history.List
-	}
-	return nil, false
-}
-
-func (r setReader) checker(h *history.History) Checker {
-	if r.tried {
-		attempted(h, func(view any) bool { return !view.(SetOp[string]).Read })
-	}
-	if r.tried && r.full {
-		r.strip(h)
-	}
-	if r.full {
-		return SetFull[string]{View: viewed[SetOp[string]]}
-	}
-	return Set[string]{View: viewed[SetOp[string]]}
-}
-
-// strip takes from reads what nobody tried to add, and what they have twice.
-func (setReader) strip(h *history.History) {
-	added := map[string]bool{}
-	for i := range h.Ops {
-		if s := h.Ops[i].In.(SetOp[string]); !s.Read {
-			added[s.Element] = true
-		}
-	}
-	for i := range h.Ops {
-		s := h.Ops[i].In.(SetOp[string])
-		if !s.Read {
-			continue
-		}
-		seen := map[string]bool{}
-		s.All = slices.DeleteFunc(slices.Clone(s.All), func(e string) bool {
-			again := seen[e]
-			seen[e] = true
-			return again || !added[e]
-		})
-		h.Ops[i].In = s
-	}
-}
-
-type totalReader struct{ ordered, duplicates, tried bool }
-
-func (totalReader) read(c call) (any, bool) {
-	switch c.f {
-	case "enqueue":
-		return QueueOp[string]{Enqueue: true, Value: shown(c.asked)}, true
-	case "dequeue":
-		if c.answered.Kind == history.Nil {
-			return QueueOp[string]{}, true
-		}
-		return QueueOp[string]{Dequeued: []string{shown(c.answered)}}, true
-	case "drain":
-		return QueueOp[string]{Dequeued: texts(c.answered), Drain: true}, c.answered.Kind == history.List || c.answered.Kind == history.Nil
-	}
-	return nil, false
-}
-
-func (r totalReader) checker(h *history.History) Checker {
-	r.forget(h)
-	if r.tried {
-		attempted(h, func(view any) bool { return view.(QueueOp[string]).Enqueue })
-	}
-	return TotalQueue[string]{View: viewed[QueueOp[string]], Ordered: r.ordered, Duplicates: r.duplicates, each: r.tried}
-}
-
-// forget takes from dequeues of unknown outcome what nobody enqueued: it is a word that says why they failed.
-func (totalReader) forget(h *history.History) {
-	enqueued := map[string]bool{}
-	for i := range h.Ops {
-		if q := h.Ops[i].In.(QueueOp[string]); q.Enqueue {
-			enqueued[q.Value] = true
-		}
-	}
-	for i := range h.Ops {
-		op := &h.Ops[i]
-		q := op.In.(QueueOp[string])
-		if op.Outcome == history.Unknown && len(q.Dequeued) == 1 && !enqueued[q.Dequeued[0]] && !strings.ContainsAny(q.Dequeued[0][:1], "-0123456789[{#") {
-			op.In = QueueOp[string]{Drain: q.Drain}
-		}
-	}
-}
-
-type counterReader struct{ initial int64 }
-
-func (*counterReader) read(c call) (any, bool) {
-	switch c.f {
-	case "add", "increment", "decrement":
-		by, ok := c.asked.Int()
-		if c.f == "decrement" {
-			by = -by
-		}
-		return CounterOp{Add: by}, ok
-	case "read":
-		n, ok := c.answered.Int()
-		if !ok {
-			return nil, c.answered.Kind == history.Nil
-		}
-		return CounterOp{Read: true, Value: n}, true
-	}
-	return nil, false
-}
-
-func (r *counterReader) checker(*history.History) Checker {
-	return Counter{View: viewed[CounterOp], Initial: r.initial}
-}
-
-type idReader struct{}
-
-func (idReader) read(c call) (any, bool) {
-	if c.answered.Kind == history.Nil {
-		return nil, c.f == "generate"
-	}
-	return shown(c.answered), c.f == "generate"
-}
-
-func (idReader) checker(*history.History) Checker {
-	return Unique[string]{View: viewed[string], AtLeast: 2}
-}
-
-type monotonicReader struct{}
-
-func (monotonicReader) read(c call) (any, bool) {
-	n, ok := c.answered.Int()
-	switch {
-	case c.f != "read" || c.answered.Kind == history.Nil:
-		return nil, true
-	case !ok:
-		return nil, false
-	}
-	return Reading{Of: "the number", Number: n}, true
-}
-
-func (monotonicReader) checker(*history.History) Checker {
-	return Monotonic{View: viewed[Reading], Compared: true}
+	return named(v)
 }
 
 // wholeModels returns the models that check an invariant of the whole history.
 func wholeModels() []Model {
+	const (
+		setWords   = "add v, read [v ...]"
+		queueWords = "enqueue v, dequeue v, drain [v ...]"
+		logWords   = "send/poll/txn [[send log v] [poll {log [[offset v] ...]}]] (replies to sends have [offset v]), " +
+			"assign, subscribe, commit {log offset}, crash"
+	)
+	log := fails(whole("log", logWords, logReader{},
+		"a Kafka-style partitioned log: each acknowledged message is polled, at one offset, in order"))
+	log.Anomalies = logAnomalies[:]
 	return []Model{
-		whole("set", "what was added is in the last read, and nothing else (Jepsen's set lets failed additions show: jepsen-set)", "add v, read [v ...]", nil, func(Question) reader { return setReader{} }),
-		whole("jepsen-set", "what was added is in the last read, and nothing that nobody tried to add, as Jepsen's set has it", "add v, read [v ...]", nil, func(Question) reader { return setReader{tried: true} }),
-		whole("set-full", "what was added stays in all later reads, once it was known, and no read has more, or anything twice (Jepsen's set-full lets that pass: jepsen-set-full)", "add v, read [v ...]", nil, func(Question) reader { return setReader{full: true} }),
-		whole("jepsen-set-full", "what was added stays in all later reads, once it was known, whatever else they have, as Jepsen's set-full has it", "add v, read [v ...]", nil, func(Question) reader { return setReader{full: true, tried: true} }),
-		whole("total-queue", "what was enqueued comes out, once (Jepsen's total-queue lets it come out twice, and failed enqueues too: jepsen-total-queue)", "enqueue v, dequeue v, drain [v ...]", nil, func(Question) reader { return totalReader{} }),
-		whole("jepsen-total-queue", "what was enqueued comes out, perhaps more than once, and nothing that nobody tried to enqueue, as Jepsen's total-queue has it", "enqueue v, dequeue v, drain [v ...]", nil, func(Question) reader { return totalReader{duplicates: true, tried: true} }),
-		whole("ordered-queue", "what was enqueued comes out, once and in order", "enqueue v, dequeue v, drain [v ...]", nil, func(Question) reader { return totalReader{ordered: true} }),
-		whole("at-least-once-queue", "what was enqueued comes out, perhaps more than once", "enqueue v, dequeue v, drain [v ...]", nil, func(Question) reader { return totalReader{duplicates: true} }),
-		whole("counter", "each read of a counter lies between the least and the most that it can be", "add n, read n", nil, func(q Question) reader { return &counterReader{initial: number(q.Initial)} }),
-		whole("unique-ids", "no id is given twice", "generate id", nil, func(Question) reader { return idReader{} }),
-		whole("bank", "money moves between accounts and is neither made nor lost, and no account is below 0", "transfer {from a to b amount n}, read {account n ...}", nil, func(q Question) reader { return &bankReader{total: q.Initial} }),
-		fails(whole("log", "a partitioned log as Kafka has it: what is sent is polled, at one place, in order", "send/poll/txn [[send log v] [poll {log [[offset v] ...]}]] (replies to sends have [offset v]), assign, subscribe, commit {log offset}", logAnomalies[:], func(q Question) reader { return logReader{only: q.Txn.Anomalies} })),
-		whole("causal-reverse", "no read shows what was written without what had been acknowledged before that", "write v, read [v ...]", nil, func(Question) reader { return reverseReader{} }),
-		whole("monotonic", "numbers that are read never go back in real time", "read n", nil, func(Question) reader { return monotonicReader{} }),
+		whole("set", setWords, setReader{},
+			"the last read has every acknowledged element, and none whose add failed or was never invoked"),
+		whole("jepsen-set", setWords, setReader{jepsen: true},
+			"Jepsen's set: like set, but the element of a failed add may appear"),
+		whole("set-full", setWords, setReader{full: true},
+			"once an element is acknowledged or read, every later read has it; no read has duplicates or unexpected elements"),
+		whole("jepsen-set-full", setWords, setReader{full: true, jepsen: true},
+			"Jepsen's set-full: no element is lost permanently; stale reads, duplicates and unexpected elements pass"),
+		whole("total-queue", queueWords, queueReader{},
+			"each acknowledged value is dequeued exactly once, and no value of a failed enqueue is"),
+		whole("jepsen-total-queue", queueWords, queueReader{duplicates: true, jepsen: true},
+			"Jepsen's total-queue: like total-queue, but duplicates and the values of failed enqueues may appear"),
+		whole("ordered-queue", queueWords, queueReader{ordered: true},
+			"each acknowledged value is dequeued exactly once, in order"),
+		whole("at-least-once-queue", queueWords, queueReader{duplicates: true},
+			"each acknowledged value is dequeued at least once"),
+		whole("counter", "add n, read n", counterReader{},
+			"each read of a counter lies between the least and the most that it can be"),
+		whole("unique-ids", "generate id", idReader{},
+			"no id is given twice"),
+		whole("bank", "transfer {from a to b amount n}, read {account n ...}", bankReader{},
+			"money moves between accounts and is neither made nor lost, and no account is below 0"),
+		log,
+		whole("causal-reverse", "write v, read [v ...]", reverseReader{},
+			"a read that shows a write also shows every write acknowledged before that one started"),
+		whole("monotonic", "read n", monotonicReader{},
+			"numbers that are read never go back in real time"),
 	}
 }

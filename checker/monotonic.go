@@ -20,6 +20,8 @@ type Monotonic struct {
 	AtLeast int // readings that a pass needs; 0: 1
 	// Compared says that a pass also needs a reading that was called after another had ended.
 	Compared bool
+
+	label func(number int64) string // prints a number that is only the rank of the value read; nil: the number itself
 }
 
 // Check judges every operation that is OK.
@@ -42,8 +44,12 @@ func (c Monotonic) Check(h *history.History) history.Result {
 			if r.Number == high.number {
 				verb = "stood still"
 			}
-			return history.Refuted(indices(h, high.op, i), "%s %s: %s showed %d, and %s, called after, shows %d",
-				r.Of, verb, name(&h.Ops[high.op]), high.number, name(op), r.Number)
+			var before, after any = high.number, r.Number
+			if c.label != nil {
+				before, after = c.label(high.number), c.label(r.Number)
+			}
+			return history.Refuted(indices(h, high.op, i), "%s %s: %s showed %v, and %s, called after, shows %v",
+				r.Of, verb, name(&h.Ops[high.op]), before, name(op), after)
 		}
 		w.add(r.Of, mark{r.Number, i})
 	}

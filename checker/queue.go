@@ -142,34 +142,37 @@ func (c TotalQueue[V]) disorder(h *history.History, order []V, values map[V]*par
 		}
 	}
 	sortBy(acked, func(p *parcel) time.Duration { return p.enqueued })
-	next, late := 0, -1 // late came out last of those acknowledged before the enqueue at hand
+	report := func(a, b *parcel) bool {
+		qa, _ := c.View(&h.Ops[a.in])
+		qb, _ := c.View(&h.Ops[b.in])
+		*r = history.Refuted(indices(h, a.in, b.in, b.out, a.out), "%v was acknowledged before %v was enqueued, and %s dequeued %v before %s dequeued %v",
+			qa.Value, qb.Value, name(&h.Ops[b.out]), qb.Value, name(&h.Ops[a.out]), qa.Value)
+		return true
+	}
+	// Of the values acknowledged before b was enqueued, late has the dequeue that started last, and deepest has
+	// the highest position in each drain.
+	var late *parcel
+	deepest := map[int]*parcel{}
 	for _, v := range order {
 		b := values[v]
 		if b.out < 0 || b.tried != 1 {
 			continue
 		}
-		for ; next < len(acked) && acked[next].enqueued < h.Ops[b.in].Call; next++ {
-			if late < 0 || c.later(h, acked[next], acked[late]) {
-				late = next
+		for ; len(acked) > 0 && acked[0].enqueued < h.Ops[b.in].Call; acked = acked[1:] {
+			a := acked[0]
+			if late == nil || h.Ops[a.out].Call > h.Ops[late.out].Call {
+				late = a
+			}
+			if d := deepest[a.out]; d == nil || a.place > d.place {
+				deepest[a.out] = a
 			}
 		}
-		if late >= 0 {
-			a := acked[late]
-			if h.Ops[b.out].Before(&h.Ops[a.out]) || b.out == a.out && b.place < a.place && h.Ops[a.out].Outcome == history.OK {
-				qa, _ := c.View(&h.Ops[a.in])
-				*r = history.Refuted(indices(h, a.in, b.in, b.out, a.out), "%v was acknowledged before %v was enqueued, and %s dequeued %v before %s dequeued %v",
-					qa.Value, v, name(&h.Ops[b.out]), v, name(&h.Ops[a.out]), qa.Value)
-				return true
-			}
+		if late != nil && h.Ops[b.out].Before(&h.Ops[late.out]) {
+			return report(late, b)
+		}
+		if a := deepest[b.out]; a != nil && b.place < a.place && h.Ops[a.out].Outcome == history.OK {
+			return report(a, b)
 		}
 	}
 	return false
-}
-
-// later says that a came out after b, for all that is known: called later, or later in the same drain.
-func (c TotalQueue[V]) later(h *history.History, a, b *parcel) bool {
-	if a.out == b.out {
-		return a.place > b.place
-	}
-	return h.Ops[a.out].Call > h.Ops[b.out].Call
 }

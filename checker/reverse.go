@@ -60,20 +60,3 @@ func (c Reverse[E]) Check(h *history.History) history.Result {
 	}
 	return history.Passed("%s did a read show an element that came after another, and always with the other", times(told))
 }
-
-// reverseReader reads the words of Jepsen's causal-reverse.
-type reverseReader struct{}
-
-func (reverseReader) read(c call) (any, bool) {
-	if c.f == "write" {
-		return SetOp[string]{Element: shown(c.asked)}, true
-	}
-	if c.f != "read" {
-		return nil, false
-	}
-	return setReader{}.read(c)
-}
-
-func (reverseReader) checker(*history.History) Checker {
-	return Reverse[string]{View: viewed[SetOp[string]]}
-}

@@ -156,7 +156,7 @@ func (c SetFull[E]) judge(h *history.History, order []E, members map[E]*member) 
 			stable++
 			if missed {
 				stale++
-				if c.Strict {
+				if c.Strict && m.add >= 0 { // an element without an add is reported above
 					note(1, []int{h.Ops[m.add].Index, h.Ops[m.absent].Index, h.Ops[m.present].Index}, "%v was known from %s, and %s, called after, does not have it, though %s has",
 						e, seconds(m.known), name(&h.Ops[m.absent]), name(&h.Ops[m.present]))
 				}

@@ -31,7 +31,7 @@ func (c SettledCounter) Check(h *history.History) history.Result {
 		if !ok || x.Read || op.Outcome == history.Failed {
 			continue
 		}
-		asked.add(op.Call, x.Add)
+		asked.add(op.Call, amount{n: x.Add})
 		if op.Outcome == history.OK {
 			sure = add(sure, x.Add)
 			changes++
@@ -49,8 +49,8 @@ func (c SettledCounter) Check(h *history.History) history.Result {
 			continue
 		}
 		by := asked.before(op.Return + 1)
-		if x.Value > by.up || x.Value < by.down {
-			return history.Refuted([]int{op.Index}, "%s read %d from %s, but by all that had been asked until then it is from %d to %d", name(op), x.Value, op.Node, by.down, by.up)
+		if !(amount{n: x.Value}).within(by.down, by.up) {
+			return history.Refuted([]int{op.Index}, "%s read %d from %s, but by all that had been asked until then it is from %s to %s", name(op), x.Value, op.Node, by.down, by.up)
 		}
 		if !c.Settled(op) {
 			continue

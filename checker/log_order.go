@@ -1,0 +1,150 @@
+package checker
+
+import (
+	"maps"
+	"slices"
+
+	"faultlab/checker/history"
+)
+
+// hole finds a place between two that something is known to stand at, or, if the log is dense, any.
+func (s *logState[V]) hole(l *oneLog[V], after, before int64) (offset int64, found bool) {
+	if s.Dense && after+1 < before {
+		return after + 1, true
+	}
+	i, _ := l.find(after + 1)
+	if i < len(l.offsets) && l.offsets[i] < before {
+		return l.offsets[i], true
+	}
+	return 0, false
+}
+
+// sequences looks at what each client polls and sends, one after another, and at sends in real time.
+func (s *logState[V]) sequences(ops []*LogOp[V]) {
+	type who struct{ client, log string }
+	type step struct {
+		offset int64
+		op     int
+	}
+	polls, sends := map[string]map[string]step{}, map[who]*step{} // polls by client, then by log
+	here := map[string]step{}                                     // polls of one operation
+	subscribed := map[string]bool{}                               // by client
+	marks := newWatermarks(s.h)
+	for i := range s.h.Ops {
+		op := &s.h.Ops[i]
+		if len(ops[i].Polls)+len(ops[i].Sends)+len(ops[i].Rebalanced) == 0 && !ops[i].Moved {
+			continue
+		}
+		mine := polls[op.Client]
+		if mine == nil {
+			mine = map[string]step{}
+			polls[op.Client] = mine
+		}
+		if ops[i].Moved && op.Outcome != history.Failed {
+			maps.DeleteFunc(mine, func(log string, _ step) bool { return !slices.Contains(ops[i].Keeps, log) })
+		}
+		if ops[i].subscribes && op.Outcome != history.Failed {
+			subscribed[op.Client] = true
+		} else if ops[i].assigns && op.Outcome == history.OK && subscribed[op.Client] {
+			subscribed[op.Client] = false
+			clear(mine) // the broker may have moved the client since its last poll
+		}
+		for _, log := range ops[i].Rebalanced {
+			delete(mine, log)
+		}
+		clear(here)
+		for k, r := range ops[i].Polls {
+			if rest := ops[i].Polls[k+1:]; len(rest) > 0 && rest[0].Log == r.Log && slices.Contains(ops[i].Rebalanced, r.Log) {
+				continue // of these only the last one counts
+			}
+			last, known := here[r.Log]
+			back, skip := PollBackIn, PollSkipIn
+			if !known {
+				last, known = mine[r.Log]
+				back, skip = PollBack, PollSkip
+			}
+			here[r.Log] = step{r.Offset, i}
+			if !known || slices.Contains(ops[i].Rebalanced, r.Log) {
+				continue
+			}
+			at, skipped := s.hole(s.log(r.Log), last.offset, r.Offset)
+			kind := back
+			if skipped {
+				kind = skip
+			}
+			switch {
+			case r.Offset > last.offset && !skipped:
+			case last.op != i && subscribed[op.Client] && !slices.Contains(s.Forbid, kind):
+				s.regrouped = true
+			case !skipped:
+				s.note(back, indices(s.h, last.op, i), "%s polled place %d of %s, after place %d (%s)", name(op), r.Offset, r.Log, last.offset, name(&s.h.Ops[last.op]))
+			default:
+				s.note(skip, indices(s.h, last.op, i), "%s polled place %d of %s straight after place %d (%s), and skipped place %d", name(op), r.Offset, r.Log, last.offset, name(&s.h.Ops[last.op]), at)
+			}
+		}
+		// Who fails goes back to where it was; of an unknown outcome nobody knows where its client goes on.
+		for log, last := range here {
+			switch op.Outcome {
+			case history.OK:
+				mine[log] = last
+			case history.Unknown:
+				delete(mine, log)
+			}
+		}
+		if !s.landed(i) {
+			continue
+		}
+		var last *step // of this client in the log of w
+		var w who
+		for _, r := range ops[i].Sends {
+			offset := s.offset(i, r)
+			if offset < 0 {
+				continue
+			}
+			if last == nil || r.Log != w.log {
+				w = who{op.Client, r.Log}
+				last = sends[w]
+			}
+			known := last != nil
+			if known && offset <= last.offset {
+				kind := SendBack
+				if last.op == i {
+					kind = SendBackIn
+				}
+				s.note(kind, indices(s.h, last.op, i), "%s sent %v to place %d of %s, before what the same client sent earlier, to place %d (%s)",
+					name(op), r.Value, offset, r.Log, last.offset, name(&s.h.Ops[last.op]))
+			} else if high, known := marks.before(r.Log, op.Call); known && high.number >= offset {
+				s.note(RealTimeSend, indices(s.h, high.op, i), "%s sent %v to place %d of %s, before place %d, which %s had been given before",
+					name(op), r.Value, offset, r.Log, high.number, name(&s.h.Ops[high.op]))
+			}
+			if known && last.op == i {
+				if at, skipped := s.hole(s.log(r.Log), last.offset, offset); skipped {
+					s.note(SendSkipIn, indices(s.h, i), "%s sent to place %d of %s straight after place %d, and not to place %d", name(op), offset, r.Log, last.offset, at)
+				}
+			}
+			if !known {
+				last = new(step)
+				sends[w] = last
+			}
+			*last = step{offset, i}
+		}
+		if op.Outcome == history.OK {
+			for _, r := range ops[i].Sends {
+				if offset := s.offset(i, r); offset >= 0 {
+					marks.add(r.Log, mark{offset, i})
+				}
+			}
+		}
+	}
+}
+
+// offset is where a record that was sent stands, as its sender or a reader was told; negative if nobody was told.
+func (s *logState[V]) offset(i int, r Record[V]) int64 {
+	if r.Offset >= 0 {
+		return r.Offset
+	}
+	if v := s.values[r.Value]; v.op == i && v.log == r.Log {
+		return v.offset
+	}
+	return r.Offset
+}

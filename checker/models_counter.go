@@ -1,0 +1,148 @@
+package checker
+
+import (
+	"fmt"
+	"slices"
+
+	"faultlab/checker/history"
+)
+
+// counterReader reads a counter with exact arithmetic.
+type counterReader struct {
+	returnsValue bool // some add returned a number other than its delta, as Redis's INCRBY does
+}
+
+// counterBegins reports an error unless initial is a number.
+func counterBegins(initial history.Value) error {
+	_, err := counterStart(&initial)
+	return err
+}
+
+// counterStart returns the initial value of a counter.
+func counterStart(initial *history.Value) (amount, error) {
+	if initial == nil || initial.Kind == history.Nil {
+		return amount{}, nil
+	}
+	n, ok := amountOf(*initial)
+	if !ok {
+		return amount{}, fmt.Errorf("a counter begins with a number, and not with %s", initial)
+	}
+	return n, nil
+}
+
+func (r *counterReader) read(c call, p *premises) (any, error) {
+	switch c.f {
+	case "add", "increment", "decrement":
+		return r.readChange(c, p)
+	case "read":
+		n, null, err := readNumber(c, p)
+		if err != nil || n == nil && !null {
+			return nil, err
+		}
+		if null {
+			start, err := counterStart(p.Initial)
+			return counterStep{reads: true, value: start}, err
+		}
+		return counterStep{reads: true, value: *n}, nil
+	}
+	return nil, errUnknownOperation
+}
+
+func (r *counterReader) readChange(c call, p *premises) (any, error) {
+	v, err := operand(c)
+	delta, ok := amountOf(v)
+	switch {
+	case err != nil || !ok && c.Outcome == history.Failed:
+		return nil, err
+	case !ok:
+		return nil, errUnknownOperation
+	}
+	if in, _ := c.In.(history.Jepsen); in.Value.Kind == history.Nil {
+		p.assume("where the invocation of " + c.f + " has no value, the value of its completion is the delta")
+	}
+	step := counterStep{adds: true, delta: delta}
+	if c.f == "decrement" {
+		step.delta = delta.negated()
+	}
+	if step.value, step.reads = amountOf(c.answered); !step.reads {
+		return step, acknowledged(c)
+	}
+	r.returnsValue = r.returnsValue || c.Outcome == history.OK && step.value.compare(delta) != 0
+	return step, nil
+}
+
+// readNumber returns the number that a read observed, if any. null is set if the read observed the initial value.
+func readNumber(c call, p *premises) (n *amount, null bool, err error) {
+	if !p.observed(c) {
+		return nil, false, nil
+	}
+	if c.answered.Kind == history.Nil {
+		if p.NullRead != "initial" {
+			p.assume("a read of null observed nothing (with --null-read initial it observed the initial value)")
+		}
+		return nil, p.NullRead == "initial", nil
+	}
+	value, ok := amountOf(c.answered)
+	if !ok {
+		return nil, false, c.wrong("a number as the value of a read, not %s", c.answered)
+	}
+	return &value, false, nil
+}
+
+func (r *counterReader) check(h *history.History, p *premises) history.Result {
+	start, _ := counterStart(p.Initial) // Model.Begins has validated it
+	if !p.hasInitial() {
+		p.assume("the counter starts at 0 (see --initial)")
+	}
+	if r.returnsValue {
+		p.assume("an add returns the counter's new value, because some add returned a number other than its delta")
+	}
+	return Counter{}.check(h, start, func(op *history.Op) (counterStep, bool) {
+		step := op.In.(counterStep)
+		step.reads = step.reads && (!step.adds || r.returnsValue)
+		return step, true
+	})
+}
+
+// monotonicReader reads a number that never decreases. Its view is an *amount, which is nil for the initial value.
+type monotonicReader struct{}
+
+func (*monotonicReader) read(c call, p *premises) (any, error) {
+	switch c.f {
+	case "add", "inc", "increment", "write":
+		p.assume("only reads are compared; the values of " + c.f + " operations are not checked")
+		return nil, nil
+	case "read":
+		n, null, err := readNumber(c, p)
+		if n == nil && !null {
+			return nil, err
+		}
+		return n, nil
+	}
+	return nil, errUnknownOperation
+}
+
+// check replaces each number by its rank, which fits a Reading. The initial value has rank -1.
+func (*monotonicReader) check(h *history.History, _ *premises) history.Result {
+	var sorted []amount
+	for i := range h.Ops {
+		if n := h.Ops[i].In.(*amount); n != nil {
+			sorted = append(sorted, *n)
+		}
+	}
+	slices.SortFunc(sorted, amount.compare)
+	view := func(op *history.Op) (Reading, bool) {
+		rank := -1
+		if n := op.In.(*amount); n != nil {
+			rank, _ = slices.BinarySearchFunc(sorted, *n, amount.compare)
+		}
+		return Reading{Of: "the number", Number: int64(rank)}, true
+	}
+	label := func(rank int64) string {
+		if rank < 0 {
+			return "null"
+		}
+		return sorted[rank].String()
+	}
+	return Monotonic{View: view, Compared: true, label: label}.Check(h)
+}
