@@ -10,7 +10,6 @@ import (
 	"io"
 	"io/fs"
 	"math"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -50,19 +49,19 @@ func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFl
 	command := a.commandOf(lab, f)
 	now := &campaign.Campaign{
 		Format: labs.Format, ID: lab.Name + "-" + strings.ToLower(rand.Text()[:12]), Lab: lab.Name, On: f.on, Nemesis: strings.Join(o.Nemesis, ","), Nodes: len(topology.Members), Bug: o.Bug, Seed: f.seed, Seeds: f.seeds,
-		Portion: min(max(1, f.seeds/32), 64), Command: command + " --workers " + quoted(withoutSecrets(f.workers)), Build: st.build, Started: st.started.UTC().Truncate(time.Second), Groups: []labs.Group{},
+		Portion: min(max(1, f.seeds/32), 64), Command: command + " --workers " + quoted(campaign.Redact(f.workers)), Build: st.build, Started: st.started.UTC().Truncate(time.Second), Groups: []labs.Group{},
 	}
+	conn, err := campaign.Connect(f.workers, "lab run "+lab.Name, nil)
+	if err != nil {
+		return badly("--workers: %w", err)
+	}
+	defer conn.Close()
 	dir, lock, err := st.campaign(now)
 	if err != nil {
 		return err
 	}
 	defer lock.Close()
 	before := now.Runs
-	conn, err := campaign.Connect(f.workers, "lab run "+lab.Name, nil)
-	if err != nil {
-		return badly("--workers: %w", err)
-	}
-	defer conn.Close()
 	if now.State != "" {
 		f.output.say(fmt.Sprintf("going on with %s, of which %d runs were done", dir, before))
 	}
@@ -87,12 +86,20 @@ func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFl
 	err = l.Lead(c.Context(), conn)
 	bar.clear()
 	if err != nil {
-		return err
+		return serverError(err)
 	}
 	if err := st.point(dir); err != nil {
 		return err
 	}
 	return a.showCampaign(now, dir, &f.output)
+}
+
+// serverError gives a refusal by the NATS server the exit status of bad input.
+func serverError(err error) error {
+	if errors.Is(err, campaign.ErrRefused) {
+		return &failure{Usage, err}
+	}
+	return err
 }
 
 func (a *app) showCampaign(c *campaign.Campaign, dir string, out *output) error {
@@ -101,15 +108,6 @@ func (a *app) showCampaign(c *campaign.Campaign, dir string, out *output) error 
 		return err
 	}
 	return status(c.Verdict)
-}
-
-// withoutSecrets is a URL without the token or the user that it may have.
-func withoutSecrets(text string) string {
-	if u, err := url.Parse(text); err == nil && u.User != nil {
-		u.User = nil
-		return u.String()
-	}
-	return text
 }
 
 // common is what all runs of a campaign have in common, as a regression without a seed.

@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"regexp"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -22,6 +23,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/escape"
 	"faultlab/labs"
+	"faultlab/labs/campaign"
 )
 
 // Exit statuses. In a set of runs the worst wins, in the order Internal, Usage, Cannot, Failed, Unknown, Held.
@@ -101,6 +103,9 @@ func status(v history.Verdict) error {
 	return verdict{Unknown}
 }
 
+// credentials matches the token or password of a server URL that an error quotes, as when it was typed in the wrong place.
+var credentials = regexp.MustCompile(`\b((?i:nats|tls|wss?)://)[^\s,]+@`)
+
 // run does what the arguments say, and returns the exit status.
 func (a *app) run(ctx context.Context, args []string) int {
 	// Output quotes nodes, files and students, so all of it is escaped here.
@@ -117,7 +122,7 @@ func (a *app) run(ctx context.Context, args []string) int {
 	if f := (*failure)(nil); errors.As(err, &f) {
 		code = f.status
 	}
-	text := strings.TrimSpace(err.Error())
+	text := credentials.ReplaceAllString(strings.TrimSpace(err.Error()), "$1")
 	if crash := (*labs.Crash)(nil); errors.As(err, &crash) {
 		text = "internal error: " + text
 		if a.debug {
@@ -222,10 +227,14 @@ func wantedOf(kind string) string {
 // atMost accepts at most n arguments, with an error of one sentence.
 func atMost(n int, what string) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
-		if len(args) > n {
-			return badly("lab %s takes %s, and %q is one argument too many%s", c.Name(), what, args[n], spaced(c))
+		if len(args) <= n {
+			return nil
 		}
-		return nil
+		extra := args[n]
+		if c.Name() == "worker" || c.Flags().Changed("workers") { // it may be the rest of a list of URLs
+			extra = campaign.Redact(extra)
+		}
+		return badly("lab %s takes %s, and %q is one argument too many%s", c.Name(), what, extra, spaced(c))
 	}
 }
 
@@ -233,6 +242,9 @@ func atMost(n int, what string) cobra.PositionalArgs {
 func spaced(c *cobra.Command) (why string) {
 	c.Flags().Visit(func(f *pflag.Flag) {
 		if value := strings.Trim(f.Value.String(), "[]"); strings.HasSuffix(value, ",") {
+			if f.Name == "workers" {
+				value = campaign.Redact(value)
+			}
 			why = fmt.Sprintf(" (no space may follow --%s %s)", f.Name, value)
 		}
 	})

@@ -49,6 +49,9 @@ where it was when it is started again.`,
 			if !s.ReadyForConnections(10*time.Second) || !s.JetStreamEnabled() {
 				return &failure{Cannot, fmt.Errorf("no server can listen on %s and keep its files in %s: is there one already?", listen, dir)}
 			}
+			if warning := openWarning(s.Addr(), token); warning != "" {
+				fmt.Fprintf(a.err, "lab: warning: %s\n", warning)
+			}
 			fmt.Fprintf(a.out, "a NATS server is at nats://%s\n", s.Addr())
 			<-c.Context().Done()
 			return nil
@@ -58,4 +61,13 @@ where it was when it is started again.`,
 	c.Flags().StringVar(&dir, "dir", filepath.Join(defaultStore, ".nats"), "the `folder` that it keeps its files in")
 	c.Flags().StringVar(&token, "token", "", "what clients must give, as nats://`TOKEN`@HOST:4222; without it, anybody who reaches the address may use it")
 	return c
+}
+
+// openWarning returns a warning if other machines can use a server at this address without a token, and otherwise "".
+func openWarning(address net.Addr, token string) string {
+	if tcp, ok := address.(*net.TCPAddr); token != "" || ok && tcp.IP.IsLoopback() {
+		return ""
+	}
+	return fmt.Sprintf("%s is open to other machines without a token. Anyone who can connect can read and forge "+
+		"results, and send work to your workers. Set --token.", address)
 }

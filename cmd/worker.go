@@ -51,7 +51,7 @@ when it ends, or dies, goes to another.`,
 			}
 			defer conn.Close()
 			say("worker " + name + " waits for work")
-			return campaign.Work(c.Context(), conn, name, version, a.task, say)
+			return serverError(campaign.Work(c.Context(), conn, name, version, a.task, say))
 		},
 	}
 	host, _ := os.Hostname()

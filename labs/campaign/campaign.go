@@ -4,13 +4,13 @@
 package campaign
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -53,50 +53,6 @@ const (
 	deathsMax = 9                   // a task that ended so many workers is not tried again
 )
 
-// Connect connects to the server, waits for it if it is not there yet, and goes on waiting whenever it is away. say is told of
-// that; it may be nil.
-func Connect(url, name string, say func(string)) (*nats.Conn, error) {
-	if say == nil {
-		say = func(string) {}
-	}
-	if scheme, _, given := strings.Cut(url, "://"); given && !slices.Contains([]string{"nats", "tls", "ws", "wss"}, scheme) {
-		return nil, fmt.Errorf("%s: a NATS server is at nats://HOST:4222, or at one of tls, ws and wss", url)
-	}
-	c, err := nats.Connect(url, nats.Name(name), nats.MaxReconnects(-1), nats.RetryOnFailedConnect(true), nats.ReconnectWait(time.Second), nats.Timeout(5*time.Second),
-		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) {
-			if err != nil {
-				say("the server is away: " + err.Error())
-			}
-		}),
-		nats.ReconnectHandler(func(*nats.Conn) { say("the server is there again") }))
-	if err != nil {
-		return nil, fmt.Errorf("connect to the server: %w", err)
-	}
-	if !c.IsConnected() {
-		say("the server does not answer yet")
-	}
-	return c, nil
-}
-
-// streams makes both streams, or finds them as they are.
-func streams(ctx context.Context, js jetstream.JetStream) (work, results jetstream.Stream, err error) {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	stream := func(name, prefix string) (jetstream.Stream, error) {
-		s, err := js.CreateOrUpdateStream(ctx, jetstream.StreamConfig{
-			Name: name, Subjects: []string{prefix + ">"}, Retention: jetstream.WorkQueuePolicy, Storage: jetstream.FileStorage, MaxAge: keep,
-		})
-		if err != nil {
-			return nil, fmt.Errorf("stream %s: %w", name, err)
-		}
-		return s, nil
-	}
-	if work, err = stream(workStream, workPrefix); err == nil {
-		results, err = stream(resultStream, resultPrefix)
-	}
-	return work, results, err
-}
-
 // buildToken stands for a build in a subject: only workers of the same build get its tasks, since only they give the same runs.
 func buildToken(build string) string {
 	sum := sha256.Sum256([]byte(build))
@@ -104,24 +60,30 @@ func buildToken(build string) string {
 }
 
 // Work does tasks of campaigns of this build until ctx ends. A task that was under way then goes back at once; one of a worker
-// that dies goes back after a while.
-func Work(ctx context.Context, c *nats.Conn, name, build string, do func(context.Context, Task) (Result, error), say func(string)) error {
+// that dies goes back after a while. Work waits for a server that is down, and returns an [ErrRefused] if waiting cannot help.
+func Work(ctx context.Context, c *nats.Conn, name, build string, do func(context.Context, Task) (Result, error), say func(string)) (err error) {
 	js, err := jetstream.New(c)
 	if err != nil {
 		return err
 	}
-	token := buildToken(build)
+	ctx, stop := watch(ctx, c)
+	defer func() { err = cmp.Or(stop(), err) }()
+	token, warned := buildToken(build), false
 	var tasks jetstream.Consumer
 	for ctx.Err() == nil {
 		if tasks == nil {
 			work, _, err := streams(ctx, js)
 			if err == nil {
-				tasks, err = work.CreateOrUpdateConsumer(ctx, jetstream.ConsumerConfig{
-					Durable: "workers-" + token, FilterSubject: workPrefix + token + ".>", AckPolicy: jetstream.AckExplicitPolicy, AckWait: silence, MaxAckPending: -1, InactiveThreshold: keep,
-				})
+				tasks, err = consumer(ctx, work, "workers-"+token, workPrefix+token+".>")
+			}
+			if permanent(err) {
+				return refused(err)
 			}
 			if err != nil {
-				tasks = nil
+				if !warned && c.IsConnected() && ctx.Err() == nil {
+					say("JetStream does not answer yet: " + err.Error())
+					warned = true
+				}
 				pause(ctx, time.Second)
 				continue
 			}
@@ -133,7 +95,8 @@ func Work(ctx context.Context, c *nats.Conn, name, build string, do func(context
 			continue
 		}
 		for msg := range batch.Messages() {
-			if err := work(ctx, js, msg, name, do, say); err != nil {
+			every := min(breath, tasks.CachedInfo().Config.AckWait/4) // an administrator may have shortened it
+			if err := work(ctx, js, msg, every, name, do, say); err != nil {
 				return err
 			}
 		}
@@ -152,17 +115,21 @@ func pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// work does one task, and lets go of it once its result is with the server.
-func work(ctx context.Context, js jetstream.JetStream, msg jetstream.Msg, name string, do func(context.Context, Task) (Result, error), say func(string)) error {
+// work does one task, and lets go of it once its result is with the server. It reports progress at the interval every.
+func work(ctx context.Context, js jetstream.JetStream, msg jetstream.Msg, every time.Duration, name string, do func(context.Context, Task) (Result, error), say func(string)) error {
 	var t Task
 	if err := json.Unmarshal(msg.Data(), &t); err != nil {
 		say("a task that cannot be read is dropped: " + err.Error())
 		return msg.Term()
 	}
+	if t.Seeds < 1 || t.Campaign == "" || strings.ContainsAny(t.Campaign, " \t\r\n") { // it could never be finished
+		say("a task without seeds or a valid campaign name is dropped")
+		return msg.Term()
+	}
 	alive, stop := context.WithCancel(ctx)
 	defer stop()
 	go func() {
-		for pause(alive, breath); alive.Err() == nil; pause(alive, breath) {
+		for pause(alive, every); alive.Err() == nil; pause(alive, every) {
 			msg.InProgress()
 		}
 	}()
@@ -189,7 +156,13 @@ func work(ctx context.Context, js jetstream.JetStream, msg jetstream.Msg, name s
 		}
 	}
 	r.Number, r.Promise, r.Worker = t.Number, t.Promise, name
-	if err := publish(ctx, js, resultPrefix+t.Campaign, fmt.Sprintf("%s/%d", t.Campaign, t.Number), r); err != nil {
+	subject, id := resultPrefix+t.Campaign, fmt.Sprintf("%s/%d", t.Campaign, t.Number)
+	err := publish(ctx, js, subject, id, r)
+	if permanent(err) { // as for a result above the stream's size limit: the leader would wait for it for ever
+		say(t.Campaign + ": " + err.Error())
+		err = publish(ctx, js, subject, id+"/error", Result{Number: t.Number, Worker: name, Error: err.Error()})
+	}
+	if err != nil {
 		return err
 	}
 	if ctx.Err() != nil {
@@ -221,8 +194,8 @@ func publish(ctx context.Context, js jetstream.JetStream, subject, id string, v 
 		switch {
 		case err == nil || ctx.Err() != nil:
 			return nil
-		case errors.Is(err, nats.ErrMaxPayload) || strings.Contains(err.Error(), "maximum payload"):
-			return fmt.Errorf("a result of %d bytes is more than the server takes: %w", len(text), err)
+		case permanent(err):
+			return fmt.Errorf("%w a message of %d bytes: %w", ErrRefused, len(text), err)
 		}
 		pause(ctx, time.Second)
 		streams(ctx, js) // which a server that lost its disk has no more

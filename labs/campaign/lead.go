@@ -3,6 +3,7 @@ package campaign
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -118,6 +120,20 @@ func (c *Campaign) Save(dir string) error {
 	return errors.Join(os.WriteFile(tmp, text, 0o666), os.Rename(tmp, filepath.Join(dir, File)))
 }
 
+// UnmarshalJSON reads a campaign. It removes the credentials that older versions left in Command.
+func (c *Campaign) UnmarshalJSON(text []byte) error {
+	type fields Campaign // without this method
+	err := json.Unmarshal(text, (*fields)(c))
+	if run, urls, ok := strings.Cut(c.Command, " --workers "); ok {
+		if quoted, is := strings.CutPrefix(urls, "'"); is {
+			c.Command = run + " --workers '" + Redact(strings.TrimSuffix(quoted, "'")) + "'"
+		} else {
+			c.Command = run + " --workers " + Redact(urls)
+		}
+	}
+	return err
+}
+
 // Read reads campaign.json.
 func Read(dir string) (*Campaign, error) {
 	path := filepath.Join(dir, File)
@@ -159,6 +175,7 @@ type Leader struct {
 }
 
 // Lead leads the campaign to its end, or until ctx ends. What its folder says of an earlier start is not done again.
+// Lead waits for a server that is down, and returns an [ErrRefused] if waiting cannot help.
 func (l *Leader) Lead(ctx context.Context, c *nats.Conn) (err error) {
 	if l.js, err = jetstream.New(c); err != nil {
 		return err
@@ -169,8 +186,10 @@ func (l *Leader) Lead(ctx context.Context, c *nats.Conn) (err error) {
 	defer l.file.Close()
 	l.subject, l.epoch = workPrefix+buildToken(l.Campaign.Build)+"."+l.Campaign.ID, time.Now().UnixNano()
 	l.Campaign.State = Running
-	l.forget(ctx)
-	err = l.gather(ctx)
+	watched, stop := watch(ctx, c)
+	l.forget(watched)
+	err = l.gather(watched)
+	err = cmp.Or(stop(), err)
 	l.Campaign.State = Finished
 	if err != nil || ctx.Err() != nil {
 		l.Campaign.State = Interrupted
@@ -189,9 +208,10 @@ func (l *Leader) gather(ctx context.Context) error {
 		if results == nil {
 			_, stream, err := streams(ctx, l.js)
 			if err == nil {
-				results, err = stream.CreateOrUpdateConsumer(ctx, jetstream.ConsumerConfig{
-					Durable: "leader-" + id, FilterSubject: resultPrefix + id, AckPolicy: jetstream.AckExplicitPolicy, AckWait: silence, MaxAckPending: -1, InactiveThreshold: keep,
-				})
+				results, err = consumer(ctx, stream, "leader-"+id, resultPrefix+id)
+			}
+			if permanent(err) {
+				return refused(err)
 			}
 			if err != nil {
 				if results = nil; !warned && ctx.Err() == nil {
