@@ -23,6 +23,9 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/text/cases"
+	"golang.org/x/text/unicode/norm"
+
 	"faultlab/cmd/internal/escape"
 	"faultlab/labs/grade"
 )
@@ -33,7 +36,7 @@ type record struct {
 	Grade *grade.Grade `json:"grade,omitempty"`
 	Error string       `json:"error,omitempty"` // why there is none
 
-	student, file string
+	student, file, warning string
 }
 
 // class grades all submissions in a folder, each in a process of its own, so that none can harm another's grade.
@@ -44,6 +47,13 @@ func (m *marker) class(ctx context.Context) error {
 	}
 	if len(all) == 0 {
 		return badly("--all %s: there is no submission in it", m.all)
+	}
+	warned := map[string]bool{"": true}
+	for _, s := range all {
+		if !warned[s.Warning] {
+			fmt.Fprintf(m.err, "lab: warning: %s\n", escape.Line(s.Warning))
+		}
+		warned[s.Warning] = true
 	}
 	if err := os.MkdirAll(filepath.Join(m.to, "students"), 0o755); err != nil {
 		return badly("--to %s: %w", m.to, cause(err))
@@ -94,7 +104,7 @@ func (m *marker) class(ctx context.Context) error {
 		})
 	}
 	for i, s := range all {
-		r := &record{student: s.Student, file: fileName(s.Student, taken)}
+		r := &record{student: s.Student, file: fileName(s.Student, taken), warning: s.Warning}
 		if r.Of, err = m.hash(rules, s); err != nil {
 			err = badly("cannot read the submission of %s: %w", s.Student, err)
 			break
@@ -143,7 +153,8 @@ func (m *marker) kept(r *record, end string) string {
 	return filepath.Join(m.to, "students", r.file+end)
 }
 
-// fileName is a name as that of a file, which no other student has.
+// fileName is a name as that of a file, which no other student has, even if the file system ignores case or
+// Unicode normalization.
 func fileName(student string, taken map[string]bool) string {
 	name := strings.Trim(strings.Map(func(c rune) rune {
 		if escape.Control(c) || strings.ContainsRune(`/\:*?"<>|%#`, c) {
@@ -156,7 +167,7 @@ func fileName(student string, taken map[string]bool) string {
 	}
 	name = cmp.Or(name, "-")
 	for n, free := 2, name; ; n++ {
-		if key := strings.ToLower(free); !taken[key] {
+		if key := norm.NFC.String(cases.Fold().String(free)); !taken[key] {
 			taken[key] = true
 			return free
 		}
@@ -199,7 +210,7 @@ func (m *marker) hash(rules hash.Hash, s grade.Submission) (string, error) {
 // apart grades one submission in another process. What that has earned counts even if it has to be ended. It returns nil if ctx
 // ended before it was done.
 func (m *marker) apart(ctx context.Context, s grade.Submission, blank *record) (*record, error) {
-	r := &record{Of: blank.Of, student: blank.student, file: blank.file}
+	r := &record{Of: blank.Of, student: blank.student, file: blank.file, warning: blank.warning}
 	self, err := executable()
 	if err != nil {
 		return nil, err
@@ -311,6 +322,7 @@ func (m *marker) summary(records []*record) error {
 		} else {
 			p.Failed++
 		}
+		row.Note = strings.TrimSpace(row.Note + "\n" + r.warning)
 		p.Rows = append(p.Rows, row)
 	}
 	if graded > 0 {

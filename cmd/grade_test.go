@@ -155,7 +155,7 @@ func TestWhatStudentsWroteStaysText(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	taken := map[string]bool{}
-	for _, tc := range [][2]string{{"../../etc/passwd", "-..-etc-passwd"}, {"Ada", "Ada"}, {"ADA", "ADA-2"}, {"...", "-"}, {"Zoë Müller", "Zoë Müller"}} {
+	for _, tc := range [][2]string{{"../../etc/passwd", "-..-etc-passwd"}, {"Ada", "Ada"}, {"ADA", "ADA-2"}, {"...", "-"}, {"Zoë Müller", "Zoë Müller"}, {"Zoe\u0308 Müller", "Zoe\u0308 Müller-2"}} {
 		if got := fileName(tc[0], taken); got != tc[1] || !filepath.IsLocal(got) {
 			t.Errorf("%q is %q", tc[0], got)
 		}

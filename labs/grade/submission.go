@@ -3,6 +3,7 @@ package grade
 import (
 	"archive/tar"
 	"archive/zip"
+	"bytes"
 	"cmp"
 	"compress/gzip"
 	"errors"
@@ -11,63 +12,19 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/unicode/norm"
 )
 
 // A Submission is what one student handed in: a folder, an archive, or some files.
 type Submission struct {
 	Student string
 	Paths   []string
-}
-
-var (
-	moodle = regexp.MustCompile(`^(.+?)_\d+_assignsubmission_[a-z]+_?(.*)$`)
-	canvas = regexp.MustCompile(`^([^_]+)_(?:LATE_)?(\d+)_\d+_(.+)$`)
-)
-
-// whose is the student whose name Moodle or Canvas put before that of a file, and the file's own; "" if none did.
-func whose(name string) (student, file string) {
-	if m := moodle.FindStringSubmatch(name); m != nil {
-		return m[1], m[2]
-	}
-	if m := canvas.FindStringSubmatch(name); m != nil {
-		return m[1] + "_" + m[2], m[3]
-	}
-	return "", name
-}
-
-// Submissions are those in a folder, one for each entry, in the order of names. Canvas may have several files of one student.
-func Submissions(folder string) (all []Submission, err error) {
-	entries, err := os.ReadDir(folder)
-	if err != nil {
-		return nil, err
-	}
-	for _, e := range entries {
-		name := e.Name()
-		if strings.HasPrefix(name, ".") || name == "__MACOSX" {
-			continue
-		}
-		student, _ := whose(name)
-		if student == "" {
-			student = name
-			if !e.IsDir() {
-				student = strings.TrimSuffix(name, extension(name))
-			}
-		}
-		student = strings.TrimSpace(student)
-		i := slices.IndexFunc(all, func(s Submission) bool { return who(s.Student) == who(student) })
-		if i < 0 {
-			i = len(all)
-			all = append(all, Submission{Student: student})
-		}
-		all[i].Paths = append(all[i].Paths, filepath.Join(folder, name))
-	}
-	return all, nil
+	Warning string // from Submissions: why a teacher should check whose work this is, with the paths
 }
 
 // extension is that of a file's name, with both parts of .tar.gz.
@@ -95,27 +52,33 @@ type copier struct {
 	to    *os.Root
 	files int
 	bytes int64
+
+	source  string            // the path that is being copied
+	written map[string]copied // by the folded name of each file in to
 }
+
+// A copied file has a name in its submission, and came from a source.
+type copied struct{ name, source string }
 
 // Unpack copies a submission into an empty folder, out of archives if need be, and returns the folder in which its files are: what
 // stands alone in a folder of its own is taken out of it. Links are left out. why says what is wrong with the submission.
+// It is an error if two of the paths have different files of the same name.
 func (s Submission) Unpack(to string) (root, why string, err error) {
 	r, err := os.OpenRoot(to)
 	if err != nil {
 		return "", "", err
 	}
 	defer r.Close()
-	c := &copier{to: r}
+	c := &copier{to: r, written: map[string]copied{}}
 	for _, path := range s.Paths {
 		info, err := os.Stat(path)
 		if err != nil {
 			return "", "", err
 		}
-		if info.IsDir() {
+		if c.source = path; info.IsDir() {
 			err = c.folder(path)
 		} else {
-			_, name := whose(filepath.Base(path))
-			err = c.file(path, cmp.Or(name, filepath.Base(path)))
+			err = c.file(path, cmp.Or(originOf(info.Name()).file, info.Name()))
 		}
 		if errors.Is(err, errLarge) {
 			return to, err.Error(), nil
@@ -153,7 +116,7 @@ func (s Submission) Unpack(to string) (root, why string, err error) {
 		if err != nil {
 			return "", "", err
 		}
-		c.to = sub
+		c.to, c.source, c.written = sub, entries[0].Name(), map[string]copied{}
 		err = c.unpack(only)
 		sub.Close()
 		if err != nil {
@@ -208,15 +171,41 @@ func (c *copier) write(name string, mode fs.FileMode, from io.Reader) error {
 	if err := c.to.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err
 	}
-	f, err := c.to.OpenFile(name, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o644|mode&0o111)
+	this, key := copied{name, c.source}, strings.ToLower(norm.NFC.String(name))
+	flags := os.O_CREATE | os.O_WRONLY | os.O_EXCL
+	if c.written[key] == this { // in one archive, a later entry replaces an earlier one
+		flags = os.O_WRONLY | os.O_TRUNC
+	}
+	f, err := c.to.OpenFile(name, flags, 0o644|mode&0o111)
+	if errors.Is(err, fs.ErrExist) {
+		return c.duplicate(c.written[key], this, from)
+	}
 	if err != nil {
 		return err
 	}
+	c.written[key] = this
 	n, err := io.Copy(f, io.LimitReader(from, bytesMost-c.bytes+1))
 	if c.bytes += n; c.bytes > bytesMost {
 		err = errLarge
 	}
 	return errors.Join(err, f.Close())
+}
+
+// duplicate returns an error unless the second file of a name, read from r, has the same content as the first. The
+// names may differ if the file system ignores case. Hidden files such as .DS_Store may differ; the first one is kept.
+func (c *copier) duplicate(first, second copied, r io.Reader) error {
+	if strings.HasPrefix(filepath.Base(second.name), ".") {
+		return nil
+	}
+	had, err := c.to.ReadFile(second.name)
+	if err == nil {
+		var text []byte
+		if text, err = io.ReadAll(io.LimitReader(r, int64(len(had))+1)); err != nil || bytes.Equal(had, text) {
+			return err
+		}
+	}
+	return fmt.Errorf("%s of %s would overwrite %s of %s", second.name, second.source,
+		cmp.Or(first.name, "a folder"), cmp.Or(first.source, "the submission"))
 }
 
 // unpack takes all regular files out of an archive.
