@@ -30,7 +30,7 @@ type covered struct {
 // covered reads what the store knows of a lab; nothing yet is seed 1.
 func (s store) covered(lab string) (c covered, err error) {
 	path := filepath.Join(s.dir, lab, coveredFile)
-	text, err := os.ReadFile(path)
+	text, err := labs.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return covered{Format: labs.Format, Next: 1}, nil
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -15,6 +14,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/nemesis"
 )
 
 // skipCommit is the exit status by which git bisect passes over a commit.
@@ -115,14 +115,11 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	// All are read first: a mistake in the last one is told before anything runs.
 	all := make([]*regression, len(files))
 	for i, name := range files {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			return badly("cannot read %s: %w", name, cause(err))
-		}
-		if all[i], err = parseRegression(name, text); err != nil {
+		err := interruptible(ctx, func() (err error) {
+			all[i], err = a.checkedRegression(name, some)
 			return err
-		}
-		if _, _, _, err := all[i].options(a, name, some); err != nil {
+		})
+		if err != nil {
 			return err
 		}
 	}
@@ -164,6 +161,22 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 		return verdict{skipCommit}
 	}
 	return status(shown.Verdict)
+}
+
+// checkedRegression reads a regression file, and refuses it if its flags or its faults cannot work.
+func (a *app) checkedRegression(name string, some map[string]string) (*regression, error) {
+	r, err := readRegression(name)
+	if err != nil {
+		return nil, err
+	}
+	lab, o, _, err := r.options(a, name, some)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := preflight(lab, o); err != nil {
+		return nil, &failure{classOf(err), fmt.Errorf("%s: %w", name, err)}
+	}
+	return r, nil
 }
 
 // test does a regression with each of its seeds.
@@ -256,9 +269,14 @@ func (a *app) test(ctx context.Context, name string, r *regression, some map[str
 
 // noteHolds writes into a file that it holds since now, and leaves the rest as it is.
 func noteHolds(name string) error {
-	text, err := os.ReadFile(name)
+	text, err := labs.ReadFile(name)
 	if err != nil {
 		return badly("cannot read %s: %w", name, cause(err))
+	}
+	if !bytes.Contains(text, []byte("\nlab:")) { // another encoding, or other line ends
+		if text, err = nemesis.CleanYAML(name, bytes.NewReader(text)); err != nil {
+			return badly("%w", err)
+		}
 	}
 	lines := bytes.SplitAfter(text, []byte("\n"))
 	at := slices.IndexFunc(lines, func(l []byte) bool { return bytes.HasPrefix(l, []byte("lab:")) })

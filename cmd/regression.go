@@ -71,10 +71,28 @@ var (
 
 // parseRegression reads a file. An error names it, and the line.
 func parseRegression(name string, text []byte) (*regression, error) {
+	return decodeRegression(name, bytes.NewReader(text))
+}
+
+// readRegression reads the regression file at path.
+func readRegression(path string) (*regression, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, badly("cannot read %s: %w", path, cause(err))
+	}
+	defer file.Close()
+	return decodeRegression(path, file)
+}
+
+func decodeRegression(name string, from io.Reader) (*regression, error) {
+	text, err := nemesis.CleanYAML(name, from)
+	if err != nil {
+		return nil, badly("%w", err)
+	}
 	r := &regression{}
 	d := yaml.NewDecoder(bytes.NewReader(text))
 	d.KnownFields(true)
-	err := d.Decode(r)
+	err = d.Decode(r)
 	switch {
 	case err == io.EOF:
 		return nil, badly("%s: it is empty: a regression begins with format: 1", name)
@@ -155,12 +173,8 @@ func (r *regression) options(a *app, name string, some map[string]string) (lab l
 // newRegression is the file of a run that failed.
 func newRegression(run *labs.Run, lab labs.Lab) (*regression, error) {
 	o := run.Again()
-	p, err := where(o.On, o.Image, lab.System.Of(o.Program))
-	if err != nil {
-		return nil, err
-	}
-	o.Start, o.Plan = p.begin(o.Program), run.Named()
-	faults, _, err := labs.Plan(lab, o)
+	o.Plan = run.Named()
+	faults, _, err := dryPlan(lab, o)
 	if err != nil {
 		return nil, err
 	}

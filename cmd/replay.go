@@ -3,7 +3,9 @@ package cmd
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -57,7 +59,7 @@ func (a *app) again(name string, out *output, st *store, do func(ctx context.Con
 }
 
 func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, exact bool) error {
-	saved, lab, origin, err := a.load(dir)
+	saved, lab, origin, err := a.loadPromptly(ctx, dir)
 	if err != nil {
 		return err
 	}
@@ -84,6 +86,9 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, e
 		}
 	}
 	o.Start, o.Real = where.begin(o.Program), where.real
+	if err := interruptible(ctx, func() error { _, err := preflight(lab, o); return err }); err != nil {
+		return err
+	}
 	out.say(where.about + "; a replay of " + dir)
 	bar := a.bar(out.quiet)
 	o.Tick = bar.tick
@@ -133,17 +138,43 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, e
 // compare returns which of the files of two runs differ that should not.
 func compare(dir, with string) (differ []string, err error) {
 	for _, name := range labs.Repeated() {
-		x, err := os.ReadFile(filepath.Join(dir, name))
+		saved, err := digest(filepath.Join(dir, name))
 		if err != nil && !os.IsNotExist(err) {
-			return nil, err
+			return nil, badly("%w", err)
 		}
-		y, err := os.ReadFile(filepath.Join(with, name))
+		again, err := digest(filepath.Join(with, name))
 		if err != nil {
 			return nil, err
 		}
-		if !bytes.Equal(x, y) {
+		if !bytes.Equal(saved, again) {
 			differ = append(differ, name)
 		}
 	}
 	return differ, nil
+}
+
+// digest returns the hash of a file without holding the file in memory; nil if it is not a regular file.
+func digest(path string) ([]byte, error) {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return nil, err
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	h := sha256.New()
+	_, err = io.Copy(h, file)
+	return h.Sum(nil), err
+}
+
+// loadPromptly is like load, but returns soon after ctx ends.
+func (a *app) loadPromptly(ctx context.Context, dir string) (*labs.Run, labs.Lab, labs.Origin, error) {
+	var run *labs.Run
+	var lab labs.Lab
+	var origin labs.Origin
+	if err := interruptible(ctx, func() (err error) { run, lab, origin, err = a.load(dir); return err }); err != nil {
+		return nil, labs.Lab{}, labs.Origin{}, err
+	}
+	return run, lab, origin, nil
 }

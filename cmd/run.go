@@ -13,7 +13,6 @@ import (
 
 	"faultlab/labs"
 	"faultlab/nemesis"
-	"faultlab/nodes"
 )
 
 const (
@@ -89,15 +88,12 @@ func (a *app) doRun(c *cobra.Command, name string, f runFlags) error {
 	if err != nil {
 		return err
 	}
-	o, err := f.options(c, lab)
-	if err != nil {
+	var o labs.Options
+	if err := interruptible(c.Context(), func() (err error) { o, err = f.options(c, lab); return err }); err != nil {
 		return err
 	}
 	if f.print {
-		if p, _ := where(f.on, f.image, f.system(lab)); p.real { // which would start nodes; what it can do shows without
-			o.Start = func(nodes.Spec) (labs.Cluster, error) { return p.sort(o.Program), nil }
-		}
-		return a.printPlan(lab, o, f.seeds)
+		return a.printPlan(c.Context(), lab, o, f.seeds)
 	}
 	if err := f.output.open(a); err != nil {
 		return err
@@ -130,6 +126,16 @@ func (a *app) doRun(c *cobra.Command, name string, f runFlags) error {
 		}
 	}
 	o.Seed = f.seed
+	var ignored []string
+	if err := interruptible(c.Context(), func() (err error) { ignored, err = preflight(lab, o); return err }); err != nil {
+		return err
+	}
+	many := f.seeds > 1 || f.during > 0 || f.part != ""
+	for _, why := range ignored {
+		if many || f.workers != "" { // a single run prints them with its result
+			fmt.Fprintf(a.err, "lab: skipped with seed %d: %s\n", o.Seed, why)
+		}
+	}
 	if f.workers != "" {
 		return a.doCampaign(c, lab, o, f, st)
 	}
@@ -141,20 +147,21 @@ func (a *app) doRun(c *cobra.Command, name string, f runFlags) error {
 		defer runtime.KeepAlive(make([]byte, 32<<20))
 	}
 	f.output.say(p.about)
-	if f.seeds > 1 || f.during > 0 || f.part != "" {
+	if many {
 		return a.doSet(c.Context(), lab, o, f, st, known)
 	}
 	return a.doOne(c.Context(), lab, o, &f.output, st)
 }
 
 // printPlan prints what a run would suffer.
-func (a *app) printPlan(lab labs.Lab, o labs.Options, seeds int) error {
+func (a *app) printPlan(ctx context.Context, lab labs.Lab, o labs.Options, seeds int) error {
 	if seeds > 1 {
 		return badly("--print-plan --seeds %d: each seed has a plan of its own, so name one with --seed", seeds)
 	}
-	s, skipped, err := labs.Plan(lab, o)
-	if err != nil {
-		return classed(err)
+	var s nemesis.Schedule
+	var skipped []string
+	if err := interruptible(ctx, func() (err error) { s, skipped, err = dryPlan(lab, o); return err }); err != nil {
+		return err
 	}
 	for _, why := range skipped {
 		fmt.Fprintf(a.err, "lab: not in the plan: %s\n", why)

@@ -54,6 +54,12 @@ type runFlags struct {
 	parsedPart *labs.Share // nil without --part
 }
 
+// Limits of flags. labs.Options.Validate has those of a single run.
+const (
+	maxSeeds = 1_000_000_000
+	maxVary  = 1000
+)
+
 // keeps are the words of --keep.
 var keeps = []string{"failed", "first", "all"}
 
@@ -160,14 +166,20 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 	if f.time < time.Second {
 		return o, badly("--time %s: it must be at least 1s", f.time)
 	}
+	if c.Flags().Changed("calm") && f.calm < time.Second {
+		return o, badly("--calm %s: it must be at least 1s", f.calm)
+	}
 	if f.time > 24*time.Hour {
 		return o, badly("--time %s: at most 24h in one run; --seeds gives more of them", f.time)
 	}
-	if c.Flags().Changed("calm") && (f.calm < time.Second || f.calm > time.Hour) {
-		return o, badly("--calm %s: it must be at least 1s, and at most 1h", f.calm)
+	if err := o.Validate(); err != nil {
+		return o, badly("--%w", err)
 	}
-	if f.rate > 1e6 || f.clients > 1e5 {
-		return o, badly("--rate %d --clients %d: at most 1000000 requests a second and 100000 clients", f.rate, f.clients)
+	if f.seeds > maxSeeds {
+		return o, badly("--seeds %d: the limit is %d", f.seeds, maxSeeds)
+	}
+	if len(f.vary) > maxVary {
+		return o, badly("--vary has %d seeds: the limit is %d", len(f.vary), maxVary)
 	}
 	if most := lab.Defaults.Most; most > 0 && f.rate > most {
 		return o, badly("--rate %d: %s is built for %d requests a second at most", f.rate, lab.Name, most)
@@ -363,6 +375,9 @@ func checkFaults(lab labs.Lab, specs []string) error {
 			}
 			if spec == word {
 				return nil
+			}
+			if strings.HasPrefix(spec, word+":") {
+				return badly("--nemesis %s: %s takes no options; name the faults, as kill:for=8s,partition:for=8s", spec, word)
 			}
 		}
 		kind, form, _ := strings.Cut(spec, ":")

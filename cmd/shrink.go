@@ -55,7 +55,7 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, s
 			return badly("--save %s: it is there already; name another file", save)
 		}
 	}
-	saved, lab, _, err := a.load(dir)
+	saved, lab, _, err := a.loadPromptly(ctx, dir)
 	if err != nil {
 		return err
 	}

@@ -112,7 +112,7 @@ func (s store) find(args []string) (string, error) {
 	if err != nil {
 		return "", badly("there is no last run in %s: name a run folder, or do a run first", s.dir)
 	}
-	if text, err := os.ReadFile(dir); err == nil {
+	if text, err := labs.ReadFile(dir); err == nil {
 		dir = filepath.Join(s.dir, strings.TrimSpace(string(text)))
 	}
 	return dir, nil

@@ -28,29 +28,66 @@ const (
 // same run, to the byte, on a runtime that is deterministic.
 //
 // When ctx ends the load stops, faults are healed, and what was recorded is judged; that is not an error, see Run.Stopped.
+// A simulation or a judgement that does not end within seconds of that is abandoned, and the verdict is unknown.
 // A node that does not even boot ends the run before it began. An error means that there is no run: bad options, a
 // schedule that the runtime cannot do (see nemesis), or a runtime that failed in a way that is not its nodes' fault.
 func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
+	o, topology, err := o.resolved(lab)
+	if err != nil {
+		return nil, err
+	}
+	e := newEngine(lab, o, topology)
+	if o.Real { // processes and containers must be removed, however long that takes
+		err = e.record(ctx)
+	} else if err = abandonable(ctx, func() error { return e.record(ctx) }); err == errAbandoned {
+		run := newEngine(lab, o, topology).run
+		run.Stopped = true
+		run.measure(lab, 0)
+		run.unjudged(lab, "it was interrupted, and the simulation was too slow to stop, so no history was kept")
+		return run, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return e.judged(ctx)
+}
+
+// resolved returns the options with their defaults, and the topology that they select.
+func (o Options) resolved(lab Lab) (Options, nodes.Topology, error) {
 	o = o.filled(lab)
+	if err := o.Validate(); err != nil {
+		return o, nodes.Topology{}, err
+	}
 	topology, err := lab.Topology(o.Nodes)
 	if err != nil {
-		return nil, &Invalid{err}
+		return o, topology, &Invalid{err}
 	}
 	o.Nodes = len(topology.Members)
+	return o, topology, nil
+}
+
+// newEngine returns an engine with an empty run.
+func newEngine(lab Lab, o Options, topology nodes.Topology) *engine {
 	e := &engine{lab: lab, o: o, h: &history.History{}, logs: map[nodes.ID]*tail{}, wishes: map[string]*wish{}, doing: map[string]*wish{}}
 	e.run = &Run{Lab: lab.Name, Edition: lab.Edition, Options: o, Topology: topology, History: e.h, Reached: map[string]int{}, Logs: map[nodes.ID][]string{}}
 	for _, m := range topology.Members {
 		e.h.Members = append(e.h.Members, history.Member{ID: string(m.ID), Region: m.Region, Zone: m.Zone})
 	}
+	return e
+}
+
+// record starts the cluster, leads it through all phases, and closes it.
+func (e *engine) record(ctx context.Context) (err error) {
+	lab, o, topology := e.lab, e.o, e.run.Topology
 	began := time.Now()
 	e.cluster, err = o.Start(o.spec(lab, topology, e))
 	if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
 		e.run.Broken = append(e.run.Broken, broken)
 		e.run.measure(lab, 0)
-		return e.judged()
+		return nil
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer e.close()
 	if c, waits := e.cluster.(interface{ Within(context.Context) }); waits {
@@ -58,7 +95,7 @@ func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
 	}
 	e.ground = lab.ground(topology, o)
 	if e.run.Schedule, e.run.Skipped, err = schedule(lab, o, e.ground, e.cluster); err != nil {
-		return nil, err
+		return err
 	}
 	e.work = lab.Workload(topology, generator(o.Seed, "workload"))
 	if g, ok := e.work.(Guest); ok && o.foreign() {
@@ -81,24 +118,38 @@ func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
 	}
 	o.Plan = e.run.Schedule
 	if err := e.live(ctx, lab.phases(o, spent)); err != nil {
-		return nil, err
+		return err
 	}
 	if err := e.close(); err != nil {
-		return nil, fmt.Errorf("close the cluster: %w", err)
+		return fmt.Errorf("close the cluster: %w", err)
 	}
-	return e.judged()
+	return nil
 }
 
 // judged judges what was recorded, of a cluster that is closed or never was whole.
-func (e *engine) judged() (run *Run, err error) {
-	run = e.run
+func (e *engine) judged(ctx context.Context) (*Run, error) {
+	run := e.run
 	run.made = true
-	run.History.Brief = e.o.Brief
-	run.Judge(e.lab)
+	// The checkers get copies, because they may still be at work after they have been abandoned.
+	judged, h := *run, *run.History
+	judged.History, h.Brief = &h, e.o.Brief
+	err := abandonable(ctx, func() error {
+		if judged.Judge(e.lab); !e.o.Brief || judged.Verdict != history.Pass {
+			judged.complete()
+		}
+		return nil
+	})
+	switch {
+	case err == errAbandoned:
+		run.unjudged(e.lab, "it was interrupted before it was judged; lab check judges the saved history")
+	case err != nil:
+		return nil, err
+	default:
+		*run = judged
+	}
 	if e.o.Brief && run.Verdict == history.Pass {
 		return run, nil
 	}
-	run.complete()
 	for _, id := range run.Topology.IDs() {
 		if t := e.logs[id]; t != nil {
 			run.Logs[id] = t.lines()
@@ -286,12 +337,19 @@ func (e *engine) stalls() (all []history.Stall) {
 
 // quiet runs the cluster until no client has anything under way or to do, for so long at most.
 func (e *engine) quiet(ctx context.Context, atMost, end time.Duration) error {
-	ended := ctx.Err() != nil // an interrupted run is given the time to hear its last replies
+	if ctx.Err() != nil { // an interrupted run gets time for its last replies
+		ctx = context.WithoutCancel(ctx)
+		if !e.o.Real { // but a slow simulation must stop before it is abandoned
+			var cancel func()
+			ctx, cancel = context.WithTimeout(ctx, gracePeriod/3)
+			defer cancel()
+		}
+	}
 	to := e.cluster.Now() + atMost
 	idle := func() bool {
 		return !slices.ContainsFunc(e.clients, func(c *client) bool { return c.busy || c.reading || c.scripted && c.behind() })
 	}
-	for now := e.cluster.Now(); now < to && !idle() && (ended || ctx.Err() == nil) && !e.wrecked(); now = e.cluster.Now() {
+	for now := e.cluster.Now(); now < to && !idle() && ctx.Err() == nil && !e.wrecked(); now = e.cluster.Now() {
 		if err := e.step(min(now+slice, to), end); err != nil {
 			return err
 		}

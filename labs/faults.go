@@ -207,10 +207,9 @@ func (lab Lab) ground(t nodes.Topology, o Options) nemesis.Ground {
 // Plan draws the schedule that Do would play, or takes the one of the options, and starts nothing that runs. It names no
 // links that go without saying.
 func Plan(lab Lab, o Options) (s nemesis.Schedule, skipped []string, err error) {
-	o = o.filled(lab)
-	topology, err := lab.Topology(o.Nodes)
+	o, topology, err := o.resolved(lab)
 	if err != nil {
-		return nil, nil, &Invalid{err}
+		return nil, nil, err
 	}
 	cluster, err := o.Start(o.spec(lab, topology, nil))
 	if err != nil {

@@ -335,7 +335,7 @@ func Load(dir string, labs []Lab) (run *Run, lab Lab, o Origin, err error) {
 	}
 	for _, id := range run.Topology.IDs() {
 		// A log is there for people; a run can be judged without it.
-		if text, err := os.ReadFile(filepath.Join(dir, nodesFolder, string(id), "log")); err == nil && len(text) > 0 {
+		if text, err := ReadFile(filepath.Join(dir, nodesFolder, string(id), "log")); err == nil && len(text) > 0 {
 			run.Logs[id] = strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
 		}
 	}
@@ -360,7 +360,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		return nil, Lab{}, runJSON{}, fmt.Errorf(format, args...)
 	}
 	path := filepath.Join(dir, runFile)
-	text, err := os.ReadFile(path)
+	text, err := ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return fail("%s is no run folder: it has no %s", dir, runFile)
 	} else if err != nil {
@@ -383,9 +383,6 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 	if !found {
 		return fail("%s: it is a run of lab %q; this program has %s", path, j.Lab, strings.Join(names, ", "))
 	}
-	if err := fits(lab, j.Topology); err != nil {
-		return fail("%s: %w", path, err)
-	}
 	a := j.Arguments
 	run = &Run{
 		Lab: j.Lab, Edition: j.Edition,
@@ -395,6 +392,12 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		},
 		Topology: j.Topology, Schedule: j.Schedule, Skipped: j.Skipped, Struck: j.Struck, Taken: j.Taken, Reached: j.Reached, Stopped: j.Stopped, Unfit: j.Unfit, Logs: map[nodes.ID][]string{},
 		History: &history.History{Windows: j.Windows, Stalls: j.Stalls, Carried: j.Carried, Healed: j.Healed, End: j.End},
+	}
+	if err := run.validate(); err != nil {
+		return fail("%s: %w", path, err)
+	}
+	if err := fits(lab, j.Topology); err != nil {
+		return fail("%s: %w", path, err)
 	}
 	for _, b := range j.Broken {
 		run.Broken = append(run.Broken, &nodes.Broken{Node: nodes.ID(b.Node), At: b.At, What: b.What})
@@ -441,7 +444,7 @@ func (run *Run) judgeLoaded(lab Lab) (err error) {
 }
 
 func readFile[T any](path string, codec history.Codec, want int, read func(io.Reader, history.Codec) ([]T, error)) ([]T, error) {
-	f, err := os.Open(path)
+	f, _, err := openRegular(path)
 	if err != nil {
 		return nil, err
 	}

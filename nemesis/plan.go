@@ -109,18 +109,21 @@ func WritePlan(w io.Writer, s Schedule) error {
 	return err
 }
 
-// ReadPlan reads a plan file: JSON, if it begins with a brace, or else YAML. An error names the file, if r has a Name as
-// an *os.File has, and the place. Whether the faults make sense is told by Validate.
+// ReadPlan reads a plan file: JSON, if it begins with a brace, or else YAML. It accepts what CleanYAML accepts. An
+// error names the place, and the file if r has a Name as an *os.File has. Validate checks the faults themselves.
 func ReadPlan(r io.Reader) (Schedule, error) {
 	name := "plan"
 	if named, ok := r.(interface{ Name() string }); ok {
 		name = named.Name()
 	}
-	data, err := io.ReadAll(r)
+	data, tabLine, err := readClean(name, r)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return nil, err
 	}
 	if !bytes.HasPrefix(bytes.TrimSpace(data), []byte("{")) {
+		if data, err = unquote(name, data, tabLine); err != nil {
+			return nil, err
+		}
 		return readYAML(name, data)
 	}
 	var p plan

@@ -39,7 +39,7 @@ var faultFields = []field[Fault]{
 	{"nodes", func(f *Fault, n *yaml.Node) error {
 		return each(n, func(n *yaml.Node) error {
 			f.Nodes = append(f.Nodes, nodes.ID(n.Value))
-			return scalar(n, "!!str", "the name of a node")
+			return scalar(n, "", "the name of a node")
 		})
 	}, func(f *Fault) any { return orNil(f.Nodes) }},
 	text("role", func(f *Fault) *string { return &f.Role }),
@@ -192,6 +192,9 @@ type misplaced struct {
 func (m *misplaced) Error() string { return m.text }
 
 func wrong(n *yaml.Node, text string) error {
+	if n.Kind == yaml.AliasNode {
+		text = "a plan cannot use YAML aliases: write the value out"
+	}
 	if n.Kind == yaml.ScalarNode && n.Value != "" {
 		text = fmt.Sprintf("%q: %s", brief(n.Value), text)
 	}

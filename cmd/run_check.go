@@ -1,0 +1,72 @@
+package cmd
+
+import (
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"strings"
+
+	"faultlab/labs"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// This file has the checks of a run that need no running nodes.
+
+// preflight returns an error if the faults that the user named or planned cannot work with this lab, topology and runtime.
+// It builds and starts nothing. ignored has a sentence for each thing that the user wrote and that has no effect.
+func preflight(lab labs.Lab, o labs.Options) (ignored []string, err error) {
+	if o.Plan == nil && slices.Contains([]string{"all", "swarm", "none"}, strings.Join(o.Nemesis, ",")) {
+		return nil, nil // the lab's own faults are skipped where they cannot work
+	}
+	s, ignored, err := dryPlan(lab, o)
+	if err != nil {
+		return nil, err
+	}
+	p, err := where(o.On, o.Image, lab.System.Of(o.Program))
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range s {
+		if f.Kind != "upgrade" || f.Bin == "" {
+			continue
+		}
+		if p.runnable != nil {
+			err = p.runnable(f.Bin)
+		} else {
+			_, err = os.Stat(f.Bin)
+		}
+		if err != nil {
+			return nil, badly("upgrade:bin: %w", err)
+		}
+	}
+	return ignored, nil
+}
+
+// dryPlan returns the faults of a run, as labs.Plan does, without starting a process or a container.
+func dryPlan(lab labs.Lab, o labs.Options) (s nemesis.Schedule, skipped []string, err error) {
+	p, err := where(o.On, o.Image, lab.System.Of(o.Program))
+	if err != nil {
+		return nil, nil, err
+	}
+	if o.Start = p.begin(o.Program); p.real { // the type of a cluster shows which faults it supports
+		o.Start = func(nodes.Spec) (labs.Cluster, error) { return p.sort(o.Program), nil }
+	}
+	s, skipped, err = labs.Plan(lab, o)
+	return s, skipped, classed(err)
+}
+
+// interruptible calls do, which must not write files or start processes. If ctx ends and do does not return soon, it
+// returns an error and leaves do running; the caller may then not use what do changes.
+func interruptible(ctx context.Context, do func() error) error {
+	var result error
+	err := new(limits).within(ctx, func(context.Context) {
+		defer labs.Recover(&result)
+		result = do()
+	})
+	if err != nil {
+		return &failure{Unknown, errors.New("interrupted before the run started")}
+	}
+	return result
+}

@@ -1,0 +1,49 @@
+package labs
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"faultlab/checker/history"
+)
+
+// gracePeriod is how long an interrupted run waits for its simulation, and then again for its checkers.
+const gracePeriod = 2 * time.Second
+
+var errAbandoned = errors.New("abandoned after an interrupt")
+
+// abandonable calls do and returns its error, or a panic as a *Crash. If ctx has ended and do does not return within the
+// grace period, abandonable returns errAbandoned. do then goes on in the background, so the caller may no longer use the
+// data that do changes.
+func abandonable(ctx context.Context, do func() error) error {
+	if ctx.Done() == nil {
+		return do()
+	}
+	done := make(chan error, 1)
+	go func() {
+		err := errors.New("the run's goroutine exited") // by runtime.Goexit, in a test that failed
+		defer func() { done <- err }()
+		defer Recover(&err)
+		err = do()
+	}()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+	}
+	select {
+	case err := <-done:
+		return err
+	case <-time.After(gracePeriod):
+		return errAbandoned
+	}
+}
+
+// unjudged gives a run, and each of its guarantees, the verdict unknown. why is the reason for the whole run.
+func (run *Run) unjudged(lab Lab, why string) {
+	run.Verdict, run.Whole, run.Reason = history.Undetermined, history.Undetermined, why
+	for _, g := range lab.Promises(run.Topology, run.Options.Demands) {
+		run.Judged = append(run.Judged, Judged{g, history.Result{Verdict: history.Undetermined, Reason: "interrupted"}})
+	}
+}
