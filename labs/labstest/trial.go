@@ -127,16 +127,29 @@ func (x Trial) Holds(t *testing.T, always func(id string, c Case) bool) {
 		t.Run(fmt.Sprint(c.Nemesis, " ", c.Seed), func(t *testing.T) {
 			t.Parallel()
 			run := x.Do(t, labs.Options{Seed: c.Seed, Nemesis: []string{c.Nemesis}, Time: c.Time})
-			if run.Verdict != history.Pass {
+			if run.Verdict == history.NotJudged || run.Whole > history.Pass {
 				t.Errorf("%v %s", run.Verdict, run.Reason)
 			}
 			for _, j := range run.Judged {
-				if j.Verdict > history.Pass || j.Verdict == history.NotJudged && always(j.ID, c) {
+				if !acceptable(j, c, always(j.ID, c)) {
 					t.Errorf("%s %v: %s", j.ID, j.Verdict, j.Reason)
 				}
 			}
 		})
 	}
+}
+
+// acceptable reports whether a correct system may get this result in case c.
+// required says that the lab expects the guarantee to be judged in that case.
+func acceptable(j labs.Judged, c Case, required bool) bool {
+	switch j.Verdict {
+	case history.NotJudged:
+		return !required || j.Evidence["fault_absent"] != nil
+	case history.Undetermined:
+		// Sample thresholds are set for the default length, so a shorter run may have too few samples.
+		return !required && j.Chance && c.Time < time.Minute
+	}
+	return j.Verdict == history.Pass
 }
 
 // Repeats asserts that the same seed gives the same bytes: on one processor as on many, and with every message passed
