@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"faultlab/checker/history"
 	"faultlab/nemesis"
@@ -21,7 +20,7 @@ func (run *Run) Judge(lab Lab) {
 		reasons = append(reasons, fmt.Sprintf(format, args...))
 	}
 	excess := run.beyond(lab)
-	h, _ := run.History.Apart() // runs saved by earlier versions have operations of one client that meet
+	h := run.checked()
 	for _, g := range lab.Promises(run.Topology, run.Options.Demands) {
 		j := Judged{Guarantee: g}
 		why := excess
@@ -48,15 +47,8 @@ func (run *Run) Judge(lab Lab) {
 	}
 	run.Unfit = unfit
 	if len(run.Broken) > 0 {
-		b := run.Broken[0]
-		text := fmt.Sprintf("node %s broke at %d.%03d s: %s", b.Node, b.At/time.Second, b.At%time.Second/time.Millisecond, b.What)
-		if n := len(run.Broken); n > 1 {
-			text += fmt.Sprintf("; nodes broke %d times in all", n)
-		}
-		if run.wrecked() {
-			text += ", and there the run was ended"
-		}
-		say(history.Fail, "%s", text)
+		verdict, text := run.breakage()
+		say(verdict, "%s", text)
 	}
 	switch {
 	case run.wrecked(): // so it did not come to all faults
@@ -69,6 +61,10 @@ func (run *Run) Judge(lab Lab) {
 			say(history.Undetermined, "%s", w)
 		}
 		run.Chance = len(why) > 0 && len(why) == len(reasons) && !plan
+		if why := run.incomplete(); why != "" {
+			run.Chance = false
+			say(history.Undetermined, "%s", why)
+		}
 	}
 	if !slices.ContainsFunc(run.History.Ops, func(op history.Op) bool { return op.Outcome == history.OK }) {
 		run.Chance = false
@@ -91,7 +87,7 @@ func (run *Run) complete() {
 			continue
 		}
 		if h == nil {
-			h, _ = run.History.Apart()
+			h = run.checked()
 		}
 		j.Result, _ = run.check(j.Guarantee, h)
 	}

@@ -22,6 +22,7 @@ func TestTheVerdictOfARun(t *testing.T) {
 	kill := nemesis.Schedule{{Kind: "kill", Form: "one"}}
 	struck := history.Window{Kind: "kill", Form: "one", Nodes: []string{"a1"}, Down: []string{"a1"}, Took: true, Start: 1, End: 9}
 	missed := history.Window{Kind: "kill", Form: "one", Why: "nobody led"}
+	starved := &nodes.Broken{Node: "a2", What: "too busy", Starved: true}
 	for _, test := range []struct {
 		name       string
 		guarantees []Guarantee
@@ -59,6 +60,10 @@ func TestTheVerdictOfARun(t *testing.T) {
 			windows:  []history.Window{struck, {Kind: "pause", Nodes: []string{"a1"}, Down: []string{"a1"}, Start: 3, End: 5}}, want: history.Pass},
 		{name: "a node that broke fails the run", guarantees: []Guarantee{guarantee(history.Pass)},
 			run: Run{Broken: []*nodes.Broken{{Node: "a1", At: 1500 * time.Millisecond, What: "panic"}}}, want: history.Fail, reason: "node a1 broke at 1.500 s: panic"},
+		{name: "a node that missed init on a busy machine makes the run unknown", guarantees: []Guarantee{guarantee(history.Pass)},
+			run: Run{Broken: []*nodes.Broken{starved}}, want: history.Undetermined, reason: "node a2 was stopped at 0.000 s: too busy"},
+		{name: "a starved node does not excuse one that broke", guarantees: []Guarantee{guarantee(history.Pass)},
+			run: Run{Broken: []*nodes.Broken{starved, {Node: "a1", What: "panic"}}}, want: history.Fail, reason: "node a1 broke"},
 		{name: "an interrupted run is unknown", guarantees: []Guarantee{guarantee(history.Pass)}, run: Run{Stopped: true}, want: history.Undetermined, reason: "interrupted"},
 		{name: "a run in which nothing succeeded is unknown", guarantees: []Guarantee{guarantee(history.Pass)}, silent: true, want: history.Undetermined, reason: `not one of 1 operations succeeded; the first error was from a1, code 10: "what?"`},
 	} {

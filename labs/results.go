@@ -52,9 +52,10 @@ type Operations struct {
 
 // A Break is a nodes.Broken.
 type Break struct {
-	Node string        `json:"node"`
-	At   time.Duration `json:"at_ns"`
-	What string        `json:"what"`
+	Node    string        `json:"node"`
+	At      time.Duration `json:"at_ns"`
+	What    string        `json:"what"`
+	Starved bool          `json:"starved,omitempty"`
 }
 
 // Results returns the results of a run that was judged.
@@ -109,7 +110,7 @@ func (run *Run) Stalled() string {
 func (run *Run) breaks() []Break {
 	var out []Break
 	for _, b := range run.Broken {
-		out = append(out, Break{string(b.Node), b.At, b.What})
+		out = append(out, Break{string(b.Node), b.At, b.What, b.Starved})
 	}
 	return out
 }

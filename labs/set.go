@@ -23,8 +23,9 @@ type Set struct {
 	Nodes      int             `json:"nodes"`
 	Bug        string          `json:"bug,omitempty"`
 	Image      string          `json:"image,omitempty"`
-	Seed       uint64          `json:"seed"`  // the first
-	Seeds      int             `json:"seeds"` // how many were to be run
+	Seed       uint64          `json:"seed"`           // the first
+	Seeds      int             `json:"seeds"`          // how many were to be run
+	Share      *Share          `json:"part,omitempty"` // set if the seeds are one part of a larger range
 	Verdict    history.Verdict `json:"verdict"`
 	Reason     string          `json:"reason,omitempty"`
 	Guarantees []Count         `json:"guarantees"`
@@ -241,7 +242,8 @@ func doKept(ctx context.Context, lab Lab, o Options, keep func(*Run) (string, er
 	within := !line.drilled && run.beyond(lab) == ""
 	for _, j := range run.Judged {
 		line.verdicts = append(line.verdicts, j.Verdict)
-		line.could = append(line.could, within && o.unseen(j.Guarantee) == "" && j.Unexercised(run.Schedule) == "")
+		scheduled := j.Unexercised(run.Schedule) == "" && j.Evidence["fault_absent"] == nil
+		line.could = append(line.could, within && scheduled && o.unseen(j.Guarantee) == "")
 		if j.Verdict > history.Pass {
 			line.Findings = append(line.Findings, Finding{j.ID, j.Name, j.Verdict, j.Reason, j.Chance})
 		}

@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/internal/starve"
 	"faultlab/nodes/host"
 	"faultlab/nodes/wire"
 )
@@ -31,8 +31,7 @@ type member struct {
 	last   *child        // the latest, dead or alive
 	busy   chan struct{} // closed when its folder is no longer at work on; nil if it never was
 	booted time.Duration
-	told   time.Duration // when it was told who it is
-	lab    time.Duration // what the lab had waited for a processor by then
+	meter  *starve.Meter // of the time that it has had to answer init; nil before its process starts
 	failed error         // why it could not be started
 	slow   int           // seconds for which it has read nothing, though lines wait
 	taken  uint64        // writes to it that had ended a second ago
@@ -64,6 +63,7 @@ const (
 func (m *member) start() {
 	c := m.c
 	m.up, m.ready, m.booted, m.life, m.slow = true, false, c.Now(), m.life+1, 0
+	m.meter = nil
 	life, old, busy, wipe, program, mark := m.life, m.last, m.busy, m.own.gone, m.program, fmt.Sprintf("%s/%s/%d", c.run, m.id, m.life)
 	c.booting.Add(1)
 	go func() {
@@ -98,21 +98,25 @@ func (m *member) start() {
 	c.Post(c.Now()+bootPatience, func() { m.overdue(life) })
 }
 
-// overdue is called when a node should have answered init. Its time begins when it is told, and what it waited for a
-// processor is added; so is, up to a fifth, what the lab waited, which may not have read the answer yet.
+// overdue is called when a node should have answered init. Time that the node lost to a busy machine does not count. A node
+// that has not had its time after startPatience is stopped as starved.
 func (m *member) overdue(life uint64) {
 	if m.life != life || !m.up || m.ready || m.paused {
 		return
 	}
-	now, until := m.c.Now(), m.booted+2*bootPatience // for a process that is yet to begin
-	if m.child != nil {
-		until = m.told + bootPatience + waited(m.child.cmd.Process.Pid) + min(bootPatience/5, waited(os.Getpid())-m.lab)
+	var had time.Duration
+	if m.meter != nil {
+		had = m.meter.Had()
 	}
-	if until-now > bootPatience/100 {
-		m.c.Post(until, func() { m.overdue(life) })
-		return
+	now, last := m.c.Now(), m.booted+startPatience
+	switch left := bootPatience - had; {
+	case left <= bootPatience/100:
+		m.broke(fmt.Sprintf("did not answer init within %s; expected is %s%s", bootPatience, m.wantInit(), m.lastWords()))
+	case now < last:
+		m.c.Post(min(now+left, last), func() { m.overdue(life) })
+	default:
+		m.stop(nodes.Broken{What: starve.Reason(startPatience, had), Starved: true})
 	}
-	m.broke(fmt.Sprintf("did not answer init within %s; expected is %s%s", bootPatience, m.wantInit(), m.lastWords()))
 }
 
 // unborn is told that a process could not be started.
@@ -126,7 +130,7 @@ func (m *member) unborn(life uint64, err error) {
 // introduce says init, and before it to our own node what it suffers from.
 func (m *member) introduce(k *child) {
 	topology := m.c.spec.Topology
-	m.told, m.lab = m.c.Now(), waited(os.Getpid())
+	m.meter = starve.Watch(k.cmd.Process.Pid)
 	if m.c.own {
 		k.say(labName, 1, host.Ctl{Skew: &m.own.skew, Disk: &m.own.disk})
 		k.say(labName, 2, host.Init{
@@ -162,6 +166,7 @@ func (m *member) inited() {
 // greeted lets the node have what the others and the clients have to say.
 func (m *member) greeted() {
 	m.ready = true
+	m.meter.Stop()
 	early := m.early
 	m.early = nil
 	for _, line := range early {
@@ -188,6 +193,7 @@ func (m *member) take(line []byte) {
 // fall ends the node's process, and all that it started. What it had said before is still heard.
 func (m *member) fall() {
 	m.own.fall(m)
+	m.meter.Stop()
 	m.up, m.ready, m.paused, m.early = false, false, false, nil
 	if m.child != nil {
 		m.child.kill()
@@ -196,8 +202,12 @@ func (m *member) fall() {
 }
 
 // broke notes that the node did what no node may, and ends it.
-func (m *member) broke(what string) {
-	m.c.broken = append(m.c.broken, &nodes.Broken{Node: m.id, At: m.c.Now(), What: what})
+func (m *member) broke(what string) { m.stop(nodes.Broken{What: what}) }
+
+// stop ends the node and reports why.
+func (m *member) stop(b nodes.Broken) {
+	b.Node, b.At = m.id, m.c.Now()
+	m.c.broken = append(m.c.broken, &b)
 	m.fall()
 	if m.settled != nil {
 		m.settled()

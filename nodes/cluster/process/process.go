@@ -19,6 +19,8 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/internal/silent"
+	"faultlab/nodes/cluster/internal/starve"
 	"faultlab/nodes/cluster/live"
 	"faultlab/nodes/wire"
 )
@@ -104,6 +106,7 @@ func Start(spec nodes.Spec) (*Cluster, error) {
 }
 
 func start(spec nodes.Spec, program []string, own bool, cell *Cell) (c *Cluster, err error) {
+	spec.Observer = silent.IfNil(spec.Observer)
 	if err := Check(); err != nil {
 		return nil, err
 	}
@@ -173,7 +176,7 @@ func (c *Cluster) bringUp() error {
 		}
 		m.start()
 	}
-	err := c.Slowly(startPatience, func(ctx context.Context) error {
+	err := c.Slowly(startPatience+callPatience, func(ctx context.Context) error {
 		select {
 		case <-up:
 			return nil
@@ -182,7 +185,11 @@ func (c *Cluster) bringUp() error {
 		}
 	})
 	if err != nil {
-		return fmt.Errorf("process: start the nodes: %d of %d have not answered init within %s, and the machine was too busy for them", waiting, len(c.members), startPatience)
+		for _, m := range c.members {
+			if m.settled != nil { // the lab did not run for so long that overdue has not been called
+				m.stop(nodes.Broken{What: starve.Reason(startPatience, 0), Starved: true})
+			}
+		}
 	}
 	for _, m := range c.members {
 		if unrunnable := (*Unrunnable)(nil); errors.As(m.failed, &unrunnable) {

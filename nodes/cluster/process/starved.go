@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"faultlab/nodes/cluster/internal/starve"
 )
 
 // A node that is ready to run while the processors are busy with others is late for no fault of its own. Linux counts that
@@ -35,7 +37,7 @@ func (c *Cluster) lookAtWaits() {
 		sums := make([]time.Duration, len(pids))
 		for i, pid := range pids {
 			if pid != 0 {
-				sums[i] = waited(pid)
+				sums[i] = starve.Waited(pid)
 			}
 		}
 		c.Arrive(func() { c.waits(pids, sums) })

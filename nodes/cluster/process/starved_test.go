@@ -1,12 +1,11 @@
 package process
 
 import (
-	"os"
-	"runtime"
 	"slices"
 	"testing"
 	"time"
 
+	"faultlab/nodes/cluster/internal/starve"
 	"faultlab/nodes/cluster/live"
 )
 
@@ -40,14 +39,12 @@ func TestANodeThatWaitsForAProcessorIsKeptWaitingByTheMachine(t *testing.T) {
 	}
 }
 
-func TestThisMachineTellsHowLongAProcessWaited(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("only Linux tells")
-	}
-	if _, err := os.Stat("/proc/self/schedstat"); err != nil {
-		t.Skip("this kernel does not tell")
-	}
-	if waited(os.Getpid()) <= 0 {
-		t.Error("this process never waited for a processor")
+func TestANodeThatMissedInitOnABusyMachineIsStarved(t *testing.T) {
+	c := &Cluster{Loop: live.New()}
+	// The node was started startPatience ago, and the machine has only now run its process.
+	m := &member{c: c, id: "n0", up: true, booted: -startPatience, meter: starve.Watch(0)}
+	m.overdue(0)
+	if len(c.broken) != 1 || !c.broken[0].Starved || m.up {
+		t.Errorf("broken: %v; up: %t", c.broken, m.up)
 	}
 }

@@ -1,0 +1,47 @@
+package labs
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/nodes"
+)
+
+// breakage returns the verdict and the reason for a run in which nodes broke. The verdict is unknown if all of them only
+// missed init on a busy machine.
+func (run *Run) breakage() (history.Verdict, string) {
+	verdict, b, how := history.Undetermined, run.Broken[0], "was stopped"
+	if i := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Starved }); i >= 0 {
+		verdict, b, how = history.Fail, run.Broken[i], "broke"
+	}
+	text := fmt.Sprintf("node %s %s at %d.%03d s: %s", b.Node, how, b.At/time.Second, b.At%time.Second/time.Millisecond, b.What)
+	if n := len(run.Broken); n > 1 {
+		text += fmt.Sprintf("; nodes broke %d times in all", n)
+	}
+	if run.wrecked() {
+		text += ", and there the run was ended"
+	}
+	return verdict, text
+}
+
+// checked returns the history that the checkers read. A starved node stays down, so the rest of the run counts as a stall.
+func (run *Run) checked() *history.History {
+	h, _ := run.History.Apart() // runs saved by earlier versions have operations of one client that meet
+	i := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return b.Starved })
+	if i < 0 {
+		return h
+	}
+	stalled, rest := *h, history.Stall{Start: run.Broken[i].At, End: h.End}
+	stalled.Stalls = nil
+	for _, s := range h.Stalls {
+		if s.End < rest.Start {
+			stalled.Stalls = append(stalled.Stalls, s)
+		} else {
+			rest.Start = min(rest.Start, s.Start)
+		}
+	}
+	stalled.Stalls = append(stalled.Stalls, rest)
+	return &stalled
+}

@@ -1,0 +1,25 @@
+package labs
+
+import (
+	"testing"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/nodes"
+)
+
+func TestAStarvedNodeIsNotBlamedForBeingDown(t *testing.T) {
+	h := history.History{Healed: time.Second, End: 20 * time.Second, Ops: []history.Op{{Outcome: history.OK}}}
+	for i := 1; i < 20; i++ {
+		at := time.Duration(i) * time.Second
+		h.Ops = append(h.Ops, history.Op{Index: i, Call: at, Return: at + time.Second/2, Outcome: history.Unknown})
+	}
+	lab := Lab{Guarantees: func(nodes.Topology) []Guarantee { return []Guarantee{{ID: "R1", Checker: checker.Recovery{}}} }}
+	for starved, want := range map[bool]history.Verdict{false: history.Fail, true: history.Undetermined} {
+		run := Run{History: &h, Broken: []*nodes.Broken{{Node: "a1", At: time.Second, Starved: starved}}}
+		if run.Judge(lab); run.Judged[0].Verdict != want || run.Verdict != want {
+			t.Errorf("starved %t: R1 is %v and the run is %v, want %v", starved, run.Judged[0].Verdict, run.Verdict, want)
+		}
+	}
+}
