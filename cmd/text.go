@@ -27,8 +27,8 @@ func textRun(w io.Writer, s screen, r shown) error {
 		return err
 	}
 	p := &printer{w: w, s: s}
-	p.text(fmt.Sprintf("%s, seed %d, nemesis %s%s: %d nodes, %s of load with %s; %d operations: %d ok, %d failed, %d unknown",
-		run.Lab, run.Options.Seed, results.Nemesis, bugNote(results.Bug), results.Nodes, short(run.Options.Time), count(len(run.Schedule), "fault"),
+	p.text(fmt.Sprintf("%s, seed %d, nemesis %s%s: %d nodes, %s; %d operations: %d ok, %d failed, %d unknown",
+		run.Lab, run.Options.Seed, results.Nemesis, bugNote(results.Bug), results.Nodes, faultPhase(run),
 		results.Operations.Asked, results.Operations.OK, results.Operations.Failed, results.Operations.Unknown))
 	p.line("")
 	var rows []row
@@ -44,8 +44,10 @@ func textRun(w io.Writer, s screen, r shown) error {
 	for _, why := range run.Skipped {
 		p.text("skipped: " + why)
 	}
-	if why := run.Stalled(); why != "" {
-		p.text("note: " + why)
+	for _, why := range []string{run.Shortened(), run.Stalled()} {
+		if why != "" {
+			p.text("note: " + why)
+		}
 	}
 	for _, note := range r.notes {
 		p.text(note)
@@ -59,6 +61,16 @@ func textRun(w io.Writer, s screen, r shown) error {
 		p.line("repeat it:  " + r.command)
 	}
 	return p.err
+}
+
+// faultPhase describes the fault phase as it really was: "41.3s of load with 1 of 2 faults".
+func faultPhase(run *labs.Run) string {
+	phase, injected := run.Injected()
+	faults := count(injected, "fault")
+	if planned := len(run.Schedule); injected < planned {
+		faults = fmt.Sprintf("%d of %s", injected, count(planned, "fault"))
+	}
+	return short(phase.Round(100*time.Millisecond)) + " of load with " + faults
 }
 
 func bugNote(bug string) string {
@@ -256,7 +268,7 @@ func (p *printer) availability(cells []labs.Availability) {
 		faults = append(slices.Delete(faults, i, i+1), labs.Healed)
 	}
 	at := map[[2]string]labs.Availability{}
-	name, column := len("answered in"), len("100.0 %")
+	name, column := len("succeeded in"), len("100.0 %")
 	for _, c := range cells {
 		at[[2]string{c.Fault, c.Region}] = c
 		name, column = max(name, len(c.Fault)), max(column, utf8.RuneCountInString(c.Region))
@@ -274,14 +286,14 @@ func (p *printer) availability(cells []labs.Availability) {
 		}
 		p.line(strings.TrimRight(text, " "))
 	}
-	print("answered in", func(region string) string { return region })
+	print("succeeded in", func(region string) string { return region })
 	for _, fault := range faults {
 		print(fault, func(region string) string {
 			c := at[[2]string{fault, region}]
 			if c.Asked == 0 {
 				return "-"
 			}
-			mille := c.Answered() * 1000 / c.Asked
+			mille := c.OK * 1000 / c.Asked
 			return fmt.Sprintf("%d.%d %%", mille/10, mille%10)
 		})
 	}
@@ -320,7 +332,7 @@ func coarse(cells []labs.Availability) []labs.Availability {
 			out = append(out, c)
 			continue
 		}
-		out[i].Asked, out[i].OK, out[i].Failed = out[i].Asked+c.Asked, out[i].OK+c.OK, out[i].Failed+c.Failed
+		out[i].Asked, out[i].OK = out[i].Asked+c.Asked, out[i].OK+c.OK
 	}
 	return out
 }

@@ -20,7 +20,7 @@ type Availability struct {
 	P99     time.Duration `json:"p99_ns"`
 }
 
-// Answered counts those whose client was told what became of them: they were done, or surely refused.
+// Answered counts the operations with a definite outcome: successes and rejections. The tables show OK alone.
 func (a Availability) Answered() int { return a.OK + a.Failed }
 
 // Times that are not under any fault, in place of its name.

@@ -190,7 +190,7 @@ func TestColumnsCountEveryOperationOnce(t *testing.T) {
 
 func TestSharesKeepTheOrderOfFaults(t *testing.T) {
 	cells := []labs.Availability{
-		{Region: "A", Fault: "kill", Asked: 10, OK: 4}, {Region: "A", Fault: labs.Healed, Asked: 10, OK: 10},
+		{Region: "A", Fault: "kill", Asked: 10, OK: 4, Failed: 6}, {Region: "A", Fault: labs.Healed, Asked: 10, OK: 10},
 		{Region: "B", Fault: labs.Calm, Asked: 1000, OK: 999}, {Region: "B", Fault: "kill", Asked: 10, OK: 9},
 	}
 	var got []string

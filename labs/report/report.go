@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"slices"
 	"sync"
 
 	"faultlab/checker/history"
@@ -64,7 +65,7 @@ type page struct {
 	Faults     []fault
 	Skipped    []string
 	Undrawn    []string // parts of this page that could not be made
-	Stalled    string
+	Notes      []string // on what the machine did to the run
 	Probes     []probed
 	Parameters []fact
 	Members    []fact
@@ -117,7 +118,9 @@ const (
 )
 
 func newPage(r *labs.Run, o Options) page {
-	p := page{CSS: template.CSS(CSS), Lab: r.Lab, Verdict: NewVerdict(r.Verdict), Command: o.Command, Skipped: r.Skipped, Stalled: r.Stalled()}
+	p := page{CSS: template.CSS(CSS), Lab: r.Lab, Verdict: NewVerdict(r.Verdict), Command: o.Command, Skipped: r.Skipped}
+	p.Notes = slices.DeleteFunc([]string{r.Shortened(), r.Stalled()}, func(note string) bool { return note == "" })
+	_, injected := r.Injected()
 	p.draw("the table of faults", func() { p.Faults = faults(r.Schedule, r.History) })
 	p.draw("the chart of the whole run", func() {
 		s := newSeries(r.History)
@@ -134,7 +137,7 @@ func newPage(r *labs.Run, o Options) page {
 	if r.Stopped {
 		p.Kicker = append(p.Kicker, "interrupted")
 	}
-	p.Summary, p.Causes = headline(r, len(r.History.Ops), len(r.History.Windows))
+	p.Summary, p.Causes = headline(r, len(r.History.Ops), injected)
 	for _, j := range r.Judged {
 		g := guarantee{
 			ID: j.ID, Name: j.Name, Statement: j.Statement, Reason: j.Reason, Verdict: NewVerdict(j.Verdict),
@@ -178,7 +181,7 @@ func (p *page) draw(part string, do func()) {
 }
 
 // headline says in one sentence what became of the run, and gives the causes if it is not a pass.
-func headline(r *labs.Run, ops, windows int) (string, []cause) {
+func headline(r *labs.Run, ops, faults int) (string, []cause) {
 	count := map[history.Verdict]int{}
 	for _, j := range r.Judged {
 		count[j.Verdict]++
@@ -224,7 +227,7 @@ func headline(r *labs.Run, ops, windows int) (string, []cause) {
 	if judged == 1 {
 		s = "The one judged promise held"
 	}
-	s += fmt.Sprintf(" through %s and %s.", Plural(ops, "operation"), Plural(windows, "fault"))
+	s += fmt.Sprintf(" through %s and %s.", Plural(ops, "operation"), Plural(faults, "fault"))
 	if n := count[history.NotJudged]; n > 0 {
 		s += fmt.Sprintf(" %d %s not judged.", n, was(n))
 	}

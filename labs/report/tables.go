@@ -52,8 +52,8 @@ func parameters(r *labs.Run, o Options) []fact {
 		add("plan", Plural(len(opt.Plan), "fault")+", as given")
 	}
 	add("bug", opt.Bug)
-	if opt.Time > 0 {
-		add("safety phase", short(opt.Time))
+	if phase, _ := r.Injected(); phase > 0 {
+		add("safety phase", short(phase))
 	}
 	if r.History.Healed > 0 {
 		add("last heal", at(r.History.Healed))
@@ -135,7 +135,7 @@ func newShares(cells []labs.Availability) shares {
 		for _, c := range cells {
 			if c.Fault == fault {
 				row.Cells[slices.Index(out.Regions, c.Region)] = newShare(c)
-				all.Asked, all.OK, all.Failed = all.Asked+c.Asked, all.OK+c.OK, all.Failed+c.Failed
+				all.Asked, all.OK = all.Asked+c.Asked, all.OK+c.OK
 			}
 		}
 		if all.Asked == 0 {
@@ -150,7 +150,7 @@ func newShares(cells []labs.Availability) shares {
 }
 
 func newShare(a labs.Availability) share {
-	s := share{Percent: percent(a.Answered(), a.Asked), Level: -1}
+	s := share{Percent: percent(a.OK, a.Asked), Level: -1}
 	if a.Asked == 0 {
 		return s
 	}
@@ -158,7 +158,7 @@ func newShare(a labs.Availability) share {
 	if a.P99 > 0 {
 		s.P99 = short(a.P99)
 	}
-	switch mille := a.Answered() * 1000 / a.Asked; {
+	switch mille := a.OK * 1000 / a.Asked; {
 	case mille >= 990:
 		s.Level = 0
 	case mille >= 950:
