@@ -1,19 +1,15 @@
 package cmd
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -186,161 +182,6 @@ func (a *app) smallest(ctx context.Context, text string, st store) (string, erro
 	return filepath.ToSlash(rel), err
 }
 
-// share is the part of seeds that --part names: 3/40, or index/40 where Kubernetes says which in JOB_COMPLETION_INDEX.
-func (f *runFlags) share() error {
-	which, all, ok := strings.Cut(f.part, "/")
-	of, err := strconv.Atoi(strings.TrimSpace(all))
-	wrong := func() error {
-		return badly("--part %s: the third of 40 parts is 3/40; index/40 takes its number from JOB_COMPLETION_INDEX, as Kubernetes' indexed jobs have it", f.part)
-	}
-	if !ok || err != nil || of < 1 {
-		return wrong()
-	}
-	n := 0
-	if which = strings.TrimSpace(which); which == "index" {
-		n, err = strconv.Atoi(os.Getenv("JOB_COMPLETION_INDEX"))
-		n++
-	} else {
-		n, err = strconv.Atoi(which)
-	}
-	if err != nil || n < 1 || n > of {
-		return wrong()
-	}
-	if f.seeds < of {
-		return badly("--part %s: %d seeds have no %d parts", f.part, f.seeds, of)
-	}
-	from, to := portion(f.seeds, n-1, of), portion(f.seeds, n, of)
-	f.seed, f.seeds = f.seed+uint64(from), to-from
-	return nil
-}
-
-// portion is seeds*n/of, of numbers whose product may be too large.
-func portion(seeds, n, of int) int {
-	if seeds < math.MaxInt/of {
-		return seeds * n / of
-	}
-	return seeds / of * n
-}
-
-func (a *app) summaryCommand() *cobra.Command {
-	var out output
-	st := store{}
-	c := &cobra.Command{
-		Use:   "summary DIR...",
-		Short: "Add up sets of runs that several machines did",
-		Long: `summary adds up the sets that lab run --part left on several machines, and gives the verdict on the
-whole. DIR is the folder of a set, or one with such folders in it, at any depth. Seeds that are there
-twice are an error; if a part between others is missing, the verdict is unknown at best. It leaves a
-folder with campaign.json.`,
-		Example: `  lab run LAB --seeds 4000 --part 3/40
-  lab summary parts/`,
-		Args: func(c *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return badly("which sets? name folders that have a %s in them", summaryFile)
-			}
-			return nil
-		},
-		RunE: func(c *cobra.Command, args []string) error {
-			if err := out.open(a); err != nil {
-				return err
-			}
-			defer out.discard()
-			st.started = time.Now()
-			return a.doSummary(args, &out, st)
-		},
-	}
-	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` that run folders are kept in")
-	out.flags(c)
-	return c
-}
-
-func (a *app) doSummary(dirs []string, out *output, st store) error {
-	var sets []*labs.Set
-	var names []string
-	for _, dir := range dirs {
-		err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() || d.Name() != summaryFile {
-				return err
-			}
-			set, err := readSet(path)
-			sets, names = append(sets, set), append(names, path)
-			return err
-		})
-		if f := (*failure)(nil); errors.As(err, &f) {
-			return err
-		}
-		if err != nil {
-			return badly("cannot read %s: %w", dir, cause(err))
-		}
-	}
-	if len(sets) == 0 {
-		return badly("%s: no %s is there", strings.Join(dirs, ", "), summaryFile)
-	}
-	order := make([]int, len(sets))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(sets[i].Seed, sets[j].Seed) })
-	first := sets[order[0]]
-	lab, err := a.lab(first.Lab)
-	if err != nil {
-		return err
-	}
-	c := &campaign.Campaign{Format: labs.Format, Lab: first.Lab, On: first.On, Nemesis: first.Nemesis, Nodes: first.Nodes, Bug: first.Bug, Seed: first.Seed, State: campaign.Finished, Started: st.started.UTC().Truncate(time.Second)}
-	sum := &labs.Sum{}
-	for n, i := range order {
-		s := sets[i]
-		if s.Lab != first.Lab || s.On != first.On || s.Nemesis != first.Nemesis || s.Nodes != first.Nodes || s.Bug != first.Bug {
-			return badly("%s and %s are of different campaigns: lab, nodes, faults or bug differ", names[order[0]], names[i])
-		}
-		if n > 0 {
-			if before := sets[order[n-1]]; s.Seed < before.Seed+uint64(before.Seeds) {
-				return badly("%s and %s both have seed %d", names[order[n-1]], names[i], s.Seed)
-			}
-		}
-		c.Seeds = int(s.Seed-first.Seed) + s.Seeds // with those of a part that is missing
-		if err := sum.Add(s.Sum); err != nil {
-			return badly("%s and %s cannot be added up: %w", names[order[0]], names[i], err)
-		}
-	}
-	topology, err := lab.Topology(first.Nodes)
-	if err != nil {
-		return badly("%s: %w", names[order[0]], err)
-	}
-	c.Fill(sum, lab, lab.Promises(topology, labs.Demands{}))
-	if err := st.open(lab.Name); err != nil {
-		return err
-	}
-	dir := st.path(lab.Name, fmt.Sprintf("%d-to-%d", c.Seed, c.Seed+uint64(c.Seeds)-1))
-	tmp, err := os.MkdirTemp(filepath.Dir(dir), ".unfinished-")
-	if err == nil {
-		defer os.RemoveAll(tmp)
-		err = errors.Join(c.Save(tmp), os.Chmod(tmp, 0o755))
-	}
-	if err == nil {
-		dir, err = labs.Place(tmp, dir)
-	}
-	if err != nil {
-		return badly("cannot write to the store %s: %w", st.dir, cause(err))
-	}
-	return a.showCampaign(c, dir, out)
-}
-
-func readSet(path string) (*labs.Set, error) {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil, badly("cannot read %s: %w", path, cause(err))
-	}
-	set := &labs.Set{}
-	if err := json.Unmarshal(text, set); err != nil {
-		return nil, badly("%s: %w", path, err)
-	}
-	if set.Format != labs.Format || set.Sum == nil {
-		return nil, badly("%s: it was written by a version whose sets cannot be added up", path)
-	}
-	return set, nil
-}
-
 // A shownCampaign is a campaign and where it is.
 type shownCampaign struct {
 	*campaign.Campaign
@@ -350,6 +191,14 @@ type shownCampaign struct {
 
 func (r shownCampaign) title() string {
 	return fmt.Sprintf("%s, seeds %d to %d", r.Lab, r.Seed, r.Seed+uint64(r.Seeds)-1)
+}
+
+// doubt returns the reason if the campaign is incomplete or unknown, which its groups need not show; otherwise "".
+func (r shownCampaign) doubt() string {
+	if r.Runs < r.Seeds || r.Verdict == history.Undetermined {
+		return r.Reason
+	}
+	return ""
 }
 
 // what names a group.
@@ -373,7 +222,7 @@ func textCampaign(w io.Writer, s screen, r shownCampaign) error {
 	p := &printer{w: w, s: s}
 	head := fmt.Sprintf("%s: %s, %d passed, %d failed, %d unknown%s", r.title(), count(r.Runs, "run"), r.Passed, r.Failed, r.Unknown, byChance(r.ByChance))
 	if r.quiet {
-		p.line(s.paint(r.Verdict, r.Verdict.String()) + "  " + head + "  " + r.folder)
+		p.line(s.paint(r.Verdict, r.Verdict.String()) + "  " + head + "  " + r.folder + because(r.doubt()))
 		return p.err
 	}
 	p.text(head)
@@ -425,6 +274,9 @@ func junitCampaign(w io.Writer, _ screen, r shownCampaign) error {
 			s.add(r.Lab, what(g), g.Verdict, told(g, r.Runs), "repeat it: "+g.Command)
 		}
 	}
+	if why := r.doubt(); why != "" {
+		s.add(r.Lab, "the campaign as a whole", history.Undetermined, why, "")
+	}
 	s.lasted(r.Updated.Sub(r.Started))
 	return s.write(w)
 }
@@ -435,6 +287,9 @@ func githubCampaign(w io.Writer, _ screen, r shownCampaign) error {
 		if !g.Excused {
 			p.annotate(g.Verdict, r.title()+": "+what(g), told(g, r.Runs)+"\nrepeat it: "+g.Command)
 		}
+	}
+	if why := r.doubt(); why != "" {
+		p.annotate(history.Undetermined, r.title(), why)
 	}
 	p.line(fmt.Sprintf("%s: %d of %s passed", r.title(), r.Passed, count(r.Runs, "run")))
 	return p.err
@@ -453,6 +308,9 @@ func markdownCampaign(w io.Writer, _ screen, r shownCampaign) error {
 			p.line("      " + escape.Line(g.Command))
 			p.line("")
 		}
+	}
+	if why := r.doubt(); why != "" {
+		p.item(history.Undetermined, "the campaign as a whole", why)
 	}
 	p.line("")
 	p.line(fmt.Sprintf("%d of %s passed.", r.Passed, count(r.Runs, "run")))

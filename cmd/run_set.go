@@ -74,6 +74,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		}
 		notes = coverage(set, took, news)
 	}
+	set.Share = f.parsedPart
 	a.repeatable(lab, f, set.Sum)
 	dir, err := st.saveSet(set)
 	if err != nil {

@@ -1,0 +1,216 @@
+package cmd
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/campaign"
+)
+
+// share is the part of seeds that --part names: 3/40, or index/40 where Kubernetes says which in JOB_COMPLETION_INDEX.
+func (f *runFlags) share() error {
+	which, all, ok := strings.Cut(f.part, "/")
+	of, err := strconv.Atoi(strings.TrimSpace(all))
+	wrong := func() error {
+		return badly("--part %s: the third of 40 parts is 3/40; index/40 takes its number from JOB_COMPLETION_INDEX, as Kubernetes' indexed jobs have it", f.part)
+	}
+	if !ok || err != nil || of < 1 {
+		return wrong()
+	}
+	n := 0
+	if which = strings.TrimSpace(which); which == "index" {
+		n, err = strconv.Atoi(os.Getenv("JOB_COMPLETION_INDEX"))
+		n++
+	} else {
+		n, err = strconv.Atoi(which)
+	}
+	if err != nil || n < 1 || n > of {
+		return wrong()
+	}
+	if f.seeds < of {
+		return badly("--part %s: %d seeds have no %d parts", f.part, f.seeds, of)
+	}
+	f.parsedPart = &labs.Share{Number: n, Of: of, Seed: f.seed, Seeds: f.seeds}
+	from, to := portion(f.seeds, n-1, of), portion(f.seeds, n, of)
+	f.seed, f.seeds = f.seed+uint64(from), to-from
+	return nil
+}
+
+// portion is seeds*n/of, of numbers whose product may be too large.
+func portion(seeds, n, of int) int {
+	if seeds < math.MaxInt/of {
+		return seeds * n / of
+	}
+	return seeds / of * n
+}
+
+func (a *app) summaryCommand() *cobra.Command {
+	var out output
+	var whole labs.Share
+	st := store{}
+	c := &cobra.Command{
+		Use:   "summary DIR...",
+		Short: "Add up sets of runs that several machines did",
+		Long: `summary adds up the sets that lab run --part left on several machines, and gives the verdict on the
+whole. DIR is the folder of a set, or one with such folders in it, at any depth. Seeds that are there
+twice are an error. If a part is missing or incomplete, summary names it, and the verdict is unknown
+at best. It leaves a folder with campaign.json.
+
+Sets from older versions, or run without --part, do not record the whole range of seeds. For those,
+give the range with --seed and --seeds.`,
+		Example: `  lab run LAB --seeds 4000 --part 3/40
+  lab summary parts/`,
+		Args: func(c *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return badly("which sets? name folders that have a %s in them", summaryFile)
+			}
+			return nil
+		},
+		RunE: func(c *cobra.Command, args []string) error {
+			if (c.Flags().Changed("seed") || c.Flags().Changed("seeds")) && whole.Seeds < 1 {
+				return badly("--seeds must be at least 1, and --seed needs it: give the values that lab run had")
+			}
+			if err := out.open(a); err != nil {
+				return err
+			}
+			defer out.discard()
+			st.started = time.Now()
+			return a.doSummary(args, whole, &out, st)
+		},
+	}
+	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` that run folders are kept in")
+	c.Flags().Uint64Var(&whole.Seed, "seed", 1, "with --seeds, the first seed that must be there")
+	c.Flags().IntVar(&whole.Seeds, "seeds", 0, "how many seeds must be there (default: what the parts record)")
+	out.flags(c)
+	return c
+}
+
+// A savedSet is a set and the path of its summary.json.
+type savedSet struct {
+	*labs.Set
+	path string
+}
+
+// findSets reads the sets below dirs, and returns them in the order of their seeds.
+func findSets(dirs []string) (sets []savedSet, err error) {
+	for _, dir := range dirs {
+		err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+			if err == nil && d.IsDir() && strings.HasPrefix(d.Name(), ".unfinished-") { // left by a process that was killed
+				return fs.SkipDir
+			}
+			if err != nil || d.IsDir() || d.Name() != summaryFile {
+				return err
+			}
+			set, err := readSet(path)
+			sets = append(sets, savedSet{set, path})
+			return err
+		})
+		if f := (*failure)(nil); errors.As(err, &f) {
+			return nil, err
+		}
+		if err != nil {
+			return nil, badly("cannot read %s: %w", dir, cause(err))
+		}
+	}
+	if len(sets) == 0 {
+		return nil, badly("%s: no %s is there", strings.Join(dirs, ", "), summaryFile)
+	}
+	slices.SortStableFunc(sets, func(a, b savedSet) int { return cmp.Compare(a.Seed, b.Seed) })
+	return sets, nil
+}
+
+// doSummary adds up the sets below dirs. whole is the range of --seed and --seeds; it has no seeds without those flags.
+func (a *app) doSummary(dirs []string, whole labs.Share, out *output, st store) error {
+	sets, err := findSets(dirs)
+	if err != nil {
+		return err
+	}
+	first := sets[0]
+	lab, err := a.lab(first.Lab)
+	if err != nil {
+		return err
+	}
+	sum := &labs.Sum{}
+	for i, s := range sets {
+		if s.Lab != first.Lab || s.On != first.On || s.Nemesis != first.Nemesis || s.Nodes != first.Nodes || s.Bug != first.Bug {
+			return badly("%s and %s are of different campaigns: lab, nodes, faults or bug differ", first.path, s.path)
+		}
+		if i > 0 && s.Seed < sets[i-1].seeds().end {
+			return badly("%s and %s both have seed %d", sets[i-1].path, s.path, s.Seed)
+		}
+		if err := sum.Add(s.Sum); err != nil {
+			return badly("%s and %s cannot be added up: %w", first.path, s.path, err)
+		}
+	}
+	all, known := expectedSeeds(sets, whole)
+	c := &campaign.Campaign{
+		Format: labs.Format, Lab: first.Lab, On: first.On, Nemesis: first.Nemesis, Nodes: first.Nodes, Bug: first.Bug,
+		Seed: all.first, Seeds: int(min(all.end-all.first, math.MaxInt)),
+		State: campaign.Finished, Started: st.started.UTC().Truncate(time.Second),
+	}
+	missing := missingSeeds(sets, all)
+	if !known {
+		missing = append(missing, storesWithoutSets(dirs, sets)...)
+		out.say(fmt.Sprintf("note: these sets do not record their --part, so a part outside %s would not be missed; "+
+			"--seed and --seeds state the whole range", all))
+	}
+	topology, err := lab.Topology(first.Nodes)
+	if err != nil {
+		return badly("%s: %w", first.path, err)
+	}
+	c.Fill(sum, lab, lab.Promises(topology, labs.Demands{}))
+	if len(missing) > 0 {
+		c.Verdict = max(c.Verdict, history.Undetermined)
+		c.Reason = strings.TrimPrefix(c.Reason+"; "+strings.Join(missing, "; "), "; ")
+	}
+	if err := st.open(lab.Name); err != nil {
+		return err
+	}
+	dir := st.path(lab.Name, fmt.Sprintf("%d-to-%d", c.Seed, c.Seed+uint64(c.Seeds)-1))
+	tmp, err := os.MkdirTemp(filepath.Dir(dir), ".unfinished-")
+	if err == nil {
+		defer os.RemoveAll(tmp)
+		err = errors.Join(c.Save(tmp), os.Chmod(tmp, 0o755))
+	}
+	if err == nil {
+		dir, err = labs.Place(tmp, dir)
+	}
+	if err != nil {
+		return badly("cannot write to the store %s: %w", st.dir, cause(err))
+	}
+	return a.showCampaign(c, dir, out)
+}
+
+func readSet(path string) (*labs.Set, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, badly("cannot read %s: %w", path, cause(err))
+	}
+	set := &labs.Set{}
+	if err := json.Unmarshal(text, set); err != nil {
+		return nil, badly("%s: %w", path, err)
+	}
+	if set.Format != labs.Format || set.Sum == nil {
+		return nil, badly("%s: it was written by a version whose sets cannot be added up", path)
+	}
+	share := cmp.Or(set.Share, &labs.Share{Of: 1, Seeds: 1})
+	seedless := func(k labs.Kind) bool { return len(k.Seeds) == 0 }
+	if set.Seeds < 1 || share.Of < 1 || share.Seeds < share.Of || slices.ContainsFunc(set.Sum.Kinds, seedless) {
+		return nil, badly("%s: it is damaged: its seeds or its part are invalid", path)
+	}
+	return set, nil
+}

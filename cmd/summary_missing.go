@@ -1,0 +1,118 @@
+package cmd
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"sort"
+	"strings"
+
+	"faultlab/labs"
+	"faultlab/labs/campaign"
+)
+
+// A seedRange is the seeds from first up to, but not including, end.
+type seedRange struct{ first, end uint64 }
+
+func (r seedRange) String() string {
+	if r.end == r.first+1 {
+		return fmt.Sprintf("seed %d", r.first)
+	}
+	return fmt.Sprintf("seeds %d to %d", r.first, r.end-1)
+}
+
+func (r seedRange) cover(other seedRange) seedRange {
+	return seedRange{min(r.first, other.first), max(r.end, other.end)}
+}
+
+func (s savedSet) seeds() seedRange { return seedRange{s.Seed, s.Seed + uint64(s.Seeds)} }
+
+func wholeRange(s *labs.Share) seedRange { return seedRange{s.Seed, s.Seed + uint64(s.Seeds)} }
+
+// expectedSeeds returns the range that the sets must cover. known is false if neither a set nor the command line
+// states a whole range, so that the range is only that of the sets themselves.
+func expectedSeeds(sets []savedSet, stated labs.Share) (all seedRange, known bool) {
+	all = sets[0].seeds()
+	if stated.Seeds > 0 {
+		all, known = all.cover(wholeRange(&stated)), true
+	}
+	for _, s := range sets {
+		if all = all.cover(s.seeds()); s.Share != nil {
+			all, known = all.cover(wholeRange(s.Share)), true
+		}
+	}
+	return all, known
+}
+
+// missingSeeds describes each gap in all, and each set that did not finish. The sets are in order and do not overlap.
+func missingSeeds(sets []savedSet, all seedRange) (missing []string) {
+	next := all.first
+	gap := func(end uint64) {
+		if r := (seedRange{next, end}); next < end {
+			missing = append(missing, "missing: "+withParts(sets, r))
+		}
+	}
+	for _, s := range sets {
+		gap(s.Seed)
+		if next = s.seeds().end; s.Sum.Runs < s.Seeds {
+			missing = append(missing, fmt.Sprintf("incomplete: %s has %d of %s in %s",
+				withParts(sets, s.seeds()), s.Sum.Runs, count(s.Seeds, "run"), filepath.Dir(s.path)))
+		}
+	}
+	gap(all.end)
+	return missing
+}
+
+// withParts names a range of seeds, and the parts that it belongs to if a set records how the seeds were split.
+func withParts(sets []savedSet, r seedRange) string {
+	for _, s := range sets {
+		share := s.Share
+		if share == nil || wholeRange(share).cover(r) != wholeRange(share) {
+			continue
+		}
+		partOf := func(seed uint64) int {
+			return sort.Search(share.Of, func(n int) bool { return share.Seed+uint64(portion(share.Seeds, n, share.Of)) > seed })
+		}
+		first, last := partOf(r.first), partOf(r.end-1)
+		if first == last {
+			return fmt.Sprintf("part %d/%d (%s)", first, share.Of, r)
+		}
+		return fmt.Sprintf("parts %d/%d to %d/%d (%s)", first, share.Of, last, share.Of, r)
+	}
+	return r.String()
+}
+
+// storesWithoutSets describes the stores that a part left when it was killed: folders next to the store of a set that
+// are empty, or have a folder for the lab, but hold no set. Only folders in dirs, or below them, count.
+func storesWithoutSets(dirs []string, sets []savedSet) (missing []string) {
+	var parents []string
+	for _, s := range sets { // PARENT/STORE/LAB/FOLDER/summary.json
+		parents = append(parents, filepath.Join(s.path, "../../../.."))
+	}
+	for _, dir := range dirs {
+		filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+			if err != nil || !d.IsDir() || !slices.Contains(parents, filepath.Join(path, "..")) {
+				return nil
+			}
+			entries, _ := os.ReadDir(path)
+			folder := filepath.Join(path, sets[0].Lab)
+			if _, err := os.Stat(folder); err != nil && len(entries) > 0 || strings.HasPrefix(d.Name(), ".") {
+				return nil
+			}
+			if !holdsSet(folder) {
+				missing = append(missing, fmt.Sprintf("incomplete: %s has no %s", path, summaryFile))
+			}
+			return fs.SkipDir
+		})
+	}
+	return missing
+}
+
+// holdsSet reports whether a lab's folder in a store has a finished set, or the result of an earlier summary.
+func holdsSet(folder string) bool {
+	sets, _ := fs.Glob(os.DirFS(folder), "[^.]*/"+summaryFile)
+	campaigns, _ := fs.Glob(os.DirFS(folder), "[^.]*/"+campaign.File)
+	return len(sets)+len(campaigns) > 0
+}

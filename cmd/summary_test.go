@@ -1,0 +1,69 @@
+package cmd
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"faultlab/labs"
+)
+
+func TestAMissingOrIncompletePartIsNamed(t *testing.T) {
+	t.Chdir(t.TempDir())
+	// rewrite saves a changed copy of a part in another store.
+	rewrite := func(part int, store string, change func(*labs.Set)) {
+		sets, err := findSets([]string{fmt.Sprint("new/", part)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		change(sets[0].Set)
+		text, _ := labs.JSON(sets[0].Set)
+		dir := filepath.Join(store, "register", "set")
+		os.MkdirAll(dir, 0o777)
+		if err := os.WriteFile(filepath.Join(dir, summaryFile), text, 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for part := 1; part <= 3; part++ {
+		args := fmt.Sprintf("run register --nemesis none --time 1s --calm 1s --seed 11 --seeds 7 --part %d/3 --store new/%[1]d", part)
+		if status, out, err := lab(t, strings.Fields(args)...); status != Held {
+			t.Fatalf("%d\n%s%s", status, out, err)
+		}
+		rewrite(part, fmt.Sprint("old/", part), func(s *labs.Set) { s.Share = nil })
+	}
+	rewrite(3, "cut", func(s *labs.Set) { s.Sum.Runs, s.Sum.Passed = 1, 1 })
+	rewrite(3, "damaged", func(s *labs.Set) { s.Share.Of = 0 })
+	rewrite(1, "killed/1", func(s *labs.Set) { s.Share = nil })
+	os.MkdirAll("killed/2/register", 0o777)
+
+	for _, c := range []struct {
+		args   string
+		status int
+		want   string
+	}{
+		{"new", Held, "seeds 11 to 17: 7 runs"},
+		{"new/1 old/2 new/3", Held, "seeds 11 to 17: 7 runs"},
+		{"new/2 new/3", Unknown, "5 of 7 runs were done; missing: part 1/3 (seeds 11 to 12)"},
+		{"new/1 new/3", Unknown, "missing: part 2/3 (seeds 13 to 14)"},
+		{"new/1 new/2", Unknown, "missing: part 3/3 (seeds 15 to 17)"},
+		{"new/1", Unknown, "missing: parts 2/3 to 3/3 (seeds 13 to 17)"},
+		{"new/1 new/2 cut", Unknown, "incomplete: part 3/3 (seeds 15 to 17) has 1 of 3 runs in cut"},
+		{"new/2 new/3 --quiet", Unknown, "part 1/3"},
+		{"new/2 new/3 --format junit", Unknown, `part 1/3 (seeds 11 to 12)</error>`},
+		{"new/2 new/3 --format github", Unknown, "::5 of 7 runs were done; missing: part 1/3"},
+		{"new/2 new/3 --format markdown", Unknown, "part 1/3"},
+		{"damaged", Usage, "it is damaged"},
+		{"old", Held, "a part outside seeds 11 to 17 would not be missed"},
+		{"old/1 old/3", Unknown, "missing: seeds 13 to 14"},
+		{"old/2 --seed 11 --seeds 7", Unknown, "missing: seeds 11 to 12; missing: seeds 15 to 17"},
+		{"killed", Unknown, "incomplete: " + filepath.Join("killed", "2") + " has no summary.json"},
+		{"old --seed 11", Usage, "--seeds"},
+	} {
+		status, out, err := lab(t, append([]string{"summary"}, strings.Fields(c.args)...)...)
+		if status != c.status || !strings.Contains(strings.Join(strings.Fields(out+err), " "), c.want) {
+			t.Errorf("%s: status %d\n%s%s", c.args, status, out, err)
+		}
+	}
+}
