@@ -1,5 +1,9 @@
 # make              build ./lab
-# make test         all that must hold before a commit
+# make quick        gofmt, go vet and the fast tests: run it after each change
+# make test         make lint, and the tests of the simulator, the designs and the checkers: run it before a commit
+# make lint         gofmt, go vet and staticcheck
+# make test-real    the tests that run nodes as processes in real time; keep the machine otherwise idle
+# make test-manual  every command of the manual, and the other end-to-end tests of the program
 # make install      put lab into PREFIX/bin (/usr/local; DESTDIR stands before it); make uninstall takes it away
 # make package      dist: an archive for each system, a .deb and the image
 # make docs         write the tables and outputs of README.md, docs and the labs' READMEs from the code
@@ -13,6 +17,8 @@
 # make cross        ./lab for other systems, as lab-OS-ARCH
 
 export CGO_ENABLED = 0
+# The program and the tests use the same flags, so that each package is compiled once.
+export GOFLAGS := $(shell go env GOFLAGS) -trimpath
 BENCH = .
 CROSS = darwin-arm64 windows-amd64 linux-arm64
 PREFIX = /usr/local
@@ -23,7 +29,7 @@ COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+change
 build = go build -trimpath -buildvcs=false -o $1 ./cmd/lab && \
 	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd.commit=$(COMMIT) -X faultlab/cmd.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
 
-.PHONY: lab install uninstall package docs test test-slow test-docker test-docker-brief bench mutants cross clean $(CROSS)
+.PHONY: lab install uninstall package docs format-check lint quick test test-real test-manual test-slow test-docker test-docker-brief bench mutants cross clean $(CROSS)
 
 lab:
 	$(call build,lab)
@@ -42,24 +48,43 @@ docs: lab
 	./lab tables README.md docs/*.md labs/*/README.md
 	go test ./cmd/lab -run Manual -rewrite
 
-# These run programs in real time, and so come when the simulator no longer keeps all cores busy.
-REAL = nodes/cluster/process labs/maelstrom cmd/lab
+# These packages run programs in real time, so they must not share the cores with the simulator's tests.
+REAL = ./nodes/cluster/process ./labs/maelstrom
+# make quick leaves out the designs' own suites. The golden hashes in ./labs still run every design.
+QUICK = ./checker/... ./nemesis/... ./nodes/... ./cmd/... ./labs ./labs/internal/... ./labs/report ./labs/serve
+# except lists the packages $1 without the packages $2.
+except = $(filter-out $(patsubst ./%,faultlab/%,$2),$(shell go list $1))
+TEST = go test -vet=off -timeout 10m
 
-test:
-	@unformatted=$$(gofmt -l .); test -z "$$unformatted" || { echo "not as gofmt writes it:" $$unformatted; exit 1; }
+format-check:
+	@unformatted=$$(gofmt -l .); test -z "$$unformatted" || { echo "not formatted by gofmt:" $$unformatted; exit 1; }
+
+lint: format-check
 	go vet ./...
 	go tool staticcheck ./...
-	go test -timeout 10m $$(go list ./... | grep -v $(addprefix -e /,$(REAL)))
-	go test -timeout 10m $(addprefix ./,$(REAL))
+
+quick: format-check
+	go vet ./...
+	$(TEST) -short $(call except,$(QUICK),$(REAL))
+
+test: lint
+	$(TEST) $(call except,./...,$(REAL) ./cmd/lab)
+	$(TEST) -short ./cmd/lab
+
+test-real:
+	$(TEST) $(REAL)
+
+test-manual:
+	$(TEST) ./cmd/lab
 
 test-slow:
 	LAB_SLOW=100 go test -count=1 -v -timeout 40m -run NoSlowNode ./labs/maelstrom
 
 test-docker:
-	LAB_DOCKER=1 go test -count=1 -parallel 4 -timeout 20m ./nodes/cluster/docker ./labs/databases
+	LAB_DOCKER=1 go test -count=1 -parallel 4 -timeout 20m ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/databases
 
 test-docker-brief:
-	LAB_DOCKER=brief go test -count=1 -parallel 4 -timeout 7m -run 'HarmsThatMeet|GuaranteesHold|SameSeed|DisksOfNodes|Killed|ComesServes|SomebodyElses|LosesPower' ./nodes/cluster/docker ./labs/databases
+	LAB_DOCKER=brief go test -count=1 -parallel 4 -timeout 7m -run 'HarmsThatMeet|GuaranteesHold|SameSeed|DisksOfNodes|Killed|ComesServes|SomebodyElses|LosesPower|StartImage|StartReports' ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/databases
 	LAB_DOCKER=brief go test -count=1 -timeout 15m -run 'ManualsCommands/docs/(containers|installing)' ./cmd/lab
 
 bench:

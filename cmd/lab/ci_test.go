@@ -13,6 +13,9 @@ import (
 // A mistake is switched on in a commit of somebody's project: the steps of the workflows in docs/ci.md fail there and name it,
 // and pass before and after.
 func TestWorkflowsFailAtTheCommitWithTheMistake(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it builds a program at several commits")
+	}
 	for _, tool := range []string{"git", "bash"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skip("the workflows were NOT run: ", err)

@@ -20,6 +20,9 @@ import (
 // A program of somebody else's, compiled to WebAssembly, can be a node of the designs too: one that keeps all data at one
 // node keeps the promises about data, and one whose nodes each keep their own does not.
 func TestDesignsTakeProgramsInWebAssembly(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it builds a program in WebAssembly")
+	}
 	t.Parallel()
 	dir := t.TempDir()
 	for _, name := range []string{root + "/labs/maelstrom/start/go/go.mod", root + "/labs/maelstrom/start/go/node.go", "testdata/designs/main.go"} {

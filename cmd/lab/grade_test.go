@@ -26,6 +26,9 @@ if kill -0 $PPID 2>/dev/null; then echo "CAN KILL ITS PARENT"; fi
 `
 
 func TestASubmissionReachesNothingOfTheGrader(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it grades a submission")
+	}
 	bash, err := exec.LookPath("bash")
 	if err != nil {
 		t.Skip("NOT tried: ", err)

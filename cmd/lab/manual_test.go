@@ -128,7 +128,7 @@ func newLectern(t *testing.T) lectern {
 const stage = `set -euo pipefail
 make() {
 	case " $* " in
-	*" test"* | *" bench"* | *" mutants "*) command make -n "$@" >/dev/null ;;
+	*" test"* | *" quick "* | *" lint "* | *" bench"* | *" mutants "*) command make -n "$@" >/dev/null ;;
 	*" package "*) command make "$@" CROSS= ;;
 	*) command make "$@" ;;
 	esac
