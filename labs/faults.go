@@ -255,10 +255,18 @@ func (e *engine) unleash(ctx context.Context) *strikes {
 			Kind: w.Fault.Kind, Form: w.Fault.Form, Start: w.Start, End: w.End,
 			Nodes: names(w.Strike.Nodes), Down: names(w.Strike.Down), Cuts: links(w.Strike.Cuts), Hurts: links(w.Strike.Hurts),
 			Role: w.Fault.Role, Step: at(w.Taken), Took: w.Strike.Took, Why: w.Strike.Why,
-			Struck: unless(w.Start, w.Struck), Healing: unless(w.End, w.Healing),
+			Struck: unless(w.Start, w.Struck), Healing: unless(w.End, w.Healing), FsyncDelay: fsyncDelay(w.Fault),
 		})
 	})
 	return s
+}
+
+// fsyncDelay returns the time that a fault adds to every fsync; 0 unless it is a slow disk.
+func fsyncDelay(f nemesis.Fault) time.Duration {
+	if f.Damage == nil || f.Damage.Form != nodes.SlowFsync {
+		return 0
+	}
+	return f.Damage.Delay
 }
 
 // at says which step a fault struck at, "" if none.

@@ -400,7 +400,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		return fail("%s: %w", path, err)
 	}
 	for _, b := range j.Broken {
-		run.Broken = append(run.Broken, &nodes.Broken{Node: nodes.ID(b.Node), At: b.At, What: b.What})
+		run.Broken = append(run.Broken, &nodes.Broken{Node: nodes.ID(b.Node), At: b.At, What: b.What, Starved: b.Starved})
 	}
 	if j.Phase != nil {
 		run.measure(lab, *j.Phase)

@@ -12,8 +12,8 @@ type Spec struct {
 	Bug      string
 	Topology Topology
 	Seed     uint64
-	Observer Observer
-	Recode   bool // pass every message through the wire format, which catches shared memory and undeclared bodies
+	Observer Observer // nil discards events, probes and log lines
+	Recode   bool     // pass every message through the wire format, which catches shared memory and undeclared bodies
 
 	// Handling is how long a node is busy with each message that comes to it, one after another, before what it does about
 	// it is seen. The simulator alone knows it; 0: a node is as fast as it likes.
