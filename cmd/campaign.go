@@ -137,6 +137,9 @@ func (s store) campaign(c *campaign.Campaign) (dir string, lock io.Closer, err e
 		if err != nil || old.State == campaign.Finished || old.Build != c.Build || plain(old.Command) != plain(c.Command) {
 			continue
 		}
+		if old.Seeds != c.Seeds || old.Portion < 1 {
+			return "", nil, badly("%s is damaged: its seeds or portion are invalid; remove it to start again", at)
+		}
 		dir = at
 		file, err := host.Lock(dir)
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -185,7 +186,7 @@ func (f gradeFlags) readKey(a *grade.Assignment) ([]byte, error) {
 	}
 	if f.key != "" {
 		var err error
-		if text, err = os.ReadFile(f.key); err != nil {
+		if text, err = readSmall(f.key); err != nil {
 			return nil, badly("--key %s: %w", f.key, cause(err))
 		}
 		from = "--key " + f.key
@@ -200,12 +201,27 @@ func (f gradeFlags) readKey(a *grade.Assignment) ([]byte, error) {
 	return key, nil
 }
 
+// readSmall reads a file, which may be a pipe, of at most 16 MiB.
+func readSmall(path string) ([]byte, error) {
+	const limit = 16 << 20
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	text, err := io.ReadAll(io.LimitReader(file, limit+1))
+	if len(text) > limit {
+		return nil, fmt.Errorf("the file is larger than the limit of %d MiB", limit>>20)
+	}
+	return text, err
+}
+
 // studentOf is a name as it was typed, or that of whom Gradescope's file of a submission names: of a group all.
 func studentOf(name string) (string, error) {
 	if !strings.HasSuffix(strings.ToLower(name), ".json") {
 		return name, nil
 	}
-	text, err := os.ReadFile(name)
+	text, err := readSmall(name)
 	if err != nil {
 		return "", badly("--student %s: %w", name, cause(err))
 	}

@@ -27,6 +27,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"faultlab/cmd/internal/escape"
+	"faultlab/labs"
 	"faultlab/labs/grade"
 )
 
@@ -110,7 +111,7 @@ func (m *marker) class(ctx context.Context) error {
 			break
 		}
 		var old record
-		if text, err := os.ReadFile(m.kept(r, ".json")); err == nil && json.Unmarshal(text, &old) == nil && old.Of == r.Of && old.Grade != nil {
+		if text, err := labs.ReadFile(m.kept(r, ".json")); err == nil && json.Unmarshal(text, &old) == nil && old.Of == r.Of && old.Grade != nil {
 			r.Grade = old.Grade
 			if err := finished(i, r); err != nil {
 				return err
@@ -243,7 +244,7 @@ func (m *marker) apart(ctx context.Context, s grade.Submission, blank *record) (
 		return nil, nil
 	}
 	g := &grade.Grade{}
-	text, unread := os.ReadFile(result)
+	text, unread := labs.ReadFile(result)
 	if unread == nil {
 		unread = json.Unmarshal(text, g)
 	}
@@ -302,7 +303,7 @@ func (m *marker) summary(records []*record) error {
 		if r == nil || r.Grade == nil && r.Error == "" {
 			continue
 		}
-		row := classRow{Student: r.student, Note: r.Error, Cells: make([]string, len(p.Columns))}
+		row := classRow{Student: escape.Line(r.student), Note: r.Error, Cells: make([]string, len(p.Columns))}
 		if g := r.Grade; g != nil {
 			row.Points, row.Note = points(g.Points), g.Note
 			row.Page = "students/" + url.PathEscape(r.file) + ".html"

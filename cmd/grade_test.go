@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"encoding/xml"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -183,5 +184,15 @@ func TestResultsOfAGraderThatFailsAreTakenBack(t *testing.T) {
 		if _, err := m.openGrade([]string{tc[0]}); err == nil || !strings.Contains(err.Error(), tc[1]) {
 			t.Errorf("%s: %v", tc[0], err)
 		}
+	}
+}
+
+func TestAnOversizedMetadataFileIsRefused(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "large.json")
+	if err := errors.Join(os.WriteFile(path, nil, 0o666), os.Truncate(path, 17<<20)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := studentOf(path); err == nil || !strings.Contains(err.Error(), "limit of 16 MiB") {
+		t.Errorf("got %v", err)
 	}
 }

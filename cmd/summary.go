@@ -196,7 +196,7 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output, st store) 
 }
 
 func readSet(path string) (*labs.Set, error) {
-	text, err := os.ReadFile(path)
+	text, err := labs.ReadFile(path)
 	if err != nil {
 		return nil, badly("cannot read %s: %w", path, cause(err))
 	}
@@ -209,7 +209,7 @@ func readSet(path string) (*labs.Set, error) {
 	}
 	share := cmp.Or(set.Share, &labs.Share{Of: 1, Seeds: 1})
 	seedless := func(k labs.Kind) bool { return len(k.Seeds) == 0 }
-	if set.Seeds < 1 || share.Of < 1 || share.Seeds < share.Of || slices.ContainsFunc(set.Sum.Kinds, seedless) {
+	if set.Seeds < 1 || set.Seeds > maxSeeds || share.Of < 1 || share.Seeds < share.Of || slices.ContainsFunc(set.Sum.Kinds, seedless) {
 		return nil, badly("%s: it is damaged: its seeds or its part are invalid", path)
 	}
 	return set, nil

@@ -137,7 +137,7 @@ func (c *Campaign) UnmarshalJSON(text []byte) error {
 // Read reads campaign.json.
 func Read(dir string) (*Campaign, error) {
 	path := filepath.Join(dir, File)
-	text, err := os.ReadFile(path)
+	text, err := labs.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}

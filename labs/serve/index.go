@@ -258,6 +258,9 @@ const summaryFile = "summary.json"
 
 // decode reads a file of JSON, which says its format.
 func (x *index) decode(name string, into any, format *int) error {
+	if info, err := x.root.Stat(name); err == nil && (!info.Mode().IsRegular() || info.Size() > 512<<20) {
+		return fmt.Errorf("%s: it is not a regular file of at most 512 MiB", name)
+	}
 	text, err := x.root.ReadFile(name)
 	if err != nil {
 		return err
