@@ -102,7 +102,7 @@ func TestAFileThatIsNoRegressionIsToldWithItsLine(t *testing.T) {
 		{"format: 1\nlab: register\nfaults:\n  - {kind: kill, at: soon}\n", "line 4: \"soon\": a duration"},
 		{"format: 1\nlab: register\nrun: {nemesis: kill}\nfaults: []\n", "leave one of them out"},
 		{"format: 1\nlab: register\n---\nformat: 1\n", "something follows"},
-		{"\tformat", "x.yaml: found character"},
+		{"\tformat", "x.yaml:1: the line is indented with a tab"},
 	} {
 		if err := os.WriteFile("x.yaml", []byte(test.text), 0o666); err != nil {
 			t.Fatal(err)
