@@ -19,6 +19,7 @@ require (
 	github.com/hanwen/go-fuse/v2 v2.12.1 // nodes/powerfs, a disk that can lose power under any program
 	github.com/hashicorp/golang-lru/v2 v2.0.7 // in a measurement, the plain cache beside which those of the content network stand
 	github.com/hashicorp/memberlist v0.7.0 // gossip among real nodes, a hint for nodes.Watcher
+	github.com/jackc/pgx/v5 v5.13.0 // the PostgreSQL adapter's client; its package pgconn never retries
 	github.com/landlock-lsm/go-landlock v0.11.2 // keeps programs that nobody trusts from all files but their own
 	github.com/moby/moby/api v1.56.1 // the types of the engine's client
 	github.com/moby/moby/client v0.6.2 // what testcontainers-go has no call for: pause, signals, volumes, labels
@@ -27,12 +28,15 @@ require (
 	github.com/ncruces/go-sqlite3 v0.38.0 // the lakehouse's SQL, over tables of its own; its lab holds answers against plain ones
 	github.com/parquet-go/parquet-go v0.32.1 // the files in which the lakehouse keeps rows
 	github.com/rabbitmq/amqp091-go v1.17.0 // asks RabbitMQ, whose protocol is a long one
+	github.com/redis/go-redis/v9 v9.24.0 // the Redis adapter's client, with retries off
 	github.com/russellhaering/goxmldsig v1.6.1 // signatures in XML, with a clock that can be set
 	github.com/spf13/cobra v1.10.2 // commands, help and shell completion
 	github.com/spf13/pflag v1.0.9 // cobra's flags, named for the types of its errors, from which cmd makes sentences
 	github.com/testcontainers/testcontainers-go v0.44.0 // builds images and makes containers
 	github.com/tetratelabs/wazero v1.12.0 // runs programs compiled to WebAssembly as nodes of the simulator
 	github.com/vishvananda/netlink v1.3.1 // delays packets by netem where the kernel has it
+	go.etcd.io/etcd/api/v3 v3.6.17 // etcd's gRPC stub and its typed errors, which tell a rejected request from an unknown outcome
+	go.etcd.io/etcd/client/v3 v3.6.17 // the etcd adapter's client
 	go.etcd.io/raft/v3 v3.6.0 // Raft without input or output of its own; nodes/raftlog says why this release
 	go.starlark.net v0.0.0-20260908191801-89a6a09411d5 // the programs that rollout ships: the same input gives the same result, in bounded steps
 	go.yaml.in/yaml/v3 v3.0.6 // plans: its nodes know their line and column, so a mistake is told with its place
@@ -42,6 +46,7 @@ require (
 	golang.org/x/text v0.44.0 // histories in UTF-16, as PowerShell writes them
 	golang.org/x/tools v0.52.0 // go/packages, which reads the nodes' code for cmd/mutants
 	gonum.org/v1/gonum v0.17.0 // in tests, the distributions that tell how often an experiment of the recommender is decided wrongly
+	google.golang.org/grpc v1.83.2 // the etcd adapter's connection, without the retry interceptor of clientv3
 )
 
 require (
@@ -82,7 +87,6 @@ require (
 	github.com/inconshreveable/mousetrap v1.1.0 // indirect
 	github.com/jackc/pgpassfile v1.0.0 // indirect
 	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761 // indirect
-	github.com/jackc/pgx/v5 v5.13.0 // indirect
 	github.com/jonboulle/clockwork v0.5.0 // indirect
 	github.com/klauspost/compress v1.20.4 // indirect
 	github.com/lufia/plan9stats v0.0.0-20260330125221-c963978e514e // indirect
@@ -110,7 +114,6 @@ require (
 	github.com/pierrec/lz4/v4 v4.1.33 // indirect
 	github.com/pmezard/go-difflib v1.0.0 // indirect
 	github.com/power-devops/perfstat v0.0.0-20240221224432-82ca36839d55 // indirect
-	github.com/redis/go-redis/v9 v9.24.0 // indirect
 	github.com/sean-/seed v0.0.0-20170313163322-e2103e2c3529 // indirect
 	github.com/shirou/gopsutil/v4 v4.26.6 // indirect
 	github.com/sirupsen/logrus v1.9.4 // indirect
@@ -121,9 +124,7 @@ require (
 	github.com/vishvananda/netns v0.0.5 // indirect
 	github.com/x448/float16 v0.8.4 // indirect
 	github.com/yusufpapurcu/wmi v1.2.4 // indirect
-	go.etcd.io/etcd/api/v3 v3.6.17 // indirect
 	go.etcd.io/etcd/client/pkg/v3 v3.6.17 // indirect
-	go.etcd.io/etcd/client/v3 v3.6.17 // indirect
 	go.opentelemetry.io/auto/sdk v1.2.1 // indirect
 	go.opentelemetry.io/contrib/instrumentation/net/http/otelhttp v0.69.0 // indirect
 	go.opentelemetry.io/otel v1.44.0 // indirect
@@ -140,7 +141,6 @@ require (
 	golang.org/x/time v0.16.0 // indirect
 	google.golang.org/genproto/googleapis/api v0.0.0-20260803160001-6ac0973c030d // indirect
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260803160001-6ac0973c030d // indirect
-	google.golang.org/grpc v1.83.2 // indirect
 	google.golang.org/protobuf v1.36.12 // indirect
 	honnef.co/go/tools v0.8.2 // indirect
 	kernel.org/pub/linux/libs/security/libcap/psx v1.2.78 // indirect

@@ -20,6 +20,9 @@ type Server struct {
 	Prepare  string   // a command that is run once, when the image is made; "" for none
 	Settings []Setting
 	New      func(set map[string]string) Adapter // with a value for each setting
+
+	// Unprivileged means that the server refuses to run as root. An image whose user is root gets another user.
+	Unprivileged bool
 }
 
 // A Setting is something that can be chosen about a server.
@@ -92,6 +95,13 @@ type Adapter interface {
 	// Do does what a client asks. The reply is one of the system's, or a wire.Error; an error of its own means that nobody
 	// knows whether it was done. Calls come side by side.
 	Do(ctx context.Context, request any) (reply any, err error)
+}
+
+// A Preparer is an Adapter with work to do when its image is built, whether from this machine's files or from another image.
+type Preparer interface {
+	// Prepare runs in the image, as the server's user and without a network. Files that it writes below /tmp become part
+	// of the image. It returns an error if the image lacks the server.
+	Prepare(ctx context.Context) error
 }
 
 // A Place is where a node is.

@@ -14,7 +14,6 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/labs/maelstrom"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/wire"
@@ -115,26 +114,4 @@ func under(g labs.Guarantee, statement string, faults ...string) labs.Guarantee 
 		g.Statement = statement
 	}
 	return g
-}
-
-// survives is the promise that transactions are durable, but for those of so long before a crash.
-func survives(but time.Duration, faults ...string) labs.Guarantee {
-	g := labs.Guarantee{
-		ID: "V1", Name: "survives", Statement: "What was acknowledged survives every crash.", Under: faults,
-		Exercised: crashed, Checker: checker.Durable{Of: &checker.Transactions{View: maelstrom.ListAppends}, Spares: but, AtLeast: 20},
-	}
-	if but > 0 {
-		g.Statement = fmt.Sprintf("A crash takes of what was acknowledged no more than that of the last %s.", but)
-	}
-	return g
-}
-
-// crashed says why a schedule cannot show what survives a crash.
-func crashed(s nemesis.Schedule) string {
-	if slices.ContainsFunc(s, func(f nemesis.Fault) bool {
-		return f.Kind == "kill" || f.Kind == "restart-all" || f.Kind == "power-loss"
-	}) {
-		return ""
-	}
-	return "no server crashes in this schedule"
 }

@@ -1,11 +1,8 @@
 package databases
 
 import (
-	"bufio"
 	"context"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"strings"
@@ -114,27 +111,5 @@ func TestListsAreReadAndGrow(t *testing.T) {
 	done, written := newLists(steps).do(steps)
 	if got := fmt.Sprint(done, written); got != `[["r" 1 null] ["append" 1 7] ["append" 1 8] ["r" 1 [7,8]] ["r" 2 null]] [1]` {
 		t.Error(got)
-	}
-}
-
-// Whatever a server says, its connection ends in an answer or an error.
-func TestNoAnswerOfAServerBreaksItsAdapter(t *testing.T) {
-	draw := rand.New(rand.NewPCG(1, 1))
-	pieces := []string{"*2\r\n", "*-1\r\n", "$3\r\nabc\r\n", "$-1\r\n", "+OK\r\n", "-ERR no\r\n", ":7\r\n", "\r\n", "$999\r\n", "*x\r\n", "Z\x00\x00\x00\x05I", "D\x00\x00\x00\x0b\x00\x01\x00\x00\x00\x01a", "D\x00\x00\x00\x04", "E\x00\x00\x00\x0cC40001\x00\x00", "\xff\xff\xff\xff\xff"}
-	for range 300 {
-		text := ""
-		for range 1 + draw.IntN(5) {
-			text += pieces[draw.IntN(len(pieces))]
-		}
-		for _, read := range []func(net.Conn, *bufio.Reader) error{
-			func(c net.Conn, in *bufio.Reader) error { _, err := (&respConn{c, in}).read(); return err },
-			func(c net.Conn, in *bufio.Reader) error { _, err := (&pgConn{c, in}).answer(); return err },
-		} {
-			read(nil, bufio.NewReader(strings.NewReader(text)))
-		}
-	}
-	c := &respConn{nil, bufio.NewReader(strings.NewReader("*2\r\n$1\r\n5\r\n*1\r\n:7\r\n"))}
-	if v, err := c.read(); err != nil || fmt.Sprint(v) != "[5 [7]]" {
-		t.Errorf("%v %v", v, err)
 	}
 }

@@ -1,15 +1,21 @@
 package databases
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"os/exec"
+	"slices"
 	"strings"
-	"syscall"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/credentials/insecure"
 
 	"faultlab/labs"
 	"faultlab/labs/maelstrom"
@@ -32,9 +38,7 @@ func Etcd() labs.Lab {
 				{Name: "election-timeout", About: "milliseconds without one until a member wants to lead", Values: []string{"1000"}, Open: true},
 				{Name: "snapshot-count", About: "changes between two snapshots of a member's log", Values: []string{"100000"}, Open: true},
 			},
-			New: func(set map[string]string) nodes.Adapter {
-				return &etcd{set: set, http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
-			},
+			New: func(set map[string]string) nodes.Adapter { return newEtcd(set, etcdAddress) },
 		},
 		faults: []string{"partition", "kill", "pause", "power-loss", "power-loss:all", "slow", "loss"},
 		promises: func(of map[string]labs.Guarantee, _ map[string]string) []labs.Guarantee {
@@ -47,11 +51,35 @@ func Etcd() labs.Lab {
 	}.lab()
 }
 
-// An etcd speaks to its own member, in JSON, by the gateway that etcd has beside gRPC.
+const (
+	etcdAddress = "127.0.0.1:2379"
+	etcdConnect = time.Second // how long a request waits for a connection
+)
+
+// An etcd is the adapter of one member of etcd.
 type etcd struct {
 	set  map[string]string
-	http *http.Client
+	conn *grpc.ClientConn
+	kv   clientv3.KV
 }
+
+// newEtcd gives clientv3 a plain gRPC connection, because clientv3.New installs an interceptor that retries. gRPC itself
+// then resends only a request that the server has not seen.
+func newEtcd(set map[string]string, address string) *etcd {
+	conn, err := grpc.NewClient("passthrough:///"+address,
+		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDisableRetry(), grpc.WithNoProxy(),
+		grpc.WithConnectParams(grpc.ConnectParams{
+			Backoff:           backoff.Config{BaseDelay: dialAgain, Multiplier: 1, MaxDelay: dialAgain},
+			MinConnectTimeout: recoverWithin,
+		}))
+	if err != nil {
+		panic(err) // the options are wrong: nothing has been dialled yet
+	}
+	return &etcd{set, conn, clientv3.NewKVFromKVClient(etcdserverpb.NewKVClient(conn), nil)}
+}
+
+// Prepare checks that the image has etcd.
+func (*etcd) Prepare(ctx context.Context) error { return checkProgram(ctx, "etcd") }
 
 func (e *etcd) Start(at nodes.Place) (*exec.Cmd, error) {
 	var all []string
@@ -62,110 +90,92 @@ func (e *etcd) Start(at nodes.Place) (*exec.Cmd, error) {
 	if err != nil {
 		return nil, err
 	}
-	return exec.Command("etcd", "--name", string(at.ID), "--data-dir", data, "--logger", "zap", "--log-level", "error",
-		"--listen-peer-urls", "http://0.0.0.0:2380", "--initial-advertise-peer-urls", "http://"+at.At(at.ID, "2380"),
-		"--listen-client-urls", "http://127.0.0.1:2379", "--advertise-client-urls", "http://127.0.0.1:2379",
+	args := []string{"--name", string(at.ID), "--data-dir", data, "--logger", "zap", "--log-level", "error",
+		"--listen-peer-urls", "http://0.0.0.0:2380", "--initial-advertise-peer-urls", "http://" + at.At(at.ID, "2380"),
+		"--listen-client-urls", "http://" + etcdAddress, "--advertise-client-urls", "http://" + etcdAddress,
 		"--initial-cluster", strings.Join(all, ","), "--initial-cluster-state", "new",
-		"--heartbeat-interval", e.set["heartbeat-interval"], "--election-timeout", e.set["election-timeout"], "--snapshot-count", e.set["snapshot-count"]), nil
+		"--heartbeat-interval", e.set["heartbeat-interval"], "--election-timeout", e.set["election-timeout"],
+		"--snapshot-count", e.set["snapshot-count"]}
+	// etcd exits if a variable of the image sets one of these flags too, and it would reach its peers through a proxy.
+	unsetEnv(func(name string) bool {
+		name = strings.ReplaceAll(strings.ToLower(name), "_", "-")
+		flag, ours := strings.CutPrefix(name, "etcd-")
+		return ours && slices.Contains(args, "--"+flag) || name == "http-proxy"
+	})
+	return command("etcd", args...)
 }
 
 func (e *etcd) Ready(ctx context.Context) error {
-	_, err := e.ask(ctx, "range", map[string]any{"key": []byte("ready")})
+	if err := e.connect(ctx); err != nil {
+		return err
+	}
+	_, err := e.kv.Get(ctx, "ready")
 	return err
 }
 
-// What etcd answers.
-type (
-	etcdKey struct {
-		Value       []byte
-		ModRevision string `json:"mod_revision"`
-	}
-	etcdAnswer struct {
-		Succeeded bool
-		Kvs       []etcdKey
-		Responses []struct {
-			Range struct{ Kvs []etcdKey } `json:"response_range"`
+// connect waits for a connection. After a request has been handed to gRPC, a member that is down cannot be told from one
+// that died while it handled the request.
+func (e *etcd) connect(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, etcdConnect)
+	defer cancel()
+	for state := e.conn.GetState(); state != connectivity.Ready; state = e.conn.GetState() {
+		e.conn.Connect()
+		if state == connectivity.TransientFailure || !e.conn.WaitForStateChange(ctx, state) {
+			return noEffect{errors.New("etcd accepts no connection")}
 		}
-		Error string
 	}
-)
-
-// refused says that nothing was done.
-type refused struct{ why string }
-
-func (r *refused) Error() string { return r.why }
-
-// ask posts a request. The error is a *refused if it was turned away before it could be proposed.
-func (e *etcd) ask(ctx context.Context, what string, in any) (out etcdAnswer, err error) {
-	text, err := json.Marshal(in)
-	if err != nil {
-		return out, err
-	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://127.0.0.1:2379/v3/kv/"+what, bytes.NewReader(text))
-	if err != nil {
-		return out, err
-	}
-	resp, err := e.http.Do(r)
-	if errors.Is(err, syscall.ECONNREFUSED) {
-		return out, &refused{"etcd does not listen"}
-	}
-	if err != nil {
-		return out, err
-	}
-	defer resp.Body.Close()
-	if err := json.NewDecoder(resp.Body).Decode(&out); err != nil {
-		return out, err
-	}
-	switch {
-	case strings.Contains(out.Error, "no leader"), strings.Contains(out.Error, "too many requests"):
-		return out, &refused{out.Error}
-	case resp.StatusCode != http.StatusOK:
-		return out, errors.New(out.Error)
-	}
-	return out, nil
+	return nil
 }
 
 func (e *etcd) Do(ctx context.Context, request any) (any, error) {
-	reply, err := e.do(ctx, request)
-	if no := (*refused)(nil); errors.As(err, &no) {
-		return wire.Error{Code: wire.Unavailable, Text: no.why}, nil
+	if err := e.connect(ctx); err != nil {
+		return outcome(nil, err)
 	}
-	return reply, err
+	reply, err := e.do(ctx, request)
+	// etcd returns these errors before it proposes a request. It may have applied one that got any other, even ErrNoSpace.
+	if errors.Is(err, rpctypes.ErrNoLeader) || errors.Is(err, rpctypes.ErrTooManyRequests) {
+		err = noEffect{err}
+	}
+	return outcome(reply, err)
 }
 
-// read asks for keys.
-func (e *etcd) read(key maelstrom.JSON) map[string]any {
-	return map[string]any{"key": []byte(key), "serializable": e.set["reads"] == "serializable"}
+// get returns the operation that reads a key.
+func (e *etcd) get(key maelstrom.JSON) clientv3.Op {
+	if e.set["reads"] == "serializable" {
+		return clientv3.OpGet(string(key), clientv3.WithSerializable())
+	}
+	return clientv3.OpGet(string(key))
 }
 
 func (e *etcd) do(ctx context.Context, request any) (any, error) {
+	missing := wire.Error{Code: wire.KeyNotFound, Text: "there is no such key"}
 	switch in := request.(type) {
 	case maelstrom.Read:
-		out, err := e.ask(ctx, "range", e.read(in.Key))
+		out, err := e.kv.Do(ctx, e.get(in.Key))
 		if err != nil {
-			return nil, &refused{err.Error()} // it changes nothing
+			return nil, noEffect{err}
 		}
-		if len(out.Kvs) == 0 {
-			return wire.Error{Code: wire.KeyNotFound, Text: "there is no such key"}, nil
+		if len(out.Get().Kvs) == 0 {
+			return missing, nil
 		}
-		return maelstrom.ReadOK{Value: maelstrom.JSON(out.Kvs[0].Value)}, nil
+		return maelstrom.ReadOK{Value: maelstrom.JSON(out.Get().Kvs[0].Value)}, nil
 	case maelstrom.Write:
-		_, err := e.ask(ctx, "put", map[string]any{"key": []byte(in.Key), "value": []byte(in.Value)})
+		_, err := e.kv.Put(ctx, string(in.Key), string(in.Value))
 		return maelstrom.WriteOK{}, err
 	case maelstrom.Cas:
-		key := []byte(in.Key)
-		out, err := e.ask(ctx, "txn", map[string]any{
-			"compare": []any{map[string]any{"target": "VALUE", "key": key, "value": []byte(in.From)}},
-			"success": []any{map[string]any{"request_put": map[string]any{"key": key, "value": []byte(in.To)}}},
-			"failure": []any{map[string]any{"request_range": map[string]any{"key": key}}},
-		})
+		key := string(in.Key)
+		out, err := e.kv.Txn(ctx).If(clientv3.Compare(clientv3.Value(key), "=", string(in.From))).
+			Then(clientv3.OpPut(key, string(in.To))).Else(clientv3.OpGet(key)).Commit()
 		switch {
 		case err != nil || out.Succeeded:
 			return maelstrom.CasOK{}, err
-		case len(out.Responses) == 0 || len(out.Responses[0].Range.Kvs) == 0:
-			return wire.Error{Code: wire.KeyNotFound, Text: "there is no such key"}, nil
+		case len(out.Responses) != 1:
+			return nil, noEffect{fmt.Errorf("etcd returned %d results for 1 read", len(out.Responses))}
 		}
-		return wire.Error{Code: wire.Precondition, Text: "it is " + string(out.Responses[0].Range.Kvs[0].Value)}, nil
+		if kvs := out.Responses[0].GetResponseRange().GetKvs(); len(kvs) > 0 {
+			return wire.Error{Code: wire.Precondition, Text: "it is " + string(kvs[0].Value)}, nil
+		}
+		return missing, nil
 	case maelstrom.Txn:
 		return e.txn(ctx, in.Txn)
 	}
@@ -175,32 +185,33 @@ func (e *etcd) do(ctx context.Context, request any) (any, error) {
 // txn appends to lists: it reads all keys at one revision, and writes if none of them has changed since.
 func (e *etcd) txn(ctx context.Context, steps []maelstrom.Step) (any, error) {
 	lists := newLists(steps)
-	var reads []any
+	var gets, puts []clientv3.Op
 	for _, key := range lists.keys {
-		reads = append(reads, map[string]any{"request_range": e.read(key)})
+		gets = append(gets, e.get(key))
 	}
-	out, err := e.ask(ctx, "txn", map[string]any{"success": reads})
+	out, err := e.kv.Txn(ctx).Then(gets...).Commit()
+	if err == nil && len(out.Responses) != len(gets) {
+		err = fmt.Errorf("etcd returned %d results for %d reads", len(out.Responses), len(gets))
+	}
 	if err != nil {
-		return nil, &refused{err.Error()}
+		return nil, noEffect{err}
 	}
-	var compare []any
+	var unchanged []clientv3.Cmp
 	for n, key := range lists.keys {
-		revision := "0"
-		if kvs := out.Responses[n].Range.Kvs; len(kvs) > 0 {
-			revision = kvs[0].ModRevision
-			lists.held[key] = maelstrom.JSON(kvs[0].Value)
+		var revision int64
+		if kvs := out.Responses[n].GetResponseRange().GetKvs(); len(kvs) > 0 {
+			revision, lists.held[key] = kvs[0].ModRevision, maelstrom.JSON(kvs[0].Value)
 		}
-		compare = append(compare, map[string]any{"target": "MOD", "key": []byte(key), "mod_revision": revision})
+		unchanged = append(unchanged, clientv3.Compare(clientv3.ModRevision(string(key)), "=", revision))
 	}
 	done, written := lists.do(steps)
 	if len(written) == 0 {
 		return maelstrom.TxnOK{Txn: done}, nil
 	}
-	var puts []any
 	for _, key := range written {
-		puts = append(puts, map[string]any{"request_put": map[string]any{"key": []byte(key), "value": []byte(lists.held[key])}})
+		puts = append(puts, clientv3.OpPut(string(key), string(lists.held[key])))
 	}
-	out, err = e.ask(ctx, "txn", map[string]any{"compare": compare, "success": puts})
+	out, err = e.kv.Txn(ctx).If(unchanged...).Then(puts...).Commit()
 	if err == nil && !out.Succeeded {
 		return wire.Error{Code: wire.Conflict, Text: "another transaction wrote to one of its keys"}, nil
 	}

@@ -34,17 +34,21 @@ func Nats() labs.Lab {
 				{Name: "sync_interval", About: "how often files are synced; always: before a message is acknowledged", Values: []string{syncUsual, "always"}, Open: true},
 				{Name: "replicas", About: "of the stream", Values: []string{"3", "1", "5"}},
 			},
-			New: func(set map[string]string) nodes.Adapter { return &stream{set: set} },
+			New: func(set map[string]string) nodes.Adapter { return &stream{set: set, address: "127.0.0.1:4222"} },
 		},
 		faults: []string{"partition", "kill", "pause", "power-loss:all", "slow"},
-		promises: func(of map[string]labs.Guarantee, _ map[string]string) []labs.Guarantee {
+		promises: func(of map[string]labs.Guarantee, set map[string]string) []labs.Guarantee {
 			faults := []string{"partition", "slow", "loss", "reorder", "pause", "kill", "restart-all", "power-loss", "lost-reply", "clog", "client-crash", "disk:slow"}
 			log := of["K1"]
 			log.Checker = readable(log.Checker)
+			documented := " NATS documents that a power loss can violate this unless sync_interval is always."
+			if set["sync_interval"] == "always" {
+				documented = ""
+			}
 			return []labs.Guarantee{
-				under(log, "A message that was acknowledged has been persisted: it is read at its place in the stream, and nothing else is.", faults...),
+				under(log, "A message that was acknowledged has been persisted: it is read at its place in the stream, and nothing else is."+documented, faults...),
 				{
-					ID: "V1", Name: "survives", Statement: "What was acknowledged survives every crash.", Under: faults,
+					ID: "V1", Name: "survives", Statement: "What was acknowledged survives every crash." + documented, Under: faults,
 					Exercised: crashed, Checker: checker.Func(kept),
 				},
 				under(of["R1"], "", faults...),
@@ -125,7 +129,8 @@ func kept(h *history.History) history.Result {
 
 // A stream speaks to the server beside it, which passes on to whoever leads.
 type stream struct {
-	set map[string]string
+	set     map[string]string
+	address string
 
 	mu sync.Mutex
 	js jetstream.JetStream
@@ -136,6 +141,9 @@ const (
 	syncUsual = "2m"
 )
 
+// Prepare checks that the image has NATS.
+func (*stream) Prepare(ctx context.Context) error { return checkProgram(ctx, "nats-server") }
+
 func (s *stream) Start(at nodes.Place) (*exec.Cmd, error) {
 	var routes []string
 	for _, id := range at.Members {
@@ -145,7 +153,7 @@ func (s *stream) Start(at nodes.Place) (*exec.Cmd, error) {
 	if err != nil {
 		return nil, err
 	}
-	config := fmt.Sprintf("server_name: %s\nlisten: 127.0.0.1:4222\njetstream {\n  store_dir: %q\n", at.ID, data)
+	config := fmt.Sprintf("server_name: %s\nlisten: %s\njetstream {\n  store_dir: %q\n", at.ID, s.address, data)
 	if sync := s.set["sync_interval"]; sync != syncUsual { // servers up to 2.9 do not know the word
 		config += "  sync_interval: " + sync + "\n"
 	}
@@ -157,7 +165,7 @@ func (s *stream) Start(at nodes.Place) (*exec.Cmd, error) {
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		return nil, err
 	}
-	return exec.Command("nats-server", "-c", file), nil
+	return command("nats-server", "-c", file)
 }
 
 // connected is the client, once the server listens.
@@ -165,7 +173,7 @@ func (s *stream) connected() (jetstream.JetStream, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.js == nil {
-		c, err := nats.Connect("nats://127.0.0.1:4222", nats.MaxReconnects(-1), nats.ReconnectWait(50*time.Millisecond), nats.ReconnectBufSize(-1))
+		c, err := nats.Connect("nats://"+s.address, nats.MaxReconnects(-1), nats.ReconnectWait(50*time.Millisecond), nats.ReconnectBufSize(-1))
 		if err != nil {
 			return nil, err
 		}
@@ -188,29 +196,29 @@ func (s *stream) Ready(ctx context.Context) error {
 func (s *stream) Do(ctx context.Context, request any) (any, error) {
 	js, err := s.connected()
 	if err != nil {
-		return wire.Error{Code: wire.Unavailable, Text: err.Error()}, nil
+		return outcome(nil, noEffect{err})
 	}
 	switch in := request.(type) {
 	case maelstrom.Send:
 		ack, err := js.Publish(ctx, "log."+in.Key, []byte(in.Msg), jetstream.WithRetryAttempts(0))
 		switch {
 		case errors.Is(err, jetstream.ErrNoStreamResponse), errors.Is(err, nats.ErrNoResponders), errors.Is(err, nats.ErrReconnectBufExceeded):
-			return wire.Error{Code: wire.Unavailable, Text: err.Error()}, nil // nobody was there to take it
+			return outcome(nil, noEffect{err}) // no server received the message
 		case err != nil:
 			return nil, err
 		}
 		return maelstrom.SendOK{Offset: number(ack.Sequence)}, nil
 	case maelstrom.CommitOffsets:
 		for log, offset := range in.Offsets {
-			if _, err := js.Publish(ctx, "commit."+log, fmt.Append(nil, offset)); err != nil {
-				return nil, err
+			if _, err := js.Publish(ctx, "commit."+log, fmt.Append(nil, offset), jetstream.WithRetryAttempts(0)); err != nil {
+				return nil, err // the offsets of other logs may have been committed
 			}
 		}
 		return maelstrom.CommitOffsetsOK{}, nil
 	}
 	reply, err := read(ctx, js, request)
 	if err != nil {
-		return wire.Error{Code: wire.Unavailable, Text: err.Error()}, nil // it changed nothing
+		return outcome(nil, noEffect{err})
 	}
 	return reply, nil
 }

@@ -1,13 +1,10 @@
 package databases
 
 import (
-	"bufio"
+	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,7 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"faultlab/checker"
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"faultlab/labs"
 	"faultlab/labs/maelstrom"
 	"faultlab/nodes"
@@ -29,11 +27,15 @@ const (
 	postgresLib   = "/usr/lib/postgresql/*/lib"
 	postgresShare = "/usr/share/postgresql/*"
 	postgresNew   = "/tmp/new" // a database that nobody has used yet
+	postgresPort  = "5432"
 )
+
+// postgresFolders are the folders in which Debian, Red Hat and Alpine keep PostgreSQL's programs.
+var postgresFolders = []string{postgresBin, "/usr/pgsql-*/bin", "/usr/libexec/postgresql*"}
 
 // postgresLess leaves one database of three. After a crash PostgreSQL opens and syncs each file that it has, and they have 300
 // each.
-const postgresLess = `UPDATE pg_database SET datistemplate = false;\nDROP DATABASE template0;\nDROP DATABASE template1;\n`
+const postgresLess = "UPDATE pg_database SET datistemplate = false;\nDROP DATABASE template0;\nDROP DATABASE template1;\n"
 
 // Postgres is the lab of PostgreSQL: one server with transactions.
 func Postgres() labs.Lab {
@@ -43,14 +45,13 @@ func Postgres() labs.Lab {
 		workload: maelstrom.TxnListAppend(), nodes: 1, most: 1,
 		server: nodes.Server{
 			Program: postgresBin + "/postgres", Package: "postgresql",
-			Needs: []string{postgresBin + "/initdb", postgresLib + "/plpgsql.so", postgresLib + "/dict_snowball.so", postgresShare, "/bin/sh", "/usr/share/zoneinfo/UTC"},
-			Prepare: postgresBin + "/initdb -D " + postgresNew + " -U lab --auth=trust --locale=C --encoding=UTF8 --no-sync" +
-				" && printf '" + postgresLess + "' | " + postgresBin + "/postgres --single -D " + postgresNew + " postgres",
+			Needs:        []string{postgresBin + "/initdb", postgresLib + "/plpgsql.so", postgresLib + "/dict_snowball.so", postgresShare, "/bin/sh", "/usr/share/zoneinfo/UTC"},
+			Unprivileged: true,
 			Settings: []nodes.Setting{
 				{Name: "isolation", About: "the level of all transactions", Values: []string{"serializable", "repeatable-read", "read-committed"}},
 				{Name: "synchronous_commit", About: "whether a commit waits for the disk", Values: []string{"on", "off"}},
 			},
-			New: func(set map[string]string) nodes.Adapter { return &postgres{set: set} },
+			New: func(set map[string]string) nodes.Adapter { return newPostgres(set, postgresPort) },
 		},
 		faults: []string{"kill", "pause", "power-loss"},
 		promises: func(of map[string]labs.Guarantee, set map[string]string) []labs.Guarantee {
@@ -58,12 +59,12 @@ func Postgres() labs.Lab {
 			crashes := append(calm[:len(calm):len(calm)], "kill", "restart-all", "power-loss")
 			updates := labs.Guarantee{
 				ID: "U1", Name: "no-lost-update", Statement: "No transaction overwrites what another one has committed since it read.", Under: calm,
-				Checker: checker.Durable{Of: &checker.Transactions{View: maelstrom.ListAppends}, AtLeast: 20},
+				Checker: durable(0),
 			}
 			if set["synchronous_commit"] == "off" {
-				return []labs.Guarantee{under(of["T1"], "", calm...), updates, survives(3*walWriterDelay, crashes...)}
+				return []labs.Guarantee{under(of["T1"], "", calm...), updates, flushBound(asyncCommitBound).guarantee(crashes...)}
 			}
-			return []labs.Guarantee{under(of["T1"], "", crashes...), updates, survives(0, crashes...)}
+			return []labs.Guarantee{under(of["T1"], "", crashes...), updates, survives(crashes...)}
 		},
 		model: "serializable",
 	}.lab()
@@ -71,20 +72,53 @@ func Postgres() labs.Lab {
 
 const walWriterDelay = 200 * time.Millisecond // PostgreSQL's default
 
-// A postgres speaks PostgreSQL's own protocol, with simple queries.
+// asyncCommitBound is the flushBound of synchronous_commit=off. PostgreSQL documents three cycles of the WAL writer, and
+// each cycle may wait for an fsync.
+func asyncCommitBound(fsyncDelay time.Duration) time.Duration {
+	return 3 * (walWriterDelay + fsyncDelay)
+}
+
+// A postgres is the adapter of PostgreSQL. It uses pgconn, the layer of pgx that has no pool and never retries.
 type postgres struct {
 	set  map[string]string
-	free pool[*pgConn]
+	port string
+	free pool[pgConn]
+}
+
+func newPostgres(set map[string]string, port string) *postgres {
+	// An image may set variables such as PGSERVICE, PGOPTIONS and PGDATA, which the client and the server would obey.
+	unsetEnv(func(name string) bool { return strings.HasPrefix(name, "PG") })
+	return &postgres{set: set, port: port}
+}
+
+// Prepare creates the empty database that each node copies at its first boot.
+func (p *postgres) Prepare(ctx context.Context) error {
+	program, err := findProgram("postgres", postgresFolders...)
+	if err != nil {
+		return err
+	}
+	if _, err := os.Stat(postgresNew + "/PG_VERSION"); err == nil { // the image derives from a prepared one
+		return nil
+	}
+	initdb := filepath.Join(installedIn("postgres", postgresFolders...), "initdb")
+	err = runQuietly(exec.CommandContext(ctx, initdb, "-D", postgresNew, "-U", "lab", "--auth=trust", "--locale=C",
+		"--encoding=UTF8", "-N"))
+	if err != nil {
+		return err
+	}
+	shrink := exec.CommandContext(ctx, program, "--single", "-F", "-D", postgresNew, "postgres")
+	shrink.Stdin = strings.NewReader(postgresLess)
+	return runQuietly(shrink)
 }
 
 func (p *postgres) Start(at nodes.Place) (*exec.Cmd, error) {
-	data, there, err := server.Data(at, "postgres")
+	program, err := findProgram("postgres", postgresFolders...)
 	if err != nil {
 		return nil, err
 	}
-	bins, err := filepath.Glob(postgresBin)
-	if err != nil || len(bins) == 0 {
-		return nil, errors.New("the image has no " + postgresBin)
+	data, there, err := server.Data(at, "postgres")
+	if err != nil {
+		return nil, err
 	}
 	if !there {
 		err = os.CopyFS(data, os.DirFS(postgresNew))
@@ -94,19 +128,18 @@ func (p *postgres) Start(at nodes.Place) (*exec.Cmd, error) {
 	if err != nil {
 		return nil, err
 	}
-	return exec.Command(bins[0]+"/postgres", "-D", data, "-c", "listen_addresses=127.0.0.1", "-c", "unix_socket_directories=",
+	return exec.Command(program, "-D", data, "-p", p.port, "-c", "listen_addresses=127.0.0.1", "-c", "unix_socket_directories=",
 		"-c", "shared_buffers=32MB", "-c", "log_min_messages=log", "-c", "synchronous_commit="+p.set["synchronous_commit"],
 		"-c", "default_transaction_isolation="+strings.ReplaceAll(p.set["isolation"], "-", " ")), nil
 }
 
 func (p *postgres) Ready(ctx context.Context) error {
-	c, err := p.free.take(dialPostgres)
+	c, err := p.free.take(p.dial)
 	if err != nil {
 		return err
 	}
-	_, err = c.query(ctx, "CREATE TABLE IF NOT EXISTS lists (key text PRIMARY KEY, list text NOT NULL)")
-	p.free.give(c, err == nil)
-	return err
+	defer p.release(ctx, c)
+	return c.query(ctx, "CREATE TABLE IF NOT EXISTS lists (key text PRIMARY KEY, list text NOT NULL)").Err
 }
 
 func (p *postgres) Do(ctx context.Context, request any) (any, error) {
@@ -114,143 +147,97 @@ func (p *postgres) Do(ctx context.Context, request any) (any, error) {
 	if !is {
 		return wire.Error{Code: wire.NotSupported, Text: fmt.Sprintf("%T is not asked of PostgreSQL here", request)}, nil
 	}
-	c, err := p.free.take(dialPostgres)
+	c, err := p.free.take(p.dial)
 	if err != nil {
-		return wire.Error{Code: wire.Unavailable, Text: err.Error()}, nil
+		return outcome(nil, noEffect{err})
 	}
+	defer p.release(ctx, c)
 	done, err := c.txn(ctx, slices.Clone(in.Txn))
-	if err == nil {
-		_, err = c.query(ctx, "COMMIT")
-		if pg := (*pgError)(nil); err != nil && !errors.As(err, &pg) {
-			p.free.give(c, false)
-			return nil, err // nobody knows whether it was committed
-		}
+	if err != nil {
+		err = noEffect{err} // COMMIT is never sent
+	} else {
+		err = c.commit(ctx)
 	}
-	if err != nil { // then it surely was not
-		_, again := c.query(ctx, "ROLLBACK")
-		p.free.give(c, again == nil)
-		code := wire.Unavailable
-		if pg := (*pgError)(nil); errors.As(err, &pg) && strings.HasPrefix(pg.code, "40") {
-			code = wire.Conflict
-		}
-		return wire.Error{Code: code, Text: err.Error()}, nil
+	if conflict(err) {
+		return wire.Error{Code: wire.Conflict, Text: err.Error()}, nil
 	}
-	p.free.give(c, true)
-	return maelstrom.TxnOK{Txn: done}, nil
+	return outcome(maelstrom.TxnOK{Txn: done}, err)
 }
 
-// txn does the steps of a transaction as programs do that keep a value whole: who appends reads the list, and writes it
-// anew.
-func (c *pgConn) txn(ctx context.Context, steps []maelstrom.Step) ([]maelstrom.Step, error) {
-	if _, err := c.query(ctx, "BEGIN"); err != nil {
+// conflict reports whether PostgreSQL rolled the transaction back for a serialization failure or a deadlock.
+func conflict(err error) bool {
+	e, is := errors.AsType[*pgconn.PgError](err)
+	return is && e.SeverityUnlocalized == "ERROR" && (e.Code == "40001" || e.Code == "40P01")
+}
+
+// release rolls back an open transaction and returns the connection to the pool. It closes a connection that is not idle.
+func (p *postgres) release(ctx context.Context, c pgConn) {
+	const idle = 'I'
+	if c.TxStatus() != idle {
+		c.query(ctx, "ROLLBACK")
+	}
+	p.free.give(c, !c.IsClosed() && c.TxStatus() == idle)
+}
+
+// A pgConn is a connection to PostgreSQL.
+type pgConn struct{ *pgconn.PgConn }
+
+const pgTimeout = 2 * time.Second // for opening or closing a connection
+
+func (p *postgres) dial() (pgConn, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), pgTimeout)
+	defer cancel()
+	c, err := pgconn.Connect(ctx, "host=127.0.0.1 user=lab dbname=postgres sslmode=disable passfile='' port="+p.port)
+	return pgConn{c}, err
+}
+
+func (c pgConn) Close() error {
+	ctx, cancel := context.WithTimeout(context.Background(), pgTimeout)
+	defer cancel()
+	return c.PgConn.Close(ctx)
+}
+
+// query runs one statement and reads its whole result.
+func (c pgConn) query(ctx context.Context, sql string, args ...[]byte) *pgconn.Result {
+	return c.ExecParams(ctx, sql, args, nil, nil, nil).Read()
+}
+
+// txn begins a transaction and runs its steps. An append reads the list and writes the whole list back.
+func (c pgConn) txn(ctx context.Context, steps []maelstrom.Step) ([]maelstrom.Step, error) {
+	if err := c.query(ctx, "BEGIN").Err; err != nil {
 		return nil, err
 	}
 	for i, s := range steps {
-		rows, err := c.query(ctx, "SELECT list FROM lists WHERE key = "+quoted(s[1]))
-		if err != nil {
-			return nil, err
+		key := []byte(s[1])
+		found := c.query(ctx, "SELECT list FROM lists WHERE key = $1", key)
+		if found.Err != nil {
+			return nil, found.Err
 		}
-		list := maelstrom.JSON("null")
-		if len(rows) > 0 {
-			list = maelstrom.JSON(rows[0])
+		var list maelstrom.JSON
+		if len(found.Rows) > 0 {
+			list = maelstrom.JSON(found.Rows[0][0])
 		}
 		if s[0] == reads {
-			steps[i][2] = list
+			steps[i][2] = cmp.Or(list, "null")
 			continue
 		}
-		if list == "null" {
-			list = ""
-		}
-		list = longer(list, s[2])
-		if _, err := c.query(ctx, "INSERT INTO lists VALUES ("+quoted(s[1])+", "+quoted(list)+") ON CONFLICT (key) DO UPDATE SET list = EXCLUDED.list"); err != nil {
+		const upsert = "INSERT INTO lists VALUES ($1, $2) ON CONFLICT (key) DO UPDATE SET list = EXCLUDED.list"
+		if err := c.query(ctx, upsert, key, []byte(longer(list, s[2]))).Err; err != nil {
 			return nil, err
 		}
 	}
 	return steps, nil
 }
 
-func quoted(text maelstrom.JSON) string {
-	return "'" + strings.ReplaceAll(string(text), "'", "''") + "'"
-}
-
-// A pgConn is a connection to PostgreSQL.
-type pgConn struct {
-	net.Conn
-	in *bufio.Reader
-}
-
-// A pgError is what PostgreSQL answered.
-type pgError struct{ code, text string }
-
-func (e *pgError) Error() string { return e.text + " (" + e.code + ")" }
-
-func dialPostgres() (*pgConn, error) {
-	conn, err := net.DialTimeout("tcp", "127.0.0.1:5432", time.Second)
-	if err != nil {
-		return nil, err
+// commit ends the transaction. Except for a conflict, an error from the server leaves the outcome unknown: a FATAL or a
+// PANIC can follow the writing of the commit record.
+func (c pgConn) commit(ctx context.Context) error {
+	r := c.query(ctx, "COMMIT")
+	switch {
+	case r.Err == nil && r.CommandTag.String() == "ROLLBACK":
+		return noEffect{errors.New("PostgreSQL rolled the transaction back")}
+	case pgconn.SafeToRetry(r.Err): // nothing was sent
+		return noEffect{r.Err}
 	}
-	c := &pgConn{conn, bufio.NewReader(conn)}
-	c.SetDeadline(time.Now().Add(2 * time.Second))
-	hello := []byte("\x00\x03\x00\x00user\x00lab\x00database\x00postgres\x00\x00") // version 3.0
-	if _, err = c.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(hello)+4)), hello...)); err == nil {
-		_, err = c.answer()
-	}
-	if err != nil {
-		c.Close()
-		return nil, err
-	}
-	return c, nil
-}
-
-// query does one statement and returns the first column of its rows.
-func (c *pgConn) query(ctx context.Context, sql string) (rows []string, err error) {
-	if end, ok := ctx.Deadline(); ok {
-		c.SetDeadline(end)
-	}
-	text := append(binary.BigEndian.AppendUint32([]byte{'Q'}, uint32(len(sql)+5)), sql...)
-	if _, err := c.Write(append(text, 0)); err != nil {
-		return nil, err
-	}
-	return c.answer()
-}
-
-// answer reads up to where PostgreSQL is ready for the next query.
-func (c *pgConn) answer() (rows []string, err error) {
-	for {
-		var head [5]byte
-		if _, err := io.ReadFull(c.in, head[:]); err != nil {
-			return nil, err
-		}
-		size := int(binary.BigEndian.Uint32(head[1:])) - 4
-		if size < 0 || size > 1<<26 {
-			return nil, errors.New("postgres: an answer of no sensible size")
-		}
-		body := make([]byte, size)
-		if _, err := io.ReadFull(c.in, body); err != nil {
-			return nil, err
-		}
-		switch head[0] {
-		case 'Z':
-			return rows, err
-		case 'D':
-			if len(body) >= 6 && binary.BigEndian.Uint16(body) > 0 {
-				if n := int(int32(binary.BigEndian.Uint32(body[2:]))); n >= 0 && 6+n <= len(body) {
-					rows = append(rows, string(body[6:6+n]))
-				}
-			}
-		case 'E':
-			told := &pgError{}
-			for _, field := range strings.Split(string(body), "\x00") {
-				switch {
-				case strings.HasPrefix(field, "C"):
-					told.code = field[1:]
-				case strings.HasPrefix(field, "M"):
-					told.text = field[1:]
-				}
-			}
-			if err = told; strings.HasPrefix(told.code, "57") || strings.HasPrefix(told.code, "53") { // it closes the connection, or never took it
-				return nil, err
-			}
-		}
-	}
+	return r.Err
 }

@@ -37,7 +37,7 @@ func Rabbitmq() labs.Lab {
 		workload: maelstrom.GSet(), nodes: 3,
 		server: nodes.Server{
 			Program: erlang + "/erts-*/bin/erlexec", Package: "rabbitmq-server", Needs: []string{erlang, rabbit, "/bin/sh"},
-			New: func(map[string]string) nodes.Adapter { return &broker{} },
+			New: func(map[string]string) nodes.Adapter { return &broker{address: "127.0.0.1:5672"} },
 		},
 		faults: []string{"partition", "kill", "pause", "slow"},
 		promises: func(of map[string]labs.Guarantee, _ map[string]string) []labs.Guarantee {
@@ -53,11 +53,34 @@ func Rabbitmq() labs.Lab {
 
 // A broker speaks AMQP to the server beside it, which passes on to whoever leads.
 type broker struct {
-	at nodes.Place
+	address string
+	at      nodes.Place
 
 	mu   sync.Mutex
 	conn *amqp.Connection
 	last uint64 // mark that a read has set
+}
+
+// findRabbit returns the folder of Erlang's emulator (ROOT/erts-VERSION/bin) and RabbitMQ's home folder.
+func findRabbit() (emulator, home string, err error) {
+	const erlexec, plugin = "/erts-*/bin/erlexec", "/plugins/rabbit-*"
+	emulator = newest(filepath.Dir(installedIn("erl"))+erlexec, erlang+erlexec, "/usr/lib64/erlang"+erlexec,
+		"/usr/local/lib/erlang"+erlexec, "/opt/*/lib/erlang"+erlexec)
+	home = newest(filepath.Dir(installedIn("rabbitmq-server"))+plugin, rabbit+plugin, "/opt/rabbitmq*"+plugin,
+		"/opt/*/rabbitmq"+plugin)
+	switch {
+	case home == "":
+		return "", "", errors.New("RabbitMQ (plugins/rabbit-VERSION) is neither beside rabbitmq-server in PATH nor in a usual folder")
+	case emulator == "":
+		return "", "", errors.New("the runtime of Erlang (erts-VERSION) is neither beside erl in PATH nor in a usual folder")
+	}
+	return filepath.Dir(emulator), filepath.Dir(filepath.Dir(home)), nil
+}
+
+// Prepare checks that the image has RabbitMQ and Erlang.
+func (*broker) Prepare(context.Context) error {
+	_, _, err := findRabbit()
+	return err
 }
 
 func (b *broker) Start(at nodes.Place) (*exec.Cmd, error) {
@@ -66,10 +89,9 @@ func (b *broker) Start(at nodes.Place) (*exec.Cmd, error) {
 	if err != nil {
 		return nil, err
 	}
-	bins, _ := filepath.Glob(erlang + "/erts-*/bin")
-	homes, _ := filepath.Glob(rabbit)
-	if len(bins) == 0 || len(homes) == 0 {
-		return nil, errors.New("the image lacks " + erlang + " or " + rabbit)
+	emulator, installed, err := findRabbit()
+	if err != nil {
+		return nil, err
 	}
 	name := func(id nodes.ID) string { return "rabbit@" + at.Hosts[id] }
 	config := "listeners.tcp.default = 5672\nlog.console = true\nlog.file = false\ncluster_formation.peer_discovery_backend = classic_config\n"
@@ -84,15 +106,15 @@ func (b *broker) Start(at nodes.Place) (*exec.Cmd, error) {
 	if err != nil {
 		return nil, err
 	}
-	env := append(os.Environ(), "ROOTDIR="+erlang, "BINDIR="+bins[0], "EMU=beam", "PROGNAME=erl", "HOME="+home, "ERL_LIBS="+homes[0]+"/plugins", "SYS_PREFIX=",
-		"RABBITMQ_HOME="+homes[0], "RABBITMQ_PLUGINS_DIR="+homes[0]+"/plugins", "RABBITMQ_ENABLED_PLUGINS_FILE="+home+"/plugins",
+	env := append(os.Environ(), "ROOTDIR="+filepath.Dir(filepath.Dir(emulator)), "BINDIR="+emulator, "EMU=beam", "PROGNAME=erl", "HOME="+home, "ERL_LIBS="+installed+"/plugins", "SYS_PREFIX=",
+		"RABBITMQ_HOME="+installed, "RABBITMQ_PLUGINS_DIR="+installed+"/plugins", "RABBITMQ_ENABLED_PLUGINS_FILE="+home+"/plugins",
 		"RABBITMQ_NODENAME="+name(at.ID), "RABBITMQ_USE_LONGNAME=true", "RABBITMQ_MNESIA_BASE="+data, "RABBITMQ_LOGS=-", "RABBITMQ_LOG_BASE="+home, "RABBITMQ_CONFIG_FILE="+home+"/rabbitmq")
-	names := exec.Command(bins[0]+"/epmd", "-daemon") // which tells other nodes the port
+	names := exec.Command(emulator+"/epmd", "-daemon") // which tells other nodes the port
 	names.Env = env
 	if err := names.Run(); err != nil {
 		return nil, fmt.Errorf("start epmd: %w", err)
 	}
-	cmd := exec.Command(bins[0]+"/erlexec", "-noinput", "-boot", "start_sasl", "-s", "rabbit", "boot", "+W", "w", "+sbwt", "none",
+	cmd := exec.Command(emulator+"/erlexec", "-noinput", "-boot", "start_sasl", "-s", "rabbit", "boot", "+W", "w", "+sbwt", "none",
 		"-syslog", "logger", "[]", "-syslog", "syslog_error_logger", "false", "-kernel", "prevent_overlapping_partitions", "false",
 		"-kernel", "inet_dist_listen_min", talksAt, "-kernel", "inet_dist_listen_max", talksAt)
 	cmd.Env = env
@@ -104,7 +126,7 @@ func (b *broker) channel() (*amqp.Channel, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.conn == nil || b.conn.IsClosed() {
-		conn, err := amqp.DialConfig("amqp://guest:guest@127.0.0.1:5672/", amqp.Config{Dial: amqp.DefaultDial(time.Second), Heartbeat: 5 * time.Second})
+		conn, err := amqp.DialConfig("amqp://guest:guest@"+b.address+"/", amqp.Config{Dial: amqp.DefaultDial(time.Second), Heartbeat: 5 * time.Second})
 		if err != nil {
 			return nil, err
 		}
@@ -134,30 +156,28 @@ func (b *broker) Ready(ctx context.Context) error {
 func (b *broker) Do(ctx context.Context, request any) (any, error) {
 	c, err := b.channel()
 	if err != nil {
-		return wire.Error{Code: wire.Unavailable, Text: err.Error()}, nil
+		return outcome(nil, noEffect{err})
 	}
 	defer c.Close()
 	switch in := request.(type) {
 	case maelstrom.Add:
-		if err := publish(ctx, c, string(in.Element)); err != nil {
-			return nil, err
-		}
-		return maelstrom.AddOK{}, nil
+		return outcome(maelstrom.AddOK{}, publish(ctx, c, string(in.Element)))
 	case maelstrom.Read:
 		all, err := b.read(ctx, c)
 		if err != nil {
-			return wire.Error{Code: wire.Unavailable, Text: err.Error()}, nil // it added nothing
+			return outcome(nil, noEffect{err}) // a read adds no element
 		}
 		return maelstrom.ReadOK{Value: maelstrom.JSON("[" + strings.Join(all, ",") + "]")}, nil
 	}
 	return wire.Error{Code: wire.NotSupported, Text: fmt.Sprintf("a stream has nothing like %T", request)}, nil
 }
 
-// publish returns once the message is confirmed.
+// publish returns nil once the message has been routed to the stream and confirmed. The channel must be new.
 func publish(ctx context.Context, c *amqp.Channel, text string) error {
 	if err := c.Confirm(false); err != nil {
-		return err
+		return noEffect{err}
 	}
+	returned := c.NotifyReturn(make(chan amqp.Return, 1))
 	sent, err := c.PublishWithDeferredConfirmWithContext(ctx, "", elements, true, false, amqp.Publishing{DeliveryMode: amqp.Persistent, Body: []byte(text)})
 	if err != nil {
 		return err
@@ -167,6 +187,14 @@ func publish(ctx context.Context, c *amqp.Channel, text string) error {
 		return err
 	case !ok:
 		return errors.New("the server did not confirm it") // which does not say that it is not there
+	}
+	// The server also confirms a message that it could not route, but it returns that message first.
+	select {
+	case r, open := <-returned:
+		if open {
+			return noEffect{fmt.Errorf("the server returned the message: %s (%d)", r.ReplyText, r.ReplyCode)}
+		}
+	default:
 	}
 	return nil
 }

@@ -1,16 +1,17 @@
 package databases
 
 import (
-	"bufio"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os/exec"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
+
+	goredis "github.com/redis/go-redis/v9"
+	"github.com/redis/go-redis/v9/logging"
+	"github.com/redis/go-redis/v9/maintnotifications"
 
 	"faultlab/labs"
 	"faultlab/labs/maelstrom"
@@ -30,159 +31,96 @@ func Redis() labs.Lab {
 			Settings: []nodes.Setting{
 				{Name: "appendfsync", About: "when the append-only file is synced", Values: []string{"everysec", "always", "no"}},
 			},
-			New: func(set map[string]string) nodes.Adapter { return &redis{set: set} },
+			New: func(set map[string]string) nodes.Adapter { return newRedis(set, "127.0.0.1:6379") },
 		},
 		faults: []string{"kill", "pause", "power-loss"},
 		promises: func(of map[string]labs.Guarantee, set map[string]string) []labs.Guarantee {
 			crashes := []string{"pause", "kill", "restart-all", "power-loss", "lost-reply", "client-crash", "disk:slow"}
 			calm := []string{"pause", "lost-reply", "client-crash", "disk:slow"}
 			if set["appendfsync"] == "always" {
-				return []labs.Guarantee{under(of["T1"], "", crashes...), survives(0, crashes...), under(of["R1"], "", crashes...)}
+				return []labs.Guarantee{under(of["T1"], "", crashes...), survives(crashes...), under(of["R1"], "", crashes...)}
 			}
 			all := []labs.Guarantee{under(of["T1"], "", calm...), under(of["R1"], "", crashes...)}
 			if set["appendfsync"] == "everysec" {
-				all = append(all, survives(time.Second, crashes...))
+				all = append(all, flushBound(everysecBound).guarantee(crashes...))
 			}
 			return all
 		},
 	}.lab()
 }
 
-// A redis speaks Redis's own protocol.
-type redis struct {
-	set  map[string]string
-	free pool[*respConn]
+// everysecBound is the flushBound of appendfsync=everysec. Redis documents that it postpones a write for up to 2 s while
+// an fsync is in progress. On a slower disk a write waits for that fsync, for the next second, and for its own fsync.
+func everysecBound(fsyncDelay time.Duration) time.Duration {
+	return max(2*time.Second, time.Second+2*fsyncDelay)
 }
+
+// A redis is the adapter of Redis.
+type redis struct {
+	set    map[string]string
+	client *goredis.Client
+}
+
+func newRedis(set map[string]string, address string) *redis {
+	logging.Disable() // go-redis logs each failed dial, which would push the server's lines out of the node's log
+	return &redis{set, goredis.NewClient(&goredis.Options{
+		Addr: address,
+		Dialer: func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := new(net.Dialer).DialContext(ctx, network, address)
+			if err != nil {
+				return nil, noEffect{err}
+			}
+			return conn, nil
+		},
+		MaxRetries:    -1, // a retry would run a transaction twice
+		DialerRetries: 1,  // the number of attempts
+		DialTimeout:   time.Second,
+
+		// One pool, in which no request waits for another.
+		PoolSize: 1000, PipelinePoolSize: -1, ContextTimeoutEnabled: true,
+
+		// The handshake is HELLO alone, which old servers may reject.
+		Protocol: 2, DisableIdentity: true,
+		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
+	})}
+}
+
+// Prepare checks that the image has Redis.
+func (*redis) Prepare(ctx context.Context) error { return checkProgram(ctx, "redis-server") }
 
 func (r *redis) Start(at nodes.Place) (*exec.Cmd, error) {
 	data, _, err := server.Data(at, "redis")
 	if err != nil {
 		return nil, err
 	}
-	return exec.Command("redis-server", "--bind", "127.0.0.1", "--dir", data, "--appendonly", "yes", "--appendfsync", r.set["appendfsync"], "--save", ""), nil
+	return command("redis-server", "--bind", "127.0.0.1", "--dir", data, "--appendonly", "yes",
+		"--appendfsync", r.set["appendfsync"], "--save", "")
 }
 
-func (r *redis) Ready(ctx context.Context) error {
-	_, err := r.ask(ctx, []string{"PING"})
-	return err
-}
+func (r *redis) Ready(ctx context.Context) error { return r.client.Ping(ctx).Err() }
 
 func (r *redis) Do(ctx context.Context, request any) (any, error) {
 	in, is := request.(maelstrom.Txn)
 	if !is {
 		return wire.Error{Code: wire.NotSupported, Text: fmt.Sprintf("%T is not asked of Redis here", request)}, nil
 	}
-	commands := [][]string{{"MULTI"}}
-	for _, s := range in.Txn {
-		if s[0] == reads {
-			commands = append(commands, []string{"LRANGE", string(s[1]), "0", "-1"})
-		} else {
-			commands = append(commands, []string{"RPUSH", string(s[1]), string(s[2])})
-		}
-	}
-	answers, err := r.ask(ctx, append(commands, []string{"EXEC"})...)
-	if no := (*refused)(nil); errors.As(err, &no) {
-		return wire.Error{Code: wire.Unavailable, Text: no.why}, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	done, ok := answers[len(answers)-1].([]any)
-	if !ok || len(done) != len(in.Txn) {
-		return wire.Error{Code: wire.Abort, Text: fmt.Sprint(answers[len(answers)-1])}, nil
-	}
-	var steps []maelstrom.Step
+	multi, lists := r.client.TxPipeline(), map[int]*goredis.StringSliceCmd{}
 	for i, s := range in.Txn {
-		if list, _ := done[i].([]any); s[0] == reads {
-			var all []string
-			for _, v := range list {
-				all = append(all, fmt.Sprint(v))
-			}
-			s[2] = maelstrom.JSON("[" + strings.Join(all, ",") + "]")
-		}
-		steps = append(steps, s)
-	}
-	return maelstrom.TxnOK{Txn: steps}, nil
-}
-
-// A respConn is a connection to Redis.
-type respConn struct {
-	net.Conn
-	in *bufio.Reader
-}
-
-// ask sends commands at once and returns their answers. The error is a *refused if none was sent, or Redis does not serve yet.
-func (r *redis) ask(ctx context.Context, commands ...[]string) (answers []any, err error) {
-	c, err := r.free.take(func() (*respConn, error) {
-		conn, err := net.DialTimeout("tcp", "127.0.0.1:6379", time.Second)
-		return &respConn{conn, bufio.NewReader(conn)}, err
-	})
-	if err != nil {
-		return nil, &refused{err.Error()}
-	}
-	defer func() { r.free.give(c, err == nil) }()
-	if end, ok := ctx.Deadline(); ok {
-		c.SetDeadline(end)
-	}
-	var text strings.Builder
-	for _, words := range commands {
-		fmt.Fprintf(&text, "*%d\r\n", len(words))
-		for _, w := range words {
-			fmt.Fprintf(&text, "$%d\r\n%s\r\n", len(w), w)
+		if s[0] == reads {
+			lists[i] = multi.LRange(ctx, string(s[1]), 0, -1)
+		} else {
+			multi.RPush(ctx, string(s[1]), string(s[2]))
 		}
 	}
-	if _, err := io.WriteString(c, text.String()); err != nil {
-		return nil, err
+	// Redis has no rollback: only EXECABORT says that no command ran. After any other error some commands may have run.
+	if _, err := multi.Exec(ctx); goredis.IsExecAbortError(err) {
+		return outcome(nil, noEffect{err})
+	} else if err != nil {
+		return outcome(nil, err)
 	}
-	for range commands {
-		a, err := c.read()
-		if err != nil {
-			return nil, err
-		}
-		if bad, is := a.(respError); is && (strings.HasPrefix(string(bad), "LOADING") || strings.HasPrefix(string(bad), "EXECABORT") || len(commands) == 1) {
-			return nil, &refused{string(bad)}
-		}
-		answers = append(answers, a)
+	done := slices.Clone(in.Txn)
+	for i, list := range lists {
+		done[i][2] = maelstrom.JSON("[" + strings.Join(list.Val(), ",") + "]")
 	}
-	return answers, nil
-}
-
-type respError string
-
-// read reads one answer: text, a list, a respError, or nil.
-func (c *respConn) read() (any, error) {
-	line, err := c.in.ReadString('\n')
-	if err != nil {
-		return nil, err
-	}
-	line = strings.TrimSuffix(line, "\r\n")
-	if line == "" {
-		return nil, errors.New("redis: an empty answer")
-	}
-	kind, rest := line[0], line[1:]
-	if kind != '$' && kind != '*' {
-		if kind == '-' {
-			return respError(rest), nil
-		}
-		return rest, nil
-	}
-	n, err := strconv.Atoi(rest)
-	if n > 1<<24 {
-		return nil, errors.New("redis: an answer of no sensible size")
-	}
-	if err != nil || n < 0 {
-		return nil, err
-	}
-	if kind == '*' {
-		all := make([]any, n)
-		for i := range all {
-			if all[i], err = c.read(); err != nil {
-				return nil, err
-			}
-		}
-		return all, nil
-	}
-	text := make([]byte, n+len("\r\n"))
-	_, err = io.ReadFull(c.in, text)
-	return string(text[:n]), err
+	return maelstrom.TxnOK{Txn: done}, nil
 }

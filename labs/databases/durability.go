@@ -1,0 +1,121 @@
+package databases
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/maelstrom"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// isCrash reports whether a kind of fault ends the server's process.
+func isCrash(kind string) bool {
+	return kind == "kill" || kind == "restart-all" || kind == "power-loss"
+}
+
+// crashed says why a schedule cannot show what survives a crash.
+func crashed(s nemesis.Schedule) string {
+	if slices.ContainsFunc(s, func(f nemesis.Fault) bool { return isCrash(f.Kind) }) {
+		return ""
+	}
+	return "no server crashes in this schedule"
+}
+
+// durable returns the checker of appends that may be lost only if they were acknowledged within spares of a crash.
+func durable(spares time.Duration) checker.Durable {
+	return checker.Durable{Of: &checker.Transactions{View: maelstrom.ListAppends}, Spares: spares, AtLeast: 20}
+}
+
+// survives is the guarantee that every acknowledged transaction is durable.
+func survives(faults ...string) labs.Guarantee {
+	return labs.Guarantee{
+		ID: "V1", Name: "survives", Statement: "What was acknowledged survives every crash.", Under: faults,
+		Exercised: crashed, Checker: durable(0),
+	}
+}
+
+// A flushBound returns how long a server that flushes in the background may take to make an acknowledged write durable,
+// if each fsync takes that much longer than usual.
+type flushBound func(fsyncDelay time.Duration) time.Duration
+
+// guarantee is survives for a server that flushes in the background.
+func (b flushBound) guarantee(faults ...string) labs.Guarantee {
+	g := survives(faults...)
+	g.Statement = fmt.Sprintf("A crash loses only writes that were acknowledged in the last %s. "+
+		"A slow disk, a pause or a busy machine extends that limit by the time that it delays the flush.", b(0))
+	g.Checker = checker.Func(b.check)
+	return g
+}
+
+// check judges each crash by its own limit.
+func (b flushBound) check(h *history.History) history.Result {
+	limits, longest := map[int]time.Duration{}, b(0)
+	for i, w := range h.Windows {
+		if w.Took && isCrash(w.Kind) {
+			limits[i] = b.limit(h, w.Start)
+			longest = max(longest, limits[i])
+		}
+	}
+	// checker.Durable has one limit for all crashes, so a crash with a shorter limit is given a later start.
+	shifted := *h
+	shifted.Windows = slices.Clone(h.Windows)
+	for i, limit := range limits {
+		shifted.Windows[i].Start += longest - limit
+	}
+	r := durable(longest).Check(&shifted)
+	if r.Verdict == history.Pass && longest > b(0) {
+		r.Reason += fmt.Sprintf(" (the limit is %s, extended for a slow disk, a pause or a busy machine)", b(0))
+	}
+	return r
+}
+
+// limit returns the greatest age of a write that a crash at that time may lose.
+func (b flushBound) limit(h *history.History, crash time.Duration) time.Duration {
+	frozen := slices.Clone(h.Stalls)
+	for _, w := range h.Windows {
+		if w.Took && w.Kind == "pause" {
+			frozen = append(frozen, history.Stall{Start: w.Start, End: w.End})
+		}
+	}
+	slices.SortFunc(frozen, func(a, b history.Stall) int { return cmp.Compare(b.End, a.End) })
+	for delay := time.Duration(0); ; { // a longer limit may reach back to a further slow disk
+		from := rewind(crash, b(delay), frozen)
+		found := fsyncDelay(h, from, crash)
+		if found <= delay {
+			return (crash - from + time.Millisecond - 1).Truncate(time.Millisecond)
+		}
+		delay = found
+	}
+}
+
+// rewind returns the time since which the server has run for d before now. frozen is sorted by End, latest first.
+func rewind(now, d time.Duration, frozen []history.Stall) time.Duration {
+	for _, f := range frozen {
+		ran := max(0, now-f.End)
+		if ran >= d {
+			break
+		}
+		now, d = min(now, f.Start), d-ran
+	}
+	return now - d
+}
+
+// fsyncDelay returns the sum of the delays of the slow disks that may have held up an fsync between from and to.
+func fsyncDelay(h *history.History, from, to time.Duration) (sum time.Duration) {
+	for _, w := range h.Windows {
+		delay := w.FsyncDelay
+		if delay == 0 && w.Kind == "disk" && w.Form == string(nodes.SlowFsync) {
+			delay = w.End - w.Start // the run did not record the delay
+		}
+		if w.Took && w.Start < to && from < w.End+delay { // an fsync that has started outlasts the fault
+			sum += delay
+		}
+	}
+	return sum
+}
