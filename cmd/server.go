@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/labs"
+	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
 	"faultlab/nodes/server"
 )
@@ -15,6 +16,7 @@ import (
 // nodeServerCommand is process 1 of a container with somebody else's server. People have no use for it.
 func (a *app) nodeServerCommand() *cobra.Command {
 	var words []string
+	var prepare bool
 	c := &cobra.Command{
 		Use:    "node-server SYSTEM",
 		Short:  "Start a server that is installed here as one node, and put to it what clients ask",
@@ -29,6 +31,12 @@ func (a *app) nodeServerCommand() *cobra.Command {
 			if err != nil {
 				return badly("--set: %w", err)
 			}
+			if prepare {
+				if p, is := l.System.Server.New(set).(nodes.Preparer); is {
+					return p.Prepare(c.Context())
+				}
+				return nil
+			}
 			err = server.Run(c.Context(), l.System, set, os.Getenv("LAB_LISTEN"), os.Getenv("LAB_DATA"), a.out)
 			if ended := (*server.Ended)(nil); errors.As(err, &ended) {
 				return &failure{Failed, err}
@@ -37,18 +45,8 @@ func (a *app) nodeServerCommand() *cobra.Command {
 		},
 	}
 	c.Flags().StringArrayVar(&words, "set", nil, "a `setting`, as sync_interval=always")
+	c.Flags().BoolVar(&prepare, "prepare", false, "prepare the image that is being built, and exit")
 	return c
-}
-
-// nodeSweepCommand is what looks after the containers of a lab that may be killed. People have no use for it.
-func (a *app) nodeSweepCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:    "node-sweep CLUSTER",
-		Short:  "Remove the containers of a cluster when the lab that started them is no more",
-		Hidden: true,
-		Args:   cobra.ExactArgs(1),
-		RunE:   func(_ *cobra.Command, args []string) error { return docker.Guard(args[0], os.Stdin) },
-	}
 }
 
 // served is the lab of a server that is named.
@@ -79,7 +77,7 @@ for, into an image on the Docker engine, and prints the image's name. lab run --
 
 A server that has a lab (etcd) comes with what makes it a node, so that other labs take it too, if
 they ask for what it can do. lab run makes its image by itself. With --from the server is that of an
-image on the engine.
+image on the engine, such as an official one. The image's entry point is not used.
 
 Any other PROGRAM, a path, has to be a node by itself.`,
 		Example: `  lab image SERVER

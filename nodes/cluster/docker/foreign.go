@@ -90,8 +90,8 @@ func StartImage(spec nodes.Spec, ref string) (*Foreign, error) {
 	return &Foreign{c}, nil
 }
 
-// foreign finds an image on the engine.
-func (e *engine) foreign(ctx context.Context, ref string) (*image, error) {
+// inspect returns an image that is on the engine and can run there.
+func (e *engine) inspect(ctx context.Context, ref string) (*client.ImageInspectResult, error) {
 	seen, err := e.api.ImageInspect(ctx, ref)
 	if errdefs.IsNotFound(err) {
 		return nil, &Cannot{"there is no image " + ref + " on the Docker engine, and lab pulls none", "run: docker pull " + ref + ", or docker load, or docker build -t " + ref + " FOLDER"}
@@ -99,10 +99,19 @@ func (e *engine) foreign(ctx context.Context, ref string) (*image, error) {
 	if err != nil {
 		return nil, fmt.Errorf("docker: look for the image %s: %w", ref, err)
 	}
-	switch {
-	case seen.Os != "linux" || seen.Architecture != e.arch:
+	if seen.Os != "linux" || seen.Architecture != e.arch {
 		return nil, &Cannot{fmt.Sprintf("the image %s is for %s/%s, and the Docker engine is linux/%s", ref, seen.Os, seen.Architecture, e.arch), "build it for that (docker build --platform linux/" + e.arch + ")"}
-	case seen.Config == nil || len(seen.Config.Entrypoint)+len(seen.Config.Cmd) == 0:
+	}
+	return &seen, nil
+}
+
+// foreign finds an image that has a program to run.
+func (e *engine) foreign(ctx context.Context, ref string) (*image, error) {
+	seen, err := e.inspect(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+	if seen.Config == nil || len(seen.Config.Entrypoint)+len(seen.Config.Cmd) == 0 {
 		return nil, &BadImage{ref, "says no program to run: give it an ENTRYPOINT"}
 	}
 	return &image{ref: ref, id: seen.ID, server: slices.Contains(seen.Config.Entrypoint, serverCommand)}, nil
@@ -447,7 +456,7 @@ func (f *Foreign) Refuses(links []nodes.Link, q nodes.Quality) string {
 		return "nodes of somebody else's image speak TCP to each other, which hides what becomes of a single message"
 	}
 	if f == nil {
-		return ""
+		return (*Cluster)(nil).Refuses(links, q)
 	}
 	return f.c.Refuses(links, q)
 }

@@ -81,13 +81,18 @@ func (e *engine) build(ctx context.Context, repository, tag string, files []pack
 	if err := w.Close(); err != nil {
 		return fmt.Errorf("docker: pack the image: %w", err)
 	}
+	var log strings.Builder
 	_, err := e.provider.BuildImage(ctx, &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
-		ContextArchive: bytes.NewReader(archive.Bytes()), Repo: repository, Tag: tag, KeepImage: true,
+		ContextArchive: bytes.NewReader(archive.Bytes()), Repo: repository, Tag: tag, KeepImage: true, BuildLogWriter: &log,
 		BuildOptionsModifier: func(o *client.ImageBuildOptions) {
 			o.Labels = map[string]string{labelImage: tag}
+			o.NetworkMode, o.ForceRemove = "none", true
 		},
 	}})
 	if err != nil {
+		if step := failedStep(log.String()); step != nil {
+			return step
+		}
 		return &Cannot{"the image does not build: " + oneLine(err.Error()), "look at the engine's disk (docker system df) and log"}
 	}
 	return nil

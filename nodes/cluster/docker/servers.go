@@ -88,21 +88,7 @@ func Build(ctx context.Context, r Recipe) (ref string, err error) {
 			return "", err
 		}
 	case r.From != "":
-		if _, err := e.foreign(ctx, r.From); errors.As(err, new(*Cannot)) {
-			return "", err
-		}
-		lab, err := e.self()
-		if err != nil {
-			return "", err
-		}
-		if len(lab) > 1 {
-			return "", &Cannot{"this program is linked dynamically, and the image may have other libraries", "build it with CGO_ENABLED=0"}
-		}
-		recipe := "FROM " + r.From + "\nCOPY lab /lab\n"
-		if r.User != "" {
-			recipe += "USER " + r.User + "\n"
-		}
-		if made, err = e.packed(ctx, lab, recipe+entry(r.System)); err != nil {
+		if made, err = e.derive(ctx, r); err != nil {
 			return "", err
 		}
 	default:
@@ -152,7 +138,11 @@ func (e *engine) server(ctx context.Context, s nodes.System) (string, error) {
 	if s.Server.Prepare != "" {
 		recipe += "RUN " + s.Server.Prepare + "\n"
 	}
-	return e.packed(ctx, files, recipe+"COPY lab /lab\n"+entry(s))
+	ref, err := e.packed(ctx, files, recipe+"COPY lab /lab\n"+prepareStep(s)+entry(s))
+	if step, failed := errors.AsType[*stepError](err); failed {
+		return "", &Cannot{"the installed " + s.Name + " cannot be prepared: " + step.Error(), "reinstall " + s.Server.Package}
+	}
+	return ref, err
 }
 
 // packed returns the image of files and a recipe, which it builds if it is not there.

@@ -16,6 +16,7 @@ import (
 const (
 	sidecarCommand = "node-net"
 	sweepCommand   = "node-sweep"
+	accountCommand = "node-account"
 )
 
 // init serves these commands before main runs. The current program need not be lab: a test binary, for example, ignores
@@ -35,6 +36,8 @@ func init() {
 		err = Guard(args[0], os.Stdin)
 	case command == sweepCommand:
 		err = errors.New("expected the name of one cluster")
+	case command == accountCommand && len(args) == 1:
+		err = setUpAccount("/", args[0])
 	default:
 		return
 	}
