@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"math"
@@ -89,7 +90,7 @@ func factsOf(h *history.History) *facts {
 		if name := f.nameOf(op); f.asked[name] == 0 {
 			f.asked[name] = op.Call
 		}
-		if why := f.lacks(op); why != "" {
+		if why := cmp.Or(f.lacks(op), f.lacksType(op)); why != "" {
 			f.missing[i] = why
 			continue
 		}

@@ -41,13 +41,14 @@ func forged(kind, token, user string, public identity.JWK) string {
 		if err != nil {
 			panic(err)
 		}
-		return base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"none","typ":"JWT"}`)) + "." + base64.RawURLEncoding.EncodeToString(payload) + "."
+		return base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"none","typ":"at+jwt"}`)) + "." + base64.RawURLEncoding.EncodeToString(payload) + "."
 	case hmacPublic:
 		secret, err := base64.RawURLEncoding.DecodeString(public.X)
 		if err != nil {
 			panic(err)
 		}
-		signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: jose.JSONWebKey{KeyID: public.Kid, Key: secret}}, nil)
+		key := jose.SigningKey{Algorithm: jose.HS256, Key: jose.JSONWebKey{KeyID: public.Kid, Key: secret}}
+		signer, err := jose.NewSigner(key, new(jose.SignerOptions).WithType(accessTyp))
 		if err != nil {
 			panic(err)
 		}
@@ -60,7 +61,7 @@ func forged(kind, token, user string, public identity.JWK) string {
 		c.Issuer = "B"
 	}
 	kid, private := identity.Stolen()
-	return identity.Sign(kid, private, c)
+	return identity.SignAccessToken(kid, private, c)
 }
 
 // forgedXML returns a Response made of a real one. A commented one says the same as that, for whoever reads all of it.

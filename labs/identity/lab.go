@@ -28,14 +28,14 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  1,
+		Edition:  2,
 		Outcome:  labs.ToldBut(looks),
 
 		FailureIsFinal: true, // what gives tokens has a name, under which it is done once; an access changes nothing
 
 		Operations: operations,
 		Resolve:    authority.Resolve,
-		Guarantees: guarantees,
+		Guarantees: func(t nodes.Topology) []labs.Guarantee { return withTokenTypes(guarantees(t)) },
 		Audits:     []labs.Audit{keysStay()},
 		// What some promises speak of has turns of its own.
 		Faults: append(slices.Clone(labs.SafetyFaults),

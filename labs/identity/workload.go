@@ -112,6 +112,9 @@ func (w *workload) next(c *labs.Client, p *person) any {
 		return b
 	case c.Rand.IntN(100) < misleads:
 		p.misled = true
+		if p.refresh != "" && c.Rand.IntN(8) == 0 {
+			return w.mistyped(c, p, name)
+		}
 		return w.mislead(c, p, name)
 	case len(w.public) < 3 && n < 20 || n == 99:
 		return identity.Keys{Org: identity.Orgs[c.Rand.IntN(3)]}

@@ -181,9 +181,10 @@ func (d *leader) reply(env nodes.Env, id string, answer any) {
 
 // exchange has the authority look at a token, and then sign what all accept in its place. A SAML response is good for one.
 func (d *leader) exchange(env nodes.Env, client, id string, b Exchange) {
+	subjectType := strings.TrimPrefix(b.SubjectTokenType, tokenTypeURN)
 	then := func(env nodes.Env, c Claims, x Decided) {
 		o := order{ID: id, Client: client}
-		if b.SubjectTokenType == "saml2" {
+		if subjectType == "saml2" {
 			o.Spend = c.ID
 		}
 		if x.Refused+x.NotNow == "" {
@@ -197,11 +198,16 @@ func (d *leader) exchange(env nodes.Env, client, id string, b Exchange) {
 		}
 	}
 	server := d.l.Node.Beside().(*server)
-	if b.SubjectTokenType == "saml2" {
+	_, org, _ := strings.Cut(client, "-")
+	switch subjectType {
+	case "saml2":
 		server.consume(env, b.SubjectToken, then)
-	} else {
-		_, org, _ := strings.Cut(client, "-")
-		server.check(env, b.SubjectToken, []string{client, org}, then)
+	case "id_token":
+		server.check(env, b.SubjectToken, plainJWT, []string{client, org}, then)
+	case "access_token":
+		server.check(env, b.SubjectToken, accessJWT, []string{client, org}, then)
+	default:
+		d.reply(env, id, replicated.Refused{Why: "invalid_request: the subject_token_type is not supported"})
 	}
 }
 
@@ -267,7 +273,13 @@ func (d *leader) signed(name string, r reply, k key) any {
 		},
 		Scope: r.Scope, Sid: r.Session, Client: r.Client, Act: actor(r.Act),
 	}
-	t := Tokens{AccessToken: Sign(kid, private, access), RefreshToken: r.Refresh, ExpiresIn: int(r.Until/1000 - r.At/1000)}
+	t := Tokens{
+		AccessToken: SignAccessToken(kid, private, access), TokenType: "Bearer",
+		RefreshToken: r.Refresh, ExpiresIn: int(r.Until/1000 - r.At/1000),
+	}
+	if d.s.org == Authority { // the authority issues tokens only in exchanges
+		t.IssuedTokenType = tokenTypeURN + "access_token"
+	}
 	if r.Refresh != "" {
 		id := access
 		id.Audience, id.ID, id.Nonce = jwt.Audience{r.Client}, "id of "+name, r.Nonce

@@ -1,5 +1,8 @@
 package identity
 
+// tokenTypeURN is the prefix of the token type identifiers of RFC 8693, section 3.
+const tokenTypeURN = "urn:ietf:params:oauth:token-type:"
+
 // What clients ask, with the parameters and the names of the standards. A reply that says no is a replicated.Refused whose Why
 // begins with OAuth's code for it; one that speaks of this try alone is a replicated.NotNow.
 type (
@@ -34,6 +37,9 @@ type (
 		AccessToken  string `json:"access_token"`
 		RefreshToken string `json:"refresh_token,omitempty"`
 		ExpiresIn    int    `json:"expires_in"`
+
+		TokenType       string `json:"token_type,omitempty"`        // Bearer (RFC 6749, section 5.1)
+		IssuedTokenType string `json:"issued_token_type,omitempty"` // only in an exchange (RFC 8693, section 2.2.1)
 	}
 
 	// Saml logs a user in at the organisation that speaks SAML. The ID of the AuthnRequest names the request.
@@ -51,7 +57,7 @@ type (
 	// Exchange asks the authority for a token that another organisation accepts, by which a client acts for the subject.
 	Exchange struct {
 		SubjectToken     string `json:"subject_token"`
-		SubjectTokenType string `json:"subject_token_type"` // id_token, access_token or saml2
+		SubjectTokenType string `json:"subject_token_type"` // id_token, access_token or saml2, or the URN of one
 		Audience         string `json:"audience"`
 		Scope            string `json:"scope"`
 		ClientAssertion  string `json:"client_assertion"`

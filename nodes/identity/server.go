@@ -148,7 +148,7 @@ func (s *server) end(env nodes.Env, client nodes.ID, org string, request any) {
 
 // admit decides whether a token lets somebody in here.
 func (s *server) admit(env nodes.Env, token string, tell func(nodes.Env, Decided)) {
-	s.check(env, token, []string{s.org}, func(env nodes.Env, c Claims, d Decided) {
+	s.check(env, token, accessJWT, []string{s.org}, func(env nodes.Env, c Claims, d Decided) {
 		if d.Refused+d.NotNow == "" {
 			d.Granted = Granted{c.Subject, c.Act.Names(), c.Scope}
 		}
@@ -157,8 +157,8 @@ func (s *server) admit(env nodes.Env, token string, tell func(nodes.Env, Decided
 }
 
 // check calls then with what a token says, or with why it is not taken by somebody for whom it may be.
-func (s *server) check(env nodes.Env, token string, audience []string, then func(nodes.Env, Claims, Decided)) {
-	s.decide(env, nil, func(now time.Time) (Claims, string, string) { return s.verify(now, token, audience) }, then)
+func (s *server) check(env nodes.Env, token string, typ tokenType, audience []string, then func(nodes.Env, Claims, Decided)) {
+	s.decide(env, nil, func(now time.Time) (Claims, string, string) { return s.verify(now, token, typ, audience) }, then)
 }
 
 // consume is check for a SAML response that is for the authority.
@@ -188,7 +188,7 @@ func (s *server) decide(env nodes.Env, asked []string, verify func(now time.Time
 
 // verify says why a token is not taken. If that cannot be said yet, lacks names the group that has to be asked for what it
 // publishes.
-func (s *server) verify(now time.Time, token string, audience []string) (c Claims, lacks, why string) {
+func (s *server) verify(now time.Time, token string, typ tokenType, audience []string) (c Claims, lacks, why string) {
 	v, seen := s.seen[token]
 	signed := func(ed25519.PublicKey) bool { return true }
 	if !seen {
@@ -198,6 +198,8 @@ func (s *server) verify(now time.Time, token string, audience []string) (c Claim
 	switch {
 	case home == nil, v.Issuer != Authority && v.Issuer != v.home():
 		return v.Claims, "", "invalid_token: its issuer does not speak for its subject"
+	case v.typ != typ:
+		return v.Claims, "", "invalid_token: its typ is not " + string(typ)
 	case home.version == 0:
 		return v.Claims, v.home(), ""
 	}

@@ -61,8 +61,32 @@ func actor(names []string) (a *Actor) {
 
 var algorithms = []jose.SignatureAlgorithm{jose.EdDSA}
 
-// Sign makes a token of claims: a JSON Web Signature, whose names are in their order.
-func Sign(kid string, private crypto.Signer, c Claims) string {
+// A tokenType is the typ header of a token.
+type tokenType string
+
+const (
+	plainJWT  tokenType = "JWT"    // ID tokens and client assertions
+	accessJWT tokenType = "at+jwt" // access tokens (RFC 9068, section 2.1)
+)
+
+// typeOf returns accessJWT if typ is that media type, with or without its prefix, and plainJWT otherwise.
+func typeOf(typ string) tokenType {
+	if tokenType(strings.TrimPrefix(strings.ToLower(typ), "application/")) == accessJWT {
+		return accessJWT
+	}
+	return plainJWT
+}
+
+// Sign returns an ID token or a client assertion: a JSON Web Signature with the typ JWT.
+func Sign(kid string, private crypto.Signer, c Claims) string { return sign(plainJWT, kid, private, c) }
+
+// SignAccessToken is like [Sign], but sets the typ at+jwt, without which no server accepts an access token.
+func SignAccessToken(kid string, private crypto.Signer, c Claims) string {
+	return sign(accessJWT, kid, private, c)
+}
+
+// sign serializes the claims in alphabetical order and signs them.
+func sign(typ tokenType, kid string, private crypto.Signer, c Claims) string {
 	claims, err := json.Marshal(struct {
 		Act      *Actor           `json:"act,omitempty"`
 		Audience jwt.Audience     `json:"aud,omitempty"`
@@ -79,7 +103,8 @@ func Sign(kid string, private crypto.Signer, c Claims) string {
 	if err != nil {
 		panic(err)
 	}
-	token := base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, `{"alg":"EdDSA","kid":%q,"typ":"JWT"}`, kid)) + "." + base64.RawURLEncoding.EncodeToString(claims)
+	header := fmt.Appendf(nil, `{"alg":"EdDSA","kid":%q,"typ":%q}`, kid, typ)
+	token := base64.RawURLEncoding.EncodeToString(header) + "." + base64.RawURLEncoding.EncodeToString(claims)
 	signature, err := private.Sign(nil, []byte(token), crypto.Hash(0))
 	if err != nil {
 		panic(err)
@@ -151,6 +176,7 @@ func within(asked, had string) string {
 type verified struct {
 	Claims
 	kid string
+	typ tokenType
 }
 
 // read returns what a token says of itself, and a proof that a key has signed it, which nobody has asked for yet. What is no token,
@@ -160,6 +186,7 @@ func read(token string) (v verified, by func(ed25519.PublicKey) bool) {
 	if err != nil || t.UnsafeClaimsWithoutVerification(&v.Claims) != nil {
 		return verified{}, nil
 	}
-	v.kid = t.Headers[0].KeyID
+	typ, _ := t.Headers[0].ExtraHeaders[jose.HeaderType].(string)
+	v.kid, v.typ = t.Headers[0].KeyID, typeOf(typ)
 	return v, func(key ed25519.PublicKey) bool { return signed(t, token, key) }
 }

@@ -1,0 +1,35 @@
+package identity
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/go-jose/go-jose/v4"
+)
+
+func TestAServerAcceptsATokenOnlyAsItsOwnType(t *testing.T) {
+	k := newKey("A", 7, []byte(strings.Repeat("k", 32)))
+	// The client is named like the organisation, so that both tokens have the same audience.
+	tokens := answer("A", "A 1", k, reply{Session: "A1", Sub: "A/u1", Client: "A", Audience: "A", Refresh: "A1.1.x"}).(Tokens)
+	s := newServer("", nil)
+	s.trusts["A"].learn(KeysOk{Keys: []JWK{k.jwk("A")}, Version: 1}, "")
+	for range 2 { // the second round finds the tokens in the cache
+		for token, own := range map[string]tokenType{tokens.AccessToken: accessJWT, tokens.IDToken: plainJWT} {
+			for _, typ := range []tokenType{accessJWT, plainJWT} {
+				if _, lacks, why := s.verify(issued, token, typ, []string{"A"}); lacks != "" || (why == "") != (typ == own) {
+					t.Errorf("a token of type %s presented as %s: lacks %q, refusal %q", own, typ, lacks, why)
+				}
+			}
+		}
+	}
+	parsed, err := jose.ParseSigned(tokens.AccessToken, algorithms)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if typ := parsed.Signatures[0].Protected.ExtraHeaders[jose.HeaderType]; typ != "at+jwt" {
+		t.Errorf("an access token has the typ %v", typ)
+	}
+	if tokens.TokenType != "Bearer" || tokens.IssuedTokenType != "" {
+		t.Errorf("a login has the types %q and %q", tokens.TokenType, tokens.IssuedTokenType)
+	}
+}
