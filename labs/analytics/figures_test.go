@@ -42,7 +42,7 @@ func TestFigures(t *testing.T) {
 		case a.Shared:
 			what = "reports"
 			reports += len(in.Users)
-			for _, b := range slices.Concat(in.Boxes, in.Public) {
+			for _, b := range slices.Concat(in.Boxes, in.Public, in.Nonces) {
 				bytes += len(b)
 			}
 		case a.Dashboard:

@@ -17,7 +17,8 @@ func messages() []labs.Exchange {
 		labs.Exchanged(s, "reports are counted that no node can read: what is in a box its node alone can open",
 			a.Shared{ID: "c1:5", Users: []string{"A/kqzvhwpt"}, Metric: "income/p3", Sealed: a.Sealed{
 				To: []nodes.ID{"a1", "a2", "a3"}, Keys: [][]byte{key("key 1"), key("key 2"), key("key 3")}, Boxes: [][]byte{key("box 1"), key("box 2"), key("box 3")},
-				Public: [][]byte{key("a1 and a2"), key("a2 and a3"), key("a3 and a1")}}}, a.Taken{Window: 7}),
+				Public: [][]byte{key("a1 and a2"), key("a2 and a3"), key("a3 and a1")},
+				Nonces: [][]byte{key("16 random bytes1"), key("16 random bytes2"), key("16 random bytes3")}}}, a.Taken{Window: 7}),
 		labs.Exchanged(s, "how many people are in each bucket, for some of the consumer's budget",
 			a.Ask{ID: "c1:9", Consumer: "ads", Metric: "visits/p3", Window: 6, Regions: []string{"A", "B"}, Epsilon: 2},
 			a.Answer{Counts: []int{40, 12, 9, 77, 3, 0, 51, 8}, Left: 6}),

@@ -1,4 +1,4 @@
-// Package analytics counts what people do, for consumers who may not learn what any one of them did.
+// Package analytics counts what people do, with differential privacy against each consumer.
 //
 // Each region has a group of consensus that keeps what its people did (region.go), its part of each answer and a Merkle log of them
 // (trail.go). One more group over all regions has what each consumer has spent (budget.go). Any node takes events, without the

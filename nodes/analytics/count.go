@@ -66,9 +66,7 @@ func (c *counter) ask(env nodes.Env, q *question, other bool) {
 		return
 	}
 	if m.Pair == nil || other {
-		p := Pair{Region: c.s.name, Metric: q.Metric, Window: q.Window, Nodes: c.choose(m, other), Key: make([]byte, 32), Number: m.Pairs}
-		fill(env.Rand(), p.Key)
-		checkSecret("the key to verify with", 32, p.Key)
+		p := Pair{Region: c.s.name, Metric: q.Metric, Window: q.Window, Nodes: c.choose(m, other), Number: m.Pairs}
 		c.l.Propose(env, replicated.Asker{}, p)
 		return
 	}

@@ -115,7 +115,7 @@ type (
 		Bucket int    `json:"bucket"`
 		Mark   string `json:"mark,omitempty"`
 	}
-	// Secret is what a region makes numbers of names with, and noise. The first one stays.
+	// Secret is what a region makes numbers of names with, and noise and verification keys. The first one stays.
 	Secret struct {
 		Secret []byte `json:"secret"`
 	}
@@ -146,14 +146,14 @@ type (
 		Counts []int  `json:"counts,omitempty"`
 		Why    string `json:"why,omitempty"` // there are none
 	}
-	// Pair names two nodes that verify the reports of a metric and add them up, and draws their verification key.
+	// Pair names two nodes that verify the reports of a metric and add them up.
 	Pair struct {
 		Region string     `json:"region"`
 		Metric string     `json:"metric"`
 		Window int        `json:"window"`
 		Nodes  []nodes.ID `json:"nodes"`
-		Key    []byte     `json:"key"`
-		Number int        `json:"number"` // how many pairs there were before
+		Key    []byte     `json:"key,omitempty"` // ignored: the verification key is derived from the region's Secret
+		Number int        `json:"number"`        // how many pairs there were before
 	}
 )
 

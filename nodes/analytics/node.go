@@ -112,7 +112,7 @@ func (x *node) take(env nodes.Env, from nodes.ID, b Events) {
 func (x *node) takeShared(env nodes.Env, from nodes.ID, b Shared) {
 	t := env.Topology()
 	if !strings.HasPrefix(b.Metric, "income/") || !slices.Equal(b.To, t.In(x.region)) || len(b.Keys) != len(b.To) || len(b.Boxes) != len(b.To) ||
-		len(b.Public) != len(b.Users)*len(pairs) {
+		!b.describes(len(b.Users)) {
 		env.Send(from, replicated.Refused{Why: WhyInvalid})
 		return
 	}

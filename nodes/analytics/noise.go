@@ -15,7 +15,7 @@ import (
 
 const (
 	forFloor  = 0.5 // of the ε of each answer
-	floorMost = 25  // the noise of the number of people: more has a chance of 10⁻⁶
+	floorMost = 25  // the noise of the number of people is clamped to this, which costs δ = 2.4×10⁻⁶ per answer
 	floor     = 45  // people, noise included, that a region must have for an answer
 	cheapest  = 1   // ε: what is left of it is that of the floor
 )

@@ -1,6 +1,7 @@
 package analytics
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -29,6 +30,13 @@ type task struct {
 
 func (p Pair) task() task { return task{p.Metric, p.Window, p.Number} }
 
+// verificationKey returns the Prio3 verification key of a pair. It is derived from the region's secret, which is fixed
+// before the region accepts a report. No node can therefore choose a key that makes its peer leak a given report.
+func (s *region) verificationKey(pair int) []byte {
+	checkSecret("a region's secret", 32, s.Secret)
+	return keyed(s.Secret, fmt.Sprint("verification key ", pair))
+}
+
 // job returns the one of a pair, nil if this node cannot do it, or does not know yet that it is of that pair.
 func (x *node) job(env nodes.Env, p Pair) *job {
 	if j := x.jobs[p.task()]; j != nil {
@@ -47,6 +55,7 @@ func (x *node) job(env nodes.Env, p Pair) *job {
 	me, other := slices.Index(seats, env.ID()), slices.Index(seats, j.other(env.ID()))
 	var pair int
 	pair, j.as = pairOf(me, other)
+	key := s.verificationKey(pair)
 	for _, r := range m.Reports {
 		shares, fits := r.open(me, x.keys)
 		if !fits {
@@ -58,7 +67,7 @@ func (x *node) job(env nodes.Env, p Pair) *job {
 			}
 			var ready preparation
 			if at := 2*i + order(me, pair); at < len(shares) {
-				ready = prepare(j.prio, j.Key, nonce(r.ID, i, pair), j.as, r.Public[i*len(pairs)+pair], shares[at])
+				ready = prepare(j.prio, key, r.nonce(i, pair), j.as, r.Public[i*len(pairs)+pair], shares[at])
 			}
 			j.mine, j.shown = append(j.mine, ready), append(j.shown, ready.show())
 		}

@@ -1,9 +1,7 @@
 package analytics
 
 import (
-	"crypto/sha256"
 	"encoding/binary"
-	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -24,6 +22,9 @@ type Sealed struct {
 	Keys   [][]byte   `json:"keys"`   // of these nodes
 	Boxes  [][]byte   `json:"boxes"`  // for them
 	Public [][]byte   `json:"public"` // what all may know of the shares, by report and pair
+
+	// Nonces has one random nonce for each element of Public. Prio3's privacy needs them to be random, not only unique.
+	Nonces [][]byte `json:"nonces,omitempty"`
 }
 
 // pairs are those of three nodes, by their places. The first one of each is what Prio3 calls the leader.
@@ -53,26 +54,39 @@ func newKey(seed []byte) key {
 	return key{seed, data, private}
 }
 
-// nonce is that of a report, by the message that brings it.
-func nonce(id string, report, pair int) *histogram.Nonce {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d %d", id, report, pair))
-	return (*histogram.Nonce)(sum[:])
+const nonceSize = len(histogram.Nonce{})
+
+// describes reports whether s has a public share and a nonce for each pair of each of n reports.
+func (s *Sealed) describes(n int) bool {
+	return len(s.Public) == n*len(pairs) && len(s.Nonces) == len(s.Public) &&
+		!slices.ContainsFunc(s.Nonces, func(nonce []byte) bool { return len(nonce) != nonceSize })
+}
+
+// nonce returns the nonce of a report for a pair, or nil if it is missing or malformed.
+func (s *Sealed) nonce(report, pair int) *histogram.Nonce {
+	if at := report*len(pairs) + pair; at < len(s.Nonces) && len(s.Nonces[at]) == nonceSize {
+		return (*histogram.Nonce)(s.Nonces[at])
+	}
+	return nil
 }
 
 // Split makes reports for the nodes that have these keys. A bucket below 0 makes one that is not valid: a cheat's.
+// The boxes open only in the batch with this id, so they cannot be replayed in another one.
 func Split(r *rand.Rand, id string, keys map[nodes.ID][]byte, buckets []int) (s Sealed) {
 	s.To = slices.Sorted(maps.Keys(keys))
 	shares := make([][][]byte, len(s.To))
 	prio := newPrio()
 	params := prio.Params()
-	for i, bucket := range buckets {
-		for p, pair := range pairs {
+	for _, bucket := range buckets {
+		for _, pair := range pairs {
 			random := make([]byte, params.RandSize())
 			fill(r, random)
 			checkSecret("the randomness of a report", int(params.RandSize()), random)
-			open, split, err := prio.Shard(uint64(max(bucket, 0)), nonce(id, i, p), random)
+			nonce := new(histogram.Nonce)
+			fill(r, nonce[:])
+			open, split, err := prio.Shard(uint64(max(bucket, 0)), nonce, random)
 			must(err)
-			s.Public = append(s.Public, open)
+			s.Public, s.Nonces = append(s.Public, open), append(s.Nonces, nonce[:])
 			for j, at := range pair {
 				data, err := split[j].MarshalBinary()
 				must(err)
@@ -83,8 +97,8 @@ func Split(r *rand.Rand, id string, keys map[nodes.ID][]byte, buckets []int) (s 
 			}
 		}
 	}
-	for i, id := range s.To {
-		key, err := hpke.KEM_X25519_HKDF_SHA256.Scheme().UnmarshalBinaryPublicKey(keys[id])
+	for i, node := range s.To {
+		key, err := hpke.KEM_X25519_HKDF_SHA256.Scheme().UnmarshalBinaryPublicKey(keys[node])
 		must(err)
 		sender, err := suite().NewSender(key, nil)
 		must(err)
@@ -92,9 +106,9 @@ func Split(r *rand.Rand, id string, keys map[nodes.ID][]byte, buckets []int) (s 
 		must(err)
 		data, err := cbor.Marshal(shares[i])
 		must(err)
-		box, err := sealer.Seal(data, nil)
+		box, err := sealer.Seal(data, []byte(id))
 		must(err)
-		s.Keys, s.Boxes = append(s.Keys, keys[id]), append(s.Boxes, append(head, box...))
+		s.Keys, s.Boxes = append(s.Keys, keys[node]), append(s.Boxes, append(head, box...))
 	}
 	return s
 }
@@ -103,7 +117,7 @@ const head = 32 // bytes at the start of a box
 
 // open returns the shares in the box for a node, two for each report, given some keys. There are none if a cheat has filled the box;
 // fits says whether it was sealed to one of the keys.
-func (s *Sealed) open(at int, keys []key) (shares [][]byte, fits bool) {
+func (s *reports) open(at int, keys []key) (shares [][]byte, fits bool) {
 	for _, k := range keys {
 		if string(k.public) != string(s.Keys[at]) {
 			continue
@@ -117,7 +131,7 @@ func (s *Sealed) open(at int, keys []key) (shares [][]byte, fits bool) {
 		if err != nil {
 			return nil, true
 		}
-		data, err := opener.Open(s.Boxes[at][head:], nil)
+		data, err := opener.Open(s.Boxes[at][head:], []byte(s.ID))
 		if err != nil || cbor.Unmarshal(data, &shares) != nil {
 			return nil, true
 		}
@@ -149,7 +163,7 @@ type preparation struct {
 func prepare(prio *histogram.Histogram, key []byte, nonce *histogram.Nonce, as uint8, open, share []byte) (p preparation) {
 	params := prio.Params()
 	in := new(histogram.InputShare).New(&params, uint(as))
-	if in.UnmarshalBinary(share) != nil {
+	if nonce == nil || in.UnmarshalBinary(share) != nil {
 		return p
 	}
 	state, prep, err := prio.PrepInit((*histogram.VerifyKey)(key), nonce, as, open, *in)

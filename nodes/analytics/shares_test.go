@@ -21,10 +21,31 @@ func ring(r *rand.Rand) (keys map[nodes.ID][]byte, own [][]key) {
 	return keys, own
 }
 
+func batch(r *rand.Rand, keys map[nodes.ID][]byte, buckets []int) reports {
+	return reports{ID: "c1:4", Sealed: Split(r, "c1:4", keys, buckets)}
+}
+
+func TestNoncesAreRandomAndRequired(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	keys, _ := ring(r)
+	first, second := batch(r, keys, []int{3, 3}), batch(r, keys, []int{3, 3})
+	seen := map[string]bool{}
+	for _, nonce := range slices.Concat(first.Nonces, second.Nonces) {
+		seen[string(nonce)] = true
+	}
+	if len(seen) != 12 || !first.describes(2) {
+		t.Errorf("two batches with one id have %d distinct nonces, want 12", len(seen))
+	}
+	first.Nonces, second.Nonces[5] = nil, second.Nonces[5][:8]
+	if first.describes(2) || second.describes(2) {
+		t.Error("a batch with a missing or short nonce is accepted")
+	}
+}
+
 func TestAnyPairCountsTheReportsThatAreValid(t *testing.T) {
 	r, prio := rand.New(rand.NewPCG(1, 2)), newPrio()
 	keys, own := ring(r)
-	sealed := Split(r, "c1:4", keys, []int{3, -1, 7, 3})
+	sealed := batch(r, keys, []int{3, -1, 7, 3})
 	verify := make([]byte, 32)
 	fill(r, verify)
 	for _, x := range [][2]int{{0, 1}, {1, 0}, {1, 2}, {2, 1}, {2, 0}, {0, 2}} {
@@ -38,7 +59,7 @@ func TestAnyPairCountsTheReportsThatAreValid(t *testing.T) {
 				t.Fatalf("node %d opens %d shares of 4 reports", me, len(shares))
 			}
 			for i := range 4 {
-				ready[side] = append(ready[side], prepare(prio, verify, nonce("c1:4", i, pair), as[side], sealed.Public[3*i+pair], shares[2*i+order(me, pair)]))
+				ready[side] = append(ready[side], prepare(prio, verify, sealed.nonce(i, pair), as[side], sealed.Public[3*i+pair], shares[2*i+order(me, pair)]))
 			}
 		}
 		var sums [2][]byte
@@ -67,9 +88,13 @@ func TestAnyPairCountsTheReportsThatAreValid(t *testing.T) {
 func TestABoxIsForItsNodeAlone(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	keys, own := ring(r)
-	sealed := Split(r, "c1:4", keys, []int{3})
+	sealed := batch(r, keys, []int{3})
 	if _, fits := sealed.open(0, own[1]); fits {
 		t.Error("a2 opens what was sealed to a1")
+	}
+	replayed := reports{ID: "c2:9", Sealed: sealed.Sealed}
+	if shares, _ := replayed.open(0, own[0]); shares != nil {
+		t.Error("a box opens in another batch")
 	}
 	sealed.Boxes[0][40] ^= 1
 	if shares, fits := sealed.open(0, own[0]); !fits || shares != nil {
@@ -92,15 +117,15 @@ func BenchmarkReport(b *testing.B) {
 			Split(r, "c1:4", keys, ten)
 		}
 	})
-	sealed := Split(r, "c1:4", keys, one)
-	b.ReportMetric(float64(len(sealed.Boxes[0])+len(sealed.Boxes[1])+len(sealed.Boxes[2])+len(sealed.Public)*len(sealed.Public[0])), "B/report")
+	sealed := batch(r, keys, one)
+	b.ReportMetric(float64(len(sealed.Boxes[0])+len(sealed.Boxes[1])+len(sealed.Boxes[2])+len(sealed.Public)*(len(sealed.Public[0])+nonceSize)), "B/report")
 	verify := make([]byte, 32)
 	b.Run("verify", func(b *testing.B) {
 		for b.Loop() {
 			var ready [2]preparation
 			for me := range 2 {
 				shares, _ := sealed.open(me, own[me])
-				ready[me] = prepare(prio, verify, nonce("c1:4", 0, 0), uint8(me), sealed.Public[0], shares[0])
+				ready[me] = prepare(prio, verify, sealed.nonce(0, 0), uint8(me), sealed.Public[0], shares[0])
 			}
 			for me := range 2 {
 				if ready[me].finish(prio, uint8(me), ready[1-me].show()) == nil {
