@@ -157,8 +157,12 @@ func (c SetFull[E]) judge(h *history.History, order []E, members map[E]*member) 
 			if missed {
 				stale++
 				if c.Strict && m.add >= 0 { // an element without an add is reported above
-					note(1, []int{h.Ops[m.add].Index, h.Ops[m.absent].Index, h.Ops[m.present].Index}, "%v was known from %s, and %s, called after, does not have it, though %s has",
-						e, seconds(m.known), name(&h.Ops[m.absent]), name(&h.Ops[m.present]))
+					known := "was already known"
+					if when(m.known) != "" { // the history has times
+						known = "was known from " + seconds(m.known)
+					}
+					note(1, []int{h.Ops[m.add].Index, h.Ops[m.absent].Index, h.Ops[m.present].Index}, "%v %s, and %s, called after, does not have it, though %s has",
+						e, known, name(&h.Ops[m.absent]), name(&h.Ops[m.present]))
 				}
 			}
 		default:
