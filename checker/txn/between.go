@@ -1,7 +1,7 @@
 package txn
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 	"strconv"
 
@@ -54,7 +54,7 @@ func (f *findings) adopt(r Report, model, anomaly string) {
 	case history.Fail:
 		f.add(anomaly, func() Anomaly { return Anomaly{Reason: r.Reason, Ops: slices.Compact(r.Ops)} })
 	case history.Undetermined:
-		f.leave(model, anomaly, model+": "+r.Reason)
+		f.doubt(doubt{model, anomaly, cmp.Or(r.cause, r.Reason), r.OutOfSteps})
 	}
 }
 
@@ -81,7 +81,7 @@ func (f *findings) onlyReaders(c *compiled, searches []*search, l *lists) {
 		}
 		for _, n := range readers {
 			if f.steps < 0 {
-				f.leave(model, anomaly, fmt.Sprintf("%s: the search was given up after %d steps", model, f.opts.Steps))
+				f.giveUp(model, anomaly, "for a cycle")
 				return
 			}
 			only[n] = true
@@ -107,12 +107,12 @@ func (f *findings) unordered(c *compiled, model, anomaly string, l *lists) {
 		if !c.rivals() {
 			return
 		}
-		f.leave(model, anomaly, model+": a stronger model does not hold, and which of two writes of one register came first is not known well enough")
+		f.leaveUnordered(model, anomaly, "the reads do not show the order of some writes to a register")
 		return
 	}
 	for k := range int32(len(l.keys.name)) {
 		if l.unread[k+1]-l.unread[k] > 1 {
-			f.leave(model, anomaly, fmt.Sprintf("%s: a stronger model does not hold, and which of the last appends to %s came first no read shows", model, l.keys.name[k]))
+			f.leaveUnordered(model, anomaly, "no read shows the order of the last appends to "+l.keys.name[k])
 			return
 		}
 	}

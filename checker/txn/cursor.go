@@ -28,7 +28,11 @@ func (f *findings) cursor(c *compiled, g *graph, registers bool) {
 			return Anomaly{Reason: "in whatever order the versions came to be, a transaction that read a key and then wrote it missed a write between", Ops: r.Ops}
 		})
 	case history.Undetermined:
-		f.leave("cursor-stability", "G-cursor", "cursor-stability: a transaction read a key and then wrote it, and whether another's write came between was not found out")
+		why := "it is unknown whether a write came between another transaction's read and write of a key"
+		if r.OutOfSteps {
+			why = r.cause
+		}
+		f.doubt(doubt{"cursor-stability", "G-cursor", why, r.OutOfSteps})
 	}
 }
 

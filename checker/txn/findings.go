@@ -19,8 +19,9 @@ type findings struct {
 	cursors   bool // a transaction read a key and then wrote it, and of another's write nobody knows whether it came between
 	assumed   []string
 	open      []string // models that could not be judged
-	perhaps   []string // the anomalies that these models hang on
-	rested    string   // why some models could not be judged
+	doubts    []doubt  // the reasons, where the verdict may depend on them
+	spent     int      // steps used by searches for version orders
+	readsOnly bool     // the history omits its writes, and what was requested can be judged without them
 }
 
 func newFindings(opts Options) *findings {
@@ -68,7 +69,7 @@ func (f *findings) names() []string {
 
 // sum makes the report of what was found.
 func (f *findings) sum(c *compiled) Report {
-	r := Report{Anomalies: f.anomalies, Counts: f.counts, Assumed: f.assumed, Brief: f.brief}
+	r := Report{Anomalies: f.anomalies, Counts: f.counts, Brief: f.brief}
 	names := f.names()
 	r.Holds, r.Broken, r.Not, r.Open = judge(names, f.open)
 	wanted := f.opts.wanted()
@@ -85,7 +86,8 @@ func (f *findings) sum(c *compiled) Report {
 			judged++
 		}
 	}
-	switch asked := f.opts.asked(); {
+	requested, cause := f.undecided(r.Open)
+	switch unexplained := f.unexplained(); {
 	case len(bad) > 0:
 		r.Verdict = history.Fail
 		worst := f.anomalies[bad[0]][0]
@@ -105,14 +107,24 @@ func (f *findings) sum(c *compiled) Report {
 	case judged == 0:
 		r.Verdict, r.Reason = history.Undetermined, "no transaction is known to have committed: there is nothing to judge"
 		r.Holds, r.Broken, r.Open = nil, nil, nil
-	case f.rested != "" && (f.undecided(r.Open) || slices.ContainsFunc(f.perhaps, func(name string) bool { return wanted[name] })):
-		r.Verdict, r.Reason = history.Undetermined, f.rested
+	case requested != "":
+		r.Verdict, r.Reason = history.Undetermined, requested+" is undecided: "+cause.why
+		r.OutOfSteps, r.cause = cause.exhausted, cause.why
+	case unexplained != nil:
+		r.Verdict, r.Ops = history.Undetermined, unexplained.Ops
+		r.Reason = fmt.Sprintf("%s is undecided, because the recorded writes do not explain a read (%s): %s",
+			strings.Join(slices.Concat(f.opts.models(), f.opts.Anomalies), ", "), unexplained.Name, unexplained.Reason)
 	case c.unseen():
 		r.Verdict, r.Reason = history.Undetermined, fmt.Sprintf("%d committed transactions, but nobody read a key that was written: there is nothing to hold the writes against", judged)
 		r.Holds, r.Broken, r.Open = nil, nil, nil
 	default:
 		r.Verdict = history.Pass
-		r.Reason = fmt.Sprintf("%d committed transactions; %s", judged, asked)
+		r.Reason = fmt.Sprintf("%s; %s", count(judged, "committed transaction"), f.opts.asked())
+		f.assumeForPass(c)
+	}
+	r.Assumed = f.assumed
+	if f.readsOnly && r.Verdict == history.Pass { // without the writes, nothing else was judged
+		r.Anomalies, r.Counts, r.Holds, r.Broken, r.Not = nil, nil, nil, nil, nil
 	}
 	return r
 }
@@ -136,16 +148,6 @@ func (c *compiled) unseen() bool {
 	return true
 }
 
-// undecided says that one of the models asked for could not be judged.
-func (f *findings) undecided(open []string) bool {
-	for _, m := range f.opts.models() {
-		if slices.Contains(open, canonical(m)) {
-			return true
-		}
-	}
-	return false
-}
-
 // ambiguous is the report of a history in which one version was written twice: single transactions can still be wrong
 // in themselves, but nothing else can be told.
 func (f *findings) ambiguous(c *compiled, verb string) Report {
@@ -157,7 +159,7 @@ func (f *findings) ambiguous(c *compiled, verb string) Report {
 	}
 	w := c.again[0]
 	t, u := c.writer[w], c.writer[c.vs.find(c.vs.key[w], c.vs.value[w])]
-	r.Verdict = history.Undetermined
+	r.Verdict, r.Assumed = history.Undetermined, nil
 	r.Reason = fmt.Sprintf("%s was %s to %s twice, by %s and by %s: values must be unique for each key, or their versions cannot be told apart",
 		c.value(w), verb, c.keys.name[c.vs.key[w]], c.name(u), c.name(t))
 	r.Ops = c.indices([]int32{t, u})

@@ -1,11 +1,11 @@
 package txn
 
 import (
-	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
-	"faultlab/checker/history"
+	"faultlab/checker/txn/internal/polygraph"
 )
 
 // judge decides what the known dependencies leave open, from the strongest model to the weakest, and passes over what a
@@ -28,49 +28,90 @@ func (r *registers) judge(searches []*search) {
 		return
 	}
 	zones := r.zones(tl)
-	proven := map[string]bool{}
-	prove := func(model string) {
-		for m := range below(model) {
-			proven[m] = true
+	s := &searcher{registers: r, tl: tl, answers: map[string]outcome{}, proven: map[string]bool{}}
+	all, wanted := goals, f.opts.wanted()
+	if f.inner {
+		all = goals[:2] // the models that eachKey looks at
+	}
+	// Proofs come first, because a model that holds spares the work on all that it implies.
+	for _, g := range all {
+		if s.proven[g.model] || f.decided(g) {
+			continue
+		}
+		switch {
+		case g.shape == anyWalk && r.quickWitness(g, tl, zones), s.answer(g).Answer == polygraph.Possible:
+			s.prove(g.model)
+		case g.shape == anyWalk && g.base.has(so) && wanted[g.anomaly]:
+			r.inferCycles(g, tl) // a cycle is a better example than a set of transactions
 		}
 	}
-	for _, g := range goals[:3] {
-		if !proven[g.model] && !f.decided(g) && r.serial(g, tl, zones) {
-			prove(g.model)
-		}
-	}
-	if !proven["causal"] {
+	if !s.proven["causal"] {
 		f.weak(r.facts)
 	}
 	f.prefix(searches)
-	p := r.puzzle()
-	for _, g := range goals {
-		if proven[g.model] || f.decided(g) && !f.also(g) {
+	for _, g := range all {
+		if s.proven[g.model] || f.decided(g) && !f.also(g) {
 			continue
 		}
-		steps := f.opts.Steps
-		switch p.solve(g, tl.byCall, &steps) {
-		case possible:
-			prove(g.model)
-		case impossible:
-			core := p.shrink(g, tl.byCall, f.opts.Steps)
-			f.add(g.anomaly, func() Anomaly { return p.noOrder(g, core) })
-		default:
-			for _, m := range append([]string{g.model}, g.also...) {
-				f.leave(m, g.anomaly, fmt.Sprintf("%s: registers are written without being read first, and the search for an order of their versions was given up after %d steps or %d transactions",
-					m, f.opts.Steps, mostStates/2))
-			}
+		if found := s.answer(g); found.Answer == polygraph.Possible {
+			s.prove(g.model)
+		} else {
+			f.unproven(s.puzzle, g, found, tl.byCall)
 		}
 	}
-	if !proven["update-atomic"] && !f.breaks("update-atomic") {
-		f.leave("update-atomic", "update-atomic-violation", "update-atomic: parallel snapshot isolation, which would imply it, does not hold, and which of two writes of one register came first is not known well enough")
+	if !s.proven["update-atomic"] && !f.breaks("update-atomic") && !f.inner {
+		f.leaveUnordered("update-atomic", "update-atomic-violation", "the reads do not show the order of some writes to a register")
 	}
-	if !proven["strict-serializable"] {
+	if !s.proven["strict-serializable"] {
 		f.eachKey(r.compiled, nil, func(txns []Txn, one *findings) {
 			k := newRegisters(txns, one.opts)
 			k.found = one
 			k.find()
 		})
+	}
+}
+
+// A searcher solves each goal of a register history at most once.
+type searcher struct {
+	*registers
+	tl      *timeline
+	puzzle  *puzzle // made when first needed
+	answers map[string]outcome
+	proven  map[string]bool
+	core    []int32 // the transactions that made the previous goal impossible
+}
+
+func (s *searcher) prove(model string) { maps.Copy(s.proven, below(model)) }
+
+func (s *searcher) answer(g goal) outcome {
+	found, known := s.answers[g.model]
+	if known {
+		return found
+	}
+	if s.puzzle == nil {
+		s.puzzle = s.newPuzzle(s.tl)
+	}
+	steps := s.found.opts.Steps
+	// The transactions that violate one model often violate the next one too, and they are few.
+	if found = s.puzzle.solve(g, s.core, &steps); found.Answer != polygraph.Impossible {
+		found = s.puzzle.solve(g, s.tl.byCall, &steps)
+	}
+	if found.Answer == polygraph.Impossible {
+		s.core = found.core
+	}
+	s.found.spent += s.found.opts.Steps - steps
+	s.answers[g.model] = found
+	return found
+}
+
+// unproven records that a goal is impossible for some transactions, or that its search used up its steps.
+func (f *findings) unproven(p *puzzle, g goal, found outcome, txns []int32) {
+	if found.Answer == polygraph.Impossible {
+		f.add(g.anomaly, func() Anomaly { return p.noOrder(g, p.shrink(g, found.core, txns)) })
+		return
+	}
+	for _, m := range append([]string{g.model}, g.also...) {
+		f.giveUp(m, g.anomaly, "for an order of the writes to each key")
 	}
 }
 
@@ -87,89 +128,38 @@ func (f *findings) also(g goal) bool {
 	return slices.ContainsFunc(g.also, func(m string) bool { return !f.breaks(m) })
 }
 
-// shrink leaves out transactions, with those that read from them, as long as the goal stays impossible.
-func (p *puzzle) shrink(g goal, core []int32, steps int) []int32 {
-	for size := len(core) / 2; size > 0 && steps > 0; size /= 2 {
-		for at := 0; at < len(core) && steps > 0; {
-			fewer := p.without(core, core[at:min(at+size, len(core))])
-			if len(fewer) < len(core) && p.solve(g, fewer, &steps) == impossible {
-				core = fewer
-			} else {
-				at += size
-			}
-		}
-	}
-	return core
-}
-
-// without returns transactions less some of them and less those that read from these.
-func (p *puzzle) without(txns, less []int32) []int32 {
-	gone := map[int32]bool{}
-	for queue := slices.Clone(less); len(queue) > 0; {
-		t := queue[len(queue)-1]
-		queue = queue[:len(queue)-1]
-		if gone[t] {
-			continue
-		}
-		gone[t] = true
-		for _, a := range p.graph.out(t) {
-			if a.edge() == wr {
-				queue = append(queue, a.node())
-			}
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(txns), func(t int32) bool { return gone[t] })
-}
-
-// noOrder explains that some transactions fit no order.
-func (p *puzzle) noOrder(g goal, core []int32) Anomaly {
-	var did []string
-	for _, t := range core {
-		var ops []string
-		for f := p.start[t]; f < p.start[t+1]; f++ {
-			switch op := p.op(f, t); {
-			case op.Kind == Write:
-				ops = append(ops, fmt.Sprintf("wrote %s=%s", op.Key, p.say(op.Value)))
-			case op.Kind == Append:
-				ops = append(ops, fmt.Sprintf("appended %s to %s", p.say(op.Value), op.Key))
-			case op.Unread || p.txns[t].Outcome != history.OK:
-			case op.Nil:
-				ops = append(ops, fmt.Sprintf("read %s=nothing", op.Key))
-			case op.List != nil || op.Value == 0:
-				ops = append(ops, fmt.Sprintf("read %s=%s", op.Key, p.list(op.List)))
-			default:
-				ops = append(ops, fmt.Sprintf("read %s=%s", op.Key, p.say(op.Value)))
-			}
-		}
-		when := ""
-		if g.base != 0 {
-			when = fmt.Sprintf(" (client %s, %v to %v)", p.txns[t].Client, p.txns[t].Call, p.txns[t].Return)
-		}
-		did = append(did, fmt.Sprintf("%s %s%s", p.name(t), strings.Join(ops, ", "), when))
-	}
-	return p.anomaly(fmt.Sprintf("in whatever order the versions came to be, %s is broken: %s", g.model, strings.Join(did, "; ")), core...)
-}
-
-// rounds bounds how often serial goes from what is known to what follows from that.
-const rounds = 8
-
-// serial tries to prove a serializability goal with a witness, and to disprove it. As long as neither comes off it adds
-// to the known dependencies what they imply: what led to a reader, through them and, as the goal says, through sessions
-// and real time, came before the version that it read, and what that version led to came after the reader. If that
-// makes a cycle it is reported.
-func (r *registers) serial(g goal, tl *timeline, zones *zones) bool {
-	var es edges
+// known returns the dependencies that hold in every order of versions, with the sessions if the goal includes them.
+func (r *registers) known(g goal) (es edges) {
 	for n := range int32(r.graph.nodes()) {
 		for _, a := range r.graph.out(n) {
 			es.add(n, a.node(), a.edge())
 		}
 	}
+	if g.base.has(so) {
+		r.eachSession(func(u, v int32) { es.add(u, v, so) })
+	}
+	return es
+}
+
+// quickWitness reports whether a greedy search proves a serializability goal. It needs less memory than the solver.
+func (r *registers) quickWitness(g goal, tl *timeline, zones *zones) bool {
+	es := r.known(g)
+	known := es.graph(r.graph.nodes(), r.graph.real)
+	return r.witness(&known, g.base, tl, zones)
+}
+
+// rounds bounds how often inferCycles goes from what is known to what follows from that.
+const rounds = 8
+
+// inferCycles tries to show a violation of a serializability goal that includes sessions as a cycle. It adds to the
+// known dependencies what they imply: what led to a reader, through them and, as the goal says, through sessions
+// and real time, came before the version that it read, and what that version led to came after the reader. If that
+// makes a cycle it is reported.
+func (r *registers) inferCycles(g goal, tl *timeline) {
+	es := r.known(g)
 	order := *tl
 	if !g.base.has(rt) {
 		order.byEnd = nil
-	}
-	if g.base.has(so) {
-		r.eachSession(func(u, v int32) { es.add(u, v, so) })
 	}
 	type pair struct {
 		a, b int32
@@ -178,12 +168,6 @@ func (r *registers) serial(g goal, tl *timeline, zones *zones) bool {
 	how := map[pair]demand{}
 	for round := range rounds {
 		known := es.graph(r.graph.nodes(), r.graph.real)
-		if r.witness(&known, g.base, tl, zones) || !g.base.has(rt) && r.witness(&known, g.base, tl, nil) {
-			return true
-		}
-		if !g.base.has(so) {
-			return false // without sessions there is no way to follow what led to what
-		}
 		if left := core(&known, &order); len(left) > 0 {
 			p := known.cut(left, tl, r.run)
 			l := level{p: &p, mask: maskOf(ww, wr, rw) | g.base}
@@ -202,7 +186,7 @@ func (r *registers) serial(g goal, tl *timeline, zones *zones) bool {
 					}
 				}
 			}
-			return false
+			return
 		}
 		demands, _ := r.led(&known, g.base.has(rt), round > 0)
 		before := len(es.from)
@@ -220,17 +204,16 @@ func (r *registers) serial(g goal, tl *timeline, zones *zones) bool {
 			}
 		}
 		if len(es.from) == before && round > 0 {
-			return false
+			return
 		}
 	}
-	return false
 }
 
-// puzzle returns what is open for registers: the order of all writes of each key.
-func (r *registers) puzzle() *puzzle {
-	p := &puzzle{compiled: r.compiled, graph: &r.graph, open: map[int32][]int32{}, readers: map[int32][]int32{}}
+// newPuzzle returns what is open for registers: the order of all writes of each key.
+func (r *registers) newPuzzle(tl *timeline) *puzzle {
+	p := &puzzle{compiled: r.compiled, graph: &r.graph, open: map[int32]bool{}, readers: map[int32][]int32{}, guess: r.guessTimes(tl)}
 	for _, w := range r.writes {
-		p.open[r.vs.key[w]] = append(p.open[r.vs.key[w]], w)
+		p.open[w] = true
 	}
 	r.eachRead(func(t, _, from int32) {
 		if from >= 0 {
@@ -244,7 +227,8 @@ func (r *registers) puzzle() *puzzle {
 // serializable any order of them that agrees with the rest will do; below that, which one comes first can matter, as
 // to snapshot isolation two writers of one key are never concurrent.
 func (f *findings) openLists(l *lists) {
-	p := &puzzle{compiled: l.compiled, graph: &l.graph, open: map[int32][]int32{}}
+	tl := l.timeline()
+	p := &puzzle{compiled: l.compiled, graph: &l.graph, open: map[int32]bool{}, guess: tl}
 	var es edges
 	for n := range int32(l.graph.nodes()) {
 		for _, a := range l.graph.out(n) {
@@ -252,18 +236,17 @@ func (f *findings) openLists(l *lists) {
 		}
 	}
 	for k := range int32(len(l.keys.name)) {
+		var ws []int32
 		for _, w := range l.unreads[l.unread[k]:l.unread[k+1]] {
-			if ws := p.open[k]; len(ws) == 0 || l.writer[ws[len(ws)-1]] != l.writer[w] {
-				p.open[k] = append(ws, w)
+			if len(ws) == 0 || l.writer[ws[len(ws)-1]] != l.writer[w] {
+				ws, p.open[w] = append(ws, w), true
 			}
 		}
-		ws := p.open[k]
 		for i := 1; i < len(ws); i++ {
 			es.add(l.writer[ws[i-1]], l.writer[ws[i]], ww)
 			es.add(l.writer[ws[i]], l.writer[ws[i-1]], ww)
 		}
 	}
-	tl := l.timeline()
 	wide := es.graph(l.graph.nodes(), l.graph.real)
 	left := core(&wide, tl)
 	whole := wide.cut(left, tl, l.run)
@@ -285,14 +268,8 @@ func (f *findings) openLists(l *lists) {
 				}
 			}
 			steps := f.opts.Steps
-			switch p.solve(g, members, &steps) {
-			case impossible:
-				core := p.shrink(g, members, f.opts.Steps)
-				f.add(g.anomaly, func() Anomaly { return p.noOrder(g, core) })
-			case unsure:
-				for _, m := range append([]string{g.model}, g.also...) {
-					f.leave(m, g.anomaly, fmt.Sprintf("%s: %d transactions depend on each other through appends that no read shows, too many to try their orders", m, len(members)))
-				}
+			if found := p.solve(g, members, &steps); found.Answer != polygraph.Possible {
+				f.unproven(p, g, found, members)
 			}
 		}
 	}

@@ -307,8 +307,7 @@ func (s *search) fork() {
 	from := sources.graph(p.nodes(), p.real)
 	for a := range int32(p.real) { // a missed w, which b saw; b missed v, which a saw
 		if *s.steps < 0 {
-			s.f.perhaps = append(s.f.perhaps, longFork)
-			s.f.rested = "long-fork: the search was given up"
+			s.f.giveUp("", longFork, "for a cycle")
 			return
 		}
 		if len(from.out(a)) == 0 {

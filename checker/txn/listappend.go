@@ -64,6 +64,7 @@ func (l *lists) find() {
 		}
 		f.updates(x)
 	}
+	l.forks()
 	f.cursor(l.compiled, &l.graph, false)
 	f.between(l.compiled, searches, l)
 	if f.breaks("strict-serializable") {

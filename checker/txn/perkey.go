@@ -13,21 +13,22 @@ func (f *findings) eachKey(c *compiled, only []bool, check func(txns []Txn, one 
 	if f.inner || f.breaks("per-key-sequential") && !f.sought("per-key-linearizable-violation") && !f.sought("per-key-sequential-violation") {
 		return
 	}
-	steps := max(100_000, f.opts.Steps/len(c.keys.name))
+	left := f.opts.Steps
 	for k, txns := range c.byKey(only) {
 		if len(txns) == 0 {
 			continue
 		}
-		one := newFindings(Options{Steps: steps, Examples: 1, Word: f.opts.Word})
+		one := newFindings(Options{Steps: max(100_000, left), Examples: 1, Word: f.opts.Word})
 		one.inner = true
 		check(txns, one)
+		left -= one.spent + one.opts.Steps - one.steps
 		for _, pair := range [...][2]string{{"strict-serializable", "per-key-linearizable"}, {"strong-session-serializable", "per-key-sequential"}} {
 			model, m := pair[0], pair[1]
 			switch {
 			case one.breaks(model):
 				f.add(m+"-violation", func() Anomaly { return one.ofOneKey(model, c.keys.name[k]) })
 			case slices.ContainsFunc(one.open, func(o string) bool { return below(model)[o] }):
-				f.leave(m, m+"-violation", fmt.Sprintf("%s: the search was given up for key %s", m, c.keys.name[k]))
+				f.giveUp(m, m+"-violation", "for an order of the versions of key "+c.keys.name[k])
 			}
 		}
 	}

@@ -21,6 +21,7 @@ type registers struct {
 	later   edges // by version number: who surely wrote a later version
 	late    graph // the same, when all are known
 
+	initials map[int32]int64 // by key: the unwritten value that is taken as its initial value
 	repeated map[int32]int32 // by place in readKey, if its transaction had used that key before: the operation
 	because  map[[2]int32]string
 }
@@ -33,7 +34,8 @@ type version struct {
 func checkRegisters(txns []Txn, opts Options) Report { return newRegisters(txns, opts).report() }
 
 func newRegisters(txns []Txn, opts Options) *registers {
-	return &registers{facts: &facts{compiled: compile(txns, opts.Word)}, found: newFindings(opts), orphans: map[version]int32{}, because: map[[2]int32]string{}, repeated: map[int32]int32{}}
+	return &registers{facts: &facts{compiled: compile(txns, opts.Word)}, found: newFindings(opts),
+		orphans: map[version]int32{}, because: map[[2]int32]string{}, repeated: map[int32]int32{}, initials: map[int32]int64{}}
 }
 
 func (r *registers) report() Report {
@@ -49,6 +51,7 @@ func (r *registers) report() Report {
 		return f.ambiguous(c, "written")
 	}
 	r.find()
+	f.assumeOptions()
 	rep := f.sum(c)
 	if len(r.readKey) == 0 && rep.Verdict == history.Pass {
 		rep.Verdict, rep.Reason = history.Undetermined, "no committed transaction read what others may have written: there is nothing to judge"
@@ -60,6 +63,18 @@ func (r *registers) report() Report {
 // find finds all anomalies, unless one version was written twice.
 func (r *registers) find() {
 	f, c := r.found, r.compiled
+	r.link()
+	searches := f.cycles(c, &r.graph, r.why)
+	if len(r.readKey) > 0 {
+		r.judge(searches)
+		r.forks()
+		f.cursor(c, &r.graph, true)
+		f.between(c, searches, nil)
+	}
+}
+
+// link builds the graph of the known dependencies, and reports what single reads show.
+func (r *registers) link() {
 	r.make()
 	r.commit()
 	r.readAll()
@@ -69,12 +84,6 @@ func (r *registers) find() {
 	r.late = r.later.graph(r.versions(), 0)
 	early := r.readers.graph(r.versions(), 0)
 	r.graph = r.edges.graph(r.edges.missed(len(r.txns), &early, &r.late), len(r.txns))
-	searches := f.cycles(c, &r.graph, r.why)
-	if len(r.readKey) > 0 {
-		r.judge(searches)
-		f.cursor(c, &r.graph, true)
-		f.between(c, searches, nil)
-	}
 }
 
 // make makes room for all that the operations can tell, since most of them will.
@@ -119,20 +128,9 @@ func (r *registers) commit() {
 
 // readAll finds what each read saw, and reports what single reads show.
 func (r *registers) readAll() {
-	ended := make([]int64, len(r.keys.name)) // by key: when a write of it first had returned
-	for k := range ended {
-		ended[k] = endless
-	}
-	for w, t := range r.writer {
-		if r.txns[t].Outcome == history.OK {
-			k := r.vs.key[w]
-			ended[k] = min(ended[k], int64(r.txns[t].Return))
-		}
-	}
 	nilRead := make([]bool, len(r.keys.name))
 	r.readFirst = make([]int32, len(r.txns)+1)
-	type late struct{ t, f int32 }
-	var orphaned []late
+	var orphaned []orphanRead
 	for t := range int32(len(r.txns)) {
 		r.readFirst[t] = int32(len(r.readKey))
 		if !r.in[t] {
@@ -155,9 +153,8 @@ func (r *registers) readAll() {
 			if op.Nil {
 				nilRead[k] = true
 			} else if from = r.vs.find(k, op.Value); from < 0 {
-				orphaned = append(orphaned, late{t, f})
-				r.orphanRead(t, k, op.Value)
-				continue
+				orphaned = append(orphaned, orphanRead{t, f, int32(len(r.readFrom)), r.orphanVersion(version{k, op.Value})})
+				from = silent
 			} else if r.writer[from] == t && r.wop[from] < f {
 				continue // its own write, which it had overwritten
 			} else if r.txns[r.writer[from]].Outcome == history.Failed {
@@ -181,33 +178,18 @@ func (r *registers) readAll() {
 		}
 	}
 	r.readFirst[len(r.txns)] = int32(len(r.readKey))
-	// One value that nobody wrote may have been there before the history began.
-	values := make([]int, len(r.keys.name))
-	for _, v := range r.orphan {
-		values[v.key]++
-	}
-	for _, o := range orphaned {
-		k := r.key[o.f]
-		if values[k] > 1 || nilRead[k] || ended[k] < int64(r.txns[o.t].Call) {
-			r.found.add("garbage-read", func() Anomaly {
-				return r.anomaly(fmt.Sprintf("%s read %s; nobody wrote that", r.name(o.t), r.valueAt(o.t, o.f)), o.t)
-			})
-		} else if len(r.found.assumed) == 0 {
-			r.found.assumed = append(r.found.assumed, fmt.Sprintf("%s, which %s read and nobody wrote, was there before the history began", r.valueAt(o.t, o.f), r.name(o.t)))
-		}
-	}
+	r.explainOrphans(orphaned, nilRead)
 }
 
-func (r *registers) orphanRead(t, k int32, value int64) {
-	v := version{k, value}
+// orphanVersion returns the version number of a value that no transaction wrote.
+func (r *registers) orphanVersion(v version) int32 {
 	n, ok := r.orphans[v]
 	if !ok {
 		n = int32(len(r.orphan))
 		r.orphans[v] = n
 		r.orphan = append(r.orphan, v)
 	}
-	r.readKey, r.readFrom = append(r.readKey, k), append(r.readFrom, silent)
-	r.readers.add(int32(len(r.writer)+len(r.keys.name))+n, t, rw)
+	return int32(len(r.writer)+len(r.keys.name)) + n
 }
 
 // lookBack holds a read against what its transaction read or wrote of the key before it. first says that there was
@@ -356,6 +338,9 @@ func (r *registers) versionName(n int32) string {
 	case n < W:
 		return r.keys.name[r.vs.key[n]] + "=" + r.value(n)
 	case n < W+K:
+		if value, known := r.initials[n-W]; known {
+			return r.keys.name[n-W] + "=" + r.say(value)
+		}
 		return r.keys.name[n-W] + "=nothing"
 	}
 	v := r.orphan[n-W-K]

@@ -2,9 +2,11 @@ package txn
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/checker/txn/internal/polygraph"
 )
 
 // A goal is a model of which it is not enough to look at the dependencies that are known: some order of each key's
@@ -38,314 +40,227 @@ var goals = []goal{
 	{"parallel-snapshot-isolation", "G-single-item", single, 0, []string{"consistent-view"}},
 }
 
-// An answer is what a solver found out.
-type answer int
-
-const (
-	unsure answer = iota
-	possible
-	impossible
-)
-
-// mostStates bounds the solver's matrix, and mostPairs what it has to decide.
-const (
-	mostStates = 4_000
-	mostPairs  = 400_000
-)
-
 // A puzzle is a history whose known dependencies are a graph, and of which the order of some writes is open.
 type puzzle struct {
 	*compiled
 	graph   *graph
-	open    map[int32][]int32 // by key: its writes whose order is open
-	readers map[int32][]int32 // by such a write: who read it
+	open    map[int32]bool    // the writes whose order is open
+	readers map[int32][]int32 // by such a write: the transactions that read it
+	guess   *timeline         // when each transaction probably ran; it guides the search and proves nothing
 }
 
-// A solver keeps the closure of the relation over the states of some transactions, and the pairs of writes whose order
-// is open. Its states are as those of a level.
-type solver struct {
+// An encoding states a goal for some transactions as an order of events. A transaction is one event, or two where the
+// model separates its snapshot from its commit. Dependencies on other transactions are left out.
+type encoding struct {
 	*puzzle
-	goal   goal
-	txns   []int32
-	number map[int32]int32
-	width  int // states of a transaction
-	words  int
-	reach  []uint64
-	missed [][2]int32 // single: the rw edges
-	pairs  [][2]int32 // writes of one key whose order is open
-	steps  *int
+	polygraph.Problem
+	goal    goal
+	members []int32
+	number  map[int32]int32 // by transaction: its index in members
+	width   int32           // events per transaction
+	relays  map[int32]int32 // by helper node of the graph: its event
+	steps   *int
+}
+
+// An outcome is the result of the search for a goal.
+type outcome struct {
+	polygraph.Answer
+	core []int32 // if the goal is impossible: the transactions in the proof
 }
 
 // solve decides a goal for some transactions.
-func (p *puzzle) solve(g goal, txns []int32, steps *int) answer {
-	s := &solver{puzzle: p, goal: g, txns: txns, number: map[int32]int32{}, width: 1, steps: steps}
-	if g.shape == apart || g.shape == behind {
-		s.width = 2
+func (p *puzzle) solve(g goal, txns []int32, steps *int) outcome {
+	e := p.encode(g, txns, steps)
+	answer, events := polygraph.Solve(&e.Problem, steps)
+	if answer != polygraph.Impossible {
+		return outcome{Answer: answer}
 	}
-	states := s.width * len(txns)
-	if states > mostStates {
-		return unsure
+	var core []int32
+	for _, event := range events {
+		if i := int(event / e.width); i < len(txns) {
+			core = append(core, txns[i])
+		}
+	}
+	slices.Sort(core)
+	return outcome{answer, slices.Compact(core)}
+}
+
+func (p *puzzle) encode(g goal, txns []int32, steps *int) *encoding {
+	e := &encoding{puzzle: p, goal: g, members: txns, number: make(map[int32]int32, len(txns)), width: 1,
+		relays: map[int32]int32{}, steps: steps}
+	e.Causal = g.shape == single
+	if g.shape == apart || g.shape == behind {
+		e.width = 2
 	}
 	for i, t := range txns {
-		s.number[t] = int32(i)
+		e.number[t] = int32(i)
+		for range e.width {
+			e.event(p.guess.end[t])
+		}
+		if e.width == 2 {
+			e.edge(e.snapshot(t), e.commit(t))
+		}
 	}
-	s.words = (states + 63) / 64
-	s.reach = make([]uint64, states*s.words)
-	if !s.begin() {
-		return impossible
+	e.addDependencies()
+	if g.base.has(so) {
+		e.addSessions()
 	}
-	return s.search()
+	if g.base.has(rt) {
+		e.addRealTime()
+	}
+	e.addSpans()
+	return e
 }
 
-// begin draws what is known and lists what is open. It returns false if that is a contradiction already.
-func (s *solver) begin() bool {
-	var es edges // between numbers of transactions
-	var follow func(i, node int32, e edge)
-	follow = func(i, node int32, e edge) {
-		if int(node) < s.graph.real {
-			if j, ok := s.number[node]; ok {
-				es.add(i, j, e)
-			}
-			return
-		}
-		for _, a := range s.graph.out(node) {
-			follow(i, a.node(), e)
-		}
+func (e *encoding) snapshot(t int32) int32 { return e.width * e.number[t] }
+func (e *encoding) commit(t int32) int32   { return e.snapshot(t) + e.width - 1 }
+
+// begin returns the event of a writer that must come after the commit of the previous version.
+func (e *encoding) begin(t int32) int32 {
+	if e.goal.shape == behind {
+		return e.commit(t)
 	}
-	for i, t := range s.txns {
-		for _, a := range s.graph.out(t) {
-			if a.edge() != so || s.goal.base.has(so) {
-				follow(int32(i), a.node(), a.edge())
-			}
-		}
-		if s.goal.base.has(rt) && s.puzzle.txns[t].Outcome == history.OK {
-			for j, u := range s.txns {
-				if s.puzzle.txns[t].Return < s.puzzle.txns[u].Call {
-					es.add(int32(i), int32(j), rt)
-				}
-			}
-		}
-	}
-	if s.goal.base.has(so) {
-		last := map[int32]int32{}
-		ordered := slices.Clone(s.txns)
-		slices.SortStableFunc(ordered, func(a, b int32) int { return cmp.Compare(s.puzzle.txns[a].Call, s.puzzle.txns[b].Call) })
-		for _, t := range ordered {
-			if p, ok := last[s.run[t]]; ok {
-				es.add(s.number[p], s.number[t], so)
-			}
-			last[s.run[t]] = t
-		}
-	}
-	if !s.close(&es) {
-		return false
-	}
-	for k := range int32(len(s.keys.name)) {
-		var ws []int32
-		for _, w := range s.open[k] {
-			if _, ok := s.number[s.writer[w]]; ok {
-				ws = append(ws, w)
-			}
-		}
-		for i := range ws {
-			if len(s.pairs) > mostPairs {
-				*s.steps = 0
-				return true
-			}
-			for j := range i {
-				s.pairs = append(s.pairs, [2]int32{ws[j], ws[i]})
-			}
-		}
-	}
-	return true
+	return e.snapshot(t)
 }
 
-// close computes the closure of the first edges, backwards along a topological order; false if they have a cycle.
-func (s *solver) close(es *edges) bool {
-	states := len(s.txns) * s.width
-	var steps edges
-	for i, u := range es.from {
-		a := es.arcs[i]
-		if s.goal.shape == single && a.edge() == rw {
-			s.missed = append(s.missed, [2]int32{u, a.node()})
-			continue
-		}
-		s.moves(u, a.node(), a.edge(), func(from, to int32) { steps.add(from, to, ww) })
-	}
-	g := steps.graph(states, states)
-	order, ok := g.sorted()
-	if !ok {
-		return false
-	}
-	for i := len(order) - 1; i >= 0; i-- {
-		row := s.row(order[i])
-		for _, a := range g.out(order[i]) {
-			row[a.node()/64] |= 1 << (a.node() % 64)
-			for w, bits := range s.row(a.node()) {
-				row[w] |= bits
+func (e *encoding) has(t int32) bool {
+	_, member := e.number[t]
+	return member
+}
+
+func (e *encoding) event(due int64) int32 {
+	e.Due = append(e.Due, due)
+	return int32(len(e.Due) - 1)
+}
+
+func (e *encoding) edge(from, to int32) {
+	e.Edges = append(e.Edges, polygraph.Edge{From: from, To: to})
+}
+
+// addDependencies adds the edges of the graph but those of sessions.
+func (e *encoding) addDependencies() {
+	for _, t := range e.members {
+		for _, a := range e.graph.out(t) {
+			switch u := a.node(); {
+			case a.edge() == rw:
+				e.addMiss(e.snapshot(t), u)
+			case !e.has(u):
+			case a.edge() == ww:
+				e.edge(e.commit(t), e.begin(u))
+			case a.edge() == wr:
+				e.edge(e.commit(t), e.snapshot(u))
 			}
 		}
-		*s.steps -= s.words
 	}
-	return s.single()
 }
 
-// single says that no rw edge of a parallel snapshot isolation goal is closed to a cycle.
-func (s *solver) single() bool {
-	for _, m := range s.missed {
-		if s.reaches(m[1], m[0]) {
-			return false
-		}
-	}
-	return true
-}
-
-// moves calls do for each step between states that an edge stands for.
-func (s *solver) moves(u, v int32, e edge, do func(from, to int32)) {
-	switch s.goal.shape {
-	case apart:
-		do(2*u, 2*v+map[bool]int32{true: 1}[e == rw])
-		if e != rw {
-			do(2*u+1, 2*v)
-		}
-	case behind:
-		switch e {
-		case rw:
-			do(2*u+1, 2*v)
-		case ww:
-			do(2*u, 2*v)
-			do(2*u+1, 2*v)
-		default:
-			do(2*u, 2*v+1)
-			do(2*u+1, 2*v+1)
+// addMiss adds an rw edge from an event to a transaction, or to all transactions behind a helper node.
+func (e *encoding) addMiss(from, node int32) {
+	switch {
+	case int(node) < e.graph.real && !e.has(node):
+	case int(node) < e.graph.real && e.Causal:
+		e.Misses = append(e.Misses, polygraph.Edge{From: from, To: e.commit(node)})
+	case int(node) < e.graph.real:
+		e.edge(from, e.commit(node))
+	case e.Causal:
+		for _, a := range e.graph.out(node) {
+			if *e.steps--; *e.steps > 0 { // otherwise the search ends at once
+				e.addMiss(from, a.node())
+			}
 		}
 	default:
-		do(u, v)
+		relay, known := e.relays[node]
+		if !known {
+			relay = e.event(endless)
+			e.relays[node] = relay
+			for _, a := range e.graph.out(node) {
+				e.addMiss(relay, a.node())
+			}
+		}
+		e.edge(from, relay)
 	}
 }
 
-func (s *solver) row(state int32) []uint64 {
-	return s.reach[int(state)*s.words : (int(state)+1)*s.words]
-}
-
-func (s *solver) reaches(a, b int32) bool { return s.row(a)[b/64]>>(b%64)&1 == 1 }
-
-// implied calls do for each edge that follows from write a coming before write b.
-func (s *solver) implied(a, b int32, do func(u, v int32, e edge)) {
-	v := s.number[s.writer[b]]
-	do(s.number[s.writer[a]], v, ww)
-	for _, reader := range s.readers[a] {
-		if u, ok := s.number[reader]; ok && u != v {
-			do(u, v, rw)
-		}
-	}
-}
-
-// clashes says that write a cannot come before write b.
-func (s *solver) clashes(a, b int32) bool {
-	clash := false
-	s.implied(a, b, func(u, v int32, e edge) {
-		*s.steps--
-		if s.goal.shape == single && e == rw {
-			clash = clash || s.reaches(v, u)
-			return
-		}
-		s.moves(u, v, e, func(from, to int32) { clash = clash || s.reaches(to, from) })
+// membersByCall returns the transactions in the order of compiled.byCall.
+func (e *encoding) membersByCall() []int32 {
+	return slices.SortedFunc(slices.Values(e.members), func(a, b int32) int {
+		return cmp.Or(cmp.Compare(e.txns[a].Call, e.txns[b].Call), cmp.Compare(a, b))
 	})
-	return clash
 }
 
-// decide puts write a before write b. It returns false if that makes a cycle.
-func (s *solver) decide(a, b int32) bool {
-	ok := true
-	s.implied(a, b, func(u, v int32, e edge) {
-		if s.goal.shape == single && e == rw {
-			s.missed = append(s.missed, [2]int32{u, v})
-			return
+func (e *encoding) addSessions() {
+	last := map[int32]int32{}
+	for _, t := range e.membersByCall() {
+		if u, known := last[e.run[t]]; known {
+			e.edge(e.commit(u), e.snapshot(t))
 		}
-		s.moves(u, v, e, func(from, to int32) {
-			if s.reaches(from, to) {
-				return
-			}
-			if s.reaches(to, from) {
-				ok = false
-				return
-			}
-			target := s.row(to)
-			for p := range int32(len(s.txns) * s.width) {
-				if p != from && !s.reaches(p, from) {
-					continue
-				}
-				row := s.row(p)
-				row[to/64] |= 1 << (to % 64)
-				for w, bits := range target {
-					row[w] |= bits
-				}
-				*s.steps -= s.words
-			}
-		})
-	})
-	return ok && s.single()
+		last[e.run[t]] = t
+	}
 }
 
-// settle decides all pairs that can only be one way round, to a fixed point. It returns false on a contradiction.
-func (s *solver) settle() bool {
-	for changed := true; changed && *s.steps > 0; {
-		changed = false
-		open := s.pairs[:0:0]
-		for _, p := range s.pairs {
-			*s.steps--
-			forward, backward := !s.clashes(p[0], p[1]), !s.clashes(p[1], p[0])
-			switch {
-			case forward && backward:
-				open = append(open, p)
-				continue
-			case !forward && !backward:
-				return false
-			case forward:
-				forward = s.decide(p[0], p[1])
-			default:
-				forward = s.decide(p[1], p[0])
+// addRealTime orders each transaction after those that returned before its call. The edges go through a chain of
+// events that stand for instants, so their number is linear.
+func (e *encoding) addRealTime() {
+	ended := slices.DeleteFunc(slices.Clone(e.members), func(t int32) bool { return e.txns[t].Outcome != history.OK })
+	slices.SortStableFunc(ended, func(a, b int32) int { return cmp.Compare(e.txns[a].Return, e.txns[b].Return) })
+	now := int32(-1)
+	for _, t := range e.membersByCall() {
+		call := e.txns[t].Call
+		if len(ended) > 0 && e.txns[ended[0]].Return < call {
+			instant := e.event(int64(call))
+			if now >= 0 {
+				e.edge(now, instant)
 			}
-			if !forward {
-				return false
+			for now = instant; len(ended) > 0 && e.txns[ended[0]].Return < call; ended = ended[1:] {
+				e.edge(e.commit(ended[0]), now)
 			}
-			changed = true
 		}
-		s.pairs = open
+		if now >= 0 {
+			e.edge(now, e.snapshot(t))
+		}
 	}
-	return true
 }
 
-// search settles, and then tries both ways of an open pair, first the way in which the transactions returned.
-func (s *solver) search() answer {
-	if !s.settle() {
-		return impossible
+// addSpans adds the open writes of each key. A write whose transaction read a version of the key directly follows that
+// version, except under prefix consistency. Such a chain of writes is one span.
+func (e *encoding) addSpans() {
+	var writes []int32
+	written := map[[2]int32]int32{} // by transaction and key
+	for _, t := range e.members {
+		for _, w := range e.write[e.start[t]:e.start[t+1]] {
+			if e.open[w] {
+				writes, written[[2]int32{t, e.vs.key[w]}] = append(writes, w), w
+			}
+		}
 	}
-	if *s.steps <= 0 {
-		return unsure
+	next, follows := map[int32]int32{}, map[int32]bool{}
+	for _, w := range writes {
+		for _, t := range e.readers[w] {
+			if update, wrote := written[[2]int32{t, e.vs.key[w]}]; wrote && !follows[update] && e.goal.shape != behind {
+				next[w], follows[update] = update, true
+				break
+			}
+		}
 	}
-	if len(s.pairs) == 0 {
-		return possible
+	keys := map[int32][]polygraph.Span{}
+	for _, w := range writes {
+		if follows[w] {
+			continue
+		}
+		last := w
+		for update, more := next[w]; more; update, more = next[update] {
+			last = update
+		}
+		t := e.writer[w]
+		span := polygraph.Span{Begin: e.begin(t), First: e.commit(t), Last: e.commit(e.writer[last]), Earliest: e.guess.call[t]}
+		for _, reader := range e.readers[last] {
+			if e.has(reader) {
+				span.Readers = append(span.Readers, e.snapshot(reader))
+			}
+		}
+		keys[e.vs.key[w]] = append(keys[e.vs.key[w]], span)
 	}
-	p := s.pairs[0]
-	a, b := &s.puzzle.txns[s.writer[p[0]]], &s.puzzle.txns[s.writer[p[1]]]
-	if a.Return > b.Return {
-		p[0], p[1] = p[1], p[0]
+	for _, k := range slices.Sorted(maps.Keys(keys)) {
+		e.Keys = append(e.Keys, keys[k])
 	}
-	try := *s
-	try.reach, try.missed, try.pairs = slices.Clone(s.reach), slices.Clone(s.missed), slices.Clone(s.pairs[1:])
-	*s.steps -= len(s.reach)
-	first := impossible
-	if try.decide(p[0], p[1]) {
-		first = try.search()
-	}
-	if first != impossible {
-		return first
-	}
-	s.pairs = s.pairs[1:]
-	if !s.decide(p[1], p[0]) {
-		return impossible
-	}
-	return s.search()
 }

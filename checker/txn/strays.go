@@ -55,7 +55,7 @@ func (f *findings) disagreed(l *lists) {
 	}
 	for _, m := range []string{"monotonic-reads", "monotonic-writes", "read-your-writes", "writes-follow-reads"} {
 		if !f.breaks(m) {
-			f.leave(m, m+"-violation", fmt.Sprintf("%s: reads of one list disagree on its order, so that nobody knows which version came first", m))
+			f.leave(m, m+"-violation", "reads of one list disagree on its order, so the order of its versions is unknown")
 		}
 	}
 }

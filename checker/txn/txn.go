@@ -70,7 +70,7 @@ type Options struct {
 	// Examples is how many examples of one anomaly are explained; 0 means 8. All are counted.
 	Examples int
 	// Steps bounds the work spent on making examples shortest, and, for registers beyond causal consistency, on
-	// trying version orders; 0 means 20 million. It never hides an anomaly of a list-append history.
+	// each search for version orders; 0 means 20 million. It never hides an anomaly of a list-append history.
 	Steps int
 
 	// Brief says that of a history that passes nobody wants to know more than that: what else holds, is broken or occurred may
@@ -91,6 +91,11 @@ type Report struct {
 	Ops       []int                // the transactions of the worst anomaly asked for, by Index
 	Assumed   []string             // what the verdict rests on beyond the history, in words
 	Brief     bool                 // only Verdict and Reason count: the rest was left out, as Options.Brief allows
+
+	// OutOfSteps reports that the verdict is undetermined because a search exceeded Options.Steps.
+	OutOfSteps bool
+
+	cause string // why a requested model is undecided, without its name
 }
 
 // An Anomaly is one example.

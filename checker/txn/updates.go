@@ -60,7 +60,7 @@ func (f *findings) updates(x *facts) {
 	})
 	for _, n := range loose {
 		if n > 1 && !f.breaks("update-atomic") {
-			f.leave("update-atomic", "update-atomic-violation", "update-atomic: which of some appends came first, and so must be seen by the other, no read shows")
+			f.leave("update-atomic", "update-atomic-violation", "no read shows the order of some appends, and the later append must see the earlier one")
 			return
 		}
 	}

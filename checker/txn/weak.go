@@ -18,7 +18,7 @@ func (f *findings) weak(x *facts) {
 	if !f.breaks("causal") || f.sought("causal-violation") {
 		demands, ok := x.causal()
 		if !ok {
-			f.leave("causal", "causal-violation", fmt.Sprintf("causal consistency: %d transactions in %d sessions are too many to follow", len(x.txns), x.runs()))
+			f.leave("causal", "causal-violation", fmt.Sprintf("%d transactions in %d sessions are too many to follow", len(x.txns), x.runs()))
 		}
 		f.demanding(x, "causal-violation", x.wrBase(true), demands, sessions)
 	}
@@ -49,15 +49,6 @@ func (f *findings) breaks(model string) bool {
 // that forbid it are known to be broken.
 func (f *findings) sought(name string) bool {
 	return len(f.opts.Anomalies) > 0 && f.opts.explicit()[name] && !f.has(name)
-}
-
-// leave notes that a model could not be judged, since nobody knows whether an anomaly occurred.
-func (f *findings) leave(model, anomaly, why string) {
-	f.open = append(f.open, model)
-	f.perhaps = append(f.perhaps, anomaly)
-	if f.rested == "" {
-		f.rested = why
-	}
 }
 
 // wrBase returns who read from whom, and with sessions also their order. For lists the order of versions, which cycles

@@ -81,7 +81,7 @@ func (w *witness) version(k, from int32) int32 {
 
 func (w *witness) complete() bool {
 	n := len(w.r.txns)
-	back := 20 * (n + 100) // how many steps may be undone
+	back := 20 * (n + 100) // how much work may go into going back
 	for {
 		w.advance()
 		switch {
@@ -116,6 +116,9 @@ func (w *witness) complete() bool {
 		case len(w.log) == len(w.tl.byCall)+w.g.nodes()-n:
 			return true
 		default:
+			for _, waiters := range w.waiting {
+				back -= len(waiters) // guess and undo visit all of them
+			}
 			to := w.guess()
 			if back -= len(w.log) - to; to < 0 || back < 0 {
 				return false
