@@ -24,7 +24,7 @@ of that page. RUN is a run folder; without it, the last one.`,
 			if err != nil {
 				return err
 			}
-			run, _, origin, err := a.load(dir)
+			run, _, origin, err := a.loadPromptly(c.Context(), dir)
 			if err != nil {
 				return err
 			}

@@ -66,7 +66,7 @@ func interruptible(ctx context.Context, do func() error) error {
 		result = do()
 	})
 	if err != nil {
-		return &failure{Unknown, errors.New("interrupted before the run started")}
+		return &failure{Unknown, errors.New("interrupted; nothing was written")}
 	}
 	return result
 }

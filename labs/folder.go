@@ -324,6 +324,9 @@ func Load(dir string, labs []Lab) (run *Run, lab Lab, o Origin, err error) {
 	if h.Events, err = readFile(filepath.Join(dir, eventsFile), codec, j.Recorded.Events, history.ReadEvents); err != nil {
 		return fail("%w", err)
 	}
+	if err := run.validateTimes(dir); err != nil {
+		return fail("%w", err)
+	}
 	regions := run.Topology.Regions()
 	for i, op := range h.Ops {
 		if !slices.Contains(regions, op.Region) {

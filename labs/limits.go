@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"time"
 )
 
@@ -50,7 +51,30 @@ func (run *Run) validate() error {
 	for _, w := range h.Windows {
 		err = cmp.Or(err, within("start of a window", w.Start, maxEnd), within("end of a window", w.End, maxEnd))
 	}
+	for _, s := range h.Stalls {
+		err = cmp.Or(err, within("start of a stall", s.Start, maxEnd), within("end of a stall", s.End, maxEnd))
+	}
+	for _, f := range run.Schedule {
+		err = cmp.Or(err, within("at_ns", f.At, maxEnd), within("for_ns", f.For, maxEnd))
+	}
 	return err
+}
+
+// validateTimes returns an error if an operation or an event of the run saved in dir is later than any run lasts. Tables
+// and charts have a row for each interval of time, so such a time would take them hours.
+func (run *Run) validateTimes(dir string) error {
+	for i := range run.History.Ops {
+		op := &run.History.Ops[i]
+		if err := cmp.Or(within("call", op.Call, maxEnd), within("return", op.Return, maxEnd)); err != nil {
+			return fmt.Errorf("%s: operation %d: %w", filepath.Join(dir, historyFile), i, err)
+		}
+	}
+	for i, e := range run.History.Events {
+		if e.At > maxEnd {
+			return fmt.Errorf("%s: event %d: %w", filepath.Join(dir, eventsFile), i, within("at", e.At, maxEnd))
+		}
+	}
+	return nil
 }
 
 // ReadFile is os.ReadFile for the files that this program saves in a store, such as run.json. It refuses a file above

@@ -40,6 +40,7 @@ func TestASavedRunAboveTheLimitsIsRefused(t *testing.T) {
 		"nodes 999999: the limit":            replaceMatch("run.json", `"nodes": \d+`, `"nodes": 999999`),
 		"clients -1: it may not":             replaceMatch("run.json", `"clients": \d+`, `"clients": -1`),
 		"end_ns 1000000h0m0s: the limit":     replaceMatch("run.json", `"end_ns": \d+`, `"end_ns": 3600000000000000000`),
+		"return 1000000h0m0s: the limit":     replaceMatch("history.jsonl", `"return":\d+`, `"return":3600000000000000000`),
 		"limit of 512 MiB":                   cut("run.json", 600<<20),
 		"run.json: it is not a regular":      folder("run.json"),
 		"history.jsonl: it is not a regular": folder("history.jsonl"),

@@ -54,6 +54,9 @@ func readClean(name string, r io.Reader) (text []byte, tabLine int, err error) {
 			r, _ := utf8.DecodeRuneInString(line[at:])
 			return nil, 0, fmt.Errorf("%s:%d: the line has the control character %U: remove it, and save the file as UTF-8 text", name, i+1, r)
 		}
+		if c.quote == 0 && strings.HasPrefix(line, "```") {
+			return nil, 0, fmt.Errorf("%s:%d: the line is a Markdown code fence: remove it", name, i+1)
+		}
 		var tab bool
 		if lines[i], tab = c.clean(line); tab && tabLine == 0 {
 			tabLine = i + 1
