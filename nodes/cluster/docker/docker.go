@@ -233,7 +233,7 @@ func (c *Cluster) bringUp(ctx context.Context, image string) error {
 			l, err = m.join(ctx, nodes.New, m.wanted())
 		}
 		if own := (*fault)(nil); errors.As(err, &own) {
-			return &nodes.Broken{Node: m.id, What: own.what}
+			return &nodes.Broken{Node: m.id, What: own.what, Starved: own.starved}
 		}
 		if err == nil {
 			m.line, m.up, m.boot = l, true, nodes.Restart

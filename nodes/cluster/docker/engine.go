@@ -316,6 +316,19 @@ func (e *engine) unpause(ctx context.Context, id string) error {
 	return err
 }
 
+// localPid returns the id of a container's first process, or 0 if that process is not visible from this one.
+func (e *engine) localPid(ctx context.Context, id string) int {
+	c, err := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
+	if err != nil || c.Container.State == nil {
+		return 0
+	}
+	pid := c.Container.State.Pid
+	if groups, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid)); !strings.Contains(string(groups), c.Container.ID) {
+		return 0 // the engine runs in a virtual machine or in another namespace
+	}
+	return pid
+}
+
 // An exit is how a process ended.
 type exit struct {
 	status int

@@ -23,6 +23,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker/holder"
+	"faultlab/nodes/cluster/internal/starve"
 	"faultlab/nodes/host"
 	"faultlab/nodes/wire"
 )
@@ -53,7 +54,10 @@ type BadImage struct {
 func (b *BadImage) Error() string { return fmt.Sprintf("the image %s %s", b.Ref, b.Why) }
 
 // A fault of a node's own.
-type fault struct{ what string }
+type fault struct {
+	what    string
+	starved bool // the machine was too busy to run the node
+}
 
 func (f *fault) Error() string { return f.what }
 
@@ -165,6 +169,8 @@ func (m *member) greet(ctx context.Context, boot nodes.Boot) (*line, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
 	defer cancel()
+	meter := starve.Watch(m.c.engine.localPid(ctx, m.pair.node))
+	defer meter.Stop()
 	heard := "it never listened on LAB_LISTEN (0.0.0.0:" + strconv.Itoa(nodePort) + ")"
 	for {
 		l, why, err := m.tryGreet(ctx, boot)
@@ -175,7 +181,10 @@ func (m *member) greet(ctx context.Context, boot nodes.Boot) (*line, error) {
 			heard = why
 		}
 		if ctx.Err() != nil {
-			return nil, &fault{fmt.Sprintf("did not answer init within %s: %s; %s was expected", patience, heard, m.initOK())}
+			if had := meter.Had(); had < patience*4/5 {
+				return nil, &fault{what: starve.Reason(patience, had), starved: true}
+			}
+			return nil, &fault{what: fmt.Sprintf("did not answer init within %s: %s; %s was expected", patience, heard, m.initOK())}
 		}
 		// The proxy of a published port takes calls for a node that is dead, or does not listen yet.
 		if x, gone := m.c.engine.exited(ctx, m.pair.node); gone {
@@ -183,7 +192,7 @@ func (m *member) greet(ctx context.Context, boot nodes.Boot) (*line, error) {
 			if strings.Contains(text, "exec format error") {
 				return nil, &BadImage{m.c.theirs.ref, "holds a program for another machine (exec format error)"}
 			}
-			return nil, &fault{"did not answer init: it " + text}
+			return nil, &fault{what: "did not answer init: it " + text}
 		}
 		select {
 		case <-ctx.Done():
@@ -226,7 +235,7 @@ func (m *member) tryGreet(ctx context.Context, boot nodes.Boot) (l *line, why st
 	in := bufio.NewReaderSize(conn, 1<<16)
 	text, err = in.ReadSlice('\n')
 	wrong := func() error {
-		return &fault{fmt.Sprintf("answered init with %q, where %s was expected", short(text), m.initOK())}
+		return &fault{what: fmt.Sprintf("answered init with %q, where %s was expected", short(text), m.initOK())}
 	}
 	switch {
 	case errors.Is(err, bufio.ErrBufferFull):
@@ -550,6 +559,7 @@ func (f *Foreign) BootAll(_ context.Context, ids []nodes.ID) error {
 	for _, r := range all {
 		if r.own != nil {
 			r.m.broke(r.own.what)
+			c.broken[len(c.broken)-1].Starved = r.own.starved
 		}
 		if r.line == nil {
 			continue
