@@ -71,7 +71,8 @@ func (d database) lab() labs.Lab {
 		var further []labs.Guarantee
 		for _, g := range promised(t, demands) {
 			if c, is := g.Checker.(checker.Recovery); is {
-				g.Statement = fmt.Sprintf("Within %s of the last heal each node that is asked serves its clients, and from then on most of what they ask.", recoverWithin)
+				g.Statement = fmt.Sprintf("Within %s of the last heal, each node that gets requests serves its clients and "+
+					"acknowledges each type of write. From then on, most requests are served.", recoverWithin)
 				c.Served, c.Within, c.PerMille, c.AtLeast, c.Deadline = served, recoverWithin, 500, 1, answerWithin
 				g.Checker = patient(c)
 			}

@@ -71,14 +71,16 @@ func checkProgram(ctx context.Context, name string) error {
 	return runQuietly(exec.CommandContext(ctx, path, "--version"))
 }
 
-// runQuietly runs a command. If the command fails, the error has the end of its output.
+// runQuietly runs a command. If the command fails, the error has the end of its standard error, on one line.
 func runQuietly(c *exec.Cmd) error {
-	out, err := c.CombinedOutput()
-	if err == nil {
-		return nil
+	const maxWords = 80
+	var stderr strings.Builder
+	c.Stderr = &stderr
+	if err := c.Run(); err != nil {
+		words := strings.Fields(stderr.String())
+		return fmt.Errorf("%s: %w: %s", filepath.Base(c.Path), err, strings.Join(words[max(0, len(words)-maxWords):], " "))
 	}
-	lines := strings.Split(strings.TrimSpace(string(out)), "\n")
-	return fmt.Errorf("%s: %w: %s", filepath.Base(c.Path), err, strings.Join(lines[max(0, len(lines)-3):], " "))
+	return nil
 }
 
 // unsetEnv removes the matching variables from the environment of the adapter, and so from that of its server.

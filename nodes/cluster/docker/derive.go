@@ -21,7 +21,7 @@ import (
 
 // derive builds the image of a recipe with From, and returns its name.
 func (e *engine) derive(ctx context.Context, r Recipe) (string, error) {
-	if r.User != "" && !validUser.MatchString(r.User) {
+	if !regexp.MustCompile(`^([\w.-]+(:[\w.-]+)?)?$`).MatchString(r.User) {
 		return "", &BadImage{r.From, fmt.Sprintf("cannot run as %q: give NAME, UID, NAME:GROUP or UID:GID", r.User)}
 	}
 	base, err := e.inspect(ctx, r.From)
@@ -48,11 +48,6 @@ func (e *engine) derive(ctx context.Context, r Recipe) (string, error) {
 	return ref, err
 }
 
-var (
-	validUser = regexp.MustCompile(`^[\w.-]+(:[\w.-]+)?$`)
-	plainPath = regexp.MustCompile(`^/[\w./+-]+$`)
-)
-
 // derivation returns the Dockerfile for a base image that has this user and runs this command.
 func derivation(r Recipe, user string, command []string) string {
 	name, _, _ := strings.Cut(user, ":")
@@ -64,8 +59,10 @@ func derivation(r Recipe, user string, command []string) string {
 	case user == "":
 		user = "0"
 	}
-	recipe := "FROM " + r.From + "\nCOPY lab /lab\n"
-	if len(command) > 0 && plainPath.MatchString(command[0]) { // the server may be in a folder that only the command names
+	// The label comes first so that Clean also finds the layers of a build that failed.
+	recipe := "FROM " + r.From + "\nLABEL " + labelImage + "=partial\nCOPY lab /lab\n"
+	// The server may be in a folder that only the command names.
+	if len(command) > 0 && regexp.MustCompile(`^/[\w./+-]+$`).MatchString(command[0]) {
 		recipe += "ENV PATH=$PATH:" + path.Dir(command[0]) + "\n"
 	}
 	recipe += fmt.Sprintf("USER 0\nRUN [\"/lab\", %q, %q]\nUSER %s\nHEALTHCHECK NONE\nSTOPSIGNAL SIGTERM\n", accountCommand, user, user)
@@ -110,12 +107,11 @@ type stepError struct{ text string }
 
 func (e *stepError) Error() string { return e.text }
 
-// stepReport matches the line on which this program reports an error. The engine wraps the line in colour codes.
-var stepReport = regexp.MustCompile(`(?m)(?:^|\x1b\[91m)lab: (?:` + accountCommand + `: )?([[:print:]]+)`)
-
 // failedStep returns the error in the log of a failed build, or nil if this program reported none.
 func failedStep(log string) *stepError {
-	if found := stepReport.FindStringSubmatch(log); found != nil {
+	// The engine wraps standard error in colour codes.
+	report := regexp.MustCompile(`(?m)(?:^|\x1b\[91m)lab: (?:` + accountCommand + `: )?(\PC+)`)
+	if found := report.FindStringSubmatch(log); found != nil {
 		return &stepError{found[1]}
 	}
 	return nil
