@@ -34,6 +34,12 @@ type Availability struct {
 	Of func(op *history.Op, f Faults) bool
 	// Served says that an operation got what it asked for, or an answer that the lab counts as such. nil: it is OK.
 	Served func(op *history.Op) bool
+	// Writes names the kinds of write that an operation belongs to; it returns nil for a read. Each kind that is requested
+	// often enough in an interval must be acknowledged in it at least once, whatever Served says of rejections. nil: none.
+	Writes func(op *history.Op) []string
+	// During reports whether the fault that the guarantee is about is active. Set it if When also accepts fault-free time.
+	// A violation in that time still fails, but a pass needs operations that were called during the fault.
+	During func(f Faults) bool
 	// Per sets apart operations whose gaps are looked for separately, by the range they use for instance. nil: none.
 	Per func(op *history.Op) string
 
@@ -87,16 +93,27 @@ func (a Availability) check(h *history.History) history.Result {
 	} else {
 		r = a.judge(list, intervals)
 	}
-	fitting := a.time(intervals)
-	switch {
-	case r.Verdict == history.Undetermined && a.Least <= fitting && fitting < max(2*a.Least, 4*time.Second) && !a.blemished(intervals):
-		return history.Skipped("for %s of this run its faults were those that this speaks of, and no others; too little was asked meanwhile, and none of it went wrong", seconds(fitting))
-	case r.Verdict == history.Fail || fitting >= a.Least:
+	if r.Verdict == history.Fail {
 		return r
 	}
-	planned := a.intervals(spans(windows, from, to, a.Settle, a.Grace, func(history.Window) bool { return true }))
-	if a.time(planned) < a.Least {
-		return history.Skipped("for %s of this run its faults were those that this speaks of, and no others; it takes %s", seconds(a.time(planned)), seconds(a.Least))
+	scheduled := spans(windows, from, to, a.Settle, a.Grace, func(history.Window) bool { return true })
+	if instead, lacks := a.unexercised(r, list, scheduled, intervals); lacks {
+		return instead
+	}
+	fitting := a.time(intervals)
+	// Without faults, nothing but the length of the run and its load limit the samples.
+	short := history.Skipped
+	if len(windows) == 0 && fitting > 0 {
+		short = history.Scarce
+	}
+	switch {
+	case r.Verdict == history.Undetermined && a.Least <= fitting && fitting < max(2*a.Least, 4*time.Second) && !a.blemished(intervals):
+		return short("for %s of this run its faults were those that this speaks of, and no others; too little was asked meanwhile, and none of it went wrong", seconds(fitting))
+	case fitting >= a.Least:
+		return r
+	}
+	if planned := a.time(a.intervals(scheduled)); planned < a.Least {
+		return short("for %s of this run its faults were those that this speaks of, and no others; it takes %s", seconds(planned), seconds(a.Least))
 	}
 	return history.Scarce("the faults that this speaks of were scheduled, but in force for no more than %s; it takes %s", seconds(fitting), seconds(a.Least))
 }
@@ -242,6 +259,10 @@ func (a Availability) judge(list []span, intervals []interval) history.Result {
 			return r
 		}
 	}
+	if r := a.written(list, intervals); r.Verdict == history.Fail {
+		r.Evidence = evidence
+		return r
+	}
 	r := history.Scarce("only %s of %s fell in the time that this speaks of; %d are needed", plural(asked, "operation"), a.class(), a.AtLeast)
 	if judged > 0 {
 		r = history.Passed("%d of %s of %s were served in %s; the longest gap was %s",
@@ -249,6 +270,21 @@ func (a Availability) judge(list []span, intervals []interval) history.Result {
 	}
 	r.Evidence = evidence
 	return r
+}
+
+// written fails if no write of some kind was acknowledged in an interval, or in the part of it in which During holds.
+func (a Availability) written(list []span, intervals []interval) history.Result {
+	for _, in := range intervals {
+		for _, ops := range [][]*history.Op{in.asked, a.calledDuring(list, in)} {
+			for _, k := range writeKinds(ops, a.Writes) {
+				if !k.acked && len(k.ops) >= intervalWritesLeast {
+					return history.Refuted(k.examples(), "%s: none of %s was acknowledged from %s to %s",
+						k.name, plural(len(k.ops), "write"), seconds(k.ops[0].Call), seconds(k.ops[len(k.ops)-1].Return))
+				}
+			}
+		}
+	}
+	return history.Passed("writes were acknowledged")
 }
 
 // short says that fewer were served than is promised. One more than the share is left to chance: of 50 operations one in a

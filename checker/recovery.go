@@ -26,6 +26,10 @@ type Recovery struct {
 	Each func(op *history.Op) []string
 	// Served says that an operation got what it asked for, or an answer that the lab counts as such. nil: it is OK.
 	Served func(op *history.Op) bool
+	// Writes names the kinds of write that an operation belongs to, such as "cas on n1"; it returns nil for a read. Each kind
+	// that is requested often enough must be acknowledged after the heal, and a pass needs an acknowledged write. A rejection
+	// is no acknowledgement, whatever Served says. Of does not limit the writes. nil: the workload has no writes.
+	Writes func(op *history.Op) []string
 	// Unfinished names accepted work that is unfinished at the end; nil: there is no such thing.
 	Unfinished func(h *history.History) []string
 
@@ -33,6 +37,12 @@ type Recovery struct {
 	PerMille int           // of a thousand; 0: 990
 	Deadline time.Duration // operations called less than this before the end are left out; 0: 1 s
 	AtLeast  int           // operations after recovery that a pass needs; 0: 50
+
+	// Retried is true if the workload repeats each kind of write only until it is acknowledged. The attempts before that
+	// acknowledgement then do not count against PerMille.
+	Retried bool
+	// NeedsFault is true if a pass needs a fault to recover from. A run without faults is then not judged unless it fails.
+	NeedsFault bool
 }
 
 // Check judges what was called after the last heal.
@@ -45,8 +55,10 @@ func (c Recovery) Check(h *history.History) history.Result {
 	if c.Pairs == nil {
 		c.Pairs = func(op *history.Op) []string { return []string{"clients in " + op.Region} }
 	}
-	missed := func(op *history.Op) bool { return !c.Served(op) }
-	return excused(h, missed, func(h *history.History, stalls []history.Stall) history.Result {
+	missed := func(op *history.Op) bool {
+		return !c.Served(op) || op.Outcome != history.OK && c.Writes != nil && len(c.Writes(op)) > 0
+	}
+	r := excused(h, missed, func(h *history.History, stalls []history.Stall) history.Result {
 		if len(stalls) == 0 {
 			return c.check(h) // and no copy of it: labs know by the pointer what they have worked out
 		}
@@ -54,10 +66,18 @@ func (c Recovery) Check(h *history.History) history.Result {
 		later.Healed = calm(h.Healed, c.Within, stalls)
 		return c.check(&later)
 	})
+	switch {
+	case !c.NeedsFault || r.Verdict != history.Pass:
+	case len(h.Windows) == 0:
+		return faultAbsent(r, "this run has no fault to recover from")
+	case !slices.ContainsFunc(felt(h.Windows), func(w history.Window) bool { return w.Took }):
+		return history.Scarce("no fault took effect, so there was nothing to recover from")
+	}
+	return r
 }
 
 func (c Recovery) check(h *history.History) history.Result {
-	ops := c.after(h)
+	ops := after(h, c.Of)
 	if len(ops) == 0 {
 		return history.Doubted("nothing was asked after the last heal, at %s", seconds(h.Healed))
 	}
@@ -102,13 +122,19 @@ func (c Recovery) check(h *history.History) history.Result {
 		return history.Refuted(asked[:min(5, len(asked))], "%s was never served after the last heal, though it was asked for %d times, %d of them later than %s after it",
 			name, len(asked), late, c.Within)
 	}
+	kinds := writeKinds(after(h, nil), c.Writes)
+	written := c.written(h, kinds)
+	if written.Verdict == history.Fail {
+		return written
+	}
+	retries := c.retries(kinds)
 	if len(silent) > 0 {
 		whole = bound
 	}
 	total, served := 0, 0
 	var unserved []int
 	for _, op := range ops {
-		if op.Call < whole || op.Call+c.Deadline > h.End && !c.Served(op) {
+		if op.Call < whole || retries[op] || op.Call+c.Deadline > h.End && !c.Served(op) {
 			continue
 		}
 		total++
@@ -119,8 +145,53 @@ func (c Recovery) check(h *history.History) history.Result {
 		}
 	}
 	r := c.judge(h, silent, total, served, unserved, whole)
+	if r.Verdict == history.Pass && written.Verdict != history.Pass {
+		r = written
+	}
 	r.Evidence = map[string]any{"asked": total, "served": served, "pairs": len(pairs), "back_ms": max(0, whole-h.Healed).Milliseconds()}
 	return r
+}
+
+// written judges whether writes were acknowledged again after the last heal.
+func (c Recovery) written(h *history.History, kinds []*writeKind) history.Result {
+	bound := h.Healed + c.Within
+	r := history.Passed("writes were acknowledged")
+	if c.Writes != nil && !slices.ContainsFunc(kinds, func(k *writeKind) bool { return k.acked }) {
+		r = history.Scarce("no write was acknowledged after the last heal (%s)", seconds(h.Healed))
+	}
+	for _, k := range kinds {
+		if k.acked && k.first <= bound {
+			continue
+		}
+		inTime := k.count(func(op *history.Op) bool { return op.Call <= bound })
+		unservedLate := k.count(func(op *history.Op) bool { return op.Call > bound && !c.Served(op) })
+		switch {
+		case k.acked && inTime >= writesLeast:
+			return history.Refuted(k.examples(), "%s: the first write was acknowledged %s after the last heal (%s); the limit is %s",
+				k.name, seconds(k.first-h.Healed), seconds(h.Healed), c.Within)
+		case k.acked || len(k.ops) < writesLeast && unservedLate < insist:
+		case h.End >= bound:
+			return history.Refuted(k.examples(), "%s: none of %s was acknowledged after the last heal (%s)",
+				k.name, plural(len(k.ops), "write"), seconds(h.Healed))
+		default:
+			r = history.Doubted("%s: none of %s was acknowledged after the last heal (%s), but the run ended less than %s after it",
+				k.name, plural(len(k.ops), "write"), seconds(h.Healed), c.Within)
+		}
+	}
+	return r
+}
+
+// retries returns the unserved writes that preceded the first acknowledgement of their kind, if c.Retried is set.
+func (c Recovery) retries(kinds []*writeKind) map[*history.Op]bool {
+	retries := map[*history.Op]bool{}
+	for _, k := range kinds {
+		for _, op := range k.ops {
+			if c.Retried && k.acked && op.Call < k.first && !c.Served(op) {
+				retries[op] = true
+			}
+		}
+	}
+	return retries
 }
 
 // insist is how often something must have been asked for after the time for recovery before its silence is a failure.
@@ -162,11 +233,11 @@ func (c Recovery) neverBack(ops []*history.Op, bound time.Duration) (name string
 	return "", nil, 0
 }
 
-// after returns the operations of the class that were called after the last heal, final reads included.
-func (c Recovery) after(h *history.History) []*history.Op {
+// after returns the operations that were called after the last heal, final reads included. of filters them unless it is nil.
+func after(h *history.History, of func(*history.Op) bool) []*history.Op {
 	var ops []*history.Op
 	for i := range h.Ops {
-		if op := &h.Ops[i]; op.Call >= h.Healed && (c.Of == nil || c.Of(op)) {
+		if op := &h.Ops[i]; op.Call >= h.Healed && (of == nil || of(op)) {
 			ops = append(ops, op)
 		}
 	}

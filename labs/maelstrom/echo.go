@@ -19,7 +19,8 @@ func EchoLab() labs.Lab {
 		messages: []labs.Exchange{
 			{About: "send back what echo holds", Ask: `{"type":"echo","echo":"please echo 35"}`, Answer: `{"type":"echo_ok","echo":"please echo 35"}`},
 		},
-		fits: func(_, out any) string { return is[EchoOK](out) },
+		fits:     func(_, out any) string { return is[EchoOK](out) },
+		noWrites: true,
 		work: func(t nodes.Topology, _ *rand.Rand) *driver {
 			d := newDriver(t)
 			d.draw = func(c *labs.Client, _ bool) any {

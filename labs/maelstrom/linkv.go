@@ -77,13 +77,16 @@ func newKVWork(t nodes.Topology, _ *rand.Rand) *driver {
 func (w *kvWork) request(c *labs.Client, changing bool) any {
 	i := c.Rand.IntN(len(w.keys))
 	k := w.keys[i]
+	if !changing { // the key stays in use, so that the writes after the last heal find values to compare
+		return Read{number(k)}
+	}
 	if w.uses[i]++; w.uses[i] >= kvLife {
 		w.all++
 		w.keys[i], w.uses[i] = w.all, 0
 	}
 	n := c.Rand.IntN(10)
 	switch {
-	case !changing || n < 4:
+	case n < 4:
 		return Read{number(k)}
 	case n < 7:
 		w.value[k]++

@@ -43,7 +43,7 @@ const (
 	nodesMost     = 100
 	recoverWithin = 9 * time.Second
 	enough        = 60 // answers after the last heal that show that all is well again
-	mayChange     = 3  // requests of each client after the last heal that may change something; what follows only reads
+	mayChange     = 3  // requests of each client after the last heal that may write; more only while its node owes a write
 	missesMost    = 3  // final reads of a client that may fail, one after another
 )
 
@@ -56,6 +56,7 @@ type plan struct {
 	promises    func(t nodes.Topology) []labs.Guarantee
 	demanded    func(d labs.Demands) []labs.Guarantee // nil: none but availability
 	models      []string
+	noWrites    bool // no request of this workload changes what another request reads
 	greet       func(t nodes.Topology, id nodes.ID) any
 }
 
@@ -74,7 +75,7 @@ func (p plan) lab() labs.Lab {
 		Refusal:  refusal,
 		Traffic:  func(messages uint64) any { return Traffic{messages} },
 		Guarantees: func(t nodes.Topology) []labs.Guarantee {
-			return slices.Concat(p.promises(t), []labs.Guarantee{p.answers(), recovers(t)})
+			return slices.Concat(p.promises(t), []labs.Guarantee{p.answers(), p.recovers()})
 		},
 		Demanded: func(_ nodes.Topology, d labs.Demands) []labs.Guarantee {
 			var all []labs.Guarantee
@@ -198,24 +199,37 @@ func (p plan) answers() labs.Guarantee {
 	}
 }
 
-// served says that an operation was done, or refused because a condition of its own did not hold.
+// served reports whether an operation succeeded, or was a compare-and-set whose own condition did not hold.
 func served(op *history.Op) bool {
-	e, refused := op.Out.(wire.Error)
-	return op.Outcome == history.OK || refused && (e.Code == wire.KeyNotFound || e.Code == wire.Precondition)
+	_, cas := op.In.(Cas)
+	return op.Outcome == history.OK || cas && unmet(op)
 }
 
+// unmet reports whether an operation was rejected because a key was missing or had another value.
+func unmet(op *history.Op) bool {
+	e, refused := op.Out.(wire.Error)
+	return refused && (e.Code == wire.KeyNotFound || e.Code == wire.Precondition)
+}
+
+// responsive is like served, but accepts an unmet condition for any write: a node may pass on that error from a
+// compare-and-set of its own. R1 separately requires that writes are acknowledged.
+func responsive(op *history.Op) bool { return served(op) || writeType(op.In) != "" && unmet(op) }
+
 // recovers is the promise that each node serves its clients again.
-func recovers(t nodes.Topology) labs.Guarantee {
+func (p plan) recovers() labs.Guarantee {
+	c := checker.Recovery{
+		Class:  "clients",
+		Of:     func(op *history.Op) bool { return op.Phase != history.Final }, // which also asks nodes that no client had
+		Pairs:  func(op *history.Op) []string { return []string{"node " + op.Node} },
+		Served: responsive, Within: recoverWithin, PerMille: 900, AtLeast: 10, Retried: true, NeedsFault: true,
+	}
+	if !p.noWrites {
+		c.Writes = writeKinds
+	}
 	return labs.Guarantee{
 		ID: "R1", Name: "recovers",
-		Statement: "Within 9 s of the last heal each node that is asked serves its clients, and from then on 9 operations of 10 are served.",
-		Under:     under,
-		Checker: checker.Recovery{
-			Class:  "clients",
-			Of:     func(op *history.Op) bool { return op.Phase != history.Final }, // which also asks nodes that no client had
-			Pairs:  func(op *history.Op) []string { return []string{"node " + op.Node} },
-			Served: served, Within: recoverWithin, PerMille: 900, AtLeast: 10,
-		},
+		Statement: "Within 9 s of the last heal each node that is asked serves its clients and acknowledges each type of write, and from then on 9 operations of 10 are served.",
+		Under:     under, Checker: c,
 	}
 }
 
@@ -247,7 +261,7 @@ func available(share float64) []labs.Guarantee {
 			Statement: fmt.Sprintf("While no fault is in force, nor was one in the last 3 s, %.4g %% of operations are served within a second, with no gap over 2 s.", share*100),
 			Checker: checker.Availability{
 				Class: "operations in calm", When: checker.Faults.None, Of: func(*history.Op, checker.Faults) bool { return true },
-				Served: served, PerMille: max(1, int(share*1000)), Least: 2 * time.Second,
+				Served: served, Writes: writeKinds, PerMille: max(1, int(share*1000)), Least: 2 * time.Second,
 			},
 			Under: under,
 		},
@@ -295,6 +309,7 @@ type driver struct {
 	learn func(c *labs.Client, op *history.Op, phase history.Phase) // what became of it; may be nil
 	calm  func() bool                                               // all has spread that was to spread; nil: nothing has to
 
+	writes   writeDebt
 	clients  map[nodes.ID]*progress
 	homes    map[nodes.ID]bool // nodes that clients ask by themselves
 	next     int               // place of the next member to be looked at for a stranger
@@ -309,7 +324,7 @@ type progress struct {
 }
 
 func newDriver(t nodes.Topology) *driver {
-	return &driver{t: t, clients: map[nodes.ID]*progress{}, homes: map[nodes.ID]bool{}}
+	return &driver{t: t, writes: writeDebt{}, clients: map[nodes.ID]*progress{}, homes: map[nodes.ID]bool{}}
 }
 
 func (d *driver) of(c *labs.Client) *progress {
@@ -356,8 +371,9 @@ func (d *driver) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) 
 			to = node
 		}
 	case history.Recovery:
-		body = d.draw(c, p.recovering < mayChange)
-		if p.recovering++; d.calm != nil && p.recovering > mayChange && p.recovering%2 == 0 {
+		changing := p.recovering < mayChange || d.writes.owedBy(to)
+		body = d.draw(c, changing)
+		if p.recovering++; d.calm != nil && !changing && p.recovering%2 == 0 {
 			to = d.stranger(to)
 		}
 	default:
@@ -369,6 +385,7 @@ func (d *driver) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) 
 // Done learns what became of a request.
 func (d *driver) Done(c *labs.Client, op *history.Op) {
 	p := d.of(c)
+	d.writes.record(op)
 	if op.Outcome == history.OK {
 		d.ok++
 	}
@@ -378,7 +395,7 @@ func (d *driver) Done(c *labs.Client, op *history.Op) {
 		p.miss = 0
 	case op.Phase == history.Final:
 		p.miss++
-	case op.Phase == history.Recovery && served(op):
+	case op.Phase == history.Recovery && responsive(op):
 		d.back++
 		p.served = true
 	}
@@ -387,13 +404,13 @@ func (d *driver) Done(c *labs.Client, op *history.Op) {
 	}
 }
 
-// Settled says that every client has been served since the last heal, and that what was to spread has; or that nothing
-// ever succeeded, so that there is nothing to wait for.
+// Settled says that every client has been served since the last heal, that every node has acknowledged writes again, and
+// that what was to spread has; or that nothing ever succeeded, so that there is nothing to wait for.
 func (d *driver) Settled() bool {
 	if d.ok == 0 {
 		return true
 	}
-	if d.back < enough {
+	if d.back < enough || d.writes.owed() {
 		return false
 	}
 	for _, p := range d.clients {

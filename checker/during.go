@@ -1,0 +1,66 @@
+package checker
+
+import (
+	"maps"
+	"sort"
+	"time"
+
+	"faultlab/checker/history"
+)
+
+const (
+	duringLeast  = 5               // operations that a pass needs during the fault that a guarantee is about
+	duringEnough = 2 * time.Second // of that fault, in which the workload should call so many
+)
+
+// faultAbsent returns not-judged in place of r, because the run lacked the fault that the guarantee is about. The evidence
+// "fault_absent" tells a multi-seed run that this schedule could not exercise the guarantee.
+func faultAbsent(r history.Result, format string, args ...any) history.Result {
+	absent := history.Skipped(format, args...)
+	absent.Evidence = map[string]any{"fault_absent": true}
+	maps.Copy(absent.Evidence, r.Evidence)
+	return absent
+}
+
+// unexercised returns the verdict that replaces r if too few operations were called while a.During held. list has the spans
+// of the faults that took effect, and scheduled those of all faults.
+func (a Availability) unexercised(r history.Result, list, scheduled []span, intervals []interval) (instead history.Result, ok bool) {
+	if a.During == nil {
+		return r, false
+	}
+	n := 0
+	for _, in := range intervals {
+		n += len(a.calledDuring(list, in))
+	}
+	if n >= duringLeast {
+		return r, false
+	}
+	var long time.Duration
+	for _, in := range a.intervals(scheduled) {
+		for _, s := range scheduled[in.first:] {
+			if end := min(s.to, in.to-a.Deadline); s.from < end && a.During(s.faults) {
+				long += end - s.from
+			}
+		}
+	}
+	if long < duringEnough {
+		return faultAbsent(r, "the fault that this guarantee is about was not active alone for %s", a.Settle+duringEnough), true
+	}
+	return history.Scarce("only %s fell in the fault that this guarantee is about; the minimum is %d", plural(n, "operation"), duringLeast), true
+}
+
+// calledDuring returns the operations of an interval that were called while a.During held.
+func (a Availability) calledDuring(list []span, in interval) (ops []*history.Op) {
+	if a.During == nil {
+		return nil
+	}
+	called := func(at time.Duration) int {
+		return sort.Search(len(in.asked), func(i int) bool { return in.asked[i].Call >= at })
+	}
+	for _, s := range list[in.first:] {
+		if s.from < in.to && a.During(s.faults) {
+			ops = append(ops, in.asked[called(s.from):called(s.to)]...)
+		}
+	}
+	return ops
+}

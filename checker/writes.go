@@ -1,0 +1,62 @@
+package checker
+
+import (
+	"time"
+
+	"faultlab/checker/history"
+)
+
+// writesLeast is how many writes of one kind must all go unacknowledged before that is a violation. A correct system may
+// reject fewer in a row, for example compare-and-sets that lose a race.
+const writesLeast = 10
+
+// intervalWritesLeast is writesLeast for an interval of availability. It is higher because a run has many intervals.
+const intervalWritesLeast = 2 * writesLeast
+
+// A writeKind holds the writes that were requested under one name.
+type writeKind struct {
+	name  string
+	ops   []*history.Op
+	acked bool
+	first time.Duration // of the first acknowledgement
+}
+
+// writeKinds groups the writes among ops by their names, in the order of their first requests. names may be nil.
+func writeKinds(ops []*history.Op, names func(*history.Op) []string) (kinds []*writeKind) {
+	if names == nil {
+		return nil
+	}
+	byName := map[string]*writeKind{}
+	for _, op := range ops {
+		for _, name := range names(op) {
+			k := byName[name]
+			if k == nil {
+				k = &writeKind{name: name}
+				byName[name], kinds = k, append(kinds, k)
+			}
+			k.ops = append(k.ops, op)
+			if op.Outcome == history.OK && (!k.acked || op.Return < k.first) {
+				k.acked, k.first = true, op.Return
+			}
+		}
+	}
+	return kinds
+}
+
+// count returns the number of writes for which is returns true.
+func (k *writeKind) count(is func(*history.Op) bool) (n int) {
+	for _, op := range k.ops {
+		if is(op) {
+			n++
+		}
+	}
+	return n
+}
+
+// examples returns the indices of the first few writes.
+func (k *writeKind) examples() (indices []int) {
+	for _, op := range k.ops[:min(5, len(k.ops))] {
+		indices = append(indices, op.Index)
+	}
+	return indices
+}
