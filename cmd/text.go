@@ -52,7 +52,7 @@ func textRun(w io.Writer, s screen, r shown) error {
 	for _, note := range r.notes {
 		p.text(note)
 	}
-	p.verdict(run.Verdict, run.Reason)
+	p.verdict(run.Verdict, verdictReason(run))
 	if r.folder != "" {
 		p.line("run folder: " + r.folder)
 	}
@@ -61,6 +61,24 @@ func textRun(w io.Writer, s screen, r shown) error {
 		p.line("repeat it:  " + r.command)
 	}
 	return p.err
+}
+
+// verdictReason returns the reason for the verdict of a run. For an unknown run, it names the guarantees that are unknown.
+func verdictReason(run *labs.Run) string {
+	var ids []string
+	for _, j := range run.Judged {
+		if j.Verdict == history.Undetermined {
+			ids = append(ids, j.ID)
+		}
+	}
+	if run.Verdict != history.Undetermined || len(ids) == 0 {
+		return run.Reason
+	}
+	reason := strings.Join(ids, ", ") + " could not be decided"
+	if run.Reason != "" {
+		reason = run.Reason + "; " + reason
+	}
+	return reason
 }
 
 // faultPhase describes the fault phase as it really was: "41.3s of load with 1 of 2 faults".

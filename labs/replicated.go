@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
@@ -112,6 +113,7 @@ func OneNodeDown(t nodes.Topology, what string, of func(op *history.Op) bool) Gu
 		Checker: checker.Availability{
 			Class:  what + " with one node down at most",
 			When:   func(f checker.Faults) bool { return OneDown(len(t.Members), Harmful(f.All())) },
+			During: judging.NodeDown,
 			Of:     func(op *history.Op, _ checker.Faults) bool { return of == nil || of(op) },
 			Served: Answered, Settle: 3 * time.Second,
 		},
@@ -119,7 +121,8 @@ func OneNodeDown(t nodes.Topology, what string, of func(op *history.Op) bool) Gu
 }
 
 // Recovers is R1, the promise that all is as it was soon after the last fault. groups are the lab's; of is as for
-// [OneNodeDown].
+// [OneNodeDown]. The checker is a [checker.Recovery] that counts rejections as answers; set its Writes field to require
+// acknowledged writes too.
 func Recovers(what string, groups []replicated.Group, of func(op *history.Op) bool) Guarantee {
 	voters := func(name string) []nodes.ID {
 		for _, g := range groups {
@@ -134,7 +137,7 @@ func Recovers(what string, groups []replicated.Group, of func(op *history.Op) bo
 		Statement: "Within 10 s of the last heal the clients of every region are served, and from then on 99 % of all " + what + " are answered; every group has the members that it had.",
 		Under:     SafetyFaults,
 		Checker: checker.Recovery{
-			Class: what, Of: of, Served: Answered,
+			Class: what, Of: of, Served: Answered, NeedsFault: true,
 			Unfinished: func(h *history.History) []string { return Vacant(h, voters) },
 		},
 	}

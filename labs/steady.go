@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
@@ -106,9 +107,12 @@ func abreast(h *history.History, voters map[string][]nodes.ID) history.Result {
 			}
 		}
 	}
-	judged := 0
+	judged, from := 0, h.Healed+10*time.Second
+	if len(h.Windows) == 0 {
+		from = 10 * time.Second
+	}
 	for _, e := range order {
-		if first[e] < max(h.Healed+10*time.Second, steady[e.group]) || first[e]+within > h.End {
+		if first[e] < max(from, steady[e.group]) || first[e]+within > h.End {
 			continue
 		}
 		judged++
@@ -119,7 +123,7 @@ func abreast(h *history.History, voters map[string][]nodes.ID) history.Result {
 		}
 	}
 	if judged == 0 {
-		return history.Skipped("no entry was compared in calm")
+		return judging.Missing(h, "no entry was compared in calm")
 	}
 	return history.Passed("all members of a group did each of %d entries at about the same time", judged)
 }

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	a "faultlab/nodes/analytics"
@@ -26,8 +27,9 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			Checker: checker.Availability{
 				Class:  "requests with one node down at most",
 				When:   func(f checker.Faults) bool { return inTime(f) && labs.OneDown(len(t.Members), labs.Harmful(f.All())) },
+				During: judging.NodeDown,
 				Of:     func(op *history.Op, _ checker.Faults) bool { return !early(op) },
-				Served: labs.Answered, Settle: 3 * time.Second, Deadline: deadline,
+				Served: labs.Answered, Writes: writeKinds, Settle: 3 * time.Second, Deadline: deadline,
 			},
 		}, {
 			ID: "A2", Name: "available-around-cut",
@@ -57,7 +59,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 					Class:  "events, and questions about regions that can be reached",
 					When:   func(f checker.Faults) bool { return cut(f) != "" },
 					Of:     func(op *history.Op, f checker.Faults) bool { return reaches(op, cut(f)) },
-					Served: labs.Answered, Settle: 3 * time.Second, Deadline: deadline, Least: 2 * time.Second, AtLeast: 30,
+					Served: labs.Answered, Writes: writeKinds, Settle: 3 * time.Second, Deadline: deadline, Least: 2 * time.Second, AtLeast: 30,
 				}.Check(h)
 			}),
 		}, {
@@ -71,7 +73,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 					_, looks := op.In.(a.Dashboard)
 					return looks || batchID(op.In) != ""
 				},
-				Served: labs.Answered, Settle: 3 * time.Second, Least: 2 * time.Second, AtLeast: 20,
+				Served: labs.Answered, Writes: writeKinds, Settle: 3 * time.Second, Least: 2 * time.Second, AtLeast: 20,
 			},
 		}, {
 			ID: "A4", Name: "prompt",
@@ -80,9 +82,10 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			Checker: prompt(),
 		}, {
 			ID: "R1", Name: "recovers",
-			Statement: "Within 10 s of the last heal the clients of every region are served, and from then on 99 % of all requests are answered; what was paid for is answered then, or lost for good, and is on its consumer's dashboard; every group has the members that it had.",
+			Statement: "Within 10 s of the last heal the clients of every region are served, and from then on 99 % of all requests are answered; what was paid for is answered then, or lost for good, and is on its consumer's dashboard; every group has the members that it had." + judging.WritesAgain,
 			Under:     labs.SafetyFaults,
 			Checker: checker.Recovery{
+				Writes: writeKinds, NeedsFault: true,
 				Class: "requests", Served: labs.Answered, Deadline: deadline,
 				Of: func(op *history.Op) bool { return !early(op) },
 				Unfinished: func(h *history.History) []string {
@@ -163,3 +166,12 @@ func (f *facts) owed() (all []string) {
 	}
 	return all
 }
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(request any) bool {
+	switch request.(type) {
+	case a.Events, a.Shared:
+		return !isSenseless(request)
+	}
+	return false
+})

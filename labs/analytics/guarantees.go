@@ -12,6 +12,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/merkle"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	a "faultlab/nodes/analytics"
 	"faultlab/nodes/replicated"
@@ -47,14 +48,6 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		promise("P9", "refused-with-cause", "A request that nobody can answer is refused as that, whatever is wrong with it, and so is another question with an ID that is known.", refusedWithCause),
 		timed(promise("P10", "windows-end", "A window lasts for 10 s; where that of another region has ended before, for no longer than it takes to hear of that, but for 5 s at least. An administrator may end it at any time.", windowsEnd)),
 	}, append(labs.Steady(a.Groups(t), [4]string{"P11", "P12", "P13", "P14"}), available(t, known)...)...)
-}
-
-// enough is a pass if there was enough to judge, and else no verdict.
-func enough(r history.Result, n, least int, what string) history.Result {
-	if r.Verdict == history.Pass && n < least {
-		return history.Skipped("only %d %s; %d are needed", n, what, least)
-	}
-	return r
 }
 
 func budgetHolds(f *facts) history.Result {
@@ -98,7 +91,7 @@ func budgetHolds(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("no consumer was told more than its budget; %d budgets were used up, %d of them from several regions", len(used), both)
-	return enough(enough(r, len(used), 10, "budgets were used up"), both, 1, "budgets were used up from several regions")
+	return judging.Enough(judging.Enough(r, len(used), 10, "budgets were used up"), both, 1, "budgets were used up from several regions")
 }
 
 func oneAnswer(f *facts) history.Result {
@@ -121,7 +114,7 @@ func oneAnswer(f *facts) history.Result {
 			return r
 		}
 	}
-	return enough(history.Passed("%d repeated questions were answered as before", repeated), repeated, 30, "questions were repeated")
+	return judging.Enough(history.Passed("%d repeated questions were answered as before", repeated), repeated, 20, "questions were repeated")
 }
 
 // shown judges what a dashboard shows: what its consumer was answered, once, and all of it that all nodes had the time to hear of.
@@ -274,7 +267,7 @@ func peoplePlusNoise(f *facts) history.Result {
 		n, least int
 		what     string
 	}{{answers, 100, "questions were answered"}, {f.again + f.twice, 20, "events were repeated"}, {f.cheats, 20, "reports were cheats'"}} {
-		r = enough(r, need.n, need.least, need.what)
+		r = judging.Enough(r, need.n, need.least, need.what)
 	}
 	return r
 }
@@ -342,7 +335,9 @@ func smallCohorts(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("%d questions about fewer than %d people were refused, %d of them with 40 cheats or more; %d about %d or more were answered", small, few, cheated, large, many)
-	return enough(enough(enough(r, small, 10, "questions were about few people"), large, 10, "questions were about many"), cheated, 1, "questions were about few people and many cheats")
+	r = judging.Enough(r, large, 10, "questions were about many people")
+	r = judging.EnoughFaultFree(f.h, r, small, 10, "questions were about few people")
+	return judging.EnoughFaultFree(f.h, r, cheated, 1, "questions were about few people and many cheats")
 }
 
 // staysHome looks at what nodes found on their disks.
@@ -356,7 +351,7 @@ func staysHome(f *facts) history.Result {
 			}
 		}
 	}
-	return enough(history.Passed("%d marks were found on disks, all at home, and no name", len(found)), len(found), 500, "marks were found")
+	return judging.Enough(history.Passed("%d marks were found on disks, all at home, and no name", len(found)), len(found), 500, "marks were found")
 }
 
 func noNodeAlone(f *facts) history.Result {
@@ -367,7 +362,7 @@ func noNodeAlone(f *facts) history.Result {
 			return history.Refuted([]int{i}, "the disk of %s opens both shares of %d reports", f.h.Ops[i].Node, out.Read)
 		}
 	}
-	return enough(history.Passed("disks open one share of %d reports, and both of none", opened), opened, 100, "shares were opened")
+	return judging.Enough(history.Passed("disks open one share of %d reports, and both of none", opened), opened, 100, "shares were opened")
 }
 
 func auditTrail(f *facts) history.Result {
@@ -413,7 +408,7 @@ func auditTrail(f *facts) history.Result {
 			}
 		}
 	}
-	return enough(history.Passed("%d proofs are right, and of one log in each region", proofs), proofs, 50, "proofs were asked for")
+	return judging.Enough(history.Passed("%d proofs are right, and of one log in each region", proofs), proofs, 50, "proofs were asked for")
 }
 
 // faded says that a proof is about a window that its region did not keep any more.

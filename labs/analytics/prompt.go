@@ -6,6 +6,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	a "faultlab/nodes/analytics"
 )
 
@@ -22,21 +23,15 @@ const (
 // prompt judges A4, for one kind of request at a time, so that a frequent one does not hide a rare one.
 func prompt() checker.Checker {
 	of := func(class string, perMille, atLeast int, within func(op *history.Op) time.Duration) checker.Checker {
-		return checker.Func(func(h *history.History) history.Result {
-			r := checker.Calm{
-				Class: class, Served: labs.Answered, PerMille: perMille, AtLeast: atLeast, PerSecond: perSecond, PerOperation: perOperation,
-				Within: func(op *history.Op) time.Duration {
-					if isSenseless(op.In) || early(op) || abroad(op) {
-						return 0
-					}
-					return within(op)
-				},
-			}.Check(h)
-			if r.Verdict == history.Undetermined && r.Chance { // too short a calm, or too few clients
-				r.Verdict, r.Chance = history.NotJudged, false
-			}
-			return r
-		})
+		return checker.Calm{
+			Class: class, Served: labs.Answered, PerMille: perMille, AtLeast: atLeast, PerSecond: perSecond, PerOperation: perOperation,
+			Within: func(op *history.Op) time.Duration {
+				if isSenseless(op.In) || early(op) || abroad(op) {
+					return 0
+				}
+				return within(op)
+			},
+		}
 	}
 	return checker.All{
 		of("events, reports and dashboards", 980, 30, func(op *history.Op) time.Duration {
@@ -52,17 +47,17 @@ func prompt() checker.Checker {
 			}
 			return 0
 		}),
-		of("questions about what no node can read", 500, 3, func(op *history.Op) time.Duration {
+		judging.Supplementary(of("questions about what no node can read", 500, 3, func(op *history.Op) time.Duration {
 			if b, asks := op.In.(a.Ask); asks && (b.Metric == income || b.Metric == rareIncome) {
 				return 2*farOff + 50*time.Millisecond // the farthest regions, of which a short run may ask alone, take 0.34 s
 			}
 			return 0
-		}),
-		of("proofs", 900, 5, func(op *history.Op) time.Duration {
+		})),
+		judging.Supplementary(of("proofs", 900, 5, func(op *history.Op) time.Duration {
 			if _, asks := op.In.(a.Proof); asks {
 				return farOff
 			}
 			return 0
-		}),
+		})),
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	a "faultlab/nodes/analytics"
 	"faultlab/nodes/replicated"
@@ -111,5 +112,5 @@ func refusedWithCause(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%+v is to be refused (%s), and is answered with %+v", op.In, why, op.Out)
 		}
 	}
-	return enough(history.Passed("%d requests that nobody could answer were refused as that", refused), refused, 20, "requests were such as nobody can answer")
+	return judging.Enough(history.Passed("%d requests that nobody could answer were refused as that", refused), refused, 20, "requests were such as nobody can answer")
 }

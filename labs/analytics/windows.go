@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 )
 
 // This file judges P10: when windows end.
@@ -53,7 +54,7 @@ func windowsEnd(f *facts) history.Result {
 			}
 		}
 	}
-	return enough(history.Passed("%d windows ended in time", judged), judged, 3, "windows were such that nothing was wrong in their region")
+	return judging.EnoughFaultFree(f.h, history.Passed("%d windows ended in time", judged), judged, 3, "windows were such that nothing was wrong in their region")
 }
 
 // harmed says that something was wrong with nodes of a region in some time, or between them.

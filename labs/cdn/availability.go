@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	"faultlab/nodes/cdn"
 )
@@ -31,6 +32,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			Checker: gets(checker.Availability{
 				Class:  "gets with one node down at most",
 				When:   func(f checker.Faults) bool { return labs.OneDown(len(t.Members), labs.Harmful(f.All())) },
+				During: judging.NodeDown,
 				Of:     func(op *history.Op, _ checker.Faults) bool { return isGet(op) },
 				Settle: 3 * time.Second,
 			}),
@@ -68,9 +70,10 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			}),
 		}, {
 			ID: "R1", Name: "recovers",
-			Statement: "Within 10 s of the last heal the users of every region are served, and from then on 99 % of all gets are answered, with no part of a version fetched more than three times at once; every core node has its vote.",
+			Statement: "Within 10 s of the last heal the users of every region are served, and from then on 99 % of all gets are answered, with no part of a version fetched more than three times at once; every core node has its vote." + judging.WritesAgain,
 			Under:     labs.SafetyFaults, Inside: true,
 			Checker: checker.Recovery{
+				Writes: writeKinds, NeedsFault: true,
 				Class: "gets", Of: isGet, Served: labs.Answered, Deadline: deadline,
 				Unfinished: func(h *history.History) []string {
 					return append(labs.Unseated(h, func(string) []nodes.ID { return cdn.Groups(t)[0].Voters }), known.In(h).herd()...)
@@ -165,7 +168,7 @@ func (f *facts) holding(cuts func(history.Window) (region string, ok bool)) hist
 	if asked > 0 && 100*served < 99*asked && missed >= 0 && asked-served > 1 {
 		return history.Refuted([]int{missed}, "of %d gets of what edges held, without the core, %d were answered", asked, served)
 	}
-	return enough(history.Passed("%d of %d gets of what edges held were answered without the core", served, asked), asked, 20, "gets were of what edges held without the core")
+	return judging.EnoughInFault(history.Passed("%d of %d gets of what edges held were answered without the core", served, asked), asked, 20, "gets were of what edges held without the core")
 }
 
 // herd names what was fetched from the core more than three times at once after the last heal: once by each cluster.
@@ -189,3 +192,12 @@ func (f *facts) herd() (all []string) {
 	}
 	return all
 }
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(request any) bool {
+	switch request.(type) {
+	case cdn.Publish, cdn.Purge:
+		return !senseless(request)
+	}
+	return false
+})

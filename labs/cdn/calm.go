@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	"faultlab/nodes/cdn"
 )
@@ -36,17 +37,11 @@ const (
 // prompt judges N8, for each source of an answer by itself, so that a frequent one does not hide a rare one.
 func prompt(t nodes.Topology, f *facts) checker.Checker {
 	of := func(class string, after time.Duration, perMille int, within func(op *history.Op) time.Duration) checker.Checker {
-		return checker.Func(func(h *history.History) history.Result {
-			c := checker.Calm{Class: class, Within: within, PerMille: perMille, AtLeast: 5, After: after}
-			if after == calmAfter { // later there is too little time to count messages
-				c.PerSecond, c.PerOperation = perSecond, perOperation
-			}
-			r := c.Check(h)
-			if r.Verdict == history.Undetermined && r.Chance {
-				r.Verdict, r.Chance = history.NotJudged, false
-			}
-			return r
-		})
+		c := checker.Calm{Class: class, Within: within, PerMille: perMille, AtLeast: 5, After: after}
+		if after == calmAfter { // later there is too little time to count messages
+			c.PerSecond, c.PerOperation = perSecond, perOperation
+		}
+		return c
 	}
 	from := func(source string, within func(op *history.Op) time.Duration) func(op *history.Op) time.Duration {
 		return func(op *history.Op) time.Duration {
@@ -60,20 +55,20 @@ func prompt(t nodes.Topology, f *facts) checker.Checker {
 		checker.Func(func(*history.History) history.Result { return f.inTime() }),
 		checker.Func(func(*history.History) history.Result { return shares(f) }),
 		of("gets that an edge answers by itself", calmAfter, 990, from("edge", func(*history.Op) time.Duration { return fromEdge })),
-		of("gets that a cluster answers", nearAfter, 900, from("cluster", func(op *history.Op) time.Duration {
+		judging.Supplementary(of("gets that a cluster answers", nearAfter, 900, from("cluster", func(op *history.Op) time.Duration {
 			in, out, _ := got(op)
 			if v, _ := f.version(in.Name, out.Version); v.Size <= cdn.PartSize { // each region's cluster has these
 				return fromCluster
 			}
 			return 4*fromCluster + 2*farthest(t, op.Region)
-		})),
+		}))),
 		of("gets that the core answers", calmAfter, 950, from("core", func(*history.Op) time.Duration { return fromCore })),
-		of("changes", calmAfter, 800, func(op *history.Op) time.Duration {
+		judging.Supplementary(of("changes", calmAfter, 800, func(op *history.Op) time.Duration {
 			if _, gets := op.In.(cdn.Get); gets || senseless(op.In) {
 				return 0
 			}
 			return changedWithin
-		}),
+		})),
 	}
 }
 
@@ -126,7 +121,7 @@ func shares(f *facts) history.Result {
 	if all >= 500 && !emptied && (100*from["edge"] < edgesLeast*all || 100*from["core"] > coreMost*all) {
 		return history.Refuted(nil, "of %d gets in calm edges answered %d by themselves, and the core %d", all, from["edge"], from["core"])
 	}
-	return enough(history.Passed("of %d gets in calm edges answered %d by themselves, and the core %d", all, from["edge"], from["core"]), all, 300, "gets came in calm")
+	return judging.Enough(history.Passed("of %d gets in calm edges answered %d by themselves, and the core %d", all, from["edge"], from["core"]), all, 300, "gets came in calm")
 }
 
 // farthest is the round trip from a region to the one that is farthest from it.

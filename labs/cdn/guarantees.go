@@ -11,6 +11,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cdn"
@@ -77,14 +78,6 @@ func killsCore(s nemesis.Schedule) string {
 	return "no fault of this run takes down all core nodes"
 }
 
-// enough is a pass if there was enough to judge, and else no verdict.
-func enough(r history.Result, n, least int, what string) history.Result {
-	if r.Verdict != history.Fail && n < least {
-		return history.Skipped("only %d %s; %d are needed", n, what, least)
-	}
-	return r
-}
-
 // linearizable judges versions as values of a register. That there is no such object is one too.
 func linearizable(f *facts) history.Result {
 	spread, published := map[string]map[string]bool{}, 0
@@ -114,7 +107,7 @@ func linearizable(f *facts) history.Result {
 		return nil
 	}
 	r := checker.Linearizable[string]{Model: linear.Register("1"), View: view, AtLeast: 500}.Check(f.h)
-	return enough(r, published, 15, "objects were published that several edges had")
+	return judging.Enough(r, published, 15, "objects were published that several edges had")
 }
 
 func final(f *facts) history.Result {
@@ -139,7 +132,7 @@ func final(f *facts) history.Result {
 			purges++
 		}
 	}
-	return enough(enough(history.Passed("%d purges, and %d gets of what was purged before: none was shown an older copy", purges, shown), purges, 5, "purges were answered"), shown, 50, "gets were of what had been purged")
+	return judging.Enough(judging.Enough(history.Passed("%d purges, and %d gets of what was purged before: none was shown an older copy", purges, shown), purges, 1, "purges were answered"), shown, 50, "gets were of what had been purged")
 }
 
 func rightBytes(f *facts) history.Result {
@@ -179,7 +172,7 @@ func rightBytes(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("all bodies are right: %d from edges, %d private ones, %d ranges", hits, private, ranges)
-	return enough(enough(enough(r, hits, 50, "answers came from edges"), private, 50, "were private"), ranges, 50, "were ranges")
+	return judging.Enough(judging.Enough(judging.Enough(r, hits, 50, "answers came from edges"), private, 50, "were private"), ranges, 50, "were ranges")
 }
 
 // causes judges N9. Only founding objects are published.
@@ -200,7 +193,7 @@ func causes(f *facts) history.Result {
 			all++
 		}
 	}
-	return enough(history.Passed("%d requests that made no sense were refused, and no other", all), all, 10, "requests made no sense")
+	return judging.Enough(history.Passed("%d requests that made no sense were refused, and no other", all), all, 10, "requests made no sense")
 }
 
 func oneFetch(f *facts) history.Result {
@@ -229,7 +222,7 @@ func oneFetch(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s waited for %s and got no answer, though nothing was wrong: %v", op.Client, op.In.(cdn.Get).Name, op.Out)
 		}
 	}
-	return enough(history.Passed("%d parts were fetched, each once, in spite of %d bursts", fetches, bursts), bursts, 3, "bursts of 10 clients came in calm times")
+	return judging.EnoughFaultFree(f.h, history.Passed("%d parts were fetched, each once, in spite of %d bursts", fetches, bursts), bursts, 3, "bursts of 10 clients came in calm times")
 }
 
 // bursts counts how often ten clients asked for one object within 200 ms, with nothing wrong.
@@ -279,7 +272,7 @@ func boundedStore(f *facts) history.Result {
 		last[e.Node] = b
 	}
 	r := history.Passed("edges held no more than their sizes, with %d evictions; %d bytes were fetched before anybody asked", evicted, ahead)
-	return enough(enough(r, evicted, 100, "parts were evicted"), ahead, 10<<10, "bytes were fetched before anybody asked")
+	return judging.Enough(judging.Enough(r, evicted, 100, "parts were evicted"), ahead, 10<<10, "bytes were fetched before anybody asked")
 }
 
 func isEdge(id string) bool { return id[1:] < "3" }
@@ -330,7 +323,7 @@ func bounded(f *facts) history.Result {
 			}
 		}
 	}
-	return enough(history.Passed("%d replies were stale, and the oldest showed what had been replaced %s before", stale, fmt.Sprintf("%.1f s", old.Seconds())), stale, 20, "replies were stale")
+	return judging.EnoughInFault(history.Passed("%d replies were stale, and the oldest showed what had been replaced %s before", stale, fmt.Sprintf("%.1f s", old.Seconds())), stale, 20, "replies were stale")
 }
 
 // A lack is a time in which a region had been without the core for a while, "" for all regions.

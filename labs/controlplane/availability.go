@@ -9,6 +9,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	p "faultlab/nodes/controlplane"
@@ -65,6 +66,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 						harm := labs.Harmful(f.All())
 						return odd(f.All()) == 0 && labs.OneDown(len(t.Members), harm) || len(harm) == 0 && odd(f.All()) == 1
 					},
+					During: judging.NodeDown,
 					Of:     func(op *history.Op, _ checker.Faults) bool { _, gold, _ := call(op); return gold },
 					Settle: 3 * time.Second,
 				}.Check(&later)
@@ -183,9 +185,10 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			Checker: known.Judge(movesOn),
 		}, {
 			ID: "R1", Name: "recovers",
-			Statement: "Within 10 s of the last heal the services of every region answer clients of every region, and from then on 99 % of the calls are served, or told at once that a bronze service has no room; every volume is served, and every controller has its vote.",
+			Statement: "Within 10 s of the last heal the services of every region answer clients of every region, and from then on 99 % of the calls are served, or told at once that a bronze service has no room; every volume is served, and every controller has its vote." + judging.WritesAgain,
 			Under:     labs.SafetyFaults,
 			Checker: checker.Recovery{
+				Writes: writeKinds, NeedsFault: true,
 				Class: "calls", Of: func(op *history.Op) bool { _, _, calls := call(op); return calls }, Served: served,
 				Pairs: func(op *history.Op) []string {
 					region, _, _ := call(op)
@@ -337,3 +340,12 @@ func (f *facts) short() (all []history.Window) {
 	}
 	return all
 }
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(request any) bool {
+	switch request.(type) {
+	case p.Store, p.Want:
+		return !mistaken(request)
+	}
+	return false
+})

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	p "faultlab/nodes/controlplane"
 )
 
@@ -70,7 +71,7 @@ func prompt(f *facts) history.Result {
 		}
 	}
 	if judged < 20 {
-		return history.Skipped("only %d plans were made while nothing was wrong; 20 are needed", judged)
+		return judging.Missing(f.h, "only %d plans were made while nothing was wrong; 20 are needed", judged)
 	}
 	return history.Passed("all machines went by each of %d new plans within %v, and did what it says within %v", judged, heard, done)
 }

@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	p "faultlab/nodes/edge"
 	"faultlab/nodes/replicated"
 )
@@ -181,7 +182,7 @@ func right(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s was answered with %+v: %s", op.Client, op.Out, why)
 		}
 	}
-	return enough(history.Passed("%d answers were right, and %d requests rightly refused", n, refused), refused, 20, "requests had to be refused")
+	return judging.Enough(history.Passed("%d answers were right, and %d requests rightly refused", n, refused), refused, 20, "requests had to be refused")
 }
 
 // wrong says what is wrong with a guest's answer.
@@ -251,7 +252,7 @@ func withdrawn(f *facts) history.Result {
 			}
 		}
 	}
-	return enough(history.Passed("no PoP answered while it was withdrawn, %d times", times), times, 1, "PoPs withdrew for long enough")
+	return judging.EnoughFaultFree(f.h, history.Passed("no PoP answered while it was withdrawn, %d times", times), times, 1, "PoPs withdrew for long enough")
 }
 
 // keepsUp wants PoPs to follow core though another node is down.
@@ -272,7 +273,7 @@ func keepsUp(f *facts) history.Result {
 			return history.Refuted([]int{c.op, i}, "%s shows change %d of %s/%s, and change %d had been acknowledged %s before, with one other node down at most, or one link", out.Pop, out.Index, in.Tenant, in.Key, c.number, op.Call-c.at)
 		}
 	}
-	return enough(history.Passed("%d reads showed what had been put, though another node or a link was down", n), n, 20, "reads came while another node or a link was down")
+	return judging.EnoughInFault(history.Passed("%d reads showed what had been put, though another node or a link was down", n), n, 20, "reads came while another node or a link was down")
 }
 
 // oneDown says that in some time one node at most was down, frozen or cut off, and not this PoP, or the way from

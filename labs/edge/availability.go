@@ -7,6 +7,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	p "faultlab/nodes/edge"
@@ -22,7 +23,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			a := checker.Availability{
 				Class: class, When: when, Deadline: deadline, Settle: 3 * time.Second, Least: 3 * time.Second, AtLeast: 30,
 				Of:     func(op *history.Op, now checker.Faults) bool { return of(f, op, now) },
-				Served: labs.Answered,
+				Served: labs.Answered, Writes: writeKinds,
 			}
 			if refused != nil {
 				not := a
@@ -43,12 +44,14 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	down := labs.OneNodeDown(t, "requests", users)
 	patient := down.Checker.(checker.Availability)
 	patient.Deadline = patience // whoever gave up earlier was not served
+	patient.Writes = writeKinds
 	down.Checker = patient
 	settled := labs.Recovers("requests", p.Groups(t), users)
-	settled.Statement += " No object is on its way."
+	settled.Statement += " No object is on its way." + judging.WritesAgain
 	recovery := settled.Checker.(checker.Recovery)
 	vacant := recovery.Unfinished
 	recovery.Unfinished = func(h *history.History) []string { return append(vacant(h), known.In(h).lost()...) }
+	recovery.Writes = writeKinds
 	settled.Checker = recovery
 	return []labs.Guarantee{
 		down,
@@ -102,3 +105,10 @@ func coreless(t nodes.Topology, f checker.Faults) bool {
 	return len(harm) == 1 && len(labs.Harmful(f.Active)) == 1 && len(harm[0].Down) == len(controls) &&
 		!slices.ContainsFunc(controls, func(id nodes.ID) bool { return !slices.Contains(harm[0].Down, string(id)) })
 }
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(request any) bool {
+	call, calls := request.(p.Call)
+	_, puts := request.(p.KVPut)
+	return puts || calls && call.Method == "add"
+})

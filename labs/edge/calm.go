@@ -7,6 +7,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	p "faultlab/nodes/edge"
 	"faultlab/nodes/replicated"
@@ -29,16 +30,10 @@ const (
 // prompt judges E9, for each kind of request by itself, so that a frequent one does not hide a rare one.
 func prompt(t nodes.Topology, f *facts) checker.Checker {
 	of := func(class string, perMille int, within func(op *history.Op) time.Duration) checker.Checker {
-		return checker.Func(func(h *history.History) history.Result {
-			r := checker.Calm{
-				Class: class, Within: within, PerMille: perMille, AtLeast: 10, After: calmAfter, PerSecond: perSecond, PerOperation: perOperation,
-				Served: func(op *history.Op) bool { return op.Outcome != history.Unknown },
-			}.Check(h)
-			if r.Verdict == history.Undetermined && r.Chance {
-				r.Verdict, r.Chance = history.NotJudged, false
-			}
-			return r
-		})
+		return checker.Calm{
+			Class: class, Within: within, PerMille: perMille, AtLeast: 10, After: calmAfter, PerSecond: perSecond, PerOperation: perOperation,
+			Served: func(op *history.Op) bool { return op.Outcome != history.Unknown },
+		}
 	}
 	return checker.All{
 		checker.Func(func(*history.History) history.Result { return f.inTime() }),
@@ -57,7 +52,7 @@ func prompt(t nodes.Topology, f *facts) checker.Checker {
 			}
 			return atObject + way(t, op.Region, region)
 		}),
-		of("requests that write", 900, func(op *history.Op) time.Duration {
+		judging.Supplementary(of("requests that write", 900, func(op *history.Op) time.Duration {
 			switch in := op.In.(type) {
 			case p.KVPut:
 				return atCore
@@ -67,7 +62,7 @@ func prompt(t nodes.Topology, f *facts) checker.Checker {
 				}
 			}
 			return 0
-		}),
+		})),
 	}
 }
 
@@ -120,7 +115,7 @@ func ordersDone(f *facts) history.Result {
 			}
 		}
 	}
-	return enough(history.Passed("%d orders were done", n), n, 1, "orders came with nothing wrong")
+	return judging.EnoughFaultFree(f.h, history.Passed("%d orders were done", n), n, 1, "orders came with nothing wrong")
 }
 
 // free says that nothing could keep anything from anybody for some time, nor shortly before.

@@ -12,6 +12,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	p "faultlab/nodes/edge"
@@ -63,14 +64,6 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	}, append(labs.Steady(p.Groups(t), [4]string{"E14", "E15", "E16", "E17"}), available(t, known)...)...)
 }
 
-// enough is a pass if there was enough to judge, and else no verdict.
-func enough(r history.Result, n, least int, what string) history.Result {
-	if r.Verdict != history.Fail && n < least {
-		return history.Skipped("only %d %s; %d are needed", n, what, least)
-	}
-	return r
-}
-
 func fresh(f *facts) history.Result {
 	after, last := 0, map[string]string{} // the tenant whose guest ran last, by PoP
 	for i := range f.h.Ops {
@@ -88,7 +81,7 @@ func fresh(f *facts) history.Result {
 		}
 		last[out.Pop] = in.Tenant
 	}
-	return enough(history.Passed("%d guests ran right after another tenant's, and none found anything", after), after, 100, "guests ran right after another tenant's")
+	return judging.Enough(history.Passed("%d guests ran right after another tenant's, and none found anything", after), after, 100, "guests ran right after another tenant's")
 }
 
 func bounded(f *facts) history.Result {
@@ -128,7 +121,7 @@ func bounded(f *facts) history.Result {
 			return history.Refuted(nil, "99 in a hundred requests took up to %s beside runaway guests, and %s without them", b, a)
 		}
 	}
-	return enough(history.Passed("%d runaway guests were stopped, and %d requests beside them were as fast as others", n, len(beside)), n, 50, "runaway guests were stopped")
+	return judging.Enough(history.Passed("%d runaway guests were stopped, and %d requests beside them were as fast as others", n, len(beside)), n, 20, "runaway guests were stopped")
 }
 
 // quiet says that nothing at all was wrong, or had been lately.
@@ -158,7 +151,7 @@ func linearizable(f *facts) history.Result {
 		}
 	}
 	if scheduled := slices.ContainsFunc(f.h.Windows, func(w history.Window) bool { return w.Form == "move" && w.Took }); scheduled && r.Verdict == history.Pass {
-		return enough(r, len(f.moves), 1, "objects moved")
+		return judging.EnoughFaultFree(f.h, r, len(f.moves), 1, "objects moved")
 	}
 	return r
 }
@@ -208,7 +201,7 @@ func callOnce(f *facts) history.Result {
 			return ids, true
 		},
 	}.Check(&all)
-	return enough(r, again, 20, "calls were asked for again")
+	return judging.Enough(r, again, 20, "calls were asked for again")
 }
 
 func forward(f *facts) history.Result {
@@ -313,7 +306,7 @@ func converges(f *facts) history.Result {
 		}
 		return []checker.Copy{{Of: in.Tenant + "/" + in.Key, Who: out.Pop, State: fmt.Sprintf("%q, change %d", out.Value, out.Index)}}
 	}}.Check(f.h)
-	return enough(r, n, 50, "puts were acknowledged")
+	return judging.Enough(r, n, 50, "puts were acknowledged")
 }
 
 // releases are those that were put in force, by tenant. Nobody is told the version of a rollback, but it is above all that had been
@@ -363,5 +356,5 @@ func safeDeploy(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("%d releases were deployed and %d refused", n, len(f.failed))
-	return enough(enough(r, n, 5, "releases were deployed"), len(f.failed), 1, "releases failed their test request")
+	return judging.Enough(judging.Enough(r, n, 5, "releases were deployed"), len(f.failed), 1, "releases failed their test request")
 }

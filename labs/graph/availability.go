@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/graph"
@@ -19,6 +20,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	one := labs.OneNodeDown(t, "requests", atOnce)
 	one.Statement += " While messages overtake each other that is said of requests that stay in their region alone."
 	inOrder := one.Checker.(checker.Availability)
+	inOrder.Writes = writeKinds
 	one.Checker = checker.Func(func(h *history.History) history.Result {
 		f, a := known.In(h), inOrder
 		a.Of = func(op *history.Op, faults checker.Faults) bool {
@@ -52,7 +54,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 						region, one := f.stays(op)
 						return one && (region == cut) == (op.Region == cut)
 					},
-					Served: labs.Answered, Settle: 3 * time.Second, Least: 2 * time.Second,
+					Served: labs.Answered, Writes: writeKinds, Settle: 3 * time.Second, Least: 2 * time.Second,
 				}.Check(h)
 			}),
 		}, {
@@ -73,14 +75,15 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 						_, result := op.In.(graph.Result)
 						return atOnce(op) && !result
 					},
-					Served: labs.Answered, Settle: 3 * time.Second, Least: 2 * time.Second,
+					Served: labs.Answered, Writes: writeKinds, Settle: 3 * time.Second, Least: 2 * time.Second,
 				}.Check(h)
 			}),
 		}, {
 			ID: "R1", Name: "recovers",
-			Statement: "Within 10 s of the last heal the clients of every region are served, and each job that had begun is over; no edge waits for its other end; from then on 99 % of all requests are answered, and every group has the members that it had.",
+			Statement: "Within 10 s of the last heal the clients of every region are served, and each job that had begun is over; no edge waits for its other end; from then on 99 % of all requests are answered, and every group has the members that it had." + judging.WritesAgain,
 			Under:     labs.SafetyFaults, Inside: true,
 			Checker: checker.Recovery{
+				Writes: writeKinds, NeedsFault: true,
 				Class: "requests", Of: atOnce, Served: labs.Answered,
 				Unfinished: func(h *history.History) []string {
 					return append(labs.Unseated(h, func(name string) []nodes.ID {
@@ -189,3 +192,12 @@ func (f *facts) unfinished() (all []string) {
 	}
 	return all
 }
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(request any) bool {
+	switch request.(type) {
+	case graph.Link, graph.Unlink:
+		return possible(request)
+	}
+	return false
+})

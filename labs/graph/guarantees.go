@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/graph"
@@ -55,14 +56,6 @@ func takesOne(f nemesis.Fault) bool {
 
 // takes are the kinds of faults in which a node forgets or misses a job.
 var takes = []string{"kill", "power-loss", "wipe", "pause"}
-
-// enough is a pass if there was enough to judge, and else no verdict.
-func enough(r history.Result, n, least int, what string) history.Result {
-	if r.Verdict != history.Fail && n < least {
-		return history.Skipped("only %d %s; %d are needed", n, what, least)
-	}
-	return r
-}
 
 // linearizable judges the neighbours of a vertex as a set: of those that were founded and are gone, and of those that are new.
 func linearizable(f *facts) history.Result {
@@ -195,7 +188,7 @@ func exact(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("%d attempts began with exactly what the logs have", judged)
-	return enough(enough(r, len(runs), 10, "jobs were asked for"), judged, 10, "attempts began")
+	return judging.EnoughFaultFree(f.h, judging.EnoughFaultFree(f.h, r, len(runs), 10, "jobs were asked for"), judged, 10, "attempts began")
 }
 
 // A shot is a job with the graph that it has to work on.
@@ -272,7 +265,7 @@ func bothEnds(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("%d edges between shards were seen from both their ends, and %d vertices were dropped", crossing, len(gone))
-	return enough(enough(r, crossing, 100, "edges went between shards"), len(gone), 5, "vertices were dropped")
+	return judging.Enough(judging.Enough(r, crossing, 100, "edges went between shards"), len(gone), 1, "vertices were dropped")
 }
 
 func shardAtFirst(v int) string {

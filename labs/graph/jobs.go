@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes/graph"
 )
 
@@ -47,9 +48,9 @@ func right(f *facts) history.Result {
 	}
 	r := history.Passed("%d results of %d kinds are right, %d of them after more than one attempt", judged, len(sorts), again)
 	if losesLeader(f.h) {
-		r = enough(r, again, 1, "results came of more than one attempt")
+		r = judging.EnoughInFault(r, again, 1, "results came of more than one attempt")
 	}
-	return enough(enough(r, judged, 10, "jobs ended"), len(sorts), 3, "kinds of jobs ended")
+	return judging.Enough(judging.EnoughFaultFree(f.h, r, judged, 10, "jobs ended"), len(sorts), 3, "kinds of jobs ended")
 }
 
 // losesLeader says that a fault took nodes down.
@@ -103,7 +104,7 @@ func once(f *facts) history.Result {
 			}
 		}
 	}
-	return enough(history.Passed("%d messages between shards were taken in once", between), between, 1000, "messages went between shards")
+	return judging.Enough(history.Passed("%d messages between shards were taken in once", between), between, 1000, "messages went between shards")
 }
 
 // fenced looks for messages of other attempts.
@@ -124,7 +125,7 @@ func fenced(f *facts) history.Result {
 			}
 		}
 	}
-	return enough(history.Passed("%d times messages of an older attempt came, and were refused", late), late, 1, "messages of an older attempt came")
+	return judging.EnoughInFault(history.Passed("%d times messages of an older attempt came, and were refused", late), late, 1, "messages of an older attempt came")
 }
 
 // most are what the loss of a node may cost.
@@ -173,7 +174,7 @@ func redone(f *facts) history.Result {
 			}
 		}
 	}
-	return enough(history.Passed("%d times a job lost a node: %d steps were done again at most, and it was where it had been after %.1f s at most", losses, again, longest.Seconds()), losses, 1, "jobs lost a node with nothing else wrong")
+	return judging.EnoughInFault(history.Passed("%d times a job lost a node: %d steps were done again at most, and it was where it had been after %.1f s at most", losses, again, longest.Seconds()), losses, 1, "jobs lost a node with nothing else wrong")
 }
 
 // alone says that nothing else was wrong from shortly before a window until a time.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes/graph"
 )
 
@@ -66,7 +67,7 @@ func prompt(f *facts) history.Result {
 			return history.Refuted(nil, "job %d took %.3f s for %d steps", j.Job, (j.end - j.at).Seconds(), j.ended.Step)
 		}
 	}
-	return enough(enough(history.Passed("of %d requests to one shard %d were late; %d jobs took no longer than their steps need", asked, late, jobs), asked, 100, "requests went to one shard"), jobs, 1, "jobs ran while nothing was wrong")
+	return judging.EnoughFaultFree(f.h, judging.Enough(history.Passed("of %d requests to one shard %d were late; %d jobs took no longer than their steps need", asked, late, jobs), asked, 100, "requests went to one shard"), jobs, 1, "jobs ran while nothing was wrong")
 }
 
 // free is when the job was over that had its turn before the one that a client asked for; 0: there was none.
@@ -118,5 +119,5 @@ func saved(f *facts) history.Result {
 			}
 		}
 	}
-	return enough(history.Passed("%d times a job was saved before every fourth step", judged), judged, 5, "fourth steps were done while nothing was wrong")
+	return judging.EnoughFaultFree(f.h, history.Passed("%d times a job was saved before every fourth step", judged), judged, 5, "fourth steps were done while nothing was wrong")
 }

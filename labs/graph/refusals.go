@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes/graph"
 	"faultlab/nodes/replicated"
 )
@@ -80,7 +81,7 @@ func refusals(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s asked for %+v, which can be, and was refused: %s", op.Client, op.In, out.Why)
 		}
 	}
-	return enough(history.Passed("%d requests that cannot be done were refused, and no other one", no), no, 10, "requests cannot be done")
+	return judging.Enough(history.Passed("%d requests that cannot be done were refused, and no other one", no), no, 10, "requests cannot be done")
 }
 
 // old says that so many jobs had ended after one that its result may be gone.

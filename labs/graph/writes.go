@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes/graph"
 	"faultlab/nodes/replicated"
 )
@@ -42,7 +43,7 @@ func far(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%d hops from %d lead to %d vertices, and a client was told of %d, or of others", in.Hops, in.Of, len(want), len(found.Vertices))
 		}
 	}
-	return enough(history.Passed("%d looks over two hops or more were right", looks), looks, 100, "looks went over two hops")
+	return judging.Enough(history.Passed("%d looks over two hops or more were right", looks), looks, 100, "looks went over two hops")
 }
 
 // written wants each acknowledged write in a log, none there that nobody asked for, or more often than they did, and none refused
@@ -90,7 +91,7 @@ func written(f *facts) history.Result {
 			return history.Refuted([]int{i}, "a write got stamp %d, and no log has it", w.Stamp)
 		}
 	}
-	return enough(history.Passed("%d writes that were acknowledged were done once", told), told, 200, "writes were acknowledged")
+	return judging.Enough(history.Passed("%d writes that were acknowledged were done once", told), told, 200, "writes were acknowledged")
 }
 
 // wants is how a log tells of a request, but for its stamp and shard.

@@ -7,6 +7,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/identity"
@@ -16,10 +17,16 @@ import (
 func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	asks := func(a checker.Availability) checker.Availability {
 		a.Served, a.Deadline, a.Settle, a.Least = labs.Answered, deadline, 3*time.Second, 2*time.Second
+		a.Writes = writeKinds
 		return a
 	}
+	oneDown, recovers := labs.OneNodeDown(t, "requests", nil), labs.Recovers("requests", identity.Groups(t), nil)
+	availability, recovery := oneDown.Checker.(checker.Availability), recovers.Checker.(checker.Recovery)
+	availability.Writes, recovery.Writes = writeKinds, writeKinds
+	oneDown.Checker, recovers.Checker = availability, recovery
+	recovers.Statement += judging.WritesAgain
 	return []labs.Guarantee{
-		labs.OneNodeDown(t, "requests", nil),
+		oneDown,
 		{
 			ID: "A2", Name: "available-around-cut",
 			Statement: "While an organisation is cut off, 99 % of all requests among the others are answered from 3 s on, also for its people who are there, and 99 % of those at home that need nobody else. Nobody abroad logs in at home, or refreshes.",
@@ -68,7 +75,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 				}).Check(h)
 			}),
 		},
-		labs.Recovers("requests", identity.Groups(t), nil),
+		recovers,
 		{
 			ID: "R2", Name: "prompt-in-calm", Since: 1, Timed: true, Under: labs.SafetyFaults,
 			Statement: "When nothing has been wrong for 5 s, every request is answered, within 60 ms at home and 400 ms from abroad, and nodes send each other no more messages than that takes.",
@@ -149,3 +156,12 @@ func (f *facts) of(sub string) (all []string) {
 	slices.Sort(all)
 	return all
 }
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(request any) bool {
+	switch request.(type) {
+	case identity.Authorize, identity.Token, identity.Exchange, identity.Revoke, identity.Disable:
+		return true
+	}
+	return false
+})

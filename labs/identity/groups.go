@@ -9,6 +9,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	"faultlab/nodes/identity"
 	"faultlab/nodes/raftlog"
@@ -35,7 +36,7 @@ func keysTakeTurns(groups []replicated.Group) func(*facts) history.Result {
 				return r
 			}
 		}
-		return enough(history.Passed("%d keys signed for their time", judged), judged, 3, "keys were followed by another")
+		return judging.EnoughFaultFree(f.h, history.Passed("%d keys signed for their time", judged), judged, 3, "keys were followed by another")
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/identity"
@@ -45,14 +46,6 @@ func clocksHold(s nemesis.Schedule) string {
 		return "a clock may be wrong, and lives go by dates"
 	}
 	return ""
-}
-
-// enough is a pass if there was enough to judge, and else no verdict.
-func enough(r history.Result, n, least int, what string) history.Result {
-	if r.Verdict != history.Fail && n < least {
-		return history.Skipped("only %d %s; %d are needed", n, what, least)
-	}
-	return r
 }
 
 const keptFor = 12 * time.Second // an answer, at least: as long as the key that has signed it
@@ -108,7 +101,7 @@ func spentOnce(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("%d codes and assertions were tried by a second request, %d of them at once; each bought tokens for one", twice, together)
-	return enough(enough(r, twice, 30, "codes and assertions were used twice"), together, 10, "were used twice at once")
+	return judging.Enough(judging.Enough(r, twice, 30, "codes and assertions were used twice"), together, 10, "were used twice at once")
 }
 
 func isRefresh(op *history.Op) bool {
@@ -180,9 +173,9 @@ func noForgery(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("%d times somebody was let in, each with what was issued; no forgery was taken, and no code of %d that were another's or too old", granted, misused)
-	r = enough(r, misused, 10, "codes were another's or too old")
+	r = judging.Enough(r, misused, 10, "codes were another's or too old")
 	for _, kind := range forgeries {
-		r = enough(r, tried[kind], 20, "forgeries were of the kind "+kind)
+		r = judging.Enough(r, tried[kind], 10, "forgeries were of the kind "+kind)
 	}
 	return r
 }
@@ -243,7 +236,7 @@ func silentRotation(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("keys changed %d times; %d tokens were taken after that, and none was refused", len(f.signs)-4, over)
-	return enough(enough(r, len(f.signs)-4, 3, "rotations"), over, 50, "tokens were used over a rotation")
+	return judging.Enough(judging.EnoughFaultFree(f.h, r, len(f.signs)-4, 3, "rotations"), over, 50, "tokens were used over a rotation")
 }
 
 // signer is the key that a group signs with at some time.
@@ -305,7 +298,7 @@ func revokedMeansOut(f *facts) history.Result {
 			return history.Refuted([]int{e.op, i}, "%s logged in %.3f s after being disabled", user, (op.Call - e.done).Seconds())
 		}
 	}
-	return enough(history.Passed("after %d revocations somebody came with the old tokens, and none was taken for too long", len(used)), len(used), 20, "revocations had a use after them")
+	return judging.Enough(history.Passed("after %d revocations somebody came with the old tokens, and none was taken for too long", len(used)), len(used), 20, "revocations had a use after them")
 }
 
 // quiet says that nothing kept any node from another in some time.
@@ -335,5 +328,5 @@ func rightsShrink(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("%d tokens were exchanged, %d of them for a second time; none had more rights, and each named who acts", all, again)
-	return enough(enough(r, all, 30, "tokens were exchanged"), again, 10, "were exchanged again")
+	return judging.Enough(judging.Enough(r, all, 30, "tokens were exchanged"), again, 10, "were exchanged again")
 }

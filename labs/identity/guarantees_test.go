@@ -101,7 +101,7 @@ func TestACodeBuysTokensForOneRequest(t *testing.T) {
 		s.together()
 	}
 	s.judge(t, "codes that are used twice", spentOnce, history.Pass)
-	(&story{}).judge(t, "nothing", spentOnce, history.NotJudged)
+	(&story{}).judge(t, "nothing", spentOnce, history.Undetermined)
 
 	twice := *s
 	other := buy
@@ -165,7 +165,7 @@ func TestNothingIsGrantedThatWasNotIssued(t *testing.T) {
 	buy, got := s.login("u1")
 	s.ask(buy, got)
 	s.ask(granted(got, "u1"))
-	s.judge(t, "what was issued, and no forgery", noForgery, history.NotJudged)
+	s.judge(t, "what was issued, and no forgery", noForgery, history.Undetermined)
 	for name, tell := range map[string]func(*story){
 		"a token of nobody": func(s *story) { s.ask(granted(identity.Tokens{AccessToken: "eyJ.e30.x"}, "u1")) },
 		"another user":      func(s *story) { s.ask(granted(got, "u2")) },

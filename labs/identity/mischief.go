@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes/identity"
 	"faultlab/nodes/replicated"
 )
@@ -133,7 +134,7 @@ func nonsense(f *facts) history.Result {
 		}
 		sorts[why] = true
 	}
-	return enough(history.Passed("%d sorts of requests that lack something were refused", len(sorts)), len(sorts), 5, "sorts of requests lacked something")
+	return judging.Enough(history.Passed("%d sorts of requests that lack something were refused", len(sorts)), len(sorts), 5, "sorts of requests lacked something")
 }
 
 // poses makes assertions of a client that are not good for what it asks: in another one's name, without a signature, for somebody

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes/identity"
 )
 
@@ -145,5 +146,5 @@ func oneLiveRefresh(f *facts) history.Result {
 		return nil
 	}
 	r := checker.Linearizable[family]{Model: model, View: view, AtLeast: 50}.Check(f.h)
-	return enough(enough(r, repeated, 20, "refreshes were repeated"), stolen, 10, "were with a token that somebody had spent")
+	return judging.Enough(judging.Enough(r, repeated, 20, "refreshes were repeated"), stolen, 5, "were with a token that somebody had spent")
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes/identity"
 )
 
@@ -51,7 +52,7 @@ func welcome(f *facts) history.Result {
 			logins++
 		}
 	}
-	return enough(history.Passed("%d steps of logins were taken, and none was refused without a reason", logins), logins, 50, "steps of logins were taken")
+	return judging.Enough(history.Passed("%d steps of logins were taken, and none was refused without a reason", logins), logins, 50, "steps of logins were taken")
 }
 
 // first says that no other request with the same code or assertion was asked before the end of this one.

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	l "faultlab/nodes/lakehouse"
@@ -17,6 +18,7 @@ import (
 func available(t nodes.Topology) []labs.Guarantee {
 	of := func(a checker.Availability) checker.Availability {
 		a.Served, a.Deadline, a.Settle = labs.Answered, deadline, 3*time.Second
+		a.Writes = writeKinds
 		return a
 	}
 	return []labs.Guarantee{
@@ -25,9 +27,10 @@ func available(t nodes.Topology) []labs.Guarantee {
 			Statement: "While no more than one node is down, frozen or cut off, an engine too, 99 % of all requests are answered from 3 s on, with no gap over 2 s.",
 			Under:     labs.SafetyFaults, Exercised: labs.DownsOne,
 			Checker: of(checker.Availability{
-				Class: "requests with one node down at most",
-				When:  func(f checker.Faults) bool { return labs.OneDown(len(t.Members), labs.Harmful(f.All())) },
-				Of:    func(*history.Op, checker.Faults) bool { return true },
+				Class:  "requests with one node down at most",
+				When:   func(f checker.Faults) bool { return labs.OneDown(len(t.Members), labs.Harmful(f.All())) },
+				During: judging.NodeDown,
+				Of:     func(*history.Op, checker.Faults) bool { return true },
 			}),
 		}, {
 			ID: "A2", Name: "available-around-cut",
@@ -61,9 +64,10 @@ func available(t nodes.Topology) []labs.Guarantee {
 			Checker: checker.Func(func(h *history.History) history.Result { return seen(h) }),
 		}, {
 			ID: "R1", Name: "recovers",
-			Statement: "Within 10 s of the last heal commits and queries of every region are answered, and from then on 99 % of all requests; every node of the catalog has its vote.",
+			Statement: "Within 10 s of the last heal commits and queries of every region are answered, and from then on 99 % of all requests; every node of the catalog has its vote." + judging.WritesAgain,
 			Under:     labs.SafetyFaults,
 			Checker: checker.Recovery{
+				Writes: writeKinds, NeedsFault: true,
 				Class: "requests", Served: labs.Answered, Deadline: deadline,
 				Pairs: func(op *history.Op) []string {
 					if looks(op.In) {
@@ -180,7 +184,7 @@ func seen(h *history.History) history.Result {
 	if 100*served < 95*asked && asked-served > 1 {
 		return history.Refuted([]int{missed}, "of %d queries at snapshots that an engine had just shown, %d were answered without the catalog", asked, served)
 	}
-	return enough(history.Passed("%d of %d queries at snapshots that an engine had just shown were answered without the catalog", served, asked), asked, 5, "queries were asked again without the catalog")
+	return judging.EnoughInFault(history.Passed("%d of %d queries at snapshots that an engine had just shown were answered without the catalog", served, asked), asked, 5, "queries were asked again without the catalog")
 }
 
 // engineOf returns the engine of a region, which its clients ask first.
@@ -190,3 +194,12 @@ func engineOf(members []history.Member, region string) string {
 
 // sorted are the keys of a map in their order.
 func sorted[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(request any) bool {
+	switch request.(type) {
+	case l.Append, l.Delete:
+		return !senseless(request)
+	}
+	return false
+})

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	l "faultlab/nodes/lakehouse"
 )
 
@@ -43,5 +44,5 @@ func prompt(f *facts) history.Result {
 	if n := len(commits); n >= 10 && commits[n/2] > commitHalf {
 		return history.Refuted(nil, "half of %d commits took %.3f s or more, though nothing had been wrong for 5 s", n, commits[n/2].Seconds())
 	}
-	return enough(history.Passed("%d queries and %d commits were done in their time", queries, len(commits)), queries, 50, "queries were asked in calm")
+	return judging.Enough(history.Passed("%d queries and %d commits were done in their time", queries, len(commits)), queries, 50, "queries were asked in calm")
 }

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	l "faultlab/nodes/lakehouse"
 	"faultlab/nodes/raftlog"
@@ -56,7 +57,7 @@ func refusals(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s refused what can be done: %s", op.Node, no.Why[:min(len(no.Why), 100)])
 		}
 	}
-	return enough(history.Passed("%d requests were wrong, and refused or not answered; no others were refused", wrong), wrong, 5, "requests were wrong")
+	return judging.Enough(history.Passed("%d requests were wrong, and refused or not answered; no others were refused", wrong), wrong, 5, "requests were wrong")
 }
 
 // ended wants nobody answered at a snapshot that has ended, by an engine that has heard of it: one that has shown the newest
@@ -206,7 +207,7 @@ func done(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("%d commits and %d operations of administrators were done as it was told", commits, told)
-	return enough(r, commits+told, 20, "commits and operations were done")
+	return judging.Enough(r, commits+told, 20, "commits and operations were done")
 }
 
 const sweepWithin = 3 * time.Second

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	p "faultlab/nodes/multicloud"
 )
@@ -27,6 +28,7 @@ const (
 func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	served := func(a checker.Availability, also func(*facts) history.Result) checker.Checker {
 		a.Served, a.Deadline, a.Least, a.AtLeast = labs.Answered, deadline, someWhile, 15
+		a.Writes = deletes
 		return checker.Func(func(h *history.History) history.Result {
 			if r := also(known.In(h)); r.Verdict == history.Fail {
 				return r
@@ -83,9 +85,10 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			Checker: known.Judge(prompt),
 		}, {
 			ID: "R1", Name: "recovers",
-			Statement: "Within 10 s of the last heal the clients of every cloud are served, and from then on 99 % of all requests are answered; 20 s after it, and the last change, nothing is half made, and every control node has its vote.",
+			Statement: "Within 10 s of the last heal the clients of every cloud are served, and from then on 99 % of all requests are answered; 20 s after it, and the last change, nothing is half made, and every control node has its vote." + judging.WritesAgain,
 			Under:     labs.SafetyFaults, Inside: true,
 			Checker: checker.Recovery{
+				Writes: writeKinds, NeedsFault: true,
 				Class: "requests", Served: labs.Answered, Deadline: deadline,
 				Unfinished: func(h *history.History) []string {
 					return append(labs.Unseated(h, func(string) []nodes.ID { return p.Groups(t)[0].Voters }), known.In(h).halfMade()...)
@@ -311,3 +314,19 @@ func (f *facts) runs(cloud string, from, to time.Duration) bool {
 			})
 	})
 }
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(request any) bool {
+	switch request.(type) {
+	case p.Create, p.Delete:
+		return true
+	}
+	return false
+})
+
+// deletes names the writes that must be acknowledged during a fault. Creates may all be rejected then: the resources that
+// cannot be deleted count against the price limit.
+var deletes = judging.Writes(func(request any) bool {
+	_, is := request.(p.Delete)
+	return is
+})

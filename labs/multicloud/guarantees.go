@@ -9,6 +9,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	p "faultlab/nodes/multicloud"
@@ -62,14 +63,6 @@ func evacuates(s nemesis.Schedule) string {
 	})(s)
 }
 
-// enough is a pass if there was enough to judge, and else no verdict.
-func enough(r history.Result, n, least int, what string) history.Result {
-	if r.Verdict != history.Fail && n < least {
-		return history.Skipped("only %d %s; %d are needed", n, what, least)
-	}
-	return r
-}
-
 func createOnce(f *facts) history.Result {
 	var ids []string
 	var last *life
@@ -91,13 +84,13 @@ func createOnce(f *facts) history.Result {
 		},
 		Effects: func(*history.History) ([]string, bool) { return ids, true },
 	}.Check(f.h)
-	return enough(enough(r, len(ids), 30, "resources were created"), f.repeated, 5, "calls to create were made again")
+	return judging.EnoughInFault(judging.Enough(r, len(ids), 30, "resources were created"), f.repeated, 5, "calls to create were made again")
 }
 
 // noOrphans compares what the log has with what its providers have.
 func noOrphans(f *facts) history.Result {
 	if f.h.End < f.h.Healed+settled {
-		return history.Skipped("the run ended within 20 s of the last heal")
+		return history.Scarce("the run ended within 20 s of the last heal")
 	}
 	alive := map[uint64][]string{}
 	for _, l := range f.lives {
@@ -119,7 +112,7 @@ func noOrphans(f *facts) history.Result {
 		all = append(all, checker.Answer{About: fmt.Sprintf("what is alive of r%d in the end", x.key.Resource), Op: -1, Got: fmt.Sprint(alive[x.key.Resource]), Want: fmt.Sprint(want)})
 	}
 	r := checker.Oracle{Answers: func(*history.History) ([]checker.Answer, error) { return all, nil }}.Check(f.h)
-	return enough(enough(r, len(all), 30, "resources were there"), deletes, 10, "resources were deleted")
+	return judging.Enough(judging.Enough(r, len(all), 30, "resources were there"), deletes, 10, "resources were deleted")
 }
 
 // single goes by the order of the log.
@@ -139,7 +132,7 @@ func single(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("%d single resources worked, %d times while an old instance was alive, and no old one after a newer", len(last), len(fenced))
-	return enough(r, len(fenced), 3, "times a single resource worked while an old instance was alive")
+	return judging.Enough(r, len(fenced), 3, "times a single resource worked while an old instance was alive")
 }
 
 const quiet = 2 * time.Second
@@ -219,7 +212,7 @@ func causes(f *facts) history.Result {
 		all = append(all, a)
 	}
 	r := checker.Oracle{Answers: func(*history.History) ([]checker.Answer, error) { return all, nil }}.Check(f.h)
-	return enough(enough(r, deaths, 10, "instances were deleted"), f.paged, 1, "lists took several pages")
+	return judging.Enough(judging.Enough(r, deaths, 10, "instances were deleted"), f.paged, 1, "lists took several pages")
 }
 
 func silence(f *facts) history.Result {
@@ -239,7 +232,7 @@ func silence(f *facts) history.Result {
 			silent++
 		}
 	}
-	return enough(history.Passed("%d interfaces were silent for 5 s or more; %d instances were moved, each out of a cloud that was silent too", silent, moves), silent, 1, "interfaces were silent for 5 s or more")
+	return judging.EnoughInFault(history.Passed("%d interfaces were silent for 5 s or more; %d instances were moved, each out of a cloud that was silent too", silent, moves), silent, 1, "interfaces were silent for 5 s or more")
 }
 
 func withinLimit(f *facts) history.Result {
@@ -271,5 +264,5 @@ func withinLimit(f *facts) history.Result {
 	}
 	r := history.Passed("what was alive cost %d at most, of %d; %d requests were refused for that", most, p.Limit, refused)
 	r.Evidence = map[string]any{"most": most, "refused": refused}
-	return enough(r, refused, 1, "requests were refused for the limit")
+	return judging.Enough(r, refused, 1, "requests were refused for the limit")
 }

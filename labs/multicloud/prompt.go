@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	p "faultlab/nodes/multicloud"
 )
 
@@ -63,7 +64,7 @@ func prompt(f *facts) history.Result {
 		}
 	}
 	if len(made) < prompts || len(gone) < prompts {
-		return history.Skipped("only %d instances were made and %d deleted while nothing was wrong; %d are needed of each", len(made), len(gone), prompts)
+		return judging.Missing(f.h, "only %d instances were made and %d deleted while nothing was wrong; %d are needed of each", len(made), len(gone), prompts)
 	}
 	if again > len(made)/6+12 { // one reply of twelve is lost, and more by chance
 		return history.Refuted(nil, "%d calls to create were made again for %d instances, though nothing was wrong", again, len(made))

@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
 )
@@ -203,8 +204,9 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Checker: checker.Availability{
 				Class:  "transactions with one node down at most",
 				When:   func(f checker.Faults) bool { return labs.OneDown(j.members, f.All()) },
+				During: judging.NodeDown,
 				Of:     func(op *history.Op, _ checker.Faults) bool { return isTxn(op) },
-				Served: answered, Settle: electedWithin, AtLeast: 200,
+				Served: answered, Writes: writeKinds, Settle: electedWithin, AtLeast: 200,
 			},
 		}, {
 			ID: "A2", Name: "available-outside-cut",
@@ -241,7 +243,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 						g := j.host(h, op)
 						return isTxn(op) && op.Region != cutRegion(f) && g != nil && g.Region == "" && !locked.before(cutAt(f), op)
 					},
-					Served: answered, Settle: electedWithin, AtLeast: 10, Least: cutAtLeast,
+					Served: answered, Writes: writeKinds, Settle: electedWithin, AtLeast: 10, Least: cutAtLeast,
 				}.Check(h)
 			}),
 		}, {
@@ -251,9 +253,10 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Checker: replicasAvailable(),
 		}, {
 			ID: "R1", Name: "recovers",
-			Statement: "Within 10 s of the last heal every range serves the clients of every region, and from then on 99 % of all transactions are answered; no lock is left.",
+			Statement: "Within 10 s of the last heal every range serves the clients of every region, and from then on 99 % of all transactions are answered; no lock is left." + judging.WritesAgain,
 			Under:     everything,
 			Checker: checker.Recovery{
+				Writes: writeKinds, NeedsFault: true,
 				Class:  "transactions",
 				Pairs:  j.pairs,
 				Expect: j.allPairs(t),
@@ -354,7 +357,7 @@ func (j *judge) available(class string, atLeast int, of func(op *history.Op, cut
 			Of: func(op *history.Op, f checker.Faults) bool {
 				return of(op, cutRegion(f)) && j.atHome(h, op) && !locked.before(cutAt(f), op)
 			},
-			Served: answered, Per: j.rangeOf, AtLeast: atLeast, Least: cutAtLeast,
+			Served: answered, Writes: writeKinds, Per: j.rangeOf, AtLeast: atLeast, Least: cutAtLeast,
 		}.Check(h)
 	})
 }
@@ -415,4 +418,17 @@ func (j *judge) voters(group string) []nodes.ID {
 		return g.Voters
 	}
 	return nil
+}
+
+// writeKinds names the writes that must be acknowledged, and not merely answered: each kind of step in a transaction.
+func writeKinds(op *history.Op) (kinds []string) {
+	for _, step := range steps(op) {
+		if kind := string(step.F) + " transactions"; step.F != mm.Read && !slices.Contains(kinds, kind) {
+			kinds = append(kinds, kind)
+		}
+	}
+	if kinds == nil || !isTxn(op) {
+		return nil
+	}
+	return append(kinds, "clients in "+op.Region)
 }

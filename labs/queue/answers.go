@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/wire"
 )
@@ -34,7 +35,7 @@ func (j *judge) fits(h *history.History) history.Result {
 			listed[in.Home] = i
 		}
 	}
-	return enough(answers, 50, "requests were answered", history.Passed("all of %d answers were to what had been asked", answers))
+	return judging.Enough(history.Passed("all of %d answers were to what had been asked", answers), answers, 50, "requests were answered")
 }
 
 // nodeWords is what a request is called in messages.

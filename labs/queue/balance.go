@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/raftlog"
 )
@@ -249,7 +250,7 @@ func (j *judge) halved(h *history.History) history.Result {
 		}
 	}
 	if split == 0 {
-		return history.Skipped("no shard was split when nothing was wrong")
+		return judging.Missing(h, "no shard was split when nothing was wrong")
 	}
 	return history.Passed("the halves of %d shards that were split went where there was least to do", split)
 }

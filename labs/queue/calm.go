@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/raftlog"
@@ -35,7 +36,7 @@ const (
 func (j *judge) prompt(class string, perMille, atLeast int, of func(in any) (home string, wait int, ok bool)) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		f := j.facts(h)
-		return judgedIfAsked(checker.Calm{
+		return checker.Calm{
 			Class: class, Served: answered, PerMille: perMille, AtLeast: atLeast, PerSecond: perSecond, PerOperation: perRequest, Each: promoting,
 			Within: func(op *history.Op) time.Duration {
 				home, wait, ok := of(op.In)
@@ -45,7 +46,7 @@ func (j *judge) prompt(class string, perMille, atLeast int, of func(in any) (hom
 				}
 				return promptWithin + time.Duration(wait)*time.Millisecond + 3*j.way(op.Region, region)
 			},
-		}.Check(h))
+		}.Check(h)
 	})
 }
 
@@ -55,14 +56,6 @@ func promoting(op *history.Op) int {
 		return 400
 	}
 	return 0
-}
-
-// judgedIfAsked makes a run that was too short, or had too few clients, one that does not judge.
-func judgedIfAsked(r history.Result) history.Result {
-	if r.Verdict == history.Undetermined && r.Chance {
-		r.Verdict, r.Chance = history.NotJudged, false
-	}
-	return r
 }
 
 // way is the round trip between two regions.
@@ -208,7 +201,7 @@ func (j *judge) young(h *history.History) history.Result {
 	n := len(ages)
 	switch {
 	case n < 20:
-		return history.Skipped("only %d copies were read in calm", n)
+		return history.Scarce("only %d copies were read in calm", n)
 	case ages[n/2] > lagUsual.Milliseconds():
 		return history.Refuted(nil, "half of %d copies that were read in calm were %d ms old or more, by their labels; %v is promised", n, ages[n/2], lagUsual)
 	}
@@ -285,7 +278,7 @@ func (j *judge) eachKind(h *history.History) history.Result {
 		}
 	}
 	if judged == 0 {
-		return history.Skipped("too little was asked in calm")
+		return history.Scarce("too little was asked in calm")
 	}
 	return history.Passed("%d gateways and kinds of request were served in calm", judged)
 }
@@ -349,7 +342,7 @@ func (j *judge) done(h *history.History) history.Result {
 		}
 	}
 	if done == 0 {
-		return history.Skipped("administrators asked for nothing in calm, or too late")
+		return judging.Missing(h, "administrators asked for nothing in calm, or too late")
 	}
 	return history.Passed("all of %d things that administrators asked for in calm were done", done)
 }
@@ -490,5 +483,5 @@ func (j *judge) dropped(h *history.History) history.Result {
 			}
 		}
 	}
-	return enough(looked, 10, "shards were described in the end", history.Passed("%d times a shard or a copy had dropped what is old", looked))
+	return judging.Enough(history.Passed("%d times a shard or a copy had dropped what is old", looked), looked, 10, "shards were described in the end")
 }

@@ -79,7 +79,7 @@ func TestWhatIsPromisedInCalm(t *testing.T) {
 		{"Q17", "joins wait for a look at progress", history.Fail, func(s *story) { calm(s, 5*time.Millisecond, 300*time.Millisecond, 2000) }},
 		{"Q17", "members say the same again and again", history.Fail, func(s *story) { calm(s, 5*time.Millisecond, 5*time.Millisecond, 9000) }},
 
-		{"Q17", "members are refused, and others come", history.Pass, func(s *story) { refusing(s, 300*time.Millisecond) }},
+		{"Q17", "members are refused, others come, and nothing is sent", history.Undetermined, func(s *story) { refusing(s, 300*time.Millisecond) }},
 		{"Q17", "members are refused, and nobody comes or goes", history.Fail, func(s *story) { refusing(s, time.Hour) }},
 
 		{"Q18", "answers are to what was asked", history.Pass, func(s *story) {
@@ -330,7 +330,7 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 
 		{"Q37", "a promotion has all there was", history.Pass, func(s *story) { takeover(s, 300*time.Millisecond, 9) }},
 		{"Q37", "it has not waited for all", history.Fail, func(s *story) { takeover(s, 300*time.Millisecond, 8) }},
-		{"Q37", "it has waited in vain", history.NotJudged, func(s *story) { takeover(s, 2*time.Second, 8) }},
+		{"Q37", "it has waited in vain", history.Undetermined, func(s *story) { takeover(s, 2*time.Second, 8) }},
 		{"Q37", "a region that is cut off is replaced", history.Pass, func(s *story) { s.isolated(); takeover(s, 2*time.Second, 8) }},
 		{"Q37", "a region that there is not does not replace it", history.NotJudged, func(s *story) {
 			s.isolated()

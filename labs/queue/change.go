@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/raftlog"
 )
@@ -47,7 +48,7 @@ func (j *judge) changes(h *history.History) history.Result {
 		return history.Refuted(nil, "%s", why)
 	}
 	if handed == 0 {
-		return history.Skipped("nothing changed hands in calm")
+		return judging.Missing(h, "nothing changed hands in calm")
 	}
 	return history.Passed("%d shards were served at once when their turn had come", handed)
 }
@@ -121,7 +122,7 @@ func (j *judge) followed(h *history.History) history.Result {
 		}
 	}
 	if len(took) < followedLeast && read == 0 {
-		return history.Skipped("too few groups lost their leader, and no copy was read in calm")
+		return judging.Missing(h, "too few groups lost their leader, and no copy was read in calm")
 	}
 	return history.Passed("%d groups that lost their leader soon had another one; %d copies in calm were young", len(took), read)
 }

@@ -12,6 +12,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 )
 
@@ -137,8 +138,8 @@ func (j *judge) repaired(h *history.History) history.Result {
 			}
 		}
 	}
-	r := enough(read, 50, "records were read from copies", history.Passed(
-		"%d records were read from copies, %d of %d that were acknowledged from those of all other regions; comparing %d shards found nothing to repair", read, everywhere, acknowledged, compared))
+	r := judging.Enough(history.Passed(
+		"%d records were read from copies, %d of %d that were acknowledged from those of all other regions; comparing %d shards found nothing to repair", read, everywhere, acknowledged, compared), read, 50, "records were read from copies")
 	r.Evidence["acknowledged"], r.Evidence["read from all copies"] = acknowledged, everywhere
 	return r
 }
@@ -236,7 +237,7 @@ func (j *judge) lag(h *history.History) history.Result {
 				i, out.Shard, op.Region, out.End, must, lagBound+roundMax, healthy)
 		}
 	}
-	r := enough(bounded, 20, "copies were read when nothing had been wrong", history.Passed("%d copies that were read when nothing had been wrong were within the bound, and %d labels were true", bounded, labels))
+	r := judging.Enough(history.Passed("%d copies that were read when nothing had been wrong were within the bound, and %d labels were true", bounded, labels), bounded, 20, "copies were read when nothing had been wrong")
 	r.Evidence["labels"] = labels
 	return r
 }
@@ -305,7 +306,7 @@ func (j *judge) fenced(h *history.History) history.Result {
 		promotions += len(list)
 	}
 	if promotions == 0 {
-		return history.Skipped("no keyspace was promoted")
+		return judging.Missing(h, "no keyspace was promoted")
 	}
 	tails := map[string]map[id]bool{}
 	beyond := 0

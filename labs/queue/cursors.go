@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 )
 
@@ -74,7 +75,7 @@ func (j *judge) cursors(h *history.History) history.Result {
 			shown++
 		}
 	}
-	return enough(shown, 50, "cursors were shown", history.Passed("all of %d cursors that were shown were at places that had been committed", shown))
+	return judging.Enough(history.Passed("all of %d cursors that were shown were at places that had been committed", shown), shown, 50, "cursors were shown")
 }
 
 // fencing judges that no member reads or commits under a generation that the shard's group has seen the end of. A
@@ -171,7 +172,7 @@ func (j *judge) sealed(h *history.History) history.Result {
 		}
 	}
 	if len(f.seals) == 0 {
-		return history.Skipped("no shard was split or merged")
+		return judging.Missing(h, "no shard was split or merged")
 	}
 	return history.Passed("nothing was added to %d shards after their end, and their children were not there before", len(f.seals))
 }
@@ -199,7 +200,7 @@ func (j *judge) opened(h *history.History) history.Result {
 		slices.SortFunc(list, func(a, b parent) int { return compareShards(a.Shard, b.Shard) })
 	}
 	if len(parents) == 0 {
-		return history.Skipped("no shard was split or merged")
+		return judging.Missing(h, "no shard was split or merged")
 	}
 	var polls []int
 	for i := range h.Ops {
@@ -230,7 +231,7 @@ func (j *judge) opened(h *history.History) history.Result {
 		shown++
 	}
 	if shown == 0 {
-		return history.Skipped("nothing was sent to the child of a split or merge")
+		return judging.Missing(h, "nothing was sent to the child of a split or merge")
 	}
 	r := history.Passed("in all of %d polls of children their parents had been dealt with", shown)
 	r.Evidence = map[string]any{"children": len(parents), "polls": shown}

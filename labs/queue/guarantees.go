@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	q "faultlab/nodes/queue"
@@ -135,10 +136,10 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 				j.prompt("sends", 990, 50, sending),
 				j.prompt("polls, commits and deliveries", 990, 50, polling),
 				j.prompt("joins", 960, 20, joining),
-				check(func(h *history.History) history.Result {
-					return judgedIfAsked(checker.Calm{Class: "polls and commits, by members in whose groups nothing had changed", PerMille: 950, AtLeast: 25, Within: j.polls(h)}.Check(h))
-				}),
-				check(j.young),
+				judging.Supplementary(check(func(h *history.History) history.Result {
+					return checker.Calm{Class: "polls and commits, by members in whose groups nothing had changed", PerMille: 950, AtLeast: 25, Within: j.polls(h)}.Check(h)
+				})),
+				judging.Supplementary(check(j.young)),
 			},
 		}, {
 			ID: "Q18", Name: "answer-to-its-question", Since: 1,
@@ -260,8 +261,9 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 				return checker.Availability{
 					Class:  "requests with one node down at most",
 					When:   func(f checker.Faults) bool { return labs.OneDown(j.members, f.All()) },
+					During: judging.NodeDown,
 					Of:     func(op *history.Op, _ checker.Faults) bool { return daily(op) && !f.changesHands(op) },
-					Served: answered, Settle: electedWithin, AtLeast: 200,
+					Served: answered, Writes: writeKinds, Settle: electedWithin, AtLeast: 200,
 				}.Check(h)
 			}),
 		}, {
@@ -318,9 +320,10 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Checker: check(j.whileSplitting),
 		}, {
 			ID: "R1", Name: "recovers",
-			Statement: "Within 10 s of the last heal every keyspace takes sends from clients of every region, and each quarter of it from those of its own; from then on 99 % of all requests of producers and consumers are answered; in the end both groups have committed all that there is, and every node votes again where it did.",
+			Statement: "Within 10 s of the last heal every keyspace takes sends from clients of every region, and each quarter of it from those of its own; from then on 99 % of all requests of producers and consumers are answered; in the end both groups have committed all that there is, and every node votes again where it did." + judging.WritesAgain,
 			Under:     everything,
 			Checker: checker.Recovery{
+				Writes: writeKinds, NeedsFault: true,
 				Class: "requests", Of: daily,
 				Pairs: sendPairs, Expect: allPairs(t), Each: keyOf,
 				Served: answered, Within: restoreWithin,
@@ -412,7 +415,7 @@ func (j *judge) available(class string, atLeast int, of func(f *facts, op *histo
 				cut, _ := labs.OneRegionCut(faults)
 				return of(f, op, cut)
 			},
-			Served: answered, AtLeast: atLeast, Least: cutAtLeast,
+			Served: answered, Writes: writeKinds, AtLeast: atLeast, Least: cutAtLeast,
 		}.Check(h)
 	})
 }
@@ -489,7 +492,7 @@ func splits(s nemesis.Schedule) string {
 func (j *judge) whileSplitting(h *history.History) history.Result {
 	f := j.facts(h)
 	if len(f.seals) == 0 {
-		return history.Skipped("no shard was split or merged")
+		return judging.Missing(h, "no shard was split or merged")
 	}
 	const split = "split or merge"
 	with := *h
@@ -509,7 +512,16 @@ func (j *judge) whileSplitting(h *history.History) history.Result {
 			_, ok := op.In.(q.Send)
 			return ok && f.atHome(op)
 		},
-		Served: answered, Per: func(op *history.Op) string { return "key " + op.In.(q.Send).Key },
+		Served: answered, Writes: writeKinds, Per: func(op *history.Op) string { return "key " + op.In.(q.Send).Key },
 		PerMille: 950, Gap: splitWithin, Least: 2 * time.Second, AtLeast: 30,
 	}.Check(&with)
 }
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(request any) bool {
+	switch request.(type) {
+	case q.Send, q.Commit:
+		return daily(&history.Op{In: request})
+	}
+	return false
+})

@@ -7,20 +7,12 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 )
 
 // This file judges places: that one is for ever that of one record (Q2), that readers are shown one after another (Q3),
 // and that they stand in the order of their producers (Q5).
-
-// enough lets a pass stand if so many of something were seen.
-func enough(n, atLeast int, what string, pass history.Result) history.Result {
-	if n < atLeast {
-		pass = history.Scarce("only %d %s; %d are needed", n, what, atLeast)
-	}
-	pass.Evidence = map[string]any{"seen": n}
-	return pass
-}
 
 // agreement judges Q2, over all that anybody was ever shown of any shard, tails included: senders, readers of shards and
 // of copies, and reports.
@@ -75,7 +67,7 @@ func (j *judge) agreement(h *history.History) history.Result {
 			}
 		}
 	}
-	return enough(again, 50, "places were shown twice", history.Passed("all places that were shown more than once, %d times in all, had the same record", again))
+	return judging.Enough(history.Passed("all places that were shown more than once, %d times in all, had the same record", again), again, 50, "places were shown twice")
 }
 
 // dense judges Q3: a reply goes on right after the place that was asked for, leaves none out, and is not empty if there
@@ -110,7 +102,7 @@ func (j *judge) dense(h *history.History) history.Result {
 			return history.Refuted([]int{i}, "operation %d read %s on from place %d, and was shown nothing, though it goes on to %d", i, out.Shard, after, out.End)
 		}
 	}
-	return enough(shown, 50, "records were shown", history.Passed("all of %d records were shown one after another", shown))
+	return judging.Enough(history.Passed("all of %d records were shown one after another", shown), shown, 50, "records were shown")
 }
 
 // producerOrder judges the order of each producer's numbers: along each shard, and along the lineage of each key. A tail
@@ -170,7 +162,7 @@ func (j *judge) producerOrder(h *history.History) history.Result {
 			}
 		}
 	}
-	return enough(again, 3, "numbers were asked for again, or after their time", history.Passed("all of %d records stand in the order of their producers, though %d times a number was asked for again, or after its time", len(list), again))
+	return judging.Enough(history.Passed("all of %d records stand in the order of their producers, though %d times a number was asked for again, or after its time", len(list), again), again, 3, "numbers were asked for again, or after their time")
 }
 
 // fifo judges Q4: along the lineage of a key, who is called after another was acknowledged comes after it.

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/raftlog"
 )
@@ -59,7 +60,7 @@ func (j *judge) planned(h *history.History) history.Result {
 		}
 	}
 	if followed+sent == 0 {
-		return history.Skipped("no keyspace was promoted in calm, or twice")
+		return judging.Missing(h, "no keyspace was promoted in calm, or twice")
 	}
 	return history.Passed("%d promotions went on from the one before; %d sends stood before one in calm, and are on the lineage", followed, sent)
 }
@@ -158,7 +159,7 @@ func (j *judge) abreast(h *history.History) history.Result {
 		}
 	}
 	if judged == 0 {
-		return history.Skipped("no entry was compared in calm")
+		return judging.Missing(h, "no entry was compared in calm")
 	}
 	return history.Passed("all members of a group did each of %d entries at about the same time", judged)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	q "faultlab/nodes/queue"
 )
@@ -140,7 +141,7 @@ func (j *judge) takesOver(h *history.History) history.Result {
 		}
 	}
 	if judged == 0 {
-		return history.Skipped("there was no promotion with nothing else wrong and enough asked")
+		return judging.Missing(h, "there was no promotion with nothing else wrong and enough asked")
 	}
 	r := history.Passed("%d times after a promotion the clients of a region that reached the new one had sends acknowledged, the first of them within %v", judged, slowest.Round(time.Millisecond))
 	r.Evidence = map[string]any{"regions": judged, "slowest_ms": slowest.Milliseconds()}

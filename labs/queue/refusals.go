@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 )
 
@@ -125,7 +126,7 @@ func (j *judge) says(h *history.History) history.Result {
 		}
 	}
 	if asked == 0 {
-		return history.Skipped("nobody asked for what cannot be when nothing was wrong, and no gateway was asked alone for a read")
+		return judging.Missing(h, "nobody asked for what cannot be when nothing was wrong, and no gateway was asked alone for a read")
 	}
 	return history.Passed("gateways answered all of %d requests that one alone was asked for, or that cannot be", asked)
 }

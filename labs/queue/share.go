@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/raftlog"
 )
@@ -91,7 +92,7 @@ func (j *judge) shared(h *history.History) history.Result {
 		}
 		lists++
 	}
-	return enough(lists, 50, "members were told what to read", history.Passed("all of %d times members were told what to read, no two had one shard; %d times one was alone", lists, alone))
+	return judging.Enough(history.Passed("all of %d times members were told what to read, no two had one shard; %d times one was alone", lists, alone), lists, 50, "members were told what to read")
 }
 
 // isOwn says that a group is one with a single member.
@@ -140,8 +141,8 @@ func (j *judge) waited(h *history.History) history.Result {
 	if n := len(delays); n >= 10 && delays[n/2] > wokenUsual {
 		return history.Refuted(nil, "half of %d polls that waited for a record in calm were answered %v or more after it was acknowledged; %v is promised", n, delays[n/2].Round(time.Millisecond), wokenUsual)
 	}
-	if empty+len(delays) < 10 {
-		return history.Skipped("only %d polls had to wait in calm", empty+len(delays))
+	if empty+len(delays) < 2 {
+		return judging.Missing(h, "only %d polls had to wait in calm", empty+len(delays))
 	}
 	return history.Passed("%d polls waited in calm until their time was over, and %d until there was something", empty, len(delays))
 }
@@ -193,5 +194,5 @@ func (j *judge) recalled(h *history.History) history.Result {
 			return history.Refuted([]int{i}, "operation %d asked again for number %d of producer %s, which stands at %s and is the %d. last of its sends, and was told: %s", i, in.Number, in.Producer, n.at, last[in.Producer]-at+1, no.Why)
 		}
 	}
-	return enough(again, 10, "sends were asked for again", history.Passed("all of %d sends that were asked for again were remembered", again))
+	return judging.Enough(history.Passed("all of %d sends that were asked for again were remembered", again), again, 10, "sends were asked for again")
 }

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 )
 
@@ -114,7 +115,7 @@ func (j *judge) patient(h *history.History) history.Result {
 		}
 	}
 	if waited == 0 {
-		return history.Skipped("no promotion came soon after it was asked for, and none was asked for while the region that serves was cut off")
+		return judging.Missing(h, "no promotion came soon after it was asked for, and none was asked for while the region that serves was cut off")
 	}
 	return history.Passed("%d promotions waited for the region that served, and no longer than they may", waited)
 }

@@ -170,7 +170,7 @@ func TestPromisesAboutTimeAreKeptAndBroken(t *testing.T) {
 		{"A1", "a keyspace is not served for a while, with a node down for long", history.Fail, func(d *day) { d.unserved("A") }},
 		{"A1", "it changes hands just then", history.Pass, func(d *day) { d.unserved("A"); d.promoted() }},
 		{"A1", "another one does", history.Fail, func(d *day) { d.unserved("B"); d.promoted() }},
-		{"A1", "two nodes were down", history.Pass, func(d *day) { d.killed(10*s, 20*s, "a1", "a2"); d.silence(10*s, 22*s, in("A", near)) }},
+		{"A1", "two nodes were down", history.NotJudged, func(d *day) { d.killed(10*s, 20*s, "a1", "a2"); d.silence(10*s, 22*s, in("A", near)) }},
 		{"A2", "others are served at home while region A is cut off", history.Pass, func(d *day) { d.cut() }},
 		{"A2", "those of B are not", history.Fail, func(d *day) { d.cut(); d.silence(14*s, 15*s, in("B", near)) }},
 		{"A2", "those of A are not, which is for A3", history.Pass, func(d *day) { d.cut(); d.silence(14*s, 15*s, in("A", near)) }},
@@ -191,8 +191,8 @@ func TestPromisesAboutTimeAreKeptAndBroken(t *testing.T) {
 			d.sealed()
 			d.silence(9*s, 15*s, func(op *history.Op) bool { in, ok := op.In.(q.Send); return ok && in.Key == keyIn(first) })
 		}},
-		{"A6", "nothing was split", history.NotJudged, func(d *day) {}},
-		{"R1", "all are served again", history.Pass, func(d *day) { d.silence(25*s, 35*s, near) }},
+		{"A6", "nothing was split", history.Undetermined, func(d *day) {}},
+		{"R1", "all are served again", history.Pass, func(d *day) { d.killed(10*s, 20*s, "a1"); d.silence(25*s, 35*s, near) }},
 		{"R1", "one quarter is not within ten seconds", history.Fail, func(d *day) {
 			d.silence(25*s, 41*s, func(op *history.Op) bool { in, ok := op.In.(q.Send); return ok && near(op) && in.Key == keyIn(first) })
 		}},

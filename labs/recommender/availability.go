@@ -9,6 +9,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	r "faultlab/nodes/recommender"
@@ -30,6 +31,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			Checker: checker.Availability{
 				Class:  "recommendations with one node down at most",
 				When:   func(f checker.Faults) bool { return labs.OneDown(len(t.Members), labs.Harmful(f.All())) },
+				During: judging.NodeDown,
 				Of:     func(op *history.Op, _ checker.Faults) bool { return recommends(op) },
 				Settle: 3 * time.Second,
 			},
@@ -58,7 +60,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 						return cut
 					},
 					Of:     func(op *history.Op, _ checker.Faults) bool { return recommends(op) || reports(op) },
-					Served: served, Settle: 3 * time.Second, Least: 2 * time.Second,
+					Served: served, Writes: writeKinds, Settle: 3 * time.Second, Least: 2 * time.Second,
 				}.Check(h)
 			}),
 		}, {
@@ -84,11 +86,12 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			Checker: prompt(),
 		}, {
 			ID: "R1", Name: "recovers",
-			Statement: "Within 10 s of the last heal the clients of every region are served, and from then on 99 % of all recommendations, events and reports are answered; every group has the members that it had, jobs end within 3 s, and every model that was offered was tested.",
+			Statement: "Within 10 s of the last heal the clients of every region are served, and from then on 99 % of all recommendations, events and reports are answered; every group has the members that it had, jobs end within 3 s, and every model that was offered was tested." + judging.WritesAgain,
 			Under:     labs.SafetyFaults, Inside: true,
 			Checker: checker.Func(func(h *history.History) history.Result {
 				f := known.In(h)
 				return checker.Recovery{
+					Writes: writeKinds, NeedsFault: true,
 					Class: "requests", Served: served,
 					Of: func(op *history.Op) bool {
 						in, asks := op.In.(r.Report)
@@ -169,3 +172,8 @@ func (f *facts) unfinished() (all []string) {
 	}
 	return all
 }
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(request any) bool {
+	return reports(&history.Op{In: request})
+})

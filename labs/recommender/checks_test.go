@@ -59,7 +59,7 @@ func TestEachPromiseFindsWhatBreaksIt(t *testing.T) {
 		"S1": noFuture, "S2": servedAsTrained, "S3": eventOnce, "S4": sameModel, "S5": oneVariant, "S6": rollbackHolds,
 	}
 	for id, judge := range judges {
-		if res := whole(judge)(factsOf(story())); res.Verdict == history.Fail || res.Verdict == history.Undetermined {
+		if res := whole(judge)(factsOf(story())); res.Verdict > history.Pass && !res.Chance {
 			t.Errorf("%s of a run with nothing wrong: %v %s", id, res.Verdict, res.Reason)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	r "faultlab/nodes/recommender"
 	"faultlab/nodes/replicated"
@@ -46,14 +47,6 @@ func whole(judge func(*facts) history.Result) func(*facts) history.Result {
 	}
 }
 
-// enough is a pass if there was enough to judge, and else no verdict.
-func enough(res history.Result, n, least int, what string) history.Result {
-	if res.Verdict != history.Fail && n < least {
-		return history.Skipped("only %d %s; %d are needed", n, what, least)
-	}
-	return res
-}
-
 func noFuture(f *facts) history.Result {
 	for _, j := range f.jobs {
 		for i, want := range j.sums {
@@ -73,7 +66,7 @@ func noFuture(f *facts) history.Result {
 		}
 	}
 	res := history.Passed("the rows of %d jobs are those of the logs, in spite of %d late clicks", len(f.jobs), late)
-	return enough(enough(res, len(f.jobs), 3, "jobs ended"), late, 20, "clicks came late")
+	return judging.Enough(judging.EnoughFaultFree(f.h, res, len(f.jobs), 3, "jobs ended"), late, 20, "clicks came late")
 }
 
 func eventOnce(f *facts) history.Result {
@@ -136,7 +129,7 @@ func eventOnce(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s is reported to have %+v, and by the logs has %+v", in.Experiment, out, want)
 		}
 	}
-	return enough(history.Passed("%d events count once, though %d were sent again", len(asked), again), again, 50, "events were sent again")
+	return judging.Enough(history.Passed("%d events count once, though %d were sent again", len(asked), again), again, 50, "events were sent again")
 }
 
 // refusals wants clicks to be refused only on what was not seen.
@@ -265,5 +258,5 @@ func sameModel(f *facts) history.Result {
 			again++
 		}
 	}
-	return enough(history.Passed("%d jobs made the models that they should, %d of them after their trainer was lost", trained, again), trained, 3, "models were trained")
+	return judging.EnoughFaultFree(f.h, history.Passed("%d jobs made the models that they should, %d of them after their trainer was lost", trained, again), trained, 3, "models were trained")
 }

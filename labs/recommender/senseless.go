@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	r "faultlab/nodes/recommender"
 	"faultlab/nodes/replicated"
 )
@@ -111,5 +112,5 @@ func refusedWithCause(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%+v cannot be done, and is answered with %+v", op.In, op.Out)
 		}
 	}
-	return enough(history.Passed("%d requests that nobody could do were refused", refused), refused, 20, "requests were such as nobody can do")
+	return judging.Enough(history.Passed("%d requests that nobody could do were refused", refused), refused, 20, "requests were such as nobody can do")
 }

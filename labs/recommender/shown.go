@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes/pack"
 	r "faultlab/nodes/recommender"
 )
@@ -53,7 +54,7 @@ func servedAsTrained(f *facts) history.Result {
 		}
 	}
 	res := history.Passed("%d recommendations are what %d models give", served, len(models))
-	return enough(enough(res, served, 300, "recommendations were by a model"), len(models), 2, "models served")
+	return judging.EnoughFaultFree(f.h, judging.Enough(res, served, 300, "recommendations were by a model"), len(models), 2, "models served")
 }
 
 // Draws are how often something was drawn that has a known chance each time.
@@ -98,7 +99,7 @@ func oneVariant(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s is in bucket %d, which is of %q, and got %s", in.User, bucket(in.User), want, out.Variant)
 		}
 	}
-	return enough(history.Passed("%d users got one variant each, again and again", len(twice)), len(twice), 200, "users got a variant twice")
+	return judging.Enough(history.Passed("%d users got one variant each, again and again", len(twice)), len(twice), 200, "users got a variant twice")
 }
 
 func bucket(user string) int { return int(pack.Hash(user) % 1000) }
@@ -145,7 +146,7 @@ func rollbackHolds(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s serves %s by model %s at %.3f s, and by the registry it is %s since %.3f s", op.Node, in.User, out.Model, op.Call.Seconds(), want, since.Seconds())
 		}
 	}
-	return enough(history.Passed("%d recommendations were by the model that the registry named, after %d rollbacks; %d models failed their tests and none of them serves", served, withdrawn, failed), served, 100, "recommendations were made with nothing wrong")
+	return judging.Enough(history.Passed("%d recommendations were by the model that the registry named, after %d rollbacks; %d models failed their tests and none of them serves", served, withdrawn, failed), served, 100, "recommendations were made with nothing wrong")
 }
 
 // modelOf is the model that an experiment has for a user at a time, "" if it is the one for all.
@@ -183,7 +184,12 @@ func learns(f *facts) history.Result {
 			ours += tastes.chance(number(in.User), out.Items[n])
 		}
 	}
-	if jobs < 2 || ours < 1.2*popular {
+	switch {
+	case popular == 0 && f.h.Healed < time.Minute:
+		return history.Scarce("the run ended before the model of a second job was served; a run of 1m is long enough")
+	case jobs < 2:
+		return history.Refuted(nil, "fewer than 2 models were promoted in %.0f s without a fault", f.h.End.Seconds())
+	case ours < 1.2*popular:
 		return history.Refuted(nil, "from the second job on users click %.2f times as much as they would of the popular items", ours/popular)
 	}
 	for i := range f.h.Ops {
@@ -194,5 +200,5 @@ func learns(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s says %s, and should say %s", in.Experiment, out.Verdict, want)
 		}
 	}
-	return enough(history.Passed("%d exposures; from the second job on users click %.2f times as much as they would of the popular items", exposures, ours/popular), exposures, 2000, "exposures")
+	return judging.Enough(history.Passed("%d exposures; from the second job on users click %.2f times as much as they would of the popular items", exposures, ours/popular), exposures, 2000, "exposures")
 }

@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
 	r "faultlab/nodes/recommender"
@@ -65,7 +66,7 @@ func jobsInTime(f *facts) history.Result {
 	if f.due(from, f.h.End, leader) {
 		return history.Refuted(nil, "no job began after %.3f s, though nothing was wrong", from.Seconds())
 	}
-	return enough(history.Passed("%d jobs began when they were due", judged), judged, 1, "jobs began because they were due")
+	return judging.EnoughFaultFree(f.h, history.Passed("%d jobs began when they were due", judged), judged, 1, "jobs began because they were due")
 }
 
 // due says that a job should have begun between two times.
@@ -125,21 +126,15 @@ const (
 // prompt judges A4, for one kind of request at a time.
 func prompt() checker.Checker {
 	of := func(class string, is func(op *history.Op) bool, within time.Duration) checker.Checker {
-		return checker.Func(func(h *history.History) history.Result {
-			res := checker.Calm{
-				Class: class, Served: served, PerMille: 980, AtLeast: 30, PerSecond: perSecond, PerOperation: perOperation,
-				Within: func(op *history.Op) time.Duration {
-					if is(op) {
-						return within
-					}
-					return 0
-				},
-			}.Check(h)
-			if res.Verdict == history.Undetermined && res.Chance { // too short a calm, or too few clients
-				res.Verdict, res.Chance = history.NotJudged, false
-			}
-			return res
-		})
+		return checker.Calm{
+			Class: class, Served: served, PerMille: 980, AtLeast: 30, PerSecond: perSecond, PerOperation: perOperation,
+			Within: func(op *history.Op) time.Duration {
+				if is(op) {
+					return within
+				}
+				return 0
+			},
+		}
 	}
 	return checker.All{of("recommendations", recommends, atOnce), of("events", reports, logged)}
 }

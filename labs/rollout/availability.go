@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	r "faultlab/nodes/rollout"
@@ -68,9 +69,10 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			}),
 		}, {
 			ID: "R1", Name: "recovers",
-			Statement: "Within 10 s of the last heal the users of every region are served, and from then on 99 % of what they ask is answered; all servers are at the same entry, and every controller has its vote.",
+			Statement: "Within 10 s of the last heal the users of every region are served, and from then on 99 % of what they ask is answered; all servers are at the same entry, and every controller has its vote." + judging.WritesAgain,
 			Under:     labs.SafetyFaults, Inside: true,
 			Checker: checker.Recovery{
+				Writes: writeKinds, NeedsFault: true,
 				Class: "requests of users", Of: isAsk,
 				Unfinished: func(h *history.History) []string {
 					return append(labs.Unseated(h, func(string) []nodes.ID { return r.NewLayout(t).Controllers }), known.In(h).behind()...)
@@ -165,3 +167,12 @@ func (f *facts) behind() (all []string) {
 	}
 	return all
 }
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(request any) bool {
+	switch request.(type) {
+	case r.Start, r.Publish, r.Freeze:
+		return true
+	}
+	return false
+})

@@ -7,6 +7,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
+	"faultlab/labs/internal/judging"
 	r "faultlab/nodes/rollout"
 )
 
@@ -70,7 +71,7 @@ func changedOnce(f *facts) history.Result {
 		}
 		made[e.ID] = e.Entry
 	}
-	return enough(freezes, 1, "freezes", "%d changes were made once, and all was frozen %d times", len(made), freezes)
+	return judging.Enough(history.Passed("%d changes were made once, and all was frozen %d times", len(made), freezes), freezes, 1, "freezes")
 }
 
 // thaws says that an entry is one of those that are taken while all is frozen.

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	r "faultlab/nodes/rollout"
 )
@@ -71,16 +72,6 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	}, append(steady, available(t, known)...)...)
 }
 
-// enough lets a pass stand if so much was seen.
-func enough(n, atLeast int, what string, format string, args ...any) history.Result {
-	res := history.Passed(format, args...)
-	if n < atLeast {
-		res = history.Scarce("only %d %s; %d are needed", n, what, atLeast)
-	}
-	res.Evidence = map[string]any{"seen": n}
-	return res
-}
-
 func oneVersion(f *facts) history.Result {
 	versions := map[int]bool{}
 	for i := range f.asks {
@@ -94,7 +85,7 @@ func oneVersion(f *facts) history.Result {
 	if len(versions) < 3 {
 		return history.Scarce("only %d versions answered; 3 are needed", len(versions))
 	}
-	return enough(len(f.asks), 200, "answers", "%d answers are what their versions give, of %d versions", len(f.asks), len(versions))
+	return judging.Enough(history.Passed("%d answers are what their versions give, of %d versions", len(f.asks), len(versions)), len(f.asks), 200, "answers")
 }
 
 func said(r result) string {
@@ -134,7 +125,7 @@ func oneEach(f *facts) history.Result {
 			return history.Refuted([]int{b.op, a.op}, "at entry %d user %d is answered by version %d, and by version %d", a.out.Entry, a.in.User, b.out.Version, a.out.Version)
 		}
 	}
-	return enough(len(roamed), 100, "users were seen by two servers", "%d users were seen by two servers, and none went back", len(roamed))
+	return judging.Enough(history.Passed("%d users were seen by two servers, and none went back", len(roamed)), len(roamed), 100, "users were seen by two servers")
 }
 
 func ringBound(f *facts) history.Result {
@@ -167,7 +158,7 @@ func ringBound(f *facts) history.Result {
 		}
 	}
 	if far == 0 {
-		return history.Skipped("no version came past three steps")
+		return judging.Missing(f.h, "no version came past three steps")
 	}
 	return history.Passed("%d answers were for users whom the version had reached; %d versions came past three steps", len(f.asks), far)
 }
@@ -245,7 +236,7 @@ func evidenceFirst(f *facts) history.Result {
 			return history.Refuted(nil, "version %d passed a step with entry %d on %d answers, and users asked for no more than %d", before.Trial, e.Entry, claimed, given)
 		}
 	}
-	return enough(passed, 3, "steps were passed", "%d steps were passed, each on what servers had answered", passed)
+	return judging.Enough(history.Passed("%d steps were passed, each on what servers had answered", passed), passed, 3, "steps were passed")
 }
 
 func sameTried(a, b r.Tried) bool {
@@ -428,7 +419,7 @@ func shadowUnseen(f *facts) history.Result {
 			return history.Refuted([]int{i}, "operation %d is not told %s", i, missing)
 		}
 	}
-	return enough(listed, 5, "differences were listed", "all of %d differences that were listed are such", listed)
+	return judging.Enough(history.Passed("all of %d differences that were listed are such", listed), listed, 5, "differences were listed")
 }
 
 // differs says whether two versions can give these outputs for an input.

@@ -10,6 +10,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	s "faultlab/nodes/settlement"
@@ -25,8 +26,9 @@ func (j *judge) available() []labs.Guarantee {
 			Checker: checker.Availability{
 				Class:  "payments and balances with one node down at most",
 				When:   func(f checker.Faults) bool { return labs.OneDown(len(j.topology.Members), f.All()) },
+				During: judging.NodeDown,
 				Of:     func(op *history.Op, _ checker.Faults) bool { return daily(op) },
-				Served: answered, Settle: electedWithin, Deadline: patience, AtLeast: 50, Least: time.Second,
+				Served: answered, Writes: writeKinds, Settle: electedWithin, Deadline: patience, AtLeast: 50, Least: time.Second,
 			},
 		}, {
 			ID: "A2", Name: "available-without-a-cloud",
@@ -38,7 +40,7 @@ func (j *judge) available() []labs.Guarantee {
 				Of: func(op *history.Op, f checker.Faults) bool {
 					return daily(op) && j.zoneOf(op.Client) != j.lostCloud(f)
 				},
-				Served: answered, Settle: cloudLessWithin, Deadline: patience, PerMille: 950, AtLeast: 20, Least: time.Second,
+				Served: answered, Writes: writeKinds, Settle: cloudLessWithin, Deadline: patience, PerMille: 950, AtLeast: 20, Least: time.Second,
 			},
 		}, {
 			ID: "A3", Name: "refused-inside-a-cut-cloud",
@@ -82,7 +84,7 @@ func (j *judge) available() []labs.Guarantee {
 				Class:  "payments within one currency and shard without the FX engine",
 				When:   only("fx-down", "fx-slow"),
 				Of:     func(op *history.Op, _ checker.Faults) bool { in, ok := j.simple(op); return ok && in.From != "" },
-				Served: ended, Deadline: patience, AtLeast: 10, Least: time.Second,
+				Served: ended, Writes: writeKinds, Deadline: patience, AtLeast: 10, Least: time.Second,
 			},
 		}, {
 			ID: "A6", Name: "available-without-compliance",
@@ -101,7 +103,7 @@ func (j *judge) available() []labs.Guarantee {
 						return m.Region == j.layout.shard(ledger.Shard(in.From)).region
 					})
 				},
-				Served: ended, Deadline: patience, AtLeast: 10, Least: time.Second,
+				Served: ended, Writes: writeKinds, Deadline: patience, AtLeast: 10, Least: time.Second,
 			},
 		}, {
 			ID: "A7", Name: "available-while-closing",
@@ -111,14 +113,15 @@ func (j *judge) available() []labs.Guarantee {
 				Class:  "payments while windows close",
 				When:   calm,
 				Of:     func(op *history.Op, _ checker.Faults) bool { _, _, ok := bodyOf(op.In); return ok },
-				Served: answered, Per: func(op *history.Op) string { return op.Region },
+				Served: answered, Writes: writeKinds, Per: func(op *history.Op) string { return op.Region },
 				Gap: closedWithin, Deadline: patience, AtLeast: 20, Least: time.Second,
 			},
 		}, {
 			ID: "R1", Name: "recovers",
-			Statement: "Within 10 s of the last heal every shard serves, and the clients of every region are served; from then on 99 % of the payments and balances asked for are answered; in the end every node votes again where it did, and has all entries that others have.",
+			Statement: "Within 10 s of the last heal every shard serves, and the clients of every region are served; from then on 99 % of the payments and balances asked for are answered; in the end every node votes again where it did, and has all entries that others have." + judging.WritesAgain,
 			Under:     everything,
 			Checker: checker.Recovery{
+				Writes: writeKinds, NeedsFault: true,
 				Class: "payments and balances", Of: daily, Pairs: j.pairs, Each: account, Served: answered,
 				Within: restoreWithin, Deadline: patience,
 				Unfinished: func(h *history.History) []string { return append(labs.Vacant(h, j.voters), lacking(h)...) },
@@ -302,3 +305,9 @@ func needs(schedule nemesis.Schedule, otherwise string, specs ...string) string 
 	}
 	return otherwise
 }
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(request any) bool {
+	_, pays := request.(s.Pay)
+	return pays
+})

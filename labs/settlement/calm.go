@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes/raftlog"
 	s "faultlab/nodes/settlement"
 )
@@ -165,7 +166,7 @@ func (j *judge) allAnswered(f *facts) history.Result {
 			return history.Refuted(ops[:min(5, len(ops))], "when nothing was wrong, %d of %d %s were late; the first took %s", len(ops), asked[sort], sort, first.Return-first.Call)
 		}
 	}
-	return enough(ends, 200, "requests were made in the end", history.Passed("all of %d requests that were made in the end were answered", ends))
+	return judging.Enough(history.Passed("all of %d requests that were made in the end were answered", ends), ends, 200, "requests were made in the end")
 }
 
 // stepsOnce judges that nobody says anything twice in calm, nor to himself.
@@ -221,7 +222,7 @@ func (j *judge) stepsOnce(f *facts) history.Result {
 			return history.Refuted(nil, "when nothing was wrong, %d of %d times a %s was sent again, the first time that of %s, %d times", n, taken[what], what, first.payment, times[first])
 		}
 	}
-	return enough(steps, 50, "steps of payments were taken in calm", history.Passed("%d steps of payments in calm were taken once", steps))
+	return judging.Enough(history.Passed("%d steps of payments in calm were taken once", steps), steps, 50, "steps of payments were taken in calm")
 }
 
 // handedOver is from when on operators hand shards over.

@@ -10,6 +10,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	s "faultlab/nodes/settlement"
@@ -177,15 +178,6 @@ func harmsDisks(schedule nemesis.Schedule) string {
 	return "no fault of this run harms what is stored"
 }
 
-// enough lets a pass stand if so many of something were seen.
-func enough(n, atLeast int, what string, pass history.Result) history.Result {
-	if n < atLeast {
-		pass = history.Scarce("only %d %s; %d are needed", n, what, atLeast)
-	}
-	pass.Evidence = map[string]any{"seen": n}
-	return pass
-}
-
 // posted counts the payments that were posted, those of some sort.
 func (f *facts) posted(of func(p *ledger.Payment) bool) (n int) {
 	for _, p := range f.book.Order {
@@ -237,7 +229,7 @@ func (j *judge) doubleEntry(f *facts) history.Result {
 		}
 	}
 	n := f.posted(any1)
-	return enough(n, 50, "payments were posted", history.Passed("the legs of all entries come to zero, %d payments among them", n))
+	return judging.Enough(history.Passed("the legs of all entries come to zero, %d payments among them", n), n, 50, "payments were posted")
 }
 
 func (j *judge) atomic(f *facts) history.Result {
@@ -262,7 +254,7 @@ func (j *judge) atomic(f *facts) history.Result {
 		}
 	}
 	n := f.posted(func(p *ledger.Payment) bool { return len(p.Shards()) == 2 })
-	return enough(n, 20, "payments between shards were posted", history.Passed("all of %d payments between shards were posted as a whole", n))
+	return judging.Enough(history.Passed("all of %d payments between shards were posted as a whole", n), n, 20, "payments between shards were posted")
 }
 
 // settledDown says that all logs were read to their ends.
@@ -372,7 +364,7 @@ func (j *judge) noOverdraft(f *facts) history.Result {
 	if reads < 20 {
 		return history.Scarce("only %d balances were read; 20 are needed", reads)
 	}
-	return enough(refused, 10, "payments were beyond what there was", history.Passed("no account was ever overdrawn, though %d payments tried", refused))
+	return judging.Enough(history.Passed("no account was ever overdrawn, though %d payments tried", refused), refused, 10, "payments were beyond what there was")
 }
 
 func (j *judge) exchanged(f *facts) history.Result {
@@ -404,7 +396,7 @@ func (j *judge) exchanged(f *facts) history.Result {
 	if residues < 5 {
 		return history.Scarce("only %d payments left a residue; 5 are needed", residues)
 	}
-	return enough(n, 20, "payments between currencies were posted", history.Passed("all of %d payments between currencies come to what their quotes say", n))
+	return judging.Enough(history.Passed("all of %d payments between currencies come to what their quotes say", n), n, 20, "payments between currencies were posted")
 }
 
 // madeOfNothing finds two quotes, given within two seconds, by which money that is exchanged and exchanged back becomes more
@@ -456,7 +448,7 @@ func (j *judge) windowed(f *facts) history.Result {
 			return history.Refuted([]int{i}, "operation %d was told that window %d of %s comes to %v, and it was settled for %v", i, out.Window, out.Region, out.Nets, e.Nets)
 		}
 	}
-	return enough(len(f.book.Settled), 3, "windows were settled", history.Passed("%d windows were settled, each once and for what was posted in it", len(f.book.Settled)))
+	return judging.Enough(history.Passed("%d windows were settled, each once and for what was posted in it", len(f.book.Settled)), len(f.book.Settled), 3, "windows were settled")
 }
 
 func (j *judge) gated(f *facts) history.Result {
@@ -489,7 +481,7 @@ func (j *judge) gated(f *facts) history.Result {
 	if denied < 3 {
 		return history.Scarce("only %d payments were denied or set aside; 3 are needed", denied)
 	}
-	return enough(n, 50, "payments were posted", history.Passed("all of %d payments were allowed before they were posted; %d others were denied or set aside", n, denied))
+	return judging.Enough(history.Passed("all of %d payments were allowed before they were posted; %d others were denied or set aside", n, denied), n, 50, "payments were posted")
 }
 
 const toldMax = 3 // times that one node tells the same end, since it may lead more than once
@@ -525,8 +517,8 @@ func (j *judge) finished(f *facts) history.Result {
 	for _, p := range f.book.Order {
 		states[p.State()]++
 	}
-	r := enough(len(f.book.Order), 100, "payments were accepted", history.Passed("all of %d accepted payments came to an end: %d posted, %d voided, %d expired, %d parked",
-		len(f.book.Order), states["posted"], states["voided"], states["expired"], states["parked"]))
+	r := judging.Enough(history.Passed("all of %d accepted payments came to an end: %d posted, %d voided, %d expired, %d parked",
+		len(f.book.Order), states["posted"], states["voided"], states["expired"], states["parked"]), len(f.book.Order), 100, "payments were accepted")
 	return r
 }
 
@@ -570,7 +562,7 @@ func (j *judge) reconciled(f *facts) history.Result {
 			}
 		}
 	}
-	return enough(len(f.book.Breaks), 1, "breaks were planted", history.Passed("all of %d planted breaks were corrected, and no other was found", len(f.book.Breaks)))
+	return judging.Enough(history.Passed("all of %d planted breaks were corrected, and no other was found", len(f.book.Breaks)), len(f.book.Breaks), 1, "breaks were planted")
 }
 
 func (j *judge) independent(f *facts) history.Result {
@@ -593,5 +585,5 @@ func (j *judge) independent(f *facts) history.Result {
 	if len(crossed) == 0 {
 		return history.Doubted("nobody sent anything between shards")
 	}
-	return enough(alone, 50, "payments were of one shard", history.Passed("none of %d payments of one shard sent anything to another", alone))
+	return judging.Enough(history.Passed("none of %d payments of one shard sent anything to another", alone), alone, 50, "payments were of one shard")
 }

@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
 
@@ -46,7 +47,7 @@ func (j *judge) operated(f *facts) history.Result {
 			return r
 		}
 	}
-	return enough(len(wishes), 5, "things were asked by operators in the end", history.Passed("all of %d things that operators asked in the end were done, and no window was left open", len(wishes)))
+	return judging.Enough(history.Passed("all of %d things that operators asked in the end were done, and no window was left open", len(wishes)), len(wishes), 5, "things were asked by operators in the end")
 }
 
 // operators names what an operator asks for, "" if it is what clients ask.

@@ -13,6 +13,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/checker/merkle"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	s "faultlab/nodes/settlement"
 )
@@ -76,7 +77,7 @@ func (j *judge) appendOnly(f *facts) history.Result {
 			return history.Refuted(t.ops(), "%s has chain %x, and the entries come to %x", t, t.Chain[:6], chain[n-1][:6])
 		}
 	}
-	return enough(agreed, 20, "sizes were told by two nodes", history.Passed("two nodes told the same of a size %d times", agreed))
+	return judging.Enough(history.Passed("two nodes told the same of a size %d times", agreed), agreed, 20, "sizes were told by two nodes")
 }
 
 // honestHeads judges that heads are signed by their nodes and are the roots of the entries that are served. Two promises ask,
@@ -454,7 +455,7 @@ func (j *judge) strictBalances(f *facts) history.Result {
 			}
 		}
 	}
-	return enough(reads, 50, "balances were read", history.Passed("all of %d balances are those of the log, and none is of before what was known", reads))
+	return judging.Enough(history.Passed("all of %d balances are those of the log, and none is of before what was known", reads), reads, 50, "balances were read")
 }
 
 // honestStatements judges the statements of L9.
@@ -490,7 +491,7 @@ func (j *judge) honestStatements(f *facts) history.Result {
 	if back.Verdict == history.Fail {
 		return back
 	}
-	return enough(folded, 20, "statements were shown", history.Passed("all of %d statements are the fold of the log", folded))
+	return judging.Enough(history.Passed("all of %d statements are the fold of the log", folded), folded, 20, "statements were shown")
 }
 
 // fell says that a node was down in the run: then it may begin again at what it knew to be committed.
@@ -536,5 +537,5 @@ func (j *judge) durable(f *facts) history.Result {
 	if !f.settledDown() {
 		return history.Doubted("the logs were not read to their ends")
 	}
-	return enough(acked, 100, "payments were acknowledged", history.Passed("all of %d acknowledgements were durable in two clouds, and are in the log in the end", acked))
+	return judging.Enough(history.Passed("all of %d acknowledgements were durable in two clouds, and are in the log in the end", acked), acked, 100, "payments were acknowledged")
 }

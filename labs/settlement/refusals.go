@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
 
@@ -64,7 +65,7 @@ func (j *judge) answersFit(f *facts) history.Result {
 			return history.Refuted([]int{i}, "operation %d, %T, is refused by %s (%q), and nothing in the history is a cause", i, op.In, op.Node, said)
 		}
 	}
-	return enough(senseless, 10, "requests made no sense", history.Passed("%d answers are to what was asked; %d requests made no sense and were refused, %d others with cause", answers, senseless, refusals))
+	return judging.Enough(history.Passed("%d answers are to what was asked; %d requests made no sense and were refused, %d others with cause", answers, senseless, refusals), senseless, 10, "requests made no sense")
 }
 
 // nonsense says why a request is to be refused whatever the ledger holds, "" if it is not.

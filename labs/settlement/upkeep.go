@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
 
@@ -40,7 +41,7 @@ func (j *judge) upkeep(f *facts) history.Result {
 	if r.Verdict == history.Fail {
 		return r
 	}
-	return enough(rounds, 2, "replicas had the time to read a shard from disk", history.Passed("%d times a replica had the time to read all that it has of a shard from disk, and did", rounds))
+	return judging.Enough(history.Passed("%d times a replica had the time to read all that it has of a shard from disk, and did", rounds), rounds, 2, "replicas had the time to read a shard from disk")
 }
 
 // staleRates finds quotes of rates that are too old. All rates move each time that their source answers, so those of two pairs

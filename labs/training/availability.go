@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/training"
@@ -29,7 +30,8 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			Under:     labs.SafetyFaults, Exercised: labs.DownsOne,
 			Checker: checker.Availability{
 				Class: "requests for a letter with two stores there", Served: labs.Answered, Settle: time.Second,
-				When: func(f checker.Faults) bool { return storesServe(f.All()) },
+				When:   func(f checker.Faults) bool { return storesServe(f.All()) },
+				During: judging.NodeDown,
 				Of: func(op *history.Op, faults checker.Faults) bool { // a store that is cut off has no newer checkpoint
 					return isNext(op) && !slices.ContainsFunc(faults.All(), func(w history.Window) bool { return w.Kind == "partition" && slices.Contains(w.Nodes, op.Node) })
 				},
@@ -39,9 +41,10 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 		without("A3", "steps-without-stores", "While all stores are gone, and no worker is, steps go on; nothing is saved.", 's'),
 		{
 			ID: "R1", Name: "recovers",
-			Statement: "Within 10 s of the last heal the clients of every rack are served and the job whose turn it is advances, with all workers, and from then on 99 % of all questions are answered; every coordinator has its vote.",
+			Statement: "Within 10 s of the last heal the clients of every rack are served and the job whose turn it is advances, with all workers, and from then on 99 % of all questions are answered; every coordinator has its vote." + judging.WritesAgain,
 			Under:     labs.SafetyFaults, Inside: true,
 			Checker: checker.Recovery{
+				Writes: writeKinds, NeedsFault: true,
 				Class: "questions", Served: labs.Answered,
 				Of: func(op *history.Op) bool {
 					switch op.In.(type) {
@@ -119,7 +122,7 @@ func (f *facts) without(kind byte) history.Result {
 			}
 		}
 	}
-	return enough(history.Passed("%d steps were done in such times, and nothing was saved", steps), steps, 10, "steps were done in such times")
+	return judging.EnoughInFault(history.Passed("%d steps were done in such times, and nothing was saved", steps), steps, 10, "steps were done in such times")
 }
 
 // takes says that a window takes all nodes of a kind, and no other.
@@ -168,3 +171,13 @@ func (f *facts) stuck() []string {
 	}
 	return nil
 }
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(request any) bool {
+	_, can := possible(request)
+	switch request.(type) {
+	case training.Submit, training.Save:
+		return can
+	}
+	return false
+})

@@ -9,6 +9,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/training"
@@ -42,7 +43,7 @@ func guarantees(t nodes.Topology, o *oracle) []labs.Guarantee {
 				return history.Refuted(nil, "%s", lacks)
 			}
 			r := checker.Oracle{Answers: func(*history.History) ([]checker.Answer, error) { return f.loads(o), nil }}.Check(f.h)
-			return enough(enough(r, len(f.kept), 10, "checkpoints were whole"), f.restarts(), 2, "generations began with a checkpoint")
+			return judging.EnoughInFault(judging.EnoughFaultFree(f.h, r, len(f.kept), 10, "checkpoints were whole"), f.restarts(), 2, "generations began with a checkpoint")
 		})),
 		promise("G4", "fenced-members", "Nothing sent under an older generation enters a step.", "pause partition", known.Judge(fenced)),
 		promise("G5", "little-redone", "While 4 workers, two stores and a majority of G hear each other, and did for 5 s before, a failure costs at most 20 steps done again, and 5 s until steps go on (slow and lossy links apart).", ends, known.Judge(little)),
@@ -66,14 +67,6 @@ func guarantees(t nodes.Topology, o *oracle) []labs.Guarantee {
 
 // ends are the faults that end a generation, if they strike a worker.
 const ends = "kill power-loss pause partition wipe upgrade restart-all"
-
-// enough is a pass if there was enough to judge, and else no verdict.
-func enough(r history.Result, n, least int, what string) history.Result {
-	if r.Verdict != history.Fail && n < least {
-		return history.Skipped("only %d %s; %d are needed", n, what, least)
-	}
-	return r
-}
 
 // stepped compares what ranks had after each step with what one process has.
 func (f *facts) stepped(o *oracle) (all []checker.Answer) {
@@ -169,7 +162,7 @@ func once(f *facts) history.Result {
 			return history.Refuted(nil, "epoch %d of %s had %d of %d samples", e.number+1, e.job, count[e], model.Samples)
 		}
 	}
-	return enough(history.Passed("%d epochs had each sample once, %d of them in spite of a restart", whole, restarted), restarted, 1, "epochs had a restart")
+	return judging.EnoughInFault(history.Passed("%d epochs had each sample once, %d of them in spite of a restart", whole, restarted), restarted, 1, "epochs had a restart")
 }
 
 func fenced(f *facts) history.Result {
@@ -182,7 +175,7 @@ func fenced(f *facts) history.Result {
 			late += s.Late
 		}
 	}
-	return enough(history.Passed("%d pieces came late, and none was taken in", late), late, 1, "pieces of older generations came")
+	return judging.EnoughInFault(history.Passed("%d pieces came late, and none was taken in", late), late, 1, "pieces of older generations came")
 }
 
 // bounded goes by what workers count. What a job takes in all is its weights, a gradient for each slot, and two moments.
@@ -199,7 +192,7 @@ func bounded(f *facts) history.Result {
 			few += g.until - g.From
 		}
 	}
-	return enough(history.Passed("no worker held more than %d numbers, and half of the job is %d", highest, most), few, 10, "steps were done by four workers")
+	return judging.EnoughInFault(history.Passed("no worker held more than %d numbers, and half of the job is %d", highest, most), few, 10, "steps were done by four workers")
 }
 
 // resized leaves a second after each word of a limit, in which a generation may be on its way that was made by the one before.
@@ -232,7 +225,7 @@ func resized(f *facts) history.Result {
 			return history.Refuted(nil, "generation %d had %d workers at %.3f s, and for %v there had been %d that might work", g.Generation, g.workers(), c.at.Seconds(), joinIn, allowed)
 		}
 	}
-	return enough(history.Passed("%d generations had no more workers than allowed", judged), judged, 1, "generations began under a limit")
+	return judging.EnoughInFault(history.Passed("%d generations had no more workers than allowed", judged), judged, 1, "generations began under a limit")
 }
 
 // firstIn is how long a job of the highest priority waits at most: for a checkpoint of the one before.
@@ -251,7 +244,7 @@ func inTurn(f *facts) history.Result {
 			urgent++
 		}
 	}
-	return enough(history.Passed("%d jobs went before others", urgent), urgent, 1, "jobs went before others")
+	return judging.EnoughInFault(history.Passed("%d jobs went before others", urgent), urgent, 1, "jobs went before others")
 }
 
 // learns judges what stores say of weights after 200 steps or more.
@@ -265,7 +258,7 @@ func learns(h *history.History) history.Result {
 			worst = max(worst, out.Loss)
 		}
 	}
-	return enough(history.Passed("after 200 steps the loss on unseen text is %.2f at most, and that of letter frequencies %.2f", worst, best), asked, 1, "answers were of weights after 200 steps")
+	return judging.EnoughFaultFree(h, history.Passed("after 200 steps the loss on unseen text is %.2f at most, and that of letter frequencies %.2f", worst, best), asked, 1, "answers were of weights after 200 steps")
 }
 
 const (
@@ -300,5 +293,5 @@ func little(f *facts) history.Result {
 		}
 		most = max(most, g.again)
 	}
-	return enough(history.Passed("%d failures cost %d steps at most, and steps went on within 5 s", failures, most), failures, 1, "failures came in such times")
+	return judging.EnoughInFault(history.Passed("%d failures cost %d steps at most, and steps went on within 5 s", failures, most), failures, 1, "failures came in such times")
 }

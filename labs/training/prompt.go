@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes/replicated"
 	"faultlab/nodes/training"
 )
@@ -122,7 +123,7 @@ func upToDate(f *facts) history.Result {
 			}
 		}
 	}
-	return enough(history.Passed("%d answers were not older than %.0f s", judged, fresh.Seconds()), judged, 50, "answers came while nothing was wrong")
+	return judging.Enough(history.Passed("%d answers were not older than %.0f s", judged, fresh.Seconds()), judged, 50, "answers came while nothing was wrong")
 }
 
 // lacks names a store that does not have the last checkpoint of a job in the end, though nothing has been wrong for a while.
@@ -189,7 +190,7 @@ func saved(f *facts) history.Result {
 			return history.Refuted([]int{i}, "a checkpoint was asked for at %.3f s, in step %d of %s, and up to step %d there was none", op.Call.Seconds(), g.by(op.Call)+1, g.Job, last)
 		}
 	}
-	return enough(history.Passed("%d times a checkpoint was asked for, and made soon; all were whole after %.3f s", judged, longest.Seconds()), judged, 1, "times somebody asked for a checkpoint while nothing was wrong")
+	return judging.EnoughFaultFree(f.h, history.Passed("%d times a checkpoint was asked for, and made soon; all were whole after %.3f s", judged, longest.Seconds()), judged, 1, "times somebody asked for a checkpoint while nothing was wrong")
 }
 
 // reasoned wants a fault of a worker or its links for each generation that ended early, and a fresh checkpoint for each other one.
@@ -207,7 +208,7 @@ func reasoned(f *facts) history.Result {
 			return history.Refuted(nil, "generation %d, at %.3f s, had to do %d steps again, though no worker was gone", g.Generation, g.at.Seconds(), g.again)
 		}
 	}
-	return enough(history.Passed("%d generations began for a reason", judged), judged, 3, "generations began")
+	return judging.EnoughFaultFree(f.h, history.Passed("%d generations began for a reason", judged), judged, 3, "generations began")
 }
 
 // resumes says that a generation goes on with a job that had lost workers, and then had to wait for others.
@@ -244,5 +245,5 @@ func light(f *facts) history.Result {
 			return history.Refuted(nil, "a step of generation %d sent %d bytes of gradients, and %d are promised", g.Generation, sent/len(g.done), most)
 		}
 	}
-	return enough(history.Passed("gradients of %d steps took no more bytes than promised", steps), steps, 100, "steps were done")
+	return judging.Enough(history.Passed("gradients of %d steps took no more bytes than promised", steps), steps, 100, "steps were done")
 }

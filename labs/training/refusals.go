@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes/replicated"
 	"faultlab/nodes/training"
 )
@@ -69,5 +70,5 @@ func refusals(h *history.History) history.Result {
 			yes++
 		}
 	}
-	return enough(enough(history.Passed("%d requests were refused that cannot be done, and %d models laid out well", no, yes), no, 10, "requests cannot be done"), yes, 10, "models were laid out")
+	return judging.Enough(judging.Enough(history.Passed("%d requests were refused that cannot be done, and %d models laid out well", no, yes), no, 10, "requests cannot be done"), yes, 10, "models were laid out")
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes/replicated"
 	"faultlab/nodes/training"
 )
@@ -62,5 +63,5 @@ func ownJob(f *facts) history.Result {
 			}
 		}
 	}
-	return enough(history.Passed("%d answers told of the job that was asked about", judged), judged, 20, "clients asked how far a job is")
+	return judging.Enough(history.Passed("%d answers told of the job that was asked about", judged), judged, 20, "clients asked how far a job is")
 }
