@@ -37,6 +37,7 @@ func (w *workload) senseless(c *labs.Client, x *app) any {
 	shared := func(change func(*a.Shared)) any {
 		three := [][]byte{{1}, {2}, {3}}
 		b := a.Shared{ID: id, Users: []string{home}, Metric: income, Sealed: a.Sealed{To: w.t.In(c.Region), Keys: three, Boxes: three, Public: three}}
+		b.Nonces = slices.Repeat([][]byte{make([]byte, 16)}, 3)
 		change(&b)
 		return b
 	}
@@ -61,6 +62,8 @@ func (w *workload) senseless(c *labs.Client, x *app) any {
 		func() any { return shared(func(b *a.Shared) { b.Keys = b.Keys[:2] }) },
 		func() any { return shared(func(b *a.Shared) { b.Boxes = b.Boxes[:2] }) },
 		func() any { return shared(func(b *a.Shared) { b.Public = b.Public[:2] }) },
+		func() any { return shared(func(b *a.Shared) { b.Nonces = b.Nonces[:2] }) },
+		func() any { return shared(func(b *a.Shared) { b.Nonces[1] = b.Nonces[1][:8] }) },
 		func() any { return a.Proof{Region: c.Region, ID: id, Since: -1} },
 		func() any { return a.Proof{Region: c.Region, ID: id, Since: 1 << 20} },
 		func() any { return x.another(c) },
