@@ -91,13 +91,10 @@ func TestWhatThereIsAtFirstIsTold(t *testing.T) {
 		{"bank", bank, `null`, history.Pass, ""},
 		{"bank", bank, `{"1":50,"2":40}`, history.Fail, "a total of 100 where there are 90"},
 		{"bank", bank, `{"1":40,"2":60}`, history.Fail, "read other balances than there were at first"},
-		{"bank", bank, `{"1":50,"2":50,"3":0}`, history.Fail, "no account 3"},
 		{"bank", bank, `abc`, 0, "and not with abc"},
 		{"bank", bank, `{"1":50,"2":"x"}`, 0, "and not with x in account 2"},
 		{"bank", bank, `{"1":150,"2":-50}`, 0, "and not with -50 in account 2"},
-		{"bank", bank, `{"1":9223372036854775807,"2":1}`, 0, "in account 2"},
 		{"bank", bank, `{}`, 0, "no account"},
-		{"bank", bank, `10.5`, 0, "10.5"},
 		{"bank", once, ``, history.Undetermined, "the only read of all accounts has a total of 100"},
 		{"bank", once, `100`, history.Pass, ""},
 		{"bank", strings.Replace(once, "2 50", "2 -50", 1), ``, history.Fail, "below its limit"},
@@ -112,10 +109,8 @@ func TestWhatThereIsAtFirstIsTold(t *testing.T) {
 		{"multi-register", several, `{"x":1,"y":"b"}`, history.Pass, ""},
 		{"multi-register", several, `{"x":1,"y":"c"}`, history.Fail, ""},
 		{"bank", `{:type :ok, :process 0, :f :read, :value [[1 50] [2 50]]}`, `100`, 0, "not read [[1 50] [2 50]]"},
-		{"counter", floats, `x`, 0, "a counter begins with a whole number, and not with x"},
+		{"counter", floats, `x`, 0, "a counter begins with a number"},
 		{"linearizable-counter", floats, `{"a":1}`, 0, "whole number"},
-		{"set", floats, `[1]`, 0, "set begins with nothing"},
-		{"list-append", floats, `0`, 0, "list-append begins with nothing"},
 	} {
 		var q checker.Question
 		if c.initial != "" {

@@ -1,61 +1,100 @@
 package checker
 
 import (
+	"cmp"
 	"fmt"
-	"math"
+	"maps"
+	"slices"
+	"strings"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
 )
 
-// Begins says whether the model can begin with what Question.Initial says; the error is what it wants in its place. Nil
-// is nothing in particular, and right for all.
+// Begins returns an error if a counter or a bank cannot start with Question.Initial. All other models accept any value.
+// A model that has no use for the value ignores it, and says so in Judgement.Assumptions.
 func (m Model) Begins(initial history.Value) error {
 	if initial.Kind == history.Nil {
 		return nil
 	}
 	switch m.Name {
-	case "register", "cas-register", "multi-register", "kv":
-		return nil
-	case "counter", "linearizable-counter":
+	case "linearizable-counter":
 		if _, whole := initial.Int(); !whole {
 			return fmt.Errorf("a counter begins with a whole number, and not with %s", initial)
 		}
-		return nil
+	case "counter":
+		return counterBegins(initial)
 	case "bank":
-		_, _, err := deposits(initial)
-		return err
+		return bankBegins(initial)
 	}
-	return fmt.Errorf("%s begins with nothing; registers, counters and a bank have a first value", m.Name)
+	return nil
 }
 
-// deposits are the total of a bank and, if it is told by account, its balances in the order of their accounts.
-func deposits(initial history.Value) (total int64, balances []Balance, err error) {
-	const want = `a bank begins with a total, 100, or with balances that are no less than 0, {"1":50,"2":50}`
-	if initial.Kind != history.Map {
-		total, whole := initial.Int()
-		if !whole || total < 0 {
-			return 0, nil, fmt.Errorf("%s, and not with %s", want, initial)
+// ignoresInitial reports whether the model starts in another state than initial describes.
+func (m Model) ignoresInitial(initial *history.Value) bool {
+	if initial == nil || initial.Kind == history.Nil {
+		return false
+	}
+	switch m.Name {
+	case "register", "cas-register", "multi-register", "kv", "counter", "linearizable-counter", "bank":
+		return false
+	case "mutex", "owned-mutex":
+		if slices.Contains([]string{"unlocked", "free", "released", "false", "0"}, strings.ToLower(named(*initial))) {
+			return false
 		}
-		return total, nil, nil
 	}
-	balances, wrong := accounts(initial)
-	for _, b := range balances {
-		if b.Amount < 0 || total > math.MaxInt64-b.Amount {
-			return 0, nil, fmt.Errorf("%s, and not with %d in account %s", want, b.Amount, b.Account)
-		}
-		total += b.Amount
-	}
-	switch {
-	case wrong != nil:
-		return 0, nil, fmt.Errorf("%s, and not with %s in account %s", want, wrong.balance, wrong.account)
-	case len(balances) == 0:
-		return 0, nil, fmt.Errorf("%s, and not with no account", want)
-	}
-	return total, balances, nil
+	empty := initial.Kind >= history.List && len(initial.List()) == 0
+	return !empty && len(prefill(m.Name, initial, "")) == 0
 }
 
-// spelled is what registers begin with, in the words of the operations: a text that was typed may stand for a keyword
+// prefill returns the inputs that take a new object of a model to the state that initial describes.
+func prefill(model string, initial *history.Value, key string) (inputs []any) {
+	if initial == nil {
+		return nil
+	}
+	if model == "mutex" && slices.Contains([]string{"locked", "held", "true", "1"}, strings.ToLower(named(*initial))) {
+		return []any{linear.Acquire{Key: key}}
+	}
+	if initial.Kind != history.List {
+		return nil
+	}
+	for _, v := range texts(*initial) {
+		switch model {
+		case "fifo-queue", "unordered-queue":
+			inputs = append(inputs, linear.Enqueue{Key: key, Value: v})
+		case "stack":
+			inputs = append(inputs, linear.Push{Key: key, Value: v})
+		case "linearizable-set":
+			inputs = append(inputs, linear.Add{Key: key, Value: v})
+		case "append-log":
+			inputs = append(inputs, linear.Append{Key: key, Value: v})
+		}
+	}
+	return inputs
+}
+
+// prefillIndex is the Index of the operations that fill adds. They are in no file.
+const prefillIndex = -1
+
+// fill puts operations in front of the history that give each object its initial state.
+func (o *objects) fill() {
+	if len(prefill(o.name, o.q.Initial, "")) == 0 {
+		return
+	}
+	var ops []linear.Op
+	start := slices.MinFunc(o.ops, func(a, b linear.Op) int { return cmp.Compare(a.Call, b.Call) }).Call
+	for _, key := range slices.Sorted(maps.Keys(o.keys)) {
+		inputs := prefill(o.name, o.q.Initial, key)
+		for i, in := range inputs {
+			at := start - time.Duration(len(inputs)-i)
+			ops = append(ops, linear.Op{Index: prefillIndex, Client: "--initial", In: in, Call: at, Return: at, Outcome: history.OK})
+		}
+	}
+	o.ops = append(ops, o.ops...)
+}
+
+// spelled is what objects begin with, in the words of the operations: a text that was typed may stand for a keyword
 // or a string of theirs, and 1 for 1.0.
 func spelled(first history.Value, ops []linear.Op) history.Value {
 	said := map[string]bool{}
@@ -70,6 +109,13 @@ func spelled(first history.Value, ops []linear.Op) history.Value {
 		}
 		return v
 	}
+	if first.Kind == history.List && !said[shown(first)] {
+		var elements []history.Value
+		for _, e := range first.List() {
+			elements = append(elements, one(e))
+		}
+		return history.Vector(elements...)
+	}
 	if first.Kind != history.Map {
 		return one(first)
 	}
@@ -82,18 +128,26 @@ func spelled(first history.Value, ops []linear.Op) history.Value {
 	return history.Members(members...)
 }
 
-// mentioned calls say with each value that an operation on registers writes, reads or compares with.
+// mentioned calls say with each value that an operation writes, reads or compares with.
 func mentioned(op linear.Op, say func(value string)) {
+	switch out := op.Out.(type) {
+	case string:
+		say(out)
+	case []string:
+		for _, value := range out {
+			say(value)
+		}
+	}
 	switch in := op.In.(type) {
 	case linear.Write:
 		say(in.Value)
 	case linear.CAS:
 		say(in.Old)
 		say(in.New)
-	case linear.Read:
-		if value, read := op.Out.(string); read {
-			say(value)
-		}
+	case linear.Contains:
+		say(in.Value)
+	case linear.Remove:
+		say(in.Value)
 	case linear.RegisterSteps:
 		reads, _ := op.Out.([]linear.RegisterRead)
 		for i, step := range in {
@@ -106,40 +160,54 @@ func mentioned(op linear.Op, say func(value string)) {
 	}
 }
 
-// initial is what a register with these operations holds at first, as the question has it.
-func initial(ops []linear.Op, q Question) string {
-	if q.Initial != nil {
-		return shown(own(*q.Initial, ops))
+// initial returns the value that a register with these operations holds at first. Without Question.Initial that is nil,
+// unless the register is seen to hold 0 or "" and no operation writes that value.
+func (o *objects) initial(ops []linear.Op) string {
+	if o.q.Initial != nil {
+		return shown(own(*o.q.Initial, ops))
 	}
-	const zero = "0"
-	read := false
+	first := nilValue
+	if seen, written := uses(ops, "0"); seen && !written {
+		first = "0"
+	}
+	// A store that reads a missing key as "" may also be sent "".
+	nulls := func(op linear.Op) bool { _, null := op.Out.(nothing); return null }
+	if seen, written := uses(ops, emptyText); seen && first == nilValue && (!written || !slices.ContainsFunc(ops, nulls)) {
+		first = emptyText
+	}
+	if first != nilValue {
+		o.notes.assume("the initial value is " + first + " where " + first + " is read before any write (see --initial)")
+	}
+	return first
+}
+
+// How models hold nil and the empty string.
+const (
+	nilValue  = "nil"
+	emptyText = `""`
+)
+
+// uses reports whether operations on a register observe a value, and whether they may write it.
+func uses(ops []linear.Op, value string) (seen, written bool) {
 	for _, op := range ops {
 		switch in := op.In.(type) {
 		case linear.Write:
-			if in.Value == zero {
-				return shown(history.Value{})
-			}
+			written = written || in.Value == value
 		case linear.CAS:
-			if in.New == zero {
-				return shown(history.Value{})
-			}
-			read = read || in.Old == zero && op.Out == true
+			written = written || in.New == value && op.Out != false
+			seen = seen || in.Old == value && op.Out == true
 		case linear.Read:
-			read = read || op.Out == zero
+			read, _ := op.Out.(string)
+			seen = seen || read == value
 		case linear.RegisterSteps:
 			reads, _ := op.Out.([]linear.RegisterRead)
 			for i, step := range in {
-				if step.Set && step.Value == zero {
-					return shown(history.Value{})
-				}
-				read = read || i < len(reads) && reads[i].Known && reads[i].Value == zero
+				written = written || step.Set && step.Value == value
+				seen = seen || i < len(reads) && reads[i].Known && reads[i].Value == value
 			}
 		}
 	}
-	if read {
-		return zero
-	}
-	return shown(history.Value{})
+	return seen, written
 }
 
 // own is the first value of the register that has these operations: where registers have keys, a map has one for each.
@@ -170,6 +238,8 @@ func keyOf(in any) string {
 		return in.Key
 	case linear.Delete:
 		return in.Key
+	case textUpdate:
+		return in.key
 	case linear.Acquire:
 		return in.Key
 	case linear.Release:

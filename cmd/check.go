@@ -21,28 +21,35 @@ func (a *app) checkCommand() *cobra.Command {
 		Use:   "check [RUN] | check --model M FILE...",
 		Short: "Judge a saved run again, or anybody's history",
 		Long: `check reads a run folder, judges it again and prints the verdicts, with the exit status
-of lab run. RUN is a run folder; without it, the last one. It changes no file. What nodes
-left on their disks is audited too, where the lab knows how: F1 and so on are those verdicts.
+of lab run. RUN is a run folder; the default is the last run. check changes no file. If the
+lab can audit the disks of its nodes, those verdicts are printed too, as F1 and so on.
 
-With --model it judges histories by that model: files of Jepsen's tools, as EDN, JSON or
-history.txt, or of this one, as lines or an array, in UTF-8 or UTF-16, plain or packed
-with gzip; run folders; or standard input, as -. It prints a line for each file, or with
---format json an object, and the exit status is that of the worst. What operations each
-model knows is in lab list checkers. A history with independent keys is one for each key:
-they stand beside the value, as "key", or in a pair with it, [key value]. Engines race
-where the first has not decided soon, and --time-limit and --memory-limit bound them; the
-verdict stays the same, unless a limit makes it unknown. --pictures writes the cycles among
-transactions into a folder, each as FILE-ANOMALY-N.dot and .svg, and for a failed object
-FILE.html, which is Porcupine's view of it.
-Some models are stricter than those of Jepsen's tools that have the same name. Theirs are
-jepsen-set, jepsen-set-full and jepsen-total-queue; and of the consistency models causal and
-prefix include the order of each process, which causal-cerone and prefix-cerone do not.
-Of a register the first value is nothing, unless --initial says what it is, or 0 is read
-and nobody writes it. A bank begins with the total that most reads have, unless --initial
-is a total or has the balance of each account.`,
+With --model, check judges history files. lab list checkers shows each model's operations.
+A file may be Jepsen's history.edn, history.txt or jepsen.log, the same events as JSON,
+Porcupine's operations or events as JSON, or a run folder or its history.jsonl. It may be
+UTF-8 or UTF-16, plain or gzipped; - is standard input. Each file is a separate history,
+unless --merge is given. The exit status is that of the worst verdict.
+
+Every event is either understood or refused with its line. Each assumption behind a verdict
+is printed below it, and is in the field "assumptions" of --format json.
+
+Events are in the order of their lines. If their times contradict that order, as in
+concatenated logs, the times decide; --order chooses. A field "key", or a value of the form
+[key value], makes each key a separate object. A register starts empty, unless --initial is
+given, or 0 or "" is read and never written. A bank starts with the total that most reads
+have, unless --initial gives a total or each account's balance.
+
+Some models are stricter than Jepsen's models of the same name, which are available as
+jepsen-set, jepsen-set-full and jepsen-total-queue. The consistency models causal and prefix
+include the order of each process; causal-cerone and prefix-cerone do not.
+
+--budget, --time-limit and --memory-limit can only make a verdict unknown. --pictures draws
+each cycle of transactions as FILE-ANOMALY-N.dot and .svg, and each object that is not
+linearizable as FILE.html, which is Porcupine's view of it.`,
 		Example: `  lab check
   lab check store/LAB/20260102T150405Z-7 --format json
   lab check --model cas-register --initial 0 history.edn
+  lab check --model kv --merge client-*.json
   lab check --model list-append --consistency snapshot-isolation *.jsonl.gz
   lab check --model list-append --pictures pictures history.jsonl
   lab check --model bank --initial '{"1":50,"2":50}' - < history.edn`,
@@ -123,8 +130,10 @@ func sameResults(run *labs.Run, dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	then, err := os.ReadFile(filepath.Join(dir, labs.ResultsFile))
+	then, err := labs.ReadFile(filepath.Join(dir, labs.ResultsFile))
 	switch {
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return "", badly("%w", err)
 	case err != nil:
 		return "there is no " + labs.ResultsFile + " to compare with", nil
 	case bytes.Equal(now, then):

@@ -17,6 +17,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/checker/txn"
+	"faultlab/cmd/internal/escape"
 	"faultlab/labs"
 )
 
@@ -26,18 +27,24 @@ type question struct {
 	consistency, anomalies              []string
 	linearizable, sequential, wfr       bool
 	budget                              int
-	pictures                            string
+	pictures, order                     string
+	merge                               bool
 	limits                              limits
 }
 
 // questionFlags are the flags that mean nothing without --model.
-var questionFlags = []string{"initial", "null-read", "failed-cas", "consistency", "anomalies", "linearizable-keys", "sequential-keys", "wfr-keys", "budget", "pictures", "time-limit", "memory-limit"}
+var questionFlags = []string{"initial", "null-read", "failed-cas", "consistency", "anomalies", "linearizable-keys", "sequential-keys", "wfr-keys", "budget", "pictures", "merge", "order", "time-limit", "memory-limit"}
 
 func (q *question) flags(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&q.model, "model", "", "judge history files by this `model` (lab list checkers)")
-	f.StringVar(&q.initial, "initial", "", "the first `value` of a register, counter or bank; {\"x\":0,\"y\":0} of several registers or accounts")
-	f.StringVar(&q.nullRead, "null-read", "", "what a read of nothing says, `initial|unobserved`: that it saw the first value, or nothing (of transactions the first is the default, else the second)")
+	f.StringVar(&q.initial, "initial", "", "the initial `value` of a register, counter, bank, linearizable collection or mutex; "+
+		"{\"x\":0,\"y\":0} for several registers or accounts")
+	f.StringVar(&q.nullRead, "null-read", "", "what a read of null observed, `initial|unobserved`: the initial state, or nothing "+
+		"(default: unobserved for registers and counters; initial for kv, collections and transactions)")
+	f.BoolVar(&q.merge, "merge", false, "read all files as one history, such as the logs of several clients")
+	f.StringVar(&q.order, "order", "", "what gives the real-time order of Jepsen's events, `lines|times` "+
+		"(default: lines, unless the times contradict them or --merge is given)")
 	f.StringVar(&q.failedCAS, "failed-cas", "nothing", "what a failed compare-and-set says, `nothing|mismatch`: mismatch is that it was refused")
 	f.StringSliceVar(&q.consistency, "consistency", nil, "the consistency `models` that transactions must keep, by the names of Elle or of Adya (PL-3); strict-serializable if neither this nor --anomalies is given")
 	f.StringSliceVar(&q.anomalies, "anomalies", nil, "look for these `anomalies` alone, and what implies them")
@@ -53,6 +60,7 @@ func (q *question) flags(c *cobra.Command) {
 	c.RegisterFlagCompletionFunc("model", words(modelNames()))
 	c.RegisterFlagCompletionFunc("consistency", words(txn.Models()))
 	c.RegisterFlagCompletionFunc("null-read", words([]string{"initial", "unobserved"}))
+	c.RegisterFlagCompletionFunc("order", words([]string{"lines", "times"}))
 	c.RegisterFlagCompletionFunc("failed-cas", words([]string{"nothing", "mismatch"}))
 }
 
@@ -85,6 +93,9 @@ func (q *question) ask() (m checker.Model, asked checker.Question, err error) {
 	}
 	if q.nullRead != "" && q.nullRead != "initial" && q.nullRead != "unobserved" {
 		return m, asked, badly("%s", unknown("--null-read", q.nullRead, []string{"initial", "unobserved"}))
+	}
+	if q.order != "" && q.order != "lines" && q.order != "times" {
+		return m, asked, badly("%s", unknown("--order", q.order, []string{"lines", "times"}))
 	}
 	if q.failedCAS != "nothing" && q.failedCAS != "mismatch" {
 		return m, asked, badly("%s", unknown("--failed-cas", q.failedCAS, []string{"nothing", "mismatch"}))
@@ -122,14 +133,15 @@ func (q *question) ask() (m checker.Model, asked checker.Question, err error) {
 
 // A judged is one file and what became of it, as --format json prints it.
 type judged struct {
-	File      string                       `json:"file"`
-	Model     string                       `json:"model"`
-	Verdict   history.Verdict              `json:"verdict"`
-	Reason    string                       `json:"reason"`
-	Anomalies map[string][]checker.Example `json:"anomalies"`
-	Holds     []string                     `json:"holds"`
-	Broken    []string                     `json:"broken"`
-	Ops       []int                        `json:"ops"`
+	File        string                       `json:"file"`
+	Model       string                       `json:"model"`
+	Verdict     history.Verdict              `json:"verdict"`
+	Reason      string                       `json:"reason"`
+	Anomalies   map[string][]checker.Example `json:"anomalies"`
+	Holds       []string                     `json:"holds"`
+	Broken      []string                     `json:"broken"`
+	Ops         []int                        `json:"ops"`
+	Assumptions []string                     `json:"assumptions"`
 
 	picture func(io.Writer) error // a page of the model's own; nil if it has no page
 }
@@ -158,8 +170,12 @@ func (a *app) judgeFiles(ctx context.Context, q *question, formats []string, qui
 	asJSON := len(formats) == 1 && formats[0] == "json"
 	count := map[history.Verdict]int{}
 	unreadable := 0
-	for _, file := range files {
-		found, err := q.judgeFile(ctx, m, asked, file)
+	histories := [][]string{files}
+	if !q.merge {
+		histories = slices.Collect(slices.Chunk(files, 1))
+	}
+	for _, names := range histories {
+		found, err := q.judgeHistory(ctx, m, asked, names)
 		var bad *failure
 		switch {
 		case errors.As(err, &bad):
@@ -177,7 +193,7 @@ func (a *app) judgeFiles(ctx context.Context, q *question, formats []string, qui
 			return err
 		}
 	}
-	if len(files) > 1 && !asJSON && !quiet {
+	if len(histories) > 1 && !asJSON && !quiet {
 		line := fmt.Sprintf("%d files: %d pass, %d fail, %d unknown", len(files), count[history.Pass], count[history.Fail], count[history.Undetermined])
 		if unreadable > 0 {
 			line += fmt.Sprintf(", %d could not be read", unreadable)
@@ -195,45 +211,72 @@ func (a *app) judgeFiles(ctx context.Context, q *question, formats []string, qui
 	return nil
 }
 
-// judgeFile judges one file, or the history of a run folder, within the limits. What is wrong with the file is a
+// judgeHistory judges the history in one or more files or run folders, within the limits. What is wrong with a file is a
 // failure.
-func (q *question) judgeFile(ctx context.Context, m checker.Model, asked checker.Question, name string) (judged, error) {
-	file, err := openHistory(name)
-	if err != nil {
-		return judged{}, err
+func (q *question) judgeHistory(ctx context.Context, m checker.Model, asked checker.Question, names []string) (judged, error) {
+	var files []*historyInput
+	for _, name := range names {
+		file, err := openHistory(name)
+		if err != nil {
+			return judged{}, err
+		}
+		defer file.Close()
+		files = append(files, newHistoryInput(name, file))
 	}
-	defer file.Close()
-	found := make(chan judged, 1)
+	name := strings.Join(names, " + ")
+	found := make(chan checker.Judgement, 1)
 	failed := make(chan error, 1)
 	late := q.limits.within(ctx, func(ctx context.Context) {
 		asked.Context = ctx
-		r, err := judge(m, asked, file)
-		if err != nil {
+		if r, err := q.judge(m, asked, files); err != nil {
 			failed <- err
-			return
-		}
-		found <- judged{
-			File: name, Model: m.Name, Verdict: r.Verdict, Reason: r.Reason, Anomalies: r.Anomalies,
-			Holds: filled(r.Holds), Broken: filled(r.Broken), Ops: filled(r.Ops), picture: r.Picture,
+		} else {
+			found <- r
 		}
 	})
+	var r checker.Judgement
 	if late != nil {
-		return judged{File: name, Model: m.Name, Verdict: history.Undetermined, Reason: late.Error(), Holds: []string{}, Broken: []string{}, Ops: []int{}}, nil
-	}
-	select {
-	case err := <-failed:
-		if crash := (*labs.Crash)(nil); errors.As(err, &crash) {
-			return judged{}, err
+		r.Result = history.Doubted("%s", late)
+	} else {
+		select {
+		case err := <-failed:
+			if crash := (*labs.Crash)(nil); errors.As(err, &crash) {
+				return judged{}, err
+			}
+			return judged{}, misread(name, err)
+		case r = <-found:
 		}
-		return judged{}, misread(name, err)
-	case j := <-found:
-		return j, nil
 	}
+	if r.Anomalies == nil {
+		r.Anomalies = map[string][]checker.Example{}
+	}
+	return judged{
+		File: name, Model: m.Name, Verdict: r.Verdict, Reason: r.Reason, Anomalies: r.Anomalies, Holds: filled(r.Holds),
+		Broken: filled(r.Broken), Ops: filled(r.Ops), Assumptions: filled(r.Assumptions), picture: r.Picture,
+	}, nil
 }
 
-func judge(m checker.Model, q checker.Question, file io.Reader) (r checker.Judgement, err error) {
+// judge reads and judges a history. If the times of a file contradict its lines, it reads the file again by its times.
+func (q *question) judge(m checker.Model, asked checker.Question, inputs []*historyInput) (r checker.Judgement, err error) {
 	defer labs.Recover(&err)
-	return m.Judge(history.Ahead(history.ReadAny(file)), q)
+	files := make([]history.File, len(inputs))
+	for i, in := range inputs {
+		files[i] = history.File{Name: in.name, Text: in}
+	}
+	order := map[string]history.Order{"": history.Checked, "lines": history.ByLines, "times": history.ByTimes}[q.order]
+	r, err = m.Judge(history.Ahead(history.ReadFiles(files, order)), asked)
+	var at *history.SyntaxError
+	if !errors.Is(err, history.ErrOrder) || !errors.As(err, &at) {
+		return r, err
+	}
+	if files[0].Text = inputs[0].again(); files[0].Text == nil {
+		return r, err
+	}
+	r, err = m.Judge(history.Ahead(history.ReadFiles(files, history.ByTimes)), asked)
+	note := fmt.Sprintf("the lines are not in real-time order: line %d has an earlier time than a line before it "+
+		"(--order lines ignores times)", at.Line)
+	r.Assumptions = slices.Insert(r.Assumptions, 0, note)
+	return r, err
 }
 
 const (
@@ -259,6 +302,9 @@ func openHistory(name string) (io.ReadCloser, error) {
 
 // misread is the failure of a file whose text is wrong: file, line, column, and what was expected there.
 func misread(name string, err error) error {
+	if in := (*history.FileError)(nil); errors.As(err, &in) {
+		name, err = in.Name, in.Err
+	}
 	if at := (*history.SyntaxError)(nil); errors.As(err, &at) {
 		return badly("%s:%d:%d: want %s", name, at.Line, at.Column, at.Want)
 	}
@@ -278,12 +324,15 @@ func (a *app) printJudged(j judged, asJSON bool) error {
 		enc.SetEscapeHTML(false)
 		return enc.Encode(j)
 	}
-	line := fmt.Sprintf("%-7s %s: %s", j.Verdict, j.File, strings.ReplaceAll(j.Reason, "\n", " "))
+	line := fmt.Sprintf("%-7s %s: %s", j.Verdict, escape.Line(j.File), strings.ReplaceAll(j.Reason, "\n", " "))
 	if len(j.Broken) > 0 {
 		line += "; broken: " + strings.Join(j.Broken, ", ")
 		if len(j.Holds) > 0 {
 			line += "; still holds: " + strings.Join(j.Holds, ", ")
 		}
+	}
+	for _, assumption := range j.Assumptions {
+		line += "\n        assumed: " + escape.Line(assumption)
 	}
 	_, err := fmt.Fprintln(a.out, line)
 	return err

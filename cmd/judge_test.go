@@ -336,7 +336,8 @@ func TestJudgingFilesEndsWithTheStatusOfTheWorst(t *testing.T) {
 		{"register --failed-cas x x", Usage, "", `unknown --failed-cas "x"`},
 		{"register --initial [1 x", Usage, "", "--initial [1: a number"},
 		{"bank --initial abc register-pass.jsonl", Usage, "", "--initial abc: a bank begins with a total, 100, or with balances"},
-		{"set --initial 5 register-pass.jsonl", Usage, "", "--initial 5: set begins with nothing"},
+		{"list-append --initial 5 list-append-fail.jsonl", Failed, "assumed: --initial 5 is ignored", ""},
+		{"register --order index x", Usage, "", `unknown --order "index"`},
 		{"register - -", Usage, "", "- stands twice"},
 		{"register --budget -1 x", Usage, "", "--budget -1"},
 		{"register --format junit x", Usage, "", "in text or json"},
@@ -391,7 +392,7 @@ func TestAnObjectOfAFileHasJustTheseMembers(t *testing.T) {
 		if err := json.Unmarshal([]byte(line), &members); err != nil {
 			t.Fatal(err)
 		}
-		want := []string{"anomalies", "broken", "file", "holds", "model", "ops", "reason", "verdict"}
+		want := []string{"anomalies", "assumptions", "broken", "file", "holds", "model", "ops", "reason", "verdict"}
 		if got := slices.Sorted(maps.Keys(members)); !slices.Equal(got, want) {
 			t.Errorf("%v", got)
 		}
@@ -478,5 +479,46 @@ func TestAnExportedRunReadsBack(t *testing.T) {
 	}
 	if status, _, err := lab(t, "export", "--format", "xml"); status != Usage || !strings.Contains(err, `unknown format "xml"`) {
 		t.Errorf("%d %s", status, err)
+	}
+}
+
+func TestLogsOfClientsAreJudgedByTheirTimes(t *testing.T) {
+	t.Chdir(t.TempDir())
+	operation := func(process int, f string, value, call int) string {
+		const event = `{"process":%d,"type":%q,"f":%q,"value":%d,"time":%d}` + "\n"
+		return fmt.Sprintf(event+event, process, "invoke", f, value, call, process, "ok", f, value, call+5)
+	}
+	a, b := operation(1, "write", 1, 0)+operation(1, "read", 1, 50), operation(2, "write", 2, 20)
+	write(t, "a", a)
+	write(t, "b", b)
+	write(t, "both", a+b)
+	write(t, "dance", "\n"+operation(3, "dance", 1, 30))
+	pipe, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer pipe.Close()
+	fmt.Fprint(w, a+b)
+	w.Close()
+	defer func(in *os.File) { os.Stdin = in }(os.Stdin)
+	os.Stdin = pipe
+	for _, c := range []struct {
+		args string
+		want int
+		says string
+	}{
+		{"both", Failed, "\n        assumed: the lines are not in real-time order"},
+		{"-", Failed, "assumed: events are ordered by their times"},
+		{"--order lines both", Held, "the times are ignored"},
+		{"--order times both", Failed, "one clock"},
+		{"a b", Unknown, "2 files: 1 pass, 0 fail, 1 unknown"},
+		{"--merge a b", Failed, "fail    a + b: "},
+		{"--merge --format json a b", Failed, `"assumptions":["events are ordered by their times`},
+		{"--merge a dance", Usage, "lab: dance:3:1: want an operation of a register"},
+	} {
+		status, out, errs := lab(t, append([]string{"check", "--model", "register"}, strings.Fields(c.args)...)...)
+		if status != c.want || !strings.Contains(out+errs, c.says) {
+			t.Errorf("%s: status %d, want %d\n%s%s", c.args, status, c.want, out, errs)
+		}
 	}
 }

@@ -18,6 +18,8 @@ type ednReader struct {
 	base   int // offset of buf[0] in the file
 	line   int
 	start  int // offset of the line's first byte
+	mark   int // offset at which the current event started
+	marked int // line of mark
 	err    error
 	values values
 	token  []byte
@@ -39,6 +41,10 @@ func (d *ednReader) peek() (c byte, ok bool) {
 
 func (d *ednReader) fill() (byte, bool) {
 	for d.err == nil {
+		if d.base+d.n-d.mark > sizeMax {
+			d.err = &SyntaxError{Line: max(d.marked, 1), Column: 1, Want: wantShortEvent}
+			break
+		}
 		d.base += d.n
 		d.i, d.n = 0, 0
 		d.n, d.err = d.r.Read(d.buf)
@@ -110,7 +116,7 @@ const ednWant = "a value"
 // form reads one value.
 func (d *ednReader) form(depth int) (Value, error) {
 	if depth == 0 {
-		return Value{}, d.fail(d.place(), "a value that is nested less deeply")
+		return Value{}, d.fail(d.place(), wantShallow)
 	}
 	c, ok, err := d.skip(depth - 1)
 	if err != nil {
@@ -183,6 +189,9 @@ func (d *ednReader) sequence(end byte, isMap bool, depth int) (Value, error) {
 		if err != nil {
 			return Value{}, err
 		}
+		if len(d.values.stack) >= elementsMax {
+			return Value{}, d.fail(open, wantFewElements)
+		}
 		d.values.stack = append(d.values.stack, v)
 	}
 	if !isMap {
@@ -200,7 +209,7 @@ func (d *ednReader) sequence(end byte, isMap bool, depth int) (Value, error) {
 // dispatch reads what follows a #: a set, a symbolic number or a tag with its value.
 func (d *ednReader) dispatch(at SyntaxError, depth int) (Value, error) {
 	if depth <= 0 {
-		return Value{}, d.fail(at, "a value that is nested less deeply")
+		return Value{}, d.fail(at, wantShallow)
 	}
 	c, ok := d.peek()
 	switch {
@@ -486,6 +495,7 @@ func namedCharacter(name string) (r rune, known bool) {
 
 // event reads the next event; io.EOF after the last.
 func (d *ednReader) event() (e jepsenEvent, err error) {
+	d.mark, d.marked = d.base+d.i, d.line
 	for {
 		c, ok, err := d.skip(depthMax)
 		at := d.place()
@@ -502,7 +512,7 @@ func (d *ednReader) event() (e jepsenEvent, err error) {
 			d.symbol()
 			continue
 		case c == '{':
-			d.begun = true
+			d.begun, d.marked = true, d.line
 			d.take()
 			e, err := d.members(at)
 			e.at = at
@@ -573,9 +583,7 @@ func (d *ednReader) members(at SyntaxError) (e jepsenEvent, err error) {
 		case "process":
 			e.process = m
 		case "time":
-			if e.time, e.timed = m.Int(); !e.timed {
-				e.happened(m)
-			}
+			e.time = stampOf(m)
 		case "index":
 			e.index, e.indexed = m.Int()
 		case "rebalance-log", "seek-to-beginning?":

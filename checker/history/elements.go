@@ -89,6 +89,9 @@ func (e *elements) object() ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
+		if len(e.text) >= sizeMax {
+			return nil, &SyntaxError{e.from.Line, e.from.Column, wantShortEvent}
+		}
 		e.text = append(e.text, c)
 		switch {
 		case c == '\n':

@@ -75,7 +75,7 @@ func TestAnErrorNamesLineColumnAndWhatWasExpected(t *testing.T) {
 		{good + "\n" + strings.NewReplacer(`"index":0`, `"index":1`, `"call":1`, `"call":0`).Replace(good),
 			`line 3, column 40: want a call no earlier than that of the line before, since operations stand in the order of call`},
 		{strings.TrimSpace(good) + "x\n", "line 1, column 68: want the end of the line"},
-		{`{"index":0,"in":` + strings.Repeat("[", 2000), "line 1, column 1017: want a value that is nested less deeply"},
+		{`{"index":0,"in":` + strings.Repeat("[", 2000), "line 1, column 1017: want a value that is nested less deeply: the limit is 1,000 levels"},
 	} {
 		_, err := history.ReadOps(strings.NewReader(c.text), history.JSON{})
 		var syntax *history.SyntaxError

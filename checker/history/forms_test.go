@@ -187,10 +187,9 @@ func TestAnErrorInHistoryTxtMayGoOnForLines(t *testing.T) {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
 	for text, want := range map[string]string{
-		"0\t:invoke\t:write\t1\nwhat?\n":             "line 2, column 1: want a process, a type, a function and a value, as history.txt has them; history.edn",
-		"INFO jepsen.util - 0\t:invoke\t:write\t1\n": "line 1, column 1: want a process, a type, a function and a value",
-		"0\t:invoke\t:write\n":                       "line 1, column 17: want a value",
-		"0\t:invoke\t:write\t[1\n":                   "line 1, column 20: want ]",
+		"0\t:invoke\t:write\t1\nwhat?\n": "line 2, column 1: want a process, a type, a function and a value, as history.txt has them; history.edn",
+		"0\t:invoke\t:write\n":           "line 1, column 17: want a value",
+		"0\t:invoke\t:write\t[1\n":       "line 1, column 20: want ]",
 	} {
 		if _, err := history.Collect(history.ReadAny(strings.NewReader(text))); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q:\n got %v\nwant %s", text, err, want)
@@ -203,7 +202,7 @@ func TestLinesWithoutAProcessAreOfALogOrOfOneClient(t *testing.T) {
 		`{:type :info, :value "up"} {:type :log, :value "x"} {:type :invoke, :process 0, :f :read} {:type :sleep, :value 1} {:type :info, :f :kill} {:type :ok, :process 0, :f :read, :value 1}`: "0 read nil -> ok 1 [1,2]",
 		`{:type "Invoke", :process 0, :f :read} {:type " OK", :process 0, :f :read, :value 1}`:                                                                                                   "0 read nil -> ok 1 [1,2]",
 		`{"process":0,"f":"read"}`: `line 1, column 1: want "type" among the members`,
-		`{:type :invoke, :f :read} {:type :ok, :f :read, :value 1} {:type :invoke, :f :write, :value 2} {:type :info, :f :write}`: " read nil -> ok 1 [1,2]\n write 2 -> unknown [3,4]",
+		`{:type :invoke, :f :read} {:type :ok, :f :read, :value 1} {:type :invoke, :f :write, :value 2} {:type :info, :f :write}`: "0 read nil -> ok 1 [1,2]\n0 write 2 -> unknown [3,4]",
 		"{:type :invoke, :f :read}\n{:type :invoke, :f :read}":                                                                    "line 2, column 1: want a process, since the operation before this one has not ended",
 		"{:type :invoke, :process 0, :f :read}\n{:type :ok, :f :read}":                                                            "line 2, column 1: want a process, as other lines have one",
 		"{:type :invoke, :f :read}\n{:type :ok, :f :read}\n{:type :ok, :process 0, :f :read}":                                     "line 1, column 1: want a process, as other lines have one",

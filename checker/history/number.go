@@ -8,12 +8,6 @@ import (
 	"strings"
 )
 
-// digitsMax bounds a number that is longer than 64 bits hold, since to take one apart takes time that grows with the
-// square of it.
-const digitsMax = 10_000
-
-const wantDigits = "a number of fewer digits"
-
 const wantNumber = "a number"
 
 // exact is the number f, which is not quite what its digits say.
@@ -138,7 +132,21 @@ func (s *scanner) numeral() (Value, bool) {
 		return v, true
 	}
 	v, ok := floating(text)
+	if x, _ := v.Float(); ok && reasonable && !f.prints(x) {
+		d, _ := decimal(text)
+		v = exact(strings.TrimSuffix(d.text, "M"), x)
+	}
 	return v, ok || s.failAt(from, "a number below 1.8e308")
+}
+
+// prints reports whether f is x as programs print it: with the fewest digits, or with 17. Otherwise x has lost digits.
+func (f figure) prints(x float64) bool {
+	for _, precision := range [...]int{-1, 16} {
+		if printed, _ := figured(strconv.FormatFloat(x, 'e', precision, 64)); printed == f {
+			return true
+		}
+	}
+	return false
 }
 
 // short consumes a whole number of at most 18 digits, as nearly all are; ok is false if something else begins here.

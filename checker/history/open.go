@@ -5,8 +5,6 @@ import (
 	"bytes"
 	"compress/gzip"
 	"io"
-	"iter"
-	"math"
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode" // the encodings that Windows writes, with all their marks
@@ -21,6 +19,7 @@ const (
 	JepsenLine Dialect = "jepsen-jsonl" // events, as JepsenJSON reads them
 	JepsenList Dialect = "jepsen-json"  // events, as JepsenArray reads them
 	JepsenLog  Dialect = "jepsen-txt"   // events, as JepsenText reads them
+	Porcupine  Dialect = "porcupine"    // Porcupine's operations or events, as encoding/json writes them
 	EDN        Dialect = "edn"          // events, as JepsenEDN reads them
 	Empty      Dialect = "empty"        // nothing but white space and comments
 )
@@ -46,7 +45,11 @@ func Open(r io.Reader) (Dialect, io.Reader, error) {
 	if err != nil && err != io.EOF {
 		return "", nil, err
 	}
-	return dialect(head), b, nil
+	d := dialect(head)
+	if d == Empty && err == nil { // more follows the comments, and only EDN has comments
+		d = EDN
+	}
+	return d, b, nil
 }
 
 // wide is the encoding of a file that begins so, if that is UTF-16: by its mark, or since a history begins with ASCII,
@@ -88,10 +91,12 @@ func dialect(head []byte) Dialect {
 		!broken && bytes.IndexByte(bytes.TrimSpace(line), '\r') >= 0 // or in lines that end as those of old Macs
 	inner = bytes.TrimLeft(inner, " \t\r\n")
 	switch {
-	case !isMap && (textEvent(firstLine(rest)) || bytes.Contains(rest, []byte("\t:invoke\t"))):
+	case !isMap && (textEvent(firstLine(rest)) || isLog(rest)):
 		return JepsenLog
 	case !isMap || !bytes.HasPrefix(inner, []byte(`"`)) && (inArray || !bytes.HasPrefix(inner, []byte("}"))):
 		return EDN
+	case ofPorcupine(text):
+		return Porcupine
 	case inArray || spread:
 		if ofJepsen(text) {
 			return JepsenList
@@ -119,49 +124,4 @@ func ofJepsen(text []byte) bool {
 		return ok
 	})
 	return found || !whole && bytes.Contains(text, []byte(`"type"`)) && !bytes.Contains(text, []byte(`"client"`))
-}
-
-// ReadAny reads a file in any dialect as operations in Jepsen's words; ours are put in them by InJepsen. It is a stream
-// but for those. It ends after an error, which is a *SyntaxError if the text is wrong.
-func ReadAny(r io.Reader) iter.Seq2[Op, error] {
-	return func(yield func(Op, error) bool) {
-		d, text, err := Open(r)
-		if err != nil {
-			yield(Op{}, err)
-			return
-		}
-		switch d {
-		case JepsenLine:
-			JepsenJSON(text)(yield)
-		case JepsenList:
-			JepsenArray(text)(yield)
-		case JepsenLog:
-			JepsenText(text)(yield)
-		case EDN:
-			JepsenEDN(text)(yield)
-		case Lines:
-			ours(newLines(text), yield)
-		case Array:
-			ours(newElements(text), yield)
-		}
-	}
-}
-
-// ours reads operations as WriteOps writes them, and hands them on in Jepsen's words.
-func ours(from source, yield func(Op, error) bool) {
-	p := &parser{lines: from, codec: &Plain{}, names: map[string]string{}}
-	var ops []Op
-	var at []place
-	for op, err := range p.ops() {
-		if err != nil {
-			yield(Op{}, err)
-			return
-		}
-		ops, at = append(ops, op), append(at, place{int32(min(p.at.Line, math.MaxInt32)), int32(min(p.at.Column, math.MaxInt32))})
-	}
-	for _, op := range inJepsen(ops, at) {
-		if !yield(op, nil) {
-			return
-		}
-	}
 }

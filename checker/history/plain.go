@@ -1,6 +1,9 @@
 package history
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // Plain is the Codec of a vocabulary that nobody here knows: bodies are Values. Its zero value is ready; it is for one
 // goroutine.
@@ -35,13 +38,13 @@ func (p *Plain) Decode(data []byte) (any, error) {
 // value. What Maelstrom's kafka asks of logs becomes send, poll, commit and assign.
 //
 // Where transactions append to lists, only lists are told of: what else they did is in no vocabulary of Jepsen's.
-func InJepsen(ops []Op) []Op { return inJepsen(ops, nil) }
+func InJepsen(ops []Op) []Op { return inJepsen(ops, nil, nil) }
 
 // A place is where an operation stands in its file.
 type place struct{ line, column int32 }
 
-// inJepsen is InJepsen of operations whose places are known.
-func inJepsen(ops []Op, at []place) []Op {
+// inJepsen is InJepsen of operations that were read from a file; at and from are nil otherwise.
+func inJepsen(ops []Op, at []place, from *Origin) []Op {
 	lists := map[string]bool{}
 	for i := range ops {
 		in, _ := ops[i].In.(Value)
@@ -55,7 +58,7 @@ func inJepsen(ops []Op, at []place) []Op {
 	for i, op := range ops {
 		in, _ := op.In.(Value)
 		out, answered := op.Out.(Value)
-		j := Jepsen{F: in.Get("f").text, Event: op.Index}
+		j := Jepsen{F: in.Get("f").text, Event: op.Index, Origin: from}
 		if j.F == "" {
 			j.F = in.Get("type").text
 		}
@@ -66,6 +69,9 @@ func inJepsen(ops []Op, at []place) []Op {
 		if steps := in.Get("ops"); steps.Kind == List {
 			j.Value = microOps(steps, Value{}, lists)
 			a.Value = microOps(steps, out.Get("results"), lists)
+			if len(j.Value.list) < len(steps.items()) && from != nil {
+				from.note(stepsSkipped, int(j.Line))
+			}
 			if len(j.Value.list) == 0 && len(steps.items()) > 0 {
 				continue
 			}
@@ -83,6 +89,8 @@ func inJepsen(ops []Op, at []place) []Op {
 			_, message := out.lookup("type")
 			switch key := out.Get("key"); {
 			case !answered:
+			case declines(out):
+				a.Value = keyed(in, Value{Kind: Bool})
 			case members > 0 && key.Kind != Nil:
 				a.Value = pairOf(key, answer)
 			case members > 0:
@@ -91,6 +99,9 @@ func inJepsen(ops []Op, at []place) []Op {
 				a.Value = keyed(in, out)
 			}
 		}
+		if f, other := repliesTo(in, out); other && op.Outcome == OK {
+			a.F = f
+		}
 		op.In, op.Out = j, nil
 		if answered || op.Outcome == OK {
 			op.Out = a
@@ -98,6 +109,25 @@ func inJepsen(ops []Op, at []place) []Op {
 		told = append(told, op)
 	}
 	return told
+}
+
+// declines reports whether a reply has no value and says that the request had no effect: {"ok":false}.
+func declines(out Value) bool {
+	if _, members := argument(out); members > 0 {
+		return false
+	}
+	for _, name := range [...]string{"ok", "success", "succeeded", "swapped"} {
+		if done, is := out.Get(name).Bool(); is && !done {
+			return true
+		}
+	}
+	return false
+}
+
+// repliesTo returns the function that the type of a reply names, if that is not the function of the request.
+func repliesTo(in, out Value) (f string, other bool) {
+	f, named := strings.CutSuffix(out.Get("type").Text(), "_ok")
+	return f, (named || f == "error") && f != in.Get("type").Text() && f != in.Get("f").Text()
 }
 
 func keyed(in, v Value) Value {

@@ -22,7 +22,7 @@ func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("line %d, column %d: want %s", e.Line, e.Column, e.Want)
 }
 
-// lines reads a file line by line, of any length.
+// lines reads a file line by line. A line has at most sizeMax bytes.
 type lines struct {
 	r    *bufio.Reader
 	n    int // number of the line that next returned
@@ -40,6 +40,9 @@ func (l *lines) next() ([]byte, error) {
 			for err == bufio.ErrBufferFull {
 				line, err = l.r.ReadSlice('\n')
 				l.long = append(l.long, line...)
+				if len(l.long) > sizeMax {
+					return nil, &SyntaxError{Line: l.n + 1, Column: 1, Want: wantShortLine}
+				}
 			}
 			line = l.long
 		}
@@ -67,9 +70,6 @@ func blank(b []byte) bool {
 	}
 	return true
 }
-
-// depthMax bounds how deep values may nest, so that no file can exhaust the stack.
-const depthMax = 1000
 
 // A scanner takes one line of JSON apart without decoding what it does not need. Its methods return false at the first
 // error, which is then in err.
@@ -198,7 +198,7 @@ func (s *scanner) value() ([]byte, bool) {
 
 func (s *scanner) skip(depth int) bool {
 	if depth == 0 {
-		return s.fail("a value that is nested less deeply")
+		return s.fail(wantShallow)
 	}
 	switch c := s.peek(); {
 	case c == '{':

@@ -269,7 +269,7 @@ func (v *values) text(b []byte) string {
 // json consumes one JSON value.
 func (v *values) json(s *scanner, depth int) (Value, bool) {
 	if depth == 0 {
-		return Value{}, s.fail("a value that is nested less deeply")
+		return Value{}, s.fail(wantShallow)
 	}
 	switch c := s.peek(); {
 	case c == '[':
@@ -281,7 +281,7 @@ func (v *values) json(s *scanner, depth int) (Value, bool) {
 		ok := s.array(func(int) bool {
 			e, ok := v.json(s, depth-1)
 			v.stack = append(v.stack, e)
-			return ok
+			return ok && (len(v.stack) <= elementsMax || s.fail(wantFewElements))
 		})
 		return Value{Kind: List, list: v.take(from)}, ok
 	case c == '{':
@@ -290,7 +290,7 @@ func (v *values) json(s *scanner, depth int) (Value, bool) {
 			v.stack = append(v.stack, v.key(name))
 			e, ok := v.json(s, depth-1)
 			v.stack = append(v.stack, e)
-			return ok
+			return ok && (len(v.stack) <= elementsMax || s.fail(wantFewElements))
 		})
 		if key, twice := repeated(v.stack[from:]); ok && twice {
 			return Value{}, s.failAt(at, "an object that has each name once, not "+key.String()+" twice")

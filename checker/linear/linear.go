@@ -170,6 +170,12 @@ func (r Report) Picture(w io.Writer) error {
 // Check judges operations by a model. The budget is for each object. Objects are judged on all processors, and the
 // report is the same as if they had been judged one after the other: the worst verdict, of the object first called.
 func Check[S comparable](m Model[S], ops []Op, b Budget) Report {
+	return CheckEach(func(string) Model[S] { return m }, ops, b)
+}
+
+// CheckEach is [Check] with a model for each key, for objects that start in different states. All models have the Key
+// function of model(""). model may be called concurrently.
+func CheckEach[S comparable](model func(key string) Model[S], ops []Op, b Budget) Report {
 	b = b.orDefault()
 	all := inOrder(ops)
 	switch {
@@ -178,20 +184,22 @@ func Check[S comparable](m Model[S], ops []Op, b Budget) Report {
 	case len(all) == 0:
 		return Report{Verdict: history.Pass, Reason: fmt.Sprintf("all %d operations failed, so that nothing happened", len(ops))}
 	}
-	// Where clients take turns at an instant, that is one order of many. If it does not do, all are searched, object by
-	// object: a circle through several objects that lies wholly within one instant is not found.
+	// Where clients take turns at an instant, that is one order of many. If it does not do, all are searched: first
+	// object by object, and then across the objects that ties connect.
 	turns, tangled := apart(all, true)
-	r := check(m, turns, b)
+	r := check(model, turns, b)
 	if tangled && r.Verdict != history.Pass {
 		all, _ = apart(all, false)
-		r = check(m, all, b)
+		if r = check(model, all, b); r.Verdict == history.Pass {
+			r = checkEntangled(model, all, b, r)
+		}
 	}
 	return r
 }
 
 // check judges operations, once times or ties order those of each client.
-func check[S comparable](m Model[S], ops []Op, b Budget) Report {
-	keys, parts := partition(m.Key, ops)
+func check[S comparable](model func(key string) Model[S], ops []Op, b Budget) Report {
+	keys, parts := partition(model("").Key, ops)
 	findings := make([]verdict, len(parts))
 	var failed atomic.Int64 // nothing after the first failure matters
 	failed.Store(int64(len(parts)))
@@ -199,6 +207,7 @@ func check[S comparable](m Model[S], ops []Op, b Budget) Report {
 		if int64(i) > failed.Load() {
 			return
 		}
+		m := model(keys[i])
 		findings[i] = judge(&m, parts[i], b)
 		if findings[i].Verdict == history.Fail {
 			for at := failed.Load(); int64(i) < at && !failed.CompareAndSwap(at, int64(i)); at = failed.Load() {
@@ -214,7 +223,7 @@ func check[S comparable](m Model[S], ops []Op, b Budget) Report {
 			worst = i
 		}
 	}
-	f := findings[worst]
+	f, m := findings[worst], model(keys[worst])
 	r := Report{Verdict: f.Verdict, Reason: f.Reason, Engine: f.engine, Steps: steps}
 	if f.Verdict == history.Pass {
 		r.Reason = fmt.Sprintf("%d operations on %d %s are linearizable as %s", n, len(parts), plural(len(parts), "object"), m.Name)

@@ -1,0 +1,255 @@
+package history
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"iter"
+	"math"
+	"slices"
+)
+
+// A File is one file of a history.
+type File struct {
+	Name string // for errors and assumptions
+	Text io.Reader
+}
+
+// ReadAny reads a file in any dialect as operations in Jepsen's words; ours are put in them by InJepsen. It is a stream
+// if the file holds Jepsen's events. It ends after an error, which is a *SyntaxError if the text is wrong.
+func ReadAny(r io.Reader) iter.Seq2[Op, error] { return ReadFiles([]File{{Text: r}}, Checked) }
+
+// ReadFiles is [ReadAny] for one history in one or more files, such as the logs of its clients. Either all files hold
+// events or all hold operations. If there are several files, an error is a *FileError.
+func ReadFiles(files []File, order Order) iter.Seq2[Op, error] {
+	return func(yield func(Op, error) bool) {
+		all := &notes{}
+		var inputs []input
+		for _, f := range files {
+			o := &Origin{all: all}
+			if len(files) > 1 {
+				o.name = f.Name
+			}
+			d, text, err := Open(f.Text)
+			in := input{d, text, o}
+			if err == nil && d != Empty && len(inputs) > 0 && in.hasEvents() != inputs[0].hasEvents() {
+				err = &SyntaxError{Line: 1, Column: 1, Want: "a format like that of " + inputs[0].origin.name +
+					": Jepsen's events cannot be merged with whole operations"}
+			}
+			switch {
+			case err != nil:
+				yield(Op{}, o.Wrap(err))
+				return
+			case d == Empty:
+				o.assume(f.Name + " is empty")
+			default:
+				inputs = append(inputs, in)
+			}
+		}
+		switch {
+		case len(inputs) == 0:
+		case inputs[0].hasEvents():
+			readEvents(inputs, order, yield)
+		default:
+			readOperations(inputs, yield)
+		}
+	}
+}
+
+// readAs reads one file of Jepsen's events in a known dialect.
+func readAs(d Dialect, r io.Reader) iter.Seq2[Op, error] {
+	return func(yield func(Op, error) bool) {
+		readEvents([]input{{d, r, &Origin{all: &notes{}}}}, Checked, yield)
+	}
+}
+
+// An input is an opened file.
+type input struct {
+	dialect Dialect
+	text    io.Reader
+	origin  *Origin
+}
+
+// hasEvents reports whether the file holds Jepsen's events, and not whole operations.
+func (in input) hasEvents() bool {
+	return in.dialect != Lines && in.dialect != Array && in.dialect != Porcupine
+}
+
+// An eventSource returns the events of one file, and io.EOF after the last.
+type eventSource struct {
+	next   func() (jepsenEvent, error)
+	origin *Origin
+}
+
+func readEvents(inputs []input, order Order, yield func(Op, error) bool) {
+	sources := make([]eventSource, len(inputs))
+	for i, in := range inputs {
+		src := &sources[i]
+		src.origin = in.origin
+		switch in.dialect {
+		case JepsenLine:
+			src.next = (&jsonEvents{lines: newLines(in.text)}).next
+		case JepsenList:
+			src.next = (&jsonEvents{lines: newElements(in.text)}).next
+		case JepsenLog:
+			src.next = (&textEvents{lines: newLines(in.text), origin: in.origin}).next
+		default:
+			var stop func()
+			src.next, stop = ednEvents(in.text)
+			defer stop()
+		}
+	}
+	if order == Checked && len(inputs) > 1 {
+		order = ByTimes
+	}
+	if err := newPairing(order, yield).run(sources); err != nil {
+		yield(Op{}, err)
+	}
+}
+
+const assumeOneClock = "events are ordered by their times, which all come from one clock"
+
+func readOperations(inputs []input, yield func(Op, error) bool) {
+	var all []Op
+	for _, in := range inputs {
+		var ops []Op
+		var err error
+		switch in.dialect {
+		case Lines:
+			ops, err = readOurs(newLines(in.text), in.origin)
+		case Array:
+			ops, err = readOurs(newElements(in.text), in.origin)
+		default:
+			ops, err = readPorcupine(newElements(in.text), in.origin, len(inputs) > 1)
+		}
+		if err != nil {
+			yield(Op{}, in.origin.Wrap(err))
+			return
+		}
+		if len(inputs) == 1 {
+			all = ops
+			break
+		}
+		all = append(all, ops...)
+	}
+	if len(inputs) > 1 {
+		inputs[0].origin.assume(assumeOneClock)
+		mergeOperations(all)
+	}
+	if slices.ContainsFunc(inputs, func(in input) bool { return in.dialect == Porcupine }) {
+		arrangePorcupine(all)
+	}
+	for _, op := range all {
+		if !yield(op, nil) {
+			return
+		}
+	}
+}
+
+// readOurs reads operations as WriteOps writes them, and returns them in Jepsen's words.
+func readOurs(from source, o *Origin) ([]Op, error) {
+	p := &parser{lines: from, codec: &Plain{}, names: map[string]string{}}
+	var ops []Op
+	var at []place
+	for op, err := range p.ops() {
+		if err != nil {
+			return nil, err
+		}
+		ops, at = append(ops, op), append(at, placeOf(p.at))
+	}
+	return inJepsen(ops, at, o), nil
+}
+
+func placeOf(at SyntaxError) place {
+	return place{int32(min(at.Line, math.MaxInt32)), int32(min(at.Column, math.MaxInt32))}
+}
+
+// mergeOperations numbers the operations of several files consecutively, and sorts them by Call.
+func mergeOperations(ops []Op) {
+	var owners ranges
+	for i := range ops {
+		op := &ops[i]
+		from := op.In.(Jepsen).Origin
+		owners.add(op.Client, from, stamp{whole: int64(op.Call)})
+		owners.add(op.Client, from, stamp{whole: int64(op.Return)})
+	}
+	rename := owners.separate()
+	for i := range ops {
+		op := &ops[i]
+		in := op.In.(Jepsen)
+		in.Event = i
+		op.Index, op.In = i, in
+		if out, answered := op.Out.(Jepsen); answered {
+			out.Event = i
+			op.Out = out
+		}
+		if op.Client != "" {
+			op.Client = rename(op.Client, in.Origin)
+		}
+	}
+	slices.SortStableFunc(ops, func(a, b Op) int { return cmp.Compare(a.Call, b.Call) })
+}
+
+// ranges holds the time in which each process is active in each file.
+type ranges struct {
+	names  []string // in the order of appearance
+	active map[string][]activity
+	named  map[*Origin]bool // files that name their processes
+}
+
+type activity struct {
+	origin      *Origin
+	first, last stamp
+}
+
+// add takes the events file by file.
+func (r *ranges) add(name string, o *Origin, t stamp) {
+	if r.active == nil {
+		r.active, r.named = map[string][]activity{}, map[*Origin]bool{}
+	}
+	list := r.active[name]
+	if len(list) == 0 {
+		r.names = append(r.names, name)
+	}
+	if len(list) == 0 || list[len(list)-1].origin != o {
+		r.active[name] = append(list, activity{o, t, t})
+		r.named[o] = r.named[o] || name != ""
+		return
+	}
+	switch a := &list[len(list)-1]; {
+	case t.compare(a.first) < 0:
+		a.first = t
+	case t.compare(a.last) > 0:
+		a.last = t
+	}
+}
+
+// separate returns a function that names the client of a process in a file. A process that is active in two files at the
+// same time is a different client in each. Otherwise it is one client, as in a rotated log. A file without processes is
+// one client.
+func (r *ranges) separate() func(name string, o *Origin) string {
+	shared := map[string]bool{}
+	for _, name := range r.names {
+		list := r.active[name]
+		slices.SortStableFunc(list, func(a, b activity) int { return a.first.compare(b.first) })
+		for i := 1; i < len(list) && name != ""; i++ {
+			if list[i].first.compare(list[i-1].last) >= 0 {
+				continue
+			}
+			if len(shared) == 0 {
+				list[i].origin.assume(fmt.Sprintf("a process that is active in several files at once, such as %s, "+
+					"is a different client in each file", name))
+			}
+			shared[name] = true
+		}
+	}
+	return func(name string, o *Origin) string {
+		switch {
+		case name == "":
+			return o.name
+		case shared[name]:
+			return name + " of " + o.name
+		}
+		return name
+	}
+}

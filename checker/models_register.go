@@ -1,0 +1,260 @@
+package checker
+
+import (
+	"slices"
+
+	"faultlab/checker/history"
+	"faultlab/checker/linear"
+)
+
+// registerFacts is what the turns of registers learn about a history, for the check.
+type registerFacts struct {
+	nulls     int            // reads of null
+	firstNull history.Jepsen // the first of them
+	deletes   bool
+	texts     bool           // an operation is a textUpdate
+	versions  map[int]int64  // that reads returned, by Op.Index
+	wholeKeys map[int]string // for a delete of a pair, by its place in objects.ops: the pair as a composite key
+}
+
+func (f *registerFacts) readNull(c call) {
+	if f.nulls++; f.nulls == 1 {
+		f.firstNull = c.at
+	}
+}
+
+// keyValue is register with the key in the value: [key v], {"key":key,"value":v}, or the key alone where there is no v.
+func keyValue(o *objects, c call) (in, out any, err error) {
+	key, asked, keyed := split(c.asked)
+	of, answered, pair := split(c.answered)
+	_, _, marked := c.asked.Keyed()
+	told := invocation(c.Op)
+	// A read may ask for a composite key alone: [users 1].
+	alone := keyed && !marked && asked.Kind != history.Nil && !told.Uninvoked && told.Value.Kind != history.Nil
+	switch {
+	case alone && isRead(c.f) && c.Outcome == history.OK && (!pair || alike(of, c.asked)):
+		key, asked, keyed = c.asked, history.Value{}, false
+	case alone && c.f == "delete" && c.Outcome != history.Failed:
+		if o.registers.wholeKeys == nil {
+			o.registers.wholeKeys = map[int]string{}
+		}
+		o.registers.wholeKeys[len(o.ops)] = shown(c.asked)
+	case keyed:
+	case !isRead(c.f) && c.f != "delete":
+		return nil, nil, errUnknownOperation
+	case isRead(c.f) && c.Outcome != history.OK:
+		return linear.Read{Key: shown(c.asked)}, nil, nil
+	case c.asked.Kind == history.Nil || isRead(c.f) && (told.Uninvoked || told.Value.Kind == history.Nil):
+		return nil, nil, c.wrong("a key for %s, in its invocation or its completion", c.f)
+	default:
+		key, asked = c.asked, history.Value{}
+		if c.f == "delete" && alike(key, c.answered) {
+			c.answered, pair = history.Value{}, false
+		}
+	}
+	c.key, c.asked = shown(key), asked
+	_, _, marked = c.answered.Keyed()
+	switch {
+	case !pair || !marked && !isRead(c.f) && alike(asked, c.answered):
+	case named(of) == named(key):
+		c.answered = answered
+	case keyed || marked:
+		return nil, nil, c.wrong(wantSameKey, key, of)
+	}
+	if c.asked.Kind == history.Nil && c.f != "delete" {
+		c.asked = c.answered
+	}
+	return register(o, c)
+}
+
+func register(o *objects, c call) (in, out any, err error) {
+	key := c.key
+	if c.f == "put" || c.f == "append" {
+		if c.answered.Kind == history.Text && c.answered.Text() == "" { // a reply struct that carries no value
+			c.answered = history.Value{}
+		}
+	}
+	switch c.f {
+	case "read", "r", "get":
+		if version, _ := c.more("version").Int(); version != 0 {
+			if o.registers.versions == nil {
+				o.registers.versions = map[int]int64{}
+			}
+			o.registers.versions[c.Index] = version
+		}
+		if c.answered.Kind != history.Nil {
+			return linear.Read{Key: key}, shown(c.answered), nil
+		}
+		if c.Outcome == history.OK {
+			o.registers.readNull(c)
+		}
+		return linear.Read{Key: key}, nothing{}, nil
+	case "write", "w", "put":
+		if version, versioned := c.more("version").Int(); versioned {
+			return o.updateText(c, textUpdate{versioned: true, version: version})
+		}
+		if c.asked.Kind == history.Nil && c.Outcome != history.Failed {
+			o.notes.note(c.at, "a "+c.f+" without a value writes null")
+		}
+		if _, _, isPair := split(c.asked); isPair && key == "" {
+			o.notes.note(c.at, "a written pair is one value, not a key and a value, since not all invocations have a key")
+		}
+		return linear.Write{Key: key, Value: shown(c.asked)}, nil, acknowledged(c)
+	case "append", "get-and-append":
+		return o.updateText(c, textUpdate{appends: true})
+	case "cas":
+		pair := c.asked.List()
+		if c.asked.Kind != history.List || len(pair) != 2 {
+			break
+		}
+		in = linear.CAS{Key: key, Old: shown(pair[0]), New: shown(pair[1])}
+		if !o.succeeded(c, "the register held another value") {
+			return in, false, nil
+		}
+		return in, true, acknowledged(c)
+	case "delete":
+		o.registers.deletes = true
+		if invocation(c.Op).Value.Kind == history.Nil || c.answered.Kind == history.Bool {
+			c.asked = history.Value{} // which the splitter took from the completion
+		}
+		return linear.Delete{Key: key}, nil, acknowledged(c)
+	}
+	return nil, nil, errUnknownOperation
+}
+
+// checkRegisters returns the check by a model of registers. Each key has its own initial value.
+func checkRegisters(model func(initial string) linear.Model[string]) func(o *objects) linear.Report {
+	return func(o *objects) linear.Report {
+		byKey := o.groupRegisters()
+		facts := &o.registers
+		// In a store, and wherever a register can be deleted, null is an answer: the key does not exist.
+		store := o.name == "kv" || facts.deletes || facts.texts
+		observed := o.q.NullRead == "initial" || o.q.NullRead == "" && store
+		switch {
+		case facts.nulls > 0 && !observed:
+			o.notes.noteMany(facts.firstNull, facts.nulls, assumeUnobserved)
+		case facts.nulls > 0 && o.q.NullRead == "":
+			o.notes.noteMany(facts.firstNull, facts.nulls, "a read of null found no key; see --null-read")
+		}
+		firsts := make(map[string]string, len(byKey))
+		for i := range o.ops {
+			op := &o.ops[i]
+			key := keyOf(op.In)
+			if _, known := firsts[key]; !known {
+				firsts[key] = o.initial(byKey[key])
+			}
+			// A single initial value is what a missing key reads as. A map lists keys that exist.
+			missing := firsts[key]
+			if key != "" && o.q.Initial != nil && o.q.Initial.Kind == history.Map && (facts.deletes || o.q.NullRead == "") {
+				missing = nilValue
+			}
+			if _, deletes := op.In.(linear.Delete); deletes && missing != firsts[key] {
+				op.In = linear.Write{Key: key, Value: missing}
+			}
+			if _, null := op.Out.(nothing); null {
+				if op.Out = nil; observed {
+					op.Out = missing
+				}
+			}
+		}
+		if facts.texts {
+			return o.checkTexts(firsts)
+		}
+		return linear.CheckEach(func(key string) linear.Model[string] { return model(firsts[key]) }, o.ops, o.q.budget())
+	}
+}
+
+// groupRegisters returns the operations of each key. A delete of [a b] removes the key [a b] if other operations use that
+// key, and otherwise the key a.
+func (o *objects) groupRegisters() map[string][]linear.Op {
+	byKey := map[string][]linear.Op{}
+	for _, op := range o.ops {
+		key := keyOf(op.In)
+		byKey[key] = append(byKey[key], op)
+	}
+	for i, key := range o.registers.wholeKeys {
+		if len(byKey[key]) > 0 {
+			o.ops[i].In = linear.Delete{Key: key}
+		}
+	}
+	return byKey
+}
+
+// multiRegister takes micro-operations, whatever the function is called. Unknown operations have no answers.
+func multiRegister(o *objects, c call) (in, out any, err error) {
+	if c.asked.Kind != history.List {
+		return nil, nil, errUnknownOperation
+	}
+	var steps linear.RegisterSteps
+	results := []linear.RegisterRead{}
+	list := c.asked.List()
+	switch {
+	case c.answered.Kind == history.List || c.answered.Kind == history.Map:
+		if !answers(list, c.answered) {
+			return nil, astray{}, nil
+		}
+	case slices.ContainsFunc(list, reads) && c.answered.Kind != history.Nil:
+		return nil, astray{}, nil
+	default:
+		if err := acknowledged(c); err != nil {
+			return nil, nil, err
+		}
+	}
+	if c.Outcome == history.OK && c.answered.Kind == history.Nil && slices.ContainsFunc(list, reads) {
+		o.notes.note(c.at, "an ok transaction without a value did its writes, and its reads returned null")
+	}
+	told := c.answered.List()
+	for i, m := range list {
+		parts := m.List()
+		if m.Kind != history.List || len(parts) < 2 || len(parts) > 3 {
+			return nil, nil, errUnknownOperation
+		}
+		step := linear.RegisterStep{Key: shown(parts[1])}
+		if c.key != "" {
+			step.Key = c.key + "/" + step.Key
+		}
+		var read linear.RegisterRead
+		switch f := parts[0].Text(); {
+		case (f == "write" || f == "w") && len(parts) == 3:
+			step.Set, step.Value = true, shown(parts[2])
+		case !reads(m):
+			return nil, nil, errUnknownOperation
+		case i < len(told) && len(told[i].List()) > 2 && told[i].List()[2].Kind != history.Nil:
+			read = linear.RegisterRead{Known: true, Value: shown(told[i].List()[2])}
+		case c.Outcome == history.OK && o.q.NullRead != "initial":
+			o.notes.note(c.at, assumeUnobserved)
+		}
+		steps, results = append(steps, step), append(results, read)
+	}
+	return steps, results, nil
+}
+
+func checkMultiRegister(o *objects) linear.Report {
+	q := o.q
+	all, rest := map[string]string{}, o.initial(o.ops)
+	if q.Initial != nil && q.Initial.Kind == history.Map {
+		list := q.Initial.List()
+		for i := 0; i+1 < len(list); i += 2 {
+			all[shown(list[i])] = shown(list[i+1])
+			if list[i].Kind == history.Int { // JSON has only texts as keys, and its registers may be texts too
+				all[shown(history.Word(named(list[i])))] = shown(list[i+1])
+			}
+		}
+		rest = nilValue
+	}
+	for _, op := range o.ops {
+		steps := op.In.(linear.RegisterSteps)
+		reads, _ := op.Out.([]linear.RegisterRead)
+		for i, r := range reads {
+			if steps[i].Set || r.Known {
+				continue
+			}
+			if reads[i].Known = q.NullRead == "initial"; reads[i].Known {
+				if reads[i].Value = rest; all[steps[i].Key] != "" {
+					reads[i].Value = all[steps[i].Key]
+				}
+			}
+		}
+	}
+	return linear.Check(linear.MultiRegister(all, rest), o.ops, q.budget())
+}

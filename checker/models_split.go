@@ -1,0 +1,313 @@
+package checker
+
+import (
+	"fmt"
+	"slices"
+
+	"faultlab/checker/history"
+)
+
+// A splitter hands operations to the pieces that they belong to.
+type splitter struct {
+	m      Model
+	q      Question
+	begun  bool
+	paired bool // each value is a pair of a key and a value
+	keys   []string
+	pieces map[string]piece
+	seen   int // operations
+
+	origin *history.Origin
+	notes  eventNotes
+
+	// An operation without an invocation may have started at any time since the previous one of its process. A failure
+	// under that reading is certain. A pass is certain only if the opposite reading passes too, in which the operation
+	// happens at its completion.
+	uninvoked *history.Jepsen // the first such completion that did not fail
+	instant   *splitter       // judges the opposite reading; nil if the first operations all have invocations
+}
+
+func newSplitter(m Model, q Question) *splitter {
+	return &splitter{m: m, q: q, pieces: map[string]piece{}}
+}
+
+// begin decides from the first operations how to read the history, and adds them.
+func (s *splitter) begin(ops []history.Op) error {
+	s.begun = true
+	s.paired = len(ops) > 0 && !s.m.keyed && s.pairs(ops)
+	if slices.ContainsFunc(ops, func(op history.Op) bool { return invocation(&op).Uninvoked }) {
+		s.instant = newSplitter(s.m, s.q)
+		s.instant.paired = s.paired
+	}
+	for i := range ops {
+		if err := s.add(&ops[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func invocation(op *history.Op) history.Jepsen {
+	in, _ := op.In.(history.Jepsen)
+	return in
+}
+
+// pairs reports whether operations are on several objects and name their keys: because one says so, because a read asks
+// for [key nil], or because all values look like pairs. A map with a field "key", and a pair that starts with a
+// collection, may also be plain values. They count only if an invocation has a key without a value.
+func (s *splitter) pairs(ops []history.Op) bool {
+	all, doubtful, asks, some := true, false, false, false
+	var unkeyed []history.Jepsen // reads of [key nil] that return a collection without a key
+	for i := range ops {
+		in := invocation(&ops[i])
+		if mute(&ops[i]) {
+			continue
+		}
+		key, rest, isPair := split(in.Value)
+		_, _, marked := in.Value.Keyed()
+		if marked && in.Value.Kind == history.List {
+			return true
+		}
+		keyOnly := isPair && rest.Kind == history.Nil && key.Kind != history.Nil
+		if keyOnly && !marked && !in.Uninvoked && !s.takesSteps() && isRead(in.F) {
+			if s.pair(&ops[i]) {
+				s.notes.assume(assumePairs)
+				return true
+			}
+			unkeyed = append(unkeyed, in)
+		}
+		doubtful = doubtful || marked || key.Kind >= history.List && !s.takesSteps()
+		asks, some = asks || keyOnly, true
+		all = all && s.pair(&ops[i])
+	}
+	if len(unkeyed) > 0 {
+		s.notes.noteMany(unkeyed[0], len(unkeyed), "a read of [key nil] names no key, since its completion has none")
+	}
+	if !some || !all || doubtful && !asks {
+		return false
+	}
+	s.notes.assume(assumePairs)
+	return true
+}
+
+const assumePairs = "each value is a key and a value, as in jepsen.independent, and each key is a separate object"
+
+func isRead(f string) bool { return f == "read" || f == "r" || f == "get" }
+
+// takesSteps reports whether the value of an operation is a list of steps, such as [[r x nil] [w y 1]].
+func (s *splitter) takesSteps() bool {
+	return s.m.Transactions || s.m.Name == "multi-register" || s.m.Name == "log"
+}
+
+// pair reports whether an operation may be on one key of several. A completion may omit the key if its value is no
+// collection. The value of a completion that is not ok does not count, since it may be an error: :timed-out.
+func (s *splitter) pair(op *history.Op) bool {
+	out, _ := op.Out.(history.Jepsen)
+	if !s.splits(invocation(op)) {
+		return false
+	}
+	if op.Outcome != history.OK || out.Value.Kind < history.List || s.splits(out) {
+		return true
+	}
+	_, result, isPair := split(out.Value)
+	return isPair && out.F == "cas" && result.Kind == history.Bool
+}
+
+// mute says that all there is of an operation is that it did not succeed, and perhaps a word that says why: nobody wrote
+// down what it asked.
+func mute(op *history.Op) bool {
+	in := invocation(op)
+	out, answered := op.Out.(history.Jepsen)
+	return op.Outcome != history.OK && in.Value.Kind == history.Text && answered && out.Event == in.Event
+}
+
+// splits reports whether the value of an event has the shape [key value].
+func (s *splitter) splits(j history.Jepsen) bool {
+	if _, _, marked := j.Value.Keyed(); marked {
+		return true
+	}
+	if _, _, long := j.Value.Digits(); long {
+		return false
+	}
+	list := j.Value.List()
+	if j.Value.Kind != history.List || len(list) != 2 || list[0].Kind == history.Nil {
+		return false
+	}
+	if s.takesSteps() && list[0].Kind >= history.List { // a composite key, or the first of two steps
+		steps := list[1].List()
+		return list[1].Kind == history.List && len(steps) > 0 && steps[0].Kind == history.List
+	}
+	return !s.m.Transactions && j.F != "cas" || list[1].Kind == history.List
+}
+
+// split takes a key from its value; a value without one stays as it is.
+func split(v history.Value) (key, rest history.Value, ok bool) {
+	if key, rest, ok = v.Keyed(); ok {
+		return key, rest, true
+	}
+	if list := v.List(); v.Kind == history.List && len(list) == 2 {
+		return list[0], list[1], true
+	}
+	return history.Value{}, v, false
+}
+
+func (s *splitter) add(op *history.Op) error {
+	in, ok := op.In.(history.Jepsen)
+	if !ok {
+		return fmt.Errorf("checker: operation %d is not told in Jepsen's words: %T", op.Index, op.In)
+	}
+	if s.instant != nil {
+		late := *op
+		if in.Uninvoked {
+			late.Call = late.Return
+		}
+		if err := s.instant.add(&late); err != nil {
+			return err
+		}
+	}
+	if in.Uninvoked && op.Outcome != history.Failed && !(mute(op) && isRead(in.F)) {
+		s.notes.note(in, "a completion without an invocation is an operation that started after the previous one of its process")
+		if s.uninvoked == nil {
+			s.uninvoked = new(in)
+		}
+	}
+	out, answered := op.Out.(history.Jepsen)
+	c := call{Op: op, f: in.F, asked: in.Value, at: in}
+	op.Index, s.origin = in.Event, in.Origin
+	if answered {
+		c.answered, op.Index = out.Value, out.Event
+	}
+	if c.f == "" {
+		c.f = out.F
+	}
+	if out.F != "" && out.F != c.f {
+		c.at = out
+		return c.wrong("a completion of %s, which was invoked in %s, and not one of %s", c.f, lineOf(in), out.F)
+	}
+	if op.Outcome == history.Failed && !s.m.fails {
+		c.answered = history.Value{}
+	}
+	s.seen++
+	if op.Outcome == history.OK {
+		c.at = out
+	}
+	if s.paired && mute(op) && isRead(c.f) {
+		return nil // whatever it would have read
+	}
+	if err := s.takeKey(&c, out); err != nil {
+		return err
+	}
+	if op.Outcome != history.OK && c.answered.Kind == history.Text && c.f != "dequeue" {
+		c.answered = history.Value{} // a word that says why
+	}
+	if c.asked.Kind == history.Nil && op.Outcome == history.OK {
+		c.asked = c.answered
+	}
+	key := c.key
+	if s.m.whole {
+		key = ""
+	}
+	p := s.pieces[key]
+	if p == nil {
+		p = s.m.open(s.q)
+		s.pieces[key] = p
+		s.keys = append(s.keys, key)
+	}
+	return p.add(c)
+}
+
+// takeKey moves the key from the values of a call to c.key, if the history has keys. out is the completion.
+func (s *splitter) takeKey(c *call, out history.Jepsen) error {
+	key, asked, isPair := split(c.asked)
+	if of, _, marked := out.Value.Keyed(); marked && out.Value.Kind == history.List && isPair && named(of) != named(key) {
+		c.at = out
+		return c.wrong(wantSameKey, key, of)
+	}
+	if !s.paired {
+		if _, _, marked := c.asked.Keyed(); marked && c.asked.Kind == history.List && !s.m.keyed {
+			return c.wrong("no key with its value, since the operations before it have none")
+		}
+		return nil
+	}
+	if !s.pair(c.Op) {
+		return c.wrong("a key with its value, as other operations have one")
+	}
+	c.key, c.asked = key.String(), asked
+	of, answered, isPair := split(c.answered)
+	if isPair && c.Outcome == history.OK && named(of) != named(key) {
+		return c.wrong(wantSameKey, key, of)
+	}
+	c.answered = answered
+	return nil
+}
+
+const wantSameKey = "%s, the key that was asked for, and not %s"
+
+// judgement returns the verdict on the whole history, with all assumptions.
+func (s *splitter) judgement() Judgement {
+	a := s.answer()
+	if a.Verdict == history.Pass && s.uninvoked != nil {
+		if why, doubtful := s.dependsOnStart(); doubtful {
+			a.Result = history.Doubted("the completion in %s has no invocation, so its start time is unknown%s",
+				lineOf(*s.uninvoked), why)
+			a.Holds, a.Broken = nil, nil
+		}
+	}
+	if s.m.ignoresInitial(s.q.Initial) {
+		s.notes.assume(fmt.Sprintf("--initial %s is ignored, since %s cannot start in that state", s.q.Initial, s.m.Name))
+	}
+	a.Assumptions = slices.Concat(s.origin.Assumptions(), s.notes.sentences(), a.Assumptions)
+	return a
+}
+
+// dependsOnStart reports whether a pass may depend on when the operations without invocations started, and why.
+func (s *splitter) dependsOnStart() (why string, depends bool) {
+	if s.instant == nil {
+		return "", true
+	}
+	late := s.instant.answer()
+	if late.Verdict != history.Fail {
+		searches := s.m.whole || s.m.Transactions
+		return ": " + late.Reason, searches && late.Verdict != history.Pass
+	}
+	// Transactions take a value that nobody wrote for an initial value, and state that assumption. It is not about order.
+	unwritten := len(late.Anomalies) == 1 && late.Anomalies["garbage-read"] != nil
+	return "; the history fails if operations happen in the order of their completions: " + late.Reason, !unwritten
+}
+
+// answer is the worst of the pieces, with the anomalies and the assumptions of all.
+func (s *splitter) answer() Judgement {
+	a := Judgement{Anomalies: map[string][]Example{}}
+	if len(s.keys) == 0 {
+		a.Result = history.Doubted("there is nothing to judge: the history has no operations")
+		return a
+	}
+	assumed := map[string]bool{}
+	for i, key := range s.keys {
+		if over := s.q.over(); over != nil && a.Verdict < history.Undetermined {
+			return *over
+		}
+		one := s.pieces[key].answer()
+		if one.Verdict == history.NotJudged {
+			one.Verdict = history.Undetermined
+		}
+		for _, assumption := range one.Assumptions {
+			if !assumed[assumption] {
+				a.Assumptions, assumed[assumption] = append(a.Assumptions, assumption), true
+			}
+		}
+		for name, examples := range one.Anomalies {
+			a.Anomalies[name] = append(a.Anomalies[name], examples...)
+		}
+		if i == 0 || one.Verdict > a.Verdict {
+			a.Result, a.Holds, a.Broken = one.Result, one.Holds, one.Broken
+			if s.paired && !s.m.whole && one.Verdict != history.Pass {
+				a.Reason = "key " + key + ": " + a.Reason
+			}
+		}
+	}
+	if len(s.keys) > 1 && a.Verdict == history.Pass {
+		a.Reason = fmt.Sprintf("each of %d keys by itself; %s: %s", len(s.keys), s.keys[0], a.Reason)
+	}
+	return a
+}
