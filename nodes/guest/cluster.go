@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
+	"faultlab/nodes/internal/crashfs"
 )
 
 // A Cluster is a system on the simulator whose nodes are programs.
@@ -23,11 +23,15 @@ type Cluster struct {
 func Start(spec nodes.Spec) (*Cluster, error) { return start(spec, Allowance{}) }
 
 func start(spec nodes.Spec, a Allowance) (*Cluster, error) {
+	mode, err := crashfs.ParseMode(spec.DiskModel)
+	if err != nil {
+		return nil, fmt.Errorf("guest: %w", err)
+	}
 	system, w, err := system(spec.System, spec.Program, a)
 	if err != nil {
 		return nil, err
 	}
-	spec.System = system
+	spec.System, w.seed, w.mode = system, spec.Seed, mode
 	c, err := sim.Start(spec)
 	if err != nil {
 		return nil, err
@@ -58,19 +62,19 @@ func Runnable(path string) error {
 // SaveDisks writes the files that each program has to DIR/<node>/disk.
 func (c *Cluster) SaveDisks(dir string) error {
 	for _, id := range c.members {
-		f := newFolder()
+		var stored nodes.StoredLog
 		for _, l := range c.Stored(id) {
 			if l.Name == logName {
-				f.read(l.Snapshot, l.Records)
+				stored = l
 			}
 		}
-		for _, name := range f.list() {
-			x, to := f.names[name], filepath.Join(dir, string(id), "disk", filepath.FromSlash(name))
-			err := os.MkdirAll(filepath.Dir(to), 0o777)
-			if err == nil && x.dir {
+		for name, n := range replay(c.world.mode, stored.Snapshot, stored.Records).All() {
+			to := filepath.Join(dir, string(id), "disk", filepath.FromSlash(name))
+			var err error
+			if n.Dir {
 				err = os.MkdirAll(to, 0o777)
-			} else if err == nil {
-				err = os.WriteFile(to, x.text, 0o666)
+			} else {
+				err = os.WriteFile(to, n.Data, 0o666)
 			}
 			if err != nil {
 				return fmt.Errorf("guest: save disks: %w", err)
@@ -78,14 +82,4 @@ func (c *Cluster) SaveDisks(dir string) error {
 		}
 	}
 	return nil
-}
-
-// list is all names, sorted, so that a folder stands before what it holds.
-func (f *folder) list() []string {
-	var all []string
-	for name := range f.names {
-		all = append(all, name)
-	}
-	slices.Sort(all)
-	return all
 }

@@ -10,235 +10,81 @@ import (
 	"github.com/tetratelabs/wazero/experimental/sys"
 	stat "github.com/tetratelabs/wazero/sys"
 
-	"faultlab/nodes"
-	"faultlab/nodes/pack"
+	"faultlab/nodes/internal/crashfs"
 )
 
-const (
-	logName = "files"
-	// pageSize is the most that one record holds of what is written to a file: a larger write may be torn.
-	pageSize = 4 << 10
-	// folderMost is what all files of a node may hold together.
-	folderMost = 64 << 20
-	// snapshotLeast is how much is written before the log is replaced by what the files hold, at least.
-	snapshotLeast = 1 << 20
-)
+// folderMost is the limit on the total size of a node's files, in bytes.
+const folderMost = 64 << 20
 
-// A folder is a program's file system. All that changes it is a record of one log of the node's disk, so that power loss
-// takes a last part of the changes that no fsync covers, whatever files they were made to. An fsync covers all files.
-type folder struct {
-	env   func() nodes.Env
-	names map[string]*file // by clean path; "." is the root
-	last  uint64           // inode
-	size  int              // of all files
-	since int              // bytes written to the log since it was last replaced
-}
-
-// A file is a regular one or a folder, as long as it has a name or is open.
-type file struct {
-	inode    uint64
-	dir      bool
-	text     []byte
-	modified int64 // Unix nanoseconds
-}
-
-// A change is a record of the log.
-type change struct {
-	kind     byte
-	at       int64
-	path, to string
-	offset   uint64
-	text     []byte
-}
-
-// What a change does. A write goes to a path, since that of an open file that has none is not kept.
-const (
-	makeFile = iota
-	makeFolder
-	write
-	truncate
-	remove
-	rename
-)
-
-func (c *change) pack(p *pack.Pack) {
-	p.Octet(&c.kind)
-	p.Signed(&c.at)
-	p.Text(&c.path)
-	p.Text(&c.to)
-	p.Number(&c.offset)
-	text := string(c.text)
-	p.Text(&text)
-	c.text = []byte(text)
-}
-
-func newFolder() *folder { return &folder{names: map[string]*file{".": {dir: true}}} }
-
-// openFolder reads what a disk holds. What a damage leaves of that is there, with the error.
-func openFolder(env func() nodes.Env) (*folder, error) {
-	f := newFolder()
-	f.env = env
-	snapshot, _, records, err := env().Disk().Log(logName).Read()
-	f.read(snapshot, records)
-	return f, err
-}
-
-func (f *folder) read(snapshot []byte, records [][]byte) {
-	if snapshot != nil {
-		pack.Read(snapshot, f.pack)
-	}
-	for _, r := range records {
-		var c change
-		pack.Read(r, c.pack)
-		f.apply(&c)
-		f.since += len(r)
-	}
-}
-
-// pack is all files, in the order of their names.
-func (f *folder) pack(p *pack.Pack) {
-	var all []string
-	if !p.Reading() {
-		all = slices.Sorted(maps.Keys(f.names))
-	}
-	pack.List(p, &all, func(name *string, p *pack.Pack) {
-		p.Text(name)
-		x := f.names[*name]
-		if p.Reading() {
-			f.last++
-			x = &file{inode: f.last}
-			f.names[*name] = x
-		}
-		p.Flag(&x.dir)
-		p.Signed(&x.modified)
-		text := string(x.text)
-		p.Text(&text)
-		if p.Reading() {
-			x.text = []byte(text)
-			f.size += len(text)
-		}
-	})
-}
-
-// do makes a change, and keeps it.
-func (f *folder) do(c change) {
-	env := f.env()
-	c.at = env.Now().UnixNano()
-	rec := pack.Write(32+len(c.path)+len(c.to)+len(c.text), c.pack)
-	at := env.Disk().Log(logName).Append(rec)
-	f.apply(&c)
-	if f.since += len(rec); f.since > max(snapshotLeast, 2*f.size) {
-		f.since = 0
-		env.Disk().Log(logName).Snapshot(at, pack.Write(f.size+1<<10, f.pack))
-	}
-}
-
-func (f *folder) apply(c *change) {
-	x := f.names[c.path]
-	switch c.kind {
-	case makeFile, makeFolder:
-		f.last++
-		x = &file{inode: f.last, dir: c.kind == makeFolder}
-		f.names[c.path] = x
-	case write:
-		f.size -= len(x.text)
-		x.write(c.text, int(c.offset))
-		f.size += len(x.text)
-	case truncate:
-		f.size -= len(x.text)
-		x.truncate(int(c.offset))
-		f.size += len(x.text)
-	case remove:
-		f.size -= len(x.text)
-		delete(f.names, c.path)
-	case rename:
-		if old := f.names[c.to]; old != nil {
-			f.size -= len(old.text)
-		}
-		delete(f.names, c.path)
-		f.names[c.to] = x
-		for name := range f.names {
-			if below, ok := strings.CutPrefix(name, c.path+"/"); ok && x.dir {
-				f.names[c.to+"/"+below] = f.names[name]
-				delete(f.names, name)
-			}
-		}
-	}
-	x.modified = c.at
-}
-
-func (x *file) write(text []byte, at int) {
-	if at > len(x.text) {
-		x.truncate(at)
-	}
-	n := copy(x.text[at:], text)
-	x.text = append(x.text, text[n:]...)
-}
-
-func (x *file) truncate(size int) {
-	if size <= len(x.text) {
-		x.text = x.text[:size]
-		return
-	}
-	x.text = append(x.text, make([]byte, size-len(x.text))...)
-}
-
-func (x *file) stat() stat.Stat_t {
-	mode := fs.FileMode(0o666)
-	if x.dir {
-		mode = fs.ModeDir | 0o777
-	}
-	return stat.Stat_t{Ino: x.inode, Mode: mode, Nlink: 1, Size: int64(len(x.text)), Atim: x.modified, Mtim: x.modified, Ctim: x.modified}
-}
-
-// A mount is a folder as wazero wants one.
+// A mount presents a folder to wazero. It validates each call, and turns it into changes.
 type mount struct {
 	sys.UnimplementedFS
-	*folder
+	folder *folder
 }
 
-// clean is a path as names has it.
+// clean returns a path in the form that Lookup takes.
 func clean(name string) string { return path.Clean(strings.TrimPrefix(name, "/")) }
 
-// parent says what is wrong with where a new name would be.
-func (m mount) parent(name string) sys.Errno {
-	switch dir := m.names[path.Dir(name)]; {
-	case dir == nil:
-		return sys.ENOENT
-	case !dir.dir:
-		return sys.ENOTDIR
+// entry returns the directory entry of a clean path, which need not exist.
+func (m mount) entry(name string) (crashfs.Entry, sys.Errno) {
+	switch dir := m.folder.Lookup(path.Dir(name)); {
+	case dir == nil || name == "..":
+		return crashfs.Entry{}, sys.ENOENT
+	case !dir.Dir:
+		return crashfs.Entry{}, sys.ENOTDIR
+	default:
+		return crashfs.Entry{Dir: dir.Inode, Name: path.Base(name)}, 0
 	}
-	return 0
+}
+
+// at makes a change to the entry of a clean path.
+func (m mount) at(name string, c change) (errno sys.Errno) {
+	if c.entry, errno = m.entry(name); errno == 0 {
+		m.folder.do(c)
+	}
+	return errno
 }
 
 func (m mount) OpenFile(name string, flag sys.Oflag, _ fs.FileMode) (sys.File, sys.Errno) {
 	name = clean(name)
-	x := m.names[name]
+	x := m.folder.Lookup(name)
 	writes := flag&(sys.O_RDWR|sys.O_WRONLY) != 0
 	switch {
 	case x == nil && flag&sys.O_CREAT == 0:
 		return nil, sys.ENOENT
 	case x == nil:
-		if errno := m.parent(name); errno != 0 {
+		if errno := m.at(name, change{kind: makeFile}); errno != 0 {
 			return nil, errno
 		}
-		m.do(change{kind: makeFile, path: name})
-		x = m.names[name]
+		x = m.folder.Lookup(name)
 	case flag&sys.O_CREAT != 0 && flag&sys.O_EXCL != 0:
 		return nil, sys.EEXIST
-	case x.dir && writes:
+	case x.Dir && writes:
 		return nil, sys.EISDIR
-	case !x.dir && flag&sys.O_DIRECTORY != 0:
+	case !x.Dir && flag&sys.O_DIRECTORY != 0:
 		return nil, sys.ENOTDIR
-	case flag&sys.O_TRUNC != 0 && writes && len(x.text) > 0:
-		m.do(change{kind: truncate, path: name})
+	case flag&sys.O_TRUNC != 0 && writes && len(x.Data) > 0:
+		m.folder.do(change{kind: truncate, inode: x.Inode})
 	}
-	return &handle{in: m.folder, file: x, add: flag&sys.O_APPEND != 0, sync: flag&(sys.O_SYNC|sys.O_DSYNC) != 0}, 0
+	return &handle{
+		in: m.folder, file: x, writes: writes, add: flag&sys.O_APPEND != 0, sync: flag&(sys.O_SYNC|sys.O_DSYNC) != 0,
+	}, 0
+}
+
+func status(x *crashfs.Node) stat.Stat_t {
+	mode := fs.FileMode(0o666)
+	if x.Dir {
+		mode = fs.ModeDir | 0o777
+	}
+	return stat.Stat_t{
+		Ino: stat.Inode(x.Inode), Mode: mode, Nlink: uint64(x.Links), Size: int64(len(x.Data)),
+		Atim: x.Modified, Mtim: x.Modified, Ctim: x.Modified,
+	}
 }
 
 func (m mount) Stat(name string) (stat.Stat_t, sys.Errno) {
-	if x := m.names[clean(name)]; x != nil {
-		return x.stat(), 0
+	if x := m.folder.Lookup(clean(name)); x != nil {
+		return status(x), 0
 	}
 	return stat.Stat_t{}, sys.ENOENT
 }
@@ -247,76 +93,74 @@ func (m mount) Lstat(name string) (stat.Stat_t, sys.Errno) { return m.Stat(name)
 
 func (m mount) Mkdir(name string, _ fs.FileMode) sys.Errno {
 	name = clean(name)
-	if m.names[name] != nil {
+	if m.folder.Lookup(name) != nil {
 		return sys.EEXIST
 	}
-	errno := m.parent(name)
-	if errno == 0 {
-		m.do(change{kind: makeFolder, path: name})
+	return m.at(name, change{kind: makeFolder})
+}
+
+func (m mount) Link(from, to string) sys.Errno {
+	from, to = clean(from), clean(to)
+	switch x := m.folder.Lookup(from); {
+	case x == nil:
+		return sys.ENOENT
+	case m.folder.Lookup(to) != nil:
+		return sys.EEXIST
+	case x.Dir:
+		return sys.EPERM
+	default:
+		return m.at(to, change{kind: link, inode: x.Inode})
 	}
-	return errno
 }
 
 func (m mount) Rename(from, to string) sys.Errno {
 	from, to = clean(from), clean(to)
-	x, old := m.names[from], m.names[to]
+	x, old := m.folder.Lookup(from), m.folder.Lookup(to)
 	switch {
 	case x == nil:
 		return sys.ENOENT
-	case from == to:
+	case x == old:
 		return 0
 	case from == ".", to == ".", strings.HasPrefix(to, from+"/"):
 		return sys.EINVAL
-	case old != nil && old.dir && !x.dir:
+	case old != nil && old.Dir && !x.Dir:
 		return sys.EISDIR
-	case old != nil && !old.dir && x.dir:
+	case old != nil && !old.Dir && x.Dir:
 		return sys.ENOTDIR
-	case old != nil && old.dir && m.full(to):
+	case old != nil && len(old.Entries) > 0:
 		return sys.ENOTEMPTY
 	}
-	errno := m.parent(to)
-	if errno == 0 {
-		m.do(change{kind: rename, path: from, to: to})
+	target, errno := m.entry(to)
+	if errno != 0 {
+		return errno
 	}
-	return errno
-}
-
-// full says that a folder holds something.
-func (f *folder) full(name string) bool {
-	for other := range f.names {
-		if strings.HasPrefix(other, name+"/") {
-			return true
-		}
-	}
-	return false
+	return m.at(from, change{kind: rename, to: target})
 }
 
 func (m mount) Unlink(name string) sys.Errno {
 	name = clean(name)
-	switch x := m.names[name]; {
+	switch x := m.folder.Lookup(name); {
 	case x == nil:
 		return sys.ENOENT
-	case x.dir:
+	case x.Dir:
 		return sys.EISDIR
 	}
-	m.do(change{kind: remove, path: name})
-	return 0
+	return m.at(name, change{kind: remove})
 }
 
 func (m mount) Rmdir(name string) sys.Errno {
 	name = clean(name)
-	switch x := m.names[name]; {
+	switch x := m.folder.Lookup(name); {
 	case x == nil:
 		return sys.ENOENT
-	case !x.dir:
+	case !x.Dir:
 		return sys.ENOTDIR
 	case name == ".":
 		return sys.EINVAL
-	case m.full(name):
+	case len(x.Entries) > 0:
 		return sys.ENOTEMPTY
 	}
-	m.do(change{kind: remove, path: name})
-	return 0
+	return m.at(name, change{kind: remove})
 }
 
 func (m mount) Chmod(name string, _ fs.FileMode) sys.Errno { return m.known(name) }
@@ -324,7 +168,7 @@ func (m mount) Chmod(name string, _ fs.FileMode) sys.Errno { return m.known(name
 func (m mount) Utimens(name string, _, _ int64) sys.Errno { return m.known(name) }
 
 func (m mount) known(name string) sys.Errno {
-	if m.names[clean(name)] == nil {
+	if m.folder.Lookup(clean(name)) == nil {
 		return sys.ENOENT
 	}
 	return 0
@@ -333,36 +177,42 @@ func (m mount) known(name string) sys.Errno {
 // A handle is an open file or folder.
 type handle struct {
 	sys.UnimplementedFile
-	in   *folder
-	file *file
-	at   int64 // where it reads and writes next; of a folder, how many entries it has told
-	add  bool  // it writes at the end alone
-	sync bool  // after each write
+	in     *folder
+	file   *crashfs.Node
+	at     int64 // the offset of the next read or write; for a folder, the number of entries returned
+	writes bool  // opened for writing
+	add    bool  // O_APPEND
+	sync   bool  // O_SYNC or O_DSYNC
 }
 
-// name is what the file is called now; ok is false if it has been removed.
-func (h *handle) name() (string, bool) {
-	for name, x := range h.in.names {
-		if x == h.file {
-			return name, true
-		}
-	}
-	return "", false
-}
-
-func (h *handle) IsDir() (bool, sys.Errno)       { return h.file.dir, 0 }
+func (h *handle) IsDir() (bool, sys.Errno)       { return h.file.Dir, 0 }
 func (h *handle) IsAppend() bool                 { return h.add }
 func (h *handle) SetAppend(on bool) sys.Errno    { h.add = on; return 0 }
-func (h *handle) Ino() (stat.Inode, sys.Errno)   { return h.file.inode, 0 }
+func (h *handle) Ino() (stat.Inode, sys.Errno)   { return stat.Inode(h.file.Inode), 0 }
 func (h *handle) Dev() (uint64, sys.Errno)       { return 1, 0 }
-func (h *handle) Stat() (stat.Stat_t, sys.Errno) { return h.file.stat(), 0 }
+func (h *handle) Stat() (stat.Stat_t, sys.Errno) { return status(h.file), 0 }
 func (h *handle) Utimens(int64, int64) sys.Errno { return 0 }
-func (h *handle) Close() sys.Errno               { return 0 }
 func (h *handle) Datasync() sys.Errno            { return h.Sync() }
 
-// Sync makes all that was written durable: what the program says from now on leaves when that is so.
+// deleted reports whether the file's removal is durable. Such a file exists only for the handles that are open.
+func (h *handle) deleted() bool { return h.in.Node(h.file.Inode) == nil }
+
+func (h *handle) Close() sys.Errno {
+	if h.writes && !h.in.ended && h.in.FlushesOnClose(h.file.Inode) {
+		h.in.do(change{kind: closeFile, inode: h.file.Inode})
+	}
+	return 0
+}
+
+// Sync makes this file or folder durable. It returns at once, and the program's later messages wait for the disk.
 func (h *handle) Sync() sys.Errno {
-	h.in.env().Disk().Sync()
+	if h.in.disk.FailsFsync() {
+		h.in.do(change{kind: failedFsync, inode: h.file.Inode})
+		h.in.syncFailed = true
+		return sys.EIO
+	}
+	h.in.do(change{kind: fsync, inode: h.file.Inode})
+	h.in.disk.Sync()
 	return 0
 }
 
@@ -374,14 +224,13 @@ func (h *handle) Read(buf []byte) (int, sys.Errno) {
 
 func (h *handle) Pread(buf []byte, at int64) (int, sys.Errno) {
 	switch {
-	case h.file.dir:
+	case h.file.Dir:
 		return 0, sys.EISDIR
 	case at < 0:
 		return 0, sys.EINVAL
-	case at >= int64(len(h.file.text)):
-		return 0, 0
 	}
-	return copy(buf, h.file.text[at:]), 0
+	n, _ := h.file.ReadAt(buf, at) // the only error is io.EOF
+	return n, 0
 }
 
 // place is an int64 by another name, as go vet takes every other Seek for that of io.Seeker.
@@ -392,7 +241,7 @@ func (h *handle) Seek(offset place, whence int) (int64, sys.Errno) {
 	case 1:
 		offset += h.at
 	case 2:
-		offset += int64(len(h.file.text))
+		offset += int64(len(h.file.Data))
 	}
 	if offset < 0 || whence < 0 || whence > 2 {
 		return 0, sys.EINVAL
@@ -402,19 +251,17 @@ func (h *handle) Seek(offset place, whence int) (int64, sys.Errno) {
 }
 
 func (h *handle) Readdir(n int) (all []sys.Dirent, errno sys.Errno) {
-	dir, ok := h.name()
-	if !h.file.dir || !ok {
+	if !h.file.Dir || h.file.Links == 0 {
 		return nil, sys.EBADF
 	}
-	for _, name := range slices.Sorted(maps.Keys(h.in.names)) {
-		if name != "." && path.Dir(name) == dir {
-			x := h.in.names[name]
-			all = append(all, sys.Dirent{Ino: x.inode, Name: path.Base(name), Type: x.stat().Mode.Type()})
-		}
-	}
-	all = all[min(int(h.at), len(all)):]
+	names := slices.Sorted(maps.Keys(h.file.Entries))
+	names = names[min(h.at, int64(len(names))):]
 	if n > 0 {
-		all = all[:min(n, len(all))]
+		names = names[:min(n, len(names))]
+	}
+	for _, name := range names {
+		st := status(h.in.Node(h.file.Entries[name]))
+		all = append(all, sys.Dirent{Ino: st.Ino, Name: name, Type: st.Mode.Type()})
 	}
 	h.at += int64(len(all))
 	return all, 0
@@ -423,50 +270,47 @@ func (h *handle) Readdir(n int) (all []sys.Dirent, errno sys.Errno) {
 func (h *handle) Write(buf []byte) (int, sys.Errno) {
 	at := h.at
 	if h.add {
-		at = int64(len(h.file.text))
+		at = int64(len(h.file.Data))
 	}
 	n, errno := h.Pwrite(buf, at)
 	h.at = at + int64(n)
 	return n, errno
 }
 
+// resizable returns the error for a change that leaves the file with at least offset+length bytes, or 0.
+func (h *handle) resizable(offset int64, length int) sys.Errno {
+	switch growth := offset + int64(length-len(h.file.Data)); {
+	case h.file.Dir:
+		return sys.EISDIR
+	case offset < 0:
+		return sys.EINVAL
+	case offset > folderMost-int64(length), growth > 0 && h.in.Used()+growth > folderMost:
+		return sys.EIO
+	}
+	return 0
+}
+
 func (h *handle) Pwrite(buf []byte, at int64) (int, sys.Errno) {
-	switch {
-	case h.file.dir:
-		return 0, sys.EISDIR
-	case at < 0:
-		return 0, sys.EINVAL
-	case at+int64(len(buf)) > folderMost, h.in.size+len(buf) > folderMost:
-		return 0, sys.EIO
+	if errno := h.resizable(at, len(buf)); errno != 0 || len(buf) == 0 {
+		return 0, errno
 	}
-	name, ok := h.name()
-	if !ok {
-		h.file.write(buf, int(at))
-		return len(buf), 0
-	}
-	for page := range slices.Chunk(buf, pageSize) {
-		h.in.do(change{kind: write, path: name, offset: uint64(at), text: page})
-		at += int64(len(page))
+	if h.in.do(change{kind: write, inode: h.file.Inode, number: uint64(at), data: buf}); h.deleted() {
+		h.file.WriteAt(buf, at)
 	}
 	if h.sync {
-		h.Sync()
+		if errno := h.Sync(); errno != 0 {
+			return 0, errno
+		}
 	}
 	return len(buf), 0
 }
 
 func (h *handle) Truncate(size int64) sys.Errno {
-	switch {
-	case h.file.dir:
-		return sys.EISDIR
-	case size < 0:
-		return sys.EINVAL
-	case size > folderMost:
-		return sys.EIO
+	if errno := h.resizable(size, 0); errno != 0 {
+		return errno
 	}
-	if name, ok := h.name(); ok {
-		h.in.do(change{kind: truncate, path: name, offset: uint64(size)})
-	} else {
-		h.file.truncate(int(size))
+	if h.in.do(change{kind: truncate, inode: h.file.Inode, number: uint64(size)}); h.deleted() {
+		h.file.Truncate(size)
 	}
 	return 0
 }

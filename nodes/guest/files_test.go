@@ -6,13 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"maps"
 	"math/rand/v2"
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -21,6 +18,8 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
+	"faultlab/nodes/internal/crashfs"
+	"faultlab/nodes/internal/crashfs/crashtest"
 )
 
 // A scripted node does one thing at its start.
@@ -58,32 +57,19 @@ func on(t *testing.T, seed uint64, between func(c *sim.Cluster, id nodes.ID), li
 
 func struck(c *sim.Cluster, id nodes.ID) { c.Kill(context.Background(), id) }
 
-// held is what a folder holds, as one text.
+// held returns the files of a folder as one text.
 func (f *folder) held() string {
-	var b strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(f.names)) {
-		x := f.names[name]
-		fmt.Fprintf(&b, "%s %v %q\n", name, x.dir, x.text)
-	}
-	return b.String()
+	tree, _ := crashtest.Memory{M: f.Memory}.Tree()
+	return tree.String()
 }
 
-// real is what a folder of the operating system holds, in the same words.
+// real is held for a folder of the operating system.
 func real(t *testing.T, root string) string {
-	all := newFolder()
-	err := filepath.WalkDir(root, func(p string, d fs.DirEntry, err error) error {
-		name, _ := filepath.Rel(root, p)
-		x := &file{dir: d.IsDir()}
-		if !x.dir {
-			x.text, err = os.ReadFile(p)
-		}
-		all.names[filepath.ToSlash(name)] = x
-		return err
-	})
+	tree, err := crashtest.ReadDir(root)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return all.held()
+	return tree.String()
 }
 
 // A program's files are what those of the operating system are, whatever is done to them, and are so after a kill.
@@ -92,10 +78,7 @@ func TestFilesAreAsThoseOfTheOperatingSystem(t *testing.T) {
 		r, root := rand.New(rand.NewPCG(seed, 1)), t.TempDir()
 		var before string
 		on(t, seed, struck, func(env nodes.Env) {
-			f, err := openFolder(func() nodes.Env { return env })
-			if err != nil {
-				t.Fatal(err)
-			}
+			f := openFolder(env, crashfs.Mode(seed%2), seed)
 			m := mount{folder: f}
 			names := []string{"a", "b", "c", "a/x", "a/y", "b/x", "b/x/z"}
 			name := func() string { return names[r.IntN(len(names))] }
@@ -157,9 +140,8 @@ func TestFilesAreAsThoseOfTheOperatingSystem(t *testing.T) {
 			}
 			before = f.held()
 		}, func(env nodes.Env) {
-			f, err := openFolder(func() nodes.Env { return env })
-			if err != nil || f.held() != before {
-				t.Errorf("seed %d: after a kill there is\n%.500s\nand there was\n%.500s (%v)", seed, f.held(), before, err)
+			if f := openFolder(env, crashfs.Mode(seed%2), seed); f.held() != before {
+				t.Errorf("seed %d: after a kill there is\n%.500s\nand there was\n%.500s", seed, f.held(), before)
 			}
 		})
 	}
@@ -177,32 +159,6 @@ func moved(from, to string) error {
 		os.Remove(to)
 	}
 	return os.Rename(from, to)
-}
-
-// What an fsync covers outlasts a loss of power; of what came after it, a last part may be gone, in whatever files.
-func TestPowerLossTakesWhatNoFsyncCovers(t *testing.T) {
-	kept := map[int]bool{}
-	for seed := range uint64(40) {
-		on(t, seed, func(c *sim.Cluster, id nodes.ID) { c.PowerLoss(t.Context(), []nodes.ID{id}) }, func(env nodes.Env) {
-			f, _ := openFolder(func() nodes.Env { return env })
-			x, _ := mount{folder: f}.OpenFile("log", sys.O_RDWR|sys.O_CREAT, 0o666)
-			x.Write([]byte("synced"))
-			x.Sync()
-			for range 4 {
-				x.Write([]byte("+"))
-			}
-		}, func(env nodes.Env) {
-			f, _ := openFolder(func() nodes.Env { return env })
-			x := f.names["log"]
-			if x == nil || !bytes.HasPrefix(x.text, []byte("synced")) {
-				t.Fatalf("what was synced is lost: %v", x)
-			}
-			kept[len(x.text)-len("synced")] = true
-		})
-	}
-	if len(kept) < 3 || !kept[0] {
-		t.Errorf("of four writes that were not synced so many were ever left: %v", slices.Sorted(maps.Keys(kept)))
-	}
 }
 
 func TestPathsAreCleaned(t *testing.T) {

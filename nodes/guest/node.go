@@ -74,10 +74,7 @@ type node struct {
 // Start begins the process, and tells it who it is.
 func (n *node) Start(env nodes.Env) {
 	n.env = env
-	var err error
-	if n.files, err = openFolder(func() nodes.Env { return n.env }); err != nil {
-		env.Logf("its files are as they were before some of their last changes, which the disk has lost: %v", err)
-	}
+	n.files = openFolder(env, n.w.mode, n.w.seed)
 	env.After(bootPatience, bootTimer)
 	n.resume, n.stop = iter.Pull(n.process)
 	n.introduce()
@@ -119,10 +116,15 @@ func (n *node) run() {
 	if len(n.in) == 0 {
 		n.unread = 0
 	}
-	if !waits && !n.over {
-		n.over = true
-		panic(nodes.Breach(n.end()))
+	if waits || n.over {
+		return
 	}
+	n.over = true
+	if n.odd == nil && n.files.syncFailed { // exiting is the right reaction to a failed fsync
+		n.files.disk.Stop()
+		return
+	}
+	panic(nodes.Breach(n.end()))
 }
 
 // end says how the process ended by itself, or why it was ended.
@@ -170,6 +172,9 @@ func (n *node) lastWords() string {
 // End ends the process.
 func (n *node) End() {
 	n.over = true
+	if n.files != nil {
+		n.files.ended = true
+	}
 	if n.stop != nil && !n.inside { // one that is killed in the middle of its own call ends when it next waits
 		n.stop()
 	}

@@ -11,6 +11,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/host"
+	"faultlab/nodes/internal/crashfs"
 	"faultlab/nodes/wire"
 )
 
@@ -23,6 +24,8 @@ type world struct {
 	codec   *wire.Codec
 	program *program
 	args    []string
+	seed    uint64
+	mode    crashfs.Mode
 	lives   uint64
 	memory  memory
 	asked   map[nodes.ID]uint64 // by client: the number of its last request that came to a node

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/internal/crashfs"
 )
 
 // write makes a file whose text is on the disk.
@@ -137,26 +139,21 @@ func TestASlowDiskTakesItsTimeForAnFsync(t *testing.T) {
 func TestWhatIsOldIsWrittenBack(t *testing.T) {
 	f, dir := mounted(t)
 	later := time.Duration(0)
-	f.disk.mu.Lock()
-	f.disk.now = func() time.Time { return time.Unix(1000, 0).Add(later) }
-	f.disk.mu.Unlock()
 	make := func(name string) {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(name), 0o666); err != nil {
 			t.Fatal(err)
 		}
 	}
 	pass := func(d time.Duration) {
-		f.disk.mu.Lock()
 		later += d
-		f.disk.mu.Unlock()
-		if err := f.disk.age(); err != nil {
+		if err := f.disk.advance(later); err != nil {
 			t.Fatal(err)
 		}
 	}
 	make("oldest")
-	pass(dataAge - nameAge)
+	pass(crashfs.DataAge - crashfs.JournalAge)
 	make("old")
-	pass(nameAge)
+	pass(crashfs.JournalAge)
 	make("new")
 	lose(t, f)
 	reads(t, filepath.Join(dir, "oldest"), "oldest")

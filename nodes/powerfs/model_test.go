@@ -3,297 +3,174 @@
 package powerfs
 
 import (
-	"bytes"
+	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/internal/crashfs/crashtest"
 )
 
-// A model is what a disk is to hold, in a way of its own: it keeps the durable state and does to it what becomes durable,
-// where the file system keeps the current state and undoes what did not.
-type model struct {
-	now, disk map[string]*content // by path
-	changes   []renaming
+// mounted mounts an ext4-like file system for a test.
+func mounted(t *testing.T) (*FS, string) {
+	m := mountedAs(t, "ext4")
+	return m.fs, m.dir
 }
 
-type content struct {
-	folder    bool
-	now, disk []byte
+// A mount is the crashtest.FS of system calls on a mounted file system.
+type mount struct {
+	fs  *FS
+	dir string
 }
 
-type renaming struct {
-	about []*content
-	do    func(names map[string]*content)
-}
-
-func newModel() *model {
-	m := &model{now: map[string]*content{}}
-	for _, dir := range []string{".", "a", "b"} {
-		m.now[dir] = &content{folder: true}
+func mountedAs(t *testing.T, model string) mount {
+	t.Helper()
+	back, at := t.TempDir(), t.TempDir()
+	f, err := MountModel(back, at, model)
+	if err != nil {
+		t.Skipf("SKIPPED: no file system can be mounted here, so nothing of powerfs is tried: %v", err)
 	}
-	m.disk = maps.Clone(m.now)
-	return m
+	close(f.stop) // so that no change ages, however slow the machine is
+	t.Cleanup(func() {
+		if err := Unmount(at); err != nil {
+			t.Error(err)
+		}
+	})
+	return mount{f, at}
 }
 
-// change changes names now, and on the disk once that is synced.
-func (m *model) change(about []*content, do func(names map[string]*content)) {
-	do(m.now)
-	m.changes = append(m.changes, renaming{about, do})
+func (m mount) at(name string) string { return filepath.Join(m.dir, name) }
+
+// with opens, uses and closes a file. It waits for the release, which the kernel sends in the background.
+func (m mount) with(name string, flags int, use func(*os.File) error) error {
+	f, err := os.OpenFile(m.at(name), flags, 0o666)
+	if err != nil {
+		return err
+	}
+	err = errors.Join(use(f), f.Close())
+	for d, busy := m.fs.disk, true; busy; time.Sleep(20 * time.Microsecond) {
+		d.mu.Lock()
+		busy = slices.ContainsFunc(slices.Collect(maps.Values(d.store.open)), func(f *file) bool { return f.writers > 0 })
+		d.mu.Unlock()
+	}
+	return err
 }
 
-func (m *model) sync(c *content) {
-	c.disk = slices.Clone(c.now)
-	for n := len(m.changes); n > 0; n-- {
-		if slices.Contains(m.changes[n-1].about, c) {
-			for _, r := range m.changes[:n] {
-				r.do(m.disk)
+func (m mount) Write(name string, flags int, text string) error {
+	return m.with(name, os.O_WRONLY|os.O_CREATE|flags, func(f *os.File) error { _, err := f.WriteString(text); return err })
+}
+
+func (m mount) Truncate(name string, size int64) error {
+	return m.with(name, os.O_WRONLY, func(f *os.File) error { return f.Truncate(size) })
+}
+
+func (m mount) Sync(name string, fail bool) error {
+	m.fs.Ail(Faults{FailSync: fail})
+	defer m.fs.Ail(Faults{})
+	switch err := m.with(name, os.O_RDONLY, (*os.File).Sync); {
+	case !fail:
+		return err
+	case !errors.Is(err, syscall.EIO):
+		return fmt.Errorf("got %v, want EIO", err)
+	}
+	return nil
+}
+
+func (m mount) Mkdir(name string) error       { return os.Mkdir(m.at(name), 0o777) }
+func (m mount) Link(from, to string) error    { return os.Link(m.at(from), m.at(to)) }
+func (m mount) Rename(from, to string) error  { return syscall.Rename(m.at(from), m.at(to)) }
+func (m mount) Remove(name string) error      { return os.Remove(m.at(name)) }
+func (m mount) Tree() (crashtest.Tree, error) { return crashtest.ReadDir(m.dir) }
+
+func (m mount) PowerLoss(random *rand.Rand) error {
+	_, err := m.fs.Lose(random)
+	return err
+}
+
+func TestFUSEFollowsTheRules(t *testing.T) {
+	crashtest.CheckRules(t, func(t *testing.T, model string) crashtest.FS { return mountedAs(t, model) })
+}
+
+func TestFUSEAgreesWithTheModelInMemory(t *testing.T) {
+	for seed := range uint64(10) {
+		model := []string{"ext4", "strict"}[seed%2]
+		random, fuse, memory := rand.New(rand.NewPCG(seed, 1)), mountedAs(t, model), crashtest.NewMemory(model)
+		for round := range 4 {
+			for range 30 {
+				command := crashtest.Random(random, crashtest.Read(t, memory))
+				crashtest.Play(t, memory, command)
+				crashtest.Play(t, fuse, command)
 			}
-			m.changes = m.changes[n:]
-			break
+			torn := round == 3 // tears depend on inode numbers, so only the names can agree
+			for _, fs := range []crashtest.FS{fuse, memory} {
+				var draw *rand.Rand
+				if torn {
+					draw = rand.New(rand.NewPCG(seed, 2))
+				}
+				if err := fs.PowerLoss(draw); err != nil {
+					t.Fatalf("seed %d, round %d: %v", seed, round, err)
+				}
+			}
+			got, want := crashtest.Read(t, fuse), crashtest.Read(t, memory)
+			if !slices.Equal(got.Names(), want.Names()) || !torn && !maps.Equal(got, want) {
+				t.Fatalf("seed %d, round %d: the files %v differ from the model's %v", seed, round, got.Names(), want.Names())
+			}
 		}
 	}
 }
 
-// step does one thing to both.
-func (m *model) step(t *testing.T, dir string, draw *rand.Rand) string {
-	t.Helper()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
+func TestSyncfsMakesEverythingDurable(t *testing.T) {
+	m := mountedAs(t, "strict")
+	if !m.fs.SeesSyncfs() {
+		t.Skip("SKIPPED: this kernel does not forward syncfs, or there is no loop device")
+	}
+	crashtest.Play(t, m, "mkdir d; append d/a x")
+	for range 2 { // the kernel stops forwarding a request that the file system has refused
+		crashtest.Play(t, m, "append d/a +")
+		if err := m.with(".", os.O_RDONLY, func(f *os.File) error { return unix.Syncfs(int(f.Fd())) }); err != nil {
 			t.Fatal(err)
 		}
 	}
-	name := fmt.Sprintf("%c/%d", "ab"[draw.IntN(2)], draw.IntN(5))
-	path, c, parent := filepath.Join(dir, name), m.now[name], m.now[name[:1]]
-	switch n := draw.IntN(20); {
-	case c == nil && n < 3:
-		c = &content{folder: true}
-		must(os.Mkdir(path, 0o777))
-		m.change([]*content{parent, c}, func(names map[string]*content) { names[name] = c })
-		return "mkdir " + name
-	case c == nil:
-		c = &content{}
-		f, err := os.Create(path)
-		must(err)
-		must(f.Close())
-		m.change([]*content{parent, c}, func(names map[string]*content) { names[name] = c })
-		return "create " + name
-	case n < 2:
-		must(os.Remove(path))
-		m.change([]*content{parent, c}, func(names map[string]*content) { delete(names, name) })
-		return "remove " + name
-	case n < 5:
-		to := fmt.Sprintf("%c/%d", "ab"[draw.IntN(2)], draw.IntN(5))
-		if there := m.now[to]; to == name || there != nil && there.folder != c.folder {
-			return ""
-		}
-		must(syscall.Rename(path, filepath.Join(dir, to)))
-		m.change([]*content{parent, m.now[to[:1]], c}, func(names map[string]*content) {
-			delete(names, name)
-			names[to] = c
-		})
-		return "rename " + name + " to " + to
-	case n < 8: // a folder, or a file by a handle that may only read
-		if n == 7 {
-			c, path, name = parent, filepath.Dir(path), name[:1]
-		}
-		f, err := os.Open(path)
-		must(err)
-		must(f.Sync())
-		must(f.Close())
-		m.sync(c)
-		return "sync " + name
-	case c.folder:
-		return ""
+	crashtest.Play(t, m, "append d/a -; mkdir e")
+	lose(t, m.fs)
+	if got := crashtest.Read(t, m).String(); got != "d/ d/a=x++" {
+		t.Errorf("got %q", got)
 	}
-	f, err := os.OpenFile(path, os.O_RDWR, 0)
-	must(err)
-	defer f.Close()
-	did := ""
-	for range 1 + draw.IntN(4) {
-		if draw.IntN(5) == 0 {
-			size := draw.IntN(4 * page)
-			must(f.Truncate(int64(size)))
-			c.now = append(slices.Clone(c.now[:min(len(c.now), size)]), make([]byte, max(0, size-len(c.now)))...)
-			did += fmt.Sprintf("truncate %s to %d; ", name, size)
-			continue
-		}
-		at, text := draw.IntN(3*page), bytes.Repeat([]byte{byte(1 + draw.IntN(255))}, 1+draw.IntN(2*page))
-		_, err := f.WriteAt(text, int64(at))
-		must(err)
-		c.now = append(slices.Clone(c.now), make([]byte, max(0, at+len(text)-len(c.now)))...)
-		copy(c.now[at:], text)
-		did += fmt.Sprintf("write %d bytes of %d to %s at %d; ", len(text), text[0], name, at)
-	}
-	if draw.IntN(3) == 0 {
-		must(f.Sync())
-		m.sync(c)
-		did += "sync it"
-	}
-	return did
 }
 
-// holds is what a folder holds.
-func holds(t *testing.T, dir string) map[string]*content {
-	t.Helper()
-	all := map[string]*content{}
-	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+func TestAnUnlinkedFileCanBeWrittenAndSynced(t *testing.T) {
+	m := mountedAs(t, "strict")
+	err := m.with("a", os.O_RDWR|os.O_CREATE, func(f *os.File) error {
+		dir, err := os.Open(m.dir)
 		if err != nil {
 			return err
 		}
-		name, _ := filepath.Rel(dir, path)
-		c := &content{folder: e.IsDir()}
-		if !e.IsDir() {
-			c.now, err = os.ReadFile(path)
-			c.disk = c.now
-		}
-		all[name] = c
-		return err
+		defer dir.Close()
+		_, first := f.WriteString("x")
+		err = errors.Join(first, m.Remove("a"), f.Sync(), dir.Sync())
+		_, second := f.WriteString("y")
+		_, stat := f.Stat()
+		return errors.Join(err, second, stat, f.Truncate(1), f.Sync())
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return all
-}
-
-// names are what is in a folder, without what is in the files.
-func names(all map[string]*content) string {
-	var some []string
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		some = append(some, fmt.Sprint(name, all[name].folder))
-	}
-	return strings.Join(some, " ")
-}
-
-// mounted mounts a file system for a test.
-func mounted(t *testing.T) (*FS, string) {
-	t.Helper()
-	back, at := t.TempDir(), t.TempDir()
-	f, err := Mount(back, at)
-	if err != nil {
-		t.Skipf("SKIPPED: no file system can be mounted here, so nothing of powerfs is tried: %v", err)
-	}
-	t.Cleanup(func() {
-		if err := f.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return f, at
-}
-
-func TestPowerLossLeavesWhatWasSynced(t *testing.T) {
-	f, dir := mounted(t)
-	for _, name := range []string{"a", "b"} {
-		if err := os.Mkdir(filepath.Join(dir, name), 0o777); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for seed := range uint64(12) {
-		draw := rand.New(rand.NewPCG(seed, 1))
-		m := newModel()
-		if err := f.Wipe(); err != nil {
-			t.Fatal(err)
-		}
-		for _, name := range []string{"a", "b"} {
-			if err := os.Mkdir(filepath.Join(dir, name), 0o777); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if err := f.Settle(); err != nil {
-			t.Fatal(err)
-		}
-		var did []string
-		for range 3 {
-			for range 20 {
-				did = append(did, m.step(t, dir, draw))
-			}
-			same(t, seed, did, "before the power loss", holds(t, dir), m.now, func(c *content) []byte { return c.now })
-			if _, err := f.Lose(nil); err != nil {
-				t.Fatalf("seed %d: %v\n%s", seed, err, strings.Join(did, "\n"))
-			}
-			did = append(did, "power loss")
-			left := holds(t, dir)
-			same(t, seed, did, "after the power loss", left, m.disk, func(c *content) []byte { return c.disk })
-			m = &model{now: left, disk: maps.Clone(left)}
-		}
+	lose(t, m.fs)
+	if got := crashtest.Read(t, m); len(got) > 0 {
+		t.Errorf("got %q, want no file", got)
 	}
 }
 
-func same(t *testing.T, seed uint64, did []string, when string, is, want map[string]*content, text func(*content) []byte) {
-	t.Helper()
-	if names(is) != names(want) {
-		t.Fatalf("seed %d, %s: there is\n%s, and not\n%s\nafter\n%s", seed, when, names(is), names(want), strings.Join(did, "\n"))
-	}
-	for name, c := range want {
-		if !bytes.Equal(is[name].now, text(c)) {
-			t.Fatalf("seed %d, %s: %s has %d bytes, and %d others were expected, after\n%s", seed, when, name, len(is[name].now), len(text(c)), strings.Join(did, "\n"))
-		}
-	}
-}
-
-// A torn loss keeps the first changes of names, and of each file sectors as they are or were.
-func TestTornPowerLossMakesNothingUp(t *testing.T) {
-	f, dir := mounted(t)
-	partly := 0
-	for seed := range uint64(12) {
-		draw := rand.New(rand.NewPCG(seed, 2))
-		if err := f.Wipe(); err != nil {
-			t.Fatal(err)
-		}
-		for _, name := range []string{"a", "b"} {
-			if err := os.Mkdir(filepath.Join(dir, name), 0o777); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if err := f.Settle(); err != nil {
-			t.Fatal(err)
-		}
-		m := newModel()
-		var did []string
-		for range 30 {
-			did = append(did, m.step(t, dir, draw))
-		}
-		if _, err := f.Lose(draw); err != nil {
-			t.Fatal(err)
-		}
-		left := holds(t, dir)
-		for names(m.disk) != names(left) && len(m.changes) > 0 {
-			m.changes[0].do(m.disk)
-			m.changes = m.changes[1:]
-		}
-		if names(m.disk) != names(left) {
-			t.Fatalf("seed %d: these names were never there together: %s, after\n%s", seed, names(left), strings.Join(did, "\n"))
-		}
-		for name, c := range m.disk {
-			is := left[name].now
-			if len(is) > max(len(c.now), len(c.disk)) {
-				t.Errorf("seed %d: %s has %d bytes, and had %d and then %d", seed, name, len(is), len(c.disk), len(c.now))
-			}
-			for i := range is {
-				old, new := byte(0), byte(0)
-				if i < len(c.disk) {
-					old = c.disk[i]
-				}
-				if i < len(c.now) {
-					new = c.now[i]
-				}
-				if is[i] != old && is[i] != new {
-					t.Fatalf("seed %d: byte %d of %s is %d, and was %d and then %d, after\n%s", seed, i, name, is[i], old, new, strings.Join(did, "\n"))
-				}
-			}
-			if !bytes.Equal(is, c.now) && !bytes.Equal(is, c.disk) {
-				partly++
-			}
-		}
-	}
-	if partly < 5 {
-		t.Errorf("only %d files were torn", partly)
+func TestAnUnknownModelIsRefused(t *testing.T) {
+	if _, err := MountModel(t.TempDir(), t.TempDir(), "xfs"); err == nil {
+		t.Error("the model xfs was mounted")
 	}
 }

@@ -15,6 +15,12 @@ type FS struct{}
 // Mount says that it cannot.
 func Mount(string, string) (*FS, error) { return nil, errSystem }
 
+// MountModel returns an error.
+func MountModel(string, string, string) (*FS, error) { return nil, errSystem }
+
+// SeesSyncfs returns false.
+func (*FS) SeesSyncfs() bool { return false }
+
 // Unmount has nothing to do.
 func Unmount(string) error { return nil }
 

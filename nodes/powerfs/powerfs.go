@@ -1,22 +1,18 @@
-// Package powerfs is a file system that can lose power under any program. It keeps its files in a folder, and remembers
-// what no completed fsync covers, so that this can be dropped or torn. Its disk can also be slow, full or failing, say that
-// something is written when it is not, and spoil what it holds. It knows nothing of the programs that use it, nor of why
-// harm is wanted. It works on Linux, by FUSE.
+// Package powerfs is a FUSE file system, for Linux, that can lose power under any program. It keeps its files in a folder,
+// and a power loss drops or tears the changes that are not durable, by the model that docs/disks.md describes. Its disk
+// can also be slow, full or failing, ignore fsync, and corrupt stored data. It knows neither the programs that use it nor
+// why a fault is injected.
 package powerfs
 
 import (
 	"time"
+
+	"faultlab/nodes/internal/crashfs"
 )
 
 const (
-	page   = 4096
-	sector = 512 // a disk writes one whole or not at all
-)
-
-// What nobody syncs reaches a disk all the same: Linux writes data back when it is that old, and a journal its names.
-const (
-	dataAge = 30 * time.Second
-	nameAge = 5 * time.Second
+	page   = crashfs.PageSize
+	sector = crashfs.SectorSize
 )
 
 // Faults are how a disk works while it is in trouble. The zero value is a disk that works.
@@ -30,7 +26,7 @@ type Faults struct {
 // A Loss is what a power loss did to one file or name.
 type Loss struct {
 	Name string // below the folder
-	What string // "from 8192 to 4096 bytes, 2 of 3 changed pages taken back"
+	What string // "size reset from 8192 to 4096 bytes"
 }
 
 func (l Loss) String() string { return l.Name + ": " + l.What }

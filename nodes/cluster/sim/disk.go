@@ -27,6 +27,7 @@ type disk struct {
 	barrier     uint64 // what is sent now waits for this fsync
 	failures    uint32 // of power; an fsync from before one never ends
 	syncs       uint64 // calls of Sync
+	outages     uint64 // calls of fail
 
 	failing []nodes.DamageForm // why an fsync fails, if it does; see damage.go
 	slow    time.Duration      // added to every fsync
@@ -41,6 +42,8 @@ type log struct {
 	written, next, synced version
 	earlier, kept         version // what was synced a while ago, noted at notedAt and once before: see damage.go
 	notedAt               int64
+
+	cutBefore func(record []byte) bool // see CutOnlyBefore; nil allows a cut anywhere
 }
 
 // A version is what a log holds. Versions share records, which are only ever added after the end of the longest.
@@ -129,6 +132,7 @@ func (d *disk) forget() { d.wanted, d.barrier = false, 0 }
 
 // fail is power loss: of what no completed fsync covers, each log keeps some first part. Half the time that is nothing.
 func (d *disk) fail() {
+	d.outages++
 	d.failures++
 	d.done = d.begun
 	d.dirty, d.flushed = d.dirty[:0], d.flushed[:0]
@@ -140,6 +144,9 @@ func (d *disk) fail() {
 			keep := 0
 			if below(d.tear, 2) == 1 {
 				keep = int(below(d.tear, int64(len(loose))+1))
+			}
+			for l.cutBefore != nil && keep < len(loose) && !l.cutBefore(loose[keep]) {
+				keep++
 			}
 			kept.records = append(kept.records, loose[:keep]...)
 		}
