@@ -192,6 +192,9 @@ func checkDocker(ctx context.Context) (about string, refuses func(nodes.Quality)
 		about += "; delay by " + m.Kernel.Delay
 	}
 	about += fmt.Sprintf("; a container in %.1f s", m.Took.Seconds())
+	if m.Kernel.NoSyncfs {
+		about += "; syncfs and sync make nothing durable on the disks of images and databases here, which needs loop devices and a recent Linux (6.18 works)"
+	}
 	if !m.Kernel.Power {
 		about += "; the disks of images and databases can neither lose power nor fail here: " + docker.PowerFix + " (" + m.Kernel.NoPower + ")"
 	}

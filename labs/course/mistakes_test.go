@@ -8,6 +8,7 @@ type change struct{ from, to string }
 const wrongGo = `package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"math/rand"
 	"os"
@@ -46,6 +47,27 @@ func deltas(n *Node, again bool) {
 	})
 	n.Handle("read", func(Message) (Body, error) { return Body{"type": "read_ok", "value": sum}, nil })
 	n.Run()
+}
+
+// rewrites reports whether the store replaces one file with all its data, instead of appending to a log.
+func rewrites() bool { return wrong("rewrites") || wrong("renames-unsynced") || wrong("renames-only") }
+
+func rewrite(store map[string]any) {
+	f, _ := os.Create("all.new")
+	json.NewEncoder(f).Encode(store)
+	if !wrong("renames-unsynced") {
+		f.Sync()
+	}
+	f.Close()
+	os.Rename("all.new", "all")
+	if !wrong("renames-only") {
+		syncFolderOf("all")
+	}
+}
+
+func reread(store map[string]any) {
+	text, _ := os.ReadFile("all")
+	json.Unmarshal(text, &store)
 }
 
 const patience = 900 * time.Millisecond
@@ -154,14 +176,29 @@ var changes = map[string][]change{
 		{`		store[line["key"].(string)] = line["value"]`, `		if _, there := store[line["key"].(string)]; !there || !wrong("keeps-the-first") {
 			store[line["key"].(string)] = line["value"]
 		}`},
-		{`		file.Append(`, `		if !wrong("memory-only") {
+		{`		file.Append(`, `		if rewrites() {
+			store[key] = value
+			rewrite(store)
+		} else if !wrong("memory-only") {
 			file.Append(`},
+		{`	set := func(`, `	reread(store)
+	set := func(`},
+		{`		err = syncFolderOf(name)`, `		if !wrong("forgets-the-folder") {
+			err = syncFolderOf(name)
+		}`},
 		{`"value": value})
 		store`, `"value": value})
 		}
 		store`},
 		{`if value != b["from"] {`, `if value != b["from"] && !wrong("ignores-from") {`},
 		{`	if err := l.file.Sync(); err != nil {`, `	if wrong("never-syncs") {
+		return
+	}
+	if wrong("syncs-another-file") {
+		other, _ := os.OpenFile("other", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666)
+		other.WriteString("x")
+		other.Sync()
+		other.Close()
 		return
 	}
 	if count++; wrong("syncs-now-and-then") && count%100 > 0 {

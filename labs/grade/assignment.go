@@ -26,8 +26,9 @@ type Assignment struct {
 	Title  string `yaml:"title"` // for people; the name if it is empty
 	Lab    string `yaml:"lab"`
 
-	Services   string        `yaml:"services"` // NoServices: programs cannot ask those that the lab offers, as lin-kv
-	Build      []Build       `yaml:"build"`    // ways to make the program; the first that fits the submission is taken
+	Services   string        `yaml:"services"`   // NoServices: programs cannot ask those that the lab offers, as lin-kv
+	DiskModel  string        `yaml:"disk-model"` // "ext4" (also if empty) or "strict", as lab run has it
+	Build      []Build       `yaml:"build"`      // ways to make the program; the first that fits the submission is taken
 	Seeds      Seeds         `yaml:"seeds"`
 	Budget     time.Duration `yaml:"budget"` // for building and all tasks together; 10m if nothing is said
 	Show       Show          `yaml:"show"`
@@ -212,11 +213,12 @@ func at(n *yaml.Node, format string, args ...any) error {
 
 // Read reads the assignment in a file, and the plans that it names.
 func Read(path string) (*Assignment, error) {
-	text, err := os.ReadFile(path)
+	source, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
-	a, err := Parse(path, text)
+	defer source.Close()
+	a, err := decode(path, source)
 	if err != nil {
 		return nil, err
 	}
@@ -241,11 +243,17 @@ func Read(path string) (*Assignment, error) {
 
 // Parse reads an assignment and fills in what it leaves out. An error names the file, and the line or the task. Whether it
 // fits its lab is told by Fits.
-func Parse(name string, text []byte) (*Assignment, error) {
+func Parse(name string, text []byte) (*Assignment, error) { return decode(name, bytes.NewReader(text)) }
+
+func decode(name string, r io.Reader) (*Assignment, error) {
+	text, err := nemesis.CleanYAML(name, r)
+	if err != nil {
+		return nil, err
+	}
 	a := &Assignment{}
 	d := yaml.NewDecoder(bytes.NewReader(text))
 	d.KnownFields(true)
-	err := d.Decode(a)
+	err = d.Decode(a)
 	if err == io.EOF {
 		return nil, fmt.Errorf("%s: it is empty: an assignment begins with format: 1", name)
 	}
@@ -320,6 +328,9 @@ func (a *Assignment) fill() error {
 	if a.Services != "" && a.Services != NoServices {
 		return fmt.Errorf("services: %s: it is none, or left out", a.Services)
 	}
+	if !slices.Contains([]string{"", "ext4", "strict"}, a.DiskModel) {
+		return fmt.Errorf("disk-model: unknown model %q: use ext4 or strict", a.DiskModel)
+	}
 	if a.Budget == 0 {
 		a.Budget = defaultBudget
 	}
@@ -351,6 +362,9 @@ func (a *Assignment) fill() error {
 	if a.Hunt != nil {
 		if len(a.Build) > 0 {
 			return errors.New("build: for a hunt a plan is handed in, and nothing is built")
+		}
+		if a.DiskModel != "" {
+			return errors.New("disk-model: a hunt runs the lab's own nodes, which have no file system")
 		}
 		return a.Hunt.fill(a)
 	}
@@ -419,7 +433,7 @@ func (c Conditions) or(d Conditions) (Conditions, error) {
 	if c.Time < time.Second || c.Time > time.Hour || c.Calm != 0 && (c.Calm < time.Second || c.Calm > time.Hour) {
 		return c, errors.New("time and calm are 1s to 1h")
 	}
-	return c, nil
+	return c, labs.Options{Nodes: c.Nodes, Clients: c.Clients, Rate: c.Rate}.Validate()
 }
 
 // where names the task in an error.

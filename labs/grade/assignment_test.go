@@ -111,6 +111,17 @@ func TestAnAssignmentIsReadWhole(t *testing.T) {
 	}
 }
 
+func TestAnAssignmentPastedFromADocumentIsRead(t *testing.T) {
+	want, err := Parse("a.yaml", []byte(example))
+	if err != nil {
+		t.Fatal(err)
+	}
+	pasted := strings.NewReplacer("format: 1", `format: "1"`, "  ", "\u00a0\u00a0").Replace(example)
+	if got, err := Parse("a.yaml", []byte(pasted)); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v (%v), want %+v", got, err, want)
+	}
+}
+
 func TestWhatIsWrongWithAnAssignmentIsSaidWithItsPlace(t *testing.T) {
 	for _, tc := range []struct{ old, new, want string }{
 		{example, "", "a.yaml: it is empty: an assignment begins with format: 1"},
@@ -129,10 +140,14 @@ func TestWhatIsWrongWithAnAssignmentIsSaidWithItsPlace(t *testing.T) {
 		{"nemesis: [none], ", "", `a.yaml: task "everybody hears everything": nemesis is missing`},
 		{"one way", "also while links are cut", "two tasks have this name"},
 		{"visibility: after_due_date", "visibility: later", "it is one of visible, after_due_date, after_published, hidden"},
-		{"nodes: 25", "nodes: 2500", `task "everybody hears everything": nodes: 2500: `},
+		{"nodes: 25", "nodes: 900", `task "everybody hears everything": nodes: 900: `},
 		{"B2: 5}", "B7: 5}", `task "everybody hears everything": points: lab broadcast has no promise B7 (it has B1, B2, M1, R1)`},
 		{"nemesis: [none]", "nemesis: [none, kill]", "nemesis: none stands alone"},
 		{"nemesis: [none]", "nemesis: [flood]", "nemesis: "},
+		{"budget: 10m", "disk-model: xfs", `a.yaml: disk-model: unknown model "xfs": use ext4 or strict`},
+		{example, exampleHunt + "disk-model: strict", "a.yaml: disk-model: a hunt runs the lab's own nodes"},
+		{"  - {when: node.py", "\t- {when: node.py", "a.yaml:12: "},
+		{"clients: 10", "clients: 999999999", "999999999"},
 		{"tasks:", "hunt: {bugs: [x]}\ntasks:", "a.yaml: an assignment has tasks, or a hunt: one of the two"},
 	} {
 		text := strings.Replace(example, tc.old, tc.new, 1)

@@ -143,6 +143,9 @@ func (g *Grader) options(ctx context.Context, p Program, t *Task, seed uint64) l
 	if o.Plan != nil {
 		o.Nemesis = []string{"plan"}
 	}
+	if !p.Real { // processes use the machine's own file system
+		o.DiskModel = g.DiskModel
+	}
 	o.Start = p.Start(ctx, o)
 	return o
 }
@@ -188,10 +191,12 @@ func find(run *labs.Run, id string) finding {
 	}
 	asked := len(run.History.Ops)
 	switch {
-	case len(run.Broken) > 0:
+	case len(run.Broken) > 0 && run.Whole == history.Fail:
 		return finding{id, history.Fail, run.Reason, false}
 	case j.Verdict == history.Fail:
 		return finding{id, history.Fail, j.Reason, false}
+	case len(run.Broken) > 0: // the machine was too busy for a node
+		return finding{id, history.Undetermined, run.Reason, true}
 	case served*servedLeast < asked || asked == 0:
 		return finding{id, history.Undetermined, fmt.Sprintf("only %d of %d requests were served, and at least half must be for a promise to count", served, asked), false}
 	case run.Whole == history.Undetermined:
@@ -332,11 +337,18 @@ func runs(held, all int) string {
 // run does one run. Real processes get another chance if the machine was too busy for them.
 func (g *Grader) run(ctx context.Context, p Program, t *Task, s seed) (run *labs.Run, err error) {
 	for range tries {
-		if run, err = one(ctx, g.Lab, g.options(ctx, p, t, s.number)); err != nil || !p.Real || run.Verdict == history.Pass || len(run.History.Stalls) == 0 || ctx.Err() != nil {
+		run, err = one(ctx, g.Lab, g.options(ctx, p, t, s.number))
+		if err != nil || !p.Real || ctx.Err() != nil || !disturbed(run) {
 			break
 		}
 	}
 	return run, err
+}
+
+// disturbed reports whether a busy machine may have kept the run from passing.
+func disturbed(run *labs.Run) bool {
+	starved := len(run.Broken) > 0 && run.Verdict != history.Fail
+	return run.Verdict != history.Pass && (starved || len(run.History.Stalls) > 0)
 }
 
 // one is labs.Do with a panic as an error.

@@ -22,7 +22,7 @@ var wasm = []string{"GOOS=wasip1", "GOARCH=wasm"}
 func hosted(t *testing.T, l labs.Lab, seed uint64, nemesis []string, program ...string) *labs.Run {
 	t.Helper()
 	r, err := labs.Do(context.Background(), l, labs.Options{
-		Seed: seed, Time: 10 * time.Second, Nemesis: nemesis, On: "sim", Program: program,
+		Seed: seed, Time: 10 * time.Second, Nemesis: nemesis, On: "sim", Program: program, DiskModel: "strict",
 		Start: func(s nodes.Spec) (labs.Cluster, error) { return guest.Start(s) },
 	})
 	if err != nil {

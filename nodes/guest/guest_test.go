@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -162,6 +163,36 @@ func TestAProgramGoesOnAfterPanics(t *testing.T) {
 	c.Call(nodes.Member{ID: "c1", Region: "here"}, "n1", Hello{}, time.Second, func(reply any, ok bool) { answered = ok && reply == Hello{} })
 	if err := c.Run(2 * time.Second); err != nil || !answered {
 		t.Errorf("answered: %v, %v", answered, err)
+	}
+}
+
+func TestAProgramThatExitsAfterAFailedFsyncIsOnlyStopped(t *testing.T) {
+	said := &logs{}
+	c, err := Start(nodes.Spec{
+		System: nodes.System{Name: "test", Bodies: []any{Hello{}}}, Program: []string{built(t, "testdata/odd"), "syncs"}, Observer: said,
+		Topology: nodes.Topology{Members: []nodes.Member{{ID: "n1", Region: "here", Zone: "n1"}}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	request := func() error {
+		c.Call(nodes.Member{ID: "c1", Region: "here"}, "n1", Hello{}, time.Second, func(any, bool) {})
+		return c.Run(c.Now() + time.Second)
+	}
+	heal, err := c.Damage(t.Context(), "n1", nodes.Damage{Form: nodes.FailedFsync})
+	if err := errors.Join(err, request(), heal(t.Context()), c.Boot(t.Context(), "n1"), request()); err != nil {
+		t.Fatal(err)
+	}
+	want := "sync file: I/O error | stopped: an fsync failed, the disk is failing | synced"
+	if got := strings.Join(slices.DeleteFunc(said.lines, func(l string) bool { return strings.HasPrefix(l, "power loss") }), " | "); got != want {
+		t.Errorf("the log is %q, want %q", got, want)
+	}
+}
+
+func TestAnUnknownDiskModelIsRefused(t *testing.T) {
+	if _, err := Start(nodes.Spec{DiskModel: "xfs"}); err == nil || !strings.Contains(err.Error(), "use ext4 or strict") {
+		t.Errorf("got %v", err)
 	}
 }
 

@@ -137,7 +137,11 @@ func (d *disk) open(stem string, gens []uint64, m mark) (*log, error) {
 			l.old = append(l.old, generation{nil, name})
 			continue
 		}
-		if err := l.load(gen, m, len(gens) > 1 && gen > max(m.gen, gens[0])); err != nil {
+		var older []uint64 // the generations that this one replaces, unless it is known to be durable
+		if gen > m.gen {
+			older = gens[:slices.Index(gens, gen)]
+		}
+		if err := l.load(gen, m, older); err != nil {
 			return nil, err
 		}
 	}
@@ -153,23 +157,35 @@ func (d *disk) open(stem string, gens []uint64, m mark) (*log, error) {
 	return l, nil
 }
 
-// load reads a generation. One that may be a snapshot under way is deleted if it does not begin with one.
-func (l *log) load(gen uint64, m mark, pending bool) error {
+// scanGeneration reads a generation up to the damage that its mark records.
+func (l *log) scanGeneration(gen uint64, m mark) (contents, error) {
+	content, err := os.ReadFile(logName(l.d.dir, l.stem, gen))
+	if gen == m.gen && m.bad >= 0 {
+		content = content[:min(m.bad, int64(len(content)))]
+	}
+	return scan(content, l.salt), err
+}
+
+// load reads a generation. A power loss may have torn one that was replacing older generations, so such a generation is
+// deleted unless it has its snapshot and reaches as far as they do.
+func (l *log) load(gen uint64, m mark, older []uint64) error {
 	name := logName(l.d.dir, l.stem, gen)
-	content, err := os.ReadFile(name)
+	c, err := l.scanGeneration(gen, m)
 	if err != nil {
 		return err
+	}
+	for _, old := range older {
+		o, err := l.scanGeneration(old, m)
+		if err != nil {
+			return err
+		}
+		if c.snapshot == nil || c.first+uint64(len(c.frames)) < o.first+uint64(len(o.frames)) {
+			return os.Remove(name)
+		}
 	}
 	size, bad := int64(0), int64(-1)
 	if gen == m.gen {
 		size, bad = m.size, m.bad
-	}
-	if bad >= 0 {
-		content = content[:min(bad, int64(len(content)))]
-	}
-	c := scan(content, l.salt)
-	if pending && c.snapshot == nil {
-		return os.Remove(name)
 	}
 	if l.file, err = os.OpenFile(name, os.O_RDWR, 0); err != nil {
 		return err

@@ -3,7 +3,9 @@ package host
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -92,6 +94,22 @@ func listed(dir string) (found map[string][]uint64, unwhole []string, err error)
 		slices.Sort(gens)
 	}
 	return found, unwhole, nil
+}
+
+// makeDir is os.MkdirAll that makes each new folder durable.
+func makeDir(dir string) error {
+	dir = filepath.Clean(dir)
+	parent := filepath.Dir(dir)
+	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || parent == dir {
+		return os.MkdirAll(dir, 0o777)
+	}
+	if err := makeDir(parent); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o777); err != nil {
+		return err
+	}
+	return syncDir(parent)
 }
 
 // syncDir makes the names in a folder durable. Where that cannot be done, on Windows, it need not be.

@@ -107,7 +107,7 @@ func New(cfg Config) (*Host, error) {
 	if err != nil {
 		return nil, fmt.Errorf("host: system %s: %w", cfg.System.Name, err)
 	}
-	if err := os.MkdirAll(cfg.Dir, 0o777); err != nil {
+	if err := makeDir(cfg.Dir); err != nil {
 		return nil, fmt.Errorf("host: %w", err)
 	}
 	held, err := lock(cfg.Dir)

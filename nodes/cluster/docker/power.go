@@ -14,6 +14,7 @@ import (
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker/holder"
 	"faultlab/nodes/host"
+	"faultlab/nodes/internal/crashfs"
 	"faultlab/nodes/powerfs"
 )
 
@@ -34,17 +35,31 @@ func (f *Foreign) Powered() *Powered {
 // NoPower says why the disks of this cluster can neither lose power nor fail, "" if they can.
 func (f *Foreign) NoPower() string { return f.c.can.NoPower }
 
+// modelledHolder is theirHolder with the cluster's disk model.
+func (c *Cluster) modelledHolder(ctx context.Context, id nodes.ID) (pair, error) {
+	mode, err := crashfs.ParseMode(c.spec.DiskModel)
+	if err != nil {
+		return pair{}, fmt.Errorf("docker: %w", err)
+	}
+	if mode == crashfs.Ext4 { // the default, also of a holder from a build without the flag
+		return c.engine.theirHolder(ctx, c.run, c.image, id)
+	}
+	return c.engine.theirHolder(ctx, c.run, c.image, id, "--disk-model", c.spec.DiskModel)
+}
+
 // theirHolder is a holder for a node that may run as any user, on a disk that can lose power if this machine has what that
 // needs. The holder says whether it has.
-func (e *engine) theirHolder(ctx context.Context, run, image string, id nodes.ID) (pair, error) {
+func (e *engine) theirHolder(ctx context.Context, run, image string, id nodes.ID, flags ...string) (pair, error) {
 	mine := labels(run, id)
 	mine[labelDisk] = "powerfs"
 	made, err := e.api.VolumeCreate(ctx, client.VolumeCreateOptions{Name: run + "-" + string(id), Labels: mine})
 	if err != nil {
 		return pair{}, err
 	}
-	p, err := e.holding(ctx, run, image, mine, volume(made.Volume.Mountpoint), []string{"node-net", "--power", "--data", "/disk/data"}, func(c *container.HostConfig) {
-		c.CapAdd = append(c.CapAdd, "SYS_ADMIN", "DAC_OVERRIDE", "DAC_READ_SEARCH", "CHOWN", "FOWNER")
+	command := append([]string{"node-net", "--power", "--data", "/disk/data"}, flags...)
+	p, err := e.holding(ctx, run, image, mine, volume(made.Volume.Mountpoint), command, func(c *container.HostConfig) {
+		c.CapAdd = append(c.CapAdd, "SYS_ADMIN", "DAC_OVERRIDE", "DAC_READ_SEARCH", "CHOWN", "FOWNER", "MKNOD")
+		c.DeviceCgroupRules = []string{"c 10:237 rwm", "b 7:* rwm"} // loop devices, without which powerfs sees no syncfs
 		c.Devices = []container.DeviceMapping{{PathOnHost: "/dev/fuse", PathInContainer: "/dev/fuse", CgroupPermissions: "rwm"}}
 		c.SecurityOpt = append(c.SecurityOpt, "apparmor=unconfined")
 	})
@@ -67,17 +82,18 @@ func (e *engine) theirHolder(ctx context.Context, run, image string, id nodes.ID
 // PowerFix is what a machine may lack for a Powered.
 const PowerFix = "load the module (sudo modprobe fuse), and let the engine keep its volumes on a shared mount (sudo mount --make-rshared /)"
 
-// settled makes what nodes wrote at their start durable, as if they had been set up long ago. From then on disks are as the
-// settings say.
+// settled makes what nodes wrote at their start durable, as if they had been set up long ago. Under the strict model only
+// a server's installation gets that help. From then on disks are as the settings say.
 func (c *Cluster) settled(ctx context.Context) error {
 	if !c.can.Power {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, callPatience)
 	defer cancel()
+	mode, _ := crashfs.ParseMode(c.spec.DiskModel) // checked by modelledHolder
 	return together(c.members, func(m *member) error {
 		how := m.ails(c.forgets)
-		_, err := m.holder.Do(ctx, holder.Request{Save: true, Ail: &how})
+		_, err := m.holder.Do(ctx, holder.Request{Save: mode == crashfs.Ext4 || c.theirs.server, Ail: &how})
 		return err
 	})
 }

@@ -23,6 +23,7 @@ func sidecar(ctx context.Context, args []string, out io.Writer) error {
 	data := flags.String("data", "/data", "the node's data")
 	open := flags.Bool("open", false, "let the node write its data as any user")
 	power := flags.Bool("power", false, "the same, and mount a disk there that can lose power under any program")
+	model := flags.String("disk-model", "", "the crash-consistency model of that disk: ext4 or strict")
 	unmount := flags.Bool("unmount", false, "unmount the disk that a killed holder left, and exit")
 	if err := flags.Parse(args); err != nil {
 		return err
@@ -38,7 +39,7 @@ func sidecar(ctx context.Context, args []string, out io.Writer) error {
 		if err := os.MkdirAll(*data, 0o777); err != nil {
 			return err
 		}
-		f, err := powerfs.Mount(filepath.Join(filepath.Dir(*data), "back"), *data)
+		f, err := powerfs.MountModel(filepath.Join(filepath.Dir(*data), "back"), *data, *model)
 		if err == nil {
 			defer f.Close()
 			disk = poweredDisk(f, out)
@@ -66,7 +67,7 @@ func poweredDisk(f *powerfs.FS, out io.Writer) holder.Disk {
 				draw = nil // half the time nothing unsynced has reached the disk
 			}
 			all, err := f.Lose(draw)
-			fmt.Fprintf(out, "power loss: %d files and names are not what they were\n", len(all))
+			fmt.Fprintf(out, "power loss: changes to %d files or directory entries were lost\n", len(all))
 			for _, l := range all {
 				fmt.Fprintf(out, "power loss: %s\n", l)
 			}
@@ -82,5 +83,7 @@ func poweredDisk(f *powerfs.FS, out io.Writer) holder.Disk {
 		},
 		Save: func(string) error { return f.Settle() },
 		Ail:  f.Ail,
+
+		NoSyncfs: !f.SeesSyncfs(),
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"math/rand"
 	"os"
+	"path/filepath"
 	"sync"
 	"time"
 )
@@ -225,7 +226,8 @@ type Log struct {
 	file *os.File
 }
 
-// OpenLog opens a file, or makes one, and returns what was written to it. A last line that was cut short is dropped.
+// OpenLog opens a file, or makes one, and returns what was written to it. After a power loss the end
+// of the file may be cut short, or hold zeros or garbage: that part is dropped.
 func OpenLog(name string) (*Log, []Body) {
 	text, err := os.ReadFile(name)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -248,10 +250,27 @@ func OpenLog(name string) (*Log, []Body) {
 	if err == nil {
 		_, err = file.Seek(int64(whole), 0)
 	}
+	if err == nil {
+		err = file.Sync() // a process that was killed may have left lines that the disk does not have yet
+	}
+	if err == nil {
+		err = syncFolderOf(name)
+	}
 	if err != nil {
 		log.Fatal(err)
 	}
 	return &Log{file: file}, all
+}
+
+// syncFolderOf returns when the disk has the names in a file's folder. Call it after creating, renaming or removing the
+// file: syncing a file makes its contents durable, but not its name.
+func syncFolderOf(name string) error {
+	dir, err := os.Open(filepath.Dir(name))
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return dir.Sync()
 }
 
 // Append writes lines and returns when the disk has them.

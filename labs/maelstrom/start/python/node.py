@@ -135,9 +135,19 @@ class Node:
         return reply
 
 
+def sync_folder_of(name: str) -> None:
+    """Returns when the disk has the names in a file's folder. Call it after creating, renaming or removing the file:
+    syncing a file makes its contents durable, but not its name."""
+    folder = os.open(os.path.dirname(name) or ".", os.O_RDONLY)
+    try:
+        os.fsync(folder)
+    finally:
+        os.close(folder)
+
+
 class Log:
     """A file of lines in the folder that the node was started in, which is its own and outlives it. lines is what was
-    there; a last line that was cut short is dropped."""
+    there. After a power loss the end of the file may be cut short, or hold zeros or garbage: that part is dropped."""
 
     def __init__(self, name):
         self.lines = []
@@ -154,6 +164,8 @@ class Log:
             except ValueError:
                 break
         self._file.truncate(whole)
+        os.fsync(self._file.fileno())  # a process that was killed may have left lines that the disk does not have yet
+        sync_folder_of(name)
 
     def append(self, *lines):
         """Writes lines and returns when the disk has them."""

@@ -84,6 +84,10 @@ func main() {
 	n := &node{out: bufio.NewWriter(os.Stdout), disk: disk, log: make([]body, 1)}
 	n.store, n.past, n.waits = map[int]int{}, map[asked]bool{}, map[asked]bool{}
 	n.recall()
+	dir, err := os.Open(".")
+	check(err)
+	check(disk.Sync())
+	check(dir.Sync()) // makes the file's name durable
 	for in := json.NewDecoder(os.Stdin); ; {
 		var m message
 		if in.Decode(&m) != nil {

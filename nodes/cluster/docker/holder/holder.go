@@ -91,6 +91,8 @@ type Abilities struct {
 
 	Power   bool   `json:"power,omitempty"`    // its disk can lose power and fail under any program
 	NoPower string `json:"no_power,omitempty"` // why not, if that was asked for
+
+	NoSyncfs bool `json:"no_syncfs,omitempty"` // on that disk, syncfs and sync make nothing durable
 }
 
 // A Disk is what can be done to the files of a node that is stopped. A nil function is something that cannot be done.
@@ -104,6 +106,8 @@ type Disk struct {
 	// NoPower says why.
 	Ail     func(how powerfs.Faults)
 	NoPower string
+
+	NoSyncfs bool // see Abilities
 }
 
 // A kernel does to packets what is wanted. Its methods are not called side by side.
@@ -196,6 +200,7 @@ func (h *server) do(ctx context.Context, r Request, a *Answer) error {
 	if r.Can {
 		can := h.kernel.can()
 		can.Power, can.NoPower = h.disk.Ail != nil, h.disk.NoPower
+		can.NoSyncfs = h.disk.NoSyncfs
 		a.Can = &can
 	}
 	if r.Links != nil {

@@ -1,5 +1,5 @@
-// Command odd is a node that answers init, if at all, and then does what no node may; but for "relays" and "hoards", which do
-// nothing wrong, and "recovers", which panics and goes on.
+// Command odd is a node that answers init, if at all, and then does what no node may; but for "relays", "syncs" and "hoards",
+// which do nothing wrong, and "recovers", which panics and goes on.
 package main
 
 import (
@@ -44,6 +44,15 @@ func main() {
 		}
 		fmt.Printf(`{"src":"%s","dest":"c1","body":{"type":"hello","in_reply_to":1}}`+"\n", id)
 		in.ReadString('\n')
+	case "syncs": // and exits if that fails
+		f, _ := os.Create("file")
+		for ; ; in.ReadString('\n') {
+			if err := f.Sync(); err != nil {
+				fmt.Fprintln(os.Stderr, err)
+				os.Exit(1)
+			}
+			fmt.Fprintln(os.Stderr, "synced")
+		}
 	case "loops":
 		for n := 0; ; n++ {
 			if n < 0 {

@@ -2,6 +2,7 @@ format: 1
 name: echo
 title: 1. Echo
 lab: echo
+disk-model: strict
 seeds: {public: [1, 2], secret: 2}
 budget: 8m
 nodes: 3

@@ -2,6 +2,7 @@ format: 1
 name: unique-ids
 title: 2. Unique ids
 lab: unique-ids
+disk-model: strict
 seeds: {public: [1, 2, 3], secret: 3}
 budget: 8m
 nodes: 3

@@ -2,6 +2,7 @@ format: 1
 name: broadcast
 title: 3. Broadcast
 lab: broadcast
+disk-model: strict
 seeds: {public: [1, 2, 3], secret: 3}
 budget: 8m
 nodes: 5

@@ -2,6 +2,7 @@ format: 1
 name: counter
 title: 4. A counter
 lab: pn-counter
+disk-model: strict
 seeds: {public: [1, 2, 3], secret: 3}
 budget: 8m
 nodes: 5

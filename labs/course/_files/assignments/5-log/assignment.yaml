@@ -2,6 +2,7 @@ format: 1
 name: log
 title: 5. A log
 lab: kafka
+disk-model: strict
 seeds: {public: [1, 2, 3], secret: 3}
 budget: 8m
 nodes: 3

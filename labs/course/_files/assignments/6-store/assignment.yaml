@@ -3,6 +3,7 @@ name: store
 title: 6. A store that loses power
 lab: lin-kv
 services: none
+disk-model: strict
 seeds: {public: [1, 2, 3], secret: 3}
 budget: 8m
 nodes: 1

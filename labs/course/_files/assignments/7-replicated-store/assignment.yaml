@@ -3,6 +3,7 @@ name: replicated-store
 title: 7. A replicated store
 lab: lin-kv
 services: none
+disk-model: strict
 seeds: {public: [1, 2], secret: 2}
 budget: 8m
 nodes: 3

@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -74,18 +75,7 @@ type reply map[string]any
 
 func main() {
 	n := &node{data: map[string]result{}, sessions: map[string]session{}}
-	file := os.Getenv("LAB_DATA") + "/transactions"
-	if old, err := os.Open(file); err == nil { // what was answered before a crash
-		for lines := json.NewDecoder(old); ; {
-			var t body
-			if lines.Decode(&t) != nil {
-				break
-			}
-			n.apply(t)
-		}
-	}
-	var err error
-	if n.disk, err = os.OpenFile(file, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o666); err != nil {
+	if err := n.recall(os.Getenv("LAB_DATA")); err != nil {
 		panic(err)
 	}
 	l, err := net.Listen("tcp", os.Getenv("LAB_LISTEN"))
@@ -180,6 +170,29 @@ func passOn(address string, line []byte) []byte {
 	lines := bufio.NewScanner(conn)
 	lines.Scan()
 	return lines.Bytes()
+}
+
+// recall opens the file of transactions and applies them. It cuts off a tail that a power loss has damaged.
+func (n *node) recall(folder string) (err error) {
+	if n.disk, err = os.OpenFile(folder+"/transactions", os.O_CREATE|os.O_APPEND|os.O_RDWR, 0o666); err != nil {
+		return err
+	}
+	whole := 0
+	for lines := bufio.NewReader(n.disk); ; {
+		var t body
+		line, err := lines.ReadBytes('\n')
+		if err != nil || json.Unmarshal(line, &t) != nil {
+			break
+		}
+		n.apply(t)
+		whole += len(line)
+	}
+	dir, err := os.Open(folder)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return errors.Join(n.disk.Truncate(int64(whole)), n.disk.Sync(), dir.Sync()) // the last makes the file's name durable
 }
 
 // keep does a transaction and has it on disk before it answers.

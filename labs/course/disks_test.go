@@ -1,0 +1,41 @@
+package course_test
+
+import (
+	"slices"
+	"testing"
+
+	"faultlab/labs/grade"
+)
+
+func TestTheDiskModelDecidesWhichMissingFsyncsCostPoints(t *testing.T) {
+	for _, c := range []struct {
+		program, model, task string
+		passes               bool
+	}{
+		{"rewrites", "strict", "power loss", true},
+		{"renames-unsynced", "", "power loss", true},
+		{"renames-unsynced", "strict", "power loss", false},
+		{"renames-unsynced", "strict", "kills", true},
+		{"renames-only", "strict", "power loss", false},
+		{"forgets-the-folder", "", "power loss", true},
+		{"forgets-the-folder", "strict", "power loss", false},
+		{"syncs-another-file", "", "power loss", false},
+		{"syncs-another-file", "strict", "power loss", false},
+	} {
+		t.Run(c.program+" "+c.model+" "+c.task, func(t *testing.T) {
+			t.Parallel()
+			g := assignment(t, "6-store")
+			if g.DiskModel != "strict" {
+				t.Errorf("the assignment's disk model is %q, want strict", g.DiskModel)
+			}
+			g.DiskModel = c.model
+			g.Tasks = slices.DeleteFunc(g.Tasks, func(task grade.Task) bool { return task.Name != c.task })
+			if !c.passes { // a power loss may spare a file, and grading stops at the first failure
+				g.Seeds.Public = []uint64{1, 2, 3}
+			}
+			if got := earned(t, g, "solutions/6-store", c.program).Tasks[0]; (got.Points > 0) != c.passes {
+				t.Errorf("%v of %d points: %+v", got.Points, got.Most, got.Earned)
+			}
+		})
+	}
+}
