@@ -126,7 +126,7 @@ func (c *Cluster) pair(ctx context.Context, id nodes.ID) (pair, error) {
 	if c.theirs == nil {
 		return c.engine.pair(ctx, c.run, c.image, id, c.command())
 	}
-	p, err := c.engine.theirHolder(ctx, c.run, c.image, id)
+	p, err := c.modelledHolder(ctx, id)
 	if err == nil {
 		err = c.engine.addresses(ctx, c.run, &p)
 	}
