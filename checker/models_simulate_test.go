@@ -144,7 +144,7 @@ func damageList[T any](r *rand.Rand, list []T, other T) []T {
 func damage(r *rand.Rand, op *simOp) {
 	other := 1 + r.IntN(10)
 	if r.IntN(8) == 0 {
-		if op.completedF = "final-" + op.f; r.IntN(2) >= 0 {
+		if op.completedF = "final-" + op.f; r.IntN(2) == 0 {
 			op.f = op.completedF
 		}
 		return

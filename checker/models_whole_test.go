@@ -165,9 +165,9 @@ func TestAPassListsWhatItDidNotCheck(t *testing.T) {
 		{name: "a rebalance", models: "log", lines: []string{sendOne, "1 subscribe [:t]", pollOne, pollOne}, want: history.Pass, assumes: "rebalanced"},
 	})
 	for model, lines := range map[string][]string{
-		"set":         {"0 add 1", "1 read nil -> [1]"},
-		"total-queue": {"0 enqueue 1", "1 drain nil -> [1]"},
-		"log":         {sendOne, "1 subscribe [:t]", pollOne},
+		"set":         {"0 add 1", "0 read nil -> [1]"},
+		"total-queue": {"0 enqueue 1", "0 drain nil -> [1]"},
+		"log":         {"1" + sendOne[1:], "1 subscribe [:t]", pollOne},
 	} {
 		if j, err := judge(t, model, script(lines...), checker.Question{}); err != nil || len(j.Assumptions) > 0 {
 			t.Errorf("%s assumes %q (%v), want no assumption", model, j.Assumptions, err)
@@ -208,6 +208,11 @@ func TestNumbersAreExact(t *testing.T) {
 		{name: "a sum beyond 64 bits", models: "bank", lines: reads("{0 9223372036854775807 1 2}", "{0 9223372036854775806 1 3}"), want: history.Pass},
 		{name: "float rounding", models: "bank", lines: reads("{0 0.5 1 0.5}", "{0 0.30000000000000004 1 0.7}"), want: history.Undetermined, reason: "rounding"},
 		{name: "more than rounding", models: "bank", lines: reads("{0 0.5 1 0.5}", "{0 0.30000000000000004 1 0.6}"), want: history.Fail},
+		{name: "a decimal total", models: "bank", lines: reads("{0 5.25M 1 5.25M}"), initial: "10.5", want: history.Pass},
+		{name: "decimal initial balances", models: "bank", lines: reads("{0 5.25M 1 5.25M}"), initial: `{"0":5.5,"1":5}`, want: history.Fail},
+		{name: "a total of 128 bits", models: "bank", lines: reads("{0 " + huge + "0N 1 7}"), initial: huge + "7", want: history.Pass},
+		{name: "a JSON fraction of 19 digits", models: "bank", lines: reads("{0 1M}"), initial: "1.000000000000000001", want: history.Fail},
+		{name: "a decimal start", models: "counter", lines: []string{"0 add 1", "0 read nil -> 1.5M"}, initial: "0.5", want: history.Pass},
 		{name: "a huge exponent", models: "bank", lines: reads("{0 1e99999999M}"), refusedAt: 2},
 		{name: "decimals", models: "counter", lines: []string{"0 add 0.1M", "0 add 0.2M", "0 read nil -> 0.3M"}, want: history.Pass},
 		{name: "float rounding", models: "counter", lines: []string{"0 add 0.1", "0 add 0.2", "0 read nil -> 0.30000000000000004"}, want: history.Undetermined},
