@@ -261,16 +261,10 @@ func (s *search) add(name string, hops []hop) {
 
 // isLongFork says that two readers disagree which of two writes came first: each saw one and missed the other.
 func isLongFork(hops []hop) bool {
-	missed, seen := 0, 0
-	for _, h := range hops {
-		switch h.edge {
-		case rw:
-			missed++
-		case wr:
-			seen++
-		}
+	if len(hops) != 4 || hops[0].edge != hops[2].edge || hops[1].edge != hops[3].edge {
+		return false // snapshot isolation allows two rw edges in a row
 	}
-	return missed == 2 && seen == 2 && len(hops) == 4
+	return maskOf(hops[0].edge, hops[1].edge) == maskOf(rw, wr)
 }
 
 // fork looks for a long fork among all cycles: those that were found are the shortest, or the worst.

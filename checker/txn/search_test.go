@@ -131,6 +131,14 @@ func TestAnExhaustedBudgetNamesWhatWasRequested(t *testing.T) {
 	}
 }
 
+func TestACycleWithAdjacentAntiDependenciesIsNoLongFork(t *testing.T) {
+	txns := parse(t, "a 0 9 x+1\nb 0 9 x:1 y+1\nc 0 9 y:1 z:\nd 0 9 z+1 x:", true)
+	r := Check(txns, Options{Models: []string{"snapshot-isolation"}})
+	if r.Verdict != history.Pass || r.Counts[g2] == 0 || !(oracle{txns, never}).snapshot() {
+		t.Errorf("%s: %s %v", r.Verdict, r.Reason, r.Counts)
+	}
+}
+
 // BenchmarkBlindWrites judges 10,000 register transactions with the default budget, without and with an anomaly.
 func BenchmarkBlindWrites(b *testing.B) {
 	for _, c := range stores {

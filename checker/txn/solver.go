@@ -59,6 +59,7 @@ type encoding struct {
 	number  map[int32]int32 // by transaction: its index in members
 	width   int32           // events per transaction
 	relays  map[int32]int32 // by helper node of the graph: its event
+	chains  [][]int32       // the writers of each span that has more than two
 	steps   *int
 }
 
@@ -79,6 +80,12 @@ func (p *puzzle) solve(g goal, txns []int32, steps *int) outcome {
 	for _, event := range events {
 		if i := int(event / e.width); i < len(txns) {
 			core = append(core, txns[i])
+		}
+	}
+	for _, chain := range e.chains { // the proof names only the ends of a span
+		_, first := slices.BinarySearch(events, e.commit(chain[0]))
+		if _, last := slices.BinarySearch(events, e.commit(chain[len(chain)-1])); first && last {
+			core = append(core, chain...)
 		}
 	}
 	slices.Sort(core)
@@ -247,11 +254,14 @@ func (e *encoding) addSpans() {
 		if follows[w] {
 			continue
 		}
-		last := w
+		t, last := e.writer[w], w
+		chain := []int32{t}
 		for update, more := next[w]; more; update, more = next[update] {
-			last = update
+			last, chain = update, append(chain, e.writer[update])
 		}
-		t := e.writer[w]
+		if len(chain) > 2 {
+			e.chains = append(e.chains, chain)
+		}
 		span := polygraph.Span{Begin: e.begin(t), First: e.commit(t), Last: e.commit(e.writer[last]), Earliest: e.guess.call[t]}
 		for _, reader := range e.readers[last] {
 			if e.has(reader) {

@@ -9,6 +9,8 @@
 // guess is. The guess never affects whether a result is correct.
 package polygraph
 
+import "slices"
+
 // An Edge requires that event From comes before event To.
 type Edge struct{ From, To int32 }
 
@@ -56,11 +58,12 @@ type solver struct {
 }
 
 // Solve searches for an order and subtracts its work from steps. Work that is linear in the size of p is free.
-// With Possible it returns all events in a valid order. With Impossible it returns the events that the proof uses.
+// With Possible it returns all events in a valid order. With Impossible it returns the events that the proof uses,
+// sorted by number.
 func Solve(p *Problem, steps *int) (Answer, []int32) {
 	o, cycle := newOrder(p.Due, p.Edges, steps)
 	if o == nil {
-		return Impossible, cycle
+		return Impossible, slices.Sorted(slices.Values(cycle))
 	}
 	s := &solver{order: o, clauses: clauses{variables: map[[2]int32]int32{}}}
 	s.addSpans(p.Keys)
