@@ -25,6 +25,9 @@ type txns struct {
 	values      words
 	nulls       map[string]bool // keys to which null was written
 	other       []Example       // replies to other steps than were asked for
+	notes       eventNotes
+
+	sawValue, sawNull bool // whether some read returned a value, and whether some register read returned null
 }
 
 // words stand for values that are no numbers: checker/txn knows numbers only.
@@ -84,24 +87,52 @@ func (s *slab[T]) take(n int) []T {
 	return list
 }
 
+// txnFunctions are the usual function names of a transaction. Elle's own histories have none.
+var txnFunctions = []string{"txn", "", "read", "r", "write", "w", "append"}
+
 func (t *txns) add(c call) error {
 	v := c.asked
-	if v.Kind != history.List && v.Kind != history.Nil {
-		return c.wrong("a transaction of %s (%s), not %s %s", t.name, t.words, c.f, v)
+	if v.Kind == history.Nil && c.answered.Kind == history.List {
+		v = c.answered // only the completion lists the micro-operations
 	}
-	switch fits := answers(v.List(), c.answered); {
-	case fits:
-		v = c.answered
-	case c.Outcome != history.OK: // an info event tells what it likes
-	case c.answered.Kind == history.Nil && (t.q.NullRead == "unobserved" || !slices.ContainsFunc(v.List(), reads)):
+	usual := slices.Contains(txnFunctions, c.f)
+	switch {
+	case v.Kind == history.List && !usual:
+		t.notes.note(c.at, "an operation whose value is a list of micro-operations is a transaction, whatever its function")
+	case v.Kind == history.List:
+	case v.Kind != history.Nil || !usual || c.Outcome == history.OK:
+		return c.wrong("a transaction of %s (%s), not %s %s", t.name, t.words, c.f, v)
+	case c.Outcome != history.Failed:
+		t.notes.note(c.at, "a transaction with no micro-operations and an unknown outcome wrote nothing")
+	}
+	asked := v.List()
+	steps, answered := asked, answers(asked, c.answered)
+	switch {
+	case answered:
+		steps = c.answered.List()
+	case c.Outcome != history.OK:
+		if c.answered.Kind == history.List {
+			t.notes.note(c.at, "an info completion that differs from its invocation is ignored")
+		}
+	case c.answered.Kind == history.Nil && (t.q.NullRead == "unobserved" || !slices.ContainsFunc(asked, reads)):
+		t.notes.note(c.at, "an ok completion without a value made the writes of its invocation and observed nothing")
 	default:
 		t.other = append(t.other, elsewhere(c))
 	}
-	steps := v.List()
 	ops := t.ops.take(len(steps))
 	for i, m := range steps {
-		if !t.step(&ops[i], c, m) {
+		op := &ops[i]
+		if !t.step(op, c, m) {
 			return c.wrong("a transaction of %s (%s), not one with %s", t.name, t.words, m)
+		}
+		switch {
+		case op.Kind != txn.Read:
+		case !answered, c.Outcome != history.OK && (op.Nil || echoes(c, i)):
+			*op = txn.Op{Kind: txn.Read, Key: op.Key, Nil: true, Unread: true} // a placeholder is not a result
+		case op.Nil:
+			t.nullRead(op, c, m)
+		default:
+			t.sawValue = true
 		}
 	}
 	if n := len(t.txns); n == cap(t.txns) {
@@ -109,6 +140,28 @@ func (t *txns) add(c call) error {
 	}
 	t.txns = append(t.txns, txn.Txn{Index: c.Index, Client: c.Client, Ops: ops, Call: c.Call, Return: c.Return, Outcome: c.Outcome})
 	return nil
+}
+
+// echoes reports whether micro-operation i of a completion only repeats that of a separate invocation.
+func echoes(c call, i int) bool {
+	asked := c.asked.List()
+	return !invocation(c.Op).Uninvoked && i < len(asked) && alike(asked[i], c.answered.List()[i])
+}
+
+// nullRead interprets a micro-operation of an ok completion that read null, and notes the assumption.
+func (t *txns) nullRead(op *txn.Op, c call, m history.Value) {
+	switch {
+	case t.q.NullRead == "unobserved":
+		op.Unread = true
+		t.notes.note(c.at, assumeUnobserved)
+	case len(m.List()) < 3:
+		t.notes.note(c.at, "a read without a result returned null")
+	case t.q.NullRead != "": // the user has said what null means
+	case !t.registers:
+		t.notes.note(c.at, "a read of null returned the empty list; see --null-read")
+	default:
+		t.sawNull = true
+	}
 }
 
 // elsewhere shows a reply to something else than was asked for.
@@ -183,7 +236,6 @@ func (t *txns) step(op *txn.Op, c call, m history.Value) bool {
 		return false
 	case v.Kind == history.Nil:
 		op.Kind, op.Nil = txn.Read, true
-		op.Unread = c.Outcome != history.OK || t.q.NullRead == "unobserved"
 	case t.registers:
 		op.Kind, op.Value = txn.Read, t.values.of(v)
 		return v.Kind != history.List && v.Kind != history.Map // it would be a history of lists
@@ -261,11 +313,11 @@ func (t *txns) key(v history.Value) *txnKey {
 	return k
 }
 
-// doubtful makes reads of null say nothing where null was written too: nobody knows whether they saw that or what was
-// there before. It returns in words what it did.
-func (t *txns) doubtful() []string {
+// ignoreAmbiguousNulls ignores reads of null from keys to which null was written. Such a read may have seen the write
+// or the initial state.
+func (t *txns) ignoreAmbiguousNulls() {
 	if len(t.nulls) == 0 {
-		return nil
+		return
 	}
 	found := map[string]bool{}
 	for _, x := range t.txns {
@@ -275,11 +327,10 @@ func (t *txns) doubtful() []string {
 			}
 		}
 	}
-	var said []string
-	for _, key := range slices.Sorted(maps.Keys(found)) {
-		said = append(said, fmt.Sprintf("reads of null from %s say nothing, since null was written to it", key))
+	if keys := slices.Sorted(maps.Keys(found)); len(keys) > 0 {
+		t.notes.assume(fmt.Sprintf("reads of null from %s say nothing, since null was written to it%s",
+			keys[0], others(len(keys)-1, "key")))
 	}
-	return said
 }
 
 // DOT draws the cycle of an example of the anomaly of that name in the language of Graphviz; "" if the example is not a cycle.
@@ -302,7 +353,10 @@ func (t *txns) answer() Judgement {
 	if len(t.values.text) > 0 {
 		opts.Word = t.values.say
 	}
-	doubt := t.doubtful()
+	t.ignoreAmbiguousNulls()
+	if t.sawNull && !t.sawValue {
+		t.notes.assume("every read returned null, which is taken as the initial state; see --null-read")
+	}
 	r := txn.Check(t.txns, opts)
 	a := Judgement{Result: history.Result{Verdict: r.Verdict, Reason: r.Reason, Ops: r.Ops}, Holds: r.Holds, Broken: r.Broken, Anomalies: map[string][]Example{}}
 	for name, found := range r.Anomalies {
@@ -314,15 +368,15 @@ func (t *txns) answer() Judgement {
 			a.Anomalies[name] = append(a.Anomalies[name], e)
 		}
 	}
+	if r.OutOfSteps {
+		a.Reason += "; raise --budget"
+	}
 	if len(t.other) > 0 {
 		wrong := misanswered(t.other)
-		a.Result = wrong.Result
+		a.Result, a.Holds = wrong.Result, nil
 		maps.Copy(a.Anomalies, wrong.Anomalies)
 	}
-	r.Assumed = append(r.Assumed, doubt...)
-	if len(r.Assumed) > 0 {
-		a.Reason += "; assumed: " + strings.Join(r.Assumed, "; ")
-	}
+	a.Assumptions = append(t.notes.sentences(), r.Assumed...)
 	return a
 }
 
