@@ -68,13 +68,17 @@ func (c *Cluster) SaveDisks(dir string) error {
 				stored = l
 			}
 		}
+		saved := map[crashfs.Inode]string{}
 		for name, n := range replay(c.world.mode, stored.Snapshot, stored.Records).All() {
 			to := filepath.Join(dir, string(id), "disk", filepath.FromSlash(name))
 			var err error
-			if n.Dir {
+			switch {
+			case n.Dir:
 				err = os.MkdirAll(to, 0o777)
-			} else {
-				err = os.WriteFile(to, n.Data, 0o666)
+			case saved[n.Inode] != "": // copies of hard links would not be bounded by folderMost
+				os.Link(saved[n.Inode], to) // where that fails, the first name has the data
+			default:
+				saved[n.Inode], err = to, os.WriteFile(to, n.Data, 0o666)
 			}
 			if err != nil {
 				return fmt.Errorf("guest: save disks: %w", err)

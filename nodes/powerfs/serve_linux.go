@@ -21,7 +21,7 @@ import (
 const (
 	maxTransfer = 1 << 20 // the largest read or write, in bytes
 	bufferSize  = maxTransfer + 4096
-	idleMost    = 4 // goroutines that wait for a request
+	idleMost    = 16 // goroutines that wait for a request
 
 	opSyncfs = 50 // FUSE_SYNCFS
 
