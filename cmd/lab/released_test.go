@@ -150,20 +150,24 @@ func openRun(t *testing.T, dir string) {
 	if now.Operations != saved.Operations {
 		t.Errorf("read the operations %+v; saved were %+v", now.Operations, saved.Operations)
 	}
-	if now.Verdict != saved.Verdict {
-		t.Errorf("the verdict was %s and is %s: %s", saved.Verdict, now.Verdict, now.Reason)
-	}
 	was := map[string]history.Verdict{}
 	for _, g := range saved.Guarantees {
 		was[g.ID] = g.Verdict
 	}
+	want := saved.Verdict
 	for _, g := range now.Guarantees {
-		newlyFailed := g.Verdict == history.Fail && saved.Verdict != history.Fail
-		forgiven := g.Verdict != history.Fail && was[g.ID] == history.Fail
-		newlyUnknown := g.Verdict == history.Undetermined && saved.Verdict == history.Pass
-		if newlyFailed || forgiven || newlyUnknown {
-			t.Errorf("%s was %s and is %s: %s", g.ID, was[g.ID], g.Verdict, g.Reason)
+		before, existed := was[g.ID]
+		switch {
+		case existed && before == history.NotJudged && g.Verdict == history.Undetermined && g.Chance:
+			// A corrected verdict: 58bed04 called too few samples not-judged, and so let the run pass.
+			want = max(want, history.Undetermined)
+		case before == history.Fail && g.Verdict != history.Fail,
+			g.Verdict > history.Pass && g.Verdict > saved.Verdict:
+			t.Errorf("%s was %s and is %s: %s", g.ID, before, g.Verdict, g.Reason)
 		}
+	}
+	if now.Verdict != want {
+		t.Errorf("the verdict was %s and is %s, want %s: %s", saved.Verdict, now.Verdict, want, now.Reason)
 	}
 }
 
