@@ -12,6 +12,9 @@ type counterReader struct {
 	returnsValue bool // some add returned a number other than its delta, as Redis's INCRBY does
 }
 
+const assumeAddReturnsValue = "an add returned a number other than its delta, " +
+	"so either every add returns the counter's new value or every add returns the previous one"
+
 // counterBegins reports an error unless initial is a number.
 func counterBegins(initial history.Value) error {
 	_, err := counterStart(&initial)
@@ -95,13 +98,25 @@ func (r *counterReader) check(h *history.History, p *premises) history.Result {
 		p.assume("the counter starts at 0 (see --initial)")
 	}
 	if r.returnsValue {
-		p.assume("an add returns the counter's new value, because some add returned a number other than its delta")
+		p.assume(assumeAddReturnsValue)
 	}
-	return Counter{}.check(h, start, func(op *history.Op) (counterStep, bool) {
-		step := op.In.(counterStep)
-		step.reads = step.reads && (!step.adds || r.returnsValue)
-		return step, true
-	})
+	check := func(returnsPrevious bool) history.Result {
+		return Counter{}.check(h, start, func(op *history.Op) (counterStep, bool) {
+			step := op.In.(counterStep)
+			step.reads = step.reads && (!step.adds || r.returnsValue)
+			if returnsPrevious {
+				step.value = step.value.plus(step.delta)
+			}
+			return step, true
+		})
+	}
+	result := check(false)
+	if result.Verdict == history.Fail && r.returnsValue {
+		if other := check(true); other.Verdict != history.Fail {
+			return other
+		}
+	}
+	return result
 }
 
 // monotonicReader reads a number that never decreases. Its view is an *amount, which is nil for the initial value.

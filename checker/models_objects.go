@@ -165,7 +165,7 @@ func counter(o *objects, c call) (in, out any, err error) {
 			break
 		}
 		if whole && n != by {
-			o.notes.note(c.at, "an "+c.f+" that returns another number than it added returns the new value of the counter")
+			o.notes.note(c.at, assumeAddReturnsValue)
 			return linear.Increment{Key: c.key, By: by}, n, nil
 		}
 		return linear.Increment{Key: c.key, By: by}, nil, acknowledged(c)

@@ -182,8 +182,12 @@ func simCounter(least int) func() simSystem {
 }
 
 // validCounter enumerates the subsets of adds that each read can have seen. If some add does not repeat its delta, every
-// add is also a read of the new value.
+// add is also a read of the new value, or every add is a read of the previous value.
 func validCounter(ops []simOp) bool {
+	return counterExplains(ops, false) || counterExplains(ops, true)
+}
+
+func counterExplains(ops []simOp, returnsPrevious bool) bool {
 	reads := acked(ops, "read")
 	if !echoed(ops, "add") {
 		reads = acked(ops, "read", "add")
@@ -191,7 +195,7 @@ func validCounter(ops []simOp) bool {
 	for _, read := range reads {
 		sums := []int{0}
 		for _, add := range ops {
-			if add.f != "add" || add.outcome == "fail" || read.before(add) {
+			if add.f != "add" || add.outcome == "fail" || read.before(add) || returnsPrevious && add.call == read.call {
 				continue
 			}
 			without := slices.Clone(sums)

@@ -53,6 +53,8 @@ func TestACompletionMustMatchItsInvocation(t *testing.T) {
 		{name: "value at an offset", models: "append-log", lines: several("0 append 1 -> [0 2]"), refusedAt: 2},
 		{name: "a pair is no offset", models: "append-log", lines: several("0 append [7 2]", "0 read nil -> [[7 2]]"), want: history.Pass},
 		{name: "new value", models: "linearizable-counter", lines: several("0 add 1", "0 add 1 -> 2"), want: history.Pass, assumes: "new value"},
+		{name: "previous value", models: "counter linearizable-counter", lines: several("0 add 2 -> 0", "0 add 3 -> 2"), want: history.Pass, assumes: "previous"},
+		{name: "previous and new", models: "counter linearizable-counter", lines: several("0 add 2 -> 0", "0 add 3 -> 5"), want: history.Fail},
 		{name: "wrong new value", models: "linearizable-counter", lines: several("0 add 1", "0 add 1 -> 3"), want: history.Fail},
 	}...))
 }

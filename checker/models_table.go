@@ -66,7 +66,25 @@ func checkCounter(o *objects) linear.Report {
 			o.ops[i].Out = n - first
 		}
 	}
-	return linear.Check(linear.BoundedCounter(math.MinInt64, math.MaxInt64), o.ops, o.q.budget())
+	model := linear.BoundedCounter(math.MinInt64, math.MaxInt64)
+	report := linear.Check(model, o.ops, o.q.budget())
+	if report.Verdict != history.Fail {
+		return report
+	}
+	// A fetch-and-add returns the previous value.
+	fetched, differs := slices.Clone(o.ops), false
+	for i, op := range fetched {
+		add, adds := op.In.(linear.Increment)
+		if n, returns := op.Out.(int64); adds && returns {
+			fetched[i].Out, differs = n+add.By, true
+		}
+	}
+	if differs {
+		if other := linear.Check(model, fetched, o.q.budget()); other.Verdict != history.Fail {
+			return other
+		}
+	}
+	return report
 }
 
 func number(v *history.Value) int64 {
