@@ -154,6 +154,9 @@ func TestAHistoryIsReadAsTheQuestionSays(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			for _, assumption := range j.Assumptions {
+				j.Reason += "; assumed: " + assumption
+			}
 			expect(t, j.Result, c.want, c.reason)
 		})
 	}

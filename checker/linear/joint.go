@@ -15,7 +15,7 @@ import (
 // shows alone. The objects on such a cycle are checked as one object.
 
 // entangled returns the groups of keys that ties connect in a cycle at some instant, in the order of their first
-// operations. ops is in the order of Call.
+// operations. The operations of each client are in order.
 func entangled(key func(in any) string, ops []Op) [][]string {
 	type edge struct{ from, to string }
 	edges := map[time.Duration][]edge{}
@@ -140,7 +140,7 @@ func joint[S comparable](model func(key string) Model[S], keys []string) Model[s
 		start.WriteString(p.encode(models[i].Init))
 	}
 	of := func(in any) int { return position[models[0].Key(in)] }
-	j := Model[string]{Name: models[0].Name, Init: start.String()}
+	j := Model[string]{Name: models[0].Name, Init: start.String(), part: of}
 	if models[0].Branch == nil {
 		j.Step = func(all string, in, out any) (string, error) {
 			i := of(in)

@@ -66,6 +66,9 @@ type Model[S comparable] struct {
 
 	named    bool // Say and Step name the key
 	distinct bool // no two operations are equal
+
+	// part numbers the object that an operation acts on, if the model is a joint one of several objects.
+	part func(in any) int
 }
 
 // Everything, as a need, stands for all that any operation gives.

@@ -56,6 +56,7 @@ type searcher[S comparable] struct {
 	words   int    // 64 lanes in a word
 	skip    []bool // unknown operations that nothing rests on
 	ties    *ties  // nil if there are none
+	focus   *focus // nil unless the model is a joint one
 
 	class  []int32 // operations of one class are equal
 	sample []int32 // an operation of each class
@@ -148,7 +149,7 @@ func newSearcher[S comparable](m *Model[S], ops []Op) *searcher[S] {
 		s.called[r] = c
 		free = append(free, s.lane[x])
 	}
-	s.ties = newTies(ops)
+	s.ties, s.focus = newTies(ops), newFocus(m.part, ops)
 	s.words = max(1, int(lanes+63)/64)
 	s.done = make([]uint64, s.words)
 	s.classify()
@@ -371,7 +372,9 @@ func (s *searcher[S]) expand() {
 	due := s.pending[0]
 	enabled := s.after(s.state, s.class[due]) != refused
 	from := len(s.choices)
-	if !enabled && !s.within(due) {
+	hopeless := !enabled && !s.within(due)
+	s.refocus(due, hopeless)
+	if hopeless {
 		s.frames = append(s.frames, frame{state: s.state, trail: int32(len(s.trail)), first: int32(from), next: int32(from)})
 		return
 	}
@@ -379,7 +382,7 @@ func (s *searcher[S]) expand() {
 	for _, group := range [2][]int32{s.pending, s.open} {
 		for _, x := range group {
 			c := s.class[x]
-			if s.placed(x) || !s.free(x) || s.tried[c] == s.node && !s.ties.leads(x) {
+			if s.placed(x) || !s.free(x) || s.focus.excludes(x) || s.tried[c] == s.node && !s.ties.leads(x) {
 				continue
 			}
 			s.tried[c] = s.node
@@ -417,7 +420,7 @@ func (s *searcher[S]) within(due int32) bool {
 	for i := 0; i < len(reached); i++ {
 		for _, group := range [2][]int32{s.pending, s.open} {
 			for _, x := range group {
-				if s.pure[s.class[x]] || s.placed(x) {
+				if s.pure[s.class[x]] || s.placed(x) || !s.focus.together(x, due) {
 					continue
 				}
 				t := s.after(reached[i], s.class[x])
@@ -479,14 +482,14 @@ func (s *searcher[S]) run(b Budget) (history.Verdict, string) {
 		if s.settle() {
 			return history.Pass, ""
 		}
-		if s.seen.add(s.stage, s.state, s.done) {
+		if s.unseen() {
 			s.remark()
 			s.expand()
 		}
 		if s.steps > b.Steps {
 			return history.Undetermined, spent("operations tried", b.Steps, s.stage, len(s.returns))
 		}
-		if s.seen.n+len(s.states)+s.bulk > b.States {
+		if s.seen.n+s.focus.stored()+len(s.states)+s.bulk > b.States {
 			return history.Undetermined, spent("search states", b.States, s.stage, len(s.returns))
 		}
 		for {
@@ -496,6 +499,9 @@ func (s *searcher[S]) run(b Budget) (history.Verdict, string) {
 			f := &s.frames[len(s.frames)-1]
 			s.undo(f.trail)
 			s.state = f.state
+			if s.focus.skips() {
+				f.next, s.choices = f.first, s.choices[:f.first]
+			}
 			if f.next > f.first {
 				f.next--
 				c := s.choices[f.next]
@@ -506,6 +512,7 @@ func (s *searcher[S]) run(b Budget) (history.Verdict, string) {
 				break
 			}
 			s.frames = s.frames[:len(s.frames)-1]
+			s.focus.leave()
 		}
 	}
 }
