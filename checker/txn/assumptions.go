@@ -19,11 +19,7 @@ func (f *findings) assumeForPass(c *compiled) {
 		f.assume("%s was written to %s by %s and also by a failed transaction; reads of it are attributed to %[3]s",
 			c.value(w), c.keys.name[c.vs.key[w]], c.name(c.writer[w]))
 	}
-	others := f.names()
-	if f.readsOnly {
-		others = slices.DeleteFunc(others, func(name string) bool { return name == "garbage-read" })
-	}
-	if len(f.opts.models()) == 0 && len(others) > 0 {
+	if others := f.names(); len(f.opts.models()) == 0 && len(others) > 0 {
 		f.assume("only the requested anomalies count; the history also shows %s", strings.Join(others, ", "))
 	}
 }

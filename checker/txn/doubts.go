@@ -19,7 +19,8 @@ func (f *findings) leave(model, anomaly, why string) { f.doubt(doubt{model, anom
 
 // giveUp notes that a model could not be judged, because a search used up its steps.
 func (f *findings) giveUp(model, anomaly, search string) {
-	f.doubt(doubt{model, anomaly, fmt.Sprintf("the search %s exceeded its budget of %s", search, count(f.opts.Steps, "step")), true})
+	why := fmt.Sprintf("the search %s exceeded its budget of %s", search, count(f.opts.Steps, "step"))
+	f.doubt(doubt{model, anomaly, why, true})
 }
 
 // leaveUnordered notes that a model has no search of its own and that no stronger model was proven. If the search for
@@ -74,10 +75,7 @@ func (f *findings) undecided(open []string) (requested string, cause doubt) {
 // dependencies, so it can hide a requested anomaly.
 func (f *findings) unexplained() *Anomaly {
 	names := []string{"garbage-read", "duplicate-elements", "incompatible-order"}
-	switch {
-	case f.readsOnly:
-		return nil
-	case len(f.opts.Anomalies) == 0:
+	if len(f.opts.Anomalies) == 0 {
 		names = names[:2] // the models that allow an incompatible order are left open where it matters
 	}
 	for _, name := range names {

@@ -69,6 +69,10 @@ func (f *findings) names() []string {
 
 // sum makes the report of what was found.
 func (f *findings) sum(c *compiled) Report {
+	if f.readsOnly {
+		delete(f.anomalies, "garbage-read")
+		delete(f.counts, "garbage-read")
+	}
 	r := Report{Anomalies: f.anomalies, Counts: f.counts, Brief: f.brief}
 	names := f.names()
 	r.Holds, r.Broken, r.Not, r.Open = judge(names, f.open)
@@ -123,8 +127,8 @@ func (f *findings) sum(c *compiled) Report {
 		f.assumeForPass(c)
 	}
 	r.Assumed = f.assumed
-	if f.readsOnly && r.Verdict == history.Pass { // without the writes, nothing else was judged
-		r.Anomalies, r.Counts, r.Holds, r.Broken, r.Not = nil, nil, nil, nil, nil
+	if f.readsOnly {
+		r.Holds = nil // no model can be proven without the writes
 	}
 	return r
 }

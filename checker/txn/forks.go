@@ -11,6 +11,11 @@ func (o Options) onlyLongFork() bool {
 	return len(o.Models) == 0 && slices.Equal(o.Anomalies, []string{longFork})
 }
 
+// mayFork reports whether a long fork was requested and is neither found nor ruled out by snapshot isolation.
+func (f *findings) mayFork() bool {
+	return f.sought(longFork) && (f.breaks("snapshot-isolation") || slices.Contains(f.open, "snapshot-isolation"))
+}
+
 // A view is how far two keys had advanced in the reads of one transaction.
 type view struct {
 	keys     [2]int32
@@ -29,7 +34,7 @@ type viewer struct {
 // missing from the history or recorded as failed. progress orders the states of a key; it is negative for a read
 // that says nothing.
 func (f *findings) forkedReads(c *compiled, progress func(t, op int32) int, say func(t, op int32) string) {
-	if !f.sought(longFork) || !f.breaks("snapshot-isolation") && !slices.Contains(f.open, "snapshot-isolation") {
+	if !f.mayFork() {
 		return
 	}
 	viewers, complete := c.viewers(progress, f.opts.Steps)
@@ -105,8 +110,7 @@ func (r *registers) forks() {
 			return 1
 		}
 	}, r.valueAt)
-	proven := !f.breaks("snapshot-isolation") && !slices.Contains(f.open, "snapshot-isolation")
-	if slices.Contains(f.opts.Anomalies, longFork) && f.sought(longFork) && !proven && r.rivals() {
+	if slices.Contains(f.opts.Anomalies, longFork) && f.mayFork() && r.rivals() {
 		f.assume("some keys are written more than once; no long fork involves two writes whose order the reads do not show")
 	}
 }
