@@ -164,7 +164,7 @@ func (c Recovery) written(h *history.History, kinds []*writeKind) history.Result
 			continue
 		}
 		inTime := k.count(func(op *history.Op) bool { return op.Call <= bound })
-		unservedLate := k.count(func(op *history.Op) bool { return op.Call > bound && !c.Served(op) })
+		unservedLate := k.count(func(op *history.Op) bool { return op.Call > bound && c.unserved(op) })
 		switch {
 		case k.acked && inTime >= writesLeast:
 			return history.Refuted(k.examples(), "%s: the first write was acknowledged %s after the last heal (%s); the limit is %s",
@@ -179,6 +179,14 @@ func (c Recovery) written(h *history.History, kinds []*writeKind) history.Result
 		}
 	}
 	return r
+}
+
+// unserved reports whether an operation got no answer that counts. Served applies only to the operations of the class.
+func (c Recovery) unserved(op *history.Op) bool {
+	if c.Of != nil && !c.Of(op) {
+		return op.Outcome == history.Unknown
+	}
+	return !c.Served(op)
 }
 
 // retries returns the unserved writes that preceded the first acknowledgement of their kind, if c.Retried is set.

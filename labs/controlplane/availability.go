@@ -343,9 +343,6 @@ func (f *facts) short() (all []history.Window) {
 
 // writeKinds names the writes that must be acknowledged, and not merely answered.
 var writeKinds = judging.Writes(func(request any) bool {
-	switch request.(type) {
-	case p.Store, p.Want:
-		return !mistaken(request)
-	}
-	return false
+	_, stores := request.(p.Store)
+	return stores && !mistaken(request)
 })

@@ -315,18 +315,20 @@ func (f *facts) runs(cloud string, from, to time.Duration) bool {
 	})
 }
 
-// writeKinds names the writes that must be acknowledged, and not merely answered.
-var writeKinds = judging.Writes(func(request any) bool {
-	switch request.(type) {
-	case p.Create, p.Delete:
-		return true
+// writeKinds names the writes that must be acknowledged, and not merely answered. It does not tell clouds apart: the clients
+// of one cloud may find the price limit used up by the others.
+func writeKinds(op *history.Op) []string {
+	if _, creates := op.In.(p.Create); creates {
+		return []string{"Create requests"}
 	}
-	return false
-})
+	return deletes(op)
+}
 
 // deletes names the writes that must be acknowledged during a fault. Creates may all be rejected then: the resources that
 // cannot be deleted count against the price limit.
-var deletes = judging.Writes(func(request any) bool {
-	_, is := request.(p.Delete)
-	return is
-})
+func deletes(op *history.Op) []string {
+	if _, is := op.In.(p.Delete); is {
+		return []string{"Delete requests"}
+	}
+	return nil
+}

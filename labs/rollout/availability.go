@@ -171,7 +171,7 @@ func (f *facts) behind() (all []string) {
 // writeKinds names the writes that must be acknowledged, and not merely answered.
 var writeKinds = judging.Writes(func(request any) bool {
 	switch request.(type) {
-	case r.Start, r.Publish, r.Freeze:
+	case r.Publish, r.Freeze:
 		return true
 	}
 	return false

@@ -50,7 +50,7 @@ func TestNoDesignPassesWithoutEvidence(t *testing.T) {
 		{multimaster.Lab(), "Txn", mm.TxnAborted{Reason: "cas: rejected"}},
 		{queue.Lab(), "Send", q.Refused{}},
 		{recommender.Lab(), "Click", refused},
-		{rollout.Lab(), "Start Publish Freeze", refused},
+		{rollout.Lab(), "Publish Freeze", refused},
 		{settlement.Lab(), "Pay", s.Refused{}},
 		{training.Lab(), "Submit Save", refused},
 	} {
