@@ -193,23 +193,40 @@ func (n *node) start(ctx context.Context, body []byte) error {
 	if at.Boot == nodes.Restart {
 		return nil
 	}
-	for began := time.Now(); time.Since(began) < readyWithin; {
-		try, cancel := context.WithTimeout(ctx, readyTry)
-		err = n.adapter.Ready(try)
-		cancel()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-exited:
-			return nil // Run says why
-		case <-ctx.Done():
-			return nil
-		case <-time.After(readyAgain):
-		}
-	}
-	fmt.Fprintf(n.out, "lab: not ready within %s: %v\n", readyWithin, err)
+	n.awaitReady(ctx, exited, readyWithin)
 	return nil
+}
+
+// awaitReady calls the adapter's Ready until it succeeds or the program exits. After the timeout awaitReady returns, and
+// the calls continue: a server that starts late still needs its table or stream.
+func (n *node) awaitReady(ctx context.Context, exited <-chan struct{}, timeout time.Duration) {
+	var last atomic.Pointer[error]
+	last.Store(&context.DeadlineExceeded)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for {
+			try, cancel := context.WithTimeout(ctx, readyTry)
+			err := n.adapter.Ready(try)
+			cancel()
+			if err == nil {
+				return
+			}
+			last.Store(&err)
+			select {
+			case <-exited:
+				return // Run says why
+			case <-ctx.Done():
+				return
+			case <-time.After(readyAgain):
+			}
+		}
+	}()
+	select {
+	case <-done:
+	case <-time.After(timeout):
+		fmt.Fprintf(n.out, "lab: not ready within %s: %v\n", timeout, *last.Load())
+	}
 }
 
 // Data makes a folder in that of a node, and says whether it was there.
