@@ -383,7 +383,7 @@ func (m *marker) typed(b *grade.Build, o labs.Options, seeds int) string {
 	a.name = a.program()
 	f := runFlags{
 		nemesis: o.Nemesis, on: o.On, bin: b.Program[0], args: b.Program[1:], seed: o.Seed, seeds: seeds, time: o.Time, calm: o.Calm, rate: o.Rate,
-		clients: o.Clients, nodes: o.Nodes, consistency: o.Consistency,
+		clients: o.Clients, nodes: o.Nodes, consistency: o.Consistency, diskModel: o.DiskModel,
 	}
 	if o.Availability > 0 {
 		f.availability = fmt.Sprint(o.Availability)

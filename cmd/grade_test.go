@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
 	"faultlab/labs/grade"
 )
 
@@ -194,5 +195,13 @@ func TestAnOversizedMetadataFileIsRefused(t *testing.T) {
 	}
 	if _, err := studentOf(path); err == nil || !strings.Contains(err.Error(), "limit of 16 MiB") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestTheCommandThatRepeatsAGradedRunNamesItsDiskModel(t *testing.T) {
+	m := marker{app: &app{name: "lab"}, lab: labs.Lab{Name: "lin-kv"}}
+	o := labs.Options{Nemesis: []string{"power-loss"}, On: "sim", Seed: 1, DiskModel: "strict"}
+	if command := m.typed(&grade.Build{Program: []string{"node.wasm"}}, o, 1); !strings.Contains(command, "--disk-model strict") {
+		t.Errorf("the command is %q", command)
 	}
 }
