@@ -168,7 +168,7 @@ func TestEveryDialectIsReadInEveryEncoding(t *testing.T) {
 	}
 	for dialect, text := range short {
 		for how, encode := range encodings {
-			if how == "with old Macs' lines" && (dialect == "history.txt" || dialect == "with comments") {
+			if how == "with old Macs' lines" && dialect == "with comments" {
 				continue // whose lines mean something
 			}
 			h, err := history.Collect(history.ReadAny(strings.NewReader(encode(text))))

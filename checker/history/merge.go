@@ -83,9 +83,15 @@ type eventSource struct {
 
 func readEvents(inputs []input, order Order, yield func(Op, error) bool) {
 	sources := make([]eventSource, len(inputs))
+	firstJSON := false
 	for i, in := range inputs {
 		src := &sources[i]
 		src.origin = in.origin
+		if isJSON := in.dialect == JepsenLine || in.dialect == JepsenList; i == 0 {
+			firstJSON = isJSON
+		} else if isJSON != firstJSON {
+			in.origin.assume(`a string of JSON equals a keyword of EDN: "a" in one file is :a in another, and not "a"`)
+		}
 		switch in.dialect {
 		case JepsenLine:
 			src.next = (&jsonEvents{lines: newLines(in.text)}).next

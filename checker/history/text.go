@@ -22,15 +22,16 @@ type textEvents struct {
 	lines  *lines
 	origin *Origin
 	d      ednReader
-	read   bool // a line was read
-	log    bool // the file is a log: its first line is not a bare event
-	found  bool // an event was read
-	failed bool // the previous event has an error, which may continue
+	rest   []byte // of the latest line, after a carriage return
+	read   bool   // a line was read
+	log    bool   // the file is a log: its first line is not a bare event
+	found  bool   // an event was read
+	failed bool   // the previous event has an error, which may continue
 }
 
 func (t *textEvents) next() (jepsenEvent, error) {
 	for {
-		line, err := t.lines.next()
+		line, err := t.line()
 		if err == io.EOF && t.log && !t.found {
 			return jepsenEvent{}, &SyntaxError{Line: 1, Column: 1, Want: "a log with events: " + wantTextEvent}
 		}
@@ -59,6 +60,19 @@ func (t *textEvents) next() (jepsenEvent, error) {
 	}
 }
 
+// line returns the next line. A carriage return alone also ends a line, but does not advance the line number.
+func (t *textEvents) line() (line []byte, err error) {
+	for blank(line) {
+		if len(t.rest) == 0 {
+			if t.rest, err = t.lines.next(); err != nil {
+				return nil, err
+			}
+		}
+		line, t.rest, _ = bytes.Cut(t.rest, []byte("\r"))
+	}
+	return line, nil
+}
+
 // event parses the event that starts at an offset of a line.
 func (t *textEvents) event(line []byte, start int) (e jepsenEvent, err error) {
 	d := &t.d
@@ -81,6 +95,9 @@ func (t *textEvents) event(line []byte, start int) (e jepsenEvent, err error) {
 		}
 	}
 	e.f = parts[2].text
+	if rest := line[d.i:]; len(rest) > 0 && secondEvent.Match(rest) {
+		return e, d.fail(d.place(), "one event on each line")
+	}
 	_, t.failed, _ = d.skip(1)
 	return e, nil
 }
@@ -93,6 +110,8 @@ var (
 	logger = regexp.MustCompile(`\bj(?:epsen)?\.([\w.-]*\w)\]?(?::| +-)?[ \t]+`)
 	// tabbedEvent matches an event behind a prefix that names no logger.
 	tabbedEvent = regexp.MustCompile(`[ \t](\d+|:nemesis) *\t:\w+`)
+	// secondEvent matches the rest of a line to which another file was appended.
+	secondEvent = regexp.MustCompile(`\t:(invoke|ok|fail|info)\t:`)
 	// damagedEvent matches a line that starts like an event of a client.
 	damagedEvent = regexp.MustCompile(`^\d+[ \t]+:\w*([ \t]+:|[ \t]*$)`)
 )

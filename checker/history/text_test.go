@@ -29,10 +29,11 @@ func TestJepsensLogIsReadInEveryLayout(t *testing.T) {
 			got, _ := readFiles(t, history.Checked, log)
 			contains(t, prefix, got, "0 write 3 -> ok 3 [1,2]\n1 read nil -> unknown [3,4]\n", "log messages", "nemesis")
 			for line, want := range map[string]string{
-				event("2", ":okay", ":read", "1"): "want a process, a type",
-				event("2", ":ok", ":read", "[1"):  "want ]",
-				event("2", ":inv"):                "want a process, a type",
-				other + "Running test\n":          "a second test",
+				event("2", ":okay", ":read", "1"):               "want a process, a type",
+				event("2", ":ok", ":read", "[1"):                "want ]",
+				event("2", ":ok", ":read", "13\t:ok\t:read\t1"): "one event on each line",
+				event("2", ":inv"):                              "want a process, a type",
+				other + "Running test\n":                        "a second test",
 			} {
 				got, _ = readFiles(t, history.Checked, log+line)
 				contains(t, line, got, "line 2011", want)

@@ -454,7 +454,7 @@ func (s *searcher[S]) remark() {
 		return
 	}
 	way := deadEnd[S]{state: s.states[s.state], last: -1}
-	if n := len(s.frames); n > 0 {
+	if n := len(s.frames); n > 0 && s.focus.together(s.frames[n-1].chosen, s.pending[0]) {
 		way.last = int(s.frames[n-1].chosen)
 	}
 	for _, w := range s.ways {
