@@ -215,13 +215,14 @@ func unmet(op *history.Op) bool {
 // compare-and-set of its own. R1 separately requires that writes are acknowledged.
 func responsive(op *history.Op) bool { return served(op) || writeType(op.In) != "" && unmet(op) }
 
-// recovers is the promise that each node serves its clients again.
+// recovers is the promise that each node serves its clients again. It is judged without faults too: it is the only guarantee
+// of progress that these workloads have by default, and assignments give points for it in tasks without faults.
 func (p plan) recovers() labs.Guarantee {
 	c := checker.Recovery{
 		Class:  "clients",
 		Of:     func(op *history.Op) bool { return op.Phase != history.Final }, // which also asks nodes that no client had
 		Pairs:  func(op *history.Op) []string { return []string{"node " + op.Node} },
-		Served: responsive, Within: recoverWithin, PerMille: 900, AtLeast: 10, Retried: true, NeedsFault: true,
+		Served: responsive, Within: recoverWithin, PerMille: 900, AtLeast: 10, Retried: true,
 	}
 	if !p.noWrites {
 		c.Writes = writeKinds

@@ -28,7 +28,7 @@ const (
 func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	served := func(a checker.Availability, also func(*facts) history.Result) checker.Checker {
 		a.Served, a.Deadline, a.Least, a.AtLeast = labs.Answered, deadline, someWhile, 15
-		a.Writes = deletes
+		a.Writes = writeKinds
 		return checker.Func(func(h *history.History) history.Result {
 			if r := also(known.In(h)); r.Verdict == history.Fail {
 				return r
@@ -315,20 +315,18 @@ func (f *facts) runs(cloud string, from, to time.Duration) bool {
 	})
 }
 
-// writeKinds names the writes that must be acknowledged, and not merely answered. It does not tell clouds apart: the clients
-// of one cloud may find the price limit used up by the others.
+// writeKinds names the writes that must be acknowledged, and not merely answered. A rejected create is left out: with enough
+// clients or a lost cloud, the price limit and the quotas rule out every create.
 func writeKinds(op *history.Op) []string {
-	if _, creates := op.In.(p.Create); creates {
-		return []string{"Create requests"}
-	}
-	return deletes(op)
-}
-
-// deletes names the writes that must be acknowledged during a fault. Creates may all be rejected then: the resources that
-// cannot be deleted count against the price limit.
-func deletes(op *history.Op) []string {
-	if _, is := op.In.(p.Delete); is {
-		return []string{"Delete requests"}
+	switch in := op.In.(type) {
+	case p.Create:
+		if op.Outcome != history.Failed {
+			return []string{"Create requests"}
+		}
+	case p.Delete:
+		if !slices.Contains(nobodys, in.Resource) {
+			return []string{"Delete requests"}
+		}
 	}
 	return nil
 }

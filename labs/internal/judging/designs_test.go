@@ -46,7 +46,7 @@ func TestNoDesignPassesWithoutEvidence(t *testing.T) {
 		{graph.Lab(), "Link", refused},
 		{identity.Lab(), "Token", refused},
 		{lakehouse.Lab(), "Append Delete", refused},
-		{multicloud.Lab(), "Create", refused},
+		{multicloud.Lab(), "Create Delete", refused},
 		{multimaster.Lab(), "Txn", mm.TxnAborted{Reason: "cas: rejected"}},
 		{queue.Lab(), "Send", q.Refused{}},
 		{recommender.Lab(), "Click", refused},
