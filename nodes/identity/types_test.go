@@ -22,7 +22,7 @@ func TestAServerAcceptsATokenOnlyAsItsOwnType(t *testing.T) {
 			}
 		}
 	}
-	parsed, err := jose.ParseSigned(tokens.AccessToken, algorithms)
+	parsed, err := jose.ParseSignedCompact(tokens.AccessToken, algorithms)
 	if err != nil {
 		t.Fatal(err)
 	}
