@@ -130,6 +130,7 @@ func typeText(p *types.Package, t types.Type) string {
 		}
 		return other.Name()
 	})
+	text = strings.ReplaceAll(text, "#", "_") // the compiler names some results, as #rv1
 	file, err := parser.ParseFile(token.NewFileSet(), "", "package p; "+declaration(text), 0)
 	if err != nil {
 		return text // an untyped constant
