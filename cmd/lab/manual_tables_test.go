@@ -1,15 +1,18 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
+	"faultlab/checker"
 	"faultlab/labs"
 )
 
@@ -32,7 +35,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 	"folder | why it exists | never in it": func(t *testing.T, rows [][]string) {
 		told := map[string]bool{}
 		for _, row := range rows {
-			for _, name := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(row[0], -1) {
+			for _, name := range quotedWord.FindAllStringSubmatch(row[0], -1) {
 				told[name[1]] = true
 				if found, err := filepath.Glob(filepath.Join(root, name[1])); err != nil || len(found) == 0 {
 					t.Errorf("there is no folder %s", name[1])
@@ -71,7 +74,19 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
-	"member | what it says": gradeMembers,
+	"member | what it says":         gradeMembers,
+	"what | limit":                  countLimitsHold,
+	"anomaly | meaning":             logAnomaliesAreListed,
+	"model | operations | rule":     modelsExist,
+	"model | `--initial` | default": modelsExist,
+	"model | duplicates | value of a failed enqueue | order": modelsExist,
+	"command | what it runs | when to run it": func(t *testing.T, rows [][]string) {
+		for _, found := range regexp.MustCompile(`(?m)^step (make test(?:-real|-manual)?)$`).FindAllStringSubmatch(read(t, ".ci/run"), -1) {
+			if !slices.Contains(firstColumn(rows), found[1]) {
+				t.Errorf("no row describes %s, which CI runs", found[1])
+			}
+		}
+	},
 	"term | meaning": func(t *testing.T, rows [][]string) {
 		for i, row := range rows {
 			if slices.ContainsFunc(rows[:i], func(r []string) bool { return r[0] == row[0] }) {
@@ -79,6 +94,67 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
+}
+
+// explained lists the heads of the tables that state rules in prose. The tests of each package cover the rules.
+var explained = []string{
+	"after changing | run",
+	"case | result now",
+	"field | meaning",
+	"format | what is read",
+	"function | value",
+	"output | what is escaped",
+	"read | default | `initial` | `unobserved`",
+	"situation | verdict",
+	"the history has | result",
+	"the history has | `list-append`, `rw-register` and `long-fork`",
+	"what the program did | `ext4` | `strict`",
+	"fails if | `set` | `jepsen-set` | `set-full` | `jepsen-set-full`",
+}
+
+var quotedWord = regexp.MustCompile("`([^`]+)`")
+
+// firstColumn returns the words in backquotes in the first cell of each row.
+func firstColumn(rows [][]string) (words []string) {
+	for _, row := range rows {
+		for _, found := range quotedWord.FindAllStringSubmatch(row[0], -1) {
+			words = append(words, found[1])
+		}
+	}
+	return words
+}
+
+func modelsExist(t *testing.T, rows [][]string) {
+	for _, name := range firstColumn(rows) {
+		if _, ok := checker.ModelNamed(name); !ok {
+			t.Errorf("there is no model %s", name)
+		}
+	}
+}
+
+func logAnomaliesAreListed(t *testing.T, rows [][]string) {
+	log, _ := checker.ModelNamed("log")
+	got, want := slices.Sorted(slices.Values(firstColumn(rows))), slices.Sorted(slices.Values(log.Anomalies))
+	if !slices.Equal(got, want) {
+		t.Errorf("the table has the anomalies %v; the model has %v", got, want)
+	}
+}
+
+// countLimitsHold checks that lab run refuses one more than each stated count, and names the limit.
+func countLimitsHold(t *testing.T, rows [][]string) {
+	for _, flag := range []string{"--nodes", "--clients", "--rate", "--seeds"} {
+		i := slices.IndexFunc(rows, func(row []string) bool { return row[0] == "`"+flag+"`" })
+		if i < 0 {
+			t.Errorf("no row states the limit of %s", flag)
+			continue
+		}
+		var limit int
+		fmt.Sscan(strings.NewReplacer(",", "", ";", "").Replace(rows[i][1]), &limit)
+		out, _ := exec.Command(program(t), "run", "multi-master", "--print-plan", flag, strconv.Itoa(limit+1)).CombinedOutput()
+		if !strings.Contains(strings.ReplaceAll(string(out), ",", ""), strconv.Itoa(limit)) || !strings.HasPrefix(string(out), "lab: ") {
+			t.Errorf("%s %d is not refused with the limit %d: %s", flag, limit+1, limit, out)
+		}
+	}
 }
 
 // measured is the page whose tables are figures. Their commands are looked up as those of all pages are.
@@ -110,7 +186,7 @@ func TestManualsTablesSayWhatTheProgramKnows(t *testing.T) {
 						t.Errorf("%s:%d: name the README of this lab", page, i+1)
 					}
 				}
-				if written {
+				if written || slices.Contains(explained, strings.Join(rows[0], " | ")) {
 					continue
 				}
 				hold, ok := byHand[strings.Join(rows[0], " | ")]
