@@ -52,18 +52,19 @@ type kvWork struct {
 	*driver
 	keys  []int64 // in use
 	uses  []int
-	all   int64           // keys so far
-	value map[int64]int64 // the last value given to a key
-	held  map[int64]int64 // what each was last known to hold
+	all   int64              // keys so far
+	value map[int64]int64    // the last value given to a key
+	held  map[int64]int64    // what each was last known to hold
+	own   map[nodes.ID]int64 // by client, the key that only this client writes
 	reads *queue[int64]
 }
 
 func newKVWork(t nodes.Topology, _ *rand.Rand) *driver {
-	w := &kvWork{driver: newDriver(t), value: map[int64]int64{}, held: map[int64]int64{}}
+	w := &kvWork{driver: newDriver(t), value: map[int64]int64{}, held: map[int64]int64{}, own: map[nodes.ID]int64{}}
 	for range kvLive {
 		w.keys, w.uses, w.all = append(w.keys, w.all+1), append(w.uses, 0), w.all+1
 	}
-	w.draw, w.learn = w.request, w.hear
+	w.draw, w.learn, w.uncontended = w.request, w.hear, w.writeOwnKey
 	w.last = func(c *labs.Client, done int) (any, nodes.ID, bool) {
 		if w.reads == nil {
 			w.reads = newQueue(1, w.all)
@@ -94,6 +95,21 @@ func (w *kvWork) request(c *labs.Client, changing bool) any {
 	}
 	w.value[k]++
 	return Cas{Key: number(k), From: number(w.held[k]), To: number(w.value[k])}
+}
+
+// writeOwnKey alternates a write and a compare-and-set from that value, on a key that no other client uses.
+// On a shared key, races and stale reads can make every compare-and-set miss, which says nothing about recovery.
+func (w *kvWork) writeOwnKey(c *labs.Client) any {
+	if w.own[c.ID] == 0 {
+		w.all++
+		w.own[c.ID] = w.all
+	}
+	k := w.own[c.ID]
+	w.value[k]++
+	if w.value[k]%2 == 1 {
+		return Write{number(k), number(w.value[k])}
+	}
+	return Cas{Key: number(k), From: number(w.value[k] - 1), To: number(w.value[k])}
 }
 
 // hear remembers what a key holds, so that some compare-and-sets find what they ask for.

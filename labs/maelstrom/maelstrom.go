@@ -310,6 +310,9 @@ type driver struct {
 	learn func(c *labs.Client, op *history.Op, phase history.Phase) // what became of it; may be nil
 	calm  func() bool                                               // all has spread that was to spread; nil: nothing has to
 
+	// uncontended returns a write that no other client can cause to be rejected. If it is nil, draw is used.
+	uncontended func(c *labs.Client) any
+
 	writes   writeDebt
 	clients  map[nodes.ID]*progress
 	homes    map[nodes.ID]bool // nodes that clients ask by themselves
@@ -373,7 +376,11 @@ func (d *driver) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) 
 		}
 	case history.Recovery:
 		changing := p.recovering < mayChange || d.writes.owedBy(to)
-		body = d.draw(c, changing)
+		if changing && p.recovering >= mayChange && d.uncontended != nil {
+			body = d.uncontended(c)
+		} else {
+			body = d.draw(c, changing)
+		}
 		if p.recovering++; d.calm != nil && !changing && p.recovering%2 == 0 {
 			to = d.stranger(to)
 		}
