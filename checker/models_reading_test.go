@@ -55,6 +55,7 @@ func TestACompletionMustMatchItsInvocation(t *testing.T) {
 		{name: "new value", models: "linearizable-counter", lines: several("0 add 1", "0 add 1 -> 2"), want: history.Pass, assumes: "new value"},
 		{name: "previous value", models: "counter linearizable-counter", lines: several("0 add 2 -> 0", "0 add 3 -> 2"), want: history.Pass, assumes: "previous"},
 		{name: "previous and new", models: "counter linearizable-counter", lines: several("0 add 2 -> 0", "0 add 3 -> 5"), want: history.Fail},
+		{name: "capitals", models: "linearizable-counter", lines: several("0 Add 1", "0 READ nil -> 2"), want: history.Fail},
 		{name: "wrong new value", models: "linearizable-counter", lines: several("0 add 1", "0 add 1 -> 3"), want: history.Fail},
 	}...))
 }

@@ -3,6 +3,7 @@ package checker
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"faultlab/checker/history"
 )
@@ -69,7 +70,7 @@ func (s *splitter) pairs(ops []history.Op) bool {
 			return true
 		}
 		keyOnly := isPair && rest.Kind == history.Nil && key.Kind != history.Nil
-		if keyOnly && !marked && !in.Uninvoked && !s.takesSteps() && isRead(in.F) {
+		if keyOnly && !marked && !in.Uninvoked && !s.takesSteps() && isRead(function(in)) {
 			if s.pair(&ops[i]) {
 				s.notes.assume(assumePairs)
 				return true
@@ -110,7 +111,7 @@ func (s *splitter) pair(op *history.Op) bool {
 		return true
 	}
 	_, result, isPair := split(out.Value)
-	return isPair && out.F == "cas" && result.Kind == history.Bool
+	return isPair && function(out) == "cas" && result.Kind == history.Bool
 }
 
 // mute says that all there is of an operation is that it did not succeed, and perhaps a word that says why: nobody wrote
@@ -137,7 +138,7 @@ func (s *splitter) splits(j history.Jepsen) bool {
 		steps := list[1].List()
 		return list[1].Kind == history.List && len(steps) > 0 && steps[0].Kind == history.List
 	}
-	return !s.m.Transactions && j.F != "cas" || list[1].Kind == history.List
+	return !s.m.Transactions && function(j) != "cas" || list[1].Kind == history.List
 }
 
 // split takes a key from its value; a value without one stays as it is.
@@ -165,22 +166,22 @@ func (s *splitter) add(op *history.Op) error {
 			return err
 		}
 	}
-	if in.Uninvoked && op.Outcome != history.Failed && !(mute(op) && isRead(in.F)) {
+	if in.Uninvoked && op.Outcome != history.Failed && !(mute(op) && isRead(function(in))) {
 		s.notes.note(in, "a completion without an invocation is an operation that started after the previous one of its process")
 		if s.uninvoked == nil {
 			s.uninvoked = new(in)
 		}
 	}
 	out, answered := op.Out.(history.Jepsen)
-	c := call{Op: op, f: in.F, asked: in.Value, at: in}
+	c := call{Op: op, f: function(in), asked: in.Value, at: in}
 	op.Index, s.origin = in.Event, in.Origin
 	if answered {
 		c.answered, op.Index = out.Value, out.Event
 	}
 	if c.f == "" {
-		c.f = out.F
+		c.f = function(out)
 	}
-	if out.F != "" && out.F != c.f {
+	if out.F != "" && function(out) != c.f {
 		c.at = out
 		return c.wrong("a completion of %s, which was invoked in %s, and not one of %s", c.f, lineOf(in), out.F)
 	}
@@ -311,3 +312,6 @@ func (s *splitter) answer() Judgement {
 	}
 	return a
 }
+
+// function returns the function of an event in lower case, so that Put is put.
+func function(event history.Jepsen) string { return strings.ToLower(event.F) }
