@@ -16,7 +16,7 @@ import (
 //
 // A change of members is active until it is known to be undone, also one that was given up: see [history.Window].
 //
-// An operation counts if the whole of it, to its deadline, lies in the interval. The share, beside one operation, is judged
+// An operation counts if the whole of it, to its deadline, lies in the interval. The share is tested with [BelowShare]
 // for each interval with AtLeast operations, and over all the others together if they come to as many; one fraction over the
 // whole run could not show how far a fault reaches.
 //
@@ -51,6 +51,10 @@ type Availability struct {
 	AtLeast  int           // 0: 50
 	Least    time.Duration // how much fitting time, without a deadline at the end of each interval, a run needs to say anything; 0: 5 s
 	Refuse   bool
+
+	// Counted is true if PerMille is a requirement on this run's operations and not on the system's success rate. No
+	// statistical test applies: an interval fails if it is short of the share by more than one operation.
+	Counted bool
 
 	stalls []history.Stall // of the lab, which end a gap
 }
@@ -287,10 +291,12 @@ func (a Availability) written(list []span, intervals []interval) history.Result 
 	return history.Passed("writes were acknowledged")
 }
 
-// short says that fewer were served than is promised. One more than the share is left to chance: of 50 operations one in a
-// hundred allows none to fail, and a system that keeps such a promise breaks it so in every third interval.
+// short reports whether an interval violates the share.
 func (a Availability) short(in *interval) bool {
-	return (in.served+1)*1000 < a.PerMille*len(in.asked)
+	if a.Counted {
+		return (in.served+1)*1000 < a.PerMille*len(in.asked)
+	}
+	return BelowShare(in.served, len(in.asked), a.PerMille)
 }
 
 func (a Availability) class() string { return or(a.Class, "this class") }

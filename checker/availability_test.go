@@ -90,11 +90,17 @@ func TestAvailability(t *testing.T) {
 		all.Per = func(op *history.Op) string { return op.Region }
 		expect(t, all.Check(h(down("B", 12*time.Second, 15*time.Second), cut)), history.Fail, "(B) was served")
 	})
-	t.Run("one operation beside the share is left to chance", func(t *testing.T) {
+	t.Run("a share is tested unless it is counted", func(t *testing.T) {
 		few := cut
-		few.End = 15 * time.Second // 200 operations, of which one in a hundred is two
-		expect(t, inB.Check(h(down("B", 11*time.Second, 11060*ms), few)), history.Pass, "197 of 200")
-		expect(t, inB.Check(h(down("B", 11*time.Second, 11080*ms), few)), history.Fail, "only 196 of 200")
+		few.End = 15 * time.Second // 200 operations
+		missing := func(n time.Duration) *history.History { return h(down("B", 11*time.Second, 11*time.Second+n*20*ms), few) }
+		expect(t, inB.Check(missing(8)), history.Pass, "192 of 200")
+		expect(t, inB.Check(missing(9)), history.Fail, "only 191 of 200")
+		counted, total := inB, inB
+		counted.Counted, total.PerMille = true, 1000
+		expect(t, counted.Check(missing(3)), history.Pass, "197 of 200")
+		expect(t, counted.Check(missing(4)), history.Fail, "only 196 of 200")
+		expect(t, total.Check(missing(1)), history.Fail, "only 199 of 200")
 	})
 	t.Run("the time in which leaders are chosen is left out", func(t *testing.T) {
 		slow := inB

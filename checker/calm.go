@@ -10,7 +10,7 @@ import (
 // Calm judges what a system does when nothing is wrong and it has had the time to recover: each operation has a time in
 // which it is done, and members send each other no more messages than the work takes. Retries hide many mistakes from
 // clients, and these two show them: an answer that is lost on the way, a redirection that nobody follows, a handover that
-// is done again for ever.
+// is done again for ever. The share is tested with [BelowShare].
 type Calm struct {
 	Class string // for the reason: "sends"
 
@@ -28,9 +28,6 @@ type Calm struct {
 
 	After time.Duration // since the last heal; 0: 10 s
 }
-
-// lateLeast is how many operations have to be late where some may be: of few, one is already more than one in a hundred.
-const lateLeast = 3
 
 // Check judges the end of the recovery phase.
 func (c Calm) Check(h *history.History) history.Result {
@@ -61,7 +58,7 @@ func (c Calm) check(h *history.History) history.Result {
 	bound := c.PerSecond*seconds + c.PerOperation*asked + each
 	r := history.Passed("%d of %s of %s were served in time in calm", judged-len(late), plural(judged, "operation"), c.Class)
 	switch {
-	case judged >= c.AtLeast && (len(late) >= lateLeast || c.PerMille == 1000) && len(late)*1000 > (1000-c.PerMille)*judged:
+	case judged >= c.AtLeast && BelowShare(judged-len(late), judged, c.PerMille):
 		worst := late[0]
 		for _, op := range late {
 			if op.Return-op.Call-c.Within(op) > worst.Return-worst.Call-c.Within(worst) {

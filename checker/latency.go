@@ -2,6 +2,7 @@ package checker
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"faultlab/checker/history"
@@ -10,6 +11,7 @@ import (
 // Latency judges that operations are as fast under some faults as is promised: PerMille of a thousand of those that
 // succeed while the faults are in force take no longer than Bound, and, if Slack is given, no more than that longer
 // than as many took in calm. Slowness that overlaps a stall of the lab proves nothing. Intervals are those of Availability; an operation counts if it lies wholly in one.
+// The share is tested with [BelowShare].
 type Latency struct {
 	Class string // for the reason: "sends inside a region"
 
@@ -59,7 +61,7 @@ func (c Latency) check(h *history.History) history.Result {
 	}
 	worst := c.at(slow)
 	evidence["us"] = c.Took(worst).Microseconds()
-	if c.Bound > 0 && c.Took(worst) > c.Bound {
+	if c.Bound > 0 && c.exceeds(slow, c.Bound) {
 		return result(history.Refuted([]int{worst.Index}, "%d in a thousand %s took up to %s (%s); %s is promised", c.PerMille, class, brief(c.Took(worst)), name(worst), c.Bound))
 	}
 	if c.Slack > 0 {
@@ -68,7 +70,7 @@ func (c Latency) check(h *history.History) history.Result {
 		}
 		usual := c.Took(c.at(calm))
 		evidence["calm_us"] = usual.Microseconds()
-		if c.Took(worst) > usual+c.Slack {
+		if c.exceeds(slow, usual+c.Slack) {
 			return result(history.Refuted([]int{worst.Index}, "%d in a thousand %s took up to %s (%s), where as many take %s in calm; no more than %s beyond that is promised",
 				c.PerMille, class, brief(c.Took(worst)), name(worst), brief(usual), c.Slack))
 		}
@@ -93,6 +95,12 @@ func (c Latency) gather(h *history.History, a Availability) []*history.Op {
 	}
 	sortBy(ops, c.Took)
 	return ops
+}
+
+// exceeds reports whether too many operations took longer than limit. ops is sorted, the fastest first.
+func (c Latency) exceeds(ops []*history.Op, limit time.Duration) bool {
+	inTime := sort.Search(len(ops), func(i int) bool { return c.Took(ops[i]) > limit })
+	return BelowShare(inTime, len(ops), c.PerMille)
 }
 
 // at returns the operation at the share that is judged.

@@ -11,7 +11,7 @@ import (
 // Recovery judges RECOVER(class): within a stated time of the last heal every pair (of a shard and a client region, for
 // example) has a success; from the last of these first successes on, PerMille of a thousand operations are served;
 // and no accepted work is unfinished once that time is over. Of a lab that stood still the time counts from the end of
-// that, before it is called a failure.
+// that, before it is called a failure. The share is tested with [BelowShare].
 type Recovery struct {
 	Class string // what is asked, for the reason: "transactions"
 
@@ -260,7 +260,7 @@ func (c Recovery) judge(h *history.History, silent []string, total, served int, 
 		}
 	}
 	switch {
-	case total > 0 && served*1000 < c.PerMille*total && total >= c.AtLeast:
+	case total >= c.AtLeast && BelowShare(served, total, c.PerMille):
 		return history.Refuted(unserved, "from %s, when all had answered again, only %d of %s of %s were served; %d in a thousand are promised",
 			seconds(whole), served, plural(total, "operation"), c.Class, c.PerMille)
 	case len(silent) > 0:

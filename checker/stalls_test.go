@@ -28,7 +28,7 @@ func TestAMissThatOverlapsAStallOfTheLabIsUnknown(t *testing.T) {
 		})
 	}
 	all := checker.Availability{Class: "requests", When: cutOnly, Of: func(*history.Op, checker.Faults) bool { return true }}
-	short := missed(12*time.Second, 12200*ms)
+	short := missed(12*time.Second, 12300*ms)
 	run(t, all, []verdictCase{
 		{"a share that is too small", short(), history.Fail, "were served", nil},
 		{"a stall in which all of it was missed", short(from(12100*ms, 12500*ms)), history.Undetermined, "but the machine was too busy from 12.100 s to 12.500 s, which may be all there is to it", nil},

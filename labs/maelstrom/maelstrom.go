@@ -262,7 +262,7 @@ func available(share float64) []labs.Guarantee {
 			Statement: fmt.Sprintf("While no fault is in force, nor was one in the last 3 s, %.4g %% of operations are served within a second, with no gap over 2 s.", share*100),
 			Checker: checker.Availability{
 				Class: "operations in calm", When: checker.Faults.None, Of: func(*history.Op, checker.Faults) bool { return true },
-				Served: served, Writes: writeKinds, PerMille: max(1, int(share*1000)), Least: 2 * time.Second,
+				Served: served, Writes: writeKinds, PerMille: max(1, int(share*1000)), Counted: true, Least: 2 * time.Second,
 			},
 			Under: under,
 		},
