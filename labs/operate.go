@@ -133,7 +133,7 @@ func (e *engine) ask(o Operation, aim nemesis.Aim, f nemesis.Fault, key string, 
 		}
 		// A later wish for the same takes the place of this one: what it undoes must not be done again.
 		if e.wishes[key] != w || e.cluster.Now() >= w.until || e.closed || w.over != nil && e.healing {
-			end("it was asked for, and never done")
+			end(nemesis.Requested + ", and never done")
 			return
 		}
 		member, _ := e.run.Topology.Member(to[turn%len(to)])

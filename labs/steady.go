@@ -63,7 +63,7 @@ func elections(h *history.History) history.Result {
 func operated(h *history.History) history.Result {
 	done := 0
 	for i, w := range h.Windows {
-		if w.Kind != "ops" && w.Kind != "membership" || !w.Took && !strings.Contains(w.Why, "asked for") {
+		if w.Kind != "ops" && w.Kind != "membership" || !w.Took && !strings.HasPrefix(w.Why, nemesis.Requested) {
 			continue
 		}
 		others := Harmful(slices.Concat(h.Windows[:i], h.Windows[i+1:]))

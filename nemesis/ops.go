@@ -99,12 +99,16 @@ func (g Ground) possible(f Fault) error {
 	return fmt.Errorf("%s cannot be done to group %q and [%s]; it can be to %s, for instance", f.Form, f.Group, join(f.Nodes), strings.Join(can, "; "))
 }
 
+// Requested starts the Why of an operation that was sent to the system and did not complete. Run folders store this
+// text and checkers match it, so it must not change.
+const Requested = "it was asked for"
+
 // operate has the system do what f says, and in the end undo it.
 func operate(_ context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
 	if t.Operate == nil {
 		return nothing, Strike{Why: "nobody can ask for it here"}, nil
 	}
-	took, because := false, "it was asked for and not yet done"
+	took, because := false, Requested + " and not yet done"
 	t.Operate(f, false, func(why string) { took, because = why == "", why })
 	w := Strike{Nodes: f.Nodes, late: func(s *Strike) { s.Took, s.Why = took, because }}
 	if f.Kind == "membership" { // of the group that it concerns, some of those are no members meanwhile

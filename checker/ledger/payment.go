@@ -15,6 +15,7 @@ type Part struct {
 
 // Short is the account that had not enough for a payment, if a decision says that it ended for that; else "".
 func (e *Entry) Short() string {
+	// The prefix is settlement.InsufficientFunds, which this package may not import.
 	account, short := strings.CutPrefix(e.Why, "not enough on ")
 	if !short {
 		return ""

@@ -256,7 +256,7 @@ func (f *facts) sometime(from, to time.Duration, is func(s *state) bool) bool {
 			return true
 		}
 		s.newest, s.oldest = max(s.newest, e.Number), e.Oldest
-		if strings.Contains(e.Commit, " compacts ") {
+		if strings.Contains(e.Commit, l.CompactionMark) {
 			s.compacted = e.at
 		}
 		if e.Cool != "" {

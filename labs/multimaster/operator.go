@@ -313,7 +313,7 @@ func (j *judge) ordered(h *history.History) history.Result {
 			wishes[name] = op
 		}
 		if op.Outcome != history.OK {
-			if no, is := op.Out.(mm.NotYet); is && strings.HasPrefix(no.Why, "raftlog: ") {
+			if no, is := op.Out.(mm.NotYet); is && strings.HasPrefix(no.Why, raftlog.ErrorPrefix) {
 				return history.Refuted([]int{i}, "operation %d was refused with an error, while nothing was wrong: %s", i, no.Why)
 			}
 			if op.Return-max(first.Call, calm) >= orderWithin {

@@ -32,20 +32,20 @@ func (j *judge) caused(h *history.History) history.Result {
 
 // baseless says why a refusal has no cause in the history; "" if it has one.
 func (j *judge) baseless(h *history.History, op *history.Op, reason string) string {
-	kind, rest, _ := strings.Cut(reason, ": ")
+	_, rest, _ := strings.Cut(reason, ": ")
 	asks := func(f mm.F) bool {
 		return slices.ContainsFunc(steps(op), func(s mm.Op) bool { return s.F == f && strings.HasPrefix(rest, s.Key+" ") })
 	}
 	switch {
-	case kind == "cas": // O1 judges what the key held
+	case strings.HasPrefix(reason, mm.AbortCAS): // O1 judges what the key held
 		if !asks(mm.CAS) {
 			return "it asked for no such compare-and-set"
 		}
-	case reason == "transfer: less than nothing":
+	case reason == mm.AbortNegative:
 		if !slices.ContainsFunc(steps(op), func(s mm.Op) bool { return s.F == mm.Transfer && s.Value < 0 }) {
 			return "it asked for more than nothing"
 		}
-	case kind == "transfer":
+	case strings.HasPrefix(reason, mm.AbortTransfer):
 		if !asks(mm.Transfer) {
 			return "it asked for no such transfer"
 		}
@@ -54,14 +54,14 @@ func (j *judge) baseless(h *history.History, op *history.Op, reason string) stri
 				return "there was enough: " + s.Key + " held more than it asked for, whatever else was under way"
 			}
 		}
-	case kind == "find":
+	case strings.HasPrefix(reason, mm.AbortFind):
 		beyond := func(s mm.Op) bool {
 			return s.F == mm.Find && (s.To == "" || j.layout.Find(s.To) != j.layout.Find(s.Key))
 		}
 		if j.homes(h).together(keysOf(op)) && !slices.ContainsFunc(steps(op), beyond) {
 			return "all that it touches was always in one range"
 		}
-	case reason == "the session has moved on":
+	case reason == mm.AbortStaleSession:
 		t := op.In.(mm.Txn)
 		if !slices.ContainsFunc(h.Ops, func(o history.Op) bool {
 			later, is := o.In.(mm.Txn)
@@ -69,7 +69,7 @@ func (j *judge) baseless(h *history.History, op *history.Op, reason string) stri
 		}) {
 			return "its session had asked for nothing later"
 		}
-	case reason == "not all participants voted in time" || reason == "a participant waited too long":
+	case reason == mm.AbortVoteTimeout || reason == mm.AbortQueried:
 		if !j.disturbed(h, op) {
 			return "nothing had been wrong, and no range moved or split, for " + restoreWithin.String()
 		}

@@ -56,7 +56,7 @@ func results(op *history.Op) []mm.Result {
 // answered says that a client got what it asked for, or was told that a condition of its own did not hold.
 func answered(op *history.Op) bool {
 	a, aborted := op.Out.(mm.TxnAborted)
-	return op.Outcome == history.OK || aborted && (strings.HasPrefix(a.Reason, "cas: ") || strings.HasPrefix(a.Reason, "transfer: "))
+	return op.Outcome == history.OK || aborted && (strings.HasPrefix(a.Reason, mm.AbortCAS) || strings.HasPrefix(a.Reason, mm.AbortTransfer))
 }
 
 func isList(key string) bool { return kindOf(key) == listKind || kindOf(key) == tableKind }
@@ -87,7 +87,7 @@ func cellView(op *history.Op) []linear.Op {
 	seen := results(op)
 	if a, ok := op.Out.(mm.TxnAborted); ok && op.Outcome == history.Failed {
 		for _, step := range steps(op) {
-			if step.F == mm.CAS && strings.HasPrefix(a.Reason, "cas: "+step.Key+" ") {
+			if step.F == mm.CAS && strings.HasPrefix(a.Reason, mm.AbortCAS+step.Key+" ") {
 				look := linear.CellStep{Do: linear.CompareInt, Old: step.Old, Value: step.Value}
 				refused := linear.From(op, linear.CellIn{Key: step.Key, Steps: []linear.CellStep{look}}, []linear.CellResult{{Known: true}})
 				refused.Outcome = history.OK

@@ -142,11 +142,11 @@ func TestAPaymentIsWhatWasAskedForAndEndsForAReason(t *testing.T) {
 	_, body, _ := bodyOf(pay)
 	as := func(change func(accepted, decided *ledger.Entry)) []ledger.Entry {
 		a := ledger.Entry{Shard: "EU1", Kind: "accepted", Payment: "EU1-0", Body: body, Client: pay.Client, Key: pay.Key, From: pay.From, To: pay.To, Amount: pay.Amount, Memo: pay.Memo, Expires: int64(s.DefaultExpiry)}
-		d := ledger.Entry{Shard: "EU1", Kind: "decided", Payment: "EU1-0", Body: body, State: "voided", Why: "not enough on " + pay.From, Time: sec}
+		d := ledger.Entry{Shard: "EU1", Kind: "decided", Payment: "EU1-0", Body: body, State: "voided", Why: s.InsufficientFunds + pay.From, Time: sec}
 		change(&a, &d)
 		return []ledger.Entry{a, d}
 	}
-	told := s.Paid{Payment: "EU1-0", State: s.Voided, Why: "not enough on " + pay.From}
+	told := s.Paid{Payment: "EU1-0", State: s.Voided, Why: s.InsufficientFunds + pay.From}
 	for _, c := range []struct {
 		name   string
 		change func(accepted, decided *ledger.Entry)
@@ -158,7 +158,7 @@ func TestAPaymentIsWhatWasAskedForAndEndsForAReason(t *testing.T) {
 		{"something else", func(a, _ *ledger.Entry) { a.Body = ledger.Hash{} }, "asked for something else"},
 		{"somebody else", func(a, _ *ledger.Entry) { a.Client = "EU1/c2" }, "nobody asked for it"},
 		{"no reason", func(_, d *ledger.Entry) { d.Why = "" }, "the reason is"},
-		{"another's want", func(_, d *ledger.Entry) { d.Why = "not enough on " + pay.To }, "for want of money on EU1/bert/EUR"},
+		{"another's want", func(_, d *ledger.Entry) { d.Why = s.InsufficientFunds + pay.To }, "for want of money on EU1/bert/EUR"},
 		{"it expires before its time", func(_, d *ledger.Entry) { d.State, d.Why = "expired", "late" }, "before its time"},
 		{"nobody looks at it", func(_, d *ledger.Entry) { d.State = "parked" }, "in no region"},
 	} {

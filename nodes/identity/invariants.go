@@ -70,7 +70,7 @@ func (s *state) checkReply(o order, r reply) {
 	x := s.Sessions[r.Session]
 	id, number, _ := s.holder(r.Refresh)
 	switch {
-	case strings.Contains(r.Why, "spent before"):
+	case strings.HasSuffix(r.Why, spentBefore):
 		if of := s.spentBy(o); !s.ended(of) {
 			panic("identity: what is spent twice ends its session: " + of + " goes on")
 		}

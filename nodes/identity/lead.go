@@ -104,7 +104,7 @@ func (d *leader) authorize(env nodes.Env, a replicated.Asker, o order, b Authori
 
 func (d *leader) token(env nodes.Env, client, id string, o order, b Token) {
 	if d.s.bug == checkThenSpend && b.Code != "" && d.s.spent(b.Code) {
-		d.reply(env, id, replicated.Refused{Why: "invalid_grant: the code was spent before"})
+		d.reply(env, id, replicated.Refused{Why: "invalid_grant: the code was " + spentBefore})
 		return
 	}
 	o.ID, o.Client, o.Token = id, client, &b

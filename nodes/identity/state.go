@@ -167,7 +167,7 @@ func (s *state) answer(env nodes.Env, o order) reply {
 		if slices.ContainsFunc(s.Eras, func(e era) bool { return e.Spent[o.Spend] }) {
 			env.Reached("identity: an assertion was spent twice")
 			s.end(o.Act.Session)
-			return reply{Why: "invalid_grant: the assertion was spent before"}
+			return reply{Why: "invalid_grant: the assertion was " + spentBefore}
 		}
 		s.now().Spent[o.Spend] = true
 	}
@@ -212,7 +212,7 @@ func (s *state) buy(env nodes.Env, o order) reply {
 		case c.Session != "" && s.bug != checkThenSpend:
 			env.Reached("identity: a code was spent twice")
 			s.end(c.Session)
-			return reply{Why: "invalid_grant: the code was spent before"}
+			return reply{Why: "invalid_grant: the code was " + spentBefore}
 		case o.At-c.At >= codeLives || s.Disabled[c.User]:
 			return reply{Why: "invalid_grant: the code has expired"}
 		}
@@ -240,7 +240,7 @@ func (s *state) refresh(env nodes.Env, o order) reply {
 	case n < x.Refreshed:
 		env.Reached("identity: a refresh token was spent twice")
 		s.end(id)
-		return reply{Why: "invalid_grant: the refresh token was spent before"}
+		return reply{Why: "invalid_grant: the refresh token was " + spentBefore}
 	}
 	return s.tokens(o, id)
 }
@@ -353,3 +353,6 @@ func (s *state) Read(request any) (answer any, reads bool) {
 	s.checkPublished()
 	return *s.published, true
 }
+
+// spentBefore ends the rejection of a code, assertion or refresh token that is used a second time.
+const spentBefore = "spent before"

@@ -15,6 +15,9 @@ const (
 	deleteMost = 6 // deletes
 )
 
+// CompactionMark is part of the id of every commit that compacts a table. Saved events contain it, so it must not change.
+const CompactionMark = " compacts "
+
 // tidy compacts a table that this engine has just changed, if it has many small files, or many deletes.
 func (e *engine) tidy(env nodes.Env, versions []*Snapshot) {
 	for _, s := range versions {
@@ -51,7 +54,7 @@ func (e *engine) asked(env nodes.Env, client nodes.ID, table string) {
 func (e *engine) compact(env nodes.Env, name string) {
 	e.commits++
 	e.tidying[name] = true
-	c := &commit{id: fmt.Sprint(env.ID(), " compacts ", e.commits), begun: e.ticks, tables: []string{name}, then: func(env nodes.Env, answer any) {
+	c := &commit{id: fmt.Sprint(env.ID(), CompactionMark, e.commits), begun: e.ticks, tables: []string{name}, then: func(env nodes.Env, answer any) {
 		delete(e.tidying, name)
 		if _, asked := e.asks[name]; asked {
 			switch answer.(type) {

@@ -276,7 +276,7 @@ func (l *leader) onQuery(env nodes.Env, from nodes.ID, q Query) {
 	default:
 		if d := l.find(q.ID); !d.decided {
 			env.Reached("multi-master: a participant forced an abort")
-			l.decideNow(env, d, command{Reply: Reply{Abort: "a participant waited too long"}})
+			l.decideNow(env, d, command{Reply: Reply{Abort: AbortQueried}})
 		}
 	}
 }
@@ -306,7 +306,7 @@ func (l *leader) driveTick(env nodes.Env) {
 		case d.r.State == pending && d.ticks >= resolveTicks:
 			d.ticks = resolveTicks // the first decision in the log counts, so another one does no harm
 			env.Reached("multi-master: a coordinator gave up on votes")
-			l.decideNow(env, d, command{Reply: Reply{Abort: "not all participants voted in time"}})
+			l.decideNow(env, d, command{Reply: Reply{Abort: AbortVoteTimeout}})
 		case d.quiet >= resendTicks:
 			doubts := l.n().groups.Doubts()
 			for i, p := range d.parts {

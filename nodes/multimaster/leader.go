@@ -78,7 +78,7 @@ func (m *machine) submit(env nodes.Env, a replicated.Asker, t Txn) {
 	case !local && l.draining > 0, !m.isHome(t.Ops):
 		m.refuse(env, a)
 	case !local && slices.ContainsFunc(t.Ops, func(op Op) bool { return op.F == Find }):
-		m.tell(env, a, Reply{Abort: "find: not all that the transaction touches is in one range"}) // nor will be: ranges are split, and never joined
+		m.tell(env, a, Reply{Abort: AbortFind + "not all that the transaction touches is in one range"}) // nor will be: ranges are split, and never joined
 	case t.Number == 0: // the range would take it for a duplicate of what nobody has asked for
 		m.tell(env, a, Reply{Abort: "its number is 0, and those of a session begin with 1"})
 	default:

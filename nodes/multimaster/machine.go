@@ -252,7 +252,7 @@ func (m *machine) prepare(env nodes.Env, c *command) {
 	s, held := &last.Answer, keys(c.Ops, m.holds)
 	switch {
 	case c.ID.Number < max(last.Number, s.prepared):
-		m.lead.vote(env, c, Vote{Reason: "the session has moved on"})
+		m.lead.vote(env, c, Vote{Reason: AbortStaleSession})
 		return
 	case uint64(len(held)) != c.Keys:
 		m.lead.divided(env, c)

@@ -90,7 +90,7 @@ func (s *store) run(ops []Op, dry bool) (results []Result, abort string) {
 			c.written(s.mark)
 		case CAS:
 			if c.value != op.Old {
-				return nil, "cas: " + op.Key + " holds another value"
+				return nil, AbortCAS + op.Key + " holds another value"
 			}
 			c.value = op.Value
 			c.written(s.mark)
@@ -109,13 +109,13 @@ func (s *store) run(ops []Op, dry bool) (results []Result, abort string) {
 
 func (s *store) transfer(op *Op) (abort string) {
 	if op.Value < 0 {
-		return "transfer: less than nothing"
+		return AbortNegative
 	}
 	if s.holds(op.Key) {
 		c := s.touch(op.Key)
 		if c.value < op.Value {
 			c.checkShort(op)
-			return "transfer: " + op.Key + " holds too little"
+			return AbortTransfer + op.Key + " holds too little"
 		}
 		c.value -= op.Value
 		c.written(s.mark)

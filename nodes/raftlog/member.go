@@ -88,7 +88,7 @@ func (g *Group) names(ids []uint64) []nodes.ID {
 // Logs. Like any proposal a change may be lost (surely so while an earlier one is under way); Learners and Voters tell.
 func (g *Group) AddLearner(env nodes.Env, node nodes.ID) error {
 	if g.member(g.conf.Voters, node) != raft.None || g.member(g.conf.Learners, node) != raft.None {
-		return fmt.Errorf("raftlog: group %s: %s is a member already", g.cfg.Name, node)
+		return fmt.Errorf(ErrorPrefix+"group %s: %s is a member already", g.cfg.Name, node)
 	}
 	return g.change(raftpb.ConfChangeSingle{Type: raftpb.ConfChangeAddLearnerNode, NodeID: g.logs.peers.first(node)})
 }
@@ -97,7 +97,7 @@ func (g *Group) AddLearner(env nodes.Env, node nodes.ID) error {
 func (g *Group) Promote(env nodes.Env, node nodes.ID) error {
 	id := g.member(g.conf.Learners, node)
 	if id == raft.None {
-		return fmt.Errorf("raftlog: group %s: %s is not a learner", g.cfg.Name, node)
+		return fmt.Errorf(ErrorPrefix+"group %s: %s is not a learner", g.cfg.Name, node)
 	}
 	return g.change(raftpb.ConfChangeSingle{Type: raftpb.ConfChangeAddNode, NodeID: id})
 }
@@ -111,10 +111,10 @@ func (g *Group) Remove(env nodes.Env, node nodes.ID) error {
 	switch {
 	case id == raft.None:
 		g.checkStranger(node)
-		return fmt.Errorf("raftlog: group %s: %s is not a member", g.cfg.Name, node)
+		return fmt.Errorf(ErrorPrefix+"group %s: %s is not a member", g.cfg.Name, node)
 	case slices.Equal(g.conf.Voters, []uint64{id}):
 		g.checkAlone()
-		return fmt.Errorf("raftlog: group %s: %s is the last voter", g.cfg.Name, node)
+		return fmt.Errorf(ErrorPrefix+"group %s: %s is the last voter", g.cfg.Name, node)
 	}
 	return g.change(raftpb.ConfChangeSingle{Type: raftpb.ConfChangeRemoveNode, NodeID: id})
 }
@@ -125,7 +125,7 @@ func (g *Group) change(changes ...raftpb.ConfChangeSingle) error {
 	}
 	g.logs.touch(g)
 	if err := g.rn.ProposeConfChange(raftpb.ConfChangeV2{Changes: changes}); err != nil {
-		return fmt.Errorf("raftlog: group %s: changing members: %w", g.cfg.Name, err)
+		return fmt.Errorf(ErrorPrefix+"group %s: changing members: %w", g.cfg.Name, err)
 	}
 	return nil
 }

@@ -33,8 +33,12 @@ import (
 	"faultlab/nodes"
 )
 
+// ErrorPrefix starts the text of an error from a proposal or a membership change. A checker uses it to find such an
+// error in a reply to a client.
+const ErrorPrefix = "raftlog: "
+
 // ErrNotLeader is returned by what only a leader can do.
-var ErrNotLeader = errors.New("raftlog: not the leader")
+var ErrNotLeader = errors.New(ErrorPrefix + "not the leader")
 
 // A Config describes one group. All members are given the same one.
 type Config struct {
@@ -229,7 +233,7 @@ func (l *Logs) touch(g *Group) {
 func (g *Group) Propose(env nodes.Env, data []byte) error {
 	switch {
 	case len(data) == 0:
-		return errors.New("raftlog: an entry may not be empty")
+		return errors.New(ErrorPrefix + "an entry may not be empty")
 	case !g.leader:
 		return ErrNotLeader
 	}

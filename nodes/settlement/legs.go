@@ -73,11 +73,15 @@ func legsOf(o *Order, shard string) []Leg {
 	return legs
 }
 
+// InsufficientFunds starts the reason of a payment that was voided for lack of money; the account follows it. The
+// ledger's logs store this text and checker/ledger matches it, so it must not change.
+const InsufficientFunds = "not enough on "
+
 // short says why an order cannot be posted here, "" if it can.
 func (m *machine) short(o *Order, legs []Leg) string {
 	for _, leg := range legs {
 		if a := m.accounts[leg.Account]; leg.Amount < 0 && !own(leg.Account) && (a == nil || a.posted-a.pending < -leg.Amount) {
-			return "not enough on " + leg.Account
+			return InsufficientFunds + leg.Account
 		}
 	}
 	return ""
