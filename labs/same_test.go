@@ -56,8 +56,24 @@ func repeated(t *testing.T, lab labs.Lab, run *labs.Run) map[string]string {
 	return texts
 }
 
-// What makes runs faster, in the simulator, in the groups of the nodes, in the engine or in the checkers, changes no byte of
-// their histories, verdicts and reasons.
+// verdicts returns the results of a run without their wording: no names, statements, reasons or evidence.
+func verdicts(run *labs.Run) string {
+	var b strings.Builder
+	results := run.Results()
+	fmt.Fprintln(&b, results.Verdict, results.Operations, results.Reached, len(results.Broken))
+	for _, g := range results.Guarantees {
+		fmt.Fprintln(&b, g.ID, g.Verdict, g.Chance, g.Ops)
+	}
+	return b.String()
+}
+
+func shortHash(texts ...string) []byte {
+	sum := sha256.Sum256([]byte(strings.Join(texts, "\x00")))
+	return sum[:8]
+}
+
+// Each line of the golden file has two hashes: of the behaviour (history and events), and of the verdicts.
+// Rewording a statement or a reason changes neither. A changed checker changes only the second.
 func TestRunsAreTheSameAsBefore(t *testing.T) {
 	const path = "testdata/same.txt"
 	var now strings.Builder
@@ -71,12 +87,9 @@ func TestRunsAreTheSameAsBefore(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			sum := sha256.New()
 			texts := repeated(t, lab, run)
-			for _, name := range labs.Repeated() {
-				fmt.Fprintln(sum, name, len(texts[name]), texts[name])
-			}
-			fmt.Fprintf(&now, "%s %d %x\n", lab.Name, o.Seed, sum.Sum(nil)[:8])
+			behaviour := shortHash(texts["history.jsonl"], texts["events.jsonl"])
+			fmt.Fprintf(&now, "%s %d %x %x\n", lab.Name, o.Seed, behaviour, shortHash(verdicts(run)))
 		}
 	}
 	if *renew {
