@@ -56,7 +56,10 @@ type generation struct {
 	done   []time.Duration // when they had done each
 	over   time.Duration   // when they had done the last one of its job; 0: never
 	counts int             // and that was not done again
-	again  int             // steps of earlier generations that it had to do again
+
+	// discarded counts the steps that were lost when this generation replaced the previous one. They belong to the job of the
+	// previous generation, which may repeat them much later.
+	discarded int
 }
 
 func factsOf(h *history.History) *facts {
@@ -162,13 +165,20 @@ func (f *facts) found(b training.Found, e *history.Event) {
 
 // begin notes a generation. Steps of its job that are later than its checkpoint do not count any more.
 func (f *facts) begin(g *generation) {
-	for _, o := range f.generations {
-		if o.Job == g.Job && o.counts > g.From {
-			g.again += o.counts - max(g.From, o.From)
+	earlier := f.generations
+	f.generations = append(f.generations, g)
+	interrupter, repeated := g, 0
+	for i, o := range earlier {
+		if o.Job != g.Job {
+			continue
+		}
+		interrupter = f.generations[i+1]
+		if o.counts > g.From {
+			repeated += o.counts - max(g.From, o.From)
 			o.counts = max(g.From, o.From)
 		}
 	}
-	f.generations = append(f.generations, g)
+	interrupter.discarded = repeated
 }
 
 func (f *facts) generation(number int) *generation {

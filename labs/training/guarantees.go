@@ -288,10 +288,10 @@ func little(f *facts) history.Result {
 		if !g.Lost || f.unled(g.at) || !slices.ContainsFunc(sound, func(s span) bool { return s.from+settled <= g.at && g.at <= s.to }) {
 			continue
 		}
-		if failures++; g.again > againMost {
-			return history.Refuted(nil, "generation %d, at %.3f s, had to do %d steps again", g.Generation, g.at.Seconds(), g.again)
+		if failures++; g.discarded > againMost {
+			return history.Refuted(nil, "the change to generation %d at %.3f s discarded %d steps", g.Generation, g.at.Seconds(), g.discarded)
 		}
-		most = max(most, g.again)
+		most = max(most, g.discarded)
 	}
 	return judging.EnoughInFault(history.Passed("%d failures cost %d steps at most, and steps went on within 5 s", failures, most), failures, 1, "failures came in such times")
 }

@@ -58,6 +58,14 @@ func (s *story) form(from, workers int) *story {
 	return s
 }
 
+// planned begins a generation from a checkpoint though no worker was lost.
+func (s *story) planned(from, workers int) *story {
+	first := len(s.Events)
+	s.form(from, workers).g.Lost = false
+	s.Events[first].Event, s.Events[first+1].Event = s.g, s.g
+	return s
+}
+
 // do has all ranks do the steps up to one; every tenth is saved.
 func (s *story) do(from, to int) *story {
 	for step := from; step <= to; step++ {
@@ -72,7 +80,7 @@ func (s *story) do(from, to int) *story {
 			s.emit(string(host), e)
 		}
 		if step%10 == 0 && !s.unsaved {
-			s.emit("kx", training.Kept{Generation: s.g.Generation, Job: "j1", Step: step})
+			s.emit("kx", training.Kept{Generation: s.g.Generation, Job: s.g.Job, Step: step})
 		}
 	}
 	return s
@@ -105,6 +113,39 @@ func (s *story) tell(in, out any) *story {
 	s.Ops = append(s.Ops, history.Op{Index: len(s.Ops), Client: "c1", Node: "sx", Region: "X", In: in, Out: out, Call: s.now, Return: s.now + 1, Outcome: history.OK, Phase: history.Safety})
 	s.now += time.Millisecond
 	return s
+}
+
+// Steps are lost when a job is interrupted, so the faults of that time decide the verdict, not those of its resumption.
+func TestLostStepsAreJudgedWhenTheJobIsInterrupted(t *testing.T) {
+	o := &oracle{jobs: map[task]*process{}}
+	// preempted has j2 interrupt j1 after step 16, with a checkpoint at step 10. j1 resumes 10 s later.
+	preempted := func(downAtInterruption, downAtResumption []string) *story {
+		s := newStory(o).form(0, 12).do(1, 16).gone(time.Second, downAtInterruption...)
+		s.urgent = true
+		s.form(0, 12).wait(10*time.Second).gone(time.Second, downAtResumption...).urgent = false
+		return s.planned(10, 12)
+	}
+	// outage discards 26 steps of j1 while two stores are down. j1 resumes when j2, with no unsaved step, loses a worker.
+	outage := newStory(o).form(0, 12).do(1, 10).gone(5*time.Second, "sx", "sy")
+	outage.unsaved, outage.urgent = true, true
+	outage.do(11, 36).form(0, 12).unsaved = false
+	outage.do(1, 90).gone(time.Second, "x1").urgent = false
+	outage.form(10, 8)
+	for _, c := range []struct {
+		name  string
+		check func(*facts) history.Result
+		story *story
+		want  history.Verdict
+	}{
+		{"coordinator down at the interruption", reasoned, preempted([]string{"kx"}, nil), history.Pass},
+		{"coordinator down at the resumption", reasoned, preempted(nil, []string{"kx"}), history.Fail},
+		{"stores down at the interruption", little, outage, history.Pass},
+	} {
+		c.story.End = c.story.now
+		if r := c.check(factsOf(&c.story.History)); r.Verdict != c.want {
+			t.Errorf("%s: %v, want %v: %s", c.name, r.Verdict, c.want, r.Reason)
+		}
+	}
 }
 
 // Each promise passes a short history, and fails one that differs in one thing.
@@ -203,7 +244,7 @@ func TestPromisesTellRightFromWrong(t *testing.T) {
 		}, wrong: func(s *story) *story { return s.tell(training.Save{}, replicated.Done{}).do(63, 109) }},
 		{id: "G13", right: twice, wrong: func(s *story) *story { return s.wait(5*time.Second).form(180, 4) }},
 		{id: "G13", right: nil, wrong: func(s *story) *story {
-			return last(s.form(0, 12).do(1, 57).form(50, 4), func(e *training.Formed) { e.Lost = false })
+			return s.form(0, 12).do(1, 57).planned(50, 4)
 		}},
 		{id: "G14", right: func(s *story) *story {
 			for range 10 {

@@ -193,7 +193,8 @@ func saved(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, history.Passed("%d times a checkpoint was asked for, and made soon; all were whole after %.3f s", judged, longest.Seconds()), judged, 1, "times somebody asked for a checkpoint while nothing was wrong")
 }
 
-// reasoned wants a fault of a worker or its links for each generation that ended early, and a fresh checkpoint for each other one.
+// reasoned requires a fault of a worker or its links for each generation that ended early, and a fresh checkpoint for each
+// other one.
 func reasoned(f *facts) history.Result {
 	judged := 0
 	for _, g := range f.generations {
@@ -204,25 +205,12 @@ func reasoned(f *facts) history.Result {
 		if judged++; g.Lost && !struck {
 			return history.Refuted(nil, "generation %d took the place of one whose workers were all there, at %.3f s", g.Generation, g.at.Seconds())
 		}
-		if !g.Lost && !f.resumes(g) && g.again > lostMost && f.quiet(since, g.at, anybody) {
-			return history.Refuted(nil, "generation %d, at %.3f s, had to do %d steps again, though no worker was gone", g.Generation, g.at.Seconds(), g.again)
+		if !g.Lost && g.discarded > lostMost && f.quiet(since, g.at, anybody) {
+			return history.Refuted(nil, "the change to generation %d at %.3f s discarded %d steps, though no fault was active",
+				g.Generation, g.at.Seconds(), g.discarded)
 		}
 	}
 	return judging.EnoughFaultFree(f.h, history.Passed("%d generations began for a reason", judged), judged, 3, "generations began")
-}
-
-// resumes says that a generation goes on with a job that had lost workers, and then had to wait for others.
-func (f *facts) resumes(g *generation) bool {
-	lost := false
-	for i, o := range f.generations {
-		if o == g {
-			break
-		}
-		if o.Job == g.Job {
-			lost = f.generations[i+1].Lost
-		}
-	}
-	return lost
 }
 
 // light judges what gradients take on the wire.
