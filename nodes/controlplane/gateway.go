@@ -45,7 +45,7 @@ type job struct {
 	to     nodes.ID
 	at     time.Time
 	tried  []nodes.ID
-	silent bool // one of them was
+	silent bool // a machine that should serve the call did not reply
 	ticks  int
 	quiet  int // ticks since the last was asked
 }
@@ -139,7 +139,7 @@ func (m *machine) route(env nodes.Env, j *job) {
 			m.turn++
 			id := some[m.turn%len(some)]
 			if m.peer(id).avoid > m.reports {
-				j.silent = true
+				m.noReply(j, id)
 				continue
 			}
 			if slices.Contains(j.tried, id) {
@@ -226,8 +226,16 @@ func (m *machine) met(id nodes.ID, took int) {
 	m.checkMet(id)
 }
 
-// fail ends a call that nobody does. If one of those that were asked was silent, so is this machine: it may be the one that is
-// cut off, and clients then ask another.
+// noReply records that a machine did not reply to a call, or is skipped because it recently did not. A machine that is
+// leaving the service is not recorded: it may have stopped its replica long ago, so no other gateway would do better.
+func (m *machine) noReply(j *job, id nodes.ID) {
+	if p := m.plans[j.Call.Service]; p == nil || !slices.Contains(p.Leaving, id) {
+		j.silent = true
+	}
+}
+
+// fail ends a call that no replica served. If a machine that should serve the call did not reply, the client gets no reply
+// either: this machine may be the one that is cut off, and the client then tries another one.
 func (m *machine) fail(env nodes.Env, j *job, why string) {
 	m.checkFails(j)
 	if !j.silent {
@@ -277,7 +285,8 @@ func (m *machine) tickJobs(env nodes.Env) {
 				m.answer(env, j, Passed{Why: "nothing is heard of the region that helps out"})
 				continue
 			}
-			m.peer(j.to).avoid, j.silent = m.reports+avoidFor, true
+			m.peer(j.to).avoid = m.reports + avoidFor
+			m.noReply(j, j.to)
 			m.checkAvoided(j)
 			m.met(j.to, 1_000_000)
 			m.route(env, j)

@@ -84,7 +84,7 @@ func (m *machine) checkFails(j *job) {
 	ok := true
 	if p != nil {
 		all := slices.Concat(p.Replicas, p.Leaving)
-		avoided := slices.ContainsFunc(all, func(id nodes.ID) bool { return m.peer(id).avoid > m.reports })
+		avoided := slices.ContainsFunc(p.Replicas, func(id nodes.ID) bool { return m.peer(id).avoid > m.reports })
 		ok, region = m.done(j, all) && (j.silent || !avoided), p.Elsewhere
 	}
 	if region != m.region && j.Hops == 0 {
@@ -117,7 +117,7 @@ func (m *machine) checkWaits(j *job) {
 
 // checkAvoided panics if a machine that was silent is asked again at once.
 func (m *machine) checkAvoided(j *job) {
-	if p := m.peer(j.to); p.avoid != m.reports+avoidFor || !j.silent {
+	if p := m.peer(j.to); p.avoid != m.reports+avoidFor {
 		panic(fmt.Sprintf("%s was silent, and is avoided until report %d, after report %d", j.to, p.avoid, m.reports))
 	}
 }
