@@ -58,8 +58,6 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			Statement: "While no more than one node is down, frozen or cut off, 99 % of all calls to services that must run are served from 3 s on, with no gap over 2 s.",
 			Under:     labs.SafetyFaults,
 			Checker: checker.Func(func(h *history.History) history.Result {
-				later := *h
-				later.Windows = append(slices.Clone(h.Windows), known.In(h).deaths()...)
 				return checker.Availability{
 					Class: "calls to services that must run, with one node down at most",
 					When: func(f checker.Faults) bool {
@@ -69,7 +67,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 					During: judging.NodeDown,
 					Of:     func(op *history.Op, _ checker.Faults) bool { _, gold, _ := call(op); return gold },
 					Settle: 3 * time.Second,
-				}.Check(&later)
+				}.Check(withWear(h))
 			}),
 		}, {
 			ID: "A2", Name: "available-without-controllers",
@@ -81,7 +79,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 					When:   func(f checker.Faults) bool { return uncontrolled(f) != "" },
 					Of:     func(op *history.Op, f checker.Faults) bool { return inside(op, uncontrolled(f)) },
 					Served: served, Least: 3 * time.Second,
-				}.Check(h)
+				}.Check(withWear(h))
 			}),
 		}, {
 			ID: "A3", Name: "available-inside-cut",
@@ -103,7 +101,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 					When:   func(f checker.Faults) bool { return cut(f) != "" },
 					Of:     func(op *history.Op, f checker.Faults) bool { return inside(op, cut(f)) },
 					Served: served, Least: 3 * time.Second,
-				}.Check(h)
+				}.Check(withWear(h))
 			}),
 		}, {
 			ID: "A4", Name: "available-without-telemetry",
@@ -114,8 +112,8 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 				if res := f.scalesIn(); res.Verdict == history.Fail {
 					return res
 				}
-				later := *h
-				later.Windows = append(slices.DeleteFunc(slices.Clone(h.Windows), func(w history.Window) bool { return w.Form == "mute" }), f.on("mute")...)
+				later := withWear(h)
+				later.Windows = append(slices.DeleteFunc(later.Windows, func(w history.Window) bool { return w.Form == "mute" }), f.on("mute")...)
 				mute := func(f checker.Faults) string {
 					for _, region := range regions {
 						active := felt(region, f.Active)
@@ -131,15 +129,15 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 					When:   func(f checker.Faults) bool { return mute(f) != "" },
 					Of:     func(op *history.Op, f checker.Faults) bool { return inside(op, mute(f)) },
 					Served: served, Least: 3 * time.Second,
-				}.Check(&later)
+				}.Check(later)
 			}),
 		}, {
 			ID: "A5", Name: "gold-first",
 			Statement: "While a region has too little room for all, 99 % of the calls to its services that must run are served, and 99 % of those to others are served or told at once that there is no room.",
 			Under:     labs.SafetyFaults, Inside: true,
 			Checker: checker.Func(func(h *history.History) history.Result {
-				later := *h
-				later.Windows = append(slices.Clone(h.Windows), known.In(h).short()...)
+				later := withWear(h)
+				later.Windows = append(later.Windows, known.In(h).short()...)
 				short := func(f checker.Faults, region string) bool {
 					return slices.ContainsFunc(f.Active, func(w history.Window) bool { return w.Form == "short" && w.Nodes[0] == region })
 				}
@@ -153,7 +151,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 						return calls && short(f, region)
 					},
 					Served: served,
-				}.Check(&later)
+				}.Check(later)
 			}),
 		}, {
 			ID: "A6", Name: "prompt",
@@ -164,20 +162,22 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			ID: "A7", Name: "volumes",
 			Statement: "Where nothing is wrong, 99 % of what is asked of volumes is done.",
 			Under:     labs.SafetyFaults, Inside: true,
-			Checker: checker.Availability{
-				Class: "requests for volumes",
-				When:  func(f checker.Faults) bool { return len(labs.Harmful(f.All())) == 0 && odd(f.All()) == 0 },
-				Of: func(op *history.Op, _ checker.Faults) bool {
-					switch in := op.In.(type) {
-					case p.Store:
-						return !mistaken(in)
-					case p.Read:
-						return slices.Contains(volumes, in.Volume)
-					}
-					return false
-				},
-				Settle: 3 * time.Second,
-			},
+			Checker: checker.Func(func(h *history.History) history.Result {
+				return checker.Availability{
+					Class: "requests for volumes",
+					When:  func(f checker.Faults) bool { return len(labs.Harmful(f.All())) == 0 && odd(f.All()) == 0 },
+					Of: func(op *history.Op, _ checker.Faults) bool {
+						switch in := op.In.(type) {
+						case p.Store:
+							return !mistaken(in)
+						case p.Read:
+							return slices.Contains(volumes, in.Volume)
+						}
+						return false
+					},
+					Settle: 3 * time.Second,
+				}.Check(withWear(h))
+			}),
 		}, quick(t), {
 			ID: "A9", Name: "moves-on",
 			Statement: "While one machine of a region is gone, and nothing else is wrong there, no more than one of five calls of its clients to services that must run waits for it, from 1 s on.",
@@ -311,17 +311,6 @@ func (f *facts) scalesIn() history.Result {
 		}
 	}
 	return history.Passed("no replica was taken away")
-}
-
-// deaths are the times in which machines were gone that had worn out: two at once, in two regions.
-func (f *facts) deaths() (all []history.Window) {
-	for i := range f.h.Events {
-		e := &f.h.Events[i]
-		if _, dies := e.Event.(p.Died); dies {
-			all = append(all, history.Window{Kind: "kill", Form: "one", Nodes: []string{e.Node}, Down: []string{e.Node}, Start: e.At, End: min(e.At+gone, f.h.End), Took: true})
-		}
-	}
-	return all
 }
 
 // short are the times in which a region had no room for all that was to run.

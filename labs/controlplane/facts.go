@@ -28,9 +28,9 @@ type facts struct {
 // wearOut adds wear that is asked for no more, for as long as machines that died of it are gone.
 func (f *facts) wearOut() {
 	f.h.Windows = slices.Clone(f.h.Windows)
-	for _, d := range f.deaths() {
+	for _, d := range deaths(f.h) {
 		if !slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
-			return (w.Form == "wear" || w.Form == "replace") && slices.Contains(w.Nodes, d.Nodes[0]) && w.Start < d.Start && d.End <= w.End
+			return wearsOut(w, d.Nodes[0]) && w.Start < d.Start && d.End <= w.End
 		}) {
 			f.h.Windows = append(f.h.Windows, history.Window{Kind: "ops", Form: "wear", Nodes: d.Nodes, Start: d.Start, End: d.End, Took: true})
 		}

@@ -28,7 +28,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Checker: known.InTime(neverBelowMin),
 		}, {
 			ID: "H3", Name: "guardrails",
-			Statement: "At most one machine of a region is under repair; after three failed repairs of one within 30 s there is no fourth for 30 s; and none begins where half of the machines have been silent, or all is frozen. What an administrator has emptied stays empty until that is taken back.",
+			Statement: "At most one machine of a region is under repair; after three failed repairs of one within 30 s there is no fourth for 30 s unless an administrator drains it; and none begins where half of the machines have been silent, or all is frozen. What an administrator has emptied stays empty until that is taken back.",
 			Under:     labs.SafetyFaults, Inside: true, Exercised: troubled,
 			Checker: known.InTime(guardrails),
 		}, {
@@ -226,7 +226,7 @@ func guardrails(f *facts) history.Result {
 			if other := under[b.Region]; other != "" {
 				return history.Refuted(nil, "%s came under repair at %.3f s, and %s was", id, e.at.Seconds(), other)
 			}
-			if n := failed[id]; len(n) >= 3 && n[len(n)-1]-n[len(n)-3] <= breaker && e.at-n[len(n)-1] < breaker {
+			if automatic := b.Repair.Symptom != "asked"; automatic && breakerOpen(failed[id], e.at) {
 				return history.Refuted(nil, "%s was repaired again at %.3f s, when three repairs had just failed", id, e.at.Seconds())
 			}
 			if n := f.silent(b.Region, e.at, muted); 2*n >= len(f.layout.Machines[b.Region]) {
@@ -275,6 +275,12 @@ func guardrails(f *facts) history.Result {
 	res := history.Passed("%d repairs kept to the bounds; %d times half of a region was silent", begun, masses)
 	res.Evidence = map[string]any{"repairs": begun, "silences": masses}
 	return res
+}
+
+// breakerOpen reports whether the circuit breaker forbids an automatic repair of a machine, given when its repairs failed.
+func breakerOpen(failed []time.Duration, at time.Duration) bool {
+	n := len(failed)
+	return n >= 3 && failed[n-1]-failed[n-3] <= breaker && at-failed[n-1] < breaker
 }
 
 // unclogged says whether links that were stuck at some time have just let go what they had kept: who is gone is then heard once more.

@@ -77,7 +77,7 @@ func (s *state) did(o state, request, answer any) {
 		}
 	case Begin:
 		m := o.machine(b.Machine)
-		failed := len(m.Failed) == 3 && max(m.Failed[2]-m.Failed[0], s.Clock-m.Failed[2]) <= breakerMs
+		failed := b.Symptom != asked && len(m.Failed) == 3 && max(m.Failed[2]-m.Failed[0], s.Clock-m.Failed[2]) <= breakerMs
 		ok = refused == (o.Frozen || len(o.Repairs) > 0 || failed || b.Symptom == asked && !m.Wished || b.Symptom != asked && !o.blamed(m.ID))
 		if !refused {
 			s.checkRemedy(s.Repairs[0])

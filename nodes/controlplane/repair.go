@@ -41,7 +41,8 @@ func (s *state) record(symptom, remedy string) Record {
 	return s.Records[i]
 }
 
-// begin starts a repair, if the guardrails let it.
+// begin starts a repair, if the guardrails allow it. The circuit breaker stops only automatic repairs: an administrator can
+// drain a machine that they did not help.
 func (s *state) begin(env nodes.Env, b Begin) any {
 	s.Clock = max(s.Clock, b.Clock)
 	m := s.machine(b.Machine)
@@ -52,7 +53,7 @@ func (s *state) begin(env nodes.Env, b Begin) any {
 		return refused("%s is under repair", s.Repairs[0].Machine)
 	case !s.needs(m, b.Symptom) && s.bug != silenceIsDeath:
 		return refused("%s needs no repair any more", b.Machine)
-	case m.tripped(s.Clock) && s.bug != noBreaker:
+	case b.Symptom != asked && m.tripped(s.Clock) && s.bug != noBreaker:
 		env.Reached("controlplane: a circuit breaker kept a machine from being repaired")
 		return refused("three repairs of %s have failed", b.Machine)
 	}

@@ -1,0 +1,26 @@
+package controlplane
+
+import (
+	"testing"
+
+	"faultlab/nodes/replicated"
+)
+
+func TestTheCircuitBreakerStopsRepairsButNotADrain(t *testing.T) {
+	env, s := &recorder{}, newState("", "A", NewLayout(yard()))
+	s.Do(env, Blame{Cause: "am1", Symptom: worn})
+	repair := Begin{Machine: "am1", Symptom: worn, Remedy: move}
+	for range 3 {
+		s.Do(env, repair)
+		s.Do(env, End{Number: s.Repaired})
+	}
+	if _, refused := s.Do(env, repair).(replicated.Refused); !refused {
+		t.Fatal("a fourth repair began after three had failed")
+	}
+	s.Do(env, Drain{Machine: "am1"})
+	s.Do(env, Begin{Machine: "am1", Symptom: asked, Remedy: move})
+	s.Do(env, End{Number: s.Repaired, OK: true})
+	if answer := s.Do(env, Drain{Machine: "am1"}); answer != (replicated.Done{}) {
+		t.Errorf("the drain was answered with %+v", answer)
+	}
+}
