@@ -93,7 +93,9 @@ func TestAvailability(t *testing.T) {
 	t.Run("a share is tested unless it is counted", func(t *testing.T) {
 		few := cut
 		few.End = 15 * time.Second // 200 operations
-		missing := func(n time.Duration) *history.History { return h(down("B", 11*time.Second, 11*time.Second+n*20*ms), few) }
+		missing := func(n time.Duration) *history.History {
+			return h(down("B", 11*time.Second, 11*time.Second+n*20*ms), few)
+		}
 		expect(t, inB.Check(missing(8)), history.Pass, "192 of 200")
 		expect(t, inB.Check(missing(9)), history.Fail, "only 191 of 200")
 		counted, total := inB, inB
