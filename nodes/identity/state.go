@@ -214,6 +214,7 @@ func (s *state) buy(env nodes.Env, o order) reply {
 			s.end(c.Session)
 			return reply{Why: "invalid_grant: the code was " + spentBefore}
 		case o.At-c.At >= codeLives || s.Disabled[c.User]:
+			delete(e.Codes, o.Token.Code) // the rejection is final, even if a later request is stamped with an earlier time
 			return reply{Why: "invalid_grant: the code has expired"}
 		}
 		c.Session = s.open(session{User: c.User, Client: c.Client, Scope: c.Scope, Nonce: c.Nonce, Secret: o.Dice})
