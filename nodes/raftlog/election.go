@@ -22,6 +22,8 @@ type watch struct {
 	heard   bool // of a leader, or of a candidate worth a vote, since the last look
 	quiet   int  // looks in a row at which nothing had been heard
 	waiting bool // for the random part of the timeout to pass
+
+	rival uint64 // the member that this one has yielded to since it last campaigned, or 0; see yield
 }
 
 // hear notes signs of life of a leader.
@@ -30,6 +32,17 @@ func (g *Group) hear(m *raftpb.Message) {
 		g.heard = true
 	}
 }
+
+// yield breaks the tie between two members whose pre-vote requests cross. Each grants the other's request, so both would become
+// candidates and split the vote, which costs another election timeout. The member with the higher id therefore ignores the
+// other's grant until it campaigns again. sent is a message that this member sends.
+func (g *Group) yield(sent *raftpb.Message) {
+	if grantsPreVote(sent) && sent.To < g.id && !g.cfg.NoJitter {
+		g.rival = sent.To
+	}
+}
+
+func grantsPreVote(m *raftpb.Message) bool { return m.Type == raftpb.MsgPreVoteResp && !m.Reject }
 
 // follow begins to wait for a leader.
 func (g *Group) follow(env nodes.Env) {
@@ -87,6 +100,7 @@ func (g *Group) look(env nodes.Env) {
 
 func (g *Group) campaign(env nodes.Env) {
 	g.checkSilence()
+	g.rival = 0
 	_ = g.rn.Campaign() // has no effect on a learner
 	wait := g.cfg.Election
 	if !g.cfg.NoJitter {

@@ -129,6 +129,9 @@ func (g *Group) step(env nodes.Env, from nodes.ID, shared *raftpb.Message) {
 	}
 	g.sign(&m)
 	g.hear(&m)
+	if grantsPreVote(&m) && m.From == g.rival {
+		return
+	}
 	if m.Type == raftpb.MsgHeartbeat && g.beat(env, from, &m) {
 		return
 	}
@@ -291,6 +294,7 @@ func (g *Group) send(env nodes.Env, m *raftpb.Message) {
 		g.checkNeeded(m, f)
 		f.beaten = false
 	}
+	g.yield(m)
 	env.Send(g.logs.peers.node(m.To), Raft{Group: g.cfg.Name, Message: m})
 	if m.Type == raftpb.MsgSnap {
 		env.Reached("raft: snapshot sent")
