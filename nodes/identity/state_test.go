@@ -17,3 +17,16 @@ func TestARefreshThatIsAskedAgainOnceItsReplyIsForgottenEndsNothing(t *testing.T
 		t.Errorf("it was given %+v, and then %+v", given, again)
 	}
 }
+
+func TestAnExpiredCodeStaysExpiredWhenTheClockJumpsBack(t *testing.T) {
+	s := newState("A", "")
+	s.Eras = []era{{Key: newKey("A", 1, []byte(strings.Repeat("k", 32))), Codes: map[string]code{
+		"A.1": {User: "u1", Client: "portal", Scope: "openid", Challenge: Challenge("v"), At: 1000},
+	}}}
+	for _, at := range []int64{1000 + codeLives, 1001} {
+		o := order{At: at, ID: "portal 1", Client: "portal", Token: &Token{Code: "A.1", CodeVerifier: "v"}}
+		if r := s.buy(nil, o); r.Why == "" {
+			t.Errorf("at %d ms the code bought %+v", at, r)
+		}
+	}
+}
