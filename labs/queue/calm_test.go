@@ -326,6 +326,9 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 		{"Q36", "what cannot be is said not to be", history.Pass, func(s *story) { nowhereAt(s, 5*time.Millisecond) }},
 		{"Q36", "a poll of no generation takes long at home", history.Fail, func(s *story) { early(s, "A") }},
 		{"Q36", "it goes to each group of another region", history.Pass, func(s *story) { early(s, "C") }},
+		{"Q36", "the client gives up before the limit", history.NotJudged, func(s *story) { unanswered(s, "C", history.Recovery) }},
+		{"Q36", "it leaves each gateway before the limit", history.NotJudged, func(s *story) { unanswered(s, "B", history.Safety) }},
+		{"Q36", "it waits for one gateway beyond the limit", history.Fail, func(s *story) { unanswered(s, "B", history.Recovery) }},
 		{"Q36", "that is said late", history.Fail, func(s *story) { nowhereAt(s, 900*time.Millisecond) }},
 
 		{"Q37", "a promotion has all there was", history.Pass, func(s *story) { takeover(s, 300*time.Millisecond, 9) }},
@@ -455,4 +458,10 @@ func (s *story) handOver(node string, at time.Duration) {
 func early(s *story, region string) {
 	op := at(s.op(region, q.Poll{Home: "A", Generation: unborn, Shard: first}, q.NotNow{}), 10*time.Second, history.Safety)
 	op.Return = op.Call + 900*time.Millisecond
+}
+
+// unanswered adds an invalid poll of keyspace A that times out after 1 s. The limit is below 1 s from region B, and above from C.
+func unanswered(s *story, region string, phase history.Phase) {
+	op := at(s.op(region, q.Poll{Home: "A", Generation: unborn, Shard: first}, nil), 20*time.Second, phase)
+	op.Return = op.Call + time.Second
 }

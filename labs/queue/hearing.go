@@ -16,15 +16,24 @@ const (
 	askedOnce = 100 * time.Millisecond
 )
 
-// heard judges, for Q27, that a request gets some answer, be it that it is not so yet.
-func (j *judge) heard(h *history.History) history.Result {
-	asked, healed := 0, h.Healed
+// aloneFrom returns the time from which each client sends a request to one gateway only, and waits for it until the deadline.
+// Clients count from the return of the last operation of the safety phase.
+func aloneFrom(h *history.History) time.Duration {
+	healed := h.Healed
 	for i := range h.Ops {
-		op := &h.Ops[i]
-		if op.Phase == history.Safety { // clients count from the end of the last of these: until then they wait for no gateway long
+		if op := &h.Ops[i]; op.Phase == history.Safety {
 			healed = max(healed, op.Return)
 		}
-		if op.Phase != history.Recovery && op.Phase != history.Final || op.Call < healed+inCalm || senseless(op.In) {
+	}
+	return healed + inCalm
+}
+
+// heard judges, for Q27, that a request gets some answer, be it that it is not so yet.
+func (j *judge) heard(h *history.History) history.Result {
+	asked, alone := 0, aloneFrom(h)
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if op.Phase != history.Recovery && op.Phase != history.Final || op.Call < alone || senseless(op.In) {
 			continue
 		}
 		switch op.In.(type) {

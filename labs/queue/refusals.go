@@ -99,7 +99,7 @@ func (j *judge) undone(h *history.History) history.Result {
 // says judges Q36, by reads that one gateway is asked for.
 func (j *judge) says(h *history.History) history.Result {
 	f := j.facts(h)
-	asked := 0
+	asked, alone := 0, aloneFrom(h)
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		if senseless(op.In) && op.Call > electedWithin && wrong(h, op.Call-electedWithin, op.Return) == 0 {
@@ -112,8 +112,18 @@ func (j *judge) says(h *history.History) history.Result {
 				region, _ := f.served(keyspaceOf(op.In), op.Call)
 				within += 2 * q.GroupsPerRegion * j.way(op.Region, region)
 			}
-			if asked++; op.Out == nil || op.Return-op.Call > within {
-				return history.Refuted([]int{i}, "operation %d asked for %s that cannot be, and heard of it after %v, though nothing was wrong; %v is promised", i, nodeWords(op.In), (op.Return - op.Call).Round(time.Millisecond), within)
+			// A gateway is late only if the client waited for it beyond the limit. A client that moves on to the next gateway
+			// discards the reply of the previous one.
+			waited := op.Return - op.Call
+			if op.Call < alone {
+				waited = min(waited, onePatience)
+			}
+			if waited > within {
+				return history.Refuted([]int{i}, "operation %d, an invalid %s, got no reply within %v, though no fault was active",
+					i, nodeWords(op.In), within)
+			}
+			if op.Out != nil {
+				asked++
 			}
 		}
 		if !glimpse(op.In) || slices.ContainsFunc(h.Windows, func(w history.Window) bool {
