@@ -118,8 +118,11 @@ func ordersDone(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, history.Passed("%d orders were done", n), n, 1, "orders came with nothing wrong")
 }
 
-// free says that nothing could keep anything from anybody for some time, nor shortly before.
+// free reports whether no fault lost or delayed messages between from and to, or shortly before.
 func (f *facts) free(from, to time.Duration) bool {
+	if judging.Reordered(f.h, from-unharmedFor, to) {
+		return false
+	}
 	return from > 2*time.Second && !slices.ContainsFunc(labs.Harmful(f.h.Windows), func(w history.Window) bool { return w.Start <= to && w.End+unharmedFor >= from })
 }
 

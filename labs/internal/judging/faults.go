@@ -2,6 +2,7 @@ package judging
 
 import (
 	"slices"
+	"time"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
@@ -10,4 +11,12 @@ import (
 // NodeDown reports whether an active fault keeps a node down, frozen or cut off. It serves as [checker.Availability.During].
 func NodeDown(f checker.Faults) bool {
 	return slices.ContainsFunc(f.Active, func(w history.Window) bool { return len(w.Down) > 0 || len(w.Cuts) > 0 })
+}
+
+// Reordered reports whether a fault reordered messages at some time between from and to. Reordering loses no message, so a
+// system stays available under it. But it delays messages, so no deadline for a single request holds under it.
+func Reordered(h *history.History, from, to time.Duration) bool {
+	return slices.ContainsFunc(h.Windows, func(w history.Window) bool {
+		return w.Kind == "reorder" && w.Took && w.Start <= to && from <= w.End
+	})
 }
