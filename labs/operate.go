@@ -65,6 +65,8 @@ func (e *engine) operate(f nemesis.Fault, undo bool, done func(why string)) {
 	o, aim, key := e.lab.Operations[at], nemesis.Aim{Group: f.Group, Nodes: f.Nodes}, f.Form+" "+f.Group
 	if f.Kind == "membership" { // who is to be a member says nothing of the others
 		key += fmt.Sprint(" ", f.Nodes)
+	} else if o.Undo != nil { // operations that different requests undo, such as drains of two machines, are independent
+		key += fmt.Sprint(" ", o.Undo(aim))
 	}
 	if !undo {
 		e.ask(o, aim, f, key, false, done)
