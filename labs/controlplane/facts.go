@@ -139,6 +139,8 @@ func (f *facts) readEvents() {
 			k = key{"repairs", b.Region, b.Repair.Number}
 		case p.Repaired:
 			k = key{"repaired", b.Region, b.Repair.Number}
+		case p.Undrained:
+			k = key{"undrained", string(b.Machine), b.After}
 		case p.Learned: // each controller tells of it once, but after a boot
 			f.log = append(f.log, entry{e.At, b})
 		case p.Opened:

@@ -15,6 +15,8 @@ import (
 
 func guarantees(t nodes.Topology) []labs.Guarantee {
 	known := &labs.Facts[*facts]{Of: factsOf(t)}
+	steady := labs.Steady(p.Groups(t), [4]string{"H13", "H14", "H15", "H16"})
+	steady[2] = unlessHeldBack(steady[2], known)
 	return append([]labs.Guarantee{
 		{
 			ID: "H1", Name: "no-stale-plan",
@@ -77,7 +79,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Under:     labs.SafetyFaults, Inside: true, Timed: true,
 			Checker: known.Judge(helpsOut),
 		},
-	}, append(labs.Steady(p.Groups(t), [4]string{"H13", "H14", "H15", "H16"}), available(t, known)...)...)
+	}, append(steady, available(t, known)...)...)
 }
 
 // troubled says that a schedule without faults has no place for a promise of what is done about them.
@@ -310,9 +312,10 @@ func (f *facts) emptied() history.Result {
 			if !begins || b.Repair.Symptom != "asked" || string(b.Repair.Machine) != w.Nodes[0] || e.at < w.Start || e.at > until {
 				continue
 			}
+			end := min(until-takesBack, f.undrained(b.Repair))
 			for _, name := range slices.Sorted(keys(f.plans)) {
 				for _, x := range f.plans[name] {
-					if x.at > e.at && x.at < until-takesBack && slices.Contains(x.Replicas, b.Repair.Machine) {
+					if x.at > e.at && x.at < end && slices.Contains(x.Replicas, b.Repair.Machine) {
 						return history.Refuted(nil, "%s was to be empty from %.3f s on, and plan %d of %s had a replica there at %.3f s", b.Repair.Machine, e.at.Seconds(), x.Generation, x.Service, x.at.Seconds())
 					}
 				}
@@ -320,6 +323,17 @@ func (f *facts) emptied() history.Result {
 		}
 	}
 	return history.Passed("what was emptied stayed empty")
+}
+
+// undrained returns when a request to end the drain r took effect, or the end of the run. The windows do not show that time:
+// a fault can delay the request that ends an earlier drain of the machine until r is under way.
+func (f *facts) undrained(r p.Repair) time.Duration {
+	for _, e := range f.log {
+		if b, ok := e.event.(p.Undrained); ok && b.Machine == r.Machine && b.After >= r.Number {
+			return e.at
+		}
+	}
+	return f.h.End
 }
 
 // silent is how many machines of a region have surely not been heard for a second.

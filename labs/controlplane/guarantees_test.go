@@ -7,6 +7,8 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/nemesis"
+	"faultlab/nodes"
 	p "faultlab/nodes/controlplane"
 )
 
@@ -78,6 +80,58 @@ func TestOnlyADrainMayFollowThreeFailedRepairs(t *testing.T) {
 		h.Events = append(h.Events, event(10, p.Repairs{Region: "A", Repair: fourth}))
 		if r := judge("H3", h); r.Verdict != want {
 			t.Errorf("symptom %s: H3 is %v, want %v: %s", symptom, r.Verdict, want, r.Reason)
+		}
+	}
+}
+
+// drain is the window of a drain of am1 from 10 s to 20 s.
+func drain() history.Window {
+	return history.Window{Kind: "ops", Form: "drain", Nodes: []string{"am1"}, Start: 10 * time.Second, End: 20 * time.Second}
+}
+
+func TestAMachineStaysEmptyUntilItsDrainIsEnded(t *testing.T) {
+	w := drain()
+	w.Took = true
+	for _, c := range []struct {
+		ended p.Undrained
+		fails bool
+	}{
+		{p.Undrained{Machine: "am1", After: 2}, false},
+		{p.Undrained{Machine: "am1", After: 1}, true}, // a restarted controller reports the end of an earlier drain
+		{p.Undrained{Machine: "am2", After: 2}, true},
+	} {
+		r := judge("H3", history.History{End: time.Minute, Windows: []history.Window{w}, Events: []history.Event{
+			event(11, p.Repairs{Region: "A", Repair: p.Repair{Number: 2, Machine: "am1", Symptom: "asked", Remedy: "move"}}),
+			event(12, c.ended),
+			event(12, p.Planned{Region: "A", Plan: p.Plan{Service: "A/s1", Replicas: []nodes.ID{"am1"}}}),
+		}})
+		if (r.Verdict == history.Fail) != c.fails {
+			t.Errorf("after %+v H3 is %v: %s", c.ended, r.Verdict, r.Reason)
+		}
+	}
+}
+
+func TestADrainMayWaitOnlyForTheGuardrailsOfItsRegion(t *testing.T) {
+	w := drain()
+	w.Why = nemesis.Requested
+	on := func(region, what string) any {
+		return p.Switched{Switch: p.Switch{Region: region, What: what, On: true}}
+	}
+	for _, c := range []struct {
+		event any
+		fails bool
+	}{
+		{on("A", "freeze"), false},
+		{on("A", "mute"), false},
+		{on("A", "shadow"), true},
+		{on("B", "freeze"), true},
+		{p.Repaired{Region: "A", Repair: p.Repair{Machine: "am2"}}, false},
+		{p.Repaired{Region: "A", Repair: p.Repair{Machine: "am1"}}, true},
+		{p.Repaired{Region: "B", Repair: p.Repair{Machine: "bm1"}}, true},
+	} {
+		h := history.History{End: time.Minute, Windows: []history.Window{w}, Events: []history.Event{event(11, c.event)}}
+		if r := judge("H15", h); (r.Verdict == history.Fail) != c.fails {
+			t.Errorf("with %+v H15 is %v: %s", c.event, r.Verdict, r.Reason)
 		}
 	}
 }

@@ -2,13 +2,16 @@ package controlplane
 
 import (
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
+	"faultlab/checker"
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	p "faultlab/nodes/controlplane"
-	"time"
 )
 
 const drawn = 10 // drills of each service that the nemesis can draw
@@ -85,4 +88,34 @@ func turned(what, about string) labs.Operation {
 
 func controllers(t nodes.Topology, a nemesis.Aim) []nodes.ID {
 	return layoutOf(t).Controllers[a.Group[:1]]
+}
+
+// unlessHeldBack adapts the guarantee that operations complete to the guardrails of H3, which take precedence over it.
+func unlessHeldBack(g labs.Guarantee, known *labs.Facts[*facts]) labs.Guarantee {
+	completes := g.Checker
+	g.Statement += " Drains and drills wait while their region is frozen, lacks telemetry or repairs another machine."
+	g.Checker = checker.Func(func(h *history.History) history.Result {
+		due := *h
+		due.Windows = slices.DeleteFunc(slices.Clone(h.Windows), known.In(h).heldBack)
+		return completes.Check(&due)
+	})
+	return g
+}
+
+// heldBack reports whether w is an unfinished drain or drill that had to wait for a freeze, for lost telemetry or for the
+// repair of another machine. The window of a drill does not name its region, so every region counts for a drill.
+func (f *facts) heldBack(w history.Window) bool {
+	if w.Took || w.Form != "drain" && w.Form != "drill" {
+		return false
+	}
+	concerns := func(region string) bool { return len(w.Nodes) == 0 || labs.RegionOf(w.Nodes[0]) == region }
+	suspends := func(on history.Window) bool {
+		return on.Form != "shadow" && concerns(on.Nodes[0]) && on.Start < w.End && w.Start < on.End
+	}
+	occupies := func(e entry) bool {
+		b, ok := e.event.(p.Repaired)
+		during := w.Start < e.at && e.at < w.End
+		return ok && during && concerns(b.Region) && !slices.Contains(w.Nodes, string(b.Repair.Machine))
+	}
+	return slices.ContainsFunc(f.turned, suspends) || slices.ContainsFunc(f.log, occupies)
 }

@@ -25,6 +25,11 @@ type (
 		Repair Repair `json:"repair"`
 		OK     bool   `json:"ok"`
 	}
+	// Undrained is a drained machine that an administrator has put back into use.
+	Undrained struct {
+		Machine nodes.ID `json:"machine"`
+		After   uint64   `json:"after"` // the number of the last repair that had begun in the region
+	}
 	// Learned is a machine that was taken for worn, and whether it died.
 	Learned struct {
 		Region  string   `json:"region"`
@@ -105,7 +110,7 @@ var bodies = []any{
 	Call{}, Served{}, Store{}, Stored{}, Read{}, Values{}, Fleet{}, Seen{}, Because{}, Wanted{}, Wear{}, Summary{}, Plans{}, Entered{},
 	Enact{}, Confirm{}, Report{}, Silent{}, Leave{}, Left{}, AreYouReady{}, Ready{}, Restart{}, Have{},
 	Pass{}, Passed{}, Mirror{}, Mirrored{}, Fetch{}, Copy{},
-	Planned{}, Deleted{}, Repairs{}, Repaired{}, Learned{}, Opened{}, Closed{}, Granted{}, Switched{}, Decided{},
+	Planned{}, Deleted{}, Repairs{}, Repaired{}, Undrained{}, Learned{}, Opened{}, Closed{}, Granted{}, Switched{}, Decided{},
 	Enacted{}, Overtaken{}, Runs{}, Asks{}, Stopped{}, Died{},
 }
 

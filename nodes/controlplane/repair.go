@@ -167,6 +167,7 @@ func (s *state) drain(env nodes.Env, b Drain) any {
 	switch {
 	case b.Off && m.Out == asked:
 		m.Out = ""
+		env.Emit(Undrained{m.ID, s.Repaired})
 		s.replan(env, string(m.ID), "back")
 	case b.Off:
 	case m.Out != asked || s.mends(m.ID):
