@@ -1,124 +1,229 @@
 package main
 
 import (
-	"os"
+	"maps"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"go.yaml.in/yaml/v3"
 )
 
-// A mistake is switched on in a commit of somebody's project: the steps of the workflows in docs/ci.md fail there and name it,
-// and pass before and after.
-func TestWorkflowsFailAtTheCommitWithTheMistake(t *testing.T) {
+// newForge returns a forge with an empty project. Lab's repository has the real Action, but its Makefile installs a link to
+// the program that the other tests use, which saves linking lab again.
+func newForge(t *testing.T) *forge {
+	t.Helper()
 	if testing.Short() {
-		t.Skip("it builds a program at several commits")
+		t.Skip("it builds programs at several commits")
 	}
-	for _, tool := range []string{"git", "bash"} {
+	for _, tool := range []string{"git", "bash", "make", "tar"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skip("the workflows were NOT run: ", err)
 		}
 	}
-	program(t)
-	found := map[string]string{}
-	for _, b := range blocks(read(t, "docs/ci.md")) {
-		found[b.kind] = b.text
+	f := &forge{t: t, source: t.TempDir(), project: t.TempDir(), runner: t.TempDir()}
+	for _, name := range []string{"GOCACHE", "GOMODCACHE"} {
+		f.env = append(f.env, name+"="+strings.TrimSpace(f.shell(".", `go env "$1"`, name)))
 	}
-	var github struct {
-		Jobs map[string]struct {
-			Steps []struct{ Name, Uses, Run string }
+	f.commit(f.source,
+		actionFolder+"/lab.sh", read(t, actionFolder+"/lab.sh"),
+		"Makefile", "install:\n\ttouch lab && mkdir -p $(PREFIX)/bin && ln -s "+program(t)+" $(PREFIX)/bin/lab\n",
+		"go.mod", "module faultlab\n\ngo 1.26.0\n",
+		"go.sum", "",
+		"cmd/cmd.go", "package cmd\n\nconst Origin = `the checkout of the Action`\n")
+	return f
+}
+
+func checkout() step { return step{Uses: "actions/checkout@v7"} }
+
+// documented returns the block of docs/ci.md that has the given kind.
+func documented(t *testing.T, kind string) string {
+	t.Helper()
+	all := blocks(read(t, "docs/ci.md"))
+	i := slices.IndexFunc(all, func(b block) bool { return b.kind == kind })
+	if i < 0 {
+		t.Fatalf("docs/ci.md has no block %q", kind)
+	}
+	return all[i].text
+}
+
+func documentedYAML[T any](t *testing.T, kind string) (value T) {
+	t.Helper()
+	if err := yaml.Unmarshal([]byte(documented(t, kind)), &value); err != nil {
+		t.Fatalf("%s: %v", kind, err)
+	}
+	return value
+}
+
+// withInputs returns a copy of steps, in which the last step has more inputs, given as pairs of name and value.
+func withInputs(steps []step, inputs ...string) []step {
+	steps = slices.Clone(steps)
+	last := &steps[len(steps)-1]
+	last.With = maps.Clone(last.With)
+	for input := range slices.Chunk(inputs, 2) {
+		last.With[input[0]] = input[1]
+	}
+	return steps
+}
+
+const (
+	green = false
+	red   = true
+)
+
+// expect checks the job's result, and that its log or its summary contains each text.
+func (j *job) expect(failed bool, texts ...string) *job {
+	j.t.Helper()
+	if j.failed != failed {
+		j.t.Fatalf("job %d: failed is %v\n%s", j.jobs, j.failed, j.log)
+	}
+	if strings.Contains(j.log, "\n::error::injected") {
+		j.t.Errorf("job %d printed an input as a workflow command:\n%s", j.jobs, j.log)
+	}
+	for _, text := range texts {
+		if !strings.Contains(j.log+j.summary, text) {
+			j.t.Errorf("job %d does not say %q:\n%s\n%s", j.jobs, text, j.log, j.summary)
 		}
 	}
-	var gitlab map[string]struct {
-		BeforeScript []string `yaml:"before_script"`
-		Script       []string
-	}
-	for kind, to := range map[string]any{"yaml github": &github, "yaml gitlab": &gitlab} {
-		if err := yaml.Unmarshal([]byte(found[kind]), to); err != nil {
-			t.Fatalf("%s: %v", kind, err)
+	return j
+}
+
+// uploaded checks that the job uploaded a file for each pattern.
+func (j *job) uploaded(patterns ...string) {
+	j.t.Helper()
+	for _, pattern := range patterns {
+		var found []string
+		for _, folder := range j.artifacts {
+			files, _ := filepath.Glob(filepath.Join(folder, pattern))
+			found = append(found, files...)
 		}
+		if len(found) == 0 {
+			j.t.Errorf("job %d did not upload %s", j.jobs, pattern)
+		}
+	}
+}
+
+func TestActionIsGreenOnTheFirstDayAndRedAtACommitWithABug(t *testing.T) {
+	f := newForge(t)
+	workflow := documentedYAML[struct {
+		Jobs map[string]struct{ Steps []step }
+	}](t, "yaml github node").Jobs["lab"].Steps
+	workflow = withInputs(workflow, "for", "", "flags", "--time 3s")
+	correct := read(t, "cmd/lab/testdata/ci/main.go")
+	f.commit(f.project, "main.go", correct,
+		"go.mod", read(t, "labs/maelstrom/start/go/go.mod"), "node.go", read(t, "labs/maelstrom/start/go/node.go"))
+
+	j := f.run(workflow...).expect(green, "No regression files were found", "### g-set, seed 1:")
+	j.uploaded("run.xml")
+	if !j.compiled() {
+		t.Error("the first job did not compile lab")
 	}
 
-	home, project := t.TempDir(), t.TempDir()
-	write := func(path, text string) {
-		t.Helper()
-		path = filepath.Join(project, path)
-		if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o666); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, name := range []string{"go.mod", "node.go"} {
-		write(name, read(t, "labs/maelstrom/start/go/"+name))
-	}
-	right := read(t, "cmd/lab/testdata/ci/main.go")
-	const keeps = `log.Append(Body{"element": e})`
-	if !strings.Contains(right, keeps) {
-		t.Fatal("the node does not keep what it acknowledges")
-	}
-	write("main.go", right)
-	write("regress/lost-add.yaml", found["yaml regression"])
-
-	// step runs one with fewer seeds, and the program of these files in place of one that is fetched.
-	step := func(text string) (status int, out string) {
-		t.Helper()
-		text = strings.ReplaceAll(text, "--for 5m", "--for 1s --time 5s")
-		c := exec.Command("bash", "-c", "set -eo pipefail\ngit() { [ $1 = clone ]; }\nmake() { case \"$*\" in *install*) ;; *) false ;; esac; }\n"+text)
-		c.Dir = project
-		c.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "GITHUB_PATH="+home+"/path", "GITHUB_STEP_SUMMARY="+home+"/summary.md")
-		said, err := c.CombinedOutput()
-		if c.ProcessState == nil {
-			t.Fatal(err)
-		}
-		return c.ProcessState.ExitCode(), string(said)
-	}
-	run := func(name string) (status int, out string) {
-		t.Helper()
-		for _, s := range github.Jobs["lab"].Steps {
-			if s.Name == name && s.Run != "" {
-				return step(s.Run)
-			}
-		}
-		t.Fatalf("there is no step %s", name)
-		return 0, ""
+	f.commit(f.project, "regress/lost-add.yaml", documented(t, "yaml regression"))
+	j = f.run(withInputs(workflow, "lab", "", "bin", "", "flags", "")...).expect(green, "### Regressions: pass")
+	if j.compiled() {
+		t.Error("the second job compiled lab again")
 	}
 
-	for _, name := range []string{"Install", "Build", "Regressions"} {
-		if status, out := run(name); status != 0 {
-			t.Fatalf("%s: %d\n%s", name, status, out)
+	// GitLab's commands, with a clone of the local repository.
+	gitlab := documentedYAML[map[string]struct {
+		Before []string `yaml:"before_script"`
+		Script []string
+	}](t, "yaml gitlab")["lab"]
+	script := strings.NewReplacer("--branch TAG URL", "file://"+f.source, "$HOME", "$RUNNER_TEMP", "--for 5m", "--time 3s").
+		Replace(strings.Join(slices.Concat(gitlab.Before, gitlab.Script), "\n"))
+	f.run(workflow[0], step{Run: script + "\ngrep -l '<testcase ' regress.xml lab.xml"}).expect(green, "regress.xml\nlab.xml\n")
+
+	f.commit(f.project, "main.go", strings.Replace(correct, `log.Append(Body{"element": e})`, "_ = log", 1))
+	j = f.run(workflow...).expect(red, "\n::error title=regress/lost-add.yaml", "S1 kept", "operation 1: c1 to n0",
+		"repeat it: lab regress regress/lost-add.yaml", "### Regressions: fail", "### g-set, seed")
+	j.uploaded("regress.xml", "g-set/*/report.html")
+}
+
+func TestActionRunsADesign(t *testing.T) {
+	f := newForge(t)
+	f.commit(f.project, "sub folder/regress/README.md", "No regression file yet.\n")
+	design := append([]step{checkout()}, documentedYAML[[]step](t, "yaml github design")...)
+	// These runs are too short for the verdict pass.
+	const short = "--nemesis none --time 1s --clients 6 --seed next --seeds 2"
+	design = withInputs(design, "for", "", "flags", short, "working-directory", "sub folder")
+
+	j := f.run(withInputs(design, "flags", short+" --bug read-local-no-quorum")...)
+	j.expect(red, "::error title=multi-master seed", "seeds 1 to 2: fail").uploaded("multi-master/*/report.html")
+	if len(f.caches) != 1 {
+		t.Errorf("a failed job must save the build, and must not advance the seeds: %v", f.caches)
+	}
+	f.run(append(design, step{Run: "lab version"})...).expect(green, "seeds 1 to 2: unknown", "::warning title=lab::", ", commit ")
+	f.run(withInputs(design, "fail-on-unknown", "True\n")...).expect(red, "seeds 3 to 4: unknown")
+	f.run(withInputs(design, "lab", "a/b\n::error::injected")...).expect(red, "no verdict (exit status 254)\n\n    lab: ")
+
+	// The cache key depends on lab's source, and not on its manual. Go is installed only for a compilation.
+	idle := withInputs(design, "lab", "", "flags", "")[1]
+	noGo := step{Run: `mkdir ../old; cd ../old; echo 'exit 2' >go; chmod +x go; pwd >>"$GITHUB_PATH"`}
+	for _, file := range []string{"docs/page.md", "labs/README.md"} {
+		f.commit(f.source, file, "text\n")
+		j := f.run(checkout(), noGo, idle).expect(green)
+		want := file == "labs/README.md"
+		if installed := slices.Contains(j.used, "actions/setup-go@v7"); j.compiled() != want || installed != want {
+			t.Errorf("after a change of %s: compiled is %v, and installed Go is %v", file, j.compiled(), installed)
 		}
 	}
-	if status, out := run("New seeds"); status != 0 && status != 2 {
-		t.Errorf("new seeds: %d\n%s", status, out)
-	}
-	for _, line := range append(gitlab["lab"].BeforeScript, gitlab["lab"].Script...) {
-		if status, out := step(line); status != 0 && (status != 2 || !strings.Contains(line, "--for")) {
-			t.Errorf("%s: %d\n%s", line, status, out)
-		}
-	}
-	for _, report := range []string{"regress.xml", "lab.xml"} {
-		if text, err := os.ReadFile(filepath.Join(project, report)); err != nil || !strings.Contains(string(text), "<testcase ") {
-			t.Errorf("%v: %s", err, text)
-		}
+}
+
+func TestActionRunsAProgramWithItsOwnLabs(t *testing.T) {
+	f := newForge(t)
+	// The program prints its arguments and exits as Go does after a panic: with status 2, and without a report.
+	f.commit(f.project,
+		"go.mod", "module mine\n\ngo 1.26.0\n\nrequire faultlab v0.0.0\n\nreplace faultlab => ../only/on/a/laptop\n",
+		"main.go", `package main
+
+import ("os"; "faultlab/cmd")
+
+func main() { println(cmd.Origin); for _, a := range os.Args { print("<", a, ">") }; println(); os.Exit(2) }
+`)
+	own := append([]step{checkout()}, documentedYAML[[]step](t, "yaml github program")...)
+	own = withInputs(own, "flags", "--nemesis kill\r\n-- 'two words' * $(date) ;\n")
+	j := f.run(own...).expect(red, "the checkout of the Action", "<mine><run>", "no verdict (exit status 2)",
+		"<register><--keep><first><--for><5m><--nemesis><kill><--><two words><*><$(date)><;>")
+	if changed := f.shell(f.runner+"/work", "git status --porcelain"); changed != "" || j.compiled() {
+		t.Errorf("the job compiled lab, or changed the project: %s", changed)
 	}
 
-	write("main.go", strings.Replace(right, keeps, "_ = log", 1))
-	run("Build")
-	status, out := run("Regressions")
-	if status != 1 || strings.Count(out, "\n") > 10 || !strings.Contains(out, "S1 kept") || !strings.Contains(out, `operation 1: c1 to n0`) {
-		t.Errorf("with the mistake: %d\n%s", status, out)
+	// An executable is not built. Two uses in one job upload two artifacts.
+	ready := withInputs(own, "program", "ready", "lab", "", "flags", "")[1]
+	if j := f.run(step{Run: "touch ready; chmod +x ready"}, ready, ready).expect(green); len(j.artifacts) != 2 {
+		t.Errorf("the artifacts are %v", j.artifacts)
 	}
-	summary, err := os.ReadFile(home + "/summary.md")
-	if err != nil || !strings.HasPrefix(string(summary), "### Regressions: fail") {
-		t.Errorf("%v: the summary says\n%s", err, summary)
+}
+
+func TestActionNamesAnInvalidInput(t *testing.T) {
+	f := newForge(t)
+	valid := documentedYAML[[]step](t, "yaml github design")
+	for _, c := range []struct{ input, value, message string }{
+		{"flags", "--nemesis 'kill", "flags has a quote that is not closed"},
+		{"lab", "", "need the input lab"},
+		{"fail-on-unknown", "yes", "fail-on-unknown must be true or false"},
+		{"working-directory", "missing", "working-directory names no folder"},
+		{"program", "missing", "program names neither a folder nor an executable"},
+		{"program", ".", "program names a folder that is not in a Go module"},
+	} {
+		f.run(withInputs(valid, c.input, c.value)...).expect(red, c.message)
 	}
-	write("main.go", right)
-	run("Build")
-	if status, out := run("Regressions"); status != 0 {
-		t.Errorf("mended: %d\n%s", status, out)
+}
+
+// actionInputsAreListed checks the manual's table against the names and defaults in action.yml.
+func actionInputsAreListed(t *testing.T, rows [][]string) {
+	listed, defined := map[string]string{}, map[string]string{}
+	for _, row := range rows {
+		cells := strings.Split(strings.Join(row, " | "), "|") // an empty cell has only one space
+		listed[strings.Trim(cells[0], "` ")] = strings.Trim(cells[1], "` ")
+	}
+	for name, input := range readAction(t).Inputs {
+		defined[name] = input.Default
+	}
+	if !maps.Equal(listed, defined) {
+		t.Errorf("the table has the inputs %v; action.yml has %v", listed, defined)
 	}
 }

@@ -74,11 +74,12 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
-	"member | what it says":         gradeMembers,
-	"what | limit":                  countLimitsHold,
-	"anomaly | meaning":             logAnomaliesAreListed,
-	"model | operations | rule":     modelsExist,
-	"model | `--initial` | default": modelsExist,
+	"input | default | meaning":                              actionInputsAreListed,
+	"member | what it says":                                  gradeMembers,
+	"what | limit":                                           countLimitsHold,
+	"anomaly | meaning":                                      logAnomaliesAreListed,
+	"model | operations | rule":                              modelsExist,
+	"model | `--initial` | default":                          modelsExist,
 	"model | duplicates | value of a failed enqueue | order": modelsExist,
 	"command | what it runs | when to run it": func(t *testing.T, rows [][]string) {
 		for _, found := range regexp.MustCompile(`(?m)^step (make test(?:-real|-manual)?)$`).FindAllStringSubmatch(read(t, ".ci/run"), -1) {
@@ -103,6 +104,7 @@ var explained = []string{
 	"field | meaning",
 	"format | what is read",
 	"function | value",
+	"outcome | job",
 	"output | what is escaped",
 	"read | default | `initial` | `unobserved`",
 	"situation | verdict",

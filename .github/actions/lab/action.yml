@@ -1,0 +1,127 @@
+name: lab
+description: Install lab from a cache, run the regression files and new seeds, and upload the reports.
+
+# docs/ci.md is the manual. The logic is in lab.sh, which gets every input through the environment.
+inputs:
+  lab:
+    description: The lab to run with new seeds, such as multi-master or g-set. If empty, only the regression files run.
+    default: ""
+  bin:
+    description: The path of your node, for --bin.
+    default: ""
+  program:
+    description: A program with your own labs, to run in place of lab. Name its Go main package's folder or an executable.
+    default: ""
+  for:
+    description: The time to spend on new seeds, for --for. If empty, --for is omitted.
+    default: 5m
+  flags:
+    description: More arguments for lab run. Quotes group words; nothing is expanded.
+    default: ""
+  regressions:
+    description: A folder of regression files, or one file. It need not exist. If empty, no regression file runs.
+    default: regress
+  fail-on-unknown:
+    description: Whether the job fails if the verdict on the new seeds is unknown.
+    default: "false"
+  working-directory:
+    description: The folder in which lab runs. All other paths are relative to it.
+    default: .
+  retention-days:
+    description: The number of days for which GitHub keeps the reports.
+    default: "14"
+
+outputs:
+  reports:
+    description: The folder that is uploaded. It is the store of the runs.
+    value: ${{ steps.plan.outputs.reports }}
+
+runs:
+  using: composite
+  steps:
+    - name: Check the inputs and compute the cache keys
+      id: plan
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/lab.sh" plan
+      env:
+        INPUT_LAB: ${{ inputs.lab }}
+        INPUT_BIN: ${{ inputs.bin }}
+        INPUT_PROGRAM: ${{ inputs.program }}
+        INPUT_FLAGS: ${{ inputs.flags }}
+        INPUT_FAIL_ON_UNKNOWN: ${{ inputs.fail-on-unknown }}
+        INPUT_WORKING_DIRECTORY: ${{ inputs.working-directory }}
+
+    - name: Restore the build
+      id: restore
+      if: steps.plan.outputs.build != 'none'
+      uses: actions/cache/restore@v6
+      with:
+        path: ${{ steps.plan.outputs.cache }}
+        key: ${{ steps.plan.outputs.cache-key }}
+
+    # setup-go changes PATH for the rest of the job, so it runs only if the job has no usable Go.
+    - name: Install Go
+      if: >-
+        steps.plan.outputs.has-go != 'true' && (steps.plan.outputs.build == 'package' ||
+        steps.plan.outputs.build == 'lab' && steps.restore.outputs.cache-hit != 'true')
+      uses: actions/setup-go@v7
+      with:
+        go-version-file: ${{ steps.plan.outputs.source }}/go.mod
+        cache: false
+
+    - name: Install lab
+      id: install
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/lab.sh" install
+      env:
+        INPUT_PROGRAM: ${{ inputs.program }}
+        INPUT_WORKING_DIRECTORY: ${{ inputs.working-directory }}
+        LAB_CACHE: ${{ steps.plan.outputs.cache }}
+
+    # The build is saved before the runs, so that a job that finds a bug fills the cache too.
+    - name: Save the build
+      if: steps.plan.outputs.build != 'none' && steps.restore.outputs.cache-hit != 'true'
+      uses: actions/cache/save@v6
+      with:
+        path: ${{ steps.plan.outputs.cache }}
+        key: ${{ steps.plan.outputs.cache-key }}
+
+    - name: Restore the next seed
+      if: inputs.lab != ''
+      uses: actions/cache/restore@v6
+      with:
+        path: ${{ steps.plan.outputs.reports }}/*/covered.json
+        key: ${{ steps.plan.outputs.seeds-key }}${{ steps.plan.outputs.unique }}
+        restore-keys: ${{ steps.plan.outputs.seeds-key }}
+
+    - name: Run the regression files and new seeds
+      id: test
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/lab.sh" test
+      env:
+        INPUT_LAB: ${{ inputs.lab }}
+        INPUT_BIN: ${{ inputs.bin }}
+        INPUT_FOR: ${{ inputs.for }}
+        INPUT_FLAGS: ${{ inputs.flags }}
+        INPUT_REGRESSIONS: ${{ inputs.regressions }}
+        INPUT_FAIL_ON_UNKNOWN: ${{ inputs.fail-on-unknown }}
+        INPUT_WORKING_DIRECTORY: ${{ inputs.working-directory }}
+        LAB_EXECUTABLE: ${{ steps.install.outputs.executable }}
+        LAB_REPORTS: ${{ steps.plan.outputs.reports }}
+
+    # A failed job skips this step, so that repeating the job repeats the seeds that failed.
+    - name: Save the next seed
+      if: steps.test.outputs.covered == 'true'
+      uses: actions/cache/save@v6
+      with:
+        path: ${{ steps.plan.outputs.reports }}/*/covered.json
+        key: ${{ steps.plan.outputs.seeds-key }}${{ steps.plan.outputs.unique }}
+
+    - name: Upload the reports
+      if: always() && steps.install.outputs.executable != ''
+      uses: actions/upload-artifact@v7
+      with:
+        name: ${{ steps.plan.outputs.artifact }}
+        path: ${{ steps.plan.outputs.reports }}
+        retention-days: ${{ inputs.retention-days }}
+        if-no-files-found: ignore
