@@ -63,6 +63,24 @@ func TestAnOperationOnAGroupAndNoNodeLastsAsLongAsItIsAskedTo(t *testing.T) {
 	}
 }
 
+func TestUndoingAnOperationDoesNotCancelOneOnAnotherNode(t *testing.T) {
+	operations := movable()
+	operations[0].Aims = func(nodes.Topology) []nemesis.Aim {
+		return []nemesis.Aim{{Group: "G", Nodes: []nodes.ID{"a2"}}, {Group: "G", Nodes: []nodes.ID{"a1"}}}
+	}
+	operations[0].Undo = func(a nemesis.Aim) any { return move{string(a.Nodes[0]) + " back"} }
+	first, second := moving(time.Second, 3*time.Second), moving(3*time.Second, 5*time.Second)
+	second.Nodes = []nodes.ID{"a1"}
+	options := Options{Seed: 1, Time: 10 * time.Second, Plan: nemesis.Schedule{first, second}}
+	run := done(t, options, &asks{to: []nodes.ID{"a1"}, operations: operations}, history.OK,
+		func(now time.Duration, _ nodes.ID, body any) (any, time.Duration, bool) {
+			return "yes", time.Millisecond, body != move{"a1"} || now > 7*time.Second // after the first one was undone
+		})
+	if w := run.History.Windows; len(w) != 2 || !w[0].Took || !w[1].Took {
+		t.Errorf("%+v", w)
+	}
+}
+
 func TestAnOperationThatIsNeverDoneDidNotTakeEffect(t *testing.T) {
 	run := done(t, Options{Seed: 1, Time: 10 * time.Second, Plan: nemesis.Schedule{moving(2*time.Second, 4*time.Second)}}, &asks{to: []nodes.ID{"a1"}, operations: movable()}, history.OK,
 		func(_ time.Duration, _ nodes.ID, body any) (any, time.Duration, bool) {
