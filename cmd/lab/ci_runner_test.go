@@ -178,7 +178,7 @@ func (j *job) steps(steps []step) {
 				j.t.Errorf("GitHub would reject the artifact name %q", with["name"])
 			}
 			j.artifacts[with["name"]] = j.t.TempDir()
-			j.shell(with["path"], `cp -RL . "$1"`, j.artifacts[with["name"]])
+			j.shell(with["path"], `! find . | grep '[":<>|*?]' && cp -RL . "$1"`, j.artifacts[with["name"]])
 		default:
 			j.t.Fatalf("there is no stand-in for %s", s.Uses)
 		}

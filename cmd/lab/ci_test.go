@@ -110,7 +110,7 @@ func TestActionIsGreenOnTheFirstDayAndRedAtACommitWithABug(t *testing.T) {
 	workflow := documentedYAML[struct {
 		Jobs map[string]struct{ Steps []step }
 	}](t, "yaml github node").Jobs["lab"].Steps
-	workflow = withInputs(workflow, "for", "", "flags", "--time 3s")
+	workflow = withInputs(workflow, "for", "", "flags", "--time 1s --nodes 2")
 	correct := read(t, "cmd/lab/testdata/ci/main.go")
 	f.commit(f.project, "main.go", correct,
 		"go.mod", read(t, "labs/maelstrom/start/go/go.mod"), "node.go", read(t, "labs/maelstrom/start/go/node.go"))
@@ -132,14 +132,15 @@ func TestActionIsGreenOnTheFirstDayAndRedAtACommitWithABug(t *testing.T) {
 		Before []string `yaml:"before_script"`
 		Script []string
 	}](t, "yaml gitlab")["lab"]
-	script := strings.NewReplacer("--branch TAG URL", "file://"+f.source, "$HOME", "$RUNNER_TEMP", "--for 5m", "--time 3s").
+	script := strings.NewReplacer("--branch TAG URL", "file://"+f.source, "$HOME", "$RUNNER_TEMP", "--for 5m", "--time 1s --nodes 2").
 		Replace(strings.Join(slices.Concat(gitlab.Before, gitlab.Script), "\n"))
 	f.run(workflow[0], step{Run: script + "\ngrep -l '<testcase ' regress.xml lab.xml"}).expect(green, "regress.xml\nlab.xml\n")
 
-	f.commit(f.project, "main.go", strings.Replace(correct, `log.Append(Body{"element": e})`, "_ = log", 1))
+	// The bug: the node never appends to its log. GitHub also rejects the log's new name in an artifact.
+	f.commit(f.project, "main.go", strings.NewReplacer(`log.Append(Body{"element": e})`, "_ = log", `"state"`, `"state:1"`).Replace(correct))
 	j = f.run(workflow...).expect(red, "\n::error title=regress/lost-add.yaml", "S1 kept", "operation 1: c1 to n0",
 		"repeat it: lab regress regress/lost-add.yaml", "### Regressions: fail", "### g-set, seed")
-	j.uploaded("regress.xml", "g-set/*/report.html")
+	j.uploaded("regress.xml", "g-set/*/report.html", "g-set/*/nodes/n0/disk.tar")
 }
 
 func TestActionRunsADesign(t *testing.T) {
@@ -147,10 +148,10 @@ func TestActionRunsADesign(t *testing.T) {
 	f.commit(f.project, "sub folder/regress/README.md", "No regression file yet.\n")
 	design := append([]step{checkout()}, documentedYAML[[]step](t, "yaml github design")...)
 	// These runs are too short for the verdict pass.
-	const short = "--nemesis none --time 1s --clients 6 --seed next --seeds 2"
+	const short = "--nemesis none --time 1s --calm 1s --rate 50 --clients 6 --seed next --seeds 2"
 	design = withInputs(design, "for", "", "flags", short, "working-directory", "sub folder")
 
-	j := f.run(withInputs(design, "flags", short+" --bug read-local-no-quorum")...)
+	j := f.run(withInputs(design, "flags", "--bug read-local-no-quorum --nemesis none --time 1s --clients 6 --seed next --seeds 2")...)
 	j.expect(red, "::error title=multi-master seed", "seeds 1 to 2: fail").uploaded("multi-master/*/report.html")
 	if len(f.caches) != 1 {
 		t.Errorf("a failed job must save the build, and must not advance the seeds: %v", f.caches)

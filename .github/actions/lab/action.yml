@@ -124,4 +124,5 @@ runs:
         name: ${{ steps.plan.outputs.artifact }}
         path: ${{ steps.plan.outputs.reports }}
         retention-days: ${{ inputs.retention-days }}
+        include-hidden-files: true
         if-no-files-found: ignore

@@ -7,14 +7,15 @@ unset CDPATH
 fail() { echo "::error title=lab::$1" && exit 1; }
 output() { echo "$1=$2" >>"$GITHUB_OUTPUT"; }
 
-# trim prints $1 without the white space around it, such as the newline that ends a YAML block.
-trim() {
-	local text=${1#"${1%%[![:space:]]*}"}
-	printf %s "${text%"${text##*[![:space:]]}"}"
+# input copies the variable $2 to the variable $1, without surrounding white space such as a YAML block's last newline.
+input() {
+	local text=${!2:-}
+	text=${text#"${text%%[![:space:]]*}"}
+	printf -v "$1" %s "${text%"${text##*[![:space:]]}"}"
 }
 
 # digest prints a short hash of its standard input.
-digest() { "${sha256[@]}" | cut -c1-20; }
+digest() { printf %.20s "$("${sha256[@]}")"; }
 sha256=(sha256sum)
 command -v sha256sum >/dev/null || sha256=(shasum -a 256)
 
@@ -39,7 +40,7 @@ source_files() (
 plan() {
 	[ "$RUNNER_OS" != Windows ] || fail "This action needs a Linux or macOS runner."
 	[ -n "$lab" ] || [ -z "$bin$flags" ] || fail "The inputs bin and flags need the input lab, such as g-set."
-	[[ $strict =~ ^(true|false|)$ ]] || fail "The input fail-on-unknown must be true or false."
+	[[ $strict =~ ^(true|True|TRUE|false|False|FALSE)?$ ]] || fail "The input fail-on-unknown must be true or false."
 	words >/dev/null || fail "The input flags has a quote that is not closed."
 
 	local build=lab go root version
@@ -125,9 +126,19 @@ has_regressions() {
 	[ -f "$1" ] || { [ -d "$1" ] && [ -n "$(cd -- "$1" && find . -iname '*.yaml' -o -iname '*.yml')" ]; }
 }
 
+prepare_upload() {
+	rm -f "$LAB_REPORTS/latest" # the upload would follow this link and store a run twice
+	# A node chooses the names of its files. A name that Windows forbids would make the whole upload fail.
+	local disk
+	for disk in "$LAB_REPORTS"/*/*/nodes/*/disk; do
+		if [ -d "$disk" ] && [ -n "$(find "$disk" -name $'*[":<>|*?\r\n]*')" ]; then
+			tar -cf "$disk.tar" -C "${disk%/disk}" disk && rm -rf "$disk"
+		fi
+	done
+}
+
 run_tests() {
-	local regressions duration word failed=0 status=0
-	regressions=$(trim "$INPUT_REGRESSIONS") duration=$(trim "$INPUT_FOR")
+	local word failed=0 status=0
 	if has_regressions "$regressions"; then
 		judge regress -- "$regressions" || failed=1
 	elif [ -n "$regressions" ]; then
@@ -139,21 +150,26 @@ run_tests() {
 		[ -z "$bin" ] || arguments+=(--bin "$bin")
 		while IFS= read -r -d '' word; do arguments+=("$word"); done < <(words)
 		judge run "${arguments[@]}" || status=$?
-		if [ "$status" = 2 ] && [ "$strict" != true ]; then
+		if [ "$status" = 2 ] && [[ $strict != [tT]* ]]; then
 			echo "::warning title=lab::The verdict on the new seeds is unknown. Set fail-on-unknown to fail the job."
 		elif [ "$status" != 0 ]; then
 			failed=1
 		fi
 	fi
-	rm -f "$LAB_REPORTS/latest" # the upload would follow this link and store a run twice
+	prepare_upload
 	if compgen -G "$LAB_REPORTS/*/covered.json" >/dev/null; then output covered true; fi
 	return "$failed"
 }
 
 source=$(cd "$(dirname "$0")/../../.." && pwd)
-lab=$(trim "${INPUT_LAB:-}") bin=$(trim "${INPUT_BIN:-}") program=$(trim "${INPUT_PROGRAM:-}")
-flags=$(trim "${INPUT_FLAGS:-}") directory=$(trim "${INPUT_WORKING_DIRECTORY:-}")
-strict=$(trim "${INPUT_FAIL_ON_UNKNOWN:-}" | tr '[:upper:]' '[:lower:]')
+input lab INPUT_LAB
+input bin INPUT_BIN
+input program INPUT_PROGRAM
+input duration INPUT_FOR
+input flags INPUT_FLAGS
+input regressions INPUT_REGRESSIONS
+input strict INPUT_FAIL_ON_UNKNOWN
+input directory INPUT_WORKING_DIRECTORY
 cd -- "${directory:-.}" 2>/dev/null || fail "The input working-directory names no folder."
 
 case $1 in
