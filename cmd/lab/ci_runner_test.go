@@ -229,7 +229,8 @@ func (j *job) script(s step) {
 	files := j.t.TempDir()
 	env := map[string]string{
 		"PATH": j.path, "RUNNER_TEMP": j.runner + "/temp", "RUNNER_OS": "Linux", "RUNNER_ARCH": "X64",
-		"GITHUB_ACTION_PATH": j.runner + "/action/" + actionFolder, "GITHUB_RUN_ID": fmt.Sprint(j.jobs), "GITHUB_RUN_ATTEMPT": "1",
+		"GITHUB_ACTION_PATH": j.runner + "/action/" + actionFolder,
+		"GITHUB_RUN_ID":      fmt.Sprint(j.jobs), "GITHUB_RUN_ATTEMPT": "1",
 		"GITHUB_OUTPUT": files + "/output", "GITHUB_PATH": files + "/path", "GITHUB_STEP_SUMMARY": files + "/summary",
 	}
 	maps.Copy(env, j.expand(s.Env))

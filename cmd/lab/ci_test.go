@@ -132,12 +132,14 @@ func TestActionIsGreenOnTheFirstDayAndRedAtACommitWithABug(t *testing.T) {
 		Before []string `yaml:"before_script"`
 		Script []string
 	}](t, "yaml gitlab")["lab"]
-	script := strings.NewReplacer("--branch TAG URL", "file://"+f.source, "$HOME", "$RUNNER_TEMP", "--for 5m", "--time 1s --nodes 2").
+	script := strings.NewReplacer("--branch TAG URL", "file://"+f.source, "$HOME", "$RUNNER_TEMP",
+		"--for 5m", "--time 1s --nodes 2").
 		Replace(strings.Join(slices.Concat(gitlab.Before, gitlab.Script), "\n"))
 	f.run(workflow[0], step{Run: script + "\ngrep -l '<testcase ' regress.xml lab.xml"}).expect(green, "regress.xml\nlab.xml\n")
 
 	// The bug: the node never appends to its log. GitHub also rejects the log's new name in an artifact.
-	f.commit(f.project, "main.go", strings.NewReplacer(`log.Append(Body{"element": e})`, "_ = log", `"state"`, `"state:1"`).Replace(correct))
+	bug := strings.NewReplacer(`log.Append(Body{"element": e})`, "_ = log", `"state"`, `"state:1"`)
+	f.commit(f.project, "main.go", bug.Replace(correct))
 	j = f.run(workflow...).expect(red, "\n::error title=regress/lost-add.yaml", "S1 kept", "operation 1: c1 to n0",
 		"repeat it: lab regress regress/lost-add.yaml", "### Regressions: fail", "### g-set, seed")
 	j.uploaded("regress.xml", "g-set/*/report.html", "g-set/*/nodes/n0/disk.tar")
@@ -151,12 +153,14 @@ func TestActionRunsADesign(t *testing.T) {
 	const short = "--nemesis none --time 1s --calm 1s --rate 50 --clients 6 --seed next --seeds 2"
 	design = withInputs(design, "for", "", "flags", short, "working-directory", "sub folder")
 
-	j := f.run(withInputs(design, "flags", "--bug read-local-no-quorum --nemesis none --time 1s --clients 6 --seed next --seeds 2")...)
+	const bug = "--bug read-local-no-quorum --nemesis none --time 1s --clients 6 --seed next --seeds 2"
+	j := f.run(withInputs(design, "flags", bug)...)
 	j.expect(red, "::error title=multi-master seed", "seeds 1 to 2: fail").uploaded("multi-master/*/report.html")
 	if len(f.caches) != 1 {
 		t.Errorf("a failed job must save the build, and must not advance the seeds: %v", f.caches)
 	}
-	f.run(append(design, step{Run: "lab version"})...).expect(green, "seeds 1 to 2: unknown", "::warning title=lab::", ", commit ")
+	f.run(append(design, step{Run: "lab version"})...).
+		expect(green, "seeds 1 to 2: unknown", "::warning title=lab::", ", commit ")
 	f.run(withInputs(design, "fail-on-unknown", "True\n")...).expect(red, "seeds 3 to 4: unknown")
 	f.run(withInputs(design, "lab", "a/b\n::error::injected")...).expect(red, "no verdict (exit status 254)\n\n    lab: ")
 
