@@ -326,8 +326,8 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 		{"Q36", "what cannot be is said not to be", history.Pass, func(s *story) { nowhereAt(s, 5*time.Millisecond) }},
 		{"Q36", "a poll of no generation takes long at home", history.Fail, func(s *story) { early(s, "A") }},
 		{"Q36", "it goes to each group of another region", history.Pass, func(s *story) { early(s, "C") }},
-		{"Q36", "the client gives up before the limit", history.NotJudged, func(s *story) { unanswered(s, "C", history.Recovery) }},
-		{"Q36", "it leaves each gateway before the limit", history.NotJudged, func(s *story) { unanswered(s, "B", history.Safety) }},
+		{"Q36", "the client gives up before the limit", history.Undetermined, func(s *story) { unanswered(s, "C", history.Recovery) }},
+		{"Q36", "it leaves each gateway before the limit", history.Undetermined, func(s *story) { unanswered(s, "B", history.Safety) }},
 		{"Q36", "it waits for one gateway beyond the limit", history.Fail, func(s *story) { unanswered(s, "B", history.Recovery) }},
 		{"Q36", "that is said late", history.Fail, func(s *story) { nowhereAt(s, 900*time.Millisecond) }},
 

@@ -197,7 +197,7 @@ func TestPromisesAboutTimeAreKeptAndBroken(t *testing.T) {
 			d.silence(25*s, 41*s, func(op *history.Op) bool { in, ok := op.In.(q.Send); return ok && near(op) && in.Key == keyIn(first) })
 		}},
 		{"R1", "clients of one region do not reach another keyspace", history.Fail, func(d *day) { d.silence(25*s, 45*s, in("C", far)) }},
-		{"R1", "they fail now and then for good", history.Fail, func(d *day) { d.silence(45*s, 46*s, near) }},
+		{"R1", "they fail now and then for good", history.Fail, func(d *day) { d.silence(45*s, 48*s, near) }},
 		{"R1", "a group has not committed the last record", history.Fail, func(d *day) {
 			d.Ops[len(d.Ops)-1].Out.(q.Described).Shards[3].Cursors[1].Seq = 6
 		}},
