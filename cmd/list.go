@@ -2,6 +2,7 @@ package cmd
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -66,31 +67,7 @@ var lists = []struct {
 		}
 		p.entries(rows)
 	}},
-	{"labs", func(a *app, p *printer) {
-		for _, l := range a.labs {
-			p.entries([]entry{{l.Name, l.About}})
-			t, err := l.Topology(0)
-			if err != nil {
-				p.line("  " + err.Error())
-				continue
-			}
-			var rows []entry
-			for _, g := range l.Promises(t, labs.Demands{}) {
-				rows = append(rows, entry{"  " + g.ID + " " + g.Name, g.Statement})
-			}
-			for _, audit := range l.Audits {
-				rows = append(rows, entry{"  " + audit.ID + " " + audit.Name, audit.Statement + " (By lab check RUN, from the disks.)"})
-			}
-			p.entries(rows)
-			for _, x := range l.Messages {
-				for _, text := range wrap(x.About+":", p.s.width-2) {
-					p.line("  " + text)
-				}
-				p.line("    " + x.Ask) // in one piece, to be copied
-				p.line("    " + x.Answer)
-			}
-		}
-	}},
+	{"labs", (*app).listLabs},
 	{"faults", func(a *app, p *printer) {
 		var rows []entry
 		for _, k := range nemesis.Kinds {
@@ -135,22 +112,52 @@ var lists = []struct {
 			p.line(l)
 		}
 	}},
-	{"bugs", func(a *app, p *printer) {
-		for _, l := range a.labs {
-			var rows []entry
-			for _, b := range l.System.Bugs {
-				how := "lab run " + l.Name + " --bug " + b.Name
-				if b.Nemesis != "" {
-					how += " --nemesis " + b.Nemesis
-				}
-				if b.Seeds > 1 {
-					how += fmt.Sprintf(" --seeds %d", b.Seeds)
-				}
-				rows = append(rows, entry{b.Name, fmt.Sprintf("%s; breaks %s (%s)", strings.TrimSuffix(b.About, "."), strings.Join(b.Refutes, ", "), how)})
-			}
-			p.entries(rows)
+	{"bugs", (*app).listBugs},
+}
+
+// listLabs prints each lab with its guarantees and messages.
+func (a *app) listLabs(p *printer) {
+	for _, l := range a.labs {
+		p.entries([]entry{{l.Name, l.About}})
+		t, err := l.Topology(0)
+		if err != nil {
+			p.line("  " + err.Error())
+			continue
 		}
-	}},
+		var rows []entry
+		for _, g := range l.Promises(t, labs.Demands{}) {
+			rows = append(rows, entry{"  " + g.ID + " " + g.Name, g.Statement})
+		}
+		for _, audit := range l.Audits {
+			rows = append(rows, entry{"  " + audit.ID + " " + audit.Name, audit.Statement + " (By lab check RUN, from the disks.)"})
+		}
+		p.entries(rows)
+		for _, x := range l.Messages {
+			for _, text := range wrap(x.About+":", p.s.width-2) {
+				p.line("  " + text)
+			}
+			p.line("    " + x.Ask) // in one piece, to be copied
+			p.line("    " + x.Answer)
+		}
+	}
+}
+
+// listBugs prints each known bug with the command that catches it.
+func (a *app) listBugs(p *printer) {
+	for _, l := range a.labs {
+		var rows []entry
+		for _, b := range l.System.Bugs {
+			how := "lab run " + l.Name + " --bug " + b.Name
+			if b.Nemesis != "" {
+				how += " --nemesis " + b.Nemesis
+			}
+			if b.Seeds > 1 {
+				how += fmt.Sprintf(" --seeds %d", b.Seeds)
+			}
+			rows = append(rows, entry{b.Name, fmt.Sprintf("%s; breaks %s (%s)", strings.TrimSuffix(b.About, "."), strings.Join(b.Refutes, ", "), how)})
+		}
+		p.entries(rows)
+	}
 }
 
 // operations are the admin actions of all labs, which stand for forms of the kinds ops and membership.
@@ -161,55 +168,89 @@ func (a *app) operations() (all []labs.Operation) {
 	return all
 }
 
-func (a *app) listCommand() *cobra.Command {
-	var names []string
+// everything is the argument of lab list that prints all lists.
+const everything = "all"
+
+// listNames returns the first arguments of lab list, except for the names of labs.
+func listNames() (names []string) {
 	for _, l := range lists {
 		names = append(names, l.name)
 	}
+	return append(names, everything)
+}
+
+func (a *app) listCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "list [" + strings.Join(names, "|") + "] [LAB]",
-		Short: "List the labs with what they promise, the faults, the checkers, the known bugs",
+		Use:   "list [" + strings.Join(listNames(), "|") + "] [LAB]",
+		Short: "List the labs, their guarantees, the faults, the checkers and the known bugs",
+		Long: `Without arguments, list prints an overview of the labs. With the name of a lab, it prints that lab's
+guarantees, messages and known bugs. A lab after the name of a list limits the list to that lab.`,
 		Example: `  lab list
-  lab list bugs
+  lab list LAB
+  lab list faults
   lab list bugs LAB`,
 		Args: atMost(2, "a list and a lab"),
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-			return [][]string{names, a.labNames(), nil}[min(len(args), 2)], cobra.ShellCompDirectiveNoFileComp
+			switch {
+			case len(args) == 0:
+				return append(listNames(), a.labNames()...), cobra.ShellCompDirectiveNoFileComp
+			case len(args) == 1 && slices.Contains(listNames(), args[0]):
+				return a.labNames(), cobra.ShellCompDirectiveNoFileComp
+			}
+			return nil, cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(_ *cobra.Command, args []string) error {
 			p := &printer{w: a.out, s: a.screen}
-			of := *a // with the lab that was asked for, or all
-			if len(args) > 1 {
-				l, err := a.lab(args[1])
-				if err != nil {
-					return err
-				}
-				of.labs = []labs.Lab{l}
-			}
-			for i, l := range lists {
-				switch {
-				case len(args) == 0:
-					if i > 0 {
-						p.line("")
-					}
-					p.line(strings.ToUpper(l.name))
-				case args[0] != l.name:
-					continue
-				}
-				l.show(&of, p)
-				if len(args) > 1 && p.lines == 0 {
-					p.line(args[1] + " has none")
-				}
-				if len(args) > 0 {
-					return p.err
-				}
-			}
-			if len(args) > 0 {
-				return badly("%s", unknown("list", args[0], names))
+			if err := a.list(p, args); err != nil {
+				return err
 			}
 			return p.err
 		},
 	}
+}
+
+// list prints the listing that the arguments of lab list select.
+func (a *app) list(p *printer, args []string) error {
+	if len(args) == 0 {
+		a.overview(p)
+		return nil
+	}
+	if !slices.Contains(listNames(), args[0]) {
+		l, err := a.lab(args[0])
+		switch {
+		case err == nil && len(args) == 1:
+			a.details(p, l)
+			return nil
+		case err == nil:
+			return badly("name the list before the lab, as in: %s list bugs %s", a.program(), l.Name)
+		case len(args) == 1 && nearest(args[0], listNames()) == "" && nearest(args[0], a.labNames()) != "":
+			return err
+		}
+		return badly("%s; the name of a lab also works", unknown("list", args[0], listNames()))
+	}
+	selected := *a
+	if len(args) > 1 {
+		l, err := a.lab(args[1])
+		if err != nil {
+			return err
+		}
+		selected.labs = []labs.Lab{l}
+	}
+	for i, l := range lists {
+		if args[0] == everything {
+			if i > 0 {
+				p.line("")
+			}
+			p.line(strings.ToUpper(l.name))
+		} else if args[0] != l.name {
+			continue
+		}
+		l.show(&selected, p)
+	}
+	if len(args) > 1 && p.lines == 0 {
+		p.line(args[1] + " has none")
+	}
+	return nil
 }
 
 // entries prints names and what they stand for, in two columns where there is room.

@@ -26,6 +26,14 @@ func TestAListMayBeOfOneLab(t *testing.T) {
 		{[]string{"list", "bugs", "other"}, Held, "other has none", "ack-before-sync"},
 		{[]string{"list", "labs", "other"}, Held, "R1 keeps", "register "},
 		{[]string{"list", "bugs", "othre"}, Usage, `unknown lab "othre": did you mean other?`, "ack-before-sync"},
+		{[]string{"list"}, Held, "lab list LAB", "R1 keeps"},
+		{[]string{"list", "register"}, Held, "R1 keeps", "other"},
+		{[]string{"list", "register"}, Held, "lab run register --bug ack-before-sync", "other"},
+		{[]string{"list", "other"}, Held, "R1 keeps", "Known bugs"},
+		{[]string{"list", "all"}, Held, "CHECKERS", "Details:"},
+		{[]string{"list", "all", "other"}, Held, "R1 keeps", "ack-before-sync"},
+		{[]string{"list", "registre"}, Usage, `unknown lab "registre": did you mean register?`, "R1 keeps"},
+		{[]string{"list", "other", "bugs"}, Usage, "lab list bugs other", "R1 keeps"},
 	} {
 		var out bytes.Buffer
 		a := &app{labs: []labs.Lab{register.Lab(), other}, name: "lab", out: &out, err: &out, screen: screen{width: 200}}
