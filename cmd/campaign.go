@@ -32,6 +32,9 @@ func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFl
 		return badly("--workers: workers have the labs' own nodes alone; for a program of yours give each machine a part of the seeds (--part 1/40)")
 	case f.during > 0 || f.keep == "all":
 		return badly("--workers: it takes a number of --seeds, and keeps the smallest run of each failure; leave --for and --keep out")
+	case f.failFast:
+		return badly("--fail-fast cannot be used with --workers, because workers finish seeds in any order; " +
+			"leave one out, or split the seeds with --part")
 	}
 	topology, err := lab.Topology(o.Nodes)
 	if err != nil {

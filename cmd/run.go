@@ -35,6 +35,7 @@ STORE/LAB/TIME-SEED; STORE/latest is the last.`,
   lab run LAB --nemesis slow:region:delay=200ms,pause:for=4s
   lab run LAB --nemesis swarm --print-plan > plan.yaml
   lab run LAB --nemesis all --seeds 200
+  lab run LAB --seeds 200 --fail-fast
   lab run LAB --for 5m --keep first
   lab run LAB --bug BUG
   lab run LAB --image my-store:1 --nemesis partition,kill
@@ -74,6 +75,7 @@ STORE/LAB/TIME-SEED; STORE/latest is the last.`,
 	flags.StringVar(&f.plan, "plan", "", "do the faults of this `file` (YAML or JSON) and draw none")
 	flags.BoolVar(&f.print, "print-plan", false, "print the faults as a plan in YAML, and run nothing")
 	flags.DurationVar(&f.during, "for", 0, "do as many seeds as fit into this `time`, each run to its end; without --seed, those after the last that the store knows of")
+	flags.BoolVar(&f.failFast, "fail-fast", false, "with --seeds or --for, stop at the first seed that fails")
 	flags.StringVar(&f.part, "part", "", "do one `part` of the seeds, as 3/40 for the third of 40; lab summary adds them up")
 	flags.StringVar(&f.workers, "workers", "", "have the seeds done by all lab worker processes that are at the NATS server of this `URL`")
 	flags.StringVar(&f.store, "store", defaultStore, "the `folder` that run folders are kept in")

@@ -51,6 +51,8 @@ type runFlags struct {
 
 	diskModel string // "" if the flag was not given
 
+	failFast bool
+
 	parsedPart *labs.Share // nil without --part
 }
 

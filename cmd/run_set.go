@@ -32,6 +32,10 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		return st.save(run, lab)
 	}
 	o.Brief = f.keep != "all"
+	o.Set = labs.SetOptions{Cover: true, FailFast: f.failFast}
+	if f.parsedPart != nil {
+		o.Set.Offset = int(o.Seed - f.parsedPart.Seed)
+	}
 	counts := map[history.Verdict]int{}
 	lines := 0
 	done := func(l labs.Line) {

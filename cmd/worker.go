@@ -70,6 +70,7 @@ func (a *app) task(ctx context.Context, t campaign.Task) (done campaign.Result, 
 	}
 	o.Seed, o.Vary, o.Brief = t.Seed, t.Vary, true
 	if t.Number >= 0 {
+		o.Set = labs.SetOptions{Cover: true, Offset: t.Offset}
 		set, err := labs.DoSet(ctx, lab, o, t.Seeds, nil, nil)
 		if err != nil {
 			return done, err

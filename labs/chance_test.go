@@ -50,7 +50,7 @@ func TestWhatChanceLeftOutOfOneRunDoesNoHarmToASetThatJudgedIt(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			s := &Set{Nemesis: "kill", Runs: append(slices.Repeat([]Line{passed}, test.passed), test.others...), Guarantees: []Count{{ID: "X1", Name: "x"}}}
 			s.Seeds = len(s.Runs)
-			s.judge([]Guarantee{guarantee(history.Pass, "kill")}, nil)
+			s.judge([]Guarantee{guarantee(history.Pass, "kill")}, nil, false)
 			if s.Verdict != test.want || len(s.Excused()) != test.excused || (s.Reason == "") != (s.Verdict == history.Pass) {
 				t.Errorf("%s (%s), with %d excused", s.Verdict, s.Reason, len(s.Excused()))
 			}

@@ -116,14 +116,19 @@ func varied(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedu
 	if s, skipped, err = schedule(lab, o, g, cluster); err != nil {
 		return nil, nil, err
 	}
+	for _, seed := range seeds[1:] {
+		s = mutated(lab, o, g, cluster, s, seed)
+	}
+	return s, skipped, nil
+}
+
+// mutated returns s with the changes of one seed; see Options.Vary.
+func mutated(lab Lab, o Options, g nemesis.Ground, cluster any, s nemesis.Schedule, seed uint64) nemesis.Schedule {
 	specs, _ := o.asked(lab.Faults)
 	if o.Nemesis[0] == "none" {
 		specs = nil
 	}
-	for _, seed := range seeds[1:] {
-		s = nemesis.Vary(generator(seed, "vary"), g, specs, lab.faulty(o), cluster, s)
-	}
-	return s, skipped, nil
+	return nemesis.Vary(generator(seed, "vary"), g, specs, lab.faulty(o), cluster, s)
 }
 
 // stepped is the word for faults at steps alone.

@@ -124,7 +124,7 @@ func TestTheVerdictOfASet(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := &Set{Nemesis: test.nemesis, Seeds: test.seeds, Runs: test.runs, Guarantees: []Count{{ID: "X1", Name: "x"}}}
-			s.judge([]Guarantee{test.under}, []string{"kill", "pause:one"})
+			s.judge([]Guarantee{test.under}, []string{"kill", "pause:one"}, false)
 			if s.Verdict != test.want {
 				t.Errorf("verdict %s (%s), want %s", s.Verdict, s.Reason, test.want)
 			}

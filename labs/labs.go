@@ -133,6 +133,9 @@ type Guarantee struct {
 	Under []string
 	// Exercised says why this schedule could not exercise it ("" if it could); nil means that any schedule does.
 	Exercised func(nemesis.Schedule) (why string)
+	// Needs lists the faults that are most likely to get it judged: kinds, or kinds with a form. The first runs of a set
+	// prefer them. Set it if Exercised accepts many faults that rarely suffice. It never changes the verdict of a run.
+	Needs []string
 
 	// Inside says that it is judged by what nodes say of themselves. Of nodes that somebody else made it is not judged,
 	// since they say nothing.

@@ -34,6 +34,20 @@ type Options struct {
 	Tick    func(now, end time.Duration, ops int) // called now and then, for a progress line; may be nil
 
 	DiskModel string // crash-consistency model, "ext4" or "strict"; "" means "ext4"; see nodes.Spec
+
+	Set SetOptions // used by DoSet and DoFor; Do ignores it
+}
+
+// SetOptions are the options of a multi-seed run.
+type SetOptions struct {
+	// Cover lets the first runs under "all" or "swarm" replace their seeds' faults with faults that unjudged guarantees
+	// need. Line.Vary reproduces such a run.
+	Cover bool
+	// Offset is the number of earlier seeds, if the set is one part of a larger range.
+	Offset int
+	// FailFast ends the set with the first failing run in seed order. Later runs are cancelled and not reported. They
+	// are not passed to keep, unless they passed under Options.Brief.
+	FailFast bool
 }
 
 // spec returns the specification from which a runtime starts the cluster of a run. The observer may be nil.

@@ -67,14 +67,14 @@ func newScout(first uint64) *scout {
 	return &scout{first: first, reached: map[string]bool{}, met: map[[2]string]bool{}}
 }
 
-// begin is told of each run before it begins, one after another.
-func (s *scout) begin() {
+// begin records the next run and its Options.Vary, before the run starts.
+func (s *scout) begin(vary []uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.runs)%scoutBlock == 0 {
 		s.done, s.over = append(s.done, make(chan struct{})), append(s.over, 0)
 	}
-	s.runs = append(s.runs, scouted{})
+	s.runs = append(s.runs, scouted{vary: vary})
 }
 
 // vary returns the seeds whose faults run i is to vary, see Options.Vary; none if it is to draw its own. It is called for one run
@@ -106,8 +106,7 @@ func (s *scout) vary(ctx context.Context, i int) []uint64 {
 	}
 	late := s.parents[max(0, len(s.parents)-parentsMax):]
 	parent := late[generator(seed, "parent").IntN(len(late))]
-	s.runs[i].vary = append(slices.Clone(s.runs[parent].vary), s.first+uint64(parent))
-	return s.runs[i].vary
+	return append(slices.Clone(s.runs[parent].vary), s.first+uint64(parent))
 }
 
 // absorb learns from the next run what it was the first to reach.
@@ -129,14 +128,20 @@ func (s *scout) learn(i int, run *Run) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if run != nil {
-		for probe := range run.Reached {
-			s.reached[probe] = true
-		}
 		s.runs[i].trail = run.trail
 	}
 	block := i / scoutBlock
 	if s.over[block]++; s.over[block] == scoutBlock {
 		close(s.done[block])
+	}
+}
+
+// reach records the probes of a run that the set reports.
+func (s *scout) reach(probes map[string]int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for probe := range probes {
+		s.reached[probe] = true
 	}
 }
 

@@ -114,116 +114,81 @@ func DoFor(ctx context.Context, lab Lab, o Options, d time.Duration, keep func(*
 	return doSet(ctx, begin, lab, o, 0, keep, done)
 }
 
+// A job is a run that is to start, and an outcome is its result. i is the position of the run in the set.
+type (
+	job struct {
+		i       int
+		vary    []uint64
+		planned bool // the planner chose vary
+	}
+	outcome struct {
+		i    int
+		line Line
+		run  *Run // only Options, Topology and Reached
+		err  error
+	}
+)
+
+// A runner does the runs of one set.
+type runner struct {
+	lab      Lab
+	o        Options
+	count    int // 0: until the time is over
+	keep     func(*Run) (folder string, err error)
+	scout    *scout
+	finished *progress
+}
+
 // doSet does count runs, or with a count of 0 one and as many more as begin before the second context ends.
 func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(*Run) (folder string, err error), done func(Line)) (*Set, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	type result struct {
-		i    int
-		line Line
-		run  *Run
-		err  error
-	}
-	type job struct {
-		i    int
-		vary []uint64
-	}
-	scout := newScout(o.Seed)
-	jobs, results := make(chan job), make(chan result)
-	var workers sync.WaitGroup
-	abreast := runtime.GOMAXPROCS(0)
-	if count > 0 {
-		abreast = min(abreast, count)
-	}
-	if o.Real {
-		abreast = 1
-	}
-	for range abreast {
-		workers.Go(func() {
-			for j := range jobs {
-				o := o
-				o.Seed, o.Vary = o.Seed+uint64(j.i), j.vary
-				r := result{i: j.i}
-				run, err := doKept(ctx, lab, o, keep, &r.line)
-				scout.learn(j.i, run)
-				r.err = err
-				if err == nil {
-					r.run = &Run{Options: run.Options, Topology: run.Topology, Schedule: run.Schedule}
-				}
-				results <- r
-			}
-		})
-	}
-	go func() {
-		defer close(results)
-		defer workers.Wait()
-		defer close(jobs)
-		for i := 0; count == 0 || i < count; i++ {
-			next := job{i, o.Vary}
-			scout.begin()
-			if o.scouts() {
-				next.vary = scout.vary(ctx, i)
-			}
-			late := begin.Done()
-			if i == 0 {
-				late = nil
-			} else if begin.Err() != nil {
-				return
-			}
-			select {
-			case jobs <- next:
-			case <-late:
-				return
-			case <-ctx.Done():
-				return
-			}
-		}
-	}()
-
+	r := &runner{lab: lab, o: o, count: count, keep: keep, scout: newScout(o.Seed), finished: newProgress()}
 	set := &Set{Format: Format, Lab: lab.Name, On: o.On, Bug: o.Bug, Image: o.Image, Seed: o.Seed, Seeds: count, Runs: []Line{}}
 	var failed error
 	var guarantees []Guarantee
-	early := map[int]Line{} // lines that wait for those of lower seeds
-	for r := range results {
-		if r.err != nil {
-			if failed == nil {
-				failed = fmt.Errorf("seed %d: %w", o.Seed+uint64(r.i), r.err)
-			}
-			cancel()
-			continue
-		}
-		if set.Guarantees == nil {
-			set.Nodes, set.Nemesis = len(r.run.Topology.Members), strings.Join(r.run.Options.Nemesis, ",")
-			guarantees = lab.Promises(r.run.Topology, r.run.Options.Demands)
-			for _, g := range guarantees {
-				set.Guarantees = append(set.Guarantees, Count{ID: g.ID, Name: g.Name, Statement: g.Statement})
-			}
-		}
-		early[r.i] = r.line
-		for {
-			line, ok := early[len(set.Runs)]
+	stopped := false
+	early := map[int]outcome{} // outcomes that wait for those of lower seeds
+	for out := range r.start(ctx, begin) {
+		early[out.i] = out
+		for !stopped {
+			next, ok := early[len(set.Runs)]
 			if !ok {
 				break
 			}
-			delete(early, len(set.Runs))
-			set.Runs = append(set.Runs, line)
-			if done != nil {
-				done(line)
+			delete(early, next.i)
+			if next.err != nil {
+				failed = fmt.Errorf("seed %d: %w", o.Seed+uint64(next.i), next.err)
+			} else {
+				if next.i == 0 {
+					guarantees = set.describe(lab, next.run)
+				}
+				set.Runs = append(set.Runs, next.line)
+				r.scout.reach(next.run.Reached)
+				if done != nil {
+					done(next.line)
+				}
 			}
+			stopped = failed != nil || o.Set.FailFast && next.line.Verdict == history.Fail
+			r.finished.update(set.Runs, stopped)
+		}
+		if stopped {
+			cancel()
 		}
 	}
 	if failed != nil {
 		return nil, failed
 	}
-	if count == 0 {
+	stopped = stopped && len(set.Runs) != count
+	if count == 0 || stopped {
 		set.Seeds = len(set.Runs)
 	}
 	if o.foreign() { // which seldom can suffer all of these, so that what a set should exercise is what its schedules say
 		lab.Faults = nil
 	}
-	set.judge(guarantees, lab.Faults)
+	set.judge(guarantees, lab.Faults, stopped)
 	if !o.foreign() {
-		set.Reached, set.Unreached = scout.ever(lab.System.Probes)
+		set.Reached, set.Unreached = r.scout.ever(lab.System.Probes)
 		for _, probe := range set.Reached {
 			set.Sum.Reached[probe] = 1
 		}
@@ -231,14 +196,121 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	return set, nil
 }
 
-// doKept does one run, keeps it, and sums it up.
-func doKept(ctx context.Context, lab Lab, o Options, keep func(*Run) (string, error), line *Line) (run *Run, err error) {
+// describe fills in the fields that all runs of the set share, and returns the guarantees.
+func (s *Set) describe(lab Lab, run *Run) []Guarantee {
+	s.Nodes, s.Nemesis = len(run.Topology.Members), strings.Join(run.Options.Nemesis, ",")
+	guarantees := lab.Promises(run.Topology, run.Options.Demands)
+	for _, g := range guarantees {
+		s.Guarantees = append(s.Guarantees, Count{ID: g.ID, Name: g.Name, Statement: g.Statement})
+	}
+	return guarantees
+}
+
+// start starts the runs and returns their outcomes, in any order. The channel is closed after the last outcome.
+func (r *runner) start(ctx, begin context.Context) <-chan outcome {
+	jobs, outcomes := make(chan job), make(chan outcome)
+	parallel := runtime.GOMAXPROCS(0)
+	if r.count > 0 {
+		parallel = min(parallel, r.count)
+	}
+	if r.o.Real {
+		parallel = 1
+	}
+	var workers sync.WaitGroup
+	for range parallel {
+		workers.Go(func() {
+			for j := range jobs {
+				outcomes <- r.do(ctx, j)
+			}
+		})
+	}
+	go func() {
+		defer close(outcomes)
+		defer workers.Wait()
+		defer close(jobs)
+		started, open := 0, true
+		send := func(vary []uint64, planned bool) bool {
+			if open = r.mayStart(begin, started) && r.send(ctx, begin, jobs, job{started, vary, planned}); open {
+				started++
+			}
+			return open
+		}
+		first := func(vary []uint64) bool { return send(vary, vary != nil) }
+		if err := planFirst(r.lab, r.o, r.count, r.finished, first); err != nil {
+			outcomes <- outcome{i: started, err: err}
+			return
+		}
+		for open && (r.count == 0 || started < r.count) {
+			vary := r.o.Vary
+			if r.o.scouts() {
+				vary = r.scout.vary(ctx, started)
+			}
+			send(vary, false)
+		}
+	}()
+	return outcomes
+}
+
+// mayStart reports whether run i may still start. On real time it first waits for the earlier runs, so that a set that
+// has stopped starts no more processes or containers.
+func (r *runner) mayStart(begin context.Context, i int) bool {
+	earlier := 0
+	if r.o.Real {
+		earlier = i
+	}
+	_, ok := r.finished.await(earlier)
+	return ok && (i == 0 || begin.Err() == nil)
+}
+
+// send hands a job to a worker. It returns false if ctx ends first or, for any job but the first, begin does.
+func (r *runner) send(ctx, begin context.Context, jobs chan<- job, j job) bool {
+	r.scout.begin(j.vary)
+	late := begin.Done()
+	if j.i == 0 {
+		late = nil
+	}
+	select {
+	case jobs <- j:
+		return true
+	case <-late:
+	case <-ctx.Done():
+	}
+	return false
+}
+
+// do does the run of a job.
+func (r *runner) do(ctx context.Context, j job) outcome {
+	o, keep := r.o, r.keep
+	o.Seed, o.Vary = o.Seed+uint64(j.i), j.vary
+	if o.Set.FailFast && keep != nil {
+		keep = func(run *Run) (string, error) {
+			if run.Verdict != history.Pass || !o.Brief { // the run may leave a folder, so no earlier run may have failed
+				if _, ok := r.finished.await(j.i); !ok {
+					return "", nil
+				}
+			}
+			return r.keep(run)
+		}
+	}
+	out := outcome{i: j.i}
+	run, err := doKept(ctx, r.lab, o, j.planned, keep, &out.line)
+	r.scout.learn(j.i, run)
+	if out.err = err; err == nil {
+		out.run = &Run{Options: run.Options, Topology: run.Topology, Reached: run.Reached}
+	}
+	return out
+}
+
+// doKept does one run, keeps it, and sums it up. A planned run is expected to judge guarantees, so it does not count as
+// step-triggered even if a mutation added such a fault.
+func doKept(ctx context.Context, lab Lab, o Options, planned bool, keep func(*Run) (string, error), line *Line) (run *Run, err error) {
 	defer Recover(&err)
 	run, err = Do(ctx, lab, o)
 	if err != nil {
 		return nil, err
 	}
-	*line = Line{Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason, Operations: run.operations(), chance: run.Chance, faults: run.struck(), drilled: drilled(run.Schedule)}
+	*line = Line{Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason, Operations: run.operations(), chance: run.Chance, faults: run.struck()}
+	line.drilled = drilled(run.Schedule) && !planned
 	within := !line.drilled && run.beyond(lab) == ""
 	for _, j := range run.Judged {
 		line.verdicts = append(line.verdicts, j.Verdict)
@@ -288,7 +360,9 @@ const SetRule = "each guarantee that the set should exercise must have been judg
 // should exercise and that was judged in fewer than one run of twenty makes the set unknown. It should exercise what one
 // of its schedules could; and, if it draws from the whole of the lab's own list of faults, whatever is promised under all
 // of these, even if no schedule came to it.
-func (s *Set) judge(guarantees []Guarantee, faults []string) {
+//
+// stopped means that the set ended early at its first failure.
+func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 	should, could := make([]bool, len(s.Guarantees)), make([]bool, len(s.Guarantees))
 	if len(faults) > 0 && (s.Nemesis == "all" || s.Nemesis == "swarm") {
 		for i, g := range guarantees {
@@ -360,7 +434,9 @@ func (s *Set) judge(guarantees []Guarantee, faults []string) {
 			rare = append(rare, p.ID)
 		}
 	}
-	if len(rare) > 0 {
+	if stopped {
+		reasons = append(reasons, "stopped at the first failure")
+	} else if len(rare) > 0 {
 		reasons = append(reasons, fmt.Sprintf("%s judged in fewer than one of twenty runs: give more seeds, or a longer time", strings.Join(rare, ", ")))
 	}
 	if len(rare) > 0 || len(s.Runs) < s.Seeds || len(s.Runs) == 0 {

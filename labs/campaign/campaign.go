@@ -27,6 +27,7 @@ type Task struct {
 	Run      string   `json:"run"`    // what all runs have in common, in the words of whoever leads
 	Seed     uint64   `json:"seed"`
 	Seeds    int      `json:"seeds"`
+	Offset   int      `json:"offset,omitempty"` // the number of the campaign's seeds before Seed
 	Vary     []uint64 `json:"vary,omitempty"`
 	Promise  string   `json:"promise,omitempty"` // that the run to be made smaller broke; "" for a node
 }

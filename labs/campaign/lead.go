@@ -403,7 +403,7 @@ func (l *Leader) task(number int) (Task, bool) {
 	t := Task{Campaign: c.ID, Number: number, Run: l.Run}
 	if number >= 0 {
 		from := number * c.Portion
-		t.Seed, t.Seeds = c.Seed+uint64(from), min(c.Portion, c.Seeds-from)
+		t.Seed, t.Seeds, t.Offset = c.Seed+uint64(from), min(c.Portion, c.Seeds-from), from
 		return t, true
 	}
 	for _, g := range c.Groups {

@@ -44,6 +44,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	all[4].Exercised = labs.Lacks("no fault of this run takes a leader away", func(f nemesis.Fault) bool {
 		return f.Kind == "partition" || f.Kind == "membership" || slices.Contains(takes, f.Kind)
 	})
+	all[4].Needs = []string{"pause:one", "pause:leader"} // a node that resumes still sends messages of its old attempt
 	all[6].Exercised = labs.Lacks("no fault of this run takes down one node", takesOne)
 	all[6].Timed = true
 	return append(append(all, labs.Steady(graph.Groups(t), [4]string{"B14", "B15", "B16", "B17"})...), available(t, known)...)

@@ -1,0 +1,280 @@
+package labs
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/nemesis"
+)
+
+// This file chooses the faults of the first runs of a set, so that a small set judges every guarantee.
+//
+// Most checks of a fault need it to be active alone for several seconds, which few random schedules offer. For each of
+// the first runs, the planner generates many schedules without running them, and picks the one that best fits the
+// guarantees that no earlier run has judged. Each candidate is the seed with a value of Options.Vary, so the chosen
+// run is reproduced like any other.
+
+const (
+	coverRuns       = 10  // only the first runs of a set are planned
+	coverLag        = 4   // a run is planned without the verdicts of the 3 runs before it, so 4 can run in parallel
+	coverEvenFrom   = 6   // before this position, even seeds keep their step-triggered faults
+	coverHardFrom   = 2   // replaces coverEvenFrom while a guarantee with Needs is unjudged
+	coverCandidates = 100 // schedules that are compared in one round
+	coverRounds     = 5   // rounds of mutation after the first choice
+
+	quietBefore = 3 * time.Second  // a fault is isolated if no other fault was active for this long before it
+	longEnough  = 10 * time.Second // a longer fault fits a guarantee no better
+	goodFit     = 6400             // the fit of one isolated fault of 8 s
+	neededFit   = 1600             // the least fit of one fault that Guarantee.Needs lists
+	leastFit    = 100              // the fit of a schedule that exercises a guarantee without an isolated fault
+)
+
+// A planner chooses the faults of the first runs of one set. One goroutine uses it.
+type planner struct {
+	lab        Lab
+	o          Options // resolved; Seed is the first seed of the whole set
+	ground     nemesis.Ground
+	cluster    Cluster // never run: it only shows which faults the runtime supports
+	guarantees []Guarantee
+
+	oneNodeDown nemesis.Schedule // a sample, to find the guarantees that the loss of one node exercises
+
+	fits  [][]int        // by position in the whole set, then by guarantee: the fit of the chosen schedule
+	tried map[string]int // isolated faults so far, by name and by target
+}
+
+// covers reports whether the first runs of a set are planned. A set with a known bug is not, because the number of
+// seeds that catches the bug is stated for the seeds' own faults.
+func (o Options) covers() bool {
+	random := slices.Contains([]string{"", "all", "swarm"}, strings.Join(o.Nemesis, ","))
+	repeatable := !o.Real && o.Plan == nil && len(o.Vary) == 0
+	return o.Set.Cover && o.Set.Offset < coverRuns && o.Bug == "" && random && repeatable
+}
+
+// newPlanner returns the planner of a set, which the caller must close. It returns nil if the set is not planned, or
+// if no cluster starts; the first run then reports the error.
+func newPlanner(lab Lab, o Options) *planner {
+	if !o.covers() {
+		return nil
+	}
+	o, topology, err := o.resolved(lab)
+	if err != nil {
+		return nil
+	}
+	o.Seed -= uint64(o.Set.Offset)
+	p := &planner{lab: lab, o: o, ground: lab.ground(topology, o), tried: map[string]int{}}
+	p.guarantees = lab.Promises(topology, o.Demands)
+	p.oneNodeDown = nemesis.Schedule{{Kind: "pause", Form: "one", For: longEnough, Nodes: topology.IDs()[:1]}}
+	if p.cluster, err = o.Start(o.spec(lab, topology, nil)); err != nil {
+		return nil
+	}
+	return p
+}
+
+// planFirst plans the first runs of a set of count runs, or of an open-ended set if count is 0. It calls start with
+// Options.Vary for each run in turn, until start returns false or the set stops.
+func planFirst(lab Lab, o Options, count int, finished *progress, start func(vary []uint64) bool) (err error) {
+	defer Recover(&err)
+	p := newPlanner(lab, o)
+	if p == nil {
+		return nil
+	}
+	defer p.cluster.Close()
+	for range o.Set.Offset { // the verdicts of other parts are not available here
+		p.next(nil)
+	}
+	for i := 0; o.Set.Offset+i < coverRuns && (count == 0 || i < count); i++ {
+		known, ok := finished.await(max(0, i+1-coverLag))
+		allJudged := len(known) > 0 && len(p.unjudged(known)) == 0
+		if !ok || allJudged || !start(p.next(known)) {
+			break
+		}
+	}
+	return nil
+}
+
+// unjudged returns the indexes of the guarantees that none of the known runs judged. Before any verdict is known, it
+// returns those that need particular faults.
+func (p *planner) unjudged(known []Line) (indexes []int) {
+	for i, g := range p.guarantees {
+		judged := slices.ContainsFunc(known, func(l Line) bool {
+			return i < len(l.verdicts) && (l.verdicts[i] == history.Pass || l.verdicts[i] == history.Fail)
+		})
+		if !judged && p.o.unseen(g) == "" && (len(known) > 0 || g.Exercised != nil || len(g.Needs) > 0) {
+			indexes = append(indexes, i)
+		}
+	}
+	return indexes
+}
+
+// next returns Options.Vary for the next run, or nil if the run keeps the faults of its seed. known are the first runs
+// of this part of the set.
+func (p *planner) next(known []Line) []uint64 {
+	position := len(p.fits)
+	seed := p.o.Seed + uint64(position)
+	best := p.candidate(nil, nil, p.generate(seed))
+	wanted := p.unjudged(known)
+	hard := slices.ContainsFunc(wanted, func(g int) bool { return len(p.guarantees[g].Needs) > 0 })
+	evenToo := position >= coverEvenFrom && len(known) > 0 || position >= coverHardFrom && hard
+	if len(wanted) > 0 && (seed%2 == 1 || evenToo) {
+		best = p.search(seed, best, wanted, len(known))
+	}
+	p.fits = append(p.fits, best.fits)
+	for i, f := range best.schedule {
+		if isolated(best.schedule, i) {
+			p.tried[faultName(f.Kind, f.Form)]++
+			p.tried[faultTarget(f)]++
+		}
+	}
+	return best.vary
+}
+
+// search returns the best schedule that it finds for a seed, or own if none is better. It picks the best schedule of
+// many other seeds, and then improves that schedule with one mutation per round.
+func (p *planner) search(seed uint64, own candidate, wanted []int, known int) candidate {
+	r := generator(seed, "cover")
+	mutate := func(s nemesis.Schedule, seed uint64) nemesis.Schedule {
+		return mutated(p.lab, p.o, p.ground, p.cluster, s, seed)
+	}
+	candidates := []candidate{own}
+	for range coverCandidates {
+		source := r.Uint64N(100_000) | 1 // even seeds have step-triggered faults
+		base := p.generate(source)
+		candidates = append(candidates, p.candidate([]uint64{source}, base, mutate(base, seed)))
+	}
+	wanted = distinctNeeds(candidates, wanted)
+	best := p.best(candidates, wanted, known)
+	for round := 0; round < coverRounds && best.vary != nil; round++ {
+		candidates = []candidate{best}
+		for range coverCandidates {
+			change := r.Uint64N(10_000)
+			base := mutate(best.base, change)
+			candidates = append(candidates, p.candidate(append(slices.Clip(best.vary), change), base, mutate(base, seed)))
+		}
+		best = p.best(candidates, wanted, known)
+	}
+	return best
+}
+
+// generate returns the schedule of a seed, or nil if there is none; the run then reports the error.
+func (p *planner) generate(seed uint64) nemesis.Schedule {
+	o := p.o
+	o.Seed = seed
+	s, _, _ := schedule(p.lab, o, p.ground, p.cluster)
+	return s
+}
+
+// A candidate is a schedule that a run could have.
+type candidate struct {
+	vary     []uint64
+	base     nemesis.Schedule // the schedule before the last mutation, which is that of the run's own seed
+	schedule nemesis.Schedule
+	fits     []int // by guarantee
+}
+
+func (p *planner) candidate(vary []uint64, base, s nemesis.Schedule) candidate {
+	c := candidate{vary: vary, base: base, schedule: s, fits: make([]int, len(p.guarantees))}
+	weights := make([]int, len(s))
+	for i := range s {
+		weights[i] = p.weight(s, i)
+	}
+	for i, g := range p.guarantees {
+		c.fits[i] = p.fit(g, s, weights)
+	}
+	return c
+}
+
+// weight returns how much s[i] adds to a fit: the square of its length in tenths of a second, or 0 unless it is isolated.
+// A fault counts less if earlier runs had it, because Guarantee.Exercised may accept more faults than the checker does.
+func (p *planner) weight(s nemesis.Schedule, i int) int {
+	if !isolated(s, i) {
+		return 0
+	}
+	f := s[i]
+	tenths := int(min(f.For, longEnough) / (100 * time.Millisecond))
+	return tenths * tenths / (1 + p.tried[faultName(f.Kind, f.Form)] + 4*p.tried[faultTarget(f)])
+}
+
+// fit estimates how likely a run with schedule s is to judge g. It is 0 if s does not exercise g. If the loss of one
+// node exercises g, other faults count little: such a guarantee often does not apply under larger faults.
+func (p *planner) fit(g Guarantee, s nemesis.Schedule, weights []int) int {
+	if g.Unexercised(s) != "" {
+		return 0
+	}
+	oneNodeSuffices := g.Unexercised(p.oneNodeDown) == ""
+	sum := leastFit
+	for i, f := range s {
+		switch {
+		case covers(g.Needs, f) && f.Step == nil:
+			sum += neededFit + weights[i]/4
+		case len(g.Needs) > 0 || weights[i] == 0 || g.Unexercised(s[i:i+1]) != "":
+		case oneNodeSuffices && !downsOneNode(f):
+			sum += weights[i] / 16
+		default:
+			sum += weights[i]
+		}
+	}
+	return sum
+}
+
+// downsOneNode reports whether f kills, pauses or cuts off exactly one node.
+func downsOneNode(f nemesis.Fault) bool {
+	return slices.Contains([]string{"one", "one-node", "leader"}, f.Form) && DownsOne(nemesis.Schedule{f}) == ""
+}
+
+// distinctNeeds keeps one of each group of guarantees that all candidates fit equally, so that a fault does not count
+// more because several guarantees need it.
+func distinctNeeds(candidates []candidate, guarantees []int) (distinct []int) {
+	for _, g := range guarantees {
+		same := func(other int) bool {
+			return !slices.ContainsFunc(candidates, func(c candidate) bool { return c.fits[g] != c.fits[other] })
+		}
+		if !slices.ContainsFunc(distinct, same) {
+			distinct = append(distinct, g)
+		}
+	}
+	return distinct
+}
+
+// best returns the first candidate with the highest score. Each wanted guarantee adds points, with diminishing
+// returns. Earlier runs with unknown verdicts count towards a guarantee, so consecutive runs aim at different ones.
+func (p *planner) best(candidates []candidate, wanted []int, known int) candidate {
+	scores := make([]int, len(candidates))
+	for _, g := range wanted {
+		pending, points := 0, 1000
+		if len(p.guarantees[g].Needs) > 0 { // other faults rarely get it judged, so chance will not cover it
+			points *= 4
+		}
+		for position, fits := range p.fits {
+			if i := position - p.o.Set.Offset; i < 0 || i >= known {
+				pending += fits[g]
+			}
+		}
+		for i, c := range candidates {
+			total := pending + c.fits[g]
+			scores[i] += points * total / (total + goodFit)
+		}
+	}
+	return candidates[slices.Index(scores, slices.Max(scores))]
+}
+
+// isolated reports whether s[i] starts at a fixed time, and no other fault overlaps or closely precedes it.
+func isolated(s nemesis.Schedule, i int) bool {
+	f := s[i]
+	disturbs := func(other nemesis.Fault) bool {
+		end := other.At + other.For
+		if other.Step != nil {
+			end += other.Step.Within + other.Step.After
+		}
+		return other.At < f.At+f.For && end+quietBefore > f.At
+	}
+	return f.Step == nil && !slices.ContainsFunc(s[:i], disturbs) && !slices.ContainsFunc(s[i+1:], disturbs)
+}
+
+// faultTarget identifies a fault by its kind, its form and its target.
+func faultTarget(f nemesis.Fault) string {
+	return fmt.Sprint(f.Kind, f.Form, f.Role, f.Group, f.Nodes)
+}
