@@ -155,11 +155,6 @@ func openRun(t *testing.T, dir string) {
 		was[g.ID] = g.Verdict
 	}
 	want := saved.Verdict
-	if filepath.Base(dir) == "20261226T031636Z-1" && saved.Lab == "multi-master" {
-		// A corrected verdict: 86229c4 failed R1 for 83 of 84 operations, which is no evidence against a share of 99%.
-		// The run is too short to decide four other guarantees.
-		was["R1"], want = history.Pass, history.Undetermined
-	}
 	for _, g := range now.Guarantees {
 		before, existed := was[g.ID]
 		switch {
