@@ -108,7 +108,7 @@ func operate(_ context.Context, t Target, f Fault) (func(context.Context) error,
 	if t.Operate == nil {
 		return nothing, Strike{Why: "nobody can ask for it here"}, nil
 	}
-	took, because := false, Requested + " and not yet done"
+	took, because := false, Requested+" and not yet done"
 	t.Operate(f, false, func(why string) { took, because = why == "", why })
 	w := Strike{Nodes: f.Nodes, late: func(s *Strike) { s.Took, s.Why = took, because }}
 	if f.Kind == "membership" { // of the group that it concerns, some of those are no members meanwhile
