@@ -69,6 +69,25 @@ type cluster struct {
 	n     atomic.Uint64
 }
 
+// freeAddresses returns n loopback addresses whose port is free, and the next port too, which gossip uses. The ports are
+// below the ephemeral range, because an outgoing connection can take a port in that range at any time.
+func freeAddresses(t *testing.T, n int) (addresses []string) {
+	free := func(port int) bool {
+		l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
+		return err == nil && l.Close() == nil
+	}
+	// The process id keeps concurrent test runs apart.
+	for port := 20000 + os.Getpid()%100*100; len(addresses) < n; port += 2 {
+		if port > 32000 {
+			t.Fatal("no free ports")
+		}
+		if free(port) && free(port+1) {
+			addresses = append(addresses, fmt.Sprint("127.0.0.1:", port))
+		}
+	}
+	return addresses
+}
+
 func startCluster(t *testing.T) *cluster {
 	topology, err := lab.Lab().Topology(9)
 	if err != nil {
@@ -78,17 +97,8 @@ func startCluster(t *testing.T) *cluster {
 		t: t, codec: wire.Must(multimaster.System().Bodies...), topology: topology, addresses: map[nodes.ID]string{}, dir: t.TempDir(),
 		procs: map[nodes.ID]*exec.Cmd{}, lines: map[nodes.ID]net.Conn{}, waits: map[nodes.ID]chan wire.Message{},
 	}
-	var held []net.Listener
-	for _, id := range topology.IDs() {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		held = append(held, l)
-		c.addresses[id] = l.Addr().String()
-	}
-	for _, l := range held {
-		l.Close()
+	for i, address := range freeAddresses(t, len(topology.Members)) {
+		c.addresses[topology.IDs()[i]] = address
 	}
 	t.Cleanup(func() {
 		for _, p := range c.procs {
