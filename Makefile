@@ -51,7 +51,10 @@ docs: lab
 # These packages run programs in real time, so they must not share the cores with the simulator's tests.
 REAL = ./nodes/cluster/process ./labs/maelstrom
 # make quick leaves out the designs' own suites. The golden hashes in ./labs still run every design.
-QUICK = ./checker/... ./nemesis/... ./nodes/... ./cmd/... ./labs ./labs/internal/... ./labs/report ./labs/serve
+QUICK = ./checker/... ./nemesis/... ./nodes/... ./cmd/... ./labs ./labs/internal/... ./labs/report
+# It also leaves out the packages that compile programs, and the tests that run many seeds.
+COMPILING = ./nodes/guest ./cmd/mutants ./nodes/cluster/docker
+MANY_SEEDS = OtherLoadsAccuseNobody|WhoeverDiesAtWhateverMoment
 # except lists the packages $1 without the packages $2.
 except = $(filter-out $(patsubst ./%,faultlab/%,$2),$(shell go list $1))
 TEST = go test -vet=off -timeout 10m
@@ -65,7 +68,7 @@ lint: format-check
 
 quick: format-check
 	go vet ./...
-	$(TEST) -short $(call except,$(QUICK),$(REAL))
+	$(TEST) -short -skip '$(MANY_SEEDS)' $(call except,$(QUICK),$(REAL) $(COMPILING))
 
 test: lint
 	$(TEST) $(call except,./...,$(REAL) ./cmd/lab)
