@@ -6,11 +6,12 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/designs"
 )
 
 // A design that is right is not accused because others ask less of it, or more, than by default.
 func TestOtherLoadsAccuseNobody(t *testing.T) {
-	for _, lab := range designs() {
+	for _, lab := range designs.Labs() {
 		for _, o := range []labs.Options{{Rate: 10}, {Clients: 3}, {Clients: 40, Rate: min(2*lab.Defaults.Rate, max(lab.Defaults.Most, 200))}} {
 			t.Run(fmt.Sprintf("%s/rate %d, clients %d", lab.Name, o.Rate, o.Clients), func(t *testing.T) {
 				t.Parallel()

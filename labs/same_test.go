@@ -15,28 +15,11 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/labs/analytics"
-	"faultlab/labs/cdn"
-	"faultlab/labs/controlplane"
-	"faultlab/labs/edge"
-	"faultlab/labs/graph"
-	"faultlab/labs/identity"
-	"faultlab/labs/lakehouse"
-	"faultlab/labs/multicloud"
+	"faultlab/labs/designs"
 	"faultlab/labs/multimaster"
-	"faultlab/labs/queue"
-	"faultlab/labs/recommender"
-	"faultlab/labs/rollout"
-	"faultlab/labs/settlement"
-	"faultlab/labs/training"
 )
 
 var renew = flag.Bool("renew", false, "write testdata/same.txt anew: a design, or what faults are drawn, was changed on purpose")
-
-// designs are the labs that have a system of their own.
-func designs() []labs.Lab {
-	return []labs.Lab{multimaster.Lab(), queue.Lab(), settlement.Lab(), rollout.Lab(), controlplane.Lab(), multicloud.Lab(), edge.Lab(), cdn.Lab(), training.Lab(), identity.Lab(), analytics.Lab(), recommender.Lab(), lakehouse.Lab(), graph.Lab()}
-}
 
 // repeated returns all that a run leaves and two runs of one seed have the same.
 func repeated(t *testing.T, lab labs.Lab, run *labs.Run) map[string]string {
@@ -77,7 +60,7 @@ func shortHash(texts ...string) []byte {
 func TestRunsAreTheSameAsBefore(t *testing.T) {
 	const path = "testdata/same.txt"
 	var now strings.Builder
-	for _, lab := range designs() {
+	for _, lab := range designs.Labs() {
 		for seed := range uint64(5) {
 			o := labs.Options{Seed: seed + 1, Time: 8 * time.Second, Calm: 2 * time.Second, Start: simulated}
 			if seed == 4 {

@@ -27,6 +27,7 @@ var arrows = []struct {
 	may    []string
 }{
 	{"cmd/lab", []string{"cmd", "labs", "labs/*"}},
+	{"labs/designs", []string{"labs", "labs/*"}},
 	{"cmd/mutants", []string{"cmd/mutants/mutant", "labs", "labs/*", "checker/history", "nodes", "nodes/wire", "nodes/cluster/sim"}},
 	{"cmd/mutants/mutant", nil},
 	{"cmd", []string{"labs", "labs/report", "labs/serve", "labs/grade", "labs/course", "labs/campaign", "checker", "checker/*", "nemesis", "nodes", "nodes/wire", "nodes/host", "nodes/guest", "nodes/powerfs", "nodes/server", "nodes/cluster/*", "nodes/cluster/docker/holder"}},

@@ -22,20 +22,7 @@ import (
 
 	"faultlab/cmd/mutants/mutant"
 	"faultlab/labs"
-	"faultlab/labs/analytics"
-	"faultlab/labs/cdn"
-	"faultlab/labs/controlplane"
-	"faultlab/labs/edge"
-	"faultlab/labs/graph"
-	"faultlab/labs/identity"
-	"faultlab/labs/lakehouse"
-	"faultlab/labs/multicloud"
-	"faultlab/labs/multimaster"
-	"faultlab/labs/queue"
-	"faultlab/labs/recommender"
-	"faultlab/labs/rollout"
-	"faultlab/labs/settlement"
-	"faultlab/labs/training"
+	"faultlab/labs/designs"
 )
 
 // Exit statuses, as those of lab.
@@ -48,11 +35,13 @@ const (
 	internal = 255
 )
 
-// designs are the labs that are measured, with the folder of each one's nodes.
-var designs = []struct {
-	lab    func() labs.Lab
-	folder string
-}{{multimaster.Lab, "nodes/multimaster"}, {queue.Lab, "nodes/queue"}, {settlement.Lab, "nodes/settlement"}, {rollout.Lab, "nodes/rollout"}, {controlplane.Lab, "nodes/controlplane"}, {multicloud.Lab, "nodes/multicloud"}, {edge.Lab, "nodes/edge"}, {cdn.Lab, "nodes/cdn"}, {training.Lab, "nodes/training"}, {identity.Lab, "nodes/identity"}, {analytics.Lab, "nodes/analytics"}, {recommender.Lab, "nodes/recommender"}, {lakehouse.Lab, "nodes/lakehouse"}, {graph.Lab, "nodes/graph"}}
+// nodesOf returns the folder of a design's nodes.
+func nodesOf(lab labs.Lab) string {
+	if lab.Name == "private-analytics" {
+		return "nodes/analytics"
+	}
+	return "nodes/" + strings.ReplaceAll(lab.Name, "-", "")
+}
 
 // beneath is the code that all of them stand on.
 const beneath = "nodes/raftlog"
@@ -60,11 +49,7 @@ const beneath = "nodes/raftlog"
 func main() {
 	if len(os.Args) == 3 && os.Args[1] == trialWord {
 		os.Exit(mutant.Serve(os.Args[2], func(t mutant.Trial, say func(mutant.Result)) error {
-			var all []labs.Lab
-			for _, d := range designs {
-				all = append(all, d.lab())
-			}
-			return do(all, t, say)
+			return do(designs.Labs(), t, say)
 		}))
 	}
 	ends := []os.Signal{os.Interrupt, syscall.SIGTERM}
@@ -82,8 +67,8 @@ func run(ctx context.Context, args []string) int {
 	m.trial.Limits = mutant.Limits{Still: 10 * time.Second, Run: 30 * time.Second, Memory: 2 << 30}
 	var chosen []string
 	var known []subject
-	for _, d := range designs {
-		known = append(known, subject{d.lab().Name, []string{d.folder, beneath}})
+	for _, lab := range designs.Labs() {
+		known = append(known, subject{lab.Name, []string{nodesOf(lab), beneath}})
 		chosen = append(chosen, known[len(known)-1].lab)
 	}
 	flags := pflag.NewFlagSet("mutants", pflag.ContinueOnError)

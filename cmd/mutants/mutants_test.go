@@ -15,6 +15,7 @@ import (
 
 	"faultlab/cmd/mutants/mutant"
 	"faultlab/labs"
+	"faultlab/labs/designs"
 	"faultlab/labs/testdata/register"
 	"faultlab/nodes"
 )
@@ -190,8 +191,8 @@ func TestEachMarkFitsAPlace(t *testing.T) {
 		t.Fatalf("%d marks, %v", len(marks), err)
 	}
 	folders := []string{beneath}
-	for _, d := range designs {
-		folders = append(folders, d.folder)
+	for _, lab := range designs.Labs() {
+		folders = append(folders, nodesOf(lab))
 	}
 	c, err := load(t.Context(), root, folders)
 	if err != nil {

@@ -1,0 +1,28 @@
+// Package designs lists the built-in designs, for a program that offers them beside its own labs.
+package designs
+
+import (
+	"faultlab/labs"
+	"faultlab/labs/analytics"
+	"faultlab/labs/cdn"
+	"faultlab/labs/controlplane"
+	"faultlab/labs/edge"
+	"faultlab/labs/graph"
+	"faultlab/labs/identity"
+	"faultlab/labs/lakehouse"
+	"faultlab/labs/multicloud"
+	"faultlab/labs/multimaster"
+	"faultlab/labs/queue"
+	"faultlab/labs/recommender"
+	"faultlab/labs/rollout"
+	"faultlab/labs/settlement"
+	"faultlab/labs/training"
+)
+
+// Labs returns the labs that have nodes of their own, in the order in which lab lists them.
+func Labs() []labs.Lab {
+	return []labs.Lab{
+		multimaster.Lab(), queue.Lab(), settlement.Lab(), rollout.Lab(), controlplane.Lab(), multicloud.Lab(), edge.Lab(),
+		cdn.Lab(), training.Lab(), identity.Lab(), analytics.Lab(), recommender.Lab(), lakehouse.Lab(), graph.Lab(),
+	}
+}
