@@ -330,6 +330,16 @@ func (f runFlags) system(lab labs.Lab) nodes.System {
 // demands checks what is asked of the system beyond what its lab promises.
 func (f runFlags) demands(lab labs.Lab) (d labs.Demands, err error) {
 	switch server := f.system(lab).Server; {
+	case len(f.set) > 0 && len(lab.System.Knobs) > 0:
+		values := map[string]string{}
+		for _, word := range f.set {
+			name, value, _ := strings.Cut(word, "=")
+			values[strings.TrimSpace(name)] = strings.TrimSpace(value)
+		}
+		if _, err := lab.System.Tuned(nodes.Topology{}, values); err != nil {
+			return d, badly("--set: %w", err)
+		}
+		d.Settings = labs.NewSettings(values)
 	case server == nil && len(f.set) > 0:
 		return d, badly("--set %s: lab %s has no settings", strings.Join(f.set, ","), lab.Name)
 	case server != nil:

@@ -65,18 +65,10 @@ func tables() []tableOf {
 			}
 			return t, nil
 		}},
-		{"promises", "the promises of the LAB that follows", func(a *app, word string) (table, error) {
-			t := table{head: []string{"id", "name", "statement"}}
-			l, err := a.lab(word)
-			if err != nil {
-				return t, err
-			}
-			promises, err := promised(l)
-			for _, g := range promises {
-				t.row(g.ID, g.Name, g.Statement)
-			}
-			return t, err
-		}},
+		{"guarantees", "the guarantees of the LAB that follows", guaranteeTable(labs.TierGuarantee)},
+		{"checks", "the implementation checks of the LAB that follows", guaranteeTable(labs.TierImplementation, labs.TierAdvisory)},
+		{"promises", "both in one table", guaranteeTable(labs.TierGuarantee, labs.TierImplementation, labs.TierAdvisory)},
+		{"knobs", "the knobs of the LAB that follows", knobTable},
 		{"bugs", "the known bugs of the LAB that follows", func(a *app, word string) (table, error) {
 			t := table{head: []string{"bug", "what goes wrong", "caught by", "under", "within seeds"}}
 			l, err := a.lab(word)
@@ -84,6 +76,9 @@ func tables() []tableOf {
 				under := b.Nemesis
 				if under == "" {
 					under = "all"
+				}
+				if b.Set != "" {
+					under += " with `--set " + b.Set + "`"
 				}
 				t.row(b.Name, b.About, strings.Join(b.Refutes, ", "), under, fmt.Sprint(max(1, b.Seeds)))
 			}
@@ -198,6 +193,36 @@ func tables() []tableOf {
 			return t, nil
 		}},
 	}
+}
+
+// guaranteeTable returns the writer of a table that has a lab's guarantees of the given tiers.
+func guaranteeTable(tiers ...labs.Tier) func(*app, string) (table, error) {
+	return func(a *app, word string) (table, error) {
+		t := table{head: []string{"id", "name", "statement"}}
+		l, err := a.lab(word)
+		if err != nil {
+			return t, err
+		}
+		promises, err := promised(l)
+		for _, g := range promises {
+			if g.Tier == labs.TierAdvisory {
+				g.Statement += " (Advisory.)"
+			}
+			if slices.Contains(tiers, g.Tier) {
+				t.row(g.ID, g.Name, g.Statement)
+			}
+		}
+		return t, err
+	}
+}
+
+func knobTable(a *app, word string) (table, error) {
+	t := table{head: []string{"knob", "meaning", "default", "range"}}
+	l, err := a.lab(word)
+	for _, k := range l.System.Knobs {
+		t.row(k.Name, k.About, k.Format(k.Default), k.Format(k.Min)+" to "+k.Format(k.Max))
+	}
+	return t, err
 }
 
 func members(all []nemesis.Member) table {

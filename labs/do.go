@@ -62,6 +62,10 @@ func (o Options) resolved(lab Lab) (Options, nodes.Topology, error) {
 	if err != nil {
 		return o, topology, &Invalid{err}
 	}
+	o.Settings = o.withRandomKnobs(lab)
+	if topology, err = lab.tuned(topology, o.Settings); err != nil {
+		return o, topology, &Invalid{err}
+	}
 	o.Nodes = len(topology.Members)
 	return o, topology, nil
 }

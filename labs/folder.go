@@ -399,7 +399,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 	if err := run.validate(); err != nil {
 		return fail("%s: %w", path, err)
 	}
-	if err := fits(lab, j.Topology); err != nil {
+	if err := fits(lab, j.Topology, run.Options.Settings); err != nil {
 		return fail("%s: %w", path, err)
 	}
 	for _, b := range j.Broken {
@@ -414,7 +414,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 }
 
 // fits says what keeps a lab from standing on a topology that was read.
-func fits(lab Lab, t nodes.Topology) error {
+func fits(lab Lab, t nodes.Topology, settings Settings) error {
 	n := len(t.Members)
 	if n == 0 {
 		return &Invalid{errors.New("its topology has no members")}
@@ -422,6 +422,9 @@ func fits(lab Lab, t nodes.Topology) error {
 	built, err := lab.Topology(n)
 	if err != nil {
 		return &Invalid{fmt.Errorf("its topology is none of lab %s: %w", lab.Name, err)}
+	}
+	if built, err = lab.tuned(built, settings); err != nil {
+		return &Invalid{fmt.Errorf("its settings are invalid: %w", err)}
 	}
 	is, err := JSON(t)
 	if err != nil {

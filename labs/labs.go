@@ -58,6 +58,10 @@ type Lab struct {
 
 	Faults   []string // what --nemesis all draws from: kinds, or kinds with a form, "power-loss:all"
 	Defaults Defaults
+
+	// RandomKnobs lets a third of the seeds under "all" and "swarm" pick values for System.Knobs. Set it once the lab's
+	// checks derive their bounds from the knobs.
+	RandomKnobs bool
 }
 
 // Demands are what a person may ask of a system beyond what its lab promises anyway.
@@ -126,7 +130,8 @@ type Defaults struct {
 type Guarantee struct {
 	ID        string // "O5"
 	Name      string // "durable-ack"
-	Statement string // one precise sentence
+	Statement string // one claim; at most 30 words in TierGuarantee
+	Tier      Tier
 
 	// Under lists the faults under which it is promised: kinds, or kinds with a form. With any other fault in the
 	// schedule it is not judged.

@@ -2,7 +2,7 @@ package labs
 
 import "encoding/json"
 
-// Settings are those of a server, by name. The zero Settings are the defaults. Two that are equal compare as equal, and so do
+// Settings are the settings of a server or the knobs of a design, by name. The zero Settings are the defaults. Two that are equal compare as equal, and so do
 // the [Demands] that they are in.
 type Settings struct {
 	text string // as JSON, which has names in order

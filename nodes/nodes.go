@@ -132,6 +132,7 @@ type System struct {
 	New    func(bug string) Node // bug is "" or the name of one of Bugs; nil if the only nodes are programs of others
 	Bodies []any                 // one zero value of each message body and event: wire format and vocabulary of histories
 	Bugs   []Bug
+	Knobs  []Knob
 	Probes []string // what its nodes may call Env.Reached with; a set of runs says which of them it never reached
 	Server *Server  // what each node is, if that is a program of others that is installed; else nil
 
@@ -168,12 +169,20 @@ type Bug struct {
 	Refutes []string // ids of the guarantees that it breaks; the lab catches it by one of these
 	Nemesis string   // the --nemesis under which it is caught ("" for the default)
 	Seeds   int      // within this many seeds from 1
+	Set     string   // the --set under which it is caught, as "name=value,name=value" ("" for none)
+
+	// Unobservable says why clients cannot observe the bug, so that only an implementation check catches it. It is "" for a
+	// bug that violates a guarantee.
+	Unobservable string
 }
 
-// A Topology is the members of a cluster and the distances between regions.
+// A Topology is the configuration that all nodes of a cluster share: its members, the distances between regions, and the
+// values of knobs.
 type Topology struct {
 	Members    []Member    `json:"members"`
 	RoundTrips []RoundTrip `json:"round_trips,omitempty"`
+	// Knobs holds the values of the system's knobs in this run, by name. A missing knob has its default. See [Knob].
+	Knobs map[string]int64 `json:"knobs,omitempty"`
 }
 
 // A Member is a node, or a client, and where it stands.

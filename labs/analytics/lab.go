@@ -40,6 +40,8 @@ func Lab() labs.Lab {
 		Faults: append(slices.Clone(labs.SafetyFaults), "partition:region", "partition:region:for=8s", "partition:region:for=9s", "partition:region:for=10s",
 			"kill:role:for=7s", "kill:role:for=8s", "kill:role:for=9s", "kill:role:for=10s", "kill:role:for=11s", "kill:role:for=12s", "kill:role:for=13s", "ops:close", "ops:rekey"),
 		Defaults: labs.Defaults{Clients: 18, Rate: 30, WarmUp: 4 * time.Second, Calm: 14 * time.Second},
+
+		RandomKnobs: true,
 	}
 }
 

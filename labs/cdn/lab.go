@@ -39,6 +39,8 @@ func Lab() labs.Lab {
 		Faults: append(slices.Clone(labs.SafetyFaults), "partition:region", "partition:region:for=14s", "partition:region:for=12s", "partition:one-node",
 			"kill:role:for=8s", "kill:role:for=9s", "kill:role:for=10s", "kill:role:for=11s", "power-loss:role:for=7s", "power-loss:role:for=8s", "power-loss:role:for=9s", "ops:purge-all", "ops:drain", "ops:resize"),
 		Defaults: labs.Defaults{Clients: 18, Rate: 170, WarmUp: 4 * time.Second, Calm: 13 * time.Second},
+
+		RandomKnobs: true,
 	}
 }
 

@@ -42,6 +42,8 @@ func Lab() labs.Lab {
 			"pause:role:for=7s", "pause:role:for=6s", "pause:role:for=5500ms", "power-loss:role:for=6s", "power-loss:role:for=5500ms",
 			"partition:region:for=5s", "partition:region:for=6s", "partition:region:for=7s", "ops:wear:for=12s", "ops:wear:for=13s", "ops:mute:for=6s", "ops:mute:for=7s", "ops:mute:for=9s"),
 		Defaults: labs.Defaults{Clients: 18, Rate: 150, Most: 250, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
+
+		RandomKnobs: true,
 	}
 }
 

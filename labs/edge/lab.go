@@ -39,6 +39,8 @@ func Lab() labs.Lab {
 		Faults: slices.Concat(labs.SafetyFaults, []string{"ops:move", "ops:drain:for=8s", "ops:drain:for=10s", "ops:rollback"},
 			lasting("kill:role", 7, 11), lasting("power-loss:role", 8, 10), lasting("partition:region", 8, 15), lasting("partition:link", 9, 10)),
 		Defaults: labs.Defaults{Clients: 18, Rate: 40, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
+
+		RandomKnobs: true,
 	}
 }
 

@@ -40,6 +40,8 @@ func Lab() labs.Lab {
 			"kill:role:for=9s", "kill:role:for=11s", "kill:role:for=13s", "kill:role:for=13s", "power-loss:role:for=9s",
 			"pause:leader", "ops:move", "ops:move"),
 		Defaults: labs.Defaults{Clients: 18, Rate: 70, WarmUp: 4 * time.Second, Calm: 13 * time.Second},
+
+		RandomKnobs: true,
 	}
 }
 

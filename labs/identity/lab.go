@@ -42,6 +42,8 @@ func Lab() labs.Lab {
 			"partition:region", "partition:region:for=9s", "partition:region:for=10s", "partition:region:for=11s", "partition:region:for=12s", "partition:one-node",
 			"kill:role:for=7s", "kill:role:for=8s", "kill:role:for=9s", "kill:role:for=10s", "kill:role:for=11s", "ops:rotate"),
 		Defaults: labs.Defaults{Clients: 18, Rate: 100, WarmUp: 4 * time.Second, Calm: 13 * time.Second},
+
+		RandomKnobs: true,
 	}
 }
 

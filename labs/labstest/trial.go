@@ -49,7 +49,7 @@ func (x Trial) Do(t testing.TB, o labs.Options) *labs.Run {
 }
 
 // Bugs asserts that every known bug is caught, by a guarantee that it is said to break, within the seeds that are
-// claimed.
+// claimed. An implementation check counts only for a bug that clients cannot observe.
 func (x Trial) Bugs(t *testing.T) {
 	for _, bug := range x.Lab.System.Bugs {
 		t.Run(bug.Name, func(t *testing.T) {
@@ -75,8 +75,17 @@ func (x Trial) caught(t *testing.T, bug nodes.Bug, seed int) string {
 	if bug.Nemesis != "" {
 		o.Nemesis = strings.Split(bug.Nemesis, ",")
 	}
+	if bug.Set != "" {
+		values := map[string]string{}
+		for word := range strings.SplitSeq(bug.Set, ",") {
+			name, value, _ := strings.Cut(word, "=")
+			values[name] = value
+		}
+		o.Settings = labs.NewSettings(values)
+	}
 	for _, j := range x.Do(t, o).Judged {
-		if j.Verdict == history.Fail && slices.Contains(bug.Refutes, j.ID) {
+		counts := j.Tier == labs.TierGuarantee || j.Tier == labs.TierImplementation && bug.Unobservable != ""
+		if j.Verdict == history.Fail && counts && slices.Contains(bug.Refutes, j.ID) {
 			return fmt.Sprintf("seed %d, %s: %s", seed, j.ID, j.Reason)
 		}
 	}
@@ -142,6 +151,9 @@ func (x Trial) Holds(t *testing.T, always func(id string, c Case) bool) {
 // acceptable reports whether a correct system may get this result in case c.
 // required says that the lab expects the guarantee to be judged in that case.
 func acceptable(j labs.Judged, c Case, required bool) bool {
+	if j.Tier == labs.TierAdvisory {
+		return true
+	}
 	switch j.Verdict {
 	case history.NotJudged:
 		return !required || j.Evidence["fault_absent"] != nil
@@ -201,7 +213,7 @@ func (x Trial) Guide(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, g := range x.Lab.Guarantees(top) {
-		if row := fmt.Sprintf("\n| %s | %s | %s |", g.ID, g.Name, g.Statement); !strings.Contains(x.Lab.Guide, row) {
+		if row := fmt.Sprintf("\n| %s | %s | %s ", g.ID, g.Name, g.Statement); !strings.Contains(x.Lab.Guide, row) {
 			t.Errorf("README.md has no row that begins with %s", row)
 		}
 	}

@@ -41,6 +41,8 @@ func Lab() labs.Lab {
 		Faults: append(slices.Clone(labs.SafetyFaults), "partition:region:for=11s", "partition:region:for=12s", "partition:region:for=13s", "partition:region:for=14s",
 			"kill:role:for=8s", "kill:role:for=9s", "ops:compact", "ops:expire", "ops:sweep", "ops:cool", "ops:warm"),
 		Defaults: labs.Defaults{Clients: 12, Rate: 15, Most: 30, WarmUp: 4 * time.Second, Calm: 30 * time.Second},
+
+		RandomKnobs: true,
 	}
 }
 

@@ -40,6 +40,8 @@ func Lab() labs.Lab {
 			turns(5, "partition:region", 10500*time.Millisecond), turns(4, "kill:region", 10500*time.Millisecond), turns(8, "kill:role", 6500*time.Millisecond),
 			turns(3, "ops:outage", 6*time.Second), turns(15, "ops:evacuate", 8500*time.Millisecond)),
 		Defaults: labs.Defaults{Clients: 12, Rate: 40, WarmUp: 5 * time.Second, Calm: 32 * time.Second},
+
+		RandomKnobs: true,
 	}
 }
 

@@ -43,6 +43,8 @@ func Lab() labs.Lab {
 			"duplicate", "corrupt", "clog", "restart-all", "wipe", "disk", "ops", "ops:move", "membership", "upgrade", "client-crash", "duplicate-submit",
 		},
 		Defaults: labs.Defaults{Clients: 18, Rate: 200, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
+
+		RandomKnobs: true,
 	}
 }
 

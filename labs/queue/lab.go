@@ -37,6 +37,8 @@ func Lab() labs.Lab {
 		Guarantees: guarantees,
 		Faults:     drawn,
 		Defaults:   labs.Defaults{Clients: 18, Rate: 120, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
+
+		RandomKnobs: true,
 	}
 }
 

@@ -40,6 +40,8 @@ func Lab() labs.Lab {
 		Faults: append(slices.Clone(labs.SafetyFaults), "partition:region", "partition:region:for=9s", "partition:region:for=10s", "kill:role:for=8s", "kill:role:for=9s", "kill:role:for=10s",
 			"kill:one", "ops:train", "ops:rollback", "ops:rollback:for=3s"),
 		Defaults: labs.Defaults{Clients: 18, Rate: 120, WarmUp: 3 * time.Second, Calm: 13 * time.Second},
+
+		RandomKnobs: true,
 	}
 }
 

@@ -39,6 +39,8 @@ func Lab() labs.Lab {
 		Audits:     []labs.Audit{saved()},
 		Faults:     everything,
 		Defaults:   labs.Defaults{Clients: 18, Rate: 90, WarmUp: 6 * time.Second, Calm: 15 * time.Second},
+
+		RandomKnobs: true,
 	}
 }
 

@@ -42,6 +42,8 @@ func Lab() labs.Lab {
 			"kill:zone:for=8s", "kill:zone:for=9s",
 			"kill:one:for=6s", "kill:one:for=7s", "partition:region", "ops:resize"),
 		Defaults: labs.Defaults{Clients: 9, Rate: 40, WarmUp: 4 * time.Second, Calm: 14 * time.Second},
+
+		RandomKnobs: true,
 	}
 }
 

@@ -65,9 +65,9 @@ func System() nodes.System {
 		Entries: commands{},
 		Batch:   1,
 		Log: func(bug string, c *raftlog.Config) {
-			c.Tick, c.LazyCommit, c.NoJitter, c.Reformats = tick, false, bug == stuckElection, bug == rejoinsAsVoter
+			c.LazyCommit, c.NoJitter, c.Reformats = false, bug == stuckElection, bug == rejoinsAsVoter
 		},
-		DigestEvery: digestEvery, SnapshotEvery: 1000,
+		DigestEvery: digestEvery, SnapshotEvery: 1000, Heartbeat: tick,
 		Digest:   func(d replicated.StateDigest, s replicated.State) any { return s.(*group).digest(d) },
 		Requests: []any{Txn{}, Order{}, Offer{}, Adopt{}},
 		Bodies: []any{

@@ -65,6 +65,7 @@ func newPlace(t nodes.Topology, g Group, self nodes.ID) *place {
 	if p.Election == 0 {
 		p.Election = 500*time.Millisecond + 4*far
 	}
+	p.Election = scaledElection(t, p.Election)
 	reach(self)
 	p.patience = patience + int(2*far/tick)
 	return p
@@ -82,7 +83,7 @@ func (n *Node) Start(env nodes.Env) {
 		p := newPlace(env.Topology(), g, env.ID())
 		n.places = append(n.places, p)
 		if slices.Contains(p.seats, env.ID()) {
-			n.members = append(n.members, n.join(p))
+			n.members = append(n.members, n.join(env.Topology(), p))
 		}
 	}
 	if b, ok := n.beside.(interface{ Boot(nodes.Env) }); ok {
@@ -95,13 +96,13 @@ func (n *Node) Start(env nodes.Env) {
 	n.rest(env)
 }
 
-func (n *Node) join(p *place) *member {
+func (n *Node) join(t nodes.Topology, p *place) *member {
 	m := &member{Group: p.Group, n: n}
 	m.Node = n
 	m.clear()
 	c := raftlog.Config{
-		Name: p.Name, Voters: p.Voters, Tick: 2 * tick, Election: p.Election, SnapshotEvery: n.d.SnapshotEvery, LazyCommit: true,
-		Unsynced: n.bug == AckBeforeSync,
+		Name: p.Name, Voters: p.Voters, Election: p.Election, LazyCommit: true, Unsynced: n.bug == AckBeforeSync,
+		Tick: n.d.HeartbeatKnob().Duration(t), SnapshotEvery: n.d.SnapshotKnob().Int(t),
 	}
 	if n.d.Log != nil {
 		n.d.Log(n.bug, &c)

@@ -48,8 +48,12 @@ type Design struct {
 	Log func(bug string, c *raftlog.Config)
 	// Batch is how many requests share an entry of the log at most, 64 if it is 0. With 1 none waits for another.
 	Batch int
-	// SnapshotEvery is how many entries lie between snapshots, 200 if it is 0.
+	// SnapshotEvery is the default of [SnapshotEntries], 200 if it is 0.
 	SnapshotEvery int
+	// Heartbeat is the default of the knob [Heartbeat], 100 ms if it is 0.
+	Heartbeat time.Duration
+	// Knobs are the design's own knobs. Those of consensus are added to them.
+	Knobs []nodes.Knob
 	// DigestEvery is how many entries lie between the events in which members say what their state adds up to, 16 if it is 0.
 	DigestEvery int
 	// Digest makes this event where a design has one of its own. nil: it is the [StateDigest].
@@ -92,9 +96,6 @@ func System(d Design) nodes.System {
 	if d.Batch <= 0 {
 		d.Batch = 64
 	}
-	if d.SnapshotEvery <= 0 {
-		d.SnapshotEvery = 200
-	}
 	if d.DigestEvery <= 0 {
 		d.DigestEvery = 16
 	}
@@ -109,6 +110,7 @@ func System(d Design) nodes.System {
 		New:    func(bug string) nodes.Node { return newNode(&d, v, bug) },
 		Bodies: append(bodies, raftlog.Bodies()...),
 		Bugs:   d.Bugs,
+		Knobs:  d.knobs(),
 		Probes: append(append(raftlog.Probes(), probes...), d.Probes...),
 	}
 }

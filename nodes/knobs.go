@@ -1,0 +1,88 @@
+package nodes
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// A Knob is a tuning parameter of a system: a timeout, a batch size, a retention period. The system must keep its
+// guarantees under every combination of values between Min and Max, because the simulator picks values at random.
+//
+// Nodes, workloads and checkers all read the value from the run's [Topology], with [Knob.Int] or [Knob.Duration].
+type Knob struct {
+	Name  string // "raft-heartbeat", as in --set raft-heartbeat=20ms
+	About string // a noun phrase: "interval between a leader's heartbeats"
+
+	Default, Min, Max int64 // a count, or nanoseconds if IsDuration
+	IsDuration        bool
+}
+
+// IntKnob returns a knob whose value is a count.
+func IntKnob(name string, value, least, most int, about string) Knob {
+	return Knob{Name: name, About: about, Default: int64(value), Min: int64(least), Max: int64(most)}
+}
+
+// DurationKnob returns a knob whose value is a duration.
+func DurationKnob(name string, value, least, most time.Duration, about string) Knob {
+	return Knob{Name: name, About: about, Default: int64(value), Min: int64(least), Max: int64(most), IsDuration: true}
+}
+
+// Int returns the value of a count in the run that has topology t.
+func (k Knob) Int(t Topology) int { return int(k.value(t)) }
+
+// Duration returns the value of a duration in the run that has topology t.
+func (k Knob) Duration(t Topology) time.Duration { return time.Duration(k.value(t)) }
+
+func (k Knob) value(t Topology) int64 {
+	if v, set := t.Knobs[k.Name]; set {
+		return v
+	}
+	return k.Default
+}
+
+// Format returns a value as text that [Knob.Parse] reads.
+func (k Knob) Format(v int64) string {
+	if k.IsDuration {
+		return time.Duration(v).String()
+	}
+	return strconv.FormatInt(v, 10)
+}
+
+// Parse reads a value and checks that it is within the knob's range.
+func (k Knob) Parse(text string) (int64, error) {
+	kind := "a whole number"
+	v, err := strconv.ParseInt(text, 10, 64)
+	if k.IsDuration {
+		var d time.Duration
+		d, err = time.ParseDuration(strings.ToLower(strings.ReplaceAll(text, " ", "")))
+		kind, v = "a duration", int64(d)
+	}
+	if err != nil || v < k.Min || v > k.Max {
+		return 0, fmt.Errorf("%s must be %s from %s to %s, not %q", k.Name, kind, k.Format(k.Min), k.Format(k.Max), text)
+	}
+	return v, nil
+}
+
+// Tuned returns t with the system's knobs set to the given values, which are text by knob name.
+func (s System) Tuned(t Topology, values map[string]string) (Topology, error) {
+	t.Knobs = nil
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		i := slices.IndexFunc(s.Knobs, func(k Knob) bool { return k.Name == name })
+		if i < 0 {
+			return t, fmt.Errorf("%s has no knob %q", s.Name, name)
+		}
+		v, err := s.Knobs[i].Parse(values[name])
+		if err != nil {
+			return t, err
+		}
+		if t.Knobs == nil {
+			t.Knobs = map[string]int64{}
+		}
+		t.Knobs[name] = v
+	}
+	return t, nil
+}
