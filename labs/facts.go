@@ -38,7 +38,7 @@ func (f *Facts[T]) InTime(judge func(T) history.Result) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		r := judge(f.In(h))
 		if r.Verdict == history.Fail && len(h.Stalls) > 0 {
-			return history.Doubted("%s; but the machine was too busy at times, which may be all there is to it", r.Reason)
+			return history.Doubted("%s; the machine was overloaded, which may be the cause", r.Reason)
 		}
 		return r
 	})

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
 )
@@ -48,7 +48,7 @@ func Vacant(h *history.History, voters func(group string) []nodes.ID) (vacant []
 			}
 		}
 		if len(gone) > 0 {
-			vacant = append(vacant, fmt.Sprintf("group %s has not given %s its vote back, and is left with %d voters", group, strings.Join(gone, " and "), len(now)))
+			vacant = append(vacant, fmt.Sprintf("group %s has only %s, without %s", group, judging.Count(len(now), "voter"), judging.List(gone)))
 		}
 	}
 	return vacant
@@ -67,7 +67,7 @@ func Unseated(h *history.History, voters func(group string) []nodes.ID) []string
 	for _, group := range slices.Sorted(maps.Keys(led)) {
 		for _, id := range voters(group) {
 			if _, lost := unnoticed(h, group, id); lost {
-				unseated = append(unseated, fmt.Sprintf("group %s never took %s in again, which has lost its disk", group, id))
+				unseated = append(unseated, fmt.Sprintf("%s lost its disk and never rejoined group %s", id, group))
 			}
 		}
 	}
@@ -94,14 +94,14 @@ func OneLeader(h *history.History) history.Result {
 			return history.Refuted(nil, "%s and %s both led group %s in term %d", other, e.Node, b.Group, b.Term)
 		}
 		if own[me] >= b.Term {
-			return history.Refuted(nil, "%s leads group %s in term %d at %.3f s, and has led it in term %d before", e.Node, b.Group, b.Term, e.At.Seconds(), own[me])
+			return history.Refuted(nil, "%s became the leader of group %s in term %d at %.3f s, although it had already led term %d", e.Node, b.Group, b.Term, e.At.Seconds(), own[me])
 		}
 		leaders[t], own[me] = e.Node, b.Term
 	}
 	if len(leaders) == 0 {
-		return history.Doubted("no member said that it leads a group")
+		return history.Doubted("no node reported an election")
 	}
-	return history.Passed("each of %d terms had one leader", len(leaders))
+	return history.Passed("no term had two leaders (%s)", judging.Count(len(leaders), "term"))
 }
 
 // ledAtOnce is how many terms without a leader a run may have, besides one for each so many that had one.
@@ -121,7 +121,7 @@ func LedTerms(h *history.History) history.Result {
 		}
 		led++
 		if before := last[b.Group]; before > 0 && b.Term > before+1 && !slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-			return slices.Contains([]string{"slow", "loss", "clog", "corrupt"}, w.Kind) && w.Start <= e.At && w.End >= since[b.Group]
+			return judging.Degrades.Has(w.Kind) && w.Start <= e.At && w.End >= since[b.Group]
 		}) {
 			lost += int(b.Term - before - 1)
 		}
@@ -131,11 +131,12 @@ func LedTerms(h *history.History) history.Result {
 	}
 	switch {
 	case led == 0:
-		return history.Doubted("no member said that it leads a group")
+		return history.Doubted("no node reported an election")
 	case lost > ledAtOnce+led/perTerms:
-		return history.Refuted(nil, "%d terms had a leader, and %d had none, though links were well", led, lost)
+		return history.Refuted(nil, "%s failed and %d succeeded, although no message was delayed or lost; the limit is %d",
+			judging.Count(lost, "election"), led, ledAtOnce+led/perTerms)
 	}
-	return history.Passed("%d terms had a leader, and %d had none", led, lost)
+	return history.Passed("%s succeeded and %d failed", judging.Count(led, "election"), lost)
 }
 
 // backWithin is how long after it is back a member that has lost its disk may go unnoticed by its groups.
@@ -148,7 +149,7 @@ func KeepsVotes(h *history.History, groups []string, voters func(group string) [
 	for _, g := range groups {
 		for _, id := range voters(g) {
 			if at, lost := unnoticed(h, g, id); lost {
-				return history.Refuted(nil, "%s lost its disk at %.3f s, and went on voting in group %s, of which it had forgotten everything", id, at.Seconds(), g)
+				return history.Refuted(nil, "%s lost its disk at %.3f s, but kept voting in group %s", id, at.Seconds(), g)
 			}
 		}
 	}
@@ -170,14 +171,14 @@ func KeepsVotes(h *history.History, groups []string, voters func(group string) [
 		changes++
 		for _, id := range voters(b.Group) {
 			if slices.Contains(b.Voters, id) || slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-				return w.Start <= e.At && slices.Contains([]string{"wipe", "disk", "membership"}, w.Kind) && (slices.Contains(w.Nodes, string(id)) || slices.Contains(w.Down, string(id)))
+				return w.Start <= e.At && judging.Unseats.Has(w.Kind) && (slices.Contains(w.Nodes, string(id)) || slices.Contains(w.Down, string(id)))
 			}) || askedBy(e.At, id) {
 				continue
 			}
-			return history.Refuted(nil, "%s has no vote in group %s any more at %.3f s, though its disk had suffered nothing and nobody had asked for it", id, b.Group, e.At.Seconds())
+			return history.Refuted(nil, "%s lost its vote in group %s at %.3f s without a disk fault or an admin request", id, b.Group, e.At.Seconds())
 		}
 	}
-	return history.Passed("each of %d changes of members had a cause", changes)
+	return history.Passed("no node lost or kept a vote wrongly (%s)", judging.Count(changes, "membership change"))
 }
 
 // unnoticed says whether a member has lost its disk and kept its vote in a group all the same, and when it lost it.
@@ -202,10 +203,10 @@ func Succeeded(h *history.History, within time.Duration) history.Result {
 		alone := slices.Contains([]string{"kill", "power-loss", "wipe", "disk"}, w.Kind) && len(w.Down) == 1 && w.Took && w.Start+within < h.End && len(h.Stalls) == 0
 		for k, o := range h.Windows {
 			end := o.End
-			if o.Kind == "wipe" || o.Kind == "disk" || o.Kind == "membership" {
+			if judging.Unseats.Has(o.Kind) {
 				end += back
 			}
-			harmless := !o.Took || slices.Contains([]string{"ops", "duplicate", "duplicate-submit", "lost-reply", "client-crash"}, o.Kind)
+			harmless := !o.Took || !(judging.Any &^ (judging.Administers | judging.Repeats | judging.HitsClients)).Has(o.Kind)
 			alone = alone && (k == i || harmless || o.Start > w.Start+within || end < w.Start)
 		}
 		if !alone {
@@ -224,12 +225,13 @@ func Succeeded(h *history.History, within time.Duration) history.Result {
 				continue
 			}
 			if judged++; !after[group] {
-				return history.Refuted(nil, "%s, which led group %s, died at %.3f s; nothing else was wrong, and %v later nobody led it", w.Down[0], group, w.Start.Seconds(), within)
+				return history.Refuted(nil, "%s, the leader of group %s, crashed at %s; the group had no leader %s later, although no other fault was active",
+					w.Down[0], group, judging.Seconds(w.Start), judging.Seconds(within))
 			}
 		}
 	}
 	if judged == 0 {
-		return history.Skipped("no leader died while nothing else was wrong")
+		return history.Skipped("no leader crashed while no other fault was active")
 	}
-	return history.Passed("each of %d leaders that died was followed within %v", judged, within)
+	return history.Passed("a new leader was elected within %s after %s", judging.Limit(within), judging.Count(judged, "leader crash"))
 }

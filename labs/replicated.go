@@ -94,8 +94,9 @@ func single(ids []nodes.ID) (list [][]nodes.ID) {
 // SameStates is the promise that replicas compute alike, with the ID and the name that the lab gives it.
 func SameStates(id, name string) Guarantee {
 	return Guarantee{
-		ID: id, Name: name, Statement: "After the same entry of a log every replica of its group has the same state.",
-		Under: SafetyFaults, Inside: true,
+		ID: id, Name: name, Tier: TierImplementation,
+		Statement: "All replicas of a group have the same state after the same log entry.",
+		Under:     SafetyFaults, Inside: true,
 		Checker: checker.Digests{View: func(e *history.Event) (checker.Digest, bool) {
 			d, ok := e.Event.(replicated.StateDigest)
 			return checker.Digest{Group: d.Group, Index: d.Index, Sum: strconv.FormatUint(d.Sum, 16)}, ok
@@ -108,10 +109,10 @@ func SameStates(id, name string) Guarantee {
 func OneNodeDown(t nodes.Topology, what string, of func(op *history.Op) bool) Guarantee {
 	return Guarantee{
 		ID: "A1", Name: "available-one-node-down",
-		Statement: "While no more than one node is down, frozen or cut off, 99 % of all " + what + " are answered from 3 s on, with no gap over 2 s.",
+		Statement: "From 3 s after one node crashes, pauses or is cut off, 99% of " + what + " are answered, with no gap over 2 s.",
 		Under:     SafetyFaults, Exercised: DownsOne,
 		Checker: checker.Availability{
-			Class:  what + " with one node down at most",
+			Class:  what,
 			When:   func(f checker.Faults) bool { return OneDown(len(t.Members), Harmful(f.All())) },
 			During: judging.NodeDown,
 			Of:     func(op *history.Op, _ checker.Faults) bool { return of == nil || of(op) },
@@ -134,7 +135,7 @@ func Recovers(what string, groups []replicated.Group, of func(op *history.Op) bo
 	}
 	return Guarantee{
 		ID: "R1", Name: "recovers",
-		Statement: "Within 10 s of the last heal the clients of every region are served, and from then on 99 % of all " + what + " are answered; every group has the members that it had.",
+		Statement: "Within 10 s of the last heal, 99% of " + what + " are answered in every region, and every group has its original members.",
 		Under:     SafetyFaults,
 		Checker: checker.Recovery{
 			Class: what, Of: of, Served: Answered, NeedsFault: true,

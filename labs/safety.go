@@ -1,9 +1,8 @@
 package labs
 
 import (
-	"slices"
-
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 )
 
 // SafetyFaults are the faults that no promise of safety excludes: all kinds there are, those of operations as far as a lab
@@ -16,7 +15,5 @@ var SafetyFaults = []string{
 // Harmful are the windows of faults that may keep something from somebody: all but those of clocks, order and duplicates, and
 // of operations, which a system is to take without a gap.
 func Harmful(windows []history.Window) []history.Window {
-	return slices.DeleteFunc(slices.Clone(windows), func(w history.Window) bool {
-		return slices.Contains([]string{"clock", "reorder", "duplicate", "duplicate-submit", "ops"}, w.Kind)
-	})
+	return judging.Harmful.Windows(windows)
 }

@@ -1,0 +1,75 @@
+package designs_test
+
+import (
+	"strings"
+	"testing"
+
+	"faultlab/labs"
+	"faultlab/labs/designs"
+)
+
+func guarantees(t *testing.T, lab labs.Lab) []labs.Guarantee {
+	t.Helper()
+	topology, err := lab.Topology(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return lab.Guarantees(topology)
+}
+
+func TestGuaranteesAreFewAndShort(t *testing.T) {
+	const mostGuarantees, mostWords = 18, 30 // the main command prints one line for each guarantee, and 30 lines in all
+	for _, lab := range designs.Labs() {
+		t.Run(lab.Name, func(t *testing.T) {
+			n := 0
+			for _, g := range guarantees(t, lab) {
+				if g.Tier != labs.TierGuarantee {
+					continue
+				}
+				n++
+				if words := len(strings.Fields(g.Statement)); words > mostWords {
+					t.Errorf("%s has %d words, and the limit is %d", g.ID, words, mostWords)
+				}
+			}
+			if n > mostGuarantees {
+				t.Errorf("there are %d guarantees, and the limit is %d", n, mostGuarantees)
+			}
+		})
+	}
+}
+
+func TestABugViolatesAGuaranteeUnlessClientsCannotObserveIt(t *testing.T) {
+	for _, lab := range designs.Labs() {
+		t.Run(lab.Name, func(t *testing.T) {
+			tiers := map[string]labs.Tier{}
+			for _, g := range guarantees(t, lab) {
+				tiers[g.ID] = g.Tier
+			}
+			for _, bug := range lab.System.Bugs {
+				violates := false
+				for _, id := range bug.Refutes {
+					tier, exists := tiers[id]
+					if !exists {
+						t.Errorf("%s names %s, which the lab does not have", bug.Name, id)
+					}
+					violates = violates || exists && tier == labs.TierGuarantee
+				}
+				if violates == (bug.Unobservable != "") {
+					t.Errorf("%s must either name a guarantee or say why it is unobservable: %v, %q", bug.Name, bug.Refutes, bug.Unobservable)
+				}
+			}
+		})
+	}
+}
+
+func TestKnobsHaveDistinctNamesAndValidDefaults(t *testing.T) {
+	for _, lab := range designs.Labs() {
+		seen := map[string]bool{}
+		for _, k := range lab.System.Knobs {
+			if _, err := k.Parse(k.Format(k.Default)); err != nil || k.Min >= k.Max || k.About == "" || seen[k.Name] {
+				t.Errorf("%s: %+v: %v", lab.Name, k, err)
+			}
+			seen[k.Name] = true
+		}
+	}
+}

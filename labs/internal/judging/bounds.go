@@ -1,0 +1,22 @@
+package judging
+
+import (
+	"time"
+
+	"faultlab/nodes"
+	"faultlab/nodes/replicated"
+)
+
+// Elections stretches a bound that is made of Raft elections by the run's election timeout. usual is the bound at the
+// default timeout. A shorter timeout does not tighten the bound, because round trips and client retries stay the same.
+func Elections(t nodes.Topology, usual time.Duration) time.Duration {
+	knob := replicated.ElectionTimeout
+	permille := max(1000, knob.Duration(t)*1000/time.Duration(knob.Default))
+	return usual * permille / 1000
+}
+
+// Failover returns the time in which every group that a fault touched has a leader again: 3 s by default.
+func Failover(t nodes.Topology) time.Duration { return Elections(t, 3*time.Second) }
+
+// Recovery is the time after the last heal in which a system must serve all clients again.
+const Recovery = 10 * time.Second

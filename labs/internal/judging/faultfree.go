@@ -1,0 +1,44 @@
+package judging
+
+import (
+	"time"
+
+	"faultlab/checker/history"
+)
+
+// FaultFree defines the time in which a check may assume that no fault disturbs the system. A stall of the machine counts
+// as a fault.
+type FaultFree struct {
+	Of     Class                     // the faults that count
+	Only   func(history.Window) bool // narrows Of, for example to the faults of one region; nil: all of them count
+	Grace  time.Duration             // how long a fault still counts after it was healed
+	Rejoin time.Duration             // replaces Grace, if it is longer, for the faults in [Unseats]
+}
+
+// Between reports whether the time from from to to, both included, is fault-free.
+func (f FaultFree) Between(h *history.History, from, to time.Duration) bool {
+	for _, w := range h.Windows {
+		// An admin request that timed out may still take effect.
+		if w = w.Felt(); !w.Took && !(Administers|Reconfigures).Has(w.Kind) || w.Start > to || !f.Of.Has(w.Kind) {
+			continue
+		}
+		grace := f.Grace
+		if Unseats.Has(w.Kind) {
+			grace = max(grace, f.Rejoin)
+		}
+		if from <= w.End+grace && (f.Only == nil || f.Only(w)) {
+			return false
+		}
+	}
+	for _, s := range h.Stalls {
+		if s.Start <= to && from <= s.End+f.Grace {
+			return false
+		}
+	}
+	return true
+}
+
+// During reports whether the time from an operation's call to its return is fault-free.
+func (f FaultFree) During(h *history.History, op *history.Op) bool {
+	return f.Between(h, op.Call, op.Return)
+}

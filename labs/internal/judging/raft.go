@@ -1,0 +1,112 @@
+package judging
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+	"faultlab/nodes/raftlog"
+	"faultlab/nodes/replicated"
+)
+
+// AdminDeadline checks that every admin operation completes within the duration, unless another fault interferes.
+type AdminDeadline time.Duration
+
+// Statement returns the claim that is checked.
+func (d AdminDeadline) Statement() string {
+	return fmt.Sprintf("An admin operation completes within %s if no other fault is active.", Limit(time.Duration(d)))
+}
+
+// Check judges the windows of admin operations and membership changes.
+func (d AdminDeadline) Check(h *history.History) history.Result {
+	const grace = 5 * time.Second
+	done := 0
+	for i, w := range h.Windows {
+		if w.Kind != "ops" && w.Kind != "membership" {
+			continue
+		}
+		if w.Took {
+			done++
+			continue
+		}
+		overdue := strings.HasPrefix(w.Why, nemesis.Requested) && w.End > w.Start+time.Duration(d)
+		others := Harmful.Windows(slices.Concat(h.Windows[:i], h.Windows[i+1:]))
+		disturbed := slices.ContainsFunc(others, func(o history.Window) bool { return o.Start < w.End && o.End+grace > w.Start })
+		if overdue && !disturbed && len(h.Stalls) == 0 {
+			return history.Refuted(nil, "%s:%s was requested from %s to %s and did not complete, although no other fault was active",
+				w.Kind, w.Form, Seconds(w.Start), Seconds(w.End))
+		}
+	}
+	if done == 0 {
+		return history.Skipped("no admin operation completed in this run")
+	}
+	return history.Passed("%s completed", Count(done, "admin operation"))
+}
+
+// KeepUp checks that all voters of a group apply an entry at about the same time. It reads the digests that they emit.
+type KeepUp struct {
+	Voters map[string][]nodes.ID // by group
+	Within time.Duration
+}
+
+// Statement returns the claim that is checked.
+func (k KeepUp) Statement() string {
+	return fmt.Sprintf("From %s after the last fault, every replica applies an entry within %s of the first replica.",
+		Limit(Recovery), Limit(k.Within))
+}
+
+// digest is an event that carries a replica's state digest.
+type digest interface{ Told() replicated.StateDigest }
+
+// Check judges the entries that were applied after recovery.
+func (k KeepUp) Check(h *history.History) history.Result {
+	type entry struct {
+		group string
+		index uint64
+	}
+	first, inTime := map[entry]time.Duration{}, map[entry][]nodes.ID{}
+	stable := map[string]time.Duration{} // from when a group's leader and members no longer change
+	var order []entry
+	for i := range h.Events {
+		at := h.Events[i].At
+		switch b := h.Events[i].Event.(type) {
+		case raftlog.Leads:
+			stable[b.Group] = at + time.Second
+		case raftlog.Seats:
+			stable[b.Group] = at + time.Second
+		case digest:
+			e := entry{b.Told().Group, b.Told().Index}
+			if _, known := first[e]; !known {
+				first[e] = at
+				order = append(order, e)
+			}
+			if at <= first[e]+k.Within {
+				inTime[e] = append(inTime[e], nodes.ID(h.Events[i].Node))
+			}
+		}
+	}
+	judged, from := 0, h.Healed+Recovery
+	if len(h.Windows) == 0 {
+		from = Recovery
+	}
+	for _, e := range order {
+		if first[e] < max(from, stable[e.group]) || first[e]+k.Within > h.End {
+			continue
+		}
+		judged++
+		for _, id := range k.Voters[e.group] {
+			if !slices.Contains(inTime[e], id) {
+				return history.Refuted(nil, "%s applied entry %d of group %s at %s, but %s had not applied it %s later",
+					inTime[e][0], e.index, e.group, Seconds(first[e]), id, Seconds(k.Within))
+			}
+		}
+	}
+	if judged == 0 {
+		return Missing(h, "no replica reported an entry after recovery")
+	}
+	return history.Passed("all replicas applied %s in time", Count(judged, "sampled entry"))
+}

@@ -1,0 +1,55 @@
+package judging
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Count returns a number with its noun, which is given in the singular: "1 write", "3 retries", "2 batches".
+func Count[N int | int64 | uint64](n N, noun string) string {
+	ends := func(suffix string) bool { return strings.HasSuffix(noun, suffix) }
+	switch {
+	case n == 1:
+	case ends("y") && !ends("ay") && !ends("ey") && !ends("oy"):
+		noun = strings.TrimSuffix(noun, "y") + "ies"
+	case ends("s") || ends("x") || ends("sh") || ends("ch") && !ends("epoch"):
+		noun += "es"
+	default:
+		noun += "s"
+	}
+	return fmt.Sprint(n, " ", noun)
+}
+
+// Seconds formats a moment of a run, or a measured duration, for a reason: "12.345 s".
+func Seconds(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
+
+// Limit formats a round bound for a statement: "3 s", "1.5 s", "40 ms".
+func Limit(d time.Duration) string {
+	if d >= time.Second {
+		return strconv.FormatFloat(d.Round(time.Millisecond).Seconds(), 'f', -1, 64) + " s"
+	}
+	return strconv.FormatFloat(float64(d.Microseconds())/1000, 'f', -1, 64) + " ms"
+}
+
+// Percent formats a share that is given per mille: "99%", "99.9%".
+func Percent(perMille int) string {
+	return strconv.FormatFloat(float64(perMille)/10, 'f', -1, 64) + "%"
+}
+
+// List joins up to three items for a reason, and counts the rest: "a1, a2, a3 and 4 more".
+func List[S ~string](items []S) string {
+	const shown = 3
+	var words []string
+	for _, item := range items[:min(shown, len(items))] {
+		words = append(words, string(item))
+	}
+	if len(items) > shown {
+		words = append(words, fmt.Sprint(len(items)-shown, " more"))
+	}
+	if len(words) < 2 {
+		return strings.Join(words, "")
+	}
+	return strings.Join(words[:len(words)-1], ", ") + " and " + words[len(words)-1]
+}

@@ -1,0 +1,158 @@
+// Package standard builds the guarantees that every design has: availability while a node or a region fails, recovery
+// after the last fault, and the implementation checks of Raft. A lab describes its requests and gets the statement, the
+// bounds and the checker.
+package standard
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// Requests describes the client requests that an availability or recovery guarantee covers.
+type Requests struct {
+	Name   string                                        // a plural noun: "transactions"
+	Of     func(h *history.History, op *history.Op) bool // selects them; nil: all operations
+	Served func(op *history.Op) bool                     // reports that one was answered; nil: [labs.Answered]
+	Writes func(op *history.Op) []string                 // see [checker.Availability.Writes]
+
+	Deadline time.Duration // a later answer does not count; 0: 1 s
+	AtLeast  int           // the number of requests that a pass needs; 0: 50
+}
+
+// Matching adapts a predicate that does not need the history to [Requests.Of].
+func Matching(is func(op *history.Op) bool) func(*history.History, *history.Op) bool {
+	return func(_ *history.History, op *history.Op) bool { return is(op) }
+}
+
+func (r Requests) has(h *history.History, op *history.Op) bool { return r.Of == nil || r.Of(h, op) }
+
+func (r Requests) served() func(*history.Op) bool {
+	if r.Served == nil {
+		return labs.Answered
+	}
+	return r.Served
+}
+
+// An Outage is a guarantee about the requests that are made while one kind of fault is active.
+type Outage struct {
+	ID, Name, Statement string
+	Exercised           func(nemesis.Schedule) (why string)
+	Requests            Requests
+
+	// Scope returns what the active faults have taken away, such as a region's name. ok is false if the faults are not
+	// those that the guarantee is about.
+	Scope func(h *history.History, f checker.Faults) (scope string, ok bool)
+	// Covers narrows Requests, given the scope and the faults; nil: all of them are covered.
+	Covers func(h *history.History, op *history.Op, scope string, f checker.Faults) bool
+	// Per separates the requests whose gaps are measured apart; see [checker.Availability.Per].
+	Per func(op *history.Op) string
+
+	Refuse   bool          // no covered request may succeed
+	Settle   time.Duration // time after the fault starts in which nothing is required, such as [judging.Failover]
+	Gap      time.Duration // the longest time without an answer; 0: 2 s
+	PerMille int           // the share that must be answered; 0: 990
+	Least    time.Duration // see [checker.Availability.Least]
+
+	during func(checker.Faults) bool
+}
+
+// Guarantee returns the outage as a guarantee.
+func (o Outage) Guarantee() labs.Guarantee {
+	return labs.Guarantee{
+		ID: o.ID, Name: o.Name, Statement: o.Statement, Under: labs.SafetyFaults, Exercised: o.Exercised, Checker: o,
+	}
+}
+
+// Check judges the requests that were made during the outage.
+func (o Outage) Check(h *history.History) history.Result {
+	a := checker.Availability{
+		Class: o.Requests.Name,
+		When:  func(f checker.Faults) bool { _, ok := o.Scope(h, f); return ok },
+		Of: func(op *history.Op, f checker.Faults) bool {
+			if !o.Requests.has(h, op) {
+				return false
+			}
+			if o.Covers == nil {
+				return true
+			}
+			scope, _ := o.Scope(h, f)
+			return o.Covers(h, op, scope, f)
+		},
+		During: o.during, Per: o.Per, Refuse: o.Refuse, Settle: o.Settle, Gap: o.Gap, PerMille: o.PerMille, Least: o.Least,
+		Deadline: o.Requests.Deadline, AtLeast: o.Requests.AtLeast,
+	}
+	if !o.Refuse {
+		a.Served, a.Writes = o.Requests.served(), o.Requests.Writes
+	}
+	return a.Check(h)
+}
+
+// OneNodeDown returns A1: requests are answered while one node is down, frozen or cut off. It is also enforced while no
+// node is down.
+//
+// A flapping partition is not covered. Each of its cuts is a new failure, and a leader that is cut off for less than the
+// election timeout stays the leader.
+func OneNodeDown(t nodes.Topology, r Requests) Outage {
+	failover := judging.Failover(t)
+	return Outage{
+		ID: "A1", Name: "available-one-node-down",
+		Statement: fmt.Sprintf("From %s after one node crashes, pauses or is cut off, 99%% of %s are answered, with no gap over 2 s.",
+			judging.Limit(failover), r.Name),
+		Exercised: labs.DownsOne, Requests: r, Settle: failover, during: judging.NodeDown,
+		Scope: func(_ *history.History, f checker.Faults) (string, bool) {
+			faults := labs.Harmful(f.All())
+			flaps := slices.ContainsFunc(faults, func(w history.Window) bool { return w.Form == "flapping" })
+			return "", !flaps && labs.OneDown(len(t.Members), faults)
+		},
+	}
+}
+
+// RegionCut returns an outage in which one region is cut off and no other harmful fault is active or was just healed. The
+// scope is that region. covers may be [Inside], [Outside] or nil. The statement is prefixed with the condition.
+func RegionCut(id, name, claim string, r Requests, covers func(*history.History, *history.Op, string, checker.Faults) bool) Outage {
+	return Outage{
+		ID: id, Name: name, Statement: "While one region is cut off, " + claim,
+		Exercised: labs.CutsRegion, Requests: r, Covers: covers, Least: 3 * time.Second,
+		Scope: func(h *history.History, f checker.Faults) (string, bool) {
+			return labs.OnlyCutOff(h.Members, f.Active, f.Recent)
+		},
+	}
+}
+
+// Inside covers the requests of clients in the region that is cut off.
+func Inside(_ *history.History, op *history.Op, region string, _ checker.Faults) bool {
+	return op.Region == region
+}
+
+// Outside covers the requests of clients in the other regions.
+func Outside(_ *history.History, op *history.Op, region string, _ checker.Faults) bool {
+	return op.Region != region
+}
+
+// RoleDown returns an outage in which the only harmful faults are those that take down all nodes of one role, and no other
+// node. The statement is complete.
+func RoleDown(id, name, statement string, r Requests, role labs.Crew) Outage {
+	return Outage{
+		ID: id, Name: name, Statement: statement, Requests: r, Least: 2 * time.Second,
+		Exercised: labs.Lacks("no fault of this run stops all nodes of the role "+role.Role, func(f nemesis.Fault) bool {
+			return f.Role == role.Role && judging.Crashes.Has(f.Kind)
+		}),
+		Scope: func(h *history.History, f checker.Faults) (string, bool) {
+			other := func(w history.Window) bool {
+				return slices.ContainsFunc(h.Members, func(m history.Member) bool {
+					return role.Has(nodes.ID(m.ID)) != slices.Contains(w.Down, m.ID)
+				})
+			}
+			faults := labs.Harmful(f.All())
+			return role.Role, len(faults) > 0 && !slices.ContainsFunc(faults, other)
+		},
+	}
+}

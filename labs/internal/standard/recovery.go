@@ -1,0 +1,87 @@
+package standard
+
+import (
+	"fmt"
+	"slices"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
+	"faultlab/nodes/replicated"
+)
+
+// A Recovery is R1: soon after the last fault, the system serves all clients again. It is judged from the clients' history.
+// Housekeeping that only nodes report belongs in [CleansUp].
+type Recovery struct {
+	Requests Requests
+
+	// These fields are those of [checker.Recovery]. Unfinished must not read the events of nodes.
+	Pairs      func(op *history.Op) []string
+	Expect     []string
+	Each       func(op *history.Op) []string
+	Unfinished func(h *history.History) []string
+}
+
+// Guarantee returns the recovery as a guarantee.
+func (r Recovery) Guarantee() labs.Guarantee {
+	return labs.Guarantee{
+		ID: "R1", Name: "recovers",
+		Statement: fmt.Sprintf("Within %s of the last heal, all clients are served again: writes succeed, and 99%% of %s are answered.",
+			judging.Limit(judging.Recovery), r.Requests.Name),
+		Under: labs.SafetyFaults, Checker: r,
+	}
+}
+
+// Check judges the requests that were made after the last heal.
+func (r Recovery) Check(h *history.History) history.Result {
+	return checker.Recovery{
+		Class: r.Requests.Name, Of: func(op *history.Op) bool { return r.Requests.has(h, op) },
+		Served: r.Requests.served(), Writes: r.Requests.Writes, Deadline: r.Requests.Deadline,
+		Pairs: r.Pairs, Expect: r.Expect, Each: r.Each, Unfinished: r.Unfinished,
+		Within: judging.Recovery, NeedsFault: true,
+	}.Check(h)
+}
+
+// CleansUp returns R2, the implementation check that no work is left at the end of the recovery phase. Each function in
+// unfinished returns one clause for each piece of work that is left. claim completes "After recovery, ".
+func CleansUp(claim string, unfinished ...func(h *history.History) []string) labs.Guarantee {
+	return labs.Guarantee{
+		ID: "R2", Name: "cleans-up", Statement: "After recovery, " + claim,
+		Tier: labs.TierImplementation, Under: labs.SafetyFaults, Inside: true,
+		Checker: checker.Func(func(h *history.History) history.Result {
+			if h.End < h.Healed+judging.Recovery {
+				return history.Skipped("the run ended less than %s after the last heal", judging.Limit(judging.Recovery))
+			}
+			var left []string
+			for _, find := range unfinished {
+				left = append(left, find(h)...)
+			}
+			if len(left) == 0 {
+				return history.Passed("no work was left %s after the last heal", judging.Seconds(h.End-h.Healed))
+			}
+			r := history.Refuted(nil, "work was left %s after the last heal: %s", judging.Seconds(h.End-h.Healed), judging.List(left))
+			if slices.ContainsFunc(h.Stalls, func(s history.Stall) bool { return s.End > h.End-judging.Recovery }) {
+				return history.Doubted("%s; the machine was overloaded, which may be the cause", r.Reason)
+			}
+			return r
+		}),
+	}
+}
+
+// Voters returns the initial voters of each group, as [labs.Vacant] and [labs.Unseated] take them.
+func Voters(groups []replicated.Group) func(group string) []nodes.ID {
+	return func(name string) []nodes.ID {
+		if i := slices.IndexFunc(groups, func(g replicated.Group) bool { return g.Name == name }); i >= 0 {
+			return groups[i].Voters
+		}
+		return nil
+	}
+}
+
+// MissingVoters is an argument of [CleansUp]. It names the initial voters that have no vote at the end of a run, and those
+// that lost their disk and never rejoined.
+func MissingVoters(groups []replicated.Group) func(h *history.History) []string {
+	return func(h *history.History) []string { return labs.Unseated(h, Voters(groups)) }
+}
