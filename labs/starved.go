@@ -29,6 +29,11 @@ func (run *Run) breakage() (history.Verdict, string) {
 // checked returns the history that the checkers read. A starved node stays down, so the rest of the run counts as a stall.
 func (run *Run) checked() *history.History {
 	h, _ := run.History.Apart() // runs saved by earlier versions have operations of one client that meet
+	if h.Edition != run.Edition {
+		labelled := *h
+		labelled.Edition = run.Edition
+		h = &labelled
+	}
 	i := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return b.Starved })
 	if i < 0 {
 		return h

@@ -23,3 +23,10 @@ func TestAStarvedNodeIsNotBlamedForBeingDown(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckersSeeTheEditionOfTheWorkload(t *testing.T) {
+	run := Run{Edition: 3, History: &history.History{}}
+	if got := run.checked().Edition; got != 3 {
+		t.Errorf("checkers see edition %d, want 3", got)
+	}
+}

@@ -143,6 +143,9 @@ type History struct {
 	Healed  time.Duration // when the last fault had been healed and the recovery phase began
 	End     time.Duration // when the run ended
 
+	// Edition is the edition of the workload that made the history. A checker may require more samples of a later one.
+	Edition int
+
 	// Brief says that of what holds nobody wants to know more than that: a checker may leave out Evidence that is work to
 	// find, and then says so in Result.Brief.
 	Brief bool
