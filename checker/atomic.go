@@ -67,7 +67,7 @@ func (c Atomic) Check(h *history.History) history.Result {
 					}
 					told++
 					if !p.key.has(other, p.value) {
-						return history.Refuted(l.ops(s.by, i), "%s appended %d to %s and %d to %s, and %s reads the first without the other (%s=%s)",
+						return history.Refuted(l.ops(s.by, i), "%s appended %d to %s and %d to %s, but %s read the first value without the second (%s=%s)",
 							l.name(s.by), v, k.name, p.value, p.key.name, l.name(i), p.key.name, show(other.list))
 					}
 				}
@@ -81,14 +81,14 @@ func (c Atomic) Check(h *history.History) history.Result {
 		}
 		for _, p := range parts[by] {
 			if r, ok := p.key.last(); ok && l.txns[r.by].Call > seen.at && !p.key.has(r, p.value) {
-				return history.Refuted(l.ops(by, seen.by, r.by), "%s appended to %s, and %s read a part of that; but the last read of %s, %s, has no %d",
-					l.name(by), plural(len(parts[by]), "place"), l.name(seen.by), p.key.name, l.name(r.by), p.value)
+				return history.Refuted(l.ops(by, seen.by, r.by), "%s appended to %s, and %s read one of those values, but the last read of %s, %s, lacks %d",
+					l.name(by), plural(len(parts[by]), "key"), l.name(seen.by), p.key.name, l.name(r.by), p.value)
 			}
 		}
 	}
-	r := history.Passed("%s two parts of a transaction were read together, and always both were there", times(told))
+	r := history.Passed("no read saw only part of a transaction (%s compared)", plural(told, "write pair"))
 	if least := or(c.AtLeast, 10); told < least {
-		r = history.Scarce("only %s were two parts of a transaction read together; %d are needed", times(told), least)
+		r = history.Scarce("reads compared only %s of one transaction; the minimum is %d", plural(told, "write pair"), least)
 	}
 	r.Evidence = map[string]any{"read_together": told}
 	return r

@@ -25,7 +25,7 @@ import (
 // asked: so up to twice as long, and to 4 s at least, too few operations are not judged either, if all of them went well. It is
 // undetermined too if it fails by no more than what overlaps a stall of the lab.
 type Availability struct {
-	Class string // what is asked and by whom, for the reason: "single-range transactions by clients outside the cut"
+	Class string // a plural noun phrase, for the reason: "single-range transactions outside the cut region"
 
 	// When says whether the promise speaks of a moment with these faults. It decides too whether a calm moment counts,
 	// and, for Refuse, whether one with a fault that was only just healed does.
@@ -58,6 +58,12 @@ type Availability struct {
 
 	stalls []history.Stall // of the lab, which end a gap
 }
+
+// Reasons for too little evidence. The fault condition is the state of faults that a guarantee is about.
+const (
+	conditionTooShort = "the fault condition held for only %s of this run; the minimum is %s"
+	tooFewInCondition = "too few %s under the fault condition (%d; the minimum is %d)"
+)
 
 // An interval is a longest stretch of spans that all fit.
 type interval struct {
@@ -112,14 +118,14 @@ func (a Availability) check(h *history.History) history.Result {
 	}
 	switch {
 	case r.Verdict == history.Undetermined && a.Least <= fitting && fitting < max(2*a.Least, 4*time.Second) && !a.blemished(intervals):
-		return short("for %s of this run its faults were those that this speaks of, and no others; too little was asked meanwhile, and none of it went wrong", seconds(fitting))
+		return short("the fault condition held for %s, with too few requests in that time; none of them violated the guarantee", seconds(fitting))
 	case fitting >= a.Least:
 		return r
 	}
 	if planned := a.time(a.intervals(scheduled)); planned < a.Least {
-		return short("for %s of this run its faults were those that this speaks of, and no others; it takes %s", seconds(planned), seconds(a.Least))
+		return short(conditionTooShort, seconds(planned), seconds(a.Least))
 	}
-	return history.Scarce("the faults that this speaks of were scheduled, but in force for no more than %s; it takes %s", seconds(fitting), seconds(a.Least))
+	return history.Scarce("the required faults were scheduled, but were active for only %s; the minimum is %s", seconds(fitting), seconds(a.Least))
 }
 
 // blemished says that an operation was not served, or was and should have been refused.
@@ -209,7 +215,7 @@ func (a Availability) refused(intervals []interval) history.Result {
 		asked += len(in.asked)
 		for _, op := range in.asked {
 			if a.served(op) {
-				r := history.Refuted([]int{op.Index}, "operation %d (client %s, %s) completed, though %s must be refused from %s to %s",
+				r := history.Refuted([]int{op.Index}, "operation %d (client %s, %s) succeeded, although %s must be rejected from %s to %s",
 					op.Index, op.Client, seconds(op.Call), a.class(), seconds(in.from), seconds(in.to))
 				r.Evidence = map[string]any{"asked": asked, "completed": 1}
 				return r
@@ -217,9 +223,9 @@ func (a Availability) refused(intervals []interval) history.Result {
 		}
 	}
 	if asked < a.AtLeast {
-		return history.Scarce("only %s of %s fell in the time that this speaks of; %d are needed", plural(asked, "operation"), a.class(), a.AtLeast)
+		return history.Scarce(tooFewInCondition, a.class(), asked, a.AtLeast)
 	}
-	r := history.Passed("none of %s of %s completed in %s", plural(asked, "operation"), a.class(), plural(len(intervals), "interval"))
+	r := history.Passed("0 of %d %s succeeded", asked, a.class())
 	r.Evidence = map[string]any{"asked": asked, "intervals": len(intervals)}
 	return r
 }
@@ -241,24 +247,24 @@ func (a Availability) judge(list []span, intervals []interval) history.Result {
 		}
 		judged++
 		if a.short(in) {
-			r := history.Refuted(a.unserved(in.asked), "from %s to %s, when %s, only %d of %s of %s were served; %d in a thousand are promised",
-				seconds(in.from), seconds(in.to), list[in.first].faults, in.served, plural(len(in.asked), "operation"), a.class(), a.PerMille)
+			r := history.Refuted(a.unserved(in.asked), "from %s to %s, while %s, only %d of %d %s were served; %s are required",
+				seconds(in.from), seconds(in.to), list[in.first].faults, in.served, len(in.asked), a.class(), percent(a.PerMille))
 			r.Evidence = map[string]any{"asked": len(in.asked), "served": in.served, "from_ms": in.from.Milliseconds(), "to_ms": in.to.Milliseconds()}
 			return r
 		}
 	}
 	evidence := map[string]any{"asked": asked, "served": served, "intervals": len(intervals), "longest_gap_ms": worst.length().Milliseconds()}
 	if worst.length() > a.Gap {
-		r := history.Refuted(a.unserved(worst.ops), "from %s to %s none of %s of %s%s was served; no gap may last longer than %s",
-			seconds(worst.from), seconds(worst.to), plural(len(worst.ops), "operation"), a.class(), worst.about(), a.Gap)
+		r := history.Refuted(a.unserved(worst.ops), "from %s to %s, 0 of %d %s%s were served; the longest allowed gap is %s",
+			seconds(worst.from), seconds(worst.to), len(worst.ops), a.class(), worst.about(), seconds(a.Gap))
 		r.Evidence = evidence
 		return r
 	}
 	if len(rest.asked) >= a.AtLeast {
 		judged++
 		if a.short(&rest) {
-			r := history.Refuted(a.unserved(rest.asked), "in the short intervals together only %d of %s of %s were served; %d in a thousand are promised",
-				rest.served, plural(len(rest.asked), "operation"), a.class(), a.PerMille)
+			r := history.Refuted(a.unserved(rest.asked), "over several short intervals, only %d of %d %s were served; %s are required",
+				rest.served, len(rest.asked), a.class(), percent(a.PerMille))
 			r.Evidence = evidence
 			return r
 		}
@@ -267,10 +273,10 @@ func (a Availability) judge(list []span, intervals []interval) history.Result {
 		r.Evidence = evidence
 		return r
 	}
-	r := history.Scarce("only %s of %s fell in the time that this speaks of; %d are needed", plural(asked, "operation"), a.class(), a.AtLeast)
+	r := history.Scarce(tooFewInCondition, a.class(), asked, a.AtLeast)
 	if judged > 0 {
-		r = history.Passed("%d of %s of %s were served in %s; the longest gap was %s",
-			served, plural(asked, "operation"), a.class(), plural(len(intervals), "interval"), seconds(worst.length()))
+		r = history.Passed("%d of %d %s were served; the longest gap was %s",
+			served, asked, a.class(), seconds(worst.length()))
 	}
 	r.Evidence = evidence
 	return r
@@ -299,7 +305,7 @@ func (a Availability) short(in *interval) bool {
 	return BelowShare(in.served, len(in.asked), a.PerMille)
 }
 
-func (a Availability) class() string { return or(a.Class, "this class") }
+func (a Availability) class() string { return or(a.Class, "operations") }
 
 // unserved returns the first few operations that were not served.
 func (a Availability) unserved(ops []*history.Op) []int {

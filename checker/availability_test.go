@@ -65,15 +65,15 @@ func TestAvailability(t *testing.T) {
 		}
 	}
 	run(t, inB, []verdictCase{
-		{"clients outside the cut are served", h(down("A", 10*time.Second, 20*time.Second), cut), history.Pass, "450 of 450 operations of requests in B were served in 1 interval", nil},
+		{"clients outside the cut are served", h(down("A", 10*time.Second, 20*time.Second), cut), history.Pass, "450 of 450 requests in B were served", nil},
 		{"clients outside the cut are not served", h(down("B", 11*time.Second, 19*time.Second), cut), history.Fail, "partition:region on a1 was active, only 50 of 450", nil},
 		{"the fault of another promise excuses it", h(down("B", 12*time.Second, 16*time.Second), cut, kill), history.Pass, "", nil},
-		{"a change of members that was given up may take effect until it is undone", h(down("B", 12*time.Second, 18*time.Second), cut, undone), history.NotJudged, "for 0.000 s of this run", nil},
+		{"a change of members that was given up may take effect until it is undone", h(down("B", 12*time.Second, 18*time.Second), cut, undone), history.NotJudged, "for only 0.000 s of this run", nil},
 		{"one that never could excuses nothing", h(down("B", 12*time.Second, 18*time.Second), cut, removal), history.Fail, "", nil},
 		{"outside of the fault nothing is judged", h(down("B", 21*time.Second, 29*time.Second), cut), history.Pass, "", nil},
 		{"a run without the fault is not judged", h(fine, kill), history.NotJudged, "0.000 s of this run", nil},
-		{"a fault that never struck leaves it open", h(fine, lost), history.Undetermined, "scheduled, but in force for no more than 0.000 s", nil},
-		{"too little was asked", &history.History{Ops: steady(10500*ms, fine), Windows: []history.Window{cut}, Healed: end, End: end}, history.Undetermined, "only 25 operations", nil},
+		{"a fault that never struck leaves it open", h(fine, lost), history.Undetermined, "scheduled, but were active for only 0.000 s", nil},
+		{"too little was asked", &history.History{Ops: steady(10500*ms, fine), Windows: []history.Window{cut}, Healed: end, End: end}, history.Undetermined, "(25; the minimum is 50)", nil},
 		{"an operation whose deadline lies after the interval does not count", h(down("B", 19010*ms, 20*time.Second), cut), history.Pass, "", nil},
 	})
 
@@ -88,7 +88,7 @@ func TestAvailability(t *testing.T) {
 		all.PerMille, all.Of = 500, func(*history.Op, checker.Faults) bool { return true }
 		expect(t, all.Check(h(down("B", 12*time.Second, 15*time.Second), cut)), history.Pass, "")
 		all.Per = func(op *history.Op) string { return op.Region }
-		expect(t, all.Check(h(down("B", 12*time.Second, 15*time.Second), cut)), history.Fail, "(B) was served")
+		expect(t, all.Check(h(down("B", 12*time.Second, 15*time.Second), cut)), history.Fail, "(B) were served")
 	})
 	t.Run("a share is tested unless it is counted", func(t *testing.T) {
 		few := cut
@@ -113,7 +113,7 @@ func TestAvailability(t *testing.T) {
 	t.Run("too few operations say nothing", func(t *testing.T) {
 		many := inB
 		many.AtLeast = 1000
-		expect(t, many.Check(h(fine, cut)), history.Undetermined, "only 450 operations of requests in B")
+		expect(t, many.Check(h(fine, cut)), history.Undetermined, "too few requests in B under the fault condition (450;")
 	})
 	t.Run("short intervals are judged together", func(t *testing.T) {
 		var flaps []history.Window
@@ -123,8 +123,8 @@ func TestAvailability(t *testing.T) {
 		short := inB
 		short.When = func(f checker.Faults) bool { return len(f.Active) > 0 }
 		short.Least = time.Second
-		expect(t, short.Check(h(down("B", 5*time.Second, 5200*ms), flaps...)), history.Fail, "in the short intervals together only 80 of 90")
-		expect(t, short.Check(h(fine, flaps...)), history.Pass, "in 6 intervals")
+		expect(t, short.Check(h(down("B", 5*time.Second, 5200*ms), flaps...)), history.Fail, "over several short intervals, only 80 of 90")
+		expect(t, short.Check(h(fine, flaps...)), history.Pass, "90 of 90 requests")
 	})
 }
 
@@ -151,9 +151,9 @@ func TestRefusal(t *testing.T) {
 			})}
 	}
 	run(t, refuse, []verdictCase{
-		{"nothing completes across a cut", h(func(at time.Duration) bool { return at < 9995*ms || at >= 20*time.Second }), history.Pass, "none of ", nil},
-		{"one that completes across a cut refutes it", h(func(at time.Duration) bool { return at == 15010*ms || at < 10*time.Second }), history.Fail, "operation 1501 (client cB, 15.010 s) completed", []int{1501}},
-		{"while a cut is made and undone anything may be", real(h(func(at time.Duration) bool { return at < 10495*ms || at >= 19500*ms })), history.Pass, "none of ", nil},
+		{"nothing completes across a cut", h(func(at time.Duration) bool { return at < 9995*ms || at >= 20*time.Second }), history.Pass, "from B to A succeeded", nil},
+		{"one that completes across a cut refutes it", h(func(at time.Duration) bool { return at == 15010*ms || at < 10*time.Second }), history.Fail, "operation 1501 (client cB, 15.010 s) succeeded", []int{1501}},
+		{"while a cut is made and undone anything may be", real(h(func(at time.Duration) bool { return at < 10495*ms || at >= 19500*ms })), history.Pass, "from B to A succeeded", nil},
 		{"and not between", real(h(func(at time.Duration) bool { return at < 10520*ms })), history.Fail, "from 10.500 s to 19.500 s", []int{1051}},
 	})
 }
@@ -173,16 +173,16 @@ func TestRecovery(t *testing.T) {
 	}
 	r := checker.Recovery{Class: "requests"}
 	run(t, r, []verdictCase{
-		{"everybody is served again in time", h(until(19 * time.Second)), history.Pass, "answered again 9.015 s after the last heal", nil},
-		{"one region is served again too late", h(until(21 * time.Second)), history.Fail, "clients in B: none of 500 operations asked was served within 10s", nil},
-		{"one region is never served again", h(until(end)), history.Fail, "and none later", nil},
+		{"everybody is served again in time", h(until(19 * time.Second)), history.Pass, "resumed 9.015 s after the last heal", nil},
+		{"one region is served again too late", h(until(21 * time.Second)), history.Fail, "clients in B: none of 500 requests was served within 10.000 s", nil},
+		{"one region is never served again", h(until(end)), history.Fail, "none was served later", nil},
 		{"it does not last", h(func(at time.Duration, region string) history.Outcome {
 			if at > 20*time.Second && at < 21*time.Second {
 				return history.Unknown
 			}
 			return history.OK
-		}), history.Fail, "from 10.015 s, when all had answered again, only", nil},
-		{"nothing was asked", &history.History{Healed: healed, End: end}, history.Undetermined, "nothing was asked", nil},
+		}), history.Fail, "after service resumed at 10.015 s, only", nil},
+		{"nothing was asked", &history.History{Healed: healed, End: end}, history.Undetermined, "no request was made", nil},
 		{"the run ended too early to say", &history.History{Ops: steady(15*time.Second, until(end)), Healed: healed, End: 15 * time.Second}, history.Undetermined, "clients in B", nil},
 	})
 	r.Expect = []string{"clients in A", "clients in C"}
@@ -200,5 +200,5 @@ func TestRecovery(t *testing.T) {
 	expect(t, r.Check(one), history.Fail, "key b was never served after the last heal")
 	r.Each, r.PerMille = nil, 0
 	r.Unfinished = func(*history.History) []string { return []string{"txn 7"} }
-	expect(t, r.Check(h(fine)), history.Fail, "unfinished at the end, 30.000 s after the last heal: txn 7")
+	expect(t, r.Check(h(fine)), history.Fail, "still unfinished 30.000 s after the last heal: txn 7")
 }

@@ -68,11 +68,11 @@ func (c Bank) Check(h *history.History) history.Result {
 	var r history.Result
 	switch least := or(c.AtLeast, 20); {
 	case reads < least:
-		r = history.Scarce("only %s of all accounts; %d are needed", plural(reads, "read"), least)
+		r = history.Scarce("only %s covered all accounts; the minimum is %d", plural(reads, "read"), least)
 	case moves > 0 && !changed:
-		r = history.Doubted("all of %s are the same, though %s acknowledged: the snapshot is frozen", plural(reads, "read"), plural(moves, "transfer"))
+		r = history.Doubted("%s returned the same balances despite %s, so the snapshot may be frozen", plural(reads, "read"), plural(moves, "acknowledged transfer"))
 	default:
-		r = history.Passed("in all of %s the totals are right and no account is below its limit", plural(reads, "read"))
+		r = history.Passed("%s had the right totals and no account below its limit", plural(reads, "read"))
 	}
 	r.Evidence = map[string]any{"reads": reads, "transfers": moves}
 	return r
@@ -87,11 +87,11 @@ func (c Bank) wrong(balances []Balance, currencies []string) string {
 			return fmt.Sprintf("%d in %s, below its limit of %d", b.Amount, b.Account, c.Limit(b.Account))
 		}
 		if _, known := c.Totals[b.Currency]; !known {
-			return fmt.Sprintf("%s with the currency %q, which nobody put in", b.Account, b.Currency)
+			return fmt.Sprintf("%s with the currency %q, which was never deposited", b.Account, b.Currency)
 		}
 		sum := sums[b.Currency]
 		if b.Amount > 0 && sum > math.MaxInt64-b.Amount || b.Amount < 0 && sum < math.MinInt64-b.Amount {
-			return "balances whose sum is beyond 64 bits"
+			return "balances whose sum overflows 64 bits"
 		}
 		sums[b.Currency] = sum + b.Amount
 		if seen[b.Account] && c.Accounts != nil {
@@ -107,7 +107,7 @@ func (c Bank) wrong(balances []Balance, currencies []string) string {
 	if c.Accounts != nil && len(seen) > len(c.Accounts) {
 		for _, b := range balances {
 			if !slices.Contains(c.Accounts, b.Account) {
-				return "account " + b.Account + ", which nobody opened"
+				return "account " + b.Account + ", which was never opened"
 			}
 		}
 	}
@@ -126,7 +126,7 @@ func (c Bank) wrong(balances []Balance, currencies []string) string {
 			if currency != "" {
 				unit = " " + currency
 			}
-			return fmt.Sprintf("a total of %d%s where there are %d (%s)", got, unit, want, strings.Join(parts, " "))
+			return fmt.Sprintf("a total of %d%s instead of %d (%s)", got, unit, want, strings.Join(parts, " "))
 		}
 	}
 	return ""

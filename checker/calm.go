@@ -56,7 +56,7 @@ func (c Calm) check(h *history.History) history.Result {
 	}
 	sent, asked, each, seconds := c.traffic(h)
 	bound := c.PerSecond*seconds + c.PerOperation*asked + each
-	r := history.Passed("%d of %s of %s were served in time in calm", judged-len(late), plural(judged, "operation"), c.Class)
+	r := history.Passed("%d of %d %s met the latency bound", judged-len(late), judged, c.Class)
 	switch {
 	case judged >= c.AtLeast && BelowShare(judged-len(late), judged, c.PerMille):
 		worst := late[0]
@@ -69,13 +69,13 @@ func (c Calm) check(h *history.History) history.Result {
 		for _, op := range late[:min(5, len(late))] {
 			few = append(few, op.Index)
 		}
-		r = history.Refuted(few, "when nothing had been wrong for %s, %d of %s of %s were late or not served; %s took %s, where %s is promised",
-			c.After, len(late), plural(judged, "operation"), c.Class, name(worst), brief(worst.Return-worst.Call), c.Within(worst))
+		r = history.Refuted(few, "after recovery, %d of %d %s were late or not served; %s took %s, and the limit is %s",
+			len(late), judged, c.Class, name(worst), millis(worst.Return-worst.Call), millis(c.Within(worst)))
 	case bound > 0 && sent > bound:
-		r = history.Refuted(nil, "when nothing had been wrong for %s, members sent each other %d messages in %d s for %s; no more than %d are promised",
-			c.After, sent, seconds, plural(asked, "operation"), bound)
+		r = history.Refuted(nil, "after recovery, nodes exchanged %d messages in %d s for %s; the limit is %d",
+			sent, seconds, plural(asked, "operation"), bound)
 	case judged < c.AtLeast:
-		r = history.Scarce("only %s of %s came later than %s after the last heal; %d are needed", plural(judged, "operation"), c.Class, c.After, c.AtLeast)
+		r = history.Scarce("too few %s after recovery (%d; the minimum is %d)", c.Class, judged, c.AtLeast)
 	}
 	r.Evidence = map[string]any{"asked": judged, "late": len(late)}
 	if seconds > 0 {

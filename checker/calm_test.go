@@ -28,11 +28,11 @@ func TestCalm(t *testing.T) {
 	}
 	c := checker.Calm{Class: "reads", Within: func(*history.Op) time.Duration { return 50 * time.Millisecond }, PerSecond: 100, PerOperation: 2}
 	run(t, c, []verdictCase{
-		{"all are served in time", h(20*time.Millisecond, 300), history.Pass, "were served in time", nil},
-		{"one in twenty is late", h(60*time.Millisecond, 300), history.Fail, "took 60ms, where 50ms is promised", nil},
-		{"messages are sent again and again", h(20*time.Millisecond, 400), history.Fail, "members sent each other 1600 messages in 4 s", nil},
-		{"nothing was asked in calm", &history.History{Healed: healed, End: end}, history.Undetermined, "only 0 operations", nil},
+		{"all are served in time", h(20*time.Millisecond, 300), history.Pass, "met the latency bound", nil},
+		{"one in twenty is late", h(60*time.Millisecond, 300), history.Fail, "took 60.00 ms, and the limit is 50.00 ms", nil},
+		{"messages are sent again and again", h(20*time.Millisecond, 400), history.Fail, "nodes exchanged 1600 messages in 4 s", nil},
+		{"nothing was asked in calm", &history.History{Healed: healed, End: end}, history.Undetermined, "too few reads after recovery (0;", nil},
 	})
 	c.Each = func(*history.Op) int { return 1 }
-	run(t, c, []verdictCase{{"some operations take more messages", h(20*time.Millisecond, 400), history.Pass, "were served in time", nil}})
+	run(t, c, []verdictCase{{"some operations take more messages", h(20*time.Millisecond, 400), history.Pass, "met the latency bound", nil}})
 }

@@ -62,9 +62,9 @@ func (c Convergence) Check(h *history.History) history.Result {
 			compared++
 		}
 	}
-	r := history.Passed("all replicas ended with the same in %s", plural(compared, "place"))
+	r := history.Passed("all replicas converged on %s", plural(compared, "item"))
 	if least := or(c.AtLeast, 1); compared < least {
-		r = history.Scarce("two replicas could be compared in only %s; %d are needed", plural(compared, "place"), least)
+		r = history.Scarce("replicas could be compared on only %s; the minimum is %d", plural(compared, "item"), least)
 	}
 	r.Evidence = map[string]any{"compared": compared}
 	return r

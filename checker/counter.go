@@ -64,7 +64,7 @@ func (c Counter) check(h *history.History, initial amount, view func(*history.Op
 	}
 	called.sum()
 	done.sum()
-	r := history.Passed("all of %s are possible", plural(len(reads), "read"))
+	r := history.Passed("%s returned possible values", plural(len(reads), "read"))
 	for _, op := range reads {
 		x, _ := view(op)
 		definite := done.before(op.Call)         // acknowledged before the read started
@@ -73,12 +73,12 @@ func (c Counter) check(h *history.History, initial amount, view func(*history.Op
 		least := initial.plus(definite.up).plus(own.up).plus(possible.down)
 		most := initial.plus(definite.down).plus(own.down).plus(possible.up)
 		if b := c.Bounds; b != nil && !x.value.within(amount{n: b[0]}, amount{n: b[1]}) {
-			return history.Refuted([]int{op.Index}, "%s read %s, but it may hold from %d to %d", name(op), x.value, b[0], b[1])
+			return history.Refuted([]int{op.Index}, "%s read %s, but the counter is limited to the range %d to %d", name(op), x.value, b[0], b[1])
 		}
 		if x.value.within(least, most) {
 			continue
 		}
-		failure := history.Refuted([]int{op.Index}, "%s read %s, but by what was added then it was from %s to %s",
+		failure := history.Refuted([]int{op.Index}, "%s read %s, but the adds until then allow only %s to %s",
 			name(op), x.value, least, most)
 		if !x.value.roundsTo(least) && !x.value.roundsTo(most) {
 			return failure
@@ -86,7 +86,7 @@ func (c Counter) check(h *history.History, initial amount, view func(*history.Op
 		r = roundingDoubt(failure)
 	}
 	if least := or(c.AtLeast, 1); len(reads) < least {
-		r = history.Scarce("only %s; %d are needed", plural(len(reads), "read"), least)
+		r = history.Scarce("only %s; the minimum is %d", plural(len(reads), "read"), least)
 	}
 	r.Evidence = map[string]any{"reads": len(reads), "changes": len(called.list)}
 	return r

@@ -31,16 +31,16 @@ func (c Duplicates) Check(h *history.History) history.Result {
 					continue
 				}
 				by := k.writes[w].by
-				res := history.Refuted(l.ops(by, r.by), "%s appended %d to %s once, and %s reads it twice, as elements %d and %d",
+				res := history.Refuted(l.ops(by, r.by), "%s appended %d to %s once, but %s read it twice, as elements %d and %d",
 					l.name(by), v, k.name, l.name(r.by), before+1, i+1)
 				res.Evidence = map[string]any{"key": k.name, "value": v}
 				return res
 			}
 		}
 	}
-	r := history.Passed("none of %s that were read stands twice in its list", plural(values, "value"))
+	r := history.Passed("no list held a value twice (%s read)", plural(values, "value"))
 	if values < or(c.AtLeast, 50) {
-		r = history.Scarce("only %s read; %d are needed", plural(values, "value"), or(c.AtLeast, 50))
+		r = history.Scarce("only %s read; the minimum is %d", plural(values, "value"), or(c.AtLeast, 50))
 	}
 	r.Evidence = map[string]any{"values": values}
 	return r

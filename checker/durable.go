@@ -103,7 +103,7 @@ func (c Durable) Check(h *history.History) history.Result {
 	}
 	r := c.judge(l, acked, middle, end, first, unread)
 	if c.Spares > 0 && r.Verdict == history.Pass {
-		r.Reason = fmt.Sprintf("of %s acknowledged, crashes took %d, none of them older than %s", plural(acked, "value"), spared, c.Spares)
+		r.Reason = fmt.Sprintf("crashes lost %[2]d of %[1]s, none older than %[3]s", plural(acked, "acknowledged value"), spared, c.Spares)
 	}
 	r.Evidence = map[string]any{"acknowledged": acked, "lost_middle": middle, "lost_end": end, "keys_not_read_again": len(unread)}
 	return r
@@ -114,16 +114,16 @@ func (c Durable) judge(l *lists, acked, middle, end int, first *loss, unread []s
 	case middle > 0 || end > 0 && !c.SlowReaders:
 		return first.refute(l, middle+end)
 	case end > 0:
-		return history.Doubted("%s at the end of their lists, %d at key %s for one, were acknowledged and not read: lost, or the readers are slow",
+		return history.Doubted("the last reads lack %s acknowledged at the ends of lists, such as %d in key %s; either they were lost, or the reads are stale",
 			plural(end, "value"), first.w.value, first.key.name)
 	case len(unread) > 0:
 		const few = 3
 		return history.Doubted("%s had no complete read after the last acknowledged append: %s",
 			plural(len(unread), "key"), strings.Join(unread[:min(few, len(unread))], ", "))
 	case acked < or(c.AtLeast, 50):
-		return history.Scarce("only %s acknowledged; %d are needed", plural(acked, "append"), or(c.AtLeast, 50))
+		return history.Scarce("only %s acknowledged; the minimum is %d", plural(acked, "append"), or(c.AtLeast, 50))
 	}
-	return history.Passed("all of %s acknowledged are in the last reads of their keys", plural(acked, "value"))
+	return history.Passed("the last reads contain %s, and none is missing", plural(acked, "acknowledged value"))
 }
 
 // later finds a value of k that is in its longest read and was appended after w was acknowledged.
@@ -139,19 +139,19 @@ func (l *lists) later(k *list, w write) int {
 func (lost *loss) refute(l *lists, n int) history.Result {
 	k, w := lost.key, lost.w
 	ops := []int{w.by, lost.missed}
-	how := "it is at the end of the list that it is missing"
+	how := "it is missing from the end of the list"
 	switch {
 	case w.first.by >= 0:
 		ops = append(ops, w.first.by)
-		how = l.name(w.first.by) + " had read it"
+		how = l.name(w.first.by) + " had already read it"
 	case lost.later >= 0:
 		ops = append(ops, lost.later)
-		how = l.name(lost.later) + " appended after it, and that can be read"
+		how = l.name(lost.later) + " appended a later value, which is present"
 	}
 	others := ""
 	if n > 1 {
 		others = " (and " + plural(n-1, "other value") + ")"
 	}
-	return history.Refuted(l.ops(ops...), "%s appended %d to %s and was acknowledged, but %s, called after, does not read it%s: %s",
+	return history.Refuted(l.ops(ops...), "%s appended %d to %s and was acknowledged, but %s, which started later, did not read that value%s: %s",
 		l.name(w.by), w.value, k.name, l.name(lost.missed), others, how)
 }

@@ -44,9 +44,9 @@ func (a Availability) unexercised(r history.Result, list, scheduled []span, inte
 		}
 	}
 	if long < duringEnough {
-		return faultAbsent(r, "the fault that this guarantee is about was not active alone for %s", a.Settle+duringEnough), true
+		return faultAbsent(r, "the required fault was never the only active fault for %s", seconds(a.Settle+duringEnough)), true
 	}
-	return history.Scarce("only %s fell in the fault that this guarantee is about; the minimum is %d", plural(n, "operation"), duringLeast), true
+	return history.Scarce("only %s started while the required fault was active; the minimum is %d", plural(n, "operation"), duringLeast), true
 }
 
 // calledDuring returns the operations of an interval that were called while a.During held.

@@ -30,7 +30,7 @@ func TestAGuaranteeAboutAFaultDoesNotPassWithoutIt(t *testing.T) {
 		})
 	}
 	run(t, a, []verdictCase{
-		{"the fault ended before the guarantee applied", h(fine, window("kill", 5*s, 7*s)), history.NotJudged, "for 5s", nil},
+		{"the fault ended before the guarantee applied", h(fine, window("kill", 5*s, 7*s)), history.NotJudged, "for 5.000 s", nil},
 		{"writes succeed only after the fault", h(writesEnd(history.Failed, 5*s, 12*s), kill), history.Fail, "puts: none of", nil},
 	})
 }

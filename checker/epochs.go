@@ -57,14 +57,14 @@ func (c Epochs) Check(h *history.History) history.Result {
 			if e.Owner != "" {
 				by = fmt.Sprintf(" by %s", e.Owner)
 			}
-			return history.Refuted(indices(h, high.op, i), "%s was done%s under epoch %d of %s, after %s had ended under epoch %d",
+			return history.Refuted(indices(h, high.op, i), "%s was served%s in epoch %d of %s, after %s had completed in epoch %d",
 				name(op), by, e.Number, e.Of, name(&h.Ops[high.op]), high.number)
 		}
 		w.add(e.Of, mark{e.Number, i})
 	}
-	r := history.Passed("nothing was done under an epoch that had ended, in %s and %s", plural(done, "operation"), plural(len(epochs), "epoch"))
+	r := history.Passed("no request was served in a stale epoch (%s, %s)", plural(done, "operation"), plural(len(epochs), "epoch"))
 	if least := or(c.AtLeast, 2); len(epochs) < least {
-		r = history.Scarce("there were only %s; %d are needed", plural(len(epochs), "epoch"), least)
+		r = history.Scarce("only %s; the minimum is %d", plural(len(epochs), "epoch"), least)
 	}
 	r.Evidence = map[string]any{"operations": done, "epochs": len(epochs)}
 	return r

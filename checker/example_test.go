@@ -38,7 +38,7 @@ func ExampleAvailability() {
 		Of: func(op *history.Op, f checker.Faults) bool { return op.Region != "A" },
 	}
 	fmt.Println(outside.Check(&history.History{}).Reason)
-	// Output: for 0.000 s of this run its faults were those that this speaks of, and no others; it takes 5.000 s
+	// Output: the fault condition held for only 0.000 s of this run; the minimum is 5.000 s
 }
 
 // A model judges somebody else's history as it stands in a file.

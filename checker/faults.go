@@ -124,6 +124,12 @@ func or[T comparable](v, otherwise T) T {
 // seconds prints a time as a person reads it: 12.345 s.
 func seconds(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
 
+// millis formats a latency: 12.34 ms.
+func millis(d time.Duration) string { return fmt.Sprintf("%.2f ms", float64(d.Microseconds())/1000) }
+
+// percent formats a share that is given per mille: 99%, 99.9%.
+func percent(perMille int) string { return fmt.Sprintf("%g%%", float64(perMille)/10) }
+
 // when says when an operation was called, after its client. In a history without times, whose events are counted in
 // nanoseconds, that would be 0.000 s for all of them, which is left out.
 func when(call time.Duration) string {

@@ -26,13 +26,13 @@ func (c Invariant[T]) Check(h *history.History) history.Result {
 			continue
 		}
 		if err := c.Holds(state); err != nil {
-			return history.Refuted([]int{op.Index}, "%s read a state that must not be: %s", name(op), err)
+			return history.Refuted([]int{op.Index}, "%s read a state that violates the invariant: %s", name(op), err)
 		}
 		reads++
 	}
-	r := history.Passed("the invariant holds in all of %s", plural(reads, "read"))
+	r := history.Passed("the invariant held in %s", plural(reads, "read"))
 	if least := or(c.AtLeast, 20); reads < least {
-		r = history.Scarce("only %s together; %d are needed", plural(reads, "read"), least)
+		r = history.Scarce("only %s covered the invariant; the minimum is %d", plural(reads, "read"), least)
 	}
 	r.Evidence = map[string]any{"reads": reads}
 	return r

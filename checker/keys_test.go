@@ -90,7 +90,7 @@ func TestWhatThereIsAtFirstIsTold(t *testing.T) {
 		{"bank", bank, `1e2`, history.Pass, ""},
 		{"bank", bank, `null`, history.Pass, ""},
 		{"bank", bank, `{"1":50,"2":40}`, history.Fail, "a total of 100 where there are 90"},
-		{"bank", bank, `{"1":40,"2":60}`, history.Fail, "read other balances than there were at first"},
+		{"bank", bank, `{"1":40,"2":60}`, history.Fail, "read balances that differ from the initial ones"},
 		{"bank", bank, `abc`, 0, "and not with abc"},
 		{"bank", bank, `{"1":50,"2":"x"}`, 0, "and not with x in account 2"},
 		{"bank", bank, `{"1":150,"2":-50}`, 0, "and not with -50 in account 2"},

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"fmt"
 	"slices"
 	"sort"
 	"time"
@@ -43,7 +44,7 @@ func (c Latency) check(h *history.History) history.Result {
 	from, to := safety(h)
 	planned := a.intervals(spans(h.Windows, from, to, 0, a.Grace, func(history.Window) bool { return true }))
 	if a.time(planned) < least {
-		return history.Skipped("for %s of this run its faults were those that this speaks of, and no others; it takes %s", seconds(a.time(planned)), seconds(least))
+		return history.Skipped(conditionTooShort, seconds(a.time(planned)), seconds(least))
 	}
 	slow := c.gather(h, a)
 	a.When = Faults.None
@@ -57,25 +58,26 @@ func (c Latency) check(h *history.History) history.Result {
 		return r
 	}
 	if len(slow) < c.AtLeast {
-		return result(history.Scarce("only %s of %s succeeded in the time that this speaks of; %d are needed", plural(len(slow), "operation"), class, c.AtLeast))
+		return result(history.Scarce(tooFewInCondition, class, len(slow), c.AtLeast))
 	}
-	worst := c.at(slow)
+	worst, rank := c.at(slow), fmt.Sprintf("p%g", float64(c.PerMille)/10)
 	evidence["us"] = c.Took(worst).Microseconds()
 	if c.Bound > 0 && c.exceeds(slow, c.Bound) {
-		return result(history.Refuted([]int{worst.Index}, "%d in a thousand %s took up to %s (%s); %s is promised", c.PerMille, class, brief(c.Took(worst)), name(worst), c.Bound))
+		return result(history.Refuted([]int{worst.Index}, "the %s latency of %s was %s, in %s; the limit is %s",
+			rank, class, millis(c.Took(worst)), name(worst), millis(c.Bound)))
 	}
 	if c.Slack > 0 {
 		if len(calm) < c.AtLeast {
-			return result(history.Scarce("only %s of %s succeeded in calm; %d are needed to compare with", plural(len(calm), "operation"), class, c.AtLeast))
+			return result(history.Scarce("too few fault-free %s for a baseline (%d; the minimum is %d)", class, len(calm), c.AtLeast))
 		}
 		usual := c.Took(c.at(calm))
 		evidence["calm_us"] = usual.Microseconds()
 		if c.exceeds(slow, usual+c.Slack) {
-			return result(history.Refuted([]int{worst.Index}, "%d in a thousand %s took up to %s (%s), where as many take %s in calm; no more than %s beyond that is promised",
-				c.PerMille, class, brief(c.Took(worst)), name(worst), brief(usual), c.Slack))
+			return result(history.Refuted([]int{worst.Index}, "the %s latency of %s was %s, in %s; without faults it is %s, and it may rise by at most %s",
+				rank, class, millis(c.Took(worst)), name(worst), millis(usual), millis(c.Slack)))
 		}
 	}
-	return result(history.Passed("%d in a thousand of %s of %s took no longer than %s", c.PerMille, plural(len(slow), "operation"), class, brief(c.Took(worst))))
+	return result(history.Passed("the %s latency of %d %s was %s", rank, len(slow), class, millis(c.Took(worst))))
 }
 
 // gather returns the operations that succeeded in the intervals of a, the fastest first.
@@ -107,6 +109,3 @@ func (c Latency) exceeds(ops []*history.Op, limit time.Duration) bool {
 func (c Latency) at(ops []*history.Op) *history.Op {
 	return ops[min(len(ops)-1, (len(ops)*c.PerMille+999)/1000-1)]
 }
-
-// brief leaves out digits of a latency that tell nobody anything.
-func brief(d time.Duration) time.Duration { return d.Round(10 * time.Microsecond) }

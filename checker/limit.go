@@ -27,12 +27,12 @@ func (c Limit) Check(h *history.History) history.Result {
 			numbers[of] = n
 		}
 		if n.sum += add; n.sum > n.most {
-			return history.Refuted([]int{h.Ops[i].Index}, "%s comes to %d with %s, and may come to %d", of, n.sum, name(&h.Ops[i]), n.most)
+			return history.Refuted([]int{h.Ops[i].Index}, "%s reached %d with %s; the limit is %d", of, n.sum, name(&h.Ops[i]), n.most)
 		}
 	}
-	r := history.Passed("%s kept their bounds", plural(len(numbers), "number"))
+	r := history.Passed("no limit was exceeded (%s checked)", plural(len(numbers), "total"))
 	if least := or(c.AtLeast, 1); len(numbers) < least {
-		r = history.Scarce("there were only %s to add up; %d are needed", plural(len(numbers), "number"), least)
+		r = history.Scarce("only %s could be checked; the minimum is %d", plural(len(numbers), "total"), least)
 	}
 	r.Evidence = map[string]any{"numbers": len(numbers)}
 	return r

@@ -75,7 +75,7 @@ func (c Linearizable[S]) Check(h *history.History) history.Result {
 	r.Ops = slices.Compact(r.Ops)
 	if least := or(c.AtLeast, 50); known < least && (r.Verdict == history.Pass || r.Verdict == history.NotJudged) {
 		r.Verdict, r.Chance = history.Undetermined, true
-		r.Reason = fmt.Sprintf("only %s succeeded; %d are needed", plural(known, "operation"), least)
+		r.Reason = fmt.Sprintf("only %s succeeded; the minimum is %d", plural(known, "operation"), least)
 	}
 	r.Evidence = map[string]any{"succeeded": known, "resolved": resolved, "never_read": dropped}
 	return r

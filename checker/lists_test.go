@@ -72,11 +72,11 @@ func TestDurable(t *testing.T) {
 		c1 ok 5-6 append x 3
 		`
 	cases := []verdictCase{
-		{"all that was acknowledged is read", lists(appends + "c2 ok 7-8 read x [1 2 3]"), history.Pass, "all of 3 values", nil},
+		{"all that was acknowledged is read", lists(appends + "c2 ok 7-8 read x [1 2 3]"), history.Pass, "3 acknowledged values", nil},
 		{"a value is lost in the middle", lists(appends + "c2 ok 7-8 read x [1 3]"), history.Fail,
-			"operation 1 (client c1, 0.003 s) appended 2 to x and was acknowledged, but operation 3 (client c2, 0.007 s), called after, does not read it: operation 2", []int{1, 2, 3}},
-		{"a value is lost at the end", lists(appends + "c2 ok 7-8 read x [1 2]"), history.Fail, "at the end of the list", []int{2, 3}},
-		{"a value that was read is gone", lists(appends + "c2 ok 7-8 read x [1 2 3]\nc2 ok 9-10 read x [1 2]"), history.Fail, "operation 3 (client c2, 0.007 s) had read it", []int{2, 3, 4}},
+			"operation 1 (client c1, 0.003 s) appended 2 to x and was acknowledged, but operation 3 (client c2, 0.007 s), which started later, did not read that value: operation 2", []int{1, 2, 3}},
+		{"a value is lost at the end", lists(appends + "c2 ok 7-8 read x [1 2]"), history.Fail, "from the end of the list", []int{2, 3}},
+		{"a value that was read is gone", lists(appends + "c2 ok 7-8 read x [1 2 3]\nc2 ok 9-10 read x [1 2]"), history.Fail, "operation 3 (client c2, 0.007 s) had already read it", []int{2, 3, 4}},
 		{"one of two final readers lacks a value", lists(appends + "c2 ok 7-8 read x [1 2]\nc3 ok 9-10 read x [1 2 3]"), history.Fail, "operation 3 (client c2", nil},
 		{"an early read may lack what came later", lists(appends + "c2 ok 4-5 read x [1 2]\nc2 ok 7-8 read x [1 2 3]"), history.Pass, "", nil},
 		{"a key that nobody read afterwards leaves it open", lists(appends + "c2 ok 3-5 read x [1]"), history.Undetermined, "1 key had no complete read after the last acknowledged append: x", nil},
@@ -87,31 +87,31 @@ func TestDurable(t *testing.T) {
 		run(t, checker.Durable{Of: view(), AtLeast: 1}, []verdictCase{c})
 	}
 	slow := checker.Durable{Of: view(), AtLeast: 1, SlowReaders: true}
-	expect(t, slow.Check(cases[2].history), history.Undetermined, "or the readers are slow")
+	expect(t, slow.Check(cases[2].history), history.Undetermined, "or the reads are stale")
 	expect(t, slow.Check(cases[1].history), history.Fail, "2 to x")
-	expect(t, checker.Durable{Of: view()}.Check(cases[0].history), history.Undetermined, "only 3 appends acknowledged; 50 are needed")
+	expect(t, checker.Durable{Of: view()}.Check(cases[0].history), history.Undetermined, "only 3 appends acknowledged; the minimum is 50")
 }
 
 func TestOutcomes(t *testing.T) {
 	run(t, checker.Outcomes{Of: view()}, []verdictCase{
-		{"a failed transaction stays invisible", lists("a failed 1-2 append x 1\nb ok 3-4 read x []"), history.Pass, "of 1 transaction that failed none is visible", nil},
-		{"a failed transaction is visible", lists("a failed 1-2 append x 1\nb ok 3-4 read x [1]"), history.Fail, "operation 0 (client a, 0.001 s) failed, and yet operation 1", []int{0, 1}},
-		{"an unknown transaction happened late", lists("a unknown 1-2 append x 1\nb ok 3-4 read x []\nb ok 5-6 read x [1]"), history.Pass, "of 1 unknown one 1 happened", nil},
-		{"an unknown transaction never happened", lists("a unknown 1-2 append x 1\nb ok 3-4 read x []"), history.Pass, "1 did not", nil},
-		{"an unknown transaction was visible and is gone", lists("a unknown 1-2 append x 1\nb ok 3-4 read x [1]\nb ok 5-6 read x []"), history.Fail, "the outcome of operation 0 (client a, 0.001 s) flipped", []int{0, 1, 2}},
+		{"a failed transaction stays invisible", lists("a failed 1-2 append x 1\nb ok 3-4 read x []"), history.Pass, "no failed transaction is visible (1 failed)", nil},
+		{"a failed transaction is visible", lists("a failed 1-2 append x 1\nb ok 3-4 read x [1]"), history.Fail, "operation 0 (client a, 0.001 s) failed, but operation 1", []int{0, 1}},
+		{"an unknown transaction happened late", lists("a unknown 1-2 append x 1\nb ok 3-4 read x []\nb ok 5-6 read x [1]"), history.Pass, "of 1 unknown transaction, 1 took full effect", nil},
+		{"an unknown transaction never happened", lists("a unknown 1-2 append x 1\nb ok 3-4 read x []"), history.Pass, "1 had none", nil},
+		{"an unknown transaction was visible and is gone", lists("a unknown 1-2 append x 1\nb ok 3-4 read x [1]\nb ok 5-6 read x []"), history.Fail, "the outcome of operation 0 (client a, 0.001 s) changed", []int{0, 1, 2}},
 		{"readers at the same time may differ", lists("a unknown 1-2 append x 1\nb ok 3-6 read x [1]\nc ok 5-7 read x []"), history.Pass, "", nil},
-		{"an unknown transaction happened in part", lists("a unknown 1-2 append x 1, append y 2\nb ok 3-4 read x [1]\nb ok 5-6 read y []"), history.Fail, "happened in part", []int{0, 1, 2}},
-		{"nobody read afterwards", lists("a unknown 1-9 append x 1\nb ok 3-4 read x []"), history.Undetermined, "nobody read these keys afterwards: x", nil},
+		{"an unknown transaction happened in part", lists("a unknown 1-2 append x 1, append y 2\nb ok 3-4 read x [1]\nb ok 5-6 read y []"), history.Fail, "took partial effect", []int{0, 1, 2}},
+		{"nobody read afterwards", lists("a unknown 1-9 append x 1\nb ok 3-4 read x []"), history.Undetermined, "no client read these keys afterwards: x", nil},
 		{"nothing failed and nothing is unknown", lists("a ok 1-2 append x 1"), history.NotJudged, "no transaction failed", nil},
-		{"a list that lost its order hides no flip", lists("a unknown 1-2 append x 1\nb ok 1-2 append x 2\nb ok 3-4 read x [1 2]\nb ok 5-6 read x [2]"), history.Fail, "flipped", []int{0, 2, 3}},
+		{"a list that lost its order hides no flip", lists("a unknown 1-2 append x 1\nb ok 1-2 append x 2\nb ok 3-4 read x [1 2]\nb ok 5-6 read x [2]"), history.Fail, "changed", []int{0, 2, 3}},
 	})
 }
 
 func TestDuplicates(t *testing.T) {
 	run(t, checker.Duplicates{Of: view(), AtLeast: 1}, []verdictCase{
-		{"each value is read once", lists("a ok 1-2 append x 1\nb ok 3-4 read x [1]"), history.Pass, "none of 1 value", nil},
+		{"each value is read once", lists("a ok 1-2 append x 1\nb ok 3-4 read x [1]"), history.Pass, "twice (1 value read)", nil},
 		{"a value is read twice", lists("a ok 1-2 append x 1\na ok 2-3 append x 2\nb ok 3-4 read x [1 2 1]\nb ok 5-6 read x [1 2 1]"), history.Fail,
-			"operation 0 (client a, 0.001 s) appended 1 to x once, and operation 2 (client b, 0.003 s) reads it twice, as elements 1 and 3", []int{0, 2}},
+			"operation 0 (client a, 0.001 s) appended 1 to x once, but operation 2 (client b, 0.003 s) read it twice, as elements 1 and 3", []int{0, 2}},
 		{"a value is twice in a shorter read that is no prefix", lists("a ok 1-2 append x 1\nb ok 3-4 read x [1 1]\nb ok 3-4 read x [1 2 3]"), history.Fail, "elements 1 and 2", []int{0, 1}},
 		{"a value that was appended twice may be read twice", lists("a ok 1-2 append x 1, append x 1\nb ok 3-4 read x [1 1]"), history.Pass, "", nil},
 		{"nothing was read", lists("a ok 1-2 append x 1"), history.Undetermined, "only 0 values read", nil},
@@ -121,14 +121,14 @@ func TestDuplicates(t *testing.T) {
 func TestAtomic(t *testing.T) {
 	const both = "a ok 1-4 append x 1, append y 2\n"
 	run(t, checker.Atomic{Of: view(), AtLeast: 1}, []verdictCase{
-		{"both parts are read together", lists(both + "b ok 2-3 read x [1], read y [2]"), history.Pass, "2 times two parts", nil},
-		{"neither part is read", lists(both + "b ok 2-3 read x [], read y []"), history.Undetermined, "only 0 times", nil},
+		{"both parts are read together", lists(both + "b ok 2-3 read x [1], read y [2]"), history.Pass, "2 write pairs", nil},
+		{"neither part is read", lists(both + "b ok 2-3 read x [], read y []"), history.Undetermined, "only 0 write pairs", nil},
 		{"one part is read without the other", lists(both + "b ok 2-3 read x [1], read y []"), history.Fail,
-			"operation 0 (client a, 0.001 s) appended 1 to x and 2 to y, and operation 1 (client b, 0.002 s) reads the first without the other (y=[])", []int{0, 1}},
+			"operation 0 (client a, 0.001 s) appended 1 to x and 2 to y, but operation 1 (client b, 0.002 s) read the first value without the second (y=[])", []int{0, 1}},
 		{"half of an unknown transaction is read", lists("a unknown 1-4 append x 1, append y 2\nb ok 2-3 read y [2], read x []"), history.Fail, "2 to y and 1 to x", []int{0, 1}},
 		{"half of what went to one list is read", lists("a ok 1-4 append x 1, append x 2\nb ok 2-3 read x [1]"), history.Fail, "2 to x", []int{0, 1}},
 		{"two reads at different times may differ", lists(both + "b ok 2-3 read x []\nb ok 5-6 read x [1], read y [2]"), history.Pass, "", nil},
-		{"the last read of one key lacks its part", lists(both + "b ok 5-6 read x [1]\nb ok 7-8 read y []"), history.Fail, "the last read of y, operation 2 (client b, 0.007 s), has no 2", []int{0, 1, 2}},
+		{"the last read of one key lacks its part", lists(both + "b ok 5-6 read x [1]\nb ok 7-8 read y []"), history.Fail, "the last read of y, operation 2 (client b, 0.007 s), lacks 2", []int{0, 1, 2}},
 		{"a transaction may read what it is about to add to", lists("a ok 1-4 read x [], append x 1, read x [1], append y 2\nb ok 5-6 read x [1], read y [2]"), history.Pass, "", nil},
 	})
 }

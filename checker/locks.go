@@ -89,15 +89,15 @@ func (c Locks) Check(h *history.History) history.Result {
 			if !l.held {
 				end = "to " + seconds(l.to)
 			}
-			r := history.Refuted(nil, "%s held the locks of %s on %s from %s %s; for %s of that nothing was in the way of releasing them, and %s are allowed",
-				l.Group, l.Txn, strings.Join(l.Keys, ", "), seconds(l.from), end, seconds(age), c.Bound)
+			r := history.Refuted(nil, "%s held the locks of %s on %s from %s %s; for %s of that time no fault prevented their release, and the limit is %s",
+				l.Group, l.Txn, strings.Join(l.Keys, ", "), seconds(l.from), end, seconds(age), seconds(c.Bound))
 			r.Evidence = map[string]any{"group": l.Group, "txn": l.Txn, "keys": l.Keys, "held_ms": (l.to - l.from).Milliseconds(), "unexcused_ms": age.Milliseconds()}
 			met := slices.DeleteFunc(slices.Clone(h.Stalls), func(s history.Stall) bool { return s.End < l.from || l.to < s.Start })
 			if len(met) == 0 {
 				return r
 			}
 			if doubt == nil {
-				d := history.Doubted("%s; but the machine was too busy %s, which may be all there is to it", r.Reason, stood(met))
+				d := history.Doubted("%s; the machine was overloaded %s, which may be the cause", r.Reason, stood(met))
 				d.Evidence, doubt = r.Evidence, &d
 			}
 			continue
@@ -115,7 +115,7 @@ func (c Locks) Check(h *history.History) history.Result {
 				return w.Kind == "clog" && w.Start <= s.from+c.Margin && w.End > s.from && l.from <= w.End+c.Margin
 			})
 			if l.from > s.from+c.Margin && !comes && c.intact(h, g, s.from-c.Margin, l.from) {
-				r := history.Refuted(nil, "%s took locks for %s, which spans regions, on %s at %s, though nothing could reach region %s since %s",
+				r := history.Refuted(nil, "%s took locks for %s, which spans regions, on %s at %s, although region %s had been cut off since %s",
 					l.Group, l.Txn, strings.Join(l.Keys, ", "), seconds(l.from), region, seconds(s.from))
 				r.Evidence = map[string]any{"group": l.Group, "txn": l.Txn, "keys": l.Keys, "after_cut_ms": (l.from - s.from).Milliseconds()}
 				return r
@@ -125,9 +125,10 @@ func (c Locks) Check(h *history.History) history.Result {
 	if doubt != nil {
 		return *doubt
 	}
-	r := history.Passed("of %s none was held longer than %s with nothing in the way; %s are allowed", plural(len(holdings), "lock"), seconds(longest), c.Bound)
+	r := history.Passed("the longest of %s was held for %s, not counting faults; the limit is %s",
+		plural(len(holdings), "lock"), seconds(longest), seconds(c.Bound))
 	if least := or(c.AtLeast, 20); len(holdings) < least {
-		r = history.Scarce("only %s taken; %d are needed", plural(len(holdings), "lock"), least)
+		r = history.Scarce("only %s taken; the minimum is %d", plural(len(holdings), "lock"), least)
 	}
 	r.Evidence = map[string]any{"locks": len(holdings), "longest_unexcused_ms": longest.Milliseconds(), "taken_just_after_a_cut": crossInCut}
 	return r

@@ -223,7 +223,7 @@ func (s *logState[V]) place(i int, r Record[V], v *sent) {
 	}
 	l := s.log(r.Log)
 	if there, known := l.at[r.Offset]; known && there.value != r.Value {
-		s.note(InconsistentOffsets, indices(s.h, there.op, i), "%s has %v at place %d of %s, and %s has %v there",
+		s.note(InconsistentOffsets, indices(s.h, there.op, i), "%s has %v at offset %d of %s, but %s has %v there",
 			name(&s.h.Ops[there.op]), there.value, r.Offset, r.Log, name(&s.h.Ops[i]), r.Value)
 	} else if !known {
 		l.at[r.Offset] = place[V]{r.Value, i}
@@ -234,7 +234,7 @@ func (s *logState[V]) place(i int, r Record[V], v *sent) {
 	case v.offset < 0:
 		v.log, v.offset, v.at = r.Log, r.Offset, i
 	case v.offset != r.Offset || v.log != r.Log:
-		s.note(DuplicateValue, indices(s.h, v.at, i), "%v is at two places: %d of %s (%s) and %d of %s (%s)",
+		s.note(DuplicateValue, indices(s.h, v.at, i), "%v is at two offsets: %d of %s (%s) and %d of %s (%s)",
 			r.Value, v.offset, v.log, name(&s.h.Ops[v.at]), r.Offset, r.Log, name(&s.h.Ops[i]))
 	}
 }
@@ -243,14 +243,14 @@ func (s *logState[V]) poll(i int, r Record[V]) {
 	op, v := &s.h.Ops[i], s.values[r.Value]
 	switch {
 	case v == nil:
-		s.note(PhantomRead, indices(s.h, i), "%s polled %v, which nobody sent", name(op), r.Value)
+		s.note(PhantomRead, indices(s.h, i), "%s polled %v, which no client sent", name(op), r.Value)
 		v = &sent{op: -1, called: -1, offset: -1, polled: -1}
 		s.values[r.Value] = v
 	case v.op < 0:
 	case v.called >= 0 && op.Return < s.h.Ops[v.called].Call:
-		s.note(FutureRead, indices(s.h, v.called, i), "%s polled %v before anyone sent it: %s did, and was called after", name(op), r.Value, name(&s.h.Ops[v.called]))
+		s.note(FutureRead, indices(s.h, v.called, i), "%s polled %v before it was sent: %s sent it, and started later", name(op), r.Value, name(&s.h.Ops[v.called]))
 	case v.called < 0 && op.Outcome == history.OK:
-		s.note(AbortedRead, indices(s.h, v.op, i), "%s polled %v, though %s failed to send it", name(op), r.Value, name(&s.h.Ops[v.op]))
+		s.note(AbortedRead, indices(s.h, v.op, i), "%s polled %v, although %s failed to send it", name(op), r.Value, name(&s.h.Ops[v.op]))
 	}
 	if op.Outcome == history.OK {
 		if v.polled < 0 {
@@ -266,7 +266,7 @@ func (s *logState[V]) poll(i int, r Record[V]) {
 func (s *logState[V]) precommitted(i int, l *LogOp[V]) {
 	for _, r := range l.Sends {
 		if slices.ContainsFunc(l.Polls, func(p Record[V]) bool { return p.Log == r.Log && p.Value == r.Value }) {
-			s.note(PrecommittedRead, indices(s.h, i), "%s sent %v and polled it itself, before it was committed", name(&s.h.Ops[i]), r.Value)
+			s.note(PrecommittedRead, indices(s.h, i), "%s sent %v and polled it before its own transaction committed", name(&s.h.Ops[i]), r.Value)
 		}
 	}
 }
@@ -346,7 +346,7 @@ func (s *logState[V]) commits(ops []*LogOp[V]) {
 			}
 			if c.next < len(l.offsets) && l.offsets[c.next] <= r.Offset {
 				at := l.offsets[c.next]
-				s.note(CommitAhead, indices(s.h, l.at[at].op, i), "%s committed place %d of %s for group %s, to which %v, at place %d, had not been delivered",
+				s.note(CommitAhead, indices(s.h, l.at[at].op, i), "%s committed offset %d of %s for group %s, although %v, at offset %d, had not been delivered to the group",
 					name(op), r.Offset, r.Log, ops[i].Group, l.at[at].value, at)
 			}
 		}
@@ -381,7 +381,7 @@ func (s *logState[V]) losses(ops []*LogOp[V]) (acked, seen int) {
 			missed := !s.unobserved && v.polled < 0 && v.offset >= 0 && s.log(v.log).polled > v.offset
 			if proved {
 				if missed {
-					s.note(LostWrite, indices(s.h, i, proof), "%s sent %v to place %d of %s, and took effect, since %s polled what it sent beside it; no operation that succeeded polled it, though place %d was polled",
+					s.note(LostWrite, indices(s.h, i, proof), "%s sent %v to offset %d of %s, and took effect, since %s polled another of its values; no successful poll returned it, although offset %d was polled",
 						name(op), r.Value, v.offset, v.log, name(&s.h.Ops[proof]), s.log(v.log).polled)
 				}
 				continue
@@ -394,13 +394,13 @@ func (s *logState[V]) losses(ops []*LogOp[V]) (acked, seen int) {
 			later, known := after()[who{op.Client, r.Log}]
 			switch {
 			case missed:
-				s.note(LostWrite, indices(s.h, i), "%s sent %v to place %d of %s and was acknowledged; no operation that succeeded polled it, though place %d was polled",
+				s.note(LostWrite, indices(s.h, i), "%s sent %v to offset %d of %s and was acknowledged; no successful poll returned it, although offset %d was polled",
 					name(op), r.Value, v.offset, v.log, s.log(v.log).polled)
 			case known && !s.unobserved && op.Before(&s.h.Ops[later]):
-				s.note(LostWrite, indices(s.h, i, later), "%s sent %v to %s and was acknowledged; no operation that succeeded polled it, though what %s sent later was polled",
+				s.note(LostWrite, indices(s.h, i, later), "%s sent %v to %s and was acknowledged; no successful poll returned it, although a later value of %s was polled",
 					name(op), r.Value, r.Log, name(&s.h.Ops[later]))
 			default:
-				s.note(Unseen, indices(s.h, i), "%s sent %v to %s and was acknowledged; nobody polled it, nor anything after it", name(op), r.Value, r.Log)
+				s.note(Unseen, indices(s.h, i), "%s sent %v to %s and was acknowledged; no poll returned it or any later value", name(op), r.Value, r.Log)
 			}
 		}
 	}
@@ -418,17 +418,17 @@ func (s *logState[V]) result(acked, seen int) history.Result {
 			}
 		}
 	}
-	r := history.Passed("all of %s that were acknowledged were polled, at their places and in order", plural(seen, "value"))
+	r := history.Passed("polls returned %s in order and at the right offsets, and none is missing", plural(seen, "acknowledged value"))
 	switch {
 	case len(bad) > 0:
 		r = s.first[bad[0]]
 		if bad[0] == Unseen {
-			r = history.Doubted("%s: lost at the end, or the readers were slow%s", r.Reason, others(s.counts[Unseen]-1, "value"))
+			r = history.Doubted("%s: either it was lost from the end of the log, or the polls lagged%s", r.Reason, others(s.counts[Unseen]-1, "value"))
 		} else if len(bad) > 1 {
 			r.Reason = fmt.Sprintf("%s (also found: %s)", r.Reason, strings.Join(bad[1:], ", "))
 		}
 	case seen < or(s.AtLeast, 1):
-		r = history.Scarce("only %s polled; %d are needed", plural(seen, "acknowledged value"), or(s.AtLeast, 1))
+		r = history.Scarce("only %s polled; the minimum is %d", plural(seen, "acknowledged value"), or(s.AtLeast, 1))
 	}
 	if len(s.first) > 0 {
 		evidence["examples"] = s.first // of each kind that was found

@@ -77,9 +77,9 @@ func (s *logState[V]) sequences(ops []*LogOp[V]) {
 			case last.op != i && subscribed[op.Client] && !slices.Contains(s.Forbid, kind):
 				s.regrouped = true
 			case !skipped:
-				s.note(back, indices(s.h, last.op, i), "%s polled place %d of %s, after place %d (%s)", name(op), r.Offset, r.Log, last.offset, name(&s.h.Ops[last.op]))
+				s.note(back, indices(s.h, last.op, i), "%s polled offset %d of %s, after offset %d (%s)", name(op), r.Offset, r.Log, last.offset, name(&s.h.Ops[last.op]))
 			default:
-				s.note(skip, indices(s.h, last.op, i), "%s polled place %d of %s straight after place %d (%s), and skipped place %d", name(op), r.Offset, r.Log, last.offset, name(&s.h.Ops[last.op]), at)
+				s.note(skip, indices(s.h, last.op, i), "%s polled offset %d of %s directly after offset %d (%s), and skipped offset %d", name(op), r.Offset, r.Log, last.offset, name(&s.h.Ops[last.op]), at)
 			}
 		}
 		// Who fails goes back to where it was; of an unknown outcome nobody knows where its client goes on.
@@ -111,15 +111,15 @@ func (s *logState[V]) sequences(ops []*LogOp[V]) {
 				if last.op == i {
 					kind = SendBackIn
 				}
-				s.note(kind, indices(s.h, last.op, i), "%s sent %v to place %d of %s, before what the same client sent earlier, to place %d (%s)",
+				s.note(kind, indices(s.h, last.op, i), "%s sent %v to offset %d of %s, although the same client had earlier sent a value to offset %d (%s)",
 					name(op), r.Value, offset, r.Log, last.offset, name(&s.h.Ops[last.op]))
 			} else if high, known := marks.before(r.Log, op.Call); known && high.number >= offset {
-				s.note(RealTimeSend, indices(s.h, high.op, i), "%s sent %v to place %d of %s, before place %d, which %s had been given before",
+				s.note(RealTimeSend, indices(s.h, high.op, i), "%s sent %v to offset %d of %s, below offset %d, which %s had been assigned earlier",
 					name(op), r.Value, offset, r.Log, high.number, name(&s.h.Ops[high.op]))
 			}
 			if known && last.op == i {
 				if at, skipped := s.hole(s.log(r.Log), last.offset, offset); skipped {
-					s.note(SendSkipIn, indices(s.h, i), "%s sent to place %d of %s straight after place %d, and not to place %d", name(op), offset, r.Log, last.offset, at)
+					s.note(SendSkipIn, indices(s.h, i), "%s sent to offset %d of %s directly after offset %d, and not to offset %d", name(op), offset, r.Log, last.offset, at)
 				}
 			}
 			if !known {

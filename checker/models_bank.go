@@ -220,8 +220,8 @@ func (*bankReader) check(h *history.History, p *premises) history.Result {
 	case len(a.reads) == 0:
 		result = history.Scarce("the accounts were never read")
 	case moves > 0 && a.frozen():
-		result = history.Doubted("all of %s are the same, though %s acknowledged: the snapshot is frozen",
-			plural(len(a.reads), "read"), plural(moves, "transfer"))
+		result = history.Doubted("%s returned the same balances despite %s, so the snapshot may be frozen",
+			plural(len(a.reads), "read"), plural(moves, "acknowledged transfer"))
 	case len(a.reads) == 1 && !p.hasInitial():
 		result = history.Doubted("the only read of all accounts has a total of %s, and nothing says that this is right: "+
 			"a second read is needed, or the total that there was at first", a.start.total)
@@ -248,7 +248,7 @@ func (a *bankAudit) commonTotal() (total amount) {
 
 // balances checks each read by itself: its total is the bank's total, and no balance is negative.
 func (a *bankAudit) balances() history.Result {
-	result := history.Passed("in all of %s the totals are right and no account is below its limit", plural(len(a.reads), "read"))
+	result := history.Passed("%s had the right totals and no account below its limit", plural(len(a.reads), "read"))
 	total := a.start.total
 	for _, op := range a.reads {
 		s := op.In.(statement)
@@ -304,7 +304,7 @@ func (a *bankAudit) unexplained(p *premises) (failure history.Result, found bool
 		}
 		early := len(a.transfers) == 0 || op.Return < a.transfers[0].Call
 		if early && a.start.accounts != nil && !s.equal(a.start) {
-			return history.Refuted(ops, "%s read other balances than there were at first, before any transfer", name(op)), true
+			return history.Refuted(ops, "%s read balances that differ from the initial ones, before any transfer", name(op)), true
 		}
 		if len(s.accounts) < len(all) {
 			p.assume("an account that a read omits has the balance 0")

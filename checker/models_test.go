@@ -132,7 +132,7 @@ func TestAHistoryIsReadAsTheQuestionSays(t *testing.T) {
 		{"a crashed reader saw nothing", "list-append", crashed, checker.Question{}, history.Pass, ""},
 		{"reads alone are of registers if the model says so", "rw-register", reads, checker.Question{}, history.Pass, "assumed: x=2"},
 		{"values may be of any kind", "list-append", words, checker.Question{}, history.Fail, "T2 read x=[1 a] and T1 read x=[a 1]"},
-		{"the string 1 is not the number 1", "rw-register", `{:type :ok, :process 0, :f :txn, :value [[:w :x "1"]]} {:type :ok, :process 1, :f :txn, :value [[:r :x 1]]}`, checker.Question{}, history.Pass, "which T1 read and nobody wrote"},
+		{"the string 1 is not the number 1", "rw-register", `{:type :ok, :process 0, :f :txn, :value [[:w :x "1"]]} {:type :ok, :process 1, :f :txn, :value [[:r :x 1]]}`, checker.Question{}, history.Pass, "which T1 read and no transaction wrote"},
 		{"text is a value of a register", "rw-register", `{:type :ok, :process 0, :f :txn, :value [[:w :x :a]]} {:type :ok, :process 1, :f :txn, :value [[:r :x :a]]}`, checker.Question{}, history.Pass, ""},
 		{"a read of null says nothing where null was written", "rw-register", nulls, checker.Question{}, history.Pass, "reads of null from x say nothing"},
 		{"events in an array", "register", array, checker.Question{}, history.Fail, "2"},
@@ -141,13 +141,13 @@ func TestAHistoryIsReadAsTheQuestionSays(t *testing.T) {
 		{"a text that looks like nothing is something", "cas-register", nilCAS, checker.Question{}, history.Fail, `"nil"`},
 		{"it is the same text", "cas-register", strings.ReplaceAll(nilCAS, "[nil 3]", `["nil" 3]`), checker.Question{}, history.Pass, ""},
 		{"a number and a text are two ids", "unique-ids", ids, checker.Question{}, history.Pass, ""},
-		{"two texts are not", "unique-ids", strings.Replace(ids, "1}", `"1"}`, 1), checker.Question{}, history.Fail, "operation 0 (client 0) and operation 1 (client 0) were both given \"1\""},
+		{"two texts are not", "unique-ids", strings.Replace(ids, "1}", `"1"}`, 1), checker.Question{}, history.Fail, "operation 0 (client 0) and operation 1 (client 0) both received \"1\""},
 		{"accounts of JSON are numbers as keys and texts elsewhere", "bank", numbered, checker.Question{}, history.Undetermined, "frozen"},
 		{"so are registers", "multi-register", registers, checker.Question{Initial: &sevens}, history.Pass, ""},
 		{"a null that is compared with counts", "cas-register", nullCAS, checker.Question{}, history.Pass, ""},
 		{"and may be wrong", "cas-register", nullCAS + nullCASAgain, checker.Question{}, history.Fail, "compare-and-set nil to 2"},
 		{"a reply is itself a map", "bank", balances, checker.Question{Initial: &total}, history.Fail, "total of 8"},
-		{"of which nothing is missing", "bank", balances, checker.Question{}, history.Pass, "in all of 2 reads"},
+		{"of which nothing is missing", "bank", balances, checker.Question{}, history.Pass, "2 reads"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			j, err := judge(t, c.model, c.text, c.q)

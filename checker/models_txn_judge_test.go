@@ -267,7 +267,7 @@ func TestACorruptedTransactionNeverPassesSilently(t *testing.T) {
 				rejected++
 				// A pass must state an assumption that admits the corrupted value.
 				admitted := slices.ContainsFunc(j.Assumptions, func(s string) bool {
-					return strings.Contains(s, "nobody wrote") || strings.Contains(s, "omits its writes")
+					return strings.Contains(s, "no transaction wrote") || strings.Contains(s, "omits its writes")
 				})
 				if err == nil && j.Verdict == history.Pass && !admitted {
 					t.Fatalf("%s, seed %d: an invalid history passes: %s %q\n%s", model, seed, j.Reason, j.Assumptions, text)

@@ -152,7 +152,7 @@ func TestAPassListsWhatItDidNotCheck(t *testing.T) {
 	runWhole(t, []wholeCase{
 		{name: "an element vanishes and returns", models: "set-full", lines: vanished, want: history.Fail, reason: "does not have it"},
 		{name: "an acknowledged element appears late", models: "set-full", lines: late, want: history.Fail},
-		{name: "an element without an add vanishes and returns", models: "set-full", lines: vanished[1:], want: history.Fail, reason: "nobody tried"},
+		{name: "an element without an add vanishes and returns", models: "set-full", lines: vanished[1:], want: history.Fail, reason: "no client tried"},
 		{name: "stale reads", models: "jepsen-set-full", lines: vanished, want: history.Pass, assumes: "stale reads"},
 		{name: "earlier reads", models: "set jepsen-set", lines: vanished, want: history.Pass, assumes: "only the last read"},
 		{name: "a duplicate", models: "set jepsen-set jepsen-set-full", lines: []string{"0 add 6", "1 read nil -> [6 6]"}, want: history.Pass, assumes: "set-full rejects"},
@@ -219,7 +219,7 @@ func TestNumbersAreExact(t *testing.T) {
 		{name: "128 bits", models: "counter", lines: []string{"0 add " + huge + "0N", "0 add 1", "0 read nil -> " + huge + "0N"}, want: history.Fail},
 		{name: "saturation", models: "counter", lines: []string{"0 add 9223372036854775807", "0 add 1", "0 read nil -> 9223372036854775807"}, want: history.Fail},
 		{name: "mixed forms", models: "monotonic", lines: reads("1.5M", "2", "2.0", huge+"1N"), want: history.Pass},
-		{name: "128 bits", models: "monotonic", lines: reads(huge+"1N", huge+"0N"), want: history.Fail, reason: "shows " + huge + "0"},
+		{name: "128 bits", models: "monotonic", lines: reads(huge+"1N", huge+"0N"), want: history.Fail, reason: "returned " + huge + "0"},
 	})
 }
 
@@ -232,7 +232,7 @@ func TestElementsAndNamesMayBeComposite(t *testing.T) {
 			lines: []string{"0 send [[:send [:t 0] 1]] -> [[:send [:t 0] [0 1]]]", "1 poll [[:poll]] -> [[:poll {[:t 0] [[0 1]]}]]"}},
 		{name: "a log name as a JSON key", models: "log", want: history.Pass,
 			lines: []string{`0 send [[:send [:t 0] 1]] -> [[:send [:t 0] [0 1]]]`, `1 poll [[:poll]] -> [[:poll {"[\"t\",0]" [[0 1]]}]]`}},
-		{name: "a colon in a name", models: "log", want: history.Fail, reason: "nobody sent",
+		{name: "a colon in a name", models: "log", want: history.Fail, reason: "no client sent",
 			lines: []string{"0 send [[:send :a:b :c]]", "1 poll [[:poll]] -> [[:poll {:a [[0 :b:c]]}]]"}},
 		{name: "a pair as a message of unknown outcome", models: "log", want: history.Pass, lines: []string{
 			"0 send [[:send :t [7 1]]] -> [[:send :t [0 [7 1]]]]", "2 invoke send [[:send :t [7 2]]]", "2 info send [[:send :t [7 2]]]",
@@ -273,5 +273,5 @@ func TestASubscribersRewindIsReportedOnRequest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect(t, j.Result, history.Fail, "after place 0")
+	expect(t, j.Result, history.Fail, "after offset 0")
 }

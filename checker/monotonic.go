@@ -40,24 +40,24 @@ func (c Monotonic) Check(h *history.History) history.Result {
 		readings++
 		high, known := w.before(r.Of, op.Call)
 		if compared = compared || known; known && (r.Number < high.number || c.Strict && r.Number == high.number) {
-			verb := "went back"
+			verb := "decreased"
 			if r.Number == high.number {
-				verb = "stood still"
+				verb = "did not increase"
 			}
 			var before, after any = high.number, r.Number
 			if c.label != nil {
 				before, after = c.label(high.number), c.label(r.Number)
 			}
-			return history.Refuted(indices(h, high.op, i), "%s %s: %s showed %v, and %s, called after, shows %v",
+			return history.Refuted(indices(h, high.op, i), "%s %s: %s returned %v, and %s, which started later, returned %v",
 				r.Of, verb, name(&h.Ops[high.op]), before, name(op), after)
 		}
 		w.add(r.Of, mark{r.Number, i})
 	}
-	r := history.Passed("none of %s went back", plural(readings, "reading"))
+	r := history.Passed("no value decreased in %s", plural(readings, "reading"))
 	if least := or(c.AtLeast, 1); readings < least {
-		r = history.Scarce("only %s; %d are needed", plural(readings, "reading"), least)
+		r = history.Scarce("only %s; the minimum is %d", plural(readings, "reading"), least)
 	} else if c.Compared && !compared {
-		r = history.Scarce("%s, and none called after another had ended: there is nothing to compare", plural(readings, "reading"))
+		r = history.Scarce("%s, but none started after another had completed, so none can be compared", plural(readings, "reading"))
 	}
 	r.Evidence = map[string]any{"readings": readings}
 	return r

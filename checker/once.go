@@ -21,7 +21,7 @@ type Once[E comparable] struct {
 func (c Once[E]) Check(h *history.History) history.Result {
 	effects, ok := c.Effects(h)
 	if !ok {
-		return history.Doubted("it is not known what took effect in the end")
+		return history.Doubted("the final state is unknown")
 	}
 	count := make(map[E]int, len(effects))
 	for _, e := range effects {
@@ -39,32 +39,32 @@ func (c Once[E]) Check(h *history.History) history.Result {
 	for _, e := range effects {
 		i, known := asked[e]
 		if !known {
-			return history.Refuted(nil, "%v took effect, which nobody asked for", e)
+			return history.Refuted(nil, "%v took effect, but no client requested it", e)
 		}
 		op := &h.Ops[i]
 		if op.Outcome == history.Failed {
-			return history.Refuted([]int{op.Index}, "%v took effect, though %s failed", e, name(op))
+			return history.Refuted([]int{op.Index}, "%v took effect, although %s failed", e, name(op))
 		}
 		if n := count[e]; n > 1 {
-			return history.Refuted([]int{op.Index}, "%v, asked for by %s, took effect %s", e, name(op), times(n))
+			return history.Refuted([]int{op.Index}, "%v, requested by %s, took effect %s", e, name(op), times(n))
 		}
 	}
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		if id, ok := c.Asked(op); ok && op.Outcome == history.OK && count[id] == 0 {
-			return history.Refuted([]int{op.Index}, "%v, asked for by %s and acknowledged, never took effect", id, name(op))
+			return history.Refuted([]int{op.Index}, "%v, requested by %s and acknowledged, never took effect", id, name(op))
 		}
 	}
 	again := 0
 	if c.Again != nil {
 		again = c.Again(h)
 	}
-	r := history.Passed("all of %s happened once", plural(len(effects), "effect"))
+	r := history.Passed("%s happened exactly once", plural(len(effects), "effect"))
 	switch least := or(c.AtLeast, 1); {
 	case len(effects) < least:
-		r = history.Scarce("there were only %s; %d are needed", plural(len(effects), "effect"), least)
+		r = history.Scarce("only %s; the minimum is %d", plural(len(effects), "effect"), least)
 	case c.Again != nil && again == 0:
-		r = history.Scarce("nothing was delivered a second time, so nothing was put to the test")
+		r = history.Scarce("no request was delivered twice, so deduplication was not tested")
 	}
 	r.Evidence = map[string]any{"effects": len(effects), "again": again, "asked": len(asked)}
 	return r

@@ -20,7 +20,7 @@ type Oracle struct {
 func (c Oracle) Check(h *history.History) history.Result {
 	answers, err := c.Answers(h)
 	if err != nil {
-		return history.Doubted("there is nothing to compare with: %s", err)
+		return history.Doubted("the expected values could not be computed: %s", err)
 	}
 	for _, a := range answers {
 		if a.Got != a.Want {
@@ -28,14 +28,14 @@ func (c Oracle) Check(h *history.History) history.Result {
 			if a.Op >= 0 {
 				ops = []int{a.Op}
 			}
-			r := history.Refuted(ops, "%s is %s, and should be %s", a.About, a.Got, a.Want)
+			r := history.Refuted(ops, "%s is %s, but should be %s", a.About, a.Got, a.Want)
 			r.Evidence = map[string]any{"answers": len(answers)}
 			return r
 		}
 	}
-	r := history.Passed("all of %s are as they should be", plural(len(answers), "answer"))
+	r := history.Passed("%s matched the expected values", plural(len(answers), "answer"))
 	if least := or(c.AtLeast, 1); len(answers) < least {
-		r = history.Scarce("only %s can be compared; %d are needed", plural(len(answers), "answer"), least)
+		r = history.Scarce("only %s can be compared; the minimum is %d", plural(len(answers), "answer"), least)
 	}
 	r.Evidence = map[string]any{"answers": len(answers)}
 	return r

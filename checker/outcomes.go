@@ -36,7 +36,7 @@ func (c Outcomes) Check(h *history.History) history.Result {
 			case w.twice || t.Outcome == history.OK:
 			case t.Outcome == history.Failed:
 				if w.first.by >= 0 {
-					return history.Refuted(l.ops(w.by, w.first.by), "%s failed, and yet %s read the %d that it wanted to append to %s",
+					return history.Refuted(l.ops(w.by, w.first.by), "%s failed, but %s read the value %d that it had tried to append to %s",
 						l.name(w.by), l.name(w.first.by), w.value, k.name)
 				}
 			case l.seen[w.by].by >= 0:
@@ -65,13 +65,13 @@ func (c Outcomes) Check(h *history.History) history.Result {
 	switch {
 	case len(unread) > 0:
 		const few = 3
-		r = history.Doubted("%s cannot be resolved, since nobody read these keys afterwards: %s",
+		r = history.Doubted("%s cannot be resolved, because no client read these keys afterwards: %s",
 			plural(len(unread), "unknown transaction"), strings.Join(openKeys[:min(few, len(openKeys))], ", "))
 	case failed+happened+not == 0:
-		r = history.Skipped("no transaction failed, and none was left unknown")
+		r = history.Skipped("no transaction failed or had an unknown outcome")
 	default:
-		r = history.Passed("of %s that failed none is visible; of %s %d happened, whole and for good, and %d did not",
-			plural(failed, "transaction"), plural(happened+not, "unknown one"), happened, not)
+		r = history.Passed("no failed transaction is visible (%d failed); of %s, %d took full effect and %d had none",
+			failed, plural(happened+not, "unknown transaction"), happened, not)
 	}
 	r.Evidence = map[string]any{"failed": failed, "happened": happened, "did_not": not, "unresolved": len(unread)}
 	return r
@@ -80,9 +80,9 @@ func (c Outcomes) Check(h *history.History) history.Result {
 func (c Outcomes) flip(l *lists, k *list, w write, r read) history.Result {
 	seen := l.seen[w.by].by
 	if w.first.by >= 0 && w.first.at <= l.txns[r.by].Call {
-		return history.Refuted(l.ops(w.by, w.first.by, r.by), "the outcome of %s flipped: %s read its %d in %s, and %s, called after, reads %s without it",
+		return history.Refuted(l.ops(w.by, w.first.by, r.by), "the outcome of %s changed: %s read its value %d in %s, but %s, which started later, read %s without it",
 			l.name(w.by), l.name(w.first.by), w.value, k.name, l.name(r.by), show(r.list))
 	}
-	return history.Refuted(l.ops(w.by, seen, r.by), "%s happened in part: %s read something that it appended, and %s, called after, reads %s=%s without its %d",
+	return history.Refuted(l.ops(w.by, seen, r.by), "%s took partial effect: %s read one of its values, but %s, which started later, read %s=%s without its value %d",
 		l.name(w.by), l.name(seen), l.name(r.by), k.name, show(r.list), w.value)
 }

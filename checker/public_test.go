@@ -35,7 +35,7 @@ func TestPublicHistoriesGetTheirVerdicts(t *testing.T) {
 			}
 			return balances, len(balances) > 0
 		}}
-		expect(t, bank.Check(public(t, "jepsen-bank.jsonl")), history.Pass, "totals are right")
+		expect(t, bank.Check(public(t, "jepsen-bank.jsonl")), history.Pass, "had the right totals")
 	})
 	elements := func(op *history.Op) (s checker.SetOp[string], ok bool) {
 		in := op.In.(history.Jepsen)
@@ -51,6 +51,6 @@ func TestPublicHistoriesGetTheirVerdicts(t *testing.T) {
 		expect(t, checker.Set[string]{View: elements}.Check(public(t, "jepsen-set.jsonl")), history.Pass, "last read")
 	})
 	t.Run("set-full, where what is added is [0 n] and what is read is n", func(t *testing.T) {
-		expect(t, checker.SetFull[string]{View: elements}.Check(public(t, "jepsen-set_full.jsonl")), history.Fail, "which nobody tried to add")
+		expect(t, checker.SetFull[string]{View: elements}.Check(public(t, "jepsen-set_full.jsonl")), history.Fail, "which no client tried to add")
 	})
 }

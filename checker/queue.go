@@ -86,11 +86,11 @@ func (c TotalQueue[V]) Check(h *history.History) history.Result {
 			p := values[v]
 			switch {
 			case p == nil:
-				return history.Refuted([]int{op.Index}, "%s dequeued %v, which nobody enqueued", name(op), v)
+				return history.Refuted([]int{op.Index}, "%s dequeued %v, which no client enqueued", name(op), v)
 			case p.tried == 0:
 				return history.Refuted(indices(h, p.in, i), "%s dequeued %v, which %s failed to enqueue", name(op), v, name(&h.Ops[p.in]))
 			case op.Before(&h.Ops[p.in]):
-				return history.Refuted(indices(h, p.in, i), "%s dequeued %v before anyone enqueued it", name(op), v)
+				return history.Refuted(indices(h, p.in, i), "%s dequeued %v before it was enqueued", name(op), v)
 			}
 			if p.came++; p.came > p.tried && !c.Duplicates {
 				return history.Refuted(indices(h, p.out, i), "%s dequeued %v, and so did %s; it was enqueued %s", name(op), v, name(&h.Ops[p.out]), times(p.tried))
@@ -113,20 +113,20 @@ func (c TotalQueue[V]) Check(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("all that was acknowledged came out, %s in all", plural(came, "value"))
+	r := history.Passed("every acknowledged value was dequeued (%s)", plural(came, "value"))
 	switch {
 	case lost > vanished && !drained:
 		q, _ := c.View(&h.Ops[first])
-		r = history.Refuted([]int{h.Ops[first].Index}, "%s enqueued %v and was acknowledged, and it never came out%s", name(&h.Ops[first]), q.Value, others(lost-1, "value"))
+		r = history.Refuted([]int{h.Ops[first].Index}, "%s enqueued %v and was acknowledged, but it was never dequeued%s", name(&h.Ops[first]), q.Value, others(lost-1, "value"))
 	case c.Ordered && c.disorder(h, order, values, &r):
 	case lost > 0:
 		by := plural(vanished, "dequeue")
 		if drained {
 			by = "a drain"
 		}
-		r = history.Doubted("%s never came out, and %s of unknown outcome may have taken them", plural(lost, "value"), by)
+		r = history.Doubted("%s went missing, but %s of unknown outcome may explain that", plural(lost, "value"), by)
 	case came < or(c.AtLeast, 1):
-		r = history.Scarce("only %s came out; %d are needed", plural(came, "value"), or(c.AtLeast, 1))
+		r = history.Scarce("only %s dequeued; the minimum is %d", plural(came, "value"), or(c.AtLeast, 1))
 	}
 	r.Evidence = map[string]any{"dequeued": came, "lost": lost, "unknown_dequeues": vanished}
 	return r

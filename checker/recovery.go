@@ -13,7 +13,7 @@ import (
 // and no accepted work is unfinished once that time is over. Of a lab that stood still the time counts from the end of
 // that, before it is called a failure. The share is tested with [BelowShare].
 type Recovery struct {
-	Class string // what is asked, for the reason: "transactions"
+	Class string // a plural noun phrase, for the reason: "transactions"
 
 	// Of says which operations are of the class; nil: all of them.
 	Of func(op *history.Op) bool
@@ -79,7 +79,7 @@ func (c Recovery) Check(h *history.History) history.Result {
 func (c Recovery) check(h *history.History) history.Result {
 	ops := after(h, c.Of)
 	if len(ops) == 0 {
-		return history.Doubted("nothing was asked after the last heal, at %s", seconds(h.Healed))
+		return history.Doubted("no request was made after the last heal (%s)", seconds(h.Healed))
 	}
 
 	back := map[string]time.Duration{} // when a pair first had a success
@@ -108,19 +108,19 @@ func (c Recovery) check(h *history.History) history.Result {
 			whole = max(whole, at)
 		case len(asked[p]) > 0 && h.End >= bound:
 			few := asked[p][:min(5, len(asked[p]))]
-			when := "and none later"
+			when := "none was served later"
 			if known {
-				when = "the first came after " + seconds(at-h.Healed)
+				when = "the first was served after " + seconds(at-h.Healed)
 			}
-			return history.Refuted(few, "%s: none of %s asked was served within %s of the last heal (%s); %s",
-				p, plural(len(asked[p]), "operation"), c.Within, seconds(h.Healed), when)
+			return history.Refuted(few, "%s: none of %s was served within %s of the last heal (%s); %s",
+				p, plural(len(asked[p]), "request"), seconds(c.Within), seconds(h.Healed), when)
 		default:
 			silent = append(silent, p)
 		}
 	}
 	if name, asked, late := c.neverBack(ops, bound); name != "" {
-		return history.Refuted(asked[:min(5, len(asked))], "%s was never served after the last heal, though it was asked for %d times, %d of them later than %s after it",
-			name, len(asked), late, c.Within)
+		return history.Refuted(asked[:min(5, len(asked))], "%s was never served after the last heal, despite %s, %d of them more than %s after the heal",
+			name, plural(len(asked), "request"), late, seconds(c.Within))
 	}
 	kinds := writeKinds(after(h, nil), c.Writes)
 	written := c.written(h, kinds)
@@ -168,14 +168,14 @@ func (c Recovery) written(h *history.History, kinds []*writeKind) history.Result
 		switch {
 		case k.acked && inTime >= writesLeast:
 			return history.Refuted(k.examples(), "%s: the first write was acknowledged %s after the last heal (%s); the limit is %s",
-				k.name, seconds(k.first-h.Healed), seconds(h.Healed), c.Within)
+				k.name, seconds(k.first-h.Healed), seconds(h.Healed), seconds(c.Within))
 		case k.acked || len(k.ops) < writesLeast && unservedLate < insist:
 		case h.End >= bound:
 			return history.Refuted(k.examples(), "%s: none of %s was acknowledged after the last heal (%s)",
 				k.name, plural(len(k.ops), "write"), seconds(h.Healed))
 		default:
 			r = history.Doubted("%s: none of %s was acknowledged after the last heal (%s), but the run ended less than %s after it",
-				k.name, plural(len(k.ops), "write"), seconds(h.Healed), c.Within)
+				k.name, plural(len(k.ops), "write"), seconds(h.Healed), seconds(c.Within))
 		}
 	}
 	return r
@@ -255,19 +255,19 @@ func after(h *history.History, of func(*history.Op) bool) []*history.Op {
 func (c Recovery) judge(h *history.History, silent []string, total, served int, unserved []int, whole time.Duration) history.Result {
 	if c.Unfinished != nil && h.End >= h.Healed+c.Within {
 		if left := c.Unfinished(h); len(left) > 0 {
-			return history.Refuted(nil, "accepted work is unfinished at the end, %s after the last heal: %s",
+			return history.Refuted(nil, "accepted work was still unfinished %s after the last heal: %s",
 				seconds(h.End-h.Healed), strings.Join(left[:min(3, len(left))], ", "))
 		}
 	}
 	switch {
 	case total >= c.AtLeast && BelowShare(served, total, c.PerMille):
-		return history.Refuted(unserved, "from %s, when all had answered again, only %d of %s of %s were served; %d in a thousand are promised",
-			seconds(whole), served, plural(total, "operation"), c.Class, c.PerMille)
+		return history.Refuted(unserved, "after service resumed at %s, only %d of %d %s were served; %s are required",
+			seconds(whole), served, total, c.Class, percent(c.PerMille))
 	case len(silent) > 0:
-		return history.Scarce("too little was asked within %s of the last heal to know of %s", c.Within, strings.Join(silent[:min(3, len(silent))], ", "))
+		return history.Scarce("too few requests within %s of the last heal to judge %s", seconds(c.Within), strings.Join(silent[:min(3, len(silent))], ", "))
 	case total < c.AtLeast:
-		return history.Scarce("only %s of %s followed the recovery; %d are needed", plural(total, "operation"), c.Class, c.AtLeast)
+		return history.Scarce("too few %s after recovery (%d; the minimum is %d)", c.Class, total, c.AtLeast)
 	}
-	return history.Passed("all had answered again %s after the last heal; from then on %d of %s of %s were served",
-		seconds(max(0, whole-h.Healed)), served, plural(total, "operation"), c.Class)
+	return history.Passed("service resumed %s after the last heal; then %d of %d %s were served",
+		seconds(max(0, whole-h.Healed)), served, total, c.Class)
 }

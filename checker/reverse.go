@@ -49,14 +49,14 @@ func (c Reverse[E]) Check(h *history.History) history.Result {
 			first, _ := c.View(add)
 			then, _ := c.View(last)
 			if !seen[first.Element] {
-				return history.Refuted([]int{add.Index, last.Index, read.Index}, "%s shows %v without %v, which %s had added before %s began to add the other",
+				return history.Refuted([]int{add.Index, last.Index, read.Index}, "%s shows %v without %v, although %s had added the missing element before %s started",
 					name(read), then.Element, first.Element, name(add), name(last))
 			}
 			told++
 		}
 	}
 	if least := or(c.AtLeast, 1); told < least {
-		return history.Doubted("only %s did a read show an element that came after another; %d are needed", times(told), least)
+		return history.Doubted("reads showed only %s of elements; the minimum is %d", plural(told, "ordered pair"), least)
 	}
-	return history.Passed("%s did a read show an element that came after another, and always with the other", times(told))
+	return history.Passed("no read showed an element without the elements added before it (%s)", plural(told, "ordered pair"))
 }

@@ -64,11 +64,11 @@ func (c Set[E]) Check(h *history.History) history.Result {
 		i, known := by[e]
 		switch {
 		case !known:
-			return history.Refuted([]int{read.Index}, "the last read, %s, has %v, which nobody tried to add", name(read), e)
+			return history.Refuted([]int{read.Index}, "the last read, %s, has %v, which no client tried to add", name(read), e)
 		case h.Ops[i].Outcome == history.Failed:
 			return history.Refuted([]int{h.Ops[i].Index, read.Index}, "the last read, %s, has %v, which %s failed to add", name(read), e, name(&h.Ops[i]))
 		case read.Before(&h.Ops[tried[e]]):
-			return history.Refuted([]int{read.Index, h.Ops[tried[e]].Index}, "the last read, %s, has %v, before anyone tried to add it", name(read), e)
+			return history.Refuted([]int{read.Index, h.Ops[tried[e]].Index}, "the last read, %s, has %v, before any client tried to add it", name(read), e)
 		case h.Ops[i].Outcome == history.Unknown && !in[e]:
 			recovered++
 		}
@@ -85,14 +85,14 @@ func (c Set[E]) Check(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("all of %s are in the last read", plural(acked, "acknowledged element"))
+	r := history.Passed("the last read contains %s, and none is missing", plural(acked, "acknowledged element"))
 	switch {
 	case lost > 0:
 		s, _ := c.View(first)
-		r = history.Refuted([]int{first.Index, read.Index}, "%s added %v and was acknowledged, and the last read, %s, does not have it%s",
+		r = history.Refuted([]int{first.Index, read.Index}, "%s added %v and was acknowledged, but the last read, %s, does not have it%s",
 			name(first), s.Element, name(read), others(lost-1, "element"))
 	case acked < or(c.AtLeast, 1):
-		r = history.Scarce("only %s; %d are needed", plural(acked, "acknowledged element"), or(c.AtLeast, 1))
+		r = history.Scarce("only %s; the minimum is %d", plural(acked, "acknowledged element"), or(c.AtLeast, 1))
 	}
 	r.Evidence = map[string]any{"acknowledged": acked, "lost": lost, "unknown": unknown, "recovered": recovered}
 	return r

@@ -121,10 +121,10 @@ func (c SetFull[E]) judge(h *history.History, order []E, members map[E]*member) 
 		m := members[e]
 		if m.phantom >= 0 {
 			read := &h.Ops[m.phantom]
-			why := "before anyone tried to add it"
+			why := "before any client tried to add it"
 			ops := []int{read.Index}
 			if m.add < 0 {
-				why = "which nobody tried to add"
+				why = "which no client tried to add"
 			} else if add := &h.Ops[m.add]; add.Outcome == history.Failed {
 				why = "which " + name(add) + " failed to add"
 				ops = []int{min(add.Index, read.Index), max(add.Index, read.Index)}
@@ -161,7 +161,7 @@ func (c SetFull[E]) judge(h *history.History, order []E, members map[E]*member) 
 					if when(m.known) != "" { // the history has times
 						known = "was known from " + seconds(m.known)
 					}
-					note(1, []int{h.Ops[m.add].Index, h.Ops[m.absent].Index, h.Ops[m.present].Index}, "%v %s, and %s, called after, does not have it, though %s has",
+					note(1, []int{h.Ops[m.add].Index, h.Ops[m.absent].Index, h.Ops[m.present].Index}, "%v %s, but %s, which started later, does not have it, although %s does",
 						e, known, name(&h.Ops[m.absent]), name(&h.Ops[m.present]))
 				}
 			}
@@ -169,12 +169,12 @@ func (c SetFull[E]) judge(h *history.History, order []E, members map[E]*member) 
 			never++
 		}
 	}
-	r := history.Passed("%s stay where they were added, and none is lost", plural(stable, "element"))
+	r := history.Passed("%s stayed in the set, and none was lost", plural(stable, "element"))
 	switch {
 	case wrong > 0:
 		r = worst
 	case stable < or(c.AtLeast, 1):
-		r = history.Scarce("only %s could be seen to stay; %d are needed", plural(stable, "element"), or(c.AtLeast, 1))
+		r = history.Scarce("reads confirmed only %s; the minimum is %d", plural(stable, "element"), or(c.AtLeast, 1))
 	}
 	r.Evidence = map[string]any{"stable": stable, "lost": lost, "stale": stale, "never_read": never, "duplicates": duplicates}
 	return r

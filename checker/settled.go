@@ -50,19 +50,20 @@ func (c SettledCounter) Check(h *history.History) history.Result {
 		}
 		by := asked.before(op.Return + 1)
 		if !(amount{n: x.Value}).within(by.down, by.up) {
-			return history.Refuted([]int{op.Index}, "%s read %d from %s, but by all that had been asked until then it is from %s to %s", name(op), x.Value, op.Node, by.down, by.up)
+			return history.Refuted([]int{op.Index}, "%s read %d from %s, but the requests until then allow only %s to %s", name(op), x.Value, op.Node, by.down, by.up)
 		}
 		if !c.Settled(op) {
 			continue
 		}
 		settled++
 		if !possible.has(x.Value) {
-			return history.Refuted([]int{op.Index}, "%s read %d from %s when all had settled; acknowledged changes come to %d%s", name(op), x.Value, op.Node, sure, possible.beside(len(unsure)))
+			return history.Refuted([]int{op.Index}, "%s read %d from %s after the system had settled; the acknowledged changes add up to %d%s", name(op), x.Value, op.Node, sure, possible.beside(len(unsure)))
 		}
 	}
-	r := history.Passed("all of %s, when all had settled, are what %s and some of %d unknown ones come to: %d", plural(settled, "read"), plural(changes, "acknowledged change"), len(unsure), sure)
+	r := history.Passed("%s matched the sum of %s (%d) plus a subset of %s", plural(settled, "final read"),
+		plural(changes, "acknowledged change"), sure, plural(len(unsure), "unknown change"))
 	if least := or(c.AtLeast, 1); settled < least {
-		r = history.Scarce("only %s when all had settled; %d are needed", plural(settled, "read"), least)
+		r = history.Scarce("only %s after the system had settled; the minimum is %d", plural(settled, "read"), least)
 	}
 	r.Evidence = map[string]any{"settled_reads": settled, "changes": changes, "unknown": len(unsure), "sum": sure}
 	return r
@@ -115,7 +116,7 @@ func (s sumSet) beside(unknown int) string {
 			list = append(list, v)
 		}
 		slices.Sort(list)
-		return fmt.Sprintf(", with any of %d unknown ones to one of %v", unknown, list)
+		return fmt.Sprintf(", and with a subset of %s to one of %v", plural(unknown, "unknown change"), list)
 	}
-	return fmt.Sprintf(", with any of %d unknown ones to no such sum from %d to %d", unknown, s.least, s.most)
+	return fmt.Sprintf(", and no subset of %s gives that value (their sums range from %d to %d)", plural(unknown, "unknown change"), s.least, s.most)
 }

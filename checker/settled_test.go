@@ -25,15 +25,15 @@ func TestASettledCounterIsTheSumOfWhatHappened(t *testing.T) {
 		Settled: func(op *history.Op) bool { return op.Phase == history.Final },
 	}
 	run(t, c, []verdictCase{
-		{"all that was acknowledged", of(add(2, history.OK), add(3, history.OK), read(5, history.Final)), history.Pass, "come to: 5", nil},
-		{"one is missing", of(add(2, history.OK), add(3, history.OK), read(2, history.Final)), history.Fail, "come to 5", []int{2}},
+		{"all that was acknowledged", of(add(2, history.OK), add(3, history.OK), read(5, history.Final)), history.Pass, "changes (5)", nil},
+		{"one is missing", of(add(2, history.OK), add(3, history.OK), read(2, history.Final)), history.Fail, "add up to 5", []int{2}},
 		{"which it may be before the end", of(add(2, history.OK), add(3, history.OK), read(2, history.Safety), read(5, history.Final)), history.Pass, "", nil},
-		{"nobody reads more than was asked for", of(add(2, history.OK), read(3, history.Safety), read(2, history.Final)), history.Fail, "from 0 to 2", []int{1}},
-		{"nor less", of(add(-2, history.OK), read(-3, history.Safety), read(-2, history.Final)), history.Fail, "from -2 to 0", []int{1}},
+		{"nobody reads more than was asked for", of(add(2, history.OK), read(3, history.Safety), read(2, history.Final)), history.Fail, "only 0 to 2", []int{1}},
+		{"nor less", of(add(-2, history.OK), read(-3, history.Safety), read(-2, history.Final)), history.Fail, "only -2 to 0", []int{1}},
 		{"an unknown change may have happened", of(add(2, history.OK), add(3, history.Unknown), read(5, history.Final)), history.Pass, "", nil},
 		{"or not", of(add(2, history.OK), add(3, history.Unknown), read(2, history.Final)), history.Pass, "", nil},
-		{"but not in part", of(add(2, history.OK), add(3, history.Unknown), read(4, history.Final)), history.Fail, "with any of 1 unknown ones to one of [2 5]", []int{2}},
-		{"a failed one has not", of(add(2, history.OK), add(3, history.Failed), read(5, history.Final)), history.Fail, "from 0 to 2", []int{2}},
+		{"but not in part", of(add(2, history.OK), add(3, history.Unknown), read(4, history.Final)), history.Fail, "with a subset of 1 unknown change to one of [2 5]", []int{2}},
+		{"a failed one has not", of(add(2, history.OK), add(3, history.Failed), read(5, history.Final)), history.Fail, "only 0 to 2", []int{2}},
 		{"nobody read in the end", of(add(2, history.OK), read(2, history.Safety)), history.Undetermined, "only 0 reads", nil},
 	})
 }

@@ -31,14 +31,14 @@ func excused(h *history.History, blamed func(op *history.Op) bool, judge func(h 
 	}
 	again := judge(&without, h.Stalls)
 	if again.Verdict == history.Fail {
-		again.Reason += " (leaving out what overlaps a time in which the machine was too busy)"
+		again.Reason += " (not counting operations during which the machine was overloaded)"
 		return again
 	}
 	guilty := h.Stalls
 	if len(met) > 0 {
 		guilty = slices.DeleteFunc(slices.Clone(guilty), func(s history.Stall) bool { return !met[s] })
 	}
-	doubt := history.Doubted("%s; but the machine was too busy %s, which may be all there is to it", r.Reason, stood(guilty))
+	doubt := history.Doubted("%s; the machine was overloaded %s, which may be the cause", r.Reason, stood(guilty))
 	doubt.Evidence = r.Evidence
 	return doubt
 }
@@ -56,7 +56,7 @@ func stood(stalls []history.Stall) string {
 	}
 	text := "from " + seconds(s.Start) + " to " + seconds(s.End)
 	if n := len(stalls) - 1; n > 0 {
-		text += " and " + plural(n, "shorter time")
+		text += " and in " + plural(n, "shorter period")
 	}
 	return text
 }

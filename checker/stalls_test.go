@@ -31,17 +31,17 @@ func TestAMissThatOverlapsAStallOfTheLabIsUnknown(t *testing.T) {
 	short := missed(12*time.Second, 12300*ms)
 	run(t, all, []verdictCase{
 		{"a share that is too small", short(), history.Fail, "were served", nil},
-		{"a stall in which all of it was missed", short(from(12100*ms, 12500*ms)), history.Undetermined, "but the machine was too busy from 12.100 s to 12.500 s, which may be all there is to it", nil},
-		{"a stall before it excuses nothing", short(from(11*time.Second, 11500*ms)), history.Fail, "leaving out what overlaps", nil},
-		{"a miss that goes on long after the stall", missed(12*time.Second, 15*time.Second)(from(12100*ms, 12500*ms)), history.Fail, "leaving out what overlaps", nil},
+		{"a stall in which all of it was missed", short(from(12100*ms, 12500*ms)), history.Undetermined, "the machine was overloaded from 12.100 s to 12.500 s, which may be the cause", nil},
+		{"a stall before it excuses nothing", short(from(11*time.Second, 11500*ms)), history.Fail, "not counting operations", nil},
+		{"a miss that goes on long after the stall", missed(12*time.Second, 15*time.Second)(from(12100*ms, 12500*ms)), history.Fail, "not counting operations", nil},
 	})
 	lenient := all
 	lenient.PerMille = 500
 	gap := missed(12*time.Second, 14100*ms)
 	run(t, lenient, []verdictCase{
-		{"a gap that is too long", gap(), history.Fail, "no gap may last longer", nil},
-		{"a gap with a stall in it", gap(from(13*time.Second, 13300*ms)), history.Undetermined, "no gap may last longer than 2s; but the machine was too busy from 13.000 s to 13.300 s", nil},
-		{"a gap that is too long after the stall too", missed(12*time.Second, 16*time.Second)(from(12100*ms, 12500*ms)), history.Fail, "leaving out", nil},
+		{"a gap that is too long", gap(), history.Fail, "the longest allowed gap", nil},
+		{"a gap with a stall in it", gap(from(13*time.Second, 13300*ms)), history.Undetermined, "the longest allowed gap is 2.000 s; the machine was overloaded from 13.000 s to 13.300 s", nil},
+		{"a gap that is too long after the stall too", missed(12*time.Second, 16*time.Second)(from(12100*ms, 12500*ms)), history.Fail, "not counting operations", nil},
 	})
 	refuse := all
 	refuse.Refuse = true
@@ -52,8 +52,8 @@ func TestAMissThatOverlapsAStallOfTheLabIsUnknown(t *testing.T) {
 		return history.Unknown
 	})
 	run(t, refuse, []verdictCase{
-		{"one that is served where all must be refused", one(), history.Fail, "completed", []int{1500}},
-		{"one that is served in a stall", one(from(14900*ms, 15100*ms)), history.Undetermined, "completed, though requests must be refused", nil},
+		{"one that is served where all must be refused", one(), history.Fail, "succeeded", []int{1500}},
+		{"one that is served in a stall", one(from(14900*ms, 15100*ms)), history.Undetermined, "succeeded, although requests must be rejected", nil},
 	})
 }
 
@@ -69,9 +69,9 @@ func TestARecoveryThatOverlapsAStallOfTheLabIsUnknown(t *testing.T) {
 	}
 	stall := history.Stall{Start: 12 * time.Second, End: 13 * time.Second}
 	run(t, checker.Recovery{Class: "requests"}, []verdictCase{
-		{"too late", h(21 * time.Second), history.Fail, "none of 500 operations asked was served within 10s", nil},
-		{"too late, after a stall", h(21*time.Second, stall), history.Undetermined, "but the machine was too busy from 12.000 s to 13.000 s, which may be all there is to it", nil},
-		{"too late even from the end of the stall", h(24*time.Second, stall), history.Fail, "leaving out what overlaps", nil},
+		{"too late", h(21 * time.Second), history.Fail, "none of 500 requests was served within 10.000 s", nil},
+		{"too late, after a stall", h(21*time.Second, stall), history.Undetermined, "the machine was overloaded from 12.000 s to 13.000 s, which may be the cause", nil},
+		{"too late even from the end of the stall", h(24*time.Second, stall), history.Fail, "not counting operations", nil},
 		{"a stall before the heal excuses nothing", h(21*time.Second, history.Stall{Start: 5 * time.Second, End: 6 * time.Second}), history.Fail, "", nil},
 	})
 }
@@ -87,8 +87,8 @@ func TestSlownessThatOverlapsAStallOfTheLabIsUnknown(t *testing.T) {
 		return &history.History{Ops: list, Windows: []history.Window{window("partition", 10*time.Second, 20*time.Second)}, Healed: 30 * time.Second, End: 30 * time.Second, Stalls: stalls}
 	}
 	run(t, checker.Latency{Class: "sends", When: func(f checker.Faults) bool { return len(f.Active) > 0 }, Of: func(*history.Op, checker.Faults) bool { return true }, Bound: 6 * ms}, []verdictCase{
-		{"slow", h(), history.Fail, "took up to 9ms", nil},
-		{"slow in a stall", h(history.Stall{Start: 10900 * ms, End: 12 * time.Second}), history.Undetermined, "took up to 9ms", nil},
-		{"slow when the stall was over", h(history.Stall{Start: 10900 * ms, End: 11200 * ms}), history.Fail, "took up to 9ms", nil},
+		{"slow", h(), history.Fail, "was 9.00 ms", nil},
+		{"slow in a stall", h(history.Stall{Start: 10900 * ms, End: 12 * time.Second}), history.Undetermined, "was 9.00 ms", nil},
+		{"slow when the stall was over", h(history.Stall{Start: 10900 * ms, End: 11200 * ms}), history.Fail, "was 9.00 ms", nil},
 	})
 }

@@ -97,7 +97,7 @@ func (c Isolation) Check(h *history.History) history.Result {
 	}
 	if least := or(c.AtLeast, 50); r.Verdict == history.Pass && committed < least {
 		r.Verdict, r.Chance = history.Undetermined, true
-		r.Reason = fmt.Sprintf("only %s committed; %d are needed", plural(committed, "transaction"), least)
+		r.Reason = fmt.Sprintf("only %s committed; the minimum is %d", plural(committed, "transaction"), least)
 	}
 	return r
 }

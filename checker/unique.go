@@ -21,13 +21,13 @@ func (c Unique[E]) Check(h *history.History) history.Result {
 			continue
 		}
 		if before, twice := first[id]; twice {
-			return history.Refuted(indices(h, before, i), "%s and %s were both given %v", name(&h.Ops[before]), name(op), id)
+			return history.Refuted(indices(h, before, i), "%s and %s both received %v", name(&h.Ops[before]), name(op), id)
 		}
 		first[id] = i
 	}
-	r := history.Passed("all of %s differ", plural(len(first), "id"))
+	r := history.Passed("no id was issued twice (%s)", plural(len(first), "id"))
 	if least := or(c.AtLeast, 1); len(first) < least {
-		r = history.Scarce("only %s given; %d are needed", plural(len(first), "id"), least)
+		r = history.Scarce("only %s issued; the minimum is %d", plural(len(first), "id"), least)
 	}
 	r.Evidence = map[string]any{"ids": len(first)}
 	return r

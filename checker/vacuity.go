@@ -48,11 +48,11 @@ func (c NonVacuous) Check(h *history.History) history.Result {
 	}
 	if len(lacking) > 0 {
 		r.Verdict, r.Chance = history.Undetermined, true
-		r.Reason = "too little happened for a pass: " + strings.Join(lacking, ", ")
+		r.Reason = "too few samples: " + strings.Join(lacking, ", ")
 	}
 	return r
 }
 
 func (n Need) lacking(got int) string {
-	return fmt.Sprintf("%d %s where %d are needed", got, n.What, n.AtLeast)
+	return fmt.Sprintf("%d %s (the minimum is %d)", got, n.What, n.AtLeast)
 }

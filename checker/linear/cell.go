@@ -274,10 +274,10 @@ func checkCell(ops []Op, b Budget) (Finding, bool) {
 		a, ok := by[v]
 		switch {
 		case !ok:
-			return Finding{Verdict: history.Fail, Ops: []int{longestBy}, Reason: fmt.Sprintf("%s (%s) has %d, which nobody appended",
+			return Finding{Verdict: history.Fail, Ops: []int{longestBy}, Reason: fmt.Sprintf("%s (%s) has %d, which no client appended",
 				cellSay(o.In, o.Out), who(o), v)}, true
 		case place[v] > 0:
-			return Finding{Verdict: history.Fail, Ops: []int{longestBy}, Reason: fmt.Sprintf("%s (%s) has %d twice, appended once (%s)",
+			return Finding{Verdict: history.Fail, Ops: []int{longestBy}, Reason: fmt.Sprintf("%s (%s) has %d twice, but it was appended once (%s)",
 				cellSay(o.In, o.Out), who(o), v, who(&ops[a]))}, true
 		}
 		place[v] = p + 1
@@ -360,9 +360,9 @@ func listOrder(ops, short []Op, longest []int64) (f Finding, all bool) {
 			if i := slices.IndexFunc(ops[late].In.(CellIn).Steps, func(s CellStep) bool { return s.Do == AppendList }); i >= 0 {
 				lacks = ops[late].In.(CellIn).Steps[i].Value
 			}
-			return fmt.Sprintf("%s cannot happen: %s was over before it began, and it lacks %d", say(early), say(late), lacks)
+			return fmt.Sprintf("%s is not linearizable: it lacks %[3]d, although %[2]s had completed before it started", say(early), say(late), lacks)
 		}
-		return say(late) + " was over before " + say(early) + " began, and has to come after it by what was read"
+		return say(late) + " completed before " + say(early) + " started, but the reads show the opposite order"
 	}), all
 }
 

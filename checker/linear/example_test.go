@@ -20,7 +20,7 @@ func ExampleCheck() {
 	fmt.Println(r.Reason)
 	// Output:
 	// fail [0 1 2]
-	// read x=3 (client 4, 5.00 s) cannot happen: x was 5 from 3.00 s, when client 2's write returned, and nobody wrote 3 after it
+	// read x=3 (client 4, 5.000 s) cannot happen: x was 5 from 3.000 s, when client 2's write returned, and no client wrote 3 after it
 }
 
 // An object of one's own: a light that is switched on and off, and says what it is.
@@ -44,5 +44,5 @@ func ExampleModel() {
 	}, linear.Budget{})
 	fmt.Println(r.Reason)
 	// Output:
-	// look = false (bob, 3.000 ms) cannot happen: on is true after switch (ann, 1.000 ms)
+	// look = false (bob, 0.003 s) cannot happen: on is true after switch (ann, 0.001 s)
 }

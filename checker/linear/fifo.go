@@ -132,7 +132,7 @@ func gather(ops []Op) (q queued, f Finding, ok bool) {
 		}
 		n, ok := number.get(v)
 		if !ok {
-			return q, bad([]int{i}, "dequeue %s (%s) cannot happen: nobody enqueued %s", v, who(&ops[i]), v), true
+			return q, bad([]int{i}, "dequeue %s (%s) cannot happen: no client enqueued %s", v, who(&ops[i]), v), true
 		}
 		it := &q.items[n]
 		if it.take >= 0 {
@@ -173,12 +173,12 @@ func gather(ops []Op) (q queued, f Finding, ok bool) {
 // disordered tells that b, enqueued after a, was dequeued before it.
 func disordered(ops []Op, a, b *item, value func(*item) string) Finding {
 	at := []int{a.put, b.put, b.take}
-	how := "nobody ever dequeued " + value(a)
+	how := "no client ever dequeued " + value(a)
 	if a.take >= 0 {
 		at = append(at, a.take)
-		how = "nobody asked for what was to be " + value(a) + " before " + clock(ops[a.take].called()) + " (" + client(&ops[a.take]) + ")"
+		how = "the dequeue of " + value(a) + " did not start until " + clock(ops[a.take].called()) + " (" + client(&ops[a.take]) + ")"
 	}
-	return bad(at, "dequeue %s (%s) cannot happen: %s was enqueued (%s) before %s began to be, and %s",
+	return bad(at, "dequeue %s (%s) cannot happen: %s was enqueued (%s) before the enqueue of %s started, and %s",
 		value(b), who(&ops[b.take]), value(a), who(&ops[a.put]), value(b), how)
 }
 

@@ -185,7 +185,7 @@ func CheckEach[S comparable](model func(key string) Model[S], ops []Op, b Budget
 	case len(ops) == 0:
 		return Report{Verdict: history.NotJudged, Reason: "there were no operations to judge"}
 	case len(all) == 0:
-		return Report{Verdict: history.Pass, Reason: fmt.Sprintf("all %d operations failed, so that nothing happened", len(ops))}
+		return Report{Verdict: history.Pass, Reason: fmt.Sprintf("all %d operations failed, so none took effect", len(ops))}
 	}
 	// Where clients take turns at an instant, that is one order of many. If it does not do, all are searched: first
 	// object by object, and then across the objects that ties connect.

@@ -105,7 +105,7 @@ func checkLog(ops []Op, _ Budget) (Finding, bool) {
 	offset := make(map[string]int, len(all))
 	for p, v := range all {
 		if _, ok := appends[v]; !ok {
-			return bad([]int{longest}, "%s has %s, which nobody appended", say(longest), v), true
+			return bad([]int{longest}, "%s has %s, which no client appended", say(longest), v), true
 		}
 		if _, twice := offset[v]; twice {
 			return bad([]int{longest}, "%s has %s twice, which was appended once", say(longest), v), true
@@ -134,12 +134,12 @@ func checkLog(ops []Op, _ Budget) (Finding, bool) {
 				continue
 			}
 			if !slices.Equal(got, all[:len(got)]) {
-				return bad([]int{i, longest}, "two reads disagree about order: neither %s nor %s begins as the other does", say(i), say(longest)), true
+				return bad([]int{i, longest}, "two reads disagree about order: neither of %s and %s is a prefix of the other", say(i), say(longest)), true
 			}
 			o.put(i, 2*len(got))
 		}
 	}
 	return o.judge(ops, func(early, late int) string {
-		return say(late) + " was over before " + say(early) + " began, and has to come after it by what was read"
+		return say(late) + " completed before " + say(early) + " started, but the reads show the opposite order"
 	}), true
 }

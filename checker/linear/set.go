@@ -150,7 +150,7 @@ func checkSet(ops []Op, _ Budget) (Finding, bool) {
 		for _, v := range list(i) {
 			a, ok := adds[v]
 			if !ok {
-				return bad([]int{i}, "%s (%s) has %s, which nobody added", saySimple(ops[i].In, ops[i].Out), who(&ops[i]), v), true
+				return bad([]int{i}, "%s (%s) has %s, which no client added", saySimple(ops[i].In, ops[i].Out), who(&ops[i]), v), true
 			}
 			if seen[v] {
 				return Finding{}, false
@@ -168,7 +168,7 @@ func checkSet(ops []Op, _ Budget) (Finding, bool) {
 		if len(list(i))-fresh != before {
 			for _, v := range list(last) {
 				if !seen[v] {
-					return bad([]int{last, i}, "two reads disagree: %s (%s) has %s, which the larger one (%s) has not, and nothing is ever removed",
+					return bad([]int{last, i}, "two reads disagree: %s (%s) has %s, which the larger read (%s) lacks, although no element is ever removed",
 						saySimple(ops[last].In, ops[last].Out), who(&ops[last]), v, who(&ops[i])), true
 				}
 			}
@@ -185,7 +185,7 @@ func checkSet(ops []Op, _ Budget) (Finding, bool) {
 		}
 	}
 	return o.judge(ops, func(early, late int) string {
-		return fmt.Sprintf("%s (%s) was over before %s (%s) began, and has to come after it",
+		return fmt.Sprintf("%s (%s) completed before %s (%s) started, but must be ordered after it",
 			saySimple(ops[late].In, ops[late].Out), who(&ops[late]), saySimple(ops[early].In, ops[early].Out), who(&ops[early]))
 	}), true
 }

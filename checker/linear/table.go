@@ -57,7 +57,7 @@ type TableState [TableSize]int64
 func Table(names ...string) Model[TableState] {
 	t := tableNames(names)
 	return Model[TableState]{
-		Name: "a table that is searched",
+		Name: "a table with predicate reads",
 		Key:  func(in any) string { return in.(TableIn).Key },
 		Step: t.step,
 		Say:  t.say,

@@ -28,11 +28,9 @@ func (m *Model[S]) show(s S) string {
 // clock is a time since the start as a person reads it: "1.20 s".
 func clock(d time.Duration) string {
 	switch {
-	case d >= time.Second:
-		return fmt.Sprintf("%d.%02d s", d/time.Second, d%time.Second/(10*time.Millisecond))
 	case d >= time.Millisecond:
-		return fmt.Sprintf("%d.%03d ms", d/time.Millisecond, d%time.Millisecond/time.Microsecond)
-	default:
+		return fmt.Sprintf("%d.%03d s", d/time.Second, d%time.Second/time.Millisecond)
+	default: // a history without times counts its events in nanoseconds
 		return fmt.Sprintf("%d ns", d)
 	}
 }

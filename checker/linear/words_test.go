@@ -37,13 +37,13 @@ func TestEachModelHasALeastFailureAndANearMiss(t *testing.T) {
 	write, read, cas := func(v string) Write { return Write{"x", v} }, Read{"x"}, func(a, b string) CAS { return CAS{"x", a, b} }
 	say(t, Register("0"), []one{
 		{"a stale read", []Op{at(0, "1", 0, 10, write("3"), nil), at(1, "2", 1090, 1100, write("5"), nil), at(2, "4", 1190, 1200, read, "3")},
-			"read x=3 (client 4, 1.20 s) cannot happen: x was 5 from 1.10 s, when client 2's write returned, and nobody wrote 3 after it", []int{0, 1, 2}},
+			"read x=3 (client 4, 1.200 s) cannot happen: x was 5 from 1.100 s, when client 2's write returned, and no client wrote 3 after it", []int{0, 1, 2}},
 		{"a read that overlaps the write", []Op{at(0, "1", 0, 10, write("3"), nil), at(1, "2", 1090, 1190, write("5"), nil), at(2, "4", 1190, 1200, read, "3")}, "", nil},
-		{"a value of nobody", []Op{at(0, "1", 0, 10, read, "7")}, "nobody wrote 7", []int{0}},
-		{"the initial value again", []Op{at(0, "1", 0, 10, write("3"), nil), at(1, "1", 11, 12, read, "0")}, "nobody ever wrote 0", []int{0, 1}},
+		{"a value of nobody", []Op{at(0, "1", 0, 10, read, "7")}, "no client wrote 7", []int{0}},
+		{"the initial value again", []Op{at(0, "1", 0, 10, write("3"), nil), at(1, "1", 11, 12, read, "0")}, "no client ever wrote 0", []int{0, 1}},
 		{"an unknown write that lands late", []Op{at(0, "1", 0, -1, write("3"), nil), at(1, "2", 10, 20, read, "0"), at(2, "2", 30, 40, read, "3")}, "", nil},
-		{"an unknown write that lands and is gone", []Op{at(0, "1", 0, -1, write("3"), nil), at(1, "2", 10, 20, read, "3"), at(2, "2", 30, 40, read, "0")}, "nobody ever wrote 0", []int{0, 1, 2}},
-		{"a failed write never lands", []Op{{Index: 0, In: write("3"), Outcome: history.Failed}, at(1, "2", 10, 20, read, "3")}, "nobody wrote 3", []int{1}},
+		{"an unknown write that lands and is gone", []Op{at(0, "1", 0, -1, write("3"), nil), at(1, "2", 10, 20, read, "3"), at(2, "2", 30, 40, read, "0")}, "no client ever wrote 0", []int{0, 1, 2}},
+		{"a failed write never lands", []Op{{Index: 0, In: write("3"), Outcome: history.Failed}, at(1, "2", 10, 20, read, "3")}, "no client wrote 3", []int{1}},
 		{"nothing but failures", []Op{{Index: 0, In: write("3"), Outcome: history.Failed}}, "", nil},
 	})
 	say(t, CASRegister("0"), []one{
@@ -63,12 +63,12 @@ func TestEachModelHasALeastFailureAndANearMiss(t *testing.T) {
 	put, take := func(v string) Enqueue { return Enqueue{"", v} }, Dequeue{}
 	say(t, FIFOQueue(), []one{
 		{"out of order", []Op{at(0, "1", 0, 10, put("a"), nil), at(1, "1", 11, 12, put("b"), nil), at(2, "2", 13, 14, take, "b"), at(3, "2", 15, 16, take, "a")},
-			"dequeue b (client 2, 14.000 ms) cannot happen: a was enqueued (client 1, 10.000 ms) before b began to be, and nobody asked for what was to be a before 15.000 ms", []int{0, 1, 2, 3}},
+			"dequeue b (client 2, 0.014 s) cannot happen: a was enqueued (client 1, 0.010 s) before the enqueue of b started, and the dequeue of a did not start until 0.015 s", []int{0, 1, 2, 3}},
 		{"overlapping", []Op{at(0, "1", 0, 10, put("a"), nil), at(1, "3", 10, 12, put("b"), nil), at(2, "2", 13, 14, take, "b"), at(3, "2", 15, 16, take, "a")}, "", nil},
 		{"twice", []Op{at(0, "1", 0, 10, put("a"), nil), at(1, "2", 13, 14, take, "a"), at(2, "2", 15, 16, take, "a")}, "dequeued twice", []int{0, 1, 2}},
-		{"lost", []Op{at(0, "1", 0, 10, put("a"), nil), at(1, "1", 11, 12, put("b"), nil), at(2, "2", 13, 14, take, "b")}, "nobody ever dequeued a", []int{0, 1, 2}},
+		{"lost", []Op{at(0, "1", 0, 10, put("a"), nil), at(1, "1", 11, 12, put("b"), nil), at(2, "2", 13, 14, take, "b")}, "no client ever dequeued a", []int{0, 1, 2}},
 		{"lost to an unknown dequeue", []Op{at(0, "1", 0, 10, put("a"), nil), at(1, "3", 5, -1, take, nil), at(2, "1", 11, 12, put("b"), nil), at(3, "2", 13, 14, take, "b")}, "", nil},
-		{"lost, and an unknown dequeue too late", []Op{at(0, "1", 0, 10, put("a"), nil), at(1, "1", 11, 12, put("b"), nil), at(2, "2", 13, 14, take, "b"), at(3, "3", 15, -1, take, nil)}, "nobody ever dequeued a", []int{0, 1, 2, 3}},
+		{"lost, and an unknown dequeue too late", []Op{at(0, "1", 0, 10, put("a"), nil), at(1, "1", 11, 12, put("b"), nil), at(2, "2", 13, 14, take, "b"), at(3, "3", 15, -1, take, nil)}, "no client ever dequeued a", []int{0, 1, 2, 3}},
 		{"empty and not", []Op{at(0, "1", 0, 10, put("a"), nil), at(1, "2", 11, 12, take, Empty{}), at(2, "2", 13, 14, take, "a")}, "at every moment", []int{0, 1, 2}},
 		{"empty in between", []Op{at(0, "1", 0, 10, put("a"), nil), at(1, "2", 10, 12, take, Empty{}), at(2, "2", 13, 14, take, "a")}, "", nil},
 	})
@@ -149,7 +149,7 @@ func TestACounterexampleInALongHistoryIsShort(t *testing.T) {
 			}
 		}
 		r := Check(CASRegister("0"), ops, Budget{})
-		if r.Verdict != history.Fail || len(r.Ops) != 1 || !strings.Contains(r.Reason, "nobody wrote 9") {
+		if r.Verdict != history.Fail || len(r.Ops) != 1 || !strings.Contains(r.Reason, "no client wrote 9") {
 			t.Errorf("%d clients: %s %v %s", clients, r.Verdict, r.Ops, r.Reason)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 // A zone is a write and the reads of its value.
 type zone struct {
-	write        int32         // -1 of the initial value, or of one nobody wrote
+	write        int32         // -1 of the initial value, or of one no client wrote
 	first, last  int32         // the operation that ended first, and the one called last
 	ended, begun time.Duration // when they did
 }
@@ -71,7 +71,7 @@ func checkZones(initial string, ops []Op) (Finding, bool) {
 		}
 		n, ok := number.get(v)
 		if !ok {
-			return bad([]int{i}, "%s (%s) cannot happen: nobody wrote %s", saySimple(ops[i].In, v), who(&ops[i]), v), true
+			return bad([]int{i}, "%s (%s) cannot happen: no client wrote %s", saySimple(ops[i].In, v), who(&ops[i]), v), true
 		}
 		z := &all[n]
 		ended := end(&ops[i])
@@ -151,15 +151,15 @@ func circle(initial string, ops []Op, a, b *zone) Finding {
 		if b.first != b.write {
 			how = "read of it returned"
 		}
-		after := "and nobody wrote " + va + " after it"
+		after := "and no client wrote " + va + " after it"
 		if a.write < 0 {
-			after = "and nobody ever wrote " + va
+			after = "and no client ever wrote " + va
 		}
 		return bad(at, "%s (%s) cannot happen: %s was %s from %s, when %s's %s, %s",
 			saySimple(r.In, va), who(r), thing(r.In.(Read).Key), vb, clock(f.over()), client(f), how, after)
 	}
 	say := func(x int32) string { return saySimple(ops[x].In, ops[x].Out) + " (" + who(&ops[x]) + ")" }
-	return bad(at, "%s and %s each come before the other: %s was over before %s began, and %s before %s",
+	return bad(at, "%s and %s each come before the other: %s completed before %s started, and %s before %s",
 		va, vb, say(a.first), say(b.last), say(b.first), say(a.last))
 }
 

@@ -108,7 +108,7 @@ func (r *registers) explainOrphans(reads []orphanRead, nilRead []bool) {
 		case values[k] > 1 || nilRead[k] || ended[k] < int64(r.txns[o.txn].Call):
 			r.readers.add(o.version, o.txn, rw)
 			r.found.add("garbage-read", func() Anomaly {
-				return r.anomaly(fmt.Sprintf("%s read %s; nobody wrote that", r.name(o.txn), r.valueAt(o.txn, o.op)), o.txn)
+				return r.anomaly(fmt.Sprintf("%s read %s, which no transaction wrote", r.name(o.txn), r.valueAt(o.txn, o.op)), o.txn)
 			})
 			continue
 		case updates[k] == 1 && !r.found.opts.WFRKeys:
@@ -127,7 +127,7 @@ func (r *registers) explainOrphans(reads []orphanRead, nilRead []bool) {
 		r.found.assume("the history omits its writes, and each value that was read is the only write of its key")
 		return
 	}
-	r.assumeOfOrphans(first, "was there before the history began")
+	r.assumeOfOrphans(first, "was there before the history started")
 	r.assumeOfOrphans(unordered, "was written outside the history, and reads of it are not ordered against other writes")
 }
 
@@ -140,5 +140,5 @@ func (r *registers) assumeOfOrphans(reads []orphanRead, claim string) {
 		claim += fmt.Sprintf(" (likewise for %s)", count(len(reads)-1, "other key"))
 	}
 	o := reads[0]
-	r.found.assume("%s, which %s read and nobody wrote, %s", r.valueAt(o.txn, o.op), r.name(o.txn), claim)
+	r.found.assume("%s, which %s read and no transaction wrote, %s", r.valueAt(o.txn, o.op), r.name(o.txn), claim)
 }

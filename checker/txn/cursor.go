@@ -25,7 +25,7 @@ func (f *findings) cursor(c *compiled, g *graph, registers bool) {
 	switch r.Verdict {
 	case history.Fail:
 		f.add("G-cursor", func() Anomaly {
-			return Anomaly{Reason: "in whatever order the versions came to be, a transaction that read a key and then wrote it missed a write between", Ops: r.Ops}
+			return Anomaly{Reason: "in every possible version order, a transaction that read a key and then wrote it missed an intervening write", Ops: r.Ops}
 		})
 	case history.Undetermined:
 		why := "it is unknown whether a write came between another transaction's read and write of a key"

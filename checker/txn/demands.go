@@ -327,7 +327,7 @@ func (x *facts) sayDemand(d demand) string {
 	}
 	who, from := x.name(d.reader), x.name(x.writer[d.first])
 	if d.then == initial {
-		return fmt.Sprintf("%s saw %s as nobody had written it, after %s%s, which wrote %s to it", who, key, from, through, x.value(d.first))
+		return fmt.Sprintf("%s saw %s in its initial state, after %s%s, which wrote %s to it", who, key, from, through, x.value(d.first))
 	}
 	if x.writer[d.then] == d.reader {
 		return fmt.Sprintf("%s wrote %s to %s after %s%s had written %s", who, x.value(d.then), key, from, through, x.value(d.first))
@@ -378,7 +378,7 @@ func (x *facts) circle(c *contradiction, flow func() graph) []Step {
 	}
 	switch {
 	case d.then == initial:
-		step(d.reader, writer, rw, key, fmt.Sprintf("%s saw %s as nobody had written it, without %s's %s", x.name(d.reader), key, x.name(writer), x.value(d.first)))
+		step(d.reader, writer, rw, key, fmt.Sprintf("%s saw %s in its initial state, without %s's %s", x.name(d.reader), key, x.name(writer), x.value(d.first)))
 	case x.writer[d.then] == d.reader:
 		step(d.reader, writer, ww, key, fmt.Sprintf("%s's %s came before %s's %s in the order of %s", x.name(d.reader), x.value(d.then), x.name(writer), x.value(d.first), key))
 	default:

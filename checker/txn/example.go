@@ -65,5 +65,5 @@ func (p *puzzle) noOrder(g goal, core []int32) Anomaly {
 	if len(core) > most {
 		did = append(did, "and "+count(len(core)-most, "more transaction"))
 	}
-	return p.anomaly(fmt.Sprintf("in whatever order the versions came to be, %s is broken: %s", g.model, strings.Join(did, "; ")), core...)
+	return p.anomaly(fmt.Sprintf("in every possible version order, %s is violated: %s", g.model, strings.Join(did, "; ")), core...)
 }

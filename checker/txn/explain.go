@@ -82,7 +82,7 @@ func (c *compiled) timeWhy(u, v int32, e edge) reason {
 	if gap > time.Microsecond {
 		gap = gap.Truncate(time.Microsecond)
 	}
-	return reason{why: fmt.Sprintf("%s had returned %v before %s began", c.name(u), gap, c.name(v)), witness: -1}
+	return reason{why: fmt.Sprintf("%s had returned %v before %s started", c.name(u), gap, c.name(v)), witness: -1}
 }
 
 // why explains an edge of a list-append history.

@@ -119,7 +119,7 @@ func (f *findings) sum(c *compiled) Report {
 		r.Reason = fmt.Sprintf("%s is undecided, because the recorded writes do not explain a read (%s): %s",
 			strings.Join(slices.Concat(f.opts.models(), f.opts.Anomalies), ", "), unexplained.Name, unexplained.Reason)
 	case c.unseen():
-		r.Verdict, r.Reason = history.Undetermined, fmt.Sprintf("%d committed transactions, but nobody read a key that was written: there is nothing to hold the writes against", judged)
+		r.Verdict, r.Reason = history.Undetermined, fmt.Sprintf("%s, but no written key was read, so the writes cannot be checked", count(judged, "committed transaction"))
 		r.Holds, r.Broken, r.Open = nil, nil, nil
 	default:
 		r.Verdict = history.Pass

@@ -131,12 +131,12 @@ func (r *registers) inTime(uses []use, follow func(a, b use, how string)) {
 		}
 		before[i] = slices.Clone(front)
 		for _, j := range front {
-			follow(uses[j], u, "as %s had returned before %s began")
+			follow(uses[j], u, "as %s had returned before %s started")
 		}
 		t := &r.txns[u.txn]
 		if j, ok := last[t.Client]; ok && t.Client != "" && end(j) == int64(t.Call) {
 			before[i] = append(before[i], j)
-			follow(uses[j], u, "as %s had returned before the same client began %s")
+			follow(uses[j], u, "as %s had returned before the same client started %s")
 		}
 		last[t.Client] = int32(i)
 	}

@@ -88,7 +88,7 @@ func (l *lists) stray(t, f int32) bool {
 		}
 	}
 	l.found.add("incompatible-order", func() Anomaly {
-		return l.anomaly(fmt.Sprintf("%s read %s and %s read %s: neither list is how the other began", l.name(t), l.listAt(t, f),
+		return l.anomaly(fmt.Sprintf("%s read %s and %s read %s: neither list is a prefix of the other", l.name(t), l.listAt(t, f),
 			l.name(l.owner[k]), l.listAt(l.owner[k], l.longest[k])), t, l.owner[k])
 	})
 	return settled
@@ -102,7 +102,7 @@ func (l *lists) duplicate(t, f int32, v int64) {
 
 func (l *lists) garbage(t, f int32, v int64) {
 	l.found.add("garbage-read", func() Anomaly {
-		return l.anomaly(fmt.Sprintf("%s read %s, which holds %s; nobody appended that to %s", l.name(t), l.listAt(t, f), l.say(v), l.keyOf(f)), t)
+		return l.anomaly(fmt.Sprintf("%s read %s, which holds %s; no transaction appended that value to %s", l.name(t), l.listAt(t, f), l.say(v), l.keyOf(f)), t)
 	})
 }
 

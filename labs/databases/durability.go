@@ -35,7 +35,7 @@ func durable(spares time.Duration) checker.Durable {
 // survives is the guarantee that every acknowledged transaction is durable.
 func survives(faults ...string) labs.Guarantee {
 	return labs.Guarantee{
-		ID: "V1", Name: "survives", Statement: "What was acknowledged survives every crash.", Under: faults,
+		ID: "V1", Name: "survives", Statement: "Every acknowledged write survives every crash.", Under: faults,
 		Exercised: crashed, Checker: durable(0),
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/labs/maelstrom"
 	"faultlab/nodes"
 	"faultlab/nodes/server"
@@ -46,9 +47,9 @@ func Nats() labs.Lab {
 				documented = ""
 			}
 			return []labs.Guarantee{
-				under(log, "A message that was acknowledged has been persisted: it is read at its place in the stream, and nothing else is."+documented, faults...),
+				under(log, "Every acknowledged message is persisted: reads of its offset in the stream return it, and no other message."+documented, faults...),
 				{
-					ID: "V1", Name: "survives", Statement: "What was acknowledged survives every crash." + documented, Under: faults,
+					ID: "V1", Name: "survives", Statement: "Every acknowledged write survives every crash." + documented, Under: faults,
 					Exercised: crashed, Checker: checker.Func(kept),
 				},
 				under(of["R1"], "", faults...),
@@ -117,14 +118,14 @@ func kept(h *history.History) history.Result {
 	}
 	switch {
 	case len(lost) > 0:
-		return history.Refuted(lost[:min(len(lost), 5)], "%d of %d acknowledged messages are gone, the first of them %s, which was acknowledged at %.3f s",
+		return history.Refuted(lost[:min(len(lost), 5)], "%d of %d acknowledged messages were lost; the first is %s, acknowledged at %.3f s",
 			len(lost), acked, first.In.(maelstrom.Send).Msg, first.Return.Seconds())
 	case unread > 0:
 		return history.Doubted("the logs of %d of %d acknowledged messages could not be read to their end", unread, acked)
 	case acked < 20:
-		return history.Scarce("only %d messages were acknowledged; 20 are needed", acked)
+		return history.Scarce("only %s acknowledged; the minimum is 20", judging.Count(acked, "message"))
 	}
-	return history.Passed("all of %d acknowledged messages are there in the end", acked)
+	return history.Passed("the final reads contain all %d acknowledged messages", acked)
 }
 
 // A stream speaks to the server beside it, which passes on to whoever leads.

@@ -58,7 +58,7 @@ func Postgres() labs.Lab {
 			calm := []string{"pause", "lost-reply", "client-crash", "disk:slow"}
 			crashes := append(calm[:len(calm):len(calm)], "kill", "restart-all", "power-loss")
 			updates := labs.Guarantee{
-				ID: "U1", Name: "no-lost-update", Statement: "No transaction overwrites what another one has committed since it read.", Under: calm,
+				ID: "U1", Name: "no-lost-update", Statement: "No transaction overwrites a value that another transaction committed after the first one read it.", Under: calm,
 				Checker: durable(0),
 			}
 			if set["synchronous_commit"] == "off" {

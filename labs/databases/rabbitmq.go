@@ -43,7 +43,7 @@ func Rabbitmq() labs.Lab {
 		promises: func(of map[string]labs.Guarantee, _ map[string]string) []labs.Guarantee {
 			faults := []string{"partition", "slow", "loss", "reorder", "pause", "kill", "lost-reply", "clog", "client-crash", "disk:slow"}
 			return []labs.Guarantee{
-				under(of["S1"], "A message that was confirmed is in the stream, once, and nothing is that nobody sent.", faults...),
+				under(of["S1"], "Every confirmed message is in the stream exactly once, and the stream holds no message that no client sent.", faults...),
 				under(of["S2"], "", faults...),
 				under(of["R1"], "", faults...),
 			}

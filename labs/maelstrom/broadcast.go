@@ -29,7 +29,7 @@ func BroadcastLab() labs.Lab {
 			}
 			if ok, is := out.(ReadOK); is {
 				if _, list := ok.Messages.list(); !list {
-					return "its messages are no list"
+					return "its messages field is not a list"
 				}
 			}
 			return is[ReadOK](out)

@@ -28,7 +28,7 @@ func counter(name, about, letter, change, example string, draw func(r *rand.Rand
 			}
 			if ok, is := out.(ReadOK); is {
 				if _, whole := ok.Value.whole(); !whole {
-					return "its value is no whole number"
+					return "its value is not an integer"
 				}
 			}
 			return is[ReadOK](out)
@@ -49,7 +49,7 @@ func counter(name, about, letter, change, example string, draw func(r *rand.Rand
 			all := []labs.Guarantee{
 				{
 					ID: letter + "1", Name: "counts",
-					Statement: "In the end each node reads the sum of all that was acknowledged, and of some of what may have happened; no node ever reads what cannot be.",
+					Statement: "Each final read is the sum of all acknowledged adds plus a subset of the adds with unknown outcomes. No read ever returns an impossible value.",
 					Checker: patient(func(h *history.History, ripe time.Duration) history.Result {
 						return checker.SettledCounter{AtLeast: 2, View: counterView,
 							Settled: func(op *history.Op) bool { return op.Phase == history.Final }}.Check(unsure(h, ripe))
@@ -57,10 +57,10 @@ func counter(name, about, letter, change, example string, draw func(r *rand.Rand
 					Under: under,
 				}, {
 					ID: letter + "2", Name: "agrees",
-					Statement: "In the end all nodes read the same.",
+					Statement: "The final reads of all nodes are equal.",
 					Checker: patient(func(h *history.History, ripe time.Duration) history.Result {
 						if changed(h, ripe) {
-							return history.Doubted("some nodes may be yet to hear of a change")
+							return history.Doubted("some nodes may not have received a change yet")
 						}
 						return checker.Convergence{View: func(op *history.Op) []checker.Copy {
 							if c, ok := counterView(op); ok && c.Read && op.Phase == history.Final {

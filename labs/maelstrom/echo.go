@@ -32,7 +32,7 @@ func EchoLab() labs.Lab {
 		promises: func(nodes.Topology) []labs.Guarantee {
 			return []labs.Guarantee{{
 				ID: "E1", Name: "echoes",
-				Statement: "Each echo_ok holds what the echo that it answers held.",
+				Statement: "Each echo_ok returns the payload of its echo request.",
 				Checker: checker.Oracle{AtLeast: 10, Answers: func(h *history.History) ([]checker.Answer, error) {
 					var all []checker.Answer
 					for i := range h.Ops {

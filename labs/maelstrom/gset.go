@@ -24,7 +24,7 @@ func GSet() labs.Lab {
 			}
 			if ok, is := out.(ReadOK); is {
 				if _, list := ok.Value.list(); !list {
-					return "its value is no list"
+					return "its value is not a list"
 				}
 			}
 			return is[ReadOK](out)

@@ -9,6 +9,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 )
 
@@ -29,12 +30,12 @@ func Kafka() labs.Lab {
 			return []labs.Guarantee{
 				{
 					ID: "K1", Name: "log",
-					Statement: "What is sent to a log and acknowledged is polled, at one offset that never holds anything else; polls and sends of a client go forward and leave nothing out.",
+					Statement: "Every acknowledged message is polled, at one offset that holds no other message. A client's polls and sends move forward and skip no message.",
 					Checker:   checker.Log[int64]{View: logView, Allow: []string{checker.RealTimeSend}, AtLeast: 10},
 					Under:     under,
 				}, {
 					ID: "K2", Name: "committed",
-					Statement: "No offset is told to be committed that is higher than all that were asked to be, but for the next one if nodes always name that.",
+					Statement: "A reported committed offset never exceeds the highest offset that a client committed. Nodes may report the next offset instead, if they always do.",
 					Checker:   checker.Func(committed),
 					Under:     under,
 				},
@@ -48,7 +49,7 @@ func fitsKafka(in, out any) string {
 	case Send:
 		if ok, is := out.(SendOK); is {
 			if n, whole := ok.Offset.whole(); !whole || n < 0 {
-				return "its offset is no whole number from 0 on"
+				return "its offset is not a non-negative integer"
 			}
 		}
 		return is[SendOK](out)
@@ -65,7 +66,7 @@ func fitsKafka(in, out any) string {
 				}
 				from, asked := in.Offsets[log]
 				if !asked {
-					return "it has messages of log " + log + ", which was not asked for"
+					return "it has messages of log " + log + ", which was not requested"
 				}
 				if i == 0 && n < from {
 					return fmt.Sprintf("the messages of log %s begin at %d, before the offset that was asked for", log, n)
@@ -78,7 +79,7 @@ func fitsKafka(in, out any) string {
 		if ok, is := out.(ListCommittedOffsetsOK); is {
 			for _, log := range slices.Sorted(maps.Keys(ok.Offsets)) {
 				if _, whole := ok.Offsets[log].whole(); !whole && ok.Offsets[log] != null {
-					return "the offset of log " + log + " is no whole number"
+					return "the offset of log " + log + " is not an integer"
 				}
 			}
 		}
@@ -303,27 +304,27 @@ func committed(h *history.History) history.Result {
 					most, same, before = max(most, offset), same || offset == n, before || offset == n-1
 				}
 			}
-			say := fmt.Sprintf("%s told client %s (operation %d) that offset %d of log %s is committed", op.Node, op.Client, op.Index, n, log)
+			say := fmt.Sprintf("%s reported to client %s (operation %d) that offset %d of log %s is committed", op.Node, op.Client, op.Index, n, log)
 			switch {
 			case n > most+1: // nothing committed is 0 to those who say the next one, and to many others
-				highest := fmt.Sprint("the highest that anybody had asked to commit was ", most)
+				highest := fmt.Sprint("the highest offset in a commit request was ", most)
 				if most < 0 {
-					highest = "nobody had asked to commit any"
+					highest = "no client had requested a commit"
 				}
 				return history.Refuted([]int{op.Index}, "%s, and %s", say, highest)
 			case n > max(most, 0) && next == "":
-				next, nextOp = fmt.Sprintf("%s, when the highest that anybody had asked to commit was %d", say, most), op.Index
+				next, nextOp = fmt.Sprintf("%s, when the highest offset in a commit request was %d", say, most), op.Index
 			case n > 0 && same && !before && last == "":
-				last, lastOp = fmt.Sprintf("%s, when nobody had asked to commit %d", say, n-1), op.Index
+				last, lastOp = fmt.Sprintf("%s, when no client had requested a commit of %d", say, n-1), op.Index
 			}
 		}
 	}
 	switch {
 	case last != "" && next != "":
 		return history.Refuted([]int{min(lastOp, nextOp), max(lastOp, nextOp)},
-			"%s: that is the next offset. But %s: that is the last one. It has to be the same everywhere", next, last)
+			"%s: that is the next offset. But %s: that is the last offset. All nodes must use the same convention", next, last)
 	case told == 0:
-		return history.Doubted("no node told of a committed offset")
+		return history.Doubted("no node reported a committed offset")
 	}
-	return history.Passed("each of %d committed offsets that were told had been asked for, or is the next one", told)
+	return history.Passed("every reported offset was committed by a client, or is the next one (%s)", judging.Count(told, "offset"))
 }

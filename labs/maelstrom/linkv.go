@@ -34,7 +34,7 @@ func LinKV() labs.Lab {
 		promises: func(nodes.Topology) []labs.Guarantee {
 			return []labs.Guarantee{{
 				ID: "L1", Name: "linearizable",
-				Statement: "Reads, writes and compare-and-sets of each key are linearizable; error 20 says that there is no such key, and error 22 to a compare-and-set that the value is another one.",
+				Statement: "Reads, writes and compare-and-sets of each key are linearizable. Error 20 counts as reading a missing key, and error 22 as a failed comparison.",
 				Checker:   checker.Linearizable[string]{Model: linear.KeyValue(string(null)), View: kvView, AtLeast: 20},
 				Under:     under,
 			}}

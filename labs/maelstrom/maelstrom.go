@@ -13,6 +13,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/wire"
@@ -174,7 +175,7 @@ func text(body any) string {
 func (p plan) answers() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "M1", Name: "answers-fit",
-		Statement: "Every reply is of the type and form that belongs to its request, or an error.",
+		Statement: "Every reply is an error, or has the type and fields that its request requires.",
 		Checker: checker.Func(func(h *history.History) history.Result {
 			replies := 0
 			for i := range h.Ops {
@@ -191,9 +192,9 @@ func (p plan) answers() labs.Guarantee {
 				replies++
 			}
 			if replies == 0 {
-				return history.Doubted("there was no reply but errors")
+				return history.Doubted("every reply was an error")
 			}
-			return history.Passed("all of %d replies fit what was asked", replies)
+			return history.Passed("%s matched the protocol", judging.Count(replies, "reply"))
 		}),
 		Under: under,
 	}
@@ -219,7 +220,7 @@ func responsive(op *history.Op) bool { return served(op) || writeType(op.In) != 
 // of progress that these workloads have by default, and assignments give points for it in tasks without faults.
 func (p plan) recovers() labs.Guarantee {
 	c := checker.Recovery{
-		Class:  "clients",
+		Class:  "requests",
 		Of:     func(op *history.Op) bool { return op.Phase != history.Final }, // which also asks nodes that no client had
 		Pairs:  func(op *history.Op) []string { return []string{"node " + op.Node} },
 		Served: responsive, Within: recoverWithin, PerMille: 900, AtLeast: 10, Retried: true,
@@ -229,7 +230,7 @@ func (p plan) recovers() labs.Guarantee {
 	}
 	return labs.Guarantee{
 		ID: "R1", Name: "recovers",
-		Statement: "Within 9 s of the last heal each node that is asked serves its clients and acknowledges each type of write, and from then on 9 operations of 10 are served.",
+		Statement: "Within 9 s of the last heal, each node that gets requests serves them and acknowledges each type of write. From then on, 90% of requests are served.",
 		Under:     under, Checker: c,
 	}
 }
@@ -242,7 +243,7 @@ func available(share float64) []labs.Guarantee {
 	return []labs.Guarantee{
 		{
 			ID: "D1", Name: "availability",
-			Statement: fmt.Sprintf("Of all operations of the whole run %.4g %% are served.", share*100),
+			Statement: fmt.Sprintf("%.4g%% of all operations in the run are served.", share*100),
 			Checker: checker.Func(func(h *history.History) history.Result {
 				r := servedOf(h, share, func(*history.Op) bool { return true })
 				if r.Verdict != history.Fail || len(h.Stalls) == 0 {
@@ -254,14 +255,14 @@ func available(share float64) []labs.Guarantee {
 				if calm.Verdict == history.Fail {
 					return calm
 				}
-				return history.Doubted("%s; but the machine was too busy at times, which may be all there is to it", r.Reason)
+				return history.Doubted("%s; the machine was overloaded, which may be the cause", r.Reason)
 			}),
 			Under: under,
 		}, {
 			ID: "D2", Name: "availability-in-calm",
-			Statement: fmt.Sprintf("While no fault is in force, nor was one in the last 3 s, %.4g %% of operations are served within a second, with no gap over 2 s.", share*100),
+			Statement: fmt.Sprintf("While no fault has been active for 3 s, %.4g%% of operations are served within 1 s, with no gap over 2 s.", share*100),
 			Checker: checker.Availability{
-				Class: "operations in calm", When: checker.Faults.None, Of: func(*history.Op, checker.Faults) bool { return true },
+				Class: "operations in fault-free periods", When: checker.Faults.None, Of: func(*history.Op, checker.Faults) bool { return true },
 				Served: served, Writes: writeKinds, PerMille: max(1, int(share*1000)), Counted: true, Least: 2 * time.Second,
 			},
 			Under: under,
@@ -286,7 +287,7 @@ func servedOf(h *history.History, share float64, counts func(op *history.Op) boo
 		}
 	}
 	if asked == 0 {
-		return history.Doubted("nothing was asked")
+		return history.Doubted("no request was made")
 	}
 	if float64(done) < share*float64(asked) {
 		op := &h.Ops[first[0]]
@@ -294,10 +295,10 @@ func servedOf(h *history.History, share float64, counts func(op *history.Op) boo
 		if op.Out != nil {
 			how = "was answered with " + text(op.Out)
 		}
-		return history.Refuted(first, "only %d of %d operations were served, %.2f %%; operation %d (client %s, %.3f s), the first that was not, %s by %s",
+		return history.Refuted(first, "only %d of %d operations were served (%.2f%%); the first miss, operation %d (client %s, %.3f s), %s by %s",
 			done, asked, 100*float64(done)/float64(asked), op.Index, op.Client, op.Call.Seconds(), how, op.Node)
 	}
-	return history.Passed("%d of %d operations were served, %.2f %%", done, asked, 100*float64(done)/float64(asked))
+	return history.Passed("%d of %d operations were served (%.2f%%)", done, asked, 100*float64(done)/float64(asked))
 }
 
 // A driver leads the clients of one workload through a run. Each asks one node alone, as Maelstrom's clients do, so that

@@ -69,7 +69,7 @@ func setPromises(t nodes.Topology, letter, noun string, view view) []labs.Guaran
 	return []labs.Guarantee{
 		{
 			ID: letter + "1", Name: "kept",
-			Statement: fmt.Sprintf("Each %s that was acknowledged, or read, is kept; none stands twice in a reply, and none that nobody sent.", noun),
+			Statement: fmt.Sprintf("Every %s that was acknowledged or read is kept. No reply holds a duplicate, or a value that no client sent.", noun),
 			Checker: patient(func(h *history.History, ripe time.Duration) history.Result {
 				return checker.SetFull[JSON]{View: view.ripened(h, ripe), AtLeast: 10, Settled: func(read *history.Op) bool {
 					return read.Phase == history.Final // where a run ends before it, nodes that were read last may not have heard yet
@@ -78,7 +78,7 @@ func setPromises(t nodes.Topology, letter, noun string, view view) []labs.Guaran
 			Under: under,
 		}, {
 			ID: letter + "2", Name: "everywhere",
-			Statement: fmt.Sprintf("In the end, when nothing has been sent for a while, every node has every %s that was acknowledged.", noun),
+			Statement: fmt.Sprintf("After clients stop sending, every node eventually has every acknowledged %s.", noun),
 			Checker: patient(func(h *history.History, ripe time.Duration) history.Result {
 				view := view.ripened(h, ripe)
 				var worst history.Result

@@ -61,7 +61,7 @@ func patient(judge func(h *history.History, ripe time.Duration) history.Result) 
 		if again.Verdict == history.Fail {
 			return again
 		}
-		doubt := history.Doubted("%s; but there were less than %s, after that or after the last fault, in which the machine had time for the nodes to agree", r.Reason, agreeWithin)
+		doubt := history.Doubted("%s; but the machine was overloaded, and the nodes had less than %s to converge after that change or the last fault", r.Reason, agreeWithin)
 		doubt.Evidence = r.Evidence
 		return doubt
 	})

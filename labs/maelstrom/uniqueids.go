@@ -33,7 +33,7 @@ func UniqueIDs() labs.Lab {
 		promises: func(nodes.Topology) []labs.Guarantee {
 			return []labs.Guarantee{{
 				ID: "U1", Name: "unique",
-				Statement: "No id is given twice, by whichever nodes, also after they were killed.",
+				Statement: "No id is issued twice, by any nodes, even after crashes.",
 				Checker: checker.Unique[JSON]{AtLeast: 10, View: func(op *history.Op) (JSON, bool) {
 					ok, is := op.Out.(GenerateOK)
 					return ok.ID, is
