@@ -81,7 +81,7 @@ func TestEachModelHasALeastFailureAndANearMiss(t *testing.T) {
 		{"last in first out", []Op{at(0, "1", 0, 10, Push{"", "a"}, nil), at(1, "1", 11, 12, Push{"", "b"}, nil), at(2, "2", 13, 14, Pop{}, "b"), at(3, "2", 15, 16, Pop{}, "a")}, "", nil},
 	})
 	say(t, Set(), []one{
-		{"lost", []Op{at(0, "1", 0, 10, Add{"", "a"}, nil), at(1, "2", 11, 12, Members{}, []string{})}, "has to come after it", []int{0, 1}},
+		{"lost", []Op{at(0, "1", 0, 10, Add{"", "a"}, nil), at(1, "2", 11, 12, Members{}, []string{})}, "must be ordered after it", []int{0, 1}},
 		{"an addition under way", []Op{at(0, "1", 0, 10, Add{"", "a"}, nil), at(1, "2", 10, 12, Members{}, []string{})}, "", nil},
 		{"two reads that disagree", []Op{at(0, "1", 0, 90, Add{"", "a"}, nil), at(1, "2", 0, 90, Add{"", "b"}, nil), at(2, "3", 0, 90, Members{}, []string{"a"}), at(3, "4", 0, 90, Members{}, []string{"b"})}, "two reads disagree", []int{0, 1, 2, 3}},
 		{"there, then not", []Op{at(0, "1", 0, 90, Add{"", "a"}, nil), at(1, "2", 0, 10, Contains{"", "a"}, true), at(2, "2", 11, 12, Contains{"", "a"}, false)}, "contains a (refused)", []int{0, 1, 2}},
@@ -103,7 +103,7 @@ func TestEachModelHasALeastFailureAndANearMiss(t *testing.T) {
 		{"refused without need", []Op{at(0, "1", 0, 10, Increment{"", 5}, false)}, "add 5 (refused)", []int{0}},
 	})
 	say(t, AppendLog(), []one{
-		{"lost", []Op{at(0, "1", 0, 10, Append{"", "a"}, nil), at(1, "2", 11, 12, Entries{}, []string{})}, "has to come after it", []int{0, 1}},
+		{"lost", []Op{at(0, "1", 0, 10, Append{"", "a"}, nil), at(1, "2", 11, 12, Entries{}, []string{})}, "the reads show the opposite order", []int{0, 1}},
 		{"under way", []Op{at(0, "1", 0, 10, Append{"", "a"}, nil), at(1, "2", 10, 12, Entries{}, []string{})}, "", nil},
 		{"two orders", []Op{at(0, "1", 0, 90, Append{"", "a"}, nil), at(1, "2", 0, 90, Append{"", "b"}, nil), at(2, "3", 0, 90, Entries{}, []string{"b"}), at(3, "4", 0, 90, Entries{}, []string{"a", "b"})}, "disagree about order", []int{0, 1, 2, 3}},
 	})
