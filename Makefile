@@ -12,7 +12,7 @@
 # make test-slow    100 runs of correct nodes that are slow, on a machine that is kept busy
 # make bench        the numbers of docs/benchmarks.md; BENCH=Kernel for some of them
 # make mutants      small mistakes in the nodes' code, made by a tool, and how many of them each lab catches. All take
-#                   minutes; LAB=queue NUMBER=40 SEED=1 SEEDS=3 NEMESIS=all TIME=1m AT=FILE:LINE LEAST=90 say what and how,
+#                   minutes; LAB=queue NUMBER=40 SEED=1 SEEDS=3 NEMESIS=all TIME=1m AT=FILE:LINE ASSERTIONS=true say what and how,
 #                   and go tool mutants --help says more
 # make cross        ./lab for other systems, as lab-OS-ARCH
 
@@ -94,7 +94,7 @@ bench:
 	go test -timeout 60m -run '^$$' -bench '$(BENCH)' -benchmem ./...
 
 mutants:
-	go tool mutants $(foreach v,lab=$(LAB) number=$(NUMBER) seed=$(SEED) seeds=$(SEEDS) nemesis=$(NEMESIS) time=$(TIME) at=$(AT) least=$(LEAST),$(if $(filter %=,$v),,--$v))
+	go tool mutants $(foreach v,lab=$(LAB) number=$(NUMBER) seed=$(SEED) seeds=$(SEEDS) nemesis=$(NEMESIS) time=$(TIME) at=$(AT) least=$(LEAST) assertions=$(ASSERTIONS),$(if $(filter %=,$v),,--$v))
 
 cross: $(CROSS)
 

@@ -72,13 +72,15 @@ func (c *code) build(ctx context.Context, root, path, scratch, name string, all 
 	}
 	overlay := struct{ Replace map[string]string }{map[string]string{}}
 	for i, f := range c.files {
-		if by[f] == nil {
+		if by[f] == nil && !f.rewritten {
 			continue
 		}
 		var out bytes.Buffer
 		at := c.set.Position(f.tree.Name.End()).Offset
 		out.Write(f.text[:at])
-		out.WriteString(`; import mutant_ "faultlab/cmd/mutants/mutant"`)
+		if by[f] != nil {
+			out.WriteString(`; import mutant_ "faultlab/cmd/mutants/mutant"`)
+		}
 		for _, i := range by[f] {
 			out.Write(f.text[at:i.at])
 			out.WriteString(i.text)

@@ -64,6 +64,7 @@ func main() {
 // run does what the arguments say, and returns the exit status.
 func run(ctx context.Context, args []string) int {
 	m := measure{program: "./cmd/mutants", processors: runtime.GOMAXPROCS(0), out: os.Stdout, progress: func(string) {}}
+	m.shared = []string{"nodes/replicated"}
 	m.trial.Limits = mutant.Limits{Still: 10 * time.Second, Run: 30 * time.Second, Memory: 2 << 30}
 	var chosen []string
 	var known []subject
@@ -81,6 +82,7 @@ func run(ctx context.Context, args []string) int {
 	flags.DurationVar(&m.trial.Time, "time", time.Minute, "simulated time with faults in each run")
 	flags.StringArrayVar(&m.at, "at", nil, "only mistakes at places that begin so: nodes/queue/mirror.go, or nodes/queue/mirror.go:120, or the line that was printed of a survivor; may be given more than once")
 	flags.BoolVar(&m.list, "unreached", false, "list the places that no run reached")
+	flags.BoolVar(&m.assertions, "assertions", false, "keep the nodes' own assertions on; the default is off, unless --least is given")
 	least := flags.Float64("least", 0, "the score, in percent, below which the exit status is 1")
 	fail := func(status int, err error) int {
 		fmt.Fprintf(os.Stderr, "mutants: %v\n", err)
@@ -96,6 +98,9 @@ func run(ctx context.Context, args []string) int {
 	}
 	if m.number < 1 || m.trial.Seeds < 1 || m.trial.Time < time.Second || m.trial.Seed < 1 {
 		return fail(usage, errors.New("--number, --seed and --seeds must be at least 1, and --time at least 1s"))
+	}
+	if !flags.Changed("assertions") && flags.Changed("least") { // such a threshold was chosen with assertions on
+		m.assertions = true
 	}
 	var subjects []subject
 	for _, name := range chosen {
@@ -120,6 +125,7 @@ func run(ctx context.Context, args []string) int {
 	}
 	fmt.Printf("%d mutants for each lab, drawn by seed %d; each is run with up to %d seeds from %d on, %s of --nemesis %s, simulated\n",
 		m.number, m.trial.Seed, m.trial.Seeds, m.trial.Seed, m.trial.Time, strings.Join(m.trial.Nemesis, ","))
+	fmt.Println("assertions in the nodes:", map[bool]string{true: "on", false: "off"}[m.assertions])
 	scores, err := m.run(ctx, subjects)
 	m.progress("")
 	if err != nil { // an interrupt from the terminal may end what this started before it is heard of here

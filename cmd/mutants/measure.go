@@ -31,6 +31,8 @@ type measure struct {
 	trial      mutant.Trial
 	at         []string // only places whose description begins with one of these
 	list       bool     // list the places that no run reached
+	assertions bool     // the nodes' assertions stay on
+	shared     []string // further folders whose assertions are switched off
 	processors int
 	progress   func(string)
 	out        io.Writer
@@ -59,7 +61,7 @@ func (s score) percent() float64 { return 100 * float64(s.caught) / float64(max(
 
 // run measures all subjects. An error is one that no subject can go on after.
 func (m *measure) run(ctx context.Context, subjects []subject) ([]score, error) {
-	var folders []string
+	folders := slices.Clone(m.shared)
 	for _, s := range subjects {
 		folders = append(folders, s.folders...)
 	}
@@ -67,6 +69,9 @@ func (m *measure) run(ctx context.Context, subjects []subject) ([]score, error) 
 	c, err := load(ctx, m.root, slices.Compact(folders))
 	if err != nil {
 		return nil, err
+	}
+	if !m.assertions {
+		c.disableAssertions()
 	}
 	marks, err := readMarks(m.root, m.marks)
 	if err != nil {

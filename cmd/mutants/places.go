@@ -48,6 +48,8 @@ type file struct {
 	text []byte
 	tree *ast.File
 	pkg  *packages.Package
+
+	rewritten bool // text differs from the file on disk
 }
 
 // A code is the packages under test, with all places in them.

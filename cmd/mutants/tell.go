@@ -23,7 +23,7 @@ func (m *measure) tell(s subject, from sample, tried []*trialled) score {
 	m.progress("")
 	out := score{lab: s.lab}
 	var changed, same, wrong []string
-	var promises, broken, limits, first, third, harmless, left int
+	var guarantees, checks, broken, limits, first, third, harmless, left int
 	for _, t := range tried {
 		caught := t.last.Caught()
 		switch {
@@ -45,8 +45,10 @@ func (m *measure) tell(s subject, from sample, tried []*trialled) score {
 				limits++
 			case t.last.Node && len(t.last.Failed) == 0:
 				broken++
+			case t.last.Guarantee:
+				guarantees++
 			default:
-				promises++
+				checks++
 			}
 			if t.runs == 0 {
 				first++
@@ -73,7 +75,9 @@ func (m *measure) tell(s subject, from sample, tried []*trialled) score {
 	if left > 0 {
 		fmt.Fprintf(m.out, "; interrupted, with %d not tried", left)
 	}
-	fmt.Fprintf(m.out, "\ncaught by a promise %d, by a node that broke %d, by a limit of time or memory %d; %d of them at the first seed, %d within three\n", promises, broken, limits, first, third)
+	fmt.Fprintf(m.out, "\ncaught by a guarantee %d, by an implementation check %d, by a node's panic %d, by a time or memory limit %d\n",
+		guarantees, checks, broken, limits)
+	fmt.Fprintf(m.out, "caught by the first seed %d, within three seeds %d\n", first, third)
 	fmt.Fprintf(m.out, "no run reached %d of %d places in %s, %.0f %%\n", len(from.unheard), from.places, strings.Join(s.folders, ", "), 100*float64(len(from.unheard))/float64(from.places))
 	m.lines("marks that are wrong", wrong)
 	m.lines("survived", changed)

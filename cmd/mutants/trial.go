@@ -87,9 +87,13 @@ func where(stack []byte) string {
 func sum(run *labs.Run, codec history.Codec) (r mutant.Result, err error) {
 	r.Seed = run.Options.Seed
 	for _, j := range run.Judged {
+		if j.Tier == labs.TierAdvisory {
+			continue
+		}
 		switch j.Verdict {
 		case history.Fail:
 			r.Failed = append(r.Failed, j.ID)
+			r.Guarantee = r.Guarantee || j.Tier == labs.TierGuarantee
 			if r.Reason == "" {
 				r.Reason = j.Reason
 			}

@@ -44,15 +44,16 @@ type Limits struct {
 
 // A Result is what one seed came to, or, if it has no seed, what became of the process.
 type Result struct {
-	Seed    uint64   `json:",omitempty"`
-	Failed  []string `json:",omitempty"` // the promises that failed
-	Unknown []string `json:",omitempty"` // and those that are unknown
-	Node    bool     `json:",omitempty"` // a node broke, or the run failed as a whole
-	Reason  string   `json:",omitempty"` // of the first failure
-	History string   `json:",omitempty"` // a sum of all that was recorded
-	Limit   string   `json:",omitempty"` // which limit ended the process
-	Lab     string   `json:",omitempty"` // how the lab itself broke
-	Reached []int    `json:",omitempty"`
+	Seed      uint64   `json:",omitempty"`
+	Failed    []string `json:",omitempty"` // the promises that failed
+	Unknown   []string `json:",omitempty"` // and those that are unknown
+	Guarantee bool     `json:",omitempty"` // one of Failed is a guarantee, and not an implementation check
+	Node      bool     `json:",omitempty"` // a node broke, or the run failed as a whole
+	Reason    string   `json:",omitempty"` // of the first failure
+	History   string   `json:",omitempty"` // a sum of all that was recorded
+	Limit     string   `json:",omitempty"` // which limit ended the process
+	Lab       string   `json:",omitempty"` // how the lab itself broke
+	Reached   []int    `json:",omitempty"`
 }
 
 // Caught says that the run accuses the nodes.

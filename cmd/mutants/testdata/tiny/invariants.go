@@ -2,9 +2,9 @@ package tiny
 
 import "fmt"
 
-// check panics if a sum is one that no numbers come to: there is no place for a mistake here.
+// check panics if a sum is impossible for the test's numbers. No mutants are made in this file.
 func check(sum int) {
-	if sum > 1<<40 {
-		panic(fmt.Sprint("a sum is small, and not ", sum))
+	if sum <= 0 || sum > 1<<40 {
+		panic(fmt.Sprint("the sum is out of range: ", sum))
 	}
 }

@@ -15,6 +15,7 @@ func main() {
 			sum, kept := tiny.Sum([]int{1, 2, 3, 4, 5, 6}, int(seed)), tiny.Keep(5)
 			r := mutant.Result{Seed: seed, History: fmt.Sprint(sum, kept)}
 			if want := int(seed * (seed + 1) / 2); sum > want {
+				r.Guarantee = true
 				r.Failed, r.Reason = []string{"T1"}, fmt.Sprintf("%d is more than %d", sum, want)
 			}
 			if kept == 0 {
