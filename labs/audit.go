@@ -31,14 +31,15 @@ type Disk struct {
 // Audit judges the disks, and adds what it finds to Judged and Verdict.
 func (run *Run) Audit(lab Lab, disks []Disk) {
 	for _, a := range lab.Audits {
-		r := history.Skipped("the run has no files of its nodes' disks")
+		r := history.Skipped("the run folder has no copy of the nodes' disks")
 		if run.Options.foreign() {
-			r = history.Skipped("its nodes were made by somebody else, who knows what their files hold")
+			r = history.Skipped("the file format of third-party nodes is unknown")
 		} else if len(disks) > 0 {
 			r = a.Check(run, disks)
 		}
-		run.Verdict = max(run.Verdict, r.Verdict)
-		run.Judged = append(run.Judged, Judged{Guarantee{ID: a.ID, Name: a.Name, Statement: a.Statement}, r})
+		g := Guarantee{ID: a.ID, Name: a.Name, Statement: a.Statement}
+		g.Tier = run.Options.Tier(g)
+		run.record(g, r)
 	}
 }
 
@@ -51,7 +52,7 @@ func Replayed(system nodes.System, bug string, t nodes.Topology, d Disk) (events
 	}
 	defer func() {
 		if what := recover(); what != nil {
-			err = fmt.Errorf("a node that boots from it panics: %s", nodes.Panicked(what))
+			err = fmt.Errorf("a node panics when it boots from this disk: %s", nodes.Panicked(what))
 		}
 	}()
 	system.New(bug).Start(env)

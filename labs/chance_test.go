@@ -110,7 +110,7 @@ func TestWhatNodesSayIsAVerdictOnThemThoughNoCheckerCanReadIt(t *testing.T) {
 	made, edited := fresh(), fresh()
 	made.made = true
 	made.Judge(lab)
-	if made.Verdict != history.Fail || made.Judged[0].Verdict != history.Pass || made.Judged[1].Verdict != history.Fail || !strings.Contains(made.Reason, "does not fit X2 y: interface conversion") {
+	if made.Verdict != history.Fail || made.Judged[0].Verdict != history.Pass || made.Judged[1].Verdict != history.Fail || !strings.Contains(made.Reason, "X2 y cannot read the nodes' replies: interface conversion") {
 		t.Errorf("%s: %s", made.Verdict, made.Reason)
 	}
 	if err := edited.judgeLoaded(lab); err == nil || !errors.As(err, new(*Invalid)) {

@@ -327,7 +327,7 @@ func TestAClusterThatBreaksAgainAndAgainFailsItsRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if run.Verdict != history.Fail || len(run.Broken) != brokenMax || !strings.Contains(run.Reason, "broke 100 times in all, and there the run was ended") {
+	if run.Verdict != history.Fail || len(run.Broken) != brokenMax || !strings.Contains(run.Reason, "broke 100 times in total, so the run ended early") {
 		t.Errorf("%s: %s; it broke %d times", run.Verdict, run.Reason, len(run.Broken))
 	}
 }

@@ -96,14 +96,17 @@ func planFirst(lab Lab, o Options, count int, finished *progress, start func(var
 	return nil
 }
 
-// unjudged returns the indexes of the guarantees that none of the known runs judged. Before any verdict is known, it
-// returns those that need particular faults.
+// unjudged returns the indexes of the guarantees and checks that count and that none of the known runs judged. Before any
+// verdict is known, it returns those that need particular faults.
 func (p *planner) unjudged(known []Line) (indexes []int) {
 	for i, g := range p.guarantees {
 		judged := slices.ContainsFunc(known, func(l Line) bool {
 			return i < len(l.verdicts) && (l.verdicts[i] == history.Pass || l.verdicts[i] == history.Fail)
 		})
-		if !judged && p.o.unseen(g) == "" && (len(known) > 0 || g.Exercised != nil || len(g.Needs) > 0) {
+		if judged || p.o.unseen(g) != "" || p.o.Tier(g) == TierAdvisory {
+			continue
+		}
+		if len(known) > 0 || g.Exercised != nil || len(g.Needs) > 0 {
 			indexes = append(indexes, i)
 		}
 	}

@@ -43,7 +43,7 @@ func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
 		run := newEngine(lab, o, topology).run
 		run.Stopped = true
 		run.measure(lab, 0)
-		run.unjudged(lab, "it was interrupted, and the simulation was too slow to stop, so no history was kept")
+		run.unjudged(lab, "the run was interrupted, and the simulation was too slow to stop, so no history was kept")
 		return run, nil
 	}
 	if err != nil {
@@ -145,7 +145,7 @@ func (e *engine) judged(ctx context.Context) (*Run, error) {
 	})
 	switch {
 	case err == errAbandoned:
-		run.unjudged(e.lab, "it was interrupted before it was judged; lab check judges the saved history")
+		run.unjudged(e.lab, "the run was interrupted before it was judged; lab check judges the saved history")
 	case err != nil:
 		return nil, err
 	default:

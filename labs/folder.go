@@ -96,6 +96,8 @@ type arguments struct {
 	Settings map[string]string `json:"settings,omitempty"`
 
 	DiskModel string `json:"disk_model,omitempty"`
+
+	Check []string `json:"check,omitempty"` // absent in the runs of versions without tiers, in which every check counted
 }
 
 // recorded counts the lines of the other files, so that one cut off at the end of a line is not taken for whole.
@@ -165,7 +167,7 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 			}
 			return writeJSON(w, runJSON{
 				Format: Format, Lab: run.Lab, Edition: run.Edition, Seed: a.Seed,
-				Arguments: arguments{a.On, a.Nemesis, a.Time, a.Rate, a.Clients, a.Nodes, a.Bug, a.Image, a.Beyond, a.Consistency, a.Availability, a.Program, a.Calm, a.Vary, a.Settings.Map(), a.DiskModel},
+				Arguments: arguments{a.On, a.Nemesis, a.Time, a.Rate, a.Clients, a.Nodes, a.Bug, a.Image, a.Beyond, a.Consistency, a.Availability, a.Program, a.Calm, a.Vary, a.Settings.Map(), a.DiskModel, a.checks()},
 				Build:     o.Build, Started: o.Started.UTC().Truncate(time.Second),
 				Topology: run.Topology, Schedule: run.Schedule, Skipped: run.Skipped, Struck: run.Struck, Taken: run.Taken, Windows: h.Windows, Stalls: h.Stalls, Carried: h.Carried, Healed: h.Healed, End: h.End, Stopped: run.Stopped,
 				Phase: phase, Recorded: recorded{len(h.Ops), len(h.Events)}, Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
@@ -387,11 +389,17 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		return fail("%s: it is a run of lab %q; this program has %s", path, j.Lab, strings.Join(names, ", "))
 	}
 	a := j.Arguments
+	if len(a.Check) == 0 {
+		a.Check = []string{CheckAll}
+	} else if slices.Equal(a.Check, []string{CheckDefault}) {
+		a.Check = nil
+	}
 	run = &Run{
 		Lab: j.Lab, Edition: j.Edition,
 		Options: Options{
 			Seed: j.Seed, Time: a.Time, Calm: a.Calm, Rate: a.Rate, Clients: a.Clients, Nodes: a.Nodes, Bug: a.Bug, Image: a.Image, Beyond: a.Beyond, Nemesis: a.Nemesis, Vary: a.Vary, On: a.On,
 			Demands: Demands{Consistency: a.Consistency, Availability: a.Availability, Settings: NewSettings(a.Settings)}, Program: a.Program, DiskModel: a.DiskModel,
+			Check: a.Check,
 		},
 		Topology: j.Topology, Schedule: j.Schedule, Skipped: j.Skipped, Struck: j.Struck, Taken: j.Taken, Reached: j.Reached, Stopped: j.Stopped, Unfit: j.Unfit, Logs: map[nodes.ID][]string{},
 		History: &history.History{Windows: j.Windows, Stalls: j.Stalls, Carried: j.Carried, Healed: j.Healed, End: j.End},

@@ -11,7 +11,7 @@ import (
 )
 
 // Judge judges a run by its schedule and history alone, so that a loaded run gets the verdicts it got when it was made.
-// It sets Judged, Verdict, Whole, Reason and Chance.
+// It sets Judged, Verdict, Whole, Reason and Chance. Advisory results do not affect the last four.
 func (run *Run) Judge(lab Lab) {
 	run.Judged, run.Verdict, run.Whole, run.Chance = nil, history.NotJudged, history.NotJudged, false
 	var reasons, unfit []string
@@ -21,11 +21,10 @@ func (run *Run) Judge(lab Lab) {
 	}
 	excess := run.beyond(lab)
 	h := run.checked()
-	for _, g := range lab.Promises(run.Topology, run.Options.Demands) {
-		j := Judged{Guarantee: g}
+	for _, g := range run.promises(lab) {
 		why := excess
 		if why == "" && run.Edition < g.Since {
-			why = "this run was made by an earlier version, whose clients did not ask what this needs"
+			why = "an earlier version made this run, and its clients did not send the requests that this check needs"
 		}
 		if why == "" {
 			why = run.Options.unseen(g)
@@ -34,16 +33,17 @@ func (run *Run) Judge(lab Lab) {
 			why = g.Unexercised(run.Schedule)
 		}
 		if why != "" {
-			j.Result = history.Skipped("%s", why)
-		} else {
-			var why string
-			if j.Result, why = run.check(g, h); why != "" {
-				unfit = append(unfit, g.ID)
-				say(history.Fail, "what the nodes answered does not fit %s %s: %s", g.ID, g.Name, why)
-			}
+			run.record(g, history.Skipped("%s", why))
+			continue
 		}
-		run.Verdict = max(run.Verdict, j.Verdict)
-		run.Judged = append(run.Judged, j)
+		result, panicked := run.check(g, h)
+		run.record(g, result)
+		if panicked != "" {
+			unfit = append(unfit, g.ID)
+		}
+		if panicked != "" && g.Tier != TierAdvisory {
+			say(history.Fail, "the checker of %s %s cannot read the nodes' replies: %s", g.ID, g.Name, panicked)
+		}
 	}
 	run.Unfit = unfit
 	if len(run.Broken) > 0 {
@@ -53,7 +53,7 @@ func (run *Run) Judge(lab Lab) {
 	switch {
 	case run.wrecked(): // so it did not come to all faults
 	case run.Stopped:
-		say(history.Undetermined, "it was interrupted, so neither recovery nor the final reads were seen")
+		say(history.Undetermined, "the run was interrupted before recovery and the final reads")
 	default:
 		plan := slices.Equal(run.Options.Nemesis, []string{planned})
 		why := untouched(run.Schedule, run.History.Windows, plan)
@@ -68,11 +68,11 @@ func (run *Run) Judge(lab Lab) {
 	}
 	if !slices.ContainsFunc(run.History.Ops, func(op history.Op) bool { return op.Outcome == history.OK }) {
 		run.Chance = false
-		say(history.Undetermined, "not one of %d operations succeeded%s", len(run.History.Ops), run.refusal())
+		say(history.Undetermined, "no operation succeeded (%d sent)%s", len(run.History.Ops), run.refusal())
 	}
 	if run.Verdict == history.NotJudged {
 		run.Chance = false
-		say(history.Undetermined, "this schedule exercises none of the lab's promises")
+		say(history.Undetermined, "the faults of this run exercise none of the selected guarantees")
 	}
 	run.Reason = strings.Join(reasons, "; ")
 }
@@ -93,9 +93,9 @@ func (run *Run) complete() {
 	}
 }
 
-// check asks the checker of a guarantee about h. Checkers are made for the requests, replies and events of the lab's own system,
-// and may panic at others. What nodes said is a verdict on them, with why; but of files that were read, which anybody may
-// have changed, only if it was that already when the run was made: else Judge panics too.
+// check runs the checker of a guarantee on h. A checker may panic on a malformed reply or event. That is a failure of the
+// nodes, and why is the text of the panic. The files of a loaded run may have been edited, so there the panic is passed on,
+// unless the same checker also panicked when the run was made.
 func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why string) {
 	defer func() {
 		if !run.made && !run.Options.foreign() && !slices.Contains(run.Unfit, g.ID) {
@@ -103,12 +103,15 @@ func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why st
 		}
 		if what := recover(); what != nil {
 			why = strings.Join(strings.Fields(fmt.Sprint(what)), " ")
-			r = history.Refuted(nil, "nodes said what cannot be judged: %s", why)
+			r = history.Refuted(nil, "the nodes sent a reply or event that the checker cannot read: %s", why)
 		}
 	}()
 	r = g.Checker.Check(h)
 	if served := run.operations(); r.Chance && 2*served.OK < served.Asked {
 		r.Chance = false // too little happened since little was served, and that is the nodes' doing
+	}
+	if r.Verdict == history.Undetermined && r.Chance && !run.Options.requires(g) {
+		r.Verdict, r.Chance = history.NotJudged, false
 	}
 	return r, ""
 }
@@ -127,7 +130,7 @@ func (run *Run) refusal() string {
 // beyond says how the schedule takes more than the system was built to lose, "" if it does not. Then nothing is promised.
 func (run *Run) beyond(lab Lab) string {
 	if why := run.Schedule.Excess(lab.ground(run.Topology, Options{})); why != "" {
-		return "nothing is promised beyond what a group tolerates: " + why
+		return "no guarantee applies, because the faults exceed what a consensus group tolerates: " + why
 	}
 	return ""
 }
@@ -135,10 +138,10 @@ func (run *Run) beyond(lab Lab) string {
 // unseen says why a guarantee cannot be judged of these nodes, "" if it can.
 func (o Options) unseen(g Guarantee) string {
 	if g.Inside && o.foreign() {
-		return "it is judged by what nodes say of themselves, and those that somebody else made say nothing"
+		return "it needs internal events, which third-party nodes do not report"
 	}
 	if g.Timed && (o.Real || o.On == "process" || o.On == "docker") {
-		return "its bounds are for the simulator: on real time a busy machine is as slow as a mistake"
+		return "its time limits apply only in the simulator, because a busy machine can exceed them"
 	}
 	return ""
 }
@@ -147,7 +150,7 @@ func (o Options) unseen(g Guarantee) string {
 func (g Guarantee) Unexercised(s nemesis.Schedule) (why string) {
 	for _, f := range s {
 		if !covers(g.Under, f) {
-			return fmt.Sprintf("it is not promised under %s, which this schedule has", faultName(f.Kind, f.Form))
+			return fmt.Sprintf("it does not apply under %s, which this run has", faultName(f.Kind, f.Form))
 		}
 	}
 	if g.Exercised == nil {
@@ -173,14 +176,15 @@ func untouched(s nemesis.Schedule, windows []history.Window, plan bool) (why []s
 	if plan {
 		for _, w := range windows {
 			if !there(w) {
-				why = append(why, fmt.Sprintf("%s at %.1f s was planned and never took effect (%s)", faultName(w.Kind, w.Form), w.Start.Seconds(), w.Why))
+				why = append(why, fmt.Sprintf("%s at %.1f s was planned and never took effect (%s)",
+					faultName(w.Kind, w.Form), w.Start.Seconds(), w.Why))
 			}
 		}
 	}
 	if !plan && drilled(s) {
 		// A step may not come, and an operation that meets trouble may not get done.
 		if !slices.ContainsFunc(windows, there) {
-			why = append(why, "of all faults that were to strike at steps not one took effect")
+			why = append(why, "none of the step-triggered faults took effect")
 		}
 		return why
 	}
@@ -205,7 +209,7 @@ func untouched(s nemesis.Schedule, windows []history.Window, plan bool) (why []s
 		switch {
 		case took || kindTook && nobody && because != "" || plan && because != "":
 		case because == "":
-			why = append(why, fmt.Sprintf("%s was scheduled and never took effect (it was never done)", spec))
+			why = append(why, fmt.Sprintf("%s was scheduled and never took effect (it was never injected)", spec))
 		default:
 			why = append(why, fmt.Sprintf("%s was scheduled and never took effect (%s)", spec, because))
 		}

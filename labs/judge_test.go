@@ -36,7 +36,7 @@ func TestTheVerdictOfARun(t *testing.T) {
 		{name: "a guarantee that held is a pass", guarantees: []Guarantee{guarantee(history.Pass)}, want: history.Pass},
 		{name: "the worst verdict wins", guarantees: []Guarantee{guarantee(history.Pass), guarantee(history.Fail), guarantee(history.Undetermined)}, want: history.Fail},
 		{name: "what is not judged has no effect", guarantees: []Guarantee{guarantee(history.Pass), guarantee(history.NotJudged)}, want: history.Pass},
-		{name: "nothing judged is unknown", guarantees: []Guarantee{guarantee(history.NotJudged)}, want: history.Undetermined, reason: "exercises none"},
+		{name: "nothing judged is unknown", guarantees: []Guarantee{guarantee(history.NotJudged)}, want: history.Undetermined, reason: "exercise none"},
 		{name: "a fault that is not among a guarantee's own leaves it out", guarantees: []Guarantee{guarantee(history.Fail, "pause"), guarantee(history.Pass, "kill")},
 			schedule: kill, windows: []history.Window{struck}, want: history.Pass},
 		{name: "a form is among a guarantee's own by its kind or by its name", guarantees: []Guarantee{guarantee(history.Fail, "kill:all"), guarantee(history.Pass, "kill:one")},
@@ -65,7 +65,7 @@ func TestTheVerdictOfARun(t *testing.T) {
 		{name: "a starved node does not excuse one that broke", guarantees: []Guarantee{guarantee(history.Pass)},
 			run: Run{Broken: []*nodes.Broken{starved, {Node: "a1", What: "panic"}}}, want: history.Fail, reason: "node a1 broke"},
 		{name: "an interrupted run is unknown", guarantees: []Guarantee{guarantee(history.Pass)}, run: Run{Stopped: true}, want: history.Undetermined, reason: "interrupted"},
-		{name: "a run in which nothing succeeded is unknown", guarantees: []Guarantee{guarantee(history.Pass)}, silent: true, want: history.Undetermined, reason: `not one of 1 operations succeeded; the first error was from a1, code 10: "what?"`},
+		{name: "a run in which nothing succeeded is unknown", guarantees: []Guarantee{guarantee(history.Pass)}, silent: true, want: history.Undetermined, reason: `no operation succeeded (1 sent); the first error was from a1, code 10: "what?"`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			run := test.run

@@ -128,7 +128,7 @@ type Defaults struct {
 
 // A Guarantee is a promise, as data. ID and Name never change once published.
 type Guarantee struct {
-	ID        string // "O5"
+	ID        string // "O5"; the letters A, D and R are for availability and recovery
 	Name      string // "durable-ack"
 	Statement string // one claim; at most 30 words in TierGuarantee
 	Tier      Tier

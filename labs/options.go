@@ -35,6 +35,10 @@ type Options struct {
 
 	DiskModel string // crash-consistency model, "ext4" or "strict"; "" means "ext4"; see nodes.Spec
 
+	// Check selects the results that count towards the verdict: ids, and words such as CheckAll. All others are advisory.
+	// Empty means CheckDefault.
+	Check []string
+
 	Set SetOptions // used by DoSet and DoFor; Do ignores it
 }
 
@@ -77,7 +81,7 @@ type Run struct {
 	Broken   []*nodes.Broken
 	Stopped  bool            // it was interrupted: neither recovery nor final reads took place
 	Judged   []Judged        // in the order of the lab's guarantees
-	Verdict  history.Verdict // the worst of Judged and of what Reason says
+	Verdict  history.Verdict // the worst of Whole and of the results in Judged that are not advisory
 	Whole    history.Verdict // that of Reason alone: NotJudged if it is empty
 	Reason   string          // what holds for the whole run and for no guarantee alone: a node broke, a fault never took effect
 	Chance   bool            // Reason is but that faults which were drawn never took effect: see history.Result.Chance

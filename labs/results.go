@@ -39,6 +39,7 @@ type GuaranteeResult struct {
 	ID        string `json:"id"`
 	Name      string `json:"name"`
 	Statement string `json:"statement"`
+	Tier      Tier   `json:"tier"` // in this run; see Options.Tier
 	history.Result
 }
 
@@ -67,7 +68,7 @@ func (run *Run) Results() Results {
 		Availability: Available(run.History), Reached: run.Reached, Broken: run.breaks(), Stalls: run.History.Stalls, Operations: run.operations(),
 	}
 	for _, j := range run.Judged {
-		r.Guarantees = append(r.Guarantees, GuaranteeResult{j.ID, j.Name, j.Statement, j.Result})
+		r.Guarantees = append(r.Guarantees, GuaranteeResult{j.ID, j.Name, j.Statement, j.Tier, j.Result})
 	}
 	return r
 }
@@ -87,7 +88,7 @@ func (run *Run) operations() (o Operations) {
 	return o
 }
 
-// Stalled says in a sentence when the machine was too busy, "" if it did not.
+// Stalled returns a sentence that says when the machine was too busy, or "" if it never was.
 func (run *Run) Stalled() string {
 	stalls := run.History.Stalls
 	if len(stalls) == 0 {
@@ -102,9 +103,10 @@ func (run *Run) Stalled() string {
 		}
 	}
 	if n := len(stalls) - len(when); n > 0 {
-		when = append(when, fmt.Sprintf("%d times more", n))
+		when = append(when, fmt.Sprintf("and %d more", n))
 	}
-	return fmt.Sprintf("the machine was too busy for %.1f s in all (at %s): what was late then proves nothing against the nodes", sum.Seconds(), strings.Join(when, ", "))
+	return fmt.Sprintf("the machine was too busy for %.1f s in all (at %s); delays at those times are not held against the nodes",
+		sum.Seconds(), strings.Join(when, ", "))
 }
 
 func (run *Run) breaks() []Break {

@@ -34,6 +34,8 @@ type Set struct {
 	Reached    []string        `json:"reached,omitempty"`   // and those that one did
 	Struck     []string        `json:"struck,omitempty"`    // faults that took effect, by kind and form
 	Sum        *Sum            `json:"sum,omitempty"`       // by which it is added to others
+
+	optional map[string]bool // ids of the checks that the set may leave unjudged
 }
 
 // A Count says how often a guarantee got each verdict.
@@ -41,6 +43,7 @@ type Count struct {
 	ID        string `json:"id"`
 	Name      string `json:"name"`
 	Statement string `json:"statement"`
+	Tier      Tier   `json:"tier"` // in these runs; see Options.Tier
 	Pass      int    `json:"pass"`
 	Fail      int    `json:"fail"`
 	Unknown   int    `json:"unknown"`
@@ -72,13 +75,16 @@ type Line struct {
 	Seed       uint64          `json:"seed"`
 	Verdict    history.Verdict `json:"verdict"`
 	Reason     string          `json:"reason,omitempty"`
-	Findings   []Finding       `json:"findings,omitempty"` // guarantees that failed or are unknown
+	Findings   []Finding       `json:"findings,omitempty"` // guarantees that failed or are unknown, except advisory ones
 	Operations Operations      `json:"operations"`
 	Folder     string          `json:"folder,omitempty"` // where it was kept
 	// Excused says that chance alone made the run unknown, and that other runs of the set judged what it did not: the set
 	// may pass all the same.
 	Excused bool     `json:"excused,omitempty"`
 	Vary    []uint64 `json:"vary,omitempty"` // see Options
+
+	First string    `json:"-"` // the id of the most basic violation; see Run.Violations
+	Notes []Finding `json:"-"` // advisory checks that failed
 
 	Whole    history.Verdict   `json:"-"` // that of Reason alone
 	chance   bool              // Reason is but that faults which were drawn never took effect
@@ -199,9 +205,11 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 // describe fills in the fields that all runs of the set share, and returns the guarantees.
 func (s *Set) describe(lab Lab, run *Run) []Guarantee {
 	s.Nodes, s.Nemesis = len(run.Topology.Members), strings.Join(run.Options.Nemesis, ",")
-	guarantees := lab.Promises(run.Topology, run.Options.Demands)
+	guarantees := run.promises(lab)
+	s.optional = map[string]bool{}
 	for _, g := range guarantees {
-		s.Guarantees = append(s.Guarantees, Count{ID: g.ID, Name: g.Name, Statement: g.Statement})
+		s.Guarantees = append(s.Guarantees, Count{ID: g.ID, Name: g.Name, Statement: g.Statement, Tier: g.Tier})
+		s.optional[g.ID] = !run.Options.requires(g)
 	}
 	return guarantees
 }
@@ -310,14 +318,17 @@ func doKept(ctx context.Context, lab Lab, o Options, planned bool, keep func(*Ru
 		return nil, err
 	}
 	*line = Line{Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason, Operations: run.operations(), chance: run.Chance, faults: run.struck()}
-	line.drilled = drilled(run.Schedule) && !planned
+	line.First, line.drilled = run.broke(), drilled(run.Schedule) && !planned
 	within := !line.drilled && run.beyond(lab) == ""
 	for _, j := range run.Judged {
 		line.verdicts = append(line.verdicts, j.Verdict)
 		scheduled := j.Unexercised(run.Schedule) == "" && j.Evidence["fault_absent"] == nil
 		line.could = append(line.could, within && scheduled && o.unseen(j.Guarantee) == "")
-		if j.Verdict > history.Pass {
-			line.Findings = append(line.Findings, Finding{j.ID, j.Name, j.Verdict, j.Reason, j.Chance})
+		switch f := (Finding{j.ID, j.Name, j.Verdict, j.Reason, j.Chance}); {
+		case j.Tier != TierAdvisory && j.Verdict > history.Pass:
+			line.Findings = append(line.Findings, f)
+		case j.Verdict == history.Fail:
+			line.Notes = append(line.Notes, f)
 		}
 	}
 	if keep != nil {
@@ -351,15 +362,14 @@ func (l Line) Why() string {
 }
 
 // SetRule says what a set of runs needs for a pass, beyond that every run passed or was unknown by chance.
-const SetRule = "each guarantee that the set should exercise must have been judged in one run of twenty, those aside whose faults strike at steps"
+const SetRule = "each guarantee that the faults should exercise must be judged in at least 5% of the runs, " +
+	"not counting runs with step-triggered faults"
 
 // judge counts the verdicts of the lines and gives the set its own.
 //
-// A set is as bad as its worst run, but for those that chance alone made unknown, where enough others judged what they did
-// not. One run that exercised a guarantee is enough for it, but a guarantee that the set
-// should exercise and that was judged in fewer than one run of twenty makes the set unknown. It should exercise what one
-// of its schedules could; and, if it draws from the whole of the lab's own list of faults, whatever is promised under all
-// of these, even if no schedule came to it.
+// A set gets the verdict of its worst run, except for runs that are excused. It is also unknown if a guarantee that it
+// should exercise was judged in under 5% of its runs. It should exercise a guarantee if one of its schedules could, or if
+// it picks from all of the lab's faults and the guarantee applies under each of them. Optional checks are exempt.
 //
 // stopped means that the set ended early at its first failure.
 func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
@@ -381,7 +391,7 @@ func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 		for i, v := range line.verdicts {
 			c := &s.Guarantees[i]
 			could[i] = could[i] || line.could[i]
-			should[i] = should[i] || could[i]
+			should[i] = (should[i] || could[i]) && !s.optional[c.ID]
 			switch v {
 			case history.Pass:
 				c.Pass++
@@ -412,14 +422,9 @@ func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 		}
 	}
 	slices.Sort(s.Struck)
-	var reasons []string
-	for _, v := range []history.Verdict{history.Fail, history.Undetermined} {
-		if seeds := s.counting(v); len(seeds) > 0 {
-			reasons = append(reasons, strings.TrimSpace(fmt.Sprintf("seed %s: %s %s", Seeds(seeds), v, s.broken(v))))
-		}
-	}
+	reasons := slices.Concat(s.causes(history.Fail), s.causes(history.Undetermined))
 	if len(s.Runs) < s.Seeds {
-		reasons = append(reasons, fmt.Sprintf("it was interrupted after %d of %d runs", len(s.Runs), s.Seeds))
+		reasons = append(reasons, fmt.Sprintf("the set was interrupted after %d of %d runs", len(s.Runs), s.Seeds))
 	}
 	others := len(s.Runs)
 	for _, line := range s.Runs {
@@ -437,7 +442,7 @@ func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 	if stopped {
 		reasons = append(reasons, "stopped at the first failure")
 	} else if len(rare) > 0 {
-		reasons = append(reasons, fmt.Sprintf("%s judged in fewer than one of twenty runs: give more seeds, or a longer time", strings.Join(rare, ", ")))
+		reasons = append(reasons, rarelyJudged(rare))
 	}
 	if len(rare) > 0 || len(s.Runs) < s.Seeds || len(s.Runs) == 0 {
 		s.Verdict = max(s.Verdict, history.Undetermined)
@@ -447,9 +452,12 @@ func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 
 // Upheld counts the runs that could have broken a guarantee, and did not: their faults took effect, and its checker looked.
 // That this checker wants to see more before it gives a pass does not matter here. Without an id it counts those that did
-// not fail as a whole.
+// not fail as a whole, and so it does for an advisory check.
 func (s *Set) Upheld(id string) (runs int) {
 	at := slices.IndexFunc(s.Guarantees, func(c Count) bool { return c.ID == id })
+	if at >= 0 && s.Guarantees[at].Tier == TierAdvisory {
+		id = ""
+	}
 	for _, l := range s.Runs {
 		scarce := slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == id && f.Chance })
 		if l.Whole == history.NotJudged && (id == "" || at >= 0 && l.verdicts[at] == history.Pass || scarce) {
@@ -522,17 +530,60 @@ func (run *Run) struck() map[string]bool {
 	return took
 }
 
-// broken names the guarantees that some run gave that verdict, "" if it was the run as a whole alone.
-func (s *Set) broken(v history.Verdict) string {
+// causes returns clauses that name the guarantees and the seeds that give the set the verdict v.
+func (s *Set) causes(v history.Verdict) (clauses []string) {
 	var ids []string
+	var named, whole []uint64 // seeds in which a guarantee has the verdict, and in which only the run as a whole has it
+	reason := "a node broke"
 	for _, line := range s.Runs {
+		if line.Verdict != v || line.Excused {
+			continue
+		}
+		found := false
 		for i, got := range line.verdicts {
-			if id := s.Guarantees[i].ID; got == v && line.Verdict == v && !line.Excused && !slices.Contains(ids, id) {
-				ids = append(ids, id)
+			if c := s.Guarantees[i]; got == v && c.Tier != TierAdvisory {
+				if found = true; !slices.Contains(ids, c.ID) {
+					ids = append(ids, c.ID)
+				}
 			}
 		}
+		if found {
+			named = append(named, line.Seed)
+		} else if whole = append(whole, line.Seed); len(whole) == 1 && v != history.Fail {
+			reason = line.Reason
+		}
 	}
-	return strings.Join(ids, ", ")
+	if len(named) > 0 {
+		clauses = append(clauses, fmt.Sprintf("%s %s in %s", strings.Join(ids, ", "), outcomeWord(v), seedList(named)))
+	}
+	switch {
+	case len(whole) == 1 || len(whole) > 1 && v == history.Fail:
+		clauses = append(clauses, fmt.Sprintf("in %s, %s", seedList(whole), reason))
+	case len(whole) > 1:
+		clauses = append(clauses, fmt.Sprintf("%s are inconclusive (in the first, %s)", seedList(whole), reason))
+	}
+	return clauses
+}
+
+// outcomeWord returns the word for a guarantee that failed or is unknown.
+func outcomeWord(v history.Verdict) string {
+	if v == history.Fail {
+		return "violated"
+	}
+	return "undecided"
+}
+
+// rarelyJudged returns the reason for a set that judged these guarantees too rarely.
+func rarelyJudged(ids []string) string {
+	return strings.Join(ids, ", ") + " judged in under 5% of the runs (use more --seeds or a longer --time)"
+}
+
+// seedList returns "seed 3" or "seeds 3, 5".
+func seedList(seeds []uint64) string {
+	if len(seeds) == 1 {
+		return "seed " + Seeds(seeds)
+	}
+	return "seeds " + Seeds(seeds)
 }
 
 // Seeds names seeds, the first few of many.
@@ -547,11 +598,6 @@ func Seeds(seeds []uint64) string {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text
-}
-
-// counting returns the seeds of the runs whose verdict is the set's too.
-func (s *Set) counting(v history.Verdict) []uint64 {
-	return s.seeds(func(l *Line) bool { return l.Verdict == v && !l.Excused })
 }
 
 // Excused returns the seeds of the runs that are unknown by chance, and do no harm to the set.

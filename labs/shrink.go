@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"faultlab/checker/history"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -44,17 +43,15 @@ func ShrinkTo(ctx context.Context, lab Lab, run *Run, id string, start func(node
 	return s.least, s.err
 }
 
-// Broke says that the run broke that promise.
+// Broke reports whether the run violated the guarantee or check with that id. An advisory failure is not a violation.
 func (run *Run) Broke(id string) bool {
-	return slices.ContainsFunc(run.Judged, func(j Judged) bool { return j.ID == id && j.Verdict == history.Fail })
+	return slices.ContainsFunc(run.Judged, func(j Judged) bool { return j.ID == id && j.violated() })
 }
 
-// broke is the id of the first promise that a run broke, "" if none or if a node broke.
+// broke returns the id of the run's most basic violation, or "" if it has none.
 func (run *Run) broke() string {
-	for _, j := range run.Judged {
-		if j.Verdict == history.Fail {
-			return j.ID
-		}
+	if violations := run.Violations(); len(violations) > 0 {
+		return violations[0].ID
 	}
 	return ""
 }

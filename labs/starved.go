@@ -18,10 +18,10 @@ func (run *Run) breakage() (history.Verdict, string) {
 	}
 	text := fmt.Sprintf("node %s %s at %d.%03d s: %s", b.Node, how, b.At/time.Second, b.At%time.Second/time.Millisecond, b.What)
 	if n := len(run.Broken); n > 1 {
-		text += fmt.Sprintf("; nodes broke %d times in all", n)
+		text += fmt.Sprintf("; nodes broke %d times in total", n)
 	}
 	if run.wrecked() {
-		text += ", and there the run was ended"
+		text += ", so the run ended early"
 	}
 	return verdict, text
 }

@@ -2,12 +2,14 @@ package labs
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 )
 
 // A Sum is what any number of runs of one lab came to, in a form that adds up: the sum of parts, whoever did them and in
@@ -33,6 +35,7 @@ type Part struct {
 	Chance    int    `json:"unknown_by_chance,omitempty"`
 	Should    bool   `json:"should,omitempty"`
 	Could     bool   `json:"could,omitempty"` // the schedule of one of them could have
+	Tier      Tier   `json:"tier,omitempty"`
 }
 
 // few runs show by chance alone which promises they judge, where faults are drawn of all that a lab has.
@@ -47,7 +50,10 @@ func (p Part) rare(runs, others int) bool {
 func (p Part) Enough(runs int) bool { return p.counted(Guarantee{}).Enough(runs) }
 
 func (p Part) counted(g Guarantee) Count {
-	return Count{ID: p.ID, Name: g.Name, Statement: g.Statement, Pass: p.Pass, Fail: p.Fail, Unknown: p.Unknown, NotJudged: p.NotJudged, Chance: p.Chance}
+	return Count{
+		ID: p.ID, Name: g.Name, Statement: g.Statement, Tier: p.Tier,
+		Pass: p.Pass, Fail: p.Fail, Unknown: p.Unknown, NotJudged: p.NotJudged, Chance: p.Chance,
+	}
 }
 
 // Counts are the guarantees with their words, which those of the lab give.
@@ -102,7 +108,7 @@ func (k *Kind) key() string {
 func (s *Set) sum(should, could []bool) *Sum {
 	sum := &Sum{Runs: len(s.Runs), Faults: map[string]Hit{}, Reached: map[string]int{}}
 	for i, c := range s.Guarantees {
-		sum.Guarantees = append(sum.Guarantees, Part{c.ID, c.Pass, c.Fail, c.Unknown, c.NotJudged, c.Chance, should[i], could[i]})
+		sum.Guarantees = append(sum.Guarantees, Part{c.ID, c.Pass, c.Fail, c.Unknown, c.NotJudged, c.Chance, should[i], could[i], c.Tier})
 	}
 	kinds := byKey{}
 	for i := range s.Runs {
@@ -202,7 +208,11 @@ func (s *Sum) Add(other *Sum) error {
 		s.Guarantees = slices.Clone(other.Guarantees)
 	} else if other.Runs > 0 {
 		if !slices.EqualFunc(s.Guarantees, other.Guarantees, func(a, b Part) bool { return a.ID == b.ID }) {
-			return fmt.Errorf("they have other promises")
+			return errors.New("they have different guarantees")
+		}
+		countsAlike := func(a, b Part) bool { return (a.Tier == TierAdvisory) == (b.Tier == TierAdvisory) }
+		if !slices.EqualFunc(s.Guarantees, other.Guarantees, countsAlike) {
+			return errors.New("they were run with different --check")
 		}
 		for i := range s.Guarantees {
 			a, b := &s.Guarantees[i], &other.Guarantees[i]
@@ -331,7 +341,7 @@ func (s *Sum) groups() (groups []Group, by []trait) {
 func (s *Set) Groups() (groups []Group, of []int) {
 	sum, kinds, own := &Sum{Runs: len(s.Runs)}, byKey{}, make([]*Kind, len(s.Runs))
 	for _, c := range s.Guarantees {
-		sum.Guarantees = append(sum.Guarantees, Part{c.ID, c.Pass, c.Fail, c.Unknown, c.NotJudged, c.Chance, false, false})
+		sum.Guarantees = append(sum.Guarantees, Part{c.ID, c.Pass, c.Fail, c.Unknown, c.NotJudged, c.Chance, false, false, c.Tier})
 	}
 	for i, l := range s.Runs {
 		if l.Verdict <= history.Pass {
@@ -388,11 +398,13 @@ func (s *Sum) Judge(seeds int) (v history.Verdict, reason string) {
 			continue
 		}
 		v = max(v, g.Verdict)
-		what := g.ID
-		if what == "" {
-			what = "as a whole"
+		what := g.ID + " " + outcomeWord(g.Verdict)
+		if g.ID == "" && g.Verdict == history.Fail {
+			what = "a node broke"
+		} else if g.ID == "" {
+			what = "no conclusion"
 		}
-		reasons = append(reasons, fmt.Sprintf("%d %s %s", g.Runs, g.Verdict, what))
+		reasons = append(reasons, what+" in "+judging.Count(g.Runs, "run"))
 	}
 	if s.Runs < seeds {
 		reasons = append(reasons, fmt.Sprintf("%d of %d runs were done", s.Runs, seeds))
@@ -404,7 +416,7 @@ func (s *Sum) Judge(seeds int) (v history.Verdict, reason string) {
 		}
 	}
 	if len(rare) > 0 {
-		reasons = append(reasons, fmt.Sprintf("%s judged in fewer than one of twenty runs: give more seeds, or a longer time", strings.Join(rare, ", ")))
+		reasons = append(reasons, rarelyJudged(rare))
 	}
 	if len(rare) > 0 || s.Runs < seeds || s.Runs == 0 {
 		v = max(v, history.Undetermined)

@@ -1,5 +1,13 @@
 package labs
 
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"faultlab/checker/history"
+)
+
 // A Tier says what a [Guarantee] describes, and so how it is shown and when it counts.
 type Tier int
 
@@ -10,6 +18,82 @@ const (
 	// nodes report about themselves.
 	TierImplementation
 	// TierAdvisory is an implementation check that correct nodes sometimes fail. A failure is printed as a note and does
-	// not change the verdict of the run.
+	// not change the verdict of the run. In the results of a run, an entry that Options.Check leaves out has this tier too.
 	TierAdvisory
 )
+
+var tierNames = []string{"guarantee", "implementation", "advisory"}
+
+// MarshalText returns "guarantee", "implementation" or "advisory".
+func (t Tier) MarshalText() ([]byte, error) {
+	if t < 0 || int(t) >= len(tierNames) {
+		return nil, fmt.Errorf("invalid tier %d", t)
+	}
+	return []byte(tierNames[t]), nil
+}
+
+// UnmarshalText reads the words of MarshalText.
+func (t *Tier) UnmarshalText(text []byte) error {
+	i := slices.Index(tierNames, string(text))
+	if i < 0 {
+		return fmt.Errorf("tier %q is not one of %s", text, strings.Join(tierNames, ", "))
+	}
+	*t = Tier(i)
+	return nil
+}
+
+// These words of Options.Check select whole tiers.
+const (
+	// CheckDefault selects the guarantees. For a lab's own nodes it adds the implementation checks, except that a check
+	// with too few samples is not judged, where it would otherwise be unknown.
+	CheckDefault        = "default"
+	CheckGuarantees     = "guarantees"
+	CheckImplementation = "implementation"
+	CheckAll            = "all"
+)
+
+// checks returns Options.Check, or its default.
+func (o Options) checks() []string {
+	if len(o.Check) == 0 {
+		return []string{CheckDefault}
+	}
+	return o.Check
+}
+
+// requires reports whether a run can only pass if it had enough samples for g.
+func (o Options) requires(g Guarantee) bool {
+	return g.Tier != TierAdvisory && slices.ContainsFunc(o.checks(), func(word string) bool {
+		switch word {
+		case CheckDefault, CheckGuarantees:
+			return g.Tier == TierGuarantee
+		case CheckImplementation:
+			return g.Tier == TierImplementation
+		}
+		return word == CheckAll || word == g.ID
+	})
+}
+
+// Tier returns the tier that g has in a run with these options: its own if Options.Check selects it, else TierAdvisory.
+func (o Options) Tier(g Guarantee) Tier {
+	if o.requires(g) || slices.Contains(o.checks(), CheckDefault) && !o.foreign() {
+		return g.Tier
+	}
+	return TierAdvisory
+}
+
+// promises returns the guarantees and checks of a run, each with the tier that it has in that run.
+func (run *Run) promises(lab Lab) []Guarantee {
+	all := slices.Clone(lab.Promises(run.Topology, run.Options.Demands))
+	for i, g := range all {
+		all[i].Tier = run.Options.Tier(g)
+	}
+	return all
+}
+
+// record adds a result to the run. It counts towards the run's verdict unless it is advisory.
+func (run *Run) record(g Guarantee, r history.Result) {
+	run.Judged = append(run.Judged, Judged{g, r})
+	if g.Tier != TierAdvisory {
+		run.Verdict = max(run.Verdict, r.Verdict)
+	}
+}

@@ -70,11 +70,8 @@ func (g *Grader) Catch(ctx context.Context, p Program, plan nemesis.Schedule, re
 		why := "the design without a bug fails under it too, so it shows nothing"
 		if !with.secret && g.Show.Public == ShowAll {
 			why += ": " + first.Reason
-			for _, j := range first.Judged {
-				if j.Verdict == history.Fail {
-					why += fmt.Sprintf(" %s %s: %s", j.ID, j.Name, j.Reason)
-					break
-				}
+			if v := first.Violations(); len(v) > 0 {
+				why += fmt.Sprintf(" %s %s: %s", v[0].ID, v[0].Name, v[0].Reason)
 			}
 		}
 		return g.Nothing(why), nil
@@ -104,13 +101,8 @@ func (g *Grader) Catch(ctx context.Context, p Program, plan nemesis.Schedule, re
 		switch {
 		case caught:
 			e.Verdict, e.Why = history.Pass, fmt.Sprintf("caught in %d of %d runs", failed, done)
-			if !with.secret && g.Show.Public == ShowAll {
-				for _, j := range first.Judged {
-					if j.Verdict == history.Fail {
-						e.Why += fmt.Sprintf(": %s %s broke with seed %d: %s", j.ID, j.Name, with.number, j.Reason)
-						break
-					}
-				}
+			if v := first.Violations(); len(v) > 0 && !with.secret && g.Show.Public == ShowAll {
+				e.Why += fmt.Sprintf(": %s %s broke with seed %d: %s", v[0].ID, v[0].Name, with.number, v[0].Reason)
 			}
 		case !decided:
 			e.Verdict, e.Why, r.Note = history.Undetermined, "unfinished: the time was over", "unfinished: the time was over before all bugs had been tried"

@@ -135,7 +135,7 @@ func (x Trial) Holds(t *testing.T, always func(id string, c Case) bool) {
 	for _, c := range cases {
 		t.Run(fmt.Sprint(c.Nemesis, " ", c.Seed), func(t *testing.T) {
 			t.Parallel()
-			run := x.Do(t, labs.Options{Seed: c.Seed, Nemesis: []string{c.Nemesis}, Time: c.Time})
+			run := x.Do(t, labs.Options{Seed: c.Seed, Nemesis: []string{c.Nemesis}, Time: c.Time, Check: []string{labs.CheckAll}})
 			if run.Verdict == history.NotJudged || run.Whole > history.Pass {
 				t.Errorf("%v %s", run.Verdict, run.Reason)
 			}

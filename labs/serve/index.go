@@ -285,8 +285,14 @@ type results struct {
 	Image      string          `json:"image"`
 	Verdict    history.Verdict `json:"verdict"`
 	Reason     string          `json:"reason"`
-	Guarantees []labs.Finding  `json:"guarantees"`
+	Guarantees []finding       `json:"guarantees"`
 	Operations labs.Operations `json:"operations"`
+}
+
+// A finding is the part of a labs.GuaranteeResult that the index needs.
+type finding struct {
+	labs.Finding
+	Tier labs.Tier `json:"tier"`
 }
 
 // alone is a run by its results.
@@ -296,8 +302,8 @@ func alone(at string, r results) *run {
 		Verdict: r.Verdict, Reason: r.Reason, Asked: r.Operations.Asked,
 	}
 	for _, g := range r.Guarantees {
-		if g.Verdict > history.Pass {
-			out.Findings = append(out.Findings, g)
+		if g.Verdict > history.Pass && g.Tier != labs.TierAdvisory {
+			out.Findings = append(out.Findings, g.Finding)
 		}
 	}
 	return out.ready()

@@ -1,0 +1,46 @@
+package labs
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+)
+
+// Violations returns the failures that count towards the run's verdict, the most basic first: guarantees before
+// implementation checks, then safety before availability and recovery, then in the order of time.
+func (run *Run) Violations() []Judged {
+	failed := slices.DeleteFunc(slices.Clone(run.Judged), func(j Judged) bool { return !j.violated() })
+	slices.SortStableFunc(failed, func(a, b Judged) int {
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(run.evidentAt(a), run.evidentAt(b)))
+	})
+	return failed
+}
+
+func (j Judged) violated() bool { return j.Verdict == history.Fail && j.Tier != TierAdvisory }
+
+// rank is lower for a more basic claim. In every lab, ids that start with A, D or R are about availability or recovery.
+func (g Guarantee) rank() int {
+	if g.Timed || strings.IndexAny(g.ID, "ADR") == 0 {
+		return 2*int(g.Tier) + 1
+	}
+	return 2 * int(g.Tier)
+}
+
+// evidentAt returns the time at which the last operation that shows a failure ended. A failure that names no operations
+// comes after all others.
+func (run *Run) evidentAt(j Judged) time.Duration {
+	at := time.Duration(-1)
+	for _, i := range j.Ops {
+		if run.History != nil && i >= 0 && i < len(run.History.Ops) {
+			at = max(at, run.History.Ops[i].Return)
+		}
+	}
+	if at < 0 {
+		return math.MaxInt64
+	}
+	return at
+}
