@@ -2,7 +2,6 @@ package labs
 
 import (
 	"strconv"
-	"time"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
@@ -109,14 +108,14 @@ func SameStates(id, name string) Guarantee {
 func OneNodeDown(t nodes.Topology, what string, of func(op *history.Op) bool) Guarantee {
 	return Guarantee{
 		ID: "A1", Name: "available-one-node-down",
-		Statement: "From 3 s after one node crashes, pauses or is cut off, 99% of " + what + " are answered, with no gap over 2 s.",
+		Statement: "From " + judging.Limit(judging.Failover(t)) + " after one node crashes, pauses or is cut off, 99% of " + what + " are answered, with no gap over 2 s.",
 		Under:     SafetyFaults, Exercised: DownsOne,
 		Checker: checker.Availability{
 			Class:  what,
 			When:   func(f checker.Faults) bool { return OneDown(len(t.Members), Harmful(f.All())) },
 			During: judging.NodeDown,
 			Of:     func(op *history.Op, _ checker.Faults) bool { return of == nil || of(op) },
-			Served: Answered, Settle: 3 * time.Second,
+			Served: Answered, Settle: judging.Failover(t),
 		},
 	}
 }

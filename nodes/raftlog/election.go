@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"faultlab/nodes"
@@ -26,11 +27,20 @@ type watch struct {
 	rival uint64 // the member that this one has yielded to since it last campaigned, or 0; see yield
 }
 
-// hear notes signs of life of a leader.
-func (g *Group) hear(m *raftpb.Message) {
-	if m.Term >= g.hard.Term && beforeSync(m.Type) {
-		g.heard = true
+// A stamp orders the messages of leaders.
+type stamp struct{ term, seq uint64 }
+
+// hear notes a sign of life of the leader, and reports whether raft should see the message. An old message is no such
+// sign: late duplicates from a dead leader would otherwise put off the election for as long as they keep arriving.
+func (g *Group) hear(m *raftpb.Message, seq uint64) bool {
+	if m.Term < g.hard.Term || !beforeSync(m.Type) {
+		return true
 	}
+	if seq != 0 && m.Term == g.newest.term && seq <= g.newest.seq {
+		return g.lead != raft.None // raft would follow the sender again, and refuse to vote
+	}
+	g.heard, g.newest = true, stamp{m.Term, seq}
+	return true
 }
 
 // yield breaks the tie between two members whose pre-vote requests cross. Each grants the other's request, so both would become
@@ -47,7 +57,6 @@ func grantsPreVote(m *raftpb.Message) bool { return m.Type == raftpb.MsgPreVoteR
 // follow begins to wait for a leader.
 func (g *Group) follow(env nodes.Env) {
 	g.watch = watch{}
-	g.waits()
 	g.arm(env, g.cfg.Election/looks)
 }
 
@@ -58,13 +67,13 @@ func (g *Group) arm(env nodes.Env, after time.Duration) {
 }
 
 func (g *Group) wake(env nodes.Env) {
-	g.checkRest()
+	g.checkAgrees()
 	g.armed, g.refused = 0, false
 	switch {
 	case g.leader:
 		g.rn.Tick()
 		g.ticks++
-		g.checkLeads()
+		g.checkLeader()
 		g.promoteReturned()
 		g.arm(env, g.cfg.Tick)
 	case g.waiting && g.heard:
@@ -77,7 +86,6 @@ func (g *Group) wake(env nodes.Env) {
 }
 
 func (g *Group) look(env nodes.Env) {
-	g.looked()
 	if g.heard {
 		g.heard, g.quiet = false, 0
 	} else {
@@ -99,14 +107,12 @@ func (g *Group) look(env nodes.Env) {
 }
 
 func (g *Group) campaign(env nodes.Env) {
-	g.checkSilence()
 	g.rival = 0
 	_ = g.rn.Campaign() // has no effect on a learner
 	wait := g.cfg.Election
 	if !g.cfg.NoJitter {
 		wait += g.jitter(env)
 	}
-	g.checkTurn(wait)
 	g.arm(env, wait)
 }
 

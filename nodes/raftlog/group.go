@@ -12,8 +12,7 @@ import (
 )
 
 const (
-	maxMessageBytes     = 256 << 10 // of entries in one append message
-	maxInflight         = 256       // append messages to one follower that are not yet answered
+	maxApplyBytes       = 256 << 10 // of entries that are applied in one round
 	maxUncommittedBytes = 64 << 20  // beyond this a leader drops proposals
 )
 
@@ -48,6 +47,9 @@ type Group struct {
 	followers []follower // of this member, since it won the election
 	ticks     int        // since then
 
+	lastSent uint64 // the last [Raft.Seq] that this member used
+	newest   stamp  // of the messages that leaders have sent to this member in this boot
+
 	armed time.Duration // what the timer was set to, 0 since it went off
 	pulse any           // the last answer to a heartbeat, see beat
 
@@ -65,7 +67,6 @@ type follower struct {
 	sent     uint64 // and the last that it was sent
 	beaten   bool   // it has answered a heartbeat since: what comes next may be to find out what it lacks
 	answered int    // the tick at which it last answered a heartbeat
-	deaf
 }
 
 // follower returns what is noted of a member.
@@ -94,12 +95,13 @@ func (g *Group) open() {
 	g.hard, _, _ = g.storage.InitialState()
 	rn, err := raft.NewRawNode(&raft.Config{
 		ID:                        g.id,
-		ElectionTick:              10,
+		ElectionTick:              g.cfg.quorumTicks(),
 		HeartbeatTick:             1,
 		Storage:                   g.storage,
 		Applied:                   g.applied,
-		MaxSizePerMsg:             maxMessageBytes,
-		MaxInflightMsgs:           maxInflight,
+		MaxSizePerMsg:             uint64(g.cfg.AppendBytes),
+		MaxCommittedSizePerReady:  maxApplyBytes,
+		MaxInflightMsgs:           g.cfg.AppendsInFlight,
 		MaxUncommittedEntriesSize: maxUncommittedBytes,
 		CheckQuorum:               true,
 		PreVote:                   true,
@@ -112,12 +114,12 @@ func (g *Group) open() {
 		panic(fmt.Sprintf("raftlog: group %s: %v", g.cfg.Name, err))
 	}
 	g.rn = rn
-	g.checkOpen()
+	g.checkMembers()
 }
 
 // step takes a message from another member. Raft keeps the slice of entries and may append to it, but changes none of
 // what it holds; without spare capacity that makes it safe to share the message with its sender and its duplicates.
-func (g *Group) step(env nodes.Env, from nodes.ID, shared *raftpb.Message) {
+func (g *Group) step(env nodes.Env, from nodes.ID, shared *raftpb.Message, seq uint64) {
 	if shared.To != g.id {
 		g.mistaken(env, from, shared)
 		return
@@ -127,8 +129,9 @@ func (g *Group) step(env nodes.Env, from nodes.ID, shared *raftpb.Message) {
 	if (g.cfg.Reformats || g.cfg.Unsynced) && !g.pretend(&m) {
 		return
 	}
-	g.sign(&m)
-	g.hear(&m)
+	if !g.hear(&m, seq) {
+		return
+	}
 	if grantsPreVote(&m) && m.From == g.rival {
 		return
 	}
@@ -143,7 +146,6 @@ func (g *Group) step(env nodes.Env, from nodes.ID, shared *raftpb.Message) {
 		f := g.follower(m.From)
 		f.beaten, f.answered = true, g.ticks
 	}
-	g.checkAnswer(&m)
 	_ = g.rn.Step(m) // an error says that the message is of no use now, as any may be on a network
 	g.logs.touch(g)
 }
@@ -159,7 +161,6 @@ func (g *Group) beat(env nodes.Env, from nodes.ID, m *raftpb.Message) bool {
 	if old.Message == nil || old.Message.To != m.From || old.Message.Term != m.Term || old.Message.Context != nil || m.Context != nil {
 		g.pulse = Raft{Group: g.cfg.Name, Message: &raftpb.Message{Type: raftpb.MsgHeartbeatResp, To: m.From, From: g.id, Term: m.Term, Context: m.Context}}
 	}
-	g.checkPulse(m)
 	env.Send(g.logs.peers.node(m.From), g.pulse)
 	return true
 }
@@ -189,31 +190,25 @@ func (g *Group) write(env nodes.Env) (sync bool) {
 		// leads then.
 		if g.rn.Step(raftpb.Message{Type: raftpb.MsgProp, From: g.id, Entries: g.proposals}) == nil {
 			g.proposals = nil
-		} else {
-			g.holds()
 		}
 	}
-	g.checkOffered()
 	if len(g.asking) > 0 {
 		g.lastRead++
 		g.reads = append(g.reads, read{context: g.lastRead, done: g.asking})
 		g.asking = nil
 		g.rn.ReadIndex(binary.BigEndian.AppendUint64(nil, g.lastRead))
-		g.checkReads()
 	}
 	if g.ready = g.rn.HasReady(); !g.ready {
 		return false
 	}
 	g.rd = g.rn.Ready()
 	rd := &g.rd
-	g.noteReads()
 	for i := range rd.Messages {
 		if m := &rd.Messages[i]; beforeSync(m.Type) {
 			g.send(env, m)
 		}
 	}
 	if !raft.IsEmptyHardState(rd.HardState) {
-		g.noteVote(rd.HardState.Vote)
 		if rd.HardState.Vote != g.hard.Vote && rd.HardState.Vote != g.id && rd.HardState.Vote != raft.None {
 			g.heard = true // who votes for another gives it the time to win
 		}
@@ -235,7 +230,7 @@ func (g *Group) write(env nodes.Env) (sync bool) {
 	if rd.MustSync {
 		g.grow(g.disk.append(g, rd.Entries))
 		sync = !g.cfg.Unsynced
-		g.wrote()
+		g.noteWrite()
 	}
 	return sync
 }
@@ -268,11 +263,9 @@ func (g *Group) publish(env nodes.Env) {
 		g.confirm(&rd.ReadStates[i])
 	}
 	g.answer(env)
-	g.checkAnswered()
 	g.rn.Advance(*rd)
 	g.rd = raft.Ready{}
 	g.snapshotIfDue(env)
-	g.checkShort()
 	if g.rn.HasReady() {
 		g.logs.touch(g)
 	}
@@ -288,20 +281,22 @@ func (g *Group) send(env nodes.Env, m *raftpb.Message) {
 		if n := len(m.Entries); n > 0 {
 			f.sent = m.Entries[n-1].Index
 		} else if g.cfg.LazyCommit && (m.Index <= f.matched || m.Index == f.sent && !f.beaten) {
-			g.checkNeedless(m, f)
 			return // it says what is committed and nothing else
 		}
-		g.checkNeeded(m, f)
 		f.beaten = false
 	}
 	g.yield(m)
-	env.Send(g.logs.peers.node(m.To), Raft{Group: g.cfg.Name, Message: m})
+	out := Raft{Group: g.cfg.Name, Message: m}
+	if beforeSync(m.Type) {
+		g.lastSent++
+		out.Seq = g.lastSent
+	}
+	env.Send(g.logs.peers.node(m.To), out)
 	if m.Type == raftpb.MsgSnap {
 		env.Reached("raft: snapshot sent")
 		// Nobody reports the fate of a snapshot here. Taken for arrived, the next probe finds out whether it did, and
 		// one that was lost is sent again.
 		g.rn.ReportSnapshot(m.To, raft.SnapshotFinish)
-		g.checkReported(m.To)
 	}
 }
 
@@ -344,7 +339,6 @@ func (g *Group) apply(env nodes.Env, e *raftpb.Entry) {
 		g.leading = true
 		g.machine.Leading(env, true, e.Term)
 	}
-	g.checkApplied(e)
 }
 
 // confirm notes the index at which a batch of reads may be answered.

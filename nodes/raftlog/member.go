@@ -110,10 +110,8 @@ func (g *Group) Remove(env nodes.Env, node nodes.ID) error {
 	}
 	switch {
 	case id == raft.None:
-		g.checkStranger(node)
 		return fmt.Errorf(ErrorPrefix+"group %s: %s is not a member", g.cfg.Name, node)
 	case slices.Equal(g.conf.Voters, []uint64{id}):
-		g.checkAlone()
 		return fmt.Errorf(ErrorPrefix+"group %s: %s is the last voter", g.cfg.Name, node)
 	}
 	return g.change(raftpb.ConfChangeSingle{Type: raftpb.ConfChangeRemoveNode, NodeID: id})
@@ -144,7 +142,7 @@ func (g *Group) reconfigure(env nodes.Env, e *raftpb.Entry) {
 	g.followers = slices.DeleteFunc(g.followers, func(f follower) bool { // raft asks who comes, or comes back, what it has
 		return slices.ContainsFunc(change.Changes, func(c raftpb.ConfChangeSingle) bool { return c.NodeID == f.id && c.Type != raftpb.ConfChangeAddNode })
 	})
-	g.checkChanged(change.Changes)
+	g.checkMembers()
 	env.Reached("raft: members changed")
 	env.Emit(Seats{Group: g.cfg.Name, Index: e.Index, Voters: g.Voters(), Learners: g.Learners()})
 }
@@ -159,7 +157,6 @@ func (g *Group) mistaken(env nodes.Env, leader nodes.ID, m *raftpb.Message) {
 // join gives a member a new id in place of its others. A node that is no member must be added before it can join. Joins
 // that overtake each other settle when the leader next speaks to the wrong one. Who does not lead changes nothing.
 func (g *Group) join(node nodes.ID, id uint64) {
-	g.checkJoins(id)
 	var changes []raftpb.ConfChangeSingle
 	for _, old := range slices.Concat(g.conf.Voters, g.conf.Learners) {
 		if old == id {
@@ -174,9 +171,6 @@ func (g *Group) join(node nodes.ID, id uint64) {
 	}
 }
 
-// caughtUp is how many entries a learner may lack to become a voter.
-const caughtUp = 64
-
 // CaughtUp says whether a member has nearly all that is committed, as far as this one knows, which must lead.
 func (g *Group) CaughtUp(node nodes.ID) (near bool) {
 	if g.leader {
@@ -184,12 +178,11 @@ func (g *Group) CaughtUp(node nodes.ID) (near bool) {
 			near = near || g.logs.peers.node(id) == node && g.near(p)
 		})
 	}
-	g.checkNear(node, near)
 	return near
 }
 
 func (g *Group) near(p tracker.Progress) bool {
-	return p.State == tracker.StateReplicate && p.Match+caughtUp >= g.hard.Commit
+	return p.State == tracker.StateReplicate && p.Match+uint64(g.cfg.CatchUpEntries) >= g.hard.Commit
 }
 
 // promoteReturned gives members that came back without their disk their vote again.
@@ -204,7 +197,6 @@ func (g *Group) promoteReturned() {
 		}
 	})
 	if ready != raft.None {
-		g.checkReady(ready)
 		_ = g.change(raftpb.ConfChangeSingle{Type: raftpb.ConfChangeAddNode, NodeID: ready})
 	}
 }

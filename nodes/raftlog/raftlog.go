@@ -48,8 +48,16 @@ type Config struct {
 	// one campaigns as soon as it starts for the first time, so that it usually leads a new group.
 	Voters []nodes.ID
 
-	Tick     time.Duration // a leader's heartbeat interval; one that no quorum answers for 10 to 20 of them steps down
+	Tick     time.Duration // a leader's heartbeat interval
 	Election time.Duration // a follower that heard nothing campaigns after Election plus a random part of it
+
+	// QuorumTimeout is the interval at which a leader checks that a quorum has answered, and steps down if none has. It also
+	// limits a leadership transfer, so it must be several round trips. It is at least 10 ticks.
+	QuorumTimeout time.Duration
+
+	AppendBytes     int // bytes of entries in one append message; 256 KiB if it is 0
+	AppendsInFlight int // unacknowledged append messages to one follower; 256 if it is 0
+	CatchUpEntries  int // committed entries that a member may lack to become a voter or the leader; 64 if it is 0
 
 	// SnapshotEvery is the number of applied entries between snapshots, 1000 if it is 0. A snapshot also waits until the
 	// log has grown by the size of the last one, so that a large state does not make each entry dearer (Ongaro's thesis,
@@ -71,6 +79,9 @@ type Config struct {
 	// Reformats is a mistake: a member that lost its disk begins anew under its old consensus id, and votes under it.
 	Reformats bool
 }
+
+// quorumTicks returns QuorumTimeout in ticks.
+func (c *Config) quorumTicks() int { return max(10, int((c.QuorumTimeout+c.Tick-1)/c.Tick)) }
 
 // A Machine is what a group replicates. All its calls come from within calls to [Logs] and [Group], on every member,
 // with the same entries in the same order.
@@ -107,6 +118,9 @@ func New() *Logs { return &Logs{named: map[string]*Group{}} }
 // Add makes this node a (possible) member of a group. It must come before Start, and names may not repeat.
 func (l *Logs) Add(cfg Config, m Machine) *Group {
 	cfg.SnapshotEvery = cmp.Or(max(cfg.SnapshotEvery, 0), 1000)
+	cfg.AppendBytes = cmp.Or(max(cfg.AppendBytes, 0), 256<<10)
+	cfg.AppendsInFlight = cmp.Or(max(cfg.AppendsInFlight, 0), 256)
+	cfg.CatchUpEntries = cmp.Or(max(cfg.CatchUpEntries, 0), 64)
 	if l.named[cfg.Name] != nil || cfg.Tick <= 0 || cfg.Election <= 0 || len(cfg.Voters) == 0 {
 		panic("raftlog: group " + cfg.Name + " is there already, or lacks a tick, an election time or voters")
 	}
@@ -155,7 +169,7 @@ func (l *Logs) Receive(env nodes.Env, m nodes.Message) bool {
 	switch b := m.Body.(type) {
 	case Raft:
 		if g := l.Group(b.Group); g != nil && b.Message != nil {
-			g.step(env, m.From, b.Message)
+			g.step(env, m.From, b.Message, b.Seq)
 		}
 	case Rejoin:
 		if g := l.Group(b.Group); g != nil {
@@ -239,7 +253,6 @@ func (g *Group) Propose(env nodes.Env, data []byte) error {
 	}
 	g.proposals = append(g.proposals, raftpb.Entry{Data: data})
 	g.logs.touch(g)
-	g.checkTouched()
 	return nil
 }
 
@@ -248,13 +261,11 @@ func (g *Group) Propose(env nodes.Env, data []byte) error {
 // a linearizable read. It calls done with false, perhaps at once, if this member does not lead or ceases to before.
 func (g *Group) Read(env nodes.Env, done func(env nodes.Env, ok bool)) {
 	if !g.leader {
-		g.checkRefuses()
 		done(env, false)
 		return
 	}
 	g.asking = append(g.asking, done)
 	g.logs.touch(g)
-	g.checkTouched()
 }
 
 // Leader returns the member that leads as far as this one knows, "" if it knows none.
@@ -299,25 +310,22 @@ func (g *Group) Kept() int {
 func (g *Group) Applied() uint64 { return g.applied }
 
 // Transfer asks a voter to take over; it is up to date before it does. It has no effect where this member does not lead,
-// or would have to wait for the other one: see CanLead. What is not over after ten ticks is given up; until then another
-// Transfer has no effect.
+// or would have to wait for the other one: see CanLead. What is not over after Config.QuorumTimeout is given up;
+// until then another Transfer has no effect.
 func (g *Group) Transfer(env nodes.Env, to nodes.ID) {
-	before := g.rn.BasicStatus().LeadTransferee
-	if before == raft.None && g.CanLead(to) {
+	if g.rn.BasicStatus().LeadTransferee == raft.None && g.CanLead(to) {
 		g.rn.TransferLeader(g.member(g.conf.Voters, to))
 		g.logs.touch(g)
 	}
-	g.checkTransfer(to, before)
 }
 
 // CanLead says whether another voter could take over at once, as far as this member knows, which must lead: it has
 // nearly all that is committed, and has answered of late.
 func (g *Group) CanLead(node nodes.ID) bool {
 	id := g.member(g.conf.Voters, node)
-	can := g.leader && id != raft.None && id != g.id && g.ticks-g.follower(id).answered <= silentTicks && g.CaughtUp(node)
-	g.checkCan(id, can)
-	return can
+	if !g.leader || id == raft.None || id == g.id {
+		return false
+	}
+	silent := g.ticks - g.follower(id).answered
+	return silent <= g.cfg.quorumTicks()*2/5 && g.CaughtUp(node)
 }
-
-// silentTicks is for how long a member that is handed the leadership may have answered no heartbeat.
-const silentTicks = 4

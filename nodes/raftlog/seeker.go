@@ -20,7 +20,6 @@ func NewSeeker() *Seeker { return &Seeker{hints: map[string]nodes.ID{}, fresh: m
 func (s *Seeker) Heard(group string, leader nodes.ID) {
 	s.hints[group] = leader
 	s.fresh[group] = true
-	s.checkHeard(group, leader)
 }
 
 // Leader returns the one of voters that most probably leads a group. g is this node's membership in it, nil if it has none.
@@ -41,5 +40,4 @@ func (s *Seeker) Rotate(name string, g *Group, voters []nodes.ID) {
 	if !fresh {
 		s.hints[name] = voters[(slices.Index(voters, was)+1)%len(voters)]
 	}
-	s.checkRotated(name, g, voters, was, fresh)
 }

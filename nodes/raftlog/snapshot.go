@@ -41,7 +41,6 @@ func (g *Group) start(env nodes.Env) (sync bool) {
 	if err == errFresh && env.Boot() == nodes.New && g.cfg.Voters[0] == env.ID() {
 		_ = g.rn.Campaign()
 	}
-	g.checkBegun(env, err)
 	return err != nil
 }
 
@@ -104,7 +103,6 @@ func (w *growth) grow(bytes int) { w.bytes += bytes }
 func (g *Group) snapshotIfDue(env nodes.Env) {
 	every := uint64(g.cfg.SnapshotEvery)
 	if g.changed || g.applied >= g.at+every && g.bytes >= g.size {
-		g.checkDue()
 		g.snapshot(env, every)
 	}
 }
@@ -115,13 +113,11 @@ func (g *Group) SnapshotNow(env nodes.Env) {
 		g.snapshot(env, uint64(g.cfg.SnapshotEvery))
 	}
 	makeDurable(env, []*Group{g}) // one may have been taken just now
-	g.checkSnapped()
 }
 
 func (g *Group) snapshot(env nodes.Env, every uint64) {
 	data := g.machine.Snapshot()
 	if data == nil {
-		g.declined(data)
 		return
 	}
 	snap, err := g.storage.CreateSnapshot(g.applied, &g.conf, data)
@@ -142,16 +138,13 @@ func (g *Group) snapshot(env nodes.Env, every uint64) {
 		tail: tail, tailTerm: tailTerm, conf: g.conf,
 	}, data)
 	g.growth = growth{at: g.applied, size: len(data)}
-	g.kept()
+	g.noteSnapshot()
 	env.Reached("raft: snapshot taken")
 }
 
 // SnapshotSoon has this member take a snapshot once the entries at hand are applied, as if one were due. It is called from
 // Machine.Apply.
-func (g *Group) SnapshotSoon() {
-	g.changed = true
-	g.wants()
-}
+func (g *Group) SnapshotSoon() { g.changed = true }
 
 // install stores a snapshot that the leader sent in place of all entries.
 func (g *Group) install(env nodes.Env) {
@@ -164,6 +157,6 @@ func (g *Group) install(env nodes.Env) {
 		id: g.id, hard: g.durable(), index: m.Index, term: m.Term, tail: m.Index, tailTerm: m.Term, conf: m.ConfState,
 	}, snap.Data)
 	g.growth = growth{at: m.Index, size: len(snap.Data)}
-	g.installed()
+	g.diskDue = true
 	env.Reached("raft: snapshot installed")
 }

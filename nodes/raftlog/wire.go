@@ -18,6 +18,9 @@ func Bodies() []any { return []any{Raft{}, Rejoin{}, Leads{}, Seats{}} }
 type Raft struct {
 	Group   string
 	Message *raftpb.Message // nobody changes it once sent
+
+	// Seq numbers a leader's appends, heartbeats and snapshots within its term, from 1. It is 0 in other messages.
+	Seq uint64
 }
 
 // String shows a message as raft's own tests do, with ids instead of names.
@@ -45,11 +48,12 @@ func (Raft) Sorts() (all []string) {
 type raftJSON struct {
 	Group   string `json:"group"`
 	Message []byte `json:"message"`
+	Seq     uint64 `json:"seq,omitempty"`
 }
 
 // MarshalJSON implements json.Marshaler.
 func (r Raft) MarshalJSON() ([]byte, error) {
-	j := raftJSON{Group: r.Group}
+	j := raftJSON{Group: r.Group, Seq: r.Seq}
 	if r.Message != nil {
 		var err error
 		if j.Message, err = r.Message.Marshal(); err != nil {
@@ -69,7 +73,7 @@ func (r *Raft) UnmarshalJSON(data []byte) error {
 	if err := m.Unmarshal(j.Message); err != nil {
 		return fmt.Errorf("raftlog: a message of group %s: %w", j.Group, err)
 	}
-	*r = Raft{Group: j.Group, Message: m}
+	*r = Raft{Group: j.Group, Message: m, Seq: j.Seq}
 	return nil
 }
 

@@ -36,6 +36,7 @@ type comparison struct {
 
 // A stopped replica has no state.
 type stopped struct {
+	at     uint64      // the last entry before it stopped
 	missed []entry     // what it would have applied
 	given  *GivenState // another member's state, which may be ahead of this one
 	ticks  int
@@ -104,7 +105,7 @@ func (m *member) agreed(env nodes.Env, a Agreed) {
 	env.Reached("replicated: a replica that differed was stopped")
 	env.Emit(Diverged{Group: m.Name, Index: a.Index, Sum: own, Others: a.Sum})
 	m.Leading(env, false, 0)
-	m.stopped = &stopped{}
+	m.stopped = &stopped{at: m.index}
 	m.clear()
 	m.ask(env)
 }
@@ -136,7 +137,8 @@ func (n *Node) give(env nodes.Env, from nodes.ID, r GiveState) {
 }
 
 func (n *Node) given(env nodes.Env, r GivenState) {
-	if m := n.member(r.Group); m != nil && m.stopped != nil && m.stopped.given == nil {
+	// A state from before the replica stopped answers an earlier request: the entries since then are not in missed.
+	if m := n.member(r.Group); m != nil && m.stopped != nil && m.stopped.given == nil && r.Index >= m.stopped.at {
 		m.stopped.given = &r
 		m.resume(env)
 	}

@@ -11,8 +11,7 @@ import (
 )
 
 const (
-	patience    = 4  // ticks after which another member is asked, and more where members are far from each other
-	giveUpTicks = 18 // and then the client is told what is known, if that is anything
+	giveUpTicks = 18 // after which the client is told what is known, if that is anything
 	hopsMost    = 2  // redirections between two ticks: nobody is followed in circles
 	routeMost   = 4  // the same, of a request that looks for its group
 )
@@ -120,6 +119,7 @@ func (n *Node) send(env nodes.Env, r *request, to nodes.ID) {
 		n.asked(env, Asker{to, r.Number, r.Try}, r.Relay)
 		return
 	}
+	r.Term = max(r.place.term, leaderTerm(r.place.log))
 	env.Send(to, r.Relay)
 }
 
@@ -153,6 +153,7 @@ func (n *Node) answered(env nodes.Env, a Relayed) {
 	}
 	if a.Leader != "" {
 		n.seeker.Heard(r.Group, a.Leader)
+		r.place.term = max(r.place.term, a.Term)
 	}
 	if a.Leader == "" || a.Leader == env.ID() && !n.Leads(r.Group) || r.circling() {
 		r.quiet = r.patience // ask again at the next tick

@@ -1,6 +1,7 @@
 package replicated
 
 import (
+	"slices"
 	"time"
 
 	"faultlab/nodes"
@@ -17,7 +18,28 @@ var (
 		"interval between a leader's heartbeats")
 	// SnapshotEntries is the number of log entries between snapshots.
 	SnapshotEntries = nodes.IntKnob("raft-snapshot-entries", 200, 20, 5000, "log entries between snapshots")
+	// GatewayRetry is the time without a reply after which a gateway tries another member of a group within its region. It
+	// is rounded down to 50 ms. It has no effect on requests for which [Design.Patience] gives a time.
+	GatewayRetry = nodes.DurationKnob("gateway-retry", 200*time.Millisecond, 150*time.Millisecond, 300*time.Millisecond,
+		"time without a reply, plus two round trips, before a node forwards a request to another replica")
 )
+
+// Knobs of flow control. Their ranges leave a group enough throughput for the labs' workloads across regions.
+var (
+	appendBytes = nodes.IntKnob("raft-append-bytes", 256<<10, 16<<10, 1<<20,
+		"bytes of entries in one append message")
+	appendsInFlight = nodes.IntKnob("raft-appends-in-flight", 256, 32, 1024,
+		"unacknowledged append messages to one follower")
+	catchUpEntries = nodes.IntKnob("raft-catch-up-entries", 64, 16, 256,
+		"committed entries that a replica may lack to become a voter or the leader")
+	entriesInFlight = nodes.IntKnob("raft-entries-in-flight", 8, 4, 64,
+		"uncommitted entries after which a leader collects requests into a batch")
+	batchRequests = nodes.IntKnob("raft-batch-requests", 64, 16, 256,
+		"requests in one log entry")
+)
+
+// batchKnob returns batchRequests with the design's default.
+func (d Design) batchKnob() nodes.Knob { return withDefault(batchRequests, int64(d.Batch)) }
 
 // HeartbeatKnob returns [Heartbeat] with the design's default.
 func (d Design) HeartbeatKnob() nodes.Knob { return withDefault(Heartbeat, int64(d.Heartbeat)) }
@@ -37,11 +59,18 @@ func withDefault(k nodes.Knob, value int64) nodes.Knob {
 
 // knobs returns the shared knobs, followed by the design's own.
 func (d Design) knobs() []nodes.Knob {
-	return append([]nodes.Knob{ElectionTimeout, d.HeartbeatKnob(), d.SnapshotKnob()}, d.Knobs...)
+	all := []nodes.Knob{ElectionTimeout, d.HeartbeatKnob(), d.SnapshotKnob(), appendBytes, appendsInFlight, catchUpEntries}
+	if d.Batch != 1 {
+		all = append(all, entriesInFlight, d.batchKnob())
+	}
+	return slices.Concat(all, []nodes.Knob{GatewayRetry}, d.Knobs)
 }
 
 // scaledElection returns a group's election timeout under [ElectionTimeout], given its timeout at the knob's default.
-func scaledElection(t nodes.Topology, usual time.Duration) time.Duration {
-	permille := ElectionTimeout.Duration(t) * 1000 / time.Duration(ElectionTimeout.Default)
-	return usual * permille / 1000
+// A lower setting does not shorten the part that covers round trips, of which far is the longest: candidates would split
+// the vote.
+func scaledElection(t nodes.Topology, usual, far time.Duration) time.Duration {
+	local := ElectionTimeout.Duration(t)
+	permille := local * 1000 / time.Duration(ElectionTimeout.Default)
+	return max(usual*permille/1000, min(usual, local+4*far))
 }

@@ -6,10 +6,6 @@ import (
 	"faultlab/nodes"
 )
 
-// inFlight is how many entries a leader proposes before it waits for the first of them. What comes meanwhile shares the next
-// entry: so a group that is asked for little answers at once, and one that is asked for much writes and sends less.
-const inFlight = 8
-
 // A Leader is what a design has the leader of a group do beside what the log says: it drives on what the state has begun,
 // speaks with other groups and services, and answers when there is something to tell. A [State] that has the method
 //
@@ -155,9 +151,10 @@ func (l *Lead) Confirm(env nodes.Env, a Asker, answer func(nodes.Env) any) {
 // Holders returns the voters that have an entry of the log on disk, as far as the leader knows.
 func (l *Lead) Holders(index uint64) []nodes.ID { return l.m.log.Holders(index) }
 
-// propose hands the log what waits for it.
+// propose hands queued requests to the log. While too many entries are uncommitted, requests wait and then share an entry:
+// so a group under low load answers at once, and one under high load writes and sends less.
 func (l *Lead) propose(env nodes.Env) {
-	for l != nil && len(l.queue) > 0 && (len(l.flying) < inFlight || l.Node.d.Batch == 1) {
+	for l != nil && len(l.queue) > 0 && (len(l.flying) < l.Node.inFlight || l.Node.batch == 1) {
 		batch := l.queue[:l.together()]
 		if err := l.m.log.Propose(env, l.entry(batch)); err != nil {
 			return // it has ceased to lead, and will be told so
@@ -172,7 +169,7 @@ func (l *Lead) propose(env nodes.Env) {
 
 // together is how many of those that wait go in one entry: an [Agreed] has one to itself, since it may end a replica's state.
 func (l *Lead) together() int {
-	most := min(len(l.queue), l.Node.d.Batch)
+	most := min(len(l.queue), l.Node.batch)
 	for i, p := range l.queue[:most] {
 		if _, alone := p.body.(Agreed); alone {
 			return max(i, 1)

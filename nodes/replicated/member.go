@@ -15,6 +15,7 @@ type member struct {
 	index    uint64 // the last entry that was applied
 	kept     uint64 // and the last in a snapshot of this member
 	lead     *Lead
+	firstLed uint64 // the first term that this member led since a restart; 0 in the first boot
 
 	compared [comparisons]comparison
 	stopped  *stopped // this replica was found to have another state than the others
@@ -40,7 +41,7 @@ func (n *Node) asked(env nodes.Env, a Asker, ask Relay) {
 		n.tell(env, a, Relayed{Leader: n.seeker.Leader(ask.Group, nil, n.place(ask.Group).seats)})
 		return
 	case m.lead == nil:
-		n.tell(env, a, Relayed{Leader: m.log.Leader()})
+		n.tell(env, a, Relayed{Leader: m.log.Leader(), Term: leaderTerm(m.log)})
 		return
 	}
 	switch body := n.words.open(ask.Body).(type) {
@@ -135,13 +136,16 @@ func (m *member) Apply(env nodes.Env, index uint64, data []byte) {
 }
 
 // Leading implements raftlog.Machine.
-func (m *member) Leading(env nodes.Env, leading bool, _ uint64) {
+func (m *member) Leading(env nodes.Env, leading bool, term uint64) {
 	if l := m.lead; l != nil {
 		m.lead = nil
 		l.resign(env)
 	}
 	if !leading || m.stopped != nil {
 		return
+	}
+	if m.firstLed == 0 && env.Boot() != nodes.New {
+		m.firstLed = term
 	}
 	m.lead = &Lead{Node: m.n, m: m, waiting: map[string][]*Waiter{}, memory: Sessions[[]byte]{}}
 	if s, more := m.state.(interface {

@@ -25,6 +25,7 @@ type Relay struct {
 	Number uint64 `json:"number"` // the asking node's own number for it
 	Try    uint64 `json:"try"`    // how often it has asked
 	Body   parcel `json:"body"`
+	Term   uint64 `json:"term,omitempty"` // the last term of the group whose leader the asking node knows
 }
 
 // Relayed answers Relay. Without a Body the request was not done: the leader is somebody else, or it has to wait. With a
@@ -35,6 +36,7 @@ type Relayed struct {
 	Try     uint64   `json:"try"`
 	Body    parcel   `json:"body,omitzero"`
 	Leader  nodes.ID `json:"leader,omitempty"`  // whom to ask instead, if that is known
+	Term    uint64   `json:"term,omitempty"`    // the term in which Leader leads, if that is known
 	Perhaps bool     `json:"perhaps,omitempty"` // it was proposed, and may be done yet
 	Held    bool     `json:"held,omitempty"`    // it waits here until there is something to tell
 }

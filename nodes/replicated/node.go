@@ -28,6 +28,10 @@ type Node struct {
 	queued  bool              // a leader may have requests that are not yet proposed: after most calls none has
 	asking  []Asker           // those of whom a leader is about to take note
 	doubts  int
+	relays  relaysSeen
+
+	batch, inFlight int // the knobs batchRequests and entriesInFlight
+
 	gateway
 }
 
@@ -45,6 +49,8 @@ type place struct {
 	seats    []nodes.ID     // all that may ever be members
 	patience int            // ticks after which another of them is asked
 	log      *raftlog.Group // nil if this node has no seat
+	quorum   time.Duration  // see [raftlog.Config.QuorumTimeout]
+	term     uint64         // the last term of which another node has named the leader
 }
 
 // newPlace works out what follows from distances: how long members wait for a leader, if the design does not say, and how long
@@ -65,9 +71,10 @@ func newPlace(t nodes.Topology, g Group, self nodes.ID) *place {
 	if p.Election == 0 {
 		p.Election = 500*time.Millisecond + 4*far
 	}
-	p.Election = scaledElection(t, p.Election)
+	p.Election = scaledElection(t, p.Election, far)
+	p.quorum = max(500*time.Millisecond, 4*far)
 	reach(self)
-	p.patience = patience + int(2*far/tick)
+	p.patience = int(GatewayRetry.Duration(t)/tick) + int(2*far/tick)
 	return p
 }
 
@@ -75,6 +82,7 @@ func newPlace(t nodes.Topology, g Group, self nodes.ID) *place {
 func (n *Node) Start(env nodes.Env) {
 	n.env = env
 	n.next = env.Rand().Uint64() >> 16 // so that no answer to a former life matches
+	n.batch, n.inFlight = n.d.batchKnob().Int(env.Topology()), entriesInFlight.Int(env.Topology())
 	n.nodes = map[nodes.ID]bool{}
 	for _, id := range env.Topology().IDs() {
 		n.nodes[id] = true
@@ -102,7 +110,8 @@ func (n *Node) join(t nodes.Topology, p *place) *member {
 	m.clear()
 	c := raftlog.Config{
 		Name: p.Name, Voters: p.Voters, Election: p.Election, LazyCommit: true, Unsynced: n.bug == AckBeforeSync,
-		Tick: n.d.HeartbeatKnob().Duration(t), SnapshotEvery: n.d.SnapshotKnob().Int(t),
+		Tick: n.d.HeartbeatKnob().Duration(t), SnapshotEvery: n.d.SnapshotKnob().Int(t), QuorumTimeout: p.quorum,
+		AppendBytes: appendBytes.Int(t), AppendsInFlight: appendsInFlight.Int(t), CatchUpEntries: catchUpEntries.Int(t),
 	}
 	if n.d.Log != nil {
 		n.d.Log(n.bug, &c)
@@ -150,7 +159,7 @@ func (n *Node) handle(env nodes.Env, m nodes.Message) {
 func (n *Node) told(env nodes.Env, from nodes.ID, body any) bool {
 	switch b := body.(type) {
 	case Relay:
-		n.asked(env, Asker{from, b.Number, b.Try}, b)
+		n.relayed(env, Asker{from, b.Number, b.Try}, b)
 	case Relayed:
 		n.answered(env, b)
 	case StateDigest:

@@ -4,7 +4,8 @@
 // their log says, as to speak with other groups, adds a [Leader].
 //
 // Files, in the order a request meets them: node.go (the shell), gateway.go (its way to a leader and back), route.go (where its
-// group is not certain), member.go (a member of a group), lead.go (what only its leader knows), sessions.go (once), snapshot.go,
+// group is not certain), member.go (a member of a group), lead.go (what only its leader knows), sessions.go and
+// duplicates.go (once), snapshot.go,
 // compare.go (how a replica that differs is found, stopped and repaired), admin.go (what an administrator may ask), bugs.go
 // (mistakes that any design can make).
 //
@@ -46,7 +47,8 @@ type Design struct {
 	Entries Codec
 	// Log changes how the log of a group is kept, where a design needs another pace or has a mistake in it.
 	Log func(bug string, c *raftlog.Config)
-	// Batch is how many requests share an entry of the log at most, 64 if it is 0. With 1 none waits for another.
+	// Batch is the default of the knob raft-batch-requests, the most requests in one log entry; 64 if it is 0. With 1 no
+	// request waits for another, and the design has no knobs for batching.
 	Batch int
 	// SnapshotEvery is the default of [SnapshotEntries], 200 if it is 0.
 	SnapshotEvery int
@@ -93,9 +95,6 @@ type State interface {
 
 // System makes a system of a design.
 func System(d Design) nodes.System {
-	if d.Batch <= 0 {
-		d.Batch = 64
-	}
 	if d.DigestEvery <= 0 {
 		d.DigestEvery = 16
 	}

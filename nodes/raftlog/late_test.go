@@ -1,0 +1,48 @@
+package raftlog_test
+
+import (
+	"testing"
+	"time"
+
+	"faultlab/nodes"
+	"faultlab/nodes/raftlog"
+)
+
+// degradeAll applies a quality to all links among the three nodes.
+func (c *cluster) degradeAll(q nodes.Quality) {
+	var links []nodes.Link
+	for _, from := range c.ids() {
+		for _, to := range others(from) {
+			links = append(links, nodes.Link{From: from, To: to})
+		}
+	}
+	if _, err := c.Degrade(c.t.Context(), links, q); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func TestLateCopiesOfADeadLeadersHeartbeatsDoNotDelayTheElection(t *testing.T) {
+	c := start(t, 1, 3, 3, nil, true)
+	old := c.leader()
+	c.degradeAll(nodes.Quality{LatePerMille: 1000, LateWithin: 10 * time.Second})
+	c.run(10 * time.Second)
+	c.kill(old)
+	killed := c.Now()
+	c.leader(others(old)...)
+	if took := c.Now() - killed; took > 3*election {
+		t.Errorf("the election took %s", took)
+	}
+}
+
+func TestAFastHeartbeatDoesNotShortenTheQuorumTimeout(t *testing.T) {
+	c := start(t, 1, 3, 3, func(cfg *raftlog.Config) { cfg.Tick, cfg.QuorumTimeout = 5*time.Millisecond, election }, false)
+	old := c.leader()
+	c.degradeAll(nodes.Quality{Delay: 60 * time.Millisecond})
+	c.run(time.Second)
+	next := others(old)[0]
+	c.ask(old, Move{next})
+	c.run(time.Second)
+	if len(c.leads) != 2 || c.leads[1].Node != next {
+		t.Errorf("elections: %v; want one transfer from %s to %s", c.leads, old, next)
+	}
+}

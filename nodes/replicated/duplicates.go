@@ -1,0 +1,53 @@
+package replicated
+
+import (
+	"faultlab/nodes"
+	"faultlab/nodes/raftlog"
+)
+
+// This file keeps the network from executing one try of a request twice. Sessions are not enough for that: a request may
+// have none, and a gateway that was told "not done" relies on it, although a duplicate may reach the same node after it
+// has become the leader.
+
+// relayed handles a relay from another node, unless it may be a duplicate.
+//
+// A node remembers the relays that it has received since it booted. After a restart it serves only relays that name a term
+// which it has led since, because those were sent after the restart. It replies to the others with its term, and a gateway
+// that still waits sends the request again.
+func (n *Node) relayed(env nodes.Env, a Asker, r Relay) {
+	if !n.relays.add(a) {
+		return
+	}
+	if m := n.member(r.Group); m != nil && m.lead != nil && r.Term < m.firstLed {
+		n.tell(env, a, Relayed{Leader: env.ID(), Term: m.log.Term()})
+		return
+	}
+	n.asked(env, a, r)
+}
+
+// leaderTerm returns the current term of a group if its leader is known, and otherwise 0. log may be nil.
+func leaderTerm(log *raftlog.Group) uint64 {
+	if log == nil || log.Leader() == "" {
+		return 0
+	}
+	return log.Term()
+}
+
+// relaysSeen is a set of tries, with one bit for each. A key stands for 64 consecutive request numbers. The set forgets
+// its older half when it is full.
+type relaysSeen struct{ recent, older map[Asker]uint64 }
+
+const relayKeysMost = 1 << 16
+
+// add adds a try, and reports whether it is new.
+func (s *relaysSeen) add(a Asker) bool {
+	key, bit := Asker{a.from, a.number / 64, a.try}, uint64(1)<<(a.number%64)
+	if (s.recent[key]|s.older[key])&bit != 0 {
+		return false
+	}
+	if s.recent == nil || len(s.recent) >= relayKeysMost {
+		s.recent, s.older = map[Asker]uint64{}, s.recent
+	}
+	s.recent[key] |= bit
+	return true
+}
