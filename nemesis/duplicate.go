@@ -3,30 +3,74 @@ package nemesis
 import (
 	"errors"
 	"math/rand/v2"
+	"time"
 
 	"faultlab/nodes"
+)
+
+const (
+	formLate   = "late"
+	nameWithin = "within"
 )
 
 var duplicate = Kind{
 	Name:  "duplicate",
 	Code:  "N1",
-	About: "messages between members arrive twice",
+	About: "messages between nodes arrive twice; with the form late, the copy arrives 1 to 30 s later, even after a restart",
 	Works: messages,
+	Refuses: func(cluster any, f Fault) string {
+		if f.Quality != nil && f.Quality.LatePerMille > 0 && !has[LateCopies](cluster) {
+			return "this runtime cannot deliver late duplicates: use the simulator or the process runtime"
+		}
+		return ""
+	},
 	Check: func(f Fault) error {
-		if f.Quality == nil || f.Quality.DuplicatePerMille == 0 {
+		switch q := f.Quality; {
+		case f.Form == formLate && (q == nil || q.LatePerMille == 0):
+			return errors.New(`duplicates nothing late: give it a "quality" with a "late_per_mille"`)
+		case q == nil || q.DuplicatePerMille == 0 && q.LatePerMille == 0:
 			return errors.New(`duplicates nothing: give it a "quality" with a "duplicate_per_mille"`)
 		}
 		return needLinks(f)
 	},
-	Options: []Option{perMille("per-mille", func(q *nodes.Quality) *int { return &q.DuplicatePerMille })},
-	Links:   reach,
-	Inject:  degrade,
+	Options: []Option{
+		perMille("per-mille", func(q *nodes.Quality) *int {
+			if q.LatePerMille > 0 {
+				return &q.LatePerMille
+			}
+			return &q.DuplicatePerMille
+		}),
+		{nameWithin, "a duration of 1s or more", func(f *Fault, text string) bool {
+			d, err := time.ParseDuration(text)
+			f.quality().LateWithin = d
+			return err == nil && d >= nodes.LateLeast
+		}},
+	},
+	implies: func(set settings) (string, bool) {
+		if set.has(nameWithin) {
+			return formLate, true
+		}
+		return "", false
+	},
+	Links: func(g Ground, f Fault) []nodes.Link {
+		if f.Form == formLate && f.Role == "" {
+			return append(inside(g, f.Nodes), around(g, f.Nodes)...)
+		}
+		return reach(g, f)
+	},
+	Inject: degrade,
 }.with(
 	form{"one", harmed(one, around, doubled)},
 	form{"region", harmed(region, around, doubled)},
 	form{"all", harmed(everyone, inside, doubled)},
+).named(
+	form{formLate, harmed(everyone, inside, doubledLate)},
 )
 
 func doubled(r *rand.Rand) *nodes.Quality {
 	return &nodes.Quality{DuplicatePerMille: within(r, 100, 900)}
+}
+
+func doubledLate(r *rand.Rand) *nodes.Quality {
+	return &nodes.Quality{LatePerMille: within(r, 20, 200), LateWithin: uniform(r, 5*time.Second, nodes.LateUsual).Round(time.Second)}
 }

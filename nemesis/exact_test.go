@@ -42,6 +42,7 @@ func TestEveryOptionOfEveryKindIsKept(t *testing.T) {
 		"loss:per-mille":       share(func(q *nodes.Quality) int { return q.LossPerMille }),
 		"lost-reply:per-mille": share(func(q *nodes.Quality) int { return q.LossPerMille }),
 		"duplicate:per-mille":  share(func(q *nodes.Quality) int { return q.DuplicatePerMille }),
+		"duplicate:within":     {"4s", func(f Fault) bool { return f.Quality.LateWithin == 4*second && f.Quality.LatePerMille > 0 }},
 		"corrupt:per-mille":    share(func(q *nodes.Quality) int { return q.CorruptPerMille }),
 		"clock:offset":         {"-2s", func(f Fault) bool { return f.Offset == -2*second && f.DriftPPM == 0 && f.Every == 0 }},
 		"clock:drift":          {"5000", func(f Fault) bool { return f.DriftPPM == 5000 && f.Offset == 0 && f.Every == 0 }},

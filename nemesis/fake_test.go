@@ -13,6 +13,8 @@ import (
 
 // A fake is a cluster that can do everything and only writes down what is done to it, on an event loop of its own.
 type fake struct {
+	droppedLate bool
+
 	now    time.Duration
 	queue  []fakeEvent
 	lines  []string
@@ -251,3 +253,5 @@ func nine() Ground {
 	}
 	return g
 }
+
+func (c *fake) DropLateCopies() { c.droppedLate = true }

@@ -118,7 +118,7 @@ func (f *Fault) harden(percent int) {
 	}
 	if f.Quality != nil {
 		q := f.quality()
-		for _, share := range []*int{&q.LossPerMille, &q.DuplicatePerMille, &q.ReorderPerMille, &q.CorruptPerMille} {
+		for _, share := range []*int{&q.LossPerMille, &q.DuplicatePerMille, &q.ReorderPerMille, &q.CorruptPerMille, &q.LatePerMille} {
 			if *share > 0 {
 				*share = max(1, part(*share, 1000))
 			}
@@ -138,7 +138,7 @@ func (f *Fault) harden(percent int) {
 func (f Fault) checkLimits() error {
 	all := []time.Duration{f.For, f.Every, f.Wait}
 	if f.Quality != nil {
-		all = append(all, f.Quality.Delay, f.Quality.Jitter)
+		all = append(all, f.Quality.Delay, f.Quality.Jitter, f.Quality.LateWithin)
 	}
 	if f.Damage != nil {
 		all = append(all, f.Damage.Delay)

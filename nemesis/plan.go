@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -52,6 +53,9 @@ func (f Fault) String() string {
 			if harm.perMille > 0 {
 				words = append(words, fmt.Sprintf("%s %d‰", harm.does, harm.perMille))
 			}
+		}
+		if q.LatePerMille > 0 {
+			words = append(words, fmt.Sprintf("repeating %d‰ within %s", q.LatePerMille, rounded(cmp.Or(q.LateWithin, nodes.LateUsual))))
 		}
 		if q.Delay > 0 || q.Jitter > 0 {
 			by := "by " + rounded(q.Delay) + " to " + rounded(q.Delay+q.Jitter)
@@ -244,13 +248,16 @@ func (f Fault) validate(g Ground, over time.Duration) error {
 		}
 	}
 	if q := f.Quality; q != nil {
-		for _, n := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille} {
+		for _, n := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille, q.LatePerMille} {
 			if n < 0 || n > 1000 {
 				return fmt.Errorf("%d per mille is no share: use 0 to 1000", n)
 			}
 		}
 		if q.Delay < 0 || q.Jitter < 0 {
 			return errors.New("a delay may not be negative")
+		}
+		if q.LateWithin != 0 && q.LateWithin < nodes.LateLeast {
+			return fmt.Errorf("late_within must be %s or more, not %s", nodes.LateLeast, q.LateWithin)
 		}
 		if !q.Spread.Known() {
 			return fmt.Errorf("there is no spread %q: use one of %v, or none", q.Spread, nodes.Spreads)

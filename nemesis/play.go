@@ -172,6 +172,9 @@ func (p *Player) report(a *activeFault) {
 // went wrong between a strike and its healing.
 func (p *Player) HealAll(ctx context.Context) error {
 	p.closed = true
+	if c, ok := p.t.Cluster.(LateCopies); ok {
+		c.DropLateCopies() // recovery is judged without faults
+	}
 	errs := p.t.held.errs
 	p.t.held.errs = nil
 	for _, a := range p.active[:len(p.active):len(p.active)] {

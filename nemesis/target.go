@@ -17,6 +17,12 @@ type Links interface {
 	Degrade(ctx context.Context, links []nodes.Link, q nodes.Quality) (heal func(context.Context) error, err error)
 }
 
+// LateCopies is a cluster whose Links can deliver a message again seconds later; see nodes.Quality.LatePerMille.
+type LateCopies interface {
+	// DropLateCopies discards the copies that have not arrived yet.
+	DropLateCopies()
+}
+
 // Opaque is a cluster whose nodes speak to each other in streams that they alone can take apart: its Links can be cut,
 // slowed and made to lose packets, but no single message can be harmed. Its nodes are somebody else's.
 type Opaque interface {

@@ -100,6 +100,8 @@ var qualityFields = []field[nodes.Quality]{
 	whole("duplicate_per_mille", func(q *nodes.Quality) *int { return &q.DuplicatePerMille }),
 	whole("reorder_per_mille", func(q *nodes.Quality) *int { return &q.ReorderPerMille }),
 	whole("corrupt_per_mille", func(q *nodes.Quality) *int { return &q.CorruptPerMille }),
+	whole("late_per_mille", func(q *nodes.Quality) *int { return &q.LatePerMille }),
+	duration("late_within", func(q *nodes.Quality) *time.Duration { return &q.LateWithin }),
 	duration("delay", func(q *nodes.Quality) *time.Duration { return &q.Delay }),
 	duration("jitter", func(q *nodes.Quality) *time.Duration { return &q.Jitter }),
 	text("spread", func(q *nodes.Quality) *string { return (*string)(&q.Spread) }),

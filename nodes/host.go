@@ -1,6 +1,10 @@
 package nodes
 
-import "time"
+import (
+	"cmp"
+	"math/rand/v2"
+	"time"
+)
 
 // This file is the contract between a runtime and what drives it: what a runtime is given (Spec, Observer) and the
 // words in which links are harmed (Link, Quality). labs.Cluster and the capabilities of package nemesis say what it
@@ -83,6 +87,31 @@ type Quality struct {
 	CorruptPerMille int `json:"corrupt_per_mille,omitempty"`
 	// Hold keeps all that is sent while the harm lasts, and lets it arrive at once when it is healed.
 	Hold bool `json:"hold,omitempty"`
+
+	// LatePerMille of the messages between nodes arrive a second time, up to LateWithin later: see [Quality.LateCopy]. The
+	// copy arrives even if the harm was healed or a node has restarted, but not while the link is cut or clogged. Requests
+	// and replies of clients are never copied.
+	LatePerMille int           `json:"late_per_mille,omitempty"`
+	LateWithin   time.Duration `json:"late_within_ns,omitempty"`
+}
+
+// Limits of the time after which a late duplicate arrives.
+const (
+	LateLeast = time.Second
+	LateUsual = 30 * time.Second // the most, if Quality.LateWithin is 0
+)
+
+// LateCopy decides at random whether a message is delivered again, and how much later.
+func (q Quality) LateCopy(g *rand.PCG) (after time.Duration, copied bool) {
+	if q.LatePerMille <= 0 {
+		return 0, false
+	}
+	r := rand.New(g)
+	if r.IntN(1000) >= q.LatePerMille {
+		return 0, false
+	}
+	most := max(LateLeast, cmp.Or(q.LateWithin, LateUsual))
+	return LateLeast + time.Duration(r.Int64N(int64(most-LateLeast)+1)), true
 }
 
 // A Damage is harm done to the disk of a node: once to what it holds, or for a time to how it works.

@@ -55,7 +55,7 @@ func Faults(t *testing.T, start func(nodes.Spec) (labs.Cluster, error), kinds []
 					t.Fatal("these five members have no place for it")
 				}
 				if why := f.Refused(w.c, w.ground); why != "" {
-					if !slices.Contains(cannot, k.Name) {
+					if !slices.Contains(cannot, k.Name) && !f.Is(lateCopies) {
 						t.Fatal(why)
 					}
 					t.Skip(why)
@@ -197,6 +197,10 @@ func spread(w *world, k nemesis.Kind, f nemesis.Fault, mean time.Duration) {
 
 // shuffled is of links on which messages come twice or in another order: all of them come.
 func shuffled(w *world, k nemesis.Kind, f nemesis.Fault) {
+	if f.Is(lateCopies) {
+		repeated(w, k, f)
+		return
+	}
 	f.Quality = &nodes.Quality{DuplicatePerMille: 1000}
 	if k.Name == "reorder" {
 		f.Quality = &nodes.Quality{ReorderPerMille: 500}
@@ -215,6 +219,24 @@ func shuffled(w *world, k nemesis.Kind, f nemesis.Fault) {
 		}
 	}
 	heal()
+	w.orderly(bad, "healed")
+}
+
+// lateCopies is a fault that a runtime may refuse although it can duplicate messages.
+const lateCopies = "duplicate:late"
+
+// repeated checks that every message arrives a second time, even if the fault is healed first.
+func repeated(w *world, k nemesis.Kind, f nemesis.Fault) {
+	f.Quality = &nodes.Quality{LatePerMille: 1000, LateWithin: 2 * time.Second}
+	s, heal := w.strike(k, f)
+	bad := s.Hurts[0]
+	w.send(bad)
+	heal()
+	w.run(f.Quality.LateWithin)
+	if !w.until(func() bool { return w.state(bad.To).Twice == marks }) {
+		w.t.Errorf("from %s to %s: %+v", bad.From, bad.To, w.state(bad.To))
+	}
+	w.c.(nemesis.LateCopies).DropLateCopies()
 	w.orderly(bad, "healed")
 }
 

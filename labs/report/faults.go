@@ -101,6 +101,9 @@ func how(f nemesis.Fault) string {
 				ws = append(ws, percent(c.mille, 1000)+" "+c.name)
 			}
 		}
+		if q.LatePerMille > 0 {
+			ws = append(ws, percent(q.LatePerMille, 1000)+" delivered again within "+short(cmp.Or(q.LateWithin, nodes.LateUsual)))
+		}
 		switch {
 		case q.Delay > 0 && q.Spread != nodes.Constant:
 			ws = append(ws, "about "+short(q.Delay)+" later ("+string(q.Spread)+")")

@@ -59,6 +59,9 @@ func (c *Cluster) Refuses(links []nodes.Link, q nodes.Quality) string {
 	if q.Spread != nodes.Constant {
 		return "containers are slowed by a constant and by jitter alone: spreads of a delay are for the simulator and for processes"
 	}
+	if q.LatePerMille > 0 {
+		return "containers cannot deliver late duplicates: use the simulator or the process runtime"
+	}
 	if c == nil || !slices.ContainsFunc(links, c.between) {
 		return ""
 	}

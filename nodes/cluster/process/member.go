@@ -296,7 +296,9 @@ func (k *child) hear(text []byte) (func(), error) {
 			if to != m {
 				c.carried++
 			}
-			c.network.carry(m.at, to.at, len(line), func() { to.take(line) }, nodes.Link{From: m.id, To: e.Dest})
+			link, arrive := nodes.Link{From: m.id, To: e.Dest}, func() { to.take(line) }
+			c.network.carry(m.at, to.at, len(line), arrive, link)
+			c.network.copyLate(link, len(line), arrive)
 		}, nil
 	}
 	if s := c.services[e.Dest]; s != nil {

@@ -31,6 +31,7 @@ type network struct {
 	draw     *rand.PCG
 	harms    map[nodes.Link][]*harm
 	underWay int // bytes
+	drops    int // calls of DropLateCopies
 }
 
 type harm struct {
@@ -92,6 +93,27 @@ func (n *network) carry(from, to nodes.Member, size int, arrive func(), names ..
 	}
 }
 
+// copyLate delivers a line between nodes again later, if a harm to its link says so.
+func (n *network) copyLate(link nodes.Link, size int, arrive func()) {
+	blocked := func() bool { return slices.ContainsFunc(n.harms[link], func(h *harm) bool { return h.Cut || h.Hold }) }
+	for _, h := range n.harms[link] {
+		after, copied := h.LateCopy(n.draw)
+		if !copied || blocked() || n.underWay+size > underWayMost/2 { // copies must not crowd out other lines
+			continue
+		}
+		n.underWay += size
+		drops := n.drops
+		n.c.Post(n.c.Now()+after, func() {
+			if n.underWay -= size; drops == n.drops && !blocked() {
+				arrive()
+			}
+		})
+	}
+}
+
+// DropLateCopies discards the late duplicates that have not arrived yet.
+func (c *Cluster) DropLateCopies() { c.network.drops++ }
+
 func (n *network) chance(perMille int) bool {
 	return perMille > 0 && below(n.draw, 1000) < int64(perMille)
 }
@@ -109,7 +131,7 @@ func below(g *rand.PCG, n int64) int64 {
 // a member nor nodes.Clients is one client, whether or not it exists yet. It fails, and harms nothing, if a link has no
 // member at either end or the quality is out of range.
 func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality) (heal func(context.Context) error, err error) {
-	for _, perMille := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille} {
+	for _, perMille := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille, q.LatePerMille} {
 		if perMille < 0 || perMille > 1000 {
 			return nil, fmt.Errorf("process: degrade: %d of a thousand", perMille)
 		}

@@ -27,6 +27,7 @@ type network struct {
 	ends     int32     // nodes, and one more for all clients
 	links    [][]*harm // by from*ends+to
 	named    []named
+	drops    int // calls of DropLateCopies
 }
 
 // A way is the time between two places in one direction.
@@ -102,7 +103,11 @@ func (c *Cluster) send(from *member, to nodes.ID, body any) {
 		if c.watch != nil {
 			c.watch(from.id, to, body)
 		}
-		c.carry(n.ways[from.place][c.members[i].place], n.links[from.index*n.ends+i], e)
+		link := from.index*n.ends + i
+		c.carry(n.ways[from.place][c.members[i].place], n.links[link], e)
+		if len(n.links[link]) > 0 {
+			c.copyLate(link, e)
+		}
 		return
 	}
 	if s := c.served[to]; s != nil {
@@ -161,6 +166,28 @@ func (c *Cluster) carry(w way, harms []*harm, e event) {
 	}
 }
 
+// copyLate delivers a message between nodes again later, if a harm to its link says so.
+func (c *Cluster) copyLate(link int32, e event) {
+	n := &c.network
+	blocked := func() bool { return slices.ContainsFunc(n.links[link], func(h *harm) bool { return h.Cut || h.Hold }) }
+	for _, h := range n.links[link] {
+		after, copied := h.LateCopy(n.draw)
+		if !copied || blocked() {
+			continue
+		}
+		again, drops := e, n.drops
+		again.body = c.recoded(e.body)
+		c.After(after, func() {
+			if drops == n.drops && !blocked() {
+				c.push(c.now, again)
+			}
+		})
+	}
+}
+
+// DropLateCopies discards the late duplicates that have not arrived yet.
+func (c *Cluster) DropLateCopies() { c.network.drops++ }
+
 func (n *network) chance(perMille int) bool {
 	return perMille > 0 && below(n.draw, 1000) < int64(perMille)
 }
@@ -180,7 +207,7 @@ func (n *network) and(harms []*harm, link nodes.Link) []*harm {
 // a member nor nodes.Clients is one client, whether or not it exists yet. It fails, and harms nothing, if a link has no
 // member at either end or the quality is out of range.
 func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality) (heal func(context.Context) error, err error) {
-	for _, perMille := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille} {
+	for _, perMille := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille, q.LatePerMille} {
 		if perMille < 0 || perMille > 1000 {
 			return nil, fmt.Errorf("sim: degrade: %d of a thousand", perMille)
 		}
