@@ -60,10 +60,11 @@ func newPlanner(lab Lab, o Options) *planner {
 	if !o.covers() {
 		return nil
 	}
-	o, topology, err := o.resolved(lab)
+	shared, err := o.shared(lab)
 	if err != nil {
 		return nil
 	}
+	o, topology := shared.Options, shared.Topology
 	o.Seed -= uint64(o.Set.Offset)
 	p := &planner{lab: lab, o: o, ground: lab.ground(topology, o), tried: map[string]int{}}
 	p.guarantees = lab.Promises(topology, o.Demands)

@@ -62,7 +62,7 @@ func (o Options) resolved(lab Lab) (Options, nodes.Topology, error) {
 	if err != nil {
 		return o, topology, &Invalid{err}
 	}
-	o.Settings = o.withRandomKnobs(lab)
+	o = o.Tuned(lab)
 	if topology, err = lab.tuned(topology, o.Settings); err != nil {
 		return o, topology, &Invalid{err}
 	}

@@ -69,7 +69,7 @@ type Demands struct {
 	Consistency  string  // one of the lab's Models; "" for the first
 	Availability float64 // the share of operations that must succeed, up to 1 for all of them; 0: no demand
 
-	Settings Settings // of the lab's System.Server, on which depends what it promises
+	Settings Settings // the settings of the lab's System.Server, or the values of its System.Knobs
 }
 
 // Promises are all guarantees of the lab: its own, and those that the demands make.

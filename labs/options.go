@@ -35,6 +35,9 @@ type Options struct {
 
 	DiskModel string // crash-consistency model, "ext4" or "strict"; "" means "ext4"; see nodes.Spec
 
+	// Knobs says how the knobs that Settings does not name get their values: KnobsAuto (also ""), KnobsDefault or KnobsRandom.
+	Knobs string
+
 	// Check selects the results that count towards the verdict: ids, and words such as CheckAll. All others are advisory.
 	// Empty means CheckDefault.
 	Check []string

@@ -23,9 +23,11 @@ type Set struct {
 	Nodes      int             `json:"nodes"`
 	Bug        string          `json:"bug,omitempty"`
 	Image      string          `json:"image,omitempty"`
-	Seed       uint64          `json:"seed"`           // the first
-	Seeds      int             `json:"seeds"`          // how many were to be run
-	Share      *Share          `json:"part,omitempty"` // set if the seeds are one part of a larger range
+	Set        []string        `json:"set,omitempty"`   // knobs that all runs have, as "name=value"
+	Knobs      string          `json:"knobs,omitempty"` // see Options; empty for KnobsAuto
+	Seed       uint64          `json:"seed"`            // the first
+	Seeds      int             `json:"seeds"`           // how many were to be run
+	Share      *Share          `json:"part,omitempty"`  // set if the seeds are one part of a larger range
 	Verdict    history.Verdict `json:"verdict"`
 	Reason     string          `json:"reason,omitempty"`
 	Guarantees []Count         `json:"guarantees"`
@@ -81,7 +83,8 @@ type Line struct {
 	// Excused says that chance alone made the run unknown, and that other runs of the set judged what it did not: the set
 	// may pass all the same.
 	Excused bool     `json:"excused,omitempty"`
-	Vary    []uint64 `json:"vary,omitempty"` // see Options
+	Vary    []uint64 `json:"vary,omitempty"`  // see Options
+	Knobs   []string `json:"knobs,omitempty"` // see Run.Knobs
 
 	First string    `json:"-"` // the id of the most basic violation; see Run.Violations
 	Notes []Finding `json:"-"` // advisory checks that failed
@@ -128,10 +131,10 @@ type (
 		planned bool // the planner chose vary
 	}
 	outcome struct {
-		i    int
-		line Line
-		run  *Run // only Options, Topology and Reached
-		err  error
+		i       int
+		line    Line
+		reached map[string]int
+		err     error
 	}
 )
 
@@ -151,6 +154,13 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	defer cancel()
 	r := &runner{lab: lab, o: o, count: count, keep: keep, scout: newScout(o.Seed), finished: newProgress()}
 	set := &Set{Format: Format, Lab: lab.Name, On: o.On, Bug: o.Bug, Image: o.Image, Seed: o.Seed, Seeds: count, Runs: []Line{}}
+	shared, err := o.shared(lab)
+	if err != nil {
+		return nil, fmt.Errorf("seed %d: %w", o.Seed, err)
+	}
+	if set.Set = shared.Knobs(); o.Knobs != KnobsAuto {
+		set.Knobs = o.Knobs
+	}
 	var failed error
 	var guarantees []Guarantee
 	stopped := false
@@ -167,10 +177,10 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 				failed = fmt.Errorf("seed %d: %w", o.Seed+uint64(next.i), next.err)
 			} else {
 				if next.i == 0 {
-					guarantees = set.describe(lab, next.run)
+					guarantees = set.describe(lab, shared)
 				}
 				set.Runs = append(set.Runs, next.line)
-				r.scout.reach(next.run.Reached)
+				r.scout.reach(next.reached)
 				if done != nil {
 					done(next.line)
 				}
@@ -304,7 +314,7 @@ func (r *runner) do(ctx context.Context, j job) outcome {
 	run, err := doKept(ctx, r.lab, o, j.planned, keep, &out.line)
 	r.scout.learn(j.i, run)
 	if out.err = err; err == nil {
-		out.run = &Run{Options: run.Options, Topology: run.Topology, Reached: run.Reached}
+		out.reached = run.Reached
 	}
 	return out
 }
@@ -318,6 +328,7 @@ func doKept(ctx context.Context, lab Lab, o Options, planned bool, keep func(*Ru
 		return nil, err
 	}
 	*line = Line{Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason, Operations: run.operations(), chance: run.Chance, faults: run.struck()}
+	line.Knobs = run.Knobs()
 	line.First, line.drilled = run.broke(), drilled(run.Schedule) && !planned
 	within := !line.drilled && run.beyond(lab) == ""
 	for _, j := range run.Judged {

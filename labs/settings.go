@@ -1,9 +1,13 @@
 package labs
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+)
 
-// Settings are the settings of a server or the knobs of a design, by name. The zero Settings are the defaults. Two that are equal compare as equal, and so do
-// the [Demands] that they are in.
+// Settings are the settings of a server or the knobs of a design, by name. The zero Settings are the defaults.
+// Two that are equal compare as equal, and so do the [Demands] that they are in.
 type Settings struct {
 	text string // as JSON, which has names in order
 }
@@ -29,4 +33,13 @@ func (s Settings) Map() (set map[string]string) {
 		panic(err) // NewSettings wrote it
 	}
 	return set
+}
+
+// Words returns the settings as "name=value", in the order of names.
+func (s Settings) Words() (words []string) {
+	set := s.Map()
+	for _, name := range slices.Sorted(maps.Keys(set)) {
+		words = append(words, name+"="+set[name])
+	}
+	return words
 }

@@ -3,14 +3,15 @@ package labs
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
-// Shrink looks for a smaller run in which the promise that run broke is broken still: with fewer faults, fewer clients and
-// less time (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002). It returns the smallest
+// Shrink looks for a smaller run in which the promise that run broke is broken still: with default knobs, fewer faults,
+// fewer clients and less time (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002). It returns the smallest
 // that it found; none of its faults could be left out. It returns nil if the promise holds when run is done again, as on a
 // build without the mistake. It is for runtimes on which a run can be done again. What it tries it does with several seeds,
 // and more of them the shorter it is: with less to do clients meet at other moments, and the next seed may show what this
@@ -31,7 +32,8 @@ func ShrinkTo(ctx context.Context, lab Lab, run *Run, id string, start func(node
 		return nil, s.err
 	}
 	for more := true; more; {
-		more = s.shorter()
+		more = s.untuned()
+		more = s.shorter() || more
 		more = s.without() || more
 		more = s.sooner() || more
 		more = s.fewer() || more
@@ -107,6 +109,26 @@ func (s *shrinker) now() Options {
 	o := s.least.Again()
 	o.Start = s.least.Options.Start
 	return o
+}
+
+// untuned returns knobs to their defaults: all at once, and if the failure needs some of them, one by one.
+func (s *shrinker) untuned() (done bool) {
+	knobs := s.least.Knobs()
+	if len(knobs) > 1 {
+		o := s.now()
+		if o.Settings = (Settings{}); s.fail(o) {
+			return true
+		}
+	}
+	for _, word := range knobs {
+		name, _, _ := strings.Cut(word, "=")
+		o := s.now()
+		values := o.Settings.Map()
+		delete(values, name)
+		o.Settings = knobSettings(values)
+		done = s.fail(o) || done
+	}
+	return done
 }
 
 // without leaves out faults: halves of them, then quarters and so on, and in the end one by one.

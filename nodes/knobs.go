@@ -55,10 +55,11 @@ func (k Knob) Format(v int64) string {
 // Parse reads a value and checks that it is within the knob's range.
 func (k Knob) Parse(text string) (int64, error) {
 	kind := "a whole number"
-	v, err := strconv.ParseInt(text, 10, 64)
+	plain := strings.ToLower(strings.ReplaceAll(text, " ", ""))
+	v, err := strconv.ParseInt(strings.ReplaceAll(plain, "_", ""), 10, 64)
 	if k.IsDuration {
 		var d time.Duration
-		d, err = time.ParseDuration(strings.ToLower(strings.ReplaceAll(text, " ", "")))
+		d, err = time.ParseDuration(plain)
 		kind, v = "a duration", int64(d)
 	}
 	if err != nil || v < k.Min || v > k.Max {

@@ -169,7 +169,7 @@ type Bug struct {
 	Refutes []string // ids of the guarantees that it breaks; the lab catches it by one of these
 	Nemesis string   // the --nemesis under which it is caught ("" for the default)
 	Seeds   int      // within this many seeds from 1
-	Set     string   // the --set under which it is caught, as "name=value,name=value" ("" for none)
+	Set     string   // the knobs that it needs, as "name=value,name=value"; --bug sets them unless --set does
 
 	// Unobservable says why clients cannot observe the bug, so that only an implementation check catches it. It is "" for a
 	// bug that violates a guarantee.

@@ -139,6 +139,7 @@ func (g *Grader) options(ctx context.Context, p Program, t *Task, seed uint64) l
 	o := labs.Options{
 		Seed: seed, Time: t.Time, Calm: t.Calm, Rate: t.Rate, Clients: t.Clients, Nodes: t.Nodes, Nemesis: t.Nemesis, Plan: t.Faults,
 		Demands: t.demands(), Program: p.Command, On: p.On, Real: p.Real,
+		Knobs: labs.KnobsDefault,
 		Check: []string{labs.CheckAll}, // an assignment may give points for an implementation check
 	}
 	if o.Plan != nil {

@@ -75,14 +75,6 @@ func (x Trial) caught(t *testing.T, bug nodes.Bug, seed int) string {
 	if bug.Nemesis != "" {
 		o.Nemesis = strings.Split(bug.Nemesis, ",")
 	}
-	if bug.Set != "" {
-		values := map[string]string{}
-		for word := range strings.SplitSeq(bug.Set, ",") {
-			name, value, _ := strings.Cut(word, "=")
-			values[name] = value
-		}
-		o.Settings = labs.NewSettings(values)
-	}
 	for _, j := range x.Do(t, o).Judged {
 		counts := j.Tier == labs.TierGuarantee || j.Tier == labs.TierImplementation && bug.Unobservable != ""
 		if j.Verdict == history.Fail && counts && slices.Contains(bug.Refutes, j.ID) {
