@@ -102,7 +102,7 @@ func serverError(err error) error {
 }
 
 func (a *app) showCampaign(c *campaign.Campaign, dir string, out *output) error {
-	r := shownCampaign{c, dir, out.quiet}
+	r := shownCampaign{c, dir, out.quiet, out.verbose}
 	if err := out.each(func(f format, w io.Writer, s screen) error { return f.campaign(w, s, r) }); err != nil {
 		return err
 	}
@@ -119,6 +119,9 @@ func (f runFlags) common(c *cobra.Command, lab labs.Lab, o labs.Options) *regres
 		if is := c.Flags().Lookup(flag); is.Changed && flag != "seed" && flag != "seeds" && flag != "vary" {
 			r.add(flag, strings.Trim(is.Value.String(), "[]"))
 		}
+	}
+	if f.check == nil { // a regression without check would select all
+		r.add("check", labs.CheckDefault)
 	}
 	return r
 }
@@ -191,8 +194,9 @@ func (a *app) smallest(ctx context.Context, text string, st store) (string, erro
 // A shownCampaign is a campaign and where it is.
 type shownCampaign struct {
 	*campaign.Campaign
-	folder string
-	quiet  bool
+	folder  string
+	quiet   bool
+	verbose bool
 }
 
 func (r shownCampaign) title() string {
@@ -228,24 +232,15 @@ func textCampaign(w io.Writer, s screen, r shownCampaign) error {
 	p := &printer{w: w, s: s}
 	head := fmt.Sprintf("%s: %s, %d passed, %d failed, %d unknown%s", r.title(), count(r.Runs, "run"), r.Passed, r.Failed, r.Unknown, byChance(r.ByChance))
 	if r.quiet {
-		p.line(s.paint(r.Verdict, r.Verdict.String()) + "  " + head + "  " + r.folder + because(r.doubt()))
+		p.line(s.paint(r.Verdict, r.Verdict.String()) + "  " + head + "  " + r.folder + because(oneLine(r.Reason)))
 		return p.err
 	}
 	p.text(head)
 	p.line("")
-	var rows []row
-	for _, c := range r.Guarantees {
-		v := c.Verdict(r.Runs)
-		rows = append(rows, row{c.ID, c.Name, v, v.String(), counted(c)})
-	}
-	p.table(rows)
+	p.results(countedRows(r.Guarantees, r.Runs), r.verbose, false)
 	p.line("")
 	for _, g := range r.Groups {
-		by := ""
-		if g.Excused {
-			by = " by chance, and judged in other runs"
-		}
-		p.text(fmt.Sprintf("%s%s: %s: %s", g.Verdict, by, what(g), told(g, r.Runs)))
+		p.text(fmt.Sprintf("%s%s: %s: %s", g.Verdict, excuse(g.Excused), what(g), told(g, r.Runs)))
 		if g.Shrunk != "" {
 			p.line("  smallest run: " + g.Shrunk)
 		}
@@ -253,7 +248,14 @@ func textCampaign(w io.Writer, s screen, r shownCampaign) error {
 			p.line("  repeat it:    " + g.Command)
 		}
 	}
-	if n := len(r.Unreached); n > 0 {
+	var notes []advice
+	for _, c := range r.Guarantees {
+		if c.Tier == labs.TierAdvisory && c.Fail > 0 {
+			notes = append(notes, advice{c.ID, c.Name, "", counted(c)})
+		}
+	}
+	p.advisories(notes)
+	if n := len(r.Unreached); n > 0 && r.verbose {
 		p.text(fmt.Sprintf("%s never reached: %s", count(n, "probe"), strings.Join(r.Unreached, "; ")))
 	}
 	for _, by := range r.Workers {
@@ -273,7 +275,7 @@ func junitCampaign(w io.Writer, _ screen, r shownCampaign) error {
 				text += "\n" + told(g, r.Runs) + "\nrepeat it: " + g.Command
 			}
 		}
-		s.add(r.Lab, c.ID+" "+c.Name, c.Verdict(r.Runs), counted(c), text)
+		s.addResult(r.Lab, c.ID+" "+c.Name, c.Tier, c.Verdict(r.Runs), counted(c), text)
 	}
 	for _, g := range r.Groups {
 		if g.ID == "" && !g.Excused {

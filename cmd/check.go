@@ -10,12 +10,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 )
 
 func (a *app) checkCommand() *cobra.Command {
 	var out output
 	var ask question
+	var check []string
 	st := store{}
 	c := &cobra.Command{
 		Use:   "check [RUN] | check --model M FILE...",
@@ -56,6 +58,9 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 		ValidArgsFunction: completeFolders,
 		RunE: func(c *cobra.Command, args []string) error {
 			if c.Flags().Changed("model") {
+				if check != nil {
+					return badly("--check selects among the guarantees of a lab's run; a history is judged by its --model alone")
+				}
 				return a.judgeFiles(c.Context(), &ask, out.wanted, out.quiet, args)
 			}
 			for _, name := range questionFlags {
@@ -85,20 +90,30 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 			if err != nil {
 				return err
 			}
+			if err := reselect(run, lab, check); err != nil {
+				return err
+			}
 			disks, err := disksOf(run, dir)
 			if err != nil {
 				return err
 			}
+			shrinkable := run.Verdict == history.Fail // shrinking does not audit disks
 			run.Audit(lab, disks)
 			out.say("judged from the files of " + dir)
-			if err := out.print(shown{run: run, folder: dir, command: a.name + " replay " + quoted(dir), notes: []string{note}}); err != nil {
+			result := shown{run: run, lab: lab, folder: dir, notes: []string{note}}
+			result.command = a.name + " replay " + quoted(dir) + checkArgument(check)
+			if p, err := placeNamed(run.Options.On); err == nil && shrinkable {
+				result.next = a.afterFailure(labs.Options{Real: p.real}, dir) + checkArgument(check)
+			}
+			if err := out.print(result); err != nil {
 				return err
 			}
 			return status(run.Verdict)
 		},
 	}
 	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` whose last run is meant where none is named")
-	out.flags(c)
+	out.tableFlags(c)
+	checkFlag(c, &check, "as in the saved run")
 	ask.flags(c)
 	return c
 }

@@ -41,8 +41,8 @@ var statuses = []struct {
 	status int
 	about  string
 }{
-	{Held, "every judged promise held"},
-	{Failed, "a promise failed, or a node under test broke"},
+	{Held, "every judged guarantee and check held"},
+	{Failed, "a guarantee or check failed, or a node under test broke"},
 	{Unknown, "something is unknown, nothing was judged, or the run was interrupted"},
 	{Cannot, "this machine, or this runtime, cannot do it"},
 	{Usage, "bad arguments or input"},
@@ -73,6 +73,8 @@ type app struct {
 	screen   screen
 	progress bool // err is a terminal
 	debug    bool // show where an error of the lab itself came from
+
+	verboseList bool // lab list --verbose
 }
 
 // A fault of the user's, of the machine's or ours, with its exit status.
@@ -157,9 +159,9 @@ func (a *app) root() *cobra.Command {
 	}
 	root := &cobra.Command{
 		Use:   a.program(),
-		Short: "Break distributed-system designs, and judge what they promised",
-		Long: `lab runs a design as real nodes, breaks them while clients use them, and judges each
-promise of the design by what the clients saw.
+		Short: "Inject faults into distributed systems, and check their guarantees",
+		Long: `lab runs a cluster, injects faults while clients send requests, and checks the recorded
+history against the system's guarantees.
 
 Exit status: ` + strings.Join(ends, "; ") + ".",
 		Example: `  lab run LAB --nemesis partition

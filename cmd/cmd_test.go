@@ -363,6 +363,7 @@ func TestASavedRunIsCheckedReplayedAndReported(t *testing.T) {
 	t.Run("the command that repeats a failure does", func(t *testing.T) {
 		_, out, _ := lab(t, "check", dir)
 		_, typed, _ := strings.Cut(out, "repeat it:  ./lab ")
+		typed, _, _ = strings.Cut(typed, "\n")
 		if status, _, err := lab(t, strings.Fields(typed)...); status != Failed {
 			t.Errorf("lab %s: status %d: %s", typed, status, err)
 		}
@@ -398,7 +399,7 @@ func TestASetNamesItsFailingSeeds(t *testing.T) {
 		t.Fatalf("status %d, failing seeds %v of %d runs\n%s", status, failed, len(set.Runs), out)
 	}
 	if !strings.Contains(out, "failing seeds: ") || !strings.Contains(out, "repeat it:  ./lab run register --nemesis power-loss:all --seed ") ||
-		!strings.Contains(out, "its page:   store/register/") {
+		!strings.Contains(out, "report:     store/register/") {
 		t.Errorf("the summary is:\n%s", out)
 	}
 	for _, l := range set.Runs {

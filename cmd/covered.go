@@ -83,8 +83,9 @@ func coverage(set *labs.Set, took time.Duration, news []string) []string {
 			judged++
 		}
 	}
-	notes := []string{fmt.Sprintf("covered: %s in %s, from %d on; %d of %s judged; %s struck", count(len(set.Runs), "seed"), short(took.Round(time.Second)), set.Seed,
-		judged, count(len(set.Guarantees), "promise"), count(len(set.Struck), "form")+" of fault")}
+	notes := []string{fmt.Sprintf("covered: %s in %s, from %d on; %d of %s judged; %s injected",
+		count(len(set.Runs), "seed"), short(took.Round(time.Second)), set.Seed,
+		judged, count(len(set.Guarantees), "check"), count(len(set.Struck), "form")+" of fault")}
 	if len(news) > 0 {
 		notes = append(notes, count(len(news), "probe")+" reached for the first time: "+strings.Join(news, "; "))
 	}

@@ -29,7 +29,7 @@ type failing struct {
 func (f *firsts) may(run *labs.Run) bool {
 	var found []failing
 	for _, j := range run.Judged {
-		if j.Verdict == run.Verdict {
+		if j.Verdict == run.Verdict && j.Tier != labs.TierAdvisory {
 			found = append(found, failing{j.Verdict, j.ID})
 		}
 	}

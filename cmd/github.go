@@ -3,6 +3,7 @@ package cmd
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"faultlab/checker/history"
@@ -13,29 +14,28 @@ import (
 // githubFormat prints workflow commands, which GitHub shows as annotations: an error for what failed, a warning for what
 // is unknown. GitHub shows ten of each sort for a step, so that a set has one for each promise, and not for each seed. What
 // passed is told in a line of the log.
-var githubFormat = format{name: "github", about: "annotations of a workflow on GitHub: one for each promise that failed, and for what is unknown", run: githubRun, set: githubSet, regress: githubRegress, campaign: githubCampaign}
+var githubFormat = format{name: "github", about: "annotations of a workflow on GitHub: one for each guarantee or check that failed or is unknown", run: githubRun, set: githubSet, regress: githubRegress, campaign: githubCampaign}
 
 func githubRun(w io.Writer, _ screen, r shown) error {
 	where := fmt.Sprintf("%s seed %d", r.run.Lab, r.run.Options.Seed)
 	p := &printer{w: w}
-	held := 0
-	for _, j := range r.run.Judged {
-		if j.Verdict == history.Pass {
-			held++
-		}
+	for _, j := range slices.Concat(r.run.Violations(), undecided(r.run)) {
 		p.annotate(j.Verdict, where+": "+j.ID+" "+j.Name, j.Reason+"\nrepeat it: "+r.command)
 	}
 	if r.run.Reason != "" {
 		p.annotate(r.run.Whole, where, r.run.Reason+"\nrepeat it: "+r.command)
 	}
-	if held > 0 {
-		p.line(fmt.Sprintf("%s: %s held", where, count(held, "promise")))
+	for _, note := range advisoriesOfRun(r.run) {
+		p.line(where + ": note: " + escape.Line(note.String()))
+	}
+	if held := passed(runRows(r.run)); held != "" {
+		p.line(where + ": " + held)
 	}
 	return p.err
 }
 
 func githubSet(w io.Writer, _ screen, r shownSet) error {
-	set, p, held := r.set, &printer{w: w}, 0
+	set, p := r.set, &printer{w: w}
 	for _, v := range []history.Verdict{history.Fail, history.Undetermined} { // the worst first, in case not all are shown
 		for _, c := range set.Guarantees {
 			if c.Verdict(len(set.Runs)) == v {
@@ -49,10 +49,8 @@ func githubSet(w io.Writer, _ screen, r shownSet) error {
 			return l.Reason
 		})
 	}
-	for _, c := range set.Guarantees {
-		if c.Verdict(len(set.Runs)) == history.Pass {
-			held++
-		}
+	for _, note := range advisoriesOf(set) {
+		p.line(set.Lab + ": note: " + escape.Line(note.String()))
 	}
 	if set.Reason != "" {
 		p.annotate(history.Undetermined, set.Lab+", all seeds", set.Reason)
@@ -60,8 +58,8 @@ func githubSet(w io.Writer, _ screen, r shownSet) error {
 	for _, note := range r.notes {
 		p.line(set.Lab + ": " + note)
 	}
-	if held > 0 {
-		p.line(fmt.Sprintf("%s: %s held in seeds %d to %d", set.Lab, count(held, "promise"), set.Seed, set.Seed+uint64(set.Seeds)-1))
+	if held := passed(countedRows(set.Guarantees, len(set.Runs))); held != "" {
+		p.line(fmt.Sprintf("%s: %s in seeds %d to %d", set.Lab, held, set.Seed, set.Seed+uint64(set.Seeds)-1))
 	}
 	return p.err
 }

@@ -388,6 +388,9 @@ func (m *marker) typed(b *grade.Build, o labs.Options, seeds int) string {
 	if o.Availability > 0 {
 		f.availability = fmt.Sprint(o.Availability)
 	}
+	if len(o.Check) > 0 && hasImplementationChecks(m.lab, o) { // otherwise the default selects the same
+		f.check = o.Check
+	}
 	if len(o.Plan) > 0 {
 		f.plan = "plan.yaml"
 	} else if o.Plan != nil {

@@ -15,7 +15,7 @@ import (
 
 // junitFormat prints the XML that continuous integration reads: each guarantee is a test case. What is unknown is an
 // error there, and what was not judged is skipped, as is what chance alone made unknown in a run of a set.
-var junitFormat = format{name: "junit", about: "XML with a test case for each promise", alone: true, run: junitRun, set: junitSet, regress: junitRegress, campaign: junitCampaign}
+var junitFormat = format{name: "junit", about: "XML with a test case for each guarantee and check", alone: true, run: junitRun, set: junitSet, regress: junitRegress, campaign: junitCampaign}
 
 type junitSuite struct {
 	XMLName  xml.Name    `xml:"testsuite"`
@@ -64,6 +64,14 @@ func (s *junitSuite) add(class, name string, v history.Verdict, reason, text str
 	s.Cases = append(s.Cases, c)
 }
 
+// addResult adds the case of a guarantee or check. An advisory check that did not pass is skipped.
+func (s *junitSuite) addResult(class, name string, tier labs.Tier, v history.Verdict, reason, text string) {
+	if tier == labs.TierAdvisory && v > history.Pass {
+		v, reason = history.NotJudged, "advisory, "+v.String()+": "+reason
+	}
+	s.add(class, name, v, reason, text)
+}
+
 // lasted gives the suite its time, and each case an equal share of it, since readers add those up: promises are judged by
 // one run.
 func (s *junitSuite) lasted(took time.Duration) {
@@ -91,7 +99,7 @@ func (s *junitSuite) write(w io.Writer) error {
 func junitRun(w io.Writer, _ screen, r shown) error {
 	s := &junitSuite{Name: fmt.Sprintf("%s seed %d", r.run.Lab, r.run.Options.Seed)}
 	for _, j := range r.run.Judged {
-		s.add(r.run.Lab, j.ID+" "+j.Name, j.Verdict, j.Reason, j.Statement+"\nrepeat it: "+r.command)
+		s.addResult(r.run.Lab, j.ID+" "+j.Name, j.Tier, j.Verdict, j.Reason, j.Statement+"\nrepeat it: "+r.command)
 	}
 	if r.run.Reason != "" {
 		s.add(r.run.Lab, "the run as a whole", r.run.Whole, r.run.Reason, "repeat it: "+r.command)
@@ -117,7 +125,7 @@ func junitSet(w io.Writer, _ screen, r shownSet) error {
 				}
 			}
 		}
-		s.add(set.Lab, c.ID+" "+c.Name, v, reason, text)
+		s.addResult(set.Lab, c.ID+" "+c.Name, c.Tier, v, reason, text)
 	}
 	for _, l := range set.Runs {
 		if l.Reason != "" {

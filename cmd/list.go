@@ -124,20 +124,43 @@ func (a *app) listLabs(p *printer) {
 			p.line("  " + err.Error())
 			continue
 		}
-		var rows []entry
+		var rows, checks []entry
 		for _, g := range l.Promises(t, labs.Demands{}) {
-			rows = append(rows, entry{"  " + g.ID + " " + g.Name, g.Statement})
+			switch e := (entry{"  " + g.ID + " " + g.Name, g.Statement}); g.Tier {
+			case labs.TierGuarantee:
+				rows = append(rows, e)
+			case labs.TierAdvisory:
+				checks = append(checks, entry{e.name, "Advisory. " + e.about})
+			default:
+				checks = append(checks, e)
+			}
 		}
 		for _, audit := range l.Audits {
 			rows = append(rows, entry{"  " + audit.ID + " " + audit.Name, audit.Statement + " (By lab check RUN, from the disks.)"})
 		}
 		p.entries(rows)
+		a.listChecks(p, l, checks)
 		for _, x := range l.Messages {
 			for _, text := range wrap(x.About+":", p.s.width-2) {
 				p.line("  " + text)
 			}
 			p.line("    " + x.Ask) // in one piece, to be copied
 			p.line("    " + x.Answer)
+		}
+	}
+}
+
+// listChecks prints the implementation checks of a lab: their statements with --verbose, and otherwise their number.
+func (a *app) listChecks(p *printer, l labs.Lab, checks []entry) {
+	switch {
+	case len(checks) == 0:
+	case a.verboseList:
+		p.line("  Implementation checks:")
+		p.entries(checks)
+	default:
+		for _, text := range wrap(fmt.Sprintf("and %s (%s list %s --verbose)",
+			count(len(checks), "implementation check"), a.program(), l.Name), p.s.width-2) {
+			p.line("  " + text)
 		}
 	}
 }
@@ -180,7 +203,7 @@ func listNames() (names []string) {
 }
 
 func (a *app) listCommand() *cobra.Command {
-	return &cobra.Command{
+	c := &cobra.Command{
 		Use:   "list [" + strings.Join(listNames(), "|") + "] [LAB]",
 		Short: "List the labs, their guarantees, the faults, the checkers and the known bugs",
 		Long: `Without arguments, list prints an overview of the labs. With the name of a lab, it prints that lab's
@@ -207,6 +230,8 @@ guarantees, messages and known bugs. A lab after the name of a list limits the l
 			return p.err
 		},
 	}
+	c.Flags().BoolVar(&a.verboseList, "verbose", false, "also print the statement of each implementation check")
+	return c
 }
 
 // list prints the listing that the arguments of lab list select.
@@ -229,6 +254,7 @@ func (a *app) list(p *printer, args []string) error {
 		return badly("%s; the name of a lab also works", unknown("list", args[0], listNames()))
 	}
 	selected := *a
+	selected.verboseList = a.verboseList || args[0] == everything
 	if len(args) > 1 {
 		l, err := a.lab(args[1])
 		if err != nil {

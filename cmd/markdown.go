@@ -3,6 +3,7 @@ package cmd
 import (
 	"fmt"
 	"io"
+	"slices"
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/escape"
@@ -15,45 +16,36 @@ var markdownFormat = format{name: "markdown", about: "a short page in Markdown, 
 
 func markdownRun(w io.Writer, _ screen, r shown) error {
 	p := &page{printer{w: w}}
-	results := r.run.Results()
 	p.head(r.run.Verdict, fmt.Sprintf("%s, seed %d", r.run.Lab, r.run.Options.Seed))
-	held := 0
-	for _, g := range results.Guarantees {
-		switch g.Verdict {
-		case history.Pass:
-			held++
-		case history.Fail, history.Undetermined:
-			p.item(g.Verdict, g.ID+" "+g.Name, g.Reason)
-		}
+	for _, j := range slices.Concat(r.run.Violations(), undecided(r.run)) {
+		p.item(j.Verdict, title(j.ID, j.Name, j.Tier), j.Reason)
 	}
 	if r.run.Reason != "" {
 		p.item(r.run.Whole, "the run as a whole", r.run.Reason)
 	}
-	p.end(held, r.command, r.run.Verdict)
+	p.end(runRows(r.run), advisoriesOfRun(r.run), r.command, r.run.Verdict)
 	return p.err
 }
 
 func markdownSet(w io.Writer, _ screen, r shownSet) error {
 	set, p := r.set, &page{printer{w: w}}
 	p.head(set.Verdict, fmt.Sprintf("%s, seeds %d to %d", set.Lab, set.Seed, set.Seed+uint64(set.Seeds)-1))
-	held := 0
-	for _, c := range set.Guarantees {
-		v := c.Verdict(len(set.Runs))
-		if v == history.Pass {
-			held++
-		}
-		if v != history.Fail && v != history.Undetermined {
+	rows := countedRows(set.Guarantees, len(set.Runs))
+	for _, c := range slices.Concat(ofTier(rows, labs.TierGuarantee), ofTier(rows, labs.TierImplementation)) {
+		v := c.verdict
+		if v <= history.Pass {
 			continue
 		}
 		seeds, reason := []uint64{}, ""
 		for _, l := range set.Runs {
-			if why := l.Of(c.ID, v); why != "" {
+			if why := l.Of(c.id, v); why != "" {
 				if seeds = append(seeds, l.Seed); reason == "" {
 					reason = why
 				}
 			}
 		}
-		p.item(v, c.ID+" "+c.Name, fmt.Sprintf("%s of %d (seed %s): %s", count(len(seeds), "run"), len(set.Runs), labs.Seeds(seeds), reason))
+		p.item(v, title(c.id, c.name, c.tier),
+			fmt.Sprintf("%s of %d (seed %s): %s", count(len(seeds), "run"), len(set.Runs), labs.Seeds(seeds), reason))
 	}
 	told := 0
 	for _, l := range set.Runs {
@@ -74,7 +66,7 @@ func markdownSet(w io.Writer, _ screen, r shownSet) error {
 	if failed := set.With(history.Fail); len(failed) > 0 {
 		command = r.command(failed[0])
 	}
-	p.end(held, command, set.Verdict)
+	p.end(rows, advisoriesOf(set), command, set.Verdict)
 	return p.err
 }
 
@@ -90,10 +82,22 @@ func (p *page) item(v history.Verdict, what, why string) {
 	p.line("- **" + plain(what) + "** " + v.String() + ": " + plain(why))
 }
 
-func (p *page) end(held int, command string, v history.Verdict) {
-	if held > 0 {
+// title names a guarantee, or an implementation check as such.
+func title(id, name string, tier labs.Tier) string {
+	if tier == labs.TierImplementation {
+		return id + " " + name + " (implementation check)"
+	}
+	return id + " " + name
+}
+
+func (p *page) end(rows []row, notes []advice, command string, v history.Verdict) {
+	if held := passed(rows); held != "" {
 		p.line("")
-		p.line(count(held, "promise") + " held.")
+		p.line(held + ".")
+	}
+	for _, note := range notes {
+		p.line("")
+		p.line("Note: " + plain(note.String()))
 	}
 	if v == history.Fail && command != "" {
 		p.line("")

@@ -35,27 +35,35 @@ var formats = []format{textFormat, jsonFormat, junitFormat, githubFormat, markdo
 // A shown is one run and what is said about it.
 type shown struct {
 	run     *labs.Run
+	lab     labs.Lab
 	folder  string
 	command string   // what is typed to repeat it
+	next    string   // the command to type after a failure; may be empty
 	notes   []string // what else there is to say
 	took    time.Duration
 	quiet   bool
+	verbose bool
 }
 
 // A shownSet is a set of runs and what is said about it.
 type shownSet struct {
 	set     *labs.Set
+	lab     labs.Lab
+	options labs.Options
 	folder  string
 	command func(seed uint64) string
+	next    func(folder string) string // the command to type after the run in that folder failed; may be nil
 	notes   []string
 	took    time.Duration
 	quiet   bool
+	verbose bool
 }
 
 // An output is where results are printed: the flags that every command has which prints any.
 type output struct {
-	wanted []string // FORMAT or FORMAT=FILE
-	quiet  bool
+	wanted  []string // FORMAT or FORMAT=FILE
+	quiet   bool
+	verbose bool
 
 	sinks  []sink
 	stdout io.Writer
@@ -76,12 +84,21 @@ func (o *output) flags(c *cobra.Command) {
 		names = append(names, f.name)
 	}
 	c.Flags().StringArrayVar(&o.wanted, "format", nil, "how results are printed: "+strings.Join(names, ", ")+"; `FORMAT=FILE` writes a file; may be given more than once")
-	c.Flags().BoolVar(&o.quiet, "quiet", false, "no progress, and one line of text")
+	c.Flags().BoolVar(&o.quiet, "quiet", false, "print no progress, and the result in one line")
 	c.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace))
+}
+
+// tableFlags is like flags, for a command that prints a table of guarantees.
+func (o *output) tableFlags(c *cobra.Command) {
+	o.flags(c)
+	c.Flags().BoolVar(&o.verbose, "verbose", false, "print every check with its whole reason, and all other details")
 }
 
 // open checks what is wanted, and that every file can be written.
 func (o *output) open(a *app) error {
+	if o.quiet && o.verbose {
+		return badly("--quiet and --verbose contradict each other: give one of the two")
+	}
 	o.stdout, o.screen = a.out, a.screen
 	var names []string
 	for _, f := range formats {
@@ -154,12 +171,12 @@ func (o *output) say(line string) {
 }
 
 func (o *output) print(r shown) error {
-	r.quiet = o.quiet
+	r.quiet, r.verbose = o.quiet, o.verbose
 	return o.each(func(f format, w io.Writer, s screen) error { return f.run(w, s, r) })
 }
 
 func (o *output) printSet(r shownSet) error {
-	r.quiet = o.quiet
+	r.quiet, r.verbose = o.quiet, o.verbose
 	return o.each(func(f format, w io.Writer, s screen) error { return f.set(w, s, r) })
 }
 

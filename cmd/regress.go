@@ -22,6 +22,7 @@ const skipCommit = 125
 
 type regressFlags struct {
 	bug, bin string
+	check    []string
 	note     bool
 	bisect   bool
 	store    store
@@ -55,6 +56,7 @@ break still, as its file says with "open: WHY", does not count.`,
 	flags := c.Flags()
 	flags.StringVar(&f.bug, "bug", "", "switch a known mistake on, by its `name`, to see that one of them shows it")
 	flags.StringVar(&f.bin, "bin", "", "the `path` of the program that is each node, in place of the one that a file names")
+	checkFlag(c, &f.check, "as each file says; all if it says nothing")
 	flags.BoolVar(&f.note, "note", false, "write today's date into each file that holds and does not say yet since when")
 	flags.BoolVar(&f.bisect, "bisect", false, "for git bisect run: end with 125, which skips the commit, where the status would be 2")
 	flags.StringVar(&f.store.dir, "store", defaultStore, "the `folder` that run folders are kept in")
@@ -111,6 +113,9 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	}
 	if f.bin != "" {
 		some["bin"] = f.bin
+	}
+	if f.check != nil {
+		some["check"] = strings.Join(f.check, ",")
 	}
 	// All are read first: a mistake in the last one is told before anything runs.
 	all := make([]*regression, len(files))
@@ -190,7 +195,7 @@ func (a *app) test(ctx context.Context, name string, r *regression, some map[str
 		return t, err
 	}
 	again := a.name + " regress " + quoted(name)
-	for _, flag := range []string{"bug", "bin"} {
+	for _, flag := range []string{"bug", "bin", "check"} {
 		if some[flag] != "" {
 			again += " --" + flag + " " + quoted(some[flag])
 		}
@@ -201,16 +206,17 @@ func (a *app) test(ctx context.Context, name string, r *regression, some map[str
 	var first firsts
 	cited, unjudged := map[uint64][]string{}, ""
 	keep := func(run *labs.Run) (string, error) {
+		mu.Lock()
 		for _, j := range run.Judged {
-			mu.Lock()
-			if _, told := cited[run.Options.Seed]; !told && j.Verdict == history.Fail && (j.ID == r.id() || r.id() == "" || !run.Broke(r.id())) {
+			_, told := cited[run.Options.Seed]
+			if !told && run.Broke(j.ID) && (j.ID == r.id() || !run.Broke(r.id())) {
 				cited[run.Options.Seed] = run.Cited(lab.System, j.Result, 5)
 			}
 			if j.ID == r.id() && j.Verdict != history.Pass {
 				unjudged = j.Reason
 			}
-			mu.Unlock()
 		}
+		mu.Unlock()
 		if run.Verdict != history.Fail || !first.may(run) {
 			return "", nil
 		}
@@ -252,9 +258,9 @@ func (a *app) test(ctx context.Context, name string, r *regression, some map[str
 	known := r.id() == "" || slices.ContainsFunc(set.Guarantees, func(c labs.Count) bool { return c.ID == r.id() })
 	switch {
 	case ctx.Err() != nil:
-		t.Reason = "it was interrupted"
+		t.Reason = "the run was interrupted"
 	case !known:
-		t.Reason = fmt.Sprintf("lab %s has no promise %s", lab.Name, r.id())
+		t.Reason = fmt.Sprintf("lab %s has no guarantee or check %s", lab.Name, r.id())
 	case unjudged != "":
 		t.Reason = unjudged
 	default:
@@ -300,10 +306,10 @@ func textRegress(w io.Writer, s screen, r shownRegressions) error {
 		if t.Verdict == history.Undetermined {
 			about = t.Reason
 		}
-		rows = append(rows, row{t.File, t.Lab, t.Verdict, t.Became, about})
+		rows = append(rows, row{id: t.File, name: t.Lab, verdict: t.Verdict, word: t.Became, reason: about})
 	}
 	if !r.quiet {
-		p.table(rows)
+		p.rows(rows, false)
 		p.line("")
 		for _, t := range r.Regressions {
 			if t.Verdict == history.Fail {

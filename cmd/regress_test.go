@@ -60,7 +60,7 @@ func TestARunThatFailedIsSavedInAFewLinesAndTriedAgain(t *testing.T) {
 	try(Held, "breaks still", "--bug", "ack-before-sync")
 	try(Held, "holds now")
 	change("promise: R", "promise: Q")
-	try(Unknown, "has no promise Q")
+	try(Unknown, "has no guarantee or")
 	try(skipCommit, "tests nothing", "--bisect")
 	change("promise: Q", "promise: R")
 	change("kind: power-loss", "kind: power")

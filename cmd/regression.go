@@ -44,7 +44,7 @@ type regression struct {
 }
 
 // regressionFlags are the flags of lab run that a regression may have, in the order in which they are written.
-var regressionFlags = []string{"seed", "seeds", "time", "calm", "rate", "clients", "nodes", "on", "bin", "image", "set", "bug", "nemesis", "vary", "beyond", "consistency", "availability", "disk-model"}
+var regressionFlags = []string{"seed", "seeds", "time", "calm", "rate", "clients", "nodes", "on", "bin", "image", "set", "bug", "nemesis", "vary", "beyond", "consistency", "availability", "disk-model", "check"}
 
 // regressionMembers are the members of a regression, for its page.
 var regressionMembers = []nemesis.Member{
@@ -161,6 +161,9 @@ func (r *regression) options(a *app, name string, some map[string]string) (lab l
 	if o, err = f.options(c, lab); err != nil {
 		return fail(err)
 	}
+	if o.Check == nil { // as in the versions without tiers, whose files keep their verdicts
+		o.Check = []string{labs.CheckAll}
+	}
 	if r.Faults != nil {
 		if c.Flags().Changed("nemesis") || c.Flags().Changed("vary") {
 			return fail(badly("it has faults and draws some (nemesis, vary): leave one of them out"))
@@ -179,10 +182,8 @@ func newRegression(run *labs.Run, lab labs.Lab) (*regression, error) {
 		return nil, err
 	}
 	r := &regression{Format: labs.Format, Lab: run.Lab, Broke: today(), Faults: &faults}
-	for _, j := range run.Judged {
-		if j.Verdict.String() == "fail" && r.Promise == "" {
-			r.Promise = j.ID + " " + j.Name
-		}
+	if all := run.Violations(); len(all) > 0 {
+		r.Promise = all[0].ID + " " + all[0].Name
 	}
 	add := func(flag, value string, given bool) {
 		if given {
@@ -212,6 +213,10 @@ func newRegression(run *labs.Run, lab labs.Lab) (*regression, error) {
 	add("beyond", "true", o.Beyond)
 	add("consistency", o.Consistency, o.Consistency != "")
 	add("availability", strconv.FormatFloat(o.Availability, 'g', -1, 64), o.Availability > 0)
+	if len(o.Check) == 0 && (len(o.Program) > 0 || o.Image != "") { // a file without check counts every check
+		o.Check = []string{labs.CheckGuarantees}
+	}
+	add("check", strings.Join(o.Check, ","), len(o.Check) > 0 && !slices.Equal(o.Check, []string{labs.CheckAll}))
 	return r, nil
 }
 

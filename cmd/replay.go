@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 
 func (a *app) replayCommand() *cobra.Command {
 	var out output
+	var check []string
 	exact := false
 	st := store{}
 	c := &cobra.Command{
@@ -33,11 +35,14 @@ The exit status is that of lab run; with --exact it is 1 unless the bytes are th
   lab replay store/LAB/20260102T150405Z-7 --exact`,
 		Args:              atMost(1, "one run folder"),
 		ValidArgsFunction: completeFolders,
-		RunE:              a.again("replay", &out, &st, func(ctx context.Context, dir string) error { return a.doReplay(ctx, dir, &out, st, exact) }),
+		RunE: a.again("replay", &out, &st, func(ctx context.Context, dir string) error {
+			return a.doReplay(ctx, dir, &out, st, exact, check)
+		}),
 	}
 	c.Flags().BoolVar(&exact, "exact", false, "demand the same bytes")
 	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` that run folders are kept in, and whose last run is meant where none is named")
-	out.flags(c)
+	out.tableFlags(c)
+	checkFlag(c, &check, "as in the saved run")
 	return c
 }
 
@@ -53,13 +58,17 @@ func (a *app) again(name string, out *output, st *store, do func(ctx context.Con
 		}
 		defer out.discard()
 		st.started = time.Now()
-		st.command = func(uint64, ...uint64) string { return a.name + " " + name + " " + quoted(dir) }
+		check, _ := c.Flags().GetStringSlice("check")
+		st.command = func(uint64, ...uint64) string { return a.name + " " + name + " " + quoted(dir) + checkArgument(check) }
 		return do(c.Context(), dir)
 	}
 }
 
-func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, exact bool) error {
+func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, exact bool, check []string) error {
 	saved, lab, origin, err := a.loadPromptly(ctx, dir)
+	if err == nil {
+		err = reselect(saved, lab, check)
+	}
 	if err != nil {
 		return err
 	}
@@ -108,6 +117,9 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, e
 	if err != nil {
 		return err
 	}
+	if check != nil { // another selection gives other results
+		differ = slices.DeleteFunc(differ, func(name string) bool { return name == labs.ResultsFile })
+	}
 	var note string
 	switch {
 	case saved.Stopped:
@@ -125,7 +137,8 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, e
 	default:
 		note = "another build than the one that made the run: other bytes in " + strings.Join(differ, ", ")
 	}
-	if err := out.print(shown{run: run, folder: folder, command: st.command(o.Seed), notes: []string{note}}); err != nil {
+	result := shown{run: run, lab: lab, folder: folder, command: st.command(o.Seed), next: a.afterFailure(o, folder), notes: []string{note}}
+	if err := out.print(result); err != nil {
 		return err
 	}
 	if exact && (len(differ) > 0 || run.Stopped) {

@@ -24,12 +24,12 @@ func (a *app) runCommand() *cobra.Command {
 	var f runFlags
 	c := &cobra.Command{
 		Use:   "run LAB",
-		Short: "Run a lab, break it, and judge what it promised",
-		Long: `run starts the nodes of a lab, lets clients use them while the nemesis breaks them, heals
-everything, and judges each promise of the lab by what the clients saw.
+		Short: "Run a lab, inject faults, and check its guarantees",
+		Long: `run starts the nodes of a lab, injects faults while clients send requests, heals all faults,
+and checks the recorded history against the lab's guarantees.
 
-The same seed gives the same run, to the byte. What a run leaves is in its run folder,
-STORE/LAB/TIME-SEED; STORE/latest is the last.`,
+In the simulator, the same seed gives the same run, byte for byte. Each run is saved in a run
+folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 		Example: `  lab run LAB --nemesis partition
   lab run LAB --nemesis kill,power-loss:all --seed 7 --time 2m
   lab run LAB --nemesis slow:region:delay=200ms,pause:for=4s
@@ -38,6 +38,7 @@ STORE/LAB/TIME-SEED; STORE/latest is the last.`,
   lab run LAB --seeds 200 --fail-fast
   lab run LAB --for 5m --keep first
   lab run LAB --bug BUG
+  lab run LAB --check guarantees --verbose
   lab run LAB --image my-store:1 --nemesis partition,kill
   lab run LAB --on process --time 20s
   lab run SERVER --nemesis power-loss:all --set fsync=ignored
@@ -80,7 +81,7 @@ STORE/LAB/TIME-SEED; STORE/latest is the last.`,
 	flags.StringVar(&f.workers, "workers", "", "have the seeds done by all lab worker processes that are at the NATS server of this `URL`")
 	flags.StringVar(&f.store, "store", defaultStore, "the `folder` that run folders are kept in")
 	flags.StringVar(&f.keep, "keep", "failed", "with --seeds or --for, which runs leave a folder: failed, first (that broke a promise), all")
-	f.output.flags(c)
+	f.output.tableFlags(c)
 	c.RegisterFlagCompletionFunc("keep", cobra.FixedCompletions(keeps, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }
@@ -171,6 +172,20 @@ func (a *app) printPlan(ctx context.Context, lab labs.Lab, o labs.Options, seeds
 	return nemesis.WriteYAML(a.out, s)
 }
 
+// afterFailure returns the command to type after the run in a folder has failed. A run on real time cannot be shrunk, so
+// it is saved as a regression.
+func (a *app) afterFailure(o labs.Options, folder string) string {
+	if o.Real {
+		return a.saveCommand(folder)
+	}
+	return a.name + " shrink " + quoted(folder)
+}
+
+// saveCommand returns the command that saves the run in a folder as a regression.
+func (a *app) saveCommand(folder string) string {
+	return a.name + " shrink " + quoted(folder) + " --save regress/NAME"
+}
+
 // doOne does one run, keeps it and prints it.
 func (a *app) doOne(ctx context.Context, lab labs.Lab, o labs.Options, out *output, st store) error {
 	bar := a.bar(out.quiet)
@@ -187,7 +202,7 @@ func (a *app) doOne(ctx context.Context, lab labs.Lab, o labs.Options, out *outp
 	if err := st.point(dir); err != nil {
 		return err
 	}
-	if err := out.print(shown{run: run, folder: dir, command: st.command(o.Seed, o.Vary...)}); err != nil {
+	if err := out.print(shown{run: run, lab: lab, folder: dir, command: st.command(o.Seed, o.Vary...), next: a.afterFailure(o, dir)}); err != nil {
 		return err
 	}
 	return status(run.Verdict)

@@ -53,6 +53,8 @@ type runFlags struct {
 
 	failFast bool
 
+	check []string // nil if the flag was not given
+
 	parsedPart *labs.Share // nil without --part
 }
 
@@ -75,7 +77,7 @@ func (f *runFlags) flags(a *app, c *cobra.Command) {
 	f.seed = 1
 	flags.Var(seedFlag{f}, "seed", "what all chance is drawn from: a number, a commit's hash, or next, which follows those that the store knows of")
 	flags.IntVar(&f.seeds, "seeds", 1, "do so many runs, of this seed and those after it")
-	flags.StringSliceVar(&f.vary, "vary", nil, "do not draw faults, but change those of these `seeds` a little: of the first, for each of the others and then for --seed, as a set does")
+	flags.StringSliceVar(&f.vary, "vary", nil, "start from the fault schedule of the first of these `seeds`, then mutate it once per further seed and once with --seed (reproduces a mutated run of --seeds)")
 	flags.DurationVar(&f.time, "time", time.Minute, "length of the phase with faults; of a workload for nodes of others, of the run, which ends 15s later at most (the start of containers is not counted)")
 	flags.DurationVar(&f.calm, "calm", 0, "length of the recovery phase at most, however long the run then is (default: the lab's)")
 	flags.IntVar(&f.rate, "rate", 0, "requests a second, over all clients (default: the lab's)")
@@ -87,6 +89,7 @@ func (f *runFlags) flags(a *app, c *cobra.Command) {
 	flags.StringVar(&f.consistency, "consistency", "", "the `model` that a lab of transactions is judged by, as read-committed or strict-serializable (default: the lab's)")
 	flags.StringVar(&f.availability, "availability", "", "the `share` of operations that must succeed: total, or a fraction as 0.95")
 	flags.StringVar(&f.diskModel, "disk-model", "", "the `model` of what survives a power loss, for WebAssembly programs, images and servers: ext4 (default), or strict (anything that POSIX allows)")
+	checkFlag(c, &f.check, "guarantees, and the implementation checks of a lab's own nodes")
 	c.RegisterFlagCompletionFunc("disk-model", cobra.FixedCompletions(diskModels, cobra.ShellCompDirectiveNoFileComp))
 	c.RegisterFlagCompletionFunc("nemesis", completeFaults)
 	c.RegisterFlagCompletionFunc("on", cobra.FixedCompletions(placeNames(), cobra.ShellCompDirectiveNoFileComp))
@@ -186,7 +189,8 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 	if most := lab.Defaults.Most; most > 0 && f.rate > most {
 		return o, badly("--rate %d: %s is built for %d requests a second at most", f.rate, lab.Name, most)
 	}
-	if _, err := lab.Topology(f.nodes); err != nil {
+	topology, err := lab.Topology(f.nodes)
+	if err != nil {
 		return o, badly("--nodes %d: %w", f.nodes, err)
 	}
 	if _, known := lab.System.Bug(f.bug); !known && f.bug != "" {
@@ -201,9 +205,13 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 	if f.during > 0 && (c.Flags().Changed("seeds") || f.part != "") {
 		return o, badly("--for %s: it says how many seeds there are, so leave --seeds and --part out", f.during)
 	}
-	var err error
 	if o.Demands, err = f.demands(lab); err != nil {
 		return o, err
+	}
+	if f.check != nil {
+		if o.Check, err = selection(f.check, lab, topology, o); err != nil {
+			return o, err
+		}
 	}
 	p, err := where(f.on, f.image, f.system(lab))
 	if err != nil {
@@ -374,7 +382,7 @@ func (f runFlags) demands(lab labs.Lab) (d labs.Demands, err error) {
 
 func checkFaults(lab labs.Lab, specs []string) error {
 	if len(specs) == 0 {
-		return badly("--nemesis names no fault; none is a word for that")
+		return badly("--nemesis is empty; to run without faults, use --nemesis none")
 	}
 	var known []string
 	for _, k := range nemesis.Kinds {

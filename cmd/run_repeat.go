@@ -38,6 +38,7 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 	add("disk-model", f.diskModel, f.diskModel != "")
 	add("consistency", f.consistency, f.consistency != "")
 	add("availability", f.availability, f.availability != "")
+	add("check", strings.Join(f.check, ","), len(f.check) > 0)
 	if len(f.args) > 0 {
 		words = append(words, "--")
 		for _, arg := range f.args {

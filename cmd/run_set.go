@@ -99,7 +99,9 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		i := slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Seed == seed })
 		return st.command(seed, set.Runs[i].Vary...)
 	}
-	if err := f.output.printSet(shownSet{set: set, folder: dir, command: command, notes: notes, took: took}); err != nil {
+	next := func(folder string) string { return a.afterFailure(o, folder) }
+	result := shownSet{set: set, lab: lab, options: o, folder: dir, command: command, next: next, notes: notes, took: took}
+	if err := f.output.printSet(result); err != nil {
 		return err
 	}
 	return status(set.Verdict)

@@ -175,7 +175,7 @@ func (a *app) commandAgain(run *labs.Run, dir string) string {
 	}
 	f := runFlags{
 		nemesis: o.Nemesis, beyond: o.Beyond, on: o.On, seed: o.Seed, seeds: 1, time: o.Time, calm: o.Calm, bug: o.Bug, image: o.Image, consistency: o.Consistency,
-		diskModel: o.DiskModel,
+		diskModel: o.DiskModel, check: o.Check,
 	}
 	if server := lab.System.Server; server != nil {
 		f.set = server.Words(o.Settings.Map())

@@ -17,6 +17,7 @@ import (
 func (a *app) shrinkCommand() *cobra.Command {
 	var out output
 	st := store{}
+	var check []string
 	save := ""
 	c := &cobra.Command{
 		Use:   "shrink [RUN]",
@@ -38,15 +39,18 @@ again, as on a build without the mistake.`,
   lab shrink --save regress/lost-ack`,
 		Args:              atMost(1, "one run folder"),
 		ValidArgsFunction: completeFolders,
-		RunE:              a.again("shrink", &out, &st, func(ctx context.Context, dir string) error { return a.doShrink(ctx, dir, &out, st, save) }),
+		RunE: a.again("shrink", &out, &st, func(ctx context.Context, dir string) error {
+			return a.doShrink(ctx, dir, &out, st, save, check)
+		}),
 	}
 	c.Flags().StringVar(&save, "save", "", "write the smallest run into this `file` too, for lab regress")
 	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` that run folders are kept in, and whose last run is meant where none is named")
-	out.flags(c)
+	out.tableFlags(c)
+	checkFlag(c, &check, "as in the saved run")
 	return c
 }
 
-func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, save string) error {
+func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, save string, check []string) error {
 	if save != "" {
 		if filepath.Ext(save) == "" {
 			save += ".yaml"
@@ -56,6 +60,9 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, s
 		}
 	}
 	saved, lab, _, err := a.loadPromptly(ctx, dir)
+	if err == nil {
+		err = reselect(saved, lab, check)
+	}
 	if err != nil {
 		return err
 	}
@@ -116,7 +123,11 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, s
 	case runs == labs.ShrinkRuns:
 		notes = append(notes, fmt.Sprintf("it is the smallest after %d runs, which is where shrinking ends", runs))
 	}
-	if err := out.print(shown{run: run, folder: folder, command: again, notes: notes}); err != nil {
+	result := shown{run: run, lab: lab, folder: folder, command: again, notes: notes}
+	if save == "" {
+		result.next = a.saveCommand(folder)
+	}
+	if err := out.print(result); err != nil {
 		return err
 	}
 	if ended != nil {

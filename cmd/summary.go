@@ -95,7 +95,7 @@ give the range with --seed and --seeds.`,
 	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` that run folders are kept in")
 	c.Flags().Uint64Var(&whole.Seed, "seed", 1, "with --seeds, the first seed that must be there")
 	c.Flags().IntVar(&whole.Seeds, "seeds", 0, "how many seeds must be there (default: what the parts record)")
-	out.flags(c)
+	out.tableFlags(c)
 	return c
 }
 

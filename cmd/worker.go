@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"faultlab/checker/history"
 	"faultlab/cmd/internal/escape"
 	"faultlab/labs"
 	"faultlab/labs/campaign"
@@ -148,8 +147,8 @@ func (a *app) repeatable(lab labs.Lab, f runFlags, sum *labs.Sum) {
 // escaped, because YAML forbids control characters even in comments.
 func whyBroke(run *labs.Run, lab labs.Lab, id string) []string {
 	lines := []string{run.Reason}
-	for _, j := range run.Judged {
-		if j.Verdict == history.Fail && (id == "" || j.ID == id) {
+	for _, j := range run.Violations() {
+		if id == "" || j.ID == id {
 			lines = append([]string{j.ID + " " + j.Name + ": " + j.Reason}, run.Cited(lab.System, j.Result, 5)...)
 			break
 		}

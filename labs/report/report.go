@@ -10,6 +10,7 @@ import (
 	"html/template"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 
 	"faultlab/checker/history"
@@ -58,6 +59,11 @@ type page struct {
 	Command    string
 	Facts      []fact
 	Guarantees []guarantee
+
+	Checks        []guarantee // implementation and advisory checks
+	ChecksSummary string
+	ChecksOpen    bool // one that counts failed or is unknown
+
 	Failures   []failure
 	Broken     []broken
 	Figure     figure
@@ -98,6 +104,7 @@ type fact struct{ Name, Value, Note string }
 type guarantee struct {
 	ID, Name, Statement, Reason string
 	Verdict                     Verdict
+	Advisory                    bool   // it does not affect the verdict
 	Ops                         string // "#12 #40"
 	Timeline                    bool   // its failure is drawn below
 	Picture, Undrawn            string
@@ -138,21 +145,7 @@ func newPage(r *labs.Run, o Options) page {
 		p.Kicker = append(p.Kicker, "interrupted")
 	}
 	p.Summary, p.Causes = headline(r, len(r.History.Ops), injected)
-	for _, j := range r.Judged {
-		g := guarantee{
-			ID: j.ID, Name: j.Name, Statement: j.Statement, Reason: j.Reason, Verdict: NewVerdict(j.Verdict),
-			Ops: indices(j.Ops, 12), Picture: o.Pictures[j.ID], Undrawn: r.Undrawn(j.ID), Under: list(j.Under), Evidence: evidence(j.Evidence),
-		}
-		if j.Verdict == history.Fail && len(p.Failures) < maxTimelines {
-			p.draw("the operations around the failure of "+j.ID, func() {
-				if f, ok := newFailure(r.History, j); ok {
-					f.Picture = g.Picture
-					p.Failures, g.Timeline = append(p.Failures, f), true
-				}
-			})
-		}
-		p.Guarantees = append(p.Guarantees, g)
-	}
+	p.addResults(r, o)
 	for i, b := range r.Broken {
 		if i == maxBroken {
 			break
@@ -170,6 +163,49 @@ func newPage(r *labs.Run, o Options) page {
 	return p
 }
 
+// addResults fills in the tables of guarantees and checks, and draws the most basic violations.
+func (p *page) addResults(r *labs.Run, o Options) {
+	drawn := map[string]bool{}
+	for _, j := range r.Violations() {
+		p.draw("the operations around the failure of "+j.ID, func() {
+			if len(p.Failures) == maxTimelines {
+				return
+			}
+			if f, ok := newFailure(r.History, j); ok {
+				f.Picture = o.Pictures[j.ID]
+				p.Failures, drawn[j.ID] = append(p.Failures, f), true
+			}
+		})
+	}
+	verdicts := map[history.Verdict]int{}
+	for _, j := range r.Judged {
+		g := guarantee{
+			ID: j.ID, Name: j.Name, Statement: j.Statement, Reason: j.Reason, Verdict: NewVerdict(j.Verdict),
+			Advisory: j.Tier == labs.TierAdvisory, Ops: indices(j.Ops, 12), Timeline: drawn[j.ID],
+			Picture: o.Pictures[j.ID], Undrawn: r.Undrawn(j.ID), Under: list(j.Under), Evidence: evidence(j.Evidence),
+		}
+		if j.Tier == labs.TierGuarantee {
+			p.Guarantees = append(p.Guarantees, g)
+			continue
+		}
+		p.Checks = append(p.Checks, g)
+		p.ChecksOpen = p.ChecksOpen || j.Verdict > history.Pass && !g.Advisory
+		verdicts[j.Verdict]++
+	}
+	var counts []string
+	for _, v := range []history.Verdict{history.Fail, history.Undetermined, history.Pass, history.NotJudged} {
+		if verdicts[v] > 0 {
+			counts = append(counts, fmt.Sprint(verdicts[v], " ", NewVerdict(v).Word))
+		}
+	}
+	p.ChecksSummary = Plural(len(p.Checks), "check") + ": " + strings.Join(counts, ", ")
+}
+
+// Others returns the causes that are only named.
+func (p page) Others() []cause {
+	return slices.DeleteFunc(slices.Clone(p.Causes), func(c cause) bool { return c.Reason != "" })
+}
+
 // draw makes a part of the page. The others stand without it.
 func (p *page) draw(part string, do func()) {
 	defer func() {
@@ -182,56 +218,75 @@ func (p *page) draw(part string, do func()) {
 
 // headline says in one sentence what became of the run, and gives the causes if it is not a pass.
 func headline(r *labs.Run, ops, faults int) (string, []cause) {
-	count := map[history.Verdict]int{}
-	for _, j := range r.Judged {
-		count[j.Verdict]++
+	with := func(verdicts ...history.Verdict) []labs.Judged {
+		return slices.DeleteFunc(slices.Clone(r.Judged), func(j labs.Judged) bool {
+			return j.Tier == labs.TierAdvisory || !slices.Contains(verdicts, j.Verdict)
+		})
 	}
-	judged := len(r.Judged) - count[history.NotJudged]
-	with := func(v history.Verdict) (cs []cause) {
-		for _, j := range r.Judged {
-			if j.Verdict == v {
-				cs = append(cs, cause{"g-" + j.ID, j.ID + " " + j.Name, j.Reason})
-			}
-		}
-		return cs
-	}
-	switch {
+	switch unknown, held := with(history.Undetermined), with(history.Pass); {
 	case r.Verdict == history.Fail:
-		var said []string
-		if n := count[history.Fail]; n > 0 {
-			said = append(said, fmt.Sprintf("%d of %s broken", n, Plural(judged, "judged promise")))
-		}
-		if n := len(r.Broken); n > 0 {
-			said = append(said, Plural(n, "node failure")+" that no fault explains")
-		}
-		causes := with(history.Fail)
-		for i, b := range r.Broken {
-			if i == 3 {
-				break
-			}
-			causes = append(causes, cause{"broken", "node " + string(b.Node), "broke at " + at(b.At) + ": " + b.What})
-		}
-		if said == nil {
-			return sentence(r.Reason), causes
-		}
-		return sentence(enumerate(said)), causes
-	case r.Verdict == history.Undetermined && count[history.Undetermined] > 0:
-		return fmt.Sprintf("Nothing was broken, but %d of %s could not be decided.", count[history.Undetermined],
-			Plural(judged, "promise")), append(with(history.Undetermined), whole(r)...)
+		return failed(r)
+	case r.Verdict == history.Undetermined && len(unknown) > 0:
+		return "No violation was found, but " + byTier(unknown) + " could not be decided.", append(causes(unknown), whole(r)...)
 	case r.Verdict == history.Undetermined:
-		return "Nothing was broken, and this run does not show that anything holds.", whole(r)
-	case judged == 0:
-		return "No promise was judged.", whole(r)
+		return "No violation was found, but the run is inconclusive.", whole(r)
+	case len(held) == 0:
+		return "No guarantee was judged.", whole(r)
+	default:
+		s := fmt.Sprintf("%s held through %s and %s.", byTier(held), Plural(ops, "operation"), Plural(faults, "fault"))
+		if skipped := with(history.NotJudged); len(skipped) > 0 {
+			s += fmt.Sprintf(" %s %s not judged.", byTier(skipped), was(len(skipped)))
+		}
+		return s, nil
 	}
-	s := fmt.Sprintf("All %s held", Plural(judged, "judged promise"))
-	if judged == 1 {
-		s = "The one judged promise held"
+}
+
+// failed is the headline of a run that failed. The most basic violation is the first cause.
+func failed(r *labs.Run) (string, []cause) {
+	var said []string
+	violations := r.Violations()
+	if n := len(violations); n > 0 {
+		said = append(said, byTier(violations)+" "+was(n)+" violated")
 	}
-	s += fmt.Sprintf(" through %s and %s.", Plural(ops, "operation"), Plural(faults, "fault"))
-	if n := count[history.NotJudged]; n > 0 {
-		s += fmt.Sprintf(" %d %s not judged.", n, was(n))
+	if n := len(r.Broken); n > 0 {
+		said = append(said, Plural(n, "node failure")+" that no fault explains")
 	}
-	return s, nil
+	all := causes(violations)
+	for _, b := range r.Broken[:min(len(r.Broken), 3)] {
+		all = append(all, cause{"broken", "node " + string(b.Node), "broke at " + at(b.At) + ": " + b.What})
+	}
+	if said == nil {
+		return sentence(r.Reason), all
+	}
+	return sentence(strings.Join(said, "; ")), all
+}
+
+// causes links to results. Only the first has its reason, because the table has all of them.
+func causes(results []labs.Judged) (all []cause) {
+	for i, j := range results {
+		if all = append(all, cause{Link: "g-" + j.ID, Name: j.ID + " " + j.Name}); i == 0 {
+			all[0].Reason = j.Reason
+		}
+	}
+	return all
+}
+
+// byTier counts results, as "2 guarantees and 1 implementation check".
+func byTier(results []labs.Judged) string {
+	checks := 0
+	for _, j := range results {
+		if j.Tier != labs.TierGuarantee {
+			checks++
+		}
+	}
+	var parts []string
+	if n := len(results) - checks; n > 0 {
+		parts = append(parts, Plural(n, "guarantee"))
+	}
+	if checks > 0 {
+		parts = append(parts, Plural(checks, "implementation check"))
+	}
+	return enumerate(parts)
 }
 
 // whole is what is to be said of the run and of no guarantee alone.

@@ -64,7 +64,7 @@ func TestAPageSaysWhatHappened(t *testing.T) {
 	tags := regexp.MustCompile(`<[^>]*>`)
 	text := strings.Join(strings.Fields(tags.ReplaceAllString(page, " ")), " ")
 	for what, want := range map[string]string{
-		"the verdict with its mark":               "✗ fail 1 of 4 judged promises broken",
+		"the verdict with its mark":               "✗ fail 1 guarantee was violated",
 		"a pass":                                  "✓ pass O1 linearizable-partition Operations on one key range are linearizable. 12 keys",
 		"an unknown":                              "? unknown O4 deterministic-apply",
 		"what was not judged":                     "– not judged O9 bounded-blocking",
@@ -169,18 +169,18 @@ func TestTheHeadlineSaysWhy(t *testing.T) {
 		causes []string
 	}{
 		{"all held", labs.Run{Verdict: history.Pass, Judged: judged(history.Pass, history.Pass)},
-			"All 2 judged promises held through 5 operations and 1 fault.", nil},
+			"2 guarantees held through 5 operations and 1 fault.", nil},
 		{"one held, two were not judged", labs.Run{Verdict: history.Pass, Judged: judged(history.Pass, history.NotJudged, history.NotJudged)},
-			"The one judged promise held through 5 operations and 1 fault. 2 were not judged.", nil},
+			"1 guarantee held through 5 operations and 1 fault. 2 guarantees were not judged.", nil},
 		{"a failure outranks what is unknown", labs.Run{Verdict: history.Fail, Judged: judged(history.Undetermined, history.Fail, history.Pass)},
-			"1 of 3 judged promises broken.", []string{"O2 name"}},
+			"1 guarantee was violated.", []string{"O2 name"}},
 		{"a node broke", labs.Run{Verdict: history.Fail, Judged: judged(history.Pass), Broken: broke},
 			"1 node failure that no fault explains.", []string{"node a1"}},
 		{"unknown", labs.Run{Verdict: history.Undetermined, Judged: judged(history.Undetermined, history.Pass)},
-			"Nothing was broken, but 1 of 2 promises could not be decided.", []string{"O1 name"}},
+			"No violation was found, but 1 guarantee could not be decided.", []string{"O1 name"}},
 		{"unknown for the whole run", labs.Run{Verdict: history.Undetermined, Judged: judged(history.Pass), Reason: "kill never took effect"},
-			"Nothing was broken, and this run does not show that anything holds.", []string{"Kill never took effect."}},
-		{"nothing judged", labs.Run{Judged: judged(history.NotJudged)}, "No promise was judged.", nil},
+			"No violation was found, but the run is inconclusive.", []string{"Kill never took effect."}},
+		{"nothing judged", labs.Run{Judged: judged(history.NotJudged)}, "No guarantee was judged.", nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, causes := headline(&c.run, 5, 1)
@@ -195,6 +195,21 @@ func TestTheHeadlineSaysWhy(t *testing.T) {
 				t.Errorf("got %q %q, want %q %q", got, names, c.want, c.causes)
 			}
 		})
+	}
+}
+
+func TestImplementationChecksAreFoldedUnlessOneCounts(t *testing.T) {
+	for tier, want := range map[labs.Tier]string{
+		labs.TierImplementation: `<details open=""><summary>1 check: 1 fail`,
+		labs.TierAdvisory:       `<details><summary>1 check: 1 fail`,
+	} {
+		r := fake(5)
+		r.Judged = append(r.Judged, labs.Judged{Guarantee: labs.Guarantee{ID: "X9", Tier: tier}, Result: history.Refuted(nil, "slow")})
+		page := write(t, r, given)
+		wellFormed(t, page)
+		if linked := strings.Contains(page, `href="#g-X9"`); !strings.Contains(page, want) || linked != (tier == labs.TierImplementation) {
+			t.Errorf("tier %d: the page lacks %s, or its headline is wrong", tier, want)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -52,6 +53,11 @@ func parameters(r *labs.Run, o Options) []fact {
 		add("plan", Plural(len(opt.Plan), "fault")+", as given")
 	}
 	add("bug", opt.Bug)
+	add("checked", list(opt.Check))
+	settings := opt.Settings.Map()
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		fs = append(fs, fact{Name: name, Value: settings[name]})
+	}
 	if phase, _ := r.Injected(); phase > 0 {
 		add("safety phase", short(phase))
 	}

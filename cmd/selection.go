@@ -1,0 +1,81 @@
+package cmd
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"faultlab/labs"
+	"faultlab/nodes"
+)
+
+// This file has the flag --check, which selects the results that count towards the verdict.
+
+// tierWords are the values of --check that select whole tiers.
+var tierWords = []string{labs.CheckGuarantees, labs.CheckImplementation, labs.CheckAll, labs.CheckDefault}
+
+// checkFlag adds --check to a command. byDefault completes "default: " in its help.
+func checkFlag(c *cobra.Command, words *[]string, byDefault string) {
+	c.Flags().StringSliceVar(words, "check", nil, "the `checks` that decide the verdict: guarantees, implementation, all, "+
+		"or ids such as O1,O5; the others become notes (default: "+byDefault+")")
+	c.RegisterFlagCompletionFunc("check", cobra.FixedCompletions(tierWords, cobra.ShellCompDirectiveNoFileComp))
+}
+
+// selection validates the words of --check, and returns them as labs.Options.Check. o has the run's other options.
+func selection(words []string, lab labs.Lab, t nodes.Topology, o labs.Options) ([]string, error) {
+	if len(words) == 0 {
+		return nil, badly("--check is empty: use %s, or ids", strings.Join(tierWords, ", "))
+	}
+	promises := lab.Promises(t, o.Demands)
+	known := slices.Clone(tierWords)
+	for _, g := range promises {
+		known = append(known, g.ID)
+	}
+	for _, audit := range lab.Audits {
+		known = append(known, audit.ID)
+	}
+	o.Check = nil
+	for _, word := range words {
+		same := func(name string) bool { return strings.EqualFold(name, strings.TrimSpace(word)) }
+		if i := slices.IndexFunc(known, same); i >= 0 {
+			o.Check = append(o.Check, known[i])
+		} else if i := slices.IndexFunc(promises, func(g labs.Guarantee) bool { return same(g.Name) }); i >= 0 {
+			o.Check = append(o.Check, promises[i].ID)
+		} else {
+			return nil, badly("--check: lab %s: %s", lab.Name, unknown("tier or id", word, known))
+		}
+	}
+	if !slices.ContainsFunc(promises, func(g labs.Guarantee) bool { return o.Tier(g) != labs.TierAdvisory }) {
+		return nil, badly("--check %s selects nothing that can decide a run of %s; advisory checks never do, and "+
+			"audits need another selection beside them (lab list %s --verbose)", strings.Join(words, ","), lab.Name, lab.Name)
+	}
+	return o.Check, nil
+}
+
+// reselect judges a loaded run again with the words of --check. Without the flag, words is nil and nothing changes.
+func reselect(run *labs.Run, lab labs.Lab, words []string) (err error) {
+	if words == nil {
+		return nil
+	}
+	if run.Options.Check, err = selection(words, lab, run.Topology, run.Options); err == nil {
+		run.Judge(lab)
+	}
+	return err
+}
+
+// hasImplementationChecks reports whether a run of a lab with these options has any.
+func hasImplementationChecks(lab labs.Lab, o labs.Options) bool {
+	t, err := lab.Topology(o.Nodes)
+	return err == nil && slices.ContainsFunc(lab.Promises(t, o.Demands), func(g labs.Guarantee) bool {
+		return g.Tier == labs.TierImplementation
+	})
+}
+
+// checkArgument returns the flag as it is appended to a printed command, or "" if it was not given.
+func checkArgument(words []string) string {
+	if len(words) == 0 {
+		return ""
+	}
+	return " --check " + quoted(strings.Join(words, ","))
+}

@@ -1,0 +1,264 @@
+package cmd
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes"
+)
+
+const (
+	screenLines  = 30 // a passing run prints no more, if its lab has at most 18 guarantees
+	frameLines   = 5  // the line about the runtime, and the last lines: a blank, the verdict, the folder and the report
+	maxExplained = 3  // undecided checks, advisory notes or groups of seeds whose reasons are printed without --verbose
+)
+
+func textRun(w io.Writer, s screen, r shown) error {
+	run := r.run
+	if r.quiet {
+		_, err := fmt.Fprintf(w, "%s  %s seed %d  %s%s\n", s.paint(run.Verdict, run.Verdict.String()), run.Lab, run.Options.Seed,
+			r.folder, because(oneLine(verdictReason(run))))
+		return err
+	}
+	p, results := &printer{w: w, s: s}, run.Results()
+	ops := results.Operations
+	p.text(fmt.Sprintf("%s, seed %d, nemesis %s%s: %s, %s; %s: %d ok, %d failed, %d unknown",
+		run.Lab, run.Options.Seed, results.Nemesis, bugNote(results.Bug), count(results.Nodes, "node"), faultPhase(run),
+		count(ops.Asked, "operation"), ops.OK, ops.Failed, ops.Unknown))
+	p.faults(run.History.Windows, r.verbose)
+	p.settings(r.lab, run.Options)
+	p.line("")
+	p.body(runRows(run), results.Availability, r.verbose, screenLines-frameLines-len(r.notes))
+	p.line("")
+	p.remarks(r)
+	p.verdict(run.Verdict, verdictReason(run))
+	if r.folder != "" {
+		p.line("run folder: " + r.folder)
+	}
+	p.page(r.folder)
+	switch run.Verdict {
+	case history.Fail:
+		p.line("")
+		p.failure(run)
+		p.commands(r.command, r.next)
+	case history.Undetermined:
+		p.undecided(run)
+	}
+	return p.err
+}
+
+// body prints the results in the fullest form that ends by the given line: with whole reasons and the table of
+// availability, with whole reasons, or with one line per guarantee.
+func (p *printer) body(rows []row, cells []labs.Availability, verbose bool, lastLine int) {
+	fits := func(print func(*printer)) bool {
+		trial := &printer{w: io.Discard, s: p.s, lines: p.lines}
+		print(trial)
+		return trial.lines <= lastLine
+	}
+	whole := func(p *printer) { p.results(rows, verbose, false) }
+	withAvailability := func(p *printer) {
+		if whole(p); len(cells) > 0 {
+			p.line("")
+			p.availability(cells)
+		}
+	}
+	switch {
+	case verbose || fits(withAvailability):
+		withAvailability(p)
+	case fits(whole):
+		whole(p)
+	default:
+		p.results(rows, false, true)
+	}
+}
+
+// remarks prints what was skipped, the advisory failures and the other notes of a run.
+func (p *printer) remarks(r shown) {
+	for _, why := range r.run.Skipped {
+		p.text("skipped: " + why)
+	}
+	if !r.verbose { // the full table has them
+		p.advisories(advisoriesOfRun(r.run))
+	}
+	for _, why := range []string{r.run.Shortened(), r.run.Stalled()} {
+		if why != "" {
+			p.text("note: " + why)
+		}
+	}
+	for _, note := range r.notes {
+		p.text(note)
+	}
+}
+
+// runRows returns the rows of a run.
+func runRows(run *labs.Run) (rows []row) {
+	for _, j := range run.Judged {
+		rows = append(rows, row{j.ID, j.Name, j.Tier, j.Verdict, j.Verdict.String(), j.Reason})
+	}
+	return rows
+}
+
+// advisoriesOfRun returns a note for each advisory check that failed in a run.
+func advisoriesOfRun(run *labs.Run) (notes []advice) {
+	for _, j := range run.Judged {
+		if j.Tier == labs.TierAdvisory && j.Verdict == history.Fail {
+			notes = append(notes, advice{j.ID, j.Name, "", j.Reason})
+		}
+	}
+	return notes
+}
+
+// failure explains why a run failed.
+func (p *printer) failure(run *labs.Run) {
+	if run.Whole == history.Fail {
+		p.paragraph("The run failed because " + sentence(run.Reason))
+	}
+	if all := run.Violations(); len(all) > 0 {
+		first := all[0]
+		p.violation(first.ID+" "+first.Name, first.Statement, "this run", first.Reason, ids(all[1:]))
+	}
+}
+
+// violation explains one violation, and names the others. where is "this run" or a seed.
+func (p *printer) violation(what, statement, where, reason string, others []string) {
+	if statement != "" {
+		statement = " It states: " + statement
+	}
+	p.paragraph(what + " was violated." + statement)
+	p.paragraph("In " + where + ", " + sentence(reason))
+	if len(others) > 0 {
+		p.paragraph("Also violated: " + strings.Join(others, ", ") + ".")
+	}
+}
+
+// commands prints the commands that repeat a failure and that follow it up. Either may be empty.
+func (p *printer) commands(repeat, next string) {
+	if repeat != "" {
+		p.line("")
+		p.line("repeat it:  " + repeat)
+	}
+	if next != "" {
+		p.line("next:       " + next)
+	}
+}
+
+// undecided explains the first guarantees that make a run unknown.
+func (p *printer) undecided(run *labs.Run) {
+	all := undecided(run)
+	if len(all) == 0 || run.Stopped {
+		return
+	}
+	p.line("")
+	for _, j := range all[:min(len(all), maxExplained)] {
+		p.paragraph(j.ID + " " + j.Name + " is undecided: " + sentence(j.Reason))
+	}
+	if len(all) > maxExplained {
+		p.paragraph("--verbose prints the reasons of the others.")
+	}
+	if slices.ContainsFunc(all, func(j labs.Judged) bool { return j.Chance }) {
+		p.paragraph("A longer --time or more --seeds gives more samples.")
+	}
+}
+
+// undecided returns the unknown results that count towards the verdict.
+func undecided(run *labs.Run) []labs.Judged {
+	return slices.DeleteFunc(slices.Clone(run.Judged), func(j labs.Judged) bool {
+		return j.Verdict != history.Undetermined || j.Tier == labs.TierAdvisory
+	})
+}
+
+func ids(all []labs.Judged) (ids []string) {
+	for _, j := range all {
+		ids = append(ids, j.ID)
+	}
+	return ids
+}
+
+// verdictReason names what failed or is unknown in a run. It returns "" for a pass.
+func verdictReason(run *labs.Run) string {
+	var clauses []string
+	broke := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Starved })
+	if broke >= 0 {
+		clauses = append(clauses, fmt.Sprintf("node %s broke", run.Broken[broke].Node))
+	}
+	if all := run.Violations(); len(all) > 0 {
+		clauses = append(clauses, strings.Join(ids(all), ", ")+" violated")
+	}
+	if run.Whole == history.Undetermined {
+		clauses = append(clauses, run.Reason)
+	}
+	if all := undecided(run); len(all) > 0 && run.Verdict == history.Undetermined {
+		clauses = append(clauses, strings.Join(ids(all), ", ")+" undecided")
+	}
+	return strings.Join(clauses, "; ")
+}
+
+// faultPhase describes the fault phase as it really was: "41.3s of load with 1 of 2 faults".
+func faultPhase(run *labs.Run) string {
+	phase, injected := run.Injected()
+	faults := count(injected, "fault")
+	if planned := len(run.Schedule); injected < planned {
+		faults = fmt.Sprintf("%d of %s", injected, count(planned, "fault"))
+	}
+	return short(phase.Round(100*time.Millisecond)) + " of load with " + faults
+}
+
+// faults prints the kinds and forms of the faults that took effect, as "partition (region, link), kill (one)".
+func (p *printer) faults(windows []history.Window, verbose bool) {
+	var kinds []string
+	forms := map[string][]string{}
+	for _, w := range windows {
+		if w.Took && !slices.Contains(kinds, w.Kind) {
+			kinds = append(kinds, w.Kind)
+		}
+		if w.Took && w.Form != "" && !slices.Contains(forms[w.Kind], w.Form) {
+			forms[w.Kind] = append(forms[w.Kind], w.Form)
+		}
+	}
+	if len(kinds) == 0 {
+		return
+	}
+	detailed := slices.Clone(kinds)
+	for i, kind := range kinds {
+		if len(forms[kind]) > 0 {
+			detailed[i] += " (" + strings.Join(forms[kind], ", ") + ")"
+		}
+	}
+	text := "faults: " + strings.Join(detailed, ", ")
+	if !verbose && len(wrap(text, p.s.width-2)) > 2 {
+		text = "faults: " + strings.Join(kinds, ", ")
+	}
+	p.text(text)
+}
+
+// settings prints the knobs or server settings that differ from their defaults, and the selection of --check.
+func (p *printer) settings(lab labs.Lab, o labs.Options) {
+	values := o.Settings.Map()
+	if server := lab.System.Of(o.Program).Server; server != nil {
+		if words := server.Words(values); len(words) > 0 {
+			p.text("settings: " + strings.Join(words, ", "))
+		}
+	}
+	var knobs []string
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		changed := func(k nodes.Knob) bool {
+			v, err := k.Parse(values[name])
+			return k.Name == name && err == nil && v != k.Default
+		}
+		if slices.ContainsFunc(lab.System.Knobs, changed) {
+			knobs = append(knobs, name+"="+values[name])
+		}
+	}
+	if len(knobs) > 0 {
+		p.text("knobs: " + strings.Join(knobs, ", "))
+	}
+	if len(o.Check) > 0 && !slices.Equal(o.Check, []string{labs.CheckAll}) {
+		p.text("checked: " + strings.Join(o.Check, ", "))
+	}
+}

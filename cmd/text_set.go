@@ -1,0 +1,184 @@
+package cmd
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+)
+
+// maxSeedsListed is the number of seeds that a list in the text has; summary.json has all.
+const maxSeedsListed = 20
+
+func textSet(w io.Writer, s screen, r shownSet) error {
+	set := r.set
+	failed, unknown := set.With(history.Fail), set.With(history.Undetermined)
+	counts := fmt.Sprintf("%d passed, %d failed, %d unknown%s",
+		len(set.Runs)-len(failed)-len(unknown), len(failed), len(unknown), byChance(len(set.Excused())))
+	last := set.Seed + uint64(set.Seeds) - 1
+	if r.quiet {
+		_, err := fmt.Fprintf(w, "%s  %s seeds %d to %d: %s  %s%s\n", s.paint(set.Verdict, set.Verdict.String()),
+			set.Lab, set.Seed, last, counts, r.folder, because(oneLine(set.Reason)))
+		return err
+	}
+	p := &printer{w: w, s: s}
+	p.text(fmt.Sprintf("%s, seeds %d to %d, nemesis %s%s: %s, %s",
+		set.Lab, set.Seed, last, set.Nemesis, bugNote(set.Bug), count(len(set.Runs), "run"), counts))
+	p.settings(r.lab, r.options)
+	p.line("")
+	p.results(countedRows(set.Guarantees, len(set.Runs)), r.verbose, false)
+	p.line("")
+	if r.verbose {
+		p.eachRun(set)
+	} else {
+		p.groups(set)
+	}
+	p.seeds("failing seeds: ", failed, r.verbose)
+	p.seeds("unknown seeds: ", unknown, r.verbose)
+	p.advisories(advisoriesOf(set))
+	if n := len(set.Unreached); n > 0 && r.verbose {
+		p.text(fmt.Sprintf("%s never reached: %s", count(n, "probe"), strings.Join(set.Unreached, "; ")))
+	}
+	for _, note := range r.notes {
+		p.text(note)
+	}
+	p.verdict(set.Verdict, set.Reason)
+	p.line("summary:    " + r.folder)
+	if i := firstFailure(set); i >= 0 {
+		p.failedRun(r, set.Runs[i])
+	}
+	return p.err
+}
+
+// firstFailure returns the index of the first run that failed, or -1.
+func firstFailure(set *labs.Set) int {
+	return slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Verdict == history.Fail })
+}
+
+// eachRun prints why each of the first runs that did not pass got its verdict.
+func (p *printer) eachRun(set *labs.Set) {
+	runs := slices.DeleteFunc(slices.Clone(set.Runs), func(l labs.Line) bool { return l.Verdict == history.Pass })
+	for _, l := range runs[:min(len(runs), maxSeedsListed)] {
+		p.text(fmt.Sprintf("seed %d: %s%s: %s", l.Seed, l.Verdict, excuse(l.Excused), l.Why()))
+		if l.Folder != "" {
+			p.line("  " + l.Folder)
+		}
+	}
+	if more := len(runs) - maxSeedsListed; more > 0 {
+		p.text(fmt.Sprintf("and %d more, see %s", more, summaryFile))
+	}
+}
+
+// groups prints the first causes of runs that failed or are unknown. It leaves out excused runs, and the cause of the first
+// failing run, which ends the output.
+func (p *printer) groups(set *labs.Set) {
+	groups, of := set.Groups()
+	if i := firstFailure(set); i >= 0 && of[i] >= 0 {
+		groups = slices.Delete(groups, of[i], of[i]+1)
+	}
+	groups = slices.DeleteFunc(groups, func(g labs.Group) bool { return g.Excused })
+	for _, g := range groups[:min(len(groups), maxExplained)] {
+		p.text(fmt.Sprintf("%s: %s: %s", g.Verdict, what(g), told(g, len(set.Runs))))
+	}
+	if more := len(groups) - maxExplained; more > 0 {
+		p.text(count(more, "other cause") + " not shown; --verbose lists the runs")
+	}
+}
+
+// seeds prints a list of seeds, unless it is empty.
+func (p *printer) seeds(heading string, seeds []uint64, all bool) {
+	more := ""
+	if n := len(seeds) - maxSeedsListed; n > 0 && !all {
+		seeds, more = seeds[:maxSeedsListed], fmt.Sprintf(" and %d more", n)
+	}
+	if len(seeds) > 0 {
+		p.text(heading + strings.Trim(fmt.Sprint(seeds), "[]") + more)
+	}
+}
+
+// failedRun explains one failing run of a set.
+func (p *printer) failedRun(r shownSet, l labs.Line) {
+	p.page(l.Folder)
+	p.line("")
+	seed := fmt.Sprint("seed ", l.Seed)
+	if l.Whole == history.Fail {
+		p.paragraph("The run with " + seed + " failed because " + sentence(l.Reason))
+	}
+	var others []string
+	for _, f := range l.Findings {
+		if f.Verdict == history.Fail && f.ID != l.First {
+			others = append(others, f.ID)
+		}
+	}
+	for _, c := range r.set.Guarantees {
+		if c.ID == l.First {
+			p.violation(c.ID+" "+c.Name, c.Statement, seed, l.Of(c.ID, history.Fail), others)
+		}
+	}
+	next := ""
+	if l.Folder != "" && r.next != nil {
+		next = r.next(l.Folder)
+	}
+	p.commands(r.command(l.Seed), next)
+}
+
+// advisoriesOf returns a note for each advisory check that failed in a set, with the reason of its first seed.
+func advisoriesOf(set *labs.Set) (notes []advice) {
+	for _, c := range set.Guarantees {
+		var seeds []uint64
+		reason := ""
+		for _, l := range set.Runs {
+			if i := slices.IndexFunc(l.Notes, func(f labs.Finding) bool { return f.ID == c.ID }); i >= 0 {
+				if seeds = append(seeds, l.Seed); len(seeds) == 1 {
+					reason = l.Notes[i].Reason
+				}
+			}
+		}
+		if len(seeds) > 0 {
+			notes = append(notes, advice{c.ID, c.Name, " with seed " + labs.Seeds(seeds), reason})
+		}
+	}
+	return notes
+}
+
+// countedRows returns the rows of a set or a campaign with that many runs.
+func countedRows(counts []labs.Count, runs int) (rows []row) {
+	for _, c := range counts {
+		v := c.Verdict(runs)
+		rows = append(rows, row{c.ID, c.Name, c.Tier, v, v.String(), counted(c)})
+	}
+	return rows
+}
+
+// counted says how often a guarantee got each verdict, as "8 pass, 2 not judged".
+func counted(c labs.Count) string {
+	var words []string
+	for _, part := range []struct {
+		n    int
+		word string
+	}{{c.Pass, "pass"}, {c.Fail, "fail"}, {c.Unknown, "unknown" + byChance(c.Chance)}, {c.NotJudged, "not judged"}} {
+		if part.n > 0 {
+			words = append(words, fmt.Sprint(part.n, " ", part.word))
+		}
+	}
+	return strings.Join(words, ", ")
+}
+
+// byChance says how many of the unknown runs only lacked samples.
+func byChance(n int) string {
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (%d by chance)", n)
+}
+
+// excuse follows the verdict of runs that do not affect the verdict of their set.
+func excuse(excused bool) string {
+	if excused {
+		return " by chance, and judged in other runs"
+	}
+	return ""
+}

@@ -1,0 +1,158 @@
+package cmd
+
+import (
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+)
+
+// This file lays out the results of a run or a set by tier.
+
+// A row is one guarantee or check.
+type row struct {
+	id, name string
+	tier     labs.Tier
+	verdict  history.Verdict
+	word     string
+	reason   string
+}
+
+// ofTier returns the rows of one tier.
+func ofTier(rows []row, tier labs.Tier) []row {
+	return slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return r.tier != tier })
+}
+
+// results prints a row for each guarantee, and one line for all other checks, followed by those that failed or are
+// unknown. verbose prints a row for every check. clip makes each row one line.
+func (p *printer) results(rows []row, verbose, clip bool) {
+	main, checks := ofTier(rows, labs.TierGuarantee), ofTier(rows, labs.TierImplementation)
+	advisory := ofTier(rows, labs.TierAdvisory)
+	if len(main) == 0 { // --check selected only implementation checks
+		main, checks = checks, nil
+	}
+	p.rows(main, clip)
+	if verbose {
+		for i, heading := range []string{"Implementation checks:", "Advisory checks, which do not affect the verdict:"} {
+			if rows := [][]row{checks, advisory}[i]; len(rows) > 0 {
+				p.line("")
+				p.text(heading)
+				p.rows(rows, false)
+			}
+		}
+		return
+	}
+	summary := otherChecks(checks, advisory)
+	if clip {
+		summary += " (--verbose prints all reasons)"
+	}
+	if summary != "" {
+		p.text(summary)
+	}
+	p.rows(slices.DeleteFunc(checks, func(r row) bool { return r.verdict <= history.Pass }), clip)
+}
+
+// otherChecks sums up the implementation and advisory checks in one line. It returns "" if there are none.
+func otherChecks(checks, advisory []row) string {
+	switch {
+	case len(checks) > 0 && len(advisory) > 0:
+		return count(len(checks), "implementation check") + ": " + tallied(checks) + "; " + count(len(advisory), "advisory check")
+	case len(checks) > 0:
+		return count(len(checks), "implementation check") + ": " + tallied(checks)
+	case len(advisory) > 0:
+		return count(len(advisory), "advisory check") + ": " + tallied(advisory)
+	}
+	return ""
+}
+
+// passed returns "17 guarantees and 3 implementation checks held", or "" if none did.
+func passed(rows []row) string {
+	rows = slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return r.verdict != history.Pass })
+	var parts []string
+	if n := len(ofTier(rows, labs.TierGuarantee)); n > 0 {
+		parts = append(parts, count(n, "guarantee"))
+	}
+	if n := len(ofTier(rows, labs.TierImplementation)); n > 0 {
+		parts = append(parts, count(n, "implementation check"))
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return strings.Join(parts, " and ") + " held"
+}
+
+// tallied counts the verdicts of rows.
+func tallied(rows []row) string {
+	n := map[history.Verdict]int{}
+	for _, r := range rows {
+		n[r.verdict]++
+	}
+	return counted(labs.Count{
+		Pass: n[history.Pass], Fail: n[history.Fail], Unknown: n[history.Undetermined], NotJudged: n[history.NotJudged],
+	})
+}
+
+// rows prints rows in columns. On a narrow screen each reason stands below its row. With clip, a row takes one line, and only
+// a row that was not judged has a reason, because the reasons for the run's verdict follow the table.
+func (p *printer) rows(rows []row, clip bool) {
+	id, name, word := 0, 0, 0
+	for _, r := range rows {
+		id, name, word = max(id, utf8.RuneCountInString(r.id)), max(name, utf8.RuneCountInString(r.name)), max(word, len(r.word))
+	}
+	gap := "  "
+	if clip {
+		gap = " "
+	}
+	left := id + len(gap) + name + 2 + word + 2
+	for _, r := range rows {
+		if p.s.width < narrow || p.s.width-left < 24 {
+			p.line(pad(r.id, id) + "  " + r.name + "  " + p.s.paint(r.verdict, r.word))
+			if !clip {
+				for _, l := range wrap(r.reason, p.s.width-id-2) {
+					p.line(strings.Repeat(" ", id+2) + l)
+				}
+			}
+			continue
+		}
+		lines := wrap(r.reason, p.s.width-left)
+		if clip && r.verdict != history.NotJudged {
+			lines = []string{""}
+		} else if clip && len(lines) > 1 {
+			lines = []string{clipped(r.reason, p.s.width-left)}
+		}
+		head := pad(r.id, id) + gap + pad(r.name, name) + "  " + p.s.paint(r.verdict, r.word) + strings.Repeat(" ", word-len(r.word)+2)
+		for _, l := range lines {
+			p.line(strings.TrimRight(head+l, " "))
+			head = strings.Repeat(" ", left)
+		}
+	}
+}
+
+// clipped returns the first words of a text and an ellipsis, in at most width columns.
+func clipped(text string, width int) string {
+	return strings.TrimRight(wrap(text, width-3)[0], ",;:") + "..."
+}
+
+// An advice is an advisory check that failed. where is empty, or names seeds.
+type advice struct{ id, name, where, reason string }
+
+func (a advice) String() string {
+	return a.id + " " + a.name + " failed" + a.where + ", which does not affect the verdict: " + a.reason
+}
+
+// advisories prints the first notes in full, and the ids of the others.
+func (p *printer) advisories(notes []advice) {
+	var more []string
+	for i, note := range notes {
+		if i < maxExplained {
+			p.text("note: " + note.String())
+		} else {
+			more = append(more, note.id)
+		}
+	}
+	if len(more) > 0 {
+		p.text("note: other advisory checks failed too: " + strings.Join(more, ", "))
+	}
+}
