@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/labs"
+	"faultlab/nodes"
 	"faultlab/nodes/cdn"
 )
 
@@ -14,7 +14,7 @@ func TestAPublishOutsideACutMayBeLateOnlyWhileMessagesAreDelayed(t *testing.T) {
 	for _, other := range []string{"a1", "c1"} {
 		cut.Cuts = append(cut.Cuts, history.Link{From: "b1", To: other}, history.Link{From: other, To: "b1"})
 	}
-	for kind, want := range map[string]history.Verdict{"reorder": history.Pass, "duplicate": history.Fail} {
+	for kind, want := range map[string]history.Verdict{"reorder": history.NotJudged, "duplicate": history.Fail} {
 		h := &history.History{
 			Members: []history.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}, {ID: "c1", Region: "C"}},
 			Ops: []history.Op{{
@@ -23,39 +23,28 @@ func TestAPublishOutsideACutMayBeLateOnlyWhileMessagesAreDelayed(t *testing.T) {
 			}},
 			Windows: []history.Window{cut, {Kind: kind, Start: 10 * time.Second, End: 18 * time.Second, Took: true}},
 		}
-		if r := factsOf(h).publishing(); r.Verdict != want {
+		if r := publishesAroundCut(factsOf(nodes.Topology{}, h)); r.Verdict != want {
 			t.Errorf("under %s, a publish that takes 6.1 s is %v: %s", kind, r.Verdict, r.Reason)
 		}
 	}
 }
 
-func TestGetsMayFailWhileACoreNodeIsCutOffAgainAndAgain(t *testing.T) {
-	top, err := topology(0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	a1 := available(top, &labs.Facts[*facts]{Of: factsOf})[0]
-	for _, c := range []struct {
-		node, form string
-		fails      bool
-	}{{"a4", "flapping", false}, {"a4", "one-node", true}, {"a3", "flapping", true}} {
-		w := history.Window{Kind: "partition", Form: c.form, Nodes: []string{c.node}, End: 12 * time.Second, Took: true}
-		for _, id := range top.IDs() {
-			if other := string(id); other != c.node {
-				w.Cuts = append(w.Cuts, history.Link{From: c.node, To: other}, history.Link{From: other, To: c.node})
+func TestEdgesMustServeTheirCopiesWithoutTheCore(t *testing.T) {
+	members := []history.Member{{ID: "a1", Region: "A"}, {ID: "b4", Region: "B"}}
+	cut := history.Window{Kind: "partition", Form: "region", Nodes: []string{"a1"}, Cuts: []history.Link{{From: "a1", To: "b4"}, {From: "b4", To: "a1"}}}
+	for _, w := range []history.Window{cut, {Kind: "kill", Down: []string{"b4"}}} {
+		w.Start, w.End, w.Took = 10*time.Second, 20*time.Second, true
+		for outcome, want := range map[history.Outcome]history.Verdict{history.OK: history.Pass, history.Unknown: history.Fail} {
+			ops := []history.Op{get(9, 1, true)}
+			for range 20 {
+				ops = append(ops, get(12, 1, false))
+				ops[len(ops)-1].Outcome = outcome
 			}
-		}
-		h := &history.History{Windows: []history.Window{w}, Healed: w.End, End: w.End}
-		for i := range 200 { // 10% of the gets time out
-			call := time.Duration(i) * 50 * time.Millisecond
-			op := history.Op{Index: i, In: cdn.Get{Name: "n1"}, Call: call, Return: call + deadline, Outcome: history.Unknown}
-			if op.Phase = history.Safety; i%10 > 0 {
-				op.Outcome, op.Return = history.OK, call+time.Millisecond
+			f := factsFrom(ops...)
+			f.h.Members, f.h.Windows = members, []history.Window{w}
+			if r := servesCopies(f, w.Kind == cut.Kind); r.Verdict != want {
+				t.Errorf("under %s, gets that are %s give %v: %s", w.Kind, outcome, r.Verdict, r.Reason)
 			}
-			h.Ops = append(h.Ops, op)
-		}
-		if r := a1.Checker.Check(h); (r.Verdict == history.Fail) != c.fails {
-			t.Errorf("%+v: A1 is %v: %s", c, r.Verdict, r.Reason)
 		}
 	}
 }

@@ -1,141 +1,161 @@
 package cdn
 
 import (
-	"math"
 	"slices"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
 	"faultlab/nodes/cdn"
 	"faultlab/nodes/replicated"
 )
 
-// Facts are what the promises need to know of a history: which versions there were, and when.
+// facts holds what clients know about the versions of objects. It is built from their operations, without node events.
 type facts struct {
-	h        *history.History
-	log      []entry              // each once, in its order
-	made     map[string]int       // versions, by the ID of their publish
-	versions map[string][]version // of each object, by number: the first is the founding one
-	purged   map[string][]purge   // of each object, in the order of the log
-	changed  map[string][]time.Duration
+	h *history.History
+	t nodes.Topology
+
+	publishes map[string][]*history.Op       // by object, in the order of call; without those that failed
+	purges    map[string][]*history.Op       // the same, of the purges that cover the object
+	seen      map[string]map[int]*history.Op // by object and version: the first reply that named the version
+	made      map[version]*history.Op        // the acknowledged publish of a version
 }
 
-// An entry is what a core node told of the log, when one first did.
-type entry struct {
-	cdn.Changed
-	at time.Duration
-}
-
+// A version names one version of one object.
 type version struct {
-	cdn.Header
-	from, to time.Duration // when it was current, as far as anybody told; it may have become so a little before
+	name   string
+	number int
 }
 
-type purge struct {
-	position uint64
-	op       int
-	done     time.Duration // when its client was told
-}
-
-func factsOf(h *history.History) *facts {
-	f := &facts{h: h, made: map[string]int{}, versions: map[string][]version{}, purged: map[string][]purge{}, changed: map[string][]time.Duration{}}
-	told, names, asked := uint64(0), map[uint64][]string{}, map[string]cdn.Purge{}
-	for i := range h.Ops {
-		if in, purges := h.Ops[i].In.(cdn.Purge); purges {
-			asked[in.ID] = in
-		}
+func factsOf(t nodes.Topology, h *history.History) *facts {
+	f := &facts{
+		h: h, t: t, publishes: map[string][]*history.Op{}, purges: map[string][]*history.Op{},
+		seen: map[string]map[int]*history.Op{}, made: map[version]*history.Op{},
 	}
-	for i := range h.Events {
-		b, ok := h.Events[i].Event.(cdn.Changed)
-		if !ok || b.Position <= told {
+	var purges []*history.Op
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if op.Outcome == history.Failed {
 			continue
 		}
-		told = b.Position // members tell of all entries, each in their order
-		f.log = append(f.log, entry{b, h.Events[i].At})
-		names[b.Position] = f.about(asked[b.ID])
-		if b.Name != "" {
-			f.changed[b.Name] = append(f.changed[b.Name], h.Events[i].At)
-		}
-		for _, name := range b.Names {
-			f.changed[name] = append(f.changed[name], h.Events[i].At)
-		}
-		switch b.What {
-		case "begun":
-			f.made[b.ID] = b.Header.Version
-		case "current":
-			all := f.of(b.Name)
-			all[len(all)-1].to = h.Events[i].At
-			f.versions[b.Name] = append(all, version{b.Header, h.Events[i].At, math.MaxInt64})
+		switch in := op.In.(type) {
+		case cdn.Publish:
+			f.publishes[in.Name] = append(f.publishes[in.Name], op)
+			if out, ok := op.Out.(cdn.Published); ok {
+				f.made[version{in.Name, out.Version}] = op
+				f.see(in.Name, out.Version, op)
+			}
+		case cdn.Purge:
+			purges = append(purges, op)
+		case cdn.Get:
+			if out, ok := op.Out.(cdn.Object); ok {
+				f.see(in.Name, out.Version, op)
+			}
 		}
 	}
-	for i := range h.Ops {
-		if out, ok := h.Ops[i].Out.(cdn.Purged); ok {
-			for _, name := range names[out.Position] {
-				f.purged[name] = append(f.purged[name], purge{out.Position, i, h.Ops[i].Return})
+	for name := range f.seen {
+		for _, op := range purges {
+			if f.covers(op.In.(cdn.Purge), name) {
+				f.purges[name] = append(f.purges[name], op)
 			}
 		}
 	}
 	return f
 }
 
-// about are the objects that a purge is about, by what is current now. A node may have left some out.
-func (f *facts) about(b cdn.Purge) (names []string) {
-	if b.Name != "" {
-		names = append(names, b.Name)
+func (f *facts) see(name string, number int, op *history.Op) {
+	if f.seen[name] == nil {
+		f.seen[name] = map[int]*history.Op{}
 	}
-	if b.Tag == "" {
-		return names
+	if first := f.seen[name][number]; first == nil || op.Return < first.Return {
+		f.seen[name][number] = op
 	}
-	for n := range cdn.Founding {
-		name := cdn.Name(n + 1)
-		if all := f.of(name); slices.Contains(all[len(all)-1].Tags, b.Tag) {
-			names = append(names, name)
+}
+
+// covers reports whether a purge applies to an object, whichever of its versions is current.
+func (f *facts) covers(purge cdn.Purge, name string) bool {
+	if purge.All || purge.Name == name {
+		return true
+	}
+	untagged := func(op *history.Op) bool {
+		return !invalid(op.In) && !slices.Contains(op.In.(cdn.Publish).Tags, purge.Tag)
+	}
+	return slices.Contains(cdn.Founded(name).Tags, purge.Tag) && !slices.ContainsFunc(f.publishes[name], untagged)
+}
+
+// replaced returns the first reply that named a later version of the object; nil if there was none.
+func (f *facts) replaced(v version) (first *history.Op) {
+	for number, op := range f.seen[v.name] {
+		if number <= v.number {
+			continue
+		}
+		if first == nil || op.Return < first.Return || op.Return == first.Return && op.Index < first.Index {
+			first = op
 		}
 	}
-	return names
+	return first
 }
 
-// of are the versions of an object.
-func (f *facts) of(name string) []version {
-	if all := f.versions[name]; all != nil {
-		return all
+// unacknowledged returns the publishes of an object that may or may not have taken effect, in the order of call.
+func (f *facts) unacknowledged(name string) []*history.Op {
+	return slices.DeleteFunc(slices.Clone(f.publishes[name]), func(op *history.Op) bool {
+		return op.Outcome != history.Unknown || invalid(op.In)
+	})
+}
+
+// headers returns the headers that a version can have, given that a reply has named it. There are several if its publish
+// was not acknowledged, and none if no publish can have made it.
+func (f *facts) headers(v version) (all []cdn.Header) {
+	if h := cdn.Founded(v.name); h.Version > 0 && h.Version == v.number {
+		return []cdn.Header{h}
 	}
-	return []version{{cdn.Founded(name), 0, math.MaxInt64}}
-}
-
-// version is one of an object; ok is false if there never was such a one.
-func (f *facts) version(name string, number int) (v version, ok bool) {
-	for _, v := range f.of(name) {
-		if v.Version == number {
-			return v, true
+	candidates := f.unacknowledged(v.name)
+	if op := f.made[v]; op != nil {
+		candidates = []*history.Op{op}
+	}
+	for _, op := range candidates {
+		if in := op.In.(cdn.Publish); op.Call <= f.seen[v.name][v.number].Return {
+			all = append(all, cdn.Header{Version: v.number, Size: in.Size, Varies: slices.Contains(in.Vary, "lang"), Private: in.Private})
 		}
 	}
-	return v, false
+	return all
 }
 
-// changes says whether an object was published or purged, or began to be, in some time.
-func (f *facts) changes(name string, from, to time.Duration) bool {
-	return slices.ContainsFunc(f.changed[name], func(at time.Duration) bool { return at >= from && at <= to })
+// mayChange reports whether a publish or a purge of an object may have taken effect between from and to.
+func (f *facts) mayChange(name string, from, to time.Duration) bool {
+	overlaps := func(op *history.Op) bool {
+		return op.Call <= to && (op.Return >= from || op.Outcome == history.Unknown)
+	}
+	return slices.ContainsFunc(f.publishes[name], overlaps) || slices.ContainsFunc(f.purges[name], overlaps) ||
+		slices.ContainsFunc(f.h.Windows, func(w history.Window) bool { return w.Form == purgeAll && w.Start <= to && w.End >= from })
 }
 
-// calm says that no fault and no operation was there in some time, nor shortly before, and that the machine was not too busy.
-func (f *facts) calm(from, to time.Duration) bool {
-	const after = 4 * time.Second
-	return from >= after && !slices.ContainsFunc(f.h.Windows, func(w history.Window) bool { return w.Start <= to && w.End+after > from }) &&
-		!slices.ContainsFunc(f.h.Stalls, func(s history.Stall) bool { return s.Start <= to && s.End+after > from })
+// faultFree reports whether the first election is over, and no fault was active between from and to or shortly before.
+func (f *facts) faultFree(from, to time.Duration) bool {
+	grace := judging.Elections(f.t, 4*time.Second)
+	return from >= grace && judging.FaultFree{Of: judging.Any, Grace: grace}.Between(f.h, from, to)
 }
 
-// got is a get with its answer.
+// got returns a get and the object that answered it.
 func got(op *history.Op) (in cdn.Get, out cdn.Object, ok bool) {
 	in, gets := op.In.(cdn.Get)
 	out, ok = op.Out.(cdn.Object)
 	return in, out, ok && gets
 }
 
-// isGet says that an operation is that of a user who waits.
+// isGet reports whether an operation is a get whose client waits until its deadline.
 func isGet(op *history.Op) bool {
 	in, gets := op.In.(cdn.Get)
 	return gets && in.Wait == 0
+}
+
+func isWrite(in any) bool {
+	switch in.(type) {
+	case cdn.Publish, cdn.Purge:
+		return true
+	}
+	return false
 }
 
 func refused(op *history.Op) bool {

@@ -1,5 +1,5 @@
-// Package cdn is the lab of the content network in nodes/cdn: its topology, what users, editors and administrators ask, and its
-// promises N1 to N6, with those of who is served. README.md says them in words.
+// Package cdn is the lab of the content network in nodes/cdn: its topology, its workload, and its guarantees and
+// implementation checks N1 to N16, A1 to A3, R1 and R2. README.md describes them.
 package cdn
 
 import (
@@ -28,6 +28,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
+		Edition:  1, // 1 added the staff
 		Outcome:  labs.ToldBut(gets),
 
 		FailureIsFinal: true, // a publish and a purge have an id, under which they are done once; a get changes nothing
@@ -37,8 +38,10 @@ func Lab() labs.Lab {
 		Guarantees: guarantees,
 		// What some promises speak of has turns of its own.
 		Faults: append(slices.Clone(labs.SafetyFaults), "partition:region", "partition:region:for=14s", "partition:region:for=12s", "partition:one-node",
-			"kill:role:for=8s", "kill:role:for=9s", "kill:role:for=10s", "kill:role:for=11s", "power-loss:role:for=7s", "power-loss:role:for=8s", "power-loss:role:for=9s", "ops:purge-all", "ops:drain", "ops:resize"),
-		Defaults: labs.Defaults{Clients: 18, Rate: 170, WarmUp: 4 * time.Second, Calm: 13 * time.Second},
+			"kill:role:for=8s", "kill:role:for=9s", "kill:role:for=10s", "kill:role:for=11s",
+			"power-loss:role:for=7s", "power-loss:role:for=8s", "power-loss:role:for=9s", "ops:purge-all", "ops:drain", "ops:resize",
+			"duplicate:late"),
+		Defaults: labs.Defaults{Clients: staffEnd, Rate: 283, WarmUp: 4 * time.Second, Calm: 13 * time.Second},
 
 		RandomKnobs: true,
 	}

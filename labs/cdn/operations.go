@@ -11,6 +11,8 @@ import (
 )
 
 const (
+	purgeAll, resize = "purge-all", "resize" // forms of the fault ops
+
 	drawn   = 20        // purges of everything that the nemesis can draw
 	smaller = 128 << 10 // bytes on the disk of an edge that was resized
 )
@@ -18,7 +20,7 @@ const (
 // operations are what an administrator may ask, beside what every group of consensus can be asked for.
 var operations = append(labs.Administered(cdn.Groups),
 	labs.Operation{
-		Kind: "ops", Name: "purge-all", About: "all copies of all objects are dropped", Takes: 4 * time.Second,
+		Kind: "ops", Name: purgeAll, About: "all copies of all objects are dropped", Takes: 4 * time.Second,
 		Aims: func(nodes.Topology) (all []nemesis.Aim) {
 			for i := range drawn {
 				all = append(all, nemesis.Aim{Group: fmt.Sprint("purge ", i+1)})
@@ -33,7 +35,7 @@ var operations = append(labs.Administered(cdn.Groups),
 		Do:   func(nemesis.Aim) any { return cdn.Drain{} },
 		Undo: func(nemesis.Aim) any { return cdn.Drain{Off: true} },
 	}, labs.Operation{
-		Kind: "ops", Name: "resize", About: "an edge has an eighth of its disk, and later all of it again",
+		Kind: "ops", Name: resize, About: "an edge has an eighth of its disk, and later all of it again",
 		Aims: each(0), Ask: itself,
 		Do:   func(nemesis.Aim) any { return cdn.Resize{Size: smaller} },
 		Undo: func(nemesis.Aim) any { return cdn.Resize{Size: cdn.EdgeDisk} },

@@ -32,6 +32,10 @@ type workload struct {
 	last  map[nodes.ID]cdn.Get
 	final map[nodes.ID]int
 
+	thirdParty bool
+
+	staff staff
+
 	asked  int
 	burst  string            // the object of the last burst
 	in     map[nodes.ID]bool // who has asked for it
@@ -40,7 +44,10 @@ type workload struct {
 }
 
 func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
-	return &workload{t: t, ranks: map[nodes.ID]*rand.Zipf{}, last: map[nodes.ID]cdn.Get{}, final: map[nodes.ID]int{}, in: map[nodes.ID]bool{}, first: map[nodes.ID]bool{}}
+	return &workload{
+		t: t, ranks: map[nodes.ID]*rand.Zipf{}, last: map[nodes.ID]cdn.Get{}, final: map[nodes.ID]int{},
+		in: map[nodes.ID]bool{}, first: map[nodes.ID]bool{}, staff: newStaff(),
+	}
 }
 
 // Next has a client ask as a user, or as an editor.
@@ -51,6 +58,9 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	if phase == history.Final {
 		w.final[c.ID]++
 		return w.edge(c, w.some(c, cdn.Name(1+c.Place()))), w.final[c.ID] == 1
+	}
+	if isStaff(c) {
+		return w.work(c, phase)
 	}
 	w.asked++
 	if n := c.Rand.IntN(1000); c.Place() < editors && phase != history.WarmUp {
@@ -66,8 +76,11 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	}
 	if c.Rand.IntN(400) == 0 {
 		r := w.edge(c, odd(c))
+		if w.thirdParty && !public(r.Body) {
+			return r, false
+		}
 		r.Wait = 0
-		if foreign(r.Body) {
+		if internal(r.Body) {
 			r.Deadline = 100 * time.Millisecond // nobody answers
 		}
 		return r, true
@@ -142,8 +155,11 @@ func odd(c *labs.Client) any {
 	}[c.Rand.IntN(14)]
 }
 
-// foreign says whether a request is what nodes tell each other, and no client may.
-func foreign(in any) bool {
+// public reports whether a request is one of the three that the README documents.
+func public(in any) bool { return gets(in) || isWrite(in) }
+
+// internal reports whether a request is a message between nodes, which no client may send.
+func internal(in any) bool {
 	switch in.(type) {
 	case cdn.Changes, cdn.Fetch:
 		return true
@@ -151,8 +167,8 @@ func foreign(in any) bool {
 	return false
 }
 
-// senseless says whether a request is one of those.
-func senseless(in any) bool {
+// invalid reports whether a request is malformed or internal.
+func invalid(in any) bool {
 	switch in := in.(type) {
 	case cdn.Get:
 		return len(in.Range) > 0 && (len(in.Range) != 2 || in.Range[0] < 0 || in.Range[1] < in.Range[0])
@@ -163,7 +179,7 @@ func senseless(in any) bool {
 	case cdn.Resize:
 		return in.Size < cdn.PartSize
 	}
-	return foreign(in)
+	return internal(in)
 }
 
 // some is a page, or some bytes of it; of a film it is the end of its first part, and what follows.
@@ -220,5 +236,8 @@ func (w *workload) edge(c *labs.Client, body any) labs.Request {
 	return labs.Request{Body: body, To: []nodes.ID{all[first], all[1-first]}, Wait: 700 * time.Millisecond, Deadline: deadline}
 }
 
-// Done has nothing to note.
-func (w *workload) Done(*labs.Client, *history.Op) {}
+// Done passes an operation to the staff.
+func (w *workload) Done(c *labs.Client, op *history.Op) { w.staff.note(c, op) }
+
+// Foreign limits the workload to the requests that the README documents.
+func (w *workload) Foreign() { w.thirdParty = true }

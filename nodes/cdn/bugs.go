@@ -2,7 +2,7 @@ package cdn
 
 import "faultlab/nodes"
 
-// The known mistakes. The last three are our own.
+// The known bugs. The last four have no public incident.
 const (
 	lateFill      = "late-fill"
 	edgesFirst    = "edge-before-cluster"
@@ -15,12 +15,13 @@ const (
 	fetchesEach   = "fetches-for-each"
 	oneForOne     = "one-in-one-out"
 	staleUnmarked = "stale-unmarked"
+	forgetsLeases = "forgets-leases"
 )
 
 var bugs = []nodes.Bug{
 	{
 		Name:    lateFill,
-		About:   "a fetch that began before a change is stored after it (Varnish #1420)",
+		About:   "a part that was fetched before a change is stored after it (Varnish #1420)",
 		Refutes: []string{"N1", "N2"}, Nemesis: "reorder", Seeds: 2,
 	}, {
 		Name:    edgesFirst,
@@ -28,7 +29,7 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"N1", "N2"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    cachesPrivate,
-		About:   "what many ask for at once is stored, pages of signed-in users too (Steam, 25 December 2015)",
+		About:   "under a burst of requests, the private pages of signed-in users are cached (Steam, 25 December 2015)",
 		Refutes: []string{"N3"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    forgetsVary,
@@ -36,11 +37,11 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"N3"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    firstFails,
-		About:   "when the first of those who wait for a fetch gives up, all get its error (Tailscale #18919)",
-		Refutes: []string{"N4"}, Nemesis: "none", Seeds: 1,
+		About:   "when the client that started a shared fetch gives up, all waiting clients get an error (Tailscale #18919)",
+		Refutes: []string{"N14", "N4"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    shortRange,
-		About:   "a range over two stored parts ends with the first (nginx #1065)",
+		About:   "a range that spans two cached parts is cut off after the first part (nginx #1065)",
 		Refutes: []string{"N3"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    staleRefills,
@@ -48,19 +49,25 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"N1", "N6"}, Nemesis: "partition:region:for=9s", Seeds: 1,
 	}, {
 		Name:    leaseByDate,
-		About:   "a lease ends by the date alone, and a clock may be set back (YugabyteDB #975)",
+		About:   "a lease expires only by the wall clock, which can be set back (YugabyteDB #975)",
 		Refutes: []string{"N1", "N6"}, Nemesis: "clock:jump:offset=20s,kill:role:for=9s", Seeds: 5,
 	}, {
 		Name:    fetchesEach,
-		About:   "each of those who ask at once has the core asked",
+		About:   "concurrent gets of one part each start their own fetch from the core",
 		Refutes: []string{"N4"}, Nemesis: "none", Seeds: 1,
+		Unobservable: "every reply is correct; only the core sees the extra fetches",
 	}, {
 		Name:    oneForOne,
-		About:   "one part has to go for each that comes, whatever their sizes",
+		About:   "a cache evicts one part for each new part, whatever their sizes",
 		Refutes: []string{"N5"}, Nemesis: "none", Seeds: 1,
+		Unobservable: "every reply is correct; only the edge knows how many bytes it stores",
 	}, {
 		Name:    staleUnmarked,
 		About:   "an edge without a lease serves its copies as fresh",
 		Refutes: []string{"N1", "N6"}, Nemesis: "partition:region", Seeds: 1,
+	}, {
+		Name:    forgetsLeases,
+		About:   "a new leader ignores the leases that the old leader granted",
+		Refutes: []string{"N1", "N2"}, Nemesis: "partition", Seeds: 3,
 	},
 }

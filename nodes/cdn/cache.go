@@ -29,7 +29,7 @@ type cache struct {
 	leaving map[string]*job // of users who do not wait for ever, by timer
 	reports int
 	rush    map[string]int
-	witness
+	jobs    []*job // gets that may be unanswered, for checkJobs
 }
 
 // Start takes the part that the node's place says. A core node has nothing to do beside the log.
@@ -56,7 +56,7 @@ func (c *cache) Start(env nodes.Env) {
 		return cmp.Compare(t.RoundTrip(me, x), t.RoundTrip(me, y))
 	})
 	c.follow(env)
-	env.After(time.Duration(env.Rand().Int64N(int64(followEvery))), "follow") // not all caches at once
+	env.After(time.Duration(env.Rand().Int64N(int64(FollowEvery))), "follow") // not all caches at once
 	env.After(reportEvery, "report")
 }
 
@@ -94,7 +94,7 @@ func (c *cache) Receive(env nodes.Env, m nodes.Message) {
 func (c *cache) Wake(env nodes.Env, timer string) {
 	switch {
 	case timer == "follow":
-		env.After(followEvery, timer)
+		env.After(FollowEvery, timer)
 		c.follow(env)
 	case timer == "stale":
 		c.stale = false
@@ -106,7 +106,7 @@ func (c *cache) Wake(env nodes.Env, timer string) {
 		if c.bug == cachesPrivate {
 			clear(c.rush)
 		}
-		c.check(env)
+		c.check()
 		env.Emit(c.store.tell())
 	case strings.HasPrefix(timer, "lease "):
 		c.ended(env, timer)

@@ -75,7 +75,6 @@ func (c *cache) gather(env nodes.Env, j *job, part int) {
 		if p != nil && !stored && j.source != "core" {
 			j.source = p.From
 		}
-		c.checkTurn(j, round, p, stored)
 		c.take(env, j, p)
 	}})
 }
@@ -148,7 +147,6 @@ func (c *cache) fromStale(env nodes.Env, j *job) bool {
 		last = (min(j.to, max(p.Size, j.from+1)) - 1) / PartSize
 	}
 	env.Reached("cdn: a stale copy was served")
-	c.checkStale(env)
 	c.end(env, j, c.object(j, c.bug == staleUnmarked))
 	return true
 }

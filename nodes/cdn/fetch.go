@@ -10,7 +10,9 @@ import (
 const (
 	fetchTick   = 50 * time.Millisecond // while an edge waits for a cluster
 	silentTicks = 8                     // after which another cluster is asked
-	avoidFor    = 10                    // reports of this edge in which a cluster that was silent is asked last
+
+	// AvoidFor is the time for which an edge tries a cluster last after that cluster timed out.
+	AvoidFor = 10 * time.Second
 )
 
 // A fetcher has the parts that are on their way to this cache.
@@ -73,7 +75,6 @@ func (c *cache) part(env nodes.Env, w waiter) {
 	k := c.key(w.Want, c.header(w.Name))
 	if c.leased(env) || c.bug == staleRefills && !c.edge {
 		if p := c.store.get(k); p != nil {
-			c.checkFresh(env)
 			w.then(env, p, true)
 			return
 		}
@@ -97,10 +98,8 @@ func (c *cache) fetch(env nodes.Env, k Want, w waiter, ahead bool) {
 	c.next++
 	f := &fetch{key: k, id: c.next, waiters: []waiter{w}, ahead: ahead}
 	c.fetches = append(c.fetches, f)
-	c.checkAhead(env, f)
 	if c.viaClusters(k.Name) {
 		f.to = c.route(k.Name)
-		c.checkRoute(f.to)
 		c.ask(env, f)
 		return
 	}
@@ -157,9 +156,8 @@ func (c *cache) tick(env nodes.Env) {
 	for _, f := range slices.Clone(c.fetches) {
 		if f.quiet++; waits(f) && f.quiet > silentTicks {
 			env.Reached("cdn: a cluster was silent")
-			c.checkSilent(f)
 			if c.heard[f.to[0]] < f.asked { // else it waits for the core, which may take long while an object changes
-				c.avoid[f.to[0]] = c.reports + avoidFor
+				c.avoid[f.to[0]] = c.reports + int(AvoidFor/reportEvery)
 			}
 			c.elsewhere(env, f)
 		}
@@ -192,7 +190,6 @@ func (c *cache) given(env nodes.Env, from nodes.ID, b Given) {
 	case len(f.to) > 0 && f.to[0] == from:
 		c.elsewhere(env, f)
 	}
-	c.checkHeard(f, from)
 }
 
 // arrived ends a fetch. Whoever caused it gets the part, which was current at some time since then. The others do only if it can
@@ -205,7 +202,6 @@ func (c *cache) arrived(env nodes.Env, f *fetch, p *Part) {
 	c.fetches = slices.Delete(c.fetches, i, i+1)
 	first := f.waiters[0]
 	if p == nil {
-		c.checkGivenUp(f)
 		for i, w := range f.waiters {
 			if i == 0 || w.again || c.bug == firstFails {
 				w.then(env, nil, false)

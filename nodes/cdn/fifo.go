@@ -101,7 +101,6 @@ func (f *fifo) evict() *entry {
 	case !e.main:
 		f.remember(e.key)
 	}
-	f.checkGone(e)
 	f.drop(e.key)
 	return e
 }

@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	followEvery = 500 * time.Millisecond
+	// FollowEvery is the interval at which a cache renews its lease and fetches the changes.
+	FollowEvery = 500 * time.Millisecond
 	// Lease is how long a cache serves its copies as fresh after it last asked the core what has changed.
 	Lease = 2 * time.Second
 	// Stale is how long an edge serves them after that, and says that they may be old.
@@ -41,7 +42,6 @@ func (c *cache) follow(env nodes.Env) {
 		if b, ok := answer.(Changes); ok {
 			c.learn(env, b)
 			c.grant(env, n, asked)
-			c.checkLease(n, asked)
 		}
 	})
 }
@@ -51,7 +51,6 @@ func (c *cache) learn(env nodes.Env, b Changes) {
 	if b.Since > c.position || b.Position <= c.position {
 		return // something is missing in between, or nothing is new
 	}
-	c.checkLearn(b)
 	news := map[string]uint64{}
 	for _, x := range b.Objects {
 		if news[x.Name] = x.Position; x.Position > c.changed[x.Name].Position {

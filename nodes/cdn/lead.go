@@ -2,16 +2,18 @@ package cdn
 
 import (
 	"slices"
+	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
 )
 
-// For how long the leader waits for a cache that does not say that it has dropped its copies, in ticks of 50 ms: until its
-// lease is over, though clocks drift by a tenth, and until it may not even serve them as stale.
+// The leader waits for a cache that does not confirm a change until the cache's lease has expired (a publish), or until the
+// cache may not even serve stale copies (a purge). Both waits have a margin of 25% and two ticks, because clocks drift.
 const (
-	leaseTicks = 52
-	staleTicks = 302
+	tick       = 50 * time.Millisecond // between two calls of Tick
+	leaseTicks = int(Lease*5/4/tick) + 2
+	staleTicks = int((Lease+Stale)*5/4/tick) + 2
 )
 
 // A leader knows which caches may be serving what. It begins with the worst: all have just been given a lease.
@@ -30,15 +32,18 @@ type leader struct {
 	purges   []string          // that somebody waits for
 	since    map[string]int    // when this leader first knew of a work
 	finished map[string]bool
-	counted  int // ticks, for checkTick
 }
 
 // Lead implements what package replicated asks of a state whose leader does more than its log says.
 func (s *state) Lead(env nodes.Env, l *replicated.Lead) replicated.Leader {
-	return &leader{
+	d := &leader{
 		s: s, l: l, caches: Caches(env.Topology()), told: s.Position,
 		leased: map[nodes.ID]int{}, dropped: map[nodes.ID]uint64{}, since: map[string]int{}, finished: map[string]bool{}, sent: map[string]string{},
 	}
+	if s.bug == forgetsLeases {
+		d.ticks = staleTicks // a cache that is not in d.leased looks as if its lease had expired long ago
+	}
+	return d
 }
 
 // Asked answers a cache after a read index, and begins a publish or a purge.
@@ -146,7 +151,6 @@ func (d *leader) Applied(env nodes.Env) {
 // Tick goes on with what has waited for long enough.
 func (d *leader) Tick(env nodes.Env) {
 	d.ticks++
-	d.checkTick()
 	if len(d.wanted) > 0 {
 		d.propose(env)
 	}
@@ -159,7 +163,6 @@ func (d *leader) Tick(env nodes.Env) {
 func (d *leader) settle(env nodes.Env) {
 	for _, id := range slices.Clone(d.s.Begun) {
 		if !d.finished[id] && d.gone(id, leaseTicks) {
-			d.checkGone(id)
 			d.finished[id] = true
 			d.l.Propose(env, replicated.Asker{}, Finish{id})
 		}
@@ -169,7 +172,6 @@ func (d *leader) settle(env nodes.Env) {
 		if !begun || !d.gone(id, staleTicks) {
 			return false
 		}
-		d.checkGone(id)
 		d.l.Reply(env, id, func(*replicated.Waiter) any { return Purged{w.Position} })
 		return true
 	})

@@ -3,8 +3,10 @@ package cdn
 import "faultlab/nodes"
 
 const (
-	seenLeast     = 3  // times that an object was asked for before anything is foretold
-	prefetchShare = 10 // one byte in so many that an edge fetches may be one that nobody has asked for
+	seenLeast = 3 // times that an object was asked for before anything is foretold
+
+	// PrefetchShare limits prefetching: at most one in PrefetchShare bytes that an edge fetches is prefetched.
+	PrefetchShare = 10
 )
 
 // A predictor counts which object users ask for after which.
@@ -37,8 +39,6 @@ func (p *predictor) saw(client nodes.ID, name string) (next string) {
 func (c *cache) foresee(env nodes.Env, j *job) {
 	client, _, _ := j.client.Request()
 	next := c.saw(client, j.Name)
-	c.checkSaw(client, j.Name, next)
-	defer c.checkForeseen(env, j, next)
 	h := c.header(next)
 	if next == "" || c.private(next, h) || !c.leased(env) {
 		return
@@ -49,7 +49,7 @@ func (c *cache) foresee(env nodes.Env, j *job) {
 		if c.has(k) {
 			continue
 		}
-		if prefetchShare*(c.store.Prefetched+c.coming()+PartSize) > c.store.Fetched {
+		if PrefetchShare*(c.store.Prefetched+c.coming()+PartSize) > c.store.Fetched {
 			return
 		}
 		env.Reached("cdn: a part was fetched before anybody asked")

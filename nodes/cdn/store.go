@@ -64,7 +64,6 @@ func (s *store) get(k Want) *Part {
 	p := s.disk.get(k)
 	if p != nil {
 		s.put(k, p)
-		s.checkWarm(k, p)
 	}
 	return p
 }
@@ -111,7 +110,6 @@ func (s *store) compact() {
 			}
 		}
 	}
-	s.checkOrder(all)
 	s.log.Snapshot(s.last, all)
 	s.written = 0
 }

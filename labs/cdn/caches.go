@@ -1,0 +1,150 @@
+package cdn
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes/cdn"
+)
+
+// This file judges how caches fetch and store parts. Only getsAreAnswered does without the events of nodes.
+
+const herdWithin = 100 * time.Millisecond
+
+func getsAreAnswered(f *facts) history.Result {
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		answered := op.Outcome == history.OK || refused(op)
+		if isGet(op) && !answered && op.Phase == history.Safety && f.faultFree(op.Call, op.Return) {
+			return history.Refuted([]int{i}, "%s failed, although no fault was active", describe(op))
+		}
+	}
+	bursts := f.bursts()
+	r := history.Passed("every get was answered while no fault was active, also during bursts")
+	return judging.EnoughFaultFree(f.h, r, bursts, 3, "bursts of 10 clients came while no fault was active")
+}
+
+func oneFetch(f *facts) history.Result {
+	evicts := map[string]bool{} // caches that have lost parts, and may have to fetch them again
+	for i := range f.h.Events {
+		if b, ok := f.h.Events[i].Event.(cdn.Holds); ok && b.Left > 0 {
+			evicts[f.h.Events[i].Node] = true
+		}
+	}
+	last, fetches := map[cdn.Served]time.Duration{}, 0
+	for i := range f.h.Events {
+		b, ok := f.h.Events[i].Event.(cdn.Served)
+		at := f.h.Events[i].At
+		if !ok || !cacheable(b) || evicts[string(b.By)] || !f.faultFree(at, at) {
+			continue
+		}
+		if before, again := last[b]; again && f.faultFree(before, at) {
+			return history.Refuted(nil, "%s fetched part %d of %s from the core at %s and again at %s, although the object had not changed",
+				b.By, b.Number, b.Name, judging.Seconds(before), judging.Seconds(at))
+		}
+		last[b] = at
+		fetches++
+	}
+	r := getsAreAnswered(f)
+	if r.Verdict == history.Pass {
+		r.Reason = "no part was fetched twice in " + judging.Count(fetches, "fetch")
+	}
+	return r
+}
+
+// cacheable reports whether a cache may store the part that the core served.
+func cacheable(b cdn.Served) bool { return !b.Once && b.User == "" }
+
+// bursts counts how often ten clients requested one object within 200 ms while no fault was active.
+func (f *facts) bursts() (n int) {
+	type run struct {
+		from    time.Duration
+		clients map[string]bool
+	}
+	now := map[string]*run{}
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		in, gets := op.In.(cdn.Get)
+		if !gets {
+			continue
+		}
+		r := now[in.Name]
+		if r == nil || op.Call > r.from+200*time.Millisecond {
+			r = &run{op.Call, map[string]bool{}}
+			now[in.Name] = r
+		}
+		if r.clients[op.Client] = true; len(r.clients) == 10 && f.faultFree(r.from, op.Call) {
+			n++
+		}
+	}
+	return n
+}
+
+func noHerd(f *facts) history.Result {
+	clusters, fetches := len(f.t.Regions()), 0
+	recent := map[cdn.Served][]time.Duration{}
+	for i := range f.h.Events {
+		b, ok := f.h.Events[i].Event.(cdn.Served)
+		at := f.h.Events[i].At
+		if !ok || !cacheable(b) || at < f.h.Healed {
+			continue
+		}
+		fetches++
+		b.By = ""
+		recent[b] = append(slices.DeleteFunc(recent[b], func(t time.Duration) bool { return t < at-herdWithin }), at)
+		if len(recent[b]) > clusters {
+			return history.Refuted(nil, "the core served part %d of %s %d times between %s and %s",
+				b.Number, b.Name, len(recent[b]), judging.Seconds(recent[b][0]), judging.Seconds(at))
+		}
+	}
+	if fetches == 0 {
+		return history.Skipped("the core served no part after the last heal")
+	}
+	return history.Passed("%s after the last heal formed no herd", judging.Count(fetches, "fetch"))
+}
+
+func boundedStore(f *facts) history.Result {
+	last, evicted := map[string]cdn.Holds{}, 0
+	for i := range f.h.Events {
+		e := &f.h.Events[i]
+		b, ok := e.Event.(cdn.Holds)
+		if !ok || !isEdge(e.Node) {
+			continue
+		}
+		if disk := f.diskOf(e.Node, e.At); b.Memory > cdn.EdgeMemory || b.Disk > disk {
+			return history.Refuted(nil, "edge %s reported %d bytes in memory and %d on disk at %s; the limits are %d and %d",
+				e.Node, b.Memory, b.Disk, judging.Seconds(e.At), cdn.EdgeMemory, disk)
+		}
+		if cdn.PrefetchShare*b.Prefetched > b.Fetched {
+			return history.Refuted(nil, "by %s, edge %s had prefetched %d of the %d bytes that it fetched; the limit is %s",
+				judging.Seconds(e.At), e.Node, b.Prefetched, b.Fetched, judging.Percent(1000/cdn.PrefetchShare))
+		}
+		evicted += max(0, b.Evicted-last[e.Node].Evicted)
+		last[e.Node] = b
+	}
+	r := history.Passed("edges stayed within their sizes and evicted %s", judging.Count(evicted, "part"))
+	return judging.Enough(r, evicted, 100, "parts were evicted")
+}
+
+func isEdge(id string) bool { return id[1:] < "3" }
+
+// diskOf returns the largest size that an edge's disk had in the second before a time.
+func (f *facts) diskOf(id string, at time.Duration) int {
+	size := cdn.EdgeDisk
+	for _, w := range f.h.Windows {
+		if w.Form != resize || !w.Took || w.Nodes[0] != id || at < w.Start+3*time.Second || at > w.End {
+			continue
+		}
+		size = smaller
+		for _, o := range f.h.Windows { // it has all of it again after a start, and when an earlier resize ends
+			started := slices.Contains(o.Down, id)
+			ended := o.Form == resize && o.Nodes[0] == id && o.End < w.End
+			if (started || ended) && o.End > w.Start && o.Start < at {
+				return cdn.EdgeDisk
+			}
+		}
+	}
+	return size
+}

@@ -1,0 +1,155 @@
+package cdn
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
+	"faultlab/nodes/cdn"
+	"faultlab/nodes/replicated"
+)
+
+// This file judges N8: latency, hit rates and traffic after the last fault.
+
+const (
+	settled     = 6 * time.Second            // after the last heal
+	nearAgain   = cdn.AvoidFor + time.Second // after the last heal, edges use their own region's cluster again
+	refilled    = 10 * time.Second           // after a purge of all objects
+	fromEdge    = 2 * time.Millisecond
+	fromCluster = 8 * time.Millisecond // for one part from the region's own cluster
+	fromCore    = 700 * time.Millisecond
+	usualWrite  = 600 * time.Millisecond
+	queuedWrite = 1500 * time.Millisecond // one that waits for another publish of its object
+	giveUpSlack = 5 * time.Millisecond
+
+	edgeLeast = 400 // per mille of gets, answered from an edge's cache
+	coreMost  = 420 // per mille of gets, answered by the core
+
+	perOperation = 2 // messages between nodes
+)
+
+func latencyStatement() string {
+	return fmt.Sprintf("From %s after the last heal, edges answer at least %s of gets (99%% within %s), and the core at most %s (95%% within %s). "+
+		"Clusters answer 90%% of gets of small objects within %s. 80%% of writes take at most %s. Traffic between nodes stays within a budget.",
+		judging.Limit(settled), judging.Percent(edgeLeast), judging.Limit(fromEdge), judging.Percent(coreMost), judging.Limit(fromCore),
+		judging.Limit(fromCluster), judging.Limit(usualWrite))
+}
+
+// perSecond returns the budget of messages between nodes that does not depend on the number of operations.
+func perSecond(t nodes.Topology) int {
+	const (
+		fetches = 402      // cache misses and prefetches beyond perOperation
+		beat    = 4        // a heartbeat to each of two followers, and the replies
+		renewal = 2 + beat // a request, its reply, and a read index
+	)
+	heartbeats := int(time.Second / replicated.Heartbeat.Duration(t))
+	renewals := int(time.Duration(len(cdn.Caches(t))) * time.Second / cdn.FollowEvery)
+	return fetches + beat*heartbeats + renewal*renewals
+}
+
+// extraMessages returns the budget of an operation beyond perOperation.
+func extraMessages(t nodes.Topology, op *history.Op) int {
+	const (
+		entry  = 8 // an append and a commit notice to each of two followers, and the replies
+		notice = 4 // to one cache, and its confirmation
+		miss   = 8 // from an edge through a cluster to the core, with a read index
+	)
+	if isWrite(op.In) {
+		return 2*entry + len(cdn.Caches(t))*(notice+miss)
+	}
+	if gets(op.In) && !isGet(op) { // monitors and the first clients of a burst expect a miss
+		return miss
+	}
+	return 0
+}
+
+// latency judges each source of replies separately, so that a frequent source does not hide a rare one.
+func latency(f *facts) history.Result {
+	of := func(class string, after time.Duration, perMille int, within func(op *history.Op) time.Duration) checker.Calm {
+		return checker.Calm{Class: class, Within: within, PerMille: perMille, AtLeast: 5, After: after}
+	}
+	from := func(source string, within time.Duration) func(op *history.Op) time.Duration {
+		return func(op *history.Op) time.Duration {
+			in, out, ok := got(op)
+			if !ok || out.From != source {
+				return 0
+			}
+			large := func(h cdn.Header) bool { return h.Size > cdn.PartSize }
+			if source == "cluster" && slices.ContainsFunc(f.headers(version{in.Name, out.Version}), large) {
+				return 4*within + 2*farthest(f.t, op.Region) // two round trips to the cluster that a hash selects
+			}
+			return within
+		}
+	}
+	edges := of("gets from an edge's cache", settled, 990, from("edge", fromEdge))
+	edges.PerSecond, edges.PerOperation = perSecond(f.t), perOperation
+	edges.Each = func(op *history.Op) int { return extraMessages(f.t, op) }
+	return checker.All{
+		checker.Func(func(*history.History) history.Result { return deadlines(f) }),
+		checker.Func(hitRates),
+		edges,
+		judging.Supplementary(of("gets from a cluster's cache", nearAgain, 900, from("cluster", fromCluster))),
+		of("gets from the core", settled, 950, from("core", fromCore)),
+		judging.Supplementary(of("publishes and purges", settled, 800, func(op *history.Op) time.Duration {
+			if !isWrite(op.In) || invalid(op.In) {
+				return 0
+			}
+			return usualWrite
+		})),
+	}.Check(f.h)
+}
+
+// deadlines judges every single write, and every get with a timeout of its own, while no fault is active.
+func deadlines(f *facts) history.Result {
+	n := 0
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		within := queuedWrite
+		if in, _ := op.In.(cdn.Get); in.Wait > 0 {
+			within = time.Duration(in.Wait)*time.Millisecond + giveUpSlack
+		} else if !isWrite(op.In) || invalid(op.In) {
+			continue
+		}
+		if !f.faultFree(op.Call, op.Call+within) || op.Call+within > f.h.End {
+			continue
+		}
+		if n++; op.Return-op.Call > within || isWrite(op.In) && op.Outcome != history.OK {
+			return history.Refuted([]int{i}, "%s did not complete within %s, although no fault was active", describe(op), judging.Seconds(within))
+		}
+	}
+	return history.Passed("%s met their deadlines", judging.Count(n, "request"))
+}
+
+// hitRates judges which tier answers the gets of users.
+func hitRates(h *history.History) history.Result {
+	from, all := map[string]int{}, 0
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if _, out, ok := got(op); ok && isGet(op) && op.Phase == history.Recovery && op.Call > h.Healed+settled {
+			from[out.From]++
+			all++
+		}
+	}
+	r := history.Passed("of %s after recovery, edges answered %d and the core %d", judging.Count(all, "get"), from["edge"], from["core"])
+	emptied := slices.ContainsFunc(h.Windows, func(w history.Window) bool { return w.Form == purgeAll && w.End+refilled > h.Healed })
+	low := checker.BelowShare(from["edge"], all, edgeLeast) || checker.BelowShare(all-from["core"], all, 1000-coreMost)
+	if all >= 500 && low && !emptied {
+		return history.Refuted(nil, "%s; edges must answer at least %s and the core at most %s",
+			r.Reason, judging.Percent(edgeLeast), judging.Percent(coreMost))
+	}
+	return judging.Enough(r, all, 300, "gets came after recovery")
+}
+
+// farthest returns the longest round trip from a region to another one.
+func farthest(t nodes.Topology, region string) (far time.Duration) {
+	for _, r := range t.Regions() {
+		if r != region {
+			far = max(far, t.RoundTrip(nodes.Member{Region: region}, nodes.Member{Region: r}))
+		}
+	}
+	return far
+}

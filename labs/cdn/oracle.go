@@ -1,0 +1,131 @@
+package cdn
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes/cdn"
+)
+
+// This file judges N3. It computes bodies without the nodes' code, so that a bug there cannot hide.
+
+const (
+	lineFor = 64 // bytes
+	nameFor = 56 // bytes of a line that identify the body; the offset follows
+)
+
+// wanted returns the bytes from..to of the body that a get must return of a version.
+func wanted(in cdn.Get, v cdn.Header, from, to int) string {
+	if from >= to {
+		return ""
+	}
+	lang, user := in.Lang, in.User
+	if !v.Varies {
+		lang = ""
+	}
+	if !v.Private {
+		user = ""
+	}
+	whose := fmt.Sprintf("%s v%d %s %s ", in.Name, v.Version, lang, user)
+	whose = whose[:min(len(whose), nameFor)]
+	var body strings.Builder
+	first := from - from%lineFor
+	for at := first; at < to; at += lineFor {
+		text := fmt.Sprint(whose, at)
+		body.WriteString(text + strings.Repeat(".", lineFor-1-len(text)) + "\n")
+	}
+	return body.String()[from-first : to-first]
+}
+
+// requested returns the bytes of a version that a get requests.
+func requested(in cdn.Get, h cdn.Header) string {
+	if len(in.Range) == 2 && !invalid(in) {
+		return wanted(in, h, in.Range[0], min(in.Range[1]+1, h.Size))
+	}
+	return wanted(in, h, 0, h.Size)
+}
+
+func rightBytes(f *facts) history.Result {
+	headers := map[version][]cdn.Header{} // those that fit all replies so far
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		in, out, ok := got(op)
+		if !ok {
+			continue
+		}
+		v := version{in.Name, out.Version}
+		if headers[v] == nil {
+			headers[v] = f.headers(v)
+		}
+		if len(headers[v]) == 0 {
+			first := f.seen[v.name][v.number]
+			return history.Refuted([]int{first.Index}, "edge %s served version %d of %s to client %s at %s, but no client had published that version",
+				first.Node, v.number, v.name, first.Client, judging.Seconds(first.Return))
+		}
+		one := headers[v][0]
+		headers[v] = slices.DeleteFunc(headers[v], func(h cdn.Header) bool { return requested(in, h) != out.Body })
+		if len(headers[v]) == 0 {
+			return history.Refuted([]int{i}, "edge %s served client %s (user %s, language %s) a wrong body of %s at %s: %s",
+				op.Node, op.Client, in.User, in.Lang, in.Name, judging.Seconds(op.Return), difference(out.Body, requested(in, one)))
+		}
+	}
+	return rightEtags(f, headers)
+}
+
+// difference describes where a body first differs from the expected one.
+func difference(body, want string) string {
+	at := 0
+	for at < min(len(body), len(want)) && body[at] == want[at] {
+		at++
+	}
+	if at == min(len(body), len(want)) {
+		return fmt.Sprintf("it has %s instead of %d", judging.Count(len(body), "byte"), len(want))
+	}
+	at = strings.LastIndexByte(body[:at], '\n') + 1
+	return fmt.Sprintf("it has %.24q instead of %.24q", body[at:], want[at:])
+}
+
+// rightEtags checks that the bodies of an object and their etags correspond one to one, and counts the samples of N3.
+func rightEtags(f *facts, headers map[version][]cdn.Header) history.Result {
+	type key struct{ name, text string }
+	bodies, etags := map[key]string{}, map[key]string{} // a body's first line by etag, and the reverse
+	replies, hits, private, ranges := 0, 0, 0, 0
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		in, out, ok := got(op)
+		if !ok {
+			continue
+		}
+		possible := headers[version{in.Name, out.Version}]
+		body := wanted(in, possible[0], 0, lineFor)
+		if slices.ContainsFunc(possible[1:], func(h cdn.Header) bool { return wanted(in, h, 0, lineFor) != body }) {
+			continue // the replies do not show which publish made this version
+		}
+		if other, used := bodies[key{in.Name, out.Etag}]; used && other != body {
+			return history.Refuted([]int{i}, "edge %s served %s to client %s at %s with the etag %q, which belongs to another body",
+				op.Node, in.Name, op.Client, judging.Seconds(op.Return), out.Etag)
+		}
+		if other, tagged := etags[key{in.Name, body}]; tagged && other != out.Etag {
+			return history.Refuted([]int{i}, "edge %s served %s to client %s at %s with the etag %q, but the same body had the etag %q before",
+				op.Node, in.Name, op.Client, judging.Seconds(op.Return), out.Etag, other)
+		}
+		bodies[key{in.Name, out.Etag}], etags[key{in.Name, body}] = body, out.Etag
+		replies++
+		if out.From == "edge" {
+			hits++
+		}
+		if possible[0].Private {
+			private++
+		}
+		if len(in.Range) > 0 {
+			ranges++
+		}
+	}
+	r := history.Passed("all %d bodies were correct: %d from an edge's cache, %d private, %d ranges", replies, hits, private, ranges)
+	r = judging.Enough(r, hits, 50, "replies came from an edge's cache")
+	r = judging.Enough(r, private, 50, "replies were private")
+	return judging.Enough(r, ranges, 50, "replies were ranges")
+}
