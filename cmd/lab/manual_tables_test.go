@@ -109,6 +109,7 @@ var explained = []string{
 	"read | default | `initial` | `unobserved`",
 	"situation | verdict",
 	"the history has | result",
+	"tier | what it describes | when it counts",
 	"the history has | `list-append`, `rw-register` and `long-fork`",
 	"what the program did | `ext4` | `strict`",
 	"fails if | `set` | `jepsen-set` | `set-full` | `jepsen-set-full`",

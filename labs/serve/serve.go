@@ -159,8 +159,9 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 	words := template.FuncMap{
 		"verdict": report.NewVerdict, "number": report.Number, "plural": report.Plural, "when": when, "date": func(t time.Time) string { return t.Format(time.RFC3339) },
 		"share": share, "cut": cut, "join": strings.Join, "add": func(a, b int) int { return a + b }, "sub": func(a, b int) int { return a - b }, "kilo": func(n int64) int { return int((n + 999) / 1000) },
-		"asset":   func(name string) string { return "/" + name + "?v=" + sum(name) },
-		"seconds": func(d time.Duration) string { return fmt.Sprintf("%.1f", d.Seconds()) },
+		"advisory": func(t labs.Tier) bool { return t == labs.TierAdvisory },
+		"asset":    func(name string) string { return "/" + name + "?v=" + sum(name) },
+		"seconds":  func(d time.Duration) string { return fmt.Sprintf("%.1f", d.Seconds()) },
 	}
 	base := template.Must(template.New("base").Funcs(words).ParseFS(pages, "pages/base.html"))
 	all := map[string]*template.Template{}
