@@ -47,11 +47,14 @@ func (d *deck) draw(specs []string, over time.Duration) (s Schedule) {
 	for i := 0; i < len(spans); {
 		percent := time.Duration(within(shape, 55, 75))
 		e := d.episode(at, paired[i])
-		span := spans[i]
-		for i++; i < len(spans) && span*percent/100 < e.asked(); i++ {
+		span, least := spans[i], e.asked()
+		if least == 0 && i == 0 && len(specs) == 1 && d.sources[0].firstForm(d.g) != "" {
+			least = d.g.FirstLasts
+		}
+		for i++; i < len(spans) && span*percent/100 < least; i++ {
 			span += spans[i]
 		}
-		harm := min(max(longestHarm, e.asked()), span*percent/100)
+		harm := min(max(longestHarm, least), span*percent/100)
 		if harm < e.asked() && len(s) > 0 {
 			break // there is no room for all of it, and what was asked for is not cut short
 		}
@@ -70,6 +73,9 @@ func sources(seed seed, specs []string) (all []*source) {
 	for _, spec := range specs {
 		k, form, _ := Parse(spec)
 		all = append(all, &source{spec: spec, kind: k, form: form, faults: seed.stream("faults of " + spec), turns: seed.stream("turns of " + spec)})
+	}
+	for _, s := range all {
+		s.peers = all
 	}
 	return all
 }
@@ -190,13 +196,24 @@ type source struct {
 	faults *rand.Rand
 	turns  *rand.Rand
 	turn   uint64
-	dealt  bool // a fault of it
+	dealt  bool      // a fault of it
+	peers  []*source // all sources of the run
+}
+
+// firstForm returns the form that [Ground.First] chooses for the source's first fault, or "" if it chooses none.
+func (s *source) firstForm(g Ground) string {
+	form := g.First[s.kind.Name]
+	named := slices.ContainsFunc(s.peers, func(p *source) bool { return p.kind.Name == s.kind.Name && p.form == form })
+	if s.form != "" || named {
+		return ""
+	}
+	return form
 }
 
 func (s *source) fault(g Ground) Fault {
 	form := s.form
 	if form == "" && !s.dealt {
-		form = g.First[s.kind.Name]
+		form = s.firstForm(g)
 	}
 	f := s.kind.Draw(s.faults, g, form)
 	f.from = s

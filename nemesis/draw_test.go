@@ -3,6 +3,7 @@ package nemesis
 import (
 	"bytes"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -123,6 +124,30 @@ func TestTheFirstFaultOfAKindHasTheFormThatTheGroundAsksFor(t *testing.T) {
 	}
 	if others == 0 {
 		t.Error("no other form is drawn any more")
+	}
+}
+
+func TestTheFirstFormIsLeftToASpecThatNamesIt(t *testing.T) {
+	g, specs := nine(), []string{"partition", "partition:halves"}
+	g.First = map[string]string{"partition": "halves"}
+	for seed := range uint64(20) {
+		s, _ := Draw(rand.New(rand.NewPCG(seed, 1)), g, specs, time.Minute, newFake())
+		if plain := drawn(seed, specs, time.Minute); !reflect.DeepEqual(s, plain) {
+			t.Fatalf("seed %d: First changed %v to %v", seed, plain, s)
+		}
+	}
+}
+
+func TestTheFirstFaultOfALoneSpecLastsAsLongAsTheGroundRequires(t *testing.T) {
+	g := nine()
+	g.First, g.FirstLasts = map[string]string{"partition": "region"}, 8*time.Second
+	for seed := range uint64(50) {
+		for _, over := range []time.Duration{5 * time.Second, 20 * time.Second, time.Minute} {
+			s, _, err := DrawExact(rand.New(rand.NewPCG(seed, 1)), g, []string{"partition"}, over, newFake())
+			if err != nil || s.Validate(g, over) != nil || s[0].Form != "region" || over > 10*time.Second && s[0].For < g.FirstLasts {
+				t.Fatalf("seed %d over %v: %v, %v", seed, over, s, err)
+			}
+		}
 	}
 }
 

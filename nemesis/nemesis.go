@@ -49,8 +49,11 @@ type Ground struct {
 	Moments []string // roles that somebody has for a moment only: a plan may name them, but no seed draws them
 
 	// First is the form, by kind, of the first fault that is drawn of that kind where no form was asked for: a short run
-	// has no other.
+	// has no other. It does not apply if another spec of the run names that form.
 	First map[string]string
+	// FirstLasts is how long the first fault of a run lasts at least, if the run has only one spec, First chose the form
+	// and the phase has room.
+	FirstLasts time.Duration
 
 	Operations []Operation // what the lab's system can be asked to do
 	Steps      []string    // by name, what a Step may wait for; none: the system has not said
