@@ -4,23 +4,20 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 )
 
-const (
-	uncutMost   = 2000        // entries that a member may keep of a log: a snapshot every 1000, a tail of 500 for slow followers, and some more
-	uncutWithin = time.Second // how long it may have more: a cut that ends brings hundreds at once, and it does them all before it cuts its log
-)
+// uncutWithin is how long a replica may exceed the limit. A healed partition delivers hundreds of entries at once, and the
+// replica applies them all before it compacts its log.
+const uncutWithin = time.Second
 
-// Uncut is since when members keep too much of the logs of their groups, by member and group. It is for labs whose nodes take
-// a snapshot every 1000 entries.
+// Uncut holds since when a replica has kept too many log entries, by node and group.
 type Uncut map[[2]string]time.Duration
 
-// Long notes how many entries a member says that it keeps when it has done the one at index, and says whether that has been
-// too much for too long. Where the state has grown large there are fewer snapshots, since one waits for as many bytes as the
-// last one had.
-func (u Uncut) Long(e *history.Event, group string, index uint64, kept int) (since time.Duration, long bool) {
+// Exceeds notes how many entries a replica reports that it keeps. long is true if it has been over the limit for too long.
+func (u Uncut) Exceeds(e *history.Event, group string, kept, limit int) (since time.Duration, long bool) {
 	me := [2]string{e.Node, group}
-	if kept <= max(uncutMost, 500+int(index/3*2)) {
+	if kept <= limit {
 		delete(u, me)
 		return 0, false
 	}
@@ -28,4 +25,9 @@ func (u Uncut) Long(e *history.Event, group string, index uint64, kept int) (sin
 		u[me] = e.At
 	}
 	return u[me], e.At > u[me]+uncutWithin
+}
+
+// Long is [Uncut.Exceeds] for a replica that has applied the entry at index and takes a snapshot every 1,000 entries.
+func (u Uncut) Long(e *history.Event, group string, index uint64, kept int) (since time.Duration, long bool) {
+	return u.Exceeds(e, group, kept, judging.LogLimit(1000, index))
 }
