@@ -5,8 +5,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// The known mistakes. Each is one branch in the code, where the real mistake was made: that of package replicated, of raftlog, or of
-// this one.
+// The known bugs. Each is one branch in the code of this package, of replicated or of raftlog.
 const (
 	readLocal          = replicated.ReadLocal
 	readPastLocks      = "read-past-locks"
@@ -26,6 +25,7 @@ const (
 	visibleOnArrival   = "replica-visibility-by-arrival"
 	closesOverPrepared = "replica-closes-over-prepared"
 	forgetsSession     = "replica-forgets-session"
+	feedHidesTrim      = "trimmed-feed-claims-complete"
 	oneLogForAll       = "one-log-for-all"
 	indexSkipsPageEnd  = "index-skips-page-end"
 	indexUnsigned      = "index-unsigned-compare"
@@ -34,83 +34,87 @@ const (
 var bugs = []nodes.Bug{
 	{
 		Name:    readLocal,
-		About:   "a router reads from the replica beside it without asking a quorum (VoltDB 6.3)",
+		About:   "a router reads from its local replica without contacting a quorum (VoltDB 6.3)",
 		Refutes: []string{"O1", "O2"}, Seeds: 1,
 	}, {
 		Name:    readPastLocks,
-		About:   "a read does not wait for the locks of a prepared transaction, so it may miss one that was acknowledged",
+		About:   "a read does not wait for the locks of a prepared transaction, so it may miss an acknowledged write",
 		Refutes: []string{"O1", "O2", "O14"}, Seeds: 4,
 	}, {
 		Name:    iteratesMap,
-		About:   "transactions that wait for one lock go on in the order of a map, which differs from replica to replica (Weave on Tendermint)",
-		Refutes: []string{"O4"}, Seeds: 1,
+		About:   "transactions that wait for a lock resume in map iteration order, which differs between replicas (Weave on Tendermint)",
+		Refutes: []string{"O1", "O2", "O4", "O11"}, Seeds: 1,
 	}, {
 		Name:    blindRetry,
-		About:   "after a conflict the transaction is tried again on the strength of what it read the first time (TiDB #10075)",
+		About:   "a transaction that is retried after a conflict reuses the reads of its first attempt (TiDB #10075)",
 		Refutes: []string{"O2"}, Seeds: 1,
 	}, {
 		Name:    retryAsNew,
-		About:   "a router that hears nothing sends the transaction again under a new name (MongoDB SERVER-48307, TiDB #26359)",
+		About:   "a router that gets no reply retries the transaction under a new id (MongoDB SERVER-48307, TiDB #26359)",
 		Refutes: []string{"O7"}, Seeds: 1,
 	}, {
 		Name:    dedupInMemory,
-		About:   "only the leader that took a transaction knows that it did, so a retry at its successor is done again (Midaz #1974)",
+		About:   "only the leader's memory records a transaction's id, so the next leader applies a retry again (Midaz #1974)",
 		Refutes: []string{"O7"}, Seeds: 1,
 	}, {
 		Name:    decideBeforeLog,
-		About:   "a coordinator tells its decision and puts it in the log a little later, so its successor may decide anew",
+		About:   "a coordinator announces its decision before logging it, so the next leader may decide differently",
 		Refutes: []string{"O3", "O5", "O7"}, Seeds: 2,
 	}, {
 		Name:    voteNotPersisted,
-		About:   "a participant votes before its prepare is in the log, and its successor knows nothing of it (TigerBeetle #2996)",
+		About:   "a participant votes before its prepare is logged, so the next leader does not know of the vote (TigerBeetle #2996)",
 		Refutes: []string{"O3", "O5"}, Seeds: 2,
 	}, {
 		Name:    noGlobalOrder,
-		About:   "transactions that are prepared on the same keys in two groups do not wait for each other, so the groups may order them differently (SLOG, Detock)",
+		About:   "prepared transactions do not wait for conflicting locks, so two groups may order them differently (SLOG, Detock)",
 		Refutes: []string{"O2"}, Seeds: 1,
 	}, {
 		Name:    stuckElection,
-		About:   "candidates wait for equally long, so they split the vote for ever (YugabyteDB 1.1.9)",
+		About:   "election timeouts have no jitter, so candidates keep splitting the vote (YugabyteDB 1.1.9)",
 		Refutes: []string{"A1", "O9", "R1"}, Seeds: 2,
 	}, {
 		Name:    rejoinsAsVoter,
-		About:   "a member that lost its disk formats a new one and goes on under its old name, though it has forgotten its votes and what it acknowledged (TigerBeetle's format in place of recover)",
-		Refutes: []string{"A1", "O4", "O9", "O23", "R1"}, Seeds: 1,
+		About:   "a node that lost its disk rejoins as a voter under its old id, without its votes and acknowledged entries (TigerBeetle's format in place of recover)",
+		Refutes: []string{"A1", "O1", "O2", "O4", "O5", "O9", "O23", "R1"}, Seeds: 1,
 	}, {
 		Name:    serveBeforeMove,
-		About:   "the new owner of a range that moves starts from what it was when the move was offered, and not when it was sealed (Dgraph #4496)",
+		About:   "the new owner of a range starts from the range's state when the move was offered, not when it was sealed (Dgraph #4496)",
 		Refutes: []string{"O2", "O5"}, Seeds: 2,
 	}, {
 		Name:    serveAfterMove,
-		About:   "the old owner of a range that was moved goes on answering reads from what it has left (Dgraph #4538)",
+		About:   "the old owner of a moved range keeps serving reads from its stale data (Dgraph #4538)",
 		Refutes: []string{"O1", "O2", "O12"}, Seeds: 2,
 	}, {
 		Name:    noWriteFence,
-		About:   "an owner is fenced in its leader's memory and not in its log, so that its next leader goes on under the old epoch (GitHub, October 2018)",
+		About:   "a fence is kept in the leader's memory and not logged, so the next leader continues under the old epoch (GitHub, October 2018)",
 		Refutes: []string{"O8"}, Seeds: 2,
 	}, {
 		Name:    leaseOnWallClock,
-		About:   "a leader that was confirmed of late answers reads without asking, until a time of its wall clock (YugabyteDB #975)",
+		About:   "a leader serves reads without a quorum under a lease that it measures by its wall clock (YugabyteDB #975)",
 		Refutes: []string{"O1", "O2"}, Seeds: 1,
 	}, {
 		Name:    visibleOnArrival,
-		About:   "an analytics replica shows what has arrived of each range, and not all of them as of one watermark (RDS PostgreSQL 17.4)",
+		About:   "an analytics replica shows the changes of each range as they arrive, not as of one watermark (RDS PostgreSQL 17.4)",
 		Refutes: []string{"O11"}, Seeds: 1,
 	}, {
 		Name:    closesOverPrepared,
-		About:   "a range says that it is closed at a mark while a transaction is prepared in it that may yet get it, so a replica shows one part without the other",
+		About:   "a range closes a mark that a prepared transaction may still get, so an analytics replica shows part of that transaction",
 		Refutes: []string{"O11"}, Seeds: 2,
 	}, {
 		Name:    forgetsSession,
 		About:   "an analytics replica answers from a watermark below the one that the session has seen at another replica",
 		Refutes: []string{"O11"}, Seeds: 2,
 	}, {
+		Name:    feedHidesTrim,
+		About:   "a range trims its change feed but still reports it as complete, so an analytics replica that lags misses changes",
+		Refutes: []string{"O11"}, Nemesis: "pause", Set: "feed-retention=32", Seeds: 3,
+	}, {
 		Name:    oneLogForAll,
-		About:   "a router has every transaction ordered by one status group, also one that touches a single range (Calvin's global log, which SLOG was made to avoid)",
-		Refutes: []string{"O13"}, Seeds: 1,
+		About:   "one status group orders every transaction, even those on a single range (Calvin's global log, which SLOG was made to avoid)",
+		Refutes: []string{"A3", "O13"}, Nemesis: "partition", Seeds: 1,
 	}, {
 		Name:    indexSkipsPageEnd,
-		About:   "a predicate read that has more rows than fit on a page leaves out the last one of the page, and the next page begins after it (FaunaDB 2.5.4)",
+		About:   "a predicate read omits the last row of a full page, and the next page starts after that row (FaunaDB 2.5.4)",
 		Refutes: []string{"O14"}, Seeds: 1,
 	}, {
 		Name:    indexUnsigned,

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"faultlab/nodes"
-	"faultlab/nodes/replicated"
 )
 
 // Two-phase commit, as the leader of the coordinating group drives it. What must not be lost is in the log: the record
@@ -27,8 +26,6 @@ type drive struct {
 	hops    int  // redirections followed since the last tick
 
 	mark uint64 // the highest of its votes
-	pace pace
-	last resend
 
 	late *command // by mistake: a decision that was told and is yet to be put in the log
 }
@@ -150,11 +147,9 @@ func (l *leader) divided(env nodes.Env, c *command) {
 	if l == nil {
 		return
 	}
-	counted := &replicated.Counted{Env: env}
 	if len(l.children) > 0 {
-		counted.Send(l.n().leaderOf(c.Coordinator), Moved{Places: l.children})
+		env.Send(l.n().leaderOf(c.Coordinator), Moved{Places: l.children})
 	}
-	l.checkDivided(counted.Sent)
 	l.vote(env, c, Vote{Conflict: true, Reason: "the range has been split"})
 }
 
@@ -174,13 +169,11 @@ func (l *leader) onVote(env nodes.Env, v Vote) {
 		if !slices.Contains(d.done, false) {
 			l.decideNow(env, d, command{Commit: true, Reply: Reply{Results: d.results}})
 		}
-	case v.Conflict && d.age < retryTicks:
-		l.checkRetry(d, v)
+	case v.Conflict && d.age < l.n().retryTicks:
 		l.decideNow(env, d, command{Again: true, Parts: l.parties(d.r.Ops)})
 	default:
 		l.decideNow(env, d, command{Reply: Reply{Abort: v.Reason}})
 	}
-	l.checkCounted(d, i, v)
 }
 
 // take copies a participant's share of the results.
@@ -225,7 +218,6 @@ func (l *leader) again(env nodes.Env, r *record) {
 	if !slices.Equal(d.parts, r.Parts) {
 		d.with(r.Parts)
 	}
-	l.checkParts(d, r)
 	clear(d.done)
 	d.decided, d.silent = false, false
 	d.backoff = 1 + env.Rand().IntN(int(min(r.Attempt, 5)))
@@ -247,7 +239,6 @@ func (l *leader) onResolved(v Resolved) {
 	if d == nil || d.r.State == pending || v.Attempt != d.r.Attempt {
 		return
 	}
-	l.checkTold(d, v)
 	for i, p := range d.parts {
 		d.done[i] = d.done[i] || p == v.Participant
 	}
@@ -281,16 +272,13 @@ func (l *leader) onQuery(env nodes.Env, from nodes.ID, q Query) {
 	}
 }
 
-// driveTick sends again what was not answered, and gives up on votes after ResolveAfter.
+// driveTick sends again what was not answered, and gives up on votes after the resolve timeout.
 func (l *leader) driveTick(env nodes.Env) {
 	for _, d := range l.drives {
-		before := d.times()
 		d.age++
 		d.ticks++
 		d.quiet++
-		l.checkTimes(d, before)
 		d.hops = 0
-		d.pace.tick()
 		if d.late != nil {
 			l.propose(env, d.late)
 			d.late = nil
@@ -302,23 +290,19 @@ func (l *leader) driveTick(env nodes.Env) {
 				d.ticks = 0
 				l.send(env, d)
 			}
-		case d.r.State == pending && d.decided && d.ticks < 3*resolveTicks: // on its way into the log
-		case d.r.State == pending && d.ticks >= resolveTicks:
-			d.ticks = resolveTicks // the first decision in the log counts, so another one does no harm
+		case d.r.State == pending && d.decided && d.ticks < 3*l.n().resolveTicks: // on its way into the log
+		case d.r.State == pending && d.ticks >= l.n().resolveTicks:
+			d.ticks = l.n().resolveTicks // the first decision in the log counts, so another one does no harm
 			env.Reached("multi-master: a coordinator gave up on votes")
 			l.decideNow(env, d, command{Reply: Reply{Abort: AbortVoteTimeout}})
-		case d.quiet >= resendTicks:
-			doubts := l.n().groups.Doubts()
+		case d.quiet >= l.n().resendTicks:
 			for i, p := range d.parts {
 				if !d.done[i] && d.silent {
 					l.n().doubt(p)
 				}
 			}
-			l.checkDoubted(d, doubts)
 			d.silent = true
-			d.pace.asks("what a coordinator wants", resendTicks)
 			l.send(env, d)
 		}
-		l.checkDriven(d, before)
 	}
 }

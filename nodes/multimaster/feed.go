@@ -18,9 +18,6 @@ import (
 //
 // A range is closed at a number once nothing that it will ever do gets that mark or a lower one.
 
-// keptChanges is how many changes a range can tell a replica that lags; one that lags further gets all there is.
-const keptChanges = 1024
-
 // A Change is a version of a key.
 type Change struct {
 	Key  string  `json:"key"`
@@ -64,13 +61,28 @@ type feed struct {
 	at      []uint64 // their entries
 }
 
+// add appends the change that the entry at index made.
 func (f *feed) add(index uint64, c Change) {
-	if len(f.changes) == 2*keptChanges {
-		f.since = f.at[keptChanges-1]
-		f.changes = slices.Clone(f.changes[keptChanges:])
-		f.at = slices.Clone(f.at[keptChanges:])
-	}
 	f.changes, f.at = append(f.changes, c), append(f.at, index)
+}
+
+// trim drops the oldest changes, so that keep of them remain.
+func (f *feed) trim(keep int) {
+	drop := len(f.changes) - keep
+	f.since = f.at[drop-1]
+	f.changes, f.at = slices.Clone(f.changes[drop:]), slices.Clone(f.at[drop:])
+}
+
+// publish adds a change to the range's feed. The feed is trimmed in batches, when it holds twice what it must retain.
+func (m *machine) publish(c Change) {
+	f, keep := &m.feed, m.n().keptChanges
+	if f.add(m.group.index, c); len(f.changes) <= 2*keep {
+		return
+	}
+	since := f.since
+	if f.trim(keep); m.bug == feedHidesTrim {
+		f.since = since
+	}
 }
 
 // after returns the changes after an entry; ok is false if some of them are forgotten.
@@ -124,7 +136,9 @@ func (n *node) onPull(env nodes.Env, from nodes.ID, p Pull) {
 	} else {
 		a.Whole = true
 		for _, c := range m.save().Cells {
-			a.Changes = append(a.Changes, Change{c.Key, c.Mark, c.N, c.List, c.Value})
+			if c.N > 0 { // a key that was only read has a cell too
+				a.Changes = append(a.Changes, Change{c.Key, c.Mark, c.N, c.List, c.Value})
+			}
 		}
 	}
 	env.Send(from, a)

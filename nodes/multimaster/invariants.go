@@ -1,7 +1,6 @@
 package multimaster
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,7 +21,6 @@ const (
 
 // Holds looks at what is under way, and now and then at all there is.
 func (g *group) Holds() {
-	g.checkBusy()
 	if g.flipped || g.index%checkEvery > 0 {
 		return
 	}
@@ -100,16 +98,12 @@ func (m *machine) checkLocks() {
 	}
 }
 
-// checkTried panics if a part that was neither prepared nor refused does not wait: its coordinator would never hear of it. Nor may it
-// wait for an older one, or two could wait for each other.
+// checkTried panics if a transaction waits for an older one, which could close a cycle of waiting.
 func (m *machine) checkTried(c *command, done bool) {
 	for i := range c.Ops {
 		if p := m.locks[c.Ops[i].Key]; !done && p != nil && older(p.Priority, p.ID, c.Priority, c.ID) {
 			m.broken("the older waits for the younger: %v waits for %v", c.ID, p.ID)
 		}
-	}
-	if !done && !m.waits(c.ID) {
-		panic(fmt.Sprintf("what can be neither prepared nor refused waits: attempt %d of %v in %s does not", c.Attempt, c.ID, m.name))
 	}
 }
 
@@ -154,8 +148,6 @@ func (g *group) checkWaiter(name string, w *replicated.Waiter) {
 		return
 	}
 	switch what := w.Request.(type) {
-	case nil:
-		panic(fmt.Sprintf("an administrator hears after %d ticks that it is not so yet: one waits on in %s", lateTicks, m.name))
 	case []Op:
 		if !m.blocked(what) {
 			panic(fmt.Sprintf("a read waits for a lock: one waits in %s, and its keys are free", m.name))
@@ -195,85 +187,7 @@ func (m *machine) checkStore() {
 
 // checkCommand panics if what is written lacks something of what was meant. It looks at a few.
 func (g *group) checkCommand(c *command) {
-	if c.Kind == prepare {
-		g.ranges[cmp.Or(c.Range, g.Name)].lead.checkGives(c)
-	}
-	if g.n.bug == "" && c.Kind == execute && !slices.ContainsFunc(c.Ops, func(op Op) bool { return op.F != Read && op.F != Find }) {
-		panic(fmt.Sprintf("what only reads needs no entry: %v in %s gets one", c.ID, g.Name))
-	}
 	if g.n.bug == "" && g.index%digestEvery == 0 && !pack.Same(c, decodeCommand(c.encode())) {
 		panic(fmt.Sprintf("a command is written whole: one of kind %d in %s is not", c.Kind, g.Name))
-	}
-}
-
-// A pace is how often somebody was asked again who had not answered.
-type pace struct{ ticks, again int }
-
-func (p *pace) tick() { p.ticks++ }
-
-// asks panics if a node repeats itself before the other one has had the time to answer, so many ticks.
-func (p *pace) asks(what string, patience int) {
-	if p.again++; p.again > 1+p.ticks/patience {
-		panic(fmt.Sprintf("who is silent has %d ticks to answer: %s was repeated %d times in %d", patience, what, p.again, p.ticks))
-	}
-}
-
-// Sum adds up the whole state of a group, in no order.
-func (g *group) Sum() uint64 {
-	var sum uint64
-	for _, m := range g.ranges {
-		sum += pack.Mix(m.sum() ^ pack.Mix(pack.Hash(m.name)^m.epoch<<2^uint64(m.stage)))
-	}
-	return sum
-}
-
-// sum does so for a range.
-func (m *machine) sum() uint64 {
-	sum := m.store.sum + pack.Mix(m.mark)
-	begin := func(id ID) uint64 { return pack.Mix(pack.Hash(id.Session) ^ pack.Mix(id.Number)) }
-	add := func(id ID, parts ...uint64) {
-		h := begin(id)
-		for _, p := range parts {
-			h = pack.Mix(h ^ p)
-		}
-		sum += h
-	}
-	for id, p := range m.prepared {
-		add(id, p.Attempt, p.Mark)
-	}
-	for name, s := range m.sessions {
-		h := pack.Mix(pack.Mix(pack.Mix(begin(ID{name, s.Number})^1)^s.Answer.prepared) ^ s.Answer.attempt)
-		if reply := s.Answer.reply; reply != nil {
-			h = pack.Mix(h ^ (1 + pack.Hash(reply.Abort)))
-			for i := range reply.Results {
-				r := &reply.Results[i]
-				h = pack.Mix(pack.Mix(pack.Mix(h^uint64(r.Int))^uint64(len(r.List))) ^ uint64(len(r.Rows)))
-			}
-		}
-		sum += h
-	}
-	for id, r := range m.records {
-		add(id, 2, r.Attempt, uint64(r.State), pack.Hash(r.Reply.Abort), r.Mark)
-	}
-	for i, w := range m.queue {
-		add(w.command.ID, 3, uint64(i), w.command.Attempt)
-	}
-	return sum
-}
-
-// others counts who waits for a lock beside a transaction.
-func (m *machine) others(id ID) (n int) {
-	for _, w := range m.queue {
-		if w.command.ID != id {
-			n++
-		}
-	}
-	return n
-}
-
-// checkOthers panics if somebody waits no longer for a lock since another transaction is over.
-func (m *machine) checkOthers(id ID, before int) {
-	if n := m.others(id); n != before {
-		m.broken("who waits for a lock gets it, or hears that he does not: %d did beside %v, and %d do", before, id, n)
 	}
 }

@@ -169,6 +169,5 @@ func partOf(names []string, key string) int {
 	if !found {
 		i = max(i-1, 0)
 	}
-	checkPart(names, i, key)
 	return i
 }

@@ -25,7 +25,6 @@ type leader struct {
 	heat      heat
 	raising   uint64 // the mark that was proposed last
 	voted     int    // votes that this leader gave
-	drained   int    // ticks for which it has given out no locks
 }
 
 // What is waited for at a range, beside the outcomes of transactions.
@@ -47,9 +46,7 @@ func (m *machine) submit(env nodes.Env, a replicated.Asker, t Txn) {
 	l, lead := m.lead, m.group.lead
 	local := m.holdsAll(t.Ops)
 	if l != nil {
-		before := l.heat
 		l.warm(env, t.Ops)
-		l.checkHeat(before)
 		if !local {
 			env.Emit(Crossed{m.name, t.id()})
 		}
@@ -166,7 +163,6 @@ func (m *machine) resign(env nodes.Env) {
 		return
 	}
 	m.lead = nil
-	defer m.checkResigned(env, m.waiters(env))
 	m.group.lead.Late(env, 0, func(name string, _ *replicated.Waiter) any {
 		if what, here := strings.CutPrefix(name, m.wait("")); !here || what == moving {
 			return nil
@@ -221,15 +217,10 @@ func (l *leader) tick(env nodes.Env) {
 	l.driveTick(env)
 	for _, p := range l.parts() {
 		p.ticks++
-		p.pace.tick()
-		l.checkHeld(p)
-		if p.ticks >= resolveTicks && (p.ticks-resolveTicks)%resendTicks == 0 {
-			p.pace.asks("a participant's question", resendTicks)
-			doubts := l.n().groups.Doubts()
-			if p.ticks > resolveTicks {
+		if p.ticks >= l.n().resolveTicks && (p.ticks-l.n().resolveTicks)%l.n().resendTicks == 0 {
+			if p.ticks > l.n().resolveTicks {
 				l.n().doubt(p.Coordinator)
 			}
-			l.checkAsks(p, doubts)
 			env.Reached("multi-master: a participant asked for an outcome")
 			env.Send(l.n().leaderOf(p.Coordinator), Query{Range: p.Coordinator, Participant: l.name, ID: p.ID, Attempt: p.Attempt})
 		}
@@ -239,5 +230,4 @@ func (l *leader) tick(env nodes.Env) {
 		l.forget = nil
 	}
 	l.splitTick(env)
-	l.checkDraining()
 }

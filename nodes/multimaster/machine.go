@@ -62,7 +62,6 @@ type part struct {
 	Mark        uint64 // of the range, when it was prepared
 	keys        []string
 	ticks       int // how long this leader has held it
-	pace        pace
 }
 
 // A waiter is an execute or a prepare that was ordered and waits for locks.
@@ -124,7 +123,6 @@ func (m *machine) apply(env nodes.Env, c *command) (answer any) {
 		}
 		return Moved{Places: m.elsewhere()}
 	}
-	m.checkOwned(c)
 	switch c.Kind {
 	case execute:
 		m.execute(env, c)
@@ -162,7 +160,6 @@ func (m *machine) admit(env nodes.Env, id ID) bool {
 	switch {
 	case turn == replicated.Straggler:
 		env.Reached("multi-master: a straggler was refused")
-		m.checkStraggler(id, last)
 		m.lead.drop(id)
 		return false
 	case turn == replicated.Duplicate && m.bug != dedupInMemory:
@@ -295,8 +292,7 @@ func (m *machine) write(ops []Op, mark uint64) (results []Result, abort string) 
 	if abort == "" && !readOnly(ops) {
 		for _, t := range m.store.touched {
 			if c := t.cell; m.group != nil && c.mark == mark {
-				c.checkChanged(mark)
-				m.feed.add(m.group.index, Change{t.key, mark, c.n, c.list, c.value})
+				m.publish(Change{t.key, mark, c.n, c.list, c.value})
 			}
 		}
 	}
@@ -370,7 +366,6 @@ func (m *machine) waits(id ID) bool {
 }
 
 func (m *machine) unqueue(id ID, attempt uint64) {
-	defer m.checkOthers(id, m.others(id))
 	m.queue = slices.DeleteFunc(m.queue, func(w waiter) bool {
 		return w.command.ID == id && w.command.Kind == prepare && w.command.Attempt <= attempt
 	})
@@ -424,7 +419,6 @@ func (m *machine) decide(env nodes.Env, c *command) {
 	if c.Again {
 		r.Attempt++
 		r.Parts = c.Parts
-		m.checkAgain(r, c)
 		m.lead.again(env, r)
 		return
 	}

@@ -17,7 +17,7 @@
 // router.go (which group it is for), group.go (what a group replicates, and what its leader does), leader.go (the leader of a range),
 // machine.go (the replicated state of a range), program.go (the executor), index.go (keys by what they hold), coordinator.go
 // (two-phase commit), ranges.go (how ranges change owners); feed.go and replica.go (asynchronous copies of everything, for
-// analytics). What an administrator may ask is in admin.go.
+// analytics). What an administrator may ask is in admin.go, and the tuning parameters are in knobs.go.
 package multimaster
 
 import (
@@ -30,19 +30,15 @@ import (
 )
 
 const (
-	// ResolveAfter is how long a prepared transaction waits for its outcome before a participant forces it, and how long
-	// a coordinator waits for the votes of one attempt before it gives up: T_res of guarantee O9. It is well below a
-	// client's second, so that who waits for a lost transaction's lock still gets an answer, and well above the quarter
-	// of a second that a transaction over the farthest regions takes.
+	// ResolveAfter is the default of the knob txn-resolve-timeout: how long a prepared transaction waits for its outcome
+	// before a participant forces it, and how long a coordinator waits for the votes of one attempt. It is well below a
+	// client's deadline of 1 s, so a transaction that waits for a lost transaction's lock still gets an answer. It is
+	// well above the 250 ms that a transaction across the farthest regions takes.
 	ResolveAfter = 600 * time.Millisecond
 
-	tick = 50 * time.Millisecond // of routers and leaders with work in hand
+	tick = 50 * time.Millisecond // the interval at which package replicated wakes a busy leader
 
 	digestEvery = 16 // entries of a group's log
-
-	resendTicks  = 6 // a coordinator asks a silent participant again
-	resolveTicks = int(ResolveAfter / tick)
-	retryTicks   = 20 // no further attempt is begun for a transaction that has met conflicts for so long
 )
 
 // System is the store, with its known mistakes.
@@ -67,7 +63,7 @@ func System() nodes.System {
 		Log: func(bug string, c *raftlog.Config) {
 			c.LazyCommit, c.NoJitter, c.Reformats = false, bug == stuckElection, bug == rejoinsAsVoter
 		},
-		DigestEvery: digestEvery, SnapshotEvery: 1000, Heartbeat: tick,
+		DigestEvery: digestEvery, SnapshotEvery: 1000, Heartbeat: 50 * time.Millisecond, Knobs: knobs,
 		Digest:   func(d replicated.StateDigest, s replicated.State) any { return s.(*group).digest(d) },
 		Requests: []any{Txn{}, Order{}, Offer{}, Adopt{}},
 		Bodies: []any{
@@ -86,7 +82,7 @@ func groups(t nodes.Topology) (all []replicated.Group) {
 	l := NewLayout(t)
 	for _, r := range l.Groups() {
 		g := replicated.Group{Name: r.Name, Voters: r.Voters, Election: 500 * time.Millisecond, About: l}
-		if r.Region == "" { // twice around takes 0.24 s; two votes that come to nothing are over within T_elect
+		if r.Region == "" { // twice around takes 0.24 s; two votes that come to nothing are over within the failover bound
 			g.Election = 800 * time.Millisecond
 		}
 		for _, id := range t.In(r.Region) {

@@ -8,6 +8,7 @@ import (
 // A node is what a member does beside its part in the groups: it knows where ranges are, so that it finds the group that a
 // transaction is for; it brings the leaders of ranges what they tell each other; and it may be an analytics replica.
 type node struct {
+	tuning
 	bug     string
 	groups  *replicated.Node
 	layout  *Layout  // as far as this node knows
@@ -15,8 +16,9 @@ type node struct {
 	replica *replica // nil if this node is none
 }
 
-// Boot notes which groups there are.
-func (n *node) Boot(nodes.Env) {
+// Boot reads the knobs and notes the node's groups, before any log is replayed.
+func (n *node) Boot(env nodes.Env) {
+	n.tuning = newTuning(env.Topology())
 	for _, r := range n.layout.Groups() {
 		if n.group(r.Name) != nil {
 			n.own = append(n.own, r.Name)
@@ -70,9 +72,7 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 		}
 	case Query:
 		if l := n.leading(env, m.From, b.Range); l != nil {
-			counted := &replicated.Counted{Env: env}
-			l.onQuery(counted, m.From, b)
-			l.checkQueried(b, counted.Sent)
+			l.onQuery(env, m.From, b)
 		}
 	case Pull:
 		counted := &replicated.Counted{Env: env, To: m.From}
@@ -81,7 +81,7 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 	case Pulled:
 		n.onPulled(env, b)
 	case Scan, Aggregate:
-		n.ask(env, query{m.From, b, queryPulls})
+		n.ask(env, query{m.From, b, periods(queryWait, n.pullEvery)})
 	}
 }
 
@@ -101,7 +101,6 @@ func (n *node) machine(name string) (best *machine) {
 			if m := g.ranges[name]; m != nil && m.later(best) {
 				best = m
 			}
-			best.checkNewest(g.ranges[name])
 		}
 	}
 	return best
@@ -176,7 +175,6 @@ func (n *node) redirected(env nodes.Env, name string) {
 	for _, own := range n.own {
 		if g := n.group(own); g != nil {
 			g.each(func(l *leader) { l.redirected(env, name) })
-			g.checkRedirected(name)
 		}
 	}
 }

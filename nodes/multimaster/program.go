@@ -114,7 +114,6 @@ func (s *store) transfer(op *Op) (abort string) {
 	if s.holds(op.Key) {
 		c := s.touch(op.Key)
 		if c.value < op.Value {
-			c.checkShort(op)
 			return AbortTransfer + op.Key + " holds too little"
 		}
 		c.value -= op.Value

@@ -1,7 +1,7 @@
 package multimaster
 
-// These texts are values of TxnAborted.Reason. Histories store them, checkers match them and external nodes send them,
-// so they must not change. Any other reason is a conflict with another transaction.
+// These texts are values of TxnAborted.Reason. Histories store them and checkers match them, so they must not change.
+// Any other reason of these nodes is a conflict with another transaction. Third-party nodes may use their own words.
 const (
 	AbortCAS          = "cas: "      // a prefix, followed by the key whose value differed and a space
 	AbortTransfer     = "transfer: " // a prefix, followed by the key that held too little and a space

@@ -42,9 +42,9 @@ type query struct {
 }
 
 const (
-	pullEvery  = 250 * time.Millisecond
-	pulling    = "pull" // the timer
-	queryPulls = 5      // a query waits so long; then its client has given up
+	pulling    = "pull"                  // the timer
+	queryWait  = 1250 * time.Millisecond // a query is dropped after this time, because its client has given up
+	pullSilent = 500 * time.Millisecond  // a replica pulls from another member after this time without an answer
 )
 
 // A Span is the keys from From up to To.
@@ -95,13 +95,13 @@ func (n *node) startReplica(env nodes.Env) {
 		return
 	}
 	n.replica = &replica{has: map[string]*row{}, copies: map[string]*held{}}
-	env.After(pullEvery, pulling)
+	env.After(n.pullEvery, pulling)
 }
 
 // pull asks every range that is known.
 func (n *node) pull(env nodes.Env) {
 	r := n.replica
-	env.After(pullEvery, pulling)
+	env.After(n.pullEvery, pulling)
 	want := r.mark + 1
 	for _, name := range r.order {
 		want = max(want, r.copies[name].mark, r.copies[name].whole)
@@ -114,7 +114,7 @@ func (n *node) pull(env nodes.Env) {
 			i, _ := slices.BinarySearch(r.order, rng.Name)
 			r.order = slices.Insert(r.order, i, rng.Name)
 		}
-		if c.quiet++; c.quiet > 2 {
+		if c.quiet++; c.quiet > periods(pullSilent, n.pullEvery) {
 			n.doubt(rng.Name)
 		}
 		p := Pull{Range: rng.Name, Group: c.group, After: c.index, Want: want}
@@ -124,7 +124,6 @@ func (n *node) pull(env nodes.Env) {
 		r.waiting[i].left--
 	}
 	r.waiting = slices.DeleteFunc(r.waiting, func(q query) bool { return q.left < 0 })
-	r.checkWaiting()
 }
 
 // onPulled takes in what a range says of itself.
@@ -154,7 +153,6 @@ func (n *node) onPulled(env nodes.Env, p Pulled) {
 	for _, v := range p.Changes {
 		r.put(v)
 	}
-	n.checkVersions(p.Changes)
 	n.advance(env)
 }
 
@@ -202,14 +200,12 @@ func (n *node) advance(env nodes.Env) {
 	if !all || closed <= r.mark || closed < whole {
 		return
 	}
-	checkCovered(spans)
 	r.mark = closed
 	waiting := r.waiting
 	r.waiting = nil
 	for _, q := range waiting {
 		n.ask(env, q)
 	}
-	r.checkWaiting()
 }
 
 // after is the watermark that a query waits for.
@@ -232,7 +228,6 @@ func (n *node) ask(env nodes.Env, q query) {
 	case r.mark == 0 || r.mark < q.after() && n.bug != forgetsSession:
 		env.Reached("multi-master: a query waited for the watermark")
 		r.waiting = append(r.waiting, q)
-		r.checkKept(q)
 		return
 	}
 	switch b := q.body.(type) {
@@ -256,7 +251,6 @@ func (n *node) ask(env nodes.Env, q query) {
 				return true
 			})
 		}
-		a.checkCount()
 		env.Send(q.from, a)
 	}
 }

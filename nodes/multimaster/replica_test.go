@@ -102,10 +102,12 @@ func TestAnOlderVersionNeverReplacesANewerOne(t *testing.T) {
 }
 
 func TestAFeedThatForgotSaysSo(t *testing.T) {
+	const keptChanges = 8
 	f := &feed{}
 	for i := range uint64(2*keptChanges + 1) {
 		f.add(i+1, Change{N: i + 1})
 	}
+	f.trim(keptChanges + 1)
 	if _, ok := f.after(keptChanges - 1); ok {
 		t.Error("a feed answers for what it has forgotten")
 	}

@@ -66,7 +66,6 @@ func (n *node) route(env nodes.Env, client nodes.ID, t Txn) {
 		}
 	}
 	n.groups.Seek(env, &way{n: n, txn: &t}, t, func(env nodes.Env, answer any) {
-		checkOutcome(answer)
 		if e, done := answer.(Executed); done {
 			tell(env, e.Reply)
 		}

@@ -16,10 +16,12 @@ import (
 // it serves nothing, hands the leadership over if it has it, and takes the state of another member. If no majority says the
 // same, nobody knows who is right, and nothing is done.
 
+// CompareEvery is the number of digests from one comparison of the replicas' states to the next.
+const CompareEvery = 4
+
 const (
-	compareEvery = 4 // digests
-	comparisons  = 8 // the last ones, which a member remembers
-	askEvery     = 6 // ticks after which a stopped replica asks the others again
+	comparisons = 8 // the last ones, which a member remembers
+	askEvery    = 6 // ticks after which a stopped replica asks the others again
 )
 
 // Agreed is the entry of a log that says what a majority's state added up to after an earlier one.
@@ -65,7 +67,7 @@ func (m *member) report(env nodes.Env) {
 }
 
 // comparing is how many entries lie between two comparisons.
-func (m *member) comparing() uint64 { return compareEvery * uint64(m.n.d.DigestEvery) }
+func (m *member) comparing() uint64 { return CompareEvery * uint64(m.n.d.DigestEvery) }
 
 func (m *member) comparison(index uint64) *comparison {
 	return &m.compared[index/m.comparing()%comparisons]
