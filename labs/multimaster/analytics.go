@@ -11,15 +11,12 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/txn"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
 )
 
-const (
-	staleAtMost = 3 * time.Second  // B: what was acknowledged longer ago is in every query, while nothing is wrong
-	catchUp     = 10 * time.Second // T_catch: nothing has been wrong for so long before that counts
-	pageSize    = 16
-)
+const pageSize = 16
 
 // analyse draws a query of an analytics replica: pages of the lists of two ranges, or what a bank holds in all. One that
 // follows another goes to a replica of another region, with what the session has seen, and so do some of the others.
@@ -126,17 +123,44 @@ func (j *judge) analytics(h *history.History) history.Result {
 			client, _, _ := strings.Cut(op.Client, ".")
 			return checker.Reading{Of: "the watermark seen by " + client, Number: int64(watermark(op.Out))}, isQuery(op)
 		}},
-		checker.Invariant[int64]{View: j.bankTotal, Holds: func(off int64) error {
-			if off != 0 {
-				return fmt.Errorf("a bank holds %+d of what was put in", off)
-			}
-			return nil
-		}, AtLeast: 10},
+		checker.Func(bankTotals),
 		checker.Func(func(h *history.History) history.Result { return sameAtWatermark(h, looks) }),
-		checker.Func(func(h *history.History) history.Result { return fresh(h, looks) }),
+		checker.Func(func(h *history.History) history.Result { return j.fresh(h, looks) }),
 		checker.Func(framed),
 	}.Check(h)
+	if r.Verdict == history.Pass {
+		r.Reason = fmt.Sprintf("%s read consistent snapshots", judging.Count(answeredQueries(h), "query"))
+	}
 	return r
+}
+
+func answeredQueries(h *history.History) (n int) {
+	for i := range h.Ops {
+		if isQuery(&h.Ops[i]) && h.Ops[i].Outcome == history.OK {
+			n++
+		}
+	}
+	return n
+}
+
+// bankTotals checks the aggregates over the accounts of a bank. Until the deposits are visible, a bank is empty.
+func bankTotals(h *history.History) history.Result {
+	totals := 0
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		q, is := op.In.(mm.Aggregate)
+		a, answered := op.Out.(mm.Aggregated)
+		if !is || !answered || a.Count == 0 && a.Sum == 0 {
+			continue
+		}
+		totals++
+		if want := deposit * int64(len(q.Spans)); a.Sum != want || a.Count < 1 || a.Count > len(q.Spans) {
+			return history.Refuted([]int{i}, "%s answered %s with a total of %d in %s, but the bank of %s holds %d in %s",
+				op.Node, describe(op), a.Sum, judging.Count(a.Count, "account"), q.Spans[0].From, want, judging.Count(len(q.Spans), "account"))
+		}
+	}
+	r := history.Passed("%s were correct", judging.Count(totals, "bank total"))
+	return judging.Enough(r, totals, 10, "queries returned the total of a bank")
 }
 
 // listKeys are the lists that anybody appended to, sorted.
@@ -179,19 +203,6 @@ func glimpses(h *history.History) [][]glimpse {
 	return looks
 }
 
-// bankTotal returns how far what a query found in a bank is off what was put there; before that it may be nothing.
-func (j *judge) bankTotal(op *history.Op) (off int64, ok bool) {
-	q, is := op.In.(mm.Aggregate)
-	a, answered := op.Out.(mm.Aggregated)
-	if !is || !answered {
-		return 0, false
-	}
-	if a.Count == 0 {
-		return 0, false
-	}
-	return a.Sum - deposit*int64(len(q.Spans)), true
-}
-
 // sameAtWatermark says whether a list was the same in all queries as of one watermark.
 func sameAtWatermark(h *history.History, looks [][]glimpse) history.Result {
 	type place struct {
@@ -211,106 +222,106 @@ func sameAtWatermark(h *history.History, looks [][]glimpse) history.Result {
 			before, known := seen[p]
 			switch {
 			case !known:
-				seen[p] = sight{l.list, op.Index}
+				seen[p] = sight{l.list, i}
 			case !slices.Equal(before.list, l.list):
-				return history.Refuted([]int{before.op, op.Index}, "%s is %v in one query and %v in another, both as of watermark %d", l.key, before.list, l.list, p.mark)
+				return history.Refuted([]int{before.op, op.Index}, "%s read %s as %v, but %s read it as %v at the same watermark, %d",
+					describe(&h.Ops[before.op]), l.key, before.list, describe(op), l.list, p.mark)
 			default:
 				twice++
 			}
 		}
 	}
-	return history.Passed("%d lists were seen twice as of one watermark, and were the same", twice)
+	return history.Passed("%s agreed at the same watermark", judging.Count(twice, "repeated read"))
 }
 
-// fresh says whether queries asked while nothing was wrong show all that was acknowledged longer than B before.
-func fresh(h *history.History, looks [][]glimpse) history.Result {
-	type ack struct {
-		at    time.Duration
+// fresh checks that a query in fault-free time shows every write that was acknowledged long enough before it.
+func (j *judge) fresh(h *history.History, looks [][]glimpse) history.Result {
+	type write struct {
+		op    *history.Op
 		value int64
-		op    int
 	}
-	acks := map[string][]ack{}
+	acks := map[string][]write{} // appends to lists, and deposits
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if op.Outcome != history.OK {
-			continue
-		}
 		for _, step := range steps(op) {
-			if step.F == mm.Append {
-				acks[step.Key] = append(acks[step.Key], ack{op.Return, step.Value, op.Index})
+			if op.Outcome == history.OK && (step.F == mm.Append || step.F == mm.Write && kindOf(step.Key) == accountKind) {
+				acks[step.Key] = append(acks[step.Key], write{op, step.Value})
 			}
 		}
 	}
 	judged := 0
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if watermark(op.Out) == 0 || slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-			return w.Took && w.Start < op.Return && w.End+catchUp > op.Call
-		}) {
+		if watermark(op.Out) == 0 || !faultFree.During(h, op) {
 			continue
 		}
-		for _, l := range looks[i] {
-			for _, a := range acks[l.key] {
-				if a.at+staleAtMost < op.Call && !slices.Contains(l.list, a.value) {
-					return history.Refuted([]int{a.op, op.Index}, "%s lacks %d, which was acknowledged %.3f s before the query was asked, with nothing wrong for %v", l.key, a.value, (op.Call - a.at).Seconds(), catchUp)
+		seen := looks[i]
+		q, is := op.In.(mm.Aggregate)
+		if a, _ := op.Out.(mm.Aggregated); is && a.Count == 0 {
+			seen = []glimpse{{key: q.Spans[0].From}}
+		}
+		for _, l := range seen {
+			for _, w := range acks[l.key] {
+				if w.op.Return+j.stale < op.Call && !slices.Contains(l.list, w.value) {
+					return history.Refuted([]int{w.op.Index, op.Index},
+						"%s answered %s without the value %d of %s, which was acknowledged at %s. "+
+							"No fault was active, so the replica may lag by at most %s",
+						op.Node, describe(op), w.value, l.key, judging.Seconds(w.op.Return), judging.Seconds(j.stale))
 				}
 			}
 			judged++
 		}
 	}
-	return history.Passed("%d lists were seen no staler than %v", judged, staleAtMost)
+	return history.Passed("%s were at most %s stale", judging.Count(judged, "list"), judging.Limit(j.stale))
 }
 
-// replicasAvailable judges that queries are answered in a region that is not cut off, while another one is.
-func replicasAvailable() checker.Checker {
-	return checker.Func(func(h *history.History) history.Result {
-		return checker.Availability{
-			Class:  "queries of analytics replicas, outside the cut region",
-			When:   func(f checker.Faults) bool { return oneRegionCut(f) && !emptied(h, cutAt(f)) },
-			Of:     func(op *history.Op, f checker.Faults) bool { return isQuery(op) && op.Region != cutRegion(f) },
-			Settle: time.Second, AtLeast: 10, Least: cutAtLeast,
-		}.Check(h)
-	})
-}
-
-// fillsIn is the time that a replica, which keeps nothing on disk, needs from its boot on until it has a copy of each range.
-const fillsIn = 3 * time.Second
-
-// emptied says that a node was down so shortly before a moment that its replica may have had no copy of each range then. Time in
-// which links were cut or stalled does not count: a range beyond them is not copied.
-func emptied(h *history.History, at time.Duration) bool {
-	var whole time.Duration // when all replicas are
-	for _, w := range slices.SortedStableFunc(slices.Values(h.Windows), func(a, b history.Window) int { return cmp.Compare(a.Start, b.Start) }) {
-		if w.Start < at && (len(w.Down) > 0 || w.Start < whole && w.Took && (w.Kind == "partition" || w.Kind == "clog")) {
-			whole = max(whole, w.End+fillsIn)
+// emptied reports whether an analytics replica may still lack a copy of some range at a moment. A replica keeps nothing on
+// disk, so after a restart it needs the staleness bound to catch up. Time in which links are cut or slow does not count.
+func (j *judge) emptied(h *history.History, at time.Duration) bool {
+	var whole time.Duration // when all replicas have caught up
+	byStart := func(a, b history.Window) int { return cmp.Compare(a.Start, b.Start) }
+	for _, w := range slices.SortedStableFunc(slices.Values(h.Windows), byStart) {
+		hinders := w.Start < whole && w.Took && (judging.Cuts | judging.Delays).Has(w.Kind)
+		if w.Start < at && (len(w.Down) > 0 || hinders) {
+			whole = max(whole, w.End+j.stale)
 		}
 	}
 	return at < whole
 }
 
-// framed says whether queries were answered with keys of the spans that they asked for, in order, and no more than they
-// asked for.
+// framed checks that each page of a scan holds only keys of its span, in order, and no more than the limit.
 func framed(h *history.History) history.Result {
 	seen := 0
 	for i := range h.Ops {
-		asked, is := h.Ops[i].In.(mm.Scan)
-		out, answered := h.Ops[i].Out.(mm.Scanned)
+		op := &h.Ops[i]
+		scan, is := op.In.(mm.Scan)
+		out, answered := op.Out.(mm.Scanned)
 		if !is || !answered {
 			continue
 		}
-		if len(out.Pages) != len(asked.Spans) {
-			return history.Refuted([]int{i}, "a query of %d spans was answered with %d pages", len(asked.Spans), len(out.Pages))
+		wrong := func(format string, args ...any) history.Result {
+			return history.Refuted([]int{i}, "%s answered %s with %s", op.Node, describe(op), fmt.Sprintf(format, args...))
 		}
-		for k, s := range asked.Spans {
+		if len(out.Pages) != len(scan.Spans) {
+			return wrong("%s for %s", judging.Count(len(out.Pages), "page"), judging.Count(len(scan.Spans), "span"))
+		}
+		for k, s := range scan.Spans {
 			last := ""
 			for n, row := range out.Pages[k] {
-				if row.Key < s.From || s.To != "" && row.Key >= s.To || row.Key <= last || n >= asked.Limit {
-					return history.Refuted([]int{i}, "a query of up to %d keys from %s up to, and without, %s was answered with %s after %q", asked.Limit, s.From, s.To, row.Key, last)
+				switch {
+				case row.Key < s.From || s.To != "" && row.Key >= s.To:
+					return wrong("the key %s, which is outside the span from %s to %s", row.Key, s.From, s.To)
+				case row.Key <= last:
+					return wrong("the key %s after %s, which is out of order", row.Key, last)
+				case n >= scan.Limit:
+					return wrong("%s, but the limit was %d", judging.Count(len(out.Pages[k]), "row"), scan.Limit)
+				case row.Int != 0: // scans cover only lists
+					return wrong("the integer %d at %s, which no client wrote", row.Int, row.Key)
 				}
 				last = row.Key
 				seen++
 			}
 		}
 	}
-	return history.Passed("%d keys that queries returned were of their spans", seen)
+	return history.Passed("%s were within their spans", judging.Count(seen, "row"))
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	mm "faultlab/nodes/multimaster"
 )
 
 func TestAReplicaFillsInWhileItReachesAllRanges(t *testing.T) {
@@ -23,8 +24,43 @@ func TestAReplicaFillsInWhileItReachesAllRanges(t *testing.T) {
 		{"a cut began after it had", []history.Window{down, cut(14, 19)}, false},
 		{"nobody was down", []history.Window{cut(11, 19)}, false},
 	} {
-		if got := emptied(&history.History{Windows: c.windows}, 20*time.Second); got != c.empty {
+		if got := newJudge(tuned(t, nil)).emptied(&history.History{Windows: c.windows}, 20*time.Second); got != c.empty {
 			t.Errorf("%s: it may be empty: %t", c.name, got)
+		}
+	}
+}
+
+func TestAStaleQueryIsExcusedByAStallOfTheMachine(t *testing.T) {
+	write := did(second, 1, program("c1", 1, mm.Op{F: mm.Append, Key: "A1/l1", Value: 1}), seen(mm.Result{}))
+	scan := mm.Scan{Spans: []mm.Span{{From: "A1/l0", To: "A1/lz"}}, Limit: pageSize}
+	h := &history.History{Ops: []history.Op{write, did(12*second, 1, scan, mm.Scanned{Watermark: 1, Pages: [][]mm.Row{{}}})}}
+	if r := judged(t, "O11", h); r.Verdict != history.Fail {
+		t.Errorf("without a stall: %v: %s", r.Verdict, r.Reason)
+	}
+	h.Stalls = []history.Stall{{Start: healed + second, End: healed + 11*second}}
+	if r := judged(t, "O11", h); r.Verdict == history.Fail {
+		t.Errorf("after a stall: %s", r.Reason)
+	}
+}
+
+func TestAnAggregateShowsAWholeBank(t *testing.T) {
+	bank := []string{"A1/a1", "A2/a1"}
+	fund := program("c1", 1, mm.Op{F: mm.Write, Key: bank[0], Value: deposit}, mm.Op{F: mm.Write, Key: bank[1], Value: deposit})
+	for _, c := range []struct {
+		after time.Duration
+		count int
+		sum   int64
+		fails bool
+	}{
+		{5 * second, 2, 2 * deposit, false}, {second, 0, 0, false},
+		{5 * second, 0, 0, true}, {second, 2, deposit, true}, {second, 0, 2 * deposit, true}, {second, 3, 2 * deposit, true},
+	} {
+		h := &history.History{Ops: []history.Op{
+			did(0, 1, fund, seen(mm.Result{}, mm.Result{})),
+			did(c.after, 1, mm.Aggregate{Spans: spansOf(bank)}, mm.Aggregated{Watermark: 1, Count: c.count, Sum: c.sum}),
+		}}
+		if r := judged(t, "O11", h); r.Verdict == history.Fail != c.fails {
+			t.Errorf("%+v: %v: %s", c, r.Verdict, r.Reason)
 		}
 	}
 }

@@ -2,54 +2,56 @@ package multimaster
 
 import (
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	mm "faultlab/nodes/multimaster"
 )
 
-// fits judges O25: each answer is one to its question.
+// fits judges O25.
 func fits(h *history.History) history.Result {
-	answers := 0
+	replies := 0
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		out, is := op.Out.(mm.TxnOK)
 		if !is {
 			continue
 		}
-		answers++
+		replies++
 		ops := steps(op)
 		if len(out.Results) != len(ops) {
-			return history.Refuted([]int{i}, "operation %d has %d steps, and was answered with %d results", i, len(ops), len(out.Results))
+			return history.Refuted([]int{i}, "%s has %s, but %s replied with %s",
+				describe(op), judging.Count(len(ops), "step"), op.Node, judging.Count(len(out.Results), "result"))
 		}
 		for k, s := range ops {
 			r := &out.Results[k]
 			if s.F != mm.Read && (r.List != nil || r.Int != 0) || s.F != mm.Find && r.Rows != nil {
-				return history.Refuted([]int{i}, "step %d of operation %d, a %s, was answered with what it did not ask for: %+v", k+1, i, s.F, *r)
+				return history.Refuted([]int{i}, "%s replied to step %d (%q on %s) of %s with data that the step does not read",
+					op.Node, k+1, s.F, s.Key, describe(op))
 			}
 		}
 	}
-	if answers < 50 {
-		return history.Scarce("only %d transactions were answered; 50 are needed", answers)
-	}
-	return history.Passed("all of %d answers had a result for each step", answers)
+	r := history.Passed("%s had one result per step", judging.Count(replies, "reply"))
+	return judging.Enough(r, replies, 50, "transactions committed")
 }
 
-// answers judges O27. Who hears nothing asks again, somebody else perhaps, and so covers up what nobody answers.
+// answers judges O27. Without it, a client's retries would hide a request that a node never answers.
 func (j *judge) answers(h *history.History) history.Result {
-	asked := 0
+	requests := 0
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		from := h.Healed + restoreWithin
+		from := h.Healed + judging.Recovery
 		if byOperator(op) {
-			from = h.Healed + restBefore
+			from = h.Healed + j.settle
 		}
-		if t, is := op.In.(mm.Txn); op.Call < from || op.Return == h.End || is && (isStale(t) || !j.homes(h).together(keysOf(op))) {
-			continue // on several ranges it may be tried again and again, if others are in its way
+		if op.Call < from || op.Return == h.End {
+			continue
 		}
-		if asked++; op.Out == nil {
-			return history.Refuted([]int{i}, "%s was asked at %.3f s, while nothing was wrong, and did not answer: %+v", op.Node, op.Call.Seconds(), op.In)
+		if t, is := op.In.(mm.Txn); is && (isStale(t) || !j.homes(h).together(keysOf(op))) {
+			continue // conflicts may delay a multi-range transaction for longer than its client waits
+		}
+		if requests++; op.Out == nil {
+			return history.Refuted([]int{i}, "%s got no reply from %s, although no fault was active", describe(op), op.Node)
 		}
 	}
-	if asked < 50 {
-		return history.Scarce("only %d requests were made in calm; 50 are needed", asked)
-	}
-	return history.Passed("each of %d requests in calm was answered", asked)
+	r := history.Passed("%s after recovery got a reply", judging.Count(requests, "request"))
+	return judging.Enough(r, requests, 50, "requests were made after recovery")
 }

@@ -6,12 +6,13 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
 	"faultlab/nodes/raftlog"
 )
 
-// This file is what the consensus groups promise beneath all transactions.
+// This file holds the checks of the consensus groups.
 
 // deposed says that a group had a reason to change its leader: somebody has asked for that, or for other members, or the
 // leader was found to have another state than the others.
@@ -38,8 +39,8 @@ func diverged(h *history.History, group string, from, to time.Duration) bool {
 	})
 }
 
-// How far behind the first member of a group the others may do an entry: it takes 2 ms in one region, and up to 190 ms over
-// all.
+// How long after the first replica the others may apply an entry: it takes 2 ms in a region, and up to 190 ms across
+// regions. A follower may also learn of a commit only with the next heartbeat.
 const (
 	nearBehind = 20 * time.Millisecond
 	farBehind  = 500 * time.Millisecond
@@ -47,9 +48,9 @@ const (
 
 func (j *judge) behind(group string) time.Duration {
 	if j.layout.Group(group).Region == "" {
-		return farBehind
+		return farBehind + j.heartbeat
 	}
-	return nearBehind
+	return nearBehind + j.heartbeat
 }
 
 // abreast judges O21: by the states that members report of the same entry.
@@ -71,15 +72,16 @@ func (j *judge) abreast(h *history.History) history.Result {
 		e := &h.Events[i]
 		switch b := e.Event.(type) {
 		case raftlog.Leads:
-			if e.At > h.Healed+restoreWithin && !deposed(h, b.Group, e.At) {
-				return history.Refuted(nil, "%s took the leadership of group %s at %.3f s, which nobody had asked for, though nothing had been wrong for %s", e.Node, b.Group, e.At.Seconds(), restoreWithin)
+			if e.At > h.Healed+judging.Recovery && !deposed(h, b.Group, e.At) {
+				return history.Refuted(nil, "%s became the leader of group %s at %s without a fault or an admin request",
+					e.Node, b.Group, judging.Seconds(e.At))
 			}
 		case raftlog.Seats:
 			steady[b.Group] = e.At + time.Second
 		case mm.Digest:
-			if since, long := over.Long(e, b.Group, b.Index, b.Kept); long {
-				return history.Refuted(nil, "%s has kept more than it should for %s: %d of the %d entries that the log of group %s has had by %.3f s",
-					e.Node, e.At-since, b.Kept, b.Index, b.Group, e.At.Seconds())
+			if since, long := over.Exceeds(e, b.Group, b.Kept, judging.LogLimit(j.snapshotEntries, b.Index)); long {
+				return history.Refuted(nil, "%s did not compact the log of group %s from %s to %s. It kept %d of %d entries; the limit is %d",
+					e.Node, b.Group, judging.Seconds(since), judging.Seconds(e.At), b.Kept, b.Index, judging.LogLimit(j.snapshotEntries, b.Index))
 			}
 			p := place{b.Group, b.Index}
 			r := reports[p]
@@ -96,22 +98,20 @@ func (j *judge) abreast(h *history.History) history.Result {
 	judged := 0
 	for _, p := range order {
 		r, within := reports[p], j.behind(p.group)
-		if r.at < max(h.Healed+restoreWithin, steady[p.group]) || r.at+within > h.End ||
+		if r.at < max(h.Healed+judging.Recovery, steady[p.group]) || r.at+within > h.End ||
 			slices.ContainsFunc(changed, func(f flipping) bool { return f.group == p.group }) {
 			continue
 		}
 		judged++
 		for _, id := range j.voters(p.group) {
 			if !slices.Contains(r.nodes, string(id)) {
-				return history.Refuted(nil, "%s did entry %d of group %s at %.3f s, and %s had not %s later, though nothing had been wrong for %s",
-					r.nodes[0], p.index, p.group, r.at.Seconds(), id, within, restoreWithin)
+				return history.Refuted(nil, "%s applied entry %d of group %s at %s, but %s had not applied it %s later",
+					r.nodes[0], p.index, p.group, judging.Seconds(r.at), id, judging.Seconds(within))
 			}
 		}
 	}
-	if judged < 5 {
-		return history.Scarce("only %d entries could be compared in calm; 5 are needed", judged)
-	}
-	return history.Passed("all members of a group did each of %d entries at about the same time", judged)
+	r := history.Passed("all replicas applied %s in time", judging.Count(judged, "sampled entry"))
+	return judging.Enough(r, judged, 5, "entries could be compared after recovery")
 }
 
 // seats judges O23.

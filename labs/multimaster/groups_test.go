@@ -56,7 +56,7 @@ func TestMembersDoEntriesAtTheSameTime(t *testing.T) {
 		ops  []history.Op
 		want history.Verdict
 	}{
-		{2 * time.Millisecond, mostKept, "", nil, history.Pass}, {40 * time.Millisecond, 1, "", nil, history.Fail}, {0, mostKept + 1, "", nil, history.Fail},
+		{2 * time.Millisecond, mostKept, "", nil, history.Pass}, {80 * time.Millisecond, 1, "", nil, history.Fail}, {0, mostKept + 1, "", nil, history.Fail},
 		{0, 1, "a2", nil, history.Fail}, {0, 1, "a2", asked, history.Pass},
 	} {
 		h := &history.History{Ops: c.ops}

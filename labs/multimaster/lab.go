@@ -1,6 +1,5 @@
-// Package multimaster is the lab of the multi-region multi-master OLTP store in nodes/multimaster: its topology, what
-// clients ask of it, and its promises, O1 to O27, with their availability and recovery. README.md says them in
-// words.
+// Package multimaster is the lab of the multi-region multi-master OLTP store in nodes/multimaster: its topology, its
+// workload, and its guarantees and implementation checks (O1 to O27, A1 to A6, R1 and R2). README.md describes them.
 package multimaster
 
 import (
@@ -9,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
@@ -37,10 +37,11 @@ func Lab() labs.Lab {
 		Resolve:    labs.Leader,
 		Guarantees: guarantees,
 		Audits:     []labs.Audit{replays()},
-		// The cut of a region has turns of its own, for A2 to A6 speak of little else, and some that last: A5 begins after T_elect.
+		// The cut of a region is listed separately because A2 to A6 need it. A5 starts after failover and needs a long cut.
 		Faults: []string{
 			"partition", "partition:region", "partition:region:for=9s", "kill", "power-loss", "pause", "slow", "reorder", "loss", "lost-reply", "clock",
-			"duplicate", "corrupt", "clog", "restart-all", "wipe", "disk", "ops", "ops:move", "membership", "upgrade", "client-crash", "duplicate-submit",
+			"duplicate", "duplicate:late", "corrupt", "clog", "restart-all", "wipe", "disk", "ops", "ops:move", "membership", "upgrade",
+			"client-crash", "duplicate-submit",
 		},
 		Defaults: labs.Defaults{Clients: 18, Rate: 200, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 
@@ -51,9 +52,11 @@ func Lab() labs.Lab {
 func topology(n int) (nodes.Topology, error) { return labs.ThreeRegions("multi-master", n) }
 
 // ground tells the nemesis the consensus groups, and that it may aim at their leaders. The leader of a status group is
-// the coordinator of the transactions across regions whose records it keeps.
+// the coordinator of the transactions across regions whose records it keeps. The first partition cuts off a region, long
+// enough for A5: failover, 3 s of samples, and the clients' deadline.
 func ground(t nodes.Topology) nemesis.Ground {
-	g := nemesis.Ground{Topology: t}
+	g := nemesis.Ground{Topology: t, First: map[string]string{"partition": "region"}}
+	g.FirstLasts = judging.Failover(t) + 5*time.Second
 	l := newPlaces(t)
 	for _, r := range l.Groups() {
 		g.Groups = append(g.Groups, r.Voters)

@@ -8,12 +8,10 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
 )
-
-// prepareGrace is how long after a cut a prepare that was under way can still take locks.
-const prepareGrace = time.Second
 
 // attempt names one attempt of a transaction.
 func attempt(id mm.ID, n uint64) string {
@@ -22,60 +20,58 @@ func attempt(id mm.ID, n uint64) string {
 
 // locks judges O9. A range can release a lock without the coordinator's word if it reaches the group that keeps the
 // record: a status group, or one in which a range of its own region lives.
-func (j *judge) locks() checker.Checker {
-	return checker.Func(func(h *history.History) history.Result {
-		homes := j.homes(h)
-		if homes.odd != "" {
-			return history.Refuted(nil, "%s", homes.odd)
+func (j *judge) locks(h *history.History) history.Result {
+	homes := j.homes(h)
+	if homes.odd != "" {
+		return history.Refuted(nil, "%s", homes.odd)
+	}
+	groups := map[string]checker.Group{}
+	var statuses []string
+	for _, s := range j.layout.Status {
+		statuses = append(statuses, s.Name)
+	}
+	for _, g := range j.layout.Groups() {
+		groups[groupName(g.Name)] = checker.Group{Members: names(g.Voters)}
+	}
+	settled := map[string]bool{} // ranges that never left their region
+	for _, r := range homes.ranges() {
+		hosts := homes.hosts(r)
+		if len(hosts) == 0 {
+			continue // it is known by its end alone
 		}
-		groups := map[string]checker.Group{}
-		var statuses []string
-		for _, s := range j.layout.Status {
-			statuses = append(statuses, s.Name)
+		g := checker.Group{Members: names(j.layout.Group(hosts[0]).Voters)}
+		region := j.layout.Find(r).Region
+		settled[r] = region != ""
+		for _, host := range hosts {
+			settled[r] = settled[r] && j.layout.Group(host).Region == region
+			g.Needs = append(g.Needs, groupName(host))
 		}
-		for _, g := range j.layout.Groups() {
-			groups[groupName(g.Name)] = checker.Group{Members: names(g.Voters)}
+		for _, s := range statuses {
+			g.Needs = append(g.Needs, groupName(s))
 		}
-		settled := map[string]bool{} // ranges that never left their region
-		for _, r := range homes.ranges() {
-			hosts := homes.hosts(r)
-			if len(hosts) == 0 {
-				continue // it is known by its end alone
-			}
-			g := checker.Group{Members: names(j.layout.Group(hosts[0]).Voters)}
-			region := j.layout.Find(r).Region
-			settled[r] = region != ""
-			for _, host := range hosts {
-				settled[r] = settled[r] && j.layout.Group(host).Region == region
-				g.Needs = append(g.Needs, groupName(host))
-			}
-			for _, s := range statuses {
-				g.Needs = append(g.Needs, groupName(s))
-			}
-			for _, other := range homes.ranges() {
-				if j.layout.Find(other).Region == region && other != r {
-					for _, host := range homes.hosts(other) {
-						g.Needs = append(g.Needs, groupName(host))
-					}
+		for _, other := range homes.ranges() {
+			if j.layout.Find(other).Region == region && other != r {
+				for _, host := range homes.hosts(other) {
+					g.Needs = append(g.Needs, groupName(host))
 				}
 			}
-			groups[r] = g
 		}
-		// While nodes are upgraded one after another, who leads changes all through.
-		steady := func(w history.Window) bool { return w.Form != "flapping" && w.Kind != "upgrade" }
-		return checker.Locks{Groups: groups, Bound: mm.ResolveAfter + time.Second, Grace: electedWithin, Steady: steady, View: func(e *history.Event) (checker.Lock, bool) {
-			switch b := e.Event.(type) {
-			case mm.Locked:
-				return checker.Lock{
-					Group: b.Range, Txn: attempt(b.ID, b.Attempt), Keys: b.Keys,
-					Cross: slices.Contains(statuses, b.Coordinator) && settled[b.Range],
-				}, true
-			case mm.Unlocked:
-				return checker.Lock{Group: b.Range, Txn: attempt(b.ID, b.Attempt), Released: true}, true
-			}
-			return checker.Lock{}, false
-		}}.Check(h)
-	})
+		groups[r] = g
+	}
+	// While nodes are upgraded one after another, who leads changes all through.
+	steady := func(w history.Window) bool { return w.Form != "flapping" && w.Kind != "upgrade" }
+	return checker.Locks{Groups: groups, Bound: j.lock, Grace: j.failover, Steady: steady, View: func(e *history.Event) (checker.Lock, bool) {
+		switch b := e.Event.(type) {
+		case mm.Locked:
+			return checker.Lock{
+				Group: b.Range, Txn: attempt(b.ID, b.Attempt), Keys: b.Keys,
+				Cross: slices.Contains(statuses, b.Coordinator) && settled[b.Range],
+			}, true
+		case mm.Unlocked:
+			return checker.Lock{Group: b.Range, Txn: attempt(b.ID, b.Attempt), Released: true}, true
+		}
+		return checker.Lock{}, false
+	}}.Check(h)
 }
 
 // groupName tells a group from the range of its name.
@@ -96,11 +92,6 @@ type lockTimes map[string][]lockTime
 type lockTime struct {
 	id       mm.ID
 	from, to time.Duration
-}
-
-// crossLocks are the locks of transactions across regions.
-func (j *judge) crossLocks(h *history.History) lockTimes {
-	return locksOf(h, func(l mm.Locked) bool { return isStatus(j.layout, l.Coordinator) })
 }
 
 // locksOf collects the locks that are wanted.
@@ -142,25 +133,6 @@ func isStatus(l *places, name string) bool {
 	return slices.ContainsFunc(l.Status, func(r *mm.Range) bool { return r.Name == name })
 }
 
-// before says that a key which op needs was locked at that time, and still so when op was called.
-func (times lockTimes) before(at time.Duration, op *history.Op) bool {
-	locked := func(t lockTime) bool { return t.from <= at+prepareGrace && t.to > max(at, op.Call) }
-	for _, step := range steps(op) {
-		if slices.ContainsFunc(times[step.Key], locked) {
-			return true
-		}
-		if step.F != mm.Find {
-			continue
-		}
-		for key, list := range times {
-			if step.Covers(key) && slices.ContainsFunc(list, locked) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // How long three in four locks are held when nothing is wrong: a transaction takes 5 ms in a region and 170 ms across regions,
 // and some meet others.
 const (
@@ -172,7 +144,7 @@ const (
 func (j *judge) brief(h *history.History) history.Result {
 	o, scattered := j.homes(h), map[string]bool{} // regions of which a range was left elsewhere: their transactions cross regions
 	for _, t := range o.list {
-		if g, home := o.at(t.rng, h.Healed+restoreWithin), j.layout.Find(t.rng).Region; g != nil && g.Region != home {
+		if g, home := o.at(t.rng, h.Healed+judging.Recovery), j.layout.Find(t.rng).Region; g != nil && g.Region != home {
 			scattered[home] = true
 		}
 	}
@@ -181,28 +153,31 @@ func (j *judge) brief(h *history.History) history.Result {
 		name   string
 		across bool
 		within time.Duration
-	}{{"in a region", false, heldHome}, {"across regions", true, heldFar}} {
-		all, long := 0, 0
+	}{{"single-region", false, heldHome}, {"cross-region", true, heldFar}} {
+		held := map[mm.ID]time.Duration{} // the keys of one transaction are not independent samples
 		for _, locks := range locksOf(h, func(l mm.Locked) bool {
 			region := j.layout.Find(l.Range).Region
 			return isStatus(j.layout, l.Coordinator) == c.across && region != "" && (c.across || !scattered[region])
 		}) {
 			for _, l := range locks {
-				if l.from > h.Healed+restoreWithin && l.from+time.Second < h.End {
-					if all++; l.to-l.from > c.within {
-						long++
-					}
+				if l.from > h.Healed+judging.Recovery && l.from+time.Second < h.End {
+					held[l.id] = max(held[l.id], l.to-l.from)
 				}
 			}
 		}
-		if judged += all; all >= 20 && long*4 > all {
-			return history.Refuted(nil, "%d of %d keys that were locked by transactions %s, when nothing had been wrong for %s, were locked for longer than %s", long, all, c.name, restoreWithin, c.within)
+		all, long := len(held), 0
+		for _, d := range held {
+			if d > c.within {
+				long++
+			}
+		}
+		if judged += all; checker.BelowShare(all-long, all, 750) {
+			return history.Refuted(nil, "%d of %d %s transactions after recovery held a lock for over %s; the limit is 25%%",
+				long, all, c.name, judging.Limit(c.within))
 		}
 	}
-	if judged < 20 {
-		return history.Scarce("only %d keys were locked in calm; 20 are needed", judged)
-	}
-	return history.Passed("three in four of %d locks in calm were let go in time", judged)
+	r := history.Passed("%s after recovery met the limits", judging.Count(judged, "locking transaction"))
+	return judging.Enough(r, judged, 20, "transactions took locks after recovery")
 }
 
 // recordsMost is how many records of transactions a group may have at all times in calm: those that are under way come and
@@ -210,11 +185,11 @@ func (j *judge) brief(h *history.History) history.Result {
 const recordsMost = 8
 
 // unforgotten names the groups that keep records of transactions which should be over.
-func unforgotten(h *history.History) (left []string) {
+func (j *judge) unforgotten(h *history.History) (left []string) {
 	least := map[string]int{}
 	var groups []string
 	for i := range h.Events {
-		if d, is := h.Events[i].Event.(mm.Digest); is && h.Events[i].At > h.Healed+orderWithin {
+		if d, is := h.Events[i].Event.(mm.Digest); is && h.Events[i].At > h.Healed+j.failover {
 			n, known := least[d.Group]
 			if !known {
 				groups, n = append(groups, d.Group), d.Records
@@ -225,7 +200,7 @@ func unforgotten(h *history.History) (left []string) {
 	slices.Sort(groups)
 	for _, g := range groups {
 		if n := least[g]; n > recordsMost {
-			left = append(left, fmt.Sprintf("%d records of transactions that group %s has not forgotten", n, g))
+			left = append(left, fmt.Sprintf("group %s always kept %d or more transaction records", g, n))
 		}
 	}
 	return left
@@ -252,7 +227,7 @@ func leftLocked(h *history.History) []string {
 	var left []string
 	for _, l := range order {
 		if held[l] {
-			left = append(left, "the lock of "+l.txn+" in "+l.group)
+			left = append(left, "range "+l.group+" still held the locks of "+l.txn)
 		}
 	}
 	return left

@@ -16,7 +16,7 @@ func messages() []labs.Exchange {
 		do(`do these steps in order, as one transaction, all or none. A key holds a list and an integer, both empty at first: "append" adds value to the list, "w" sets the integer, "r" reads both. There is a result for each step, an empty one for what does not read. Session and number name the transaction: the same again is answered with what it came to, and done once; numbers of a session rise from 1`,
 			txn(1, mm.Op{F: mm.Append, Key: "A1/k3", Value: 7}, mm.Op{F: mm.Write, Key: "B2/r1", Value: 5}, mm.Op{F: mm.Read, Key: "A1/k3"}),
 			mm.TxnOK{Results: []mm.Result{{}, {}, {List: []int64{7}}}}),
-		do(`"cas" sets the integer to value if it is old, which is 0 where it is left out, and "transfer" takes value from one integer and adds it to another, unless the first would fall below 0; else the transaction surely does not happen`,
+		do(`"cas" sets the integer to value if it is old, which is 0 where it is left out, and "transfer" takes value from one integer and adds it to another, unless the first would fall below 0; else the transaction surely does not happen, and the reason is free text`,
 			txn(2, mm.Op{F: mm.CAS, Key: "B2/r1", Value: 6, Old: 5}, mm.Op{F: mm.Transfer, Key: "A1/a", To: "C1/b", Value: 9}),
 			mm.TxnAborted{Reason: "A1/a would fall below 0"}),
 		do(`"find" reads by what keys hold: of those from key up to, and without, to, in the order of their bytes, the ones whose integer is at least low and at most high, and not 0. They come by integer, then by key; the first skip are left out, and no more than limit are returned, if that is not 0. Numbers that are left out are 0. Like any step it sees what those before it did. All keys of a transaction with such a step begin with the name of one range, as A1`,

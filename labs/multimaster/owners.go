@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	mm "faultlab/nodes/multimaster"
 )
 
@@ -14,7 +15,9 @@ import (
 type owners struct {
 	layout *places
 	list   []tenure
-	odd    string // a report that names no group as owner, in words
+	odd    string // describes a report whose owner is not a group
+
+	unknownFrom time.Duration // the first move of a range by nodes that emit no events; 0 if there is none
 }
 
 // A tenure begins with a range's epoch, and ends when a higher one of the same keys begins. Of a range that is sealed
@@ -49,7 +52,8 @@ func (j *judge) homes(h *history.History) *owners {
 			t.rng, t.epoch, t.group, t.from, t.to = b.Range, b.Epoch, b.Group, b.From, b.To
 			if j.layout.Group(b.Group) == nil {
 				if o.odd == "" {
-					o.odd = fmt.Sprintf("%s says that %q owns range %s in epoch %d, and there is no such group", h.Events[i].Node, b.Group, b.Range, b.Epoch)
+					o.odd = fmt.Sprintf("%s reported that %q owns range %s in epoch %d, but there is no such group",
+						h.Events[i].Node, b.Group, b.Range, b.Epoch)
 				}
 				continue
 			}
@@ -66,12 +70,34 @@ func (j *judge) homes(h *history.History) *owners {
 			o.list[at].different = t.group
 		}
 	}
+	moved := func(w history.Window) bool { return w.Kind == "ops" && w.Form == "move" }
+	if i := slices.IndexFunc(h.Windows, moved); i >= 0 && len(h.Events) == 0 {
+		o.unknownFrom = h.Windows[i].Start
+	}
 	j.seen, j.owners = h, o
 	return o
 }
 
-// at returns the group that owned a key at a time, nil if none did.
+// spanned returns the number of ranges that held the keys of a transaction at its call.
+func (o *owners) spanned(op *history.Op) int {
+	var names []string
+	for _, key := range keysOf(op) {
+		name := o.layout.Find(key).Name
+		if t := o.under(key, func(t *tenure) bool { return t.at <= op.Call }); t != nil {
+			name = t.rng
+		}
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return len(names)
+}
+
+// at returns the group that owned a key at a time, or nil if there was no owner or the owner is unknown.
 func (o *owners) at(key string, at time.Duration) *mm.Range {
+	if o.unknownFrom > 0 && at >= o.unknownFrom {
+		return nil
+	}
 	last := o.under(key, func(t *tenure) bool { return t.at <= at })
 	if last == nil {
 		return o.layout.Group(o.layout.Find(key).Group)
@@ -153,11 +179,6 @@ func (j *judge) fences(h *history.History) history.Result {
 	if o.odd != "" {
 		return history.Refuted(nil, "%s", o.odd)
 	}
-	for _, t := range o.list {
-		if t.different != "" {
-			return history.Refuted(nil, "epoch %d of %s has two owners, groups %s and %s", t.epoch, t.rng, t.group, t.different)
-		}
-	}
 	var shares []share
 	granted := 0
 	served(h, func(op *history.Op, key string, epoch uint64) {
@@ -181,17 +202,16 @@ func (j *judge) fences(h *history.History) history.Result {
 		}
 	}
 	slices.SortStableFunc(shares, func(a, b share) int { return a.op.Index - b.op.Index })
-	r := epochs(h, shares)
-	if r.Verdict == history.Pass && granted < 3 {
-		r = history.Scarce("only %d fences were granted; 3 are needed", granted)
-	}
-	return r
+	return judging.Enough(epochs(h, shares), granted, 3, "fences were granted")
 }
 
 // moves judges O12: by key.
 func (j *judge) moves(h *history.History) history.Result {
 	handed := 0
 	for _, t := range j.homes(h).list {
+		if t.different != "" {
+			return history.Refuted(nil, "groups %s and %s both owned range %s in epoch %d", t.group, t.different, t.rng, t.epoch)
+		}
 		if t.group != "" && (j.layout.Range(t.rng) == nil || j.layout.Range(t.rng).Group != t.group) {
 			handed++
 		}
@@ -202,9 +222,9 @@ func (j *judge) moves(h *history.History) history.Result {
 			asked = asked || byOperator(&h.Ops[i])
 		}
 		if !asked {
-			return history.Skipped("nobody asked for a range to be moved or split")
+			return history.Skipped("no move or split was requested")
 		}
-		return history.Scarce("no range was moved, and none split")
+		return history.Scarce("no range was moved or split")
 	}
 	var shares []share
 	served(h, func(op *history.Op, key string, epoch uint64) {
@@ -233,19 +253,17 @@ func (j *judge) independent(h *history.History) history.Result {
 		t := op.In.(mm.Txn)
 		for _, r := range crossed[mm.ID{Session: t.Session, Number: t.Number}] {
 			if !o.held(r, t.Ops[0].Key) {
-				return history.Refuted([]int{op.Index}, "%s/%d is on range %s alone, and %s was asked for it", t.Session, t.Number, j.layout.Find(t.Ops[0].Key).Name, r)
+				return history.Refuted([]int{op.Index}, "%s touches only range %s, but it was sent to %s",
+					describe(op), j.layout.Find(t.Ops[0].Key).Name, r)
 			}
 		}
 	}
-	switch {
-	case len(crossed) == 0:
-		return history.Doubted("no transaction was on more than one range, as far as nodes said")
-	case alone < 50:
-		return history.Scarce("only %d transactions were on one range; 50 are needed", alone)
+	if len(crossed) == 0 {
+		return history.Doubted("no node reported a multi-range transaction")
 	}
-	r := history.Passed("no other range or status group was asked for any of %d transactions on one range", alone)
+	r := history.Passed("none of %s involved another group", judging.Count(alone, "single-range transaction"))
 	r.Evidence = map[string]any{"alone": alone, "crossed": len(crossed)}
-	return r
+	return judging.Enough(r, alone, 50, "transactions were on one range")
 }
 
 // together says that some keys were never in different ranges.

@@ -18,7 +18,7 @@ func TestAnOwnerThatIsNoGroupIsHeldAgainstTheNodeThatNamesIt(t *testing.T) {
 		h := &history.History{End: time.Second, Events: []history.Event{{At: 1, Node: "a1", Event: mm.Owns{Place: mm.Place{Range: "Q", Epoch: 7, Group: group}, From: "Q"}}}}
 		for _, g := range guarantees(t9) {
 			r := g.Checker.Check(h) // none of them panics
-			if (g.ID == "O8" || g.ID == "O9") && (r.Verdict != history.Fail || !strings.Contains(r.Reason, "a1 says that") || !strings.Contains(r.Reason, "there is no such group")) {
+			if (g.ID == "O8" || g.ID == "O9") && (r.Verdict != history.Fail || !strings.Contains(r.Reason, "a1 reported that") || !strings.Contains(r.Reason, "there is no such group")) {
 				t.Errorf("%s, owner %q: %s: %s", g.ID, group, r.Verdict, r.Reason)
 			}
 		}
@@ -26,5 +26,12 @@ func TestAnOwnerThatIsNoGroupIsHeldAgainstTheNodeThatNamesIt(t *testing.T) {
 	ended := &history.History{End: time.Second, Events: []history.Event{{At: 1, Node: "a1", Event: mm.Sealed{Range: "Q", Epoch: 7, From: "Q"}}}}
 	for _, g := range guarantees(t9) {
 		g.Checker.Check(ended)
+	}
+}
+
+func TestAnEpochHasOneOwner(t *testing.T) {
+	h := &history.History{Events: []history.Event{owns(second, "A1", 2, "A2", ""), owns(2*second, "A1", 2, "B1", "")}}
+	if r := judged(t, "O12", h); r.Verdict != history.Fail {
+		t.Errorf("%v: %s", r.Verdict, r.Reason)
 	}
 }

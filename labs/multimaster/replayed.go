@@ -3,6 +3,7 @@ package multimaster
 import (
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	mm "faultlab/nodes/multimaster"
 )
 
@@ -11,7 +12,7 @@ import (
 func replays() labs.Audit {
 	return labs.Audit{
 		ID: "F1", Name: "replays-offline",
-		Statement: "The snapshot and log that any replica left on its disk are undamaged and, executed again by a node alone, come to the states that replicas reported in the run.",
+		Statement: "Replaying the snapshot and log on any replica's disk reproduces the states that replicas reported during the run.",
 		Check: func(run *labs.Run, disks []labs.Disk) history.Result {
 			type place struct {
 				group string
@@ -32,7 +33,8 @@ func replays() labs.Audit {
 				for _, l := range disk.Logs {
 					logs++
 					if l.Damage != nil {
-						return history.Refuted(nil, "the log of %s that %s left, in nodes/%s/disk/%s, is not as it was written: %v", l.Name, disk.Node, disk.Node, l.File, l.Damage)
+						return history.Refuted(nil, "the log of group %s on %s, in nodes/%s/disk/%s, is corrupt: %v",
+							l.Name, disk.Node, disk.Node, l.File, l.Damage)
 					}
 				}
 				events, err := labs.Replayed(mm.System(), run.Options.Bug, run.Topology, disk)
@@ -47,18 +49,16 @@ func replays() labs.Audit {
 					if then, known := said[place{d.Group, d.Index}]; known {
 						compared++
 						if was := then.Event.(mm.Digest); was.Sum != d.Sum {
-							return history.Refuted(nil, "executed again, the log of %s that %s left comes at entry %d to a state with the sum %x, and %s reported %x there at %.3f s",
-								d.Group, disk.Node, d.Index, d.Sum, then.Node, was.Sum, then.At.Seconds())
+							return history.Refuted(nil, "replaying the log of group %s on %s gives the digest %x at entry %d, but %s reported %x at %s",
+								d.Group, disk.Node, d.Sum, d.Index, then.Node, was.Sum, judging.Seconds(then.At))
 						}
 					}
 				}
 			}
-			r := history.Passed("%d logs of %d nodes, executed again, came to the same state at all of %d entries that were reported in the run", logs, len(disks), compared)
-			if compared < 20 {
-				r = history.Scarce("only %d states of %d logs could be compared with what was reported in the run; 20 are needed", compared, logs)
-			}
+			r := history.Passed("replaying %s of %s reproduced %s",
+				judging.Count(logs, "log"), judging.Count(len(disks), "node"), judging.Count(compared, "reported digest"))
 			r.Evidence = map[string]any{"nodes": len(disks), "logs": logs, "compared": compared}
-			return r
+			return judging.Enough(r, compared, 20, "replayed digests could be compared with reported ones")
 		},
 	}
 }

@@ -87,7 +87,7 @@ func TestExecutionThatDependsOnMoreThanTheLogDoesNotReplay(t *testing.T) {
 	for seed := range uint64(5) { // transactions must wait for one lock, in what is left of the log
 		run, dir := kept(t, labs.Options{Seed: seed + 1, Nemesis: []string{"none"}, Bug: "apply-iterates-map"})
 		switch r := audited(t, run, dir); {
-		case r.Verdict == history.Fail && strings.Contains(r.Reason, "executed again, the log of "):
+		case r.Verdict == history.Fail && strings.Contains(r.Reason, "replaying the log of "):
 			return
 		case r.Verdict != history.Pass:
 			t.Fatalf("%s: %s", r.Verdict, r.Reason)

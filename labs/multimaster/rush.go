@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
 	"faultlab/nodes/raftlog"
@@ -17,11 +18,6 @@ const (
 	rushEvery = 3 // runs
 	rushKeys  = 4
 	rushers   = 4
-
-	hotRate      = 1100                    // requests a second: a tenth more than the design takes for hot
-	hotAfter     = 2 * time.Second         // three hot seconds take longer, though the first may have begun before the rush
-	splitWithin  = 4200 * time.Millisecond // and no longer than this
-	spreadWithin = time.Second             // from the split until another group has the upper part
 )
 
 type rush struct {
@@ -43,7 +39,7 @@ func (w *workload) rushing(c *labs.Client) (_ labs.Request, ok bool) {
 		return labs.Request{}, false
 	}
 	if len(r.clients) < rushers && !slices.Contains(r.clients, c.ID) && !r.split {
-		r.clients, r.until = append(r.clients, c.ID), w.now+splitWithin+spreadWithin
+		r.clients, r.until = append(r.clients, c.ID), w.now+w.splitWithin+w.spreadWithin
 	}
 	if at := slices.Index(r.clients, c.ID); at < 0 || at > 0 && r.split || w.now > r.until { // one stays to see the move
 		return labs.Request{}, false
@@ -53,13 +49,13 @@ func (w *workload) rushing(c *labs.Client) (_ labs.Request, ok bool) {
 }
 
 // learn has the rush end a while after its range was split.
-func (r *rush) learn(op *history.Op) {
+func (r *rush) learn(op *history.Op, lingers time.Duration) {
 	switch seen := results(op); {
 	case !rushed(op) || len(seen) == 0 || r.split:
 	case r.epoch == 0:
 		r.epoch = seen[0].Epoch
 	case r.epoch != seen[0].Epoch:
-		r.split, r.until = true, op.Return+spreadWithin
+		r.split, r.until = true, op.Return+lingers
 	}
 }
 
@@ -79,41 +75,44 @@ func (j *judge) cooled(h *history.History) history.Result {
 		}
 	}
 	if len(calls) == 0 || len(h.Stalls) > 0 {
-		return history.Skipped("no range was made hot")
+		return history.Skipped("the workload made no range hot")
 	}
 	finals := slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.Phase == history.Final })
 	began, o := h.Ops[finals].Call, j.homes(h)
-	if float64(finals) > began.Seconds()*hotRate/2 {
-		return history.Skipped("the load itself may have made ranges hot")
+	if float64(finals) > began.Seconds()*float64(j.hotRate)/2 {
+		return history.Skipped("the ordinary load may have made ranges hot")
 	}
 	before := o.under(middle, func(t *tenure) bool { return t.at <= calls[0] })
 	if before == nil || before.group == "" || slices.ContainsFunc(h.Events, func(e history.Event) bool {
 		_, leads := e.Event.(raftlog.Leads)
 		return leads && e.At > calls[0]
 	}) {
-		return history.Skipped("leaders changed while a range was hot, and each counts anew")
+		return history.Skipped("a leader changed while a range was hot, which resets its request count")
 	}
 	first := slices.IndexFunc(o.list, func(t tenure) bool { return t.at > calls[0] && t.from != before.from && before.holds(t.from) })
 	if first < 0 {
-		if long := hottest(calls); long > splitWithin {
-			return history.Refuted(nil, "range %s was asked more than %d times a second for %.1f s, and not split", before.rng, hotRate, long.Seconds())
+		if long := hottest(calls, j.hotRate); long > j.splitWithin {
+			return history.Refuted(nil, "range %s got over %d requests per second for %s, but it was not split",
+				before.rng, j.hotRate, judging.Seconds(long))
 		}
-		return history.Skipped("range %s was not asked fast enough to become hot", before.rng)
+		return history.Skipped("range %s got too few requests to become hot", before.rng)
 	}
 	upper := o.list[first]
-	switch moved := o.at(upper.from, upper.at+spreadWithin); {
-	case upper.at < began+hotAfter:
-		return history.Refuted(nil, "range %s was split unasked, %.1f s after it began to be hot", before.rng, (upper.at - began).Seconds())
+	switch moved := o.at(upper.from, upper.at+j.spreadWithin); {
+	case upper.at < began+j.splitAfter:
+		return history.Refuted(nil, "range %s was split automatically after at most %s of high load; the minimum is %s",
+			before.rng, judging.Seconds(upper.at-began), judging.Seconds(j.splitAfter))
 	case upper.from != middle:
-		return history.Refuted(nil, "hot range %s was split at %s, and half of its load is from %s on", before.rng, upper.from, middle)
-	case upper.at+spreadWithin <= h.End && (moved == nil || moved.Name == before.group || moved.Region != j.layout.Group(before.group).Region):
-		return history.Refuted(nil, "%s was split off a hot range, and %s later no other group of its region had it", upper.rng, spreadWithin)
+		return history.Refuted(nil, "hot range %s was split at %s, but the median of its load is at %s", before.rng, upper.from, middle)
+	case upper.at+j.spreadWithin <= h.End && (moved == nil || moved.Name == before.group || moved.Region != j.layout.Group(before.group).Region):
+		return history.Refuted(nil, "range %s was split off a hot range at %s, but no other group of its region owned it %s later",
+			upper.rng, judging.Seconds(upper.at), judging.Seconds(j.spreadWithin))
 	}
-	return history.Passed("hot range %s was split after %.1f s, and its upper part moved", before.rng, (upper.at - calls[0]).Seconds())
+	return history.Passed("hot range %s was split after %s, and its upper part moved", before.rng, judging.Seconds(upper.at-calls[0]))
 }
 
 // hottest is the longest time in each second of which more than hotRate of these calls came.
-func hottest(calls []time.Duration) (longest time.Duration) {
+func hottest(calls []time.Duration, hotRate int) (longest time.Duration) {
 	from := 0
 	for i := hotRate; i < len(calls); i++ {
 		if calls[i]-calls[i-hotRate] >= time.Second {

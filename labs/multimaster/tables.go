@@ -10,6 +10,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	mm "faultlab/nodes/multimaster"
 )
 
@@ -161,10 +162,7 @@ func (j *judge) searches(h *history.History) history.Result {
 			}
 		}
 	}
-	if r.Verdict == history.Pass && pages < 50 {
-		r = history.Scarce("only %d pages of predicate reads had something on them; 50 are needed", pages)
-	}
-	return r
+	return judging.Enough(r, pages, 50, "predicate reads returned rows")
 }
 
 // writesRow says that a transaction may have an effect that a search shows before the journal does.

@@ -10,6 +10,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
 	"faultlab/checker/txn"
+	"faultlab/labs/internal/judging"
 	mm "faultlab/nodes/multimaster"
 )
 
@@ -53,10 +54,43 @@ func results(op *history.Op) []mm.Result {
 	return make([]mm.Result, len(t.Ops))
 }
 
-// answered says that a client got what it asked for, or was told that a condition of its own did not hold.
+// answered reports whether an operation succeeded, or was aborted because of its own steps: a condition failed, or it
+// searches a span that has been split. O16 checks those reasons.
 func answered(op *history.Op) bool {
-	a, aborted := op.Out.(mm.TxnAborted)
-	return op.Outcome == history.OK || aborted && (strings.HasPrefix(a.Reason, mm.AbortCAS) || strings.HasPrefix(a.Reason, mm.AbortTransfer))
+	return op.Outcome == history.OK || abortedBy(op, mm.AbortCAS) || abortedBy(op, mm.AbortTransfer) || abortedBy(op, mm.AbortFind)
+}
+
+// abortedBy reports whether a transaction was aborted with a reason that has the prefix.
+func abortedBy(op *history.Op, prefix string) bool {
+	a, _ := op.Out.(mm.TxnAborted)
+	return strings.HasPrefix(a.Reason, prefix)
+}
+
+// describe names an operation for a reason: "the move of A1/m1 to group A2 (c3, 71.250 s)".
+func describe(op *history.Op) string {
+	what := "analytics query"
+	switch in := op.In.(type) {
+	case mm.Txn:
+		what = "empty transaction"
+		if keys := keysOf(op); len(keys) > 0 {
+			what = "transaction on " + judging.List(slices.Compact(slices.Sorted(slices.Values(keys))))
+		}
+	case mm.Fence:
+		what = "fence of " + in.Range
+	case mm.MoveRange:
+		what = fmt.Sprintf("move of %s to group %s", in.Range, in.To)
+	case mm.Split:
+		what = "split at " + in.At
+	case mm.Lead:
+		what = fmt.Sprintf("leadership transfer of group %s to %s", in.Group, in.Node)
+	case mm.Members:
+		what = fmt.Sprintf("membership change of %s in group %s", judging.List(slices.Concat(in.In, in.Out)), in.Group)
+	case mm.Compact:
+		what = "log compaction of group " + in.Group
+	case mm.Flip:
+		what = "bit flip at " + in.Key
+	}
+	return fmt.Sprintf("the %s (%s, %s)", what, op.Client, judging.Seconds(op.Call))
 }
 
 func isList(key string) bool { return kindOf(key) == listKind || kindOf(key) == tableKind }

@@ -76,6 +76,7 @@ func (p *pool) grow() {
 
 // A workload is what the clients ask for.
 type workload struct {
+	limits
 	layout    *places
 	topology  nodes.Topology
 	lists     map[string]*pool // by range
@@ -85,7 +86,7 @@ type workload struct {
 	banks     [][]string
 	funded    bool
 	foreign   bool             // somebody else made the nodes
-	findless  bool             // nodes of others have said that they cannot search: journals are read without their tables
+	findless  bool             // a search was unsupported or met a split, so journals are read without their tables
 	drawn     int              // requests
 	set       map[string]int64 // by range, what was last asked to be put in its register
 	visits    map[string]int   // by region, how often its clients went to any range by itself
@@ -117,7 +118,8 @@ type debt struct {
 
 func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	w := &workload{
-		layout: newPlaces(t), topology: t, lists: map[string]*pool{}, registers: map[string]*pool{},
+		limits: newLimits(t), layout: newPlaces(t), topology: t,
+		lists: map[string]*pool{}, registers: map[string]*pool{},
 		set: map[string]int64{}, visits: map[string]int{}, busy: map[string]int{}, owed: map[nodes.ID]*debt{},
 	}
 	ranges := w.layout.Ranges
@@ -396,11 +398,12 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if e, refused := op.Out.(wire.Error); refused && e.Code == wire.NotSupported {
 		w.findless = w.findless || slices.ContainsFunc(ops, func(op mm.Op) bool { return op.F == mm.Find })
 	}
+	w.findless = w.findless || abortedBy(op, mm.AbortFind) && !byOperator(op)
 	w.now = max(w.now, op.Return)
 	if op.Phase == history.Recovery && w.healed == 0 {
 		w.healed = op.Call
 	}
-	w.rush.learn(op)
+	w.rush.learn(op, w.spreadWithin)
 	if byOperator(op) {
 		w.operator.learn(op)
 		return

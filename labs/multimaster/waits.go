@@ -1,32 +1,33 @@
 package multimaster
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
 	"faultlab/nodes/raftlog"
 )
 
-// In calm a transaction on one range has nothing to wait for but others that hold locks on its keys. What it takes beyond
-// that is short for each one, also while ranges are moved and leaders change: where an answer, a redirection or the end of
-// a wait is not told, somebody finds out by asking again, four ticks later in a region, and eight from another one.
+// Without faults, a single-range transaction waits only for locks on its keys, also while ranges move and leaders change.
+// A node that omits a reply, a redirect or a wake-up delays a transaction until a router retries, which exceeds these limits.
 const (
-	promptHome  = 150 * time.Millisecond // 3 ms, and up to two ticks of 50 while a group changes its leader
-	promptWorld = 900 * time.Millisecond // a range in all regions takes up to 210 ms, and 350 more each time that its group changes its leader
-	promptHops  = 6                      // redirections that a range elsewhere may take, which has moved and changed its leader
-	settledFor  = 3 * time.Second        // a range that has had its owner for so long is found in that time
+	localWithin  = 150 * time.Millisecond // 3 ms, and up to two ticks of 50 ms while a group changes its leader
+	globalWithin = 900 * time.Millisecond // a range in all regions takes up to 210 ms, and 350 ms more for a change of leader
+	remoteHops   = 6                      // redirects to a remote range that has moved and changed its leader
+	settledFor   = 3 * time.Second        // after a move, until routers must find the range within those limits
 )
 
-// A stretch is a time in which a key was not to be had.
-type stretch struct{ from, to time.Duration }
+// An interval is a time in which a key was unavailable.
+type interval struct{ from, to time.Duration }
 
-// outside returns how much of the time from one moment to another lies in none of some stretches.
-func outside(from, to time.Duration, all []stretch) (left time.Duration) {
-	slices.SortFunc(all, func(a, b stretch) int { return int(a.from - b.from) })
-	for _, s := range all {
+// uncovered returns how much of the range from..to is not covered by any of the intervals.
+func uncovered(from, to time.Duration, intervals []interval) (left time.Duration) {
+	slices.SortFunc(intervals, func(a, b interval) int { return cmp.Compare(a.from, b.from) })
+	for _, s := range intervals {
 		if s.from > from {
 			left += max(0, min(s.from, to)-from)
 		}
@@ -35,20 +36,20 @@ func outside(from, to time.Duration, all []stretch) (left time.Duration) {
 	return left + max(0, to-from)
 }
 
-// prompt judges O19.
-func (j *judge) prompt(h *history.History) history.Result {
+// waits judges O19.
+func (j *judge) waits(h *history.History) history.Result {
 	o, locks := j.homes(h), locksOf(h, func(mm.Locked) bool { return true })
 	home, all := 0, 0
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if op.Phase != history.Recovery && op.Phase != history.Final || op.Call < h.Healed+restBefore || op.Return == h.End {
+		if op.Phase != history.Recovery && op.Phase != history.Final || op.Call < h.Healed+j.settle || op.Return == h.End {
 			continue
 		}
 		within := j.within(h, op)
 		if within == 0 {
 			continue
 		}
-		if all++; within == promptHome {
+		if all++; within == localWithin {
 			home++
 		}
 		if op.Return-op.Call <= within {
@@ -57,7 +58,7 @@ func (j *judge) prompt(h *history.History) history.Result {
 		kept := o.kept(locks, op)
 		if !o.together(keysOf(op)) && (len(kept) > 0 || slices.ContainsFunc(keysOf(op), func(key string) bool {
 			g := o.at(key, op.Call)
-			return g != nil && elections(h, g.Name, op.Call-promptHome, op.Return) > 0
+			return g != nil && elections(h, g.Name, op.Call-localWithin, op.Return) > 0
 		})) { // a part may have been tried again, or asked for again
 			continue
 		}
@@ -70,15 +71,13 @@ func (j *judge) prompt(h *history.History) history.Result {
 			}
 			within *= time.Duration(max(1, elections(h, g.Name, op.Call, op.Return)))
 		}
-		if waited := outside(op.Call, op.Return, kept); waited > within {
-			return history.Refuted([]int{i}, "operation %d took %s while nothing was wrong, and for %s of that nobody held a lock on its keys; %s is promised",
-				i, (op.Return - op.Call).Round(time.Millisecond), waited.Round(time.Millisecond), within)
+		if waited := uncovered(op.Call, op.Return, kept); waited > within {
+			return history.Refuted([]int{i}, "%s took %s although no fault was active. Its keys were free for %s of that time; the limit is %s",
+				describe(op), judging.Seconds(op.Return-op.Call), judging.Seconds(waited), judging.Seconds(within))
 		}
 	}
-	if home < 50 {
-		return history.Scarce("only %d operations were on ranges at home in calm; 50 are needed", home)
-	}
-	return history.Passed("none of %d operations, %d of them on ranges at home, waited for anything but locks", all, home)
+	r := history.Passed("%s waited only for locks", judging.Count(all, "operation"))
+	return judging.Enough(r, home, 50, "operations were on local ranges after recovery")
 }
 
 // split says that a range with one of these keys was split. A member tells of both parts at once.
@@ -133,11 +132,11 @@ func (j *judge) within(h *history.History, op *history.Op) time.Duration {
 	}
 	switch g := o.at(keys[0], op.Call); {
 	case atHome && !j.throughStatus(op):
-		return promptHome
+		return localWithin
 	case !o.together(keys) || slices.ContainsFunc(o.list, func(t tenure) bool { return t.holds(keys[0]) && t.at < op.Return && t.at+settledFor > op.Call }):
 		return 0
 	case g.Region == "":
-		return promptWorld
+		return globalWithin
 	default:
 		way := j.apart(g.Region, op.Region)
 		for _, t := range o.list { // a router that has not asked since looks where the range was
@@ -145,7 +144,7 @@ func (j *judge) within(h *history.History, op *history.Op) time.Duration {
 				way = max(way, j.apart(was.Region, op.Region))
 			}
 		}
-		return promptHome + promptHops*way
+		return localWithin + remoteHops*way
 	}
 }
 
@@ -158,18 +157,18 @@ func (j *judge) throughStatus(op *history.Op) bool {
 
 // apart is the round trip between two regions.
 func (j *judge) apart(a, b string) time.Duration {
-	i := slices.IndexFunc(j.trips, func(t nodes.RoundTrip) bool { return t.A == a && t.B == b || t.A == b && t.B == a })
-	return j.trips[i].Time
+	i := slices.IndexFunc(j.topology.RoundTrips, func(t nodes.RoundTrip) bool { return t.A == a && t.B == b || t.A == b && t.B == a })
+	return j.topology.RoundTrips[i].Time
 }
 
 // kept is when the keys of an operation were locked by others, or nobody owned them.
-func (o *owners) kept(locks lockTimes, op *history.Op) (all []stretch) {
+func (o *owners) kept(locks lockTimes, op *history.Op) (all []interval) {
 	t, _ := op.In.(mm.Txn)
 	own := mm.ID{Session: t.Session, Number: t.Number}
 	add := func(key string) {
 		for _, l := range locks[key] {
 			if l.id != own && l.from < op.Return && l.to > op.Call {
-				all = append(all, stretch{l.from, l.to})
+				all = append(all, interval{l.from, l.to})
 			}
 		}
 	}
@@ -179,7 +178,7 @@ func (o *owners) kept(locks lockTimes, op *history.Op) (all []stretch) {
 			if given.group != "" || !given.holds(key) || given.at > op.Return {
 				continue
 			}
-			s := stretch{given.at, op.Return}
+			s := interval{given.at, op.Return}
 			for _, taken := range o.list {
 				if taken.group != "" && taken.rng == given.rng && taken.epoch >= given.epoch {
 					s.to = min(s.to, taken.at)

@@ -1,6 +1,7 @@
 package multimaster
 
 import (
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -19,10 +20,25 @@ const (
 // judged is what the lab says of a history under one of its promises.
 func judged(t *testing.T, id string, h *history.History) history.Result {
 	t.Helper()
+	return judgedWith(t, id, nil, h)
+}
+
+// tuned returns the default topology with some knobs set.
+func tuned(t *testing.T, knobs map[string]string) nodes.Topology {
+	t.Helper()
 	top, err := topology(9)
+	if err == nil {
+		top, err = mm.System().Tuned(top, knobs)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	return top
+}
+
+func judgedWith(t *testing.T, id string, knobs map[string]string, h *history.History) history.Result {
+	t.Helper()
+	top := tuned(t, knobs)
 	h.Healed, h.End = healed, healed+18*second
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -73,11 +89,11 @@ func TestCalmHasItsPrice(t *testing.T) {
 		why                    string // it fails; "" if it holds
 	}{
 		{"as it is", 3, 8, 129, 255, 2800, ""},
-		{"each redirection waits for a tick", 50, 8, 129, 255, 2800, "on one range at home were late"},
-		{"each vote is asked for again", 3, 308, 129, 255, 2800, "on several ranges at home were late"},
-		{"each vote from afar is asked for again", 3, 8, 129, 555, 2800, "on ranges of several regions were late"},
-		{"each answer from afar is asked for again", 3, 8, 529, 255, 2800, "elsewhere, and queries of analytics replicas were late"},
-		{"all is sent twice", 3, 8, 129, 255, 5600, "messages in 4 s"},
+		{"each redirection waits for a tick", 50, 8, 129, 255, 2800, "local single-range"},
+		{"each vote is asked for again", 3, 308, 129, 255, 2800, "local multi-range"},
+		{"each vote from afar is asked for again", 3, 8, 129, 555, 2800, "cross-region"},
+		{"each answer from afar is asked for again", 3, 8, 529, 255, 2800, "remote single-range"},
+		{"all is sent twice", 3, 8, 129, 255, 5600, "messages"},
 	} {
 		h := &history.History{}
 		for i := range 200 {
@@ -93,6 +109,17 @@ func TestCalmHasItsPrice(t *testing.T) {
 		r := judged(t, "O15", h)
 		if (r.Verdict == history.Pass) != (c.why == "") || !strings.Contains(r.Reason, c.why) {
 			t.Errorf("%s: %v: %s", c.name, r.Verdict, r.Reason)
+		}
+		if c.messages > 2800 { // that many are right if nodes are told to send more
+			for i := range h.Carried {
+				h.Carried[i].Messages = uint64(i) * 4100
+			}
+			for knob, value := range map[string]string{"raft-heartbeat": "25ms", "analytics-pull-interval": "100ms"} {
+				before, after := judged(t, "O15", h), judgedWith(t, "O15", map[string]string{knob: value}, h)
+				if before.Verdict != history.Fail || after.Verdict != history.Pass {
+					t.Errorf("%s: %s; with %s: %s", knob, before.Reason, value, after.Reason)
+				}
+			}
 		}
 	}
 }
@@ -118,6 +145,9 @@ func TestARefusalNeedsACause(t *testing.T) {
 		{"a time-out while a range is split", history.History{
 			Ops: []history.Op{did(12*second, second, both, late)}, Events: []history.Event{owns(12*second, "A1/m", 2, "A1", "A1/m")},
 		}, false},
+		{"a time-out behind a lock", history.History{Ops: []history.Op{did(12*second, second, both, late)}, Events: []history.Event{
+			{At: healed + 12*second, Node: "a1", Event: mm.Locked{Range: "A1", ID: mm.ID{Session: "c9"}, Keys: []string{"A1/l1"}}},
+		}}, false},
 		{"a conflict with nobody", history.History{Ops: []history.Op{did(12*second, second, both, met)}}, true},
 		{"a conflict", history.History{Ops: []history.Op{did(11*second, second, both, seen(mm.Result{}, mm.Result{})), did(12*second, second, both, met)}}, false},
 		{"too little money", history.History{Ops: []history.Op{look, did(second, 1, pay(101), poor)}}, false},
@@ -244,7 +274,7 @@ func TestARetryAfterAMoveIsNotDoneAnew(t *testing.T) {
 func TestRecordsAreForgotten(t *testing.T) {
 	for records, want := range map[int]int{recordsMost: 0, recordsMost + 1: 1} {
 		h := &history.History{Healed: healed, Events: []history.Event{{At: healed + 9*second, Event: mm.Digest{Group: "S1", Records: records}}}}
-		if left := unforgotten(h); len(left) != want {
+		if left := newJudge(tuned(t, nil)).unforgotten(h); len(left) != want {
 			t.Errorf("%d records: %v", records, left)
 		}
 	}
@@ -260,8 +290,7 @@ func TestEachRangeHasAnOwnerInTheEnd(t *testing.T) {
 		{[]history.Event{sealed, owns(second, "A1", 2, "A2", "")}, 1}, // A1 still hands it over
 		{[]history.Event{sealed, owns(second, "A1", 2, "A2", ""), {At: healed + 2*second, Node: "a1", Event: mm.Released{Range: "A1", Epoch: 2}}}, 0},
 	} {
-		top, _ := topology(9)
-		j := &judge{layout: newPlaces(top)}
+		j := newJudge(tuned(t, nil))
 		if got := j.ownerless(&history.History{Events: c.events, End: healed + 9*second}); len(got) != c.want {
 			t.Errorf("%v", got)
 		}
@@ -279,5 +308,100 @@ func TestAQueryIsAnsweredWithWhatItAskedFor(t *testing.T) {
 		if r := framed(h); (r.Verdict == history.Pass) != holds {
 			t.Errorf("%s: %s", rows, r.Reason)
 		}
+	}
+}
+
+func TestTransfersExplainEveryBalance(t *testing.T) {
+	read := func(at time.Duration, balance int64) history.Op {
+		return did(at, 1, program("c2", 1, mm.Op{F: mm.Read, Key: "A1/a1"}), seen(mm.Result{Int: balance}))
+	}
+	pay := func(took time.Duration, out any) history.Op {
+		return did(second, took, program("c1", 1, mm.Op{F: mm.Transfer, Key: "A1/a1", To: "A2/a1", Value: 10}), out)
+	}
+	ok := seen(mm.Result{})
+	for _, c := range []struct {
+		name     string
+		transfer history.Op
+		balance  int64
+		fails    bool
+	}{
+		{"applied", pay(1, ok), 90, false},
+		{"lost", pay(1, ok), 100, true},
+		{"applied twice", pay(1, ok), 80, true},
+		{"reversed", pay(1, ok), 110, true},
+		{"aborted but applied", pay(1, mm.TxnAborted{Reason: "conflict"}), 90, true},
+		{"concurrent with the read", pay(2*second, ok), 100, false},
+		{"timed out and applied", pay(1, nil), 90, false},
+		{"timed out and not applied", pay(1, nil), 100, false},
+	} {
+		h := &history.History{Ops: []history.Op{read(0, 100), c.transfer, read(2*second, c.balance)}}
+		if r := judged(t, "O2", h); r.Verdict == history.Fail != c.fails {
+			t.Errorf("%s: %v: %s", c.name, r.Verdict, r.Reason)
+		}
+	}
+}
+
+func TestTheLimitsOfALogFollowTheSnapshotInterval(t *testing.T) {
+	h := &history.History{Ops: []history.Op{did(11*second, 1, mm.Compact{Group: "A1"}, mm.Done{})}}
+	h.Events = []history.Event{{At: healed, Node: "a1", Event: mm.Digest{Group: "A1", Index: 16}}}
+	for i := range uint64(3) {
+		digest := mm.Digest{Group: "A1", Index: 2400 + 16*i, Kept: 2400}
+		for _, id := range []string{"a1", "a2", "a3"} {
+			h.Events = append(h.Events, history.Event{At: healed + time.Duration(12+i)*second, Node: id, Event: digest})
+		}
+	}
+	for _, id := range []string{"O17", "O21"} {
+		if r := judged(t, id, h); r.Verdict != history.Fail {
+			t.Errorf("%s with the default interval: %v: %s", id, r.Verdict, r.Reason)
+		}
+		if r := judgedWith(t, id, map[string]string{"raft-snapshot-entries": "2500"}, h); r.Verdict == history.Fail {
+			t.Errorf("%s with a longer interval: %s", id, r.Reason)
+		}
+	}
+}
+
+func TestMostLocksAreBrief(t *testing.T) {
+	for slow, want := range map[int]history.Verdict{12: history.Pass, 25: history.Fail} { // of 40
+		h := &history.History{}
+		for i := range 40 {
+			id, at, held := mm.ID{Session: "c1", Number: uint64(i)}, healed+11*second, 5*time.Millisecond
+			if i < slow {
+				held = 2 * heldHome
+			}
+			h.Events = append(h.Events,
+				history.Event{At: at, Event: mm.Locked{Range: "A1", Coordinator: "A1", ID: id, Keys: []string{"A1/l1", "A1/l2"}}},
+				history.Event{At: at + held, Event: mm.Unlocked{Range: "A1", ID: id}})
+		}
+		if r := judged(t, "O22", h); r.Verdict != want {
+			t.Errorf("%d slow: %v: %s", slow, r.Verdict, r.Reason)
+		}
+	}
+}
+
+func TestALockThatIsLeftFailsTheCleanUp(t *testing.T) {
+	lock := history.Event{At: healed, Node: "a1", Event: mm.Locked{Range: "A1", Coordinator: "S1", Keys: []string{"A1/l1"}}}
+	if r := judged(t, "R2", &history.History{Events: []history.Event{lock}}); r.Verdict != history.Fail {
+		t.Errorf("%v: %s", r.Verdict, r.Reason)
+	}
+}
+
+func TestAKeyIsStrandedFromACrossRegionTransactionAtTheCutToTheNextWrite(t *testing.T) {
+	write := func(at time.Duration, keys ...string) history.Op {
+		var ops []mm.Op
+		for _, key := range keys {
+			ops = append(ops, mm.Op{F: mm.Write, Key: key})
+		}
+		return did(at, 1, program("c1", 1, ops...), mm.TxnOK{})
+	}
+	h := &history.History{End: 2 * healed, Ops: []history.Op{
+		write(0, "A1/r1", "B1/r1"),        // resolved long before the cut
+		write(5*second, "A1/r2", "A2/r2"), // within a region
+		write(5*second, "A1/r3", "B1/r3"),
+		write(7*second, "A1/r3"),
+		write(8*second, "A1/r4", "B1/r4"), // cannot have been prepared across the cut
+	}}
+	want := map[string]time.Duration{"A1/r3": h.Ops[3].Return, "B1/r3": h.End}
+	if got := newJudge(tuned(t, nil)).stranded(h, healed+5*second); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -1,0 +1,235 @@
+package multimaster
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
+	"faultlab/nodes"
+	mm "faultlab/nodes/multimaster"
+)
+
+// availability returns A1 to A6. They read the events of nodes only to follow ranges that moved.
+func (j *judge) availability() []labs.Guarantee {
+	txns := func(name string, atLeast int, of func(*history.History, *history.Op) bool) standard.Requests {
+		return standard.Requests{Name: name, Of: of, Writes: writeKinds, AtLeast: atLeast}
+	}
+	a1 := standard.OneNodeDown(j.topology, txns("transactions", 200, standard.Matching(isTxn)))
+
+	a2 := standard.RegionCut("A2", "available-outside-cut",
+		"the other regions answer 99% of local single-range transactions on keys not locked by the cut, with no gap over 2 s.",
+		txns("local single-range transactions outside the cut", 50, j.local), j.unlocked(standard.Outside))
+	// Clients inside spend most of a cut waiting for transactions across it, so they make few requests.
+	a3 := standard.RegionCut("A3", "available-inside-cut",
+		"it answers 99% of local single-range transactions on keys not locked by the cut, with no gap over 2 s.",
+		txns("local single-range transactions inside the cut", 10, j.local), j.unlocked(standard.Inside))
+	a2.Per, a3.Per = j.rangeOf, j.rangeOf
+
+	a4 := standard.RegionCut("A4", "refused-across-cut", "no transaction or fence that must cross the cut succeeds.",
+		standard.Requests{Name: "transactions and fences across the cut", AtLeast: 10}, j.acrossCut)
+	a4.Refuse = true
+
+	a5 := standard.RegionCut("A5", "available-survive-region",
+		fmt.Sprintf("the other regions answer 99%% of transactions on unlocked keys of a survive-region range after %s, "+
+			"with no gap over 2 s.", judging.Limit(j.failover)),
+		txns("transactions on a survive-region range outside the cut", 10, j.survives), j.unlocked(standard.Outside))
+	a5.Settle = j.failover
+
+	a6 := standard.RegionCut("A6", "available-analytics",
+		"the other regions answer 99% of analytics queries, possibly from a stale snapshot, with no gap over 2 s.",
+		standard.Requests{Name: "analytics queries outside the cut", Of: standard.Matching(isQuery), AtLeast: 10}, standard.Outside)
+	onlyCut := a6.Scope
+	a6.Settle, a6.Scope = time.Second, func(h *history.History, f checker.Faults) (string, bool) {
+		region, ok := onlyCut(h, f)
+		return region, ok && !j.emptied(h, cutAt(f))
+	}
+
+	var all []labs.Guarantee
+	for _, o := range []standard.Outage{a1, a2, a3, a4, a5, a6} {
+		g := o.Guarantee()
+		g.Checker = checker.Func(func(h *history.History) history.Result {
+			o.Requests.Served = answeredIn(h)
+			return o.Check(h)
+		})
+		all = append(all, g)
+	}
+	return all
+}
+
+// recovery returns R1.
+func (j *judge) recovery() labs.Guarantee {
+	r := standard.Recovery{
+		Requests: standard.Requests{
+			Name: "requests", Of: standard.Matching(func(op *history.Op) bool { return !byOperator(op) }), Writes: writeKinds,
+		},
+		Pairs: j.pairs, Expect: j.allPairs(j.topology), Each: keysOf,
+	}
+	g := r.Guarantee()
+	g.Checker = checker.Func(func(h *history.History) history.Result {
+		r.Requests.Served = answeredIn(h)
+		return r.Check(h)
+	})
+	return g
+}
+
+// answeredIn returns [answered] for the lab's own nodes. Third-party nodes emit no events and word their reasons freely, so
+// for them every abort of a transaction with a condition is an answer. Some of those transactions must still commit: see
+// [writeKinds].
+func answeredIn(h *history.History) func(*history.Op) bool {
+	if len(h.Events) > 0 {
+		return answered
+	}
+	return func(op *history.Op) bool {
+		_, aborted := op.Out.(mm.TxnAborted)
+		conditional := slices.ContainsFunc(steps(op), func(s mm.Op) bool { return s.F == mm.CAS || s.F == mm.Transfer })
+		return answered(op) || aborted && conditional
+	}
+}
+
+// cutAt returns when the cut started. It must be the only harmful fault that is active.
+func cutAt(f checker.Faults) time.Duration { return labs.Harmful(f.Active)[0].Start }
+
+// host returns the group that owned all keys of an operation at its call, or nil if no single group did.
+func (j *judge) host(h *history.History, op *history.Op) *mm.Range {
+	var host *mm.Range
+	for _, key := range keysOf(op) {
+		g := j.homes(h).at(key, op.Call)
+		if g == nil || host != nil && host != g {
+			return nil
+		}
+		host = g
+	}
+	return host
+}
+
+// local reports whether an operation is a transaction on one range in its client's region.
+func (j *judge) local(h *history.History, op *history.Op) bool {
+	g := j.host(h, op)
+	return isTxn(op) && g != nil && g.Region == op.Region && j.homes(h).spanned(op) == 1
+}
+
+// survives reports whether an operation is a transaction on one range that has a replica in every region.
+func (j *judge) survives(h *history.History, op *history.Op) bool {
+	g := j.host(h, op)
+	return isTxn(op) && g != nil && g.Region == "" && j.homes(h).spanned(op) == 1
+}
+
+// acrossCut reports whether the cut separates a client from the owner of a key that it needs. A client inside the cut is
+// also separated from a range that has a replica in every region.
+func (j *judge) acrossCut(h *history.History, op *history.Op, cut string, _ checker.Faults) bool {
+	return slices.ContainsFunc(keysOf(op), func(key string) bool {
+		g := j.homes(h).at(key, op.Call)
+		return g != nil && (g.Region == cut) != (op.Region == cut)
+	})
+}
+
+// A coverage selects the operations of an outage; see [standard.Outage.Covers].
+type coverage = func(h *history.History, op *history.Op, region string, f checker.Faults) bool
+
+// unlocked narrows covers to the transactions that need no key which the cut may have left locked.
+func (j *judge) unlocked(covers coverage) coverage {
+	var (
+		of     *history.History
+		cut    time.Duration
+		locked map[string]time.Duration
+	)
+	return func(h *history.History, op *history.Op, region string, f checker.Faults) bool {
+		if of != h || cut != cutAt(f) {
+			of, cut, locked = h, cutAt(f), j.stranded(h, cutAt(f))
+		}
+		for key, until := range locked {
+			if op.Call < until && needs(op, key) {
+				return false
+			}
+		}
+		return covers(h, op, region, f)
+	}
+}
+
+// needs reports whether a transaction names a key or searches a span that contains it.
+func needs(op *history.Op, key string) bool {
+	return slices.ContainsFunc(steps(op), func(s mm.Op) bool {
+		return s.Key == key || s.F == mm.Transfer && s.To == key || s.F == mm.Find && s.Covers(key)
+	})
+}
+
+// prepareGrace is how long after a cut a prepare that was in flight can still take locks.
+const prepareGrace = time.Second
+
+// stranded returns the keys that a cut may have left locked, each with the time until which it may be locked. Two-phase
+// commit blocks, so these are the keys of the cross-region transactions that may have been unresolved at the cut. A later
+// write that commits shows that a key is free. Only the clients' history is used.
+func (j *judge) stranded(h *history.History, cut time.Duration) map[string]time.Duration {
+	from := cut - j.lock
+	for _, w := range slices.Backward(labs.Harmful(h.Windows)) { // an earlier fault may have kept older locks in place
+		if w.Start < cut && w.End+j.failover > from {
+			from = min(from, w.Start-j.lock)
+		}
+	}
+	until := map[string]time.Duration{}
+	for i := range h.Ops {
+		switch op := &h.Ops[i]; {
+		case op.Return < from:
+		case op.Call <= cut+prepareGrace:
+			if j.crossesRegions(h, op) {
+				for _, key := range keysOf(op) {
+					until[key] = h.End
+				}
+			}
+		case op.Outcome == history.OK:
+			for _, s := range steps(op) {
+				if t, is := until[s.Key]; is && s.F != mm.Read && s.F != mm.Find {
+					until[s.Key] = min(t, op.Return)
+				}
+			}
+		}
+	}
+	return until
+}
+
+// crossesRegions reports whether a transaction may need two-phase commit between regions.
+func (j *judge) crossesRegions(h *history.History, op *history.Op) bool {
+	regions := j.regions(h, op)
+	return j.homes(h).spanned(op) > 1 && (j.throughStatus(op) || len(regions) != 1 || regions[0] == "")
+}
+
+func (j *judge) rangeOf(op *history.Op) string {
+	return "range " + j.layout.Participants(steps(op))[0].Name
+}
+
+// pairs names what a success shows to be served: a range, to the clients of a region.
+func (j *judge) pairs(op *history.Op) []string {
+	var list []string
+	for _, r := range j.layout.Participants(steps(op)) {
+		list = append(list, "range "+r.Name+" to clients in "+op.Region)
+	}
+	return list
+}
+
+func (j *judge) allPairs(t nodes.Topology) []string {
+	var list []string
+	for _, r := range j.layout.Ranges {
+		for _, region := range t.Regions() {
+			list = append(list, "range "+r.Name+" to clients in "+region)
+		}
+	}
+	return list
+}
+
+// writeKinds names the writes that must be acknowledged, and not merely answered: each kind of step in a transaction.
+func writeKinds(op *history.Op) (kinds []string) {
+	for _, step := range steps(op) {
+		if kind := string(step.F) + " transactions"; step.F != mm.Read && !slices.Contains(kinds, kind) {
+			kinds = append(kinds, kind)
+		}
+	}
+	if kinds == nil || !isTxn(op) {
+		return nil
+	}
+	return append(kinds, "clients in "+op.Region)
+}

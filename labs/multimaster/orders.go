@@ -1,0 +1,202 @@
+package multimaster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
+	mm "faultlab/nodes/multimaster"
+	"faultlab/nodes/raftlog"
+)
+
+// How long a range may have no owner while it moves.
+const (
+	movedWithin = 200 * time.Millisecond // within a region, which takes 2 ms
+	movedFar    = 500 * time.Millisecond // between groups in all regions, which takes 100 ms
+)
+
+// ordered judges the part of O17 that is about admin requests.
+func (j *judge) ordered(h *history.History) history.Result {
+	pending := map[string]*history.Op{} // the first attempt of each request that has not completed
+	recovered := h.Healed + judging.Recovery
+	done := 0
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		_, fence := op.In.(mm.Fence)
+		_, fenced := op.Out.(mm.Fenced)
+		ok := op.Outcome == history.OK
+		overdue := !ok && op.Phase == history.Recovery && op.Call > recovered && op.Return < h.End
+		switch {
+		case fence && overdue && unstalled.During(h, op):
+			return history.Refuted([]int{i}, "%s was not granted, although no fault was active", describe(op))
+		case ok && fence != fenced:
+			return history.Refuted([]int{i}, "%s answered %s with a reply of the wrong type", op.Node, describe(op))
+		case !byOperator(op), impossible(op.In) && !ok:
+			continue
+		case impossible(op.In):
+			return history.Refuted([]int{i}, "%s is invalid, but %s acknowledged it", describe(op), op.Node)
+		}
+		name := fmt.Sprintf("%T %+v", op.In, op.In)
+		if pending[name] == nil {
+			pending[name] = op
+		}
+		first := pending[name]
+		switch no, _ := op.Out.(mm.NotYet); {
+		case ok:
+			delete(pending, name)
+			done++
+			if why := j.belies(h, op); why != "" {
+				return history.Refuted([]int{i}, "%s was acknowledged, but %s", describe(op), why)
+			}
+		case strings.HasPrefix(no.Why, raftlog.ErrorPrefix):
+			return history.Refuted([]int{i}, "%s failed with the error %q, although no fault was active", describe(op), no.Why)
+		case op.Return-max(first.Call, recovered) >= j.admin && unstalled.Between(h, first.Call, op.Return):
+			return history.Refuted([]int{first.Index, i}, "%s was retried for %s and did not complete, although no fault was active",
+				describe(first), judging.Seconds(op.Return-first.Call))
+		}
+	}
+	if slow := j.slowMove(h); slow != "" {
+		return history.Refuted(nil, "%s", slow)
+	}
+	if done == 0 {
+		return history.Scarce("no admin request completed after the last fault")
+	}
+	return history.Passed("%s completed after the last fault", judging.Count(done, "admin request"))
+}
+
+// slowMove describes a range that had no owner for too long after the last fault. It returns "" if there is none.
+func (j *judge) slowMove(h *history.History) string {
+	o := j.homes(h)
+	for _, t := range o.list {
+		within := movedWithin
+		if j.layout.Find(t.rng).Region == "" {
+			within = movedFar
+		}
+		if t.group != "" || t.at < h.Healed+j.settle || t.at+within > h.End || !unstalled.Between(h, t.at, t.at+within) {
+			continue
+		}
+		if !slices.ContainsFunc(o.list, func(next tenure) bool {
+			return next.group != "" && next.rng == t.rng && next.epoch >= t.epoch && next.at <= t.at+within
+		}) {
+			return fmt.Sprintf("range %s was sealed for a move at %s and had no owner %s later, although no fault was active",
+				t.rng, judging.Seconds(t.at), judging.Seconds(within))
+		}
+	}
+	return ""
+}
+
+// belies returns a clause if the nodes' events contradict an acknowledged admin request, and "" otherwise.
+func (j *judge) belies(h *history.History, op *history.Op) string {
+	o := j.homes(h)
+	switch in := op.In.(type) {
+	case mm.MoveRange:
+		if g := o.at(in.Range, op.Return); g == nil || g.Name != in.To {
+			return "no node reported that the range moved there"
+		}
+	case mm.Split:
+		if !slices.ContainsFunc(o.list, func(t tenure) bool { return t.from == in.At && t.at <= op.Return }) {
+			return "no node reported a range that starts there"
+		}
+	case mm.Members:
+		voters := seated(until(h, op.Return), in.Group)
+		if slices.ContainsFunc(in.In, func(id nodes.ID) bool { return !slices.Contains(voters, id) }) ||
+			slices.ContainsFunc(in.Out, func(id nodes.ID) bool { return slices.Contains(voters, id) }) {
+			return "the voters were " + judging.List(voters)
+		}
+	case mm.Compact:
+		// The node keeps a tail that is shorter than a snapshot interval, and the entries that arrive until its next digest.
+		const inFlight = 100
+		limit := j.snapshotEntries + int(digestInterval(h)) + inFlight
+		for _, e := range h.Events[len(until(h, op.Return).Events):] {
+			if d, is := e.Event.(mm.Digest); is && e.Node == op.Node && d.Group == in.Group {
+				if d.Kept > limit {
+					return fmt.Sprintf("%s still kept %d log entries; the limit is %d", op.Node, d.Kept, limit)
+				}
+				break
+			}
+		}
+	case mm.Lead:
+		if lead := labs.Leader(until(h, op.Return), labs.LeaderOf(in.Group)); !slices.Equal(lead, []nodes.ID{in.Node}) {
+			return fmt.Sprintf("%s was not the last leader that the group elected", in.Node)
+		}
+	}
+	return ""
+}
+
+// until is a history with no more events than there were at a time.
+func until(h *history.History, at time.Duration) *history.History {
+	n, _ := slices.BinarySearchFunc(h.Events, at+1, func(e history.Event, at time.Duration) int { return int(e.At - at) })
+	return &history.History{Events: h.Events[:n]}
+}
+
+// seated returns who has a vote in a group, by the last change of members that anybody reported.
+func seated(h *history.History, group string) []nodes.ID {
+	var last raftlog.Seats
+	for i := range h.Events {
+		if s, is := h.Events[i].Event.(raftlog.Seats); is && s.Group == group && s.Index >= last.Index {
+			last = s
+		}
+	}
+	return last.Voters
+}
+
+// ownerless describes the ranges that were sealed well before the end of a run, and whose move never finished.
+func (j *judge) ownerless(h *history.History) (list []string) {
+	o := j.homes(h)
+	released := map[mm.Released]bool{}
+	for i := range h.Events {
+		if r, is := h.Events[i].Event.(mm.Released); is {
+			released[r] = true
+		}
+	}
+	for _, t := range o.list {
+		if t.group != "" || t.at >= h.End-j.admin {
+			continue
+		}
+		last := o.under(t.from, func(*tenure) bool { return true })
+		// A range that was sealed again may have come back before its old owner released it.
+		again := slices.ContainsFunc(o.list, func(u tenure) bool { return u.group == "" && u.rng == t.rng && u.epoch > t.epoch })
+		switch {
+		case last.group == "" && last.rng == t.rng && last.epoch == t.epoch:
+			list = append(list, fmt.Sprintf("range %s had no owner", t.rng))
+		case !again && !released[mm.Released{Range: t.rng, Epoch: t.epoch}]:
+			list = append(list, fmt.Sprintf("the old owner of range %s had not released it", t.rng))
+		}
+	}
+	return list
+}
+
+// resubmitted judges the part of O7 that is about the operator's retry after a split and a move, and about its transaction
+// with a stale session number.
+func resubmitted(h *history.History) history.Result {
+	committed := map[uint64]bool{}
+	retries := 0
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		for k, seen := range results(op) {
+			if s := steps(op)[k]; s.F == mm.Read && kindOf(s.Key) == memoryKind && seen.Int == staleValue {
+				return history.Refuted([]int{i}, "%s read %d, which only a transaction with an already used session number wrote",
+					describe(op), staleValue)
+			}
+		}
+		t, is := op.In.(mm.Txn)
+		if !is || t.Session != operatorSession || len(t.Ops) != 1 || t.Ops[0].F != mm.CAS {
+			continue
+		}
+		switch no, _ := op.Out.(mm.TxnAborted); {
+		case op.Outcome == history.Failed:
+			return history.Refuted([]int{i}, "%s was aborted with the reason %q. Only an earlier attempt of the same transaction "+
+				"can have changed that key, so the retry was executed again", describe(op), no.Reason)
+		case op.Outcome == history.OK && committed[t.Number]:
+			retries++
+		case op.Outcome == history.OK:
+			committed[t.Number] = true
+		}
+	}
+	return history.Passed("%s after a split and a move got the original reply", judging.Count(retries, "retry"))
+}

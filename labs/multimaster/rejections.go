@@ -1,0 +1,133 @@
+package multimaster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	mm "faultlab/nodes/multimaster"
+)
+
+// contention is how long before a refused transaction another one may have ended that still stood in its way.
+const contention = 3 * time.Second
+
+// caused judges O16. An abort counts as an answer for A1 and R1, so an abort without a cause would pass for service.
+func (j *judge) caused(h *history.History) history.Result {
+	c := causes{j, h, movements(h), locksOf(h, func(mm.Locked) bool { return true })}
+	aborts := 0
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		no, is := op.Out.(mm.TxnAborted)
+		if !is || !isTxn(op) {
+			continue
+		}
+		aborts++
+		if why := c.baseless(op, no.Reason); why != "" {
+			return history.Refuted([]int{i}, "%s was aborted with the reason %q, but %s", describe(op), no.Reason, why)
+		}
+	}
+	return history.Passed("%s had a cause", judging.Count(aborts, "abort"))
+}
+
+// causes holds the facts of a history that can explain an abort.
+type causes struct {
+	*judge
+	h         *history.History
+	moves     map[string][]movement
+	lockTimes lockTimes
+}
+
+// baseless returns a clause that contradicts the reason of an abort, or "" if the history supports the reason.
+func (c causes) baseless(op *history.Op, reason string) string {
+	_, rest, _ := strings.Cut(reason, ": ")
+	has := func(f mm.F) bool {
+		return slices.ContainsFunc(steps(op), func(s mm.Op) bool { return s.F == f && strings.HasPrefix(rest, s.Key+" ") })
+	}
+	switch {
+	case strings.HasPrefix(reason, mm.AbortCAS): // O1 judges the key's value
+		if !has(mm.CAS) {
+			return "it has no such compare-and-set"
+		}
+	case reason == mm.AbortNegative:
+		if !slices.ContainsFunc(steps(op), func(s mm.Op) bool { return s.F == mm.Transfer && s.Value < 0 }) {
+			return "it has no negative transfer"
+		}
+	case strings.HasPrefix(reason, mm.AbortTransfer):
+		if !has(mm.Transfer) {
+			return "it has no such transfer"
+		}
+		for _, s := range steps(op) {
+			if least := c.leastIn(s.Key, op); s.F == mm.Transfer && least >= s.Value {
+				return fmt.Sprintf("it transfers %d and %s held at least %d", s.Value, s.Key, least)
+			}
+		}
+	case strings.HasPrefix(reason, mm.AbortFind):
+		keys, open := keysOf(op), false
+		for _, s := range steps(op) {
+			if s.F == mm.Find {
+				keys, open = append(keys, s.To), open || s.To == ""
+			}
+		}
+		if !open && c.homes(c.h).together(keys) {
+			return "all its keys were always in one range"
+		}
+	case reason == mm.AbortStaleSession:
+		t := op.In.(mm.Txn)
+		if !slices.ContainsFunc(c.h.Ops, func(o history.Op) bool {
+			later, is := o.In.(mm.Txn)
+			return is && later.Session == t.Session && later.Number > t.Number && o.Call < op.Return
+		}) {
+			return "its session had submitted no later transaction"
+		}
+	case reason == mm.AbortVoteTimeout || reason == mm.AbortQueried:
+		if !c.disturbed(op) && len(c.homes(c.h).kept(c.lockTimes, op)) == 0 {
+			return "it met no lock, fault, move or split"
+		}
+	case !c.disturbed(op) && !rivals(c.h, op): // every other reason is a conflict
+		return "it met no other transaction, fault, move or split"
+	}
+	return ""
+}
+
+// disturbed reports whether a fault, or a change of an owner or a leader, may have delayed a transaction.
+func (c causes) disturbed(op *history.Op) bool {
+	return !faultFree.During(c.h, op) ||
+		slices.ContainsFunc(c.homes(c.h).list, func(t tenure) bool { return t.at < op.Return && t.at+contention > op.Call }) ||
+		slices.ContainsFunc(c.h.Ops, func(o history.Op) bool {
+			return byOperator(&o) && !isTxn(&o) && o.Call < op.Return && o.Return+contention > op.Call
+		})
+}
+
+// rivals says whether another transaction on one of its keys was under way, or just over.
+func rivals(h *history.History, op *history.Op) bool {
+	keys := keysOf(op)
+	for i := range h.Ops {
+		o := &h.Ops[i]
+		if o != op && o.Call < op.Return && o.Return+contention > op.Call && slices.ContainsFunc(keysOf(o), func(k string) bool { return slices.Contains(keys, k) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// leastIn returns the lowest balance that an account can have had during op, or 0 if it was never read or written before.
+func (c causes) leastIn(account string, op *history.Op) int64 {
+	for i := op.Index - 1; i >= 0; i-- {
+		o := &c.h.Ops[i]
+		for k, r := range results(o) {
+			s := steps(o)[k]
+			if s.Key != account || o.Return >= op.Call || s.F != mm.Read && s.F != mm.Write {
+				continue
+			}
+			least, _ := netChange(c.moves[account], o, op)
+			if s.F == mm.Write {
+				return s.Value + least
+			}
+			return r.Int + least
+		}
+	}
+	return 0
+}
