@@ -37,6 +37,9 @@ func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFl
 			"leave one out, or split the seeds with --part")
 	}
 	topology, err := lab.Topology(o.Nodes)
+	if err == nil {
+		topology, err = lab.System.Tuned(topology, o.Settings.Map())
+	}
 	if err != nil {
 		return badly("%w", err)
 	}
@@ -122,6 +125,9 @@ func (f runFlags) common(c *cobra.Command, lab labs.Lab, o labs.Options) *regres
 	}
 	if f.check == nil { // a regression without check would select all
 		r.add("check", labs.CheckDefault)
+	}
+	if !c.Flags().Changed("knobs") && len(lab.System.Knobs) > 0 { // a regression would default to no random knobs
+		r.add("knobs", labs.KnobsAuto)
 	}
 	return r
 }

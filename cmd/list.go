@@ -177,6 +177,9 @@ func (a *app) listBugs(p *printer) {
 			if b.Seeds > 1 {
 				how += fmt.Sprintf(" --seeds %d", b.Seeds)
 			}
+			if b.Set != "" {
+				how += "; the bug sets " + strings.ReplaceAll(b.Set, ",", ", ")
+			}
 			rows = append(rows, entry{b.Name, fmt.Sprintf("%s; breaks %s (%s)", strings.TrimSuffix(b.About, "."), strings.Join(b.Refutes, ", "), how)})
 		}
 		p.entries(rows)
@@ -207,7 +210,7 @@ func (a *app) listCommand() *cobra.Command {
 		Use:   "list [" + strings.Join(listNames(), "|") + "] [LAB]",
 		Short: "List the labs, their guarantees, the faults, the checkers and the known bugs",
 		Long: `Without arguments, list prints an overview of the labs. With the name of a lab, it prints that lab's
-guarantees, messages and known bugs. A lab after the name of a list limits the list to that lab.`,
+guarantees, messages, knobs and known bugs. A lab after the name of a list limits the list to that lab.`,
 		Example: `  lab list
   lab list LAB
   lab list faults

@@ -58,6 +58,11 @@ func (a *app) details(p *printer, l labs.Lab) {
 	one := *a
 	one.labs = []labs.Lab{l}
 	one.listLabs(p)
+	if len(l.System.Knobs) > 0 {
+		p.line("")
+		p.line("Knobs for --set, with their defaults and ranges:")
+		listKnobs(p, l)
+	}
 	if len(l.System.Bugs) > 0 {
 		p.line("")
 		p.line("Known bugs:")

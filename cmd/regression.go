@@ -44,7 +44,7 @@ type regression struct {
 }
 
 // regressionFlags are the flags of lab run that a regression may have, in the order in which they are written.
-var regressionFlags = []string{"seed", "seeds", "time", "calm", "rate", "clients", "nodes", "on", "bin", "image", "set", "bug", "nemesis", "vary", "beyond", "consistency", "availability", "disk-model", "check"}
+var regressionFlags = []string{"seed", "seeds", "time", "calm", "rate", "clients", "nodes", "on", "bin", "image", "set", "knobs", "bug", "nemesis", "vary", "beyond", "consistency", "availability", "disk-model", "check"}
 
 // regressionMembers are the members of a regression, for its page.
 var regressionMembers = []nemesis.Member{
@@ -164,6 +164,9 @@ func (r *regression) options(a *app, name string, some map[string]string) (lab l
 	if o.Check == nil { // as in the versions without tiers, whose files keep their verdicts
 		o.Check = []string{labs.CheckAll}
 	}
+	if !c.Flags().Changed("knobs") { // a file names all of its knobs, and files from before there were knobs have none
+		o.Knobs = labs.KnobsDefault
+	}
 	if r.Faults != nil {
 		if c.Flags().Changed("nemesis") || c.Flags().Changed("vary") {
 			return fail(badly("it has faults and draws some (nemesis, vary): leave one of them out"))
@@ -208,6 +211,7 @@ func newRegression(run *labs.Run, lab labs.Lab) (*regression, error) {
 		set := server.Words(o.Settings.Map())
 		add("set", strings.Join(set, ","), len(set) > 0)
 	}
+	add("set", strings.Join(run.Knobs(), ","), len(run.Knobs()) > 0)
 	add("disk-model", o.DiskModel, o.DiskModel != "")
 	add("bug", o.Bug, o.Bug != "")
 	add("beyond", "true", o.Beyond)

@@ -38,6 +38,7 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
   lab run LAB --seeds 200 --fail-fast
   lab run LAB --for 5m --keep first
   lab run LAB --bug BUG
+  lab run LAB --set raft-heartbeat=50ms --knobs default
   lab run LAB --check guarantees --verbose
   lab run LAB --image my-store:1 --nemesis partition,kill
   lab run LAB --on process --time 20s
@@ -168,6 +169,9 @@ func (a *app) printPlan(ctx context.Context, lab labs.Lab, o labs.Options, seeds
 	}
 	for _, why := range skipped {
 		fmt.Fprintf(a.err, "lab: not in the plan: %s\n", why)
+	}
+	if knobs := o.Tuned(lab).Settings; knobs != o.Settings {
+		fmt.Fprintf(a.err, "lab: not in the plan: this run also has --set %s\n", strings.Join(knobs.Words(), ","))
 	}
 	return nemesis.WriteYAML(a.out, s)
 }

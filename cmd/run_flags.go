@@ -39,7 +39,8 @@ type runFlags struct {
 	nodes   int
 	bug     string
 	image   string
-	set     []string // settings of the lab's server
+	set     []string // the lab's knobs, or the settings of its server
+	knobs   string   // see labs.Options.Knobs
 	store   string
 	keep    string
 	output  output
@@ -85,7 +86,7 @@ func (f *runFlags) flags(a *app, c *cobra.Command) {
 	flags.IntVar(&f.nodes, "nodes", 0, "nodes, over all regions (default: the lab's)")
 	flags.StringVar(&f.bug, "bug", "", "switch a known mistake on, by its `name` (lab list bugs)")
 	flags.StringVar(&f.image, "image", "", "run nodes of this `image` and not the lab's own (--on docker is implied; it must be on the engine)")
-	flags.StringSliceVar(&f.set, "set", nil, "`settings` of a lab whose nodes are a server that is installed here, as sync_interval=always (its README lists them)")
+	f.knobFlags(a, c)
 	flags.StringVar(&f.consistency, "consistency", "", "the `model` that a lab of transactions is judged by, as read-committed or strict-serializable (default: the lab's)")
 	flags.StringVar(&f.availability, "availability", "", "the `share` of operations that must succeed: total, or a fraction as 0.95")
 	flags.StringVar(&f.diskModel, "disk-model", "", "the `model` of what survives a power loss, for WebAssembly programs, images and servers: ext4 (default), or strict (anything that POSIX allows)")
@@ -204,6 +205,9 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 	}
 	if f.during > 0 && (c.Flags().Changed("seeds") || f.part != "") {
 		return o, badly("--for %s: it says how many seeds there are, so leave --seeds and --part out", f.during)
+	}
+	if o.Knobs, err = f.knobMode(lab); err != nil {
+		return o, err
 	}
 	if o.Demands, err = f.demands(lab); err != nil {
 		return o, err
@@ -339,15 +343,9 @@ func (f runFlags) system(lab labs.Lab) nodes.System {
 func (f runFlags) demands(lab labs.Lab) (d labs.Demands, err error) {
 	switch server := f.system(lab).Server; {
 	case len(f.set) > 0 && len(lab.System.Knobs) > 0:
-		values := map[string]string{}
-		for _, word := range f.set {
-			name, value, _ := strings.Cut(word, "=")
-			values[strings.TrimSpace(name)] = strings.TrimSpace(value)
+		if d.Settings, err = f.knobValues(lab); err != nil {
+			return d, err
 		}
-		if _, err := lab.System.Tuned(nodes.Topology{}, values); err != nil {
-			return d, badly("--set: %w", err)
-		}
-		d.Settings = labs.NewSettings(values)
 	case server == nil && len(f.set) > 0:
 		return d, badly("--set %s: lab %s has no settings", strings.Join(f.set, ","), lab.Name)
 	case server != nil:

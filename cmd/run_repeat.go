@@ -35,6 +35,7 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 	add("bug", f.bug, f.bug != "")
 	add("image", f.image, f.image != "")
 	add("set", strings.Join(f.set, ","), len(f.set) > 0)
+	add("knobs", f.knobs, f.knobs != "" && f.knobs != labs.KnobsAuto)
 	add("disk-model", f.diskModel, f.diskModel != "")
 	add("consistency", f.consistency, f.consistency != "")
 	add("availability", f.availability, f.availability != "")

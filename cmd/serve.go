@@ -180,6 +180,7 @@ func (a *app) commandAgain(run *labs.Run, dir string) string {
 	if server := lab.System.Server; server != nil {
 		f.set = server.Words(o.Settings.Map())
 	}
+	f.keepKnobs(run, lab)
 	for _, seed := range o.Vary {
 		f.vary = append(f.vary, fmt.Sprint(seed))
 	}

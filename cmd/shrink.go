@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -22,8 +23,8 @@ func (a *app) shrinkCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "shrink [RUN]",
 		Short: "Find the smallest run that fails as a saved one did",
-		Long: `shrink does a saved run that failed again and again, with fewer faults, fewer clients and less
-time, for as long as the same promise is broken. What is left is a run folder of its own, to be
+		Long: `shrink does a saved run that failed again and again, with default knobs, fewer faults, fewer
+clients and less time, for as long as the same promise is broken. What is left is a run folder of its own, to be
 read, replayed and kept: none of its faults can be left out. It takes some tens of runs, and
 ends after ` + strconv.Itoa(labs.ShrinkRuns) + ` with the smallest so far.
 RUN is a run folder; without it, the last one. It must have been made on the simulator.
@@ -117,6 +118,12 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, s
 	note := fmt.Sprintf("in %s %s became %d, %s %d, and %s of load %s",
 		count(runs, "run"), count(len(saved.Schedule), "fault"), len(run.Schedule), count(was.Clients, "client"), is.Clients, was.Time, is.Time)
 	notes := []string{note}
+	switch left := run.Knobs(); {
+	case len(left) > 0:
+		notes = append(notes, "it did not fail without --set "+strings.Join(left, ","))
+	case len(saved.Knobs()) > 0:
+		notes = append(notes, "it also fails with every knob at its default")
+	}
 	switch {
 	case ended != nil:
 		notes = append(notes, "it is the smallest so far: the next run could not be done")

@@ -149,6 +149,9 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output, st store) 
 		if s.Lab != first.Lab || s.On != first.On || s.Nemesis != first.Nemesis || s.Nodes != first.Nodes || s.Bug != first.Bug {
 			return badly("%s and %s are of different campaigns: lab, nodes, faults or bug differ", first.path, s.path)
 		}
+		if !slices.Equal(s.Pinned, first.Pinned) || s.Knobs != first.Knobs {
+			return badly("%s and %s are of different campaigns: --set or --knobs differ", first.path, s.path)
+		}
 		if i > 0 && s.Seed < sets[i-1].seeds().end {
 			return badly("%s and %s both have seed %d", sets[i-1].path, s.path, s.Seed)
 		}
@@ -169,6 +172,14 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output, st store) 
 			"--seed and --seeds state the whole range", all))
 	}
 	topology, err := lab.Topology(first.Nodes)
+	if err == nil {
+		values := map[string]string{}
+		for _, word := range first.Pinned {
+			name, value, _ := strings.Cut(word, "=")
+			values[name] = value
+		}
+		topology, err = lab.System.Tuned(topology, values)
+	}
 	if err != nil {
 		return badly("%s: %w", first.path, err)
 	}

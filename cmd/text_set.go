@@ -118,6 +118,9 @@ func (p *printer) failedRun(r shownSet, l labs.Line) {
 			p.violation(c.ID+" "+c.Name, c.Statement, seed, l.Of(c.ID, history.Fail), others)
 		}
 	}
+	if !slices.Equal(l.Knobs, r.set.Pinned) {
+		p.text("knobs of " + seed + ": " + strings.Join(l.Knobs, ", "))
+	}
 	next := ""
 	if l.Folder != "" && r.next != nil {
 		next = r.next(l.Folder)

@@ -155,8 +155,8 @@ func TestASetStatesItsGuaranteesWithoutTheKnobsOfOneSeed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := set.Guarantees[0].Statement; got != "map[sync:1]" || !slices.Equal(set.Set, []string{"sync=1"}) {
-		t.Errorf("the statement has the knobs %s, and the set has %v", got, set.Set)
+	if got := set.Guarantees[0].Statement; got != "map[sync:1]" || !slices.Equal(set.Pinned, []string{"sync=1"}) {
+		t.Errorf("the statement has the knobs %s, and the set has %v", got, set.Pinned)
 	}
 	if knobs := set.Runs[0].Knobs; len(knobs) < 2 {
 		t.Errorf("the first run has the knobs %v", knobs)

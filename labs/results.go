@@ -24,6 +24,7 @@ type Results struct {
 	Seed         uint64            `json:"seed"`
 	Bug          string            `json:"bug,omitempty"`
 	Image        string            `json:"image,omitempty"`
+	Knobs        []string          `json:"knobs,omitempty"` // see Run.Knobs
 	Verdict      history.Verdict   `json:"verdict"`
 	Reason       string            `json:"reason,omitempty"` // what holds for the whole run, see Run.Reason
 	Guarantees   []GuaranteeResult `json:"guarantees"`
@@ -64,6 +65,7 @@ func (run *Run) Results() Results {
 	r := Results{
 		Format: Format, Lab: run.Lab, On: run.Options.On, Nemesis: strings.Join(run.Options.Nemesis, ","),
 		Nodes: len(run.Topology.Members), Seed: run.Options.Seed, Bug: run.Options.Bug, Image: run.Options.Image,
+		Knobs:   run.Knobs(),
 		Verdict: run.Verdict, Reason: run.Reason, Guarantees: []GuaranteeResult{},
 		Availability: Available(run.History), Reached: run.Reached, Broken: run.breaks(), Stalls: run.History.Stalls, Operations: run.operations(),
 	}

@@ -23,7 +23,7 @@ type Set struct {
 	Nodes      int             `json:"nodes"`
 	Bug        string          `json:"bug,omitempty"`
 	Image      string          `json:"image,omitempty"`
-	Set        []string        `json:"set,omitempty"`   // knobs that all runs have, as "name=value"
+	Pinned     []string        `json:"set,omitempty"`   // knobs that all runs have, as "name=value"
 	Knobs      string          `json:"knobs,omitempty"` // see Options; empty for KnobsAuto
 	Seed       uint64          `json:"seed"`            // the first
 	Seeds      int             `json:"seeds"`           // how many were to be run
@@ -158,7 +158,7 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	if err != nil {
 		return nil, fmt.Errorf("seed %d: %w", o.Seed, err)
 	}
-	if set.Set = shared.Knobs(); o.Knobs != KnobsAuto {
+	if set.Pinned = shared.Knobs(); o.Knobs != KnobsAuto {
 		set.Knobs = o.Knobs
 	}
 	var failed error

@@ -127,6 +127,9 @@ const (
 func newPage(r *labs.Run, o Options) page {
 	p := page{CSS: template.CSS(CSS), Lab: r.Lab, Verdict: NewVerdict(r.Verdict), Command: o.Command, Skipped: r.Skipped}
 	p.Notes = slices.DeleteFunc([]string{r.Shortened(), r.Stalled()}, func(note string) bool { return note == "" })
+	if knobs := r.Knobs(); len(knobs) > 0 {
+		p.Notes = append(p.Notes, "knobs: "+strings.Join(knobs, ", "))
+	}
 	_, injected := r.Injected()
 	p.draw("the table of faults", func() { p.Faults = faults(r.Schedule, r.History) })
 	p.draw("the chart of the whole run", func() {

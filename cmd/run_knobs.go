@@ -1,0 +1,138 @@
+package cmd
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"faultlab/labs"
+	"faultlab/nodes"
+)
+
+// knobModes are the values of --knobs.
+var knobModes = []string{labs.KnobsAuto, labs.KnobsDefault, labs.KnobsRandom}
+
+// knobFlags adds --set and --knobs.
+func (f *runFlags) knobFlags(a *app, c *cobra.Command) {
+	c.Flags().StringSliceVar(&f.set, "set", nil, "`settings`: a design's knobs, as raft-heartbeat=50ms (lab list LAB shows them), "+
+		"or a database's, as sync_interval=always (its README lists them)")
+	c.Flags().StringVar(&f.knobs, "knobs", labs.KnobsAuto, "the `mode` for knobs that --set does not name: "+
+		"auto (random in a third of the seeds under all and swarm), default, or random (in every seed)")
+	c.RegisterFlagCompletionFunc("knobs", cobra.FixedCompletions(knobModes, cobra.ShellCompDirectiveNoFileComp))
+	c.RegisterFlagCompletionFunc("set", func(_ *cobra.Command, args []string, typed string) (out []string, _ cobra.ShellCompDirective) {
+		head := typed[:strings.LastIndex(typed, ",")+1]
+		for _, l := range a.labs {
+			if len(args) > 0 && args[0] == l.Name {
+				for _, name := range knobNames(l) {
+					out = append(out, head+name+"=")
+				}
+			}
+		}
+		return out, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+	})
+}
+
+func knobNames(lab labs.Lab) (names []string) {
+	for _, k := range lab.System.Knobs {
+		names = append(names, k.Name)
+	}
+	return names
+}
+
+// noKnobsForPrograms is why a program of --bin cannot be run with knobs.
+const noKnobsForPrograms = "the init message of a --bin program has no topology, so the program cannot read knobs; an --image can"
+
+// knobMode checks --knobs, and returns the value for labs.Options.Knobs.
+func (f runFlags) knobMode(lab labs.Lab) (string, error) {
+	mode := strings.ToLower(strings.TrimSpace(f.knobs))
+	switch {
+	case !slices.Contains(knobModes, mode):
+		return "", badly("--knobs: %s", unknown("mode", f.knobs, knobModes))
+	case mode == labs.KnobsRandom && len(lab.System.Knobs) == 0:
+		return "", badly("--knobs random: lab %s has no knobs", lab.Name)
+	case mode == labs.KnobsRandom && f.bin != "":
+		return "", badly("--knobs random: %s", noKnobsForPrograms)
+	}
+	return mode, nil
+}
+
+// knobValues reads the words of --set for a lab that has knobs.
+func (f runFlags) knobValues(lab labs.Lab) (labs.Settings, error) {
+	values, names := map[string]string{}, knobNames(lab)
+	for _, word := range f.set {
+		if strings.TrimSpace(word) == "" {
+			continue
+		}
+		if f.bin != "" {
+			return labs.Settings{}, badly("--set %s: %s", word, noKnobsForPrograms)
+		}
+		typed, text, _ := strings.Cut(word, "=")
+		typed, text = strings.TrimSpace(typed), strings.TrimSpace(text)
+		name := strings.ToLower(strings.NewReplacer("_", "-", " ", "-").Replace(typed))
+		i := slices.Index(names, name)
+		if i < 0 {
+			return labs.Settings{}, badly("--set: %s", unknownKnob(lab, typed, name))
+		}
+		k := lab.System.Knobs[i]
+		if text == "" {
+			return labs.Settings{}, badly("--set: %s has no value: write %s=%s, or another value from %s",
+				name, name, k.Format(k.Default), knobRange(k))
+		}
+		v, err := k.Parse(text)
+		if err != nil {
+			return labs.Settings{}, badly("--set: %w", err)
+		}
+		if earlier, repeated := values[name]; repeated && earlier != k.Format(v) {
+			return labs.Settings{}, badly("--set: %s is given twice, as %s and as %s", name, earlier, k.Format(v))
+		}
+		values[name] = k.Format(v)
+	}
+	if len(values) == 0 {
+		return labs.Settings{}, nil
+	}
+	return labs.NewSettings(values), nil
+}
+
+// unknownKnob returns the message for a name that is no knob. It suggests a knob with a similar name, or else those whose
+// names contain this one or are contained in it.
+func unknownKnob(lab labs.Lab, typed, name string) string {
+	names := knobNames(lab)
+	similar := slices.DeleteFunc(slices.Clone(names), func(n string) bool {
+		return name == "" || !strings.Contains(n, name) && !strings.Contains(name, n)
+	})
+	if near := nearest(name, names); near != "" {
+		similar = []string{near}
+	}
+	if len(similar) == 0 {
+		return unknown("knob", typed, names)
+	}
+	return "unknown knob " + strconv.Quote(typed) + ": did you mean " + strings.Join(similar, "=VALUE or ") + "=VALUE?"
+}
+
+func knobRange(k nodes.Knob) string { return k.Format(k.Min) + " to " + k.Format(k.Max) }
+
+// keepKnobs sets the flags with which the run's seed gets the knobs that the run had.
+func (f *runFlags) keepKnobs(run *labs.Run, lab labs.Lab) {
+	gives := func(set labs.Settings) bool {
+		o := run.Options
+		o.Settings, o.Knobs = set, labs.KnobsAuto
+		return slices.Equal(o.Tuned(lab).Settings.Words(), run.Knobs())
+	}
+	if len(lab.System.Knobs) == 0 || gives(labs.Settings{}) {
+		return
+	}
+	if f.set = run.Knobs(); !gives(run.Options.Settings) {
+		f.knobs = labs.KnobsDefault
+	}
+}
+
+// listKnobs prints the knobs of a lab.
+func listKnobs(p *printer, lab labs.Lab) {
+	var rows []entry
+	for _, k := range lab.System.Knobs {
+		rows = append(rows, entry{k.Name + "=" + k.Format(k.Default), k.About + " (" + knobRange(k) + ")"})
+	}
+	p.entries(rows)
+}
