@@ -39,6 +39,9 @@ func TestAFastHeartbeatDoesNotShortenTheQuorumTimeout(t *testing.T) {
 	old := c.leader()
 	c.degradeAll(nodes.Quality{Delay: 60 * time.Millisecond})
 	c.run(time.Second)
+	if n := c.probes["raft: stepped down"]; n > 0 {
+		t.Fatal("the leader stepped down when round trips grew to 120 ms")
+	}
 	next := others(old)[0]
 	c.ask(old, Move{next})
 	c.run(time.Second)
