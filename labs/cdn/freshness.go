@@ -92,7 +92,11 @@ func purgesAreFinal(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("no get returned a purged copy (%s)", judging.Count(purges, "purge"))
-	return judging.Enough(judging.Enough(r, purges, 5, "purges were acknowledged"), later, 50, "gets followed a purge of their object")
+	least := 5
+	if f.h.Edition == 0 { // it had no purgers
+		least = 1
+	}
+	return judging.Enough(judging.Enough(r, purges, least, "purges were acknowledged"), later, 50, "gets followed a purge of their object")
 }
 
 func staleIsBounded(f *facts) history.Result {
