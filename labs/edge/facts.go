@@ -6,16 +6,19 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	p "faultlab/nodes/edge"
 )
 
-const unharmedFor = 5 * time.Second // after which a PoP is to know what core does
+// settleTime returns how long after a fault every group has a leader and every PoP has caught up: 5 s by default.
+func settleTime(t nodes.Topology) time.Duration { return judging.Failover(t) + 2*shownWithin }
 
-// Facts are what the promises need to know of a history.
+// facts holds what the checks need to know about a history. acted, failed and moves come from the events of nodes, and are
+// empty for third-party nodes.
 type facts struct {
 	h        *history.History
+	settle   time.Duration
 	regions  []string
 	controls []string
 	acted    []p.Acted         // what objects have done, each once
@@ -30,8 +33,8 @@ type move struct {
 	from, to time.Duration
 }
 
-func factsOf(h *history.History) *facts {
-	f := &facts{h: h, failed: map[uint64]string{}}
+func factsOf(t nodes.Topology, h *history.History) *facts {
+	f := &facts{h: h, settle: settleTime(t), failed: map[uint64]string{}}
 	for _, m := range h.Members {
 		if !slices.Contains(f.regions, m.Region) {
 			f.regions = append(f.regions, m.Region)
@@ -73,22 +76,35 @@ func factsOf(h *history.History) *facts {
 // lost are the objects that were on their way at the end, from long before.
 func (f *facts) lost() (all []string) {
 	for _, m := range f.moves {
-		if m.region == "" && m.from < f.h.End-unharmedFor {
-			all = append(all, m.object+" has left its region, and lives nowhere")
+		if m.region == "" && m.from < f.h.End-f.settle {
+			all = append(all, "object "+m.object+" is still moving")
 		}
 	}
 	slices.Sort(all)
 	return all
 }
 
-// region is where an object lives at a time, "" if it is on its way or has just come.
+// mayHaveMoved reports whether a client or an administrator may have requested a move of an object by a time.
+func (f *facts) mayHaveMoved(object string, by time.Duration) bool {
+	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool { return w.Form == "move" && w.Start <= by }) ||
+		slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
+			in, moves := op.In.(p.Move)
+			return moves && op.Call <= by && in.Tenant+"/"+in.Object == object
+		})
+}
+
+// region returns where an object lives at a time; "" if it is moving or has just moved. Without events, the region is
+// known only until the first request to move the object.
 func (f *facts) region(object string, at time.Duration) string {
+	if len(f.h.Events) == 0 && f.mayHaveMoved(object, at+patience) {
+		return ""
+	}
 	region := p.Home(f.regions, object)
 	last := time.Duration(-1)
 	for _, m := range f.moves {
 		switch {
 		case m.object != object || at < m.from-time.Second:
-		case at < m.to+unharmedFor:
+		case at < m.to+f.settle:
 			return ""
 		case m.to > last:
 			region, last = m.region, m.to
@@ -135,20 +151,46 @@ func administers(op *history.Op) bool {
 	return false
 }
 
-// unharmed says that nothing has harmed a PoP or core for a while before a time.
-func (f *facts) unharmed(pop string, at time.Duration) bool {
+// unaffected reports whether no harmful fault has hit a PoP or core within the settle time before a moment.
+func (f *facts) unaffected(pop string, at time.Duration) bool {
 	concerns := func(id string) bool { return id == pop || slices.Contains(f.controls, id) }
 	ends := func(l history.Link) bool {
 		return concerns(l.From) || concerns(l.To) || l.From == string(nodes.Clients) || l.To == string(nodes.Clients)
 	}
-	return !slices.ContainsFunc(labs.Harmful(f.h.Windows), func(w history.Window) bool {
-		if w.Start > at || w.End < at-unharmedFor {
-			return false
-		}
-		known := len(w.Nodes)+len(w.Down)+len(w.Cuts)+len(w.Hurts) > 0
-		return !known || slices.ContainsFunc(w.Nodes, concerns) || slices.ContainsFunc(w.Down, concerns) ||
-			slices.ContainsFunc(w.Cuts, ends) || slices.ContainsFunc(w.Hurts, ends)
-	})
+	hits := func(w history.Window) bool {
+		ids, links := slices.Concat(w.Nodes, w.Down), slices.Concat(w.Cuts, w.Hurts)
+		return len(ids)+len(links) == 0 || slices.ContainsFunc(ids, concerns) || slices.ContainsFunc(links, ends)
+	}
+	return judging.FaultFree{Of: judging.Harmful, Only: hits, Grace: f.settle}.Between(f.h, at, at)
+}
+
+// faultFree reports whether no fault of any kind was active during an operation, or within the settle time before it.
+func (f *facts) faultFree(op *history.Op) bool {
+	return judging.FaultFree{Of: judging.Any, Grace: f.settle}.During(f.h, op)
+}
+
+// describe names an operation for a reason: "the call to t1/o3 that client c3 sent to a1 at 5.000 s".
+func describe(op *history.Op) string {
+	what := "request"
+	switch in := op.In.(type) {
+	case p.Invoke:
+		what = "request to a guest of " + in.Tenant
+	case p.Call:
+		what = "call to " + objectOf(op)
+	case p.KVGet:
+		what = "read of " + in.Tenant + "/" + in.Key
+	case p.KVPut:
+		what = "put of " + in.Tenant + "/" + in.Key
+	case p.Deploy:
+		what = "deployment of " + in.Tenant
+	case p.Rollback:
+		what = "rollback of " + in.Tenant
+	case p.Move:
+		what = "move of " + in.Tenant + "/" + in.Object
+	case p.Drain:
+		what = "drain request for " + string(in.Pop)
+	}
+	return "the " + what + " that client " + op.Client + " sent to " + op.Node + " at " + judging.Seconds(op.Call)
 }
 
 // begins says what a request asks of a guest, by its first letter.

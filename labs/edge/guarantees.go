@@ -13,55 +13,89 @@ import (
 	"faultlab/checker/linear"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	p "faultlab/nodes/edge"
 )
 
 const (
-	shownWithin  = time.Second            // after which a put is shown everywhere
-	servedWithin = 2 * time.Second        // and a release
-	besideFor    = 300 * time.Millisecond // after a runaway guest a request to the same PoP is beside it
-	slowerMost   = 30 * time.Millisecond
-
-	keepsUpWithin = 3 * time.Second // of a put, a PoP shows it though a control node is lost
+	shownWithin  = p.FollowEvery + 700*time.Millisecond // a change in core reaches every PoP, also in several pages
+	servedWithin = 2 * shownWithin                      // a release is served everywhere
 )
 
+// keepsUpWithin returns the time in which a put reaches a PoP although a control node or a link is down.
+func keepsUpWithin(t nodes.Topology) time.Duration { return judging.Elections(t, 3*shownWithin) }
+
 func guarantees(t nodes.Topology) []labs.Guarantee {
-	known := &labs.Facts[*facts]{Of: factsOf}
-	promise := func(id, name, says string, inside bool, judge checker.Checker) labs.Guarantee {
-		return labs.Guarantee{
-			ID: id, Name: name, Statement: says, Under: labs.SafetyFaults, Inside: inside,
-			Checker: judge,
-		}
+	known := &labs.Facts[*facts]{Of: func(h *history.History) *facts { return factsOf(t, h) }}
+	unaffected := fmt.Sprintf("A PoP unaffected by faults for %s", judging.Limit(settleTime(t)))
+	claims := []labs.Guarantee{
+		{
+			ID: "E1", Name: "fresh-instance", Checker: known.Judge(fresh),
+			Statement: "A guest never finds a byte in its memory that another request left there.",
+		}, {
+			ID: "E2", Name: "bounded-guest", Checker: known.Judge(bounded),
+			Statement: fmt.Sprintf("A guest that exceeds %d steps or its memory limit is stopped.", p.StepsMost),
+		}, {
+			ID: "E3", Name: "object-linearizable", Checker: known.Judge(linearizable),
+			Statement: "Calls to one object are linearizable, also while it moves between regions.",
+		}, {
+			ID: "E4", Name: "call-once", Checker: known.Judge(callOnce),
+			Statement: "A call takes effect once and has one result, however often it is sent with the same id.",
+		}, {
+			ID: "E5", Name: "kv-forward", Checker: known.Judge(forward),
+			Statement: "Reads of a key at one PoP are monotonic: the PoP never returns an older value than it returned before.",
+		}, {
+			ID: "E6", Name: "kv-converges", Checker: known.InTime(converges),
+			Statement: fmt.Sprintf("The store converges. %s returns every put that was acknowledged over %s ago.",
+				unaffected, judging.Limit(shownWithin)),
+		}, {
+			ID: "E7", Name: "safe-deploy", Checker: known.InTime(safeDeploy),
+			Statement: fmt.Sprintf("Only the current, tested release is served. %s switches within %s of a deployment.",
+				unaffected, judging.Limit(servedWithin)),
+		}, {
+			ID: "E10", Name: "right-answer", Checker: known.Judge(right),
+			Statement: "Every reply fits its request: a guest's own result, a value that was written, or a refusal with the true reason.",
+		}, {
+			ID: "E11", Name: "withdrawn-is-silent", Checker: known.InTime(withdrawn),
+			Statement: fmt.Sprintf("%s stops answering users within %s of being drained.", unaffected, judging.Limit(shownWithin)),
+		}, {
+			ID: "E12", Name: "kv-keeps-up", Checker: known.InTime(func(f *facts) history.Result { return keepsUp(f, keepsUpWithin(t)) }),
+			Statement: fmt.Sprintf("While only one node or one link is down, every other PoP returns each put that was acknowledged over %s ago.",
+				judging.Limit(keepsUpWithin(t))),
+			Exercised: labs.Lacks("no fault of this run stops one node or cuts one link", func(f nemesis.Fault) bool {
+				return judging.Cuts.Has(f.Kind) && len(f.Links) <= 2 || labs.DownsOne(nemesis.Schedule{f}) == ""
+			}),
+		},
 	}
-	keeps := func(id, name, says string, inside bool, judge checker.Checker) labs.Guarantee {
-		g := promise(id, name, says, inside, judge)
-		g.Exercised = labs.Lacks("no fault of this run takes down one node, or cuts one link", func(f nemesis.Fault) bool {
-			return f.Kind == "partition" && len(f.Links) <= 2 || labs.DownsOne(nemesis.Schedule{f}) == ""
-		})
-		return g
-	}
-	return append([]labs.Guarantee{
-		promise("E1", "fresh-instance", "No guest finds a byte that another request left.", false, known.Judge(fresh)),
-		promise("E2", "bounded-guest", "No request takes over 1,000,000 steps; and with no fault, beside runaway guests, 99 % of other tenants' requests take at most 30 ms longer than without them.", false, known.Judge(bounded)),
-		promise("E3", "object-linearizable", "Calls to one object are linearizable, wherever it moves.", false, known.Judge(linearizable)),
-		promise("E4", "call-once", "A call takes effect once, however often its id is asked.", true, known.Judge(callOnce)),
-		promise("E5", "kv-forward", "A PoP never shows an older value of a key than it has shown.", false, known.Judge(forward)),
-		promise("E6", "kv-converges", "A PoP that, like core, nothing has harmed for 5 s shows every put acknowledged over 1 s ago; in the end all show the same.", false, known.InTime(converges)),
-		promise("E7", "safe-deploy", "From 2 s after a release was deployed no PoP that, like core, nothing has harmed for 5 s serves an older one; one that failed its test request serves nowhere.", true, known.InTime(safeDeploy)),
+	checks := []labs.Guarantee{
 		labs.SameStates("E8", "same-states"),
 		{
-			ID: "E9", Name: "prompt-in-calm",
-			Statement: "From 6 s after the last heal a PoP answers by itself within 2 ms, or has another one answer within 8 ms where its slots are taken; objects do within 15 ms beyond the way to their region, and what is put within 0.26 s; and nodes send each other no more messages than that takes. With nothing wrong for 5 s a deployment takes 0.7 s at most.",
-			Under:     labs.SafetyFaults, Inside: true, Timed: true,
-			Checker: checker.Func(func(h *history.History) history.Result { return prompt(t, known.In(h)).Check(h) }),
+			ID: "E9", Name: "prompt-in-calm", Inside: true, Timed: true, Statement: latencyStatement(),
+			Checker: known.Judge(func(f *facts) history.Result { return latency(t, f) }),
+		}, {
+			ID: "E13", Name: "orders-are-done", Inside: true, Checker: known.InTime(ordersDone),
+			Statement: fmt.Sprintf("While no fault is active, every admin request is answered, and an object moves within %s.", judging.Limit(movedIn)),
+		}, {
+			ID: "E18", Name: "tenants-are-isolated", Checker: known.Judge(isolated),
+			Statement: fmt.Sprintf("While no fault is active, runaway guests add at most %s to the p99 latency of other tenants.",
+				judging.Limit(slowerMost)),
 		},
-		promise("E10", "right-answer", "Nothing is refused that can be done, and nobody is told a wrong reason. What a guest answers, and in how many steps, follows from the request alone; and a value that is read was written there.", false, known.Judge(right)),
-		promise("E11", "withdrawn-is-silent", "From 1 s after a PoP was told to withdraw it answers no user, if nothing has harmed it or core for 5 s.", false, known.InTime(withdrawn)),
-		keeps("E12", "kv-keeps-up", "While one node is down, frozen or cut off, or one of two members cannot reach the other, and no more, every other PoP shows each put that was acknowledged over 3 s ago.", false, known.InTime(keepsUp)),
-		promise("E13", "orders-are-done", "Where nothing has been wrong for 5 s, an object that is to move lives in its new region 3 s later, and what an administrator asks for is done.", true, known.InTime(ordersDone)),
-	}, append(labs.Steady(p.Groups(t), [4]string{"E14", "E15", "E16", "E17"}), available(t, known)...)...)
+		noWritesInCut(),
+	}
+	for i := range checks {
+		checks[i].Tier = labs.TierImplementation
+	}
+	groups := p.Groups(t)
+	all := slices.Concat(claims, availability(t, known), checks,
+		standard.Raft(t, groups, standard.RaftIDs{Elections: "E14", Votes: "E15", Operations: "E16", KeepUp: "E17"}))
+	all = append(all, standard.CleansUp("every group has its original voters, and no object is still moving.",
+		standard.MissingVoters(groups), func(h *history.History) []string { return known.In(h).lost() }))
+	for i := range all {
+		all[i].Under = labs.SafetyFaults
+	}
+	return all
 }
 
 func fresh(f *facts) history.Result {
@@ -74,64 +108,41 @@ func fresh(f *facts) history.Result {
 			continue
 		}
 		if found, leaked := strings.CutPrefix(out.Body, leak); leaked {
-			return history.Refuted([]int{i}, "a guest of %s found what another request had left at %s: %q", in.Tenant, out.Pop, found)
+			return history.Refuted([]int{i}, "%s found %q in its memory, which another request had left at %s", describe(op), found, out.Pop)
 		}
 		if last[out.Pop] != "" && last[out.Pop] != in.Tenant {
 			after++
 		}
 		last[out.Pop] = in.Tenant
 	}
-	return judging.Enough(history.Passed("%d guests ran right after another tenant's, and none found anything", after), after, 100, "guests ran right after another tenant's")
+	return judging.Enough(history.Passed("%d guests ran right after another tenant's, and found clean memory", after),
+		after, 100, "guests ran right after another tenant's")
 }
 
 func bounded(f *facts) history.Result {
-	ran := map[string][]time.Duration{} // when runaway guests were called, by PoP
-	n := 0
+	stopped := 0
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
-		in, invokes := op.In.(p.Invoke)
-		if !invokes {
-			continue
+		in, _ := op.In.(p.Invoke)
+		if out, returned := op.Out.(p.Returned); returned && (out.Steps > p.StepsMost || in.Tenant == runaway) {
+			return history.Refuted([]int{i}, "%s exceeds the limit on steps or memory, but it completed and reported %s",
+				describe(op), judging.Count(out.Steps, "step"))
 		}
-		out, returned := op.Out.(p.Returned)
-		switch {
-		case returned && (out.Steps > p.StepsMost || in.Tenant == runaway):
-			return history.Refuted([]int{i}, "a guest that takes more than %d steps or 4 MiB was let finish: it is said to have taken %d steps", p.StepsMost, out.Steps)
-		case in.Tenant == runaway && op.Outcome == history.Failed:
-			n++
-			ran[op.Node] = append(ran[op.Node], op.Call)
+		if isStopped(op) {
+			stopped++
 		}
 	}
-	var beside, alone []time.Duration
-	leaves := f.leaves()
-	for i := range f.h.Ops {
-		op := &f.h.Ops[i]
-		in, invokes := op.In.(p.Invoke)
-		if !invokes || op.Outcome != history.OK || in.Tenant == runaway || !begins(in, shouts) || !f.quiet(op) || left(leaves, op) {
-			continue
-		}
-		if slices.ContainsFunc(ran[op.Node], func(at time.Duration) bool { return at <= op.Call && op.Call < at+besideFor }) {
-			beside = append(beside, op.Return-op.Call)
-		} else {
-			alone = append(alone, op.Return-op.Call)
-		}
+	least := 50
+	if f.h.Edition == 0 { // its clients ran fewer runaway guests
+		least = 20
 	}
-	if len(beside) >= 10 && len(alone) >= 10 && len(f.h.Stalls) == 0 {
-		if a, b := most(alone), most(beside); b > a+slowerMost {
-			return history.Refuted(nil, "99 in a hundred requests took up to %s beside runaway guests, and %s without them", b, a)
-		}
-	}
-	return judging.Enough(history.Passed("%d runaway guests were stopped, and %d requests beside them were as fast as others", n, len(beside)), n, 20, "runaway guests were stopped")
+	return judging.Enough(history.Passed("%d runaway guests were stopped, and none completed", stopped), stopped, least, "runaway guests were stopped")
 }
 
-// quiet says that nothing at all was wrong, or had been lately.
-func (f *facts) quiet(op *history.Op) bool {
-	return !slices.ContainsFunc(f.h.Windows, func(w history.Window) bool { return w.Start <= op.Return && w.End+unharmedFor >= op.Call })
-}
-
-func most(took []time.Duration) time.Duration {
-	slices.Sort(took)
-	return took[(len(took)*99+99)/100-1]
+// isStopped reports whether an operation ran a runaway guest that was stopped.
+func isStopped(op *history.Op) bool {
+	in, _ := op.In.(p.Invoke)
+	return in.Tenant == runaway && op.Outcome == history.Failed
 }
 
 // linearizable has an object be a counter. A call that is asked for again is the same one.
@@ -150,13 +161,16 @@ func linearizable(f *facts) history.Result {
 			r = told
 		}
 	}
-	if scheduled := slices.ContainsFunc(f.h.Windows, func(w history.Window) bool { return w.Form == "move" && w.Took }); scheduled && r.Verdict == history.Pass {
-		return judging.EnoughFaultFree(f.h, r, len(f.moves), 1, "objects moved")
-	}
 	return r
 }
 
+// callOnce compares the results of calls with the same id. A second effect with the same result violates E3. If the nodes
+// report their effects, callOnce counts those too, which names the call.
 func callOnce(f *facts) history.Result {
+	result := func(op *history.Op) int64 {
+		out, _ := op.Out.(p.Answered)
+		return out.Result
+	}
 	results, again := map[string]*history.Op{}, 0
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
@@ -168,23 +182,33 @@ func callOnce(f *facts) history.Result {
 		if before != nil {
 			again++
 			if before.Outcome == history.OK && op.Outcome == history.OK && before.Out != op.Out {
-				return history.Refuted([]int{before.Index, i}, "call %s was answered with %v, and then with %v", in.ID, before.Out, op.Out)
+				return history.Refuted([]int{before.Index, i}, "%s returned %d, but the same call (id %s) had returned %d at %s",
+					describe(op), result(op), in.ID, result(before), judging.Seconds(before.Return))
 			}
 		}
 		if before == nil || op.Outcome == history.OK {
 			results[in.ID] = op
 		}
 	}
+	r := history.Passed("%d calls were sent again, and each had one result", again)
+	if len(f.h.Events) > 0 {
+		r = effectsOnce(f)
+	}
+	return judging.Enough(r, again, 20, "calls were sent again")
+}
+
+// effectsOnce checks that the nodes report each acknowledged call once, and no other call more than once.
+func effectsOnce(f *facts) history.Result {
 	all := *f.h
 	all.Ops = slices.Clone(all.Ops)
-	for _, op := range f.h.Ops { // what calls have called is asked for too
+	for _, op := range f.h.Ops { // nested calls count as requested
 		in, _ := op.In.(p.Call)
 		for _, which := range map[string][]string{spreads: {"/1"}, dives: {"/1", "/1.1", "/1.1.1"}}[in.Method] {
 			op.In = p.Call{ID: in.ID + which}
 			all.Ops = append(all.Ops, op)
 		}
 	}
-	r := checker.Once[string]{
+	return checker.Once[string]{
 		Asked: func(op *history.Op) (string, bool) {
 			switch in := op.In.(type) {
 			case p.Call:
@@ -201,7 +225,6 @@ func callOnce(f *facts) history.Result {
 			return ids, true
 		},
 	}.Check(&all)
-	return judging.Enough(r, again, 20, "calls were asked for again")
 }
 
 func forward(f *facts) history.Result {
@@ -282,6 +305,12 @@ func (f *facts) above(number func(*history.Op) uint64) func(by time.Duration) ui
 	}
 }
 
+// missed describes a read that did not return an acknowledged put.
+func missed(read *history.Op, put change) string {
+	return fmt.Sprintf("%s returned the value with index %d, but a later put had been acknowledged at %s",
+		describe(read), read.Out.(p.Got).Index, judging.Seconds(put.at))
+}
+
 func converges(f *facts) history.Result {
 	puts, n := f.puts(), 0
 	for _, all := range puts {
@@ -294,8 +323,8 @@ func converges(f *facts) history.Result {
 		if !read {
 			continue
 		}
-		if c := newest(puts[in.Tenant+"/"+in.Key], op.Call-shownWithin); c.number > out.Index && f.unharmed(out.Pop, op.Return) {
-			return history.Refuted([]int{c.op, i}, "%s shows change %d of %s/%s, and a later one, %d at least, had been acknowledged %s before", out.Pop, out.Index, in.Tenant, in.Key, c.number, op.Call-c.at)
+		if c := newest(puts[in.Tenant+"/"+in.Key], op.Call-shownWithin); c.number > out.Index && f.unaffected(out.Pop, op.Return) {
+			return history.Refuted([]int{c.op, i}, "%s", missed(op, c))
 		}
 	}
 	r := checker.Convergence{AtLeast: 2 * len(keys), View: func(op *history.Op) []checker.Copy {
@@ -304,7 +333,7 @@ func converges(f *facts) history.Result {
 		if !read || op.Phase != history.Final {
 			return nil
 		}
-		return []checker.Copy{{Of: in.Tenant + "/" + in.Key, Who: out.Pop, State: fmt.Sprintf("%q, change %d", out.Value, out.Index)}}
+		return []checker.Copy{{Of: in.Tenant + "/" + in.Key, Who: out.Pop, State: fmt.Sprintf("%q (index %d)", out.Value, out.Index)}}
 	}}.Check(f.h)
 	return judging.Enough(r, n, 50, "puts were acknowledged")
 }
@@ -341,6 +370,15 @@ func safeDeploy(f *facts) history.Result {
 	for _, all := range deployed {
 		n += len(all)
 	}
+	broken, tries := map[uint64]bool{}, 0 // versions that fail their test, and deployments of such modules
+	for i := range f.h.Ops {
+		if in, deploys := f.h.Ops[i].In.(p.Deploy); deploys && due(in) == trap && f.h.Ops[i].Out != nil {
+			tries++
+			if out, ok := f.h.Ops[i].Out.(p.Deployed); ok {
+				broken[out.Version] = true
+			}
+		}
+	}
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		in, _ := op.In.(p.Invoke)
@@ -348,13 +386,14 @@ func safeDeploy(f *facts) history.Result {
 		if !returned {
 			continue
 		}
-		if why := f.failed[out.Version]; why != "" {
-			return history.Refuted([]int{i}, "%s serves release %d of %s, which had failed its test request: %s", out.Pop, out.Version, in.Tenant, why)
+		if broken[out.Version] || f.failed[out.Version] != "" {
+			return history.Refuted([]int{i}, "%s was served by release %d, which fails its test request", describe(op), out.Version)
 		}
-		if c := newest(deployed[in.Tenant], op.Call-servedWithin); c.number > out.Version && f.unharmed(out.Pop, op.Return) {
-			return history.Refuted([]int{c.op, i}, "%s serves release %d of %s, and release %d had been deployed %s before", out.Pop, out.Version, in.Tenant, c.number, op.Call-c.at)
+		if c := newest(deployed[in.Tenant], op.Call-servedWithin); c.number > out.Version && f.unaffected(out.Pop, op.Return) {
+			return history.Refuted([]int{c.op, i}, "%s was served by release %d, but a later release had been acknowledged at %s",
+				describe(op), out.Version, judging.Seconds(c.at))
 		}
 	}
-	r := history.Passed("%d releases were deployed and %d refused", n, len(f.failed))
-	return judging.Enough(judging.Enough(r, n, 5, "releases were deployed"), len(f.failed), 1, "releases failed their test request")
+	r := history.Passed("PoPs served each of %d releases in time, and none that fails its test", n)
+	return judging.Enough(judging.Enough(r, n, 5, "releases were deployed"), max(tries, len(f.failed)), 1, "releases failed their test")
 }

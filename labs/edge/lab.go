@@ -1,5 +1,5 @@
-// Package edge is the lab of the platform in nodes/edge: its topology, what users ask, what an administrator does to it, and its
-// promises E1 to E7, with those of who is served. README.md says them in words.
+// Package edge is the lab of the platform in nodes/edge: its topology, its workload, its admin operations, and its
+// guarantees and implementation checks E1 to E19, A1 to A3, R1 and R2. README.md describes them.
 package edge
 
 import (
@@ -29,6 +29,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
+		Edition:  1, // 1 added runaway guests, and puts in the whole recovery phase
 		Outcome:  labs.ToldBut(looks),
 
 		FailureIsFinal: true, // a call and a deployment have names; a guest that is refused has written nothing; and a look changes nothing
@@ -36,7 +37,7 @@ func Lab() labs.Lab {
 		Operations: operations,
 		Resolve:    core.Resolve,
 		Guarantees: guarantees,
-		Faults: slices.Concat(labs.SafetyFaults, []string{"ops:move", "ops:drain:for=8s", "ops:drain:for=10s", "ops:rollback"},
+		Faults: slices.Concat(labs.SafetyFaults, []string{"ops:move", "ops:drain:for=8s", "ops:drain:for=10s", "ops:rollback", "duplicate:late"},
 			lasting("kill:role", 7, 11), lasting("power-loss:role", 8, 10), lasting("partition:region", 8, 15), lasting("partition:link", 9, 10)),
 		Defaults: labs.Defaults{Clients: 18, Rate: 40, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 

@@ -16,11 +16,13 @@ import (
 )
 
 const (
-	objectsOf = "t1"            // the tenant that has them
-	runaway   = "t4"            // the tenant whose guests take all that they can get
-	patience  = 3 * time.Second // of those who wait longest
+	objectsOf = "t1"                    // the tenant that has them
+	runaway   = "t4"                    // the tenant whose guests take all that they can get
+	deadline  = 1200 * time.Millisecond // of most requests
+	patience  = 3 * time.Second         // of those who wait longest
 
 	restless               = "o4"     // the object that users have moved
+	unread                 = "k0"     // a key that no client reads, so puts to it may go on while the other keys converge
 	nowhere                = "D"      // a region that there is not
 	spreads                = "spread" // the method by which an object calls another one, and writes to the store
 	spreadTo               = "o5"     // under this key
@@ -28,7 +30,7 @@ const (
 	divesTo                = 4        // how deep they come
 	drainedFrom, drainedTo = 4, 11    // requests of one client in each region between which a PoP withdraws
 
-	settledIn = 20              // requests of a client after the last heal, after which it writes nothing any more;
+	settledIn = 20              // requests of a client after the last heal, after which it writes only the key unread;
 	settledBy = 5 * time.Second // and the time, if it has made fewer by then
 )
 
@@ -122,6 +124,8 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		return invoke(tenant, fmt.Sprintf("%c %s by %s", keeps, keys[c.Rand.IntN(len(keys))], id))
 	case n < 21:
 		return invoke(objectsOf, fmt.Sprintf("%c %s add 12", calls, object))
+	case n < 25:
+		return invoke(runaway, string("sirm"[n-21]))
 	case n < 80:
 		return invoke(tenant, fmt.Sprint("answer ", id))
 	case n < 130 && w.released[objectsOf] > 0:
@@ -138,6 +142,8 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		return w.near(c, call), true
 	case n < 150 && writes:
 		return w.near(c, p.KVPut{Tenant: tenant, Key: keys[c.Rand.IntN(len(keys))], Value: id}), true
+	case 130 <= n && n < 150:
+		return w.near(c, p.KVPut{Tenant: tenant, Key: unread, Value: id}), true
 	}
 	return w.near(c, w.look(c)), true
 }
@@ -222,7 +228,7 @@ func (w *workload) near(c *labs.Client, body any) labs.Request {
 		slices.SortStableFunc(to, func(a, b nodes.ID) int { return cmp.Compare(far(a), far(b)) })
 		w.order[c.ID] = to
 	}
-	r := labs.Request{Body: body, To: to, Wait: 300 * time.Millisecond, Deadline: 1200 * time.Millisecond}
+	r := labs.Request{Body: body, To: to, Wait: 300 * time.Millisecond, Deadline: deadline}
 	call, _ := body.(p.Call)
 	if _, deploys := body.(p.Deploy); deploys || call.Method == spreads || call.Method == dives { // which takes several trips round the world
 		r.Wait, r.Deadline = time.Second, patience

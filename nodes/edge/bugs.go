@@ -17,35 +17,35 @@ const (
 var bugs = []nodes.Bug{
 	{
 		Name:    memoryReused,
-		About:   "the memory of an instance is used again and not wiped (Wasmtime CVE-2022-39393)",
+		About:   "the memory of an instance is reused without being zeroed (Wasmtime CVE-2022-39393)",
 		Refutes: []string{"E1"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    stepsPerImport,
-		About:   "the count of steps begins anew at each import, so that a guest outruns it (Cloudflare, 2 July 2019: the protection had been removed)",
+		About:   "the step count restarts at each import, so a guest can exceed its limit (Cloudflare, 2 July 2019: the protection had been removed)",
 		Refutes: []string{"E2"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    coldReadAsksCore,
-		About:   "a PoP asks core for keys that it has not read lately (Workers KV, 12 June 2025)",
+		About:   "a PoP needs core to read a key that it has not read recently (Workers KV, 12 June 2025)",
 		Refutes: []string{"A3"}, Nemesis: "kill:role", Seeds: 2,
 	}, {
 		Name:    deployUntested,
-		About:   "a valid release that PoPs cannot run replaces what ran (Fastly, 8 June 2021)",
+		About:   "a valid release that fails its test replaces the working release (Fastly, 8 June 2021)",
 		Refutes: []string{"E7"}, Nemesis: "none", Seeds: 2,
 	}, {
 		Name:    unreadyIsEmpty,
-		About:   "a PoP that was wiped says that there is no such key before it has heard of any (Workers KV, 30 October 2023)",
+		About:   "a wiped PoP reports keys as missing before it has received its copy (Workers KV, 30 October 2023)",
 		Refutes: []string{"E5"}, Nemesis: "wipe", Seeds: 5,
 	}, {
 		Name:    ownerUnfenced,
-		About:   "a leader that was deposed answers from memory (Orleans #9855)",
+		About:   "a deposed leader answers reads from its own state (Orleans #9855)",
 		Refutes: []string{"E3", "E4"}, Nemesis: "partition:leader", Seeds: 5,
 	}, {
 		Name:    replyUnconfirmed,
-		About:   "an object answers before what it did is committed (as allowUnconfirmed of Durable Objects permits)",
+		About:   "an object answers before its writes are committed (as allowUnconfirmed of Durable Objects permits)",
 		Refutes: []string{"E3", "E4"}, Nemesis: "power-loss:all", Seeds: 5,
 	}, {
 		Name:    pageIsAll,
-		About:   "a PoP that was away takes the first page of what has changed for all of it",
+		About:   "a PoP that catches up treats the first page of changes as complete",
 		Refutes: []string{"E6"}, Nemesis: "kill", Seeds: 3,
 	},
 }

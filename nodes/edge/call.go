@@ -24,7 +24,6 @@ func (r *route) Group() string {
 	if place, moved := r.p.world.Places[r.object]; moved {
 		return place.Region
 	}
-	r.checkHome()
 	return Home(r.p.regions, r.object)
 }
 

@@ -9,6 +9,9 @@ import (
 )
 
 const (
+	// FollowEvery is the interval at which a PoP requests changes from a control node.
+	FollowEvery = followEach * popTick
+
 	followEach = 3  // ticks
 	silentMost = 2  // questions without an answer, after which another control node is asked
 	wholeEach  = 40 // records, after which the copy is written as a whole
@@ -23,7 +26,6 @@ type follower struct {
 	controls []nodes.ID // the nearest first
 	silent   int
 	asking   bool
-	watch    watch
 }
 
 // recover reads the copy from disk. One that is damaged is as good as none, for it may lack what was shown.
@@ -31,7 +33,6 @@ func (p *pop) recover(env nodes.Env) {
 	p.world, p.log = newWorld(), env.Disk().Log("copy")
 	snapshot, _, records, err := p.log.Read()
 	p.records = len(records)
-	p.checkRecords(len(records))
 	if snapshot != nil {
 		records = append([][]byte{snapshot}, records...)
 	}
@@ -40,7 +41,9 @@ func (p *pop) recover(env nodes.Env) {
 		if wrong := json.Unmarshal(data, &part); wrong != nil {
 			panic("edge: the copy holds what nobody wrote: " + wrong.Error()) // checksummed below us
 		}
-		p.checkReads(part, err)
+		if err == nil {
+			p.checkNext(part)
+		}
 		p.world.take(part)
 	}
 	if p.known = err == nil && len(records) > 0; !p.known {
@@ -48,7 +51,6 @@ func (p *pop) recover(env nodes.Env) {
 	}
 	p.known = p.known || p.bug == unreadyIsEmpty
 	p.checkKnown()
-	p.checkRead(err)
 	p.serve(env, p.world)
 }
 
@@ -57,13 +59,10 @@ func (p *pop) follow(env nodes.Env) {
 	if !p.known {
 		if !p.asking {
 			p.asking = true
-			p.watch.asks(p)
 			p.n.Ask(env, coreGroup, Follow{}, func(env nodes.Env, answer any) {
-				p.checkAsking()
 				p.asking = false
 				if w, ok := answer.(World); ok && w.Index > 0 {
 					p.known = true
-					p.checkWhole(w)
 					p.take(env, w)
 				}
 			})
@@ -79,7 +78,6 @@ func (p *pop) follow(env nodes.Env) {
 
 // ask asks a control node for what is new.
 func (p *pop) ask(env nodes.Env, control nodes.ID) {
-	p.watch.asks(p)
 	env.Send(control, Follow{p.world.Index})
 }
 
@@ -87,7 +85,6 @@ func (p *pop) ask(env nodes.Env, control nodes.ID) {
 // cannot go on with the pages of another one that was further.
 func (p *pop) heard(env nodes.Env, from nodes.ID, part World) {
 	p.silent = 0
-	p.watch.hears(p.ticks)
 	p.checkCopy(part)
 	if !p.known || part.Index <= p.world.Index || part.Of < p.world.Of {
 		return
@@ -95,20 +92,18 @@ func (p *pop) heard(env nodes.Env, from nodes.ID, part World) {
 	if p.take(env, part); part.more() {
 		p.ask(env, from)
 	}
-	p.checkMore(part)
 }
 
 // take adds to the copy. What it shows from now on leaves this node once that is synced.
 func (p *pop) take(env nodes.Env, part World) {
 	p.checkNext(part)
 	p.world.take(part)
-	p.checkTaken(part)
+	p.checkCopy(part)
 	p.records++
 	whole := p.records >= wholeEach
 	if whole {
 		part, p.records = p.world, 0
 	}
-	p.checkRecord(whole, part)
 	data, err := json.Marshal(part)
 	if err != nil {
 		panic(err) // plain values
@@ -123,7 +118,6 @@ func (p *pop) take(env nodes.Env, part World) {
 
 // serve prepares what is new in force. Where a release does not run the one before it goes on.
 func (p *pop) serve(env nodes.Env, part World) {
-	p.watch.serves(part)
 	for _, tenant := range slices.Sorted(maps.Keys(part.Releases)) {
 		s, why := p.prepare(env, tenant, part.Releases[tenant])
 		if why == "" || p.bug == deployUntested {

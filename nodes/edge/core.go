@@ -47,19 +47,14 @@ func (c *core) Do(env nodes.Env, request any) any {
 		}
 	case Decide:
 		c.decide(b)
-		c.checkDecided(b)
 	case Rollback:
-		answer := c.rollback(b)
-		c.checkRollback(b, answer)
-		return answer
+		return c.rollback(b)
 	case KVPut:
 		return c.put(b)
 	case Write:
-		c.checkWrite(b)
 		for _, p := range b.Puts {
 			c.put(p)
 		}
-		c.checkWritten(b)
 		return Put{c.Index}
 	case Settle:
 		if b.Epoch > c.Places[b.Object].Epoch {
@@ -67,11 +62,8 @@ func (c *core) Do(env nodes.Env, request any) any {
 			c.Places[b.Object] = b.Place
 			env.Emit(Moved(b))
 		}
-		c.checkSettled(b)
 	case Drain:
-		answer := c.drain(b)
-		c.checkDrained(b, answer)
-		return answer
+		return c.drain(b)
 	}
 	return Entered{}
 }
@@ -122,7 +114,6 @@ func (c *core) decide(b Decide) {
 	if b.Why == "" && t.Version > c.Releases[t.Tenant].Version {
 		c.enforce(t.Tenant, t.Release)
 	}
-	c.checkForce(t, b.Why)
 }
 
 func (c *core) enforce(tenant string, r Release) {
@@ -132,7 +123,6 @@ func (c *core) enforce(tenant string, r Release) {
 	}
 	r.At = c.next()
 	c.Releases[tenant] = r
-	c.checkEnforced(tenant, was)
 }
 
 // rollback gives the former release a new version, so that versions never go back.

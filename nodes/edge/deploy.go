@@ -23,7 +23,6 @@ type deployer struct {
 type trying struct {
 	heard []nodes.ID // that it answers its test request there
 	ticks int
-	trialWatch
 }
 
 // Lead is asked for when this member begins to lead.
@@ -48,13 +47,11 @@ func (d *deployer) Asked(env nodes.Env, a replicated.Asker, request any) {
 	if _, known := d.Decided[b.ID]; known {
 		d.tell(env, b.ID)
 	} else if d.trial(b.ID) < 0 {
-		d.checkNew(b.ID)
 		d.l.Propose(env, replicated.Asker{}, b)
 	}
 }
 
 func (d *deployer) tell(env nodes.Env, id string) {
-	d.checkTold(id)
 	d.l.Reply(env, id, func(*replicated.Waiter) any {
 		if s := d.Decided[id]; s.Why != "" {
 			return replicated.Refused{Why: s.Why}
@@ -70,7 +67,6 @@ func (d *deployer) Applied(env nodes.Env) {
 		if d.trial(id) < 0 {
 			delete(d.trials, id)
 			d.tell(env, id)
-			d.checkAnswered(id)
 		}
 	}
 	for _, t := range d.Trials {
@@ -84,7 +80,6 @@ func (d *deployer) Applied(env nodes.Env) {
 
 // ask has the PoPs prepare a release that have not yet.
 func (d *deployer) ask(env nodes.Env, t Trial) {
-	d.trials[t.ID].asked()
 	for _, pop := range Pops(env.Topology()) {
 		if !slices.Contains(d.trials[t.ID].heard, pop) {
 			env.Send(pop, Try{t.Tenant, t.Release})
@@ -105,13 +100,11 @@ func (d *deployer) Told(env nodes.Env, message any) {
 		} else if len(x.heard) == len(Pops(env.Topology())) {
 			d.decide(env, t.ID, "")
 		}
-		d.checkHeard(env, t, b)
 	}
 }
 
 // decide tells the log, where the first decision counts.
 func (d *deployer) decide(env nodes.Env, id, why string) {
-	d.checkTried(env, id, why)
 	d.l.Propose(env, replicated.Asker{}, Decide{id, why})
 }
 
@@ -125,15 +118,12 @@ func (d *deployer) Tick(env nodes.Env) {
 		} else if x.ticks%againEach == 0 {
 			d.ask(env, t)
 		}
-		x.checkTick(t.ID)
 	}
 }
 
 // Busy says whether a tick is needed.
 func (d *deployer) Busy() bool {
-	busy := len(d.Trials) > 0
-	d.checkBusy(busy)
-	return busy
+	return len(d.Trials) > 0
 }
 
 // Resign has nothing to end.

@@ -64,7 +64,6 @@ type had struct {
 // run runs the guest once.
 func (p *pop) run(t *task) {
 	t.puts, t.sets, t.next, t.calls, t.wants = nil, map[string][]byte{}, 0, 0, nil
-	t.checkAnew()
 	r := &wasm.Run{Steps: uint32(StepsMost - min(t.steps, StepsMost)), Memory: &p.memory}
 	r.Import = func(name string, a, b []byte) int32 {
 		if p.bug == stepsPerImport {
@@ -152,7 +151,6 @@ func (t *task) read(text string) *Call {
 
 // work has a guest do a task, and calls then when it is done. It holds a slot while it computes, and none while it waits.
 func (p *pop) work(env nodes.Env, t *task, then func(nodes.Env, *task)) {
-	p.heardFor(t)
 	if t.module == nil {
 		s, there := p.serves[t.tenant]
 		if !there {
@@ -177,7 +175,6 @@ func (p *pop) work(env nodes.Env, t *task, then func(nodes.Env, *task)) {
 			p.work(env, t, then)
 			return
 		}
-		p.waitsFor(t)
 		p.call(env, *t.wants, func(env nodes.Env, answer any) {
 			var said had
 			switch b := answer.(type) {
@@ -209,7 +206,6 @@ func (p *pop) prepare(env nodes.Env, tenant string, r Release) (s served, why st
 	if s, ready := p.prepared[r.Version]; ready {
 		return s, ""
 	}
-	p.checkPrepares(r)
 	m, err := host.Compile(r.Wasm)
 	if err != nil {
 		return s, "invalid"
@@ -222,7 +218,6 @@ func (p *pop) prepare(env nodes.Env, tenant string, r Release) (s served, why st
 	}
 	maps.DeleteFunc(p.prepared, func(v uint64, _ served) bool { return v+preparedMost < r.Version })
 	p.prepared[r.Version] = s
-	p.checkPrepared(r)
 	return s, ""
 }
 

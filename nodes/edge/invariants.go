@@ -2,57 +2,14 @@ package edge
 
 import (
 	"fmt"
-	"slices"
-
-	"faultlab/nodes"
+	"reflect"
 )
 
-// What always holds of a node. A breach is a mistake of ours, so it panics, and says what should hold. With a known mistake nobody
-// looks, since that is to be caught by what clients see.
-
-// full says whether all slots are taken.
-func (p *pop) full() bool {
-	return !slices.ContainsFunc(p.slots[:], func(taken func(nodes.Env)) bool { return taken == nil })
-}
-
-// checkPasses panics if a request is to go on that should stay, or to a PoP that is not the idlest, or under a number that another
-// one had.
-func (p *pop) checkPasses(env nodes.Env, to nodes.ID, passedOn bool) {
-	_, taken := p.over[p.next]
-	if p.bug == "" && (taken || p.next == p.watch.passed || passedOn || !p.full() && !p.world.Drained[string(env.ID())].Off) {
-		panic(fmt.Sprintf("edge: a request goes on once, where all slots are taken: as %d to %s", p.next, to))
-	}
-	p.watch.passed = p.next
-	for peer, busy := range p.peers {
-		if p.bug == "" && (busy < p.peers[to] || p.peers[to] >= slotsMost) {
-			panic(fmt.Sprintf("edge: a request goes on to the PoP with the most free slots: to %s, and not %s", to, peer))
-		}
-	}
-}
-
-// checkStays panics if a request is to wait here for a slot that another PoP has.
-func (p *pop) checkStays(passedOn bool) {
-	if to := p.idlest(); p.bug == "" && !passedOn && to != "" && p.full() {
-		panic(fmt.Sprintf("edge: a request goes on where all slots are taken, and %s has some", to))
-	}
-}
-
-// checkBack panics if a request is still awaited that was answered.
-func (p *pop) checkBack(b Back) {
-	if _, waits := p.over[b.Number]; p.bug == "" && waits {
-		panic("edge: a request that went on is answered once")
-	}
-}
-
-// checkHome panics if an object is looked for at its home that has moved.
-func (r *route) checkHome() {
-	if _, moved := r.p.world.Places[r.object]; r.p.bug == "" && (moved || r.region != "") {
-		panic(fmt.Sprintf("edge: an object is looked for where it has moved: %s", r.object))
-	}
-}
+// This file holds the invariants of a node. A violation is our own bug, so it panics. Most are switched off under a known
+// bug, which the guarantees must catch.
 
 // check panics if a PoP is in no order after a tick.
-func (p *pop) check(env nodes.Env) {
+func (p *pop) check() {
 	if p.bug != "" {
 		return
 	}
@@ -66,27 +23,133 @@ func (p *pop) check(env nodes.Env) {
 	if free > 0 && len(p.waiting) > 0 {
 		panic(fmt.Sprintf("edge: nobody waits while a slot is free: %d do, and %d are", len(p.waiting), free))
 	}
-	if busy := p.busy(env); busy != p.told || !p.world.Drained[string(env.ID())].Off && busy != slotsMost-free {
-		panic(fmt.Sprintf("edge: the region knows how many slots are taken: %d are, and %d was said", busy, p.told))
-	}
-	p.checkControls()
-	p.checkAsked()
-	if t := env.Topology(); len(p.peers) != len(Pops(t))/len(t.Regions())-1 {
-		panic(fmt.Sprintf("edge: a PoP knows the others of its region: it knows %d", len(p.peers)))
-	}
-	for id, busy := range p.peers {
-		if id == env.ID() || busy < 0 || busy > slotsMost {
-			panic(fmt.Sprintf("edge: others have up to %d slots: %s has %d taken", slotsMost, id, busy))
-		}
-	}
-	for _, x := range p.over {
-		if x.since > p.ticks || x.since < p.ticks-lateMost {
-			panic("edge: whoever waits for another PoP does so for a while")
-		}
-	}
 	for tenant, r := range p.world.Releases {
 		if s := p.serves[tenant]; s.version > r.Version || s.version < r.Version && p.prepared[r.Version].module != nil {
 			panic(fmt.Sprintf("edge: the release in force is served where it runs: of %s that is %d, and served is %d", tenant, r.Version, s.version))
 		}
+	}
+}
+
+// Holds panics if the state of core is none that its log can lead to.
+func (c *core) Holds() {
+	changes := map[uint64]string{}
+	last := uint64(0)
+	note := func(what string, at uint64) {
+		if other := changes[at]; other != "" || at == 0 || at > c.Index {
+			panic(fmt.Sprintf("edge: each change has a number of its own, and %s has %d of %d, as %q", what, at, c.Index, other))
+		}
+		changes[at], last = what, max(last, at)
+	}
+	each(&c.World, note)
+	if last != c.Index {
+		panic(fmt.Sprintf("edge: the last change is there: it is %d, and %d is what was counted", last, c.Index))
+	}
+	c.checkReleases()
+}
+
+// checkReleases panics if a deployment is known twice, or a release is in force that was not found good.
+func (c *core) checkReleases() {
+	good := map[uint64]bool{} // versions that were decided
+	for id, d := range c.Decided {
+		if _, twice := good[d.Version]; twice || c.trial(id) >= 0 {
+			panic(fmt.Sprintf("edge: a deployment is decided once, with a version of its own: %s has %d", id, d.Version))
+		}
+		good[d.Version] = d.Why == ""
+	}
+	for id, version := range c.Back {
+		if _, twice := good[version]; twice {
+			panic(fmt.Sprintf("edge: a rollback has a version of its own: %s has %d", id, version))
+		}
+		good[version] = true
+	}
+	for i, t := range c.Trials {
+		if _, decided := good[t.Version]; decided || c.trial(t.ID) != i || i > 0 && t.Version <= c.Trials[i-1].Version {
+			panic(fmt.Sprintf("edge: releases are tried in their order, each once: %d is not", t.Version))
+		}
+	}
+	if n := len(c.Decided) + len(c.Back) + len(c.Trials); uint64(n) != c.Versions {
+		panic(fmt.Sprintf("edge: each version is that of one deployment or rollback: there are %d, and %d versions", n, c.Versions))
+	}
+	for tenant, r := range c.Releases {
+		if former, known := c.Former[tenant]; !good[r.Version] || known && (!good[former.Version] || former.Version >= r.Version) {
+			panic(fmt.Sprintf("edge: what is in force was found good, and so was what had been before: %s has %d after %d", tenant, r.Version, former.Version))
+		}
+	}
+}
+
+// checkTrials panics if the leader looks after other deployments than are under way.
+func (d *deployer) checkTrials() {
+	if d.bug != "" {
+		return
+	}
+	if len(d.trials) != len(d.Trials) {
+		panic(fmt.Sprintf("edge: who leads core looks after what is under way: %d deployments are, and %d are looked after", len(d.Trials), len(d.trials)))
+	}
+}
+
+// Holds panics if the state of a region is none that its log can lead to.
+func (s *region) Holds() {
+	for name, o := range s.Objects {
+		switch {
+		case o.To == s.name, o.Left && o.To == "", o.Known && !o.Left:
+			panic(fmt.Sprintf("edge: an object leaves for another region, and core hears of it once it is there: %s of %s is to be in %q", name, s.name, o.To))
+		case o.Left && len(o.Values)+len(o.Callers) > 0:
+			panic(fmt.Sprintf("edge: %s has left %s, and nothing of it stays", name, s.name))
+		case o.Epoch == 0 && s.home(name) != s.name:
+			panic(fmt.Sprintf("edge: %s is in %s, and has never moved", name, s.name))
+		}
+		done := uint64(0)
+		for caller, c := range o.Callers {
+			if len(c.Calls) == 0 {
+				panic(fmt.Sprintf("edge: %s remembers %s for a call", name, caller))
+			}
+			for _, said := range c.Calls {
+				if said.Why == "" {
+					done++
+				}
+			}
+		}
+		if done > o.Changes {
+			panic(fmt.Sprintf("edge: %s remembers %d calls that were done, and has done %d", name, done, o.Changes))
+		}
+	}
+}
+
+// checkActed panics if a call was done before, or has changed what it should not.
+func (s *region) checkActed(was, is Object, b Act) {
+	if s.bug != "" {
+		return
+	}
+	n, _ := nameOf(b.ID)
+	before, after := was.Callers[n.caller], is.Callers[n.caller]
+	if old, known := before.Calls[n.which]; known && before.Number == n.number && old.Why == "" {
+		panic(fmt.Sprintf("edge: %s does each call once, and %s again", b.Object, b.ID))
+	}
+	if after.Number != n.number || before.Number == n.number && len(after.Calls) < len(before.Calls) || before.Number != n.number && len(after.Calls) != 1 || len(is.Callers) < len(was.Callers) {
+		panic(fmt.Sprintf("edge: %s remembers the last request of each caller, with all its calls: after %s %d", b.Object, b.ID, len(after.Calls)))
+	}
+	if done := b.Why == ""; done != (is.Changes == was.Changes+1) || done && reflect.ValueOf(is.Values).Pointer() == reflect.ValueOf(was.Values).Pointer() {
+		panic(fmt.Sprintf("edge: %s changes by a call that was done, and what others hold of it stays: by %s from %d to %d", b.Object, b.ID, was.Changes, is.Changes))
+	}
+}
+
+// checkKnown panics if a PoP is to show what it does not know.
+func (p *pop) checkKnown() {
+	if p.bug == "" && p.known != (p.world.Index > 0) {
+		panic(fmt.Sprintf("edge: a PoP shows its copy if it has one: of change %d, %t", p.world.Index, p.known))
+	}
+}
+
+// checkNext panics if a copy is to go back, or to go on with pages of a control node that lags behind.
+func (p *pop) checkNext(part World) {
+	if p.bug == "" && (part.Index <= p.world.Index || part.Of < p.world.Of) {
+		panic(fmt.Sprintf("edge: a copy moves on: it has change %d of %d, and is given %d of %d", p.world.Index, p.world.Of, part.Index, part.Of))
+	}
+}
+
+// checkCopy panics if a copy lacks something that core has, or has what core does not.
+func (p *pop) checkCopy(said World) {
+	if p.bug == "" && said.Sum != 0 && said.Index == p.world.Index && !p.world.more() && said.Sum != p.world.sum() {
+		panic(fmt.Sprintf("edge: a copy of all up to change %d is what core had then", said.Index))
 	}
 }

@@ -61,14 +61,11 @@ func (k *keeper) call(env nodes.Env, name string, b Call, tries int, told map[Ca
 		k.tell(env, name, b.ID, o.puts(b.ID), said)
 		return
 	}
-	k.checkNew(object, b)
 	k.pop.work(env, &task{tenant: b.Tenant, id: b.ID, depth: b.Depth, method: b.Method, arg: b.Arg, object: &o, told: told}, func(env nodes.Env, t *task) {
-		k.pop.heardFor(t)
 		if t.late != "" {
 			k.answer(env, name, replicated.NotNow{Why: t.late})
 			return
 		}
-		k.checkWorked(t)
 		act := Act{Object: object, Epoch: o.Epoch, Seen: o.Changes, ID: b.ID, Asked: b.asked(), Sets: t.sets, Puts: t.puts, Result: t.result, Why: t.why}
 		if k.bug == replyUnconfirmed && t.why == "" {
 			k.answer(env, name, Answered{t.result})
@@ -76,7 +73,6 @@ func (k *keeper) call(env nodes.Env, name string, b Call, tries int, told map[Ca
 		k.l.Node.Ask(env, k.name, act, func(env nodes.Env, answer any) {
 			switch _, void := answer.(Void); {
 			case void && tries == 0:
-				k.checkTries(tries)
 				k.answer(env, name, replicated.NotNow{Why: "this object changes too often"})
 			case void:
 				k.call(env, name, b, tries-1, told)
@@ -97,7 +93,6 @@ func (k *keeper) tell(env nodes.Env, name, id string, puts []KVPut, answer any) 
 		if _, done := said.(Put); !done {
 			answer = replicated.NotNow{Why: "core does not take what it has written"}
 		}
-		k.checkTold(said, answer)
 		k.answer(env, name, answer)
 	})
 }
@@ -122,7 +117,6 @@ func (k *keeper) Tick(env nodes.Env) {
 		if o.To == "" || o.Known || k.moving[object] {
 			continue
 		}
-		k.checkLeaves(object)
 		k.moving[object] = true
 		place := Place{Region: o.To, Epoch: o.Epoch + 1}
 		group, tell := o.To, any(Adopt{object, Object{Values: o.Values, Changes: o.Changes, Epoch: place.Epoch, Callers: o.Callers}})
@@ -130,10 +124,8 @@ func (k *keeper) Tick(env nodes.Env) {
 			group, tell = coreGroup, Settle{object, place}
 		}
 		k.l.Node.Ask(env, group, tell, func(env nodes.Env, answer any) {
-			k.checkMoving(object)
 			delete(k.moving, object)
 			if _, done := answer.(Entered); done && k.region.lead == k {
-				k.checkThere(answer)
 				k.l.Propose(env, replicated.Asker{}, Leave{object, o.Epoch, o.Left})
 			}
 		})
@@ -145,7 +137,6 @@ func (k *keeper) Busy() (busy bool) {
 	for _, o := range k.Objects {
 		busy = busy || o.To != "" && !o.Known
 	}
-	k.checkBusy(busy)
 	return busy
 }
 

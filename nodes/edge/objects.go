@@ -120,11 +120,9 @@ func (s *region) Do(env nodes.Env, request any) any {
 		}
 	case Adopt:
 		if o, known := s.Objects[b.Object]; !known || o.Epoch < b.State.Epoch {
-			s.checkComes(b)
 			s.Objects[b.Object] = b.State
 			env.Reached("edge: an object came from another region")
 		}
-		s.checkCame(b)
 	case Leave:
 		if o := s.Objects[b.Object]; o.Epoch == b.Epoch {
 			s.Objects[b.Object] = Object{Epoch: o.Epoch, To: o.To, Left: true, Known: b.Known}
@@ -143,7 +141,6 @@ func (s *region) act(env nodes.Env, b Act) any {
 		env.Reached("edge: an object had changed while a guest worked on it")
 		return Void{}
 	}
-	s.checkActs(b)
 	n, _ := nameOf(b.ID)
 	o.Callers = clone(o.Callers)
 	last := o.Callers[n.caller]

@@ -91,7 +91,6 @@ func (p *pop) Start(env nodes.Env) {
 		return t.RoundTrip(me, m)
 	}
 	slices.SortStableFunc(p.controls, func(a, b nodes.ID) int { return cmp.Compare(far(a), far(b)) })
-	p.checkNear(env)
 	p.recover(env)
 	env.After(popTick, ticking)
 }
@@ -100,11 +99,9 @@ func (p *pop) Start(env nodes.Env) {
 func (p *pop) makeSure(env nodes.Env) {
 	env.After(sureEach, sureTimer)
 	p.unsure++
-	p.watch.doubts()
 	p.n.Ask(env, coreGroup, Follow{After: math.MaxUint64}, func(_ nodes.Env, answer any) {
 		if _, told := answer.(World); told {
 			p.unsure = 0
-			p.watch.trusts()
 		}
 	})
 }
@@ -130,7 +127,7 @@ func (p *pop) Wake(env nodes.Env, timer string) {
 		}
 	}
 	maps.DeleteFunc(p.over, func(_ uint64, x passed) bool { return p.ticks-x.since > lateMost })
-	p.check(env)
+	p.check()
 }
 
 // Receive handles a message.
@@ -181,7 +178,6 @@ func (p *pop) hear(env nodes.Env, m nodes.Message) {
 	switch b := m.Body.(type) {
 	case Follow:
 		if s, there := p.n.State(coreGroup).(*core); there && p.unsure < unsureMost { // or it is silent, and the PoP asks another one
-			p.checkSure()
 			env.Send(m.From, s.since(p.bug, b.After))
 		}
 	case World:
@@ -211,7 +207,6 @@ func (p *pop) hear(env nodes.Env, m nodes.Message) {
 		if delete(p.over, b.Number); !waits {
 			return
 		}
-		p.checkBack(b)
 		switch {
 		case b.Refused:
 			x.answer(env, replicated.Refused{Why: b.Why})
@@ -257,14 +252,11 @@ func (p *pop) invoke(env nodes.Env, b Invoke, passedOn bool, answer func(nodes.E
 	if to := p.idlest(); p.busy(env) >= slotsMost && !passedOn && to != "" {
 		env.Reached("edge: a request went on to another PoP, since all slots were taken")
 		p.next++
-		p.checkPasses(env, to, passedOn)
 		p.over[p.next] = passed{answer, p.ticks}
 		env.Send(to, Over{p.next, b})
 		return
 	}
-	p.checkStays(passedOn)
 	p.work(env, &task{tenant: b.Tenant, id: b.ID, body: b.Body}, func(env nodes.Env, t *task) {
-		p.heardFor(t)
 		returned := Returned{string(env.ID()), t.version, t.steps, t.answer}
 		switch {
 		case t.late != "":

@@ -1,6 +1,11 @@
 package edge
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+
+	"faultlab/nodes/pack"
+)
 
 // A World is what core decides and every PoP knows: the whole of it, or what has changed after an index.
 type World struct {
@@ -75,7 +80,6 @@ func (w *World) since(bug string, after uint64) World {
 	if !part.more() {
 		part.Sum = w.sum()
 	}
-	w.checkPage(bug, after, part)
 	return part
 }
 
@@ -113,4 +117,26 @@ func merge[T dated](into, from map[string]T) {
 	for name, x := range from {
 		into[name] = x
 	}
+}
+
+// each calls do with all that is in a World, and the number of its last change.
+func each(w *World, do func(what string, at uint64)) {
+	for name, v := range w.Values {
+		do("value "+name, v.At)
+	}
+	for name, r := range w.Releases {
+		do("release "+name, r.At)
+	}
+	for name, p := range w.Places {
+		do("place "+name, p.At)
+	}
+	for name, d := range w.Drained {
+		do("pop "+name, d.At)
+	}
+}
+
+// sum is what a World adds up to. Whoever has all changes up to the same one has the same sum.
+func (w *World) sum() (sum uint64) {
+	each(w, func(what string, at uint64) { sum += pack.Hash(fmt.Sprint(what, " ", at)) })
+	return sum
 }

@@ -15,7 +15,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-const silentWithin = time.Second // after which a PoP that is to withdraw has heard of it
+const trap = "trap" // the reason of a refusal after a guest has trapped
 
 // due is why a request has to be refused, "" if it can be done.
 func due(in any) string {
@@ -25,7 +25,7 @@ func due(in any) string {
 		case !named(in.ID) || strings.Contains(in.ID, "/"):
 			return "invalid"
 		case begins(in, calls) && !callable(in.Body):
-			return "trap"
+			return trap
 		case in.Tenant != runaway:
 			return ""
 		case begins(in, hoards):
@@ -45,7 +45,7 @@ func due(in any) string {
 		case !strings.HasPrefix(string(in.Wasm), "\x00asm"):
 			return "invalid"
 		case slices.Equal(in.Wasm, module(tested)):
-			return "trap"
+			return trap
 		}
 	}
 	return ""
@@ -64,7 +64,7 @@ var unknowing = []string{"this PoP has not heard of core yet", "this PoP knows n
 // forgot says that a PoP which may have answered an operation had lost what was on its disk.
 func (f *facts) forgot(op *history.Op) bool {
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
-		return slices.Contains([]string{"wipe", "disk"}, w.Kind) && w.Start <= op.Return
+		return judging.LosesData.Has(w.Kind) && w.Start <= op.Return
 	})
 }
 
@@ -76,8 +76,8 @@ func (f *facts) hadRelease(op *history.Op) bool {
 	}
 	return slices.ContainsFunc(f.h.Ops, func(o history.Op) bool {
 		d, deploys := o.In.(p.Deploy)
-		return deploys && d.Tenant == tenant && o.Outcome == history.OK && o.Return+time.Second < op.Call &&
-			(o.Phase == history.WarmUp || f.unharmed(op.Node, op.Return))
+		return deploys && d.Tenant == tenant && o.Outcome == history.OK && o.Return+shownWithin < op.Call &&
+			(o.Phase == history.WarmUp || f.unaffected(op.Node, op.Return))
 	})
 }
 
@@ -123,26 +123,28 @@ func right(f *facts) history.Result {
 		}
 		no, isNo := op.Out.(replicated.Refused)
 		if later, wait := op.Out.(replicated.NotNow); wait && op.Phase != history.WarmUp && slices.Contains(unknowing, later.Why) && f.hadRelease(op) && !f.forgot(op) {
-			return history.Refuted([]int{i}, "%s was told %q, and no disk there had suffered", op.Client, later.Why)
+			return history.Refuted([]int{i}, "%s was rejected with %q, although no node had lost data", describe(op), later.Why)
 		}
 		switch {
-		case want != "" && op.Out == nil && op.Phase != history.WarmUp && f.quiet(op) && len(f.h.Stalls) == 0:
-			return history.Refuted([]int{i}, "%s was not answered with nothing wrong, and should have been refused: %s", op.Client, want)
+		case want != "" && op.Out == nil && op.Phase != history.WarmUp && f.faultFree(op):
+			return history.Refuted([]int{i}, "%s had to be refused with %q, but got no reply although no fault was active", describe(op), want)
+		case isNo && want == "" && no.Why != "":
+			return history.Refuted([]int{i}, "%s was valid, but was refused with %q", describe(op), no.Why)
 		case isNo && no.Why != want:
-			return history.Refuted([]int{i}, "%s was refused, since %q; that is not so: %q", op.Client, no.Why, want)
+			return history.Refuted([]int{i}, "%s was refused with %q instead of %q", describe(op), no.Why, want)
 		case isNo:
 			refused++
 			continue
 		case op.Outcome != history.OK:
 			continue
 		case want != "":
-			return history.Refuted([]int{i}, "%s was answered, and should have been refused: %s", op.Client, want)
+			return history.Refuted([]int{i}, "%s succeeded, but had to be refused with %q", describe(op), want)
 		}
 		n++
 		why := ""
 		change := func(number uint64, v value) {
 			if was, known := changes[number]; known && was != v {
-				why = fmt.Sprintf("change %d was %q of %s before", number, was.text, was.key)
+				why = fmt.Sprintf("another reply gave its index %d to the value %q of %s", number, was.text, was.key)
 			}
 			changes[number] = v
 		}
@@ -150,16 +152,16 @@ func right(f *facts) history.Result {
 		case p.Returned:
 			why = wrong(op.In.(p.Invoke), out, written)
 			if labs.RegionOf(out.Pop) != labs.RegionOf(op.Node) {
-				why = "its guest ran in another region, at " + out.Pop
+				why = "the guest ran in another region, at " + out.Pop
 			}
 		case p.Deployed:
 			id := op.In.(p.Deploy).ID
 			if releases[id] = cmp.Or(releases[id], out.Version); releases[id] != out.Version {
-				why = fmt.Sprintf("the same deployment had become version %d", releases[id])
+				why = fmt.Sprintf("it has version %d, but the same deployment had version %d before", out.Version, releases[id])
 			}
 		case p.Answered:
 			if op.In.(p.Call).Method == dives && out.Result != divesTo {
-				why = fmt.Sprintf("objects may call each other up to %d deep", divesTo)
+				why = fmt.Sprintf("its nested calls went %d deep instead of %d", out.Result, divesTo)
 			}
 		case p.Put:
 			in := op.In.(p.KVPut)
@@ -169,20 +171,20 @@ func right(f *facts) history.Result {
 			v := value{in.Tenant + "/" + in.Key, out.Value}
 			switch {
 			case out.Pop != op.Node:
-				why = "it speaks for another PoP"
+				why = "it names another PoP, " + out.Pop
 			case out.Index == 0 && out.Value == "":
 			case in.Key == spreadTo:
 			case !written[v]:
-				why = "nobody has written that there"
+				why = fmt.Sprintf("no client wrote %q to that key", out.Value)
 			default:
 				change(out.Index, v)
 			}
 		}
 		if why != "" {
-			return history.Refuted([]int{i}, "%s was answered with %+v: %s", op.Client, op.Out, why)
+			return history.Refuted([]int{i}, "%s got a wrong reply: %s", describe(op), why)
 		}
 	}
-	return judging.Enough(history.Passed("%d answers were right, and %d requests rightly refused", n, refused), refused, 20, "requests had to be refused")
+	return judging.Enough(history.Passed("%d replies and %d refusals were correct", n, refused), refused, 20, "requests had to be refused")
 }
 
 // wrong says what is wrong with a guest's answer.
@@ -190,15 +192,15 @@ func wrong(in p.Invoke, out p.Returned, written map[value]bool) string {
 	switch {
 	case begins(in, shouts):
 		if want, steps := strings.ToUpper(in.Body), uint64(len(in.Body)+1); out.Body != want || out.Steps != steps {
-			return fmt.Sprintf("it should be %q, and take %d steps", want, steps)
+			return fmt.Sprintf("%q in %d steps instead of %q in %d", out.Body, out.Steps, want, steps)
 		}
 	case begins(in, calls):
 		if _, err := strconv.ParseInt(out.Body, 10, 64); err != nil {
-			return "it should be the number of an object"
+			return fmt.Sprintf("%q instead of the number that the object returned", out.Body)
 		}
 	case begins(in, keeps):
 		if key := in.Tenant + "/" + strings.Fields(in.Body)[1]; out.Body != "" && !written[value{key, out.Body}] {
-			return "nobody has written that value, which was there before"
+			return fmt.Sprintf("the guest read %q from %s, which no client wrote", out.Body, key)
 		}
 	}
 	return ""
@@ -215,13 +217,13 @@ func (f *facts) leaves() (all []leave) {
 	for _, w := range f.h.Windows {
 		if w.Form == "drain" && w.Took {
 			w = w.Surely()
-			all = append(all, leave{w.Nodes[0], w.Start + silentWithin, w.End})
+			all = append(all, leave{w.Nodes[0], w.Start + shownWithin, w.End})
 		}
 	}
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		if in, drains := op.In.(p.Drain); drains && !in.Off && op.Outcome == history.OK {
-			l := leave{string(in.Pop), op.Return + silentWithin, f.h.End}
+			l := leave{string(in.Pop), op.Return + shownWithin, f.h.End}
 			if back := slices.IndexFunc(f.h.Ops[i:], func(o history.Op) bool { return o.In == any(p.Drain{Pop: in.Pop, Off: true}) }); back >= 0 {
 				l.to = f.h.Ops[i+back].Call
 			}
@@ -233,30 +235,32 @@ func (f *facts) leaves() (all []leave) {
 
 // left says that a PoP may have been silent during an operation since it had withdrawn, so that its user had to ask another one.
 func left(leaves []leave, op *history.Op) bool {
-	return slices.ContainsFunc(leaves, func(l leave) bool { return l.from <= op.Return+silentWithin && l.to+silentWithin > op.Call })
+	return slices.ContainsFunc(leaves, func(l leave) bool { return l.from <= op.Return+shownWithin && l.to+shownWithin > op.Call })
 }
 
 // withdrawn wants PoPs to be silent that were told to withdraw.
 func withdrawn(f *facts) history.Result {
 	times, all := 0, f.leaves()
 	for i, l := range all {
-		if l.to <= l.from || slices.ContainsFunc(all[:i], func(o leave) bool { return o.pop == l.pop && o.to > l.from-silentWithin }) ||
-			slices.ContainsFunc(all[i+1:], func(o leave) bool { return o.pop == l.pop && o.from-silentWithin < l.to && o.to > l.from-silentWithin }) {
+		if l.to <= l.from || slices.ContainsFunc(all[:i], func(o leave) bool { return o.pop == l.pop && o.to > l.from-shownWithin }) ||
+			slices.ContainsFunc(all[i+1:], func(o leave) bool { return o.pop == l.pop && o.from-shownWithin < l.to && o.to > l.from-shownWithin }) {
 			continue // the end of another one lets it take users again
 		}
 		times++
 		for i := range f.h.Ops {
 			op := &f.h.Ops[i]
-			if op.Node == l.pop && op.Outcome == history.OK && !administers(op) && op.Call > l.from && op.Return < l.to && f.unharmed(l.pop, op.Return) {
-				return history.Refuted([]int{i}, "%s answered %s at %.3f s, and was to withdraw %s before %.3f s", l.pop, op.Client, op.Return.Seconds(), silentWithin, l.from.Seconds())
+			if op.Node == l.pop && op.Outcome == history.OK && !administers(op) && op.Call > l.from && op.Return < l.to && f.unaffected(l.pop, op.Return) {
+				return history.Refuted([]int{i}, "%s was answered, although %s had been drained at %s",
+					describe(op), l.pop, judging.Seconds(l.from-shownWithin))
 			}
 		}
 	}
-	return judging.EnoughFaultFree(f.h, history.Passed("no PoP answered while it was withdrawn, %d times", times), times, 1, "PoPs withdrew for long enough")
+	return judging.EnoughFaultFree(f.h, history.Passed("no drained PoP answered a user (%s)", judging.Count(times, "drain")),
+		times, 1, "drains lasted long enough")
 }
 
 // keepsUp wants PoPs to follow core though another node is down.
-func keepsUp(f *facts) history.Result {
+func keepsUp(f *facts, within time.Duration) history.Result {
 	puts, n := f.puts(), 0
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
@@ -265,21 +269,22 @@ func keepsUp(f *facts) history.Result {
 		if !read {
 			continue
 		}
-		c := newest(puts[in.Tenant+"/"+in.Key], op.Call-keepsUpWithin)
-		if c.number == 0 || !f.oneDown(out.Pop, op.Call-unharmedFor, op.Return) {
+		c := newest(puts[in.Tenant+"/"+in.Key], op.Call-within)
+		if c.number == 0 || !f.oneDown(out.Pop, op.Call-max(f.settle, within), op.Return) {
 			continue
 		}
 		if n++; c.number > out.Index {
-			return history.Refuted([]int{c.op, i}, "%s shows change %d of %s/%s, and change %d had been acknowledged %s before, with one other node down at most, or one link", out.Pop, out.Index, in.Tenant, in.Key, c.number, op.Call-c.at)
+			return history.Refuted([]int{c.op, i}, "%s, and only one other node or one link was down", missed(op, c))
 		}
 	}
-	return judging.EnoughInFault(history.Passed("%d reads showed what had been put, though another node or a link was down", n), n, 20, "reads came while another node or a link was down")
+	return judging.EnoughInFault(history.Passed("%d reads were up to date while another node or a link was down", n),
+		n, 20, "reads came while another node or a link was down")
 }
 
 // oneDown says that in some time one node at most was down, frozen or cut off, and not this PoP, or the way from
 // one member to another; and that one was.
 func (f *facts) oneDown(pop string, from, to time.Duration) bool {
-	harm := slices.DeleteFunc(labs.Harmful(f.h.Windows), func(w history.Window) bool { return w.Start > to || w.End < from })
+	harm := slices.DeleteFunc(judging.Harmful.Windows(f.h.Windows), func(w history.Window) bool { return w.Start > to || w.End < from })
 	if len(harm) == 1 && len(harm[0].Cuts) > 0 {
 		cuts := harm[0].Cuts
 		if back := (history.Link{From: cuts[0].To, To: cuts[0].From}); len(cuts) == 1 || len(cuts) == 2 && cuts[1] == back {

@@ -1,0 +1,198 @@
+package edge
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
+	p "faultlab/nodes/edge"
+	"faultlab/nodes/replicated"
+)
+
+// This file judges latency and traffic. Retries hide many bugs from clients, and these checks show them.
+
+const (
+	settled      = 6 * time.Second // after the last heal
+	atPop        = 2 * time.Millisecond
+	nextDoor     = 8 * time.Millisecond  // at another PoP of the region
+	atObject     = 15 * time.Millisecond // beyond the round trip to its region
+	atCore       = 260 * time.Millisecond
+	releasedIn   = 700 * time.Millisecond
+	movedIn      = 3 * time.Second
+	besideFor    = 300 * time.Millisecond // after a runaway guest, a request to the same PoP competes with it
+	slowerMost   = 30 * time.Millisecond
+	perOperation = 4  // messages between nodes
+	perPut       = 10 // more: a relay, and one log entry
+)
+
+func latencyStatement() string {
+	return fmt.Sprintf("From %s after the last heal, 98%% of local requests take at most %s, 90%% of calls a round trip plus %s, "+
+		"and 90%% of writes %s. Traffic between nodes stays within a budget. A request to a full PoP takes at most %s, "+
+		"and a deployment without faults %s.", judging.Limit(settled), judging.Limit(atPop), judging.Limit(atObject),
+		judging.Limit(atCore), judging.Limit(nextDoor), judging.Limit(releasedIn))
+}
+
+// perSecond returns the budget of messages between nodes that does not depend on the number of operations.
+func perSecond(t nodes.Topology) int {
+	const (
+		other = 130 // load reports, and the control nodes' checks that they keep up
+		beat  = 4   // a heartbeat to each of two followers, and the replies
+	)
+	heartbeats := len(p.Groups(t)) * int(time.Second/replicated.Heartbeat.Duration(t))
+	follows := int(time.Duration(len(p.Pops(t))) * time.Second / p.FollowEvery)
+	return other + beat*heartbeats + 2*follows
+}
+
+// latency judges E9 for each kind of request separately, so that a frequent kind does not hide a rare one.
+func latency(t nodes.Topology, f *facts) history.Result {
+	of := func(class string, perMille int, within func(op *history.Op) time.Duration) checker.Calm {
+		return checker.Calm{
+			Class: class, Within: within, PerMille: perMille, AtLeast: 10, After: settled,
+			Served: func(op *history.Op) bool { return op.Outcome != history.Unknown },
+		}
+	}
+	local := of("local requests", 980, func(op *history.Op) time.Duration {
+		in, invokes := op.In.(p.Invoke)
+		if _, reads := op.In.(p.KVGet); reads || invokes && in.Tenant != runaway && begins(in, shouts) {
+			return atPop
+		}
+		return 0
+	})
+	local.PerSecond, local.PerOperation = perSecond(t), perOperation
+	local.Each = func(op *history.Op) int {
+		if _, puts := op.In.(p.KVPut); puts {
+			return perPut
+		}
+		return 0
+	}
+	calls := of("calls to objects", 900, func(op *history.Op) time.Duration {
+		in, called := op.In.(p.Call)
+		region := f.region(objectOf(op), op.Call)
+		if !called || region == "" || in.Method != "add" && in.Method != "read" {
+			return 0
+		}
+		return atObject + way(t, op.Region, region)
+	})
+	var puts checker.Checker = of("writes to the store", 900, func(op *history.Op) time.Duration {
+		in, _ := op.In.(p.Invoke)
+		if _, puts := op.In.(p.KVPut); puts || begins(in, keeps) {
+			return atCore
+		}
+		return 0
+	})
+	if f.h.Edition == 0 { // its clients stopped writing before this check starts
+		puts = judging.Supplementary(puts)
+	}
+	return checker.All{checker.Func(func(*history.History) history.Result { return f.inTime() }), local, calls, puts}.Check(f.h)
+}
+
+// isolated judges E18 by comparing requests that follow a runaway guest at their PoP with the other requests.
+func isolated(f *facts) history.Result {
+	ran := map[string][]time.Duration{} // by PoP: when runaway guests were called
+	for i := range f.h.Ops {
+		if op := &f.h.Ops[i]; isStopped(op) {
+			ran[op.Node] = append(ran[op.Node], op.Call)
+		}
+	}
+	var beside, alone []time.Duration
+	leaves := f.leaves()
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		in, _ := op.In.(p.Invoke)
+		shouted := op.Outcome == history.OK && in.Tenant != runaway && begins(in, shouts)
+		if !shouted || !f.faultFree(op) || left(leaves, op) {
+			continue
+		}
+		if slices.ContainsFunc(ran[op.Node], func(at time.Duration) bool { return at <= op.Call && op.Call < at+besideFor }) {
+			beside = append(beside, op.Return-op.Call)
+		} else {
+			alone = append(alone, op.Return-op.Call)
+		}
+	}
+	if n := min(len(beside), len(alone)); n < 10 {
+		return history.Skipped("only %s ran next to a runaway guest while no fault was active; the minimum is 10", judging.Count(n, "request"))
+	}
+	a, b := p99(alone), p99(beside)
+	verdict := history.Passed
+	if b > a+slowerMost {
+		verdict = func(format string, args ...any) history.Result { return history.Refuted(nil, format, args...) }
+	}
+	return verdict("the p99 latency was %s next to runaway guests, and %s otherwise", judging.Seconds(b), judging.Seconds(a))
+}
+
+func p99(took []time.Duration) time.Duration {
+	slices.Sort(took)
+	return took[(len(took)*99+99)/100-1]
+}
+
+// inTime judges every single deployment while no fault is active, and every request of the final rush.
+func (f *facts) inTime() history.Result {
+	n, leaves := 0, f.leaves()
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		_, deploys := op.In.(p.Deploy)
+		in, invokes := op.In.(p.Invoke)
+		within := time.Duration(0)
+		switch {
+		case deploys && op.Phase != history.WarmUp && f.faultFree(op) && !left(leaves, op):
+			within = releasedIn
+		case invokes && op.Phase == history.Final && in.Tenant != runaway:
+			within = nextDoor
+		default:
+			continue
+		}
+		if n++; len(f.h.Stalls) == 0 && (op.Return-op.Call > within || op.Outcome == history.Unknown) {
+			return history.Refuted([]int{i}, "%s took %s, although no fault was active; the limit is %s",
+				describe(op), judging.Seconds(op.Return-op.Call), judging.Seconds(within))
+		}
+	}
+	return history.Passed("%d deployments and requests to full PoPs met their deadlines", n)
+}
+
+// ordersDone wants objects to move, and operations to be done, where nothing is in their way.
+func ordersDone(f *facts) history.Result {
+	n := 0
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		in, moves := op.In.(p.Move)
+		if administers(op) && op.Out == nil && f.free(op.Call, op.Return) && op.Return < f.h.End {
+			return history.Refuted([]int{i}, "%s got no reply, although no fault was active", describe(op))
+		}
+		if _, leaves := op.Out.(replicated.NotYet); !moves || !leaves || !f.free(op.Call, op.Return+movedIn) || op.Return+movedIn > f.h.End {
+			continue
+		}
+		n++
+		if !slices.ContainsFunc(f.moves, func(m move) bool {
+			return m.object == in.Tenant+"/"+in.Object && m.region == in.To && m.to > op.Call && m.to < op.Return+movedIn
+		}) {
+			return history.Refuted([]int{i}, "%s had not brought the object to region %s within %s", describe(op), in.To, judging.Limit(movedIn))
+		}
+	}
+	for _, w := range f.h.Windows {
+		if judging.Administers.Has(w.Kind) && slices.Contains([]string{"move", "drain"}, w.Form) && w.End > w.Start+movedIn && f.free(w.Start, w.End) {
+			if n++; !w.Took {
+				return history.Refuted(nil, "ops:%s was requested at %s and did not complete, although no other fault was active",
+					w.Form, judging.Seconds(w.Start))
+			}
+		}
+	}
+	return judging.EnoughFaultFree(f.h, history.Passed("%s completed", judging.Count(n, "admin request")),
+		n, 1, "admin requests came while no fault was active")
+}
+
+// free reports whether no fault lost or delayed messages between from and to, or shortly before.
+func (f *facts) free(from, to time.Duration) bool {
+	return from > 2*time.Second && judging.FaultFree{Of: judging.Harmful | judging.Reorders, Grace: f.settle}.Between(f.h, from, to)
+}
+
+// way is the round trip between two regions.
+func way(t nodes.Topology, a, b string) time.Duration {
+	if a == b {
+		return 0
+	}
+	return t.RoundTrip(nodes.Member{Region: a}, nodes.Member{Region: b})
+}
