@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/nodes"
 	r "faultlab/nodes/recommender"
 	"faultlab/nodes/replicated"
 )
@@ -35,6 +36,8 @@ func story() *history.History {
 	op(history.Final, r.Log{Region: "B"}, r.Entries{})
 	op(history.Final, r.Log{Region: "C"}, r.Entries{})
 	op(history.Final, r.Report{Experiment: "x1"}, r.Reported{AsOf: []int{2, 0, 0}, Users: []int{1, 0}, Exposures: []int{1, 0}, Clicks: []int{1, 0}, Verdict: "draw"})
+	variants := []r.Variant{{Name: "a", Model: popular, Buckets: 1000}, {Name: "b", Buckets: 0}}
+	op(history.Safety, r.Experiment{Name: "x1", Variants: variants}, replicated.Done{})
 
 	table := [r.Items]int{9: 1}
 	diary := diary{entries: []r.Entry{{Position: 1, Seen: &seen}, {Position: 2, Click: &click}}}
@@ -43,7 +46,7 @@ func story() *history.History {
 	model := train(7, lessons)
 	proof := r.Proof{Rows: 1, Misses: model.errs(lessons[0]), Before: (&mind{}).errs(lessons[0]), Sums: []r.Sum{sum(lessons[0]), sum(nil), sum(nil)}, Table: table[:]}
 	for i, b := range []r.Recorded{
-		{What: "experiment", Running: &r.Running{Name: "x1", Variants: []r.Variant{{Name: "a", Model: "popular", Buckets: 1000}, {Name: "b", Buckets: 0}}}},
+		{What: "experiment", Running: &r.Running{Name: "x1", Variants: variants}},
 		{What: "begun", Job: &job},
 		{What: "model", Job: &job, Model: model.hash(), Proof: &proof},
 		{What: "withdrawn", Model: "gone"},
@@ -57,9 +60,10 @@ func story() *history.History {
 func TestEachPromiseFindsWhatBreaksIt(t *testing.T) {
 	judges := map[string]func(*facts) history.Result{
 		"S1": noFuture, "S2": servedAsTrained, "S3": eventOnce, "S4": sameModel, "S5": oneVariant, "S6": rollbackHolds,
+		"S15": variantsUseTheirModels, "S16": func(f *facts) history.Result { return noPromotionInCut(f.h) }, "S17": jobsReadRecentEvents,
 	}
 	for id, judge := range judges {
-		if res := whole(judge)(factsOf(story())); res.Verdict > history.Pass && !res.Chance {
+		if res := whole(judge)(factsOf(nodes.Topology{}, story())); res.Verdict > history.Pass && !res.Chance {
 			t.Errorf("%s of a run with nothing wrong: %v %s", id, res.Verdict, res.Reason)
 		}
 	}
@@ -102,6 +106,8 @@ func TestEachPromiseFindsWhatBreaksIt(t *testing.T) {
 			h.Events = nil
 			h.Ops = h.Ops[:8]
 		}},
+		"two events at one position": {"S3", func(h *history.History) { h.Ops[2].Out = r.Taken{Position: 1} }},
+		"a report beyond the log":    {"S3", func(h *history.History) { h.Ops[8].Out = r.Reported{AsOf: []int{3, 0, 0}} }},
 		"a wrong report": {"S3", func(h *history.History) {
 			out := h.Ops[8].Out.(r.Reported)
 			out.Clicks = []int{2, 0}
@@ -126,8 +132,20 @@ func TestEachPromiseFindsWhatBreaksIt(t *testing.T) {
 		"a test with another result": {"S4", func(h *history.History) {
 			recorded(h, 2, func(b *r.Recorded) { p := *b.Proof; p.Misses /= 2; b.Proof = &p })
 		}},
-		"another model": {"S4", func(h *history.History) { recorded(h, 2, func(b *r.Recorded) { b.Model = "1" }) }},
-		"two variants":  {"S5", func(h *history.History) { shows(h, func(s *r.Shown) { s.Variant = "x1/b" }) }},
+		"another model":                 {"S4", func(h *history.History) { recorded(h, 2, func(b *r.Recorded) { b.Model = "1" }) }},
+		"two variants":                  {"S5", func(h *history.History) { shows(h, func(s *r.Shown) { s.Variant = "x1/b" }) }},
+		"a fallback under a variant":    {"S15", func(h *history.History) { shows(h, func(s *r.Shown) { s.Variant = "x1/b" }) }},
+		"another model under a variant": {"S15", func(h *history.History) { shows(h, func(s *r.Shown) { s.Model = "1" }) }},
+		"a promotion inside a cut": {"S16", func(h *history.History) {
+			h.Members = []history.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}
+			cuts := []history.Link{{From: "a1", To: "b1"}, {From: "b1", To: "a1"}}
+			h.Windows = []history.Window{{Kind: "partition", Form: "region", Nodes: []string{"a1"}, Cuts: cuts, End: h.End, Took: true}}
+			h.Ops[9].In = r.Promote{Model: "1"}
+		}},
+		"a job that misses an old event": {"S17", func(h *history.History) {
+			h.Events[1].At = 5 * time.Second
+			recorded(h, 1, func(b *r.Recorded) { b.Job = &r.Job{Number: 1, Positions: []int{1, 0, 0}} })
+		}},
 		"a model that was withdrawn": {"S6", func(h *history.History) {
 			shows(h, func(s *r.Shown) { s.Model = "gone" })
 			h.Ops[4].Call, h.Ops[4].Return = 9*time.Second, 9*time.Second+1
@@ -135,7 +153,7 @@ func TestEachPromiseFindsWhatBreaksIt(t *testing.T) {
 	} {
 		h := story()
 		c.change(h)
-		if res := whole(judges[c.id])(factsOf(h)); res.Verdict != history.Fail {
+		if res := whole(judges[c.id])(factsOf(nodes.Topology{}, h)); res.Verdict != history.Fail {
 			t.Errorf("%s finds nothing wrong with %s: %v %s", c.id, name, res.Verdict, res.Reason)
 		}
 	}

@@ -2,12 +2,17 @@ package recommender
 
 import (
 	"slices"
+	"strconv"
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
 	r "faultlab/nodes/recommender"
 )
+
+// followed is the time in which a change in the registry reaches every node.
+const followed = r.FollowEvery + time.Second
 
 var regions = []string{"A", "B", "C"}
 
@@ -16,15 +21,19 @@ var regions = []string{"A", "B", "C"}
 type facts struct {
 	h       *history.History
 	logs    [3]diary
-	whole   bool   // all logs were read to their ends
+	whole   bool   // read is true, and the logs have all entries that jobs read
+	read    bool   // all logs were read to their ends
 	wrong   string // a click in them that cannot be; nothing is computed from such logs
 	records []record
 	tables  [][r.Items]int // by version
 	jobs    []job          // that ended
 	minds   map[string]*mind
-	trained map[string]bool // and not planted
-	failed  map[string]bool // models that failed their tests
-	started map[string]started
+	trained map[string]bool    // and not planted
+	failed  map[string]bool    // models that failed their tests
+	started map[string]started // experiments, as the registry reports them
+
+	settle    time.Duration        // after a fault, every group has a leader again and every node has caught up
+	requested map[string][]started // experiments, as clients know them; see requestedExperiments
 }
 
 // A record is what a node told of the registry, when one first did.
@@ -53,8 +62,9 @@ type started struct {
 	from, to time.Duration
 }
 
-func factsOf(h *history.History) *facts {
+func factsOf(t nodes.Topology, h *history.History) *facts {
 	f := &facts{h: h, tables: make([][r.Items]int, 1), minds: map[string]*mind{}, trained: map[string]bool{}, failed: map[string]bool{}, started: map[string]started{}}
+	f.settle, f.requested = judging.Failover(t)+followed, requestedExperiments(h)
 	for i := range f.logs {
 		f.logs[i].clicks = map[string][]r.Entry{}
 	}
@@ -76,6 +86,7 @@ func factsOf(h *history.History) *facts {
 	for i := range f.logs {
 		f.whole = f.whole && len(f.logs[i].entries) == ends[i]
 	}
+	f.read = f.whole
 	f.register()
 	if f.whole {
 		f.wrong = f.untrue()
@@ -165,10 +176,33 @@ func (f *facts) mind(hash string) *mind {
 	return &mind{}
 }
 
-// calm says that nothing was wrong in some time, nor for a while before, that could have kept something from somebody.
-func (f *facts) calm(from, to, before time.Duration) bool {
-	return !slices.ContainsFunc(labs.Harmful(f.h.Windows), func(w history.Window) bool { return w.Start <= to && w.End+before > from }) &&
-		!slices.ContainsFunc(f.h.Stalls, func(s history.Stall) bool { return s.Start <= to && s.End+before > from })
+// faultFree reports whether no harmful fault was active between from and to, or within the settle time before.
+func (f *facts) faultFree(from, to time.Duration) bool {
+	return judging.FaultFree{Of: judging.Harmful, Grace: f.settle}.Between(f.h, from, to)
+}
+
+// describe names an operation for a reason: "the click of A/u7 that client c3 sent to a1 at 5.000 s".
+func describe(op *history.Op) string {
+	what := "request"
+	switch in := op.In.(type) {
+	case r.Recommend:
+		what = "recommendation request for " + in.User
+	case r.Seen:
+		what = "exposure of " + in.User
+	case r.Click:
+		what = "click of " + in.User
+	case r.Log:
+		what = "read of the log of region " + in.Region
+	case r.Report:
+		what = "report request for " + in.Experiment
+	case r.Experiment:
+		what = "request for experiment " + strconv.Quote(in.Name)
+	case r.Offer:
+		what = "model"
+	case r.Promote:
+		what = "promotion"
+	}
+	return "the " + what + " that client " + op.Client + " sent to " + op.Node + " at " + judging.Seconds(op.Call)
 }
 
 // got is a recommendation with what was asked.

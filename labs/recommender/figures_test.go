@@ -23,7 +23,7 @@ func TestFigures(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, tastes := factsOf(run.History), newTastes()
+	f, tastes := factsOf(nodes.Topology{}, run.History), newTastes()
 	took := map[string][]time.Duration{}
 	begun := time.Duration(0)
 	for _, x := range f.records {

@@ -10,38 +10,89 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
 	"faultlab/nodes"
 	r "faultlab/nodes/recommender"
 	"faultlab/nodes/replicated"
 )
 
+// jobsLeast is the number of jobs that a pass needs: 3, unless a run of the default length has no time for them.
+const jobsLeast = max(1, min(3, int(45*time.Second/r.JobEvery)))
+
 func guarantees(t nodes.Topology) []labs.Guarantee {
-	known := &labs.Facts[*facts]{Of: factsOf}
-	promise := func(id, name, says string, f func(*facts) history.Result) labs.Guarantee {
-		return labs.Guarantee{ID: id, Name: name, Statement: says, Under: labs.SafetyFaults, Inside: true, Checker: known.Judge(whole(f))}
+	known := &labs.Facts[*facts]{Of: func(h *history.History) *facts { return factsOf(t, h) }}
+	// Clients never see training rows, trained weights, tables, test results or automatic promotions. The guarantees about
+	// them are Inside.
+	claims := []labs.Guarantee{
+		{
+			ID: "S1", Name: "no-future", Inside: true, Checker: known.Judge(whole(noFuture)),
+			Statement: "A training row has only the features that its region's log had when the recommendation was served.",
+		}, {
+			ID: "S2", Name: "served-as-trained", Inside: true, Checker: known.Judge(whole(servedAsTrained)),
+			Statement: "A recommendation is the four best items by the model, table and log position that it names, and one uniformly random item.",
+		}, {
+			ID: "S3", Name: "event-once", Checker: known.Judge(eventOnce),
+			Statement: "Logs and experiment reports count every acknowledged event exactly once, and never a refused event or a click on an item that was not shown.",
+		}, {
+			ID: "S4", Name: "same-model", Inside: true, Checker: known.Judge(whole(sameModel)),
+			Statement: "A job's model and test result depend only on its registry entry and the logs, whichever trainers ran it or crashed.",
+		}, {
+			ID: "S5", Name: "one-variant", Checker: known.Judge(oneVariant),
+			Statement: "While an experiment runs, a user gets the variant of the user's bucket from every node.",
+		}, {
+			ID: "S6", Name: "rollback-holds", Inside: true, Checker: known.Judge(whole(rollbackHolds)),
+			Statement: fmt.Sprintf("Nodes serve the registry's model: never one that failed its test and, without faults, "+
+				"the current one from %s after a rollback or promotion.", judging.Limit(followed)),
+		}, {
+			ID: "S9", Name: "refused-with-cause", Checker: known.Judge(rejections),
+			Statement: "Invalid requests are refused, and valid exposures and experiments are never refused as invalid.",
+		}, {
+			ID: "S15", Name: "fallback-has-no-variant", Checker: known.Judge(variantsUseTheirModels),
+			Statement: "A recommendation names a variant only if that variant's model made it, so fallback items never count in an experiment.",
+		},
 	}
-	all := []labs.Guarantee{
-		promise("S1", "no-future", "No training row holds a feature that its log had not taken when it was served.", noFuture),
-		promise("S2", "served-as-trained", "The four best items are what the named model and table give for the features at the named position; the fifth is drawn from all others.", servedAsTrained),
-		promise("S3", "event-once", "An acknowledged event counts once in logs, rows and reports, and one that was refused never; a click counts only on what its user was shown, and a report names the variant that the logs do.", eventOnce),
-		promise("S4", "same-model", "The model of a job, and the result of its test, are a function of its registry entry and the logs, whoever trained it and however often they died.", sameModel),
-		promise("S5", "one-variant", "While an experiment runs a user gets one variant, everywhere; the shares are exact to one of 1000 buckets.", oneVariant),
-		promise("S6", "rollback-holds", "From 2 s after a rollback, or a new model, every node serves what the registry says that could reach it for the last 5 s; and none ever a model that failed its test.", rollbackHolds),
-		promise("S7", "it-learns", "With no fault, from the second job on users click at least 1.2 times as much as they would of the popular items; a model that knows their tastes wins its experiment, and equal ones draw.", learns),
+	checks := []labs.Guarantee{
+		labs.SameStates("S8", "same-states"),
+		{
+			ID: "S10", Name: "jobs-in-time", Inside: true, Timed: true, Checker: known.Judge(whole(jobsInTime)),
+			Statement: fmt.Sprintf("Without faults, a job starts within %s of the end of the last one, and keeps its trainer.",
+				judging.Limit(r.JobEvery+soon)),
+		}, {
+			ID: "S16", Name: "no-promotion-inside-cut", Exercised: labs.CutsRegion, Checker: checker.Func(noPromotionInCut),
+			Statement: "A region that is cut off acknowledges no promotion.",
+		}, {
+			ID: "S17", Name: "jobs-read-recent-events", Inside: true, Checker: known.Judge(jobsReadRecentEvents),
+			Statement: fmt.Sprintf("Without faults, a job reads every event that was acknowledged at least %s before it started.",
+				judging.Limit(readAfter)),
+		},
+		{ID: "A4", Name: "prompt", Inside: true, Timed: true, Checker: latency(t), Statement: latencyStatement(t)},
 	}
-	all[6].Under = nil
-	all = append(all, labs.SameStates("S8", "same-states"),
-		promise("S9", "refused-with-cause", "What nobody can do is refused, whatever is wrong with it.", refusedWithCause),
-		promise("S10", "jobs-in-time", "A model is trained 15 s after the one before, and sooner only if somebody asks; and a job changes hands only if its trainer may have been silent.", jobsInTime))
-	all[len(all)-1].Timed = true
-	return append(append(all, labs.Steady(r.Groups(t), [4]string{"S11", "S12", "S13", "S14"})...), available(t, known)...)
+	for i := range checks {
+		checks[i].Tier = labs.TierImplementation
+	}
+	groups := r.Groups(t)
+	all := slices.Concat(claims, availability(t, known), checks,
+		standard.Raft(t, groups, standard.RaftIDs{Elections: "S11", Votes: "S12", Operations: "S13", KeepUp: "S14"}))
+	all = append(all, standard.CleansUp(
+		fmt.Sprintf("every group has its original voters, jobs end within %s, and every offered model has been tested.", judging.Limit(jobIn)),
+		standard.MissingVoters(groups), func(h *history.History) []string { return known.In(h).unfinishedJobs() }))
+	for i := range all {
+		all[i].Under = labs.SafetyFaults
+	}
+	return append(all, labs.Guarantee{ // it holds only without faults
+		ID: "S7", Name: "it-learns", Tier: labs.TierImplementation, Inside: true, Checker: known.Judge(whole(learns)),
+		Statement: "Without faults, models from the second job on get at least 1.2 times the clicks of the popular items. " +
+			"A model that knows the users' tastes wins its experiment, and equal models draw.",
+	})
 }
+
+const incomplete = "the logs could not be read completely at the end of the run"
 
 // whole judges by the logs if all of them were read.
 func whole(judge func(*facts) history.Result) func(*facts) history.Result {
 	return func(f *facts) history.Result {
 		if !f.whole {
-			return history.Doubted("not all logs could be read in the end")
+			return history.Doubted(incomplete)
 		}
 		return judge(f)
 	}
@@ -51,7 +102,8 @@ func noFuture(f *facts) history.Result {
 	for _, j := range f.jobs {
 		for i, want := range j.sums {
 			if got := j.Proof.Sums[i]; got != want {
-				return history.Refuted(nil, "the rows of region %s for job %d add up to %s, and by the log to %s", regions[i], j.Job.Number, got, want)
+				return history.Refuted(nil, "job %d, which ended at %s, trained on rows of region %s that differ from the log (checksum %s instead of %s)",
+					j.Job.Number, judging.Seconds(j.at), regions[i], got, want)
 			}
 		}
 	}
@@ -65,41 +117,78 @@ func noFuture(f *facts) history.Result {
 			}
 		}
 	}
-	res := history.Passed("the rows of %d jobs are those of the logs, in spite of %d late clicks", len(f.jobs), late)
-	return judging.Enough(judging.EnoughFaultFree(f.h, res, len(f.jobs), 3, "jobs ended"), late, 20, "clicks came late")
+	res := history.Passed("the rows of %s match the logs, despite %s", judging.Count(len(f.jobs), "job"), judging.Count(late, "late click"))
+	return judging.Enough(judging.EnoughFaultFree(f.h, res, len(f.jobs), jobsLeast, "jobs ended"), late, 20, "clicks came late")
+}
+
+// nameOf returns the session and number of an event.
+func nameOf(in any) (o replicated.Once, ok bool) {
+	switch b := in.(type) {
+	case r.Seen:
+		return b.Once, true
+	case r.Click:
+		return b.Once, true
+	}
+	return o, false
+}
+
+// positions checks that no two events were acknowledged at the same position of a log. It needs no final read.
+func (f *facts) positions() history.Result {
+	type slot struct {
+		region   string
+		position int
+	}
+	first := map[slot]*history.Op{}
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		out, taken := op.Out.(r.Taken)
+		if !taken {
+			continue
+		}
+		at := slot{op.Region, out.Position}
+		if first[at] == nil {
+			first[at] = op
+		}
+		this, _ := nameOf(op.In)
+		if other, _ := nameOf(first[at].In); other != this {
+			return history.Refuted([]int{first[at].Index, i}, "%s was acknowledged at position %d of the log of region %s, but so was %s",
+				describe(first[at]), at.position, at.region, describe(op))
+		}
+	}
+	return history.Passed("each position has one event")
 }
 
 func eventOnce(f *facts) history.Result {
+	if res := f.positions(); res.Verdict == history.Fail {
+		return res
+	}
+	if !f.read {
+		return history.Doubted(incomplete)
+	}
 	if f.wrong != "" {
 		return history.Refuted(nil, "%s", f.wrong)
 	}
-	named := func(in any) (o replicated.Once, ok bool) {
-		switch b := in.(type) {
-		case r.Seen:
-			return b.Once, true
-		case r.Click:
-			return b.Once, true
-		}
-		return o, false
-	}
 	again, asked := 0, map[replicated.Once]bool{}
 	for i := range f.h.Ops {
-		if o, ok := named(f.h.Ops[i].In); ok {
+		if o, ok := nameOf(f.h.Ops[i].In); ok {
 			if asked[o] {
 				again++
 			}
 			asked[o] = true
 		}
 	}
-	res := checker.Once[replicated.Once]{
-		Asked: func(op *history.Op) (replicated.Once, bool) { return named(op.In) },
-		Effects: func(*history.History) (all []replicated.Once, ok bool) {
+	res := checker.Once[string]{
+		Asked: func(op *history.Op) (string, bool) {
+			o, ok := nameOf(op.In)
+			return eventName(o), ok
+		},
+		Effects: func(*history.History) (all []string, ok bool) {
 			for i := range f.logs {
 				for _, e := range f.logs[i].entries {
 					if e.Seen != nil {
-						all = append(all, e.Seen.Once)
+						all = append(all, eventName(e.Seen.Once))
 					} else {
-						all = append(all, e.Click.Once)
+						all = append(all, eventName(e.Click.Once))
 					}
 				}
 			}
@@ -115,36 +204,56 @@ func eventOnce(f *facts) history.Result {
 	if res := f.pages(); res.Verdict == history.Fail {
 		return res
 	}
-	if res := f.fresh(); res.Verdict == history.Fail {
+	if res := f.reports(); res.Verdict == history.Fail {
 		return res
 	}
+	res = history.Passed("%d events counted once, although %d were sent again", len(asked), again)
+	return judging.Enough(res, again, 50, "events were sent again")
+}
+
+func eventName(o replicated.Once) string {
+	return fmt.Sprint("event ", o.Number, " of session ", o.Session)
+}
+
+// reports checks every report against the logs.
+func (f *facts) reports() history.Result {
+	text := func(x r.Reported) string {
+		return fmt.Sprintf("users %v, exposures %v, clicks %v and the verdict %q", x.Users, x.Exposures, x.Clicks, x.Verdict)
+	}
 	for i := range f.h.Ops {
-		in, report := f.h.Ops[i].In.(r.Report)
+		in, _ := f.h.Ops[i].In.(r.Report)
 		out, ok := f.h.Ops[i].Out.(r.Reported)
-		x, began := f.started[in.Experiment]
-		if !report || !ok || !began {
+		possible := f.requested[in.Experiment]
+		if !ok || len(possible) == 0 {
 			continue
 		}
-		if want := f.report(x, out.AsOf); !reflect.DeepEqual(out, want) {
-			return history.Refuted([]int{i}, "%s is reported to have %+v, and by the logs has %+v", in.Experiment, out, want)
+		for region, last := range out.AsOf {
+			if end := len(f.logs[region].entries); last > end {
+				return history.Refuted([]int{i}, "%s counted the log of region %s up to position %d, but the log finally ends at %d",
+					describe(&f.h.Ops[i]), regions[region], last, end)
+			}
+		}
+		if !slices.ContainsFunc(possible, func(x started) bool { return reflect.DeepEqual(out, f.report(x, out.AsOf)) }) {
+			return history.Refuted([]int{i}, "%s returned %s. The logs give %s",
+				describe(&f.h.Ops[i]), text(out), text(f.report(possible[0], out.AsOf)))
 		}
 	}
-	return judging.Enough(history.Passed("%d events count once, though %d were sent again", len(asked), again), again, 50, "events were sent again")
+	return history.Passed("all reports agree with the logs")
 }
 
 // refusals wants clicks to be refused only on what was not seen.
 func (f *facts) refusals() history.Result {
 	for i := range f.h.Ops {
 		in, clicks := f.h.Ops[i].In.(r.Click)
-		if out, no := f.h.Ops[i].Out.(replicated.Refused); !clicks || !no || out.Why != r.NotShown || isSenseless(in) {
+		if out, no := f.h.Ops[i].Out.(replicated.Refused); !clicks || !no || out.Why != r.NotShown || isInvalid(in) {
 			continue
 		}
 		log := f.logs[slices.Index(regions, in.User[:1])].entries
 		if e := log[min(in.Seen, len(log))-1].Seen; e != nil && e.User == in.User && slices.Contains(e.Items, in.Item) {
-			return history.Refuted([]int{i}, "a click on item %d was refused, though %s was shown it", in.Item, in.User)
+			return history.Refuted([]int{i}, "%s was refused, although item %d had been shown to that user", describe(&f.h.Ops[i]), in.Item)
 		}
 	}
-	return history.Passed("each refused click was on what was not seen")
+	return history.Passed("every refused click was on an item that was not shown")
 }
 
 // pages wants an answer to have the events that follow, and none only where no more do.
@@ -153,35 +262,16 @@ func (f *facts) pages() history.Result {
 		in, _ := f.h.Ops[i].In.(r.Log)
 		out, ok := f.h.Ops[i].Out.(r.Entries)
 		if ok && (len(out.Entries) == 0) != (in.After >= out.Last) {
-			return history.Refuted([]int{i}, "the log of region %s has %d events, and after %d there are %d", in.Region, out.Last, in.After, len(out.Entries))
+			return history.Refuted([]int{i}, "%s returned %s after position %d, although the log ends at %d",
+				describe(&f.h.Ops[i]), judging.Count(len(out.Entries), "event"), in.After, out.Last)
 		}
 		for n, e := range out.Entries {
 			if e.Position != in.After+n+1 {
-				return history.Refuted([]int{i}, "after event %d of region %s comes %d", in.After+n, in.Region, e.Position)
+				return history.Refuted([]int{i}, "%s returned position %d right after position %d", describe(&f.h.Ops[i]), e.Position, in.After+n)
 			}
 		}
 	}
-	return history.Passed("logs were read event by event")
-}
-
-// fresh wants a job to read what was acknowledged before, if nothing was wrong.
-func (f *facts) fresh() history.Result {
-	const before = 2 * time.Second
-	for _, x := range f.records {
-		if x.What != "begun" || !f.calm(x.at, x.at, 5*time.Second) {
-			continue
-		}
-		for i := range f.h.Ops {
-			out, ok := f.h.Ops[i].Out.(r.Taken)
-			if !ok || f.h.Ops[i].Return > x.at-before {
-				continue
-			}
-			if at := slices.Index(regions, f.h.Ops[i].Region); out.Position > x.Job.Positions[at] {
-				return history.Refuted([]int{i}, "job %d began at %.3f s and reads the log of region %s up to %d, without this event", x.Job.Number, x.at.Seconds(), regions[at], x.Job.Positions[at])
-			}
-		}
-	}
-	return history.Passed("jobs read what there was")
+	return history.Passed("the logs have no gaps")
 }
 
 // untrue finds a click in a log on what its user was not shown, "" if there is none.
@@ -190,7 +280,8 @@ func (f *facts) untrue() string {
 		all := f.logs[i].entries
 		for _, e := range all {
 			if c := e.Click; c != nil && (c.Seen < 1 || c.Seen >= e.Position || all[c.Seen-1].Seen == nil || all[c.Seen-1].Seen.User != c.User || !slices.Contains(all[c.Seen-1].Seen.Items, c.Item)) {
-				return fmt.Sprintf("the log of region %s has a click of %s on item %d, which they were not shown there", regions[i], c.User, c.Item)
+				return fmt.Sprintf("position %d of the log of region %s is a click of %s on item %d, which was not shown to that user",
+					e.Position, regions[i], c.User, c.Item)
 			}
 		}
 	}
@@ -236,20 +327,26 @@ func (f *facts) report(x started, asOf []int) r.Reported {
 func sameModel(f *facts) history.Result {
 	trained, again := 0, 0
 	for i := range f.h.Ops {
-		if _, offers := f.h.Ops[i].In.(r.Offer); offers && f.h.Ops[i].Outcome == history.Failed && !isSenseless(f.h.Ops[i].In) {
-			return history.Refuted([]int{i}, "a model was refused without a test")
+		if _, offers := f.h.Ops[i].In.(r.Offer); offers && f.h.Ops[i].Outcome == history.Failed && !isInvalid(f.h.Ops[i].In) {
+			return history.Refuted([]int{i}, "%s was refused without a test", describe(&f.h.Ops[i]))
 		}
 	}
 	for _, j := range f.jobs {
 		if p := j.Proof; p.Rows != j.test.Rows || p.Misses != j.test.Misses || p.Before != j.test.Before {
-			return history.Refuted(nil, "in the test of job %d %d rows came to %v, and to %v before; by the logs %d rows come to %v and %v", j.Job.Number, p.Rows, p.Misses, p.Before, j.test.Rows, j.test.Misses, j.test.Before)
+			return history.Refuted(nil, "job %d, which ended at %s, reported an error of %v on %d test rows (old model: %v). The logs give %v on %d rows (%v)",
+				j.Job.Number, judging.Seconds(j.at), p.Misses, p.Rows, p.Before, j.test.Misses, j.test.Rows, j.test.Before)
 		}
 		if j.Model != j.model {
-			return history.Refuted(nil, "job %d made model %s, and by its entry and the logs it makes %s", j.Job.Number, j.Model, j.model)
+			return history.Refuted(nil, "job %d produced model %s at %s, but its registry entry and the logs give model %s",
+				j.Job.Number, j.Model, judging.Seconds(j.at), j.model)
 		}
 		withdrawn := slices.ContainsFunc(f.records[:j.Position], func(x record) bool { return x.What == "withdrawn" && x.Model == j.model })
 		if passes := j.test.passes() && !withdrawn; passes != (j.What == "model") {
-			return history.Refuted(nil, "by its test in job %d model %s may serve: %v; and the registry says: %s", j.Job.Number, j.model, passes, j.What)
+			did, although := "accepted", "failed its test or was withdrawn"
+			if passes {
+				did, although = "rejected", "passed its test"
+			}
+			return history.Refuted(nil, "the registry %s model %s of job %d at %s, although it %s", did, j.model, j.Job.Number, judging.Seconds(j.at), although)
 		}
 		if j.Job.Offered == "" {
 			trained++
@@ -258,5 +355,6 @@ func sameModel(f *facts) history.Result {
 			again++
 		}
 	}
-	return judging.EnoughFaultFree(f.h, history.Passed("%d jobs made the models that they should, %d of them after their trainer was lost", trained, again), trained, 3, "models were trained")
+	res := history.Passed("%s produced the expected models, %d of them after a change of trainer", judging.Count(trained, "job"), again)
+	return judging.EnoughFaultFree(f.h, res, trained, jobsLeast, "models were trained")
 }

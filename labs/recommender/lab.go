@@ -1,6 +1,6 @@
 // Package recommender is the lab of the recommender system in nodes/recommender: its topology, 600 users with tastes that nodes
-// learn by clicks alone, what analysts and administrators ask, and its promises S1 to S14, with those of who is served. README.md
-// says them in words.
+// learn by clicks alone, its admin operations, and its guarantees and implementation checks S1 to S17, A1 to A4, R1 and R2.
+// README.md describes them.
 package recommender
 
 import (
@@ -38,7 +38,7 @@ func Lab() labs.Lab {
 		Guarantees: guarantees,
 		// What some promises speak of has turns of its own.
 		Faults: append(slices.Clone(labs.SafetyFaults), "partition:region", "partition:region:for=9s", "partition:region:for=10s", "kill:role:for=8s", "kill:role:for=9s", "kill:role:for=10s",
-			"kill:one", "ops:train", "ops:rollback", "ops:rollback:for=3s"),
+			"kill:one", "ops:train", "ops:rollback", "ops:rollback:for=3s", "duplicate:late"),
 		Defaults: labs.Defaults{Clients: 18, Rate: 120, WarmUp: 3 * time.Second, Calm: 13 * time.Second},
 
 		RandomKnobs: true,

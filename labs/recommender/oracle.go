@@ -165,7 +165,7 @@ type diary struct {
 	clicks  map[string][]r.Entry // of each user, in the order of the log
 }
 
-// known are the last ten items that a user had clicked, by when they did, as far as the log knew it at a position.
+// known are the last items that a user had clicked, by when they did, as far as the log knew it at a position.
 func (d *diary) known(user string, position int) (items []int) {
 	var all []r.Entry
 	for _, e := range d.clicks[user] {
@@ -176,7 +176,7 @@ func (d *diary) known(user string, position int) (items []int) {
 	slices.SortFunc(all, func(a, b r.Entry) int {
 		return cmp.Or(cmp.Compare(a.Click.AtMs, b.Click.AtMs), cmp.Compare(a.Position, b.Position))
 	})
-	for _, e := range all[max(0, len(all)-10):] {
+	for _, e := range all[max(0, len(all)-r.Recent):] {
 		items = append(items, e.Click.Item)
 	}
 	return items
@@ -246,7 +246,7 @@ func four(score func(item int) float64) []int {
 // train is a job.
 func train(seed uint64, lessons [3][]lesson) *mind {
 	a := newborn(seed)
-	for range 10 {
+	for range r.Rounds {
 		var by [3]*mind
 		for i, all := range lessons {
 			b := *a

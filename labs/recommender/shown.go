@@ -4,16 +4,14 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
-	"faultlab/nodes/pack"
 	r "faultlab/nodes/recommender"
 )
 
-// This file judges what users were shown: S2, S5, S6 and S7.
+// This file judges what users were shown: S2, S6 and S7.
 
 func servedAsTrained(f *facts) history.Result {
 	served, models := 0, map[string]bool{}
@@ -30,11 +28,12 @@ func servedAsTrained(f *facts) history.Result {
 			score = func(item int) float64 { return m.score(u, item, step(table[item])) }
 			served++
 			models[out.Model] = true
-		} else if out.Model != "popular" {
+		} else if out.Model != popular {
 			continue // S4 judges it
 		}
 		if want := four(score); len(out.Items) != 5 || !slices.Equal(out.Items[:4], want) || slices.Contains(want, out.Items[4]) {
-			return history.Refuted([]int{i}, "%s was shown %v by %s, and the best are %v", in.User, out.Items, out.Model, want)
+			return history.Refuted([]int{i}, "%s returned the items %v, but the best four by model %s are %v",
+				describe(&f.h.Ops[i]), out.Items, out.Model, want)
 		} else {
 			for q := range others {
 				in := func(item int) bool { return item*len(others)/r.Items == q }
@@ -50,11 +49,12 @@ func servedAsTrained(f *facts) history.Result {
 	}
 	for q, x := range others {
 		if x.seldom() {
-			return history.Refuted(nil, "of the items from %d on %.0f were shown at random, and should be %.0f: others are never learnt of", q*r.Items/len(others), x.seen, x.mean)
+			return history.Refuted(nil, "items %d to %d were the random item %.0f times, but a uniform choice gives about %.0f",
+				q*r.Items/len(others), (q+1)*r.Items/len(others)-1, x.seen, x.mean)
 		}
 	}
-	res := history.Passed("%d recommendations are what %d models give", served, len(models))
-	return judging.EnoughFaultFree(f.h, judging.Enough(res, served, 300, "recommendations were by a model"), len(models), 2, "models served")
+	res := history.Passed("%d recommendations match the output of %s", served, judging.Count(len(models), "model"))
+	return judging.EnoughFaultFree(f.h, judging.Enough(res, served, 300, "recommendations came from a model"), len(models), 2, "models were served")
 }
 
 // Draws are how often something was drawn that has a known chance each time.
@@ -74,50 +74,6 @@ func (d *draws) seldom() bool {
 	return 2*math.Exp(-off*off/2/(d.variance+off/3)) < 1e-8
 }
 
-func oneVariant(f *facts) history.Result {
-	first, twice := map[string]int{}, map[string]bool{}
-	for i := range f.h.Ops {
-		in, out, ok := got(&f.h.Ops[i])
-		if !ok {
-			continue
-		}
-		want := f.variant(in.User)
-		if out.Variant == "" {
-			if x := f.started[want[:max(0, len(want)-2)]]; want != "" && out.Model != "popular" && f.h.Ops[i].Call > x.from+2*time.Second && f.h.Ops[i].Return < x.to && f.calm(f.h.Ops[i].Call, f.h.Ops[i].Return, 5*time.Second) {
-				return history.Refuted([]int{i}, "%s is in bucket %d, which is of %s, and was given no variant", in.User, bucket(in.User), want)
-			}
-			continue
-		}
-		if before, again := first[in.User]; again && f.h.Ops[before].Out.(r.Recommended).Variant != out.Variant {
-			return history.Refuted([]int{before, i}, "%s got %s, and then %s", in.User, f.h.Ops[before].Out.(r.Recommended).Variant, out.Variant)
-		} else if again {
-			twice[in.User] = true
-		} else {
-			first[in.User] = i
-		}
-		if out.Variant != want {
-			return history.Refuted([]int{i}, "%s is in bucket %d, which is of %q, and got %s", in.User, bucket(in.User), want, out.Variant)
-		}
-	}
-	return judging.Enough(history.Passed("%d users got one variant each, again and again", len(twice)), len(twice), 200, "users got a variant twice")
-}
-
-func bucket(user string) int { return int(pack.Hash(user) % 1000) }
-
-// variant is that of a user by the buckets, "" if there is none.
-func (f *facts) variant(user string) string {
-	for _, x := range f.started {
-		from := x.From
-		for _, v := range x.Variants {
-			if b := bucket(user); b >= from && b < from+v.Buckets {
-				return x.Name + "/" + v.Name
-			}
-			from += v.Buckets
-		}
-	}
-	return ""
-}
-
 func rollbackHolds(f *facts) history.Result {
 	served, withdrawn, failed, next := 0, 0, 0, 0
 	serves, since := "", time.Duration(0) // what the registry says, and from when on
@@ -133,30 +89,33 @@ func rollbackHolds(f *facts) history.Result {
 		op := &f.h.Ops[i]
 		in, out, ok := got(op)
 		if ok && f.failed[out.Model] {
-			return history.Refuted([]int{i}, "%s serves model %s, which failed its test", op.Node, out.Model)
+			return history.Refuted([]int{i}, "%s was answered by model %s, which failed its test", describe(op), out.Model)
 		}
 		for ; next < len(f.records) && f.records[next].at <= op.Return; next++ {
 			serves, since = f.records[next].Serves, f.records[next].at
 		}
-		if !ok || !recommends(op) || op.Call < since+2*time.Second || !f.calm(op.Call, op.Return, 5*time.Second) {
+		if !ok || !recommends(op) || op.Call < since+followed || !f.faultFree(op.Call, op.Return) {
 			continue
 		}
 		served++
 		if want := cmp.Or(f.modelOf(in.User, op.Call), serves, "popular"); out.Model != want {
-			return history.Refuted([]int{i}, "%s serves %s by model %s at %.3f s, and by the registry it is %s since %.3f s", op.Node, in.User, out.Model, op.Call.Seconds(), want, since.Seconds())
+			return history.Refuted([]int{i}, "%s was answered by model %s, but the registry has named model %s since %s",
+				describe(op), out.Model, want, judging.Seconds(since))
 		}
 	}
-	return judging.Enough(history.Passed("%d recommendations were by the model that the registry named, after %d rollbacks; %d models failed their tests and none of them serves", served, withdrawn, failed), served, 100, "recommendations were made with nothing wrong")
+	res := history.Passed("%d recommendations came from the registry's model (%s, %s)",
+		served, judging.Count(withdrawn, "rollback"), judging.Count(failed, "failed test"))
+	return judging.Enough(res, served, 100, "recommendations were made while no fault was active")
 }
 
-// modelOf is the model that an experiment has for a user at a time, "" if it is the one for all.
+// modelOf returns the model that an experiment has for a user at a time; "" if the user gets the default model.
 func (f *facts) modelOf(user string, at time.Duration) string {
-	experiment, variant, _ := strings.Cut(f.variant(user), "/")
-	x, known := f.started[experiment]
-	if !known || at < x.from || at > x.to {
-		return ""
+	for _, x := range f.started {
+		if v, in := x.variantOf(user); in && x.from <= at && at <= x.to {
+			return v.Model
+		}
 	}
-	return x.Variants[slices.IndexFunc(x.Variants, func(v r.Variant) bool { return v.Name == variant })].Model
+	return ""
 }
 
 func learns(f *facts) history.Result {
@@ -185,20 +144,21 @@ func learns(f *facts) history.Result {
 		}
 	}
 	switch {
-	case popular == 0 && f.h.Healed < time.Minute:
-		return history.Scarce("the run ended before the model of a second job was served; a run of 1m is long enough")
+	case popular == 0 && f.h.Healed < 4*r.JobEvery:
+		return history.Scarce("the run ended before the model of a second job was served; that needs %s", judging.Limit(4*r.JobEvery))
 	case jobs < 2:
-		return history.Refuted(nil, "fewer than 2 models were promoted in %.0f s without a fault", f.h.End.Seconds())
+		return history.Refuted(nil, "fewer than 2 models were promoted in %s without a fault", judging.Seconds(f.h.End))
 	case ours < 1.2*popular:
-		return history.Refuted(nil, "from the second job on users click %.2f times as much as they would of the popular items", ours/popular)
+		return history.Refuted(nil, "from the second job on, models got only %.2f times the clicks of the popular items", ours/popular)
 	}
 	for i := range f.h.Ops {
 		in, report := f.h.Ops[i].In.(r.Report)
 		out, ok := f.h.Ops[i].Out.(r.Reported)
 		want := map[string]string{"x1": "b", "x2": "draw", "x3": "draw"}[in.Experiment]
 		if report && ok && f.h.Ops[i].Phase == history.Final && out.Verdict != want {
-			return history.Refuted([]int{i}, "%s says %s, and should say %s", in.Experiment, out.Verdict, want)
+			return history.Refuted([]int{i}, "the final report of %s has the verdict %q instead of %q", in.Experiment, out.Verdict, want)
 		}
 	}
-	return judging.Enough(history.Passed("%d exposures; from the second job on users click %.2f times as much as they would of the popular items", exposures, ours/popular), exposures, 2000, "exposures")
+	res := history.Passed("from the second job on, models got %.2f times the clicks of the popular items", ours/popular)
+	return judging.Enough(res, exposures, 2000, "recommendations were made")
 }

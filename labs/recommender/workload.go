@@ -35,7 +35,7 @@ type workload struct {
 	bad     string          // one that fails its test
 	began   map[string]bool // experiments
 	ended   bool            // the last one
-	wrong   int             // senseless requests so far
+	wrong   int             // invalid requests so far
 	final   map[nodes.ID]int
 }
 
@@ -77,8 +77,8 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		e.body = named(e.body, replicated.Once{Session: c.Identity, Number: c.Number})
 		return w.near(c, e.body), true
 	}
-	if c.Rand.IntN(100) < senselessly {
-		return w.near(c, w.senseless(c)), true
+	if c.Rand.IntN(100) < invalidShare {
+		return w.near(c, w.invalid(c)), true
 	}
 	if c.Place() < 3 {
 		if body := w.analyst(c, d, phase); body != nil {
@@ -179,7 +179,7 @@ func (w *workload) near(c *labs.Client, body any) labs.Request {
 
 // Done has a user click what they were shown.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
-	if isSenseless(op.In) {
+	if isInvalid(op.In) {
 		return
 	}
 	d, now := w.users[c.ID], int(op.Return/time.Millisecond)
@@ -189,7 +189,7 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	switch in := op.In.(type) {
 	case r.Recommend:
 		if out, ok := op.Out.(r.Recommended); ok && op.Phase != history.Final {
-			if out.Model != "popular" && out.Variant == "" {
+			if out.Model != popular && out.Variant == "" {
 				d.saw = append(slices.DeleteFunc(d.saw, func(model string) bool { return model == out.Model }), out.Model)
 			}
 			if c.Rand.IntN(100) < wrongs {

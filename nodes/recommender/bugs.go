@@ -5,35 +5,36 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// The known mistakes. The last two are our own.
+// The known bugs. The last three have no public incident.
 const (
-	joinByTime    = "join-by-event-time"
-	lastWritten   = "last-written-wins"
-	missingOnline = "missing-online"
-	trainsTwice   = "retry-trains-twice"
-	doubledTable  = "doubled-table"
-	bucketShort   = "one-bucket-short"
-	drawnEach     = "variant-by-request"
-	neverBack     = "never-back"
-	untested      = "untested"
+	joinByTime     = "join-by-event-time"
+	lastWritten    = "last-written-wins"
+	missingOnline  = "missing-online"
+	trainsTwice    = "retry-trains-twice"
+	doubledTable   = "doubled-table"
+	bucketShort    = "one-bucket-short"
+	drawnEach      = "variant-by-request"
+	neverBack      = "never-back"
+	untested       = "untested"
+	countsFallback = "fallback-in-variant"
 )
 
 var bugs = []nodes.Bug{
 	{
 		Name:    joinByTime,
-		About:   "rows take clicks by when they happened, and not by when they were known (Feast #6615)",
+		About:   "training rows include clicks by event time, although the log did not have them yet (Feast #6615)",
 		Refutes: []string{"S1"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    lastWritten,
-		About:   "an older click that comes late replaces a newer one online (Feast #5163)",
+		About:   "a late click replaces a newer one in the online features (Feast #5163)",
 		Refutes: []string{"S2"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    missingOnline,
-		About:   "what users clicked last is there in training, and not when serving (Google Play had such a feature, by the TFX paper)",
+		About:   "a user's recent clicks are used in training but missing in serving (Google Play had such a feature, by the TFX paper)",
 		Refutes: []string{"S2", "S7"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    trainsTwice,
-		About:   "a region that is asked again trains on its rows again (Metarank #1682)",
+		About:   "a region that gets a retried request trains on its rows twice (Metarank #1682)",
 		Refutes: []string{"S4"}, Nemesis: "loss:region:per-mille=400", Seeds: 3,
 	}, {
 		Name:    doubledTable,
@@ -41,11 +42,11 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"A1"}, Nemesis: "ops:train,kill:one", Seeds: 2,
 	}, {
 		Name:    bucketShort,
-		About:   "each variant has a bucket too few (Fabijan et al., KDD 2019)",
+		About:   "each variant gets one bucket too few (Fabijan et al., KDD 2019)",
 		Refutes: []string{"S5"}, Nemesis: "none", Seeds: 3,
 	}, {
 		Name:    drawnEach,
-		About:   "the variant is drawn for each request (as api7/aisix #687 repaired)",
+		About:   "the variant is picked at random for each request (as api7/aisix #687 repaired)",
 		Refutes: []string{"S5"}, Nemesis: "none", Seeds: 1,
 	},
 	replicated.Mistake(replicated.AckBeforeSync, "", 1, "S3", "S8"),
@@ -54,11 +55,15 @@ var bugs = []nodes.Bug{
 	replicated.Mistake(replicated.LoseSessions, "ops:snapshot,kill:all,lost-reply", 3, "S3"),
 	{
 		Name:    neverBack,
-		About:   "a node that has a model never goes back to an older one",
+		About:   "a node keeps serving a model that was rolled back",
 		Refutes: []string{"S6"}, Nemesis: "ops:rollback", Seeds: 2,
 	}, {
 		Name:    untested,
-		About:   "a model is taken in without a look at its test",
+		About:   "a model is accepted although it failed its test",
 		Refutes: []string{"S4", "S6"}, Nemesis: "ops:rollback", Seeds: 1,
+	}, {
+		Name:    countsFallback,
+		About:   "popular items that replace a missing model or log are counted for the user's variant",
+		Refutes: []string{"S15"}, Nemesis: "none", Seeds: 1,
 	},
 }

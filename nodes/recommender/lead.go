@@ -4,10 +4,14 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
 )
+
+// JobEvery is the time from the end of one training job to the start of the next.
+const JobEvery = jobEvery * 50 * time.Millisecond
 
 // In ticks of 50 ms.
 const (
@@ -25,8 +29,6 @@ type leader struct {
 	ticks  int // since a model was last trained
 	wait   int // ticks until the regions are asked again how long their logs are
 	silent int // ticks, of the trainer
-
-	looked
 }
 
 // Lead implements what package replicated asks of a state whose leader does more than its log says.
@@ -56,7 +58,6 @@ func (d *leader) Tick(env nodes.Env) {
 		if d.silent++; d.silent%silentMost == 0 {
 			d.l.Propose(env, replicated.Asker{}, PassOn{job.Number, job.Epoch + 1, trainer(env, job.Number, job.Epoch+1)})
 		} else if d.silent%askEvery == 1 {
-			d.checkAssign(job.busy())
 			env.Send(job.Trainer, Assign{Job: *job, Model: d.s.Given, Old: d.s.Old, Tables: d.s.Tables})
 		}
 	case d.wait > 0:
@@ -65,7 +66,6 @@ func (d *leader) Tick(env nodes.Env) {
 		d.wait = askEvery
 		d.ask(env)
 	}
-	d.check()
 }
 
 // trainer is the node whose turn it is.
@@ -76,7 +76,6 @@ func trainer(env nodes.Env, number, epoch int) nodes.ID {
 
 // ask begins a job once all regions have said how long their logs are.
 func (d *leader) ask(env nodes.Env) {
-	d.checkAsk()
 	regions, lasts := env.Topology().Regions(), map[string]int{}
 	for _, region := range regions {
 		d.l.Node.Ask(env, region, Log{region, math.MaxInt}, func(env nodes.Env, answer any) {
@@ -101,7 +100,6 @@ func (d *leader) begin(env nodes.Env, lasts map[string]int) {
 	}
 	if all >= fewest && d.s.Job == nil { // some regions may have been asked twice
 		d.silent = 0
-		d.checkBegin()
 		d.l.Propose(env, replicated.Asker{}, Begin{job})
 	}
 }

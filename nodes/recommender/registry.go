@@ -101,7 +101,6 @@ func (s *registry) Do(env nodes.Env, request any) any {
 		if s.current() != b.Model {
 			s.promote(env, b.Model)
 		}
-		s.checkServes(b.Model)
 	case Rollback:
 		return s.rollback(env)
 	case Experiment:
@@ -129,7 +128,6 @@ func (s *registry) begin(env nodes.Env, job Job) {
 		job.Offered = s.Given.Hash()
 	}
 	s.Job = &job
-	s.checkBegun()
 	s.tell(env, Recorded{What: "begun", Job: s.Job})
 }
 
@@ -150,7 +148,6 @@ func (s *registry) finish(env nodes.Env, b Finish) {
 	if what == "model" && job.Offered == "" {
 		s.promote(env, hash)
 	}
-	s.checkFinished(what, job, hash)
 }
 
 // Passes says whether a model was at most 2 % worse than the one before it, on rows that it had not seen.
@@ -159,14 +156,12 @@ func (p *Proof) Passes() bool { return p.Misses <= float64(1.02*p.Before) }
 func (s *registry) promote(env nodes.Env, hash string) {
 	s.Line = append(slices.Clone(s.Line), hash)
 	s.tell(env, Recorded{What: "promoted", Model: hash})
-	s.checkServes(hash)
 	if len(s.Line) > keeps {
 		old := s.Line[0]
 		s.Line = s.Line[1:]
 		if !slices.Contains(s.Line, old) && !s.tried(old) {
 			delete(s.Models, old)
 		}
-		s.checkDropped(old)
 	}
 }
 
@@ -186,7 +181,6 @@ func (s *registry) rollback(env nodes.Env) any {
 	s.Line = slices.Compact(left) // what served before it and after it may be one model
 	s.Gone = append(s.Gone, hash)
 	delete(s.Models, hash)
-	s.checkWithdrawn(hash)
 	s.tell(env, Recorded{What: "withdrawn", Model: hash})
 	return RolledBack{hash}
 }
@@ -201,7 +195,6 @@ func (s *registry) experiment(env nodes.Env, b Experiment) any {
 			s.Running = slices.Delete(slices.Clone(s.Running), at, at+1)
 			s.tell(env, Recorded{What: "ended", Running: &ended})
 		}
-		s.checkEnded(b.Name)
 		return replicated.Done{}
 	}
 	if b.Name == "" || len(b.Variants) != 2 || b.Variants[0].Buckets < 1 || b.Variants[1].Buckets < 1 {

@@ -30,3 +30,13 @@ func TestAModelThatServedTwiceServesOnceARollbackHasLeftItAlone(t *testing.T) {
 		t.Errorf("%v can be gone back to, and should be %v", s.Line, want)
 	}
 }
+
+func TestALateAssignmentDoesNotReplaceANewerJob(t *testing.T) {
+	current := &training{Assign: Assign{Job: Job{Number: 3, Epoch: 2}}}
+	s := &server{training: current}
+	for _, late := range []Job{{Number: 2, Epoch: 5}, {Number: 3, Epoch: 1}, {Number: 3, Epoch: 2}} {
+		if s.assign(quiet{}, Assign{Job: late}); s.training != current {
+			t.Errorf("job %d in epoch %d replaced it", late.Number, late.Epoch)
+		}
+	}
+}

@@ -9,7 +9,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-const followEvery = time.Second
+// FollowEvery is the interval at which a node requests changes from the registry.
+const FollowEvery = time.Second
 
 // A server is what a node does beside its part in the logs: it recommends, and trains. What it knows of the registry may be old.
 type server struct {
@@ -72,7 +73,7 @@ func (s *server) asked(env nodes.Env, m nodes.Message) {
 
 // follow asks the registry what has changed.
 func (s *server) follow(env nodes.Env) {
-	env.After(followEvery, "follow")
+	env.After(FollowEvery, "follow")
 	s.n.Ask(env, Registry, Follow{s.Position, sorted(s.models)}, func(_ nodes.Env, answer any) {
 		b, ok := answer.(News)
 		if !ok || b.Position <= s.Position {
@@ -94,7 +95,8 @@ func (s *server) follow(env nodes.Env) {
 	})
 }
 
-// recommend says what to show a user. It waits for nobody.
+// recommend returns the items for a user without waiting for another node. If this node lacks the user's log or model, it
+// falls back to the popular items and names no variant, because that exposure says nothing about the variant's model.
 func (s *server) recommend(env nodes.Env, user string) any {
 	if home(user) == "" {
 		return replicated.Refused{Why: "a user is named as A/u7"}
@@ -117,6 +119,9 @@ func (s *server) recommend(env nodes.Env, user string) any {
 	default:
 		m, recent = s.models[hash], r.online(user)
 		shown.Variant, shown.Model, shown.AsOf = variant, hash, len(r.Entries)
+	}
+	if s.bug == countsFallback {
+		shown.Variant = variant
 	}
 	shown.Items = rank(m, s.Table, recent)
 	for len(shown.Items) == Best {

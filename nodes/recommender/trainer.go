@@ -1,6 +1,7 @@
 package recommender
 
 import (
+	"cmp"
 	"time"
 
 	"faultlab/nodes"
@@ -23,15 +24,13 @@ type training struct {
 	got   []*Worked // by region
 	quiet int       // ticks since regions were last asked, or the job was handed in
 	sent  int       // how often they were, in this round
-
-	checked int // see checkRound
 }
 
 func (t *training) turn() Turn { return Turn{t.Number, t.Epoch, t.round} }
 
-// assign begins a job, or goes on with it.
+// assign starts a job. It ignores an assignment that is not newer than the job in hand, because a message may arrive late.
 func (s *server) assign(env nodes.Env, b Assign) {
-	if t := s.training; t != nil && t.busy() == b.busy() {
+	if t := s.training; t != nil && cmp.Or(cmp.Compare(b.Number, t.Number), cmp.Compare(b.Epoch, t.Epoch)) <= 0 {
 		return
 	}
 	t := &training{Assign: b, model: b.Model}
@@ -48,7 +47,6 @@ func (s *server) assign(env nodes.Env, b Assign) {
 // round has each region go over its rows.
 func (s *server) round(env nodes.Env, t *training) {
 	t.got, t.sent = make([]*Worked, len(t.Positions)), 0
-	t.began()
 	s.send(env, t)
 }
 
@@ -67,7 +65,6 @@ func (s *server) send(env nodes.Env, t *training) {
 	}
 	t.sent++
 	t.quiet = 0
-	s.checkRound(t)
 }
 
 // worked takes the answer of a region, and goes on once all have answered.
@@ -110,7 +107,6 @@ func (s *server) finish(env nodes.Env, t *training) {
 			f.Table[i] += n
 		}
 	}
-	t.checkHanded()
 	s.n.Ask(env, Registry, f, func(_ nodes.Env, answer any) {
 		if _, done := answer.(replicated.Done); done && s.training == t {
 			s.training = nil
@@ -130,7 +126,6 @@ func (s *server) train(env nodes.Env) {
 	switch {
 	case t.quiet < resendTick:
 	case t.lacks():
-		t.checkSilence()
 		env.Reached("recommender: a trainer asked a region again")
 		s.send(env, t)
 	default:

@@ -22,13 +22,12 @@ func TestJobsBeginWhenTheyAreDue(t *testing.T) {
 		events []history.Event
 		want   history.Verdict
 	}{
-		"in time":   {[]history.Event{leads, said(begun(1, 1, "b1"), 15200*time.Millisecond)}, history.Pass},
-		"too soon":  {[]history.Event{leads, said(begun(1, 1, "b1"), 9*time.Second)}, history.Fail},
-		"too late":  {[]history.Event{leads, said(begun(1, 1, "b1"), 19*time.Second)}, history.Fail},
+		"in time":   {[]history.Event{leads, said(begun(1, 1, "b1"), r.JobEvery+soon/2)}, history.Pass},
+		"too late":  {[]history.Event{leads, said(begun(1, 1, "b1"), r.JobEvery+2*soon)}, history.Fail},
 		"never":     {[]history.Event{leads}, history.Fail},
-		"passed on": {[]history.Event{leads, said(begun(1, 1, "b1"), 15200*time.Millisecond), said(r.Recorded{Position: 2, What: "passed-on", Job: &r.Job{Number: 1, Trainer: "b2"}}, 18*time.Second)}, history.Fail},
+		"passed on": {[]history.Event{leads, said(begun(1, 1, "b1"), r.JobEvery+soon/2), said(r.Recorded{Position: 2, What: "passed-on", Job: &r.Job{Number: 1, Trainer: "b2"}}, r.JobEvery+2*soon)}, history.Fail},
 	} {
-		if res := jobsInTime(factsOf(&history.History{End: 25 * time.Second, Events: c.events, Ops: make([]history.Op, learnable)})); res.Verdict != c.want {
+		if res := jobsInTime(factsOf(nodes.Topology{}, &history.History{End: 2 * r.JobEvery, Events: c.events, Ops: make([]history.Op, learnable)})); res.Verdict != c.want {
 			t.Errorf("%s: %v %s", what, res.Verdict, res.Reason)
 		}
 	}

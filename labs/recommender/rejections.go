@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
@@ -13,12 +12,12 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// This file is what nobody can do: how clients ask for it now and then, and what they must be told.
+// This file generates invalid requests, and judges the replies to them.
 
-const senselessly = 2 // of a hundred looks
+const invalidShare = 2 // of a hundred looks
 
-// senseless makes a request of which one thing is wrong: another one each time. The first client alone asks for experiments.
-func (w *workload) senseless(c *labs.Client) any {
+// invalid makes a request of which one thing is wrong: another one each time. The first client alone asks for experiments.
+func (w *workload) invalid(c *labs.Client) any {
 	w.wrong++
 	once, user := replicated.Once{Session: c.Identity, Number: c.Number}, name(w.someone(c))
 	seen := func(change func(*r.Seen)) any {
@@ -64,8 +63,8 @@ func (w *workload) known(c *labs.Client) string {
 	return ""
 }
 
-// isSenseless says that nobody can do a request, whenever it is asked.
-func isSenseless(in any) bool {
+// isInvalid reports whether a request must be refused in every state of the system.
+func isInvalid(in any) bool {
 	switch b := in.(type) {
 	case r.Seen:
 		return b.Model == "nothing"
@@ -83,34 +82,37 @@ func isSenseless(in any) bool {
 	return false
 }
 
-// overtaken says that messages of an operation may have been held back, and between regions for longer than its client waits.
-func (f *facts) overtaken(op *history.Op) bool {
-	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool { return w.Kind == "reorder" && w.Start < op.Return && w.End > op.Call })
-}
-
-// refusedWithCause judges S9.
-func refusedWithCause(f *facts) history.Result {
+// rejections judges S9.
+func rejections(f *facts) history.Result {
 	refused := 0
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
-		_, no := op.Out.(replicated.Refused)
-		if !isSenseless(op.In) {
-			if _, seen := op.In.(r.Seen); seen && no {
-				return history.Refuted([]int{i}, "%+v is refused (%v), and nothing is wrong with it", op.In, op.Out)
-			}
-			if out, _ := op.Out.(replicated.Refused); out.Why == r.NoExperiment {
-				return history.Refuted([]int{i}, "%+v is refused, and is an experiment", op.In)
-			}
-			if x, is := op.In.(r.Experiment); is && op.Out == any(replicated.Refused{Why: r.NoModel}) && !slices.ContainsFunc(x.Variants, func(v r.Variant) bool { return v.Model != "" && v.Model != "popular" }) {
-				return history.Refuted([]int{i}, "%+v is refused for its models, which are there always", op.In)
-			}
-			continue
-		}
-		if no {
+		no, isRefused := op.Out.(replicated.Refused)
+		switch invalid := isInvalid(op.In); {
+		case !invalid && isRefused && wronglyRefused(op.In, no.Why):
+			return history.Refuted([]int{i}, "%s was valid, but was refused with %q", describe(op), no.Why)
+		case !invalid:
+		case isRefused:
 			refused++
-		} else if op.Outcome == history.OK || f.calm(op.Call, op.Return, 5*time.Second) && !f.overtaken(op) {
-			return history.Refuted([]int{i}, "%+v cannot be done, and is answered with %+v", op.In, op.Out)
+		case op.Outcome == history.OK:
+			return history.Refuted([]int{i}, "%s was invalid, but succeeded", describe(op))
+		case f.faultFree(op.Call, op.Return) && !judging.Reordered(f.h, op.Call, op.Return):
+			return history.Refuted([]int{i}, "%s was invalid, but was not refused although no fault was active", describe(op))
 		}
 	}
-	return judging.Enough(history.Passed("%d requests that nobody could do were refused", refused), refused, 20, "requests were such as nobody can do")
+	return judging.Enough(history.Passed("%d invalid requests were refused", refused), refused, 20, "invalid requests were refused")
+}
+
+// wronglyRefused reports whether a reason cannot apply to a valid request, whatever the state of the system.
+func wronglyRefused(in any, why string) bool {
+	switch in := in.(type) {
+	case r.Seen:
+		return true
+	case r.Experiment:
+		needsModel := slices.ContainsFunc(in.Variants, func(v r.Variant) bool { return v.Model != "" && v.Model != popular })
+		if why == r.NoModel {
+			return !needsModel
+		}
+	}
+	return why == r.NoExperiment
 }

@@ -1,0 +1,143 @@
+package recommender
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes/pack"
+	r "faultlab/nodes/recommender"
+)
+
+// This file judges S5 and S15 from the clients' history.
+
+const popular = "popular" // the name that stands for the most popular items in place of a model
+
+// requestedExperiments returns the possible definitions of each experiment: that of the acknowledged request, or else
+// those of all requests with an unknown outcome. An experiment definitely runs between its from and to.
+//
+// An experiment gets the lowest free buckets. The workload requests each one after the one before it was acknowledged, and
+// ends only the last, so their buckets follow each other.
+func requestedExperiments(h *history.History) map[string][]started {
+	all, free := map[string][]started{}, 0
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		in, ok := op.In.(r.Experiment)
+		if !ok || op.Outcome == history.Failed || isInvalid(in) {
+			continue
+		}
+		possible := all[in.Name]
+		if in.End {
+			for j := range possible {
+				possible[j].to = min(possible[j].to, op.Call)
+			}
+			continue
+		}
+		x := started{r.Running{Name: in.Name, From: free, Variants: in.Variants}, h.End, h.End}
+		if len(possible) > 0 {
+			x.From = possible[0].From
+		} else {
+			free += in.Variants[0].Buckets + in.Variants[1].Buckets
+		}
+		if op.Outcome == history.OK {
+			x.from, possible = op.Return, nil
+		}
+		all[in.Name] = append(possible, x)
+	}
+	return all
+}
+
+func bucket(user string) int { return int(pack.Hash(user) % 1000) }
+
+// variantOf returns the variant of a user's bucket; in is false if the bucket is not part of the experiment.
+func (x started) variantOf(user string) (v r.Variant, in bool) {
+	b := bucket(user) - x.From
+	for _, v := range x.Variants {
+		if 0 <= b && b < v.Buckets {
+			return v, true
+		}
+		b -= v.Buckets
+	}
+	return v, false
+}
+
+func oneVariant(f *facts) history.Result {
+	first, twice := map[string]*history.Op{}, map[string]bool{}
+	names := slices.Sorted(maps.Keys(f.requested))
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		in, out, ok := got(op)
+		if !ok {
+			continue
+		}
+		if out.Variant == "" {
+			for _, name := range names {
+				x := f.requested[name][0]
+				v, member := x.variantOf(in.User)
+				running := op.Call > x.from+followed && op.Return < x.to
+				if member && running && out.Model != popular && f.faultFree(op.Call, op.Return) {
+					return history.Refuted([]int{i}, "%s got no variant, but the user's bucket %d belongs to %s/%s",
+						describe(op), bucket(in.User), name, v.Name)
+				}
+			}
+			continue
+		}
+		if before := first[in.User]; before == nil {
+			first[in.User] = op
+		} else if _, earlier, _ := got(before); earlier.Variant != out.Variant {
+			return history.Refuted([]int{before.Index, i}, "%s got variant %s, but the same user got %s at %s",
+				describe(op), out.Variant, earlier.Variant, judging.Seconds(before.Call))
+		} else {
+			twice[in.User] = true
+		}
+		experiment, name, _ := strings.Cut(out.Variant, "/")
+		if !slices.ContainsFunc(f.requested[experiment], func(x started) bool {
+			v, member := x.variantOf(in.User)
+			return member && v.Name == name
+		}) {
+			return history.Refuted([]int{i}, "%s got variant %s, but the user's bucket %d does not belong to that variant",
+				describe(op), out.Variant, bucket(in.User))
+		}
+	}
+	res := history.Passed("%d users got the same variant repeatedly", len(twice))
+	return judging.Enough(res, len(twice), 200, "users got a variant twice")
+}
+
+// variantsUseTheirModels judges S15. Reports count an exposure for the variant that its recommendation names. Fallback items
+// under a variant's name would therefore pull that variant's result towards the result of the popular items.
+func variantsUseTheirModels(f *facts) history.Result {
+	named, fallbacks := 0, 0
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		_, out, ok := got(op)
+		if !ok {
+			continue
+		}
+		if out.Variant == "" && out.Model == popular {
+			fallbacks++
+		}
+		experiment, name, _ := strings.Cut(out.Variant, "/")
+		for _, x := range f.requested[experiment] {
+			at := slices.IndexFunc(x.Variants, func(v r.Variant) bool { return v.Name == name })
+			if at < 0 {
+				continue // S5 judges it
+			}
+			switch want := x.Variants[at].Model; {
+			case out.Model == popular && want != popular:
+				return history.Refuted([]int{i}, "%s fell back to the popular items, but was counted for variant %s", describe(op), out.Variant)
+			case want != "" && want != out.Model:
+				return history.Refuted([]int{i}, "%s was answered by model %s, but was counted for variant %s, whose model is %s",
+					describe(op), out.Model, out.Variant, want)
+			}
+			named++
+			break
+		}
+	}
+	if named == 0 {
+		return history.Skipped("no recommendation named a variant")
+	}
+	return history.Passed("%s came from their variant's model, and %s named no variant",
+		judging.Count(named, "recommendation"), judging.Count(fallbacks, "fallback"))
+}

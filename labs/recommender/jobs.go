@@ -1,0 +1,168 @@
+package recommender
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
+	"faultlab/nodes/raftlog"
+	r "faultlab/nodes/recommender"
+)
+
+// This file judges when jobs start and end, and what they read, from the events of the registry.
+
+const (
+	jobIn     = r.Rounds * 300 * time.Millisecond // the longest job without faults
+	readAfter = 2 * time.Second                   // a job reads the events that were acknowledged this long before it
+	learnable = 300                               // requests, whose events are enough to learn from
+	soon      = 1500 * time.Millisecond
+)
+
+// jobsInTime judges S10: by when models were trained, and who led the registry meanwhile.
+func jobsInTime(f *facts) history.Result {
+	if res := f.handed(); res.Verdict == history.Fail {
+		return res
+	}
+	judged, position := 0, 0
+	from, leader := time.Duration(0), "" // since when the leader counts, and who it is; "": nobody knows
+	for i := range f.h.Events {
+		e := &f.h.Events[i]
+		switch b := e.Event.(type) {
+		case raftlog.Leads:
+			if b.Group != r.Registry {
+				continue
+			}
+			if f.due(from, e.At, leader) {
+				return history.Refuted(nil, "no job started between %s and %s, although no fault was active", judging.Seconds(from), judging.Seconds(e.At))
+			}
+			from, leader = e.At, e.Node
+		case r.Recorded:
+			if b.Position != position+1 {
+				continue // another member has told of it
+			}
+			position++
+			switch {
+			case b.Proof != nil:
+				if from = e.At; b.Job.Offered != "" {
+					leader = ""
+				}
+			case b.What == "begun":
+				if f.due(from, e.At, leader) {
+					return history.Refuted(nil, "job %d started at %s, %s after the last one, although no fault was active",
+						b.Job.Number, judging.Seconds(e.At), judging.Seconds(e.At-from))
+				}
+				if e.At >= from+r.JobEvery {
+					judged++
+				}
+				from = f.h.End
+			}
+		}
+	}
+	if f.due(from, f.h.End, leader) {
+		return history.Refuted(nil, "no job started after %s, although no fault was active", judging.Seconds(from))
+	}
+	return judging.EnoughFaultFree(f.h, history.Passed("%s started on schedule", judging.Count(judged, "job")), judged, 1, "jobs started on schedule")
+}
+
+// due says that a job should have begun between two times.
+func (f *facts) due(from, to time.Duration, leader string) bool {
+	at := from + r.JobEvery
+	if len(f.h.Ops) < learnable || f.h.Ops[learnable-1].Return > at {
+		return false
+	}
+	faultFree := judging.FaultFree{Of: judging.Harmful, Grace: f.settle - followed - soon}.Between(f.h, at-soon, at+soon)
+	return to > at+soon && leader != "" && faultFree && !f.lame(from, at+soon, leader)
+}
+
+// lame says that a leader may not have counted as it should.
+func (f *facts) lame(from, to time.Duration, leader string) bool {
+	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
+		return w.Start < to && w.End > from && (judging.SkewsClocks.Has(w.Kind) || slices.Contains(w.Nodes, leader) || slices.Contains(w.Down, leader))
+	})
+}
+
+// handed wants a job to change hands, and only where something was wrong.
+func (f *facts) handed() history.Result {
+	var last nodes.ID
+	for _, x := range f.records {
+		before := last
+		if x.What == "passed-on" && x.Job.Trainer == last {
+			return history.Refuted(nil, "job %d was reassigned at %s to %s, the trainer that had timed out", x.Job.Number, judging.Seconds(x.at), last)
+		}
+		if x.Job != nil {
+			last = x.Job.Trainer
+		}
+		if x.What == "passed-on" && !f.silenced(before, x.at) {
+			return history.Refuted(nil, "job %d was reassigned to %s at %s, although no fault was active", x.Job.Number, x.Job.Trainer, judging.Seconds(x.at))
+		}
+	}
+	return history.Passed("jobs were reassigned only during faults")
+}
+
+// silenced reports whether a fault may have kept a trainer's messages from the registry shortly before a time.
+func (f *facts) silenced(trainer nodes.ID, at time.Duration) bool {
+	concerns := func(id string) bool { return nodes.ID(id) == trainer || core.Has(nodes.ID(id)) }
+	hits := func(w history.Window) bool {
+		return len(w.Nodes) == 0 || len(w.Cuts)+len(w.Hurts) > 0 || slices.ContainsFunc(slices.Concat(w.Nodes, w.Down), concerns)
+	}
+	return !judging.FaultFree{Of: judging.Harmful, Only: hits, Grace: f.settle}.Between(f.h, at, at)
+}
+
+func jobsReadRecentEvents(f *facts) history.Result {
+	jobs := 0
+	for _, x := range f.records {
+		if x.What != "begun" || !f.faultFree(x.at, x.at) {
+			continue
+		}
+		jobs++
+		for i := range f.h.Ops {
+			op := &f.h.Ops[i]
+			out, ok := op.Out.(r.Taken)
+			if !ok || op.Return > x.at-readAfter {
+				continue
+			}
+			if last := x.Job.Positions[slices.Index(regions, op.Region)]; out.Position > last {
+				return history.Refuted([]int{i}, "job %d started at %s and reads the log only up to position %d, so it misses %s",
+					x.Job.Number, judging.Seconds(x.at), last, describe(op))
+			}
+		}
+	}
+	if jobs == 0 {
+		return history.Skipped("no job started while no fault was active")
+	}
+	return history.Passed("%s read all earlier events", judging.Count(jobs, "job"))
+}
+
+// unfinishedJobs returns a clause for each job that did not end in time after recovery, and for each untested model.
+func (f *facts) unfinishedJobs() (all []string) {
+	begun, ended := map[int]time.Duration{}, map[string]bool{}
+	end := func(number int, at time.Duration) {
+		if from, began := begun[number]; began && len(f.h.Stalls) == 0 && at > max(from+jobIn, f.h.Healed+judging.Recovery) {
+			all = append(all, fmt.Sprintf("job %d, which started at %s, did not end in time", number, judging.Seconds(from)))
+		}
+		delete(begun, number)
+	}
+	for _, x := range f.records {
+		if x.What == "begun" {
+			begun[x.Job.Number] = x.at
+		}
+		if x.Proof != nil {
+			end(x.Job.Number, x.at)
+			ended[x.Job.Offered] = true
+		}
+	}
+	for _, number := range slices.Sorted(maps.Keys(begun)) {
+		end(number, f.h.End)
+	}
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		if out, ok := op.Out.(r.Offered); ok && !ended[out.Model] && f.h.End > max(op.Return, f.h.Healed)+judging.Recovery {
+			all = append(all, fmt.Sprintf("model %s, which was offered at %s, was not tested", out.Model, judging.Seconds(op.Return)))
+		}
+	}
+	return all
+}

@@ -1,0 +1,55 @@
+package recommender
+
+import (
+	"fmt"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
+	r "faultlab/nodes/recommender"
+	"faultlab/nodes/replicated"
+)
+
+const (
+	recommendIn  = 2 * time.Millisecond
+	loggedIn     = 5 * time.Millisecond
+	perOperation = 4 // messages between nodes
+)
+
+// perSecond returns the budget of messages between nodes that does not depend on the number of operations.
+func perSecond(t nodes.Topology) int {
+	const (
+		other  = 236      // a job, and log entries beyond perOperation
+		beat   = 4        // a heartbeat to each of two followers, and the replies
+		follow = 2 + beat // a request to the registry, its reply, and a read index
+	)
+	heartbeats := len(r.Groups(t)) * int(time.Second/replicated.Heartbeat.Duration(t))
+	follows := int(time.Duration(len(t.Members)) * time.Second / r.FollowEvery)
+	return other + beat*heartbeats + follow*follows
+}
+
+func latencyStatement(t nodes.Topology) string {
+	return fmt.Sprintf("From %s after the last heal, 98%% of recommendations take at most %s, and 98%% of events %s. "+
+		"Nodes exchange at most %d messages per second, plus %d per request.",
+		judging.Limit(judging.Recovery), judging.Limit(recommendIn), judging.Limit(loggedIn), perSecond(t), perOperation)
+}
+
+// latency judges A4 for each kind of request separately.
+func latency(t nodes.Topology) checker.Checker {
+	of := func(class string, is func(op *history.Op) bool, within time.Duration) checker.Calm {
+		return checker.Calm{
+			Class: class, Served: served, PerMille: 980, AtLeast: 30,
+			Within: func(op *history.Op) time.Duration {
+				if is(op) {
+					return within
+				}
+				return 0
+			},
+		}
+	}
+	events := of("events", reports, loggedIn)
+	events.PerSecond, events.PerOperation = perSecond(t), perOperation
+	return checker.All{of("recommendations", recommends, recommendIn), events}
+}
