@@ -11,13 +11,6 @@ import (
 	"faultlab/checker/merkle"
 )
 
-// How logs are laid out on a disk: a log for each segment of entries, one of blocks, and once older entries are compacted
-// one of what they left.
-const (
-	segmentSize = 256
-	blockSize   = 32
-)
-
 // A Fault is something that is wrong on a disk.
 type Fault struct {
 	Node  string
@@ -40,6 +33,7 @@ type Audit struct {
 	Faults  []Fault // in the order of nodes, shards and entries; then those of the books
 	Book    *Book   // of the longest replicas
 	roots   map[string]map[uint64]Hash
+	config  Config
 }
 
 // A Stored is a log that lies on a node's disk.
@@ -66,8 +60,13 @@ type replica struct {
 
 // Disks audits the disks of nodes. Leaves are hashed from the entries' bytes, blocks must be signed, chained, and have the
 // roots of those leaves, replicas must agree, and the entries must keep the rules.
-func Disks(stored []*Stored) *Audit {
-	a := &Audit{Entries: map[string]uint64{}, roots: map[string]map[uint64]Hash{}}
+//
+// A disk has one log for each segment of a shard's entries, one log of blocks, and after a compaction one of balances.
+func Disks(stored []*Stored) *Audit { return Config{}.Disks(stored) }
+
+// Disks is like the function [Disks], for a ledger with this configuration.
+func (c Config) Disks(stored []*Stored) *Audit {
+	a := &Audit{config: c.withDefaults(), Entries: map[string]uint64{}, roots: map[string]map[uint64]Hash{}}
 	byNode := map[string][]*Stored{}
 	for _, f := range stored {
 		byNode[f.Node] = append(byNode[f.Node], f)
@@ -86,7 +85,7 @@ func Disks(stored []*Stored) *Audit {
 	for _, shard := range slices.Sorted(maps.Keys(shards)) {
 		logs = append(logs, a.shard(shard, shards[shard]))
 	}
-	a.Book = NewBook(logs)
+	a.Book = c.NewBook(logs)
 	for _, b := range a.Book.Breaches {
 		if shards[b.Shard] == nil { // an entry that says it is of a shard that is not there, which is a breach of its own
 			continue
@@ -139,7 +138,7 @@ func (a *Audit) replica(node, shard string, files []*Stored) *replica {
 		case part == "blocks":
 			r.blocks = f
 			if f.Damage != nil {
-				a.fault(r, uint64(len(f.Records))*blockSize, f, "%v", f.Damage)
+				a.fault(r, uint64(len(f.Records))*a.config.BlockSize, f, "%v", f.Damage)
 			}
 		case part == "base":
 			a.base(r, f)
@@ -150,7 +149,7 @@ func (a *Audit) replica(node, shard string, files []*Stored) *replica {
 	for n := range uint64(last + 1) {
 		f := segments[n]
 		if f == nil {
-			a.fault(r, n*segmentSize, nil, "there is no file of the %d entries from there on", segmentSize)
+			a.fault(r, n*a.config.SegmentSize, nil, "the file of the segment that starts here is missing (%d entries)", a.config.SegmentSize)
 			return r
 		}
 		if !a.segment(r, n, f, n == uint64(last)) {
@@ -181,14 +180,14 @@ func (a *Audit) base(r *replica, f *Stored) {
 	}
 	for _, currency := range sorted(sums) {
 		if sums[currency] != 0 {
-			a.fault(r, r.base, f, "the balances there come to %d %s", sums[currency], currency)
+			a.fault(r, r.base, f, "the compacted balances sum to %d %s, not to 0", sums[currency], currency)
 		}
 	}
 }
 
 // segment reads the entries of one segment, or their hashes.
 func (a *Audit) segment(r *replica, n uint64, f *Stored, last bool) bool {
-	first := n * segmentSize
+	first := n * a.config.SegmentSize
 	add := func(data []byte) {
 		index := uint64(len(r.leaves))
 		e, err := Decode(data)
@@ -196,7 +195,7 @@ func (a *Audit) segment(r *replica, n uint64, f *Stored, last bool) bool {
 		case err != nil:
 			a.fault(r, index, f, "%v", err)
 		case e.Index != index || e.Shard != r.shard:
-			a.fault(r, index, f, "there stands entry %d of %s", e.Index, e.Shard)
+			a.fault(r, index, f, "the entry is labelled as entry %d of %s", e.Index, e.Shard)
 		}
 		r.leaves, r.entries, r.files = append(r.leaves, e.Leaf), append(r.entries, e), append(r.files, f)
 		a.Read++
@@ -225,8 +224,8 @@ func (a *Audit) segment(r *replica, n uint64, f *Stored, last bool) bool {
 	case f.Damage != nil:
 		a.fault(r, first+have, f, "%v", f.Damage)
 		return false
-	case have > segmentSize || have < segmentSize && !last:
-		a.fault(r, first+have, f, "it has %d entries, and a segment has %d", have, segmentSize)
+	case have > a.config.SegmentSize || have < a.config.SegmentSize && !last:
+		a.fault(r, first+have, f, "the segment has a length of %d, not %d", have, a.config.SegmentSize)
 		return false
 	}
 	return true
@@ -252,7 +251,7 @@ func (a *Audit) shard(shard string, list []*replica) *Log {
 		}
 		for _, r := range list {
 			if index < len(r.leaves) && 2*votes[r.leaves[index]] < len(list) {
-				a.fault(r, uint64(index), r.files[index], "it is not what the other replicas have there")
+				a.fault(r, uint64(index), r.files[index], "the entry differs from that of the other replicas")
 			}
 		}
 	}
@@ -269,7 +268,7 @@ func (a *Audit) shard(shard string, list []*replica) *Log {
 			}
 		}
 		if other > 0 && same <= other {
-			a.fault(r, r.base, r.left, "the balances there are not those that other replicas have")
+			a.fault(r, r.base, r.left, "the compacted balances differ from those of the other replicas")
 		}
 	}
 	roots := map[uint64]Hash{0: merkle.Empty()}
@@ -292,7 +291,7 @@ func (a *Audit) shard(shard string, list []*replica) *Log {
 		}
 	}
 	if log.First != whole.base && log.First > 0 {
-		a.fault(whole, log.First, whole.files[log.First-1], "hashes end there, and the log is compacted up to %d", whole.base)
+		a.fault(whole, log.First, whole.files[log.First-1], "the compacted hashes end here, but the base of the log is entry %d", whole.base)
 	}
 	return log
 }
@@ -300,8 +299,8 @@ func (a *Audit) shard(shard string, list []*replica) *Log {
 // chain judges a replica's blocks: signed by its node, chained, and with the roots of its entries.
 func (a *Audit) chain(r *replica) {
 	if r.blocks == nil {
-		if len(r.leaves) >= blockSize {
-			a.fault(r, 0, nil, "it has no blocks")
+		if uint64(len(r.leaves)) >= a.config.BlockSize {
+			a.fault(r, 0, nil, "the log of blocks is missing")
 		}
 		return
 	}
@@ -313,7 +312,7 @@ func (a *Audit) chain(r *replica) {
 		if len(data) <= 1 {
 			continue
 		}
-		first := n * blockSize
+		first := n * a.config.BlockSize
 		canonical, err := SignedBlock(data, key)
 		if err != nil {
 			a.fault(r, first, r.blocks, "block %d: %v", n, err)
@@ -324,17 +323,19 @@ func (a *Audit) chain(r *replica) {
 		case err != nil:
 			a.fault(r, first, r.blocks, "block %d: %v", n, err)
 			return
-		case block.Shard != r.shard || block.Number != n || block.Size != first+blockSize:
-			a.fault(r, first, r.blocks, "block %d says that it is block %d of %s, up to %d", n, block.Number, block.Shard, block.Size)
+		case block.Shard != r.shard || block.Number != n || block.Size != first+a.config.BlockSize:
+			a.fault(r, first, r.blocks, "block %d is labelled as block %d of %s, ending at size %d",
+				n, block.Number, block.Shard, block.Size)
 			return
 		case block.Prev != prev:
-			a.fault(r, first, r.blocks, "block %d does not follow the one before", n)
+			a.fault(r, first, r.blocks, "block %d does not have the hash of the previous block", n)
 			return
 		}
 		prev = BlockHash(canonical)
 		n++
 		if block.Size > uint64(len(r.leaves)) {
-			a.fault(r, first, r.blocks, "block %d goes up to %d, and there are %d entries", block.Number, block.Size, len(r.leaves))
+			a.fault(r, first, r.blocks, "block %d ends at size %d, but the log has size %d",
+				block.Number, block.Size, len(r.leaves))
 			return
 		}
 		for b.Size() < block.Size {
@@ -343,16 +344,17 @@ func (a *Audit) chain(r *replica) {
 		last := r.entries[block.Size-1]
 		switch {
 		case b.Root() != block.Root:
-			a.fault(r, first, r.files[first], "the %d entries up to %d do not have the root that block %d has in %s", blockSize, block.Size, block.Number, r.blocks.File)
+			a.fault(r, first, r.files[first], "the entries up to size %d do not hash to the root of block %d in %s",
+				block.Size, block.Number, r.blocks.File)
 			return
 		case last != nil && last.Time != block.Time:
-			a.fault(r, block.Size-1, r.files[block.Size-1], "block %d has another time than its last entry", block.Number)
+			a.fault(r, block.Size-1, r.files[block.Size-1], "block %d and its last entry have different times", block.Number)
 			return
 		}
 		a.Blocks++
 	}
-	if r.blocks.Damage == nil && n != uint64(len(r.leaves))/blockSize {
-		a.fault(r, n*blockSize, r.blocks, "there are %d blocks, and %d entries", n, len(r.leaves))
+	if r.blocks.Damage == nil && n != uint64(len(r.leaves))/a.config.BlockSize {
+		a.fault(r, n*a.config.BlockSize, r.blocks, "the blocks end at block %d, but the log has size %d", n, len(r.leaves))
 	}
 }
 

@@ -37,7 +37,7 @@ const (
 	Format     Rule = "format"     // an entry is what it says it is, and where
 	Double     Rule = "double"     // legs come to zero
 	Atomic     Rule = "atomic"     // all legs or none, one final state
-	Once       Rule = "once"       // a key is accepted once
+	Once       Rule = "once"       // a key is accepted once in its idempotency window
 	Overdraft  Rule = "overdraft"  // nobody pays what he has not, or is refused what he has
 	Exchange   Rule = "exchange"   // quotes and what comes of them
 	Window     Rule = "window"     // each payment in one window of each region; closed is closed
@@ -77,14 +77,19 @@ type Book struct {
 	Breaks   map[string]*Break // by shard and item
 	Breaches []Breach
 
+	config Config
 	closed map[string]uint64  // by shard: the last window that it has closed
 	parted map[Place][]*Entry // closed entries of a region's window
 }
 
-// NewBook adds up logs. What it finds broken on the way is in Breaches.
-func NewBook(logs []*Log) *Book {
+// NewBook replays the logs of all shards and records the violations in Breaches.
+func NewBook(logs []*Log) *Book { return Config{}.NewBook(logs) }
+
+// NewBook is like the function [NewBook], for a ledger with this configuration.
+func (c Config) NewBook(logs []*Log) *Book {
 	b := &Book{
-		Logs: map[string]*Log{}, Payments: map[string]*Payment{}, Accounts: map[string][]Version{}, Quotes: map[string]*Payment{},
+		config: c,
+		Logs:   map[string]*Log{}, Payments: map[string]*Payment{}, Accounts: map[string][]Version{}, Quotes: map[string]*Payment{},
 		Settled: map[Place]*Entry{}, Breaks: map[string]*Break{}, closed: map[string]uint64{}, parted: map[Place][]*Entry{},
 	}
 	for _, l := range logs {
@@ -127,74 +132,88 @@ func (b *Book) Against(rules ...Rule) *Breach {
 
 // gather collects what a shard, as the home of payments, says of them.
 func (b *Book) gather(l *Log) {
-	keys := map[[2]string]*Entry{}
+	keys := map[[2]string]*Payment{}
 	time := int64(-1 << 62)
 	for i, e := range l.Entries {
 		if e.Shard != l.Shard || e.Index != l.First+uint64(i) {
-			b.Breaches = append(b.Breaches, Breach{Format, l.Shard, l.First + uint64(i), fmt.Sprintf("it says of itself that it is entry %d of %s", e.Index, e.Shard)})
+			b.Breaches = append(b.Breaches, Breach{Format, l.Shard, l.First + uint64(i), fmt.Sprintf("the entry is labelled as entry %d of %s", e.Index, e.Shard)})
 		}
 		if e.Time < time {
-			b.breach(Format, e, "its time is before that of the entry before")
+			b.breach(Format, e, "its ledger time is earlier than that of the previous entry")
 		}
 		time = e.Time
 		p := b.Payments[e.Payment]
 		switch e.Kind {
 		case "accepted":
 			if e.Payment != fmt.Sprint(l.Shard, "-", e.Index) {
-				b.breach(Format, e, "it accepts %s, which is not its own name", e.Payment)
+				b.breach(Format, e, "it accepts payment %s, but a payment must be named after the entry that accepts it", e.Payment)
 			}
 			key := [2]string{e.Client, e.Key}
-			if first := keys[key]; first != nil {
-				b.breach(Once, e, "key %q of %s is accepted as %s, and was accepted as %s", e.Key, e.Client, e.Payment, first.Payment)
+			if earlier := keys[key]; earlier != nil {
+				b.reused(earlier, e)
 			}
-			keys[key] = e
 			p = &Payment{ID: e.Payment, Accepted: e, Parts: map[string]*Part{}}
-			b.Payments[e.Payment] = p
+			keys[key], b.Payments[e.Payment] = p, p
 			b.Order = append(b.Order, p)
 		case "screened":
 			switch {
 			case p == nil:
-				b.unknown(l, e)
+				b.unknown(e)
 			case p.Decided != nil:
-				b.breach(Compliance, e, "%s is screened after it was decided", p.ID)
+				b.breach(Compliance, e, "payment %s is screened after it was decided", p.ID)
 			default:
 				p.Screened = append(p.Screened, e)
 			}
 		case "quoted":
 			switch {
 			case p == nil:
-				b.unknown(l, e)
+				b.unknown(e)
 			case p.Decided != nil:
-				b.breach(Exchange, e, "%s has a quote after it was decided", p.ID)
+				b.breach(Exchange, e, "payment %s gets a quote after it was decided", p.ID)
 			case p.Quoted != nil || p.Accepted.Quote.ID != "":
-				b.breach(Exchange, e, "%s has a quote already", p.ID)
+				b.breach(Exchange, e, "payment %s gets a second quote", p.ID)
 			default:
 				p.Quoted = e
 			}
 		case "decided":
 			switch {
 			case p == nil:
-				b.unknown(l, e)
+				b.unknown(e)
 			case p.Decided != nil:
-				b.breach(Atomic, e, "%s is %s, and was %s before (entry %d)", p.ID, e.State, p.Decided.State, p.Decided.Index)
+				b.breach(Atomic, e, "payment %s ends as %s, but it had already ended as %s in entry %d",
+					p.ID, e.State, p.Decided.State, p.Decided.Index)
 			default:
 				p.Decided = e
 			}
 		}
 		if p != nil && Home(e.Payment) == l.Shard && e.Body != p.Accepted.Body {
-			b.breach(Format, e, "its body is not that of %s", p.ID)
+			b.breach(Format, e, "its request hash differs from that of payment %s", p.ID)
 		}
 	}
 }
 
+// reused checks that e accepts the key of an earlier payment only after the idempotency window of that payment.
+func (b *Book) reused(earlier *Payment, e *Entry) {
+	const again = "key %q of %s is accepted as payment %s, "
+	if earlier.Decided == nil || b.config.KeyWindow == 0 {
+		b.breach(Once, e, again+"but it already belongs to payment %s", e.Key, e.Client, e.Payment, earlier.ID)
+	} else if after := e.Time - earlier.Decided.Time; after < int64(b.config.KeyWindow) {
+		b.breach(Once, e, again+"only %s after its payment %s ended; the idempotency window is %g s",
+			e.Key, e.Client, e.Payment, seconds(after), earlier.ID, b.config.KeyWindow.Seconds())
+	}
+}
+
+// seconds formats a difference of ledger times.
+func seconds(nanoseconds int64) string { return fmt.Sprintf("%.3f s", float64(nanoseconds)/1e9) }
+
 // unknown notes an entry of a payment that its home never accepted, as far as the home's log is there.
-func (b *Book) unknown(l *Log, e *Entry) {
+func (b *Book) unknown(e *Entry) {
 	index, _ := strconv.ParseUint(e.Payment[strings.LastIndexByte(e.Payment, '-')+1:], 10, 64)
 	home := b.Logs[Home(e.Payment)]
 	if home == nil || index < home.First || index >= home.End() {
 		return // that part of the log is not there
 	}
-	b.breach(Atomic, e, "it is %s of %s, which was never accepted", e.Kind, e.Payment)
+	b.breach(Atomic, e, "payment %s is %s, but it was never accepted", e.Payment, e.Kind)
 }
 
 // terms works out what a payment is for.
@@ -210,18 +229,19 @@ func (b *Book) terms(p *Payment) {
 		p.Out, p.In, p.Rate, p.Residue, p.Quote = o.In, o.Out, o.Rate, o.Residue, o.Quote
 		switch {
 		case a.From != o.Accepted.To || a.To != o.Accepted.From || a.Amount != o.In:
-			b.breach(Atomic, a, "it pays back %s from %s to %s, %d, where that was %d from %s to %s", o.ID, a.From, a.To, a.Amount, o.In, o.Accepted.From, o.Accepted.To)
+			b.breach(Atomic, a, "the reversal of payment %s moves %d from %s to %s, but it must move %d from %s to %s",
+				o.ID, a.Amount, a.From, a.To, o.In, o.Accepted.To, o.Accepted.From)
 		case a.Client != o.Accepted.Client:
-			b.breach(Atomic, a, "%s pays back a payment of %s", a.Client, o.Accepted.Client)
+			b.breach(Atomic, a, "%s reverses payment %s, which belongs to %s", a.Client, o.ID, o.Accepted.Client)
 		case o.Accepted.Reverses != "":
-			b.breach(Atomic, a, "it pays back %s, which pays back %s", o.ID, o.Accepted.Reverses)
+			b.breach(Atomic, a, "payment %s is reversed, but it is itself the reversal of %s", o.ID, o.Accepted.Reverses)
 		}
 		if p.State() == "posted" {
 			if o.Reversals++; o.Reversals > 1 {
-				b.breach(Atomic, p.Decided, "%s is paid back a second time", o.ID)
+				b.breach(Atomic, p.Decided, "payment %s is reversed a second time", o.ID)
 			}
 			if o.State() != "posted" {
-				b.breach(Atomic, p.Decided, "it pays back %s, which is %s", o.ID, o.State())
+				b.breach(Atomic, p.Decided, "payment %s is reversed, but its state is %s", o.ID, o.State())
 			}
 		}
 		return
@@ -232,150 +252,30 @@ func (b *Book) terms(p *Payment) {
 	}
 	if q.ID == "" {
 		if p.Exchanges() && p.State() == "posted" {
-			b.breach(Exchange, p.Decided, "%s is posted without a quote", p.ID)
+			b.breach(Exchange, p.Decided, "payment %s exchanges currencies without a quote", p.ID)
 		}
 		return
 	}
 	if used := b.Quotes[q.ID]; used != nil {
-		b.breach(Exchange, by, "quote %s is used by %s, and was used by %s", q.ID, p.ID, used.ID)
+		b.breach(Exchange, by, "quote %s is used by both payment %s and payment %s", q.ID, p.ID, used.ID)
 	}
 	b.Quotes[q.ID] = p
 	switch {
 	case by.Time > q.Until:
-		b.breach(Exchange, by, "quote %s was good until %d and is used at %d", q.ID, q.Until, by.Time)
+		b.breach(Exchange, by, "payment %s uses quote %s, which expired %s earlier", p.ID, q.ID, seconds(by.Time-q.Until))
 	case q.From != Currency(a.From) || q.To != Currency(a.To):
-		b.breach(Exchange, by, "quote %s is of %s for %s, and %s pays %s for %s", q.ID, q.To, q.From, p.ID, Currency(a.To), Currency(a.From))
+		b.breach(Exchange, by, "payment %s exchanges %s to %s, but its quote %s is for %s to %s",
+			p.ID, Currency(a.From), Currency(a.To), q.ID, q.From, q.To)
 	case q.Client != a.Client:
-		b.breach(Exchange, by, "quote %s is %s's, and used by %s", q.ID, q.Client, a.Client)
+		b.breach(Exchange, by, "quote %s was issued to %s, but is used by %s", q.ID, q.Client, a.Client)
 	case !q.Signed(engine()):
 		b.breach(Exchange, by, "quote %s is not signed by the FX engine", q.ID)
 	}
 	in, residue, ok := Convert(a.Amount, q.Rate)
 	if !ok {
-		b.breach(Exchange, by, "%d at a rate of %d is beyond what can be paid", a.Amount, q.Rate)
+		b.breach(Exchange, by, "the amount %d overflows when it is exchanged at the rate %d", a.Amount, q.Rate)
 	}
 	p.In, p.Residue, p.Rate, p.Quote = in, residue, q.Rate, q.ID
-}
-
-// fold adds up a shard's log.
-func (b *Book) fold(l *Log) {
-	type held struct {
-		account string
-		amount  int64
-	}
-	now := map[string]*Version{}
-	reserved := map[string][]held{} // by payment
-	account := func(name string) *Version {
-		v := now[name]
-		if v == nil {
-			v = &Version{Posted: l.Opening[name]}
-			now[name] = v
-		}
-		return v
-	}
-	var touched []string
-	change := func(name string, posted, pending int64) {
-		v := account(name)
-		v.Posted += posted
-		v.Pending += pending
-		if !slices.Contains(touched, name) {
-			touched = append(touched, name)
-		}
-	}
-	nets := map[uint64]net{}
-	vague := map[uint64]bool{} // windows with a payment of which not all is there
-	for _, e := range l.Entries {
-		touched = touched[:0]
-		p := b.Payments[e.Payment]
-		if e.Payment != "" && p == nil {
-			b.unknown(l, e)
-		}
-		b.balanced(e)
-		release := func() {
-			for _, r := range reserved[e.Payment] {
-				change(r.account, 0, -r.amount)
-			}
-			delete(reserved, e.Payment)
-		}
-		switch e.Kind {
-		case "prepared":
-			for _, leg := range e.Legs {
-				if leg.Amount < 0 && !Own(leg.Account) {
-					change(leg.Account, 0, -leg.Amount)
-					reserved[e.Payment] = append(reserved[e.Payment], held{leg.Account, -leg.Amount})
-				}
-			}
-			if p != nil {
-				x := p.part(l.Shard)
-				if x.Prepared != nil || x.Posted != nil || x.Released != nil {
-					b.breach(Atomic, e, "%s is prepared here a second time", p.ID)
-				}
-				x.Prepared = e
-				b.legs(p, e)
-			}
-		case "released":
-			release()
-			if p != nil {
-				x := p.part(l.Shard)
-				if x.Prepared == nil || x.Posted != nil || x.Released != nil {
-					b.breach(Atomic, e, "%s is released where it was not held", p.ID)
-				}
-				x.Released = e
-			}
-		case "posted":
-			release()
-			for _, leg := range e.Legs {
-				change(leg.Account, leg.Amount, 0)
-			}
-			if p != nil {
-				x := p.part(l.Shard)
-				if x.Posted != nil || x.Released != nil {
-					b.breach(Atomic, e, "%s is posted here after it was posted or released", p.ID)
-				}
-				x.Posted = e
-				b.legs(p, e)
-				b.placed(p, e, nets)
-			}
-			if len(e.Windows) > 0 && (p == nil || p.vague()) {
-				vague[e.Windows[0].Window] = true
-			}
-		case "settled", "planted", "corrected":
-			for _, leg := range e.Legs {
-				change(leg.Account, leg.Amount, 0)
-			}
-			b.broken(e)
-		case "decided":
-			if name := e.Short(); Shard(name) == l.Shard && l.First == 0 && p != nil && !p.vague() {
-				if v := account(name); v.Posted-v.Pending >= -p.Legs(l.Shard)[name] {
-					b.breach(Overdraft, e, "%s is %s for want of %d on %s, which has %d, of which %d are reserved", p.ID, e.State, -p.Legs(l.Shard)[name], name, v.Posted, v.Pending)
-				}
-			}
-		case "closed":
-			if e.Region != Region(l.Shard) || e.Size != b.closed[l.Shard]+1 && b.closed[l.Shard] > 0 {
-				b.breach(Window, e, "it closes window %d of %s, after window %d", e.Size, e.Region, b.closed[l.Shard])
-			}
-			if !vague[e.Size] && (l.First == 0 || b.closed[l.Shard] > 0) { // else some of it is not there
-				b.come(e, nets[e.Size])
-			}
-			b.closed[l.Shard] = max(b.closed[l.Shard], e.Size)
-			at := Place{e.Region, e.Size}
-			b.parted[at] = append(b.parted[at], e)
-		}
-		if e.Kind == "settled" {
-			at := Place{e.Region, e.Size}
-			if first := b.Settled[at]; first != nil {
-				b.breach(Window, e, "window %d of %s is settled a second time, after entry %d", e.Size, e.Region, first.Index)
-			}
-			b.Settled[at] = e
-		}
-		for _, name := range touched {
-			v := now[name]
-			if v.Posted-v.Pending < 0 && !Own(name) {
-				b.breach(Overdraft, e, "%s has %d, of which %d are reserved", name, v.Posted, v.Pending)
-			}
-			b.Accounts[name] = append(b.Accounts[name], Version{e.Index, v.Posted, v.Pending})
-		}
-	}
 }
 
 // balanced judges that an entry's legs come to zero in each currency.
@@ -384,12 +284,12 @@ func (b *Book) balanced(e *Entry) {
 	for _, leg := range e.Legs {
 		sums[Currency(leg.Account)] += leg.Amount
 		if Shard(leg.Account) != e.Shard {
-			b.breach(Double, e, "it has a leg on %s", leg.Account)
+			b.breach(Double, e, "it has a leg on %s, an account of another shard", leg.Account)
 		}
 	}
 	for _, leg := range e.Legs {
 		if sum := sums[Currency(leg.Account)]; sum != 0 {
-			b.breach(Double, e, "its legs in %s come to %d", Currency(leg.Account), sum)
+			b.breach(Double, e, "its legs in %s sum to %d, not to 0", Currency(leg.Account), sum)
 			return
 		}
 	}
@@ -422,12 +322,13 @@ func (b *Book) legs(p *Payment, e *Entry) {
 	}
 	switch {
 	case wrong != "":
-		b.breach(rule, e, "%s should change %s by %d here, and does by %d", p.ID, wrong, want[wrong], got[wrong])
+		b.breach(rule, e, "payment %s changes %s by %d, but should change it by %d", p.ID, wrong, got[wrong], want[wrong])
 	case e.Kind == "posted" && p.Rate > 0 && (e.Quote.Rate != p.Rate || e.Quote.ID != p.Quote):
-		b.breach(Exchange, e, "it names quote %s at %d, and %s has quote %s at %d", e.Quote.ID, e.Quote.Rate, p.ID, p.Quote, p.Rate)
+		b.breach(Exchange, e, "payment %s is posted with quote %s at the rate %d, but it has quote %s at the rate %d",
+			p.ID, e.Quote.ID, e.Quote.Rate, p.Quote, p.Rate)
 	}
 	if e.Body != p.Accepted.Body {
-		b.breach(Format, e, "its body is not that of %s", p.ID)
+		b.breach(Format, e, "its request hash differs from that of payment %s", p.ID)
 	}
 }
 
@@ -447,16 +348,16 @@ func (b *Book) broken(e *Entry) {
 	switch e.Kind {
 	case "planted":
 		if x != nil && x.Planted != nil {
-			b.breach(Reconciled, e, "item %s is planted a second time", e.Item)
+			b.breach(Reconciled, e, "break %q is planted a second time", e.Item)
 		}
 		b.Breaks[name] = &Break{Planted: e}
 	case "corrected":
 		switch {
 		case x == nil && b.Logs[e.Shard].First > 0:
 		case x == nil:
-			b.breach(Reconciled, e, "it corrects item %s, which was no break", e.Item)
+			b.breach(Reconciled, e, "it corrects break %q, which was never planted", e.Item)
 		case x.Corrected != nil:
-			b.breach(Reconciled, e, "it corrects item %s a second time, after entry %d", e.Item, x.Corrected.Index)
+			b.breach(Reconciled, e, "it corrects break %q a second time, after entry %d", e.Item, x.Corrected.Index)
 		default:
 			x.Corrected = e
 			sums := map[string]int64{}
@@ -465,7 +366,7 @@ func (b *Book) broken(e *Entry) {
 			}
 			for _, account := range sorted(sums) {
 				if sums[account] != 0 {
-					b.breach(Reconciled, e, "with what it corrects (entry %d) it changes %s by %d", x.Planted.Index, account, sums[account])
+					b.breach(Reconciled, e, "it corrects the break of entry %d, but leaves %d on %s", x.Planted.Index, sums[account], account)
 				}
 			}
 		}
@@ -481,29 +382,30 @@ func (b *Book) whole(p *Payment) {
 		}
 		for _, e := range []*Entry{x.Prepared, x.Posted, x.Released} {
 			if e != nil && !slices.Contains(p.Shards(), s) {
-				b.breach(Atomic, e, "%s has no part here", p.ID)
+				b.breach(Atomic, e, "payment %s has no account in this shard", p.ID)
 			}
 		}
 		switch {
 		case p.Decided == nil && b.Logs[p.Accepted.Shard].Open: // its end may stand where nobody has read
 		case x.Posted != nil && p.State() != "posted":
-			b.breach(Atomic, x.Posted, "%s is posted here, and it is %s", p.ID, p.State())
+			b.breach(Atomic, x.Posted, "payment %s is posted in this shard, but its state is %s", p.ID, p.State())
 		case x.Released != nil && (p.State() == "posted" || p.State() == "accepted"):
-			b.breach(Atomic, x.Released, "%s is released here, and it is %s", p.ID, p.State())
+			b.breach(Atomic, x.Released, "payment %s is released in this shard, but its state is %s", p.ID, p.State())
 		}
 		if x.Posted != nil && s == p.Accepted.Shard && len(p.Shards()) == 1 && p.Decided != nil && x.Posted.Index > p.Decided.Index+1 {
-			b.breach(Atomic, x.Posted, "%s is posted long after it was decided", p.ID)
+			b.breach(Atomic, x.Posted, "payment %s has only this shard, but is not posted together with its decision", p.ID)
 		}
 	}
 	if p.State() != "posted" {
 		return
 	}
 	if p.Decided.Time > p.Accepted.Expires {
-		b.breach(Atomic, p.Decided, "%s is posted at %d, and it had expired at %d", p.ID, p.Decided.Time, p.Accepted.Expires)
+		b.breach(Atomic, p.Decided, "payment %s is posted %s after it expired", p.ID, seconds(p.Decided.Time-p.Accepted.Expires))
 	}
 	for _, e := range p.Screened {
 		if e.Verdict != "allow" {
-			b.breach(Compliance, p.Decided, "%s is posted, and %s said %s (entry %d)", p.ID, e.Region, e.Verdict, e.Index)
+			b.breach(Compliance, p.Decided, "payment %s is posted, although the compliance verdict of %s in entry %d is %s",
+				p.ID, e.Region, e.Index, e.Verdict)
 		}
 	}
 	for _, region := range p.Regions() {
@@ -512,7 +414,7 @@ func (b *Book) whole(p *Payment) {
 			allowed = allowed || e.Region == region && e.Verdict == "allow"
 		}
 		if !allowed {
-			b.breach(Compliance, p.Decided, "%s is posted, and %s has not allowed it", p.ID, region)
+			b.breach(Compliance, p.Decided, "payment %s is posted, but the compliance service of %s has not allowed it", p.ID, region)
 		}
 	}
 }
@@ -525,7 +427,7 @@ func (b *Book) Open() (open []Breach) {
 	}
 	for _, p := range b.Order {
 		if p.Decided == nil {
-			say(p.Accepted, "%s has come to no end", p.ID)
+			say(p.Accepted, "payment %s was accepted and never reached a final state", p.ID)
 			continue
 		}
 		for _, s := range p.Shards() {
@@ -535,9 +437,10 @@ func (b *Book) Open() (open []Breach) {
 			x := p.part(s)
 			switch {
 			case p.State() == "posted" && x.Posted == nil:
-				open = append(open, Breach{Atomic, p.Decided.Shard, p.Decided.Index, fmt.Sprintf("%s is posted, and not in %s", p.ID, s)})
-			case x.Prepared != nil && x.Posted == nil && x.Released == nil:
-				say(x.Prepared, "%s is %s, and %s still holds its part", p.ID, p.State(), s)
+				what := fmt.Sprintf("payment %s is decided as posted, but its legs in %s were never posted", p.ID, s)
+				open = append(open, Breach{Atomic, p.Decided.Shard, p.Decided.Index, what})
+			case x.Prepared != nil && !x.ended():
+				say(x.Prepared, "payment %s is %s, but %s never released its reservation", p.ID, p.State(), s)
 			}
 		}
 	}
@@ -549,7 +452,8 @@ func (b *Book) Open() (open []Breach) {
 	for _, name := range names {
 		list := b.Accounts[name]
 		if last := list[len(list)-1]; last.Pending != 0 && len(open) == 0 {
-			open = append(open, Breach{Finished, Shard(name), last.Index, fmt.Sprintf("%s has %d reserved, for nothing", name, last.Pending)})
+			what := fmt.Sprintf("%d are still reserved on %s, although no payment is in progress", last.Pending, name)
+			open = append(open, Breach{Finished, Shard(name), last.Index, what})
 		}
 	}
 	return open

@@ -136,9 +136,9 @@ func (r *reader) count() int {
 func (r *reader) end(what string) error {
 	switch {
 	case r.bad:
-		return fmt.Errorf("these bytes are no %s", what)
+		return fmt.Errorf("the bytes are not a valid %s", what)
 	case len(r.data) > 0:
-		return fmt.Errorf("%d bytes follow the %s", len(r.data), what)
+		return fmt.Errorf("there are extra bytes after the %s", what)
 	}
 	return nil
 }
@@ -270,11 +270,11 @@ func ReverseBody(client, key, payment string) Hash {
 // SignedBlock takes a block as it lies on a node's disk: its canonical bytes and the node's signature.
 func SignedBlock(data []byte, node ed25519.PublicKey) (canonical []byte, err error) {
 	if len(data) < ed25519.SignatureSize {
-		return nil, errors.New("it is shorter than a signature")
+		return nil, errors.New("the record is shorter than a signature")
 	}
 	canonical = data[: len(data)-ed25519.SignatureSize : len(data)-ed25519.SignatureSize]
 	if !ed25519.Verify(node, append(Write("settlement block"), canonical...), data[len(canonical):]) {
-		return nil, errors.New("its signature is not the node's")
+		return nil, errors.New("the block is not signed by the node")
 	}
 	return canonical, nil
 }

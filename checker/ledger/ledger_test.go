@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // A book of two shards, EU1 and US1, and what a test writes in them.
@@ -118,21 +119,21 @@ func TestWhatIsWrongBreaksItsRule(t *testing.T) {
 		do   func([]step) []step
 		says string
 	}{
-		{"a leg too many", Double, change("EU1", "posted", func(e *Entry) { e.Legs[0].Amount-- }), "come to -1"},
+		{"a leg too many", Double, change("EU1", "posted", func(e *Entry) { e.Legs[0].Amount-- }), "sum to -1"},
 		{"other legs", Atomic, change("US1", "posted", func(e *Entry) { e.Legs[0].Amount, e.Legs[1].Amount = -90, 90 }), "should change"},
-		{"posted, and voided", Atomic, change("EU1", "decided", func(e *Entry) { e.State = "voided" }), "and it is voided"},
-		{"refused what he has", Overdraft, change("EU1", "decided", func(e *Entry) { e.State, e.Why = "voided", "not enough on EU1/anna/EUR" }), "which has 500, of which 100 are reserved"},
-		{"decided twice", Atomic, twice("EU1", "decided"), "was posted before"},
+		{"posted, and voided", Atomic, change("EU1", "decided", func(e *Entry) { e.State = "voided" }), "its state is voided"},
+		{"refused what he has", Overdraft, change("EU1", "decided", func(e *Entry) { e.State, e.Why = "voided", "not enough on EU1/anna/EUR" }), "holds 500, and only 100 are reserved"},
+		{"decided twice", Atomic, twice("EU1", "decided"), "already ended as posted"},
 		{"posted twice", Atomic, twice("US1", "posted"), "after it was posted"},
 		{"released after it was posted", Atomic, func(s []step) []step {
 			i := find(s, "US1", "posted")
 			return slices.Insert(s, i+1, step{"US1", Entry{Kind: "released", Payment: "EU1-4"}})
 		}, "released"},
-		{"expired", Atomic, change("EU1", "accepted", func(e *Entry) { e.Expires = 15 }), "had expired"},
+		{"expired", Atomic, change("EU1", "accepted", func(e *Entry) { e.Expires = 15 }), "after it expired"},
 		{"a key twice", Once, func(s []step) []step { return append(s, s[find(s, "EU1", "accepted")]) }, "is accepted as"},
 		{"one service did not allow it", Compliance, without("EU1", "screened"), "has not allowed it"},
-		{"one denied it", Compliance, change("EU1", "screened", func(e *Entry) { e.Verdict = "deny" }), "said deny"},
-		{"in no window", Window, change("US1", "posted", func(e *Entry) { e.Windows = nil }), "in 0 windows"},
+		{"one denied it", Compliance, change("EU1", "screened", func(e *Entry) { e.Verdict = "deny" }), "is deny"},
+		{"in no window", Window, change("US1", "posted", func(e *Entry) { e.Windows = nil }), "exactly one settlement window"},
 		{"in a closed window", Window, func(s []step) []step {
 			i := find(s, "EU1", "closed")
 			c := s[i]
@@ -142,10 +143,10 @@ func TestWhatIsWrongBreaksItsRule(t *testing.T) {
 		}, "is closed"},
 		{"a window that comes to something else", Window, change("EU1", "closed", func(e *Entry) { e.Nets[0].Out++ }), "were posted"},
 		{"settled for something else", Window, change("EU1", "settled", func(e *Entry) { e.Nets[0].Out++ }), "were posted"},
-		{"settled, and too much is moved", Window, change("EU1", "settled", func(e *Entry) { e.Legs[0].Amount++; e.Legs[1].Amount-- }), "than is moved there"},
+		{"settled, and too much is moved", Window, change("EU1", "settled", func(e *Entry) { e.Legs[0].Amount++; e.Legs[1].Amount-- }), "differs from its net sum"},
 		{"settled twice", Window, twice("EU1", "settled"), "a second time"},
-		{"a correction of nothing", Reconciled, without("EU1", "planted"), "which was no break"},
-		{"a correction of another amount", Reconciled, change("EU1", "corrected", func(e *Entry) { e.Legs[0].Amount, e.Legs[1].Amount = -6, 6 }), "changes"},
+		{"a correction of nothing", Reconciled, without("EU1", "planted"), "never planted"},
+		{"a correction of another amount", Reconciled, change("EU1", "corrected", func(e *Entry) { e.Legs[0].Amount, e.Legs[1].Amount = -6, 6 }), "leaves 1"},
 		{"corrected twice", Reconciled, twice("EU1", "corrected"), "a second time"},
 	} {
 		b := written(c.do(across()))
@@ -160,11 +161,34 @@ func TestWhatIsWrongBreaksItsRule(t *testing.T) {
 	}
 }
 
+func TestAKeyIsReusedOnlyAfterItsWindow(t *testing.T) {
+	accepted := Entry{Kind: "accepted", Client: "EU1/c1", Key: "k"}
+	for _, c := range []struct {
+		name    string
+		between string        // the kind of the entry between the two that accept the key
+		window  time.Duration // entries are 10 ns apart
+		reused  bool
+	}{
+		{"at the end of the window", "decided", 10, true},
+		{"just before it", "decided", 11, false},
+		{"without a window", "decided", 0, false},
+		{"while the first payment is in progress", "screened", 1, false},
+	} {
+		p := newPen()
+		first := p.write("EU1", accepted)
+		p.write("EU1", Entry{Kind: c.between, Payment: first.Payment, State: "voided"})
+		p.write("EU1", accepted)
+		if found := (Config{KeyWindow: c.window}).NewBook([]*Log{p.logs["EU1"]}).Against(Once); (found == nil) != c.reused {
+			t.Errorf("%s: %v", c.name, found)
+		}
+	}
+}
+
 func TestWhatIsNotFinishedIsOpen(t *testing.T) {
 	for _, c := range []struct {
 		shard, kind string
 		says        string
-	}{{"US1", "posted", "not in US1"}, {"EU1", "posted", "not in EU1"}} {
+	}{{"US1", "posted", "in US1 were never posted"}, {"EU1", "posted", "in EU1 were never posted"}} {
 		s := across()
 		i := find(s, c.shard, c.kind)
 		open := written(slices.Delete(s, i, i+1)).Open()
@@ -172,7 +196,7 @@ func TestWhatIsNotFinishedIsOpen(t *testing.T) {
 			t.Errorf("without %s in %s: %v", c.kind, c.shard, open)
 		}
 	}
-	if open := written(across()[:8]).Open(); len(open) == 0 || !strings.Contains(open[0].What, "has come to no end") {
+	if open := written(across()[:8]).Open(); len(open) == 0 || !strings.Contains(open[0].What, "never reached a final state") {
 		t.Error(open)
 	}
 }

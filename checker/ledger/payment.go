@@ -13,6 +13,8 @@ type Part struct {
 	Prepared, Posted, Released *Entry
 }
 
+func (x *Part) ended() bool { return x.Posted != nil || x.Released != nil }
+
 // Short is the account that had not enough for a payment, if a decision says that it ended for that; else "".
 func (e *Entry) Short() string {
 	// The prefix is settlement.InsufficientFunds, which this package may not import.

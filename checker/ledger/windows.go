@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -16,17 +17,18 @@ func (b *Book) placed(p *Payment, e *Entry, nets map[uint64]net) {
 	counts := e.Shard == from || len(regions) == 2 && e.Shard == to
 	switch {
 	case !counts && len(e.Windows) > 0:
-		b.breach(Window, e, "%s counts a second time, in window %d of %s", p.ID, e.Windows[0].Window, e.Windows[0].Region)
+		b.breach(Window, e, "payment %s is counted a second time, in window %d of %s",
+			p.ID, e.Windows[0].Window, e.Windows[0].Region)
 		return
 	case !counts:
 		return
 	case len(e.Windows) != 1 || e.Windows[0].Region != here:
-		b.breach(Window, e, "%s is posted in %d windows, and should be in one of %s", p.ID, len(e.Windows), here)
+		b.breach(Window, e, "payment %s is not assigned to exactly one settlement window of %s", p.ID, here)
 		return
 	}
 	w := e.Windows[0].Window
 	if w <= b.closed[e.Shard] {
-		b.breach(Window, e, "%s is posted in window %d of %s, and window %d is closed", p.ID, w, here, b.closed[e.Shard])
+		b.breach(Window, e, "payment %s is posted into window %d of %s, which is closed", p.ID, w, here)
 	}
 	n := nets[w]
 	if n == nil {
@@ -52,6 +54,9 @@ func (b *Book) placed(p *Payment, e *Entry, nets map[uint64]net) {
 	add(p.Accepted.To, 0, p.In, !both)
 }
 
+// totals formats a window's sums in one currency.
+func (n Net) totals() string { return fmt.Sprintf("%d out and %d in (count %d)", n.Out, n.In, n.Count) }
+
 // come judges what a shard says that a window came to.
 func (b *Book) come(e *Entry, n net) {
 	told := map[string]Net{}
@@ -74,7 +79,8 @@ func (b *Book) come(e *Entry, n net) {
 			want = *n[c]
 		}
 		if told[c] != want && (told[c] != Net{} || want != (Net{Currency: c})) {
-			b.breach(Window, e, "window %d comes to %+v, and %+v were posted", e.Size, told[c], want)
+			b.breach(Window, e, "window %d of %s is reported with %s in %s, but %s were posted",
+				e.Size, e.Region, told[c].totals(), c, want.totals())
 			return
 		}
 	}
@@ -96,7 +102,7 @@ func (b *Book) windows() {
 	for _, at := range places {
 		e := b.Settled[at]
 		if e.Shard != at.Region+"1" || e.Region != at.Region {
-			b.breach(Window, e, "window %d of %s is settled there", at.Window, at.Region)
+			b.breach(Window, e, "window %d of %s is settled outside the first shard of that region", at.Window, at.Region)
 		}
 		sum := net{}
 		for _, c := range b.parted[at] {
@@ -110,7 +116,8 @@ func (b *Book) windows() {
 		}
 		if len(b.parted[at]) < perRegion[at.Region] {
 			if !b.partial(at.Region) {
-				b.breach(Window, e, "window %d of %s is settled, and %d of its %d shards have closed it", at.Window, at.Region, len(b.parted[at]), perRegion[at.Region])
+				b.breach(Window, e, "window %d of %s is settled, but only %d of its %d shards closed it",
+					at.Window, at.Region, len(b.parted[at]), perRegion[at.Region])
 			}
 			continue
 		}
@@ -131,7 +138,8 @@ func (b *Book) moved(e *Entry) {
 	}
 	for _, account := range sorted(left) {
 		if left[account] != 0 {
-			b.breach(Window, e, "window %d of %s comes to %d more on %s than is moved there", e.Size, e.Region, left[account], account)
+			b.breach(Window, e, "the settlement of window %d of %s differs from its net sum by %d on %s",
+				e.Size, e.Region, left[account], account)
 			return
 		}
 	}
