@@ -1,18 +1,21 @@
 package settlement
 
 import (
+	"cmp"
 	"fmt"
-	"time"
+	"slices"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/checker/linear"
+	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
 
-// This file judges each account as a linearizable object (L9), by what clients read on it and by nothing that nodes say of
-// sizes. What an entry made of an account is a write that took effect after its payment was first asked for and, once a
-// client was told that the payment is posted, no later than that; the log says in which order.
+// This file judges L9. It also checks each account as a linearizable object, without trusting the sizes that nodes report.
+// An entry's change of an account is then a write that starts when its payment is first requested, and has completed when a
+// client learns that the payment is posted. The log gives the order of the writes.
 
 // A version is an account as an entry left it: its number, from 1.
 type version struct {
@@ -24,7 +27,7 @@ type version struct {
 func (j *judge) linearizable(f *facts) history.Result {
 	for _, shard := range f.book.Shards {
 		if f.book.Logs[shard].First > 0 {
-			return history.Skipped("the beginning of the log of %s was compacted before it was read", shard)
+			return history.Skipped("the start of the log of %s was compacted before an auditor read it", shard)
 		}
 	}
 	read := map[string]bool{}
@@ -44,11 +47,12 @@ func (j *judge) linearizable(f *facts) history.Result {
 		for k, v := range f.book.Accounts[account] {
 			p := f.book.Payments[log.At(v.Index).Payment]
 			if p == nil {
-				return history.Doubted("the log of the home of %s was not read so far", log.At(v.Index).Payment)
+				return history.Doubted("the auditors did not read the entry that accepted payment %s", log.At(v.Index).Payment)
 			}
-			call, told, by := f.span(p)
+			request := cmp.Or(f.request(p), &history.Op{})
 			ops = append(ops, linear.Op{
-				Index: by, Client: "the ledger", In: version{account, k + 1}, Out: struct{}{}, Call: call, Return: told, Outcome: history.OK,
+				Index: request.Index, Client: "the ledger", In: version{account, k + 1}, Out: struct{}{},
+				Call: request.Call, Return: f.reportedAs(p, s.Posted), Outcome: history.OK,
 			})
 		}
 	}
@@ -58,7 +62,7 @@ func (j *judge) linearizable(f *facts) history.Result {
 			v := in.(version)
 			if v.number > 0 {
 				if v.number != at+1 {
-					return at, fmt.Errorf("it is at its change %d", at)
+					return at, fmt.Errorf("the last change of the account is change %d", at)
 				}
 				return v.number, nil
 			}
@@ -67,7 +71,7 @@ func (j *judge) linearizable(f *facts) history.Result {
 				now = [2]int64{list[at-1].Posted, list[at-1].Pending}
 			}
 			if out != nil && out.([2]int64) != now {
-				return at, fmt.Errorf("it holds %d with %d reserved", now[0], now[1])
+				return at, fmt.Errorf("the account holds %d with %d reserved", now[0], now[1])
 			}
 			return at, nil
 		},
@@ -82,29 +86,104 @@ func (j *judge) linearizable(f *facts) history.Result {
 			if v := in.(version); v.number > 0 {
 				return fmt.Sprintf("change %d", v.number)
 			}
-			return fmt.Sprintf("read %v", out)
+			balance, _ := out.([2]int64)
+			return fmt.Sprintf("read %d with %d reserved", balance[0], balance[1])
 		},
 	}, ops, linear.Budget{}).Result()
 	if r.Verdict == history.Pass {
-		r.Reason = fmt.Sprintf("%d accounts, read %d times, are linearizable", len(read), reads)
+		r.Reason = fmt.Sprintf("the reads of %s are linearizable", judging.Count(len(read), "account"))
 	}
 	r.Evidence = map[string]any{"accounts": len(read), "account_reads": reads}
 	return r
 }
 
-// span is when a payment was first asked for, and when a client was first told that it is posted, at the end of the run if
-// none was.
-func (f *facts) span(p *ledger.Payment) (call, told time.Duration, by int) {
-	told = f.h.End
-	w := f.asked[name{p.Accepted.Client, p.Accepted.Key}]
-	if w == nil {
-		return 0, told, 0
+// strictBalances judges the balances of L9.
+func (j *judge) strictBalances(f *facts) history.Result {
+	type ack struct {
+		op   *history.Op
+		size uint64
 	}
-	for _, i := range w.ops {
+	acks := map[string][]ack{} // what a shard's log held for sure once an operation had returned
+	reads := 0
+	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
-		if paid, ok := op.Out.(s.Paid); ok && paid.State == s.Posted {
-			told = min(told, op.Return)
+		switch out := op.Out.(type) {
+		case s.Paid:
+			acks[ledger.Home(out.Payment)] = append(acks[ledger.Home(out.Payment)], ack{op, out.Index + 1})
+		case s.Balance:
+			acks[ledger.Shard(out.Account)] = append(acks[ledger.Shard(out.Account)], ack{op, out.Size})
 		}
 	}
-	return f.h.Ops[w.ops[0]].Call, told, w.ops[0]
+	for _, shard := range f.book.Shards {
+		list := acks[shard]
+		ends := slices.Clone(list)
+		slices.SortStableFunc(ends, func(a, b ack) int { return cmp.Compare(a.op.Return, b.op.Return) })
+		var high ack
+		at := 0
+		for _, a := range list { // in the order of call
+			out, read := a.op.Out.(s.Balance)
+			if !read {
+				continue
+			}
+			reads++
+			for at < len(ends) && ends[at].op.Return < a.op.Call {
+				if high.op == nil || ends[at].size > high.size {
+					high = ends[at]
+				}
+				at++
+			}
+			if high.op != nil && a.size < high.size {
+				return citing(byClient(a.op, "read a stale balance of %s: it is as of size %d, but %s had already seen size %d of %s at %s",
+					out.Account, a.size, high.op.Client, high.size, shard, judging.Seconds(high.op.Return)), high.op)
+			}
+			if v, known := f.book.Balance(out.Account, a.size); known && (v.Posted != out.Posted || v.Pending != out.Pending && f.book.Logs[shard].First == 0) {
+				return byClient(a.op, "read that %s holds %d with %d reserved, but the log at size %d gives %d with %d reserved",
+					out.Account, out.Posted, out.Pending, a.size, v.Posted, v.Pending)
+			}
+		}
+	}
+	return judging.Enough(history.Passed("all %d balances are current and match the log", reads), reads, 50, "balances were read")
+}
+
+// honestStatements judges the statements of L9.
+func (j *judge) honestStatements(f *facts) history.Result {
+	folded := 0
+	for i := range f.h.Ops {
+		out, ok := f.h.Ops[i].Out.(s.Statement)
+		if !ok {
+			continue
+		}
+		in := f.h.Ops[i].In.(s.GetStatement)
+		if in.AsOf > 0 && out.Head.Size != in.AsOf {
+			return byClient(&f.h.Ops[i], "requested a statement of %s as of size %d, and got one as of size %d",
+				in.Account, in.AsOf, out.Head.Size)
+		}
+		opening, lines, closing, known := f.book.Statement(out.Account, out.From, out.Head.Size)
+		if !known {
+			continue
+		}
+		folded++
+		same := opening == out.Opening && closing == out.Closing && slices.EqualFunc(lines, out.Lines, func(a ledger.Line, b s.Line) bool { return a == ledger.Line(b) })
+		if !same {
+			return byClient(&f.h.Ops[i], "got a statement of %s from %s for sizes %d to %d that goes from %d to %d in %s; "+
+				"the log goes from %d to %d in %s", out.Account, f.h.Ops[i].Node, out.From, out.Head.Size,
+				out.Opening, out.Closing, judging.Count(len(out.Lines), "line"), opening, closing, judging.Count(len(lines), "line"))
+		}
+	}
+	back := checker.Monotonic{View: func(op *history.Op) (checker.Reading, bool) {
+		out, ok := op.Out.(s.Statement)
+		if !ok || op.In.(s.GetStatement).AsOf > 0 || f.fell(op.Node) {
+			return checker.Reading{}, false
+		}
+		return checker.Reading{Of: "the size of " + out.Head.Shard + " on " + op.Node + " for " + clientOf(op.Client), Number: int64(out.Head.Size)}, true
+	}}.Check(f.h)
+	if back.Verdict == history.Fail {
+		return back
+	}
+	return judging.Enough(history.Passed("all %d statements match the log", folded), folded, 20, "statements were served")
+}
+
+// fell reports whether a node was ever down. After a restart it may serve an older size.
+func (f *facts) fell(node string) bool {
+	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool { return slices.Contains(w.Down, node) })
 }

@@ -12,8 +12,9 @@ import (
 func saved() labs.Audit {
 	return labs.Audit{
 		ID: "F1", Name: "saved-disks",
-		Statement: "What the replicas left on their disks is whole: entries hash to the roots of signed, chained blocks, replicas agree, double entry holds, and the heads and receipts that clients hold are theirs.",
-		Check:     audit,
+		Statement: "The saved disks are intact: their entries match the signed blocks, the other replicas, the ledger's " +
+			"rules, and the heads and receipts that clients got.",
+		Check: audit,
 	}
 }
 
@@ -26,9 +27,9 @@ func audit(run *labs.Run, disks []labs.Disk) history.Result {
 			stored = append(stored, &ledger.Stored{Node: string(d.Node), Log: l.Name, File: "nodes/" + string(d.Node) + "/disk/" + l.File, Snapshot: l.Snapshot, Records: l.Records, Damage: l.Damage})
 		}
 	}
-	a := ledger.Disks(stored)
+	a := ledgerConfig(s.TuningOf(run.Topology)).Disks(stored)
 	if len(a.Nodes) == 0 {
-		return history.Doubted("no replica left anything of the ledger")
+		return history.Doubted("no disk has any file of the ledger")
 	}
 	if len(a.Faults) > 0 {
 		more := ""
@@ -52,7 +53,7 @@ func audit(run *labs.Run, disks []labs.Disk) history.Result {
 		case s.Receipt:
 			given = append(given, out.Head)
 			if e := a.Book.Logs[out.Entry.Shard].At(out.Entry.Index); e != nil && e.Leaf != leafOf(&out.Entry) {
-				return history.Refuted([]int{i}, "entry %d of %s is not the one that operation %d has a receipt for", e.Index, e.Shard, i)
+				return byClient(&h.Ops[i], "got a receipt for entry %d of %s, but the disks have a different entry there", e.Index, e.Shard)
 			}
 		case s.Statement:
 			given = append(given, out.Head)
@@ -64,7 +65,7 @@ func audit(run *labs.Run, disks []labs.Disk) history.Result {
 		for _, head := range given {
 			root, known := a.Root(head.Shard, head.Size)
 			if head.Size > 0 && (!known || root != ledger.Hash(head.Root)) {
-				return history.Refuted([]int{i}, "the disks do not hold the %d entries of %s whose root operation %d was given", head.Size, head.Shard, i)
+				return byClient(&h.Ops[i], "got a root of %s at size %d, but the entries on the disks do not have that root", head.Shard, head.Size)
 			}
 			heads++
 		}
@@ -73,7 +74,7 @@ func audit(run *labs.Run, disks []labs.Disk) history.Result {
 	for _, n := range a.Entries {
 		total += n
 	}
-	return history.Passed("%d replicas with %d entries and %d blocks read: the %d entries of %d shards are whole, and %d heads that clients hold are theirs",
+	return history.Passed("read %d replicas with %d entries and %d blocks: all %d entries of %d shards are intact and match %d heads that clients got",
 		len(a.Nodes), a.Read, a.Blocks, total, len(a.Entries), heads)
 }
 

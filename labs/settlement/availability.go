@@ -1,6 +1,7 @@
 package settlement
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,127 +12,187 @@ import (
 	"faultlab/checker/ledger"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	s "faultlab/nodes/settlement"
 )
 
-// available are the promises of who is served while what is wrong, and of recovery.
+// available returns the guarantees and checks of availability and recovery.
 func (j *judge) available() []labs.Guarantee {
+	oneDown := standard.OneNodeDown(j.topology, j.requests("payments and strict reads", strict, 0))
+	oneDown.Exercised, oneDown.Least = downsOne, time.Second
+	oneDown.Statement = strings.Replace(oneDown.Statement, judging.Limit(oneDown.Settle), judging.Limit(j.failover()), 1)
+	oneDown.Settle = j.failover()
+
+	groups := j.layout.groups()
+	vacant := func(h *history.History) []string { return labs.Vacant(h, standard.Voters(groups)) }
+	cleansUp := standard.CleansUp("every replica votes again, and has all entries that other replicas have.", vacant, lacking)
+	cleansUp.Since = clientsOnlyEdition
+	recovers := standard.Recovery{Requests: oneDown.Requests, Pairs: j.pairs, Each: account}.Guarantee()
+	recovers.Checker = formerly(recovers.Checker, cleansUp.Checker)
+
+	check := func(g labs.Guarantee) labs.Guarantee {
+		g.Tier = labs.TierImplementation
+		return g
+	}
 	return []labs.Guarantee{
-		{
-			ID: "A1", Name: "available-one-node-down",
-			Statement: "While no more than one node is down, frozen or cut off, be it of the ledger, a router, the FX engine or a compliance service, 99 % of all payments and balances asked for are answered from T_elect (3 s) on, with no gap over 2 s.",
-			Under:     everything, Exercised: downsOne,
-			Checker: checker.Availability{
-				Class:  "payments and balances with one node down at most",
-				When:   func(f checker.Faults) bool { return labs.OneDown(len(j.topology.Members), f.All()) },
-				During: judging.NodeDown,
-				Of:     func(op *history.Op, _ checker.Faults) bool { return daily(op) },
-				Served: answered, Writes: writeKinds, Settle: electedWithin, Deadline: patience, AtLeast: 50, Least: time.Second,
-			},
-		}, {
-			ID: "A2", Name: "available-without-a-cloud",
-			Statement: "While a cloud is cut off, dead or wiped, 95 % of the payments and balances that clients outside of it ask for are answered from 4 s on, with no gap over 2 s.",
-			Under:     everything, Exercised: losesCloud,
-			Checker: checker.Availability{
-				Class: "payments and balances by clients outside the lost cloud",
-				When:  func(f checker.Faults) bool { return j.lostCloud(f) != "" },
-				Of: func(op *history.Op, f checker.Faults) bool {
-					return daily(op) && j.zoneOf(op.Client) != j.lostCloud(f)
-				},
-				Served: answered, Writes: writeKinds, Settle: cloudLessWithin, Deadline: patience, PerMille: 950, AtLeast: 20, Least: time.Second,
-			},
-		}, {
-			ID: "A3", Name: "refused-inside-a-cut-cloud",
-			Statement: "While a cloud is cut off, no new payment that a client inside of it asks for is accepted.",
-			Under:     everything, Exercised: cutsCloud,
-			Checker: checker.Func(func(h *history.History) history.Result {
-				f := j.facts(h)
-				return checker.Availability{
-					Class: "new payments by clients inside the cut cloud",
-					When:  func(f checker.Faults) bool { return j.cutCloud(f) != "" },
-					Of: func(op *history.Op, faults checker.Faults) bool {
-						n, _, ok := bodyOf(op.In)
-						return ok && f.asked[n].ops[0] == op.Index && j.zoneOf(op.Client) == j.cutCloud(faults)
-					},
-					Refuse: true, AtLeast: 1, Least: 3 * time.Second,
-				}.Check(h)
-			}),
-		}, {
-			ID: "A4", Name: "statements-inside-a-cut-cloud",
-			Statement: "While a cloud is cut off, 99 % of the heads and statements that clients inside of it ask its nodes for are answered, labelled with their size.",
-			Under:     everything, Exercised: cutsCloud,
-			Checker: checker.Availability{
-				Class: "heads and statements inside the cut cloud",
-				When:  func(f checker.Faults) bool { return j.cutCloud(f) != "" },
-				Of: func(op *history.Op, f checker.Faults) bool {
-					in, statement := op.In.(s.GetStatement)
-					newest, head := op.In.(s.GetHead)
-					return (head && newest.Size == 0 || statement && in.AsOf == 0) && j.nonsense(op.In) == "" && j.zoneOf(op.Client) == j.cutCloud(f)
-				},
-				Served: func(op *history.Op) bool { // a range that this replica has not reached is refused
-					in, ok := op.In.(s.GetStatement)
-					return op.Outcome == history.OK || ok && in.From > 0 && op.Outcome == history.Failed
-				},
-				Gap: 6 * time.Second, AtLeast: 1, Least: 3 * time.Second,
-			},
-		}, {
-			ID: "A5", Name: "available-without-fx",
-			Statement: "While the FX engine is down or slow, 99 % of the payments within one currency and shard come to their end as in calm, with no gap over 2 s.",
-			Under:     everything, Exercised: asks("ops:fx-down", "ops:fx-slow"),
-			Checker: checker.Availability{
-				Class:  "payments within one currency and shard without the FX engine",
-				When:   only("fx-down", "fx-slow"),
-				Of:     func(op *history.Op, _ checker.Faults) bool { in, ok := j.simple(op); return ok && in.From != "" },
-				Served: ended, Writes: writeKinds, Deadline: patience, AtLeast: 10, Least: time.Second,
-			},
-		}, {
-			ID: "A6", Name: "available-without-compliance",
-			Statement: "While the compliance service of a region is down or slow, 99 % of the payments within one currency and shard of another region come to their end as in calm, with no gap over 2 s.",
-			Under:     everything, Exercised: asks("ops:compliance-down", "ops:compliance-slow"),
-			Checker: checker.Availability{
-				Class: "payments within one currency and shard of other regions",
-				When:  only("compliance-down", "compliance-slow"),
-				Of: func(op *history.Op, f checker.Faults) bool {
-					in, ok := j.simple(op)
-					return ok && !slices.ContainsFunc(f.All(), func(w history.Window) bool {
-						if w.Form != "compliance-down" && w.Form != "compliance-slow" {
-							return false
-						}
-						m, _ := j.topology.Member(nodes.ID(w.Nodes[0]))
-						return m.Region == j.layout.shard(ledger.Shard(in.From)).region
-					})
-				},
-				Served: ended, Writes: writeKinds, Deadline: patience, AtLeast: 10, Least: time.Second,
-			},
-		}, {
-			ID: "A7", Name: "available-while-closing",
-			Statement: "While nothing is wrong but that windows close, unasked or by an operator, 99 % of the payments asked for in each region are answered, with no gap over T_close (3 s).",
-			Under:     everything, Exercised: leavesCalm,
-			Checker: checker.Availability{
-				Class:  "payments while windows close",
-				When:   calm,
-				Of:     func(op *history.Op, _ checker.Faults) bool { _, _, ok := bodyOf(op.In); return ok },
-				Served: answered, Writes: writeKinds, Per: func(op *history.Op) string { return op.Region },
-				Gap: closedWithin, Deadline: patience, AtLeast: 20, Least: time.Second,
-			},
-		}, {
-			ID: "R1", Name: "recovers",
-			Statement: "Within 10 s of the last heal every shard serves, and the clients of every region are served; from then on 99 % of the payments and balances asked for are answered; in the end every node votes again where it did, and has all entries that others have." + judging.WritesAgain,
-			Under:     everything,
-			Checker: checker.Recovery{
-				Writes: writeKinds, NeedsFault: true,
-				Class: "payments and balances", Of: daily, Pairs: j.pairs, Each: account, Served: answered,
-				Within: restoreWithin, Deadline: patience,
-				Unfinished: func(h *history.History) []string { return append(labs.Vacant(h, j.voters), lacking(h)...) },
-			},
+		oneDown.Guarantee(), j.withoutCloud().Guarantee(), j.insideCutCloud().Guarantee(),
+		check(j.readsInsideCutCloud().Guarantee()), check(j.completing(j.withoutFX())), j.completing(j.withoutCompliance()),
+		check(j.whileClosing().Guarantee()), recovers, cleansUp,
+	}
+}
+
+// failover returns the time in which every shard has a leader again. The last of six replicas campaigns after three
+// election timeouts.
+func (j *judge) failover() time.Duration {
+	return max(judging.Failover(j.topology), judging.Elections(j.topology, 3*j.tuning.Election+900*time.Millisecond))
+}
+
+// cloudFailover is like failover, for the loss of a whole cloud. All four remaining replicas must then vote.
+func (j *judge) cloudFailover() time.Duration {
+	return (j.failover() * 4 / 3).Round(100 * time.Millisecond)
+}
+
+// requests describes a class of requests that must be answered within the clients' deadline.
+func (j *judge) requests(name string, is func(*history.Op) bool, atLeast int) standard.Requests {
+	return standard.Requests{
+		Name: name, Of: standard.Matching(is), Served: answered, Deadline: clientDeadline(j.tuning), AtLeast: atLeast,
+		Writes: judging.Writes(func(request any) bool { _, pays := request.(s.Pay); return pays }),
+	}
+}
+
+func (j *judge) withoutCloud() standard.Outage {
+	return standard.Outage{
+		ID: "A2", Name: "available-without-a-cloud",
+		Statement: fmt.Sprintf("From %s after a cloud is cut off, crashed or wiped, 95%% of payments and strict reads from "+
+			"outside it are answered, with no gap over 2 s.", judging.Limit(j.cloudFailover())),
+		Exercised: needs("no fault of this run takes down a whole cloud", "partition:zone", "wipe:zone", "kill:zone"),
+		Requests:  j.requests("payments and strict reads from outside the lost cloud", strict, 20),
+		Scope:     j.lostCloud,
+		Covers: func(_ *history.History, op *history.Op, cloud string, _ checker.Faults) bool {
+			return j.zoneOf(op.Client) != cloud
+		},
+		Settle: j.cloudFailover(), PerMille: 950, Least: time.Second,
+	}
+}
+
+// inCutCloud returns an outage that covers the requests of clients in a cloud that is cut off.
+func (j *judge) inCutCloud(id, name, claim string, r standard.Requests) standard.Outage {
+	return standard.Outage{
+		ID: id, Name: name, Statement: "While a cloud is cut off, " + claim, Requests: r, Least: 3 * time.Second,
+		Exercised: needs("no fault of this run cuts off a cloud", "partition:zone"),
+		Scope: func(h *history.History, f checker.Faults) (string, bool) {
+			cloud, lost := j.lostCloud(h, f)
+			return cloud, lost && judging.Cuts.Has(labs.Harmful(f.Active)[0].Kind)
+		},
+		Covers: func(_ *history.History, op *history.Op, cloud string, _ checker.Faults) bool {
+			return j.zoneOf(op.Client) == cloud
 		},
 	}
 }
 
-// daily says that an operation is what clients want of the ledger: it has one answer, wherever it is asked for.
-func daily(op *history.Op) bool {
+func (j *judge) insideCutCloud() standard.Outage {
+	o := j.inCutCloud("A3", "refused-inside-a-cut-cloud", "no new payment from a client inside it is accepted.",
+		standard.Requests{
+			Name: "new payments from inside the cut cloud", AtLeast: 1,
+			Of: func(h *history.History, op *history.Op) bool {
+				n, _, pays := bodyOf(op.In)
+				return pays && j.facts.In(h).asked[n].ops[0] == op.Index
+			},
+		})
+	o.Refuse = true
+	return o
+}
+
+func (j *judge) readsInsideCutCloud() standard.Outage {
+	o := j.inCutCloud("A4", "statements-inside-a-cut-cloud", "its nodes still serve 99% of their clients' heads and statements.",
+		standard.Requests{
+			Name: "heads and statements inside the cut cloud", AtLeast: 1,
+			Of: standard.Matching(func(op *history.Op) bool {
+				in, statement := op.In.(s.GetStatement)
+				newest, head := op.In.(s.GetHead)
+				return (head && newest.Size == 0 || statement && in.AsOf == 0) && j.invalid(op.In) == ""
+			}),
+			Served: func(op *history.Op) bool { // a replica rejects a range that it has not reached
+				in, ok := op.In.(s.GetStatement)
+				return op.Outcome == history.OK || ok && in.From > 0 && op.Outcome == history.Failed
+			},
+		})
+	o.Gap = 3 * clientDeadline(j.tuning) // these clients mostly wait for payments that time out
+	return o
+}
+
+// withoutService returns an outage in which the only active faults make one kind of service slow or stop it.
+func (j *judge) withoutService(service, id, name, statement, class string) standard.Outage {
+	forms := []string{service + "-down", service + "-slow"}
+	return standard.Outage{
+		ID: id, Name: name, Statement: statement, Requests: j.requests(class, j.local, 10), Least: time.Second,
+		Exercised: needs(fmt.Sprintf("this run has neither ops:%s nor ops:%s", forms[0], forms[1]), "ops:"+forms[0], "ops:"+forms[1]),
+		Scope: func(_ *history.History, f checker.Faults) (string, bool) {
+			return service, len(f.Active) > 0 && onlyOperations(f, forms...)
+		},
+	}
+}
+
+func (j *judge) withoutFX() standard.Outage {
+	return j.withoutService("fx", "A5", "available-without-fx",
+		"While the FX engine is down or slow, 99% of single-shard, single-currency payments complete, with no gap over 2 s.",
+		"single-shard, single-currency payments")
+}
+
+func (j *judge) withoutCompliance() standard.Outage {
+	o := j.withoutService("compliance", "A6", "available-without-compliance",
+		"While one region's compliance service is down or slow, 99% of single-shard, single-currency payments in other "+
+			"regions complete, with no gap over 2 s.",
+		"single-shard, single-currency payments in other regions")
+	o.Covers = func(_ *history.History, op *history.Op, service string, f checker.Faults) bool {
+		region := ledger.Region(ledger.Shard(op.In.(s.Pay).From))
+		return !slices.ContainsFunc(f.All(), func(w history.Window) bool {
+			if !strings.HasPrefix(w.Form, service) {
+				return false
+			}
+			m, _ := j.topology.Member(nodes.ID(w.Nodes[0]))
+			return m.Region == region
+		})
+	}
+	return o
+}
+
+func (j *judge) whileClosing() standard.Outage {
+	pays := func(op *history.Op) bool { _, _, ok := bodyOf(op.In); return ok }
+	return standard.Outage{
+		ID: "A7", Name: "available-while-closing",
+		Statement: "While settlement windows close and no fault is active, 99% of payments are answered, with no gap over " +
+			"3 s in any region.",
+		Exercised: func(schedule nemesis.Schedule) string {
+			if len(schedule) == 0 {
+				return ""
+			}
+			return labs.Lacks("every fault of this run needs time for recovery", func(f nemesis.Fault) bool {
+				return !judging.Harmful.Has(f.Kind)
+			})(schedule)
+		},
+		Requests: j.requests("payments", pays, 20),
+		Scope: func(_ *history.History, f checker.Faults) (string, bool) {
+			return "", onlyOperations(f, "close-window")
+		},
+		Per: func(op *history.Op) string { return op.Region },
+		Gap: 3 * time.Second, Least: time.Second,
+	}
+}
+
+// onlyOperations reports whether all active faults are admin operations of the given forms, and no harmful fault was just
+// healed.
+func onlyOperations(f checker.Faults, forms ...string) bool {
+	other := func(w history.Window) bool {
+		return !judging.Administers.Has(w.Kind) || !slices.Contains(forms, w.Form)
+	}
+	return !slices.ContainsFunc(f.Active, other) && len(labs.Harmful(f.Recent)) == 0
+}
+
+// strict reports whether an operation is a payment or a linearizable read, both of which need a shard's leader.
+func strict(op *history.Op) bool {
 	switch op.In.(type) {
 	case s.Pay, s.Reverse, s.Status, s.GetBalance:
 		return true
@@ -139,29 +200,46 @@ func daily(op *history.Op) bool {
 	return false
 }
 
-// answered says that a client was told what became of what it asked: it is taken, or refused for what it is.
+// answered reports whether an operation succeeded or was definitely rejected.
 func answered(op *history.Op) bool {
-	switch op.Out.(type) {
-	case s.Conflict, s.Refused:
-		return true
-	}
-	return op.Outcome == history.OK
+	_, conflict := op.Out.(s.Conflict)
+	return conflict || labs.Answered(op)
 }
 
-// ended says that a payment came to its end while its client waited.
-func ended(op *history.Op) bool {
+// completing returns an outage as a guarantee in which a payment counts as served only if it completes.
+func (j *judge) completing(o standard.Outage) labs.Guarantee {
+	g := o.Guarantee()
+	g.Checker = j.facts.Judge(func(f *facts) history.Result {
+		o := o
+		o.Requests.Served = f.completed
+		return o.Check(f.h)
+	})
+	return g
+}
+
+// completed reports whether a local payment was rejected or reached a final state in time. If the reply only says that the
+// payment is accepted, the log shows how long it took.
+func (f *facts) completed(op *history.Op) bool {
 	paid, ok := op.Out.(s.Paid)
-	return answered(op) && (!ok || paid.State != s.Accepted)
+	if !ok || paid.State != s.Accepted {
+		return answered(op)
+	}
+	p := f.book.Payments[paid.Payment]
+	if p == nil || p.Decided == nil {
+		return p == nil || !f.readToEnd() // L7 judges a payment that is missing
+	}
+	return p.Decided.Time-p.Accepted.Time <= int64(localPaymentTime)
 }
 
-// simple says that an operation is a payment that one group does alone, in one currency.
-func (j *judge) simple(op *history.Op) (s.Pay, bool) {
+// local reports whether an operation is a payment in one currency that involves only its client's home shard.
+func (j *judge) local(op *history.Op) bool {
 	in, ok := op.In.(s.Pay)
-	shard := ledger.Shard(in.From)
-	return in, ok && shard == ledger.Shard(in.To) && shard == ledger.Shard(in.Client) && ledger.Currency(in.From) == ledger.Currency(in.To) && in.Within == 0
+	home := ledger.Shard(in.Client)
+	oneShard := home == ledger.Shard(in.From) && home == ledger.Shard(in.To)
+	return ok && oneShard && ledger.Currency(in.From) == ledger.Currency(in.To) && in.Within == 0
 }
 
-// account names the account that a balance was asked of.
+// account names the account whose balance an operation reads.
 func account(op *history.Op) []string {
 	if in, ok := op.In.(s.GetBalance); ok {
 		return []string{"the balance of " + in.Account}
@@ -169,34 +247,19 @@ func account(op *history.Op) []string {
 	return nil
 }
 
-// voters are the members that had a vote in a shard's group at first.
-func (j *judge) voters(group string) []nodes.ID {
-	if shard := j.layout.shard(group); shard != nil {
-		return shard.voters
-	}
-	return nil
-}
-
-// pairs name what an operation's success shows to be back.
+// pairs names the shard and the client region that an operation's success shows to be served again.
 func (j *judge) pairs(op *history.Op) []string {
-	shard := ""
-	switch in := op.In.(type) {
-	case s.Pay:
-		shard = ledger.Shard(in.Client)
-	case s.Reverse:
-		shard = ledger.Shard(in.Client)
-	case s.Status:
-		shard = ledger.Shard(in.Client)
-	case s.GetBalance:
-		shard = ledger.Shard(in.Account)
+	of, _ := named(op.In)
+	if in, ok := op.In.(s.GetBalance); ok {
+		of = in.Account
 	}
-	if j.layout.shard(shard) == nil {
+	if j.layout.shard(ledger.Shard(of)) == nil {
 		return nil
 	}
-	return []string{"shard " + shard, "clients in " + op.Region}
+	return []string{"shard " + ledger.Shard(of), "clients in " + op.Region}
 }
 
-// zoneOf is where a client is at home, as the engine deals clients to regions and zones.
+// zoneOf returns a client's zone. It mirrors how the engine deals clients to regions and zones.
 func (j *judge) zoneOf(identity string) string {
 	n, err := strconv.Atoi(strings.TrimPrefix(clientOf(identity), "c"))
 	if err != nil {
@@ -208,106 +271,34 @@ func (j *judge) zoneOf(identity string) string {
 	return m.Zone
 }
 
-// lostCloud is the cloud all of whose ledger nodes are cut off together, or down, if that is all that is wrong and was a
-// while ago; "" if not.
-func (j *judge) lostCloud(f checker.Faults) string {
-	if len(f.Active) != 1 || f.Active[0].Form != "zone" || slices.ContainsFunc(f.Recent, func(w history.Window) bool { return !slices.Contains(harmless, w.Kind) }) {
-		return ""
+// lostCloud returns the cloud whose ledger nodes are all cut off or down. ok is false if there is none, or if another
+// harmful fault is active or was just healed.
+func (j *judge) lostCloud(_ *history.History, f checker.Faults) (cloud string, ok bool) {
+	active := labs.Harmful(f.Active)
+	if len(active) != 1 || len(labs.Harmful(f.Recent)) > 0 || active[0].Form != "zone" || len(active[0].Nodes) == 0 {
+		return "", false
 	}
-	return j.cloud(f.Active[0])
-}
-
-// cutCloud is the one that is cut off, but alive.
-func (j *judge) cutCloud(f checker.Faults) string {
-	if cloud := j.lostCloud(f); cloud != "" && f.Active[0].Kind == "partition" {
-		return cloud
-	}
-	return ""
-}
-
-// cloud is the one whose ledger nodes, all of them, a window hit.
-func (j *judge) cloud(w history.Window) string {
-	if len(w.Nodes) == 0 {
-		return ""
-	}
-	m, _ := j.topology.Member(nodes.ID(w.Nodes[0]))
+	w := active[0]
+	cloud = j.layout.clouds[nodes.ID(w.Nodes[0])]
 	for _, id := range j.layout.ledger {
-		if other, _ := j.topology.Member(id); (other.Zone == m.Zone) != slices.Contains(w.Nodes, string(id)) {
-			return ""
+		if (j.layout.clouds[id] == cloud) != slices.Contains(w.Nodes, string(id)) {
+			return "", false
 		}
 	}
-	switch others := len(j.topology.Members) - len(w.Nodes); w.Kind {
-	case "partition":
-		if len(w.Cuts) == 2*len(w.Nodes)*others {
-			return m.Zone
-		}
-	case "kill", "wipe":
-		return m.Zone
-	}
-	return ""
+	isolated := len(w.Cuts) == 2*len(w.Nodes)*(len(j.topology.Members)-len(w.Nodes))
+	return cloud, cloud != "" && (judging.Crashes.Has(w.Kind) || judging.Cuts.Has(w.Kind) && isolated)
 }
 
-// only says that nothing is wrong but some of these operations of the lab, nor was lately.
-func only(forms ...string) func(checker.Faults) bool {
-	return func(f checker.Faults) bool {
-		return len(f.Active) > 0 && !slices.ContainsFunc(f.Active, func(w history.Window) bool {
-			return w.Kind != "ops" || !slices.Contains(forms, w.Form)
-		}) && !slices.ContainsFunc(f.Recent, func(w history.Window) bool { return !slices.Contains(harmless, w.Kind) })
-	}
-}
-
-// harmless are faults that leave nothing behind when they are healed.
-var harmless = []string{"ops", "duplicate", "reorder", "client-crash", "duplicate-submit"}
-
-// calm says that nothing is wrong but that a window is closed, nor was lately.
-func calm(f checker.Faults) bool {
-	return !slices.ContainsFunc(f.Active, func(w history.Window) bool { return w.Kind != "ops" || w.Form != "close-window" }) &&
-		!slices.ContainsFunc(f.Recent, func(w history.Window) bool { return !slices.Contains(harmless, w.Kind) })
-}
-
-// leavesCalm says why a schedule leaves no time in which nothing is wrong, "" if it does.
-func leavesCalm(schedule nemesis.Schedule) string {
-	if len(schedule) == 0 || slices.ContainsFunc(schedule, func(f nemesis.Fault) bool { return slices.Contains(harmless, f.Kind) }) {
-		return ""
-	}
-	return "all faults of this run leave something to recover from"
-}
-
-// downsOne says why a schedule never takes down a single node, "" if it may.
+// downsOne returns why a schedule never takes down a single node, or "" if it may.
 func downsOne(schedule nemesis.Schedule) string {
 	single := slices.DeleteFunc(slices.Clone(schedule), func(f nemesis.Fault) bool { return f.Form == "zone" })
 	if len(single) == 0 && len(schedule) > 0 {
-		return "all faults of this run take a whole cloud"
+		return "every fault of this run takes down a whole cloud"
 	}
 	return labs.DownsOne(single)
 }
 
-func losesCloud(schedule nemesis.Schedule) string {
-	return needs(schedule, "no fault of this run takes a cloud", "partition:zone", "wipe:zone", "kill:zone")
+// needs returns an Exercised function that gives the reason why unless a schedule has one of the faults.
+func needs(why string, specs ...string) func(nemesis.Schedule) string {
+	return labs.Lacks(why, func(f nemesis.Fault) bool { return slices.ContainsFunc(specs, f.Is) })
 }
-
-func cutsCloud(schedule nemesis.Schedule) string {
-	return needs(schedule, "no fault of this run cuts off a cloud", "partition:zone")
-}
-
-// asks says why a schedule does not ask for one of these operations, "" if it does.
-func asks(specs ...string) func(nemesis.Schedule) string {
-	return func(schedule nemesis.Schedule) string {
-		return needs(schedule, "this run does not have "+strings.Join(specs, " nor "), specs...)
-	}
-}
-
-func needs(schedule nemesis.Schedule, otherwise string, specs ...string) string {
-	for _, f := range schedule {
-		if slices.ContainsFunc(specs, f.Is) {
-			return ""
-		}
-	}
-	return otherwise
-}
-
-// writeKinds names the writes that must be acknowledged, and not merely answered.
-var writeKinds = judging.Writes(func(request any) bool {
-	_, pays := request.(s.Pay)
-	return pays
-})

@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	s "faultlab/nodes/settlement"
 )
@@ -21,19 +22,11 @@ func factsOf(t *testing.T, ops []history.Op, entries ...ledger.Entry) (*judge, *
 	if err != nil {
 		t.Fatal(err)
 	}
-	j := &judge{topology: top, layout: newLayout(top), engine: ledger.Key("fx")}
+	j := newJudge(top)
 	for i := range ops {
 		ops[i].Index = i
 	}
-	f := &facts{h: &history.History{Ops: ops}, asked: map[name]*wish{}, entries: map[string]map[uint64]shown{}}
-	for i := range ops {
-		if n, body, ok := bodyOf(ops[i].In); ok {
-			f.asked[n] = &wish{ops: []int{i}, bodies: []ledger.Hash{body}}
-		}
-		if head, ok := ops[i].Out.(s.Head); ok {
-			f.heads = append(f.heads, told{headOf(head), i})
-		}
-	}
+	f := j.gather(&history.History{Ops: ops})
 	var logs []*ledger.Log
 	for _, shard := range j.layout.shards {
 		log := &ledger.Log{Shard: shard.name, Opening: map[string]int64{}}
@@ -45,7 +38,7 @@ func factsOf(t *testing.T, ops []history.Op, entries ...ledger.Entry) (*judge, *
 		}
 		logs = append(logs, log)
 	}
-	f.book = ledger.NewBook(logs)
+	f.book = ledgerConfig(j.tuning).NewBook(logs)
 	return j, f
 }
 
@@ -92,7 +85,7 @@ func TestAGoodPaymentIsPosted(t *testing.T) {
 }
 
 func TestAnAnswerFitsItsQuestion(t *testing.T) {
-	const late = restoreWithin + time.Second
+	const late = judging.Recovery + time.Second
 	pay := s.Pay{Client: "EU1/c1", Key: "k", From: "EU1/anna/EUR", To: "EU1/bert/EUR", Amount: 5}
 	none := pay
 	none.Amount = 0
@@ -105,23 +98,23 @@ func TestAnAnswerFitsItsQuestion(t *testing.T) {
 		why     string
 	}{
 		{"a payment is accepted", pay, s.Paid{}, late, ""},
-		{"a payment is refused", pay, refused, 0, "is a cause"},
+		{"a payment is refused", pay, refused, 0, "shows no cause"},
 		{"a payment of nothing is refused", none, refused, 0, ""},
-		{"a payment of nothing is accepted", none, s.Paid{}, 0, "0 is no amount"},
+		{"a payment of nothing is accepted", none, s.Paid{}, 0, "the amount 0 is invalid"},
 		{"a reversal of what is not there", s.Reverse{Client: "EU1/c1", Key: "r", Payment: "EU1-7"}, refused, late, ""},
 		{"a balance", s.GetBalance{Account: "EU1/anna/EUR"}, s.Balance{Account: "EU1/anna/EUR"}, late, ""},
-		{"the balance of another", s.GetBalance{Account: "EU1/anna/EUR"}, s.Balance{Account: "EU1/bert/EUR"}, late, "told of EU1/bert/EUR"},
+		{"the balance of another", s.GetBalance{Account: "EU1/anna/EUR"}, s.Balance{Account: "EU1/bert/EUR"}, late, "the reply for EU1/bert/EUR"},
 		{"a balance in no shard", s.GetBalance{Account: "XX/anna/EUR"}, s.Balance{Account: "XX/anna/EUR"}, late, "there is no shard"},
-		{"a proof of what was shown", s.GetConsistency{Shard: "EU1", Old: 1, New: 9}, refused, late, "is a cause"},
+		{"a proof of what was shown", s.GetConsistency{Shard: "EU1", Old: 1, New: 9}, refused, late, "shows no cause"},
 		{"a proof of what was not", s.GetConsistency{Shard: "EU1", Old: 1, New: 10}, refused, late, ""},
 		{"a proof while all recovers", s.GetConsistency{Shard: "EU1", Old: 1, New: 9}, refused, time.Second, ""},
-		{"no quote", s.GetQuote{Client: "EU1/c1", From: "EUR", To: "USD"}, s.NoQuote{}, late, "is a cause"},
+		{"no quote", s.GetQuote{Client: "EU1/c1", From: "EUR", To: "USD"}, s.NoQuote{}, late, "shows no cause"},
 		{"no quote for what is no money", s.GetQuote{Client: "EU1/c1", From: "EUR", To: "XXX"}, s.NoQuote{}, late, ""},
 		{"a window of no region", s.CloseWindow{Region: "XX"}, refused, late, ""},
-		{"a window of a region", s.CloseWindow{Region: "EU"}, refused, late, "is a cause"},
+		{"a window of a region", s.CloseWindow{Region: "EU"}, refused, late, "shows no cause"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			ops := []history.Op{{In: s.GetHead{Shard: "EU1"}, Out: head, Node: "l1", Outcome: history.OK}, {In: c.in, Out: c.out, Node: "l1", Call: c.at, Return: c.at}}
+			ops := []history.Op{{In: s.GetHead{Shard: "EU1"}, Out: head, Node: "l1", Outcome: history.OK}, {In: c.in, Out: c.out, Node: "l1", Call: c.at, Return: c.at, Phase: history.Recovery}}
 			ops[1].Outcome = outcome(c.in, c.out)
 			j, f := factsOf(t, ops)
 			judged(t, j.answersFit(f), c.why)
@@ -135,7 +128,7 @@ func TestWhatOperatorsAskIsDone(t *testing.T) {
 	}
 	closed := ledger.Entry{Shard: "EU1", Kind: "closed", Region: "EU", Size: 1, Time: 10 * sec}
 	settled := ledger.Entry{Shard: "EU1", Kind: "settled", Region: "EU", Size: 1, Time: 10 * sec}
-	pay := history.Op{In: s.Pay{Client: "EU1/c1", Key: "k"}, Call: restoreWithin}
+	pay := history.Op{In: s.Pay{Client: "EU1/c1", Key: "k"}, Call: judging.Recovery}
 	accepted := func(time int64) ledger.Entry {
 		return ledger.Entry{Shard: "EU1", Kind: "accepted", Payment: "EU1-2", Client: "EU1/c1", Key: "k", From: "EU1/a/EUR", To: "EU1/b/EUR", Time: time}
 	}
@@ -149,11 +142,11 @@ func TestWhatOperatorsAskIsDone(t *testing.T) {
 		why     string
 	}{
 		{"at last", []history.Op{ask(nil), ask(s.Done{})}, nil, ""},
-		{"never", []history.Op{ask(nil), ask(s.NotYet{})}, nil, "never done"},
+		{"never", []history.Op{ask(nil), ask(s.NotYet{})}, nil, "never completed"},
 		{"a window is settled", nil, []ledger.Entry{closed, settled, upTo(30 * sec)}, ""},
 		{"a window is closed and not settled", nil, []ledger.Entry{closed, upTo(30 * sec)}, "was not settled"},
 		{"a window is open", []history.Op{pay}, []ledger.Entry{closed, settled, accepted(30 * sec)}, ""},
-		{"a window stays open", []history.Op{pay}, []ledger.Entry{closed, settled, {Shard: "EU1", Kind: "planted", Item: "x", Time: 39 * sec}, accepted(40 * sec)}, "had been open"},
+		{"a window stays open", []history.Op{pay}, []ledger.Entry{closed, settled, {Shard: "EU1", Kind: "planted", Item: "x", Time: 39 * sec}, accepted(40 * sec)}, "has been open"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			j, f := factsOf(t, c.ops, c.entries...)
@@ -170,7 +163,7 @@ func TestACompactionDropsEntries(t *testing.T) {
 	compacted := ledger.Entry{Shard: "EU1", Kind: "compacted", Size: 2 * s.SegmentSize}
 	end := uint64(len(long))
 	done := []history.Op{
-		{Out: s.Head{Shard: "EU1", Size: end}, Return: 1}, {In: s.Compact{Shard: "EU1"}, Out: s.Done{}, Call: 2},
+		{Out: s.Head{Shard: "EU1", Size: end, Node: "l1"}, Return: 1}, {In: s.Compact{Shard: "EU1"}, Out: s.Done{}, Call: 2},
 	}
 	serves := func(base uint64) history.Op {
 		return history.Op{Out: s.Entries{Shard: "EU1", Base: base, Head: s.Head{Size: end + 1}}}
@@ -206,7 +199,7 @@ func TestAReplicaGetsItsEntriesBack(t *testing.T) {
 		why  string
 	}{
 		{"all have", []history.Op{scrubbed("l1", 0), scrubbed("l2", 0)}, ""},
-		{"one lacks some", []history.Op{scrubbed("l1", 3), scrubbed("l2", 0)}, "l1 lacks 3 entries that others have"},
+		{"one lacks some", []history.Op{scrubbed("l1", 3), scrubbed("l2", 0)}, "l1 lacks 3 entries that other replicas have"},
 		{"nobody has them", []history.Op{scrubbed("l1", 3), scrubbed("l2", 3)}, ""},
 		{"it has them at last", []history.Op{scrubbed("l1", 3), scrubbed("l2", 0), scrubbed("l1", 0)}, ""},
 	} {
@@ -232,7 +225,9 @@ func TestNoMoneyIsMadeByExchangingItTwice(t *testing.T) {
 		{"more comes back", quote(2*time.Second, "USD", "EUR", 2_000_000), true},
 		{"rates have moved", quote(4*time.Second, "USD", "EUR", 600_000), false},
 	} {
-		if r, bad := madeOfNothing(&history.History{Events: []history.Event{quote(time.Second, "EUR", "USD", 2_000_000), c.back}}); bad != c.bad {
+		j, f := factsOf(t, nil)
+		f.h.Events = []history.Event{quote(time.Second, "EUR", "USD", 2_000_000), c.back}
+		if r, bad := j.ratesConsistent(f); bad != c.bad {
 			t.Errorf("%s: %v %s", c.name, bad, r.Reason)
 		}
 	}
@@ -242,12 +237,12 @@ func TestADecisionIsSoonSoEverywhere(t *testing.T) {
 	for _, c := range []struct {
 		after int64 // from the decision to the release
 		why   string
-	}{{sec / 5, ""}, {2 * sec, "3 of 3 parts of payments were released later"}} {
+	}{{sec / 5, ""}, {2 * sec, "3 of 3 parts of payments were released more than"}} {
 		var ops []history.Op
 		var entries []ledger.Entry
 		for i := range 3 {
 			id, key, at := fmt.Sprint("EU1-", 2*i), fmt.Sprint("k", i), int64(10*i)*sec
-			ops = append(ops, history.Op{In: s.Pay{Client: "EU1/c1", Key: key}, Call: restoreWithin})
+			ops = append(ops, history.Op{In: s.Pay{Client: "EU1/c1", Key: key}, Call: judging.Recovery})
 			entries = append(entries,
 				ledger.Entry{Shard: "EU1", Kind: "accepted", Payment: id, Client: "EU1/c1", Key: key, From: "EU2/anna/EUR", To: "EU1/bert/EUR", Time: at},
 				ledger.Entry{Shard: "EU2", Kind: "prepared", Payment: id, Time: at},

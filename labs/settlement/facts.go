@@ -1,81 +1,124 @@
 package settlement
 
 import (
+	"bytes"
 	"crypto/ed25519"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/checker/merkle"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
+	"faultlab/nodes/raftlog"
 	s "faultlab/nodes/settlement"
 )
 
-// A judge judges one history at a time; what several guarantees need of it is worked out once.
+// A judge holds what the checkers need to know of a run's configuration.
 type judge struct {
 	topology nodes.Topology
 	layout   *layout
-	engine   ed25519.PublicKey // the FX engine's
-
-	mu   sync.Mutex
-	of   *history.History
-	held *facts
+	tuning   s.Tuning
+	engine   ed25519.PublicKey // the FX engine's key
+	facts    labs.Facts[*facts]
 }
 
-// facts are what a history shows of the logs.
+func newJudge(t nodes.Topology) *judge {
+	j := &judge{topology: t, layout: newLayout(t), tuning: s.TuningOf(t), engine: ledger.Key("fx")}
+	j.facts.Of = j.gather
+	return j
+}
+
+// ledgerConfig returns the parameters that package ledger needs to check the logs of a run.
+func ledgerConfig(t s.Tuning) ledger.Config {
+	return ledger.Config{KeyWindow: t.KeyWindow, BlockSize: t.BlockEntries, SegmentSize: s.SegmentSize}
+}
+
+// facts are the logs as clients read them, and indexes of the history.
 type facts struct {
-	h    *history.History
-	book *ledger.Book
+	h      *history.History
+	tuning s.Tuning
+	book   *ledger.Book
 
-	entries map[string]map[uint64]shown  // by shard and index
-	bases   map[string][]*s.Entries      // by shard: what compaction has left logs to begin with, each once
-	clash   *history.Result              // two entries at one place
-	garbled *history.Result              // an entry that is none
-	heads   []told                       // each once, in the order in which they were first told
-	honest  func() (history.Result, int) // what honestHeads has found; nil before
-	roots   map[string]map[uint64]merkle.Hash
-	chains  map[string][]ledger.Hash // by block
-	asked   map[name]*wish
-	order   []name
-	named   map[name]*ledger.Payment
+	entries     map[string]map[uint64]shown // by shard and index: the first version that a client read
+	later       map[position][]shown        // other versions, which a correct system never serves
+	bases       map[string][]*s.Entries     // by shard: the starts of the log that compactions left, each once
+	clash       *history.Result             // the first index with two versions
+	garbled     *history.Result             // the first malformed entry
+	heads       []seenHead                  // the distinct heads that clients got
+	honestHeads func() (history.Result, int)
+	roots       map[string]map[uint64]merkle.Hash
+	chains      map[string][]ledger.Hash // by block
+	asked       map[name]*keyUse
+	order       []name
+	named       map[name][]*ledger.Payment
+
+	// Only implementation checks read these, which come from events.
+	sealed    []seenHead
+	elections []time.Duration
 }
 
-// A shown is an entry's bytes, and where they were first seen.
+// A position is an index or a size in a shard's log.
+type position struct {
+	shard string
+	n     uint64
+}
+
+// A shown is an entry's bytes, and the first operation that read them.
 type shown struct {
-	leaf ledger.Hash
 	data []byte
 	op   int
 }
 
-// A told is a head that a node signed; op is -1 if it was told as evidence, which nobody signs.
-type told struct {
+// A seenHead is a signed head that a client got, or the unsigned head of a block that a node reported. Then op is nil.
+type seenHead struct {
 	ledger.Head
-	op int
+	op *history.Op
+	at time.Duration
 }
 
-// A name is that of a payment, as its client knows it.
+// violation returns a failure about the head, which is the subject of format.
+func (t *seenHead) violation(format string, args ...any) history.Result {
+	what := fmt.Sprintf(format, args...)
+	if t.op == nil {
+		return history.Refuted(nil, "at %s, %s sealed a block of %s at size %d that %s",
+			judging.Seconds(t.at), t.Node, t.Shard, t.Size, what)
+	}
+	return byClient(t.op, "got a head of %s at size %d from %s that %s", t.Shard, t.Size, t.Node, what)
+}
+
+// A name is an idempotency key, with the client that it belongs to.
 type name struct{ client, key string }
 
-// A wish is all that clients asked under a name.
-type wish struct {
-	ops    []int // Pay and Reverse
+func (n name) String() string { return fmt.Sprintf("key %q of %s", n.key, n.client) }
+
+func nameOf(p *ledger.Payment) name { return name{p.Accepted.Client, p.Accepted.Key} }
+
+// A keyUse holds all Pay and Reverse operations with one key, and the hashes of their bodies.
+type keyUse struct {
+	ops    []int
 	bodies []ledger.Hash
 }
 
-func (j *judge) facts(h *history.History) *facts {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if j.of == h {
-		return j.held
+func (j *judge) gather(h *history.History) *facts {
+	f := &facts{
+		h: h, tuning: j.tuning, entries: map[string]map[uint64]shown{}, later: map[position][]shown{},
+		bases: map[string][]*s.Entries{}, asked: map[name]*keyUse{},
+		roots: map[string]map[uint64]merkle.Hash{}, chains: map[string][]ledger.Hash{},
 	}
-	f := &facts{h: h, entries: map[string]map[uint64]shown{}, bases: map[string][]*s.Entries{}, asked: map[name]*wish{}, roots: map[string]map[uint64]merkle.Hash{}, chains: map[string][]ledger.Hash{}}
+	f.honestHeads = sync.OnceValues(f.checkHeads)
 	f.collect()
+	f.collectEvents()
 	f.add(j.layout)
-	j.of, j.held = h, f
 	return f
 }
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // bodyOf is the hash of what a client asked; ok is false if it asked for no payment.
 func bodyOf(in any) (n name, body ledger.Hash, ok bool) {
@@ -138,7 +181,7 @@ func (f *facts) collect() {
 		key := signed{s.Sealed{Shard: h.Shard, Size: h.Size, Root: h.Root, Chain: h.Chain}, h.Time, string(h.Node), string(h.Sig)}
 		if !seen[key] && h.Node != "" {
 			seen[key] = true
-			f.heads = append(f.heads, told{headOf(h), op})
+			f.heads = append(f.heads, seenHead{headOf(h), &f.h.Ops[op], f.h.Ops[op].Return})
 		}
 	}
 	for i := range f.h.Ops {
@@ -146,7 +189,7 @@ func (f *facts) collect() {
 		if n, body, ok := bodyOf(op.In); ok {
 			w := f.asked[n]
 			if w == nil {
-				w = &wish{}
+				w = &keyUse{}
 				f.asked[n] = w
 				f.order = append(f.order, n)
 			}
@@ -176,34 +219,59 @@ func (f *facts) collect() {
 			}
 		}
 	}
-	for i := range f.h.Events {
-		if e, ok := f.h.Events[i].Event.(s.Sealed); ok {
-			key := signed{Sealed: e, node: f.h.Events[i].Node}
-			if !seen[key] {
-				seen[key] = true
-				f.heads = append(f.heads, told{ledger.Head{Shard: e.Shard, Size: e.Size, Root: ledger.Hash(e.Root), Chain: ledger.Hash(e.Chain), Node: f.h.Events[i].Node}, -1})
-			}
-		}
+}
+
+func (f *facts) collectEvents() {
+	for e, b := range events[s.Sealed](f.h) {
+		head := ledger.Head{Shard: b.Shard, Size: b.Size, Root: ledger.Hash(b.Root), Chain: ledger.Hash(b.Chain), Node: e.Node}
+		f.sealed = append(f.sealed, seenHead{Head: head, at: e.At})
+	}
+	for e := range events[raftlog.Leads](f.h) {
+		f.elections = append(f.elections, e.At)
 	}
 }
 
-// show notes an entry that an operation was shown.
+// show records an entry that an operation read.
 func (f *facts) show(shard string, index uint64, data []byte, op int) {
-	at := f.entries[shard]
-	if at == nil {
-		at = map[uint64]shown{}
-		f.entries[shard] = at
+	if f.entries[shard] == nil {
+		f.entries[shard] = map[uint64]shown{}
 	}
-	leaf := merkle.Leaf(data)
-	first, known := at[index]
-	switch {
-	case !known:
-		at[index] = shown{leaf, data, op}
-	case first.leaf != leaf && f.clash == nil:
-		r := history.Refuted([]int{first.op, op}, "entry %d of %s is one thing to operation %d, served by %s, and another to operation %d, served by %s",
-			index, shard, first.op, f.h.Ops[first.op].Node, op, f.h.Ops[op].Node)
+	first, known := f.entries[shard][index]
+	if !known {
+		f.entries[shard][index] = shown{data, op}
+		return
+	}
+	if slices.ContainsFunc(f.versions(shard, index), func(v shown) bool { return bytes.Equal(v.data, data) }) {
+		return
+	}
+	f.later[position{shard, index}] = append(f.later[position{shard, index}], shown{data, op})
+	if earlier := &f.h.Ops[first.op]; f.clash == nil {
+		r := citing(byClient(&f.h.Ops[op], "read entry %d of %s from %s, and it differs from the entry that %s served at %s",
+			index, shard, f.h.Ops[op].Node, earlier.Node, judging.Seconds(earlier.Return)), earlier)
 		f.clash = &r
 	}
+}
+
+// versions returns the different entries that clients read at an index.
+func (f *facts) versions(shard string, index uint64) []shown {
+	first, known := f.entries[shard][index]
+	if !known {
+		return nil
+	}
+	return append([]shown{first}, f.later[position{shard, index}]...)
+}
+
+// entry returns the first entry that a client read at an index, or nil if there is none or it is malformed.
+func (f *facts) entry(shard string, index uint64) *ledger.Entry {
+	at, known := f.entries[shard][index]
+	if !known {
+		return nil
+	}
+	e, err := ledger.Decode(at.data)
+	if err != nil {
+		return nil
+	}
+	return e
 }
 
 // add makes logs of the entries, and adds them up. A log begins with its first entry, or where compaction has left it to
@@ -242,14 +310,14 @@ func (f *facts) add(l *layout) {
 		f.grow(log)
 	}
 	f.ended(logs)
-	f.book = ledger.NewBook(logs)
+	f.book = ledgerConfig(f.tuning).NewBook(logs)
 }
 
-// garble notes the first entry that is none.
+// garble records the first malformed entry.
 func (f *facts) garble(shard string, index uint64, err error) {
 	if f.garbled == nil {
-		op := f.entries[shard][index].op
-		r := history.Refuted([]int{op}, "entry %d of %s, as operation %d was shown it by %s, is no entry: %s", index, shard, op, f.h.Ops[op].Node, err)
+		op := &f.h.Ops[f.entries[shard][index].op]
+		r := byClient(op, "read entry %d of %s from %s, and it is malformed: %s", index, shard, op.Node, err)
 		f.garbled = &r
 	}
 }
@@ -298,7 +366,7 @@ func (f *facts) grow(log *ledger.Log) {
 		return
 	}
 	wanted := map[uint64]bool{}
-	for _, h := range f.heads {
+	for _, h := range slices.Concat(f.heads, f.sealed) {
 		if h.Shard == log.Shard {
 			wanted[h.Size] = true
 		}
@@ -313,8 +381,8 @@ func (f *facts) grow(log *ledger.Log) {
 		if wanted[size] {
 			roots[size] = b.Root()
 		}
-		if size%s.BlockSize == 0 {
-			block := ledger.Block{Shard: log.Shard, Number: size/s.BlockSize - 1, Size: size, Root: b.Root(), Prev: prev, Time: e.Time}
+		if size%f.tuning.BlockEntries == 0 {
+			block := ledger.Block{Shard: log.Shard, Number: size/f.tuning.BlockEntries - 1, Size: size, Root: b.Root(), Prev: prev, Time: e.Time}
 			prev = ledger.BlockHash(block.Canonical())
 			chain = append(chain, prev)
 		}
@@ -322,32 +390,52 @@ func (f *facts) grow(log *ledger.Log) {
 	f.roots[log.Shard], f.chains[log.Shard] = roots, chain
 }
 
-// payment is what logs say of a client's payment: of all that were accepted under its name, the first.
-func (f *facts) payment(n name) *ledger.Payment {
+// readToEnd reports whether all logs were read to their ends.
+func (f *facts) readToEnd() bool {
+	return !slices.ContainsFunc(f.book.Shards, func(shard string) bool { return f.book.Logs[shard].Open })
+}
+
+// payments returns the payments that were accepted with a key. There are several if the key was reused after it expired.
+func (f *facts) payments(n name) []*ledger.Payment {
 	if f.named == nil {
-		f.named = map[name]*ledger.Payment{}
+		f.named = map[name][]*ledger.Payment{}
 		for _, p := range f.book.Order {
-			if at := (name{p.Accepted.Client, p.Accepted.Key}); f.named[at] == nil {
-				f.named[at] = p
-			}
+			f.named[nameOf(p)] = append(f.named[nameOf(p)], p)
 		}
 	}
 	return f.named[n]
 }
 
-// breach is a result for what breaks some rules, with the operations that were shown it; Pass if nothing does.
-func (f *facts) breach(b *ledger.Breach) history.Result {
-	var ops []int
-	if at, ok := f.entries[b.Shard][b.Index]; ok {
-		ops = append(ops, at.op)
-		if e, err := ledger.Decode(at.data); err == nil {
-			if p := f.book.Payments[e.Payment]; p != nil {
-				if w := f.asked[name{p.Accepted.Client, p.Accepted.Key}]; w != nil {
-					ops = append(ops, w.ops[0])
-				}
+// payment returns the first payment that was accepted with a key, or nil.
+func (f *facts) payment(n name) *ledger.Payment {
+	if all := f.payments(n); len(all) > 0 {
+		return all[0]
+	}
+	return nil
+}
+
+// request returns the first operation with a payment's key, or nil if there is none or p is nil.
+func (f *facts) request(p *ledger.Payment) *history.Op {
+	if p == nil || f.asked[nameOf(p)] == nil {
+		return nil
+	}
+	return &f.h.Ops[f.asked[nameOf(p)].ops[0]]
+}
+
+// reportedAs returns when a client first got the reply that a payment is in one of the states, or the end of the run.
+func (f *facts) reportedAs(p *ledger.Payment, states ...s.State) time.Duration {
+	first := f.h.End
+	if w := f.asked[nameOf(p)]; w != nil {
+		for _, i := range w.ops {
+			if paid, ok := f.h.Ops[i].Out.(s.Paid); ok && paid.Payment == p.ID && slices.Contains(states, paid.State) {
+				first = min(first, f.h.Ops[i].Return)
 			}
 		}
 	}
-	slices.Sort(ops)
-	return history.Refuted(slices.Compact(ops), "%s", b.String())
+	return first
+}
+
+// clocksWrong reports whether the run has a clock fault. Ledger time that jumped ahead stays there until clocks catch up.
+func (f *facts) clocksWrong() bool {
+	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool { return judging.SkewsClocks.Has(w.Kind) })
 }

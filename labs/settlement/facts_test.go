@@ -15,7 +15,7 @@ func TestAnEntryOfTheHighestNumberThereIsEndsTheLog(t *testing.T) {
 	}
 	l := newLayout(topology)
 	h := &history.History{Ops: []history.Op{{Outcome: history.OK, Out: s.Entries{Shard: l.shards[0].name, First: math.MaxUint64, Entries: [][]byte{[]byte("?")}}}}}
-	if f := (&judge{topology: topology, layout: l}).facts(h); f.garbled == nil {
+	if f := newJudge(topology).gather(h); f.garbled == nil {
 		t.Error("what is no entry was taken for one")
 	}
 }

@@ -134,7 +134,7 @@ func (p *payer) list(w *workload, c *labs.Client) {
 	case 4:
 		first := w.layout.of(c.Region)[0].name
 		p.last = append(p.last, s.CloseWindow{Region: c.Region, Window: w.windows[c.Region] + 1}, at{w.layout.shard(first).voters[0], s.TakeSnapshot{Shard: first}})
-		if w.read.size[first]+page > w.read.longest[first] { // so that auditors miss nothing
+		if w.compactable(first) {
 			p.last = append(p.last, s.Compact{Shard: first})
 		}
 		if c.Region == w.layout.regions[0] {

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	s "faultlab/nodes/settlement"
 )
@@ -14,10 +15,13 @@ import (
 // This file changes what a running replica has on disk, and judges what comes of it (L25). Faults of disks break checksums, and
 // so are found below the ledger; this is found by its tree and its chain alone.
 
-const (
-	mendedWithin = 3 * time.Second
-	scrubAgain   = 500 * time.Millisecond
-)
+// scrubAgain is how long a client waits before it repeats a scrub that found entries missing.
+const scrubAgain = 500 * time.Millisecond
+
+// repairTime returns how long a replica may take to repair a segment. It tries one of its five peers per scrub interval.
+func (j *judge) repairTime() time.Duration {
+	return time.Duration(len(j.layout.ledger)-1)*j.tuning.ScrubInterval + 500*time.Millisecond
+}
 
 // mended is a node that is told to read its disk until it lacks nothing.
 type mended nodes.ID
@@ -42,7 +46,8 @@ func (w *workload) flip(c *labs.Client, node nodes.ID) []any {
 	if len(shards) == 0 {
 		return nil
 	}
-	flip := s.Flip{Shard: shards[(w.keys+turn)%len(shards)].name, Back: c.Rand.Uint64N(s.SegmentSize), Form: forms[turn]}
+	back := c.Rand.Uint64N(min(s.SegmentSize, w.safeLag()))
+	flip := s.Flip{Shard: shards[(w.keys+turn)%len(shards)].name, Back: back, Form: forms[turn]}
 	return []any{at{node, flip}, mended(node)}
 }
 
@@ -58,7 +63,7 @@ func (f *facts) flipped(node string, by time.Duration) bool {
 
 // flipsFound judges L25.
 func (j *judge) flipsFound(f *facts) history.Result {
-	r := history.Skipped("no replica had its disk changed and read it afterwards")
+	r := history.Skipped("no replica scrubbed its disk after a change")
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		in, is := op.In.(s.Flip)
@@ -72,17 +77,20 @@ func (j *judge) flipsFound(f *facts) history.Result {
 		if k < 0 {
 			continue
 		}
-		scrub, both := &f.h.Ops[i+k], []int{i, i + k}
+		scrub := &f.h.Ops[i+k]
+		const missed = "completed a scrub of %s, which missed %s of %s that was changed on its disk at %s"
 		entry, block, repaired := f.found(op, in)
 		switch out := scrub.Out.(s.Scrubbed); {
 		case entry > scrub.Return:
-			return history.Refuted(both, "an entry of %s was changed on the disk of %s, which has read all of it since and found nothing", in.Shard, op.Node)
+			return citing(byClient(scrub, missed, op.Node, "an entry", in.Shard, judging.Seconds(op.Return)), op)
 		case block > scrub.Return:
-			return history.Refuted(both, "a block of %s was changed on the disk of %s, which has read all of it since and found nothing", in.Shard, op.Node)
+			return citing(byClient(scrub, missed, op.Node, "a block", in.Shard, judging.Seconds(op.Return)), op)
 		case repaired > scrub.Return && (out.Missing == 0 || out.Missing > s.SegmentSize):
-			return history.Refuted(both, "%s lacks one segment, of %s, and says that it lacks %d entries", op.Node, in.Shard, out.Missing)
-		case min(repaired, f.h.End) > entry+mendedWithin && len(f.h.Stalls) == 0:
-			return history.Refuted(both, "%s found a changed entry of %s, and had not repaired it %s later", op.Node, in.Shard, mendedWithin)
+			return citing(byClient(scrub, "got the reply that %s lacks %s, but it lacks one segment of %s",
+				op.Node, judging.Count(out.Missing, "entry"), in.Shard), op)
+		case min(repaired, f.h.End) > entry+j.repairTime() && len(f.h.Stalls) == 0:
+			return history.Refuted([]int{i, i + k}, "at %s, %s found a changed entry of %s, and had not repaired it %s later",
+				judging.Seconds(entry), op.Node, in.Shard, judging.Seconds(j.repairTime()))
 		}
 		r = history.Passed("%s found the entry and the block of %s that were changed on its disk", op.Node, in.Shard)
 	}

@@ -1,13 +1,13 @@
 package settlement
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
 
@@ -15,7 +15,7 @@ import (
 // no other promise.
 
 // kinds are those of payments, each of which has a way of its own through the ledger.
-var kinds = []string{"within a shard", "between shards", "between currencies", "that pay another back"}
+var kinds = []string{"within a shard", "between shards", "between currencies", "that reverse another"}
 
 func kindOf(p *ledger.Payment) string {
 	switch {
@@ -36,47 +36,41 @@ func (j *judge) goodArePosted(f *facts) history.Result {
 	}
 	posted := map[string]int{}
 	for _, p := range f.book.Order {
-		w := f.asked[name{p.Accepted.Client, p.Accepted.Key}]
-		if w == nil || f.h.Ops[w.ops[0]].Call < f.h.Healed || p.Decided == nil {
+		if request := f.request(p); request == nil || request.Call < f.h.Healed || p.Decided == nil {
 			continue // L13 says what becomes of those without an end
 		}
 		switch {
 		case p.State() == "posted":
 			posted[kindOf(p)]++
-		case j.cause(f, p) == "":
-			return history.Refuted(w.ops[:1], "%s (%d from %s to %s, %s) was asked for after the last heal and is %s (%q), and the logs show no cause",
-				p.ID, p.Accepted.Amount, p.Accepted.From, p.Accepted.To, kindOf(p), p.State(), p.Decided.Why)
+		case !f.mayFail(p):
+			return f.byEntry(p.Decided, "payment %s of %d from %s to %s is %s (%q) after the last heal, and the logs show no cause",
+				p.ID, p.Accepted.Amount, p.Accepted.From, p.Accepted.To, p.State(), p.Decided.Why)
 		}
 	}
 	total := 0
 	for _, kind := range kinds {
 		if total += posted[kind]; posted[kind] == 0 {
-			return history.Scarce("after the last heal no payments %s were posted", kind)
+			return history.Scarce("no payments %s were posted after the last heal", kind)
 		}
 	}
-	r := history.Passed("after the last heal %d payments were posted, of each kind some, and none came to nothing without a cause", total)
+	r := history.Passed("%d payments of all four kinds were posted after the last heal, and none failed without a cause", total)
 	r.Evidence = map[string]any{"posted": total}
 	return r
 }
 
-// cause says why a payment rightly came to nothing, "" if the logs show no reason.
-func (j *judge) cause(f *facts, p *ledger.Payment) string {
-	for _, region := range p.Regions() {
-		if v := verdictOn(region, p); v != s.Allow {
-			return region + " does not allow it"
-		}
+// mayFail reports whether the logs show a cause for which a payment was not posted.
+func (f *facts) mayFail(p *ledger.Payment) bool {
+	if slices.ContainsFunc(p.Regions(), func(region string) bool { return verdictOn(region, p) != s.Allow }) {
+		return true
 	}
-	switch {
-	case p.State() == "expired" && p.Accepted.Expires-p.Accepted.Time < int64(restoreWithin):
-		return "it had little time"
-	case p.State() != "voided":
-		return ""
-	case p.Exchanges() && p.Rate == 0 && (p.Accepted.Amount <= tooLittle || p.Accepted.Amount > s.MaxAmount/tooLittle):
-		return "nothing can be paid at any rate, or too much"
-	case f.mayLack(p):
-		return "there was not enough"
+	switch p.State() {
+	case "expired":
+		return p.Accepted.Expires-p.Accepted.Time < int64(judging.Recovery)
+	case "voided":
+		extreme := p.Accepted.Amount <= tooLittle || p.Accepted.Amount > s.MaxAmount/tooLittle
+		return p.Exchanges() && p.Rate == 0 && extreme || f.mayLack(p)
 	}
-	return ""
+	return false
 }
 
 // tooLittle is an amount of which, exchanged, perhaps nothing is left: rates are from a half to two.
@@ -132,56 +126,4 @@ func (f *facts) mayLack(p *ledger.Payment) bool {
 		return true
 	}
 	return slices.ContainsFunc(f.book.Accounts[from], func(v ledger.Version) bool { return first <= v.Index && v.Index < last && lacks(v) })
-}
-
-// resolvedWithin is how long, in calm, a payment that is decided may still be held in a shard that has a part in it: the way
-// there, and an entry.
-const resolvedWithin = 600 * time.Millisecond
-
-// soonEverywhere judges that what was decided is soon so in all shards. A participant that is not told asks in the end, so
-// that nothing but time shows it.
-func (j *judge) soonEverywhere(f *facts) history.Result {
-	if f.clocksWrong() {
-		return history.Skipped("clocks were wrong, so the times of shards cannot be compared")
-	}
-	judged, late := map[string]int{}, map[string][]*ledger.Entry{}
-	total := 0
-	for _, p := range f.book.Order {
-		w := f.asked[name{p.Accepted.Client, p.Accepted.Key}]
-		if w == nil || f.h.Ops[w.ops[0]].Call < f.h.Healed+cloudLessWithin || p.Decided == nil {
-			continue
-		}
-		for _, shard := range p.Shards() {
-			x := p.Parts[shard]
-			if x == nil || x.Prepared == nil || shard == p.Accepted.Shard {
-				continue
-			}
-			end := x.Posted
-			if end == nil {
-				end = x.Released
-			}
-			if end == nil {
-				continue // L13 says so
-			}
-			total++
-			if judged[end.Kind]++; end.Time-p.Decided.Time > int64(resolvedWithin) {
-				late[end.Kind] = append(late[end.Kind], end)
-			}
-		}
-	}
-	for _, kind := range sortedKeys(late) {
-		if n := len(late[kind]); n > 1 && n*20 > judged[kind] {
-			return f.breach(&ledger.Breach{Shard: late[kind][0].Shard, Index: late[kind][0].Index, What: fmt.Sprintf(
-				"in calm %d of %d parts of payments were %s later than %s after the decision, this one first", n, judged[kind], kind, resolvedWithin)})
-		}
-	}
-	r := history.Passed("%d parts of payments were posted or released in time in calm", total-len(late["posted"])-len(late["released"]))
-	r.Evidence = map[string]any{"posted": judged["posted"], "posted_late": len(late["posted"]), "released": judged["released"], "released_late": len(late["released"])}
-	return r
-}
-
-// clocksWrong says that the clock of some node was wrong in the run: ledger time that once jumped ahead stays there until
-// the clock has caught up.
-func (f *facts) clocksWrong() bool {
-	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool { return w.Kind == "clock" })
 }

@@ -1,5 +1,5 @@
-// Package settlement is the lab of the settlement ledger in nodes/settlement: its topology, what clients ask of it, and
-// its promises L1 to L24 with their availability and recovery. README.md says them in words.
+// Package settlement is the lab of the settlement ledger in nodes/settlement: its topology, its workload, and its
+// guarantees and implementation checks L1 to L27, A1 to A7, R1 and R2. README.md describes them.
 package settlement
 
 import (
@@ -28,7 +28,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  4,
+		Edition:  5,
 		Outcome:  outcome,
 
 		FailureIsFinal: true, // a payment has a key, under which it is done once; what was refused was refused for good
@@ -37,11 +37,19 @@ func Lab() labs.Lab {
 		Resolve:    resolve,
 		Guarantees: guarantees,
 		Audits:     []labs.Audit{saved()},
-		Faults:     everything,
+		Faults:     faults,
 		Defaults:   labs.Defaults{Clients: 18, Rate: 90, WarmUp: 6 * time.Second, Calm: 15 * time.Second},
 
 		RandomKnobs: true,
 	}
+}
+
+// faults are those from which --nemesis all picks.
+var faults = []string{
+	"partition", "partition:region", "partition:zone:for=9s", "kill", "power-loss", "pause", "slow", "reorder", "loss",
+	"lost-reply", "clock", "duplicate", "duplicate:late", "corrupt", "clog", "restart-all", "wipe", "wipe:zone:for=9s",
+	"disk", "disk:bit-flip", "ops", "ops:close-window", "ops:compact", "ops:fx-down", "ops:fx-slow",
+	"ops:compliance-down", "ops:compliance-slow", "upgrade", "client-crash", "duplicate-submit",
 }
 
 // stands is where the ledger's nodes stand: each region has two of different clouds, and each cloud two of different

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/labstest"
@@ -23,7 +24,28 @@ import (
 
 var trial = labstest.Trial{Lab: settlement.Lab(), Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) }}
 
-func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
+// The bugs that clients can observe are caught without the events of nodes.
+func TestEveryKnownBugIsCaught(t *testing.T) {
+	blind := trial
+	blind.Lab.Guarantees = func(top nodes.Topology) []labs.Guarantee {
+		all := trial.Lab.Guarantees(top)
+		var full, stripped *history.History
+		for i, g := range all {
+			if g.Tier == labs.TierGuarantee {
+				all[i].Checker = checker.Func(func(h *history.History) history.Result {
+					if full != h {
+						full, stripped = h, withoutEvents(h)
+					}
+					return g.Checker.Check(stripped)
+				})
+			}
+		}
+		return all
+	}
+	blind.Bugs(t)
+}
+
+func TestTheGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
 func TestTheLedgerHolds(t *testing.T) {
 	always := []string{"L1", "L2", "L3", "L4", "L5", "L7", "L8", "L9", "L10", "L11", "L12", "L13", "L14", "L16", "R1"}
@@ -82,7 +104,7 @@ func TestNothingIsLostWithACloud(t *testing.T) {
 			}
 		}
 	}
-	for _, id := range []string{"L6", "L7", "A2"} {
+	for _, id := range []string{"L6", "L7", "L26", "A2"} {
 		if judged[id] == 0 {
 			t.Errorf("%s was never judged", id)
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"faultlab/nodes"
+	"faultlab/nodes/replicated"
 )
 
 // A layout is who is what, and where shards are at home. The lab works it out for itself: what nodes get wrong of it would
@@ -63,6 +64,14 @@ func (l *layout) shard(name string) *shard {
 // of returns the shards of a region. The first one is that in which its windows are settled.
 func (l *layout) of(region string) []shard {
 	return slices.DeleteFunc(slices.Clone(l.shards), func(s shard) bool { return s.region != region })
+}
+
+// groups returns the consensus groups, one for each shard.
+func (l *layout) groups() (all []replicated.Group) {
+	for _, shard := range l.shards {
+		all = append(all, replicated.Group{Name: shard.name, Voters: shard.voters})
+	}
+	return all
 }
 
 // spread is in how many clouds some nodes stand.

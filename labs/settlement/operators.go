@@ -1,7 +1,6 @@
 package settlement
 
 import (
-	"fmt"
 	"time"
 
 	"faultlab/checker/history"
@@ -10,36 +9,34 @@ import (
 	s "faultlab/nodes/settlement"
 )
 
-// This file judges L20, that what operators ask in calm is done, and what should have been done by the end whoever asked:
-// windows that close, disks that are repaired.
-
-// operated judges what operators asked in the end, when nothing had been wrong for the time of recovery.
+// operated judges L20: admin requests of the final phase complete, and windows close automatically.
 func (j *judge) operated(f *facts) history.Result {
-	type wish struct {
+	type attempts struct {
 		asked []int
 		done  bool
 	}
-	wishes := map[string]*wish{}
+	requests := map[string]*attempts{}
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
-		what := operators(op.In)
-		if what == "" || op.Phase != history.Final || j.nonsense(op.In) != "" {
+		what := adminRequest(op.In)
+		if what == "" || op.Phase != history.Final || j.invalid(op.In) != "" {
 			continue
 		}
-		w := wishes[what]
+		w := requests[what]
 		if w == nil {
-			w = &wish{}
-			wishes[what] = w
+			w = &attempts{}
+			requests[what] = w
 		}
 		w.asked = append(w.asked, i)
 		w.done = w.done || op.Outcome == history.OK
 	}
-	for _, what := range sortedKeys(wishes) {
-		if w := wishes[what]; !w.done && len(w.asked) > 1 {
-			return history.Refuted(w.asked[:min(5, len(w.asked))], "an operator asked %d times in calm %s, and it was never done", len(w.asked), what)
+	for _, what := range sortedKeys(requests) {
+		if w := requests[what]; !w.done && len(w.asked) > 1 {
+			return history.Refuted(w.asked[:min(5, len(w.asked))], "from %s, after recovery, %d requests %s never completed",
+				judging.Seconds(f.h.Ops[w.asked[0]].Call), len(w.asked), what)
 		}
 	}
-	if r, bad := f.toldTooSoon(); bad {
+	if r, bad := f.invisibleAdmin(); bad {
 		return r
 	}
 	for _, region := range j.layout.regions {
@@ -47,11 +44,12 @@ func (j *judge) operated(f *facts) history.Result {
 			return r
 		}
 	}
-	return judging.Enough(history.Passed("all of %d things that operators asked in the end were done, and no window was left open", len(wishes)), len(wishes), 5, "things were asked by operators in the end")
+	r := history.Passed("all %d admin requests of the final phase completed, and no window stayed open", len(requests))
+	return judging.Enough(r, len(requests), 5, "admin requests were made in the final phase")
 }
 
-// operators names what an operator asks for, "" if it is what clients ask.
-func operators(in any) string {
+// adminRequest describes an admin request, or returns "" for any other request.
+func adminRequest(in any) string {
 	switch in := in.(type) {
 	case s.CloseWindow:
 		return "to close a window of " + in.Region
@@ -64,9 +62,9 @@ func operators(in any) string {
 	case s.Reconcile:
 		return "to reconcile"
 	case s.Lead:
-		return "to have " + in.Shard + " led by " + string(in.Node)
+		return "to transfer " + in.Shard + " to " + string(in.Node)
 	case s.Service:
-		return "to have the FX engine " + in.Be
+		return "to set the FX engine " + in.Be
 	case s.Scrub:
 		return "for a scrub"
 	}
@@ -85,35 +83,80 @@ func (f *facts) overdue(region string) (r history.Result, bad bool) {
 	for _, e := range log.Entries {
 		if e.Kind == "accepted" {
 			age := time.Duration(before.Time - opened.Time) // the entry after a long rest is what moves ledger time on
-			if w := f.asked[name{e.Client, e.Key}]; w != nil && f.h.Ops[w.ops[0]].Call >= f.h.Healed+restoreWithin && age > s.WindowLength+restoreWithin {
-				return history.Refuted(w.ops[:1], "when nothing had been wrong for %s, window %d of %s had been open for %s (entry %d), and closes after %s", restoreWithin, window, region, age, e.Index, s.WindowLength), true
+			request := f.request(f.book.Payments[e.Payment])
+			if request != nil && request.Call >= f.h.Healed+judging.Recovery && age > f.tuning.WindowLength+judging.Recovery {
+				return f.byEntry(e, "after recovery, window %d of %s has been open for %s, but should close after %s",
+					window, region, judging.Seconds(age), judging.Limit(f.tuning.WindowLength)), true
 			}
 		}
 		if before = e; e.Kind != "closed" {
 			continue
 		}
 		opened, window = e, e.Size+1
-		if f.book.Settled[ledger.Place{Region: region, Window: e.Size}] == nil && now.Time-e.Time > int64(restoreWithin) {
-			return history.Refuted(nil, "%s closed window %d of %s, and %s later it was not settled (entry %d)", log.Shard, e.Size, region, time.Duration(now.Time-e.Time), e.Index), true
+		if f.book.Settled[ledger.Place{Region: region, Window: e.Size}] == nil && now.Time-e.Time > int64(judging.Recovery) {
+			return f.byEntry(e, "window %d of %s is closed, and was not settled %s later", e.Size, region, ledgerSeconds(now.Time-e.Time)), true
 		}
 	}
 	return r, false
 }
 
-// lacking names the replicas that still lack entries at the end though another replica has them all.
-func lacking(h *history.History) (all []string) {
-	whole := false
-	last := map[string]s.Scrubbed{}
-	for i := range h.Ops {
-		if out, ok := h.Ops[i].Out.(s.Scrubbed); ok && h.Ops[i].Phase == history.Final {
-			last[string(out.Node)] = out
-			whole = whole || out.Missing == 0 && out.Damaged == 0
+// invisibleAdmin finds an acknowledged admin request whose entry is wrong, or is missing from a later balance.
+func (f *facts) invisibleAdmin() (r history.Result, bad bool) {
+	type done struct {
+		op    int
+		at    time.Duration
+		shard string
+		index uint64
+	}
+	var all []done
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		add := func(shard string, e *ledger.Entry) {
+			if e != nil {
+				all = append(all, done{i, op.Return, shard, e.Index})
+			}
+		}
+		switch out := op.Out.(type) {
+		case s.Done:
+			in, plants := op.In.(s.Plant)
+			x := f.book.Breaks[in.Shard+" "+in.Item]
+			if !plants {
+				continue
+			}
+			if x == nil || x.Planted == nil {
+				if f.readToEnd() && f.book.Logs[in.Shard].First == 0 {
+					return byClient(op, "planted break %q in %s, but the log does not have it", in.Item, in.Shard), true
+				}
+				continue
+			}
+			add(in.Shard, x.Planted)
+			want := ledger.Leg{Account: in.Shard + "/@due." + in.With + "/" + in.Currency, Amount: in.Amount}
+			if x.Planted.Legs[0] != want {
+				return byClient(op, "planted a break of %d on %s, but entry %d has %d on %s",
+					want.Amount, want.Account, x.Planted.Index, x.Planted.Legs[0].Amount, x.Planted.Legs[0].Account), true
+			}
+		case s.Reconciled:
+			for _, b := range out.Breaks {
+				if x := f.book.Breaks[b.Shard+" "+b.Item]; x != nil {
+					add(b.Shard, x.Corrected)
+				}
+			}
+		case s.WindowClosed:
+			add(out.Region+"1", f.book.Settled[ledger.Place{Region: out.Region, Window: out.Window}])
 		}
 	}
-	for _, node := range sortedKeys(last) {
-		if n := last[node].Missing; n > 0 && whole {
-			all = append(all, fmt.Sprintf("%s lacks %d entries that others have", node, n))
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		out, ok := op.Out.(s.Balance)
+		if !ok {
+			continue
+		}
+		for _, d := range all {
+			if d.shard == ledger.Shard(out.Account) && d.at < op.Call && out.Size <= d.index {
+				return citing(byClient(op, "read a balance from before entry %d of %s, although that entry's admin request had "+
+					"completed at %s", d.index, d.shard, judging.Seconds(d.at)), &f.h.Ops[d.op]), true
+			}
 		}
 	}
-	return all
+	return r, false
 }

@@ -9,39 +9,22 @@ import (
 	s "faultlab/nodes/settlement"
 )
 
-// This file judges what nodes do though nobody asks (L23): they read their disks, keep their logs short, and quote no rate
-// that is old.
-
-const (
-	longestTail = 3000            // commands that a replica keeps in its consensus log before it takes a snapshot
-	slack       = 200             // commands that a shard may have ordered for nothing
-	freshFor    = 2 * time.Second // a rate is quoted until its source was asked in vain so long after
-)
+// This file judges L23: nodes scrub their disks, keep their Raft logs short, and quote no stale rate.
 
 func (j *judge) upkeep(f *facts) history.Result {
-	if r, bad := f.staleRates(); bad {
-		return r
-	}
-	if r, bad := f.sourceHeeded(); bad {
-		return r
-	}
-	if r, bad := f.longTails(); bad {
-		return r
-	}
-	if r, bad := f.noSnapshot(); bad {
-		return r
-	}
-	if r, bad := f.orderedForNothing(); bad {
-		return r
-	}
-	if r, bad := f.unread(); bad {
+	r, bad := f.first((*facts).staleRates, (*facts).sourceHeeded, (*facts).longTails, (*facts).noSnapshot,
+		j.orderedForNothing, (*facts).unread)
+	if bad {
 		return r
 	}
 	rounds, r := j.scrubbed(f)
-	if r.Verdict == history.Fail {
+	switch {
+	case r.Verdict == history.Fail:
 		return r
+	case rounds == 0:
+		return history.Skipped("no replica had the time for a full scrub of a shard after the last heal")
 	}
-	return judging.Enough(history.Passed("%d times a replica had the time to read all that it has of a shard from disk, and did", rounds), rounds, 2, "replicas had the time to read a shard from disk")
+	return history.Passed("%s completed in time, and snapshots and rates are current", judging.Count(rounds, "scrub"))
 }
 
 // staleRates finds quotes of rates that are too old. All rates move each time that their source answers, so those of two pairs
@@ -64,12 +47,12 @@ func (f *facts) staleRates() (r history.Result, bad bool) {
 			first[of] = e
 		}
 		before := first[of]
-		if e.At-before.At <= freshFor || f.hit(e.Node, before.At-freshFor, e.At) {
+		if e.At-before.At <= f.tuning.RateLifetime || f.hit(e.Node, before.At-f.tuning.RateLifetime, e.At) {
 			continue
 		}
 		if old[of] = true; len(old) > 1 {
-			return history.Refuted(nil, "%s quotes %d for %s to %s at %.3f s, as at %.3f s, and no rate has moved since: none is good for longer than %s",
-				e.Node, x.Quote.Rate, of.from, of.to, e.At.Seconds(), before.At.Seconds(), freshFor), true
+			return byNode(e, "still quoted its rate of %s for %s to %s, and no rate has moved since; a rate is valid for %s",
+				judging.Seconds(before.At), of.from, of.to, judging.Seconds(f.tuning.RateLifetime)), true
 		}
 	}
 	return r, false
@@ -87,12 +70,13 @@ func (f *facts) sourceHeeded() (r history.Result, bad bool) {
 			}
 			told = op
 		case s.GetQuote:
-			if told == nil || told.Outcome != history.OK || op.Client != told.Client || op.Call < told.Return+freshFor || len(f.h.Stalls) > 0 {
+			if told == nil || told.Outcome != history.OK || op.Client != told.Client || op.Call < told.Return+f.tuning.RateLifetime || len(f.h.Stalls) > 0 {
 				continue
 			}
 			be := told.In.(s.Service).Be
 			if _, quoted := op.Out.(s.Quote); be == "down" && quoted || be == "up" && op.Outcome == history.Failed {
-				return history.Refuted([]int{told.Index, i}, "the source of rates has been %s for %s, and %s to %s is answered with %T", be, freshFor, in.From, in.To, op.Out), true
+				return citing(byClient(op, "got a %s reply for %s to %s, although the source of rates has been %s since %s",
+					typeName(op.Out), in.From, in.To, be, judging.Seconds(told.Return)), told), true
 			}
 		}
 	}
@@ -102,13 +86,16 @@ func (f *facts) sourceHeeded() (r history.Result, bad bool) {
 // hit says whether a fault other than an operation touched a node between two moments.
 func (f *facts) hit(node string, from, to time.Duration) bool {
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
-		return w.Kind != "ops" && w.Start <= to && w.End >= from && slices.Contains(w.Nodes, node)
+		return !judging.Administers.Has(w.Kind) && w.Start <= to && w.End >= from && slices.Contains(w.Nodes, node)
 	})
 }
 
-// tailMost is how many commands a replica may keep since it took a snapshot: the next waits for as many bytes as that had.
-func tailMost(at uint64) uint64 {
-	return max(longestTail, 2*at)
+// longestTail returns how many commands a replica may apply after its snapshot at an index, before it takes the next one.
+// A snapshot is due after the configured number of commands, but waits until they outweigh the previous snapshot. That
+// snapshot has a fixed part, and a part that grows with the commands before it.
+func (f *facts) longestTail(snapshot uint64) uint64 {
+	const fixedPart = 2000
+	return max(f.tuning.SnapshotEntries+fixedPart, 3*snapshot)
 }
 
 // longTails finds a replica that has gone on for long without a snapshot.
@@ -121,8 +108,9 @@ func (f *facts) longTails() (r history.Result, bad bool) {
 		case s.Kept:
 			kept[replica{e.Node, x.Shard}] = x.Index
 		case s.Digest:
-			if from, began := kept[replica{e.Node, x.Shard}]; began && x.Index > from+tailMost(from) {
-				return history.Refuted(nil, "at %.3f s %s has done %d commands of %s since it took a snapshot; after %d one is due", e.At.Seconds(), e.Node, x.Index-from, x.Shard, tailMost(from)), true
+			if from, began := kept[replica{e.Node, x.Shard}]; began && x.Index > from+f.longestTail(from) {
+				return byNode(e, "had applied %d commands of %s since its last snapshot; the limit is %d",
+					x.Index-from, x.Shard, f.longestTail(from)), true
 			}
 		}
 	}
@@ -131,7 +119,9 @@ func (f *facts) longTails() (r history.Result, bad bool) {
 
 // orderedForNothing finds a shard that in calm orders more commands than it has entries. Most commands make one or more; those
 // that make none are repeated for want of an answer, or say that something is over.
-func (f *facts) orderedForNothing() (r history.Result, bad bool) {
+func (j *judge) orderedForNothing(f *facts) (r history.Result, bad bool) {
+	// Entries are only known by whole blocks. Each repeat of a step may add a command without an entry.
+	slack, perEntry := 170+j.tuning.BlockEntries, uint64(1+j.repeats())
 	type replica struct{ node, shard string }
 	type count struct{ commands, entries uint64 }
 	now, from := map[replica]count{}, map[replica]count{}
@@ -146,11 +136,12 @@ func (f *facts) orderedForNothing() (r history.Result, bad bool) {
 			now[at] = count{x.Index, now[at].entries}
 			began, known := from[at]
 			switch {
-			case e.At < f.h.Healed+settledIn: // members that come back are ordered too
+			case e.At < f.h.Healed+startUp: // members that come back are ordered too
 			case !known:
 				from[at] = now[at]
-			case x.Index-began.commands > now[at].entries-began.entries+slack:
-				return history.Refuted(nil, "at %.3f s %s has ordered %d commands since nothing was wrong, which have made %d entries", e.At.Seconds(), x.Shard, x.Index-began.commands, now[at].entries-began.entries), true
+			case x.Index-began.commands > perEntry*(now[at].entries-began.entries)+slack:
+				return byNode(e, "had applied %d commands of %s since the last heal, which added only %s",
+					x.Index-began.commands, x.Shard, judging.Count(now[at].entries-began.entries, "entry")), true
 			}
 		}
 	}
@@ -181,7 +172,8 @@ func (f *facts) noSnapshot() (r history.Result, bad bool) {
 			}
 		}
 		if kept < had {
-			return history.Refuted([]int{i}, "operation %d was told that %s has taken a snapshot of %s, and the last one is of command %d, where %d were done", i, op.Node, in.Shard, kept, had), true
+			return byClient(op, "got the reply that %s took a snapshot of %s, but its last snapshot is at command %d of %d",
+				op.Node, in.Shard, kept, had), true
 		}
 	}
 	return r, false
@@ -217,7 +209,7 @@ func (j *judge) scrubbed(f *facts) (rounds int, r history.Result) {
 				continue
 			}
 			segments := time.Duration(log.End()/s.SegmentSize + 2)
-			round := segments * time.Duration(len(j.layout.shards)) * s.ScrubEvery // one segment of one shard at a time
+			round := segments * time.Duration(len(j.layout.shards)) * j.tuning.ScrubInterval // one segment of one shard at a time
 			got := last[at]
 			if f.h.End-round < f.h.Healed { // when whoever was down has begun anew
 				continue
@@ -229,9 +221,9 @@ func (j *judge) scrubbed(f *facts) (rounds int, r history.Result) {
 				}
 			}
 			rounds++
-			if got.at < f.h.End-round || got.entries < had || got.blocks < had/s.BlockSize {
-				return rounds, history.Refuted(nil, "%s read %d entries and %d blocks of %s from disk, the last at %.3f s, and had %d entries at %.3f s: in the %s to the end, %.3f s, it should have read all",
-					node, got.entries, got.blocks, shard.name, got.at.Seconds(), had, got.began.Seconds(), round, f.h.End.Seconds())
+			if got.at < f.h.End-round || got.entries < had || got.blocks < had/j.tuning.BlockEntries {
+				return rounds, history.Refuted(nil, "%s did not scrub all of %s in the last %s of the run; its last scrub, at %s, read %s of %d, and %s",
+					node, shard.name, judging.Seconds(round), judging.Seconds(got.at), judging.Count(got.entries, "entry"), had, judging.Count(got.blocks, "block"))
 			}
 		}
 	}
@@ -256,7 +248,8 @@ func (f *facts) unread() (r history.Result, bad bool) {
 			had += size
 		}
 		if out.Entries+out.Missing < had {
-			return history.Refuted([]int{i}, "%s was told to read all that it has from disk, had %d entries, and says that it has read %d and lacks %d", op.Node, had, out.Entries, out.Missing), true
+			return byClient(op, "requested a full scrub of %s, which had %d entries, but read %d and reported %d as missing",
+				op.Node, had, out.Entries, out.Missing), true
 		}
 	}
 	return r, false

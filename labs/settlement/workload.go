@@ -16,8 +16,6 @@ import (
 )
 
 const (
-	payWait  = 900 * time.Millisecond // a payment that takes longer is answered as accepted after two thirds of it
-	patience = 2 * time.Second
 	page     = 256 // entries
 	recent   = 8   // payments that a payer may ask for again
 	finalMax = 300 // of the last requests of one client
@@ -29,6 +27,7 @@ const (
 type workload struct {
 	topology nodes.Topology
 	layout   *layout
+	tuning   s.Tuning
 
 	payers    map[nodes.ID]*payer
 	keys      int
@@ -39,12 +38,16 @@ type workload struct {
 	read      *reading
 	finishing map[nodes.ID]bool // clients that are not auditors and have last requests to make
 	begun     bool              // the final phase
+
+	now          time.Duration // when the last operation returned
+	finalReplies int           // replies that gave a payment's final state
 }
 
 func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	l := newLayout(t)
 	return &workload{
-		topology: t, layout: l, payers: map[nodes.ID]*payer{}, joint: map[string]*owner{}, windows: map[string]uint64{},
+		topology: t, layout: l, tuning: s.TuningOf(t),
+		payers: map[nodes.ID]*payer{}, joint: map[string]*owner{}, windows: map[string]uint64{},
 		read: newReading(l), finishing: map[nodes.ID]bool{},
 	}
 }
@@ -73,14 +76,14 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		if body == nil {
 			return labs.Request{}, false
 		}
-		return labs.Request{Body: body, To: to, Wait: 500 * time.Millisecond, Deadline: patience}, true
+		return labs.Request{Body: body, To: to, Wait: 500 * time.Millisecond, Deadline: clientDeadline(w.tuning)}, true
 	case phase == history.Final:
 		body, to := p.finish(w, c)
 		if body == nil {
 			w.finishing[c.ID] = false
 			return labs.Request{}, false
 		}
-		r := labs.Request{Body: body, To: to, Wait: wait(body), Deadline: patience}
+		r := w.request(body, to)
 		if _, waits := p.owed.(mended); waits {
 			r.Rest = scrubAgain
 		}
@@ -91,16 +94,33 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	if anyNode(body) { // these are answered by the node that gets them
 		to = w.turned(to, c.Rand)
 	}
-	return labs.Request{Body: body, To: to, Wait: wait(body), Deadline: patience}, true
+	return w.request(body, to), true
 }
 
-// wait is how long a client waits for one member. To reconcile takes four round trips to all shards, and is begun anew by
-// whoever is asked next.
-func wait(body any) time.Duration {
+// clientWait returns how long a client waits for one node: until the leader's early reply has had the time to arrive.
+func clientWait(t s.Tuning) time.Duration {
+	return max(t.EarlyReply, localPaymentTime) + 300*time.Millisecond
+}
+
+// clientDeadline returns when a client gives up. It leaves time to try two nodes.
+func clientDeadline(t s.Tuning) time.Duration { return 2*clientWait(t) + 200*time.Millisecond }
+
+// request returns a request with the clients' timeouts. A reconciliation takes four rounds to all shards, and another node
+// would start over, so it is not retried.
+func (w *workload) request(body any, to []nodes.ID) labs.Request {
+	r := labs.Request{Body: body, To: to, Wait: clientWait(w.tuning), Deadline: clientDeadline(w.tuning)}
 	if _, long := body.(s.Reconcile); long {
-		return patience
+		r.Wait = r.Deadline
 	}
-	return payWait
+	return r
+}
+
+// safeLag returns by how many entries the auditors may lag without losing entries to a compaction.
+func (w *workload) safeLag() uint64 { return w.tuning.KeptSegments * s.SegmentSize / 2 }
+
+// compactable reports whether the auditors have read enough of a shard for it to be compacted.
+func (w *workload) compactable(shard string) bool {
+	return w.read.size[shard]+w.safeLag() > w.read.longest[shard]
 }
 
 // busy says whether somebody who is no auditor still asks for something.
@@ -156,6 +176,7 @@ func (w *workload) turned(ids []nodes.ID, r *rand.Rand) []nodes.ID {
 
 // Done learns what became of a request.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
+	w.now = max(w.now, op.Return)
 	if w.auditor(c) {
 		w.read.done(op)
 		return
@@ -194,7 +215,8 @@ type payer struct {
 	rich   *s.Balance // an account at home that it has just seen something on
 	sizes  map[string]uint64
 	heads  map[string]s.Head // by shard, the newest seen
-	last   []any             // what is left to be asked in the end
+	late   []lateRetry
+	last   []any // what is left to be asked in the end
 	asked  int
 	silent bool // the last one was not answered
 	owed   any  // the last one, which did not succeed
@@ -231,6 +253,9 @@ var holders = []string{"hot", "anna", "bert", "cora", "dora", "emil", "poor"}
 
 // next draws what a payer asks for under load.
 func (p *payer) next(w *workload, c *labs.Client) any {
+	if body, due := p.dueRetry(w.now); due {
+		return body
+	}
 	r := c.Rand
 	o := p.own
 	if r.IntN(100) < 30 {
@@ -278,11 +303,11 @@ func (p *payer) next(w *workload, c *labs.Client) any {
 	case n < 575 && operator:
 		return s.Reconcile{}
 	case n < 583 && operator:
-		if shard := w.shard(r); w.read.size[shard]+page > w.read.longest[shard] { // so that auditors miss nothing
+		if shard := w.shard(r); w.compactable(shard) {
 			return s.Compact{Shard: shard}
 		}
 	case n < 603:
-		return nonsense(r, p.own.name)
+		return invalidRequest(r, p.own.name)
 	}
 	return p.pay(w, o, r)
 }
@@ -524,8 +549,8 @@ func (p *payer) plant(w *workload, r *rand.Rand) any {
 // farWindow is one that no run comes to.
 const farWindow = 1 << 20
 
-// nonsense is a request that is to be refused: of names that nobody has, of nothing, or of a place where there is none.
-func nonsense(r *rand.Rand, client string) any {
+// invalidRequest returns a request that must be rejected: it has an unknown name, an empty field or an invalid range.
+func invalidRequest(r *rand.Rand, client string) any {
 	name := []string{"", "XX", "XX1", "@due", "eu1"}[r.IntN(5)]
 	account, home := name+"/anna/EUR", ledger.Shard(client)
 	pay := func(change func(*s.Pay)) s.Pay {
@@ -586,6 +611,9 @@ func (p *payer) done(w *workload, op *history.Op) {
 			p.quote = &out
 		}
 	case s.Paid:
+		if out.State != s.Accepted {
+			p.planLateRetry(w, op)
+		}
 		client, _ := named(op.In)
 		if r, ok := op.In.(s.Reverse); ok && (out.State == s.Voided || out.State == s.Expired) { // so it may be paid back after all
 			for _, o := range []*owner{p.own, w.joint[p.home]} {

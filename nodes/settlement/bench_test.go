@@ -27,7 +27,7 @@ func BenchmarkAppend(b *testing.B) {
 	}
 	b.ReportAllocs()
 	for done := 0; done < b.N; {
-		d, l := newDesk(), &ledger{shard: "EU1"}
+		d, l := newDesk(), &ledger{shard: "EU1", blockSize: BlockSize}
 		for i := 0; i < benchSize && done < b.N; i, done = i+1, done+1 {
 			l.append(d, entries[i])
 		}
@@ -122,7 +122,7 @@ func BenchmarkBoot(b *testing.B) {
 	saved := before.tree.save()
 	b.ResetTimer()
 	for range b.N {
-		l := &ledger{shard: "EU1", blocks: before.blocks}
+		l := &ledger{shard: "EU1", blockSize: BlockSize, blocks: before.blocks}
 		l.tree.load(saved)
 		l.recover(d)
 		if l.missing() > 0 {

@@ -5,12 +5,13 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// The known mistakes. Each is one branch in the code, where the real mistake was made.
+// The known bugs. Each is one branch in the code, at the place of the real bug.
 const (
 	unlockBeforeRead   = "unlock-before-read"
 	idemCheckThenAct   = "idem-check-then-act"
 	idemInMemory       = "idem-in-memory"
 	idemIgnoresBody    = "idem-ignores-body"
+	idemExpiresEarly   = "idem-expires-early"
 	revertTwice        = "revert-not-exclusive"
 	batchRerun         = "batch-rerun-new-ids"
 	keepsReserve       = "timeout-keeps-reserve"
@@ -35,101 +36,116 @@ const (
 
 var bugs = []nodes.Bug{
 	{
-		Name:    unlockBeforeRead,
-		About:   "funds are checked by the leader as it proposes and not where the entry is ordered, so two payments pass on the same balance (Formance #1135)",
+		Name: unlockBeforeRead,
+		About: "the leader checks funds when it proposes a payment, not when the entry is applied, so two " +
+			"payments spend the same balance (Formance #1135)",
 		Refutes: []string{"L8"}, Seeds: 2,
 	}, {
-		Name:    idemCheckThenAct,
-		About:   "whether a key is new is checked by the leader as it proposes and not where the entry is ordered (Formance #1633)",
+		Name: idemCheckThenAct,
+		About: "the leader checks that a key is new when it proposes a payment, not when the entry is applied " +
+			"(Formance #1633)",
 		Refutes: []string{"L3"}, Seeds: 2,
 	}, {
-		Name:    idemInMemory,
-		About:   "only the leader that accepted a payment knows its key, so a retry at its successor is paid again (Midaz #1974)",
+		Name: idemInMemory,
+		About: "only the leader that accepted a payment knows its key, so a retry at the next leader is paid " +
+			"again (Midaz #1974)",
 		Refutes: []string{"L3"}, Seeds: 2,
 	}, {
-		Name:    idemIgnoresBody,
-		About:   "the same key with another body is answered as if it were the first (Formance #921)",
+		Name: idemIgnoresBody,
+		About: "a request that reuses a key with a different body gets the reply of the first request (Formance " +
+			"#921)",
 		Refutes: []string{"L3"}, Seeds: 2,
 	}, {
-		Name:    revertTwice,
-		About:   "two reversals of one payment both pass, since the payment is marked only when one has been posted (Formance, 4a13ed468)",
+		Name:    idemExpiresEarly,
+		About:   "a key is forgotten after 90% of the idempotency window, so a late retry is paid again",
+		Refutes: []string{"L3"}, Seeds: 2, Set: "idempotency-window=20s",
+	}, {
+		Name: revertTwice,
+		About: "a payment is marked as reversed only when its reversal is posted, so two concurrent reversals " +
+			"both succeed (Formance, 4a13ed468)",
 		Refutes: []string{"L2"}, Seeds: 2,
 	}, {
-		Name:    batchRerun,
-		About:   "a scheduler that takes over settles its windows again, under new order numbers (Santander, 25 December 2021)",
+		Name: batchRerun,
+		About: "a scheduler that takes over settles its windows again, under new order numbers (Santander, 25 " +
+			"December 2021)",
 		Refutes: []string{"L11"}, Seeds: 2,
 	}, {
 		Name:    keepsReserve,
-		About:   "an expired payment does not give back what it had reserved (Mojaloop #868)",
+		About:   "an expired payment does not release its reserved funds (Mojaloop #868)",
 		Refutes: []string{"L13"}, Seeds: 2,
 	}, {
 		Name:    windowSkipped,
-		About:   "what was prepared first is posted without a window (Mojaloop #2526)",
+		About:   "a payment that was prepared first is posted without a settlement window (Mojaloop #2526)",
 		Refutes: []string{"L11"}, Seeds: 2,
 	}, {
 		Name:    windowCloseAsync,
-		About:   "a window is called closed, and settled, when it begins to close (Mojaloop #2105)",
+		About:   "a window is reported as closed and settled when it only starts to close (Mojaloop #2105)",
 		Refutes: []string{"L11"}, Seeds: 2,
 	}, {
 		Name:    notifyForEver,
-		About:   "a leader tells of the end of a payment at every tick (Mojaloop #2810)",
-		Refutes: []string{"L13"}, Seeds: 2,
+		About:   "a leader repeats the notification that a payment ended at every tick (Mojaloop #2810)",
+		Refutes: []string{"L27"}, Seeds: 2,
+		Unobservable: "notifications are events of the nodes, and no client receives them",
 	}, {
 		Name:    flipLeaf,
-		About:   "a bit of a leaf hash flips between its computation and the tree, on every replica alike (Yeti 2022)",
+		About:   "a bit of a leaf hash flips before the hash enters the tree, on every replica alike (Yeti 2022)",
 		Refutes: []string{"L5"}, Seeds: 2,
 	}, {
 		Name:    indexBeforeCommit,
-		About:   "statements show what is prepared as if it were posted (Radix archive)",
+		About:   "statements show prepared payments as if they were posted (Radix archive)",
 		Refutes: []string{"L9"}, Seeds: 2,
 	}, {
-		Name:    indexSkips,
-		About:   "after a restart the index goes on from where the log ends, and lacks what was written since its last save (Radix archive)",
+		Name: indexSkips,
+		About: "after a restart, the statement index resumes at the end of the log and lacks the entries since " +
+			"its last save (Radix archive)",
 		Refutes: []string{"L9"}, Seeds: 5,
 	}, {
 		Name:    fxLegSeparate,
-		About:   "the legs of an exchange commit by themselves, each as it is prepared",
+		About:   "each shard commits its legs of a currency exchange as soon as it prepares them",
 		Refutes: []string{"L2"}, Seeds: 2,
 	}, {
 		Name:    quoteReused,
-		About:   "a quote is not marked as used, so that a client's next payment may use it again",
+		About:   "a quote is not marked as used, so a client's next payment can use it again",
 		Refutes: []string{"L10"}, Seeds: 2,
 	}, {
 		Name:    failOpen,
-		About:   "a compliance service that does not answer in time is taken to allow",
+		About:   "a payment is allowed if the compliance service does not reply in time",
 		Refutes: []string{"L12"}, Seeds: 3,
 	}, {
 		Name:    syncBreaksChain,
-		About:   "a replica that is brought up to date by a snapshot begins its chain of blocks anew (TigerBeetle #1598)",
+		About:   "a replica that catches up from a snapshot restarts its chain of blocks (TigerBeetle #1598)",
 		Refutes: []string{"L4"}, Seeds: 5,
 	}, {
-		Name:    misdirectedOK,
-		About:   "what cannot be read back from disk is replaced in silence, by whatever the first other replica sends (TigerBeetle #2711)",
-		Refutes: []string{"L6", "L25"}, Nemesis: "disk", Seeds: 6,
+		Name: misdirectedOK,
+		About: "an unreadable segment is silently replaced with the first peer's copy, which is not verified " +
+			"(TigerBeetle #2711)",
+		Refutes: []string{"L6", "L25"}, Seeds: 6, Nemesis: "disk",
+		Unobservable: "peers send correct copies, so only the report of the damage is missing",
 	}, {
 		Name:    decideBeforeLog,
-		About:   "the coordinator tells its decision and puts it in the log a little later, so its successor may decide anew",
+		About:   "the coordinator sends its decision before it logs it, so the next leader may decide differently",
 		Refutes: []string{"L2"}, Seeds: 2,
 	}, {
 		Name:    ackInOneCloud,
-		About:   "a payment is acknowledged once its own cloud has it",
+		About:   "the leader acknowledges a payment before a second cloud has it",
 		Refutes: []string{"L7"}, Seeds: 2,
 	}, {
 		Name:    balanceFromReplica,
-		About:   "a ledger node answers for balances from the replica beside the client, which may be behind (VoltDB 6.3)",
+		About:   "a node serves balances from its own replica, which may be stale (VoltDB 6.3)",
 		Refutes: []string{"L9"}, Seeds: 2,
 	}, {
 		Name:    compactDropsHash,
-		About:   "compaction forgets leaf hashes with their entries, and puts zeros in their place where proofs need them",
-		Refutes: []string{"L15"}, Seeds: 2,
+		About:   "compaction drops the leaf hashes with the entries, so later proofs contain placeholders",
+		Refutes: []string{"L5", "L15"}, Seeds: 2,
 	}, {
 		Name:    reconcileRewrites,
-		About:   "reconciliation takes a break out of its list and books no compensating entry",
+		About:   "reconciliation removes a break from its list without posting a compensating entry",
 		Refutes: []string{"L14"}, Seeds: 2,
 	}, {
 		Name:    asksEveryShard,
-		About:   "before it accepts a payment a shard asks the others whether they know the key",
+		About:   "a shard looks up the key of every payment in all other shards",
 		Refutes: []string{"L16"}, Seeds: 2,
+		Unobservable: "the lookups are messages between nodes, and the payment does not wait for their replies",
 	},
-	replicated.Mistake(replicated.AckBeforeSync, "", 1, "L4", "L9"),
+	replicated.Mistake(replicated.AckBeforeSync, "", 1, "L4", "L7", "L9"),
 }

@@ -47,10 +47,10 @@
 // group is asked anything. If H has one of them, its own step 3 goes with the last verdict, its own step 5 with the
 // decision.
 //
-// Idempotency. H keeps (client, key), with the hash of the body, for Retention of ledger time after the end. A
-// participant remembers for as long that a payment has ended with it, and prepares none that expired half of that ago,
-// so that a Prepare which comes very late reserves nothing; that is so while the ledger times of two shards differ by
-// less than three minutes.
+// Idempotency. H keeps (client, key), with the hash of the body, for the idempotency window after the end. Then it
+// forgets the payment, and the key starts a new one. A participant remembers for ten minutes that a payment has ended
+// with it, and prepares none that expired half of that ago, so that a Prepare which comes very late reserves nothing;
+// that is so while the ledger times of two shards differ by less than three minutes.
 //
 // Ledger time is stamped in entries: the larger of the previous entry's and the leader's clock. Quotes, expiry and
 // windows know no other. The FX engine stamps quotes in the ledger time of the client's home, which comes with the
@@ -61,9 +61,9 @@
 // close window w the leader of the region's first shard, the scheduler, has each shard of the region close it, adds up
 // what they say, settles w in one entry of its own, and only then says that it is closed. Payments prepared while a
 // window closes roll over, since a window is assigned when legs are posted. Windows also close by themselves,
-// WindowLength of ledger time after they opened.
+// window-length of ledger time after they opened.
 //
-// Immutability. Entries are the leaves of an RFC 6962 tree (golang.org/x/mod/sumdb/tlog), and of blocks of BlockSize in a
+// Immutability. Entries are the leaves of an RFC 6962 tree (golang.org/x/mod/sumdb/tlog), and of blocks in a
 // hash chain; entry.go has their canonical bytes. Signed heads, receipts and consistency proofs come from any replica.
 //
 // Disk. Beside raftlog's log of its name ("EU1") a shard has one log for each segment of SegmentSize entries ("EU1.0",
@@ -75,7 +75,7 @@
 // octets each. A record of one octet marks that a log was written anew, and says nothing. Consensus snapshots hold the
 // machine's state, the hash of each full segment's subtree and the leaf hashes of the last one, but no entries.
 //
-// Scrub. At a boot, and every ScrubEvery for one segment in turn, a replica reads entries back from disk and compares
+// Scrub. At a boot, and every scrub-interval for one segment in turn, a replica reads entries back from disk and compares
 // their hashes with its tree. What is not what it was is reported, never served, and fetched from other replicas: a
 // segment is believed if it hashes to what the tree says. So does a replica that lost its disk get its entries back.
 //
@@ -84,7 +84,7 @@
 // the leader of a shard does), machine.go (the replicated state), payments.go (accept, screen, decide), legs.go (prepare
 // and post), drive.go (the leader's side of a payment), windows.go, reconcile.go, tree.go and ledger.go (the tree and
 // its entries on disk), scrub.go, query.go (proofs and statements), fx.go, compliance.go, service.go (how
-// both answer), flip.go (harm on request). What always holds of the state,
+// both answer), flip.go (disk corruption on request), knobs.go. What always holds of the state,
 // and is checked, is in invariants.go and its like.
 package settlement
 
@@ -95,31 +95,42 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// What the design promises with.
+// Limits of the protocol.
 const (
-	MaxAmount     = 1_000_000_000_000_000 // minor units in one payment
-	RateUnit      = 1_000_000             // a rate is so many times what it says
-	DefaultExpiry = 20 * time.Second      // in ledger time, if Pay.Within is 0
-	MaxExpiry     = 2 * time.Minute       // the longest that a client may ask for
-	Retention     = 10 * time.Minute      // of ledger time: so long after its end a payment's key is known
-	QuoteFor      = 5 * time.Second       // of ledger time: so long a quote is good
-	WindowLength  = 15 * time.Second      // of ledger time
-	SegmentSize   = 256                   // entries in a segment: a power of two, so that a full one is a subtree
-	BlockSize     = 32                    // entries in a block
-	ScrubEvery    = 500 * time.Millisecond
+	MaxAmount   = 1_000_000_000_000_000 // minor units in one payment
+	RateUnit    = 1_000_000             // the rate at which an amount stays the same
+	MaxExpiry   = 2 * time.Minute       // the longest time to live that a client may set
+	SegmentSize = 256                   // entries in a segment: a power of two, so that a full segment is a subtree
 
-	TScrub = 30 * time.Second // within that a scrub has been round, if all shards together have up to TScrub/ScrubEvery segments
-	TBoot  = time.Second      // within that of a boot damage that is there is told, since a boot reads everything
+	TScrub = 30 * time.Second // time after a boot within which damage on the disk must be reported
+	TBoot  = time.Second      // time after a boot within which these nodes report it, since a boot reads the whole disk
+)
+
+// Defaults of knobs. [TuningOf] returns the values of a run.
+const (
+	DefaultExpiry = 20 * time.Second       // payment-expiry
+	Retention     = 10 * time.Minute       // idempotency-window
+	QuoteFor      = 5 * time.Second        // quote-lifetime
+	WindowLength  = 15 * time.Second       // window-length
+	BlockSize     = 32                     // block-entries
+	ScrubEvery    = 500 * time.Millisecond // scrub-interval
 )
 
 const (
 	election  = 700 * time.Millisecond // replicas stand in several regions, and take turns of 0.4 of it to campaign
-	sumsEvery = 64                     // commands
+	sumsEvery = 64                     // commands between state digests
+	giveUp    = 2 * time.Second        // time after which a gateway stops forwarding a request
+
+	// outcomeRetention is the ledger time for which a participant remembers that a payment ended, and a shard remembers a
+	// matched item. It is not a knob: half of it must exceed MaxExpiry plus the clock skew between shards.
+	outcomeRetention = 10 * time.Minute
 )
 
-// System is the ledger, with its known mistakes.
-func System() nodes.System {
-	return replicated.System(replicated.Design{
+// System returns the ledger, with its known bugs and its knobs.
+func System() nodes.System { return replicated.System(design()) }
+
+func design() replicated.Design {
+	return replicated.Design{
 		Name: "settlement",
 		Groups: func(t nodes.Topology) (all []replicated.Group) {
 			for _, s := range NewLayout(t).Shards {
@@ -130,7 +141,7 @@ func System() nodes.System {
 		New:      func(bug string, g replicated.Group) replicated.State { return newMachine(bug, g.About.(*Shard)) },
 		Beside:   func(bug string, n *replicated.Node) nodes.Node { return &node{bug: bug, groups: n} },
 		Leader:   addressee,
-		Patience: askingAgain(patience),
+		Patience: func(any) (silence, whole time.Duration) { return 0, giveUp },
 		Entries:  commands{}, Batch: 1,
 		DigestEvery: sumsEvery, SnapshotEvery: 1000,
 		Digest: func(d replicated.StateDigest, _ replicated.State) any { return Digest{d.Group, d.Index, d.Sum} },
@@ -147,6 +158,6 @@ func System() nodes.System {
 			PriceQuote{}, Priced{}, CloseShard{}, ShardClosed{}, Fetch{}, Fetched{},
 			Sealed{}, Digest{}, Kept{}, Durable{}, Screened{}, Issued{}, Crossed{}, Notified{}, Damaged{}, Repaired{}, Halted{}, Scanned{},
 		},
-		Bugs: bugs, Probes: probes,
-	})
+		Bugs: bugs, Probes: probes, Knobs: knobs,
+	}
 }

@@ -9,11 +9,8 @@ import (
 )
 
 const (
-	answerTicks  = 12 // a payment that is not at its end by then is answered as accepted
-	resendTicks  = 8  // who was asked and is silent is asked again
-	resolveTicks = 20 // a part that was prepared so long ago is asked after
-	lateTicks    = 4  // by mistake: so long after it was told, a decision is put in the log
-	openTicks    = 8  // by mistake: a compliance service that is silent for so long is taken to allow
+	lateTicks = 4 // by mistake: so long after it was told, a decision is put in the log
+	openTicks = 8 // by mistake: a compliance service that is silent for so long is taken to allow
 )
 
 // A drive is how far a payment has come, as one leader of its home knows.
@@ -24,8 +21,6 @@ type drive struct {
 	decided bool     // a decision is on its way into the log
 	ticks   int
 	quiet   int
-	idle    int      // the same, counted again
-	pursued uint64   // the last command behind which somebody was asked
 	late    *command // by mistake: a decision that was told and is yet to be put in the log
 }
 
@@ -77,9 +72,9 @@ func (l *leader) acknowledge(env nodes.Env, p *payment) any {
 	}
 	env.Emit(Durable{l.Name, p.ID, holders, clouds})
 	if p.State == Posted && p.Live && !p.everywhere {
-		return p.checkSaid(Paid{Payment: p.ID, State: Accepted, Index: p.Accepted})
+		return Paid{Payment: p.ID, State: Accepted, Index: p.Accepted}
 	}
-	return p.checkSaid(p.answer())
+	return p.answer()
 }
 
 // What follows is called by the machine as it applies; on a follower l is nil.
@@ -113,14 +108,12 @@ func (l *leader) accepted(env nodes.Env, name string, p *payment) {
 func (l *leader) follow(env nodes.Env, p *payment) {
 	d := &drive{p: p}
 	l.drives = append(l.drives, d)
-	l.checkBusy()
 	l.pursue(env, d)
 }
 
 // pursue asks whoever has to do something next.
 func (l *leader) pursue(env nodes.Env, d *drive) {
-	d.quiet, d.pursued = 0, l.at
-	d.stirs()
+	d.quiet = 0
 	p := d.p
 	switch {
 	case p.State == Accepted && !p.Ready:
@@ -216,7 +209,6 @@ func (l *leader) onVote(env nodes.Env, v Vote) {
 	if d == nil || d.decided || d.p.State != Accepted || !d.p.Ready {
 		return
 	}
-	l.checkCounts(d)
 	if !v.Yes {
 		l.decideNow(env, d, &command{State: Voided, Why: v.Why})
 		return
@@ -233,9 +225,7 @@ func (l *leader) onVote(env nodes.Env, v Vote) {
 }
 
 func (l *leader) decideNow(env nodes.Env, d *drive, c *command) {
-	l.checkExpires(env, d.p, c)
 	d.decided, d.quiet = true, 0
-	d.stirs()
 	c.Do, c.Payment = decide, d.p.ID
 	if l.bug == decideBeforeLog && c.State == Posted {
 		for _, shard := range partsOf(&d.p.Order) {
@@ -267,7 +257,6 @@ func (l *leader) ended(env nodes.Env, p *payment) {
 			l.drop(d)
 		}
 	}
-	l.checkPursued(p)
 	l.settleAsked(env, keyName(p.Client, p.Key), p)
 }
 
@@ -287,12 +276,10 @@ func (l *leader) onResolved(env nodes.Env, v Resolved) {
 			return
 		}
 	}
-	l.checkEverywhere(d)
-	d.p.everywhere, d.p.since = true, l.ticks
+	d.p.everywhere = true
 	l.forget = append(l.forget, v.Payment)
 	l.drop(d)
 	l.settleAsked(env, keyName(d.p.Client, d.p.Key), d.p)
-	l.checkToldAll(d.p)
 }
 
 // onQuery answers a participant that has waited for long. One that asks after a payment that nobody knows holds a
@@ -327,7 +314,7 @@ func (l *leader) driveTick(env nodes.Env, d *drive) {
 			l.screened(env, Screening{Payment: p.ID, Region: region, Verdict: Allow})
 		}
 	}
-	if d.quiet < resendTicks || d.late != nil {
+	if d.quiet < ticks(l.tuning.Resend) || d.late != nil {
 		return
 	}
 	d.asked, d.decided = nil, false

@@ -74,7 +74,7 @@ type Place struct {
 	Window uint64 `json:"window"`
 }
 
-// A Block is a run of BlockSize entries in a chain.
+// A Block is a run of entries in a chain. The knob block-entries sets its length.
 type Block struct {
 	Shard  string `json:"shard"`
 	Number uint64 `json:"number"` // from 0

@@ -2,21 +2,19 @@ package settlement
 
 import (
 	"fmt"
-	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
 )
 
-const (
-	rateEvery = 500 * time.Millisecond // the rate source is asked
-	staleTick = 4                      // rates that were not renewed so many times are not quoted
-)
+// staleAfter is the number of missed updates after which rates are no longer quoted.
+const staleAfter = 4
 
 // An engine gives quotes. What it knows is lost when it dies, and made anew: it keeps no promise but its signature.
 type engine struct {
 	service
 	signer
+	tuning *Tuning
 	rates  map[string]int64 // by "EUR/USD", times RateUnit
 	age    int              // times that the source has not answered
 	issued uint64
@@ -31,18 +29,18 @@ var pairs = []struct {
 	{"EUR/USD", 1_084_300}, {"EUR/JPY", 1_687_100}, {"USD/JPY", 1_555_900},
 }
 
-func newEngine(env nodes.Env) *engine {
-	e := &engine{rates: map[string]int64{}, service: newService(), life: env.Rand().Uint64() >> 24}
+func newEngine(env nodes.Env, tuning *Tuning) *engine {
+	e := &engine{tuning: tuning, rates: map[string]int64{}, service: newService(), life: env.Rand().Uint64() >> 24}
 	for _, p := range pairs {
 		e.rates[p.name] = p.rate
 	}
-	env.After(rateEvery, "rates")
+	env.After(e.tuning.RateInterval, "rates")
 	return e
 }
 
 // renew asks the source for rates, which move a little each time.
 func (e *engine) renew(env nodes.Env) {
-	env.After(rateEvery, "rates")
+	env.After(e.tuning.RateInterval, "rates")
 	if e.be == "down" {
 		e.age++
 		return
@@ -68,24 +66,22 @@ func (e *engine) rate(from, to string) int64 {
 func (e *engine) price(env nodes.Env, from nodes.ID, b PriceQuote) {
 	p := Priced{Shard: b.Shard, Request: b.Request}
 	switch rate := e.rate(b.From, b.To); {
-	case e.age >= staleTick:
+	case e.age >= staleAfter:
 		env.Reached("settlement: rates were stale")
 		p.Why = "the rates are stale"
 	case rate == 0:
 		p.Why = "no rate for " + b.From + " to " + b.To
 	default:
-		e.checkRate(b.From, b.To, rate)
 		e.issued++
 		now := max(b.AsOf, env.Now().UnixNano())
 		q := Quote{
 			ID: fmt.Sprintf("q%x.%d", e.life, e.issued), Client: b.Client, From: b.From, To: b.To, Rate: rate,
-			Issued: now, Until: now + int64(QuoteFor),
+			Issued: now, Until: now + int64(e.tuning.QuoteLifetime),
 		}
 		q.Sig = e.sign(env, QuoteBytes(&q))
 		env.Emit(Issued{q})
 		p.Quote = &q
 	}
-	p.checkWhy()
 	e.answer(env, from, p)
 }
 

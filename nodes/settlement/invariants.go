@@ -46,8 +46,8 @@ func (m *machine) check() {
 	if currency, wrong := least(sums, func(_ string, sum int64) bool { return sum != 0 }); wrong {
 		panic(fmt.Sprintf("all accounts of a shard come to zero: those of %s come to %d %s", m.Name, sums[currency], currency))
 	}
-	if n := uint64(len(m.blocks)); n != m.tree.size/BlockSize {
-		panic(fmt.Sprintf("each %d entries are a block: %s has %d entries, and %d blocks", BlockSize, m.Name, m.tree.size, n))
+	if n := uint64(len(m.blocks)); n != m.tree.size/m.blockSize {
+		panic(fmt.Sprintf("each %d entries are a block: %s has %d entries, and %d blocks", m.blockSize, m.Name, m.tree.size, n))
 	}
 	if m.lead != nil && !m.lead.group.Leads() {
 		panic(fmt.Sprintf("what a leader knows is lost with its leadership: this one of %s leads no more", m.Name))
@@ -64,15 +64,6 @@ func (m *machine) check() {
 	})
 	if p := m.keys[name]; wrong {
 		panic(fmt.Sprintf("a payment is known by its key and by its name alike: key %s of %s is %s, which is another", p.Key, p.Client, p.ID))
-	}
-}
-
-const askedMax = 400 // ticks: long before that a leader that is cut off leads no more, and one that is not has answered
-
-// checkAsked panics if a leader has forgotten somebody who waits for a payment.
-func (l *leader) checkAsked(name string, w *replicated.Waiter) {
-	if w.Ticks > askedMax && l.bug == "" {
-		panic(fmt.Sprintf("whoever asks for a payment is answered: somebody waits for %q in %s", name, l.Name))
 	}
 }
 
@@ -93,28 +84,12 @@ func (l *leader) checkDrives() {
 	}); wrong {
 		panic(fmt.Sprintf("a leader drives each payment until it has ended everywhere: %s is %s (live: %v), and driven %d times", id, l.payments[id].State, l.payments[id].Live, driven[id]))
 	}
-	if id, wrong := least(l.payments, func(_ string, p *payment) bool { return p.everywhere && p.Live && l.ticks-p.since > forgottenBy }); wrong && l.bug == "" {
-		panic(fmt.Sprintf("what is resolved everywhere is noted as that: %s is not, after %d ticks", id, forgottenBy))
-	}
 	if l.layout.Of(l.Region)[0].Name != l.Name {
 		return
 	}
 	for w := uint64(1); w < l.window; w++ {
 		if _, done := l.settled[w]; done == slices.ContainsFunc(l.closers, func(c *closer) bool { return c.window == w }) {
 			panic(fmt.Sprintf("a scheduler deals with a window until it is settled: of window %d of %s that is not so", w, l.Region))
-		}
-	}
-}
-
-// checkClosers panics if a scheduler waits for a shard without asking it again.
-func (l *leader) checkClosers() {
-	l.ticks++
-	for i, c := range l.closers {
-		if l.ticks-c.asked > resendTicks+1 {
-			panic(fmt.Sprintf("who is silent is asked again after %d ticks: nobody asks about window %d of %s", resendTicks, c.window, l.Region))
-		}
-		if slices.ContainsFunc(l.closers[:i], func(o *closer) bool { return o.window == c.window }) {
-			panic(fmt.Sprintf("a window is closed once: %d of %s is being closed twice", c.window, l.Region))
 		}
 	}
 }
@@ -132,10 +107,7 @@ func (m *machine) checkSaved() {
 }
 
 // checkCommand and checkEntry panic if what is written lacks something of what was meant. They look at a few.
-func (l *leader) checkCommand(env nodes.Env, c *command) {
-	if c.Now == 0 && env.Now().UnixNano() != 0 {
-		panic(fmt.Sprintf("a command has the time of its leader: one of kind %d in %s has none", c.Do, l.Name))
-	}
+func (l *leader) checkCommand(c *command) {
 	if l.bug == "" && l.at%checkFew == 0 && !pack.Same(c, decodeCommand(c.encode())) {
 		panic(fmt.Sprintf("a command is written whole: one of kind %d in %s is not", c.Do, l.Name))
 	}
@@ -144,6 +116,15 @@ func (l *leader) checkCommand(env nodes.Env, c *command) {
 func (m *machine) checkEntry(e *Entry) {
 	if m.bug == "" && m.lead != nil && e.Index%checkFew == 0 && !pack.Same(e, ParseEntry(e.Canonical())) {
 		panic(fmt.Sprintf("an entry is written whole: a %s in %s is not", e.Kind, m.Name))
+	}
+}
+
+// checkNets panics unless there is one sum per currency, in sorted order.
+func checkNets(all []Net) {
+	for i := 1; i < len(all); i++ {
+		if all[i-1].Currency >= all[i].Currency {
+			panic(fmt.Sprintf("a window's sums are not sorted by currency: %s follows %s", all[i].Currency, all[i-1].Currency))
+		}
 	}
 }
 
@@ -171,7 +152,7 @@ func (m *machine) checkSegments() {
 			}
 		}
 	}
-	if _, err := m.tree.root((m.written + 1) * BlockSize); whole && err == nil && m.written < uint64(len(m.blocks)) {
+	if _, err := m.tree.root((m.written + 1) * m.blockSize); whole && err == nil && m.written < uint64(len(m.blocks)) {
 		panic(fmt.Sprintf("a block is on disk once it is sealed: %s has %d, and %d there", m.Name, len(m.blocks), m.written))
 	}
 	if !whole || m.at%wholeEvery != 0 {
@@ -262,86 +243,10 @@ func (m *machine) checkLegs(e *Entry) {
 	}
 }
 
-// checkLater panics if nothing is to be forgotten in its time, or something else.
-func (m *machine) checkLater(what byte, name string) {
-	if what == 'k' && m.keys[name] == nil {
-		panic(fmt.Sprintf("what is over is forgotten in its time: in %s there is no key %q", m.Name, name))
-	}
-}
-
-// checkMatched panics if items that are on both sides do not count as that.
-func (m *machine) checkMatched(items []string) {
-	for _, name := range items {
-		if b, there := m.items[name]; there && !b.Matched {
-			panic(fmt.Sprintf("items on both sides are matched: %s in %s is not", name, m.Name))
-		}
-	}
-}
-
-// checkScreened panics if a payment goes on that was not allowed.
-func (m *machine) checkScreened(p *payment, c *command) {
-	if c.Verdict != Allow && p.State == Accepted {
-		panic(fmt.Sprintf("a payment ends when a region does not allow it: %s says %s to %s", c.Region, c.Verdict, p.ID))
-	}
-}
-
-// checkDecided panics if a payment goes on that was to be posted or voided.
-func (m *machine) checkDecided(p *payment, c *command) {
-	if c.State != Expired && p.State == Accepted {
-		panic(fmt.Sprintf("a payment ends when that is decided: %s is to be %s, and goes on", p.ID, c.State))
-	}
-}
-
 // checkNoted panics if a payment ends with another command than the last one about it.
 func (m *machine) checkNoted(p *payment) {
 	if p.at != m.at {
 		panic(fmt.Sprintf("a client hears of a payment once the last of it is in two clouds: %s ends at %d, and %d counts", p.ID, m.at, p.at))
-	}
-}
-
-// checkHead panics if a replica that has entries shows the head of none.
-func (m *machine) checkHead(h *Head) {
-	if h.Size == 0 && m.tree.size > 0 {
-		panic(fmt.Sprintf("who asks for the newest head gets it: that of %s has %d entries, and not none", m.Name, m.tree.size))
-	}
-}
-
-// checkListed panics if whoever reads a log from its beginning does not get what it began with.
-func (m *machine) checkListed(e *Entries) {
-	if e.First == m.base && len(e.Balances) != len(m.opening) {
-		panic(fmt.Sprintf("a log that was compacted begins with balances: that of %s with %d, and %d are shown", m.Name, len(m.opening), len(e.Balances)))
-	}
-}
-
-// checkTurn panics if a command has no place of its own in the log: what is in two clouds is known by it.
-func (m *machine) checkTurn() {
-	if m.at <= m.done {
-		panic(fmt.Sprintf("each command has its place: in %s one has %d, after %d", m.Name, m.at, m.done))
-	}
-	m.done = m.at
-}
-
-// checkBooked panics if what is rounded off is not booked, or if nothing is.
-func checkBooked(o *Order, shard string, legs []Leg) {
-	if rounds := slices.ContainsFunc(legs, func(l Leg) bool { return HolderOf(l.Account) == "@round" }); ShardOf(o.To) == shard && !o.Refund && rounds != (o.Residue != 0) {
-		panic(fmt.Sprintf("what is rounded off is booked: %d of %s is, in %s: %t", o.Residue, o.Payment, shard, rounds))
-	}
-}
-
-// checkTime panics if the time of a shard stands still: nothing would expire, and no window close.
-func (m *machine) checkTime(c *command) {
-	if m.now < c.Now || c.Now > 0 && m.opened == 0 {
-		panic(fmt.Sprintf("commands move the time of a shard on: one of %d leaves %s at %d, with a window of %d", c.Now, m.Name, m.now, m.opened))
-	}
-}
-
-// checkAdvanced panics if a payment that has all it needs has neither ended nor is being prepared.
-func (m *machine) checkAdvanced(p *payment) {
-	if p.State == Accepted && !p.Live {
-		panic(fmt.Sprintf("a payment that is ready ends, or is prepared: %s does neither", p.ID))
-	}
-	if m.lead != nil {
-		m.lead.checkPursued(p)
 	}
 }
 

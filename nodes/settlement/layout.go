@@ -18,6 +18,7 @@ type Layout struct {
 	Shards     []*Shard            // by region, then number
 	cloud      map[nodes.ID]string
 	shards     map[string]*Shard
+	tuning     Tuning
 }
 
 // A Shard is one part of the accounts.
@@ -32,6 +33,7 @@ type Shard struct {
 // that they stand in, and all others are ledger nodes. The first region has two shards, every other one.
 func NewLayout(t nodes.Topology) *Layout {
 	l := &Layout{Compliance: map[string]nodes.ID{}, cloud: map[nodes.ID]string{}, shards: map[string]*Shard{}}
+	l.tuning = TuningOf(t)
 	for _, m := range t.Members {
 		switch name := string(m.ID); {
 		case name == "fx":

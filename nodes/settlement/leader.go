@@ -21,7 +21,6 @@ type leader struct {
 	notices   []Notified          // by mistake: told again and again
 	started   uint64
 	counter   uint64
-	ticks     int
 }
 
 // Lead takes over what is unfinished.
@@ -33,10 +32,12 @@ func (m *machine) Lead(env nodes.Env, group *replicated.Lead) replicated.Leader 
 		l.follow(env, p)
 	}
 	for _, p := range m.parts {
-		p.ticks, p.held = 0, 0
+		p.ticks = 0
 	}
 	l.resumeWindows(env)
-	l.checkResumed()
+	if l.bug == "" {
+		l.checkDrives()
+	}
 	return l
 }
 
@@ -97,9 +98,7 @@ func (l *leader) Told(env nodes.Env, message any) {
 	case Resolved:
 		l.onResolved(env, b)
 	case Query:
-		counted := &replicated.Counted{Env: env}
-		l.onQuery(counted, b)
-		l.checkQueried(b, counted.Sent)
+		l.onQuery(env, b)
 	case CloseShard:
 		l.askClose(env, b.Window)
 	case ShardClosed:
@@ -117,7 +116,7 @@ func (l *leader) propose(env nodes.Env, c *command) { l.order(env, replicated.As
 // order does so for somebody who is to hear that it is done.
 func (l *leader) order(env nodes.Env, a replicated.Asker, c *command) {
 	c.Now = env.Now().UnixNano()
-	l.checkCommand(env, c)
+	l.checkCommand(c)
 	l.group.Propose(env, a, c)
 }
 
@@ -130,12 +129,14 @@ func (l *leader) Busy() bool {
 func (l *leader) Tick(env nodes.Env) {
 	for _, d := range slices.Clone(l.drives) {
 		l.driveTick(env, d)
-		l.checkQuiet(d)
 	}
-	l.group.Late(env, answerTicks, func(name string, w *replicated.Waiter) any { return l.late(env, name, w) })
+	l.group.Late(env, ticks(l.tuning.EarlyReply), func(name string, w *replicated.Waiter) any {
+		return l.late(env, name, w)
+	})
 	for _, p := range l.sortedParts() {
 		p.ticks++
-		if home := HomeOf(p.Order.Payment); home != l.Name && p.ticks >= resolveTicks && p.ticks%resendTicks == 0 {
+		due := p.ticks >= ticks(l.tuning.QueryDelay) && p.ticks%ticks(l.tuning.Resend) == 0
+		if home := HomeOf(p.Order.Payment); home != l.Name && due {
 			env.Reached("settlement: a participant asked for an outcome")
 			l.cross(env, home, p.Order.Payment, "query", Query{home, l.Name, p.Order.Payment})
 		}
@@ -148,15 +149,12 @@ func (l *leader) Tick(env nodes.Env) {
 		env.Emit(notice)
 	}
 	l.windowsTick(env)
-	l.checkClosers()
-	l.checkParts()
 }
 
 // late answers one who has waited for long with what there is to tell.
 func (l *leader) late(env nodes.Env, name string, w *replicated.Waiter) any {
 	switch w.Request.(type) {
 	case *command:
-		l.checkAsked(name, w)
 		if p := l.keys[name]; p != nil && p.ID != "" {
 			return l.acknowledge(env, p)
 		}
@@ -168,7 +166,6 @@ func (l *leader) late(env nodes.Env, name string, w *replicated.Waiter) any {
 
 // cross sends a message about a payment, or a window, to another shard.
 func (l *leader) cross(env nodes.Env, shard, payment, what string, body any) {
-	l.checkShard(shard)
 	env.Emit(Crossed{payment, l.Name, shard, what})
 	l.group.Node.Tell(env, shard, body)
 }

@@ -29,7 +29,8 @@ type ledger struct {
 	cursor   uint64         // the segment to be scrubbed next
 	scanned  uint64         // entries read since the last round
 	ill      bool           // the consensus log is damaged, and that was told
-	rewrites int            // of the log of blocks, counted for checks
+
+	blockSize uint64 // entries in a block
 }
 
 // A sealed is what is known of a block, whose root the tree tells.
@@ -84,7 +85,7 @@ func (l *ledger) append(env nodes.Env, e *Entry) {
 	s := l.segment(index / SegmentSize)
 	l.store(env, s, data)
 	l.index(s, e)
-	if l.tree.size%BlockSize == 0 {
+	if l.tree.size%l.blockSize == 0 {
 		l.seal(env, e.Time)
 	}
 }
@@ -135,7 +136,7 @@ func (l *ledger) seal(env nodes.Env, time int64) {
 
 // block makes a block anew.
 func (l *ledger) block(number uint64, time int64) *Block {
-	b := &Block{Shard: l.shard, Number: number, Size: (number + 1) * BlockSize, Time: time}
+	b := &Block{Shard: l.shard, Number: number, Size: (number + 1) * l.blockSize, Time: time}
 	b.Root, _ = l.tree.root(b.Size)
 	if number > 0 {
 		b.Prev = l.blocks[number-1].hash
@@ -146,11 +147,10 @@ func (l *ledger) block(number uint64, time int64) *Block {
 // writeBlocks puts blocks on disk as far as the tree knows their roots.
 func (l *ledger) writeBlocks(env nodes.Env) {
 	for ; l.written < uint64(len(l.blocks)); l.written++ {
-		if _, err := l.tree.root((l.written + 1) * BlockSize); err != nil {
+		if _, err := l.tree.root((l.written + 1) * l.blockSize); err != nil {
 			return
 		}
 		b := l.block(l.written, l.blocks[l.written].time)
-		b.checkSigned()
 		l.blockLog(env).Append(append(b.Canonical(), l.sign(env, BlockSigBytes(b))...))
 	}
 }
@@ -159,7 +159,7 @@ func (l *ledger) blockLog(env nodes.Env) nodes.Log { return env.Disk().Log(l.sha
 
 // chain returns the hash of the last block that ends at or below size.
 func (l *ledger) chain(size uint64) Hash {
-	if n := size / BlockSize; n > 0 {
+	if n := size / l.blockSize; n > 0 {
 		return l.blocks[n-1].hash
 	}
 	return Hash{}
@@ -172,10 +172,9 @@ func (l *ledger) head(env nodes.Env, size uint64) (Head, error) {
 		return Head{}, err
 	}
 	h := Head{Shard: l.shard, Size: size, Root: root, Chain: l.chain(size), Node: env.ID()}
-	if n := size / BlockSize; n > 0 {
+	if n := size / l.blockSize; n > 0 {
 		h.Time = l.blocks[n-1].time
 	}
-	h.checkRoot()
 	h.Sig = l.sign(env, HeadBytes(&h))
 	return h, nil
 }
@@ -298,7 +297,6 @@ func (l *ledger) compact(env nodes.Env, base uint64, opening []SavedBalance) {
 			s.lost, s.held = false, nil
 			l.strip(env, s, leaves)
 		}
-		l.checkStripped(n, leaves)
 	}
 	l.base, l.opening = base, opening
 	l.writeBase(env)
@@ -307,7 +305,6 @@ func (l *ledger) compact(env nodes.Env, base uint64, opening []SavedBalance) {
 // writeBase puts on disk what the log below its base came to, for whoever has only the files. The node reads it in its
 // snapshots.
 func (l *ledger) writeBase(env nodes.Env) {
-	l.checkBase()
 	data := pack.Bytes(func(p *pack.Pack) {
 		p.Number(&l.base)
 		pack.List(p, &l.opening, (*SavedBalance).pack)

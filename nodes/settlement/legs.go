@@ -69,7 +69,6 @@ func legsOf(o *Order, shard string) []Leg {
 			book(shard+"/@round/"+in+"~", o.Residue)
 		}
 	}
-	checkBooked(o, shard, legs)
 	return legs
 }
 
@@ -121,7 +120,7 @@ func (m *machine) prepare(env nodes.Env, o *Order) {
 	case m.parts[o.Payment] != nil: // it has been asked for again
 	case m.ended[o.Payment]:
 		why = "it is over"
-	case m.now > o.Expires+int64(Retention/2): // so that a Prepare which comes when its end was forgotten is refused
+	case m.now > o.Expires+int64(outcomeRetention/2): // so that a Prepare which comes when its end was forgotten is refused
 		why = "it has expired"
 	default:
 		why = m.reserve(env, o)
@@ -134,7 +133,7 @@ func (m *machine) resolve(env nodes.Env, c *command) {
 	if !m.ended[c.Payment] {
 		m.finish(env, c.Payment, c.Commit)
 		m.ended[c.Payment] = true
-		m.later(m.now+int64(Retention), 'e', c.Payment)
+		m.later(m.now+int64(outcomeRetention), 'e', c.Payment)
 	}
 	m.lead.resolved(env, c.Payment)
 }

@@ -13,7 +13,8 @@ import (
 // alone: same log, same state, same entries.
 type machine struct {
 	*Shard
-	bug string
+	bug    string
+	tuning *Tuning
 	ledger
 
 	now      int64 // ledger time
@@ -38,7 +39,6 @@ type machine struct {
 	marks []mark // balances at the ends of the last segments
 
 	at   uint64 // index of the command that is being applied
-	done uint64 // and of the last one
 	lead *leader
 }
 
@@ -64,7 +64,6 @@ type payment struct {
 
 	at         uint64 // index of the last command about it
 	everywhere bool   `pack:"-"` // this leader has heard that it is resolved in all shards
-	since      int    `pack:"-"` // and in which of its ticks
 }
 
 const refused State = "refused" // never left the home shard
@@ -73,7 +72,6 @@ const refused State = "refused" // never left the home shard
 type part struct {
 	Order Order
 	ticks int `pack:"-"` // for which this leader has held it
-	held  int `pack:"-"` // the same, counted again
 }
 
 // A retiring is something to be forgotten.
@@ -94,13 +92,11 @@ type mark struct {
 	Balances []SavedBalance
 }
 
-// keptMarks bounds how much is retained at least when a log is compacted: the last two full segments.
-const keptMarks = 3
-
 func newMachine(bug string, s *Shard) *machine {
 	return &machine{
-		Shard: s, bug: bug, ledger: ledger{shard: s.Name, bug: bug}, accounts: map[string]*account{},
-		payments: map[string]*payment{}, keys: map[string]*payment{},
+		Shard: s, bug: bug, tuning: &s.layout.tuning,
+		ledger:   ledger{shard: s.Name, bug: bug, blockSize: s.layout.tuning.BlockEntries},
+		accounts: map[string]*account{}, payments: map[string]*payment{}, keys: map[string]*payment{},
 		parts: map[string]*part{}, ended: map[string]bool{}, used: map[string]bool{},
 		window: 1, closed: map[uint64][]Net{}, settled: map[uint64]settled{}, orders: map[string]bool{},
 		items: map[string]Break{}, planted: map[string]bool{},
@@ -113,13 +109,11 @@ func (m *machine) At(index uint64) { m.at = index }
 // Do does one command.
 func (m *machine) Do(env nodes.Env, request any) (answer any) {
 	c := request.(*command)
-	m.checkTurn()
 	m.now = max(m.now, c.Now)
 	if m.opened == 0 {
 		m.opened = m.now
 	}
-	m.checkTime(c)
-	m.retire()
+	m.retire(env)
 	m.apply(env, c)
 	m.checkRepeats(env, c)
 	m.lead.windowDue(env)
@@ -154,7 +148,6 @@ func (m *machine) apply(env nodes.Env, c *command) {
 		m.plant(env, c)
 	case match:
 		m.match(c.IDs)
-		m.checkMatched(c.IDs)
 	case correct:
 		m.correct(env, c)
 	case compact:
@@ -182,7 +175,7 @@ func (m *machine) write(env nodes.Env, e Entry) uint64 {
 	m.append(env, &e)
 	if m.tree.size%SegmentSize == 0 {
 		m.marks = append(m.marks, mark{m.tree.size, m.balances()})
-		m.marks = m.marks[max(0, len(m.marks)-keptMarks):]
+		m.marks = m.marks[max(0, len(m.marks)-m.keptMarks()):]
 	}
 	return e.Index
 }
@@ -215,10 +208,19 @@ func (m *machine) later(at int64, what byte, name string) {
 		return 1
 	})
 	m.retiring = slices.Insert(m.retiring, i, retiring{at, what, name})
-	m.checkLater(what, name)
 }
 
-func (m *machine) retire() {
+// retireKey schedules a key, and its payment, to be forgotten when the idempotency window has passed.
+func (m *machine) retireKey(name string) {
+	window := m.tuning.KeyWindow
+	if m.bug == idemExpiresEarly {
+		window -= window / 10
+	}
+	m.later(m.now+int64(window), 'k', name)
+}
+
+// retire forgets everything whose time has come.
+func (m *machine) retire(env nodes.Env) {
 	for len(m.retiring) > 0 && m.retiring[0].Time < m.now {
 		r := m.retiring[0]
 		m.retiring = m.retiring[1:]
@@ -233,8 +235,9 @@ func (m *machine) retire() {
 			switch p := m.keys[r.Name]; {
 			case p == nil:
 			case p.Live: // somebody may still ask
-				m.later(m.now+int64(Retention), 'k', r.Name)
+				m.retireKey(r.Name)
 			default:
+				env.Reached("settlement: an idempotency key expired")
 				delete(m.keys, r.Name)
 				delete(m.payments, p.ID)
 			}
@@ -242,9 +245,12 @@ func (m *machine) retire() {
 	}
 }
 
+// keptMarks returns how many marks a machine keeps. The retained segments lie between the oldest and the newest.
+func (m *machine) keptMarks() int { return int(m.tuning.KeptSegments) + 1 }
+
 // compactTo drops entries before the oldest mark.
 func (m *machine) compactTo(env nodes.Env) {
-	if len(m.marks) < keptMarks || m.marks[0].Size <= m.base {
+	if len(m.marks) < m.keptMarks() || m.marks[0].Size <= m.base {
 		return
 	}
 	first := m.marks[0]

@@ -13,7 +13,8 @@ import (
 
 // Pay asks that Amount minor units of the currency of From be paid to To, in the currency of To. Client names who pays,
 // as SHARD/NAME ("EU1/c3"): that shard is the client's home and keeps the payment. Key is the client's own for this
-// payment: the same key and the same body are the same payment for [Retention], on any node. It is answered with Paid,
+// payment: the same key and the same body are the same payment on any node, until the idempotency window ([Retention] by
+// default) has passed after its end. It is answered with Paid,
 // Conflict or Refused.
 type Pay struct {
 	Client string `json:"client"`
@@ -22,7 +23,7 @@ type Pay struct {
 	To     string `json:"to"`
 	Amount int64  `json:"amount"`           // from 1 to MaxAmount
 	Quote  *Quote `json:"quote,omitempty"`  // where the currencies differ: one that the client asked for; nil, and the ledger asks for one
-	Within int64  `json:"within,omitempty"` // milliseconds of ledger time after which it expires if it is not decided, up to MaxExpiry; 0: DefaultExpiry
+	Within int64  `json:"within,omitempty"` // milliseconds of ledger time after which it expires if it is not decided, up to MaxExpiry; 0: the knob payment-expiry
 	Memo   string `json:"memo,omitempty"`
 }
 
@@ -325,7 +326,7 @@ type Order struct {
 	Quote   string `json:"quote,omitempty"`
 	Rate    int64  `json:"rate,omitempty"`
 	Refund  bool   `json:"refund,omitempty"` // it reverses one of that rate, so Residue is taken back
-	Expires int64  `json:"expires"`          // no participant prepares it when its ledger time is beyond by half of Retention
+	Expires int64  `json:"expires"`          // no participant prepares it when its ledger time is beyond by five minutes
 }
 
 // A Vote answers Prepare, once it is in the participant's log.
@@ -430,7 +431,7 @@ type Items struct {
 	Live []string `json:"live"`
 }
 
-// Matched tells a shard that these items are on both sides. They are forgotten after Retention.
+// Matched tells a shard that these items are on both sides. They are forgotten after ten minutes.
 type Matched struct {
 	Items []string `json:"items"`
 }

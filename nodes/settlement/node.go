@@ -42,15 +42,14 @@ func (n *node) Start(env nodes.Env) {
 	me, _ := env.Topology().Member(env.ID())
 	switch {
 	case n.layout.FX == env.ID():
-		n.engine = newEngine(env)
+		n.engine = newEngine(env, &n.layout.tuning)
 		n.service = &n.engine.service
 	case n.layout.Compliance[me.Region] == env.ID():
 		n.office = &office{region: me.Region, layout: n.layout, service: newService()}
 		n.service = &n.office.service
 	case slices.Contains(n.layout.Ledger, env.ID()):
-		env.After(ScrubEvery, "scrub")
+		env.After(n.layout.tuning.ScrubInterval, "scrub")
 	}
-	n.checkService()
 }
 
 // replica returns this node's copy of a shard, nil if it has none.
@@ -113,9 +112,7 @@ func (n *node) Wake(env nodes.Env, timer string) {
 	case timer == "rates":
 		n.engine.renew(env)
 	case strings.HasPrefix(timer, "slow "):
-		counted := &replicated.Counted{Env: env}
-		n.service.release(counted, timer)
-		n.service.checkReleased(timer, counted.Sent)
+		n.service.release(env, timer)
 	}
 }
 
@@ -133,7 +130,7 @@ func (n *node) local(env nodes.Env, client nodes.ID, shard string, answer func(*
 
 // scrub reads back one segment, of the shards in turn, and asks for what is lost.
 func (n *node) scrub(env nodes.Env) {
-	env.After(ScrubEvery, "scrub")
+	env.After(n.layout.tuning.ScrubInterval, "scrub")
 	n.scrubs++
 	for i, s := range n.layout.Shards {
 		r := n.replica(s.Name)

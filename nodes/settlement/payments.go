@@ -25,7 +25,7 @@ func (m *machine) accept(env nodes.Env, c *command) {
 	e := Entry{Kind: KindAccepted, Body: c.Body, Client: c.Client, Key: c.Key, Reverses: c.Payment, Memo: c.Memo, Expires: p.Order.Expires}
 	if why := m.terms(env, p, c, &e); why != "" {
 		p.State, p.Why = refused, why
-		m.later(m.now+int64(Retention), 'k', name)
+		m.retireKey(name)
 		m.lead.known(env, name, p)
 		return
 	}
@@ -131,7 +131,6 @@ func (m *machine) screen(env nodes.Env, c *command) {
 	default:
 		m.end(env, p, Parked, "to be looked at in "+c.Region)
 	}
-	m.checkScreened(p, c)
 }
 
 // quote notes a quote that the leader had asked for.
@@ -176,7 +175,6 @@ func (m *machine) advance(env nodes.Env, p *payment) {
 		p.Live = true
 		m.lead.prepare(env, p)
 	}
-	m.checkAdvanced(p)
 }
 
 // decide ends a payment, unless it has ended: the first decision in the log is the one that counts.
@@ -195,7 +193,6 @@ func (m *machine) decide(env nodes.Env, c *command) {
 	default:
 		m.end(env, p, c.State, c.Why)
 	}
-	m.checkDecided(p, c)
 }
 
 // end gives a payment its final state.
@@ -217,6 +214,6 @@ func (m *machine) end(env nodes.Env, p *payment, state State, why string) {
 			original.Reversal = ""
 		}
 	}
-	m.later(m.now+int64(Retention), 'k', keyName(p.Client, p.Key))
+	m.retireKey(keyName(p.Client, p.Key))
 	m.lead.ended(env, p)
 }

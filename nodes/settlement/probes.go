@@ -31,6 +31,7 @@ var probes = []string{
 	"settlement: a shard closed a window",
 	"settlement: a used quote was refused",
 	"settlement: an acknowledgement waited for a second cloud",
+	"settlement: an idempotency key expired",
 	"settlement: another replica sent what does not fit",
 	"settlement: payments rolled over to the next window",
 	"settlement: rates were stale",

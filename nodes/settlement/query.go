@@ -35,7 +35,6 @@ func (r *machine) statement(env nodes.Env, b GetStatement) any {
 		if part.lost {
 			return Refused{Why: "that part of the log is being repaired"}
 		}
-		part.checkServed()
 		for _, line := range part.lines[b.Account] {
 			switch {
 			case line.Index >= size:
@@ -92,7 +91,6 @@ func (r *machine) heads(env nodes.Env, b GetHead) any {
 	if err != nil {
 		return Refused{Why: err.Error()}
 	}
-	r.checkHead(&h)
 	return h
 }
 
@@ -123,7 +121,6 @@ func (r *machine) list(env nodes.Env, b GetEntries) any {
 	if b.First == r.base {
 		e.Balances = r.opening
 	}
-	r.checkListed(&e)
 	return e
 }
 
@@ -135,7 +132,6 @@ func (n *node) scrubNow(env nodes.Env, client nodes.ID) {
 		if r == nil {
 			continue // as on a router, or while it is given the state of the others
 		}
-		lost, damaged := r.lostSegments(), s.Damaged
 		for _, part := range r.segments {
 			before := part.lost
 			s.Entries += r.look(env, part)
@@ -143,7 +139,6 @@ func (n *node) scrubNow(env nodes.Env, client nodes.ID) {
 				s.Damaged++
 			}
 		}
-		r.checkDamaged(lost, int(s.Damaged-damaged))
 		r.scrubRest(env)
 		s.Missing += r.missing()
 		r.mend(env, n.layout.Ledger)

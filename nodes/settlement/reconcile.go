@@ -43,7 +43,7 @@ func (m *machine) match(items []string) {
 		if b, there := m.items[name]; there && !b.Matched {
 			b.Matched = true
 			m.items[name] = b
-			m.later(m.now+int64(Retention), 'i', name)
+			m.later(m.now+int64(outcomeRetention), 'i', name)
 		}
 	}
 }
@@ -133,14 +133,10 @@ func (n *node) compare(env nodes.Env, r *reconciler) {
 				r.breaks = append(r.breaks, b)
 			}
 		}
-		r.checkPaired(s.Name, matched)
-		asks := n.groups.Asks()
 		if matched != nil {
 			n.groups.Ask(env, s.Name, Matched{matched}, func(nodes.Env, any) {})
 		}
-		n.checkMatching(matched, asks)
 	}
-	r.checkBreaks(live)
 	slices.SortFunc(r.breaks, func(a, b Break) int { return strings.Compare(a.Item, b.Item) })
 	r.left = len(r.breaks)
 	for _, b := range r.breaks {

@@ -9,15 +9,6 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// patience is for how long a node waits for the leader of a shard to answer: a payment takes long across regions.
-func patience(request any) (silence, whole time.Duration) {
-	switch request.(type) {
-	case Pay, Reverse:
-		return 500 * time.Millisecond, 2 * time.Second
-	}
-	return 300 * time.Millisecond, 2 * time.Second
-}
-
 // admit passes a client's request to the shard that must do it, or says why it makes no sense.
 func (n *node) admit(env nodes.Env, client nodes.ID, request any) {
 	shard, why := "", ""
@@ -96,14 +87,6 @@ func (n *node) account(name string) bool {
 		(!own(name) || holder == "@issue")
 }
 
-// within is the time to live of a payment, in nanoseconds.
-func (b *Pay) within() int64 {
-	if b.Within == 0 {
-		return int64(DefaultExpiry)
-	}
-	return b.Within * 1_000_000
-}
-
 // Read shows what is asked of the state.
 func (m *machine) Read(request any) (answer any, reads bool) {
 	switch b := request.(type) {
@@ -151,14 +134,20 @@ func (l *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 	case Pay:
 		c := command{
 			Do: accept, Client: b.Client, Key: b.Key, Body: b.BodyHash(), From: b.From, To: b.To, Amount: b.Amount,
-			Memo: b.Memo, Within: b.within(),
+			Memo: b.Memo, Within: int64(l.tuning.PaymentExpiry),
+		}
+		if b.Within > 0 {
+			c.Within = b.Within * int64(time.Millisecond)
 		}
 		if b.Quote != nil {
 			c.Quote = *b.Quote
 		}
 		l.pay(env, a, &c)
 	case Reverse:
-		l.pay(env, a, &command{Do: accept, Client: b.Client, Key: b.Key, Body: b.BodyHash(), Payment: b.Payment, Within: int64(DefaultExpiry)})
+		l.pay(env, a, &command{
+			Do: accept, Client: b.Client, Key: b.Key, Body: b.BodyHash(), Payment: b.Payment,
+			Within: int64(l.tuning.PaymentExpiry),
+		})
 	case GetQuote:
 		l.price(env, a, b)
 	case CloseWindow:

@@ -14,7 +14,6 @@ func (l *ledger) lose(env nodes.Env, s *segment, how string, first, count uint64
 	if s.lost {
 		return
 	}
-	l.checkLost(env, s, first, count)
 	s.lost = true
 	if l.bug == misdirectedOK {
 		return
@@ -100,7 +99,6 @@ func (l *ledger) checked(env nodes.Env, s *segment, entries [][]byte) bool {
 			break
 		}
 	}
-	l.checkChanged(s, leaves, first, count)
 	l.lose(env, s, "changed", first, count)
 	return false
 }
@@ -109,7 +107,7 @@ func (l *ledger) checked(env nodes.Env, s *segment, entries [][]byte) bool {
 // should be is told, and all are written anew from the tree and the chain.
 func (l *ledger) recoverBlocks(env nodes.Env) {
 	_, _, records, err := l.blockLog(env).Read()
-	defer l.checkBlocks(env, err, l.rewrites)
+	defer l.checkBlocks(env)
 	same := 0
 	for same < min(len(records), len(l.blocks)) && l.isBlock(records[same], same) {
 		same++
@@ -134,7 +132,6 @@ func (l *ledger) isBlock(rec []byte, n int) bool {
 func (l *ledger) loseBlocks(env nodes.Env, how string) {
 	env.Reached("settlement: a replica found " + how + " blocks")
 	env.Emit(Damaged{Shard: l.shard, Log: l.shard + ".blocks", How: how})
-	l.rewritesBlocks()
 	l.clearBlocks(env)
 	l.written = 0
 }
@@ -144,7 +141,7 @@ func (l *ledger) clearBlocks(env nodes.Env) { replaceLog(l.blockLog(env), []byte
 // scrubRest reads back what is not entries, and says how many blocks there were.
 func (l *ledger) scrubRest(env nodes.Env) (blocks uint64) {
 	_, _, records, err := l.blockLog(env).Read()
-	defer l.checkBlocks(env, err, l.rewrites)
+	defer l.checkBlocks(env)
 	changed := func() bool {
 		for i, rec := range records[:min(len(records), len(l.blocks))] {
 			if !l.isBlock(rec, i) {
@@ -191,7 +188,6 @@ func (l *ledger) scrub(env nodes.Env) uint64 {
 	l.cursor++
 	read := l.look(env, s)
 	l.scanned += read
-	l.checkScanned()
 	return read
 }
 
@@ -236,13 +232,11 @@ func (l *ledger) mend(env nodes.Env, all []nodes.ID) {
 		return
 	}
 	if s.asked >= 2*len(peers) && !s.told {
-		l.checkHalts(s, len(peers))
 		s.told = true
 		env.Reached("settlement: a replica halted, since nobody has what it lacks")
 		env.Emit(Halted{l.shard, s.number})
 	}
 	s.asked++
-	l.checkTurn(s)
 	env.Send(peers[(s.asked+int(s.number))%len(peers)], Fetch{l.shard, s.number})
 }
 
@@ -301,7 +295,6 @@ func (l *ledger) fetched(env nodes.Env, f Fetched, from nodes.ID, all []nodes.ID
 		entries = append(entries, data)
 		leaves = append(leaves, tlog.RecordHash(data))
 	}
-	s.checkFetched(f, len(leaves), should)
 	if !l.tree.fits(s.number, leaves) && l.bug != misdirectedOK {
 		env.Reached("settlement: another replica sent what does not fit")
 		return

@@ -65,7 +65,7 @@ func (p *paper) Read() ([]byte, uint64, [][]byte, error) {
 
 // filled is a ledger of n entries.
 func filled(d *desk, n int) *ledger {
-	l := &ledger{shard: "EU1"}
+	l := &ledger{shard: "EU1", blockSize: BlockSize}
 	for i := range n {
 		e := &Entry{
 			Shard: "EU1", Index: uint64(i), Time: int64(i) * 1000, Kind: KindPosted, Payment: fmt.Sprint("EU1-", i),
@@ -146,7 +146,7 @@ func TestABootFindsWhatIsWrongAndGoesOnWriting(t *testing.T) {
 			good, d := newDesk(), newDesk()
 			whole, before := filled(good, size+5), filled(d, size)
 			c.harm(d.logs[fmt.Sprint("EU1.", number)])
-			l := &ledger{shard: "EU1", blocks: slices.Clone(before.blocks)}
+			l := &ledger{shard: "EU1", blockSize: BlockSize, blocks: slices.Clone(before.blocks)}
 			l.tree.load(before.tree.save())
 			l.recover(d)
 			if x, is := d.events[len(d.events)-1].(Damaged); !is || x.How != c.how || x.Segment != uint64(number) {
@@ -180,7 +180,7 @@ func TestACompactedLogProvesWhatAWholeOneDoes(t *testing.T) {
 	good, d := newDesk(), newDesk()
 	whole, l := filled(good, size), filled(d, size)
 	l.compact(d, 2*SegmentSize, nil)
-	again := &ledger{shard: "EU1", blocks: slices.Clone(l.blocks), base: l.base}
+	again := &ledger{shard: "EU1", blockSize: BlockSize, blocks: slices.Clone(l.blocks), base: l.base}
 	again.tree.load(l.tree.save())
 	again.recover(d)
 	for _, x := range []*ledger{l, again} {
@@ -240,7 +240,7 @@ func TestALogThatIsCompactedAgainHelpsOthers(t *testing.T) {
 		d := newDesk()
 		filled(d, size).compact(d, 2*SegmentSize, nil)
 		then := filled(newDesk(), from)
-		again := &ledger{shard: "EU1", blocks: then.blocks}
+		again := &ledger{shard: "EU1", blockSize: BlockSize, blocks: then.blocks}
 		again.tree.load(then.tree.save())
 		again.recover(d)
 		for i := uint64(from); i < size; i++ {

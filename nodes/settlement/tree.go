@@ -2,6 +2,7 @@ package settlement
 
 import (
 	"fmt"
+	"math/bits"
 
 	"golang.org/x/mod/sumdb/tlog"
 )
@@ -15,7 +16,7 @@ type tree struct {
 }
 
 // segmentLevel is the level at which a full segment is one subtree.
-const segmentLevel = 8 // 1<<segmentLevel == SegmentSize
+var segmentLevel = bits.TrailingZeros(SegmentSize)
 
 // ReadHashes implements tlog.HashReader.
 func (t *tree) ReadHashes(indexes []int64) ([]tlog.Hash, error) {

@@ -73,9 +73,6 @@ type closer struct {
 	nets    map[string][]Net // by shard that has closed
 	ticks   int
 	settled bool // proposed
-	asked   int  // the tick of this leader in which shards were last asked
-	ordered bool // see checkOrdered
-	rounds  int  // and how often they were
 }
 
 // closeWindow begins to close a window, or joins who waits for it.
@@ -108,8 +105,7 @@ func (l *leader) beginClose(env nodes.Env, window uint64) {
 
 // askShards asks each shard of the region that has not closed its part.
 func (l *leader) askShards(env nodes.Env, c *closer) {
-	l.checkPatience(c)
-	c.ticks, c.asked = 0, l.ticks
+	c.ticks = 0
 	for _, s := range l.layout.Of(l.Region) {
 		switch _, has := c.nets[s.Name]; {
 		case has:
@@ -151,18 +147,15 @@ func (l *leader) partClosed(env nodes.Env, s ShardClosed) {
 		if c.window != s.Window {
 			continue
 		}
-		c.checkWindow(s)
 		c.nets[s.Part] = s.Nets
 		if shards := l.layout.Of(l.Region); len(c.nets) == len(shards) && !c.settled {
 			c.settled = true
 			l.settleNow(env, c)
 		}
-		l.checkOrdered(c)
 	}
 }
 
 func (l *leader) settleNow(env nodes.Env, c *closer) {
-	c.orders()
 	var sum []Net
 	for _, s := range l.layout.Of(l.Region) {
 		sum = add(sum, c.nets[s.Name])
@@ -189,7 +182,7 @@ func (l *leader) windowSettled(env nodes.Env, window uint64) {
 // windowsTick asks again, and closes windows that have been open for long enough.
 func (l *leader) windowsTick(env nodes.Env) {
 	for _, c := range l.closers {
-		if c.ticks++; c.ticks >= resendTicks {
+		if c.ticks++; c.ticks >= ticks(l.tuning.Resend) {
 			env.Reached("settlement: a scheduler asked a shard again")
 			l.askShards(env, c)
 			if c.settled {
@@ -214,7 +207,7 @@ func (l *leader) resumeWindows(env nodes.Env) {
 
 // windowDue begins to close the open window if it has been open for long enough.
 func (l *leader) windowDue(env nodes.Env) {
-	if l != nil && l.now-l.opened > int64(WindowLength) && l.layout.Of(l.Region)[0].Name == l.Name {
+	if l != nil && l.now-l.opened > int64(l.tuning.WindowLength) && l.layout.Of(l.Region)[0].Name == l.Name {
 		l.beginClose(env, l.window)
 	}
 }

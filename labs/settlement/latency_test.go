@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
 	s "faultlab/nodes/settlement"
@@ -30,10 +31,10 @@ func TestEachRequestIsAnsweredInTheEnd(t *testing.T) {
 		why  string
 	}{
 		{"it is", []history.Op{ask(head, s.Head{}, 100*ms)}, ""},
-		{"nobody answers", []history.Op{ask(head, nil, 2*time.Second)}, "nobody answered"},
+		{"nobody answers", []history.Op{ask(head, nil, 2*time.Second)}, "had no reply"},
 		{"once it took long", []history.Op{ask(head, s.Head{}, time.Second)}, ""},
 		{"refusals take a round trip", refused(200 * ms), ""},
-		{"refusals come when they are asked for again", refused(950 * ms), "3 of 3 Reverse answered with Refused"},
+		{"refusals come when they are asked for again", refused(950 * ms), "3 of 3 Reverse requests answered with Refused"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			j, f := factsOf(t, c.ops)
@@ -44,7 +45,7 @@ func TestEachRequestIsAnsweredInTheEnd(t *testing.T) {
 }
 
 func TestEachStepIsTakenOnceInCalm(t *testing.T) {
-	const calm = restoreWithin + time.Second
+	const calm = judging.Recovery + time.Second
 	steps := func(at time.Duration, times int) (all []history.Event) {
 		for i := range 3 {
 			for range times {
@@ -62,13 +63,13 @@ func TestEachStepIsTakenOnceInCalm(t *testing.T) {
 		why    string
 	}{
 		{"once", steps(calm, 1), ""},
-		{"twice", steps(calm, 2), "3 of 3 times a prepare was sent again"},
+		{"twice", steps(calm, 2), `3 of 3 "prepare" messages were repeated`},
 		{"twice while all recovers", steps(time.Second, 2), ""},
-		{"a shard tells itself", []history.Event{{Event: s.Crossed{Payment: "EU1-1", From: "EU1", To: "EU1", What: "vote"}}}, "sends itself a vote"},
+		{"a shard tells itself", []history.Event{{Event: s.Crossed{Payment: "EU1-1", From: "EU1", To: "EU1", What: "vote"}}}, "to the same shard"},
 		{"it is led from home", []history.Event{leads(-time.Second, "l6")}, ""},
-		{"it is led by the leader of another", []history.Event{leads(-time.Second, "l1")}, "which l6 leads at first"},
+		{"it is led by the leader of another", []history.Event{leads(-time.Second, "l1")}, "l6 should lead it"},
 		{"a vote is lost without a cause", []history.Event{{At: calm, Event: raftlog.Seats{Group: "EU1", Learners: []nodes.ID{"l3"}}}}, "l3 has no vote in EU1"},
-		{"another leads without a cause", []history.Event{leads(calm, "l6")}, "which had a leader"},
+		{"another leads without a cause", []history.Event{leads(calm, "l6")}, "replaced the leader"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			j, f := factsOf(t, nil)
@@ -93,7 +94,7 @@ func TestUpkeepIsDone(t *testing.T) {
 	}
 	ordered := func(index uint64) history.Event {
 		e := done(index)
-		e.At = settledIn
+		e.At = startUp
 		return e
 	}
 	sealed := func(size uint64) history.Event {
@@ -117,17 +118,17 @@ func TestUpkeepIsDone(t *testing.T) {
 		why    string
 	}{
 		{"disks are read", nil, scanned(32), ""},
-		{"nothing is read", nil, scanned(0), "l1 read 0 entries and 0 blocks of EU1 from disk"},
-		{"nobody reads", nil, nil, "it should have read all"},
+		{"nothing is read", nil, scanned(0), "read 0 entries of 32"},
+		{"nobody reads", nil, nil, "did not scrub all of EU1"},
 		{"a rate is as it was", nil, append(scanned(32), rates(time.Second, 0)...), ""},
 		{"a rate is old", nil, append(scanned(32), rates(3*time.Second, 0)...), "no rate has moved since"},
 		{"a rate is as it was again", nil, append(scanned(32), rates(3*time.Second, 1)...), ""},
 		{"one rate comes back to where it was", nil, append(scanned(32), rates(3*time.Second, 0)[:3]...), ""},
 		{"a log is cut", nil, append(scanned(32), sealed(4000), kept(1), done(2000), kept(2001), done(4000)), ""},
 		{"a log grows", nil, append(scanned(32), sealed(4000), kept(1), done(2000), done(4000)), "3999 commands"},
-		{"much is ordered for nothing", nil, append(scanned(32), sealed(320), ordered(640), ordered(1280)), "640 commands since nothing was wrong, which have made 0 entries"},
+		{"much is ordered for nothing", nil, append(scanned(32), sealed(320), ordered(640), ordered(1280)), "640 commands of EU1 since the last heal, which added only 0 entries"},
 		{"a snapshot is taken", snapshot, append(scanned(32), sealed(640), done(640), kept(650)), ""},
-		{"a snapshot is not taken", snapshot, append(scanned(32), sealed(640), kept(1), done(640)), "the last one is of command 1, where 640 were done"},
+		{"a snapshot is not taken", snapshot, append(scanned(32), sealed(640), kept(1), done(640)), "at command 1 of 640"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			j, f := factsOf(t, c.ops)
@@ -153,18 +154,18 @@ func TestAPaymentIsWhatWasAskedForAndEndsForAReason(t *testing.T) {
 		why    string
 	}{
 		{"it is as it was asked for", func(_, _ *ledger.Entry) {}, ""},
-		{"another memo", func(a, _ *ledger.Entry) { a.Memo = "" }, "was asked for"},
-		{"another time to live", func(a, _ *ledger.Entry) { a.Expires = sec }, "it expires after 1s"},
-		{"something else", func(a, _ *ledger.Entry) { a.Body = ledger.Hash{} }, "asked for something else"},
-		{"somebody else", func(a, _ *ledger.Entry) { a.Client = "EU1/c2" }, "nobody asked for it"},
-		{"no reason", func(_, d *ledger.Entry) { d.Why = "" }, "the reason is"},
-		{"another's want", func(_, d *ledger.Entry) { d.Why = s.InsufficientFunds + pay.To }, "for want of money on EU1/bert/EUR"},
-		{"it expires before its time", func(_, d *ledger.Entry) { d.State, d.Why = "expired", "late" }, "before its time"},
-		{"nobody looks at it", func(_, d *ledger.Entry) { d.State = "parked" }, "in no region"},
+		{"another memo", func(a, _ *ledger.Entry) { a.Memo = "" }, `has the memo ""`},
+		{"another time to live", func(a, _ *ledger.Entry) { a.Expires = sec }, "expires after 1.000 s"},
+		{"something else", func(a, _ *ledger.Entry) { a.Body = ledger.Hash{} }, "a body that no client sent"},
+		{"somebody else", func(a, _ *ledger.Entry) { a.Client = "EU1/c2" }, "no client sent key"},
+		{"no reason", func(_, d *ledger.Entry) { d.Why = "" }, "with the reason"},
+		{"another's want", func(_, d *ledger.Entry) { d.Why = s.InsufficientFunds + pay.To }, "insufficient funds on EU1/bert/EUR"},
+		{"it expires before its time", func(_, d *ledger.Entry) { d.State, d.Why = "expired", "late" }, "too early"},
+		{"nobody looks at it", func(_, d *ledger.Entry) { d.State = "parked" }, "compliance verdicts"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, f := factsOf(t, []history.Op{{In: pay, Out: told}}, as(c.change)...)
-			r, bad := f.asAsked()
+			r, bad := f.asRequested()
 			if !bad {
 				r.Verdict = history.Pass
 			}
@@ -180,11 +181,11 @@ func TestWhatOperatorsAreToldIsThereToBeRead(t *testing.T) {
 		amount int64
 		size   uint64
 		why    string
-	}{{"it is", 7, 1, ""}, {"it is not yet", 7, 0, "of before it"}, {"it is something else", 8, 1, "has {Account:EU1/@due.US1/EUR Amount:7} planted"}} {
+	}{{"it is", 7, 1, ""}, {"it is not yet", 7, 0, "from before entry 0"}, {"it is something else", 8, 1, "planted a break of 7"}} {
 		t.Run(c.name, func(t *testing.T) {
 			ops := []history.Op{{In: plant, Out: s.Done{}, Return: 1}, {In: s.GetBalance{}, Out: s.Balance{Account: "EU1/anna/EUR", Size: c.size}, Call: 2}}
 			_, f := factsOf(t, ops, ledger.Entry{Shard: "EU1", Kind: "planted", Item: "x", Legs: []ledger.Leg{{Account: "EU1/@due.US1/EUR", Amount: c.amount}, {Account: "EU1/@suspense/EUR", Amount: -c.amount}}})
-			r, bad := f.toldTooSoon()
+			r, bad := f.invisibleAdmin()
 			if !bad {
 				r.Verdict = history.Pass
 			}

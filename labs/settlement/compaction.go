@@ -1,0 +1,109 @@
+package settlement
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/checker/ledger"
+	"faultlab/labs/internal/judging"
+	s "faultlab/nodes/settlement"
+)
+
+// compactions returns the entries that compact a log, by shard.
+func (f *facts) compactions() map[string][]*ledger.Entry {
+	all := map[string][]*ledger.Entry{}
+	for _, shard := range f.book.Shards {
+		for _, e := range f.book.Logs[shard].Entries {
+			if e.Kind == "compacted" {
+				all[shard] = append(all[shard], e)
+			}
+		}
+	}
+	return all
+}
+
+// compacted judges the part of L15 that is about compaction.
+func (j *judge) compacted(f *facts) history.Result {
+	if r, bad := f.first((*facts).wrongOpening, (*facts).uncompacted); bad {
+		return r
+	}
+	compactions := f.compactions()
+	if len(compactions) == 0 {
+		return history.Skipped("no log was long enough when its compaction was requested")
+	}
+	if r, _, _ := f.proofs(func(shard string) bool { return compactions[shard] != nil }); r.Verdict == history.Fail {
+		return r
+	}
+	heads := slices.DeleteFunc(slices.Concat(f.heads, f.sealed), func(t seenHead) bool { return compactions[t.Shard] == nil })
+	if r, _ := f.rootsMatch(heads); r.Verdict == history.Fail {
+		return r
+	}
+	return history.Passed("the balances and proofs of %s are right", judging.Count(len(compactions), "compacted log"))
+}
+
+// wrongOpening finds a balance that compaction left and that is not the sum of the dropped entries.
+func (f *facts) wrongOpening() (r history.Result, bad bool) {
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		out, ok := op.Out.(s.Entries)
+		if !ok || out.Base == 0 || out.First != out.Base || len(out.Balances) == 0 || f.book.Logs[out.Shard].First > 0 {
+			continue
+		}
+		left := map[string]int64{}
+		for account := range f.book.Accounts {
+			if ledger.Shard(account) == out.Shard {
+				left[account] = 0
+			}
+		}
+		for _, b := range out.Balances {
+			left[b.Account] = b.Posted
+		}
+		for _, account := range sortedKeys(left) {
+			if v, known := f.book.Balance(account, out.Base); known && v.Posted != left[account] {
+				return byClient(op, "read from %s that compaction left %d on %s, but the entries below %d sum to %d",
+					op.Node, left[account], account, out.Base, v.Posted), true
+			}
+		}
+	}
+	return r, false
+}
+
+// uncompacted finds an acknowledged compaction that dropped too little, and a replica that ignores a compaction.
+func (f *facts) uncompacted() (r history.Result, bad bool) {
+	compactions := f.compactions()
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		switch out := op.Out.(type) {
+		case s.Entries:
+			for _, e := range compactions[out.Shard] {
+				if e.Index < out.Head.Size && out.Base < e.Size {
+					return byClient(op, "read from %s that the log of %s starts at entry %d, but entry %d drops those below %d",
+						op.Node, out.Shard, out.Base, e.Index, e.Size), true
+				}
+			}
+		case s.Done:
+			in, ok := op.In.(s.Compact)
+			log := f.book.Logs[in.Shard]
+			if !ok || log == nil || log.Open {
+				continue
+			}
+			full := f.sizeBefore(in.Shard, op.Call) / s.SegmentSize
+			below := (full - min(full, f.tuning.KeptSegments)) * s.SegmentSize
+			if below > log.First && !slices.ContainsFunc(compactions[in.Shard], func(e *ledger.Entry) bool { return e.Size >= below }) {
+				return byClient(op, "got the reply that %s is compacted, but the entries below %d were not dropped", in.Shard, below), true
+			}
+		}
+	}
+	return r, false
+}
+
+// sizeBefore returns the largest size of a shard's log that a client had seen before the time t.
+func (f *facts) sizeBefore(shard string, t time.Duration) (size uint64) {
+	for i := range f.heads {
+		if h := &f.heads[i]; h.Shard == shard && h.at < t {
+			size = max(size, h.Size)
+		}
+	}
+	return size
+}

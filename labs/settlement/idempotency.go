@@ -1,0 +1,142 @@
+package settlement
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/checker/ledger"
+	"faultlab/labs/internal/judging"
+	s "faultlab/nodes/settlement"
+)
+
+// mayForget reports whether the idempotency window of a key may have passed by the time t. The window starts no earlier
+// than the first request with the key. It is measured in ledger time, which a clock fault can move ahead, but never
+// further than the times in the shard's log show.
+func (f *facts) mayForget(n name, t time.Duration) bool {
+	w := f.asked[n]
+	if w == nil {
+		return false
+	}
+	elapsed := t - f.h.Ops[w.ops[0]].Call
+	if log := f.book.Logs[ledger.Shard(n.client)]; f.clocksWrong() && log != nil && len(log.Entries) > 0 {
+		elapsed = f.h.End + time.Duration(log.Entries[len(log.Entries)-1].Time-log.Entries[0].Time)
+	}
+	return elapsed >= f.tuning.KeyWindow
+}
+
+// idempotent judges L3. The logs show exactly whether a key was accepted again too early. The replies are then compared
+// with the logs and with each other.
+func (j *judge) idempotent(f *facts) history.Result {
+	if r, bad := f.against(ledger.Once); bad {
+		return r
+	}
+	if r, bad := f.forgottenKey(); bad {
+		return r
+	}
+	var count retries
+	for _, n := range f.order {
+		if r, bad := f.repliesToKey(n, &count); bad {
+			return r
+		}
+	}
+	r := history.Passed("%d retries returned the same payment, and %d requests with a different body were conflicts",
+		count.same, count.conflicts)
+	r.Evidence = map[string]any{"late_retries": count.late, "expired_keys": count.expired}
+	r = judging.Enough(r, count.same, 10, "retries were answered")
+	return judging.Enough(r, count.conflicts, 3, "requests reused a key with a different body")
+}
+
+// retries counts the replies to requests that reuse a key.
+type retries struct {
+	same, conflicts int
+	late            int // returned the same payment in the last quarter of the window
+	expired         int // started a new payment after the window
+}
+
+// repliesToKey checks the replies to all requests with one key, and counts them.
+func (f *facts) repliesToKey(n name, count *retries) (r history.Result, bad bool) {
+	w := f.asked[n]
+	var previous *history.Op // the last request that was answered with a payment
+	for k, i := range w.ops {
+		op := &f.h.Ops[i]
+		if op.Outcome == history.Failed {
+			if r, bad := f.wronglyRejected(n, op, w.bodies[k]); bad {
+				return r, true
+			}
+		}
+		switch paid := op.Out.(type) {
+		case s.Conflict:
+			count.conflicts++
+		case s.Paid:
+			if r, bad := f.wrongPayment(n, op, w.bodies[k]); bad {
+				return r, true
+			}
+			switch {
+			case previous == nil:
+			case previous.Out.(s.Paid).Payment == paid.Payment:
+				count.same++
+				if op.Call-f.h.Ops[w.ops[0]].Return > f.tuning.KeyWindow*3/4 {
+					count.late++
+				}
+			case f.mayForget(n, max(previous.Return, op.Return)):
+				count.expired++
+			default:
+				return citing(byClient(op, "got payment %s for %s, but %s got payment %s for the same key at %s", paid.Payment,
+					n, previous.Client, previous.Out.(s.Paid).Payment, judging.Seconds(previous.Return)), previous), true
+			}
+			previous = op
+		}
+	}
+	return r, false
+}
+
+// wrongPayment finds a reply that names the payment of another key, or of another request body.
+func (f *facts) wrongPayment(n name, op *history.Op, body ledger.Hash) (r history.Result, bad bool) {
+	switch p := f.book.Payments[op.Out.(s.Paid).Payment]; {
+	case p == nil:
+	case nameOf(p) != n:
+		return byClient(op, "got payment %s for %s, but that payment belongs to %s", p.ID, n, nameOf(p)), true
+	case p.Accepted.Body != body:
+		r = byClient(op, "reused %s with a different body, and got payment %s instead of a conflict", n, p.ID)
+		return citing(r, f.request(p)), true
+	}
+	return r, false
+}
+
+// wronglyRejected finds a conflict on a key that only ever had one body, and a rejected request that took effect.
+func (f *facts) wronglyRejected(n name, op *history.Op, body ledger.Hash) (r history.Result, bad bool) {
+	_, conflict := op.Out.(s.Conflict)
+	if conflict && !slices.ContainsFunc(f.asked[n].bodies, func(b ledger.Hash) bool { return b != body }) {
+		return byClient(op, "got a conflict for %s, but no client sent a different body with that key", n), true
+	}
+	for _, p := range f.payments(n) {
+		read := f.h.Ops[f.entries[p.Accepted.Shard][p.Accepted.Index].op].Return // p was accepted by then
+		if p.Accepted.Body == body && !f.mayForget(n, max(op.Return, read)) {
+			return byClient(op, "got a rejection for %s, but the same request was accepted as payment %s", n, p.ID), true
+		}
+	}
+	return r, false
+}
+
+// forgottenKey finds a status request that is rejected although the key's payment was acknowledged before, and is still
+// within its idempotency window.
+func (f *facts) forgottenKey() (r history.Result, bad bool) {
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		status, _ := op.In.(s.Status)
+		refused, denies := op.Out.(s.Refused)
+		n := name{status.Client, status.Key}
+		if !denies || f.asked[n] == nil || f.mayForget(n, op.Return) {
+			continue
+		}
+		for _, k := range f.asked[n].ops {
+			ack := &f.h.Ops[k]
+			if paid, ok := ack.Out.(s.Paid); ok && ack.Return < op.Call {
+				return citing(byClient(op, "requested the status of %s and was rejected (%q), although payment %s was "+
+					"acknowledged for that key at %s", n, refused.Why, paid.Payment, judging.Seconds(ack.Return)), ack), true
+			}
+		}
+	}
+	return r, false
+}

@@ -1,0 +1,46 @@
+package settlement
+
+import (
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/checker/ledger"
+	s "faultlab/nodes/settlement"
+)
+
+// roundTrip returns an operation that takes one millisecond.
+func roundTrip(at time.Duration, in, out any) history.Op {
+	return history.Op{Client: "c1", Node: "l1", In: in, Out: out, Call: at, Return: at + time.Millisecond, Outcome: outcome(in, out)}
+}
+
+func TestAKeyHasOnePaymentWithinItsWindow(t *testing.T) {
+	const late, expired = s.Retention - time.Second, s.Retention + time.Second
+	pay, status := s.Pay{Client: "EU1/c1", Key: "k"}, s.Status{Client: "EU1/c1", Key: "k"}
+	paid, other := s.Paid{Payment: "EU1-0"}, s.Paid{Payment: "EU1-9"}
+	for _, c := range []struct {
+		name    string
+		at      time.Duration
+		in, out any
+		why     string
+	}{
+		{"a late retry returns the payment", late, pay, paid, ""},
+		{"a late retry is paid again", late, pay, other, "got payment EU1-0 for the same key"},
+		{"an expired key starts a new payment", expired, pay, other, ""},
+		{"a late status is rejected", late, status, s.Refused{}, "payment EU1-0 was acknowledged"},
+		{"the status of an expired key is rejected", expired, status, s.Refused{}, ""},
+		{"a concurrent status is rejected", 0, status, s.Refused{}, ""},
+		{"the status of another key is rejected", late, s.Status{Client: "EU1/c1", Key: "l"}, s.Refused{}, ""},
+		{"a retry is rejected", late, pay, s.Refused{}, "the same request was accepted"},
+		{"a retry is a conflict", late, pay, s.Conflict{}, "no client sent a different body"},
+		{"a different body is a conflict", late, s.Pay{Client: "EU1/c1", Key: "k", Amount: 1}, s.Conflict{}, ""},
+		{"a different body gets the payment", late, s.Pay{Client: "EU1/c1", Key: "k", Amount: 1}, paid, "instead of a conflict"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			_, body, _ := bodyOf(pay)
+			j, f := factsOf(t, []history.Op{roundTrip(0, pay, paid), roundTrip(c.at, c.in, c.out)},
+				ledger.Entry{Shard: "EU1", Kind: "accepted", Payment: "EU1-0", Client: pay.Client, Key: pay.Key, Body: body})
+			judged(t, j.idempotent(f), c.why)
+		})
+	}
+}

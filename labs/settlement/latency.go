@@ -1,0 +1,302 @@
+package settlement
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/checker/ledger"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes/replicated"
+	s "faultlab/nodes/settlement"
+)
+
+// This file judges latency and traffic while no fault is active (L19, L21). Retries hide many bugs from clients, but they
+// cost time and messages. README.md derives the bounds.
+
+const (
+	longestRoundTrip = 120 * time.Millisecond
+	localPaymentTime = 5 * longestRoundTrip // to a gateway, to the leader, two commits, and a verdict between them
+	resolvedWithin   = 5 * longestRoundTrip // from a decision to its commit in a participant, whose leader may have moved
+
+	startUp    = 2 * time.Second // the time that a new cluster gets to elect its leaders
+	mostlyRate = 950             // per mille: the share that is required of a class with few samples
+)
+
+// budgets returns the latency and message budgets of L19.
+func (j *judge) budgets() checker.Calm {
+	const (
+		background = 190 // messages per second for digests and repairs
+		perWindow  = 50  // messages to close and settle a window
+		perRequest = 30  // a commit takes 10 messages, and a payment two to eight commits
+		perRelay   = 4   // to forward a request to a follower, and be redirected to the leader
+	)
+	heartbeats := 2 * len(j.layout.shards) * (len(j.layout.ledger) - 1)
+	perSecond := func(n int, interval time.Duration) int { return int(time.Duration(n) * time.Second / interval) }
+	relays := int(j.tuning.EarlyReply / replicated.GatewayRetry.Duration(j.topology))
+	return checker.Calm{
+		Class: "requests", Within: j.latencyBound, After: judging.Recovery, Served: replied,
+		PerSecond: background + perSecond(heartbeats, j.tuning.Heartbeat) +
+			perSecond(perWindow*len(j.layout.regions), j.tuning.WindowLength),
+		PerOperation: perRequest,
+		Each: func(op *history.Op) int {
+			if _, _, pays := bodyOf(op.In); pays && !j.local(op) {
+				return perRelay*relays + perRequest*j.repeats()
+			}
+			return 0
+		},
+	}
+}
+
+// replied reports whether a client got an answer, or the reply that there is no quote.
+func replied(op *history.Op) bool {
+	_, none := op.Out.(s.NoQuote)
+	return none || answered(op)
+}
+
+// latencyBound returns how long a customer's request may take wherever the leaders are, or 0 if there is no bound.
+func (j *judge) latencyBound(op *history.Op) time.Duration {
+	switch op.In.(type) {
+	case s.Pay, s.Reverse:
+		if j.local(op) {
+			return localPaymentTime
+		}
+		return max(localPaymentTime, j.tuning.EarlyReply+400*time.Millisecond)
+	case s.Status, s.GetBalance, s.GetQuote:
+		return 400 * time.Millisecond
+	case s.GetStatement, s.GetReceipt, s.GetHead, s.GetConsistency:
+		return 200 * time.Millisecond
+	}
+	return 0
+}
+
+// latencyClass returns the class of a request and its latency bound, or 0 if there is none. It refines latencyBound by the
+// type of the reply. atHome is true while every shard still has its first leader, which is in the shard's region.
+func (j *judge) latencyClass(op *history.Op, atHome bool) (class string, within time.Duration) {
+	class = typeName(op.In) + " requests answered with " + typeName(op.Out)
+	switch in := op.In.(type) {
+	case s.Pay, s.Reverse:
+		switch op.Out.(type) {
+		case s.Refused, s.Conflict:
+			return class, 500 * time.Millisecond
+		}
+		if pay, ok := in.(s.Pay); ok && atHome {
+			return j.paymentAtHome(pay)
+		}
+	case s.GetEntries, s.Scrub, s.TakeSnapshot:
+		return class, 200 * time.Millisecond
+	case s.Plant, s.Compact, s.CloseWindow:
+		return class, 500 * time.Millisecond
+	case s.Reconcile:
+		return class, clientDeadline(j.tuning)
+	case s.Status, s.GetBalance, s.GetQuote:
+		if atHome {
+			return class, 300 * time.Millisecond
+		}
+	}
+	return class, j.latencyBound(op)
+}
+
+// paymentAtHome is latencyClass for a payment while every shard has its first leader. A payment takes two commits in its
+// client's shard. Each other shard adds a commit and a round trip.
+func (j *judge) paymentAtHome(pay s.Pay) (class string, within time.Duration) {
+	home, from, to := ledger.Shard(pay.Client), ledger.Shard(pay.From), ledger.Shard(pay.To)
+	switch {
+	case from == home && to == home:
+		class, within = "payments within a shard", 400*time.Millisecond
+	case ledger.Region(from) == ledger.Region(home) && ledger.Region(to) == ledger.Region(home):
+		class, within = "payments between shards of a region", 550*time.Millisecond
+	default:
+		return "payments between regions", max(j.tuning.EarlyReply, 400*time.Millisecond) + 200*time.Millisecond
+	}
+	if pay.Quote == nil && ledger.Currency(pay.From) != ledger.Currency(pay.To) {
+		return class + " that need a quote", within + 100*time.Millisecond
+	}
+	return class, within
+}
+
+// handOverDelay returns how long one change of leader may delay a request: until the gateway tries another replica, or
+// until a window's new scheduler repeats its requests.
+func (j *judge) handOverDelay(request any) time.Duration {
+	delay := replicated.GatewayRetry.Duration(j.topology) + 2*longestRoundTrip
+	if _, closes := request.(s.CloseWindow); closes {
+		return max(delay, j.tuning.Resend)
+	}
+	return delay
+}
+
+// allAnswered judges L21.
+func (j *judge) allAnswered(f *facts) history.Result {
+	if r, bad := f.first(j.unanswered, j.neverServed, j.oftenLate); bad {
+		return r
+	}
+	final := 0
+	for i := range f.h.Ops {
+		if f.h.Ops[i].Phase == history.Final {
+			final++
+		}
+	}
+	r := history.Passed("all %d requests of the final phase got a reply", final)
+	return judging.Enough(r, final, 200, "requests were made in the final phase")
+}
+
+// recovered reports whether an operation was called after the system had the time to recover.
+func (f *facts) recovered(op *history.Op) bool {
+	return op.Phase == history.Final || op.Phase == history.Recovery && op.Call >= f.h.Healed+judging.Recovery
+}
+
+// unanswered finds a request after recovery that got no reply. Reads of entries are left to neverServed.
+func (j *judge) unanswered(f *facts) (r history.Result, bad bool) {
+	deadline := clientDeadline(j.tuning)
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		if _, reads := op.In.(s.GetEntries); reads || op.Out != nil || !f.recovered(op) || op.Call+deadline > f.h.End {
+			continue
+		}
+		usual := localPaymentTime
+		if _, reconciles := op.In.(s.Reconcile); reconciles {
+			if f.overlapsReconciliation(op) {
+				continue
+			}
+			usual = 8 * longestRoundTrip // four rounds to all shards
+		}
+		if usual+j.handOverDelay(op.In)*time.Duration(f.handOvers(op.Call, op.Return)) < deadline {
+			return byClient(op, "had no reply from %s to a %s request, although no fault was active", op.Node, typeName(op.In)), true
+		}
+	}
+	return r, false
+}
+
+// overlapsReconciliation reports whether a reconciliation that completed overlaps op, and so may have delayed it.
+func (f *facts) overlapsReconciliation(op *history.Op) bool {
+	return slices.ContainsFunc(f.h.Ops, func(o history.Op) bool {
+		_, is := o.Out.(s.Reconciled)
+		return is && o.Call < op.Return && op.Call < o.Return
+	})
+}
+
+// neverServed finds that no read of entries, or no request for a quote, succeeded after recovery.
+func (j *judge) neverServed(f *facts) (r history.Result, bad bool) {
+	reads, read, quotes, quoted := 0, false, 0, false
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		switch in := op.In.(type) {
+		case s.GetEntries:
+			if f.recovered(op) || f.beforeFaults(op) {
+				reads, read = reads+1, read || op.Outcome == history.OK
+			}
+		case s.GetQuote:
+			if _, none := op.Out.(s.NoQuote); f.recovered(op) && in.From != in.To {
+				quotes, quoted = quotes+1, quoted || !none
+			}
+		}
+	}
+	switch {
+	case reads >= 20 && !read:
+		return history.Refuted(nil, "none of %d reads of entries succeeded, although no fault was active", reads), true
+	case quotes >= 5 && !quoted:
+		return history.Refuted(nil, "none of %d requests for a quote succeeded, although no fault was active", quotes), true
+	}
+	return r, false
+}
+
+// oftenLate finds a class of requests that misses its latency bound too often while no fault is active.
+func (j *judge) oftenLate(f *facts) (r history.Result, bad bool) {
+	total, late := map[string]int{}, map[string][]*history.Op{}
+	handedOver := f.handedOver()
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		if op.Out == nil || !f.beforeFaults(op) && !f.recovered(op) {
+			continue
+		}
+		class, within := j.latencyClass(op, f.beforeFaults(op))
+		if within == 0 {
+			continue
+		}
+		if op.Return > handedOver {
+			within += j.handOverDelay(op.In) * time.Duration(max(1, f.handOvers(op.Call, op.Return)))
+		}
+		if total[class]++; op.Return-op.Call > within {
+			late[class] = append(late[class], op)
+		}
+	}
+	for _, class := range sortedKeys(late) {
+		if n, op := len(late[class]), late[class][0]; checker.BelowShare(total[class]-n, total[class], mostlyRate) {
+			return history.Refuted([]int{op.Index}, "%d of %d %s were late while no fault was active; the first, by %s at %s, took %s",
+				n, total[class], class, op.Client, judging.Seconds(op.Call), judging.Seconds(op.Return-op.Call)), true
+		}
+	}
+	return r, false
+}
+
+// firstFault returns when the first fault starts.
+func (f *facts) firstFault() time.Duration {
+	first := f.h.Healed
+	for i := range f.h.Windows {
+		first = min(first, f.h.Windows[i].Start)
+	}
+	return first
+}
+
+// beforeFaults reports whether an operation ran after start-up and before the first fault.
+func (f *facts) beforeFaults(op *history.Op) bool {
+	return startUp <= op.Call && op.Return < f.firstFault()
+}
+
+// handedOver returns when operators start to transfer leadership in the final phase.
+func (f *facts) handedOver() time.Duration {
+	if i := slices.IndexFunc(f.h.Ops, func(op history.Op) bool { _, hands := op.In.(s.Lead); return hands }); i >= 0 {
+		return f.h.Ops[i].Call
+	}
+	return f.h.End
+}
+
+// handOvers counts the changes of leader, in any shard, between two times.
+func (f *facts) handOvers(from, to time.Duration) (n int) {
+	for _, at := range f.elections {
+		if from <= at && at <= to {
+			n++
+		}
+	}
+	return n
+}
+
+// soonEverywhere checks that participants post or release their parts soon after the decision. A participant that gets no
+// decision eventually queries the coordinator, so only the delay shows a lost message.
+func (j *judge) soonEverywhere(f *facts) history.Result {
+	if f.clocksWrong() {
+		return history.Skipped("a clock fault makes the ledger times of different shards incomparable")
+	}
+	total, late := map[string]int{}, map[string][]*ledger.Entry{} // by kind of entry
+	for _, p := range f.book.Order {
+		if request := f.request(p); request == nil || request.Call < f.h.Healed+j.cloudFailover() || p.Decided == nil {
+			continue
+		}
+		for _, shard := range p.Shards() {
+			x := p.Parts[shard]
+			if x == nil || x.Prepared == nil || shard == p.Accepted.Shard {
+				continue
+			}
+			if end := cmp.Or(x.Posted, x.Released); end != nil { // L13 judges the parts that never end
+				if total[end.Kind]++; end.Time-p.Decided.Time > int64(resolvedWithin) {
+					late[end.Kind] = append(late[end.Kind], end)
+				}
+			}
+		}
+	}
+	for _, kind := range sortedKeys(late) {
+		if n := len(late[kind]); checker.BelowShare(total[kind]-n, total[kind], mostlyRate) {
+			return f.byEntry(late[kind][0], "after recovery, %d of %d parts of payments were %s more than %g s after the "+
+				"decision, starting with this one", n, total[kind], kind, resolvedWithin.Seconds())
+		}
+	}
+	inTime := total["posted"] + total["released"] - len(late["posted"]) - len(late["released"])
+	r := history.Passed("participants applied %s in time", judging.Count(inTime, "decision"))
+	r.Evidence = map[string]any{
+		"posted": total["posted"], "posted_late": len(late["posted"]),
+		"released": total["released"], "released_late": len(late["released"]),
+	}
+	return r
+}

@@ -1,0 +1,98 @@
+package settlement
+
+import (
+	"time"
+
+	"faultlab/nodes"
+)
+
+// The design's knobs. Those of consensus come from package replicated.
+var (
+	keyWindow = durationKnob("idempotency-window", Retention, 4*time.Second, 10*time.Minute,
+		"ledger time for which a shard keeps a payment and its key after the payment ends")
+	paymentExpiry = durationKnob("payment-expiry", DefaultExpiry, 2*time.Second, MaxExpiry,
+		"ledger time after which an undecided payment expires, unless its client sets a time")
+	quoteLifetime = durationKnob("quote-lifetime", QuoteFor, 500*time.Millisecond, time.Minute,
+		"ledger time for which an FX quote is valid")
+	rateInterval = durationKnob("rate-interval", 500*time.Millisecond, 100*time.Millisecond, time.Second,
+		"interval between updates of the exchange rates")
+	windowLength = durationKnob("window-length", WindowLength, time.Second, time.Minute,
+		"ledger time after which a settlement window closes automatically")
+	resendInterval = durationKnob("resend-interval", 400*time.Millisecond, 200*time.Millisecond, time.Second,
+		"time without a reply after which a leader repeats a step of a payment or a window")
+	queryDelay = durationKnob("query-delay", time.Second, 200*time.Millisecond, 5*time.Second,
+		"time for which a participant holds a reservation before it queries the coordinator")
+	earlyReply = durationKnob("early-reply-delay", 600*time.Millisecond, 100*time.Millisecond, time.Second,
+		"time after which a leader answers an unfinished payment with the state accepted")
+	scrubInterval = durationKnob("scrub-interval", ScrubEvery, 200*time.Millisecond, time.Second,
+		"interval at which a node verifies one segment on disk and retries its repairs")
+	blockEntries = intKnob("block-entries", BlockSize, 8, 256,
+		"ledger entries in one signed block")
+	keptSegments = intKnob("kept-segments", 2, 1, 4,
+		"full segments of entries that compaction retains")
+
+	knobs = []nodes.Knob{
+		keyWindow, paymentExpiry, quoteLifetime, rateInterval, windowLength, resendInterval, queryDelay, earlyReply,
+		scrubInterval, blockEntries, keptSegments,
+	}
+)
+
+// durationKnob and intKnob return a knob whose range includes its default.
+func durationKnob(name string, value, least, most time.Duration, about string) nodes.Knob {
+	return nodes.DurationKnob(name, value, min(least, value), max(most, value), about)
+}
+
+func intKnob(name string, value, least, most int, about string) nodes.Knob {
+	return nodes.IntKnob(name, value, min(least, value), max(most, value), about)
+}
+
+// A Tuning holds the timeouts and sizes that the nodes use in one run. Workloads and checkers derive their bounds from it.
+type Tuning struct {
+	KeyWindow     time.Duration // idempotency-window
+	PaymentExpiry time.Duration // payment-expiry
+	QuoteLifetime time.Duration // quote-lifetime
+	RateInterval  time.Duration // rate-interval
+	RateLifetime  time.Duration // time after its last update at which a rate is no longer quoted
+	WindowLength  time.Duration // window-length
+	Resend        time.Duration // resend-interval
+	QueryDelay    time.Duration // query-delay
+	EarlyReply    time.Duration // early-reply-delay
+	ScrubInterval time.Duration // scrub-interval
+	Tick          time.Duration // the resolution of Resend, QueryDelay and EarlyReply
+	Election      time.Duration // a shard's election timeout at the default of raft-election-timeout
+	Heartbeat     time.Duration // raft-heartbeat
+
+	BlockEntries    uint64 // block-entries
+	KeptSegments    uint64 // kept-segments
+	SnapshotEntries uint64 // raft-snapshot-entries
+}
+
+// TuningOf returns the tuning of the run that has topology t.
+func TuningOf(t nodes.Topology) Tuning {
+	d := design()
+	return Tuning{
+		KeyWindow:     keyWindow.Duration(t),
+		PaymentExpiry: paymentExpiry.Duration(t),
+		QuoteLifetime: quoteLifetime.Duration(t),
+		RateInterval:  rateInterval.Duration(t),
+		RateLifetime:  staleAfter * rateInterval.Duration(t),
+		WindowLength:  windowLength.Duration(t),
+		Resend:        resendInterval.Duration(t),
+		QueryDelay:    queryDelay.Duration(t),
+		EarlyReply:    earlyReply.Duration(t),
+		ScrubInterval: scrubInterval.Duration(t),
+		Tick:          tick,
+		Election:      election,
+		Heartbeat:     d.HeartbeatKnob().Duration(t),
+
+		BlockEntries:    uint64(blockEntries.Int(t)),
+		KeptSegments:    uint64(keptSegments.Int(t)),
+		SnapshotEntries: uint64(d.SnapshotKnob().Int(t)),
+	}
+}
+
+// tick is the interval at which package replicated calls a busy leader's Tick.
+const tick = 50 * time.Millisecond
+
+// ticks returns the number of whole ticks in d, and at least 1.
+func ticks(d time.Duration) int { return max(1, int(d/tick)) }
