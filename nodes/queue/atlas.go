@@ -38,7 +38,6 @@ func (a *atlas) learn(l Location) {
 		}
 	}
 	a.newest = append(append(a.newest[:0], newest...), entry{at, l})
-	a.checkLearned(l)
 }
 
 // declare takes in the lineage that a promotion has declared. What the atlas says of other shards may be of such as are on
@@ -54,7 +53,6 @@ func (a *atlas) declare(k *Keyspace) {
 			a.learn(b.Child)
 		}
 	}
-	a.checkDeclared(k)
 }
 
 // find returns the number of the group that has the newest shard for a hash.

@@ -12,6 +12,7 @@ const (
 	dedupResetOnEpochBump  = "dedup-reset-on-epoch-bump"
 	dedupNotInSnapshot     = "dedup-not-in-snapshot"
 	dedupUnorderedCache    = "dedup-unordered-cache"
+	producerExpiresEarly   = "producer-expires-early"
 	retryAsNew             = replicated.RetryAsNew
 	refuseUnknown          = replicated.RefuseUnknown
 	readPastApplied        = "read-past-applied"
@@ -36,95 +37,99 @@ const (
 var bugs = []nodes.Bug{
 	{
 		Name:    ackBeforeSync,
-		About:   "a log is written and not synced, so a send is acknowledged before it is durable (the default of NATS JetStream 2.12.1)",
+		About:   "the log is written without fsync, so a send is acknowledged before it is durable (the default of NATS JetStream 2.12.1)",
 		Refutes: []string{"Q1", "Q2"}, Seeds: 2,
 	}, {
 		Name:    ackBeforeQuorum,
-		About:   "a leader acknowledges a send when it has proposed it, and not when a majority has it (acks=1)",
+		About:   "a leader acknowledges a send as soon as it has proposed it, without waiting for a quorum (acks=1)",
 		Refutes: []string{"Q1", "Q2"}, Seeds: 2,
 	}, {
 		Name:    dedupResetOnEpochBump,
-		About:   "the child of a split or merge begins without what its parents remember of producers, so a retry is taken again (Redpanda #3039)",
+		About:   "the child of a split or merge does not inherit the deduplication state, so a retry is appended again (Redpanda #3039)",
 		Refutes: []string{"Q5"}, Seeds: 5,
 	}, {
 		Name:    dedupNotInSnapshot,
-		About:   "what a shard remembers of producers is no part of its snapshot, so after a restart a retry is taken again (Redpanda #5355, Pulsar #25861)",
+		About:   "snapshots omit the deduplication state, so after a restart a retry is appended again (Redpanda #5355, Pulsar #25861)",
 		Refutes: []string{"Q5"}, Seeds: 5,
 	}, {
 		Name:    dedupUnorderedCache,
-		About:   "when a shard forgets one of a producer's sends it is any of them and not the oldest, so a retry is refused though it was taken (Redpanda #5356)",
+		About:   "the deduplication window evicts a random send instead of the oldest, so the retry of an appended send is refused (Redpanda #5356)",
 		Refutes: []string{"Q6", "Q15", "Q16"}, Seeds: 5,
 	}, {
+		Name:    producerExpiresEarly,
+		About:   "a shard counts a producer's expiry from its first send instead of its last, so it forgets an active producer",
+		Refutes: []string{"Q5", "Q6"}, Seeds: 3, Set: "producer-expiry=25s",
+	}, {
 		Name:    retryAsNew,
-		About:   "a gateway that hears nothing sends again under a new name (MongoDB SERVER-48307)",
+		About:   "after a timeout, a gateway retries a send under a new producer name (MongoDB SERVER-48307)",
 		Refutes: []string{"Q1", "Q2", "Q5", "Q6"}, Seeds: 1,
 	}, {
 		Name:    refuseUnknown,
-		About:   "a gateway that hears nothing says that the send was refused, though it may have been taken",
+		About:   "after a timeout, a gateway reports a send as refused, although the send may have been appended",
 		Refutes: []string{"Q6"}, Seeds: 2,
 	}, {
 		Name:    readPastApplied,
-		About:   "a poll shows what the leader has proposed and nobody has committed (Redpanda #10671)",
+		About:   "a poll returns records that the leader has proposed but not committed (Redpanda #10671)",
 		Refutes: []string{"Q2", "Q6"}, Seeds: 5,
 	}, {
 		Name:    childBeforeParentEnd,
-		About:   "a child of a split or merge does not know its parents, so a group may read it before it has committed all of them (the rule that Kinesis leaves to its consumers)",
+		About:   "the child of a split or merge does not know its parents, so a group can read it before finishing them (a rule that Kinesis leaves to consumers)",
 		Refutes: []string{"Q9"}, Seeds: 2,
 	}, {
 		Name:    parentAcceptsAfterSeal,
-		About:   "a sealed shard goes on taking sends for keys whose new shard is elsewhere (Dgraph #4496)",
+		About:   "a sealed shard still accepts sends for keys that have moved to another group (Dgraph #4496)",
 		Refutes: []string{"Q1", "Q2", "Q9"}, Seeds: 1,
 	}, {
 		Name:    adoptAgain,
-		About:   "a group to which a shard is handed over a second time begins it a second time, empty",
+		About:   "a repeated handover resets the shard to empty",
 		Refutes: []string{"Q1", "Q2"}, Seeds: 5,
 	}, {
 		Name:    zombieCommits,
-		About:   "a commit of an old generation is accepted, so a consumer that was taken for dead moves the cursor of its successor",
+		About:   "a commit from an old generation is accepted, so an expelled consumer moves its successor's cursor",
 		Refutes: []string{"Q8"}, Seeds: 5,
 	}, {
 		Name:    cursorGoesBack,
-		About:   "a commit that comes late takes the cursor back",
+		About:   "a delayed commit moves the cursor back",
 		Refutes: []string{"Q8"}, Seeds: 1,
 	}, {
 		Name:    promoteWithoutFence,
-		About:   "a region that served a keyspace takes no notice of a promotion, and goes on acknowledging for ever (GitHub 2018)",
+		About:   "the old serving region ignores a promotion and keeps acknowledging sends (GitHub 2018)",
 		Refutes: []string{"Q13", "Q14"}, Seeds: 1,
 	}, {
 		Name:    healDiscardsMinority,
-		About:   "a region that comes back drops what it had acknowledged and the new lineage lacks (RabbitMQ autoheal #123)",
+		About:   "a region that rejoins discards the acknowledged records that the new lineage lacks (RabbitMQ autoheal #123)",
 		Refutes: []string{"Q13", "Q14"}, Seeds: 6,
 	}, {
 		Name:    keepsBeyondDeclared,
-		About:   "a region that comes back keeps in its copy what is beyond the declared place",
+		About:   "a region that rejoins keeps records beyond the declared end in its mirror",
 		Refutes: []string{"Q11", "Q13", "Q14"}, Seeds: 6,
 	}, {
 		Name:    reportForgets,
-		About:   "a report is told once, and forgotten with that",
+		About:   "a region deletes its tail when it has reported the tail once",
 		Refutes: []string{"Q13", "Q14"}, Seeds: 6,
 	}, {
 		Name:    resendsAsNew,
-		About:   "what is sent again from a report is sent under a new name, so nobody can tell that it has been",
+		About:   "a tail is resent under new producer names, so the resent records cannot be recognized",
 		Refutes: []string{"Q6"}, Seeds: 6,
 	}, {
 		Name:    copyGoesOn,
-		About:   "a mirror takes in whatever it is brought, whether or not it goes on where the copy ends",
+		About:   "a mirror appends a batch without checking that the batch starts where the mirror ends",
 		Refutes: []string{"Q2", "Q11", "Q14"}, Seeds: 2,
 	}, {
 		Name:    copyUncommitted,
-		About:   "a mirror is brought what the leader of the origin has proposed, though nobody may ever commit it",
+		About:   "a mirror receives records that the serving leader has proposed but may never commit",
 		Refutes: []string{"Q2", "Q11", "Q14"}, Seeds: 5,
 	}, {
 		Name:    geoDedup,
-		About:   "a mirror takes a record for a duplicate when its number is not above the last one, whoever's that was (Pulsar #23697, #20128)",
+		About:   "a mirror drops a record as a duplicate by comparing its number with that of another producer's record (Pulsar #23697, #20128)",
 		Refutes: []string{"Q2", "Q11", "Q14"}, Seeds: 1,
 	}, {
 		Name:    dedupNotCopied,
-		About:   "a mirror copies records and not what they say of their producers, so after a promotion a retry is taken again (Pulsar #25861)",
+		About:   "a mirror does not update the deduplication state, so after a promotion a retry is appended again (Pulsar #25861)",
 		Refutes: []string{"Q5"}, Seeds: 2,
 	}, {
 		Name:    sinkNotIdempotent,
-		About:   "the sink lets each delivery take effect, so a record that is delivered again counts twice",
+		About:   "the sink applies every delivery, so a redelivered record takes effect twice",
 		Refutes: []string{"Q15"}, Seeds: 1,
 	},
 }

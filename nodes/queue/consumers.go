@@ -15,10 +15,9 @@ import (
 // member, and what there is to read, is in its log; when each member was last heard of, and how far the shards are, only
 // it knows.
 
-const (
-	sessionTicks  = 60 // a member that is silent for so long is one no more
-	progressTicks = 6  // between two looks at how far the shards are
-)
+// settleTicks is the time after a group's first join from which a further join shows that the group is there to stay. It is
+// longer than a client retries one join, and much shorter than the shortest retention.
+const settleTicks = 30
 
 // A membership is a group of consumers as its coordinator's log has it. Members and shards are in order, and who reads
 // what follows from the two lists alone. Number counts the changes of either.
@@ -145,6 +144,7 @@ type coordination struct {
 	since       int                // in which of the leader's ticks it began
 	quiet       int                // ticks since the last look
 	looking     bool
+	settled     bool // see settleTicks
 }
 
 // coordinated is the name under which a group of consumers is kept.
@@ -155,14 +155,16 @@ func (l *leader) coordination(home, group string) *coordination {
 	key := coordinated(home, group)
 	c := l.coordinations[key]
 	if c == nil {
-		c = &coordination{home: home, group: group, name: key, heard: map[string]int{}, progress: map[int][]Standing{}, since: l.ticks, quiet: progressTicks}
+		c = &coordination{
+			home: home, group: group, name: key, heard: map[string]int{}, progress: map[int][]Standing{},
+			since: l.ticks, quiet: inTicks(l.m.tuning.AssignInterval),
+		}
 		if m := l.m.memberships[key]; m != nil { // those of a former leader have all their time again
 			for _, member := range m.Members {
 				c.heard[member] = l.ticks
 			}
 		}
 		l.coordinations[key] = c
-		l.checkNamed(c)
 	}
 	return c
 }
@@ -175,6 +177,7 @@ func (l *leader) join(env nodes.Env, a replicated.Asker, b Join) {
 	}
 	c := l.coordination(b.Home, b.Group)
 	c.heard[b.Member] = l.ticks
+	c.settled = l.ticks-c.since > settleTicks
 	if m := l.m.memberships[coordinated(b.Home, b.Group)]; m != nil && slices.Contains(m.Members, b.Member) && len(c.progress) == GroupsPerRegion {
 		l.group.Answer(env, a, l.assigned(c, m, b.Member))
 		return
@@ -235,7 +238,6 @@ func (l *leader) spread(env nodes.Env, c *coordination) {
 	if m == nil && len(e.Members) == 0 || m != nil && slices.Equal(m.Members, e.Members) && slices.Equal(m.Shards, e.Shards) {
 		return
 	}
-	l.checkNews(c, e)
 	l.offer(env, e)
 }
 
@@ -245,7 +247,7 @@ func (l *leader) lookAhead(env nodes.Env, c *coordination) {
 		return
 	}
 	c.looking, c.quiet = true, 0
-	q := Progress{c.home, l.m.regime(c.home).Generation, c.group, l.ticks-c.since > 2*sessionTicks}
+	q := Progress{c.home, l.m.regime(c.home).Generation, c.group, c.settled}
 	l.n.askAll(env, l.Region, q, func(env nodes.Env, answers []any) {
 		c.looking = false
 		if l.m.lead != l || !l.m.serves(q.Home, q.Generation) {
@@ -277,17 +279,15 @@ func (l *leader) consumersTick(env nodes.Env) {
 			return NotNow{Why: "not all groups say how far their shards are"}
 		})
 		l.part(env, c)
-		if c.quiet++; c.quiet >= progressTicks {
+		if c.quiet++; c.quiet >= inTicks(l.m.tuning.AssignInterval) {
 			l.lookAhead(env, c)
 		}
 		if len(c.heard) == 0 {
 			clear(c.progress) // nobody looks how far the shards are, until somebody joins
 		}
 		if l.m.memberships[c.name] == nil && len(c.heard) == 0 {
-			l.checkGone(c)
 			l.dissolve(env, c, "it has left")
 		}
-		l.checkLeft(c)
 	}
 }
 
@@ -295,7 +295,7 @@ func (l *leader) consumersTick(env nodes.Env) {
 func (l *leader) part(env nodes.Env, c *coordination) {
 	silent := 0
 	for member, at := range c.heard {
-		if l.ticks-at > sessionTicks {
+		if l.ticks-at > inTicks(l.m.tuning.SessionTimeout) {
 			delete(c.heard, member)
 			silent++
 		}
@@ -332,7 +332,6 @@ func (c *enlist) apply(env nodes.Env, m *machine) any {
 		}
 	}
 	now.Number++
-	m.checkEnlisted(m.memberships[key], &now)
 	m.memberships[key] = &now
 	m.lead.enlisted(env, &now)
 	return nil
@@ -375,5 +374,4 @@ func (m *machine) dismiss(env nodes.Env, home string) {
 func (l *leader) dissolve(env nodes.Env, c *coordination, why string) {
 	l.group.Reply(env, c.name, func(*replicated.Waiter) any { return NotNow{Why: why} })
 	delete(l.coordinations, c.name)
-	l.checkDissolved(c)
 }

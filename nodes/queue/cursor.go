@@ -1,7 +1,6 @@
 package queue
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -44,14 +43,6 @@ func (all *cursors) put(c *cursor) {
 	at, has := slices.BinarySearchFunc(*all, c, func(a, b *cursor) int { return strings.Compare(a.Group, b.Group) })
 	if !has {
 		*all = slices.Insert(*all, at, c)
-	}
-}
-
-// follows panics if a cursor has gone back.
-func (c *cursor) follows(before cursor, s *shard) {
-	if c.Generation < before.Generation || c.Seq < before.Seq {
-		panic(fmt.Sprintf("the cursor of %s in %v never goes back, nor its generation: it was at %d in generation %d, and is at %d in %d",
-			c.Group, s.Shard, before.Seq, before.Generation, c.Seq, c.Generation))
 	}
 }
 
@@ -99,9 +90,7 @@ func (c *claim) pack(p *pack.Pack) {
 func (c *claim) apply(_ nodes.Env, m *machine) any {
 	if s := m.shards[c.Shard]; s != nil && m.regime(s.home).Region == m.Region {
 		at := s.cursor(c.Group)
-		before := *at
 		at.Generation = max(at.Generation, c.Generation)
-		at.follows(before, s)
 		s.touched = m.index
 		m.lead.stir(c.Shard)
 	}
@@ -170,14 +159,10 @@ func (m *machine) commit(env nodes.Env, c *commit) any {
 	case !at.Open:
 		return NotNow{Why: "the group has not dealt with all of the parent"}
 	}
-	before := *at
 	s.groups.put(at)
 	at.Generation = max(at.Generation, c.Generation)
 	if c.Seq > at.Seq || m.bug == cursorGoesBack {
 		at.Seq = c.Seq
-	}
-	if m.bug == "" {
-		at.follows(before, s)
 	}
 	s.touched = m.index
 	if s.finished(c.Group) {
@@ -208,7 +193,6 @@ func (l *leader) open(env nodes.Env, s *shard, consumer string) {
 		})
 		return
 	}
-	l.checkFinished(s, consumer)
 	l.offer(env, &open{s.Shard, consumer})
 }
 

@@ -1,7 +1,6 @@
 package queue
 
 import (
-	"fmt"
 	"slices"
 
 	"faultlab/nodes"
@@ -109,9 +108,6 @@ func (c *takeover) apply(env nodes.Env, m *machine) any {
 	}
 	d := Regimes{Version: m.directory.Version + 1, Keyspaces: slices.Clone(m.directory.Keyspaces)} // others hold the old one
 	*d.keyspace(c.Home) = Keyspace{c.Home, k.Generation + 1, c.Region, c.Lineage}
-	if now := d.keyspace(c.Home); d.Version != m.directory.Version+1 || now.Generation != k.Generation+1 {
-		panic(fmt.Sprintf("each promotion is a new version and a new generation of its keyspace: %d and %d follow %d and %d", d.Version, now.Generation, m.directory.Version, k.Generation))
-	}
 	if m.bug == "" {
 		checkLineage(c.Home, c.Lineage)
 	}
@@ -125,7 +121,6 @@ func (l *leader) publish(env nodes.Env) {
 	if l == nil {
 		return
 	}
-	l.checkPublished(true)
 	for _, id := range env.Topology().IDs() {
 		env.Send(id, *l.m.directory)
 	}

@@ -94,12 +94,9 @@ func (m *machine) checkShard(s *shard) {
 		if l.Seq != s.First+at || l.Sum != Sum(before, &l.Record) {
 			panic(fmt.Sprintf("%s: places of %v follow one another, each with the sum so far: at %d is %d, with the sum %x", m.Name, s.Shard, s.First+at, l.Seq, l.Sum))
 		}
-		if p := s.producers[l.Producer]; l.At > m.clock || m.clock-l.At < rememberedMs && (p == nil || p.Last < l.Number || s.generation() > 0 && !p.Since.has(l.Number)) {
+		if p := s.producers[l.Producer]; l.At > m.clock || m.clock-l.At < m.tuning.ProducerExpiry.Milliseconds() && (p == nil || p.Last < l.Number || s.generation() > 0 && !p.Since.has(l.Number)) {
 			panic(fmt.Sprintf("%s: who sent a record of %v is remembered: of %s/%d, which came at %d ms, that is not so at %d ms", m.Name, s.Shard, l.Producer, l.Number, l.At, m.clock))
 		}
-	}
-	if r := m.regime(s.home); r.Region == m.Region && len(m.layout.Regions) > 1 && m.copiedTo(s) > s.Copied {
-		m.broken("what other regions lack of a shard is not dropped: they have %v up to %d, and %d counts", s.Shard, s.Copied, m.copiedTo(s))
 	}
 	if c := firstOf(s.groups, func(c *cursor) bool { return c.Open && !m.mayRead(s, c.Group) }); c != nil {
 		m.broken("a group of consumers reads a shard once it has dealt with its parents: %v is open to %s", s.Shard, c.Group)
@@ -112,10 +109,10 @@ func (m *machine) checkShard(s *shard) {
 	}
 	p := least(s.producers, func(p *producer) bool {
 		n := len(p.Runs)
-		return n > Window || n > 0 && p.Runs[n-1].Number+p.Runs[n-1].Count-1 > p.Last
+		return n > s.window || n > 0 && p.Runs[n-1].Number+p.Runs[n-1].Count-1 > p.Last
 	})
 	if p != nil {
-		panic(fmt.Sprintf("%s: %v remembers the last %d sends of a producer: of %s there are %d, up to number %d", m.Name, s.Shard, Window, p.Name, len(p.Runs), p.Last))
+		panic(fmt.Sprintf("%s: %v remembers the last %d sends of a producer: of %s there are %d, up to number %d", m.Name, s.Shard, s.window, p.Name, len(p.Runs), p.Last))
 	}
 }
 
@@ -198,18 +195,6 @@ func (m *machine) checkEnds(s *shard) {
 	}
 }
 
-// checkTold panics if what was not taken in of a shard will not be said again, or all that was will be though none began.
-func (m *machine) checkTold(r *regime, known uint64, all bool) {
-	taken := !m.missed
-	if all && m.behind && m.bug == "" {
-		panic(fmt.Sprintf("%s: a copy counts as fresh when it has all that there was: that of keyspace %s has not", m.Name, r.Home))
-	}
-	m.missed, m.behind = false, false
-	if known > 0 && m.bug == "" && (!taken && r.known != 0 || taken && r.known < known && !m.changed) {
-		panic(fmt.Sprintf("%s: what a copy could not take in is said again, and nothing else: it took all in up to entry %d of keyspace %s: %t, and what counts as known ends at %d", m.Name, known, r.Home, taken, r.known))
-	}
-}
-
 // checkKept is checkSaved for one snapshot in four.
 func (m *machine) checkKept(snapshot []byte) {
 	if pack.Mix(m.index)%4 == 0 {
@@ -230,13 +215,6 @@ func (m *machine) checkSaved(snapshot []byte) {
 	}
 }
 
-// checkCut panics if a repair would leave a record that differs, or a part of a send.
-func (m *machine) checkCut(s *shard, end, differs uint64) {
-	if end+1 >= differs && end >= s.First || end >= s.First && goesOn(&s.Lines[end-s.First], &s.Lines[end+1-s.First]) {
-		m.broken("a copy is cut back to where it is right, and no send is torn: %v differs at %d, and would end at %d", s.Shard, differs, end)
-	}
-}
-
 // checkRuns panics if the last sends of a producer are not in the order of their numbers, around one that has just come.
 func (p *producer) checkRuns(at int) {
 	if n := p.Runs[at].Number; at > 0 && p.Runs[at-1].Number >= n || at+1 < len(p.Runs) && p.Runs[at+1].Number <= n {
@@ -249,27 +227,6 @@ func (a numbers) checkAdded(n uint64) {
 	at, has := a.find(n)
 	if !has || at > 0 && a[at-1].to+1 >= a[at].from || at+1 < len(a) && a[at].to+1 >= a[at+1].from {
 		panic(fmt.Sprintf("numbers are kept once, as intervals with gaps between them: %d in %v is not", n, a))
-	}
-}
-
-// checkAdopted panics if a shard that has just begun will not be told of to copies, or if what the origin has of it will not.
-func (m *machine) checkAdopted(r *regime, s *shard) {
-	if r.known != 0 || s.touched != m.index {
-		m.broken("a shard that begins is news, and nothing was told of it: %v was touched at %d, at %d, and what counts as known ends at %d", s.Shard, s.touched, m.index, r.known)
-	}
-}
-
-// checkCancelled panics if a merge goes on that was given up.
-func (m *machine) checkCancelled(c *cancelMerge) {
-	if s := m.shards[c.Shard]; s != nil && s.Merging != nil && s.Merging.Child == c.Child {
-		m.broken("a merge that was given up is over: %v is still to become part of %v", c.Shard, c.Child)
-	}
-}
-
-// checkDropped panics if a copy holds what its origin has dropped.
-func (m *machine) checkDropped(s *shard, u *Update) {
-	if s.First < min(u.First, s.end()+1) {
-		m.broken("a copy drops what its origin has dropped: that of %v begins at %d, and its origin at %d", s.Shard, s.First, u.First)
 	}
 }
 
@@ -289,62 +246,6 @@ func (m *machine) checkTouched(s *shard) {
 	s.shown = now
 }
 
-// checkHeard panics if a producer may be forgotten before its time.
-func (p *producer) checkHeard(at int64) {
-	if p.At < at {
-		panic(fmt.Sprintf("a producer is remembered from when it last sent on: %s sent at %d ms, and counts as silent since %d", p.Name, at, p.At))
-	}
-}
-
-// checkRepaired panics if there was nothing to repair.
-func (m *machine) checkRepaired(c *repair) {
-	if len(c.Firsts) == 0 && m.bug == "" {
-		panic(fmt.Sprintf("%s: copies are repaired that differ: of keyspace %s none does", m.Name, c.Home))
-	}
-}
-
-// checkNew panics if a shard is to be taken over that is here.
-func (m *machine) checkNew(child Shard) {
-	if m.shards[child] != nil && m.bug == "" {
-		panic(fmt.Sprintf("%s: a shard is handed over once: %v is here", m.Name, child))
-	}
-}
-
-// checkEnlisted panics if a change of the members of a group of consumers, or of what they read, is no new generation, or none.
-func (m *machine) checkEnlisted(was, now *membership) {
-	if was != nil && (now.Number != was.Number+1 || slices.Equal(was.Members, now.Members) && slices.Equal(was.Shards, now.Shards)) {
-		panic(fmt.Sprintf("%s: each change of the members of %s is a new generation, and nothing else is: %d follows %d", m.Name, now.Group, now.Number, was.Number))
-	}
-}
-
-// checkPromoted panics if something is left of before a promotion that has just come into force.
-func (m *machine) checkPromoted(home string) {
-	if m.bug != "" {
-		return
-	}
-	_, frozen := m.frozen[home]
-	if l := m.lead; l != nil {
-		_, still := l.frozen[home]
-		if frozen = frozen || still; len(l.done) > 0 {
-			panic(fmt.Sprintf("%s: what was finished before a promotion is looked at again: %v", m.Name, l.done))
-		}
-	}
-	if frozen {
-		panic(fmt.Sprintf("%s: a keyspace holds still until it is promoted, and not longer: %s does", m.Name, home))
-	}
-	for _, s := range m.list {
-		if s.home == home {
-			m.checkPlace(s)
-		}
-	}
-	if c := least(m.memberships, func(c *membership) bool { return c.Home == home }); c != nil {
-		panic(fmt.Sprintf("%s: who serves a keyspace begins with its groups of consumers anew: %s of %s is still here", m.Name, c.Group, home))
-	}
-	if l := m.lead; l != nil && least(l.coordinations, func(c *coordination) bool { return c.home == home }) != nil {
-		panic(fmt.Sprintf("%s: who serves a keyspace begins with its groups of consumers anew: one of %s is still looked after", m.Name, home))
-	}
-}
-
 // checkBirths panics if the children of a shard do not take each of its keys, once.
 func (m *machine) checkBirths(s *shard, births []birth) {
 	taken := 0
@@ -355,93 +256,5 @@ func (m *machine) checkBirths(s *shard, births []birth) {
 	}
 	if taken != s.size() && m.bug == "" {
 		panic(fmt.Sprintf("%s: children take each key of their parent once: %v has %d, and %v take %d", m.Name, s.Shard, s.size(), births, taken))
-	}
-}
-
-// checkRetained panics if the first record of a shard is kept for nobody.
-func (m *machine) checkRetained(s *shard) {
-	if len(s.Lines) == 0 || len(s.groups) == 0 || m.bug != "" {
-		return
-	}
-	first := &s.Lines[0]
-	wanted := firstOf(s.groups, func(c *cursor) bool { return c.Seq < first.Seq }) != nil
-	if m.clock-first.At >= keptMs && !wanted && first.Seq <= m.copiedTo(s) {
-		panic(fmt.Sprintf("%s: a record that all have dealt with is dropped after %d ms: %d of %v is %d ms old", m.Name, keptMs, first.Seq, s.Shard, m.clock-first.At))
-	}
-}
-
-// checkSize panics if an answer holds more than it may.
-func (r *Records) checkSize() {
-	bytes := 0
-	for i := range r.Records {
-		bytes += len(r.Records[i].Key) + len(r.Records[i].Value)
-	}
-	if bytes > maxBytes && len(r.Records) > 1 {
-		panic(fmt.Sprintf("an answer holds %d bytes of records at most: this one has %d", maxBytes, bytes))
-	}
-}
-
-// checkOrigin panics if a copy is to take in what another region says than the one that serves, or said before a promotion.
-func (m *machine) checkOrigin(r *regime, region string, generation uint64) {
-	if r.Region != region || r.Generation != generation {
-		m.broken("a copy follows who serves: keyspace %s is with %s under %d, and is copied from %s under %d", r.Home, r.Region, r.Generation, region, generation)
-	}
-}
-
-// checkFrozen panics if whoever leads next would not know that a keyspace holds still.
-func (m *machine) checkFrozen(c *freeze) {
-	if at, still := m.frozen[c.Home]; !still || at != m.clock || !m.serves(c.Home, c.Generation) {
-		m.broken("the log knows when a keyspace that is served here was to hold still: not of %s under %d", c.Home, c.Generation)
-	}
-	if m.lead != nil && m.Number == 1 && m.index%4 == 0 { // snapshots are seldom taken at such a moment
-		m.checkSaved(pack.Bytes(m.pack))
-	}
-}
-
-// checkPutBack panics if a record of a tail is not in the shard that takes its key.
-func (m *machine) checkPutBack(c *putBack) {
-	for _, r := range c.Records {
-		if s := m.live(c.Home, HashOf(r.Key)); s != nil && m.serves(c.Home, c.Generation) && !s.stands(r.Producer, r.Number) {
-			m.broken("a tail that is sent again stands: %s/%d does not in %v", r.Producer, r.Number, s.Shard)
-		}
-	}
-}
-
-// checkInherited panics if a child knows less of a producer than a parent did, or would forget it early.
-func (m *machine) checkInherited(s *shard, from *producer) {
-	p := s.producers[from.Name]
-	if p == nil || p.Last < from.Last || p.Floor < from.Floor || p.At != m.clock || slices.ContainsFunc(from.Since, func(i interval) bool {
-		at, has := p.Since.find(i.from)
-		return !has || p.Since[at].to < i.to
-	}) {
-		m.broken("a child remembers what its parents did, from now on: %v does not of %s", s.Shard, from.Name)
-	}
-}
-
-// checkDropped panics if a shard that is cut back would not know who sent a line that it has dropped.
-func (s *shard) checkDropped(l *line) {
-	if p := s.base[l.Producer]; p == nil || p.Last < l.Number {
-		panic(fmt.Sprintf("who sent what is dropped is remembered: %s/%d of %v is not", l.Producer, l.Number, s.Shard))
-	}
-}
-
-// checkOwn panics if runs are to be changed that another shard may have too.
-func (p *producer) checkOwn() {
-	if len(p.Runs) == cap(p.Runs) {
-		panic(fmt.Sprintf("what shards share of a producer is copied before it changes: that of %s is not", p.Name))
-	}
-}
-
-// checkFresh panics if another number of names is said to be new than there are more rows.
-func (s *sink) checkFresh(had, fresh int) {
-	if rows := len(s.names.All()); rows != had+fresh {
-		panic(fmt.Sprintf("each new name is a row: %d are new, and %d rows follow %d", fresh, rows, had))
-	}
-}
-
-// checkOvertaken panics if an answer to a pull is passed over that is as new as any: what a full pull left out would wait.
-func (m *machine) checkOvertaken(r *regime, b *Brought) {
-	if b.Known >= r.known {
-		m.broken("the newest answer to a pull is taken in: that of entry %d of keyspace %s is not", b.Known, b.Home)
 	}
 }

@@ -30,12 +30,13 @@ type Layout struct {
 	Regions []string
 	Groups  []Group // by region, and the directory at the end
 	byName  map[string]*Group
+	tuning  Tuning
 }
 
 // NewLayout lays groups over a topology. Their voters are three nodes of a region, in turn the first one, so that at
 // first leaders are spread.
 func NewLayout(t nodes.Topology) *Layout {
-	l := &Layout{Regions: t.Regions(), byName: map[string]*Group{}}
+	l := &Layout{Regions: t.Regions(), byName: map[string]*Group{}, tuning: TuningOf(t)}
 	directory := Group{Name: Directory}
 	for _, region := range l.Regions {
 		members := t.In(region)

@@ -26,11 +26,11 @@ type leader struct {
 	ticks   int
 	sinceMs int64 // of ticks that no age entry has told yet
 	load    load
-	ends    map[Shard]uint64 // where shards ended at the last look at their load
 
 	mirrors
 	coordinations map[string]*coordination
-	shadow
+
+	last [agreeKind + 1]command // the last applied command of each kind, for checkRepeats
 }
 
 // forRecords is what polls wait for at the leader: or a claim, or the end of a parent.
@@ -55,14 +55,13 @@ func (m *machine) Lead(env nodes.Env, group *replicated.Lead) replicated.Leader 
 	l := &leader{
 		Group: m.Group, m: m, n: n, group: group,
 		ahead: map[Shard][]Record{}, frozen: map[string]int{},
-		errands: map[string]int{}, done: map[finishing]bool{}, load: load{}, ends: map[Shard]uint64{},
+		errands: map[string]int{}, done: map[finishing]bool{}, load: load{},
 		mirrors: newMirrors(n.layout, m.Group), coordinations: map[string]*coordination{},
 	}
 	m.lead = l
 	for _, home := range m.still() {
 		l.frozen[home] = freezeTicks
 	}
-	l.checkStill()
 	l.enforce(env)
 	for _, s := range m.lives {
 		l.serves(env, s)
@@ -218,7 +217,6 @@ func (l *leader) try(env nodes.Env, a replicated.Asker, p *poll, ticks int) (ans
 		if no := l.denied(env, p); no != nil {
 			return no
 		}
-		l.checkShown(p)
 		return l.m.read(Read{p.Shard, p.After, p.Max})
 	})
 	return true
@@ -305,14 +303,12 @@ func (l *leader) Tick(env nodes.Env) {
 	l.ticks++
 	if l.ticks%tellTicks == 0 {
 		l.checkWaiting(env)
-		l.checkComparing()
 		if l.m.directory != nil {
 			l.publish(env)
 		}
 		l.enforce(env)
 	}
 	if l.m.directory != nil {
-		l.checkPublished(false)
 		return
 	}
 	l.checkPolls()
@@ -322,7 +318,7 @@ func (l *leader) Tick(env nodes.Env) {
 	l.splitTick(env)
 	if !l.m.aging() {
 		l.sinceMs = 0 // else what comes after a long silence would be as old as that at once
-	} else if l.sinceMs += tick.Milliseconds(); l.sinceMs >= ageMs {
+	} else if l.sinceMs += tick.Milliseconds(); l.sinceMs >= l.m.tuning.ClockStep.Milliseconds() {
 		l.offer(env, &age{l.sinceMs, l.copiedAll()})
 		l.sinceMs = 0
 	}

@@ -11,8 +11,15 @@ type load map[Shard]*rate
 type rate struct {
 	sends     int // in this window
 	hot, cold int // windows in a row
-	offered   int // of those hot ones, at how many ends it was to be split
 }
+
+func (r *rate) perSecond() float64 { return float64(r.sends) / loadWindow.Seconds() }
+
+// isHot reports whether the shard has been hot for long enough to be split.
+func (r *rate) isHot(u *Tuning) bool { return r.hot >= int(u.SplitAfter/loadWindow) }
+
+// isCold reports whether the shard has been cold for long enough to be merged.
+func (r *rate) isCold(u *Tuning) bool { return r.cold >= int(u.MergeAfter/loadWindow) }
 
 func (l load) of(s Shard) *rate {
 	r := l[s]
@@ -32,34 +39,29 @@ func (l *leader) splitTick(env nodes.Env) {
 			l.askRight(env, s)
 		}
 	}
-	l.checkErrands()
-	if l.ticks%windowTicks > 0 {
+	if l.ticks%inTicks(loadWindow) > 0 {
 		return
 	}
-	window := l.load
+	u, window := l.m.tuning, l.load
 	l.load = load{}
 	for _, s := range l.m.lives { // all before any is merged: a neighbour in this group is asked at once whether it is cold
 		r := window.of(s.Shard)
 		now := l.load.of(s.Shard)
-		if r.sends > hotSends {
-			now.hot, now.offered = r.hot+1, r.offered
+		if r.perSecond() > float64(u.SplitRate) {
+			now.hot = r.hot + 1
 		}
-		if r.sends < coldSends {
+		if r.perSecond() < float64(u.MergeRate) {
 			now.cold = r.cold + 1
 		}
-		l.checkWindows(r, now)
-		l.checkCounted(s, r)
-		l.checkLive(s)
 	}
 	for _, s := range l.m.lives {
 		now := l.load.of(s.Shard)
 		switch {
 		case s.Merging != nil:
-		case now.hot >= hotWindows && s.size() > 1 && l.liveIn(s.home) < maxLive:
-			now.offered++
+		case now.isHot(u) && s.size() > 1 && l.liveIn(s.home) < u.MaxShards:
 			l.offer(env, l.halves(s, s.middle()))
 			env.Reached("queue: a hot shard was split")
-		case now.cold >= coldWindows && s.size() < firstSize && s.to < 1<<16-1:
+		case now.isCold(u) && s.size() < firstSize && s.to < 1<<16-1:
 			l.findRight(env, s, true)
 		}
 	}

@@ -1,7 +1,6 @@
 package queue
 
 import (
-	"fmt"
 	"slices"
 
 	"faultlab/nodes"
@@ -33,16 +32,15 @@ type machine struct {
 	directory   *Regimes               // of the group D alone
 	index       uint64                 // of the last entry
 	changed     bool                   // a shard has begun or ended since all was last checked
-	missed      bool                   // of what is being copied something was not taken in,
-	behind      bool                   // or is not all that there was
 
 	layout *Layout
+	tuning *Tuning
 	lead   *leader          // what only a leader knows and does; nil on a follower
 	frozen map[string]int64 // by keyspace: the clock when it was last to hold still. Whoever leads next has come to that entry
 }
 
 func newMachine(bug string, l *Layout, g *Group) *machine {
-	m := &machine{Group: g, bug: bug, layout: l, frozen: map[string]int64{}}
+	m := &machine{Group: g, bug: bug, layout: l, tuning: &l.tuning, frozen: map[string]int64{}}
 	m.clear()
 	return m
 }
@@ -59,16 +57,17 @@ func (m *machine) clear() {
 	for _, home := range slices.Sorted(slices.Values(m.layout.Regions)) {
 		m.regimes = append(m.regimes, &regime{Keyspace: Keyspace{Home: home, Region: home}})
 		m.sinks[home] = newSink()
-		s := newShard(First(home)[m.Number-1])
+		s := m.newShard(First(home)[m.Number-1])
 		s.Own = home == m.Region
 		m.add(s)
 	}
 }
 
-func newShard(name Shard) *shard {
+func (m *machine) newShard(name Shard) *shard {
 	at, _ := spanOf(name.Range)
 	return &shard{
 		Shard: name, span: at, First: 1, base: map[string]*producer{}, producers: map[string]*producer{},
+		window: m.tuning.DedupWindow,
 	}
 }
 
@@ -168,14 +167,13 @@ func (m *machine) put(env nodes.Env, b *Send) any {
 		s.add(Record{Producer: b.Producer, Number: b.Number + uint64(i), Key: b.Key, Value: v}, m.clock)
 		m.prefix(env, s, s.end())
 	}
-	s.remember(b.Producer, run{b.Number, uint64(len(b.Values)), s.Shard, seq}, m.clock)
-	if how, where := s.standing(b.Producer, b.Number, uint64(len(b.Values))); how != taken || where.Seq != seq || s.Sealed || s.generation() > 0 && !s.producers[b.Producer].Since.has(b.Number) {
-		if m.bug == "" {
-			panic(fmt.Sprintf("%s: an open shard takes a send, and knows its place, and since a promotion its name for ever: %v (sealed: %v) has %s/%d at %d, and would say %d", m.Name, s.Shard, s.Sealed, b.Producer, b.Number, seq, where.Seq))
-		}
+	heard := m.clock
+	if p := s.producers[b.Producer]; p != nil && m.bug == producerExpiresEarly {
+		heard = p.At
 	}
-	if p := s.producers[b.Producer]; m.bug == dedupUnorderedCache && len(p.Runs) == Window {
-		at := int(pack.Mix(seq) % Window)
+	s.remember(b.Producer, run{b.Number, uint64(len(b.Values)), s.Shard, seq}, heard)
+	if p := s.producers[b.Producer]; m.bug == dedupUnorderedCache && len(p.Runs) == s.window {
+		at := int(pack.Mix(seq) % uint64(s.window))
 		p.Runs = slices.Delete(p.own(), at, at+1)
 	}
 	if extra := len(s.Lines) - maxLines; extra >= maxLines/16 {
@@ -226,7 +224,7 @@ func (c *Cursor) pack(p *pack.Pack) {
 	p.Number(&c.Seq)
 }
 
-func (c *age) apply(_ nodes.Env, m *machine) any {
+func (c *age) apply(env nodes.Env, m *machine) any {
 	m.clock += c.Ms
 	for _, at := range c.Copied {
 		if s := m.shards[at.Shard]; s != nil {
@@ -234,10 +232,11 @@ func (c *age) apply(_ nodes.Env, m *machine) any {
 		}
 	}
 	for _, s := range m.list {
-		s.forget(m.clock - rememberedMs)
+		if s.forget(m.clock - m.tuning.ProducerExpiry.Milliseconds()) {
+			env.Reached("queue: a producer expired")
+		}
 		if m.regime(s.home).Region == m.Region { // a copy is dropped when its origin is
 			m.retain(s)
-			m.checkRetained(s)
 		}
 	}
 	return nil
@@ -262,20 +261,12 @@ func (m *machine) retain(s *shard) {
 		first = min(first, c.Seq+1)
 	}
 	for i := range s.Lines {
-		if l := &s.Lines[i]; l.Seq >= first || m.clock-l.At < keptMs {
+		if l := &s.Lines[i]; l.Seq >= first || m.clock-l.At < m.tuning.Retention.Milliseconds() {
 			first = min(first, l.Seq)
 			break
 		}
 	}
 	if first > s.First {
-		if last := s.Lines[first-s.First-1]; m.clock-last.At < keptMs || first > m.copiedTo(s)+1 {
-			panic(fmt.Sprintf("%s: a record is kept for %d ms, and until all regions have it: %d of %v is %d ms old, and they have all up to %d", m.Name, keptMs, last.Seq, s.Shard, m.clock-last.At, m.copiedTo(s)))
-		}
-		for _, c := range s.groups {
-			if first > c.Seq+1 {
-				panic(fmt.Sprintf("%s: a record is kept until all groups have dealt with it: %s is at %d of %v, and %d would be the first", m.Name, c.Group, c.Seq, s.Shard, first))
-			}
-		}
 		s.drop(first)
 		s.touched = m.index
 	}

@@ -48,8 +48,8 @@ type Refused = replicated.Refused
 // not come. It says nothing of other tries.
 type NotNow = replicated.NotNow
 
-// Join makes Member one of the consumers that share a group, or says that it still is; a member that is silent for three
-// seconds is one no more. A group is of one keyspace.
+// Join makes Member one of the consumers that share a group, or says that it still is; a member that does not join again
+// within the session timeout is removed. A group is of one keyspace.
 type Join struct {
 	Home   string `json:"home"`
 	Group  string `json:"group"`
@@ -290,6 +290,11 @@ type Digest struct {
 	Sum      uint64 `json:"sum,string"`
 	Snapshot uint64 `json:"snapshot"`
 	Kept     int    `json:"kept,omitempty"` // entries of the log that the member keeps
+}
+
+// Told returns the digest in the form that the checks of all designs read.
+func (d Digest) Told() replicated.StateDigest {
+	return replicated.StateDigest{Group: d.Group, Index: d.Index, Sum: d.Sum, Snapshot: d.Snapshot, Kept: d.Kept}
 }
 
 // Prefix is evidence: the sum over the records 1 to Seq of a shard, as this node's region has them.

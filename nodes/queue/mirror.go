@@ -15,15 +15,7 @@ import (
 //
 // A send is never half in a copy, since a promotion may make the copy the truth.
 
-const (
-	pullTicks = 8  // between two pulls that bring something
-	holdTicks = 16 // after which an origin says that it has nothing new
-	longTicks = 24 // after which a pull that is not answered is sent again
-	pullLines = 500
-	pullNames = 1000
-
-	unknownLagMs = 1 << 40 // a new leader has not heard from the origin yet
-)
+const unknownLagMs = 1 << 40 // a new leader has not heard from the origin yet
 
 // Pull asks the leader of a group for what is new in it since what By has.
 type Pull struct {
@@ -83,14 +75,12 @@ type pull struct {
 	group  string   // of that region, with the same number
 	wait   int      // ticks until it asks (again)
 	asked  nodes.ID // who has not answered yet; "" if nobody was asked
-	open   bool     // the same, noted again
 }
 
 // A heldPull is one that this leader has not answered yet.
 type heldPull struct {
 	Pull
 	ticks int
-	since int // the tick of the leader in which it came
 }
 
 // mirrors is what a leader knows of copying, to here and from here.
@@ -117,26 +107,22 @@ func newMirrors(l *Layout, g *Group) mirrors {
 func (l *leader) mirrorTick(env nodes.Env) {
 	for _, p := range l.pulls {
 		p.wait--
-		known, doubts := l.n.groups.Leader(p.group), l.n.groups.Doubts()
-		switch redirected := p.asked != "" && known != p.asked; {
+		switch redirected := p.asked != "" && l.n.groups.Leader(p.group) != p.asked; {
 		case p.wait > 0 && !redirected:
 			continue
 		case p.asked != "" && !redirected:
 			l.n.groups.Doubt(p.group)
 		}
-		l.checkPull(p, known, doubts)
-		p.asked, p.wait = l.n.groups.Leader(p.group), longTicks
+		p.asked, p.wait = l.n.groups.Leader(p.group), inTicks(l.m.tuning.MirrorRetry)
 		env.Send(p.asked, Pull{p.group, l.Name, clock(env), l.m.wanted(p.region), env.ID()})
 	}
-	held, brought := len(l.held), l.brought
 	changed := l.m.index > l.looked
 	l.looked = l.m.index
 	l.held = slices.DeleteFunc(l.held, func(h *heldPull) bool {
 		h.ticks++
-		late := h.ticks >= holdTicks
+		late := h.ticks >= inTicks(l.m.tuning.MirrorHold)
 		return (changed || late) && l.bring(env, &h.Pull, late)
 	})
-	l.checkHeld(held, brought)
 }
 
 // addressee names the group whose leader a message is for.
@@ -189,11 +175,9 @@ func (l *leader) pulled(env nodes.Env, p *Pull) {
 	}
 	l.copies[p.By] = copies
 	l.held = slices.DeleteFunc(l.held, func(h *heldPull) bool { return h.By == p.By })
-	brought := l.brought
 	if !l.bring(env, p, false) {
-		l.held = append(l.held, &heldPull{Pull: *p, since: l.ticks})
+		l.held = append(l.held, &heldPull{Pull: *p})
 	}
-	l.checkPulled(p.By, brought)
 }
 
 // copied is up to where all other regions have a shard, as far as this leader was told.
@@ -251,7 +235,6 @@ func (l *leader) bring(env nodes.Env, p *Pull, late bool) (answered bool) {
 	if !news && !late {
 		return false
 	}
-	l.brings(news || late)
 	if l.m.bug == copyUncommitted {
 		env.Send(p.Node, Pulled{p.By, l.Region, p.Asked, l.foreseen(p.Keyspaces, all)})
 		return true
@@ -261,7 +244,6 @@ func (l *leader) bring(env nodes.Env, p *Pull, late bool) (answered bool) {
 		if !ok || l.m.lead != l {
 			return
 		}
-		l.checkLeads()
 		if l.m.index > index {
 			all, _ = l.m.brought(p)
 		}
@@ -290,11 +272,11 @@ func (m *machine) brought(p *Pull) (all []Brought, news bool) {
 	for _, w := range p.Keyspaces {
 		b := Brought{Home: w.Home, Generation: w.Generation, Known: w.Known, After: w.Names}
 		if names := m.sinks[w.Home].names.All(); uint64(len(names)) > w.Names {
-			b.Names = names[w.Names:min(w.Names+pullNames, uint64(len(names)))]
+			b.Names = names[w.Names:min(int(w.Names)+m.pullNames(), len(names))]
 		}
 		if m.serves(w.Home, w.Generation) {
 			b.Served, b.Known = true, m.index
-			room := pullLines
+			room := m.tuning.MirrorBatch
 			for _, s := range m.list {
 				if s.home != w.Home {
 					continue
@@ -320,8 +302,19 @@ func (m *machine) brought(p *Pull) (all []Brought, news bool) {
 		news = news || len(b.Shards)+len(b.Names) > 0
 		all = append(all, b)
 	}
-	m.checkBrought(p, all, news)
 	return all, news
+}
+
+// pullNames returns the number of sink rows in the reply to one pull. A row is smaller than a record.
+func (m *machine) pullNames() int { return 2 * m.tuning.MirrorBatch }
+
+// full reports whether the origin had more than fitted into the reply.
+func (m *machine) full(b *Brought) bool {
+	records := 0
+	for i := range b.Shards {
+		records += len(b.Shards[i].Records)
+	}
+	return records >= m.tuning.MirrorBatch || len(b.Names) >= m.pullNames()
 }
 
 // whole is the lines behind a place, about as many as limit, so that no send is torn: what a producer sends at once has
@@ -352,15 +345,12 @@ func (l *leader) take(env nodes.Env, b Pulled) {
 			continue
 		}
 		l.all(env, k.Home, b.Asked)
-		l.checkFresh(env, k.Home, b.Asked)
 	}
 	if c.Keyspaces != nil {
-		l.checkCopied(c)
 		l.offer(env, c)
 		return
 	}
 	l.pullAgain(b.From, 1)
-	l.checkCopied(c)
 }
 
 // pullAgain has a region asked after so many ticks, if it was.
@@ -373,7 +363,6 @@ func (l *leader) pullAgain(region string, ticks int) {
 			p.asked, p.wait = "", ticks
 		}
 	}
-	l.checkPulls(region)
 }
 
 // all notes that all is here that there was when a pull was sent.
@@ -443,34 +432,34 @@ func (u *Update) pack(p *pack.Pack) {
 }
 
 func (c *copied) apply(env nodes.Env, m *machine) any {
+	wait := m.tuning.MirrorInterval
 	for i := range c.Keyspaces {
 		b := &c.Keyspaces[i]
+		if m.full(b) {
+			wait = tick
+		}
 		m.sinks[b.Home].merge(c.From, b.After, b.Names)
 		r := m.regime(b.Home)
 		if r.Generation != b.Generation || r.Region != c.From {
 			continue
 		}
 		if b.Known < r.known { // a newer answer has overtaken it, and what it says of cursors and ends is not said again
-			m.checkOvertaken(r, b)
 			continue
 		}
-		m.checkOrigin(r, c.From, b.Generation)
 		all, told := b.Served, true
 		r.known = max(r.known, b.Known)
 		for k := range b.Shards {
 			taken, whole := m.copy(env, &b.Shards[k])
-			m.missed, m.behind = m.missed || !taken, m.behind || !whole
 			all, told = all && whole, told && taken
 		}
 		if !told {
 			r.known = 0 // so that what else was said of the shard is said again
 		}
-		m.checkTold(r, b.Known, all)
 		if all {
 			m.lead.all(env, b.Home, c.Asked)
 		}
 	}
-	m.lead.pullAgain(c.From, pullTicks)
+	m.lead.pullAgain(c.From, inTicks(wait))
 	return nil
 }
 
@@ -495,7 +484,7 @@ func (m *machine) copy(env nodes.Env, u *Update) (taken, whole bool) {
 			m.prefix(env, s, s.end())
 		}
 		if m.bug != dedupNotCopied {
-			recognize(s.producers, s.Shard, s.Lines[had:])
+			s.recognize(s.producers, s.Lines[had:])
 		}
 	}
 	s.groups = s.groups[:0]
@@ -510,7 +499,6 @@ func (m *machine) copy(env nodes.Env, u *Update) (taken, whole bool) {
 	}
 	m.close(env, s)
 	s.drop(u.First)
-	m.checkDropped(s, u)
 	m.lead.stir(s.Shard)
 	return true, s.end() >= u.End
 }

@@ -11,8 +11,8 @@ import (
 func TestAPullThatIsFullNamesWhatItLeavesOut(t *testing.T) {
 	l := NewLayout(nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}})
 	m := newMachine("", l, l.Group("A1"))
-	long := m.list[0]
-	short := newShard(First("A")[1])
+	long, pullLines := m.list[0], uint64(m.tuning.MirrorBatch)
+	short := m.newShard(First("A")[1])
 	m.list = append(m.list, short)
 	m.shards[short.Shard] = short
 	for range pullLines {
@@ -52,5 +52,19 @@ func TestAnOlderAnswerDoesNotTakeCursorsBack(t *testing.T) {
 	}
 	if at := s.groups.of("g"); at == nil || at.Seq != 7 {
 		t.Errorf("the cursor is at %+v", at)
+	}
+}
+
+func TestAMirrorPullsAgainAtOnceAfterAFullReply(t *testing.T) {
+	l := NewLayout(nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}})
+	for records, want := range map[int]int{1: inTicks(l.tuning.MirrorInterval), l.tuning.MirrorBatch: 1} {
+		m := newMachine("", l, l.Group("B1"))
+		m.lead = &leader{mirrors: newMirrors(l, m.Group)}
+		m.lead.pulls[0].asked = "a1"
+		u := Update{Shard: m.list[0].Shard, Records: make([]Record, records), End: 5000, First: 1}
+		(&copied{From: "A", Keyspaces: []Brought{{Home: "A", Shards: []Update{u}}}}).apply(silent{}, m)
+		if got := m.lead.pulls[0].wait; got != want {
+			t.Errorf("after %d records the mirror waits %d ticks, want %d", records, got, want)
+		}
 	}
 }

@@ -15,7 +15,6 @@ type node struct {
 	atlas  map[string]*atlas // by keyspace
 	known  Regimes           // who serves what, as this node has learnt it
 	moves  []*move
-	rounds int // of questions to all groups on behalf of clients
 }
 
 // Boot finds out what the node knows, before any of its groups begins.
@@ -43,6 +42,8 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 		n.promote(env, m.From, b, false)
 	case PromoteNow:
 		n.promote(env, m.From, Promote(b), true)
+	case forwardedPromotion:
+		n.promoteForwarded(env, b)
 	case Report:
 		n.report(env, m.From, b.Home)
 	case Resend:

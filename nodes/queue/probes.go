@@ -11,6 +11,7 @@ var probes = []string{
 	"queue: a hot shard was split",
 	"queue: a node reloaded its state",
 	"queue: a poll of an old generation was refused",
+	"queue: a producer expired",
 	"queue: a promotion began",
 	"queue: a promotion came into force",
 	"queue: a promotion came too late",

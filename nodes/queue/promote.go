@@ -15,11 +15,8 @@ import (
 // begins with that, until it is known what came of the promotion: a directory that is late declares what there still is.
 
 const (
-	freezeTicks  = 30 // a group stays frozen for so long after it was last asked: longer than a round takes
-	roundTicks   = 3  // between two rounds of asking
-	silentTicks  = 30 // a region that has not answered for so long is not waited for
-	plannedTicks = 60 // and one that has, but was never copied wholly, for no longer than this
-	moveTicks    = 120
+	freezeTicks = 30 // a group stays frozen for so long after it was last asked: longer than a round takes
+	roundTicks  = 3  // between two rounds of asking
 )
 
 // Freeze asks a group to take no more sends of a keyspace for a while, and then to say where its shards end.
@@ -52,8 +49,6 @@ type move struct {
 	ticks      int
 	wait       int  // ticks to the next round
 	asking     bool // a round is on its way
-	rounds     int  // the same, counted
-	woken      int  // ticks, counted again
 	heard      int  // ticks when the region that serves last answered, or what it had answered had been used
 	whole      bool // the directory was asked for a promotion that leaves nothing behind
 	now        bool // the region that serves is not to be waited for
@@ -70,24 +65,43 @@ func (n *node) promote(env nodes.Env, from nodes.ID, p Promote, now bool) {
 		env.Send(from, Done{})
 	case n.region != p.To:
 		to := members[env.Rand().IntN(len(members))]
-		if now {
-			env.Send(to, PromoteNow(p))
-		} else {
-			env.Send(to, p)
-		}
+		env.Send(to, forwardedPromotion{Home: p.Home, Generation: k.Generation, Now: now})
 		env.Send(from, NotYet{Why: "asked " + string(to)})
 	default:
-		i := slices.IndexFunc(n.moves, func(m *move) bool { return m.home == p.Home })
-		if i < 0 {
-			env.Reached("queue: a promotion began")
-			i = len(n.moves)
-			n.moves = append(n.moves, &move{home: p.Home, generation: k.Generation})
-			env.After(tick, moving)
-		}
-		n.moves[i].now = n.moves[i].now || now
-		n.checkMoves(p.Home, now)
+		n.startPromotion(env, k, now)
 		env.Send(from, NotYet{Why: "it is on its way"})
 	}
+}
+
+// A forwardedPromotion passes a request for a promotion to the region that is to serve. It names the generation that it ends,
+// so that a late duplicate cannot undo a later promotion.
+type forwardedPromotion struct {
+	Home       string `json:"home"`
+	Generation uint64 `json:"generation"`
+	Now        bool   `json:"now,omitempty"`
+}
+
+func (n *node) promoteForwarded(env nodes.Env, p forwardedPromotion) {
+	if k := n.known.keyspace(p.Home); k != nil && k.Region != n.region && k.Generation == p.Generation {
+		n.startPromotion(env, k, p.Now)
+	}
+}
+
+// startPromotion starts to promote this node's region for a keyspace, unless that is in progress.
+func (n *node) startPromotion(env nodes.Env, k *Keyspace, now bool) {
+	i := slices.IndexFunc(n.moves, func(m *move) bool { return m.home == k.Home })
+	if i < 0 {
+		env.Reached("queue: a promotion began")
+		i = len(n.moves)
+		n.moves = append(n.moves, &move{home: k.Home, generation: k.Generation})
+		env.After(tick, moving)
+	}
+	n.moves[i].now = n.moves[i].now || now
+}
+
+// timeouts returns, in ticks, how long a promotion waits for a silent region and for mirrors that have not caught up.
+func (n *node) timeouts() (silentTicks, plannedTicks int) {
+	return inTicks(n.layout.tuning.TakeoverTimeout), inTicks(n.layout.tuning.PromotionTimeout)
 }
 
 // moving is the timer of promotions.
@@ -95,12 +109,12 @@ const moving = "promotions"
 
 // Wake moves promotions on, and forgets those that are over.
 func (n *node) Wake(env nodes.Env, _ string) {
+	silentTicks, plannedTicks := n.timeouts()
 	for _, m := range slices.Clone(n.moves) {
 		m.ticks++
 		m.wait--
-		m.checkRound()
 		switch k := n.known.keyspace(m.home); {
-		case k.Generation != m.generation || m.ticks > moveTicks:
+		case k.Generation != m.generation || m.ticks > 2*plannedTicks:
 			n.moves = slices.DeleteFunc(n.moves, func(o *move) bool { return o == m })
 		case m.asking || m.wait > 0:
 		case m.now || m.ticks > plannedTicks && !m.whole || m.ticks-m.heard > silentTicks:
@@ -116,11 +130,8 @@ func (n *node) Wake(env nodes.Env, _ string) {
 
 // freeze asks the groups that serve to hold still and say where they are.
 func (n *node) freeze(env nodes.Env, m *move, region string) {
-	m.checkWaits()
 	m.asking = true
-	m.begins()
 	n.askAll(env, region, Freeze{m.home, m.generation}, func(env nodes.Env, answers []any) {
-		m.ends()
 		m.asking, m.wait = false, roundTicks
 		ends := []Cursor{}
 		for _, a := range answers {
@@ -131,7 +142,6 @@ func (n *node) freeze(env nodes.Env, m *move, region string) {
 			ends = append(ends, f.Shards...)
 		}
 		m.heard = m.ticks
-		m.checkFrozen(answers)
 		n.survey(env, m, ends)
 	})
 }
@@ -140,9 +150,7 @@ func (n *node) freeze(env nodes.Env, m *move, region string) {
 // any case, if ends is nil since nobody can tell what there is.
 func (n *node) survey(env nodes.Env, m *move, ends []Cursor) {
 	m.asking = true
-	m.begins()
 	n.askAll(env, n.region, Survey{m.home}, func(env nodes.Env, answers []any) {
-		m.ends()
 		m.asking, m.wait = false, roundTicks
 		var held []Held
 		for _, a := range answers {
@@ -152,13 +160,11 @@ func (n *node) survey(env nodes.Env, m *move, ends []Cursor) {
 			}
 			held = append(held, s.Held...)
 		}
-		m.checkSurveyed(answers)
 		all, ok := lineage(held)
-		checkWhole(held, all, ok)
 		missing := slices.ContainsFunc(ends, func(c Cursor) bool {
 			return !slices.ContainsFunc(all, func(s Stretch) bool { return s.At.Shard == c.Shard && s.End == c.Seq })
 		})
-		switch {
+		switch silentTicks, plannedTicks := n.timeouts(); {
 		case missing, !ok && m.ticks <= plannedTicks+silentTicks: // a copy that was cut back to be repaired may never be whole again
 			return
 		case ends == nil:
@@ -167,10 +173,8 @@ func (n *node) survey(env nodes.Env, m *move, ends []Cursor) {
 			env.Reached("queue: a promotion declares all there is")
 		}
 		m.asking, m.whole = true, ends != nil
-		m.begins()
 		// The answer says only that the directory can be asked no more: what came of it is told to all.
 		n.groups.Ask(env, Directory, Takeover{m.home, m.generation, n.region, all}, func(env nodes.Env, _ any) {
-			m.ends()
 			m.asking, m.wait = false, roundTicks
 			if m.whole {
 				m.heard = m.ticks
@@ -198,7 +202,6 @@ func (c *freeze) apply(_ nodes.Env, m *machine) any {
 	if l := m.lead; l != nil {
 		l.frozen[c.Home] = l.ticks + freezeTicks
 	}
-	m.checkFrozen(c)
 	a := Frozen{Generation: c.Generation}
 	for _, s := range m.list {
 		if s.home == c.Home {
@@ -210,8 +213,9 @@ func (c *freeze) apply(_ nodes.Env, m *machine) any {
 
 // still returns the keyspaces that were to hold still so lately, by the clock of the group, that a promotion may rest on that.
 func (m *machine) still() (homes []string) {
+	lately := m.tuning.ClockStep + max(m.tuning.ClockStep, m.tuning.Freeze)
 	for _, r := range m.regimes {
-		if at, frozen := m.frozen[r.Home]; frozen && m.clock-at <= 2*ageMs {
+		if at, frozen := m.frozen[r.Home]; frozen && m.clock-at <= lately.Milliseconds() {
 			homes = append(homes, r.Home)
 		}
 	}
@@ -223,7 +227,6 @@ func (l *leader) freeze(env nodes.Env, a replicated.Asker, b Freeze) {
 	if l.m.serves(b.Home, b.Generation) {
 		l.frozen[b.Home] = l.ticks + freezeTicks
 	}
-	l.checkHolds(b)
 	l.group.Propose(env, a, &freeze{b})
 }
 

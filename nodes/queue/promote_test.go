@@ -65,3 +65,18 @@ func TestAGroupTakesNothingFromConsumersOfALaterPromotion(t *testing.T) {
 	}
 	until[Committed](w, "A", time.Second, Commit{Home: "A", Group: "g", Member: "m", Generation: generations - 1, Shard: at.Shard, Seq: 1})
 }
+
+func TestALateDuplicateOfAForwardedPromotionIsIgnored(t *testing.T) {
+	w := newWorld(t, "", 1)
+	until[Done](w, "C", 5*time.Second, Promote{"A", "B"})
+	w.run(time.Second)
+	until[Done](w, "C", 5*time.Second, Promote{"A", "A"})
+	w.run(time.Second)
+	for generation, want := range []string{"A", "A", "B"} {
+		w.ask("B", time.Second, forwardedPromotion{Home: "A", Generation: uint64(generation)})
+		w.run(2 * time.Second)
+		if d := until[Described](w, "A", time.Second, Describe{"A"}); d.Served != want {
+			t.Errorf("after a request from generation %d, region %s serves the keyspace, want %s", generation, d.Served, want)
+		}
+	}
+}

@@ -8,7 +8,7 @@
 // and merges). Between regions: mirror.go (copies), promote.go, lineage.go and directory.go (how one comes to serve another's
 // keyspace), regime.go (what that does to a group), tail.go (what it leaves behind), reconcile.go. What consumers share:
 // consumers.go and sink.go. What always holds of the state, and is checked: invariants.go and its like; what it adds up to: invariants_digest.go. The log
-// is in command.go, each kind of command beside what it does.
+// is in command.go, each kind of command beside what it does. The tuning parameters are in knobs.go.
 package queue
 
 import (
@@ -21,22 +21,9 @@ import (
 const (
 	tick = 50 * time.Millisecond // of leaders and promotions
 
-	maxLines   = 20_000    // a shard that has a sixteenth more drops down to this
-	keptMs     = 30_000    // a record is kept so long by the clock of its group, which may be ageMs behind when it comes; unless there are too many
-	ageMs      = 5_000     // how often the clock of a group is moved on
-	maxRecords = 1_000     // in one answer
-	maxBytes   = 256 << 10 // of keys and values in one answer
-	maxWaitMs  = 10_000    // of a long poll
-
-	claimTicks  = 10 // a poll waits so long for its claim, or for the end of a parent
-	errandTicks = 4  // a leader asks another group again
-
-	windowTicks = 40     // of counting sends
-	hotSends    = 40 * 2 // in a window: above this a shard is hot
-	coldSends   = 4 * 2  // below this it is cold
-	hotWindows  = 2
-	coldWindows = 5
-	maxLive     = 8 // shards of a keyspace, beyond which none is split unasked
+	maxLines   = 20_000 // a shard that has a sixteenth more drops down to this
+	maxWaitMs  = 10_000 // of a long poll
+	claimTicks = 10     // a poll waits so long for its claim, or for the end of a parent
 )
 
 // System is the queue, with its known mistakes.
@@ -60,7 +47,7 @@ func System() nodes.System {
 		},
 		Beside:      func(bug string, n *replicated.Node) nodes.Node { return &node{bug: bug, groups: n} },
 		Leader:      addressee,
-		Patience:    inTime(patience),
+		Patience:    patience,
 		Entries:     commands{},
 		DigestEvery: checkEvery, SnapshotEvery: 1000,
 		Digest: func(d replicated.StateDigest, _ replicated.State) any {
@@ -75,9 +62,9 @@ func System() nodes.System {
 			SendOK{}, Assigned{}, Committed{}, Records{}, Gone{}, Described{}, Delivered{}, Effected{},
 			Lead{}, Promote{}, PromoteNow{}, Reload{}, Report{}, Reported{}, Resend{}, Reconcile{}, Reconciled{},
 			Taken{}, Elsewhere{}, Located{}, Frozen{}, Surveyed{}, TailHeld{}, Stands{}, Compared{}, Sums{}, Progressed{},
-			Pull{}, Pulled{}, Regimes{},
+			Pull{}, Pulled{}, Regimes{}, forwardedPromotion{},
 			Prefix{}, Serves{}, Sealed{}, Promoted{}, Learnt{}, Digest{},
 		},
-		Bugs: bugs, Probes: probes,
+		Bugs: bugs, Probes: probes, Knobs: knobs(),
 	})
 }

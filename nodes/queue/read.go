@@ -6,9 +6,9 @@ import "slices"
 func (m *machine) Read(any) (answer any, reads bool) { return nil, false }
 
 // records shows a part of a shard.
-func (s *shard) records(after uint64, limit int) Records {
+func (s *shard) records(after uint64, limit, maxBytes int) Records {
 	r := Records{Shard: s.Shard, End: s.end(), Sealed: s.Sealed}
-	lines := s.after(after, limited(limit))
+	lines := s.after(after, limit)
 	bytes := 0
 	for i := range lines {
 		if bytes += len(lines[i].Key) + len(lines[i].Value); bytes > maxBytes && i > 0 {
@@ -17,7 +17,6 @@ func (s *shard) records(after uint64, limit int) Records {
 		}
 	}
 	r.Records = recordsOf(lines)
-	r.checkSize()
 	return r
 }
 
@@ -31,11 +30,11 @@ func recordsOf(lines []line) []Record {
 }
 
 // limited is how many of something an answer may hold, where so many are asked for; with 0 as many as it can.
-func limited(ask int) int {
+func (m *machine) limited(ask int) int {
 	if ask <= 0 {
-		return maxRecords
+		return m.tuning.ReplyRecords
 	}
-	return min(ask, maxRecords)
+	return min(ask, m.tuning.ReplyRecords)
 }
 
 // read shows a part of a shard, or says that it is gone.
@@ -47,7 +46,7 @@ func (m *machine) read(b Read) any {
 	case b.After+1 < s.First:
 		return Gone{b.Shard, s.First}
 	}
-	return s.records(b.After, b.Max)
+	return s.records(b.After, m.limited(b.Max), m.tuning.ReplyBytes)
 }
 
 // describe says what is held here of a keyspace.

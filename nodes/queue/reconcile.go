@@ -52,7 +52,7 @@ func (n *node) reconcile(env nodes.Env, from nodes.ID, home string) {
 		env.Send(from, NotYet{Why: "there is no keyspace " + home})
 		return
 	}
-	n.askFor(env, from, n.region, Compare{home}, func(env nodes.Env, answers []any) {
+	n.askAll(env, n.region, Compare{home}, func(env nodes.Env, answers []any) {
 		var r Reconciled
 		for _, answer := range answers {
 			a, ok := answer.(Compared)
@@ -90,7 +90,6 @@ func (l *leader) compare(env nodes.Env, a replicated.Asker, b Compare) {
 	if !l.group.Wait(comparing(b.Home), a, b) {
 		return
 	}
-	l.comparing(b.Home, true)
 	r := l.m.regime(b.Home)
 	c := &comparison{Keyspace: r.Keyspace}
 	for _, s := range l.m.list {
@@ -99,7 +98,6 @@ func (l *leader) compare(env nodes.Env, a replicated.Asker, b Compare) {
 		}
 	}
 	c.compared = len(c.differ)
-	l.checkCompared(c)
 	l.narrow(env, c)
 }
 
@@ -109,14 +107,12 @@ func comparing(home string) string { return "comparison of " + home }
 // compared answers them.
 func (l *leader) compared(env nodes.Env, home string, answer any) {
 	if l != nil {
-		l.comparing(home, false)
 		l.group.Reply(env, comparing(home), func(*replicated.Waiter) any { return answer })
 	}
 }
 
 // narrow asks for the next sums, or repairs and answers when all is known.
 func (l *leader) narrow(env nodes.Env, c *comparison) {
-	l.checkNarrows(c)
 	q := SumsAt{Home: c.Home, Generation: c.Generation}
 	for _, d := range c.differ {
 		q.Places = append(q.Places, Cursor{Shard: d.shard, Seq: d.ask})
@@ -240,14 +236,11 @@ func (c *repair) apply(env nodes.Env, m *machine) any {
 		for end >= s.First && (end+1 == first.Seq || goesOn(&s.Lines[end-s.First], &s.Lines[end+1-s.First])) {
 			end--
 		}
-		m.checkCut(s, end, first.Seq)
 		s.cut(end)
 		s.Sealed, s.Births, s.Children = false, nil, nil
 	}
-	m.checkRepaired(c)
 	r.known = 0
 	m.lead.begin(env, c.Home) // what was here up to a place is not any more
-	m.lead.checkBegun(env, c.Home)
 	m.lead.compared(env, c.Home, Compared{c.Compared, c.Firsts})
 	return nil
 }
@@ -265,7 +258,8 @@ func (c *flip) pack(p *pack.Pack) {
 
 func (c *flip) apply(env nodes.Env, m *machine) any {
 	s := m.shards[c.Shard]
-	if s == nil || !s.Sealed || m.regime(s.home).Region == m.Region || c.Seq < s.First || c.Seq > s.end() || m.clock-s.Lines[c.Seq-s.First].At > keptMs/2 {
+	if s == nil || !s.Sealed || m.regime(s.home).Region == m.Region || c.Seq < s.First || c.Seq > s.end() ||
+		m.clock-s.Lines[c.Seq-s.First].At > m.tuning.Retention.Milliseconds()/2 {
 		return NotYet{Why: "there is no such record in a copy that is whole, or it is to be dropped soon"}
 	}
 	sum, _ := s.sumAt(c.Seq - 1)

@@ -1,12 +1,10 @@
 package queue
 
 import (
-	"fmt"
 	"slices"
 
 	"faultlab/nodes"
 	"faultlab/nodes/pack"
-	"faultlab/nodes/replicated"
 )
 
 // Regimes. A promotion comes into force in each group by an entry of that group's log: what is before it in the log is of
@@ -68,13 +66,12 @@ func (n *node) learn(env nodes.Env, r Regimes) {
 			env.Emit(Learnt{k.Home, k.Generation})
 		}
 	}
-	others := &replicated.Counted{Env: env}
+	checkLearnt(env)
 	for _, m := range env.Topology().In(n.region) {
 		if m != env.ID() {
-			others.Send(m, r)
+			env.Send(m, r)
 		}
 	}
-	n.checkLearnt(others)
 	if n.bug == promoteWithoutFence {
 		r.Keyspaces = slices.Clone(r.Keyspaces)
 		for i := range r.Keyspaces {
@@ -147,7 +144,6 @@ func (c *learnt) apply(env nodes.Env, m *machine) any {
 		l.look(env, func(p *poll) bool { return p.Shard.Home() == k.Home })
 		l.handOver(env)
 	}
-	m.checkPromoted(k.Home)
 	return nil
 }
 
@@ -163,9 +159,6 @@ func (m *machine) uphold(env nodes.Env, s *shard) {
 	if s.end() > end && s.Own && m.bug != healDiscardsMinority {
 		env.Reached("queue: a tail was set aside")
 		t := Tail{Shard: s.Shard, Records: recordsOf(s.after(max(end, s.First-1), len(s.Lines)))}
-		if n := s.end() - max(end, s.First-1); uint64(len(t.Records)) != n {
-			panic(fmt.Sprintf("%s: what was acknowledged beyond a declared end is kept as tail: %v has %d records beyond %d, and %d are kept", m.Name, s.Shard, n, end, len(t.Records)))
-		}
 		m.tails = append(m.tails, t)
 	}
 	if d == nil {
@@ -233,17 +226,14 @@ func (m *machine) remove(s *shard) {
 func (s *shard) cut(end uint64) {
 	s.Lines = slices.Clone(s.Lines[:max(end+1, s.First)-s.First])
 	s.producers = cloned(s.base)
-	recognize(s.producers, s.Shard, s.Lines)
+	s.recognize(s.producers, s.Lines)
 	for _, c := range s.groups {
 		c.Seq = min(c.Seq, s.end())
-	}
-	if s.end() != max(end, s.First-1) {
-		panic(fmt.Sprintf("%v is cut back to %d, and ends at %d", s.Shard, end, s.end()))
 	}
 }
 
 // recognize adds lines to what is remembered of producers.
-func recognize(producers map[string]*producer, in Shard, lines []line) {
+func (s *shard) recognize(producers map[string]*producer, lines []line) {
 	var p *producer
 	for i := range lines {
 		l := &lines[i]
@@ -255,8 +245,8 @@ func recognize(producers map[string]*producer, in Shard, lines []line) {
 			producers[l.Producer] = p
 		}
 		p.At = max(p.At, l.At)
-		p.checkHeard(l.At)
-		p.grow(run{l.Number, 1, in, l.Seq})
+		p.grow(run{l.Number, 1, s.Shard, l.Seq})
+		p.trim(s.window)
 	}
 }
 

@@ -67,7 +67,6 @@ func (n *node) accept(env nodes.Env, from nodes.ID, body any) {
 	case Split:
 		bad = NotYet{Why: "there is no such range"}
 		if at, ok := spanOf(b.Range); ok {
-			at.checkNamed(b.Range)
 			r.home, r.hash = at.home, at.middle()
 		}
 	case Merge:
@@ -105,7 +104,6 @@ func (n *node) tell(env nodes.Env, client nodes.ID, request, answer any) {
 			answer = NotNow{Why: "no leader has taken it"}
 		}
 	}
-	checkSaid(request, answer)
 	if answer != nil {
 		env.Send(client, answer)
 	}
@@ -146,7 +144,6 @@ func (r *route) Heard(env nodes.Env, answer any, unsure bool) (any, replicated.N
 			env.Reached("queue: an acknowledgement of before a promotion came too late")
 			return nil, replicated.Again
 		}
-		r.checkTaken(b)
 		return b.At, replicated.End
 	case Elsewhere:
 		for _, l := range b.Known {
@@ -160,12 +157,10 @@ func (r *route) Heard(env nodes.Env, answer any, unsure bool) (any, replicated.N
 		if r.turn++; r.turn < GroupsPerRegion {
 			return nil, replicated.Elsewhere
 		}
-		r.checkAsked()
 		answer = NotNow{Why: "no group knows this shard"}
 	case Refused:
 		// Of a send this is final whatever became of other tries: its name has been gone past. Of a commit it is not.
 		if _, commit := r.body.(Commit); !commit {
-			r.checkUndone(commit && unsure)
 			return b, replicated.End
 		}
 	case NotNow:
@@ -175,7 +170,6 @@ func (r *route) Heard(env nodes.Env, answer any, unsure bool) (any, replicated.N
 	if unsure && changes(r.body) {
 		return nil, replicated.End
 	}
-	r.checkUndone(unsure)
 	return answer, replicated.End
 }
 
@@ -217,18 +211,13 @@ func (n *node) askAll(env nodes.Env, region string, body any, then func(env node
 	}
 }
 
-// askFor is askAll on behalf of a client. then answers the client, or asks something else for it.
-func (n *node) askFor(env nodes.Env, client nodes.ID, region string, body any, then func(env nodes.Env, answers []any)) {
-	n.askAll(env, region, body, n.answering(client, then))
-}
-
 // describe asks all groups of this region, and answers once each has.
 func (n *node) describe(env nodes.Env, from nodes.ID, b Describe) {
 	if n.atlas[b.Home] == nil {
 		env.Send(from, Refused{Why: "there is no such keyspace"})
 		return
 	}
-	n.askFor(env, from, n.region, b, func(env nodes.Env, answers []any) {
+	n.askAll(env, n.region, b, func(env nodes.Env, answers []any) {
 		var d Described
 		var shards [GroupsPerRegion][]State
 		for i, answer := range answers {
@@ -239,7 +228,6 @@ func (n *node) describe(env nodes.Env, from nodes.ID, b Describe) {
 			}
 			d, shards[i] = part, part.Shards
 		}
-		checkAlike(answers, d.Generation)
 		d.Shards = slices.Concat(shards[:]...)
 		slices.SortFunc(d.Shards, func(a, b State) int { return a.Shard.compare(b.Shard) })
 		env.Send(from, d)

@@ -8,12 +8,9 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// The window of deduplication: so many of a producer's last sends a shard remembers with their places, and for so long
-// after the last of them. It is part of the replicated state and of snapshots, and children inherit it from their parents.
-const (
-	Window       = 64
-	rememberedMs = 300_000
-)
+// Window is the default of the knob dedup-window: the number of a producer's recent sends whose offsets a shard remembers.
+// That memory is part of the replicated state and of snapshots, and children inherit it from their parents.
+const Window = 64
 
 // A shard is one shard as a group holds it: its own, live or sealed, or a copy of another region's.
 type shard struct {
@@ -30,6 +27,7 @@ type shard struct {
 	Lines     []line
 	base      map[string]*producer // as they were before First
 	producers map[string]*producer
+	window    int // sends that are remembered of each producer
 	groups    cursors
 	Copied    uint64 // up to here all other regions have it, as far as the log knows
 	touched   uint64 // index of the last entry that changed anything but lines
@@ -67,7 +65,6 @@ func (p *producer) own() []run {
 	if len(p.Runs) == cap(p.Runs) {
 		p.Runs = append(make([]run, 0, len(p.Runs)*5/4+4), p.Runs...)
 	}
-	p.checkOwn()
 	return p.Runs
 }
 
@@ -118,8 +115,7 @@ func (s *shard) drop(first uint64) {
 	if n <= 0 {
 		return
 	}
-	recognize(s.base, s.Shard, s.Lines[:n])
-	s.checkDropped(&s.Lines[n-1])
+	s.recognize(s.base, s.Lines[:n])
 	s.Before = s.Lines[n-1].Sum
 	if s.Lines = s.Lines[n:]; len(s.Lines) == 0 {
 		s.Lines = nil // or the old ones would be kept in memory; else they are until the list grows next
@@ -165,19 +161,18 @@ func (s *shard) remember(name string, r run, at int64) {
 		s.producers[name] = p
 	}
 	p.take(r)
+	p.trim(s.window)
 	p.At = at
-	p.checkHeard(at)
 }
 
-// forget forgets producers that have sent nothing since: who is silent for so long and asks again is somebody else. Those
-// who sent since a promotion are kept, since what a tail holds of theirs may be sent again at any time.
-func (s *shard) forget(since int64) {
-	if since < 0 {
-		return // the clock has not run for so long
-	}
+// forget removes the producers that last sent before since, and reports whether there were any. A producer that has sent
+// after a promotion is kept, because its records in a tail may be resent at any time.
+func (s *shard) forget(since int64) (some bool) {
+	known := len(s.producers)
 	old := func(_ string, p *producer) bool { return p.At < since && p.Since == nil }
 	maps.DeleteFunc(s.base, old)
 	maps.DeleteFunc(s.producers, old)
+	return len(s.producers) < known
 }
 
 func (p *producer) find(number uint64) (at int, found bool) {
@@ -220,7 +215,11 @@ func (p *producer) take(r run) {
 	p.taken(r)
 	p.Runs = slices.Insert(p.own(), at, r)
 	p.checkRuns(at)
-	for len(p.Runs) > Window {
+}
+
+// trim forgets all but the last window sends.
+func (p *producer) trim(window int) {
+	for len(p.Runs) > window {
 		p.Floor = max(p.Floor, p.Runs[0].Number+p.Runs[0].Count-1)
 		p.Runs = p.Runs[1:]
 	}
@@ -238,6 +237,7 @@ func (s *shard) inherit(from *producer, at int64) {
 	for _, r := range from.Runs {
 		p.take(r)
 	}
+	p.trim(s.window)
 	for _, i := range from.Since {
 		for n := i.from; n <= i.to; n++ {
 			p.Since = p.Since.add(n)

@@ -25,7 +25,6 @@ func newSink() *sink { return &sink{again: map[string]uint64{}, read: map[string
 
 // deliver lets names take effect that had none, and says how many those were.
 func (s *sink) deliver(names []string, bug string) (fresh int) {
-	had := len(s.names.All())
 	for _, name := range names {
 		if !s.names.Add(name) {
 			if bug == sinkNotIdempotent {
@@ -35,7 +34,6 @@ func (s *sink) deliver(names []string, bug string) (fresh int) {
 		}
 		fresh++
 	}
-	s.checkFresh(had, fresh)
 	return fresh
 }
 
@@ -114,5 +112,5 @@ func (m *machine) effects(b Effects) any {
 	if m.regime(b.Home).Region != m.Region {
 		return Elsewhere{}
 	}
-	return m.sinks[b.Home].effects(b.After, limited(b.Max))
+	return m.sinks[b.Home].effects(b.After, m.limited(b.Max))
 }

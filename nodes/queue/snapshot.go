@@ -39,7 +39,7 @@ func (m *machine) pack(p *pack.Pack) {
 	if p.Reading() {
 		m.shards = map[Shard]*shard{}
 		for _, s := range m.list {
-			m.shards[s.Shard] = s
+			m.shards[s.Shard], s.window = s, m.tuning.DedupWindow
 		}
 	}
 }

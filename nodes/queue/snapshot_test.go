@@ -23,7 +23,7 @@ func TestWhoBeginsWithASnapshotKnowsWhatHoldsStill(t *testing.T) {
 	if got := loaded(); !slices.Equal(got, []string{"A"}) {
 		t.Errorf("%v hold still, and A was asked to", got)
 	}
-	m.Do(nil, &age{Ms: 3 * ageMs})
+	m.Do(nil, &age{Ms: 3 * m.tuning.ClockStep.Milliseconds()})
 	if got := loaded(); got != nil {
 		t.Errorf("%v hold still for ever", got)
 	}

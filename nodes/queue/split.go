@@ -149,7 +149,7 @@ func (m *machine) adopt(env nodes.Env, c *adopt) bool {
 		}
 		m.remove(old)
 	}
-	s := newShard(c.Child.Shard)
+	s := m.newShard(c.Child.Shard)
 	r := m.regime(s.home)
 	if r.Generation != c.Generation {
 		return false // from before a promotion, or behind one that has not come here
@@ -179,8 +179,6 @@ func (m *machine) adopt(env nodes.Env, c *adopt) bool {
 	s.touched = m.index
 	r.known = 0 // nothing was told of what was not here
 	m.lead.begin(env, s.home)
-	m.lead.checkBegun(env, s.home)
-	m.checkAdopted(r, s)
 	m.add(s)
 	if s.Own {
 		m.lead.serves(env, s)
@@ -195,7 +193,6 @@ func (m *machine) inherit(s *shard, c *adopt) {
 	for _, p := range c.Producers {
 		if m.bug != dedupResetOnEpochBump {
 			s.inherit(p, m.clock)
-			m.checkInherited(s, p)
 		}
 	}
 	for _, from := range c.Cursors {
@@ -261,7 +258,6 @@ func (c *cancelMerge) apply(_ nodes.Env, m *machine) any {
 	if s := m.shards[c.Shard]; s != nil && s.Merging != nil && s.Merging.Child == c.Child {
 		s.Merging = nil
 	}
-	m.checkCancelled(c)
 	return nil
 }
 
@@ -320,7 +316,6 @@ func (l *leader) idle(home string) int {
 			best, fewest = number, n
 		}
 	}
-	l.checkIdle(home, best)
 	return best
 }
 
@@ -349,7 +344,6 @@ func (l *leader) adopt(env nodes.Env, a replicated.Asker, b Adopt) {
 		l.group.Answer(env, a, Done{})
 		return
 	}
-	l.m.checkNew(b.Child)
 	l.group.Propose(env, a, decode(b.Entry).(*adopt))
 	env.Reached("queue: a shard was handed over")
 }
@@ -360,10 +354,9 @@ func (l *leader) errand(env nodes.Env, about string, number int, body any, then 
 	if !l.due(about) {
 		return
 	}
-	l.checkErrand(about)
 	l.errands[about] = math.MaxInt
 	l.n.groups.Ask(env, name(l.Region, number), body, func(env nodes.Env, answer any) {
-		l.errands[about] = l.ticks + errandTicks
+		l.errands[about] = l.ticks + inTicks(l.m.tuning.ShardRetry)
 		if answer != nil && l.m.lead == l {
 			then(env, l, answer)
 		}
@@ -397,7 +390,6 @@ func (l *leader) merge(env nodes.Env, a replicated.Asker, b Merge) {
 // findRight finds the shard to the right of one and sets the two to merge; with cold only if that has little to do, and they
 // are parts of what was one shard at first.
 func (l *leader) findRight(env nodes.Env, s *shard, cold bool) {
-	l.checkCold(s, cold)
 	left := s.Shard
 	l.n.locate(env, span{s.home, s.to + 1, s.to + 1}, func(env nodes.Env, b Located) {
 		s := l.m.shards[left]
@@ -407,7 +399,6 @@ func (l *leader) findRight(env nodes.Env, s *shard, cold bool) {
 		case cold && (!b.Cold || int(s.from)/firstSize != int(at.to)/firstSize):
 		default:
 			child := Shard{span{s.home, s.from, at.to}.String(), max(s.Epoch, b.At.Shard.Epoch) + 1}
-			l.checkMerged(child, cold, b.Cold)
 			l.offer(env, &startMerge{left, merging{b.At, child}})
 		}
 	})
@@ -420,7 +411,7 @@ func (l *leader) locate(b Locate) any {
 	if s == nil {
 		return l.m.elsewhere(at.home, at.from)
 	}
-	return Located{Location{s.Shard, l.Number}, l.load.of(s.Shard).cold >= coldWindows}
+	return Located{Location{s.Shard, l.Number}, l.load.of(s.Shard).isCold(l.m.tuning)}
 }
 
 // askRight asks the group of the right shard to seal it.
@@ -432,7 +423,6 @@ func (l *leader) askRight(env nodes.Env, s *shard) {
 	left := Location{s.Shard, l.Number}
 	l.errand(env, "merge "+e.Child.String(), e.Right.Number, SealRight{left, e.Right.Shard, Location{e.Child, l.Number}}, func(env nodes.Env, l *leader, answer any) {
 		if _, never := answer.(Refused); never {
-			l.checkCancelled(e.Child)
 			l.offer(env, &cancelMerge{left.Shard, e.Child})
 		}
 	})
@@ -445,7 +435,6 @@ func (l *leader) sealRight(env nodes.Env, a replicated.Asker, b SealRight) {
 	case s == nil:
 		l.group.Answer(env, a, NotYet{Why: "there is no such shard here"})
 	case s.Sealed && slices.Contains(s.Children, b.Child):
-		l.checkSealedFor(s, b.Child)
 		l.group.Answer(env, a, Done{})
 	case s.Sealed:
 		l.group.Answer(env, a, Refused{Why: "the shard has been sealed for another child"})

@@ -52,8 +52,6 @@ type PutBack struct {
 	Records    []Record `json:"records"`
 }
 
-const putBackRecords = 200 // in one entry
-
 // report tells what this region acknowledged that is not on the lineage.
 func (n *node) report(env nodes.Env, from nodes.ID, home string) {
 	n.tail(env, from, home, func(env nodes.Env, generation uint64, tail []Tail) {
@@ -82,8 +80,8 @@ func (n *node) resend(env nodes.Env, from nodes.ID, home string) {
 			return
 		}
 		env.Reached("queue: a tail was sent again")
-		q := PutBack{home, generation, missing[:min(len(missing), putBackRecords)]}
-		n.askFor(env, from, k.Region, q, func(env nodes.Env, _ []any) { env.Send(from, NotYet{Why: "it is being sent again"}) })
+		q := PutBack{home, generation, missing[:min(len(missing), n.layout.tuning.ResendBatch)]}
+		n.askAll(env, k.Region, q, func(env nodes.Env, _ []any) { env.Send(from, NotYet{Why: "it is being sent again"}) })
 	})
 }
 
@@ -93,7 +91,7 @@ func (n *node) tail(env nodes.Env, from nodes.ID, home string, done func(env nod
 		env.Send(from, NotYet{Why: "there is no keyspace " + home})
 		return
 	}
-	n.askFor(env, from, n.region, TailOf{home}, func(env nodes.Env, answers []any) {
+	n.askAll(env, n.region, TailOf{home}, func(env nodes.Env, answers []any) {
 		k := *n.known.keyspace(home)
 		var tail []Tail
 		for _, a := range answers {
@@ -104,7 +102,6 @@ func (n *node) tail(env nodes.Env, from nodes.ID, home string, done func(env nod
 			}
 			tail = append(tail, h.Tail...)
 		}
-		checkAlike(answers, k.Generation)
 		slices.SortStableFunc(tail, func(a, b Tail) int { return a.Shard.compare(b.Shard) })
 		var names []Name
 		for _, t := range tail {
@@ -116,7 +113,7 @@ func (n *node) tail(env nodes.Env, from nodes.ID, home string, done func(env nod
 			done(env, k.Generation, nil)
 			return
 		}
-		n.askFor(env, from, k.Region, Stand{home, k.Generation, names}, func(env nodes.Env, answers []any) {
+		n.askAll(env, k.Region, Stand{home, k.Generation, names}, func(env nodes.Env, answers []any) {
 			judged, standing := map[int]bool{}, map[int]bool{}
 			for _, a := range answers {
 				s, _ := a.(Stands)
@@ -209,12 +206,11 @@ func (c *putBack) apply(env nodes.Env, m *machine) any {
 				continue
 			}
 			s.add(r, m.clock)
-			recognize(s.producers, s.Shard, s.Lines[len(s.Lines)-1:])
+			s.recognize(s.producers, s.Lines[len(s.Lines)-1:])
 			m.prefix(env, s, s.end())
 			m.lead.added(s, 1)
 		}
 	}
-	m.checkPutBack(c)
 	return Done{}
 }
 

@@ -20,12 +20,12 @@ func TestAProducerIsForgottenWhenItHasBeenSilentForTheWindow(t *testing.T) {
 	for i := range 1000 {
 		s.remember(fmt.Sprint("p", i), run{1, 1, s.Shard, uint64(i + 1)}, m.clock)
 	}
-	(&age{Ms: rememberedMs}).apply(nil, m)
+	(&age{Ms: m.tuning.ProducerExpiry.Milliseconds()}).apply(silent{}, m)
 	s.remember("p7", run{2, 1, s.Shard, 1001}, m.clock)
 	if how, _ := s.standing("p8", 1, 1); how != taken {
 		t.Errorf("within the window a name that was taken is %v", how)
 	}
-	(&age{Ms: 1}).apply(nil, m)
+	(&age{Ms: 1}).apply(silent{}, m)
 	if len(s.producers) != 1 {
 		t.Errorf("%d producers are remembered after the window, not the one that has sent since", len(s.producers))
 	}
@@ -42,7 +42,7 @@ func TestAProducerThatSentSinceAPromotionIsNotForgotten(t *testing.T) {
 	m := groupOf()
 	s := m.list[0]
 	s.remember("p", run{1, 1, successor(s.Shard, 1), 1}, m.clock)
-	(&age{Ms: 2 * rememberedMs}).apply(nil, m)
+	(&age{Ms: 2 * m.tuning.ProducerExpiry.Milliseconds()}).apply(silent{}, m)
 	if !s.stands("p", 1) {
 		t.Error("it is forgotten")
 	}
