@@ -3,7 +3,6 @@ package queue
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
@@ -11,7 +10,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// fits judges Q18: each answer is one to its question.
+// fits judges Q18: each reply matches its request.
 func (j *judge) fits(h *history.History) history.Result {
 	answers, listed := 0, map[string]int{} // by keyspace: the last operation that was told of more effects
 	for i := range h.Ops {
@@ -19,8 +18,8 @@ func (j *judge) fits(h *history.History) history.Result {
 		if _, failed := op.Out.(wire.Error); failed || op.Out == nil {
 			continue
 		}
-		if why := j.misfit(op); why != "" {
-			return history.Refuted([]int{i}, "operation %d asked for %s, and %s", i, nodeWords(op.In), why)
+		if why := misfit(op); why != "" {
+			return refute(h, []int{i}, "%s", why)
 		}
 		answers++
 		in, _ := op.In.(q.Effects)
@@ -29,106 +28,112 @@ func (j *judge) fits(h *history.History) history.Result {
 			continue
 		}
 		if before, more := listed[in.Home]; more && len(out.Names) == 0 {
-			return history.Refuted([]int{before, i}, "operation %d was told that keyspace %s has more effects, and operation %d that there are none after those", before, in.Home, i)
+			return refute(h, []int{before, i}, "returned no effects of keyspace %s, but the previous page had announced more", in.Home)
 		}
 		if delete(listed, in.Home); out.More {
 			listed[in.Home] = i
 		}
 	}
-	return judging.Enough(history.Passed("all of %d answers were to what had been asked", answers), answers, 50, "requests were answered")
+	return judging.Enough(history.Passed("all %d replies matched their requests", answers), answers, 50, "requests were answered")
 }
 
-// nodeWords is what a request is called in messages.
-func nodeWords(body any) string {
-	_, name, _ := strings.Cut(fmt.Sprintf("%T", body), ".")
-	return name
-}
-
-// misfit says what is wrong with an answer, by its question alone; "" if nothing is.
-func (j *judge) misfit(op *history.Op) string {
+// misfit returns what is wrong with a reply, given its request alone, or "".
+func misfit(op *history.Op) string {
 	if !answers(op.In, op.Out) {
-		return fmt.Sprintf("was answered with %s", nodeWords(op.Out))
+		return "got a reply of type " + typeName(op.Out)
 	}
 	if op.Outcome == history.OK && senseless(op.In) {
-		return fmt.Sprintf("that cannot be, but was answered with %s", nodeWords(op.Out))
-	}
-	foreign := func(home string, shards ...q.Shard) string {
-		for i, s := range shards {
-			if homeOf(s) != home {
-				return fmt.Sprintf("was told of %s, which is not part of keyspace %s", s, home)
-			}
-			if slices.Contains(shards[:i], s) {
-				return fmt.Sprintf("was told of %s twice", s)
-			}
-		}
-		return ""
+		return "is invalid, but succeeded with " + typeName(op.Out)
 	}
 	switch out := op.Out.(type) {
 	case q.SendOK:
-		return foreign(op.In.(q.Send).Home, out.Shard)
+		return misplaced(keyspaceOf(op.In), out.Shard)
 	case q.Assigned:
-		home := ""
-		switch in := op.In.(type) {
-		case q.Join:
-			home = in.Home
-		case q.Leave:
-			if home = in.Home; len(out.Shards) > 0 {
-				return "was assigned shards, though it left"
-			}
+		if _, left := op.In.(q.Leave); left && len(out.Shards) > 0 {
+			return "assigned shards to the consumer that left"
 		}
-		return foreign(home, shardsOf(out.Shards)...)
+		return misplaced(keyspaceOf(op.In), shardsOf(out.Shards)...)
 	case q.Records:
 		return misread(op.In, out)
 	case q.Gone:
 		if shard, after, _ := reading(op.In); out.Shard != shard || out.First <= after+1 {
-			return fmt.Sprintf("was told that place %d of %s is gone, and that %s begins at %d", after+1, shard, out.Shard, out.First)
+			return fmt.Sprintf("found offset %d of %s dropped, but reports that %s starts at offset %d", after+1, shard, out.Shard, out.First)
 		}
 	case q.Committed:
 		if in := op.In.(q.Commit); out.Seq < in.Seq {
-			return fmt.Sprintf("was told that place %d is committed, where it had asked for %d", out.Seq, in.Seq)
+			return fmt.Sprintf("was for offset %d, but returned cursor %d", in.Seq, out.Seq)
 		}
 	case q.Described:
-		var all []q.Shard
-		for _, s := range out.Shards {
-			all = append(all, s.Shard)
-			if at := slices.IndexFunc(out.Shards[len(all):], func(p q.State) bool { return slices.Contains(s.Parents, p.Shard) }); at >= 0 {
-				return fmt.Sprintf("was told of %s before its parent %s", s.Shard, out.Shards[len(all)+at].Shard)
-			}
-			if out.Region == out.Served && !s.Sealed && generationOf(s.Shard) != out.Generation {
-				return fmt.Sprintf("was told by region %s, which serves it under generation %d, that %s is open, which is of another one", out.Region, out.Generation, s.Shard)
-			}
-			if s.First > s.End+1 || slices.ContainsFunc(s.Cursors, func(c q.Reading) bool { return c.Seq > s.End }) {
-				return fmt.Sprintf("was told that %s, which ends at place %d, begins at %d, or was read further", s.Shard, s.End, s.First)
-			}
-		}
-		if out.Region != op.Region {
-			return "was answered by region " + out.Region
-		}
-		return foreign(op.In.(q.Describe).Home, all...)
+		return misdescribed(op, out)
 	case q.Delivered:
 		if n := len(op.In.(q.Deliver).Names); out.Fresh < 0 || out.Fresh > n {
-			return fmt.Sprintf("was told that %d of %d names are new", out.Fresh, n)
+			return fmt.Sprintf("counted %d of %s as fresh", out.Fresh, judging.Count(n, "record"))
 		}
 	case q.Effected:
-		in := op.In.(q.Effects)
-		switch {
-		case len(out.Names) != len(out.Counts):
-			return fmt.Sprintf("was told of %d names and %d counts", len(out.Names), len(out.Counts))
-		case out.More && len(out.Names) == 0:
-			return "was told of no names, and that there are more"
-		case in.Max > 0 && len(out.Names) > in.Max:
-			return fmt.Sprintf("was told of %d names, where it had asked for %d", len(out.Names), in.Max)
-		case !slices.IsSorted(out.Names) || len(out.Names) > 0 && out.Names[0] <= in.After:
-			return fmt.Sprintf("was told of names out of their order, or not after %q", in.After)
-		}
+		return mislisted(op.In.(q.Effects), out)
 	case q.Reported:
-		for _, t := range out.Tail {
-			if why := foreign(op.In.(q.Report).Home, t.Shard); why != "" {
-				return why
-			}
-			if slices.ContainsFunc(t.Resent, func(k int) bool { return k < 0 || k >= len(t.Records) }) {
-				return fmt.Sprintf("was told that records %v of %d were sent again", t.Resent, len(t.Records))
-			}
+		return misreported(op.In.(q.Report).Home, out)
+	}
+	return ""
+}
+
+// misplaced names a shard that is listed twice or belongs to another keyspace, or returns "".
+func misplaced(home string, shards ...q.Shard) string {
+	for i, s := range shards {
+		if homeOf(s) != home {
+			return fmt.Sprintf("returned %s, which is not in keyspace %s", s, home)
+		}
+		if slices.Contains(shards[:i], s) {
+			return fmt.Sprintf("returned %s twice", s)
+		}
+	}
+	return ""
+}
+
+func misdescribed(op *history.Op, out q.Described) string {
+	var all []q.Shard
+	for i, s := range out.Shards {
+		all = append(all, s.Shard)
+		later := out.Shards[i+1:]
+		parent := slices.IndexFunc(later, func(p q.State) bool { return slices.Contains(s.Parents, p.Shard) })
+		switch {
+		case parent >= 0:
+			return fmt.Sprintf("listed %s before its parent %s", s.Shard, later[parent].Shard)
+		case out.Region == out.Served && !s.Sealed && generationOf(s.Shard) != out.Generation:
+			return fmt.Sprintf("shows %s as open in generation %d, but the shard belongs to another generation", s.Shard, out.Generation)
+		case s.First > s.End+1:
+			return fmt.Sprintf("shows that %s starts at offset %d and ends at %d", s.Shard, s.First, s.End)
+		case slices.ContainsFunc(s.Cursors, func(c q.Reading) bool { return c.Seq > s.End }):
+			return fmt.Sprintf("shows a cursor beyond offset %d, the end of %s", s.End, s.Shard)
+		}
+	}
+	if out.Region != op.Region {
+		return fmt.Sprintf("went to region %s, but describes region %s", op.Region, out.Region)
+	}
+	return misplaced(op.In.(q.Describe).Home, all...)
+}
+
+func mislisted(in q.Effects, out q.Effected) string {
+	switch n := len(out.Names); {
+	case n != len(out.Counts):
+		return fmt.Sprintf("returned %s and %s", judging.Count(n, "name"), judging.Count(len(out.Counts), "count"))
+	case out.More && n == 0:
+		return "returned an empty page and announced more"
+	case in.Max > 0 && n > in.Max:
+		return fmt.Sprintf("returned %d names; its limit was %d", n, in.Max)
+	case !slices.IsSorted(out.Names) || n > 0 && out.Names[0] <= in.After:
+		return fmt.Sprintf("returned names that are unsorted or do not follow %q", in.After)
+	}
+	return ""
+}
+
+func misreported(home string, out q.Reported) string {
+	for _, t := range out.Tail {
+		if why := misplaced(home, t.Shard); why != "" {
+			return why
+		}
+		if at := slices.IndexFunc(t.Resent, func(k int) bool { return k < 0 || k >= len(t.Records) }); at >= 0 {
+			return fmt.Sprintf("marks index %d as resent in a tail of %s", t.Resent[at], judging.Count(len(t.Records), "record"))
 		}
 	}
 	return ""
@@ -150,13 +155,13 @@ func misread(in any, out q.Records) string {
 	_, poll := in.(q.Poll)
 	switch {
 	case out.Shard != shard:
-		return fmt.Sprintf("was shown %s, where it had asked for %s", out.Shard, shard)
+		return fmt.Sprintf("was for %s, but returned %s", shard, out.Shard)
 	case limit > 0 && len(out.Records) > limit:
-		return fmt.Sprintf("was shown %d records, where it had asked for %d", len(out.Records), limit)
+		return fmt.Sprintf("returned %d records; its limit was %d", len(out.Records), limit)
 	case len(out.Records) == 0 && out.End > after:
-		return fmt.Sprintf("was shown nothing after place %d, where %s goes on to %d", after, shard, out.End)
+		return fmt.Sprintf("returned no record after offset %d, although %s ends at %d", after, shard, out.End)
 	case poll && out.Copy:
-		return fmt.Sprintf("was shown a copy of %s on behalf of a group", shard)
+		return fmt.Sprintf("was served by a mirror of %s", shard)
 	}
 	return ""
 }

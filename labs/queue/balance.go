@@ -3,17 +3,20 @@ package queue
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"sort"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/raftlog"
+	"faultlab/nodes/replicated"
 )
 
-// This file judges who splits and merges, and why (Q21), and that no key is without a shard in the end.
+// This file judges when and where shards are split and merged (Q21, Q38), and that every key has a shard in the end (R3).
 
 // hashed is how many values were sent to the keys of a shard from one time to another: least counts those that were
 // certainly taken then, most also those that may have been, or had a place already.
@@ -59,78 +62,104 @@ func (f *facts) arrive() {
 	}
 }
 
-const (
-	hotLeast  = 80                      // values in 8 s: half of what makes a shard hot for 4 s
-	coldMost  = 40                      // values from 8 to 2.5 s before a merge: a shard that was cold had 28 at the most
-	lately    = 2500 * time.Millisecond // from the last look at a cold shard to its merge, in calm
-	counted   = 8 * time.Second
-	unitedBy  = 13500 * time.Millisecond // 10 s of little to do, 2 s to the next look, and a merge
-	coldBelow = 8                        // values in 2 s
-)
+// mergedBy returns the time after which two cold neighbours are one shard: the load is looked at once per window, and the
+// merge takes a few requests between groups.
+func (b *bounds) mergedBy() time.Duration {
+	return b.MergeAfter + b.LoadWindow + time.Second + 2*b.ShardRetry
+}
 
-// balanced judges Q21: shards are split and merged for a reason, and what is cold does not stay apart.
+// atRate returns the number of records that arrive in a time, at a rate per second.
+func atRate(perSecond int, d time.Duration) int {
+	return int(time.Duration(perSecond) * d / time.Second)
+}
+
+// requested reports whether an administrator may have caused a split or merge in a keyspace at a time.
+func (j *judge) requested(h *history.History, home string, at time.Duration) bool {
+	return slices.ContainsFunc(h.Windows, func(w history.Window) bool {
+		return reshards(w) && w.Start <= at && at <= w.End+j.doneWithin()
+	}) || slices.ContainsFunc(h.Ops, func(op history.Op) bool {
+		var target string
+		switch in := op.In.(type) {
+		case q.Split:
+			target = in.Range
+		case q.Merge:
+			target = in.Left
+		}
+		return homeOf(q.Shard{Range: target}) == home && op.Call <= at && at <= op.Return+j.doneWithin()
+	})
+}
+
+// resending reports whether a tail may have been resent between two times. The history does not show how much load that adds.
+func resending(h *history.History, from, to time.Duration) bool {
+	return slices.ContainsFunc(h.Ops, func(op history.Op) bool {
+		_, resend := op.In.(q.Resend)
+		return resend && op.Outcome != history.OK && op.Call <= to && from <= op.Return
+	})
+}
+
+// balanced judges Q21: shards are split and merged for a reason, and cold neighbours do not stay apart.
 func (j *judge) balanced(h *history.History) history.Result {
-	f := j.facts(h)
-	asked := func(s q.Shard, at time.Duration) bool { // by an administrator, for some shard
-		return slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-			return w.Kind == "clock" || w.Kind == "ops" && (w.Form == "split" || w.Form == "merge") && w.Start <= at && at <= w.End+doneWithin
-		}) || slices.ContainsFunc(h.Ops, func(op history.Op) bool {
-			switch in := op.In.(type) {
-			case q.Split:
-				return homeOf(q.Shard{Range: in.Range}) == homeOf(s) && op.Call <= at && at <= op.Return+doneWithin
-			case q.Merge:
-				return homeOf(q.Shard{Range: in.Left}) == homeOf(s) && op.Call <= at && at <= op.Return+doneWithin
-			case q.Resend: // of which nobody knows how much it is
-				return op.Call <= at && at <= op.Return+counted
-			}
-			return false
-		})
-	}
-	alone := 0
-	shards := make([]q.Shard, 0, len(f.seals))
-	for s := range f.seals {
-		shards = append(shards, s)
-	}
-	slices.SortFunc(shards, compareShards)
-	for _, s := range shards {
+	f, automatic := j.facts(h), 0
+	for _, s := range slices.SortedFunc(maps.Keys(f.seals), compareShards) {
 		end := f.seals[s]
-		if _, _, ok := s.Span(); !ok || asked(s, end.at) {
+		if _, _, ok := s.Span(); !ok || skewed(h) || j.requested(h, homeOf(s), end.at) {
 			continue
 		}
-		alone++
-		_, n := j.hashed(h, s, end.at-counted, end.at)
+		justify := j.wasHot
 		if len(end.children) == 1 {
-			if slices.ContainsFunc(h.Windows, func(w history.Window) bool { return w.Start < end.at && w.End > end.at-unitedBy }) {
-				continue // it may have been decided long before
-			}
-			n, _ = j.hashed(h, s, end.at-counted, end.at-lately)
+			justify = j.wasCold
 		}
-		switch {
-		case len(end.children) > 1 && n < hotLeast:
-			return history.Refuted(nil, "%s was split at %v, and nobody had asked for it; in the %v before only %d values were sent to its keys", s, end.at, counted, n)
-		case len(end.children) == 1 && n > coldMost:
-			return history.Refuted(nil, "%s was merged at %v, and nobody had asked for it; from %v to %v before %d values were sent to its keys", s, end.at, counted, lately, n)
+		switch r := justify(h, s, end.at); r.Verdict {
+		case history.Fail:
+			return r
+		case history.Pass:
+			automatic++
 		}
 	}
 	apart, looked := j.apart(h)
 	if apart != "" {
 		return history.Refuted(nil, "%s", apart)
 	}
-	if alone+looked == 0 {
-		return history.Skipped("no shard was split or merged unasked, or had reason to be")
+	if automatic+looked == 0 {
+		return history.Skipped("no shard was split or merged automatically, and no neighbours could have been merged")
 	}
-	return history.Passed("%d shards were split or merged unasked, with reason; %d pairs of neighbours were not cold for %v", alone, looked, unitedBy)
+	return history.Passed("the load justified %s, and kept %s of neighbours apart",
+		judging.Count(automatic, "automatic seal"), judging.Count(looked, "pair"))
+}
+
+// wasHot judges a shard that was split automatically at a time. Its leader has counted more than the split rate for the whole
+// split time; half of that is required, over a longer time, because an election may delay the split.
+func (j *judge) wasHot(h *history.History, s q.Shard, at time.Duration) history.Result {
+	span := j.SplitAfter + 2*j.LoadWindow
+	onTime := judging.FaultFree{Of: judging.Pauses | judging.Delays} // else sends arrive long after their clients gave up
+	if resending(h, at-span, at) || !onTime.Between(h, at-span, at) {
+		return history.Skipped("the load of the shard is not known")
+	}
+	if _, n := j.hashed(h, s, at-span, at); n < atRate(j.SplitRate, j.SplitAfter/2) {
+		return refute(h, nil, "%s was split automatically at %s, but its keys got only %s in the %s before",
+			s, at, judging.Count(n, "record"), span)
+	}
+	return history.Passed("the shard was hot")
+}
+
+// wasCold judges a shard that was merged automatically at a time. The last window before the merge is not counted: the shard
+// may have become busy after its leader last looked.
+func (j *judge) wasCold(h *history.History, s q.Shard, at time.Duration) history.Result {
+	decided := j.ShardRetry + 300*time.Millisecond // from the decision to the seal
+	from, to := at-j.MergeAfter+decided, at-j.LoadWindow-decided
+	if from >= to || !(judging.FaultFree{Of: judging.Any}).Between(h, at-j.mergedBy(), at) {
+		return history.Skipped("the time of the decision is not known")
+	}
+	if n, _ := j.hashed(h, s, from, to); n > atRate(j.MergeRate, j.MergeAfter) {
+		return refute(h, nil, "%s was merged automatically at %s, but its keys got %d records from %s to %s", s, at, n, from, to)
+	}
+	return history.Passed("the shard was cold")
 }
 
 // apart finds two neighbours that have had little to do for long, and were one at first.
 func (j *judge) apart(h *history.History) (why string, looked int) {
 	f := j.facts(h)
-	last := map[string]*history.Op{}
-	for i := range h.Ops {
-		if out, ok := h.Ops[i].Out.(q.Described); ok && h.Ops[i].Phase == history.Final && out.Region == out.Served {
-			last[h.Ops[i].In.(q.Describe).Home] = &h.Ops[i]
-		}
-	}
+	last := lastDescribed(h)
 	began := map[q.Shard]time.Duration{}
 	led := map[string]time.Duration{} // by region: when somebody last began to lead a group there, and to count
 	for i := range h.Events {
@@ -147,8 +176,8 @@ func (j *judge) apart(h *history.History) (why string, looked int) {
 			continue
 		}
 		region, since := f.served(home, op.Call)
-		from := op.Call - unitedBy
-		if since > from || led[region] > from || h.Healed > from {
+		from := op.Call - j.mergedBy()
+		if since > from || led[region] > from || h.Healed > from || resending(h, from, op.Call) {
 			continue
 		}
 		var open []q.Shard
@@ -170,24 +199,24 @@ func (j *judge) apart(h *history.History) (why string, looked int) {
 			}
 			looked++
 			if j.cold(h, a, from, op.Call) && j.cold(h, b, from, op.Call) {
-				return fmt.Sprintf("%s and %s are neighbours that were one shard at first, and not merged %v after they began to have little to do", a, b, unitedBy), looked
+				return fmt.Sprintf("%s and %s are parts of one initial shard and were both cold from %s to %s, but were not merged",
+					a, b, judging.Seconds(from), judging.Seconds(op.Call)), looked
 			}
 		}
 	}
 	return "", looked
 }
 
-// cold says that the keys of a shard never got as much in 2 s as keeps it from being merged.
+// cold reports whether a shard was below the merge rate in every load window between two times, wherever the windows start.
 func (j *judge) cold(h *history.History, s q.Shard, from, to time.Duration) bool {
-	for at := from; at < to; at += time.Second / 2 {
-		if _, most := j.hashed(h, s, at, at+5*time.Second/2); most >= coldBelow {
+	step := j.LoadWindow / 4
+	for at := from; at < to; at += step {
+		if _, most := j.hashed(h, s, at, at+j.LoadWindow+step); most >= atRate(j.MergeRate, j.LoadWindow) {
 			return false
 		}
 	}
 	return true
 }
-
-const toldBy = 150 * time.Millisecond // all members of a region's groups know then which shards there are
 
 // halved judges Q38.
 func (j *judge) halved(h *history.History) history.Result {
@@ -215,13 +244,18 @@ func (j *judge) halved(h *history.History) history.Result {
 		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(min(len(a.group), 1), min(len(b.group), 1)), compareShards(a.shard, b.shard))
 	})
 	split, asked := 0, j.middles(h)
+	toldBy := j.duration(replicated.Heartbeat) + j.Tick // followers learn of a commit with the next heartbeat
 	for i, t := range turns {
 		end := f.seals[t.shard]
 		home := homeOf(t.shard)
 		if _, at, ok := end.middle(); ok && t.group == "" && at != middleOf(t.shard) && !asked[border{home, at}] {
-			return history.Refuted(nil, "%s was split behind hash %04x, which is the middle neither of it nor of a range that anybody asked to be split", t.shard, at)
+			return refute(h, nil, "%s was split after hash %04x at %s, which is not the middle of the shard or of a requested range",
+				t.shard, at, t.at)
 		}
-		if t.group != "" || len(end.children) != 2 || generationOf(t.shard) != f.generation(home, t.at) || f.changed(home, t.at-time.Second, t.at+toldBy) || wrong(h, t.at-electedWithin, t.at+toldBy) > 0 ||
+		if t.group != "" || len(end.children) != 2 || generationOf(t.shard) != f.generation(home, t.at) {
+			continue
+		}
+		if f.changed(home, t.at-time.Second, t.at+toldBy) || !j.steady.Between(h, t.at-j.failover, t.at+toldBy) ||
 			slices.ContainsFunc(turns[:i], func(o turn) bool { return o.at > t.at-toldBy && homeOf(o.shard) == home }) {
 			continue
 		}
@@ -245,14 +279,15 @@ func (j *judge) halved(h *history.History) history.Result {
 		split++
 		for group, n := range shards {
 			if left == right && group != left && n <= shards[left] && j.share(left, group) {
-				return history.Refuted(nil, "%s was split at %v, and group %s serves both halves; it had %d shards of keyspace %s, and another group had no more", t.shard, t.at.Round(time.Millisecond), left, shards[left], home)
+				return refute(h, nil, "group %s serves both halves of %s after the split at %s, although another group had no more shards",
+					left, t.shard, t.at)
 			}
 		}
 	}
 	if split == 0 {
-		return judging.Missing(h, "no shard was split when nothing was wrong")
+		return judging.Missing(h, "no shard was split while no fault was active")
 	}
-	return history.Passed("the halves of %d shards that were split went where there was least to do", split)
+	return history.Passed("the halves were spread over the groups in %s", judging.Count(split, "split"))
 }
 
 // crowded says that all keys of a keyspace went to one shard at first, though they are many; "" if they did not.
@@ -272,7 +307,7 @@ func (j *judge) crowded(h *history.History) (why string) {
 			spread[in.Home] = true
 		}
 		if n := len(taken[in.Home]); n >= keys*2/3 && !spread[in.Home] {
-			return fmt.Sprintf("all of the first %d keys of keyspace %s went to %s, one of %d shards", n, in.Home, out.Shard, q.GroupsPerRegion)
+			return fmt.Sprintf("the first %d keys of keyspace %s all went to %s, one of %d shards", n, in.Home, out.Shard, q.GroupsPerRegion)
 		}
 	}
 	return ""
@@ -280,7 +315,8 @@ func (j *judge) crowded(h *history.History) (why string) {
 
 // share says that two groups have the same members. A member knows only of its own groups how much they have to do.
 func (j *judge) share(a, b string) bool {
-	return slices.Equal(slices.Sorted(slices.Values(j.voters(a))), slices.Sorted(slices.Values(j.voters(b))))
+	voters := standard.Voters(j.groups)
+	return slices.Equal(slices.Sorted(slices.Values(voters(a))), slices.Sorted(slices.Values(voters(b))))
 }
 
 // middle returns the first and the last hash of the left half of a shard that was split in two.
@@ -334,16 +370,8 @@ func (f *facts) generation(home string, at time.Duration) (n uint64) {
 
 // unowned names what is left of keyspaces whose keys no shard takes in the end, or more than one.
 func (j *judge) unowned(h *history.History) (left []string) {
-	if len(h.Events) == 0 {
-		return nil // others may call their shards what they like
-	}
 	f := j.facts(h)
-	last := map[string]*history.Op{}
-	for i := range h.Ops {
-		if out, ok := h.Ops[i].Out.(q.Described); ok && h.Ops[i].Phase == history.Final && out.Region == out.Served {
-			last[h.Ops[i].In.(q.Describe).Home] = &h.Ops[i]
-		}
-	}
+	last := lastDescribed(h)
 	for _, home := range j.regions {
 		op := last[home]
 		if op == nil {
@@ -361,7 +389,7 @@ func (j *judge) unowned(h *history.History) (left []string) {
 			}
 		}
 		if known && !moving && taken != 1<<16 {
-			left = append(left, fmt.Sprintf("the open shards of keyspace %s take %d of %d hashes", home, taken, 1<<16))
+			left = append(left, fmt.Sprintf("the open shards of keyspace %s cover %d of %d hashes", home, taken, 1<<16))
 		}
 	}
 	return left

@@ -16,9 +16,8 @@ import (
 // This file judges how long it takes until somebody serves again what somebody else did (Q28), and until copies follow (Q34).
 
 const (
-	handedWithin   = 50 * time.Millisecond // from the end of a shard to its child, in calm
-	promotedWithin = 2 * time.Second       // from when a promotion is asked for, in calm
-	servedWithin   = 30 * time.Millisecond // and from when the region knows of it to each of the shards that begin with it
+	handedWithin = 50 * time.Millisecond // from the end of a shard to its child, in calm
+	servedWithin = 30 * time.Millisecond // and from when the region knows of it to each of the shards that begin with it
 )
 
 // changes judges Q28.
@@ -38,8 +37,8 @@ func (j *judge) changes(h *history.History) history.Result {
 				begun[b.Shard] = e.At
 			}
 		case raftlog.Leads:
-			if e.At > h.Healed+settledBy && !asked[b.Group] {
-				return history.Refuted(nil, "%s took over the leadership of %s at %v, when nothing had been wrong for %v, and nobody had asked for it", e.Node, b.Group, e.At.Round(time.Millisecond), (e.At - h.Healed).Round(time.Millisecond))
+			if e.At > h.Healed+judging.Recovery && !asked[b.Group] {
+				return refute(h, nil, "%s became the leader of %s at %s without a request, %s after the last fault", e.Node, b.Group, e.At, e.At-h.Healed)
 			}
 		}
 	}
@@ -48,9 +47,9 @@ func (j *judge) changes(h *history.History) history.Result {
 		return history.Refuted(nil, "%s", why)
 	}
 	if handed == 0 {
-		return judging.Missing(h, "nothing changed hands in calm")
+		return judging.Missing(h, "no shard was split, merged or promoted after recovery")
 	}
-	return history.Passed("%d shards were served at once when their turn had come", handed)
+	return history.Passed("service started in time for %s", judging.Count(handed, "new shard"))
 }
 
 // elections are how long groups were without the leader that went down, but for the directory; leads is who led each group.
@@ -66,26 +65,37 @@ func elections(h *history.History, leads map[string][]*history.Event) (took []ti
 			}
 		}
 	}
-	slices.Sort(took)
 	return took
 }
 
-const (
-	followedUsual  = 1200 * time.Millisecond // from the loss of a leader to the next one: five looks, and up to two turns of others
-	followedLeast  = 5                       // elections
-	followedChance = 1                       // of them may be late beside the half: where two candidates meet, the votes are split
-	followedBy     = 2 * time.Second         // until a copy is as it should be after a shard or a group changed hands
+// medianElection returns the bound on the median time without a leader: the election timeout, and the turns of two candidates.
+func (b *bounds) medianElection() time.Duration {
+	return judging.Elections(b.topology, 1200*time.Millisecond)
+}
 
-	// copiedMost is how old a copy is in calm. An origin with no news answers after 0.8 s, and the next answer comes as much
-	// later; each is up to 0.2 s on its way, and waits for a tick.
-	copiedMost = 2200 * time.Millisecond
-)
+// reportedLag returns the greatest lag that a mirror reports while no fault is active. The lag counts from the last pull that was
+// answered, so it spans two held pulls, the wait between them, their round trips and a tick for each step.
+func (b *bounds) reportedLag() time.Duration {
+	return 2*b.MirrorHold + b.MirrorInterval + 2*b.roundTrip + 4*b.Tick
+}
 
-// repaired says that a region's copies of a keyspace may be on the way to be whole again.
-func repaired(flips []*flipped, op *history.Op, s q.Shard) bool {
-	return slices.ContainsFunc(flips, func(c *flipped) bool {
-		return c.region == op.Region && homeOf(c.Shard) == homeOf(s) && op.Call < c.whole
-	})
+// caughtUp returns the time after a split, merge or change of leader in which a mirror learns its lag again.
+func (b *bounds) caughtUp() time.Duration { return b.MirrorLag + b.MirrorHold }
+
+// recoveredLag returns the lag that a read reports for the mirror of an open shard, if the mirrors have had time to recover.
+func (j *judge) recoveredLag(h *history.History, op *history.Op) (s q.Shard, lag time.Duration, ok bool) {
+	out, ok := records(op)
+	recovered := op.Phase == history.Recovery && op.Call >= h.Healed+j.healthy
+	return out.Shard, time.Duration(out.LagMs) * time.Millisecond, ok && recovered && out.Copy && !out.Sealed
+}
+
+func (j *judge) tooLaggy(h *history.History, op int, s q.Shard, lag time.Duration) history.Result {
+	reported := "a lag of " + judging.Seconds(lag)
+	if lag > h.End {
+		reported = "an unknown lag"
+	}
+	return refute(h, []int{op}, "shows %s for region %s's mirror of %s after recovery; the limit is %s",
+		reported, h.Ops[op].Region, s, j.reportedLag())
 }
 
 // followed judges Q34.
@@ -97,34 +107,24 @@ func (j *judge) followed(h *history.History) history.Result {
 		}
 	}
 	took := elections(h, leads)
-	n, soon := len(took), 0
-	for soon < n && took[soon] <= followedUsual {
-		soon++
-	}
-	if n >= followedLeast && soon < n/2-followedChance {
-		return history.Refuted(nil, "%d of %d groups that had lost their leader had another one within %v; half of them is promised", soon, n, followedUsual)
+	if median, above := medianAbove(took, j.medianElection()); above {
+		return refute(h, nil, "the median of %d elections after a leader failed was %s; the limit is %s", len(took), median, j.medianElection())
 	}
 	read, f := 0, j.facts(h)
-	flips := f.flips()
-	if !slices.ContainsFunc(h.Windows, func(w history.Window) bool { return w.Kind == "clock" }) {
-		for i := range h.Ops {
-			op := &h.Ops[i]
-			out, ok := records(op)
-			if !ok || !out.Copy || out.Sealed || op.Phase != history.Recovery || op.Call < h.Healed+healthy {
-				continue
-			}
-			if repaired(flips, op, out.Shard) {
-				continue
-			}
-			if read++; out.LagMs > copiedMost.Milliseconds() && !f.stirred(op, followedBy) {
-				return history.Refuted([]int{i}, "operation %d was told that the copy of %s in region %s may be %d ms old, in calm, and %v after anything had changed hands", i, out.Shard, op.Region, out.LagMs, followedBy)
-			}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		s, lag, ok := j.recoveredLag(h, op)
+		if !ok || skewed(h) || f.repairing(op, s) {
+			continue
+		}
+		if read++; lag > j.reportedLag() && !f.stirred(op, j.caughtUp()) {
+			return j.tooLaggy(h, i, s, lag)
 		}
 	}
-	if len(took) < followedLeast && read == 0 {
-		return judging.Missing(h, "too few groups lost their leader, and no copy was read in calm")
+	if len(took) < 5 && read == 0 {
+		return judging.Missing(h, "few leaders failed, and no mirror was read after recovery")
 	}
-	return history.Passed("%d groups that lost their leader soon had another one; %d copies in calm were young", len(took), read)
+	return history.Passed("%s and %s were within their limits", judging.Count(len(took), "election"), judging.Count(read, "reported lag"))
 }
 
 // knew is when the last node of the region that takes over had learnt of a promotion.
@@ -141,7 +141,7 @@ func (j *judge) knew(h *history.History, p promotion) (at time.Duration) {
 // handed counts the shards that were served at once when their turn had come in calm, and says which was not.
 func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n int, why string) {
 	f := j.facts(h)
-	from, to := h.Healed+healthy, h.End-time.Second
+	from, to := h.Healed+j.healthy, h.End-time.Second
 	for _, s := range slices.SortedFunc(maps.Keys(f.seals), compareShards) {
 		end := f.seals[s]
 		if end.at < from || end.at > to || f.changed(homeOf(s), end.at-time.Second, end.at+time.Second) {
@@ -149,7 +149,8 @@ func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n i
 		}
 		for _, c := range end.children {
 			if at, is := begun[c]; !is || at > end.at+handedWithin {
-				return n, fmt.Sprintf("%s ended at %v, in calm, and nobody served its child %s within %v", s, end.at.Round(time.Millisecond), c, handedWithin)
+				return n, fmt.Sprintf("%s was sealed at %s, and its child %s was not served within %s",
+					s, judging.Seconds(end.at), c, judging.Seconds(handedWithin))
 			}
 			n++
 		}
@@ -168,8 +169,9 @@ func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n i
 			}) { // a leader that is replaced has not frozen its shards for the promotion
 				first = -1
 			}
-			if first >= 0 && h.Ops[first].Call < p.at-promotedWithin {
-				return n, fmt.Sprintf("operation %d asked for keyspace %s to be promoted to %s, in calm, and that came %v later; %v is promised", first, home, p.Region, (p.at - h.Ops[first].Call).Round(time.Millisecond), promotedWithin)
+			if first >= 0 && h.Ops[first].Call < p.at-j.MirrorLag {
+				return n, fmt.Sprintf("%s of keyspace %s to region %s took %s after recovery; the limit is %s",
+					cite(&h.Ops[first]), home, p.Region, judging.Seconds(p.at-h.Ops[first].Call), judging.Seconds(j.MirrorLag))
 			}
 			known := j.knew(h, p)
 			for _, s := range slices.SortedFunc(maps.Keys(begun), compareShards) {
@@ -177,7 +179,8 @@ func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n i
 					continue
 				}
 				if n++; begun[s] > known+servedWithin {
-					return n, fmt.Sprintf("keyspace %s was promoted to a region that knew of it at %v, in calm, and nobody served %s within %v", home, known.Round(time.Millisecond), s, servedWithin)
+					return n, fmt.Sprintf("region %s knew of its promotion at %s, but did not serve %s within %s",
+						p.Region, judging.Seconds(known), s, judging.Seconds(servedWithin))
 				}
 			}
 		}

@@ -11,13 +11,20 @@ import (
 )
 
 const (
-	joinEvery = 5  // requests of a member, from one Join to the next: under a second
-	sleep     = 40 // requests not made by a consumer that hangs: some five seconds
-	away      = 20 // by a member that left
-	awayCalm  = 6  // in calm, where members leave more often
+	away     = 20 // requests that a member skips after it has left
+	awayCalm = 6  // the same in the recovery phase, in which members leave more often
 
-	stallUntil = 50 * time.Second // from the end of the warm-up, 5 s: records are kept for 30 s by a clock that may be late
+	// beyondEnd is an offset that no shard reaches. A long poll from there has to wait until its time is up.
+	beyondEnd  = 1 << 40
+	longPollMs = 200
+
+	// usualPace is the time between two requests of a client at the default rate.
+	usualPace = 150 * time.Millisecond
 )
+
+// joinEvery returns the number of a member's requests between two joins. A consumer's two members take turns, and each joins
+// again within about two thirds of the session timeout.
+func (w *workload) joinEvery() int { return min(5, int(w.SessionTimeout*2/3/(2*usualPace))-1) }
 
 // A consumer is a client that is a member of both groups of its region's keyspace.
 type consumer struct {
@@ -44,6 +51,7 @@ type member struct {
 	shards      []q.Shard
 	at          map[q.Shard]uint64 // where it reads on
 	turn, age   int
+	joinEvery   int // see workload.joinEvery
 	away        int
 	deliver     []string           // for the sink
 	commit      *q.Commit          // once that is done
@@ -51,8 +59,11 @@ type member struct {
 	late        *q.Commit          // of a place behind the last one that was committed, as one that was long on its way
 }
 
-func newMember(c *labs.Client, group string, n uint64) *member {
-	return &member{group: group, name: fmt.Sprintf("%s-%d", c.ID, n), at: map[q.Shard]uint64{}, ended: map[q.Shard]uint64{}}
+func (w *workload) newMember(c *labs.Client, group string, n uint64) *member {
+	return &member{
+		group: group, name: fmt.Sprintf("%s-%d", c.ID, n), joinEvery: w.joinEvery(),
+		at: map[q.Shard]uint64{}, ended: map[q.Shard]uint64{},
+	}
 }
 
 // next draws the next request under load.
@@ -62,7 +73,7 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 		return nil
 	}
 	if c.Rand.IntN(1500) == 0 {
-		k.asleep = sleep
+		k.asleep = int((w.SessionTimeout + 3*time.Second) / usualPace)
 	}
 	calm := w.phase == history.Recovery && !w.foreign
 	switch {
@@ -90,23 +101,30 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 	case m.joined && len(m.shards) > 0 && c.Rand.IntN(100) == 0: // seek
 		s := m.shards[c.Rand.IntN(len(m.shards))]
 		m.at[s] -= min(m.at[s], c.Rand.Uint64N(50))
+	case m.joined && calm && len(m.shards) > 0 && m.age < m.joinEvery && c.Rand.IntN(15) == 0:
+		if s := m.shards[c.Rand.IntN(len(m.shards))]; m.at[s] > 0 {
+			m.age++
+			idle := m.poll(c, s, longPollMs)
+			idle.After = beyondEnd
+			return idle
+		}
 	}
 	if c.Rand.IntN(5) == 0 || calm && c.Rand.IntN(2) == 0 {
-		return m.next(c, 200)
+		return m.next(c, longPollMs)
 	}
 	return m.next(c, 0)
 }
 
 // stalled says that the sink group of a region reads nothing now. What it has not read is to be kept for it, however old.
 func (w *workload) stalled(region string) bool {
-	return region == w.stalls && w.phase == history.Safety && w.now < stallUntil
+	return region == w.stalls && w.phase == history.Safety && w.now < w.Retention+4*w.ClockStep
 }
 
 // next goes on with what the member has in hand; a poll waits so long for records.
 func (m *member) next(c *labs.Client, waitMs int) any {
 	m.age++
 	switch {
-	case !m.joined || m.age > joinEvery:
+	case !m.joined || m.age > m.joinEvery:
 		return m.join(c)
 	case len(m.deliver) > 0:
 		return q.Deliver{Home: c.Region, Names: m.deliver}
@@ -115,7 +133,7 @@ func (m *member) next(c *labs.Client, waitMs int) any {
 	case m.late != nil && m.late.Generation == m.generation && c.Rand.IntN(10) == 0:
 		return *m.late
 	case len(m.shards) == 0:
-		m.age = joinEvery
+		m.age = m.joinEvery
 		return nil
 	}
 	m.turn++
@@ -162,7 +180,7 @@ func (k *consumer) done(w *workload, c *labs.Client, op *history.Op) {
 		}
 	}
 	if op.Out == nil && op.Phase != history.Final && c.Rand.IntN(5) == 0 { // it crashed, and forgot all
-		k.members = [2]*member{newMember(c, plainGroup, c.Number), newMember(c, sinkGroup, c.Number)}
+		k.members = [2]*member{w.newMember(c, plainGroup, c.Number), w.newMember(c, sinkGroup, c.Number)}
 	}
 }
 
@@ -213,9 +231,9 @@ func (m *member) polled(in q.Poll, op *history.Op) {
 					m.deliver = append(m.deliver, name(r.Producer, r.Number))
 				}
 			}
-		} else if out.Sealed && in.After >= out.End { // the shard is done with
+		} else if out.Sealed && in.After >= out.End && in.After != beyondEnd { // the shard is done with
 			m.commit = &q.Commit{Home: in.Home, Group: m.group, Member: m.name, Generation: m.generation, Shard: in.Shard, Seq: out.End}
-			m.age, m.ended[in.Shard] = joinEvery, in.Generation
+			m.age, m.ended[in.Shard] = m.joinEvery, in.Generation
 		}
 	case q.Gone:
 		m.at[in.Shard] = out.First - min(out.First, 1)

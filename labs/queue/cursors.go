@@ -2,9 +2,9 @@ package queue
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"faultlab/checker"
@@ -70,29 +70,30 @@ func (j *judge) cursors(h *history.History) history.Result {
 		case c.asked:
 			asked[p] = max(asked[p], c.Seq)
 		case c.Seq > asked[p]:
-			return history.Refuted([]int{c.op}, "operation %d shows the cursor of group %s at place %d of %s, and nobody had asked to commit more than %d", c.op, c.group, c.Seq, c.Shard, asked[p])
+			return refute(h, []int{c.op}, "shows cursor %d for group %s in %s, but no consumer had committed beyond offset %d",
+				c.Seq, strings.TrimPrefix(c.group, homeOf(c.Shard)+" "), c.Shard, asked[p])
 		case c.Seq > 0:
 			shown++
 		}
 	}
-	return judging.Enough(history.Passed("all of %d cursors that were shown were at places that had been committed", shown), shown, 50, "cursors were shown")
+	return judging.Enough(history.Passed("all %d returned cursors had been committed", shown), shown, 50, "cursors were returned")
 }
 
 // fencing judges that no member reads or commits under a generation that the shard's group has seen the end of. A
 // promotion begins anew, and what it fences off is Q13's.
 func (j *judge) fencing(h *history.History) history.Result {
 	r := checker.Epochs{View: func(op *history.Op) (checker.Epoch, bool) {
-		of := func(home, group, member string, s q.Shard, generation uint64) (checker.Epoch, bool) {
+		of := func(group, member string, s q.Shard, generation uint64) (checker.Epoch, bool) {
 			return checker.Epoch{
-				Of:     "group " + home + " " + group + " of " + s.String() + " (keyspace promoted " + strconv.FormatUint(regime(generation), 10) + " times)",
+				Of:     cursorName(group, s, generation),
 				Number: int64(generation), Owner: member,
 			}, true
 		}
 		switch in := op.In.(type) {
 		case q.Poll:
-			return of(in.Home, in.Group, in.Member, in.Shard, in.Generation)
+			return of(in.Group, in.Member, in.Shard, in.Generation)
 		case q.Commit:
-			return of(in.Home, in.Group, in.Member, in.Shard, in.Generation)
+			return of(in.Group, in.Member, in.Shard, in.Generation)
 		}
 		return checker.Epoch{}, false
 	}}.Check(h)
@@ -106,12 +107,21 @@ func (j *judge) fencing(h *history.History) history.Result {
 		}
 	}
 	if r.Verdict == history.Pass && refused == 0 {
-		r.Verdict, r.Chance, r.Reason = history.Undetermined, true, "no member was ever refused, so that nothing was put to the test"
+		r.Verdict, r.Chance, r.Reason = history.Undetermined, true, "no poll or commit was refused, so fencing was not tested"
 	}
 	if r.Evidence != nil {
 		r.Evidence["refused"] = refused
 	}
 	return r
+}
+
+// cursorName names a group's cursor in a shard. A promotion starts a new cursor, which may be behind the old one.
+func cursorName(group string, s q.Shard, generation uint64) string {
+	name := "the cursor of group " + group + " in " + s.String()
+	if n := regime(generation); n > 0 {
+		name += " after promotion " + strconv.FormatUint(n, 10)
+	}
+	return name
 }
 
 // forward judges that cursors never go back, but in a promotion.
@@ -121,14 +131,13 @@ func (j *judge) forward(op *history.Op) (checker.Reading, bool) {
 		return checker.Reading{}, false
 	}
 	return checker.Reading{
-		Of:     fmt.Sprintf("the cursor of group %s %s in %s (keyspace promoted %d times)", in.Home, in.Group, in.Shard, regime(in.Generation)),
+		Of:     cursorName(in.Group, in.Shard, in.Generation),
 		Number: int64(op.Out.(q.Committed).Seq),
 	}, true
 }
 
-// sealed judges that a shard ends where it was sealed: nobody is acknowledged or shown anything beyond, and nobody serves
-// a child before.
-func (j *judge) sealed(h *history.History) history.Result {
+// sealsAgree judges Q39, by the events of nodes.
+func (j *judge) sealsAgree(h *history.History) history.Result {
 	f := j.facts(h)
 	parents := map[q.Shard][]q.Shard{}
 	for s, end := range f.seals {
@@ -145,36 +154,55 @@ func (j *judge) sealed(h *history.History) history.Result {
 				continue
 			}
 			if end.seq != b.Seq || !slices.Equal(end.children, b.Children) {
-				return history.Refuted(nil, "%s was sealed at place %d, for %v, and says %s, at place %d, for %v", b.Shard, end.seq, end.children, e.Node, b.Seq, b.Children)
+				return refute(h, nil, "%s sealed %s at offset %d with children %s (%s), but another replica sealed it at %d with %s",
+					e.Node, b.Shard, b.Seq, shardList(b.Children), e.At, end.seq, shardList(end.children))
 			}
 		case q.Serves:
 			of := parents[b.Shard]
 			slices.SortFunc(of, compareShards)
 			for _, p := range of {
 				if end := f.seals[p]; e.At < end.at {
-					return history.Refuted(nil, "%s serves %s from %v on, and its parent %s was sealed only at %v", e.Node, b.Shard, e.At, p, end.at)
+					return refute(h, nil, "%s served %s from %s, but its parent %s was sealed only at %s", e.Node, b.Shard, e.At, p, end.at)
 				}
-			}
-		}
-	}
-	for i := range h.Ops {
-		switch out := h.Ops[i].Out.(type) {
-		case q.SendOK:
-			last := out.Seq + uint64(len(h.Ops[i].In.(q.Send).Values)) - 1
-			if end, known := f.seals[out.Shard]; known && last > end.seq {
-				return history.Refuted([]int{i}, "operation %d was given place %d of %s, which was sealed at place %d", i, last, out.Shard, end.seq)
-			}
-		case q.Records:
-			n := len(out.Records)
-			if end, known := f.seals[out.Shard]; known && n > 0 && out.Records[n-1].Seq > end.seq {
-				return history.Refuted([]int{i}, "operation %d was shown place %d of %s, which was sealed at place %d", i, out.Records[n-1].Seq, out.Shard, end.seq)
 			}
 		}
 	}
 	if len(f.seals) == 0 {
 		return judging.Missing(h, "no shard was split or merged")
 	}
-	return history.Passed("nothing was added to %d shards after their end, and their children were not there before", len(f.seals))
+	return history.Passed("all replicas agree on %s", judging.Count(len(f.seals), "seal"))
+}
+
+func shardList(shards []q.Shard) string {
+	var names []string
+	for _, s := range shards {
+		names = append(names, s.String())
+	}
+	return judging.List(names)
+}
+
+// sealed judges, for Q9, that no record is acknowledged or returned beyond the seal of its shard.
+func (j *judge) sealed(h *history.History) history.Result {
+	f := j.facts(h)
+	for i := range h.Ops {
+		switch out := h.Ops[i].Out.(type) {
+		case q.SendOK:
+			last := out.Seq + uint64(len(h.Ops[i].In.(q.Send).Values)) - 1
+			if end, known := f.seals[out.Shard]; known && last > end.seq {
+				return refute(h, []int{i}, "got offset %d of %s, but that shard was sealed at offset %d", last, out.Shard, end.seq)
+			}
+		case q.Records:
+			n := len(out.Records)
+			if end, known := f.seals[out.Shard]; known && n > 0 && out.Records[n-1].Seq > end.seq {
+				return refute(h, []int{i}, "returned offset %d of %s, but that shard was sealed at offset %d",
+					out.Records[n-1].Seq, out.Shard, end.seq)
+			}
+		}
+	}
+	if len(f.seals) == 0 {
+		return judging.Missing(h, "no shard was split or merged")
+	}
+	return history.Passed("no record followed any of %s", judging.Count(len(f.seals), "seal"))
 }
 
 func compareShards(a, b q.Shard) int {
@@ -224,16 +252,16 @@ func (j *judge) opened(h *history.History) history.Result {
 		}
 		for _, p := range parents[in.Shard] {
 			if done := asked[progress{in.Home + " " + in.Group, p.Shard}]; done < p.Seq {
-				return history.Refuted([]int{i}, "operation %d shows group %s %s records of %s, of whose parent %s, which ends at place %d, it had committed %d",
-					i, in.Home, in.Group, in.Shard, p.Shard, p.Seq, done)
+				return refute(h, []int{i}, "gave group %s records of %s, but the group had committed only %d of the %d records of its parent %s",
+					in.Group, in.Shard, done, p.Seq, p.Shard)
 			}
 		}
 		shown++
 	}
 	if shown == 0 {
-		return judging.Missing(h, "nothing was sent to the child of a split or merge")
+		return judging.Missing(h, "no record was polled from the child of a split or merge")
 	}
-	r := history.Passed("in all of %d polls of children their parents had been dealt with", shown)
+	r := history.Passed("the parents were fully committed before each of %s of a child", judging.Count(shown, "poll"))
 	r.Evidence = map[string]any{"children": len(parents), "polls": shown}
 	return r
 }

@@ -2,6 +2,7 @@ package queue
 
 import (
 	"slices"
+	"time"
 
 	"faultlab/labs"
 	q "faultlab/nodes/queue"
@@ -11,8 +12,8 @@ import (
 // nearly what one under load does: nobody waits in a poll of a shard that is known to have nothing more.
 
 const (
-	drainMax  = 600 // requests of a consumer in the end, since its region last got on: 6 s at the least
-	lookEvery = 10  // requests of a consumer that has something to do, from one description to the next
+	drainPace = 10 * time.Millisecond // the least time between two requests of a consumer in the end
+	lookEvery = 10                    // requests of a consumer that has something to do, from one description to the next
 )
 
 // drain draws the next request in the end: each consumer goes on until all that its keyspace holds is committed in both
@@ -23,7 +24,7 @@ func (k *consumer) drain(w *workload, c *labs.Client) any {
 	if left != k.left {
 		k.left, k.idle = left, 0
 	}
-	if !k.drained && (k.idle > drainMax || known && left == 0) {
+	if !k.drained && (time.Duration(k.idle)*drainPace > w.SessionTimeout+w.AssignInterval+w.failover || known && left == 0) {
 		k.drained = true
 		w.busy[c.Region]--
 		k.last = w.busy[c.Region] == 0
@@ -62,7 +63,7 @@ func (k *consumer) waits() bool { return k.idle > 0 }
 
 // catchUp is next without polls that would be in vain; nil if no others are left.
 func (m *member) catchUp(c *labs.Client, described []q.State) any {
-	if !m.joined || m.age >= joinEvery || len(m.deliver) > 0 || m.commit != nil {
+	if !m.joined || m.age >= m.joinEvery || len(m.deliver) > 0 || m.commit != nil {
 		return m.next(c, 0)
 	}
 	for range m.shards {

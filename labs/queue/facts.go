@@ -13,8 +13,10 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	q "faultlab/nodes/queue"
+	"faultlab/nodes/replicated"
 )
 
 // This file says what the queue's own types mean to the checkers.
@@ -44,7 +46,7 @@ type place struct {
 	seq   uint64
 }
 
-func (p place) String() string { return fmt.Sprintf("place %d of %s", p.seq, p.shard) }
+func (p place) String() string { return fmt.Sprintf("offset %d of %s", p.seq, p.shard) }
 
 // homeOf returns the keyspace of a shard, which need not be one.
 func homeOf(s q.Shard) string {
@@ -73,8 +75,11 @@ type id struct {
 	number   uint64
 }
 
+func (n id) String() string { return name(n.producer, n.number) }
+
 // facts are what a history says of the queue, found out once.
 type facts struct {
+	*bounds
 	h      *history.History
 	merged *history.History // each send and all that asked for it again, as one operation
 	passed []bool           // by position in merged: another operation speaks for this one
@@ -91,6 +96,7 @@ type facts struct {
 	longest    time.Duration                  // of them
 
 	acks    func() map[q.Shard][]ack  // see acknowledged
+	flips   func() []*flipped         // see findFlips
 	cursors func() []cursorFact       // see cursorFacts
 	dealt   func() map[progress][]ack // what groups were told that they had committed, in the order of time
 }
@@ -98,9 +104,10 @@ type facts struct {
 // A promotion is what all who know of one say of it, and when the first said so.
 type promotion struct {
 	q.Promoted
-	at   time.Duration
-	ends map[q.Shard]uint64
-	told map[string]time.Duration // by region: when the first of its nodes did
+	at       time.Duration
+	earliest time.Duration            // it happened between earliest and at, which differ only if it was inferred
+	ends     map[q.Shard]uint64       // nil if they are not known
+	told     map[string]time.Duration // by region: when the first of its nodes did
 }
 
 // A seal is the end of a shard by a split or merge.
@@ -117,14 +124,20 @@ type report struct {
 
 // A judge is what the promises of one run share.
 type judge struct {
-	topology nodes.Topology
-	regions  []string
-	members  int
-	voters   func(group string) []nodes.ID // who has a vote at first
+	bounds
+	groups []replicated.Group
 
 	mu    sync.Mutex
 	found *facts
 	logs  map[string]history.Result
+}
+
+func newJudge(t nodes.Topology) *judge {
+	j := &judge{bounds: newBounds(t)}
+	for _, g := range q.NewLayout(t).Groups {
+		j.groups = append(j.groups, replicated.Group{Name: g.Name, Voters: g.Voters})
+	}
+	return j
 }
 
 // facts returns what h says, and finds it out if that is not done yet.
@@ -132,17 +145,21 @@ func (j *judge) facts(h *history.History) *facts {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.found == nil || j.found.h != h {
-		j.found, j.logs = newFacts(h), map[string]history.Result{}
+		j.found, j.logs = newFacts(h, &j.bounds), map[string]history.Result{}
 	}
 	return j.found
 }
 
-func newFacts(h *history.History) *facts {
+func newFacts(h *history.History, b *bounds) *facts {
 	f := &facts{
-		h: h, promotions: map[string][]promotion{}, limits: map[q.Shard]uint64{}, seals: map[q.Shard]seal{},
+		bounds: b, h: h, promotions: map[string][]promotion{}, limits: map[q.Shard]uint64{}, seals: map[q.Shard]seal{},
 		names: make(map[id]*sent, len(h.Ops)), shards: map[q.Shard]string{}, reports: map[string]map[string][]report{},
 	}
 	f.acks, f.cursors, f.dealt = sync.OnceValue(f.acknowledged), sync.OnceValue(f.cursorFacts), sync.OnceValue(f.committed)
+	f.flips = sync.OnceValue(f.findFlips)
+	if len(f.h.Events) == 0 {
+		f.infer()
+	}
 	f.events()
 	f.places()
 	f.merge()
@@ -163,7 +180,7 @@ func (f *facts) events() {
 				list[at].told[region] = cmp.Or(list[at].told[region], e.At)
 				continue
 			}
-			p := promotion{b, e.At, map[q.Shard]uint64{}, map[string]time.Duration{region: e.At}}
+			p := promotion{b, e.At, e.At, map[q.Shard]uint64{}, map[string]time.Duration{region: e.At}}
 			for _, c := range b.Declared {
 				p.ends[c.Shard] = c.Seq
 			}
@@ -190,7 +207,7 @@ func (f *facts) limit(s q.Shard) uint64 {
 	if !known {
 		end = ^uint64(0)
 		for _, p := range f.promotions[homeOf(s)] {
-			if p.Generation > generationOf(s) {
+			if p.Generation > generationOf(s) && p.ends != nil {
 				end = min(end, p.ends[s])
 			}
 		}
@@ -464,7 +481,7 @@ func (j *judge) log(h *history.History, group string) history.Result {
 	return r
 }
 
-// without judges that none of these kinds was found in the logs; fine is what that says of %d records.
+// without checks that the logs have none of these anomalies. fine is the reason of a pass, with %s for the records.
 func (j *judge) without(group, fine string, kinds ...string) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		r := j.log(h, group)
@@ -473,7 +490,7 @@ func (j *judge) without(group, fine string, kinds ...string) checker.Checker {
 		for _, kind := range kinds {
 			if one, found := examples[kind]; found {
 				if kind == checker.Unseen {
-					one = history.Doubted("%s: lost at the end, or the readers were slow", one.Reason)
+					one = history.Doubted("%s; either the record was lost or the consumers were slow", one.Reason)
 				}
 				evidence[kind] = r.Evidence[kind]
 				one.Evidence = evidence
@@ -481,10 +498,7 @@ func (j *judge) without(group, fine string, kinds ...string) checker.Checker {
 			}
 		}
 		polled, _ := r.Evidence["polled"].(int)
-		ok := history.Passed(fine, polled)
-		if polled < 50 {
-			ok = history.Scarce("only %d records were acknowledged and polled; 50 are needed", polled)
-		}
+		ok := judging.Enough(history.Passed(fine, judging.Count(polled, "acknowledged record")), polled, 50, "records were acknowledged and polled")
 		ok.Evidence = evidence
 		return ok
 	})
@@ -513,4 +527,20 @@ func (f *facts) knows(region, home string, at time.Duration) bool {
 		}
 	}
 	return true
+}
+
+// changed reports whether a keyspace may have been promoted between two times.
+func (f *facts) changed(home string, from, to time.Duration) bool {
+	return slices.ContainsFunc(f.promotions[home], func(p promotion) bool { return from < p.at && p.earliest < to })
+}
+
+// lastDescribed returns, by keyspace, the last description that the serving region gave in the final phase.
+func lastDescribed(h *history.History) map[string]*history.Op {
+	last := map[string]*history.Op{}
+	for i := range h.Ops {
+		if out, ok := h.Ops[i].Out.(q.Described); ok && h.Ops[i].Phase == history.Final && out.Region == out.Served {
+			last[h.Ops[i].In.(q.Describe).Home] = &h.Ops[i]
+		}
+	}
+	return last
 }

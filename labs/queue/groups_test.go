@@ -2,12 +2,10 @@ package queue
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/labs"
 	"faultlab/nodes"
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/raftlog"
@@ -37,12 +35,12 @@ func (d *day) digests(late time.Duration, kept int) {
 	}
 }
 
-// replaced is five times that the leader of A1 dies, and another one is there so much later.
+// replaced is twelve times that the leader of A1 dies, and another one is there so much later.
 func (d *day) replaced(after time.Duration) {
 	d.leads(0, "a1", 1)
-	for i := range followedLeast {
-		at, old, next := time.Duration(5+4*i)*time.Second, fmt.Sprint("a", 1+i%2), fmt.Sprint("a", 2-i%2)
-		d.killed(at, at+2*time.Second, old)
+	for i := range 12 {
+		at, old, next := time.Duration(2+2*i)*time.Second, fmt.Sprint("a", 1+i%2), fmt.Sprint("a", 2-i%2)
+		d.killed(at, at+1500*time.Millisecond, old)
 		d.leads(at+after, next, uint64(2+i))
 	}
 }
@@ -83,26 +81,22 @@ func TestWhatIsPromisedOfGroupsAndGateways(t *testing.T) {
 		{"Q31", "it keeps one", history.Fail, func(d *day) { d.wiped(); d.unseat(11*s, "A1", "A2", "A4") }},
 		{"Q31", "one that only died has none", history.Fail, func(d *day) { d.killed(10*s, 11*s, "a3"); d.unseat(11*s, "A1") }},
 		{"Q32", "a member hears with the next heartbeat what is committed", history.Pass, func(d *day) { d.digests(110*time.Millisecond, 2000) }},
-		{"Q32", "it hears later", history.Fail, func(d *day) { d.digests(300*time.Millisecond, 1) }},
-		{"Q32", "a log is not cut", history.Fail, func(d *day) { d.digests(0, 2001) }},
+		{"Q32", "it hears later", history.Fail, func(d *day) { d.digests(400*time.Millisecond, 1) }},
+		{"Q43", "a log is cut", history.Pass, func(d *day) { d.digests(0, 2000) }},
+		{"Q43", "a log is not cut", history.Fail, func(d *day) { d.digests(0, 2001) }},
 		{"Q33", "what is not done now is not done", history.Pass, func(d *day) { d.alone(lonely, q.NotNow{Why: "so"}, false) }},
 		{"Q33", "it is", history.Fail, func(d *day) { d.alone(lonely, q.NotNow{Why: "so"}, true) }},
 		{"Q33", "others were asked too", history.NotJudged, func(d *day) { d.alone("v", q.NotNow{Why: "so"}, true) }},
 		{"Q33", "nothing was said", history.NotJudged, func(d *day) { d.alone(lonely, nil, true) }},
 		{"Q34", "another one leads soon", history.Pass, func(d *day) { d.replaced(1100 * time.Millisecond) }},
 		{"Q34", "another one leads late", history.Fail, func(d *day) { d.replaced(1300 * time.Millisecond) }},
-		{"Q34", "copies are old in calm", history.Fail, func(d *day) { d.ages(healed+7*s, 2300) }},
-		{"Q34", "they are when a group has just got a leader", history.Pass, func(d *day) { d.leads(over-s/2, "a1", 2); d.ages(over-s/2, 2300) }},
+		{"Q34", "copies are old in calm", history.Fail, func(d *day) { d.ages(healed+7*s, 2500) }},
+		{"Q34", "they are when a group has just got a leader", history.Pass, func(d *day) { d.leads(over-s/2, "a1", 2); d.ages(over-s/2, 2500) }},
 	} {
 		t.Run(c.id+" "+c.name, func(t *testing.T) {
 			d := newDay()
 			c.tell(d)
-			top, _ := topology(0)
-			all := guarantees(top)
-			g := all[slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == c.id })]
-			if r := g.Checker.Check(&d.History); r.Verdict != c.want {
-				t.Errorf("%v: %s", r.Verdict, r.Reason)
-			}
+			verdictIs(t, c.id, c.want, &d.History)
 		})
 	}
 }

@@ -2,11 +2,13 @@ package queue
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
 	q "faultlab/nodes/queue"
 )
 
@@ -282,7 +284,7 @@ func TestEachPromiseIsKeptAndBroken(t *testing.T) {
 			s.send(left, 1, 2, 1)
 			s.poll(plainGroup, left, 0, 2, 1)
 		}},
-		{"Q9", "the child is served before the seal", history.Fail, func(s *story) {
+		{"Q39", "the child is served before the seal", history.Fail, func(s *story) {
 			s.event("a1", q.Serves{Group: "A1", Shard: left})
 			s.send(left, 1, 1, 1)
 			s.split(0)
@@ -303,6 +305,19 @@ func TestEachPromiseIsKeptAndBroken(t *testing.T) {
 		{"Q11", "a copy has what nobody sent", history.Fail, func(s *story) {
 			s.op("B", q.Read{Shard: first}, q.Records{Shard: first, Records: listed(1, 1, 1), End: 1, Copy: true})
 		}},
+		{"Q11", "a mirror has another record than the shard", history.Fail, func(s *story) {
+			s.send(first, 1, 1, 2)
+			s.op("B", q.Read{Shard: first}, q.Records{Shard: first, Records: listed(1, 2, 1), End: 1, Copy: true})
+		}},
+		{"Q6", "an acknowledged send is refused when it is repeated", history.Fail, func(s *story) {
+			s.send(first, 1, 1, 1)
+			s.refused(1)
+		}},
+		{"Q39", "two replicas seal at different offsets", history.Fail, func(s *story) { s.split(1); s.split(2) }},
+		{"Q41", "a join returns the cursor", history.Pass, func(s *story) { s.rejoin(2); s.rejoin(2) }},
+		{"Q41", "a join returns an old cursor", history.Fail, func(s *story) { s.rejoin(1) }},
+		{"Q42", "a repeated delivery is not fresh", history.Pass, func(s *story) { s.deliver(1); s.deliver(0) }},
+		{"Q42", "a first delivery is not fresh", history.Fail, func(s *story) { s.deliver(0) }},
 		{"Q11", "a copy had to be repaired", history.Fail, func(s *story) {
 			s.op("B", q.Reconcile{Home: "A"}, q.Reconciled{Compared: 1, Repaired: []q.Cursor{{Shard: first, Seq: 1}}})
 		}},
@@ -392,25 +407,33 @@ func TestEachPromiseIsKeptAndBroken(t *testing.T) {
 	}
 }
 
-// judged asserts what a promise says of a story.
+// judged asserts the verdict of a guarantee on a story, under the default knobs.
 func judged(t *testing.T, id string, want history.Verdict, tell func(s *story)) {
 	t.Helper()
 	s := &story{}
 	tell(s)
-	top, err := topology(0)
+	verdictIs(t, id, want, &s.h)
+}
+
+// verdictIs asserts the verdict of a guarantee on a history, under the default knobs.
+func verdictIs(t *testing.T, id string, want history.Verdict, h *history.History) {
+	t.Helper()
+	if r := resultOf(t, id, h, nil); r.Verdict != want {
+		t.Errorf("the verdict should be %v", want)
+	}
+}
+
+// resultOf judges a history by one guarantee, with some knobs set, and logs the reason.
+func resultOf(t *testing.T, id string, h *history.History, knobs map[string]string) history.Result {
+	t.Helper()
+	top, err := q.System().Tuned(usualJudge().topology, knobs)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, g := range guarantees(top) {
-		if g.ID != id {
-			continue
-		}
-		if r := g.Checker.Check(&s.h); r.Verdict != want {
-			t.Errorf("%v: %s", r.Verdict, r.Reason)
-		}
-		return
-	}
-	t.Errorf("there is no promise %s", id)
+	all := guarantees(top)
+	r := all[slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == id })].Checker.Check(h)
+	t.Logf("%s %v: %s", id, r.Verdict, r.Reason)
+	return r
 }
 
 // effects delivers 60 records twice, and lists what took effect: the first so often, the others once.
@@ -433,6 +456,25 @@ func (s *story) effects(others, first uint64) {
 	}
 }
 
+// rejoin commits offset 2, and adds a join at 10 s that returns a cursor.
+func (s *story) rejoin(cursor uint64) {
+	s.commit(plainGroup, first, 2)
+	out := q.Assigned{Shards: []q.Cursor{{Shard: first, Seq: cursor}}}
+	at(s.op("A", q.Join{Home: "A", Group: plainGroup}, out), 10*time.Second, history.Safety)
+}
+
+// deliver adds a delivery of one record, always the same.
+func (s *story) deliver(fresh int) {
+	op := s.op("A", q.Deliver{Home: "A", Names: []string{"p/1"}}, q.Delivered{Fresh: fresh})
+	at(op, op.Call+10*time.Second, history.Safety)
+}
+
+// usualJudge returns a judge for the default topology and knobs.
+func usualJudge() *judge {
+	top, _ := topology(0)
+	return newJudge(top)
+}
+
 func (s *story) refused(number uint64) {
 	s.op("A", q.Send{Home: "A", Key: "k", Producer: "p", Number: number, Values: texts(number, 1)}, q.Refused{Why: "so"})
 }
@@ -448,7 +490,7 @@ func TestCopiesAreEverywhere(t *testing.T) {
 		{"a region lacks a record", []q.State{{Shard: first, End: 4}, {Shard: left, End: 1}}, history.Fail},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s, j := &story{}, &judge{}
+			s, j := &story{}, usualJudge()
 			s.op("A", q.Describe{Home: "A"}, q.Described{Region: "A", Served: "A", Shards: []q.State{{Shard: first, End: 5}, {Shard: left, End: 1}}}).Phase = history.Final
 			early := s.op("B", q.Describe{Home: "A"}, q.Described{Region: "B", Served: "A"})
 			late := s.op("B", q.Describe{Home: "A"}, q.Described{Region: "B", Served: "A", Shards: c.copied})
@@ -503,7 +545,7 @@ func TestConservationIsKeptAndBroken(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			s := &story{}
 			c.tell(s)
-			j := &judge{regions: []string{"A", "B", "C"}}
+			j := usualJudge()
 			if r := j.conserved(&s.h); r.Verdict != c.want {
 				t.Errorf("%v: %s", r.Verdict, r.Reason)
 			}

@@ -1,5 +1,5 @@
-// Package queue is the lab of the cross-region FIFO queue in nodes/queue: its topology, what clients ask of it, and its
-// promises Q1 to Q38 with their availability and recovery. README.md says them in words.
+// Package queue is the lab of the cross-region FIFO queue in nodes/queue: its topology, its workload, and its guarantees and
+// implementation checks Q1 to Q43, A1 to A6 and R1 to R3. README.md describes them.
 package queue
 
 import (
@@ -20,14 +20,14 @@ var guide string
 func Lab() labs.Lab {
 	return labs.Lab{
 		Name:     "queue",
-		About:    "a cross-region, partitioned FIFO queue: a replicated log for each shard, copies in the other regions",
+		About:    "a cross-region, partitioned FIFO queue: a replicated log for each shard, mirrors in the other regions",
 		Guide:    guide,
 		System:   q.System(),
 		Messages: messages(),
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  4,
+		Edition:  5,
 		Outcome:  outcome,
 
 		FailureIsFinal: true, // of what has an effect only what is refused by name is said to have failed
@@ -42,9 +42,13 @@ func Lab() labs.Lab {
 	}
 }
 
+// everything lists the faults under which the guarantees hold.
+var everything = []string{"partition", "partition:region", "kill", "power-loss", "pause", "slow", "reorder", "loss", "lost-reply", "clock",
+	"duplicate", "corrupt", "clog", "restart-all", "wipe", "disk", "ops", "ops:promote", "upgrade", "client-crash", "duplicate-submit"}
+
 // drawn is what --nemesis all draws from. The cut of a region has two turns, for A2 to A5 speak of little else ("hard=100"
 // is as hard as ever), and so have splits, of which A6 speaks.
-var drawn = append([]string{"partition:region:hard=100", "ops:split"}, everything...)
+var drawn = append([]string{"partition:region:hard=100", "ops:split", "duplicate:late"}, everything...)
 
 func topology(n int) (nodes.Topology, error) { return labs.ThreeRegions("queue", n) }
 

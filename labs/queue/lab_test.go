@@ -65,3 +65,48 @@ func TestConsumersDrainWithoutWaitingForWhatCannotCome(t *testing.T) {
 		}
 	}
 }
+
+// withoutEvents returns the verdicts on a run whose nodes had emitted no events.
+func withoutEvents(run *labs.Run) map[string]history.Result {
+	h := *run.History
+	h.Events = nil
+	results := map[string]history.Result{}
+	for _, g := range queue.Lab().Guarantees(run.Topology) {
+		if g.Tier == labs.TierGuarantee {
+			results[g.ID] = g.Checker.Check(&h)
+		}
+	}
+	return results
+}
+
+func TestGuaranteesNeedOnlyTheClientsHistory(t *testing.T) {
+	run := trial.Do(t, labs.Options{Seed: 1, Plan: labstest.Plan(t, "takeover"), Time: 40 * time.Second})
+	results := withoutEvents(run)
+	for _, j := range run.Judged {
+		if r := results[j.ID]; j.Tier == labs.TierGuarantee && j.Verdict == history.Pass && r.Verdict != history.Pass {
+			t.Errorf("%s %v: %s", j.ID, r.Verdict, r.Reason)
+		}
+	}
+	for bug, id := range map[string]string{"child-before-parent-end": "Q9", "heal-discards-minority": "Q14", "geo-dedup-ignores-producer": "Q11"} {
+		run := trial.Do(t, labs.Options{Seed: 1, Bug: bug, Plan: labstest.Plan(t, "takeover"), Time: 40 * time.Second})
+		if r := withoutEvents(run)[id]; r.Verdict != history.Fail {
+			t.Errorf("%s: %s %v: %s", bug, id, r.Verdict, r.Reason)
+		}
+	}
+}
+
+// The nodes get a shorter expiry than the one that the clients rely on.
+func TestNodesThatForgetSilentProducersEarlyViolateQ5(t *testing.T) {
+	hasty := trial
+	hasty.Start = func(spec nodes.Spec) (labs.Cluster, error) {
+		spec.Topology.Knobs = map[string]int64{"producer-expiry": int64(20 * time.Second)}
+		return sim.Start(spec)
+	}
+	o := labs.Options{Seed: 1, Time: 30 * time.Second, Nemesis: []string{"none"}}
+	o.Settings = labs.NewSettings(map[string]string{"producer-expiry": "40s"})
+	run := hasty.Do(t, o)
+	q5 := run.Judged[slices.IndexFunc(run.Judged, func(j labs.Judged) bool { return j.ID == "Q5" })]
+	if q5.Verdict != history.Fail {
+		t.Errorf("%v: %s", q5.Verdict, q5.Reason)
+	}
+}

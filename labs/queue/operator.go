@@ -2,19 +2,17 @@ package queue
 
 import (
 	"fmt"
-	"strings"
+	"slices"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	q "faultlab/nodes/queue"
 )
 
 const (
-	stale      = 1500 * time.Millisecond // a copy that is this old has a region that is cut off, or down
-	fresh      = 1300 * time.Millisecond // if that of the third region is not, it is not this one that is cut off
-	wary       = 800 * time.Millisecond  // if one is this old, both are looked at again soon
 	operating  = 2                       // rank of the client that is a region's operator
 	takeoverBy = 15                      // requests until an operator no longer asks for a promotion that does not come
 	raceAfter  = 4 * time.Second         // of calm, until two regions ask for one keyspace at once, or one takes it at once
@@ -23,7 +21,7 @@ const (
 	heardBy    = 300 * time.Millisecond  // after a promotion in calm all regions know of it
 	looksMost  = 8                       // requests until it no longer looks for a copy that can be made to differ
 	logEvery   = 200                     // one request in so many of an operator under load has a group take a snapshot
-	flipLately = 5 * time.Second         // so long before the last heal may a shard have ended whose copy is made to differ
+	repairedBy = 8 * time.Second         // after a record was corrupted, its mirror has been compared and has pulled it again
 )
 
 // An operator does in a region what those on call do: it watches how old copies are, has its region take over a keyspace
@@ -98,7 +96,7 @@ func (o *operator) busy(w *workload, c *labs.Client) bool {
 
 // returning says that its region is just giving back what it had taken at once.
 func (o *operator) returning(w *workload) bool {
-	return o.took == w.seized && w.lent > 0 && w.toGiveBack(w.seized) && w.now < w.healed+settledBy-time.Second
+	return o.took == w.seized && w.lent > 0 && w.toGiveBack(w.seized) && w.now < w.healed+judging.Recovery-time.Second
 }
 
 // eve says that a region's keyspace is about to be taken over at once. What is new in it then is not copied yet.
@@ -211,12 +209,33 @@ func (o *operator) half(home string) any {
 	return q.Split{Range: []string{left, right}[o.halved%2]}
 }
 
-// flip makes the copy of a shard differ, at one of its last records: of those that were split or merged last the one with
-// the fewest, since it takes a round trip to halve them. If there is none it asks what there is, until there is one.
+// noteAppended remembers a send that was issued at a time and has been appended.
+func (w *workload) noteAppended(out q.SendOK, at time.Duration) {
+	const kept = 12
+	list := w.appended[out.Shard]
+	w.appended[out.Shard] = append(list[max(0, len(list)-kept):], ack{at, out.Seq})
+}
+
+// repairable returns offsets of a sealed shard at which a mirror can be corrupted. A repair pulls the record and the sends
+// just before it again, so the serving region must retain those until then.
+func (w *workload) repairable(s q.State) (offsets []uint64) {
+	const preceding = 2
+	for _, a := range w.appended[s.Shard] {
+		if s.Sealed && s.First <= a.seq && a.seq <= s.End && w.now-a.at+repairedBy < w.keptLeast() {
+			offsets = append(offsets, a.seq)
+		}
+	}
+	slices.Sort(offsets)
+	offsets = slices.Compact(offsets)
+	return offsets[min(preceding, len(offsets)):]
+}
+
+// flip corrupts one of the last records in a mirror. It picks the shortest suitable shard, because each halving of the search
+// takes a round trip. While it knows of none, it describes the keyspace again.
 func (o *operator) flip(w *workload, c *labs.Client, home string) any {
 	var least q.State
 	for _, s := range w.shards[view{c.Region, home}] {
-		if s.Sealed && s.End > s.First && w.grew[s.Shard] > w.healed-flipLately && (least.End == 0 || s.End-s.First < least.End-least.First) {
+		if len(w.repairable(s)) > 0 && (least.End == 0 || s.End-s.First < least.End-least.First) {
 			least = s
 		}
 	}
@@ -227,7 +246,8 @@ func (o *operator) flip(w *workload, c *labs.Client, home string) any {
 	if least.End == 0 {
 		return q.Describe{Home: home}
 	}
-	return q.Flip{Shard: least.Shard, Seq: least.End - c.Rand.Uint64N(min(10, least.End+1-least.First))}
+	offsets := w.repairable(least)
+	return q.Flip{Shard: least.Shard, Seq: offsets[c.Rand.IntN(len(offsets))]}
 }
 
 // nearest is the keyspace of the region that is nearest to another one.
@@ -277,109 +297,20 @@ func (o *operator) done(w *workload, c *labs.Client, op *history.Op) {
 		if !ok || !out.Copy || out.Sealed || !w.watched || w.phase != history.Safety {
 			return
 		}
-		home := homeOf(in.Shard)
-		o.wary = out.LagMs > wary.Milliseconds() && !o.wary
-		o.lag[home] = op.Return - time.Duration(min(out.LagMs, 1e9))*time.Millisecond
-		third, known := o.lag[w.after(c.Region)]
-		if w.after(home) == c.Region && op.Return-o.lag[home] > stale && known && op.Return-third < fresh && o.takes == "" && !w.moved[home] {
-			o.takes, o.asks = home, 0
-		}
+		o.watch(w, c, homeOf(in.Shard), op.Return, time.Duration(min(out.LagMs, 1e9))*time.Millisecond)
 	}
 }
 
-// nonsense is what a client asks who is mistaken: of a keyspace, a region, a group or a member that there is not, or for
-// what cannot be. See senseless.
-func nonsense(w *workload, c *labs.Client) any {
-	all := mistakes(w, c)
-	w.mistaken++
-	return all[w.mistaken%len(all)]
-}
-
-func mistakes(w *workload, c *labs.Client) []any {
-	home := c.Region
-	stranger := w.topology.In(w.other(c))[0]
-	return []any{
-		q.Send{Home: nowhere, Key: "k", Producer: fmt.Sprintf("%s lost %d", c.ID, c.Number), Number: 1, Values: []string{"lost"}},
-		q.Send{Home: home, Key: "k", Producer: fmt.Sprintf("%s lost %d", c.ID, c.Number), Values: []string{"no number"}},
-		q.Send{Home: home, Key: "k", Producer: fmt.Sprintf("%s lost %d", c.ID, c.Number), Number: 1},
-		q.Send{Home: home, Key: "k", Producer: fmt.Sprintf("%s lost %d", c.ID, c.Number), Number: 1<<62 + 1, Values: []string{"too high"}},
-		q.Describe{Home: nowhere},
-		q.Reconcile{Home: nowhere},
-		q.Report{Home: nowhere},
-		q.Effects{Home: nowhere},
-		q.Deliver{Home: nowhere, Names: []string{"lost/1"}},
-		q.Join{Home: nowhere, Group: plainGroup, Member: "lost"},
-		q.Leave{Home: nowhere, Group: plainGroup, Member: "lost"},
-		q.Poll{Home: nowhere, Group: plainGroup, Member: "lost", Shard: q.First(nowhere)[0]},
-		q.Commit{Home: nowhere, Group: plainGroup, Member: "lost", Shard: q.First(nowhere)[0], Seq: 1},
-		q.Poll{Home: home, Group: plainGroup, Member: "early", Generation: unborn, Shard: q.First(home)[0]},
-		q.Commit{Home: home, Group: plainGroup, Member: "early", Generation: unborn, Shard: q.First(home)[0]},
-		q.Read{Shard: q.Shard{Range: q.First(home)[0].Range, Epoch: never}},
-		q.Promote{Home: home, To: nowhere},
-		q.Promote{Home: nowhere, To: home},
-		q.Lead{Group: home + "1", Node: stranger},
-		q.Lead{Group: nowhere + "1", Node: stranger},
-		q.SnapshotNow{Group: nowhere + "1"},
-		q.Split{Range: home + "/0005-0005"},
-		q.Split{Range: nowhere + "/0000-3fff"},
-		q.Split{Range: home + backwards},
-		q.Split{Range: home + backwards}, // what can be is done at the second time
-		q.Merge{Left: home + "/0000-3fff", Right: home + "/8000-bfff"},
-		q.Merge{Left: home + "/c000-ffff", Right: home + "/0000-3fff"},
-		q.Merge{Left: home + backwards, Right: home + "/0001-3fff"},
-		q.Merge{Left: home + backwards, Right: home + "/0001-3fff"},
-		q.Merge{Left: home + "/0000-3ffe", Right: home + backwards},
-		q.Split{Range: home + clipped},
-		q.Split{Range: home + clipped},
+// watch takes in the lag that a mirror reported at a time. The operator takes over a keyspace whose mirror is stale, unless the
+// mirror of the third region is stale too: then its own region is the one that is cut off.
+func (o *operator) watch(w *workload, c *labs.Client, home string, at, lag time.Duration) {
+	cycle := max(w.MirrorHold+w.MirrorInterval, 1200*time.Millisecond) // a shorter lag may be that of an election
+	stale, fresh := cycle+300*time.Millisecond, cycle+100*time.Millisecond
+	o.wary = lag > cycle*2/3 && !o.wary
+	o.lag[home] = at - lag
+	third, known := o.lag[w.after(c.Region)]
+	cutOff := lag > stale && known && at-third < fresh
+	if cutOff && w.after(home) == c.Region && o.takes == "" && !w.moved[home] {
+		o.takes, o.asks = home, 0
 	}
-}
-
-const (
-	nowhere = "Z"     // no region, and no keyspace
-	never   = 999     // the epoch of no shard: none is split as often between two promotions
-	unborn  = 1 << 50 // a generation of consumers after more promotions than there will be
-
-	backwards = "/3fff-0000" // the range of nothing
-	clipped   = "/0-3fff"    // and what is none: hashes have four digits
-)
-
-// senseless says that a request is one of those that cannot be done, whoever leads and whatever was done before.
-func senseless(in any) bool {
-	apart := func(left, right string) bool {
-		_, end, ok := q.Shard{Range: left}.Span()
-		begin, _, ok2 := q.Shard{Range: right}.Span()
-		return ok && ok2 && (int(end)+1 != int(begin) || homeOf(q.Shard{Range: left}) != homeOf(q.Shard{Range: right}))
-	}
-	switch in := in.(type) {
-	case q.Send:
-		return in.Home == nowhere || in.Number == 0 || in.Number > 1<<62 || len(in.Values) == 0
-	case q.Describe:
-		return in.Home == nowhere
-	case q.Reconcile:
-		return in.Home == nowhere
-	case q.Report:
-		return in.Home == nowhere
-	case q.Effects:
-		return in.Home == nowhere
-	case q.Read:
-		return in.Shard.Epoch == never
-	case q.Poll:
-		return in.Home == nowhere || in.Generation == unborn
-	case q.Commit:
-		return in.Home == nowhere || in.Generation == unborn
-	case q.Join, q.Leave, q.Deliver:
-		return keyspaceOf(in) == nowhere
-	case q.Promote:
-		return in.Home == nowhere || in.To == nowhere
-	case q.Lead:
-		return !strings.HasPrefix(in.Group, labs.RegionOf(string(in.Node)))
-	case q.SnapshotNow:
-		return in.Group == nowhere+"1"
-	case q.Split:
-		from, to, _ := q.Shard{Range: in.Range}.Span()
-		return strings.HasSuffix(in.Range, backwards) || homeOf(q.Shard{Range: in.Range}) == nowhere || from == to
-	case q.Merge:
-		return strings.HasSuffix(in.Left, backwards) || strings.HasSuffix(in.Right, backwards) || apart(in.Left, in.Right)
-	}
-	return false
 }

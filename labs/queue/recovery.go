@@ -5,13 +5,39 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
 	"faultlab/nodes"
 	q "faultlab/nodes/queue"
 )
 
-// This file judges what comes back after the last heal (R1), and after a promotion (R2).
+// This file judges what comes back after the last heal (R1, R3), and after a promotion (R2).
+
+// takenWithin is the time after a promotion in which the new region acknowledges sends.
+const takenWithin = 3 * time.Second
+
+// recovery returns R1 to R3.
+func (j *judge) recovery() []labs.Guarantee {
+	cleansUp := standard.CleansUp("every node votes in its groups again, and every key belongs to exactly one open shard.",
+		func(h *history.History) []string { return labs.Vacant(h, standard.Voters(j.groups)) }, j.unowned)
+	cleansUp.ID = "R3"
+	return []labs.Guarantee{
+		standard.Recovery{
+			Requests: standard.Requests{Name: "requests", Of: standard.Matching(daily), Served: answered, Writes: writeKinds},
+			Pairs:    sendPairs, Expect: allPairs(j.topology), Each: keyOf, Unfinished: j.undrained,
+		}.Guarantee(),
+		{
+			ID: "R2", Name: "takes-over", Tier: labs.TierImplementation,
+			Statement: statement("Within %s of a promotion, every region that reaches the promoted region has a send acknowledged, "+
+				"if the only faults are cuts between regions.", takenWithin),
+			Checker: checker.Func(j.takesOver),
+		},
+		cleansUp,
+	}
+}
 
 // sendPairs names what a send's success shows to be served.
 func sendPairs(op *history.Op) []string {
@@ -19,9 +45,9 @@ func sendPairs(op *history.Op) []string {
 	if !ok {
 		return nil
 	}
-	list := []string{"keyspace " + in.Home + " to clients in " + op.Region}
+	list := []string{route(in.Home, op.Region)}
 	if in.Home == op.Region {
-		list = append(list, quarter(in.Home, int(q.HashOf(in.Key))*q.GroupsPerRegion>>16))
+		list = append(list, quarter(in.Home, quarterOf(in.Key)))
 	}
 	return list
 }
@@ -29,20 +55,22 @@ func sendPairs(op *history.Op) []string {
 // keyOf names the key that a send is for.
 func keyOf(op *history.Op) []string {
 	if in, ok := op.In.(q.Send); ok {
-		return []string{"key " + in.Key + " of keyspace " + in.Home}
+		return []string{"key " + in.Key}
 	}
 	return nil
 }
 
+func route(home, region string) string { return "sends from region " + region + " to keyspace " + home }
+
 func quarter(home string, n int) string {
-	return fmt.Sprintf("quarter %d of keyspace %s at home", n+1, home)
+	return fmt.Sprintf("local sends to quarter %d of keyspace %s", n+1, home)
 }
 
 func allPairs(t nodes.Topology) []string {
 	var list []string
 	for _, home := range t.Regions() {
 		for _, region := range t.Regions() {
-			list = append(list, "keyspace "+home+" to clients in "+region)
+			list = append(list, route(home, region))
 		}
 		for n := range q.GroupsPerRegion {
 			list = append(list, quarter(home, n))
@@ -101,16 +129,16 @@ func (j *judge) takesOver(h *history.History) history.Result {
 		for _, p := range f.promotions[home] {
 			cut := map[history.Link]bool{}
 			wrong := slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-				if w.Start >= p.at+takenWithin || p.at-electedWithin >= w.End || !w.Took {
+				if w.Start >= p.at+takenWithin || p.at-j.failover >= w.End || !w.Took {
 					return false
 				}
 				for _, l := range w.Cuts {
 					cut[l] = true
 				}
-				return w.Kind != "ops" && !(w.Kind == "partition" && onlyFarLinks(w))
+				return !judging.Administers.Has(w.Kind) && !(judging.Cuts.Has(w.Kind) && onlyFarLinks(w))
 			})
 			later := slices.ContainsFunc(f.promotions[home], func(o promotion) bool { return o.at > p.at && o.at < p.at+takenWithin })
-			if wrong || later {
+			if wrong || later || p.Region == "" {
 				continue
 			}
 			asked, taken := map[string][]int{}, map[string]time.Duration{} // by the clients' region
@@ -133,7 +161,9 @@ func (j *judge) takesOver(h *history.History) history.Result {
 				case n < 3:
 					continue
 				case taken[region] == 0:
-					return history.Refuted(asked[region][:min(5, n)], "keyspace %s was promoted to region %s at %v, and none of %d sends by clients of region %s was acknowledged within %v", home, p.Region, p.at.Round(time.Millisecond), n, region, takenWithin)
+					return history.Refuted(asked[region][:min(5, n)],
+						"keyspace %s was promoted to region %s at %s, but none of %d sends from region %s was acknowledged within %s",
+						home, p.Region, judging.Seconds(p.at), n, region, judging.Limit(takenWithin))
 				}
 				judged++
 				slowest = max(slowest, taken[region])
@@ -141,9 +171,10 @@ func (j *judge) takesOver(h *history.History) history.Result {
 		}
 	}
 	if judged == 0 {
-		return judging.Missing(h, "there was no promotion with nothing else wrong and enough asked")
+		return judging.Missing(h, "no undisturbed promotion was followed by enough sends")
 	}
-	r := history.Passed("%d times after a promotion the clients of a region that reached the new one had sends acknowledged, the first of them within %v", judged, slowest.Round(time.Millisecond))
+	r := history.Passed("sends were acknowledged again at most %s after a promotion, in %s",
+		judging.Seconds(slowest), judging.Count(judged, "case"))
 	r.Evidence = map[string]any{"regions": judged, "slowest_ms": slowest.Milliseconds()}
 	return r
 }

@@ -17,7 +17,6 @@ const (
 	leftWithin = time.Second           // after a member left in calm, others have its shards
 	wokenUsual = 15 * time.Millisecond // from an acknowledgement to the answer of half of the polls that waited for it
 	waitLeast  = 5 * time.Millisecond  // a poll that came so long before that had to wait
-	tooEarly   = 60 * time.Millisecond // a poll that waits in vain may come back so much before its time: a tick and the way
 )
 
 // shared judges Q23. Under one generation all members are told of one list.
@@ -49,7 +48,7 @@ func (j *judge) shared(h *history.History) history.Result {
 			g := generation{in.Home, in.Group, out.Generation}
 			// A promotion ends all memberships. A coordinator answers before its log has the change, so that a new one may miss it.
 			join := joined[member{generation{in.Home, in.Group, regime(out.Generation)}, in.Member}]
-			if join != nil && op.Call-join.Return < leftWithin && op.Phase == history.Recovery && op.Call > h.Healed+healthy &&
+			if join != nil && op.Call-join.Return < leftWithin && op.Phase == history.Recovery && op.Call > h.Healed+j.healthy &&
 				j.facts(h).handOvers(in.Home, join.Call, op.Return+askedOnce) == 0 {
 				gone = append(gone, left{g, i})
 			}
@@ -60,8 +59,8 @@ func (j *judge) shared(h *history.History) history.Result {
 		joined[member{generation{in.Home, in.Group, regime(out.Generation)}, in.Member}] = op
 		for _, l := range gone {
 			if l.home == g.home && l.group == g.group && op.Call > h.Ops[l.op].Return+leftWithin && g.number <= l.number {
-				return history.Refuted([]int{l.op, i}, "operation %d took a member out of group %s of keyspace %s, and %v later the group is in the same generation, %d (operation %d)",
-					l.op, g.group, g.home, (op.Call - h.Ops[l.op].Return).Round(time.Millisecond), g.number, i)
+				return refute(h, []int{l.op, i}, "shows group %s of keyspace %s still in generation %d, %s after a consumer left it",
+					g.group, g.home, g.number, op.Call-h.Ops[l.op].Return)
 			}
 		}
 		if isOwn(in.Group) {
@@ -71,7 +70,7 @@ func (j *judge) shared(h *history.History) history.Result {
 				taken += int(to) - int(from) + 1
 			}
 			if alone++; taken != 1<<16 {
-				return history.Refuted([]int{i}, "operation %d joined a group of which nobody else is a member, and which has read nothing, and was to read shards with %d of %d hashes", i, taken, 1<<16)
+				return refute(h, []int{i}, "made it the only consumer of a new group, but its shards cover only %d of %d hashes", taken, 1<<16)
 			}
 		}
 		of := owners[g]
@@ -81,18 +80,21 @@ func (j *judge) shared(h *history.History) history.Result {
 		}
 		for _, c := range out.Shards {
 			if who, known := of[c.Shard]; known && who != in.Member {
-				return history.Refuted([]int{i}, "operation %d was told that %s is for member %s of group %s to read, under generation %d, under which %s had it", i, c.Shard, in.Member, in.Group, g.number, who)
+				return refute(h, []int{i}, "assigned %s to consumer %s in generation %d of group %s, in which %s already had that shard",
+					c.Shard, in.Member, g.number, in.Group, who)
 			}
 			of[c.Shard] = in.Member
 		}
 		s := sizes[g]
 		s = [2]int{min(s[0], len(out.Shards)), max(s[1], len(out.Shards))}
 		if sizes[g] = s; s[1]-s[0] > 1 {
-			return history.Refuted([]int{i}, "under generation %d of group %s of keyspace %s one member has %d shards to read, and another one %d", g.number, in.Group, in.Home, s[0], s[1])
+			return refute(h, []int{i}, "shows that in generation %d of group %s, one consumer has %s and another has %d",
+				g.number, in.Group, judging.Count(s[0], "shard"), s[1])
 		}
 		lists++
 	}
-	return judging.Enough(history.Passed("all of %d times members were told what to read, no two had one shard; %d times one was alone", lists, alone), lists, 50, "members were told what to read")
+	r := history.Passed("all %d assignments were even and disjoint, %d of them to a single consumer", lists, alone)
+	return judging.Enough(r, lists, 50, "joins were answered")
 }
 
 // isOwn says that a group is one with a single member.
@@ -120,13 +122,13 @@ func (j *judge) waited(h *history.History) history.Result {
 		op := &h.Ops[i]
 		in, is := op.In.(q.Poll)
 		out, ok := records(op)
-		if !is || !ok || in.WaitMs == 0 || op.Call < h.Healed+healthy || f.changed(in.Home, op.Call-electedWithin, op.Return) {
+		if !is || !ok || in.WaitMs == 0 || op.Call < h.Healed+j.healthy || f.changed(in.Home, op.Call-promotionKnown, op.Return) {
 			continue
 		}
 		took, wait := op.Return-op.Call, time.Duration(in.WaitMs)*time.Millisecond
 		if len(out.Records) == 0 && !out.Sealed {
-			if empty++; took < wait-tooEarly {
-				return history.Refuted([]int{i}, "operation %d was to wait %v for records of %s, and was told after %v that there are none", i, wait, in.Shard, took.Round(time.Millisecond))
+			if empty++; took < wait-j.Tick-2*waitLeast {
+				return refute(h, []int{i}, "of %s returned empty after %s, but was to wait for %s", in.Shard, took, wait)
 			}
 		}
 		if n := len(out.Records); n > 0 {
@@ -137,19 +139,11 @@ func (j *judge) waited(h *history.History) history.Result {
 			}
 		}
 	}
-	slices.Sort(delays)
-	if n := len(delays); n >= 10 && delays[n/2] > wokenUsual {
-		return history.Refuted(nil, "half of %d polls that waited for a record in calm were answered %v or more after it was acknowledged; %v is promised", n, delays[n/2].Round(time.Millisecond), wokenUsual)
+	if median, above := medianAbove(delays, wokenUsual); above {
+		return refute(h, nil, "in %d long polls, the median delay from acknowledgement to reply was %s; the limit is %s", len(delays), median, wokenUsual)
 	}
-	if empty+len(delays) < 2 {
-		return judging.Missing(h, "only %d polls had to wait in calm", empty+len(delays))
-	}
-	return history.Passed("%d polls waited in calm until their time was over, and %d until there was something", empty, len(delays))
-}
-
-// changed says that a keyspace was promoted between two times.
-func (f *facts) changed(home string, from, to time.Duration) bool {
-	return slices.ContainsFunc(f.promotions[home], func(p promotion) bool { return from < p.at && p.at < to })
+	r := history.Passed("%s waited until the timeout, and %d until a record arrived", judging.Count(empty, "poll"), len(delays))
+	return judging.EnoughFaultFree(h, r, empty+len(delays), 10, "polls had to wait after recovery")
 }
 
 // handOvers is the most changes of leader that one group had between two times, in the region that served a keyspace then.
@@ -183,16 +177,20 @@ func (j *judge) recalled(h *history.History) history.Result {
 		if !known {
 			last[in.Producer]++
 			turn[name] = last[in.Producer]
+			if f.names[name].tail { // a resend may append it in several parts, each of which takes a slot of the window
+				last[in.Producer] += (len(in.Values) + j.ResendBatch - 2) / j.ResendBatch
+			}
 			continue
 		}
 		n := f.names[name]
-		if op.Out == nil || !n.placed || n.tail || last[in.Producer]-at >= q.Window {
+		if op.Out == nil || !n.placed || n.tail || last[in.Producer]-at >= j.DedupWindow {
 			continue
 		}
 		again++
 		if no, is := op.Out.(q.NotNow); is && no.Why == q.TooOld {
-			return history.Refuted([]int{i}, "operation %d asked again for number %d of producer %s, which stands at %s and is the %d. last of its sends, and was told: %s", i, in.Number, in.Producer, n.at, last[in.Producer]-at+1, no.Why)
+			return refute(h, []int{i}, "repeated record %s and was rejected as too old, but its producer had made only %s since",
+				name, judging.Count(last[in.Producer]-at, "send"))
 		}
 	}
-	return judging.Enough(history.Passed("all of %d sends that were asked for again were remembered", again), again, 10, "sends were asked for again")
+	return judging.Enough(history.Passed("all %d repeated sends were remembered", again), again, 10, "sends were repeated")
 }

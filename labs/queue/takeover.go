@@ -13,12 +13,20 @@ import (
 
 // This file judges how long a region that is to take over a keyspace waits for the one that serves it (Q37).
 
-const (
-	waitsLeast = 1400 * time.Millisecond // a region that does not answer is waited for as long as this
-	heldLeast  = 900 * time.Millisecond  // and one that does takes no sends for so long
-	waitsMost  = 3 * time.Second         // from when a promotion is asked for to when it comes, with the region that serves cut off
-	movesFor   = 7 * time.Second         // a region goes on trying for so long after it was last asked
-)
+// waitsLeast returns the time for which a promotion certainly waits for a silent region.
+func (b *bounds) waitsLeast() time.Duration { return b.TakeoverTimeout - 2*b.Tick }
+
+// heldLeast returns the time after the request for a promotion in which a frozen region certainly takes no sends.
+func (b *bounds) heldLeast() time.Duration { return b.Freeze - 600*time.Millisecond }
+
+// waitsMost returns the time in which a promotion completes while the serving region is cut off. The directory may have to
+// elect a leader meanwhile.
+func (b *bounds) waitsMost() time.Duration {
+	return b.TakeoverTimeout + b.failover - 1500*time.Millisecond
+}
+
+// movesFor returns the time for which a region keeps trying after the last request for a promotion.
+func (b *bounds) movesFor() time.Duration { return 2*b.PromotionTimeout + time.Second }
 
 // A request is one for a promotion. Of those that the nemesis asks for the keyspace is not known.
 type request struct {
@@ -40,7 +48,7 @@ func requests(h *history.History) (all []request) {
 		}
 	}
 	for _, w := range h.Windows {
-		if w.Kind == "ops" && w.Form == "promote" && len(w.Nodes) > 0 {
+		if promotes(w) && len(w.Nodes) > 0 {
 			all = append(all, request{"", labs.RegionOf(w.Nodes[0]), w.Start, w.End, false, -1}, request{"", "", w.End, h.End, false, -1})
 		}
 	}
@@ -55,8 +63,8 @@ func (r *request) may(home, to string) bool {
 
 // patient judges Q37.
 func (j *judge) patient(h *history.History) history.Result {
-	if slices.ContainsFunc(h.Windows, func(w history.Window) bool { return w.Kind == "clock" }) {
-		return history.Skipped("clocks were harmed, by which regions wait")
+	if skewed(h) {
+		return history.Skipped("a clock was skewed, and promotions time out by the clock")
 	}
 	f := j.facts(h)
 	all := requests(h)
@@ -69,26 +77,26 @@ func (j *judge) patient(h *history.History) history.Result {
 			}
 			asked, now := time.Duration(-1), false
 			for _, r := range all {
-				if r.may(home, p.Region) && r.from < p.at && r.until > max(begin, p.at-movesFor) {
+				if r.may(home, p.Region) && r.from < p.at && r.until > max(begin, p.at-j.movesFor()) {
 					if at := max(r.from, begin); asked < 0 || at < asked {
 						asked = at
 					}
 					now = now || r.now
 				}
 			}
-			if asked < 0 || now || p.at > asked+waitsLeast {
+			if asked < 0 || now || p.at > asked+j.waitsLeast() {
 				continue
 			}
 			waited++
 			for k := range h.Ops[:f.since(p.at)] {
 				op := &h.Ops[k]
 				out, ok := op.Out.(q.SendOK)
-				if !ok || op.Return > min(p.at, asked+heldLeast) || homeOf(out.Shard) != home || generationOf(out.Shard)+1 != p.Generation {
+				if !ok || op.Return > min(p.at, asked+j.heldLeast()) || homeOf(out.Shard) != home || generationOf(out.Shard)+1 != p.Generation {
 					continue
 				}
 				if last := out.Seq + uint64(len(op.In.(q.Send).Values)) - 1; p.ends[out.Shard] < last {
-					return history.Refuted([]int{k}, "operation %d was given place %d of %s; %v after somebody had asked for it keyspace %s was promoted to %s, without that, though the region that served it is waited for for longer",
-						k, last, out.Shard, (p.at - asked).Round(time.Millisecond), home, p.Region)
+					return refute(h, []int{k}, "got offset %d of %s, but region %s was promoted without that record only %s after the request",
+						last, out.Shard, p.Region, p.at-asked)
 				}
 			}
 		}
@@ -98,24 +106,28 @@ func (j *judge) patient(h *history.History) history.Result {
 			continue
 		}
 		served, _ := f.served(r.home, r.from)
-		if served == r.to || h.Ops[r.op].Out == nil || slices.ContainsFunc(all[:i], func(o request) bool { return o.may(r.home, r.to) && o.until > r.from-movesFor }) {
+		if served == r.to || h.Ops[r.op].Out == nil || slices.ContainsFunc(all[:i], func(o request) bool { return o.may(r.home, r.to) && o.until > r.from-j.movesFor() }) {
 			continue
 		}
 		var around []history.Window
 		for _, w := range h.Windows {
-			if w.Start < r.from+waitsMost && w.End > r.from-electedWithin {
+			if w.Start < r.from+j.waitsMost() && w.End > r.from-j.failover {
 				around = append(around, w)
 			}
 		}
-		if cut, ok := labs.OnlyCutOff(h.Members, around, nil); !ok || cut != served || around[0].Start > r.from || around[0].End < r.from+waitsMost || len(around) > 1 {
+		if len(around) != 1 || around[0].Start > r.from || around[0].End < r.from+j.waitsMost() {
 			continue
 		}
-		if waited++; !f.changed(r.home, r.from, r.from+waitsMost) {
-			return history.Refuted([]int{r.op}, "operation %d asked for keyspace %s to be promoted to region %s, while region %s, which served it, was cut off, and %v later it was not", r.op, r.home, r.to, served, waitsMost)
+		if cut, ok := labs.OnlyCutOff(h.Members, around, nil); !ok || cut != served {
+			continue
+		}
+		if waited++; !f.changed(r.home, r.from, r.from+j.waitsMost()) {
+			return refute(h, []int{r.op}, "of keyspace %s to region %s did not complete within %s, while region %s was cut off",
+				r.home, r.to, j.waitsMost(), served)
 		}
 	}
 	if waited == 0 {
-		return judging.Missing(h, "no promotion came soon after it was asked for, and none was asked for while the region that serves was cut off")
+		return judging.Missing(h, "no promotion completed early, and none was requested while the serving region was cut off")
 	}
-	return history.Passed("%d promotions waited for the region that served, and no longer than they may", waited)
+	return history.Passed("%s waited long enough and no longer", judging.Count(waited, "promotion"))
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/labs"
 	q "faultlab/nodes/queue"
 )
 
@@ -201,6 +200,9 @@ func TestPromisesAboutTimeAreKeptAndBroken(t *testing.T) {
 		{"R1", "a group has not committed the last record", history.Fail, func(d *day) {
 			d.Ops[len(d.Ops)-1].Out.(q.Described).Shards[3].Cursors[1].Seq = 6
 		}},
+		{"R3", "every key has a shard", history.Pass, func(d *day) {}},
+		{"R3", "a quarter has no open shard", history.Fail, func(d *day) { d.Ops[len(d.Ops)-1].Out.(q.Described).Shards[3].Sealed = true }},
+		{"R3", "a node has no vote", history.Fail, func(d *day) { d.unseat(11*s, "A1") }},
 		{"R2", "sends are taken by who takes over", history.Pass, func(d *day) { d.cut(); d.promoted(); d.restore("B", "A"); d.restore("C", "A") }},
 		{"R2", "those of a region that reaches it are not", history.Fail, func(d *day) { d.cut(); d.promoted(); d.restore("B", "A") }},
 		{"R2", "none is", history.Fail, func(d *day) { d.cut(); d.promoted() }},
@@ -209,12 +211,7 @@ func TestPromisesAboutTimeAreKeptAndBroken(t *testing.T) {
 		t.Run(c.id+" "+c.name, func(t *testing.T) {
 			d := newDay()
 			c.tell(d)
-			top, _ := topology(0)
-			all := guarantees(top)
-			g := all[slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == c.id })]
-			if r := g.Checker.Check(&d.History); r.Verdict != c.want {
-				t.Errorf("%v: %s", r.Verdict, r.Reason)
-			}
+			verdictIs(t, c.id, c.want, &d.History)
 		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 )
 
@@ -43,8 +44,8 @@ func (j *judge) torn(h *history.History) history.Result {
 		for _, p := range f.promotions[home] {
 			for _, end := range p.Declared {
 				if b, torn := within(end); torn {
-					return history.Refuted([]int{b.op}, "promotion %d of keyspace %s declared that %s ends at place %d, within what operation %d had sent together, to places %d to %d",
-						p.Generation, home, end.Shard, end.Seq, b.op, b.first, b.last)
+					return refute(h, []int{b.op}, "got offsets %d to %d of %s, but promotion %d ended that shard at offset %d",
+						b.first, b.last, end.Shard, p.Generation, end.Seq)
 				}
 			}
 		}
@@ -65,10 +66,10 @@ func (j *judge) torn(h *history.History) history.Result {
 		for _, end := range ends {
 			looked++
 			if b, torn := within(end); torn {
-				return history.Refuted([]int{b.op, i}, "operation %d shows that the copy of %s in region %s ends at place %d, within what operation %d had sent together, to places %d to %d",
-					i, end.Shard, op.Region, end.Seq, b.op, b.first, b.last)
+				return refute(h, []int{b.op, i}, "shows that region %s's mirror of %s ends at offset %d, inside the send at offsets %d to %d",
+					op.Region, end.Shard, end.Seq, b.first, b.last)
 			}
 		}
 	}
-	return history.Passed("none of %d copies ended within a send", looked)
+	return history.Passed("no mirror ended inside a send in %s", judging.Count(looked, "observation"))
 }

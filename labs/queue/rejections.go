@@ -2,18 +2,36 @@ package queue
 
 import (
 	"slices"
-	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 )
 
+// refusedAreAbsent judges, for Q6, that no refused send is in the log. A record of a tail may be resent after its refusal.
+func (j *judge) refusedAreAbsent(h *history.History) history.Result {
+	f, refused := j.facts(h), 0
+	for i := range h.Ops {
+		in, send := h.Ops[i].In.(q.Send)
+		if _, is := h.Ops[i].Out.(q.Refused); !is || !send || senseless(in) {
+			continue
+		}
+		refused++
+		if n := f.names[id{in.Producer, in.Number}]; n.placed && !n.tail {
+			return refute(h, []int{i}, "of record %s to key %s was refused, but that record is at %s", name(in.Producer, in.Number), in.Key, n.at)
+		}
+	}
+	return history.Passed("none of %s is in the log", judging.Count(refused, "refused send"))
+}
+
 // caused judges Q16. A refusal is an answer for A1 and R1, so one without a cause would pass for service.
 //
 // A producer has gone past a number once it has asked for a later one. A group has a newer generation if anybody was ever
 // assigned one, also later: the shard may hear of it before the member who caused it does.
 func (j *judge) caused(h *history.History) history.Result {
+	if r := j.refusedAreAbsent(h); r.Verdict == history.Fail {
+		return r
+	}
 	type group struct{ home, name string }
 	asked := map[string]uint64{} // by producer: the highest number that it had asked for
 	newest := map[group]uint64{}
@@ -29,7 +47,7 @@ func (j *judge) caused(h *history.History) history.Result {
 			newest[g] = max(newest[g], out.Generation)
 		}
 	}
-	refused, f := 0, j.facts(h)
+	refused := 0
 	for i := range h.Ops { // in the order of calls
 		op := &h.Ops[i]
 		no, is := op.Out.(q.Refused)
@@ -43,22 +61,21 @@ func (j *judge) caused(h *history.History) history.Result {
 				continue
 			}
 			asked[in.Producer] = max(asked[in.Producer], last)
-			if n := f.names[id{in.Producer, in.Number}]; is && n.placed && !n.tail {
-				return history.Refuted([]int{i}, "operation %d, a send of number %d of producer %s, was refused (%s), though that stands at %s", i, in.Number, in.Producer, no.Why, n.at)
-			}
 			if is && asked[in.Producer] <= last && !j.askedLater(h, i, last) {
-				return history.Refuted([]int{i}, "operation %d, a send of number %d of producer %s, was refused (%s), though the producer had asked for no later one", i, in.Number, in.Producer, no.Why)
+				return refute(h, []int{i}, "of record %s was refused (%s), but its producer had used no higher number",
+					name(in.Producer, in.Number), no.Why)
 			}
 		case q.Poll:
 			if senseless(in) {
 				continue
 			}
 			if g := (group{in.Home, in.Group}); is && newest[g] <= in.Generation && op.Phase != history.Final {
-				return history.Refuted([]int{i}, "operation %d, a poll under generation %d of group %s, was refused (%s), though nobody was ever assigned a newer one", i, in.Generation, in.Group, no.Why)
+				return refute(h, []int{i}, "under generation %d was refused (%s), but group %s never had a newer generation",
+					in.Generation, no.Why, in.Group)
 			}
 		}
 	}
-	return history.Passed("all of %d refusals had a cause", refused)
+	return history.Passed("each of %s had a cause", judging.Count(refused, "refusal"))
 }
 
 // askedLater says that a producer asked for a number above last while an operation was under way.
@@ -80,31 +97,30 @@ func (j *judge) undone(h *history.History) history.Result {
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		in, _ := op.In.(q.Send)
-		if no, is := op.Out.(q.NotNow); !is || no.Why == q.TooOld || !apart(in) || in.Values[0] != lonely || slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-			return (w.Kind == "duplicate" || w.Kind == "duplicate-submit") && w.Start < op.Return && op.Call < w.End
-		}) {
+		no, is := op.Out.(q.NotNow)
+		if !is || no.Why == q.TooOld || !apart(in) || in.Values[0] != lonely || !(judging.FaultFree{Of: judging.Repeats}).During(h, op) {
 			continue
 		}
 		said++
 		if n := f.names[id{in.Producer, in.Number}]; n.placed || n.tail {
-			return history.Refuted([]int{i}, "operation %d, a send of %s, was told that it is not done now (%s), and it was done", i, name(in.Producer, in.Number), op.Out.(q.NotNow).Why)
+			return refute(h, []int{i}, "of record %s was reported as not applied (%s), but it was applied", name(in.Producer, in.Number), no.Why)
 		}
 	}
 	if said == 0 {
-		return history.Skipped("no gateway said that a send was not done")
+		return history.Skipped("no gateway reported a single-attempt send as not applied")
 	}
-	return history.Passed("%d sends were said not to be done, and were not", said)
+	return history.Passed("none of %s reported as not applied was applied later", judging.Count(said, "send"))
 }
 
 // says judges Q36, by reads that one gateway is asked for.
 func (j *judge) says(h *history.History) history.Result {
 	f := j.facts(h)
-	asked, alone := 0, aloneFrom(h)
+	asked, alone := 0, j.aloneFrom(h)
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if senseless(op.In) && op.Call > electedWithin && wrong(h, op.Call-electedWithin, op.Return) == 0 {
+		if senseless(op.In) && op.Call > j.failover && j.steady.Between(h, op.Call-j.failover, op.Return) {
 			within := promptWithin + 3*j.farthest(op.Region)
-			if home := keyspaceOf(op.In); f.changed(home, op.Call-electedWithin, op.Return) {
+			if home := keyspaceOf(op.In); f.changed(home, op.Call-promotionKnown, op.Return) {
 				continue
 			}
 			switch op.In.(type) {
@@ -116,50 +132,41 @@ func (j *judge) says(h *history.History) history.Result {
 			// discards the reply of the previous one.
 			waited := op.Return - op.Call
 			if op.Call < alone {
-				waited = min(waited, onePatience)
+				waited = min(waited, gatewayWait)
 			}
 			if waited > within {
-				return history.Refuted([]int{i}, "operation %d, an invalid %s, got no reply within %v, though no fault was active",
-					i, nodeWords(op.In), within)
+				return refute(h, []int{i}, "is invalid, and %s did not reject it within %s, although no fault was active", op.Node, within)
 			}
 			if op.Out != nil {
 				asked++
 			}
 		}
 		if !glimpse(op.In) || slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-			return w.Start < op.Return && op.Call < w.End+electedWithin && silences(&w, op.Node)
+			return w.Start < op.Return && op.Call < w.End+j.failover && silences(&w, op.Node)
 		}) {
 			continue
 		}
 		if asked++; op.Out == nil {
-			return history.Refuted([]int{i}, "operation %d asked %s alone for a read, and heard nothing for %v, though nothing was wrong with it but that it may not have reached others", i, op.Node, op.Return-op.Call)
+			return refute(h, []int{i}, "got no reply from %s for %s, although that node was running", op.Node, op.Return-op.Call)
 		}
 	}
 	if asked == 0 {
-		return judging.Missing(h, "nobody asked for what cannot be when nothing was wrong, and no gateway was asked alone for a read")
+		return judging.Missing(h, "no invalid request was sent without faults, and no read went to a single gateway")
 	}
-	return history.Passed("gateways answered all of %d requests that one alone was asked for, or that cannot be", asked)
+	return history.Passed("gateways replied in time to %s", judging.Count(asked, "invalid or single-gateway request"))
 }
 
 // silences says that clients may hear nothing of a member while a fault lasts.
 func silences(w *history.Window, node string) bool {
-	switch w.Kind {
-	case "ops":
+	switch {
+	case judging.Administers.Has(w.Kind):
 		return false
-	case "partition":
+	case judging.Cuts.Has(w.Kind):
 		return slices.ContainsFunc(w.Cuts, ofClients)
-	case "kill", "power-loss", "pause", "wipe":
+	case (judging.Crashes | judging.Pauses).Has(w.Kind):
 		return len(w.Nodes) == 0 || slices.Contains(w.Nodes, node) || slices.Contains(w.Down, node)
 	}
 	return true
-}
-
-// farthest is the longest round trip from a region.
-func (j *judge) farthest(region string) (way time.Duration) {
-	for _, r := range j.regions {
-		way = max(way, j.way(region, r))
-	}
-	return way
 }
 
 // ofClients says that a link is one of clients.

@@ -197,7 +197,7 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 		s.h.Events[len(s.h.Events)-1].At = at
 	}
 	asked := func(s *story, node string, took time.Duration) {
-		for i := range 8 {
+		for i := range 12 {
 			op := at(s.send(first, uint64(i+1), uint64(i+1), 1), 11*time.Second+time.Duration(i)*time.Second/10, history.Recovery)
 			op.Node, op.Return = node, op.Call+took
 		}
@@ -352,8 +352,8 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 		}},
 		{"Q38", "one group serves both", history.Fail, func(s *story) { halve(s, "A1") }},
 
-		{"Q11", "a copy that was made to differ is found", history.Pass, func(s *story) { flip(s, q.Cursor{Shard: first, Seq: 3}) }},
-		{"Q11", "a copy that was made to differ is not found", history.Fail, func(s *story) { flip(s) }},
+		{"Q40", "a copy that was made to differ is found", history.Pass, func(s *story) { flip(s, q.Cursor{Shard: first, Seq: 3}) }},
+		{"Q40", "a copy that was made to differ is not found", history.Fail, func(s *story) { flip(s) }},
 	} {
 		t.Run(c.id+" "+c.name, func(t *testing.T) { judged(t, c.id, c.want, c.tell) })
 	}

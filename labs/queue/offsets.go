@@ -2,6 +2,7 @@ package queue
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -11,8 +12,8 @@ import (
 	q "faultlab/nodes/queue"
 )
 
-// This file judges places: that one is for ever that of one record (Q2), that readers are shown one after another (Q3),
-// and that they stand in the order of their producers (Q5).
+// This file judges offsets: each holds one record (Q2), readers get them in sequence (Q3), and they follow the order of
+// sends (Q4, Q5).
 
 // agreement judges Q2, over all that anybody was ever shown of any shard, tails included: senders, readers of shards and
 // of copies, and reports.
@@ -50,7 +51,8 @@ func (j *judge) agreement(h *history.History) history.Result {
 			case !known:
 				m[seq] = seen{v, i}
 			case there.value != v:
-				return history.Refuted([]int{min(there.op, i), max(there.op, i)}, "%s is that of %v (operation %d) and of %v (operation %d)", place{shard, seq}, there.value, there.op, v, i)
+				return refute(h, []int{there.op, i}, "has record %s at %s, but %s has record %s there",
+					v, place{shard, seq}, cite(&h.Ops[there.op]), there.value)
 			default:
 				again++
 			}
@@ -62,12 +64,14 @@ func (j *judge) agreement(h *history.History) history.Result {
 			for _, r := range t.Records {
 				there, known := at[t.Shard][r.Seq]
 				if known && (there.value.Producer != r.Producer || there.value.Number != r.Number || there.value.Text != r.Value) {
-					return history.Refuted([]int{min(there.op, i), max(there.op, i)}, "%s is that of %v (operation %d), and operation %d reports %s there", place{t.Shard, r.Seq}, there.value, there.op, i, name(r.Producer, r.Number))
+					return refute(h, []int{there.op, i}, "has record %s at %s, but %s has record %s there",
+						name(r.Producer, r.Number), place{t.Shard, r.Seq}, cite(&h.Ops[there.op]), there.value)
 				}
 			}
 		}
 	}
-	return judging.Enough(history.Passed("all places that were shown more than once, %d times in all, had the same record", again), again, 50, "places were shown twice")
+	r := history.Passed("all %d repeated observations of an offset found the same record", again)
+	return judging.Enough(r, again, 50, "offsets were observed twice")
 }
 
 // dense judges Q3: a reply goes on right after the place that was asked for, leaves none out, and is not empty if there
@@ -80,29 +84,23 @@ func (j *judge) dense(h *history.History) history.Result {
 		if !ok {
 			continue
 		}
-		var after uint64
-		switch in := op.In.(type) {
-		case q.Poll:
-			after = in.After
-		case q.Read:
-			after = in.After
-		}
+		_, after, _ := reading(op.In)
 		next := after + 1
 		for _, r := range out.Records {
 			if r.Seq != next {
-				return history.Refuted([]int{i}, "operation %d read %s on from place %d, and was shown place %d where %d is next", i, out.Shard, after, r.Seq, next)
+				return refute(h, []int{i}, "of %s returned offset %d where %d was next", out.Shard, r.Seq, next)
 			}
 			next++
 		}
 		shown += len(out.Records)
 		if next-1 > max(out.End, after) {
-			return history.Refuted([]int{i}, "operation %d was shown place %d of %s, which is said to end at %d", i, next-1, out.Shard, out.End)
+			return refute(h, []int{i}, "returned offset %d of %s, but reports that the shard ends at %d", next-1, out.Shard, out.End)
 		}
 		if len(out.Records) == 0 && after < out.End {
-			return history.Refuted([]int{i}, "operation %d read %s on from place %d, and was shown nothing, though it goes on to %d", i, out.Shard, after, out.End)
+			return refute(h, []int{i}, "returned no record after offset %d, although %s ends at %d", after, out.Shard, out.End)
 		}
 	}
-	return judging.Enough(history.Passed("all of %d records were shown one after another", shown), shown, 50, "records were shown")
+	return judging.Enough(history.Passed("all %d records were returned in sequence", shown), shown, 50, "records were returned")
 }
 
 // producerOrder judges the order of each producer's numbers: along each shard, and along the lineage of each key. A tail
@@ -157,18 +155,19 @@ func (j *judge) producerOrder(h *history.History) history.Result {
 		for i := 1; i < len(list); i++ {
 			a, b := list[i-1], list[i]
 			if a.producer == b.producer && a.of[by] == b.of[by] && b.number <= a.number {
-				return history.Refuted([]int{min(a.op, b.op), max(a.op, b.op)}, "%s has number %d of producer %s at %s, after number %d at %s",
-					b.of[by], b.number, b.producer, b.place, a.number, a.place)
+				return refute(h, []int{a.op, b.op}, "put record %s at %s, after record %s at %s",
+					name(b.producer, b.number), b.place, name(a.producer, a.number), a.place)
 			}
 		}
 	}
-	return judging.Enough(history.Passed("all of %d records stand in the order of their producers, though %d times a number was asked for again, or after its time", len(list), again), again, 3, "numbers were asked for again, or after their time")
+	r := history.Passed("all %d records are in producer order, despite %d retried or late sends", len(list), again)
+	return judging.Enough(r, again, 3, "sends were retried or late")
 }
 
 // fifo judges Q4: along the lineage of a key, who is called after another was acknowledged comes after it.
 func (j *judge) fifo(h *history.History) history.Result {
 	f := j.facts(h)
-	return checker.Monotonic{Strict: true, AtLeast: 50, View: func(op *history.Op) (checker.Reading, bool) {
+	r := checker.Monotonic{Strict: true, AtLeast: 50, View: func(op *history.Op) (checker.Reading, bool) {
 		in, ok := op.In.(q.Send)
 		if !ok || f.passed[op.Index] || f.names[id{in.Producer, in.Number}].tail {
 			return checker.Reading{}, false
@@ -176,4 +175,14 @@ func (j *judge) fifo(h *history.History) history.Result {
 		out := op.Out.(q.SendOK)
 		return checker.Reading{Of: "key " + in.Key + " of " + in.Home, Number: order(out.Shard, out.Seq)}, true
 	}}.Check(f.merged)
+	switch {
+	case r.Verdict == history.Pass:
+		r.Reason = fmt.Sprintf("all %d acknowledged sends are in real-time order", r.Evidence["readings"])
+	case r.Verdict == history.Fail && len(r.Ops) == 2:
+		earlier, later := &f.merged.Ops[r.Ops[0]], &f.merged.Ops[r.Ops[1]]
+		a, b := earlier.Out.(q.SendOK), later.Out.(q.SendOK)
+		return refute(h, r.Ops, "to key %s got %s, but an earlier send had been acknowledged with %s at %s",
+			later.In.(q.Send).Key, place{b.Shard, b.Seq}, place{a.Shard, a.Seq}, earlier.Return)
+	}
+	return r
 }

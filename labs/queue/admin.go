@@ -1,0 +1,136 @@
+package queue
+
+import (
+	"fmt"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	q "faultlab/nodes/queue"
+)
+
+// This file judges that admin operations complete, and have taken effect when they are acknowledged (Q20).
+
+// doneWithin returns the time in which an admin operation completes after the last fault. It may have to wait for an election
+// and then for the mirrors.
+func (b *bounds) doneWithin() time.Duration { return b.healthy }
+
+// done judges that an admin operation completes if it is requested often enough, and for long enough.
+func (j *judge) done(h *history.History) history.Result {
+	type pending struct {
+		first  time.Duration
+		ops    []int
+		done   bool
+		rounds int           // attempts that do not overlap; concurrent ones do the same work
+		until  time.Duration // when the last of those returned
+	}
+	open := map[string]*pending{}
+	var order []*pending
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		switch op.In.(type) {
+		case q.Split, q.Merge, q.Promote, q.PromoteNow, q.SnapshotNow, q.Reconcile, q.Resend, q.Lead:
+		default:
+			continue
+		}
+		if op.Phase != history.Recovery || senseless(op.In) {
+			continue
+		}
+		key := fmt.Sprintf("%s %s %v", op.Region, typeName(op.In), op.In)
+		w := open[key]
+		if w == nil {
+			w = &pending{first: op.Call}
+			open[key] = w
+			order = append(order, w)
+		}
+		switch op.In.(type) {
+		case q.Resend, q.Reconcile, q.SnapshotNow: // there is something new to do each time
+			if op.Outcome == history.OK {
+				delete(open, key)
+			}
+		}
+		w.ops = append(w.ops, i)
+		if op.Call >= w.until {
+			w.rounds, w.until = w.rounds+1, op.Return
+		}
+		w.done = w.done || op.Outcome == history.OK
+	}
+	done, tail := 0, 0
+	for _, n := range j.facts(h).names {
+		if n.tail {
+			tail++
+		}
+	}
+	for _, w := range order {
+		last := &h.Ops[w.ops[len(w.ops)-1]]
+		attempts := 5
+		if _, resend := last.In.(q.Resend); resend {
+			attempts += tail / j.ResendBatch // each attempt appends one batch
+		}
+		switch {
+		case w.done:
+			done++
+		case last.Return-w.first > j.doneWithin() && w.rounds >= attempts:
+			return refute(h, w.ops[len(w.ops)-5:], "was the last of %d attempts in %s, and none succeeded although all faults had healed",
+				len(w.ops), last.Return-w.first)
+		}
+	}
+	if done == 0 {
+		return judging.Missing(h, "no admin operation completed after the last fault")
+	}
+	return history.Passed("%s completed", judging.Count(done, "admin operation"))
+}
+
+// resent judges, for Q20, that a tail stands once it is said to have been sent again.
+func (j *judge) resent(h *history.History) history.Result {
+	f := j.facts(h)
+	done := map[view]*history.Op{}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if in, is := op.In.(q.Resend); is && op.Outcome == history.OK && op.Phase == history.Recovery {
+			done[view{op.Region, in.Home}] = op
+		}
+		in, _ := op.In.(q.Report)
+		out, _ := op.Out.(q.Reported)
+		said := done[view{op.Region, in.Home}]
+		if said == nil || !said.Before(op) || f.changed(in.Home, said.Call-promotionKnown, op.Return) {
+			continue
+		}
+		for _, t := range out.Tail {
+			if len(t.Resent) < len(t.Records) {
+				return refute(h, []int{said.Index, i}, "shows %s of %s as not resent, although %s had succeeded",
+					judging.Count(len(t.Records)-len(t.Resent), "record"), t.Shard, cite(said))
+			}
+		}
+	}
+	return history.Skipped("no report contradicts a resend")
+}
+
+// united judges, for Q20, that what was said to be merged is: no shard ends where the two met.
+func (j *judge) united(h *history.History) history.Result {
+	f := j.facts(h)
+	merged := 0
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		in, is := op.In.(q.Merge)
+		if !is || op.Outcome != history.OK || senseless(in) {
+			continue
+		}
+		if f.changed(homeOf(q.Shard{Range: in.Left}), op.Call-promotionKnown, op.Return) {
+			continue // the region that said so may not have heard yet that the lineage goes on without it
+		}
+		merged++
+		_, middle, _ := q.Shard{Range: in.Left}.Span()
+		for k := range h.Events {
+			b, is := h.Events[k].Event.(q.Serves)
+			if !is || homeOf(b.Shard) != homeOf(q.Shard{Range: in.Left}) || h.Events[k].At > op.Call || generationOf(b.Shard) != f.generation(homeOf(b.Shard), op.Return) {
+				continue
+			}
+			_, end, _ := b.Shard.Span()
+			if sealed, over := f.seals[b.Shard]; end == middle && (!over || sealed.at > op.Return) {
+				return refute(h, []int{i}, "at hash %04x succeeded, but %s was still served", middle, b.Shard)
+			}
+		}
+	}
+	return history.Passed("%s had taken effect when acknowledged", judging.Count(merged, "merge"))
+}

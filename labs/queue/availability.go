@@ -1,0 +1,208 @@
+package queue
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
+	"faultlab/nemesis"
+	q "faultlab/nodes/queue"
+)
+
+// splitWithin is the longest time for which a split or merge may keep a key from being served.
+const splitWithin = 2 * time.Second
+
+// availability returns A1 to A6.
+func (j *judge) availability() []labs.Guarantee {
+	requests := func(name string, atLeast int, of func(f *facts, op *history.Op) bool) standard.Requests {
+		return standard.Requests{
+			Name: name, Served: answered, Writes: writeKinds, AtLeast: atLeast,
+			Of: func(h *history.History, op *history.Op) bool { return of(j.facts(h), op) },
+		}
+	}
+	oneDown := standard.OneNodeDown(j.topology, requests("requests outside promotions", 200, func(f *facts, op *history.Op) bool {
+		return daily(op) && !f.changesHands(op)
+	}))
+	outside := standard.RegionCut("A2", "available-outside-cut",
+		"99% of the other regions' requests to their own keyspaces are answered, with no gap over 2 s.",
+		requests("local requests outside the cut", 50, (*facts).atHome), standard.Outside)
+	inside := standard.RegionCut("A3", "available-inside-cut",
+		"99% of its clients' requests to its own keyspace are answered, with no gap over 2 s, until another region is promoted.",
+		requests("local requests inside the cut", 20, func(f *facts, op *history.Op) bool {
+			return f.atHome(op) && f.knows(op.Region, op.Region, op.Call)
+		}), standard.Inside)
+	across := standard.RegionCut("A4", "refused-across-cut", "no send across the cut is acknowledged.",
+		requests("sends across the cut", 5, func(_ *facts, op *history.Op) bool { return isSend(op) }), j.crossesCut)
+	across.Refuse = true
+	mirrors := standard.RegionCut("A5", "stale-reads-in-cut",
+		"99% of the reads of mirrors are answered in every region, with no gap over 2 s.",
+		requests("reads of mirrors", 5, func(_ *facts, op *history.Op) bool {
+			in, ok := op.In.(q.Read)
+			return ok && in.Shard.Home() != op.Region && !glimpse(in)
+		}), nil)
+	return []labs.Guarantee{
+		oneDown.Guarantee(), unpromoted(outside), j.unlessTaken(unpromoted(inside)), unpromoted(across), mirrors.Guarantee(),
+		{
+			ID: "A6", Name: "available-while-splitting",
+			Statement: statement("While shards are split or merged, 95%% of local sends are answered, "+
+				"and no key goes unanswered for more than %s.", splitWithin),
+			Exercised: splits, Checker: checker.Func(j.whileSplitting),
+		},
+	}
+}
+
+// unpromoted returns an outage as a guarantee, without the time in which the nemesis requests a promotion. Such a request
+// stops the sends to a keyspace even if the cut keeps the promotion from completing.
+func unpromoted(o standard.Outage) labs.Guarantee {
+	scope := o.Scope
+	o.Scope = func(h *history.History, f checker.Faults) (string, bool) {
+		region, ok := scope(h, f)
+		return region, ok && !slices.ContainsFunc(f.All(), promotes)
+	}
+	return o.Guarantee()
+}
+
+func promotes(w history.Window) bool { return w.Kind == "ops" && w.Form == "promote" }
+
+func reshards(w history.Window) bool {
+	return w.Kind == "ops" && (w.Form == "split" || w.Form == "merge")
+}
+
+// crossesCut reports whether a cut separates the client of a send from the region that serves its keyspace.
+func (j *judge) crossesCut(h *history.History, op *history.Op, cut string, faults checker.Faults) bool {
+	f, home := j.facts(h), keyspaceOf(op.In)
+	from, to := op.Call, op.Return
+	if op.Region == cut { // that region learns of no promotion during the cut
+		from = labs.Harmful(faults.Active)[0].Start
+		to = from
+	}
+	region, since := f.served(home, from)
+	settled := region != "" && from-since > promotionKnown && !f.changed(home, from, to)
+	return settled && (region == cut) != (op.Region == cut)
+}
+
+func isSend(op *history.Op) bool {
+	_, is := op.In.(q.Send)
+	return is
+}
+
+// daily reports whether an operation is an ordinary request of a producer or consumer.
+func daily(op *history.Op) bool {
+	switch in := op.In.(type) {
+	case q.Send:
+		return !apart(in) && !senseless(in)
+	case q.Join, q.Leave, q.Poll, q.Commit, q.Deliver, q.Read, q.Describe:
+		return !senseless(in) && !glimpse(in)
+	}
+	return false
+}
+
+// answered reports whether a request succeeded, or was rejected for a reason that the client caused.
+func answered(op *history.Op) bool {
+	_, refused := op.Out.(q.Refused)
+	return op.Outcome == history.OK || refused || op.Out == any(q.NotNow{Why: q.TooOld})
+}
+
+// keyspaceOf returns the keyspace of a producer's or consumer's request, and "" for other requests.
+func keyspaceOf(in any) string {
+	switch in := in.(type) {
+	case q.Send:
+		return in.Home
+	case q.Join:
+		return in.Home
+	case q.Leave:
+		return in.Home
+	case q.Poll:
+		return in.Home
+	case q.Commit:
+		return in.Home
+	case q.Deliver:
+		return in.Home
+	}
+	return ""
+}
+
+// atHome reports whether an operation is for the keyspace of its client's region, at a time when that region serves it.
+func (f *facts) atHome(op *history.Op) bool {
+	home := keyspaceOf(op.In)
+	region, _ := f.served(home, op.Call)
+	return home == op.Region && region == home && daily(op) && !f.changed(home, op.Call-promotionKnown, op.Return)
+}
+
+// changesHands reports whether an operation's keyspace is frozen for a promotion, or has just been promoted.
+func (f *facts) changesHands(op *history.Op) bool {
+	home := keyspaceOf(op.In)
+	switch in := op.In.(type) {
+	case q.Read:
+		home = homeOf(in.Shard)
+	case q.Describe:
+		home = in.Home
+	}
+	return f.changed(home, op.Call-time.Second, op.Return+f.PromotionTimeout)
+}
+
+// unlessTaken makes A3 not judged if it lacks samples because the region that was cut off had lost its keyspace.
+func (j *judge) unlessTaken(g labs.Guarantee) labs.Guarantee {
+	inner := g.Checker
+	g.Checker = checker.Func(func(h *history.History) history.Result {
+		r := inner.Check(h)
+		for _, w := range h.Windows {
+			home, isCut := labs.CutOff(h.Members, w)
+			if r.Verdict != history.Undetermined || !r.Chance || !isCut {
+				continue
+			}
+			f := j.facts(h)
+			if region, _ := f.served(home, w.End); region != home || f.changed(home, w.Start-promotionKnown, w.End) {
+				return history.Skipped("region %s did not serve its keyspace for long enough while it was cut off", home)
+			}
+		}
+		return r
+	})
+	return g
+}
+
+// splits explains why a schedule does not exercise A6, or returns "". Automatic splits seldom happen while no fault is active.
+func splits(s nemesis.Schedule) string {
+	if len(s) == 0 || slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Is("ops:split") || f.Is("ops:merge") }) {
+		return ""
+	}
+	return "this run has faults, and none of them splits or merges a shard"
+}
+
+// whileSplitting judges A6 in the time after each split or merge.
+func (j *judge) whileSplitting(h *history.History) history.Result {
+	f := j.facts(h)
+	if len(f.seals) == 0 {
+		return judging.Missing(h, "no shard was split or merged")
+	}
+	const split = "split or merge"
+	with := *h
+	with.Windows = slices.DeleteFunc(slices.Clone(h.Windows), reshards)
+	for _, s := range slices.SortedFunc(maps.Keys(f.seals), compareShards) {
+		at := f.seals[s].at
+		with.Windows = append(with.Windows, history.Window{Kind: split, Start: at - splitWithin/10, End: at + splitWithin, Took: true})
+	}
+	return checker.Availability{
+		Class: "local sends during splits and merges",
+		When: func(f checker.Faults) bool {
+			return len(f.All()) > 0 && !slices.ContainsFunc(f.All(), func(w history.Window) bool { return w.Kind != split })
+		},
+		Of:     func(op *history.Op, _ checker.Faults) bool { return isSend(op) && f.atHome(op) },
+		Served: answered, Writes: writeKinds, Per: func(op *history.Op) string { return "key " + op.In.(q.Send).Key },
+		PerMille: 950, Gap: splitWithin, Least: 2 * time.Second, AtLeast: 30,
+	}.Check(&with)
+}
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(request any) bool {
+	switch request.(type) {
+	case q.Send, q.Commit:
+		return daily(&history.Op{In: request})
+	}
+	return false
+})

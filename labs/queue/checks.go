@@ -1,0 +1,237 @@
+package queue
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
+	q "faultlab/nodes/queue"
+)
+
+// checks returns the implementation checks whose ids start with Q.
+func (j *judge) checks() []labs.Guarantee {
+	all := slices.Concat(j.replyChecks(), j.mirrorChecks(), j.shardChecks(), j.latencyChecks(), j.raftChecks())
+	for i := range all {
+		all[i].Tier = labs.TierImplementation
+	}
+	return all
+}
+
+// statement formats the statement of a check. It prints durations as limits.
+func statement(format string, args ...any) string {
+	for i, a := range args {
+		if d, is := a.(time.Duration); is {
+			args[i] = judging.Limit(d)
+		}
+	}
+	return fmt.Sprintf(format, args...)
+}
+
+// replyChecks returns the checks of the replies that producers and consumers get.
+func (j *judge) replyChecks() []labs.Guarantee {
+	return []labs.Guarantee{
+		{
+			ID: "Q3", Name: "dense-monotone-seq",
+			Statement: "The offsets of a shard are 1, 2, 3 and so on. A poll or read returns the records that follow the " +
+				"requested offset, in order and without a gap.",
+			Checker: checker.All{
+				checker.Func(j.dense),
+				j.without("", "no poll skipped or repeated one of %s", checker.PollBackIn, checker.PollSkipIn),
+			},
+		}, {
+			ID: "Q16", Name: "refused-with-cause", Since: 1,
+			Statement: "A send is refused only if its producer has used a higher number. A poll is refused only if its group " +
+				"has a newer generation.",
+			Exercised: j.outlastsExpiry,
+			Checker:   checker.Func(j.caused),
+		}, {
+			ID: "Q18", Name: "answer-to-its-question", Since: 1,
+			Statement: "Every reply has the type that its request expects, and covers the requested keyspace, shard and " +
+				"offsets. An invalid request never succeeds.",
+			Checker: checker.Func(j.fits),
+		}, {
+			ID: "Q23", Name: "shared-evenly", Since: 2, Inside: true,
+			Statement: statement("In one generation, each shard has one consumer, and the consumers' numbers of shards differ "+
+				"by at most 1. Without faults or changes of leader, a consumer that leaves is removed within %s.", leftWithin),
+			Checker: checker.Func(j.shared),
+		}, {
+			ID: "Q25", Name: "remembers-sends", Since: 2,
+			Statement: statement("A retry of one of a producer's last %d sends returns the original offset.", j.DedupWindow),
+			Checker:   checker.Func(j.recalled),
+		}, {
+			ID: "Q33", Name: "undone-is-undone", Since: 3,
+			Statement: "If a send went to one gateway only, and that gateway reported it as not applied, it is never applied later.",
+			Checker:   checker.Func(j.undone),
+		}, {
+			ID: "Q41", Name: "cursors-are-current",
+			Statement: statement("Without faults, the cursors that a join returns and that mirrors show are at most %s old.",
+				j.cursorAge()),
+			Checker: checker.Func(j.resumed),
+		}, {
+			ID: "Q42", Name: "deliveries-are-counted",
+			Statement: "Without faults, the sink counts every record that is delivered for the first time as fresh.",
+			Checker:   checker.Func(j.counted),
+		},
+	}
+}
+
+// mirrorChecks returns the checks of mirrors and promotions.
+func (j *judge) mirrorChecks() []labs.Guarantee {
+	return []labs.Guarantee{
+		{
+			ID: "Q12", Name: "bounded-lag",
+			Statement: statement("From %s after a fault, a mirror trails its shard by at most %s. Unless a clock is skewed, "+
+				"a mirror never trails by more than the lag that it reports.", j.healthy, j.lagBound),
+			Checker: checker.Func(j.lag),
+		}, {
+			ID: "Q13", Name: "fenced-promotion",
+			Statement: "All nodes agree on each promotion. A node that knows of a promotion acknowledges nothing under an older " +
+				"generation. Every record acknowledged beyond the declared offsets is in a report.",
+			Checker: checker.Func(j.fenced),
+		}, {
+			ID: "Q26", Name: "planned-promotion", Since: 2, Inside: true,
+			Statement: "Without faults, a planned promotion loses no acknowledged record. A promoted region that has the whole " +
+				"previous lineage continues that lineage.",
+			Checker: checker.Func(j.planned),
+		}, {
+			ID: "Q35", Name: "sends-stay-whole", Since: 4,
+			Statement: "No mirror, and no lineage that a promotion declares, ends in the middle of a send.",
+			Checker:   checker.Func(j.torn),
+		}, {
+			ID: "Q37", Name: "takeover-waits", Since: 4, Timed: true, Inside: true,
+			Statement: statement("A promotion that completes within %s of its request loses no acknowledged record. If the "+
+				"serving region is cut off, a promotion completes within %s.", j.waitsLeast(), j.waitsMost()),
+			Checker: checker.Func(j.patient),
+		}, {
+			ID: "Q40", Name: "repairs-corruption",
+			Statement: "Reconciliation finds the record that the workload has corrupted in a mirror.",
+			Checker:   checker.Func(j.repairs),
+		},
+	}
+}
+
+// shardChecks returns the checks of splits, merges, retention and admin operations.
+func (j *judge) shardChecks() []labs.Guarantee {
+	return []labs.Guarantee{
+		{
+			ID: "Q19", Name: "bounded-retention", Since: 1, Inside: true,
+			Statement: statement("A record is kept for at least %s. If all groups committed it %s ago, it is dropped within %s, "+
+				"plus %s per change of leader. Time under faults is not counted.",
+				j.keptLeast(), j.droppedAfter(), j.Retention+j.clockLag(), j.clockLag()),
+			Checker: checker.Func(j.kept),
+		}, {
+			ID: "Q20", Name: "done-in-calm", Since: 1, Inside: true,
+			Statement: statement("After the last fault, an admin operation completes within %s. A merge or resend that is "+
+				"acknowledged has taken effect.", j.doneWithin()),
+			Checker: checker.All{checker.Func(j.done), checker.Func(j.united), checker.Func(j.resent)},
+		}, {
+			ID: "Q21", Name: "split-with-cause", Since: 1, Inside: true,
+			Statement: statement("Only a hot shard is split automatically, and only cold shards are merged automatically. Two "+
+				"parts of one initial shard are merged once both have been cold for %s.", j.mergedBy()),
+			Checker: checker.Func(j.balanced),
+		}, {
+			ID: "Q29", Name: "drops-what-is-old", Since: 2, Inside: true,
+			Statement: statement("After recovery, no shard holds a record that all groups committed %s ago and that is %s old by "+
+				"the replicated clock. That clock loses at most %s per leader. A mirror drops a record within %s of its shard.",
+				j.droppedAfter(), j.Retention+j.ClockStep, j.clockLag(), j.mirroredBy()),
+			Checker: checker.Func(j.dropped),
+		}, {
+			ID: "Q38", Name: "halves-apart", Since: 4, Inside: true,
+			Statement: "Keys are spread over the shards. A split is at the middle of the shard or of the requested range. Without " +
+				"faults, the halves go to two groups, unless every other group serves more shards.",
+			Checker: checker.Func(j.halved),
+		}, {
+			ID: "Q39", Name: "seals-agree", Inside: true,
+			Statement: "All replicas seal a shard at the same offset and with the same children. No child is served before " +
+				"its parents are sealed.",
+			Checker: checker.Func(j.sealsAgree),
+		},
+	}
+}
+
+// latencyChecks returns the latency and message budgets.
+func (j *judge) latencyChecks() []labs.Guarantee {
+	return []labs.Guarantee{
+		{
+			ID: "Q10", Name: "no-remote-dependency",
+			Statement: statement("While links between regions are cut or slow, or other clients have crashed, 95%% of local sends "+
+				"take at most %s longer than without faults.", localSlack),
+			Exercised: harmsFarLinks,
+			Checker: checker.All{
+				j.latency("local sends during faults between regions", onlyFarLinks),
+				j.latency("local sends during crashes of other clients", onlyClients),
+			},
+		}, {
+			ID: "Q17", Name: "prompt-in-calm", Since: 1, Timed: true, Inside: true,
+			Statement: statement("From %s after the last fault, 99%% of sends, 99%% of polls, commits and deliveries, and 96%% of joins "+
+				"complete within three round trips to the serving region plus %s. The first polls of a shard get %s more. "+
+				"Nodes exchange at most %d messages per second, plus %d per request and %d per promotion request. "+
+				"At most 5%% of polls and commits are refused, not counting consumers whose group changed since they last joined. "+
+				"The median mirror lag is at most %s.",
+				judging.Recovery, promptWithin, j.ShardRetry, j.perSecond(), perRequest, perPromotion, j.medianLag()),
+			Checker: checker.All{
+				j.prompt("sends", 990, 50, sending),
+				j.prompt("polls, commits and deliveries", 990, 50, j.polling),
+				j.prompt("joins", 960, 20, joining),
+				judging.Supplementary(checker.Func(j.traffic)),
+				judging.Supplementary(checker.Func(j.seldomRefused)),
+				judging.Supplementary(checker.Func(j.young)),
+			},
+		}, {
+			ID: "Q24", Name: "polls-wait", Since: 2, Timed: true,
+			Statement: statement("Without faults, a long poll waits until a record arrives or its time is up. The median delay from "+
+				"a record's acknowledgement to the poll's reply is at most %s.", wokenUsual),
+			Checker: checker.Func(j.waited),
+		}, {
+			ID: "Q27", Name: "each-gateway-serves", Since: 2, Timed: true, Inside: true,
+			Statement: statement("From %s after the last fault, each gateway replies to every request, except to a poll that meets two "+
+				"changes of leader. From %s on, its median latency for each request type is at most three round trips plus %s.",
+				j.aloneAfter, judging.Recovery, usually),
+			Checker: checker.All{checker.Func(j.eachKind), checker.Func(j.heard)},
+		}, {
+			ID: "Q28", Name: "changes-hands-at-once", Since: 2, Timed: true, Inside: true,
+			Statement: statement("After recovery, a child is served within %s of its parent's seal. A promotion completes within %s, "+
+				"and its shards are served within %s of its announcement. Leaders change only on request.",
+				handedWithin, j.MirrorLag, servedWithin),
+			Checker: checker.Func(j.changes),
+		}, {
+			ID: "Q34", Name: "leaders-are-followed", Since: 3, Timed: true, Inside: true,
+			Statement: statement("The median time to replace a failed leader is at most %s. After recovery, no mirror reports a lag "+
+				"above %s, except within %s of a split, merge or change of leader.", j.medianElection(), j.reportedLag(), j.caughtUp()),
+			Checker: checker.Func(j.followed),
+		}, {
+			ID: "Q36", Name: "says-that-it-cannot", Since: 4, Timed: true,
+			Statement: statement("A running gateway replies to a read within %s, even if it reaches no other node. Without faults, it "+
+				"rejects an invalid request within three round trips plus %s, or a poll or commit within %d more round trips.",
+				requestDeadline, promptWithin, 2*q.GroupsPerRegion),
+			Checker: checker.Func(j.says),
+		},
+	}
+}
+
+// raftChecks returns the checks of the consensus groups.
+func (j *judge) raftChecks() []labs.Guarantee {
+	shared := standard.Raft(j.topology, j.groups, standard.RaftIDs{Votes: "Q31", KeepUp: "Q32"})
+	for i := range shared {
+		shared[i].Since = 3
+	}
+	return append(shared, labs.Guarantee{
+		ID: "Q22", Name: "same-state", Since: 2, Inside: true,
+		Statement: statement("Replicas that have applied the same entries have the same state, whether or not they started from a "+
+			"snapshot. After the last fault, every replica takes a requested snapshot within %s.", snapshotWithin),
+		Checker: checker.All{checker.Digests{View: states, AtLeast: 10}, checker.Func(j.snapshots)},
+	}, labs.Guarantee{
+		ID: "Q30", Name: "one-leader-a-term", Since: 3, Inside: true,
+		Statement: "Each Raft term has at most one leader, and the terms in which a node leads a group only increase.",
+		Checker:   checker.Func(labs.OneLeader),
+	}, labs.Guarantee{
+		ID: "Q43", Name: "logs-are-compacted", Since: 3, Timed: true, Inside: true,
+		Statement: "A replica compacts its log: it keeps more than two snapshot intervals of entries only briefly, " +
+			"or while the log is smaller than its state.",
+		Checker: checker.Func(j.compacted),
+	})
+}

@@ -1,0 +1,274 @@
+package queue
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"sort"
+	"strconv"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	q "faultlab/nodes/queue"
+)
+
+// This file judges the mirrors in other regions: their contents (Q11), their lag (Q12) and their repair (Q40).
+
+func prefixView(e *history.Event) (checker.Digest, bool) {
+	p, ok := e.Event.(q.Prefix)
+	if !ok {
+		return checker.Digest{}, false
+	}
+	return checker.Digest{Group: p.Shard.String(), Index: p.Seq, Sum: strconv.FormatUint(p.Sum, 16)}, true
+}
+
+// A flipped copy is one that the lab made differ.
+type flipped struct {
+	q.Flip
+	region   string
+	op       int
+	compared bool          // it was asked to be repaired since
+	whole    time.Duration // when it has to be as it was
+}
+
+// findFlips returns the mirrors that the workload has corrupted, or may have.
+func (f *facts) findFlips() (list []*flipped) {
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		switch in := op.In.(type) {
+		case q.Flip:
+			if _, no := op.Out.(q.NotYet); !no {
+				list = append(list, &flipped{Flip: in, region: op.Region, op: i, whole: f.h.End})
+			}
+		case q.Reconcile:
+			for _, c := range list {
+				if !c.compared && op.Outcome == history.OK && c.region == op.Region && homeOf(c.Shard) == in.Home {
+					c.compared, c.whole = true, op.Return+f.lagBound
+				}
+			}
+		}
+	}
+	return list
+}
+
+// comparison is the operation that has to tell of the repair of a flipped copy: the first that compared it afterwards. It is
+// -1 if that one may have come too late, after another gateway or another client had it compared.
+func (f *facts) comparison(c *flipped) int {
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		in, is := op.In.(q.Reconcile)
+		if !is || op.Region != c.region || in.Home != homeOf(c.Shard) || op.Outcome != history.Unknown && op.Return < f.h.Ops[c.op].Call {
+			continue
+		}
+		if i < c.op || op.Outcome != history.OK || op.Return-op.Call > gatewayWait {
+			return -1
+		}
+		return i
+	}
+	return -1
+}
+
+// corrupted reports whether an operation may see a mirror of a shard that is corrupted, or cut back for its repair.
+func (f *facts) corrupted(op *history.Op, s q.Shard) bool {
+	return slices.ContainsFunc(f.flips(), func(c *flipped) bool {
+		return c.region == op.Region && c.Shard == s && op.Call < c.whole
+	})
+}
+
+// repairing is like corrupted for any shard of the same keyspace, since a mirror reports one lag for all of them.
+func (f *facts) repairing(op *history.Op, s q.Shard) bool {
+	return slices.ContainsFunc(f.flips(), func(c *flipped) bool { return homeOf(c.Shard) == homeOf(s) && f.corrupted(op, c.Shard) })
+}
+
+// repairs judges Q40.
+func (j *judge) repairs(h *history.History) history.Result {
+	f, found := j.facts(h), 0
+	for _, c := range f.flips() {
+		i := f.comparison(c)
+		if i < 0 || h.Ops[c.op].Outcome != history.OK || f.changed(homeOf(c.Shard), h.Ops[c.op].Call, h.Ops[i].Return) {
+			continue
+		}
+		if found++; !slices.Contains(h.Ops[i].Out.(q.Reconciled).Repaired, q.Cursor{Shard: c.Shard, Seq: c.Seq}) {
+			return refute(h, []int{c.op, i}, "did not repair %s in region %s, which %s had corrupted",
+				place{c.Shard, c.Seq}, c.region, cite(&h.Ops[c.op]))
+		}
+	}
+	if vain := f.comparedNothing(); len(vain) > 2 {
+		return refute(h, vain, "compared no shard, and neither did the %d before it", len(vain)-1)
+	}
+	if found == 0 {
+		return history.Skipped("no mirror was corrupted and then compared")
+	}
+	return history.Passed("reconciliation found %s", judging.Count(found, "corrupted record"))
+}
+
+// mirrored judges Q11: mirrors return the records that the shard has at the same offsets, and reconciliation finds no
+// difference other than those that the workload made. It counts the records that were read from all mirrors.
+func (j *judge) mirrored(h *history.History) history.Result {
+	f := j.facts(h)
+	compared, read, original := 0, 0, f.originals()
+	readers := make(map[*sent][]string, len(f.names)) // the regions whose mirrors returned a record
+	for i := range h.Ops {
+		region := h.Ops[i].Region
+		switch out := h.Ops[i].Out.(type) {
+		case q.Reconciled:
+			compared += out.Compared
+			for _, c := range out.Repaired {
+				if !slices.ContainsFunc(f.flips(), func(o *flipped) bool { return o.op < i && o.region == region && o.Shard == c.Shard }) {
+					return refute(h, []int{i}, "found that region %s's mirror of %s differs from the shard at offset %d", region, c.Shard, c.Seq)
+				}
+			}
+		case q.Records:
+			if _, ok := records(&h.Ops[i]); !ok || !out.Copy {
+				continue
+			}
+			for k, v := range f.values[i] {
+				at, n := place{out.Shard, out.Records[k].Seq}, f.of(v)
+				if n == nil {
+					return refute(h, []int{i}, "got record %s from region %s's mirror of %s, but no client sent it", v, region, out.Shard)
+				}
+				if want := original[at]; want != nil && want != v {
+					return refute(h, []int{i}, "got record %s from region %s's mirror at %s, but the shard has record %s there", v, region, at, want)
+				}
+				if read++; !slices.Contains(readers[n], region) {
+					readers[n] = append(readers[n], region)
+				}
+			}
+		}
+	}
+	acknowledged, everywhere := 0, 0
+	for _, n := range f.names {
+		if n.acked && !n.tail {
+			acknowledged++
+			if len(readers[n]) >= len(j.regions)-1 {
+				everywhere++
+			}
+		}
+	}
+	r := history.Passed("all %d records read from mirrors match their shards, as did %s", read, judging.Count(compared, "checksum comparison"))
+	r = judging.Enough(r, read, 50, "records were read from mirrors")
+	r.Evidence["acknowledged"], r.Evidence["read from all copies"] = acknowledged, everywhere
+	return r
+}
+
+// originals returns the records whose offsets the serving regions have acknowledged.
+func (f *facts) originals() map[place]*value {
+	all := make(map[place]*value, len(f.names))
+	for i := range f.h.Ops {
+		if out, ok := f.h.Ops[i].Out.(q.SendOK); ok {
+			for k, v := range f.values[i] {
+				all[place{out.Shard, out.Seq + uint64(k)}] = v
+			}
+		}
+	}
+	return all
+}
+
+// An ack is that a place was acknowledged; with all before it, since places are given in order.
+type ack struct {
+	at  time.Duration
+	seq uint64
+}
+
+// acknowledged are the acks of each shard, canonical ones, in the order of time, each with the furthest place so far.
+func (f *facts) acknowledged() map[q.Shard][]ack {
+	list := map[q.Shard][]ack{}
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		if out, ok := op.Out.(q.SendOK); ok {
+			last := out.Seq + uint64(len(op.In.(q.Send).Values)) - 1
+			if f.canonical(out.Shard, last) {
+				list[out.Shard] = append(list[out.Shard], ack{op.Return, last})
+			}
+		}
+	}
+	for _, l := range list {
+		slices.SortFunc(l, func(a, b ack) int { return cmp.Compare(a.at, b.at) })
+		for i := 1; i < len(l); i++ {
+			l[i].seq = max(l[i].seq, l[i-1].seq)
+		}
+	}
+	return list
+}
+
+// before returns the furthest place that was acknowledged before a time.
+func before(l []ack, at time.Duration) uint64 {
+	n := sort.Search(len(l), func(i int) bool { return l[i].at >= at })
+	if n == 0 {
+		return 0
+	}
+	return l[n-1].seq
+}
+
+// reached is when a list came to a place; never is long after any run.
+func reached(l []ack, seq uint64) time.Duration {
+	if n := sort.Search(len(l), func(i int) bool { return l[i].seq >= seq }); n < len(l) {
+		return l[n].at
+	}
+	return math.MaxInt64 / 2
+}
+
+// lag judges Q12. The lag that a mirror reports is not judged once a clock has been skewed.
+func (j *judge) lag(h *history.History) history.Result {
+	f := j.facts(h)
+	acks := f.acks()
+	clocks := h.End + 1
+	for _, w := range judging.SkewsClocks.Windows(h.Windows) {
+		clocks = min(clocks, w.Start)
+	}
+	caughtUp := judging.FaultFree{Of: judging.Any, Grace: j.healthy}
+	labels, bounded := 0, 0
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		out, ok := records(op)
+		if _, read := op.In.(q.Read); !ok || !read {
+			continue
+		}
+		home := homeOf(out.Shard)
+		settled := caughtUp.During(h, op) && !f.changed(home, op.Call-j.healthy, op.Return)
+		if !out.Copy {
+			if region, _ := f.served(home, op.Call); settled && region != op.Region && op.Call > j.healthy {
+				return refute(h, []int{i}, "of %s is not marked as coming from a mirror, but region %s does not serve that shard", out.Shard, op.Region)
+			}
+			continue
+		}
+		if label := time.Duration(out.LagMs+1) * time.Millisecond; op.Return < clocks {
+			labels++
+			if must := before(acks[out.Shard], op.Call-label); must > out.End {
+				return refute(h, []int{i}, "shows a lag of %s for region %s's mirror of %s, but the mirror lacks offset %d, which is older",
+					label-time.Millisecond, op.Region, out.Shard, must)
+			}
+		}
+		if !settled || f.corrupted(op, out.Shard) {
+			continue
+		}
+		bounded++
+		if must := before(acks[out.Shard], op.Call-j.lagBound); must > out.End {
+			return refute(h, []int{i}, "shows that region %s's mirror of %s lacks offset %d, %s after its acknowledgement; the limit is %s",
+				op.Region, out.Shard, must, op.Call-reached(acks[out.Shard], must), j.lagBound)
+		}
+	}
+	r := history.Passed("mirrors were within the limit in %d reads without faults, and reported a true lag in %d reads", bounded, labels)
+	r = judging.Enough(r, bounded, 20, "reads of mirrors were made without faults")
+	r.Evidence["labels"] = labels
+	return r
+}
+
+// comparedNothing are the comparisons in calm in which there was nothing to compare, unless there was in one.
+func (f *facts) comparedNothing() (vain []int) {
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		out, ok := op.Out.(q.Reconciled)
+		in, _ := op.In.(q.Reconcile)
+		if region, _ := f.served(in.Home, op.Call); !ok || region == op.Region || f.changed(in.Home, op.Call, op.Return) {
+			continue
+		}
+		if out.Compared > 0 {
+			return nil
+		}
+		vain = append(vain, i)
+	}
+	return vain
+}

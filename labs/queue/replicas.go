@@ -1,0 +1,73 @@
+package queue
+
+import (
+	"strconv"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	q "faultlab/nodes/queue"
+	"faultlab/nodes/replicated"
+)
+
+// This file judges the state, snapshots and logs of replicas (Q22, Q43).
+
+// states is what members say that their state adds up to.
+func states(e *history.Event) (checker.Digest, bool) {
+	d, ok := e.Event.(q.Digest)
+	if !ok {
+		return checker.Digest{}, false
+	}
+	return checker.Digest{Group: d.Group, Index: d.Index, Sum: strconv.FormatUint(d.Sum, 16)}, true
+}
+
+const snapshotWithin = time.Second
+
+// snapshots judges that a snapshot that was asked for is taken, by all members.
+func (j *judge) snapshots(h *history.History) history.Result {
+	taken := 0
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		in, ok := op.In.(q.SnapshotNow)
+		if !ok || op.Outcome != history.OK || op.Phase != history.Recovery {
+			continue
+		}
+		at := uint64(0)
+		for k := range h.Events {
+			d, is := h.Events[k].Event.(q.Digest)
+			switch {
+			case !is || d.Group != in.Group:
+			case h.Events[k].At < op.Call:
+				at = max(at, d.Index)
+			case h.Events[k].At > op.Return+snapshotWithin:
+				if taken++; d.Snapshot < at {
+					return refute(h, []int{i}, "succeeded when group %s was at entry %d, but at %s the last snapshot of %s was still at entry %d",
+						in.Group, at, h.Events[k].At, h.Events[k].Node, d.Snapshot)
+				}
+			}
+		}
+	}
+	return history.Passed("requested snapshots were present in %s", judging.Count(taken, "later digest"))
+}
+
+// compacted judges Q43.
+func (j *judge) compacted(h *history.History) history.Result {
+	every := j.own(replicated.SnapshotEntries).Int(j.topology)
+	over, digests := labs.Uncut{}, 0
+	for i := range h.Events {
+		e := &h.Events[i]
+		d, is := e.Event.(q.Digest)
+		if !is {
+			continue
+		}
+		digests++
+		limit := judging.LogLimit(every, d.Index)
+		if since, long := over.Exceeds(e, d.Group, d.Kept, limit); long {
+			return refute(h, nil, "%s kept %d log entries of group %s at %s, and had been over its limit of %d since %s",
+				e.Node, d.Kept, d.Group, e.At, limit, since)
+		}
+	}
+	return judging.Enough(history.Passed("logs were within their limit in all %d digests", digests), digests, 10, "digests were emitted")
+}

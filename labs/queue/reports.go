@@ -1,0 +1,286 @@
+package queue
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	q "faultlab/nodes/queue"
+)
+
+// This file judges what becomes of acknowledged records in a promotion (Q13, Q14).
+
+// final returns the last two reports that a region gave in the end.
+func (f *facts) final(home, region string) (last, other *report) {
+	list := f.reports[home][region]
+	for i := len(list) - 1; i >= 0; i-- {
+		switch r := &list[i]; {
+		case f.h.Ops[r.op].Phase != history.Final:
+		case last == nil:
+			last = r
+		case other == nil:
+			other = r
+		}
+	}
+	return last, other
+}
+
+// vain says that a region was asked for its report on a keyspace again and again in the end, and never gave it.
+func (f *facts) vain(home, region string) bool {
+	asked := 0
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		if op.Phase == history.Final && op.Region == region && op.In == any(q.Report{Home: home}) {
+			if asked++; op.Outcome == history.OK {
+				return false
+			}
+		}
+	}
+	return asked >= muteTimes
+}
+
+// reported are the records of a keyspace that some region lists as its tail, and whether it says that they were sent
+// again; missing is a region that did not answer.
+func (j *judge) reported(f *facts, home string) (tail map[id]bool, missing string) {
+	tail = map[id]bool{}
+	for _, region := range j.regions {
+		last, _ := f.final(home, region)
+		if last == nil {
+			return nil, region
+		}
+		for _, t := range last.out.Tail {
+			for k, r := range t.Records {
+				name := id{r.Producer, r.Number}
+				tail[name] = tail[name] || slices.Contains(t.Resent, k)
+			}
+		}
+	}
+	return tail, ""
+}
+
+// fenced judges Q13: all say the same of a promotion; nobody who has learnt of one acknowledges anything else under an
+// older generation; what had been acknowledged beyond the declared places is in a report.
+func (j *judge) fenced(h *history.History) history.Result {
+	f := j.facts(h)
+	learnt := map[string]map[string][]promotion{} // by node and keyspace: when it learnt
+	promotions := 0
+	for i := range h.Events {
+		e := &h.Events[i]
+		switch b := e.Event.(type) {
+		case q.Promoted:
+			for _, p := range f.promotions[b.Home] {
+				if p.Generation == b.Generation && (p.Region != b.Region || !reflect.DeepEqual(p.Declared, b.Declared)) {
+					return refute(h, nil, "nodes disagree on promotion %d of keyspace %s: at %s, %s has region %s with ends %s, but others have region %s with ends %s",
+						b.Generation, b.Home, e.At, e.Node, b.Region, endsNotIn(b.Declared, p.Declared), p.Region, endsNotIn(p.Declared, b.Declared))
+				}
+			}
+		case q.Learnt:
+			if learnt[e.Node] == nil {
+				learnt[e.Node] = map[string][]promotion{}
+			}
+			if slices.ContainsFunc(learnt[e.Node][b.Home], func(p promotion) bool { return p.Generation >= b.Generation }) && len(judging.LosesData.Windows(h.Windows)) == 0 {
+				return refute(h, nil, "%s learned of promotion %d of keyspace %s a second time at %s, so it had forgotten the promotion",
+					e.Node, b.Generation, b.Home, e.At)
+			}
+			learnt[e.Node][b.Home] = append(learnt[e.Node][b.Home], promotion{Promoted: q.Promoted{Generation: b.Generation}, at: e.At})
+		}
+	}
+	for _, list := range f.promotions {
+		promotions += len(list)
+	}
+	if promotions == 0 {
+		return judging.Missing(h, "no keyspace was promoted")
+	}
+	tails := map[string]map[id]bool{}
+	beyond := 0
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		out, ok := op.Out.(q.SendOK)
+		in, _ := op.In.(q.Send)
+		if !ok || f.canonical(out.Shard, out.Seq+uint64(len(in.Values))-1) {
+			continue
+		}
+		beyond += len(in.Values)
+		home := homeOf(out.Shard)
+		for _, l := range learnt[op.Node][home] {
+			if l.Generation > generationOf(out.Shard) && l.at < op.Call {
+				return refute(h, []int{i}, "got offset %d of %s from %s, which had known since %s that promotion %d excludes that offset",
+					out.Seq, out.Shard, op.Node, l.at, l.Generation)
+			}
+		}
+		if tails[home] == nil {
+			tail, missing := j.reported(f, home)
+			if missing != "" && f.vain(home, missing) {
+				return history.Refuted(nil, "after recovery, region %s answered none of the requests for its report on keyspace %s", missing, home)
+			}
+			if missing != "" {
+				return history.Doubted("region %s gave no final report on keyspace %s", missing, home)
+			}
+			tails[home] = tail
+		}
+		for k := range in.Values {
+			if _, listed := tails[home][id{in.Producer, in.Number + uint64(k)}]; !listed && !f.canonical(out.Shard, out.Seq+uint64(k)) {
+				return refute(h, []int{i}, "got offset %d of %s, which a promotion left behind, but no report lists that record",
+					out.Seq+uint64(k), out.Shard)
+			}
+		}
+	}
+	r := history.Passed("nodes agree on %s, and reports list %s left behind",
+		judging.Count(promotions, "promotion"), judging.Count(beyond, "acknowledged record"))
+	r.Evidence = map[string]any{"promotions": promotions, "tail": beyond}
+	return r
+}
+
+// endsNotIn lists the declared ends that another declaration does not have.
+func endsNotIn(ends, others []q.Cursor) string {
+	var list []string
+	for _, c := range ends {
+		if !slices.Contains(others, c) {
+			list = append(list, fmt.Sprintf("%s:%d", c.Shard, c.Seq))
+		}
+	}
+	return cmp.Or(judging.List(list), "that are otherwise the same")
+}
+
+// conserved judges Q14: what was acknowledged stands in the log or in a report, and in both only if the report says so;
+// a report that is asked for again says the same.
+func (j *judge) conserved(h *history.History) history.Result {
+	f := j.facts(h)
+	listed := 0
+	for _, home := range j.regions {
+		for _, region := range j.regions {
+			last, other := f.final(home, region)
+			if last != nil && other != nil && !reflect.DeepEqual(last.out, other.out) {
+				return refute(h, []int{other.op, last.op}, "on keyspace %s differs from the report that region %s gave just before", home, region)
+			}
+			if last == nil && f.vain(home, region) {
+				return history.Refuted(nil, "after recovery, region %s answered none of the requests for its report on keyspace %s", region, home)
+			}
+			if other == nil {
+				return history.Doubted("region %s did not give two final reports on keyspace %s", region, home)
+			}
+		}
+		tail, _ := j.reported(f, home)
+		listed += len(tail)
+		names := make([]id, 0, len(tail))
+		for name := range tail {
+			names = append(names, name)
+		}
+		slices.SortFunc(names, func(a, b id) int { return cmp.Or(cmp.Compare(a.producer, b.producer), cmp.Compare(a.number, b.number)) })
+		for _, at := range names {
+			n := f.names[at]
+			switch {
+			case n == nil:
+				return history.Refuted(nil, "the final report on keyspace %s lists record %s, which no client sent", home, name(at.producer, at.number))
+			case n.placed && !tail[at]:
+				return refute(h, []int{n.op}, "put record %s at %s, but the final report lists it as missing from the log", name(at.producer, at.number), n.at)
+			case !n.placed && tail[at]:
+				return refute(h, []int{n.op}, "has record %s, which the final report on keyspace %s lists as resent, but no client found it in the log",
+					name(at.producer, at.number), home)
+			}
+		}
+		for i := range h.Ops {
+			out, ok := h.Ops[i].Out.(q.SendOK)
+			in, _ := h.Ops[i].In.(q.Send)
+			if !ok || in.Home != home {
+				continue
+			}
+			for k := range in.Values {
+				if f.of(f.values[i][k]).placed {
+					continue
+				}
+				if _, listed := tail[id{in.Producer, in.Number + uint64(k)}]; !listed {
+					return refute(h, []int{i}, "to key %s was acknowledged at offset %d of %s, but after recovery that record is neither in the log nor in a report",
+						in.Key, out.Seq+uint64(k), out.Shard)
+				}
+			}
+		}
+	}
+	r := history.Passed("every acknowledged record is in the log or among %s", judging.Count(listed, "reported record"))
+	r.Evidence = map[string]any{"reported": listed}
+	return r
+}
+
+// alike judges that in the end all regions say the same of a shard.
+func (j *judge) alike(h *history.History) history.Result {
+	f := j.facts(h)
+	return checker.Convergence{AtLeast: 2 * q.GroupsPerRegion, View: func(op *history.Op) []checker.Copy {
+		return lastly(op, func(s q.Shard) bool { return f.corrupted(op, s) })
+	}}.Check(h)
+}
+
+// lastly returns what a region's own answer, in the end, says of each shard of a keyspace, but for those that are left out.
+// One that is open may have grown since another region was asked, by a send that came late; so copies of it are compared
+// where they have as much.
+func lastly(op *history.Op, but func(q.Shard) bool) (copies []checker.Copy) {
+	d, ok := op.Out.(q.Described)
+	if !ok || op.Phase != history.Final {
+		return nil
+	}
+	copies, who := make([]checker.Copy, 0, len(d.Shards)), "region "+op.Region
+	for _, s := range d.Shards {
+		if but(s.Shard) {
+			continue
+		}
+		of := s.Shard.String()
+		if !s.Sealed {
+			of = of + " up to offset " + strconv.FormatUint(s.End, 10)
+		}
+		copies = append(copies, checker.Copy{
+			Of: of, Who: who, State: judging.Count(s.End, "record") + " with checksum " + strconv.FormatUint(s.Sum, 16),
+		})
+	}
+	return copies
+}
+
+// everywhere judges that no region lacks a shard: what the region that serves a keyspace says there is, all others say too,
+// with as many records, if they are asked later than copies may lag. Nothing is wrong any more when this is asked.
+func (j *judge) everywhere(h *history.History) history.Result {
+	type said struct {
+		op int
+		q.Described
+	}
+	told := map[string][]said{} // by keyspace: what its region said of it, in the order of time
+	var others []said
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		out, ok := op.Out.(q.Described)
+		switch {
+		case !ok || op.Phase != history.Final:
+		case out.Region == out.Served:
+			home := op.In.(q.Describe).Home
+			told[home] = append(told[home], said{i, out})
+		default:
+			others = append(others, said{i, out})
+		}
+	}
+	for _, o := range others {
+		op := &h.Ops[o.op]
+		var all *said // the last that its region had said long enough before
+		for i := range told[op.In.(q.Describe).Home] {
+			if s := &told[op.In.(q.Describe).Home][i]; h.Ops[s.op].Return+j.lagBound <= op.Call && s.Generation == o.Generation {
+				all = s
+			}
+		}
+		if all == nil {
+			continue
+		}
+		for _, s := range all.Shards {
+			i := slices.IndexFunc(o.Shards, func(c q.State) bool { return c.Shard == s.Shard })
+			switch {
+			case i < 0:
+				return refute(h, []int{all.op, o.op}, "shows no mirror of %s in region %s, %s after the serving region listed that shard",
+					s.Shard, o.Region, op.Call-h.Ops[all.op].Return)
+			case o.Shards[i].End < s.End:
+				return refute(h, []int{all.op, o.op}, "shows that region %s's mirror of %s ends at offset %d, %s after the shard had reached %d",
+					o.Region, s.Shard, o.Shards[i].End, op.Call-h.Ops[all.op].Return, s.End)
+			}
+		}
+	}
+	return history.Passed("no mirror was missing or incomplete")
+}

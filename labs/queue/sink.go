@@ -1,0 +1,99 @@
+package queue
+
+import (
+	"math"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	q "faultlab/nodes/queue"
+)
+
+// This file judges that each record takes effect once at the sink (Q15).
+
+// once judges Q15 over single records, of which a send may hold several.
+func (j *judge) once(h *history.History) history.Result {
+	if home := j.mute(h); home != "" {
+		return history.Refuted(nil, "after recovery, the sink of keyspace %s answered none of the requests for its effects", home)
+	}
+	f := j.facts(h)
+	each := &history.History{End: h.End, Ops: make([]history.Op, 0, len(f.names))}
+	for i := range f.merged.Ops {
+		op := &f.merged.Ops[i]
+		if in, ok := op.In.(q.Send); ok && !f.passed[i] {
+			for k := range in.Values {
+				one := *op
+				one.In = name(in.Producer, in.Number+uint64(k))
+				if n := f.of(f.values[i][k]); n.tail && !n.placed {
+					one.Outcome = history.Unknown // it may have been delivered where it stood
+				}
+				each.Ops = append(each.Ops, one)
+			}
+		}
+	}
+	return checker.Once[string]{
+		Asked:   func(op *history.Op) (string, bool) { return op.In.(string), true },
+		Effects: func(*history.History) ([]string, bool) { return j.effects(h) },
+		Again: func(*history.History) int {
+			delivered, again := make(map[string]bool, len(f.names)), 0
+			for i := range h.Ops {
+				if in, ok := h.Ops[i].In.(q.Deliver); ok {
+					for _, n := range in.Names {
+						if delivered[n] {
+							again++
+						}
+						delivered[n] = true
+					}
+				}
+			}
+			return again
+		},
+		AtLeast: 50,
+	}.Check(each)
+}
+
+// muteTimes is how often a sink is asked in vain before that is no chance.
+const muteTimes = 5
+
+// mute names a sink that was asked again and again at the end what took effect, and never said; "" if there is none.
+func (j *judge) mute(h *history.History) string {
+	vain := map[string]int{}
+	for i := range h.Ops {
+		if in, is := h.Ops[i].In.(q.Effects); is && h.Ops[i].Phase == history.Final {
+			if _, told := h.Ops[i].Out.(q.Effected); told {
+				vain[in.Home] = math.MinInt
+			}
+			vain[in.Home]++
+		}
+	}
+	for _, home := range j.regions {
+		if vain[home] >= muteTimes {
+			return home
+		}
+	}
+	return ""
+}
+
+// effectsTold is how many times one effect is counted at most: twice is wrong already.
+const effectsTold = 100
+
+// effects are the names that took effect, as they were listed in the end, each as often as it did; ok is false if a list
+// is not complete.
+func (j *judge) effects(h *history.History) (names []string, ok bool) {
+	whole := map[string]bool{}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		out, listed := op.Out.(q.Effected)
+		if !listed || op.Phase != history.Final {
+			continue
+		}
+		for k, n := range out.Names {
+			for range min(out.Counts[k], effectsTold) {
+				names = append(names, n)
+			}
+		}
+		if !out.More {
+			whole[op.In.(q.Effects).Home] = true
+		}
+	}
+	return names, len(whole) == len(j.regions)
+}
