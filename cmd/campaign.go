@@ -229,9 +229,9 @@ func what(g labs.Group) string {
 func told(g labs.Group, runs int) string {
 	also := ""
 	if len(g.Also) > 0 {
-		also = " (and " + strings.Join(g.Also, ", ") + ")"
+		also = " (some also " + strings.Join(g.Also, ", ") + ")"
 	}
-	return fmt.Sprintf("%d of %s%s, seed %s: %s", g.Runs, count(runs, "run"), also, labs.Seeds(g.Seeds), g.Reason)
+	return fmt.Sprintf("%d of %s, with seed %s%s: %s", g.Runs, count(runs, "run"), labs.Seeds(g.Seeds), also, g.Reason)
 }
 
 func textCampaign(w io.Writer, s screen, r shownCampaign) error {

@@ -93,6 +93,9 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 			if err := reselect(run, lab, check); err != nil {
 				return err
 			}
+			if check != nil {
+				note = "the run was judged with --check in place of its saved selection"
+			}
 			disks, err := disksOf(run, dir)
 			if err != nil {
 				return err
@@ -152,9 +155,9 @@ func sameResults(run *labs.Run, dir string) (string, error) {
 	case err != nil:
 		return "there is no " + labs.ResultsFile + " to compare with", nil
 	case bytes.Equal(now, then):
-		return "the same results as when it was made", nil
+		return "these are the same results as in the saved run", nil
 	}
-	return labs.ResultsFile + " in the folder differs: it was judged by another build, or changed since", nil
+	return "the saved " + labs.ResultsFile + " differs: another build wrote it, or it was edited", nil
 }
 
 func completeFolders(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {

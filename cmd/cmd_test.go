@@ -298,7 +298,7 @@ func TestASavedRunIsCheckedReplayedAndReported(t *testing.T) {
 		}
 	})
 	t.Run("check takes the last run if none is named", func(t *testing.T) {
-		if status, out, _ := lab(t, "check"); status != Failed || !strings.Contains(out, "the same results as when it was made") {
+		if status, out, _ := lab(t, "check"); status != Failed || !strings.Contains(out, "the same results as in the saved run") {
 			t.Errorf("status %d:\n%s", status, out)
 		}
 	})
@@ -338,7 +338,7 @@ func TestASavedRunIsCheckedReplayedAndReported(t *testing.T) {
 		}
 	})
 	t.Run("shrink leaves a run that fails too", func(t *testing.T) {
-		if status, out, err := lab(t, "shrink", dir); status != Failed || !strings.Contains(out, "faults became 1") || err != "" {
+		if status, out, err := lab(t, "shrink", dir); status != Failed || !strings.Contains(out, " to 1, clients from ") || err != "" {
 			t.Errorf("status %d: %s %s", status, out, err)
 		}
 	})

@@ -123,19 +123,19 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, e
 	var note string
 	switch {
 	case saved.Stopped:
-		note = "the saved run was interrupted, and this one was not: they cannot be compared"
+		note = "the saved run was interrupted, so the replay cannot be compared with it"
 	case run.Stopped:
-		note = "interrupted: it cannot be compared with the saved run"
+		note = "the replay was interrupted, so it cannot be compared with the saved run"
 	case where.real:
-		note = "the same faults, and on real time no two runs are the same"
+		note = "the replay had the same faults; on real time, the histories always differ"
 	case len(differ) == 0 && same:
-		note = "the same bytes as the saved run"
+		note = "the replay has the same bytes as the saved run"
 	case len(differ) == 0:
-		note = "another build than the one that made the run, and yet the same bytes"
+		note = "another build made the saved run, but the replay has the same bytes"
 	case same:
-		note = "NOT the same bytes as the saved run, though the build is the same: " + strings.Join(differ, ", ") + "; something in this run depends on more than the seed"
+		note = "the run is NOT deterministic: the same build gave other bytes in " + strings.Join(differ, ", ")
 	default:
-		note = "another build than the one that made the run: other bytes in " + strings.Join(differ, ", ")
+		note = "another build made the saved run, and the replay has other bytes in " + strings.Join(differ, ", ")
 	}
 	result := shown{run: run, lab: lab, folder: folder, command: st.command(o.Seed), next: a.afterFailure(o, folder), notes: []string{note}}
 	if err := out.print(result); err != nil {

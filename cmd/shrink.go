@@ -23,18 +23,17 @@ func (a *app) shrinkCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "shrink [RUN]",
 		Short: "Find the smallest run that fails as a saved one did",
-		Long: `shrink does a saved run that failed again and again, with default knobs, fewer faults, fewer
-clients and less time, for as long as the same promise is broken. What is left is a run folder of its own, to be
-read, replayed and kept: none of its faults can be left out. It takes some tens of runs, and
-ends after ` + strconv.Itoa(labs.ShrinkRuns) + ` with the smallest so far.
-RUN is a run folder; without it, the last one. It must have been made on the simulator.
+		Long: `shrink repeats a failed run with default knobs, fewer faults, fewer clients and less time, for as
+long as its most basic violation remains; --check ID picks another violation. The result is a new
+run folder, from which no single fault can be removed. This takes some tens of runs, and stops
+after ` + strconv.Itoa(labs.ShrinkRuns) + ` with the smallest so far.
+RUN is a run folder of the simulator; the default is the last run.
 
-With --save it also writes the smallest run as a few lines of YAML, to be tried at every commit by
-lab regress. A run that cannot be made smaller, since it took real time or no longer fails, is
-written as it is.
+--save also writes the smallest run as a regression file for lab regress. A run that used real
+time, or that no longer fails, is saved without shrinking.
 
-The exit status is 1, that of the run that is left; 0 if the promise holds when the run is done
-again, as on a build without the mistake.`,
+The exit status is 1, that of the smallest run. It is 0 if the run no longer fails, as on a build
+in which the bug is fixed.`,
 		Example: `  lab run LAB --bug BUG --nemesis all
   lab shrink
   lab shrink --save regress/lost-ack`,
@@ -74,7 +73,7 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, s
 	case saved.Verdict != history.Fail:
 		return badly("nothing failed in %s, so there is nothing to shrink", dir)
 	case where.real && save != "":
-		out.say("it took real time, so it is saved as it is")
+		out.say("the run used real time, so it is saved without shrinking")
 		return a.saveRegression(ctx, save, saved, lab, out, false)
 	case where.real:
 		return badly("%s was made on %s, where no two runs are the same: shrink one of the simulator", dir, where.name)
@@ -100,7 +99,7 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, s
 	case run == nil && ctx.Err() != nil:
 		return verdict{Unknown}
 	case run == nil:
-		out.say("the promise holds now: the run does not fail on this build as it did")
+		out.say("the saved violation does not occur on this build")
 		if save != "" {
 			return a.saveRegression(ctx, save, saved, lab, out, true)
 		}
@@ -115,8 +114,8 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, s
 		return err
 	}
 	was, is := saved.Options, run.Options
-	note := fmt.Sprintf("in %s %s became %d, %s %d, and %s of load %s",
-		count(runs, "run"), count(len(saved.Schedule), "fault"), len(run.Schedule), count(was.Clients, "client"), is.Clients, was.Time, is.Time)
+	note := fmt.Sprintf("shrunk in %s: faults from %d to %d, clients from %d to %d, load from %s to %s",
+		count(runs, "run"), len(saved.Schedule), len(run.Schedule), was.Clients, is.Clients, short(was.Time), short(is.Time))
 	notes := []string{note}
 	switch left := run.Knobs(); {
 	case len(left) > 0:
@@ -126,9 +125,9 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, s
 	}
 	switch {
 	case ended != nil:
-		notes = append(notes, "it is the smallest so far: the next run could not be done")
+		notes = append(notes, "this is the smallest run so far; the next attempt ended with an error")
 	case runs == labs.ShrinkRuns:
-		notes = append(notes, fmt.Sprintf("it is the smallest after %d runs, which is where shrinking ends", runs))
+		notes = append(notes, fmt.Sprintf("this is the smallest run found within the limit of %d runs", runs))
 	}
 	result := shown{run: run, lab: lab, folder: folder, command: again, notes: notes}
 	if save == "" {
@@ -178,7 +177,7 @@ func (a *app) saveRegression(ctx context.Context, path string, run *labs.Run, la
 			return err
 		}
 		seeds = enough(broke)
-		note = fmt.Sprintf("; %d of %d seeds break it", broke, trialSeeds)
+		note = fmt.Sprintf("; %d of %d seeds reproduce it", broke, trialSeeds)
 	}
 	r.set("seeds", strconv.Itoa(seeds))
 	text, err := r.text(why)
@@ -192,7 +191,7 @@ func (a *app) saveRegression(ctx context.Context, path string, run *labs.Run, la
 	if err != nil {
 		return badly("--save %s: %w", path, cause(err))
 	}
-	out.say("saved: " + path + note + "; " + a.name + " regress " + quoted(path) + " tries it again")
+	out.say("saved: " + path + note + "; " + a.name + " regress " + quoted(path) + " runs it")
 	return nil
 }
 
