@@ -45,7 +45,7 @@ func ansi(code string) string { return escape.Trusted("\x1b") + "[" + code }
 func wrap(text string, width int) []string {
 	var lines []string
 	line, used := "", 0
-	for _, word := range strings.Fields(text) {
+	for _, word := range unbreakable(text) {
 		word = escape.Line(word) // before it is measured
 		n := utf8.RuneCountInString(word)
 		if used > 0 && used+1+n > width {
@@ -62,6 +62,19 @@ func wrap(text string, width int) []string {
 		line, used = line+word, used+n
 	}
 	return append(lines, line)
+}
+
+// unbreakable splits text at white space, but keeps the units s and ms with the number before them.
+func unbreakable(text string) (words []string) {
+	for _, word := range strings.Fields(text) {
+		unit, last := strings.TrimRight(word, ",;:.)"), len(words)-1
+		if (unit == "s" || unit == "ms") && last >= 0 && strings.TrimRight(words[last], "0123456789") != words[last] {
+			words[last] += " " + word
+		} else {
+			words = append(words, word)
+		}
+	}
+	return words
 }
 
 // pad fills text up to width columns.

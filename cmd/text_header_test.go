@@ -43,3 +43,9 @@ func TestTheHeaderStatesTheFaultPhaseThatReallyRan(t *testing.T) {
 		t.Errorf("the header is %q", header)
 	}
 }
+
+func TestANumberIsNotWrappedAwayFromItsUnit(t *testing.T) {
+	if got := strings.Join(wrap("read (c1, 71.2 s) took 3 ms", 15), "|"); got != "read (c1,|71.2 s) took|3 ms" {
+		t.Error(got)
+	}
+}

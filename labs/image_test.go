@@ -56,7 +56,7 @@ func TestAnAnswerThatNoCheckerCanReadFailsTheRunOfAnImage(t *testing.T) {
 	run := theirs(t, answering("nonsense"), Guarantee{ID: "X1", Checker: checker.Func(func(h *history.History) history.Result {
 		return history.Passed("%d", h.Ops[0].Out.(int))
 	})})
-	if run.Verdict != history.Fail || !strings.Contains(run.Reason, "what the nodes answered does not fit") {
+	if run.Verdict != history.Fail || !strings.Contains(run.Reason, "cannot read the nodes' replies") {
 		t.Errorf("%s: %s", run.Verdict, run.Reason)
 	}
 }
