@@ -328,7 +328,7 @@ func TestStallsOfTheLabAreSavedAndJudgedByAgain(t *testing.T) {
 		told  string
 	}{
 		"a lab that ran":         {start, history.Fail, ""},
-		"a lab that stood still": {func(s nodes.Spec) (labs.Cluster, error) { c, err := sim.Start(s); return sleepy{c}, err }, history.Undetermined, "too busy"},
+		"a lab that stood still": {func(s nodes.Spec) (labs.Cluster, error) { c, err := sim.Start(s); return sleepy{c}, err }, history.Undetermined, "the machine was "},
 	} {
 		o := options("none")
 		o.Start = c.start

@@ -104,6 +104,8 @@ var explained = []string{
 	"field | meaning",
 	"format | what is read",
 	"function | value",
+	"knob | effect",
+	"mode | values",
 	"outcome | job",
 	"output | what is escaped",
 	"read | default | `initial` | `unobserved`",
@@ -111,6 +113,7 @@ var explained = []string{
 	"the history has | result",
 	"tier | what it describes | when it counts",
 	"the history has | `list-append`, `rw-register` and `long-fork`",
+	"where | what happens to knobs",
 	"what the program did | `ext4` | `strict`",
 	"fails if | `set` | `jepsen-set` | `set-full` | `jepsen-set-full`",
 }
