@@ -43,7 +43,7 @@ var bugs = []nodes.Bug{
 	}, {
 		Name:    iteratesMap,
 		About:   "transactions that wait for a lock resume in map iteration order, which differs between replicas (Weave on Tendermint)",
-		Refutes: []string{"O1", "O2", "O4", "O11"}, Seeds: 1,
+		Refutes: []string{"O1", "O2", "O4", "O11"}, Nemesis: "kill", Seeds: 5,
 	}, {
 		Name:    blindRetry,
 		About:   "a transaction that is retried after a conflict reuses the reads of its first attempt (TiDB #10075)",
@@ -59,7 +59,7 @@ var bugs = []nodes.Bug{
 	}, {
 		Name:    decideBeforeLog,
 		About:   "a coordinator announces its decision before logging it, so the next leader may decide differently",
-		Refutes: []string{"O3", "O5", "O7"}, Seeds: 2,
+		Refutes: []string{"O3", "O5", "O7"}, Nemesis: "steps", Seeds: 3,
 	}, {
 		Name:    voteNotPersisted,
 		About:   "a participant votes before its prepare is logged, so the next leader does not know of the vote (TigerBeetle #2996)",
@@ -75,7 +75,7 @@ var bugs = []nodes.Bug{
 	}, {
 		Name:    rejoinsAsVoter,
 		About:   "a node that lost its disk rejoins as a voter under its old id, without its votes and acknowledged entries (TigerBeetle's format in place of recover)",
-		Refutes: []string{"A1", "O1", "O2", "O4", "O5", "O9", "O23", "R1"}, Seeds: 1,
+		Refutes: []string{"A1", "O1", "O2", "O4", "O5", "O9", "O11", "O23", "R1"}, Nemesis: "wipe", Seeds: 4,
 	}, {
 		Name:    serveBeforeMove,
 		About:   "the new owner of a range starts from the range's state when the move was offered, not when it was sealed (Dgraph #4496)",

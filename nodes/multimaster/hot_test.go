@@ -52,3 +52,26 @@ func TestAHotRangeIsSplitWhereItsLoadPartsAndAHotKeyIsNot(t *testing.T) {
 		})
 	}
 }
+
+func TestAHotRangeIsSplitOnlyAtAKeyOfItsOwn(t *testing.T) {
+	env := newPaper()
+	l := newReplica(env).lead
+	l.warm(env, []Op{{F: Read, Key: "A2/a"}, {F: Read, Key: "A1/a"}})
+	l.warm(env, []Op{{F: Read, Key: "A2/b"}})
+	if got := fmt.Sprint(l.heat.total, l.heat.keys); got != "1 map[A1/a:1]" {
+		t.Errorf("the range counted %s", got)
+	}
+}
+
+func TestARouterThatKnowsOnlyTheLaterOfTwoSplitsFindsTheEarlierOne(t *testing.T) {
+	w := newWorld(t, "")
+	for _, order := range []any{Split{At: "B1/x"}, Split{At: "B1/m"}, MoveRange{Range: "B1/m", To: "C1"}} {
+		w.c.Call(home, "b1", order, time.Second, func(any, bool) {})
+		w.run(time.Second)
+	}
+	reply, _ := w.ask("c1", time.Second, Op{F: Read, Key: "B1/y"}) // c1 has adopted B1/m, and is no analytics replica
+	w.run(time.Second)
+	if _, ok := (*reply).(TxnOK); !ok || w.reached["multi-master: a range was moved"] == 0 {
+		t.Errorf("the reply is %v, and the run reached %v", *reply, w.reached)
+	}
+}

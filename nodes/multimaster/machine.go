@@ -29,7 +29,7 @@ type machine struct {
 	epoch    uint64
 	stage    stage
 	target   string  // the group that it went to, or is going to
-	children []Place // what was split off it, as it was then
+	children []Place // the ranges that were split off it or, earlier, off its parent; as they were then
 	mark     uint64  // what is done here alone gets the next one: see feed.go
 	store    store
 	sessions replicated.Sessions[memory]
