@@ -68,6 +68,7 @@ func (j *judge) abreast(h *history.History) history.Result {
 	changed := j.flippings(h)
 	steady := map[string]time.Duration{} // since when a group has the members that it has
 	over := labs.Uncut{}
+	step, last := digestInterval(h), map[[2]string]uint64{} // the index of the last digest, by node and group
 	for i := range h.Events {
 		e := &h.Events[i]
 		switch b := e.Event.(type) {
@@ -93,6 +94,14 @@ func (j *judge) abreast(h *history.History) history.Result {
 			if e.At <= r.at+j.behind(b.Group) {
 				r.nodes = append(r.nodes, e.Node)
 			}
+			// A replica that catches up from a snapshot does not report the entries that the snapshot covers.
+			me := [2]string{e.Node, b.Group}
+			for index := last[me] + step; step > 0 && index < b.Index; index += step {
+				if skipped := reports[place{b.Group, index}]; skipped != nil {
+					skipped.nodes = append(skipped.nodes, e.Node)
+				}
+			}
+			last[me] = b.Index
 		}
 	}
 	judged := 0

@@ -77,3 +77,19 @@ func TestMembersDoEntriesAtTheSameTime(t *testing.T) {
 		}
 	}
 }
+
+func TestAReplicaMayCatchUpFromASnapshotButNotStayBehind(t *testing.T) {
+	for missing, want := range map[uint64]history.Verdict{48: history.Pass, 96: history.Fail} {
+		h := &history.History{}
+		for index := uint64(16); index <= 96; index += 16 {
+			for _, id := range []string{"a1", "a2", "a3"} {
+				if at := healed + 11*second + time.Duration(index)*time.Millisecond; id != "a3" || index != missing {
+					h.Events = append(h.Events, history.Event{At: at, Node: id, Event: mm.Digest{Group: "A1", Index: index}})
+				}
+			}
+		}
+		if r := judged(t, "O21", h); r.Verdict != want {
+			t.Errorf("a3 lacks entry %d: %v: %s", missing, r.Verdict, r.Reason)
+		}
+	}
+}

@@ -233,8 +233,8 @@ func (j *judge) moves(h *history.History) history.Result {
 	return epochs(h, shares)
 }
 
-// independent judges O13: a range that was asked for a transaction on another one has to have held its keys once, so that a
-// router may take it for their owner; a status group never does.
+// independent judges O13. A router that has missed a split may send a transaction to another part of the same original
+// range, but never to an unrelated range or to a status group.
 func (j *judge) independent(h *history.History) history.Result {
 	o := j.homes(h)
 	crossed := map[mm.ID][]string{}
@@ -252,7 +252,7 @@ func (j *judge) independent(h *history.History) history.Result {
 		alone++
 		t := op.In.(mm.Txn)
 		for _, r := range crossed[mm.ID{Session: t.Session, Number: t.Number}] {
-			if !o.held(r, t.Ops[0].Key) {
+			if isStatus(j.layout, r) || j.layout.Find(r) != j.layout.Find(t.Ops[0].Key) {
 				return history.Refuted([]int{op.Index}, "%s touches only range %s, but it was sent to %s",
 					describe(op), j.layout.Find(t.Ops[0].Key).Name, r)
 			}
@@ -277,9 +277,4 @@ func (o *owners) together(keys []string) bool {
 		}
 	}
 	return len(keys) > 0
-}
-
-// held says that a key was in a range at some time.
-func (o *owners) held(name, key string) bool {
-	return o.layout.Find(key).Name == name || slices.ContainsFunc(o.list, func(t tenure) bool { return t.rng == name && t.holds(key) })
 }

@@ -35,3 +35,15 @@ func TestAnEpochHasOneOwner(t *testing.T) {
 		t.Errorf("%v: %s", r.Verdict, r.Reason)
 	}
 }
+
+func TestASingleRangeTransactionReachesOnlyPartsOfItsRange(t *testing.T) {
+	for asked, fails := range map[string]bool{"C2/l2": false, "C1": true, "S1": true} {
+		h := &history.History{
+			Ops:    []history.Op{did(second, 1, program("c1", 1, mm.Op{F: mm.Read, Key: "C2/r1"}), seen(mm.Result{}))},
+			Events: []history.Event{{Event: mm.Crossed{Range: asked, ID: mm.ID{Session: "c1", Number: 1}}}},
+		}
+		if r := judged(t, "O13", h); r.Verdict == history.Fail != fails {
+			t.Errorf("%s: %v: %s", asked, r.Verdict, r.Reason)
+		}
+	}
+}
