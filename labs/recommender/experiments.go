@@ -25,7 +25,8 @@ func requestedExperiments(h *history.History) map[string][]started {
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		in, ok := op.In.(r.Experiment)
-		if !ok || op.Outcome == history.Failed || isInvalid(in) {
+		refused := op.Outcome == history.Failed && h.Edition > 0
+		if !ok || refused || isInvalid(in) {
 			continue
 		}
 		possible := all[in.Name]

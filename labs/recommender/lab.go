@@ -29,6 +29,7 @@ func Lab() labs.Lab {
 		Topology: func(n int) (nodes.Topology, error) { return labs.ThreeRegions("recommender", n) },
 		Ground:   ground,
 		Workload: newWorkload,
+		Edition:  1, // in 0, a retried experiment could be refused although it had started
 		Outcome:  labs.ToldBut(looks),
 
 		FailureIsFinal: true, // what changes something has a session and a number, under which it is done once

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
@@ -11,6 +12,8 @@ import (
 	"faultlab/labs/recommender"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
+	r "faultlab/nodes/recommender"
+	"faultlab/nodes/replicated"
 )
 
 var trial = labstest.Trial{Lab: recommender.Lab(), Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) }}
@@ -43,6 +46,46 @@ func TestGuaranteesAboutEventsAndExperimentsNeedOnlyTheHistory(t *testing.T) {
 		}
 	}
 }
+
+// Experiment has a field Name, which hides the method by which requests name their session.
+func TestAnExperimentThatIsSubmittedTwiceStartsOnce(t *testing.T) {
+	c, err := sim.Start(nodes.Spec{System: trial.Lab.System, Topology: topology(t), Seed: 1, Observer: deaf{}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	request := r.Experiment{
+		Once: replicated.Once{Session: "c1", Number: 1}, Name: "x1", Variants: []r.Variant{{Name: "a", Buckets: 1}, {Name: "b", Buckets: 1}},
+	}
+	var replies []any
+	for _, at := range []time.Duration{3 * time.Second, 4 * time.Second} {
+		c.After(at, func() {
+			client := nodes.Member{ID: "u", Region: "A", Zone: "A1"}
+			c.Call(client, "a1", request, time.Second, func(reply any, _ bool) { replies = append(replies, reply) })
+		})
+	}
+	if err := c.Run(5 * time.Second); err != nil {
+		t.Fatal(err)
+	}
+	if want := []any{replicated.Done{}, replicated.Done{}}; !slices.Equal(replies, want) {
+		t.Errorf("the replies are %+v", replies)
+	}
+}
+
+func topology(t *testing.T) nodes.Topology {
+	t.Helper()
+	top, err := trial.Lab.Topology(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return top
+}
+
+type deaf struct{}
+
+func (deaf) Event(time.Duration, nodes.ID, any)  {}
+func (deaf) Reached(nodes.ID, string)            {}
+func (deaf) Log(time.Duration, nodes.ID, string) {}
 
 func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	trial.Repeats(t, labs.Options{Seed: 7, Plan: labstest.Plan(t, "trainer")}, "recommender: a job was given to another trainer")

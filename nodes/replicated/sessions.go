@@ -16,6 +16,11 @@ func (o Once) Name() Once { return o }
 // A once is a request that may have a name.
 type once interface{ Name() Once }
 
+// embedsOnce is a request that embeds Once. It matches even if a field called Name hides the method Name.
+type embedsOnce interface{ embedded() Once }
+
+func (o Once) embedded() Once { return o }
+
 // Sessions is what a state remembers of its clients, by the names of their sessions. A group has one, with answers as they
 // were sent; a state whose parts go from group to group keeps one for each part, with what it needs to answer again.
 type Sessions[A any] map[string]*Last[A]
@@ -66,8 +71,11 @@ func (m *member) do(env nodes.Env, request any) parcel {
 		return m.n.words.wrap(Done{})
 	}
 	var o Once
-	if r, ok := request.(once); ok {
+	switch r := request.(type) {
+	case once:
 		o = r.Name()
+	case embedsOnce:
+		o = r.embedded()
 	}
 	if o.Session == "" {
 		return parcel{words: m.n.words, body: m.state.Do(env, request)}
