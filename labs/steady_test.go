@@ -29,10 +29,17 @@ func TestWhatIsAskedForIsDone(t *testing.T) {
 		return &history.History{Windows: append(others, w)}
 	}
 	kill := history.Window{Kind: "kill", Start: 8 * time.Second, End: 12 * time.Second, Took: true}
+	repeatedAt := func(at time.Duration) *history.History {
+		h := asked(false)
+		h.Windows = append(h.Windows, history.Window{Kind: "ops", Form: "transfer", Start: at, End: at + time.Second, Took: true})
+		return h
+	}
 	for what, c := range map[string]struct {
 		h    *history.History
 		want history.Verdict
 	}{
+		"one that a later one replaces":    {repeatedAt(11 * time.Second), history.Pass},
+		"one that was overdue by then":     {repeatedAt(14 * time.Second), history.Fail},
 		"one that is done":                 {asked(true), history.Pass},
 		"one that is not":                  {asked(false), history.Fail},
 		"one that is not while nodes died": {asked(false, kill), history.NotJudged},
@@ -57,6 +64,11 @@ func TestMembersKeepUp(t *testing.T) {
 	}
 	if r := steady("abreast", told(200*time.Millisecond)); r.Verdict != history.Pass {
 		t.Errorf("all did an entry soon: %v %s", r.Verdict, r.Reason)
+	}
+	skipped := told(0)
+	skipped.Events[2].At, skipped.Events[2].Event = skipped.End, replicated.StateDigest{Group: "A", Index: 32}
+	if r := steady("abreast", skipped); r.Verdict != history.Pass {
+		t.Errorf("one skipped an entry with a snapshot: %v %s", r.Verdict, r.Reason)
 	}
 	if r := steady("abreast", told(400*time.Millisecond)); r.Verdict != history.Fail {
 		t.Errorf("one did an entry late: %v %s", r.Verdict, r.Reason)

@@ -1,6 +1,7 @@
 package judging
 
 import (
+	"slices"
 	"time"
 
 	"faultlab/nodes"
@@ -17,6 +18,17 @@ func Elections(t nodes.Topology, usual time.Duration) time.Duration {
 
 // Failover returns the time in which every group that a fault touched has a leader again: 3 s by default.
 func Failover(t nodes.Topology) time.Duration { return Elections(t, 3*time.Second) }
+
+// Heartbeats returns the number of heartbeats and heartbeat replies per second in idle groups. It takes the interval
+// from the system's own knob, whose default a design may change.
+func Heartbeats(system nodes.System, t nodes.Topology, groups []replicated.Group) int {
+	i := slices.IndexFunc(system.Knobs, func(k nodes.Knob) bool { return k.Name == replicated.Heartbeat.Name })
+	interval, followers := system.Knobs[i].Duration(t), 0
+	for _, g := range groups {
+		followers += len(g.Voters) - 1
+	}
+	return 2 * followers * int((time.Second+interval-1)/interval)
+}
 
 // Recovery is the time after the last heal in which a system must serve all clients again.
 const Recovery = 10 * time.Second

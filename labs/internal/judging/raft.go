@@ -36,7 +36,11 @@ func (d AdminDeadline) Check(h *history.History) history.Result {
 		overdue := strings.HasPrefix(w.Why, nemesis.Requested) && w.End > w.Start+time.Duration(d)
 		others := Harmful.Windows(slices.Concat(h.Windows[:i], h.Windows[i+1:]))
 		disturbed := slices.ContainsFunc(others, func(o history.Window) bool { return o.Start < w.End && o.End+grace > w.Start })
-		if overdue && !disturbed && len(h.Stalls) == 0 {
+		// The nemesis abandons a request when a later fault requests the same operation.
+		replaced := slices.ContainsFunc(h.Windows[i+1:], func(o history.Window) bool {
+			return o.Kind == w.Kind && o.Form == w.Form && o.Start <= w.Start+time.Duration(d)
+		})
+		if overdue && !disturbed && !replaced && len(h.Stalls) == 0 {
 			return history.Refuted(nil, "%s:%s was requested from %s to %s and did not complete, although no other fault was active",
 				w.Kind, w.Form, Seconds(w.Start), Seconds(w.End))
 		}
@@ -70,6 +74,7 @@ func (k KeepUp) Check(h *history.History) history.Result {
 	}
 	first, inTime := map[entry]time.Duration{}, map[entry][]nodes.ID{}
 	stable := map[string]time.Duration{} // from when a group's leader and members no longer change
+	reported, newest := map[entry][]nodes.ID{}, map[[2]string]uint64{} // newest: by group and replica
 	var order []entry
 	for i := range h.Events {
 		at := h.Events[i].At
@@ -84,6 +89,8 @@ func (k KeepUp) Check(h *history.History) history.Result {
 				first[e] = at
 				order = append(order, e)
 			}
+			replica := [2]string{e.group, h.Events[i].Node}
+			reported[e], newest[replica] = append(reported[e], nodes.ID(h.Events[i].Node)), max(newest[replica], e.index)
 			if at <= first[e]+k.Within {
 				inTime[e] = append(inTime[e], nodes.ID(h.Events[i].Node))
 			}
@@ -99,7 +106,9 @@ func (k KeepUp) Check(h *history.History) history.Result {
 		}
 		judged++
 		for _, id := range k.Voters[e.group] {
-			if !slices.Contains(inTime[e], id) {
+			// A replica that installs a snapshot does not report the entries that the snapshot covers.
+			skipped := !slices.Contains(reported[e], id) && newest[[2]string{e.group, string(id)}] > e.index
+			if !slices.Contains(inTime[e], id) && !skipped {
 				return history.Refuted(nil, "%s applied entry %d of group %s at %s, but %s had not applied it %s later",
 					inTime[e][0], e.index, e.group, Seconds(first[e]), id, Seconds(k.Within))
 			}
