@@ -7,36 +7,38 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes/graph"
 )
 
-// Facts are what the promises need to know of a history: what the logs of the shards say, and what jobs did.
+// facts holds what several checks need to know of a history.
 type facts struct {
-	h     *history.History
+	h *history.History
+
+	// From the clients' operations.
+	writes []*write     // one for each id, in the order of the first request
+	drops  map[int]bool // vertices that a client requested to drop
+	again  map[int]int  // for each operation that repeats a write under its id, the first such operation
+
+	// From the events of nodes.
 	log   []graph.Wrote // by stamp
-	drops map[int]bool  // vertices that somebody asked to drop
-	again map[int]int   // operations that repeat a write under its id, and which
 	jobs  []*job        // by number
-	moves map[int]bool  // communities that somebody wanted to move, or that did
-	left  string        // a shard with copies left that nobody took, long after the last heal
-	shots []shot        // see snapshots
+	moves map[int]bool  // communities that moved
+
+	shots []*shot // the cache of snapshots
 }
 
-// waitMost is how many copies of edges may be on their way at once while nothing is wrong.
-const waitMost = 20
-
-// A job is what nodes told of one.
+// A job holds what the nodes reported about one job.
 type job struct {
 	graph.Began
-	at      time.Duration
-	ended   *graph.Ended
-	end     time.Duration
-	begins  []begin // attempts
-	steps   []step
-	took    map[graph.Place]map[string]graph.Took
-	marks   []mark // checkpoints
-	fenced  int
-	answers []int // operations that were told values
+	at     time.Duration
+	ended  *graph.Ended
+	end    time.Duration
+	begins []begin // attempts
+	steps  []step
+	took   map[graph.Place]map[string]graph.Took
+	marks  []mark // checkpoints
+	fenced int
 }
 
 type begin struct {
@@ -93,37 +95,12 @@ func factsOf(h *history.History) *facts {
 			}
 		case graph.Fenced:
 			f.job(b.Job).fenced++
-		case graph.Tally:
-			if b.Waiting > waitMost && at > h.Healed+10*time.Second && h.Healed > 0 {
-				f.left = fmt.Sprintf("%s still had %d copies to send %.3f s after the last heal", b.Group, b.Waiting, (at - h.Healed).Seconds())
-			}
 		case graph.Lives:
 			f.moves[b.Community] = true
 		}
 	}
 	slices.SortStableFunc(f.log, func(a, b graph.Wrote) int { return cmp.Compare(a.Stamp, b.Stamp) })
-	first := map[string]int{}
-	for i := range h.Ops {
-		op := &h.Ops[i]
-		if id := nameOf(op.In); id != "" {
-			if before, is := first[id]; is {
-				f.again[i] = before
-			} else {
-				first[id] = i
-			}
-		}
-		if in, ok := op.In.(graph.Drop); ok {
-			f.drops[in.Vertex] = true
-		}
-		if in, ok := op.In.(graph.Result); ok {
-			if _, told := op.Out.(graph.Values); !told {
-				continue
-			}
-			if j := f.named(in.Job); j != nil {
-				j.answers = append(j.answers, i)
-			}
-		}
-	}
+	f.collectWrites()
 	return f
 }
 
@@ -143,6 +120,59 @@ func (f *facts) named(name string) *job {
 	return f.jobs[n-1]
 }
 
+// stays returns the region that serves a request. one is false if the request may need several regions, or if its
+// community may have moved.
+func (f *facts) stays(op *history.Op) (region string, one bool) {
+	w, _ := wants(op.In)
+	vertex := w.From
+	if in, is := op.In.(graph.Near); is && in.Hops == 1 {
+		vertex = in.Of
+	}
+	if !graph.Is(vertex) || f.moves[graph.CommunityOf(vertex)] {
+		return "", false
+	}
+	// A window does not name the community that it moves, so without events any community may have moved.
+	moved := func(w history.Window) bool { return w.Form == "move" && w.Start <= op.Return }
+	if len(f.h.Events) == 0 && slices.ContainsFunc(f.h.Windows, moved) {
+		return "", false
+	}
+	return regionOf(vertex), true
+}
+
+// alone reports whether no fault that others counts, except w, was active between w's start and until.
+func (f *facts) alone(w history.Window, until time.Duration, others judging.FaultFree) bool {
+	others.Only = func(o history.Window) bool {
+		return o.Start != w.Start || o.Kind != w.Kind || !slices.Equal(o.Nodes, w.Nodes)
+	}
+	return others.Between(f.h, w.Start, until)
+}
+
+// describe names an operation for a reason: "c3's link from vertex 17 to 940 at 12.345 s".
+func describe(op *history.Op) string {
+	what := "checkpoint request"
+	switch in := op.In.(type) {
+	case graph.Link, graph.Unlink, graph.Drop:
+		w, _ := wants(in)
+		what = describeWrite(w)
+	case graph.Near:
+		what = fmt.Sprintf("%d-hop query of vertex %d", in.Hops, in.Of)
+	case graph.Run:
+		what = fmt.Sprintf("request for a %q job", in.What)
+	case graph.Result:
+		what = "read of job " + in.Job
+	case graph.Move:
+		what = fmt.Sprintf("move of community %d to %s", in.Community, in.To)
+	}
+	return fmt.Sprintf("%s's %s at %s", op.Client, what, judging.Seconds(op.Call))
+}
+
+func describeWrite(w graph.Wrote) string {
+	if w.What == "drop" {
+		return fmt.Sprint("drop of vertex ", w.From)
+	}
+	return fmt.Sprintf("%s from vertex %d to %d", w.What, w.From, w.To)
+}
+
 // nameOf is the id of a write.
 func nameOf(request any) string {
 	switch in := request.(type) {
@@ -154,18 +184,4 @@ func nameOf(request any) string {
 		return in.ID
 	}
 	return ""
-}
-
-// wrote returns what a write asked to see first, and the stamp that it got.
-func wrote(op *history.Op) (seen, stamp uint64, ok bool) {
-	out, ok := op.Out.(graph.Written)
-	switch in := op.In.(type) {
-	case graph.Link:
-		seen = in.Seen
-	case graph.Unlink:
-		seen = in.Seen
-	case graph.Drop:
-		seen = in.Seen
-	}
-	return seen, out.Stamp, ok
 }

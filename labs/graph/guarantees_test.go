@@ -2,10 +2,12 @@ package graph
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
 	"faultlab/nodes/graph"
 	"faultlab/nodes/replicated"
 )
@@ -73,6 +75,74 @@ func stepped(step int, first bool, taken func(from, to string) graph.Pile) (all 
 	return all
 }
 
+// pathTo is a history without events in which a client links two vertices with weight 4, and reads their distance.
+func pathTo(distance int64) *small {
+	return new(small).op(graph.Link{ID: "c1/1", From: 40, To: 2000, Weight: 4}, graph.Written{Stamp: 1}).
+		op(graph.Run{ID: "c1/2", What: "paths", From: 40}, graph.Running{Job: "j1", At: 1}).
+		op(graph.Result{Job: "j1", Of: []int{2000}}, graph.Values{At: 1, Values: [][]int64{{distance}}})
+}
+
+// retried makes the first operation of s time out, and adds a retry that gets its reply.
+func retried(s *small) *small {
+	s.op(s.Ops[0].In, s.Ops[0].Out)
+	s.Ops[0].Out, s.Ops[0].Outcome = nil, history.Unknown
+	return s
+}
+
+// twice is a write with stamp 1, and a retry with the given stamp.
+func twice(stamp uint64) *small {
+	link := graph.Link{ID: "c1/1", From: 3, To: 18, Weight: 1}
+	return new(small).op(link, graph.Written{Stamp: 1}).op(link, graph.Written{Stamp: stamp})
+}
+
+// expires is a history in which the result of a job is rejected after n later jobs.
+func expires(n int) *small {
+	s := new(small)
+	for i := range n + 1 {
+		s.op(graph.Run{ID: fmt.Sprint("c/", i+1), What: "rank"}, graph.Running{Job: fmt.Sprint("j", i+1)})
+	}
+	return s.op(graph.Result{Job: "j1"}, replicated.Refused{})
+}
+
+// across is a history in which region A is cut off, and its queries of another region all get the given reply.
+func across(reply any) *small {
+	s := new(small)
+	s.Members = []history.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}
+	s.Windows = []history.Window{{
+		Kind: "partition", Form: "region", End: time.Minute, Took: true, Nodes: []string{"a1"},
+		Cuts: []history.Link{{From: "a1", To: "b1"}, {From: "b1", To: "a1"}},
+	}}
+	vertex := 1
+	for regionOf(vertex) != "B" {
+		vertex++
+	}
+	for range 20 {
+		s.op(graph.Near{Of: vertex, Hops: 1}, reply)
+	}
+	return s
+}
+
+// recovered is a history whose events precede the last heal, and that ends after recovery.
+func recovered(events ...any) *small {
+	s := new(small).event(events...)
+	s.Healed, s.End = time.Second, time.Minute
+	return s
+}
+
+// polled is a history in which a job starts before the last heal, and a client reads it after recovery.
+func polled(reply any) *small {
+	s := recovered().op(graph.Run{What: "rank"}, graph.Running{Job: "j1"}).op(graph.Result{Job: "j1"}, reply)
+	s.Ops[1].Call, s.Ops[1].Return = 20*time.Second, 21*time.Second
+	return s
+}
+
+// backlogged is a history in which a shard has n copies in its outbox after recovery.
+func backlogged(n int) *small {
+	s := recovered(graph.Tally{Waiting: n})
+	s.Events[0].At = 20 * time.Second
+	return s
+}
+
 // Each promise has a smallest history that breaks it, and one beside it that does not.
 func TestPromisesAreRefutedByTheSmallestHistories(t *testing.T) {
 	rank, ended := began("rank", 0)
@@ -99,22 +169,23 @@ func TestPromisesAreRefutedByTheSmallestHistories(t *testing.T) {
 		return new(small).event(rank).event(stepped(0, true, nil)...).event(stepped(1, false, taken)...).event(ended)
 	}
 	edges, _ := founded().sum()
-	loss := func(began, from int) *small {
+	top, _ := topology(0)
+	loss := func(regained time.Duration, repeated int) *small {
 		s := new(small).event(rank)
-		step := graph.Stepped{Place: graph.Place{Job: 1, Attempt: 1, Step: 17}}
+		step := graph.Stepped{Place: graph.Place{Job: 1, Attempt: 1, Step: 47}}
 		again := rank
-		again.Attempt, again.Step = 2, from
-		back := graph.Stepped{Place: graph.Place{Job: 1, Attempt: 2, Step: 17}}
+		again.Attempt, again.Step = 2, 48-repeated
+		back := graph.Stepped{Place: graph.Place{Job: 1, Attempt: 2, Step: 47}}
 		s.event(step, again, back)
-		s.Events[3].At = time.Duration(began) * time.Second
+		s.Events[3].At = regained
 		s.Windows = []history.Window{{Kind: "kill", Start: 250 * time.Millisecond, End: time.Second, Down: []string{"b1"}, Took: true}}
 		return s
 	}
-	nine := func(saved int) *small { // steps, one of which began with a checkpoint
+	savesEvery := func(n int) *small {
 		s := new(small).event(rank)
-		for step := range 9 {
+		for step := range 4 * checkpointAge {
 			at := graph.Place{Job: 1, Attempt: 1, Step: step}
-			if s.event(graph.Stepped{Place: at}); step == saved {
+			if s.event(graph.Stepped{Place: at}); step%n == 0 {
 				s.event(graph.Marked{Place: at})
 			}
 		}
@@ -150,7 +221,7 @@ func TestPromisesAreRefutedByTheSmallestHistories(t *testing.T) {
 			new(small).op(graph.Near{Of: 3, Hops: 2, Seen: 8}, graph.Found{Stamp: 8}),
 			new(small).op(graph.Near{Of: 3, Hops: 2, Seen: 8}, graph.Found{Stamp: 7}),
 		}, {
-			"B2", "shards begin with what the logs have",
+			"B18", "shards begin with what the logs have",
 			new(small).event(rank).event(took(edges)...),
 			new(small).event(rank).event(took(edges - 1)...),
 		}, {
@@ -173,22 +244,22 @@ func TestPromisesAreRefutedByTheSmallestHistories(t *testing.T) {
 			new(small).op(near(3, false), graph.Found{}).op(near(18, true), graph.Found{Vertices: []int{3}}),
 		}, {
 			"B6", "no edge leads to what was dropped",
-			new(small).event(graph.Wrote{Shard: "A1", Stamp: 1, What: "drop", From: 13}).op(near(3, false), graph.Found{}),
-			new(small).event(graph.Wrote{Shard: "A1", Stamp: 1, What: "drop", From: 13}).op(near(3, false), graph.Found{Vertices: []int{13}}),
+			new(small).op(graph.Drop{ID: "c1/1", Vertex: 13}, graph.Written{Stamp: 1}).op(near(3, false), graph.Found{}),
+			new(small).op(graph.Drop{ID: "c1/1", Vertex: 13}, graph.Written{Stamp: 1}).op(near(3, false), graph.Found{Vertices: []int{13}}),
 		},
-		{"B7", "8 steps are done again at most", loss(4, 10), loss(4, 9)},
-		{"B7", "within 5 s", loss(5, 12), loss(6, 12)},
+		{"B7", "few steps are repeated", loss(time.Second, repeatedMost), loss(time.Second, repeatedMost+1)},
+		{"B7", "progress is regained in time", loss(limitsOf(top).regain, 2), loss(limitsOf(top).regain+time.Second, 2)},
 		{"B7", "a job begins again at its last whole checkpoint", again(4), again(0)},
 		{
 			"B8", "who has no edges leads nowhere, not even to itself",
 			new(small).op(graph.Near{Of: 40, Hops: 2}, graph.Found{}),
 			new(small).op(graph.Near{Of: 40, Hops: 2}, graph.Found{Vertices: []int{40}}),
 		}, {
-			"B9", "a write is done once",
+			"B19", "a write is done once",
 			new(small).op(link, graph.Written{Stamp: 1}).event(logged(1)),
 			new(small).op(link, graph.Written{Stamp: 1}).event(logged(1), logged(2)),
 		}, {
-			"B9", "and is in a log if it was acknowledged",
+			"B19", "and is in a log if it was acknowledged",
 			new(small).op(link, graph.Written{Stamp: 1}).event(logged(1)),
 			new(small).op(link, graph.Written{Stamp: 1}),
 		}, {
@@ -206,19 +277,26 @@ func TestPromisesAreRefutedByTheSmallestHistories(t *testing.T) {
 			new(small).op(graph.Near{Of: 3, Hops: 3}, replicated.Refused{}),
 		},
 		{"B11", "a job takes no longer than its steps need", new(small).event(rank, rank, rank, ended), new(small).event(rank, rank, rank, rank, rank, rank, ended)},
-		{"B12", "each fourth step begins with a checkpoint", nine(4), nine(3)},
+		{"B12", "a job is saved often enough", savesEvery(graph.SaveEvery), savesEvery(checkpointAge + 1)},
+		{"B12", "a job may be saved more often", savesEvery(1), savesEvery(checkpointAge + 1)},
+		{"B3", "a client's history is enough to judge a result", pathTo(4), pathTo(5)},
+		{"B3", "a retry reveals an unknown write", retried(pathTo(4)), retried(pathTo(5))},
+		{"B9", "a retry gets the same stamp", twice(1), twice(2)},
+		{"B10", "a result expires only after later jobs", expires(graph.ResultsKept), expires(graph.ResultsKept - 1)},
+		{"B20", "a query across a cut gets not_now", across(replicated.NotNow{}), across(nil)},
+		{"R1", "an interrupted job finishes", polled(graph.Values{}), polled(graph.Running{Job: "j1"})},
+		{"R2", "an interrupted job is reported as finished", recovered(rank, ended), recovered(rank)},
+		{"R2", "the outbox drains", backlogged(1), backlogged(100)},
 	} {
-		top, _ := topology(0)
-		for _, g := range guarantees(top) {
-			if g.ID != c.id {
-				continue
-			}
-			if r := g.Checker.Check(&c.holds.History); r.Verdict == history.Fail {
-				t.Errorf("%s, %s: refuted, though it holds: %s", c.id, c.what, r.Reason)
-			}
-			if r := g.Checker.Check(&c.fails.History); r.Verdict != history.Fail {
-				t.Errorf("%s, %s: %v, though it is broken: %s", c.id, c.what, r.Verdict, r.Reason)
-			}
+		all := guarantees(top)
+		g := all[slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == c.id })]
+		if r := g.Checker.Check(&c.holds.History); r.Verdict == history.Fail {
+			t.Errorf("%s, %s: refuted, though it holds: %s", c.id, c.what, r.Reason)
+		}
+		if r := g.Checker.Check(&c.fails.History); r.Verdict != history.Fail {
+			t.Errorf("%s, %s: %v, though it is broken: %s", c.id, c.what, r.Verdict, r.Reason)
+		} else {
+			t.Log(c.id, r.Reason)
 		}
 	}
 }

@@ -1,5 +1,5 @@
-// Package graph is the lab of the engine for relationships in nodes/graph: its topology, what clients and administrators ask, and its
-// promises B1 to B9, with those of who is served. README.md says them in words.
+// Package graph is the lab of the graph engine in nodes/graph: its topology, its workload, its admin operations, and
+// the checks B1 to B20, A1 to A3, R1 and R2. README.md lists them.
 package graph
 
 import (
@@ -28,6 +28,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   func(t nodes.Topology) nemesis.Ground { return coordinators.Ground(t, graph.Groups(t), 7) },
 		Workload: newWorkload,
+		Edition:  1, // resolves unknown writes, drops more vertices and samples more of each result
 		Outcome:  labs.ToldBut(looks),
 
 		FailureIsFinal: true, // a write and a job have an id, under which they are done once; the others change nothing
@@ -38,7 +39,7 @@ func Lab() labs.Lab {
 		// What some promises speak of has turns of its own.
 		Faults: append(slices.Clone(labs.SafetyFaults), "partition:region", "partition:region:for=9s", "kill:leader", "kill:leader",
 			"kill:role:for=9s", "kill:role:for=11s", "kill:role:for=13s", "kill:role:for=13s", "power-loss:role:for=9s",
-			"pause:leader", "ops:move", "ops:move"),
+			"pause:leader", "ops:move", "ops:move", "duplicate:late"),
 		Defaults: labs.Defaults{Clients: 18, Rate: 70, WarmUp: 4 * time.Second, Calm: 13 * time.Second},
 
 		RandomKnobs: true,

@@ -42,6 +42,21 @@ func TestAJobOutlivesItsCheckpoints(t *testing.T) {
 	}
 }
 
+// The guarantees need no events, because the workload retries every write whose outcome is unknown.
+func TestGuaranteesAreJudgedWithoutEvents(t *testing.T) {
+	run := trial.Do(t, labs.Options{Seed: 2, Nemesis: []string{"partition:region", "kill:leader"}})
+	h := *run.History
+	h.Events = nil
+	for _, g := range trial.Lab.Guarantees(run.Topology) {
+		if g.Tier != labs.TierGuarantee {
+			continue
+		}
+		if r := g.Checker.Check(&h); g.Inside || r.Verdict == history.Fail || g.ID[0] == 'B' && r.Verdict != history.Pass {
+			t.Errorf("%s %v: %s", g.ID, r.Verdict, r.Reason)
+		}
+	}
+}
+
 func TestRunsComeToAllThereIs(t *testing.T) {
 	trial.Reached(t, "../../nodes/graph", map[string]string{
 		"graph: a copy came after a later one":                    "it takes a move between two writes to an edge; TestAJobOutlivesItsCheckpoints comes to it",

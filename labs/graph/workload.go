@@ -25,6 +25,9 @@ const (
 
 	analysts = 3  // the first clients, one in each region, who have jobs run
 	idle     = 12 // and of so many requests that they could begin with the next one
+
+	sampled    = 40 // vertices whose values a client reads from each result
+	earlyDrops = 8  // vertices that are dropped at a higher rate, so that a short run has enough drops
 )
 
 var kinds = []string{"rank", "paths", "embed", "rank", "components", "triangles", "paths"}
@@ -38,6 +41,8 @@ type workload struct {
 	last    map[string]int     // the vertex that was written last, by the region of its writer
 	written map[nodes.ID][]any // by client: its last write to each community
 	final   map[nodes.ID]int
+	unknown map[nodes.ID][]any // by client: writes whose outcome it has yet to learn
+	drops   int                // acknowledged so far
 
 	runs  int           // so far
 	asked nodes.ID      // who is asking for a job now
@@ -45,7 +50,10 @@ type workload struct {
 }
 
 func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
-	w := &workload{t: t, seen: map[nodes.ID]uint64{}, local: map[string][]int{}, last: map[string]int{}, written: map[nodes.ID][]any{}, final: map[nodes.ID]int{}}
+	w := &workload{
+		t: t, seen: map[nodes.ID]uint64{}, local: map[string][]int{}, last: map[string]int{},
+		written: map[nodes.ID][]any{}, final: map[nodes.ID]int{}, unknown: map[nodes.ID][]any{},
+	}
 	for v := 1; v <= graph.Vertices; v++ {
 		region := regionOf(v)
 		w.local[region] = append(w.local[region], v)
@@ -55,7 +63,12 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 
 // regionOf is where a vertex lives at first.
 func regionOf(vertex int) string {
-	return graph.Shards[graph.CommunityOf(vertex)*len(graph.Shards)/graph.Communities][:1]
+	return shardAtFirst(vertex)[:1]
+}
+
+// shardAtFirst returns the shard of a vertex before any move.
+func shardAtFirst(vertex int) string {
+	return graph.Shards[graph.CommunityOf(vertex)*len(graph.Shards)/graph.Communities]
 }
 
 // hot are the vertices of a pool, in all regions.
@@ -87,6 +100,11 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	case history.Final:
 		return w.ends(c)
 	case history.Recovery:
+		// A retry returns the stamp of an unknown write, so the history determines the graph at every snapshot.
+		if open := w.unknown[c.ID]; len(open) > 0 {
+			w.unknown[c.ID] = open[1:]
+			return labs.Near(w.t, c, open[0]), true
+		}
 		pool = poolCalm
 	}
 	if c.Place() < analysts {
@@ -99,8 +117,9 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	for to == from {
 		to = w.pick(c, pool)
 	}
+	dropsEarly := w.drops < earlyDrops && c.Rand.IntN(50) == 0
 	switch n := c.Rand.IntN(1000); {
-	case n < 2 && phase == history.Safety:
+	case (n < 2 || dropsEarly) && phase == history.Safety:
 		v := w.pick(c, poolDrops)
 		if w.dropped = append(w.dropped, v); len(w.dropped) > 3 {
 			w.dropped = w.dropped[1:]
@@ -156,7 +175,11 @@ func (w *workload) analyse(c *labs.Client) (r labs.Request, ok bool) {
 	case c.Rand.IntN(2) == 0:
 		return r, false
 	}
-	return labs.Near(w.t, c, graph.Result{Job: w.job.Job, Of: []int{w.pick(c, poolSafe), w.pick(c, poolCalm), w.pick(c, poolSafe)}}), true
+	sample := make([]int, sampled)
+	for i := range sample {
+		sample[i] = 1 + c.Rand.IntN(graph.Vertices)
+	}
+	return labs.Near(w.t, c, graph.Result{Job: w.job.Job, Of: sample}), true
 }
 
 // odd is something that cannot be done, or only just.
@@ -201,7 +224,7 @@ func (w *workload) ends(c *labs.Client) (labs.Request, bool) {
 // look is a request of somebody who waits until a node can tell that it is not possible now, and then asks the next one.
 func (w *workload) look(c *labs.Client, b graph.Near) labs.Request {
 	r := labs.Near(w.t, c, b)
-	r.Wait = 550 * time.Millisecond
+	r.Wait = graph.ReadTimeout + 100*time.Millisecond
 	return r
 }
 
@@ -215,15 +238,22 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if w.asked == c.ID {
 		w.asked = ""
 	}
+	_, writes := wants(op.In)
+	if writes && op.Outcome == history.Unknown && possible(op.In) && !slices.Contains(w.written[c.ID], op.In) {
+		w.unknown[c.ID] = append(w.unknown[c.ID], op.In)
+	}
 	switch out := op.Out.(type) {
 	case graph.Written:
+		if _, drops := op.In.(graph.Drop); drops && !slices.Contains(w.written[c.ID], op.In) {
+			w.drops++
+		}
 		w.seen[c.ID] = max(w.seen[c.ID], out.Stamp)
 		w.wrote(c, op.In)
 		if in, links := op.In.(graph.Link); links {
 			w.last[c.Region] = in.From
 		}
 	case replicated.Refused:
-		if _, writes := wants(op.In); writes && possible(op.In) {
+		if writes && possible(op.In) {
 			w.wrote(c, op.In)
 		}
 	case graph.Found:

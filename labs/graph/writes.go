@@ -1,100 +1,140 @@
 package graph
 
 import (
+	"cmp"
+	"math"
 	"slices"
+	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/graph"
 	"faultlab/nodes/replicated"
 )
 
-// The promises that compare what clients are told with what the logs say.
+// A write holds all operations that were sent under one id.
+type write struct {
+	graph.Wrote // Stamp is 0 if no operation was acknowledged
 
-// far compares the last looks over two hops or more with the whole graph.
-func far(f *facts) history.Result {
-	now := founded()
-	for _, b := range f.log {
-		now.write(b)
-	}
-	now = now.snapshot()
-	looks := 0
-	for i := range f.h.Ops {
-		op := &f.h.Ops[i]
-		in, near := op.In.(graph.Near)
-		found, ok := op.Out.(graph.Found)
-		if !ok || !near || op.Phase != history.Final || in.Hops < 2 || in.Back {
-			continue
-		}
-		want := []int{in.Of}
-		for next, hop := 0, 0; hop < in.Hops; hop++ {
-			for _, v := range want[next:] {
-				next++
-				for _, t := range now[v] {
-					if !slices.Contains(want, t.Vertex) {
-						want = append(want, t.Vertex)
-					}
-				}
-			}
-		}
-		want = want[1:]
-		slices.Sort(want)
-		if looks++; !slices.Equal(found.Vertices, want) {
-			return history.Refuted([]int{i}, "%d hops from %d lead to %d vertices, and a client was told of %d, or of others", in.Hops, in.Of, len(want), len(found.Vertices))
-		}
-	}
-	return judging.Enough(history.Passed("%d looks over two hops or more were right", looks), looks, 100, "looks went over two hops")
+	first, acked *history.Op
+	settled      bool // a reply or the request itself shows whether the write was applied
 }
 
-// written wants each acknowledged write in a log, none there that nobody asked for, or more often than they did, and none refused
-// but for a vertex that was dropped.
-func written(f *facts) history.Result {
-	logged, asked, told := map[graph.Wrote]bool{}, map[graph.Wrote]int{}, 0
+// collectWrites sets f.writes, f.again and f.drops.
+func (f *facts) collectWrites() {
+	byID := map[string]*write{}
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
-		if w, ok := wants(op.In); ok {
-			first, again := f.again[i]
-			if !again {
-				asked[w]++
-				continue
-			}
-			_, refused := f.h.Ops[first].Out.(replicated.Refused)
-			_, before, did := wrote(&f.h.Ops[first])
-			switch _, now, done := wrote(op); {
-			case done && refused:
-				return history.Refuted([]int{first, i}, "a write was refused, and under the same id done")
-			case done && did && now != before:
-				return history.Refuted([]int{first, i}, "a write got stamp %d, and under the same id stamp %d", before, now)
-			}
+		wanted, is := wants(op.In)
+		if !is {
+			continue
+		}
+		if wanted.What == "drop" {
+			f.drops[wanted.From] = true
+		}
+		id := nameOf(op.In)
+		w := byID[id]
+		if w == nil || id == "" {
+			w = &write{Wrote: wanted, first: op, settled: !possible(op.In)}
+			byID[id], f.writes = w, append(f.writes, w)
+		} else {
+			f.again[i] = w.first.Index
+		}
+		w.settled = w.settled || labs.Answered(op)
+		if out, ok := op.Out.(graph.Written); ok && w.acked == nil {
+			w.acked, w.Stamp = op, out.Stamp
 		}
 	}
-	for _, b := range f.log {
+}
+
+// applied returns the writes that took effect, by stamp. The list is complete for the writes that started before
+// knownUntil. It comes from the clients' history, unless a write's outcome is unknown and the nodes reported their logs.
+func (f *facts) applied() (writes []graph.Wrote, knownUntil time.Duration) {
+	knownUntil = math.MaxInt64
+	for _, w := range f.writes {
+		switch {
+		case w.acked != nil:
+			writes = append(writes, w.Wrote)
+		case w.settled:
+		case len(f.log) > 0:
+			return f.log, math.MaxInt64
+		default:
+			knownUntil = min(knownUntil, w.first.Call)
+		}
+	}
+	slices.SortStableFunc(writes, func(a, b graph.Wrote) int { return cmp.Compare(a.Stamp, b.Stamp) })
+	return writes, knownUntil
+}
+
+// writtenOnce checks B9.
+func writtenOnce(f *facts) history.Result {
+	rejected, acked := map[string]*history.Op{}, map[string]*history.Op{}
+	acks := 0
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		w, is := wants(op.In)
+		if !is {
+			continue
+		}
+		id := nameOf(op.In)
+		switch out := op.Out.(type) {
+		case replicated.Refused:
+			if out.Why == graph.NoVertex && !f.drops[w.From] && possible(op.In) {
+				return history.Refuted([]int{i}, "%s was rejected for a missing vertex, but no client dropped vertex %d", describe(op), w.From)
+			}
+			if acked[id] == nil {
+				rejected[id] = op
+			}
+		case graph.Written:
+			if before := rejected[id]; before != nil {
+				return history.Refuted([]int{before.Index, i}, "%s was rejected, but its retry at %s was acknowledged",
+					describe(before), judging.Seconds(op.Call))
+			}
+			if before := acked[id]; before != nil && before.Out != op.Out {
+				return history.Refuted([]int{before.Index, i}, "%s was applied twice: it got stamp %d, and its retry at %s got stamp %d",
+					describe(before), before.Out.(graph.Written).Stamp, judging.Seconds(op.Call), out.Stamp)
+			}
+			acked[id] = op
+			acks++
+		}
+	}
+	r := history.Passed("no write was applied twice (%s, %s)", judging.Count(len(acked), "write"), judging.Count(len(f.again), "retry"))
+	return judging.Enough(r, acks, 200, "writes were acknowledged")
+}
+
+// logged checks B19.
+func logged(f *facts) history.Result {
+	inLog, requested := map[graph.Wrote]bool{}, map[graph.Wrote]int{}
+	for _, w := range f.writes {
+		wanted, _ := wants(w.first.In)
+		requested[wanted]++
+	}
+	for _, entry := range f.log {
+		b := entry
 		b.Shard = ""
-		logged[b] = true
+		inLog[b] = true
 		if b.Stamp = 0; b.What == "unlink" && f.drops[b.To] {
-			continue // its shard may have cut it
+			continue // the shard may have cut the edge itself
 		}
-		if asked[b]--; asked[b] < 0 {
-			return history.Refuted(nil, "a write is in the logs more often than clients asked for it: %s from %d to %d", b.What, b.From, b.To)
+		if requested[b]--; requested[b] < 0 {
+			return history.Refuted(nil, "the logs have the %s more often than clients requested it; shard %s has it at stamp %d",
+				describeWrite(b), entry.Shard, entry.Stamp)
 		}
 	}
-	for i := range f.h.Ops {
-		op := &f.h.Ops[i]
-		w, ok := wants(op.In)
-		if no, refused := op.Out.(replicated.Refused); refused && ok && no.Why == graph.NoVertex && !f.drops[w.From] && possible(op.In) {
-			return history.Refuted([]int{i}, "%s was told that there is no vertex %d, which nobody dropped", op.Client, w.From)
-		}
-		if _, w.Stamp, _ = wrote(op); !ok || w.Stamp == 0 {
+	acked := 0
+	for _, w := range f.writes {
+		if w.acked == nil {
 			continue
 		}
-		if told++; !logged[w] {
-			return history.Refuted([]int{i}, "a write got stamp %d, and no log has it", w.Stamp)
+		if acked++; !inLog[w.Wrote] {
+			return history.Refuted([]int{w.acked.Index}, "%s was acknowledged with stamp %d, but is in no shard's log", describe(w.acked), w.Stamp)
 		}
 	}
-	return judging.Enough(history.Passed("%d writes that were acknowledged were done once", told), told, 200, "writes were acknowledged")
+	return judging.Enough(history.Passed("the logs match %s", judging.Count(acked, "acknowledged write")), acked, 1, "writes were acknowledged")
 }
 
-// wants is how a log tells of a request, but for its stamp and shard.
+// wants returns the log entry that a write produces, without its stamp and shard. ok is false for other requests.
 func wants(request any) (w graph.Wrote, ok bool) {
 	switch in := request.(type) {
 	case graph.Link:

@@ -26,8 +26,10 @@ const (
 var bugs = []nodes.Bug{
 	{
 		Name:    lastInTheList,
-		About:   "recovery takes the checkpoint that is listed last, by name: 8 and not 12 (Giraph 54a1a8de)",
+		About:   "recovery sorts checkpoints by name, so it takes checkpoint 8 and not 12 (Giraph 54a1a8de)",
 		Refutes: []string{"B7"}, Nemesis: "kill:leader", Seeds: 5,
+
+		Unobservable: "the job repeats more steps, but its result is correct",
 	}, {
 		Name:    totalsUnsaved,
 		About:   "a checkpoint lacks the number of vertices (Giraph GIRAPH-296)",
@@ -42,27 +44,27 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"B3", "B4"}, Nemesis: "slow", Seeds: 2,
 	}, {
 		Name:    redoOnePart,
-		About:   "only the lost shard computes again, and the others go on with what they have (Spark SPARK-23207)",
+		About:   "after a failure only the lost shard recomputes, and the other shards keep their newer state (Spark SPARK-23207)",
 		Refutes: []string{"B3", "B5"}, Nemesis: "kill:leader", Seeds: 5,
 	}, {
 		Name:    emptyIsWhole,
-		About:   "a part of a checkpoint that was never written counts as an empty one (GraphFrames #872)",
+		About:   "a part of a checkpoint that was never written is read as an empty part (GraphFrames #872)",
 		Refutes: []string{"B3"}, Nemesis: "power-loss", Seeds: 5,
 	}, {
 		Name:    zombieVertex,
-		About:   "an edge to a vertex that is being dropped brings half of it back (JanusGraph #993)",
+		About:   "a new edge to a dropped vertex is kept, which partly revives the vertex (JanusGraph #993)",
 		Refutes: []string{"B6"}, Nemesis: "none", Seeds: 2,
 	}, {
 		Name:    firstStands,
-		About:   "a vertex that already has a path is not told of a cheaper one (Neo4j graph algorithms #600)",
+		About:   "a vertex that already has a path ignores a shorter one (Neo4j graph algorithms #600)",
 		Refutes: []string{"B3"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    servesOn,
-		About:   "a shard answers for a community that it has handed over",
+		About:   "a shard still serves reads for a community that it has handed over",
 		Refutes: []string{"B1"}, Nemesis: "ops:move", Seeds: 3,
 	}, {
 		Name:    staysOpen,
-		About:   "shards go on giving stamps that a snapshot has already passed",
+		About:   "shards keep assigning stamps at or below a snapshot's stamp",
 		Refutes: []string{"B2"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    seenForgotten,
@@ -70,12 +72,12 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"B2"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    takenTwice,
-		About:   "messages that are sent again after silence are taken in again",
+		About:   "messages that are resent after a timeout are delivered twice",
 		Refutes: []string{"B3", "B4"}, Nemesis: "slow", Seeds: 2,
 	}, {
 		Name:    unfenced,
-		About:   "messages of an older attempt are taken in, since their step is right",
-		Refutes: []string{"B5"}, Nemesis: "pause", Seeds: 5,
+		About:   "messages of an older attempt are delivered if their step number matches",
+		Refutes: []string{"B3", "B5"}, Nemesis: "pause", Seeds: 5,
 	},
 	replicated.Mistake(replicated.ReadUnapplied, "", 4, "B1"),
 }

@@ -1,11 +1,14 @@
 package graph
 
 import (
+	"slices"
+
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
 )
 
-const saveEvery = 4 // steps
+// SaveEvery is the number of steps between two checkpoints of a job.
+const SaveEvery = 4
 
 // A coordinator has all shards do one step after another. Place is where the job is.
 type coordinator struct {
@@ -15,13 +18,26 @@ type coordinator struct {
 	first  bool
 	end    bool
 	save   bool              // somebody wants the next step to be saved
-	saves  Place             // what is being saved; of no job: nothing
-	mark   Mark              // and will be in the log
-	saved  map[string]bool   // shards that have done it
+	saving []saving          // checkpoints that are not yet in the log, the oldest first
 	heard  map[string]bool   // shards that know of it
 	did    map[string]Did    // by shard
 	gave   map[string][]byte // by shard
 	quiet  int               // ticks since it began
+}
+
+// A saving is a checkpoint in progress. It may take longer than a step, so several can be in progress at once.
+type saving struct {
+	Place
+	mark   Mark
+	shards map[string]bool // that have saved their part
+}
+
+// savingAt returns the checkpoint in progress at a place, or nil.
+func (d *driver) savingAt(p Place) *saving {
+	if i := slices.IndexFunc(d.saving, func(s saving) bool { return s.Place == p }); i >= 0 {
+		return &d.saving[i]
+	}
+	return nil
 }
 
 // start begins an attempt where the log says.
@@ -35,8 +51,8 @@ func (d *driver) start(env nodes.Env, number int, j *Job) {
 // next has all shards do a step.
 func (d *driver) next(env nodes.Env) {
 	d.heard, d.did, d.gave, d.quiet = map[string]bool{}, map[string]Did{}, map[string][]byte{}, 0
-	if !d.first && !d.end && (d.Step%saveEvery == 0 || d.save) {
-		d.saves, d.mark, d.saved, d.save = d.Place, Mark{d.Step, d.totals}, map[string]bool{}, false
+	if !d.first && !d.end && (d.Step%SaveEvery == 0 || d.save) {
+		d.saving, d.save = append(d.saving, saving{d.Place, Mark{d.Step, d.totals}, map[string]bool{}}), false
 	}
 	for _, shard := range Shards {
 		d.command(env, shard)
@@ -45,14 +61,13 @@ func (d *driver) next(env nodes.Env) {
 
 func (d *driver) command(env nodes.Env, shard string) {
 	delete(d.heard, shard)
-	d.checkCommand(shard)
 	leaders := make([]nodes.ID, len(Shards))
 	for i, shard := range Shards {
 		leaders[i] = d.l.Node.Leader(shard)
 	}
 	d.l.Node.Tell(env, shard, Go{
 		Shard: shard, By: env.ID(), Place: d.Place, Task: *d.task, Totals: d.totals, Leaders: leaders, First: d.first, End: d.end,
-		Save: d.saves == d.Place,
+		Save: d.savingAt(d.Place) != nil,
 	})
 }
 
@@ -74,17 +89,15 @@ func (d *driver) Told(env nodes.Env, message any) {
 			}
 		}
 	case Saved:
-		if b.Place == d.saves {
-			d.saved[b.By] = true
+		if s := d.savingAt(b.Place); s != nil {
+			s.shards[b.By] = true
 		}
 	case Lost:
 		if b.Job == d.Job && b.Attempt == d.Attempt { // of several the first one counts in the log
-			d.checkLost(b)
 			d.l.Propose(env, replicated.Asker{}, Attempt{d.Job, d.Attempt + 1, b.Without})
 		}
 	case Gave:
 		if b.Place == d.Place && d.gave[b.By] == nil {
-			d.checkGave(b)
 			if d.gave[b.By] = b.Values; len(d.gave) == len(Shards) {
 				over := Over{Job: d.Job, Attempt: d.Attempt, Steps: d.Step}
 				for _, shard := range Shards {
@@ -107,31 +120,38 @@ func (d *driver) advance(env nodes.Env) {
 	d.checkTotals(totals)
 	d.Step++
 	d.totals, d.first = totals, false
-	if len(d.saved) == len(Shards) {
-		switch d.s.bug {
-		case totalsUnsaved:
-			d.mark.Totals.Count = 0
-		case oneLate:
-			d.mark.Totals = totals
-		}
-		d.l.Propose(env, replicated.Asker{}, Whole{d.Job, d.mark})
-		d.saves, d.saved = Place{}, nil
-	}
+	d.logCheckpoints(env)
 	d.end = messages == 0 && d.Step >= programs[d.task.What].steps
 	d.next(env)
+}
+
+// logCheckpoints proposes the checkpoints that all shards have saved, and abandons the unfinished ones before them.
+func (d *driver) logCheckpoints(env nodes.Env) {
+	all := d.saving
+	for i, s := range all {
+		if len(s.shards) < len(Shards) {
+			continue
+		}
+		switch d.s.bug {
+		case totalsUnsaved:
+			s.mark.Totals.Count = 0
+		case oneLate:
+			s.mark.Totals = d.totals
+		}
+		d.saving = all[i+1:]
+		d.l.Propose(env, replicated.Asker{}, Whole{d.Job, s.mark})
+	}
 }
 
 // Tick tells all again what to do: soon those who have not heard of it, and now and then those who have, since their leader may be
 // another one by now. One that has done the step is told too: others may lack what was lost with its last leader.
 func (d *driver) Tick(env nodes.Env) {
-	d.checkAnswered(env)
 	if d.s.running(d.Job, d.Attempt) == nil || d.task == nil {
 		return
 	}
 	if d.quiet++; d.quiet%againTicks != 0 {
 		return
 	}
-	checkAgain(d.quiet)
 	for _, shard := range Shards {
 		switch {
 		case d.gave[shard] != nil:

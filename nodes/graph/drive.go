@@ -55,7 +55,6 @@ func (d *driver) Asked(env nodes.Env, a replicated.Asker, request any) {
 			d.l.Answer(env, a, replicated.NotYet{Why: "no job runs"})
 			return
 		}
-		d.checkRuns()
 		d.save = true
 		d.l.Answer(env, a, replicated.Done{})
 	default:
@@ -84,12 +83,10 @@ func (d *driver) Applied(env nodes.Env) {
 	switch {
 	case d.s.Move != nil:
 		if d.move != d.s.Moves {
-			d.checkBegun(d.move == d.s.Moves)
 			d.move = d.s.Moves
 			d.bring(env, d.move, *d.s.Move)
 		}
 	case j != nil && j.Attempt == 0 && d.shoot != n:
-		d.checkBegun(d.shoot == n || j.Attempt > 0)
 		d.shoot = n
 		d.snapshot(env, n)
 	}

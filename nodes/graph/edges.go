@@ -86,7 +86,8 @@ func (s *shard) take(env nodes.Env, c Copy) {
 	}
 	if v := p.vertex(c.To); v.Dropped > 0 && c.Linked && s.bug != zombieVertex {
 		env.Reached("graph: an edge came to a vertex that was dropped")
-		s.post(env, Copy{From: c.From, To: c.To, Stamp: c.Stamp, Cut: true})
+		// The cut is stamped after the drop, so that no snapshot has the cut without the drop.
+		s.post(env, Copy{From: c.From, To: c.To, Stamp: max(c.Stamp, v.Dropped), Cut: true})
 		return
 	}
 	s.change(c.To, func(v *Vertex) {

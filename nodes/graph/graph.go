@@ -95,13 +95,16 @@ func leaderFor(message any) string {
 	return ""
 }
 
+// ReadTimeout is how long a node waits for a shard before it answers a neighbour query with not_now.
+const ReadTimeout = 450 * time.Millisecond
+
 // patience is longer for what waits for several shards. Who looks is told soon that it is not possible now.
 func patience(request any) (silence, whole time.Duration) {
 	switch request.(type) {
 	case Run:
 		return 2 * time.Second, 8 * time.Second
 	case Reach:
-		return 200 * time.Millisecond, 450 * time.Millisecond
+		return 200 * time.Millisecond, ReadTimeout
 	}
 	return 0, 0
 }

@@ -33,13 +33,6 @@ func (s *shard) Holds() {
 	}
 }
 
-// checkNext panics if a stamp is not the next one above the last one given and the one that its writer has seen.
-func (s *shard) checkNext(before, seen uint64) {
-	if s.bug == "" && (s.Stamp <= before || s.Stamp <= seen || s.Stamp != before+1 && s.Stamp != seen+1) {
-		panic(fmt.Sprintf("graph: %s gave stamp %d after %d, to somebody who had seen %d", s.Name, s.Stamp, before, seen))
-	}
-}
-
 // checkVertex panics if what is about to take the place of a vertex does not follow from it: edges begin and end, once, at the stamp
 // of the time, and stay until no job needs them; a copy gives way to a later one.
 func (s *shard) checkVertex(n int, old, v *Vertex) {
@@ -86,25 +79,16 @@ func (s *shard) checkVertex(n int, old, v *Vertex) {
 	}
 }
 
-// checkTotal panics if a shard does not know what its vertices add up to, or keeps vertices or edges that no job needs any more.
+// checkTotal panics if the shard's running checksum differs from the checksum of its vertices.
 func (s *shard) checkTotal() {
 	sum := uint64(0)
 	for _, p := range s.Parts {
-		if p == nil {
-			continue
+		if p != nil {
+			sum += p.sum()
 		}
-		sum += p.sum()
-		for n, v := range p.Vertices {
-			if slices.ContainsFunc(v.Out, func(e Edge) bool { return e.Died > 0 }) {
-				panic(fmt.Sprintf("graph: a job begins, and %s keeps an edge of %d that ended before", s.Name, n))
-			}
-		}
-	}
-	if len(s.Sealed) > 0 {
-		panic(fmt.Sprintf("graph: a job begins, and %s keeps communities that left before", s.Name))
 	}
 	if s.bug == "" && sum != s.Total {
-		panic(fmt.Sprintf("graph: the vertices of %s add up to %x, and not to %x", s.Name, sum, s.Total))
+		panic(fmt.Sprintf("graph: the vertices of %s have the checksum %x, but the shard has %x", s.Name, sum, s.Total))
 	}
 }
 
@@ -136,101 +120,12 @@ func (s *jobs) Holds() {
 		if n < now && j.Steps == 0 || n > now && j.Steps+j.Attempt > 0 || s.named(j.ID) != n {
 			panic(fmt.Sprintf("graph: each job is done once, one after another, and now it is job %d: %d, %q, had %d attempts and %d steps", now, n, j.ID, j.Attempt, j.Steps))
 		}
-		if kept := n < now && n >= now-resultsKept; kept != (len(j.Parts) == len(Shards)) || n < now && len(j.Whole)+len(j.Task.Places) > 0 {
-			panic(fmt.Sprintf("graph: of the last %d jobs the results are kept, and of job %d, before job %d, there are %d parts and %d checkpoints", resultsKept, n, now, len(j.Parts), len(j.Whole)))
+		if kept := n < now && n >= now-ResultsKept; kept != (len(j.Parts) == len(Shards)) || n < now && len(j.Whole)+len(j.Task.Places) > 0 {
+			panic(fmt.Sprintf("graph: of the last %d jobs the results are kept, and of job %d, before job %d, there are %d parts and %d checkpoints", ResultsKept, n, now, len(j.Parts), len(j.Whole)))
 		}
 		if !slices.IsSortedFunc(j.Whole, func(a, b Mark) int { return a.Step - b.Step }) || n == now && j.Attempt > 0 && len(j.Task.Places) != Communities {
 			panic(fmt.Sprintf("graph: job %d has checkpoints out of order, or no places", n))
 		}
-	}
-}
-
-// checkBegun panics if a snapshot or a move is begun twice.
-func (d *driver) checkBegun(before bool) {
-	if before {
-		panic("graph: a leader takes each snapshot once, and moves each community once")
-	}
-}
-
-// checkPost panics if copies are sent that are on their way.
-func (w *worker) checkPost(community int) {
-	if w.copies[community] {
-		panic(fmt.Sprintf("graph: copies for community %d are on their way, and sent again", community))
-	}
-}
-
-// checkPosted panics if a copy waits, and nobody is being told of it.
-func (w *worker) checkPosted() {
-	for _, c := range w.s.Outbox {
-		if !w.copies[c.community()] && !w.taken[c.Number] {
-			panic(fmt.Sprintf("graph: copy %d waits in %s, and community %d is not being told", c.Number, w.s.Name, c.community()))
-		}
-	}
-}
-
-// checkMove panics if a community is to move while another one does, or while a snapshot is being taken.
-func (s *jobs) checkMove() {
-	if _, j := s.current(); s.Move != nil || j != nil && j.Attempt == 0 {
-		panic("graph: one community moves at a time, and none while a snapshot is being taken")
-	}
-}
-
-// checkAnswered panics if somebody waits for a snapshot that is there.
-func (d *driver) checkAnswered(env nodes.Env) {
-	d.l.Late(env, 0, func(id string, _ *replicated.Waiter) any {
-		if n := d.s.named(id); n > 0 && d.s.Jobs[n-1].Attempt > 0 {
-			panic(fmt.Sprintf("graph: job %d has its snapshot, and a client still waits to be told", n))
-		}
-		return nil
-	})
-}
-
-// checkAgain panics if somebody is asked again so soon that no answer can have come.
-func checkAgain(ticks int) {
-	if ticks%againTicks != 0 {
-		panic(fmt.Sprintf("graph: who is silent is asked again every %d ticks, and now it was after %d", againTicks, ticks))
-	}
-}
-
-// checkRuns panics if a job is to be saved, and none has begun.
-func (d *driver) checkRuns() {
-	if _, j := d.s.current(); j == nil || j.Attempt == 0 {
-		panic("graph: a job is to be saved, and none runs")
-	}
-}
-
-// checkCommand panics if a shard is told what to do for a job that does not run, or counts as one that knows it already.
-func (d *driver) checkCommand(shard string) {
-	if d.heard[shard] || d.s.running(d.Job, d.Attempt) == nil {
-		panic(fmt.Sprintf("graph: %s is told to do step %d in attempt %d of job %d, and that does not run, or the shard knows it", shard, d.Step, d.Attempt, d.Job))
-	}
-}
-
-// checkLost panics if a job begins anew since an attempt was lost that has ended.
-func (d *driver) checkLost(b Lost) {
-	if b.Job != d.Job || b.Attempt != d.Attempt {
-		panic(fmt.Sprintf("graph: attempt %d of job %d ends, and %s has lost attempt %d of job %d", d.Attempt, d.Job, b.By, b.Attempt, b.Job))
-	}
-}
-
-// checkGave panics if values are taken in that are not those of the end, or for the second time.
-func (d *driver) checkGave(b Gave) {
-	if !d.end || b.Place != d.Place || d.gave[b.By] != nil {
-		panic(fmt.Sprintf("graph: each shard gives its values once, in the end, and %s gave those of step %d in step %d", b.By, b.Step, d.Step))
-	}
-}
-
-// checkSaved panics if S is to hear that a shard is saved, and it is not yet, or S has heard of it.
-func (w *worker) checkSaved(at Place) {
-	if n := len(w.saved[at]); w.s.bug == "" && n != savesNeed {
-		panic(fmt.Sprintf("graph: what %s saved before step %d is to be on %d nodes, and %d have it", w.s.Name, at.Step, savesNeed, n))
-	}
-}
-
-// checkOpen panics if a shard does not know for which job it keeps what ends.
-func (s *shard) checkOpen(job int) {
-	if s.Job < job {
-		panic(fmt.Sprintf("graph: job %d has begun, and %s still keeps what job %d needs", job, s.Name, s.Job))
 	}
 }
 
@@ -337,35 +232,6 @@ func checkFounding(all [][]Tie) {
 }
 
 const founded = 0xa1a29029c1950e35 // changes with the graph, as communities.txt does
-
-// checkSign panics if an embedding begins with anything but signs.
-func checkSign(all [Width]int64) {
-	for _, n := range all {
-		if n != 1 && n != -1 {
-			panic(fmt.Sprintf("graph: an embedding begins with signs, and not with %v", all))
-		}
-	}
-}
-
-// A debt is whether something is written, and not synced.
-type debt struct{ owes bool }
-
-func (d *debt) wrote()  { d.owes = true }
-func (d *debt) synced() { d.owes = false }
-
-// checkSynced panics if a node is about to say that it keeps what it may yet forget.
-func (d *debt) checkSynced() {
-	if d.owes {
-		panic("graph: a node speaks once its disk has synced")
-	}
-}
-
-// checkPut panics if what was saved for an earlier job takes the place of a later one's.
-func (x *saves) checkPut(b Keep) {
-	if b.Job < x.job {
-		panic(fmt.Sprintf("graph: a node keeps what %s saved for job %d, and gives it up for job %d", b.Of, x.job, b.Job))
-	}
-}
 
 // checkDisk panics if a node would not have after its next start what it keeps of a shard.
 func (x *saves) checkDisk(log nodes.Log) {

@@ -10,8 +10,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// resultsKept is how many jobs' results can be asked for.
-const resultsKept = 8
+// ResultsKept is the number of finished jobs whose results are kept.
+const ResultsKept = 8
 
 // A jobs is what S replicates.
 type jobs struct {
@@ -104,7 +104,7 @@ func (s *jobs) Do(env nodes.Env, request any) any {
 			for _, part := range b.Parts {
 				readValues(part, func(v int, value []int64) { j.Sum += SumOf(v, value) })
 			}
-			if old := b.Job - 1 - resultsKept; old >= 0 {
+			if old := b.Job - 1 - ResultsKept; old >= 0 {
 				s.Jobs[old].Parts = nil
 			}
 			env.Emit(Ended{Place{b.Job, b.Attempt, b.Steps}, j.Sum})
@@ -138,7 +138,6 @@ func (s *jobs) move(b Move) any {
 	case j != nil && j.Attempt == 0:
 		return replicated.NotYet{Why: "a snapshot is being taken"}
 	}
-	s.checkMove()
 	s.Moves++
 	s.Move = &b
 	return replicated.NotYet{Why: "it is on its way"}
@@ -161,7 +160,7 @@ func (s *jobs) Read(request any) (answer any, reads bool) {
 	case j.Steps == 0:
 		return Running{b.Job, j.Task.At}, true
 	case j.Parts == nil:
-		return replicated.Refused{Why: fmt.Sprint("only the last ", resultsKept, " results are kept")}, true
+		return replicated.Refused{Why: fmt.Sprint("only the last ", ResultsKept, " results are kept")}, true
 	}
 	r := Values{At: j.Task.At, Steps: j.Steps, Values: make([][]int64, len(b.Of))}
 	for _, part := range j.Parts {

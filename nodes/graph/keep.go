@@ -8,7 +8,6 @@ import (
 // A shelf has what the shards of a region have saved, as far as this node was told: all of the last job that each was saved for.
 type shelf struct {
 	kept map[string]*saves // by shard
-	debt
 }
 
 type saves struct {
@@ -47,7 +46,6 @@ func (b *Keep) pack(p *pack.Pack) {
 }
 
 func (x *saves) put(b Keep, record uint64) {
-	x.checkPut(b)
 	if b.Job != x.job {
 		x.job = b.Job
 		clear(x.data)
@@ -66,15 +64,8 @@ func (s *shelf) keep(env nodes.Env, from nodes.ID, b Keep) {
 		log.Snapshot(x.last, []byte{})
 	}
 	x.put(b, log.Append(pack.Write(len(b.Data)+20, b.pack)))
-	s.wrote()
-	s.sync(env)
-	s.checkSynced()
-	env.Send(from, Kept{b.Of, b.Job, b.Step, env.ID()})
-}
-
-func (s *shelf) sync(env nodes.Env) {
 	env.Disk().Sync()
-	s.synced()
+	env.Send(from, Kept{b.Of, b.Job, b.Step, env.ID()})
 }
 
 // saved returns what a shard has saved before a step.

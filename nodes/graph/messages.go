@@ -73,7 +73,7 @@ type (
 		Community int    `json:"community"`
 		To        string `json:"to"`
 	}
-	// Checkpoint has the job that runs saved after its next step, beside every fourth one.
+	// Checkpoint requests an extra checkpoint of the running job, after its next step.
 	Checkpoint struct{}
 )
 

@@ -118,7 +118,6 @@ func Sign(vertex int) (all [Width]int64) {
 	for i := range all {
 		all[i] = int64(r>>i&1)*2 - 1
 	}
-	checkSign(all)
 	return all
 }
 

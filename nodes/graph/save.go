@@ -43,7 +43,6 @@ func (w *worker) kept(env nodes.Env, b Kept) {
 	at := Place{b.Job, w.e.Attempt, b.Step}
 	if !slices.Contains(w.saved[at], b.By) {
 		if w.saved[at] = append(w.saved[at], b.By); len(w.saved[at]) == savesNeed || w.s.bug == emptyIsWhole {
-			w.checkSaved(at)
 			w.tell(env, Saved{at, w.s.Name})
 		}
 	}

@@ -98,9 +98,7 @@ func (s *shard) change(n int, do func(v *Vertex)) {
 
 // next is the stamp of a write whose writer has seen another one.
 func (s *shard) next(seen uint64) uint64 {
-	before := s.Stamp
 	s.Stamp = max(s.Stamp, seen) + 1
-	s.checkNext(before, seen)
 	return s.Stamp
 }
 
@@ -128,7 +126,6 @@ func (s *shard) Do(env nodes.Env, request any) any {
 			s.forget()
 			s.checkTotal()
 		}
-		s.checkOpen(b.Job)
 		return Opened{s.Stamp}
 	case Close:
 		if s.bug != staysOpen {

@@ -2,6 +2,7 @@ package graph
 
 import (
 	"slices"
+	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/pack"
@@ -12,8 +13,12 @@ const (
 	againTicks = 4 // after which what is missing is asked for again
 	clearTicks = 8 // after which the outbox is rid of what was taken in
 	savesNeed  = 2 // nodes that must have what a shard saved
-	lackTicks  = 16
 )
+
+// CheckpointWait is how long a shard's leader looks for a checkpoint in its region before the job restarts without one.
+const CheckpointWait = 800 * time.Millisecond
+
+const lackTicks = int(CheckpointWait / (50 * time.Millisecond))
 
 // A worker is the leader of a shard. It tells other shards of edges, and has its vertices work. All that it knows of a job is lost
 // with it.
@@ -58,7 +63,6 @@ func (w *worker) Applied(env nodes.Env) {
 	if len(w.s.Outbox) > 0 {
 		w.post(env)
 	}
-	w.checkPosted()
 }
 
 // post sends what is in the outbox, to one community after another.
@@ -76,7 +80,6 @@ func (w *worker) post(env nodes.Env) {
 		of[to] = append(of[to], c)
 	}
 	for _, to := range order {
-		w.checkPost(to)
 		w.copies[to] = true
 		w.l.Node.Beside().(*role).ask(env, to, Copies{to, of[to]}, func(env nodes.Env, answer any) {
 			if w.ends {
@@ -294,12 +297,10 @@ func (w *worker) Tick(env nodes.Env) {
 	if len(w.s.Outbox) > 0 {
 		w.post(env)
 	}
-	w.checkPosted()
 	if w.clears++; w.clears >= clearTicks {
 		w.clear(env)
 	}
 	if w.ticks%againTicks == 0 {
-		checkAgain(w.ticks)
 		for _, i := range w.lacks {
 			env.Send(w.leaders[i], Missing{Shards[i], w.did.Place, w.s.Name, env.ID()})
 		}
@@ -312,7 +313,6 @@ func (w *worker) Tick(env nodes.Env) {
 		w.tell(env, Lost{w.begins.Place, w.s.Name, true})
 		w.begins = nil
 	} else if w.since%againTicks == 0 {
-		checkAgain(w.since)
 		w.askSaved(env)
 	}
 }

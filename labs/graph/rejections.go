@@ -5,14 +5,13 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/graph"
 	"faultlab/nodes/replicated"
 )
 
-// The promise about what can be done, and what cannot.
-
-// possible says whether a request can be done, as far as that depends on it alone.
+// possible reports whether a request is valid in itself, whatever the state of the graph.
 func possible(request any) bool {
 	id, vertices := "c/1", []int{1, 2}
 	switch in := request.(type) {
@@ -48,9 +47,9 @@ func possible(request any) bool {
 	return isID(id)
 }
 
-// refusals compares answers with what can be done.
-func refusals(f *facts) history.Result {
-	no, gone := 0, map[int]time.Duration{} // when a vertex surely was
+// rejections checks B10.
+func rejections(f *facts) history.Result {
+	no, gone := 0, map[int]time.Duration{} // when each drop was acknowledged
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		if in, drops := op.In.(graph.Drop); drops && op.Outcome == history.OK && (gone[in.Vertex] == 0 || op.Return < gone[in.Vertex]) {
@@ -67,30 +66,40 @@ func refusals(f *facts) history.Result {
 		if at := gone[max(w.From, near.Of)]; at > 0 && at < op.Call && !again {
 			can = false
 		}
-		if _, later := op.Out.(replicated.NotNow); later || op.Out == nil || op.Outcome == history.Unknown || can && !refused {
+		if !labs.Answered(op) || can && !refused {
 			continue
 		}
 		result, asks := op.In.(graph.Result)
 		switch {
 		case !can && !refused:
-			return history.Refuted([]int{i}, "%s asked for %+v, which cannot be, and was answered %+v", op.Client, op.In, op.Out)
+			return history.Refuted([]int{i}, "%s was accepted, although it is invalid or its vertex had been dropped", describe(op))
 		case !can:
 			no++
-		case writes && (f.drops[w.From] || again), looks && f.drops[near.Of], asks && f.old(result.Job, op.Return):
+		case writes && (f.drops[w.From] || again), looks && f.drops[near.Of], asks && f.mayHaveExpired(result.Job, op.Return):
 		default:
-			return history.Refuted([]int{i}, "%s asked for %+v, which can be, and was refused: %s", op.Client, op.In, out.Why)
+			return history.Refuted([]int{i}, "%s was valid, but was rejected with %q", describe(op), out.Why)
 		}
 	}
-	return judging.Enough(history.Passed("%d requests that cannot be done were refused, and no other one", no), no, 10, "requests cannot be done")
+	r := history.Passed("every invalid request was rejected (%d), and no valid one", no)
+	return judging.Enough(r, no, 10, "requests were invalid")
 }
 
-// old says that so many jobs had ended after one that its result may be gone.
-func (f *facts) old(name string, at time.Duration) bool {
-	j, later := f.named(name), 0
-	for _, o := range f.jobs {
-		if j != nil && o.ended != nil && o.end <= at && o.Job > j.Job {
+// mayHaveExpired reports whether enough later jobs may have run by a time for a job's result to be discarded.
+func (f *facts) mayHaveExpired(job string, by time.Duration) bool {
+	runs := f.runs()
+	i := slices.IndexFunc(runs, func(op *history.Op) bool { return op.Out.(graph.Running).Job == job })
+	if i < 0 {
+		return false
+	}
+	later := 0
+	for k := range f.h.Ops {
+		op := &f.h.Ops[k]
+		if _, is := op.In.(graph.Run); !is || op == runs[i] || op.Outcome == history.Failed {
+			continue
+		}
+		if op.Call <= by && !op.Before(runs[i]) {
 			later++
 		}
 	}
-	return later >= 8
+	return later >= graph.ResultsKept
 }

@@ -60,7 +60,24 @@ func (w whole) sum() (edges int, sum uint64) {
 	return edges, sum
 }
 
-// compute is the plain program: it does in one place, and by other ways, what a job does in steps.
+// within returns the other vertices that are at most hops edges away from a vertex, sorted.
+func (w whole) within(from, hops int) []int {
+	found, next := []int{from}, 0
+	for range hops {
+		for _, v := range found[next:] {
+			next++
+			for _, t := range w[v] {
+				if !slices.Contains(found, t.Vertex) {
+					found = append(found, t.Vertex)
+				}
+			}
+		}
+	}
+	slices.Sort(found[1:])
+	return found[1:]
+}
+
+// compute is the oracle: it computes a job's result sequentially, with other algorithms than the nodes use.
 func (w whole) compute(what string, from int) [][]int64 {
 	all := make([][]int64, len(w))
 	switch what {

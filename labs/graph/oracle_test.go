@@ -12,7 +12,7 @@ import (
 )
 
 // The paths that results are compared with are those that gonum finds.
-func TestThePlainProgramFindsTheShortestPaths(t *testing.T) {
+func TestTheOracleFindsTheShortestPaths(t *testing.T) {
 	w, g := founded(), simple.NewWeightedDirectedGraph(0, math.Inf(1))
 	for v, ties := range w {
 		for _, to := range ties {
