@@ -18,7 +18,7 @@ var (
 // keysStay is the proof that no organisation can sign for another: all 32 bytes on each disk are tried as a private key.
 func keysStay() labs.Audit {
 	return labs.Audit{
-		ID: "F1", Name: "keys-stay-home", Statement: "No organisation's private key is on another's disk.",
+		ID: "F1", Name: "keys-stay-home", Statement: "No organisation's private key is on another organisation's disk.",
 		Check: func(run *labs.Run, disks []labs.Disk) history.Result {
 			owner := map[string]string{} // by public key
 			for i := range run.History.Events {
@@ -33,7 +33,7 @@ func keysStay() labs.Audit {
 					for _, data := range append(l.Records, l.Snapshot) {
 						for _, whose := range keysIn(data, owner) {
 							if whose != org {
-								return history.Refuted(nil, "a private key of %s is on the disk of %s, which is %s's", whose, d.Node, org)
+								return history.Refuted(nil, "a private key of group %s is on the disk of %s, a node of group %s", whose, d.Node, org)
 							}
 							found[whose] = true
 						}
@@ -41,9 +41,9 @@ func keysStay() labs.Audit {
 				}
 			}
 			if len(found) < 4 {
-				return history.Scarce("private keys of only %d groups were found on disks; there are 4", len(found))
+				return history.Scarce("the disks hold private keys of only %d of the 4 groups", len(found))
 			}
-			return history.Passed("each group's private keys are on its own disks alone")
+			return history.Passed("each group's private keys are only on its own disks")
 		},
 	}
 }

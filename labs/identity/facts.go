@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -11,19 +12,22 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
 	"faultlab/nodes/identity"
 	"faultlab/nodes/replicated"
 )
 
 const (
-	lives   = 10 * time.Second // a token
-	surely  = 9 * time.Second  // of that, since dates are in whole seconds
+	lives   = identity.TokenLifetime
+	surely  = lives - time.Second // because a token's dates are in whole seconds
 	endless = time.Duration(math.MaxInt64)
 )
 
 // Facts are what the promises need to know of a history: who was given what, and when it ended.
 type facts struct {
 	h         *history.History
+	t         nodes.Topology    // for the knobs
 	tokens    map[string]*issue // by their text
 	sessions  map[string]*login
 	codes     map[string]int           // the operations that they were given in
@@ -74,11 +78,10 @@ type signing struct {
 
 func factsOf(h *history.History) *facts {
 	f := &facts{
-		h: h, tokens: map[string]*issue{}, sessions: map[string]*login{}, codes: map[string]int{}, refreshes: map[string]string{}, missing: map[int]string{}, said: map[string]said{}, buys: map[string][]purchase{}, asked: map[string]time.Duration{},
+		h: h, tokens: map[string]*issue{}, sessions: map[string]*login{}, codes: map[string]int{}, refreshes: map[string]string{},
+		missing: map[int]string{}, said: map[string]said{}, buys: map[string][]purchase{}, asked: map[string]time.Duration{},
 	}
-	for _, w := range h.Windows {
-		f.clocks = f.clocks || w.Kind == "clock"
-	}
+	f.clocks = len(judging.SkewsClocks.Windows(h.Windows)) > 0
 	for i := range h.Events {
 		b, ok := h.Events[i].Event.(identity.Signs)
 		if ok && !slices.ContainsFunc(f.signs, func(s signing) bool { return s.Kid == b.Kid }) {
@@ -307,6 +310,55 @@ func common(asked, had string) string {
 	all := strings.Fields(had)
 	return strings.Join(slices.DeleteFunc(strings.Fields(asked), func(s string) bool { return !slices.Contains(all, s) }), " ")
 }
+
+// of are the sessions of a user, in the order of their names.
+func (f *facts) of(sub string) (all []string) {
+	for id, s := range f.sessions {
+		if s.sub == sub {
+			all = append(all, id)
+		}
+	}
+	slices.Sort(all)
+	return all
+}
+
+// describe names an operation for a reason: "c3's access to A at 12.345 s".
+func describe(op *history.Op) string {
+	what := "request"
+	switch in := op.In.(type) {
+	case identity.Authorize:
+		what = fmt.Sprintf("login of %s/%s", in.Org, in.User)
+	case identity.Saml:
+		what = fmt.Sprintf("SAML login of %s/%s", in.Org, in.User)
+	case identity.Token:
+		what = "token request to " + in.Org
+		if in.RefreshToken != "" {
+			what = "refresh of session " + sessionOf(in.RefreshToken)
+		}
+	case identity.Exchange:
+		what = "token exchange"
+	case identity.Access:
+		what = "access to " + in.Org
+	case identity.Keys:
+		what = "request for the keys of " + in.Org
+	case identity.Revoke:
+		what = "revocation of session " + sessionOf(in.Token)
+	case identity.Disable:
+		what = fmt.Sprintf("request to disable %s/%s", in.Org, in.User)
+	}
+	return fmt.Sprintf("%s's %s at %s", op.Client, what, judging.Seconds(op.Call))
+}
+
+// minimum returns a sample minimum. Before edition 3 the workload had fewer thefts and forgeries, and half as many sufficed.
+func (f *facts) minimum(n int) int {
+	if f.h.Edition < 3 {
+		return n / 2
+	}
+	return n
+}
+
+// whyRefused returns the text of a rejection.
+func whyRefused(op *history.Op) string { return op.Out.(replicated.Refused).Why }
 
 func refused(op *history.Op) bool {
 	_, no := op.Out.(replicated.Refused)

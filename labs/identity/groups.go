@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,19 +11,17 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
 	"faultlab/nodes"
 	"faultlab/nodes/identity"
 	"faultlab/nodes/raftlog"
 	"faultlab/nodes/replicated"
 )
 
-// What the four consensus groups promise beneath all logins: keys that take turns, elections, votes and replicas that keep up.
-
 const (
-	signs   = 15 * time.Second // a key
-	slack   = time.Second      // for what is under way, and for steps of a leader's time
-	askedIn = 6 * time.Second  // a new key signs, once somebody has asked for it
-	keeps   = 12 * time.Second // a key is published after it has signed
+	slack   = time.Second // for messages in flight and the granularity of a leader's ticks
+	signs   = identity.KeySignTime
+	askedIn = 2 * identity.KeyLeadTime // from a rotation request until the new key signs, with one change of leader
 )
 
 // keysTakeTurns judges by what groups say when they begin to sign with a key. A leader counts from its beginning, and whatever is
@@ -36,7 +35,7 @@ func keysTakeTurns(groups []replicated.Group) func(*facts) history.Result {
 				return r
 			}
 		}
-		return judging.EnoughFaultFree(f.h, history.Passed("%d keys signed for their time", judged), judged, 3, "keys were followed by another")
+		return judging.EnoughFaultFree(f.h, history.Passed("%s happened on schedule", judging.Count(judged, "rotation")), judged, 3, "keys were rotated")
 	}
 }
 
@@ -66,11 +65,12 @@ func (f *facts) turns(g replicated.Group) (r history.Result, judged int) {
 	}
 	if len(rotations) > 0 { // a later one may have the ID of the first, and is then done already
 		if w := rotations[0]; w.Took && !slices.ContainsFunc(at, func(t time.Duration) bool { return w.Start <= t && t <= w.End }) {
-			return history.Refuted(nil, "%s was asked at %.1f s to sign with a new key, said that it does, and did not", g.Name, w.Start.Seconds()), 0
+			return history.Refuted(nil, "group %s acknowledged the rotation that was requested at %s, but kept its key", g.Name, judging.Seconds(w.Start)), 0
 		}
 	}
 	if i, kid := f.keptTooLong(g.Name, at, quiet); kid != "" {
-		return history.Refuted([]int{i}, "%s still publishes %s, which signed until long ago", g.Name, kid), 0
+		return history.Refuted([]int{i}, "%s returned key %s, which had been replaced more than %s earlier",
+			describe(&f.h.Ops[i]), kid, judging.Limit(identity.KeyRetention)), 0
 	}
 	for i, t := range append(at, f.h.End) {
 		if i == 0 {
@@ -78,11 +78,13 @@ func (f *facts) turns(g replicated.Group) (r history.Result, judged int) {
 		}
 		before := at[i-1]
 		if t-before > signs+slack && quiet(t-signs-slack, t) {
-			return history.Refuted(nil, "a key of %s signed for %.1f s, though nothing was wrong there for the last %s", g.Name, (t - before).Seconds(), signs+slack), 0
+			return history.Refuted(nil, "group %s signed with one key from %s to %s, although no fault affected it in the last %s",
+				g.Name, judging.Seconds(before), judging.Seconds(t), judging.Limit(signs+slack)), 0
 		}
 		wanted := slices.ContainsFunc(rotations, func(w history.Window) bool { return w.Start < t && before-slack < w.End+askedIn })
 		if i < len(at) && t-before < signs-slack/2 && !wanted && !f.clocks {
-			return history.Refuted(nil, "a key of %s signed for only %.1f s, though nobody had asked for another", g.Name, (t - before).Seconds()), 0
+			return history.Refuted(nil, "group %s replaced a key at %s after only %s, although no rotation was requested",
+				g.Name, judging.Seconds(t), judging.Seconds(t-before)), 0
 		}
 		if i < len(at) {
 			judged++
@@ -97,7 +99,7 @@ func (f *facts) keptTooLong(group string, at []time.Duration, quiet func(from, t
 		out, _ := f.h.Ops[i].Out.(identity.KeysOk)
 		for _, k := range out.Keys {
 			number, err := strconv.Atoi(strings.TrimPrefix(k.Kid, group))
-			if err == nil && number > 0 && number < len(at) && f.h.Ops[i].Call > at[number]+keeps+slack && quiet(at[number]-slack, f.h.Ops[i].Return) {
+			if err == nil && number > 0 && number < len(at) && f.h.Ops[i].Call > at[number]+identity.KeyRetention+slack && quiet(at[number]-slack, f.h.Ops[i].Return) {
 				return i, k.Kid
 			}
 		}
@@ -108,100 +110,47 @@ func (f *facts) keptTooLong(group string, at []time.Duration, quiet func(from, t
 // touches says that a fault may hold up what these members do together.
 func touches(w history.Window, members []nodes.ID) bool {
 	ours := func(id string) bool { return slices.Contains(members, nodes.ID(id)) }
-	return w.Kind == "clock" || len(labs.Harmful([]history.Window{w})) > 0 &&
+	return judging.SkewsClocks.Has(w.Kind) || (judging.Harmful|judging.Reorders).Has(w.Kind) &&
 		(len(w.Nodes) == 0 || slices.ContainsFunc(slices.Concat(w.Nodes, w.Down), ours) ||
 			slices.ContainsFunc(slices.Concat(w.Cuts, w.Hurts), func(l history.Link) bool { return ours(l.From) && ours(l.To) }))
 }
 
-// How far behind the first member of a group the others may do an entry.
-const (
-	nearBehind = 200 * time.Millisecond // a heartbeat tells them that an entry was committed, if nothing does before
-	farBehind  = 500 * time.Millisecond
-	restored   = 10 * time.Second // after the last heal
-)
-
-// keepUp wants members of a group to do entries at about the same time when nothing is wrong, and nobody to take the leadership.
-func keepUp(h *history.History) history.Result {
-	first := map[replicated.StateDigest]time.Duration{}
-	changed := map[string]time.Duration{} // the members of a group
-	judged := 0
-	for i := range h.Events {
-		e := &h.Events[i]
-		if b, ok := e.Event.(raftlog.Leads); ok && e.At > h.Healed+restored {
-			return history.Refuted(nil, "%s took the leadership of %s at %.3f s, though nothing had been wrong for %s", e.Node, b.Group, e.At.Seconds(), restored)
-		}
-		if b, ok := e.Event.(raftlog.Seats); ok {
-			changed[b.Group] = e.At
-		}
-		b, ok := e.Event.(replicated.StateDigest)
-		if !ok {
-			continue
-		}
-		entry := replicated.StateDigest{Group: b.Group, Index: b.Index}
-		if _, known := first[entry]; !known {
-			first[entry] = e.At
-		}
-		behind := nearBehind
-		if b.Group == identity.Authority {
-			behind = farBehind
-		}
-		if first[entry] > max(h.Healed+restored, changed[b.Group]+slack) {
-			if judged++; e.At > first[entry]+behind {
-				return history.Refuted(nil, "%s did entry %d of %s %s after the first, though nothing had been wrong for %s", e.Node, b.Index, b.Group, e.At-first[entry], restored)
-			}
+// leadersStay fails if a group elects a leader after recovery.
+func leadersStay(h *history.History) history.Result {
+	for _, e := range h.Events {
+		if b, is := e.Event.(raftlog.Leads); is && e.At > h.Healed+judging.Recovery && len(h.Stalls) == 0 {
+			return history.Refuted(nil, "%s became the leader of group %s at %s, although the last fault had ended at %s",
+				e.Node, b.Group, judging.Seconds(e.At), judging.Seconds(h.Healed))
 		}
 	}
-	return history.Passed("members did %d entries in calm at about the same time", judged)
+	return history.Passed("no leader changed after recovery")
 }
 
-// operated wants done what an administrator asks of a group in which nothing else happens.
-func operated(groups []replicated.Group) checker.Func {
-	return func(h *history.History) history.Result {
-		done := 0
-		for i, w := range h.Windows {
-			if w.Kind != "ops" && w.Kind != "membership" || len(w.Nodes) == 0 {
-				continue
-			}
-			enough := 2 * time.Second
-			if w.Form == "rotate" {
-				enough = askedIn - slack
-			}
-			g := groups[slices.IndexFunc(groups, func(g replicated.Group) bool { return slices.Contains(g.Voters, nodes.ID(w.Nodes[0])) })]
-			alone := !slices.ContainsFunc(slices.Concat(h.Windows[:i], h.Windows[i+1:]), func(x history.Window) bool {
-				return x.Start <= w.End && x.End >= w.Start-3*time.Second && (touches(x, g.Voters) || x.Kind == "ops" || x.Kind == "membership")
-			})
-			if !w.Took && alone && w.End-w.Start >= enough {
-				return history.Refuted(nil, "%s was asked for %.1f s for %s:%s, and did not do it, though nothing was wrong there", g.Name, (w.End - w.Start).Seconds(), w.Kind, w.Form)
-			}
-			if w.Took {
-				done++
-			}
-		}
-		return history.Passed("%d operations were done", done)
-	}
-}
-
-// groupsWork are the promises of the groups themselves.
+// groupsWork returns the implementation checks of the consensus groups: I10, and I11 with all checks of Raft.
 func groupsWork(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	groups := identity.Groups(t)
-	var names []string
-	for _, g := range groups {
-		names = append(names, g.Name)
+	check := func(id, name, statement string, c checker.Checker) labs.Guarantee {
+		return labs.Guarantee{
+			ID: id, Name: name, Statement: statement, Tier: labs.TierImplementation,
+			Since: 1, Inside: true, Timed: true, Under: labs.SafetyFaults, Checker: c,
+		}
 	}
-	voters := func(name string) []nodes.ID { return groups[slices.Index(names, name)].Voters }
-	nobody := func(*history.Op, nodes.ID) bool { return false }
+	var statement string
+	var raft checker.All
+	for _, g := range standard.Raft(t, groups, standard.RaftIDs{Elections: "I11", Votes: "I11", Operations: "I11", KeepUp: "I11"}) {
+		statement, raft = statement+g.Statement+" ", append(raft, judging.Supplementary(g.Checker))
+	}
 	return []labs.Guarantee{
-		{
-			ID: "I10", Name: "keys-take-turns", Since: 1, Inside: true, Timed: true, Under: labs.SafetyFaults,
-			Statement: "A key signs for 15 s, and for less only if somebody has asked for a new one. It signs for longer, or is published for more than 12 s after that, only while something is wrong in its group, or a new leader counts anew.",
-			Checker:   known.Judge(keysTakeTurns(groups)),
-		}, {
-			ID: "I11", Name: "groups-keep-together", Since: 1, Inside: true, Timed: true, Under: labs.SafetyFaults,
-			Statement: "A group has one leader in a term, and hardly a term passes without one. A member loses its vote with its disk alone, until it has caught up. When nothing has been wrong for 10 s, nobody takes the leadership, and all members do what is in the log at about the same time. What an administrator asks of a group in which all is well is done.",
-			Checker: checker.All{
-				checker.Func(labs.OneLeader), checker.Func(labs.LedTerms), checker.Func(keepUp), operated(groups),
-				checker.Func(func(h *history.History) history.Result { return labs.KeepsVotes(h, names, voters, nobody) }),
-			},
-		},
+		check("I10", "keys-take-turns", fmt.Sprintf("A key signs for %s, unless a rotation is requested, and stays published for %s after that. "+
+			"Only a fault or an election in its group extends these times.", judging.Limit(signs), judging.Limit(identity.KeyRetention)),
+			known.Judge(keysTakeTurns(groups))),
+		check("I11", "groups-keep-together", statement+"No leader changes after recovery.", append(raft, checker.Func(leadersStay))),
 	}
+}
+
+// votersReturn returns R3. It is the check that other labs call R2, an id that this lab uses for latency.
+func votersReturn(t nodes.Topology) labs.Guarantee {
+	g := standard.CleansUp("every group has all its voters.", standard.MissingVoters(identity.Groups(t)))
+	g.ID = "R3"
+	return g
 }

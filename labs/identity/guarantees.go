@@ -1,6 +1,8 @@
 package identity
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -15,45 +17,65 @@ import (
 )
 
 func guarantees(t nodes.Topology) []labs.Guarantee {
-	known := &labs.Facts[*facts]{Of: factsOf}
-	promise := func(id, name, says string, f func(*facts) history.Result) labs.Guarantee {
-		return labs.Guarantee{ID: id, Name: name, Statement: says, Under: labs.SafetyFaults, Checker: known.Judge(f)}
+	known := &labs.Facts[*facts]{Of: func(h *history.History) *facts {
+		f := factsOf(h)
+		f.t = t
+		return f
+	}}
+	claim := func(id, name, statement string, check func(*facts) history.Result) labs.Guarantee {
+		return labs.Guarantee{ID: id, Name: name, Statement: statement, Under: labs.SafetyFaults, Checker: known.Judge(check)}
 	}
-	inTime := func(g labs.Guarantee) labs.Guarantee {
+	byDates := func(g labs.Guarantee) labs.Guarantee {
 		g.Exercised, g.Timed = clocksHold, true
 		return g
 	}
-	rotates := inTime(promise("I4", "silent-rotation", "No token in its life is refused because keys were rotated.", silentRotation))
-	rotates.Inside = true
-	refuses := promise("I9", "nonsense-refused", "A request is refused that lacks the password, names a client, an organisation or a scope that there is not, or comes with what was not given to its client; and it changes nothing.", nonsense)
-	refuses.Since = 1
-	return append([]labs.Guarantee{
-		promise("I1", "spent-once", "A code or an assertion buys tokens for one request. Asked again under its name it gets the same tokens, unless they were revoked, or after 12 s new ones with the same refresh token; any other request gets none, and ends the session that came of it.", spentOnce),
-		promise("I2", "one-live-refresh", "A session has one live refresh token. A request with it replaces it; another request with a spent one ends the session; a repeated one ends nothing.", oneLiveRefresh),
-		promise("I3", "no-forgery", "What is granted was issued, for that user, organisation and scope, and has not expired. Each token says exactly who it is for, what for, and for how long. A code is good for the client that began the login, for 5 s.", noForgery),
-		rotates,
-		inTime(promise("I5", "revoked-means-out", "Once a revocation or a disabled user is confirmed, the organisation issues no more tokens; from 2 s on no server that nothing has kept from it for 5 s takes the old ones, or what was exchanged for them; from 11 s on none does.", revokedMeansOut)),
-		promise("I6", "rights-shrink", "An exchanged token has no scope that its subject's lacked, and names all who act, in order.", rightsShrink),
-		labs.SameStates("I7", "same-states"),
-		inTime(promise("I8", "welcome", "Nobody is refused who logs in with the right password, or is the first to come with a fresh code or assertion.", welcome)),
-		refuses,
-	}, append(groupsWork(t, known), available(t, known)...)...)
+	since := func(edition int, g labs.Guarantee) labs.Guarantee {
+		g.Since = edition
+		return g
+	}
+	format := claim("I13", "token-contents", "Every claim of a token or SAML response, including its id, session and lifetime, "+
+		"has exactly the value that follows from the request.", tokenContents)
+	format.Tier = labs.TierImplementation
+	return slices.Concat([]labs.Guarantee{
+		claim("I1", "spent-once", "A code or SAML assertion yields tokens for only one request. A retry gets the same tokens; "+
+			"any other request gets none and ends the session.", spentOnce),
+		claim("I2", "one-live-refresh", "A session has one valid refresh token, which each refresh replaces. "+
+			"Reusing a spent token ends the session, but retrying a refresh does not.", oneLiveRefresh),
+		claim("I3", "no-forgery", "Only genuine credentials work: access needs an unexpired token issued for that user, organisation and scope, "+
+			"and a code needs its own client within "+judging.Limit(codeLives)+".", noForgery),
+		byDates(claim("I4", "silent-rotation", "An unexpired token of a live session is never rejected, even while keys are rotated.", silentRotation)),
+		byDates(claim("I5", "revoked-means-out", fmt.Sprintf("An acknowledged revocation is final: the session gets no new tokens, and servers "+
+			"reject its old ones within %s, or within %s if a fault interferes.", judging.Limit(revokedSoon), judging.Limit(revokedSurely)), revokedMeansOut)),
+		claim("I6", "rights-shrink", "An exchanged token has no scope that its subject token lacked, and names all actors in order.", rightsShrink),
+		byDates(claim("I8", "welcome", "A login with the right password is never rejected, nor is the first use of a fresh code or SAML assertion, "+
+			"unless the user is disabled.", welcome)),
+		since(1, claim("I9", "nonsense-refused", "A request with a wrong password, an unknown client, organisation or scope, "+
+			"or another client's credentials is rejected with an OAuth error code.", nonsense)),
+		since(2, claim("I12", "token-types", "Tokens declare their types: only access tokens have the typ at+jwt, every reply has the token_type Bearer, "+
+			"and every exchange has an issued_token_type.", func(f *facts) history.Result { return tokenTypes(f.h) })),
+	}, available(t), []labs.Guarantee{labs.SameStates("I7", "same-states")}, groupsWork(t, known), []labs.Guarantee{
+		format, prompt(t), votersReturn(t),
+	})
 }
 
-// clocksHold says why dates may mean nothing.
+// clocksHold returns why lifetimes cannot be judged under a schedule, or "" if they can.
 func clocksHold(s nemesis.Schedule) string {
-	if slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Kind == "clock" }) {
-		return "a clock may be wrong, and lives go by dates"
+	if slices.ContainsFunc(s, func(f nemesis.Fault) bool { return judging.SkewsClocks.Has(f.Kind) }) {
+		return "this run skews clocks, and the lifetimes of tokens depend on clocks"
 	}
 	return ""
 }
 
-const keptFor = 12 * time.Second // an answer, at least: as long as the key that has signed it
+// Times after a revocation in which a server may still accept the session's tokens.
+const (
+	revokedSoon   = identity.PollInterval + time.Second // while no fault is active
+	revokedSurely = lives + time.Second
+)
 
-// sameTokens says whether a request that is asked again got what it should.
+// sameTokens reports whether a retry got the same tokens. Once their signing key is gone, only the refresh token must match.
 func sameTokens(first, again *history.Op) bool {
 	a, b := first.Out.(identity.Tokens), again.Out.(identity.Tokens)
-	return a == b || a.RefreshToken != "" && a.RefreshToken == b.RefreshToken && again.Return > first.Return+keptFor
+	return a == b || a.RefreshToken != "" && a.RefreshToken == b.RefreshToken && again.Return > first.Return+identity.KeyRetention
 }
 
 func spentOnce(f *facts) history.Result {
@@ -66,14 +88,16 @@ func spentOnce(f *facts) history.Result {
 			op := &f.h.Ops[p.op]
 			_, ok := op.Out.(identity.Tokens)
 			if first, known := told[p.id]; ok && known && !sameTokens(&f.h.Ops[first], op) {
-				return history.Refuted([]int{first, p.op}, "one request, %s, was given tokens, and asked again others", p.id)
+				return history.Refuted([]int{first, p.op}, "%s retried the request of %s, but got different tokens",
+					describe(op), judging.Seconds(f.h.Ops[first].Call))
 			}
 			if !ok {
 				continue
 			}
 			told[p.id] = p.op
 			if bought >= 0 && all[bought].id != p.id && !isRefresh(op) {
-				return history.Refuted([]int{all[bought].op, p.op}, "tokens were given to two requests, %s and %s, for one code or assertion", all[bought].id, p.id)
+				return history.Refuted([]int{all[bought].op, p.op}, "%s and %s both got tokens for the same code or assertion",
+					describe(&f.h.Ops[all[bought].op]), describe(op))
 			}
 			if bought < 0 {
 				bought = slices.Index(all, p)
@@ -96,12 +120,13 @@ func spentOnce(f *facts) history.Result {
 				continue
 			}
 			if i := f.issuedAfter(f.cameOf(what), op.Return); i >= 0 {
-				return history.Refuted([]int{all[bought].op, p.op, i}, "a code was spent twice, and its session went on")
+				return history.Refuted([]int{all[bought].op, p.op, i}, "%s reused a spent code, which must end its session, but %s still got tokens",
+					describe(op), describe(&f.h.Ops[i]))
 			}
 		}
 	}
-	r := history.Passed("%d codes and assertions were tried by a second request, %d of them at once; each bought tokens for one", twice, together)
-	return judging.Enough(judging.Enough(r, twice, 30, "codes and assertions were used twice"), together, 10, "were used twice at once")
+	r := history.Passed("no code or assertion yielded tokens twice (%s, %d concurrent)", judging.Count(twice, "reuse"), together)
+	return judging.Enough(judging.Enough(r, twice, 30, "codes and assertions were used twice"), together, 10, "codes and assertions were used twice concurrently")
 }
 
 func isRefresh(op *history.Op) bool {
@@ -125,9 +150,6 @@ func noForgery(f *facts) history.Result {
 	granted, misused := 0, 0
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
-		if why := f.misprint(op); why != "" {
-			return history.Refuted([]int{i}, "%s", why)
-		}
 		switch in := op.In.(type) {
 		case identity.Access:
 			x := f.tokens[in.Token]
@@ -136,13 +158,14 @@ func noForgery(f *facts) history.Result {
 			switch {
 			case !ok:
 			case x == nil:
-				return history.Refuted([]int{i}, "%s let in %s by a token that nobody has issued", in.Org, out.Sub)
+				return history.Refuted([]int{i}, "%s was granted as user %s with a forged token", describe(op), out.Sub)
 			case x.org != in.Org:
-				return history.Refuted([]int{x.op, i}, "%s took a token that is for %s", in.Org, x.org)
+				return history.Refuted([]int{x.op, i}, "%s was granted with a token that was issued for %s", describe(op), x.org)
 			case out.Sub != x.sub || out.Scope != x.scope || !slices.Equal(out.Act, x.act):
-				return history.Refuted([]int{x.op, i}, "%s let in %s with %q, for whom %v act, by a token of %s with %q, for whom %v do", in.Org, out.Sub, out.Scope, out.Act, x.sub, x.scope, x.act)
+				return history.Refuted([]int{x.op, i}, "%s was granted as %s, but its token was issued for %s",
+					describe(op), grant(out.Sub, out.Scope, out.Act), grant(x.sub, x.scope, x.act))
 			case op.Call > x.dead && !f.clocks:
-				return history.Refuted([]int{x.op, i}, "%s took a token %.1f s after it had expired", in.Org, (op.Call - x.dead).Seconds())
+				return history.Refuted([]int{x.op, i}, "%s was granted with a token that had expired by %s", describe(op), judging.Seconds(x.dead))
 			default:
 				granted++
 			}
@@ -152,7 +175,8 @@ func noForgery(f *facts) history.Result {
 				c, _ := f.read(out.AccessToken)
 				x := f.tokens[plain(in.SubjectToken)]
 				if x == nil || c.Subject != x.sub {
-					return history.Refuted([]int{i}, "the authority gave a token for %s in exchange for what nobody has issued for that user", c.Subject)
+					return history.Refuted([]int{i}, "%s returned a token for user %s, but its subject token was not issued for that user",
+						describe(op), c.Subject)
 				}
 			}
 		case identity.Token:
@@ -164,20 +188,26 @@ func noForgery(f *facts) history.Result {
 			if out, ok := op.Out.(identity.Tokens); ok {
 				x := f.tokens[out.IDToken]
 				if late || f.missing[i] != "" {
-					return history.Refuted([]int{at, i}, "a code bought tokens for somebody who came too late with it, or had not begun the login")
+					return history.Refuted([]int{at, i}, "%s got tokens, although its code had expired or its credentials were not its own", describe(op))
 				}
 				if x == nil || x.claims.Subject != x.sub || x.claims.Nonce != f.sessions[x.session].nonce {
-					return history.Refuted([]int{i}, "an ID token is not for whoever logged in, or lacks the nonce")
+					return history.Refuted([]int{i}, "%s returned an ID token without the user or the nonce of its login", describe(op))
 				}
 			}
 		}
 	}
-	r := history.Passed("%d times somebody was let in, each with what was issued; no forgery was taken, and no code of %d that were another's or too old", granted, misused)
-	r = judging.Enough(r, misused, 10, "codes were another's or too old")
+	r := history.Passed("no forged token and no misused code was accepted (%s, %s)",
+		judging.Count(granted, "grant"), judging.Count(misused, "misused code"))
+	r = judging.Enough(r, misused, 10, "codes were expired or used by another client")
 	for _, kind := range forgeries {
-		r = judging.Enough(r, tried[kind], 10, "forgeries were of the kind "+kind)
+		r = judging.Enough(r, tried[kind], f.minimum(20), fmt.Sprintf("forgeries were of the kind %q", kind))
 	}
 	return r
+}
+
+// grant describes whom an access is for: `user A/u1 (scope "files", actors "portal")`.
+func grant(user, scope string, actors []string) string {
+	return fmt.Sprintf("user %s (scope %q, actors %q)", user, scope, strings.Join(actors, " "))
 }
 
 // kind says which forgery a token is when it is shown to an organisation, or to the authority; "": none.
@@ -208,7 +238,7 @@ func (f *facts) kind(op *history.Op, token, org string) string {
 }
 
 func silentRotation(f *facts) history.Result {
-	over := 0
+	replaced, over := f.replacedKeys(), 0
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		if f.missing[i] != "" {
@@ -229,24 +259,35 @@ func silentRotation(f *facts) history.Result {
 			continue
 		}
 		if refused(op) && op.Return < x.to && !f.mayHaveEnded(x.session, op.Return) {
-			return history.Refuted([]int{x.op, i}, "a token was refused %.1f s after it was issued, though nobody had ended its session: %v", (op.Call - x.from).Seconds(), op.Out)
+			return history.Refuted([]int{x.op, i}, "%s was rejected with %q, although its token was issued at %s and session %s was live",
+				describe(op), whyRefused(op), judging.Seconds(x.from), x.session)
 		}
-		if op.Outcome == history.OK && f.signer(x.claims.Issuer, op.Call) != x.kid {
+		if at, is := replaced[x.kid]; is && at <= op.Call && op.Outcome == history.OK {
 			over++
 		}
 	}
-	r := history.Passed("keys changed %d times; %d tokens were taken after that, and none was refused", len(f.signs)-4, over)
-	return judging.Enough(judging.EnoughFaultFree(f.h, r, len(f.signs)-4, 3, "rotations"), over, 50, "tokens were used over a rotation")
+	r := history.Passed("no live token was rejected (%s, %s of a token whose key was replaced)",
+		judging.Count(len(replaced), "rotation"), judging.Count(over, "use"))
+	r = judging.EnoughFaultFree(f.h, r, len(replaced), 3, "keys were rotated")
+	return judging.Enough(r, over, 50, "tokens were used after their key was replaced")
 }
 
-// signer is the key that a group signs with at some time.
-func (f *facts) signer(org string, at time.Duration) (kid string) {
-	for _, s := range f.signs {
-		if s.Org == org && s.at <= at {
-			kid = s.Kid
+// replacedKeys returns, by key id, when a client first got a token that the same issuer had signed with a newer key.
+func (f *facts) replacedKeys() map[string]time.Duration {
+	issues := slices.SortedFunc(maps.Values(f.tokens), func(a, b *issue) int {
+		return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.op, b.op))
+	})
+	current, replaced := map[string]string{}, map[string]time.Duration{}
+	for _, x := range issues {
+		if _, old := replaced[x.kid]; old || x.kid == "" {
+			continue
 		}
+		if before := current[x.claims.Issuer]; before != "" && before != x.kid {
+			replaced[before] = x.from
+		}
+		current[x.claims.Issuer] = x.kid
 	}
-	return kid
+	return replaced
 }
 
 func revokedMeansOut(f *facts) history.Result {
@@ -259,7 +300,8 @@ func revokedMeansOut(f *facts) history.Result {
 			}
 		}
 	}
-	used := map[int]bool{} // revocations after which somebody tried
+	used := map[int]bool{} // revocations whose tokens were presented afterwards
+	polled := judging.FaultFree{Of: judging.Harmful | judging.Reorders, Grace: judging.Failover(f.t) + revokedSoon}
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		user, id, ok := "", "", op.Outcome == history.OK
@@ -287,23 +329,20 @@ func revokedMeansOut(f *facts) history.Result {
 			}
 			used[e.op] = true
 			since := op.Call - e.done
-			if ok && (since > 11*time.Second || since > 2*time.Second && f.quiet(op.Call-5*time.Second, op.Return)) {
-				return history.Refuted([]int{e.op, x.op, i}, "%s took a token %.1f s after its session was ended", in.Org, since.Seconds())
+			if ok && (since > revokedSurely || since > revokedSoon && polled.During(f.h, op)) {
+				return history.Refuted([]int{e.op, x.op, i}, "%s was granted, although the revocation of session %s had been acknowledged at %s",
+					describe(op), x.session, judging.Seconds(e.done))
 			}
 		}
 		if e, ended := over[id]; ended && op.Call > e.done {
-			return history.Refuted([]int{e.op, i}, "tokens were issued %.3f s after the session was ended", (op.Call - e.done).Seconds())
+			return history.Refuted([]int{e.op, i}, "%s got tokens, although %s had been acknowledged", describe(op), describe(&f.h.Ops[e.op]))
 		}
 		if e, ended := out[user]; ended && ok && op.Call > e.done {
-			return history.Refuted([]int{e.op, i}, "%s logged in %.3f s after being disabled", user, (op.Call - e.done).Seconds())
+			return history.Refuted([]int{e.op, i}, "%s succeeded, although %s had been acknowledged", describe(op), describe(&f.h.Ops[e.op]))
 		}
 	}
-	return judging.Enough(history.Passed("after %d revocations somebody came with the old tokens, and none was taken for too long", len(used)), len(used), 20, "revocations had a use after them")
-}
-
-// quiet says that nothing kept any node from another in some time.
-func (f *facts) quiet(from, to time.Duration) bool {
-	return !slices.ContainsFunc(labs.Harmful(f.h.Windows), func(w history.Window) bool { return w.Start <= to && w.End >= from })
+	r := history.Passed("no token was accepted too long after %s", judging.Count(len(used), "revocation"))
+	return judging.Enough(r, len(used), 20, "revocations were followed by a use of their tokens")
 }
 
 func rightsShrink(f *facts) history.Result {
@@ -317,16 +356,18 @@ func rightsShrink(f *facts) history.Result {
 		}
 		c, _ := f.read(out.AccessToken)
 		if common(c.Scope, subject.scope) != c.Scope || common(c.Scope, in.Scope) != c.Scope {
-			return history.Refuted([]int{subject.op, i}, "a token with %q was exchanged for one with %q", subject.scope, c.Scope)
+			return history.Refuted([]int{subject.op, i}, "%s requested scope %q with a token of scope %q, and got scope %q",
+				describe(&f.h.Ops[i]), in.Scope, subject.scope, c.Scope)
 		}
 		client, _, _ := strings.Cut(f.named(in.ClientAssertion), " ")
 		if want := append(slices.Clone(subject.act), client); !slices.Equal(c.Act.Names(), want) {
-			return history.Refuted([]int{subject.op, i}, "%v act, and the token says %v", want, c.Act.Names())
+			return history.Refuted([]int{subject.op, i}, "%s returned a token with the actors %q, but the actors are %q",
+				describe(&f.h.Ops[i]), strings.Join(c.Act.Names(), " "), strings.Join(want, " "))
 		}
 		if all++; len(subject.act) > 0 {
 			again++
 		}
 	}
-	r := history.Passed("%d tokens were exchanged, %d of them for a second time; none had more rights, and each named who acts", all, again)
-	return judging.Enough(judging.Enough(r, all, 30, "tokens were exchanged"), again, 10, "were exchanged again")
+	r := history.Passed("no token gained scope or lost an actor (%s, %d chained)", judging.Count(all, "exchange"), again)
+	return judging.Enough(judging.Enough(r, all, 30, "tokens were exchanged"), again, 10, "exchanged tokens were exchanged again")
 }

@@ -13,6 +13,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/nodes/identity"
+	"faultlab/nodes/raftlog"
 	"faultlab/nodes/replicated"
 )
 
@@ -80,6 +81,8 @@ func (s *story) judge(t *testing.T, what string, judge func(*facts) history.Resu
 	s.h.End = s.now + time.Second
 	if r := judge(factsOf(&s.h)); r.Verdict != want {
 		t.Errorf("%s: %v, not %v: %s", what, r.Verdict, want, r.Reason)
+	} else if want == history.Fail {
+		t.Log(r.Reason)
 	}
 }
 
@@ -166,6 +169,7 @@ func TestNothingIsGrantedThatWasNotIssued(t *testing.T) {
 	s.ask(buy, got)
 	s.ask(granted(got, "u1"))
 	s.judge(t, "what was issued, and no forgery", noForgery, history.Undetermined)
+	s.judge(t, "tokens with the right claims", tokenContents, history.Pass)
 	for name, tell := range map[string]func(*story){
 		"a token of nobody": func(s *story) { s.ask(granted(identity.Tokens{AccessToken: "eyJ.e30.x"}, "u1")) },
 		"another user":      func(s *story) { s.ask(granted(got, "u2")) },
@@ -190,12 +194,12 @@ func TestNothingIsGrantedThatWasNotIssued(t *testing.T) {
 			got.IDToken = token(c)
 			s.ask(buy, got)
 		},
-		"a token that says that it lives longer": func(s *story) {
+		"I13: a wrong expires_in": func(s *story) {
 			buy, got := s.login("u3")
 			got.ExpiresIn = 11
 			s.ask(buy, got)
 		},
-		"a token for a name that another request has": func(s *story) {
+		"I13: a token with the jti of another request": func(s *story) {
 			buy, _ := s.login("u3")
 			s.ask(buy, s.given("A/u3", "A77", 1))
 		},
@@ -220,23 +224,28 @@ func TestNothingIsGrantedThatWasNotIssued(t *testing.T) {
 	} {
 		x := *s
 		tell(&x)
-		x.judge(t, name, noForgery, history.Fail)
+		check := noForgery
+		if strings.HasPrefix(name, "I13") {
+			check = tokenContents
+		}
+		x.judge(t, name, check, history.Fail)
 	}
 }
 
 func TestNoTokenIsRefusedInItsLife(t *testing.T) {
 	s := &story{}
 	signs := func(kid string) {
-		s.h.Events = append(s.h.Events, history.Event{At: s.now, Event: identity.Signs{Org: "A", Kid: kid}})
-	}
-	for i := range 5 {
-		signs(fmt.Sprint("A", i+1))
+		buy, got := s.login("u2")
+		c, _ := read(got.AccessToken)
+		got.AccessToken, got.IDToken = identity.Sign(kid, private, c), ""
+		s.ask(buy, got)
 	}
 	buy, got := s.login("u1")
 	s.ask(buy, got)
 	s.now += time.Second
-	signs("A6")
-	signs("A7")
+	signs("A2")
+	signs("A3")
+	signs("A4")
 	for range 50 {
 		s.ask(granted(got, "u1"))
 	}
@@ -394,19 +403,23 @@ func TestKeysTakeTurns(t *testing.T) {
 	}
 }
 
-func TestWhatIsAskedOfAGroupIsDone(t *testing.T) {
-	topology, err := topology(0)
-	if err != nil {
-		t.Fatal(err)
+func TestNoLeaderChangesAfterRecovery(t *testing.T) {
+	for at, want := range map[time.Duration]history.Verdict{5 * time.Second: history.Pass, 20 * time.Second: history.Fail} {
+		h := history.History{Events: []history.Event{{At: at, Node: "a2", Event: raftlog.Leads{Group: "A", Term: 3}}}}
+		if r := leadersStay(&h); r.Verdict != want {
+			t.Errorf("an election at %s: %v, want %v", at, r.Verdict, want)
+		}
 	}
-	asked := history.Window{Kind: "ops", Form: "transfer", Start: 10 * time.Second, End: 13 * time.Second, Nodes: []string{"a2"}}
-	down := history.Window{Kind: "kill", Start: 8 * time.Second, End: 9 * time.Second, Nodes: []string{"a1"}, Took: true}
-	judge := operated(identity.Groups(topology))
-	if r := judge(&history.History{Windows: []history.Window{asked}}); r.Verdict != history.Fail {
-		t.Errorf("a leadership that is not handed over: %v", r)
-	}
-	if r := judge(&history.History{Windows: []history.Window{down, asked}}); r.Verdict != history.Pass {
-		t.Errorf("the same, with a node that was down: %v", r)
+}
+
+func TestAnUnreachableGroupServesNoClient(t *testing.T) {
+	top, _ := topology(0)
+	var s story
+	s.h.Members = []history.Member{{ID: "a1", Region: "A"}, {ID: "b4", Region: "B"}}
+	s.h.Windows = []history.Window{{Kind: "kill", End: time.Minute, Down: []string{"b4"}, Took: true}}
+	s.ask(identity.Exchange{}, identity.Tokens{})
+	if r := available(top)[2].Checker.Check(&s.h); r.Verdict != history.Fail {
+		t.Errorf("an exchange without the authority: %v: %s", r.Verdict, r.Reason)
 	}
 }
 

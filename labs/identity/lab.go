@@ -1,5 +1,5 @@
-// Package identity is the lab of the federation in nodes/identity: its topology, what users, clients, thieves and forgers ask, and
-// its promises I1 to I11, with those of who is served. README.md says them in words.
+// Package identity is the lab of the federation in nodes/identity: its topology, the requests of users, clients, thieves
+// and forgers, and the checks I1 to I13, A1 to A3 and R1 to R3. README.md lists them.
 package identity
 
 import (
@@ -28,19 +28,20 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  2,
+		Edition:  3,
 		Outcome:  labs.ToldBut(looks),
 
 		FailureIsFinal: true, // what gives tokens has a name, under which it is done once; an access changes nothing
 
 		Operations: operations,
 		Resolve:    authority.Resolve,
-		Guarantees: func(t nodes.Topology) []labs.Guarantee { return withTokenTypes(guarantees(t)) },
+		Guarantees: guarantees,
 		Audits:     []labs.Audit{keysStay()},
 		// What some promises speak of has turns of its own.
 		Faults: append(slices.Clone(labs.SafetyFaults),
 			"partition:region", "partition:region:for=9s", "partition:region:for=10s", "partition:region:for=11s", "partition:region:for=12s", "partition:one-node",
-			"kill:role:for=7s", "kill:role:for=8s", "kill:role:for=9s", "kill:role:for=10s", "kill:role:for=11s", "ops:rotate"),
+			"kill:role:for=7s", "kill:role:for=8s", "kill:role:for=9s", "kill:role:for=10s", "kill:role:for=11s", "ops:rotate",
+			"duplicate:late"),
 		Defaults: labs.Defaults{Clients: 18, Rate: 100, WarmUp: 4 * time.Second, Calm: 13 * time.Second},
 
 		RandomKnobs: true,

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/identity"
 	"faultlab/labs/labstest"
@@ -26,6 +27,14 @@ func TestTheFederationHolds(t *testing.T) {
 func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	faults := []string{"partition:region", "power-loss", "ops", "clock", "wipe"}
 	trial.Repeats(t, labs.Options{Seed: 7, Time: 30 * time.Second, Nemesis: faults}, "identity: a request was asked again")
+}
+
+// A server numbers the accesses that it forwards. A reply that arrives after a restart must not match a new access.
+func TestALateReplyGrantsNoOtherAccess(t *testing.T) {
+	run := trial.Do(t, labs.Options{Seed: 1, Nemesis: []string{"duplicate:late", "kill:leader", "restart-all", "partition"}})
+	if run.Verdict == history.Fail {
+		t.Error(run.Reason, slices.DeleteFunc(run.Judged, func(j labs.Judged) bool { return j.Verdict != history.Fail }))
+	}
 }
 
 func TestRunsComeToAllThereIs(t *testing.T) {

@@ -2,7 +2,6 @@ package identity
 
 import (
 	"fmt"
-	"time"
 
 	"faultlab/labs"
 	"faultlab/nemesis"
@@ -15,7 +14,7 @@ const drawn = 5 // rotations of each group that the nemesis can draw
 // operations are what an administrator may ask, beside what every group of consensus can be asked for.
 var operations = append(labs.Administered(identity.Groups), labs.Operation{
 	Kind: "ops", Name: "rotate", About: "an organisation, or the authority, signs with a new key",
-	Takes: 8 * time.Second, // a key is published for 3 s before it signs, and for as long again if its leader is lost meanwhile
+	Takes: askedIn + 2*slack,
 	Aims: func(t nodes.Topology) (all []nemesis.Aim) {
 		for _, g := range identity.Groups(t) {
 			for i := range drawn {

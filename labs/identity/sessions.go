@@ -28,24 +28,24 @@ type renewal struct {
 // The answers that the model tells apart, beside the number of the refresh token that was given.
 type denied struct{}
 
-func (denied) String() string { return "refused" }
+func (denied) String() string { return "rejected" }
 
 var model = linear.Model[family]{
 	Name: "session",
-	Key:  func(in any) string { return in.(renewal).session },
+	Key:  func(in any) string { return "session " + in.(renewal).session },
 	Step: renew,
 	Say: func(in, out any) string {
 		r := in.(renewal)
 		switch {
 		case r.request == "":
-			return "end"
+			return "revocation"
 		case out == nil:
-			return fmt.Sprintf("%s with token %d, whose answer is not known", r.request, r.with)
+			return fmt.Sprintf("request %q with refresh token %d: outcome unknown", r.request, r.with)
 		}
 		if given, tells := out.(int); tells {
-			return fmt.Sprintf("%s with token %d: given token %d", r.request, r.with, given)
+			return fmt.Sprintf("request %q with refresh token %d: got token %d", r.request, r.with, given)
 		}
-		return fmt.Sprintf("%s with token %d: %v", r.request, r.with, out)
+		return fmt.Sprintf("request %q with refresh token %d: %v", r.request, r.with, out)
 	},
 	// A token is given for the one before it, and what is refused may be so for all that came before.
 	Binds: func(in, out any) (gives, needs []string) {
@@ -82,17 +82,17 @@ func renew(s family, in, out any) (family, error) {
 	case known:
 		number, _, _ := strings.Cut(before, "\n")
 		if no || tells && number != fmt.Sprint(given) {
-			return s, fmt.Errorf("this request was given token %s before", number)
+			return s, fmt.Errorf("this request had already got token %s", number)
 		}
 		return s, nil
 	case r.with < s.live:
 		if tells {
-			return s, fmt.Errorf("token %d is the live one", s.live)
+			return s, fmt.Errorf("the valid refresh token was %d", s.live)
 		}
 		s.ended = true
 		return s, nil
 	case r.with > s.live || no || tells && given != s.live+1:
-		return s, fmt.Errorf("token %d is the live one, and nothing has ended the session", s.live)
+		return s, fmt.Errorf("the session was live with refresh token %d", s.live)
 	}
 	s.live++
 	s.done += fmt.Sprintf("\n%s=%d\n", r.request, s.live)
@@ -146,5 +146,6 @@ func oneLiveRefresh(f *facts) history.Result {
 		return nil
 	}
 	r := checker.Linearizable[family]{Model: model, View: view, AtLeast: 50}.Check(f.h)
-	return judging.Enough(judging.Enough(r, repeated, 20, "refreshes were repeated"), stolen, 5, "were with a token that somebody had spent")
+	r = judging.Enough(r, repeated, 20, "refreshes were retried")
+	return judging.Enough(r, stolen, f.minimum(10), "refreshes reused a spent token")
 }

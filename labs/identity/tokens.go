@@ -1,6 +1,8 @@
 package identity
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"reflect"
 	"strings"
@@ -9,11 +11,22 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes/identity"
 )
 
-// misprint says what an operation was given that says something else than it must: all that a token says follows from who asked for
-// it, and for what, but for the time.
+// tokenContents checks I13.
+func tokenContents(f *facts) history.Result {
+	for i := range f.h.Ops {
+		if what := f.misprint(&f.h.Ops[i]); what != "" {
+			return history.Refuted([]int{i}, "%s returned %s", describe(&f.h.Ops[i]), what)
+		}
+	}
+	r := history.Passed("%s had the right claims", judging.Count(len(f.tokens), "token"))
+	return judging.Enough(r, len(f.tokens), 1, "tokens were issued")
+}
+
+// misprint describes a token in an operation's reply whose claims do not follow from the request. It returns "" if there is none.
 func (f *facts) misprint(op *history.Op) string {
 	switch in := op.In.(type) {
 	case identity.Saml:
@@ -24,23 +37,23 @@ func (f *facts) misprint(op *history.Op) string {
 		out, ok := op.Out.(identity.Tokens)
 		if x := f.tokens[out.AccessToken]; ok && x != nil {
 			s, client := f.sessions[x.session], f.clientOf(in.ClientAssertion)
-			want := identity.Claims{Claims: jwt.Claims{Issuer: in.Org, Subject: s.sub, Audience: jwt.Audience{in.Org}, ID: f.named(in.ClientAssertion)}, Scope: s.scope, Sid: x.session, Client: client}
+			want := identity.Claims{
+				Claims: jwt.Claims{Issuer: in.Org, Subject: s.sub, Audience: jwt.Audience{in.Org}, ID: f.named(in.ClientAssertion)},
+				Scope:  s.scope, Sid: x.session, Client: client,
+			}
 			id := want
 			id.Audience, id.ID, id.Nonce = jwt.Audience{client}, "id of "+want.ID, s.nonce
 			c, _ := f.read(out.IDToken)
-			if why := differs(c, id, nil, out.ExpiresIn); why != "" {
-				return "an ID token " + why
-			}
-			return differs(x.claims, want, nil, out.ExpiresIn)
+			return cmp.Or(differs("an ID token", c, id, nil, out.ExpiresIn), differs("an access token", x.claims, want, nil, out.ExpiresIn))
 		}
 	case identity.Exchange:
 		out, ok := op.Out.(identity.Tokens)
 		if x, subject := f.tokens[out.AccessToken], f.tokens[plain(in.SubjectToken)]; ok && x != nil && subject != nil {
 			if out.IDToken+out.RefreshToken != "" {
-				return "more than an access token was given in exchange"
+				return "an ID token or a refresh token"
 			}
 			c := subject.claims // of a SAML response it has none
-			return differs(x.claims, identity.Claims{
+			return differs("an access token", x.claims, identity.Claims{
 				Claims: jwt.Claims{Issuer: identity.Authority, Subject: x.sub, Audience: jwt.Audience{in.Audience}, ID: f.named(in.ClientAssertion)},
 				Scope:  x.scope, Sid: x.session, Client: f.clientOf(in.ClientAssertion), Act: x.claims.Act, // which I6 judges
 			}, c.Expiry, out.ExpiresIn)
@@ -49,18 +62,25 @@ func (f *facts) misprint(op *history.Op) string {
 	return ""
 }
 
-// differs says how a token is not as it must be. It lives for 10 s, or as long as what it was made from.
-func differs(c, want identity.Claims, until *jwt.NumericDate, expiresIn int) string {
+// differs describes how a token's claims differ from want, or returns "". A token lives for the full lifetime, or until
+// the token that it was exchanged for expires.
+func differs(token string, c, want identity.Claims, until *jwt.NumericDate, expiresIn int) string {
 	want.IssuedAt, want.Expiry = c.IssuedAt, c.Expiry
 	if !reflect.DeepEqual(c, want) {
-		return fmt.Sprintf("says %+v, and should say %+v", c, want)
+		got, _ := json.Marshal(c) // claims were read from JSON
+		right, _ := json.Marshal(want)
+		return fmt.Sprintf("%s with the claims %s instead of %s", token, got, right)
 	}
 	if c.IssuedAt == nil || c.Expiry == nil {
-		return "says nothing of its life"
+		return token + " without iat or exp"
 	}
-	life := int(*c.Expiry - *c.IssuedAt)
-	if whole := int(lives / time.Second); life != expiresIn || life > whole || life < whole && until != nil && *until != *c.Expiry || life < whole-1 && until == nil && c.Issuer != identity.Authority {
-		return fmt.Sprintf("lives for %d s, and its client was told %d s", life, expiresIn)
+	life, full := int(*c.Expiry-*c.IssuedAt), int(lives/time.Second)
+	tooShort := life < full-1 && c.Issuer != identity.Authority
+	if until != nil {
+		tooShort = life < full && *until != *c.Expiry
+	}
+	if life != expiresIn || life > full || tooShort {
+		return fmt.Sprintf("%s that lives for %d s, with expires_in %d s; the lifetime is %d s", token, life, expiresIn, full)
 	}
 	return ""
 }
@@ -90,13 +110,13 @@ func misprinted(in identity.Saml, response string) string {
 		`<saml:AttributeValue>files</saml:AttributeValue>`, `<ds:CanonicalizationMethod Algorithm="http://www.w3.org/2001/10/xml-exc-c14n#"/>`,
 	} {
 		if !strings.Contains(response, want) {
-			return "a SAML response lacks " + want
+			return "a SAML response without " + want
 		}
 	}
 	since, err := time.Parse(instant, from)
 	until, other := time.Parse(instant, to)
 	if err != nil || other != nil || until.Sub(since) != lives {
-		return fmt.Sprintf("a SAML response is good from %s to %s", from, to)
+		return fmt.Sprintf("a SAML response that is valid from %s to %s, not for %s", from, to, judging.Limit(lives))
 	}
 	return ""
 }

@@ -3,12 +3,11 @@ package identity
 import (
 	"encoding/base64"
 	"encoding/json"
-	"slices"
 	"strings"
 
-	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes/identity"
 )
 
@@ -17,16 +16,6 @@ const (
 	accessTyp = "at+jwt"
 	accessURN = "urn:ietf:params:oauth:token-type:access_token"
 )
-
-// withTokenTypes inserts I12 before the availability guarantees.
-func withTokenTypes(all []labs.Guarantee) []labs.Guarantee {
-	at := slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == "A1" })
-	return slices.Insert(all, at, labs.Guarantee{
-		ID: "I12", Name: "token-types", Since: 2, Under: labs.SafetyFaults, Checker: checker.Func(tokenTypes),
-		Statement: "Every access token has the typ at+jwt, and no ID token has it. " +
-			"Every token reply has the token_type Bearer, and the reply to an exchange has an issued_token_type.",
-	})
-}
 
 // tokenTypes checks I12.
 func tokenTypes(h *history.History) history.Result {
@@ -40,19 +29,19 @@ func tokenTypes(h *history.History) history.Result {
 		_, exchange := h.Ops[i].In.(identity.Exchange)
 		switch {
 		case !isAccessToken(out.AccessToken):
-			return history.Refuted([]int{i}, "an access token does not have the typ %s", accessTyp)
+			return history.Refuted([]int{i}, "%s returned an access token without the typ %s", describe(&h.Ops[i]), accessTyp)
 		case isAccessToken(out.IDToken):
-			return history.Refuted([]int{i}, "an ID token has the typ %s", accessTyp)
+			return history.Refuted([]int{i}, "%s returned an ID token with the typ %s", describe(&h.Ops[i]), accessTyp)
 		case !strings.EqualFold(out.TokenType, "Bearer"):
-			return history.Refuted([]int{i}, "a reply has the token_type %q, not Bearer", out.TokenType)
+			return history.Refuted([]int{i}, "%s returned the token_type %q, not Bearer", describe(&h.Ops[i]), out.TokenType)
 		case exchange && out.IssuedTokenType != accessURN:
-			return history.Refuted([]int{i}, "an exchange has the issued_token_type %q, not %s", out.IssuedTokenType, accessURN)
+			return history.Refuted([]int{i}, "%s returned the issued_token_type %q, not %s", describe(&h.Ops[i]), out.IssuedTokenType, accessURN)
 		}
 	}
 	if replies == 0 {
 		return history.Scarce("no token was issued")
 	}
-	return history.Passed("all %d token replies have the right types", replies)
+	return history.Passed("%s had the right types", judging.Count(replies, "token reply"))
 }
 
 // isAccessToken reports whether the header of a JWT has the media type of an access token.

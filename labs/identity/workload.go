@@ -16,9 +16,9 @@ import (
 // How often in a hundred requests of a person who has logged in.
 const (
 	leaves    = 1 // a session is ended
-	forges    = 6
-	repeats   = 25 // of a hundred refreshes
-	steals    = 12 // of a hundred refreshes
+	forges    = 8
+	repeats   = 30 // of a hundred refreshes
+	steals    = 22 // of a hundred refreshes
 	sharesOne = 35 // of a hundred codes, which another client has too
 	snoops    = 20 // of a hundred codes, which somebody tries first who did not begin the login
 	delays    = 8  // of a hundred codes, which are spent too late
@@ -26,7 +26,10 @@ const (
 	misleads  = 4  // of a hundred requests, which lack something
 )
 
-const renewAfter = 4 * time.Second
+const (
+	renewAfter = lives * 2 / 5
+	usable     = lives * 4 / 5 // a client presents a token until this age
+)
 
 // A workload has each client act for one user after another: it logs in, at home or abroad, goes to what is there and elsewhere,
 // keeps its session alive, and ends it. Some codes and tokens are used by two, and some are forged.
@@ -247,7 +250,7 @@ func (w *workload) respond(c *labs.Client, p *person, name string) any {
 		w.forged[kind]++
 		b.SubjectToken = forgedXML(kind, p.response, "C/u1")
 		return b
-	case c.Rand.IntN(5) > 0:
+	case c.Rand.IntN(8) > 0:
 		w.forged[kind]++
 		b.SubjectToken = forgedXML(kind, p.response, "")
 	}
@@ -302,7 +305,21 @@ func (w *workload) leave(c *labs.Client, p *person, name string) any {
 
 // forge makes one of the forgeries that were tried least, if there is what it takes.
 func (w *workload) forge(c *labs.Client, p *person) any {
-	kind := slices.MinFunc(forgeries[:6], func(a, b string) int { return w.forged[a] - w.forged[b] })
+	kinds := slices.Clone(forgeries[:6])
+	slices.SortStableFunc(kinds, func(a, b string) int { return w.forged[a] - w.forged[b] })
+	for _, kind := range kinds {
+		if w.forged[kind] > w.forged[kinds[0]]+10 { // the kinds that any client can make must not crowd out the others
+			break
+		}
+		if b := w.forgery(c, p, kind); b != nil {
+			return b
+		}
+	}
+	return nil
+}
+
+// forgery makes a forgery of one kind, or returns nil if the client lacks the tokens for it.
+func (w *workload) forgery(c *labs.Client, p *person, kind string) any {
 	b := identity.Access{Org: "A"}
 	switch kind {
 	case algNone, hmacPublic, otherKey, otherUsers:
@@ -317,7 +334,7 @@ func (w *workload) forge(c *labs.Client, p *person) any {
 		x := p.abroad[0]
 		b = identity.Access{Org: w.elsewhere(c, x.org), Token: x.token}
 	case expired:
-		if len(w.old) == 0 || w.now-w.old[0].at < 11*time.Second {
+		if len(w.old) == 0 || w.now-w.old[0].at < lives+time.Second {
 			return nil
 		}
 		b = identity.Access{Org: w.old[0].org, Token: w.old[0].token}
@@ -331,11 +348,11 @@ func (w *workload) forget() {
 	over := func(than time.Duration) func(held) bool {
 		return func(x held) bool { return w.now-x.at > than }
 	}
-	w.dead = slices.DeleteFunc(w.dead, over(13*time.Second))
-	w.old = slices.DeleteFunc(w.old, over(20*time.Second))
+	w.dead = slices.DeleteFunc(w.dead, over(lives+3*time.Second))
+	w.old = slices.DeleteFunc(w.old, over(2*lives))
 	for _, p := range w.people {
-		p.abroad = slices.DeleteFunc(p.abroad, over(8*time.Second))
-		if over(8 * time.Second)(p.own) {
+		p.abroad = slices.DeleteFunc(p.abroad, over(usable))
+		if over(usable)(p.own) {
 			p.own = held{}
 		}
 	}

@@ -18,15 +18,15 @@ const (
 var bugs = []nodes.Bug{
 	{
 		Name:    checkThenSpend,
-		About:   "a code is checked before the entry that spends it (Supabase auth #2613)",
+		About:   "a code is checked before the log entry that spends it, so concurrent requests both succeed (Supabase auth #2613)",
 		Refutes: []string{"I1"}, Nemesis: "duplicate-submit", Seeds: 2,
 	}, {
 		Name:    retryIsTheft,
-		About:   "a refresh whose reply was lost is taken for theft when it is repeated (get-engram/engram #389)",
+		About:   "the retry of a refresh whose reply was lost is treated as token theft (get-engram/engram #389)",
 		Refutes: []string{"I2"}, Nemesis: "lost-reply", Seeds: 2,
 	}, {
 		Name:    keyDropped,
-		About:   "a rotation removes a key whose tokens live (Azure AD, 15 March 2021)",
+		About:   "a rotation removes a key whose tokens have not expired (Azure AD, 15 March 2021)",
 		Refutes: []string{"I4"}, Nemesis: "ops:rotate", Seeds: 2,
 	}, {
 		Name:    keysForEver,
@@ -42,15 +42,15 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"I3"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    revokeSaysDone,
-		About:   "a failure to store a revocation is ignored (fosite, CVE-2020-15223)",
+		About:   "a revocation that could not be stored is acknowledged (fosite, CVE-2020-15223)",
 		Refutes: []string{"I5"}, Nemesis: "partition:leader", Seeds: 5,
 	}, {
 		Name:    scopeAsAsked,
-		About:   "an exchanged token has the scope that was asked for, whatever the subject's had",
+		About:   "an exchanged token gets the requested scope, even if the subject token lacks it",
 		Refutes: []string{"I6"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    lastActorOnly,
-		About:   "a token that is exchanged again names its last actor alone",
+		About:   "a token that is exchanged twice names only its last actor",
 		Refutes: []string{"I6"}, Nemesis: "none", Seeds: 1,
 	},
 }

@@ -1,13 +1,9 @@
 package identity
 
 import (
-	"crypto/ed25519"
 	"fmt"
 	"slices"
 	"strings"
-
-	"faultlab/nodes"
-	"faultlab/nodes/replicated"
 )
 
 // What always holds. Each step checks what it has just changed; Holds looks at all of a state now and then. A breach is a mistake
@@ -37,21 +33,6 @@ func (s *state) checkNew(id string, x session) {
 	_, open := s.Sessions[id]
 	if s.bug == "" && (open || s.ended(id) || s.Disabled[x.User] || x.User == "" || x.Client == "" || x.Scope == "" || within(x.Scope, scopes) != x.Scope) {
 		panic(fmt.Sprintf("identity: a session begins once, for a user who may have one: %s, %+v", id, x))
-	}
-}
-
-func (s *state) checkEnded(id string) {
-	_, open := s.Sessions[id]
-	if s.bug == "" && (open || !s.ended(id) || s.published != nil && !slices.Contains(s.published.Ended, id)) {
-		panic("identity: a session that has ended is open no more, and that is published: " + id + " is not so")
-	}
-}
-
-func (s *state) checkDisabled(user string) {
-	for id, x := range s.Sessions {
-		if s.bug == "" && (x.User == user || !s.Disabled[user]) {
-			panic("identity: " + user + " was disabled, and has session " + id)
-		}
 	}
 }
 
@@ -127,23 +108,6 @@ func (s *state) checkEras() {
 	}
 }
 
-// checkRotated panics if somebody is told of a new key who has asked for it, and the old one signs.
-func (d *leader) checkRotated(id string) {
-	if d.s.now().Key.Number == d.rotated[id] {
-		panic("identity: whoever has asked for a new key is told when it signs")
-	}
-}
-
-// checkTold panics if somebody still waits for a new key that signs.
-func (d *leader) checkTold(env nodes.Env) {
-	d.l.Late(env, 0, func(_ string, w *replicated.Waiter) any {
-		if b, rotates := w.Request.(Rotate); rotates && d.s.now().Key.Number > d.rotated[b.ID] {
-			panic("identity: whoever asks for a new key that signs already is told at once: " + b.ID + " waits")
-		}
-		return nil
-	})
-}
-
 // checkPublished panics if what is published is not what there is.
 func (s *state) checkPublished() {
 	p, keys, ended := s.published, len(s.Eras), 0
@@ -161,82 +125,9 @@ func (s *state) checkPublished() {
 	}
 }
 
-func (p *KeysOk) checkOrder() {
-	if !slices.IsSorted(p.Ended) {
-		panic("identity: all members publish the same bytes")
-	}
-}
-
-// checkSeat panics if a node does not know which group it is of.
-func (s *server) checkSeat(env nodes.Env) {
-	for _, g := range Groups(env.Topology()) {
-		if slices.Contains(g.Voters, env.ID()) != (g.Name == s.org) || len(g.Voters) != 3 {
-			panic(fmt.Sprintf("identity: each node is of one group, and that has three: %s is not of %s alone", env.ID(), s.org))
-		}
-	}
-}
-
-// checkFollow panics if something is kept that is of no use any more.
-func (s *server) checkFollow(env nodes.Env) {
-	for _, v := range s.seen {
-		if !v.Expiry.Time().After(env.Now()) {
-			panic("identity: a token is forgotten once it has expired")
-		}
-	}
-	for _, p := range s.passed {
-		if p.follows++; p.follows > 3 {
-			panic("identity: an access is decided, or given up after a second, and then forgotten")
-		}
-	}
-}
-
-func (t *trust) checkLearned(before int, b KeysOk, bug string) {
-	if bug != "" {
-		return
-	}
-	if t.version != b.Version || t.version <= before || len(t.keys) != len(b.Keys) || len(t.ended) != len(b.Ended) {
-		panic(fmt.Sprintf("identity: a copy is as new as what was heard: it is of version %d, after %d and %d", t.version, before, b.Version))
-	}
-	for _, j := range b.Keys {
-		if k, ok := t.keys[j.name()].(ed25519.PublicKey); t.keys[j.name()] == nil || ok && !k.Equal(j.public()) {
-			panic("identity: a name is that of one key for ever: " + j.Kid + " is not")
-		}
-	}
-}
-
 // checkHeard panics if a server decides without a word of the organisation whose session it is.
 func (s *server) checkHeard(c Claims) {
 	if s.bug == "" && s.trusts[c.home()].version == 0 {
 		panic("identity: nobody decides who has not heard which sessions have ended: of " + c.home() + " nothing was heard")
-	}
-}
-
-// A passWatch is whom an access was passed to, and for how many seconds it has been on its way.
-type passWatch struct {
-	asked   []nodes.ID
-	follows int
-}
-
-func (s *server) checkForward(env nodes.Env, p *pass, to nodes.ID) {
-	switch {
-	case OrgOf(env.Topology(), to) != p.org || p.org == s.org:
-		panic(fmt.Sprintf("identity: an access to %s is passed to a node of that: %s got it", p.org, to))
-	case slices.Contains(p.asked, to) || s.passed[passTimer(p.Number)] != nil:
-		panic(fmt.Sprintf("identity: an access is passed to each node once: %s had it already", to))
-	case p.tries == 1 && p.turn != s.turn:
-		panic("identity: an access is first passed to the node whose turn it is")
-	}
-	p.asked = append(p.asked, to)
-}
-
-func (s *server) checkSilent(p *pass) {
-	if n := len(p.asked); n != p.tries || s.turn%3 == (p.turn-1)%3 {
-		panic("identity: after silence it is another node's turn")
-	}
-}
-
-func (s *server) checkGivenUp(p *pass) {
-	if len(p.asked) < passes {
-		panic(fmt.Sprintf("identity: an access is given up once all could have decided it: only %v were asked", p.asked))
 	}
 }

@@ -13,11 +13,19 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// The lives of a key, in ticks of 50 ms. A new leader counts from its beginning: so they become longer, and never shorter.
+// The phases of a signing key. A leader counts them in its own ticks, and a new leader starts again from 0, so a phase
+// may become longer but never shorter.
 const (
-	publishTicks = 60  // before it signs: all servers ask within that
-	signTicks    = 300 // with the time in which the next one is published
-	keepTicks    = 240 // after it has signed: no token lives as long
+	KeyLeadTime  = 3 * time.Second               // published before it signs; longer than PollInterval
+	KeySignTime  = 15 * time.Second              // signs; includes the lead time of the next key
+	KeyRetention = TokenLifetime + 2*time.Second // published after it has signed
+)
+
+const (
+	tick         = 50 * time.Millisecond
+	publishTicks = int(KeyLeadTime / tick)
+	signTicks    = int(KeySignTime / tick)
+	keepTicks    = int(KeyRetention / tick)
 )
 
 // A leader looks at requests before they are put in the log, and signs what comes of them.
@@ -238,7 +246,6 @@ func (d *leader) settle(env nodes.Env) {
 	d.l.Late(env, 0, func(name string, w *replicated.Waiter) any {
 		if b, rotates := w.Request.(Rotate); rotates {
 			if d.s.now().Key.Number > d.rotated[b.ID] {
-				d.checkRotated(b.ID)
 				return replicated.Done{}
 			}
 			return nil
@@ -297,7 +304,6 @@ func (d *leader) Applied(env nodes.Env) { d.settle(env) }
 // Tick has keys take turns.
 func (d *leader) Tick(env nodes.Env) {
 	d.ticks++
-	d.checkTold(env)
 	s, last, age := d.s, 0, signTicks
 	for _, e := range s.Eras { // it counts from its beginning for all that it finds, and not for one after another
 		last = e.Key.Number

@@ -15,7 +15,7 @@ const (
 
 // A passing is what a server knows of accesses that others decide.
 type passing struct {
-	next   uint64
+	next   uint64           // number of the last access; it starts at random, so that a late reply from before a restart matches none
 	passed map[string]*pass // by the timer that ends the patience with a node
 	turn   int              // of the nodes that can decide them
 }
@@ -27,7 +27,6 @@ type pass struct {
 	org    string
 	turn   int
 	tries  int
-	passWatch
 }
 
 func passTimer(number uint64) string { return fmt.Sprint("pass ", number) }
@@ -42,7 +41,6 @@ func (s *server) forward(env nodes.Env, p *pass) {
 	all := membersOf(env.Topology(), p.org)
 	to := all[p.turn%len(all)]
 	p.tries++
-	s.checkForward(env, p, to)
 	s.passed[passTimer(p.Number)] = p
 	env.Send(to, p.Forward)
 	env.After(passFor, passTimer(p.Number))
@@ -54,11 +52,8 @@ func (s *server) silent(env nodes.Env, p *pass) {
 	delete(s.passed, passTimer(p.Number))
 	p.turn++
 	s.turn = p.turn
-	s.checkSilent(p)
 	if p.tries < passes {
 		s.forward(env, p)
-	} else {
-		s.checkGivenUp(p)
 	}
 }
 

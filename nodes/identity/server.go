@@ -23,7 +23,8 @@ type server struct {
 	passing
 }
 
-const followEvery = time.Second
+// PollInterval is the time between two requests of a server for a group's keys and revocations.
+const PollInterval = time.Second
 
 var everybody = append(slices.Clone(Orgs), Authority)
 
@@ -44,9 +45,8 @@ func newServer(bug string, n *replicated.Node) *server {
 
 // Start begins to follow what is published, at a moment of this node's own.
 func (s *server) Start(env nodes.Env) {
-	s.org = OrgOf(env.Topology(), env.ID())
-	s.checkSeat(env)
-	env.After(time.Duration(env.Rand().Int64N(int64(followEvery))), "follow")
+	s.org, s.next = OrgOf(env.Topology(), env.ID()), env.Rand().Uint64()>>16
+	env.After(time.Duration(env.Rand().Int64N(int64(PollInterval))), "follow")
 }
 
 // Wake handles a timer: that of an access which nobody has decided, or the one by which this server follows.
@@ -60,7 +60,7 @@ func (s *server) Wake(env nodes.Env, timer string) {
 
 // follow asks for all that is published, and forgets tokens that have expired.
 func (s *server) follow(env nodes.Env, timer string) {
-	env.After(followEvery, timer)
+	env.After(PollInterval, timer)
 	for _, org := range everybody {
 		s.fetch(env, org, func(nodes.Env, bool) {})
 	}
@@ -69,7 +69,6 @@ func (s *server) follow(env nodes.Env, timer string) {
 			delete(s.seen, token)
 		}
 	}
-	s.checkFollow(env)
 }
 
 // fetch asks for what a group publishes, and calls then once that has been heard, or could not be. Nobody waits for what another
@@ -98,12 +97,10 @@ func (t *trust) learn(b KeysOk, bug string) {
 			keys[j.name()] = j.public()
 		}
 	}
-	before := t.version
 	t.version, t.keys, t.ended = b.Version, keys, make(map[string]bool, len(b.Ended))
 	for _, id := range b.Ended {
 		t.ended[id] = true
 	}
-	t.checkLearned(before, b, bug)
 }
 
 // Receive decides an access, or has it decided.

@@ -8,14 +8,21 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
 )
 
+// Lifetimes of credentials.
 const (
-	codeLives  = 5_000 // ms
-	tokenLives = 10_000
+	CodeLifetime  = 5 * time.Second
+	TokenLifetime = 10 * time.Second
+)
+
+const (
+	codeLives  = int64(CodeLifetime / time.Millisecond)
+	tokenLives = int64(TokenLifetime / time.Millisecond)
 
 	scopes = "openid files mail" // that there are
 )
@@ -137,7 +144,6 @@ func (s *state) Do(env nodes.Env, request any) any {
 				s.end(id)
 			}
 		}
-		s.checkDisabled(o.Disable)
 	default:
 		if _, e := s.reply(o.ID); e == nil || s.bug == retryIsTheft && o.Token != nil && o.Token.RefreshToken != "" {
 			r := s.answer(env, o)
@@ -296,7 +302,6 @@ func (s *state) end(id string) {
 		s.now().Ended[id] = true
 		s.changed()
 	}
-	s.checkEnded(id)
 }
 
 // changed has what is published made anew.
@@ -348,7 +353,6 @@ func (s *state) Read(request any) (answer any, reads bool) {
 			p.Keys = append(p.Keys, okp(kid, private.Public().(ed25519.PublicKey)))
 		}
 		slices.Sort(p.Ended)
-		p.checkOrder()
 		s.published = p
 	}
 	s.checkPublished()

@@ -9,9 +9,9 @@ import (
 	"faultlab/nodes/identity"
 )
 
-const codeLives = 5 * time.Second
+const codeLives = identity.CodeLifetime
 
-// welcome wants nobody refused who is due to be let in: else all could be safe because nobody ever logs in.
+// welcome checks I8. Without it, a system that rejects every login would pass.
 func welcome(f *facts) history.Result {
 	disabled := map[string]time.Duration{} // from when that may have been so
 	logins := 0
@@ -43,16 +43,18 @@ func welcome(f *facts) history.Result {
 			}
 		case identity.Exchange:
 			x := f.tokens[plain(in.SubjectToken)]
-			due = x != nil && in.SubjectTokenType == "saml2" && op.Return < x.to && f.first(within(in.SubjectToken, `<saml:Assertion `, `>`), op) && !f.mayHaveEnded(x.session, op.Return)
+			due = x != nil && in.SubjectTokenType == "saml2" && op.Return < x.to &&
+				f.first(within(in.SubjectToken, `<saml:Assertion `, `>`), op) && !f.mayHaveEnded(x.session, op.Return)
 		}
 		if due && refused(op) {
-			return history.Refuted([]int{i}, "somebody was refused who had all that it takes: %v", op.Out)
+			return history.Refuted([]int{i}, "%s had valid credentials, but was rejected with %q", describe(op), whyRefused(op))
 		}
 		if due && op.Outcome == history.OK {
 			logins++
 		}
 	}
-	return judging.Enough(history.Passed("%d steps of logins were taken, and none was refused without a reason", logins), logins, 50, "steps of logins were taken")
+	r := history.Passed("no valid login was rejected (%s)", judging.Count(logins, "request"))
+	return judging.Enough(r, logins, 50, "login requests succeeded")
 }
 
 // first says that no other request with the same code or assertion was asked before the end of this one.

@@ -22,20 +22,20 @@ func (f *facts) lacks(op *history.Op) string {
 	case identity.Authorize:
 		switch {
 		case in.Org == identity.SAMLOrg:
-			return "an organisation that speaks OpenID Connect"
+			return "an organisation that supports OpenID Connect"
 		case !slices.Contains(identity.Clients, in.ClientID):
-			return "a client that is known"
+			return "a known client"
 		case in.CodeChallenge == "":
-			return "a challenge"
+			return "a PKCE challenge"
 		case common(in.Scope, "openid files mail") != in.Scope || common("openid", in.Scope) == "":
-			return "a scope that there is"
+			return "a known scope"
 		case in.Password != identity.Password(in.Org, in.User):
 			return "the password of its user"
 		}
 	case identity.Saml:
 		switch {
 		case in.Org != identity.SAMLOrg:
-			return "an organisation that speaks SAML"
+			return "an organisation that supports SAML"
 		case !strings.Contains(in.Request, ` ID="`) || !strings.Contains(in.Request, "<saml:Issuer>"):
 			return "an AuthnRequest"
 		case in.Password != identity.Password(in.Org, in.User):
@@ -48,11 +48,11 @@ func (f *facts) lacks(op *history.Op) string {
 		case why != "":
 			return why
 		case in.RefreshToken != "" && f.refreshes[in.RefreshToken] == "":
-			return "a refresh token that was given to somebody"
+			return "a refresh token that was issued"
 		case in.RefreshToken != "" && f.refreshes[in.RefreshToken] != client:
-			return "a refresh token of this client's own"
+			return "a refresh token that was issued to its client"
 		case fresh && f.h.Ops[at].In.(identity.Authorize).ClientID != client:
-			return "a code of this client's own"
+			return "a code that was issued to its client"
 		case fresh && f.h.Ops[at].In.(identity.Authorize).CodeChallenge != identity.Challenge(in.CodeVerifier):
 			return "the verifier of its code"
 		}
@@ -68,15 +68,15 @@ func (f *facts) lacks(op *history.Op) string {
 		case why != "":
 			return why
 		case !slices.Contains(identity.Orgs, in.Audience):
-			return "an organisation that there is"
+			return "a known organisation"
 		case common(in.Scope, "openid files mail") == "":
-			return "a scope that there is"
+			return "a known scope"
 		case subject != nil && !slices.Contains(whose, subject.org):
-			return "a token for whoever shows it"
+			return "a subject token that was issued for its client"
 		}
 	case identity.Access:
 		if !slices.Contains(identity.Orgs, in.Org) {
-			return "an organisation that there is"
+			return "a known organisation"
 		}
 	}
 	return ""
@@ -87,13 +87,13 @@ func (f *facts) shown(assertion, audience string) (client, lacks string) {
 	c, kid := f.read(assertion)
 	switch {
 	case strings.HasSuffix(assertion, "."):
-		return "", "a signature of its client"
+		return "", "its client's signature"
 	case kid != c.Issuer || !slices.Contains(identity.Clients, kid):
-		return "", "a client that is known, and speaks for itself"
+		return "", "an assertion that a known client made for itself"
 	case !c.Audience.Contains(audience):
-		return "", "an assertion for whom it asks"
+		return "", "an assertion for the right audience"
 	case c.ID == "":
-		return "", "a name"
+		return "", "a jti in its assertion"
 	}
 	return c.Issuer, ""
 }
@@ -116,13 +116,14 @@ func codes(in any) []string {
 	return all
 }
 
-// nonsense wants requests refused that lack something, and refusals that say why in OAuth's words.
+// nonsense checks I9.
 func nonsense(f *facts) history.Result {
 	sorts := map[string]bool{}
 	for i := range f.h.Ops {
 		if out, no := f.h.Ops[i].Out.(replicated.Refused); no {
 			if code, _, _ := strings.Cut(out.Why, ":"); !slices.Contains(codes(f.h.Ops[i].In), code) {
-				return history.Refuted([]int{i}, "a request was refused with %q, which is no code for it", code)
+				return history.Refuted([]int{i}, "%s was rejected with %q, which is not an OAuth error code for that request",
+					describe(&f.h.Ops[i]), code)
 			}
 		}
 		why := f.missing[i]
@@ -130,11 +131,12 @@ func nonsense(f *facts) history.Result {
 			continue
 		}
 		if f.h.Ops[i].Outcome == history.OK {
-			return history.Refuted([]int{i}, "a request was done that lacks %s", why)
+			return history.Refuted([]int{i}, "%s was accepted, although it lacks %s", describe(&f.h.Ops[i]), why)
 		}
 		sorts[why] = true
 	}
-	return judging.Enough(history.Passed("%d sorts of requests that lack something were refused", len(sorts)), len(sorts), 5, "sorts of requests lacked something")
+	r := history.Passed("no invalid request was accepted (%s)", judging.Count(len(sorts), "kind"))
+	return judging.Enough(r, len(sorts), 5, "kinds of invalid request were sent")
 }
 
 // poses makes assertions of a client that are not good for what it asks: in another one's name, without a signature, for somebody
