@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	a "faultlab/nodes/analytics"
 )
 
@@ -35,7 +36,7 @@ func (f *facts) looksFor() secret {
 // misplaced says what a node has that it may not have, "" if it is nothing, and adds the marks that it may have to found.
 func (l secret) misplaced(node string, on a.Found, found map[string]bool) string {
 	if at := slices.IndexFunc(on.Users, func(name string) bool { return l.users[name] }); at >= 0 { // others are no names
-		return fmt.Sprintf("the disk of %s has the name of a user: %s", node, on.Users[at])
+		return fmt.Sprintf("the disk of %s holds the user name %s", node, on.Users[at])
 	}
 	for at := 0; at+a.MarkSize <= len(on.Marks); at += a.MarkSize {
 		mark := on.Marks[at : at+a.MarkSize]
@@ -44,7 +45,7 @@ func (l secret) misplaced(node string, on a.Found, found map[string]bool) string
 		case labs.RegionOf(node):
 			found[mark] = true
 		default:
-			return fmt.Sprintf("the disk of %s has an event of region %s: %s", node, l.home[mark], mark)
+			return fmt.Sprintf("the disk of %s holds an event of region %s (mark %s)", node, l.home[mark], mark)
 		}
 	}
 	return ""
@@ -54,7 +55,7 @@ func (l secret) misplaced(node string, on a.Found, found map[string]bool) string
 func saved() labs.Audit {
 	return labs.Audit{
 		ID: "F1", Name: "saved-disks",
-		Statement: "What nodes left on their disks has no name of a user, no event of another region, and no private key of another node.",
+		Statement: "No node's saved disk holds a user name, an event of another region, or another node's private key.",
 		Check:     audit,
 	}
 }
@@ -80,5 +81,6 @@ func audit(run *labs.Run, disks []labs.Disk) history.Result {
 	if len(found) == 0 || len(owner) == 0 {
 		return history.Doubted("the disks have no event and no key")
 	}
-	return history.Passed("%d disks have %d events, all at home, %d private keys, each on one disk, and no name", len(disks), len(found), len(owner))
+	return history.Passed("%s held %s and %s, none of them misplaced, and no user name",
+		judging.Count(len(disks), "disk"), judging.Count(len(found), "event"), judging.Count(len(owner), "private key"))
 }

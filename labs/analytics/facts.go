@@ -2,10 +2,13 @@ package analytics
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
 	a "faultlab/nodes/analytics"
 	"faultlab/nodes/replicated"
 )
@@ -13,6 +16,7 @@ import (
 // Facts are what the promises need to know of a history: who counts in which window, and what consumers were told.
 type facts struct {
 	h       *history.History
+	t       nodes.Topology     // for the knobs
 	batches []batch            // that regions have taken in, in their order
 	pages   map[page]*tally    // what they come to
 	asks    map[string]*answer // by the ID of the question
@@ -20,14 +24,24 @@ type facts struct {
 	again   int                // batches that came again, once they counted or might have
 	twice   int                // people who reported again in a window
 	cheats  int
+	sent    []*sending                 // batches, in the order of their first request
+	vague   map[string]int             // by region, the first window that may hold a batch of unknown outcome
 	closed  map[string][]time.Duration // when each region ended its windows, from the first one on; 0: nobody told
 	others  []int                      // operations that ask another question with an ID that is known
 }
 
 type batch struct {
 	a.Counts
-	in any // the request that brought it
+	*sending
 }
+
+// A sending holds what clients know of one batch.
+type sending struct {
+	first, acked *history.Op // its first request, and the first acknowledgement
+	rejected     bool
+}
+
+func (s *sending) window() int { return s.acked.Out.(a.Taken).Window }
 
 // A page is a metric of a region in a window.
 type page struct {
@@ -40,29 +54,39 @@ type tally struct {
 	counts []int // that were reported
 	people int
 	cheats int
-	seen   map[string]bool
+	seen   map[string]batch // the batch that counts for each person
+	vague  bool             // the history does not determine the counts
 }
 
 // An answer is all that was told of one question.
 type answer struct {
 	a.Ask
-	told []int // operations that were answered for good
+	call time.Duration // of its first request
+	told []int         // operations that were answered for good
 	from map[string]bool
 }
 
 func factsOf(h *history.History) *facts {
 	f := &facts{h: h, pages: map[page]*tally{}, asks: map[string]*answer{}, closed: map[string][]time.Duration{}}
-	brought := map[string]any{}
+	sent := map[string]*sending{}
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		if isSenseless(op.In) {
 			continue
 		}
 		if id := batchID(op.In); id != "" {
-			if brought[id] != nil {
+			s := sent[id]
+			if s == nil {
+				s = &sending{first: op}
+				sent[id], f.sent = s, append(f.sent, s)
+			} else {
 				f.again++
 			}
-			brought[id] = op.In
+			if _, ok := op.Out.(a.Taken); ok && s.acked == nil {
+				s.acked = op
+			}
+			// A rejection by another region says nothing about earlier attempts.
+			s.rejected = op.Outcome == history.Failed && (s.first == op || !abroad(op))
 		}
 		b, ok := op.In.(a.Ask)
 		if !ok {
@@ -70,7 +94,7 @@ func factsOf(h *history.History) *facts {
 		}
 		x := f.asks[b.ID]
 		if x == nil {
-			x = &answer{Ask: b, from: map[string]bool{}}
+			x = &answer{Ask: b, call: op.Call, from: map[string]bool{}}
 			f.asks[b.ID] = x
 			f.order = append(f.order, b.ID)
 		}
@@ -87,9 +111,9 @@ func factsOf(h *history.History) *facts {
 	for i := range h.Events {
 		switch b := h.Events[i].Event.(type) {
 		case a.Counts:
-			if !counted[b.ID] && brought[b.ID] != nil {
+			if !counted[b.ID] && sent[b.ID] != nil {
 				counted[b.ID] = true
-				f.batches = append(f.batches, batch{b, brought[b.ID]})
+				f.batches = append(f.batches, batch{b, sent[b.ID]})
 			}
 		case a.Closed:
 			all := f.closed[b.Region]
@@ -102,11 +126,14 @@ func factsOf(h *history.History) *facts {
 			f.closed[b.Region] = all
 		}
 	}
+	if len(h.Events) == 0 {
+		f.batchesFromReplies()
+	}
 	slices.SortStableFunc(f.batches, func(x, y batch) int {
 		return cmp.Or(cmp.Compare(x.Region, y.Region), cmp.Compare(x.Number, y.Number))
 	})
 	for _, b := range f.batches {
-		switch in := b.in.(type) {
+		switch in := b.first.In.(type) {
 		case a.Events:
 			for _, e := range in.Events {
 				f.count(b, e.Metric, e.User, e.Bucket)
@@ -120,15 +147,93 @@ func factsOf(h *history.History) *facts {
 	return f
 }
 
+// batchesFromReplies sets f.batches and f.vague for nodes that do not report their logs.
+func (f *facts) batchesFromReplies() {
+	f.vague = map[string]int{}
+	for _, s := range f.sent {
+		region := s.first.Region
+		if s.acked != nil {
+			counts := a.Counts{Region: region, ID: batchID(s.first.In), Window: s.window(), Number: s.acked.Index}
+			f.batches = append(f.batches, batch{counts, s})
+		} else if _, known := f.vague[region]; !known && !s.rejected {
+			f.vague[region] = f.openAtLeast(region, s.first.Call)
+		}
+	}
+}
+
+// openAtLeast returns a lower bound on the window that is open in a region at a time.
+func (f *facts) openAtLeast(region string, at time.Duration) (window int) {
+	for _, s := range f.sent {
+		if s.acked != nil && s.first.Region == region && s.acked.Return < at {
+			window = max(window, s.window())
+		}
+	}
+	return window
+}
+
+// mayBeGone reports whether a region may have discarded a window by a time.
+func (f *facts) mayBeGone(region string, window int, by time.Duration) bool {
+	for _, s := range f.sent {
+		if s.acked != nil && s.first.Region == region && s.first.Call > by {
+			return s.window() >= window+a.Keeps
+		}
+	}
+	return f.openAtLeast(region, f.h.End)+1 >= window+a.Keeps // a window may close after the last batch
+}
+
+// isVague reports whether a window of a region may hold a batch whose outcome is unknown.
+func (f *facts) isVague(region string, window int) bool {
+	from, is := f.vague[region]
+	return is && window >= from
+}
+
+// faultFree reports whether no fault could delay or lose a message between two times.
+func (f *facts) faultFree(from, to time.Duration) bool {
+	return judging.FaultFree{Of: judging.Harmful | judging.Reorders}.Between(f.h, from, to)
+}
+
+// describe names an operation for a reason: `c3's question "c3:17" at 12.345 s`.
+func describe(op *history.Op) string {
+	what := "request"
+	switch in := op.In.(type) {
+	case a.Events, a.Shared:
+		what = fmt.Sprintf("batch %q", batchID(in))
+	case a.Ask:
+		what = fmt.Sprintf("question %q", in.ID)
+	case a.Dashboard:
+		what = "dashboard of consumer " + in.Consumer
+	case a.Proof:
+		what = fmt.Sprintf("request to region %s for a proof of %q", in.Region, in.ID)
+	}
+	return fmt.Sprintf("%s's %s at %s", op.Client, what, judging.Seconds(op.Call))
+}
+
+// outcome describes a reply for a reason.
+func outcome(reply any) string {
+	switch out := reply.(type) {
+	case nil, replicated.NotNow:
+		return "no answer"
+	case replicated.Refused:
+		return fmt.Sprintf("the rejection %q", out.Why)
+	case a.Answer:
+		return fmt.Sprintf("the counts %v with ε %d left", out.Counts, out.Left)
+	}
+	return "an acknowledgement"
+}
+
 func (f *facts) count(b batch, metric, user string, bucket int) {
 	t := f.pages[page{b.Region, metric, b.Window}]
 	if t == nil {
-		t = &tally{counts: make([]int, a.Buckets), seen: map[string]bool{}}
+		t = &tally{counts: make([]int, a.Buckets), seen: map[string]batch{}}
 		f.pages[page{b.Region, metric, b.Window}] = t
 	}
+	before, seen := t.seen[user]
 	switch {
-	case t.seen[user]:
+	case seen:
 		f.twice++
+		// Only a person's first report counts, and without events concurrent batches have no known order.
+		t.vague = t.vague || len(f.h.Events) == 0 && b.first.Call < before.acked.Return
+		return
 	case cheats(user):
 		t.cheats++
 		f.cheats++
@@ -136,13 +241,17 @@ func (f *facts) count(b batch, metric, user string, bucket int) {
 		t.people++
 		t.counts[bucket]++
 	}
-	t.seen[user] = true
+	t.seen[user] = b
 }
 
-// on returns who is on the pages of a question, by region.
+// on returns the tallies of a question's pages, by region. It returns nil if the history does not determine them.
 func (f *facts) on(b *answer) (all []tally) {
 	for _, region := range b.Regions {
-		if t := f.pages[page{region, b.Metric, b.Window}]; t != nil {
+		t := f.pages[page{region, b.Metric, b.Window}]
+		if f.isVague(region, b.Window) || t != nil && t.vague {
+			return nil
+		}
+		if t != nil {
 			all = append(all, *t)
 		} else {
 			all = append(all, tally{counts: make([]int, a.Buckets)})

@@ -13,41 +13,55 @@ import (
 	"faultlab/checker/merkle"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
 	"faultlab/nodes"
 	a "faultlab/nodes/analytics"
 	"faultlab/nodes/replicated"
 )
 
 const (
-	few  = 20 // people of whom no answer tells
-	many = 70 // people who are always enough for one
+	few  = 20 // a cohort of fewer people is always rejected
+	many = 70 // a cohort of this many people is never rejected
 )
 
 func guarantees(t nodes.Topology) []labs.Guarantee {
-	known := &labs.Facts[*facts]{Of: factsOf}
-	promise := func(id, name, says string, judge func(*facts) history.Result) labs.Guarantee {
-		return labs.Guarantee{ID: id, Name: name, Statement: says, Under: labs.SafetyFaults, Checker: known.Judge(judge)}
+	known := &labs.Facts[*facts]{Of: func(h *history.History) *facts {
+		f := factsOf(h)
+		f.t = t
+		return f
+	}}
+	claim := func(id, name, statement string, check func(*facts) history.Result) labs.Guarantee {
+		return labs.Guarantee{ID: id, Name: name, Statement: statement, Under: labs.SafetyFaults, Checker: known.Judge(check)}
 	}
-	inside := func(g labs.Guarantee) labs.Guarantee {
+	onDisks := func(g labs.Guarantee) labs.Guarantee { // no client can see a disk, so each node searches its own
 		g.Inside = true
 		return g
 	}
-	timed := func(g labs.Guarantee) labs.Guarantee {
-		g.Timed = true
-		return inside(g)
-	}
-	return append([]labs.Guarantee{
-		promise("P1", "budget-holds", "What a consumer is told, refusals of small cohorts included, never adds up to more than ε 10, over all regions, and each answer says what it leaves of that.", budgetHolds),
-		promise("P2", "one-answer", "A question's id has one answer for ever, on dashboards too.", oneAnswer),
-		inside(promise("P3", "people-plus-noise", "An answer is the number of people in each bucket, each counted once, plus noise of the stated scale, no less and no more, however often events are sent and whatever cheats report.", peoplePlusNoise)),
-		inside(promise("P4", "small-cohorts", "No answer counts a region with fewer than 20 people, and none is refused as too few where each has 70.", smallCohorts)),
-		inside(promise("P5", "stays-home", "No event's mark is on a disk outside its region, and no user's name on any.", staysHome)),
-		inside(promise("P6", "no-node-alone", "No node's disk opens both shares of a report.", noNodeAlone)),
-		promise("P7", "audit-trail", "Each closed window, and what each region says to a question, has an entry that is never changed; all roots shown are of one log.", auditTrail),
-		labs.SameStates("P8", "same-states"),
-		promise("P9", "refused-with-cause", "A request that nobody can answer is refused as that, whatever is wrong with it, and so is another question with an ID that is known.", refusedWithCause),
-		timed(promise("P10", "windows-end", "A window lasts for 10 s; where that of another region has ended before, for no longer than it takes to hear of that, but for 5 s at least. An administrator may end it at any time.", windowsEnd)),
-	}, append(labs.Steady(a.Groups(t), [4]string{"P11", "P12", "P13", "P14"}), available(t, known)...)...)
+	windows := claim("P10", "windows-end", fmt.Sprintf("A window lasts %s. If another region has already closed it, it ends once that is known, "+
+		"but not before %s. An administrator may close it at any time.", judging.Limit(lasts), judging.Limit(atLeast)), windowsEnd)
+	windows.Tier, windows.Inside, windows.Timed = labs.TierImplementation, true, true
+	dashboards := claim("P15", "dashboards-converge", fmt.Sprintf("An answer is on every node's dashboard within %s while no fault is active, "+
+		"and after recovery, unless its only copy was lost with a disk or with power.", judging.Limit(spread)), dashboardsConverge)
+	dashboards.Tier = labs.TierImplementation
+	groups := a.Groups(t)
+	return slices.Concat([]labs.Guarantee{
+		claim("P1", "budget-holds", fmt.Sprintf("A consumer's answers and small-cohort rejections never cost more than ε %d in total, "+
+			"across all regions, and each answer states the remaining budget correctly.", a.Budget), budgetHolds),
+		claim("P2", "one-answer", "A valid question has exactly one answer: it is not rejected without cause, "+
+			"and every retry and dashboard returns the same result.", oneAnswer),
+		claim("P3", "people-plus-noise", "An answer is the number of people in each bucket plus noise of the stated scale. "+
+			"Each person counts once, despite retries and invalid reports.", peoplePlusNoise),
+		claim("P4", "small-cohorts", fmt.Sprintf("A question is rejected as too_few if one of its regions has under %d people, "+
+			"and never if each has at least %d.", few, many), smallCohorts),
+		onDisks(claim("P5", "stays-home", "No event is stored outside its region, and no user name is stored anywhere.", staysHome)),
+		onDisks(claim("P6", "no-node-alone", "The keys on one node's disk never open both shares of a report.", noNodeAlone)),
+		claim("P7", "audit-trail", "Each region's audit trail is one append-only Merkle log, with a provable and correct entry "+
+			"for every closed window and every answer.", auditTrail),
+		claim("P9", "refused-with-cause", "A malformed request is rejected as invalid, and a different question "+
+			"under a known id is rejected as other_question.", refusedWithCause),
+	}, available(t, known), []labs.Guarantee{labs.SameStates("P8", "same-states"), windows},
+		standard.Raft(t, groups, standard.RaftIDs{Elections: "P11", Votes: "P12", Operations: "P13", KeepUp: "P14"}),
+		[]labs.Guarantee{dashboards, prompt(t), standard.CleansUp("every group has all its voters.", standard.MissingVoters(groups))})
 }
 
 func budgetHolds(f *facts) history.Result {
@@ -75,11 +89,13 @@ func budgetHolds(f *facts) history.Result {
 			continue
 		}
 		if spent[b.Consumer] += b.Epsilon; spent[b.Consumer] > a.Budget {
-			return history.Refuted([]int{op}, "%s was told answers of ε %d together, and has a budget of %d", b.Consumer, spent[b.Consumer], a.Budget)
+			return history.Refuted([]int{op}, "%s brought the spending of consumer %s to ε %d; the budget is ε %d",
+				describe(&f.h.Ops[op]), b.Consumer, spent[b.Consumer], a.Budget)
 		}
 		for n := answer.Left; told && n < answer.Left+b.Epsilon; n++ {
 			if before, again := paid[unit{b.Consumer, n}]; again || n < 0 || n >= a.Budget {
-				return history.Refuted([]int{before, op}, "%s is told that ε %d are left after an answer of ε %d, which other answers do not leave", b.Consumer, answer.Left, b.Epsilon)
+				return history.Refuted([]int{before, op}, "%s cost ε %d and reported ε %d left, which contradicts the other answers to consumer %s",
+					describe(&f.h.Ops[op]), b.Epsilon, answer.Left, b.Consumer)
 			}
 			paid[unit{b.Consumer, n}] = op
 		}
@@ -90,7 +106,7 @@ func budgetHolds(f *facts) history.Result {
 			both++
 		}
 	}
-	r := history.Passed("no consumer was told more than its budget; %d budgets were used up, %d of them from several regions", len(used), both)
+	r := history.Passed("no budget was exceeded (%s used up, %d from several regions)", judging.Count(len(used), "budget"), both)
 	return judging.Enough(judging.Enough(r, len(used), 10, "budgets were used up"), both, 1, "budgets were used up from several regions")
 }
 
@@ -100,12 +116,13 @@ func oneAnswer(f *facts) history.Result {
 		b := f.asks[id]
 		out, first := f.first(b)
 		if no, refused := out.(replicated.Refused); refused && !f.due(no.Why, b, first) {
-			return history.Refuted([]int{first}, "question %s is refused (%s), and nothing is wrong with it", id, no.Why)
+			return history.Refuted([]int{first}, "%s was rejected as %q without cause", describe(&f.h.Ops[first]), no.Why)
 		}
 		for _, op := range b.told[min(1, len(b.told)):] {
 			repeated++
 			if !reflect.DeepEqual(f.h.Ops[op].Out, out) {
-				return history.Refuted([]int{first, op}, "question %s is answered with %+v, and then with %+v", id, out, f.h.Ops[op].Out)
+				return history.Refuted([]int{first, op}, "%s got %s, but its retry at %s got %s",
+					describe(&f.h.Ops[first]), outcome(out), judging.Seconds(f.h.Ops[op].Call), outcome(f.h.Ops[op].Out))
 			}
 		}
 	}
@@ -114,42 +131,39 @@ func oneAnswer(f *facts) history.Result {
 			return r
 		}
 	}
-	return judging.Enough(history.Passed("%d repeated questions were answered as before", repeated), repeated, 20, "questions were repeated")
+	required := 30
+	if f.h.Edition == 0 {
+		required = 20
+	}
+	r := history.Passed("%s got the same answer as before", judging.Count(repeated, "repeated question"))
+	return judging.Enough(r, repeated, required, "questions were repeated")
 }
 
-// shown judges what a dashboard shows: what its consumer was answered, once, and all of it that all nodes had the time to hear of.
+// shown fails if operation i is a dashboard that shows anything but its consumer's answers, each once.
 func (f *facts) shown(i int) history.Result {
 	op := &f.h.Ops[i]
 	in, _ := op.In.(a.Dashboard)
 	all, shows := op.Out.(a.Answers)
 	if !shows {
-		return history.Passed("it shows nothing")
+		return history.Passed("the operation is not a dashboard")
 	}
 	has := map[string]bool{}
 	for _, k := range all.Answers {
 		b := f.asks[k.ID]
 		if b == nil || has[k.ID] || k.Consumer != in.Consumer || in.Metric != "" && k.Metric != in.Metric {
-			return history.Refuted([]int{i}, "a dashboard of %s shows an answer that was not asked for, or shows it twice: %s", in.Consumer, k.ID)
+			return history.Refuted([]int{i}, "%s shows the answer to %q twice, or without having requested it", describe(op), k.ID)
 		}
 		has[k.ID] = true
 		if k.Consumer != b.Consumer || k.Metric != b.Metric || k.Window != b.Window || !slices.Equal(k.Regions, b.Regions) {
-			return history.Refuted([]int{i}, "a dashboard shows another question than was asked: %+v", k)
+			return history.Refuted([]int{i}, "%s shows %q with another consumer, metric, window or region than it had", describe(op), k.ID)
 		}
 		if out, told := f.first(b); told >= 0 {
 			if answer, _ := out.(a.Answer); !slices.Equal(answer.Counts, k.Counts) {
-				return history.Refuted([]int{told, i}, "question %s is answered with %+v, and a dashboard shows %v", k.ID, out, k.Counts)
+				return history.Refuted([]int{told, i}, "%s got %s, but %s shows %v", describe(&f.h.Ops[told]), outcome(out), describe(op), k.Counts)
 			}
 		}
 	}
-	for _, id := range f.order {
-		b := f.asks[id]
-		if out, told := f.first(b); told >= 0 && b.Consumer == in.Consumer && (in.Metric == "" || in.Metric == b.Metric) && !has[id] {
-			if _, is := out.(a.Answer); is && f.h.Ops[told].Return+spread < op.Call && f.calm(f.h.Ops[told].Return-spread, op.Return) {
-				return history.Refuted([]int{told, i}, "question %s was answered at %.3f s, and a dashboard lacks it", id, f.h.Ops[told].Return.Seconds())
-			}
-		}
-	}
-	return history.Passed("it shows what it should")
+	return history.Passed("the dashboard is correct")
 }
 
 // due says whether a question may be refused for that reason, of those that P1 and P4 do not judge. Clients ask for what there is.
@@ -169,7 +183,7 @@ func (f *facts) due(why string, b *answer, op int) bool {
 			lost := map[string]bool{}
 			for _, w := range f.h.Windows {
 				for _, id := range w.Nodes {
-					if (w.Kind == "wipe" || w.Kind == "disk") && w.Start < f.h.Ops[op].Return && labs.RegionOf(id) == region {
+					if judging.LosesData.Has(w.Kind) && w.Start < f.h.Ops[op].Return && labs.RegionOf(id) == region {
 						lost[id] = true
 					}
 				}
@@ -180,15 +194,9 @@ func (f *facts) due(why string, b *answer, op int) bool {
 		}
 		return false
 	case a.WhyGone:
-		return slices.ContainsFunc(b.Regions, func(region string) bool { return f.gone(region, b.Window, f.h.Ops[op].Return) })
+		return slices.ContainsFunc(b.Regions, func(region string) bool { return f.mayBeGone(region, b.Window, f.h.Ops[op].Return) })
 	}
-	return why == a.WhyTooFew && !f.gone(b.Regions[0], b.Window, f.h.Ops[op].Call)
-}
-
-// gone says whether a region has ended so many windows by a time that it does not keep that one any more.
-func (f *facts) gone(region string, window int, by time.Duration) bool {
-	ends, last := f.closed[region], window+a.Keeps-2
-	return last < len(ends) && ends[last] > 0 && ends[last] < by
+	return why == a.WhyTooFew && f.openAtLeast(b.Regions[0], b.call) < b.Window+a.Keeps
 }
 
 func peoplePlusNoise(f *facts) history.Result {
@@ -198,15 +206,19 @@ func peoplePlusNoise(f *facts) history.Result {
 	}
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
-		if out, ok := op.Out.(a.Taken); ok && (in[batchID(op.In)] != out.Window || out.Window < 1) {
-			return history.Refuted([]int{i}, "batch %s is said to count in window %d, and its region's log has it in %d", batchID(op.In), out.Window, in[batchID(op.In)])
+		out, acked := op.Out.(a.Taken)
+		switch counted := in[batchID(op.In)]; {
+		case acked && counted == 0:
+			return history.Refuted([]int{i}, "%s was acknowledged for window %d, but was never counted under that id", describe(op), out.Window)
+		case acked && counted != out.Window:
+			return history.Refuted([]int{i}, "%s was acknowledged for window %d, but was counted in window %d", describe(op), out.Window, counted)
 		}
 		no, refused := op.Out.(replicated.Refused)
 		if refused && in[batchID(op.In)] > 0 && !abroad(op) {
-			return history.Refuted([]int{i}, "batch %s is refused (%s), and counts in window %d", batchID(op.In), no.Why, in[batchID(op.In)])
+			return history.Refuted([]int{i}, "%s was rejected as %q, but was counted in window %d", describe(op), no.Why, in[batchID(op.In)])
 		}
 		if refused && batchID(op.In) != "" && !isSenseless(op.In) && !(no.Why == a.WhyOldKey && f.rekeyed(op)) && !abroad(op) {
-			return history.Refuted([]int{i}, "batch %s is refused (%s), and nothing is wrong with it", batchID(op.In), no.Why)
+			return history.Refuted([]int{i}, "%s was valid, but was rejected as %q", describe(op), no.Why)
 		}
 	}
 	known, answers := laws{}, 0
@@ -216,7 +228,7 @@ func peoplePlusNoise(f *facts) history.Result {
 		b := f.asks[id]
 		out, op := f.first(b)
 		told, ok := out.(a.Answer)
-		if !ok {
+		if !ok || f.on(b) == nil {
 			continue
 		}
 		answers++
@@ -237,17 +249,18 @@ func peoplePlusNoise(f *facts) history.Result {
 			noise := fmt.Sprint(b.Regions, counts)
 			if drawnBefore[noise] { // which happens once in some runs
 				if again++; again > 1 {
-					return history.Refuted([]int{op}, "question %s has the same noise as another one, so that what they tell can be compared", id)
+					return history.Refuted([]int{op}, "%s got the same noise as an earlier question, so their difference has no noise",
+						describe(&f.h.Ops[op]))
 				}
 			}
 			drawnBefore[noise] = true
 		}
 		for _, n := range counts {
-			samples[b.Metric] = append(samples[b.Metric], sample{n, op, known.of(b.Epsilon, draws)})
+			samples[b.Metric] = append(samples[b.Metric], sample{n, &f.h.Ops[op], known.of(b.Epsilon, draws)})
 		}
 	}
 	for _, b := range f.batches {
-		events, _ := b.in.(a.Events)
+		events, _ := b.first.In.(a.Events)
 		for _, e := range events.Events {
 			if e.Metric == health {
 				drawn.add(e.Bucket == truth(e.User, health), chanceOfTruth)
@@ -255,9 +268,9 @@ func peoplePlusNoise(f *facts) history.Result {
 		}
 	}
 	if drawn.seldom() {
-		return history.Refuted(nil, "clients reported the true bucket %.0f times, and should have %.0f times", drawn.seen, drawn.mean)
+		return history.Refuted(nil, "randomized response reported the true bucket %.0f times; about %.0f were expected", drawn.seen, drawn.mean)
 	}
-	r := history.Passed("the noise of %d answers is as it should be", answers)
+	r := history.Passed("the noise in %s fits the stated distribution", judging.Count(answers, "answer"))
 	for _, metric := range slices.Sorted(maps.Keys(samples)) {
 		if each := fits(metric, samples[metric]); each.Verdict == history.Fail {
 			return each
@@ -266,7 +279,7 @@ func peoplePlusNoise(f *facts) history.Result {
 	for _, need := range []struct {
 		n, least int
 		what     string
-	}{{answers, 100, "questions were answered"}, {f.again + f.twice, 20, "events were repeated"}, {f.cheats, 20, "reports were cheats'"}} {
+	}{{answers, 100, "questions were answered"}, {f.again + f.twice, 20, "events were repeated"}, {f.cheats, 20, "reports were invalid"}} {
 		r = judging.Enough(r, need.n, need.least, need.what)
 	}
 	return r
@@ -284,7 +297,7 @@ func (f *facts) rekeyed(op *history.Op) bool {
 		}
 	}
 	return told < 0 || slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
-		return (w.Kind == "wipe" || w.Kind == "disk" || w.Kind == "ops" && w.Form == "rekey") && w.Start < op.Return && w.End+spread > told
+		return (judging.LosesData.Has(w.Kind) || w.Form == "rekey") && w.Start < op.Return && w.End+spread > told
 	})
 }
 
@@ -309,7 +322,7 @@ func smallCohorts(f *facts) history.Result {
 	for _, id := range f.order {
 		b := f.asks[id]
 		out, op := f.first(b)
-		if op < 0 {
+		if op < 0 || f.on(b) == nil {
 			continue
 		}
 		_, told := out.(a.Answer)
@@ -317,13 +330,15 @@ func smallCohorts(f *facts) history.Result {
 		least, cheats := many, 0
 		for i, t := range f.on(b) {
 			if told && t.people < few {
-				return history.Refuted([]int{op}, "operation %d is told of %d people in region %s, who sent %s; %d reports there were cheats'", op, t.people, b.Regions[i], b.Metric, t.cheats)
+				return history.Refuted([]int{op}, "%s was answered, although %s in window %d of region %s had only %s (and %d invalid)",
+					describe(&f.h.Ops[op]), b.Metric, b.Window, b.Regions[i], judging.Count(t.people, "valid report"), t.cheats)
 			}
 			least = min(least, t.people)
 			cheats = max(cheats, t.cheats)
 		}
 		if no.Why == a.WhyTooFew && least >= many {
-			return history.Refuted([]int{op}, "operation %d is refused for too few people, and each region has %d or more", op, many)
+			return history.Refuted([]int{op}, "%s was rejected as too_few, although each of its regions had at least %d people",
+				describe(&f.h.Ops[op]), many)
 		}
 		switch {
 		case told && least >= many:
@@ -334,10 +349,10 @@ func smallCohorts(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%d questions about fewer than %d people were refused, %d of them with 40 cheats or more; %d about %d or more were answered", small, few, cheated, large, many)
-	r = judging.Enough(r, large, 10, "questions were about many people")
-	r = judging.EnoughFaultFree(f.h, r, small, 10, "questions were about few people")
-	return judging.EnoughFaultFree(f.h, r, cheated, 1, "questions were about few people and many cheats")
+	r := history.Passed("questions about small cohorts were rejected (%d), and those about large cohorts were answered (%d)", small, large)
+	r = judging.Enough(r, large, 10, "questions were about a large cohort")
+	r = judging.EnoughFaultFree(f.h, r, small, 10, "questions were about a small cohort")
+	return judging.EnoughFaultFree(f.h, r, cheated, 1, "questions were about a small cohort with 40 invalid reports")
 }
 
 // staysHome looks at what nodes found on their disks.
@@ -351,7 +366,8 @@ func staysHome(f *facts) history.Result {
 			}
 		}
 	}
-	return judging.Enough(history.Passed("%d marks were found on disks, all at home, and no name", len(found)), len(found), 500, "marks were found")
+	r := history.Passed("the disks held %s, each only in its own region, and no user name", judging.Count(len(found), "event"))
+	return judging.Enough(r, len(found), 500, "events were found on disks")
 }
 
 func noNodeAlone(f *facts) history.Result {
@@ -359,10 +375,11 @@ func noNodeAlone(f *facts) history.Result {
 	for i := range f.h.Ops {
 		out, _ := f.h.Ops[i].Out.(a.Found)
 		if opened += out.Opened; out.Read > 0 {
-			return history.Refuted([]int{i}, "the disk of %s opens both shares of %d reports", f.h.Ops[i].Node, out.Read)
+			return history.Refuted([]int{i}, "the keys on the disk of %s open both shares of %s", f.h.Ops[i].Node, judging.Count(out.Read, "report"))
 		}
 	}
-	return judging.Enough(history.Passed("disks open one share of %d reports, and both of none", opened), opened, 100, "shares were opened")
+	r := history.Passed("no disk's keys opened more than one share (%s)", judging.Count(opened, "report"))
+	return judging.Enough(r, opened, 100, "shares were opened")
 }
 
 func auditTrail(f *facts) history.Result {
@@ -381,7 +398,7 @@ func auditTrail(f *facts) history.Result {
 		if !ok {
 			no, refused := f.h.Ops[i].Out.(replicated.Refused)
 			if later, _ := f.h.Ops[i].Out.(replicated.NotNow); asks && !isSenseless(in) && (refused || later.Why == a.WhyNoEntry && !f.faded(in, f.h.Ops[i].Return)) {
-				return history.Refuted([]int{i}, "the trail of %s is said to lack what it has: %s%s", in.Region, no.Why, later.Why)
+				return history.Refuted([]int{i}, "%s failed with %q, although the trail must have that entry", describe(&f.h.Ops[i]), no.Why+later.Why)
 			}
 			continue
 		}
@@ -389,33 +406,35 @@ func auditTrail(f *facts) history.Result {
 		now := size{in.Region, out.Size}
 		root := merkle.Hash(out.Root)
 		if before, seen := roots[now]; seen && before != root {
-			return history.Refuted([]int{i}, "the trail of %s has two roots with %d entries", in.Region, out.Size)
+			return history.Refuted([]int{i}, "%s returned a second root for the tree of size %d", describe(&f.h.Ops[i]), out.Size)
 		}
 		roots[now] = root
 		if !merkle.Included(merkle.Leaf([]byte(out.Entry)), uint64(out.Index), uint64(out.Size), hashes(out.Path), root) {
-			return history.Refuted([]int{i}, "operation %d is shown no proof of what it is told: %s", i, out.Entry)
+			return history.Refuted([]int{i}, "%s returned an inclusion proof that does not verify", describe(&f.h.Ops[i]))
 		}
 		if old, seen := roots[size{in.Region, in.Since}]; seen && !merkle.Consistent(uint64(in.Since), old, uint64(out.Size), root, hashes(out.Consistent)) {
-			return history.Refuted([]int{i}, "the trail of %s has %d entries, and does not begin with the %d that it had before", in.Region, out.Size, in.Since)
+			return history.Refuted([]int{i}, "%s returned a tree of size %d that does not extend the earlier tree of size %d",
+				describe(&f.h.Ops[i]), out.Size, in.Since)
 		}
 		if b := f.asks[in.ID]; b != nil && !f.says(b, out.Entry) {
-			return history.Refuted([]int{i}, "the trail says %q, and its consumer was told something else", out.Entry)
+			return history.Refuted([]int{i}, "%s returned the entry %q, which differs from the consumer's answer", describe(&f.h.Ops[i]), out.Entry)
 		} else if b == nil {
 			window := 0
 			fmt.Sscanf(in.ID, "window %d", &window)
-			if want := fmt.Sprintf("%s is closed, with %d batches", in.ID, batches[page{region: in.Region, window: window}]); out.Entry != want {
-				return history.Refuted([]int{i}, "the trail of %s says %q, and should say %q", in.Region, out.Entry, want)
+			if want := fmt.Sprintf("%s is closed, with %d batches", in.ID, batches[page{region: in.Region, window: window}]); out.Entry != want && !f.isVague(in.Region, window) {
+				return history.Refuted([]int{i}, "%s returned the entry %q instead of %q", describe(&f.h.Ops[i]), out.Entry, want)
 			}
 		}
 	}
-	return judging.Enough(history.Passed("%d proofs are right, and of one log in each region", proofs), proofs, 50, "proofs were asked for")
+	r := history.Passed("%s verified against one log per region", judging.Count(proofs, "proof"))
+	return judging.Enough(r, proofs, 50, "proofs were returned")
 }
 
 // faded says that a proof is about a window that its region did not keep any more.
 func (f *facts) faded(in a.Proof, by time.Duration) bool {
 	window := 0
 	fmt.Sscanf(in.ID, "window %d", &window)
-	return window > 0 && f.gone(in.Region, window, by)
+	return window > 0 && f.mayBeGone(in.Region, window, by)
 }
 
 // says judges whether an entry is about a question, and has what its consumer was told, where one region alone was asked.

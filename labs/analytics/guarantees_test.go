@@ -106,8 +106,11 @@ func TestPromisesAreJudged(t *testing.T) {
 		}, func(w world) {
 			w.add("A", "a1", a.Dashboard{Consumer: "k0"}, w.shows("q3", make([]int, a.Buckets)))
 		}},
-		{"P2 where a dashboard lacks an answer", oneAnswer, nil, func(w world) {
+		{"P15", dashboardsConverge, func(w world) {
 			w.asks(1)
+			w.add("B", "b1", a.Dashboard{Consumer: "k0"}, w.shows("q0", nil))
+			w.Ops[len(w.Ops)-1].Call = time.Minute
+		}, func(w world) {
 			w.add("B", "b1", a.Dashboard{Consumer: "k0"}, a.Answers{})
 			w.Ops[len(w.Ops)-1].Call = time.Minute
 		}},
@@ -205,6 +208,23 @@ func TestPromisesAreJudged(t *testing.T) {
 		x.breaks(w)
 		if r := x.judge(factsOf(w.History)); r.Verdict != history.Fail {
 			t.Errorf("%s: %v, and it is broken: %s", x.name, r.Verdict, r.Reason)
+		} else {
+			t.Log(r.Reason)
+		}
+	}
+}
+
+func TestCountsAreJudgedWithoutEvents(t *testing.T) {
+	for unknown, want := range map[bool]history.Verdict{false: history.Fail, true: history.Undetermined} {
+		w := newWorld()
+		if unknown { // a batch that timed out may explain the counts
+			w.events("lost", 80, 5, visits)
+			w.Ops[len(w.Ops)-1].Out, w.Ops[len(w.Ops)-1].Outcome = nil, history.Unknown
+		}
+		w.add("A", "a1", ask("x", "k", visits), a.Answer{Counts: w.noisy(800)})
+		w.Events = nil
+		if r := peoplePlusNoise(factsOf(w.History)); r.Verdict != want {
+			t.Errorf("with an unknown batch %t: %v, want %v: %s", unknown, r.Verdict, want, r.Reason)
 		}
 	}
 }

@@ -1,5 +1,5 @@
-// Package analytics is the lab of the private analytics in nodes/analytics: its topology, what the apps of 3000 people report and
-// consumers ask, and its promises P1 to P14, with those of who is served. README.md says them in words.
+// Package analytics is the lab of the private analytics in nodes/analytics: its topology, the reports of 3000 people, the
+// questions of consumers, and the checks P1 to P15, A1 to A4, R1 and R2. README.md lists them.
 package analytics
 
 import (
@@ -28,6 +28,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   func(t nodes.Topology) nemesis.Ground { return purse.Ground(t, a.Groups(t), 12) },
 		Workload: newWorkload,
+		Edition:  1, // repeats more questions
 		Outcome:  labs.ToldBut(looks),
 
 		FailureIsFinal: true, // what counts or costs has an id, under which it does so once
@@ -38,7 +39,8 @@ func Lab() labs.Lab {
 		Audits:     []labs.Audit{saved()},
 		// What some promises speak of has turns of its own.
 		Faults: append(slices.Clone(labs.SafetyFaults), "partition:region", "partition:region:for=8s", "partition:region:for=9s", "partition:region:for=10s",
-			"kill:role:for=7s", "kill:role:for=8s", "kill:role:for=9s", "kill:role:for=10s", "kill:role:for=11s", "kill:role:for=12s", "kill:role:for=13s", "ops:close", "ops:rekey"),
+			"kill:role:for=7s", "kill:role:for=8s", "kill:role:for=9s", "kill:role:for=10s", "kill:role:for=11s", "kill:role:for=12s", "kill:role:for=13s",
+			"ops:close", "ops:rekey", "duplicate:late"),
 		Defaults: labs.Defaults{Clients: 18, Rate: 30, WarmUp: 4 * time.Second, Calm: 14 * time.Second},
 
 		RandomKnobs: true,

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/analytics"
 	"faultlab/labs/labstest"
@@ -24,6 +25,20 @@ func TestAnalyticsHold(t *testing.T) {
 func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	faults := []string{"partition:region", "lost-reply", "ops:rekey", "wipe", "kill"}
 	trial.Repeats(t, labs.Options{Seed: 7, Time: 30 * time.Second, Nemesis: faults}, "analytics: a pair of nodes added up what neither can read")
+}
+
+func TestGuaranteesAreJudgedWithoutEvents(t *testing.T) {
+	run := trial.Do(t, labs.Options{Seed: 2, Nemesis: []string{"partition:region", "kill:leader", "lost-reply"}})
+	h := *run.History
+	h.Events = nil
+	for _, g := range trial.Lab.Guarantees(run.Topology) {
+		if g.Tier != labs.TierGuarantee {
+			continue
+		}
+		if r := g.Checker.Check(&h); r.Verdict == history.Fail || g.ID[0] == 'P' && r.Verdict != history.Pass {
+			t.Errorf("%s %v: %s", g.ID, r.Verdict, r.Reason)
+		}
+	}
 }
 
 func TestRunsComeToAllThereIs(t *testing.T) {

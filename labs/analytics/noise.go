@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 )
 
 // This file says whether noise is what it should be. A run is refuted only by what noise of the stated scale does in fewer than one of
@@ -63,8 +64,9 @@ func (l *law) beyond(n int) (p float64) {
 
 // A sample is noise that was seen, and its law.
 type sample struct {
-	noise, op int
-	law       *law
+	noise int
+	op    *history.Op
+	law   *law
 }
 
 // A count is how often something was seen that has a known chance each time.
@@ -92,7 +94,7 @@ func fits(metric string, all []sample) history.Result {
 	zero, wide, above := count{what: "0"}, count{what: "far from 0"}, count{what: "above 0"}
 	for _, s := range all {
 		if s.law.beyond(max(s.noise, -s.noise)) < seldom/float64(len(all)) {
-			return history.Refuted([]int{s.op}, "operation %d is told a number that is off by %d, which noise does not explain", s.op, s.noise)
+			return history.Refuted([]int{s.op.Index}, "%s got a count that is off by %d, which the noise cannot explain", describe(s.op), s.noise)
 		}
 		zero.add(s.noise == 0, s.law.chance[s.law.reach])
 		wide.add(max(s.noise, -s.noise) >= s.law.wide, s.law.beyond(s.law.wide))
@@ -100,8 +102,9 @@ func fits(metric string, all []sample) history.Result {
 	}
 	for _, c := range []count{zero, wide, above} {
 		if c.seldom() {
-			return history.Refuted(nil, "the noise of %s is %s in %.0f of %d numbers, and should be in %.0f", metric, c.what, c.seen, len(all), c.mean)
+			return history.Refuted(nil, "the noise in answers about %s was %s in %.0f of %d counts; about %.0f were expected",
+				metric, c.what, c.seen, len(all), c.mean)
 		}
 	}
-	return history.Passed("the noise of %d numbers is as it should be", len(all))
+	return history.Passed("the noise in %s fits the stated distribution", judging.Count(len(all), "count"))
 }

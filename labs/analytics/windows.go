@@ -8,15 +8,16 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	a "faultlab/nodes/analytics"
 )
 
 // This file judges P10: when windows end.
 
 const (
-	lasts   = 10 * time.Second
-	atLeast = 5 * time.Second         // where another region is ahead
-	heard   = 3500 * time.Millisecond // until a region knows that
-	late    = 700 * time.Millisecond  // nodes look twice a second, and then ask the log
+	lasts   = a.WindowLength
+	atLeast = lasts / 2                     // if another region is ahead
+	heard   = 7 * a.Tick                    // until a node of this region has pulled from a node of that region
+	late    = a.Tick + 200*time.Millisecond // a node notices at its next tick, and then writes to the log
 )
 
 func windowsEnd(f *facts) history.Result {
@@ -35,14 +36,14 @@ func windowsEnd(f *facts) history.Result {
 				}
 			}
 			asked := slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
-				return w.Kind == "ops" && w.Form == "close" && w.Start < to && w.End+time.Second > from
+				return w.Form == "close" && w.Start < to && w.End+time.Second > from
 			})
-			slow := slices.ContainsFunc(f.h.Windows, func(w history.Window) bool { return w.Kind == "clock" && w.Start < to && w.End > from })
+			slow := !judging.FaultFree{Of: judging.SkewsClocks}.Between(f.h, from, to)
 			if took := to - from; !asked && !slow && (took < atLeast-late || !is && took < lasts-late) {
-				return history.Refuted(nil, "window %d of region %s ended at %.3f s, and lasted for %.3f s alone", n+1, region, to.Seconds(), took.Seconds())
+				return history.Refuted(nil, "region %s closed window %d at %s, after only %s", region, n+1, judging.Seconds(to), judging.Seconds(took))
 			}
 			end := from + lasts
-			if is && f.calm(ahead-heard, to) {
+			if is && f.faultFree(ahead-heard, to) {
 				end = min(end, max(from+atLeast, ahead+heard))
 			}
 			if slow || f.harmed(region, from-lasts, to) {
@@ -50,11 +51,13 @@ func windowsEnd(f *facts) history.Result {
 			}
 			judged++
 			if to > end+late {
-				return history.Refuted(nil, "window %d of region %s began at %.3f s and ended at %.3f s, which is %.3f s late", n+1, region, from.Seconds(), to.Seconds(), (to - end).Seconds())
+				return history.Refuted(nil, "region %s opened window %d at %s and closed it at %s, which is %s late",
+					region, n+1, judging.Seconds(from), judging.Seconds(to), judging.Seconds(to-end))
 			}
 		}
 	}
-	return judging.EnoughFaultFree(f.h, history.Passed("%d windows ended in time", judged), judged, 3, "windows were such that nothing was wrong in their region")
+	r := history.Passed("%s closed on time", judging.Count(judged, "window"))
+	return judging.EnoughFaultFree(f.h, r, judged, 3, "windows had no fault in their region")
 }
 
 // harmed says that something was wrong with nodes of a region in some time, or between them.
@@ -65,10 +68,4 @@ func (f *facts) harmed(region string, from, to time.Duration) bool {
 		return w.Start < to && w.End > from && (slices.ContainsFunc(w.Nodes, in) && w.Form != "region" || slices.ContainsFunc(w.Down, in) ||
 			slices.ContainsFunc(w.Cuts, inside) || slices.ContainsFunc(w.Hurts, inside))
 	}) || slices.ContainsFunc(f.h.Stalls, func(s history.Stall) bool { return s.Start < to && s.End > from })
-}
-
-// calm says that nothing was wrong anywhere in some time that could have kept something from somebody.
-func (f *facts) calm(from, to time.Duration) bool {
-	return !slices.ContainsFunc(labs.Harmful(f.h.Windows), func(w history.Window) bool { return w.Start <= to && w.End > from }) &&
-		!slices.ContainsFunc(f.h.Stalls, func(s history.Stall) bool { return s.Start <= to && s.End > from })
 }

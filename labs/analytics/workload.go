@@ -83,6 +83,8 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		body = a.Dashboard{Consumer: w.consumer(c, w.names[w.purse(c)]), Metric: visits}
 	case n < 52:
 		body = w.proof(c, x)
+	case n < 55 && len(x.asked) > 0:
+		body = x.asked[c.Rand.IntN(len(x.asked))]
 	}
 	if body == nil {
 		body = w.report(c, x)

@@ -22,7 +22,7 @@ const (
 var bugs = []nodes.Bug{
 	{
 		Name:    checkThenDebit,
-		About:   "two questions at once see the same budget (W3C attribution #371 asks for atomic deductions)",
+		About:   "two concurrent questions see the same budget (W3C attribution #371 calls for atomic deductions)",
 		Refutes: []string{"P1"}, Nemesis: "none", Seeds: 3,
 	}, {
 		Name:    budgetRenews,
@@ -30,19 +30,19 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"P1"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    noiseCosts,
-		About:   "the price rises with the noise (PySyft #6914)",
+		About:   "an answer with less noise costs less of the budget (PySyft #6914)",
 		Refutes: []string{"P1"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    noiseAgain,
-		About:   "a repeated question gets new noise, and the mean of many answers tells the truth",
+		About:   "a repeated question gets new noise, so averaging the answers reveals the true count",
 		Refutes: []string{"P2"}, Nemesis: "lost-reply", Seeds: 1,
 	}, {
 		Name:    addedTwice,
-		About:   "a report in two batches at once is added in both (Janus #3143)",
+		About:   "a report that is in two concurrent batches is counted twice (Janus #3143)",
 		Refutes: []string{"P3"}, Nemesis: "duplicate-submit", Seeds: 3,
 	}, {
 		Name:    floatNoise,
-		About:   "noise is a floating-point logarithm cut to whole numbers, so that 0 comes too often (such noise leaks: Mironov, CCS 2012)",
+		About:   "noise is a truncated floating-point logarithm, so 0 is too frequent (such noise leaks: Mironov, CCS 2012)",
 		Refutes: []string{"P3"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    countsCheats,
@@ -50,15 +50,15 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"P4"}, Nemesis: "none", Seeds: 2,
 	}, {
 		Name:    keepsNames,
-		About:   "the first node hands events on with the names of their users",
+		About:   "the node that receives events writes their users' names to the log",
 		Refutes: []string{"P5"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    keysInLog,
-		About:   "nodes back their private keys up in the region's log, so that a lost disk costs nothing",
+		About:   "nodes back up their private keys in the region's log, so every node can read every report",
 		Refutes: []string{"P6"}, Nemesis: "wipe", Seeds: 1,
 	}, {
 		Name:    updatesTrail,
-		About:   "a question that is asked again has its entry in the trail updated",
+		About:   "a repeated question rewrites its entry in the audit trail",
 		Refutes: []string{"P7"}, Nemesis: "none", Seeds: 1,
 	},
 	replicated.Mistake(replicated.AckBeforeSync, "", 2, "P2", "P3", "P7", "P8"),

@@ -29,8 +29,6 @@ type question struct {
 	silent int // pairs that were
 	asked  int // how many pairs there were when one was last asked
 	added  []Added
-
-	times int // see checkAsked
 }
 
 // Asked has what is shared added up before it writes an answer.
@@ -70,7 +68,6 @@ func (c *counter) ask(env nodes.Env, q *question, other bool) {
 		c.l.Propose(env, replicated.Asker{}, p)
 		return
 	}
-	c.checkAsked(q)
 	q.asked = m.Pairs
 	for _, id := range m.Pair.Nodes {
 		env.Send(id, Verify{*m.Pair, q.ID, q.Epsilon})
@@ -94,7 +91,6 @@ func (c *counter) choose(m *metric, other bool) []nodes.ID {
 	if other && len(able) > 2 && m.Pair != nil && slices.Contains(m.Pair.Nodes, able[0]) && slices.Contains(m.Pair.Nodes, able[1]) {
 		chosen = []nodes.ID{able[m.Pairs%2], able[2]}
 	}
-	checkChosen(m.Pair, other, able, there, chosen)
 	return chosen
 }
 

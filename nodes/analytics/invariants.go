@@ -4,12 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"faultlab/nodes"
 	"faultlab/nodes/pack"
 	"faultlab/nodes/replicated"
 )
@@ -161,24 +159,6 @@ func checkSecret(what string, size int, secret []byte) {
 	}
 }
 
-// checkNoise panics if noise is not what its table has for a draw. It reads all of the table too, and takes no other way for any draw.
-func checkNoise(n int, t table, far, side uint64) {
-	away := 0
-	for _, p := range t {
-		away += int((^far&p | ^(far^p)&(far-p)) >> 63) // 1 where far is less
-	}
-	if n != away-2*away*int(side%2) {
-		breach("noise is drawn from its table: %d is not what %x and %x draw", n, far, side)
-	}
-}
-
-// checkFloor panics if a region is told of that has too few people, noise included, or one is not that has enough.
-func checkFloor(people, noise int, enough bool) {
-	if noise = max(-floorMost, min(noise, floorMost)); enough != (people+noise-floor >= 0) {
-		breach("a region has %d people or more, noise included, for an answer: %d with noise of %d is said to be enough: %v", floor, people, noise, enough)
-	}
-}
-
 // check panics if what a node has on disk is not what it has in memory. It looks before a call of the node writes anything: who is
 // killed while it writes goes on to the end of that call in the simulator, beside a disk that does not.
 func (x *node) check() {
@@ -207,13 +187,6 @@ func (k *keyring) check() {
 	}
 }
 
-// checkGiven panics if somebody is given again what they have seen.
-func (w *warehouse) checkGiven(asked Pull, b Pulled) {
-	if asked.Life == w.life && (b.From != asked.From || len(b.Answers) == 0 && b.From < len(w.shelf)) {
-		breach("each answer is given once: from %d on was asked for, and %d from %d on are given", asked.From, len(b.Answers), b.From)
-	}
-}
-
 // checkJob panics if a job leaves somebody out who reported, or counts somebody twice, or if a node remembers one that is over.
 func (x *node) checkJob(s *region, m *metric, j *job) {
 	people := 0
@@ -227,24 +200,6 @@ func (x *node) checkJob(s *region, m *metric, j *job) {
 		if s.metric(old.Window, old.Metric) == nil {
 			breach("a job is forgotten with its window: one is not")
 		}
-	}
-}
-
-// checkChosen panics if nodes are chosen that cannot add up, or are silent where others are not.
-func checkChosen(last *Pair, other bool, able, there, chosen []nodes.ID) {
-	is := func(in []nodes.ID) func(nodes.ID) bool {
-		return func(id nodes.ID) bool { return slices.Contains(in, id) }
-	}
-	away := func(id nodes.ID) bool { return !is(there)(id) }
-	if len(chosen) != 2 || chosen[0] == chosen[1] || !is(able)(chosen[0]) || !is(able)(chosen[1]) {
-		breach("a pair is two nodes that have the keys: %v have them, and %v are chosen", able, chosen)
-	}
-	again := last != nil && is(last.Nodes)(chosen[0]) && is(last.Nodes)(chosen[1])
-	if other && again && len(able) > 2 {
-		breach("another pair is asked where one is silent: %v is chosen again", chosen)
-	}
-	if !other && slices.ContainsFunc(chosen, away) && slices.ContainsFunc(able, func(id nodes.ID) bool { return !away(id) && !is(chosen)(id) }) {
-		breach("who is there is asked: %v are there, and %v are chosen", there, chosen)
 	}
 }
 
@@ -268,52 +223,9 @@ func (c *counter) check() {
 	}
 }
 
-// checkAsked panics if a pair is asked what no pair has to add up, or more often than silence asks for.
-func (c *counter) checkAsked(q *question) {
-	m := c.s.metric(q.Window, q.Metric)
-	if m == nil || m.Reports == nil || m.Seen != nil || c.s.Parts[q.ID] != nil {
-		breach("a pair adds up what no node can read, once its window is closed, and once: %s in window %d is not that", q.Metric, q.Window)
-	}
-	if q.times++; q.times > 8*(1+pairsMost)+m.Pairs {
-		breach("a silent pair is asked ever more rarely: that of %s was asked %d times", q.ID, q.times)
-	}
-}
-
 // checkSum panics if the two of a pair do not agree whose reports are valid.
 func checkSum(a, b Added) {
 	if a.People != b.People || a.Reports != b.Reports || a.People > a.Reports || a.Node == b.Node {
 		breach("both of a pair count the same people: %s has %d of %d, and %s %d of %d", a.Node, a.People, a.Reports, b.Node, b.People, b.Reports)
-	}
-}
-
-// checkSearch panics if an auditor would be told that there is nothing where there is something. It searches a disk of which it
-// knows what is on it. One node does so, since all search alike.
-func checkSearch(env nodes.Env) {
-	if env.ID() != env.Topology().IDs()[0] {
-		return
-	}
-	r := rand.New(rand.NewPCG(1, 1))
-	mark, seeds, keys := Mark(r), [3][]byte{}, map[nodes.ID][]byte{}
-	for i := range seeds {
-		seeds[i] = make([]byte, 32)
-		fill(r, seeds[i])
-		keys[nodes.ID(fmt.Sprint("a", i+1))] = newKey(seeds[i]).public
-	}
-	disk := [][]byte{
-		[]byte(mark), []byte("m:" + mark + mark + "m:0123456789ag"), []byte(mark[:MarkSize-1]), // three
-		[]byte("Z/azazazaz"), []byte("/A/kqzvhwpt/"), []byte("a/kqzvhwpt [/kqzvhwpt @/kqzvhwpt A/Kqzvhwpt A/kqzvhwpT A/k{zvhwpt A/k`zvhwpt A/kqzvhwp"), // two
-		append([]byte(secretKey), seeds[0]...), append([]byte(".."+secretKey), seeds[1][:31]...),
-	}
-	f, found := Scan(disk)
-	if f.Marks != mark+mark+mark || !slices.Equal(f.Users, []string{"Z/azazazaz", "A/kqzvhwpt"}) || len(found) != 1 || !bytes.Equal(found[0], keys["a1"]) {
-		breach("an audit finds what is there: of three marks it finds %q, of two names %v, and of one key %d", f.Marks, f.Users, len(found))
-	}
-	s := newRegion("", "")
-	s.open().Metrics["income"] = &metric{Reports: []reports{{Sealed: Split(r, "", keys, []int{1, 2})}}}
-	one, two := Found{}, Found{}
-	one.open(s, secrets(disk))
-	two.open(s, []key{newKey(seeds[2]), newKey(seeds[1])})
-	if one.Opened != 2 || one.Read != 0 || two.Opened != 2 || two.Read != 2 {
-		breach("an audit opens what can be opened: with one key %d of 2 reports, and with two %d", one.Opened, two.Read)
 	}
 }

@@ -10,11 +10,13 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-const (
-	nodeTick = 500 * time.Millisecond
-	lasts    = 20 // ticks that a window lasts
-	least    = 10 // and at least, where that of another region has ended
-)
+// Tick is the interval at which a node pulls answers from one peer and checks the age of the open window.
+const Tick = 500 * time.Millisecond
+
+// WindowLength is how long a window stays open. A region that is behind another one closes it after half that time.
+const WindowLength = 10 * time.Second
+
+const lasts = int(WindowLength / Tick)
 
 // A node is what one does beside its part in the groups: it takes events without names, has questions answered, keeps its own key, and
 // has a warehouse of answers.
@@ -39,7 +41,7 @@ func (x *node) Start(env nodes.Env) {
 	x.keyring.open(env)
 	x.warehouse.open(env)
 	x.jobs = map[task]*job{}
-	env.After(nodeTick, "tick")
+	env.After(Tick, "tick")
 }
 
 func (x *node) state() *region {
@@ -145,7 +147,7 @@ func (x *node) pass(env nodes.Env, from nodes.ID, b Batch, users []string) {
 
 // Wake does what is due. What is asked of the region's log is done once, though several nodes ask.
 func (x *node) Wake(env nodes.Env, timer string) {
-	env.After(nodeTick, timer)
+	env.After(Tick, timer)
 	x.check()
 	x.ticks++
 	peers := slices.DeleteFunc(env.Topology().IDs(), func(id nodes.ID) bool { return id == env.ID() })
@@ -167,7 +169,7 @@ func (x *node) Wake(env nodes.Env, timer string) {
 		fill(env.Rand(), secret)
 		x.n.Ask(env, x.region, Secret{secret}, ignore)
 	}
-	if age := x.ticks - x.since; age >= lasts || age >= least && x.latest > x.window {
+	if age := x.ticks - x.since; age >= lasts || age >= lasts/2 && x.latest > x.window {
 		x.n.Ask(env, x.region, Close{Region: x.region, Window: x.window}, ignore)
 	}
 }

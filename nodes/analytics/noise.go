@@ -61,19 +61,13 @@ func (s source) noise(epsilon int, t table) (n int) {
 			n += int(less)
 		}
 	}
-	n *= 1 - 2*int(side&1)
-	if s.bug == "" {
-		checkNoise(n, t, far, side)
-	}
-	return n
+	return n * (1 - 2*int(side&1))
 }
 
 // enough says whether a region has enough people for an answer, as far as noise lets anybody know.
 func (s source) enough(people int) bool {
 	n := s.noise(cheapest, tables[cheapest]())
-	enough := people+max(-floorMost, min(n, floorMost)) >= floor
-	checkFloor(people, n, enough)
-	return enough
+	return people+max(-floorMost, min(n, floorMost)) >= floor
 }
 
 // counts adds noise to each count.

@@ -25,7 +25,6 @@ func Mark(r *rand.Rand) string { return fmt.Sprintf("%s%012x", markHead, r.Uint6
 
 // search looks through all that is on disk for marks, names and private keys, and opens what it can.
 func (x *node) search(env nodes.Env) (f Found) {
-	checkSearch(env)
 	var all [][]byte
 	for _, name := range []string{x.region, budgetGroup, "keys", "warehouse"} {
 		snapshot, _, records, _ := env.Disk().Log(name).Read()

@@ -62,9 +62,7 @@ func (w *warehouse) give(b Pull, window int) Pulled {
 	if b.Life != w.life {
 		from = 0
 	}
-	p := Pulled{Pull{w.life, from}, slices.Clone(w.shelf[from:min(len(w.shelf), from+pullMost)]), window}
-	w.checkGiven(b, p)
-	return p
+	return Pulled{Pull{w.life, from}, slices.Clone(w.shelf[from:min(len(w.shelf), from+pullMost)]), window}
 }
 
 func (w *warehouse) take(from nodes.ID, b Pulled) {

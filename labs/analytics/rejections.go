@@ -111,9 +111,10 @@ func refusedWithCause(f *facts) history.Result {
 		no, refuses := op.Out.(replicated.Refused)
 		if refuses && no.Why == why {
 			refused++
-		} else if refuses || op.Outcome == history.OK || f.calm(op.Call-5*time.Second, op.Return) {
-			return history.Refuted([]int{i}, "%+v is to be refused (%s), and is answered with %+v", op.In, why, op.Out)
+		} else if refuses || op.Outcome == history.OK || f.faultFree(op.Call-judging.Elections(f.t, 5*time.Second), op.Return) {
+			return history.Refuted([]int{i}, "%s must be rejected as %q, but got %s", describe(op), why, outcome(op.Out))
 		}
 	}
-	return judging.Enough(history.Passed("%d requests that nobody could answer were refused as that", refused), refused, 20, "requests were such as nobody can answer")
+	r := history.Passed("%s got the right rejection", judging.Count(refused, "invalid request"))
+	return judging.Enough(r, refused, 20, "invalid requests were rejected")
 }

@@ -1,27 +1,45 @@
 package analytics
 
 import (
+	"fmt"
 	"time"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
 	a "faultlab/nodes/analytics"
 )
 
 // This file judges how long requests take in calm, and what they cost.
 
 const (
-	perSecond    = 420 // messages between members, in calm: heartbeats, and what warehouses ask each other
-	perOperation = 7   // and for each request of a client
+	spare        = 224 // messages per second between nodes, beyond heartbeats and pulls
+	perOperation = 7   // messages for each client request
 
 	atHome = 5 * time.Millisecond   // for what a region's log takes, or a node has
 	farOff = 150 * time.Millisecond // the longest way to another region and back, and what it does there
+
+	sharedMedian = 2*farOff + 50*time.Millisecond // a short run may ask only the farthest regions, which take 0.34 s
 )
 
-// prompt judges A4, for one kind of request at a time, so that a frequent one does not hide a rare one.
-func prompt() checker.Checker {
+// prompt returns A4, the budgets for latency and messages after recovery.
+func prompt(t nodes.Topology) labs.Guarantee {
+	pulls := int(time.Duration(2*len(t.Members)) * time.Second / a.Tick)
+	perSecond := judging.Heartbeats(a.System(), t, a.Groups(t)) + pulls + spare
+	return labs.Guarantee{
+		ID: "A4", Name: "prompt", Tier: labs.TierImplementation, Under: labs.SafetyFaults, Timed: true, Inside: true,
+		Statement: fmt.Sprintf("From %s after the last fault, 98%% of events and dashboards take at most %s, 90%% of proofs %s, and 95%% of questions %s. "+
+			"The median for shared metrics is at most %s. Nodes exchange at most %d messages per second, plus %d per request.",
+			judging.Limit(judging.Recovery), judging.Limit(atHome), judging.Limit(farOff), judging.Limit(3*farOff),
+			judging.Limit(sharedMedian), perSecond, perOperation),
+		Checker: latencies(perSecond),
+	}
+}
+
+// latencies judges each kind of request separately, so that a frequent kind does not hide a rare one.
+func latencies(perSecond int) checker.Checker {
 	of := func(class string, perMille, atLeast int, within func(op *history.Op) time.Duration) checker.Checker {
 		return checker.Calm{
 			Class: class, Served: labs.Answered, PerMille: perMille, AtLeast: atLeast, PerSecond: perSecond, PerOperation: perOperation,
@@ -47,9 +65,9 @@ func prompt() checker.Checker {
 			}
 			return 0
 		}),
-		judging.Supplementary(of("questions about what no node can read", 500, 3, func(op *history.Op) time.Duration {
+		judging.Supplementary(of("questions about shared metrics", 500, 3, func(op *history.Op) time.Duration {
 			if b, asks := op.In.(a.Ask); asks && (b.Metric == income || b.Metric == rareIncome) {
-				return 2*farOff + 50*time.Millisecond // the farthest regions, of which a short run may ask alone, take 0.34 s
+				return sharedMedian
 			}
 			return 0
 		})),

@@ -1,0 +1,57 @@
+package analytics
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	a "faultlab/nodes/analytics"
+)
+
+// spread is how long an answer may take to reach every node: two rounds in which a node pulls from its eight peers.
+const spread = 2*8*a.Tick + 2*time.Second
+
+// dashboardsConverge checks P15.
+func dashboardsConverge(f *facts) history.Result {
+	required := 0
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		in, _ := op.In.(a.Dashboard)
+		shown, is := op.Out.(a.Answers)
+		if !is {
+			continue
+		}
+		for _, id := range f.order {
+			b := f.asks[id]
+			if b.Consumer != in.Consumer || in.Metric != "" && in.Metric != b.Metric {
+				continue
+			}
+			out, first := f.first(b)
+			if _, answered := out.(a.Answer); !answered || !f.mustShow(op, f.h.Ops[first].Return) {
+				continue
+			}
+			if required++; !slices.ContainsFunc(shown.Answers, func(k a.Kept) bool { return k.ID == id }) {
+				return history.Refuted([]int{first, i}, "%s was answered, but %s lacks the answer", describe(&f.h.Ops[first]), describe(op))
+			}
+		}
+	}
+	r := history.Passed("dashboards showed %s in time", judging.Count(required, "answer"))
+	return judging.EnoughFaultFree(f.h, r, required, 1, "answers were old enough to be required on a dashboard")
+}
+
+// mustShow reports whether a dashboard must have an answer that was given at a time.
+func (f *facts) mustShow(dashboard *history.Op, answered time.Duration) bool {
+	if dashboard.Call <= answered+spread {
+		return false
+	}
+	if f.faultFree(answered-spread, dashboard.Return) {
+		return true
+	}
+	// A node does not sync an answer, so it may lose the only copy before a peer has pulled it.
+	mayBeLost := slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
+		forgets := judging.LosesData.Has(w.Kind) || w.Kind == "power-loss" || w.Kind == "restart-all"
+		return forgets && w.End > answered-time.Second && w.Start < answered+spread
+	})
+	return dashboard.Phase == history.Final && dashboard.Call >= f.h.Healed+spread && !mayBeLost
+}
