@@ -1,23 +1,41 @@
 package lakehouse
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	l "faultlab/nodes/lakehouse"
 )
 
-// Facts are what the promises need to know of a history: which snapshots there were, and what SQLite says of them.
+// facts holds what several checks need to know of a history.
 type facts struct {
-	h       *history.History
-	log     []entry                  // each once, in its order
-	commits map[string]int           // operations that first asked for one, by id
-	again   map[string]time.Duration // when it was asked for one again, by id
-	answers []answered               // by what was answered, and what SQLite says, in the order of their snapshots
-	removed int                      // objects
+	h *history.History
+	t nodes.Topology // for the knobs
+
+	// From the clients' operations.
+	commits map[string][]*history.Op // the attempts of each commit, by id
+	answers []answered               // with the oracle's answers, in the order of their snapshots
+
+	// From the events of nodes.
+	log     []entry // the catalog's, in order
+	removed int     // objects
+
+	applied      []applied // the clients' commits that took effect, in order
+	knownThrough uint64    // the last snapshot up to which applied is complete
+}
+
+// An applied commit is a client's request with the snapshot that it made.
+type applied struct {
+	snapshot uint64
+	request  any
 }
 
 // An entry is what a node of the catalog told of the log, when one first did.
@@ -41,7 +59,7 @@ type answered struct {
 }
 
 func factsOf(h *history.History) *facts {
-	f := &facts{h: h, commits: map[string]int{}, again: map[string]time.Duration{}}
+	f := &facts{h: h, commits: map[string][]*history.Op{}}
 	told := uint64(0)
 	for i := range h.Events {
 		switch b := h.Events[i].Event.(type) {
@@ -56,10 +74,8 @@ func factsOf(h *history.History) *facts {
 	}
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if id := commitOf(op.In); repeats(op) {
-			f.again[id] = op.Call
-		} else if id != "" {
-			f.commits[id] = i
+		if id := commitOf(op.In); id != "" {
+			f.commits[id] = append(f.commits[id], op)
 		}
 		switch out := op.Out.(type) {
 		case l.Rows:
@@ -67,20 +83,103 @@ func factsOf(h *history.History) *facts {
 			f.answers = append(f.answers, answered{op: i, text: in.Text, at: out.At, rows: out.Rows, skips: out.Skipped, bytes: out.Read})
 		case l.Model:
 			in, _ := op.In.(l.Train)
-			in.At = 0
-			f.answers = append(f.answers, answered{op: i, text: fmt.Sprint(in), at: out.At, models: true})
+			f.answers = append(f.answers, answered{op: i, text: modelName(in), at: out.At, models: true})
 		}
 	}
 	slices.SortStableFunc(f.answers, func(a, b answered) int { return int(a.at) - int(b.at) })
+	f.orderCommits()
 	f.replay()
 	return f
+}
+
+// orderCommits sets f.applied and f.knownThrough from the clients' history. If the outcome of a commit is unknown, it
+// uses the catalog's log, if the nodes reported it.
+func (f *facts) orderCommits() {
+	logged := map[string]uint64{}
+	for _, e := range f.log {
+		if e.Number > 0 {
+			logged[e.Commit] = e.Number
+		}
+	}
+	f.knownThrough = math.MaxUint64
+	for _, id := range sorted(f.commits) {
+		attempts := f.commits[id]
+		first := attempts[0]
+		acked := slices.IndexFunc(attempts, func(op *history.Op) bool { return op.Outcome == history.OK })
+		switch {
+		case senseless(first.In):
+		case acked >= 0:
+			f.applied = append(f.applied, applied{snapshotOf(attempts[acked]), first.In})
+		case slices.ContainsFunc(attempts, labs.Answered):
+		case logged[id] > 0:
+			f.applied = append(f.applied, applied{logged[id], first.In})
+		case len(f.log) == 0:
+			f.knownThrough = min(f.knownThrough, f.seenBefore(first.Call))
+		}
+	}
+	slices.SortStableFunc(f.applied, func(a, b applied) int { return cmp.Compare(a.snapshot, b.snapshot) })
+}
+
+// snapshotOf returns the snapshot in an operation's reply, or 0.
+func snapshotOf(op *history.Op) uint64 {
+	switch out := op.Out.(type) {
+	case l.Committed:
+		return out.Snapshot
+	case l.Rows:
+		return out.At
+	case l.Model:
+		return out.At
+	}
+	return 0
+}
+
+// pinnedAt returns the snapshot that a query or a training request names, or 0.
+func pinnedAt(op *history.Op) uint64 {
+	switch in := op.In.(type) {
+	case l.SQL:
+		return in.At
+	case l.Train:
+		return in.At
+	}
+	return 0
+}
+
+// seenBefore returns the highest snapshot that a client was given before a time.
+func (f *facts) seenBefore(at time.Duration) (snapshot uint64) {
+	for i := range f.h.Ops {
+		if op := &f.h.Ops[i]; op.Return < at {
+			snapshot = max(snapshot, snapshotOf(op))
+		}
+	}
+	return snapshot
+}
+
+// describe names an operation for a reason: `c3's commit "c3/7" at 12.345 s`.
+func describe(op *history.Op) string {
+	what := "request"
+	switch in := op.In.(type) {
+	case l.Append, l.Delete:
+		what = fmt.Sprintf("commit %q", commitOf(in))
+	case l.SQL:
+		what = fmt.Sprintf("query %.60q", in.Text)
+		if in.Text == listing {
+			what = "listing of both tables"
+		}
+	case l.Train:
+		what = modelName(in)
+	}
+	return fmt.Sprintf("%s's %s at %s", op.Client, what, judging.Seconds(op.Call))
+}
+
+func modelName(b l.Train) string {
+	return fmt.Sprintf("model of %s.%s by %s", b.Table, b.Target, strings.Join(b.By, " and "))
 }
 
 // replay does what was committed on plain tables, and asks them what was asked of each snapshot.
 func (f *facts) replay() {
 	p := openPlain()
 	defer p.close()
-	log := slices.DeleteFunc(slices.Clone(f.log), func(e entry) bool { return e.Number == 0 })
+	pending := f.applied
 	state := uint64(0)
 	type question struct {
 		text  string
@@ -93,11 +192,13 @@ func (f *facts) replay() {
 	known := map[question]right{}
 	for i := range f.answers {
 		a := &f.answers[i]
-		for ; len(log) > 0 && log[0].Number <= a.at; log = log[1:] {
-			if op, asked := f.commits[log[0].Commit]; asked && !senseless(f.h.Ops[op].In) {
-				p.do(log[0].Number, f.h.Ops[op].In)
-				state = log[0].Number
-			}
+		if a.at > f.knownThrough {
+			a.state = a.at
+			continue
+		}
+		for ; len(pending) > 0 && pending[0].snapshot <= a.at; pending = pending[1:] {
+			p.do(pending[0].request)
+			state = pending[0].snapshot
 		}
 		a.state = state
 		if a.models {
@@ -136,12 +237,4 @@ func (f *facts) until(at time.Duration) (oldest uint64, log []entry) {
 		oldest = e.Oldest
 	}
 	return oldest, f.log
-}
-
-// topology is that of the run, as far as the places of stores go.
-func (f *facts) topology() (t nodes.Topology) {
-	for _, m := range f.h.Members {
-		t.Members = append(t.Members, nodes.Member{ID: nodes.ID(m.ID), Region: m.Region, Zone: m.Zone})
-	}
-	return t
 }

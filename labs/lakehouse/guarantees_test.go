@@ -62,7 +62,7 @@ func (s *story) commits(id string, request any, tables []string, compaction bool
 		s.objects[file], s.objects[version] = table, "version of "+table
 		e.Changes = append(e.Changes, x)
 	}
-	s.p.do(s.number, request)
+	s.p.do(request)
 	s.now += 10 * time.Millisecond
 	s.tells(e)
 }
@@ -113,7 +113,7 @@ func tell(t *testing.T) (*story, nodes.Topology) {
 	s.Healed = s.now
 	s.Windows = []history.Window{{Kind: "ops", Form: "expire", Start: s.now, End: s.now + time.Millisecond, Took: true}}
 	s.tells(l.Logged{Entry: s.number + 1, Oldest: s.number})
-	s.now += 2 * quiet
+	s.now += 2 * cleanUp
 	for _, id := range l.Stores(top) {
 		has := l.Listed{Store: id}
 		for _, name := range sorted(s.objects) {
@@ -125,6 +125,16 @@ func tell(t *testing.T) (*story, nodes.Topology) {
 	}
 	s.End = s.now + time.Second
 	return s, top
+}
+
+// losesCatalog takes the catalog down, and has the queries at pinned snapshots get a reply after a delay.
+func (s *story) losesCatalog(reply any, delay time.Duration) {
+	s.Windows = []history.Window{{Kind: "kill", End: time.Minute, Down: []string{"ka", "kb", "kc"}, Took: true}}
+	for i := range s.Ops {
+		if op := &s.Ops[i]; pinnedAt(op) > 0 {
+			op.Out, op.Outcome, op.Return = reply, history.Unknown, op.Return+delay
+		}
+	}
 }
 
 // last returns the last operation that was answered with rows to a text that begins so.
@@ -173,15 +183,21 @@ func TestEachPromiseIsKeptByOneStoryAndBrokenByOneChangeOfIt(t *testing.T) {
 			out.Rows = out.Rows[1:]
 			op.Out = out
 		}},
-		{"a query reads more than before", "T4", func(s *story) {
+		{"a query reads more than before", "T16", func(s *story) {
 			op := s.last("select sale", l.Rows{})
 			out := op.Out.(l.Rows)
 			out.Read++
 			op.Out = out
 		}},
 		{"a query at a kept snapshot is refused", "T4", func(s *story) { s.last("select sale", l.Rows{}).Out = replicated.Refused{} }},
-		{"snapshots end before their time", "T4", func(s *story) { s.Windows = nil }},
-		{"an object of a kept snapshot is nowhere", "T4", func(s *story) { s.tells(l.Lacking{At: s.number, Name: "ab"}) }},
+		{"snapshots end before their time", "T16", func(s *story) { s.Windows = nil }},
+		{"a query finds an object nowhere", "T4", func(s *story) { s.last("select sale", l.Rows{}).Out = replicated.NotNow{Why: l.WhyLost} }},
+		{"a snapshot never expires", "T16", func(s *story) { s.Events, s.End = s.Events[:len(s.Events)-1], s.End+keptMost }},
+		{"a commit is abandoned at once", "T16", func(s *story) { s.Events[0].Event = l.Logged{Entry: 1, Closed: []string{"c1/1"}} }},
+		{"nodes report nothing, and a row is lost", "T1", func(s *story) { s.Events = nil; without(s, "1", 12) }},
+		{"an engine without the catalog serves nothing", "A3", func(s *story) { s.losesCatalog(replicated.NotNow{}, 0) }},
+		{"an engine without the catalog is silent", "T17", func(s *story) { s.losesCatalog(nil, deadline) }},
+		{"an object of a kept snapshot is nowhere", "T16", func(s *story) { s.tells(l.Lacking{At: s.number, Name: "ab"}) }},
 		{"a sum is wrong in the eighth digit", "T5", func(s *story) {
 			op := s.last("select sale", l.Rows{})
 			out := op.Out.(l.Rows)
@@ -212,9 +228,10 @@ func TestEachPromiseIsKeptByOneStoryAndBrokenByOneChangeOfIt(t *testing.T) {
 		}},
 		{"a commit is said to have made another snapshot", "T9", func(s *story) { s.Ops[0].Out = l.Committed{Snapshot: 2} }},
 		{"a commit is done that was said not to be", "T9", func(s *story) { s.Ops[0].Out = replicated.NotNow{} }},
-		{"a query takes a second", "T12", func(s *story) {
-			i := slices.IndexFunc(s.Ops, func(op history.Op) bool { _, asks := op.In.(l.SQL); return asks && op.Call > time.Second })
-			s.Ops[i].Return += time.Second
+		{"queries take a second", "T12", func(s *story) {
+			for i := 100; i < 200; i++ {
+				s.Ops[i].Return += time.Second
+			}
 		}},
 		{"a store lacks an object", "T7", func(s *story) {
 			op := s.last("", l.Listed{})
@@ -226,12 +243,15 @@ func TestEachPromiseIsKeptByOneStoryAndBrokenByOneChangeOfIt(t *testing.T) {
 		s, top := tell(t)
 		c.change(s)
 		for _, g := range guarantees(top) {
-			if !strings.HasPrefix(g.ID, "T") || slices.Contains([]string{"T10", "T11", "T13", "T14", "T15"}, g.ID) { // these are every group's, and tried elsewhere
+			needsMore := !strings.HasPrefix(g.ID, "T") || slices.Contains([]string{"T10", "T11", "T13", "T14", "T15", "T17"}, g.ID)
+			if g.ID != c.breaks && (needsMore || c.breaks != "") {
 				continue
 			}
 			r := g.Checker.Check(s.History)
 			if c.breaks == "" && r.Verdict != history.Pass || c.breaks == g.ID && r.Verdict != history.Fail {
 				t.Errorf("%s: %s is %v: %s", c.about, g.ID, r.Verdict, r.Reason)
+			} else if c.breaks != "" {
+				t.Log(r.Reason)
 			}
 		}
 	}

@@ -1,5 +1,5 @@
-// Package lakehouse is the lab of the lakehouse in nodes/lakehouse: its topology, what clients and administrators ask, and its promises T1
-// to T7, with those of who is served. README.md says them in words.
+// Package lakehouse is the lab of the lakehouse in nodes/lakehouse: its topology, its workload, its admin operations, and
+// the checks T1 to T17, A1 to A3, R1 and R2. README.md lists them.
 package lakehouse
 
 import (
@@ -30,6 +30,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
+		Edition:  1, // queries both sides of each compaction, and retries unknown commits repeatedly
 		Outcome:  labs.ToldBut(looks),
 
 		FailureIsFinal: true, // an append and a delete have an id, under which they are done once; the rest changes nothing
@@ -39,8 +40,8 @@ func Lab() labs.Lab {
 		Guarantees: guarantees,
 		// What some promises speak of has turns of its own.
 		Faults: append(slices.Clone(labs.SafetyFaults), "partition:region:for=11s", "partition:region:for=12s", "partition:region:for=13s", "partition:region:for=14s",
-			"kill:role:for=8s", "kill:role:for=9s", "ops:compact", "ops:expire", "ops:sweep", "ops:cool", "ops:warm"),
-		Defaults: labs.Defaults{Clients: 12, Rate: 15, Most: 30, WarmUp: 4 * time.Second, Calm: 30 * time.Second},
+			"kill:role:for=8s", "kill:role:for=9s", "ops:compact", "ops:expire", "ops:sweep", "ops:cool", "ops:warm", "duplicate:late"),
+		Defaults: labs.Defaults{Clients: 12, Rate: 15, Most: 30, WarmUp: 4 * time.Second, Calm: cleanUp + 16*time.Second},
 
 		RandomKnobs: true,
 	}

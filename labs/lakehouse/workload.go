@@ -16,17 +16,17 @@ import (
 )
 
 const (
-	deadline = 5 * time.Second // of all that clients ask
+	deadline = queryWait + commitWait // of all that clients ask
 
 	// How long they wait for one engine before they ask the next. Commits may have to wait for their turn.
-	queryWait  = 2 * time.Second
-	commitWait = 3 * time.Second
+	queryWait  = l.QueryTimeout + 200*time.Millisecond
+	commitWait = l.CommitTimeout + 500*time.Millisecond
 
 	settled  = 8                      // requests of a client after the last heal from which on it changes nothing
 	together = 10                     // sales of an append are numbered from a multiple of it, and one. The first is never deleted
 	aDay     = 6 * together           // sales
 	recent   = 12                     // answers that are asked for again
-	aged     = 20 * time.Second       // and others, that are older and up to twice as old and more: some of their snapshots have ended
+	aged     = l.Kept * 2 / 3         // and others, that are older and up to twice as old and more: some of their snapshots have ended
 	over     = l.Open + 3*time.Second // after which it is asked again for a commit of which nobody knows: by then it is done, or closed
 )
 
@@ -43,6 +43,10 @@ type workload struct {
 	left  map[nodes.ID]bool   // clients that were told that the newest snapshot cannot be had now, and take an older one
 	calm  map[nodes.ID]int
 	final map[nodes.ID]int
+
+	made    map[uint64]bool // snapshots of acknowledged commits
+	scanned uint64          // the last snapshot that was checked for being a compaction
+	pairs   []l.SQL         // queries at both sides of a compaction that are yet to be sent
 }
 
 type pinned struct {
@@ -52,7 +56,10 @@ type pinned struct {
 }
 
 func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
-	return &workload{t: t, asked: map[string][]pinned{}, left: map[nodes.ID]bool{}, calm: map[nodes.ID]int{}, final: map[nodes.ID]int{}}
+	return &workload{
+		t: t, asked: map[string][]pinned{}, left: map[nodes.ID]bool{}, calm: map[nodes.ID]int{}, final: map[nodes.ID]int{},
+		made: map[uint64]bool{}, scanned: 1,
+	}
 }
 
 // Next has a client ask for what is due.
@@ -90,6 +97,10 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		return w.engine(c, w.again(c)), true
 	case n < 65 && len(w.past) > 0:
 		return w.engine(c, w.old(c)), true
+	case n < 72 && len(w.pairs) > 0:
+		b := w.pairs[0]
+		w.pairs = w.pairs[1:]
+		return w.engine(c, b), true
 	}
 	return w.engine(c, l.SQL{Text: w.query(c)}), true
 }
@@ -213,25 +224,45 @@ func (w *workload) query(c *labs.Client) string {
 func (w *workload) engine(c *labs.Client, body any) labs.Request {
 	all := l.Engines(w.t)
 	first := slices.Index(w.t.Regions(), c.Region)
-	r := labs.Request{Body: body, To: slices.Concat(all[first:], all[:first]), Wait: commitWait, Deadline: deadline}
-	if looks(body) {
-		r.Wait = queryWait
+	return labs.Request{Body: body, To: slices.Concat(all[first:], all[:first]), Wait: waitFor(body), Deadline: deadline}
+}
+
+// waitFor returns how long a client waits for one engine's reply.
+func waitFor(request any) time.Duration {
+	if looks(request) {
+		return queryWait
 	}
-	return r
+	return commitWait
 }
 
 // Done notes what can be asked again.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
-	if op.Outcome == history.Unknown && commitOf(op.In) != "" && !repeats(op) {
+	if op.Outcome == history.Unknown && commitOf(op.In) != "" {
 		w.lost = append(w.lost, pinned{body: op.In, when: op.Return})
 	}
 	switch out := op.Out.(type) {
+	case l.Committed:
+		w.findCompactions(c, out.Snapshot)
 	case replicated.NotNow:
 		w.left[c.ID] = looks(op.In)
 	case l.Rows:
 		w.note(op.Node, pinned{op.In, out.At, op.Return})
 	case l.Model:
 		w.note(op.Node, pinned{op.In, out.At, op.Return})
+	}
+}
+
+// findCompactions notes a commit's snapshot. An earlier snapshot that no client's commit made is probably a compaction,
+// so the same query is queued for that snapshot and the one before it.
+func (w *workload) findCompactions(c *labs.Client, snapshot uint64) {
+	const inFlight = 3 // snapshots whose acknowledgements may still arrive
+	w.made[snapshot] = true
+	for w.scanned+inFlight < snapshot {
+		if w.scanned++; !w.made[w.scanned] {
+			for _, text := range []string{listing, w.query(c)} {
+				w.pairs = append(w.pairs, l.SQL{Text: text, At: w.scanned - 1}, l.SQL{Text: text, At: w.scanned})
+			}
+		}
 	}
 }
 

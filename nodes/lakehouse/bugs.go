@@ -20,47 +20,49 @@ const (
 var bugs = []nodes.Bug{
 	{
 		Name:    unknownFailed,
-		About:   "a commit that was not answered is cleaned up, though it succeeded (Iceberg #3717, ClickHouse #112081)",
+		About:   "after a timeout a commit's files are deleted, although the commit succeeded (Iceberg #3717, ClickHouse #112081)",
 		Refutes: []string{"T1", "T4", "T8"}, Nemesis: "kill:role,power-loss:role", Seeds: 2,
 	}, {
 		Name:    deleteForgotten,
-		About:   "compaction takes in a row that was deleted meanwhile (Iceberg #10312)",
+		About:   "compaction restores a row that was deleted while it ran (Iceberg #10312)",
 		Refutes: []string{"T1", "T5"}, Nemesis: "slow,ops:compact", Seeds: 5,
 	}, {
 		Name:    deleteByFile,
-		About:   "a delete names files that compaction has replaced, and does nothing (Iceberg #9781)",
+		About:   "a delete names files that a compaction has replaced, so it deletes nothing (Iceberg #9781)",
 		Refutes: []string{"T1", "T5"}, Nemesis: "ops:compact", Seeds: 3,
 	}, {
 		Name:    parentUnchecked,
-		About:   "two writers make the same successor, and the later one wins (Delta #1410, #1830)",
+		About:   "two writers commit on top of the same version, and the later one overwrites the earlier (Delta #1410, #1830)",
 		Refutes: []string{"T1"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    takesUnborn,
-		About:   "the sweep removes objects whose commit is under way (delta-rs #3645)",
+		About:   "the sweep deletes the objects of a commit that is in progress (delta-rs #3645)",
 		Refutes: []string{"T4"}, Nemesis: "ops:sweep", Seeds: 3,
 	}, {
 		Name:    bySpelling,
-		About:   "objects that are named in two ways look unused (Iceberg #1471)",
+		About:   "the sweep deletes objects whose names are spelled in two ways (Iceberg #1471)",
 		Refutes: []string{"T4"}, Nemesis: "ops:sweep", Seeds: 2,
 	}, {
 		Name:    nanUnbounded,
-		About:   "bounds leave out NaN, so that files which have it are skipped (ClickHouse #118110)",
+		About:   "a file's column bounds omit NaN, so queries wrongly skip the file (ClickHouse #118110)",
 		Refutes: []string{"T5"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    tableByTable,
-		About:   "an append to two tables makes a snapshot for each of them",
+		About:   "an append to two tables makes one snapshot for each table",
 		Refutes: []string{"T2"}, Nemesis: "none", Seeds: 2,
 	}, {
 		Name:    newestKnown,
-		About:   "an engine answers by the newest snapshot that it knows, and does not ask",
+		About:   "an engine uses the newest snapshot that it knows, without reading the catalog",
 		Refutes: []string{"T3"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    sumsFloats,
-		About:   "models come of sums of floats, in whatever order rows are read",
+		About:   "models are computed with floating-point sums, which depend on the order of rows",
 		Refutes: []string{"T6"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    neverClosed,
-		About:   "promises never end, so that what an unfinished commit has stored stays for ever",
+		About:   "abandoned commits never expire, so their objects are never deleted",
 		Refutes: []string{"T7"}, Nemesis: "kill,loss", Seeds: 5,
+
+		Unobservable: "the leaked objects use storage, but are in no snapshot, so every answer is correct",
 	},
 }

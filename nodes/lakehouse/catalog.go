@@ -137,7 +137,6 @@ func (c *catalog) expire(env nodes.Env, oldest uint64, closed []string) {
 func (c *catalog) tell(env nodes.Env, e Logged) {
 	c.Entry++
 	e.Entry, e.Oldest = c.Entry, c.Oldest
-	c.checkTold(e)
 	env.Emit(e)
 }
 

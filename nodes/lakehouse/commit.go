@@ -175,7 +175,6 @@ func (e *engine) end(env nodes.Env, c *commit, answer any) {
 	}
 	if c.then != nil {
 		c.then(env, answer)
-		e.checkCompact(c)
 	}
 }
 
@@ -199,7 +198,6 @@ func (e *engine) prepare(env nodes.Env, c *commit, tip Tip) {
 			continue
 		}
 		if next == nil {
-			v.checkSeen(c)
 			e.end(env, c, replicated.Done{})
 			return
 		}
@@ -249,11 +247,11 @@ func changed(before, after *Snapshot, name string) Change {
 
 // propose asks the catalog for the commit. Where a table has moved on, it is prepared again.
 func (e *engine) propose(env nodes.Env, c *commit, changes []Change, made []*Snapshot) {
-	e.checkProposed(c, changes)
+	c.checkProposed(changes)
 	before := c.proposed
 	c.proposed = true
 	e.n.Ask(env, Catalog, Commit{c.id, changes}, func(env nodes.Env, answer any) {
-		e.checkHeard(c, changes, made, answer)
+		c.checkHeard(changes, answer)
 		switch b := answer.(type) {
 		case replicated.NotYet:
 			if e.late(c) {

@@ -27,11 +27,9 @@ func (e *engine) tidy(env nodes.Env, versions []*Snapshot) {
 				small++
 			}
 		}
-		before := e.tidying[s.Table]
-		if (small > smallMost || len(s.Deletes) > deleteMost) && !before {
+		if (small > smallMost || len(s.Deletes) > deleteMost) && !e.tidying[s.Table] {
 			e.compact(env, s.Table)
 		}
-		e.checkTidy(s, before)
 	}
 }
 
@@ -106,7 +104,7 @@ func (e *engine) compacted(c *commit, v *view, table *Snapshot) []File {
 	}
 	t, _ := TableOf(table.Table)
 	files := c.write(e, t, rows)
-	e.checkCompacted(files, len(rows))
+	checkCompacted(files, len(rows))
 	for i := range files {
 		f := &files[i]
 		f.Number, f.Compacted = v.tip.Number, true

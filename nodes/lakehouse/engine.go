@@ -11,11 +11,19 @@ import (
 	"faultlab/nodes/replicated"
 )
 
+// How long an engine works on a request before it gives up.
+const (
+	CommitTimeout = 2500 * time.Millisecond
+	QueryTimeout  = 1800 * time.Millisecond // for the catalog's answer
+)
+
+// WhyLost is the text of a not_now for a query that needs an object which no store has.
+const WhyLost = "no store has an object"
+
 const (
 	tick      = 50 * time.Millisecond
-	patience  = 50                      // ticks that an engine spends on a request
-	lookFor   = 1800 * time.Millisecond // that it waits for the catalog
-	roundMost = 12                      // a query may find out round by round which files it needs
+	patience  = int(CommitTimeout / tick)
+	roundMost = 12 // a query may find out round by round which files it needs
 
 	// What an answer costs, for each unit of bytes: those that were read, and those that came from another region for it.
 	unit       = 1024
@@ -37,10 +45,7 @@ type engine struct {
 	asks    map[string]bool             // those that somebody asked to be compacted, and whether they were
 	unsaid  []unsaid
 	ticks   int
-	commits uint64                // of its own
-	due     map[string]uint64     // see checkHeard
-	ended   uint64                // see checkLearned
-	busy    map[string]compaction // see checkTicked
+	commits uint64 // of its own
 }
 
 // Start begins with nothing.
@@ -49,7 +54,6 @@ func (e *engine) Start(env nodes.Env) {
 	e.objects, e.avoid, e.seen, e.deleted = map[string]*known{}, map[nodes.ID]int{}, map[uint64]Tip{}, map[deletion]map[int64]bool{}
 	e.tidying, e.asks = map[string]bool{}, map[string]bool{}
 	e.commits = env.Rand().Uint64() >> 16 // so that none has the name of one of a former life
-	e.checkNames()
 	env.After(tick, "stores")
 }
 
@@ -80,13 +84,11 @@ func (e *engine) Receive(env nodes.Env, m nodes.Message) {
 		}})
 	case Stored:
 		if member {
-			e.noteStored(m.From, b)
 			e.stored(env, m.From, b)
 		}
 	case Given:
 		if member {
 			e.heard(env)
-			e.noteGiven(m.From, b)
 			e.given(env, from, b)
 		}
 	}
@@ -97,7 +99,6 @@ func (e *engine) Wake(env nodes.Env, _ string) {
 	e.ticks++
 	e.unsaid = slices.DeleteFunc(e.unsaid, func(u unsaid) bool { return e.ticks-u.since > silent })
 	e.tickObjects(env)
-	e.checkTicked()
 	env.After(tick, "stores")
 }
 
@@ -106,7 +107,6 @@ func (e *engine) learn(tip Tip) {
 	e.seen[tip.Number] = tip
 	e.oldest = max(e.oldest, tip.Oldest)
 	maps.DeleteFunc(e.seen, func(number uint64, _ Tip) bool { return number < e.oldest })
-	e.checkLearned(tip)
 }
 
 // A query is one under way.
@@ -117,7 +117,6 @@ type query struct {
 	asked   bool // the catalog has just said what the snapshot is made of
 	rounds  int
 	carried int // bytes from other regions
-	noted   int // see checkCost
 }
 
 // ask answers a query on the snapshot that it names, or on the newest.
@@ -158,7 +157,6 @@ func (e *engine) answer(env nodes.Env, q *query, tip Tip) {
 	case len(v.missing) > 0:
 		e.gather(env, v.missing, func(env nodes.Env, carried int, lacking string, err error) {
 			q.carried += carried
-			q.noteCarried(carried)
 			if err == nil {
 				e.answer(env, q, tip)
 			} else {
@@ -180,7 +178,7 @@ func (e *engine) answer(env nodes.Env, q *query, tip Tip) {
 			rows.Price = (rows.Read*readPrice + q.carried*carryPrice + unit - 1) / unit
 			said = rows
 		}
-		v.checkCost(said, q.noted)
+		v.checkCost(said)
 		env.Send(q.client, said)
 	}
 }
@@ -233,7 +231,7 @@ func (e *engine) gather(env nodes.Env, names []string, then func(env nodes.Env, 
 			left--
 			switch {
 			case nowhere:
-				lacking, err = name, errors.New("no store has an object")
+				lacking, err = name, errors.New(WhyLost)
 			case k == nil:
 				err = cmp.Or(err, errors.New("an object is out of reach"))
 			case k.far:

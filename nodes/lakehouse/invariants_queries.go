@@ -46,20 +46,8 @@ func (e *engine) checkFile(t Table, f *File, data []byte, rows []row) {
 	}
 }
 
-// checkLearned panics if this engine forgets which snapshots have ended, or would answer at one of them. What the catalog has said
-// may come in another order than it was said in.
-func (e *engine) checkLearned(tip Tip) {
-	e.ended = max(e.ended, tip.Oldest)
-	if e.oldest != e.ended || len(e.seen) > 0 && slices.Min(sorted(e.seen)) < e.ended {
-		panic(fmt.Sprintf("lakehouse: the snapshots before %d have ended, and an engine goes by those from %d on", e.ended, e.oldest))
-	}
-}
-
-// noteCarried notes what came from other regions, apart from what the answer goes by.
-func (q *query) noteCarried(bytes int) { q.noted += bytes }
-
 // checkCost panics if an answer does not say what was read for it: each file of a table that was looked at was read, or skipped.
-func (v *view) checkCost(said any, carried int) {
+func (v *view) checkCost(said any) {
 	r, ok := said.(Rows)
 	if !ok {
 		return
@@ -78,8 +66,8 @@ func (v *view) checkCost(said any, carried int) {
 			}
 		}
 	}
-	if v.e.bug == "" && (r.Read != read || r.Skipped != skipped || r.Price != (read*readPrice+carried*carryPrice+unit-1)/unit) {
-		panic(fmt.Sprintf("lakehouse: an answer reads %d bytes and skips %d files, and says %d and %d, for %d", read, skipped, r.Read, r.Skipped, r.Price))
+	if v.e.bug == "" && (r.Read != read || r.Skipped != skipped) {
+		panic(fmt.Sprintf("lakehouse: an answer reads %d bytes and skips %d files, and says %d and %d", read, skipped, r.Read, r.Skipped))
 	}
 }
 
@@ -99,29 +87,6 @@ func (t *virtual) checkPlan(idx *sqlite3.IndexInfo) {
 	}
 	if 2*args > len(idx.IdxStr) {
 		panic(fmt.Sprintf("lakehouse: SQLite is to tell %d values, and they are for %q", args, idx.IdxStr))
-	}
-}
-
-// checkWant panics if a query compares a column with something else than SQLite says.
-func checkWant(w want, arg sqlite3.Value) {
-	same := true
-	switch arg.Type() {
-	case sqlite3.INTEGER:
-		same = w.x.kind == whole && w.x.n == arg.Int64()
-	case sqlite3.FLOAT:
-		same = w.x.kind == float && w.x.f == arg.Float()
-	case sqlite3.TEXT:
-		same = w.x.kind == text && w.x.s == arg.Text()
-	}
-	if !same {
-		panic(fmt.Sprintf("lakehouse: a query compares column %d with %s, and is taken to do so with %s", w.column, arg.Text(), w.x.value()))
-	}
-}
-
-// checkWants panics if something is forgotten that a query wants of columns, so that it would look at all files.
-func (c *cursor) checkWants(plan string) {
-	if 2*len(c.wants) != len(plan) {
-		panic(fmt.Sprintf("lakehouse: a query wants %d things of columns, and %d are known", len(plan)/2, len(c.wants)))
 	}
 }
 

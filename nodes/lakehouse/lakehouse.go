@@ -74,7 +74,7 @@ func System() nodes.System {
 			case Commit: // while it waits for its turn it hears so sooner
 				return time.Second, 1500 * time.Millisecond
 			case Look: // the client asks another engine after 2 s
-				return 0, lookFor
+				return 0, QueryTimeout
 			}
 			return 0, 0
 		},
@@ -83,9 +83,10 @@ func System() nodes.System {
 			Append{}, Delete{}, Committed{}, SQL{}, Rows{}, Train{}, Model{}, Compact{}, List{}, Listed{}, Tip{}, Put{}, Stored{}, Fetch{}, Given{},
 			Inventory{}, Drop{}, Copy{}, Logged{}, Lacking{}, Swept{}, Dropped{}, Leave{},
 		},
-		Bugs:   bugs,
-		Probes: probes,
-		Beside: func(bug string, n *replicated.Node) nodes.Node { return &member{bug: bug, n: n} },
+		DigestEvery: 8, // the log is short
+		Bugs:        bugs,
+		Probes:      probes,
+		Beside:      func(bug string, n *replicated.Node) nodes.Node { return &member{bug: bug, n: n} },
 	})
 }
 

@@ -42,7 +42,6 @@ type putting struct {
 	begun int
 	since int // when they were last asked
 	then  func(env nodes.Env, ok bool)
-	said  map[nodes.ID]bool // see noteStored
 }
 
 // put stores an object, and calls then once enough stores have it, or with false.
@@ -66,7 +65,6 @@ func (e *engine) stored(env nodes.Env, from nodes.ID, b Stored) {
 			continue
 		}
 		p.homes = without(p.homes, from)
-		e.checkStored(env.Topology(), p)
 		if len(p.homes) == spared {
 			e.puts = without(e.puts, p)
 			p.then(env, true)
@@ -82,7 +80,6 @@ type fetching struct {
 	since int
 	none  map[nodes.ID]bool // those that do not have it
 	then  []func(env nodes.Env, k *known, nowhere bool)
-	said  map[nodes.ID]bool // see noteGiven
 }
 
 // fetch gets an object; nil if no store gives it, and nowhere if all of them say that they do not have it.
@@ -119,7 +116,6 @@ func (e *engine) next(env nodes.Env, f *fetching) {
 		return
 	}
 	f.asked, f.asks, f.since = f.asks[0], f.asks[1:], e.ticks
-	e.checkAsked(env.Topology(), f)
 	env.Send(f.asked, Fetch{f.name})
 }
 
@@ -146,7 +142,6 @@ func (e *engine) given(env nodes.Env, from nodes.Member, b Given) {
 
 func (e *engine) fetched(env nodes.Env, f *fetching, k *known, nowhere bool) {
 	e.fetches = without(e.fetches, f)
-	e.checkFetched(env.Topology(), f, k, nowhere)
 	for _, then := range f.then {
 		then(env, k, nowhere)
 	}
@@ -166,7 +161,6 @@ func (e *engine) tickObjects(env nodes.Env) {
 		if e.ticks-f.since > silent {
 			env.Reached("lakehouse: a store was silent")
 			e.avoid[f.asked] = e.ticks + avoided
-			e.checkAvoided(f.name, f.asked, env.Topology())
 			e.next(env, f)
 		}
 	}
@@ -182,7 +176,6 @@ func (e *engine) remember(name string, k *known) {
 		delete(e.objects, e.order[0])
 		e.order = e.order[1:]
 	}
-	e.checkKnown()
 }
 
 // without returns a list without a value.

@@ -226,12 +226,10 @@ func (c *cursor) Filter(_ int, plan string, args ...sqlite3.Value) error {
 			case sqlite3.TEXT:
 				w.x = cell{kind: text, s: arg.Text()}
 			}
-			checkWant(w, args[0])
 			args = args[1:]
 		}
 		c.wants = append(c.wants, w)
 	}
-	c.checkWants(plan)
 	v := c.t.now.view
 	s := v.table(c.t.Name)
 	if s == nil {

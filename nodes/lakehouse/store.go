@@ -126,7 +126,6 @@ func (s *store) Receive(env nodes.Env, m nodes.Message) {
 		env.Send(b.From, Fetch{b.Name})
 	case Drop:
 		s.drop(env, b.Names)
-		s.checkGone(b.Names)
 	}
 }
 

@@ -8,19 +8,27 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// What the leader of the catalog does by its ticks, of 50 ms each.
-const (
-	tendEvery  = 20  // snapshots and commits are looked at
-	sweepEvery = 100 // and the stores
-	listWait   = 16  // for stores that do not answer
-	keepFor    = 670 // a snapshot, once there is a newer one: for as long as Kept, were the leader's clock a tenth fast
-	openFor    = 200 // a commit
-)
-
 // Kept is how long a snapshot is kept at least once there is a newer one, and Open how long a commit may take.
 const (
 	Kept = 30 * time.Second
-	Open = openFor * 50 * time.Millisecond
+	Open = 10 * time.Second
+)
+
+// Intervals of the catalog's leader, in ticks.
+const (
+	tendEvery  = 20                        // between two checks for expired snapshots and commits
+	sweepEvery = 100                       // between two sweeps of the stores
+	listWait   = 16                        // for the stores' inventories
+	keepFor    = int(Kept/tick)*11/10 + 10 // at least Kept, even if the leader's clock is 10% fast
+	openFor    = int(Open / tick)
+)
+
+// Upper bounds on the housekeeping of a stable leader, by its own clock.
+const (
+	// ExpiresWithin is the time from a new snapshot until the one before it expires.
+	ExpiresWithin = time.Duration(keepFor+tendEvery) * tick
+	// SweptWithin is the time, beyond Open, until the objects of an abandoned commit are deleted.
+	SweptWithin = (2*tendEvery + sweepEvery) * tick
 )
 
 // A leader ends old snapshots, closes commits that nobody finishes, and sweeps the stores. What it counts by is lost with it, so that
@@ -89,7 +97,6 @@ func (d *leader) Tick(env nodes.Env) {
 	case d.ticks-d.swept >= sweepEvery:
 		d.sweep(env)
 	}
-	d.checkTended()
 }
 
 // tend ends the snapshots and the commits whose time is over.
@@ -107,12 +114,10 @@ func (d *leader) tend(env nodes.Env) {
 		}
 	}
 	d.open = open
-	before := d.newer
 	for len(d.newer) > 0 && d.ticks-d.newer[0].since > keepFor {
 		b.Oldest = d.newer[0].number
 		d.newer = d.newer[1:]
 	}
-	d.checkEnds(before, b.Oldest)
 	if b.Oldest > 0 || len(b.Close) > 0 {
 		d.l.Propose(env, replicated.Asker{}, b)
 	}
@@ -150,7 +155,6 @@ func (d *leader) judge(env nodes.Env) {
 		if !ok {
 			return
 		}
-		checkConfirmed(ok)
 		has := map[string][]nodes.ID{}
 		for _, id := range d.stores {
 			for _, item := range lists[id] {

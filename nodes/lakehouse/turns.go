@@ -68,13 +68,10 @@ func (d *leader) admit(env nodes.Env) {
 			d.answer(env, &w, d.c.fate(w.ID))
 		case w.vacant() || d.taken(w.Commit, awaited):
 			d.hold(env, w, awaited)
-			d.checkHeld(w)
 		default:
-			d.checkTurn(w.Commit)
 			for _, x := range w.Changes {
 				d.turn[x.Table] = turn{w.ID, d.ticks + turnFor}
 			}
-			d.checkHas(w.Commit)
 			if d.c.moved(w.Changes) {
 				d.answer(env, &w, d.c.tip(d.c.Newest))
 			} else {
@@ -113,6 +110,5 @@ func (d *leader) hold(env nodes.Env, w waiting, awaited map[string]bool) {
 func (d *leader) leave(env nodes.Env, id string) {
 	d.waiting = slices.DeleteFunc(d.waiting, func(w waiting) bool { return w.ID == id && w.vacant() })
 	maps.DeleteFunc(d.turn, func(_ string, t turn) bool { return t.id == id })
-	d.checkLeft(id)
 	d.admit(env)
 }

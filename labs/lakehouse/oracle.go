@@ -41,31 +41,22 @@ func (p *plain) exec(text string) {
 	}
 }
 
-// do does a commit that made a snapshot.
-func (p *plain) do(number uint64, request any) {
+// do applies a commit. SQLite keeps the rows in the order of their insertion.
+func (p *plain) do(request any) {
 	switch b := request.(type) {
 	case l.Delete:
 		p.exec("delete from " + b.From + " where (" + b.Where + "\n)")
 	case l.Append:
 		for table, rows := range b.Rows {
-			for i, row := range rows {
+			for _, row := range rows {
 				var values []string
 				for _, v := range row {
 					values = append(values, literal(v))
 				}
-				p.exec(fmt.Sprintf("insert into %s(rowid,%s) values(%d,%s)", table, columns(table), number<<20+uint64(i), strings.Join(values, ",")))
+				p.exec(fmt.Sprintf("insert into %s values(%s)", table, strings.Join(values, ",")))
 			}
 		}
 	}
-}
-
-func columns(table string) string {
-	t, _ := l.TableOf(table)
-	var names []string
-	for _, c := range t.Columns {
-		names = append(names, c.Name)
-	}
-	return strings.Join(names, ",")
 }
 
 // literal writes a value as SQL does. SQLite has no NaN.

@@ -4,9 +4,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	l "faultlab/nodes/lakehouse"
+	"faultlab/nodes/replicated"
 )
 
 // This file has what is wrong in itself. Clients ask for it now and then, and it is always to be refused.
@@ -95,4 +99,36 @@ func fits(t l.Table, row []l.Value) bool {
 		}
 	}
 	return true
+}
+
+// rejections checks T8. T4 judges the rejections of queries that name a snapshot.
+func rejections(f *facts) history.Result {
+	const fitNeeds = 30 // commits after which a table surely has enough distinct rows for a model
+	invalid := 0
+	var acked []time.Duration
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		if _, is := op.Out.(l.Committed); is {
+			acked = append(acked, op.Return)
+		}
+		if senseless(op.In) {
+			if invalid++; op.Outcome == history.OK {
+				return history.Refuted([]int{i}, "%s is invalid, but %s accepted it", describe(op), op.Node)
+			}
+			continue
+		}
+		no, rejected := op.Out.(replicated.Refused)
+		if !rejected || pinnedAt(op) > 0 {
+			continue
+		}
+		_, trains := op.In.(l.Train)
+		tooFewRows := trains && (len(acked) < fitNeeds || slices.Max(acked[:fitNeeds]) > op.Call)
+		attempts := f.commits[commitOf(op.In)]
+		timedOut := attempts != nil && op.Return >= attempts[0].Call+openLeast
+		if !tooFewRows && !timedOut {
+			return history.Refuted([]int{i}, "%s is valid, but %s rejected it with %.100q", describe(op), op.Node, no.Why)
+		}
+	}
+	r := history.Passed("none of %s was accepted, and no valid one was rejected", judging.Count(invalid, "invalid request"))
+	return judging.Enough(r, invalid, 5, "requests were invalid")
 }

@@ -1,0 +1,124 @@
+package lakehouse
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	l "faultlab/nodes/lakehouse"
+	"faultlab/nodes/raftlog"
+	"faultlab/nodes/replicated"
+)
+
+// acknowledged checks T9.
+func acknowledged(f *facts) history.Result {
+	made, commits := map[string]entry{}, 0
+	for _, e := range f.log {
+		if e.Number > 0 {
+			made[e.Commit] = e
+		}
+	}
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		e, applied := made[commitOf(op.In)]
+		switch out := op.Out.(type) {
+		case l.Committed:
+			if commits++; applied && e.Number != out.Snapshot {
+				return history.Refuted([]int{i}, "%s was acknowledged as snapshot %d, but made snapshot %d", describe(op), out.Snapshot, e.Number)
+			}
+		case replicated.NotNow:
+			if applied && f.onlyAttempt(op, e.at) {
+				return history.Refuted([]int{i}, "%s was reported by %s as not applied, but made snapshot %d at %s",
+					describe(op), op.Node, e.Number, judging.Seconds(e.at))
+			}
+		}
+	}
+	operations := 0
+	for _, w := range judging.Administers.Windows(f.h.Windows) {
+		if !w.Took {
+			continue
+		}
+		missing, judged := f.missingEffect(w)
+		if missing != "" {
+			return history.Refuted(nil, "ops:%s was acknowledged between %s and %s, but %s", w.Form, judging.Seconds(w.Start), judging.Seconds(w.End), missing)
+		}
+		if judged {
+			operations++
+		}
+	}
+	r := history.Passed("%s and %s took effect as acknowledged", judging.Count(commits, "commit"), judging.Count(operations, "admin operation"))
+	return judging.Enough(r, commits+operations, 20, "commits and admin operations were acknowledged")
+}
+
+// onlyAttempt reports whether op is the only request for its commit that any engine got before a time.
+func (f *facts) onlyAttempt(op *history.Op, before time.Duration) bool {
+	other := slices.ContainsFunc(f.commits[commitOf(op.In)], func(o *history.Op) bool { return o != op && o.Call <= before })
+	return !other && op.Return-op.Call < commitWait && judging.FaultFree{Of: judging.Repeats}.During(f.h, op)
+}
+
+// missingEffect says which effect of an acknowledged admin operation the catalog's log lacks, or returns "". judged is
+// false for the operations that all designs have.
+func (f *facts) missingEffect(w history.Window) (missing string, judged bool) {
+	unless := func(done bool, missing string) (string, bool) {
+		if done {
+			missing = ""
+		}
+		return missing, true
+	}
+	during := func(is func(s *state) bool) bool { return f.sometime(w.Start, w.End, is) }
+	switch w.Form {
+	case "expire":
+		return unless(during(func(s *state) bool { return s.oldest == s.newest }), "older snapshots were still retained")
+	case "compact":
+		return unless(during(func(s *state) bool { return s.compacted > w.Start }), "no table was compacted")
+	case "cool":
+		return unless(during(func(s *state) bool { return len(s.cold) > 0 }), "no table was cold")
+	case "warm":
+		return unless(during(func(s *state) bool { return len(s.cold) < len(l.Tables()) }), "all tables stayed cold")
+	case "sweep":
+		return unless(f.sweptOrDisturbed(w), "the stores were not swept")
+	}
+	return "", false
+}
+
+// sweptOrDisturbed reports whether a requested sweep took place, or a fault or an election may have prevented it.
+func (f *facts) sweptOrDisturbed(w history.Window) bool {
+	margin := judging.Failover(f.t)
+	from, to := w.Start-margin, w.End+margin
+	return !judging.FaultFree{Of: judging.Harmful}.Between(f.h, from, to) || slices.ContainsFunc(f.h.Events, func(e history.Event) bool {
+		_, swept := e.Event.(l.Swept)
+		_, elected := e.Event.(raftlog.Leads)
+		return e.At <= to && (swept && e.At >= w.Start || elected && e.At >= from)
+	})
+}
+
+// A state is that of the catalog after an entry.
+type state struct {
+	newest, oldest uint64
+	compacted      time.Duration // when a table last was
+	cold           map[string]bool
+}
+
+// sometime says whether the catalog was in such a state at some time between two.
+func (f *facts) sometime(from, to time.Duration, is func(s *state) bool) bool {
+	s := state{cold: map[string]bool{}}
+	for _, e := range f.log {
+		if e.at > to {
+			break
+		}
+		if e.at > from && is(&s) {
+			return true
+		}
+		s.newest, s.oldest = max(s.newest, e.Number), e.Oldest
+		if strings.Contains(e.Commit, l.CompactionMark) {
+			s.compacted = e.at
+		}
+		if e.Cool != "" {
+			s.cold[e.Cool] = true
+		}
+		delete(s.cold, e.Warm)
+	}
+	return is(&s)
+}

@@ -1,0 +1,56 @@
+package lakehouse
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
+)
+
+import l "faultlab/nodes/lakehouse"
+
+// Latency budgets while no fault is active. A query takes at most three round trips of 120 ms. A commit takes more, and
+// may wait for other commits.
+const (
+	queryMost    = 500 * time.Millisecond
+	commitMedian = 800 * time.Millisecond
+	commitMost   = 2500 * time.Millisecond
+)
+
+// settling returns how long after a fault the budgets apply again.
+func settling(t nodes.Topology) time.Duration { return judging.Elections(t, 5*time.Second) }
+
+// latency checks T12.
+func latency(f *facts) history.Result {
+	faultFree := judging.FaultFree{Of: judging.Any, Grace: settling(f.t)}
+	var queries, commits []*history.Op
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		if op.Call < judging.Elections(f.t, time.Second) || !faultFree.During(f.h, op) {
+			continue
+		}
+		switch op.In.(type) {
+		case l.SQL, l.Train:
+			queries = append(queries, op)
+		case l.Append, l.Delete:
+			commits = append(commits, op)
+		}
+	}
+	for _, budget := range []struct {
+		name     string
+		ops      []*history.Op
+		perMille int
+		limit    time.Duration
+	}{{"queries", queries, 990, queryMost}, {"commits", commits, 990, commitMost}, {"commits", commits, 500, commitMedian}} {
+		late := slices.DeleteFunc(slices.Clone(budget.ops), func(op *history.Op) bool { return op.Return-op.Call <= budget.limit })
+		if checker.BelowShare(len(budget.ops)-len(late), len(budget.ops), budget.perMille) {
+			return history.Refuted([]int{late[0].Index}, "%d of %d %s took longer than %s while no fault was active; %s took %s",
+				len(late), len(budget.ops), budget.name, judging.Seconds(budget.limit), describe(late[0]), judging.Seconds(late[0].Return-late[0].Call))
+		}
+	}
+	r := history.Passed("%s and %s met their budgets", judging.Count(len(queries), "query"), judging.Count(len(commits), "commit"))
+	return judging.Enough(r, len(queries), 50, "queries were made while no fault was active")
+}

@@ -1,0 +1,91 @@
+package lakehouse
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes/replicated"
+)
+
+import l "faultlab/nodes/lakehouse"
+
+// stays checks T4.
+func stays(f *facts) history.Result {
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		no, rejected := op.Out.(replicated.Refused)
+		later, _ := op.Out.(replicated.NotNow)
+		switch {
+		case rejected && pinnedAt(op) > 0 && !senseless(op.In) && f.mustBeKept(op):
+			return history.Refuted([]int{i}, "%s was rejected by %s with %.100q, although snapshot %d must still be retained",
+				describe(op), op.Node, no.Why, pinnedAt(op))
+		case later.Why == l.WhyLost && f.mustBeKept(op):
+			return history.Refuted([]int{i}, "%s failed at %s because no store has an object of its snapshot, which must still be retained",
+				describe(op), op.Node)
+		}
+	}
+	type question struct {
+		text  string
+		state uint64
+	}
+	first := map[question]*answered{}
+	repeated, acrossCompaction := 0, 0
+	for i := range f.answers {
+		a := &f.answers[i]
+		before := first[question{a.text, a.state}]
+		if before == nil {
+			first[question{a.text, a.state}] = a
+			continue
+		}
+		if repeated++; before.at != a.at {
+			acrossCompaction++
+		}
+		if !a.models && !slices.EqualFunc(before.rows, a.rows, slices.Equal) {
+			return history.Refuted([]int{min(before.op, a.op), max(before.op, a.op)},
+				"%s (snapshot %d) returned different rows than the same query at %s (snapshot %d), although no commit lies between the snapshots",
+				describe(&f.h.Ops[a.op]), a.at, judging.Seconds(f.h.Ops[before.op].Call), before.at)
+		}
+	}
+	required := 5
+	if f.h.Edition == 0 {
+		required = 1
+	}
+	r := history.Passed("%s returned the same rows, %d of them across a compaction", judging.Count(repeated, "repeated query"), acrossCompaction)
+	r = judging.Enough(judging.Enough(r, repeated, 30, "queries were repeated"), acrossCompaction, required, "queries were repeated across a compaction")
+	if len(f.log) > 0 {
+		r = judging.Enough(r, f.removed, 1, "objects were swept")
+	}
+	return r
+}
+
+// mustBeKept reports whether the clients' history proves that the snapshot of a query existed throughout the query.
+func (f *facts) mustBeKept(query *history.Op) bool {
+	newestUntil := query.Call // the snapshot was not superseded before this time
+	if at := pinnedAt(query); at > 0 {
+		if f.seenBefore(query.Call) < at {
+			return false
+		}
+		newestUntil = 0
+		for i := range f.h.Ops {
+			if r, ok := newest(&f.h.Ops[i]); ok && uint64(r.Number) <= at {
+				newestUntil = f.h.Ops[i].Call
+			}
+		}
+	}
+	return query.Return < newestUntil+l.Kept && !slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
+		return w.Form == "expire" && w.Start <= query.Return && f.inFlightUntil(w) >= newestUntil
+	})
+}
+
+// inFlightUntil returns the last time at which a request of an admin operation may take effect. A fault can hold a
+// request back, so that is the end of the next fault-free period of a failover's length.
+func (f *facts) inFlightUntil(w history.Window) time.Duration {
+	faultFree, period := judging.FaultFree{Of: judging.Harmful | judging.Reorders}, judging.Failover(f.t)
+	from := w.End
+	for from < f.h.End && !faultFree.Between(f.h, from, from+period) {
+		from += time.Second
+	}
+	return from + period
+}
