@@ -18,17 +18,26 @@ const (
 	abroadMost = 400 * time.Millisecond
 )
 
+// Messages between nodes.
+const (
+	forwarding = 2                    // a request to another node, and its reply
+	round      = 4                    // a leader's message to both followers, and their replies
+	perRead    = forwarding + round   // a quorum confirms the leader
+	perWrite   = forwarding + 2*round // the entry, and then the new commit index
+)
+
 // prompt returns R2, the budgets for latency and messages after recovery.
 func prompt(t nodes.Topology) labs.Guarantee {
-	const perPoll, spare = 7, 14 // messages: a poll is a forwarded read, which a quorum confirms
+	const spare = 60 // per second, for key rotations and the lookups of unknown keys
 	groups, after := identity.Groups(t), judging.Elections(t, 5*time.Second)
-	polls := int(time.Duration(perPoll*len(t.Members)*len(groups)) * time.Second / identity.PollInterval)
+	polls := int(time.Duration(perRead*len(t.Members)*len(groups)) * time.Second / identity.PollInterval)
 	idle := judging.Heartbeats(identity.System(), t, groups) + polls + spare
 	return labs.Guarantee{
 		ID: "R2", Name: "prompt-in-calm", Tier: labs.TierImplementation, Since: 1, Timed: true, Under: labs.SafetyFaults,
 		Statement: fmt.Sprintf("From %s after the last fault, every request is answered within %s in its organisation's region, and within %s "+
-			"from another region. Nodes exchange at most %d messages per second, plus 6 per write and 2 per remote read.",
-			judging.Limit(after), judging.Limit(homeMost), judging.Limit(abroadMost), idle),
+			"from another region. Nodes exchange at most %d messages per second, "+
+			"plus %d per write, %d per read of keys and %d per remote access.",
+			judging.Limit(after), judging.Limit(homeMost), judging.Limit(abroadMost), idle, perWrite, perRead, forwarding),
 		Checker: checker.Calm{
 			Class: "requests", After: after, Served: labs.Answered, PerMille: 1000, PerSecond: idle, Each: sends,
 			Within: func(op *history.Op) time.Duration {
@@ -41,15 +50,16 @@ func prompt(t nodes.Topology) labs.Guarantee {
 	}
 }
 
-// sends is how many messages an operation takes. What changes nothing is answered by any node of who is asked; the rest goes to a
-// leader, and to a quorum of its group.
+// sends returns the most messages that an operation takes.
 func sends(op *history.Op) int {
 	switch op.In.(type) {
-	case identity.Access, identity.Keys:
+	case identity.Access:
 		if askedOf(op) == op.Region {
 			return 0
 		}
-		return 2
+		return forwarding
+	case identity.Keys:
+		return perRead
 	}
-	return 6
+	return perWrite
 }

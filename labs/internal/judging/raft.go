@@ -73,7 +73,7 @@ func (k KeepUp) Check(h *history.History) history.Result {
 		index uint64
 	}
 	first, inTime := map[entry]time.Duration{}, map[entry][]nodes.ID{}
-	stable := map[string]time.Duration{} // from when a group's leader and members no longer change
+	stable := map[string]time.Duration{}                               // from when a group's leader and members no longer change
 	reported, newest := map[entry][]nodes.ID{}, map[[2]string]uint64{} // newest: by group and replica
 	var order []entry
 	for i := range h.Events {
