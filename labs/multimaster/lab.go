@@ -37,9 +37,11 @@ func Lab() labs.Lab {
 		Resolve:    labs.Leader,
 		Guarantees: guarantees,
 		Audits:     []labs.Audit{replays()},
-		// The cut of a region is listed separately because A2 to A6 need it. A5 starts after failover and needs a long cut.
+		// The cut of a region is listed separately because A2 to A6 need it. A5 starts after failover and needs a long cut,
+		// the longer one under the longest election timeout.
 		Faults: []string{
-			"partition", "partition:region", "partition:region:for=9s", "kill", "power-loss", "pause", "slow", "reorder", "loss", "lost-reply", "clock",
+			"partition", "partition:region", "partition:region:for=9s", "partition:region:for=11s",
+			"kill", "power-loss", "pause", "slow", "reorder", "loss", "lost-reply", "clock",
 			"duplicate", "duplicate:late", "corrupt", "clog", "restart-all", "wipe", "disk", "ops", "ops:move", "membership", "upgrade",
 			"client-crash", "duplicate-submit",
 		},
