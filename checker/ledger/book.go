@@ -436,6 +436,7 @@ func (b *Book) Open() (open []Breach) {
 			}
 			x := p.part(s)
 			switch {
+			case x.Prepared == nil && b.Logs[s].First > 0 && s != p.Accepted.Shard: // its part may have been compacted
 			case p.State() == "posted" && x.Posted == nil:
 				what := fmt.Sprintf("payment %s is decided as posted, but its legs in %s were never posted", p.ID, s)
 				open = append(open, Breach{Atomic, p.Decided.Shard, p.Decided.Index, what})

@@ -118,7 +118,7 @@ func (f *folder) released(e *Entry, p *Payment) {
 		return
 	}
 	x := p.part(f.log.Shard)
-	if x.Prepared == nil || x.ended() {
+	if x.Prepared == nil && f.log.First == 0 || x.ended() {
 		f.breach(Atomic, e, "payment %s is released, but this shard held no reservation for it", p.ID)
 	}
 	x.Released = e

@@ -1,6 +1,7 @@
 package settlement_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -36,5 +37,35 @@ func TestWhatWasNotReadAccusesNobody(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// If a log is compacted before the auditors have read its start, the run is judged by the rest.
+func TestACompactedStartThatWasNotReadAccusesNobody(t *testing.T) {
+	run := trial.Do(t, labs.Options{
+		Seed: 3, Nemesis: []string{"ops:compact"}, Time: 40 * time.Second, Demands: settings(map[string]string{"kept-segments": "1"}),
+	})
+	guarantees := settlement.Lab().Guarantees(run.Topology)
+	judged := 0
+	for _, shard := range []string{"EU1", "EU2", "US1", "AP1"} {
+		h := *run.History
+		h.Ops = slices.Clone(h.Ops)
+		for i := range h.Ops {
+			if out, ok := h.Ops[i].Out.(s.Entries); ok && out.Shard == shard && out.First < s.SegmentSize {
+				h.Ops[i].Out, h.Ops[i].Outcome = nil, history.Unknown
+			}
+		}
+		for _, g := range guarantees {
+			r := g.Checker.Check(&h)
+			if r.Verdict == history.Fail {
+				t.Errorf("without the start of %s, %s fails: %s", shard, g.ID, r.Reason)
+			}
+			if g.ID == "L13" && r.Verdict == history.Pass {
+				judged++
+			}
+		}
+	}
+	if judged < 2 {
+		t.Errorf("the rest of the log was judged for only %d shards", judged)
 	}
 }
