@@ -14,6 +14,8 @@ var (
 		"ledger time after which an undecided payment expires, unless its client sets a time")
 	quoteLifetime = durationKnob("quote-lifetime", QuoteFor, 500*time.Millisecond, time.Minute,
 		"ledger time for which an FX quote is valid")
+	quoteTimeout = durationKnob("quote-timeout", 600*time.Millisecond, 300*time.Millisecond, 700*time.Millisecond,
+		"time without a reply from the FX engine after which a leader answers that there is no quote")
 	rateInterval = durationKnob("rate-interval", 500*time.Millisecond, 100*time.Millisecond, time.Second,
 		"interval between updates of the exchange rates")
 	windowLength = durationKnob("window-length", WindowLength, time.Second, time.Minute,
@@ -32,8 +34,8 @@ var (
 		"full segments of entries that compaction retains")
 
 	knobs = []nodes.Knob{
-		keyWindow, paymentExpiry, quoteLifetime, rateInterval, windowLength, resendInterval, queryDelay, earlyReply,
-		scrubInterval, blockEntries, keptSegments,
+		keyWindow, paymentExpiry, quoteLifetime, quoteTimeout, rateInterval, windowLength, resendInterval, queryDelay,
+		earlyReply, scrubInterval, blockEntries, keptSegments,
 	}
 )
 
@@ -51,6 +53,7 @@ type Tuning struct {
 	KeyWindow     time.Duration // idempotency-window
 	PaymentExpiry time.Duration // payment-expiry
 	QuoteLifetime time.Duration // quote-lifetime
+	QuoteTimeout  time.Duration // quote-timeout
 	RateInterval  time.Duration // rate-interval
 	RateLifetime  time.Duration // time after its last update at which a rate is no longer quoted
 	WindowLength  time.Duration // window-length
@@ -58,7 +61,7 @@ type Tuning struct {
 	QueryDelay    time.Duration // query-delay
 	EarlyReply    time.Duration // early-reply-delay
 	ScrubInterval time.Duration // scrub-interval
-	Tick          time.Duration // the resolution of Resend, QueryDelay and EarlyReply
+	Tick          time.Duration // the resolution of a leader's timeouts
 	Election      time.Duration // a shard's election timeout at the default of raft-election-timeout
 	Heartbeat     time.Duration // raft-heartbeat
 
@@ -74,6 +77,7 @@ func TuningOf(t nodes.Topology) Tuning {
 		KeyWindow:     keyWindow.Duration(t),
 		PaymentExpiry: paymentExpiry.Duration(t),
 		QuoteLifetime: quoteLifetime.Duration(t),
+		QuoteTimeout:  quoteTimeout.Duration(t),
 		RateInterval:  rateInterval.Duration(t),
 		RateLifetime:  staleAfter * rateInterval.Duration(t),
 		WindowLength:  windowLength.Duration(t),

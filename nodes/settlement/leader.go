@@ -130,9 +130,7 @@ func (l *leader) Tick(env nodes.Env) {
 	for _, d := range slices.Clone(l.drives) {
 		l.driveTick(env, d)
 	}
-	l.group.Late(env, ticks(l.tuning.EarlyReply), func(name string, w *replicated.Waiter) any {
-		return l.late(env, name, w)
-	})
+	l.group.Late(env, 1, func(name string, w *replicated.Waiter) any { return l.late(env, name, w) })
 	for _, p := range l.sortedParts() {
 		p.ticks++
 		due := p.ticks >= ticks(l.tuning.QueryDelay) && p.ticks%ticks(l.tuning.Resend) == 0
@@ -151,15 +149,17 @@ func (l *leader) Tick(env nodes.Env) {
 	l.windowsTick(env)
 }
 
-// late answers one who has waited for long with what there is to tell.
+// late returns the reply to a request that has waited for its timeout, and nil for any other.
 func (l *leader) late(env nodes.Env, name string, w *replicated.Waiter) any {
 	switch w.Request.(type) {
 	case *command:
-		if p := l.keys[name]; p != nil && p.ID != "" {
+		if p := l.keys[name]; p != nil && p.ID != "" && w.Ticks >= ticks(l.tuning.EarlyReply) {
 			return l.acknowledge(env, p)
 		}
 	case GetQuote:
-		return NoQuote{"the FX engine does not answer"}
+		if w.Ticks >= ticks(l.tuning.QuoteTimeout) {
+			return NoQuote{"the FX engine does not answer"}
+		}
 	}
 	return nil
 }
