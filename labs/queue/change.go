@@ -178,12 +178,27 @@ func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n i
 				if homeOf(s) != home || s.Epoch != p.Generation*1000+1 {
 					continue
 				}
-				if n++; begun[s] > known+servedWithin {
+				within := servedWithin
+				if unheld(p, s.Range) {
+					within += j.ShardRetry + j.Tick
+				}
+				if n++; begun[s] > known+within {
 					return n, fmt.Sprintf("region %s knew of its promotion at %s, but did not serve %s within %s",
-						p.Region, judging.Seconds(known), s, judging.Seconds(servedWithin))
+						p.Region, judging.Seconds(known), s, judging.Seconds(within))
 				}
 			}
 		}
 	}
 	return n, ""
+}
+
+// unheld reports whether the last shard that a promotion declared for a range is empty. The promoted region may have known that
+// shard only as the child of a sealed one, and must hand it over to its group before the successor can start.
+func unheld(p promotion, keys string) bool {
+	for _, c := range slices.Backward(p.Declared) { // children come after their parents
+		if c.Shard.Range == keys {
+			return c.Seq == 0
+		}
+	}
+	return false
 }

@@ -195,7 +195,8 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 		}, {
 			ID: "Q28", Name: "changes-hands-at-once", Since: 2, Timed: true, Inside: true,
 			Statement: statement("After recovery, a child is served within %s of its parent's seal. A promotion completes within %s, "+
-				"and its shards are served within %s of its announcement. Leaders change only on request.",
+				"and its shards are served within %s of its announcement, or one retry later if they continue an empty shard. "+
+				"Leaders change only on request.",
 				handedWithin, j.MirrorLag, servedWithin),
 			Checker: checker.Func(j.changes),
 		}, {

@@ -211,6 +211,13 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 		s.h.Events[len(s.h.Events)-1].At += late
 		s.h.End = 16 * time.Second
 	}
+	continued := func(s *story, end uint64) {
+		promotion(s, 1, 8*time.Second, q.Cursor{Shard: first, Seq: end})
+		s.h.Events = append(s.h.Events,
+			history.Event{At: 8 * time.Second, Node: "b1", Event: q.Learnt{Home: "A", Generation: 1}},
+			history.Event{At: 8200 * time.Millisecond, Node: "b1", Event: q.Serves{Group: "B1", Shard: second}})
+		s.h.End = 16 * time.Second
+	}
 	held := func(s *story, region string, call time.Duration, state q.State) {
 		out := q.Described{Region: region, Served: "A", Shards: []q.State{state}}
 		for range 10 {
@@ -295,6 +302,8 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 
 		{"Q28", "both children are there at once", history.Pass, func(s *story) { split(s, 2*time.Millisecond) }},
 		{"Q28", "a child has to wait", history.Fail, func(s *story) { split(s, 200*time.Millisecond) }},
+		{"Q28", "a promoted region serves late", history.Fail, func(s *story) { continued(s, 5) }},
+		{"Q28", "the shard before had to be handed over", history.Pass, func(s *story) { continued(s, 0) }},
 		{"Q28", "a leader is replaced in calm", history.Fail, func(s *story) {
 			s.event("a2", raftlog.Leads{Group: "A1"})
 			s.h.Events[0].At = 12 * time.Second
