@@ -71,7 +71,8 @@ func (j *judge) done(h *history.History) history.Result {
 		case w.done:
 			done++
 		case last.Return-w.first > j.doneWithin() && w.rounds >= attempts:
-			return refute(h, w.ops[len(w.ops)-5:], "was the last of %d attempts in %s, and none succeeded although all faults had healed",
+			return refute(h, w.ops[len(w.ops)-5:],
+				"was the last of %d attempts in %s, and none succeeded although all faults had healed",
 				len(w.ops), last.Return-w.first)
 		}
 	}

@@ -28,7 +28,8 @@ func (j *judge) fits(h *history.History) history.Result {
 			continue
 		}
 		if before, more := listed[in.Home]; more && len(out.Names) == 0 {
-			return refute(h, []int{before, i}, "returned no effects of keyspace %s, but the previous page had announced more", in.Home)
+			return refute(h, []int{before, i}, "returned no effects of keyspace %s, but the previous page had announced more",
+				in.Home)
 		}
 		if delete(listed, in.Home); out.More {
 			listed[in.Home] = i

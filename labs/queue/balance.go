@@ -151,7 +151,8 @@ func (j *judge) wasCold(h *history.History, s q.Shard, at time.Duration) history
 		return history.Skipped("the time of the decision is not known")
 	}
 	if n, _ := j.hashed(h, s, from, to); n > atRate(j.MergeRate, j.MergeAfter) {
-		return refute(h, nil, "%s was merged automatically at %s, but its keys got %d records from %s to %s", s, at, n, from, to)
+		return refute(h, nil, "%s was merged automatically at %s, but its keys got %d records from %s to %s",
+			s, at, n, from, to)
 	}
 	return history.Passed("the shard was cold")
 }
@@ -244,12 +245,14 @@ func (j *judge) halved(h *history.History) history.Result {
 		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(min(len(a.group), 1), min(len(b.group), 1)), compareShards(a.shard, b.shard))
 	})
 	split, asked := 0, j.middles(h)
-	toldBy := j.duration(replicated.Heartbeat) + j.Tick // followers learn of a commit with the next heartbeat
+	// Followers learn of a commit with the next heartbeat.
+	toldBy := j.own(replicated.Heartbeat).Duration(j.topology) + j.Tick
 	for i, t := range turns {
 		end := f.seals[t.shard]
 		home := homeOf(t.shard)
 		if _, at, ok := end.middle(); ok && t.group == "" && at != middleOf(t.shard) && !asked[border{home, at}] {
-			return refute(h, nil, "%s was split after hash %04x at %s, which is not the middle of the shard or of a requested range",
+			return refute(h, nil,
+				"%s was split after hash %04x at %s, which is not the middle of the shard or of a requested range",
 				t.shard, at, t.at)
 		}
 		if t.group != "" || len(end.children) != 2 || generationOf(t.shard) != f.generation(home, t.at) {
@@ -279,7 +282,8 @@ func (j *judge) halved(h *history.History) history.Result {
 		split++
 		for group, n := range shards {
 			if left == right && group != left && n <= shards[left] && j.share(left, group) {
-				return refute(h, nil, "group %s serves both halves of %s after the split at %s, although another group had no more shards",
+				return refute(h, nil,
+					"group %s serves both halves of %s after the split at %s, although another group had no more shards",
 					left, t.shard, t.at)
 			}
 		}

@@ -27,7 +27,7 @@ type bounds struct {
 	q.Tuning
 	topology nodes.Topology
 	regions  []string
-	knobs    []nodes.Knob
+	system   nodes.System
 
 	failover   time.Duration // after a fault, until every group has a leader again
 	roundTrip  time.Duration // between the two most distant regions
@@ -44,7 +44,7 @@ type bounds struct {
 }
 
 func newBounds(t nodes.Topology) bounds {
-	b := bounds{Tuning: q.TuningOf(t), topology: t, regions: t.Regions(), knobs: q.System().Knobs, failover: judging.Failover(t)}
+	b := bounds{Tuning: q.TuningOf(t), topology: t, regions: t.Regions(), system: q.System(), failover: judging.Failover(t)}
 	for _, region := range b.regions {
 		b.roundTrip = max(b.roundTrip, b.farthest(region))
 	}
@@ -57,12 +57,10 @@ func newBounds(t nodes.Topology) bounds {
 	return b
 }
 
-// duration returns the value of one of the knobs that all designs have.
-func (b *bounds) duration(k nodes.Knob) time.Duration { return b.own(k).Duration(b.topology) }
-
 // own returns a shared knob with the queue's default.
 func (b *bounds) own(shared nodes.Knob) nodes.Knob {
-	return b.knobs[slices.IndexFunc(b.knobs, func(k nodes.Knob) bool { return k.Name == shared.Name })]
+	all := b.system.Knobs
+	return all[slices.IndexFunc(all, func(k nodes.Knob) bool { return k.Name == shared.Name })]
 }
 
 // way returns the round trip between two regions.

@@ -38,7 +38,8 @@ func (j *judge) changes(h *history.History) history.Result {
 			}
 		case raftlog.Leads:
 			if e.At > h.Healed+judging.Recovery && !asked[b.Group] {
-				return refute(h, nil, "%s became the leader of %s at %s without a request, %s after the last fault", e.Node, b.Group, e.At, e.At-h.Healed)
+				return refute(h, nil, "%s became the leader of %s at %s without a request, %s after the last fault",
+					e.Node, b.Group, e.At, e.At-h.Healed)
 			}
 		}
 	}
@@ -108,7 +109,8 @@ func (j *judge) followed(h *history.History) history.Result {
 	}
 	took := elections(h, leads)
 	if median, above := medianAbove(took, j.medianElection()); above {
-		return refute(h, nil, "the median of %d elections after a leader failed was %s; the limit is %s", len(took), median, j.medianElection())
+		return refute(h, nil, "the median of %d elections after a leader failed was %s; the limit is %s",
+			len(took), median, j.medianElection())
 	}
 	read, f := 0, j.facts(h)
 	for i := range h.Ops {

@@ -154,7 +154,8 @@ func (j *judge) sealsAgree(h *history.History) history.Result {
 				continue
 			}
 			if end.seq != b.Seq || !slices.Equal(end.children, b.Children) {
-				return refute(h, nil, "%s sealed %s at offset %d with children %s (%s), but another replica sealed it at %d with %s",
+				return refute(h, nil,
+					"%s sealed %s at offset %d with children %s (%s), but another replica sealed it at %d with %s",
 					e.Node, b.Shard, b.Seq, shardList(b.Children), e.At, end.seq, shardList(end.children))
 			}
 		case q.Serves:
@@ -162,7 +163,8 @@ func (j *judge) sealsAgree(h *history.History) history.Result {
 			slices.SortFunc(of, compareShards)
 			for _, p := range of {
 				if end := f.seals[p]; e.At < end.at {
-					return refute(h, nil, "%s served %s from %s, but its parent %s was sealed only at %s", e.Node, b.Shard, e.At, p, end.at)
+					return refute(h, nil, "%s served %s from %s, but its parent %s was sealed only at %s",
+						e.Node, b.Shard, e.At, p, end.at)
 				}
 			}
 		}
@@ -189,7 +191,8 @@ func (j *judge) sealed(h *history.History) history.Result {
 		case q.SendOK:
 			last := out.Seq + uint64(len(h.Ops[i].In.(q.Send).Values)) - 1
 			if end, known := f.seals[out.Shard]; known && last > end.seq {
-				return refute(h, []int{i}, "got offset %d of %s, but that shard was sealed at offset %d", last, out.Shard, end.seq)
+				return refute(h, []int{i}, "got offset %d of %s, but that shard was sealed at offset %d",
+					last, out.Shard, end.seq)
 			}
 		case q.Records:
 			n := len(out.Records)
@@ -252,7 +255,8 @@ func (j *judge) opened(h *history.History) history.Result {
 		}
 		for _, p := range parents[in.Shard] {
 			if done := asked[progress{in.Home + " " + in.Group, p.Shard}]; done < p.Seq {
-				return refute(h, []int{i}, "gave group %s records of %s, but the group had committed only %d of the %d records of its parent %s",
+				return refute(h, []int{i},
+					"gave group %s records of %s, but the group had committed only %d of the %d records of its parent %s",
 					in.Group, in.Shard, done, p.Seq, p.Shard)
 			}
 		}

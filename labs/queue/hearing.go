@@ -45,7 +45,8 @@ func (j *judge) heard(h *history.History) history.Result {
 			continue // it waits anew at each leader, and its client has less patience
 		}
 		if asked++; op.Out == nil {
-			return refute(h, []int{i}, "got no reply from %s for %s, although all faults had healed", op.Node, op.Return-op.Call)
+			return refute(h, []int{i}, "got no reply from %s for %s, although all faults had healed",
+				op.Node, op.Return-op.Call)
 		}
 	}
 	return history.Passed("%s got a reply", judging.Count(asked, "request"))
@@ -89,7 +90,8 @@ func (j *judge) resumed(h *history.History) history.Result {
 				}
 				for _, c := range s.Cursors {
 					if !at(c.Group, s.Shard, c.Seq) {
-						return refute(h, []int{i}, "shows cursor %d for %s in region %s, but group %s had committed more over %s earlier",
+						return refute(h, []int{i},
+							"shows cursor %d for %s in region %s, but group %s had committed more over %s earlier",
 							c.Seq, s.Shard, out.Region, c.Group, knownBy)
 					}
 				}
@@ -124,7 +126,8 @@ func (j *judge) counted(h *history.History) history.Result {
 		}
 		out, ok := op.Out.(q.Delivered)
 		if ok && out.Fresh < fresh && op.Return-op.Call < askedOnce && j.steady.Between(h, op.Call-j.failover, op.Return) && !f.stirred(op, time.Second) {
-			return refute(h, []int{i}, "had %s, but the sink counted %d as fresh", judging.Count(fresh, "new record"), out.Fresh)
+			return refute(h, []int{i}, "had %s, but the sink counted %d as fresh",
+				judging.Count(fresh, "new record"), out.Fresh)
 		}
 	}
 	return history.Passed("the sink counted %s correctly", judging.Count(len(delivered), "record"))

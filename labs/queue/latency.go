@@ -10,7 +10,6 @@ import (
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/raftlog"
-	"faultlab/nodes/replicated"
 )
 
 // This file judges latency and message budgets after recovery (Q17, Q27). Retries hide many bugs from clients, and these
@@ -27,14 +26,13 @@ const (
 // perSecond returns the budget of messages per second that do not depend on requests.
 func (j *judge) perSecond() int {
 	const (
-		perHeartbeat = 4  // a heartbeat to two followers, and their replies
-		perPull      = 14 // the pull and its reply, a quorum read at the origin, and a log entry at the mirror
-		perLook      = 2 * q.GroupsPerRegion
+		perPull = 14 // the pull and its reply, a quorum read at the origin, and a log entry at the mirror
+		perLook = 2 * q.GroupsPerRegion
 	)
 	rate := func(messages int, every time.Duration) int { return int(time.Duration(messages) * time.Second / every) }
 	regions := len(j.regions)
 	pulls, consumerGroups := regions*(regions-1)*q.GroupsPerRegion, 2*regions
-	return rate(perHeartbeat*len(j.groups), j.duration(replicated.Heartbeat)) +
+	return judging.Heartbeats(j.system, j.topology, j.groups) +
 		rate(perPull*pulls, min(j.MirrorInterval, j.MirrorHold)) +
 		rate(perLook*consumerGroups, j.AssignInterval)
 }

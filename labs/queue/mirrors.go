@@ -117,7 +117,8 @@ func (j *judge) mirrored(h *history.History) history.Result {
 			compared += out.Compared
 			for _, c := range out.Repaired {
 				if !slices.ContainsFunc(f.flips(), func(o *flipped) bool { return o.op < i && o.region == region && o.Shard == c.Shard }) {
-					return refute(h, []int{i}, "found that region %s's mirror of %s differs from the shard at offset %d", region, c.Shard, c.Seq)
+					return refute(h, []int{i}, "found that region %s's mirror of %s differs from the shard at offset %d",
+						region, c.Shard, c.Seq)
 				}
 			}
 		case q.Records:
@@ -127,10 +128,12 @@ func (j *judge) mirrored(h *history.History) history.Result {
 			for k, v := range f.values[i] {
 				at, n := place{out.Shard, out.Records[k].Seq}, f.of(v)
 				if n == nil {
-					return refute(h, []int{i}, "got record %s from region %s's mirror of %s, but no client sent it", v, region, out.Shard)
+					return refute(h, []int{i}, "got record %s from region %s's mirror of %s, but no client sent it",
+						v, region, out.Shard)
 				}
 				if want := original[at]; want != nil && want != v {
-					return refute(h, []int{i}, "got record %s from region %s's mirror at %s, but the shard has record %s there", v, region, at, want)
+					return refute(h, []int{i}, "got record %s from region %s's mirror at %s, but the shard has record %s there",
+						v, region, at, want)
 				}
 				if read++; !slices.Contains(readers[n], region) {
 					readers[n] = append(readers[n], region)
@@ -230,14 +233,17 @@ func (j *judge) lag(h *history.History) history.Result {
 		settled := caughtUp.During(h, op) && !f.changed(home, op.Call-j.healthy, op.Return)
 		if !out.Copy {
 			if region, _ := f.served(home, op.Call); settled && region != op.Region && op.Call > j.healthy {
-				return refute(h, []int{i}, "of %s is not marked as coming from a mirror, but region %s does not serve that shard", out.Shard, op.Region)
+				return refute(h, []int{i},
+					"of %s is not marked as coming from a mirror, but region %s does not serve that shard",
+					out.Shard, op.Region)
 			}
 			continue
 		}
 		if label := time.Duration(out.LagMs+1) * time.Millisecond; op.Return < clocks {
 			labels++
 			if must := before(acks[out.Shard], op.Call-label); must > out.End {
-				return refute(h, []int{i}, "shows a lag of %s for region %s's mirror of %s, but the mirror lacks offset %d, which is older",
+				return refute(h, []int{i},
+					"shows a lag of %s for region %s's mirror of %s, but the mirror lacks offset %d, which is older",
 					label-time.Millisecond, op.Region, out.Shard, must)
 			}
 		}
@@ -246,7 +252,8 @@ func (j *judge) lag(h *history.History) history.Result {
 		}
 		bounded++
 		if must := before(acks[out.Shard], op.Call-j.lagBound); must > out.End {
-			return refute(h, []int{i}, "shows that region %s's mirror of %s lacks offset %d, %s after its acknowledgement; the limit is %s",
+			return refute(h, []int{i},
+				"shows that region %s's mirror of %s lacks offset %d, %s after its acknowledgement; the limit is %s",
 				op.Region, out.Shard, must, op.Call-reached(acks[out.Shard], must), j.lagBound)
 		}
 	}

@@ -94,7 +94,8 @@ func (j *judge) dense(h *history.History) history.Result {
 		}
 		shown += len(out.Records)
 		if next-1 > max(out.End, after) {
-			return refute(h, []int{i}, "returned offset %d of %s, but reports that the shard ends at %d", next-1, out.Shard, out.End)
+			return refute(h, []int{i}, "returned offset %d of %s, but reports that the shard ends at %d",
+				next-1, out.Shard, out.End)
 		}
 		if len(out.Records) == 0 && after < out.End {
 			return refute(h, []int{i}, "returned no record after offset %d, although %s ends at %d", after, out.Shard, out.End)

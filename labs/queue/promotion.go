@@ -30,7 +30,8 @@ func (j *judge) planned(h *history.History) history.Result {
 			}
 			followed++
 			if !slices.ContainsFunc(p.Declared, func(c q.Cursor) bool { return generationOf(c.Shard) == was.Generation }) {
-				return refute(h, nil, "promotion %d of keyspace %s, to region %s at %s, has the whole lineage of promotion %d but none of its successors",
+				return refute(h, nil,
+					"promotion %d of keyspace %s, to region %s at %s, has the whole lineage of promotion %d but none of its successors",
 					p.Generation, home, p.Region, p.at, was.Generation)
 			}
 		}
@@ -49,7 +50,8 @@ func (j *judge) planned(h *history.History) history.Result {
 			}
 			sent++
 			if last := out.Seq + uint64(len(in.Values)) - 1; p.ends[out.Shard] < last {
-				return refute(h, []int{i}, "got offset %d of %s, but the planned promotion of region %s at %s left that record behind, %s after the last fault",
+				return refute(h, []int{i},
+					"got offset %d of %s, but the planned promotion of region %s at %s left that record behind, %s after the last fault",
 					last, out.Shard, p.Region, p.at, p.at-h.Healed)
 			}
 		}

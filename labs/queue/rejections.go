@@ -18,7 +18,8 @@ func (j *judge) refusedAreAbsent(h *history.History) history.Result {
 		}
 		refused++
 		if n := f.names[id{in.Producer, in.Number}]; n.placed && !n.tail {
-			return refute(h, []int{i}, "of record %s to key %s was refused, but that record is at %s", name(in.Producer, in.Number), in.Key, n.at)
+			return refute(h, []int{i}, "of record %s to key %s was refused, but that record is at %s",
+				name(in.Producer, in.Number), in.Key, n.at)
 		}
 	}
 	return history.Passed("none of %s is in the log", judging.Count(refused, "refused send"))
@@ -103,7 +104,8 @@ func (j *judge) undone(h *history.History) history.Result {
 		}
 		said++
 		if n := f.names[id{in.Producer, in.Number}]; n.placed || n.tail {
-			return refute(h, []int{i}, "of record %s was reported as not applied (%s), but it was applied", name(in.Producer, in.Number), no.Why)
+			return refute(h, []int{i}, "of record %s was reported as not applied (%s), but it was applied",
+				name(in.Producer, in.Number), no.Why)
 		}
 	}
 	if said == 0 {
@@ -135,7 +137,8 @@ func (j *judge) says(h *history.History) history.Result {
 				waited = min(waited, gatewayWait)
 			}
 			if waited > within {
-				return refute(h, []int{i}, "is invalid, and %s did not reject it within %s, although no fault was active", op.Node, within)
+				return refute(h, []int{i}, "is invalid, and %s did not reject it within %s, although no fault was active",
+					op.Node, within)
 			}
 			if op.Out != nil {
 				asked++
@@ -147,7 +150,8 @@ func (j *judge) says(h *history.History) history.Result {
 			continue
 		}
 		if asked++; op.Out == nil {
-			return refute(h, []int{i}, "got no reply from %s for %s, although that node was running", op.Node, op.Return-op.Call)
+			return refute(h, []int{i}, "got no reply from %s for %s, although that node was running",
+				op.Node, op.Return-op.Call)
 		}
 	}
 	if asked == 0 {

@@ -43,7 +43,8 @@ func (j *judge) snapshots(h *history.History) history.Result {
 				at = max(at, d.Index)
 			case h.Events[k].At > op.Return+snapshotWithin:
 				if taken++; d.Snapshot < at {
-					return refute(h, []int{i}, "succeeded when group %s was at entry %d, but at %s the last snapshot of %s was still at entry %d",
+					return refute(h, []int{i},
+						"succeeded when group %s was at entry %d, but at %s the last snapshot of %s was still at entry %d",
 						in.Group, at, h.Events[k].At, h.Events[k].Node, d.Snapshot)
 				}
 			}

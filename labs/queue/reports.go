@@ -75,7 +75,8 @@ func (j *judge) fenced(h *history.History) history.Result {
 		case q.Promoted:
 			for _, p := range f.promotions[b.Home] {
 				if p.Generation == b.Generation && (p.Region != b.Region || !reflect.DeepEqual(p.Declared, b.Declared)) {
-					return refute(h, nil, "nodes disagree on promotion %d of keyspace %s: at %s, %s has region %s with ends %s, but others have region %s with ends %s",
+					return refute(h, nil,
+						"nodes disagree on promotion %d of keyspace %s: at %s, %s has region %s with ends %s, but others have region %s with ends %s",
 						b.Generation, b.Home, e.At, e.Node, b.Region, endsNotIn(b.Declared, p.Declared), p.Region, endsNotIn(p.Declared, b.Declared))
 				}
 			}
@@ -84,7 +85,8 @@ func (j *judge) fenced(h *history.History) history.Result {
 				learnt[e.Node] = map[string][]promotion{}
 			}
 			if slices.ContainsFunc(learnt[e.Node][b.Home], func(p promotion) bool { return p.Generation >= b.Generation }) && len(judging.LosesData.Windows(h.Windows)) == 0 {
-				return refute(h, nil, "%s learned of promotion %d of keyspace %s a second time at %s, so it had forgotten the promotion",
+				return refute(h, nil,
+					"%s learned of promotion %d of keyspace %s a second time at %s, so it had forgotten the promotion",
 					e.Node, b.Generation, b.Home, e.At)
 			}
 			learnt[e.Node][b.Home] = append(learnt[e.Node][b.Home], promotion{Promoted: q.Promoted{Generation: b.Generation}, at: e.At})
@@ -109,7 +111,8 @@ func (j *judge) fenced(h *history.History) history.Result {
 		home := homeOf(out.Shard)
 		for _, l := range learnt[op.Node][home] {
 			if l.Generation > generationOf(out.Shard) && l.at < op.Call {
-				return refute(h, []int{i}, "got offset %d of %s from %s, which had known since %s that promotion %d excludes that offset",
+				return refute(h, []int{i},
+					"got offset %d of %s from %s, which had known since %s that promotion %d excludes that offset",
 					out.Seq, out.Shard, op.Node, l.at, l.Generation)
 			}
 		}
@@ -125,7 +128,8 @@ func (j *judge) fenced(h *history.History) history.Result {
 		}
 		for k := range in.Values {
 			if _, listed := tails[home][id{in.Producer, in.Number + uint64(k)}]; !listed && !f.canonical(out.Shard, out.Seq+uint64(k)) {
-				return refute(h, []int{i}, "got offset %d of %s, which a promotion left behind, but no report lists that record",
+				return refute(h, []int{i},
+					"got offset %d of %s, which a promotion left behind, but no report lists that record",
 					out.Seq+uint64(k), out.Shard)
 			}
 		}
@@ -156,7 +160,9 @@ func (j *judge) conserved(h *history.History) history.Result {
 		for _, region := range j.regions {
 			last, other := f.final(home, region)
 			if last != nil && other != nil && !reflect.DeepEqual(last.out, other.out) {
-				return refute(h, []int{other.op, last.op}, "on keyspace %s differs from the report that region %s gave just before", home, region)
+				return refute(h, []int{other.op, last.op},
+					"on keyspace %s differs from the report that region %s gave just before",
+					home, region)
 			}
 			if last == nil && f.vain(home, region) {
 				return history.Refuted(nil, "after recovery, region %s answered none of the requests for its report on keyspace %s", region, home)
@@ -178,9 +184,11 @@ func (j *judge) conserved(h *history.History) history.Result {
 			case n == nil:
 				return history.Refuted(nil, "the final report on keyspace %s lists record %s, which no client sent", home, name(at.producer, at.number))
 			case n.placed && !tail[at]:
-				return refute(h, []int{n.op}, "put record %s at %s, but the final report lists it as missing from the log", name(at.producer, at.number), n.at)
+				return refute(h, []int{n.op}, "put record %s at %s, but the final report lists it as missing from the log",
+					name(at.producer, at.number), n.at)
 			case !n.placed && tail[at]:
-				return refute(h, []int{n.op}, "has record %s, which the final report on keyspace %s lists as resent, but no client found it in the log",
+				return refute(h, []int{n.op},
+					"has record %s, which the final report on keyspace %s lists as resent, but no client found it in the log",
 					name(at.producer, at.number), home)
 			}
 		}
@@ -195,7 +203,8 @@ func (j *judge) conserved(h *history.History) history.Result {
 					continue
 				}
 				if _, listed := tail[id{in.Producer, in.Number + uint64(k)}]; !listed {
-					return refute(h, []int{i}, "to key %s was acknowledged at offset %d of %s, but after recovery that record is neither in the log nor in a report",
+					return refute(h, []int{i},
+						"to key %s was acknowledged at offset %d of %s, but after recovery that record is neither in the log nor in a report",
 						in.Key, out.Seq+uint64(k), out.Shard)
 				}
 			}
@@ -274,10 +283,12 @@ func (j *judge) everywhere(h *history.History) history.Result {
 			i := slices.IndexFunc(o.Shards, func(c q.State) bool { return c.Shard == s.Shard })
 			switch {
 			case i < 0:
-				return refute(h, []int{all.op, o.op}, "shows no mirror of %s in region %s, %s after the serving region listed that shard",
+				return refute(h, []int{all.op, o.op},
+					"shows no mirror of %s in region %s, %s after the serving region listed that shard",
 					s.Shard, o.Region, op.Call-h.Ops[all.op].Return)
 			case o.Shards[i].End < s.End:
-				return refute(h, []int{all.op, o.op}, "shows that region %s's mirror of %s ends at offset %d, %s after the shard had reached %d",
+				return refute(h, []int{all.op, o.op},
+					"shows that region %s's mirror of %s ends at offset %d, %s after the shard had reached %d",
 					o.Region, s.Shard, o.Shards[i].End, op.Call-h.Ops[all.op].Return, s.End)
 			}
 		}

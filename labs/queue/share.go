@@ -59,7 +59,8 @@ func (j *judge) shared(h *history.History) history.Result {
 		joined[member{generation{in.Home, in.Group, regime(out.Generation)}, in.Member}] = op
 		for _, l := range gone {
 			if l.home == g.home && l.group == g.group && op.Call > h.Ops[l.op].Return+leftWithin && g.number <= l.number {
-				return refute(h, []int{l.op, i}, "shows group %s of keyspace %s still in generation %d, %s after a consumer left it",
+				return refute(h, []int{l.op, i},
+					"shows group %s of keyspace %s still in generation %d, %s after a consumer left it",
 					g.group, g.home, g.number, op.Call-h.Ops[l.op].Return)
 			}
 		}
@@ -70,7 +71,9 @@ func (j *judge) shared(h *history.History) history.Result {
 				taken += int(to) - int(from) + 1
 			}
 			if alone++; taken != 1<<16 {
-				return refute(h, []int{i}, "made it the only consumer of a new group, but its shards cover only %d of %d hashes", taken, 1<<16)
+				return refute(h, []int{i},
+					"made it the only consumer of a new group, but its shards cover only %d of %d hashes",
+					taken, 1<<16)
 			}
 		}
 		of := owners[g]
@@ -80,7 +83,8 @@ func (j *judge) shared(h *history.History) history.Result {
 		}
 		for _, c := range out.Shards {
 			if who, known := of[c.Shard]; known && who != in.Member {
-				return refute(h, []int{i}, "assigned %s to consumer %s in generation %d of group %s, in which %s already had that shard",
+				return refute(h, []int{i},
+					"assigned %s to consumer %s in generation %d of group %s, in which %s already had that shard",
 					c.Shard, in.Member, g.number, in.Group, who)
 			}
 			of[c.Shard] = in.Member
@@ -140,7 +144,8 @@ func (j *judge) waited(h *history.History) history.Result {
 		}
 	}
 	if median, above := medianAbove(delays, wokenUsual); above {
-		return refute(h, nil, "in %d long polls, the median delay from acknowledgement to reply was %s; the limit is %s", len(delays), median, wokenUsual)
+		return refute(h, nil, "in %d long polls, the median delay from acknowledgement to reply was %s; the limit is %s",
+			len(delays), median, wokenUsual)
 	}
 	r := history.Passed("%s waited until the timeout, and %d until a record arrived", judging.Count(empty, "poll"), len(delays))
 	return judging.EnoughFaultFree(h, r, empty+len(delays), 10, "polls had to wait after recovery")
@@ -188,7 +193,8 @@ func (j *judge) recalled(h *history.History) history.Result {
 		}
 		again++
 		if no, is := op.Out.(q.NotNow); is && no.Why == q.TooOld {
-			return refute(h, []int{i}, "repeated record %s and was rejected as too old, but its producer had made only %s since",
+			return refute(h, []int{i},
+				"repeated record %s and was rejected as too old, but its producer had made only %s since",
 				name, judging.Count(last[in.Producer]-at, "send"))
 		}
 	}

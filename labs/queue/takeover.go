@@ -95,7 +95,8 @@ func (j *judge) patient(h *history.History) history.Result {
 					continue
 				}
 				if last := out.Seq + uint64(len(op.In.(q.Send).Values)) - 1; p.ends[out.Shard] < last {
-					return refute(h, []int{k}, "got offset %d of %s, but region %s was promoted without that record only %s after the request",
+					return refute(h, []int{k},
+						"got offset %d of %s, but region %s was promoted without that record only %s after the request",
 						last, out.Shard, p.Region, p.at-asked)
 				}
 			}

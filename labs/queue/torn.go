@@ -66,7 +66,8 @@ func (j *judge) torn(h *history.History) history.Result {
 		for _, end := range ends {
 			looked++
 			if b, torn := within(end); torn {
-				return refute(h, []int{b.op, i}, "shows that region %s's mirror of %s ends at offset %d, inside the send at offsets %d to %d",
+				return refute(h, []int{b.op, i},
+					"shows that region %s's mirror of %s ends at offset %d, inside the send at offsets %d to %d",
 					op.Region, end.Shard, end.Seq, b.first, b.last)
 			}
 		}

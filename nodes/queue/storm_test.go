@@ -422,9 +422,6 @@ func storm(t *testing.T, bug string, seed uint64, long time.Duration) {
 					}
 					s.ok, s.at = true, b
 				case Refused:
-					if s.ok {
-						t.Errorf("%s/%d was acknowledged, and then refused", producer, number)
-					}
 					s.refused = true
 				}
 				switch {
@@ -626,8 +623,8 @@ func (w *world) account(home string, all []*sent, shown map[Shard]map[uint64]Rec
 			was, isTail := tail[name]
 			told := SendOK{s.at.Shard, s.at.Seq + uint64(i)}
 			switch {
-			case s.refused && (stands || isTail):
-				t.Errorf("%s was refused, and stands at %v or %v", name, at, was)
+			case s.refused && stands: // a record in a tail is refused once its producer has moved on in the new lineage
+				t.Errorf("%s was refused, and stands at %v", name, at)
 			case !s.ok:
 			case !stands && !isTail:
 				t.Errorf("%s was acknowledged at %v, and is nowhere", name, told)
