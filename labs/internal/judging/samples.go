@@ -9,10 +9,10 @@ import (
 	"faultlab/checker/history"
 )
 
-const tooFew = "only %d %s; the minimum is %d"
+const tooFew = "too few %s (%d; the minimum is %d)"
 
 // Enough returns r if the run had at least the required number of samples, and otherwise unknown by chance: a longer run or
-// another seed may have them. A failure or an unknown verdict is never replaced. what follows the number in the reason, as
+// another seed may have them. A failure or an unknown verdict is never replaced. what follows "too few" in the reason, as
 // in "writes were acknowledged". The first count is added to the evidence as "seen".
 func Enough(r history.Result, n, required int, what string) history.Result {
 	if r.Verdict > history.Pass {
@@ -21,7 +21,7 @@ func Enough(r history.Result, n, required int, what string) history.Result {
 	evidence := map[string]any{"seen": n}
 	maps.Copy(evidence, r.Evidence)
 	if n < required {
-		r = history.Scarce(tooFew, n, what, required)
+		r = history.Scarce(tooFew, what, n, required)
 	}
 	r.Evidence = evidence
 	return r
@@ -31,7 +31,7 @@ func Enough(r history.Result, n, required int, what string) history.Result {
 // the run, so with too few the guarantee is not judged.
 func EnoughInFault(r history.Result, n, required int, what string) history.Result {
 	if r.Verdict == history.Pass && n < required {
-		return history.Skipped("under the faults of this run, "+tooFew, n, what, required)
+		return history.Skipped("under the faults of this run, "+tooFew, what, n, required)
 	}
 	return r
 }
@@ -39,7 +39,7 @@ func EnoughInFault(r history.Result, n, required int, what string) history.Resul
 // EnoughFaultFree is like [Enough] for samples that faults prevent or disqualify. See [Missing].
 func EnoughFaultFree(h *history.History, r history.Result, n, required int, what string) history.Result {
 	if r.Verdict <= history.Pass && n < required {
-		return Missing(h, tooFew, n, what, required)
+		return Missing(h, tooFew, what, n, required)
 	}
 	return Enough(r, n, required, what)
 }
