@@ -10,328 +10,233 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	p "faultlab/nodes/controlplane"
 	"faultlab/nodes/replicated"
 )
 
-// call returns the region of the service that is called, and whether that must always run. What is to be refused is none.
+// call returns the region of the service that a valid call is for, and whether the service is gold.
 func call(op *history.Op) (region string, gold, ok bool) {
 	in, ok := op.In.(p.Call)
-	if !ok || mistaken(in) {
+	if !ok || invalid(in) {
 		return "", false, false
 	}
-	return in.Service[:1], in.Service[1:] != "/s3", true
+	return in.Service[:1], in.Service[1:] != bronze, true
 }
 
-// served says that a call was done, or that a bronze service had no room for it.
-func served(op *history.Op) bool {
-	_, gold, _ := call(op)
-	_, told := op.Out.(replicated.NotNow)
-	return op.Outcome == history.OK || !gold && told
+// local reports whether op is a call from a client in a region to a service of that region.
+func local(op *history.Op, region string) bool {
+	of, _, _ := call(op)
+	return of == region && op.Region == region
 }
 
-// odd counts the operations that take something from a region. Clients that ask for everything twice, which no forecast knows,
-// count for two.
-func odd(windows []history.Window) (n int) {
+// calls are all valid calls. A bronze call that is rejected for lack of room counts as served.
+var calls = standard.Requests{
+	Name: "calls",
+	Of:   standard.Matching(func(op *history.Op) bool { _, _, ok := call(op); return ok }),
+	Served: func(op *history.Op) bool {
+		_, gold, _ := call(op)
+		_, rejected := op.Out.(replicated.NotNow)
+		return op.Outcome == history.OK || !gold && rejected
+	},
+}
+
+func succeeded(op *history.Op) bool { return op.Outcome == history.OK }
+
+// strain counts the faults that are not harmful, but take capacity or automation from a region. Duplicate submissions
+// count twice, because no forecast provides for double load.
+func strain(windows []history.Window) (n int) {
 	for _, w := range windows {
 		switch {
 		case w.Kind == "duplicate-submit":
 			n += 2
-		case w.Kind == "ops" && slices.Contains([]string{"drain", "wear", "replace", "mute", "freeze"}, w.Form):
+		case wears(w) || w.Form == "drain" || w.Form == "mute" || w.Form == "freeze":
 			n++
 		}
 	}
 	return n
 }
 
-// available are the promises of who is served while what is wrong, and of recovery.
-func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
-	inside := func(op *history.Op, region string) bool {
-		of, _, calls := call(op)
-		return calls && of == region && op.Region == region
+// disturb reports whether any of the faults is harmful or strains a region.
+func disturb(windows []history.Window) bool { return len(labs.Harmful(windows))+strain(windows) > 0 }
+
+func availability(t nodes.Topology) []labs.Guarantee {
+	const claim = "99% of local calls are served; only bronze calls may be rejected for lack of room."
+	cut := standard.RegionCut("A3", "available-inside-cut", strings.Replace(claim, "local", "its local", 1), calls,
+		func(_ *history.History, op *history.Op, region string, _ checker.Faults) bool {
+			return local(op, region)
+		})
+	cutOff := cut.Scope
+	cut.Scope = func(h *history.History, f checker.Faults) (string, bool) {
+		region, ok := cutOff(h, f)
+		return region, ok && strain(f.All()) == 0
 	}
-	return []labs.Guarantee{
-		{
-			ID: "A1", Name: "available-one-machine-down",
-			Statement: "While no more than one node is down, frozen or cut off, 99 % of all calls to services that must run are served from 3 s on, with no gap over 2 s.",
-			Under:     labs.SafetyFaults,
-			Checker: checker.Func(func(h *history.History) history.Result {
-				return checker.Availability{
-					Class: "calls to services that must run, with one node down at most",
-					When: func(f checker.Faults) bool {
-						harm := labs.Harmful(f.All())
-						return odd(f.All()) == 0 && labs.OneDown(len(t.Members), harm) || len(harm) == 0 && odd(f.All()) == 1
-					},
-					During: judging.NodeDown,
-					Of:     func(op *history.Op, _ checker.Faults) bool { _, gold, _ := call(op); return gold },
-					Settle: 3 * time.Second,
-				}.Check(withWear(h))
-			}),
-		}, {
-			ID: "A2", Name: "available-without-controllers",
-			Statement: "While all controllers of a region are gone, 99 % of the calls there are served, or told at once that a bronze service has no room.",
-			Under:     labs.SafetyFaults, Exercised: takesControllers,
-			Checker: checker.Func(func(h *history.History) history.Result {
-				return checker.Availability{
-					Class:  "calls in a region without controllers",
-					When:   func(f checker.Faults) bool { return uncontrolled(f) != "" },
-					Of:     func(op *history.Op, f checker.Faults) bool { return inside(op, uncontrolled(f)) },
-					Served: served, Least: 3 * time.Second,
-				}.Check(withWear(h))
-			}),
-		}, {
-			ID: "A3", Name: "available-inside-cut",
-			Statement: "While a region is cut off, 99 % of the calls of its own clients are served, or told at once that a bronze service has no room; the others see that they hear nothing of it.",
-			Under:     labs.SafetyFaults, Exercised: labs.CutsRegion,
-			Checker: checker.Func(func(h *history.History) history.Result {
-				if res := known.In(h).ages(); res.Verdict == history.Fail {
-					return res
-				}
-				cut := func(f checker.Faults) string {
-					region, _ := labs.OnlyCutOff(h.Members, f.Active, f.Recent)
-					if odd(f.All()) > 0 {
-						return ""
-					}
-					return region
-				}
-				return checker.Availability{
-					Class:  "calls inside a region that is cut off",
-					When:   func(f checker.Faults) bool { return cut(f) != "" },
-					Of:     func(op *history.Op, f checker.Faults) bool { return inside(op, cut(f)) },
-					Served: served, Least: 3 * time.Second,
-				}.Check(withWear(h))
-			}),
-		}, {
-			ID: "A4", Name: "available-without-telemetry",
-			Statement: "While the telemetry of a region is lost, 99 % of the calls there are served, or told at once that a bronze service has no room; and no replica is taken away for want of load.",
-			Under:     labs.SafetyFaults, Exercised: lacks("ops:mute", "no telemetry is lost in this run"),
-			Checker: checker.Func(func(h *history.History) history.Result {
-				f := known.In(h)
-				if res := f.scalesIn(); res.Verdict == history.Fail {
-					return res
-				}
-				later := withWear(h)
-				later.Windows = append(slices.DeleteFunc(later.Windows, func(w history.Window) bool { return w.Form == "mute" }), f.on("mute")...)
-				mute := func(f checker.Faults) string {
-					for _, region := range regions {
-						active := felt(region, f.Active)
-						muted := slices.ContainsFunc(active, func(w history.Window) bool { return w.Form == "mute" })
-						if muted && odd(active) == 1 && len(labs.Harmful(felt(region, f.All()))) == 0 {
-							return region
-						}
-					}
-					return ""
-				}
-				return checker.Availability{
-					Class:  "calls in a region without telemetry",
-					When:   func(f checker.Faults) bool { return mute(f) != "" },
-					Of:     func(op *history.Op, f checker.Faults) bool { return inside(op, mute(f)) },
-					Served: served, Least: 3 * time.Second,
-				}.Check(later)
-			}),
-		}, {
-			ID: "A5", Name: "gold-first",
-			Statement: "While a region has too little room for all, 99 % of the calls to its services that must run are served, and 99 % of those to others are served or told at once that there is no room.",
-			Under:     labs.SafetyFaults, Inside: true,
-			Checker: checker.Func(func(h *history.History) history.Result {
-				later := withWear(h)
-				later.Windows = append(later.Windows, known.In(h).short()...)
-				short := func(f checker.Faults, region string) bool {
-					return slices.ContainsFunc(f.Active, func(w history.Window) bool { return w.Form == "short" && w.Nodes[0] == region })
-				}
-				return checker.Availability{
-					Class: "calls to a region that is short of room",
-					When: func(f checker.Faults) bool {
-						return len(labs.Harmful(f.All())) == 0 && odd(f.All()) == 0 && slices.ContainsFunc(f.Active, func(w history.Window) bool { return w.Form == "short" })
-					},
-					Of: func(op *history.Op, f checker.Faults) bool {
-						region, _, calls := call(op)
-						return calls && short(f, region)
-					},
-					Served: served,
-				}.Check(later)
-			}),
-		}, {
-			ID: "A6", Name: "prompt",
-			Statement: "Where nothing is wrong, all machines of a region go by a new plan within 0.5 s, and replicas and volumes are where it says within 3 s.",
-			Under:     labs.SafetyFaults, Inside: true, Timed: true,
-			Checker: known.Judge(prompt),
-		}, {
-			ID: "A7", Name: "volumes",
-			Statement: "Where nothing is wrong, 99 % of what is asked of volumes is done.",
-			Under:     labs.SafetyFaults, Inside: true,
-			Checker: checker.Func(func(h *history.History) history.Result {
-				return checker.Availability{
-					Class: "requests for volumes",
-					When:  func(f checker.Faults) bool { return len(labs.Harmful(f.All())) == 0 && odd(f.All()) == 0 },
-					Of: func(op *history.Op, _ checker.Faults) bool {
-						switch in := op.In.(type) {
-						case p.Store:
-							return !mistaken(in)
-						case p.Read:
-							return slices.Contains(volumes, in.Volume)
-						}
-						return false
-					},
-					Settle: 3 * time.Second,
-				}.Check(withWear(h))
-			}),
-		}, quick(t), {
-			ID: "A9", Name: "moves-on",
-			Statement: "While one machine of a region is gone, and nothing else is wrong there, no more than one of five calls of its clients to services that must run waits for it, from 1 s on.",
-			Under:     labs.SafetyFaults, Timed: true, Exercised: troubled,
-			Checker: known.Judge(movesOn),
-		}, {
-			ID: "R1", Name: "recovers",
-			Statement: "Within 10 s of the last heal the services of every region answer clients of every region, and from then on 99 % of the calls are served, or told at once that a bronze service has no room; every volume is served, and every controller has its vote." + judging.WritesAgain,
-			Under:     labs.SafetyFaults,
-			Checker: checker.Recovery{
-				Writes: writeKinds, NeedsFault: true,
-				Class: "calls", Of: func(op *history.Op) bool { _, _, calls := call(op); return calls }, Served: served,
-				Pairs: func(op *history.Op) []string {
-					region, _, _ := call(op)
-					return []string{fmt.Sprintf("services of %s for clients in %s", region, op.Region)}
-				},
-				Unfinished: func(h *history.History) []string {
-					return append(labs.Unseated(h, func(group string) []nodes.ID { return layoutOf(t).Controllers[group] }), unread(t, h)...)
-				},
-			},
-		},
+	all := []labs.Guarantee{
+		machineDown(t).Guarantee(),
+		inEachRegion(t, standard.Outage{
+			ID: "A2", Name: "available-without-controllers", Exercised: downsControllers, Least: 3 * time.Second,
+			Statement: "While all controllers of a region are down, " + claim,
+		}, uncontrolled, local),
+		cut.Guarantee(),
+		inEachRegion(t, standard.Outage{
+			ID: "A4", Name: "available-without-telemetry", Exercised: has("ops:mute"), Least: 3 * time.Second,
+			Statement: "While a region's telemetry is lost, " + claim,
+		}, muted, local),
+		goldFirst(t),
+		standard.Outage{
+			ID: "A7", Name: "volumes", Statement: "While no fault is active, 99% of volume reads and writes succeed.",
+			Requests: standard.Requests{Name: "volume requests", Of: standard.Matching(usesVolume), Served: succeeded},
+			Scope:    func(_ *history.History, f checker.Faults) (string, bool) { return "", !disturb(f.All()) },
+			Settle:   judging.Failover(t),
+		}.Guarantee(),
 	}
+	for i, g := range all {
+		all[i].Checker = checker.Func(func(h *history.History) history.Result { return g.Checker.Check(withWear(h)) })
+	}
+	return append(all, recovery(t))
 }
 
-// unread names the volumes that nobody could read in the end.
-func unread(t nodes.Topology, h *history.History) (all []string) {
-	read, asked := map[string]bool{}, map[string]bool{}
-	for i := range h.Ops {
-		if _, reads := h.Ops[i].In.(p.Read); reads && h.Ops[i].Phase == history.Final {
-			asked[h.Ops[i].Region] = true
+// machineDown returns A1. It is also enforced under one operation that strains a region, and wear can take a machine down.
+func machineDown(t nodes.Topology) standard.Outage {
+	gold := standard.Matching(func(op *history.Op) bool { _, gold, _ := call(op); return gold })
+	o := standard.OneNodeDown(t, standard.Requests{Name: "gold calls", Of: gold, Served: succeeded})
+	oneDown := o.Scope
+	o.Name, o.Exercised = "available-one-machine-down", nil
+	o.Scope = func(h *history.History, f checker.Faults) (string, bool) {
+		if n := strain(f.All()); n > 0 {
+			return "", n == 1 && len(labs.Harmful(f.All())) == 0
 		}
-		if e, ok := servedBy(&h.Ops[i]); ok && h.Ops[i].Phase == history.Final {
-			read[e.Of] = true
+		return oneDown(h, f)
+	}
+	return o
+}
+
+// inEachRegion judges o for each region separately. when reports whether the guarantee applies to a region under some
+// faults, and covers selects the region's calls.
+func inEachRegion(t nodes.Topology, o standard.Outage, when func(region string, f checker.Faults) bool,
+	covers func(op *history.Op, region string) bool,
+) labs.Guarantee {
+	var all checker.All
+	for _, region := range t.Regions() {
+		o.Requests = calls
+		o.Requests.Name = "calls to region " + region
+		o.Requests.Of = standard.Matching(func(op *history.Op) bool { return covers(op, region) })
+		o.Scope = func(_ *history.History, f checker.Faults) (string, bool) { return region, when(region, f) }
+		all = append(all, o)
+	}
+	g := o.Guarantee()
+	g.Checker = checker.Func(func(h *history.History) history.Result {
+		var best history.Result // a failure in any region fails; otherwise one region with enough calls passes
+		for i, c := range all {
+			r := c.Check(h)
+			if r.Verdict == history.Fail {
+				return r
+			}
+			if i == 0 || best.Verdict == history.NotJudged || r.Verdict == history.Pass {
+				best = r
+			}
+		}
+		return best
+	})
+	return g
+}
+
+// goldFirst returns A5. It is enforced in all fault-free time, but a pass needs a region that lacked room.
+func goldFirst(t nodes.Topology) labs.Guarantee {
+	g := inEachRegion(t, standard.Outage{
+		ID: "A5", Name: "gold-first",
+		Statement: "While no fault is active, 99% of calls are served even in a region that lacks room; only bronze " +
+			"calls may be rejected for that.",
+	}, func(_ string, f checker.Faults) bool { return !disturb(f.All()) },
+		func(op *history.Op, region string) bool { of, _, _ := call(op); return of == region })
+	served := g.Checker
+	g.Checker = checker.Func(func(h *history.History) history.Result {
+		faultFree, displaced := judging.FaultFree{Of: judging.Harmful}, 0
+		for i := range h.Ops {
+			op := &h.Ops[i]
+			region, gold, ok := call(op)
+			out, done := op.Out.(p.Served)
+			if ok && !gold && (!done || labs.RegionOf(string(out.By)) != region) && faultFree.During(h, op) {
+				displaced++
+			}
+		}
+		return judging.EnoughInFault(served.Check(h), displaced, 20, "bronze calls found no room in their region")
+	})
+	return g
+}
+
+func usesVolume(op *history.Op) bool {
+	switch in := op.In.(type) {
+	case p.Store:
+		return !invalid(in)
+	case p.Read:
+		return slices.Contains(volumes, in.Volume)
+	}
+	return false
+}
+
+// uncontrolled reports whether a region's only fault keeps all its controllers down.
+func uncontrolled(region string, f checker.Faults) bool {
+	all := felt(region, f.All())
+	faults := labs.Harmful(all)
+	only := len(faults) == 1 && len(labs.Harmful(felt(region, f.Active))) == 1 && strain(all) == 0
+	return only && areControllers(faults[0].Down) && labs.RegionOf(faults[0].Down[0]) == region
+}
+
+// areControllers reports whether ids are exactly the controllers of one region.
+func areControllers[ID ~string](ids []ID) bool {
+	other := func(id ID) bool { return id[0] != ids[0][0] || isMachine(string(id)) }
+	return len(ids) == inControl && !slices.ContainsFunc(ids, other)
+}
+
+var downsControllers = labs.Lacks("no fault of this run stops exactly the controllers of a region", func(f nemesis.Fault) bool {
+	return labs.DownsOne(nemesis.Schedule{f}) == "" && (areControllers(f.Nodes) || strings.HasPrefix(f.Role, everyController))
+})
+
+// muted reports whether lost telemetry is the only fault that can affect a region. The window of ops:mute does not name
+// its region, so every region is judged during it.
+func muted(region string, f checker.Faults) bool {
+	active := felt(region, f.Active)
+	mutes := slices.ContainsFunc(active, func(w history.Window) bool { return w.Form == "mute" })
+	return mutes && strain(active) == 1 && len(labs.Harmful(felt(region, f.All()))) == 0
+}
+
+func recovery(t nodes.Topology) labs.Guarantee {
+	requests := calls
+	requests.Writes = judging.Writes(func(request any) bool {
+		_, stores := request.(p.Store)
+		return stores && !invalid(request)
+	})
+	return standard.Recovery{
+		Requests: requests,
+		Pairs: func(op *history.Op) []string {
+			region, _, _ := call(op)
+			return []string{fmt.Sprintf("services of %s for clients in %s", region, op.Region)}
+		},
+		Unfinished: func(h *history.History) []string { return unread(t, h) },
+	}.Guarantee()
+}
+
+// unread names the volumes that no final read could read.
+func unread(t nodes.Topology, h *history.History) (all []string) {
+	read, requested := map[string]bool{}, map[string]bool{}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if _, reads := op.In.(p.Read); reads && op.Phase == history.Final {
+			requested[op.Region] = true
+			if e, ok := servedBy(op); ok {
+				read[e.Of] = true
+			}
 		}
 	}
 	for _, region := range t.Regions() {
 		for _, volume := range volumes {
-			if asked[region] && !read[region+" "+volume] {
-				all = append(all, fmt.Sprintf("nobody could read volume %s of region %s in the end", volume, region))
+			if name := volumeName(region, volume); requested[region] && !read[name] {
+				all = append(all, name+" could not be read")
 			}
 		}
 	}
 	return all
 }
-
-func takesControllers(s nemesis.Schedule) string {
-	if slices.ContainsFunc(s, func(f nemesis.Fault) bool {
-		return slices.Contains([]string{"kill", "power-loss", "pause"}, f.Kind) && (controlled(names(f.Nodes)) != "" || strings.HasPrefix(f.Role, everyController))
-	}) {
-		return ""
-	}
-	return "no fault of this run takes all controllers of a region, and them alone"
-}
-
-func names(ids []nodes.ID) (all []string) {
-	for _, id := range ids {
-		all = append(all, string(id))
-	}
-	return all
-}
-
-// controlled returns the region whose controllers these are, all of them and nobody else.
-func controlled(ids []string) string {
-	if len(ids) != inControl || slices.ContainsFunc(ids, func(id string) bool { return id[0] != ids[0][0] || id[1] == 'm' }) {
-		return ""
-	}
-	return labs.RegionOf(ids[0])
-}
-
-// uncontrolled returns the region without controllers, if nothing else is wrong there.
-func uncontrolled(f checker.Faults) string {
-	for _, region := range regions {
-		all := felt(region, f.All())
-		harm := labs.Harmful(all)
-		if len(harm) == 1 && len(labs.Harmful(felt(region, f.Active))) == 1 && odd(all) == 0 && controlled(harm[0].Down) == region {
-			return region
-		}
-	}
-	return ""
-}
-
-var regions = []string{"A", "B", "C"}
-
-// ages wants the others to see that they hear nothing of a region that is cut off.
-func (f *facts) ages() history.Result {
-	looks := 0
-	for _, w := range f.h.Windows {
-		region, cut := labs.CutOff(f.h.Members, w)
-		w = w.Surely()
-		w.Start = f.keptBack(w.Start)
-		for i := range f.h.Ops {
-			op := &f.h.Ops[i]
-			out, ok := op.Out.(p.Seen)
-			if !cut || !w.Took || !ok || op.Region == region || op.Call < w.Start || op.Return > w.End {
-				continue
-			}
-			for _, s := range out.Regions {
-				looks++
-				// What was on its way may come 0.2 s later, and a controller counts in tenths of a second, by a clock that may be slow.
-				if least := (op.Call-w.Start)*8/10 - 400*time.Millisecond; s.Region == region && time.Duration(s.AgeMs)*time.Millisecond < least {
-					return history.Refuted([]int{i}, "operation %d is told how region %s was %d ms ago, and that had been cut off for %.3f s", i, region, s.AgeMs, (op.Call - w.Start).Seconds())
-				}
-			}
-		}
-	}
-	return history.Passed("%d looks at a region that was cut off showed its age", looks)
-}
-
-// keptBack is until when something may come that was sent before some time: links and members that are stuck then keep it until
-// they go on.
-func (f *facts) keptBack(at time.Duration) time.Duration {
-	until := at
-	for _, w := range f.h.Windows {
-		if slices.Contains([]string{"clog", "pause", "slow"}, w.Kind) && w.Start <= at+lately && w.End > at {
-			until = max(until, w.End)
-		}
-	}
-	return until
-}
-
-// scalesIn wants no replica to be taken away for want of load while there is no telemetry.
-func (f *facts) scalesIn() history.Result {
-	for _, w := range f.on("mute") {
-		for _, name := range slices.Sorted(keys(f.plans)) {
-			all := f.plans[name]
-			for i, x := range all {
-				if i > 0 && x.region == w.Nodes[0] && x.at > w.Start+2*time.Second && x.at < w.End && x.Cause == "load" && x.Target < all[i-1].Target && x.Decision != all[i-1].Decision {
-					return history.Refuted(nil, "plan %d of %s at %.3f s has %d replicas in place of %d, and nobody knew the load", x.Generation, x.Service, x.at.Seconds(), x.Target, all[i-1].Target)
-				}
-			}
-		}
-	}
-	return history.Passed("no replica was taken away")
-}
-
-// short are the times in which a region had no room for all that was to run.
-func (f *facts) short() (all []history.Window) {
-	for _, region := range f.layout.Regions {
-		plans := f.plans[region+" "+region+"/s3"]
-		for i, x := range plans {
-			end := f.h.End
-			if i+1 < len(plans) {
-				end = plans[i+1].at
-			}
-			if len(x.Replicas) < x.Target && end > x.at {
-				all = append(all, history.Window{Kind: "ops", Form: "short", Nodes: []string{region}, Start: x.at, End: end, Took: true})
-			}
-		}
-	}
-	return all
-}
-
-// writeKinds names the writes that must be acknowledged, and not merely answered.
-var writeKinds = judging.Writes(func(request any) bool {
-	_, stores := request.(p.Store)
-	return stores && !mistaken(request)
-})

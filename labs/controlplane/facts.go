@@ -1,12 +1,14 @@
 package controlplane
 
 import (
+	"maps"
 	"math"
 	"slices"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	p "faultlab/nodes/controlplane"
 )
@@ -21,18 +23,25 @@ type facts struct {
 	decided map[string]decided   // by name
 	grants  []granted            // leaves to stop a replica, in their order
 	asks    map[ask]time.Duration
-	turned  []history.Window // what was on, and when
+	turned  []history.Window // the times in which a switch was on, by the logs; Nodes holds the region
 	deleted map[plan]bool
+	deaths  []death
+	settle  time.Duration // the time after a fault in which a region may still be reacting to it
 }
 
-// wearOut adds wear that is asked for no more, for as long as machines that died of it are gone.
-func (f *facts) wearOut() {
-	f.h.Windows = slices.Clone(f.h.Windows)
-	for _, d := range deaths(f.h) {
+var seconds = judging.Seconds
+
+func sorted[T any](m map[string]T) []string { return slices.Sorted(maps.Keys(m)) }
+
+// coverDeaths adds a wear window for each death that outlasts the operation which caused it.
+func (f *facts) coverDeaths() {
+	for _, d := range f.deaths {
+		back := min(d.at+p.DeadFor, f.h.End)
 		if !slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
-			return wearsOut(w, d.Nodes[0]) && w.Start < d.Start && d.End <= w.End
+			return wears(w) && slices.Contains(w.Nodes, d.machine) && w.Start < d.at && back <= w.End
 		}) {
-			f.h.Windows = append(f.h.Windows, history.Window{Kind: "ops", Form: "wear", Nodes: d.Nodes, Start: d.Start, End: d.End, Took: true})
+			w := history.Window{Kind: "ops", Form: "wear", Nodes: []string{d.machine}, Start: d.at, End: back, Took: true}
+			f.h.Windows = append(f.h.Windows, w)
 		}
 	}
 }
@@ -76,6 +85,7 @@ type planned struct {
 	p.Plan
 	region string
 	at     time.Duration
+	until  time.Duration // when the next plan was made, or the run ended
 }
 
 // runs is what a machine had for a time.
@@ -92,10 +102,13 @@ type entry struct {
 
 func factsOf(t nodes.Topology) func(*history.History) *facts {
 	return func(h *history.History) *facts {
-		later := *h
-		f := &facts{h: &later, layout: layoutOf(t), plans: map[string][]planned{}, runs: map[string][]runs{}, decided: map[string]decided{}, asks: map[ask]time.Duration{}, deleted: map[plan]bool{}}
+		f := &facts{
+			h: judging.UntilLastCopy(h), layout: layoutOf(t), deaths: deaths(h), settle: judging.Failover(t),
+			plans: map[string][]planned{}, runs: map[string][]runs{}, decided: map[string]decided{},
+			asks: map[ask]time.Duration{}, deleted: map[plan]bool{},
+		}
 		f.readEvents()
-		f.wearOut()
+		f.coverDeaths()
 		for _, what := range switches {
 			f.turned = append(f.turned, f.on(what)...)
 		}
@@ -118,7 +131,10 @@ func (f *facts) readEvents() {
 		case p.Planned:
 			name := b.Region + " " + b.Plan.Service
 			if all := f.plans[name]; len(all) == 0 || all[len(all)-1].Generation < b.Plan.Generation {
-				f.plans[name] = append(all, planned{b.Plan, b.Region, e.At})
+				if len(all) > 0 {
+					all[len(all)-1].until = e.At
+				}
+				f.plans[name] = append(all, planned{b.Plan, b.Region, e.At, f.h.End})
 			}
 		case p.Runs:
 			if all := f.runs[e.Node]; len(all) > 0 {
@@ -181,29 +197,41 @@ func (f *facts) wasReady(machine, service string, from, to time.Duration) bool {
 	})
 }
 
-// wrong are the faults that were there at some time from one moment to another, but for those that clients alone suffer.
-func (f *facts) wrong(from, to time.Duration) []history.Window {
+// hasAt returns the replicas and volumes that a machine had last reported at a time.
+func (f *facts) hasAt(machine string, at time.Duration) (last p.Runs) {
+	for _, r := range f.runs[machine] {
+		if r.from <= at {
+			last = r.Runs
+		}
+	}
+	return last
+}
+
+// faults returns the faults that were active between from and to, without those that happen inside clients.
+func (f *facts) faults(from, to time.Duration) []history.Window {
 	return slices.DeleteFunc(slices.Clone(f.h.Windows), func(w history.Window) bool {
-		return !w.Took || w.Start >= to || w.End <= from || w.Kind == "client-crash" || w.Kind == "duplicate-submit"
+		inClients := w.Kind == "client-crash" || w.Kind == "duplicate-submit"
+		return !w.Took || w.Start >= to || w.End <= from || inClients
 	})
 }
 
-// wrongIn are those that may be felt inside a region: all but those that are known to hit members of others alone.
-func (f *facts) wrongIn(region string, from, to time.Duration) []history.Window {
+// faultsIn returns those of the faults that may affect a region. Switches count when the region's log had them on.
+func (f *facts) faultsIn(region string, from, to time.Duration) []history.Window {
 	var turned []history.Window
 	for _, w := range f.turned {
 		if w.Nodes[0] == region && w.Start < to && w.End > from {
 			turned = append(turned, w)
 		}
 	}
-	return append(turned, slices.DeleteFunc(felt(region, f.wrong(from, to)), func(w history.Window) bool {
-		return slices.Contains(switches, w.Form) // what was really turned on is known
-	})...)
+	isSwitch := func(w history.Window) bool { return slices.Contains(switches, w.Form) }
+	return append(turned, slices.DeleteFunc(felt(region, f.faults(from, to)), isSwitch)...)
 }
 
-// wasOn says that something of a region was turned on at some time from one moment to another, by what its log says.
-func (f *facts) wasOn(region string, from, to time.Duration) bool {
-	return slices.ContainsFunc(f.turned, func(w history.Window) bool { return w.Nodes[0] == region && w.Start < to && w.End > from })
+// isOn reports whether, at the time at, a region's switch had been on for longer than d.
+func (f *facts) isOn(what, region string, d, at time.Duration) bool {
+	return slices.ContainsFunc(f.turned, func(w history.Window) bool {
+		return w.Form == what && w.Nodes[0] == region && w.Start+d < at && at < w.End
+	})
 }
 
 // felt are those of some faults that may be felt inside a region: all but those that hit others alone, or members of others.
@@ -219,11 +247,6 @@ func felt(region string, windows []history.Window) []history.Window {
 
 // switches are what can be turned on and off in a region.
 var switches = []string{"mute", "freeze", "shadow"}
-
-// clocks says whether any clock was wrong at some time from one moment to another.
-func (f *facts) clocks(from, to time.Duration) bool {
-	return slices.ContainsFunc(f.wrong(from, to), func(w history.Window) bool { return w.Kind == "clock" })
-}
 
 // on are the times in which something of a region was turned on.
 func (f *facts) on(what string) (all []history.Window) {

@@ -23,8 +23,8 @@ func event(seconds time.Duration, body any) history.Event {
 	return history.Event{At: seconds * time.Second, Node: "a1", Event: body}
 }
 
-// outage returns 30 s of requests in region A, of which those from 15 s to 17 s get no reply.
-func outage(request any) history.History {
+// silence returns 30 s of requests in region A, of which those from 15 s to 17 s get no reply.
+func silence(request any) history.History {
 	h := history.History{Healed: 30 * time.Second, End: 30 * time.Second}
 	for at := time.Duration(0); at < h.End; at += 50 * time.Millisecond {
 		op := history.Op{
@@ -44,26 +44,28 @@ func TestWearIsAFaultUntilTheMachineIsBack(t *testing.T) {
 	for _, c := range []struct {
 		id      string
 		request any
-		events  []history.Event
+		windows []history.Window
 		death   time.Duration // in seconds
 	}{
-		{"A4", call, []history.Event{event(0, p.Switched{Number: 1, Switch: p.Switch{Region: "A", What: "mute", On: true}})}, 15},
-		{"A5", call, []history.Event{event(0, p.Planned{Region: "A", Plan: p.Plan{Service: "A/s3", Target: 1}})}, 15},
+		{"A4", call, []history.Window{{Kind: "ops", Form: "mute", End: time.Minute, Took: true}}, 15},
+		{"A5", call, nil, 15},
 		{"A7", p.Read{Volume: "v1"}, nil, 19}, // the volume moves before the machine dies
 	} {
-		h := outage(c.request)
-		h.Events = c.events
+		h := silence(c.request)
+		h.Windows = c.windows
 		if r := judge(c.id, h); r.Verdict != history.Fail {
 			t.Errorf("%s without wear is %v: %s", c.id, r.Verdict, r.Reason)
 		}
 		death := history.Event{At: c.death * time.Second, Node: "am3", Event: p.Died{}}
 		start := death.At - 8*time.Second
 		h.Events = append(h.Events, death)
-		h.Windows = []history.Window{
-			{Kind: "ops", Form: "wear", Nodes: []string{"am3"}, Start: start, End: start + time.Second/2, Took: true},
-		}
+		h.Windows = append(h.Windows, wear(start, start+time.Second/2, "am3"))
 		if r := judge(c.id, h); r.Verdict != history.Pass {
 			t.Errorf("%s with wear that was healed early is %v: %s", c.id, r.Verdict, r.Reason)
+		}
+		h.Events = nil
+		if r := judge(c.id, h); r.Verdict != history.Pass {
+			t.Errorf("%s with wear of third-party nodes is %v: %s", c.id, r.Verdict, r.Reason)
 		}
 	}
 }
@@ -100,13 +102,13 @@ func TestAMachineStaysEmptyUntilItsDrainIsEnded(t *testing.T) {
 		{p.Undrained{Machine: "am1", After: 1}, true}, // a restarted controller reports the end of an earlier drain
 		{p.Undrained{Machine: "am2", After: 2}, true},
 	} {
-		r := judge("H3", history.History{End: time.Minute, Windows: []history.Window{w}, Events: []history.Event{
+		r := judge("H21", history.History{End: time.Minute, Windows: []history.Window{w}, Events: []history.Event{
 			event(11, p.Repairs{Region: "A", Repair: p.Repair{Number: 2, Machine: "am1", Symptom: "asked", Remedy: "move"}}),
 			event(12, c.ended),
 			event(12, p.Planned{Region: "A", Plan: p.Plan{Service: "A/s1", Replicas: []nodes.ID{"am1"}}}),
 		}})
 		if (r.Verdict == history.Fail) != c.fails {
-			t.Errorf("after %+v H3 is %v: %s", c.ended, r.Verdict, r.Reason)
+			t.Errorf("after %+v H21 is %v: %s", c.ended, r.Verdict, r.Reason)
 		}
 	}
 }
@@ -132,6 +134,98 @@ func TestADrainMayWaitOnlyForTheGuardrailsOfItsRegion(t *testing.T) {
 		h := history.History{End: time.Minute, Windows: []history.Window{w}, Events: []history.Event{event(11, c.event)}}
 		if r := judge("H15", h); (r.Verdict == history.Fail) != c.fails {
 			t.Errorf("with %+v H15 is %v: %s", c.event, r.Verdict, r.Reason)
+		}
+	}
+}
+
+const s = time.Second
+
+func wear(from, to time.Duration, machine string) history.Window {
+	return history.Window{Kind: "ops", Form: "wear", Nodes: []string{machine}, Start: from, End: to, Took: true}
+}
+
+func on(node string, seconds time.Duration, body any) history.Event {
+	return history.Event{At: seconds * s, Node: node, Event: body}
+}
+
+func TestFurtherWearInTheRegionIsAnotherFault(t *testing.T) {
+	full := p.Died{Ready: []string{"A/s1"}}
+	for _, c := range []struct {
+		id           string
+		death, other history.Event
+		fails        bool
+	}{
+		{"H7", on("am1", 20, full), on("am2", 18, p.Died{}), false},
+		{"H7", on("am1", 20, full), on("bm2", 18, p.Died{}), true},
+		{"H7", on("am1", 20, full), on("am2", 7, p.Died{}), true},
+		{"H19", on("am1", 20, p.Died{}), on("am1", 32, p.Died{}), false}, // its incident is still open
+		{"H19", on("am1", 20, p.Died{}), on("bm1", 32, p.Died{}), true},
+	} {
+		h := history.History{End: 35 * s, Events: []history.Event{c.death, c.other}}
+		if r := judge(c.id, h); (r.Verdict == history.Fail) != c.fails {
+			t.Errorf("%s with a death of %s at %v is %v: %s", c.id, c.other.Node, c.other.At, r.Verdict, r.Reason)
+		}
+	}
+}
+
+func TestAMachineThatDiedOfWearCannotAnswerAnAdministrator(t *testing.T) {
+	w := wear(10*s, 20*s, "am1")
+	w.Took, w.Why = false, nemesis.Requested
+	for died, fails := range map[time.Duration]bool{9: false, 40: true} {
+		h := history.History{End: time.Minute, Windows: []history.Window{w}, Events: []history.Event{on("am1", died, p.Died{})}}
+		if r := judge("H15", h); (r.Verdict == history.Fail) != fails {
+			t.Errorf("with a death at %d s, H15 is %v: %s", died, r.Verdict, r.Reason)
+		}
+	}
+}
+
+func TestEachCheckFailsOnItsSmallestViolation(t *testing.T) {
+	top, _ := topology(0)
+	var members []history.Member
+	cut := history.Window{Kind: "partition", Form: "region", Nodes: []string{"a1"}, Start: 10 * s, End: 20 * s, Took: true}
+	for _, a := range top.Members {
+		members = append(members, history.Member{ID: string(a.ID), Region: a.Region})
+		for _, b := range top.Members {
+			if (a.Region == "A") != (b.Region == "A") {
+				cut.Cuts = append(cut.Cuts, history.Link{From: string(a.ID), To: string(b.ID)})
+			}
+		}
+	}
+	op := func(seconds time.Duration, in, out any) history.Op {
+		return history.Op{Client: "c2", Region: "B", In: in, Out: out, Call: seconds * s, Return: seconds*s + 1, Outcome: history.OK}
+	}
+	plan := func(seconds time.Duration, x p.Plan) history.Event {
+		x.Service, x.Generation = "A/s3", uint64(seconds)
+		return event(seconds, p.Planned{Region: "A", Plan: x})
+	}
+	call, restart := p.Call{Service: "B/s1", Units: 1}, p.Repair{Machine: "am1", Symptom: "stuck", Remedy: "restart"}
+	mute := event(1, p.Switched{Switch: p.Switch{Region: "A", What: "mute", On: true}})
+	type events = []history.Event
+	for _, c := range []struct {
+		id string
+		h  history.History
+	}{
+		{"H1", history.History{Ops: []history.Op{op(1, call, p.Served{By: "bm1", Plan: 2}), op(2, call, p.Served{By: "bm1", Plan: 1})}}},
+		{"H9", history.History{Ops: []history.Op{op(1, call, p.Served{By: "bm1"})}}},
+		{"H10", history.History{Events: events{event(1, p.Decided{Service: "A/s1", Max: 4, Readings: []int{100}, Replicas: 1})}}},
+		{"H11", history.History{Ops: []history.Op{op(1, p.Call{Service: "B/s1"}, p.Served{})}}},
+		{"H12", history.History{Events: events{plan(1, p.Plan{Target: 1})}}},
+		{"H17", history.History{
+			Windows: []history.Window{cut},
+			Ops:     []history.Op{op(15, p.Fleet{}, p.Seen{Regions: []p.Summary{{Region: "A", AgeMs: 900}}})},
+		}},
+		{"H18", history.History{Events: events{mute, plan(2, p.Plan{Target: 3}), plan(9, p.Plan{Target: 2, Cause: "load", Decision: "d"})}}},
+		{"H20", history.History{Events: events{on("am1", 1, p.Stopped{Service: "A/s1"})}}},
+		{"H21", history.History{Events: events{event(1, p.Repaired{Region: "A", Repair: restart})}}},
+		{"H22", history.History{Events: events{on("am1", 1, p.Runs{Copies: []string{"v1@1"}}), on("am1", 2, p.Runs{})}}},
+		{"H23", history.History{Events: events{event(1, p.Opened{Region: "A", Incident: p.Incident{Cause: "am1"}})}}},
+		{"A6", history.History{Events: events{plan(1, p.Plan{}), plan(2, p.Plan{})}}},
+		{"R2", history.History{Events: events{plan(1, p.Plan{}), plan(2, p.Plan{})}}},
+	} {
+		c.h.Members, c.h.End = members, time.Minute
+		r := judge(c.id, c.h)
+		if t.Logf("%s: %s", c.id, r.Reason); r.Verdict != history.Fail {
+			t.Errorf("%s is %v", c.id, r.Verdict)
 		}
 	}
 }

@@ -1,64 +1,103 @@
 package controlplane
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	p "faultlab/nodes/controlplane"
 )
 
 const (
-	helped = 5 * time.Second // within which a service without room has replicas elsewhere
-	ended  = 6 * time.Second // after which what it needs no more has ended there
+	helped = 3*time.Second + 2*p.SummaryEvery // a service that lacks room has replicas elsewhere within this time
+	ended  = p.LentFor + 2*time.Second        // replicas elsewhere stop within this time once they are not needed
 )
 
-// helpsOut wants what has no room in its region to run in another, as long as it needs that.
+// helpsOut judges only the bronze services, because gold services get room first.
 func helpsOut(f *facts) history.Result {
 	judged := 0
 	for _, region := range f.layout.Regions {
-		service := region + "/s3" // the others must run, and have room before it
-		since := time.Duration(-1)
-		plans := f.plans[region+" "+service]
-		for i, x := range plans {
-			next := f.h.End
-			if i+1 < len(plans) {
-				next = plans[i+1].at
-			}
-			if len(x.Replicas) >= x.Target {
-				since = -1
-				if x.Elsewhere != "" && next > x.at+helped && len(f.wrong(x.at-rested, x.at+helped)) == 0 {
-					return history.Refuted(nil, "%s has had all its replicas in region %s since %.3f s, and region %s still was to help out %v later", service, region, x.at.Seconds(), x.Elsewhere, helped)
-				}
-				continue
-			}
-			if since < 0 {
-				since = x.at
-			}
-			for now := max(since+helped, x.at); now < next && len(f.wrong(since-rested, now)) == 0; now += each {
-				if x.Elsewhere != "" && f.targetAt(x.Elsewhere, service, now) > 0 {
-					judged++
-				} else if other := f.roomy(region, now-helped, now, sizes[x.Service[1:]]); other != "" {
-					return history.Refuted(nil, "%s lacked replicas from %.3f s on, region %s had room for them, and at %.3f s they were in %q", service, since.Seconds(), other, now.Seconds(), x.Elsewhere)
-				}
-			}
+		n, why := f.shortages(region)
+		if why == "" {
+			why = f.needlessHelp(region)
 		}
-		for _, other := range f.layout.Regions {
-			for _, x := range f.plans[other+" "+service] {
-				if other == region || x.Target == 0 || x.at+ended > f.h.End || len(f.wrong(x.at-rested, x.at+ended)) > 0 {
-					continue
-				}
-				lent := slices.ContainsFunc(plans, func(o planned) bool { return o.at > x.at-ended && o.at <= x.at+ended && o.Elsewhere == other })
-				if before := f.planAt(region, service, x.at); !lent && before.Elsewhere != other && f.targetAt(other, service, x.at+ended) > 0 {
-					return history.Refuted(nil, "%s had replicas in region %s from %.3f s on, and needed none there until %.3f s", service, other, x.at.Seconds(), (x.at + ended).Seconds())
-				}
-			}
+		if why != "" {
+			return history.Refuted(nil, "%s%s %s", region, bronze, why)
 		}
+		judged += n
 	}
 	if judged == 0 {
-		return history.Skipped("no service lacked room for %v while nothing was wrong", helped)
+		return history.Skipped("no service lacked room for long enough while no fault was active")
 	}
-	return history.Passed("at %d moments a service had lacked room for %v, and had replicas in another region", judged, helped)
+	return history.Passed("another region helped out in %s", judging.Count(judged, "shortage"))
+}
+
+// quiet reports whether no region had a fault between from and to, or in the time before in which its effects may last.
+func (f *facts) quiet(from, to time.Duration) bool {
+	return !slices.ContainsFunc(f.faults(from-f.settle-2*time.Second, to), slowsHelp) &&
+		!slices.ContainsFunc(f.turned, func(w history.Window) bool { return slowsHelp(w) && w.Start < to && w.End > from-f.settle })
+}
+
+// slowsHelp reports whether a fault may delay help, or take away the room for it.
+func slowsHelp(w history.Window) bool { return w.Form != "shadow" && w.Form != "snapshot" }
+
+// shortages returns how many fault-free shortages of a region's bronze service were relieved by another region. why is a
+// verb phrase if help was missing although there was room.
+func (f *facts) shortages(region string) (relieved int, why string) {
+	service := region + bronze
+	since, counted := time.Duration(-1), false
+	for _, x := range f.plans[region+" "+service] {
+		if len(x.Replicas) >= x.Target {
+			since = -1
+			continue
+		}
+		if since < 0 {
+			since, counted = x.at, false
+		}
+		for now := x.at; now < x.until; now += p.ReadingEvery {
+			start := max(since, now-helped)
+			switch {
+			case !f.quiet(start, now):
+			case x.Elsewhere != "" && f.planAt(x.Elsewhere, service, now).Target > 0:
+				if !counted {
+					relieved, counted = relieved+1, true
+				}
+			case now >= since+helped:
+				if other := f.roomy(region, start, now, sizes[bronze]); other != "" {
+					return 0, fmt.Sprintf("lacked room from %s to %s and got no help, although region %s had room",
+						seconds(start), seconds(now), other)
+				}
+			}
+		}
+	}
+	return relieved, ""
+}
+
+// needlessHelp returns a verb phrase if a region's bronze service kept help that it did not need, or "".
+func (f *facts) needlessHelp(region string) string {
+	service := region + bronze
+	plans := f.plans[region+" "+service]
+	for _, x := range plans {
+		if len(x.Replicas) >= x.Target && x.Elsewhere != "" && x.until > x.at+helped && f.quiet(x.at, x.at+helped) {
+			return fmt.Sprintf("had enough room from %s on, but still used region %s at %s",
+				seconds(x.at), x.Elsewhere, seconds(x.at+helped))
+		}
+	}
+	for _, other := range f.layout.Regions {
+		for _, x := range f.plans[other+" "+service] {
+			due := x.at + ended
+			if other == region || x.Target == 0 || due > f.h.End || !f.quiet(x.at, due) {
+				continue
+			}
+			needed := slices.ContainsFunc(plans, func(o planned) bool { return o.Elsewhere == other && o.until > x.at-ended && o.at <= due })
+			if !needed && f.planAt(other, service, due).Target > 0 {
+				return fmt.Sprintf("had replicas in region %s from %s to %s without needing them", other, seconds(x.at), seconds(due))
+			}
+		}
+	}
+	return ""
 }
 
 // planAt is the plan of a service in a region at some time; one of nothing if there is none.
@@ -69,10 +108,6 @@ func (f *facts) planAt(region, service string, at time.Duration) (last p.Plan) {
 		}
 	}
 	return last
-}
-
-func (f *facts) targetAt(region, service string, at time.Duration) int {
-	return f.planAt(region, service, at).Target
 }
 
 // roomy names another region where a replica of that size had room all the time from one moment to another; "" if there was none.
@@ -94,7 +129,7 @@ func (f *facts) room(region string, at time.Duration) (left []int) {
 	for range f.layout.Machines[region] {
 		left = append(left, p.Room)
 	}
-	for _, name := range slices.Sorted(keys(f.plans)) {
+	for _, name := range sorted(f.plans) {
 		if f.plans[name][0].region != region {
 			continue
 		}
@@ -106,5 +141,8 @@ func (f *facts) room(region string, at time.Duration) (left []int) {
 	return left
 }
 
-// sizes are those of the replicas of each region's services.
-var sizes = map[string]int{"/s1": 3, "/s2": 2, "/s3": 6}
+// bronze follows the region in the name of its bronze service.
+const bronze = "/s3"
+
+// sizes holds the size of a replica of each service.
+var sizes = map[string]int{"/s1": 3, "/s2": 2, bronze: 6}

@@ -1,5 +1,5 @@
 // Package controlplane is the lab of the data centre in nodes/controlplane: its topology, what clients ask, what an
-// administrator does to it, and its promises H1 to H8, with those of who is served. README.md says them in words.
+// administrator does to it, and its guarantees and checks H1 to H23, A1 to A9, R1 and R2. README.md lists them.
 package controlplane
 
 import (
@@ -40,7 +40,8 @@ func Lab() labs.Lab {
 		// What most promises speak of has turns of its own.
 		Faults: append(slices.Clone(labs.SafetyFaults), "kill:role:for=11s", "kill:role:for=7s", "kill:role:for=6s", "kill:role:for=5500ms",
 			"pause:role:for=7s", "pause:role:for=6s", "pause:role:for=5500ms", "power-loss:role:for=6s", "power-loss:role:for=5500ms",
-			"partition:region:for=5s", "partition:region:for=6s", "partition:region:for=7s", "ops:wear:for=12s", "ops:wear:for=13s", "ops:mute:for=6s", "ops:mute:for=7s", "ops:mute:for=9s"),
+			"partition:region:for=5s", "partition:region:for=6s", "partition:region:for=7s", "ops:wear:for=12s", "ops:wear:for=13s", "ops:mute:for=6s", "ops:mute:for=7s",
+			"ops:mute:for=9s", "duplicate:late"),
 		Defaults: labs.Defaults{Clients: 18, Rate: 150, Most: 250, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 
 		RandomKnobs: true,
@@ -51,6 +52,8 @@ const (
 	inControl = 3 // controllers of a region
 	cell      = 4 // machines of which one may be lost at a time
 )
+
+var regions = []string{"A", "B", "C"}
 
 // topology is three controllers and four machines in each region, or more machines. The controllers share a zone, and each
 // rack is one.

@@ -1,7 +1,6 @@
 package controlplane
 
 import (
-	"strings"
 	"time"
 
 	"faultlab/nodes"
@@ -19,7 +18,7 @@ func layoutOf(t nodes.Topology) *layout {
 	l := &layout{Regions: t.Regions(), Controllers: map[string][]nodes.ID{}, Machines: map[string][]nodes.ID{}, topology: t}
 	for _, m := range t.Members {
 		of := l.Machines
-		if isController(string(m.ID)) {
+		if !isMachine(string(m.ID)) {
 			of = l.Controllers
 		}
 		of[m.Region] = append(of[m.Region], m.ID)
@@ -27,8 +26,8 @@ func layoutOf(t nodes.Topology) *layout {
 	return l
 }
 
-// isController says whether a member is one, and not a machine, by its name: a1 is, and am1 is not.
-func isController(id string) bool { return !strings.Contains(id, "m") }
+// isMachine reports whether a node is a machine, such as am1, and not a controller, such as a1.
+func isMachine(id string) bool { return len(id) > 1 && id[1] == 'm' }
 
 // away is how long it takes from one region to another and back.
 func (l *layout) away(from, to string) time.Duration {

@@ -90,14 +90,15 @@ func controllers(t nodes.Topology, a nemesis.Aim) []nodes.ID {
 	return layoutOf(t).Controllers[a.Group[:1]]
 }
 
-// unlessHeldBack adapts the guarantee that operations complete to the guardrails of H3, which take precedence over it.
+// unlessHeldBack adapts the guarantee that operations complete to the guardrails of H3, which take precedence over it. A
+// machine that has died of wear counts as another fault.
 func unlessHeldBack(g labs.Guarantee, known *labs.Facts[*facts]) labs.Guarantee {
 	completes := g.Checker
 	g.Statement += " Drains and drills wait while their region is frozen, lacks telemetry or repairs another machine."
 	g.Checker = checker.Func(func(h *history.History) history.Result {
-		due := *h
-		due.Windows = slices.DeleteFunc(slices.Clone(h.Windows), known.In(h).heldBack)
-		return completes.Check(&due)
+		due := withWear(h)
+		due.Windows = slices.DeleteFunc(due.Windows, known.In(h).heldBack)
+		return completes.Check(due)
 	})
 	return g
 }

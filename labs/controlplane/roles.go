@@ -36,7 +36,7 @@ func resolve(h *history.History, role string) (ids []nodes.ID) {
 		return labs.Leader(h, role)
 	}
 	for _, m := range h.Members {
-		if id := nodes.ID(m.ID); m.Region == region && isController(m.ID) {
+		if id := nodes.ID(m.ID); m.Region == region && !isMachine(m.ID) {
 			ids = append(ids, id)
 		}
 	}

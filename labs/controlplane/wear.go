@@ -2,25 +2,32 @@ package controlplane
 
 import (
 	"slices"
+	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
 	p "faultlab/nodes/controlplane"
 )
 
-// wearsOut reports whether w is an operation that makes the machine wear out.
-func wearsOut(w history.Window, machine string) bool {
-	return (w.Form == "wear" || w.Form == "replace") && slices.Contains(w.Nodes, machine)
+// learnsWithin is the time from a machine's death until the wear model has learned from it, at the end of its incident.
+const learnsWithin = p.DeadFor + p.IncidentClosesWithin + 800*time.Millisecond
+
+// wears reports whether w is an operation that makes its machines wear out.
+func wears(w history.Window) bool { return w.Form == "wear" || w.Form == "replace" }
+
+// A death is a machine that died of wear, with its contents at that time.
+type death struct {
+	machine string
+	at      time.Duration
+	had     p.Runs
 }
 
-// deaths returns a kill window for each time that a machine was down because it had worn out.
-func deaths(h *history.History) (all []history.Window) {
+func deaths(h *history.History) (all []death) {
 	for i := range h.Events {
-		e := &h.Events[i]
-		if _, dies := e.Event.(p.Died); dies {
-			all = append(all, history.Window{
-				Kind: "kill", Form: "one", Nodes: []string{e.Node}, Down: []string{e.Node},
-				Start: e.At, End: min(e.At+gone, h.End), Took: true,
-			})
+		if b, dies := h.Events[i].Event.(p.Died); dies {
+			all = append(all, death{h.Events[i].Node, h.Events[i].At, p.Runs(b)})
 		}
 	}
 	return all
@@ -28,17 +35,122 @@ func deaths(h *history.History) (all []history.Window) {
 
 // withWear returns a copy of h whose windows cover the whole effect of wear. Healing does not stop wear: the machine is
 // still drained, dies and restarts. So each wear window is extended until that restart, and each death gets a kill window.
+// Third-party nodes report no deaths, so for them each window is extended until the latest possible restart.
 func withWear(h *history.History) *history.History {
 	c := *h
 	c.Windows = slices.Clone(h.Windows)
+	for i, w := range h.Windows {
+		if wears(w) && len(h.Events) == 0 {
+			c.Windows[i].End += p.WearsFor + p.DeadFor
+		}
+	}
 	for _, d := range deaths(h) {
+		back, machine := min(d.at+p.DeadFor, h.End), []string{d.machine}
 		for i, w := range slices.Backward(h.Windows) {
-			if wearsOut(w, d.Nodes[0]) && w.Start < d.Start {
-				c.Windows[i].End = max(c.Windows[i].End, d.End)
+			if w.Took && wears(w) && slices.Contains(w.Nodes, d.machine) && w.Start < d.at {
+				c.Windows[i].End = max(c.Windows[i].End, back)
 				break
 			}
 		}
-		c.Windows = append(c.Windows, d)
+		c.Windows = append(c.Windows, history.Window{
+			Kind: "kill", Form: "one", Nodes: machine, Down: machine, Start: d.at, End: back, Took: true,
+		})
 	}
 	return &c
+}
+
+// besidesWear returns a region's faults between from and to, without ops:wear.
+func (f *facts) besidesWear(region string, from, to time.Duration) []history.Window {
+	return slices.DeleteFunc(f.faultsIn(region, from, to), func(w history.Window) bool { return w.Form == "wear" })
+}
+
+// otherWear reports whether wear other than that which caused d affected its region between from and to. It is a second
+// fault: a region repairs one machine at a time, and needs the room of the others.
+func (f *facts) otherWear(d death, from, to time.Duration) bool {
+	return slices.ContainsFunc(f.deaths, func(o death) bool {
+		other := labs.RegionOf(o.machine) == labs.RegionOf(d.machine) && (o.machine != d.machine || o.at != d.at)
+		return other && o.at-p.WearsFor < to && o.at+p.DeadFor > from
+	})
+}
+
+// mayBeTripped reports whether the circuit breaker may have blocked the drain of a machine before its death.
+func (f *facts) mayBeTripped(d death) bool {
+	failed := 0
+	for _, e := range f.log {
+		b, ends := e.event.(p.Repaired)
+		recent := d.at-p.WearsFor-2*p.BreakerFor < e.at && e.at < d.at
+		if ends && recent && !b.OK && string(b.Repair.Machine) == d.machine {
+			failed++
+		}
+	}
+	return failed >= 3
+}
+
+// isolatedDeaths returns the deaths that the controllers had every chance to foresee.
+func (f *facts) isolatedDeaths() []death {
+	return slices.DeleteFunc(slices.Clone(f.deaths), func(d death) bool {
+		start := d.at - p.WearsFor
+		disturbed := disturb(f.besidesWear(labs.RegionOf(d.machine), start-f.settle, d.at))
+		return disturbed || f.otherWear(d, start, d.at) || f.mayBeTripped(d)
+	})
+}
+
+const noIsolatedDeath = "no machine died of wear without another fault in its region"
+
+func foresees(f *facts) history.Result {
+	judged := f.isolatedDeaths()
+	for _, d := range judged {
+		if had := contents(d.had); had != "" {
+			return history.Refuted(nil, "%s died of wear at %s and still had %s", d.machine, seconds(d.at), had)
+		}
+	}
+	if r := f.onlyWornDrained(); r.Verdict == history.Fail {
+		return r
+	}
+	if len(judged) == 0 {
+		return history.Skipped(noIsolatedDeath)
+	}
+	return history.Passed("%s died of wear, each after it was emptied", judging.Count(len(judged), "machine"))
+}
+
+// onlyWornDrained checks that every machine that is drained as worn was made to wear out.
+func (f *facts) onlyWornDrained() history.Result {
+	for _, e := range f.log {
+		b, starts := e.event.(p.Repairs)
+		if !starts || b.Repair.Symptom != "worn" {
+			continue
+		}
+		cause := func(w history.Window) bool { return wears(w) && slices.Contains(w.Nodes, string(b.Repair.Machine)) }
+		from := e.at - p.WearsFor - p.DeadFor - time.Second
+		if slices.ContainsFunc(f.faults(from, e.at), judging.CopiesLate) {
+			from -= nodes.LateUsual // a copy of the request makes the machine wear out again
+		}
+		if !slices.ContainsFunc(f.faults(from, e.at), cause) {
+			return history.Refuted(nil, "%s was drained as worn at %s, but it was healthy", b.Repair.Machine, seconds(e.at))
+		}
+	}
+	return history.Passed("no healthy machine was drained")
+}
+
+func learnsFromWear(f *facts) history.Result {
+	judged := 0
+	for _, d := range f.isolatedDeaths() {
+		by := d.at + learnsWithin
+		if by >= f.h.End || f.otherWear(d, d.at, by) || len(f.besidesWear(labs.RegionOf(d.machine), d.at-p.WearsFor, by)) > 0 {
+			continue
+		}
+		judged++
+		if !slices.ContainsFunc(f.log, func(e entry) bool {
+			l, learns := e.event.(p.Learned)
+			inTime := d.at < e.at && e.at < by
+			return learns && inTime && l.Died && string(l.Machine) == d.machine
+		}) {
+			return history.Refuted(nil, "%s died of wear at %s, but the model had not learned from that by %s",
+				d.machine, seconds(d.at), seconds(by))
+		}
+	}
+	if judged == 0 {
+		return history.Skipped(noIsolatedDeath)
+	}
+	return history.Passed("the model learned from %s", judging.Count(judged, "death"))
 }

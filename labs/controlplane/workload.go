@@ -18,6 +18,8 @@ const (
 	abroadEach  = 12  // calls, of which one is for another region
 	nowhereEach = 25  // reads, of which one is of a volume that is not there
 	wantEach    = 40  // requests of a region's operator: five seconds
+
+	retryAfter = 250 * time.Millisecond // a client that gets no reply then tries the next machine
 )
 
 // A workload has clients call the services of their region, each day more and then less; regions have their days one after another.
@@ -156,7 +158,7 @@ func (w *workload) machines(c *labs.Client, body any) labs.Request {
 
 func to(all []nodes.ID, c *labs.Client, body any) labs.Request {
 	first := c.Rand.IntN(len(all))
-	return labs.Request{Body: body, To: slices.Concat(all[first:], all[:first]), Wait: 250 * time.Millisecond, Deadline: time.Second}
+	return labs.Request{Body: body, To: slices.Concat(all[first:], all[:first]), Wait: retryAfter, Deadline: time.Second}
 }
 
 // Done notes what an operator was told, and what of the final reads is done.

@@ -24,55 +24,55 @@ const (
 var bugs = []nodes.Bug{
 	{
 		Name:    staleEnactor,
-		About:   "a plan's age is checked when it is sent, and not when it is applied (AWS DynamoDB, October 2025)",
+		About:   "a plan's generation is checked when the plan is sent, but not when it is applied (AWS DynamoDB, October 2025)",
 		Refutes: []string{"H1"}, Seeds: 2,
 	}, {
 		Name:    cleanerByAge,
-		About:   "old plans are deleted though they are in force (the same incident)",
+		About:   "plans are deleted by age, even if they are still in force (the same incident)",
 		Refutes: []string{"H1"}, Seeds: 2,
 	}, {
 		Name:    silenceIsDeath,
-		About:   "controllers that hear nobody take everybody for dead, and evict all (Kubernetes #28832)",
+		About:   "controllers that receive no reports treat all machines as dead and evict their replicas (Kubernetes #28832)",
 		Refutes: []string{"H3"}, Nemesis: "ops:mute", Seeds: 2,
 	}, {
 		Name:    emptyMeansAll,
-		About:   "the list of what is to be drained is empty, and all is drained (Google SRE book, Diskerase)",
+		About:   "an empty list of machines to drain is read as all machines (Google SRE book, Diskerase)",
 		Refutes: []string{"H3"}, Nemesis: "ops:drain", Seeds: 2,
 	}, {
 		Name:    noMetricNoLoad,
-		About:   "a metric that is missing counts as no load, and replicas are taken away (Kubernetes #99394)",
-		Refutes: []string{"A4"}, Nemesis: "ops:mute", Seeds: 2,
+		About:   "a missing metric counts as zero load, so services are scaled in (Kubernetes #99394)",
+		Refutes: []string{"H18"}, Nemesis: "ops:mute", Seeds: 2,
 	}, {
 		Name:    halfDoneForgotten,
-		About:   "the move of a volume is recorded before it is copied, so that after a crash nobody copies it (RabbitMQ operator #782)",
+		About:   "a volume's move is recorded as complete before the copy is, so the copy is never made after a crash (RabbitMQ operator #782)",
 		Refutes: []string{"H4"}, Nemesis: "ops:drain,wipe", Seeds: 4,
 	}, {
 		Name:    oldViewDeletes,
-		About:   "a controller that restarts goes by a view that lags behind, and has the copy deleted that a volume has moved back to (cassandra-operator #402)",
+		About:   "a restarted controller acts on a stale view, and deletes a volume from a machine to which it has moved back (cassandra-operator #402)",
 		Refutes: []string{"H5"}, Nemesis: "ops:drain,kill", Seeds: 8,
 	}, {
 		Name:    drainEverywhere,
-		About:   "the maintenance of one place takes down several (Google Cloud, 2 June 2019)",
+		About:   "the drain of one machine drains its whole rack (Google Cloud, 2 June 2019)",
 		Refutes: []string{"H3"}, Nemesis: "ops:drain", Seeds: 1,
 	}, {
 		Name:    noBreaker,
-		About:   "a machine that no repair helps is repaired again and again",
+		About:   "there is no circuit breaker, so failed repairs of a machine are retried without limit",
 		Refutes: []string{"H3"}, Nemesis: "kill:one:for=10s", Seeds: 4,
 	}, {
 		Name:    plannedIsReady,
-		About:   "a replica that is planned counts as one that is ready",
+		About:   "a replica counts as ready as soon as it is planned",
 		Refutes: []string{"H2"}, Nemesis: "ops:drain", Seeds: 2,
 	}, {
 		Name:    shadowActs,
-		About:   "what a policy that is only tried decides is done",
+		About:   "the decisions of a scaling policy in shadow mode are applied",
 		Refutes: []string{"H6"}, Nemesis: "ops:shadow", Seeds: 1,
 	}, {
 		Name:    burstIsWear,
-		About:   "one reading with many errors is taken for wear",
+		About:   "a single reading with many memory errors is treated as wear",
 		Refutes: []string{"H7"}, Nemesis: "ops:wear", Seeds: 2,
 	}, {
 		Name:    alarmEach,
-		About:   "each alarm is an incident of its own",
+		About:   "each alarm opens its own incident",
 		Refutes: []string{"H8"}, Nemesis: "kill:one", Seeds: 3,
 	},
 }

@@ -42,6 +42,5 @@ func (l *Layout) blame(alarms []alarm) (best string) {
 			}
 		}
 	}
-	checkBlamed(l, alarms, best)
 	return best
 }

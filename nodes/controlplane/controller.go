@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/serial"
 	"faultlab/nodes/replicated"
 )
 
@@ -25,8 +26,9 @@ type controller struct {
 	machines []nodes.ID
 	ticks    int
 	woke     time.Time
-	busy     map[string]int // what is on its way to a log, by name: since when
-	entries
+	busy     map[string]bool // the entries that are on their way to a log, by name
+	serials  serial.Counter
+	streams  serial.Filter[stream] // a late duplicate of telemetry must not count as news
 
 	enactor
 	telemetry
@@ -34,9 +36,15 @@ type controller struct {
 	scaler
 }
 
+// A stream is the messages of one kind from one node.
+type stream struct {
+	from nodes.ID
+	kind string
+}
+
 func newController(bug string, n *replicated.Node, l *Layout, region string) *controller {
 	return &controller{
-		bug: bug, n: n, layout: l, region: region, machines: l.Machines[region], busy: map[string]int{}, entries: entries{},
+		bug: bug, n: n, layout: l, region: region, machines: l.Machines[region], busy: map[string]bool{},
 		enactor: newEnactor(), telemetry: newTelemetry(), healer: newHealer(), scaler: newScaler(),
 	}
 }
@@ -44,7 +52,6 @@ func newController(bug string, n *replicated.Node, l *Layout, region string) *co
 // Start sets the pace. With the first tick all machines hear what this controller takes for the newest plans.
 func (c *controller) Start(env nodes.Env) {
 	c.decisions = env.Rand().Uint64() // so that none has the name of one in a former life
-	c.checkNames()
 	if s := c.state(); s != nil {
 		for i := range s.Services {
 			env.Emit(Planned{c.region, s.Services[i].plan()})
@@ -68,11 +75,13 @@ func (c *controller) Receive(env nodes.Env, m nodes.Message) {
 	case Confirm:
 		c.confirm(m.From, b)
 	case Report:
-		if !s.Muted {
-			c.hear(m.From, b, c.ticks, c.woke)
+		if c.streams.Fresh(stream{m.From, "report"}, b.Serial) && !s.Muted {
+			c.hear(m.From, b, c.ticks)
 		}
 	case Silent:
-		checkSilence(env.ID(), m.From, b)
+		if !c.streams.Fresh(stream{m.From, "silent"}, b.Serial) {
+			return
+		}
 		for _, id := range b.Machines {
 			c.raised[alarm{m.From, id, silent}] = c.ticks
 		}
@@ -83,7 +92,10 @@ func (c *controller) Receive(env nodes.Env, m nodes.Message) {
 	case Ready:
 		c.ready(env, s, m.From, b)
 	case Summary:
-		c.fleet[b.Region] = told{b, c.ticks}
+		if c.streams.Fresh(stream{m.From, "summary"}, b.Serial) {
+			b.Serial = 0
+			c.fleet[b.Region] = told{b, c.ticks}
+		}
 	case Fleet:
 		env.Send(m.From, c.seen())
 	}
@@ -97,12 +109,10 @@ func (c *controller) Wake(env nodes.Env, timer string) {
 		c.age(missed)
 	}
 	c.woke = env.Now()
-	c.checkAged(c.ticks, c.woke)
 	s := c.state()
 	if s == nil {
 		return
 	}
-	c.check()
 	c.enact(env)
 	c.watch(s)
 	if c.ticks%decideEach != 0 {
@@ -117,15 +127,12 @@ func (c *controller) Wake(env nodes.Env, timer string) {
 	if c.leadFrom == 0 {
 		c.leadFrom, c.clock, c.since, c.quiet = c.ticks, s.Clock, 0, map[string]int{}
 	}
-	c.checkLeads(s)
 	c.settle(env, s)
 	c.clean(env, s)
-	c.checkEnacted(s)
 	c.summarize(env, s)
 	if !s.Frozen {
 		c.heal(env, s)
 		c.scale(env, s)
-		c.checkDecided(s)
 	}
 }
 
@@ -135,13 +142,11 @@ func (c *controller) enter(env nodes.Env, name string, request any) {
 }
 
 func (c *controller) enterIn(env nodes.Env, name, region string, request any, then func(nodes.Env, any)) {
-	c.entries[name] = c.ticks
-	if _, busy := c.busy[name]; busy {
+	if c.busy[name] {
 		return
 	}
-	c.busy[name] = c.ticks
+	c.busy[name] = true
 	c.n.Ask(env, region, request, func(env nodes.Env, answer any) {
-		c.checkBusy(name)
 		delete(c.busy, name)
 		then(env, answer)
 	})
@@ -155,28 +160,26 @@ type telemetry struct {
 
 type heard struct {
 	Report
-	at     int       // the tick
-	woke   time.Time // when that was, for checkAged
-	errors []int     // of the last reports
+	at     int   // the tick
+	errors []int // of the last reports
 }
 
 func newTelemetry() telemetry {
 	return telemetry{map[nodes.ID]*heard{}, map[alarm]int{}}
 }
 
-func (t *telemetry) hear(from nodes.ID, r Report, now int, woke time.Time) {
+func (t *telemetry) hear(from nodes.ID, r Report, now int) {
 	h := t.reports[from]
 	if h == nil {
 		h = &heard{}
 		t.reports[from] = h
 	}
-	h.Report, h.at, h.woke = r, now, woke
+	h.Report, h.at = r, now
 	h.errors = append(h.errors, r.Errors)
 	h.errors = slices.Clone(newest(h.errors, errorsSeen))
 	for _, id := range r.Alarms {
 		t.raised[alarm{from, id, late}] = now
 	}
-	t.checkHeard(from, r, now)
 }
 
 // age makes what was heard older by so many ticks. Who was frozen has not counted them, and would take its last reports for new
@@ -198,7 +201,7 @@ func (c *controller) tellSilent(env nodes.Env) {
 	quiet := slices.DeleteFunc(slices.Clone(c.machines), c.hears)
 	for _, id := range c.layout.Controllers[c.region] {
 		if len(quiet) > 0 && id != env.ID() {
-			env.Send(id, Silent{quiet})
+			env.Send(id, Silent{quiet, c.serials.Next(env.Rand())})
 		}
 	}
 }

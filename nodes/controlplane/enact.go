@@ -55,7 +55,6 @@ func (c *controller) enact(env nodes.Env) {
 		for _, id := range c.machines {
 			to := where{id, p.Service}
 			if last := c.sent[to]; p.Generation > last.generation || p.Generation > c.confirmed[to] && c.ticks-last.at >= decideEach {
-				c.checkSent(to, p, last)
 				c.sent[to] = sending{p.Generation, c.ticks}
 				env.Send(id, Enact{p})
 			}
@@ -97,7 +96,6 @@ func (c *controller) settle(env nodes.Env, s *state) {
 				lacks = slices.ContainsFunc(v.Pair, func(id nodes.ID) bool { return c.confirmed[where{id, service}] < s.Services[i].plan().Generation })
 			}
 			if !lacks {
-				checkMoves(v)
 				c.enter(env, "settle "+v.Name, Settle{service, v.Name, v.Epoch})
 			}
 		}

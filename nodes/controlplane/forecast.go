@@ -33,9 +33,7 @@ func (p Policy) Replicas(readings []int, least, most int) (replicas int) {
 		}
 		replicas = max(replicas, need)
 	}
-	replicas = min(max(replicas, least), most)
-	p.checkEnough(readings, least, most, replicas)
-	return replicas
+	return min(max(replicas, least), most)
 }
 
 // foresee returns the highest load that is to be expected soon. It is no less than the last readings, which are all there is to go
@@ -105,9 +103,7 @@ func (w Weights) Risk(errors []int) int {
 	for i, x := range features(newest(errors, errorsSeen)) {
 		sum += w[i] * x
 	}
-	risk := logistic(sum)
-	checkRisk(w, errors, risk)
-	return risk
+	return logistic(sum)
 }
 
 // sigmoid is 1/(1+e^-x) for x from 0 on, in thousandths.
@@ -126,7 +122,7 @@ func logistic(x int) int {
 
 // Learned returns the weights after another machine was seen to die, or not to. They never go far from those that were fitted.
 func (w Weights) Learned(errors []int, died bool) Weights {
-	before, off := w, -w.Risk(errors)
+	off := -w.Risk(errors)
 	if died {
 		off += 1000
 	}
@@ -134,7 +130,6 @@ func (w Weights) Learned(errors []int, died bool) Weights {
 		far := max(fitted[i], -fitted[i]) / 5
 		w[i] = min(max(w[i]+off*x/50, fitted[i]-far), fitted[i]+far)
 	}
-	checkLearned(before, w, died)
 	return w
 }
 
@@ -151,7 +146,6 @@ const (
 
 // see takes another one, and says whether it is the last of an anomaly.
 func (n *norm) see(x int) bool {
-	defer n.checkSeen(*n, x)
 	far := max(x-n.mean, n.mean-x)
 	if n.seen++; n.seen > 8 && x > n.mean+4*max(n.deviation, n.mean/4) {
 		n.odd++

@@ -38,7 +38,6 @@ func newGateway() gateway { return gateway{asked: map[string]int{}, peers: map[n
 
 // A job is a request that this machine sees to.
 type job struct {
-	watched
 	Pass            // what is asked, and if another machine passed it on, its number for it
 	client nodes.ID // or that machine
 	own    uint64   // this machine's number for it, while another has it
@@ -69,7 +68,6 @@ func (m *machine) alarms() (late []nodes.ID) {
 
 // see sees to a request.
 func (m *machine) see(env nodes.Env, j *job) {
-	defer m.checkSeen(j)
 	why := j.wrong()
 	switch {
 	case why != "" && j.Hops == 0:
@@ -193,7 +191,6 @@ func (m *machine) pass(env nodes.Env, j *job, to nodes.ID) {
 	m.next++
 	j.own, j.to, j.at, j.quiet, j.tried = m.next, to, env.Now(), 0, append(j.tried, to)
 	m.jobs = append(m.jobs, j)
-	m.checkPass(j, env.ID())
 	p := j.Pass
 	p.Number = j.own
 	p.Hops++
@@ -214,7 +211,6 @@ func (m *machine) passed(env nodes.Env, from nodes.ID, b Passed) {
 		m.route(env, j)
 		return
 	}
-	m.checkPassed(from, j, b)
 	m.answer(env, j, b)
 }
 
@@ -223,7 +219,6 @@ func (m *machine) met(id nodes.ID, took int) {
 	if p := m.peer(id); p.see(min(max(took, 0), 1_000_000)) {
 		p.alarmed = m.reports + avoidFor
 	}
-	m.checkMet(id)
 }
 
 // noReply records that a machine did not reply to a call, or is skipped because it recently did not. A machine that is
@@ -237,7 +232,6 @@ func (m *machine) noReply(j *job, id nodes.ID) {
 // fail ends a call that no replica served. If a machine that should serve the call did not reply, the client gets no reply
 // either: this machine may be the one that is cut off, and the client then tries another one.
 func (m *machine) fail(env nodes.Env, j *job, why string) {
-	m.checkFails(j)
 	if !j.silent {
 		m.answer(env, j, Passed{Why: why})
 	}
@@ -246,7 +240,6 @@ func (m *machine) fail(env nodes.Env, j *job, why string) {
 // answer ends a request.
 func (m *machine) answer(env nodes.Env, j *job, b Passed) {
 	m.jobs = slices.DeleteFunc(m.jobs, func(o *job) bool { return o == j })
-	j.ends()
 	switch b.Number = j.Number; {
 	case j.Hops > 0:
 		env.Send(j.client, b)
@@ -271,13 +264,11 @@ func (m *machine) tickJobs(env nodes.Env) {
 			}
 		}
 		j.quiet++
-		m.checkWaits(j)
 		switch j.ticks++; {
 		case j.ticks > giveUpTicks:
 			m.jobs = slices.DeleteFunc(m.jobs, func(o *job) bool { return o == j })
 		case j.Call != nil && j.quiet > patience:
 			env.Reached("controlplane: a machine was silent about a call")
-			m.checkSilent(j)
 			if regionOf(j.to) != m.region && home(j.Call.Service) == m.region {
 				for _, id := range m.layout.Machines[regionOf(j.to)] {
 					m.peer(id).avoid = m.reports + avoidFor
@@ -287,7 +278,6 @@ func (m *machine) tickJobs(env nodes.Env) {
 			}
 			m.peer(j.to).avoid = m.reports + avoidFor
 			m.noReply(j, j.to)
-			m.checkAvoided(j)
 			m.met(j.to, 1_000_000)
 			m.route(env, j)
 		}

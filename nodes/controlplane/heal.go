@@ -23,7 +23,6 @@ type healer struct {
 	since    int                   // when the first alarm came that no incident explains, and others may; 0: there is none
 	quiet    map[string]int        // when each incident last had an alarm
 	repair   seen                  // the one under way
-	drilled  int                   // the tick at which a replica was last to be stopped for a drill
 	clock    int64                 // of the region when this controller took the lead
 	leadFrom int                   // the tick at which it did; 0: it does not lead
 	worn     map[nodes.ID]*wearing // machines that were taken for worn
@@ -85,18 +84,13 @@ func (c *controller) alarms(env nodes.Env, s *state) (all []alarm) {
 	slices.SortFunc(others, func(a, b alarm) int {
 		return strings.Compare(string(a.from+a.to)+a.symptom, string(b.from+b.to)+b.symptom)
 	})
-	all = append(all, others...)
-	c.checkAlarms(all)
-	c.checkSilent(all)
-	c.checkWorn(s)
-	return all
+	return append(all, others...)
 }
 
 // heal opens incidents and closes them, and has machines repaired, one after another.
 func (c *controller) heal(env nodes.Env, s *state) {
 	alarms := c.alarms(env, s)
 	c.close(env, s, alarms)
-	c.checkClosed(s, alarms)
 	left := slices.DeleteFunc(slices.Clone(alarms), func(a alarm) bool {
 		return slices.ContainsFunc(s.Incidents, func(x Incident) bool { return c.layout.explains(x.Cause, a) && c.bug != alarmEach })
 	})
@@ -114,7 +108,6 @@ func (c *controller) heal(env nodes.Env, s *state) {
 	case len(left) > 0 && c.ticks-c.since >= blameAfter:
 		c.blame(env, left)
 	}
-	c.checkLeft(left, sure)
 	c.mend(env, s)
 }
 
@@ -133,7 +126,6 @@ func (c *controller) blame(env nodes.Env, alarms []alarm) {
 			symptom = known
 		}
 	}
-	c.checkSymptom(name, symptom, alarms)
 	c.quiet[name] = c.ticks
 	c.enter(env, "blame", Blame{Cause: name, Symptom: symptom})
 }
@@ -146,7 +138,6 @@ func (c *controller) close(env nodes.Env, s *state, alarms []alarm) {
 			c.quiet[x.Cause] = c.ticks
 		}
 		if c.ticks-c.quiet[x.Cause] >= closeAfter && !s.mends(nodes.ID(x.Cause)) {
-			c.checkOver(x, alarms)
 			c.enter(env, "blame", Blame{Cause: x.Cause, Over: true})
 			c.learn(env, nodes.ID(x.Cause))
 		}
@@ -158,7 +149,6 @@ func (c *controller) learn(env nodes.Env, id nodes.ID) {
 	if w := c.worn[id]; w != nil && len(w.errors) == errorsSeen {
 		c.enter(env, "learn "+string(id), Learn{id, w.errors, w.died})
 	}
-	c.checkLearns(id, c.worn[id])
 	delete(c.worn, id)
 }
 
@@ -173,11 +163,8 @@ func (c *controller) mend(env nodes.Env, s *state) {
 		if c.repair.number != r.Number {
 			c.repair = seen{r.Number, c.ticks}
 		}
-		c.checkRepair(r)
 		took, done := c.ticks-c.repair.at, c.mended(s, r)
 		failed := r.Remedy == restart && took >= restartsFor || took >= movesFor
-		c.checkEnds(s, r, done)
-		c.checkGivenUp(r, failed)
 		switch {
 		case done:
 			c.enter(env, "end", End{Number: r.Number, OK: true, Clock: now})
@@ -186,7 +173,6 @@ func (c *controller) mend(env nodes.Env, s *state) {
 		case r.Remedy == restart:
 			env.Send(r.Machine, Restart{})
 		}
-		c.checkEnded(r, done || failed)
 		return
 	}
 	if c.bug == silenceIsDeath {
@@ -199,7 +185,6 @@ func (c *controller) mend(env nodes.Env, s *state) {
 		env.Reached("controlplane: nothing was repaired since half of a region was silent")
 		return
 	}
-	defer c.checkMends(s, now)
 	for i := range s.Machines {
 		m := &s.Machines[i]
 		if m.Wished && m.Out != asked {
@@ -218,13 +203,11 @@ func (c *controller) mend(env nodes.Env, s *state) {
 		}
 		remedy := s.remedy(symptom, func(remedy string) bool { return remedy != move || m.Out == "" })
 		if remedy != "" && (!m.tripped(now) || c.bug == noBreaker) {
-			checkAiling(x, symptom)
 			c.enter(env, "begin", Begin{Machine: m.ID, Symptom: symptom, Remedy: remedy, Clock: now})
 			return
 		}
 	}
 	c.drills(env, s)
-	c.checkDrills(s)
 }
 
 // blind says whether half of the machines have been silent for a second: then it may be the way to them that is gone.
@@ -268,7 +251,6 @@ func (c *controller) drills(env nodes.Env, s *state) {
 		x := &s.Services[i]
 		for _, id := range x.plan().Replicas {
 			if h := c.reports[id]; x.Drill != "" && c.hears(id) && h != nil && slices.Contains(h.Ready, x.Want.Service) {
-				c.checkDrill(x, id)
 				env.Send(id, Restart{Service: x.Want.Service, Drill: x.Drill})
 				break
 			}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/serial"
 	"faultlab/nodes/replicated"
 )
 
@@ -28,12 +29,12 @@ type machine struct {
 	belongings
 	replicas map[string]*replica
 	reports  int
+	serials  serial.Counter
 	idle     int // reports for which it has had nothing
 	awake    bool
 	fetching map[string]*fetch // by volume
 	gateway
 	wear
-	pace
 }
 
 func newMachine(bug string, n *replicated.Node, l *Layout, region string, life int) machine {
@@ -46,7 +47,6 @@ func newMachine(bug string, n *replicated.Node, l *Layout, region string, life i
 // Start takes up what this machine had, and runs it again.
 func (m *machine) Start(env nodes.Env) {
 	m.next = env.Rand().Uint64() >> 16 // so that no answer to a former life matches
-	m.checkNames()
 	m.recover(env)
 	if m.lost {
 		m.ask(env)
@@ -150,7 +150,6 @@ func (m *machine) enact(env nodes.Env, from nodes.ID, p *Plan) {
 		env.Send(from, Confirm{p.Service, now.Generation})
 		return
 	}
-	m.checkNewer(p)
 	m.plans[p.Service] = p
 	m.keep(env, record{Plans: []Plan{*p}})
 	env.Emit(Enacted{p.Service, p.Generation})
@@ -177,7 +176,6 @@ func (m *machine) Wake(env nodes.Env, timer string) {
 		m.ask(env)
 	case timer == "tick":
 		m.awake = false
-		m.checkPace()
 		m.tickJobs(env)
 		m.tickReplicas(env)
 		m.tickVolumes(env)
@@ -199,7 +197,6 @@ func (m *machine) report(env nodes.Env) {
 	m.reports++
 	m.check(env.ID())
 	r := Report{Errors: m.errors(env), Ready: m.runs().Ready, Volumes: len(m.held), Alarms: m.alarms(), Watts: 5}
-	m.checkLate(r.Alarms)
 	if m.dead {
 		return
 	}
@@ -218,11 +215,11 @@ func (m *machine) report(env nodes.Env) {
 	if m.idle++; len(m.replicas)+len(m.held) > 0 {
 		m.idle = 0
 	}
-	m.checkIdle()
 	if !m.parked() {
 		r.Watts = 100 + min(load, 100)
 	}
 	m.reportVolumes(env)
+	r.Serial = m.serials.Next(env.Rand())
 	for _, id := range m.layout.Controllers[m.region] {
 		env.Send(id, r)
 	}

@@ -110,6 +110,8 @@ type Summary struct {
 	Fits   int    `json:"fits"`   // the largest replica that one of them has room for
 	Watts  int    `json:"watts"`  // of its machines
 	AgeMs  int    `json:"age_ms"` // since it was told
+
+	Serial uint64 `json:"serial,omitempty"` // orders the summaries between controllers; clients get 0
 }
 
 // A Plan says where a service runs.
@@ -242,8 +244,9 @@ type (
 		Stuck   []string   `json:"stuck"`  // services whose replica should be ready, and is not
 		Errors  int        `json:"errors"` // of its memory, corrected
 		Watts   int        `json:"watts"`
-		Alarms  []nodes.ID `json:"alarms"`  // machines that answer it late or not at all
-		Volumes int        `json:"volumes"` // that it holds
+		Alarms  []nodes.ID `json:"alarms"`           // machines that answer it late or not at all
+		Volumes int        `json:"volumes"`          // that it holds
+		Serial  uint64     `json:"serial,omitempty"` // orders the machine's reports
 	}
 	// Load is what clients have asked a machine for, whoever did it.
 	Load struct {
@@ -253,6 +256,7 @@ type (
 	// Silent tells the other controllers of a region which machines one does not hear.
 	Silent struct {
 		Machines []nodes.ID `json:"machines"`
+		Serial   uint64     `json:"serial,omitempty"` // orders the controller's messages
 	}
 	// Leave asks the leader whether a machine may stop a replica.
 	Leave struct {

@@ -24,7 +24,6 @@ func (s *state) replan(env nodes.Env, cause, remedy string) {
 	slices.SortStableFunc(order, func(a, b *Service) int {
 		return cmp.Or(cmp.Compare(b.Want.Class, a.Want.Class), cmp.Compare(b.Want.Size, a.Want.Size))
 	})
-	checkOrder(order)
 	for _, x := range order {
 		before := x.plan()
 		p := Plan{
@@ -63,10 +62,7 @@ func (s *state) place(x *Service, before []nodes.ID, room map[nodes.ID]int) (cho
 			chosen = append(chosen, id)
 		}
 	}
-	number := x.Target
-	if x.Drill != "" {
-		number++
-	}
+	number := x.number()
 	for len(chosen) < number {
 		id := s.first(fits, chosen)
 		if id == "" {
@@ -97,7 +93,6 @@ func (s *state) room(id nodes.ID) int {
 
 // first returns the first machine that will do, in a rack where none of the others is if there is one; "" if none will.
 func (s *state) first(will func(nodes.ID) bool, others []nodes.ID) (found nodes.ID) {
-	defer func() { s.checkFirst(will, others, found) }()
 	for _, m := range s.Machines {
 		if !will(m.ID) {
 			continue
@@ -217,7 +212,6 @@ func (s *state) change(env nodes.Env, service, cause string, change func(*Volume
 	if !changed {
 		return
 	}
-	checkOther(x.plan(), p)
 	s.Generation++
 	p.Generation, p.Leaving, p.Cause, p.Remedy = s.Generation, x.Staying, cause, "copy"
 	x.Plans = append(slices.Clone(x.Plans), p)

@@ -91,9 +91,7 @@ func (s *state) mends(id nodes.ID) bool {
 
 // tripped says whether three repairs of a machine have failed, so that it is to be left alone.
 func (m *Condition) tripped(now int64) bool {
-	is := len(m.Failed) == 3 && m.Failed[2]-m.Failed[0] <= breakerMs && now-m.Failed[2] <= breakerMs
-	m.checkTripped(now, is)
-	return is
+	return len(m.Failed) == 3 && m.Failed[2]-m.Failed[0] <= breakerMs && now-m.Failed[2] <= breakerMs
 }
 
 func (s *state) start(env nodes.Env, m *Condition, b Begin) {

@@ -25,7 +25,6 @@ type replica struct {
 	boots bool // its machine has just booted
 	left  int  // units that it can do before the next report
 	done  int  // since the last one
-	had   int  // units that it could do after that
 
 	leaves bool // it is to be stopped, once the leader says that the others can do without it
 	drill  string
@@ -47,7 +46,6 @@ func (r *replica) serve(units int) bool {
 // refill gives a replica the time until the next report, and returns how much of the last it has used, in hundredths.
 func (r *replica) refill() int {
 	each := Able * int(reportEvery/time.Millisecond) / 1000
-	r.checkDone(each)
 	used := 100 * r.done / each
 	r.left, r.done = min(r.left+each, 2*each), 0
 	return used
@@ -72,7 +70,6 @@ func (m *machine) reconcile(env nodes.Env, boots bool) {
 }
 
 func (m *machine) start(env nodes.Env, service string, boots bool) {
-	m.checkStart(service)
 	m.replicas[service] = &replica{boots: boots}
 	takes := startLeast + time.Duration(env.Rand().Int64N(int64(startMost-startLeast)))
 	if m.parked() {
@@ -131,7 +128,6 @@ func (m *machine) tickReplicas(env nodes.Env) {
 		}
 		m.next++
 		r.number, r.at, r.ticks = m.next, env.Now(), 0
-		m.checkAsks(env.ID(), name, r)
 		env.Emit(Asks{name, r.number})
 		for _, id := range m.layout.Controllers[m.region] {
 			env.Send(id, Leave{Service: name, Number: r.number, Drill: r.drill})
@@ -150,7 +146,6 @@ func (m *machine) let(env nodes.Env, b Left) {
 		env.Reached("controlplane: leave to stop a replica came too late")
 		return
 	}
-	r.checkLet(b)
 	delete(m.replicas, b.Service)
 	env.Emit(Stopped{b.Service, b.Number, r.drill})
 	env.Emit(m.runs())

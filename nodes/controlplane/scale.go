@@ -19,8 +19,6 @@ const (
 type scaler struct {
 	series    map[string][]int // readings, by service
 	decisions uint64           // the number of the last one
-	judged    uint64           // and of the last that checkTried has seen
-	scaled    map[string]int   // the ticks at which services were last judged
 	fleet     map[string]told
 	short     map[string]int // when each bronze service was first without room
 	lent      map[string]seen
@@ -33,7 +31,7 @@ type told struct {
 }
 
 func newScaler() scaler {
-	return scaler{series: map[string][]int{}, scaled: map[string]int{}, fleet: map[string]told{}, short: map[string]int{}, lent: map[string]seen{}}
+	return scaler{series: map[string][]int{}, fleet: map[string]told{}, short: map[string]int{}, lent: map[string]seen{}}
 }
 
 // read adds a reading for each service. While machines are not heard, it is what the load was a day before.
@@ -73,7 +71,6 @@ func (c *controller) scale(env nodes.Env, s *state) {
 		x := &s.Services[i]
 		name := x.Want.Service
 		c.lend(env, x)
-		c.checkLent(x)
 		readings := c.series[name]
 		if x.Renewed > 0 || len(readings) < steady {
 			continue
@@ -90,15 +87,11 @@ func (c *controller) scale(env nodes.Env, s *state) {
 				replicas = other.Replicas
 			}
 		}
-		c.checkTried(s, name)
 		if replicas > x.Target || replicas < x.Target && !scarce(c.series[name]) {
 			env.Emit(d)
-			c.checkScales(s, x, replicas)
 			c.enter(env, "scale "+name, Scale{name, replicas, d.Name})
 		}
-		c.checkScaled(s, x, replicas)
 		c.help(env, x)
-		c.checkHelped(x)
 	}
 }
 
@@ -133,9 +126,9 @@ func (c *controller) summarize(env nodes.Env, s *state) {
 			load += readings[len(readings)-1]
 		}
 	}
-	c.checkUp(b.Up)
 	b.Load = min(100*load/max(able, 1), 100)
 	c.fleet[c.region] = told{b, c.ticks}
+	b.Serial = c.serials.Next(env.Rand())
 	for _, region := range c.layout.Regions {
 		for _, id := range c.layout.Controllers[region] {
 			if id != env.ID() {
@@ -185,7 +178,6 @@ func (c *controller) help(env nodes.Env, x *Service) {
 				region, least = other, cost
 			}
 		}
-		c.checkHelper(x, region)
 	}
 	if region != x.Elsewhere {
 		c.enter(env, "help "+name, Help{name, region})
@@ -193,7 +185,6 @@ func (c *controller) help(env nodes.Env, x *Service) {
 	if region != "" {
 		w := x.Want
 		w.Max, w.Volumes = lacks, nil
-		checkLends(w, lacks)
 		c.enterIn(env, "lend "+name, region, Lend{w}, func(nodes.Env, any) {})
 	}
 }

@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
 )
 
-// breakerMs is for how long a machine is left alone after three failed repairs, and within what time these count: 30 s, and
-// what the clocks of leaders may differ by.
-const breakerMs = 34_000
+// breakerMs is BreakerFor in milliseconds, with a margin for the drift of the leaders' timers.
+const breakerMs = int64(BreakerFor/time.Millisecond) * 17 / 15
 
 // A state is what the controllers of a region replicate. What it has given away is never changed.
 type state struct {
@@ -118,6 +118,14 @@ func (x *Service) plan() (p Plan) {
 	return p
 }
 
+// number returns how many replicas a service should have now. A drill adds one.
+func (x *Service) number() int {
+	if x.Drill != "" {
+		return x.Target + 1
+	}
+	return x.Target
+}
+
 func (s *state) machine(id nodes.ID) *Condition {
 	for i := range s.Machines {
 		if s.Machines[i].ID == id {
@@ -133,13 +141,6 @@ func refused(format string, args ...any) any {
 
 // Do does a request.
 func (s *state) Do(env nodes.Env, request any) any {
-	before := s.was()
-	answer := s.do(env, request)
-	s.did(before, request, answer)
-	return answer
-}
-
-func (s *state) do(env nodes.Env, request any) any {
 	switch b := request.(type) {
 	case Want:
 		return s.want(env, b)

@@ -14,7 +14,6 @@ type fetch struct {
 	Fetch
 	from  nodes.ID
 	ticks int
-	last  int // the tick at which it was last asked for again
 }
 
 // held is a copy of a volume. The first machine of its pair has an order for all that is added. It answers when the second one
@@ -110,7 +109,6 @@ func (m *machine) clean(env nodes.Env, p *Plan) {
 			m.put(env, Copy{Volume: v.Name, Epoch: h.Epoch, Base: h.Base})
 			continue
 		}
-		checkDropped(v)
 		delete(m.held, v.Name)
 		m.keep(env, record{Drop: v.Name})
 		env.Emit(m.runs())
@@ -161,7 +159,6 @@ func (m *machine) atVolume(env nodes.Env, j *job, h *held, other nodes.ID) {
 		}
 	}
 	h.waits = append(h.waits, wait{j, items, h.number + 1})
-	h.checkWait()
 	m.jobs = append(m.jobs, j)
 	m.sendMirror(env, h, other)
 }
@@ -206,14 +203,12 @@ func (m *machine) mirrored(env nodes.Env, b Mirrored) {
 	if h == nil {
 		return
 	}
-	m.checkServes(h)
 	before := h.asked
 	h.asked, h.known = true, max(h.known, b.Has)
 	h.waits = slices.DeleteFunc(h.waits, func(w wait) bool {
 		if w.items > h.known || w.number > b.Number {
 			return false
 		}
-		h.checkTold(w, b)
 		if w.Store != nil {
 			m.answer(env, w.job, Passed{Stored: &Stored{w.items, h.Epoch}})
 		} else {
@@ -235,7 +230,6 @@ func (m *machine) tickVolumes(env nodes.Env) {
 	for _, name := range sorted(m.fetching) {
 		f := m.fetching[name]
 		if f.ticks++; f.ticks%copyTicks == 0 {
-			f.checkFetch()
 			env.Send(f.from, f.Fetch)
 		}
 	}

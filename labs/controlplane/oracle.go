@@ -1,0 +1,194 @@
+package controlplane
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	p "faultlab/nodes/controlplane"
+)
+
+// This file computes scaling decisions a second time. A checker that called the node's code would agree with its bugs.
+
+const (
+	aDay      = 40 // readings; the forecast uses two days
+	recent    = p.StableReadings
+	foreseen  = p.ForecastReadings
+	fractions = 64 // of a unit
+)
+
+// replicas are as many as the highest load of the last readings takes, each of which is foreseen by those before it.
+func replicas(percent int, readings []int, least, most int) int {
+	highest := 0
+	for drop := range min(recent, len(readings)) {
+		last := len(readings) - drop
+		highest = max(highest, expected(readings[max(0, last-2*aDay):last]))
+	}
+	need, each := 0, percent*p.Able // in hundredths of units
+	for need*each < 100*highest {
+		need++
+	}
+	if least > 0 {
+		need++
+	}
+	return max(least, min(most, need))
+}
+
+// expected is the highest load soon: the mean of the last readings, or after a day what Holt and Winters foresee, if that is more.
+func expected(readings []int) int {
+	n := len(readings)
+	highest := sum(readings[max(0, n-recent):]) / max(1, min(n, recent))
+	if n < aDay+recent {
+		return highest
+	}
+	level, trend, season := 0, 0, make([]int, n+foreseen)
+	for _, x := range readings[:aDay] {
+		level += x * fractions / aDay
+	}
+	for i := range aDay {
+		for _, near := range []int{i + aDay - 1, i, i + 1} {
+			season[i] += readings[near%aDay] * fractions / 3
+		}
+		season[i] -= level
+	}
+	for i := aDay; i < n+foreseen; i++ {
+		usual := season[i-aDay]
+		if i >= n { // nobody knows it yet
+			season[i] = usual
+			highest = max(highest, (level+(i-n+1)*trend+usual)/fractions)
+			continue
+		}
+		now := readings[i] * fractions
+		next := level + trend + (now-usual-level-trend)/8
+		trend += (next - level - trend) / 32
+		level = next
+		season[i] = usual + (now-level-usual)/4
+	}
+	return highest
+}
+
+func sum(all []int) (n int) {
+	for _, x := range all {
+		n += x
+	}
+	return n
+}
+
+// plansFollowLive checks that each plan that was made for load has the number of replicas that the live policy decided.
+func (f *facts) plansFollowLive() history.Result {
+	for _, name := range sorted(f.plans) {
+		all := f.plans[name]
+		for i, x := range all {
+			if x.Cause != "load" || i == 0 || x.Target == all[i-1].Target {
+				continue
+			}
+			d, known := f.decided[x.Decision]
+			why := ""
+			switch live := known && d.Service == x.Service && d.Policy == p.Live.Name; {
+			case live && x.Target != max(d.Replicas, x.Min):
+				why = fmt.Sprint("the live policy had decided on ", max(d.Replicas, x.Min))
+			case !live && x.Decision == all[i-1].Decision:
+				why = "the live policy had made no new decision"
+			default: // an unknown decision is that of a controller that crashed before it reported it
+				continue
+			}
+			return history.Refuted(nil, "plan %d scaled %s to %s at %s, but %s",
+				x.Generation, x.Service, judging.Count(x.Target, "replica"), seconds(x.at), why)
+		}
+	}
+	return history.Passed("plans followed the live policy")
+}
+
+func shadowIsSilent(f *facts) history.Result {
+	if r := f.plansFollowLive(); r.Verdict == history.Fail {
+		return r
+	}
+	shadowed := 0
+	for _, d := range f.decided {
+		if d.Policy == p.Other.Name {
+			shadowed++
+		}
+	}
+	r := history.Passed("%s in shadow mode had no effect", judging.Count(shadowed, "decision"))
+	return judging.EnoughInFault(r, shadowed, 2, "decisions were made in shadow mode")
+}
+
+func noBlindScaleIn(f *facts) history.Result {
+	for _, name := range sorted(f.plans) {
+		all := f.plans[name]
+		for i, x := range all {
+			scalesIn := i > 0 && x.Cause == "load" && x.Target < all[i-1].Target && x.Decision != all[i-1].Decision
+			if scalesIn && f.isOn("mute", x.region, p.SilentAfter+800*time.Millisecond, x.at) {
+				return history.Refuted(nil, "plan %d scaled %s from %d to %s at %s, while region %s had no telemetry",
+					x.Generation, x.Service, all[i-1].Target, judging.Count(x.Target, "replica"), seconds(x.at), x.region)
+			}
+		}
+	}
+	if !slices.ContainsFunc(f.turned, func(w history.Window) bool { return w.Form == "mute" && w.End-w.Start > noticed }) {
+		return history.Skipped("no region lost its telemetry for more than %s", judging.Limit(noticed))
+	}
+	return history.Passed("no service was scaled in without telemetry")
+}
+
+// countedWithin is how much earlier or later than its call a unit of work may appear in the readings.
+const countedWithin = p.ReportEvery + p.ReadingEvery + 200*time.Millisecond
+
+func byPolicy(f *facts) history.Result {
+	if r := f.plansFollowLive(); r.Verdict == history.Fail {
+		return r
+	}
+	compared := 0
+	for _, name := range sorted(f.decided) {
+		d := f.decided[name]
+		policy := p.Live
+		if d.Policy == p.Other.Name {
+			policy = p.Other
+		}
+		decision := fmt.Sprintf("the decision of policy %s for %s at %s", d.Policy, d.Service, seconds(d.at))
+		if want := replicas(policy.Percent, d.Readings, d.Min, d.Max); d.Replicas != want {
+			return history.Refuted(nil, "%s was %s, but its readings require %d", decision, judging.Count(d.Replicas, "replica"), want)
+		}
+		if len(d.Readings) > 1 && f.isOn("mute", d.Service[:1], noticed, d.at) {
+			return history.Refuted(nil, "%s used the latest readings, although the region had no telemetry", decision)
+		}
+		faultFree := time.Duration(0) // since when
+		for _, w := range f.h.Windows {
+			if w.Took && w.Start <= d.at {
+				faultFree = max(faultFree, min(w.End, d.at)+3*time.Second)
+			}
+		}
+		n := min(len(d.Readings), int((d.at-faultFree)/p.ReadingEvery))
+		if n < 10 {
+			continue
+		}
+		compared++
+		span := time.Duration(n) * p.ReadingEvery
+		least, most := f.requested(d.Service, d.at-span, d.at)
+		if got := int(time.Duration(sum(d.Readings[len(d.Readings)-n:])) * p.ReadingEvery / time.Second); got < least || got > most {
+			return history.Refuted(nil, "%s assumed %d units in the last %s, but clients had requested %d to %d",
+				decision, got, seconds(span), least, most)
+		}
+	}
+	r := history.Passed("%s followed their policy, and the readings of %d were compared with the clients' load",
+		judging.Count(len(f.decided), "decision"), compared)
+	return judging.Enough(r, len(f.decided), 5, "decisions were made")
+}
+
+// requested returns bounds on the units of work that local clients requested of a service between from and to.
+func (f *facts) requested(service string, from, to time.Duration) (least, most int) {
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		if op.Call < from-countedWithin || op.Call > to {
+			continue
+		}
+		if in, _ := op.In.(p.Call); in.Service == service && local(op, service[:1]) {
+			most += in.Units
+			if op.Call >= from+countedWithin && op.Call <= to-countedWithin {
+				least += in.Units
+			}
+		}
+	}
+	return least, most
+}

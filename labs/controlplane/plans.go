@@ -1,0 +1,139 @@
+package controlplane
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
+	p "faultlab/nodes/controlplane"
+)
+
+const plansLeast = 20 // new plans that a pass needs
+
+// servedUnder returns the generation of the plan under which a machine served a call.
+func servedUnder(op *history.Op) (checker.Epoch, bool) {
+	out, ok := op.Out.(p.Served)
+	if !ok {
+		return checker.Epoch{}, false
+	}
+	of := "the plan of " + op.In.(p.Call).Service + " on " + string(out.By)
+	return checker.Epoch{Of: of, Number: int64(out.Plan)}, true
+}
+
+// noStalePlan judges the plans that replies name. A stale plan may be in force too briefly for a call to meet it, so the
+// machines' own reports are judged too, if there are any.
+func noStalePlan(f *facts) history.Result {
+	served := checker.Epochs{View: servedUnder, AtLeast: plansLeast}.Check(f.h)
+	if len(f.h.Events) == 0 {
+		return served
+	}
+	if reported := plansInForce(f); reported.Verdict > served.Verdict || served.Verdict == history.Pass {
+		return reported
+	}
+	return served
+}
+
+func plansInForce(f *facts) history.Result {
+	type where struct{ machine, service string }
+	force, overtaken := map[where]uint64{}, 0
+	for i := range f.h.Events {
+		e := &f.h.Events[i]
+		switch b := e.Event.(type) {
+		case p.Enacted:
+			at := where{e.Node, b.Service}
+			if b.Generation < force[at] {
+				return history.Refuted(nil, "%s applied plan %d of %s at %s, after it had applied plan %d",
+					e.Node, b.Generation, b.Service, seconds(e.At), force[at])
+			}
+			force[at] = b.Generation
+		case p.Overtaken:
+			overtaken++
+		case p.Deleted:
+			for _, id := range f.layout.Machines[labs.RegionOf(e.Node)] {
+				if force[where{string(id), b.Service}] == b.Generation {
+					return history.Refuted(nil, "plan %d of %s was deleted at %s, while %s still used it",
+						b.Generation, b.Service, seconds(e.At), id)
+				}
+			}
+		}
+	}
+	r := history.Passed("%s were made, and machines ignored %s", judging.Count(f.changes(), "plan"),
+		judging.Count(overtaken, "stale plan"))
+	r = judging.Enough(r, overtaken, 1, "plans arrived after a newer one")
+	return judging.Enough(r, f.changes(), plansLeast, "plans were made")
+}
+
+// settledPlans returns the plans of each service whose newest plan had time to take effect before the run ended.
+func (f *facts) settledPlans() (services [][]planned) {
+	for _, name := range sorted(f.plans) {
+		if all := f.plans[name]; all[len(all)-1].at <= f.h.End-doneWithin && f.h.End >= f.h.Healed+judging.Recovery {
+			services = append(services, all)
+		}
+	}
+	return services
+}
+
+func converges(f *facts) history.Result {
+	services := f.settledPlans()
+	for _, all := range services {
+		last := all[len(all)-1]
+		for _, id := range f.layout.Machines[last.region] {
+			if len(f.runs[string(id)]) == 0 {
+				return history.Refuted(nil, "%s never reported its replicas", id)
+			}
+			has := f.hasAt(string(id), f.h.End)
+			if what := deviation(last.Plan, id, has); what != "" {
+				return history.Refuted(nil, "at the end of the run (%s), %s %s, contrary to plan %d of %s",
+					seconds(f.h.End), id, what, last.Generation, last.Service)
+			}
+		}
+	}
+	if len(services) == 0 {
+		return history.Scarce("all plans changed until the end of the run")
+	}
+	r := history.Passed("after %s, all machines matched the newest plans", judging.Count(f.changes(), "plan"))
+	return judging.Enough(r, f.changes(), plansLeast, "plans were made")
+}
+
+// deviation returns a verb phrase for the first difference between a machine and a plan, or "" if there is none.
+func deviation(plan p.Plan, id nodes.ID, has p.Runs) string {
+	switch planned, ready := slices.Contains(plan.Replicas, id), slices.Contains(has.Ready, plan.Service); {
+	case planned && !ready:
+		return "has no ready replica"
+	case ready && !planned:
+		return "still runs a replica"
+	}
+	for _, v := range plan.Volumes {
+		switch planned := slices.Contains(v.Pair, id); {
+		case v.From != "":
+			return "still waits for the move of volume " + v.Name
+		case planned && !slices.Contains(has.Copies, fmt.Sprint(v.Name, "@", v.Epoch)):
+			return fmt.Sprintf("lacks epoch %d of volume %s", v.Epoch, v.Name)
+		case !planned && holds(has, v.Name):
+			return "still holds volume " + v.Name
+		}
+	}
+	return ""
+}
+
+// holds reports whether a machine has a copy of a volume, of any epoch.
+func holds(has p.Runs, volume string) bool {
+	return slices.ContainsFunc(has.Copies, func(c string) bool { return strings.HasPrefix(c, volume+"@") })
+}
+
+// keptPlans names the superseded plans that were never deleted.
+func (f *facts) keptPlans() (left []string) {
+	for _, all := range f.settledPlans() {
+		for _, x := range all[:len(all)-1] {
+			if !f.deleted[plan{x.region + " " + x.Service, x.Generation}] {
+				left = append(left, fmt.Sprintf("plan %d of %s was never deleted", x.Generation, x.Service))
+			}
+		}
+	}
+	return left
+}

@@ -1,0 +1,112 @@
+package controlplane
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	p "faultlab/nodes/controlplane"
+	"faultlab/nodes/replicated"
+)
+
+// mostUnits is the size of the largest valid call.
+const mostUnits = p.Able / 2
+
+// possible reports whether a want is valid in a region with the given number of machines. It ignores Want.If.
+func possible(w p.Want, machines int) bool {
+	own := []string{"v1"} // the volumes of the service
+	if w.Service[1:] == bronze {
+		own = nil
+	}
+	class := w.Class == "gold" || w.Class == "bronze" && w.Min == 0
+	replicas := 0 <= w.Min && max(1, w.Min) <= w.Max && w.Max <= machines
+	size := 1 <= w.Size && w.Size <= p.Room
+	return class && replicas && size && slices.Equal(w.Volumes, own)
+}
+
+// invalid reports whether a request other than a want must be rejected.
+func invalid(request any) bool {
+	known := func(service string) bool { return sizes[service[1:]] > 0 }
+	switch in := request.(type) {
+	case p.Call:
+		return in.Units < 1 || in.Units > mostUnits
+	case p.Store:
+		return in.ID == ""
+	case p.Why:
+		return !known(in.Service)
+	case p.Drill:
+		return in.ID == "" || !known(in.Service)
+	case p.Drain:
+		return strings.HasSuffix(string(in.Machine), "m99")
+	case p.Switch:
+		return !slices.Contains(switches, in.What)
+	case p.Enact:
+		return true
+	}
+	return false
+}
+
+// misjudged returns the failure for a request that got the wrong answer. what is a verb phrase.
+func misjudged(op *history.Op, what string) history.Result {
+	kind := strings.ToLower(reflect.TypeOf(op.In).Name())
+	return history.Refuted([]int{op.Index}, "the %s request of %s at %s %s", kind, op.Client, seconds(op.Call), what)
+}
+
+// wrongAnswer returns a verb phrase if a request other than a want was wrongly accepted, rejected or ignored.
+func (f *facts) wrongAnswer(op *history.Op) string {
+	refusal, rejected := op.Out.(replicated.Refused)
+	_, ignorable := op.In.(p.Enact) // it is not part of the clients' protocol
+	faultFree := judging.FaultFree{Of: judging.Harmful, Grace: f.settle + 2*time.Second}
+	switch wrong := invalid(op.In); {
+	case rejected && !wrong:
+		return fmt.Sprintf("is valid, but was rejected with %q", refusal.Why)
+	case wrong && op.Outcome == history.OK:
+		return "is invalid, but was accepted"
+	case wrong && op.Out == nil && !ignorable && faultFree.Between(f.h, op.Call, op.Call+time.Second):
+		return "is invalid, but got no rejection, although no fault was active"
+	}
+	return ""
+}
+
+func refuses(f *facts) history.Result {
+	accepted, rejected := 0, 0
+	last := map[string]uint64{} // by service: the generation of the last accepted want
+	unsure := map[string]bool{} // by service: a want with an unknown outcome may still take effect
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		in, wants := op.In.(p.Want)
+		if !wants {
+			if what := f.wrongAnswer(op); what != "" {
+				return misjudged(op, what)
+			}
+			continue
+		}
+		valid, since := possible(in, len(f.layout.Machines[op.Region])), last[in.Service]
+		switch out := op.Out.(type) {
+		case p.Wanted:
+			switch {
+			case !valid:
+				return misjudged(op, "is invalid, but was accepted")
+			case in.If != 0 && in.If != since:
+				return misjudged(op, fmt.Sprintf("required generation %d of %s, but was accepted at %d", in.If, in.Service, since))
+			case out.Generation <= since:
+				return misjudged(op, fmt.Sprintf("got generation %d of %s, after %d", out.Generation, in.Service, since))
+			}
+			accepted++
+			last[in.Service] = out.Generation
+		case replicated.Refused:
+			if valid && (in.If == 0 || in.If == since && !unsure[in.Service]) {
+				return misjudged(op, fmt.Sprintf("is valid, but was rejected with %q", out.Why))
+			}
+			rejected++
+		default:
+			unsure[in.Service] = true
+		}
+	}
+	r := history.Passed("%s were accepted and %d rejected, all correctly", judging.Count(accepted, "want"), rejected)
+	return judging.Enough(judging.Enough(r, rejected, 5, "wants were rejected"), accepted, 5, "wants were accepted")
+}

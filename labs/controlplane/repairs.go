@@ -1,0 +1,190 @@
+package controlplane
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	p "faultlab/nodes/controlplane"
+)
+
+const (
+	// noticed is the time after which controllers know that a machine is silent, whatever reports were in flight.
+	noticed = p.SilentAfter + p.ReportEvery + 800*time.Millisecond
+	// undrainTakes is the time from the request to end a drain until all controllers know of it.
+	undrainTakes = 2 * time.Second
+
+	repairsLeast = 3 // repairs that a pass needs
+)
+
+func guardrails(f *facts) history.Result {
+	under, failed, started := map[string]string{}, map[string][]time.Duration{}, 0
+	for _, e := range f.log {
+		switch b := e.event.(type) {
+		case p.Repairs:
+			started++
+			id, why := string(b.Repair.Machine), ""
+			switch silent := f.silent(b.Region, e.at); {
+			case under[b.Region] != "":
+				why = under[b.Region] + " was under repair"
+			case b.Repair.Symptom != "asked" && breakerOpen(failed[id], e.at):
+				why = "its circuit breaker was open after three failed repairs"
+			case 2*silent >= len(f.layout.Machines[b.Region]):
+				why = judging.Count(silent, "machine") + " of region " + b.Region + " were silent"
+			case f.isOn("freeze", b.Region, 0, e.at):
+				why = "region " + b.Region + " was frozen"
+			default:
+				under[b.Region] = id
+				continue
+			}
+			return history.Refuted(nil, "a repair of %s started at %s, while %s", id, seconds(e.at), why)
+		case p.Repaired:
+			delete(under, b.Region)
+			if id := string(b.Repair.Machine); !b.OK {
+				failed[id] = append(failed[id], e.at)
+			}
+		}
+	}
+	r := history.Passed("%s obeyed the guardrails", judging.Count(started, "repair"))
+	r.Evidence = map[string]any{"repairs": started}
+	return judging.EnoughInFault(r, started, repairsLeast, "repairs started")
+}
+
+// breakerOpen reports whether the circuit breaker forbids an automatic repair of a machine, given when its repairs failed.
+func breakerOpen(failed []time.Duration, at time.Duration) bool {
+	n := len(failed)
+	return n >= 3 && failed[n-1]-failed[n-3] <= p.BreakerFor && at-failed[n-1] < p.BreakerFor
+}
+
+// silent returns how many machines of a region the controllers must regard as silent at a time.
+func (f *facts) silent(region string, at time.Duration) (n int) {
+	for _, id := range f.layout.Machines[region] {
+		if f.isOn("mute", region, noticed, at) || slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
+			long := w.Start+noticed <= at && at <= w.End
+			return long && down(w, string(id)) && !f.mayHearOld(w.Start, at)
+		}) {
+			n++
+		}
+	}
+	return n
+}
+
+func repairsAreReal(f *facts) history.Result {
+	started, ended := map[p.Repair]time.Duration{}, 0
+	for _, e := range f.log {
+		switch b := e.event.(type) {
+		case p.Repairs:
+			started[b.Repair] = e.at
+		case p.Repaired:
+			ended++
+			if why := f.wrongOutcome(b, started[b.Repair], e.at); why != "" {
+				return history.Refuted(nil, "the repair of %s (%s) %s", b.Repair.Machine, b.Repair.Remedy, why)
+			}
+		}
+	}
+	if r := f.drainsHold(); r.Verdict == history.Fail {
+		return r
+	}
+	r := history.Passed("%s ended with the right outcome", judging.Count(ended, "repair"))
+	return judging.EnoughInFault(r, ended, 1, "repairs ended")
+}
+
+// wrongOutcome returns a verb phrase that says why the outcome of a repair is wrong, or "" if it is right.
+func (f *facts) wrongOutcome(b p.Repaired, start, end time.Duration) string {
+	id, moves := string(b.Repair.Machine), b.Repair.Remedy == "move"
+	switch {
+	case b.OK && moves:
+		if has := contents(f.hasAt(id, end)); has != "" && f.hears(id, end) {
+			return "was reported as successful at " + seconds(end) + ", but the machine still had " + has
+		}
+	case b.OK:
+		if slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
+			return down(w, id) && w.Start+noticed < end && end < w.End && !f.mayHearOld(w.Start, end)
+		}) {
+			return "was reported as successful at " + seconds(end) + ", but the machine was down"
+		}
+	case moves:
+		others := slices.DeleteFunc(f.faultsIn(b.Region, end-judging.Recovery, end), func(w history.Window) bool {
+			return f.downsOnly(w) == id
+		})
+		if !disturb(others) {
+			return "failed at " + seconds(end) + ", although the region had no other fault"
+		}
+	case b.Repair.Symptom == "stuck" && len(f.faultsIn(b.Region, start, end)) == 0:
+		return "failed at " + seconds(end) + ", although the region had no fault"
+	}
+	return ""
+}
+
+// contents lists a machine's replicas and volume copies for a reason. It returns "" for an empty machine.
+func contents(has p.Runs) string { return judging.List(slices.Concat(has.Ready, has.Copies)) }
+
+// hears reports whether the controllers definitely received a machine's reports until a time.
+func (f *facts) hears(machine string, at time.Duration) bool {
+	return !slices.ContainsFunc(f.faultsIn(labs.RegionOf(machine), at-f.settle, at), func(w history.Window) bool {
+		return !judging.Administers.Has(w.Kind) || w.Form == "mute" || wears(w)
+	})
+}
+
+// mayHearOld reports whether, shortly before at, controllers may have received an old report of a machine that has been
+// down since then. Either a clogged link released it, or it is a late duplicate for a controller that has restarted and
+// forgotten the machine's serial numbers.
+func (f *facts) mayHearOld(then, at time.Duration) bool {
+	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
+		restarts := func(o history.Window) bool {
+			controller := slices.ContainsFunc(slices.Concat(o.Nodes, o.Down), func(id string) bool { return !isMachine(id) })
+			return judging.Crashes.Has(o.Kind) && controller && o.End > w.Start && o.Start < at
+		}
+		released := w.Kind == "clog" && then < w.End && w.End < at
+		repeated := judging.CopiesLate(w) && slices.ContainsFunc(f.h.Windows, restarts)
+		return w.Start < then && at < w.End+noticed && (released || repeated)
+	})
+}
+
+// drains reports whether an administrator keeps a machine drained during w.
+func drains(w history.Window) bool { return w.Took && (w.Form == "drain" || w.Form == "replace") }
+
+// drainsHold checks that no plan puts a replica on a drained machine until the drain ends.
+func (f *facts) drainsHold() history.Result {
+	for _, w := range f.h.Windows {
+		if !drains(w) {
+			continue
+		}
+		until := w.End
+		for _, o := range f.h.Windows { // the first drain of a machine that ends, ends all of them
+			if drains(o) && o.Nodes[0] == w.Nodes[0] && o.End > w.Start {
+				until = min(until, o.End)
+			}
+		}
+		for _, e := range f.log {
+			b, starts := e.event.(p.Repairs)
+			isDrain := starts && b.Repair.Symptom == "asked" && string(b.Repair.Machine) == w.Nodes[0]
+			if !isDrain || e.at < w.Start || e.at > until {
+				continue
+			}
+			end := min(until-undrainTakes, f.undrained(b.Repair))
+			for _, name := range sorted(f.plans) {
+				for _, x := range f.plans[name] {
+					if x.at > e.at && x.at < end && slices.Contains(x.Replicas, b.Repair.Machine) {
+						return history.Refuted(nil, "%s was drained from %s on, but plan %d of %s put a replica there at %s",
+							b.Repair.Machine, seconds(e.at), x.Generation, x.Service, seconds(x.at))
+					}
+				}
+			}
+		}
+	}
+	return history.Passed("drained machines stayed empty")
+}
+
+// undrained returns when a request to end the drain r took effect, or the end of the run. The windows do not show that time:
+// a fault can delay the request that ends an earlier drain of the machine until r is under way.
+func (f *facts) undrained(r p.Repair) time.Duration {
+	for _, e := range f.log {
+		if b, ok := e.event.(p.Undrained); ok && b.Machine == r.Machine && b.After >= r.Number {
+			return e.at
+		}
+	}
+	return f.h.End
+}
