@@ -2,7 +2,9 @@ package rollout
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
+	"strings"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
@@ -43,35 +45,103 @@ func entryOf(out any) uint64 {
 	return 0
 }
 
-// changedOnce wants each change to have been asked for, and made once; and none but rollbacks while all is frozen.
+// configLinearizable judges the replies that operators got. Where the controllers have reported their log, it also compares
+// the replies with the log, because only the log tells a repeated change from one that an administrator made.
+func configLinearizable(f *facts) history.Result {
+	res := repliesInOrder(f.h)
+	if res.Verdict == history.Fail || !f.logged {
+		return res
+	}
+	if once := changedOnce(f); once.Verdict == history.Fail {
+		return once
+	}
+	return linearizable(f)
+}
+
+// request names an operator's request in a reason.
+func request(op *history.Op) string {
+	return fmt.Sprintf("the %s request of %s at %s", strings.ToLower(reflect.TypeOf(op.In).Name()), op.Client, seconds(op.Call))
+}
+
+// repliesInOrder checks that the entries in operators' replies are one order that agrees with real time.
+func repliesInOrder(h *history.History) history.Result {
+	made, seen, replies := map[uint64]*history.Op{}, map[uint64]*history.Op{}, 0
+	first := map[string]int{} // by id: the first submission, whose reply a duplicate repeats later
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if id := idOf(op.In); id != "" {
+			if _, again := first[id]; !again {
+				first[id] = op.Index
+			}
+		}
+		n := entryOf(op.Out)
+		if n == 0 {
+			continue
+		}
+		replies++
+		_, reads := op.In.(r.State)
+		_, rollsBack := op.In.(r.Rollback) // a rollback that is already in progress makes no entry
+		switch {
+		case reads && seen[n] != nil && seen[n].Out != op.Out:
+			return history.Refuted([]int{seen[n].Index, i}, "%s and %s read different states at entry %d", request(seen[n]), request(op), n)
+		case reads:
+			seen[n] = op
+		case rollsBack:
+		case made[n] != nil && idOf(made[n].In) != idOf(op.In):
+			return history.Refuted([]int{made[n].Index, i}, "%s and %s both made entry %d", request(made[n]), request(op), n)
+		default:
+			made[n] = op
+		}
+	}
+	res := checker.Epochs{View: func(op *history.Op) (checker.Epoch, bool) {
+		n, id := entryOf(op.Out), idOf(op.In)
+		return checker.Epoch{Of: "the controllers' log", Number: int64(n)}, n > 0 && (id == "" || first[id] == op.Index)
+	}}.Check(h)
+	if res.Verdict == history.Fail {
+		earlier, later := &h.Ops[res.Ops[0]], &h.Ops[res.Ops[1]]
+		res.Reason = fmt.Sprintf("%s returned entry %d, but %s had already returned entry %d",
+			request(later), entryOf(later.Out), request(earlier), entryOf(earlier.Out))
+	}
+	return judging.Enough(res, replies, 50, "requests of operators were answered")
+}
+
+// changedOnce checks that each change in the log was requested, and was made once.
 func changedOnce(f *facts) history.Result {
-	by, made, freezes := map[string]int{}, map[string]uint64{}, 0
+	by, made := map[string]*history.Op{}, map[string]uint64{}
 	for i := range f.h.Ops {
 		if id := idOf(f.h.Ops[i].In); id != "" {
-			by[id] = i
+			by[id] = &f.h.Ops[i]
 		}
 	}
 	for i := range f.entries {
 		e := &f.entries[i]
-		if e.Frozen {
-			freezes++
-		}
-		if i > 0 && f.entries[i-1].Frozen && e.Entry == f.entries[i-1].Entry+1 && !thaws(e, &f.entries[i-1]) {
-			return history.Refuted(nil, "entry %d is a %s, and all was frozen", e.Entry, e.What)
-		}
-		if !asked(e.ID) {
+		switch op := by[e.ID]; {
+		case !asked(e.ID):
 			continue
-		}
-		op, known := by[e.ID]
-		if first, again := made[e.ID]; again || !known {
-			if !known {
-				return history.Refuted(nil, "entry %d was made for %q, whom nobody sent", e.Entry, e.ID)
-			}
-			return history.Refuted([]int{op}, "operation %d was done twice, with entries %d and %d", op, first, e.Entry)
+		case op == nil:
+			return history.Refuted(nil, "entry %d was logged at %s for the request %q, which no client sent", e.Entry, seconds(e.at), e.ID)
+		case made[e.ID] != 0:
+			return history.Refuted([]int{op.Index}, "%s took effect twice, as entries %d and %d", request(op), made[e.ID], e.Entry)
 		}
 		made[e.ID] = e.Entry
 	}
-	return judging.Enough(history.Passed("%d changes were made once, and all was frozen %d times", len(made), freezes), freezes, 1, "freezes")
+	return history.Passed("each change was made once")
+}
+
+func freezeHolds(f *facts) history.Result {
+	freezes := 0
+	for i := range f.entries[1:] {
+		before, e := &f.entries[i], &f.entries[i+1]
+		if e.Frozen && !before.Frozen {
+			freezes++
+		}
+		if before.Frozen && e.Entry == before.Entry+1 && !thaws(e, before) {
+			return history.Refuted(nil, "entry %d (%s) took effect at %s, while the service was frozen",
+				e.Entry, strings.ToLower(e.What), seconds(e.at))
+		}
+	}
+	res := history.Passed("only rollbacks took effect during %s", judging.Count(freezes, "freeze"))
+	return judging.Enough(res, freezes, 1, "freezes took effect")
 }
 
 // thaws says that an entry is one of those that are taken while all is frozen.
@@ -103,8 +173,10 @@ func linearizable(f *facts) history.Result {
 				}
 				return s + 1, nil
 			}
-			if at, ok := out.(r.At); ok && (at.Entry != s || !f.shows(at)) {
+			if at, ok := out.(r.At); ok && at.Entry != s {
 				return s, fmt.Errorf("the last entry is %d", s)
+			} else if ok && !f.shows(at) {
+				return s, fmt.Errorf("entry %d has another step, score or freeze", s)
 			}
 			return s, nil
 		},
@@ -112,7 +184,8 @@ func linearizable(f *facts) history.Result {
 			if c, changes := in.(change); changes {
 				return fmt.Sprint("make entry ", uint64(c))
 			}
-			return fmt.Sprintf("see %+v", out)
+			at, _ := out.(r.At)
+			return fmt.Sprint("read entry ", at.Entry)
 		},
 	}
 	entries := map[string]uint64{}
@@ -136,7 +209,7 @@ func linearizable(f *facts) history.Result {
 				continue // it was refused, or came to nothing, or was under way already
 			}
 			if told := entryOf(op.Out); told != 0 && told != n {
-				return history.Refuted([]int{i}, "operation %d is told of entry %d, and entry %d is its own", i, told, n)
+				return history.Refuted([]int{i}, "%s was answered with entry %d, but made entry %d", request(&op), told, n)
 			}
 			known[n] = true
 		default:

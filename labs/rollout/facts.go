@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	r "faultlab/nodes/rollout"
 )
@@ -18,6 +19,8 @@ import (
 type facts struct {
 	h        *history.History
 	regions  []string
+	failover time.Duration
+	logged   bool // the nodes have reported their log; third-party nodes do not
 	versions map[int]r.Version
 	entries  []entry // in their order, without gaps from the first that is known
 	asks     []ask   // that were answered, in the order of call
@@ -26,6 +29,8 @@ type facts struct {
 	loaded   map[int]*r.Program
 	often    map[int]bool // versions that fail one request in four, of those that were looked at
 }
+
+var seconds = judging.Seconds
 
 // An entry is what the log says from then on.
 type entry struct {
@@ -58,10 +63,21 @@ type result struct {
 
 func factsOf(t nodes.Topology) func(*history.History) *facts {
 	return func(h *history.History) *facts {
-		f := &facts{h: h, regions: t.Regions(), versions: map[int]r.Version{}, runs: map[run]result{}, loaded: map[int]*r.Program{}, often: map[int]bool{}}
+		f := &facts{
+			h: judging.UntilLastCopy(h), regions: t.Regions(), failover: judging.Failover(t), logged: len(h.Events) > 0,
+			versions: map[int]r.Version{}, runs: map[run]result{}, loaded: map[int]*r.Program{}, often: map[int]bool{},
+		}
 		first := r.Founding()
 		for _, v := range first {
-			f.versions[v.Number] = v
+			if f.logged {
+				f.versions[v.Number] = v
+			}
+		}
+		for i := range h.Ops {
+			if out, ok := h.Ops[i].Out.(r.Published); ok {
+				in := h.Ops[i].In.(r.Publish)
+				f.versions[out.Version] = r.Version{Number: out.Version, Program: in.Program, Config: in.Config}
+			}
 		}
 		pools := map[string]int{}
 		for _, region := range f.regions {
@@ -208,12 +224,9 @@ func (f *facts) trials() (all []*trial) {
 	return all
 }
 
-// calm says that no fault was there from a time to another, nor in the three seconds before, and that the machine was not too
-// busy for the nodes.
-func (f *facts) calm(from, to time.Duration) bool {
-	return !slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
-		return w.Took && w.Kind != "ops" && w.Start < to && w.End+3*time.Second > from
-	}) && !slices.ContainsFunc(f.h.Stalls, func(s history.Stall) bool { return s.Start < to && s.End+3*time.Second > from })
+// faultFree reports whether no fault other than an admin operation was active, or still had effects, between from and to.
+func (f *facts) faultFree(from, to time.Duration) bool {
+	return judging.FaultFree{Of: judging.Any &^ judging.Administers, Grace: f.failover}.Between(f.h, from, to)
 }
 
 // asked says whether a change of that name was asked for by a client of the history.

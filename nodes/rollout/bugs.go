@@ -24,51 +24,51 @@ const (
 var bugs = []nodes.Bug{
 	{
 		Name:    skipsRings,
-		About:   "programs go step by step, and their flags everywhere at once (Google Cloud, 12 June 2025)",
+		About:   "programs are rolled out in steps, but their flags reach all users at once (Google Cloud, 12 June 2025)",
 		Refutes: []string{"V1", "V3"}, Nemesis: "ops:bad-release", Seeds: 1,
 	}, {
 		Name:    diesOfConfig,
-		About:   "a server that meets more flags than it takes stops, and does not keep the last good file (Cloudflare, 18 November 2025)",
+		About:   "a server stops when a configuration has too many flags, instead of keeping the last good one (Cloudflare, 18 November 2025)",
 		Refutes: []string{"A1"}, Nemesis: "ops:bad-release", Seeds: 2,
 	}, {
 		Name:    noData,
-		About:   "a missing number counts as no errors (Spinnaker kayenta #377)",
+		About:   "missing metrics count as zero errors (Spinnaker kayenta #377)",
 		Refutes: []string{"V4"}, Nemesis: "partition:region", Seeds: 2,
 	}, {
 		Name:    oneHash,
-		About:   "ring and variant share a hash, so that a small ring sees one variant alone (Unleash Go SDK #145)",
+		About:   "ring and variant use the same hash, so a small ring gets only one variant (Unleash Go SDK #145)",
 		Refutes: []string{"V3"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    emptiesStable,
-		About:   "a rollback with nothing under way stops the proven version (Argo Rollouts #1292)",
+		About:   "a rollback while no rollout is in progress stops the proven version (Argo Rollouts #1292)",
 		Refutes: []string{"A1"}, Nemesis: "ops:rollback", Seeds: 2,
 	}, {
 		Name:    turnsEarly,
-		About:   "a rollback turns traffic when the first server is ready, and others are slow (Argo Rollouts #3941)",
+		About:   "a rollback switches traffic when the first server is ready, while others are still loading (Argo Rollouts #3941)",
 		Refutes: []string{"A1"}, Nemesis: "ops:rollback", Seeds: 4,
 	}, {
 		Name:    eighthServer,
-		About:   "a server that lacks the new program reads a reused flag in its old meaning (Knight Capital, 2012)",
+		About:   "a server that lacks the new program runs the old program with the new flags (Knight Capital, 2012)",
 		Refutes: []string{"V1"}, Nemesis: "partition:region,ops:rollback", Seeds: 4,
 	}, {
 		Name:    goneUnchanged,
-		About:   "a flag that is missing from what the log says keeps its old value (PostHog JS #1656)",
+		About:   "a flag that the new configuration omits keeps its old value (PostHog JS #1656)",
 		Refutes: []string{"V1"}, Nemesis: "ops:rollback", Seeds: 1,
 	}, {
 		Name:    forgetsSeen,
-		About:   "a server that is behind answers a user who has seen more",
+		About:   "a lagging server answers a user who has already seen a later entry",
 		Refutes: []string{"V2"}, Seeds: 4,
 	}, {
 		Name:    hidesFailures,
-		About:   "a failure that the proven version made good is counted as an answer",
+		About:   "a failure counts as a success if the proven version answered instead",
 		Refutes: []string{"V5"}, Nemesis: "none", Seeds: 2,
 	}, {
 		Name:    leaseFromMate,
-		About:   "a server that cannot reach the leader has a neighbour tell it that the version under way still is",
+		About:   "a server that cannot reach the leader renews its lease from another server",
 		Refutes: []string{"V6"}, Nemesis: "partition:region:for=10s", Seeds: 6,
 	}, {
 		Name:    shadowAnswers,
-		About:   "some users are answered by the version that is only to be given copies",
+		About:   "a version in the shadow step answers some users",
 		Refutes: []string{"V8"}, Nemesis: "none", Seeds: 1,
 	},
 	replicated.Mistake(replicated.AckBeforeSync, "", 2, "V1", "V2", "V3", "V7"),

@@ -24,6 +24,14 @@ const Controllers = "K"
 // Lease is how long a server uses a version that is not proven without asking again.
 const Lease = 3 * time.Second
 
+// The lab derives its bounds from these constants, so that its checks follow a change of the timers.
+const (
+	// JudgedWithin is the longest time from a server's answer until the leader has judged it, without network delay.
+	JudgedWithin = reportEvery + judgeEvery
+	// SilentAfter is the age of its last report at which a server counts as gone.
+	SilentAfter = liveTicks * judgeEvery
+)
+
 // Groups are the controllers alone.
 func Groups(t nodes.Topology) []replicated.Group {
 	return []replicated.Group{{Name: Controllers, Voters: NewLayout(t).Controllers}}

@@ -9,9 +9,11 @@ import (
 // two in a hundred, and no more than a fifth more time in the middle.
 const (
 	// Enough is how many answers it takes.
-	Enough       = 50
-	errorsWithin = 2  // of a hundred
-	timeWithin   = 20 // per cent
+	Enough = 50
+	// ErrorsWithin is by how many percentage points a version's error rate may exceed the proven version's.
+	ErrorsWithin = 2
+	// TimeWithin is by how many percent a version's median time may exceed the proven version's.
+	TimeWithin = 20
 )
 
 // A Verdict is what a score says of a version.
@@ -30,11 +32,11 @@ func (s Score) Verdict() Verdict {
 	switch {
 	case asked < Enough || before == 0:
 		return Open
-	case 100*tried.Errors*before > 100*proven.Errors*asked+errorsWithin*asked*before:
+	case 100*tried.Errors*before > 100*proven.Errors*asked+ErrorsWithin*asked*before:
 		return Sick
 	case tried.Answers < Enough:
 		return Open
-	case 100*tried.median() > (100+timeWithin)*proven.median():
+	case 100*tried.median() > (100+TimeWithin)*proven.median():
 		return Sick
 	}
 	return Healthy
