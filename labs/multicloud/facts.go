@@ -6,18 +6,27 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	p "faultlab/nodes/multicloud"
 )
+
+const (
+	grace  = 3 * time.Second // after a fault, the control nodes have a leader and providers answer again
+	rested = 5 * time.Second // after a fault, the work that it caused is done too
+)
+
+var seconds = judging.Seconds
 
 // Facts are what the promises need to know of a history: what the log says, and what was alive at the providers.
 type facts struct {
 	h        *history.History
-	log      []entry        // each once, in its order
-	lives    []life         // in the order in which they began
-	owed     [][3]int       // what all that may be alive costs in each cloud: at first, and after each entry
-	repeated int            // calls to create what was there already
-	again    map[string]int // the same, by tag
-	paged    int            // lists that took several pages
+	log      []entry            // each once, in its order
+	lives    []life             // in the order in which they began
+	owed     [][3]int           // what all that may be alive costs in each cloud: at first, and after each entry
+	ready    map[uint64][]entry // by resource: the entries with which its generations became ready
+	repeated int                // calls to create what was there already
+	again    map[string]int     // the same, by tag
+	paged    int                // lists that took several pages
 }
 
 // An entry is what a control node told of the log, when one first did.
@@ -26,6 +35,11 @@ type entry struct {
 	at        time.Duration
 	from      p.Key  // the generation that it replaces
 	fromCloud string // where that was
+}
+
+// automatic reports whether e places a generation that no client requested.
+func (e *entry) automatic() bool {
+	return e.What == p.LogPlaced && e.Cause != "create" && e.Cause != "update"
 }
 
 // A life is the time in which an instance was paid for.
@@ -37,8 +51,12 @@ type life struct {
 	why      string // it ended
 }
 
+func (l *life) alive(at time.Duration) bool { return l.from <= at && at < l.to }
+
+func (l *life) price() int { return p.Price(l.cloud, l.Kind, l.Size) }
+
 func factsOf(h *history.History) *facts {
-	f := &facts{h: h, again: map[string]int{}}
+	f := &facts{h: h, again: map[string]int{}, ready: map[uint64][]entry{}}
 	told, clouds := map[uint64]bool{}, map[p.Key]string{}
 	for i := range h.Events {
 		e := &h.Events[i]
@@ -50,6 +68,9 @@ func factsOf(h *history.History) *facts {
 				f.log = append(f.log, entry{b, e.At, from, clouds[from]})
 				if b.What == p.LogPlaced {
 					clouds[b.Key] = b.Cloud
+				}
+				if b.What == p.LogReady {
+					f.ready[b.Key.Resource] = append(f.ready[b.Key.Resource], f.log[len(f.log)-1])
 				}
 			}
 		case p.Alive:
@@ -100,6 +121,15 @@ func (f *facts) ends(cloud, name, why string, at time.Duration) {
 	}
 }
 
+// faults returns the faults that were active between from and to.
+func (f *facts) faults(from, to time.Duration) []history.Window {
+	return slices.DeleteFunc(slices.Clone(f.h.Windows), func(w history.Window) bool { return !w.Took || w.Start >= to || w.End <= from })
+}
+
+func (f *facts) faultFree(from, to time.Duration) bool {
+	return judging.FaultFree{Of: judging.Any}.Between(f.h, from, to)
+}
+
 // has says whether the log had an entry by a time.
 func (f *facts) has(until time.Duration, is func(*entry) bool) bool {
 	return slices.ContainsFunc(f.log, func(e entry) bool { return e.at <= until && is(&e) })
@@ -139,7 +169,7 @@ func (f *facts) things() (all []*thing) {
 				x.asked = e.at
 			}
 		case p.LogReady:
-			x.ready, x.name = e.Key, e.Cloud+" "+e.Name
+			x.ready, x.name = e.Key, e.Name+" in "+e.Cloud
 		case p.LogDeleted:
 			x.deleted, x.asked = true, e.at
 		case p.LogShort:

@@ -1,5 +1,5 @@
 // Package multicloud is the lab of the control plane over three clouds in nodes/multicloud: its topology, what clients ask, what an
-// administrator and the providers do to it, and its promises M1 to M8, with those of who is served. README.md says them in words.
+// administrator and the providers do to it, and its guarantees and checks M1 to M19, A1 to A6, R1 and R2. README.md lists them.
 package multicloud
 
 import (

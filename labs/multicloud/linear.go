@@ -1,133 +1,173 @@
 package multicloud
 
 import (
+	"errors"
 	"fmt"
-	"slices"
 
-	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
 	p "faultlab/nodes/multicloud"
 	"faultlab/nodes/replicated"
 )
 
-// A resource is one as its clients know it.
+// A resource is the state of the model.
 type resource struct {
 	generation uint64
 	size       int
 	deleted    bool
 }
 
-// On is a request about a resource, as the model knows it. That of the log itself is a [p.Key], the generation that follows.
+// An on is a request about a resource. A [p.Key] as the request is a generation that the control plane starts by itself.
 type on struct {
 	resource string
 	request  any
 }
 
-var model = linear.Model[resource]{
-	Name: "resource",
-	Key:  func(in any) string { return in.(on).resource },
-	Step: step,
-	Say:  func(in, out any) string { return fmt.Sprintf("%+v: %+v", in.(on).request, out) },
-	Binds: func(in, _ any) (gives, needs []string) {
-		if _, reads := in.(on).request.(p.Get); !reads {
-			gives = []string{"a change"}
-		}
-		return gives, []string{linear.Everything}
-	},
+// model returns the model of a resource. If it is exact, the history has the control plane's own generations too.
+// Otherwise a new generation may start at any time, and the state holds the lowest generation that is possible.
+func model(exact bool) linear.Model[resource] {
+	return linear.Model[resource]{
+		Name: "a versioned resource",
+		Key:  func(in any) string { return in.(on).resource },
+		Say:  say,
+		Step: func(s resource, in, out any) (resource, error) {
+			before, request := s, in.(on).request
+			if !exact && s.generation > 0 {
+				s.generation = max(s.generation, impliedGeneration(s, request, out))
+			}
+			s, ok := step(s, request, out)
+			switch {
+			case ok:
+				return s, nil
+			case before.generation == 0:
+				return before, errors.New("the resource does not exist")
+			case before.deleted:
+				return before, errors.New("the resource is deleted")
+			}
+			return before, fmt.Errorf("the resource is at generation %d with size %d", before.generation, before.size)
+		},
+		Binds: func(in, _ any) (gives, needs []string) {
+			if _, reads := in.(on).request.(p.Get); !reads || !exact { // a read may raise the lowest generation
+				gives = []string{"a change"}
+			}
+			return gives, []string{linear.Everything}
+		},
+	}
 }
 
-func step(s resource, in, out any) (resource, error) {
-	wrong := func(err bool) error {
-		if err {
-			return fmt.Errorf("it is at generation %d, with size %d, deleted: %v", s.generation, s.size, s.deleted)
+// impliedGeneration returns the generation that a resource must have reached for a reply to be right, or 0.
+func impliedGeneration(s resource, request, out any) uint64 {
+	update, _ := request.(p.Update)
+	switch out := out.(type) {
+	case p.Is:
+		return out.Generation
+	case p.Updated:
+		return out.Generation - 1
+	case replicated.Refused:
+		if out.Why == p.WhyChanged && update.If == s.generation {
+			return s.generation + 1
 		}
-		return nil
+		return 0
 	}
-	switch b := in.(on).request.(type) {
+	return update.If // an update with an unknown outcome
+}
+
+// step returns the state after a request, and whether the reply out is possible. out is nil if it is unknown.
+func step(s resource, request, out any) (next resource, ok bool) {
+	switch b := request.(type) {
 	case p.Create:
-		return resource{1, b.Size, false}, wrong(s.generation > 0)
+		return resource{1, b.Size, false}, s.generation == 0
 	case p.Get:
-		is, told := out.(p.Is)
-		return s, wrong(told && (is.State == "deleted") != s.deleted || told && !s.deleted && (is.Generation != s.generation || is.Size != s.size))
+		is, _ := out.(p.Is)
+		if s.deleted || is.State == "deleted" {
+			return s, s.deleted && is.State == "deleted"
+		}
+		return s, is.Generation == s.generation && is.Size == s.size
 	case p.Delete:
 		s.deleted = true
-		return s, nil
+		return s, true
 	case p.Key:
-		err := wrong(s.deleted || b.Generation != s.generation+1)
-		s.generation = b.Generation
-		return s, err
+		return resource{b.Generation, s.size, false}, !s.deleted && b.Generation == s.generation+1
 	case p.Update:
 		changed := b.If != 0 && b.If != s.generation
 		if no, refused := out.(replicated.Refused); refused {
-			return s, wrong(no.Why == p.WhyDeleted && !s.deleted || no.Why == p.WhyChanged && !changed)
+			return s, no.Why == p.WhyDeleted && s.deleted || no.Why == p.WhyChanged && changed
 		}
-		if out == nil && (s.deleted || changed) {
-			return s, nil
+		if s.deleted || changed {
+			return s, out == nil
 		}
-		told, _ := out.(p.Updated)
-		err := wrong(s.deleted || changed || out != nil && told.Generation != s.generation+1)
-		s.generation++
-		s.size = b.Size
-		return s, err
+		updated, _ := out.(p.Updated)
+		return resource{s.generation + 1, b.Size, false}, out == nil || updated.Generation == s.generation+1
 	}
-	return s, fmt.Errorf("nobody asks for %T", in)
+	return s, false
 }
 
-// view is an operation of a client as the model knows it. made are the resources that creates have made, by their IDs.
-func view(op *history.Op, made map[string]string) []linear.Op {
-	id := ""
-	switch b := op.In.(type) {
+// describe returns the result of a get for a reason.
+func describe(is p.Is) string {
+	if is.State == "deleted" {
+		return `"deleted"`
+	}
+	return fmt.Sprintf("generation %d with size %d", is.Generation, is.Size)
+}
+
+func say(in, out any) string {
+	switch b := in.(on).request.(type) {
 	case p.Create:
-		id = made[b.ID]
-		if out, told := op.Out.(p.Accepted); told {
-			id = out.Resource
-		}
+		return fmt.Sprint("create with size ", b.Size)
 	case p.Get:
-		if is, told := op.Out.(p.Is); told && is.AgeMs == 0 {
-			id = b.Resource
-		}
-	case p.Update:
-		id = b.Resource
-		if no, refused := op.Out.(replicated.Refused); refused {
-			if no.Why != p.WhyDeleted && no.Why != p.WhyChanged {
-				return nil
-			}
-			read := linear.From(op, on{id, b}, nil)
-			read.Out, read.Outcome = no, history.OK // it tells how the resource is
-			return []linear.Op{read}
-		}
-	case p.Delete:
-		id = b.Resource
+		is, _ := out.(p.Is)
+		return "read " + describe(is)
 	case p.Key:
-		id = fmt.Sprint("r", b.Resource)
+		return fmt.Sprint("start generation ", b.Generation)
+	case p.Update:
+		text := fmt.Sprint("update to size ", b.Size)
+		if b.If != 0 {
+			text += fmt.Sprint(" if at generation ", b.If)
+		}
+		switch out := out.(type) {
+		case p.Updated:
+			text += fmt.Sprint(", giving generation ", out.Generation)
+		case replicated.Refused:
+			text += fmt.Sprintf(", rejected with %q", out.Why)
+		}
+		return text
 	}
-	if id == "" {
-		return nil
-	}
-	return []linear.Op{linear.From(op, on{id, op.In}, op.Out)}
+	return "delete"
 }
 
-// linearizable judges what clients were told, with the generations that the log has begun by itself. These took effect at some
-// time before the first control node told of them, and after the generation before them.
-func linearizable(f *facts) history.Result {
-	if r := f.truthful(); r.Verdict == history.Fail {
-		return r
-	}
-	later := *f.h
-	later.Ops = slices.Clone(f.h.Ops)
-	made := map[string]string{}
-	for _, e := range f.log {
-		if e.What == p.LogCreated {
-			made[e.ID] = fmt.Sprint("r", e.Key.Resource)
+// view returns the translation of operations for the model. made holds the resources of creates, by their ids, for those
+// whose replies were lost.
+func view(made map[string]string) func(*history.Op) []linear.Op {
+	return func(op *history.Op) []linear.Op {
+		id := ""
+		switch b := op.In.(type) {
+		case p.Create:
+			id = made[b.ID]
+			if out, told := op.Out.(p.Accepted); told {
+				id = out.Resource
+			}
+		case p.Get:
+			if is, told := op.Out.(p.Is); told && is.AgeMs == 0 {
+				id = b.Resource
+			}
+		case p.Update:
+			id = b.Resource
+			if no, refused := op.Out.(replicated.Refused); refused {
+				if no.Why != p.WhyDeleted && no.Why != p.WhyChanged {
+					return nil
+				}
+				read := linear.From(op, on{id, b}, nil)
+				read.Out, read.Outcome = no, history.OK // the rejection is a read of the resource
+				return []linear.Op{read}
+			}
+		case p.Delete:
+			id = b.Resource
+		case p.Key:
+			id = fmt.Sprint("r", b.Resource)
 		}
-		if e.What == p.LogPlaced && e.Cause != "create" && e.Cause != "update" {
-			later.Ops = append(later.Ops, history.Op{
-				Index: len(later.Ops), In: e.Key, Out: e.Key, Return: e.at, Outcome: history.OK,
-			})
+		if id == "" {
+			return nil
 		}
+		return []linear.Op{linear.From(op, on{id, op.In}, op.Out)}
 	}
-	r := checker.Linearizable[resource]{Model: model, View: func(op *history.Op) []linear.Op { return view(op, made) }, AtLeast: 100}.Check(&later)
-	r.Ops = slices.DeleteFunc(r.Ops, func(i int) bool { return i >= len(f.h.Ops) }) // those are no clients'
-	return r
 }

@@ -17,6 +17,8 @@ const (
 	keeps     = 4  // resources of a client, which then deletes one before it creates another
 	changes   = 15 // of a hundred requests
 	settledIn = 35 // requests of a client after the last heal, some 10 s, after which it changes nothing any more
+
+	deadline = 1200 * time.Millisecond // of a request
 )
 
 // A workload has each client keep some resources, change them now and then, and look at its own and at those of others.
@@ -121,7 +123,7 @@ func (w *workload) control(c *labs.Client, body any) labs.Request {
 		m, _ := w.t.Member(id)
 		return m.Region == c.Region
 	})
-	return labs.Request{Body: body, To: slices.Concat(voters[first:], voters[:first]), Wait: 500 * time.Millisecond, Deadline: 1200 * time.Millisecond}
+	return labs.Request{Body: body, To: slices.Concat(voters[first:], voters[:first]), Wait: 500 * time.Millisecond, Deadline: deadline}
 }
 
 // Done notes what a client has.

@@ -24,52 +24,52 @@ const (
 var bugs = []nodes.Bug{
 	{
 		Name:    noClientToken,
-		About:   "a create is repeated without a token (Terraform AWS #27543)",
+		About:   "a create call is retried without its idempotency token (Terraform AWS #27543)",
 		Refutes: []string{"M1"}, Nemesis: "loss", Seeds: 2,
 	}, {
 		Name:    recordsWhenRunning,
-		About:   "a create is recorded when the instance runs, so that a restart creates another (Karpenter OCI #97, Cluster API AWS #5794)",
+		About:   "a create is recorded only once the instance runs, so a restart creates a second instance (Karpenter OCI #97, Cluster API AWS #5794)",
 		Refutes: []string{"M1"}, Nemesis: "kill:leader", Seeds: 2,
 	}, {
 		Name:    notListedIsGone,
-		About:   "what was just made is not in the list yet, and is made again (Terraform AWS #7907)",
+		About:   "a new instance that the provider does not list yet counts as gone, and is created again (Terraform AWS #7907)",
 		Refutes: []string{"M5"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    firstPageOnly,
-		About:   "what stands on the second page counts as deleted (Cloudpods #21481)",
+		About:   "instances on the second page of a list count as deleted (Cloudpods #21481)",
 		Refutes: []string{"M5"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    blankTerm,
-		About:   "a field left blank gives an instance a term, after which the provider deletes it (UniSuper on Google Cloud, 2024)",
+		About:   "a blank field gives an instance a fixed term, after which the provider deletes it (UniSuper on Google Cloud, 2024)",
 		Refutes: []string{"M5"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    oldRunsOn,
-		About:   "after a failover the instance in the cloud that returns stays (Karmada #3167)",
+		About:   "after a failover, the old instance keeps running when its cloud returns (Karmada #3167)",
 		Refutes: []string{"M2"}, Nemesis: "partition:region", Seeds: 2,
 	}, {
 		Name:    returnDeletesAll,
-		About:   "a control node that was away carries out old deletions when it is back, by tag, and takes the new instance too (Karmada #5406)",
+		About:   "a control node that resumes after a pause repeats old deletions by tag, and deletes the new instance too (Karmada #5406)",
 		Refutes: []string{"M5"}, Nemesis: "pause", Seeds: 4,
 	}, {
 		Name:    tokenForAnother,
-		About:   "another size is tried under the same token, and refused for ever (Ubicloud #5898)",
+		About:   "a create is retried with another size under the same token, and is rejected permanently (Ubicloud #5898)",
 		Refutes: []string{"R1"}, Nemesis: "ops:quota", Seeds: 2,
 	}, {
 		Name:    ageUnsaid,
-		About:   "a control node that hears of no leader answers by what it knows, and does not say how old that is",
+		About:   "a control node without a leader answers from its stale state, and omits the age",
 		Refutes: []string{"M3"}, Nemesis: "partition:region", Seeds: 2,
 	}, {
 		Name:    unfenced,
-		About:   "an instance whose place was taken is given work when its cloud is back",
+		About:   "a replaced instance gets work when its cloud returns",
 		Refutes: []string{"M4"}, Nemesis: "partition:region", Seeds: 2,
 	}, {
 		Name:    interfaceIsCloud,
-		About:   "a cloud whose interface is silent is taken to be lost, though its machines work",
+		About:   "a cloud counts as lost when its API is down, although its machines still work",
 		Refutes: []string{"M6"}, Nemesis: "ops:outage", Seeds: 2,
 	}, {
 		Name:    leavingIsFree,
-		About:   "what is to be deleted is not paid for any more",
-		Refutes: []string{"M7"}, Nemesis: "partition:region", Seeds: 2,
+		About:   "an instance stops counting against the limit as soon as it is marked for deletion",
+		Refutes: []string{"M7", "M14"}, Nemesis: "partition:region", Seeds: 2,
 	},
 	replicated.Mistake(replicated.RetryAsNew, "", 3, "M1"),
 	replicated.Mistake(replicated.DedupInMemory, "partition:leader", 2, "M1"),

@@ -103,7 +103,6 @@ func (c *control) heard(env nodes.Env, from nodes.ID, reply any) {
 	}
 	x := c.open[i]
 	if s.err == errBusy && x.asked != nil && x.ticks < againTicks {
-		x.checkLeft(s)
 		return // it is asked again
 	}
 	x.items = append(x.items, s.items...)
@@ -116,7 +115,6 @@ func (c *control) heard(env nodes.Env, from nodes.ID, reply any) {
 	default:
 		c.ask(env, x, s.next)
 	}
-	x.checkHeard(s)
 }
 
 func (c *control) end(env nodes.Env, x *call, s said) {
@@ -134,7 +132,6 @@ func (c *control) wait(env nodes.Env) {
 		case x.ticks == againTicks && x.asked != nil:
 			env.Send(nodes.ID(x.cloud), x.asked(x.number))
 		case x.ticks >= silentTicks:
-			x.checkSilent()
 			c.end(env, x, said{err: errSilent})
 		}
 	}

@@ -73,13 +73,10 @@ func (c *cloud) Receive(env nodes.Env, m nodes.Message) {
 		return
 	case Trouble:
 		c.troubles[b.What] = b.On
-		c.checkTrouble(b)
 		env.Send(m.From, replicated.Done{})
 		return
 	case Stray:
-		answer := c.stray(env, b)
-		c.checkStray(b, answer)
-		env.Send(m.From, answer)
+		env.Send(m.From, c.stray(env, b))
 		return
 	}
 	if c.troubles["outage"] {
@@ -89,7 +86,6 @@ func (c *cloud) Receive(env nodes.Env, m nodes.Message) {
 	busy := env.Rand().IntN(busyEach) == 0 || c.troubles["throttle"] && env.Rand().IntN(4) > 0
 	serve := map[string]func(nodes.Env, any, bool) any{"aws": c.serveAWS, "azure": c.serveAzure, "gcp": c.serveGCP}[c.name]
 	reply := serve(env, m.Body, busy)
-	c.checkAnswer(m.Body, reply, busy)
 	if reply != nil && env.Rand().IntN(losesEach) > 0 {
 		env.Send(m.From, reply)
 	}
@@ -143,7 +139,6 @@ func (c *cloud) work(env nodes.Env) {
 	if len(w.Machines) == 0 || c.asking {
 		return
 	}
-	c.checkWork(w)
 	c.asking = true
 	c.n.Ask(env, group, w, func(nodes.Env, any) { c.asking = false })
 }

@@ -9,7 +9,6 @@ import (
 
 // list asks a provider for all that it has, and compares that with what the log says.
 func (c *control) list(env nodes.Env, cloud string, v *sight, seconds int) {
-	c.checkList(v)
 	v.listing, v.listed, v.second = true, c.ticks, seconds
 	t := c.tender
 	c.call(env, cloud, c.adapter(cloud).list(), func(env nodes.Env, s said) {
@@ -69,7 +68,6 @@ func (c *control) compare(env nodes.Env, s *state, cloud string, items []Instanc
 			}
 		}
 	}
-	c.checkLearn(s, items, v, learn)
 	if len(learn.Named)+len(learn.Ready)+len(learn.Dead)+len(learn.Gone) > 0 {
 		c.enter(env, learn, func(nodes.Env, bool) {})
 	}
@@ -95,7 +93,6 @@ func (c *control) miss(k Key, x *Made, there map[Key]bool, v *sight, learn *Lear
 			delete(c.unsure, k.Resource)
 		}
 	case !x.Leaving && x.Name != "" && (v.listed-l.first >= sureAfter || c.bug == notListedIsGone):
-		c.checkDead(l)
 		learn.Dead = append(learn.Dead, k)
 	}
 }

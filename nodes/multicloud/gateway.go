@@ -33,7 +33,6 @@ func newControl(bug string, n *replicated.Node) *control { return &control{bug: 
 // Start begins to tick.
 func (c *control) Start(env nodes.Env) {
 	c.next = env.Rand().Uint64() >> 16 // so that no reply to a former life matches
-	c.checkNumber()
 	env.After(controlTick, "tick")
 }
 
@@ -69,7 +68,6 @@ func (c *control) remembers(env nodes.Env, b Get) any {
 				age := max(time.Duration(c.ticks-c.fresh)*controlTick, env.Now().Sub(c.since), controlTick)
 				is.AgeMs = int(age.Milliseconds())
 			}
-			c.checkAge(env, is)
 			return is
 		}
 	}
@@ -89,7 +87,6 @@ func (c *control) Wake(env nodes.Env, timer string) {
 	}
 	c.index, c.ticked = s.index, [2]time.Time{env.Now(), c.ticked[0]}
 	c.wait(env)
-	c.checkCalls()
 	if c.bug == returnDeletesAll {
 		c.resume(env)
 	}

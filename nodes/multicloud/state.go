@@ -121,10 +121,8 @@ func (s *state) tell(env nodes.Env, l Logged) {
 
 // Do does a request.
 func (s *state) Do(env nodes.Env, request any) any {
-	before := s.copied(request)
 	answer := s.do(env, request)
 	s.clear()
-	s.follows(before, request, answer)
 	return answer
 }
 
@@ -287,6 +285,5 @@ func (s *state) get(b Get) any {
 			}
 		}
 	}
-	r.checkIs(is)
 	return is
 }

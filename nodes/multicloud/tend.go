@@ -20,6 +20,18 @@ const (
 	goneAfter = 15 // after which no call to create can arrive any more
 )
 
+// The lab derives its bounds from these constants, so that its checks follow a change of the timers.
+const (
+	// SilentAfter is the time without a reply after which a provider's interface counts as silent.
+	SilentAfter = badAfter * controlTick
+	// LostAfter is the time without a request for work after which a cloud with a silent interface counts as lost.
+	LostAfter = lostAfter * controlTick
+	// GoneAfter is the longest time that a create call may take to reach its provider.
+	GoneAfter = goneAfter * time.Second
+	// FullFor is how long a cloud gets no new instance after its quota was exhausted.
+	FullFor = fullFor * time.Second
+)
+
 // A tender is what the leader alone knows of the providers. Whoever takes the lead begins anew, and so waits rather too long.
 type tender struct {
 	sights  map[string]*sight
@@ -79,7 +91,6 @@ func (t *tender) look(k Key, x *Made, now int) *look {
 
 // tend does what is due.
 func (c *control) tend(env nodes.Env, s *state) {
-	c.checkLead()
 	if c.ticks-c.began == second {
 		c.began = c.ticks
 		c.enter(env, Second{s.Seconds}, func(nodes.Env, bool) {})
@@ -97,7 +108,6 @@ func (c *control) tend(env nodes.Env, s *state) {
 			}
 			l := c.look(Key{r.Number, x.Generation}, x, c.ticks)
 			if !l.busy && c.ticks >= l.from && (x.Tries == 0 || s.Seconds-x.Asked < blindFor || l.lacks >= 2) {
-				c.checkAgain(s, x, l)
 				c.create(env, r, *x, l)
 			}
 		}
@@ -116,12 +126,8 @@ func (c *control) watch(env nodes.Env, name string, known *Cloud, seconds int) {
 	r := Report{Cloud: name, Heard: v.heard, Bad: now-v.answered > badAfter}
 	r.Lost = r.Bad && (now-v.worked > lostAfter || c.bug == interfaceIsCloud)
 	if !v.telling && (r.Bad != known.Bad || r.Lost && !known.Lost) {
-		r.checkReport(known, true)
 		v.telling = true
 		c.enter(env, r, func(nodes.Env, bool) { v.telling = false })
-	}
-	if !v.telling {
-		r.checkReport(known, false)
 	}
 }
 
@@ -137,7 +143,7 @@ func (c *control) create(env nodes.Env, r *Resource, x Made, l *look) {
 			again()
 			return
 		}
-		c.checkCreate(k, x, env.Now().Sub(at))
+		c.checkCreate(k, x)
 		c.call(env, x.Cloud, c.adapter(x.Cloud).create(o), func(env nodes.Env, s said) {
 			done := func(nodes.Env, bool) { again() }
 			switch {

@@ -1,0 +1,313 @@
+package multicloud
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	p "faultlab/nodes/multicloud"
+	"faultlab/nodes/replicated"
+)
+
+// This file compares the instances at the providers with the log.
+
+const (
+	settled = p.GoneAfter + 5*time.Second // after the last heal and the last change, providers and log agree
+	working = p.LostAfter * 2 / 3         // a cloud whose machines were given work so recently is not lost
+	lingers = p.GoneAfter - time.Second   // after an instance was made, a repeated create call may still arrive
+)
+
+func createOnce(f *facts) history.Result {
+	var last *life
+	for _, l := range slices.SortedStableFunc(slices.Values(f.lives), func(a, b life) int { return cmp.Compare(a.Tag, b.Tag) }) {
+		if last != nil && last.Tag == l.Tag && l.from < last.to {
+			return history.Refuted(nil, "%s had two live instances in %s at %s: %s and %s", l.Tag, l.cloud, seconds(l.from), last.Name, l.Name)
+		}
+		last = &l
+	}
+	var ids []string
+	for _, e := range f.log {
+		if e.What == p.LogCreated {
+			ids = append(ids, "create "+e.ID)
+		}
+	}
+	r := checker.Once[string]{
+		Asked: func(op *history.Op) (string, bool) {
+			in, ok := op.In.(p.Create)
+			return "create " + in.ID, ok
+		},
+		Effects: func(*history.History) ([]string, bool) { return ids, true },
+	}.Check(f.h)
+	return judging.EnoughInFault(judging.Enough(r, len(ids), 30, "resources were created"), f.repeated, 5, "create calls were repeated")
+}
+
+func noOrphans(f *facts) history.Result {
+	if f.h.End < f.h.Healed+settled {
+		return history.Scarce("the run ended less than %s after the last heal", judging.Limit(settled))
+	}
+	alive := map[uint64][]string{}
+	for _, l := range f.lives {
+		if n := l.key.Resource; l.to > f.h.End {
+			alive[n] = append(alive[n], l.Name+" in "+l.cloud)
+		}
+	}
+	compared, deleted := 0, 0
+	for _, x := range f.things() {
+		if x.asked > f.h.End-settled {
+			continue
+		}
+		compared++
+		want := x.name
+		if x.deleted {
+			deleted, want = deleted+1, ""
+		}
+		if got := judging.List(alive[x.key.Resource]); got != want {
+			return history.Refuted(nil, "at the end of the run (%s), the providers have %s for r%d, but the log has %s",
+				seconds(f.h.End), cmp.Or(got, "no instance"), x.key.Resource, cmp.Or(want, "no ready instance"))
+		}
+	}
+	r := history.Passed("the providers match the log for %s, of which %d were deleted", judging.Count(compared, "resource"), deleted)
+	return judging.Enough(judging.Enough(r, compared, 30, "resources were created"), deleted, 10, "resources were deleted")
+}
+
+func single(f *facts) history.Result {
+	last, fenced := map[uint64]p.Key{}, map[p.Key]bool{}
+	for _, e := range f.log {
+		for _, k := range e.Singles {
+			if before := last[k.Resource]; k.Generation < before.Generation {
+				return history.Refuted(nil, "%v in %s was given work at %s, after its successor %v", k, e.Cloud, seconds(e.at), before)
+			}
+			last[k.Resource] = k
+			if !fenced[k] && slices.ContainsFunc(f.lives, func(l life) bool {
+				return l.key.Resource == k.Resource && l.key.Generation < k.Generation && l.alive(e.at)
+			}) {
+				fenced[k] = true
+			}
+		}
+	}
+	r := history.Passed("%s took over the work of a live predecessor, which then got none", judging.Count(len(fenced), "generation"))
+	return judging.Enough(r, len(fenced), 3, "generations worked while a predecessor was alive")
+}
+
+// gaveWork reports whether machines of a cloud were given work shortly before a time.
+func (f *facts) gaveWork(cloud string, at time.Duration) bool {
+	return f.has(at, func(e *entry) bool { return e.What == p.LogGiven && e.Cloud == cloud && e.at > at-working })
+}
+
+// closed reports whether a cloud was under evacuation at a log entry.
+func (f *facts) closed(cloud string, number uint64) (closed bool) {
+	for i := range f.log {
+		if o := &f.log[i]; o.Number < number && o.Cloud == cloud && (o.What == p.LogEvacuated || o.What == p.LogOpened) {
+			closed = o.What == p.LogEvacuated
+		}
+	}
+	return closed
+}
+
+// healthy reports whether the generation that e replaces was ready and alive, in a cloud that was open and working.
+func (f *facts) healthy(e *entry) bool {
+	ready := f.has(e.at, func(o *entry) bool { return o.What == p.LogReady && o.Key == e.from })
+	alive := slices.ContainsFunc(f.lives, func(l life) bool { return l.key == e.from && l.alive(e.at) })
+	return ready && alive && !f.closed(e.fromCloud, e.Number) && f.gaveWork(e.fromCloud, e.at)
+}
+
+func deletesWithCause(f *facts) history.Result {
+	for i := range f.log {
+		if e := &f.log[i]; e.automatic() && f.healthy(e) {
+			return history.Refuted(nil, "%v in %s was replaced as %q at %s, but it was alive and its cloud was working",
+				e.from, e.fromCloud, e.Cause, seconds(e.at))
+		}
+	}
+	deleted := 0
+	for i := range f.lives {
+		l := &f.lives[i]
+		if l.why == "" || l.why == "stray" {
+			continue
+		}
+		deleted++
+		ready := f.has(l.to, func(e *entry) bool { return e.What == p.LogReady && e.Key == l.key && e.Name == l.Name })
+		superseded := f.has(l.to, func(e *entry) bool {
+			newer := e.What == p.LogReady && e.Key.Generation > l.key.Generation
+			return e.Key.Resource == l.key.Resource && (newer || e.What == p.LogDeleted)
+		})
+		switch {
+		case l.why == "term":
+			return history.Refuted(nil, "%s deleted %s at %s, because it was created with a fixed term", l.cloud, l.Tag, seconds(l.to))
+		case ready && !superseded:
+			return history.Refuted(nil, "%s in %s was deleted at %s, while it was its resource's newest ready instance",
+				l.Tag, l.cloud, seconds(l.to))
+		}
+	}
+	r := history.Passed("%s were deleted, each with a cause", judging.Count(deleted, "instance"))
+	return judging.Enough(judging.Enough(r, deleted, 10, "instances were deleted"), f.paged, 1, "lists had several pages")
+}
+
+func silenceIsNotDeath(f *facts) history.Result {
+	for i := range f.log {
+		if e := &f.log[i]; e.What == p.LogPlaced && e.Cause == "lost" && f.gaveWork(e.fromCloud, e.at) {
+			return history.Refuted(nil, "%v failed over from %s at %s, although the machines there were still getting work",
+				e.from, e.fromCloud, seconds(e.at))
+		}
+	}
+	const long = p.SilentAfter + 2*time.Second
+	outages := 0
+	for _, w := range f.h.Windows {
+		if w.Took && w.Form == "outage" && w.End-w.Start >= long {
+			outages++
+		}
+	}
+	r := history.Passed("no working cloud failed over during %s", judging.Count(outages, "API outage"))
+	return judging.EnoughInFault(r, outages, 1, "API outages lasted "+judging.Limit(long))
+}
+
+func withinLimit(f *facts) history.Result {
+	type change struct {
+		at  time.Duration
+		add int
+	}
+	var all []change
+	for i := range f.lives {
+		l := &f.lives[i]
+		all = append(all, change{l.from, l.price()}, change{l.to, -l.price()})
+	}
+	slices.SortFunc(all, func(a, b change) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.add, b.add)) })
+	total, most := 0, 0
+	for _, c := range all {
+		if total += c.add; total > p.Limit {
+			return history.Refuted(nil, "the live instances cost %d at %s; the limit is %d", total, seconds(c.at), p.Limit)
+		}
+		most = max(most, total)
+	}
+	refused := 0
+	for i := range f.h.Ops {
+		if out, no := f.h.Ops[i].Out.(replicated.Refused); no && out.Why == p.WhyLimit {
+			refused++
+		}
+	}
+	r := history.Passed("the live instances cost at most %d of %d, with %s for the limit", most, p.Limit, judging.Count(refused, "rejection"))
+	r.Evidence = map[string]any{"most": most, "refused": refused}
+	return judging.Enough(r, refused, 1, "requests were rejected for the limit")
+}
+
+func billIsComplete(f *facts) history.Result {
+	changed, bills := f.h.Healed, 0
+	for _, e := range f.log {
+		if e.What == p.LogPlaced || e.What == p.LogDeleted {
+			changed = max(changed, e.at)
+		}
+	}
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		out, ok := op.Out.(p.Owes)
+		if !ok {
+			continue
+		}
+		bills++
+		for j, billed := range [3]int{out.AWS, out.Azure, out.GCP} {
+			cost := 0
+			for k := range f.lives {
+				if l := &f.lives[k]; l.cloud == p.Clouds[j] && l.from <= op.Call && l.to >= op.Return {
+					cost += l.price()
+				}
+			}
+			if exact := op.Phase == history.Final && op.Call > changed+settled; billed < cost || exact && billed > cost {
+				return wrongReply(op, "showed %d for %s, but the live instances there cost %d", billed, p.Clouds[j], cost)
+			}
+		}
+	}
+	return judging.Enough(history.Passed("%s included all live instances", judging.Count(bills, "bill")), bills, 10, "bills were read")
+}
+
+func logIsSound(f *facts) history.Result {
+	ready := map[p.Key]bool{}
+	for _, e := range f.log {
+		why := ""
+		switch e.What {
+		case p.LogPlaced:
+			if e.Where != "any" && e.Where != e.Cloud {
+				why = fmt.Sprintf("was placed in %s at %s, but is bound to %s", e.Cloud, seconds(e.at), e.Where)
+			} else if e.Where == "any" && f.closed(e.Cloud, e.Number) {
+				why = fmt.Sprintf("was placed in %s at %s, during its evacuation", e.Cloud, seconds(e.at))
+			}
+		case p.LogReady:
+			if ready[e.Key] {
+				why = "became ready a second time at " + seconds(e.at)
+			}
+			ready[e.Key] = true
+		case p.LogGone:
+			why = f.freedEarly(e)
+		}
+		if why != "" {
+			return history.Refuted(nil, "%v %s", e.Key, why)
+		}
+	}
+	r := history.Passed("the log is sound for %s", judging.Count(len(ready), "generation"))
+	return judging.Enough(r, len(ready), 30, "generations became ready")
+}
+
+// freedEarly returns a verb phrase if e stops counting a generation against the limit while it may be alive, or "".
+func (f *facts) freedEarly(e entry) string {
+	for _, l := range f.lives {
+		switch {
+		case l.key != e.Key:
+		case l.alive(e.at):
+			return fmt.Sprintf("stopped counting against the limit at %s, while it was alive in %s", seconds(e.at), e.Cloud)
+		case l.from+lingers > e.at && f.faultFree(l.from-grace, e.at):
+			return fmt.Sprintf("stopped counting against the limit at %s, when a create call could still arrive", seconds(e.at))
+		}
+	}
+	return ""
+}
+
+// halfMade names the resources that are not ready or get no work at the end of the run.
+func (f *facts) halfMade() (all []string) {
+	if f.h.End < f.h.Healed+settled {
+		return nil
+	}
+	for _, cloud := range p.Clouds {
+		if f.runs(cloud, f.h.End-settled, f.h.End) && !f.gaveWork(cloud, f.h.End) {
+			all = append(all, "the machines of "+cloud+" get no work")
+		}
+	}
+	for _, x := range f.things() {
+		waitsForQuota := x.short > f.h.End-p.FullFor-2*time.Second && f.full(x.cloud)
+		switch {
+		case x.deleted || waitsForQuota || x.asked >= f.h.End-settled:
+		case x.ready != x.key:
+			all = append(all, fmt.Sprintf("%v is not ready in %s", x.key, x.cloud))
+		case x.single && x.worked < f.h.End-p.LostAfter:
+			all = append(all, fmt.Sprintf("%v gets no work", x.key))
+		}
+	}
+	return all
+}
+
+// full reports whether a cloud has no quota left at the end of the run.
+func (f *facts) full(cloud string) bool { return f.crowded(cloud, f.h.End, f.h.End) }
+
+// crowded reports whether the instances that were alive at some time between from and to fill a cloud's quota.
+func (f *facts) crowded(cloud string, from, to time.Duration) bool {
+	n := 0
+	for i := range f.lives {
+		if l := &f.lives[i]; l.cloud == cloud && l.from <= to && l.to > from {
+			n++
+		}
+	}
+	return n >= p.Quotas[cloud]
+}
+
+// runs reports whether a cloud had a machine that was ready and current for the whole time between from and to.
+func (f *facts) runs(cloud string, from, to time.Duration) bool {
+	return slices.ContainsFunc(f.lives, func(l life) bool {
+		ready := func(e *entry) bool { return e.What == p.LogReady && e.Key == l.key }
+		superseded := func(e *entry) bool {
+			return e.Key.Resource == l.key.Resource && (e.What == p.LogDeleted || e.Key.Generation > l.key.Generation)
+		}
+		throughout := l.cloud == cloud && l.Kind == "machine" && l.from < from && l.to > to
+		return throughout && f.has(from, ready) && !f.has(to, superseded)
+	})
+}
