@@ -9,55 +9,48 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/training"
 )
 
-// available are the promises of who is served while what is wrong, and of recovery.
-func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
-	without := func(id, name, says string, kind byte) labs.Guarantee {
-		return labs.Guarantee{
-			ID: id, Name: name, Statement: says, Under: labs.SafetyFaults, Inside: true, Timed: true,
-			Exercised: labs.Lacks("no fault of this run takes down all nodes of a kind", func(f nemesis.Fault) bool { return f.Is("kill:zone") }),
-			Checker:   known.Judge(func(f *facts) history.Result { return f.without(kind) }),
-		}
+// pace is the longest time between two steps while no worker has a fault.
+const pace = 4 * slowestStep
+
+func availability(known *labs.Facts[*facts]) []labs.Guarantee {
+	// Stores need no leader to answer, so the time for a failover does not follow the election timeout.
+	letters := standard.OneNodeDown(nodes.Topology{}, standard.Requests{Name: "requests for a letter", Of: standard.Matching(isNext)})
+	letters.Name, letters.Settle = "available-without-workers", time.Second
+	letters.Statement = "From 1 s after workers or a rack fail, stores that are not cut off answer 99% of requests for a " +
+		"letter, with no gap over 2 s."
+	letters.Scope = func(_ *history.History, f checker.Faults) (string, bool) { return "", storesServe(f.All()) }
+	letters.Covers = func(_ *history.History, op *history.Op, _ string, f checker.Faults) bool {
+		// A store that is cut off may lack the job's first checkpoint.
+		return !slices.ContainsFunc(judging.Cuts.Windows(f.All()), func(w history.Window) bool { return slices.Contains(w.Nodes, op.Node) })
 	}
+	kills := func(role byte, name string) func(nemesis.Schedule) string {
+		why := "no fault of this run kills all " + name + " for " + judging.Limit(2*pace)
+		return labs.Lacks(why, func(f nemesis.Fault) bool { return killsAll(f, role) })
+	}
+	claim := " are down and no other fault is active, training continues, with no gap over " + judging.Limit(pace) + "."
 	return []labs.Guarantee{
+		letters.Guarantee(),
 		{
-			ID: "A1", Name: "available-without-workers",
-			Statement: "While workers or a rack are gone, 99 % of all requests for a letter to stores that are not cut off are answered, with no gap over 2 s.",
-			Under:     labs.SafetyFaults, Exercised: labs.DownsOne,
-			Checker: checker.Availability{
-				Class: "requests for a letter with two stores there", Served: labs.Answered, Settle: time.Second,
-				When:   func(f checker.Faults) bool { return storesServe(f.All()) },
-				During: judging.NodeDown,
-				Of: func(op *history.Op, faults checker.Faults) bool { // a store that is cut off has no newer checkpoint
-					return isNext(op) && !slices.ContainsFunc(faults.All(), func(w history.Window) bool { return w.Kind == "partition" && slices.Contains(w.Nodes, op.Node) })
-				},
-			},
+			// Only coordinators report a job's step, so clients cannot see it while they are down.
+			ID: "A2", Name: "steps-without-coordinators", Inside: true, Timed: true, Exercised: kills(coordinator, "coordinators"),
+			Statement: "While all coordinators" + claim, Checker: known.Judge(stepsWithoutCoordinators),
+		}, {
+			ID: "A3", Name: "steps-without-stores", Timed: true, Exercised: kills(store, "stores"),
+			Statement: "While all stores" + claim, Checker: known.Judge(stepsWithoutStores),
 		},
-		without("A2", "steps-without-coordinators", "While all coordinators are gone, and no worker is, steps go on; nothing is saved, resized or begun.", 'k'),
-		without("A3", "steps-without-stores", "While all stores are gone, and no worker is, steps go on; nothing is saved.", 's'),
-		{
-			ID: "R1", Name: "recovers",
-			Statement: "Within 10 s of the last heal the clients of every rack are served and the job whose turn it is advances, with all workers, and from then on 99 % of all questions are answered; every coordinator has its vote." + judging.WritesAgain,
-			Under:     labs.SafetyFaults, Inside: true,
-			Checker: checker.Recovery{
-				Writes: writeKinds, NeedsFault: true,
-				Class: "questions", Served: labs.Answered,
-				Of: func(op *history.Op) bool {
-					switch op.In.(type) {
-					case training.Status, training.Submit:
-						return true
-					}
-					return isNext(op)
-				},
-				Unfinished: func(h *history.History) []string {
-					return append(labs.Unseated(h, func(string) []nodes.ID { return []nodes.ID{"kx", "ky", "kz"} }), known.In(h).stuck()...)
-				},
+		standard.Recovery{
+			Requests: standard.Requests{Name: "status, submit and letter requests", Of: standard.Matching(isQuestion), Writes: writeKinds},
+			Unfinished: func(h *history.History) []string {
+				_, stalls := progress(h, span{h.Healed + judging.Recovery, h.End})
+				return stalls
 			},
-		},
+		}.Guarantee(),
 	}
 }
 
@@ -66,118 +59,146 @@ func isNext(op *history.Op) bool {
 	return is
 }
 
-// storesServe says that these faults leave each client a store that has had its disk all the time.
+func isQuestion(op *history.Op) bool {
+	switch op.In.(type) {
+	case training.Status, training.Submit:
+		return true
+	}
+	return isNext(op)
+}
+
+// storesServe reports whether the faults leave each client a store that has kept its disk.
 func storesServe(windows []history.Window) bool {
-	gone := map[string]bool{}
+	lost := map[string]bool{}
 	for _, w := range labs.Harmful(windows) {
 		if !slices.Contains([]string{"partition", "kill", "power-loss", "pause"}, w.Kind) {
 			return false
 		}
 		for _, id := range w.Down {
-			gone[id] = gone[id] || id[0] == 's'
+			if id[0] == store {
+				lost[id] = true
+			}
 		}
 		if len(w.Cuts) > 0 {
-			gone["cut"] = true
+			lost["a store behind the cut"] = true
 		}
 	}
-	n := 0
-	for _, is := range gone {
-		if is {
-			n++
-		}
-	}
-	return n <= 1
+	return len(lost) <= 1
 }
 
-// pace is how long a step may take while all workers are there.
-const pace = 2 * time.Second
+// killsAll reports whether f kills all nodes of a role for long enough to be judged.
+func killsAll(f nemesis.Fault, role byte) bool {
+	other := func(id nodes.ID) bool { return id[0] != role }
+	return f.Is("kill:zone") && f.For >= 2*pace && !slices.ContainsFunc(f.Nodes, other)
+}
 
-// without judges times in which all nodes of a kind were gone, and nothing else.
-func (f *facts) without(kind byte) history.Result {
-	took, steps := 0, 0
+// without returns the times in which all nodes of a role were down for long enough, and no other fault was harmful.
+func (f *facts) without(role byte) (all []span) {
 	for i, w := range f.h.Windows {
-		if !w.Took || w.End-w.Start < 2*pace || !f.takes(w, kind) || !f.alone(i) {
+		differs := func(m history.Member) bool { return (m.ID[0] == role) != slices.Contains(w.Down, m.ID) }
+		if !w.Took || w.End-w.Start < 2*pace || slices.ContainsFunc(f.h.Members, differs) {
 			continue
 		}
-		took++
-		w = w.Surely()
-		for _, g := range f.generations {
-			if g.at > w.Start+pace && g.at < w.End && kind == 'k' {
-				return history.Refuted(nil, "generation %d began at %.3f s, without any coordinator", g.Generation, g.at.Seconds())
-			}
+		others := *f.h
+		others.Windows = slices.Delete(slices.Clone(f.h.Windows), i, i+1)
+		if (judging.FaultFree{Of: judging.Harmful, Grace: f.failover}).Between(&others, w.Start, w.End) {
+			w = w.Surely()
+			all = append(all, span{w.Start, w.End})
 		}
-		for _, c := range f.kept {
-			if c.at > w.Start+pace && c.at < w.End {
-				return history.Refuted(nil, "a checkpoint was whole at %.3f s, and there was nobody to keep it", c.at.Seconds())
-			}
-		}
+	}
+	return all
+}
+
+func stepsWithoutCoordinators(f *facts) history.Result {
+	steps := 0
+	for _, down := range f.without(coordinator) {
 		for _, s := range f.waits() {
-			if d := s.meet(span{w.Start, w.End}); d > pace && !f.finished(s.from) {
-				return history.Refuted(nil, "no step was done from %.3f s to %.3f s, though no worker was gone", s.from.Seconds(), s.to.Seconds())
+			// A job that has done its last step waits for its checkpoint.
+			if g := f.during(s.from); s.meet(down) > pace && g != nil && !g.endedBy(s.from) {
+				return history.Refuted(nil, "no step was done from %s to %s, while only the coordinators were down", seconds(s.from), seconds(s.to))
 			}
 		}
 		for _, at := range f.done {
-			if at > w.Start && at < w.End {
+			if down.from < at && at < down.to {
 				steps++
 			}
 		}
 	}
-	return judging.EnoughInFault(history.Passed("%d steps were done in such times, and nothing was saved", steps), steps, 10, "steps were done in such times")
+	r := history.Passed("%s were done without coordinators", judging.Count(steps, "step"))
+	return judging.EnoughInFault(r, steps, 10, "steps were done without coordinators")
 }
 
-// takes says that a window takes all nodes of a kind, and no other.
-func (f *facts) takes(w history.Window, kind byte) bool {
-	return !slices.ContainsFunc(f.h.Members, func(m history.Member) bool { return (m.ID[0] == kind) != slices.Contains(w.Down, m.ID) })
+// stepsWithoutStores uses only the operations and the fault windows of f.
+func stepsWithoutStores(f *facts) history.Result {
+	steps := 0
+	for _, down := range f.without(store) {
+		n, stalls := progress(f.h, down)
+		if steps += n; len(stalls) > 0 {
+			return history.Refuted(nil, "%s, while only the stores were down", stalls[0])
+		}
+	}
+	r := history.Passed("clients saw %s without stores", judging.Count(steps, "step"))
+	return judging.EnoughInFault(r, steps, 10, "steps were seen without stores")
 }
 
-// alone says that nothing else was wrong during a window, or shortly before.
-func (f *facts) alone(i int) bool {
-	w := f.h.Windows[i]
-	return !slices.ContainsFunc(labs.Harmful(slices.Delete(slices.Clone(f.h.Windows), i, i+1)), func(o history.Window) bool {
-		return o.Took && o.Start < w.End && o.End+3*time.Second > w.Start
-	})
+// progress returns how many steps clients saw running jobs do in a time, and a clause for each job that stalled. While the
+// stores are down, a generation that is at its checkpoint may be unable to load it, which is no stall.
+func progress(h *history.History, in span) (steps int, stalls []string) {
+	type sighting struct {
+		step    int
+		since   time.Duration
+		stalled bool
+	}
+	jobs, last := submitted(h), map[int]*sighting{} // by generation
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		out, ok := op.Out.(training.At)
+		if !ok || out.Workers == 0 || op.Call < in.from || op.Return > in.to {
+			continue
+		}
+		job, s := op.In.(training.Status).Job, last[out.Generation]
+		task, known := jobs[job]
+		excused := !known || out.Step == task.Steps || out.Step == out.Saved && op.Call < h.Healed
+		switch {
+		case s == nil:
+			last[out.Generation] = &sighting{step: out.Step, since: op.Return}
+		case out.Step > s.step:
+			steps += out.Step - s.step
+			s.step, s.since = out.Step, op.Return
+		case op.Call > s.since+pace && !s.stalled && !excused:
+			s.stalled = true
+			stalls = append(stalls, fmt.Sprintf("%s stayed at step %d from %s to %s", job, s.step, seconds(s.since), seconds(op.Call)))
+		}
+	}
+	return steps, stalls
 }
 
-// finished says that the last step done by some time was the last one of its job, which waits for its checkpoint.
-func (f *facts) finished(at time.Duration) bool {
-	last := (*generation)(nil)
+func haltsSaving(f *facts) history.Result {
+	uncoordinated := f.without(coordinator)
+	outages := append(f.without(store), uncoordinated...)
+	during := func(all []span, at time.Duration) bool {
+		return slices.ContainsFunc(all, func(s span) bool { return s.from+pace < at && at < s.to })
+	}
 	for _, g := range f.generations {
-		if g.at <= at {
-			last = g
+		if during(uncoordinated, g.at) {
+			return history.Refuted(nil, "generation %d started at %s, while all coordinators were down", g.Generation, seconds(g.at))
 		}
 	}
-	return last == nil || last.over > 0 && last.over <= at
-}
-
-// stuck says so if late in the calm no step was done, or not by all workers.
-func (f *facts) stuck() []string {
-	const within = 10 * time.Second
-	for _, s := range f.waits() {
-		if d := s.meet(span{f.h.Healed + within, f.h.End}); d > pace && f.h.End-f.h.Healed > within+pace {
-			return []string{fmt.Sprintf("no step was done from %.3f s to %.3f s, and a job waits", s.from.Seconds(), s.to.Seconds())}
+	for _, c := range f.kept {
+		if during(outages, c.at) {
+			return history.Refuted(nil, "the checkpoint of %s at step %d became whole at %s, while all coordinators or all stores were down",
+				c.job, c.step, seconds(c.at))
 		}
 	}
-	for i, g := range f.generations {
-		until := f.h.End
-		if i+1 < len(f.generations) {
-			until = f.generations[i+1].at
-		}
-		if g.over > 0 {
-			until = g.over
-		}
-		if busy := (span{g.at, until}); g.workers() < training.Most && busy.meet(span{f.h.Healed + within, f.h.End}) > pace {
-			return []string{fmt.Sprintf("generation %d still had %d workers alone", g.Generation, g.workers())}
-		}
-	}
-	return nil
+	r := history.Passed("nothing was saved during %s", judging.Count(len(outages), "outage"))
+	return judging.EnoughInFault(r, len(outages), 1, "outages of coordinators or stores had no other fault")
 }
 
 // writeKinds names the writes that must be acknowledged, and not merely answered.
 var writeKinds = judging.Writes(func(request any) bool {
-	_, can := possible(request)
 	switch request.(type) {
 	case training.Submit, training.Save:
-		return can
+		return possible(request)
 	}
 	return false
 })

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
 	"faultlab/nodes/training"
 )
 
@@ -22,6 +24,8 @@ type facts struct {
 	first       []turn                                       // what was done while another job had the right to go first
 	stored      map[training.Stored]map[string]time.Duration // who had a chunk on disk, and when that was told last
 	forgot      string                                       // what a store had said to have, and had not when it started again
+
+	failover, resumes, preempts time.Duration // the bounds that follow the election timeout
 }
 
 // A turn is a step of a job at a time when one of higher priority had waited for a while.
@@ -62,13 +66,25 @@ type generation struct {
 	discarded int
 }
 
-func factsOf(h *history.History) *facts {
-	f := &facts{h: h, stored: map[training.Stored]map[string]time.Duration{}}
+var seconds = judging.Seconds
+
+func factsOf(t nodes.Topology) func(*history.History) *facts {
+	return func(h *history.History) *facts {
+		f := &facts{
+			h: judging.UntilLastCopy(h), stored: map[training.Stored]map[string]time.Duration{},
+			failover: judging.Failover(t), resumes: resumesWithin(t), preempts: preemptsWithin(t),
+		}
+		f.readEvents()
+		return f
+	}
+}
+
+func (f *facts) readEvents() {
 	ranks := map[[2]int]int{}                                    // that have done a step, by generation and step
 	saved, jobs, open := 0, map[string]bool{}, map[string]turn{} // of those that are not done: when they came
 	priority := map[string]int{}
-	for i := range h.Events {
-		e := &h.Events[i]
+	for i := range f.h.Events {
+		e := &f.h.Events[i]
 		switch b := e.Event.(type) {
 		case training.Stored:
 			f.has(b, e)
@@ -122,14 +138,13 @@ func factsOf(h *history.History) *facts {
 					g.over = e.At
 				}
 				for _, job := range slices.Sorted(maps.Keys(open)) {
-					if priority[job] > priority[g.Job] && open[job].at+firstIn < e.At {
+					if priority[job] > priority[g.Job] && open[job].at+f.preempts < e.At {
 						f.first = append(f.first, turn{job, g.Job, e.At, open[job].at})
 					}
 				}
 			}
 		}
 	}
-	return f
 }
 
 // has notes that a store has a chunk on disk.
@@ -151,10 +166,11 @@ func (f *facts) found(b training.Found, e *history.Event) {
 			chunk := training.Stored{Job: job, Step: last[job].step, Rank: rank, Sum: sum}
 			at, told := f.stored[chunk][e.Node]
 			spoilt := slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
-				return (w.Kind == "wipe" || w.Kind == "disk") && slices.Contains(w.Nodes, e.Node) && w.Start <= e.At
+				return judging.LosesData.Has(w.Kind) && slices.Contains(w.Nodes, e.Node) && w.Start <= e.At
 			})
 			if told && !spoilt && !slices.Contains(b.Chunks, chunk) {
-				f.forgot = fmt.Sprintf("%s had said at %.3f s that it has the chunk of rank %d of %s's checkpoint after step %d on disk, and at %.3f s it has not", e.Node, at.Seconds(), rank, job, chunk.Step, e.At.Seconds())
+				f.forgot = fmt.Sprintf("%s acknowledged chunk %d of the checkpoint of %s at step %d at %s, but lacked it after its restart at %s",
+					e.Node, rank, job, chunk.Step, seconds(at), seconds(e.At))
 			}
 		}
 	}
@@ -186,6 +202,37 @@ func (f *facts) generation(number int) *generation {
 		return nil
 	}
 	return f.generations[number-1]
+}
+
+// savedBy returns the step of a job's last checkpoint that was whole at a time, or 0.
+func (f *facts) savedBy(job string, at time.Duration) (step int) {
+	for _, c := range f.kept {
+		if c.job == job && c.at <= at {
+			step = c.step
+		}
+	}
+	return step
+}
+
+// during returns the current generation at a time, or nil.
+func (f *facts) during(at time.Duration) (last *generation) {
+	for _, g := range f.generations {
+		if g.at <= at {
+			last = g
+		}
+	}
+	return last
+}
+
+// by returns the last step that all ranks of the generation had done by a time.
+func (g *generation) by(at time.Duration) int {
+	n, _ := slices.BinarySearch(g.done, at+1)
+	return g.From + n
+}
+
+// String names the generation in a reason.
+func (g *generation) String() string {
+	return fmt.Sprintf("generation %d, started at %s", g.Generation, seconds(g.at))
 }
 
 // workers is how many it had.

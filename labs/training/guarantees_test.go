@@ -137,12 +137,12 @@ func TestLostStepsAreJudgedWhenTheJobIsInterrupted(t *testing.T) {
 		story *story
 		want  history.Verdict
 	}{
-		{"coordinator down at the interruption", reasoned, preempted([]string{"kx"}, nil), history.Pass},
-		{"coordinator down at the resumption", reasoned, preempted(nil, []string{"kx"}), history.Fail},
-		{"stores down at the interruption", little, outage, history.Pass},
+		{"coordinator down at the interruption", endsForAReason, preempted([]string{"kx"}, nil), history.Pass},
+		{"coordinator down at the resumption", endsForAReason, preempted(nil, []string{"kx"}), history.Fail},
+		{"stores down at the interruption", littleRedone, outage, history.Pass},
 	} {
 		c.story.End = c.story.now
-		if r := c.check(factsOf(&c.story.History)); r.Verdict != c.want {
+		if r := c.check(factsOf(nodes.Topology{})(&c.story.History)); r.Verdict != c.want {
 			t.Errorf("%s: %v, want %v: %s", c.name, r.Verdict, c.want, r.Reason)
 		}
 	}
@@ -157,6 +157,21 @@ func TestPromisesTellRightFromWrong(t *testing.T) {
 		s.form(0, 12).do(1, 93).gone(2*time.Second, "x1").wait(2*time.Second).form(90, 8).do(91, 133).gone(time.Second, "x1")
 		return s.wait(2*time.Second).form(130, 4).do(131, 180)
 	}
+	reads := func(s *story) *story {
+		s.Events = nil
+		s.tell(asked, training.Accepted{Job: "j1"})
+		for range 50 {
+			s.tell(training.Weights{Job: "j1"}, training.Summed{Step: 170, Sum: o.after(asked, 170).all})
+		}
+		return s
+	}
+	polled := func(s *story, from, to, each int) *story { // a client sees a new step in each poll, if each is 1
+		s.tell(asked, training.Accepted{Job: "j1"})
+		for i := range to - from {
+			s.wait(200*time.Millisecond).tell(training.Status{Job: "j1"}, training.At{Step: from + i*each, Generation: 1, Workers: 12})
+		}
+		return s
+	}
 	coordinators, stores := []string{"kx", "ky", "kz"}, []string{"sx", "sy", "sz"}
 	without := func(ids []string) func(*story) *story { // steps go on, and nothing is saved
 		return func(s *story) *story {
@@ -169,7 +184,7 @@ func TestPromisesTellRightFromWrong(t *testing.T) {
 		id           string
 		right, wrong func(*story) *story // wrong goes on from right; nil: there is none
 	}{
-		{id: "G1", right: twice, wrong: func(s *story) *story { return last(s, func(e *training.Stepped) { e.Sum++ }) }},
+		{id: "G22", right: twice, wrong: func(s *story) *story { return last(s, func(e *training.Stepped) { e.Sum++ }) }},
 		{id: "G2", right: twice, wrong: func(s *story) *story {
 			for i := range s.Events {
 				if e, is := s.Events[i].Event.(training.Stepped); is && e.Step == 100 && e.Rank == 0 {
@@ -182,13 +197,13 @@ func TestPromisesTellRightFromWrong(t *testing.T) {
 		}},
 		{id: "G3", right: twice, wrong: func(s *story) *story { return last(s, func(e *training.Loaded) { e.Sum++ }) }},
 		{id: "G3", right: twice, wrong: func(s *story) *story { return last(s, func(e *training.Kept) { e.Sums = []uint64{1} }) }},
-		{id: "G3", right: twice, wrong: func(s *story) *story {
+		{id: "G1", right: reads, wrong: func(s *story) *story {
 			return s.tell(training.Next{Job: "j1", Text: "queen l"}, training.Letter{Step: 170, Letter: "q"})
 		}},
-		{id: "G3", right: twice, wrong: func(s *story) *story {
-			return s.wait(time.Second).tell(training.Status{Job: "j1"}, training.At{Step: 180, Saved: 170})
+		{id: "G23", right: nil, wrong: func(s *story) *story {
+			return twice(s).wait(time.Second).tell(training.Status{Job: "j1"}, training.At{Step: 180, Saved: 170})
 		}},
-		{id: "G3", right: twice, wrong: func(s *story) *story {
+		{id: "G1", right: reads, wrong: func(s *story) *story {
 			return s.tell(training.Weights{Job: "j1"}, training.Summed{Step: 170, Sum: o.after(asked, 171).all})
 		}},
 		{id: "G4", right: func(s *story) *story { return last(twice(s), func(e *training.Stepped) { e.Late = 1 }) },
@@ -206,7 +221,18 @@ func TestPromisesTellRightFromWrong(t *testing.T) {
 			s.form(0, 12).do(1, 9).urgent = false
 			return s
 		}, wrong: func(s *story) *story { return s.form(70, 12).do(71, 180) }},
-		{id: "G9", right: func(s *story) *story {
+		{id: "G9", right: func(s *story) *story { return polled(s, 1, 30, 1) }, wrong: func(s *story) *story {
+			return s.tell(training.Status{Job: "j1"}, training.At{Step: 20, Saved: 20}).tell(training.Status{Job: "j1"}, training.At{})
+		}},
+		{id: "G9", right: nil, wrong: func(s *story) *story {
+			return polled(s, 1, 2, 1).tell(training.Status{Job: "j1"}, replicated.Refused{Why: training.NoJob})
+		}},
+		{id: "G9", right: nil, wrong: func(s *story) *story {
+			return polled(s, 1, 2, 1).tell(training.Submit{ID: "c2/1"}, training.Accepted{Job: "j1"})
+		}},
+		{id: "G16", right: twice, wrong: func(s *story) *story { return last(s, func(e *training.Stepped) { e.Sent = 1e6 }) }},
+		{id: "G24", right: func(s *story) *story { return s.form(0, 12).do(1, 80) }, wrong: func(s *story) *story { return s.form(80, 8).do(81, 160) }},
+		{id: "G23", right: func(s *story) *story {
 			twice(s).tell(asked, training.Accepted{Job: "j1"})
 			for range 20 {
 				s.tell(training.Status{Job: "j1"}, training.At{Step: 180, Saved: 180, Generation: 3, Workers: 4})
@@ -215,14 +241,14 @@ func TestPromisesTellRightFromWrong(t *testing.T) {
 		}, wrong: func(s *story) *story {
 			return s.tell(training.Status{Job: "j1"}, training.At{Step: 181, Saved: 180, Generation: 3, Workers: 4})
 		}},
-		{id: "G9", right: nil, wrong: func(s *story) *story {
+		{id: "G23", right: nil, wrong: func(s *story) *story {
 			return s.form(0, 12).do(1, 9).tell(training.Status{Job: "j2"}, training.At{Step: 9, Generation: 1, Workers: 12})
 		}},
 		{id: "G10", right: func(s *story) *story {
 			s.emit("kx", training.Resized{Workers: 4})
 			return s.wait(2*time.Second).form(0, 4)
 		}, wrong: func(s *story) *story { return s.form(0, 6) }},
-		{id: "G9", right: nil, wrong: func(s *story) *story {
+		{id: "G23", right: nil, wrong: func(s *story) *story {
 			return s.form(0, 12).do(1, 9).tell(training.Submit{ID: "c2/1"}, training.Accepted{Job: "j1"})
 		}},
 		{id: "G11", right: func(s *story) *story {
@@ -246,7 +272,7 @@ func TestPromisesTellRightFromWrong(t *testing.T) {
 		{id: "G13", right: nil, wrong: func(s *story) *story {
 			return s.form(0, 12).do(1, 57).planned(50, 4)
 		}},
-		{id: "G14", right: func(s *story) *story {
+		{id: "G21", right: func(s *story) *story {
 			for range 10 {
 				s.tell(training.Resize{Workers: 3}, replicated.Refused{}).tell(training.Fit{Parameters: 1e12, MemoryGB: 80}, training.Layout{Tensor: 8, Pipeline: 16, Data: 8})
 			}
@@ -255,12 +281,15 @@ func TestPromisesTellRightFromWrong(t *testing.T) {
 			return s.tell(training.Fit{Parameters: 1e10, MemoryGB: 80}, training.Layout{Tensor: 1, Pipeline: 2, Data: 4})
 		}},
 		{id: "G14", right: nil, wrong: func(s *story) *story { return s.tell(training.Resize{Workers: 4}, replicated.Refused{}) }},
-		{id: "A2", right: without(coordinators), wrong: func(s *story) *story { return s.wait(6*time.Second).gone(8*time.Second, coordinators...).do(170, 210) }},
+		{id: "G25", right: without(coordinators), wrong: func(s *story) *story { return s.wait(6*time.Second).gone(8*time.Second, coordinators...).do(170, 210) }},
 		{id: "A2", right: without(coordinators), wrong: func(s *story) *story {
 			return s.wait(6*time.Second).gone(8*time.Second, coordinators...).wait(3 * time.Second)
 		}},
-		{id: "A3", right: without(stores), wrong: func(s *story) *story { return s.wait(6*time.Second).gone(8*time.Second, stores...).do(170, 210) }},
-		{id: "R1", right: nil, wrong: func(s *story) *story {
+		{id: "A3", right: func(s *story) *story { return polled(s.gone(9*time.Second, stores...), 1, 20, 1) },
+			wrong: func(s *story) *story { return polled(s, 20, 40, 0) }},
+		{id: "R1", right: nil, wrong: func(s *story) *story { return polled(s.wait(10*time.Second), 1, 20, 0) }},
+		{id: "G25", right: without(stores), wrong: func(s *story) *story { return s.wait(6*time.Second).gone(8*time.Second, stores...).do(170, 210) }},
+		{id: "R2", right: nil, wrong: func(s *story) *story {
 			s.form(0, 12).do(1, 20)
 			for range 60 {
 				s.wait(300*time.Millisecond).tell(training.Next{Job: "j1"}, training.Letter{Letter: "t"})
@@ -282,7 +311,8 @@ func TestPromisesTellRightFromWrong(t *testing.T) {
 		if c.wrong != nil {
 			again := *c.wrong(s)
 			again.End = again.now
-			if r := g.Checker.Check(&again.History); r.Verdict != history.Fail {
+			r := g.Checker.Check(&again.History)
+			if t.Logf("%s: %s", c.id, r.Reason); r.Verdict != history.Fail {
 				t.Errorf("%s: a history that is wrong is %v: %s", c.id, r.Verdict, r.Reason)
 			}
 		}

@@ -1,5 +1,5 @@
 // Package training is the lab of the platform in nodes/training: its topology, what clients and administrators ask, and its
-// promises G1 to G10, with those of who is served. README.md says them in words.
+// guarantees and checks G1 to G25, A1 to A3, R1 and R2. README.md lists them.
 package training
 
 import (
@@ -40,7 +40,7 @@ func Lab() labs.Lab {
 		// What some promises speak of has turns of its own.
 		Faults: append(slices.Clone(labs.SafetyFaults), "kill:zone:for=5s", "kill:zone:for=5500ms", "kill:zone:for=6s", "kill:zone:for=6500ms", "kill:zone:for=7s",
 			"kill:zone:for=8s", "kill:zone:for=9s",
-			"kill:one:for=6s", "kill:one:for=7s", "partition:region", "ops:resize"),
+			"kill:one:for=6s", "kill:one:for=7s", "partition:region", "ops:resize", "duplicate:late"),
 		Defaults: labs.Defaults{Clients: 9, Rate: 40, WarmUp: 4 * time.Second, Calm: 14 * time.Second},
 
 		RandomKnobs: true,

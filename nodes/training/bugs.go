@@ -24,11 +24,11 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"G1"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    meanOfMeans,
-		About:   "each micro-batch is divided by its own letters, and not by those of the step (Transformers #34191)",
+		About:   "the loss of each micro-batch is divided by its own number of letters instead of the step's (Transformers #34191)",
 		Refutes: []string{"G1"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    byArrival,
-		About:   "gradients are paired with texts in the order in which they come (DeepSpeed #2343)",
+		About:   "gradients are matched with micro-batches in their order of arrival (DeepSpeed #2343)",
 		Refutes: []string{"G1"}, Nemesis: "slow", Seeds: 2,
 	}, {
 		Name:    labelAhead,
@@ -36,31 +36,31 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"G1", "G3"}, Nemesis: "kill", Seeds: 2,
 	}, {
 		Name:    firstShards,
-		About:   "fewer workers load only as many shards of moments (DeepSpeed #7628)",
+		About:   "after a change to fewer workers, only one optimizer shard per worker is loaded (DeepSpeed #7628)",
 		Refutes: []string{"G1"}, Nemesis: "ops:resize", Seeds: 2,
 	}, {
 		Name:    epochAgain,
-		About:   "after a restart samples are drawn from the epoch's beginning (torchft #58)",
+		About:   "after a restart, sampling starts again at the beginning of the epoch (torchft #58)",
 		Refutes: []string{"G2"}, Nemesis: "kill", Seeds: 2,
 	}, {
 		Name:    waitsOld,
-		About:   "survivors wait for the dead one (PyTorch #111646)",
+		About:   "the surviving workers keep waiting for a dead worker (PyTorch #111646)",
 		Refutes: []string{"G5"}, Nemesis: "kill", Seeds: 3,
 	}, {
 		Name:    takesOld,
-		About:   "a rank takes in what was sent under an older generation",
+		About:   "a rank accepts messages from an older generation",
 		Refutes: []string{"G4"}, Nemesis: "pause:one:for=1500ms", Seeds: 5,
 	}, {
 		Name:    keepsChunks,
-		About:   "the checkpoint that a worker has loaded stays in its memory",
+		About:   "a worker keeps a loaded checkpoint in memory",
 		Refutes: []string{"G6"}, Nemesis: "ops:resize", Seeds: 2,
 	}, {
 		Name:    notShifted,
-		About:   "the model learns to repeat the letter that it was shown last",
+		About:   "labels are not shifted, so the model learns to repeat its last input letter",
 		Refutes: []string{"G7"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    inOrder,
-		About:   "jobs have their turn in the order in which they came, whatever their priority",
+		About:   "jobs run in their order of submission, regardless of priority",
 		Refutes: []string{"G8"}, Nemesis: "ops:preempt", Seeds: 3,
 	},
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/serial"
 	"faultlab/nodes/replicated"
 )
 
@@ -23,7 +24,7 @@ type leader struct {
 	ticks   int
 	heard   map[nodes.ID]int // when, in ticks
 	said    map[nodes.ID]Beat
-	formed  int // see checkForm
+	beats   serial.Filter[nodes.ID] // a late duplicate of a beat must not revive a worker
 	plan
 }
 
@@ -97,7 +98,7 @@ func (d *leader) step() (last int) {
 // Told hears a worker, and tells it what it is to do.
 func (d *leader) Told(env nodes.Env, message any) {
 	b, ok := message.(Beat)
-	if !ok {
+	if !ok || !d.beats.Fresh(b.Worker, b.Serial) {
 		return
 	}
 	d.heard[b.Worker], d.said[b.Worker] = d.ticks, b
@@ -133,7 +134,6 @@ func (d *leader) whole(env nodes.Env, step int) {
 	for rank := range sums {
 		sums[rank] = d.chunks[step][rank]
 	}
-	d.checkSaving(step)
 	d.saving = step
 	d.l.Propose(env, replicated.Asker{}, Whole{d.s.Generation, step, sums})
 	maps.DeleteFunc(d.chunks, func(s int, _ map[int]uint64) bool { return s <= step })
@@ -187,7 +187,6 @@ func (d *leader) look(env nodes.Env, saved bool) {
 		lives[rank] = d.said[id].Life
 	}
 	f := Form{d.s.Generation + 1, turn, hosts, lives, lost && !over}
-	d.checkForm(f)
 	d.forming = true
 	d.l.Propose(env, replicated.Asker{}, f)
 }
@@ -212,7 +211,6 @@ func (d *leader) there() (all []nodes.ID) {
 			left = more
 		}
 	}
-	d.checkLeft(left)
 	return slices.DeleteFunc(slices.Clone(d.workers), func(id nodes.ID) bool { return !slices.Contains(left, id) })
 }
 

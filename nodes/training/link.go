@@ -36,10 +36,8 @@ func (l *link) acked(env nodes.Env, to nodes.ID, got uint64, beat int) {
 		has++
 	}
 	l.open, l.when = slices.Delete(l.open, 0, has), slices.Delete(l.when, 0, has)
-	l.checkAcked(got)
 	for i, p := range l.open {
 		if beat-l.when[i] > 1 {
-			l.checkAgain(beat - l.when[i])
 			env.Reached("training: a piece was sent again")
 			l.when[i] = beat
 			env.Send(to, p)
@@ -57,6 +55,5 @@ func (l *link) take(number uint64) bool {
 		l.got++
 	}
 	l.ahead = slices.DeleteFunc(l.ahead, func(n uint64) bool { return n <= l.got })
-	l.check()
 	return true
 }

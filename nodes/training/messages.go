@@ -101,6 +101,7 @@ type (
 		Loss       float64    `json:"loss,omitempty"`
 		Deaf       []nodes.ID `json:"deaf,omitempty"` // workers that it does not hear
 		Saved      []Stored   `json:"saved,omitempty"`
+		Serial     uint64     `json:"serial,omitempty"` // orders the worker's beats
 	}
 	// Assign answers it: who computes what, and from which checkpoint on.
 	Assign struct {

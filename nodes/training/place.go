@@ -44,7 +44,6 @@ func clique(workers []nodes.ID, deaf func(a, b nodes.ID) bool) []nodes.ID {
 			}
 		}
 		if most == 0 {
-			checkHear(workers, deaf)
 			return workers
 		}
 		workers = slices.Delete(workers, worst, worst+1)

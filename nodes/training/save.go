@@ -71,15 +71,7 @@ func (r *rank) disk(env nodes.Env) nodes.Log { return env.Disk().Log(fmt.Sprint(
 // store writes moments to disk, in place of those before. They need not outlive anything: whoever starts again begins at a checkpoint.
 func (r *rank) store(env nodes.Env, m moments) {
 	r.disk(env).Snapshot(0, m.encode(make([]byte, 0, m.size())))
-	r.w.wrote()
-	r.w.sync(env) // so that what it replaces can go
-	r.w.checkSynced()
-}
-
-// sync has a disk keep what was written, and let go of what that replaces.
-func (d *debt) sync(env nodes.Env) {
-	env.Disk().Sync()
-	d.synced()
+	env.Disk().Sync() // so that what it replaces can go
 }
 
 // load reads them back.

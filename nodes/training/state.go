@@ -88,7 +88,6 @@ func (s *state) Do(env nodes.Env, request any) any {
 			return replicated.Done{}
 		}
 		j := &s.Jobs[s.Job-1]
-		s.checkWhole(j, b)
 		j.Saved, j.Sums = b.Step, b.Sums
 		env.Emit(Kept{b.Generation, name(s.Job), b.Step, b.Sums})
 	}

@@ -21,7 +21,7 @@ type store struct {
 	served map[string]*served
 	others []nodes.ID
 
-	looks
+	checked uint64 // the last record when the disk was compared with memory
 }
 
 // held is a chunk with what it adds up to.
@@ -54,7 +54,6 @@ func (s *store) Start(env nodes.Env) {
 			s.others = append(s.others, id)
 		}
 	}
-	s.checkOthers(env)
 	if err := s.read(); err != nil {
 		env.Reached("training: a store lost chunks, and has them copied again")
 	}
@@ -136,15 +135,12 @@ func (s *store) keep(env nodes.Env, from nodes.ID, b Chunk) {
 	}
 	added := sum(b.Data)
 	if c := s.find(b.Job, b.Step, b.Rank); c == nil || c.sum != added {
-		s.checkNew(b, added)
 		s.put(b)
 		s.last = s.log.Append(marshal(record{Chunk: &b}))
-		s.wrote()
 		s.serve()
 	}
 	done := Stored{b.Job, b.Step, b.Rank, added}
-	s.sync(env)
-	s.checkSynced()
+	env.Disk().Sync()
 	env.Emit(done)
 	env.Send(from, done)
 }
@@ -170,7 +166,6 @@ func (s *store) told(env nodes.Env, jobs []Checkpoint) {
 	for _, j := range jobs {
 		if lacks := s.lacks(j); lacks != nil {
 			env.Reached("training: a store got chunks from the others")
-			s.checkAsks(j)
 			for _, id := range s.others {
 				env.Send(id, Load{j.Job, j.Step, lacks})
 			}
@@ -232,7 +227,6 @@ func (s *store) ask(env nodes.Env, m nodes.Message) {
 	case Weights:
 		job = b.Job
 	}
-	s.checkServed(job)
 	now := s.served[job]
 	if now == nil {
 		if s.heard && !slices.ContainsFunc(s.jobs, func(j Checkpoint) bool { return j.Job == job }) {

@@ -9,6 +9,7 @@ package training
 
 import (
 	"slices"
+	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
@@ -32,6 +33,18 @@ const (
 	every  = 10                    // steps between two checkpoints
 
 	digests = 1 // entries between those of the state: there are few, and it is small
+)
+
+// The lab derives its bounds from these constants, so that its checks follow a change of the intervals.
+const (
+	// CheckpointEvery is the number of steps between two checkpoints.
+	CheckpointEvery = every
+	// SaveAhead is the number of steps from a request for a checkpoint to that checkpoint.
+	SaveAhead = ahead
+	// BeatEvery is the interval between a worker's reports to the leader.
+	BeatEvery = beatEvery
+	// SilentAfter is the time without a message after which a worker counts as gone.
+	SilentAfter = max(silent*50*time.Millisecond, deafAfter*beatEvery)
 )
 
 // Groups are the coordinators alone.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/serial"
 	"faultlab/nodes/replicated"
 	"faultlab/nodes/training/model"
 )
@@ -16,17 +17,17 @@ const (
 
 // A worker hosts ranks of the generation that it was last told of.
 type worker struct {
-	bug    string
-	n      *replicated.Node
-	peers  []nodes.ID
-	links  map[nodes.ID]*link
-	beats  int // that it has sent
-	led    int // at which the leader was heard last
-	life   uint64
-	stores []nodes.ID // the one to ask next comes first
+	bug     string
+	n       *replicated.Node
+	peers   []nodes.ID
+	links   map[nodes.ID]*link
+	beats   int // that it has sent
+	led     int // at which the leader was heard last
+	life    uint64
+	serials serial.Counter
+	stores  []nodes.ID // the one to ask next comes first
 	round
 	seen
-	debt
 }
 
 // A round is all that a worker has in memory of a generation.
@@ -52,7 +53,6 @@ func (w *worker) Start(env nodes.Env) {
 			w.links[id] = &link{}
 		}
 	}
-	w.checkPeers()
 	env.After(time.Duration(env.Rand().Int64N(int64(beatEvery))), "beat") // not all workers at once
 }
 
@@ -122,7 +122,6 @@ func (w *worker) rank(number int) *rank {
 // beat tells the other workers and the leader that this one is there, and asks again for what has not come.
 func (w *worker) beat(env nodes.Env) {
 	w.beats++
-	w.checkBeat()
 	for _, id := range w.peers {
 		env.Send(id, Ping{w.Generation, w.links[id].got})
 	}
@@ -139,6 +138,7 @@ func (w *worker) beat(env nodes.Env) {
 // report is what the leader is told.
 func (w *worker) report(env nodes.Env) Beat {
 	b := Beat{Worker: env.ID(), Life: w.life, Generation: w.Generation, Loss: w.loss, Saved: w.saved()}
+	b.Serial = w.serials.Next(env.Rand())
 	for _, id := range w.peers {
 		if w.beats-w.links[id].heard > deafAfter {
 			b.Deaf = append(b.Deaf, id)
@@ -161,7 +161,6 @@ func (w *worker) assigned(env nodes.Env, b Assign) {
 	if b.Generation == w.Generation {
 		w.Extra = b.Extra
 		w.copies = slices.DeleteFunc(w.copies, func(c *copied) bool { return c.Step <= b.From })
-		w.checkCopies(b.From)
 		return
 	}
 	if w.bug == waitsOld && slices.ContainsFunc(w.ranks, func(r *rank) bool { return r.step <= w.Task.Steps }) && len(distinct(b.Hosts)) < len(distinct(w.Hosts)) {
@@ -172,7 +171,7 @@ func (w *worker) assigned(env nodes.Env, b Assign) {
 	for _, l := range w.links {
 		l.renew()
 	}
-	w.checkFresh()
+	w.sent = 0
 	for rank, host := range b.Hosts {
 		if host == env.ID() && b.Lives[rank] == w.life {
 			w.ranks = append(w.ranks, newRank(w, rank))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes/training"
 )
 
@@ -15,19 +16,49 @@ type span struct{ from, to time.Duration }
 // replacedIn is how long a coordinator or a store that has lost its disk, or a vote, may take to be one again.
 const replacedIn = 10 * time.Second
 
-// blurs are faults under which messages are late or lost, which no time is promised for.
-var blurs = []string{"slow", "loss", "clog", "corrupt", "upgrade"}
+// The first letters of the names of nodes that are not workers.
+const coordinator, store = 'k', 's'
 
-// until is when a fault's effects are over.
+func anyNode(string) bool     { return true }
+func isServer(id string) bool { return !isWorker(id) }
+
+// degrades reports whether w delays or loses messages, or restarts nodes at unknown times. No deadline holds under it.
+func degrades(w history.Window) bool { return judging.Degrades.Has(w.Kind) || w.Kind == "upgrade" }
+
+// hits reports whether w affects a node that is selects, or a link of one.
+func hits(w history.Window, is func(id string) bool) bool {
+	link := func(l history.Link) bool { return is(l.From) || is(l.To) }
+	return slices.ContainsFunc(slices.Concat(w.Nodes, w.Down), is) || slices.ContainsFunc(slices.Concat(w.Cuts, w.Hurts), link)
+}
+
+// until returns when the effects of a fault are over.
 func until(w history.Window) time.Duration {
-	if slices.Contains([]string{"wipe", "disk", "membership"}, w.Kind) {
+	if judging.Unseats.Has(w.Kind) {
 		return w.End + replacedIn
 	}
 	return w.End
 }
 
-// sound is when four workers, two stores and a majority of the coordinators heard each other.
-func (f *facts) sound() (all []span) {
+// faultFree reports whether, between from and to, no fault affected the network, the clients or the nodes that is selects.
+func (f *facts) faultFree(from, to time.Duration, is func(id string) bool) bool {
+	return judging.FaultFree{
+		Of: judging.Any, Grace: f.failover, Rejoin: replacedIn + f.failover,
+		Only: func(w history.Window) bool {
+			return degrades(w) || (judging.Reorders | judging.HitsClients).Has(w.Kind) || hits(w, is)
+		},
+	}.Between(f.h, from, to)
+}
+
+// faultFreeButOneStore is like faultFree for all nodes but any one store.
+func (f *facts) faultFreeButOneStore(from, to time.Duration) bool {
+	return slices.ContainsFunc(f.h.Members, func(m history.Member) bool {
+		return m.ID[0] == store && f.faultFree(from, to, func(id string) bool { return id != m.ID })
+	})
+}
+
+// connected returns the times in which four workers, two stores and two coordinators could reach each other, and had been
+// able to for long enough to resume.
+func (f *facts) connected() (all []span) {
 	marks := []time.Duration{0, f.h.End}
 	for _, w := range f.h.Windows {
 		if w = w.Felt(); w.Took {
@@ -37,7 +68,7 @@ func (f *facts) sound() (all []span) {
 	slices.Sort(marks)
 	for i, from := range marks[1:] {
 		s := span{marks[i], from}
-		if s.from == s.to || !f.soundFrom(s.from) {
+		if s.from == s.to || !f.connectedAt(s.from) {
 			continue
 		}
 		if n := len(all); n > 0 && all[n-1].to == s.from {
@@ -46,17 +77,20 @@ func (f *facts) sound() (all []span) {
 			all = append(all, s)
 		}
 	}
+	for i := range all {
+		all[i].from += f.resumes
+	}
 	return all
 }
 
-// soundFrom says so of the time from one mark to the next.
-func (f *facts) soundFrom(at time.Duration) bool {
+// connectedAt reports whether enough nodes can reach each other at a time.
+func (f *facts) connectedAt(at time.Duration) bool {
 	gone, cuts := map[string]bool{}, map[history.Link]bool{}
 	for _, w := range f.h.Windows {
 		if w = w.Felt(); !w.Took || w.Start > at || until(w) <= at {
 			continue
 		}
-		if slices.Contains(blurs, w.Kind) {
+		if degrades(w) {
 			return false
 		}
 		for _, id := range w.Down {
@@ -100,15 +134,15 @@ func (f *facts) soundFrom(at time.Duration) bool {
 			others[m.ID[0]]++
 		}
 	}
-	return workers >= training.Fewest && others['k'] >= 2 && others['s'] >= 2
+	return workers >= training.Fewest && others[coordinator] >= 2 && others[store] >= 2
 }
 
-// unled says that a coordinator was lost shortly before a failure, or cut off from another one. If it led, no checkpoint was whole for
-// a while: so the two cost more together than one does.
-func (f *facts) unled(at time.Duration) bool {
-	leads := func(id string) bool { return id[0] == 'k' }
+// leaderless reports whether a coordinator failed, or was cut off from another, shortly before a time. If it was the leader,
+// no checkpoint became whole for a while, which adds to the cost of a worker's failure.
+func (f *facts) leaderless(at time.Duration) bool {
+	leads := func(id string) bool { return id[0] == coordinator }
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
-		return w.Took && w.Start <= at && at < w.Start+settled && (slices.ContainsFunc(w.Down, leads) ||
+		return w.Took && w.Start <= at && at < w.Start+f.resumes && (slices.ContainsFunc(w.Down, leads) ||
 			slices.ContainsFunc(w.Cuts, func(l history.Link) bool { return leads(l.From) && leads(l.To) }))
 	})
 }

@@ -1,0 +1,201 @@
+package training
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
+	"faultlab/nodes/training"
+)
+
+// This file judges when generations changed, and what the changes cost.
+
+const (
+	slowestStep = 500 * time.Millisecond // on the fewest workers
+	interval    = training.CheckpointEvery * slowestStep
+
+	repeatedMost  = training.CheckpointEvery + 10 // steps: one interval, and those done while a failure is detected
+	discardedMost = 5                             // steps that are done while a planned change takes effect
+	joinsWithin   = interval + training.SilentAfter
+)
+
+// resumesWithin returns the time in which steps resume after a failure: its detection, an election, and the load.
+func resumesWithin(t nodes.Topology) time.Duration {
+	return judging.Failover(t) + 2*training.SilentAfter
+}
+
+// preemptsWithin returns how long an urgent job may wait: for the next checkpoint, and for one failure.
+func preemptsWithin(t nodes.Topology) time.Duration { return interval + resumesWithin(t) }
+
+func littleRedone(f *facts) history.Result {
+	connected := f.connected()
+	for _, w := range f.waits() {
+		for _, s := range connected {
+			if w.meet(s) > f.resumes {
+				return history.Refuted(nil, "no step was done from %s to %s, although enough nodes were connected from %s to %s",
+					seconds(w.from), seconds(w.to), seconds(s.from-f.resumes), seconds(s.to))
+			}
+		}
+	}
+	applies := func(at time.Duration) bool {
+		return !f.leaderless(at) && slices.ContainsFunc(connected, func(s span) bool { return s.from <= at && at <= s.to })
+	}
+	failures, most := 0, 0
+	for _, g := range f.generations {
+		for i, at := range g.done {
+			if unsaved := g.From + i + 1 - f.savedBy(g.Job, at); unsaved > repeatedMost && applies(at) {
+				return history.Refuted(nil, "at %s, a failure would have cost %d steps of %s", seconds(at), unsaved, g.Job)
+			}
+		}
+		if !g.Lost || !applies(g.at) {
+			continue
+		}
+		if failures++; g.discarded > repeatedMost {
+			return history.Refuted(nil, "the change to generation %d at %s discarded %d steps", g.Generation, seconds(g.at), g.discarded)
+		}
+		most = max(most, g.discarded)
+	}
+	r := history.Passed("%s cost at most %s, and steps resumed in time", judging.Count(failures, "failure"), judging.Count(most, "step"))
+	return judging.EnoughInFault(r, failures, 1, "workers failed while enough nodes were connected")
+}
+
+func inTurn(f *facts) history.Result {
+	connected := f.connected()
+	for _, t := range f.first {
+		if slices.ContainsFunc(connected, func(s span) bool { return s.from <= t.since && t.at <= s.to }) {
+			return history.Refuted(nil, "%s did a step at %s, although %s has a higher priority and had waited since %s",
+				t.before, seconds(t.at), t.job, seconds(t.since))
+		}
+	}
+	urgent := 0
+	for i, g := range f.generations {
+		if i > 0 && g.Task.Priority > f.generations[i-1].Task.Priority {
+			urgent++
+		}
+	}
+	return judging.EnoughInFault(history.Passed("%s preempted another", judging.Count(urgent, "job")), urgent, 1, "jobs preempted another")
+}
+
+// limitAt returns the limit on workers that was in force at a time.
+func (f *facts) limitAt(at time.Duration) limit {
+	last := limit{workers: training.Most}
+	for _, l := range f.limits {
+		if l.at <= at {
+			last = l
+		}
+	}
+	return last
+}
+
+// asResized allows 1 s after a new limit, in which a generation that was proposed under the old limit may start.
+func asResized(f *facts) history.Result {
+	judged := 0
+	for _, g := range f.generations {
+		l := f.limitAt(g.at)
+		if l.workers == training.Most || g.at < l.at+time.Second {
+			continue
+		}
+		if judged++; g.workers() > l.workers {
+			return history.Refuted(nil, "generation %d started at %s with %d workers, but the limit had been %d since %s",
+				g.Generation, seconds(g.at), g.workers(), l.workers, seconds(l.at))
+		}
+	}
+	r := history.Passed("%s respected a limit", judging.Count(judged, "generation"))
+	return judging.EnoughInFault(r, judged, 1, "generations started under a limit")
+}
+
+func usesAllWorkers(f *facts) history.Result {
+	judged := 0
+	for _, c := range f.kept {
+		since := c.at - joinsWithin
+		g, l := f.during(since), f.limitAt(since)
+		if g == nil || g != f.during(c.at) || l != f.limitAt(c.at-1) || !f.faultFree(since, c.at, anyNode) {
+			continue
+		}
+		if judged++; g.workers() != l.workers {
+			return history.Refuted(nil, "generation %d had %d workers at %s, although %d had been allowed and available since %s",
+				g.Generation, g.workers(), seconds(c.at), l.workers, seconds(since))
+		}
+	}
+	r := history.Passed("all allowed workers took part in %s", judging.Count(judged, "checkpoint"))
+	return judging.EnoughFaultFree(f.h, r, judged, 1, "checkpoints followed a long enough fault-free time")
+}
+
+func endsForAReason(f *facts) history.Result {
+	for _, g := range f.generations {
+		since := g.at - f.failover
+		hit := slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
+			cause := degrades(w) || (judging.SkewsClocks | judging.Reorders).Has(w.Kind) || hits(w, isWorker)
+			return cause && w.Took && w.Start <= g.at && until(w) > since
+		})
+		if g.Lost && !hit {
+			return history.Refuted(nil, "generation %d replaced its predecessor at %s, although no worker had a fault",
+				g.Generation, seconds(g.at))
+		}
+		if !g.Lost && g.discarded > discardedMost && f.faultFree(since, g.at, anyNode) {
+			return history.Refuted(nil, "the change to generation %d at %s discarded %d steps, although no fault was active",
+				g.Generation, seconds(g.at), g.discarded)
+		}
+	}
+	r := history.Passed("%s started, each for a reason", judging.Count(len(f.generations), "generation"))
+	return judging.EnoughFaultFree(f.h, r, len(f.generations), 3, "generations started")
+}
+
+// idle names a time after the recovery in which a job did no step, or ran without some of the workers.
+func (f *facts) idle() []string {
+	late := span{f.h.Healed + judging.Recovery, f.h.End}
+	for _, s := range f.waits() {
+		if s.meet(late) > pace {
+			return []string{"no step was done from " + seconds(s.from) + " to " + seconds(s.to)}
+		}
+	}
+	for i, g := range f.generations {
+		busy := span{g.at, f.h.End}
+		if g.over > 0 {
+			busy.to = g.over
+		} else if i+1 < len(f.generations) {
+			busy.to = f.generations[i+1].at
+		}
+		if g.workers() < training.Most && busy.meet(late) > pace {
+			return []string{g.String() + ", still had only " + judging.Count(g.workers(), "worker")}
+		}
+	}
+	return nil
+}
+
+// missingChunks names the stores that lack a part of a job's last checkpoint at the end of the run.
+func (f *facts) missingChunks() (all []string) {
+	due := f.h.End - 4*time.Second
+	if !f.faultFree(due, f.h.End, isServer) {
+		return nil
+	}
+	last := map[string]checkpoint{}
+	for _, c := range f.kept {
+		if c.at < due {
+			last[c.job] = c
+		}
+	}
+	for _, m := range f.h.Members {
+		if m.ID[0] != store {
+			continue
+		}
+		wiped := time.Duration(0)
+		for _, w := range f.h.Windows {
+			if w.Took && w.Kind == "wipe" && slices.Contains(w.Nodes, m.ID) {
+				wiped = max(wiped, w.Start)
+			}
+		}
+		for _, job := range slices.Sorted(maps.Keys(last)) {
+			for rank, sum := range last[job].sums {
+				if f.stored[training.Stored{Job: job, Step: last[job].step, Rank: rank, Sum: sum}][m.ID] <= wiped {
+					all = append(all, m.ID+" lacks a chunk of the last checkpoint of "+job)
+					break
+				}
+			}
+		}
+	}
+	return all
+}

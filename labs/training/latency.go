@@ -1,0 +1,99 @@
+package training
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes/replicated"
+	"faultlab/nodes/training"
+)
+
+const (
+	fresh        = 8 * training.BeatEvery                 // the age of a status
+	servedWithin = 300 * time.Millisecond                 // stores answer from a new checkpoint
+	savedWithin  = (training.SaveAhead + 2) * slowestStep // a requested checkpoint is whole
+	wholeWithin  = 100 * time.Millisecond                 // after its step, any checkpoint is whole
+)
+
+// steady returns the generation that was doing steps for the whole time between from and to, or nil.
+func (f *facts) steady(from, to time.Duration) *generation {
+	g := f.during(from)
+	if g == nil || g != f.during(to) || g.by(from) == g.From {
+		return nil
+	}
+	return g
+}
+
+// endedBy reports whether the generation had done the last step of its job by a time.
+func (g *generation) endedBy(at time.Duration) bool { return g.over > 0 && g.over <= at }
+
+func upToDate(f *facts) history.Result {
+	judged := 0
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		before := op.Call - fresh
+		if before < 0 || op.Call < f.failover-time.Second || !f.faultFree(before, op.Return, isServer) {
+			continue
+		}
+		if op.Out == nil && op.Phase != history.Final {
+			return wrongReply(op, "got no reply, although coordinators and stores had no fault")
+		}
+		switch out := op.Out.(type) {
+		case training.At:
+			g := f.steady(before, op.Return)
+			if g == nil || g.Job != op.In.(training.Status).Job || g.endedBy(op.Return) {
+				continue
+			}
+			if judged++; out.Workers == 0 || out.Step < g.by(before) || out.Loss <= 0 {
+				return wrongReply(op, "returned step %d, %s and a loss of %.2f, but %s had done step %d by %s",
+					out.Step, judging.Count(out.Workers, "worker"), out.Loss, g.Job, g.by(before), seconds(before))
+			}
+		case training.Letter, training.Summed, replicated.NotNow:
+			job, step := checkpointRead(op)
+			if want := f.savedBy(job, op.Call-servedWithin); want > 0 {
+				if judged++; step < want {
+					return wrongReply(op, "was not answered from step %d of %s, whose checkpoint was whole by %s",
+						want, job, seconds(op.Call-servedWithin))
+				}
+			}
+		}
+	}
+	r := history.Passed("%s were up to date", judging.Count(judged, "reply"))
+	return judging.Enough(r, judged, 50, "replies came while coordinators and stores had no fault")
+}
+
+func savedOnRequest(f *facts) history.Result {
+	for _, c := range f.kept {
+		g := f.during(c.at)
+		if g == nil || g.Job != c.job || g.by(c.at) < c.step || !f.faultFreeButOneStore(c.at-wholeWithin, c.at) {
+			continue
+		}
+		if done := g.done[c.step-g.From-1]; c.at > done+wholeWithin {
+			return history.Refuted(nil, "%s did step %d at %s, but its checkpoint was not whole until %s",
+				c.job, c.step, seconds(done), seconds(c.at))
+		}
+	}
+	judged := 0
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		due := op.Return + savedWithin
+		if _, saves := op.In.(training.Save); !saves || op.Outcome != history.OK || due > f.h.End {
+			continue
+		}
+		g := f.steady(op.Call, due)
+		if g == nil || g.endedBy(op.Return) || !f.faultFree(op.Call, due, anyNode) {
+			continue
+		}
+		judged++
+		last := g.by(op.Return) + 1 + training.SaveAhead // some ranks may be one step ahead
+		if !slices.ContainsFunc(f.kept, func(c checkpoint) bool {
+			return c.job == g.Job && c.step <= last && c.at >= op.Call && c.at <= due
+		}) {
+			return wrongReply(op, "was acknowledged, but %s got no checkpoint up to step %d by %s", g.Job, last, seconds(due))
+		}
+	}
+	r := history.Passed("%s came in time", judging.Count(judged, "requested checkpoint"))
+	return judging.EnoughFaultFree(f.h, r, judged, 1, "checkpoints were requested in fault-free time")
+}

@@ -1,0 +1,232 @@
+package training
+
+import (
+	"fmt"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes/training"
+	"faultlab/nodes/training/model"
+)
+
+// This file judges what was computed: weights, checkpoints and samples.
+
+const learnedAfter = 200 // steps
+
+// submitted returns the jobs that clients submitted, by their names.
+func submitted(h *history.History) map[string]training.Submit {
+	jobs := map[string]training.Submit{}
+	for i := range h.Ops {
+		if out, ok := h.Ops[i].Out.(training.Accepted); ok {
+			jobs[out.Job] = h.Ops[i].In.(training.Submit)
+		}
+	}
+	return jobs
+}
+
+// checkpointRead returns the job of a request to a store, and the step of the checkpoint that answered it, or -1.
+func checkpointRead(op *history.Op) (job string, step int) {
+	switch in := op.In.(type) {
+	case training.Next:
+		job = in.Job
+	case training.Weights:
+		job = in.Job
+	}
+	switch out := op.Out.(type) {
+	case training.Letter:
+		return job, out.Step
+	case training.Summed:
+		return job, out.Step
+	}
+	return job, -1
+}
+
+func (o *oracle) sameWeights(h *history.History) history.Result {
+	type checkpoint struct {
+		job  string
+		step int
+	}
+	jobs, read, replies := submitted(h), map[checkpoint]bool{}, 0
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		job, step := checkpointRead(op)
+		task, known := jobs[job]
+		if !known || step < 0 {
+			continue
+		}
+		if step > task.Steps {
+			return wrongReply(op, "was answered from step %d of %s, which has %d steps", step, job, task.Steps)
+		}
+		want := o.after(task, step)
+		switch out := op.Out.(type) {
+		case training.Summed:
+			if out.Sum != want.all {
+				return wrongReply(op, "returned the digest %s for step %d of %s, but a single process gets %s", out.Sum, step, job, want.all)
+			}
+		case training.Letter:
+			if letter := model.Next(want.whole, op.In.(training.Next).Text); out.Letter != letter {
+				return wrongReply(op, "returned the letter %q from step %d of %s, but a single process gets %q", out.Letter, step, job, letter)
+			}
+		}
+		read[checkpoint{job, step}] = true
+		replies++
+	}
+	r := history.Passed("%s from %s matched a single process", judging.Count(replies, "reply"), judging.Count(len(read), "checkpoint"))
+	return judging.Enough(r, replies, 50, "replies came from checkpoints")
+}
+
+func (o *oracle) sameSteps(f *facts) history.Result {
+	steps := 0
+	for _, g := range f.generations {
+		for _, s := range g.steps {
+			if s.Sum != o.after(g.Task, s.Step).parts[model.Of(s.Rank)] {
+				return history.Refuted(nil, "after step %d of %s, the weights of rank %d differ from those of a single process (%s)",
+					s.Step, g.Job, s.Rank, g)
+			}
+		}
+		steps += len(g.steps)
+	}
+	steps /= training.Ranks
+	return judging.Enough(history.Passed("%s matched a single process", judging.Count(steps, "step")), steps, 100, "steps were done")
+}
+
+func (o *oracle) wholeCheckpoint(f *facts) history.Result {
+	for _, c := range f.kept {
+		if c.thin > 0 {
+			return history.Refuted(nil, "the checkpoint of %s at step %d was logged as whole at %s, with %s on fewer than two stores",
+				c.job, c.step, seconds(c.at), judging.Count(c.thin, "chunk"))
+		}
+	}
+	if f.forgot != "" {
+		return history.Refuted(nil, "%s", f.forgot)
+	}
+	restarts := 0
+	for _, g := range f.generations {
+		for _, l := range g.loaded {
+			if l.Step > 0 && l.Sum != o.after(g.Task, l.Step).parts[model.Of(l.Rank)] {
+				return history.Refuted(nil, "rank %d loaded the checkpoint of %s at step %d, but got other weights than that step's (%s)",
+					l.Rank, g.Job, l.Step, g)
+			}
+		}
+		if g.From > 0 && len(g.loaded) == training.Ranks {
+			restarts++
+		}
+	}
+	r := history.Passed("%s were durable, and %s loaded the right weights",
+		judging.Count(len(f.kept), "checkpoint"), judging.Count(restarts, "restart"))
+	r = judging.EnoughFaultFree(f.h, r, len(f.kept), 100/training.CheckpointEvery, "checkpoints were whole")
+	return judging.EnoughInFault(r, restarts, 2, "generations loaded a checkpoint")
+}
+
+func sampleOnce(f *facts) history.Result {
+	type epoch struct {
+		job    string
+		number int // from 1
+	}
+	stepOf, generations := map[epoch]map[int]int{}, map[epoch]map[int]bool{}
+	var epochs []epoch
+	for _, g := range f.generations {
+		for _, s := range g.steps {
+			if s.Step > g.counts || len(s.Samples) == 0 {
+				continue
+			}
+			e := epoch{g.Job, (s.Step-1)/model.PerEpoch + 1}
+			if stepOf[e] == nil {
+				stepOf[e], generations[e], epochs = map[int]int{}, map[int]bool{}, append(epochs, e)
+			}
+			generations[e][g.Generation] = true
+			for _, sample := range s.Samples {
+				if before, again := stepOf[e][sample]; again {
+					return history.Refuted(nil, "epoch %d of %s used sample %d in step %d and again in step %d (%s)",
+						e.number, e.job, sample, before, s.Step, g)
+				}
+				stepOf[e][sample] = s.Step
+			}
+		}
+	}
+	complete, restarted := 0, 0
+	for _, e := range epochs {
+		switch n := len(stepOf[e]); {
+		case n < model.Samples && stepOf[epoch{e.job, e.number + 1}] != nil:
+			return history.Refuted(nil, "epoch %d of %s used only %d of %d samples", e.number, e.job, n, model.Samples)
+		case n == model.Samples:
+			if complete++; len(generations[e]) > 1 {
+				restarted++
+			}
+		}
+	}
+	r := history.Passed("%s used each sample once, %d of them across a restart", judging.Count(complete, "epoch"), restarted)
+	return judging.EnoughInFault(r, restarted, 1, "epochs had a restart")
+}
+
+func fenced(f *facts) history.Result {
+	late := 0
+	for _, g := range f.generations {
+		for _, s := range g.steps {
+			if s.Oldest < g.Generation {
+				return history.Refuted(nil, "rank %d used a message from generation %d in step %d of %s (%s)", s.Rank, s.Oldest, s.Step, g.Job, g)
+			}
+			late += s.Late
+		}
+	}
+	r := history.Passed("workers dropped %s from older generations", judging.Count(late, "message"))
+	return judging.EnoughInFault(r, late, 1, "messages from older generations arrived")
+}
+
+// memoryBound relies on the workers' own counts. A job has its weights, one gradient per slot, and two moments.
+func memoryBound(f *facts) history.Result {
+	const most = (1 + training.Slots + 2) * model.Total / 2
+	few, highest := 0, 0
+	for _, g := range f.generations {
+		for _, s := range g.steps {
+			if highest = max(highest, s.Held); s.Held > most {
+				return history.Refuted(nil, "%s held %d numbers in step %d of %s (%s); half of the job is %d",
+					g.Hosts[s.Rank], s.Held, s.Step, g.Job, g, most)
+			}
+		}
+		if g.workers() == training.Fewest {
+			few += g.until - g.From
+		}
+	}
+	r := history.Passed("no worker held more than %d numbers; half of the job is %d", highest, most)
+	return judging.EnoughInFault(r, few, 10, fmt.Sprintf("steps were done by %d workers", training.Fewest))
+}
+
+func learns(h *history.History) history.Result {
+	replies, worst, baseline := 0, 0.0, model.Frequencies()
+	for i := range h.Ops {
+		if out, ok := h.Ops[i].Out.(training.Summed); ok && out.Step >= learnedAfter {
+			if replies++; out.Loss >= baseline || out.Loss <= 0 {
+				return wrongReply(&h.Ops[i], "returned a loss of %.2f after %d steps; guessing by letter frequency has %.2f",
+					out.Loss, out.Step, baseline)
+			}
+			worst = max(worst, out.Loss)
+		}
+	}
+	r := history.Passed("the loss after %d steps was at most %.2f; guessing by letter frequency has %.2f", learnedAfter, worst, baseline)
+	return judging.EnoughFaultFree(h, r, replies, 1, fmt.Sprintf("replies came from step %d or later", learnedAfter))
+}
+
+// bytesMost is the budget for a step's gradients: each 8-byte sum travels to the slot that owns it from the other slots.
+// It is rounded up to whole kB.
+const bytesMost = (8*(training.Slots-1)*model.Total/1000 + 1) * 1000
+
+func light(f *facts) history.Result {
+	steps := 0
+	for _, g := range f.generations {
+		sent, most := 0, bytesMost
+		for _, s := range g.steps {
+			if s.Step <= g.until {
+				sent += s.Sent
+			}
+		}
+		if g.Task.Compress {
+			most /= 5
+		}
+		if steps += len(g.done); len(g.done) > 0 && sent > most*len(g.done) {
+			return history.Refuted(nil, "%s sent %d bytes of gradients per step (%s); the limit is %d", g.Job, sent/len(g.done), g, most)
+		}
+	}
+	r := history.Passed("the gradients of %s stayed within the budget", judging.Count(steps, "step"))
+	return judging.Enough(r, steps, 100, "steps were done")
+}
