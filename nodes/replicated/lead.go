@@ -6,6 +6,9 @@ import (
 	"faultlab/nodes"
 )
 
+// TickInterval is the interval at which a busy [Leader]'s Tick is called.
+const TickInterval = tick
+
 // A Leader is what a design has the leader of a group do beside what the log says: it drives on what the state has begun,
 // speaks with other groups and services, and answers when there is something to tell. A [State] that has the method
 //

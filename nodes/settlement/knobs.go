@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/replicated"
 )
 
 // The design's knobs. Those of consensus come from package replicated.
@@ -85,7 +86,7 @@ func TuningOf(t nodes.Topology) Tuning {
 		QueryDelay:    queryDelay.Duration(t),
 		EarlyReply:    earlyReply.Duration(t),
 		ScrubInterval: scrubInterval.Duration(t),
-		Tick:          tick,
+		Tick:          replicated.TickInterval,
 		Election:      election,
 		Heartbeat:     d.HeartbeatKnob().Duration(t),
 
@@ -95,8 +96,5 @@ func TuningOf(t nodes.Topology) Tuning {
 	}
 }
 
-// tick is the interval at which package replicated calls a busy leader's Tick.
-const tick = 50 * time.Millisecond
-
 // ticks returns the number of whole ticks in d, and at least 1.
-func ticks(d time.Duration) int { return max(1, int(d/tick)) }
+func ticks(d time.Duration) int { return max(1, int(d/replicated.TickInterval)) }
