@@ -136,7 +136,8 @@ func (b *Book) gather(l *Log) {
 	time := int64(-1 << 62)
 	for i, e := range l.Entries {
 		if e.Shard != l.Shard || e.Index != l.First+uint64(i) {
-			b.Breaches = append(b.Breaches, Breach{Format, l.Shard, l.First + uint64(i), fmt.Sprintf("the entry is labelled as entry %d of %s", e.Index, e.Shard)})
+			what := fmt.Sprintf("the entry is labelled as entry %d of %s", e.Index, e.Shard)
+			b.Breaches = append(b.Breaches, Breach{Format, l.Shard, l.First + uint64(i), what})
 		}
 		if e.Time < time {
 			b.breach(Format, e, "its ledger time is earlier than that of the previous entry")

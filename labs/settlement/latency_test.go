@@ -193,3 +193,24 @@ func TestWhatOperatorsAreToldIsThereToBeRead(t *testing.T) {
 		})
 	}
 }
+
+func TestAPaymentThatIsOnlyAcceptedCountsAsServedIfItEndsInTime(t *testing.T) {
+	op := roundTrip(0, s.Pay{Client: "EU1/c1", Key: "k"}, s.Paid{Payment: "EU1-0", State: s.Accepted})
+	accepted := ledger.Entry{Shard: "EU1", Kind: "accepted", Payment: "EU1-0"}
+	decided := func(at int64) ledger.Entry {
+		return ledger.Entry{Shard: "EU1", Kind: "decided", Payment: "EU1-0", State: "posted", Time: at}
+	}
+	for _, c := range []struct {
+		name    string
+		entries []ledger.Entry
+		served  bool
+	}{
+		{"it ends in time", []ledger.Entry{accepted, decided(sec / 4)}, true},
+		{"it waits for a slow service", []ledger.Entry{accepted, decided(2 * sec)}, false},
+		{"it never ends", []ledger.Entry{accepted}, false},
+	} {
+		if _, f := factsOf(t, nil, c.entries...); f.completed(&op) != c.served {
+			t.Errorf("%s: served is %v", c.name, !c.served)
+		}
+	}
+}

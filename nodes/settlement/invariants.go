@@ -41,16 +41,17 @@ func (m *machine) check() {
 		sums[CurrencyOf(name)] += a.posted
 	}
 	if name, wrong := least(m.accounts, func(name string, a *account) bool { return a.pending != reserved[name] }); wrong {
-		panic(fmt.Sprintf("what is reserved is that of payments under way: %s has %d reserved, and they come to %d", name, m.accounts[name].pending, reserved[name]))
+		panic(fmt.Sprintf("%s has %d reserved, but its prepared payments sum to %d",
+			name, m.accounts[name].pending, reserved[name]))
 	}
 	if currency, wrong := least(sums, func(_ string, sum int64) bool { return sum != 0 }); wrong {
-		panic(fmt.Sprintf("all accounts of a shard come to zero: those of %s come to %d %s", m.Name, sums[currency], currency))
+		panic(fmt.Sprintf("the accounts of %s sum to %d %s, not to 0", m.Name, sums[currency], currency))
 	}
 	if n := uint64(len(m.blocks)); n != m.tree.size/m.blockSize {
-		panic(fmt.Sprintf("each %d entries are a block: %s has %d entries, and %d blocks", m.blockSize, m.Name, m.tree.size, n))
+		panic(fmt.Sprintf("with %d entries per block, %s has %d entries but %d blocks", m.blockSize, m.Name, m.tree.size, n))
 	}
 	if m.lead != nil && !m.lead.group.Leads() {
-		panic(fmt.Sprintf("what a leader knows is lost with its leadership: this one of %s leads no more", m.Name))
+		panic(fmt.Sprintf("a replica of %s kept its leader state after it stopped leading", m.Name))
 	}
 	m.checkRetiring()
 	m.checkSegments()
@@ -63,7 +64,7 @@ func (m *machine) check() {
 		return p.ID != "" && m.payments[p.ID] != p || name != keyName(p.Client, p.Key)
 	})
 	if p := m.keys[name]; wrong {
-		panic(fmt.Sprintf("a payment is known by its key and by its name alike: key %s of %s is %s, which is another", p.Key, p.Client, p.ID))
+		panic(fmt.Sprintf("key %s of %s and the id %s refer to different payments", p.Key, p.Client, p.ID))
 	}
 }
 
@@ -82,14 +83,15 @@ func (l *leader) checkDrives() {
 		}
 		return driven[id] != 1 && !p.everywhere // of which it may yet hear that it is over
 	}); wrong {
-		panic(fmt.Sprintf("a leader drives each payment until it has ended everywhere: %s is %s (live: %v), and driven %d times", id, l.payments[id].State, l.payments[id].Live, driven[id]))
+		panic(fmt.Sprintf("payment %s is %s (live: %v), but the leader drives it %d times",
+			id, l.payments[id].State, l.payments[id].Live, driven[id]))
 	}
 	if l.layout.Of(l.Region)[0].Name != l.Name {
 		return
 	}
 	for w := uint64(1); w < l.window; w++ {
 		if _, done := l.settled[w]; done == slices.ContainsFunc(l.closers, func(c *closer) bool { return c.window == w }) {
-			panic(fmt.Sprintf("a scheduler deals with a window until it is settled: of window %d of %s that is not so", w, l.Region))
+			panic(fmt.Sprintf("closed window %d of %s must be either settled or being settled", w, l.Region))
 		}
 	}
 }
@@ -102,20 +104,20 @@ func (m *machine) checkSaved() {
 	was, is, again := m.saved(), new(saved), newMachine("", m.Shard)
 	pack.Share(was.encode(), is.pack)
 	if again.restore(is); !pack.Same(was, again.saved()) {
-		panic(fmt.Sprintf("a snapshot holds the whole state: that of %s at %d does not", m.Name, m.at))
+		panic(fmt.Sprintf("the snapshot of %s at %d does not restore the whole state", m.Name, m.at))
 	}
 }
 
 // checkCommand and checkEntry panic if what is written lacks something of what was meant. They look at a few.
 func (l *leader) checkCommand(c *command) {
 	if l.bug == "" && l.at%checkFew == 0 && !pack.Same(c, decodeCommand(c.encode())) {
-		panic(fmt.Sprintf("a command is written whole: one of kind %d in %s is not", c.Do, l.Name))
+		panic(fmt.Sprintf("a command of kind %d in %s changes when it is encoded and decoded", c.Do, l.Name))
 	}
 }
 
 func (m *machine) checkEntry(e *Entry) {
 	if m.bug == "" && m.lead != nil && e.Index%checkFew == 0 && !pack.Same(e, ParseEntry(e.Canonical())) {
-		panic(fmt.Sprintf("an entry is written whole: a %s in %s is not", e.Kind, m.Name))
+		panic(fmt.Sprintf("a %s entry in %s changes when it is encoded and decoded", e.Kind, m.Name))
 	}
 }
 
@@ -142,7 +144,7 @@ func (m *machine) checkSegments() {
 			continue
 		}
 		if have := min(m.tree.size-first, SegmentSize); s.count != have {
-			panic(fmt.Sprintf("what is not lost is on disk: segment %d of %s has %d entries, and %d on disk", s.number, m.Name, have, s.count))
+			panic(fmt.Sprintf("segment %d of %s has %d entries, but %d on disk", s.number, m.Name, have, s.count))
 		}
 		if m.at%wholeEvery == 0 {
 			for account, lines := range s.lines {
@@ -153,7 +155,7 @@ func (m *machine) checkSegments() {
 		}
 	}
 	if _, err := m.tree.root((m.written + 1) * m.blockSize); whole && err == nil && m.written < uint64(len(m.blocks)) {
-		panic(fmt.Sprintf("a block is on disk once it is sealed: %s has %d, and %d there", m.Name, len(m.blocks), m.written))
+		panic(fmt.Sprintf("%s has %d sealed blocks, but %d on disk", m.Name, len(m.blocks), m.written))
 	}
 	if !whole || m.at%wholeEvery != 0 {
 		return
@@ -162,7 +164,7 @@ func (m *machine) checkSegments() {
 		sums[b.Account] += b.Posted
 	}
 	if name, wrong := least(m.accounts, func(name string, a *account) bool { return a.posted != sums[name] }); wrong {
-		panic(fmt.Sprintf("a balance is what entries come to: %s has %d, and its lines come to %d", name, m.accounts[name].posted, sums[name]))
+		panic(fmt.Sprintf("%s holds %d, but its indexed entries sum to %d", name, m.accounts[name].posted, sums[name]))
 	}
 }
 
@@ -180,15 +182,15 @@ func (m *machine) checkRetiring() {
 		}
 	}
 	if len(m.retiring) > 0 && m.retiring[0].Time < m.now {
-		panic(fmt.Sprintf("what is over is forgotten in its time: in %s %s should be", m.Name, m.retiring[0].Name))
+		panic(fmt.Sprintf("%s still remembers %q after its retention", m.Name, m.retiring[0].Name))
 	}
 	for i, r := range m.retiring {
 		if over[r.What]--; i > 0 && r.Time < m.retiring[i-1].Time {
-			panic(fmt.Sprintf("what is over is forgotten in the order of time: in %s %s comes before %s", m.Name, m.retiring[i-1].Name, r.Name))
+			panic(fmt.Sprintf("the expiry queue of %s is not sorted: %q is before %q", m.Name, m.retiring[i-1].Name, r.Name))
 		}
 	}
 	if kind := slices.IndexFunc(over[:], func(n int) bool { return n != 0 }); kind >= 0 {
-		panic(fmt.Sprintf("what is over is forgotten once, in its time: in %s that is not so of %d of kind %c", m.Name, over[kind], kind))
+		panic(fmt.Sprintf("the expiry queue of %s is off by %d items of kind %c", m.Name, over[kind], kind))
 	}
 }
 
@@ -225,7 +227,7 @@ func least[K cmp.Ordered, V any](of map[K]V, wrong func(K, V) bool) (first K, fo
 func (m *machine) checkLegs(e *Entry) {
 	for i, leg := range e.Legs {
 		if leg.Amount == 0 && m.bug == "" {
-			panic(fmt.Sprintf("each leg moves something: that of %s in entry %d, %s of %s, does not", leg.Account, e.Index, e.Kind, e.Payment))
+			panic(fmt.Sprintf("the leg on %s in entry %d (%s %s) has the amount 0", leg.Account, e.Index, e.Kind, e.Payment))
 		}
 		sum, currency := int64(0), CurrencyOf(leg.Account)
 		for k, other := range e.Legs {
@@ -238,7 +240,7 @@ func (m *machine) checkLegs(e *Entry) {
 			}
 		}
 		if sum != 0 && m.bug == "" {
-			panic(fmt.Sprintf("legs come to zero in each currency: those of entry %d of %s, %s of %s, come to %d %s", e.Index, m.Name, e.Kind, e.Payment, sum, currency))
+			panic(fmt.Sprintf("the legs of entry %d of %s (%s %s) sum to %d %s", e.Index, m.Name, e.Kind, e.Payment, sum, currency))
 		}
 	}
 }
@@ -246,14 +248,14 @@ func (m *machine) checkLegs(e *Entry) {
 // checkNoted panics if a payment ends with another command than the last one about it.
 func (m *machine) checkNoted(p *payment) {
 	if p.at != m.at {
-		panic(fmt.Sprintf("a client hears of a payment once the last of it is in two clouds: %s ends at %d, and %d counts", p.ID, m.at, p.at))
+		panic(fmt.Sprintf("payment %s ends at command %d, but its acknowledgement waits only for command %d", p.ID, m.at, p.at))
 	}
 }
 
 // checkCorrected panics if something is to be taken back that nobody planted: all else is posted on both sides.
 func (m *machine) checkCorrected(item string) {
 	if !m.planted[item] && m.bug == "" {
-		panic(fmt.Sprintf("what is taken back is a break: %s in %s is a payment", item, m.Name))
+		panic(fmt.Sprintf("reconciliation corrects %s in %s, which is a payment and not a break", item, m.Name))
 	}
 }
 
@@ -273,6 +275,6 @@ func (m *machine) checkRepeats(env nodes.Env, c *command) {
 	m.lead = nil
 	m.apply(replicated.Mute{Env: env}, c)
 	if m.lead = lead; shape() != before {
-		panic(fmt.Sprintf("a command that comes twice is done once: one of kind %d in %s is not", c.Do, m.Name))
+		panic(fmt.Sprintf("a repeated command of kind %d in %s took effect twice", c.Do, m.Name))
 	}
 }

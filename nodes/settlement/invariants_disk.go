@@ -19,7 +19,7 @@ func (m *machine) checkCompacted(env nodes.Env) {
 	m.checkSaved()
 	for _, s := range m.segments[:m.base/SegmentSize] {
 		if !s.bare && !s.lost {
-			panic(fmt.Sprintf("a log that is compacted keeps hashes alone: segment %d of %s has its entries", s.number, m.Name))
+			panic(fmt.Sprintf("compacted segment %d of %s still has its entries", s.number, m.Name))
 		}
 	}
 	there, _, _, err := env.Disk().Log(m.Name + ".base").Read()
@@ -34,17 +34,18 @@ func (m *machine) checkCompacted(env nodes.Env) {
 		}
 	})
 	if base != m.base || !slices.Equal(opening, m.opening) {
-		panic(fmt.Sprintf("what a log was compacted to is on disk: that of %s says %d, with %d balances, and it is %d, with %d", m.Name, base, len(opening), m.base, len(m.opening)))
+		panic(fmt.Sprintf("the base of %s is %d with %d balances on disk, but %d with %d in memory",
+			m.Name, base, len(opening), m.base, len(m.opening)))
 	}
 }
 
 // checkMended panics if the entries of a segment that was repaired are not on disk.
 func (l *ledger) checkMended(env nodes.Env, n uint64, entries [][]byte) {
 	if should := min(l.tree.size-n*SegmentSize, SegmentSize); uint64(len(entries)) != should {
-		panic(fmt.Sprintf("a segment that was repaired is whole: segment %d of %s has %d entries, and %d are there", n, l.shard, should, len(entries)))
+		panic(fmt.Sprintf("repaired segment %d of %s should have %d entries, but has %d", n, l.shard, should, len(entries)))
 	}
 	if there, _, err := l.read(env, n); err == nil && !slices.EqualFunc(there, entries, bytes.Equal) {
-		panic(fmt.Sprintf("a segment that was repaired is on disk: segment %d of %s has %d entries there, and %d", n, l.shard, len(there), len(entries)))
+		panic(fmt.Sprintf("repaired segment %d of %s differs on disk: %d entries there, %d in memory", n, l.shard, len(there), len(entries)))
 	}
 }
 
@@ -59,12 +60,12 @@ func (l *ledger) checkRecovered(env nodes.Env) {
 		}
 		entries, leaves, _ := l.read(env, s.number)
 		if s.bare && (len(entries) > 0 || !l.tree.knows(s.number, leaves)) || !s.bare && (s.number < l.base/SegmentSize || uint64(len(entries)) != s.count+uint64(len(s.ahead))) {
-			panic(fmt.Sprintf("a replica knows what is on its disk: of segment %d of %s (compacted: %t) it has %d entries and %d hashes, and knows of %d entries",
+			panic(fmt.Sprintf("segment %d of %s (compacted: %t) has %d entries and %d hashes on disk, but the replica counts %d",
 				s.number, l.shard, s.bare, len(entries), len(leaves), s.count+uint64(len(s.ahead))))
 		}
 	}
 	if entries, leaves, _ := l.read(env, uint64(len(l.segments))); len(entries)+len(leaves) > 0 {
-		panic(fmt.Sprintf("a replica knows what is on its disk: not segment %d of %s", len(l.segments), l.shard))
+		panic(fmt.Sprintf("the replica did not recover segment %d of %s from its disk", len(l.segments), l.shard))
 	}
 }
 
@@ -78,6 +79,6 @@ func (l *ledger) checkBlocks(env nodes.Env) {
 // checkSynced panics if a segment is said to be repaired that may yet be lost again.
 func (l *ledger) checkSynced(env nodes.Env, s *segment) {
 	if nodes.Unsynced(env.Disk(), l.segmentLog(s.number)) {
-		panic(fmt.Sprintf("a segment is repaired once it is on disk: %d of %s is not synced", s.number, l.shard))
+		panic(fmt.Sprintf("segment %d of %s is reported as repaired before it is synced", s.number, l.shard))
 	}
 }

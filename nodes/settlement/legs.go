@@ -107,7 +107,7 @@ func (m *machine) hold(legs []Leg, sign int64) {
 		if leg.Amount < 0 && !own(leg.Account) {
 			a := m.account(leg.Account)
 			if a.pending -= sign * leg.Amount; a.pending < 0 {
-				panic(fmt.Sprintf("no more is given back than was reserved: %s has %d reserved", leg.Account, a.pending))
+				panic(fmt.Sprintf("a release left %s with a negative reservation of %d", leg.Account, a.pending))
 			}
 		}
 	}

@@ -164,7 +164,7 @@ func (m *machine) write(env nodes.Env, e Entry) uint64 {
 		for _, leg := range e.Legs {
 			a := m.account(leg.Account)
 			if a.posted += leg.Amount; leg.Amount < 0 && !own(leg.Account) && a.posted < a.pending && m.bug == "" {
-				panic(fmt.Sprintf("nobody pays what he has not: with entry %d %s has %d, of which %d are reserved", e.Index, leg.Account, a.posted, a.pending))
+				panic(fmt.Sprintf("entry %d overdraws %s: it holds %d, and %d are reserved", e.Index, leg.Account, a.posted, a.pending))
 			}
 			if _, with, due := strings.Cut(HolderOf(leg.Account), "@due."); due && e.Kind != KindCorrected && with != "" {
 				item := e.Payment + e.Item

@@ -198,7 +198,7 @@ func (m *machine) decide(env nodes.Env, c *command) {
 // end gives a payment its final state.
 func (m *machine) end(env nodes.Env, p *payment, state State, why string) {
 	if p.State != Accepted || state == Accepted {
-		panic(fmt.Sprintf("a payment ends once: %s is %s, and would be %s", p.ID, p.State, state))
+		panic(fmt.Sprintf("payment %s is %s, and cannot end as %s", p.ID, p.State, state))
 	}
 	m.checkNoted(p)
 	p.State, p.Why = state, why

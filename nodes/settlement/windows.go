@@ -34,7 +34,7 @@ func (m *machine) settle(env nodes.Env, c *command) {
 		return
 	}
 	if c.Window >= m.window && m.bug == "" {
-		panic(fmt.Sprintf("a window is closed before it is settled: %d of %s is settled, and %s posts into %d", c.Window, c.Region, m.Name, m.window))
+		panic(fmt.Sprintf("window %d of %s is settled while %s still posts into window %d", c.Window, c.Region, m.Name, m.window))
 	}
 	e := Entry{Kind: KindSettled, Region: c.Region, Size: c.Window, Nets: c.Nets}
 	for _, n := range c.Nets {
