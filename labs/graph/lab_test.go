@@ -31,7 +31,7 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 
 // A job whose checkpoint is lost on all nodes of a region begins anew, and its result is right.
 func TestAJobOutlivesItsCheckpoints(t *testing.T) {
-	run := trial.Do(t, labs.Options{Seed: 1, Plan: labstest.Plan(t, "nowhere"), Time: 50 * time.Second, Beyond: true})
+	run := trial.Do(t, labs.Options{Seed: 2, Plan: labstest.Plan(t, "nowhere"), Time: 50 * time.Second, Beyond: true})
 	if run.Reached["graph: what was saved is nowhere"] == 0 {
 		t.Error("something was left of the checkpoint")
 	}

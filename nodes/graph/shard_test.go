@@ -48,6 +48,17 @@ func TestCopiesMayComeTwiceAndInAnyOrder(t *testing.T) {
 	}
 }
 
+func TestTheCutOfAnEdgeIsStampedAfterTheDrop(t *testing.T) {
+	to, c := first("A1")
+	from, _ := first("B1")
+	s := newShard("", "A1")
+	dropped := s.Do(env, Drop{ID: "c1/1", Vertex: to, Seen: 500}).(Written).Stamp
+	s.Do(env, Copies{c, []Copy{{From: from, To: to, Weight: 1, Stamp: 10, Linked: true}}})
+	if cut := s.Outbox[len(s.Outbox)-1]; cut.Stamp < dropped {
+		t.Errorf("the cut follows stamp %d, but the drop has stamp %d", cut.Stamp, dropped)
+	}
+}
+
 func TestAnEdgeToADroppedVertexIsCutWheneverItComes(t *testing.T) {
 	to, c := first("A1")
 	from, _ := first("B1")
