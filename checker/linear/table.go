@@ -97,7 +97,7 @@ func (t tableNames) step(s TableState, in, out any) (TableState, error) {
 			return s, fmt.Errorf("%s is %d", t[step.Row], s[step.Row])
 		case step.Do == FindRows:
 			if found := t.find(s, step); !slices.Equal(results[i], found) {
-				return s, fmt.Errorf("it should find %s", t.rows(found))
+				return s, fmt.Errorf("the result should be %s", t.rows(found))
 			}
 		}
 	}
@@ -123,15 +123,15 @@ func (t tableNames) say(in, out any) string {
 		case ReadRow:
 			word = "read " + t[step.Row]
 		case FindRows:
-			word = fmt.Sprintf("find %d to %d", step.Low, step.High)
+			word = fmt.Sprintf("select values %d to %d", step.Low, step.High)
 			if step.Row > 0 || step.To < len(t) {
-				word += fmt.Sprintf(" in %s to %s", t[step.Row], t[step.To-1])
+				word += fmt.Sprintf(" from rows %s to %s", t[step.Row], t[step.To-1])
 			}
 			if step.Skip > 0 {
-				word += fmt.Sprintf(" after the first %d", step.Skip)
+				word += fmt.Sprintf(" offset %d", step.Skip)
 			}
 			if step.Limit > 0 {
-				word += fmt.Sprintf(", at most %d", step.Limit)
+				word += fmt.Sprintf(" limit %d", step.Limit)
 			}
 		}
 		if i < len(results) && step.Do != WriteRow {

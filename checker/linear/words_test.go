@@ -40,9 +40,9 @@ func TestEachModelHasALeastFailureAndANearMiss(t *testing.T) {
 			"read x=3 (client 4, 1.200 s) cannot happen: x was 5 from 1.100 s, when client 2's write returned, and no client wrote 3 after it", []int{0, 1, 2}},
 		{"a read that overlaps the write", []Op{at(0, "1", 0, 10, write("3"), nil), at(1, "2", 1090, 1190, write("5"), nil), at(2, "4", 1190, 1200, read, "3")}, "", nil},
 		{"a value of nobody", []Op{at(0, "1", 0, 10, read, "7")}, "no client wrote 7", []int{0}},
-		{"the initial value again", []Op{at(0, "1", 0, 10, write("3"), nil), at(1, "1", 11, 12, read, "0")}, "no client ever wrote 0", []int{0, 1}},
+		{"the initial value again", []Op{at(0, "1", 0, 10, write("3"), nil), at(1, "1", 11, 12, read, "0")}, "0 was never written back", []int{0, 1}},
 		{"an unknown write that lands late", []Op{at(0, "1", 0, -1, write("3"), nil), at(1, "2", 10, 20, read, "0"), at(2, "2", 30, 40, read, "3")}, "", nil},
-		{"an unknown write that lands and is gone", []Op{at(0, "1", 0, -1, write("3"), nil), at(1, "2", 10, 20, read, "3"), at(2, "2", 30, 40, read, "0")}, "no client ever wrote 0", []int{0, 1, 2}},
+		{"an unknown write that lands and is gone", []Op{at(0, "1", 0, -1, write("3"), nil), at(1, "2", 10, 20, read, "3"), at(2, "2", 30, 40, read, "0")}, "0 was never written back", []int{0, 1, 2}},
 		{"a failed write never lands", []Op{{Index: 0, In: write("3"), Outcome: history.Failed}, at(1, "2", 10, 20, read, "3")}, "no client wrote 3", []int{1}},
 		{"nothing but failures", []Op{{Index: 0, In: write("3"), Outcome: history.Failed}}, "", nil},
 	})

@@ -153,7 +153,7 @@ func circle(initial string, ops []Op, a, b *zone) Finding {
 		}
 		after := "and no client wrote " + va + " after it"
 		if a.write < 0 {
-			after = "and no client ever wrote " + va
+			after = "and " + va + " was never written back"
 		}
 		return bad(at, "%s (%s) cannot happen: %s was %s from %s, when %s's %s, %s",
 			saySimple(r.In, va), who(r), thing(r.In.(Read).Key), vb, clock(f.over()), client(f), how, after)

@@ -27,6 +27,7 @@ var arrows = []struct {
 	may    []string
 }{
 	{"cmd/lab", []string{"cmd", "labs", "labs/*"}},
+	{"labs/internal/standard", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/replicated"}},
 	{"labs/designs", []string{"labs", "labs/*"}},
 	{"cmd/mutants", []string{"cmd/mutants/mutant", "labs", "labs/*", "checker/history", "nodes", "nodes/wire", "nodes/cluster/sim"}},
 	{"cmd/mutants/mutant", nil},
@@ -144,8 +145,14 @@ func inits(tree *ast.File, say say) {
 	}
 }
 
-// owner returns the folder whose import rules apply to an internal package: the parent of its internal folder.
+// owner returns the folder whose import rules apply to an internal package: the parent of its internal folder, unless the
+// package has a row of its own.
 func owner(folder string) string {
+	for _, a := range arrows {
+		if a.folder == folder {
+			return folder
+		}
+	}
 	parent, _, _ := strings.Cut(folder, "/internal/")
 	return parent
 }
