@@ -65,7 +65,7 @@ func TestNodesHaveTenSecondsToAgree(t *testing.T) {
 			h := toldLate(l, c.added, c.healed, c.read, c.stalls...)
 			for _, g := range l.Guarantees(nodes.Topology{Members: []nodes.Member{{ID: "n0"}, {ID: "n1"}}})[:2] {
 				r := g.Checker.Check(h)
-				if r.Verdict != c.want || c.want == history.Undetermined && !strings.Contains(r.Reason, "for the nodes to agree") {
+				if r.Verdict != c.want || c.want == history.Undetermined && !strings.Contains(r.Reason, "to converge") {
 					t.Errorf("%s: %s %s: %s", c.name, g.ID, r.Verdict, r.Reason)
 				}
 			}
