@@ -6,9 +6,6 @@ import (
 	"faultlab/checker/history"
 )
 
-// WritesAgain is the sentence that the statement of a recovery guarantee adds for [checker.Recovery.Writes].
-const WritesAgain = " Writes are acknowledged again."
-
 // Writes returns the kinds of write that an operation belongs to, for the Writes field of a checker: all writes, those from
 // its client's region, and those of its request type. is selects the requests that a correct system normally applies.
 func Writes(is func(request any) bool) func(*history.Op) []string {
