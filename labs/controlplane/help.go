@@ -93,7 +93,8 @@ func (f *facts) needlessHelp(region string) string {
 			}
 			needed := slices.ContainsFunc(plans, func(o planned) bool { return o.Elsewhere == other && o.until > x.at-ended && o.at <= due })
 			if !needed && f.planAt(other, service, due).Target > 0 {
-				return fmt.Sprintf("had replicas in region %s from %s to %s without needing them", other, seconds(x.at), seconds(due))
+				return fmt.Sprintf("had replicas in region %s from %s to %s without needing them",
+					other, seconds(x.at), seconds(due))
 			}
 		}
 	}

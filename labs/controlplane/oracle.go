@@ -148,7 +148,8 @@ func byPolicy(f *facts) history.Result {
 		}
 		decision := fmt.Sprintf("the decision of policy %s for %s at %s", d.Policy, d.Service, seconds(d.at))
 		if want := replicas(policy.Percent, d.Readings, d.Min, d.Max); d.Replicas != want {
-			return history.Refuted(nil, "%s was %s, but its readings require %d", decision, judging.Count(d.Replicas, "replica"), want)
+			return history.Refuted(nil, "%s was %s, but its readings require %d",
+				decision, judging.Count(d.Replicas, "replica"), want)
 		}
 		if len(d.Readings) > 1 && f.isOn("mute", d.Service[:1], noticed, d.at) {
 			return history.Refuted(nil, "%s used the latest readings, although the region had no telemetry", decision)

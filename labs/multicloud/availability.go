@@ -182,7 +182,8 @@ func (f *facts) leave(within time.Duration, cloudOf func(history.Window) (string
 		}
 		if len(left) > 0 {
 			k := left[slices.Min(slices.Collect(maps.Keys(left)))]
-			return history.Refuted(nil, "%v had to leave %s at %s, but had no replacement by %s", k, cloud, seconds(w.Start), seconds(due))
+			return history.Refuted(nil, "%v had to leave %s at %s, but had no replacement by %s",
+				k, cloud, seconds(w.Start), seconds(due))
 		}
 	}
 	if moved == 0 {
@@ -249,7 +250,8 @@ func staleReads(h *history.History) (all []staleRead) {
 }
 
 func (r staleRead) wrongAge() history.Result {
-	return wrongReply(r.Op, "reported an age of %s, but two control nodes had been down since %s", seconds(r.age), seconds(r.loss.Start))
+	return wrongReply(r.Op, "reported an age of %s, but two control nodes had been down since %s",
+		seconds(r.age), seconds(r.loss.Start))
 }
 
 func staleReadsShowAge(h *history.History) history.Result {
@@ -274,7 +276,8 @@ func haltsWithoutMajority(f *facts) history.Result {
 	for _, w := range losses {
 		for _, e := range f.log {
 			if len(e.Singles) > 0 && e.at > w.Start+inFlight && e.at < w.Surely().End {
-				return history.Refuted(nil, "%v was given work at %s, while two control nodes were down", e.Singles[0], seconds(e.at))
+				return history.Refuted(nil, "%v was given work at %s, while two control nodes were down",
+					e.Singles[0], seconds(e.at))
 			}
 		}
 	}

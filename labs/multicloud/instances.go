@@ -25,7 +25,8 @@ func createOnce(f *facts) history.Result {
 	var last *life
 	for _, l := range slices.SortedStableFunc(slices.Values(f.lives), func(a, b life) int { return cmp.Compare(a.Tag, b.Tag) }) {
 		if last != nil && last.Tag == l.Tag && l.from < last.to {
-			return history.Refuted(nil, "%s had two live instances in %s at %s: %s and %s", l.Tag, l.cloud, seconds(l.from), last.Name, l.Name)
+			return history.Refuted(nil, "%s had two live instances in %s at %s: %s and %s",
+				l.Tag, l.cloud, seconds(l.from), last.Name, l.Name)
 		}
 		last = &l
 	}
@@ -42,7 +43,8 @@ func createOnce(f *facts) history.Result {
 		},
 		Effects: func(*history.History) ([]string, bool) { return ids, true },
 	}.Check(f.h)
-	return judging.EnoughInFault(judging.Enough(r, len(ids), 30, "resources were created"), f.repeated, 5, "create calls were repeated")
+	return judging.EnoughInFault(judging.Enough(r, len(ids), 30, "resources were created"), f.repeated, 5,
+		"create calls were repeated")
 }
 
 func noOrphans(f *facts) history.Result {
@@ -70,7 +72,8 @@ func noOrphans(f *facts) history.Result {
 				seconds(f.h.End), cmp.Or(got, "no instance"), x.key.Resource, cmp.Or(want, "no ready instance"))
 		}
 	}
-	r := history.Passed("the providers match the log for %s, of which %d were deleted", judging.Count(compared, "resource"), deleted)
+	r := history.Passed("the providers match the log for %s, of which %d were deleted",
+		judging.Count(compared, "resource"), deleted)
 	return judging.Enough(judging.Enough(r, compared, 30, "resources were created"), deleted, 10, "resources were deleted")
 }
 
@@ -79,7 +82,8 @@ func single(f *facts) history.Result {
 	for _, e := range f.log {
 		for _, k := range e.Singles {
 			if before := last[k.Resource]; k.Generation < before.Generation {
-				return history.Refuted(nil, "%v in %s was given work at %s, after its successor %v", k, e.Cloud, seconds(e.at), before)
+				return history.Refuted(nil, "%v in %s was given work at %s, after its successor %v",
+					k, e.Cloud, seconds(e.at), before)
 			}
 			last[k.Resource] = k
 			if !fenced[k] && slices.ContainsFunc(f.lives, func(l life) bool {
@@ -89,7 +93,8 @@ func single(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%s took over the work of a live predecessor, which then got none", judging.Count(len(fenced), "generation"))
+	r := history.Passed("%s took over the work of a live predecessor, which then got none",
+		judging.Count(len(fenced), "generation"))
 	return judging.Enough(r, len(fenced), 3, "generations worked while a predecessor was alive")
 }
 
@@ -136,7 +141,8 @@ func deletesWithCause(f *facts) history.Result {
 		})
 		switch {
 		case l.why == "term":
-			return history.Refuted(nil, "%s deleted %s at %s, because it was created with a fixed term", l.cloud, l.Tag, seconds(l.to))
+			return history.Refuted(nil, "%s deleted %s at %s, because it was created with a fixed term",
+				l.cloud, l.Tag, seconds(l.to))
 		case ready && !superseded:
 			return history.Refuted(nil, "%s in %s was deleted at %s, while it was its resource's newest ready instance",
 				l.Tag, l.cloud, seconds(l.to))
@@ -188,7 +194,8 @@ func withinLimit(f *facts) history.Result {
 			refused++
 		}
 	}
-	r := history.Passed("the live instances cost at most %d of %d, with %s for the limit", most, p.Limit, judging.Count(refused, "rejection"))
+	r := history.Passed("the live instances cost at most %d of %d, with %s for the limit",
+		most, p.Limit, judging.Count(refused, "rejection"))
 	r.Evidence = map[string]any{"most": most, "refused": refused}
 	return judging.Enough(r, refused, 1, "requests were rejected for the limit")
 }
@@ -219,7 +226,8 @@ func billIsComplete(f *facts) history.Result {
 			}
 		}
 	}
-	return judging.Enough(history.Passed("%s included all live instances", judging.Count(bills, "bill")), bills, 10, "bills were read")
+	return judging.Enough(history.Passed("%s included all live instances", judging.Count(bills, "bill")), bills, 10,
+		"bills were read")
 }
 
 func logIsSound(f *facts) history.Result {

@@ -59,7 +59,8 @@ func prompt(f *facts) history.Result {
 			len(made), len(gone), samplesLeast)
 	}
 	if checker.BelowShare(len(made), len(made)+repeats, firstCalls) {
-		return history.Refuted(nil, "%d create calls were repeated for %d instances, although no fault was active", repeats, len(made))
+		return history.Refuted(nil, "%d create calls were repeated for %d instances, although no fault was active",
+			repeats, len(made))
 	}
 	for _, c := range []struct {
 		times []time.Duration
@@ -72,7 +73,8 @@ func prompt(f *facts) history.Result {
 			}
 		}
 		if checker.BelowShare(within, len(c.times), 500) {
-			return history.Refuted(nil, "the median instance took %s to %s, although no fault was active", seconds(median(c.times)), c.what)
+			return history.Refuted(nil, "the median instance took %s to %s, although no fault was active",
+				seconds(median(c.times)), c.what)
 		}
 	}
 	return history.Passed("the median of %d instances was ready after %s, and the median of %d was deleted after %s",

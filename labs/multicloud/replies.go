@@ -23,7 +23,8 @@ func wrongReply(op *history.Op, format string, args ...any) history.Result {
 	if get, is := op.In.(p.Get); is {
 		request = "get of " + get.Resource
 	}
-	return history.Refuted([]int{op.Index}, "the %s by %s at %s %s", request, op.Client, seconds(op.Call), fmt.Sprintf(format, args...))
+	return history.Refuted([]int{op.Index}, "the %s by %s at %s %s",
+		request, op.Client, seconds(op.Call), fmt.Sprintf(format, args...))
 }
 
 func repliesMatchLog(f *facts) history.Result {
@@ -46,7 +47,8 @@ func repliesMatchLog(f *facts) history.Result {
 					describe(out), seconds(time.Duration(out.AgeMs)*time.Millisecond))
 			}
 			if out.AgeMs == 0 && out.State != "deleted" && !f.stateAgrees(op, out) {
-				return wrongReply(op, "returned the state %s in %s, which contradicts the log", out.State, cmp.Or(out.Cloud, "no cloud"))
+				return wrongReply(op, "returned the state %s in %s, which contradicts the log",
+					out.State, cmp.Or(out.Cloud, "no cloud"))
 			}
 		}
 	}

@@ -83,7 +83,8 @@ func repliesInOrder(h *history.History) history.Result {
 		_, rollsBack := op.In.(r.Rollback) // a rollback that is already in progress makes no entry
 		switch {
 		case reads && seen[n] != nil && seen[n].Out != op.Out:
-			return history.Refuted([]int{seen[n].Index, i}, "%s and %s read different states at entry %d", request(seen[n]), request(op), n)
+			return history.Refuted([]int{seen[n].Index, i}, "%s and %s read different states at entry %d",
+				request(seen[n]), request(op), n)
 		case reads:
 			seen[n] = op
 		case rollsBack:
@@ -119,9 +120,11 @@ func changedOnce(f *facts) history.Result {
 		case !asked(e.ID):
 			continue
 		case op == nil:
-			return history.Refuted(nil, "entry %d was logged at %s for the request %q, which no client sent", e.Entry, seconds(e.at), e.ID)
+			return history.Refuted(nil, "entry %d was logged at %s for the request %q, which no client sent",
+				e.Entry, seconds(e.at), e.ID)
 		case made[e.ID] != 0:
-			return history.Refuted([]int{op.Index}, "%s took effect twice, as entries %d and %d", request(op), made[e.ID], e.Entry)
+			return history.Refuted([]int{op.Index}, "%s took effect twice, as entries %d and %d",
+				request(op), made[e.ID], e.Entry)
 		}
 		made[e.ID] = e.Entry
 	}

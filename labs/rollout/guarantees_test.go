@@ -41,7 +41,8 @@ func TestEachCheckFailsOnItsSmallestViolation(t *testing.T) {
 		{"V7", history.History{Ops: ops{op(1, r.State{}, r.At{Entry: 3}), op(2, r.State{}, r.At{Entry: 3, Frozen: true})}}},
 		{"V7", history.History{Ops: ops{op(1, r.Freeze{ID: "a"}, r.Frozen{Entry: 3}), op(2, r.Start{ID: "b"}, r.Started{Entry: 3})}}},
 		{"V12", history.History{Events: []history.Event{
-			logged(1, r.Changed{Entry: 2, What: "Freeze", Frozen: true}), logged(2, r.Changed{Entry: 3, What: "Publish", Frozen: true}),
+			logged(1, r.Changed{Entry: 2, What: "Freeze", Frozen: true}), logged(2,
+				r.Changed{Entry: 3, What: "Publish", Frozen: true}),
 		}}},
 		{"V13", history.History{
 			Events: released(seven, 0), Ops: ops{op(2, r.Compare{Version: 4}, r.Compared{Differ: [][3]string{{"k1", "12", "8"}}})},

@@ -39,7 +39,8 @@ func Lab() labs.Lab {
 		Guarantees: guarantees,
 		// Cuts of a region, bad releases and rollbacks have turns of their own, for most promises speak of them; and so has the
 		// loss of all controllers at once.
-		Faults: append(slices.Clone(labs.SafetyFaults), "partition:region", "partition:region:for=7s", "partition:region:for=10s", "ops:bad-release", "ops:rollback",
+		Faults: append(slices.Clone(labs.SafetyFaults), "partition:region", "partition:region:for=7s",
+			"partition:region:for=10s", "ops:bad-release", "ops:rollback",
 			"kill:role:for=8s", "power-loss:role:for=6s", "duplicate:late"),
 		Defaults: labs.Defaults{Clients: 18, Rate: 600, Most: 2500, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 

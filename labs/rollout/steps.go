@@ -68,7 +68,8 @@ func (f *facts) unfounded(step, e *entry, reported map[string][]r.Tried) string 
 	case len(times) != answers || len(provenTimes) != provenAnswers || provenAnswers == 0:
 		return "its score does not have one time for each answer"
 	case 100*median(times) > (100+r.TimeWithin)*median(provenTimes):
-		return fmt.Sprintf("its median was %d Starlark steps, and the proven version's was %d", median(times), median(provenTimes))
+		return fmt.Sprintf("its median was %d Starlark steps, and the proven version's was %d",
+			median(times), median(provenTimes))
 	}
 	// A request that is retried at a second server may be counted by both.
 	if given := f.given(step, e); answers > given+given/20 && f.faultFree(f.entry(step.Since).at-time.Second, e.at) {
@@ -149,8 +150,9 @@ func badStaysSmall(f *facts) history.Result {
 		ops := tries[t.version]
 		if most = max(most, len(ops)); len(ops) > total/100 {
 			over := ops[total/100]
-			return history.Refuted([]int{over.Index}, "version %d fails often, but was tried on %d of %d requests; it passed 1%% "+
-				"with the request of %s at %s", t.version, len(ops), total, over.Client, seconds(over.Call))
+			return history.Refuted([]int{over.Index},
+				"version %d fails often, but was tried on %d of %d requests; it passed 1%% "+
+					"with the request of %s at %s", t.version, len(ops), total, over.Client, seconds(over.Call))
 		}
 	}
 	if len(tries) == 0 {

@@ -20,14 +20,16 @@ const pace = 4 * slowestStep
 
 func availability(known *labs.Facts[*facts]) []labs.Guarantee {
 	// Stores need no leader to answer, so the time for a failover does not follow the election timeout.
-	letters := standard.OneNodeDown(nodes.Topology{}, standard.Requests{Name: "requests for a letter", Of: standard.Matching(isNext)})
+	letters := standard.OneNodeDown(nodes.Topology{},
+		standard.Requests{Name: "requests for a letter", Of: standard.Matching(isNext)})
 	letters.Name, letters.Settle = "available-without-workers", time.Second
 	letters.Statement = "From 1 s after workers or a rack fail, stores that are not cut off answer 99% of requests for a " +
 		"letter, with no gap over 2 s."
 	letters.Scope = func(_ *history.History, f checker.Faults) (string, bool) { return "", storesServe(f.All()) }
 	letters.Covers = func(_ *history.History, op *history.Op, _ string, f checker.Faults) bool {
 		// A store that is cut off may lack the job's first checkpoint.
-		return !slices.ContainsFunc(judging.Cuts.Windows(f.All()), func(w history.Window) bool { return slices.Contains(w.Nodes, op.Node) })
+		return !slices.ContainsFunc(judging.Cuts.Windows(f.All()),
+			func(w history.Window) bool { return slices.Contains(w.Nodes, op.Node) })
 	}
 	kills := func(role byte, name string) func(nemesis.Schedule) string {
 		why := "no fault of this run kills all " + name + " for " + judging.Limit(2*pace)
@@ -38,7 +40,8 @@ func availability(known *labs.Facts[*facts]) []labs.Guarantee {
 		letters.Guarantee(),
 		{
 			// Only coordinators report a job's step, so clients cannot see it while they are down.
-			ID: "A2", Name: "steps-without-coordinators", Inside: true, Timed: true, Exercised: kills(coordinator, "coordinators"),
+			ID: "A2", Name: "steps-without-coordinators", Inside: true, Timed: true, Exercised: kills(coordinator,
+				"coordinators"),
 			Statement: "While all coordinators" + claim, Checker: known.Judge(stepsWithoutCoordinators),
 		}, {
 			ID: "A3", Name: "steps-without-stores", Timed: true, Exercised: kills(store, "stores"),
@@ -115,7 +118,8 @@ func stepsWithoutCoordinators(f *facts) history.Result {
 		for _, s := range f.waits() {
 			// A job that has done its last step waits for its checkpoint.
 			if g := f.during(s.from); s.meet(down) > pace && g != nil && !g.endedBy(s.from) {
-				return history.Refuted(nil, "no step was done from %s to %s, while only the coordinators were down", seconds(s.from), seconds(s.to))
+				return history.Refuted(nil, "no step was done from %s to %s, while only the coordinators were down",
+					seconds(s.from), seconds(s.to))
 			}
 		}
 		for _, at := range f.done {
@@ -181,7 +185,8 @@ func haltsSaving(f *facts) history.Result {
 	}
 	for _, g := range f.generations {
 		if during(uncoordinated, g.at) {
-			return history.Refuted(nil, "generation %d started at %s, while all coordinators were down", g.Generation, seconds(g.at))
+			return history.Refuted(nil, "generation %d started at %s, while all coordinators were down",
+				g.Generation, seconds(g.at))
 		}
 	}
 	for _, c := range f.kept {

@@ -54,11 +54,13 @@ func littleRedone(f *facts) history.Result {
 			continue
 		}
 		if failures++; g.discarded > repeatedMost {
-			return history.Refuted(nil, "the change to generation %d at %s discarded %d steps", g.Generation, seconds(g.at), g.discarded)
+			return history.Refuted(nil, "the change to generation %d at %s discarded %d steps",
+				g.Generation, seconds(g.at), g.discarded)
 		}
 		most = max(most, g.discarded)
 	}
-	r := history.Passed("%s cost at most %s, and steps resumed in time", judging.Count(failures, "failure"), judging.Count(most, "step"))
+	r := history.Passed("%s cost at most %s, and steps resumed in time",
+		judging.Count(failures, "failure"), judging.Count(most, "step"))
 	return judging.EnoughInFault(r, failures, 1, "workers failed while enough nodes were connected")
 }
 
@@ -76,7 +78,8 @@ func inTurn(f *facts) history.Result {
 			urgent++
 		}
 	}
-	return judging.EnoughInFault(history.Passed("%s preempted another", judging.Count(urgent, "job")), urgent, 1, "jobs preempted another")
+	return judging.EnoughInFault(history.Passed("%s preempted another", judging.Count(urgent, "job")), urgent, 1,
+		"jobs preempted another")
 }
 
 // limitAt returns the limit on workers that was in force at a time.

@@ -141,9 +141,10 @@ func checks(t nodes.Topology, known *labs.Facts[*facts], o *oracle) []labs.Guara
 			ID: "G25", Name: "halts-saving", Inside: true, Timed: true,
 			Statement: "No checkpoint becomes whole while all coordinators or all stores are down, and no generation " +
 				"starts without coordinators.",
-			Exercised: labs.Lacks("no fault of this run kills all coordinators or all stores for long enough", func(f nemesis.Fault) bool {
-				return killsAll(f, coordinator) || killsAll(f, store)
-			}),
+			Exercised: labs.Lacks("no fault of this run kills all coordinators or all stores for long enough",
+				func(f nemesis.Fault) bool {
+					return killsAll(f, coordinator) || killsAll(f, store)
+				}),
 			Checker: known.Judge(haltsSaving),
 		},
 		standard.CleansUp("every coordinator has its vote, all workers do steps, and every store has the last checkpoints.",

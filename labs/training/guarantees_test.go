@@ -168,7 +168,8 @@ func TestPromisesTellRightFromWrong(t *testing.T) {
 	polled := func(s *story, from, to, each int) *story { // a client sees a new step in each poll, if each is 1
 		s.tell(asked, training.Accepted{Job: "j1"})
 		for i := range to - from {
-			s.wait(200*time.Millisecond).tell(training.Status{Job: "j1"}, training.At{Step: from + i*each, Generation: 1, Workers: 12})
+			s.wait(200*time.Millisecond).tell(training.Status{Job: "j1"},
+				training.At{Step: from + i*each, Generation: 1, Workers: 12})
 		}
 		return s
 	}
@@ -222,7 +223,8 @@ func TestPromisesTellRightFromWrong(t *testing.T) {
 			return s
 		}, wrong: func(s *story) *story { return s.form(70, 12).do(71, 180) }},
 		{id: "G9", right: func(s *story) *story { return polled(s, 1, 30, 1) }, wrong: func(s *story) *story {
-			return s.tell(training.Status{Job: "j1"}, training.At{Step: 20, Saved: 20}).tell(training.Status{Job: "j1"}, training.At{})
+			return s.tell(training.Status{Job: "j1"}, training.At{Step: 20, Saved: 20}).tell(training.Status{Job: "j1"},
+				training.At{})
 		}},
 		{id: "G9", right: nil, wrong: func(s *story) *story {
 			return polled(s, 1, 2, 1).tell(training.Status{Job: "j1"}, replicated.Refused{Why: training.NoJob})

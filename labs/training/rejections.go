@@ -82,5 +82,6 @@ func bestLayouts(h *history.History) history.Result {
 				in.Parameters, in.MemoryGB, got.Tensor, got.Pipeline, got.Data, want.Tensor, want.Pipeline, want.Data)
 		}
 	}
-	return judging.Enough(history.Passed("%s were optimal", judging.Count(layouts, "layout")), layouts, 10, "models were laid out")
+	return judging.Enough(history.Passed("%s were optimal", judging.Count(layouts, "layout")), layouts, 10,
+		"models were laid out")
 }

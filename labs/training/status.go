@@ -19,7 +19,8 @@ func wrongReply(op *history.Op, format string, args ...any) history.Result {
 	if isNext(op) {
 		kind = "next-letter"
 	}
-	return history.Refuted([]int{op.Index}, "the %s request of %s at %s %s", kind, op.Client, seconds(op.Call), fmt.Sprintf(format, args...))
+	return history.Refuted([]int{op.Index}, "the %s request of %s at %s %s",
+		kind, op.Client, seconds(op.Call), fmt.Sprintf(format, args...))
 }
 
 func ownJob(h *history.History) history.Result {
@@ -50,7 +51,8 @@ func ownJob(h *history.History) history.Result {
 		switch out := op.Out.(type) {
 		case replicated.Refused:
 			if known && accepted[in.Job] < op.Call {
-				return wrongReply(op, "was rejected with %q, but %s had been accepted at %s", out.Why, in.Job, seconds(accepted[in.Job]))
+				return wrongReply(op, "was rejected with %q, but %s had been accepted at %s",
+					out.Why, in.Job, seconds(accepted[in.Job]))
 			}
 		case training.At:
 			replies++
@@ -70,7 +72,8 @@ func ownJob(h *history.History) history.Result {
 	}}.Check(h)
 	if saved.Verdict == history.Fail {
 		earlier, later := &h.Ops[saved.Ops[0]], &h.Ops[saved.Ops[1]]
-		r := wrongReply(later, "returned a checkpoint at step %d of %s, but %s had seen one at step %d by %s", later.Out.(training.At).Saved,
+		r := wrongReply(later, "returned a checkpoint at step %d of %s, but %s had seen one at step %d by %s",
+			later.Out.(training.At).Saved,
 			later.In.(training.Status).Job, earlier.Client, earlier.Out.(training.At).Saved, seconds(earlier.Return))
 		r.Ops = saved.Ops
 		return r
@@ -95,7 +98,8 @@ func statusMatchesLog(f *facts) history.Result {
 			replies++
 			job := op.In.(training.Status).Job
 			if least, most := f.savedBy(job, op.Call-1), f.savedBy(job, op.Return); out.Saved < least || out.Saved > most {
-				return wrongReply(op, "returned a checkpoint at step %d of %s, but the last whole one was at step %d", out.Saved, job, most)
+				return wrongReply(op, "returned a checkpoint at step %d of %s, but the last whole one was at step %d",
+					out.Saved, job, most)
 			}
 			g := f.generation(out.Generation)
 			ran := g != nil && g.Job == job && g.workers() == out.Workers && out.Step <= max(g.most, out.Saved)

@@ -61,17 +61,20 @@ func (o *oracle) sameWeights(h *history.History) history.Result {
 		switch out := op.Out.(type) {
 		case training.Summed:
 			if out.Sum != want.all {
-				return wrongReply(op, "returned the digest %s for step %d of %s, but a single process gets %s", out.Sum, step, job, want.all)
+				return wrongReply(op, "returned the digest %s for step %d of %s, but a single process gets %s",
+					out.Sum, step, job, want.all)
 			}
 		case training.Letter:
 			if letter := model.Next(want.whole, op.In.(training.Next).Text); out.Letter != letter {
-				return wrongReply(op, "returned the letter %q from step %d of %s, but a single process gets %q", out.Letter, step, job, letter)
+				return wrongReply(op, "returned the letter %q from step %d of %s, but a single process gets %q",
+					out.Letter, step, job, letter)
 			}
 		}
 		read[checkpoint{job, step}] = true
 		replies++
 	}
-	r := history.Passed("%s from %s matched a single process", judging.Count(replies, "reply"), judging.Count(len(read), "checkpoint"))
+	r := history.Passed("%s from %s matched a single process",
+		judging.Count(replies, "reply"), judging.Count(len(read), "checkpoint"))
 	return judging.Enough(r, replies, 50, "replies came from checkpoints")
 }
 
@@ -87,7 +90,8 @@ func (o *oracle) sameSteps(f *facts) history.Result {
 		steps += len(g.steps)
 	}
 	steps /= training.Ranks
-	return judging.Enough(history.Passed("%s matched a single process", judging.Count(steps, "step")), steps, 100, "steps were done")
+	return judging.Enough(history.Passed("%s matched a single process", judging.Count(steps, "step")), steps, 100,
+		"steps were done")
 }
 
 func (o *oracle) wholeCheckpoint(f *facts) history.Result {
@@ -164,7 +168,8 @@ func fenced(f *facts) history.Result {
 	for _, g := range f.generations {
 		for _, s := range g.steps {
 			if s.Oldest < g.Generation {
-				return history.Refuted(nil, "rank %d used a message from generation %d in step %d of %s (%s)", s.Rank, s.Oldest, s.Step, g.Job, g)
+				return history.Refuted(nil, "rank %d used a message from generation %d in step %d of %s (%s)",
+					s.Rank, s.Oldest, s.Step, g.Job, g)
 			}
 			late += s.Late
 		}
@@ -203,7 +208,8 @@ func learns(h *history.History) history.Result {
 			worst = max(worst, out.Loss)
 		}
 	}
-	r := history.Passed("the loss after %d steps was at most %.2f; guessing by letter frequency has %.2f", learnedAfter, worst, baseline)
+	r := history.Passed("the loss after %d steps was at most %.2f; guessing by letter frequency has %.2f",
+		learnedAfter, worst, baseline)
 	return judging.EnoughFaultFree(h, r, replies, 1, fmt.Sprintf("replies came from step %d or later", learnedAfter))
 }
 
@@ -224,7 +230,8 @@ func light(f *facts) history.Result {
 			most /= 5
 		}
 		if steps += len(g.done); len(g.done) > 0 && sent > most*len(g.done) {
-			return history.Refuted(nil, "%s sent %d bytes of gradients per step (%s); the limit is %d", g.Job, sent/len(g.done), g, most)
+			return history.Refuted(nil, "%s sent %d bytes of gradients per step (%s); the limit is %d",
+				g.Job, sent/len(g.done), g, most)
 		}
 	}
 	r := history.Passed("the gradients of %s stayed within the budget", judging.Count(steps, "step"))
