@@ -16,11 +16,7 @@ import (
 
 func guarantees(t nodes.Topology) []labs.Guarantee {
 	known := &labs.Facts[*facts]{Of: factsOf(t)}
-	all := slices.Concat(safety(t, known), availability(t), checks(t, known))
-	for i := range all {
-		all[i].Under = labs.SafetyFaults
-	}
-	return all
+	return standard.Tiered(slices.Concat(safety(t, known), availability(t)), checks(t, known))
 }
 
 // safety returns the guarantees other than availability and recovery. Those that are Inside are about the automation's own
@@ -91,7 +87,7 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			Checker: known.InTime(truthful),
 		}, {
 			ID: "H10", Name: "by-policy", Inside: true,
-			Statement: "Each scaling decision follows from its policy and its readings. While no fault is active, the " +
+			Statement: "Plans follow the decisions of the live scaling policy. While no fault is active, the policy's " +
 				"readings match the load that clients sent.",
 			Checker: known.InTime(byPolicy),
 		}, {
@@ -130,11 +126,7 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	raft[2] = unlessHeldBack(raft[2], known)
 	cleansUp := standard.CleansUp("every controller has its vote, and superseded plans are deleted.",
 		standard.MissingVoters(p.Groups(t)), func(h *history.History) []string { return known.In(h).keptPlans() })
-	all = slices.Concat(all[:3], raft, all[3:], latency(t, known), []labs.Guarantee{cleansUp})
-	for i := range all {
-		all[i].Tier = max(all[i].Tier, labs.TierImplementation)
-	}
-	return all
+	return slices.Concat(all[:3], raft, all[3:], latency(t, known), []labs.Guarantee{cleansUp})
 }
 
 // hasFault serves as Guarantee.Exercised for a guarantee about the response to any fault.

@@ -207,7 +207,7 @@ func TestEachCheckFailsOnItsSmallestViolation(t *testing.T) {
 	}{
 		{"H1", history.History{Ops: []history.Op{op(1, call, p.Served{By: "bm1", Plan: 2}), op(2, call, p.Served{By: "bm1", Plan: 1})}}},
 		{"H9", history.History{Ops: []history.Op{op(1, call, p.Served{By: "bm1"})}}},
-		{"H10", history.History{Events: events{event(1, p.Decided{Service: "A/s1", Max: 4, Readings: []int{100}, Replicas: 1})}}},
+		{"H10", history.History{Events: events{event(9, p.Decided{Service: "A/s1", Readings: slices.Repeat([]int{9}, 10)})}}},
 		{"H11", history.History{Ops: []history.Op{op(1, p.Call{Service: "B/s1"}, p.Served{})}}},
 		{"H12", history.History{Events: events{plan(1, p.Plan{Target: 1})}}},
 		{"H17", history.History{

@@ -2,7 +2,6 @@ package controlplane
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -50,12 +49,6 @@ func invalid(request any) bool {
 	return false
 }
 
-// misjudged returns the failure for a request that got the wrong answer. what is a verb phrase.
-func misjudged(op *history.Op, what string) history.Result {
-	kind := strings.ToLower(reflect.TypeOf(op.In).Name())
-	return history.Refuted([]int{op.Index}, "the %s request of %s at %s %s", kind, op.Client, seconds(op.Call), what)
-}
-
 // wrongAnswer returns a verb phrase if a request other than a want was wrongly accepted, rejected or ignored.
 func (f *facts) wrongAnswer(op *history.Op) string {
 	refusal, rejected := op.Out.(replicated.Refused)
@@ -81,7 +74,7 @@ func refuses(f *facts) history.Result {
 		in, wants := op.In.(p.Want)
 		if !wants {
 			if what := f.wrongAnswer(op); what != "" {
-				return misjudged(op, what)
+				return judging.WrongReply(op, "%s", what)
 			}
 			continue
 		}
@@ -90,17 +83,17 @@ func refuses(f *facts) history.Result {
 		case p.Wanted:
 			switch {
 			case !valid:
-				return misjudged(op, "is invalid, but was accepted")
+				return judging.WrongReply(op, "is invalid, but was accepted")
 			case in.If != 0 && in.If != since:
-				return misjudged(op, fmt.Sprintf("required generation %d of %s, but was accepted at %d", in.If, in.Service, since))
+				return judging.WrongReply(op, "required generation %d of %s, but was accepted at %d", in.If, in.Service, since)
 			case out.Generation <= since:
-				return misjudged(op, fmt.Sprintf("got generation %d of %s, after %d", out.Generation, in.Service, since))
+				return judging.WrongReply(op, "got generation %d of %s, after %d", out.Generation, in.Service, since)
 			}
 			accepted++
 			last[in.Service] = out.Generation
 		case replicated.Refused:
 			if valid && (in.If == 0 || in.If == since && !unsure[in.Service]) {
-				return misjudged(op, fmt.Sprintf("is valid, but was rejected with %q", out.Why))
+				return judging.WrongReply(op, "is valid, but was rejected with %q", out.Why)
 			}
 			rejected++
 		default:

@@ -76,7 +76,7 @@ func truthful(f *facts) history.Result {
 				continue
 			}
 			if len(out.Regions) != len(f.layout.Regions) {
-				return misjudged(op, "was answered with the summaries of "+judging.Count(len(out.Regions), "region"))
+				return judging.WrongReply(op, "was answered with the summaries of %s", judging.Count(len(out.Regions), "region"))
 			}
 			for _, s := range out.Regions {
 				if len(f.faultsIn(s.Region, from, op.Return)) > 0 {
@@ -84,7 +84,7 @@ func truthful(f *facts) history.Result {
 				}
 				least, most := f.load(s.Region, op.Call-time.Duration(s.AgeMs)*time.Millisecond)
 				if what := f.wrongSummary(op, s, most); what != "" {
-					return misjudged(op, fmt.Sprintf("got a summary of region %s with %s, although no fault was active", s.Region, what))
+					return judging.WrongReply(op, "got a summary of region %s with %s, although no fault was active", s.Region, what)
 				}
 				summaries, reported, low, high = summaries+1, reported+s.Load, low+least, high+most
 			}

@@ -20,13 +20,7 @@ var timelyCalls = append(slices.DeleteFunc(slices.Clone(labs.SafetyFaults), func
 
 func guarantees(t nodes.Topology) []labs.Guarantee {
 	known := &labs.Facts[*facts]{Of: factsOf}
-	all := slices.Concat(safety(known), availability(t, known), checks(t, known))
-	for i := range all {
-		if all[i].Under == nil {
-			all[i].Under = labs.SafetyFaults
-		}
-	}
-	return all
+	return standard.Tiered(slices.Concat(safety(known), availability(t, known)), checks(t, known))
 }
 
 // safety returns the guarantees other than availability and recovery. Those that are Inside are about the instances at
@@ -89,7 +83,7 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	cleansUp := standard.CleansUp("every control node has its vote, and every resource is ready and gets work.",
 		standard.MissingVoters(p.Groups(t)), func(h *history.History) []string { return known.In(h).halfMade() })
 	cleansUp.Under = timelyCalls
-	all = append(all, labs.Guarantee{
+	return append(all, labs.Guarantee{
 		ID: "M16", Name: "replies-match-log", Inside: true,
 		Statement: "Generations, states, clouds, bills and rejections for lack of room agree with the log. A get that " +
 			"reports an age was true that long ago.",
@@ -115,8 +109,4 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			"%s at most. Only lost replies cause repeated create calls.", judging.Limit(medianWithin), judging.Limit(allWithin)),
 		Checker: known.Judge(prompt),
 	}, cleansUp)
-	for i := range all {
-		all[i].Tier = max(all[i].Tier, labs.TierImplementation)
-	}
-	return all
 }

@@ -282,7 +282,7 @@ func (f *facts) halfMade() (all []string) {
 		}
 	}
 	for _, x := range f.things() {
-		waitsForQuota := x.short > f.h.End-p.FullFor-2*time.Second && f.full(x.cloud)
+		waitsForQuota := x.short > f.h.End-p.FullFor-2*time.Second && f.crowded(x.cloud, f.h.End, f.h.End)
 		switch {
 		case x.deleted || waitsForQuota || x.asked >= f.h.End-settled:
 		case x.ready != x.key:
@@ -293,9 +293,6 @@ func (f *facts) halfMade() (all []string) {
 	}
 	return all
 }
-
-// full reports whether a cloud has no quota left at the end of the run.
-func (f *facts) full(cloud string) bool { return f.crowded(cloud, f.h.End, f.h.End) }
 
 // crowded reports whether the instances that were alive at some time between from and to fill a cloud's quota.
 func (f *facts) crowded(cloud string, from, to time.Duration) bool {

@@ -3,9 +3,7 @@ package multicloud
 import (
 	"cmp"
 	"fmt"
-	"reflect"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/checker"
@@ -17,14 +15,12 @@ import (
 
 // This file compares the replies that clients got with the log.
 
-// wrongReply returns the failure for a request. The formatted text is a verb phrase.
+// wrongReply is like [judging.WrongReply], but also names the resource of a get.
 func wrongReply(op *history.Op, format string, args ...any) history.Result {
-	request := strings.ToLower(reflect.TypeOf(op.In).Name()) + " request"
 	if get, is := op.In.(p.Get); is {
-		request = "get of " + get.Resource
+		format = "for " + get.Resource + " " + format
 	}
-	return history.Refuted([]int{op.Index}, "the %s by %s at %s %s",
-		request, op.Client, seconds(op.Call), fmt.Sprintf(format, args...))
+	return judging.WrongReply(op, format, args...)
 }
 
 func repliesMatchLog(f *facts) history.Result {

@@ -2,7 +2,6 @@ package rollout
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -58,11 +57,6 @@ func configLinearizable(f *facts) history.Result {
 	return linearizable(f)
 }
 
-// request names an operator's request in a reason.
-func request(op *history.Op) string {
-	return fmt.Sprintf("the %s request of %s at %s", strings.ToLower(reflect.TypeOf(op.In).Name()), op.Client, seconds(op.Call))
-}
-
 // repliesInOrder checks that the entries in operators' replies are one order that agrees with real time.
 func repliesInOrder(h *history.History) history.Result {
 	made, seen, replies := map[uint64]*history.Op{}, map[uint64]*history.Op{}, 0
@@ -84,12 +78,12 @@ func repliesInOrder(h *history.History) history.Result {
 		switch {
 		case reads && seen[n] != nil && seen[n].Out != op.Out:
 			return history.Refuted([]int{seen[n].Index, i}, "%s and %s read different states at entry %d",
-				request(seen[n]), request(op), n)
+				judging.RequestOf(seen[n]), judging.RequestOf(op), n)
 		case reads:
 			seen[n] = op
 		case rollsBack:
 		case made[n] != nil && idOf(made[n].In) != idOf(op.In):
-			return history.Refuted([]int{made[n].Index, i}, "%s and %s both made entry %d", request(made[n]), request(op), n)
+			return history.Refuted([]int{made[n].Index, i}, "%s and %s both made entry %d", judging.RequestOf(made[n]), judging.RequestOf(op), n)
 		default:
 			made[n] = op
 		}
@@ -101,7 +95,7 @@ func repliesInOrder(h *history.History) history.Result {
 	if res.Verdict == history.Fail {
 		earlier, later := &h.Ops[res.Ops[0]], &h.Ops[res.Ops[1]]
 		res.Reason = fmt.Sprintf("%s returned entry %d, but %s had already returned entry %d",
-			request(later), entryOf(later.Out), request(earlier), entryOf(earlier.Out))
+			judging.RequestOf(later), entryOf(later.Out), judging.RequestOf(earlier), entryOf(earlier.Out))
 	}
 	return judging.Enough(res, replies, 50, "requests of operators were answered")
 }
@@ -124,7 +118,7 @@ func changedOnce(f *facts) history.Result {
 				e.Entry, seconds(e.at), e.ID)
 		case made[e.ID] != 0:
 			return history.Refuted([]int{op.Index}, "%s took effect twice, as entries %d and %d",
-				request(op), made[e.ID], e.Entry)
+				judging.RequestOf(op), made[e.ID], e.Entry)
 		}
 		made[e.ID] = e.Entry
 	}
@@ -212,7 +206,7 @@ func linearizable(f *facts) history.Result {
 				continue // it was refused, or came to nothing, or was under way already
 			}
 			if told := entryOf(op.Out); told != 0 && told != n {
-				return history.Refuted([]int{i}, "%s was answered with entry %d, but made entry %d", request(&op), told, n)
+				return history.Refuted([]int{i}, "%s was answered with entry %d, but made entry %d", judging.RequestOf(&op), told, n)
 			}
 			known[n] = true
 		default:

@@ -16,13 +16,7 @@ import (
 
 func guarantees(t nodes.Topology) []labs.Guarantee {
 	known := &labs.Facts[*facts]{Of: factsOf(t)}
-	all := slices.Concat(safety(known), availability(t), checks(t, known))
-	for i := range all {
-		if all[i].Under == nil {
-			all[i].Under = labs.SafetyFaults
-		}
-	}
-	return all
+	return standard.Tiered(slices.Concat(safety(known), availability(t)), checks(t, known))
 }
 
 // safety returns the guarantees other than availability and recovery. Those that are Inside need the controllers' log: no
@@ -82,7 +76,7 @@ func safety(known *labs.Facts[*facts]) []labs.Guarantee {
 // checks returns the implementation checks.
 func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	// Admin operations have no deadline, because a rollback or a release is rightly rejected at times.
-	all := append(standard.Raft(t, r.Groups(t), standard.RaftIDs{Elections: "V9", Votes: "V10", KeepUp: "V11"}),
+	return append(standard.Raft(t, r.Groups(t), standard.RaftIDs{Elections: "V9", Votes: "V10", KeepUp: "V11"}),
 		labs.Guarantee{
 			ID: "V14", Name: "sticky-version", Inside: true,
 			Statement: "While no fault is active, a user gets the same version for all requests at one log entry, unless " +
@@ -105,8 +99,4 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 		standard.CleansUp("every controller has its vote, and all servers follow the log.",
 			standard.MissingVoters(r.Groups(t)), func(h *history.History) []string { return known.In(h).behind() }),
 	)
-	for i := range all {
-		all[i].Tier = max(all[i].Tier, labs.TierImplementation)
-	}
-	return all
 }

@@ -17,11 +17,7 @@ import (
 
 func guarantees(t nodes.Topology, o *oracle) []labs.Guarantee {
 	known := &labs.Facts[*facts]{Of: factsOf(t)}
-	all := slices.Concat(safety(t, known, o), availability(known), checks(t, known, o))
-	for i := range all {
-		all[i].Under = labs.SafetyFaults
-	}
-	return all
+	return standard.Tiered(slices.Concat(safety(t, known, o), availability(known)), checks(t, known, o))
 }
 
 // hasOneOf returns Guarantee.Exercised for a guarantee that needs one of some faults.
@@ -98,7 +94,7 @@ func safety(t nodes.Topology, known *labs.Facts[*facts], o *oracle) []labs.Guara
 // checks returns the implementation checks.
 func checks(t nodes.Topology, known *labs.Facts[*facts], o *oracle) []labs.Guarantee {
 	raft := standard.Raft(t, training.Groups(t), standard.RaftIDs{Elections: "G17", Votes: "G18", Operations: "G19", KeepUp: "G20"})
-	all := slices.Concat([]labs.Guarantee{
+	return slices.Concat([]labs.Guarantee{
 		{
 			ID: "G11", Name: "up-to-date", Inside: true, Timed: true,
 			Statement: fmt.Sprintf("While coordinators and stores have no fault, every request is answered. A status is at "+
@@ -152,8 +148,4 @@ func checks(t nodes.Topology, known *labs.Facts[*facts], o *oracle) []labs.Guara
 			func(h *history.History) []string { return known.In(h).idle() },
 			func(h *history.History) []string { return known.In(h).missingChunks() }),
 	})
-	for i := range all {
-		all[i].Tier = max(all[i].Tier, labs.TierImplementation)
-	}
-	return all
 }

@@ -38,7 +38,7 @@ func upToDate(f *facts) history.Result {
 			continue
 		}
 		if op.Out == nil && op.Phase != history.Final {
-			return wrongReply(op, "got no reply, although coordinators and stores had no fault")
+			return judging.WrongReply(op, "got no reply, although coordinators and stores had no fault")
 		}
 		switch out := op.Out.(type) {
 		case training.At:
@@ -47,14 +47,14 @@ func upToDate(f *facts) history.Result {
 				continue
 			}
 			if judged++; out.Workers == 0 || out.Step < g.by(before) || out.Loss <= 0 {
-				return wrongReply(op, "returned step %d, %s and a loss of %.2f, but %s had done step %d by %s",
+				return judging.WrongReply(op, "returned step %d, %s and a loss of %.2f, but %s had done step %d by %s",
 					out.Step, judging.Count(out.Workers, "worker"), out.Loss, g.Job, g.by(before), seconds(before))
 			}
 		case training.Letter, training.Summed, replicated.NotNow:
 			job, step := checkpointRead(op)
 			if want := f.savedBy(job, op.Call-servedWithin); want > 0 {
 				if judged++; step < want {
-					return wrongReply(op, "was not answered from step %d of %s, whose checkpoint was whole by %s",
+					return judging.WrongReply(op, "was not answered from step %d of %s, whose checkpoint was whole by %s",
 						want, job, seconds(op.Call-servedWithin))
 				}
 			}
@@ -91,7 +91,7 @@ func savedOnRequest(f *facts) history.Result {
 		if !slices.ContainsFunc(f.kept, func(c checkpoint) bool {
 			return c.job == g.Job && c.step <= last && c.at >= op.Call && c.at <= due
 		}) {
-			return wrongReply(op, "was acknowledged, but %s got no checkpoint up to step %d by %s", g.Job, last, seconds(due))
+			return judging.WrongReply(op, "was acknowledged, but %s got no checkpoint up to step %d by %s", g.Job, last, seconds(due))
 		}
 	}
 	r := history.Passed("%s came in time", judging.Count(judged, "requested checkpoint"))

@@ -56,11 +56,11 @@ func rejections(h *history.History) history.Result {
 		}
 		switch out, refused := op.Out.(replicated.Refused); {
 		case refused && possible(op.In) && out.Why != training.NoJob: // G9 judges whether the job should be known
-			return wrongReply(op, "is valid, but was rejected with %q", out.Why)
+			return judging.WrongReply(op, "is valid, but was rejected with %q", out.Why)
 		case refused:
 			rejected++
 		case op.Outcome == history.OK && !possible(op.In):
-			return wrongReply(op, "is invalid or impossible, but was accepted")
+			return judging.WrongReply(op, "is invalid or impossible, but was accepted")
 		}
 	}
 	r := history.Passed("%s were rejected, all with cause", judging.Count(rejected, "request"))
@@ -78,7 +78,7 @@ func bestLayouts(h *history.History) history.Result {
 		layouts++
 		in := op.In.(training.Fit)
 		if want, fits := layout(in); fits && got != want {
-			return wrongReply(op, "laid out %d parameters on %d GB as %dx%dx%d (tensor, pipeline, data), but the best layout is %dx%dx%d",
+			return judging.WrongReply(op, "laid out %d parameters on %d GB as %dx%dx%d (tensor, pipeline, data), but the best layout is %dx%dx%d",
 				in.Parameters, in.MemoryGB, got.Tensor, got.Pipeline, got.Data, want.Tensor, want.Pipeline, want.Data)
 		}
 	}

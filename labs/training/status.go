@@ -1,9 +1,6 @@
 package training
 
 import (
-	"fmt"
-	"reflect"
-	"strings"
 	"time"
 
 	"faultlab/checker"
@@ -12,16 +9,6 @@ import (
 	"faultlab/nodes/replicated"
 	"faultlab/nodes/training"
 )
-
-// wrongReply returns the failure for a request. The formatted text is a verb phrase.
-func wrongReply(op *history.Op, format string, args ...any) history.Result {
-	kind := strings.ToLower(reflect.TypeOf(op.In).Name())
-	if isNext(op) {
-		kind = "next-letter"
-	}
-	return history.Refuted([]int{op.Index}, "the %s request of %s at %s %s",
-		kind, op.Client, seconds(op.Call), fmt.Sprintf(format, args...))
-}
 
 func ownJob(h *history.History) history.Result {
 	jobs, names, accepted := map[string]training.Submit{}, map[string]string{}, map[string]time.Duration{}
@@ -33,10 +20,10 @@ func ownJob(h *history.History) history.Result {
 		}
 		in := op.In.(training.Submit)
 		if other, known := jobs[out.Job]; known && other.ID != in.ID {
-			return wrongReply(op, "got the job %s for the id %s, but that job has the id %s", out.Job, in.ID, other.ID)
+			return judging.WrongReply(op, "got the job %s for the id %s, but that job has the id %s", out.Job, in.ID, other.ID)
 		}
 		if name, known := names[in.ID]; known && name != out.Job {
-			return wrongReply(op, "got the job %s for the id %s, which already had the job %s", out.Job, in.ID, name)
+			return judging.WrongReply(op, "got the job %s for the id %s, which already had the job %s", out.Job, in.ID, name)
 		}
 		if at, known := accepted[out.Job]; !known || op.Return < at {
 			accepted[out.Job] = op.Return
@@ -51,17 +38,17 @@ func ownJob(h *history.History) history.Result {
 		switch out := op.Out.(type) {
 		case replicated.Refused:
 			if known && accepted[in.Job] < op.Call {
-				return wrongReply(op, "was rejected with %q, but %s had been accepted at %s",
+				return judging.WrongReply(op, "was rejected with %q, but %s had been accepted at %s",
 					out.Why, in.Job, seconds(accepted[in.Job]))
 			}
 		case training.At:
 			replies++
 			if out.Step < out.Saved || out.Workers == 0 && out.Step != out.Saved {
-				return wrongReply(op, "returned step %d of %s with %s, but a checkpoint at step %d",
+				return judging.WrongReply(op, "returned step %d of %s with %s, but a checkpoint at step %d",
 					out.Step, in.Job, judging.Count(out.Workers, "worker"), out.Saved)
 			}
 			if known && out.Step > task.Steps {
-				return wrongReply(op, "returned step %d of %s, which has %d steps", out.Step, in.Job, task.Steps)
+				return judging.WrongReply(op, "returned step %d of %s, which has %d steps", out.Step, in.Job, task.Steps)
 			}
 		}
 	}
@@ -72,7 +59,7 @@ func ownJob(h *history.History) history.Result {
 	}}.Check(h)
 	if saved.Verdict == history.Fail {
 		earlier, later := &h.Ops[saved.Ops[0]], &h.Ops[saved.Ops[1]]
-		r := wrongReply(later, "returned a checkpoint at step %d of %s, but %s had seen one at step %d by %s",
+		r := judging.WrongReply(later, "returned a checkpoint at step %d of %s, but %s had seen one at step %d by %s",
 			later.Out.(training.At).Saved,
 			later.In.(training.Status).Job, earlier.Client, earlier.Out.(training.At).Saved, seconds(earlier.Return))
 		r.Ops = saved.Ops
@@ -92,19 +79,19 @@ func statusMatchesLog(f *facts) history.Result {
 		switch out := op.Out.(type) {
 		case training.Accepted:
 			if task, started := tasks[out.Job]; started && task != op.In {
-				return wrongReply(op, "got the job %s, but the workers ran another submission under that name, with the id %s", out.Job, task.ID)
+				return judging.WrongReply(op, "got the job %s, but the workers ran another submission under that name, with the id %s", out.Job, task.ID)
 			}
 		case training.At:
 			replies++
 			job := op.In.(training.Status).Job
 			if least, most := f.savedBy(job, op.Call-1), f.savedBy(job, op.Return); out.Saved < least || out.Saved > most {
-				return wrongReply(op, "returned a checkpoint at step %d of %s, but the last whole one was at step %d",
+				return judging.WrongReply(op, "returned a checkpoint at step %d of %s, but the last whole one was at step %d",
 					out.Saved, job, most)
 			}
 			g := f.generation(out.Generation)
 			ran := g != nil && g.Job == job && g.workers() == out.Workers && out.Step <= max(g.most, out.Saved)
 			if out.Workers > 0 && !ran {
-				return wrongReply(op, "returned step %d of %s with %d workers in generation %d, which contradicts the log",
+				return judging.WrongReply(op, "returned step %d of %s with %d workers in generation %d, which contradicts the log",
 					out.Step, job, out.Workers, out.Generation)
 			}
 		}

@@ -55,18 +55,18 @@ func (o *oracle) sameWeights(h *history.History) history.Result {
 			continue
 		}
 		if step > task.Steps {
-			return wrongReply(op, "was answered from step %d of %s, which has %d steps", step, job, task.Steps)
+			return judging.WrongReply(op, "was answered from step %d of %s, which has %d steps", step, job, task.Steps)
 		}
 		want := o.after(task, step)
 		switch out := op.Out.(type) {
 		case training.Summed:
 			if out.Sum != want.all {
-				return wrongReply(op, "returned the digest %s for step %d of %s, but a single process gets %s",
+				return judging.WrongReply(op, "returned the digest %s for step %d of %s, but a single process gets %s",
 					out.Sum, step, job, want.all)
 			}
 		case training.Letter:
 			if letter := model.Next(want.whole, op.In.(training.Next).Text); out.Letter != letter {
-				return wrongReply(op, "returned the letter %q from step %d of %s, but a single process gets %q",
+				return judging.WrongReply(op, "returned the letter %q from step %d of %s, but a single process gets %q",
 					out.Letter, step, job, letter)
 			}
 		}
@@ -202,7 +202,7 @@ func learns(h *history.History) history.Result {
 	for i := range h.Ops {
 		if out, ok := h.Ops[i].Out.(training.Summed); ok && out.Step >= learnedAfter {
 			if replies++; out.Loss >= baseline || out.Loss <= 0 {
-				return wrongReply(&h.Ops[i], "returned a loss of %.2f after %d steps; guessing by letter frequency has %.2f",
+				return judging.WrongReply(&h.Ops[i], "returned a loss of %.2f after %d steps; guessing by letter frequency has %.2f",
 					out.Loss, out.Step, baseline)
 			}
 			worst = max(worst, out.Loss)

@@ -30,9 +30,4 @@ const (
 	WearsFor = (wearsFor + 2) * reportEvery
 	// DeadFor is how long a machine that died of wear stays down.
 	DeadFor = deadFor
-
-	// StableReadings is the number of readings that must agree before a service is scaled in.
-	StableReadings = steady
-	// ForecastReadings is the number of future readings that scaling provides for.
-	ForecastReadings = ahead
 )

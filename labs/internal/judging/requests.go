@@ -1,0 +1,19 @@
+package judging
+
+import (
+	"fmt"
+	"reflect"
+	"strings"
+
+	"faultlab/checker/history"
+)
+
+// RequestOf names an operation in a reason, by the type of its request: "the bill request of c8 at 1.228 s".
+func RequestOf(op *history.Op) string {
+	return fmt.Sprintf("the %s request of %s at %s", strings.ToLower(reflect.TypeOf(op.In).Name()), op.Client, Seconds(op.Call))
+}
+
+// WrongReply returns the failure for one operation. The formatted text is a verb phrase that follows [RequestOf].
+func WrongReply(op *history.Op, format string, args ...any) history.Result {
+	return history.Refuted([]int{op.Index}, "%s %s", RequestOf(op), fmt.Sprintf(format, args...))
+}
