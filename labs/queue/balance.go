@@ -89,11 +89,11 @@ func (j *judge) requested(h *history.History, home string, at time.Duration) boo
 	})
 }
 
-// resending reports whether a tail may have been resent between two times. The history does not show how much load that adds.
-func resending(h *history.History, from, to time.Duration) bool {
+// resending reports whether a keyspace's tail may have been resent between two times. The history does not show how much
+// load that adds.
+func resending(h *history.History, home string, from, to time.Duration) bool {
 	return slices.ContainsFunc(h.Ops, func(op history.Op) bool {
-		_, resend := op.In.(q.Resend)
-		return resend && op.Outcome != history.OK && op.Call <= to && from <= op.Return
+		return op.In == any(q.Resend{Home: home}) && op.Outcome != history.OK && op.Call <= to && from <= op.Return
 	})
 }
 
@@ -132,7 +132,7 @@ func (j *judge) balanced(h *history.History) history.Result {
 func (j *judge) wasHot(h *history.History, s q.Shard, at time.Duration) history.Result {
 	span := j.SplitAfter + 2*j.LoadWindow
 	onTime := judging.FaultFree{Of: judging.Pauses | judging.Delays} // else sends arrive long after their clients gave up
-	if resending(h, at-span, at) || !onTime.Between(h, at-span, at) {
+	if resending(h, homeOf(s), at-span, at) || !onTime.Between(h, at-span, at) {
 		return history.Skipped("the load of the shard is not known")
 	}
 	if _, n := j.hashed(h, s, at-span, at); n < atRate(j.SplitRate, j.SplitAfter/2) {
@@ -178,7 +178,7 @@ func (j *judge) apart(h *history.History) (why string, looked int) {
 		}
 		region, since := f.served(home, op.Call)
 		from := op.Call - j.mergedBy()
-		if since > from || led[region] > from || h.Healed > from || resending(h, from, op.Call) {
+		if since > from || led[region] > from || h.Healed > from || resending(h, home, from, op.Call) {
 			continue
 		}
 		var open []q.Shard

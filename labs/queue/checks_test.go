@@ -330,6 +330,7 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 
 		{"Q36", "a gateway that is cut off says so", history.Pass, func(s *story) { glance(s, "partition", q.NotNow{}) }},
 		{"Q36", "it does not", history.Fail, func(s *story) { glance(s, "partition", nil) }},
+		{"Q36", "its client crashes first", history.Undetermined, func(s *story) { s.op("A", q.Read{Shard: first, Max: glimpsed}, nil) }},
 		{"Q36", "it is dead", history.NotJudged, func(s *story) { glance(s, "kill", nil) }},
 
 		{"Q36", "what cannot be is said not to be", history.Pass, func(s *story) { nowhereAt(s, 5*time.Millisecond) }},
@@ -375,7 +376,8 @@ func (s *story) copied(end uint64) {
 
 // glance is a read for which one gateway is asked while something is wrong.
 func glance(s *story, fault string, answer any) {
-	s.op("A", q.Read{Shard: first, Max: glimpsed}, answer)
+	op := s.op("A", q.Read{Shard: first, Max: glimpsed}, answer)
+	op.Return = op.Call + requestDeadline
 	s.h.Windows = append(s.h.Windows, history.Window{Kind: fault, End: time.Second, Took: true, Nodes: []string{"a1"}})
 }
 

@@ -144,7 +144,8 @@ func (j *judge) says(h *history.History) history.Result {
 				asked++
 			}
 		}
-		if !glimpse(op.In) || slices.ContainsFunc(h.Windows, func(w history.Window) bool {
+		abandoned := op.Out == nil && op.Return-op.Call < requestDeadline // its client crashed
+		if !glimpse(op.In) || abandoned || slices.ContainsFunc(h.Windows, func(w history.Window) bool {
 			return w.Start < op.Return && op.Call < w.End+j.failover && silences(&w, op.Node)
 		}) {
 			continue
