@@ -275,18 +275,18 @@ func (j *judge) fresh(h *history.History, looks [][]glimpse) history.Result {
 	return history.Passed("%s were at most %s stale", judging.Count(judged, "list"), judging.Limit(j.stale))
 }
 
-// emptied reports whether an analytics replica may still lack a copy of some range at a moment. A replica keeps nothing on
-// disk, so after a restart it needs the staleness bound to catch up. Time in which links are cut or slow does not count.
-func (j *judge) emptied(h *history.History, at time.Duration) bool {
+// emptied reports whether an analytics replica may lack a copy of some range during a cut. A replica keeps nothing on disk,
+// so after a restart it needs the staleness bound to catch up. Time in which links are cut or slow does not count.
+func (j *judge) emptied(h *history.History, cut history.Window) bool {
 	var whole time.Duration // when all replicas have caught up
 	byStart := func(a, b history.Window) int { return cmp.Compare(a.Start, b.Start) }
 	for _, w := range slices.SortedStableFunc(slices.Values(h.Windows), byStart) {
 		hinders := w.Start < whole && w.Took && (judging.Cuts | judging.Delays).Has(w.Kind)
-		if w.Start < at && (len(w.Down) > 0 || hinders) {
+		if w.Start < cut.End && (len(w.Down) > 0 || hinders) {
 			whole = max(whole, w.End+j.stale)
 		}
 	}
-	return at < whole
+	return cut.Start < whole
 }
 
 // framed checks that each page of a scan holds only keys of its span, in order, and no more than the limit.

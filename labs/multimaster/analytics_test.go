@@ -22,9 +22,11 @@ func TestAReplicaFillsInWhileItReachesAllRanges(t *testing.T) {
 		{"a cut began before it had", []history.Window{down, cut(11, 19)}, true},
 		{"that was healed in time", []history.Window{down, cut(11, 15)}, false},
 		{"a cut began after it had", []history.Window{down, cut(14, 19)}, false},
+		{"a restart at the start of the cut", []history.Window{{Down: down.Down, Start: 20 * time.Second, End: 21 * time.Second}}, true},
+		{"a restart after the cut", []history.Window{{Down: down.Down, Start: 30 * time.Second, End: 31 * time.Second}}, false},
 		{"nobody was down", []history.Window{cut(11, 19)}, false},
 	} {
-		if got := newJudge(tuned(t, nil)).emptied(&history.History{Windows: c.windows}, 20*time.Second); got != c.empty {
+		if got := newJudge(tuned(t, nil)).emptied(&history.History{Windows: c.windows}, cut(20, 30)); got != c.empty {
 			t.Errorf("%s: it may be empty: %t", c.name, got)
 		}
 	}

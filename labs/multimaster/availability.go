@@ -46,7 +46,7 @@ func (j *judge) availability() []labs.Guarantee {
 	onlyCut := a6.Scope
 	a6.Settle, a6.Scope = time.Second, func(h *history.History, f checker.Faults) (string, bool) {
 		region, ok := onlyCut(h, f)
-		return region, ok && !j.emptied(h, cutAt(f))
+		return region, ok && !j.emptied(h, theCut(f))
 	}
 
 	var all []labs.Guarantee
@@ -91,8 +91,8 @@ func answeredIn(h *history.History) func(*history.Op) bool {
 	}
 }
 
-// cutAt returns when the cut started. It must be the only harmful fault that is active.
-func cutAt(f checker.Faults) time.Duration { return labs.Harmful(f.Active)[0].Start }
+// theCut returns the window of the cut. It must be the only harmful fault that is active.
+func theCut(f checker.Faults) history.Window { return labs.Harmful(f.Active)[0] }
 
 // host returns the group that owned all keys of an operation at its call, or nil if no single group did.
 func (j *judge) host(h *history.History, op *history.Op) *mm.Range {
@@ -139,8 +139,8 @@ func (j *judge) unlocked(covers coverage) coverage {
 		locked map[string]time.Duration
 	)
 	return func(h *history.History, op *history.Op, region string, f checker.Faults) bool {
-		if of != h || cut != cutAt(f) {
-			of, cut, locked = h, cutAt(f), j.stranded(h, cutAt(f))
+		if start := theCut(f).Start; of != h || cut != start {
+			of, cut, locked = h, start, j.stranded(h, start)
 		}
 		for key, until := range locked {
 			if op.Call < until && needs(op, key) {

@@ -2,6 +2,7 @@ package multimaster
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -184,51 +185,33 @@ func (j *judge) brief(h *history.History) history.Result {
 // go.
 const recordsMost = 8
 
-// unforgotten names the groups that keep records of transactions which should be over.
+// unforgotten describes the groups that keep the records of finished transactions.
 func (j *judge) unforgotten(h *history.History) (left []string) {
 	least := map[string]int{}
-	var groups []string
-	for i := range h.Events {
-		if d, is := h.Events[i].Event.(mm.Digest); is && h.Events[i].At > h.Healed+j.failover {
-			n, known := least[d.Group]
-			if !known {
-				groups, n = append(groups, d.Group), d.Records
+	for _, e := range h.Events {
+		if d, is := e.Event.(mm.Digest); is && e.At > h.Healed+j.failover {
+			if n, known := least[d.Group]; !known || d.Records < n {
+				least[d.Group] = d.Records
 			}
-			least[d.Group] = min(n, d.Records)
 		}
 	}
-	slices.Sort(groups)
-	for _, g := range groups {
-		if n := least[g]; n > recordsMost {
-			left = append(left, fmt.Sprintf("group %s always kept %d or more transaction records", g, n))
+	for _, g := range slices.Sorted(maps.Keys(least)) {
+		if least[g] > recordsMost {
+			left = append(left, fmt.Sprintf("group %s always kept %d or more transaction records", g, least[g]))
 		}
 	}
 	return left
 }
 
-// leftLocked names the locks that no member has reported as released, taken long enough before the end that they should
-// have been.
-func leftLocked(h *history.History) []string {
-	type lock struct{ group, txn string }
-	var order []lock
-	held := map[lock]bool{}
-	for _, e := range h.Events {
-		switch b := e.Event.(type) {
-		case mm.Locked:
-			l := lock{b.Range, attempt(b.ID, b.Attempt)}
-			if _, known := held[l]; !known && e.At < h.End-3*time.Second {
-				held[l] = true
-				order = append(order, l)
-			}
-		case mm.Unlocked:
-			held[lock{b.Range, attempt(b.ID, b.Attempt)}] = false
-		}
-	}
-	var left []string
-	for _, l := range order {
-		if held[l] {
-			left = append(left, "range "+l.group+" still held the locks of "+l.txn)
+// leftLocked describes the keys that were locked well before the end of a run and never released.
+func leftLocked(h *history.History) (left []string) {
+	locks := locksOf(h, everyLock)
+	for _, key := range slices.Sorted(maps.Keys(locks)) {
+		if slices.ContainsFunc(locks[key], func(l lockTime) bool { return l.to == h.End && l.from < h.End-3*time.Second }) {
+			left = append(left, key+" was still locked")
 		}
 	}
 	return left
 }
+
+func everyLock(mm.Locked) bool { return true }

@@ -16,7 +16,7 @@ const contention = 3 * time.Second
 
 // caused judges O16. An abort counts as an answer for A1 and R1, so an abort without a cause would pass for service.
 func (j *judge) caused(h *history.History) history.Result {
-	c := causes{j, h, movements(h), locksOf(h, func(mm.Locked) bool { return true })}
+	c := causes{j, h, movements(h), locksOf(h, everyLock)}
 	aborts := 0
 	for i := range h.Ops {
 		op := &h.Ops[i]

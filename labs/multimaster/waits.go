@@ -38,7 +38,7 @@ func uncovered(from, to time.Duration, intervals []interval) (left time.Duration
 
 // waits judges O19.
 func (j *judge) waits(h *history.History) history.Result {
-	o, locks := j.homes(h), locksOf(h, func(mm.Locked) bool { return true })
+	o, locks := j.homes(h), locksOf(h, everyLock)
 	home, all := 0, 0
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -155,25 +155,18 @@ func (j *judge) throughStatus(op *history.Op) bool {
 	return slices.ContainsFunc(all, func(r *mm.Range) bool { return r.Region != all[0].Region })
 }
 
-// apart is the round trip between two regions.
-func (j *judge) apart(a, b string) time.Duration {
-	i := slices.IndexFunc(j.topology.RoundTrips, func(t nodes.RoundTrip) bool { return t.A == a && t.B == b || t.A == b && t.B == a })
-	return j.topology.RoundTrips[i].Time
-}
-
 // kept is when the keys of an operation were locked by others, or nobody owned them.
 func (o *owners) kept(locks lockTimes, op *history.Op) (all []interval) {
 	t, _ := op.In.(mm.Txn)
 	own := mm.ID{Session: t.Session, Number: t.Number}
-	add := func(key string) {
-		for _, l := range locks[key] {
-			if l.id != own && l.from < op.Return && l.to > op.Call {
+	for key, list := range locks {
+		for _, l := range list {
+			if l.id != own && l.from < op.Return && l.to > op.Call && needs(op, key) {
 				all = append(all, interval{l.from, l.to})
 			}
 		}
 	}
 	for _, key := range keysOf(op) {
-		add(key)
 		for _, given := range o.list {
 			if given.group != "" || !given.holds(key) || given.at > op.Return {
 				continue
@@ -189,14 +182,10 @@ func (o *owners) kept(locks lockTimes, op *history.Op) (all []interval) {
 			}
 		}
 	}
-	for _, s := range t.Ops {
-		if s.F == mm.Find {
-			for key := range locks {
-				if s.Covers(key) {
-					add(key)
-				}
-			}
-		}
-	}
 	return all
+}
+
+// apart returns the round trip between two regions.
+func (j *judge) apart(a, b string) time.Duration {
+	return j.topology.RoundTrip(nodes.Member{Region: a}, nodes.Member{Region: b})
 }

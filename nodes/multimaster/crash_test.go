@@ -100,7 +100,7 @@ func (w *world) read(keys ...string) []Result {
 }
 
 // A transaction over two regions whose coordinator or a participant dies, at any moment, is done everywhere or nowhere;
-// what was acknowledged is done; and no lock outlives the crash by more than T_res and an election.
+// what was acknowledged is done; and no lock outlives the crash by more than the resolve timeout and an election.
 func TestWhoeverDiesAtWhateverMomentATransactionIsWhole(t *testing.T) {
 	ops := []Op{{F: Append, Key: "A1/l1", Value: 1}, {F: Append, Key: "C2/l1", Value: 2}}
 	ctx := context.Background()

@@ -36,7 +36,7 @@ const (
 	// well above the 250 ms that a transaction across the farthest regions takes.
 	ResolveAfter = 600 * time.Millisecond
 
-	tick = 50 * time.Millisecond // the interval at which package replicated wakes a busy leader
+	tick = replicated.TickInterval
 
 	digestEvery = 16 // entries of a group's log
 )
