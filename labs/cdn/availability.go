@@ -30,9 +30,7 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 		fmt.Sprintf("99%% of gets are answered: elsewhere from %s on, and inside for %s if the edge recently served those bytes.",
 			judging.Limit(failover), judging.Limit(cdn.Stale)), outside, standard.Outside)
 	elsewhere.Settle, elsewhere.Least = failover, 2*time.Second
-	elsewhere.Scope = func(h *history.History, f checker.Faults) (string, bool) {
-		return labs.OnlyCutOff(h.Members, f.All(), nil) // the other regions are also served right after the heal
-	}
+	elsewhere.Scope = standard.CutOrJustHealed
 	cut := elsewhere.Guarantee()
 	cut.Checker = known.Judge(func(f *facts) history.Result {
 		if inside := servesCopies(f, true); inside.Verdict == history.Fail {

@@ -3,7 +3,6 @@ package cdn
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"faultlab/checker/history"
@@ -73,17 +72,11 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 				judging.Limit(herdWithin)),
 		},
 	}
-	for i := range checks {
-		checks[i].Tier = labs.TierImplementation
-	}
 	groups := cdn.Groups(t)
-	all := slices.Concat(claims, availability(t, known), checks,
-		standard.Raft(t, groups, standard.RaftIDs{Elections: "N10", Votes: "N11", Operations: "N12", KeepUp: "N13"}))
-	all = append(all, standard.CleansUp("every core node is a voter again.", standard.MissingVoters(groups)))
-	for i := range all {
-		all[i].Under = labs.SafetyFaults
-	}
-	return all
+	checks = append(checks,
+		standard.Raft(t, groups, standard.RaftIDs{Elections: "N10", Votes: "N11", Operations: "N12", KeepUp: "N13"})...)
+	checks = append(checks, standard.CleansUp("every core node is a voter again.", standard.MissingVoters(groups)))
+	return standard.Tiered(append(claims, availability(t, known)...), checks)
 }
 
 // clocksHold returns why a lease may outlast its time in this schedule. A pause stops the lease's timer, and a clock that

@@ -10,7 +10,6 @@ import (
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	"faultlab/nodes/cdn"
-	"faultlab/nodes/replicated"
 )
 
 // This file judges N8: latency, hit rates and traffic after the last fault.
@@ -42,13 +41,11 @@ func latencyStatement() string {
 // perSecond returns the budget of messages between nodes that does not depend on the number of operations.
 func perSecond(t nodes.Topology) int {
 	const (
-		fetches = 402      // cache misses and prefetches beyond perOperation
-		beat    = 4        // a heartbeat to each of two followers, and the replies
-		renewal = 2 + beat // a request, its reply, and a read index
+		fetches = 402 // cache misses and prefetches beyond perOperation
+		renewal = 6   // a request, its reply, and a read index
 	)
-	heartbeats := int(time.Second / replicated.Heartbeat.Duration(t))
 	renewals := int(time.Duration(len(cdn.Caches(t))) * time.Second / cdn.FollowEvery)
-	return fetches + beat*heartbeats + renewal*renewals
+	return fetches + judging.Heartbeats(cdn.System(), t, cdn.Groups(t)) + renewal*renewals
 }
 
 // extraMessages returns the budget of an operation beyond perOperation.

@@ -84,18 +84,12 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		},
 		noWritesInCut(),
 	}
-	for i := range checks {
-		checks[i].Tier = labs.TierImplementation
-	}
 	groups := p.Groups(t)
-	all := slices.Concat(claims, availability(t, known), checks,
-		standard.Raft(t, groups, standard.RaftIDs{Elections: "E14", Votes: "E15", Operations: "E16", KeepUp: "E17"}))
-	all = append(all, standard.CleansUp("every group has its original voters, and no object is still moving.",
+	checks = append(checks,
+		standard.Raft(t, groups, standard.RaftIDs{Elections: "E14", Votes: "E15", Operations: "E16", KeepUp: "E17"})...)
+	checks = append(checks, standard.CleansUp("every group has its original voters, and no object is still moving.",
 		standard.MissingVoters(groups), func(h *history.History) []string { return known.In(h).lost() }))
-	for i := range all {
-		all[i].Under = labs.SafetyFaults
-	}
-	return all
+	return standard.Tiered(append(claims, availability(t, known)...), checks)
 }
 
 func fresh(f *facts) history.Result {

@@ -38,13 +38,9 @@ func latencyStatement() string {
 
 // perSecond returns the budget of messages between nodes that does not depend on the number of operations.
 func perSecond(t nodes.Topology) int {
-	const (
-		other = 130 // load reports, and the control nodes' checks that they keep up
-		beat  = 4   // a heartbeat to each of two followers, and the replies
-	)
-	heartbeats := len(p.Groups(t)) * int(time.Second/replicated.Heartbeat.Duration(t))
+	const other = 130 // load reports, and the control nodes' checks that they keep up
 	follows := int(time.Duration(len(p.Pops(t))) * time.Second / p.FollowEvery)
-	return other + beat*heartbeats + 2*follows
+	return other + judging.Heartbeats(p.System(), t, p.Groups(t)) + 2*follows
 }
 
 // latency judges E9 for each kind of request separately, so that a frequent kind does not hide a rare one.

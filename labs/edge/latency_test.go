@@ -40,8 +40,12 @@ func repeated(in, out any, took time.Duration) *history.History {
 }
 
 func TestSlowPutsViolateTheLatencyBound(t *testing.T) {
+	top, err := topology(0)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for took, fails := range map[time.Duration]bool{atCore: false, atCore + time.Millisecond: true} {
-		r := latency(nodes.Topology{}, factsOf(nodes.Topology{}, repeated(p.KVPut{Key: unread}, p.Put{}, took)))
+		r := latency(top, factsOf(nodes.Topology{}, repeated(p.KVPut{Key: unread}, p.Put{}, took)))
 		if (r.Verdict == history.Fail) != fails || fails && !strings.Contains(r.Reason, "writes to the store") {
 			t.Errorf("puts that take %s give %v: %s", took, r.Verdict, r.Reason)
 		}

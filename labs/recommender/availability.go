@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -28,9 +27,7 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 	cut := standard.RegionCut("A2", "available-cut-off",
 		fmt.Sprintf("99%% of %s are answered in all regions, from %s on.", users.Name, judging.Limit(rerouted)), users, nil)
 	cut.Settle, cut.Least = rerouted, 2*time.Second
-	cut.Scope = func(h *history.History, f checker.Faults) (string, bool) {
-		return labs.OnlyCutOff(h.Members, f.All(), nil) // users are also served right after the heal
-	}
+	cut.Scope = standard.CutOrJustHealed
 	noRegistry := standard.RoleDown("A3", "available-without-registry",
 		fmt.Sprintf("From %s after all registry nodes go down, 99%% of recommendations are answered.", judging.Limit(rerouted)),
 		recommendations, core)

@@ -67,18 +67,13 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		},
 		{ID: "A4", Name: "prompt", Inside: true, Timed: true, Checker: latency(t), Statement: latencyStatement(t)},
 	}
-	for i := range checks {
-		checks[i].Tier = labs.TierImplementation
-	}
 	groups := r.Groups(t)
-	all := slices.Concat(claims, availability(t, known), checks,
-		standard.Raft(t, groups, standard.RaftIDs{Elections: "S11", Votes: "S12", Operations: "S13", KeepUp: "S14"}))
-	all = append(all, standard.CleansUp(
+	checks = append(checks,
+		standard.Raft(t, groups, standard.RaftIDs{Elections: "S11", Votes: "S12", Operations: "S13", KeepUp: "S14"})...)
+	checks = append(checks, standard.CleansUp(
 		fmt.Sprintf("every group has its original voters, jobs end within %s, and every offered model has been tested.", judging.Limit(jobIn)),
 		standard.MissingVoters(groups), func(h *history.History) []string { return known.In(h).unfinishedJobs() }))
-	for i := range all {
-		all[i].Under = labs.SafetyFaults
-	}
+	all := standard.Tiered(append(claims, availability(t, known)...), checks)
 	return append(all, labs.Guarantee{ // it holds only without faults
 		ID: "S7", Name: "it-learns", Tier: labs.TierImplementation, Inside: true, Checker: known.Judge(whole(learns)),
 		Statement: "Without faults, models from the second job on get at least 1.2 times the clicks of the popular items. " +

@@ -9,7 +9,6 @@ import (
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	r "faultlab/nodes/recommender"
-	"faultlab/nodes/replicated"
 )
 
 const (
@@ -21,13 +20,11 @@ const (
 // perSecond returns the budget of messages between nodes that does not depend on the number of operations.
 func perSecond(t nodes.Topology) int {
 	const (
-		other  = 236      // a job, and log entries beyond perOperation
-		beat   = 4        // a heartbeat to each of two followers, and the replies
-		follow = 2 + beat // a request to the registry, its reply, and a read index
+		other  = 236 // a job, and log entries beyond perOperation
+		follow = 6   // a request to the registry, its reply, and a read index
 	)
-	heartbeats := len(r.Groups(t)) * int(time.Second/replicated.Heartbeat.Duration(t))
 	follows := int(time.Duration(len(t.Members)) * time.Second / r.FollowEvery)
-	return other + beat*heartbeats + follow*follows
+	return other + judging.Heartbeats(r.System(), t, r.Groups(t)) + follow*follows
 }
 
 func latencyStatement(t nodes.Topology) string {
