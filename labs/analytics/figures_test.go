@@ -1,7 +1,6 @@
 package analytics
 
 import (
-	"flag"
 	"math"
 	"slices"
 	"strings"
@@ -10,18 +9,15 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/figures"
 	"faultlab/labs/labstest"
 	"faultlab/nodes"
 	a "faultlab/nodes/analytics"
 	"faultlab/nodes/cluster/sim"
 )
 
-var figures = flag.Bool("figures", false, "measure what README.md says in numbers")
-
 func TestFigures(t *testing.T) {
-	if !*figures {
-		t.Skip("it measures, and judges nothing: -figures")
-	}
+	figures.Measure(t)
 	trial := labstest.Trial{Lab: Lab(), Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) }}
 	h := trial.Do(t, labs.Options{Seed: 1, Nemesis: []string{"none"}}).History
 	took := map[string][]time.Duration{}
@@ -58,12 +54,9 @@ func TestFigures(t *testing.T) {
 		took[what] = append(took[what], op.Return-op.Call)
 	}
 	for _, what := range []string{"events", "reports", "dashboard", "question about visits", "question about health", "question about income"} {
-		all := took[what]
-		slices.Sort(all)
-		t.Logf("%s: median %s, longest %s, of %d", what, all[len(all)/2], all[len(all)-1], len(all))
+		figures.Log(t, what, took[what])
 	}
-	slices.Sort(known)
-	t.Logf("from the first event of a window to its first answer: median %s", known[len(known)/2])
+	figures.Log(t, "from the first event of a window to its first answer", known)
 	t.Logf("a shared report has %d bytes, sealed with those of others", bytes/reports)
 
 	type of struct {

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/analytics"
 	"faultlab/labs/labstest"
@@ -12,7 +11,10 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
-var trial = labstest.Trial{Lab: analytics.Lab(), Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) }}
+var trial = labstest.Trial{
+	Lab: analytics.Lab(), WithoutEvents: true,
+	Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) },
+}
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
@@ -25,20 +27,6 @@ func TestAnalyticsHold(t *testing.T) {
 func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	faults := []string{"partition:region", "lost-reply", "ops:rekey", "wipe", "kill"}
 	trial.Repeats(t, labs.Options{Seed: 7, Time: 30 * time.Second, Nemesis: faults}, "analytics: a pair of nodes added up what neither can read")
-}
-
-func TestGuaranteesAreJudgedWithoutEvents(t *testing.T) {
-	run := trial.Do(t, labs.Options{Seed: 2, Nemesis: []string{"partition:region", "kill:leader", "lost-reply"}})
-	h := *run.History
-	h.Events = nil
-	for _, g := range trial.Lab.Guarantees(run.Topology) {
-		if g.Tier != labs.TierGuarantee {
-			continue
-		}
-		if r := g.Checker.Check(&h); r.Verdict == history.Fail || g.ID[0] == 'P' && r.Verdict != history.Pass {
-			t.Errorf("%s %v: %s", g.ID, r.Verdict, r.Reason)
-		}
-	}
 }
 
 func TestRunsComeToAllThereIs(t *testing.T) {

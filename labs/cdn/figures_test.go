@@ -1,7 +1,6 @@
 package cdn_test
 
 import (
-	"flag"
 	"slices"
 	"testing"
 	"time"
@@ -10,15 +9,12 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/figures"
 	"faultlab/nodes/cdn"
 )
 
-var figures = flag.Bool("figures", false, "measure what README.md says in numbers")
-
 func TestFigures(t *testing.T) {
-	if !*figures {
-		t.Skip("it measures, and judges nothing: -figures")
-	}
+	figures.Measure(t)
 	h := trial.Do(t, labs.Options{Seed: 1, Nemesis: []string{"none"}}).History
 	took := map[string][]time.Duration{}
 	served, fromCore, gets := 0, 0, 0
@@ -42,9 +38,7 @@ func TestFigures(t *testing.T) {
 		}
 	}
 	for _, what := range []string{"edge", "cluster", "core", "publish", "purge"} {
-		all := took[what]
-		slices.Sort(all)
-		t.Logf("%s: median %s, longest %s, of %d", what, all[len(all)/2], all[len(all)-1], len(all))
+		figures.Log(t, what, took[what])
 	}
 	share := func(n int) float64 { return 100 * float64(n) / float64(gets) }
 	t.Logf("answered by edges %.1f %%, by edges and clusters %.1f %%; by edges that are plain LRU %.1f %%", share(len(took["edge"])), share(len(took["edge"])+len(took["cluster"])), share(plain(h)))

@@ -1,23 +1,19 @@
 package controlplane_test
 
 import (
-	"flag"
 	"slices"
 	"testing"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/figures"
 	"faultlab/nodes"
 	p "faultlab/nodes/controlplane"
 )
 
-var figures = flag.Bool("figures", false, "measure what README.md says in numbers")
-
 func TestFigures(t *testing.T) {
-	if !*figures {
-		t.Skip("it measures, and judges nothing: -figures")
-	}
+	figures.Measure(t)
 	for _, n := range []int{21, 57, 201} {
 		run := trial.Do(t, labs.Options{Seed: 1, Nemesis: []string{"none"}, Nodes: n})
 		c := run.History.Carried
@@ -31,8 +27,7 @@ func TestFigures(t *testing.T) {
 	for seed := range uint64(8) {
 		took = append(took, replaced(trial.Do(t, labs.Options{Seed: seed + 1, Nemesis: []string{"kill:one:for=9s"}}).History)...)
 	}
-	slices.Sort(took)
-	t.Logf("from a kill to the replacement of all that ran there: median %s, longest %s, of %d", took[len(took)/2], took[len(took)-1], len(took))
+	figures.Log(t, "from a kill to the replacement of all that ran there", took)
 }
 
 // slack is what of the replicas of services that must run is paid and not used; and what that would be with as many as it ever

@@ -1,18 +1,15 @@
 package edge
 
 import (
-	"flag"
-	"slices"
 	"testing"
 	"time"
 
+	"faultlab/labs/internal/figures"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
 	p "faultlab/nodes/edge"
 	"faultlab/nodes/replicated"
 )
-
-var figures = flag.Bool("figures", false, "measure what README.md says in numbers")
 
 // A user asks PoPs directly.
 type user struct {
@@ -92,17 +89,14 @@ func TestARollbackAndADeploymentMayHaveTheSameID(t *testing.T) {
 }
 
 func TestFigures(t *testing.T) {
-	if !*figures {
-		t.Skip("it measures, and judges nothing: -figures")
-	}
+	figures.Measure(t)
 	u := newUser(t)
 	middle := func(what string, times int, f func(i uint64) time.Duration) {
 		var all []time.Duration
 		for i := range times {
 			all = append(all, f(uint64(i)+10))
 		}
-		slices.Sort(all)
-		t.Logf("%s: median %s, longest %s", what, all[len(all)/2], all[len(all)-1])
+		figures.Log(t, what, all)
 	}
 	id := func(i uint64) string { return string(nodes.Request("u", i)) }
 	middle("a value read at the PoP", 99, func(uint64) time.Duration {

@@ -2,11 +2,9 @@ package edge_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
-	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/edge"
 	"faultlab/labs/labstest"
@@ -14,7 +12,10 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
-var trial = labstest.Trial{Lab: edge.Lab(), Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) }}
+var trial = labstest.Trial{
+	Lab: edge.Lab(), WithoutEvents: true,
+	Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) },
+}
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
@@ -24,28 +25,6 @@ func TestThePlatformHolds(t *testing.T) {
 	trial.Holds(t, func(id string, c labstest.Case) bool {
 		return c.Nemesis == "none" && !slices.Contains([]string{"A2", "A3", "E12", "E16", "E18", "E19"}, id)
 	})
-}
-
-func TestGuaranteesNeedNoEvents(t *testing.T) {
-	for _, c := range []struct {
-		bug, nemesis, ids string
-		want              history.Verdict
-	}{
-		{"", "partition:region:for=10s", "E1 E2 E3 E4 E5 E6 E7 E10 A2 R1", history.Pass},
-		{"deploy-untested", "none", "E7", history.Fail},
-		{"cold-read-asks-core", "kill:role:for=9s", "A3", history.Fail},
-	} {
-		run := trial.Do(t, labs.Options{Seed: 1, Bug: c.bug, Nemesis: []string{c.nemesis}})
-		h := *run.History
-		h.Events = nil
-		run.History, run.Options.Program = &h, []string{"third-party"}
-		run.Judge(trial.Lab)
-		for _, j := range run.Judged {
-			if slices.Contains(strings.Fields(c.ids), j.ID) && j.Verdict != c.want {
-				t.Errorf("with bug %q, %s is %v: %s", c.bug, j.ID, j.Verdict, j.Reason)
-			}
-		}
-	}
 }
 
 func TestTheSameSeedGivesTheSameBytes(t *testing.T) {

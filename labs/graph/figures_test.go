@@ -1,22 +1,17 @@
 package graph_test
 
 import (
-	"flag"
-	"slices"
 	"testing"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/figures"
 	"faultlab/nodes/graph"
 )
 
-var figures = flag.Bool("figures", false, "measure what README.md says in numbers")
-
 func TestFigures(t *testing.T) {
-	if !*figures {
-		t.Skip("it measures, and judges nothing: -figures")
-	}
+	figures.Measure(t)
 	h := trial.Do(t, labs.Options{Seed: 1, Nemesis: []string{"none"}}).History
 	took := map[string][]time.Duration{}
 	for i := range h.Ops {
@@ -73,8 +68,7 @@ func TestFigures(t *testing.T) {
 		}
 	}
 	for what, all := range took {
-		slices.Sort(all)
-		t.Logf("%s: median %s, longest %s, of %d", what, all[len(all)/2], all[len(all)-1], len(all))
+		figures.Log(t, what, all)
 	}
 	for seed := range uint64(5) {
 		for _, j := range trial.Do(t, labs.Options{Seed: seed + 1, Nemesis: []string{"kill:leader"}}).Judged {

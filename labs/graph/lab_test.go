@@ -13,7 +13,10 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
-var trial = labstest.Trial{Lab: graph.Lab(), Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) }}
+var trial = labstest.Trial{
+	Lab: graph.Lab(), WithoutEvents: true,
+	Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) },
+}
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
@@ -37,21 +40,6 @@ func TestAJobOutlivesItsCheckpoints(t *testing.T) {
 	}
 	for _, g := range trial.Lab.Guarantees(run.Topology) { // which the lab does not judge, since S may lose too much
 		if r := g.Checker.Check(run.History); r.Verdict == history.Fail || slices.Contains([]string{"B2", "B3", "B4"}, g.ID) && r.Verdict != history.Pass {
-			t.Errorf("%s %v: %s", g.ID, r.Verdict, r.Reason)
-		}
-	}
-}
-
-// The guarantees need no events, because the workload retries every write whose outcome is unknown.
-func TestGuaranteesAreJudgedWithoutEvents(t *testing.T) {
-	run := trial.Do(t, labs.Options{Seed: 2, Nemesis: []string{"partition:region", "kill:leader"}})
-	h := *run.History
-	h.Events = nil
-	for _, g := range trial.Lab.Guarantees(run.Topology) {
-		if g.Tier != labs.TierGuarantee {
-			continue
-		}
-		if r := g.Checker.Check(&h); g.Inside || r.Verdict == history.Fail || g.ID[0] == 'B' && r.Verdict != history.Pass {
 			t.Errorf("%s %v: %s", g.ID, r.Verdict, r.Reason)
 		}
 	}

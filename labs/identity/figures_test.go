@@ -1,25 +1,20 @@
 package identity
 
 import (
-	"flag"
-	"slices"
 	"testing"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/figures"
 	"faultlab/labs/labstest"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
 	"faultlab/nodes/identity"
 )
 
-var figures = flag.Bool("figures", false, "measure what README.md says in numbers")
-
 func TestFigures(t *testing.T) {
-	if !*figures {
-		t.Skip("it measures, and judges nothing: -figures")
-	}
+	figures.Measure(t)
 	trial := labstest.Trial{Lab: Lab(), Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) }}
 	f := factsOf(trial.Do(t, labs.Options{Seed: 1, Nemesis: []string{"none"}}).History)
 	took, size := map[string][]time.Duration{}, map[string]int{}
@@ -59,8 +54,7 @@ func TestFigures(t *testing.T) {
 		took[what] = append(took[what], op.Return-op.Call)
 	}
 	for what, all := range took {
-		slices.Sort(all)
-		t.Logf("%s: median %s, longest %s, of %d", what, all[len(all)/2], all[len(all)-1], len(all))
+		figures.Log(t, what, all)
 	}
 	t.Logf("bytes: %v; a token was taken for %s after its session was ended", size, held)
 	t.Log(silentRotation(f).Reason)

@@ -26,6 +26,18 @@ var medians = flag.Int("medians", 0, "let Bugs do so many seeds of each bug, and
 type Trial struct {
 	Lab   labs.Lab
 	Start func(nodes.Spec) (labs.Cluster, error)
+
+	// WithoutEvents makes Bugs and Holds also judge each run as they would judge third-party nodes, which emit no events. A
+	// guarantee that is not Inside must still catch its bugs, and must still hold.
+	WithoutEvents bool
+}
+
+// blind returns the results that a run gets without the events of its nodes.
+func (x Trial) blind(run *labs.Run) []labs.Judged {
+	h, blind := *run.History, *run
+	h.Events, blind.History, blind.Options.Image = nil, &h, "third-party"
+	blind.Judge(x.Lab)
+	return blind.Judged
 }
 
 // Do does one run, and asserts that each client had one operation at a time, with time between them.
@@ -75,7 +87,15 @@ func (x Trial) caught(t *testing.T, bug nodes.Bug, seed int) string {
 	if bug.Nemesis != "" {
 		o.Nemesis = strings.Split(bug.Nemesis, ",")
 	}
-	for _, j := range x.Do(t, o).Judged {
+	run := x.Do(t, o)
+	var blind []labs.Judged
+	if x.WithoutEvents && run.Verdict == history.Fail && bug.Unobservable == "" {
+		blind = x.blind(run)
+	}
+	for i, j := range run.Judged {
+		if blind != nil && !j.Inside {
+			j.Result = blind[i].Result
+		}
 		counts := j.Tier == labs.TierGuarantee || j.Tier == labs.TierImplementation && bug.Unobservable != ""
 		if j.Verdict == history.Fail && counts && slices.Contains(bug.Refutes, j.ID) {
 			return fmt.Sprintf("seed %d, %s: %s", seed, j.ID, j.Reason)
@@ -134,6 +154,14 @@ func (x Trial) Holds(t *testing.T, always func(id string, c Case) bool) {
 			for _, j := range run.Judged {
 				if !acceptable(j, c, always(j.ID, c)) {
 					t.Errorf("%s %v: %s", j.ID, j.Verdict, j.Reason)
+				}
+			}
+			if !x.WithoutEvents {
+				return
+			}
+			for i, j := range x.blind(run) {
+				if j.Tier == labs.TierGuarantee && !j.Inside && j.Verdict != run.Judged[i].Verdict {
+					t.Errorf("%s is %v, but %v without events: %s", j.ID, run.Judged[i].Verdict, j.Verdict, j.Reason)
 				}
 			}
 		})

@@ -1,25 +1,20 @@
 package lakehouse_test
 
 import (
-	"flag"
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
 	"faultlab/labs"
+	"faultlab/labs/internal/figures"
 	l "faultlab/nodes/lakehouse"
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
 )
 
-var figures = flag.Bool("figures", false, "measure what README.md says in numbers")
-
 func TestFigures(t *testing.T) {
-	if !*figures {
-		t.Skip("it measures, and judges nothing: -figures")
-	}
+	figures.Measure(t)
 	took := map[string][]time.Duration{}
 	for i, ops := 0, trial.Do(t, labs.Options{Seed: 1, Nemesis: []string{"none"}}).History.Ops; i < len(ops); i++ {
 		op := &ops[i]
@@ -34,9 +29,7 @@ func TestFigures(t *testing.T) {
 	}
 	for _, region := range []string{"A", "B", "C"} {
 		for _, what := range []string{"commit in ", "query in "} {
-			all := took[what+region]
-			slices.Sort(all)
-			t.Logf("%s%s: median %v, 99th percentile %v, of %d", what, region, all[len(all)/2], all[len(all)*99/100], len(all))
+			figures.Log(t, what+region, took[what+region])
 		}
 	}
 	for _, writers := range []int{1, 4, 16} {

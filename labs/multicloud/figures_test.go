@@ -1,22 +1,17 @@
 package multicloud_test
 
 import (
-	"flag"
-	"slices"
 	"testing"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/figures"
 	p "faultlab/nodes/multicloud"
 )
 
-var figures = flag.Bool("figures", false, "measure what README.md says in numbers")
-
 func TestFigures(t *testing.T) {
-	if !*figures {
-		t.Skip("it measures, and judges nothing: -figures")
-	}
+	figures.Measure(t)
 	run := trial.Do(t, labs.Options{Seed: 1, Nemesis: []string{"none"}})
 	log := entries(run.History)
 	placed, took := map[p.Key]time.Duration{}, map[string][]time.Duration{}
@@ -49,7 +44,7 @@ func TestFigures(t *testing.T) {
 		held += (run.History.End - from).Minutes()
 	}
 	for _, cloud := range p.Clouds {
-		t.Logf("%s: ready after %s, median of %d", cloud, median(took[cloud]), len(took[cloud]))
+		figures.Log(t, cloud+": time until ready", took[cloud])
 	}
 	t.Logf("%.1f calls to providers for each resource and minute, with %.0f resources", float64(run.Reached["multicloud: a provider was called"])/held, held/run.History.End.Minutes())
 	t.Logf("what may be anywhere costs %.0f %% of what it would at random", 100*float64(paid)/random)
@@ -72,7 +67,7 @@ func TestFigures(t *testing.T) {
 			}
 		}
 	}
-	t.Logf("from the loss of a cloud to a machine elsewhere: %s, longest %s, of %d", median(moved), slices.Max(moved), len(moved))
+	figures.Log(t, "from the loss of a cloud to a machine elsewhere", moved)
 }
 
 // entries are what control nodes told of their log, each once.
@@ -85,9 +80,4 @@ func entries(h *history.History) (all []history.Event) {
 		}
 	}
 	return all
-}
-
-func median(all []time.Duration) time.Duration {
-	slices.Sort(all)
-	return all[len(all)/2]
 }

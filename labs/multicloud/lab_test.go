@@ -12,7 +12,10 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
-var trial = labstest.Trial{Lab: multicloud.Lab(), Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) }}
+var trial = labstest.Trial{
+	Lab: multicloud.Lab(), WithoutEvents: true,
+	Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) },
+}
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 

@@ -14,7 +14,10 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
-var trial = labstest.Trial{Lab: queue.Lab(), Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) }}
+var trial = labstest.Trial{
+	Lab: queue.Lab(), WithoutEvents: true,
+	Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) },
+}
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
@@ -62,35 +65,6 @@ func TestConsumersDrainWithoutWaitingForWhatCannotCome(t *testing.T) {
 		final := ops[slices.IndexFunc(ops, func(op history.Op) bool { return op.Phase == history.Final }):]
 		if took := run.History.End - final[0].Call; run.Verdict != history.Pass || took > 2500*time.Millisecond {
 			t.Errorf("seed %d: %v, and the end took %v", seed, run.Verdict, took)
-		}
-	}
-}
-
-// withoutEvents returns the verdicts on a run whose nodes had emitted no events.
-func withoutEvents(run *labs.Run) map[string]history.Result {
-	h := *run.History
-	h.Events = nil
-	results := map[string]history.Result{}
-	for _, g := range queue.Lab().Guarantees(run.Topology) {
-		if g.Tier == labs.TierGuarantee {
-			results[g.ID] = g.Checker.Check(&h)
-		}
-	}
-	return results
-}
-
-func TestGuaranteesNeedOnlyTheClientsHistory(t *testing.T) {
-	run := trial.Do(t, labs.Options{Seed: 1, Plan: labstest.Plan(t, "takeover"), Time: 40 * time.Second})
-	results := withoutEvents(run)
-	for _, j := range run.Judged {
-		if r := results[j.ID]; j.Tier == labs.TierGuarantee && j.Verdict == history.Pass && r.Verdict != history.Pass {
-			t.Errorf("%s %v: %s", j.ID, r.Verdict, r.Reason)
-		}
-	}
-	for bug, id := range map[string]string{"child-before-parent-end": "Q9", "heal-discards-minority": "Q14", "geo-dedup-ignores-producer": "Q11"} {
-		run := trial.Do(t, labs.Options{Seed: 1, Bug: bug, Plan: labstest.Plan(t, "takeover"), Time: 40 * time.Second})
-		if r := withoutEvents(run)[id]; r.Verdict != history.Fail {
-			t.Errorf("%s: %s %v: %s", bug, id, r.Verdict, r.Reason)
 		}
 	}
 }

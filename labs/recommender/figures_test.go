@@ -2,23 +2,18 @@ package recommender
 
 import (
 	"context"
-	"flag"
-	"slices"
 	"testing"
 	"time"
 
 	"faultlab/labs"
+	"faultlab/labs/internal/figures"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
 	r "faultlab/nodes/recommender"
 )
 
-var figures = flag.Bool("figures", false, "measure what README.md says in numbers")
-
 func TestFigures(t *testing.T) {
-	if !*figures {
-		t.Skip("it measures, and judges nothing: -figures")
-	}
+	figures.Measure(t)
 	run, err := labs.Do(context.Background(), Lab(), labs.Options{Seed: 1, Nemesis: []string{"none"}, Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) }})
 	if err != nil {
 		t.Fatal(err)
@@ -70,8 +65,7 @@ func TestFigures(t *testing.T) {
 		}
 	}
 	for what, all := range took {
-		slices.Sort(all)
-		t.Logf("%s: median %s, 99th percentile %s, of %d", what, all[len(all)/2], all[len(all)*99/100], len(all))
+		figures.Log(t, what, all)
 	}
 	t.Logf("after a minute, of %.0f exposures: %.2f clicks for each; %.2f for popular items, %.2f for the best there are; popular for want of a model: %d of %d", n, ours/n, popular/n, best/n, fallbacks, len(took["recommend"]))
 	t.Logf("a job moves %d kB", (r.Rounds*6+3*2)*8*(r.Items*r.Width+r.Items+r.Steps)/1000)

@@ -2,7 +2,6 @@ package recommender_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -16,7 +15,10 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-var trial = labstest.Trial{Lab: recommender.Lab(), Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) }}
+var trial = labstest.Trial{
+	Lab: recommender.Lab(), WithoutEvents: true,
+	Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) },
+}
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
@@ -25,26 +27,6 @@ func TestTheGuideIsTrue(t *testing.T) { trial.Guide(t) }
 func TestThePlatformHolds(t *testing.T) {
 	always := []string{"S1", "S2", "S3", "S4", "S5", "S7", "S15", "R1"}
 	trial.Holds(t, func(id string, c labstest.Case) bool { return c.Nemesis == "none" && slices.Contains(always, id) })
-}
-
-func TestGuaranteesAboutEventsAndExperimentsNeedOnlyTheHistory(t *testing.T) {
-	for _, c := range []struct {
-		bug, ids string
-		want     history.Verdict
-	}{
-		{"", "S3 S5 S9 S15", history.Pass}, {"fallback-in-variant", "S15", history.Fail}, {"one-bucket-short", "S5", history.Fail},
-	} {
-		run := trial.Do(t, labs.Options{Seed: 1, Bug: c.bug, Nemesis: []string{"none"}})
-		h := *run.History
-		h.Events = nil
-		run.History, run.Options.Program = &h, []string{"third-party"}
-		run.Judge(trial.Lab)
-		for _, j := range run.Judged {
-			if slices.Contains(strings.Fields(c.ids), j.ID) && j.Verdict != c.want {
-				t.Errorf("with bug %q, %s is %v: %s", c.bug, j.ID, j.Verdict, j.Reason)
-			}
-		}
-	}
 }
 
 // Experiment has a field Name, which hides the method by which requests name their session.

@@ -22,7 +22,10 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
-var trial = labstest.Trial{Lab: settlement.Lab(), Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) }}
+var trial = labstest.Trial{
+	Lab: settlement.Lab(), WithoutEvents: true,
+	Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) },
+}
 
 // The bugs that clients can observe are caught without the events of nodes.
 func TestEveryKnownBugIsCaught(t *testing.T) {

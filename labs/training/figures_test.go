@@ -1,7 +1,6 @@
 package training_test
 
 import (
-	"flag"
 	"fmt"
 	"slices"
 	"testing"
@@ -9,21 +8,18 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/figures"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/training"
 	"faultlab/nodes/training/model"
 )
 
-var figures = flag.Bool("figures", false, "measure what README.md says in numbers")
-
 const long = 2 * time.Minute
 
 // TestFigures measures; it judges nothing but that there is something to measure.
 func TestFigures(t *testing.T) {
-	if !*figures {
-		t.Skip("it measures, and judges nothing: -figures")
-	}
+	figures.Measure(t)
 	full := 0.0
 	for _, workers := range []string{"12", "8", "4"} {
 		plan := nemesis.Schedule{{Kind: "ops", Form: "resize", Group: workers, For: long}}
