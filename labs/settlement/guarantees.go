@@ -149,8 +149,8 @@ func (j *judge) implementationChecks() []labs.Guarantee {
 			Checker: check(j.stepsOnce),
 		}, {
 			ID: "L23", Name: "upkeep", Since: 2, Timed: true, Inside: true,
-			Statement: fmt.Sprintf("Replicas scrub their disks and take snapshots automatically, and few Raft commands have "+
-				"no effect. No exchange rate is quoted for more than %s.", judging.Limit(j.tuning.RateLifetime)),
+			Statement: fmt.Sprintf("Replicas scrub their disks and take snapshots automatically. No exchange rate is "+
+				"quoted for more than %s.", judging.Limit(j.tuning.RateLifetime)),
 			Checker: check(j.upkeep),
 		},
 		elections,

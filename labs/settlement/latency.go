@@ -28,18 +28,16 @@ const (
 // budgets returns the latency and message budgets of L19.
 func (j *judge) budgets() checker.Calm {
 	const (
-		perHeartbeat = 4  // a follower that has entries in flight also gets an empty append, and answers both
-		perWindow    = 50 // messages to close and settle a window
-		perRequest   = 30 // a commit takes 10 messages, and a payment two to eight commits
-		perRelay     = 4  // to forward a request to a follower, and be redirected to the leader
+		perWindow  = 50 // messages to close and settle a window
+		perRequest = 30 // a commit takes 10 messages, and a payment two to eight commits
+		perRelay   = 4  // to forward a request to a follower, and be redirected to the leader
 	)
-	heartbeats := perHeartbeat * len(j.layout.shards) * (len(j.layout.ledger) - 1)
-	perSecond := func(n int, interval time.Duration) int { return int(time.Duration(n) * time.Second / interval) }
+	// A follower that has entries in flight answers an empty append with each heartbeat.
+	heartbeats := 2 * judging.Heartbeats(s.System(), j.topology, j.layout.groups())
 	relays := int(j.tuning.EarlyReply / replicated.GatewayRetry.Duration(j.topology))
 	return checker.Calm{
 		Class: "requests", Within: j.latencyBound, After: judging.Recovery, Served: replied,
-		PerSecond: perSecond(heartbeats, j.tuning.Heartbeat) +
-			perSecond(perWindow*len(j.layout.regions), j.tuning.WindowLength),
+		PerSecond:    heartbeats + int(time.Duration(perWindow*len(j.layout.regions))*time.Second/j.tuning.WindowLength),
 		PerOperation: perRequest,
 		Each: func(op *history.Op) int {
 			if _, _, pays := bodyOf(op.In); pays && !j.local(op) {

@@ -92,11 +92,6 @@ func TestUpkeepIsDone(t *testing.T) {
 	done := func(index uint64) history.Event {
 		return history.Event{Node: "l1", Event: s.Digest{Shard: "EU1", Index: index}}
 	}
-	ordered := func(index uint64) history.Event {
-		e := done(index)
-		e.At = startUp
-		return e
-	}
 	sealed := func(size uint64) history.Event {
 		return history.Event{At: 59 * time.Second, Node: "l1", Event: s.Sealed{Shard: "EU1", Size: size}}
 	}
@@ -126,7 +121,6 @@ func TestUpkeepIsDone(t *testing.T) {
 		{"one rate comes back to where it was", nil, append(scanned(32), rates(3*time.Second, 0)[:3]...), ""},
 		{"a log is cut", nil, append(scanned(32), sealed(4000), kept(1), done(2000), kept(2001), done(4000)), ""},
 		{"a log grows", nil, append(scanned(32), sealed(4000), kept(1), done(2000), done(4000)), "3999 commands"},
-		{"much is ordered for nothing", nil, append(scanned(32), sealed(320), ordered(640), ordered(1280)), "640 commands of EU1 since the last heal, which added only 0 entries"},
 		{"a snapshot is taken", snapshot, append(scanned(32), sealed(640), done(640), kept(650)), ""},
 		{"a snapshot is not taken", snapshot, append(scanned(32), sealed(640), kept(1), done(640)), "at command 1 of 640"},
 	} {

@@ -12,8 +12,7 @@ import (
 // This file judges L23: nodes scrub their disks, keep their Raft logs short, and quote no stale rate.
 
 func (j *judge) upkeep(f *facts) history.Result {
-	r, bad := f.first((*facts).staleRates, (*facts).sourceHeeded, (*facts).longTails, (*facts).noSnapshot,
-		j.orderedForNothing, (*facts).unread)
+	r, bad := f.first((*facts).staleRates, (*facts).sourceHeeded, (*facts).longTails, (*facts).noSnapshot, (*facts).unread)
 	if bad {
 		return r
 	}
@@ -111,37 +110,6 @@ func (f *facts) longTails() (r history.Result, bad bool) {
 			if from, began := kept[replica{e.Node, x.Shard}]; began && x.Index > from+f.longestTail(from) {
 				return byNode(e, "had applied %d commands of %s since its last snapshot; the limit is %d",
 					x.Index-from, x.Shard, f.longestTail(from)), true
-			}
-		}
-	}
-	return r, false
-}
-
-// orderedForNothing finds a shard that in calm orders more commands than it has entries. Most commands make one or more; those
-// that make none are repeated for want of an answer, or say that something is over.
-func (j *judge) orderedForNothing(f *facts) (r history.Result, bad bool) {
-	// Entries are only known by whole blocks. Each repeat of a step may add a command without an entry.
-	slack, perEntry := 170+j.tuning.BlockEntries, uint64(1+j.repeats())
-	type replica struct{ node, shard string }
-	type count struct{ commands, entries uint64 }
-	now, from := map[replica]count{}, map[replica]count{}
-	for i := range f.h.Events {
-		e := &f.h.Events[i]
-		switch x := e.Event.(type) {
-		case s.Sealed:
-			at := replica{e.Node, x.Shard}
-			now[at] = count{now[at].commands, x.Size}
-		case s.Digest:
-			at := replica{e.Node, x.Shard}
-			now[at] = count{x.Index, now[at].entries}
-			began, known := from[at]
-			switch {
-			case e.At < f.h.Healed+startUp: // members that come back are ordered too
-			case !known:
-				from[at] = now[at]
-			case x.Index-began.commands > perEntry*(now[at].entries-began.entries)+slack:
-				return byNode(e, "had applied %d commands of %s since the last heal, which added only %s",
-					x.Index-began.commands, x.Shard, judging.Count(now[at].entries-began.entries, "entry")), true
 			}
 		}
 	}

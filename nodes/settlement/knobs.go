@@ -64,7 +64,6 @@ type Tuning struct {
 	ScrubInterval time.Duration // scrub-interval
 	Tick          time.Duration // the resolution of a leader's timeouts
 	Election      time.Duration // a shard's election timeout at the default of raft-election-timeout
-	Heartbeat     time.Duration // raft-heartbeat
 
 	BlockEntries    uint64 // block-entries
 	KeptSegments    uint64 // kept-segments
@@ -73,7 +72,6 @@ type Tuning struct {
 
 // TuningOf returns the tuning of the run that has topology t.
 func TuningOf(t nodes.Topology) Tuning {
-	d := design()
 	return Tuning{
 		KeyWindow:     keyWindow.Duration(t),
 		PaymentExpiry: paymentExpiry.Duration(t),
@@ -88,11 +86,10 @@ func TuningOf(t nodes.Topology) Tuning {
 		ScrubInterval: scrubInterval.Duration(t),
 		Tick:          replicated.TickInterval,
 		Election:      election,
-		Heartbeat:     d.HeartbeatKnob().Duration(t),
 
 		BlockEntries:    uint64(blockEntries.Int(t)),
 		KeptSegments:    uint64(keptSegments.Int(t)),
-		SnapshotEntries: uint64(d.SnapshotKnob().Int(t)),
+		SnapshotEntries: uint64(design().SnapshotKnob().Int(t)),
 	}
 }
 
