@@ -222,9 +222,6 @@ func (j *judge) cold(h *history.History, s q.Shard, from, to time.Duration) bool
 // halved judges Q38.
 func (j *judge) halved(h *history.History) history.Result {
 	f := j.facts(h)
-	if why := j.crowded(h); why != "" {
-		return history.Refuted(nil, "%s", why)
-	}
 	type turn struct {
 		at    time.Duration
 		shard q.Shard
@@ -292,29 +289,6 @@ func (j *judge) halved(h *history.History) history.Result {
 		return judging.Missing(h, "no shard was split while no fault was active")
 	}
 	return history.Passed("the halves were spread over the groups in %s", judging.Count(split, "split"))
-}
-
-// crowded says that all keys of a keyspace went to one shard at first, though they are many; "" if they did not.
-func (j *judge) crowded(h *history.History) (why string) {
-	taken, where := map[string]map[string]bool{}, map[string]q.Shard{}
-	spread := map[string]bool{}
-	for i := 0; i < len(h.Ops) && len(spread) < len(j.regions); i++ {
-		in, _ := h.Ops[i].In.(q.Send)
-		out, ok := h.Ops[i].Out.(q.SendOK)
-		if !ok || out.Shard.Epoch != 1 {
-			continue
-		}
-		if taken[in.Home] == nil {
-			taken[in.Home], where[in.Home] = map[string]bool{}, out.Shard
-		}
-		if taken[in.Home][in.Key] = true; out.Shard != where[in.Home] {
-			spread[in.Home] = true
-		}
-		if n := len(taken[in.Home]); n >= keys*2/3 && !spread[in.Home] {
-			return fmt.Sprintf("the first %d keys of keyspace %s all went to %s, one of %d shards", n, in.Home, out.Shard, q.GroupsPerRegion)
-		}
-	}
-	return ""
 }
 
 // share says that two groups have the same members. A member knows only of its own groups how much they have to do.

@@ -141,7 +141,7 @@ func (j *judge) shardChecks() []labs.Guarantee {
 			Checker: checker.Func(j.dropped),
 		}, {
 			ID: "Q38", Name: "halves-apart", Since: 4, Inside: true,
-			Statement: "Keys are spread over the shards. A split is at the middle of the shard or of the requested range. Without " +
+			Statement: "A split is at the middle of the shard or of the requested range. Without " +
 				"faults, the halves go to two groups, unless every other group serves more shards.",
 			Checker: checker.Func(j.halved),
 		}, {

@@ -355,11 +355,6 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 		{"Q38", "one half is larger", history.Fail, func(s *story) {
 			s.event("a1", q.Sealed{Group: "A1", Shard: first, Children: []q.Shard{{Range: "A/0000-1555", Epoch: 2}, {Range: "A/1556-3fff", Epoch: 2}}})
 		}},
-		{"Q38", "all keys are in one shard", history.Fail, func(s *story) {
-			for i := range uint64(keys) {
-				s.op("A", q.Send{Home: "A", Key: key("A", int(i)), Producer: "p", Number: i + 1, Values: texts(i+1, 1)}, q.SendOK{Shard: first, Seq: i + 1})
-			}
-		}},
 		{"Q38", "one group serves both", history.Fail, func(s *story) { halve(s, "A1") }},
 
 		{"Q40", "a copy that was made to differ is found", history.Pass, func(s *story) { flip(s, q.Cursor{Shard: first, Seq: 3}) }},

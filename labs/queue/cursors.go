@@ -2,6 +2,7 @@ package queue
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -216,19 +217,14 @@ func compareShards(a, b q.Shard) int {
 // parents. A run without either is not judged.
 func (j *judge) opened(h *history.History) history.Result {
 	f := j.facts(h)
-	type parent struct {
-		q.Cursor
-	}
-	parents := map[q.Shard][]parent{}
-	for s, end := range f.seals {
+	parents := map[q.Shard][]q.Cursor{}
+	for _, s := range slices.SortedFunc(maps.Keys(f.seals), compareShards) {
+		end := f.seals[s]
 		for _, c := range end.children {
 			if generationOf(c) == generationOf(s) {
-				parents[c] = append(parents[c], parent{q.Cursor{Shard: s, Seq: min(end.seq, f.limit(s))}})
+				parents[c] = append(parents[c], q.Cursor{Shard: s, Seq: min(end.seq, f.limit(s))})
 			}
 		}
-	}
-	for _, list := range parents {
-		slices.SortFunc(list, func(a, b parent) int { return compareShards(a.Shard, b.Shard) })
 	}
 	if len(parents) == 0 {
 		return judging.Missing(h, "no shard was split or merged")

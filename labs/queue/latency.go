@@ -46,7 +46,7 @@ func (j *judge) prompt(class string, perMille, atLeast int, of func(in any) (hom
 			Within: func(op *history.Op) time.Duration {
 				home, wait, ok := of(op.In)
 				region, _ := f.served(home, op.Call)
-				if !ok || f.changed(home, op.Call-promotionKnown, op.Return+j.MirrorInterval) {
+				if !ok || senseless(op.In) || f.changed(home, op.Call-promotionKnown, op.Return+j.MirrorInterval) {
 					return 0
 				}
 				return promptWithin + time.Duration(wait)*time.Millisecond + 3*j.way(op.Region, region)
@@ -73,36 +73,26 @@ func promoting(op *history.Op) int {
 
 func sending(in any) (home string, wait int, ok bool) {
 	s, ok := in.(q.Send)
-	return s.Home, 0, ok && !apart(s) && !senseless(in)
+	return s.Home, 0, ok && !apart(s)
 }
 
 func (j *judge) polling(in any) (home string, wait int, ok bool) {
-	if senseless(in) {
-		return "", 0, false
-	}
 	switch in := in.(type) {
 	case q.Poll:
 		if in.After == 0 { // whether the group has dealt with the parents may have to be asked again
 			return in.Home, in.WaitMs + int(j.ShardRetry.Milliseconds()), true
 		}
 		return in.Home, in.WaitMs, true
-	case q.Commit:
-		return in.Home, 0, true
-	case q.Deliver:
-		return in.Home, 0, true
+	case q.Commit, q.Deliver:
+		return keyspaceOf(in), 0, true
 	}
 	return "", 0, false
 }
 
 func joining(in any) (home string, wait int, ok bool) {
-	if senseless(in) {
-		return "", 0, false
-	}
-	switch in := in.(type) {
-	case q.Join:
-		return in.Home, 0, true
-	case q.Leave:
-		return in.Home, 0, true
+	switch in.(type) {
+	case q.Join, q.Leave:
+		return keyspaceOf(in), 0, true
 	}
 	return "", 0, false
 }
@@ -288,7 +278,7 @@ func (j *judge) eachKind(h *history.History) history.Result {
 			kinds = append(kinds, k)
 		}
 		asked[k] = append(asked[k], i)
-		if op.Outcome != history.OK && !refusable(op) || op.Return-op.Call > usually+time.Duration(wait)*time.Millisecond+3*j.way(op.Region, region) {
+		if !answered(op) || op.Return-op.Call > usually+time.Duration(wait)*time.Millisecond+3*j.way(op.Region, region) {
 			slow[k] = append(slow[k], i)
 		}
 	}
@@ -307,15 +297,4 @@ func (j *judge) eachKind(h *history.History) history.Result {
 		return history.Scarce("no gateway got enough requests of one type after recovery")
 	}
 	return history.Passed("the median was within its limit for %s of gateway and request type", judging.Count(judged, "combination"))
-}
-
-// refusable says that an operation was refused, and that there may be a cause for it: see caused.
-func refusable(op *history.Op) bool {
-	_, refused := op.Out.(q.Refused)
-	refused = refused || op.Out == any(q.NotNow{Why: q.TooOld})
-	switch op.In.(type) {
-	case q.Send, q.Poll, q.Commit:
-		return refused
-	}
-	return false
 }

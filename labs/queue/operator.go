@@ -8,7 +8,6 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
-	"faultlab/nodes"
 	q "faultlab/nodes/queue"
 )
 
@@ -53,15 +52,13 @@ func (w *workload) operator(c *labs.Client) *operator {
 	return o
 }
 
-// after is the region that takes over from another, so that no two do.
+// after returns the region that takes over from another, so that no two do.
 func (w *workload) after(region string) string {
-	regions := w.regions
-	for i, r := range regions {
-		if r == region {
-			return regions[(i+1)%len(regions)]
-		}
+	at := slices.Index(w.regions, region)
+	if at < 0 {
+		return ""
 	}
-	return ""
+	return w.regions[(at+1)%len(w.regions)]
 }
 
 // busy says whether the operator, who is a producer too, has something to do now.
@@ -254,7 +251,7 @@ func (o *operator) flip(w *workload, c *labs.Client, home string) any {
 func (w *workload) nearest(region string) (home string) {
 	least := time.Duration(1<<63 - 1)
 	for _, r := range w.regions {
-		if way := w.topology.RoundTrip(nodes.Member{Region: region}, nodes.Member{Region: r}); r != region && way < least {
+		if way := w.way(region, r); r != region && way < least {
 			home, least = r, way
 		}
 	}

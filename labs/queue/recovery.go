@@ -84,7 +84,7 @@ func allPairs(t nodes.Topology) []string {
 // the keyspace; how far groups are, for all, since a copy of a cursor is never ahead of it. A group that nobody joined, for
 // want of clients, is none.
 func (j *judge) undrained(h *history.History) (left []string) {
-	last := map[string]q.Described{}
+	last := lastDescribed(h)
 	done := map[progress]uint64{}
 	joined := map[[2]string]bool{}
 	for i := range h.Ops {
@@ -95,9 +95,6 @@ func (j *judge) undrained(h *history.History) (left []string) {
 		out, ok := op.Out.(q.Described)
 		if !ok || op.Phase != history.Final {
 			continue
-		}
-		if out.Region == out.Served {
-			last[op.In.(q.Describe).Home] = out
 		}
 		for _, s := range out.Shards {
 			for _, c := range s.Cursors {
@@ -110,7 +107,10 @@ func (j *judge) undrained(h *history.History) (left []string) {
 		}
 	}
 	for _, home := range j.regions {
-		for _, s := range last[home].Shards {
+		if last[home] == nil {
+			continue
+		}
+		for _, s := range last[home].Out.(q.Described).Shards {
 			for _, group := range []string{plainGroup, sinkGroup} {
 				if at := done[progress{group, s.Shard}]; at < s.End && joined[[2]string{home, group}] {
 					left = append(left, fmt.Sprintf("group %s has committed %d of %d records of %s", group, at, s.End, s.Shard))

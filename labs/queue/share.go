@@ -2,6 +2,7 @@ package queue
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/checker/history"
@@ -64,7 +65,7 @@ func (j *judge) shared(h *history.History) history.Result {
 					g.group, g.home, g.number, op.Call-h.Ops[l.op].Return)
 			}
 		}
-		if isOwn(in.Group) {
+		if strings.HasPrefix(in.Group, ownGroup+" ") {
 			taken := 0
 			for _, c := range out.Shards {
 				from, to, _ := c.Shard.Span()
@@ -99,11 +100,6 @@ func (j *judge) shared(h *history.History) history.Result {
 	}
 	r := history.Passed("all %d assignments were even and disjoint, %d of them to a single consumer", lists, alone)
 	return judging.Enough(r, lists, 50, "joins were answered")
-}
-
-// isOwn says that a group is one with a single member.
-func isOwn(group string) bool {
-	return len(group) > len(ownGroup) && group[:len(ownGroup)+1] == ownGroup+" "
 }
 
 // inOrderOfReturn is all operations by when they returned.
