@@ -229,3 +229,21 @@ func TestEachCheckFailsOnItsSmallestViolation(t *testing.T) {
 		}
 	}
 }
+
+func TestAFlappingPartitionIsNoOutage(t *testing.T) {
+	top, _ := topology(0)
+	w := history.Window{Kind: "partition", Nodes: []string{"am3"}, Start: 10 * s, End: 20 * s, Took: true}
+	var members []history.Member
+	for _, m := range top.Members {
+		id := string(m.ID)
+		if members = append(members, history.Member{ID: id, Region: m.Region}); id != "am3" {
+			w.Cuts = append(w.Cuts, history.Link{From: id, To: "am3"}, history.Link{From: "am3", To: id})
+		}
+	}
+	for form, want := range map[string]history.Verdict{"one-node": history.Fail, "flapping": history.NotJudged} {
+		w.Form = form
+		if r := judge("H8", history.History{Members: members, Windows: []history.Window{w}, End: time.Minute}); r.Verdict != want {
+			t.Errorf("partition:%s without an incident is %v: %s", form, r.Verdict, r.Reason)
+		}
+	}
+}

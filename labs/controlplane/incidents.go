@@ -41,9 +41,11 @@ func (f *facts) outages() (all []outage) {
 	return all
 }
 
-// downsOnly returns the machine that w kills, pauses or cuts off, or "" if w affects any other node.
+// downsOnly returns the machine that w kills, pauses or cuts off, or "" if w affects any other node. A flapping
+// partition keeps no machine down: reports get through between its cuts.
 func (f *facts) downsOnly(w history.Window) string {
-	if w.Took && len(w.Nodes) == 1 && isMachine(w.Nodes[0]) && labs.OneDown(len(f.h.Members), []history.Window{w}) {
+	one := len(w.Nodes) == 1 && isMachine(w.Nodes[0])
+	if one && w.Took && w.Form != "flapping" && labs.OneDown(len(f.h.Members), []history.Window{w}) {
 		return w.Nodes[0]
 	}
 	return ""
@@ -53,7 +55,7 @@ func (f *facts) downsOnly(w history.Window) string {
 func downsMachine(d time.Duration) func(nemesis.Schedule) string {
 	return labs.Lacks("no fault of this run keeps a single machine down for "+judging.Limit(d), func(f nemesis.Fault) bool {
 		machine := len(f.Nodes) == 1 && isMachine(string(f.Nodes[0])) || strings.HasPrefix(f.Role, busiest)
-		downs := f.Kind == "partition" || labs.DownsOne(nemesis.Schedule{f}) == ""
+		downs := f.Kind == "partition" && f.Form != "flapping" || labs.DownsOne(nemesis.Schedule{f}) == ""
 		return downs && f.For >= d && (machine || f.Step != nil) // a step chooses its node later
 	})
 }
