@@ -45,14 +45,11 @@ func entryOf(out any) uint64 {
 }
 
 // configLinearizable judges the replies that operators got. Where the controllers have reported their log, it also compares
-// the replies with the log, because only the log tells a repeated change from one that an administrator made.
+// the replies with the log.
 func configLinearizable(f *facts) history.Result {
 	res := repliesInOrder(f.h)
 	if res.Verdict == history.Fail || !f.logged {
 		return res
-	}
-	if once := changedOnce(f); once.Verdict == history.Fail {
-		return once
 	}
 	return linearizable(f)
 }
@@ -122,7 +119,8 @@ func changedOnce(f *facts) history.Result {
 		}
 		made[e.ID] = e.Entry
 	}
-	return history.Passed("each change was made once")
+	res := history.Passed("%s took effect once each", judging.Count(len(made), "change"))
+	return judging.Enough(res, len(made), 5, "changes took effect")
 }
 
 func freezeHolds(f *facts) history.Result {

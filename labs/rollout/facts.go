@@ -69,9 +69,7 @@ func factsOf(t nodes.Topology) func(*history.History) *facts {
 		}
 		first := r.Founding()
 		for _, v := range first {
-			if f.logged {
-				f.versions[v.Number] = v
-			}
+			f.versions[v.Number] = v
 		}
 		for i := range h.Ops {
 			if out, ok := h.Ops[i].Out.(r.Published); ok {

@@ -20,7 +20,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 }
 
 // safety returns the guarantees other than availability and recovery. Those that are Inside need the controllers' log: no
-// reply says which version was at which step at an entry, or when the controllers rolled a version back.
+// reply says which version was at which step at an entry, or whose change an entry is.
 func safety(known *labs.Facts[*facts]) []labs.Guarantee {
 	return []labs.Guarantee{
 		{
@@ -54,7 +54,7 @@ func safety(known *labs.Facts[*facts]) []labs.Guarantee {
 			Checker:   known.Judge(rollbackBound),
 		}, {
 			ID: "V7", Name: "config-linearizable",
-			Statement: "Operators' changes and reads are linearizable, and each change takes effect at most once.",
+			Statement: "Operators' changes and reads are linearizable.",
 			Checker:   known.Judge(configLinearizable),
 		}, {
 			ID: "V8", Name: "shadow-unseen", Inside: true,
@@ -69,6 +69,10 @@ func safety(known *labs.Facts[*facts]) []labs.Guarantee {
 			Statement: "A comparison lists only real differences between a shadow version and the proven version, and all " +
 				"of them if no fault was active.",
 			Checker: known.Judge(differencesAreReal),
+		}, {
+			ID: "V17", Name: "changes-once", Inside: true,
+			Statement: "An operator's change takes effect at most once, however often it is retried.",
+			Checker:   known.Judge(changedOnce),
 		},
 	}
 }

@@ -50,6 +50,10 @@ func TestEachCheckFailsOnItsSmallestViolation(t *testing.T) {
 		{"V14", history.History{Events: released(seven, whole), Ops: ops{op(2, ask, answer(4)), op(3, ask, answer(3))}}},
 		{"V15", history.History{Events: released(divides, whole), Ops: slices.Repeat(ops{op(2, ask, answer(3))}, r.Enough)}},
 		{"V16", history.History{Events: released(seven, 0), Windows: []history.Window{{Kind: "kill", Down: controllers, End: 5 * s, Took: true}}}},
+		{"V17", history.History{
+			Ops:    ops{op(1, r.Freeze{ID: "a"}, r.Frozen{Entry: 3})},
+			Events: []history.Event{logged(1, r.Changed{Entry: 2, ID: "a"}), logged(1, r.Changed{Entry: 3, ID: "a"})},
+		}},
 		{"R2", history.History{Events: released(seven, 0)}},
 	} {
 		for _, m := range top.Members {

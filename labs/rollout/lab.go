@@ -1,5 +1,5 @@
 // Package rollout is the lab of the service in nodes/rollout: its topology, what users and operators ask, and its
-// guarantees and checks V1 to V16, A1 to A3, R1 and R2. README.md lists them.
+// guarantees and checks V1 to V17, A1 to A3, R1 and R2. README.md lists them.
 package rollout
 
 import (

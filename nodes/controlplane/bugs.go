@@ -25,11 +25,11 @@ var bugs = []nodes.Bug{
 	{
 		Name:    staleEnactor,
 		About:   "a plan's generation is checked when the plan is sent, but not when it is applied (AWS DynamoDB, October 2025)",
-		Refutes: []string{"H1"}, Seeds: 2,
+		Refutes: []string{"H1"}, Nemesis: "slow", Seeds: 2,
 	}, {
 		Name:    cleanerByAge,
 		About:   "plans are deleted by age, even if they are still in force (the same incident)",
-		Refutes: []string{"H1"}, Seeds: 2,
+		Refutes: []string{"H1", "H4"}, Seeds: 2,
 	}, {
 		Name:    silenceIsDeath,
 		About:   "controllers that receive no reports treat all machines as dead and evict their replicas (Kubernetes #28832)",
