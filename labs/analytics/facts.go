@@ -25,7 +25,7 @@ type facts struct {
 	twice   int                // people who reported again in a window
 	cheats  int
 	sent    []*sending                 // batches, in the order of their first request
-	vague   map[string]int             // by region, the first window that may hold a batch of unknown outcome
+	unknown []batch                    // without events: batches of unknown outcome, with the first window that they may be in
 	closed  map[string][]time.Duration // when each region ended its windows, from the first one on; 0: nobody told
 	others  []int                      // operations that ask another question with an ID that is known
 }
@@ -55,7 +55,10 @@ type tally struct {
 	people int
 	cheats int
 	seen   map[string]batch // the batch that counts for each person
-	vague  bool             // the history does not determine the counts
+
+	// Without events, the history may leave some reports open.
+	unordered int // people with two concurrent reports, either of which may count
+	unknown   int // reports that may or may not have been counted
 }
 
 // An answer is all that was told of one question.
@@ -147,16 +150,15 @@ func factsOf(h *history.History) *facts {
 	return f
 }
 
-// batchesFromReplies sets f.batches and f.vague for nodes that do not report their logs.
+// batchesFromReplies sets f.batches and f.unknown for nodes that do not report their logs.
 func (f *facts) batchesFromReplies() {
-	f.vague = map[string]int{}
 	for _, s := range f.sent {
 		region := s.first.Region
 		if s.acked != nil {
 			counts := a.Counts{Region: region, ID: batchID(s.first.In), Window: s.window(), Number: s.acked.Index}
 			f.batches = append(f.batches, batch{counts, s})
-		} else if _, known := f.vague[region]; !known && !s.rejected {
-			f.vague[region] = f.openAtLeast(region, s.first.Call)
+		} else if !s.rejected {
+			f.unknown = append(f.unknown, batch{a.Counts{Region: region, Window: f.openAtLeast(region, s.first.Call)}, s})
 		}
 	}
 }
@@ -183,8 +185,7 @@ func (f *facts) mayBeGone(region string, window int, by time.Duration) bool {
 
 // isVague reports whether a window of a region may hold a batch whose outcome is unknown.
 func (f *facts) isVague(region string, window int) bool {
-	from, is := f.vague[region]
-	return is && window >= from
+	return slices.ContainsFunc(f.unknown, func(b batch) bool { return b.Region == region && b.Window <= window })
 }
 
 // faultFree reports whether no fault could delay or lose a message between two times.
@@ -232,7 +233,9 @@ func (f *facts) count(b batch, metric, user string, bucket int) {
 	case seen:
 		f.twice++
 		// Only a person's first report counts, and without events concurrent batches have no known order.
-		t.vague = t.vague || len(f.h.Events) == 0 && b.first.Call < before.acked.Return
+		if len(f.h.Events) == 0 && b.first.Call < before.acked.Return {
+			t.unordered++
+		}
 		return
 	case cheats(user):
 		t.cheats++
@@ -244,20 +247,35 @@ func (f *facts) count(b batch, metric, user string, bucket int) {
 	t.seen[user] = b
 }
 
-// on returns the tallies of a question's pages, by region. It returns nil if the history does not determine them.
+// on returns the tallies of a question's pages, by region.
 func (f *facts) on(b *answer) (all []tally) {
 	for _, region := range b.Regions {
-		t := f.pages[page{region, b.Metric, b.Window}]
-		if f.isVague(region, b.Window) || t != nil && t.vague {
-			return nil
+		t := tally{counts: make([]int, a.Buckets)}
+		if counted := f.pages[page{region, b.Metric, b.Window}]; counted != nil {
+			t = *counted
 		}
-		if t != nil {
-			all = append(all, *t)
-		} else {
-			all = append(all, tally{counts: make([]int, a.Buckets)})
+		for _, u := range f.unknown {
+			if u.Region == region && u.Window <= b.Window {
+				t.unknown += reportsOn(u.first.In, b.Metric)
+			}
 		}
+		all = append(all, t)
 	}
 	return all
+}
+
+// reportsOn returns the number of reports on a metric in a batch.
+func reportsOn(request any, metric string) (n int) {
+	if in, is := request.(a.Shared); is && in.Metric == metric {
+		return len(in.Users)
+	}
+	in, _ := request.(a.Events)
+	for _, e := range in.Events {
+		if e.Metric == metric {
+			n++
+		}
+	}
+	return n
 }
 
 // first returns what a question was first answered with for good, and by which operation; nil if it never was.

@@ -228,7 +228,7 @@ func peoplePlusNoise(f *facts) history.Result {
 		b := f.asks[id]
 		out, op := f.first(b)
 		told, ok := out.(a.Answer)
-		if !ok || f.on(b) == nil {
+		if !ok {
 			continue
 		}
 		answers++
@@ -239,13 +239,15 @@ func peoplePlusNoise(f *facts) history.Result {
 		if b.Metric == health {
 			counts = reported(counts)
 		}
+		open := 0
 		for _, t := range f.on(b) {
+			open += t.unordered + t.unknown
 			for i, n := range t.counts {
 				counts = slices.Clone(counts)
 				counts[i] -= n
 			}
 		}
-		if b.Epsilon == 1 && len(b.Regions) == 1 && b.Metric != health {
+		if open == 0 && b.Epsilon == 1 && len(b.Regions) == 1 && b.Metric != health {
 			noise := fmt.Sprint(b.Regions, counts)
 			if drawnBefore[noise] { // which happens once in some runs
 				if again++; again > 1 {
@@ -256,7 +258,7 @@ func peoplePlusNoise(f *facts) history.Result {
 			drawnBefore[noise] = true
 		}
 		for _, n := range counts {
-			samples[b.Metric] = append(samples[b.Metric], sample{n, &f.h.Ops[op], known.of(b.Epsilon, draws)})
+			samples[b.Metric] = append(samples[b.Metric], sample{n, open, &f.h.Ops[op], known.of(b.Epsilon, draws)})
 		}
 	}
 	for _, b := range f.batches {
@@ -322,14 +324,14 @@ func smallCohorts(f *facts) history.Result {
 	for _, id := range f.order {
 		b := f.asks[id]
 		out, op := f.first(b)
-		if op < 0 || f.on(b) == nil {
+		if op < 0 {
 			continue
 		}
 		_, told := out.(a.Answer)
 		no, _ := out.(replicated.Refused)
 		least, cheats := many, 0
 		for i, t := range f.on(b) {
-			if told && t.people < few {
+			if told && t.people+t.unknown < few {
 				return history.Refuted([]int{op}, "%s was answered, although %s in window %d of region %s had only %s (and %d invalid)",
 					describe(&f.h.Ops[op]), b.Metric, b.Window, b.Regions[i], judging.Count(t.people, "valid report"), t.cheats)
 			}

@@ -218,10 +218,10 @@ func TestCountsAreJudgedWithoutEvents(t *testing.T) {
 	for unknown, want := range map[bool]history.Verdict{false: history.Fail, true: history.Undetermined} {
 		w := newWorld()
 		if unknown { // a batch that timed out may explain the counts
-			w.events("lost", 80, 5, visits)
+			w.events("lost", 80, 320, visits)
 			w.Ops[len(w.Ops)-1].Out, w.Ops[len(w.Ops)-1].Outcome = nil, history.Unknown
 		}
-		w.add("A", "a1", ask("x", "k", visits), a.Answer{Counts: w.noisy(800)})
+		w.add("A", "a1", ask("x", "k", visits), a.Answer{Counts: w.noisy(400)})
 		w.Events = nil
 		if r := peoplePlusNoise(factsOf(w.History)); r.Verdict != want {
 			t.Errorf("with an unknown batch %t: %v, want %v: %s", unknown, r.Verdict, want, r.Reason)

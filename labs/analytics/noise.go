@@ -65,6 +65,7 @@ func (l *law) beyond(n int) (p float64) {
 // A sample is noise that was seen, and its law.
 type sample struct {
 	noise int
+	open  int // reports that the history leaves open; each may shift noise by 1
 	op    *history.Op
 	law   *law
 }
@@ -93,8 +94,11 @@ func (c *count) seldom() bool {
 func fits(metric string, all []sample) history.Result {
 	zero, wide, above := count{what: "0"}, count{what: "far from 0"}, count{what: "above 0"}
 	for _, s := range all {
-		if s.law.beyond(max(s.noise, -s.noise)) < seldom/float64(len(all)) {
+		if s.law.beyond(max(s.noise, -s.noise)-s.open) < seldom/float64(len(all)) {
 			return history.Refuted([]int{s.op.Index}, "%s got a count that is off by %d, which the noise cannot explain", describe(s.op), s.noise)
+		}
+		if s.open > 0 {
+			continue
 		}
 		zero.add(s.noise == 0, s.law.chance[s.law.reach])
 		wide.add(max(s.noise, -s.noise) >= s.law.wide, s.law.beyond(s.law.wide))

@@ -3,7 +3,6 @@ package lakehouse
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -28,8 +27,8 @@ type facts struct {
 	log     []entry // the catalog's, in order
 	removed int     // objects
 
-	applied      []applied // the clients' commits that took effect, in order
-	knownThrough uint64    // the last snapshot up to which applied is complete
+	applied []applied // the clients' commits that took effect, in order
+	unknown []applied // without events: commits of unknown outcome, with the first snapshot that each may have made
 }
 
 // An applied commit is a client's request with the snapshot that it made.
@@ -56,6 +55,7 @@ type answered struct {
 	skips  int
 	bytes  int // that were read
 	models bool
+	open   bool // an unknown commit may have changed the snapshot, so the oracle has no answer
 }
 
 func factsOf(h *history.History) *facts {
@@ -86,13 +86,15 @@ func factsOf(h *history.History) *facts {
 			f.answers = append(f.answers, answered{op: i, text: modelName(in), at: out.At, models: true})
 		}
 	}
-	slices.SortStableFunc(f.answers, func(a, b answered) int { return int(a.at) - int(b.at) })
+	slices.SortStableFunc(f.answers, func(a, b answered) int { // listings first, because they reveal unknown commits
+		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(strings.TrimPrefix(a.text, listing), strings.TrimPrefix(b.text, listing)))
+	})
 	f.orderCommits()
 	f.replay()
 	return f
 }
 
-// orderCommits sets f.applied and f.knownThrough from the clients' history. If the outcome of a commit is unknown, it
+// orderCommits sets f.applied and f.unknown from the clients' history. If the outcome of a commit is unknown, it
 // uses the catalog's log, if the nodes reported it.
 func (f *facts) orderCommits() {
 	logged := map[string]uint64{}
@@ -101,7 +103,6 @@ func (f *facts) orderCommits() {
 			logged[e.Commit] = e.Number
 		}
 	}
-	f.knownThrough = math.MaxUint64
 	for _, id := range sorted(f.commits) {
 		attempts := f.commits[id]
 		first := attempts[0]
@@ -114,7 +115,7 @@ func (f *facts) orderCommits() {
 		case logged[id] > 0:
 			f.applied = append(f.applied, applied{logged[id], first.In})
 		case len(f.log) == 0:
-			f.knownThrough = min(f.knownThrough, f.seenBefore(first.Call))
+			f.unknown = append(f.unknown, applied{f.seenBefore(first.Call) + 1, first.In})
 		}
 	}
 	slices.SortStableFunc(f.applied, func(a, b applied) int { return cmp.Compare(a.snapshot, b.snapshot) })
@@ -179,8 +180,7 @@ func modelName(b l.Train) string {
 func (f *facts) replay() {
 	p := openPlain()
 	defer p.close()
-	pending := f.applied
-	state := uint64(0)
+	tables := replayer{plain: p, pending: f.applied, unknown: slices.Clone(f.unknown)}
 	type question struct {
 		text  string
 		state uint64
@@ -192,20 +192,19 @@ func (f *facts) replay() {
 	known := map[question]right{}
 	for i := range f.answers {
 		a := &f.answers[i]
-		if a.at > f.knownThrough {
+		tables.advance(a.at)
+		if tables.open && a.text == listing {
+			tables.reconcile(&f.h.Ops[a.op])
+		}
+		if a.state, a.open = tables.state, tables.open; a.open {
 			a.state = a.at
 			continue
 		}
-		for ; len(pending) > 0 && pending[0].snapshot <= a.at; pending = pending[1:] {
-			p.do(pending[0].request)
-			state = pending[0].snapshot
-		}
-		a.state = state
 		if a.models {
 			a.got, a.want = parts(f.h.Ops[a.op].Out.(l.Model)), parts(p.model(f.h.Ops[a.op].In.(l.Train), a.at))
 			continue
 		}
-		q := question{a.text, state}
+		q := question{a.text, a.state}
 		r, asked := known[q]
 		if !asked {
 			r.rows = p.query(a.text)

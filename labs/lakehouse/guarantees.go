@@ -173,7 +173,7 @@ func newest(op *history.Op) (r checker.Reading, ok bool) {
 // asked are the answers of a sort, with those that are right.
 func (f *facts) asked(of func(a *answered) bool) (all []checker.Answer) {
 	for i := range f.answers {
-		if a := &f.answers[i]; of(a) && a.at <= f.knownThrough {
+		if a := &f.answers[i]; of(a) && !a.open {
 			x := checker.Answer{Op: a.op}
 			var row int
 			if row, x.Got, x.Want = differ(a.got, a.want); row > 0 {
@@ -219,9 +219,9 @@ func queries(f *facts) []checker.Answer {
 
 func models(f *facts) []checker.Answer { return f.asked(func(a *answered) bool { return a.models }) }
 
-// enoughChanges requires a delete and a compaction. A snapshot that no client's commit made is a compaction.
+// enoughChanges requires a delete and a compaction. A snapshot that no known commit made counts as a compaction.
 func enoughChanges(f *facts) history.Result {
-	last := min(f.seenBefore(math.MaxInt64), f.knownThrough)
+	last := f.seenBefore(math.MaxInt64)
 	deletes, compactions := 0, int(last)
 	for _, c := range f.applied {
 		if c.snapshot > last {

@@ -127,6 +127,28 @@ func tell(t *testing.T) (*story, nodes.Topology) {
 	return s, top
 }
 
+// timeOut removes the events, and the replies to every seventh commit.
+func (s *story) timeOut() {
+	s.Events = nil
+	for i := range s.Ops {
+		if out, is := s.Ops[i].Out.(l.Committed); is && out.Snapshot%7 == 0 {
+			s.Ops[i].Out, s.Ops[i].Outcome = nil, history.Unknown
+		}
+	}
+}
+
+func TestListingsRevealUnknownCommits(t *testing.T) {
+	s, top := tell(t)
+	s.timeOut()
+	for _, g := range guarantees(top) {
+		if g.ID == "T1" || g.ID == "T5" {
+			if r := g.Checker.Check(s.History); r.Verdict != history.Pass {
+				t.Errorf("%s is %v: %s", g.ID, r.Verdict, r.Reason)
+			}
+		}
+	}
+}
+
 // losesCatalog takes the catalog down, and has the queries at pinned snapshots get a reply after a delay.
 func (s *story) losesCatalog(reply any, delay time.Duration) {
 	s.Windows = []history.Window{{Kind: "kill", End: time.Minute, Down: []string{"ka", "kb", "kc"}, Took: true}}
@@ -195,6 +217,7 @@ func TestEachPromiseIsKeptByOneStoryAndBrokenByOneChangeOfIt(t *testing.T) {
 		{"a snapshot never expires", "T16", func(s *story) { s.Events, s.End = s.Events[:len(s.Events)-1], s.End+keptMost }},
 		{"a commit is abandoned at once", "T16", func(s *story) { s.Events[0].Event = l.Logged{Entry: 1, Closed: []string{"c1/1"}} }},
 		{"nodes report nothing, and a row is lost", "T1", func(s *story) { s.Events = nil; without(s, "1", 12) }},
+		{"commits time out, and a row that none covers is lost", "T1", func(s *story) { s.timeOut(); without(s, "1", 12) }},
 		{"an engine without the catalog serves nothing", "A3", func(s *story) { s.losesCatalog(replicated.NotNow{}, 0) }},
 		{"an engine without the catalog is silent", "T17", func(s *story) { s.losesCatalog(nil, deadline) }},
 		{"an object of a kept snapshot is nowhere", "T16", func(s *story) { s.tells(l.Lacking{At: s.number, Name: "ab"}) }},

@@ -63,5 +63,5 @@ var bugs = []nodes.Bug{
 	},
 	replicated.Mistake(replicated.AckBeforeSync, "", 2, "P2", "P3", "P7", "P8"),
 	replicated.Mistake(replicated.RefuseUnknown, "", 2, "P3"),
-	replicated.Mistake(replicated.RetryAsNew, "", 2, "P3"),
+	replicated.Mistake(replicated.RetryAsNew, "", 2, "P2", "P3", "P7"),
 }

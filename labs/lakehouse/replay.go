@@ -1,0 +1,78 @@
+package lakehouse
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"faultlab/checker/history"
+)
+
+import l "faultlab/nodes/lakehouse"
+
+// A replayer applies commits to the oracle's tables in the order of their snapshots. It learns the effect of a commit
+// with an unknown outcome from the next listing.
+type replayer struct {
+	*plain
+	pending, unknown []applied
+
+	at      uint64     // the snapshot that the tables have
+	state   uint64     // the last snapshot that changed them
+	open    bool       // an unknown commit may have made a snapshot since the last listing
+	deletes []l.Delete // applied while open
+}
+
+// advance applies the known commits up to a snapshot.
+func (r *replayer) advance(to uint64) {
+	unexplained := to - r.at // snapshots that no known commit made
+	for ; len(r.pending) > 0 && r.pending[0].snapshot <= to; r.pending = r.pending[1:] {
+		c := r.pending[0]
+		r.do(c.request)
+		r.state, unexplained = c.snapshot, unexplained-1
+		if b, is := c.request.(l.Delete); is {
+			r.deletes = append(r.deletes, b)
+		}
+	}
+	r.at = to
+	r.open = r.open || unexplained > 0 && slices.ContainsFunc(r.unknown, func(c applied) bool { return c.snapshot <= to })
+	if !r.open {
+		r.deletes = nil
+	}
+}
+
+// reconcile applies the unknown commits whose effect a listing of the current snapshot shows. Any other difference
+// remains, so the listing still fails the comparison.
+func (r *replayer) reconcile(op *history.Op) {
+	shown := map[string][]int64{}
+	shown["sales"], _ = listed(op, "1")
+	shown["stock"], _ = listed(op, "2")
+	changes := r.db.TotalChanges()
+	deleteUnshown := func(b l.Delete, among string) {
+		r.exec(fmt.Sprintf("delete from %s where (%s\n) and sale not in (%s)%s", b.From, b.Where, commas(shown[b.From]), among))
+	}
+	r.unknown = slices.DeleteFunc(r.unknown, func(c applied) bool {
+		b, is := c.request.(l.Append)
+		sales := sold(b, "sales")
+		if !is || c.snapshot > r.at || len(sales) == 0 || !slices.Contains(shown["sales"], sales[0]) {
+			return false
+		}
+		r.do(b)
+		for _, later := range r.deletes { // which may have followed the append
+			deleteUnshown(later, " and sale in ("+commas(sales)+")")
+		}
+		return true
+	})
+	for _, c := range r.unknown {
+		if b, is := c.request.(l.Delete); is && c.snapshot <= r.at {
+			deleteUnshown(b, "")
+		}
+	}
+	if r.db.TotalChanges() > changes {
+		r.state = r.at
+	}
+	r.open, r.deletes = false, nil
+}
+
+func commas(numbers []int64) string {
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(numbers), "[]"), " ", ",")
+}
