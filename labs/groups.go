@@ -121,7 +121,7 @@ func LedTerms(h *history.History) history.Result {
 		}
 		led++
 		if before := last[b.Group]; before > 0 && b.Term > before+1 && !slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-			return judging.Degrades.Has(w.Kind) && w.Start <= e.At && w.End >= since[b.Group]
+			return (judging.Degrades | judging.Reorders).Has(w.Kind) && w.Start <= e.At && w.End >= since[b.Group]
 		}) {
 			lost += int(b.Term - before - 1)
 		}

@@ -78,3 +78,20 @@ func TestALeaderThatDiesIsFollowed(t *testing.T) {
 		}
 	}
 }
+
+func TestElectionsThatFailWhileMessagesAreDelayedAreNotCounted(t *testing.T) {
+	for kind, want := range map[string]history.Verdict{
+		"slow": history.Pass, "loss": history.Pass, "reorder": history.Pass, "kill": history.Fail, "duplicate": history.Fail,
+	} {
+		h := &history.History{
+			Windows: []history.Window{{Kind: kind, Start: time.Second, End: 5 * time.Second, Took: true}},
+			Events: []history.Event{
+				{Event: raftlog.Leads{Group: "g", Term: 2}},
+				{At: 4 * time.Second, Event: raftlog.Leads{Group: "g", Term: 7}},
+			},
+		}
+		if r := labs.LedTerms(h); r.Verdict != want {
+			t.Errorf("under %s: %v: %s", kind, r.Verdict, r.Reason)
+		}
+	}
+}
