@@ -65,6 +65,8 @@ func System() nodes.System {
 			Pull{}, Pulled{}, Regimes{}, forwardedPromotion{},
 			Prefix{}, Serves{}, Sealed{}, Promoted{}, Learnt{}, Digest{},
 		},
-		Bugs: bugs, Probes: probes, Knobs: knobs(),
+		// These leaders expose their proposals, including a duplicate that the log then drops.
+		Duplicates: []string{ackBeforeQuorum, readPastApplied, copyUncommitted},
+		Bugs:       bugs, Probes: probes, Knobs: knobs(),
 	})
 }

@@ -1,6 +1,8 @@
 package replicated
 
 import (
+	"slices"
+
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
 )
@@ -15,7 +17,7 @@ import (
 // which it has led since, because those were sent after the restart. It replies to the others with its term, and a gateway
 // that still waits sends the request again.
 func (n *Node) relayed(env nodes.Env, a Asker, r Relay) {
-	if !n.relays.add(a) {
+	if !n.relays.add(a) && !slices.Contains(n.d.Duplicates, n.bug) {
 		return
 	}
 	if m := n.member(r.Group); m != nil && m.lead != nil && r.Term < m.firstLed {

@@ -47,6 +47,8 @@ type Design struct {
 	Entries Codec
 	// Log changes how the log of a group is kept, where a design needs another pace or has a mistake in it.
 	Log func(bug string, c *raftlog.Config)
+	// Duplicates lists the known bugs under which a request that the network duplicated reaches the leader twice.
+	Duplicates []string
 	// Batch is the default of the knob raft-batch-requests, the most requests in one log entry; 64 if it is 0. With 1 no
 	// request waits for another, and the design has no knobs for batching.
 	Batch int
