@@ -174,17 +174,29 @@ func splits(s nemesis.Schedule) string {
 	return "this run has faults, and none of them splits or merges a shard"
 }
 
-// whileSplitting judges A6 in the time after each split or merge.
+// whileSplitting judges A6 at the times at which clients saw splits and merges. The exact times in events can add a failure,
+// but do not decide whether the run exercises the guarantee.
 func (j *judge) whileSplitting(h *history.History) history.Result {
 	f := j.facts(h)
-	if len(f.seals) == 0 {
+	if exact := f.afterSeals(f.seals); exact.Verdict == history.Fail || len(h.Events) == 0 {
+		return exact
+	}
+	seen := &facts{h: h, promotions: map[string][]promotion{}, seals: map[q.Shard]seal{}}
+	seen.infer()
+	return f.afterSeals(seen.seals)
+}
+
+// afterSeals judges the local sends in the time after each seal.
+func (f *facts) afterSeals(seals map[q.Shard]seal) history.Result {
+	h := f.h
+	if len(seals) == 0 {
 		return judging.Missing(h, "no shard was split or merged")
 	}
 	const split = "split or merge"
 	with := *h
 	with.Windows = slices.DeleteFunc(slices.Clone(h.Windows), reshards)
-	for _, s := range slices.SortedFunc(maps.Keys(f.seals), compareShards) {
-		at := f.seals[s].at
+	for _, s := range slices.SortedFunc(maps.Keys(seals), compareShards) {
+		at := seals[s].at
 		with.Windows = append(with.Windows, history.Window{Kind: split, Start: at - splitWithin/10, End: at + splitWithin, Took: true})
 	}
 	return checker.Availability{

@@ -142,11 +142,11 @@ func (j *judge) wasHot(h *history.History, s q.Shard, at time.Duration) history.
 	return history.Passed("the shard was hot")
 }
 
-// wasCold judges a shard that was merged automatically at a time. The last window before the merge is not counted: the shard
-// may have become busy after its leader last looked.
+// wasCold judges a shard that was merged automatically at a time. The first window is not counted, because the shard may have
+// started in it. Nor is the last: the shard may have become busy after its leader last looked.
 func (j *judge) wasCold(h *history.History, s q.Shard, at time.Duration) history.Result {
 	decided := j.ShardRetry + 300*time.Millisecond // from the decision to the seal
-	from, to := at-j.MergeAfter+decided, at-j.LoadWindow-decided
+	from, to := at-j.MergeAfter+j.LoadWindow, at-j.LoadWindow-decided
 	if from >= to || !(judging.FaultFree{Of: judging.Any}).Between(h, at-j.mergedBy(), at) {
 		return history.Skipped("the time of the decision is not known")
 	}

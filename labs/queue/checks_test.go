@@ -151,6 +151,11 @@ func TestWhatIsPromisedInCalm(t *testing.T) {
 			s.event("a1", q.Sealed{Group: "A1", Shard: first, Seq: 200, Children: []q.Shard{{Range: "A/0000-7fff", Epoch: 2}}})
 			s.h.Events[0].At = 5 * time.Second
 		}},
+		{"Q21", "its keys were busy before it may have started", history.Pass, func(s *story) {
+			busy(s, 200)
+			s.event("a1", q.Sealed{Group: "A1", Shard: first, Seq: 200, Children: []q.Shard{{Range: "A/0000-7fff", Epoch: 2}}})
+			s.h.Events[0].At = 9 * time.Second
+		}},
 		{"Q21", "neighbours with something to do stay apart", history.Pass, func(s *story) { parted(s, 20) }},
 		{"Q21", "cold neighbours stay apart", history.Fail, func(s *story) { parted(s, 1) }},
 	} {

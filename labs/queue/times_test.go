@@ -150,6 +150,9 @@ func (d *day) givenBack(nodes ...string) {
 // sealed is a shard of keyspace A that is split at 10 s.
 func (d *day) sealed() {
 	d.Events = append(d.Events, history.Event{At: 10 * time.Second, Node: "a1", Event: q.Sealed{Shard: first, Seq: 1, Children: []q.Shard{left, right}}})
+	op := &d.Ops[slices.IndexFunc(d.Ops, func(op history.Op) bool { return op.Call >= 10*time.Second && reads(&op) })]
+	op.In = q.Describe{Home: "A"}
+	op.Out = q.Described{Region: "A", Served: "A", Shards: []q.State{{Shard: first, End: 1, Sealed: true}, {Shard: left}, {Shard: right}}}
 }
 
 func TestPromisesAboutTimeAreKeptAndBroken(t *testing.T) {
