@@ -75,3 +75,15 @@ func TestAPutMustNotSucceedInsideACut(t *testing.T) {
 		t.Errorf("%v: %s", r.Verdict, r.Reason)
 	}
 }
+
+func TestADrainCountsFromWhenItWasDefinitelyAcknowledged(t *testing.T) {
+	drain := history.Window{Kind: "ops", Form: "drain", Nodes: []string{"a1"}, Start: 10 * time.Second, End: 18 * time.Second, Took: true}
+	crash := history.Window{Kind: "kill", Nodes: []string{"b1"}, Down: []string{"b1"}, Start: 9 * time.Second, End: 11 * time.Second, Took: true}
+	for want, windows := range map[history.Verdict][]history.Window{history.Fail: {drain}, history.NotJudged: {crash, drain}} {
+		h := repeated(p.KVGet{}, p.Got{}, time.Millisecond)
+		h.Windows = windows
+		if r := withdrawn(factsOf(nodes.Topology{}, h)); r.Verdict != want {
+			t.Errorf("with %d faults, E11 is %v: %s", len(windows), r.Verdict, r.Reason)
+		}
+	}
+}

@@ -206,10 +206,14 @@ func wrong(in p.Invoke, out p.Returned, written map[value]bool) string {
 	return ""
 }
 
+// drainedIn is the time in which the nemesis gets a drain acknowledged while no fault is active. It needs two requests.
+const drainedIn = time.Second
+
 // A leave is a time in which a PoP was to be silent.
 type leave struct {
 	pop      string
 	from, to time.Duration
+	acked    time.Duration // by when the drain was definitely acknowledged; to, if that is unknown
 }
 
 // leaves are those that faults and users asked for.
@@ -217,13 +221,17 @@ func (f *facts) leaves() (all []leave) {
 	for _, w := range f.h.Windows {
 		if w.Form == "drain" && w.Took {
 			w = w.Surely()
-			all = append(all, leave{w.Nodes[0], w.Start + shownWithin, w.End})
+			acked := w.End // a window starts with the request, which a fault at any PoP may delay
+			if f.free(w.Start, w.Start+drainedIn) {
+				acked = w.Start + drainedIn
+			}
+			all = append(all, leave{w.Nodes[0], w.Start + shownWithin, w.End, acked})
 		}
 	}
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		if in, drains := op.In.(p.Drain); drains && !in.Off && op.Outcome == history.OK {
-			l := leave{string(in.Pop), op.Return + shownWithin, f.h.End}
+			l := leave{string(in.Pop), op.Return + shownWithin, f.h.End, op.Return}
 			if back := slices.IndexFunc(f.h.Ops[i:], func(o history.Op) bool { return o.In == any(p.Drain{Pop: in.Pop, Off: true}) }); back >= 0 {
 				l.to = f.h.Ops[i+back].Call
 			}
@@ -242,16 +250,16 @@ func left(leaves []leave, op *history.Op) bool {
 func withdrawn(f *facts) history.Result {
 	times, all := 0, f.leaves()
 	for i, l := range all {
-		if l.to <= l.from || slices.ContainsFunc(all[:i], func(o leave) bool { return o.pop == l.pop && o.to > l.from-shownWithin }) ||
+		if l.to <= l.acked+shownWithin || slices.ContainsFunc(all[:i], func(o leave) bool { return o.pop == l.pop && o.to > l.from-shownWithin }) ||
 			slices.ContainsFunc(all[i+1:], func(o leave) bool { return o.pop == l.pop && o.from-shownWithin < l.to && o.to > l.from-shownWithin }) {
 			continue // the end of another one lets it take users again
 		}
 		times++
 		for i := range f.h.Ops {
 			op := &f.h.Ops[i]
-			if op.Node == l.pop && op.Outcome == history.OK && !administers(op) && op.Call > l.from && op.Return < l.to && f.unaffected(l.pop, op.Return) {
-				return history.Refuted([]int{i}, "%s was answered, although %s had been drained at %s",
-					describe(op), l.pop, judging.Seconds(l.from-shownWithin))
+			if op.Node == l.pop && op.Outcome == history.OK && !administers(op) && op.Call > l.acked+shownWithin && op.Return < l.to && f.unaffected(l.pop, op.Return) {
+				return history.Refuted([]int{i}, "%s was answered, although %s had been drained by %s",
+					describe(op), l.pop, judging.Seconds(l.acked))
 			}
 		}
 	}
