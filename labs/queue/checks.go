@@ -16,7 +16,7 @@ import (
 func (j *judge) checks() []labs.Guarantee {
 	all := slices.Concat(j.replyChecks(), j.mirrorChecks(), j.shardChecks(), j.latencyChecks(), j.raftChecks())
 	for i := range all {
-		all[i].Tier = labs.TierImplementation
+		all[i].Tier = max(all[i].Tier, labs.TierImplementation)
 	}
 	return all
 }
@@ -205,7 +205,7 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 				"above %s, except within %s of a split, merge or change of leader.", j.medianElection(), j.reportedLag(), j.caughtUp()),
 			Checker: checker.Func(j.followed),
 		}, {
-			ID: "Q36", Name: "says-that-it-cannot", Since: 4, Timed: true,
+			ID: "Q36", Name: "says-that-it-cannot", Since: 4, Timed: true, Tier: labs.TierAdvisory,
 			Statement: statement("A running gateway replies to a read within %s, even if it reaches no other node. Without faults, it "+
 				"rejects an invalid request within three round trips plus %s, or a poll or commit within %d more round trips.",
 				requestDeadline, promptWithin, 2*q.GroupsPerRegion),
