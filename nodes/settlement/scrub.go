@@ -140,6 +140,9 @@ func (l *ledger) clearBlocks(env nodes.Env) { replaceLog(l.blockLog(env), []byte
 
 // scrubRest reads back what is not entries, and says how many blocks there were.
 func (l *ledger) scrubRest(env nodes.Env) (blocks uint64) {
+	if l.tree.size == 0 { // a replica that lost its Raft log has old blocks on disk, and no tree until it gets a snapshot
+		return 0
+	}
 	_, _, records, err := l.blockLog(env).Read()
 	defer l.checkBlocks(env)
 	changed := func() bool {

@@ -327,3 +327,13 @@ func TestANodeWithAFlippedBitServesNothingElse(t *testing.T) {
 		t.Error("no entry was ever hit: nothing was tested")
 	}
 }
+
+func TestAScrubLeavesTheDiskAloneUntilTheReplicaHasATree(t *testing.T) {
+	d := newDesk()
+	filled(d, 5*BlockSize)
+	d.events = nil
+	rejoining := &ledger{shard: "EU1", blockSize: BlockSize}
+	if read := rejoining.scrubRest(d); read != 0 || len(d.events) > 0 || len(d.logs["EU1.blocks"].records) != 5 {
+		t.Errorf("it read %d blocks, left %d and reported %v", read, len(d.logs["EU1.blocks"].records), d.events)
+	}
+}
