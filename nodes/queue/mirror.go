@@ -282,13 +282,17 @@ func (m *machine) brought(p *Pull) (all []Brought, news bool) {
 					continue
 				}
 				u := Update{Shard: s.Shard, After: s.end(), End: s.end(), Sealed: s.Sealed, Births: s.Births, First: s.First}
+				unsealed := false
 				if seq, has := placeIn(w.Shards, s.Shard); has {
+					// A mirror lists an empty shard only until it has sealed it. It can have missed the seal, if the shard
+					// started there while a pull was in flight, and no record will bring that news along.
+					unsealed = s.Sealed && s.end() == 0 && s.generation() == w.Generation
 					u.After = seq
 					u.Records = recordsOf(s.whole(u.After, room))
 					room -= len(u.Records)
 				}
 				left := room <= 0 && len(s.whole(u.After, 1)) > 0 // for the next pull; without a word the copy would seem to be whole
-				if len(u.Records) == 0 && !left && s.touched <= w.Known {
+				if len(u.Records) == 0 && !left && !unsealed && s.touched <= w.Known {
 					continue
 				}
 				for _, c := range s.groups {

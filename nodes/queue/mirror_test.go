@@ -68,3 +68,20 @@ func TestAMirrorPullsAgainAtOnceAfterAFullReply(t *testing.T) {
 		}
 	}
 }
+
+func TestAMirrorThatMissedTheSealOfAnEmptyShardGetsItAgain(t *testing.T) {
+	l := NewLayout(nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}})
+	origin, mirror := newMachine("", l, l.Group("A1")), newMachine("", l, l.Group("B1"))
+	empty := origin.list[0].Shard
+	origin.At(5)
+	child := birth{Location{Shard{empty.Range, 2}, 2}, []Location{{empty, 1}}}
+	(&seal{Shard: empty, Births: []birth{child}}).apply(silent{}, origin)
+	mirror.regime("A").known = 5
+	for _, want := range []bool{true, false} {
+		all, news := origin.brought(&Pull{Keyspaces: mirror.wanted("A")})
+		(&copied{From: "A", Keyspaces: all}).apply(silent{}, mirror)
+		if news != want || !mirror.shards[empty].Sealed {
+			t.Errorf("the pull has news: %t, want %t; the mirror is sealed: %t", news, want, mirror.shards[empty].Sealed)
+		}
+	}
+}
