@@ -247,3 +247,14 @@ func TestAFlappingPartitionIsNoOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestALinkOfADeadMachineMayBeBlamedOnlyIfAnotherFaultDelaysIt(t *testing.T) {
+	kill := history.Window{Kind: "kill", Nodes: []string{"am1"}, Down: []string{"am1"}, Start: 10 * s, End: 20 * s, Took: true}
+	blamed := event(11, p.Opened{Region: "A", Incident: p.Incident{Cause: "am1 - am3"}})
+	for other, want := range map[string]history.Verdict{"duplicate": history.Fail, "reorder": history.Pass, "clock": history.Pass} {
+		windows := []history.Window{{Kind: other, Start: 8 * s, End: 12 * s, Took: true}, kill}
+		if r := judge("H23", history.History{Windows: windows, Events: []history.Event{blamed}, End: time.Minute}); r.Verdict != want {
+			t.Errorf("under %s, H23 is %v: %s", other, r.Verdict, r.Reason)
+		}
+	}
+}

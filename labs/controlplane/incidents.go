@@ -106,7 +106,8 @@ func noFalseIncidents(f *facts) history.Result {
 			return history.Refuted(nil, "an incident blamed %s at %s, although the region had no fault", cause, seconds(e.at))
 		}
 		ends := strings.Split(cause, " - ")
-		faults := labs.Harmful(f.faultsIn(b.Region, e.at-f.settle, e.at))
+		// Reordering makes replies late, and a skewed clock makes them seem late, so either gives a link its own alarms.
+		faults := (judging.Harmful | judging.Reorders | judging.SkewsClocks).Windows(f.faultsIn(b.Region, e.at-f.settle, e.at))
 		if len(ends) != 2 || len(faults) != 1 {
 			continue
 		}
