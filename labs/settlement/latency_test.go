@@ -120,6 +120,7 @@ func TestUpkeepIsDone(t *testing.T) {
 		{"a rate is as it was again", nil, append(scanned(32), rates(3*time.Second, 1)...), ""},
 		{"one rate comes back to where it was", nil, append(scanned(32), rates(3*time.Second, 0)[:3]...), ""},
 		{"a log is cut", nil, append(scanned(32), sealed(4000), kept(1), done(2000), kept(2001), done(4000)), ""},
+		{"the leader's snapshot is installed", nil, append(scanned(32), kept(1), done(64), done(4032), done(4096)), ""},
 		{"a log grows", nil, append(scanned(32), sealed(4000), kept(1), done(2000), done(4000)), "3999 commands"},
 		{"a snapshot is taken", snapshot, append(scanned(32), sealed(640), done(640), kept(650)), ""},
 		{"a snapshot is not taken", snapshot, append(scanned(32), sealed(640), kept(1), done(640)), "at command 1 of 640"},

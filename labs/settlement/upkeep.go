@@ -1,6 +1,7 @@
 package settlement
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -97,17 +98,24 @@ func (f *facts) longestTail(snapshot uint64) uint64 {
 	return max(f.tuning.SnapshotEntries+fixedPart, 3*snapshot)
 }
 
-// longTails finds a replica that has gone on for long without a snapshot.
+// longTails finds a replica that has gone on for long without a snapshot. A replica that installs the leader's snapshot
+// does not report it, but skips digests.
 func (f *facts) longTails() (r history.Result, bad bool) {
 	type replica struct{ node, shard string }
-	kept := map[replica]uint64{}
+	kept, digested := map[replica]uint64{}, map[replica]uint64{}
+	spacing := uint64(0) // commands between digests, which is also the index of the first one
 	for i := range f.h.Events {
 		e := &f.h.Events[i]
 		switch x := e.Event.(type) {
 		case s.Kept:
 			kept[replica{e.Node, x.Shard}] = x.Index
 		case s.Digest:
-			if from, began := kept[replica{e.Node, x.Shard}]; began && x.Index > from+f.longestTail(from) {
+			at := replica{e.Node, x.Shard}
+			if spacing = cmp.Or(spacing, x.Index); x.Index > digested[at]+spacing {
+				kept[at] = x.Index
+			}
+			digested[at] = x.Index
+			if from, began := kept[at]; began && x.Index > from+f.longestTail(from) {
 				return byNode(e, "had applied %d commands of %s since its last snapshot; the limit is %d",
 					x.Index-from, x.Shard, f.longestTail(from)), true
 			}
