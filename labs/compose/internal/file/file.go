@@ -1,0 +1,81 @@
+// Package file reads a compose file and its x-lab settings. It rejects whatever lab cannot support, by name and line.
+package file
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/compose-spec/compose-go/v2/types"
+)
+
+// A File is a compose project with lab's settings.
+type File struct {
+	Paths []string // absolute; the first file, then its overrides
+	// Project has absolute paths and resolved variables. It has only the enabled services, one for each container: a
+	// service with n replicas has become NAME-1 to NAME-n, each with the network alias NAME.
+	Project  *types.Project
+	Settings Settings
+}
+
+// Options say how to read a compose file.
+type Options struct {
+	// Set has the values of --set. They override x-lab.set, and are variables for interpolation.
+	Set map[string]string
+	// AllowHostAccess permits privileged containers, host networking and mounts of the Docker socket.
+	AllowHostAccess bool
+}
+
+// Settings are the fields of x-lab. Every list of services has service names only, with roles expanded.
+type Settings struct {
+	Workload string                     `json:"workload,omitempty"` // a built-in name, or the absolute path of a .star file
+	Options  map[string]json.RawMessage `json:"options,omitempty"`  // of the workload, such as the number of keys
+	Client   Client                     `json:"client"`
+	Set      map[string]string          `json:"set,omitempty"` // x-lab.set, with Options.Set applied
+
+	Consistency string        `json:"consistency,omitempty"` // the default of --consistency
+	Concurrency int           `json:"concurrency,omitempty"` // the default of --clients
+	Rate        int           `json:"rate,omitempty"`        // the default of --rate
+	Timeout     time.Duration `json:"timeout_ns,omitempty"`  // of one operation
+	StartWithin time.Duration `json:"start_within_ns,omitempty"`
+	// RecoverWithin is how long the system may take to serve clients again after the last fault.
+	RecoverWithin time.Duration `json:"recover_within_ns,omitempty"`
+
+	Nodes   []string            `json:"nodes,omitempty"`   // the services that receive operations; empty: all that are not spared
+	Roles   map[string][]string `json:"roles,omitempty"`   // named lists of services, including those of replicas
+	Spare   []string            `json:"spare,omitempty"`   // services that no fault targets, including one-shot services
+	Quorums [][]string          `json:"quorums,omitempty"` // groups of services of which faults leave a majority intact
+
+	Nemesis []string          `json:"nemesis,omitempty"` // the faults that --nemesis all picks from; empty: lab's choice
+	Faults  map[string][]Step `json:"faults,omitempty"`  // the user's own faults, by name
+	Events  map[string]Event  `json:"events,omitempty"`  // events that a fault can wait for, by name
+	Upgrade map[string]string `json:"upgrade,omitempty"` // by service, the image that the upgrade fault switches to
+}
+
+// A Client says how to start one client process.
+type Client struct {
+	// Command is the program and its arguments. A single word may be a .py file, or a Go file or package folder.
+	Command []string `json:"command,omitempty"`
+	Dir     string   `json:"dir,omitempty"`     // the working directory: the folder of the compose file
+	Service string   `json:"service,omitempty"` // the spared service in which Command runs; "": on this machine
+}
+
+// A Step is one part of a user-defined fault: a built-in fault, or a command in a container.
+type Step struct {
+	After time.Duration `json:"after_ns,omitempty"` // from the start of the whole fault
+	On    []string      `json:"on,omitempty"`       // services, or the one word "leader"
+
+	Fault string        `json:"fault,omitempty"` // as in --nemesis: "partition", "slow:delay=200ms"
+	For   time.Duration `json:"for_ns,omitempty"`
+
+	Exec []string `json:"exec,omitempty"`
+	Undo []string `json:"undo,omitempty"` // runs when the whole fault is healed
+	User string   `json:"user,omitempty"` // for Exec and Undo; "": the service's user
+}
+
+// An Event is something that a server does. Exactly one of Log, Fsync and Rename is set.
+type Event struct {
+	On     []string `json:"on,omitempty"`     // services; empty: all
+	Log    string   `json:"log,omitempty"`    // a regular expression for a line of output
+	Fsync  string   `json:"fsync,omitempty"`  // a glob for the path or base name of a file on a volume
+	Rename string   `json:"rename,omitempty"` // a glob for the new path or base name
+}
