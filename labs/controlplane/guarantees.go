@@ -116,7 +116,7 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 				"before another pair has the volume.",
 			Checker: known.InTime(volumesMoveWhole),
 		}, {
-			ID: "H23", Name: "no-false-incidents", Tier: labs.TierAdvisory, Inside: true, Timed: true,
+			ID: "H23", Name: "no-false-incidents", Inside: true, Timed: true,
 			Statement: "No incident opens without a fault, no link is blamed for a node that is down, and no healthy " +
 				"machine is drained as worn.",
 			Checker: known.Judge(noFalseIncidents),

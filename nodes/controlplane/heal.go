@@ -21,6 +21,7 @@ const (
 // A healer finds out what is wrong, and has it repaired.
 type healer struct {
 	since    int                   // when the first alarm came that no incident explains, and others may; 0: there is none
+	pending  []alarm               // the alarms that no incident explained at the last decision
 	quiet    map[string]int        // when each incident last had an alarm
 	repair   seen                  // the one under way
 	clock    int64                 // of the region when this controller took the lead
@@ -99,9 +100,10 @@ func (c *controller) heal(env nodes.Env, s *state) {
 	switch {
 	case len(left) == 0:
 		c.since = 0
-	case c.since == 0:
-		c.since = c.ticks
+	case c.since == 0, !slices.ContainsFunc(left, func(a alarm) bool { return slices.Contains(c.pending, a) }):
+		c.since = c.ticks // the earlier alarms have expired, so their wait says nothing about these
 	}
+	c.pending = left
 	switch {
 	case len(sure) > 0:
 		c.blame(env, sure)
