@@ -270,7 +270,7 @@ func (e *engine) live(ctx context.Context, p phases) error {
 			c.reading, c.owed = true, 0
 			c.proceed() // if it is busy, by a clock that is not exact or a script that lags, it reads when that is done
 		}
-		if err := e.quiet(ctx, min(finalMax, p.end-e.cluster.Now()), end); err != nil {
+		if err := e.quiet(ctx, e.finalTime(p), end); err != nil {
 			return err
 		}
 	}

@@ -171,6 +171,12 @@ type Settler interface {
 	Settled() bool
 }
 
+// A SlowReader is a Workload whose final reads may need more than the usual 30 s. FinalTime returns their time limit.
+// It has no effect on a run that Defaults.Over bounds.
+type SlowReader interface {
+	FinalTime() time.Duration
+}
+
 // A Guest is a Workload that asks less of nodes that somebody else made: Foreign is called before the first request if
 // these are such.
 type Guest interface{ Foreign() }

@@ -73,6 +73,15 @@ func (p phases) calmed(healed, lost time.Duration) time.Duration {
 	return healed + p.rest
 }
 
+// finalTime returns the time limit of the final reads, which start now.
+func (e *engine) finalTime(p phases) time.Duration {
+	limit := min(finalMax, p.end-e.cluster.Now())
+	if r, slow := e.work.(SlowReader); slow && !p.bounded {
+		limit += max(0, r.FinalTime()-finalMax)
+	}
+	return limit
+}
+
 // less are the phases of a run whose phase with faults was shorter by that much.
 func (p phases) less(by time.Duration) phases {
 	p.safety, p.calm, p.end = p.safety-by, p.calm-by, p.end-by

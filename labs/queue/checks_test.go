@@ -296,6 +296,10 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 			asked(s, "a1", 3*time.Millisecond)
 			at(s.op("A", q.Join{Home: "A", Group: plainGroup}, nil), 7500*time.Millisecond, history.Recovery)
 		}},
+		{"Q27", "the run ends before the deadline of a join", history.Pass, func(s *story) {
+			asked(s, "a1", 3*time.Millisecond)
+			s.h.End = at(s.op("A", q.Join{Home: "A", Group: plainGroup}, nil), 7500*time.Millisecond, history.Final).Return
+		}},
 		{"Q27", "its client went from gateway to gateway, since calm had begun later for it", history.Pass, func(s *story) {
 			at(s.op("A", q.Join{Home: "A", Group: plainGroup}, nil), 0, history.Safety).Return = time.Second
 			asked(s, "a1", 3*time.Millisecond)

@@ -12,9 +12,16 @@ import (
 // nearly what one under load does: nobody waits in a poll of a shard that is known to have nothing more.
 
 const (
+	drainTime = 30 * time.Second      // for the final reads, if every poll can return pollMax records
 	drainPace = 10 * time.Millisecond // the least time between two requests of a consumer in the end
 	lookEvery = 10                    // requests of a consumer that has something to do, from one description to the next
 )
+
+// FinalTime returns how long the consumers may need for their backlog. They read one reply at a time, so the time grows
+// when the knob reply-records makes replies smaller than a poll requests.
+func (w *workload) FinalTime() time.Duration {
+	return drainTime * pollMax / time.Duration(min(pollMax, w.ReplyRecords))
+}
 
 // drain draws the next request in the end: each consumer goes on until all that its keyspace holds is committed in both
 // groups, or it has asked for long enough. The last of a region then reads what the sink did.

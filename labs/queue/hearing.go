@@ -37,6 +37,9 @@ func (j *judge) heard(h *history.History) history.Result {
 		if op.Phase != history.Recovery && op.Phase != history.Final || op.Call < alone || senseless(op.In) {
 			continue
 		}
+		if op.Out == nil && op.Return == h.End {
+			continue // the run ended before the request's deadline
+		}
 		switch op.In.(type) {
 		case q.Send, q.Commit, q.Deliver, q.Flip: // of which nothing is said when nobody knows what became of them
 			continue

@@ -107,10 +107,17 @@ func (c *deliver) apply(_ nodes.Env, m *machine) any {
 	return Delivered{m.sinks[c.Home].deliver(c.Names, m.bug)}
 }
 
+// effectsPerReply is the most names in a reply to Effects.
+const effectsPerReply = 1000
+
 // effects shows what took effect, if the keyspace is served here.
 func (m *machine) effects(b Effects) any {
 	if m.regime(b.Home).Region != m.Region {
 		return Elsewhere{}
 	}
-	return m.sinks[b.Home].effects(b.After, m.limited(b.Max))
+	limit := effectsPerReply
+	if b.Max > 0 {
+		limit = min(b.Max, limit)
+	}
+	return m.sinks[b.Home].effects(b.After, limit)
 }
