@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/logs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -46,10 +47,18 @@ func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
 		run.unjudged(lab, "the run was interrupted, and the simulation was too slow to stop, so no history was kept")
 		return run, nil
 	}
-	if err != nil {
+	switch {
+	case err == nil:
+		return e.judged(ctx)
+	case lab.Description == nil:
 		return nil, err
+	case ctx.Err() != nil && e.run.Cluster == nil:
+		e.run.Stopped = true
+		e.run.measure(lab, 0)
+		e.run.unjudged(lab, "the run was interrupted during start-up")
+		return e.run, nil
 	}
-	return e.judged(ctx)
+	return nil, &Aborted{Err: err, Seed: o.Seed, Logs: e.keptLogs()}
 }
 
 // resolved returns the options with their defaults, and the topology that they select.
@@ -72,8 +81,9 @@ func (o Options) resolved(lab Lab) (Options, nodes.Topology, error) {
 
 // newEngine returns an engine with an empty run.
 func newEngine(lab Lab, o Options, topology nodes.Topology) *engine {
-	e := &engine{lab: lab, o: o, h: &history.History{}, logs: map[nodes.ID]*tail{}, wishes: map[string]*wish{}, doing: map[string]*wish{}}
+	e := &engine{lab: lab, o: o, h: &history.History{}, logs: map[nodes.ID]nodeLog{}, wishes: map[string]*wish{}, doing: map[string]*wish{}}
 	e.run = &Run{Lab: lab.Name, Edition: lab.Edition, Options: o, Topology: topology, History: e.h, Reached: map[string]int{}, Logs: map[nodes.ID][]string{}}
+	e.run.Description = lab.Description
 	for _, m := range topology.Members {
 		e.h.Members = append(e.h.Members, history.Member{ID: string(m.ID), Region: m.Region, Zone: m.Zone})
 	}
@@ -154,12 +164,19 @@ func (e *engine) judged(ctx context.Context) (*Run, error) {
 	if e.o.Brief && run.Verdict == history.Pass {
 		return run, nil
 	}
-	for _, id := range run.Topology.IDs() {
-		if t := e.logs[id]; t != nil {
-			run.Logs[id] = t.lines()
+	run.Logs = e.keptLogs()
+	return run, nil
+}
+
+// keptLogs returns the log of each member. For a lab with a Description it includes other sources, such as the client.
+func (e *engine) keptLogs() map[nodes.ID][]string {
+	all := map[nodes.ID][]string{}
+	for id, log := range e.logs {
+		if _, member := e.run.Topology.Member(id); member || e.lab.Description != nil {
+			all[id] = log.Lines()
 		}
 	}
-	return run, nil
+	return all
 }
 
 // filled returns the options with the lab's defaults, or the engine's own, where they say nothing.
@@ -205,7 +222,7 @@ type engine struct {
 	clients []*client
 	run     *Run
 	h       *history.History
-	logs    map[nodes.ID]*tail
+	logs    map[nodes.ID]nodeLog
 	phase   history.Phase
 	loading bool
 	closed  bool
@@ -407,14 +424,23 @@ func (e *engine) Reached(node nodes.ID, probe string) {
 	e.took(probe, node)
 }
 
-// Log keeps the last lines of each node.
+// Log keeps a bounded number of lines of each node.
 func (e *engine) Log(at time.Duration, node nodes.ID, line string) {
 	t := e.logs[node]
 	if t == nil {
 		t = &tail{}
+		if e.lab.Description != nil { // a user's server may write far more than a tail holds
+			t = &logs.Log{}
+		}
 		e.logs[node] = t
 	}
-	t.add(logLine{at, line})
+	t.Add(at, line)
+}
+
+// A nodeLog holds the lines that are kept of one node.
+type nodeLog interface {
+	Add(at time.Duration, line string)
+	Lines() []string
 }
 
 // A tail is the last lines of a log.
@@ -428,7 +454,8 @@ type logLine struct {
 	text string
 }
 
-func (t *tail) add(l logLine) {
+func (t *tail) Add(at time.Duration, line string) {
+	l := logLine{at, line}
 	if len(t.kept) < logsMax {
 		t.kept = append(t.kept, l)
 	} else {
@@ -437,15 +464,15 @@ func (t *tail) add(l logLine) {
 	t.n++
 }
 
-// lines returns what was kept, each with its time in seconds.
-func (t *tail) lines() []string {
+// Lines returns what was kept, each with its time in seconds.
+func (t *tail) Lines() []string {
 	var out []string
 	if t.n > logsMax {
 		out = append(out, fmt.Sprintf("... %d earlier lines were not kept", t.n-logsMax))
 	}
 	for i := range t.kept {
 		l := t.kept[(t.n+i)%len(t.kept)]
-		out = append(out, fmt.Sprintf("%d.%06d %s", l.at/time.Second, l.at%time.Second/time.Microsecond, l.text))
+		out = append(out, logs.Format(l.at, l.text))
 	}
 	return out
 }

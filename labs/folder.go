@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -28,6 +29,7 @@ const (
 	ResultsFile = "results.json" // holds Results
 	reportFile  = "report.html"
 	planFile    = "plan.yaml" // of a run whose faults were done by hand
+	errorFile   = "error.txt" // of a run that was aborted
 	nodesFolder = "nodes"     // nodes/ID/log and nodes/ID/disk
 )
 
@@ -73,6 +75,8 @@ type runJSON struct {
 	Reached   map[string]int    `json:"reached"`
 	Broken    []Break           `json:"broken,omitempty"`
 	Unfit     []string          `json:"unfit,omitempty"`
+
+	Description json.RawMessage `json:"description,omitempty"` // see Lab.Description
 }
 
 type arguments struct {
@@ -109,6 +113,11 @@ type recorded struct {
 // Save writes the folder of a run, path or, where that name is taken, path-2 and so on, and returns which. page writes
 // report.html; nil leaves it out. The folder appears whole or not at all.
 func (run *Run) Save(path string, o Origin, system nodes.System, page func(io.Writer) error) (string, error) {
+	return saveFolder(path, func(dir string) error { return run.write(dir, o, system, page) })
+}
+
+// saveFolder lets write fill a temporary folder, and then moves that to path; see [Place].
+func saveFolder(path string, write func(dir string) error) (string, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 		return "", err
 	}
@@ -117,7 +126,7 @@ func (run *Run) Save(path string, o Origin, system nodes.System, page func(io.Wr
 		return "", err
 	}
 	defer os.RemoveAll(tmp) // nothing is there after the rename
-	if err := run.write(tmp, o, system, page); err != nil {
+	if err := write(tmp); err != nil {
 		return "", err
 	}
 	if err := os.Chmod(tmp, 0o755); err != nil {
@@ -171,6 +180,7 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 				Build:     o.Build, Started: o.Started.UTC().Truncate(time.Second),
 				Topology: run.Topology, Schedule: run.Schedule, Skipped: run.Skipped, Struck: run.Struck, Taken: run.Taken, Windows: h.Windows, Stalls: h.Stalls, Carried: h.Carried, Healed: h.Healed, End: h.End, Stopped: run.Stopped,
 				Phase: phase, Recorded: recorded{len(h.Ops), len(h.Events)}, Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
+				Description: run.Description,
 			})
 		}},
 		{historyFile, func(w io.Writer) error { return history.WriteOps(w, h.Ops, codec) }},
@@ -186,20 +196,37 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 			return err
 		}
 	}
-	for _, id := range run.Topology.IDs() {
-		home := filepath.Join(dir, nodesFolder, string(id))
-		if err := os.MkdirAll(home, 0o777); err != nil {
-			return err
-		}
-		text := strings.Join(append(run.Logs[id], ""), "\n")
-		if err := os.WriteFile(filepath.Join(home, "log"), []byte(text), 0o666); err != nil {
-			return err
-		}
+	if err := writeLogs(dir, run.Topology.IDs(), run.Logs); err != nil {
+		return err
 	}
 	if disks, ok := run.Cluster.(interface{ SaveDisks(dir string) error }); ok {
 		return disks.SaveDisks(filepath.Join(dir, nodesFolder))
 	}
 	return nil
+}
+
+// writeLogs writes nodes/ID/log for each of the members, and for each other source that has lines.
+func writeLogs(dir string, members []nodes.ID, logs map[nodes.ID][]string) error {
+	ids := slices.AppendSeq(slices.Clone(members), maps.Keys(logs))
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		home := filepath.Join(dir, nodesFolder, string(id))
+		if err := os.MkdirAll(home, 0o777); err != nil {
+			return err
+		}
+		text := strings.Join(append(logs[id], ""), "\n")
+		if err := os.WriteFile(filepath.Join(home, "log"), []byte(text), 0o666); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Save writes the error and the logs into a new folder, as [Run.Save] does for a run, and returns the folder.
+func (a *Aborted) Save(path string) (string, error) {
+	return saveFolder(path, func(dir string) error {
+		return errors.Join(os.WriteFile(filepath.Join(dir, errorFile), []byte(a.Error()+"\n"), 0o666), writeLogs(dir, nil, a.Logs))
+	})
 }
 
 // vocabulary is the words of histories: those of the system, and the refusal that any node may answer with.
@@ -377,16 +404,8 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 	if j.Format != Format {
 		return fail("%s: format %d; this version reads format %d", path, j.Format, Format)
 	}
-	var names []string
-	found := false
-	for _, l := range labs {
-		names = append(names, l.Name)
-		if l.Name == j.Lab {
-			lab, found = l, true
-		}
-	}
-	if !found {
-		return fail("%s: it is a run of lab %q; this program has %s", path, j.Lab, strings.Join(names, ", "))
+	if lab, err = Find(labs, j.Lab, j.Description); err != nil {
+		return fail("%s: %w", path, err)
 	}
 	a := j.Arguments
 	if len(a.Check) == 0 {
@@ -395,7 +414,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		a.Check = nil
 	}
 	run = &Run{
-		Lab: j.Lab, Edition: j.Edition,
+		Lab: j.Lab, Edition: j.Edition, Description: j.Description,
 		Options: Options{
 			Seed: j.Seed, Time: a.Time, Calm: a.Calm, Rate: a.Rate, Clients: a.Clients, Nodes: a.Nodes, Bug: a.Bug, Image: a.Image, Beyond: a.Beyond, Nemesis: a.Nemesis, Vary: a.Vary, On: a.On,
 			Demands: Demands{Consistency: a.Consistency, Availability: a.Availability, Settings: NewSettings(a.Settings)}, Program: a.Program, DiskModel: a.DiskModel,

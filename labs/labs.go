@@ -4,6 +4,7 @@
 package labs
 
 import (
+	"encoding/json"
 	"math/rand/v2"
 	"time"
 
@@ -62,6 +63,12 @@ type Lab struct {
 	// RandomKnobs lets a third of the seeds under "all" and "swarm" pick values for System.Knobs. Set it once the lab's
 	// checks derive their bounds from the knobs.
 	RandomKnobs bool
+
+	// Description is set in a lab that is built from a user's files. It is saved with each run and set, so that they can be
+	// judged without those files.
+	Description json.RawMessage
+	// Restore rebuilds a lab from a saved Description. A lab with Restore only serves [Load] and [Find]; it cannot be run.
+	Restore func(description json.RawMessage) (Lab, error)
 }
 
 // Demands are what a person may ask of a system beyond what its lab promises anyway.

@@ -1,6 +1,7 @@
 package labs
 
 import (
+	"encoding/json"
 	"time"
 
 	"faultlab/checker/history"
@@ -91,6 +92,8 @@ type Run struct {
 	Unfit    []string        // guarantees whose checkers panicked at what the nodes said
 	trail    trail           // of the probes that it reached
 	Cluster  Cluster         // closed; a runtime may still be able to save its disks; nil in a run that was loaded
+
+	Description json.RawMessage // see Lab.Description
 
 	made    bool              // by this process: what History says is what nodes said
 	undrawn map[string]string // by guarantee, why there is no picture of its failure

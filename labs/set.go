@@ -2,6 +2,7 @@ package labs
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"runtime"
@@ -23,7 +24,7 @@ type Set struct {
 	Nodes      int             `json:"nodes"`
 	Bug        string          `json:"bug,omitempty"`
 	Image      string          `json:"image,omitempty"`
-	Pinned     []string        `json:"set,omitempty"`   // knobs that all runs have, as "name=value"
+	Pinned     []string        `json:"set,omitempty"`   // knobs or settings that all runs have, as "name=value"
 	Knobs      string          `json:"knobs,omitempty"` // see Options; empty for KnobsAuto
 	Seed       uint64          `json:"seed"`            // the first
 	Seeds      int             `json:"seeds"`           // how many were to be run
@@ -36,6 +37,8 @@ type Set struct {
 	Reached    []string        `json:"reached,omitempty"`   // and those that one did
 	Struck     []string        `json:"struck,omitempty"`    // faults that took effect, by kind and form
 	Sum        *Sum            `json:"sum,omitempty"`       // by which it is added to others
+
+	Description json.RawMessage `json:"description,omitempty"` // see Lab.Description
 
 	optional map[string]bool // ids of the checks that the set may leave unjudged
 }
@@ -160,6 +163,9 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	}
 	if set.Pinned = shared.Knobs(); o.Knobs != KnobsAuto {
 		set.Knobs = o.Knobs
+	}
+	if set.Description = lab.Description; lab.Description != nil {
+		set.Pinned = o.Settings.Words()
 	}
 	var failed error
 	var guarantees []Guarantee

@@ -25,7 +25,7 @@ func Shrink(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Clus
 
 // ShrinkTo is Shrink for the promise of that id, of several that run broke; "" is for a node that broke.
 func ShrinkTo(ctx context.Context, lab Lab, run *Run, id string, start func(nodes.Spec) (Cluster, error), tried func(r *Run, smaller bool)) (*Run, error) {
-	s := shrinker{ctx: ctx, lab: lab, whole: run.Options.Time, broken: id, tried: tried}
+	s := shrinker{ctx: ctx, lab: lab, whole: run.Options.Time, broken: id, tried: tried, limit: ShrinkRuns}
 	o := run.Again()
 	o.Start = start
 	if !s.fails(o) {
@@ -68,13 +68,14 @@ type shrinker struct {
 	broken string        // the promise; "" for a node
 	tried  func(*Run, bool)
 	runs   int
+	limit  int // of runs
 	least  *Run
 	err    error
 }
 
 // fails does a run, and keeps it if it fails as the first did.
 func (s *shrinker) fails(o Options) bool {
-	if s.err != nil || s.ctx.Err() != nil || s.runs == ShrinkRuns {
+	if s.err != nil || s.ctx.Err() != nil || s.runs >= s.limit {
 		return false
 	}
 	s.runs++

@@ -1,0 +1,51 @@
+package labs
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"faultlab/nodes"
+)
+
+// Find returns the lab of a saved run or set. If that has a description, the first lab with Restore rebuilds the lab from it.
+func Find(labs []Lab, name string, description json.RawMessage) (Lab, error) {
+	if description == nil {
+		var names []string
+		for _, l := range labs {
+			if l.Restore != nil {
+				continue
+			}
+			if l.Name == name {
+				return l, nil
+			}
+			names = append(names, l.Name)
+		}
+		return Lab{}, fmt.Errorf("it is a run of lab %q; this program has %s", name, strings.Join(names, ", "))
+	}
+	i := slices.IndexFunc(labs, func(l Lab) bool { return l.Restore != nil })
+	if i < 0 {
+		return Lab{}, errors.New("it is a run of a compose file, which this program cannot read")
+	}
+	lab, err := labs[i].Restore(description)
+	if err != nil {
+		return Lab{}, fmt.Errorf("its description is invalid: %w", err)
+	}
+	if lab.Name != name {
+		return Lab{}, fmt.Errorf("it is a run of lab %q, but it describes lab %q", name, lab.Name)
+	}
+	return lab, nil
+}
+
+// Aborted is the error of a run that could not start or finish, with the log lines up to then. Only a lab with a
+// Description returns it.
+type Aborted struct {
+	Err  error
+	Seed uint64
+	Logs map[nodes.ID][]string
+}
+
+func (a *Aborted) Error() string { return a.Err.Error() }
+func (a *Aborted) Unwrap() error { return a.Err }
