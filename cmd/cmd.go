@@ -271,10 +271,13 @@ func (a *app) labNames() []string {
 	return names
 }
 
+// namesBesideGuess is the most names that a message lists after it has suggested one.
+const namesBesideGuess = 12
+
 // unknown is the sentence for a name that does not exist: it says which name was probably meant, or lists all names.
 func unknown(what, name string, names []string) string {
 	near := nearest(name, names)
-	if near != "" && len(names) == 1 {
+	if near != "" && (len(names) == 1 || len(names) > namesBesideGuess) {
 		return fmt.Sprintf("unknown %s %q: did you mean %s?", what, name, near)
 	}
 	if near != "" {
