@@ -4,14 +4,13 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
 )
 
 // JobEvery is the time from the end of one training job to the start of the next.
-const JobEvery = jobEvery * 50 * time.Millisecond
+const JobEvery = jobEvery * replicated.TickInterval
 
 // In ticks of 50 ms.
 const (
