@@ -4,23 +4,59 @@
 package compose
 
 import (
+	"time"
+
 	"faultlab/labs/compose/internal/file"
 	"faultlab/labs/compose/internal/workload"
 )
 
+// Options override or complete the settings of a compose file. The zero value uses the file as it is.
+type Options struct {
+	Set      map[string]string // the values of --set; they override x-lab.set and are variables for interpolation
+	Workload string            // a built-in name or the path of a Starlark file; it overrides x-lab.workload
+	Timeout  time.Duration     // of one operation; it overrides x-lab.timeout
+	Clients  int               // the number of concurrent clients; it overrides x-lab.concurrency
+
+	// AllowHostAccess permits privileged containers, host networking and mounts of the Docker socket.
+	AllowHostAccess bool
+
+	// Command runs on this machine in place of the client and the workload. Its exit status is the verdict.
+	Command []string
+	// Manual means that there is no client, workload or command: the caller drives the system.
+	Manual bool
+
+	Progress func(step string) // is called with each step of start-up, from any goroutine; may be nil
+	Note     func(text string) // is called with one-line notices for the user; may be nil
+}
+
 // A System is a compose project that is ready to run.
 type System struct {
 	file     *file.File
-	workload workload.Workload
+	workload workload.Workload // the zero value if about.FaultsOnly
 	about    description
+	options  Options // Progress and Note are not nil, and Clients is positive
 }
 
 // A description has all that is needed to judge a saved run, without the compose file and the client.
 type description struct {
-	Name     string          `json:"name"`  // of the lab, and of its folder in the store
-	Files    []string        `json:"files"` // absolute paths
+	Name     string          `json:"name"`          // of the lab, and of its folder in the store
+	Files    []string        `json:"files"`         // absolute paths
+	Dir      string          `json:"dir,omitempty"` // the working directory of the run
 	Services []string        `json:"services"`
 	Settings file.Settings   `json:"settings"`
 	Config   workload.Config `json:"config"`
 	Model    string          `json:"model,omitempty"` // the text of the Starlark file, if that is the workload
+
+	Command    []string `json:"command,omitempty"`     // see Options
+	FaultsOnly bool     `json:"faults_only,omitempty"` // there is no client and no workload
+
+	Flags flags `json:"flags,omitzero"`
+}
+
+// flags are the Options that a replay needs and that labs.Options does not hold.
+type flags struct {
+	Workload string        `json:"workload,omitempty"`
+	Timeout  time.Duration `json:"timeout_ns,omitempty"`
+	// HostAccess only completes printed commands. A saved run never grants access.
+	HostAccess bool `json:"allow_host_access,omitempty"`
 }
