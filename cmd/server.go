@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -70,7 +71,7 @@ func (a *app) served(args []string) (labs.Lab, error) {
 func (a *app) imageCommand() *cobra.Command {
 	var r docker.Recipe
 	c := &cobra.Command{
-		Use:   "image SERVER|PROGRAM",
+		Use:   "image SERVER|PROGRAM|--package NAME",
 		Short: "Make an image of a server or program that is installed here, without a registry",
 		Long: `image puts a program that is installed on this machine, with the shared libraries that it asks
 for, into an image on the Docker engine, and prints the image's name. lab run --image takes it.
@@ -79,23 +80,29 @@ A server that has a lab (etcd) comes with what makes it a node, so that other la
 they ask for what it can do. lab run makes its image by itself. With --from the server is that of an
 image on the engine, such as an official one. The image's entry point is not used.
 
-Any other PROGRAM, a path, has to be a node by itself.`,
+Any other PROGRAM, a path, has to be a node by itself.
+
+With --package the image is an ordinary one, for a compose file or a Dockerfile. It has installed
+Debian packages with their dependencies, a shell and the core utilities. It has the packages' system
+accounts and configuration, but none of this machine's data, login accounts or passwords.`,
 		Example: `  lab image SERVER
   lab run PROGRAMS --image faultlab/SERVER
   lab image SERVER --from registry.example/SERVER:3.6 --tag SERVER-36
-  lab image ./mynode --tag mynode`,
+  lab image ./mynode --tag mynode
+  lab image --package zookeeper --tag zookeeper-standin`,
 		Args: atMost(1, "one server or program"),
 		RunE: func(c *cobra.Command, args []string) error {
-			l, err := a.served(args)
-			if err != nil {
-				info, missing := os.Stat(append(args, "")[0])
-				if missing != nil || !info.Mode().IsRegular() {
-					return err
+			if c.Flags().Changed("package") {
+				if len(args) > 0 || r.From != "" || r.User != "" {
+					return badly("--package takes no server, program, --from or --user; separate packages with commas")
 				}
-				r.Program = args[0]
-			}
-			if r.System = l.System; r.Program != "" && (r.From != "" || r.User != "") {
-				return badly("--from and --user are for a server that has a lab, which %s has not", r.Program)
+				r.Packages = strings.Fields(strings.ToLower(strings.Join(r.Packages, " ")))
+				if len(r.Packages) == 0 {
+					return badly("--package is empty; name an installed Debian package")
+				}
+				r.Warn = func(text string) { fmt.Fprintln(c.ErrOrStderr(), "lab:", text) }
+			} else if err := a.imageSource(&r, args); err != nil {
+				return err
 			}
 			for _, ref := range []string{r.Tag, r.From} {
 				if err := docker.CheckReference(ref); ref != "" && err != nil {
@@ -113,5 +120,22 @@ Any other PROGRAM, a path, has to be a node by itself.`,
 	c.Flags().StringVar(&r.Tag, "tag", "", "the image's `name` (default: faultlab/ and that of the server or program)")
 	c.Flags().StringVar(&r.From, "from", "", "an `image` on the engine that has the server, in place of what is installed here")
 	c.Flags().StringVar(&r.User, "user", "", "with --from, the `user` that the server is run by, if not that of the image")
+	c.Flags().StringSliceVar(&r.Packages, "package", nil, "make an ordinary image of these installed Debian `packages`")
 	return c
+}
+
+// imageSource sets the server or program of a recipe from the arguments of lab image.
+func (a *app) imageSource(r *docker.Recipe, args []string) error {
+	l, err := a.served(args)
+	if err != nil {
+		info, missing := os.Stat(append(args, "")[0])
+		if missing != nil || !info.Mode().IsRegular() {
+			return err
+		}
+		r.Program = args[0]
+	}
+	if r.System = l.System; r.Program != "" && (r.From != "" || r.User != "") {
+		return badly("--from and --user are for a server that has a lab, which %s has not", r.Program)
+	}
+	return nil
 }

@@ -67,6 +67,12 @@ type Recipe struct {
 	From    string // an image on the engine that has the server, in place of what is installed
 	User    string // that it is run by; "" for the usual one
 	Tag     string // the image's name; "" for one made of the program's
+
+	// Packages are Debian packages that are installed here. The image is then an ordinary one, with their files, their
+	// dependencies and a shell. Of the fields above, only Tag applies.
+	Packages []string
+	// Warn, if not nil, is called for each file of a package that is left out of the image.
+	Warn func(text string)
 }
 
 // Build makes an image, and returns its name.
@@ -78,6 +84,11 @@ func Build(ctx context.Context, r Recipe) (ref string, err error) {
 	ref = cmp.Or(r.Tag, "faultlab/"+strings.ToLower(filepath.Base(cmp.Or(r.Program, r.System.Name))))
 	made := ""
 	switch {
+	case len(r.Packages) > 0:
+		ref = cmp.Or(r.Tag, "faultlab/debian-"+strings.ReplaceAll(r.Packages[0], "+", "p"))
+		if made, err = e.packageImage(ctx, r); err != nil {
+			return "", err
+		}
 	case r.Program != "":
 		files, err := e.gather([]string{r.Program}, "")
 		if err != nil {
