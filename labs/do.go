@@ -111,12 +111,14 @@ func (e *engine) record(ctx context.Context) (err error) {
 	if e.run.Schedule, e.run.Skipped, err = schedule(lab, o, e.ground, e.cluster); err != nil {
 		return err
 	}
-	e.work = lab.Workload(topology, generator(o.Seed, "workload"))
+	if lab.Workload != nil {
+		e.work = lab.Workload(topology, generator(o.Seed, "workload"))
+		e.employ()
+	}
 	if g, ok := e.work.(Guest); ok && o.foreign() {
 		g.Foreign()
 	}
-	e.employ()
-	if o.Requests != nil {
+	if o.Requests != nil && e.work != nil {
 		some := e.clients[0].Client
 		some.Number, some.Rand = 1, generator(o.Seed, "script")
 		like, _ := e.work.Next(&some, history.WarmUp)
@@ -230,8 +232,9 @@ type engine struct {
 	doing   map[string]*wish // those that are not yet done
 	healing bool             // the phase with faults is over
 	sequels []*sequel
-	steps   *steps // nil unless the schedule waits for some
-	helm    *Helm  // nil unless the run is steered
+	steps   *steps    // nil unless the schedule waits for some
+	helm    *Helm     // nil unless the run is steered
+	job     *jobState // nil unless the lab has a Job
 }
 
 // live leads the cluster through its phases.
@@ -246,6 +249,9 @@ func (e *engine) live(ctx context.Context, p phases) error {
 		return err
 	}
 	e.phase = history.Safety
+	if err := e.startJob(ctx); err != nil {
+		return err
+	}
 	// What must be undone is undone even when the run is interrupted.
 	steady := context.WithoutCancel(ctx)
 	strikes := e.unleash(steady)
@@ -260,15 +266,22 @@ func (e *engine) live(ctx context.Context, p phases) error {
 		p = p.less(p.safety - e.helm.release())
 	}
 	e.healing = true
+	if ctx.Err() != nil {
+		e.closeJob()
+	}
 	var err error
 	if e.h.Windows, err = strikes.heal(steady); err != nil {
 		return err
 	}
 	e.unwatch()
 	e.amend()
+	e.dropOvertaken()
 	e.h.Healed = e.cluster.Now()
 	e.phase = history.Recovery
 	if err := e.calm(ctx, p, end); err != nil {
+		return err
+	}
+	if err := e.stopJob(ctx, end); err != nil {
 		return err
 	}
 	e.loading = false
@@ -306,7 +319,7 @@ func (e *engine) live(ctx context.Context, p phases) error {
 
 // until runs the cluster to that time, or until ctx ends or the cluster is wrecked.
 func (e *engine) until(ctx context.Context, to, end time.Duration) error {
-	for now := e.cluster.Now(); now < to && ctx.Err() == nil && !e.wrecked() && !e.helm.left(); now = e.cluster.Now() {
+	for now := e.cluster.Now(); now < to && ctx.Err() == nil && !e.wrecked() && !e.helm.left() && !e.job.ended(); now = e.cluster.Now() {
 		if err := e.step(min(now+slice, to), end); err != nil {
 			return err
 		}
@@ -317,7 +330,8 @@ func (e *engine) until(ctx context.Context, to, end time.Duration) error {
 // calm runs the cluster to the end of the recovery phase, or until a workload that can tell has seen enough.
 func (e *engine) calm(ctx context.Context, p phases, end time.Duration) error {
 	s, tells := e.work.(Settler)
-	for ctx.Err() == nil && !e.wrecked() && !(tells && (len(e.run.Broken) > 0 || s.Settled())) {
+	loaded := func() bool { return e.work != nil || e.job != nil && !e.job.Ended() }
+	for ctx.Err() == nil && loaded() && !e.wrecked() && !(tells && (len(e.run.Broken) > 0 || s.Settled())) {
 		now, to := e.cluster.Now(), p.calmed(e.h.Healed, e.lost(e.h.Healed))
 		if now >= to {
 			break
@@ -407,6 +421,7 @@ func (e *engine) close() error {
 	if e.closed {
 		return nil
 	}
+	e.closeJob()
 	e.closed, e.run.Cluster = true, e.cluster
 	return e.cluster.Close()
 }

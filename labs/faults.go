@@ -41,6 +41,9 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 		}
 		return plan, plan.Ignored(g, nil), nil
 	}
+	if lab.Job != nil {
+		return jobSchedule(lab, o, g, cluster)
+	}
 	if o.named() {
 		return named(lab, o, g, cluster)
 	}
@@ -251,6 +254,9 @@ func (e *engine) unleash(ctx context.Context) *strikes {
 	target.Operate, target.Clients, target.Ground = e.operate, crowd{e}, e.ground
 	e.watch(&target)
 	s.player = nemesis.Play(ctx, target, e.run.Schedule, e.cluster.Now(), func(i int, w nemesis.Window) {
+		if e.job.overtakes(i, w, e.healing) {
+			return
+		}
 		e.run.Struck[i] = w.Strike.Nodes
 		e.helm.lasted(i, w)
 		if w.Fault.Step != nil {

@@ -199,6 +199,11 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 	if err := writeLogs(dir, run.Topology.IDs(), run.Logs); err != nil {
 		return err
 	}
+	if run.Output != nil {
+		if err := os.WriteFile(filepath.Join(dir, jobFile), run.Output, 0o666); err != nil {
+			return err
+		}
+	}
 	if disks, ok := run.Cluster.(interface{ SaveDisks(dir string) error }); ok {
 		return disks.SaveDisks(filepath.Join(dir, nodesFolder))
 	}

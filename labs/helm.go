@@ -26,6 +26,7 @@ type Helm struct {
 	began   time.Duration
 	limit   time.Duration // length of the phase at most
 	over    bool
+	thinned int // how often the clients' rate has been halved
 }
 
 // steered calls Steer at each beat from now on. The calls stand in the cluster's queue before all that nodes will do, as
@@ -33,6 +34,10 @@ type Helm struct {
 func (e *engine) steered(ctx context.Context, s *strikes, until time.Duration) {
 	now := e.cluster.Now()
 	e.helm = &Helm{e: e, ctx: ctx, strikes: s, ground: e.ground, began: now, limit: until - now}
+	if e.o.Real { // such a run may last for hours, so its beats are not scheduled in advance
+		e.cluster.After(Beat, e.helm.beat)
+		return
+	}
 	for at := Beat; at < e.helm.limit; at += Beat {
 		e.cluster.After(at, func() {
 			if !e.helm.over && !e.healing {
@@ -42,6 +47,25 @@ func (e *engine) steered(ctx context.Context, s *strikes, until time.Duration) {
 	}
 }
 
+// beat calls Steer in a run on real time, and schedules the next call.
+func (h *Helm) beat() {
+	if h.over || h.e.healing {
+		return
+	}
+	if len(h.e.h.Ops) >= (h.thinned+1)*thinEvery {
+		h.thinned++
+		for _, c := range h.e.clients {
+			c.mean *= 2
+		}
+	}
+	h.e.o.Steer(h)
+	h.e.cluster.After(Beat, h.beat)
+}
+
+// thinEvery is the number of operations after which the clients of a steered run on real time halve their rate, until
+// the fault phase ends. The history then grows only with the logarithm of the time.
+const thinEvery = 100_000
+
 // left says that the phase with faults is over before its time.
 func (h *Helm) left() bool { return h != nil && h.over && !h.e.healing }
 
@@ -49,6 +73,9 @@ func (h *Helm) left() bool { return h != nil && h.over && !h.e.healing }
 func (h *Helm) release() time.Duration {
 	now := h.e.cluster.Now()
 	h.over = true
+	for _, c := range h.e.clients {
+		c.mean >>= h.thinned
+	}
 	h.e.o.Time = now - h.began
 	h.e.run.Options.Time, h.e.run.Options.Plan = h.e.o.Time, h.e.run.Schedule
 	return now
@@ -74,6 +101,9 @@ func (h *Helm) Limit() time.Duration { return h.limit }
 
 // Topology is what the run stands on.
 func (h *Helm) Topology() nodes.Topology { return h.e.run.Topology }
+
+// Targets returns the part of the topology that faults can be aimed at.
+func (h *Helm) Targets() nodes.Topology { return h.ground.Topology }
 
 // History is what was recorded so far. An operation that is under way has no Return.
 func (h *Helm) History() *history.History { return h.e.h }
@@ -135,8 +165,15 @@ func (h *Helm) Strike(f nemesis.Fault) error {
 		return errors.New(why[0])
 	}
 	h.e.run.Schedule, h.e.run.Struck = all, append(h.e.run.Struck, nil)
-	h.strikes.player.Strike(h.ctx, len(all)-1, f, h.began)
-	return nil
+	i := len(all) - 1
+	h.strikes.player.Strike(h.ctx, i, f, h.began)
+	windows := h.strikes.windows
+	if h.strikes.player.Active(i) || windows[len(windows)-1].Took {
+		return nil
+	}
+	// The fault is over and had no effect, so the run forgets it.
+	h.e.run.Schedule, h.e.run.Struck, h.strikes.windows = all[:i], h.e.run.Struck[:i], windows[:len(windows)-1]
+	return errors.New(faultName(f.Kind, f.Form) + " had no effect: " + windows[len(windows)-1].Why)
 }
 
 // Draw draws what a fault is aimed at by chance, as --nemesis does: spec is "kill", "slow:region:delay=200ms".

@@ -66,7 +66,8 @@ func (run *Run) Judge(lab Lab) {
 			say(history.Undetermined, "%s", why)
 		}
 	}
-	if !slices.ContainsFunc(run.History.Ops, func(op history.Op) bool { return op.Outcome == history.OK }) {
+	succeeded := func(op history.Op) bool { return op.Outcome == history.OK }
+	if lab.Workload != nil && !slices.ContainsFunc(run.History.Ops, succeeded) {
 		run.Chance = false
 		say(history.Undetermined, "no operation succeeded (%d sent)%s", len(run.History.Ops), run.refusal())
 	}

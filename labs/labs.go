@@ -26,7 +26,10 @@ type Lab struct {
 	Topology func(nodes int) (nodes.Topology, error) // the default for 0; an error for a number it cannot be built with
 	Ground   func(nodes.Topology) nemesis.Ground     // groups and roles, for the nemesis
 
+	// Workload returns the requests of one run. If it is nil, a run has no clients.
 	Workload func(nodes.Topology, *rand.Rand) Workload
+	// Job, if not nil, starts the external program that loads the cluster. The program reports its result to the observer.
+	Job func(Cluster, nodes.Observer) (Job, error)
 	// Edition is that of the workload. It rises when clients begin to ask what a new promise needs; runs keep the one that
 	// they were made with, see [Guarantee.Since].
 	Edition int

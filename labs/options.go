@@ -82,6 +82,7 @@ type Run struct {
 	History  *history.History
 	Reached  map[string]int
 	Logs     map[nodes.ID][]string
+	Output   []byte // of the lab's Job; nil in a run that was loaded
 	Broken   []*nodes.Broken
 	Stopped  bool            // it was interrupted: neither recovery nor final reads took place
 	Judged   []Judged        // in the order of the lab's guarantees

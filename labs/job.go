@@ -1,0 +1,189 @@
+package labs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/nemesis"
+)
+
+// A Job is an external program, such as a test suite, that puts the load on a cluster instead of the lab's clients. It
+// starts with the fault phase, and that phase ends when the job does. If Options.Time passes first, the faults are healed,
+// and the job is stopped at the end of the recovery phase. All calls come from the cluster's event loop.
+type Job interface {
+	// Ended reports whether the job has ended and has reported its result as an event.
+	Ended() bool
+	// Stop requests the end of the job. Ended must become true within a bounded time.
+	Stop()
+	// Close kills the job if it still runs, and returns its output. It may be called more than once.
+	Close() (output []byte)
+}
+
+// jobFile is the file of a run folder that holds Run.Output.
+const jobFile = "command.log"
+
+// A jobState is the engine's record of its Job. The methods accept a nil one, which is that of a run without a job.
+type jobState struct {
+	Job
+	overtaken []int // indexes of the scheduled faults that had no effect because the job ended first
+}
+
+func (j *jobState) ended() bool { return j != nil && j.Ended() }
+
+// overtakes reports whether the end of the job kept the i-th fault from taking effect, and notes it if so.
+func (j *jobState) overtakes(i int, w nemesis.Window, healing bool) bool {
+	if !healing || !j.ended() || w.Strike.Took {
+		return false
+	}
+	j.overtaken = append(j.overtaken, i)
+	return true
+}
+
+// startJob starts the lab's job, if it has one.
+func (e *engine) startJob(ctx context.Context) error {
+	if e.lab.Job == nil || ctx.Err() != nil {
+		return nil
+	}
+	job, err := e.lab.Job(e.cluster, e)
+	if err == nil {
+		e.job = &jobState{Job: job}
+	}
+	return err
+}
+
+// closeJob ends the job at once, and keeps its output.
+func (e *engine) closeJob() {
+	if e.job != nil {
+		e.run.Output = e.job.Close()
+	}
+}
+
+// stopJob stops a job that has outlasted the recovery phase, and waits for its result.
+func (e *engine) stopJob(ctx context.Context, end time.Duration) error {
+	if e.job == nil || e.job.Ended() || ctx.Err() != nil {
+		return nil
+	}
+	e.job.Stop()
+	for !e.job.Ended() && ctx.Err() == nil && !e.wrecked() {
+		if err := e.step(e.cluster.Now()+slice, end); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// dropOvertaken removes the faults from the run that the end of its job overtook. If that is every fault, the first one
+// stays, so that the saved run shows that faults were requested and never took effect.
+func (e *engine) dropOvertaken() {
+	if e.job == nil || len(e.job.overtaken) == 0 {
+		return
+	}
+	run, dropped := e.run, e.job.overtaken
+	slices.Sort(dropped)
+	if len(dropped) == len(run.Schedule) {
+		f, now := run.Schedule[0], e.cluster.Now()
+		w := history.Window{Kind: f.Kind, Form: f.Form, Start: now, End: now, Why: "the command ended first"}
+		e.h.Windows = append(e.h.Windows, w)
+		dropped = dropped[1:]
+	}
+	all := run.Schedule
+	run.Schedule, run.Struck, run.Taken = without(all, dropped), without(run.Struck, dropped), without(run.Taken, dropped)
+	if e.o.Plan != nil && len(dropped) > 0 {
+		run.Skipped = append(run.Skipped, fmt.Sprintf("the command ended before %d of the %d planned faults", len(dropped), len(all)))
+		return
+	}
+	if !e.o.named() {
+		return
+	}
+	for _, spec := range e.o.Nemesis {
+		k, form, _ := nemesis.Parse(spec)
+		if !slices.ContainsFunc(run.Schedule, func(f nemesis.Fault) bool { return f.Is(faultName(k.Name, form)) }) {
+			run.Skipped = append(run.Skipped, spec+": the command ended before this fault had its turn")
+		}
+	}
+}
+
+// without returns a copy of list without the elements at the sorted indexes.
+func without[S ~[]E, E any](list S, indexes []int) (kept S) {
+	for i, element := range list {
+		if _, found := slices.BinarySearch(indexes, i); !found {
+			kept = append(kept, element)
+		}
+	}
+	return kept
+}
+
+// Timing of the faults of a job.
+const (
+	firstRound = 3 * time.Second
+	lastRound  = 10 * time.Minute
+	roundLead  = 400 * time.Millisecond // from the start of a round to its first fault
+	rebuildGap = 10 * time.Second       // after a round in which a node lost data, as package nemesis requires
+)
+
+// jobSchedule generates the faults of a run whose length is not known in advance. It joins the schedules of rounds that
+// double in length, so a job of a few seconds meets short faults at once, and a long job meets faults of the usual length.
+func jobSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
+	lab.Job = nil
+	if slices.Equal(o.Nemesis, []string{"swarm"}) { // every round has the same subset
+		lab.Faults, o.Nemesis = nemesis.Swarm(generator(o.Seed, "swarm"), lab.Faults), []string{"all"}
+	}
+	start, length := time.Duration(0), firstRound
+	for n := uint64(0); o.Time-start >= time.Second; n++ {
+		round := o.round(n, min(length, o.Time-start))
+		length = min(2*length, max(lastRound, length))
+		faults, notes, err := schedule(lab, round, g, cluster)
+		tight := errors.As(err, new(*Invalid)) || truncates(g, faults) && round.Time < time.Minute
+		if tight && round.Time < o.Time-start {
+			length = 2 * round.Time // the faults need more room
+			continue
+		}
+		if err != nil && start > 0 { // the rest of the time is too short for them
+			break
+		}
+		if start == 0 {
+			skipped = notes
+		}
+		if err != nil || len(faults) == 0 {
+			return s, skipped, err
+		}
+		early := max(0, faults[0].At-roundLead)
+		for _, f := range faults {
+			f.At += start - early
+			s = append(s, f)
+		}
+		if start += round.Time - early; slices.ContainsFunc(faults, losesData) {
+			start += rebuildGap
+		}
+	}
+	return s, skipped, nil
+}
+
+// round returns the options from which the n-th round of a job's faults is generated.
+func (o Options) round(n uint64, length time.Duration) Options {
+	mix := func(seed uint64) uint64 { return generator(seed, fmt.Sprint("round ", n)).Uint64() }
+	o.Time, o.Seed, o.Vary = length, mix(o.Seed), slices.Clone(o.Vary)
+	for i, seed := range o.Vary {
+		o.Vary[i] = mix(seed)
+	}
+	return o
+}
+
+// truncates reports whether s gives an operation less time than the operation needs.
+func truncates(g nemesis.Ground, s nemesis.Schedule) bool {
+	return slices.ContainsFunc(s, func(f nemesis.Fault) bool {
+		return slices.ContainsFunc(g.Operations, func(o nemesis.Operation) bool {
+			return o.Kind == f.Kind && o.Name == f.Form && f.For < o.Takes
+		})
+	})
+}
+
+// losesData reports whether f destroys data that its nodes had synced.
+func losesData(f nemesis.Fault) bool {
+	k, ok := nemesis.Find(f.Kind)
+	return ok && k.Takes != nil && k.Takes(f) == nemesis.Promises
+}
