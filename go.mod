@@ -31,6 +31,7 @@ require (
 	github.com/rabbitmq/amqp091-go v1.17.0 // asks RabbitMQ, whose protocol is a long one
 	github.com/redis/go-redis/v9 v9.24.0 // the Redis adapter's client, with retries off
 	github.com/russellhaering/goxmldsig v1.6.1 // signatures in XML, with a clock that can be set
+	github.com/sirupsen/logrus v1.10.1 // the logger of compose-go, which is silenced while a compose file is read
 	github.com/spf13/cobra v1.10.2 // commands, help and shell completion
 	github.com/spf13/pflag v1.0.9 // cobra's flags, named for the types of its errors, from which cmd makes sentences
 	github.com/testcontainers/testcontainers-go v0.44.0 // builds images and makes containers
@@ -41,6 +42,7 @@ require (
 	go.etcd.io/raft/v3 v3.6.0 // Raft without input or output of its own; nodes/raftlog says why this release
 	go.starlark.net v0.0.0-20260908191801-89a6a09411d5 // the programs that rollout ships: the same input gives the same result, in bounded steps
 	go.yaml.in/yaml/v3 v3.0.6 // plans: its nodes know their line and column, so a mistake is told with its place
+	go.yaml.in/yaml/v4 v4.0.0-rc.4 // the parser of compose-go, used directly to find the line of an error
 	golang.org/x/mod v0.42.0 // sumdb/tlog, the Merkle tree of the ledger's nodes; it also checks checker/merkle in tests
 	golang.org/x/sys v0.50.0 // TCP_USER_TIMEOUT, the lock on a data folder, whether a process still lives
 	golang.org/x/term v0.48.0 // whether output is a terminal, and how wide
@@ -120,7 +122,6 @@ require (
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.1 // indirect
 	github.com/sean-/seed v0.0.0-20170313163322-e2103e2c3529 // indirect
 	github.com/shirou/gopsutil/v4 v4.26.6 // indirect
-	github.com/sirupsen/logrus v1.10.1 // indirect
 	github.com/stretchr/testify v1.12.1 // indirect
 	github.com/tklauser/go-sysconf v0.4.0 // indirect
 	github.com/tklauser/numcpus v0.12.0 // indirect
@@ -138,7 +139,6 @@ require (
 	go.uber.org/atomic v1.12.0 // indirect
 	go.uber.org/multierr v1.11.0 // indirect
 	go.uber.org/zap v1.27.0 // indirect
-	go.yaml.in/yaml/v4 v4.0.0-rc.4 // indirect
 	golang.org/x/crypto v0.59.0 // indirect
 	golang.org/x/exp/typeparams v0.0.0-20231108232855-2478ac86f678 // indirect
 	golang.org/x/net v0.62.0 // indirect

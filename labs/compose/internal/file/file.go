@@ -13,15 +13,29 @@ type File struct {
 	Paths []string // absolute; the first file, then its overrides
 	// Project has absolute paths and resolved variables. It has only the enabled services, one for each container: a
 	// service with n replicas has become NAME-1 to NAME-n, each with the network alias NAME.
+	// Links have become aliases, env_file has become environment, and the limits and the restart policy under deploy
+	// have moved to the keys of the service.
 	Project  *types.Project
 	Settings Settings
+	// Warnings are for the user, one line each: an unset variable, an override file that was found automatically.
+	Warnings []string
+
+	documents documents
+}
+
+// Errorf returns an error that starts with the file, the line and the name of a field, such as "x-lab.client",
+// "x-lab.faults.failover.0.fault" or "services.db.image". If the field is absent, the line is that of its nearest parent.
+func (f *File) Errorf(field, format string, args ...any) error {
+	return f.documents.errorf(field, "", format, args...)
 }
 
 // Options say how to read a compose file.
 type Options struct {
 	// Set has the values of --set. They override x-lab.set, and are variables for interpolation.
 	Set map[string]string
-	// AllowHostAccess permits privileged containers, host networking and mounts of the Docker socket.
+	// Profiles are enabled in addition to those of x-lab.profiles. If both are empty, COMPOSE_PROFILES applies.
+	Profiles []string
+	// AllowHostAccess permits privileged containers, host namespaces, devices and mounts of the Docker socket.
 	AllowHostAccess bool
 }
 
@@ -62,10 +76,12 @@ type Client struct {
 // A Step is one part of a user-defined fault: a built-in fault, or a command in a container.
 type Step struct {
 	After time.Duration `json:"after_ns,omitempty"` // from the start of the whole fault
-	On    []string      `json:"on,omitempty"`       // services, or the one word "leader"
+	On    []string      `json:"on,omitempty"`       // services, and the word "leader"
+	Once  bool          `json:"once,omitempty"`     // the whole fault runs at most once in a run
 
-	Fault string        `json:"fault,omitempty"` // as in --nemesis: "partition", "slow:delay=200ms"
-	For   time.Duration `json:"for_ns,omitempty"`
+	Fault     string        `json:"fault,omitempty"` // as in --nemesis: "partition", "slow:delay=200ms"
+	For       time.Duration `json:"for_ns,omitempty"`
+	Permanent bool          `json:"permanent,omitempty"` // the built-in fault is never healed; implies Once
 
 	Exec []string `json:"exec,omitempty"`
 	Undo []string `json:"undo,omitempty"` // runs when the whole fault is healed

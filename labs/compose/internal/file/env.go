@@ -1,0 +1,109 @@
+package file
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/dotenv"
+	"github.com/compose-spec/compose-go/v2/types"
+)
+
+// readEnv adds the variables of an env file to into. A value may refer to outer, or else to into.
+func (l *loading) readEnv(path string, into, outer types.Mapping) error {
+	text, err := readText(path)
+	if err != nil {
+		return err
+	}
+	text += "\n"
+	missed := map[string]bool{}
+	parse := func(text string) (map[string]string, error) {
+		return dotenv.UnmarshalWithLookup(text, func(name string) (string, bool) {
+			value, ok := outer[name]
+			if !ok {
+				value, ok = into[name]
+			}
+			missed[name] = !ok
+			return value, ok
+		})
+	}
+	variables, err := parse(text)
+	lines := slices.Collect(strings.Lines(text))
+	if err != nil {
+		// The parser's own count of lines skips comments. The invalid entry starts after the longest valid prefix.
+		const maxSearched = 2000
+		valid := min(len(lines)-1, maxSearched)
+		for ; valid > 0; valid-- {
+			if _, err := parse(strings.Join(lines[:valid], "")); err == nil {
+				break
+			}
+		}
+		return position{path, valid + 1}.errorf("%s", mark.ReplaceAllString(firstLine(err.Error()), ""))
+	}
+	maps.Copy(into, variables)
+	for i, line := range lines {
+		if !strings.HasPrefix(strings.TrimSpace(line), "#") {
+			l.warnUnset(position{path, i + 1}, line, func(name string) bool {
+				_, defined := into[name]
+				return missed[name] && !defined
+			})
+		}
+	}
+	return nil
+}
+
+func firstLine(text string) string {
+	line, _, _ := strings.Cut(text, "\n")
+	return line
+}
+
+// variable matches an escaped dollar sign, or a reference to a variable that has no default.
+var variable = regexp.MustCompile(`\$(?:\$|([A-Za-z_]\w*)|\{([A-Za-z_]\w*)\})`)
+
+// warnUnset adds one warning for each unset variable in text, unless the variable already has a warning.
+func (l *loading) warnUnset(at position, text string, unset func(name string) bool) {
+	for _, m := range variable.FindAllStringSubmatch(text, -1) {
+		if name := m[1] + m[2]; name != "" && !l.unset[name] && unset(name) {
+			l.unset[name] = true
+			l.warn(at, "the variable %s is not set, so it is empty; write $$ for a literal $", name)
+		}
+	}
+}
+
+// resolveEnvironment adds the variables of a service's env files to its environment. The environment has precedence.
+func (l *loading) resolveEnvironment(s *types.ServiceConfig, variables types.Mapping) {
+	own := s.Environment.Resolve(variables.Resolve)
+	all, outer := types.Mapping{}, own.ToMapping()
+	maps.Copy(outer, variables)
+	for _, f := range s.EnvFiles {
+		var err error
+		switch f.Format {
+		case "":
+			err = l.readEnv(f.Path, all, outer)
+		case "raw":
+			err = readRawEnv(f.Path, all)
+		default:
+			err = fmt.Errorf(`unknown format %q: the only format is "raw"`, f.Format)
+		}
+		if err != nil && (bool(f.Required) || !errors.Is(err, fs.ErrNotExist)) {
+			l.reject("services."+s.Name+".env_file", filepath.Base(f.Path), "%w", err)
+		}
+	}
+	s.Environment, s.EnvFiles = all.ToMappingWithEquals().OverrideBy(own), nil
+}
+
+// readRawEnv reads lines of NAME=VALUE, without quoting or interpolation.
+func readRawEnv(path string, into types.Mapping) error {
+	text, err := readText(path)
+	for line := range strings.SplitSeq(text, "\n") {
+		if name, value, ok := strings.Cut(strings.TrimLeft(line, " \t"), "="); ok && !strings.HasPrefix(name, "#") {
+			into[name] = value
+		}
+	}
+	return err
+}

@@ -1,0 +1,254 @@
+package file
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/compose-spec/compose-go/v2/loader"
+	"github.com/compose-spec/compose-go/v2/types"
+	"github.com/sirupsen/logrus"
+)
+
+// A loading is the state of one call of Load.
+type loading struct {
+	options   Options
+	dir       string // of the first file
+	documents documents
+	files     int             // read so far
+	bases     map[string]bool // the files that were read for extends
+	unset     map[string]bool // the variables that have a warning
+	warnings  []string
+	problems  []error
+}
+
+// Load reads a compose file and its overrides. A folder stands for the compose file in it. A single file with a standard
+// name also gets the standard override file. Each line of the error names a file and a line.
+func Load(ctx context.Context, paths []string, options Options) (*File, error) {
+	defer silenceLogrus()()
+	l := &loading{options: options, bases: map[string]bool{}, unset: map[string]bool{}}
+	paths, err := l.findFiles(paths)
+	if err != nil {
+		return nil, err
+	}
+	l.dir = filepath.Dir(paths[0])
+	details := types.ConfigDetails{WorkingDir: l.dir}
+	var roots []*node
+	for _, path := range paths {
+		text, more, err := l.read(path)
+		if err != nil {
+			return nil, err
+		}
+		if roots = append(roots, more...); len(more) > 0 {
+			details.ConfigFiles = append(details.ConfigFiles, types.ConfigFile{Filename: path, Content: []byte(text)})
+		}
+	}
+	if len(roots) == 0 {
+		return nil, position{paths[0], 1}.errorf(`the file is empty: a compose file needs the key "services"`)
+	}
+	if details.Environment, err = l.environment(); err != nil {
+		return nil, err
+	}
+	settings := newSettingsReader(l, roots, details.Environment)
+	for _, root := range roots {
+		if err := l.follow(document{root: root, variables: details.Environment}, l.dir, nil); err != nil {
+			return nil, err
+		}
+	}
+	project, err := l.loadProject(ctx, details, settings)
+	if err != nil {
+		return nil, err
+	}
+	replicas := l.expandReplicas(project)
+	if len(l.problems) > 0 {
+		return nil, l.err()
+	}
+	f := &File{Paths: paths, Project: project, Settings: settings.read(project, replicas), documents: l.documents}
+	if len(l.problems) > 0 {
+		return nil, l.err()
+	}
+	l.warnAboutText(f.Settings, settings.declared)
+	f.Warnings = l.warnings
+	return f, nil
+}
+
+// logrusMu serializes the changes to the output of the standard logger of logrus.
+var logrusMu sync.Mutex
+
+// silenceLogrus discards the log of compose-go until restore is called. compose-go has no logger of its own.
+func silenceLogrus() (restore func()) {
+	logrusMu.Lock()
+	out := logrus.StandardLogger().Out
+	logrus.SetOutput(io.Discard)
+	return func() {
+		logrus.SetOutput(out)
+		logrusMu.Unlock()
+	}
+}
+
+// The standard file names, in the order in which docker compose looks for them.
+var (
+	standardNames = []string{"compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"}
+	overrideNames = []string{
+		"compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml",
+	}
+)
+
+func (l *loading) findFiles(given []string) (paths []string, err error) {
+	if len(given) == 0 {
+		given = []string{"."}
+	}
+	for _, name := range given {
+		path, err := filepath.Abs(name)
+		if err != nil {
+			return nil, fmt.Errorf("find %s: %w", name, err)
+		}
+		if info, err := os.Stat(path); err == nil && info.IsDir() {
+			if path = firstFile(path, standardNames); path == "" {
+				return nil, fmt.Errorf("%s: the folder has no compose.yaml or docker-compose.yml", name)
+			}
+		}
+		paths = append(paths, path)
+	}
+	if len(paths) == 1 && slices.Contains(standardNames, filepath.Base(paths[0])) {
+		if override := firstFile(filepath.Dir(paths[0]), overrideNames); override != "" {
+			l.warn(position{path: override}, "this file overrides %s", filepath.Base(paths[0]))
+			paths = append(paths, override)
+		}
+	}
+	return paths, nil
+}
+
+func firstFile(dir string, names []string) string {
+	for _, name := range names {
+		if path := filepath.Join(dir, name); isFile(path) {
+			return path
+		}
+	}
+	return ""
+}
+
+// environment returns the variables of .env, overridden by those of the process, overridden by --set.
+func (l *loading) environment() (types.Mapping, error) {
+	variables, outer := types.Mapping{}, types.NewMapping(os.Environ())
+	maps.Copy(outer, l.options.Set)
+	if path := filepath.Join(l.dir, ".env"); isFile(path) {
+		if err := l.readEnv(path, variables, outer); err != nil {
+			return nil, err
+		}
+	}
+	maps.Copy(variables, outer)
+	return variables, nil
+}
+
+// loadProject returns the enabled services and the resources that they use.
+func (l *loading) loadProject(
+	ctx context.Context, details types.ConfigDetails, settings *settingsReader,
+) (*types.Project, error) {
+	name := loader.NormalizeProjectName(details.Environment["COMPOSE_PROJECT_NAME"])
+	project, err := compile(ctx, details, func(o *loader.Options) {
+		o.SetProjectName(cmp.Or(name, loader.NormalizeProjectName(filepath.Base(l.dir)), "compose"), name != "")
+		o.Profiles = settings.profiles()
+	})
+	if err != nil {
+		l.diagnose(ctx, err)
+		return nil, cmp.Or(ctx.Err(), l.err())
+	}
+	if client, ok := project.DisabledServices[settings.clientService()]; ok {
+		project.Services[client.Name] = client
+		delete(project.DisabledServices, client.Name)
+	}
+	for name, s := range project.Services {
+		repairShortVolumeNames(s)
+		if s.GetScale() == 0 {
+			project.DisabledServices[name] = s
+			delete(project.Services, name)
+		}
+	}
+	l.checkReferences(project)
+	if len(l.problems) > 0 {
+		return nil, l.err()
+	}
+	project = project.WithoutUnnecessaryResources()
+	l.checkSupport(project)
+	l.simplify(project)
+	if !l.options.AllowHostAccess {
+		l.checkHostAccess(project)
+	}
+	return project, l.err()
+}
+
+// compile calls compose-go. This package does the steps that compile skips, because their errors need lines.
+func compile(ctx context.Context, details types.ConfigDetails, set func(*loader.Options)) (p *types.Project, err error) {
+	defer func() {
+		// compose-go asserts the types of some values before it validates them.
+		if recover() != nil {
+			p, err = nil, errors.New("the value has the wrong form")
+		}
+	}()
+	return loader.LoadWithContext(ctx, details, set, func(o *loader.Options) {
+		o.SkipConsistencyCheck, o.SkipResolveEnvironment, o.SkipResolveLabels = true, true, true
+	})
+}
+
+// warnAboutText adds the warnings about text that is valid but probably not intended.
+func (l *loading) warnAboutText(s Settings, declared []string) {
+	mentioned := map[string]bool{}
+	for _, d := range l.documents {
+		d.root.walk(func(n *node) {
+			l.warnUnset(n.at, n.text, func(name string) bool {
+				_, ok := d.variables[name]
+				return !ok && name != "COMPOSE_PROJECT_NAME"
+			})
+			if strings.IndexAny(n.text, "“”„‘’") == 0 {
+				l.warn(n.at, "the typographic quotes are part of the value %q", n.text)
+			}
+			for name := range l.options.Set {
+				mentioned[name] = mentioned[name] || n.key == name || strings.Contains(n.text, name)
+			}
+		})
+		for _, n := range d.root.fields() {
+			if n.key != extension && distance(strings.ToLower(n.key), extension) <= 1 && n.child("workload") != nil {
+				l.warn(n.at, "%s is ignored: did you mean %s?", n.key, extension)
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(l.options.Set)) {
+		// A client may read any value, so with a client only a likely misspelling gets a warning.
+		if hint := didYouMean(name, declared); !mentioned[name] && (hint != "" || s.Client.Command == nil) {
+			l.warnings = append(l.warnings, fmt.Sprintf("--set %q: the compose file does not use this name%s", name, hint))
+		}
+	}
+}
+
+func (l *loading) warn(at position, format string, args ...any) {
+	if text := at.errorf(format, args...).Error(); !slices.Contains(l.warnings, text) {
+		l.warnings = append(l.warnings, text)
+	}
+}
+
+// maxProblems is the number of problems that one error lists.
+const maxProblems = 10
+
+// reject records a problem with a dotted field; see documents.errorf.
+func (l *loading) reject(field, hint, format string, args ...any) {
+	if len(l.problems) <= maxProblems {
+		l.problems = append(l.problems, l.documents.errorf(field, hint, format, args...))
+	}
+}
+
+// err returns the recorded problems, one on each line, or nil.
+func (l *loading) err() error {
+	if len(l.problems) > maxProblems {
+		return errors.Join(append(l.problems[:maxProblems:maxProblems], errors.New("further problems are not shown"))...)
+	}
+	return errors.Join(l.problems...)
+}

@@ -1,0 +1,328 @@
+package file
+
+import (
+	"encoding/json"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/compose-spec/compose-go/v2/types"
+	"go.yaml.in/yaml/v4"
+
+	"faultlab/nemesis"
+)
+
+const (
+	extension = "x-lab"  // the top-level key of the settings
+	leader    = "leader" // the target that the client's leader function resolves
+
+	maxConcurrency = 256
+	maxRate        = 100_000
+	maxSteps       = 32
+)
+
+// A settingsReader parses x-lab. It reads the YAML nodes and not the result of compose-go, to keep the lines.
+type settingsReader struct {
+	*loading
+	root      value
+	variables types.Mapping
+	set       map[string]string
+	declared  []string // the names in x-lab.set
+	project   *types.Project
+	roles     map[string][]string
+}
+
+// newSettingsReader merges x-lab of the given documents. It adds the values of x-lab.set to variables.
+func newSettingsReader(l *loading, roots []*node, variables types.Mapping) *settingsReader {
+	r := &settingsReader{loading: l, variables: variables, set: map[string]string{}}
+	r.root = value{field: extension, reader: r}
+	for _, root := range roots {
+		r.root.node = overlay(r.root.node, root.child(extension))
+	}
+	for _, e := range r.root.get("set").entries() {
+		r.declared = append(r.declared, e.key)
+		if _, given := l.options.Set[e.key]; !given {
+			r.set[e.key] = e.string()
+		}
+	}
+	maps.Copy(r.set, l.options.Set)
+	maps.Copy(variables, r.set)
+	return r
+}
+
+// overlay applies an override. Mappings are merged by key; any other value replaces the earlier one.
+func overlay(base, over *node) *node {
+	if over == nil {
+		return base
+	}
+	if base.fields() == nil || over.kind != yaml.MappingNode || over.tag == "!override" || over.tag == "!reset" {
+		return over
+	}
+	merged := *over
+	merged.children = slices.Clone(base.children)
+	for _, c := range over.children {
+		switch i := slices.Index(merged.children, base.child(c.key)); {
+		case i < 0:
+			merged.children = append(merged.children, c)
+		case c.tag == "!reset":
+			merged.children = slices.Delete(merged.children, i, i+1)
+		default:
+			merged.children[i] = overlay(merged.children[i], c)
+		}
+	}
+	return &merged
+}
+
+func (r *settingsReader) profiles() []string {
+	if profiles := slices.Concat(r.options.Profiles, r.root.get("profiles").words()); len(profiles) > 0 {
+		return profiles
+	}
+	return splitNames(r.variables["COMPOSE_PROFILES"])
+}
+
+func (r *settingsReader) clientService() string { return r.root.get("client").get("service").string() }
+
+// read returns the settings. replicas has the names of the replicas of each service that has several.
+func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Settings {
+	r.project, r.roles = p, replicas
+	x := r.root
+	x.only("workload", "options", "client", "set", "consistency", "concurrency", "rate", "timeout", "start_within",
+		"recover_within", "profiles", "nodes", "roles", "spare", "quorums", "nemesis", "faults", "events", "upgrade")
+	r.readRoles(x.get("roles"))
+	s := Settings{
+		Workload:      strings.TrimSpace(x.get("workload").string()),
+		Options:       mapOf(x.get("options"), value.json),
+		Client:        r.readClient(x.get("client")),
+		Consistency:   strings.TrimSpace(x.get("consistency").string()),
+		Concurrency:   x.get("concurrency").count(maxConcurrency),
+		Rate:          x.get("rate").count(maxRate),
+		Timeout:       x.get("timeout").duration(time.Millisecond),
+		StartWithin:   x.get("start_within").duration(time.Second),
+		RecoverWithin: x.get("recover_within").duration(time.Second),
+		Nodes:         x.get("nodes").services(),
+		Quorums:       readQuorums(x.get("quorums")),
+		Nemesis:       x.get("nemesis").strings(),
+		Faults:        mapOf(x.get("faults"), r.readFault),
+		Events:        mapOf(x.get("events"), readEvent),
+	}
+	if len(r.set) > 0 {
+		s.Set = r.set
+	}
+	if len(r.roles) > 0 {
+		s.Roles = r.roles
+	}
+	if strings.HasSuffix(strings.ToLower(s.Workload), ".star") {
+		s.Workload = absolute(r.dir, s.Workload)
+	}
+	s.Spare = r.readSpare(x.get("spare"), s)
+	s.Upgrade = r.readUpgrade(x.get("upgrade"), s.Spare)
+	return s
+}
+
+// mapOf reads each value of a mapping. It returns nil if the mapping is absent or empty.
+func mapOf[T json.RawMessage | []Step | Event](v value, read func(value) T) (all map[string]T) {
+	for _, e := range v.entries() {
+		if all == nil {
+			all = map[string]T{}
+		}
+		all[e.key] = read(e)
+	}
+	return all
+}
+
+// validName matches the names that can be part of a --nemesis word.
+var validName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,62}$`)
+
+func (v value) checkName() {
+	if !validName.MatchString(v.key) {
+		v.rejectf(`a name starts with a letter, and has at most 63 letters, digits, "-" and "_"`)
+	}
+}
+
+func (r *settingsReader) readRoles(v value) {
+	for _, e := range v.entries() {
+		e.checkName()
+		before := len(r.problems)
+		members := e.services()
+		switch _, isService := r.project.Services[e.key]; {
+		case isService || r.roles[e.key] != nil:
+			e.rejectf("a service has this name: rename the role")
+		case e.key == leader:
+			e.rejectf("the client's leader function finds the leader: rename the role")
+		case len(members) == 0 && len(r.problems) == before:
+			e.rejectf("the role has no services")
+		default:
+			r.roles[e.key] = members
+		}
+	}
+}
+
+func (r *settingsReader) readClient(v value) Client {
+	if v.isNull() {
+		return Client{}
+	}
+	c, command := Client{Dir: r.dir}, v
+	if v.kind == yaml.MappingNode {
+		v.only("command", "service")
+		if command = v.get("command"); command.isNull() {
+			v.rejectf(`the client needs "command"`)
+			return c
+		}
+		switch services := v.get("service").services(); {
+		case len(services) > 1:
+			v.get("service").rejectf("the client runs in one container, but this names %d", len(services))
+		case len(services) == 1:
+			c.Service = services[0]
+		}
+	}
+	if name, _ := interpolate(command.text, r.variables); c.Service == "" && isFile(absolute(r.dir, name)) {
+		c.Command = []string{name} // a file name may have spaces
+	} else {
+		c.Command = command.command()
+	}
+	return c
+}
+
+// readSpare returns the listed services, the client's service and the services that others expect to exit.
+func (r *settingsReader) readSpare(v value, s Settings) []string {
+	spare := v.services()
+	if s.Client.Service != "" {
+		spare = append(spare, s.Client.Service)
+	}
+	for _, service := range r.project.Services {
+		for name, dependency := range service.DependsOn {
+			if dependency.Condition == types.ServiceConditionCompletedSuccessfully {
+				spare = append(spare, name)
+			}
+		}
+	}
+	slices.Sort(spare)
+	if spare = slices.Compact(spare); len(spare) == len(r.project.Services) {
+		r.reject(extension+".spare", "", "every service is spared, so no fault has a target")
+	}
+	return spare
+}
+
+// readQuorums reads a list of groups. A group is a role or a list; a flat list of single services is one group.
+func readQuorums(v value) (groups [][]string) {
+	var flat []string
+	for _, item := range v.list() {
+		if group := item.services(); item.kind == yaml.ScalarNode && len(group) == 1 {
+			flat = append(flat, group...)
+		} else if len(group) > 0 {
+			groups = append(groups, group)
+		}
+	}
+	if flat != nil && groups != nil {
+		v.rejectf("the list mixes services and groups: write each group as a role or in brackets")
+	}
+	if flat != nil {
+		return [][]string{flat}
+	}
+	return groups
+}
+
+// readUpgrade reads images by service or role. A single image is for all services that are not spared.
+func (r *settingsReader) readUpgrade(v value, spare []string) map[string]string {
+	if v.isNull() {
+		return nil
+	}
+	images := map[string]string{}
+	assign := func(v value, services []string) {
+		image := v.string()
+		if !isImage(image) {
+			v.rejectf("%q is not a valid image name", image)
+		}
+		for _, name := range services {
+			images[name] = image
+		}
+	}
+	if v.kind == yaml.ScalarNode {
+		assign(v, slices.DeleteFunc(r.project.ServiceNames(), func(s string) bool { return slices.Contains(spare, s) }))
+		return images
+	}
+	for _, e := range v.entries() {
+		key := &node{at: e.at, kind: yaml.ScalarNode, text: e.key, value: e.key}
+		assign(e, value{key, v.field, r}.services())
+	}
+	return images
+}
+
+// reserved are the words of --nemesis that are not faults.
+var reserved = []string{"all", "none", "swarm", "steps", "plan"}
+
+func (r *settingsReader) readFault(v value) (steps []Step) {
+	v.checkName()
+	if _, builtIn := nemesis.Find(v.key); builtIn || slices.Contains(reserved, v.key) {
+		v.rejectf("--nemesis already has a meaning for this name: rename the fault")
+	}
+	items := v.list()
+	if len(items) == 0 || len(items) > maxSteps {
+		v.rejectf("a fault has from 1 to %d steps", maxSteps)
+		return nil
+	}
+	for _, item := range items {
+		if item.kind != yaml.MappingNode {
+			item.rejectf("a step is a mapping, such as {fault: kill, on: db} or {exec: COMMAND, on: db}")
+			continue
+		}
+		steps = append(steps, r.readStep(item))
+	}
+	return steps
+}
+
+func (r *settingsReader) readStep(v value) Step {
+	before := len(r.problems)
+	v.only("after", "on", "nodes", "fault", "kind", "for", "permanent", "once", "exec", "undo", "user")
+	s := Step{
+		After:     v.get("after").duration(0),
+		Fault:     strings.TrimSpace(v.either("fault", "kind").string()),
+		On:        v.either("on", "nodes").services(leader),
+		Once:      v.get("once").bool(),
+		Permanent: v.get("permanent").bool(),
+		For:       v.get("for").duration(time.Millisecond),
+		Exec:      v.get("exec").command(),
+		Undo:      v.get("undo").command(),
+		User:      v.get("user").string(),
+	}
+	switch {
+	case len(r.problems) > before:
+	case (s.Fault == "") == (s.Exec == nil):
+		v.rejectf(`a step needs either "fault" or "exec"`)
+	case s.Exec != nil && s.On == nil:
+		v.rejectf(`"exec" needs "on": the services in which the command runs`)
+	case s.Exec == nil && (s.Undo != nil || s.User != ""):
+		v.rejectf(`"undo" and "user" apply only to a step with "exec"`)
+	case s.Permanent && (s.Exec != nil || s.For > 0):
+		v.rejectf(`"permanent" applies only to a step with "fault" and without "for"`)
+	}
+	return s
+}
+
+func readEvent(v value) Event {
+	v.checkName()
+	before := len(v.reader.problems)
+	v.only("on", "log", "fsync", "rename")
+	e := Event{
+		On:     v.get("on").services(),
+		Log:    v.get("log").string(),
+		Fsync:  v.get("fsync").string(),
+		Rename: v.get("rename").string(),
+	}
+	if _, err := regexp.Compile(e.Log); err != nil {
+		v.get("log").rejectf("%v", err)
+	}
+	for _, glob := range [][2]string{{"fsync", e.Fsync}, {"rename", e.Rename}} {
+		if _, err := path.Match(glob[1], ""); err != nil {
+			v.get(glob[0]).rejectf("%q is not a valid glob", glob[1])
+		}
+	}
+	kinds := slices.DeleteFunc([]string{e.Log, e.Fsync, e.Rename}, func(s string) bool { return s == "" })
+	if len(kinds) != 1 && len(v.reader.problems) == before {
+		v.rejectf(`an event needs exactly one of "log", "fsync" and "rename"`)
+	}
+	return e
+}

@@ -1,0 +1,153 @@
+package file
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/format"
+	"github.com/compose-spec/compose-go/v2/types"
+)
+
+// simplify rewrites the keys that mean the same as other keys, so that the runtime needs to know only one form.
+func (l *loading) simplify(p *types.Project) {
+	for _, name := range p.ServiceNames() {
+		s := p.Services[name]
+		l.resolveEnvironment(&s, p.Environment)
+		applyDeploy(&s)
+		if s.NetworkMode == "bridge" || s.NetworkMode == "default" {
+			s.NetworkMode, s.Networks = "", map[string]*types.ServiceNetworkConfig{"default": nil}
+			if _, ok := p.Networks["default"]; !ok {
+				p.Networks["default"] = types.NetworkConfig{Name: p.Name + "_default"}
+			}
+		}
+		for i, v := range s.Volumes {
+			if folder := boundFolder(p.Volumes[v.Source]); v.Type == types.VolumeTypeVolume && folder != "" {
+				s.Volumes[i].Type, s.Volumes[i].Source, s.Volumes[i].Volume = types.VolumeTypeBind, absolute(l.dir, folder), nil
+			}
+		}
+		p.Services[name] = s
+	}
+	maps.DeleteFunc(p.Volumes, func(_ string, v types.VolumeConfig) bool { return boundFolder(v) != "" })
+	for _, name := range p.ServiceNames() {
+		s := p.Services[name]
+		links := s.Links
+		s.Links = nil
+		p.Services[name] = s
+		for _, link := range links {
+			target, alias, _ := strings.Cut(link, ":")
+			if linked, ok := p.Services[target]; ok && alias != "" && alias != target {
+				p.Services[target] = withAliases(linked, alias)
+			}
+		}
+	}
+}
+
+// boundFolder returns the folder that a named volume binds, or "" if it is an ordinary volume.
+func boundFolder(v types.VolumeConfig) string {
+	if slices.Contains(strings.Split(v.DriverOpts["o"], ","), "bind") {
+		return v.DriverOpts["device"]
+	}
+	return ""
+}
+
+// applyDeploy moves the limits and the restart policy under deploy to the keys of the service.
+func applyDeploy(s *types.ServiceConfig) {
+	d := s.Deploy
+	if d == nil {
+		return
+	}
+	s.Scale, s.Deploy = new(s.GetScale()), nil
+	if limits := d.Resources.Limits; limits != nil {
+		s.CPUS = cmp.Or(limits.NanoCPUs.Value(), s.CPUS)
+		s.MemLimit = cmp.Or(limits.MemoryBytes, s.MemLimit)
+		s.PidsLimit = cmp.Or(limits.Pids, s.PidsLimit)
+	}
+	if reserved := d.Resources.Reservations; reserved != nil {
+		s.MemReservation = cmp.Or(reserved.MemoryBytes, s.MemReservation)
+	}
+	switch policy := d.RestartPolicy; {
+	case policy == nil:
+	case policy.Condition == "none" || policy.Condition == types.RestartPolicyNo:
+		s.Restart = types.RestartPolicyNo
+	case policy.Condition != types.RestartPolicyOnFailure:
+		s.Restart = types.RestartPolicyAlways
+	case policy.MaxAttempts != nil:
+		s.Restart = fmt.Sprintf("%s:%d", types.RestartPolicyOnFailure, *policy.MaxAttempts)
+	default:
+		s.Restart = types.RestartPolicyOnFailure
+	}
+}
+
+// withAliases returns a copy of the service that has further aliases on each of its networks.
+func withAliases(s types.ServiceConfig, aliases ...string) types.ServiceConfig {
+	s.Networks = maps.Clone(s.Networks)
+	for name, old := range s.Networks {
+		var network types.ServiceNetworkConfig
+		if old != nil {
+			network = *old
+		}
+		network.Aliases = slices.Compact(slices.Sorted(slices.Values(slices.Concat(network.Aliases, aliases))))
+		s.Networks[name] = &network
+	}
+	return s
+}
+
+// expandReplicas replaces each service that has several replicas with one service per replica. It returns the names of
+// the replicas by the name of their service.
+func (l *loading) expandReplicas(p *types.Project) map[string][]string {
+	replicas, all := map[string][]string{}, types.Services{}
+	for _, name := range p.ServiceNames() {
+		s := p.Services[name]
+		scale := s.GetScale()
+		if s.Scale = nil; scale == 1 {
+			all[name] = s
+			continue
+		}
+		for i := 1; i <= scale; i++ {
+			s.Name = fmt.Sprintf("%s-%d", name, i)
+			if _, taken := p.Services[s.Name]; taken {
+				l.reject("services."+s.Name, "", "a replica of %s has the same name: rename the service", name)
+			}
+			// The last two aliases are the container names that versions 2 and 1 of Docker Compose choose.
+			all[s.Name] = withAliases(s, name, p.Name+"-"+s.Name, fmt.Sprintf("%s_%s_%d", p.Name, name, i))
+			replicas[name] = append(replicas[name], s.Name)
+		}
+	}
+	for name, s := range all {
+		dependencies := types.DependsOnConfig{}
+		for other, dependency := range s.DependsOn {
+			if replicas[other] == nil {
+				dependencies[other] = dependency
+			}
+			for _, replica := range replicas[other] {
+				dependencies[replica] = dependency
+			}
+		}
+		s.DependsOn = dependencies
+		all[name] = s
+	}
+	p.Services = all
+	return replicas
+}
+
+// driveLetter matches a mount such as "p:/data", which compose-go takes for a path on a Windows drive.
+var driveLetter = regexp.MustCompile(`^[A-Za-z]:/`)
+
+// repairShortVolumeNames restores the mounts of volumes whose names have one letter.
+func repairShortVolumeNames(s types.ServiceConfig) {
+	for i, v := range s.Volumes {
+		spec := strings.TrimPrefix(v.Source+":"+v.Target, ":")
+		if !driveLetter.MatchString(spec) || strings.HasPrefix(v.Target, "/") {
+			continue
+		}
+		if repaired, err := format.ParseVolume("volume" + spec[1:]); err == nil {
+			repaired.Source, repaired.Target = spec[:1], path.Clean(repaired.Target)
+			s.Volumes[i] = repaired
+		}
+	}
+}
