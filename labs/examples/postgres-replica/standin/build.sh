@@ -3,4 +3,4 @@
 # It needs: apt-get install postgresql gosu
 set -eu
 lab image --package postgresql,gosu --tag faultlab/postgres-packages
-docker build --quiet --network none --tag postgres-standin "$(dirname "$0")"
+docker build --quiet --force-rm --network none --tag postgres-standin "$(dirname "$0")"

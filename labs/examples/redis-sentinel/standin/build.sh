@@ -3,4 +3,4 @@
 # It needs: apt-get install redis-server gosu
 set -eu
 lab image --package redis-server,gosu --tag faultlab/redis-packages
-docker build --quiet --network none --tag redis-standin "$(dirname "$0")"
+docker build --quiet --force-rm --network none --tag redis-standin "$(dirname "$0")"

@@ -1,0 +1,2 @@
+#!/bin/sh
+echo 'host replication all samenet trust' >>"$PGDATA/pg_hba.conf"

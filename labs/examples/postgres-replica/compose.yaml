@@ -1,0 +1,43 @@
+services:
+  primary:
+    image: ${POSTGRES_IMAGE:-postgres:15}
+    # With "local", a commit does not wait for the replica. With "on", it does.
+    command: postgres -c synchronous_standby_names=* -c synchronous_commit=${synchronous_commit:-local}
+    environment:
+      POSTGRES_HOST_AUTH_METHOD: trust
+    volumes:
+      - primary:/var/lib/postgresql/data
+      - ./allow-replication.sh:/docker-entrypoint-initdb.d/allow-replication.sh:ro
+    healthcheck: &ready
+      test: pg_isready --host 127.0.0.1
+      interval: 2s
+      retries: 90
+
+  replica:
+    image: ${POSTGRES_IMAGE:-postgres:15}
+    user: postgres
+    command:
+      - sh
+      - -ec
+      - |
+        [ -s $$PGDATA/PG_VERSION ] || pg_basebackup --host primary --write-recovery-conf --checkpoint fast -D $$PGDATA
+        chmod 700 $$PGDATA
+        exec postgres
+    volumes:
+      - replica:/var/lib/postgresql/data
+    healthcheck: *ready
+    depends_on:
+      primary: {condition: service_healthy}
+
+volumes: {primary: {}, replica: {}}
+
+x-lab:
+  workload: set
+  client: client.py
+  set: {synchronous_commit: local}
+  faults:
+    # The primary loses its link to the replica and then dies. An operator promotes the replica.
+    failover:
+      - {fault: partition, on: primary, for: 4s}
+      - {after: 2s, fault: kill, on: primary, permanent: true}
+      - {after: 3s, on: replica, exec: pg_ctl promote}

@@ -1,0 +1,38 @@
+x-redis: &redis
+  image: ${REDIS_IMAGE:-redis:7}
+  volumes: ["./redis.conf:/etc/redis.conf:ro"]
+
+x-replica: &replica
+  <<: *redis
+  command: redis-server /etc/redis.conf --replicaof redis1 6379
+  depends_on: [redis1]
+  healthcheck:
+    test: redis-cli info replication | grep -q master_link_status:up
+    interval: 2s
+    retries: 90
+
+x-sentinel: &sentinel
+  image: ${REDIS_IMAGE:-redis:7}
+  # Sentinel saves its state in its configuration file, so each one works on a copy in /data.
+  command: sh -c '[ -f sentinel.conf ] || cp /etc/sentinel.conf .; exec redis-sentinel sentinel.conf'
+  volumes: ["./sentinel.conf:/etc/sentinel.conf:ro"]
+  depends_on:
+    redis2: {condition: service_healthy}
+    redis3: {condition: service_healthy}
+
+services:
+  redis1: {<<: *redis, command: redis-server /etc/redis.conf}
+  redis2: *replica
+  redis3: *replica
+  sentinel1: *sentinel
+  sentinel2: *sentinel
+  sentinel3: *sentinel
+
+x-lab:
+  workload: set
+  client: client.py
+  rate: 50
+  nodes: [redis1, redis2, redis3]
+  roles:
+    sentinels: [sentinel1, sentinel2, sentinel3]
+  quorums: [sentinels]
