@@ -1,0 +1,216 @@
+// This file connects a Go client to lab. See docs/clients.md in lab's manual.
+
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"reflect"
+	"runtime/debug"
+	"time"
+)
+
+// Functions are the client's functions by name. Each has the form
+//
+//	func([ctx context.Context,] node string, parameters...) ([result,] error)
+//
+// The parameters are decoded from JSON, and the result is encoded as JSON. An error means that the outcome is unknown,
+// unless it comes from Fail. The context ends shortly before the operation's timeout.
+type Functions map[string]any
+
+// Serve sets these variables before it calls a function.
+var (
+	Set       map[string]string            // the values of x-lab.set and --set
+	Nodes     []string                     // the services that receive operations
+	Addresses map[string]string            // the IP address of each service name, host name and alias
+	Ports     map[string]map[string]string // the published ports: Ports["db"]["5432"] is "127.0.0.1:PORT"
+)
+
+// Fail marks an error as definite: the operation had no effect, and never will have.
+func Fail(err error) error {
+	if err == nil {
+		return nil
+	}
+	return labFailure{err}
+}
+
+// PerNode caches one connection for each node. It is closed and dropped when an operation that used it returns an error.
+func PerNode[T any](connect func(node string) (T, error)) func(node string) (T, error) {
+	cache := map[string]T{}
+	return func(node string) (T, error) {
+		connection, cached := cache[node]
+		if !cached {
+			var err error
+			if connection, err = connect(node); err != nil {
+				return connection, err
+			}
+			cache[node] = connection
+		}
+		labDrops = append(labDrops, func() {
+			if _, cached := cache[node]; !cached {
+				return
+			}
+			delete(cache, node)
+			switch c := any(connection).(type) {
+			case io.Closer:
+				go c.Close()
+			case interface{ Close(context.Context) error }:
+				go c.Close(context.Background())
+			case interface{ Close() }:
+				go c.Close()
+			}
+		})
+		return connection, nil
+	}
+}
+
+// Serve answers lab's requests, and exits when lab closes standard input.
+func Serve(functions Functions) {
+	lines := make(chan []byte)
+	go func() { // reads ahead, so that the process also exits while a call is blocked
+		for in := bufio.NewReader(os.Stdin); ; {
+			line, err := in.ReadBytes('\n')
+			if err != nil {
+				os.Exit(0)
+			}
+			lines <- line
+		}
+	}()
+	out := json.NewEncoder(labStdout)
+	for line := range lines {
+		var request labRequest
+		if err := json.Unmarshal(line, &request); err != nil {
+			fmt.Fprintln(os.Stderr, "lab runs this program. Start a test with: lab run compose.yaml")
+			os.Exit(2)
+		}
+		reply := request.answer(functions)
+		reply["id"] = request.ID
+		if out.Encode(reply) != nil {
+			os.Exit(0)
+		}
+	}
+}
+
+// labStdout is the real standard output. Whatever else is written to os.Stdout goes to standard error, even through a
+// pointer that a logger copied earlier.
+var labStdout = func() *os.File {
+	stdout := *os.Stdout
+	*os.Stdout = *os.Stderr
+	return &stdout
+}()
+
+// labDrops drop the cached connections of the current operation.
+var labDrops []func()
+
+type labFailure struct{ error }
+
+func (f labFailure) Unwrap() error { return f.error }
+
+type labRequest struct {
+	ID      uint64
+	F, Node string
+	Args    json.RawMessage
+	Timeout float64 // seconds
+}
+
+func (r labRequest) answer(functions Functions) (reply map[string]any) {
+	defer func() {
+		if p := recover(); p != nil {
+			reply = map[string]any{"bug": fmt.Sprint("panic: ", p), "traceback": string(debug.Stack())}
+		}
+	}()
+	if r.ID == 0 {
+		return r.hello(functions)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(0.95*r.Timeout*float64(time.Second)))
+	defer cancel()
+	function := reflect.ValueOf(functions[r.F])
+	args, err := r.arguments(ctx, function.Type())
+	if err != nil {
+		return map[string]any{"bug": err.Error()}
+	}
+	labDrops = nil
+	results := function.Call(args)
+	if err, _ := results[len(results)-1].Interface().(error); err != nil {
+		for _, drop := range labDrops {
+			drop()
+		}
+		if errors.As(err, new(labFailure)) {
+			return map[string]any{"fail": err.Error()}
+		}
+		return map[string]any{"unknown": err.Error()}
+	}
+	if len(results) == 1 {
+		return map[string]any{"ok": nil}
+	}
+	value, err := json.Marshal(results[0].Interface())
+	if err != nil {
+		return map[string]any{"ok": nil, "unencodable": err.Error()}
+	}
+	return map[string]any{"ok": json.RawMessage(value)}
+}
+
+// hello stores the settings, checks the signatures, and returns the names of the functions.
+func (r labRequest) hello(functions Functions) map[string]any {
+	var hello struct {
+		Functions      map[string][]string
+		Set, Addresses map[string]string
+		Nodes          []string
+		Ports          map[string]map[string]string
+	}
+	if err := json.Unmarshal(r.Args, &hello); err != nil {
+		panic(err)
+	}
+	Set, Nodes, Addresses, Ports = hello.Set, hello.Nodes, hello.Addresses, hello.Ports
+	names := []string{}
+	for name, function := range functions {
+		if params, wanted := hello.Functions[name]; wanted && !labAccepts(reflect.TypeOf(function), len(params)) {
+			const text = "%s is a %T, but it must take node and the parameters %v, and return error or (result, error)"
+			return map[string]any{"bug": fmt.Sprintf(text, name, function, params)}
+		}
+		names = append(names, name)
+	}
+	return map[string]any{"ok": names}
+}
+
+func labAccepts(t reflect.Type, params int) bool {
+	if t == nil || t.Kind() != reflect.Func || t.NumOut() < 1 || t.NumOut() > 2 {
+		return false
+	}
+	node := 0
+	if t.NumIn() > 0 && t.In(0) == reflect.TypeOf(new(context.Context)).Elem() {
+		node = 1
+	}
+	return t.NumIn() == node+1+params && t.In(node) == reflect.TypeOf("") &&
+		t.Out(t.NumOut()-1) == reflect.TypeOf(new(error)).Elem()
+}
+
+// arguments decodes the fields of Args, in order, into the types of the function's parameters.
+func (r labRequest) arguments(ctx context.Context, t reflect.Type) ([]reflect.Value, error) {
+	args := []reflect.Value{reflect.ValueOf(r.Node)}
+	if t.In(0).Kind() != reflect.String {
+		args = []reflect.Value{reflect.ValueOf(ctx), args[0]}
+	}
+	fields := json.NewDecoder(bytes.NewReader(r.Args))
+	if _, err := fields.Token(); err != nil {
+		return nil, err
+	}
+	for fields.More() {
+		name, err := fields.Token()
+		if err != nil {
+			return nil, err
+		}
+		arg := reflect.New(t.In(len(args)))
+		if err := fields.Decode(arg.Interface()); err != nil {
+			return nil, fmt.Errorf("the parameter %v has the wrong type: %w", name, err)
+		}
+		args = append(args, arg.Elem())
+	}
+	return args, nil
+}

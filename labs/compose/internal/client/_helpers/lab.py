@@ -1,0 +1,367 @@
+"""Connects a Python client to lab. See docs/clients.md in lab's manual.
+
+A client is a file of plain functions, such as read(node, key). A function that returns has succeeded. An exception
+means that the outcome is unknown. Fail means that the operation definitely had no effect.
+
+lab runs its own copy of this file. A copy beside the client is for editors and type checkers; do not edit it.
+"""
+
+from __future__ import annotations
+
+import ast
+import collections.abc
+import contextlib
+import faulthandler
+import functools
+import inspect
+import json
+import mmap
+import os
+import re
+import runpy
+import signal
+import socket
+import sys
+import threading
+import traceback
+import types
+from typing import Any, Callable, Dict, NoReturn, TypeVar, cast
+
+__all__ = ["Fail", "addresses", "fails_on", "nodes", "per_node", "ports", "set", "timeout"]
+
+_Function = TypeVar("_Function", bound=Callable[..., Any])
+_Connection = TypeVar("_Connection")
+_Message = Dict[str, Any]
+
+
+class Fail(Exception):
+    """The operation definitely had no effect, and never will have."""
+
+
+class _Bug(Exception):
+    """The client uses this module incorrectly."""
+
+
+class _Unset(_Bug, KeyError):
+    def __str__(self) -> str:
+        return f"lab.set has no {self.args[0]!r}: add it to x-lab.set, or pass --set {self.args[0]}=VALUE"
+
+
+class _Settings(Dict[str, str]):
+    def __missing__(self, key: str) -> str:
+        raise _Unset(key)
+
+
+set: dict[str, str] = _Settings()
+"""The values of x-lab.set and --set."""
+
+nodes: list[str] = []
+"""The services that receive operations."""
+
+addresses: dict[str, str] = {}
+"""The IP address of each service name, host name and alias."""
+
+ports: dict[str, dict[str, str]] = {}
+"""The published ports of each service: ports["db"]["5432"] is "127.0.0.1:PORT"."""
+
+timeout: float = 0.0
+"""The timeout of one operation, in seconds. lab enforces it, so the driver does not have to."""
+
+
+def fails_on(*errors: type[BaseException]) -> Callable[[_Function], _Function]:
+    """Declares exceptions after which the operation definitely had no effect."""
+    if not errors or not all(isinstance(e, type) and issubclass(e, BaseException) for e in errors):
+        raise _Bug("lab.fails_on takes exception classes, as in @lab.fails_on(ConnectionRefusedError)")
+
+    def decorate(function: _Function) -> _Function:
+        @functools.wraps(function)
+        def wrapper(*args: Any, **kwargs: Any) -> Any:
+            try:
+                return _finish(function(*args, **kwargs))
+            except errors as error:
+                if isinstance(error, (Fail, *_BUGS)):
+                    raise
+                raise Fail(_describe(error)) from error
+
+        return cast(_Function, wrapper)
+
+    return decorate
+
+
+def per_node(connect: Callable[[str], _Connection]) -> Callable[[str], _Connection]:
+    """Caches one connection for each node. It is closed and dropped when an operation that used it raises."""
+    cache: dict[str, _Connection] = {}
+
+    @functools.wraps(connect)
+    def cached(node: str) -> _Connection:
+        if node not in cache or getattr(cache[node], "closed", False) is True:
+            cache[node] = connect(node)
+        _used.append((cache, node))
+        return cache[node]
+
+    return cached
+
+
+# The rest of this file serves the protocol.
+
+_BUGS = (NameError, ImportError, SyntaxError, NotImplementedError, _Bug)
+_used: list[tuple[dict[str, Any], str]] = []  # the cached connections of the current operation
+
+
+def _drop_connections() -> None:
+    for cache, node in _used:
+        connection = cache.pop(node, None)
+        for method in ("stop", "close"):
+            with contextlib.suppress(Exception):
+                _finish(getattr(connection, method)())
+
+
+@functools.lru_cache(maxsize=None)
+def _event_loop() -> Any:
+    import asyncio
+
+    return asyncio.new_event_loop()
+
+
+def _finish(result: Any) -> Any:
+    """Returns the result of a call, which may be that of an async function."""
+    if inspect.iscoroutine(result) and (_event_loop.cache_info().currsize == 0 or not _event_loop().is_running()):
+        return _event_loop().run_until_complete(result)
+    return result
+
+
+def _describe(error: BaseException) -> str:
+    text = " ".join(str(error).split())
+    if isinstance(error, (Fail, _Bug)) and text:
+        return text
+    return f"{type(error).__name__}: {text}" if text else type(error).__name__
+
+
+def _report(outcome: str, error: BaseException) -> _Message:
+    """Returns the reply for an exception. Its traceback omits the frames of this file."""
+    ours = f'  File "{_report.__code__.co_filename}",'
+    parts = traceback.format_exception(type(error), error, error.__traceback__)
+    return {outcome: _describe(error), "traceback": "".join(p for p in parts if not p.startswith(ours))}
+
+
+def _plain(value: Any) -> Any:
+    """Converts the types that drivers return to those of JSON."""
+    if isinstance(value, (bytes, bytearray, memoryview)):
+        return bytes(value).decode(errors="backslashreplace")
+    if isinstance(value, collections.abc.Mapping):
+        return dict(value)
+    if isinstance(value, (collections.abc.Set, collections.abc.Sequence, collections.abc.ValuesView)):
+        return list(value)
+    if isinstance(value, (types.GeneratorType, map, filter)):
+        return list(value)
+    if type(value).__name__ == "Decimal":
+        return int(value) if value == int(value) else float(value)
+    if type(value).__name__ in ("UUID", "ObjectId"):
+        return str(value)
+    raise _NotJSON(f"a value of type {type(value).__name__}")
+
+
+class _NotJSON(Exception):
+    """A function returned a value that JSON cannot express."""
+
+
+def _call(function: Callable[..., Any], request: _Message) -> str:
+    """Calls a function of the client, and returns the reply as JSON."""
+    _used.clear()
+    reply: _Message
+    try:
+        value = _finish(function(request["node"], *request["args"].values()))
+        try:
+            return json.dumps({"id": request["id"], "ok": value}, default=_plain, allow_nan=False)
+        except (_NotJSON, TypeError, ValueError) as error:
+            # This is an error only if lab needs the value: a write may return its driver's response.
+            reply = {"ok": None, "unencodable": str(error)}
+    except Fail as error:
+        reply = _report("fail", error)
+        if error.__cause__ or error.__context__:
+            _drop_connections()
+    except (SystemExit, *_BUGS) as error:
+        reply = _report("bug", error)
+    except BaseException as error:
+        reply = _report("unknown", error)
+        _drop_connections()
+    return json.dumps({"id": request["id"], **reply})
+
+
+def _load(path: str, source: bytes, wanted: dict[str, list[str]]) -> dict[str, Callable[..., Any]]:
+    """Executes the client's file, and returns those of the wanted functions that it defines."""
+    module = types.ModuleType(os.path.splitext(os.path.basename(path))[0])
+    module.__file__ = path
+    module.__package__ = getattr(sys.modules["__main__"], "__package__", None)
+    sys.modules.setdefault(module.__name__, module)
+    exec(compile(source, path, "exec", dont_inherit=True), vars(module))
+    functions = {}
+    for name, params in wanted.items():
+        function = vars(module).get(name.replace("-", "_"))
+        if not callable(function) or inspect.isclass(function) or inspect.isbuiltin(function):
+            continue
+        signature = inspect.signature(function)
+        try:
+            signature.bind("node", *params)
+        except TypeError:
+            code = getattr(inspect.unwrap(function), "__code__", None)
+            place = f"{code.co_filename}, line {code.co_firstlineno}: " if code else ""
+            call = ", ".join(["node", *params])
+            raise _Bug(f"{place}{name}{signature} has the wrong parameters: lab calls {name}({call})") from None
+        functions[name] = function
+    return functions
+
+
+def _import_drivers(path: str, source: bytes) -> None:
+    """Runs the imports at the top of the client's file, except those of the user's own modules."""
+    with contextlib.suppress(Exception):  # _load reports the error
+        for statement in ast.parse(source).body:
+            if isinstance(statement, ast.Import):
+                names = [alias.name for alias in statement.names]
+            elif isinstance(statement, ast.ImportFrom) and statement.module and not statement.level:
+                names = [statement.module]
+            elif isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant):
+                continue
+            else:
+                return
+            for name in names:
+                own = os.path.join(os.path.dirname(path), name.split(".")[0])
+                if not os.path.exists(own) and not os.path.exists(own + ".py"):
+                    __import__(name)
+
+
+def _resolve_services() -> None:
+    """Lets drivers that are written in Python resolve the services where lab cannot provide an /etc/hosts."""
+    system = socket.getaddrinfo
+
+    def getaddrinfo(host: Any, *args: Any, **kwargs: Any) -> Any:
+        return system(addresses.get(host, host), *args, **kwargs)
+
+    socket.getaddrinfo = getaddrinfo
+
+
+class _Server:
+    """Answers lab's requests.
+
+    On Linux a worker process calls the client's functions. An alarm kills the worker when an operation times out, so
+    no connection or variable of that operation is used again. The parent has imported the drivers and forks the next
+    worker, which takes milliseconds.
+    """
+
+    def __init__(self, path: str, source: bytes) -> None:
+        self.path, self.source = path, source
+        self.requests = os.fdopen(os.dup(0), "rb")
+        self.replies = os.fdopen(os.dup(1), "wb")
+        os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+        os.dup2(2, 1)  # print() and the output of libraries go to standard error
+        sys.stdout = sys.stderr
+        self.hello: _Message = json.loads(self.requests.readline())["args"]
+        self.current = mmap.mmap(-1, 8)  # the id of the worker's request, shared with the parent
+        self.forks = False
+
+    def send(self, reply: str) -> None:
+        sys.stderr.flush()
+        try:
+            self.replies.write(reply.encode() + b"\n")
+            self.replies.flush()
+        except BrokenPipeError:
+            os._exit(0)
+
+    def work(self, owed: _Message | None) -> NoReturn:
+        """Loads the client and serves requests. The first reply is for the request that timed out, or for hello."""
+        try:
+            functions = _load(self.path, self.source, self.hello["functions"])
+        except BaseException as error:
+            reply = {"bug": str(error)} if type(error) is _Bug else _report("bug", error)
+            self.send(json.dumps({"id": owed["id"] if owed else 0, **reply}))
+            os._exit(1)
+        self.send(json.dumps(owed or {"id": 0, "ok": list(functions), "timeouts": self.forks}))
+        for line in self.requests:
+            request = json.loads(line)
+            if self.forks:
+                self.current[:] = request["id"].to_bytes(8, "big")
+                signal.setitimer(signal.ITIMER_REAL, request["timeout"])
+            text = _call(functions[request["f"]], request)
+            if self.forks:
+                signal.setitimer(signal.ITIMER_REAL, 0)
+            self.send(text)
+        os._exit(0)
+
+    def supervise(self) -> NoReturn:
+        """Starts a worker, and another one after each timeout."""
+        owed = None
+        while True:
+            stack, stack_writer = os.pipe()
+            worker = os.fork()
+            if worker == 0:
+                os.close(stack)
+                faulthandler.register(signal.SIGQUIT)
+                signal.signal(signal.SIGALRM, signal.SIG_DFL)
+                faulthandler.register(signal.SIGALRM, file=stack_writer, all_threads=False, chain=True)
+                self.work(owed)
+            os.close(stack_writer)
+            faulthandler.unregister(signal.SIGQUIT)  # only the worker's stack is of interest
+            status = os.waitpid(worker, 0)[1]
+            if os.WIFEXITED(status):
+                os._exit(os.WEXITSTATUS(status))
+            if os.WTERMSIG(status) != signal.SIGALRM:
+                print(f"killed by {signal.Signals(os.WTERMSIG(status)).name}", flush=True)
+                os._exit(128 + os.WTERMSIG(status))
+            if os.getpgrp() == os.getpid():  # end the commands that the worker started
+                handler = signal.signal(signal.SIGTERM, signal.SIG_IGN)
+                os.killpg(0, signal.SIGTERM)
+                signal.signal(signal.SIGTERM, handler)
+            os.set_blocking(stack, False)
+            with open(stack, "rb") as dump:
+                lines = (dump.read() or b"").decode(errors="replace").splitlines(keepends=True)
+            ours = f'  File "{_report.__code__.co_filename}",'
+            frames = "".join(line for line in lines if not line.startswith(ours))
+            owed = {"id": int.from_bytes(self.current[:], "big"), "unknown": "timeout", "traceback": frames}
+
+    def serve(self) -> NoReturn:
+        global timeout
+        set.update(self.hello["set"])
+        nodes.extend(self.hello["nodes"])
+        addresses.update(self.hello["addresses"])
+        ports.update(self.hello["ports"])
+        timeout = self.hello["timeout"]
+        if not self.hello["resolves"]:
+            _resolve_services()
+        faulthandler.enable()
+        if sys.platform != "win32":
+            signal.signal(signal.SIGQUIT, lambda *_: None)
+            faulthandler.register(signal.SIGQUIT)  # lab sends it to a client that hangs
+        if sys.platform == "linux":
+            _import_drivers(self.path, self.source)
+            self.forks = threading.active_count() == 1  # a driver's threads would not survive a fork
+        if self.forks:
+            self.supervise()
+        self.work(None)
+
+
+def _main(path: str) -> None:
+    path = os.path.abspath(path)
+    sys.path.insert(0, os.path.dirname(path))
+    with open(path, "rb") as file:
+        source = file.read()
+    if source[:2] in (b"\xff\xfe", b"\xfe\xff"):
+        source = source.decode("utf-16").encode()
+    if b"sys.stdin" in source and not re.search(rb"\b(import|from)\b.*\blab\b", source):
+        runpy.run_path(path, run_name="__main__")  # the client speaks the protocol itself
+        return
+    _Server(path, source).serve()
+
+
+if os.environ.pop("LAB_CLIENT", "") and __name__ != "__main__":
+    # The client's command runs its file directly, as "uv run client.py" does. This import never returns: the file is
+    # loaded again, with any module whose import is in progress.
+    for _name, _module in list(sys.modules.items()):
+        if _name != __name__ and getattr(getattr(_module, "__spec__", None), "_initializing", False):
+            del sys.modules[_name]
+    _main(str(sys.modules["__main__"].__file__))
+elif __name__ == "__main__":
+    if len(sys.argv) < 2:
+        sys.exit("lab runs this file. Start a test with: lab run compose.yaml")
+    sys.modules["lab"] = sys.modules[__name__]
+    del sys.argv[0]
+    _main(sys.argv[0])

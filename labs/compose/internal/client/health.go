@@ -1,0 +1,158 @@
+package client
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+)
+
+// A function that has never worked is the client's problem after these many calls.
+const (
+	minCallsAtEnd = 3
+	minCallsEarly = 10
+	minSpanEarly  = 15 * time.Second // from the first of them to the last
+)
+
+const (
+	servingWindow = 2 * time.Second // after a successful operation, in which the system counts as serving clients
+	maxKinds      = 50              // of exceptions whose traceback is logged
+)
+
+// health tells a function that never works from one that fails because of faults.
+type health struct {
+	mu        sync.Mutex
+	began     bool
+	served    time.Time // when an operation last succeeded
+	functions map[string]*record
+	kinds     map[string]bool
+}
+
+// A record has the results of one function.
+type record struct {
+	worked   bool // it has returned, or reported a definite failure during the run
+	failures int  // exceptions and timeouts during the run
+	timeouts int
+	first    time.Time // when the first of them was called
+	request  Request   // of the last failure
+	reply    Reply
+	stack    string // of a call that timed out
+	sampled  bool   // a process has been asked for that stack
+}
+
+func newHealth() *health {
+	return &health{functions: map[string]*record{}, kinds: map[string]bool{}}
+}
+
+func (h *health) begin(now time.Time) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.began, h.served = true, now
+}
+
+// of returns the record of a function. The caller holds h.mu.
+func (h *health) of(function string) *record {
+	if h.functions[function] == nil {
+		h.functions[function] = &record{}
+	}
+	return h.functions[function]
+}
+
+// record notes the result of a call. isNew is true for the first exception of a kind. The error says that the function
+// has failed for so long that the run should end.
+func (h *health) record(now time.Time, r Request, reply Reply) (isNew bool, err error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	f := h.of(r.Function)
+	if reply.Outcome == OK || reply.Outcome == Failed && h.began {
+		f.worked = true
+		if reply.Outcome == OK && r.Function != Leader {
+			h.served = now
+		}
+		return false, nil
+	}
+	f.request, f.reply = r, reply
+	if kind := r.Function + Shorten(reply.Text, 40); reply.Outcome == Unknown && !h.kinds[kind] && len(h.kinds) < maxKinds {
+		h.kinds[kind], isNew = true, true
+	}
+	if !h.began {
+		return isNew, nil
+	}
+	if f.failures++; f.failures == 1 {
+		f.first = now
+	}
+	if reply.Outcome == TimedOut {
+		if f.timeouts++; f.failures == 1 {
+			f.first = now.Add(-r.Timeout)
+		}
+	}
+	if f.failures >= minCallsEarly && now.Sub(f.first) >= minSpanEarly {
+		err = h.blame(f)
+	}
+	return isNew, err
+}
+
+// needsStack reports whether a process that hangs in this function should be asked for its stack. It is true at most
+// once, and only for a function that has never worked.
+func (h *health) needsStack(function string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	f := h.of(function)
+	needed := !f.worked && !f.sampled
+	f.sampled = true
+	return needed
+}
+
+func (h *health) hungAt(function, stack string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if stack != "" {
+		h.of(function).stack = stack
+	}
+}
+
+func (h *health) lastFailure(function string) Reply {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.of(function).lastFailure()
+}
+
+func (f *record) lastFailure() Reply {
+	reply := f.reply
+	if reply.Outcome == TimedOut && reply.Traceback == "" {
+		reply.Traceback = f.stack
+	}
+	return reply
+}
+
+func (h *health) review() error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(h.functions)) {
+		if err := h.blame(h.functions[name]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// blame returns an error for a function that has never worked. A function that was first called when the system had
+// stopped serving clients is not blamed.
+func (h *health) blame(f *record) error {
+	if f.worked || f.failures < minCallsAtEnd || f.first.Sub(h.served) > servingWindow {
+		return nil
+	}
+	how, advice := "raised an exception", ""
+	if f.timeouts > 0 {
+		how, advice = "timed out", "If the operation needs more time, raise x-lab.timeout."
+		if f.timeouts < f.failures {
+			how = "raised an exception or timed out"
+		}
+	}
+	return &Error{
+		Problem: fmt.Sprintf("the client's %s never worked: all %d calls %s\nThe last call was %s:",
+			f.request.Function, f.failures, how, f.request),
+		Detail: f.lastFailure().Detail(), Advice: advice,
+	}
+}

@@ -1,0 +1,23 @@
+//go:build !unix
+
+package launch
+
+import (
+	"os"
+	"os/exec"
+	"os/signal"
+)
+
+func detach(*exec.Cmd) {}
+
+func ignoreSignals() { signal.Ignore(os.Interrupt) }
+
+// Kill kills a process.
+func Kill(pid int) {
+	if p, err := os.FindProcess(pid); err == nil {
+		_ = p.Kill()
+	}
+}
+
+// Quit does nothing: there is no signal that makes a process print its stack.
+func Quit(int) {}

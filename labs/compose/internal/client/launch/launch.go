@@ -1,0 +1,122 @@
+// Package launch starts client processes on this machine. It gives them their own /etc/hosts, and ends them when the
+// current process ends, even by SIGKILL.
+//
+// Both jobs are done by copies of the current program, which this package's init function serves. The package imports
+// little, so that its init function runs before those of large libraries.
+package launch
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+)
+
+// The first arguments of the copies.
+const (
+	guardCommand = "client-guard"
+	enterCommand = "client-enter"
+)
+
+func init() {
+	switch {
+	case len(os.Args) == 2 && os.Args[1] == guardCommand:
+		guard(os.Stdin, os.Stdout)
+		os.Exit(0)
+	case len(os.Args) >= 3 && os.Args[1] == enterCommand:
+		if err := enter(os.Args[2], os.Args[3:]); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(126)
+		}
+		os.Exit(0)
+	}
+}
+
+// A Guard is a process that kills process groups and removes a temporary folder when the current process ends.
+type Guard struct {
+	Dir string // the temporary folder
+
+	process *exec.Cmd
+	in      io.WriteCloser
+}
+
+// NewGuard starts a guard.
+func NewGuard() (*Guard, error) {
+	self, err := executable()
+	if err != nil {
+		return nil, err
+	}
+	g := &Guard{process: exec.Command(self, guardCommand)}
+	detach(g.process)
+	if g.in, err = g.process.StdinPipe(); err != nil {
+		return nil, err
+	}
+	out, err := g.process.StdoutPipe()
+	if err != nil {
+		return nil, err
+	}
+	if err := g.process.Start(); err != nil {
+		return nil, fmt.Errorf("start the guard of the client processes: %w", err)
+	}
+	line, _ := bufio.NewReader(out).ReadString('\n')
+	dir, created := strings.CutPrefix(strings.TrimSuffix(line, "\n"), "dir ")
+	if !created {
+		g.Close()
+		return nil, fmt.Errorf("create a temporary folder for the client: %s", dir)
+	}
+	g.Dir = dir
+	return g, nil
+}
+
+// Start starts a command as a new process group, which signals from the terminal do not reach. The caller calls Release
+// after the command has exited.
+func (g *Guard) Start(c *exec.Cmd) error {
+	detach(c)
+	if err := c.Start(); err != nil {
+		return err
+	}
+	if _, err := fmt.Fprintln(g.in, c.Process.Pid); err != nil {
+		Kill(c.Process.Pid)
+		_ = c.Wait()
+		return fmt.Errorf("the guard of the client processes has ended: %w", err)
+	}
+	return nil
+}
+
+// Release kills the remaining processes of a command's group.
+func (g *Guard) Release(c *exec.Cmd) {
+	Kill(c.Process.Pid)
+	fmt.Fprintln(g.in, -c.Process.Pid)
+}
+
+// Close kills all groups and removes the folder.
+func (g *Guard) Close() {
+	g.in.Close()
+	_ = g.process.Wait()
+}
+
+// guard creates the folder and reads process ids, one per line. A negative id removes a process from the list.
+func guard(in io.Reader, out io.Writer) {
+	ignoreSignals()
+	dir, err := os.MkdirTemp("", "lab-client-")
+	if err != nil {
+		fmt.Fprintln(out, err)
+		return
+	}
+	defer os.RemoveAll(dir)
+	fmt.Fprintln(out, "dir", dir)
+	groups := map[int]bool{}
+	for lines := bufio.NewScanner(in); lines.Scan(); {
+		if pid, _ := strconv.Atoi(lines.Text()); pid > 1 {
+			groups[pid] = true
+		} else {
+			delete(groups, -pid)
+		}
+	}
+	for pid := range groups {
+		Kill(pid)
+	}
+}

@@ -1,0 +1,338 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	defaultHelloWithin = 30 * time.Second
+	lateWait           = 5 * time.Second        // for the reply of a process that enforces timeouts itself
+	closeWait          = 500 * time.Millisecond // for a process to exit at the end of its input
+	spareProcesses     = 2                      // that are kept ready once a process has had to be replaced
+)
+
+var errClosed = errors.New("the client pool is closed")
+
+// A Pool has one process for each session. Its methods may be called from any goroutine.
+//
+// A process whose call times out is killed and replaced, unless it has declared that it ends such calls itself. Its
+// replacement has new pipes and new connections, so a late reply cannot be taken for that of a later call.
+type Pool struct {
+	runner      Runner
+	hello       Hello
+	helloWithin time.Duration
+	log         *log
+	health      *health
+
+	ctx      context.Context // ends with the first error, or at Close
+	cancel   context.CancelCauseFunc
+	ready    chan *process // processes that have answered hello and have no session
+	starting chan struct{} // limits the processes that start at one time
+	work     sync.WaitGroup
+
+	mu        sync.Mutex
+	sessions  map[string]chan *process // each holds its process, or nil, unless a call is in progress
+	processes map[*process]bool
+	surplus   int // processes that are ready or ordered, minus the calls that wait for one
+	spares    int // the least surplus
+	defined   []string
+}
+
+// NewPool returns a pool without processes. A process must answer hello within helloWithin; 0 means 30 s.
+func NewPool(runner Runner, hello Hello, helloWithin time.Duration) *Pool {
+	hello.Resolves = runner.Unresolved == nil
+	hello.Nodes = append([]string{}, hello.Nodes...)
+	hello.Set, hello.Addresses, hello.Ports = orEmpty(hello.Set), orEmpty(hello.Addresses), orEmpty(hello.Ports)
+	p := &Pool{
+		runner: runner, hello: hello, helloWithin: cmp.Or(helloWithin, defaultHelloWithin),
+		log: &log{}, health: newHealth(),
+		ready: make(chan *process), starting: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
+		sessions: map[string]chan *process{}, processes: map[*process]bool{},
+	}
+	p.ctx, p.cancel = context.WithCancelCause(context.Background())
+	return p
+}
+
+// Start starts n processes, and returns when the first has answered hello. More are started on demand. The caller
+// calls Close, also after an error.
+func (p *Pool) Start(ctx context.Context, n int) error {
+	first, err := p.take(ctx)
+	if err != nil {
+		return err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.surplus++
+	p.offer(first)
+	p.order(n)
+	return nil
+}
+
+func orEmpty[V any](m map[string]V) map[string]V {
+	if m == nil {
+		return map[string]V{}
+	}
+	return m
+}
+
+// Defined returns the functions of Hello.Functions that the client defines, sorted. It is valid after Start.
+func (p *Pool) Defined() []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.defined)
+}
+
+// Begin waits until the processes that were ordered have started, and marks the start of the run. Exceptions before it
+// are those of a system that is not ready.
+func (p *Pool) Begin(ctx context.Context) error {
+	p.mu.Lock()
+	all := make([]*process, p.surplus)
+	p.mu.Unlock()
+	for i := range all {
+		select {
+		case all[i] = <-p.ready:
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-p.ctx.Done():
+			return p.Err()
+		}
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, c := range all {
+		p.offer(c)
+	}
+	p.log.begin()
+	p.health.begin(time.Now())
+	return nil
+}
+
+// Err returns the first problem of the client, after which the pool makes no more calls.
+func (p *Pool) Err() error { return context.Cause(p.ctx) }
+
+// Review returns an *Error if a function has failed in every call, although the system was serving clients.
+func (p *Pool) Review() error { return p.health.review() }
+
+// Log returns the standard error of all processes, and the first traceback of each kind of exception.
+func (p *Pool) Log() string { return p.log.String() }
+
+// LastFailure returns the last exception or timeout of a function, with the stack of a call that hung if it is known.
+func (p *Pool) LastFailure(function string) Reply { return p.health.lastFailure(function) }
+
+// Call calls a function in the process of a session, after the session's earlier calls. The timeout starts when the
+// request is written. An error is that of ctx, or Err.
+func (p *Pool) Call(ctx context.Context, session string, r Request) (Reply, error) {
+	slot := p.slot(session)
+	var c *process
+	select {
+	case c = <-slot:
+	case <-ctx.Done():
+		return Reply{}, ctx.Err()
+	case <-p.ctx.Done():
+		return Reply{}, p.Err()
+	}
+	if c == nil {
+		var err error
+		if c, err = p.take(ctx); err != nil {
+			slot <- nil
+			return Reply{}, err
+		}
+		c.stderr.rename(session)
+	}
+	sent := r
+	if !p.hello.Resolves {
+		sent.Node = cmp.Or(p.hello.Addresses[r.Node], r.Node)
+	}
+	timer := time.NewTimer(r.Timeout)
+	defer timer.Stop()
+	if err := c.send(sent); err != nil {
+		p.cancel(err)
+	}
+	select {
+	case reply := <-c.replies:
+		slot <- c
+		if c.timeouts && reply.Outcome == Unknown && reply.Text == string(TimedOut) {
+			reply.Outcome, reply.Text = TimedOut, noReply(r)
+		}
+		p.record(session, r, reply)
+		return reply, nil
+	case <-timer.C:
+		reply := Reply{Outcome: TimedOut, Text: noReply(r)}
+		p.record(session, r, reply)
+		go func() { slot <- p.recycle(c, r) }()
+		return reply, nil
+	case <-ctx.Done():
+		go func() { slot <- p.recycle(c, r) }()
+		return Reply{}, ctx.Err()
+	case <-p.ctx.Done():
+		return Reply{}, p.Err()
+	}
+}
+
+func noReply(r Request) string { return fmt.Sprintf("no reply within %s", r.Timeout) }
+
+func (p *Pool) slot(session string) chan *process {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.sessions[session] == nil {
+		p.sessions[session] = make(chan *process, 1)
+		p.sessions[session] <- nil
+	}
+	return p.sessions[session]
+}
+
+func (p *Pool) record(session string, r Request, reply Reply) {
+	isNew, err := p.health.record(time.Now(), r, reply)
+	if isNew {
+		p.log.add(session, r.String()+": "+reply.Detail())
+	}
+	if err != nil {
+		p.cancel(err)
+	}
+}
+
+// recycle returns a process with an abandoned call once it is usable again, or stops it and returns nil.
+func (p *Pool) recycle(c *process, r Request) *process {
+	if c.timeouts {
+		select {
+		case late := <-c.replies:
+			p.health.hungAt(r.Function, late.Traceback)
+			return c
+		case <-time.After(r.Timeout + lateWait):
+		case <-p.ctx.Done():
+			return nil
+		}
+	}
+	p.mu.Lock()
+	p.spares = spareProcesses
+	p.order(p.spares)
+	p.mu.Unlock()
+	if p.health.needsStack(r.Function) {
+		p.health.hungAt(r.Function, c.stack())
+	} else {
+		c.stop(0)
+	}
+	return nil
+}
+
+// take returns a process without a session.
+func (p *Pool) take(ctx context.Context) (*process, error) {
+	p.mu.Lock()
+	p.surplus--
+	p.order(p.spares)
+	p.mu.Unlock()
+	select {
+	case c := <-p.ready:
+		return c, nil
+	case <-ctx.Done():
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.surplus++
+		return nil, ctx.Err()
+	case <-p.ctx.Done():
+		return nil, p.Err()
+	}
+}
+
+// order starts processes until the surplus is n. The caller holds p.mu.
+func (p *Pool) order(n int) {
+	for ; p.surplus < n && p.ctx.Err() == nil; p.surplus++ {
+		p.work.Go(func() {
+			c, err := p.greet()
+			if err != nil {
+				p.cancel(err)
+				return
+			}
+			p.offer(c)
+		})
+	}
+}
+
+// offer hands a process to the next call of take.
+func (p *Pool) offer(c *process) {
+	go func() {
+		select {
+		case p.ready <- c:
+		case <-p.ctx.Done():
+		}
+	}()
+}
+
+// greet starts a process and waits for its reply to hello.
+func (p *Pool) greet() (*process, error) {
+	select {
+	case p.starting <- struct{}{}:
+		defer func() { <-p.starting }()
+	case <-p.ctx.Done():
+	}
+	if err := p.Err(); err != nil {
+		return nil, err
+	}
+	args, err := json.Marshal(p.hello)
+	if err != nil {
+		return nil, err
+	}
+	c, err := p.startProcess("new")
+	if err != nil {
+		return nil, err
+	}
+	p.mu.Lock()
+	p.processes[c] = true
+	p.mu.Unlock()
+	err = c.send(Request{Function: "hello", Args: args, Timeout: p.helloWithin})
+	go p.watch(c)
+	if err != nil {
+		return nil, err
+	}
+	select {
+	case reply := <-c.replies:
+		defined, err := p.hello.defined(reply)
+		c.timeouts = reply.timeouts
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.defined = defined
+		return c, err
+	case <-time.After(p.helloWithin):
+		return nil, &Error{
+			Problem: fmt.Sprintf("the client did not answer hello within %s", p.helloWithin), Detail: c.stack(),
+			Advice: "A client must not wait for the services when it starts, and must flush each reply.",
+		}
+	case <-p.ctx.Done():
+		return nil, p.Err()
+	}
+}
+
+// watch reads the replies of a process until it has exited.
+func (p *Pool) watch(c *process) {
+	if err := c.read(); err != nil {
+		p.cancel(err)
+	}
+	<-c.exited
+	c.in.Close()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	delete(p.processes, c)
+}
+
+// Close ends all processes. Calls in progress return an error.
+func (p *Pool) Close() {
+	p.mu.Lock()
+	p.cancel(errClosed)
+	p.mu.Unlock()
+	p.work.Wait()
+	var stopping sync.WaitGroup
+	p.mu.Lock()
+	for c := range p.processes {
+		stopping.Go(func() { c.stop(closeWait) })
+	}
+	p.mu.Unlock()
+	stopping.Wait()
+}
