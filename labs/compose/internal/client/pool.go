@@ -48,7 +48,7 @@ type Pool struct {
 
 // NewPool returns a pool without processes. A process must answer hello within helloWithin; 0 means 30 s.
 func NewPool(runner Runner, hello Hello, helloWithin time.Duration) *Pool {
-	hello.Resolves = runner.Unresolved == nil
+	hello.Resolves = !runner.unresolved
 	hello.Nodes = append([]string{}, hello.Nodes...)
 	hello.Set, hello.Addresses, hello.Ports = orEmpty(hello.Set), orEmpty(hello.Addresses), orEmpty(hello.Ports)
 	p := &Pool{
