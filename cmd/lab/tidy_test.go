@@ -86,7 +86,9 @@ var harmless = map[string][]string{
 }
 
 // The files that may do something at the start of the program: they undo what a library does there.
-var unasked = []string{"nodes/cluster/docker/nameless/nameless.go", "nodes/cluster/docker/start.go"}
+var unasked = []string{
+	"nodes/cluster/docker/nameless/nameless.go", "nodes/cluster/docker/start.go", "labs/compose/internal/client/launch/launch.go",
+}
 
 // The functions of package time that read a clock or wait on one.
 var clocks = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Tick", "NewTicker", "NewTimer"}
