@@ -64,6 +64,10 @@ type page struct {
 	ChecksSummary string
 	ChecksOpen    bool // one that counts failed or is unknown
 
+	Logs       *logView
+	Events     []serverEvent
+	MoreEvents int
+
 	Failures   []failure
 	Broken     []broken
 	Figure     figure
@@ -155,6 +159,10 @@ func newPage(r *labs.Run, o Options) page {
 		}
 		lines := r.Logs[b.Node]
 		p.Broken = append(p.Broken, broken{string(b.Node), at(b.At), b.What, lines[max(0, len(lines)-lastLines):]})
+	}
+	if r.Description != nil {
+		p.draw("the server logs", func() { p.Logs = newLogView(r) })
+		p.draw("the table of server events", func() { p.Events, p.MoreEvents = serverEvents(r) })
 	}
 	p.Probes = probes(r.Reached)
 	for _, f := range o.Files {
