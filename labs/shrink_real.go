@@ -44,7 +44,7 @@ func ShrinkReal(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (
 	}
 	s.limit = attempts
 	s.dropFaults()
-	for s.halve() {
+	for lab.Job == nil && s.halve() {
 	}
 	return s.least, s.err
 }
@@ -82,6 +82,9 @@ func (s *realShrinker) try(o Options, seeds int) bool {
 func (s *realShrinker) with(faults nemesis.Schedule) Options {
 	o := s.best
 	o.Plan = append(nemesis.Schedule{}, faults...)
+	if s.lab.Job != nil { // the job sets the length of the run, and each fault must meet the same part of the job
+		return o
+	}
 	var end, saved time.Duration
 	for i := range o.Plan {
 		f, gap := &o.Plan[i], realGap

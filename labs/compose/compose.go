@@ -15,6 +15,7 @@ type Options struct {
 	Set      map[string]string // the values of --set; they override x-lab.set and are variables for interpolation
 	Workload string            // a built-in name or the path of a Starlark file; it overrides x-lab.workload
 	Timeout  time.Duration     // of one operation; it overrides x-lab.timeout
+	Profiles []string          // enabled in addition to x-lab.profiles
 	Clients  int               // the number of concurrent clients; it overrides x-lab.concurrency
 
 	// AllowHostAccess permits privileged containers, host networking and mounts of the Docker socket.
@@ -57,6 +58,7 @@ type description struct {
 type flags struct {
 	Workload string        `json:"workload,omitempty"`
 	Timeout  time.Duration `json:"timeout_ns,omitempty"`
+	Profiles []string      `json:"profiles,omitempty"`
 	// HostAccess only completes printed commands. A saved run never grants access.
 	HostAccess bool `json:"allow_host_access,omitempty"`
 }

@@ -1,0 +1,73 @@
+package labs_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/testdata/register"
+	"faultlab/nodes"
+)
+
+func described() labs.Lab {
+	lab := register.Lab()
+	lab.Description = json.RawMessage(`{"made":"here"}`)
+	return lab
+}
+
+func TestADescribedRunIsReadOnlyByALabThatRestoresIt(t *testing.T) {
+	run, err := labs.Do(t.Context(), described(), options("none"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := save(t, run)
+	if _, _, _, err := labs.Load(dir, []labs.Lab{register.Lab()}); err == nil {
+		t.Error("a built-in lab of the same name judged the run")
+	}
+	var saved struct{ Made string }
+	reader := labs.Lab{Restore: func(text json.RawMessage) (labs.Lab, error) { return described(), json.Unmarshal(text, &saved) }}
+	loaded, _, _, err := labs.Load(dir, []labs.Lab{reader})
+	if err != nil || saved.Made != "here" || loaded.Verdict != run.Verdict || loaded.Description == nil {
+		t.Errorf("description %+v, error %v", saved, err)
+	}
+}
+
+func TestARunThatCannotStartKeepsItsLogs(t *testing.T) {
+	o, broken := options("none"), errors.New("service n1 exited")
+	o.Start = func(s nodes.Spec) (labs.Cluster, error) {
+		s.Observer.Log(time.Second, "migrate", "no such table")
+		return nil, broken
+	}
+	_, err := labs.Do(t.Context(), described(), o)
+	var aborted *labs.Aborted
+	if !errors.As(err, &aborted) || !errors.Is(err, broken) {
+		t.Fatalf("got %v", err)
+	}
+	dir, err := aborted.Save(t.TempDir() + "/run")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if log := string(read(t, dir, "nodes/migrate/log")); log != "1.000000 no such table\n" {
+		t.Errorf("the log is %q", log)
+	}
+	if text := string(read(t, dir, "error.txt")); !strings.Contains(text, broken.Error()) {
+		t.Errorf("the error is %q", text)
+	}
+}
+
+func TestAnInterruptDuringStartUpIsNoError(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	o := options("none")
+	o.Real, o.Start = true, func(nodes.Spec) (labs.Cluster, error) {
+		stop()
+		return nil, ctx.Err()
+	}
+	if run, err := labs.Do(ctx, described(), o); err != nil || !run.Stopped || run.Verdict != history.Undetermined {
+		t.Errorf("got %v, %v", run, err)
+	}
+}
