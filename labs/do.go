@@ -111,6 +111,9 @@ func (e *engine) record(ctx context.Context) (err error) {
 	if e.run.Schedule, e.run.Skipped, err = schedule(lab, o, e.ground, e.cluster); err != nil {
 		return err
 	}
+	if lab.PollsLeader {
+		awaitLeader(e.run.Schedule)
+	}
 	if lab.Workload != nil {
 		e.work = lab.Workload(topology, generator(o.Seed, "workload"))
 		e.employ()
@@ -232,9 +235,10 @@ type engine struct {
 	doing   map[string]*wish // those that are not yet done
 	healing bool             // the phase with faults is over
 	sequels []*sequel
-	steps   *steps    // nil unless the schedule waits for some
-	helm    *Helm     // nil unless the run is steered
-	job     *jobState // nil unless the lab has a Job
+	steps   *steps      // nil unless the schedule waits for some
+	helm    *Helm       // nil unless the run is steered
+	leaders *leaderPoll // nil unless the leader is polled
+	job     *jobState   // nil unless the lab has a Job
 }
 
 // live leads the cluster through its phases.
@@ -245,6 +249,7 @@ func (e *engine) live(ctx context.Context, p phases) error {
 	for _, c := range e.clients {
 		c.start()
 	}
+	e.pollLeader()
 	if err := e.until(ctx, p.warm, end); err != nil {
 		return err
 	}

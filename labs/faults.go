@@ -62,6 +62,9 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 		return lab.drill(o, g, cluster), nil, nil
 	case "all":
 		specs, unasked = o.asked(lab.Faults)
+		if g.Services != nil {
+			break
+		}
 		if why := lab.stepless(cluster); why != "" {
 			unasked = append(unasked, why)
 		} else if o.Seed%2 == 0 { // so that a set has schedules of both sorts
@@ -71,7 +74,7 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 		specs, unasked = o.asked(nemesis.Swarm(generator(o.Seed, "swarm"), lab.Faults))
 	}
 	for _, spec := range specs {
-		if _, _, err := nemesis.Parse(spec); err != nil {
+		if _, _, err := g.Parse(spec); err != nil {
 			return nil, nil, &Invalid{err}
 		}
 	}
@@ -89,7 +92,7 @@ func (o Options) named() bool {
 // injected as it was specified.
 func named(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, ignored []string, err error) {
 	for _, spec := range o.Nemesis {
-		if _, _, err := nemesis.Parse(spec); err != nil {
+		if _, _, err := g.Parse(spec); err != nil {
 			return nil, nil, &Invalid{err}
 		}
 	}
@@ -205,11 +208,38 @@ func (lab Lab) ground(t nodes.Topology, o Options) nemesis.Ground {
 	if g.Beyond = o.Beyond; o.foreign() {
 		g.Roles = nil
 	}
+	if lab.PollsLeader {
+		g = o.withLeader(g)
+	}
 	g.Steps = lab.stepNames()
 	for _, o := range lab.Operations {
 		g.Operations = append(g.Operations, nemesis.Operation{Kind: o.Kind, Name: o.Name, Aims: o.Aims(t), Takes: o.Takes})
 	}
 	return g
+}
+
+// skewsClocks reports whether a run of a compose system may have a clock fault. A run that is steered may have one if
+// the lab's own list does.
+func (lab Lab) skewsClocks(t nodes.Topology, o Options) bool {
+	if lab.Description == nil {
+		return false
+	}
+	g := lab.ground(t, o)
+	var specs []string
+	for _, f := range o.Plan {
+		specs = append(specs, f.Kind, faultName(f.Kind, f.Form))
+	}
+	if o.Plan == nil && o.named() {
+		specs = o.Nemesis
+	} else if o.Steer != nil || o.Plan == nil && !slices.Equal(o.Nemesis, []string{"none"}) {
+		specs = append(specs, lab.Faults...)
+	}
+	isClock := func(spec string) bool { k, _, _ := g.Parse(spec); return k.Name == "clock" }
+	return slices.ContainsFunc(specs, func(spec string) bool {
+		k, form, _ := g.Parse(spec)
+		hasClock := func(a nemesis.Action) bool { return isClock(a.Fault) }
+		return isClock(spec) || k.Name == nemesis.Custom && slices.ContainsFunc(g.Services.Faults[form], hasClock)
+	})
 }
 
 // Plan draws the schedule that Do would play, or takes the one of the options, and starts nothing that runs. It names no
@@ -236,21 +266,19 @@ func (run *Run) Plan(lab Lab) nemesis.Schedule {
 
 // strikes are the schedule at work.
 type strikes struct {
+	cluster Cluster
 	player  *nemesis.Player
 	windows []history.Window
 }
 
 // unleash begins the schedule, whose times count from now.
 func (e *engine) unleash(ctx context.Context) *strikes {
-	s := &strikes{}
+	s := &strikes{cluster: e.cluster}
 	e.run.Struck = make([][]nodes.ID, len(e.run.Schedule))
 	if drilled(e.run.Schedule) {
 		e.run.Taken = make([]string, len(e.run.Schedule))
 	}
-	target := nemesis.Target{Cluster: e.cluster, After: e.cluster.After, Now: e.cluster.Now}
-	if e.lab.Resolve != nil {
-		target.Resolve = func(role string) []nodes.ID { return e.lab.Resolve(e.h, role) }
-	}
+	target := nemesis.Target{Cluster: e.cluster, After: e.cluster.After, Now: e.cluster.Now, Resolve: e.resolve}
 	target.Operate, target.Clients, target.Ground = e.operate, crowd{e}, e.ground
 	e.watch(&target)
 	s.player = nemesis.Play(ctx, target, e.run.Schedule, e.cluster.Now(), func(i int, w nemesis.Window) {
@@ -265,8 +293,9 @@ func (e *engine) unleash(ctx context.Context) *strikes {
 		s.windows = append(s.windows, history.Window{
 			Kind: w.Fault.Kind, Form: w.Fault.Form, Start: w.Start, End: w.End,
 			Nodes: names(w.Strike.Nodes), Down: names(w.Strike.Down), Cuts: links(w.Strike.Cuts), Hurts: links(w.Strike.Hurts),
-			Role: w.Fault.Role, Step: at(w.Taken), Took: w.Strike.Took, Why: w.Strike.Why,
+			Role: w.Fault.Role, Step: at(w.Taken), Took: w.Strike.Took, Why: e.leaders.explain(w),
 			Struck: unless(w.Start, w.Struck), Healing: unless(w.End, w.Healing), FsyncDelay: fsyncDelay(w.Fault),
+			Failed: w.Strike.Failed, Permanent: names(w.Strike.Permanent),
 		})
 	})
 	return s
@@ -296,9 +325,18 @@ func unless(byDefault, at time.Duration) time.Duration {
 	return at
 }
 
+// A restarter is a cluster whose servers may exit by themselves. They are started again when the faults end.
+type restarter interface {
+	nemesis.Together
+	Exited() []nodes.ID
+}
+
 // heal undoes all that is still done, and returns the windows of all faults, in the order of time.
 func (s *strikes) heal(ctx context.Context) ([]history.Window, error) {
 	err := s.player.HealAll(ctx)
+	if c, ok := s.cluster.(restarter); ok && err == nil {
+		err = c.BootAll(ctx, c.Exited())
+	}
 	slices.SortStableFunc(s.windows, func(a, b history.Window) int { return cmp.Compare(a.Start, b.Start) })
 	return s.windows, err
 }

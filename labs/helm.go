@@ -118,10 +118,7 @@ func (h *Helm) Roles() []string { return h.ground.Roles }
 func (h *Helm) Leads() map[string][]nodes.ID {
 	who := map[string][]nodes.ID{}
 	for _, role := range h.ground.Roles {
-		if h.e.lab.Resolve == nil {
-			break
-		}
-		if ids := h.e.lab.Resolve(h.e.h, role); len(ids) > 0 {
+		if ids := h.e.resolve(role); len(ids) > 0 {
 			who[role] = ids
 		}
 	}
@@ -178,11 +175,15 @@ func (h *Helm) Strike(f nemesis.Fault) error {
 
 // Draw draws what a fault is aimed at by chance, as --nemesis does: spec is "kill", "slow:region:delay=200ms".
 func (h *Helm) Draw(spec string) (nemesis.Fault, error) {
-	k, form, err := nemesis.Parse(spec)
+	k, form, err := h.ground.Parse(spec)
 	if err != nil {
 		return nemesis.Fault{}, err
 	}
-	f := k.Draw(generator(h.e.o.Seed+uint64(len(h.e.run.Schedule)), "by hand"), h.ground, form)
+	r := generator(h.e.o.Seed+uint64(len(h.e.run.Schedule)), "by hand")
+	if h.ground.Services != nil {
+		return nemesis.DrawOne(r, h.ground, spec, h.e.cluster)
+	}
+	f := k.Draw(r, h.ground, form)
 	if f.Kind == "" {
 		return f, errors.New(spec + ": here is nothing that it could be done to")
 	}

@@ -100,7 +100,7 @@ func (e *engine) dropOvertaken() {
 		return
 	}
 	for _, spec := range e.o.Nemesis {
-		k, form, _ := nemesis.Parse(spec)
+		k, form, _ := e.ground.Parse(spec)
 		if !slices.ContainsFunc(run.Schedule, func(f nemesis.Fault) bool { return f.Is(faultName(k.Name, form)) }) {
 			run.Skipped = append(run.Skipped, spec+": the command ended before this fault had its turn")
 		}
@@ -154,7 +154,9 @@ func jobSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.S
 		early := max(0, faults[0].At-roundLead)
 		for _, f := range faults {
 			f.At += start - early
-			s = append(s, f)
+			if more := append(s, f); f.Kind != nemesis.Custom || more.Validate(g, o.Time) == nil {
+				s = more // a user-defined fault may be allowed only once
+			}
 		}
 		if start += round.Time - early; slices.ContainsFunc(faults, losesData) {
 			start += rebuildGap

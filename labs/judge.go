@@ -19,7 +19,10 @@ func (run *Run) Judge(lab Lab) {
 		run.Verdict, run.Whole = max(run.Verdict, v), max(run.Whole, v)
 		reasons = append(reasons, fmt.Sprintf(format, args...))
 	}
-	excess := run.beyond(lab)
+	excess, failed := run.beyond(lab), run.failedFault()
+	if failed != "" {
+		excess = "a user-defined fault failed, so the system may not be in the state that the test intended"
+	}
 	h := run.checked()
 	for _, g := range run.promises(lab) {
 		why := excess
@@ -52,11 +55,13 @@ func (run *Run) Judge(lab Lab) {
 	}
 	switch {
 	case run.wrecked(): // so it did not come to all faults
+	case failed != "":
+		say(history.Undetermined, "%s", failed)
 	case run.Stopped:
 		say(history.Undetermined, "the run was interrupted before recovery and the final reads")
 	default:
 		plan := slices.Equal(run.Options.Nemesis, []string{planned})
-		why := untouched(run.Schedule, run.History.Windows, plan)
+		why := untouched(run.Schedule, run.History.Windows, plan, lab.Description == nil)
 		for _, w := range why {
 			say(history.Undetermined, "%s", w)
 		}
@@ -136,6 +141,16 @@ func (run *Run) beyond(lab Lab) string {
 	return ""
 }
 
+// failedFault describes the first user-defined fault of which a step failed, or returns "" if there is none.
+func (run *Run) failedFault() string {
+	for _, w := range run.History.Windows {
+		if w.Failed {
+			return fmt.Sprintf("the fault %s failed at %.1f s, in %s", w.Form, w.Start.Seconds(), w.Why)
+		}
+	}
+	return ""
+}
+
 // unseen says why a guarantee cannot be judged of these nodes, "" if it can.
 func (o Options) unseen(g Guarantee) string {
 	if g.Inside && o.foreign() {
@@ -171,8 +186,9 @@ const planned = "plan"
 
 // untouched says what was scheduled and never took effect, so that the run did not test what it was meant to test. Of a plan
 // that is each fault without effect; of faults that were drawn, each kind and form without any effect. A drawn fault that
-// found nobody in its role does not count if another fault of its kind took effect.
-func untouched(s nemesis.Schedule, windows []history.Window, plan bool) (why []string) {
+// found nobody in its role does not count if another fault of its kind took effect. If drills is true, faults at
+// steps were drawn at random, and it suffices that any fault took effect.
+func untouched(s nemesis.Schedule, windows []history.Window, plan, drills bool) (why []string) {
 	there := func(w history.Window) bool { return w.Took || shadowed(w, windows) }
 	if plan {
 		for _, w := range windows {
@@ -182,7 +198,7 @@ func untouched(s nemesis.Schedule, windows []history.Window, plan bool) (why []s
 			}
 		}
 	}
-	if !plan && drilled(s) {
+	if !plan && drills && drilled(s) {
 		// A step may not come, and an operation that meets trouble may not get done.
 		if !slices.ContainsFunc(windows, there) {
 			why = append(why, "none of the step-triggered faults took effect")
@@ -192,6 +208,10 @@ func untouched(s nemesis.Schedule, windows []history.Window, plan bool) (why []s
 	var seen []string
 	for _, f := range s {
 		spec := faultName(f.Kind, f.Form)
+		event := "" // the start of Window.Step, if f waits for an event
+		if !drills && f.Step != nil {
+			spec, event = spec+" at "+f.Step.Name, f.Step.Name+" at "
+		}
 		if slices.Contains(seen, spec) {
 			continue
 		}
@@ -201,7 +221,7 @@ func untouched(s nemesis.Schedule, windows []history.Window, plan bool) (why []s
 			switch {
 			case w.Kind != f.Kind:
 			case there(w):
-				kindTook, took = true, took || w.Form == f.Form
+				kindTook, took = true, took || w.Form == f.Form && strings.HasPrefix(w.Step, event)
 			case w.Form == f.Form:
 				nobody = nobody && w.Role != "" && len(w.Nodes) == 0
 				because = w.Why

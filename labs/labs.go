@@ -49,6 +49,9 @@ type Lab struct {
 	Traffic func(messages uint64) any
 	// Resolve says who has a role now, by the events emitted so far; nobody if it is not known.
 	Resolve func(h *history.History, role string) []nodes.ID
+	// PollsLeader means that nodes reply to IsLeader, by which the engine resolves the role nemesis.Leader. System.Bodies
+	// must include IsLeader, IsLeaderOK and LeaderChange.
+	PollsLeader bool
 
 	Guarantees func(nodes.Topology) []Guarantee
 	// Demanded are the guarantees that depend on what the command line demands, which may be nothing; they follow the

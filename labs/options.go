@@ -62,7 +62,7 @@ type SetOptions struct {
 func (o Options) spec(lab Lab, t nodes.Topology, observer nodes.Observer) nodes.Spec {
 	return nodes.Spec{
 		System: lab.System, Bug: o.Bug, Topology: t, Seed: o.Seed, Observer: observer, Recode: o.Recode,
-		Program: o.Program, Settings: o.Settings.Map(), DiskModel: o.DiskModel,
+		Program: o.Program, Settings: o.Settings.Map(), DiskModel: o.DiskModel, Clocks: lab.skewsClocks(t, o),
 	}
 }
 

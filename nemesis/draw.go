@@ -34,13 +34,17 @@ func Draw(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster an
 	if len(specs) == 0 || over <= 0 {
 		return nil, skipped
 	}
+	if g.Services != nil {
+		s, unfit, _ := d.drawServices(specs, over) // only an exact deck has an error
+		return s, append(skipped, unfit...)
+	}
 	return d.draw(specs, over).anonymous(), skipped
 }
 
 // draw deals faults of the specs over a phase.
 func (d *deck) draw(specs []string, over time.Duration) (s Schedule) {
 	seed := d.seed
-	d.sources = sources(seed, specs)
+	d.sources = sources(d.g, seed, specs)
 	at, spans := rhythm(seed.stream("rhythm"), over)
 	paired := pairs(seed.stream("pairs"), len(spans), len(specs))
 	shape := seed.stream("shape")
@@ -69,9 +73,9 @@ func (d *deck) draw(specs []string, over time.Duration) (s Schedule) {
 }
 
 // sources returns a source for each of the specs, which must be valid.
-func sources(seed seed, specs []string) (all []*source) {
+func sources(g Ground, seed seed, specs []string) (all []*source) {
 	for _, spec := range specs {
-		k, form, _ := Parse(spec)
+		k, form, _ := g.Parse(spec)
 		all = append(all, &source{spec: spec, kind: k, form: form, faults: seed.stream("faults of " + spec), turns: seed.stream("turns of " + spec)})
 	}
 	for _, s := range all {
@@ -100,23 +104,32 @@ func (d *deck) able(specs []string) (can, cannot []string) {
 		if slices.Contains(specs[:i], spec) {
 			continue
 		}
-		k, form, err := Parse(spec)
+		k, form, err := d.g.Parse(spec)
 		if err != nil {
 			cannot = append(cannot, err.Error())
 			continue
 		}
-		trial := d.seed.stream("trial")
-		why := d.obstacle(k, form, k.Draw(trial, d.g, form))
-		for n := 0; d.exact && why != "" && n < exactTries; n++ { // one unlucky sample must not refuse a command line
-			why = d.obstacle(k, form, k.Draw(trial, d.g, form))
-		}
-		if why == "" {
+		if why := d.unable(k, form); why == "" {
 			can = append(can, spec)
 		} else {
 			cannot = append(cannot, spec+": "+why)
 		}
 	}
 	return can, cannot
+}
+
+// unable returns why no fault of a kind and form can be injected; "" if one can.
+func (d *deck) unable(k Kind, form string) (why string) {
+	trial := d.seed.stream("trial")
+	if d.g.Services != nil {
+		_, why = d.pick(trial, k, form)
+		return why
+	}
+	why = d.obstacle(k, form, k.Draw(trial, d.g, form))
+	for n := 0; d.exact && why != "" && n < exactTries; n++ { // one unlucky sample must not refuse a command line
+		why = d.obstacle(k, form, k.Draw(trial, d.g, form))
+	}
+	return why
 }
 
 // obstacle returns why f, a sample of a kind and form, cannot be injected; "" if it can.

@@ -75,7 +75,7 @@ type drill struct {
 func (d *drill) may(f Fault) bool {
 	k, ok := Find(f.Kind)
 	return ok && k.refuses(d.cluster, f) == "" && slices.ContainsFunc(d.specs, func(spec string) bool {
-		k, form, err := Parse(spec)
+		k, form, err := d.g.Parse(spec)
 		return err == nil && k.Name == f.Kind && (form == "" || form == f.Form)
 	})
 }

@@ -24,12 +24,16 @@ func DrawExact(r *rand.Rand, g Ground, specs []string, over time.Duration, clust
 	if len(specs) == 0 || over <= 0 {
 		return nil, skipped, nil
 	}
+	if g.Services != nil {
+		s, _, err = d.drawServices(specs, over)
+		return s, skipped, err
+	}
 	if s = d.draw(specs, over); d.honours(s, over) {
 		return s.anonymous(), skipped, nil
 	}
 	// The second seed is the same for all runs, so that specs that fit with it are refused for no seed of a set.
 	for _, seed := range []seed{d.seed, {}} {
-		all := sources(seed, specs)
+		all := sources(g, seed, specs)
 		for try := range exactTries {
 			if s = d.pack(all, over, try < exactTries/2); s != nil {
 				return s.anonymous(), skipped, nil
@@ -161,7 +165,7 @@ func (d *deck) noRoom(over time.Duration) error {
 	}
 	enough := max(over, longest.duration()).Round(time.Second)
 	for range exactTries {
-		all := sources(seed{}, specs)
+		all := sources(d.g, seed{}, specs)
 		if slices.ContainsFunc(make([]int, tries), func(int) bool { return d.pack(all, enough, false) != nil }) {
 			break
 		}

@@ -38,8 +38,16 @@ func (t Target) aim(f Fault) (ids []nodes.ID, why string) {
 	if len(f.Nodes) > 0 || f.Role == "" {
 		return f.Nodes, ""
 	}
-	if t.Resolve != nil {
+	switch {
+	case t.Resolve == nil:
+	case t.Ground.Services != nil:
+		aim, _ := t.Ground.target(f.Role) // Validate reports an invalid role
+		ids = aim.resolve(f.generator(), t.Ground, t.Resolve(Leader))
+	default:
 		ids = t.Resolve(f.Role)
+	}
+	if len(ids) == 0 && (t.Ground.Services != nil || f.Role == Leader) {
+		return nil, "no node reported that it was the leader"
 	}
 	if len(ids) == 0 {
 		return nil, "nobody was " + f.Role + " when it struck"

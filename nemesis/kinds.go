@@ -23,6 +23,9 @@ func Find(name string) (Kind, bool) {
 			return k, true
 		}
 	}
+	if name == Custom {
+		return custom(), true
+	}
 	return Kind{}, false
 }
 
@@ -32,7 +35,7 @@ func Find(name string) (Kind, bool) {
 func Parse(spec string) (Kind, string, error) {
 	name, rest, more := strings.Cut(spec, ":")
 	k, ok := Find(name)
-	if !ok {
+	if !ok || name == Custom {
 		return Kind{}, "", fmt.Errorf("%q is no fault: use one of %s", name, strings.Join(names(), ", "))
 	}
 	form := ""
@@ -44,18 +47,26 @@ func Parse(spec string) (Kind, string, error) {
 				return Kind{}, "", fmt.Errorf("%s has no form %q: use one of %s", name, form, strings.Join(k.accepted(), ", "))
 			}
 		}
-		set, err := k.settings(words)
-		if err != nil {
+		var err error
+		if k, err = k.withOptions(spec, form, words); err != nil {
 			return Kind{}, "", err
 		}
-		if k.implies != nil && form != "" {
-			if implied, only := k.implies(set); only && form != implied {
-				return Kind{}, "", fmt.Errorf("%s: these options apply only to %s:%s", spec, name, implied)
-			}
-		}
-		k = k.optioned(set)
 	}
 	return k, form, nil
+}
+
+// withOptions returns the kind with a Draw that applies the options of a spec, each "name=value".
+func (k Kind) withOptions(spec, form string, words []string) (Kind, error) {
+	set, err := k.settings(words)
+	if err != nil {
+		return Kind{}, err
+	}
+	if k.implies != nil && form != "" {
+		if implied, only := k.implies(set); only && form != implied {
+			return Kind{}, fmt.Errorf("%s: these options apply only to %s:%s", spec, k.Name, implied)
+		}
+	}
+	return k.optioned(set), nil
 }
 
 // accepted is the forms of a kind, for a message.
@@ -68,6 +79,11 @@ func (k Kind) accepted() []string {
 
 // refuses says why a cluster cannot do a fault, "" if it can.
 func (k Kind) refuses(cluster any, f Fault) string {
+	if c, ok := cluster.(Limited); ok {
+		if why := c.Obstacle(f); why != "" {
+			return why
+		}
+	}
 	switch {
 	case !k.Works(cluster) && has[Opaque](cluster):
 		return "it cannot be done to nodes of somebody else's image"
@@ -87,6 +103,10 @@ func (f Fault) Refused(cluster any, g Ground) string {
 		return "there is no such fault"
 	case k.refuses(cluster, f) != "":
 		return k.refuses(cluster, f)
+	case f.Kind == Custom && g.Services != nil && g.customRefused(cluster, f) != "":
+		return g.customRefused(cluster, f)
+	case f.Step != nil && g.Services != nil:
+		return g.eventRefused(cluster, f)
 	case f.Step != nil && !has[Watched](cluster):
 		return "this runtime cannot tell when a step is taken"
 	case k.Lacks != nil:
@@ -163,6 +183,14 @@ func (g Ground) groups() [][]nodes.ID {
 		return [][]nodes.ID{g.Topology.IDs()}
 	}
 	return g.Groups
+}
+
+// quorums are the groups whose majority faults must respect. Services have only the groups that they declare.
+func (g Ground) quorums() [][]nodes.ID {
+	if g.Services != nil {
+		return g.Groups
+	}
+	return g.groups()
 }
 
 // tolerated is how many members a group of n may lose: 1 of 3, 2 of 6.

@@ -28,6 +28,7 @@ var faultAbout = map[string]string{
 	"drift_ppm": "how fast a clock drifts, in millionths",
 	"damage":    "how it harms disks: " + strings.Join(namesOf(damageFields), ", "),
 	"bin":       "of upgrade: the program that nodes are started as",
+	"image":     "of upgrade in a compose system: the image that services are started from",
 	"step":      "it strikes at a step of the protocol, from its at on: a name, or the members below",
 }
 

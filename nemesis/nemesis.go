@@ -31,6 +31,7 @@ type Fault struct {
 	Damage   *nodes.Damage  `json:"damage,omitempty"`    // disk: what it suffers
 	Group    string         `json:"group,omitempty"`     // ops and membership: the consensus group that it concerns
 	Bin      string         `json:"bin,omitempty"`       // upgrade: the path of the other build; "" for the same again
+	Image    string         `json:"image,omitempty"`     // upgrade of Services: the other image; "" for Services.Upgrades
 
 	Step *Step `json:"step,omitempty"` // it waits for this from At on, and lasts from then
 
@@ -58,6 +59,8 @@ type Ground struct {
 	Operations []Operation // what the lab's system can be asked to do
 	Steps      []string    // by name, what a Step may wait for; none: the system has not said
 	Beyond     bool        // faults may take more from a group than it tolerates
+
+	Services *Services // nil unless the members are the services of a compose file
 }
 
 // An Operation is an admin action of a system, which the kinds ops and membership do.
@@ -128,6 +131,8 @@ type Kind struct {
 	// the options apply to no other form. It is nil if options never select a form.
 	implies func(set settings) (form string, only bool)
 	set     settings // the options of the spec that Parse read
+
+	targeted bool // the spec that Ground.Parse read names a target
 }
 
 // A Loss is what a fault takes from a consensus group, by the members that it hits.
@@ -147,6 +152,9 @@ type Strike struct {
 	Hurts []nodes.Link // what is slow or lossy
 	Took  bool         // it had an effect, if only to keep down for longer who was down already
 	Why   string       // why it did not, or what is to be known of it
+
+	Failed    bool       // a step of a user-defined fault failed; Why has the error
+	Permanent []nodes.ID // who stays down or cut off after the fault
 
 	late func(*Strike) // completes it when the fault has been healed; may be nil
 }

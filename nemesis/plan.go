@@ -17,9 +17,14 @@ import (
 // String is the fault as a person says it: "3.2s partition region C for 8s".
 func (f Fault) String() string {
 	words := []string{rounded(f.At), f.Kind, f.Form}
+	if f.Kind == Custom {
+		words[1] = ""
+	} else if f.Form == strings.ReplaceAll(join(f.Nodes), " ", "+") {
+		words[2] = ""
+	}
 	switch {
 	case f.Role != "":
-		if f.Form == "leader" || f.Form == "role" {
+		if f.Form == "leader" || f.Form == "role" || f.Form == f.Role {
 			words[2] = ""
 		}
 		words = append(words, f.Role)
@@ -42,8 +47,8 @@ func (f Fault) String() string {
 	if d := f.Damage; d != nil && d.Delay > 0 {
 		words = append(words, "by "+rounded(d.Delay))
 	}
-	if f.Bin != "" {
-		words = append(words, "as "+f.Bin)
+	if build := cmp.Or(f.Bin, f.Image); build != "" {
+		words = append(words, "as "+build)
 	}
 	if q := f.Quality; q != nil {
 		for _, harm := range []struct {
@@ -161,11 +166,16 @@ func ReadPlan(r io.Reader) (Schedule, error) {
 }
 
 // Linked is s with links for each fault that names members, or a role, and none: those that its form means. Steps have the
-// names that the ground gives them.
+// names that the ground gives them. On a ground with Services, it also expands roles and user-defined faults.
 func (s Schedule) Linked(g Ground) Schedule {
 	s = slices.Clone(s)
 	for i, f := range s {
-		s[i].Step = f.Step.known(g)
+		if g.Services != nil {
+			f = g.expanded(f)
+			s[i] = f
+		} else {
+			s[i].Step = f.Step.known(g)
+		}
 		if len(f.Links) == 0 {
 			s[i].Links = f.meant(g)
 		}
@@ -180,15 +190,22 @@ func (s Schedule) Unlinked(g Ground) Schedule {
 		if slices.Equal(f.Links, f.meant(g)) {
 			s[i].Links = nil
 		}
+		if f.Kind == Custom {
+			s[i].Kind, s[i].Form = f.Form, ""
+		}
 	}
 	return s
 }
 
 func (f Fault) meant(g Ground) []nodes.Link {
-	if k, ok := Find(f.Kind); ok && k.Links != nil {
+	switch k, _ := Find(f.Kind); {
+	case k.Links == nil:
+		return nil
+	case g.Services != nil:
+		return g.serviceLinks(k, f)
+	default:
 		return k.Links(g, f)
 	}
-	return nil
 }
 
 // Validate says what is wrong with a schedule for a safety phase of that length on this ground: the first fault that
@@ -202,6 +219,10 @@ func (s Schedule) Validate(g Ground, over time.Duration) error {
 			if err := s[:i].drifts(f); err != nil {
 				return fmt.Errorf("fault %d, %s: %w", i+1, f, err)
 			}
+		}
+		same := func(e Fault) bool { return e.Kind == Custom && e.Form == f.Form }
+		if f.Kind == Custom && g.once(f) && slices.ContainsFunc(s[:i], same) {
+			return fmt.Errorf("fault %d, %s: %s can happen only once in a run", i+1, f, f.Form)
 		}
 		if i > 0 && f.At < s[i-1].At {
 			return fmt.Errorf("fault %d, %s: stands after one that begins later: put them in the order of time", i+1, f)
@@ -218,7 +239,7 @@ func (f Fault) validate(g Ground, over time.Duration) error {
 	if f.Form != "" {
 		spec += ":" + f.Form
 	}
-	k, _, err := Parse(spec)
+	k, _, err := g.parse(spec)
 	if err != nil {
 		return err
 	}
@@ -235,17 +256,8 @@ func (f Fault) validate(g Ground, over time.Duration) error {
 	if err := f.checkLimits(); err != nil {
 		return err
 	}
-	if roles := slices.Concat(g.Roles, g.Moments); f.Role != "" && !slices.Contains(roles, f.Role) {
-		return fmt.Errorf("there is no role %q: use one of [%s]", f.Role, strings.Join(roles, ", "))
-	}
-	ids := slices.Clone(f.Nodes)
-	for _, l := range f.Links {
-		ids = append(ids, l.From, l.To)
-	}
-	for _, id := range ids {
-		if _, ok := g.Topology.Member(id); !ok && (id != nodes.Clients || slices.Contains(f.Nodes, id)) {
-			return fmt.Errorf("there is no node %q: use one of [%s]", id, join(g.Topology.IDs()))
-		}
+	if err := f.checkNames(g); err != nil {
+		return err
 	}
 	if q := f.Quality; q != nil {
 		for _, n := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille, q.LatePerMille} {
@@ -263,7 +275,7 @@ func (f Fault) validate(g Ground, over time.Duration) error {
 			return fmt.Errorf("there is no spread %q: use one of %v, or none", q.Spread, nodes.Spreads)
 		}
 	}
-	if f.Step != nil {
+	if f.Step != nil && g.Services == nil {
 		if err := f.possibleAt(g); err != nil {
 			return err
 		}
@@ -280,4 +292,27 @@ func (f Fault) validate(g Ground, over time.Duration) error {
 		}
 	}
 	return k.Check(f)
+}
+
+// checkNames returns an error if f names a role or a member that the ground does not have.
+func (f Fault) checkNames(g Ground) error {
+	if g.Services != nil {
+		return g.check(f)
+	}
+	if f.Image != "" {
+		return errors.New(`"image" is only for the services of a compose file: use "bin"`)
+	}
+	if roles := slices.Concat(g.Roles, g.Moments); f.Role != "" && !slices.Contains(roles, f.Role) {
+		return fmt.Errorf("there is no role %q: use one of [%s]", f.Role, strings.Join(roles, ", "))
+	}
+	ids := slices.Clone(f.Nodes)
+	for _, l := range f.Links {
+		ids = append(ids, l.From, l.To)
+	}
+	for _, id := range ids {
+		if _, ok := g.Topology.Member(id); !ok && (id != nodes.Clients || slices.Contains(f.Nodes, id)) {
+			return fmt.Errorf("there is no node %q: use one of [%s]", id, join(g.Topology.IDs()))
+		}
+	}
+	return nil
 }

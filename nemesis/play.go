@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,6 +35,7 @@ type activeFault struct {
 	struck bool
 	gone   bool // it was healed before its time
 	heal   func(context.Context) error
+	unmet  string // why it has not struck, while it waits for an Event
 }
 
 // Play schedules all faults of s, their At counting from start, and the healing of each. done is called once for each
@@ -44,6 +46,10 @@ func Play(ctx context.Context, t Target, s Schedule, start time.Duration, done f
 	for i, f := range s {
 		a := p.add(i, f, start)
 		t.After(max(0, start+f.At-t.Now()), func() {
+			if f.Step != nil && t.Ground.Services != nil {
+				p.awaitEvent(ctx, a, start)
+				return
+			}
 			if f.Step != nil && !p.closed {
 				p.await(ctx, a, start)
 				return
@@ -180,7 +186,7 @@ func (p *Player) HealAll(ctx context.Context) error {
 	for _, a := range p.active[:len(p.active):len(p.active)] {
 		if !a.struck {
 			a.window.Start = p.t.Now()
-			a.window.Strike.Why = "the phase ended before it could strike"
+			a.window.Strike.Why = cmp.Or(a.unmet, "the phase ended before it could strike")
 		}
 		if err := p.heal(ctx, a); err != nil {
 			err = fmt.Errorf("healing %s: %w", a.window.Fault, err)

@@ -29,7 +29,7 @@ func fits(g Ground, a, b Fault) bool {
 
 // bearable says whether no group loses more to all these faults together than it tolerates.
 func bearable(g Ground, faults ...Fault) bool {
-	return !slices.ContainsFunc(g.groups(), func(group []nodes.ID) bool { return stranded(group, faults) > tolerated(len(group)) })
+	return !slices.ContainsFunc(g.quorums(), func(group []nodes.ID) bool { return stranded(group, faults) > tolerated(len(group)) })
 }
 
 // within says that f alone takes no more promises from a group than that tolerates, or may do so.

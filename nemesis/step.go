@@ -186,7 +186,11 @@ func (f Fault) possibleAt(g Ground) error {
 // supposed is f as it would hit some members, so that it can be checked before any step has been taken.
 func (f Fault) supposed(g Ground) (aimed Fault, why string) {
 	why = "there is nobody to hit"
-	for _, l := range mesh(g) {
+	links := mesh(g)
+	if ids := g.Topology.IDs(); g.Services != nil && len(ids) > 0 { // an event has one side
+		links = []nodes.Link{{From: ids[0], To: ids[0]}}
+	}
+	for _, l := range links {
 		if aimed, why = f.aimed(g, Taken{Name: f.Step.Name, From: l.From, To: l.To}); why == "" {
 			return aimed, ""
 		}
@@ -231,7 +235,7 @@ func (f Fault) aimed(g Ground, t Taken) (aimed Fault, why string) {
 		}
 		f.Nodes = only([]nodes.ID{t.From, t.To}, func(id nodes.ID) bool { return id != nodes.Clients })
 	default:
-		f.Links = k.Links(g, f)
+		f.Links = f.meant(g)
 		if side == Others {
 			f.Links = only(f.Links, func(l nodes.Link) bool { return l.From != t.From && l.To != t.From })
 		}

@@ -11,6 +11,12 @@ import (
 // those it has. Each harm and its undoing may be called at any moment of a run, for nodes in any state; undoing twice
 // is the same as once.
 
+// Limited is a cluster that has the methods for faults that it cannot always inject, for example without FUSE.
+type Limited interface {
+	// Obstacle returns why f cannot be injected and what the user can do about it, or "" if it can be injected.
+	Obstacle(f Fault) string
+}
+
 // Links can be harmed, one direction at a time.
 type Links interface {
 	// Degrade harms all these links until heal is called. Harms to one link add up (see nodes.Quality).

@@ -12,10 +12,10 @@ import (
 // drawn from; nil for a plan.
 func (s Schedule) Ignored(g Ground, specs []string) (notes []string) {
 	for i, spec := range specs {
-		if _, _, err := Parse(spec); err != nil || slices.Contains(specs[:i], spec) {
+		if _, _, err := g.Parse(spec); err != nil || slices.Contains(specs[:i], spec) {
 			continue
 		}
-		x := sources(seed{}, specs[i:i+1])[0]
+		x := sources(g, seed{}, specs[i:i+1])[0]
 		if !slices.ContainsFunc(s, x.names) {
 			notes = append(notes, spec+": this seed's schedule has no room for it; raise --time, or run more seeds")
 		}
@@ -62,6 +62,7 @@ func (f Fault) unusedFields() (names []string) {
 		{"drift_ppm", f.DriftPPM != 0, onClocks},
 		{"damage", f.Damage != nil, f.Kind == disk.Name},
 		{"bin", f.Bin != "", f.Kind == upgrade.Name},
+		{"image", f.Image != "", f.Kind == upgrade.Name},
 	} {
 		if field.set && !field.used {
 			names = append(names, field.name)

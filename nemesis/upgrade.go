@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -14,7 +15,7 @@ var upgrade = Kind{
 	Works: has[Processes],
 	Check: needNodes,
 	Refuses: func(cluster any, f Fault) string {
-		if f.Bin != "" && !has[Builds](cluster) {
+		if f.Bin+f.Image != "" && !has[Builds](cluster) {
 			return "this runtime has one build alone: leave bin out, and nodes restart as what they are"
 		}
 		return ""
@@ -24,10 +25,17 @@ var upgrade = Kind{
 	Inject: func(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
 		gap := f.For / time.Duration(max(1, len(f.Nodes)))
 		return restart(ctx, t, f, gap, func(ctx context.Context, id nodes.ID) error {
-			if f.Bin == "" {
+			build := f.Bin
+			if s := t.Ground.Services; s != nil {
+				build = cmp.Or(f.Image, s.Upgrades[id])
+			}
+			if build == "" {
 				return nil
 			}
-			return t.Cluster.(Builds).Use(ctx, id, f.Bin)
+			return t.Cluster.(Builds).Use(ctx, id, build)
 		})
 	},
 }.with(form{"rolling", everyone}, form{"region", region}, form{"one", one})
+
+// optionImage replaces the option bin on a ground with Services.
+var optionImage = Option{"image", "the name of an image", func(f *Fault, text string) bool { f.Image = text; return text != "" }}

@@ -20,7 +20,7 @@ func Vary(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster an
 // options keeps a fault.
 func VaryExact(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any, s Schedule) Schedule {
 	d := drill{seed: seedOf(r), g: g, specs: specs, cluster: cluster, over: over}
-	d.exact = sources(d.seed, only(specs, func(spec string) bool { _, _, err := Parse(spec); return err == nil }))
+	d.exact = sources(g, d.seed, only(specs, func(spec string) bool { _, _, err := g.Parse(spec); return err == nil }))
 	return d.vary(s)
 }
 
@@ -44,7 +44,7 @@ func (d *drill) keepsOptions(s Schedule) bool {
 	if slices.ContainsFunc(optioned, func(x *source) bool { return !slices.ContainsFunc(s, x.describes) }) {
 		return false
 	}
-	return len(optioned) == 0 || s.Validate(d.g, d.over) == nil
+	return len(optioned) == 0 && d.g.Services == nil || s.Validate(d.g, d.over) == nil
 }
 
 // place is that of a fault for which keep holds, -1 if keep holds for no fault.

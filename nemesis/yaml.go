@@ -74,6 +74,7 @@ var faultFields = []field[Fault]{
 		return readFields(f.Damage, n, "a damage", damageFields)
 	}, func(f *Fault) any { return writeFields(f.Damage, damageFields) }},
 	text("bin", func(f *Fault) *string { return &f.Bin }),
+	text("image", func(f *Fault) *string { return &f.Image }),
 	{"step", func(f *Fault, n *yaml.Node) error {
 		f.Step = &Step{}
 		if n.Kind == yaml.ScalarNode { // its name alone

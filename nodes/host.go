@@ -31,6 +31,9 @@ type Spec struct {
 	// DiskModel is the crash-consistency model of the file system under programs in WebAssembly and under images and
 	// servers in containers: "ext4" (ext4 in ordered mode) or "strict" (anything that POSIX allows). "" means "ext4".
 	DiskModel string
+
+	// Clocks means that the run may skew clocks. A runtime that must change its nodes for that does so only in such runs.
+	Clocks bool
 }
 
 // A StoredLog is what a saved file holds of a log of a node's Disk, read without the node. Damage says that something is

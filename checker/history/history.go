@@ -90,6 +90,11 @@ type Window struct {
 
 	// FsyncDelay is the time that a slow disk added to every fsync. It is 0 for other faults, and in runs that did not record it.
 	FsyncDelay time.Duration `json:"fsync_delay_ns,omitempty"`
+
+	// Failed means that a step of a user-defined fault failed. Why has the error.
+	Failed bool `json:"failed,omitempty"`
+	// Permanent lists the members that a user-defined fault left down or cut off for the rest of the run.
+	Permanent []string `json:"permanent,omitempty"`
 }
 
 // Felt returns the window with the time in which a change of members may be felt, after it was over or given up.

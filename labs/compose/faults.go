@@ -1,0 +1,136 @@
+package compose
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"faultlab/labs"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// Faults checks the words of --nemesis, and the faults that x-lab defines or lists. It returns the words without
+// surrounding spaces. It needs no containers, so it cannot tell whether this machine can inject the faults.
+func (s *System) Faults(specs []string) ([]string, error) {
+	g := s.about.ground()
+	if err := s.checkFaultSettings(g); err != nil {
+		return nil, err
+	}
+	if len(specs) == 0 {
+		return nil, errors.New("--nemesis is empty; to run without faults, use --nemesis none")
+	}
+	words := make([]string, len(specs))
+	for i, spec := range specs {
+		words[i] = strings.TrimSpace(spec)
+		name, _, hasOptions := strings.Cut(words[i], ":")
+		switch whole := slices.Contains([]string{"all", "swarm", "none"}, name); {
+		case name == "steps":
+			return nil, errors.New("--nemesis steps is only for built-in designs; " +
+				"let a fault wait for an event instead, as in power-loss:at=rename")
+		case whole && len(specs) > 1:
+			return nil, fmt.Errorf("--nemesis %s: %s cannot be combined with other faults", strings.Join(specs, ","), name)
+		case whole && hasOptions:
+			return nil, fmt.Errorf("--nemesis %s: %s takes no options; name the faults, as in kill:for=8s", spec, name)
+		case !whole:
+			if _, _, err := g.Parse(words[i]); err != nil {
+				return nil, fmt.Errorf("--nemesis: %w", err)
+			}
+		}
+	}
+	return words, nil
+}
+
+// checkFaultSettings returns an error, with its line, for the first invalid fault in x-lab.faults or x-lab.nemesis.
+func (s *System) checkFaultSettings(g nemesis.Ground) error {
+	g.Roles = []string{nemesis.Leader} // a missing leader function matters only to runs that use it
+	for _, name := range slices.Sorted(maps.Keys(g.Services.Faults)) {
+		if _, _, err := g.Parse(name); err != nil {
+			return s.file.Errorf("x-lab.faults."+name, "%s", strings.Replace(
+				strings.TrimPrefix(err.Error(), name+": "), " of x-lab.faults."+name, "", 1))
+		}
+	}
+	for i, spec := range s.about.Settings.Nemesis {
+		if _, _, err := g.Parse(spec); err != nil {
+			return s.file.Errorf(fmt.Sprint("x-lab.nemesis.", i), "%v", err)
+		}
+	}
+	return nil
+}
+
+// addFaults sets the fields of a lab that select and aim faults.
+func (d description) addFaults(lab *labs.Lab) {
+	lab.Ground = func(nodes.Topology) nemesis.Ground { return d.ground() }
+	lab.Faults = d.defaultFaults()
+	lab.PollsLeader = d.definesLeader()
+	lab.System.Bodies = slices.Concat(lab.System.Bodies, []any{labs.IsLeader{}, labs.IsLeaderOK{}, labs.LeaderChange{}})
+}
+
+func (d description) definesLeader() bool { return slices.Contains(d.Config.Defined, "leader") }
+
+// ground returns the targets of faults.
+func (d description) ground() nemesis.Ground {
+	set := d.Settings
+	services := &nemesis.Services{
+		Spared: serviceIDs(set.Spare), Roles: map[string][]nodes.ID{}, Faults: map[string][]nemesis.Action{},
+		Events: map[string]nemesis.Event{}, Upgrades: map[nodes.ID]string{},
+	}
+	g := nemesis.Ground{Services: services}
+	for _, name := range d.Services {
+		if !slices.Contains(set.Spare, name) {
+			g.Topology.Members = append(g.Topology.Members, nodes.Member{ID: nodes.ID(name), Region: "here", Zone: name})
+		}
+	}
+	for _, group := range set.Quorums {
+		g.Groups = append(g.Groups, serviceIDs(group))
+	}
+	if d.definesLeader() {
+		g.Roles = []string{nemesis.Leader}
+	}
+	for name, members := range set.Roles {
+		services.Roles[name] = serviceIDs(members)
+	}
+	for name, steps := range set.Faults {
+		for _, s := range steps {
+			services.Faults[name] = append(services.Faults[name], nemesis.Action{
+				After: s.After, On: s.On, Fault: s.Fault, For: s.For, Permanent: s.Permanent,
+				Exec: s.Exec, Undo: s.Undo, User: s.User, Once: s.Once,
+			})
+		}
+	}
+	for name, e := range set.Events {
+		services.Events[name] = nemesis.Event{On: serviceIDs(e.On), Log: e.Log, Fsync: e.Fsync, Rename: e.Rename}
+	}
+	for name, image := range set.Upgrade {
+		services.Upgrades[nodes.ID(name)] = image
+	}
+	return g
+}
+
+// defaultFaults returns the list that --nemesis all draws from. Its first fault starts every run. Unless x-lab.nemesis
+// says otherwise, it has no fault that a correct system may fail under: none destroys synced data or skews a clock.
+func (d description) defaultFaults() []string {
+	if len(d.Settings.Nemesis) > 0 {
+		return d.Settings.Nemesis
+	}
+	g := d.ground()
+	specs := slices.Sorted(maps.Keys(d.Settings.Faults))
+	fragile := slices.ContainsFunc(g.Groups, func(group []nodes.ID) bool { return len(group) < 3 })
+	if d.definesLeader() && len(g.Topology.Members) > 1 && !fragile {
+		specs = append(specs, "partition:leader", "kill:leader")
+	}
+	specs = append(specs, "partition", "power-loss", "kill", "pause", "slow", "loss", "upgrade")
+	return slices.DeleteFunc(specs, func(spec string) bool { // such as a partition of a single service
+		_, _, err := g.Parse(spec)
+		return err != nil
+	})
+}
+
+func serviceIDs(names []string) (ids []nodes.ID) {
+	for _, name := range names {
+		ids = append(ids, nodes.ID(name))
+	}
+	return ids
+}

@@ -1,0 +1,349 @@
+package nemesis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/nodes"
+)
+
+// Custom is the kind of all user-defined faults. The form of such a fault is its name in Services.Faults. Find knows this
+// kind, but Kinds omits it, because only a ground with Services has such faults.
+const Custom = "custom"
+
+// An Action is one step of a user-defined fault: a built-in fault, or a command. An action starts when the previous one
+// has been injected or has exited.
+type Action struct {
+	After time.Duration // the earliest start, counted from the start of the whole fault
+	On    []string      // services, roles, or Leader for the service that led when the whole fault started
+
+	Fault     string        // a spec
+	For       time.Duration // 0: until the whole fault is healed
+	Permanent bool          // the built-in fault is never healed; implies Once
+
+	Exec []string // a program and its arguments
+	Undo []string // runs when the whole fault is healed
+	User string   // runs Exec and Undo; "": the service's user
+
+	Once bool // a run has the whole fault at most once
+}
+
+// Commands is a cluster that can run programs in its members.
+type Commands interface {
+	// Command starts a program and returns immediately. The error of a program that fails includes its output.
+	// If block is false, result reports done only if the program has exited. If block is true, result waits for the exit.
+	Command(id nodes.ID, user string, argv []string) (result func(block bool) (done bool, err error))
+}
+
+// commandPoll is how often a user-defined fault checks whether its commands have exited.
+const commandPoll = 10 * time.Millisecond
+
+func custom() Kind {
+	return Kind{
+		Name:   Custom,
+		About:  "a user-defined sequence of faults and commands",
+		Open:   true,
+		Works:  anywhere,
+		Check:  needForm,
+		Draw:   drawCustom,
+		Inject: injectCustom,
+	}
+}
+
+// drawCustom returns the user-defined fault of that name. It has the role Leader if an action needs the leader, and
+// otherwise the services that its actions name.
+func drawCustom(_ *rand.Rand, g Ground, name string) Fault {
+	if g.Services == nil {
+		return Fault{}
+	}
+	f := Fault{Kind: Custom, Form: name}
+	for _, a := range g.Services.Faults[name] {
+		for _, word := range slices.Concat(a.On, splitSpec(a.Fault)[1:]) {
+			t, _ := g.target(word) // a form or an option is an empty target
+			if f.Nodes = g.union(f.Nodes, t.ids); t.leader {
+				return Fault{Kind: Custom, Form: name, Role: Leader}
+			}
+		}
+	}
+	return f
+}
+
+// usualLength returns the duration of a user-defined fault, if an action without its own duration lasts open.
+func usualLength(actions []Action, open time.Duration) (length time.Duration) {
+	start := time.Duration(0)
+	for _, a := range actions {
+		start = max(start, a.After)
+		switch lasts := a.duration(); {
+		case a.Permanent || a.Fault == "" && len(a.Undo) == 0:
+			length = max(length, start+min(open, time.Second))
+		case lasts > 0:
+			length = max(length, start+lasts)
+		default:
+			length = max(length, start+open)
+		}
+	}
+	return length
+}
+
+// duration returns the duration of a built-in fault, from Action.For or from the option for=; 0 if it has none.
+func (a Action) duration() time.Duration {
+	for _, word := range splitSpec(a.Fault) {
+		if text, ok := strings.CutPrefix(word, nameFor+"="); ok && a.For == 0 {
+			d, _ := time.ParseDuration(text) // Ground.checkCustom reports an invalid one
+			return d
+		}
+	}
+	return a.For
+}
+
+// spec returns the spec of a built-in fault with the action's services as its target.
+func (a Action) spec() string {
+	if len(a.On) == 0 {
+		return a.Fault
+	}
+	return strings.Join(slices.Insert(splitSpec(a.Fault), 1, strings.Join(a.On, "+")), ":")
+}
+
+// checkCustom returns an error if a user-defined fault is unknown, is too short for its steps, or has an invalid step.
+func (g Ground) checkCustom(f Fault) error {
+	actions, known := g.Services.Faults[f.Form]
+	if !known {
+		return fmt.Errorf("x-lab.faults has no fault %q", f.Form)
+	}
+	for i, a := range actions {
+		err := g.checkAction(a)
+		if err == nil && f.For > 0 && f.For <= a.After {
+			err = fmt.Errorf("it starts after %s, but the whole fault lasts only %s", a.After, f.For)
+		}
+		if err != nil {
+			return fmt.Errorf("step %d of x-lab.faults.%s: %w", i+1, f.Form, err)
+		}
+	}
+	return nil
+}
+
+func (g Ground) checkAction(a Action) error {
+	if a.Fault == "" {
+		for _, name := range a.On {
+			if _, err := g.target(name); err != nil && !g.isName(name) { // a command may run in a spared service
+				return err
+			}
+		}
+		return nil
+	}
+	if k, _, err := g.parse(a.spec()); err != nil {
+		return err
+	} else if k.Name == Custom {
+		return errors.New("a step cannot be another user-defined fault: repeat its steps")
+	} else if k.set.apply(Fault{}).Step != nil {
+		return errors.New("a step cannot wait for an event: let the whole fault wait, with the option at=EVENT")
+	}
+	_, _, err := g.Parse(a.spec())
+	return err
+}
+
+// customRefused returns why the cluster cannot inject a step of a user-defined fault, or "" if it can inject all.
+func (g Ground) customRefused(cluster any, f Fault) string {
+	for i, a := range g.Services.Faults[f.Form] {
+		why := ""
+		if a.Fault != "" {
+			_, why = g.drawAction(f.generator(), cluster, a)
+		} else if !has[Commands](cluster) {
+			why = "this runtime cannot run commands"
+		}
+		if why != "" {
+			return fmt.Sprintf("step %d: %s", i+1, why)
+		}
+	}
+	return ""
+}
+
+// drawAction draws the built-in fault of an action. The user wrote the steps, so they may take a quorum's majority.
+func (g Ground) drawAction(r *rand.Rand, cluster any, a Action) (f Fault, why string) {
+	k, form, err := g.Parse(a.spec())
+	if err != nil {
+		return f, err.Error()
+	}
+	g.Beyond = g.Beyond || k.targeted || form != ""
+	return (&deck{g: g, cluster: cluster}).pick(r, k, form)
+}
+
+// A sequence is a user-defined fault that is being injected.
+type sequence struct {
+	t       Target
+	fault   Fault
+	r       *rand.Rand
+	start   time.Duration
+	leaders []nodes.ID
+
+	actions []Action
+	next    int                              // index of the action that starts next
+	running []func(block bool) (bool, error) // the commands of the previous action that have not exited
+
+	heals     []func(context.Context) error // in the order of injection
+	permanent []func(context.Context) error // called only if a step fails
+	healing   bool
+	strike    Strike
+}
+
+func injectCustom(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
+	s := &sequence{t: t.holding(), fault: f, r: f.generator(), start: t.Now(), actions: t.Ground.Services.Faults[f.Form]}
+	if f.Role != "" {
+		ids, why := t.aim(f)
+		if why != "" {
+			return nothing, Strike{Why: why}, nil
+		}
+		// The leader comes first in Strike.Nodes, which a replay passes back as Fault.Nodes.
+		s.leaders, s.strike.Nodes = []nodes.ID{ids[0]}, []nodes.ID{ids[0]}
+		s.t.Resolve = func(string) []nodes.ID { return s.leaders }
+	}
+	s.advance(ctx, false)
+	w := s.strike
+	w.late = func(w *Strike) { *w = s.strike }
+	return s.heal, w, nil
+}
+
+// advance starts the actions that are due. If block is true, it runs all remaining actions and waits for their commands.
+func (s *sequence) advance(ctx context.Context, block bool) {
+	later := func(d time.Duration) {
+		s.t.After(d, func() {
+			if !s.healing {
+				s.advance(ctx, false)
+			}
+		})
+	}
+	for {
+		for ; len(s.running) > 0; s.running = s.running[1:] {
+			done, err := s.running[0](block)
+			if !done {
+				later(commandPoll)
+				return
+			}
+			s.fail(s.next, err)
+		}
+		if s.strike.Failed || s.next == len(s.actions) {
+			return
+		}
+		a := s.actions[s.next]
+		if wait := s.start + a.After - s.t.Now(); wait > 0 && !block {
+			later(wait)
+			return
+		}
+		if s.next++; a.Fault == "" {
+			s.exec(a)
+		} else {
+			s.fail(s.next, s.inject(ctx, a))
+		}
+	}
+}
+
+// fail records the first error of a step, whose number counts from 1. It does nothing if err is nil.
+func (s *sequence) fail(step int, err error) {
+	if err != nil && !s.strike.Failed {
+		s.strike.Failed, s.strike.Took, s.strike.Why = true, false, fmt.Sprintf("step %d: %v", step, err)
+	}
+}
+
+// exec starts the command of an action in all of its services.
+func (s *sequence) exec(a Action) {
+	g, step, cluster := s.t.Ground, s.next, s.t.Cluster.(Commands)
+	var ids []nodes.ID
+	for _, name := range a.On {
+		switch role := g.Services.Roles[name]; {
+		case role != nil:
+			ids = merged(ids, role)
+		case g.isName(name):
+			ids = merged(ids, []nodes.ID{nodes.ID(name)})
+		default:
+			ids = merged(ids, s.leaders)
+		}
+	}
+	s.strike.Nodes, s.strike.Took = merged(s.strike.Nodes, ids), true
+	for _, id := range ids {
+		if len(a.Exec) > 0 {
+			s.running = append(s.running, cluster.Command(id, a.User, a.Exec))
+		}
+		if len(a.Undo) == 0 {
+			continue
+		}
+		undone := false
+		s.heals = append(s.heals, func(context.Context) error {
+			if !undone {
+				undone = true
+				if _, err := cluster.Command(id, a.User, a.Undo)(true); err != nil {
+					s.fail(step, fmt.Errorf("undo: %w", err))
+				}
+			}
+			return nil
+		})
+	}
+}
+
+// inject injects the built-in fault of an action.
+func (s *sequence) inject(ctx context.Context, a Action) error {
+	f, why := s.t.Ground.drawAction(s.r, s.t.Cluster, a)
+	if why != "" {
+		return errors.New(why)
+	}
+	f.At, f.For = s.fault.At, cmp.Or(a.duration(), max(0, s.start+s.fault.For-s.t.Now()))
+	k, _ := Find(f.Kind)
+	heal, w, err := k.Inject(ctx, s.t, f)
+	switch {
+	case heal == nil:
+	case a.Permanent:
+		s.permanent = append(s.permanent, heal)
+		if len(w.Down)+len(w.Cuts) > 0 {
+			s.strike.Permanent = merged(s.strike.Permanent, w.Nodes)
+		}
+	default:
+		s.heals = append(s.heals, heal)
+		if a.duration() > 0 {
+			s.t.After(f.For, func() {
+				if !s.healing {
+					heal(ctx) // if this fails, sequence.heal tries again and reports the error
+				}
+			})
+		}
+	}
+	s.strike.Nodes, s.strike.Down = merged(s.strike.Nodes, w.Nodes), merged(s.strike.Down, w.Down)
+	s.strike.Cuts, s.strike.Hurts = merged(s.strike.Cuts, w.Cuts), merged(s.strike.Hurts, w.Hurts)
+	s.strike.Took = s.strike.Took || w.Took
+	if err == nil && len(w.Nodes)+len(w.Cuts)+len(w.Hurts) == 0 {
+		err = errors.New(w.Why)
+	}
+	return err
+}
+
+// heal runs the remaining actions, because half of a failover is not the fault that the user defined. It then undoes the
+// actions in reverse order.
+func (s *sequence) heal(ctx context.Context) error {
+	if !s.healing {
+		s.healing = true
+		s.advance(ctx, true)
+	}
+	var errs []error
+	if s.strike.Failed {
+		s.heals, s.permanent, s.strike.Permanent = append(s.heals, s.permanent...), nil, nil
+	}
+	for _, heal := range slices.Backward(s.heals) {
+		errs = append(errs, heal(ctx))
+	}
+	return errors.Join(errs...)
+}
+
+// merged returns a followed by the elements of b that it lacks.
+func merged[T comparable](a, b []T) []T {
+	a = slices.Clip(a)
+	for _, x := range b {
+		if !slices.Contains(a, x) {
+			a = append(a, x)
+		}
+	}
+	return a
+}

@@ -1,0 +1,193 @@
+package nemesis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/nodes"
+)
+
+// An Event is something that a real server does, and that a fault can wait for. Exactly one of Log, Fsync and Rename is set.
+type Event struct {
+	On     []nodes.ID // the services at which it counts; empty: the fault's targets
+	Log    string     // a regular expression for a line of output
+	Fsync  string     // a glob for the path or the base name of a file
+	Rename string     // a glob for the new path or base name
+}
+
+// Events is a cluster that can report the events of its members.
+type Events interface {
+	// CannotAwait returns why the cluster cannot observe e, or "" if it can.
+	CannotAwait(e Event) string
+	// Await calls f on the event loop each time e happens, until f returns true or cancel is called. An fsync or a rename
+	// does not return to the server before the functions have run that f scheduled without a delay.
+	Await(e Event, f func(node nodes.ID) (enough bool)) (cancel func(), err error)
+}
+
+// eventTypes are the options that describe an event. A step may have such an option as its name: "rename=*.snap".
+var eventTypes = []string{"log", "fsync", "rename"}
+
+var eventOptions = []Option{
+	{"at", "the name of an event", func(f *Fault, text string) bool { f.step().Name = text; return text != "" }},
+	eventOption("log", "a regular expression"),
+	eventOption("fsync", "a file name or a glob"),
+	eventOption("rename", "a file name or a glob"),
+	{"nth", "a number, 1 or more", func(f *Fault, text string) (ok bool) {
+		f.step().Nth, ok = number(text, 1, 1<<30)
+		return ok
+	}},
+	{"after", takesDuration, durationOf(func(f *Fault) *time.Duration { return &f.step().After })},
+}
+
+func eventOption(name, takes string) Option {
+	return Option{name, takes, func(f *Fault, text string) bool { f.step().Name = name + "=" + text; return text != "" }}
+}
+
+// step returns the step of f, which is its own to change.
+func (f *Fault) step() *Step {
+	s := *cmp.Or(f.Step, &Step{})
+	f.Step = &s
+	return f.Step
+}
+
+// event returns the event that a step name stands for.
+func (g Ground) event(name string) (e Event, err error) {
+	if e, named := g.Services.Events[name]; named {
+		return e, nil
+	}
+	kind, pattern, _ := strings.Cut(name, "=")
+	switch {
+	case kind == "log" && pattern != "":
+		_, err = regexp.Compile(pattern)
+		return Event{Log: pattern}, err
+	case kind == "fsync":
+		e.Fsync = cmp.Or(pattern, "*")
+	case kind == "rename":
+		e.Rename = cmp.Or(pattern, "*")
+	case name == "":
+		return e, errors.New("no event is named: add at=EVENT, log=REGEX, fsync=GLOB or rename=GLOB")
+	default:
+		known := append(slices.Sorted(maps.Keys(g.Services.Events)), "fsync", "rename")
+		return e, fmt.Errorf("there is no event %q: use one of %s, or define it in x-lab.events", name, strings.Join(known, ", "))
+	}
+	if _, err := path.Match(pattern, ""); err != nil {
+		return e, fmt.Errorf("%q is not a valid glob", pattern)
+	}
+	return e, nil
+}
+
+// awaited returns the event that f waits for, with the services at which it counts.
+func (g Ground) awaited(f Fault) (Event, error) {
+	e, err := g.event(f.Step.Name)
+	switch s := f.Step; {
+	case err != nil:
+		return e, err
+	case s.Nth < 0 || s.After < 0 || s.Within < 0:
+		return e, errors.New(`"nth", "after" and "within" of a step may not be negative`)
+	case s.On != "" || s.Disk != "" || s.Pick != 0:
+		return e, errors.New(`"on", "disk" and "pick" of a step are only for built-in designs`)
+	case len(e.On) == 0 && len(f.Nodes) > 0 && f.Kind != Custom:
+		e.On = f.Nodes
+	case len(e.On) == 0:
+		e.On = g.Topology.IDs()
+	case f.aimless() && f.Kind != Custom:
+		if e.On = g.union(e.On, nil); len(e.On) == 0 {
+			return e, fmt.Errorf("the event %s happens only at spared services: give the fault a target", s.Name)
+		}
+	}
+	return e, nil
+}
+
+// eventRefused returns why the cluster cannot observe the event that f waits for, or "" if it can.
+func (g Ground) eventRefused(cluster any, f Fault) string {
+	c, able := cluster.(Events)
+	e, err := g.awaited(f)
+	switch {
+	case err != nil:
+		return err.Error()
+	case !able:
+		return "this runtime cannot observe log lines, fsyncs or renames"
+	}
+	return c.CannotAwait(e)
+}
+
+// eventGap is the least time between the end of a fault and the moment at which the next one of its sort starts to wait.
+const eventGap = 3 * time.Second
+
+// awaitEvent injects a fault when its event happens. If an earlier fault of the same kind waits for the same
+// event, this fault starts to wait when that one is over.
+func (p *Player) awaitEvent(ctx context.Context, a *activeFault, start time.Duration) {
+	f, g := a.window.Fault, p.t.Ground
+	if p.closed || a.gone {
+		return
+	}
+	a.unmet = "the event " + f.Step.Name + " did not happen"
+	if p.preceded(f) {
+		var retry func()
+		retry = func() {
+			if !p.preceded(f) {
+				p.t.After(eventGap, func() { p.awaitEvent(ctx, a, start) })
+			} else if !p.closed {
+				p.t.After(eventGap/10, retry)
+			}
+		}
+		retry()
+		return
+	}
+	miss := func(why string) {
+		a.struck = true
+		a.window.Start, a.window.Strike.Why = p.t.Now(), why
+		p.finish(ctx, a)
+	}
+	if why := g.eventRefused(p.t.Cluster, f); why != "" {
+		miss(why)
+		return
+	}
+	e, _ := g.awaited(f)
+	onlyTargets := f.Role != "" && f.Kind != Custom && len(g.Services.Events[f.Step.Name].On) == 0
+	seen := 0
+	cancel, err := p.t.Cluster.(Events).Await(e, func(id nodes.ID) bool {
+		if ids, _ := p.t.aim(f); onlyTargets && !slices.Contains(ids, id) {
+			return false
+		}
+		if seen++; seen < f.Step.nth() {
+			return false
+		}
+		a.window.Taken, a.unmet = Taken{Name: f.Step.Name, From: id, To: id}, ""
+		a.fault, _ = f.aimed(g, a.window.Taken)
+		p.t.After(f.Step.After, func() {
+			a.fault.At = p.t.Now() - start
+			p.strike(ctx, a, start)
+		})
+		return true
+	})
+	if err != nil {
+		miss(err.Error())
+		return
+	}
+	a.heal = func(context.Context) error { cancel(); return nil }
+	if f.Step.Within > 0 {
+		p.t.After(f.Step.Within, func() {
+			if a.unmet != "" && !a.struck {
+				miss(a.unmet + " within " + f.Step.Within.String())
+			}
+		})
+	}
+}
+
+// preceded reports whether an earlier fault like f still waits for the same event, or is still active.
+func (p *Player) preceded(f Fault) bool {
+	return slices.ContainsFunc(p.active, func(other *activeFault) bool {
+		e := other.window.Fault
+		sameEvent := e.Step != nil && e.Step.Name == f.Step.Name
+		return sameEvent && e.At < f.At && e.Kind == f.Kind && (e.Kind != Custom || e.Form == f.Form)
+	})
+}
