@@ -34,8 +34,11 @@ func textRun(w io.Writer, s screen, r shown) error {
 	p.faults(run.History.Windows, r.verbose)
 	p.settings(r.lab, run.Options)
 	p.line("")
-	p.body(runRows(run), results.Availability, r.verbose, screenLines-frameLines-len(r.notes))
+	impact := &printer{w: io.Discard, s: s}
+	impact.impact(run.Impact, r.verbose)
+	p.body(runRows(run), results.Availability, r.verbose, screenLines-frameLines-len(r.notes)-impact.lines)
 	p.line("")
+	p.impact(run.Impact, r.verbose)
 	p.remarks(r)
 	p.verdict(run.Verdict, verdictReason(run))
 	if r.folder != "" {

@@ -31,6 +31,7 @@ func textSet(w io.Writer, s screen, r shownSet) error {
 	p.line("")
 	p.results(countedRows(set.Guarantees, len(set.Runs)), r.verbose, false)
 	p.line("")
+	p.impactSum(set.Sum)
 	if r.verbose {
 		p.eachRun(set)
 	} else {
@@ -117,6 +118,10 @@ func (p *printer) failedRun(r shownSet, l labs.Line) {
 		if c.ID == l.First {
 			p.violation(c.ID+" "+c.Name, c.Statement, seed, l.Of(c.ID, history.Fail), others)
 		}
+	}
+	if l.Impact != nil && l.Impact.Losses != nil && len(l.Impact.Losses.Writes) > 0 {
+		p.line("")
+		p.losses(*l.Impact.Losses, r.verbose)
 	}
 	if !slices.Equal(l.Knobs, r.set.Pinned) {
 		p.text("knobs of " + seed + ": " + strings.Join(l.Knobs, ", "))

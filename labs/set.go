@@ -89,6 +89,8 @@ type Line struct {
 	Vary    []uint64 `json:"vary,omitempty"`  // see Options
 	Knobs   []string `json:"knobs,omitempty"` // see Run.Knobs
 
+	Impact *Impact `json:"-"` // see Run.Impact; Sum.Impact has the total
+
 	First string    `json:"-"` // the id of the most basic violation; see Run.Violations
 	Notes []Finding `json:"-"` // advisory checks that failed
 
@@ -334,7 +336,7 @@ func doKept(ctx context.Context, lab Lab, o Options, planned bool, keep func(*Ru
 		return nil, err
 	}
 	*line = Line{Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason, Operations: run.operations(), chance: run.Chance, faults: run.struck()}
-	line.Knobs = run.Knobs()
+	line.Knobs, line.Impact = run.Knobs(), run.Impact
 	line.First, line.drilled = run.broke(), drilled(run.Schedule) && !planned
 	within := !line.drilled && run.beyond(lab) == ""
 	for _, j := range run.Judged {

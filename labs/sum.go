@@ -23,6 +23,7 @@ type Sum struct {
 	Faults     map[string]Hit `json:"faults"`  // by kind and form
 	Reached    map[string]int `json:"reached"` // probes that were reached, and in how many sets of runs
 	Kinds      []Kind         `json:"kinds"`   // of runs that did not pass
+	Impact     *ImpactSum     `json:"impact,omitempty"`
 }
 
 // A Part is a Count without words, and whether these runs should have exercised the guarantee.
@@ -114,6 +115,7 @@ func (s *Set) sum(should, could []bool) *Sum {
 	for i := range s.Runs {
 		l := &s.Runs[i]
 		sum.Operations.add(l.Operations)
+		sum.Impact = sum.Impact.plus(l.Impact.sum(l.Seed))
 		if l.drilled {
 			sum.Drilled++
 		}
@@ -225,6 +227,7 @@ func (s *Sum) Add(other *Sum) error {
 	}
 	s.Runs, s.Passed, s.Drilled = s.Runs+other.Runs, s.Passed+other.Passed, s.Drilled+other.Drilled
 	s.Operations.add(other.Operations)
+	s.Impact = s.Impact.plus(other.Impact)
 	for spec, h := range other.Faults {
 		s.Faults[spec] = Hit{s.Faults[spec].Had + h.Had, s.Faults[spec].Took + h.Took}
 	}

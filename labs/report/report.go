@@ -68,6 +68,7 @@ type page struct {
 	Events     []serverEvent
 	MoreEvents int
 
+	Impact     *impact
 	Failures   []failure
 	Broken     []broken
 	Figure     figure
@@ -153,6 +154,7 @@ func newPage(r *labs.Run, o Options) page {
 	}
 	p.Summary, p.Causes = headline(r, len(r.History.Ops), injected)
 	p.addResults(r, o)
+	p.Impact = newImpact(r.Impact)
 	for i, b := range r.Broken {
 		if i == maxBroken {
 			break

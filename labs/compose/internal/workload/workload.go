@@ -4,16 +4,19 @@ package workload
 import (
 	"encoding/json"
 	"math/rand/v2"
+	"slices"
 	"time"
 
+	"faultlab/checker/txn"
 	"faultlab/labs"
 	"faultlab/nodes"
 )
 
 // A Workload is a set of operations with their guarantees.
 type Workload struct {
-	Name      string // "lin-kv"
-	About     string // one sentence
+	Name      string   // "lin-kv"
+	Aliases   []string // other names that Named accepts
+	About     string   // one sentence
 	Functions []Function
 	Bodies    []any    // one zero value of each type of request and reply; see nodes.System.Bodies
 	Models    []string // the values of --consistency, the default first
@@ -28,16 +31,20 @@ type Workload struct {
 	// Reply returns the reply body for the value that the function returned. The error says what is wrong with the
 	// value; it is the client's error, never the system's.
 	Reply func(body any, value json.RawMessage) (any, error)
-	// Complete sets the fields of a lab that judge a history: Outcome, Refusal, Guarantees, Demanded and Models.
+	// Probe returns a request that tests whether the system is ready, and changes nothing that a checker sees. ok is
+	// false if the workload has no such request.
+	Probe func(Config) (body any, ok bool)
+	// Complete sets the fields of a lab that judge a history: Outcome, Demanded, Models and Impact.
 	Complete func(*labs.Lab, Config)
 }
 
 // A Function is one operation that a client may define.
 type Function struct {
-	Name    string   // "cas"
-	Params  []string // after the node: "key", "old", "new"
-	About   string   // what it must do and return, in one sentence
-	Writing bool     // it may change the system's state
+	Name     string   // "cas"
+	Params   []string // after the node: "key", "old", "new"
+	About    string   // what it must do and return, in one sentence
+	Writing  bool     // it may change the system's state
+	Optional bool     // a verdict is possible without it
 }
 
 // A Config is what a workload knows of the system under test. It is saved with each run.
@@ -48,4 +55,30 @@ type Config struct {
 	RecoverWithin time.Duration              `json:"recover_within_ns"`
 	Consistency   string                     `json:"consistency,omitempty"` // applies unless --consistency is given
 	Options       map[string]json.RawMessage `json:"options,omitempty"`
+}
+
+// All returns the built-in workloads.
+func All() []Workload {
+	var all []Workload
+	for _, d := range definitions() {
+		all = append(all, d.workload())
+	}
+	return all
+}
+
+func definitions() []definition {
+	return []definition{
+		linKV(), set(), counter(), bank(), listAppend(), rwRegister(), queue(), appendLog(), lock(), uniqueIDs(),
+	}
+}
+
+// Named returns the built-in workload with that name or alias. It ignores case, and reads "_" and " " as "-".
+func Named(name string) (Workload, bool) {
+	name = txn.Plain(name)
+	for _, w := range All() {
+		if w.Name == name || slices.Contains(w.Aliases, name) {
+			return w, true
+		}
+	}
+	return Workload{}, false
 }

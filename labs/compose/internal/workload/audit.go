@@ -1,0 +1,249 @@
+package workload
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+)
+
+// An audit is the verdict on lost writes, with the figures for the summary.
+type audit struct {
+	result history.Result
+	losses labs.Losses
+}
+
+// A replica is the state of one node according to its last final reads.
+type replica struct {
+	node     string
+	findings map[int64]finding     // by key
+	reads    map[int64]*history.Op // by key
+	lacks    int
+	current  bool          // it shows a write that was sent after the last heal
+	improved time.Duration // when a read last found a write that the previous read lacked
+	lastRead time.Duration
+}
+
+// audit decides which acknowledged writes are lost.
+//
+// Nodes may disagree at the end of a run: a replica lags, or a deposed primary keeps its old state. The verdict rests on
+// the current node that lacks the fewest writes. If no node is current, a loss is certain only if every node was read.
+func (d definition) audit(s settings, h *history.History) audit {
+	if d.drains {
+		return auditQueue(s, h)
+	}
+	l := d.ledger(s, h.Ops)
+	a := audit{losses: labs.Losses{Acknowledged: l.acknowledged, AtLeast: l.bound != ""}}
+	if l.acknowledged == 0 {
+		return a.noWrites(d, h)
+	}
+	all := replicas(l, h)
+	if len(all) == 0 {
+		return a.undecided("no node answered all final reads%s", lastError(h, isFinal))
+	}
+	best, everyNode := all[0], len(all) >= len(s.Nodes)
+	if best.lacks == 0 {
+		return a.intact(staleNote(all), "the final reads of %s found no loss among %s",
+			best.node, judging.Count(l.acknowledged, "acknowledged write"))
+	}
+	missing, evidence := best.missing()
+	lack := fmt.Sprintf("%s lacks %s", best.node, judging.Count(best.lacks, "acknowledged write"))
+	recent := len(missing) > 0 && !slices.ContainsFunc(missing, func(c change) bool { return c.op.Phase != history.Recovery })
+	switch {
+	case !everyNode && (!best.current || recent):
+		return a.undecided("%s, but it may be a stale replica, and %s did not answer the final reads",
+			lack, judging.List(silent(s, all)))
+	case running(h, max(finalStart(h), best.improved), best.lastRead) < s.settle()/3:
+		return a.undecided("%s, but it may still have been catching up when the final reads ended", lack)
+	}
+	a.losses.Note = cmp.Or(survivorNote(best, all), l.bound)
+	where := "the final reads of " + best.node
+	if len(missing) == 0 {
+		where = fmt.Sprintf("%s %s", best.node, best.findings[0].detail)
+	}
+	return a.lost(h, best.lacks, missing, evidence, where)
+}
+
+func isFinal(op *history.Op) bool { return op.Phase == history.Final }
+
+// finalStart returns when the first operation of the final phase started.
+func finalStart(h *history.History) time.Duration {
+	if i := slices.IndexFunc(h.Ops, func(op history.Op) bool { return isFinal(&op) }); i >= 0 {
+		return h.Ops[i].Call
+	}
+	return h.End
+}
+
+// running returns the time between from and to in which the machine was not overloaded.
+func running(h *history.History, from, to time.Duration) time.Duration {
+	d := to - from
+	for _, s := range h.Stalls {
+		d -= max(0, min(s.End, to)-max(s.Start, from))
+	}
+	return d
+}
+
+// replicas returns the nodes that returned every object in the final phase, the most authoritative first.
+func replicas(l ledger, h *history.History) []*replica {
+	byNode := map[string]*replica{}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if !isFinal(op) || op.Outcome != history.OK {
+			continue
+		}
+		r := byNode[op.Node]
+		if r == nil {
+			r = &replica{node: op.Node, findings: map[int64]finding{}, reads: map[int64]*history.Op{}}
+			byNode[op.Node] = r
+		}
+		for _, f := range l.inspect(op) {
+			if f.lacks < r.findings[f.key].lacks {
+				r.improved = op.Call
+			}
+			r.lacks += f.lacks - r.findings[f.key].lacks
+			r.findings[f.key], r.reads[f.key], r.lastRead = f, op, op.Call
+		}
+	}
+	var all []*replica
+	for _, r := range byNode {
+		for _, f := range r.findings {
+			r.current = r.current || f.current
+		}
+		if len(r.findings) == l.objects {
+			all = append(all, r)
+		}
+	}
+	slices.SortFunc(all, func(a, b *replica) int {
+		return cmp.Or(a.staleness()-b.staleness(), a.lacks-b.lacks, cmp.Compare(a.improved, b.improved),
+			strings.Compare(a.node, b.node))
+	})
+	return all
+}
+
+// staleness is 0 for a node that is current or lacks nothing, and 1 for any other node.
+func (r *replica) staleness() int {
+	if r.current || r.lacks == 0 {
+		return 0
+	}
+	return 1
+}
+
+// missing returns the writes that the node lacks, in the order of their acknowledgement. The evidence is the first of
+// those writes, if it can be identified, and a read that lacks it.
+func (r *replica) missing() (all []change, evidence []int) {
+	var first *history.Op
+	for _, key := range slices.Sorted(maps.Keys(r.findings)) {
+		f := r.findings[key]
+		if f.lacks > 0 && evidence == nil {
+			evidence = []int{r.reads[key].Index}
+		}
+		for _, c := range f.missing {
+			if first == nil || c.op.Return < first.Return {
+				first, evidence = c.op, []int{c.op.Index, r.reads[key].Index}
+			}
+		}
+		all = append(all, f.missing...)
+	}
+	slices.SortStableFunc(all, func(a, b change) int { return cmp.Compare(a.op.Return, b.op.Return) })
+	return all, evidence
+}
+
+// silent returns the nodes that are not among the replicas.
+func silent(s settings, all []*replica) (names []string) {
+	for _, id := range s.Nodes {
+		if !slices.ContainsFunc(all, func(r *replica) bool { return r.node == string(id) }) {
+			names = append(names, string(id))
+		}
+	}
+	return names
+}
+
+// staleNote names the nodes that lack writes which another node has.
+func staleNote(all []*replica) string {
+	var stale []string
+	for _, r := range all {
+		if r.lacks > 0 {
+			stale = append(stale, fmt.Sprintf("%s lacks %d", r.node, r.lacks))
+		}
+	}
+	if len(stale) == 0 {
+		return ""
+	}
+	return "stale but not lost: " + judging.List(stale)
+}
+
+// survivorNote names the nodes that still have a write that best lacks.
+func survivorNote(best *replica, all []*replica) string {
+	var names []string
+	for _, r := range all[1:] {
+		for key, f := range best.findings {
+			lacked := map[int64]bool{}
+			for _, c := range r.findings[key].missing {
+				lacked[c.value] = true
+			}
+			if slices.ContainsFunc(f.missing, func(c change) bool { return !lacked[c.value] }) {
+				names = append(names, r.node)
+				break
+			}
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the nodes diverged: writes that %s lacks remain on %s, and no node has all writes",
+		best.node, judging.List(names))
+}
+
+func (a audit) noWrites(d definition, h *history.History) audit {
+	isWrite := func(op *history.Op) bool { return d.class(op.In) == writes }
+	a.result = history.Doubted("no write was acknowledged%s", lastError(h, isWrite))
+	return a
+}
+
+func (a audit) undecided(format string, args ...any) audit {
+	a.result = history.Doubted(format, args...)
+	a.losses.Undecided = true
+	return a
+}
+
+func (a audit) intact(note, format string, args ...any) audit {
+	a.result, a.losses.Note = history.Passed(format, args...), note
+	if note != "" {
+		a.result.Reason += "; " + note
+	}
+	if n := a.losses.Acknowledged; n < minimumSamples {
+		a.result = history.Scarce("only %s; the minimum is %d", judging.Count(n, "acknowledged write"), minimumSamples)
+	}
+	return a
+}
+
+// lost returns the failure for n lost writes. If some can be identified, where names the reads that lack them.
+// Otherwise it is the evidence for the count.
+func (a audit) lost(h *history.History, n int, missing []change, evidence []int, where string) audit {
+	a.losses.Lost = n
+	for _, c := range missing {
+		a.losses.Writes = append(a.losses.Writes, labs.LostWrite{
+			Op: c.op.Index, Write: c.text, Node: c.op.Node, At: c.op.Return, Fault: nearestFault(h, c.op.Return),
+		})
+	}
+	verb := "were"
+	if n == 1 {
+		verb = "was"
+	}
+	if len(missing) > 0 {
+		first := a.losses.Writes[0]
+		where = fmt.Sprintf("the first write missing from %s is %q, which %s acknowledged at %s",
+			where, first.Write, first.Node, judging.Seconds(first.At))
+		if first.Fault != "" {
+			where += ", " + first.Fault
+		}
+	}
+	a.result = history.Refuted(evidence, "%s writes %s lost: %s", a.losses, verb, where)
+	return a
+}

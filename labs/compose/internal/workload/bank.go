@@ -1,0 +1,232 @@
+package workload
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+)
+
+type transfer struct {
+	Source int64 `json:"source"`
+	Target int64 `json:"target"`
+	Amount int64 `json:"amount"`
+}
+
+// readBalances reads the accounts 0 to Accounts-1.
+type readBalances struct {
+	Accounts int64 `json:"accounts"`
+}
+
+// balances is the reply to readBalances.
+type balances struct {
+	Values []*int64 `json:"values"` // by account; nil for an account that the read did not return
+}
+
+const maxTransfer = 10
+
+func bank() definition {
+	return definition{
+		name:    "bank",
+		aliases: []string{"transfers"},
+		about:   "Transfers between accounts keep the total balance constant.",
+		functions: []Function{
+			{Name: "transfer", Params: []string{"source", "target", "amount"}, Writing: true,
+				About: "Move the amount in one transaction, or return false if the source has too little."},
+			{Name: "read", About: "Return all balances from one snapshot, as a map from account to balance."},
+		},
+		bodies: []any{transfer{}, readBalances{}, balances{}},
+		options: []option{
+			{"accounts", number, 5, 2, 1000}, {"balance", number, 100, 0, 1_000_000_000}, {"overdraft", boolean, 0, 0, 1},
+			settleOption(),
+		},
+		call: func(body any) (string, []any) {
+			if in, ok := body.(transfer); ok {
+				return "transfer", []any{in.Source, in.Target, in.Amount}
+			}
+			return "read", nil
+		},
+		reply:      bankReply,
+		probe:      func(s settings) any { return readBalances{s.values["accounts"]} },
+		class:      bankClass,
+		generator:  bankGenerator,
+		guarantees: bankGuarantees,
+		ledger:     bankLedger,
+	}
+}
+
+func bankClass(body any) class {
+	if _, ok := body.(transfer); ok {
+		return writes
+	}
+	return reads
+}
+
+func bankReply(body any, raw json.RawMessage) (any, error) {
+	v := decode(raw)
+	if in, ok := body.(readBalances); ok {
+		return parseBalances(v, in.Accounts)
+	}
+	moved, ok := truth(v)
+	if !ok && v != nil {
+		return nil, errors.New("it must return true or nothing if it moved the amount, and false if it did not")
+	}
+	return verdictOf(moved || v == nil), nil
+}
+
+// parseBalances accepts a map, a list of [account, balance] rows, and a list of all balances in the order of the accounts.
+func parseBalances(v any, accounts int64) (balances, error) {
+	var rows [][2]any
+	switch v := v.(type) {
+	case nil:
+	case map[string]any:
+		for _, account := range slices.Sorted(maps.Keys(v)) {
+			rows = append(rows, [2]any{account, v[account]})
+		}
+	case []any:
+		for i, item := range v {
+			if row, ok := item.([]any); ok && len(row) == 2 {
+				rows = append(rows, [2]any(row))
+			} else if int64(len(v)) == accounts {
+				rows = append(rows, [2]any{fmt.Sprint(i), item})
+			} else {
+				return balances{}, fmt.Errorf("a list must have [account, balance] rows, or all %d balances", accounts)
+			}
+		}
+	default:
+		return balances{}, errors.New("it must return a map from account to balance")
+	}
+	b := balances{make([]*int64, accounts)}
+	for _, row := range rows {
+		account, ok := integer(row[0])
+		if !ok || account < 0 || account >= accounts {
+			return b, fmt.Errorf("the accounts are 0 to %d, which excludes %s; change setup or the option accounts",
+				accounts-1, abbreviate(encode(row[0])))
+		}
+		balance, ok := optionalInteger(row[1])
+		if !ok {
+			return b, fmt.Errorf("the balance of account %d must be an integer", account)
+		}
+		if earlier := b.Values[account]; earlier != nil && balance != nil {
+			*balance += *earlier // the system returned a row twice, which the total will show
+		}
+		b.Values[account] = balance
+	}
+	return b, nil
+}
+
+// untouched reports whether every account that the read returned has the initial balance.
+func (b balances) untouched(s settings) bool {
+	return !slices.ContainsFunc(b.Values, func(v *int64) bool { return v != nil && *v != s.values["balance"] })
+}
+
+func (b balances) complete() bool { return !slices.Contains(b.Values, nil) }
+
+// showsSetup reports whether an operation read all accounts with their initial balances.
+func showsSetup(s settings, op *history.Op) bool {
+	b, ok := op.Out.(balances)
+	return ok && b.complete() && b.untouched(s)
+}
+
+// bankGenerator sends no transfer until a read has confirmed the initial balances.
+func bankGenerator(s settings) generator {
+	accounts, ready := s.values["accounts"], false
+	return generator{
+		readShare: fixedShare(0.5),
+		done:      func(_ *labs.Client, op *history.Op) { ready = ready || showsSetup(s, op) },
+		next: func(c *labs.Client, of class) any {
+			switch {
+			case of == reads:
+				return readBalances{accounts}
+			case !ready:
+				return nil
+			}
+			source := c.Rand.Int64N(accounts)
+			return transfer{source, (source + 1 + c.Rand.Int64N(accounts-1)) % accounts, 1 + c.Rand.Int64N(maxTransfer)}
+		},
+	}
+}
+
+func bankGuarantees(s settings) []labs.Guarantee {
+	accounts, initial := s.values["accounts"], s.values["balance"]
+	c := checker.Bank{
+		Totals: map[string]int64{"": accounts * initial}, AtLeast: minimumSamples,
+		Moves: func(op *history.Op) bool { return bankClass(op.In) == writes && served(op) },
+		View: func(op *history.Op) (all []checker.Balance, ok bool) {
+			b, ok := op.Out.(balances)
+			if !ok || !b.complete() && b.untouched(s) { // a replica may not have received all of the setup yet
+				return nil, false
+			}
+			for account, balance := range b.Values {
+				if balance != nil {
+					all = append(all, checker.Balance{Account: fmt.Sprint("#", account), Amount: *balance})
+				}
+			}
+			return all, true
+		},
+	}
+	for account := range accounts {
+		c.Accounts = append(c.Accounts, fmt.Sprint("#", account))
+	}
+	statement := fmt.Sprintf("In every read, the balances add up to %d.", accounts*initial)
+	if s.values["overdraft"] == 0 {
+		c.Limit = func(string) int64 { return 0 }
+		statement += " No balance is negative."
+	}
+	return []labs.Guarantee{guarantee("C1", "constant-total", statement, checker.Func(func(h *history.History) history.Result {
+		if !slices.ContainsFunc(h.Ops, func(op history.Op) bool { return showsSetup(s, &op) }) {
+			return history.Doubted("no read returned the initial state; the client's setup must create the accounts "+
+				"0 to %d with a balance of %d each (options accounts and balance)", accounts-1, initial)
+		}
+		return c.Check(h)
+	}))}
+}
+
+// bankLedger bounds each final balance by the acknowledged transfers, with or without those of unknown outcome.
+func bankLedger(s settings, ops []history.Op) ledger {
+	accounts := s.values["accounts"]
+	l := ledger{objects: 1, requests: []any{readBalances{accounts}},
+		bound: "balances do not identify transfers; a transfer that was applied twice has the same effect as a lost one"}
+	least := slices.Repeat([]int64{s.values["balance"]}, int(accounts))
+	most := slices.Clone(least)
+	for i := range ops {
+		op := &ops[i]
+		in, ok := op.In.(transfer)
+		if ok && (served(op) || op.Outcome == history.Unknown) {
+			least[in.Source] -= in.Amount
+			most[in.Target] += in.Amount
+		}
+		if ok && served(op) {
+			most[in.Source] -= in.Amount
+			least[in.Target] += in.Amount
+			l.acknowledged++
+		}
+	}
+	changed := changedSinceHeal(ops, bankClass)
+	l.inspect = func(op *history.Op) []finding {
+		f := finding{current: changed(op)}
+		for account, balance := range op.Out.(balances).Values {
+			lacks, holds := 1, "no balance"
+			if balance != nil {
+				off := max(least[account]-*balance, *balance-most[account], 0)
+				lacks, holds = int(min((off+maxTransfer-1)/maxTransfer, int64(l.acknowledged))), decimal(*balance)
+			}
+			if lacks <= f.lacks {
+				continue
+			}
+			want := decimal(least[account])
+			if most[account] > least[account] {
+				want += " to " + decimal(most[account])
+			}
+			f.lacks = lacks
+			f.detail = fmt.Sprintf("read %s for account %d at the end, but the transfers add up to %s", holds, account, want)
+		}
+		return []finding{f}
+	}
+	return l
+}

@@ -1,0 +1,109 @@
+package workload
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+)
+
+// increment always has the delta 1, so that the shortfall of the counter is a number of lost writes.
+type increment struct {
+	Delta int64 `json:"delta"`
+}
+
+func counter() definition {
+	return definition{
+		name:    "counter",
+		aliases: []string{"g-counter"},
+		about:   "A counter counts every acknowledged increment once.",
+		functions: []Function{
+			{Name: "add", Params: []string{"delta"}, Writing: true, About: "Add delta to the counter, which starts at 0."},
+			{Name: "read", About: "Return the value of the counter."},
+		},
+		bodies:  []any{increment{}, read{}, found{}},
+		models:  []string{eventual, strong},
+		options: []option{settleOption()},
+		call: func(body any) (string, []any) {
+			if in, ok := body.(increment); ok {
+				return "add", []any{in.Delta}
+			}
+			return "read", nil
+		},
+		reply: func(body any, raw json.RawMessage) (any, error) {
+			if _, ok := body.(increment); ok {
+				return acknowledged{}, nil
+			}
+			value, ok := optionalInteger(decode(raw))
+			if !ok {
+				return nil, errors.New("it must return an integer, or null if the counter does not exist yet")
+			}
+			return found{value}, nil
+		},
+		probe: func(settings) any { return read{} },
+		class: readOrWrite,
+		generator: func(settings) generator {
+			return generator{readShare: fixedShare(0.4), next: func(_ *labs.Client, of class) any {
+				if of == reads {
+					return read{}
+				}
+				return increment{1}
+			}}
+		},
+		guarantees: counterGuarantees,
+		ledger:     counterLedger,
+	}
+}
+
+func counterView(op *history.Op) (checker.CounterOp, bool) {
+	if in, ok := op.In.(increment); ok {
+		return checker.CounterOp{Add: in.Delta}, true
+	}
+	c := checker.CounterOp{Read: true}
+	if out, ok := op.Out.(found); ok && out.Value != nil {
+		c.Value = *out.Value
+	}
+	return c, true
+}
+
+func counterGuarantees(s settings) []labs.Guarantee {
+	if s.Consistency == strong {
+		return []labs.Guarantee{guarantee("C1", "valid-reads",
+			"A read counts every increment that was acknowledged earlier, and no more than were sent.",
+			checker.Counter{View: counterView})}
+	}
+	c := checker.SettledCounter{View: counterView, Settled: func(*history.Op) bool { return false }} // W1 judges losses
+	return []labs.Guarantee{guarantee("C1", "valid-reads", "A read counts no more increments than were sent. It may be stale.",
+		checker.Func(func(h *history.History) history.Result {
+			if r := c.Check(h); r.Verdict == history.Fail {
+				return r
+			}
+			return validReads(h)
+		}))}
+}
+
+func counterLedger(_ settings, ops []history.Op) ledger {
+	l := ledger{objects: 1, requests: []any{read{}}}
+	for i := range ops {
+		switch op := &ops[i]; {
+		case readOrWrite(op.In) == reads:
+		case op.Outcome == history.OK:
+			l.acknowledged++
+		case op.Outcome == history.Unknown:
+			l.bound = "each increment with an unknown outcome can hide a lost one"
+		}
+	}
+	changed := changedSinceHeal(ops, readOrWrite)
+	l.inspect = func(op *history.Op) []finding {
+		c, _ := counterView(op)
+		return []finding{{
+			lacks:   l.acknowledged - int(min(max(c.Value, 0), int64(l.acknowledged))),
+			detail:  fmt.Sprintf("read %d at the end", c.Value),
+			current: changed(op),
+		}}
+	}
+	return l
+}

@@ -1,0 +1,201 @@
+package workload
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/checker/txn"
+	"faultlab/labs"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// A definition is the part of a workload that differs from other workloads. Its method workload adds the rest: routing,
+// final reads, the guarantees of durability and recovery, and the summary.
+type definition struct {
+	name, about string
+	aliases     []string
+	functions   []Function
+	bodies      []any    // without acknowledged and refused
+	models      []string // the default first
+	options     []option
+
+	// call returns the function of a request, and its arguments in the order of Function.Params.
+	call func(body any) (function string, args []any)
+	// reply is Workload.Reply. Its error completes the sentence "read returned X, but ...".
+	reply func(body any, value json.RawMessage) (any, error)
+	// class says whether a request reads or writes.
+	class func(body any) class
+	// probe returns the request of Workload.Probe. It is nil if there is none.
+	probe func(settings) any
+
+	generator  func(settings) generator
+	guarantees func(settings) []labs.Guarantee
+
+	// ledger describes the writes among ops, for the final reads. It is nil if the workload has no state to read back.
+	ledger func(s settings, ops []history.Op) ledger
+	// drains is true for a queue, whose reads remove values. The final phase then drains the queue.
+	drains bool
+}
+
+// A class is a kind of request. A node may serve one class and reject another, as a replica does.
+type class int
+
+const (
+	reads class = iota
+	writes
+	others // counts neither as a read nor as a write
+)
+
+// acknowledged is the reply to a write that took effect.
+type acknowledged struct{}
+
+// refused is the reply to a conditional write whose condition did not hold.
+type refused struct{}
+
+// served reports whether an operation succeeded and was not refused.
+func served(op *history.Op) bool {
+	_, no := op.Out.(refused)
+	return op.Outcome == history.OK && !no
+}
+
+// minimumSamples is the number of successful operations that a guarantee needs for a pass.
+const minimumSamples = 10
+
+// userFault is the kind of the faults in x-lab.faults. The form of such a fault is its name.
+const userFault = "custom"
+
+// guarantee returns a guarantee that applies under every fault.
+func guarantee(id, name, statement string, c checker.Checker) labs.Guarantee {
+	g := labs.Guarantee{ID: id, Name: name, Statement: statement, Checker: c}
+	for _, kind := range nemesis.Kinds {
+		g.Under = append(g.Under, kind.Name)
+	}
+	if !slices.Contains(g.Under, userFault) {
+		g.Under = append(g.Under, userFault)
+	}
+	return g
+}
+
+func (d definition) workload() Workload {
+	return Workload{
+		Name: d.name, Aliases: d.aliases, About: d.about, Functions: d.functions, Models: d.models,
+		Bodies:   append(slices.Clip(d.bodies), acknowledged{}, refused{}),
+		Validate: d.validate,
+		New:      func(c Config, _ *rand.Rand) labs.Workload { return newDriver(d, d.settings(c)) },
+		Request:  d.request,
+		Reply:    d.parse,
+		Complete: d.complete,
+		Probe: func(c Config) (any, bool) {
+			if d.probe == nil {
+				return nil, false
+			}
+			return d.probe(d.settings(c)), true
+		},
+	}
+}
+
+// validate is Workload.Validate. It does not check the functions while Config.Defined is nil.
+func (d definition) validate(c Config) error {
+	if _, err := d.parseOptions(c.Options); err != nil {
+		return err
+	}
+	if model := txn.Plain(c.Consistency); model != "" && !slices.Contains(d.models, model) {
+		if len(d.models) == 0 {
+			return fmt.Errorf("consistency %q: workload %s has no consistency models", c.Consistency, d.name)
+		}
+		return fmt.Errorf("consistency %q: workload %s has %s", c.Consistency, d.name, strings.Join(d.models, ", "))
+	}
+	var missing []string
+	for _, f := range d.functions {
+		if c.Defined != nil && !f.Optional && !slices.Contains(c.Defined, f.Name) {
+			missing = append(missing, fmt.Sprintf("\n  %s: %s", f.signature(), f.About))
+		}
+	}
+	if len(missing) > 0 {
+		return fmt.Errorf("the client does not define all functions that workload %s needs; add:%s",
+			d.name, strings.Join(missing, ""))
+	}
+	return nil
+}
+
+// signature returns the function as a client declares it: "write(node, key, value)".
+func (f Function) signature() string {
+	return f.Name + "(" + strings.Join(append([]string{"node"}, f.Params...), ", ") + ")"
+}
+
+func (d definition) request(body any) (string, json.RawMessage) {
+	name, args := d.call(body)
+	f := d.functions[slices.IndexFunc(d.functions, func(f Function) bool { return f.Name == name })]
+	fields := make([]string, len(args))
+	for i, arg := range args {
+		fields[i] = encode(f.Params[i]) + ":" + encode(arg)
+	}
+	return name, json.RawMessage("{" + strings.Join(fields, ",") + "}")
+}
+
+// encode returns the JSON of a value that this package made.
+func encode(v any) string {
+	text, err := json.Marshal(v)
+	if err != nil {
+		panic(err)
+	}
+	return string(text)
+}
+
+func (d definition) parse(body any, value json.RawMessage) (any, error) {
+	if len(value) == 0 {
+		value = json.RawMessage("null")
+	}
+	reply, err := d.reply(body, value)
+	if err != nil {
+		name, _ := d.call(body)
+		return nil, fmt.Errorf("%s returned %s, but %w", name, abbreviate(string(value)), err)
+	}
+	return reply, nil
+}
+
+func (d definition) complete(lab *labs.Lab, c Config) {
+	s := d.settings(c)
+	audits := &labs.Facts[audit]{Of: func(h *history.History) audit { return d.audit(s, h) }}
+	stores := d.ledger != nil || d.drains
+
+	lab.Outcome = func(_, _ any) history.Outcome { return history.OK }
+	lab.Models = defaultFirst(d.models, s.Consistency)
+	lab.Demanded = func(_ nodes.Topology, demands labs.Demands) []labs.Guarantee {
+		s := s
+		s.Consistency = cmp.Or(demands.Consistency, s.Consistency)
+		all := d.guarantees(s)
+		if stores {
+			all = append(all, guarantee("W1", "no-lost-writes", "No acknowledged write is lost.",
+				audits.Judge(func(a audit) history.Result { return a.result })))
+		}
+		all = append(all, d.recovers(s))
+		if demands.Availability > 0 {
+			all = append(all, d.available(demands.Availability))
+		}
+		return all
+	}
+	lab.Impact = func(h *history.History) labs.Impact {
+		impact := labs.Impact{Outages: d.outages(h)}
+		if stores {
+			impact.Losses = new(audits.In(h).losses)
+		}
+		return impact
+	}
+}
+
+// defaultFirst returns the models with the given one moved to the front.
+func defaultFirst(models []string, first string) []string {
+	i := slices.Index(models, first)
+	if i < 0 {
+		return models
+	}
+	return slices.Concat([]string{first}, models[:i], models[i+1:])
+}

@@ -1,0 +1,174 @@
+package workload
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes"
+)
+
+// A generator makes the requests of one run. Only next and readShare are required.
+type generator struct {
+	// readShare returns the share of requests that should read, from 0 to 1.
+	readShare func() float64
+	// next returns a request that reads or writes, or nil if the client should skip its turn.
+	next func(c *labs.Client, of class) any
+	// followUp returns a request that the client must send to the node of its last request, or nil.
+	followUp func(c *labs.Client) any
+	// done receives every completed operation.
+	done func(c *labs.Client, op *history.Op)
+	// interrupted is called when a node stops acknowledging writes.
+	interrupted func()
+}
+
+// fixedShare returns a readShare that does not change.
+func fixedShare(share float64) func() float64 { return func() float64 { return share } }
+
+// A finisher makes the requests of the final phase.
+type finisher interface {
+	// next returns the next request of the client with that index, without a deadline.
+	next(client int) (labs.Request, bool)
+	done(client int, op *history.Op)
+}
+
+// A driver is the labs.Workload of a run. It sends the requests of a generator to nodes that serve them.
+type driver struct {
+	definition definition
+	settings   settings
+	generator  generator
+	router     *router
+	finisher   finisher // nil until the final phase
+
+	clients map[nodes.ID]*clientState
+	ops     []history.Op // the completed operations before the final phase
+
+	// The successful reads and writes of the whole run, and those of the recovery phase.
+	total, recovered [others]int
+	recoveryStart    time.Duration // when the first operation of the recovery phase started
+	now              time.Duration // when the last operation ended
+}
+
+type clientState struct {
+	index int
+	node  *target // of its last request
+	probe bool    // its last request was a probe
+}
+
+func newDriver(d definition, s settings) *driver {
+	return &driver{
+		definition: d, settings: s, generator: d.generator(s), router: newRouter(s.Nodes, d.drains),
+		clients: map[nodes.ID]*clientState{},
+	}
+}
+
+// Next implements labs.Workload.
+func (d *driver) Next(c *labs.Client, phase history.Phase) (r labs.Request, ok bool) {
+	state := d.clients[c.ID]
+	if state == nil {
+		state = &clientState{index: len(d.clients)}
+		d.clients[c.ID] = state
+	}
+	if phase == history.Final {
+		r, ok = d.nextFinal(state)
+	} else if r.Body = d.nextUnderLoad(c, state, phase); r.Body != nil {
+		r.To, ok = []nodes.ID{state.node.id}, true
+	}
+	r.Deadline = d.settings.Timeout
+	return r, ok
+}
+
+func (d *driver) nextUnderLoad(c *labs.Client, state *clientState, phase history.Phase) any {
+	d.router.turn++
+	if d.generator.followUp != nil {
+		if body := d.generator.followUp(c); body != nil {
+			state.probe = d.router.begin(state.node, d.definition.class(body))
+			return body
+		}
+	}
+	share := d.generator.readShare()
+	if phase == history.Recovery && d.total[reads] > 0 && d.recovered[reads] == 0 {
+		share = 0.5 // a workload whose reads are rare must not delay the evidence of recovery
+	}
+	of := writes
+	if c.Rand.Float64() < share {
+		of = reads
+	}
+	node := d.router.choose(c.Rand, of, state.index, len(d.clients))
+	if node == nil {
+		return nil
+	}
+	body := d.generator.next(c, of)
+	if body != nil {
+		state.node, state.probe = node, d.router.begin(node, d.definition.class(body))
+	}
+	return body
+}
+
+func (d *driver) nextFinal(state *clientState) (labs.Request, bool) {
+	if d.finisher == nil {
+		slices.SortFunc(d.ops, func(a, b history.Op) int { return a.Index - b.Index })
+		switch {
+		case d.total[writes] == 0:
+			return labs.Request{}, false
+		case d.definition.drains:
+			d.finisher = newDrain(d.ops, d.router.accepting(), d.settings.settle())
+		case d.definition.ledger != nil:
+			d.finisher = newFinalReads(d.definition.ledger(d.settings, d.ops), d.settings, len(d.clients))
+		default:
+			return labs.Request{}, false
+		}
+	}
+	return d.finisher.next(state.index)
+}
+
+// Done implements labs.Workload.
+func (d *driver) Done(c *labs.Client, op *history.Op) {
+	state := d.clients[c.ID]
+	if op.Phase == history.Final {
+		d.finisher.done(state.index, op)
+		return
+	}
+	d.ops, d.now = append(d.ops, *op), op.Return
+	of := d.definition.class(op.In)
+	if op.Phase == history.Recovery && d.recoveryStart == 0 {
+		d.recoveryStart = op.Call
+	}
+	if served(op) && of != others {
+		d.total[of]++
+		if op.Phase == history.Recovery {
+			d.recovered[of]++
+		}
+	}
+	if d.generator.done != nil {
+		d.generator.done(c, op)
+	}
+	if d.router.end(state.node, of, state.probe, op) && d.generator.interrupted != nil {
+		d.generator.interrupted()
+	}
+}
+
+// FinalTime implements labs.SlowReader. The margin is for the last round of reads on a slow machine.
+func (d *driver) FinalTime() time.Duration {
+	return d.settings.settle() + 30*time.Second + 2*d.settings.Timeout + time.Duration(len(d.ops))*time.Millisecond
+}
+
+const (
+	minRecovery = 2 * time.Second
+	// rejoinWithin is how long the recovery phase waits for the last nodes once the system serves requests. A node may
+	// stay down after a failover.
+	rejoinWithin = 10 * time.Second
+)
+
+// Settled implements labs.Settler. The recovery phase ends when the system serves each class of request that it served
+// earlier, and every node is back or had time to come back.
+func (d *driver) Settled() bool {
+	if d.recoveryStart == 0 || d.now < d.recoveryStart+minRecovery {
+		return false
+	}
+	if d.total[reads] > 0 && d.recovered[reads] == 0 || d.total[writes] > 0 && d.recovered[writes] < minimumSamples {
+		return false
+	}
+	return d.total[writes] > 0 && d.router.allBack() || d.now >= d.recoveryStart+rejoinWithin
+}

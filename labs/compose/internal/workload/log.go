@@ -1,0 +1,92 @@
+package workload
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+)
+
+type appendValue struct {
+	Value int64 `json:"value"`
+}
+
+// The delivery models of the log and the queue.
+const (
+	atLeastOnce = "at-least-once"
+	exactlyOnce = "exactly-once"
+)
+
+func appendLog() definition {
+	return definition{
+		name:    "log",
+		aliases: []string{"append-log", "stream"},
+		about:   "All readers of an append-only log see the same values in the same order.",
+		functions: []Function{
+			{Name: "append", Params: []string{"value"}, Writing: true, About: "Append the value to the log."},
+			{Name: "read", About: "Return all values of the log, oldest first."},
+		},
+		bodies:  []any{appendValue{}, read{}, elements{}},
+		models:  []string{atLeastOnce, exactlyOnce},
+		options: []option{settleOption()},
+		call: func(body any) (string, []any) {
+			if in, ok := body.(appendValue); ok {
+				return "append", []any{in.Value}
+			}
+			return "read", nil
+		},
+		reply: func(body any, raw json.RawMessage) (any, error) {
+			if _, ok := body.(appendValue); ok {
+				return acknowledged{}, nil
+			}
+			values, err := integers(decode(raw))
+			return elements{values}, err
+		},
+		probe:      func(settings) any { return read{} },
+		class:      readOrWrite,
+		generator:  func(settings) generator { return collectionGenerator(func(n int64) any { return appendValue{n} }) },
+		guarantees: logGuarantees,
+		ledger: collection(func(body any) (int64, string) {
+			return body.(appendValue).Value, fmt.Sprint("append ", body.(appendValue).Value)
+		}).ledger,
+	}
+}
+
+func logGuarantees(s settings) []labs.Guarantee {
+	c := checker.Log[int64]{View: logView, Allow: []string{checker.LostWrite, checker.Unseen}} // W1 judges losses
+	statement := "Every read returns a prefix of one sequence of appended values, in the real-time order of the appends."
+	if s.Consistency == atLeastOnce {
+		c.Allow = append(c.Allow, checker.DuplicateValue)
+	} else {
+		statement += " No value appears twice."
+	}
+	return []labs.Guarantee{guarantee("C1", "one-order", statement, checker.Func(func(h *history.History) history.Result {
+		r := c.Check(h)
+		delete(r.Evidence, "examples")
+		if r.Verdict != history.Pass {
+			return r
+		}
+		if n, _ := r.Evidence[checker.DuplicateValue].(int); n > 0 {
+			r.Reason = "all reads agree on the order of the log; some values appear twice"
+		} else {
+			r.Reason = "all reads agree on the order of the log"
+		}
+		return r
+	}))}
+}
+
+// logView uses the position of a value in a read as its offset.
+func logView(op *history.Op) (checker.LogOp[int64], bool) {
+	const name = "the log"
+	if in, ok := op.In.(appendValue); ok {
+		return checker.LogOp[int64]{Sends: []checker.Record[int64]{{Log: name, Offset: -1, Value: in.Value}}}, true
+	}
+	out, ok := op.Out.(elements)
+	l := checker.LogOp[int64]{Moved: true}
+	for i, value := range out.Values {
+		l.Polls = append(l.Polls, checker.Record[int64]{Log: name, Offset: int64(i), Value: value})
+	}
+	return l, ok
+}

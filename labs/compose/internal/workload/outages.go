@@ -1,0 +1,150 @@
+package workload
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+)
+
+// A gap is a time in which clients tried to write and no node acknowledged a write.
+type gap struct {
+	from, to time.Duration
+	open     bool // no acknowledgement ended it
+}
+
+// gaps returns the gaps of a run in the order of time. In a healthy system, each gap is the latency of one write.
+func (d definition) gaps(h *history.History) (all []gap) {
+	var attempts []*history.Op
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if _, no := op.Out.(refused); !no && d.class(op.In) == writes {
+			attempts = append(attempts, op)
+		}
+	}
+	slices.SortStableFunc(attempts, func(a, b *history.Op) int { return cmp.Compare(a.Return, b.Return) })
+	// firstCall[i] is the earliest start of the attempts from i on, which include those still waiting for a reply.
+	firstCall := make([]time.Duration, len(attempts)+1)
+	firstCall[len(attempts)] = math.MaxInt64
+	for i, op := range slices.Backward(attempts) {
+		firstCall[i] = min(op.Call, firstCall[i+1])
+	}
+	var lastAck time.Duration
+	next := 0 // the first attempt that ended after lastAck
+	for i, op := range attempts {
+		if op.Outcome == history.OK {
+			all = append(all, gap{from: max(lastAck, firstCall[next]), to: op.Return})
+			lastAck, next = op.Return, i+1
+		}
+	}
+	if n := len(attempts); next < n && lastAck <= h.Healed {
+		all = append(all, gap{max(lastAck, firstCall[next]), attempts[n-1].Return, true})
+	}
+	return all
+}
+
+// faults returns the faults that took effect, in the order of time.
+func faults(h *history.History) []history.Window {
+	return slices.DeleteFunc(slices.Clone(h.Windows), func(w history.Window) bool { return !w.Took })
+}
+
+// outages returns the longest gap for each fault. A gap counts if it overlaps the fault, or as far as it lies between the
+// end of the fault and the start of the next one.
+func (d definition) outages(h *history.History) (all []labs.Outage) {
+	gaps, windows := d.gaps(h), faults(h)
+	for _, w := range windows {
+		limit := h.End
+		if i := slices.IndexFunc(windows, func(v history.Window) bool { return v.Start > w.End }); i >= 0 {
+			limit = windows[i].Start
+		}
+		o := labs.Outage{Fault: describe(w), At: w.Start}
+		first, _ := slices.BinarySearchFunc(gaps, w.Start, func(g gap, t time.Duration) int { return cmp.Compare(g.to, t) })
+		for _, g := range gaps[first:] {
+			if g.from >= limit {
+				break
+			}
+			if g.from > w.End && g.to > limit {
+				g.to, g.open = limit, false
+			}
+			if length := g.to - max(g.from, w.Start); length > o.Unavailable {
+				o.Unavailable, o.Unrecovered = length, g.open
+			}
+		}
+		all = append(all, o)
+	}
+	return all
+}
+
+// describe names a fault and its targets: "kill of n1".
+func describe(w history.Window) string {
+	name := w.Kind
+	if w.Kind == userFault {
+		name = w.Form
+	}
+	if len(w.Nodes) == 0 {
+		return name
+	}
+	return name + " of " + judging.List(w.Nodes)
+}
+
+// nearestFault relates a time to the nearest fault: "0.2 s before kill of n1". It returns "" if the run had no fault.
+func nearestFault(h *history.History, at time.Duration) (text string) {
+	nearest := time.Duration(math.MaxInt64)
+	for _, w := range h.Windows {
+		distance := max(w.Start-at, at-w.End, 0)
+		if !w.Took || distance > nearest {
+			continue
+		}
+		switch nearest = distance; {
+		case at < w.Start:
+			text = fmt.Sprintf("%.2f s before %s", distance.Seconds(), describe(w))
+		case at > w.End:
+			text = fmt.Sprintf("%.2f s after %s ended", distance.Seconds(), describe(w))
+		default:
+			text = "during " + describe(w)
+		}
+	}
+	return text
+}
+
+// noticeableGap is the length from which a gap counts against --availability.
+const noticeableGap = time.Second
+
+// available returns the guarantee for --availability. It measures time, because the router sends few requests during an
+// outage.
+func (d definition) available(share float64) labs.Guarantee {
+	statement := fmt.Sprintf("Writes are available %.4g%% of the time. A time of %s or more without an acknowledged write "+
+		"counts as unavailable.", share*100, judging.Limit(noticeableGap))
+	return guarantee("D1", "availability", statement, checker.Func(func(h *history.History) history.Result {
+		gaps := d.gaps(h)
+		if len(gaps) == 0 || gaps[len(gaps)-1].to == gaps[0].from {
+			return history.Doubted("no write was attempted")
+		}
+		var down, downWithoutStalls time.Duration
+		for _, g := range gaps {
+			if g.to-g.from >= noticeableGap {
+				down += g.to - g.from
+				if running(h, g.from, g.to) == g.to-g.from {
+					downWithoutStalls += g.to - g.from
+				}
+			}
+		}
+		total := gaps[len(gaps)-1].to - gaps[0].from
+		up := func(down time.Duration) float64 { return 1 - down.Seconds()/total.Seconds() }
+		reason := fmt.Sprintf("writes were available %.2f%% of the time (unavailable for %s of %s)",
+			100*up(down), judging.Seconds(down), judging.Seconds(total))
+		switch {
+		case up(down) >= share:
+			return history.Passed("%s", reason)
+		case up(downWithoutStalls) >= share:
+			return history.Doubted("%s; the machine was overloaded, which may be the cause", reason)
+		}
+		return history.Refuted(nil, "%s", reason)
+	}))
+}

@@ -1,0 +1,236 @@
+package workload
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
+)
+
+type enqueue struct {
+	Value int64 `json:"value"`
+}
+
+type dequeue struct{}
+
+const fifo = "fifo"
+
+func queue() definition {
+	return definition{
+		name:    "queue",
+		aliases: []string{"total-queue"},
+		about:   "A queue delivers every acknowledged value.",
+		functions: []Function{
+			{Name: "enqueue", Params: []string{"value"}, Writing: true, About: "Add the value to the queue."},
+			{Name: "dequeue", Writing: true, About: "Remove one value and return it, or return null if the queue is empty."},
+		},
+		bodies:  []any{enqueue{}, dequeue{}, found{}},
+		models:  []string{atLeastOnce, exactlyOnce, fifo},
+		options: []option{settleOption()},
+		call: func(body any) (string, []any) {
+			if in, ok := body.(enqueue); ok {
+				return "enqueue", []any{in.Value}
+			}
+			return "dequeue", nil
+		},
+		reply: func(body any, raw json.RawMessage) (any, error) {
+			if _, ok := body.(enqueue); ok {
+				return acknowledged{}, nil
+			}
+			value, ok := storedValue(decode(raw))
+			if !ok {
+				return nil, errors.New("it must return one integer that was enqueued, or null if the queue is empty")
+			}
+			return found{value}, nil
+		},
+		class: func(body any) class {
+			if _, ok := body.(enqueue); ok {
+				return writes
+			}
+			return reads
+		},
+		generator:  queueGenerator,
+		guarantees: queueGuarantees,
+		drains:     true,
+	}
+}
+
+// queueGenerator keeps a backlog, so that a fault finds values in the queue. The backlog is small enough to drain.
+func queueGenerator(settings) generator {
+	const backlog = 100
+	var last, queued int64
+	return generator{
+		readShare: func() float64 {
+			if queued > backlog {
+				return 0.7
+			}
+			return 0.3
+		},
+		next: func(_ *labs.Client, of class) any {
+			if of == reads {
+				return dequeue{}
+			}
+			last++
+			return enqueue{last}
+		},
+		done: func(_ *labs.Client, op *history.Op) {
+			switch out := op.Out.(type) {
+			case acknowledged:
+				queued++
+			case found:
+				if queued--; out.Value == nil {
+					queued = 0
+				}
+			}
+		},
+	}
+}
+
+// A tally compares the values that were enqueued with those that were dequeued.
+type tally struct {
+	enqueued []change // acknowledged
+	dequeued map[int64]bool
+	unknown  int // dequeues with an unknown outcome; each may have removed one value
+}
+
+func newTally(ops []history.Op) *tally {
+	t := &tally{dequeued: map[int64]bool{}}
+	for i := range ops {
+		t.add(&ops[i])
+	}
+	return t
+}
+
+func (t *tally) add(op *history.Op) {
+	in, enqueues := op.In.(enqueue)
+	switch out, _ := op.Out.(found); {
+	case enqueues && op.Outcome == history.OK:
+		t.enqueued = append(t.enqueued, change{op, in.Value, fmt.Sprint("enqueue ", in.Value)})
+	case !enqueues && op.Outcome == history.Unknown:
+		t.unknown++
+	case out.Value != nil:
+		t.dequeued[*out.Value] = true
+	}
+}
+
+func (t *tally) delivered(c change) bool { return t.dequeued[c.value] }
+
+// missing returns the acknowledged values that were not dequeued.
+func (t *tally) missing() []change { return slices.DeleteFunc(slices.Clone(t.enqueued), t.delivered) }
+
+func queueGuarantees(s settings) []labs.Guarantee {
+	statement := "Every dequeued value was enqueued. A value may be dequeued more than once."
+	switch s.Consistency {
+	case exactlyOnce:
+		statement = "Every dequeued value was enqueued, and is dequeued only once."
+	case fifo:
+		statement = "Every dequeued value was enqueued, and is dequeued only once, in the real-time order of the enqueues."
+	}
+	return []labs.Guarantee{guarantee("C1", "valid-deliveries", statement, checker.Func(func(h *history.History) history.Result {
+		t := newTally(h.Ops)
+		r := checker.TotalQueue[int64]{
+			Duplicates: s.Consistency == atLeastOnce, Ordered: s.Consistency == fifo,
+			View: func(op *history.Op) (checker.QueueOp[int64], bool) {
+				if in, ok := op.In.(enqueue); ok { // W1 judges the values that were never dequeued
+					return checker.QueueOp[int64]{Enqueue: true, Value: in.Value}, t.dequeued[in.Value]
+				}
+				out, _ := op.Out.(found)
+				return checker.QueueOp[int64]{Dequeued: listOf(out.Value)}, true
+			},
+		}.Check(h)
+		if n, _ := r.Evidence["dequeued"].(int); r.Verdict == history.Pass {
+			r.Reason = fmt.Sprintf("%s returned enqueued values, with %s",
+				judging.Count(n, "dequeue"), judging.Count(n-len(t.dequeued), "duplicate"))
+		}
+		delete(r.Evidence, "lost")
+		return r
+	}))}
+}
+
+// A drain dequeues until no acknowledged value is missing, or until the queue is empty after the settle time.
+type drain struct {
+	tally    *tally
+	nodes    []nodes.ID
+	failures map[nodes.ID]int // consecutive
+	empty    map[nodes.ID]bool
+	turn     int
+	settle   time.Duration
+	clock    phaseClock
+}
+
+func newDrain(ops []history.Op, ids []nodes.ID, settle time.Duration) *drain {
+	d := &drain{tally: newTally(ops), nodes: ids, settle: settle, failures: map[nodes.ID]int{}, empty: map[nodes.ID]bool{}}
+	d.tally.enqueued = d.tally.missing()
+	return d
+}
+
+func (d *drain) next(int) (labs.Request, bool) {
+	missing, wait := len(d.tally.missing()), d.settle
+	if missing <= d.tally.unknown {
+		wait = min(wait, catchUpWithin)
+	}
+	empty := !slices.ContainsFunc(d.nodes, func(id nodes.ID) bool { return !d.empty[id] })
+	if missing == 0 || len(d.nodes) == 0 || empty && d.clock.elapsed >= wait {
+		return labs.Request{}, false
+	}
+	d.turn++
+	r := labs.Request{Body: dequeue{}, To: []nodes.ID{d.nodes[d.turn%len(d.nodes)]}}
+	if empty {
+		r.Rest = 2 * firstRest
+	}
+	return r, true
+}
+
+func (d *drain) done(_ int, op *history.Op) {
+	d.clock.observe(op)
+	d.tally.add(op)
+	node := nodes.ID(op.Node)
+	if out, ok := op.Out.(found); ok {
+		d.failures[node], d.empty[node] = 0, out.Value == nil
+	} else if d.failures[node]++; d.failures[node] >= downAfter && len(d.nodes) > 1 {
+		d.nodes = slices.DeleteFunc(d.nodes, func(id nodes.ID) bool { return id == node })
+	}
+}
+
+// auditQueue decides which acknowledged values were lost.
+func auditQueue(s settings, h *history.History) audit {
+	t := newTally(h.Ops)
+	a := audit{losses: labs.Losses{Acknowledged: len(t.enqueued)}}
+	if len(t.enqueued) == 0 {
+		return a.noWrites(queue(), h)
+	}
+	missing := t.missing()
+	if len(missing) == 0 {
+		return a.intact("", "every acknowledged value was dequeued (%s)", judging.Count(len(t.enqueued), "value"))
+	}
+	var emptied, delivered *history.Op // the last final dequeues without and with a value
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if out, ok := op.Out.(found); ok && isFinal(op) && out.Value == nil {
+			emptied = op
+		} else if ok && isFinal(op) {
+			delivered = op
+		}
+	}
+	lack := fmt.Sprintf("no dequeue returned %s", judging.Count(len(missing), "acknowledged value"))
+	excuse := fmt.Sprintf("%s with an unknown outcome", judging.Count(t.unknown, "dequeue"))
+	a.losses.AtLeast = t.unknown > 0
+	switch {
+	case emptied == nil || delivered != nil && delivered.Call > emptied.Call:
+		return a.undecided("%s, but the queue was not drained%s", lack, lastError(h, isFinal))
+	case len(missing) <= t.unknown:
+		return a.intact(fmt.Sprintf("%s, which %s can explain", lack, excuse), "the queue was drained")
+	case running(h, finalStart(h), emptied.Call) < s.settle()/3:
+		return a.undecided("%s, but the drain ended too early to rule out a late delivery", lack)
+	case t.unknown > 0:
+		a.losses.Note = fmt.Sprintf("%s; %s can explain %d of those listed", lack, excuse, t.unknown)
+	}
+	return a.lost(h, len(missing)-t.unknown, missing, []int{missing[0].op.Index, emptied.Index}, "the drained queue")
+}

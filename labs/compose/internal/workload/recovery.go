@@ -1,0 +1,99 @@
+package workload
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes/wire"
+)
+
+// recovers returns the guarantee that the system serves requests after the last heal. One node that serves them
+// suffices, because replicas may reject writes, and a deposed primary may stay down.
+func (d definition) recovers(s settings) labs.Guarantee {
+	statement := fmt.Sprintf("Within %s of the last heal, the system serves reads and writes again.",
+		judging.Limit(s.RecoverWithin))
+	return guarantee("R1", "recovers", statement, checker.Func(func(h *history.History) history.Result {
+		var all checker.All
+		for of, noun := range []string{reads: "read", writes: "write"} {
+			matches := func(op *history.Op) bool { return d.class(op.In) == class(of) }
+			if slices.ContainsFunc(h.Ops, func(op history.Op) bool { return matches(&op) }) {
+				all = append(all, recovery{noun, matches, s.RecoverWithin})
+			}
+		}
+		if len(all) == 0 {
+			return history.Doubted("no request was sent")
+		}
+		return all.Check(h)
+	}))
+}
+
+// A recovery checks that one class of request is served in time.
+type recovery struct {
+	noun    string
+	matches func(*history.Op) bool
+	within  time.Duration
+}
+
+// Check fails only if the requests succeeded earlier, none succeeded after the last heal, and the machine was not
+// overloaded. A late recovery is unknown, because a slow machine can cause it.
+func (r recovery) Check(h *history.History) history.Result {
+	var first *history.Op // the first success after the last heal
+	var failures []int
+	worked, lastAttempt := false, time.Duration(0)
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		switch healed := op.Phase == history.Recovery || op.Phase == history.Final; {
+		case !r.matches(op):
+		case !healed:
+			worked = worked || served(op)
+		case !served(op):
+			failures, lastAttempt = append(failures, op.Index), max(lastAttempt, op.Return)
+		case first == nil || op.Return < first.Return:
+			first = op
+		}
+	}
+	limit := judging.Limit(r.within)
+	if first != nil {
+		took := first.Return - h.Healed
+		if took > r.within {
+			return history.Doubted("the first %s succeeded %s after the last heal, and the limit is %s; "+
+				"raise recover_within if the system or this machine needs longer", r.noun, judging.Seconds(took), limit)
+		}
+		return history.Passed("a %s succeeded %s after the last heal", r.noun, judging.Seconds(took))
+	}
+	cause := lastError(h, r.matches)
+	reason := fmt.Sprintf("no %s succeeded in the %s after the last heal (%s)",
+		r.noun, judging.Seconds(max(lastAttempt-h.Healed, 0)), judging.Count(len(failures), "attempt"))
+	switch {
+	case !worked:
+		return history.Doubted("no %s succeeded in the whole run%s", r.noun, cause)
+	case lastAttempt < h.Healed+r.within || len(failures) < downAfter:
+		return history.Doubted("%s, which is too little evidence for a limit of %s%s", reason, limit, cause)
+	case running(h, h.Healed, lastAttempt) < lastAttempt-h.Healed:
+		return history.Doubted("%s, but the machine was overloaded%s", reason, cause)
+	}
+	return history.Refuted(failures[len(failures)-downAfter:], "%s%s", reason, cause)
+}
+
+// lastError returns a clause about the last matching operation that did not succeed, or "" if all succeeded.
+func lastError(h *history.History, matches func(*history.Op) bool) string {
+	for i := range slices.Backward(h.Ops) {
+		op := &h.Ops[i]
+		if !matches(op) || served(op) {
+			continue
+		}
+		switch out := op.Out.(type) {
+		case wire.Error:
+			return fmt.Sprintf("; the last error, from %s, was %.200q", op.Node, out.Text)
+		case refused:
+			return fmt.Sprintf("; %s refused the last request", op.Node)
+		}
+		return fmt.Sprintf("; the last request, to %s, timed out", op.Node)
+	}
+	return ""
+}
