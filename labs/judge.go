@@ -48,7 +48,10 @@ func (run *Run) Judge(lab Lab) {
 			say(history.Fail, "the checker of %s %s cannot read the nodes' replies: %s", g.ID, g.Name, panicked)
 		}
 	}
-	run.Unfit = unfit
+	run.Unfit, run.Impact = unfit, nil
+	if lab.Impact != nil && len(unfit) == 0 {
+		run.Impact = new(lab.Impact(h))
+	}
 	if len(run.Broken) > 0 {
 		verdict, text := run.breakage()
 		say(verdict, "%s", text)

@@ -60,6 +60,9 @@ type Lab struct {
 	// Models are the words that Demands.Consistency may be, the default first; none if it takes no such demand.
 	Models []string
 
+	// Impact summarizes lost writes and outages for people. nil: the lab has no such summary.
+	Impact func(*history.History) Impact
+
 	// Audits judge what is left on disks.
 	Audits []Audit
 

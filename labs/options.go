@@ -91,6 +91,7 @@ type Run struct {
 	Reason   string          // what holds for the whole run and for no guarantee alone: a node broke, a fault never took effect
 	Chance   bool            // Reason is but that faults which were drawn never took effect: see history.Result.Chance
 	Unfit    []string        // guarantees whose checkers panicked at what the nodes said
+	Impact   *Impact         // from Lab.Impact; nil if the lab has none or the run was not judged
 	trail    trail           // of the probes that it reached
 	Cluster  Cluster         // closed; a runtime may still be able to save its disks; nil in a run that was loaded
 

@@ -47,7 +47,7 @@ func (d definition) audit(s settings, h *history.History) audit {
 	if len(all) == 0 {
 		return a.undecided("no node answered all final reads%s", lastError(h, isFinal))
 	}
-	best, everyNode := all[0], len(all) >= len(s.Nodes)
+	best, unread := all[0], silent(s, h, all)
 	if best.lacks == 0 {
 		return a.intact(staleNote(all), "the final reads of %s found no loss among %s",
 			best.node, judging.Count(l.acknowledged, "acknowledged write"))
@@ -56,9 +56,9 @@ func (d definition) audit(s settings, h *history.History) audit {
 	lack := fmt.Sprintf("%s lacks %s", best.node, judging.Count(best.lacks, "acknowledged write"))
 	recent := len(missing) > 0 && !slices.ContainsFunc(missing, func(c change) bool { return c.op.Phase != history.Recovery })
 	switch {
-	case !everyNode && (!best.current || recent):
+	case len(unread) > 0 && (!best.current || recent):
 		return a.undecided("%s, but it may be a stale replica, and %s did not answer the final reads",
-			lack, judging.List(silent(s, all)))
+			lack, judging.List(unread))
 	case running(h, max(finalStart(h), best.improved), best.lastRead) < s.settle()/3:
 		return a.undecided("%s, but it may still have been catching up when the final reads ended", lack)
 	}
@@ -154,10 +154,13 @@ func (r *replica) missing() (all []change, evidence []int) {
 	return all, evidence
 }
 
-// silent returns the nodes that are not among the replicas.
-func silent(s settings, all []*replica) (names []string) {
+// silent returns the nodes that are not among the replicas, except those that a fault removed permanently.
+func silent(s settings, h *history.History, all []*replica) (names []string) {
 	for _, id := range s.Nodes {
-		if !slices.ContainsFunc(all, func(r *replica) bool { return r.node == string(id) }) {
+		removed := slices.ContainsFunc(h.Windows, func(w history.Window) bool {
+			return slices.Contains(w.Permanent, string(id))
+		})
+		if !removed && !slices.ContainsFunc(all, func(r *replica) bool { return r.node == string(id) }) {
 			names = append(names, string(id))
 		}
 	}

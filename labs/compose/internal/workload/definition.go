@@ -68,17 +68,11 @@ func served(op *history.Op) bool {
 // minimumSamples is the number of successful operations that a guarantee needs for a pass.
 const minimumSamples = 10
 
-// userFault is the kind of the faults in x-lab.faults. The form of such a fault is its name.
-const userFault = "custom"
-
 // guarantee returns a guarantee that applies under every fault.
 func guarantee(id, name, statement string, c checker.Checker) labs.Guarantee {
-	g := labs.Guarantee{ID: id, Name: name, Statement: statement, Checker: c}
+	g := labs.Guarantee{ID: id, Name: name, Statement: statement, Under: []string{nemesis.Custom}, Checker: c}
 	for _, kind := range nemesis.Kinds {
 		g.Under = append(g.Under, kind.Name)
-	}
-	if !slices.Contains(g.Under, userFault) {
-		g.Under = append(g.Under, userFault)
 	}
 	return g
 }

@@ -11,6 +11,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/nemesis"
 )
 
 // A gap is a time in which clients tried to write and no node acknowledged a write.
@@ -84,7 +85,7 @@ func (d definition) outages(h *history.History) (all []labs.Outage) {
 // describe names a fault and its targets: "kill of n1".
 func describe(w history.Window) string {
 	name := w.Kind
-	if w.Kind == userFault {
+	if w.Kind == nemesis.Custom {
 		name = w.Form
 	}
 	if len(w.Nodes) == 0 {

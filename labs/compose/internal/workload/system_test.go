@@ -160,9 +160,16 @@ type testNode struct {
 	id       nodes.ID
 	workload Workload
 	behavior behavior
+	start    *time.Time // of the run; all nodes share it
 }
 
-func (n *testNode) Start(env nodes.Env)    { n.id = env.Self() }
+func (n *testNode) Start(env nodes.Env) {
+	n.id = env.ID()
+	if n.start.IsZero() {
+		*n.start = env.Now()
+	}
+}
+
 func (n *testNode) Wake(nodes.Env, string) {}
 
 func (n *testNode) Receive(env nodes.Env, m nodes.Message) {
@@ -174,7 +181,7 @@ func (n *testNode) Receive(env nodes.Env, m nodes.Message) {
 	if name == "txn" {
 		c.writes = slices.ContainsFunc(c.Steps, func(s [3]any) bool { return s[0] != "r" })
 	}
-	c.function, c.now = n.workload.Name+" "+name, time.Duration(env.Now())
+	c.function, c.now = n.workload.Name+" "+name, env.Now().Sub(*n.start)
 	switch value := n.behavior(c).(type) {
 	case noReply:
 	case wire.Error:
@@ -214,10 +221,11 @@ func (tr trial) lab(t *testing.T) labs.Lab {
 	if err := w.Validate(c); err != nil {
 		t.Fatal(err)
 	}
+	var start time.Time
 	lab := labs.Lab{
 		Name: w.Name,
 		System: nodes.System{Name: w.Name, Bodies: w.Bodies, New: func(string) nodes.Node {
-			return &testNode{workload: w, behavior: tr.behavior}
+			return &testNode{workload: w, behavior: tr.behavior, start: &start}
 		}},
 		Topology: func(int) (topology nodes.Topology, _ error) {
 			for _, id := range c.Nodes {

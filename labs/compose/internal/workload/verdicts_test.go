@@ -392,7 +392,7 @@ func TestFunctionsThatAreNotDefinedAreNotGenerated(t *testing.T) {
 }
 
 func TestGuaranteesApplyUnderEveryFault(t *testing.T) {
-	schedule := nemesis.Schedule{{Kind: userFault, Form: "failover"}}
+	schedule := nemesis.Schedule{{Kind: nemesis.Custom, Form: "failover"}}
 	for _, kind := range nemesis.Kinds {
 		schedule = append(schedule, nemesis.Fault{Kind: kind.Name})
 	}
