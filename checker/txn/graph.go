@@ -92,11 +92,18 @@ func (e *edges) missed(nodes int, readers, writers *graph) int {
 			continue
 		}
 		clear(own)
+		distinct := late[:0] // a reader that stood twice among the writers would reach itself
+		for _, u := range late {
+			if _, again := own[u]; !again {
+				own[u] = int32(len(distinct))
+				distinct = append(distinct, u)
+			}
+		}
+		late = distinct
 		up, down := int32(nodes), int32(nodes+len(late)) // up+i leads to writers 0 to i, down+i to writers i to the last
 		nodes += 2 * len(late)
 		for i, u := range late {
 			i := int32(i)
-			own[u] = i
 			e.add(up+i, u, relay)
 			e.add(down+i, u, relay)
 			if i > 0 {
