@@ -26,6 +26,7 @@ type replica struct {
 	reads    map[int64]*history.Op // by key
 	lacks    int
 	current  bool          // it shows a write that was sent after the last heal
+	frozen   bool          // it applied no write since the last heal
 	improved time.Duration // when a read last found a write that the previous read lacked
 	lastRead time.Duration
 }
@@ -113,7 +114,7 @@ func replicas(l ledger, h *history.History) []*replica {
 	var all []*replica
 	for _, r := range byNode {
 		for _, f := range r.findings {
-			r.current = r.current || f.current
+			r.current, r.frozen = r.current || f.current, r.frozen || f.frozen
 		}
 		if len(r.findings) == l.objects {
 			all = append(all, r)
@@ -126,9 +127,10 @@ func replicas(l ledger, h *history.History) []*replica {
 	return all
 }
 
-// staleness is 0 for a node that is current or lacks nothing, and 1 for any other node.
+// staleness is 0 for a node whose state counts, and 1 for a node that may be stale. A frozen node may seem to lack
+// nothing only because writes with an unknown outcome make up the difference.
 func (r *replica) staleness() int {
-	if r.current || r.lacks == 0 {
+	if r.current || r.lacks == 0 && !r.frozen {
 		return 0
 	}
 	return 1

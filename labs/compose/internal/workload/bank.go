@@ -207,9 +207,9 @@ func bankLedger(s settings, ops []history.Op) ledger {
 			l.acknowledged++
 		}
 	}
-	changed := changedSinceHeal(ops, bankClass)
+	compare := sinceHeal(ops, bankClass)
 	l.inspect = func(op *history.Op) []finding {
-		f := finding{current: changed(op)}
+		f := compare(op)
 		for account, balance := range op.Out.(balances).Values {
 			lacks, holds := 1, "no balance"
 			if balance != nil {

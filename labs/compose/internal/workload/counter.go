@@ -96,14 +96,13 @@ func counterLedger(_ settings, ops []history.Op) ledger {
 			l.bound = "each increment with an unknown outcome can hide a lost one"
 		}
 	}
-	changed := changedSinceHeal(ops, readOrWrite)
+	compare := sinceHeal(ops, readOrWrite)
 	l.inspect = func(op *history.Op) []finding {
 		c, _ := counterView(op)
-		return []finding{{
-			lacks:   l.acknowledged - int(min(max(c.Value, 0), int64(l.acknowledged))),
-			detail:  fmt.Sprintf("read %d at the end", c.Value),
-			current: changed(op),
-		}}
+		f := compare(op)
+		f.lacks = l.acknowledged - int(min(max(c.Value, 0), int64(l.acknowledged)))
+		f.detail = fmt.Sprintf("read %d at the end", c.Value)
+		return []finding{f}
 	}
 	return l
 }

@@ -106,7 +106,7 @@ func (f *finalReads) done(client int, op *history.Op) {
 	lanes := f.byClient[client]
 	l := lanes[0]
 	if l.failed = op.Outcome != history.OK; !l.failed {
-		lacks := slices.ContainsFunc(f.ledger.inspect(op), func(f finding) bool { return f.lacks > 0 })
+		lacks := slices.ContainsFunc(f.ledger.inspect(op), func(f finding) bool { return f.lacks > 0 || f.frozen })
 		l.lacking = l.lacking || lacks
 		if l.next++; l.next < len(l.requests) {
 			return

@@ -26,6 +26,7 @@ type finding struct {
 	missing []change // those writes, if they can be identified
 	detail  string   // if they cannot, the evidence: "read 7, but 9 increments were acknowledged"
 	current bool     // the read shows a write that was sent after the last heal
+	frozen  bool     // the read shows that the node applied no write since the last heal
 }
 
 // A change is one value that an operation wrote.
@@ -136,9 +137,9 @@ func (k *keyHistory) inspect(read *history.Op, a access, overwrites bool) findin
 	return f
 }
 
-// changedSinceHeal returns a function that reports whether a node's state in a read differs from its state in the node's
-// first read after the last heal. It identifies current nodes where values do not identify their writes.
-func changedSinceHeal(ops []history.Op, of func(any) class) func(read *history.Op) bool {
+// sinceHeal returns a function that sets finding.current and finding.frozen, for a state whose values do not identify
+// their writes. It compares a read with the same node's first read after the last heal.
+func sinceHeal(ops []history.Op, of func(any) class) func(read *history.Op) finding {
 	first := map[string]string{}
 	for i := range ops {
 		op := &ops[i]
@@ -146,5 +147,8 @@ func changedSinceHeal(ops []history.Op, of func(any) class) func(read *history.O
 			first[op.Node] = encode(op.Out)
 		}
 	}
-	return func(read *history.Op) bool { return first[read.Node] != "" && first[read.Node] != encode(read.Out) }
+	return func(read *history.Op) finding {
+		same := first[read.Node] == encode(read.Out)
+		return finding{current: first[read.Node] != "" && !same, frozen: same}
+	}
 }

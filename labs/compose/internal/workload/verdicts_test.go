@@ -357,7 +357,7 @@ func TestAvailabilityIsMeasuredInTime(t *testing.T) {
 	for share, want := range map[float64]history.Verdict{0.7: history.Pass, 0.9: history.Fail} {
 		tr := trial{workload: "set", behavior: failing(func(c testCall) bool { return c.now > failsAt && c.now < promotedAt })}
 		tr.options.Availability = share
-		expect(t, tr.run(t), "D1", want, "unavailable for 3.")
+		expect(t, tr.run(t), "D1", want, "available 80.")
 	}
 }
 
