@@ -11,6 +11,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/txn"
 	"faultlab/labs"
+	"faultlab/labs/compose"
 	"faultlab/nemesis"
 )
 
@@ -68,6 +69,13 @@ var lists = []struct {
 		p.entries(rows)
 	}},
 	{"labs", (*app).listLabs},
+	{"workloads", func(_ *app, p *printer) {
+		var rows []entry
+		for name, about := range compose.Workloads() {
+			rows = append(rows, entry{name, about})
+		}
+		p.entries(rows)
+	}},
 	{"faults", func(a *app, p *printer) {
 		var rows []entry
 		for _, k := range nemesis.Kinds {

@@ -27,6 +27,7 @@ func TestAListMayBeOfOneLab(t *testing.T) {
 		{[]string{"list", "labs", "other"}, Held, "R1 keeps", "register "},
 		{[]string{"list", "bugs", "othre"}, Usage, `unknown lab "othre": did you mean other?`, "ack-before-sync"},
 		{[]string{"list"}, Held, "lab list LAB", "R1 keeps"},
+		{[]string{"list", "workloads"}, Held, "optionally cas(node, key, old, new)", "R1 keeps"},
 		{[]string{"list", "register"}, Held, "R1 keeps", "other"},
 		{[]string{"list", "register"}, Held, "lab run register --bug ack-before-sync", "other"},
 		{[]string{"list", "other"}, Held, "R1 keeps", "Known bugs"},

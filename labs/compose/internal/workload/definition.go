@@ -109,7 +109,7 @@ func (d definition) validate(c Config) error {
 	var missing []string
 	for _, f := range d.functions {
 		if c.Defined != nil && !f.Optional && !slices.Contains(c.Defined, f.Name) {
-			missing = append(missing, fmt.Sprintf("\n  %s: %s", f.signature(), f.About))
+			missing = append(missing, fmt.Sprintf("\n  %s: %s", f.Signature(), f.About))
 		}
 	}
 	if len(missing) > 0 {
@@ -119,8 +119,8 @@ func (d definition) validate(c Config) error {
 	return nil
 }
 
-// signature returns the function as a client declares it: "write(node, key, value)".
-func (f Function) signature() string {
+// Signature returns the function as a client declares it: "write(node, key, value)".
+func (f Function) Signature() string {
 	return f.Name + "(" + strings.Join(append([]string{"node"}, f.Params...), ", ") + ")"
 }
 

@@ -131,8 +131,14 @@ func TestAnAsynchronousFailoverLosesWrites(t *testing.T) {
 	eachWorkload(t, true, func(t *testing.T, name string) {
 		for _, f := range []failover{{2 * time.Second, "dead", false}, {2 * time.Second, "stale", true}} {
 			run := trial{workload: name, behavior: f.behavior(), options: labs.Options{Plan: marker()}}.run(t)
-			expect(t, run, "W1", history.Fail, "lost")
 			losses := run.Impact.Losses
+			if name == "bank" && f.oldPrimary == "stale" { // the many unknown transfers can explain any balance
+				if expect(t, run, "W1", history.Pass, "n2"); !strings.HasPrefix(losses.String(), "none found") {
+					t.Errorf("the summary claims an exact count: %s", losses)
+				}
+				continue
+			}
+			expect(t, run, "W1", history.Fail, "lost")
 			if identifies := name != "counter" && name != "bank"; losses.Lost == 0 || identifies != (len(losses.Writes) > 0) {
 				t.Fatalf("%+v: %s, of which %d are listed", f, losses, len(losses.Writes))
 			}

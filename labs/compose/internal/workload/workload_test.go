@@ -171,7 +171,7 @@ func TestTheManualDescribesEveryWorkload(t *testing.T) {
 			if f.Optional {
 				f.About = "Optional. " + f.About
 			}
-			want = append(want, fmt.Sprintf("| `%s` | %s |", f.signature(), f.About))
+			want = append(want, fmt.Sprintf("| `%s` | %s |", f.Signature(), f.About))
 		}
 		for _, name := range d.aliases {
 			want = append(want, "`"+name+"`")
