@@ -25,7 +25,8 @@ func TestLostWritesAndOutagesArePrintedForARunAndASet(t *testing.T) {
 	for flags, want := range map[string][]string{
 		"--nemesis none": {
 			"lost writes: 7 of 900 acknowledged\n    1.000 s  add 0 via n1, during kill of n1\n",
-			"  and 2 more, up to 7.000 s; results.json lists all\nwrites unavailable:\n      4.0 s  after kill of n1 at 4.0 s\n",
+			"  and 2 more, up to 7.000 s; results.json lists all\n" +
+				"writes unavailable:\n      4.0 s  after kill of n1 at 4.0 s\n",
 			"      3.0 s  or less after each of the other 3 faults\n",
 		},
 		"--nemesis none --verbose":     {"add 6 via n1", "1.0 s  after kill of n1 at 1.0 s"},

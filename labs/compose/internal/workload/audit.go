@@ -33,8 +33,9 @@ type replica struct {
 
 // audit decides which acknowledged writes are lost.
 //
-// Nodes may disagree at the end of a run: a replica lags, or a deposed primary keeps its old state. The verdict rests on
-// the current node that lacks the fewest writes. If no node is current, a loss is certain only if every node was read.
+// Nodes may disagree at the end of a run: a replica lags, or a deposed primary keeps its old state. The verdict rests
+// on the current node that lacks the fewest writes. If no node is current, a loss is certain only if every node was
+// read.
 func (d definition) audit(s settings, h *history.History) audit {
 	if d.drains {
 		return auditQueue(s, h)
@@ -55,7 +56,7 @@ func (d definition) audit(s settings, h *history.History) audit {
 	}
 	missing, evidence := best.missing()
 	lack := fmt.Sprintf("%s lacks %s", best.node, judging.Count(best.lacks, "acknowledged write"))
-	recent := len(missing) > 0 && !slices.ContainsFunc(missing, func(c change) bool { return c.op.Phase != history.Recovery })
+	recent := len(missing) > 0 && missing[0].op.Phase == history.Recovery
 	switch {
 	case len(unread) > 0 && (!best.current || recent):
 		return a.undecided("%s, but it may be a stale replica, and %s did not answer the final reads",

@@ -79,7 +79,8 @@ func bankReply(body any, raw json.RawMessage) (any, error) {
 	return verdictOf(moved || v == nil), nil
 }
 
-// parseBalances accepts a map, a list of [account, balance] rows, and a list of all balances in the order of the accounts.
+// parseBalances accepts a map, a list of [account, balance] rows, and a list of all balances in the order of the
+// accounts.
 func parseBalances(v any, accounts int64) (balances, error) {
 	var rows [][2]any
 	switch v := v.(type) {
@@ -178,13 +179,14 @@ func bankGuarantees(s settings) []labs.Guarantee {
 		c.Limit = func(string) int64 { return 0 }
 		statement += " No balance is negative."
 	}
-	return []labs.Guarantee{guarantee("C1", "constant-total", statement, checker.Func(func(h *history.History) history.Result {
+	check := func(h *history.History) history.Result {
 		if !slices.ContainsFunc(h.Ops, func(op history.Op) bool { return showsSetup(s, &op) }) {
 			return history.Doubted("no read returned the initial state; the client's setup must create the accounts "+
 				"0 to %d with a balance of %d each (options accounts and balance)", accounts-1, initial)
 		}
 		return c.Check(h)
-	}))}
+	}
+	return []labs.Guarantee{guarantee("C1", "constant-total", statement, checker.Func(check))}
 }
 
 // bankLedger bounds each final balance by the acknowledged transfers, with or without those of unknown outcome.

@@ -35,7 +35,7 @@ func counter() definition {
 		},
 		reply: func(body any, raw json.RawMessage) (any, error) {
 			if _, ok := body.(increment); ok {
-				return acknowledged{}, nil
+				return acknowledge(raw)
 			}
 			value, ok := optionalInteger(decode(raw))
 			if !ok {
@@ -76,7 +76,8 @@ func counterGuarantees(s settings) []labs.Guarantee {
 			checker.Counter{View: counterView})}
 	}
 	c := checker.SettledCounter{View: counterView, Settled: func(*history.Op) bool { return false }} // W1 judges losses
-	return []labs.Guarantee{guarantee("C1", "valid-reads", "A read counts no more increments than were sent. It may be stale.",
+	return []labs.Guarantee{guarantee("C1", "valid-reads",
+		"A read counts no more increments than were sent. It may be stale.",
 		checker.Func(func(h *history.History) history.Result {
 			if r := c.Check(h); r.Verdict == history.Fail {
 				return r

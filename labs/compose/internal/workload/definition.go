@@ -16,8 +16,8 @@ import (
 	"faultlab/nodes"
 )
 
-// A definition is the part of a workload that differs from other workloads. Its method workload adds the rest: routing,
-// final reads, the guarantees of durability and recovery, and the summary.
+// A definition is the part of a workload that differs from other workloads. Its method workload adds the rest:
+// routing, final reads, the guarantees of durability and recovery, and the summary.
 type definition struct {
 	name, about string
 	aliases     []string

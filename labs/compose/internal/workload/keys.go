@@ -6,8 +6,8 @@ import (
 	"faultlab/checker/history"
 )
 
-// A keyspace has the keys that are in use. A retired key is never written again, so its history stays short, and a lost
-// write stays visible until the final reads.
+// A keyspace has the keys that are in use. A retired key is never written again, so its history stays short, and a
+// lost write stays visible until the final reads.
 type keyspace struct {
 	live []*liveKey
 	last int64 // the highest key so far

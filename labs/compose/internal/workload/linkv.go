@@ -104,7 +104,7 @@ func kvReply(body any, raw json.RawMessage) (any, error) {
 		}
 		return verdictOf(swapped), nil
 	}
-	return acknowledged{}, nil
+	return acknowledge(raw)
 }
 
 func kvGenerator(s settings) generator {

@@ -102,8 +102,8 @@ func lockReply(body any, raw json.RawMessage) (any, error) {
 	return acknowledged{}, nil
 }
 
-// lockGenerator lets a holder use the resource and release the lock. A client that is refused the lock sometimes uses its
-// previous token, as a holder does that was paused beyond its lease.
+// lockGenerator lets a holder use the resource and release the lock. A client that is refused the lock sometimes uses
+// its previous token, as a holder does that was paused beyond its lease.
 func lockGenerator(s settings) generator {
 	pending, previous, attempts := map[nodes.ID][]any{}, map[nodes.ID]use{}, 0
 	return generator{
@@ -150,7 +150,8 @@ func lockGuarantees(s settings) []labs.Guarantee {
 			checker.Func(func(h *history.History) history.Result { return checkExclusion(s, h) })),
 	}
 	if s.defines("use") {
-		all = append(all, guarantee("C3", "fenced", "The resource accepts no token that is lower than one it accepted earlier.",
+		all = append(all, guarantee("C3", "fenced",
+			"The resource accepts no token that is lower than one it accepted earlier.",
 			ascending("resource's token", "accepted", false, func(op *history.Op) (int64, bool) {
 				in, ok := op.In.(use)
 				return in.Token, ok && served(op)
@@ -199,8 +200,8 @@ type hold struct {
 // faultAftermath is how long after its end a fault may still end a session or cause a failover.
 const faultAftermath = 10 * time.Second
 
-// holds returns the holds that must be exclusive, in the order of their start. A hold counts for half of its ttl, because
-// servers round expiry times. It ends when its owner sends a release, or a request that fails.
+// holds returns the holds that must be exclusive, in the order of their start. A hold counts for half of its ttl,
+// because servers round expiry times. It ends when its owner sends a release, or a request that fails.
 func holds(s settings, h *history.History) []*hold {
 	var all []*hold
 	byOwner := map[string]*hold{}

@@ -39,7 +39,7 @@ func appendLog() definition {
 		},
 		reply: func(body any, raw json.RawMessage) (any, error) {
 			if _, ok := body.(appendValue); ok {
-				return acknowledged{}, nil
+				return acknowledge(raw)
 			}
 			values, err := integers(decode(raw))
 			return elements{values}, err
@@ -62,7 +62,7 @@ func logGuarantees(s settings) []labs.Guarantee {
 	} else {
 		statement += " No value appears twice."
 	}
-	return []labs.Guarantee{guarantee("C1", "one-order", statement, checker.Func(func(h *history.History) history.Result {
+	check := func(h *history.History) history.Result {
 		r := c.Check(h)
 		delete(r.Evidence, "examples")
 		if r.Verdict != history.Pass {
@@ -74,7 +74,8 @@ func logGuarantees(s settings) []labs.Guarantee {
 			r.Reason = "all reads agree on the order of the log"
 		}
 		return r
-	}))}
+	}
+	return []labs.Guarantee{guarantee("C1", "one-order", statement, checker.Func(check))}
 }
 
 // logView uses the position of a value in a read as its offset.

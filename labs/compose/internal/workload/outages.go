@@ -44,7 +44,8 @@ func (d definition) gaps(h *history.History) (all []gap) {
 			lastAck, next = op.Return, i+1
 		}
 	}
-	if n := len(attempts); next < n && lastAck <= h.Healed {
+	// A run may end with a rejection by a replica, which is not an outage.
+	if n := len(attempts); next < n && (lastAck <= h.Healed || attempts[n-1].Call-lastAck >= noticeableGap) {
 		all = append(all, gap{max(lastAck, firstCall[next]), attempts[n-1].Return, true})
 	}
 	return all
@@ -55,8 +56,8 @@ func faults(h *history.History) []history.Window {
 	return slices.DeleteFunc(slices.Clone(h.Windows), func(w history.Window) bool { return !w.Took })
 }
 
-// outages returns the longest gap for each fault. A gap counts if it overlaps the fault, or as far as it lies between the
-// end of the fault and the start of the next one.
+// outages returns the longest gap for each fault. A gap counts if it overlaps the fault, or as far as it lies between
+// the end of the fault and the start of the next one.
 func (d definition) outages(h *history.History) (all []labs.Outage) {
 	gaps, windows := d.gaps(h), faults(h)
 	for _, w := range windows {
@@ -117,11 +118,12 @@ func nearestFault(h *history.History, at time.Duration) (text string) {
 // noticeableGap is the length from which a gap counts against --availability.
 const noticeableGap = time.Second
 
-// available returns the guarantee for --availability. It measures time, because the router sends few requests during an
-// outage.
+// available returns the guarantee for --availability. It measures time, because the router sends few requests during
+// an outage.
 func (d definition) available(share float64) labs.Guarantee {
-	statement := fmt.Sprintf("Writes are available %.4g%% of the time. A time of %s or more without an acknowledged write "+
-		"counts as unavailable.", share*100, judging.Limit(noticeableGap))
+	statement := fmt.Sprintf("Writes are available %.4g%% of the time. "+
+		"A time of %s or more without an acknowledged write counts as unavailable.",
+		share*100, judging.Limit(noticeableGap))
 	return guarantee("D1", "availability", statement, checker.Func(func(h *history.History) history.Result {
 		gaps := d.gaps(h)
 		if len(gaps) == 0 || gaps[len(gaps)-1].to == gaps[0].from {

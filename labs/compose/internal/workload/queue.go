@@ -42,7 +42,7 @@ func queue() definition {
 		},
 		reply: func(body any, raw json.RawMessage) (any, error) {
 			if _, ok := body.(enqueue); ok {
-				return acknowledged{}, nil
+				return acknowledge(raw)
 			}
 			value, ok := storedValue(decode(raw))
 			if !ok {
@@ -133,7 +133,7 @@ func queueGuarantees(s settings) []labs.Guarantee {
 	case fifo:
 		statement = "Every dequeued value was enqueued, and is dequeued only once, in the real-time order of the enqueues."
 	}
-	return []labs.Guarantee{guarantee("C1", "valid-deliveries", statement, checker.Func(func(h *history.History) history.Result {
+	check := func(h *history.History) history.Result {
 		t := newTally(h.Ops)
 		r := checker.TotalQueue[int64]{
 			Duplicates: s.Consistency == atLeastOnce, Ordered: s.Consistency == fifo,
@@ -151,7 +151,8 @@ func queueGuarantees(s settings) []labs.Guarantee {
 		}
 		delete(r.Evidence, "lost")
 		return r
-	}))}
+	}
+	return []labs.Guarantee{guarantee("C1", "valid-deliveries", statement, checker.Func(check))}
 }
 
 // A drain dequeues until no acknowledged value is missing, or until the queue is empty after the settle time.
@@ -166,7 +167,9 @@ type drain struct {
 }
 
 func newDrain(ops []history.Op, ids []nodes.ID, settle time.Duration) *drain {
-	d := &drain{tally: newTally(ops), nodes: ids, settle: settle, failures: map[nodes.ID]int{}, empty: map[nodes.ID]bool{}}
+	d := &drain{
+		tally: newTally(ops), nodes: ids, settle: settle, failures: map[nodes.ID]int{}, empty: map[nodes.ID]bool{},
+	}
 	d.tally.enqueued = d.tally.missing()
 	return d
 }

@@ -45,8 +45,16 @@ func (r recovery) Check(h *history.History) history.Result {
 	var first *history.Op // the first success after the last heal
 	var failures []int
 	worked, lastAttempt := false, time.Duration(0)
+	var relapse time.Duration // how long requests had been failing when the recovery phase ended
+	lastServed := h.Healed
 	for i := range h.Ops {
 		op := &h.Ops[i]
+		if op.Phase == history.Recovery && r.matches(op) {
+			if served(op) {
+				lastServed = op.Return
+			}
+			relapse = op.Call - lastServed
+		}
 		switch healed := op.Phase == history.Recovery || op.Phase == history.Final; {
 		case !r.matches(op):
 		case !healed:
@@ -63,6 +71,10 @@ func (r recovery) Check(h *history.History) history.Result {
 		if took > r.within {
 			return history.Doubted("the first %s succeeded %s after the last heal, and the limit is %s; "+
 				"raise recover_within if the system or this machine needs longer", r.noun, judging.Seconds(took), limit)
+		}
+		if first.Phase == history.Recovery && relapse > max(r.within/2, rejoinWithin) {
+			return history.Doubted("a %s succeeded %s after the last heal, but none in the last %s of the recovery phase%s",
+				r.noun, judging.Seconds(took), judging.Seconds(relapse), lastError(h, r.matches))
 		}
 		return history.Passed("a %s succeeded %s after the last heal", r.noun, judging.Seconds(took))
 	}

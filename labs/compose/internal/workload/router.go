@@ -8,9 +8,9 @@ import (
 	"faultlab/nodes"
 )
 
-// A router chooses the node for each request. It sends the load to nodes that serve it, and only probes the others. That
-// limits the number of writes with an unknown outcome. It also limits the clients that wait for one node, so that a node
-// that hangs does not make the whole system look unavailable.
+// A router chooses the node for each request. It sends the load to nodes that serve it, and only probes the others.
+// That limits the number of writes with an unknown outcome. It also limits the clients that wait for one node, so that
+// a node that hangs does not make the whole system look unavailable.
 //
 // A workload has no clock, so the router measures time in turns. A turn is one chance of a client to send a request.
 type router struct {

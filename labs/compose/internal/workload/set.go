@@ -46,7 +46,7 @@ func set() definition {
 		},
 		reply: func(body any, raw json.RawMessage) (any, error) {
 			if _, ok := body.(add); ok {
-				return acknowledged{}, nil
+				return acknowledge(raw)
 			}
 			values, err := integers(decode(raw))
 			slices.Sort(values)
@@ -62,8 +62,8 @@ func set() definition {
 	}
 }
 
-// collectionGenerator inserts 1, 2, 3 and so on into one collection. A read returns the whole collection, so reads become
-// rarer as it grows.
+// collectionGenerator inserts 1, 2, 3 and so on into one collection. A read returns the whole collection, so reads
+// become rarer as it grows.
 func collectionGenerator(insert func(value int64) any) generator {
 	const valuesPerOperation = 50 // the mean number of values that reads add to the history
 	var last int64
@@ -109,7 +109,7 @@ func setGuarantees(s settings) []labs.Guarantee {
 		statement = "A read returns only values that a client added. It may be stale."
 		c.Strict, c.Settled = false, func(*history.Op) bool { return false } // W1 judges losses
 	}
-	return []labs.Guarantee{guarantee("C1", "valid-reads", statement, checker.Func(func(h *history.History) history.Result {
+	check := func(h *history.History) history.Result {
 		r := c.Check(h)
 		if r.Verdict == history.Fail {
 			return r
@@ -119,7 +119,8 @@ func setGuarantees(s settings) []labs.Guarantee {
 			r.Reason += fmt.Sprintf("; stale reads missed %s that other reads returned", judging.Count(stale, "value"))
 		}
 		return r
-	}))}
+	}
+	return []labs.Guarantee{guarantee("C1", "valid-reads", statement, checker.Func(check))}
 }
 
 // validReads returns the result for a history in which a checker found no invalid read.

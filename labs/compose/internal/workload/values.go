@@ -96,6 +96,15 @@ func truth(v any) (yes, ok bool) {
 	return n == 1, ok && (n == 0 || n == 1)
 }
 
+// acknowledge returns the reply to an unconditional write. It rejects false, with which a client means that the write
+// did not succeed.
+func acknowledge(raw json.RawMessage) (any, error) {
+	if decode(raw) == any(false) {
+		return nil, errors.New("a write that returns counts as acknowledged; raise an error if it did not succeed")
+	}
+	return acknowledged{}, nil
+}
+
 // verdictOf returns the reply to a conditional write.
 func verdictOf(yes bool) any {
 	if yes {

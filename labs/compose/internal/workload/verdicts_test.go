@@ -106,7 +106,9 @@ func (f failover) behavior() behavior {
 
 // marker is a fault at the time of the failover. It pauses a replica briefly.
 func marker() nemesis.Schedule {
-	return nemesis.Schedule{{Kind: "pause", Nodes: []nodes.ID{"n3"}, At: failsAt - time.Second, For: 100 * time.Millisecond}}
+	return nemesis.Schedule{
+		{Kind: "pause", Nodes: []nodes.ID{"n3"}, At: failsAt - time.Second, For: 100 * time.Millisecond},
+	}
 }
 
 func TestASynchronousFailoverLosesNothing(t *testing.T) {
@@ -359,9 +361,19 @@ func TestALateRecoveryIsUnknown(t *testing.T) {
 	expect(t, trial{workload: "set", behavior: failing(late)}.run(t), "R1", history.Undetermined, "recover_within")
 }
 
+func TestARecoveryThatDoesNotLastIsUnknown(t *testing.T) {
+	relapsed := func(c testCall) bool { return c.writes && c.now > healed+100*time.Millisecond }
+	run := trial{workload: "set", behavior: failing(relapsed), options: labs.Options{Plan: marker()}}.run(t)
+	expect(t, run, "R1", history.Undetermined, "but none in the last")
+	if o := run.Impact.Outages[0]; !o.Unrecovered {
+		t.Errorf("outage: %+v", o)
+	}
+}
+
 func TestAvailabilityIsMeasuredInTime(t *testing.T) {
 	for share, want := range map[float64]history.Verdict{0.7: history.Pass, 0.9: history.Fail} {
-		tr := trial{workload: "set", behavior: failing(func(c testCall) bool { return c.now > failsAt && c.now < promotedAt })}
+		down := func(c testCall) bool { return c.now > failsAt && c.now < promotedAt }
+		tr := trial{workload: "set", behavior: failing(down)}
 		tr.options.Availability = share
 		expect(t, tr.run(t), "D1", want, "available 80.")
 	}

@@ -1,4 +1,5 @@
-// Package workload defines the operations that lab sends to a user's client, and the guarantees that judge the replies.
+// Package workload defines the operations that lab sends to a user's client, and the guarantees that judge the
+// replies.
 package workload
 
 import (
