@@ -47,6 +47,7 @@ type driver struct {
 	// The successful reads and writes of the whole run, and those of the recovery phase.
 	total, recovered [others]int
 	recoveryStart    time.Duration // when the first operation of the recovery phase started
+	lastWrite        time.Duration // when a write was last acknowledged
 	now              time.Duration // when the last operation ended
 }
 
@@ -137,6 +138,9 @@ func (d *driver) Done(c *labs.Client, op *history.Op) {
 	}
 	if served(op) && of != others {
 		d.total[of]++
+		if of == writes {
+			d.lastWrite = op.Return
+		}
 		if op.Phase == history.Recovery {
 			d.recovered[of]++
 		}
@@ -167,7 +171,8 @@ func (d *driver) Settled() bool {
 	if d.recoveryStart == 0 || d.now < d.recoveryStart+minRecovery {
 		return false
 	}
-	if d.total[reads] > 0 && d.recovered[reads] == 0 || d.total[writes] > 0 && d.recovered[writes] < minimumSamples {
+	writing := d.recovered[writes] >= minimumSamples && d.now-d.lastWrite < noticeableGap
+	if d.total[reads] > 0 && d.recovered[reads] == 0 || d.total[writes] > 0 && !writing {
 		return false
 	}
 	return d.total[writes] > 0 && d.router.allBack() || d.now >= d.recoveryStart+rejoinWithin
