@@ -80,6 +80,8 @@ type Judgement struct {
 
 	// Assumptions lists, one sentence each, the facts that the verdict relies on and that the history does not state.
 	Assumptions []string
+
+	bug error // of a Starlark model; Judge returns it in place of the judgement
 }
 
 // An Example shows one anomaly.
@@ -162,7 +164,7 @@ func abridged(text string, most int) string {
 }
 
 // Judge judges operations in Jepsen's words, as a stream, in any order. An error is one of reading, or a
-// *history.SyntaxError for an operation that the model does not know.
+// *history.SyntaxError for an operation that the model does not know, or wraps ErrModelBug.
 //
 // Where every value is a pair of a key and a value, as jepsen.independent has it, each key is a history of its own.
 func (m Model) Judge(ops iter.Seq2[history.Op, error], q Question) (Judgement, error) {
@@ -201,7 +203,11 @@ func (m Model) Judge(ops iter.Seq2[history.Op, error], q Question) (Judgement, e
 			return Judgement{}, err
 		}
 	}
-	return s.judgement(), nil
+	j := s.judgement()
+	if j.bug != nil {
+		return Judgement{}, j.bug
+	}
+	return j, nil
 }
 
 // named is the name of a thing that stands in maps as a key too, where JSON makes a text of a number: 1 and "1" are one.

@@ -289,6 +289,9 @@ func (s *splitter) answer() Judgement {
 			return *over
 		}
 		one := s.pieces[key].answer()
+		if one.bug != nil {
+			return one
+		}
 		if one.Verdict == history.NotJudged {
 			one.Verdict = history.Undetermined
 		}

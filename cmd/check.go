@@ -27,6 +27,7 @@ of lab run. RUN is a run folder; the default is the last run. check changes no f
 lab can audit the disks of its nodes, those verdicts are printed too, as F1 and so on.
 
 With --model, check judges history files. lab list checkers shows each model's operations.
+The model may also be your own, in a Starlark file whose name ends in .star.
 A file may be Jepsen's history.edn, history.txt or jepsen.log, the same events as JSON,
 Porcupine's operations or events as JSON, or a run folder or its history.jsonl. It may be
 UTF-8 or UTF-16, plain or gzipped; - is standard input. Each file is a separate history,
@@ -51,6 +52,7 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 		Example: `  lab check
   lab check store/LAB/20260102T150405Z-7 --format json
   lab check --model cas-register --initial 0 history.edn
+  lab check --model stock.star history.jsonl
   lab check --model kv --merge client-*.json
   lab check --model list-append --consistency snapshot-isolation *.jsonl.gz
   lab check --model list-append --pictures pictures history.jsonl

@@ -37,7 +37,7 @@ var questionFlags = []string{"initial", "null-read", "failed-cas", "consistency"
 
 func (q *question) flags(c *cobra.Command) {
 	f := c.Flags()
-	f.StringVar(&q.model, "model", "", "judge history files by this `model` (lab list checkers)")
+	f.StringVar(&q.model, "model", "", "judge history files by this `model` (lab list checkers), or by your own in a .star file")
 	f.StringVar(&q.initial, "initial", "", "the initial `value` of a register, counter, bank, linearizable collection or mutex; "+
 		"{\"x\":0,\"y\":0} for several registers or accounts")
 	f.StringVar(&q.nullRead, "null-read", "", "what a read of null observed, `initial|unobserved`: the initial state, or nothing "+
@@ -72,9 +72,31 @@ func modelNames() []string {
 	return names
 }
 
+// starlarkModel loads the user's model from the file that --model names.
+func (q *question) starlarkModel() (checker.Model, error) {
+	if q.initial != "" || q.nullRead != "" || q.failedCAS != "nothing" {
+		return checker.Model{}, badly("--initial, --null-read and --failed-cas do not apply to a Starlark model; its init and step decide")
+	}
+	source, err := labs.ReadFile(q.model)
+	if err != nil {
+		return checker.Model{}, badly("cannot read %s: %w", q.model, cause(err))
+	}
+	program, err := checker.LoadStarlark(q.model, source)
+	if err != nil {
+		return checker.Model{}, badly("%w", err)
+	}
+	return program.Model(), nil
+}
+
 // ask checks what was typed.
 func (q *question) ask() (m checker.Model, asked checker.Question, err error) {
 	m, ok := checker.ModelNamed(q.model)
+	if strings.EqualFold(filepath.Ext(q.model), ".star") {
+		if m, err = q.starlarkModel(); err != nil {
+			return m, asked, err
+		}
+		ok = true
+	}
 	if !ok && txn.KnownModel(q.model) {
 		return m, asked, badly("%s is a consistency model, which transactions keep: --model list-append --consistency %s, or --model rw-register", q.model, txn.Plain(q.model))
 	}
@@ -242,6 +264,9 @@ func (q *question) judgeHistory(ctx context.Context, m checker.Model, asked chec
 		case err := <-failed:
 			if crash := (*labs.Crash)(nil); errors.As(err, &crash) {
 				return judged{}, err
+			}
+			if errors.Is(err, checker.ErrModelBug) {
+				return judged{}, badly("%s was not judged: %w", name, err)
 			}
 			return judged{}, misread(name, err)
 		case r = <-found:

@@ -26,6 +26,20 @@ type Jepsen struct {
 	Origin *Origin
 	// Uninvoked is set in Op.In if the file has only the completion of the operation. Op.Call is then a lower bound.
 	Uninvoked bool
+
+	body *Value // see Body
+}
+
+// Body returns the whole request or reply, if the file has operations and not events. The fields of Porcupine's structs
+// are in lower case. After the call, Origin.Assumptions no longer lists the fields that Value omits.
+func (j Jepsen) Body() (body Value, ok bool) {
+	if j.body == nil {
+		return Value{}, false
+	}
+	if j.Origin != nil {
+		j.Origin.all.bodiesRead = true
+	}
+	return *j.body, true
 }
 
 // JepsenJSON reads a history from Jepsen's tools with an event a line:

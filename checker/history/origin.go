@@ -19,6 +19,9 @@ func (o *Origin) Assumptions() []string {
 		return nil
 	}
 	list := slices.Clone(o.all.sentences)
+	if o.all.bodiesRead {
+		list = slices.DeleteFunc(list, func(s string) bool { return slices.Contains(o.all.ignored, s) })
+	}
 	for kind, t := range o.all.tallies {
 		switch {
 		case t.n == 1:
@@ -57,8 +60,10 @@ func (e *FileError) Unwrap() error { return e.Err }
 
 // notes collects what the reader of one history assumed.
 type notes struct {
-	sentences []string
-	tallies   [len(noteTexts)]struct {
+	sentences  []string
+	ignored    []string // the sentences about fields that only Jepsen.Body has
+	bodiesRead bool
+	tallies    [len(noteTexts)]struct {
 		n, line int
 		origin  *Origin
 	}

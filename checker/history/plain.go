@@ -55,6 +55,7 @@ func inJepsen(ops []Op, at []place, from *Origin) []Op {
 		}
 	}
 	told := make([]Op, 0, len(ops))
+	bodies := make([][2]Value, len(ops))
 	for i, op := range ops {
 		in, _ := op.In.(Value)
 		out, answered := op.Out.(Value)
@@ -66,6 +67,8 @@ func inJepsen(ops []Op, at []place, from *Origin) []Op {
 			j.Line, j.Col = at[i].line, at[i].column
 		}
 		a := j
+		bodies[i] = [2]Value{in, out}
+		j.body, a.body = &bodies[i][0], &bodies[i][1]
 		if steps := in.Get("ops"); steps.Kind == List {
 			j.Value = microOps(steps, Value{}, lists)
 			a.Value = microOps(steps, out.Get("results"), lists)

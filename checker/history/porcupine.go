@@ -34,6 +34,17 @@ func fieldsOf(v Value) fields {
 	return f
 }
 
+// lowerFields returns a struct with the names of its fields in lower case, and any other value unchanged.
+func lowerFields(v Value) *Value {
+	if v.Kind == Map {
+		v.list = slices.Clone(v.list)
+		for i := 0; i < len(v.list); i += 2 {
+			v.list[i].text = strings.ToLower(v.list[i].text)
+		}
+	}
+	return &v
+}
+
 // take removes and returns the first of the named fields that exists.
 func (f fields) take(names ...string) (v Value, found bool) {
 	for _, name := range names {
@@ -142,6 +153,7 @@ func (c *porcupineCall) operation(n int, o *Origin) (Op, error) {
 	at := placeOf(c.at)
 	asked := Jepsen{F: f, Value: value, Event: n, Line: at.line, Col: at.column, Origin: o}
 	answered := asked
+	asked.body, answered.body = lowerFields(c.input), lowerFields(c.output)
 	if version, there := in.take("version"); there && f == "put" {
 		asked.More = &Value{Kind: Map, list: []Value{Word("version"), version}}
 	}
@@ -251,7 +263,11 @@ func (f fields) ignore(of string, o *Origin) {
 	slices.Sort(names)
 	for _, name := range names {
 		if len(o.all.sentences) < most {
-			o.assume(fmt.Sprintf("the field %s of an %s does not affect the result", strconv.Quote(name), of))
+			sentence := fmt.Sprintf("the field %s of an %s does not affect the result", strconv.Quote(name), of)
+			if !slices.Contains(o.all.ignored, sentence) {
+				o.all.ignored = append(o.all.ignored, sentence)
+			}
+			o.assume(sentence)
 		}
 	}
 }

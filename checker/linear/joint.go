@@ -140,7 +140,7 @@ func joint[S comparable](model func(key string) Model[S], keys []string) Model[s
 		start.WriteString(p.encode(models[i].Init))
 	}
 	of := func(in any) int { return position[models[0].Key(in)] }
-	j := Model[string]{Name: models[0].Name, Init: start.String(), part: of}
+	j := Model[string]{Name: models[0].Name, Init: start.String(), part: of, Opaque: models[0].Opaque}
 	if models[0].Branch == nil {
 		j.Step = func(all string, in, out any) (string, error) {
 			i := of(in)

@@ -61,6 +61,10 @@ type Model[S comparable] struct {
 	// last before it, and counterexamples are much smaller.
 	Overwrites bool
 
+	// Opaque says that any operation may depend on any other, so that no operation can be left out of a counterexample.
+	// A failure is then explained by the first operation that no order accepts, and has no picture.
+	Opaque bool
+
 	// Exact are checks that decide in polynomial time, tried in order before the search. Each may decline.
 	Exact []Exact
 
@@ -234,7 +238,11 @@ func check[S comparable](model func(key string) Model[S], ops []Op, b Budget) Re
 	}
 	r.Key = keys[worst]
 	part := parts[worst]
-	if f.Verdict == history.Fail {
+	if f.Verdict == history.Fail && m.Opaque {
+		for _, i := range f.Ops {
+			r.Ops = append(r.Ops, part[i].Index)
+		}
+	} else if f.Verdict == history.Fail {
 		b.Race = false // an explanation tries many small parts
 		small, reason := m.explained(part, f.Finding, b)
 		for _, o := range small {
@@ -276,8 +284,17 @@ func judge[S comparable](m *Model[S], ops []Op, b Budget) verdict {
 		if b.Race && len(ops) <= raced && !ties {
 			return m.race(ops, b, steps)
 		}
-		f = m.search(ops, b)
+		swept := false
+		if m.Opaque {
+			f, swept = m.sweep(ops, b)
+		}
+		if !swept {
+			f = m.search(ops, b)
+		}
 		f.Steps += steps
+	}
+	if m.Opaque && f.Verdict == history.Fail {
+		f.Ops, f.Reason = around(ops, f), m.words(ops, f)
 	}
 	return verdict{f.Finding, "search"}
 }

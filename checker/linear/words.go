@@ -2,6 +2,7 @@ package linear
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -59,6 +60,25 @@ func spent(what string, budget, stage, stages int) string {
 	return fmt.Sprintf("the search gave up after %d %s, with %d of %d returned operations in order: nothing is known", budget, what, stage, stages)
 }
 
+// around returns the positions of the operation that no order accepts, of those that may directly precede it, and of a few
+// that overlap it.
+func around[S comparable](ops []Op, f found[S]) []int {
+	const most = 8
+	near, stuck := []int{f.stuck}, &ops[f.stuck]
+	for _, w := range f.ways {
+		if w.last >= 0 {
+			near = append(near, w.last)
+		}
+	}
+	for i := range ops {
+		if o := &ops[i]; len(near) < most && o.Outcome == history.OK && o.Call <= end(stuck) && end(o) >= stuck.Call {
+			near = append(near, i)
+		}
+	}
+	slices.Sort(near)
+	return slices.Compact(near)
+}
+
 // words explains why a set of operations, already as small as it can be, has no order.
 func (m *Model[S]) words(ops []Op, f found[S]) string {
 	o := &ops[f.stuck]
@@ -85,7 +105,9 @@ func (m *Model[S]) words(ops []Op, f found[S]) string {
 		return said + " cannot happen in any order of these operations that respects real time"
 	}
 	last := ""
-	if len(ops) > 2 {
+	if m.Opaque && len(ops) > 2 {
+		last = ", and no other order of the earlier operations allows it"
+	} else if len(ops) > 2 {
 		last = fmt.Sprintf(", in whatever order these %d operations happened", len(ops))
 	}
 	return said + " cannot happen: " + strings.Join(ways, ", or ") + last

@@ -1,0 +1,286 @@
+// Package star runs a model that a user wrote in Starlark: its generator of operations, and its sequential specification.
+package star
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"unicode/utf8"
+
+	"go.starlark.net/lib/json"
+	"go.starlark.net/lib/math"
+	"go.starlark.net/resolve"
+	"go.starlark.net/starlark"
+	"go.starlark.net/syntax"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+const (
+	maxSource    = 1 << 20   // bytes of a file
+	maxCallSteps = 1_000_000 // of one call of a function, and of the top level of the file
+)
+
+// ErrBug is in the chain of every error that the model's own code causes.
+var ErrBug = errors.New("bug in the model")
+
+type bug string
+
+func (b bug) Error() string { return string(b) }
+func (b bug) Unwrap() error { return ErrBug }
+
+// A Program is a loaded file. Its globals are frozen, so it is safe for concurrent use.
+type Program struct {
+	Name string
+	// MentionsKey reports whether the source has the string "key", so that step may handle several keys itself.
+	MentionsKey bool
+
+	init                       starlark.Value
+	step, generate, key, final *starlark.Function // only step is never nil
+}
+
+// A marker is a value that equals only itself.
+type marker string
+
+const (
+	unknown  marker = "UNKNOWN"  // the result of an operation that has no reply
+	noReturn marker = "<return>" // what step returns if it ends without a return statement
+)
+
+func (m marker) String() string        { return string(m) }
+func (m marker) Type() string          { return string(m) }
+func (m marker) Freeze()               {}
+func (m marker) Truth() starlark.Bool  { return true }
+func (m marker) Hash() (uint32, error) { return starlark.String(m).Hash() }
+
+// alternatives are the states of which the object may have any one.
+type alternatives struct{ starlark.Tuple }
+
+func (alternatives) Type() string { return "either" }
+
+// A rejection is the error of a call of fail.
+type rejection string
+
+func (r rejection) Error() string { return string(r) }
+
+func predeclared() starlark.StringDict {
+	return starlark.StringDict{
+		string(unknown): unknown, string(noReturn): noReturn, "json": json.Module, "math": math.Module,
+		"fail": builtin("fail", func(args starlark.Tuple) (starlark.Value, error) {
+			var words []string
+			for _, arg := range args {
+				text, ok := starlark.AsString(arg)
+				if !ok {
+					text = arg.String()
+				}
+				words = append(words, text)
+			}
+			return nil, rejection(brief(strings.Join(words, " ")))
+		}),
+		"either": builtin("either", func(args starlark.Tuple) (starlark.Value, error) {
+			if len(args) == 0 {
+				return nil, errors.New("either needs at least one state")
+			}
+			return alternatives{append(starlark.Tuple{}, args...)}, nil
+		}),
+	}
+}
+
+// builtin returns a function that takes only positional arguments.
+func builtin(name string, f func(starlark.Tuple) (starlark.Value, error)) *starlark.Builtin {
+	return starlark.NewBuiltin(name, func(
+		_ *starlark.Thread, _ *starlark.Builtin, args starlark.Tuple, named []starlark.Tuple,
+	) (starlark.Value, error) {
+		if len(named) > 0 {
+			return nil, fmt.Errorf("%s takes no named arguments", name)
+		}
+		return f(args)
+	})
+}
+
+// Load runs the top level of a file, which may be UTF-8 or UTF-16. Errors start with name and a line.
+func Load(name string, source []byte) (*Program, error) {
+	p := &Program{Name: name}
+	text, err := p.decode(source)
+	if err != nil {
+		return nil, err
+	}
+	options := syntax.FileOptions{Set: true, While: true, TopLevelControl: true, GlobalReassign: true, Recursion: true}
+	file, err := options.Parse(name, text, 0)
+	if err != nil {
+		return nil, p.syntaxError(text, err)
+	}
+	rejects := p.prepare(file)
+	builtins := predeclared()
+	compiled, err := starlark.FileProgram(file, builtins.Has)
+	if err != nil {
+		return nil, p.syntaxError(text, err)
+	}
+	thread := newThread()
+	globals, err := compiled.Init(thread, builtins)
+	if err != nil {
+		return nil, p.explain(err, thread, 1, "")
+	}
+	globals.Freeze()
+	if err := p.bind(globals); err != nil {
+		return nil, err
+	}
+	if !rejects {
+		return nil, p.bugIn(p.step, "the model never calls fail, so it would accept every history")
+	}
+	return p, nil
+}
+
+func (p *Program) decode(source []byte) (string, error) {
+	if len(source) > maxSource {
+		return "", bug(fmt.Sprintf("%s: the file is larger than the limit of %d MiB", p.Name, maxSource>>20))
+	}
+	data, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), source)
+	if err != nil {
+		return "", bug(fmt.Sprintf("%s: %v", p.Name, err))
+	}
+	text := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(data))
+	for i, line := range strings.Split(text, "\n") {
+		if !utf8.ValidString(line) || strings.ContainsRune(line, 0) {
+			return "", p.bugAt(i+1, "the line is not valid UTF-8: save the file as UTF-8")
+		}
+	}
+	return text, nil
+}
+
+// prepare makes step return noReturn where it would return None implicitly, because None is also a valid state. It
+// reports whether the file refers to fail.
+func (p *Program) prepare(file *syntax.File) (rejects bool) {
+	syntax.Walk(file, func(n syntax.Node) bool {
+		switch n := n.(type) {
+		case *syntax.Ident:
+			rejects = rejects || n.Name == "fail"
+		case *syntax.Literal:
+			p.MentionsKey = p.MentionsKey || n.Value == "key"
+		}
+		return true
+	})
+	for _, statement := range file.Stmts {
+		if def, ok := statement.(*syntax.DefStmt); ok && def.Name.Name == "step" {
+			result := &syntax.Ident{NamePos: def.Def, Name: string(noReturn)}
+			def.Body = append(def.Body, &syntax.ReturnStmt{Return: def.Def, Result: result})
+		}
+	}
+	return rejects
+}
+
+// bind finds the globals that lab calls, and checks their parameters.
+func (p *Program) bind(globals starlark.StringDict) error {
+	if p.init = globals["init"]; p.init == nil {
+		return p.bugAt(1, "the file does not define init, the first state: write init = 0, for example")
+	}
+	if globals["step"] == nil {
+		return p.bugAt(1, "the file does not define step(state, op, result)")
+	}
+	var init *starlark.Function
+	for _, want := range []struct {
+		name, form  string
+		least, most int
+		into        **starlark.Function
+	}{
+		{"step", "step(state, op, result)", 3, 3, &p.step},
+		{"generate", "generate(rand)", 1, 1, &p.generate},
+		{"key", "key(op)", 1, 1, &p.key},
+		{"final", "final() or final(key)", 0, 1, &p.final},
+		{"init", "init() or init(key)", 0, 1, &init},
+	} {
+		f, ok := globals[want.name].(*starlark.Function)
+		switch {
+		case !ok && (globals[want.name] == nil || want.name == "init"):
+		case !ok:
+			return p.bugAt(1, "%s must be a function: %s", want.name, want.form)
+		case f.NumParams() < want.least || f.NumParams() > want.most:
+			return p.bugIn(f, "the function must have the form %s", want.form)
+		case want.least == 0 && f.NumParams() == 1 && p.key == nil:
+			return p.bugIn(f, "%s(key) needs the function key(op)", want.name)
+		default:
+			*want.into = f
+		}
+	}
+	return nil
+}
+
+// pythonOnly matches a line that is Python but not Starlark.
+var pythonOnly = regexp.MustCompile(`^\s*(import|from|assert|raise|try|class|global)\b|\bis\b|\bf["']|\*\*\s*\d`)
+
+func (p *Program) syntaxError(text string, err error) error {
+	line, message := 1, err.Error()
+	if list, ok := errors.AsType[resolve.ErrorList](err); ok {
+		line, message = int(list[0].Pos.Line), list[0].Msg
+	} else if e, ok := errors.AsType[syntax.Error](err); ok {
+		line, message = int(e.Pos.Line), e.Msg
+		if lines := strings.Split(text, "\n"); line >= 1 && line <= len(lines) && pythonOnly.MatchString(lines[line-1]) {
+			message += " (Starlark has no import, assert, raise, try, class, global, is, ** or f-strings)"
+		}
+	}
+	return p.bugAt(line, "%s", message)
+}
+
+func newThread() *starlark.Thread {
+	thread := &starlark.Thread{Print: func(*starlark.Thread, string) {}}
+	thread.SetMaxExecutionSteps(maxCallSteps)
+	return thread
+}
+
+// call calls a function of the file. It returns the error as a bug.
+func (p *Program) call(f *starlark.Function, args ...starlark.Value) (starlark.Value, error) {
+	thread := newThread()
+	v, err := starlark.Call(thread, f, args, nil)
+	if err != nil {
+		return nil, p.explain(err, thread, int(f.Position().Line), ", in "+f.Name()+arguments(args))
+	}
+	return v, nil
+}
+
+func arguments(args starlark.Tuple) string {
+	var texts []string
+	for _, arg := range args {
+		texts = append(texts, brief(arg.String()))
+	}
+	return "(" + strings.Join(texts, ", ") + ")"
+}
+
+// explain returns an error of the interpreter as a bug at its innermost line, or else at the given line.
+func (p *Program) explain(err error, thread *starlark.Thread, line int, context string) error {
+	message := brief(err.Error())
+	if thread.ExecutionSteps() >= maxCallSteps {
+		message = fmt.Sprintf("the code ran for more than the limit of %d steps", maxCallSteps)
+	} else if strings.Contains(message, "frozen") {
+		message += " (global values cannot change)"
+	}
+	return p.bugAt(lineOf(err, line), "%s%s", message, context)
+}
+
+func lineOf(err error, line int) int {
+	if e, ok := errors.AsType[*starlark.EvalError](err); ok {
+		for _, frame := range e.CallStack {
+			if frame.Pos.Line > 0 {
+				line = int(frame.Pos.Line)
+			}
+		}
+	}
+	return line
+}
+
+func (p *Program) bugAt(line int, format string, args ...any) error {
+	return bug(fmt.Sprintf("%s:%d: %s", p.Name, line, fmt.Sprintf(format, args...)))
+}
+
+func (p *Program) bugIn(f *starlark.Function, format string, args ...any) error {
+	return p.bugAt(int(f.Position().Line), format, args...)
+}
+
+// brief returns text on one line of limited length.
+func brief(text string) string {
+	const most = 200 // bytes
+	if len(text) > most {
+		text = strings.ToValidUTF8(text[:most], "") + "..."
+	}
+	return strings.Join(strings.Fields(text), " ")
+}
