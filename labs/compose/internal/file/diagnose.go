@@ -27,6 +27,7 @@ func (l *loading) diagnose(ctx context.Context, err error) {
 	for _, d := range l.documents {
 		b.variables = d.variables
 		if path, message := b.search([]*node{d.root}); path != nil {
+			message = strings.Replace(goField.ReplaceAllString(message, ""), "a array", "a list", 1)
 			if field := fieldName(path); !strings.Contains(message, field) {
 				message = field + ": " + message
 			}
@@ -168,6 +169,9 @@ func (b *blame) load(path []*node) string {
 
 // noise matches the parts of an error that change when a value is loaded alone: the file, and indexes in lists.
 var noise = regexp.MustCompile(`^validating .*?: |^decoding failed .*:\n|\[\d+\]|([a-z_])\.\d+\b`)
+
+// goField matches the name of a field as the decoder of compose-go spells it.
+var goField = regexp.MustCompile(`^'\w+\[[^']*' `)
 
 // cause returns the text of an error of compose-go on one line, without noise.
 func cause(err error) string {

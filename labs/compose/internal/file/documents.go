@@ -37,7 +37,7 @@ func (ds documents) errorf(field, hint, format string, args ...any) error {
 }
 
 func (ds documents) locate(field, hint string) position {
-	best, least := position{path: ds[len(ds)-1].root.at.path}, 2*len(field)+1
+	best, least := ds[len(ds)-1].root.at, 2*len(field)+1
 	seen := map[*node]bool{}
 	var search func(n *node, rest string)
 	search = func(n *node, rest string) {
@@ -218,7 +218,7 @@ func (l *loading) read(path string) (string, []*node, error) {
 	if l.files++; l.files > maxFiles {
 		return "", nil, position{path: path}.errorf("the project reads more than the limit of %d files", maxFiles)
 	}
-	text, err := readText(path)
+	text, err := ReadText(path)
 	if err != nil {
 		return "", nil, err
 	}

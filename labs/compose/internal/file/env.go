@@ -16,7 +16,7 @@ import (
 
 // readEnv adds the variables of an env file to into. A value may refer to outer, or else to into.
 func (l *loading) readEnv(path string, into, outer types.Mapping) error {
-	text, err := readText(path)
+	text, err := ReadText(path)
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (l *loading) resolveEnvironment(s *types.ServiceConfig, variables types.Map
 
 // readRawEnv reads lines of NAME=VALUE, without quoting or interpolation.
 func readRawEnv(path string, into types.Mapping) error {
-	text, err := readText(path)
+	text, err := ReadText(path)
 	for line := range strings.SplitSeq(text, "\n") {
 		if name, value, ok := strings.Cut(strings.TrimLeft(line, " \t"), "="); ok && !strings.HasPrefix(name, "#") {
 			into[name] = value

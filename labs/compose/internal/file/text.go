@@ -45,8 +45,8 @@ func shortPath(path string) string {
 	return path
 }
 
-// readText returns the text of a file as UTF-8 with LF line ends.
-func readText(path string) (string, error) {
+// ReadText returns the text of a file as UTF-8 with LF line ends.
+func ReadText(path string) (string, error) {
 	whole := position{path: path}
 	data, err := readLimited(path)
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {

@@ -221,20 +221,17 @@ var mark = regexp.MustCompile(`(?: at )?line (\d+)(?:, column \d+)?: `)
 // syntaxError rewrites an error of the YAML parser. It names the likely cause if the line shows one.
 func syntaxError(path, text string, err error) error {
 	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
-	message, first, last := strings.TrimPrefix(err.Error(), "yaml: "), 0, 0
-	for _, m := range mark.FindAllStringSubmatch(message, -1) {
-		last, _ = strconv.Atoi(m[1])
-		if last = max(1, min(last, len(lines))); first == 0 {
-			first = last
+	last := firstInvalidLine(lines, err)
+	parts := mark.Split(strings.TrimPrefix(err.Error(), "yaml: "), -1)
+	message := parts[len(parts)-1]
+	if marks := mark.FindAllStringSubmatch(err.Error(), -1); len(marks) == 2 {
+		start, _ := strconv.Atoi(marks[0][1])
+		if end, _ := strconv.Atoi(marks[1][1]); end < last { // some errors count lines from 0
+			start++
 		}
-	}
-	if last == 0 {
-		first, last = 1, firstInvalidLine(lines, err)
-	}
-	parts := mark.Split(message, -1)
-	message = parts[len(parts)-1]
-	if len(parts) > 2 && first != last {
-		message += " (" + parts[0] + " that starts on line " + strconv.Itoa(first) + ")"
+		if start < last {
+			message += " (" + parts[0] + " that starts on line " + strconv.Itoa(start) + ")"
+		}
 	}
 	for i := last; i >= max(1, last-1); i-- {
 		if cause := visibleCause(lines[i-1]); cause != "" {
@@ -249,8 +246,11 @@ func firstInvalidLine(lines []string, want error) int {
 	low, high := 1, len(lines)
 	for low < high {
 		middle := (low + high) / 2
-		err := yaml.Unmarshal([]byte(strings.Join(lines[:middle], "\n")), new(yaml.Node))
-		if err != nil && err.Error() == want.Error() {
+		var err error
+		for decoder := yaml.NewDecoder(strings.NewReader(strings.Join(lines[:middle], "\n") + "\n")); err == nil; {
+			err = decoder.Decode(new(yaml.Node))
+		}
+		if err.Error() == want.Error() {
 			high = middle
 		} else {
 			low = middle + 1
