@@ -87,7 +87,7 @@ func (m *starModel) validate(d definition, c Config) error {
 		case f.Name == "setup" || f.Name == "leader" || f.Name == "hello":
 			return fmt.Errorf("%s generates the function %s, but lab calls that function itself: rename it", m.name, f.Name)
 		case f.Writing || len(m.writing) == 0:
-			missing = append(missing, "\n  "+f.signature())
+			missing = append(missing, "\n  "+f.Signature())
 		}
 	}
 	defined := func(f Function) bool { return (f.Writing || len(m.writing) == 0) && slices.Contains(c.Defined, f.Name) }
