@@ -10,6 +10,7 @@ require (
 	github.com/compose-spec/compose-go/v2 v2.16.2 // reads compose files as docker compose does
 	github.com/containerd/errdefs v1.0.0 // what kind of error the engine's client returned: not found is no failure of a removal
 	github.com/coreos/go-oidc/v3 v3.22.0 // in tests, a stranger who must accept identity's ID tokens
+	github.com/cpuguy83/dockercfg v0.3.2 // the logins of docker login, for pulls
 	github.com/crewjam/saml v0.6.3 // in tests, a stranger who must accept identity's SAML responses
 	github.com/distribution/reference v0.6.0 // what names an image, so that a mistake in --image is told before an engine is asked
 	github.com/docker/go-units v0.5.0 // sizes as people write them: 512MiB, 2GiB
@@ -22,11 +23,14 @@ require (
 	github.com/hashicorp/memberlist v0.7.0 // gossip among real nodes, a hint for nodes.Watcher
 	github.com/jackc/pgx/v5 v5.13.0 // the PostgreSQL adapter's client; its package pgconn never retries
 	github.com/landlock-lsm/go-landlock v0.11.2 // keeps programs that nobody trusts from all files but their own
+	github.com/moby/go-archive v0.3.3 // build contexts and copies of volumes, with owners and links as Docker keeps them
 	github.com/moby/moby/api v1.56.1 // the types of the engine's client
 	github.com/moby/moby/client v0.6.2 // what testcontainers-go has no call for: pause, signals, volumes, labels
+	github.com/moby/patternmatcher v0.6.1 // reads .dockerignore
 	github.com/nats-io/nats-server/v2 v2.14.8 // lab nats, the server of campaigns where there is none; in a benchmark, a stream beside one shard of the queue
 	github.com/nats-io/nats.go v1.55.0 // hands out the seeds of campaigns over JetStream
 	github.com/ncruces/go-sqlite3 v0.38.0 // the lakehouse's SQL, over tables of its own; its lab holds answers against plain ones
+	github.com/opencontainers/image-spec v1.1.1 // names the platform of a pull or a build
 	github.com/parquet-go/parquet-go v0.32.1 // the files in which the lakehouse keeps rows
 	github.com/rabbitmq/amqp091-go v1.17.0 // asks RabbitMQ, whose protocol is a long one
 	github.com/redis/go-redis/v9 v9.24.0 // the Redis adapter's client, with retries off
@@ -34,7 +38,7 @@ require (
 	github.com/sirupsen/logrus v1.10.1 // the logger of compose-go, which is silenced while a compose file is read
 	github.com/spf13/cobra v1.10.2 // commands, help and shell completion
 	github.com/spf13/pflag v1.0.9 // cobra's flags, named for the types of its errors, from which cmd makes sentences
-	github.com/testcontainers/testcontainers-go v0.44.0 // builds images and makes containers
+	github.com/testcontainers/testcontainers-go v0.44.0 // makes containers
 	github.com/tetratelabs/wazero v1.12.0 // runs programs compiled to WebAssembly as nodes of the simulator
 	github.com/vishvananda/netlink v1.3.1 // delays packets by netem where the kernel has it
 	go.etcd.io/etcd/api/v3 v3.6.17 // etcd's gRPC stub and its typed errors, which tell a rejected request from an unknown outcome
@@ -66,7 +70,6 @@ require (
 	github.com/containerd/platforms v0.2.1 // indirect
 	github.com/coreos/go-semver v0.3.1 // indirect
 	github.com/coreos/go-systemd/v22 v22.5.0 // indirect
-	github.com/cpuguy83/dockercfg v0.3.2 // indirect
 	github.com/docker/go-connections v0.8.2 // indirect
 	github.com/ebitengine/purego v0.10.1 // indirect
 	github.com/felixge/httpsnoop v1.1.0 // indirect
@@ -101,8 +104,6 @@ require (
 	github.com/miekg/dns v1.1.73 // indirect
 	github.com/minio/highwayhash v1.0.4 // indirect
 	github.com/moby/docker-image-spec v1.3.1 // indirect
-	github.com/moby/go-archive v0.3.3 // indirect
-	github.com/moby/patternmatcher v0.6.1 // indirect
 	github.com/moby/sys/sequential v0.7.0 // indirect
 	github.com/moby/sys/user v0.4.1 // indirect
 	github.com/moby/sys/userns v0.1.0 // indirect
@@ -113,7 +114,6 @@ require (
 	github.com/ncruces/go-sqlite3-wasm/v6 v6.7.35401 // indirect
 	github.com/ncruces/julianday v1.0.0 // indirect
 	github.com/opencontainers/go-digest v1.0.0 // indirect
-	github.com/opencontainers/image-spec v1.1.1 // indirect
 	github.com/parquet-go/bitpack v1.0.3 // indirect
 	github.com/parquet-go/jsonlite v1.5.5 // indirect
 	github.com/pierrec/lz4/v4 v4.1.33 // indirect

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 )
 
 // A way is one to spoil a file of that size at a place that holds something.
@@ -57,8 +58,9 @@ var errOther = errors.New("it has one page alone")
 
 const places = 64 // that are tried, since a file may have been given room that it does not use
 
-// damage spoils something below a folder, in a way that the seed draws, and says what it did.
-func damage(dir, kind string, seed uint64) (did string, err error) {
+// damage spoils something below a folder, in a way that the seed draws, and says what it did. It skips the files that
+// were last modified before since.
+func damage(dir, kind string, seed uint64, since time.Time) (did string, err error) {
 	k := slices.IndexFunc(ways, func(w way) bool { return w.name == kind })
 	if k < 0 {
 		return "", fmt.Errorf("powerfs: files of others cannot suffer %q", kind)
@@ -74,7 +76,7 @@ func damage(dir, kind string, seed uint64) (did string, err error) {
 			return err
 		}
 		info, err := e.Info()
-		if err == nil && info.Size() > 0 {
+		if err == nil && info.Size() > 0 && !info.ModTime().Before(since) {
 			all, sum = append(all, found{path, info.Size()}), sum+info.Size()
 		}
 		return err
@@ -113,7 +115,7 @@ func damage(dir, kind string, seed uint64) (did string, err error) {
 			return "", fmt.Errorf("powerfs: %s: %w", kind, err)
 		}
 	}
-	return "", errors.New("powerfs: there is nothing on this disk to spoil")
+	return "", ErrNothingStored
 }
 
 // used says whether there is anything but zeros around a byte.

@@ -19,8 +19,9 @@ type FS struct {
 	at   string
 	stop chan struct{}
 
-	mu   sync.Mutex
-	conn *connection
+	mu     sync.Mutex
+	conn   *connection
+	filled time.Time // when Reset last ended
 }
 
 // Mount is MountModel with the model "ext4".
@@ -131,9 +132,25 @@ func (f *FS) Lose(draw *rand.Rand) (all []Loss, err error) {
 // Wipe removes all files. No program may be using one.
 func (f *FS) Wipe() error { return f.renewed(f.disk.wipe) }
 
+// Reset removes all files and calls fill with the folder that stores them. The files that fill creates are durable, and
+// Damage skips them until a program modifies them. No program may be using a file.
+func (f *FS) Reset(fill func(dir string) error) error {
+	return f.renewed(func() error {
+		if err := f.disk.wipe(); err != nil {
+			return err
+		}
+		defer func() { f.filled = time.Now() }()
+		return fill(f.Dir())
+	})
+}
+
+// Dir returns the folder that stores the files. The process that serves the file system reads them there: a process
+// that is killed while it waits for its own answer never ends.
+func (f *FS) Dir() string { return f.disk.store.files }
+
 // Damage spoils what is durable, in a way that the seed draws, and says what it did. No program may be using a file.
 func (f *FS) Damage(kind string, seed uint64) (did string, err error) {
-	err = f.renewed(func() (err error) { did, err = damage(f.disk.store.files, kind, seed); return err })
+	err = f.renewed(func() (err error) { did, err = damage(f.disk.store.files, kind, seed, f.filled); return err })
 	return did, err
 }
 

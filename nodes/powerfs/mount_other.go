@@ -33,6 +33,12 @@ func (*FS) Lose(*rand.Rand) ([]Loss, error) { return nil, errSystem }
 // Wipe says that it cannot.
 func (*FS) Wipe() error { return errSystem }
 
+// Reset returns an error.
+func (*FS) Reset(func(string) error) error { return errSystem }
+
+// Dir returns "".
+func (*FS) Dir() string { return "" }
+
 // Damage says that it cannot.
 func (*FS) Damage(string, uint64) (string, error) { return "", errSystem }
 

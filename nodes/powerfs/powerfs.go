@@ -5,6 +5,7 @@
 package powerfs
 
 import (
+	"errors"
 	"time"
 
 	"faultlab/nodes/internal/crashfs"
@@ -14,6 +15,9 @@ const (
 	page   = crashfs.PageSize
 	sector = crashfs.SectorSize
 )
+
+// ErrNothingStored is the error of Damage on a disk without data that it could corrupt.
+var ErrNothingStored = errors.New("powerfs: there is nothing on this disk to spoil")
 
 // Faults are how a disk works while it is in trouble. The zero value is a disk that works.
 type Faults struct {

@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net/netip"
 	"strings"
 	"time"
@@ -57,14 +56,11 @@ type Cluster struct {
 	can     holder.Abilities
 	members []*member
 	index   map[nodes.ID]*member
-	byAddr  map[netip.Addr]*member
-	draw    *rand.Rand // for clients' links
 
 	numbers map[nodes.ID]uint64 // requests of each client so far
 	calls   map[nodes.ID]*call
 	harms   []*harm
-	clients map[nodes.Link][]nodes.Quality // of the harms, those to links with clients
-	stuck   []stuck
+	clients *clientLinks
 	dark    map[nodes.ID]bool // without power, until it boots: nothing from it counts
 	broken  []*nodes.Broken
 	probes  uint64
@@ -134,12 +130,11 @@ func begin(spec nodes.Spec, find func(context.Context, *engine) (*image, error))
 	}
 	c := &Cluster{
 		Loop: live.New(), spec: spec, codec: codec, engine: e, run: newRun(), image: image, theirs: theirs,
-		index: map[nodes.ID]*member{}, byAddr: map[netip.Addr]*member{},
-		draw:    rand.New(rand.NewPCG(spec.Seed, 0xd0cce7)),
+		index:   map[nodes.ID]*member{},
 		numbers: map[nodes.ID]uint64{}, calls: map[nodes.ID]*call{}, dark: map[nodes.ID]bool{},
 		forgets: spec.Settings[nodes.Fsync] == nodes.Ignored,
 	}
-
+	c.clients = newClientLinks(c.Loop, spec.Seed)
 	for _, who := range spec.Topology.Members {
 		if c.index[who.ID] != nil || who.ID == "" || who.ID == nodes.Clients || strings.ContainsAny(string(who.ID), ":/ ") {
 			return nil, fmt.Errorf("docker: a node needs a name of its own, not %q", who.ID)
@@ -218,7 +213,6 @@ func (c *Cluster) bringUp(ctx context.Context, image string) error {
 	}
 	addresses := map[nodes.ID]string{}
 	for _, m := range c.members {
-		c.byAddr[m.pair.ip] = m
 		addresses[m.id] = netip.AddrPortFrom(m.pair.ip, nodePort).String()
 	}
 	return together(c.members, func(m *member) error {
@@ -286,7 +280,7 @@ func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 	if err != nil {
 		panic(err)
 	}
-	c.carry(nodes.Link{From: nodes.Clients, To: to}, nodes.Link{From: from.ID, To: to}, func() { m.send(line) })
+	c.clients.carry(nodes.Link{From: nodes.Clients, To: to}, nodes.Link{From: from.ID, To: to}, func() { m.send(line) })
 }
 
 // answer ends a call unless it has ended.
@@ -303,7 +297,7 @@ func (c *Cluster) replied(m *member, id nodes.ID, reply any) {
 	if k == nil || c.dark[m.id] {
 		return
 	}
-	c.carry(nodes.Link{From: m.id, To: nodes.Clients}, nodes.Link{From: m.id, To: k.from}, func() { c.answer(id, reply, true) })
+	c.clients.carry(nodes.Link{From: m.id, To: nodes.Clients}, nodes.Link{From: m.id, To: k.from}, func() { c.answer(id, reply, true) })
 }
 
 // Run handles all that happens up to and including that time. If a node broke it is down from then on, and Run returns

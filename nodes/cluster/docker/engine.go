@@ -9,6 +9,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/containerd/errdefs"
@@ -26,7 +27,8 @@ import (
 
 // An engine is a Docker engine: what starts and removes containers.
 type engine struct {
-	provider *testcontainers.DockerProvider
+	// provider is created on first use, because that changes the settings of testcontainers-go for the whole process.
+	provider func() (*testcontainers.DockerProvider, error)
 	api      client.APIClient
 	arch     string // "amd64"
 	version  string
@@ -76,8 +78,8 @@ func connect(ctx context.Context) (*engine, error) {
 			return nil, elsewhere(host)
 		}
 	}
-	e.provider, err = provide(at, api)
-	return e, err
+	e.provider = sync.OnceValues(func() (*testcontainers.DockerProvider, error) { return provide(at, api) })
+	return e, nil
 }
 
 // noEngine says in one sentence why there is no engine.
@@ -128,6 +130,11 @@ func labels(run string, id nodes.ID) map[string]string {
 // network makes the network of a cluster.
 func (e *engine) network(ctx context.Context, run string) error {
 	_, err := e.api.NetworkCreate(ctx, run, client.NetworkCreateOptions{Driver: "bridge", Labels: labels(run, "")})
+	return networkError(err)
+}
+
+// networkError explains why a network was not created. It returns nil for nil.
+func networkError(err error) error {
 	if err != nil && (strings.Contains(err.Error(), "address pool") || strings.Contains(err.Error(), "subnet")) {
 		return &Cannot{"the Docker engine has no subnet left for a network (" + oneLine(err.Error()) + ")", "run: docker network prune"}
 	}
@@ -241,17 +248,44 @@ func port(n int) string { return strconv.Itoa(n) + "/tcp" }
 
 // start makes a container and starts it.
 func (e *engine) start(ctx context.Context, r testcontainers.ContainerRequest) (id string, err error) {
-	c, err := e.provider.CreateContainer(ctx, r)
+	provider, err := e.provider()
+	if err != nil {
+		return "", err
+	}
+	c, err := provider.CreateContainer(ctx, r)
 	if err == nil {
 		err = c.Start(ctx)
 	}
 	if err != nil {
-		if text := err.Error(); strings.Contains(text, "port is already allocated") || strings.Contains(text, "address already in use") {
-			return "", &Cannot{"a port that the Docker engine chose on 127.0.0.1 is in use (" + oneLine(text) + ")", "run it again, or free the port"}
+		if portTaken(err) {
+			return "", &Cannot{"a port that the Docker engine chose on 127.0.0.1 is in use (" + oneLine(err.Error()) + ")", "run it again, or free the port"}
 		}
 		return "", err
 	}
 	return c.GetContainerID(), nil
+}
+
+// portTaken reports whether a container did not start because a port that it publishes is in use.
+func portTaken(err error) bool {
+	text := err.Error()
+	return strings.Contains(text, "port is already allocated") || strings.Contains(text, "address already in use")
+}
+
+// discard removes a container and its anonymous volumes, even if it runs.
+func (e *engine) discard(ctx context.Context, id string) error {
+	_, err := e.api.ContainerRemove(ctx, id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
+	return absent(err)
+}
+
+// wait returns the exit status of a container as soon as it does not run.
+func (e *engine) wait(ctx context.Context, id string) (int, error) {
+	wait := e.api.ContainerWait(ctx, id, client.ContainerWaitOptions{Condition: container.WaitConditionNotRunning})
+	select {
+	case result := <-wait.Result:
+		return int(result.StatusCode), nil
+	case err := <-wait.Error:
+		return 0, err
+	}
 }
 
 // kill ends a node's process with SIGKILL and returns when it is gone. It is a no-op if there is none.

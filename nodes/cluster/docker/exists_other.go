@@ -19,3 +19,5 @@ func exists(pid int) bool {
 
 // apart has nothing to do: there are no sessions.
 func apart(*exec.Cmd) {}
+
+func clearUmask() {}

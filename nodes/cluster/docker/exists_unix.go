@@ -16,3 +16,7 @@ func exists(pid int) bool {
 
 // apart lets a process live on when the session that it was started in is ended.
 func apart(c *exec.Cmd) { c.SysProcAttr = &syscall.SysProcAttr{Setsid: true} }
+
+// clearUmask lets this process create files with any mode. powerfs needs that: the kernel has already applied the umask
+// of the program that creates a file.
+func clearUmask() { syscall.Umask(0) }

@@ -150,7 +150,7 @@ func (c *Cluster) foreignNode(ctx context.Context, id nodes.ID, beside pair) (st
 		Image: c.theirs.id, Name: c.run + "-" + string(id), Labels: labels(c.run, id),
 		Env: map[string]string{"LAB_LISTEN": "0.0.0.0:" + strconv.Itoa(nodePort), "LAB_DATA": "/data"}, Cmd: c.theirs.words,
 		HostConfigModifier: func(h *container.HostConfig) {
-			h.CapDrop, h.SecurityOpt = []string{"ALL"}, []string{"no-new-privileges"}
+			h.SecurityOpt = []string{"no-new-privileges"} // with the default capabilities, for chown and su
 			h.Mounts, h.LogConfig, h.PidsLimit = []mount.Mount{beside.data}, logs, ptr(int64(processesMax))
 			h.NetworkMode = container.NetworkMode("container:" + beside.holder)
 		},

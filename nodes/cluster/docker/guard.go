@@ -18,6 +18,7 @@ type guard struct {
 
 const (
 	allGone       = "gone\n"
+	guardAgain    = 3 * time.Second
 	guardPatience = 5 * time.Minute
 )
 
@@ -63,5 +64,10 @@ func Guard(run string, in io.Reader) error {
 	if err != nil {
 		return fmt.Errorf("remove what %s left: %w", run, err)
 	}
+	// The engine may still be creating something that the killed process requested, so look twice.
+	if err := e.remove(ctx, run); err != nil {
+		return err
+	}
+	time.Sleep(guardAgain)
 	return e.remove(ctx, run)
 }

@@ -15,7 +15,6 @@ import (
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
-	"github.com/testcontainers/testcontainers-go"
 )
 
 // dockerfile is docker/Dockerfile, which a test compares: the image is built from an installed program alone.
@@ -82,13 +81,9 @@ func (e *engine) build(ctx context.Context, repository, tag string, files []pack
 		return fmt.Errorf("docker: pack the image: %w", err)
 	}
 	var log strings.Builder
-	_, err := e.provider.BuildImage(ctx, &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
-		ContextArchive: bytes.NewReader(archive.Bytes()), Repo: repository, Tag: tag, KeepImage: true, BuildLogWriter: &log,
-		BuildOptionsModifier: func(o *client.ImageBuildOptions) {
-			o.Labels = map[string]string{labelImage: tag}
-			o.NetworkMode, o.ForceRemove = "none", true
-		},
-	}})
+	_, err := e.runBuild(ctx, &archive, &log, client.ImageBuildOptions{
+		Tags: []string{repository + ":" + tag}, Labels: map[string]string{labelImage: tag}, NetworkMode: "none",
+	})
 	if err != nil {
 		if step := failedStep(log.String()); step != nil {
 			return step

@@ -9,7 +9,6 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
-	"github.com/testcontainers/testcontainers-go"
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker/holder"
@@ -57,12 +56,7 @@ func (e *engine) theirHolder(ctx context.Context, run, image string, id nodes.ID
 		return pair{}, err
 	}
 	command := append([]string{"node-net", "--power", "--data", "/disk/data"}, flags...)
-	p, err := e.holding(ctx, run, image, mine, volume(made.Volume.Mountpoint), command, func(c *container.HostConfig) {
-		c.CapAdd = append(c.CapAdd, "SYS_ADMIN", "DAC_OVERRIDE", "DAC_READ_SEARCH", "CHOWN", "FOWNER", "MKNOD")
-		c.DeviceCgroupRules = []string{"c 10:237 rwm", "b 7:* rwm"} // loop devices, without which powerfs sees no syncfs
-		c.Devices = []container.DeviceMapping{{PathOnHost: "/dev/fuse", PathInContainer: "/dev/fuse", CgroupPermissions: "rwm"}}
-		c.SecurityOpt = append(c.SecurityOpt, "apparmor=unconfined")
-	})
+	p, err := e.holding(ctx, run, image, mine, volume(made.Volume.Mountpoint), command, allowMounting)
 	if cannot := (*Cannot)(nil); errors.As(err, &cannot) {
 		return p, err
 	}
@@ -79,6 +73,14 @@ func (e *engine) theirHolder(ctx context.Context, run, image string, id nodes.ID
 	return p, plain
 }
 
+// allowMounting gives a sidecar the privileges to mount and serve powerfs.
+func allowMounting(c *container.HostConfig) {
+	c.CapAdd = append(c.CapAdd, "SYS_ADMIN", "DAC_OVERRIDE", "DAC_READ_SEARCH", "CHOWN", "FOWNER", "FSETID", "MKNOD")
+	c.DeviceCgroupRules = []string{"c 10:237 rwm", "b 7:* rwm"} // loop devices, without which powerfs sees no syncfs
+	c.Devices = []container.DeviceMapping{{PathOnHost: "/dev/fuse", PathInContainer: "/dev/fuse", CgroupPermissions: "rwm"}}
+	c.SecurityOpt = append(c.SecurityOpt, "apparmor=unconfined")
+}
+
 // PowerFix is what a machine may lack for a Powered.
 const PowerFix = "load the module (sudo modprobe fuse), and let the engine keep its volumes on a shared mount (sudo mount --make-rshared /)"
 
@@ -92,7 +94,7 @@ func (c *Cluster) settled(ctx context.Context) error {
 	defer cancel()
 	mode, _ := crashfs.ParseMode(c.spec.DiskModel) // checked by modelledHolder
 	return together(c.members, func(m *member) error {
-		how := m.ails(c.forgets)
+		how := ails(m.disk, c.forgets)
 		_, err := m.holder.Do(ctx, holder.Request{Save: mode == crashfs.Ext4 || c.theirs.server, Ail: &how})
 		return err
 	})
@@ -116,28 +118,21 @@ func (e *engine) removeMounted(ctx context.Context, id string) error {
 	if unable != nil {
 		return errors.Join(err, unable)
 	}
-	c, unable := e.provider.CreateContainer(ctx, testcontainers.ContainerRequest{
-		Image: image, Labels: seen.Volume.Labels, Cmd: []string{"node-net", "--unmount", "--data", "/disk/data"},
-		HostConfigModifier: func(c *container.HostConfig) {
-			c.CapDrop, c.CapAdd = []string{"ALL"}, []string{"SYS_ADMIN"}
-			c.SecurityOpt = []string{"no-new-privileges", "apparmor=unconfined"}
-			c.Mounts, c.ReadonlyRootfs, c.NetworkMode = []mount.Mount{volume(seen.Volume.Mountpoint)}, true, "none"
+	c, unable := e.api.ContainerCreate(ctx, client.ContainerCreateOptions{
+		Config: &container.Config{
+			Image: image, Labels: seen.Volume.Labels, Cmd: []string{sidecarCommand, "--unmount", "--data", "/disk/data"},
+		},
+		HostConfig: &container.HostConfig{
+			CapDrop: []string{"ALL"}, CapAdd: []string{"SYS_ADMIN"},
+			SecurityOpt: []string{"no-new-privileges", "apparmor=unconfined"},
+			Mounts:      []mount.Mount{volume(seen.Volume.Mountpoint)}, ReadonlyRootfs: true, NetworkMode: "none",
 		},
 	})
 	if unable == nil {
-		unable = c.Start(ctx)
-		for unable == nil {
-			if _, over := e.exited(ctx, c.GetContainerID()); over {
-				break
-			}
-			select {
-			case <-ctx.Done():
-				unable = ctx.Err()
-			case <-time.After(20 * time.Millisecond):
-			}
+		if unable = e.boot(ctx, c.ID); unable == nil {
+			_, unable = e.wait(ctx, c.ID)
 		}
-		_, gone := e.api.ContainerRemove(context.WithoutCancel(ctx), c.GetContainerID(), client.ContainerRemoveOptions{Force: true})
-		unable = errors.Join(unable, absent(gone))
+		unable = errors.Join(unable, e.discard(context.WithoutCancel(ctx), c.ID))
 	}
 	if unable != nil {
 		return fmt.Errorf("docker: unmount the disk in volume %s: %w", id, errors.Join(err, unable))
@@ -170,7 +165,7 @@ func (p *Powered) Damage(ctx context.Context, id nodes.ID, d nodes.Damage) (heal
 		return nil, err
 	}
 	tell := func() error {
-		how := m.ails(c.forgets)
+		how := ails(m.disk, c.forgets)
 		return c.slowly("harm the disk of "+string(id), func(ctx context.Context) error {
 			_, err := m.holder.Do(ctx, holder.Request{Ail: &how})
 			return err
@@ -189,26 +184,34 @@ func (p *Powered) Damage(ctx context.Context, id nodes.ID, d nodes.Damage) (heal
 	}, tell()
 }
 
-// ails is how the disk of a node is to work.
-func (m *member) ails(forgets bool) powerfs.Faults {
-	return powerfs.Faults{Slow: time.Duration(m.disk.Slow), Full: m.disk.Full, FailSync: m.disk.FailSync, Forgets: forgets}
+// ails converts the faults of a disk for powerfs.
+func ails(disk host.DiskFaults, forgets bool) powerfs.Faults {
+	return powerfs.Faults{Slow: time.Duration(disk.Slow), Full: disk.Full, FailSync: disk.FailSync, Forgets: forgets}
 }
 
 // suffer notes that a disk works badly, or does so no more.
 func (m *member) suffer(d nodes.Damage, on bool) error {
+	if err := setDiskFault(&m.disk, d, on); err != nil {
+		return fmt.Errorf("docker: damage the disk of %s: %w", m.id, err)
+	}
+	return nil
+}
+
+// setDiskFault adds a fault to the faults of a disk, or removes it.
+func setDiskFault(disk *host.DiskFaults, d nodes.Damage, on bool) error {
 	switch d.Form {
 	case nodes.Full:
-		m.disk.Full = on
+		disk.Full = on
 	case nodes.FailedFsync:
-		m.disk.FailSync = on
+		disk.FailSync = on
 	case nodes.SlowFsync:
 		if on {
-			m.disk.Slow += int64(d.Delay)
+			disk.Slow += int64(d.Delay)
 		} else {
-			m.disk.Slow -= int64(d.Delay)
+			disk.Slow -= int64(d.Delay)
 		}
 	default:
-		return fmt.Errorf("docker: damage the disk of %s: no form %q", m.id, d.Form)
+		return fmt.Errorf("no form %q", d.Form)
 	}
 	return nil
 }

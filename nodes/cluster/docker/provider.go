@@ -9,7 +9,7 @@ import (
 	"github.com/testcontainers/testcontainers-go/log"
 )
 
-// provide returns what builds images and makes containers at an engine. The library would choose an engine by rules of its
+// provide returns what makes containers at an engine. The library would choose an engine by rules of its
 // own, and takes settings from the home folder that are meant for other projects, as a prefix of all images: so it finds
 // neither there while it looks.
 func provide(at endpoint, api client.APIClient) (*testcontainers.DockerProvider, error) {

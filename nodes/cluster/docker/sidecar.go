@@ -39,6 +39,7 @@ func sidecar(ctx context.Context, args []string, out io.Writer) error {
 		if err := os.MkdirAll(*data, 0o777); err != nil {
 			return err
 		}
+		clearUmask()
 		f, err := powerfs.MountModel(filepath.Join(filepath.Dir(*data), "back"), *data, *model)
 		if err == nil {
 			defer f.Close()

@@ -17,6 +17,8 @@ const (
 	sidecarCommand = "node-net"
 	sweepCommand   = "node-sweep"
 	accountCommand = "node-account"
+
+	serviceSidecarCommand = "node-sidecar"
 )
 
 // init serves these commands before main runs. The current program need not be lab: a test binary, for example, ignores
@@ -32,6 +34,10 @@ func init() {
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 		context.AfterFunc(ctx, stop) // a second signal ends the process at once
 		err = sidecar(ctx, args, os.Stdout)
+	case command == serviceSidecarCommand:
+		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+		context.AfterFunc(ctx, stop)
+		err = serviceSidecar(ctx, args)
 	case command == sweepCommand && len(args) == 1:
 		err = Guard(args[0], os.Stdin)
 	case command == sweepCommand:

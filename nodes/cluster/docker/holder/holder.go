@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/netip"
 	"slices"
@@ -35,6 +36,7 @@ type Request struct {
 	Ail    *powerfs.Faults `json:"ail,omitempty"` // how the disk works from now on, of a node that knows no lab
 	Probe  *Probe          `json:"probe,omitempty"`
 	Heard  *Expect         `json:"heard,omitempty"`
+	Extra  json.RawMessage `json:"extra,omitempty"` // for Disk.Extra
 }
 
 // A Link is what is wanted of packets from one address.
@@ -75,11 +77,12 @@ type Expect struct {
 
 // An Answer is one line to the lab.
 type Answer struct {
-	ID      int          `json:"id"`
-	OK      bool         `json:"ok,omitempty"`
-	Error   string       `json:"error,omitempty"`
-	Can     *Abilities   `json:"can,omitempty"`
-	Missing []netip.Addr `json:"missing,omitempty"` // from whom no datagram came
+	ID      int             `json:"id"`
+	OK      bool            `json:"ok,omitempty"`
+	Error   string          `json:"error,omitempty"`
+	Can     *Abilities      `json:"can,omitempty"`
+	Missing []netip.Addr    `json:"missing,omitempty"` // from whom no datagram came
+	Extra   json.RawMessage `json:"extra,omitempty"`   // from Disk.Extra
 }
 
 // Abilities is what this kernel can do to a link.
@@ -108,6 +111,9 @@ type Disk struct {
 	NoPower string
 
 	NoSyncfs bool // see Abilities
+
+	// Extra serves the requests that the program around this package defines. Its result is sent as JSON.
+	Extra func(request json.RawMessage) (any, error)
 }
 
 // A kernel does to packets what is wanted. Its methods are not called side by side.
@@ -125,14 +131,11 @@ func Serve(ctx context.Context, listen, dir string, disk Disk) error {
 		return fmt.Errorf("holder: %w", err)
 	}
 	defer lab.Close()
-	probes, err := net.ListenPacket("udp4", listen)
+	h, err := newServer(listen, dir, disk)
 	if err != nil {
-		return fmt.Errorf("holder: %w", err)
+		return err
 	}
-	defer probes.Close()
-	h := &server{dir: dir, disk: disk, kernel: newKernel(), probes: probes, heard: map[seen]bool{}, news: make(chan struct{})}
-	defer h.kernel.close()
-	go h.listen()
+	defer h.close()
 	stop := context.AfterFunc(ctx, func() { lab.Close() })
 	defer stop()
 	for {
@@ -143,8 +146,49 @@ func Serve(ctx context.Context, listen, dir string, disk Disk) error {
 		if err != nil {
 			return fmt.Errorf("holder: %w", err)
 		}
-		go h.serve(ctx, conn)
+		go func() {
+			defer conn.Close()
+			h.serve(ctx, conn, conn)
+		}()
 	}
+}
+
+// ServeStream serves the requests on in until in or ctx ends, and then heals the network. Each answer is one write to
+// out. It listens only for probes, on a UDP address that is the same for all holders of a cluster.
+func ServeStream(ctx context.Context, in io.Reader, out io.Writer, probes, dir string, disk Disk) error {
+	h, err := newServer(probes, dir, disk)
+	if err != nil {
+		return err
+	}
+	defer h.close()
+	ctx, ended := context.WithCancel(ctx)
+	defer ended()
+	go func() {
+		defer ended()
+		h.serve(ctx, in, out)
+	}()
+	<-ctx.Done()
+	h.work.Lock()
+	defer h.work.Unlock()
+	if !h.kernel.can().Cut {
+		return nil
+	}
+	return errors.Join(h.kernel.in(nil), h.kernel.out(nil))
+}
+
+func newServer(listen, dir string, disk Disk) (*server, error) {
+	probes, err := net.ListenPacket("udp4", listen)
+	if err != nil {
+		return nil, fmt.Errorf("holder: %w", err)
+	}
+	h := &server{dir: dir, disk: disk, kernel: newKernel(), probes: probes, heard: map[seen]bool{}, news: make(chan struct{})}
+	go h.listen()
+	return h, nil
+}
+
+func (h *server) close() {
+	h.kernel.close()
+	h.probes.Close()
 }
 
 type server struct {
@@ -167,11 +211,10 @@ type seen struct {
 	number uint64
 }
 
-func (h *server) serve(ctx context.Context, conn net.Conn) {
-	defer conn.Close()
-	lines := bufio.NewScanner(conn)
-	lines.Buffer(nil, 1<<20)
-	out := json.NewEncoder(conn)
+func (h *server) serve(ctx context.Context, requests io.Reader, answers io.Writer) {
+	lines := bufio.NewScanner(requests)
+	lines.Buffer(nil, 16<<20)
+	out := json.NewEncoder(answers)
 	for lines.Scan() {
 		var r Request
 		a := Answer{}
@@ -240,7 +283,17 @@ func (h *server) do(ctx context.Context, r Request, a *Answer) error {
 	if r.Probe != nil {
 		h.probe(ctx, *r.Probe)
 	}
-	return nil
+	if r.Extra == nil {
+		return nil
+	}
+	if h.disk.Extra == nil {
+		return errDisk
+	}
+	result, err := h.disk.Extra(r.Extra)
+	if err == nil {
+		a.Extra, err = json.Marshal(result)
+	}
+	return err
 }
 
 const probeEvery = 10 * time.Millisecond
@@ -252,10 +305,11 @@ func (h *server) probe(ctx context.Context, p Probe) {
 	}
 	ctx, h.probing = context.WithTimeout(ctx, p.For)
 	go func() {
+		port := h.probes.LocalAddr().(*net.UDPAddr).AddrPort().Port()
 		text := binary.BigEndian.AppendUint64(nil, p.Number)
 		for every := time.NewTicker(probeEvery); ; {
 			for _, to := range p.To {
-				h.probes.WriteTo(text, net.UDPAddrFromAddrPort(netip.AddrPortFrom(to, Port)))
+				h.probes.WriteTo(text, net.UDPAddrFromAddrPort(netip.AddrPortFrom(to, port)))
 			}
 			select {
 			case <-ctx.Done():

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/vishvananda/netlink"
@@ -24,25 +25,20 @@ func (f *filter) out(outs []Out) error {
 		}
 		return errors.New(f.able.Why)
 	}
-	link, err := outside()
+	links, err := netlink.LinkList()
 	if err != nil {
 		return err
 	}
-	return setNetem(link, outs)
-}
-
-// outside is the interface to the other nodes.
-func outside() (netlink.Link, error) {
-	links, err := netlink.LinkList()
-	if err != nil {
-		return nil, err
+	links = slices.DeleteFunc(links, func(l netlink.Link) bool { return l.Type() != "veth" })
+	if len(links) == 0 && len(outs) > 0 {
+		return errors.New("this network has no interface to the outside")
 	}
-	for _, l := range links {
-		if l.Type() == "veth" {
-			return l, nil
+	for _, link := range links { // one for each network that the node is in
+		if err := setNetem(link, outs); err != nil {
+			return err
 		}
 	}
-	return nil, errors.New("this network has no interface to the outside")
+	return nil
 }
 
 // tryNetem says whether the kernel can do all that setNetem does.

@@ -1,0 +1,242 @@
+package docker
+
+import (
+	"archive/tar"
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/compose-spec/compose-go/v2/types"
+	"github.com/containerd/errdefs"
+	"github.com/moby/go-archive"
+	"github.com/moby/moby/api/types/build"
+	"github.com/moby/moby/client"
+	"github.com/moby/patternmatcher/ignorefile"
+)
+
+// This file finds, pulls and builds the images of a project.
+
+// builtRepository holds the images that lab builds for services. The user's own tags are never moved.
+const builtRepository = "faultlab/compose"
+
+// obtainImages sets the image of each service and of the sidecars. Services with the same build or image share the work.
+func (c *Compose) obtainImages(ctx context.Context) error {
+	c.progress("preparing the images")
+	groups := map[string][]*service{}
+	for _, s := range c.services {
+		source := c.imageSource(s).config
+		key, _ := json.Marshal([]any{source.Image, source.Build, source.Platform, source.PullPolicy})
+		groups[string(key)] = append(groups[string(key)], s)
+	}
+	tasks := []func(context.Context) error{func(ctx context.Context) (err error) {
+		c.sidecarImage, err = c.engine.image(ctx)
+		return err
+	}}
+	for _, group := range groups {
+		tasks = append(tasks, func(ctx context.Context) error { return c.obtainImage(ctx, group) })
+	}
+	err := firstError(ctx, tasks, func(ctx context.Context, task func(context.Context) error) error { return task(ctx) })
+	if err != nil {
+		return err
+	}
+	return firstError(ctx, c.options.Images, func(ctx context.Context, ref string) error {
+		if _, err := c.otherImage(ctx, ref); err != nil {
+			return &StartError{Why: "the upgrade fault " + err.Error()}
+		}
+		return nil
+	})
+}
+
+// imageSource returns the service that builds the image which s names, or else s.
+func (c *Compose) imageSource(s *service) *service {
+	for _, other := range c.services {
+		if s.config.Build == nil && other.config.Build != nil && other.config.Image == s.config.Image {
+			return other
+		}
+	}
+	return s
+}
+
+// obtainImage sets the image of services that have the same source.
+func (c *Compose) obtainImage(ctx context.Context, group []*service) error {
+	s := c.imageSource(group[0])
+	policy, maxAge, err := s.config.GetPullPolicy()
+	if err != nil {
+		return s.startError("has an %v", err)
+	}
+	// A service with both image and build is built, unless its pull_policy prefers an existing image.
+	builds := s.config.Build != nil
+	var id string
+	if !builds || s.config.Image != "" && s.config.PullPolicy != "" && policy != types.PullPolicyBuild {
+		if id, err = c.findImage(ctx, s.config.Image, s.config.Platform, policy, maxAge); err != nil && !builds {
+			return s.startError("%v", err)
+		}
+	}
+	if id == "" {
+		if id, err = c.buildImage(ctx, s); err != nil {
+			return err
+		}
+	}
+	seen, err := c.engine.api.ImageInspect(ctx, id)
+	if err != nil {
+		return fmt.Errorf("docker: inspect the image of %s: %w", s.id, err)
+	}
+	image := valueOf(seen.Config)
+	for _, s := range group {
+		s.firstImage, s.image, s.nextImage, s.tty = id, id, id, s.config.Tty
+		s.imageVolumes = slices.Sorted(maps.Keys(image.Volumes))
+		s.health = newHealthCheck(image.Healthcheck, image.Shell, s.config.HealthCheck)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.images[s.config.Image] = id
+	return nil
+}
+
+// otherImage returns the id of an image for an upgrade.
+func (c *Compose) otherImage(ctx context.Context, ref string) (id string, err error) {
+	c.mu.Lock()
+	id = c.images[ref]
+	c.mu.Unlock()
+	if id != "" {
+		return id, nil
+	}
+	if id, err = c.findImage(ctx, ref, "", types.PullPolicyMissing, 0); err != nil {
+		return "", err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.images[ref] = id
+	return id, nil
+}
+
+// findImage returns the id of an image, which it pulls if the policy says so. The error has no subject: "needs ...".
+func (c *Compose) findImage(ctx context.Context, ref, platform, policy string, maxAge time.Duration) (string, error) {
+	if err := CheckReference(ref); err != nil {
+		return "", fmt.Errorf("has an invalid image: %w", err)
+	}
+	seen, err := c.engine.api.ImageInspect(ctx, ref)
+	missing := errdefs.IsNotFound(err)
+	if err != nil && !missing {
+		return "", fmt.Errorf("needs the image %s: %s", ref, engineMessage(err))
+	}
+	stale := policy == types.PullPolicyAlways ||
+		policy == types.PullPolicyRefresh && time.Since(seen.Metadata.LastTagTime) > maxAge
+	switch {
+	case !missing && !stale:
+		return seen.ID, nil
+	case policy == types.PullPolicyNever:
+		return "", fmt.Errorf("needs the image %s, which is not on the Docker engine, and its pull_policy is never", ref)
+	}
+	c.progress("pulling %s", ref)
+	if err = c.engine.pull(ctx, ref, platform); err == nil {
+		seen, err = c.engine.api.ImageInspect(ctx, ref)
+	}
+	if err != nil {
+		return "", fmt.Errorf("needs the image %s, which cannot be pulled: %s\n"+
+			"check the name, or provide the image with docker login, docker pull or docker load", ref, engineMessage(err))
+	}
+	return seen.ID, nil
+}
+
+// buildImage builds the image of a service and returns its id.
+func (c *Compose) buildImage(ctx context.Context, s *service) (string, error) {
+	c.progress("building the image of %s", s.id)
+	config := s.config.Build
+	key, _ := json.Marshal([]any{config, s.config.Platform})
+	tag := fmt.Sprintf("%.8x", sha256.Sum256(key))
+	options := client.ImageBuildOptions{
+		Tags: []string{builtRepository + ":" + tag}, Labels: map[string]string{labelImage: tag},
+		Dockerfile: sentDockerfile, Target: config.Target, BuildArgs: config.Args,
+		NoCache: config.NoCache, PullParent: config.Pull, NetworkMode: config.Network,
+		ExtraHosts: config.ExtraHosts.AsList(":"), ShmSize: int64(config.ShmSize),
+		AuthConfigs: allCredentials(), Platforms: parsePlatform(s.config.Platform),
+	}
+	maps.Copy(options.Labels, config.Labels)
+	attempt := func() (string, error) {
+		files, err := buildContext(config)
+		if err != nil {
+			return "", s.startError("cannot be built: %v", err)
+		}
+		defer files.Close()
+		var tail []string
+		log := textLines(func(line string) { tail = appendTail(tail, line) })
+		id, err := c.engine.runBuild(ctx, files, log, options)
+		if log.flush(); err != nil {
+			return "", &StartError{Service: string(s.id), Why: "cannot be built: " + engineMessage(err), Log: tail}
+		}
+		return id, nil
+	}
+	id, err := attempt()
+	if failed, is := errors.AsType[*StartError](err); is && needsBuildKit(failed.Why) {
+		options.Version = build.BuilderBuildKit
+		if id, err = attempt(); errors.As(err, &failed) {
+			failed.Why += "\nif docker compose build works, give the service an image name and pull_policy: never"
+		}
+	}
+	return id, err
+}
+
+// needsBuildKit reports whether the engine's classic builder may have failed on syntax that only BuildKit knows.
+func needsBuildKit(message string) bool {
+	return strings.Contains(message, "BuildKit") || strings.Contains(message, "parse error") ||
+		strings.Contains(message, "failed to parse platform")
+}
+
+// sentDockerfile is the name of the Dockerfile in the archive that the engine receives.
+const sentDockerfile = ".lab.Dockerfile"
+
+// buildContext returns the archive of a build: the files that .dockerignore does not exclude, and the Dockerfile.
+func buildContext(config *types.BuildConfig) (io.ReadCloser, error) {
+	dir, err := filepath.EvalSymlinks(config.Context)
+	if err != nil {
+		return nil, fmt.Errorf("read the build context: %w", err)
+	}
+	path := cmp.Or(config.Dockerfile, "Dockerfile")
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(dir, path)
+	}
+	recipe := []byte(config.DockerfileInline)
+	if len(recipe) == 0 {
+		if recipe, err = os.ReadFile(path); err != nil {
+			return nil, fmt.Errorf("read the Dockerfile: %w", err)
+		}
+	}
+	ignore, err := os.ReadFile(path + ".dockerignore")
+	if errors.Is(err, fs.ErrNotExist) {
+		ignore, err = os.ReadFile(filepath.Join(dir, ".dockerignore"))
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	excluded, err := ignorefile.ReadAll(bytes.NewReader(ignore))
+	if err != nil {
+		return nil, fmt.Errorf("read .dockerignore: %w", err)
+	}
+	files, err := archive.TarWithOptions(dir, &archive.TarOptions{ExcludePatterns: excluded, ChownOpts: &archive.ChownOpts{}})
+	if err != nil {
+		return nil, fmt.Errorf("read the build context: %w", err)
+	}
+	file := func(text []byte) archive.TarModifierFunc {
+		return func(string, *tar.Header, io.Reader) (*tar.Header, []byte, error) {
+			return &tar.Header{Typeflag: tar.TypeReg, Mode: 0o644}, text, nil
+		}
+	}
+	// The engine removes these two files before COPY if .dockerignore lists them.
+	return archive.ReplaceFileTarWrapper(files, map[string]archive.TarModifierFunc{
+		sentDockerfile:  file(recipe),
+		".dockerignore": file([]byte(sentDockerfile + "\n.dockerignore\n")),
+	}), nil
+}

@@ -1,0 +1,314 @@
+package docker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/compose-spec/compose-go/v2/types"
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/network"
+
+	"faultlab/nodes"
+)
+
+// This file starts services in the order of depends_on, and decides when they are ready.
+
+const (
+	readyPoll      = 100 * time.Millisecond
+	quickInterval  = time.Second      // between health checks that no other service waits for
+	unhealthyGrace = 30 * time.Second // beyond the time at which Docker would call a service unhealthy
+	stableAfter    = time.Second      // a process without a health check must have run this long
+	firstPortWait  = 30 * time.Second // for a service to listen on any declared port
+	otherPortsWait = 2 * time.Second  // and then on all of them
+)
+
+// A healthCheck is a service's health check. lab runs it during the start and in Ready; the engine does not run it.
+type healthCheck struct {
+	args                                          []string
+	interval, timeout, startPeriod, startInterval time.Duration
+	retries                                       int
+}
+
+// newHealthCheck combines the health checks of the image and the file, which both may be nil, with Docker's defaults. It
+// returns nil if there is no check. shell is the image's SHELL.
+func newHealthCheck(image *container.HealthConfig, shell []string, file *types.HealthCheckConfig) *healthCheck {
+	image, file = cmp.Or(image, &container.HealthConfig{}), cmp.Or(file, &types.HealthCheckConfig{})
+	test := image.Test
+	if len(file.Test) > 0 {
+		test = file.Test
+	}
+	if file.Disable || len(test) < 2 || test[0] == "NONE" {
+		return nil
+	}
+	duration := func(file *types.Duration, image, usual time.Duration) time.Duration {
+		return cmp.Or(time.Duration(valueOf(file)), image, usual)
+	}
+	h := &healthCheck{
+		args:        test[1:],
+		interval:    duration(file.Interval, image.Interval, 30*time.Second),
+		timeout:     duration(file.Timeout, image.Timeout, 30*time.Second),
+		startPeriod: duration(file.StartPeriod, image.StartPeriod, 0),
+		retries:     cmp.Or(int(min(valueOf(file.Retries), 1<<20)), image.Retries, 3),
+	}
+	h.startInterval = duration(file.StartInterval, image.StartInterval, min(h.interval, 5*time.Second))
+	if test[0] == "CMD-SHELL" {
+		if len(shell) == 0 {
+			shell = []string{"/bin/sh", "-c"}
+		}
+		h.args = slices.Concat(shell, h.args)
+	}
+	return h
+}
+
+func valueOf[T any](p *T) (v T) {
+	if p != nil {
+		return *p
+	}
+	return v
+}
+
+// startServices starts each service when its dependencies are met, and returns when all are ready.
+func (c *Compose) startServices(ctx context.Context) error {
+	within := cmp.Or(c.options.StartWithin, defaultStartWithin)
+	deadline := time.Now().Add(within)
+	return firstError(ctx, c.services, func(ctx context.Context, s *service) error {
+		if err := c.awaitDependencies(ctx, s); err != nil {
+			return err
+		}
+		if err := c.firstLaunch(ctx, s); err != nil {
+			return err
+		}
+		close(s.started)
+		c.reportWaiting()
+		ctx, cancel := context.WithDeadline(ctx, deadline)
+		defer cancel()
+		err := c.awaitReady(ctx, s, true)
+		if late, is := errors.AsType[*notReady](err); is {
+			why := late.Error()
+			if errors.Is(err, context.DeadlineExceeded) {
+				why = fmt.Sprintf("was not ready within %s (x-lab.start_within): it %s", within, late.why)
+			}
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			return &StartError{Service: string(s.id), Why: why, Log: append(s.lastLines(), late.output...)}
+		}
+		close(s.ready)
+		c.reportWaiting()
+		return nil
+	})
+}
+
+func (c *Compose) awaitDependencies(ctx context.Context, s *service) error {
+	for _, name := range slices.Sorted(maps.Keys(s.config.DependsOn)) {
+		other := c.index[nodes.ID(name)]
+		if other == nil { // optional, and not enabled
+			continue
+		}
+		met := other.started
+		switch s.config.DependsOn[name].Condition {
+		case types.ServiceConditionCompletedSuccessfully:
+			met = other.finished
+		case types.ServiceConditionHealthy:
+			if met = other.ready; other.health == nil {
+				return s.startError("waits until %s is healthy, but %[1]s has no health check", name)
+			}
+		}
+		select {
+		case <-met:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return ctx.Err()
+}
+
+func (c *Compose) firstLaunch(ctx context.Context, s *service) error {
+	ctx, cancel := uninterrupted(ctx)
+	defer cancel()
+	s.operation.Lock()
+	defer s.operation.Unlock()
+	if err := c.launch(ctx, s); err != nil {
+		return s.startError("does not start: %s", engineMessage(err))
+	}
+	return nil
+}
+
+func (s *service) startError(format string, args ...any) *StartError {
+	return &StartError{Service: string(s.id), Why: fmt.Sprintf(format, args...)}
+}
+
+// engineMessage returns an error of the engine as one line of plain text.
+func engineMessage(err error) string {
+	return plainText([]byte(oneLine(strings.ReplaceAll(err.Error(), "Error response from daemon: ", ""))))
+}
+
+func (c *Compose) reportWaiting() {
+	var waiting []string
+	for _, s := range c.services {
+		if !isClosed(s.ready) {
+			waiting = append(waiting, string(s.id))
+		}
+	}
+	if len(waiting) > 0 {
+		c.progress("waiting for %s", strings.Join(waiting, ", "))
+	}
+}
+
+// Ready waits until a service runs and passes its health check, or until ctx ends. A service without a health check is
+// ready when it has run for one second. Ready also waits a limited time for the service to listen on its declared ports.
+func (c *Compose) Ready(ctx context.Context, id nodes.ID) error {
+	s, err := c.service("wait for", id)
+	if err != nil {
+		return err
+	}
+	if err := c.awaitReady(ctx, s, false); err != nil {
+		return fmt.Errorf("docker: service %s %w", id, err)
+	}
+	return nil
+}
+
+// notReady is the error of awaitReady.
+type notReady struct {
+	why    string   // with the service as its subject
+	output []string // of the last health check
+	cause  error    // of the context; nil if the service is unhealthy
+}
+
+func (n *notReady) Error() string { return n.why }
+func (n *notReady) Unwrap() error { return n.cause }
+
+// awaitReady returns nil when a service is ready or has finished, and otherwise a *notReady. During the start, a health
+// check that keeps failing ends the wait.
+func (c *Compose) awaitReady(ctx context.Context, s *service, starting bool) error {
+	if s.job {
+		select {
+		case <-s.finished:
+			return nil
+		case <-ctx.Done():
+			return &notReady{why: "has not finished", cause: ctx.Err()}
+		}
+	}
+	if s.health != nil {
+		if err := c.awaitHealth(ctx, s, starting); err != nil {
+			return err
+		}
+	}
+	ports := declaredPorts(s.config)
+	giveUp := time.Now().Add(firstPortWait)
+	if s.health != nil {
+		giveUp = time.Now().Add(otherPortsWait)
+	}
+	for !isClosed(s.finished) {
+		c.mu.Lock()
+		p, sidecar := s.process, s.sidecar
+		c.mu.Unlock()
+		var open []uint16
+		if len(ports) > 0 {
+			sidecar.extra(ctx, sidecarRequest{Listening: true}, &open) // the failure of a sidecar is reported elsewhere
+		}
+		missing := slices.DeleteFunc(slices.Clone(ports), func(port uint16) bool { return slices.Contains(open, port) })
+		if len(missing) < len(ports) && time.Until(giveUp) > otherPortsWait {
+			giveUp = time.Now().Add(otherPortsWait)
+		}
+		stable := p.running() && (s.health != nil || time.Since(p.began) >= stableAfter)
+		if stable && (len(missing) == 0 || time.Now().After(giveUp)) {
+			break
+		}
+		if err := sleep(ctx, readyPoll); err != nil && stable {
+			return &notReady{why: fmt.Sprintf("does not listen on port %d", missing[0]), cause: err}
+		} else if err != nil {
+			return &notReady{why: "does not keep running", cause: err}
+		}
+	}
+	return nil
+}
+
+// declaredPorts returns the TCP ports in a service's ports and expose.
+func declaredPorts(config types.ServiceConfig) []uint16 {
+	if config.NetworkMode == hostNetwork {
+		return nil // the sidecar does not see that network
+	}
+	var ports []uint16
+	for _, p := range config.Ports {
+		if cmp.Or(p.Protocol, "tcp") == "tcp" {
+			ports = append(ports, uint16(p.Target))
+		}
+	}
+	for _, text := range config.Expose {
+		if p, err := network.ParsePort(text); err == nil && p.Proto() == network.TCP {
+			ports = append(ports, p.Num())
+		}
+	}
+	return ports
+}
+
+// awaitHealth runs a service's health check until it passes.
+func (c *Compose) awaitHealth(ctx context.Context, s *service, starting bool) error {
+	h, began := s.health, time.Now()
+	// A dependent service starts no sooner than under Docker. Entry points often run a temporary server during their
+	// setup, which more frequent checks would mistake for the real one.
+	gate := starting && awaited(c.project, string(s.id), types.ServiceConditionHealthy)
+	last := &notReady{why: "has not completed a health check"}
+	for failures := 0; !isClosed(s.finished); {
+		interval := h.interval
+		if time.Since(began) < h.startPeriod {
+			interval = h.startInterval
+		}
+		if !gate {
+			interval = min(interval, quickInterval)
+		}
+		if last.cause = sleep(ctx, interval); last.cause != nil {
+			return last
+		}
+		failed := c.checkHealth(ctx, s)
+		if failed == nil {
+			break
+		}
+		if ctx.Err() == nil {
+			last = failed
+		}
+		if time.Since(began) >= h.startPeriod {
+			failures++
+		}
+		allowed := h.startPeriod + time.Duration(h.retries)*h.interval + unhealthyGrace
+		if starting && failures >= h.retries && time.Since(began) > allowed {
+			last.why = fmt.Sprintf("is unhealthy after %s: it %s", time.Since(began).Round(time.Second), last.why)
+			return last
+		}
+	}
+	return nil
+}
+
+// checkHealth runs a service's health check once, and returns nil if it passes.
+func (c *Compose) checkHealth(ctx context.Context, s *service) *notReady {
+	// The timeout is for the command. The engine needs some time to start it.
+	ctx, cancel := context.WithTimeout(ctx, s.health.timeout+5*time.Second)
+	defer cancel()
+	failed := &notReady{}
+	output := textLines(func(line string) {
+		if line != "" {
+			failed.output = appendTail(failed.output, "health check: "+line)
+		}
+	})
+	status, err := c.Exec(ctx, s.id, Command{Args: s.health.args, Stdout: output, Stderr: output})
+	output.flush()
+	switch {
+	case errors.Is(err, ErrNotRunning):
+		failed.why = "is down or paused"
+	case errors.Is(err, context.DeadlineExceeded):
+		failed.why = fmt.Sprintf("does not complete its health check within %s", s.health.timeout)
+	case err != nil:
+		failed.why = "cannot run its health check: " + engineMessage(err)
+	case status != 0:
+		failed.why = fmt.Sprintf("fails its health check with status %d", status)
+	default:
+		return nil
+	}
+	return failed
+}

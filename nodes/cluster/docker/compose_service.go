@@ -1,0 +1,348 @@
+package docker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/compose-spec/compose-go/v2/types"
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/client"
+
+	"faultlab/nodes"
+	"faultlab/nodes/host"
+)
+
+// This file starts, follows and restarts the process of a service.
+
+// The delay before a restart doubles after each short life, as in Docker.
+const (
+	firstRestartDelay = 100 * time.Millisecond
+	maxRestartDelay   = time.Minute
+	longLife          = 10 * time.Second // resets the delay
+	crashLoop         = 8                // short lives in a row that end the start
+	drainTimeout      = 2 * time.Second  // for the output of a process that has ended
+)
+
+// A service is one container and its sidecar.
+type service struct {
+	// These fields do not change after the start.
+	id           nodes.ID
+	config       types.ServiceConfig // zero if the container is adopted
+	job          bool                // it must finish before the cluster is ready
+	mayFinish    bool                // exit status 0 is its normal end
+	firstImage   string              // an image id
+	imageVolumes []string            // the paths that the image declares as volumes
+	health       *healthCheck        // nil if it has none
+	attachments  []attachment
+	volumes      []string // the paths in the container that are on its disk
+	root         string   // the folder on the engine's machine that the sidecar sees at sidecarRoot
+	tty          bool
+	autoRemove   bool // the engine removes the adopted container when it stops
+
+	started, ready, finished chan struct{} // closed when a condition of depends_on is met
+
+	// operation is held while the container is created, started, killed, paused or removed.
+	operation sync.Mutex
+	image     string // the id of the container's image
+	nextImage string // the id of the image for the next boot
+	snapshot  bool   // the sidecar has saved the initial content of the disk
+
+	// These fields belong to the event loop.
+	disk  host.DiskFaults
+	tears uint64 // the number of power losses so far
+
+	// Compose.mu guards these fields. Code that changes container or sidecar holds operation too.
+	container string
+	sidecar   *sidecarConn
+	place     place
+	process   *process // the latest; nil before the first
+	wanted    bool     // no fault has killed it, and it has not finished
+	paused    bool
+	restarts  int      // by the restart policy
+	crashes   int      // short lives in a row
+	tail      []string // the last lines of output
+}
+
+func newService(id nodes.ID) *service {
+	return &service{id: id, started: make(chan struct{}), ready: make(chan struct{}), finished: make(chan struct{})}
+}
+
+// A process is one life of a container, from a start to the next exit.
+type process struct {
+	began  time.Time
+	over   chan struct{} // closed after the exit, when all output has been read
+	killed bool          // by a fault; guarded by Compose.mu
+}
+
+func (p *process) running() bool { return p != nil && !isClosed(p.over) }
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// Exited is the event of a service whose process ended although no fault killed it.
+type Exited struct {
+	Status      int      `json:"status"`
+	OutOfMemory bool     `json:"out_of_memory,omitempty"`
+	Restarts    bool     `json:"restarts,omitempty"` // its restart policy starts it again
+	Log         []string `json:"log,omitempty"`      // its last lines of output
+}
+
+// Warning describes the exit, without the name of the service.
+func (e Exited) Warning() string {
+	text := "exited by itself with " + e.status()
+	if len(e.Log) > 0 {
+		text += "; its last line: " + string(short([]byte(e.Log[len(e.Log)-1])))
+	}
+	return text
+}
+
+func (e Exited) status() string {
+	if e.OutOfMemory {
+		return fmt.Sprintf("status %d (out of memory)", e.Status)
+	}
+	return fmt.Sprintf("status %d", e.Status)
+}
+
+// launch starts the process of a service, unless it runs. The caller holds s.operation.
+func (c *Compose) launch(ctx context.Context, s *service) error {
+	c.mu.Lock()
+	closed, running := c.closed, s.process.running()
+	c.mu.Unlock()
+	if closed || running {
+		return nil
+	}
+	if s.image != s.nextImage {
+		if err := c.removeContainer(ctx, s); err != nil {
+			return err
+		}
+	}
+	if s.container == "" {
+		if err := c.createContainer(ctx, s); err != nil {
+			return err
+		}
+	}
+	output, err := c.attach(ctx, s)
+	if err != nil {
+		return err
+	}
+	if err := c.engine.boot(ctx, s.container); err != nil {
+		output.Close()
+		return err
+	}
+	c.follow(s, output)
+	if c.project == nil {
+		return c.rejoin(ctx, s)
+	}
+	return nil
+}
+
+// createContainer creates the container of a service. The engine copies the image's files into the volumes that are empty.
+func (c *Compose) createContainer(ctx context.Context, s *service) error {
+	options, err := c.containerOptions(s)
+	if err != nil {
+		return err
+	}
+	if s.sharesVolume() {
+		c.creating.Lock() // two concurrent copies into one volume fail
+		defer c.creating.Unlock()
+	}
+	made, err := c.engine.api.ContainerCreate(ctx, options)
+	if err != nil {
+		return err
+	}
+	c.mu.Lock()
+	s.container, s.image = made.ID, s.nextImage
+	c.mu.Unlock()
+	if s.snapshot || len(s.volumes) == 0 {
+		return nil
+	}
+	s.snapshot = true
+	return s.sidecar.extra(ctx, sidecarRequest{Snapshot: true}, nil)
+}
+
+// removeContainer removes the container of a service that does not run. The volumes stay.
+func (c *Compose) removeContainer(ctx context.Context, s *service) error {
+	if s.container == "" {
+		return nil
+	}
+	if err := c.engine.discard(ctx, s.container); err != nil {
+		return err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s.container = ""
+	return nil
+}
+
+func (c *Compose) attach(ctx context.Context, s *service) (client.HijackedResponse, error) {
+	attached, err := c.engine.api.ContainerAttach(ctx, s.container, client.ContainerAttachOptions{
+		Stream: true, Stdout: true, Stderr: true,
+	})
+	return attached.HijackedResponse, err
+}
+
+// follow records that a service has a new process, and reads its output until it exits.
+func (c *Compose) follow(s *service, output client.HijackedResponse) {
+	p, id := &process{began: time.Now(), over: make(chan struct{})}, s.container
+	c.mu.Lock()
+	s.process, s.wanted, s.paused = p, true, false
+	c.mu.Unlock()
+	drained := make(chan struct{})
+	c.background.Go(func() {
+		defer close(drained)
+		c.readOutput(s, output.Reader)
+	})
+	c.background.Go(func() {
+		status, err := c.engine.wait(c.lifetime, id)
+		if c.lifetime.Err() == nil {
+			select {
+			case <-drained:
+			case <-time.After(drainTimeout):
+			}
+		}
+		output.Close()
+		if absent(err) != nil {
+			c.fail(fmt.Errorf("docker: follow service %s: %w", s.id, err))
+			close(p.over)
+			return
+		}
+		exit := Exited{Status: status}
+		if seen, err := c.engine.api.ContainerInspect(c.lifetime, id, client.ContainerInspectOptions{}); err == nil {
+			exit.OutOfMemory = seen.Container.State != nil && seen.Container.State.OOMKilled
+		}
+		c.ended(s, p, exit)
+	})
+}
+
+// ended handles the exit of a process.
+func (c *Compose) ended(s *service, p *process, exit Exited) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	close(p.over)
+	s.paused = false
+	if p.killed || c.closed {
+		return
+	}
+	exit.Log = s.lastLines()
+	exit.Restarts = restarts(s.config.Restart, exit.Status, s.restarts)
+	if exit.Status == 0 && (s.job || s.mayFinish && !exit.Restarts) {
+		s.wanted = false
+		if !isClosed(s.finished) {
+			close(s.finished)
+		}
+		c.logLocked(s, "lab: finished with status 0")
+		return
+	}
+	if time.Since(p.began) >= longLife {
+		s.crashes = 0
+	}
+	s.crashes++
+	c.logLocked(s, "lab: exited by itself with "+exit.status())
+	switch {
+	case c.abort == nil:
+		c.observeLocked(func() { c.spec.Observer.Event(c.Now(), s.id, exit) })
+	case !exit.Restarts || s.crashes >= crashLoop:
+		c.abort(exitAtStart(s, exit))
+		return
+	}
+	if exit.Restarts {
+		s.restarts++
+		delay := min(firstRestartDelay<<min(s.crashes-1, 20), maxRestartDelay)
+		c.background.Go(func() { c.restartAfter(delay, s, p) })
+	}
+}
+
+// exitAtStart returns the error of a service that exited before the cluster was ready.
+func exitAtStart(s *service, exit Exited) error {
+	why := "exited with " + exit.status()
+	switch {
+	case exit.Restarts:
+		why = fmt.Sprintf("keeps exiting (%d times in a row, last with %s)", s.crashes, exit.status())
+	case exit.Status == 0:
+		why += "; a server must stay in the foreground, and a one-time job belongs in x-lab.spare"
+	}
+	return &StartError{Service: string(s.id), Why: why, Log: exit.Log}
+}
+
+// restarts reports whether a restart policy applies to an exit, after it was applied count times.
+func restarts(policy string, status, count int) bool {
+	name, limit, _ := strings.Cut(policy, ":")
+	switch container.RestartPolicyMode(name) {
+	case container.RestartPolicyAlways, container.RestartPolicyUnlessStopped:
+		return true
+	case container.RestartPolicyOnFailure:
+		most, _ := strconv.Atoi(limit)
+		return status != 0 && (most == 0 || count < most)
+	}
+	return false
+}
+
+// restartAfter starts a service again after its process p, unless a fault kills or boots the service first.
+func (c *Compose) restartAfter(delay time.Duration, s *service, p *process) {
+	if sleep(c.lifetime, delay) != nil {
+		return
+	}
+	s.operation.Lock()
+	defer s.operation.Unlock()
+	c.mu.Lock()
+	due := s.wanted && s.process == p && !c.closed
+	if due {
+		c.logLocked(s, "lab: restarting by its restart policy")
+	}
+	c.mu.Unlock()
+	if !due {
+		return
+	}
+	ctx, cancel := uninterrupted(c.lifetime)
+	defer cancel()
+	if err := c.launch(ctx, s); err != nil {
+		c.fail(fmt.Errorf("docker: restart service %s: %w", s.id, err))
+	}
+}
+
+// kill ends the process of a service with SIGKILL, and keeps the service down. The caller holds s.operation.
+func (c *Compose) kill(ctx context.Context, s *service) error {
+	if s.autoRemove {
+		return errors.New("the engine would remove the container: start it without AutoRemove")
+	}
+	c.mu.Lock()
+	p := s.process
+	running := p.running()
+	if s.wanted = false; running {
+		p.killed = true
+	}
+	c.mu.Unlock()
+	if !running {
+		return nil
+	}
+	if err := c.engine.kill(ctx, s.container); err != nil {
+		return err
+	}
+	select {
+	case <-p.over:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// sleep waits for d. It returns the error of ctx if that ends first.
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}
