@@ -125,7 +125,16 @@ func (p *Pool) Review() error { return p.health.review() }
 func (p *Pool) Log() string { return p.log.String() }
 
 // LastFailure returns the last exception or timeout of a function, with the stack of a call that hung if it is known.
-func (p *Pool) LastFailure(function string) Reply { return p.health.lastFailure(function) }
+// It first waits until a session has ended the call that timed out.
+func (p *Pool) LastFailure(session, function string) Reply {
+	slot := p.slot(session)
+	select {
+	case c := <-slot:
+		slot <- c
+	case <-p.ctx.Done():
+	}
+	return p.health.lastFailure(function)
+}
 
 // Call calls a function in the process of a session, after the session's earlier calls. The timeout starts when the
 // request is written. An error is that of ctx, or Err.

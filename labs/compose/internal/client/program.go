@@ -32,6 +32,17 @@ const (
 	goHelperName     = "lab.go"
 )
 
+// Helper returns the helper file for clients with the extension ".py" or ".go". The name is "" for other extensions.
+func Helper(extension string) (name string, text []byte) {
+	switch extension {
+	case ".py":
+		return pythonHelperName, []byte(pythonHelper)
+	case ".go":
+		return goHelperName, []byte(goHelper)
+	}
+	return "", nil
+}
+
 // A Program is a client that is ready to run on this machine.
 type Program struct {
 	command     []string
@@ -220,7 +231,7 @@ func (p *Program) build(ctx context.Context, path string, isDir bool) error {
 		}
 		files = append(files, goHelperName)
 	}
-	if isDir && inModule(dir) {
+	if isDir && InModule(dir) {
 		files = []string{"."}
 	}
 	var out bytes.Buffer
@@ -251,9 +262,11 @@ func (p *Program) overlayGoHelper(dir string) (string, error) {
 	return overlay, errors.Join(err, os.WriteFile(helper, []byte(goHelper), 0o644), os.WriteFile(overlay, text, 0o644))
 }
 
-func inModule(dir string) bool {
+// InModule reports whether a folder belongs to a Go module.
+func InModule(dir string) bool {
+	dir, _ = filepath.Abs(dir)
 	if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
 		return true
 	}
-	return filepath.Dir(dir) != dir && inModule(filepath.Dir(dir))
+	return filepath.Dir(dir) != dir && InModule(filepath.Dir(dir))
 }

@@ -89,6 +89,8 @@ type Reply struct {
 
 	// Unencodable describes a returned value that JSON cannot express. Value is then null.
 	Unencodable string
+	// Void is true if the function cannot return a value. Value is then null.
+	Void bool
 
 	id       uint64
 	timeouts bool // in the reply to hello: the process ends a call that passes its timeout, and stays usable
@@ -126,7 +128,10 @@ func decode(line []byte) (Reply, error) {
 	if r.Outcome != bug {
 		r.Text = Shorten(strings.Join(strings.Fields(r.Text), " "), maxText)
 	}
-	for name, to := range map[string]any{"traceback": &r.Traceback, "unencodable": &r.Unencodable, "timeouts": &r.timeouts} {
+	optional := map[string]any{
+		"traceback": &r.Traceback, "unencodable": &r.Unencodable, "void": &r.Void, "timeouts": &r.timeouts,
+	}
+	for name, to := range optional {
 		if value, present := fields[name]; present && json.Unmarshal(value, to) != nil {
 			return r, fmt.Errorf("%q has the wrong type", name)
 		}

@@ -147,9 +147,13 @@ func (r labRequest) answer(functions Functions) (reply map[string]any) {
 		return map[string]any{"unknown": err.Error()}
 	}
 	if len(results) == 1 {
-		return map[string]any{"ok": nil}
+		return map[string]any{"ok": nil, "void": true}
 	}
-	value, err := json.Marshal(results[0].Interface())
+	result := results[0].Interface()
+	if text, isBytes := result.([]byte); isBytes {
+		result = string(text) // not base64
+	}
+	value, err := json.Marshal(result)
 	if err != nil {
 		return map[string]any{"ok": nil, "unencodable": err.Error()}
 	}

@@ -154,15 +154,32 @@ def _plain(value: Any) -> Any:
         return list(value)
     if isinstance(value, (types.GeneratorType, map, filter)):
         return list(value)
-    if type(value).__name__ == "Decimal":
-        return int(value) if value == int(value) else float(value)
-    if type(value).__name__ in ("UUID", "ObjectId"):
+    if hasattr(value, "__index__") or type(value).__name__ == "Decimal" and value == int(value):
+        return int(value)
+    if type(value).__name__ in ("Decimal", "UUID", "ObjectId"):
         return str(value)
     raise _NotJSON(f"a value of type {type(value).__name__}")
 
 
+def _text_keys(value: Any) -> Any:
+    """Converts the keys of a map, which some drivers return as bytes."""
+    if not isinstance(value, dict):
+        return value
+    return {key if isinstance(key, (str, int, float)) else _plain(key): item for key, item in value.items()}
+
+
 class _NotJSON(Exception):
     """A function returned a value that JSON cannot express."""
+
+
+@functools.lru_cache(maxsize=None)
+def _is_void(function: Callable[..., Any]) -> bool:
+    """Reports whether a function has no return statement with a value."""
+    with contextlib.suppress(Exception):
+        definition = ast.parse(inspect.getsource(function)).body[0]
+        returns = (node.value for node in ast.walk(definition) if isinstance(node, ast.Return))
+        return isinstance(definition, (ast.FunctionDef, ast.AsyncFunctionDef)) and not any(returns)
+    return False
 
 
 def _call(function: Callable[..., Any], request: _Message) -> str:
@@ -171,8 +188,10 @@ def _call(function: Callable[..., Any], request: _Message) -> str:
     reply: _Message
     try:
         value = _finish(function(request["node"], *request["args"].values()))
+        if value is None and inspect.isfunction(function) and _is_void(function):
+            return json.dumps({"id": request["id"], "ok": None, "void": True})
         try:
-            return json.dumps({"id": request["id"], "ok": value}, default=_plain, allow_nan=False)
+            return json.dumps({"id": request["id"], "ok": _text_keys(value)}, default=_plain, allow_nan=False)
         except (_NotJSON, TypeError, ValueError) as error:
             # This is an error only if lab needs the value: a write may return its driver's response.
             reply = {"ok": None, "unencodable": str(error)}

@@ -7,6 +7,7 @@ package launch
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -21,14 +22,19 @@ const (
 	enterCommand = "client-enter"
 )
 
+// markName is the environment variable by which a guard finds processes that have left their group.
+const markName = "LAB_GUARD"
+
 func init() {
 	switch {
 	case len(os.Args) == 2 && os.Args[1] == guardCommand:
 		guard(os.Stdin, os.Stdout)
 		os.Exit(0)
-	case len(os.Args) >= 3 && os.Args[1] == enterCommand:
-		if err := enter(os.Args[2], os.Args[3:]); err != nil {
-			fmt.Fprintln(os.Stderr, err)
+	case len(os.Args) >= 5 && os.Args[1] == enterCommand:
+		fd, _ := strconv.Atoi(os.Args[2])
+		status := os.NewFile(uintptr(fd), "status")
+		if err := enter(status, os.Args[3], os.Args[4], os.Args[5:]); err != nil {
+			fmt.Fprint(status, err)
 			os.Exit(126)
 		}
 		os.Exit(0)
@@ -41,6 +47,7 @@ type Guard struct {
 
 	process *exec.Cmd
 	in      io.WriteCloser
+	overlay func(*exec.Cmd) // sets the attributes that entering a mount namespace needs; nil without OverlayEtc
 }
 
 // NewGuard starts a guard.
@@ -74,6 +81,34 @@ func NewGuard() (*Guard, error) {
 // Start starts a command as a new process group, which signals from the terminal do not reach. The caller calls Release
 // after the command has exited.
 func (g *Guard) Start(c *exec.Cmd) error {
+	c.Env = append(c.Environ(), markName+"="+g.Dir)
+	if g.overlay == nil || c.Err != nil {
+		return g.start(c)
+	}
+	// The copy writes the reason why it cannot execute the command to this pipe. Executing the command closes the pipe.
+	status, writer, err := os.Pipe()
+	if err != nil {
+		return err
+	}
+	defer status.Close()
+	c.ExtraFiles = append(c.ExtraFiles, writer)
+	c.Args = append([]string{"lab", enterCommand, strconv.Itoa(2 + len(c.ExtraFiles)), g.Dir, c.Path}, c.Args...)
+	c.Path = g.process.Path
+	g.overlay(c)
+	err = g.start(c)
+	writer.Close()
+	if err != nil {
+		return err
+	}
+	if reason, _ := io.ReadAll(status); len(reason) > 0 {
+		_ = c.Wait()
+		g.Release(c)
+		return errors.New(string(reason))
+	}
+	return nil
+}
+
+func (g *Guard) start(c *exec.Cmd) error {
 	detach(c)
 	if err := c.Start(); err != nil {
 		return err
@@ -119,4 +154,5 @@ func guard(in io.Reader, out io.Writer) {
 	for pid := range groups {
 		Kill(pid)
 	}
+	killMarked(markName + "=" + dir)
 }
