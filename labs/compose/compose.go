@@ -6,6 +6,7 @@ package compose
 import (
 	"time"
 
+	"faultlab/labs/compose/internal/client"
 	"faultlab/labs/compose/internal/file"
 	"faultlab/labs/compose/internal/workload"
 )
@@ -34,6 +35,7 @@ type Options struct {
 type System struct {
 	file     *file.File
 	workload workload.Workload // the zero value if about.FaultsOnly
+	program  *client.Program   // nil unless there is a client that runs on this machine
 	about    description
 	options  Options // Progress and Note are not nil, and Clients is positive
 }

@@ -1,0 +1,200 @@
+package compose
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"time"
+
+	"faultlab/labs"
+	"faultlab/labs/compose/internal/client"
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/docker"
+	"faultlab/nodes/wire"
+)
+
+// clientLog is the file in a run's folder that has the standard error of the client processes.
+const clientLog = "client.log"
+
+// A ClientError is a problem of the user's client program, or a system that never became ready for it. It is not a
+// verdict on the system.
+type ClientError = client.Error
+
+// A cluster is a running System: its containers, with all their faults, and the processes of its client.
+type cluster struct {
+	*docker.Compose
+	system *System
+
+	host     *client.Host    // nil unless the client runs on this machine
+	pool     *client.Pool    // nil if there is no client
+	run      context.Context // ends when the run is interrupted; nil until the run has started
+	rejected error           // about the first value that the workload did not accept
+	closed   bool
+}
+
+// Unstarted returns a cluster that only shows which faults a System supports. It needs no Docker engine.
+func Unstarted() labs.Cluster { return &cluster{Compose: &docker.Compose{}} }
+
+// wrap returns a cluster of containers, without a client.
+func (s *System) wrap(containers *docker.Compose) *cluster {
+	return &cluster{Compose: containers, system: s}
+}
+
+// Within tells the cluster the context of the run.
+func (c *cluster) Within(ctx context.Context) { c.run = ctx }
+
+// Call calls a function in the process of a client. The caller has taken the time of the call before the request is
+// written, and the reply is stamped after it is read, so the recorded interval contains the real one.
+func (c *cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Duration, done func(reply any, ok bool)) {
+	request, session := client.Request{Node: string(to), Timeout: wait}, string(from.ID)
+	deadline := c.Now() + wait
+	if c.pool == nil {
+		c.Post(deadline, func() { done(nil, false) })
+		return
+	}
+	if _, poll := body.(labs.IsLeader); poll { // a blocked poll must not delay those of other nodes
+		request.Function, session = client.Leader, client.Leader+"-"+string(to)
+	} else {
+		request.Function, request.Args = c.system.workload.Request(body)
+	}
+
+	finished, inClient := false, false
+	finish := func(reply any, ok bool) {
+		if !finished {
+			finished = true
+			done(reply, ok)
+		}
+	}
+	// The pool's timeout starts when a process is ready, so it decides while the request is there.
+	c.Post(deadline, func() {
+		if !inClient {
+			finish(nil, false)
+		}
+	})
+	returned := func(reply client.Reply) {
+		inClient = false
+		if reply.Outcome != client.TimedOut {
+			out, err := c.system.replyBody(body, request, reply)
+			if err != nil {
+				if c.rejected == nil {
+					c.rejected = err
+				}
+				return
+			}
+			c.CarryReply(from.ID, to, func() { finish(out, true) })
+		}
+		if !finished && (reply.Outcome == client.TimedOut || c.Now() >= deadline) {
+			c.Post(max(c.Now(), deadline), func() { finish(nil, false) })
+		}
+	}
+	c.CarryRequest(from.ID, to, func() {
+		if inClient || finished { // a network fault has duplicated or delayed the request
+			return
+		}
+		inClient = true
+		go func() {
+			if reply, err := c.pool.Call(context.Background(), session, request); err == nil { // else Run reports it
+				c.Arrive(func() { returned(reply) })
+			}
+		}()
+	})
+}
+
+// replyBody returns the body that the history records for a reply. The error is about a value of the wrong shape.
+func (s *System) replyBody(body any, request client.Request, reply client.Reply) (out any, err error) {
+	switch reply.Outcome {
+	case client.Failed:
+		return wire.Error{Code: wire.Abort, Text: reply.Text}, nil
+	case client.Unknown:
+		return wire.Error{Code: wire.Crash, Text: reply.Text}, nil
+	}
+	parse := s.workload.Reply
+	if _, poll := body.(labs.IsLeader); poll {
+		parse = leaderReply
+	}
+	wrong := &ClientError{Problem: fmt.Sprintf("the client's %s returned an invalid value", request)}
+	// A Starlark model may expect no value; in the other cases null must not be taken for a missing value.
+	switch void := reply.Void && s.about.Model == ""; {
+	case reply.Unencodable != "" && needsValue(parse, body):
+		wrong.Detail = reply.Unencodable + ", but it must be a number, a string, a boolean, null, a list or a map"
+	case void && needsValue(parse, body):
+		wrong.Problem = fmt.Sprintf("the client's %s has no return value", request.Function)
+	default:
+		if out, err = parse(body, reply.Value); err == nil {
+			return out, nil
+		}
+		wrong.Detail = err.Error()
+	}
+	for _, f := range s.workload.Functions {
+		if f.Name == request.Function {
+			wrong.Advice = f.Name + ": " + f.About
+		}
+	}
+	return nil, wrong
+}
+
+// needsValue reports whether the reply to a request depends on the value that the function returns.
+func needsValue(parse func(any, json.RawMessage) (any, error), body any) bool {
+	one, err := parse(body, json.RawMessage("1"))
+	zero, _ := parse(body, json.RawMessage("0"))
+	return err != nil || !reflect.DeepEqual(one, zero)
+}
+
+func leaderReply(_ any, value json.RawMessage) (any, error) {
+	switch string(value) {
+	case "true", "1":
+		return labs.IsLeaderOK{Leader: true}, nil
+	case "false", "0", "null":
+		return labs.IsLeaderOK{}, nil
+	}
+	return nil, fmt.Errorf("leader returned %s, but it must return true or false", client.Shorten(string(value), 80))
+}
+
+// Run handles all events up to that time. The error is a *ClientError if the client has failed.
+func (c *cluster) Run(until time.Duration) error {
+	if err := c.Compose.Run(until); err != nil {
+		return err
+	}
+	return c.clientError()
+}
+
+func (c *cluster) clientError() error {
+	if c.rejected != nil || c.pool == nil {
+		return c.rejected
+	}
+	return c.pool.Err()
+}
+
+// Close ends the client processes and removes the containers. After a complete run it returns a *ClientError if a
+// function of the client has never worked.
+func (c *cluster) Close() error {
+	if c.closed {
+		return nil
+	}
+	c.closed = true
+	var err error
+	if c.pool != nil {
+		if c.run != nil && c.run.Err() == nil {
+			if err = c.clientError(); err == nil {
+				err = c.pool.Review()
+			}
+		}
+		c.pool.Close()
+	}
+	if c.host != nil {
+		c.host.Close()
+	}
+	return errors.Join(err, c.Compose.Close())
+}
+
+// SaveDisks writes the client's log to the run's folder, which is the parent of dir. Volumes are not saved.
+func (c *cluster) SaveDisks(dir string) error {
+	if c.pool == nil {
+		return nil
+	}
+	return os.WriteFile(filepath.Join(filepath.Dir(dir), clientLog), []byte(c.pool.Log()), 0o666)
+}

@@ -1,0 +1,266 @@
+package compose
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"faultlab/labs"
+	"faultlab/labs/compose/internal/client"
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/docker"
+)
+
+// reachWithin is how long a container may take to accept or refuse a connection from this machine.
+const reachWithin = 10 * time.Second
+
+// Start starts the services and the client, and waits until the system is ready. That is time zero of the cluster. An
+// error leaves nothing running. It is a *ClientError or a *labs.Invalid if the cause is in the user's files, and a
+// *docker.Cannot if it is this machine.
+func (s *System) Start(ctx context.Context, spec nodes.Spec) (labs.Cluster, error) {
+	c, err := s.startServices(ctx, spec)
+	if err != nil {
+		return nil, err
+	}
+	if !s.about.FaultsOnly || s.about.definesLeader() {
+		err = c.startClient(ctx)
+	}
+	if err == nil {
+		err = c.Begin()
+	}
+	if err != nil {
+		if c.pool != nil && spec.Observer != nil {
+			for line := range strings.Lines(c.pool.Log()) {
+				spec.Observer.Log(0, "client", strings.TrimSuffix(line, "\n"))
+			}
+		}
+		return nil, errors.Join(err, c.Close())
+	}
+	return c, nil
+}
+
+// Close removes the temporary files of the client. They are also removed when the process ends.
+func (s *System) Close() error {
+	if s.program != nil {
+		s.program.Close()
+		s.program = nil
+	}
+	return nil
+}
+
+// startServices starts the containers. The caller calls Begin.
+func (s *System) startServices(ctx context.Context, spec nodes.Spec) (*cluster, error) {
+	return s.startProject(ctx, spec, s.file.Project)
+}
+
+func (s *System) startProject(ctx context.Context, spec nodes.Spec, project *types.Project) (*cluster, error) {
+	settings := s.file.Settings
+	options := docker.ComposeOptions{
+		FilePorts: s.about.FaultsOnly, StartWithin: settings.StartWithin, Progress: s.options.Progress,
+		Images: slices.Compact(slices.Sorted(maps.Values(settings.Upgrade))),
+	}
+	for _, name := range settings.Spare {
+		options.Spare = append(options.Spare, nodes.ID(name))
+	}
+	containers, err := docker.StartCompose(ctx, spec, project, options)
+	if errors.As(err, new(*docker.StartError)) {
+		return nil, &labs.Invalid{Err: err}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.wrap(containers), nil
+}
+
+// inspectClient records the functions that the client defines. Without a workload the client is optional, and only its
+// leader function is used.
+func (s *System) inspectClient(ctx context.Context) error {
+	if len(s.file.Settings.Client.Command) == 0 {
+		if s.about.FaultsOnly {
+			return nil
+		}
+		return &labs.Invalid{Err: s.file.Errorf("x-lab.client", "no client is named; lab init writes one to start from")}
+	}
+	err := s.tryClient(ctx)
+	if broken := (*ClientError)(nil); s.about.FaultsOnly && errors.As(err, &broken) {
+		s.options.Note("faults cannot target the leader, because " + broken.Problem)
+		return nil
+	}
+	return err
+}
+
+// tryClient builds the client and starts it once. For a client in a container it starts only that service.
+func (s *System) tryClient(ctx context.Context) (err error) {
+	settings := s.file.Settings.Client
+	s.options.Progress("checking the client")
+	c := s.wrap(nil)
+	if settings.Service == "" {
+		s.program, err = client.Prepare(ctx, settings.Command, settings.Dir)
+	} else {
+		c, err = s.startAlone(ctx, settings.Service)
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, c.Close()) }()
+	if err := c.startPool(ctx, s.hello(), 1); err != nil {
+		return err
+	}
+	s.about.Config.Defined = c.pool.Defined()
+	return nil
+}
+
+// startAlone starts one service without those that it depends on.
+func (s *System) startAlone(ctx context.Context, name string) (*cluster, error) {
+	project, service := *s.file.Project, s.file.Project.Services[name]
+	service.DependsOn, service.HealthCheck = nil, &types.HealthCheckConfig{Disable: true}
+	project.Services = types.Services{name: service}
+	spec := nodes.Spec{Topology: nodes.Topology{Members: []nodes.Member{{ID: nodes.ID(name)}}}}
+	return s.startProject(ctx, spec, &project)
+}
+
+// hello returns the first request to a client, without the addresses of the services.
+func (s *System) hello() client.Hello {
+	hello := client.Hello{
+		Functions: map[string][]string{client.Leader: {}},
+		Set:       s.file.Settings.Set, Timeout: s.about.Config.Timeout.Seconds(),
+	}
+	if !s.about.FaultsOnly {
+		hello.Functions[client.Setup] = []string{}
+	}
+	for _, f := range s.workload.Functions {
+		hello.Functions[f.Name] = append([]string{}, f.Params...)
+	}
+	for _, node := range s.about.Config.Nodes {
+		hello.Nodes = append(hello.Nodes, string(node))
+	}
+	return hello
+}
+
+// startClient starts the client processes and waits until the system serves them.
+func (c *cluster) startClient(ctx context.Context) error {
+	s := c.system
+	s.options.Progress("starting the client")
+	if s.program != nil {
+		err := c.reachable(ctx)
+		if s.about.FaultsOnly && errors.As(err, new(*docker.Cannot)) { // a command may use the published ports
+			s.options.Note("faults cannot target the leader, because the containers are unreachable from this machine")
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+	}
+	hello := s.hello()
+	hello.Addresses, hello.Ports = c.addresses(), map[string]map[string]string{}
+	for _, service := range s.about.Services {
+		hello.Ports[service] = map[string]string{}
+		for port, address := range c.Published(nodes.ID(service)) {
+			hello.Ports[service][strings.TrimSuffix(port, "/tcp")] = address.String()
+		}
+	}
+	processes := 0
+	if !s.about.FaultsOnly {
+		processes += s.options.Clients
+	}
+	if s.about.definesLeader() {
+		processes += len(s.about.ground().Topology.Members)
+	}
+	if err := c.startPool(ctx, hello, processes); err != nil {
+		return err
+	}
+	if err := s.awaitReady(ctx, c.pool); err != nil {
+		return err
+	}
+	return c.pool.Begin(ctx)
+}
+
+// startPool starts n client processes.
+func (c *cluster) startPool(ctx context.Context, hello client.Hello, n int) (err error) {
+	s := c.system
+	var runner client.Runner
+	if settings := s.file.Settings.Client; settings.Service != "" {
+		variables := s.file.Project.Services[settings.Service].Environment.ToMapping()
+		getenv := func(name string) string { return variables[name] }
+		runner = client.InContainer(c.execIn(nodes.ID(settings.Service)), settings.Command, hello.Addresses, getenv)
+	} else {
+		if c.host, err = client.NewHost(hello.Addresses); err != nil {
+			return err
+		}
+		if why := c.host.Unresolved; why != nil {
+			s.options.Note(fmt.Sprintf("the client cannot resolve service names on this machine (%v), "+
+				"so its node argument is an IP address; see docs/clients.md", why))
+		}
+		runner = s.program.Runner(c.host)
+	}
+	c.pool = client.NewPool(runner, hello, s.file.Settings.StartWithin)
+	return c.pool.Start(ctx, n)
+}
+
+// execIn returns a function that runs commands in the container of a service.
+func (c *cluster) execIn(service nodes.ID) client.Exec {
+	return func(ctx context.Context, args, env []string, stdin io.Reader, stdout, stderr io.Writer) error {
+		status, err := c.Exec(ctx, service, docker.Command{Args: args, Env: env, Stdin: stdin, Stdout: stdout, Stderr: stderr})
+		switch {
+		case errors.Is(err, docker.ErrNotRunning):
+			return fmt.Errorf("service %s must keep running: give it the command sleep infinity", service)
+		case err == nil && status != 0:
+			return fmt.Errorf("exit status %d", status)
+		}
+		return err
+	}
+}
+
+// addresses returns the IP address of each service name, host name and alias.
+func (c *cluster) addresses() map[string]string {
+	all := map[string]string{}
+	for name, address := range c.Hosts() {
+		all[name] = address.String()
+	}
+	return all
+}
+
+// reachable returns a *docker.Cannot unless this machine has a route to the containers.
+func (c *cluster) reachable(ctx context.Context) error {
+	if len(c.system.about.Config.Nodes) == 0 {
+		return nil
+	}
+	service := string(c.system.about.Config.Nodes[0])
+	address := c.Hosts()[service]
+	if !address.IsValid() {
+		return nil
+	}
+	const discard = 9 // a port that no server is likely to use; a refusal proves the route
+	dialer := &net.Dialer{Timeout: reachWithin}
+	return dialContainer(ctx, service, netip.AddrPortFrom(address, discard), dialer.DialContext)
+}
+
+type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
+
+// dialContainer returns a *docker.Cannot unless a connection to a container is accepted or refused.
+func dialContainer(ctx context.Context, service string, to netip.AddrPort, connect dialFunc) error {
+	conn, err := connect(ctx, "tcp", to.String())
+	switch {
+	case err == nil:
+		return conn.Close()
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return nil
+	case ctx.Err() != nil:
+		return ctx.Err()
+	}
+	return &docker.Cannot{
+		Why: fmt.Sprintf("the containers are unreachable from this machine (%s: %v), as is usual with Docker Desktop, "+
+			"rootless Docker and remote engines", service, err),
+		Fix: "run the client in a container:\n" + client.ServiceForm,
+	}
+}
