@@ -16,7 +16,8 @@ import (
 // with the file and the line. The error says nothing about the system under test.
 var ErrModelBug = star.ErrBug
 
-// Starlark is a user's operations and sequential model, as docs/starlark.md describes them. It is safe for concurrent use.
+// Starlark is a user's operations and sequential model, as docs/starlark.md describes them. It is safe for concurrent
+// use.
 type Starlark struct{ program *star.Program }
 
 // LoadStarlark runs the top level of a Starlark file. name is for messages.
@@ -40,7 +41,9 @@ func (s Starlark) Functions() (params map[string][]string, writing []string, err
 
 // Generator returns the functions that generate the operations and the final reads of one run. An operation has the
 // name of a function in F, and a map of arguments in Value.
-func (s Starlark) Generator(r *rand.Rand) (next func() (history.Jepsen, error), final func() ([]history.Jepsen, error)) {
+func (s Starlark) Generator(r *rand.Rand) (
+	next func() (history.Jepsen, error), final func() ([]history.Jepsen, error),
+) {
 	g := s.program.NewGenerator(r)
 	next = func() (history.Jepsen, error) {
 		op, err := g.Next()
@@ -119,13 +122,15 @@ func (p *starlarkPiece) read(c call) (op star.Op, key, result history.Value) {
 	}
 	// A key is marked as such, or is the first of a pair if generate puts a key first.
 	_, _, marked := value.Keyed()
-	if pair := value.List(); value.Kind == history.List && len(pair) == 2 && (marked || slices.Index(f.Params, "key") == 0) {
+	keyFirst := marked || slices.Index(f.Params, "key") == 0
+	if pair := value.List(); value.Kind == history.List && len(pair) == 2 && keyFirst {
 		key, value = pair[0], pair[1]
 		if pair := result.List(); result.Kind == history.List && len(pair) == 2 && alike(pair[0], key) {
 			result = pair[1]
 		}
 		f.Params = slices.DeleteFunc(slices.Clone(f.Params), func(name string) bool { return name == "key" })
-		return star.Op{F: f.Name, Args: history.Members(append(p.bind(c, f, value), history.Word("key"), key)...)}, key, result
+		args := append(p.bind(c, f, value), history.Word("key"), key)
+		return star.Op{F: f.Name, Args: history.Members(args...)}, key, result
 	}
 	return star.Op{F: f.Name, Args: history.Members(p.bind(c, f, value)...)}, key, result
 }

@@ -59,11 +59,14 @@ func TestAStarlarkModelCatchesAnOversoldStockInEveryFormat(t *testing.T) {
 			{"index":1,"client":"b","in":{"f":"change","by":BY},"out":{"value":LEFT},"call":3,"return":4,"outcome":"ok"}`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			j, err := judgeStarlark(t, stockModel, strings.NewReplacer("BY", "1", "LEFT", "1").Replace(format), Question{})
-			if err != nil || j.Verdict != history.Pass || strings.Contains(fmt.Sprint(j.Assumptions), "does not affect") {
+			j, err := judgeStarlark(t, stockModel, strings.NewReplacer("BY", "1", "LEFT", "1").Replace(format),
+				Question{})
+			if err != nil || j.Verdict != history.Pass ||
+				strings.Contains(fmt.Sprint(j.Assumptions), "does not affect") {
 				t.Errorf("correct history: %v: %s; assumptions %q; error %v", j.Verdict, j.Reason, j.Assumptions, err)
 			}
-			j, err = judgeStarlark(t, stockModel, strings.NewReplacer("BY", "-1", "LEFT", "0").Replace(format), Question{})
+			j, err = judgeStarlark(t, stockModel, strings.NewReplacer("BY", "-1", "LEFT", "0").Replace(format),
+				Question{})
 			want := "cannot happen: the stock is 0 after change(by=-1) = 0"
 			if err != nil || j.Verdict != history.Fail || !strings.Contains(j.Reason, want) || len(j.Ops) != 2 {
 				t.Errorf("oversold: %v: %s; operations %v; error %v", j.Verdict, j.Reason, j.Ops, err)
@@ -92,6 +95,11 @@ def step(value, op, result):
         fail("it holds", value)
     return value
 `
+	idModel = `init = set()
+def step(issued, op, id):
+    if id in issued: fail(id, "was issued")
+    return issued if id == UNKNOWN else issued | set([id])
+`
 	keyedModel = `def generate(rand): return {"f": "add", "key": rand.key(), "a": 1, "b": 2}
 def key(op): return op["key"]
 def init(key): return {"sum": 10 * key}
@@ -111,22 +119,31 @@ func TestStarlarkVerdicts(t *testing.T) {
 		want                 history.Verdict
 		reason               string
 	}{
-		{"an unknown operation may take effect", stockModel, sequentialEvents("change|1|info|1", "change|-1|ok|1"), pass, ""},
+		{"an unknown operation may take effect", stockModel, sequentialEvents("change|1|info|1", "change|-1|ok|1"),
+			pass, ""},
 		{"or not", stockModel, sequentialEvents("change|1|info|1", "change|-1|ok|0"), pass, ""},
 		{"but only once", stockModel, sequentialEvents("change|1|info|1", "change|-1|ok|2"), fail, "outcome unknown"},
-		{"a failed operation has no effect", stockModel, sequentialEvents("change|1|fail|1", "change|-1|ok|1"), fail, "is 1"},
-		{"no results are no evidence", stockModel, sequentialEvents("change|1|info|1"), history.Undetermined, "no operation"},
+		{"a failed operation has no effect", stockModel, sequentialEvents("change|1|fail|1", "change|-1|ok|1"), fail,
+			"is 1"},
+		{"no results are no evidence", stockModel, sequentialEvents("change|1|info|1"), history.Undetermined,
+			"no operation"},
 		{"either keeps each state", bagModel,
 			sequentialEvents("put|1|ok|1", "put|2|ok|2", "take|null|info|null", "take|null|ok|1"), pass, ""},
 		{"fail without a message", bagModel,
-			sequentialEvents("put|1|ok|1", "take|null|ok|1", "take|null|ok|1"), fail, "m.star:9 rejects it in the state set("},
-		{"None is a state", registerModel, sequentialEvents("read|null|ok|null", "write|1|ok|1", "read|null|ok|1"), pass, ""},
+			sequentialEvents("put|1|ok|1", "take|null|ok|1",
+				"take|null|ok|1"), fail, "m.star:9 rejects it in the state set("},
+		{"a state may only remember results", idModel,
+			sequentialEvents("new|null|info|null", "new|null|ok|1", "new|null|ok|1"), fail, "new has no effect if"},
+		{"None is a state", registerModel, sequentialEvents("read|null|ok|null", "write|1|ok|1", "read|null|ok|1"),
+			pass, ""},
 		{"large integers are exact", registerModel,
 			sequentialEvents("write|18446744073709551616|ok|0", "read|null|ok|18446744073709551617"), fail, "it holds"},
 		{"keys of the history are separate", registerModel, strings.ReplaceAll(keyedEDN, "K", "2"), pass, ""},
-		{"and each is checked", registerModel, strings.ReplaceAll(keyedEDN, "K", "1"), fail, "key 1: read(key=1) = None"},
+		{"and each is checked", registerModel, strings.ReplaceAll(keyedEDN, "K", "1"), fail,
+			"key 1: read(key=1) = None"},
 		{"each key has its own init", keyedModel,
-			sequentialEvents("add|[1,[3,1]]|ok|[1,12]", `add|{"key":2,"a":0,"b":1}|ok|19`, "add|[1,1,0]|ok|13"), pass, ""},
+			sequentialEvents("add|[1,[3,1]]|ok|[1,12]", `add|{"key":2,"a":0,"b":1}|ok|19`,
+				"add|[1,1,0]|ok|13"), pass, ""},
 		{"a violation names its key", keyedModel,
 			sequentialEvents("add|[1,[3,1]]|ok|12", "add|[2,[3,1]]|ok|12"), fail, "key 2: add(a=3, b=1, key=2) = 12"},
 	} {
@@ -157,7 +174,8 @@ func TestABugInAStarlarkModelIsNoVerdict(t *testing.T) {
 		{"init = 1", "init = 1 # \xe9", "m.star:1: the line is not valid UTF-8"},
 		{"init = 1", "load('x.star', 'init')", "m.star:1: load not implemented"},
 		{"init = 1", "def init(key): return 1", "m.star:1: init(key) needs the function key(op)"},
-		{"stock, op, result", "stock, op, result, more", "m.star:6: the function must have the form step(state, op, result)"},
+		{"stock, op, result", "stock, op, result, more",
+			"m.star:6: the function must have the form step(state, op, result)"},
 	} {
 		j, err := judgeStarlark(t, strings.Replace(stockModel, c[0], c[1], 1), text, Question{})
 		if !errors.Is(err, ErrModelBug) || !strings.Contains(err.Error(), c[2]) || j.Verdict != history.NotJudged {
@@ -170,7 +188,8 @@ func TestAStarlarkModelMayBeSavedOnWindows(t *testing.T) {
 	crlf := strings.ReplaceAll(stockModel, "\n", "\r\n")
 	utf16 := "\xff\xfe" + strings.Join(strings.Split(crlf, ""), "\x00") + "\x00"
 	for _, source := range []string{crlf, "\ufeff" + crlf, utf16, strings.ReplaceAll(stockModel, "    ", "\t")} {
-		if j, err := judgeStarlark(t, source, sequentialEvents("change|-1|ok|0"), Question{}); j.Verdict != history.Pass {
+		if j, err := judgeStarlark(t, source, sequentialEvents("change|-1|ok|0"),
+			Question{}); j.Verdict != history.Pass {
 			t.Errorf("%.20q: %v, %v", source, j.Verdict, err)
 		}
 	}
@@ -220,8 +239,8 @@ def step(state, op, result): return op["id"] if op["f"] == "put" else state if r
 	}
 }
 
-// stockHistory simulates five clients of a correct stock. One in lossEvery replies is lost, and half of those operations
-// take effect. The operation with the index wrongAt returns an impossible stock.
+// stockHistory simulates five clients of a correct stock. One in lossEvery replies is lost, and half of those
+// operations take effect. The operation with the index wrongAt returns an impossible stock.
 func stockHistory(seed uint64, n, lossEvery, wrongAt int) (ops []history.Op) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	stock, free := int64(1), [5]time.Duration{}
@@ -261,7 +280,8 @@ func TestAStarlarkModelDecidesLongHistoriesWithLostReplies(t *testing.T) {
 				}
 			}, Question{})
 			if err != nil || j.Verdict != want || want == history.Fail && !slices.Contains(j.Ops, wrongAt) {
-				t.Errorf("one loss in %d: %v: %s; operations %v; error %v; want %v", lossEvery, j.Verdict, j.Reason, j.Ops, err, want)
+				t.Errorf("one loss in %d: %v: %s; operations %v; error %v; want %v", lossEvery, j.Verdict, j.Reason,
+					j.Ops, err, want)
 			}
 		}
 	}

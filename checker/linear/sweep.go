@@ -6,8 +6,8 @@ import (
 	"faultlab/checker/history"
 )
 
-// A sweep decides an object stage by stage, without backtracking. It suits an opaque model with many unknown operations,
-// where the depth-first search tries every set of unknown operations whose effects cancel.
+// A sweep decides an object stage by stage, without backtracking. It suits an opaque model with many unknown
+// operations, where the depth-first search tries every set of unknown operations whose effects cancel.
 //
 // An unknown operation never has to be placed. So of two configurations with the same state and the same returned
 // operations, the sweep drops one that has used at least as many unknown operations of every class.
@@ -81,7 +81,8 @@ func (s *sweep[S]) admit(front []configuration, before []int32) {
 	s.grouped = len(s.open)
 }
 
-// advance returns the configurations in which the due operation is placed, without its bit. why is set if the budget ends.
+// advance returns the configurations in which the due operation is placed, without its bit. why is set if the budget
+// ends.
 func (s *sweep[S]) advance(front []configuration, b Budget) (next []configuration, why string) {
 	// Configurations are visited by rising cost, so a later one never dominates an earlier one.
 	var byCost [][]configuration

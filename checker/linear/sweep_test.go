@@ -26,7 +26,8 @@ func TestAnOpaqueModelGetsTheSameVerdicts(t *testing.T) {
 		}
 		want, got := Check(plain, ops, Budget{}), Check(opaque, ops, Budget{})
 		if got.Verdict != want.Verdict || got.Verdict == history.Fail && len(got.Ops) == 0 {
-			t.Fatalf("seed %d: %v with operations %v (%s), want %v", seed, got.Verdict, got.Ops, got.Reason, want.Verdict)
+			t.Fatalf("seed %d: %v with operations %v (%s), want %v", seed, got.Verdict, got.Ops, got.Reason,
+				want.Verdict)
 		}
 		if swept, ok := opaque.sweep(ops, Budget{}.orDefault()); !ok || swept.Verdict != want.Verdict {
 			t.Fatalf("seed %d: the sweep gives %v, want %v", seed, swept.Verdict, want.Verdict)

@@ -146,7 +146,8 @@ type object struct {
 	mu        sync.Mutex
 	left      int // steps of the interpreter
 	bug       error
-	unhandled error // step mishandles UNKNOWN; that bug can cause a wrong failure, but not a wrong pass
+	unhandled error  // step rejects UNKNOWN; that bug can cause a wrong failure, but not a wrong pass
+	inert     string // a function that changes the state with a result, but not with UNKNOWN
 }
 
 var errStopped = errors.New("the model has stopped")
@@ -163,10 +164,13 @@ func (o *object) branch(state string, in, out any) ([]string, error) {
 	if out == nil || !o.uncertain[op.f] || o.unhandled != nil || !slices.ContainsFunc(next, changes) {
 		return next, err
 	}
-	// An operation that can change the state must also be able to change it when its reply is lost.
-	if blind, _ := o.apply(state, op.op, unknownResult); !slices.ContainsFunc(blind, changes) {
+	// An operation that is possible with a result is also possible when its reply is lost.
+	switch blind, _ := o.apply(state, op.op, unknownResult); {
+	case len(blind) == 0:
 		o.unhandled = o.program.bugIn(o.program.step, "step applies %s to the state %s, but not if the result is "+
 			"UNKNOWN: an operation without a reply may have taken effect", say(in, out), show(state))
+	case o.inert == "" && !slices.ContainsFunc(blind, changes):
+		o.inert = op.f // that is right for a state that only remembers results, such as a set of issued ids
 	}
 	return next, err
 }
@@ -284,6 +288,8 @@ func (c *checking) check(ops []linear.Op, objects ...*object) (history.Result, e
 			return history.Doubted("the search gave up after %d steps of Starlark", c.limit), nil
 		case o.unhandled != nil:
 			return history.Result{}, o.unhandled
+		case o.inert != "":
+			report.Reason += "; according to step, " + o.inert + " has no effect if its result is UNKNOWN"
 		}
 	}
 	return report.Result(), nil

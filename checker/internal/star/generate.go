@@ -26,7 +26,8 @@ func (op Op) dict() *starlark.Dict {
 	return dict
 }
 
-// rand.key returns one of activeKeys keys, and replaces a key after usesPerKey uses. Short histories keep searches small.
+// rand.key returns one of activeKeys keys, and replaces a key after usesPerKey uses. Short histories keep searches
+// small.
 const (
 	activeKeys = 3
 	usesPerKey = 100
@@ -216,8 +217,8 @@ func (p *Program) sample() (functions []Function, ops []Op, err error) {
 	return functions, ops, err
 }
 
-// Rehearse is like Functions, but also applies operations with unknown results. That finds most bugs of a model before a
-// run starts, and shows which functions are Writing.
+// Rehearse is like Functions, but also applies operations with unknown results. That finds most bugs of a model before
+// a run starts, and shows which functions are Writing.
 func (p *Program) Rehearse() ([]Function, error) {
 	functions, ops, err := p.sample()
 	if err != nil {

@@ -1,4 +1,5 @@
-// Package star runs a model that a user wrote in Starlark: its generator of operations, and its sequential specification.
+// Package star runs a model that a user wrote in Starlark: its generator of operations, and its sequential
+// specification.
 package star
 
 import (
@@ -215,7 +216,8 @@ func (p *Program) syntaxError(text string, err error) error {
 		line, message = int(list[0].Pos.Line), list[0].Msg
 	} else if e, ok := errors.AsType[syntax.Error](err); ok {
 		line, message = int(e.Pos.Line), e.Msg
-		if lines := strings.Split(text, "\n"); line >= 1 && line <= len(lines) && pythonOnly.MatchString(lines[line-1]) {
+		if lines := strings.Split(text, "\n"); line >= 1 && line <= len(lines) &&
+			pythonOnly.MatchString(lines[line-1]) {
 			message += " (Starlark has no import, assert, raise, try, class, global, is, ** or f-strings)"
 		}
 	}

@@ -26,7 +26,8 @@ var (
 	errTooLarge = fmt.Errorf("it is larger than the limit of %d MiB", maxSize>>20)
 )
 
-// encode returns a value as a string that == can compare. It sorts dicts and sets, so that equal values are equal strings.
+// encode returns a value as a string that == can compare. It sorts dicts and sets, so that equal values are equal
+// strings.
 func encode(v starlark.Value) (string, error) {
 	data, err := appendValue(nil, v, maxDepth)
 	return string(data), err

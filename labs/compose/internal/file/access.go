@@ -17,7 +17,8 @@ var confined = strings.Fields(`AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL
 // checkHostAccess records everything that lets a container act on the host.
 func (l *loading) checkHostAccess(p *types.Project) {
 	refuse := func(field, hint, what string) {
-		l.reject(field, hint, "%s gives the container access to this machine: remove it, or pass --allow-host-access", what)
+		l.reject(field, hint,
+			"%s gives the container access to this machine: remove it, or pass --allow-host-access", what)
 	}
 	sockets := engineSockets()
 	for _, name := range p.ServiceNames() {

@@ -27,11 +27,7 @@ func (l *loading) diagnose(ctx context.Context, err error) {
 	for _, d := range l.documents {
 		b.variables = d.variables
 		if path, message := b.search([]*node{d.root}); path != nil {
-			message = strings.Replace(goField.ReplaceAllString(message, ""), "a array", "a list", 1)
-			if field := fieldName(path); !strings.Contains(message, field) {
-				message = field + ": " + message
-			}
-			l.problems = append(l.problems, path[len(path)-1].at.errorf("%s", message))
+			l.problems = append(l.problems, path[len(path)-1].at.errorf("%s", reword(path, message)))
 			return
 		}
 	}
@@ -46,6 +42,21 @@ func (l *loading) diagnose(ctx context.Context, err error) {
 		field = "services"
 	}
 	l.problems = append(l.problems, l.documents.locate(field, "").errorf("%s", b.want))
+}
+
+// reword returns the cause of an error as a message about the last node of path.
+func reword(path []*node, message string) string {
+	field, last := fieldName(path), path[len(path)-1]
+	message = strings.Replace(goField.ReplaceAllString(message, ""), "a array", "a list", 1)
+	switch n := len(path); {
+	case n > 3 && path[n-3].key == "environment" && path[n-3].kind == yaml.SequenceNode:
+		return fieldName(path[:n-1]) + `: write an item of the list as "- NAME=VALUE", or remove the dashes`
+	case !strings.Contains(message, field):
+		return field + ": " + message
+	case last.key == "" && strings.HasPrefix(message, field+" "):
+		return "an item of " + message
+	}
+	return message
 }
 
 // rejectUnknownKeys records the keys in n that the compose specification does not have.
@@ -99,7 +110,8 @@ func (l *loading) rejectInvalidExtends() {
 					break
 				}
 				if bases[0] == service {
-					l.problems = append(l.problems, extends.at.errorf("services.%s: the service extends itself", service.key))
+					l.problems = append(l.problems,
+						extends.at.errorf("services.%s: the service extends itself", service.key))
 					return
 				}
 				bases = l.documents.bases(bases[0])

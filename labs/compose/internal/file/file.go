@@ -24,7 +24,8 @@ type File struct {
 }
 
 // Errorf returns an error that starts with the file, the line and the name of a field, such as "x-lab.client",
-// "x-lab.faults.failover.0.fault" or "services.db.image". If the field is absent, the line is that of its nearest parent.
+// "x-lab.faults.failover.0.fault" or "services.db.image". If the field is absent, the line is that of its nearest
+// parent.
 func (f *File) Errorf(field, format string, args ...any) error {
 	return f.documents.errorf(field, "", format, args...)
 }
@@ -41,7 +42,7 @@ type Options struct {
 
 // Settings are the fields of x-lab. Every list of services has service names only, with roles expanded.
 type Settings struct {
-	Workload string                     `json:"workload,omitempty"` // a built-in name, or the absolute path of a .star file
+	Workload string                     `json:"workload,omitempty"` // a built-in name, or an absolute .star path
 	Options  map[string]json.RawMessage `json:"options,omitempty"`  // of the workload, such as the number of keys
 	Client   Client                     `json:"client"`
 	Set      map[string]string          `json:"set,omitempty"` // x-lab.set, with Options.Set applied
@@ -54,12 +55,12 @@ type Settings struct {
 	// RecoverWithin is how long the system may take to serve clients again after the last fault.
 	RecoverWithin time.Duration `json:"recover_within_ns,omitempty"`
 
-	Nodes   []string            `json:"nodes,omitempty"`   // the services that receive operations; empty: all that are not spared
+	Nodes   []string            `json:"nodes,omitempty"`   // receive operations; empty: all that are not spared
 	Roles   map[string][]string `json:"roles,omitempty"`   // named lists of services, including those of replicas
-	Spare   []string            `json:"spare,omitempty"`   // services that no fault targets, including one-shot services
+	Spare   []string            `json:"spare,omitempty"`   // no fault targets them; includes one-shot services
 	Quorums [][]string          `json:"quorums,omitempty"` // groups of services of which faults leave a majority intact
 
-	Nemesis []string          `json:"nemesis,omitempty"` // the faults that --nemesis all picks from; empty: lab's choice
+	Nemesis []string          `json:"nemesis,omitempty"` // what --nemesis all picks from; empty: lab's choice
 	Faults  map[string][]Step `json:"faults,omitempty"`  // the user's own faults, by name
 	Events  map[string]Event  `json:"events,omitempty"`  // events that a fault can wait for, by name
 	Upgrade map[string]string `json:"upgrade,omitempty"` // by service, the image that the upgrade fault switches to

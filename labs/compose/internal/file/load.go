@@ -30,8 +30,8 @@ type loading struct {
 	problems  []error
 }
 
-// Load reads a compose file and its overrides. A folder stands for the compose file in it. A single file with a standard
-// name also gets the standard override file. Each line of the error names a file and a line.
+// Load reads a compose file and its overrides. A folder stands for the compose file in it. A single file with a
+// standard name also gets the standard override file. Each line of the error names a file and a line.
 func Load(ctx context.Context, paths []string, options Options) (*File, error) {
 	defer silenceLogrus()()
 	l := &loading{options: options, bases: map[string]bool{}, unset: map[string]bool{}}
@@ -187,7 +187,9 @@ func (l *loading) loadProject(
 }
 
 // compile calls compose-go. This package does the steps that compile skips, because their errors need lines.
-func compile(ctx context.Context, details types.ConfigDetails, set func(*loader.Options)) (p *types.Project, err error) {
+func compile(
+	ctx context.Context, details types.ConfigDetails, set func(*loader.Options),
+) (p *types.Project, err error) {
 	defer func() {
 		// compose-go asserts the types of some values before it validates them.
 		if recover() != nil {
@@ -224,7 +226,8 @@ func (l *loading) warnAboutText(s Settings, declared []string) {
 	for _, name := range slices.Sorted(maps.Keys(l.options.Set)) {
 		// A client may read any value, so with a client only a likely misspelling gets a warning.
 		if hint := didYouMean(name, declared); !mentioned[name] && (hint != "" || s.Client.Command == nil) {
-			l.warnings = append(l.warnings, fmt.Sprintf("--set %q: the compose file does not use this name%s", name, hint))
+			l.warnings = append(l.warnings,
+				fmt.Sprintf("--set %q: the compose file does not use this name%s", name, hint))
 		}
 	}
 }
@@ -248,7 +251,8 @@ func (l *loading) reject(field, hint, format string, args ...any) {
 // err returns the recorded problems, one on each line, or nil.
 func (l *loading) err() error {
 	if len(l.problems) > maxProblems {
-		return errors.Join(append(l.problems[:maxProblems:maxProblems], errors.New("further problems are not shown"))...)
+		return errors.Join(append(l.problems[:maxProblems:maxProblems],
+			errors.New("further problems are not shown"))...)
 	}
 	return errors.Join(l.problems...)
 }

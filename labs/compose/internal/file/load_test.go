@@ -279,7 +279,8 @@ x-lab:
 	f = project.load(t, Options{Profiles: []string{"more"}})
 	equal(t, "services with the option", f.Project.ServiceNames(), []string{"a", "b", "tests"})
 	project[".env"] = "COMPOSE_PROFILES=x,more\n"
-	equal(t, "services with the variable", project.load(t, Options{}).Project.ServiceNames(), []string{"a", "b", "tests"})
+	equal(t, "services with the variable", project.load(t, Options{}).Project.ServiceNames(),
+		[]string{"a", "b", "tests"})
 }
 
 func TestEquivalentKeysBecomeOneForm(t *testing.T) {
@@ -297,7 +298,8 @@ volumes:
   data: {driver_opts: {type: none, o: bind, device: ./data}}
 `}.load(t, Options{})
 	db := f.Project.Services["db-1"]
-	equal(t, "limits", []any{db.CPUS, db.MemLimit, db.Restart}, []any{float32(0.5), types.UnitBytes(1 << 20), "on-failure:3"})
+	equal(t, "limits", []any{db.CPUS, db.MemLimit, db.Restart},
+		[]any{float32(0.5), types.UnitBytes(1 << 20), "on-failure:3"})
 	equal(t, "mount", []string{db.Volumes[0].Type, db.Volumes[0].Source},
 		[]string{"bind", filepath.Join(f.Project.WorkingDir, "data")})
 	equal(t, "alias of the link", slices.Contains(db.Networks["default"].Aliases, "store"), true)
@@ -313,7 +315,8 @@ func TestAClientHasSeveralForms(t *testing.T) {
 		"{command: ./client}":       {"./client"},
 		"A=1 ./client":              {"sh", "-c", "A=1 ./client"},
 	} {
-		f := files{"compose.yaml": "services: {a: {image: a}}\nx-lab:\n  client: " + form, "my client.py": ""}.load(t, Options{})
+		f := files{"compose.yaml": "services: {a: {image: a}}\nx-lab:\n  client: " + form,
+			"my client.py": ""}.load(t, Options{})
 		equal(t, form, f.Settings.Client.Command, want)
 	}
 }

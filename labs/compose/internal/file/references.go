@@ -73,9 +73,11 @@ func (l *loading) checkService(s types.ServiceConfig, field string) {
 		l.reject(field+".network_mode", "", `remove either this key or "networks"`)
 	}
 	if !restartPolicy.MatchString(s.Restart) {
-		l.reject(field+".restart", "", "%s", unknown("policy", s.Restart, []string{"no", "always", "on-failure", "unless-stopped"}))
+		l.reject(field+".restart", "", "%s",
+			unknown("policy", s.Restart, []string{"no", "always", "on-failure", "unless-stopped"}))
 	}
-	if h := s.HealthCheck; h != nil && len(h.Test) > 0 && !slices.Contains([]string{"CMD", "CMD-SHELL", "NONE"}, h.Test[0]) {
+	if h := s.HealthCheck; h != nil && len(h.Test) > 0 &&
+		!slices.Contains([]string{"CMD", "CMD-SHELL", "NONE"}, h.Test[0]) {
 		l.reject(field+".healthcheck.test", "", "the list must start with CMD, CMD-SHELL or NONE")
 	}
 	switch scale := s.GetScale(); {

@@ -35,7 +35,8 @@ func TestAMistakeIsReportedWithItsLine(t *testing.T) {
 		{"", "1: the file is empty"},
 		{"- a\n", "1: a compose file must be a mapping"},
 		{service + "\tuser: x\n", "4: the line is indented with a tab"},
-		{service + "   user: x\n", "4: invalid YAML: did not find expected key (while parsing a block mapping that starts on line 2)"},
+		{service + "   user: x\n",
+			"4: invalid YAML: did not find expected key (while parsing a block mapping that starts on line 2)"},
 		{service + "    dns: [a\n    tty: true\n    user: x\n", "5: invalid YAML: did not find expected ',' or ']' (while parsing a flow sequence that starts on line 4)"},
 		{"services: {a: {image: a}}\n- b\n", "2: invalid YAML: did not find expected key"},
 		{service + "    user: 'x\n    tty: true\n", "5: invalid YAML: found unexpected end of stream (while scanning a quoted scalar that starts on line 4)"},
@@ -52,7 +53,8 @@ func TestAMistakeIsReportedWithItsLine(t *testing.T) {
 
 		// The compose specification
 		{service + "    enviroment: {}\n", `4: unknown key "services.a.enviroment": did you mean "environment"?`},
-		{service + "    healthcheck:\n      intervall: 1s\n", `5: unknown key "services.a.healthcheck.intervall": did you mean "interval"?`},
+		{service + "    healthcheck:\n      intervall: 1s\n",
+			`5: unknown key "services.a.healthcheck.intervall": did you mean "interval"?`},
 		{service + "xlab: {}\n", `4: unknown key "xlab": did you mean "x-lab"?`},
 		{"db:\n  image: a\n", `1: unknown key "db": indent services under "services:"`},
 		{"version: '3'\n", "1: empty compose file"},
@@ -61,13 +63,19 @@ func TestAMistakeIsReportedWithItsLine(t *testing.T) {
 		{service + "    ports: 80\n", "4: services.a.ports must be a list"},
 		{service + "    ports:\n      - 80\n      - 1:2:3:4\n", "6: services.a.ports: "},
 		{service + "    volumes:\n      - /a\n      - 'a::'\n", "6: services.a.volumes: "},
-		{service + "    healthcheck:\n      test: x\n      interval: soon\n", "6: services.a.healthcheck.interval: time: invalid duration"},
+		{service + "    healthcheck:\n      test: x\n      interval: soon\n",
+			"6: services.a.healthcheck.interval: time: invalid duration"},
+		{service + "    command: [a, 1]\n", "4: an item of services.a.command must be a string"},
+		{service + "    environment:\n      - A: 1\n",
+			`5: services.a.environment: write an item of the list as "- NAME=VALUE"`},
 		{service + "    mem_limit: much\n", "4: services.a.mem_limit: invalid size"},
 		{service + "    command: a 'b\n", "4: services.a.command: invalid command line"},
 		{service + "    tty: maybe\n", "4: error while interpolating services.a.tty"},
-		{service + "    user: ${LAB_UNSET:?set it}\n", "4: error while interpolating services.a.user: required variable LAB_UNSET"},
+		{service + "    user: ${LAB_UNSET:?set it}\n",
+			"4: error while interpolating services.a.user: required variable LAB_UNSET"},
 		{service + "    user: ${\n", "4: invalid interpolation format"},
-		{service + "    depends_on:\n      b: {condition: up}\n", "5: services.a.depends_on.b.condition value must be one of"},
+		{service + "    depends_on:\n      b: {condition: up}\n",
+			"5: services.a.depends_on.b.condition value must be one of"},
 		{service + "  b: {user: x}\n", `4: services.b: the service needs "image" or "build"`},
 		{service + "  b: {image: 'b:'}\n", `4: services.b.image: "b:" is not a valid image name`},
 		{service + "    restart: sometimes\n", "4: services.a.restart: unknown policy"},
@@ -76,8 +84,10 @@ func TestAMistakeIsReportedWithItsLine(t *testing.T) {
 		{service + "    networks: [net]\n", `4: services.a.networks: "net" is not declared`},
 		{service + "    depends_on:\n      - db\n", `5: services.a.depends_on: unknown service "db"`},
 		{service + "    links: ['db:x']\n", `4: services.a.links: unknown service "db"`},
-		{service + "    depends_on: [b]\n  b: {image: b, profiles: [p]}\n", "4: services.a.depends_on: the service b is disabled: add p"},
-		{service + "    depends_on: [b]\n  b: {image: b, depends_on: [a]}\n", "5: services.b.depends_on: the dependencies form a cycle: a -> b -> a"},
+		{service + "    depends_on: [b]\n  b: {image: b, profiles: [p]}\n",
+			"4: services.a.depends_on: the service b is disabled: add p"},
+		{service + "    depends_on: [b]\n  b: {image: b, depends_on: [a]}\n",
+			"5: services.b.depends_on: the dependencies form a cycle: a -> b -> a"},
 		{service + "    env_file: no.env\n", "4: services.a.env_file: no.env: "},
 		{service + "    build: nowhere\n", `4: services.a.build.context: there is no folder "nowhere"`},
 		{service + "    extends: b\n", "4: services.a.extends: no such service"},
@@ -92,13 +102,17 @@ func TestAMistakeIsReportedWithItsLine(t *testing.T) {
 		// Unsupported keys
 		{service + "    gpus: all\n", "4: services.a.gpus: lab does not support this key"},
 		{"x-n: &n\n  runtime: x\n" + service + "    <<: *n\n", "2: services.a.runtime: lab does not support this key"},
-		{service + "    post_start: [{command: x}]\n", "4: services.a.post_start: lab does not support this key: use a service"},
+		{service + "    post_start: [{command: x}]\n",
+			"4: services.a.post_start: lab does not support this key: use a service"},
 		{service + "    network_mode: none\n", `4: services.a.network_mode: lab does not support "none"`},
-		{service + "    networks:\n      default:\n        ipv6_address: '::2'\n", "6: services.a.networks.default.ipv6_address: lab"},
+		{service + "    networks:\n      default:\n        ipv6_address: '::2'\n",
+			"6: services.a.networks.default.ipv6_address: lab"},
 		{service + "    volumes:\n      - type: volume\n        target: /x\n        volume: {subpath: y}\n",
 			"7: services.a.volumes: lab does not support the key subpath"},
-		{service + "    volumes: ['vol:/v']\nvolumes:\n  vol: {driver: nfs}\n", `6: volumes.vol.driver: lab does not support "nfs"`},
-		{service + "    secrets: [s]\nsecrets:\n  s: {external: true}\n", "6: secrets.s.external: lab does not support this key"},
+		{service + "    volumes: ['vol:/v']\nvolumes:\n  vol: {driver: nfs}\n",
+			`6: volumes.vol.driver: lab does not support "nfs"`},
+		{service + "    secrets: [s]\nsecrets:\n  s: {external: true}\n",
+			"6: secrets.s.external: lab does not support this key"},
 		{service + "    x-lab: {rate: 1}\n", "4: services.a.x-lab: the key belongs at the top level"},
 
 		// x-lab
@@ -119,7 +133,8 @@ func TestAMistakeIsReportedWithItsLine(t *testing.T) {
 		{lab + "faults: {kill: {fault: kill}}\n", "5: x-lab.faults.kill: --nemesis already has a meaning"},
 		{lab + "faults: {f: [{exec: x}]}\n", `5: x-lab.faults.f: "exec" needs "on"`},
 		{lab + "faults: {f: [{on: a}]}\n", `5: x-lab.faults.f: a step needs either "fault" or "exec"`},
-		{lab + "faults:\n    f:\n      - fault: kill\n        duration: 1s\n", `8: x-lab.faults.f: unknown field "duration": did you mean "for"?`},
+		{lab + "faults:\n    f:\n      - fault: kill\n        duration: 1s\n",
+			`8: x-lab.faults.f: unknown field "duration": did you mean "for"?`},
 		{lab + "events: {e: {log: '('}}\n", "5: x-lab.events.e.log: error parsing regexp"},
 		{lab + "events: {e: {log: a, fsync: b}}\n", "5: x-lab.events.e: an event needs exactly one"},
 	} {
@@ -140,8 +155,9 @@ func TestAMistakeIsReportedInTheFileThatHasIt(t *testing.T) {
 		"base.yaml:4: services.b.runtime": {
 			"compose.yaml": "services:\n  b:\n    extends: {file: base.yaml, service: a}\n", "base.yaml": service + "    runtime: x\n",
 		},
-		"more.yaml:4: services.a.ports must be": {"compose.yaml": "include: [more.yaml]\n", "more.yaml": service + "    ports: 1\n"},
-		".env:4: ":                              {"compose.yaml": service, ".env": "# a\n\nA=1\nB C=2\nD=3\n"},
+		"more.yaml:4: services.a.ports must be": {"compose.yaml": "include: [more.yaml]\n",
+			"more.yaml": service + "    ports: 1\n"},
+		".env:4: ": {"compose.yaml": service, ".env": "# a\n\nA=1\nB C=2\nD=3\n"},
 	} {
 		if got := project.refusal(t, Options{}); !strings.HasPrefix(got, want) {
 			t.Errorf("got  %s\nwant %s", got, want)
@@ -169,7 +185,8 @@ func TestHostAccessNeedsTheOption(t *testing.T) {
 	} {
 		project := files{"compose.yaml": service + "    " + line + "\n"}
 		got := project.refusal(t, Options{})
-		if !strings.HasPrefix(got, "compose.yaml:4: ") || !strings.HasSuffix(got, "--allow-host-access") || strings.Contains(got, "\n") {
+		if !strings.HasPrefix(got, "compose.yaml:4: ") || !strings.HasSuffix(got, "--allow-host-access") ||
+			strings.Contains(got, "\n") {
 			t.Errorf("%s: %s", line, got)
 		}
 		project.load(t, Options{AllowHostAccess: true})

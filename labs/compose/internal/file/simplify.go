@@ -27,7 +27,8 @@ func (l *loading) simplify(p *types.Project) {
 		}
 		for i, v := range s.Volumes {
 			if folder := boundFolder(p.Volumes[v.Source]); v.Type == types.VolumeTypeVolume && folder != "" {
-				s.Volumes[i].Type, s.Volumes[i].Source, s.Volumes[i].Volume = types.VolumeTypeBind, absolute(l.dir, folder), nil
+				v.Type, v.Source, v.Volume = types.VolumeTypeBind, absolute(l.dir, folder), nil
+				s.Volumes[i] = v
 			}
 		}
 		p.Services[name] = s

@@ -30,7 +30,8 @@ var accepted = map[string]string{
 	"services.*.volumes.*":                     "type source target read_only bind volume tmpfs consistency",
 	"services.*.volumes.*.volume":              "nocopy labels",
 
-	"networks.*":               "name driver driver_opts ipam external internal attachable enable_ipv4 enable_ipv6 labels",
+	"networks.*": "name driver driver_opts ipam external internal attachable " +
+		"enable_ipv4 enable_ipv6 labels",
 	"networks.*.ipam":          "driver config",
 	"networks.*.ipam.config.*": "subnet gateway ip_range",
 	"volumes.*":                "name driver driver_opts external labels",
@@ -157,6 +158,7 @@ func (l *loading) checkValues(s types.ServiceConfig, field string) {
 // checkChoice records a value that is set and is not one of the supported values.
 func (l *loading) checkChoice(field, value string, supported ...string) {
 	if value != "" && !slices.Contains(supported, value) {
-		l.reject(field, "", "lab does not support %q: remove the key, or use %s", value, strings.Join(supported, " or "))
+		l.reject(field, "", "lab does not support %q: remove the key, or use %s", value,
+			strings.Join(supported, " or "))
 	}
 }

@@ -159,7 +159,8 @@ func (v value) duration(least time.Duration) time.Duration {
 // needsShell matches a command line that only a shell can run: operators, variables, globs, or a leading assignment.
 var needsShell = regexp.MustCompile("[|&;<>()$`*?~\n]|^\\w+=")
 
-// command returns a program and its arguments. A list is taken as it is. Text is split into words, unless it needs a shell.
+// command returns a program and its arguments. A list is taken as it is. Text is split into words, unless it needs a
+// shell.
 func (v value) command() []string {
 	if v.isNull() {
 		return nil

@@ -85,7 +85,8 @@ func (m *starModel) validate(d definition, c Config) error {
 	for _, f := range d.functions {
 		switch {
 		case f.Name == "setup" || f.Name == "leader" || f.Name == "hello":
-			return fmt.Errorf("%s generates the function %s, but lab calls that function itself: rename it", m.name, f.Name)
+			return fmt.Errorf("%s generates the function %s, but lab calls that function itself: rename it", m.name,
+				f.Name)
 		case f.Writing || len(m.writing) == 0:
 			missing = append(missing, "\n  "+f.Signature())
 		}
@@ -94,7 +95,8 @@ func (m *starModel) validate(d definition, c Config) error {
 	if c.Defined == nil || slices.ContainsFunc(d.functions, defined) {
 		return nil
 	}
-	return fmt.Errorf("the client does not define the functions that %s generates; add:%s", m.name, strings.Join(missing, ""))
+	return fmt.Errorf("the client does not define the functions that %s generates; add:%s", m.name,
+		strings.Join(missing, ""))
 }
 
 func (m *starModel) class(body any) class {
@@ -104,7 +106,8 @@ func (m *starModel) class(body any) class {
 	return writes
 }
 
-// starRequest puts the arguments in the order of the function's parameters. An argument that the operation lacks is null.
+// starRequest puts the arguments in the order of the function's parameters. An argument that the operation lacks is
+// null.
 func starRequest(call modelCall, params map[string][]string) (string, json.RawMessage) {
 	var args map[string]json.RawMessage
 	if _, known := params[call.F]; !known || json.Unmarshal(call.Args, &args) != nil {
@@ -179,8 +182,8 @@ func (m *starModel) judge(h *history.History) (j checker.Judgement, succeeded in
 	return j, succeeded, err
 }
 
-// excuseRejections makes a failure of R1 unknown if it rests on definite failures. The client of a user's model may report
-// a correct answer that way, such as "sold out".
+// excuseRejections makes a failure of R1 unknown if it rests on definite failures. The client of a user's model may
+// report a correct answer that way, such as "sold out".
 func excuseRejections(all []labs.Guarantee) []labs.Guarantee {
 	for i, g := range all {
 		if g.ID != "R1" {
@@ -188,7 +191,8 @@ func excuseRejections(all []labs.Guarantee) []labs.Guarantee {
 		}
 		all[i].Checker = checker.Func(func(h *history.History) history.Result {
 			r := g.Checker.Check(h)
-			if r.Verdict == history.Fail && slices.ContainsFunc(r.Ops, func(i int) bool { return h.Ops[i].Outcome == history.Failed }) {
+			if r.Verdict == history.Fail &&
+				slices.ContainsFunc(r.Ops, func(i int) bool { return h.Ops[i].Outcome == history.Failed }) {
 				return history.Doubted("%s; if the rejection is a correct answer, return it as a result", r.Reason)
 			}
 			return r

@@ -74,7 +74,8 @@ func (d *starDriver) Next(c *labs.Client, phase history.Phase) (labs.Request, bo
 	return d.driver.Next(c, phase)
 }
 
-// starFinal sends each final read to each node. It repeats a read that fails, and gives up on a node that keeps failing.
+// starFinal sends each final read to each node. It repeats a read that fails, and gives up on a node that keeps
+// failing.
 type starFinal struct {
 	queue    []starRead
 	sent     map[int]starRead // by client

@@ -109,7 +109,8 @@ func runShop(t *testing.T, source string, tamper func(string, any, map[int]int) 
 			return &shopNode{workload: w, stock: stock, tamper: tamper}
 		}},
 		Topology: func(int) (nodes.Topology, error) {
-			return nodes.Topology{Members: []nodes.Member{{ID: "n1", Region: "r", Zone: "1"}, {ID: "n2", Region: "r", Zone: "2"}}}, nil
+			return nodes.Topology{Members: []nodes.Member{{ID: "n1", Region: "r", Zone: "1"},
+				{ID: "n2", Region: "r", Zone: "2"}}}, nil
 		},
 		Ground:   func(topology nodes.Topology) nemesis.Ground { return nemesis.Ground{Topology: topology} },
 		Workload: func(_ nodes.Topology, r *rand.Rand) labs.Workload { return w.New(c, r) },
@@ -130,14 +131,16 @@ func runShop(t *testing.T, source string, tamper func(string, any, map[int]int) 
 func checkSaved(t *testing.T, run *labs.Run) checker.Judgement {
 	t.Helper()
 	var file bytes.Buffer
-	if err := history.WriteOps(&file, run.History.Ops, wire.Must(modelCall{}, modelResult{}, wire.Error{})); err != nil {
+	if err := history.WriteOps(&file, run.History.Ops,
+		wire.Must(modelCall{}, modelResult{}, wire.Error{})); err != nil {
 		t.Fatal(err)
 	}
 	program, err := checker.LoadStarlark("shop.star", []byte(starShop))
 	if err != nil {
 		t.Fatal(err)
 	}
-	j, err := program.Model().Judge(history.ReadFiles([]history.File{{Text: &file}}, history.Checked), checker.Question{})
+	j, err := program.Model().Judge(history.ReadFiles([]history.File{{Text: &file}}, history.Checked),
+		checker.Question{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,7 +184,8 @@ func TestStarlarkCatchesAnOversoldStock(t *testing.T) {
 	expect(t, run, "C1", history.Fail, "= True")
 	expect(t, run, "C1", history.Fail, "cannot happen: the stock is")
 	j := checkSaved(t, run)
-	if !slices.ContainsFunc(run.Judged, func(g labs.Judged) bool { return g.Reason == j.Reason && slices.Equal(g.Ops, j.Ops) }) {
+	if !slices.ContainsFunc(run.Judged,
+		func(g labs.Judged) bool { return g.Reason == j.Reason && slices.Equal(g.Ops, j.Ops) }) {
 		t.Errorf("the saved history has another verdict: %v: %s", j.Verdict, j.Reason)
 	}
 }
@@ -203,18 +207,21 @@ func TestStarlarkGeneratesOnlyDefinedFunctions(t *testing.T) {
 		t.Error("level was called")
 	}
 	w, _ := Starlark("shop.star", starShop)
-	if err := w.Validate(Config{Defined: []string{"level"}}); err == nil || !strings.Contains(err.Error(), "sell(node, item, count)") {
+	if err := w.Validate(Config{Defined: []string{"level"}}); err == nil ||
+		!strings.Contains(err.Error(), "sell(node, item, count)") {
 		t.Errorf("a client that only reads: %v", err)
 	}
 }
 
 func TestAStarlarkBugIsNotBlamedOnTheSystem(t *testing.T) {
-	if _, err := Starlark("shop.star", strings.Replace(starShop, `stock + op["count"]`, `stock + op["n"]`, 1)); err == nil ||
+	if _, err := Starlark("shop.star",
+		strings.Replace(starShop, `stock + op["count"]`, `stock + op["n"]`, 1)); err == nil ||
 		!strings.HasPrefix(err.Error(), `shop.star:15: key "n" not in dict`) {
 		t.Errorf("a bug that every run would meet: %v", err)
 	}
 	inStep := strings.Replace(starShop, "    enough =", "    if result == True: result[0]\n    enough =", 1)
-	expect(t, runShop(t, inStep, nil), "C1", history.Undetermined, "the model has a bug, so the system was not judged: shop.star:20")
+	expect(t, runShop(t, inStep, nil), "C1", history.Undetermined,
+		"the model has a bug, so the system was not judged: shop.star:20")
 	inGenerate := strings.Replace(starShop, "    f = ", "    if rand.unique() > 2100: 1 // 0\n    f = ", 1)
 	run := runShop(t, inGenerate, nil)
 	if expect(t, run, "C1", history.Undetermined, "shop.star:4"); run.Verdict != history.Undetermined {
