@@ -106,9 +106,9 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 			run.Audit(lab, disks)
 			out.say("judged from the files of " + dir)
 			result := shown{run: run, lab: lab, folder: dir, notes: []string{note}}
-			result.command = a.name + " replay " + quoted(dir) + checkArgument(check)
+			result.command = a.replayLine(lab, dir) + checkArgument(check)
 			if p, err := placeNamed(run.Options.On); err == nil && shrinkable {
-				result.next = a.afterFailure(labs.Options{Real: p.real}, dir) + checkArgument(check)
+				result.next = a.afterFailure(lab, labs.Options{Real: p.real}, dir) + checkArgument(check)
 			}
 			if err := out.print(result); err != nil {
 				return err
@@ -126,7 +126,7 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 // disksOf reads what the nodes of a run left on their disks, in the order of the topology; none if that was not saved.
 func disksOf(run *labs.Run, dir string) ([]labs.Disk, error) {
 	p, err := placeNamed(run.Options.On)
-	if err != nil || p.disk == nil || run.Options.Image != "" || len(run.Options.Program) > 0 {
+	if err != nil || p.disk == nil || run.Options.Image != "" || len(run.Options.Program) > 0 || run.Description != nil {
 		return nil, err
 	}
 	var all []labs.Disk

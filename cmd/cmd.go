@@ -24,6 +24,7 @@ import (
 	"faultlab/cmd/internal/escape"
 	"faultlab/labs"
 	"faultlab/labs/campaign"
+	"faultlab/nodes"
 )
 
 // Exit statuses. In a set of runs the worst wins, in the order Internal, Usage, Cannot, Failed, Unknown, Held.
@@ -73,6 +74,10 @@ type app struct {
 	screen   screen
 	progress bool // err is a terminal
 	debug    bool // show where an error of the lab itself came from
+
+	fakeCompose func(nodes.Spec) (labs.Cluster, error) // in tests, replaces the containers and the client of a compose file
+
+	closers []io.Closer // are closed when the command ends
 
 	verboseList bool // lab list --verbose
 }
@@ -145,6 +150,13 @@ func (a *app) guarded(ctx context.Context, args []string) (err error) {
 			return fmt.Errorf("two labs are named %s, and a lab, and a node of its, is found by its name", name)
 		}
 	}
+	defer func() {
+		for _, c := range a.closers {
+			if err := c.Close(); err != nil {
+				fmt.Fprintf(a.err, "lab: clean up: %s\n", err)
+			}
+		}
+	}()
 	root := a.root()
 	root.SetArgs(args)
 	root.SetOut(a.out)
@@ -166,6 +178,7 @@ history against the system's guarantees.
 Exit status: ` + strings.Join(ends, "; ") + ".",
 		Example: `  lab run LAB --nemesis partition
   lab run LAB --nemesis all --seeds 200
+  lab run compose.yaml --nemesis partition,kill
   lab list faults
   lab report`,
 		SilenceErrors: true,

@@ -27,6 +27,8 @@ type regressFlags struct {
 	bisect   bool
 	store    store
 	output   output
+
+	hostAccess bool
 }
 
 func (a *app) regressCommand() *cobra.Command {
@@ -36,7 +38,7 @@ func (a *app) regressCommand() *cobra.Command {
 		Short: "Do runs again that once broke a promise, on this build",
 		Long: `regress does each run that lab shrink --save wrote, with this build, and fails if one breaks a
 promise. PATH is a file, or a folder of them. Since another build may draw differently, each is
-done with several seeds.
+done with several seeds. The regression of a compose file runs on fresh containers.
 
 It also says which of them no longer test anything: a fault never took effect, or the promise was
 not judged. The exit status is that of lab run: 1 if one breaks, 2 if one tests nothing. One that is known to
@@ -60,6 +62,7 @@ break still, as its file says with "open: WHY", does not count.`,
 	flags.BoolVar(&f.note, "note", false, "write today's date into each file that holds and does not say yet since when")
 	flags.BoolVar(&f.bisect, "bisect", false, "for git bisect run: end with 125, which skips the commit, where the status would be 2")
 	flags.StringVar(&f.store.dir, "store", defaultStore, "the `folder` that run folders are kept in")
+	hostAccess(c, &f.hostAccess)
 	f.output.flags(c)
 	return c
 }
@@ -120,11 +123,7 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	// All are read first: a mistake in the last one is told before anything runs.
 	all := make([]*regression, len(files))
 	for i, name := range files {
-		err := interruptible(ctx, func() (err error) {
-			all[i], err = a.checkedRegression(name, some)
-			return err
-		})
-		if err != nil {
+		if all[i], err = a.checkedRegression(ctx, name, some, f); err != nil {
 			return err
 		}
 	}
@@ -169,19 +168,27 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 }
 
 // checkedRegression reads a regression file, and refuses it if its flags or its faults cannot work.
-func (a *app) checkedRegression(name string, some map[string]string) (*regression, error) {
-	r, err := readRegression(name)
-	if err != nil {
+func (a *app) checkedRegression(ctx context.Context, name string, some map[string]string, f *regressFlags) (*regression, error) {
+	named := func(err error) error { return &failure{classOf(err), fmt.Errorf("%s: %w", name, err)} }
+	var r *regression
+	if err := interruptible(ctx, func() (err error) { r, err = readRegression(name); return err }); err != nil {
 		return nil, err
 	}
-	lab, o, _, err := r.options(a, name, some)
-	if err != nil {
-		return nil, err
+	if len(r.Compose) > 0 {
+		if err := r.loadCompose(ctx, a, name, some, f); err != nil {
+			return nil, named(err)
+		}
 	}
-	if _, err := preflight(lab, o); err != nil {
-		return nil, &failure{classOf(err), fmt.Errorf("%s: %w", name, err)}
-	}
-	return r, nil
+	return r, interruptible(ctx, func() error {
+		lab, o, _, err := r.options(a, name, some)
+		if err != nil {
+			return err
+		}
+		if _, err := preflight(lab, o); err != nil {
+			return named(err)
+		}
+		return nil
+	})
 }
 
 // test does a regression with each of its seeds.
@@ -199,6 +206,12 @@ func (a *app) test(ctx context.Context, name string, r *regression, some map[str
 		if some[flag] != "" {
 			again += " --" + flag + " " + quoted(some[flag])
 		}
+	}
+	if r.system != nil {
+		again += hostArgument(lab)
+		r.system.progress.label(name)
+		defer r.system.progress.clear()
+		o.Set.FailFast = true // further seeds would take minutes and add nothing
 	}
 	st.command = func(uint64, ...uint64) string { return again }
 	t = tested{File: name, Lab: lab.Name, Promise: r.Promise, Since: r.Holds, Command: again}
@@ -225,7 +238,7 @@ func (a *app) test(ctx context.Context, name string, r *regression, some map[str
 	o.Brief = true
 	set, err := labs.DoSet(ctx, lab, o, f.seeds, keep, first.see)
 	if err != nil {
-		return t, classed(fmt.Errorf("%s: %w", name, err))
+		return t, st.aborted(lab, fmt.Errorf("%s: %w", name, err))
 	}
 	t.Runs, t.took = len(set.Runs), time.Since(began)
 	if broke := set.With(history.Fail); len(broke) > 0 {

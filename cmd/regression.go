@@ -38,13 +38,17 @@ type regression struct {
 	Holds   string `yaml:"holds,omitempty"`   // since when, for people
 	Open    string `yaml:"open,omitempty"`    // why it is known to break still, so that it is no news if it does
 
+	Compose []string `yaml:"compose,omitempty,flow"` // the compose files, relative to the regression's file
+
 	Run    yaml.Node         `yaml:"run,omitempty"`       // flags of lab run, by name
-	Args   []string          `yaml:"args,omitempty,flow"` // of the program that run names as bin
+	Args   []string          `yaml:"args,omitempty,flow"` // of the program that run names as bin, or the command of a compose file
 	Faults *nemesis.Schedule `yaml:"faults,omitempty"`    // none: those that run's nemesis draws
+
+	system *composeSystem // of Compose, once it is loaded
 }
 
 // regressionFlags are the flags of lab run that a regression may have, in the order in which they are written.
-var regressionFlags = []string{"seed", "seeds", "time", "calm", "rate", "clients", "nodes", "on", "bin", "image", "set", "knobs", "bug", "nemesis", "vary", "beyond", "consistency", "availability", "disk-model", "check"}
+var regressionFlags = []string{"seed", "seeds", "time", "calm", "rate", "clients", "nodes", "on", "bin", "image", "set", "knobs", "bug", "nemesis", "vary", "beyond", "consistency", "availability", "disk-model", "check", "workload", "timeout", "profile"}
 
 // regressionMembers are the members of a regression, for its page.
 var regressionMembers = []nemesis.Member{
@@ -53,8 +57,9 @@ var regressionMembers = []nemesis.Member{
 	{Name: "broke", About: "when it broke, for people"},
 	{Name: "holds", About: "since when it holds, for people; `lab regress --note` writes it"},
 	{Name: "open", About: "why it breaks still; it may, then, without effect on the exit status"},
+	{Name: "compose", About: "the compose file and its overrides, relative to the regression file, as is a `workload` that is a file"},
 	{Name: "run", About: "flags of `lab run`, by name; paths are relative to the folder in which `lab regress` is typed"},
-	{Name: "args", About: "arguments for the program that `bin` names"},
+	{Name: "args", About: "arguments for the program that `bin` names; with `compose`, the command after `--`, which needs `--allow-host-access`"},
 	{Name: "faults", About: "those of a [plan](running.md#plans); without them, what the flag `nemesis` draws"},
 }
 
@@ -116,17 +121,14 @@ func decodeRegression(name string, from io.Reader) (*regression, error) {
 	return r, nil
 }
 
-// options are what lab run would make of the file. some are further flags, which stand above those of the file.
-func (r *regression) options(a *app, name string, some map[string]string) (lab labs.Lab, o labs.Options, f runFlags, err error) {
-	fail := func(err error) (labs.Lab, labs.Options, runFlags, error) {
-		return lab, o, f, &failure{classOf(err), fmt.Errorf("%s: %w", name, err)}
-	}
-	if lab, err = a.lab(r.Lab); err != nil {
-		return fail(err)
-	}
-	c := &cobra.Command{}
+// flags returns the flags of lab run that the file gives. some are further flags, which override those of the file.
+func (r *regression) flags(a *app, some map[string]string) (*cobra.Command, *runFlags, error) {
+	c, f := &cobra.Command{}, &runFlags{args: r.Args}
 	f.flags(a, c)
 	set := func(flag, value string) error {
+		if flag == hostAccessFlag {
+			return badly("run: a file cannot grant host access; give --%s to lab regress", hostAccessFlag)
+		}
 		if !slices.Contains(regressionFlags, flag) {
 			return badly("run: %s", unknown("flag", flag, regressionFlags))
 		}
@@ -148,20 +150,40 @@ func (r *regression) options(a *app, name string, some map[string]string) (lab l
 			continue
 		}
 		if err := set(flag, strings.Join(words, ",")); err != nil {
-			return fail(err)
+			return nil, nil, err
 		}
 	}
 	for flag, value := range some {
 		if err := set(flag, value); err != nil {
-			return fail(err)
+			return nil, nil, err
 		}
 	}
-	f.args = r.Args
+	return c, f, nil
+}
+
+// options are what lab run would make of the file, with the flags in some. A compose file must have been loaded.
+func (r *regression) options(a *app, name string, some map[string]string) (lab labs.Lab, o labs.Options, f runFlags, err error) {
+	fail := func(err error) (labs.Lab, labs.Options, runFlags, error) {
+		return lab, o, f, &failure{classOf(err), fmt.Errorf("%s: %w", name, err)}
+	}
+	if r.system != nil {
+		lab = r.system.Lab()
+	} else if lab, err = a.lab(r.Lab); err != nil {
+		return fail(err)
+	}
+	c, flags, err := r.flags(a, some)
+	if err != nil {
+		return fail(err)
+	}
+	f = *flags
+	if f.compose.system = r.system; r.system != nil {
+		f.on = composePlace.name
+	}
 	f.settle(c)
 	if o, err = f.options(c, lab); err != nil {
 		return fail(err)
 	}
-	if o.Check == nil { // as in the versions without tiers, whose files keep their verdicts
+	if o.Check == nil && r.system == nil { // as in the versions without tiers, whose files keep their verdicts
 		o.Check = []string{labs.CheckAll}
 	}
 	if !c.Flags().Changed("knobs") { // a file names all of its knobs, and files from before there were knobs have none
@@ -198,8 +220,8 @@ func newRegression(run *labs.Run, lab labs.Lab) (*regression, error) {
 	add("calm", short(o.Calm), o.Calm > 0)
 	add("rate", strconv.Itoa(o.Rate), true)
 	add("clients", strconv.Itoa(o.Clients), true)
-	add("nodes", strconv.Itoa(o.Nodes), true)
-	add("on", o.On, o.On != places[0].name && len(o.Program) == 0)
+	add("nodes", strconv.Itoa(o.Nodes), lab.Description == nil)
+	add("on", o.On, o.On != places[0].name && len(o.Program) == 0 && lab.Description == nil)
 	if len(o.Program) > 0 {
 		add("bin", near(o.Program[0]), true)
 		for _, arg := range o.Program[1:] {
@@ -220,7 +242,7 @@ func newRegression(run *labs.Run, lab labs.Lab) (*regression, error) {
 	if len(o.Check) == 0 && (len(o.Program) > 0 || o.Image != "") { // a file without check counts every check
 		o.Check = []string{labs.CheckGuarantees}
 	}
-	add("check", strings.Join(o.Check, ","), len(o.Check) > 0 && !slices.Equal(o.Check, []string{labs.CheckAll}))
+	add("check", strings.Join(o.Check, ","), len(o.Check) > 0 && (lab.Description != nil || !slices.Equal(o.Check, []string{labs.CheckAll})))
 	return r, nil
 }
 
@@ -292,7 +314,8 @@ func regressionFiles(paths []string) (files []string, err error) {
 		}
 		before := len(files)
 		err = filepath.WalkDir(path, func(name string, d fs.DirEntry, err error) error {
-			if err == nil && !d.IsDir() && slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(name))) {
+			isYAML := slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(name)))
+			if err == nil && !d.IsDir() && isYAML && !isComposeFile(name) {
 				files = append(files, name)
 			}
 			return err

@@ -20,7 +20,7 @@ import (
 func (a *app) replayCommand() *cobra.Command {
 	var out output
 	var check []string
-	exact := false
+	var exact, allowed bool
 	st := store{}
 	c := &cobra.Command{
 		Use:   "replay [RUN]",
@@ -30,17 +30,21 @@ bytes, and says so. Another build may draw differently: there the saved faults h
 hit, clients ask what they asked, and the verdicts may differ, as in a regression test.
 RUN is a run folder; without it, the last one. The replay leaves a run folder of its own.
 
+For a compose file, replay reads the file and its client as they are now, starts fresh containers,
+and injects the same faults at the same times.
+
 The exit status is that of lab run; with --exact it is 1 unless the bytes are the same.`,
 		Example: `  lab replay
   lab replay store/LAB/20260102T150405Z-7 --exact`,
 		Args:              atMost(1, "one run folder"),
 		ValidArgsFunction: completeFolders,
 		RunE: a.again("replay", &out, &st, func(ctx context.Context, dir string) error {
-			return a.doReplay(ctx, dir, &out, st, exact, check)
+			return a.doReplay(ctx, dir, &out, st, exact, allowed, check)
 		}),
 	}
 	c.Flags().BoolVar(&exact, "exact", false, "demand the same bytes")
 	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` that run folders are kept in, and whose last run is meant where none is named")
+	hostAccess(c, &allowed)
 	out.tableFlags(c)
 	checkFlag(c, &check, "as in the saved run")
 	return c
@@ -59,12 +63,16 @@ func (a *app) again(name string, out *output, st *store, do func(ctx context.Con
 		defer out.discard()
 		st.started = time.Now()
 		check, _ := c.Flags().GetStringSlice("check")
-		st.command = func(uint64, ...uint64) string { return a.name + " " + name + " " + quoted(dir) + checkArgument(check) }
+		command := a.name + " " + name + " " + quoted(dir) + checkArgument(check)
+		if allowed, _ := c.Flags().GetBool(hostAccessFlag); allowed {
+			command += " --" + hostAccessFlag
+		}
+		st.command = func(uint64, ...uint64) string { return command }
 		return do(c.Context(), dir)
 	}
 }
 
-func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, exact bool, check []string) error {
+func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, exact, allowed bool, check []string) error {
 	saved, lab, origin, err := a.loadPromptly(ctx, dir)
 	if err == nil {
 		err = reselect(saved, lab, check)
@@ -72,13 +80,10 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, e
 	if err != nil {
 		return err
 	}
-	if err := st.open(lab.Name); err != nil {
-		return err
-	}
 	if st.build, err = build(); err != nil {
 		return err
 	}
-	where, err := where(saved.Options.On, saved.Options.Image, lab.System.Of(saved.Options.Program))
+	where, err := placeOf(lab, saved.Options)
 	if err != nil {
 		return err
 	}
@@ -95,16 +100,23 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, e
 		}
 	}
 	o.Start, o.Real = where.begin(o.Program), where.real
+	if lab.Description != nil {
+		var system *composeSystem
+		if system, o, err = a.reloadCompose(ctx, dir, saved, lab, allowed, out.quiet); err != nil {
+			return err
+		}
+		lab = system.Lab()
+	}
+	if err := st.open(lab.Name); err != nil {
+		return err
+	}
 	if err := interruptible(ctx, func() error { _, err := preflight(lab, o); return err }); err != nil {
 		return err
 	}
 	out.say(where.about + "; a replay of " + dir)
-	bar := a.bar(out.quiet)
-	o.Tick = bar.tick
-	run, err := labs.Do(ctx, lab, o)
-	bar.clear()
+	run, err := a.do(ctx, lab, o, out.quiet, st)
 	if err != nil {
-		return classed(err)
+		return err
 	}
 	folder, err := st.save(run, lab)
 	if err != nil {
@@ -137,7 +149,7 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, e
 	default:
 		note = "another build made the saved run, and the replay has other bytes in " + strings.Join(differ, ", ")
 	}
-	result := shown{run: run, lab: lab, folder: folder, command: st.command(o.Seed), next: a.afterFailure(o, folder), notes: []string{note}}
+	result := shown{run: run, lab: lab, folder: folder, command: st.command(o.Seed), next: a.afterFailure(lab, o, folder), notes: []string{note}}
 	if err := out.print(result); err != nil {
 		return err
 	}

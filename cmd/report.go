@@ -24,12 +24,12 @@ of that page. RUN is a run folder; without it, the last one.`,
 			if err != nil {
 				return err
 			}
-			run, _, origin, err := a.loadPromptly(c.Context(), dir)
+			run, lab, origin, err := a.loadPromptly(c.Context(), dir)
 			if err != nil {
 				return err
 			}
 			st.build = origin.Build
-			st.command = func(uint64, ...uint64) string { return a.name + " replay " + quoted(dir) }
+			st.command = func(uint64, ...uint64) string { return a.replayLine(lab, dir) }
 			if err := run.Draw(dir); err != nil {
 				return badly("cannot write the pictures of %s: %w", dir, cause(err))
 			}

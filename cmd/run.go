@@ -3,8 +3,10 @@ package cmd
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,10 +25,14 @@ const (
 func (a *app) runCommand() *cobra.Command {
 	var f runFlags
 	c := &cobra.Command{
-		Use:   "run LAB",
-		Short: "Run a lab, inject faults, and check its guarantees",
+		Use:   "run LAB | run COMPOSE-FILE...",
+		Short: "Run a lab or a compose file, inject faults, and check its guarantees",
 		Long: `run starts the nodes of a lab, injects faults while clients send requests, heals all faults,
 and checks the recorded history against the lab's guarantees.
+
+To test your own system, name its compose file and any override files, or a folder that has one.
+The file's x-lab section names the workload and your client; lab init writes a start. --time
+counts from when all services are ready. A command after -- runs in place of the client.
 
 In the simulator, the same seed gives the same run, byte for byte. Each run is saved in a run
 folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
@@ -44,17 +50,27 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
   lab run LAB --on process --time 20s
   lab run SERVER --nemesis power-loss:all --set fsync=ignored
   lab run PROGRAMS --bin ./mynode --nemesis partition,kill --nodes 5 -- --verbose
-  lab run LAB --format junit=lab.xml`,
+  lab run LAB --format junit=lab.xml
+  lab run compose.yaml --nemesis partition:leader,power-loss
+  lab run compose.yaml sync.yaml --seeds 10 --set replicas=2
+  lab run compose.yaml --nemesis kill,pause -- pytest`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return badly("which lab? there is %s", strings.Join(a.labNames(), ", "))
+				return badly("which lab? name a compose file, or one of %s", strings.Join(a.labNames(), ", "))
+			}
+			if a.isCompose(args[0]) {
+				return nil
 			}
 			if dash := c.ArgsLenAtDash(); dash >= 0 {
 				args = args[:max(1, dash)]
 			}
 			return atMost(1, "one lab")(c, args)
 		},
-		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+		ValidArgsFunction: func(_ *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+			isLab := func(name string) bool { return strings.HasPrefix(name, typed) }
+			if len(args) > 0 && a.isCompose(args[0]) || len(args) == 0 && !slices.ContainsFunc(a.labNames(), isLab) {
+				return []string{"yaml", "yml"}, cobra.ShellCompDirectiveFilterFileExt
+			}
 			if len(args) > 0 {
 				return nil, cobra.ShellCompDirectiveNoFileComp
 			}
@@ -64,12 +80,11 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 			if c.ArgsLenAtDash() == 0 {
 				return badly("lab run -- %s: the lab stands before --, and what follows are arguments of the program that --bin names", strings.Join(args, " "))
 			}
-			f.args = args[1:]
-			if l, err := a.lab(args[0]); err == nil && l.System.Server != nil && !c.Flags().Changed("on") {
-				f.on = "docker"
+			lab, err := a.labToRun(c, args, &f)
+			if err != nil {
+				return err
 			}
-			f.settle(c)
-			return a.doRun(c, args[0], f)
+			return a.doRun(c, lab, f)
 		},
 	}
 	f.flags(a, c)
@@ -87,11 +102,36 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 	return c
 }
 
-func (a *app) doRun(c *cobra.Command, name string, f runFlags) error {
-	lab, err := a.lab(name)
-	if err != nil {
-		return err
+// labToRun returns the lab that the arguments name, and completes the flags that depend on it.
+func (a *app) labToRun(c *cobra.Command, args []string, f *runFlags) (labs.Lab, error) {
+	if a.isCompose(args[0]) {
+		f.compose.files = args
+		if dash := c.ArgsLenAtDash(); dash == len(args) {
+			return labs.Lab{}, badly("no command follows --")
+		} else if dash > 0 {
+			f.compose.files, f.args = args[:dash], args[dash:]
+		}
+		if why := spaced(c); why != "" && len(f.compose.files) > 1 {
+			return labs.Lab{}, badly("%q is one argument too many%s", f.compose.files[1], why)
+		}
+		return a.composeLab(c.Context(), c, f)
 	}
+	lab, err := a.lab(args[0])
+	if err != nil {
+		return lab, err
+	}
+	if found, _ := filepath.Glob(filepath.Join(lab.Name, "*compose.y*ml")); len(found) > 0 {
+		fmt.Fprintf(a.err, "lab: %s is a built-in lab; to run the folder, write ./%[1]s\n", lab.Name)
+	}
+	f.args = args[1:]
+	if lab.System.Server != nil && !c.Flags().Changed("on") {
+		f.on = "docker"
+	}
+	f.settle(c)
+	return lab, nil
+}
+
+func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 	var o labs.Options
 	if err := interruptible(c.Context(), func() (err error) { o, err = f.options(c, lab); return err }); err != nil {
 		return err
@@ -143,7 +183,7 @@ func (a *app) doRun(c *cobra.Command, name string, f runFlags) error {
 	if f.workers != "" {
 		return a.doCampaign(c, lab, o, f, st)
 	}
-	p, _ := where(f.on, f.image, f.system(lab))
+	p, _ := placeOf(lab, o)
 	if len(o.Program) > 0 {
 		// What others write may be large, so that it is collected sooner than Main says: when there is as much again, and 32 MiB
 		// more, which are those of an array that nobody touches, and so take no memory.
@@ -176,28 +216,49 @@ func (a *app) printPlan(ctx context.Context, lab labs.Lab, o labs.Options, seeds
 	return nemesis.WriteYAML(a.out, s)
 }
 
-// afterFailure returns the command to type after the run in a folder has failed. A run on real time cannot be shrunk, so
-// it is saved as a regression.
-func (a *app) afterFailure(o labs.Options, folder string) string {
-	if o.Real {
-		return a.saveCommand(folder)
+// afterFailure returns the command to type after the run in a folder has failed. A built-in lab's run on real time
+// cannot be shrunk, so it is saved as a regression.
+func (a *app) afterFailure(lab labs.Lab, o labs.Options, folder string) string {
+	if o.Real && lab.Description == nil {
+		return a.saveCommand(lab, folder)
 	}
-	return a.name + " shrink " + quoted(folder)
+	return a.name + " shrink " + quoted(folder) + hostArgument(lab)
+}
+
+// replayLine returns the command that replays the run in a folder.
+func (a *app) replayLine(lab labs.Lab, folder string) string {
+	return a.name + " replay " + quoted(folder) + hostArgument(lab)
 }
 
 // saveCommand returns the command that saves the run in a folder as a regression.
-func (a *app) saveCommand(folder string) string {
-	return a.name + " shrink " + quoted(folder) + " --save regress/NAME"
+func (a *app) saveCommand(lab labs.Lab, folder string) string {
+	command := a.name + " shrink " + quoted(folder) + " --save regress/NAME"
+	if lab.Description != nil {
+		command += " --attempts 0"
+	}
+	return command
+}
+
+// do does one run with a progress line. An error has its exit status.
+func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, quiet bool, st store) (*labs.Run, error) {
+	bar := a.bar(quiet)
+	o.Tick = bar.tick
+	run, err := labs.Do(ctx, lab, o)
+	bar.clear()
+	switch {
+	case err != nil:
+		return nil, st.aborted(lab, err)
+	case neverStarted(run):
+		return nil, errInterrupted()
+	}
+	return run, nil
 }
 
 // doOne does one run, keeps it and prints it.
 func (a *app) doOne(ctx context.Context, lab labs.Lab, o labs.Options, out *output, st store) error {
-	bar := a.bar(out.quiet)
-	o.Tick = bar.tick
-	run, err := labs.Do(ctx, lab, o)
-	bar.clear()
+	run, err := a.do(ctx, lab, o, out.quiet, st)
 	if err != nil {
-		return classed(err)
+		return err
 	}
 	dir, err := st.save(run, lab)
 	if err != nil {
@@ -206,7 +267,7 @@ func (a *app) doOne(ctx context.Context, lab labs.Lab, o labs.Options, out *outp
 	if err := st.point(dir); err != nil {
 		return err
 	}
-	if err := out.print(shown{run: run, lab: lab, folder: dir, command: st.command(o.Seed, o.Vary...), next: a.afterFailure(o, dir)}); err != nil {
+	if err := out.print(shown{run: run, lab: lab, folder: dir, command: st.command(o.Seed, o.Vary...), next: a.afterFailure(lab, o, dir)}); err != nil {
 		return err
 	}
 	return status(run.Verdict)

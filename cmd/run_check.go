@@ -24,12 +24,12 @@ func preflight(lab labs.Lab, o labs.Options) (ignored []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := where(o.On, o.Image, lab.System.Of(o.Program))
+	p, err := placeOf(lab, o)
 	if err != nil {
 		return nil, err
 	}
 	for _, f := range s {
-		if f.Kind != "upgrade" || f.Bin == "" {
+		if f.Kind != "upgrade" || f.Bin == "" || lab.Description != nil { // a compose file upgrades to an image
 			continue
 		}
 		if p.runnable != nil {
@@ -46,7 +46,7 @@ func preflight(lab labs.Lab, o labs.Options) (ignored []string, err error) {
 
 // dryPlan returns the faults of a run, as labs.Plan does, without starting a process or a container.
 func dryPlan(lab labs.Lab, o labs.Options) (s nemesis.Schedule, skipped []string, err error) {
-	p, err := where(o.On, o.Image, lab.System.Of(o.Program))
+	p, err := placeOf(lab, o)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -66,7 +66,9 @@ func interruptible(ctx context.Context, do func() error) error {
 		result = do()
 	})
 	if err != nil {
-		return &failure{Unknown, errors.New("interrupted; nothing was written")}
+		return errInterrupted()
 	}
 	return result
 }
+
+func errInterrupted() error { return &failure{Unknown, errors.New("interrupted; nothing was written")} }

@@ -46,7 +46,7 @@ type runFlags struct {
 	output  output
 
 	bin  string
-	args []string // of bin, after --
+	args []string // after --: those of bin, or a command to run against a compose file
 
 	consistency, availability string // as they were typed
 
@@ -57,6 +57,8 @@ type runFlags struct {
 	check []string // nil if the flag was not given
 
 	parsedPart *labs.Share // nil without --part
+
+	compose composeFlags
 }
 
 // Limits of flags. labs.Options.Validate has those of a single run.
@@ -87,9 +89,10 @@ func (f *runFlags) flags(a *app, c *cobra.Command) {
 	flags.StringVar(&f.bug, "bug", "", "switch a known mistake on, by its `name` (lab list bugs)")
 	flags.StringVar(&f.image, "image", "", "run nodes of this `image` and not the lab's own (--on docker is implied; it must be on the engine)")
 	f.knobFlags(a, c)
+	f.compose.flags(c)
 	flags.StringVar(&f.consistency, "consistency", "", "the `model` that a lab of transactions is judged by, as read-committed or strict-serializable (default: the lab's)")
 	flags.StringVar(&f.availability, "availability", "", "the `share` of operations that must succeed: total, or a fraction as 0.95")
-	flags.StringVar(&f.diskModel, "disk-model", "", "the `model` of what survives a power loss, for WebAssembly programs, images and servers: ext4 (default), or strict (anything that POSIX allows)")
+	flags.StringVar(&f.diskModel, "disk-model", "", "the `model` of what survives a power loss, for WebAssembly programs, images, servers and compose files: ext4 (default), or strict (anything that POSIX allows)")
 	checkFlag(c, &f.check, "guarantees, and the implementation checks of a lab's own nodes")
 	c.RegisterFlagCompletionFunc("disk-model", cobra.FixedCompletions(diskModels, cobra.ShellCompDirectiveNoFileComp))
 	c.RegisterFlagCompletionFunc("nemesis", completeFaults)
@@ -217,22 +220,11 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 			return o, err
 		}
 	}
-	p, err := where(f.on, f.image, f.system(lab))
+	p, err := f.runtime(c, lab, &o)
 	if err != nil {
 		return o, err
 	}
-	if c.Flags().Changed("image") {
-		if err := docker.CheckReference(f.image); err != nil {
-			return o, badly("--image: %w", err)
-		}
-		if f.bug != "" {
-			return o, badly("--bug %s --image %s: a bug is switched on in the lab's own nodes, so give one of the two", f.bug, f.image)
-		}
-	}
-	if o.Program, err = f.command(lab, p); err != nil {
-		return o, err
-	}
-	o.Start, o.Real, o.DiskModel = p.begin(o.Program), p.real, f.diskModel
+	o.DiskModel = f.diskModel
 	if c.Flags().Changed("disk-model") {
 		if err := f.checkDiskModel(lab, p); err != nil {
 			return o, err
@@ -259,10 +251,41 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 	for i, spec := range f.nemesis { // as people write lists: "kill, pause"
 		f.nemesis[i] = strings.TrimSpace(spec)
 	}
-	if err := checkFaults(lab, f.nemesis); err != nil {
-		return o, err
+	if system := f.compose.system; system != nil {
+		if o.Nemesis, err = system.Faults(f.nemesis); err != nil {
+			return o, badly("%w", err)
+		}
+		return o, nil
 	}
-	return o, nil
+	return o, checkFaults(lab, f.nemesis)
+}
+
+// runtime returns where the nodes run, and sets the options that start them.
+func (f runFlags) runtime(c *cobra.Command, lab labs.Lab, o *labs.Options) (place, error) {
+	if f.compose.system != nil {
+		f.compose.system.use(o)
+		return composePlace, nil
+	}
+	if err := f.compose.refuse(c, lab); err != nil {
+		return place{}, err
+	}
+	p, err := where(f.on, f.image, f.system(lab))
+	if err != nil {
+		return p, err
+	}
+	if c.Flags().Changed("image") {
+		if err := docker.CheckReference(f.image); err != nil {
+			return p, badly("--image: %w", err)
+		}
+		if f.bug != "" {
+			return p, badly("--bug %s --image %s: a bug is switched on in the lab's own nodes, so give one of the two", f.bug, f.image)
+		}
+	}
+	if o.Program, err = f.command(lab, p); err != nil {
+		return p, err
+	}
+	o.Start, o.Real = p.begin(o.Program), p.real
+	return p, nil
 }
 
 // diskModels are the values of --disk-model.
@@ -273,6 +296,7 @@ func (f runFlags) checkDiskModel(lab labs.Lab, p place) error {
 	switch {
 	case !slices.Contains(diskModels, f.diskModel):
 		return badly("--disk-model: %s", unknown("model", f.diskModel, diskModels))
+	case lab.Description != nil:
 	case f.bin != "" && p.real:
 		return badly("--disk-model %s has no effect on a program that runs as a process, which uses the real file system: "+
 			"compile it to WebAssembly, or give it as an --image", f.diskModel)
@@ -342,6 +366,12 @@ func (f runFlags) system(lab labs.Lab) nodes.System {
 // demands checks what is asked of the system beyond what its lab promises.
 func (f runFlags) demands(lab labs.Lab) (d labs.Demands, err error) {
 	switch server := f.system(lab).Server; {
+	case lab.Description != nil:
+		set, err := variables(f.set)
+		if err != nil {
+			return d, err
+		}
+		d.Settings = labs.NewSettings(set)
 	case len(f.set) > 0 && len(lab.System.Knobs) > 0:
 		if d.Settings, err = f.knobValues(lab); err != nil {
 			return d, err

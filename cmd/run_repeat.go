@@ -11,6 +11,12 @@ import (
 // commandOf is what is typed to get a run with these flags.
 func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 	words := []string{a.name, "run", lab.Name}
+	if f.compose.files != nil {
+		words = words[:2]
+		for _, path := range f.compose.files {
+			words = append(words, quoted(path))
+		}
+	}
 	add := func(flag, value string, given bool) {
 		switch {
 		case given && value == "":
@@ -22,7 +28,7 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 	add("plan", f.plan, f.plan != "")
 	add("nemesis", strings.Join(f.nemesis, ","), f.plan == "")
 	add("beyond", "", f.beyond)
-	add("on", f.on, f.on != places[0].name && f.system(lab).Server == nil && f.bin == "")
+	add("on", f.on, f.on != places[0].name && f.system(lab).Server == nil && f.bin == "" && f.compose.files == nil)
 	add("bin", f.bin, f.bin != "")
 	add("seed", strconv.FormatUint(f.seed, 10), true)
 	add("vary", strings.Join(f.vary, ","), len(f.vary) > 0)
@@ -34,7 +40,11 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 	add("nodes", strconv.Itoa(f.nodes), f.nodes > 0)
 	add("bug", f.bug, f.bug != "")
 	add("image", f.image, f.image != "")
-	add("set", strings.Join(f.set, ","), len(f.set) > 0)
+	add("workload", f.compose.workload, f.compose.workload != "")
+	add("timeout", short(f.compose.timeout), f.compose.timeout > 0)
+	add("profile", strings.Join(f.compose.profiles, ","), len(f.compose.profiles) > 0)
+	add(hostAccessFlag, "", f.compose.hostAccess)
+	add("set", joinSettings(f.set), len(f.set) > 0)
 	add("knobs", f.knobs, f.knobs != "" && f.knobs != labs.KnobsAuto)
 	add("disk-model", f.diskModel, f.diskModel != "")
 	add("consistency", f.consistency, f.consistency != "")

@@ -11,6 +11,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/compose"
 	"faultlab/nodes/cluster/docker"
 	"faultlab/nodes/cluster/process"
 )
@@ -18,7 +19,7 @@ import (
 // doSet does many runs, keeps those that are worth it and prints what they came to.
 func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlags, st store, known covered) error {
 	ended := func() {}
-	if len(o.Program) == 0 {
+	if len(o.Program) == 0 && lab.Description == nil {
 		var stop func()
 		ended, stop = pace()
 		defer stop()
@@ -26,7 +27,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	bar := a.bar(f.output.quiet)
 	var first firsts
 	keep := func(run *labs.Run) (string, error) {
-		if f.keep != "all" && run.Verdict == history.Pass || f.keep == "first" && !first.may(run) {
+		if f.keep != "all" && run.Verdict == history.Pass || f.keep == "first" && !first.may(run) || neverStarted(run) {
 			return "", nil
 		}
 		return st.save(run, lab)
@@ -38,6 +39,18 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	}
 	counts := map[history.Verdict]int{}
 	lines := 0
+	progress := func() string {
+		of := fmt.Sprintf("%d of %d seeds", lines, f.seeds)
+		if f.during > 0 {
+			of = fmt.Sprintf("%d seeds, %s of %s", lines, time.Since(st.started).Truncate(time.Second), f.during)
+		}
+		return fmt.Sprintf("%s, %d failed, %d unknown", of, counts[history.Fail], counts[history.Undetermined])
+	}
+	show, clear := func() { bar.show(progress) }, bar.clear
+	if system := f.compose.system; system != nil { // each run takes long, so its own progress is shown too
+		show, clear = func() { system.progress.label(progress()) }, system.progress.clear
+		show()
+	}
 	done := func(l labs.Line) {
 		ended()
 		lines++
@@ -45,13 +58,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		if f.keep == "first" {
 			first.see(l)
 		}
-		bar.show(func() string {
-			of := fmt.Sprintf("%d of %d seeds", lines, f.seeds)
-			if f.during > 0 {
-				of = fmt.Sprintf("%d seeds, %s of %s", lines, time.Since(st.started).Truncate(time.Second), f.during)
-			}
-			return fmt.Sprintf("%s, %d failed, %d unknown", of, counts[history.Fail], counts[history.Undetermined])
-		})
+		show()
 	}
 	var set *labs.Set
 	var err error
@@ -60,9 +67,9 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	} else {
 		set, err = labs.DoSet(ctx, lab, o, f.seeds, keep, done)
 	}
-	bar.clear()
+	clear()
 	if err != nil {
-		return classed(err)
+		return st.aborted(lab, err)
 	}
 	for i := range set.Runs {
 		if first.dropped[set.Runs[i].Seed] {
@@ -99,7 +106,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		i := slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Seed == seed })
 		return st.command(seed, set.Runs[i].Vary...)
 	}
-	next := func(folder string) string { return a.afterFailure(o, folder) }
+	next := func(folder string) string { return a.afterFailure(lab, o, folder) }
 	result := shownSet{set: set, lab: lab, options: o, folder: dir, command: command, next: next, notes: notes, took: took}
 	if err := f.output.printSet(result); err != nil {
 		return err
@@ -109,6 +116,9 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 
 // classed gives an error of package labs its exit status.
 func classed(err error) error {
+	if client, ok := errors.AsType[*compose.ClientError](err); ok { // the steps that led to it are ours, not the user's
+		return &failure{Usage, client}
+	}
 	switch {
 	case errors.As(err, new(*labs.Invalid)), errors.As(err, new(*docker.BadImage)), errors.As(err, new(*process.Unrunnable)):
 		return &failure{Usage, err}

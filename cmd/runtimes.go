@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"faultlab/labs"
+	"faultlab/labs/compose"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
 	"faultlab/nodes/cluster/process"
@@ -95,6 +96,17 @@ var places = []place{
 		disk:  host.ReadDisk,
 		image: imageOnDocker, server: serverOnDocker,
 	},
+}
+
+// composePlace is the runtime of compose files. Its clusters are started by a composeSystem.
+var composePlace = place{name: "docker", about: "real containers of a compose file, on real time", real: true, kind: compose.Unstarted()}
+
+// placeOf returns the runtime of a run of the lab with these options.
+func placeOf(lab labs.Lab, o labs.Options) (place, error) {
+	if lab.Description != nil {
+		return composePlace, nil
+	}
+	return where(o.On, o.Image, lab.System.Of(o.Program))
 }
 
 // imageOnDocker is the runtime of containers with nodes of an image.

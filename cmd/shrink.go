@@ -15,11 +15,17 @@ import (
 	"faultlab/labs"
 )
 
+type shrinkFlags struct {
+	save       string
+	check      []string
+	attempts   int
+	hostAccess bool
+}
+
 func (a *app) shrinkCommand() *cobra.Command {
 	var out output
 	st := store{}
-	var check []string
-	save := ""
+	var f shrinkFlags
 	c := &cobra.Command{
 		Use:   "shrink [RUN]",
 		Short: "Find the smallest run that fails as a saved one did",
@@ -27,10 +33,13 @@ func (a *app) shrinkCommand() *cobra.Command {
 long as its most basic violation remains; --check ID picks another violation. The result is a new
 run folder, from which no single fault can be removed. This takes some tens of runs, and stops
 after ` + strconv.Itoa(labs.ShrinkRuns) + ` with the smallest so far.
-RUN is a run folder of the simulator; the default is the last run.
+RUN is a run folder of the simulator or of a compose file; the default is the last run.
 
---save also writes the smallest run as a regression file for lab regress. A run that used real
-time, or that no longer fails, is saved without shrinking.
+For a compose file each attempt starts fresh containers and takes real time. shrink drops faults
+and shortens the run within --attempts, so the result need not be minimal.
+
+--save also writes the smallest run as a regression file for lab regress. A built-in lab's run on
+real time, or a run that no longer fails, is saved without shrinking.
 
 The exit status is 1, that of the smallest run. It is 0 if the run no longer fails, as on a build
 in which the bug is fixed.`,
@@ -40,38 +49,48 @@ in which the bug is fixed.`,
 		Args:              atMost(1, "one run folder"),
 		ValidArgsFunction: completeFolders,
 		RunE: a.again("shrink", &out, &st, func(ctx context.Context, dir string) error {
-			return a.doShrink(ctx, dir, &out, st, save, check)
+			return a.doShrink(ctx, dir, &out, st, f)
 		}),
 	}
-	c.Flags().StringVar(&save, "save", "", "write the smallest run into this `file` too, for lab regress")
+	c.Flags().StringVar(&f.save, "save", "", "write the smallest run into this `file` too, for lab regress")
 	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` that run folders are kept in, and whose last run is meant where none is named")
+	c.Flags().IntVar(&f.attempts, "attempts", defaultAttempts, "for a compose file: the most `runs` to try; with 0, --save saves the run as it is")
+	hostAccess(c, &f.hostAccess)
 	out.tableFlags(c)
-	checkFlag(c, &check, "as in the saved run")
+	checkFlag(c, &f.check, "as in the saved run")
 	return c
 }
 
-func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, save string, check []string) error {
-	if save != "" {
-		if filepath.Ext(save) == "" {
-			save += ".yaml"
+func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, f shrinkFlags) error {
+	if f.save != "" {
+		if filepath.Ext(f.save) == "" {
+			f.save += ".yaml"
 		}
-		if _, err := os.Stat(save); err == nil {
-			return badly("--save %s: it is there already; name another file", save)
+		if _, err := os.Stat(f.save); err == nil {
+			return badly("--save %s: it is there already; name another file", f.save)
 		}
+	}
+	save := f.save
+	if f.attempts < 0 || f.attempts == 0 && save == "" || f.attempts > labs.ShrinkRuns {
+		return badly("--attempts %d: it must be between 1 and %d, or 0 with --save", f.attempts, labs.ShrinkRuns)
 	}
 	saved, lab, _, err := a.loadPromptly(ctx, dir)
 	if err == nil {
-		err = reselect(saved, lab, check)
+		err = reselect(saved, lab, f.check)
 	}
 	if err != nil {
 		return err
 	}
-	where, err := where(saved.Options.On, saved.Options.Image, lab.System.Of(saved.Options.Program))
+	where, err := placeOf(lab, saved.Options)
 	switch {
 	case err != nil:
 		return err
 	case saved.Verdict != history.Fail:
 		return badly("nothing failed in %s, so there is nothing to shrink", dir)
+	case lab.Description != nil:
+		return a.shrinkCompose(ctx, dir, saved, lab, out, st, f)
+	case f.attempts != defaultAttempts:
+		return badly("--attempts applies only to a run of a compose file")
 	case where.real && save != "":
 		out.say("the run used real time, so it is saved without shrinking")
 		return a.saveRegression(ctx, save, saved, lab, out, false)
@@ -105,11 +124,24 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, s
 		}
 		return nil
 	}
+	return a.showShrunk(ctx, shrunk{saved, run, runs, labs.ShrinkRuns, classed(ended)}, lab, out, st, save)
+}
+
+// A shrunk is the result of shrinking a saved run.
+type shrunk struct {
+	saved, least *labs.Run
+	runs, limit  int
+	ended        error // of the last attempt, with its exit status
+}
+
+// showShrunk keeps and prints the smallest run. It also writes that run as a regression, unless save is empty.
+func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *output, st store, save string) error {
+	saved, run, runs, ended := s.saved, s.least, s.runs, s.ended
 	folder, err := st.saveAgain(run, lab, a.name)
 	if err != nil {
 		return err
 	}
-	again := a.name + " replay " + quoted(folder)
+	again := a.replayLine(lab, folder)
 	if err := st.point(folder); err != nil {
 		return err
 	}
@@ -126,18 +158,18 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, s
 	switch {
 	case ended != nil:
 		notes = append(notes, "this is the smallest run so far; the next attempt ended with an error")
-	case runs == labs.ShrinkRuns:
+	case runs == s.limit:
 		notes = append(notes, fmt.Sprintf("this is the smallest run found within the limit of %d runs", runs))
 	}
 	result := shown{run: run, lab: lab, folder: folder, command: again, notes: notes}
 	if save == "" {
-		result.next = a.saveCommand(folder)
+		result.next = a.saveCommand(lab, folder)
 	}
 	if err := out.print(result); err != nil {
 		return err
 	}
 	if ended != nil {
-		return classed(ended)
+		return ended
 	}
 	if save != "" {
 		if err := a.saveRegression(ctx, save, run, lab, out, false); err != nil {
@@ -153,7 +185,7 @@ func (s store) saveAgain(run *labs.Run, lab labs.Lab, program string) (string, e
 	if err != nil {
 		return "", err
 	}
-	s.command = func(uint64, ...uint64) string { return program + " replay " + quoted(folder) }
+	s.command = func(uint64, ...uint64) string { return program + " replay " + quoted(folder) + hostArgument(lab) }
 	if _, err := labs.Report(folder, s.page(run)); err != nil {
 		return "", badly("cannot write the page of %s: %w", folder, cause(err))
 	}
@@ -166,12 +198,15 @@ func (a *app) saveRegression(ctx context.Context, path string, run *labs.Run, la
 	if err != nil {
 		return err
 	}
+	if lab.Description != nil {
+		r.addCompose(path, lab, run.Options)
+	}
 	if holds {
 		r.Holds = today()
 	}
 	why := whyBroke(run, lab, "")
 	seeds, note := 3, ""
-	if place, _ := where(run.Options.On, run.Options.Image, lab.System.Of(run.Options.Program)); !place.real && !holds {
+	if place, _ := placeOf(lab, run.Options); !place.real && !holds {
 		broke, err := a.trial(ctx, path, r)
 		if err != nil {
 			return err
@@ -191,7 +226,7 @@ func (a *app) saveRegression(ctx context.Context, path string, run *labs.Run, la
 	if err != nil {
 		return badly("--save %s: %w", path, cause(err))
 	}
-	out.say("saved: " + path + note + "; " + a.name + " regress " + quoted(path) + " runs it")
+	out.say("saved: " + path + note + "; " + a.name + " regress " + quoted(path) + hostArgument(lab) + " runs it")
 	return nil
 }
 

@@ -123,7 +123,7 @@ func (a *app) load(dir string) (*labs.Run, labs.Lab, labs.Origin, error) {
 	if _, err := os.Stat(filepath.Join(dir, summaryFile)); err == nil {
 		return nil, labs.Lab{}, labs.Origin{}, badly("%s is a set of runs: name the folder of one of them (%s says which were kept)", dir, summaryFile)
 	}
-	run, lab, origin, err := labs.Load(dir, a.labs)
+	run, lab, origin, err := labs.Load(dir, a.readers())
 	if err != nil && !errors.As(err, new(*labs.Crash)) {
 		err = &failure{Usage, err}
 	}

@@ -140,7 +140,7 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output, st store) 
 		return err
 	}
 	first := sets[0]
-	lab, err := a.lab(first.Lab)
+	lab, err := a.labOfSet(first)
 	if err != nil {
 		return err
 	}
@@ -172,7 +172,7 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output, st store) 
 			"--seed and --seeds state the whole range", all))
 	}
 	topology, err := lab.Topology(first.Nodes)
-	if err == nil {
+	if err == nil && lab.Description == nil {
 		values := map[string]string{}
 		for _, word := range first.Pinned {
 			name, value, _ := strings.Cut(word, "=")
@@ -204,6 +204,18 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output, st store) 
 		return badly("cannot write to the store %s: %w", st.dir, cause(err))
 	}
 	return a.showCampaign(c, dir, out)
+}
+
+// labOfSet returns the lab of a saved set.
+func (a *app) labOfSet(s savedSet) (labs.Lab, error) {
+	if s.Description == nil {
+		return a.lab(s.Lab)
+	}
+	lab, err := labs.Find(a.readers(), s.Lab, s.Description)
+	if err != nil {
+		return lab, badly("%s: %w", s.path, err)
+	}
+	return lab, nil
 }
 
 func readSet(path string) (*labs.Set, error) {

@@ -36,9 +36,29 @@ func textRun(w io.Writer, s screen, r shown) error {
 	p.line("")
 	impact := &printer{w: io.Discard, s: s}
 	impact.impact(run.Impact, r.verbose)
-	p.body(runRows(run), results.Availability, r.verbose, screenLines-frameLines-len(r.notes)-impact.lines)
+	lastLine := screenLines - frameLines - len(r.notes) - impact.lines
+	if run.Description != nil { // the run of a compose file fits on a screen even if it fails
+		ending := &printer{w: io.Discard, s: s}
+		ending.ending(r)
+		lastLine = screenLines - 1 - ending.lines
+		if !r.verbose { // the impact says the same in fewer lines
+			results.Availability = nil
+		}
+	}
+	p.body(runRows(run), results.Availability, r.verbose, lastLine)
+	p.ending(r)
+	return p.err
+}
+
+// ending prints everything below the table of guarantees.
+func (p *printer) ending(r shown) {
+	run := r.run
 	p.line("")
 	p.impact(run.Impact, r.verbose)
+	if run.Description != nil {
+		p.clientErrors(run, r.verbose)
+		p.warnings(run.History, r.verbose)
+	}
 	p.remarks(r)
 	p.verdict(run.Verdict, verdictReason(run))
 	if r.folder != "" {
@@ -53,7 +73,6 @@ func textRun(w io.Writer, s screen, r shown) error {
 	case history.Undetermined:
 		p.undecided(run)
 	}
-	return p.err
 }
 
 // body prints the results in the fullest form that ends by the given line: with whole reasons and the table of
@@ -247,6 +266,9 @@ func (p *printer) settings(lab labs.Lab, o labs.Options) {
 		if words := server.Words(values); len(words) > 0 {
 			p.text("settings: " + strings.Join(words, ", "))
 		}
+	}
+	if lab.Description != nil && len(values) > 0 {
+		p.text("settings: " + strings.Join(o.Settings.Words(), ", "))
 	}
 	var knobs []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {

@@ -123,7 +123,7 @@ func (p *printer) failedRun(r shownSet, l labs.Line) {
 		p.line("")
 		p.losses(*l.Impact.Losses, r.verbose)
 	}
-	if !slices.Equal(l.Knobs, r.set.Pinned) {
+	if !slices.Equal(l.Knobs, r.set.Pinned) && r.set.Description == nil {
 		p.text("knobs of " + seed + ": " + strings.Join(l.Knobs, ", "))
 	}
 	next := ""

@@ -118,14 +118,14 @@ func (a *app) sent(name, text string) (lab labs.Lab, o labs.Options, f runFlags,
 	return lab, o, f, err
 }
 
-// namesFile reports whether a regression names a program or an image, in its flags or in its faults.
+// namesFile reports whether a regression names a program, an image or a compose file.
 func namesFile(r *regression) bool {
 	for i := 0; i < len(r.Run.Content); i += 2 {
 		if flag := r.Run.Content[i].Value; flag == "bin" || flag == "image" {
 			return true
 		}
 	}
-	return r.Faults != nil && slices.ContainsFunc(*r.Faults, func(f nemesis.Fault) bool { return f.Bin != "" })
+	return r.Compose != nil || r.Faults != nil && slices.ContainsFunc(*r.Faults, func(f nemesis.Fault) bool { return f.Bin != "" })
 }
 
 // repeatable gives each kind of failure the command that repeats its first run.

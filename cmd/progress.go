@@ -1,0 +1,73 @@
+package cmd
+
+import (
+	"fmt"
+	"sync"
+	"time"
+)
+
+// A startProgress is the progress line of the runs of a compose file. It shows the steps of start-up, which may take minutes,
+// and then how far the run has got. Its methods may be called from any goroutine.
+type startProgress struct {
+	mu      sync.Mutex
+	bar     *bar   // nil shows nothing
+	prefix  string // says which of several runs this is
+	current string // the step of start-up; "" at other times
+	since   time.Time
+}
+
+// begin shows the step with a running clock, until done is called.
+func (p *startProgress) begin(step string) (done func()) {
+	if p.bar == nil {
+		return func() {}
+	}
+	p.locked(func() { p.current, p.since = step, time.Now() })
+	stop := make(chan struct{})
+	var clock sync.WaitGroup
+	clock.Go(func() {
+		for tick := time.Tick(200 * time.Millisecond); ; {
+			select {
+			case <-stop:
+				return
+			case <-tick:
+				p.show(func() string { return fmt.Sprintf("%s  %s", time.Since(p.since).Truncate(time.Second), p.current) })
+			}
+		}
+	})
+	return func() {
+		close(stop)
+		clock.Wait()
+		p.clear()
+	}
+}
+
+// step replaces the step that is shown.
+func (p *startProgress) step(text string) { p.locked(func() { p.current = text }) }
+
+// label says which of several runs the following lines are about.
+func (p *startProgress) label(text string) { p.locked(func() { p.prefix = text + ": " }) }
+
+// tick is a labs.Options.Tick.
+func (p *startProgress) tick(now, end time.Duration, ops int) {
+	p.show(func() string { return tickLine(now, end, ops) })
+}
+
+func (p *startProgress) show(line func() string) {
+	p.locked(func() { p.bar.show(func() string { return p.prefix + line() }) })
+}
+
+// above removes the line and calls print. The next update draws the line again.
+func (p *startProgress) above(print func()) {
+	p.locked(func() {
+		p.bar.clear()
+		print()
+	})
+}
+
+func (p *startProgress) clear() { p.above(func() {}) }
+
+func (p *startProgress) locked(do func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	do()
+}

@@ -1,0 +1,253 @@
+package cmd
+
+import (
+	"context"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"faultlab/labs"
+	"faultlab/labs/compose"
+	"faultlab/nodes"
+)
+
+// This file has what lab run does for a compose file.
+
+const (
+	hostAccessFlag = "allow-host-access"
+	maxTimeout     = 10 * time.Minute
+)
+
+// composeFlags are the flags of lab run that only a compose file takes.
+type composeFlags struct {
+	files      []string // as they were typed; nil for a built-in lab
+	workload   string
+	timeout    time.Duration
+	profiles   []string
+	hostAccess bool
+
+	system *composeSystem // nil until the files are loaded
+}
+
+func (f *composeFlags) flags(c *cobra.Command) {
+	c.Flags().StringVar(&f.workload, "workload", "", "for a compose file: the `name` of a workload, or a .star file (default: x-lab.workload)")
+	c.Flags().DurationVar(&f.timeout, "timeout", 0, "for a compose file: the `time` after which an operation's outcome is unknown (default: x-lab.timeout, or 2s)")
+	c.Flags().StringSliceVar(&f.profiles, "profile", nil, "for a compose file: also start the services of these `profiles`")
+	c.Flags().BoolVar(&f.hostAccess, hostAccessFlag, false, "for a compose file: permit privileged containers, host networking and the Docker socket")
+}
+
+// refuse returns an error if one of the flags was given for a built-in lab.
+func (composeFlags) refuse(c *cobra.Command, lab labs.Lab) error {
+	for _, name := range []string{"workload", "timeout", "profile", hostAccessFlag} {
+		if c.Flags().Changed(name) {
+			return badly("--%s applies only to a compose file, and %s is a built-in lab", name, lab.Name)
+		}
+	}
+	return nil
+}
+
+// notForCompose has the flags of lab run that a compose file does not take, with the reason.
+var notForCompose = []struct{ flag, why string }{
+	{"nodes", "the file's services are the nodes; add services or set deploy.replicas"},
+	{"bug", "only the built-in designs have known bugs"},
+	{"bin", "each service names its own image and command"},
+	{"image", "each service names its own image; write image: ${IMAGE} and give --set IMAGE=NAME"},
+	{"knobs", "only the built-in designs have knobs; --set gives values to the file's variables"},
+	{"workers", "workers do not have your files; split the seeds with --part, and add them up with lab summary"},
+}
+
+// isCompose reports whether the first argument of lab run is a path. The name of a lab is never a path.
+func (a *app) isCompose(word string) bool {
+	if slices.Contains(a.labNames(), word) {
+		return false
+	}
+	if _, err := os.Stat(word); err == nil {
+		return true
+	}
+	return strings.ContainsAny(word, "./"+string(filepath.Separator))
+}
+
+// composeLab checks the flags of a run of compose files, loads the files, and returns their lab.
+func (a *app) composeLab(ctx context.Context, c *cobra.Command, f *runFlags) (labs.Lab, error) {
+	for _, not := range notForCompose {
+		if c.Flags().Changed(not.flag) {
+			return labs.Lab{}, badly("--%s does not apply to a compose file: %s", not.flag, not.why)
+		}
+	}
+	if c.Flags().Changed("on") && f.on != composePlace.name {
+		return labs.Lab{}, badly("--on %s: a compose file runs only in containers, so leave --on out", f.on)
+	}
+	if t := f.compose.timeout; c.Flags().Changed("timeout") && (t < time.Millisecond || t > maxTimeout) {
+		return labs.Lab{}, badly("--timeout %s: it must be between 1ms and %s", t, short(maxTimeout))
+	}
+	set, err := variables(f.set)
+	if err != nil {
+		return labs.Lab{}, err
+	}
+	f.on = composePlace.name
+	f.compose.system, err = a.loadCompose(ctx, f.compose.files, compose.Options{
+		Set: set, Workload: f.compose.workload, Timeout: f.compose.timeout, Clients: max(f.clients, 0),
+		Profiles: f.compose.profiles, AllowHostAccess: f.compose.hostAccess, Command: f.args,
+	}, f.output.quiet)
+	if err != nil {
+		return labs.Lab{}, err
+	}
+	return f.compose.system.Lab(), nil
+}
+
+// variables reads the words of --set for a compose file. A word without "=" continues the value before it, which had a comma.
+func variables(words []string) (map[string]string, error) {
+	var set map[string]string
+	last := ""
+	for _, word := range words {
+		name, value, ok := strings.Cut(word, "=")
+		switch name = strings.TrimSpace(name); {
+		case !ok && last != "":
+			set[last] += "," + word
+		case !ok || name == "":
+			return nil, badly("--set %s: write NAME=VALUE", word)
+		default:
+			if set == nil {
+				set = map[string]string{}
+			}
+			set[name], last = value, name
+		}
+	}
+	return set, nil
+}
+
+// settingsFlag is the value of --set: a list like that of a string slice flag, except that a value may contain quotes.
+type settingsFlag struct{ words *[]string }
+
+func (s settingsFlag) String() string { return strings.Join(*s.words, ",") }
+func (settingsFlag) Type() string     { return "stringSlice" }
+
+func (s settingsFlag) Set(text string) error {
+	words, err := csv.NewReader(strings.NewReader(text)).Read()
+	if err != nil && text != "" {
+		words = strings.Split(text, ",")
+	}
+	*s.words = append(*s.words, words...)
+	return nil
+}
+
+// joinSettings returns the text from which a settingsFlag reads these words.
+func joinSettings(words []string) string {
+	var text strings.Builder
+	csv.NewWriter(&text).WriteAll([][]string{words}) // writing to memory cannot fail
+	return strings.TrimSuffix(text.String(), "\n")
+}
+
+// A composeSystem is a loaded compose file, with the line that shows its progress.
+type composeSystem struct {
+	*compose.System
+	start    func(nodes.Spec) (labs.Cluster, error)
+	progress *startProgress
+}
+
+// loadCompose loads compose files. The system is closed when the command ends.
+func (a *app) loadCompose(ctx context.Context, paths []string, o compose.Options, quiet bool) (*composeSystem, error) {
+	progress := &startProgress{bar: a.bar(quiet)}
+	o.Progress = progress.step
+	o.Note = func(text string) {
+		progress.above(func() { fmt.Fprintln(a.err, strings.Join(wrap("lab: "+text, a.screen.width), "\n")) })
+	}
+	done := progress.begin("reading " + near(paths[0]))
+	s, err := compose.Load(ctx, paths, o)
+	done()
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return nil, errInterrupted()
+	case err != nil:
+		return nil, classed(err)
+	}
+	a.closers = append(a.closers, s)
+	start := func(spec nodes.Spec) (labs.Cluster, error) { return s.Start(ctx, spec) }
+	if a.fakeCompose != nil {
+		start = a.fakeCompose
+	}
+	return &composeSystem{s, start, progress}, nil
+}
+
+// use makes the runs with these options start the system and show their progress.
+func (s *composeSystem) use(o *labs.Options) {
+	o.Real, o.Tick = true, s.progress.tick
+	o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
+		defer s.progress.begin("starting")()
+		return s.start(spec)
+	}
+}
+
+// hostAccess adds --allow-host-access to a command that runs a saved run or a regression again.
+func hostAccess(c *cobra.Command, allowed *bool) {
+	c.Flags().BoolVar(allowed, hostAccessFlag, false, "for a compose file: permit privileged containers, host networking, "+
+		"the Docker socket, and the command that was saved after --")
+}
+
+// permitCommand returns an error if a saved command would run without the user's consent. from is the file or folder that
+// holds the command.
+func permitCommand(from string, command []string, allowed bool) error {
+	if len(command) == 0 || allowed {
+		return nil
+	}
+	var words []string
+	for _, word := range command {
+		words = append(words, quoted(word))
+	}
+	return badly("%s runs this command on your machine: %s\ngive --%s to permit it", from, strings.Join(words, " "), hostAccessFlag)
+}
+
+// reloadCompose loads the compose files of the run that is saved in dir. It returns the system, and the options that repeat
+// the run's faults on it.
+func (a *app) reloadCompose(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab, allowed, quiet bool) (*composeSystem, labs.Options, error) {
+	paths, with := compose.Source(lab)
+	if err := permitCommand(dir, with.Command, allowed); err != nil {
+		return nil, labs.Options{}, err
+	}
+	o := saved.Again()
+	with.Set, with.Clients, with.AllowHostAccess = o.Settings.Map(), o.Clients, allowed
+	s, err := a.loadCompose(ctx, paths, with, quiet)
+	if err != nil {
+		return nil, o, &failure{classOf(err), fmt.Errorf("%s: %w", dir, err)}
+	}
+	o.Nodes = 0 // the file may have other services now
+	s.use(&o)
+	return s, o, nil
+}
+
+// hostArgument returns the flag that a command needs to run a saved run of the lab again, with a space before it, or "".
+func hostArgument(lab labs.Lab) string {
+	if _, o := compose.Source(lab); o.AllowHostAccess || len(o.Command) > 0 {
+		return " --" + hostAccessFlag
+	}
+	return ""
+}
+
+// readers returns the labs with which saved runs are read.
+func (a *app) readers() []labs.Lab { return append(slices.Clip(a.labs), compose.Saved()) }
+
+// neverStarted reports whether a run of a compose file was interrupted during start-up, so that it has nothing to save.
+func neverStarted(run *labs.Run) bool {
+	return run.Description != nil && run.Stopped && run.Cluster == nil
+}
+
+// aborted gives the error of a run its exit status. If the run left logs, it saves them and names their folder.
+func (s store) aborted(lab labs.Lab, err error) error {
+	run := (*labs.Aborted)(nil)
+	if !errors.As(err, &run) || len(run.Logs) == 0 {
+		return classed(err)
+	}
+	err = classed(err)
+	dir, unsaved := run.Save(s.path(lab.Name, fmt.Sprint(run.Seed, "-error")))
+	if unsaved != nil {
+		return fmt.Errorf("%w\nthe logs could not be saved in %s: %v", err, s.dir, cause(unsaved))
+	}
+	return fmt.Errorf("%w\nlogs: %s", err, dir)
+}

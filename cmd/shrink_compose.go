@@ -1,0 +1,69 @@
+package cmd
+
+import (
+	"context"
+	"fmt"
+
+	"faultlab/labs"
+)
+
+// defaultAttempts is the default of lab shrink --attempts.
+const defaultAttempts = 12
+
+// shrinkCompose shrinks a failed run of a compose file on fresh containers.
+func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab, out *output, st store, f shrinkFlags) error {
+	if f.attempts == 0 {
+		return a.saveRegression(ctx, f.save, saved, lab, out, false)
+	}
+	system, o, err := a.reloadCompose(ctx, dir, saved, lab, f.hostAccess, out.quiet)
+	if err != nil {
+		return err
+	}
+	lab = system.Lab()
+	if _, err := preflight(lab, o); err != nil {
+		return err
+	}
+	if err := st.open(lab.Name); err != nil {
+		return err
+	}
+	if st.build, err = build(); err != nil {
+		return err
+	}
+	out.say(fmt.Sprintf("shrinking %s on real containers, in at most %s; Ctrl-C keeps the smallest run so far",
+		dir, count(f.attempts, "attempt")))
+	runs := 0
+	system.progress.label("attempt 1")
+	from := *saved
+	from.Options = o
+	run, ended := labs.ShrinkReal(ctx, lab, &from, o.Start, f.attempts, func(r *labs.Run, smaller bool) {
+		if r.Stopped {
+			return
+		}
+		runs++
+		outcome := "the violation did not occur"
+		if smaller {
+			outcome = "the same violation"
+		}
+		system.progress.above(func() {
+			out.say(fmt.Sprintf("attempt %d: %s in %s: %s", runs, count(len(r.Schedule), "fault"), short(r.Options.Time), outcome))
+		})
+		system.progress.label(fmt.Sprint("attempt ", runs+1))
+	})
+	system.progress.clear()
+	if ended != nil {
+		ended = st.aborted(lab, ended)
+	}
+	switch {
+	case run != nil:
+		return a.showShrunk(ctx, shrunk{saved, run, runs, f.attempts, ended}, lab, out, st, f.save)
+	case ended != nil:
+		return ended
+	case ctx.Err() != nil:
+		return errInterrupted()
+	}
+	out.say(fmt.Sprintf("the saved violation did not occur in %s; it is fixed, or it depends on timing", count(runs, "attempt")))
+	if f.save != "" {
+		return a.saveRegression(ctx, f.save, saved, lab, out, false)
+	}
+	return nil
+}

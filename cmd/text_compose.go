@@ -1,0 +1,110 @@
+package cmd
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
+	"faultlab/labs"
+	"faultlab/nodes/wire"
+)
+
+// This file has the lines that only a run of a compose file prints.
+
+const (
+	manyErrors    = 20 // errors are listed if at least 1 operation in so many has one
+	maxErrorKinds = 3
+	maxWarnings   = 2
+)
+
+// warnings prints what servers did without a fault, such as an exit.
+func (p *printer) warnings(h *history.History, verbose bool) {
+	var lines []string
+	for _, e := range h.Events {
+		if w, ok := e.Event.(interface{ Warning() string }); ok {
+			lines = append(lines, fmt.Sprintf("warning: at %.1f s, %s %s", e.At.Seconds(), e.Node, w.Warning()))
+		}
+	}
+	if more := len(lines) - maxWarnings; more > 1 && !verbose {
+		lines = append(lines[:maxWarnings], fmt.Sprintf("warning: %d more such events are in the report", more))
+	}
+	for _, line := range lines {
+		p.text(line)
+	}
+}
+
+// An errorKind is the operations that ended with the same error, apart from its numbers.
+type errorKind struct {
+	text string // of the first of them
+	ops  int
+}
+
+var numbers = regexp.MustCompile(`[0-9][0-9a-fx]*`)
+
+// commonErrors returns the errors of the operations with that outcome, the most frequent first, and their total.
+func commonErrors(ops []history.Op, outcome history.Outcome) (kinds []errorKind, total int) {
+	places := map[string]int{}
+	for i := range ops {
+		op := &ops[i]
+		e, isError := op.Out.(wire.Error)
+		if op.Outcome != outcome || !isError && op.Out != nil {
+			continue
+		}
+		text := "no reply within the timeout"
+		if isError {
+			text = cmp.Or(oneLine(e.Text), "an error without a message")
+		}
+		key := numbers.ReplaceAllString(strings.ReplaceAll(text, op.Node, ""), "")
+		place, seen := places[key]
+		if !seen {
+			place, places[key] = len(kinds), len(kinds)
+			kinds = append(kinds, errorKind{text: text})
+		}
+		kinds[place].ops++
+		total++
+	}
+	slices.SortStableFunc(kinds, func(a, b errorKind) int { return b.ops - a.ops })
+	return kinds, total
+}
+
+// clientErrors prints the most common causes of unknown outcomes, if there are many. If the run is inconclusive for lack of
+// successes and most operations failed, it prints the causes of the failures.
+func (p *printer) clientErrors(run *labs.Run, verbose bool) {
+	ops, heading := run.History.Ops, "unknown outcomes"
+	kinds, total := commonErrors(ops, history.Unknown)
+	if failures, n := commonErrors(ops, history.Failed); run.Verdict == history.Undetermined && 2*n > len(ops) {
+		kinds, total, heading = failures, n, "failed operations"
+	}
+	if total == 0 || total*manyErrors < len(ops) && !verbose {
+		return
+	}
+	p.line("most common causes of " + heading + ":")
+	digits := len(fmt.Sprint(kinds[0].ops))
+	for _, k := range kinds[:min(len(kinds), maxErrorKinds)] {
+		room := p.s.width - digits - 4
+		lines := wrap(k.text, room)
+		if len(lines) > 1 && !verbose {
+			lines = []string{elided(k.text, room)}
+		}
+		for i, line := range lines {
+			if i == 0 {
+				p.line(fmt.Sprintf("  %*d  %s", digits, k.ops, line))
+			} else {
+				p.line(strings.Repeat(" ", digits+4) + line)
+			}
+		}
+	}
+}
+
+// elided shortens a message to width columns. It keeps both ends, because drivers put the type first and the cause last.
+func elided(text string, width int) string {
+	runes, half := []rune(escape.Line(text)), (width-5)/2
+	if len(runes) <= width {
+		return string(runes)
+	}
+	return string(runes[:half]) + " ... " + string(runes[len(runes)-half:])
+}

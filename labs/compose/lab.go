@@ -1,0 +1,92 @@
+package compose
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/labs"
+	"faultlab/labs/compose/internal/workload"
+	"faultlab/nodes"
+)
+
+const (
+	namePrefix = "compose-" // of every lab of this package; no built-in lab has it
+	maxName    = 64         // bytes of the project's name in a lab's name
+
+	defaultRate = 100
+	warmUp      = 2 * time.Second
+	calmMargin  = 5 * time.Second // of the recovery phase, beyond the time that the system may take to recover
+)
+
+// Lab returns the lab that loads and judges the system. Its clusters come from [System.Start].
+func (s *System) Lab() labs.Lab { return s.about.lab(s.workload) }
+
+// lab builds the lab of a description. w is the zero value if the description has no workload.
+func (d description) lab(w workload.Workload) labs.Lab {
+	lab := labs.Lab{
+		Name: d.Name, About: "The system of a compose file.", Description: d.saved(),
+		System:   nodes.System{Name: d.Name, Bodies: slices.Clone(w.Bodies)},
+		Topology: d.topology,
+		Defaults: labs.Defaults{
+			Clients: d.clients(), Rate: cmp.Or(d.Settings.Rate, defaultRate),
+			WarmUp: warmUp, Calm: d.Config.RecoverWithin + calmMargin,
+		},
+	}
+	if !d.FaultsOnly {
+		lab.Workload = func(_ nodes.Topology, r *rand.Rand) labs.Workload { return w.New(d.Config, r) }
+		w.Complete(&lab, d.Config)
+	}
+	d.addFaults(&lab)
+	return lab
+}
+
+// clients returns the default number of clients: two for each node, but at least 6 and at most 12.
+func (d description) clients() int {
+	return cmp.Or(d.Settings.Concurrency, min(max(2*len(d.Config.Nodes), 6), 12))
+}
+
+// topology returns one region with a zone for each service. n is 0 or the number of services.
+func (d description) topology(n int) (t nodes.Topology, err error) {
+	if n != 0 && n != len(d.Services) {
+		return t, fmt.Errorf("the compose file has %d services, not %d", len(d.Services), n)
+	}
+	for _, name := range d.Services {
+		t.Members = append(t.Members, nodes.Member{ID: nodes.ID(name), Region: "here", Zone: name})
+	}
+	return t, nil
+}
+
+// labName returns the name of a project's lab, which is also the name of a folder.
+func labName(project string) string {
+	safe := strings.Map(func(r rune) rune {
+		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' || r == '_' {
+			return r
+		}
+		return '-'
+	}, strings.ToLower(project))
+	return namePrefix + cmp.Or(strings.Trim(safe[:min(len(safe), maxName)], "-"), "project")
+}
+
+var serviceName = regexp.MustCompile(`^[a-zA-Z0-9_][a-zA-Z0-9._-]*$`)
+
+// checkNames returns an error unless the names of the lab and of its services are safe as names of folders.
+func (d description) checkNames() error {
+	if d.Name != labName(strings.TrimPrefix(d.Name, namePrefix)) {
+		return fmt.Errorf("%q is not the name of a compose lab", d.Name)
+	}
+	if len(d.Services) == 0 {
+		return errors.New("there is no service that keeps running")
+	}
+	for _, name := range d.Services {
+		if !serviceName.MatchString(name) {
+			return fmt.Errorf("service %q: a name must start with a letter, a digit or _", name)
+		}
+	}
+	return nil
+}
