@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/labs"
 	"faultlab/labs/compose/internal/client"
 	"faultlab/nodes"
 )
@@ -30,7 +31,7 @@ type readiness struct {
 	noteAt   time.Time // zero after the note
 }
 
-// awaitReady returns when setup has returned for every node, and the workload's probe has succeeded.
+// awaitReady returns when setup has returned for every node, and a harmless operation has succeeded.
 func (s *System) awaitReady(ctx context.Context, pool *client.Pool) error {
 	r := &readiness{system: s, pool: pool, within: cmp.Or(s.file.Settings.StartWithin, defaultReadyWithin)}
 	r.deadline, r.noteAt = time.Now().Add(r.within), time.Now().Add(noteAfter)
@@ -43,16 +44,21 @@ func (s *System) awaitReady(ctx context.Context, pool *client.Pool) error {
 			return err
 		}
 	}
-	if s.workload.Probe == nil {
-		return nil
+	var body any
+	exists := false
+	if s.workload.Probe != nil {
+		body, exists = s.workload.Probe(config)
 	}
-	body, exists := s.workload.Probe(config)
-	if !exists {
+	probe := client.Request{Timeout: config.Timeout}
+	switch {
+	case exists:
+		probe.Function, probe.Args = s.workload.Request(body)
+	case s.about.definesLeader() && len(config.Nodes) > 0:
+		probe.Function, body = client.Leader, labs.IsLeader{}
+	default:
 		return nil
 	}
 	s.options.Progress("waiting for the first operation")
-	probe := client.Request{Timeout: config.Timeout}
-	probe.Function, probe.Args = s.workload.Request(body)
 	var served time.Time
 	return r.await(ctx, probe, body, func(left []nodes.ID) bool {
 		if len(left) == len(config.Nodes) {

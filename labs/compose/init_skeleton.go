@@ -1,0 +1,141 @@
+package compose
+
+import (
+	"bytes"
+	"fmt"
+	"go/format"
+	"go/token"
+	"slices"
+	"strings"
+
+	"faultlab/labs/compose/internal/workload"
+)
+
+// The descriptions of the functions that any client may define.
+const (
+	aboutSetup  = "Optional. Called for each node before the run, and again until it returns: create tables here."
+	aboutLeader = "Optional. Return whether the node is the leader. Faults such as kill:leader need it."
+)
+
+// pythonKeywords are those that can be the names of functions and parameters in a Starlark model.
+var pythonKeywords = strings.Fields("and as assert async await break class continue def del elif else except finally " +
+	"for from global if import in is lambda nonlocal not or pass raise return try while with yield")
+
+// pythonSkeleton returns a client for the user to complete.
+func pythonSkeleton(w workload.Workload) []byte {
+	var b bytes.Buffer
+	fmt.Fprintf(&b, `"""A client for lab's workload %s. node is the name of a service: connect to it with your driver.
+
+A function that returns has succeeded. An exception means that the outcome is unknown. If an operation definitely had
+no effect, raise lab.Fail, or name the exceptions with @lab.fails_on(...). lab enforces the timeout.
+"""
+
+from typing import Any
+
+import lab
+
+
+@lab.per_node
+def db(node: str) -> Any:
+    """Return a connection. It is cached, and dropped after an exception."""
+    raise NotImplementedError("connect to the node")
+`, w.Name)
+	for _, f := range w.Functions {
+		params := []string{"node: str"}
+		for _, name := range f.Params {
+			kind := parameterType(w, name, "int", "list[list[Any]]", "Any")
+			if name = identifier(name); slices.Contains(pythonKeywords, name) || name == "node" {
+				name += "_"
+			}
+			params = append(params, name+": "+kind)
+		}
+		about := strings.NewReplacer("null", "None", "false", "False", `\`, `\\`, `"""`, `'''`).Replace(functionComment(f))
+		fmt.Fprintf(&b, "\n\ndef %s(%s) -> Any:\n    \"\"\"%s\"\"\"\n    raise NotImplementedError\n",
+			identifier(f.Name), strings.Join(params, ", "), wrapComment(about, "\n    "))
+	}
+	fmt.Fprintf(&b, "\n\n# def setup(node: str) -> None:\n#     \"\"\"%s\"\"\"\n", aboutSetup)
+	fmt.Fprintf(&b, "\n\n# def leader(node: str) -> bool:\n#     \"\"\"%s\"\"\"\n", aboutLeader)
+	return b.Bytes()
+}
+
+// goSkeleton returns a client for the user to complete.
+func goSkeleton(w workload.Workload) []byte {
+	var entries, functions bytes.Buffer
+	for _, f := range w.Functions {
+		name := identifier(f.Name)
+		if token.IsKeyword(name) || slices.Contains([]string{"append", "main", "init", "close", "copy", "delete"}, name) {
+			name += "Op"
+		}
+		params := []string{"ctx context.Context", "node string"}
+		for _, param := range f.Params {
+			kind := parameterType(w, param, "int", "[][]any", "any")
+			if param = identifier(param); token.IsKeyword(param) || param == "node" || param == "ctx" {
+				param += "_"
+			}
+			params = append(params, param+" "+kind)
+		}
+		fmt.Fprintf(&entries, "\t\t%q: %s,\n", f.Name, name)
+		fmt.Fprintf(&functions, "\n// %s\nfunc %s(%s) (any, error) {\n\tpanic(%q)\n}\n",
+			wrapComment(strings.ReplaceAll(functionComment(f), "null", "nil"), "\n// "), name, strings.Join(params, ", "),
+			f.Name+" is not written yet")
+	}
+	text := fmt.Appendf(nil, `// This is a client for lab's workload %s. node is the name of a service: connect to it with your driver.
+//
+// A function that returns no error has succeeded. An error means that the outcome is unknown. If an operation
+// definitely had no effect, return Fail(err). PerNode in lab.go caches a connection for each node.
+package main
+
+import "context"
+
+func main() {
+	Serve(Functions{
+%s
+		// %s
+		// "setup": func(ctx context.Context, node string) error { ... },
+
+		// %s
+		// "leader": func(ctx context.Context, node string) (bool, error) { ... },
+	})
+}
+%s`, w.Name, &entries, aboutSetup, aboutLeader, &functions)
+	if formatted, err := format.Source(text); err == nil {
+		return formatted
+	}
+	return text
+}
+
+// parameterType picks the type of a parameter. Those of the built-in workloads are integers, except for steps.
+func parameterType(w workload.Workload, name, integer, steps, unknown string) string {
+	switch _, builtIn := workload.Named(w.Name); {
+	case !builtIn || isModel(w.Name):
+		return unknown
+	case name == "steps":
+		return steps
+	}
+	return integer
+}
+
+func identifier(name string) string { return strings.ReplaceAll(name, "-", "_") }
+
+// functionComment returns the comment of a function, which ends with a period.
+func functionComment(f workload.Function) string {
+	about := strings.TrimSuffix(f.About, ".") + "."
+	if f.Optional {
+		about += " Optional: delete it if the system has no such operation."
+	}
+	return about
+}
+
+// wrapComment breaks a comment into lines with a separator.
+func wrapComment(text, separator string) string {
+	const width = 100
+	var lines []string
+	for word := range strings.FieldsSeq(text) {
+		if last := len(lines) - 1; last >= 0 && len(lines[last])+len(word) < width {
+			lines[last] += " " + word
+		} else {
+			lines = append(lines, word)
+		}
+	}
+	return strings.Join(lines, separator)
+}
