@@ -37,7 +37,7 @@ var arrows = []struct {
 	{"labs/course", nil},
 	{"labs/examples", nil},
 	{"labs/examples/*", nil},
-	{"labs/compose", []string{"labs", "labs/maelstrom", "checker", "checker/*", "nemesis", "nodes", "nodes/wire", "nodes/cluster/docker", "nodes/cluster/live"}},
+	{"labs/compose", []string{"labs", "labs/examples", "labs/maelstrom", "checker", "checker/*", "nemesis", "nodes", "nodes/wire", "nodes/cluster/docker", "nodes/cluster/live"}},
 	{"labs/compose/composetest", []string{"labs", "labs/compose", "labs/report", "checker", "checker/*", "nemesis", "nodes", "nodes/wire", "nodes/cluster/docker"}},
 	{"labs/databases", []string{"labs", "labs/maelstrom", "checker", "checker/*", "nemesis", "nodes", "nodes/*"}},
 	{"labs/training", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/*", "nodes/training/model"}},
