@@ -193,7 +193,7 @@ func TestAFailedComposeRunFitsOnAScreenAndItsCommandsWork(t *testing.T) {
 	wide := func(line string) bool {
 		return utf8.RuneCountInString(line) > 80 && !strings.HasPrefix(line, "repeat it:")
 	}
-	if len(lines) > screenLines+2 || slices.ContainsFunc(lines, wide) {
+	if len(lines) > screenLines || slices.ContainsFunc(lines, wide) {
 		t.Errorf("%d lines:\n%s", len(lines), out)
 	}
 	again := lineAfter(t, out, "repeat it:")

@@ -46,6 +46,29 @@ type printer struct {
 	s     screen
 	lines int
 	err   error
+	tight bool // lists are shorter and optional lines are left out, so that a run fits on a screen
+}
+
+// most returns how many entries of a list are printed.
+func (p *printer) most(usual, tight int) int {
+	if p.tight {
+		return tight
+	}
+	return usual
+}
+
+// gap prints an empty line, unless space is tight.
+func (p *printer) gap() {
+	if !p.tight {
+		p.line("")
+	}
+}
+
+// measure returns the number of lines that print would print.
+func (p *printer) measure(print func(*printer)) int {
+	trial := &printer{w: io.Discard, s: p.s, tight: p.tight}
+	print(trial)
+	return trial.lines
 }
 
 func (p *printer) line(text string) {

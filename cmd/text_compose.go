@@ -29,8 +29,9 @@ func (p *printer) warnings(h *history.History, verbose bool) {
 			lines = append(lines, fmt.Sprintf("warning: at %.1f s, %s %s", e.At.Seconds(), e.Node, w.Warning()))
 		}
 	}
-	if more := len(lines) - maxWarnings; more > 1 && !verbose {
-		lines = append(lines[:maxWarnings], fmt.Sprintf("warning: %d more such events are in the report", more))
+	if most := p.most(maxWarnings, 1); len(lines) > most && !verbose {
+		lines[most-1] += fmt.Sprintf(" (the report has %d more)", len(lines)-most)
+		lines = lines[:most]
 	}
 	for _, line := range lines {
 		p.text(line)
@@ -84,7 +85,7 @@ func (p *printer) clientErrors(run *labs.Run, verbose bool) {
 	}
 	p.line("most common causes of " + heading + ":")
 	digits := len(fmt.Sprint(kinds[0].ops))
-	for _, k := range kinds[:min(len(kinds), maxErrorKinds)] {
+	for _, k := range kinds[:min(len(kinds), p.most(maxErrorKinds, 2))] {
 		room := p.s.width - digits - 4
 		lines := wrap(k.text, room)
 		if len(lines) > 1 && !verbose {

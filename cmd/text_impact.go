@@ -22,7 +22,7 @@ func (p *printer) impact(impact *labs.Impact, verbose bool) {
 		p.losses(*impact.Losses, verbose)
 	}
 	p.outages(impact.Outages, verbose)
-	p.line("")
+	p.gap()
 }
 
 // losses prints the count of lost writes, and the first of them.
@@ -34,7 +34,7 @@ func (p *printer) losses(l labs.Losses, verbose bool) {
 	p.text(text)
 	listed := l.Writes
 	if !verbose {
-		listed = listed[:min(len(listed), maxLostListed)]
+		listed = listed[:min(len(listed), p.most(maxLostListed, 3))]
 	}
 	for _, w := range listed {
 		text := fmt.Sprintf("%s via %s", w.Write, w.Node)
@@ -55,9 +55,9 @@ func (p *printer) outages(all []labs.Outage, verbose bool) {
 		return
 	}
 	listed, others := slices.Clone(all), []labs.Outage(nil)
-	if !verbose && len(all) > maxOutagesListed+1 {
+	if most := p.most(maxOutagesListed, 1); !verbose && len(all) > most+1 {
 		slices.SortStableFunc(listed, func(a, b labs.Outage) int { return cmp.Compare(b.Unavailable, a.Unavailable) })
-		listed, others = listed[:maxOutagesListed], listed[maxOutagesListed:]
+		listed, others = listed[:most], listed[most:]
 		slices.SortStableFunc(listed, func(a, b labs.Outage) int { return cmp.Compare(a.At, b.At) })
 	}
 	p.line("writes unavailable:")

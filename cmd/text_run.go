@@ -34,16 +34,14 @@ func textRun(w io.Writer, s screen, r shown) error {
 	p.faults(run.History.Windows, r.verbose)
 	p.settings(r.lab, run.Options)
 	p.line("")
-	impact := &printer{w: io.Discard, s: s}
-	impact.impact(run.Impact, r.verbose)
-	lastLine := screenLines - frameLines - len(r.notes) - impact.lines
+	lastLine := screenLines - frameLines - len(r.notes) - p.measure(func(p *printer) { p.impact(run.Impact, r.verbose) })
 	if run.Description != nil { // the run of a compose file fits on a screen even if it fails
-		ending := &printer{w: io.Discard, s: s}
-		ending.ending(r)
-		lastLine = screenLines - 1 - ending.lines
-		if !r.verbose { // the impact says the same in fewer lines
-			results.Availability = nil
+		room := func() int { return screenLines - 1 - p.measure(func(p *printer) { p.ending(r) }) }
+		if !r.verbose {
+			results.Availability = nil // the impact says the same in fewer lines
+			p.tight = p.lines+len(run.Judged)+1 > room()
 		}
+		lastLine = room()
 	}
 	p.body(runRows(run), results.Availability, r.verbose, lastLine)
 	p.ending(r)
@@ -78,11 +76,7 @@ func (p *printer) ending(r shown) {
 // body prints the results in the fullest form that ends by the given line: with whole reasons and the table of
 // availability, with whole reasons, or with one line per guarantee.
 func (p *printer) body(rows []row, cells []labs.Availability, verbose bool, lastLine int) {
-	fits := func(print func(*printer)) bool {
-		trial := &printer{w: io.Discard, s: p.s, lines: p.lines}
-		print(trial)
-		return trial.lines <= lastLine
-	}
+	fits := func(print func(*printer)) bool { return p.lines+p.measure(print) <= lastLine }
 	whole := func(p *printer) { p.results(rows, verbose, false) }
 	withAvailability := func(p *printer) {
 		if whole(p); len(cells) > 0 {
@@ -162,7 +156,7 @@ func (p *printer) violation(what, statement, where, reason string, others []stri
 // commands prints the commands that repeat a failure and that follow it up. Either may be empty.
 func (p *printer) commands(repeat, next string) {
 	if repeat != "" {
-		p.line("")
+		p.gap()
 		p.line("repeat it:  " + repeat)
 	}
 	if next != "" {

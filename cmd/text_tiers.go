@@ -45,7 +45,7 @@ func (p *printer) results(rows []row, verbose, clip bool) {
 		return
 	}
 	summary := otherChecks(checks, advisory)
-	if clip {
+	if clip && !p.tight {
 		summary += " (--verbose prints all reasons)"
 	}
 	if summary != "" {
