@@ -33,6 +33,7 @@ type database struct {
 	most        int      // of them; 0: as many as the workload takes
 	server      nodes.Server
 	faults      []string // what --nemesis all draws from
+	leader      bool     // the adapter replies to labs.IsLeader
 	model       string   // that transactions are judged by unless --consistency names another; "" for the workload's
 	// promises are what the documentation says, with these settings. Those of the workload, which has its own, are given by id.
 	promises func(of map[string]labs.Guarantee, set map[string]string) []labs.Guarantee
@@ -84,6 +85,9 @@ func (d database) lab() labs.Lab {
 		return slices.Concat(d.promises(of, set), further)
 	}
 	l.Faults = d.faults
+	if l.PollsLeader = d.leader; d.leader {
+		l.System.Bodies = slices.Concat(l.System.Bodies, []any{labs.IsLeader{}, labs.IsLeaderOK{}, labs.LeaderChange{}})
+	}
 	l.Defaults.Over, l.Defaults.Calm = 0, recoverWithin+5*time.Second // it ends as soon as all are served
 	return l
 }

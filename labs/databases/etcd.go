@@ -29,7 +29,7 @@ func Etcd() labs.Lab {
 	return database{
 		name:     "etcd",
 		about:    "etcd as it is installed: a linearizable store of keys and values",
-		workload: maelstrom.LinKV(), nodes: 5,
+		workload: maelstrom.LinKV(), nodes: 5, leader: true,
 		server: nodes.Server{
 			Program: "etcd", Package: "etcd-server",
 			Settings: []nodes.Setting{
@@ -178,6 +178,12 @@ func (e *etcd) do(ctx context.Context, request any) (any, error) {
 		return missing, nil
 	case maelstrom.Txn:
 		return e.txn(ctx, in.Txn)
+	case labs.IsLeader:
+		status, err := etcdserverpb.NewMaintenanceClient(e.conn).Status(ctx, &etcdserverpb.StatusRequest{})
+		if err != nil {
+			return nil, err
+		}
+		return labs.IsLeaderOK{Leader: status.Leader != 0 && status.Leader == status.GetHeader().GetMemberId()}, nil
 	}
 	return wire.Error{Code: wire.NotSupported, Text: fmt.Sprintf("etcd has nothing like %T", request)}, nil
 }

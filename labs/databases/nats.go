@@ -28,7 +28,7 @@ func Nats() labs.Lab {
 	return database{
 		name:     "nats",
 		about:    "NATS JetStream as it is installed: append-only logs, each a subject of one stream with three replicas",
-		workload: maelstrom.Kafka(), nodes: 3,
+		workload: maelstrom.Kafka(), nodes: 3, leader: true,
 		server: nodes.Server{
 			Program: "nats-server", Package: "nats-server",
 			Settings: []nodes.Setting{
@@ -232,6 +232,9 @@ func read(ctx context.Context, js jetstream.JetStream, request any) (any, error)
 		return nil, err
 	}
 	switch in := request.(type) {
+	case labs.IsLeader: // of the stream; a server without a cluster always leads it
+		cluster := s.CachedInfo().Cluster
+		return labs.IsLeaderOK{Leader: cluster == nil || cluster.Leader == js.Conn().ConnectedServerName()}, nil
 	case maelstrom.Poll:
 		found := maelstrom.PollOK{Msgs: map[string][]maelstrom.Entry{}}
 		for log, from := range in.Offsets {
