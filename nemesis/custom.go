@@ -122,7 +122,7 @@ func (g Ground) checkCustom(f Fault) error {
 			err = fmt.Errorf("it starts after %s, but the whole fault lasts only %s", a.After, f.For)
 		}
 		if err != nil {
-			return fmt.Errorf("step %d of x-lab.faults.%s: %w", i+1, f.Form, err)
+			return fmt.Errorf("step %d: %w", i+1, err)
 		}
 	}
 	return nil

@@ -37,7 +37,8 @@ type System struct {
 	workload workload.Workload // the zero value if about.FaultsOnly
 	program  *client.Program   // nil unless there is a client that runs on this machine
 	about    description
-	options  Options // Progress and Note are not nil, and Clients is positive
+	upgrades []string // the images that the words of --nemesis name
+	options  Options  // Progress and Note are not nil, and Clients is positive
 }
 
 // A description has all that is needed to judge a saved run, without the compose file and the client.

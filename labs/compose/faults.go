@@ -1,24 +1,24 @@
 package compose
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"strings"
 
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/docker"
 )
 
-// Faults checks the words of --nemesis, and the faults that x-lab defines or lists. It returns the words without
-// surrounding spaces. It needs no containers, so it cannot tell whether this machine can inject the faults.
+// Faults checks the words of --nemesis, and returns them without surrounding spaces. It needs no containers, so it
+// cannot tell whether this machine can inject the faults.
 func (s *System) Faults(specs []string) ([]string, error) {
 	g := s.about.ground()
-	if err := s.checkFaultSettings(g); err != nil {
-		return nil, err
-	}
 	if len(specs) == 0 {
 		return nil, errors.New("--nemesis is empty; to run without faults, use --nemesis none")
 	}
@@ -34,27 +34,46 @@ func (s *System) Faults(specs []string) ([]string, error) {
 			return nil, fmt.Errorf("--nemesis %s: %s cannot be combined with other faults", strings.Join(specs, ","), name)
 		case whole && hasOptions:
 			return nil, fmt.Errorf("--nemesis %s: %s takes no options; name the faults, as in kill:for=8s", spec, name)
+		case whole && name != "none" && !s.options.Manual:
+			if err := s.checkListed(g, s.about.defaultFaults()); err != nil {
+				return nil, err
+			}
 		case !whole:
-			if _, _, err := g.Parse(words[i]); err != nil {
+			k, form, err := g.Parse(words[i])
+			if err != nil {
 				return nil, fmt.Errorf("--nemesis: %w", err)
+			}
+			if image := k.Draw(rand.New(&rand.PCG{}), g, form).Image; image != "" {
+				s.upgrades = append(s.upgrades, image)
 			}
 		}
 	}
 	return words, nil
 }
 
-// checkFaultSettings returns an error, with its line, for the first invalid fault in x-lab.faults or x-lab.nemesis.
+// upgradeImages returns the images that are checked or pulled before the services start.
+func (s *System) upgradeImages() []string {
+	images := slices.AppendSeq(slices.Clone(s.upgrades), maps.Values(s.file.Settings.Upgrade))
+	slices.Sort(images)
+	return slices.Compact(images)
+}
+
+// checkFaultSettings returns an error for the first invalid fault in x-lab.faults or x-lab.nemesis.
 func (s *System) checkFaultSettings(g nemesis.Ground) error {
 	g.Roles = []string{nemesis.Leader} // a missing leader function matters only to runs that use it
-	for _, name := range slices.Sorted(maps.Keys(g.Services.Faults)) {
-		if _, _, err := g.Parse(name); err != nil {
-			return s.file.Errorf("x-lab.faults."+name, "%s", strings.Replace(
-				strings.TrimPrefix(err.Error(), name+": "), " of x-lab.faults."+name, "", 1))
-		}
-	}
-	for i, spec := range s.about.Settings.Nemesis {
-		if _, _, err := g.Parse(spec); err != nil {
-			return s.file.Errorf(fmt.Sprint("x-lab.nemesis.", i), "%v", err)
+	return s.checkListed(g, slices.Concat(slices.Sorted(maps.Keys(g.Services.Faults)), s.about.Settings.Nemesis))
+}
+
+// checkListed returns an error, with the line in the compose file, for the first of the specs that is invalid.
+func (s *System) checkListed(g nemesis.Ground, specs []string) error {
+	for _, spec := range specs {
+		_, _, err := g.Parse(spec)
+		switch {
+		case err == nil:
+		case g.Services.Faults[spec] != nil:
+			return s.file.Errorf("x-lab.faults."+spec, "%v", cmp.Or(errors.Unwrap(err), err))
+		default:
+			return s.file.Errorf(fmt.Sprint("x-lab.nemesis.", slices.Index(s.about.Settings.Nemesis, spec)), "%v", err)
 		}
 	}
 	return nil
@@ -65,7 +84,9 @@ func (d description) addFaults(lab *labs.Lab) {
 	lab.Ground = func(nodes.Topology) nemesis.Ground { return d.ground() }
 	lab.Faults = d.defaultFaults()
 	lab.PollsLeader = d.definesLeader()
-	lab.System.Bodies = slices.Concat(lab.System.Bodies, []any{labs.IsLeader{}, labs.IsLeaderOK{}, labs.LeaderChange{}})
+	lab.System.Bodies = slices.Concat(lab.System.Bodies, []any{
+		labs.IsLeader{}, labs.IsLeaderOK{}, labs.LeaderChange{}, docker.Exited{},
+	})
 }
 
 func (d description) definesLeader() bool { return slices.Contains(d.Config.Defined, "leader") }
@@ -110,22 +131,23 @@ func (d description) ground() nemesis.Ground {
 }
 
 // defaultFaults returns the list that --nemesis all draws from. Its first fault starts every run. Unless x-lab.nemesis
-// says otherwise, it has no fault that a correct system may fail under: none destroys synced data or skews a clock.
+// says otherwise, it has the user-defined faults, and no built-in fault that destroys synced data or skews a clock.
 func (d description) defaultFaults() []string {
 	if len(d.Settings.Nemesis) > 0 {
 		return d.Settings.Nemesis
 	}
 	g := d.ground()
-	specs := slices.Sorted(maps.Keys(d.Settings.Faults))
+	var specs []string
 	fragile := slices.ContainsFunc(g.Groups, func(group []nodes.ID) bool { return len(group) < 3 })
 	if d.definesLeader() && len(g.Topology.Members) > 1 && !fragile {
 		specs = append(specs, "partition:leader", "kill:leader")
 	}
 	specs = append(specs, "partition", "power-loss", "kill", "pause", "slow", "loss", "upgrade")
-	return slices.DeleteFunc(specs, func(spec string) bool { // such as a partition of a single service
+	specs = slices.DeleteFunc(specs, func(spec string) bool { // such as a partition of a single service
 		_, _, err := g.Parse(spec)
 		return err != nil
 	})
+	return append(slices.Sorted(maps.Keys(d.Settings.Faults)), specs...)
 }
 
 func serviceIDs(names []string) (ids []nodes.ID) {

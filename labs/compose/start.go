@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net"
 	"net/netip"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -67,7 +65,7 @@ func (s *System) startProject(ctx context.Context, spec nodes.Spec, project *typ
 	settings := s.file.Settings
 	options := docker.ComposeOptions{
 		FilePorts: s.about.FaultsOnly, StartWithin: settings.StartWithin, Progress: s.options.Progress,
-		Images: slices.Compact(slices.Sorted(maps.Values(settings.Upgrade))),
+		Images: s.upgradeImages(),
 	}
 	for _, name := range settings.Spare {
 		options.Spare = append(options.Spare, nodes.ID(name))

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -21,6 +22,8 @@ type disk struct {
 	store  *store
 	model  *crashfs.Disk
 	faults Faults
+
+	hook atomic.Pointer[Hook] // runs without the lock
 }
 
 func newDisk(back string, mode crashfs.Mode) (*disk, error) {

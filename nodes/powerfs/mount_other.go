@@ -47,3 +47,6 @@ func (*FS) Settle() error { return errSystem }
 
 // Ail does nothing.
 func (*FS) Ail(Faults) {}
+
+// Intercept does nothing.
+func (*FS) Intercept(Hook) {}

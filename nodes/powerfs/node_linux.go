@@ -80,12 +80,16 @@ func (n *node) Rmdir(_ context.Context, name string) syscall.Errno {
 }
 
 // Rename gives something another name.
-func (n *node) Rename(_ context.Context, name string, to fs.InodeEmbedder, newName string, flags uint32) syscall.Errno {
+func (n *node) Rename(ctx context.Context, name string, to fs.InodeEmbedder, newName string, flags uint32) syscall.Errno {
 	parent, ok := to.(*node)
 	if !ok {
 		return syscall.EXDEV
 	}
-	return n.changes(func(d *disk) error { return d.rename(n.path(name), parent.path(newName), flags) })
+	e := n.changes(func(d *disk) error { return d.rename(n.path(name), parent.path(newName), flags) })
+	if e == 0 {
+		n.disk.intercept(ctx, Rename, &parent.Inode, newName)
+	}
+	return e
 }
 
 // Create makes a file and opens it.
@@ -103,7 +107,7 @@ func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out 
 				return err
 			}
 		}
-		opened, err := d.handle(path, flags)
+		opened, err := d.handle(found, path, flags)
 		ch, h = found, opened
 		return err
 	})
@@ -113,14 +117,14 @@ func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out 
 // Open opens a file. What is overwritten is read first, so it is never opened for writing alone.
 func (n *node) Open(_ context.Context, flags uint32) (h fs.FileHandle, _ uint32, e syscall.Errno) {
 	e = n.changes(func(d *disk) error {
-		opened, err := d.handle(n.path(), flags)
+		opened, err := d.handle(&n.Inode, n.path(), flags)
 		h = opened
 		return err
 	})
 	return h, fuse.FOPEN_KEEP_CACHE, e
 }
 
-func (d *disk) handle(path string, flags uint32) (*handle, error) {
+func (d *disk) handle(at *fs.Inode, path string, flags uint32) (*handle, error) {
 	mode := os.O_RDONLY
 	if flags&syscall.O_ACCMODE != syscall.O_RDONLY || flags&syscall.O_TRUNC != 0 {
 		mode = os.O_RDWR
@@ -131,7 +135,7 @@ func (d *disk) handle(path string, flags uint32) (*handle, error) {
 	}
 	st, err := stat(fd)
 	h := &handle{
-		LoopbackFile: fs.NewLoopbackFileFromOS(fd), disk: d, ino: crashfs.Inode(st.Ino),
+		LoopbackFile: fs.NewLoopbackFileFromOS(fd), disk: d, at: at, ino: crashfs.Inode(st.Ino),
 		always: flags&(syscall.O_SYNC|syscall.O_DSYNC) != 0,
 	}
 	if err == nil && mode == os.O_RDWR {
@@ -180,13 +184,14 @@ func (n *node) OpendirHandle(context.Context, uint32) (fs.FileHandle, uint32, sy
 	if e != 0 {
 		return nil, 0, e
 	}
-	return &listing{all, n.disk, t.Inode}, 0, 0
+	return &listing{all, n.disk, &n.Inode, t.Inode}, 0, 0
 }
 
 // A listing is an open folder.
 type listing struct {
 	fs.DirStream
 	disk *disk
+	at   *fs.Inode
 	ino  crashfs.Inode
 }
 
@@ -208,7 +213,9 @@ func (l *listing) Seekdir(ctx context.Context, off uint64) syscall.Errno {
 func (l *listing) Releasedir(context.Context, uint32) { l.Close() }
 
 // Fsyncdir makes the folder durable.
-func (l *listing) Fsyncdir(context.Context, uint32) syscall.Errno { return l.disk.sync(l.ino) }
+func (l *listing) Fsyncdir(ctx context.Context, _ uint32) syscall.Errno {
+	return l.disk.fsync(ctx, l.at, l.ino)
+}
 
 // Statfs says how much room there is.
 func (n *node) Statfs(ctx context.Context, out *fuse.StatfsOut) syscall.Errno {
@@ -230,6 +237,7 @@ func (n *node) CopyFileRange(context.Context, fs.FileHandle, uint64, *fs.Inode, 
 type handle struct {
 	*fs.LoopbackFile
 	disk   *disk
+	at     *fs.Inode
 	file   *file // nil if it is open for reading alone
 	ino    crashfs.Inode
 	always bool // each write is synced
@@ -239,10 +247,10 @@ type handle struct {
 func (h *handle) PassthroughFd() (int, bool) { return 0, false }
 
 // Write writes.
-func (h *handle) Write(_ context.Context, data []byte, off int64) (uint32, syscall.Errno) {
+func (h *handle) Write(ctx context.Context, data []byte, off int64) (uint32, syscall.Errno) {
 	n, err := h.write(data, off)
 	if err == nil && h.always {
-		if e := h.disk.sync(h.ino); e != 0 {
+		if e := h.disk.fsync(ctx, h.at, h.ino); e != 0 {
 			return 0, e
 		}
 	}
@@ -299,7 +307,12 @@ func (h *handle) Allocate(ctx context.Context, off, size uint64, mode uint32) sy
 }
 
 // Fsync makes it durable.
-func (h *handle) Fsync(context.Context, uint32) syscall.Errno { return h.disk.sync(h.ino) }
+func (h *handle) Fsync(ctx context.Context, _ uint32) syscall.Errno {
+	if h.always { // the kernel sends this after each write, which the hook has seen already
+		return h.disk.sync(h.ino)
+	}
+	return h.disk.fsync(ctx, h.at, h.ino)
+}
 
 // Flush has nothing to do, and says so once.
 func (h *handle) Flush(context.Context) syscall.Errno { return syscall.ENOSYS }

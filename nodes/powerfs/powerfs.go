@@ -27,6 +27,21 @@ type Faults struct {
 	Forgets  bool          `json:"forgets,omitempty"`   // an fsync succeeds and does nothing, as on a drive that answers from its cache
 }
 
+// An Op is a type of call that a Hook sees.
+type Op string
+
+// A hook sees an Fsync before it takes effect, and a Rename after it took effect. A write to a file that was opened with
+// O_SYNC or O_DSYNC counts as an Fsync.
+const (
+	Fsync  Op = "fsync"
+	Rename Op = "rename"
+)
+
+// A Hook delays a program's call for as long as it runs. The path is relative to the mount; for a rename it is the new
+// path. The channel is closed when the program gets a signal. If the hook returns false, an fsync has no effect and
+// returns EINTR. Hooks are called concurrently.
+type Hook func(interrupted <-chan struct{}, op Op, path string) (proceed bool)
+
 // A Loss is what a power loss did to one file or name.
 type Loss struct {
 	Name string // below the folder

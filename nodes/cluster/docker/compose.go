@@ -55,6 +55,9 @@ type Compose struct {
 	linking   sync.Mutex // held while packet rules are sent
 	probes    uint64     // guarded by linking
 
+	probingImage sync.Mutex
+	preloads     map[string]preload // by image id; guarded by probingImage
+
 	mu      sync.Mutex              // guards the fields below, and the changing fields of all services
 	abort   context.CancelCauseFunc // ends the start; nil once the start is over
 	closed  bool
@@ -150,7 +153,7 @@ func launchCompose(ctx context.Context, spec nodes.Spec, services []*service, st
 	}
 	c := &Compose{
 		Loop: live.New(), spec: spec, engine: e, run: newRun(), services: services,
-		index: map[nodes.ID]*service{}, images: map[string]string{},
+		index: map[nodes.ID]*service{}, images: map[string]string{}, preloads: map[string]preload{},
 	}
 	for _, s := range services {
 		c.index[s.id] = s
@@ -200,7 +203,10 @@ func (c *Compose) startProject(ctx context.Context) error {
 	if c.forgets() && c.NoPower() != "" {
 		return &Cannot{Why: "a disk cannot be made to ignore an fsync: " + c.NoPower()}
 	}
-	return c.startServices(ctx)
+	if err := c.startServices(ctx); err != nil {
+		return err
+	}
+	return c.checkClocks(ctx)
 }
 
 // firstError calls f for all items concurrently and returns the first error. That error cancels the other calls.

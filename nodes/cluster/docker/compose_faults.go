@@ -93,6 +93,7 @@ func (c *Compose) setPaused(ctx context.Context, s *service, paused bool) error 
 	change := c.engine.unpause
 	if paused {
 		change = c.engine.pause
+		defer c.openGate(ctx, s, gatePasses)()
 	}
 	if err := change(ctx, s.container); err != nil {
 		soon, cancel := context.WithTimeout(ctx, answerPatience)

@@ -45,6 +45,9 @@ type sidecarRequest struct {
 	Fill      []content `json:"fill,omitempty"`      // create these storages
 	Snapshot  bool      `json:"snapshot,omitempty"`  // save the content of the disk, which a wipe restores
 	Listening bool      `json:"listening,omitempty"` // return the TCP ports on which the service listens
+
+	Gate  *gateState    `json:"gate,omitempty"`
+	Clock *clockRequest `json:"clock,omitempty"`
 }
 
 // A content describes a new storage: a copy of the user's data, a file, or else an empty folder.
@@ -64,6 +67,9 @@ type inlineFile struct {
 // A serviceDisk is the disk of a service, as its sidecar sees it.
 type serviceDisk struct {
 	fs *powerfs.FS // nil if the disk is a plain folder
+
+	gate  *gate
+	clock clockFiles
 }
 
 // serviceSidecar is the command node-sidecar. It serves requests from standard input until that ends.
@@ -75,7 +81,7 @@ func serviceSidecar(ctx context.Context, args []string) error {
 		return err
 	}
 	clearUmask()
-	var d serviceDisk
+	d := serviceDisk{gate: newGate(os.Stdout), clock: clockFiles{dir: filepath.Join(sidecarRoot, clockFolder)}}
 	var disk holder.Disk
 	at := filepath.Join(sidecarRoot, diskFolder)
 	if *power {
@@ -113,6 +119,12 @@ func (d *serviceDisk) serve(text json.RawMessage) (any, error) {
 		return nil, err
 	}
 	switch {
+	case r.Gate != nil:
+		d.gate.set(*r.Gate)
+		d.fs.Intercept(d.gate.intercept)
+		return nil, nil
+	case r.Clock != nil:
+		return d.clock.serve(*r.Clock)
 	case r.Snapshot:
 		return nil, d.snapshot()
 	case r.Listening:

@@ -94,6 +94,7 @@ func (c *Compose) printed(s *service, line string) {
 	defer c.mu.Unlock()
 	s.tail = appendTail(s.tail, line)
 	c.logLocked(s, line)
+	c.matchLine(s, line)
 }
 
 // log adds a line of lab's own to the log of a service.

@@ -52,6 +52,9 @@ type service struct {
 	nextImage string // the id of the image for the next boot
 	snapshot  bool   // the sidecar has saved the initial content of the disk
 
+	watch serviceWatch
+	clock serviceClock
+
 	// These fields belong to the event loop.
 	disk  host.DiskFaults
 	tears uint64 // the number of power losses so far
@@ -150,6 +153,9 @@ func (c *Compose) launch(ctx context.Context, s *service) error {
 // createContainer creates the container of a service. The engine copies the image's files into the volumes that are empty.
 func (c *Compose) createContainer(ctx context.Context, s *service) error {
 	options, err := c.containerOptions(s)
+	if err == nil {
+		err = c.addClock(ctx, s, &options)
+	}
 	if err != nil {
 		return err
 	}
@@ -326,6 +332,7 @@ func (c *Compose) kill(ctx context.Context, s *service) error {
 	if !running {
 		return nil
 	}
+	defer c.openGate(ctx, s, gateFails)()
 	if err := c.engine.kill(ctx, s.container); err != nil {
 		return err
 	}

@@ -187,6 +187,10 @@ func (c *Compose) readSidecar(s *service, conn *sidecarConn) {
 		if json.Unmarshal(line, &answer) != nil {
 			return
 		}
+		if answer.ID == heldCallID {
+			c.callHeld(s, answer.Extra)
+			return
+		}
 		conn.mu.Lock()
 		defer conn.mu.Unlock()
 		if waiting := conn.waiting[answer.ID]; waiting != nil {

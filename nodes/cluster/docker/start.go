@@ -19,6 +19,7 @@ const (
 	accountCommand = "node-account"
 
 	serviceSidecarCommand = "node-sidecar"
+	clockCheckCommand     = "node-clock-check"
 )
 
 // init serves these commands before main runs. The current program need not be lab: a test binary, for example, ignores
@@ -38,6 +39,10 @@ func init() {
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 		context.AfterFunc(ctx, stop)
 		err = serviceSidecar(ctx, args)
+	case command == clockCheckCommand:
+		var why string
+		why, err = checkClock("/proc")
+		fmt.Println(why)
 	case command == sweepCommand && len(args) == 1:
 		err = Guard(args[0], os.Stdin)
 	case command == sweepCommand:

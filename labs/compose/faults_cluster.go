@@ -1,0 +1,157 @@
+package compose
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/nemesis"
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/docker"
+)
+
+// This file has the capabilities that a cluster adds to those of its containers.
+
+const (
+	commandTimeout = time.Minute
+	commandOutput  = 16 << 10 // bytes of a command's output that are kept: the last ones
+	errorLines     = 5        // of that output, in the error of a command
+)
+
+// Obstacle returns why a fault cannot be injected into these services on this machine, or "" if it can.
+func (c *cluster) Obstacle(f nemesis.Fault) string {
+	if slices.Contains([]string{"reorder", "duplicate", "corrupt"}, f.Kind) {
+		return "services speak TCP to each other, which hides reordered, duplicated and corrupted packets; use slow or loss"
+	}
+	if c == nil || c.Compose == nil {
+		return ""
+	}
+	// If the targets are not known yet, it suffices that the fault works for one service.
+	targets, known := f.Nodes, len(f.Nodes) > 0
+	if !known {
+		targets = c.system.about.ground().Topology.IDs()
+	}
+	betweenServices := func(l nodes.Link) bool { return l.From != nodes.Clients && l.To != nodes.Clients }
+	onlyClients := len(f.Links) > 0 && !slices.ContainsFunc(f.Links, betweenServices)
+	switch {
+	case f.Kind == "power-loss":
+		return c.noDisk(targets, false)
+	case f.Kind == "disk":
+		return c.noDisk(targets, known)
+	case f.Kind == "clock":
+		return firstReason(targets, known, c.NoClock)
+	case f.Kind == "upgrade" && f.Image != "" && f.Form == "rolling" && c.system.differInImage(targets):
+		return "the services have different images: name those to upgrade, as in upgrade:" + string(targets[0]) + ":image=" + f.Image
+	case c.system.about.FaultsOnly && (onlyClients || f.Kind == "client-crash" || f.Kind == "duplicate-submit"):
+		return "it would affect only the requests of lab's own clients, and this run has none"
+	}
+	return ""
+}
+
+// noDisk returns why lab cannot see or change the disk writes of the services, or "" if it can. Unless all is true, one
+// service with a volume suffices.
+func (c *cluster) noDisk(services []nodes.ID, all bool) string {
+	if why := c.NoPower(); why != "" {
+		return why
+	}
+	return firstReason(services, all, func(id nodes.ID) string {
+		if len(c.Volumes(id)) > 0 {
+			return ""
+		}
+		return "service " + string(id) + " has no volume of its own; mount one at the folder of its data"
+	})
+}
+
+// firstReason returns the first reason that is not empty. Unless all is true, it returns "" if any reason is empty.
+func firstReason(services []nodes.ID, all bool, reason func(nodes.ID) string) (first string) {
+	for _, id := range services {
+		why := reason(id)
+		if why == "" && !all {
+			return ""
+		}
+		if first == "" {
+			first = why
+		}
+	}
+	return first
+}
+
+// differInImage reports whether the services do not all have the same image.
+func (s *System) differInImage(services []nodes.ID) bool {
+	if s.file == nil || s.file.Project == nil {
+		return false
+	}
+	image := func(id nodes.ID) string { return s.file.Project.Services[string(id)].Image }
+	return slices.ContainsFunc(services, func(id nodes.ID) bool { return image(id) != image(services[0]) })
+}
+
+// Command starts a command of a user-defined fault; see nemesis.Commands. The service's log gets the output. Neither the
+// log nor the error has the arguments, which may contain passwords.
+func (c *cluster) Command(id nodes.ID, user string, argv []string) func(block bool) (bool, error) {
+	run := c.run
+	if run == nil {
+		run = context.Background()
+	}
+	var err error
+	exited := make(chan struct{})
+	go func() {
+		defer close(exited)
+		if failure := c.execute(run, id, docker.Command{Args: argv, User: user}); run.Err() == nil {
+			err = failure // an interrupted run is not a failure of the command
+		}
+	}()
+	return func(block bool) (bool, error) {
+		if block {
+			c.Slowly(commandTimeout, func(context.Context) error { <-exited; return nil })
+		}
+		select {
+		case <-exited:
+			return true, err
+		default:
+			return false, nil
+		}
+	}
+}
+
+// execute runs a command to its end. It returns an error unless the exit status is 0.
+func (c *cluster) execute(ctx context.Context, id nodes.ID, command docker.Command) error {
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
+	defer cancel()
+	var output lastBytes
+	command.Stdout, command.Stderr = &output, &output
+	program := command.Args[0]
+	c.Note(id, "running "+program)
+	status, err := c.Exec(ctx, id, command)
+	lines := strings.FieldsFunc(strings.ToValidUTF8(string(output), "?"), func(r rune) bool { return r == '\n' || r == '\r' })
+	for _, line := range lines {
+		c.Note(id, program+": "+line)
+	}
+	result := fmt.Sprintf("exited with status %d", status)
+	switch {
+	case errors.Is(err, docker.ErrNotRunning):
+		result = "could not run, because the service is down or paused"
+	case errors.Is(err, context.DeadlineExceeded):
+		result = fmt.Sprintf("did not exit within %s; start a long command in the background", commandTimeout)
+	case err != nil:
+		result = fmt.Sprintf("could not run (%v)", err)
+	}
+	if c.Note(id, program+" "+result); err == nil && status == 0 {
+		return nil
+	}
+	if len(lines) > 0 {
+		result += fmt.Sprintf(": %.500q", strings.Join(lines[max(0, len(lines)-errorLines):], " / "))
+	}
+	return fmt.Errorf("%s in %s %s", program, id, result)
+}
+
+// lastBytes is a writer that keeps the last commandOutput bytes.
+type lastBytes []byte
+
+func (b *lastBytes) Write(p []byte) (int, error) {
+	*b = append(*b, p...)
+	*b = (*b)[max(0, len(*b)-commandOutput):]
+	return len(p), nil
+}

@@ -1,0 +1,287 @@
+package docker
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/moby/moby/api/pkg/stdcopy"
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
+	"github.com/moby/moby/client"
+
+	"faultlab/nodes"
+)
+
+// This file skews the clocks of services. Containers share the kernel's wall clock, so each service gets libfaketime
+// preloaded, which adds the offset that the sidecar writes to a file.
+
+// clockMount is where a service sees the clock folder of its sidecar.
+const clockMount = "/.lab-clock"
+
+// An architecture has the names that differ between processors.
+type architecture struct {
+	triplet string // in Debian's library folders
+	loader  string // glibc's dynamic loader
+}
+
+var architectures = map[string]architecture{
+	"amd64": {"x86_64-linux-gnu", "/lib64/ld-linux-x86-64.so.2"},
+	"arm64": {"aarch64-linux-gnu", "/lib/ld-linux-aarch64.so.1"},
+}
+
+// libraryPaths returns the places in which distributions install a library.
+func (a architecture) libraryPaths(names ...string) (paths []string) {
+	for _, name := range names {
+		for _, dir := range []string{"/usr/lib/" + a.triplet, "/usr/lib64", "/usr/lib", "/usr/local/lib"} {
+			paths = append(paths, path.Join(dir, name))
+		}
+	}
+	return paths
+}
+
+func (a architecture) faketimePaths() []string {
+	return a.libraryPaths("faketime/libfaketimeMT.so.1", "faketime/libfaketime.so.1")
+}
+
+// A preload says how libfaketime is loaded in an image.
+type preload struct {
+	libraries string // the value of LD_PRELOAD; "" if the image cannot load libfaketime
+	why       string // why it cannot, with the service as the subject
+}
+
+// A serviceClock is the state of a service's clock.
+type serviceClock struct {
+	why  string // why it cannot be skewed, with the service as the subject; guarded by Compose.mu
+	seen bool   // the service has read a skewed clock since the last call of SkewSeen; belongs to the event loop
+}
+
+// hasClock reports whether a service gets libfaketime, if its image allows that.
+func (c *Compose) hasClock(s *service) bool { return c.spec.Clocks && c.project != nil && !s.mayFinish }
+
+// NoClock returns the reason why the clock of a service cannot be skewed, or "" if it can.
+func (c *Compose) NoClock(id nodes.ID) string {
+	if c == nil || c.engine == nil {
+		return ""
+	}
+	s := c.index[id]
+	switch {
+	case c.project == nil:
+		return "lab did not create the adopted containers, so it cannot preload libfaketime in them"
+	case s == nil || !c.hasClock(s):
+		return "the services were started without libfaketime: list clock in x-lab.nemesis"
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if s.clock.why == "" {
+		return ""
+	}
+	return "service " + string(id) + " " + s.clock.why
+}
+
+// Skew sets the wall clock of a service offset ahead of the true time, and makes it run driftPPM parts per million fast.
+// The service sees the change within a second. Its monotonic clock stays correct. If NoClock has a reason, Skew only
+// logs it.
+func (c *Compose) Skew(_ context.Context, id nodes.ID, offset time.Duration, driftPPM int) error {
+	s, err := c.service("skew the clock of", id)
+	if err != nil {
+		return err
+	}
+	if why := c.NoClock(id); why != "" {
+		c.log(s, "no clock fault: "+why)
+		return nil
+	}
+	var seen bool
+	err = c.slowly("skew the clock of "+string(id), func(ctx context.Context) error {
+		return s.sidecar.extra(ctx, sidecarRequest{Clock: &clockRequest{Offset: offset, DriftPPM: driftPPM}}, &seen)
+	})
+	s.clock.seen = s.clock.seen || seen
+	return err
+}
+
+// SkewSeen reports whether libfaketime in a service has read a skew that has ended since the last call.
+func (c *Compose) SkewSeen(id nodes.ID) (seen bool) {
+	if s := c.index[id]; s != nil {
+		seen, s.clock.seen = s.clock.seen, false
+	}
+	return seen
+}
+
+// addClock changes the options of a service's next container so that it loads libfaketime, if the run may skew clocks.
+func (c *Compose) addClock(ctx context.Context, s *service, o *client.ContainerCreateOptions) error {
+	if !c.hasClock(s) {
+		return nil
+	}
+	p, err := c.preloadFor(ctx, s)
+	if err != nil {
+		return fmt.Errorf("prepare libfaketime: %w", err)
+	}
+	c.mu.Lock()
+	s.clock.why = p.why
+	c.mu.Unlock()
+	if p.why != "" {
+		return nil
+	}
+	image, err := c.engine.api.ImageInspect(ctx, s.nextImage)
+	if err != nil {
+		return err
+	}
+	theirs := ""
+	for _, variable := range slices.Concat(valueOf(image.Config).Env, o.Config.Env) {
+		if name, value, _ := strings.Cut(variable, "="); name == "LD_PRELOAD" {
+			theirs = value
+		}
+	}
+	o.Config.Env = append(slices.DeleteFunc(o.Config.Env, func(v string) bool { return strings.HasPrefix(v, "LD_PRELOAD") }),
+		"LD_PRELOAD="+strings.TrimSpace(p.libraries+" "+theirs),
+		"FAKETIME_TIMESTAMP_FILE="+path.Join(clockMount, offsetFile),
+		"FAKETIME_CACHE_DURATION=0", // the file is read once per second
+		"FAKETIME_DONT_FAKE_MONOTONIC=1", "NO_FAKE_STAT=1",
+		// Old versions create shared memory that only the first user may open, and exit after an entry point has
+		// dropped its privileges. They get memory that every user may open. Newer versions can do without.
+		"FAKETIME_SHARED=/"+sharedName+" /"+sharedName, "FAKETIME_DISABLE_SHM=1",
+	)
+	o.HostConfig.Mounts = append(o.HostConfig.Mounts, s.clockFolder())
+	for _, name := range []string{sharedName, semaphoreName} {
+		source := path.Join(s.root, clockFolder, name)
+		o.HostConfig.Mounts = append(o.HostConfig.Mounts, mount.Mount{Type: mount.TypeBind, Source: source, Target: "/dev/shm/" + name})
+	}
+	return nil
+}
+
+func (s *service) clockFolder() mount.Mount {
+	return mount.Mount{Type: mount.TypeBind, Source: path.Join(s.root, clockFolder), Target: clockMount, ReadOnly: true}
+}
+
+// preloadFor has the sidecar create the clock folder, and finds out how the service's next image can load libfaketime.
+func (c *Compose) preloadFor(ctx context.Context, s *service) (preload, error) {
+	if s.config.Ipc == "host" {
+		return preload{why: "shares /dev/shm with this machine, where lab must not put libfaketime's files"}, nil
+	}
+	arch := architectures[c.engine.arch]
+	var library []byte
+	for _, path := range arch.faketimePaths() {
+		if library == nil {
+			library, _ = os.ReadFile(path)
+		}
+	}
+	if err := s.sidecar.extra(ctx, sidecarRequest{Clock: &clockRequest{Create: true, Library: library}}, nil); err != nil {
+		return preload{}, err
+	}
+	c.probingImage.Lock()
+	defer c.probingImage.Unlock()
+	if p, known := c.preloads[s.nextImage]; known {
+		return p, nil
+	}
+	p, err := c.probeImage(ctx, s, arch, library != nil)
+	if err == nil {
+		c.preloads[s.nextImage] = p
+	}
+	return p, err
+}
+
+// probeImage looks for libfaketime in the next image of a service. If there is none, it tests this machine's library.
+func (c *Compose) probeImage(ctx context.Context, s *service, arch architecture, haveLibrary bool) (p preload, err error) {
+	ours := path.Join(clockMount, libraryFile)
+	id, err := c.createProbe(ctx, s,
+		&container.Config{Image: s.nextImage, Entrypoint: []string{arch.loader, "--list", ours}},
+		&container.HostConfig{Mounts: []mount.Mount{s.clockFolder()}})
+	if err != nil {
+		return p, err
+	}
+	defer c.engine.discard(ctx, id) // Close repeats a removal that fails
+	find := func(paths ...string) string {
+		for _, path := range paths {
+			if _, err := c.engine.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{Path: path}); err == nil {
+				return path
+			}
+		}
+		return ""
+	}
+	const fix = ": install libfaketime in the image"
+	switch p.libraries = find(arch.faketimePaths()...); {
+	case p.libraries != "":
+	case find(arch.loader) == "":
+		return preload{why: "has an image without glibc, so it cannot load this machine's libfaketime" + fix +
+			" (it has no effect on programs that are written in Go or linked statically)"}, nil
+	case !haveLibrary:
+		return preload{why: "has no libfaketime" + fix + ", or on this machine (sudo apt-get install libfaketime)"}, nil
+	default:
+		output, status, err := c.runProbe(ctx, id)
+		if err != nil {
+			return p, err
+		}
+		if status != 0 || strings.Contains(output, "not found") {
+			return preload{why: "has an image whose C library does not fit this machine's libfaketime" + fix}, nil
+		}
+		p.libraries = ours
+	}
+	// A shared jemalloc and libfaketime call each other while they initialize, and deadlock. With glibc before jemalloc,
+	// programs use glibc's allocator.
+	if find(arch.libraryPaths("libjemalloc.so.2")...) != "" && find(arch.loader) != "" {
+		p.libraries += " libc.so.6"
+	}
+	return p, nil
+}
+
+// createProbe creates a short-lived container without a network.
+func (c *Compose) createProbe(ctx context.Context, s *service, config *container.Config, host *container.HostConfig) (string, error) {
+	ctx, cancel := uninterrupted(ctx)
+	defer cancel()
+	config.Labels, config.Healthcheck = labels(c.run, s.id), &container.HealthConfig{Test: []string{"NONE"}}
+	host.NetworkMode, host.CapDrop, host.SecurityOpt = "none", []string{"ALL"}, []string{"no-new-privileges"}
+	made, err := c.engine.api.ContainerCreate(ctx, client.ContainerCreateOptions{Config: config, HostConfig: host})
+	return made.ID, err
+}
+
+// runProbe runs a container to its end, and returns its output and exit status.
+func (c *Compose) runProbe(ctx context.Context, id string) (output string, status int, err error) {
+	attached, err := c.engine.api.ContainerAttach(ctx, id, client.ContainerAttachOptions{Stream: true, Stdout: true, Stderr: true})
+	if err != nil {
+		return "", 0, err
+	}
+	defer attached.Close()
+	defer context.AfterFunc(ctx, attached.Close)()
+	if err := c.engine.boot(ctx, id); err != nil {
+		return "", 0, err
+	}
+	var text bytes.Buffer
+	stdcopy.StdCopy(&text, &text, attached.Reader)
+	status, err = c.engine.wait(ctx, id)
+	return strings.TrimSpace(text.String()), status, err
+}
+
+// checkClocks finds the running services whose server does not read the time through libfaketime.
+func (c *Compose) checkClocks(ctx context.Context) error {
+	return firstError(ctx, c.services, func(ctx context.Context, s *service) error {
+		if c.NoClock(s.id) != "" {
+			return nil
+		}
+		c.mu.Lock()
+		processes := container.PidMode("container:" + s.container)
+		c.mu.Unlock()
+		id, err := c.createProbe(ctx, s,
+			&container.Config{Image: c.sidecarImage, Cmd: []string{clockCheckCommand}},
+			&container.HostConfig{PidMode: processes, CapAdd: []string{"SYS_PTRACE", "DAC_READ_SEARCH"}})
+		why, status := "", 0
+		if err == nil {
+			defer c.engine.discard(ctx, id)
+			why, status, err = c.runProbe(ctx, id)
+		}
+		if err != nil {
+			why, status = engineMessage(err), 1
+		}
+		if status != 0 {
+			why = "could not be checked for libfaketime: " + oneLine(why)
+		}
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		s.clock.why = why
+		return nil
+	})
+}

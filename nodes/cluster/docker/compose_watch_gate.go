@@ -1,0 +1,143 @@
+package docker
+
+import (
+	"encoding/json"
+	"io"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"faultlab/nodes/cluster/docker/holder"
+	"faultlab/nodes/powerfs"
+)
+
+// This file runs in the sidecar. It reports a service's fsyncs and renames to lab, and holds them until lab has decided.
+
+const (
+	// heldCallID is the id of the answers with which a sidecar reports a heldCall. No request has this id.
+	heldCallID = -1
+	// holdLimit is how long a call waits for lab. It matters only if lab has died or stands still.
+	holdLimit = 30 * time.Second
+	// killDelay is how long a call waits for the signal that kills its process, if it cannot detect that signal.
+	killDelay = 2 * time.Second
+)
+
+// A gateMode says what happens to the fsyncs and renames of a service.
+type gateMode string
+
+const (
+	gateHolds  gateMode = ""       // matching calls wait for lab
+	gatePasses gateMode = "passes" // all calls proceed, because the service is being paused
+	gateFails  gateMode = "fails"  // no fsync takes effect, because the service is being killed
+)
+
+// A callRule selects calls.
+type callRule struct {
+	Op   powerfs.Op `json:"op"`
+	Glob string     `json:"glob"`
+}
+
+// matches reports whether the rule selects a call. The glob must match the whole absolute path, or its last elements.
+func (r callRule) matches(op powerfs.Op, file string) bool {
+	for more := op == r.Op; more; _, file, more = strings.Cut(file, "/") {
+		if matched, _ := path.Match(r.Glob, file); matched {
+			return true
+		}
+	}
+	return false
+}
+
+// A gateState is all that lab wants of a gate.
+type gateState struct {
+	Mode     gateMode          `json:"mode,omitempty"`
+	Rules    []callRule        `json:"rules,omitempty"`
+	Mounts   map[string]string `json:"mounts,omitempty"`   // by the name of a storage on the disk, its path in the container
+	Released int               `json:"released,omitempty"` // the calls up to this number may proceed
+}
+
+// A heldCall is a call that waits for lab.
+type heldCall struct {
+	Number int        `json:"number"`
+	Op     powerfs.Op `json:"op"`
+	Path   string     `json:"path"` // in the container
+}
+
+// A gate holds one matching call at a time. All other calls wait behind it, so that nothing becomes durable between the
+// event and the fault.
+type gate struct {
+	out io.Writer // to lab
+
+	mu       sync.Mutex
+	state    gateState
+	reported int           // the number of the last call that was reported
+	changed  chan struct{} // closed and replaced when state changes
+}
+
+func newGate(out io.Writer) *gate { return &gate{out: out, changed: make(chan struct{})} }
+
+// set replaces the state.
+func (g *gate) set(state gateState) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if state.Released = max(state.Released, g.state.Released); state.Mode != gateHolds {
+		state.Released = g.reported
+	}
+	g.state = state
+	close(g.changed)
+	g.changed = make(chan struct{})
+}
+
+// intercept is the powerfs.Hook of the gate.
+func (g *gate) intercept(interrupted <-chan struct{}, op powerfs.Op, name string) (proceed bool) {
+	limit := time.NewTimer(holdLimit)
+	defer limit.Stop()
+	for number := 0; ; {
+		g.mu.Lock()
+		state, changed, open := g.state, g.changed, g.state.Released >= g.reported
+		if state.Mode == gateHolds && open && number == 0 {
+			number = g.report(op, name)
+			open = number == 0
+		}
+		g.mu.Unlock()
+		switch {
+		case state.Mode == gateFails:
+			awaitKill(interrupted)
+			return false
+		case open || number > 0 && state.Released >= number:
+			return true
+		}
+		select {
+		case <-changed:
+		case <-limit.C:
+			return true
+		}
+	}
+}
+
+// report sends a call to lab if a rule matches it, and returns its number; otherwise it returns 0. The caller holds g.mu.
+func (g *gate) report(op powerfs.Op, name string) int {
+	storage, rest, _ := strings.Cut(name, "/")
+	file := path.Join(g.state.Mounts[storage], rest)
+	if !slices.ContainsFunc(g.state.Rules, func(r callRule) bool { return r.matches(op, file) }) {
+		return 0
+	}
+	g.reported++
+	call, _ := json.Marshal(heldCall{g.reported, op, file})
+	json.NewEncoder(g.out).Encode(holder.Answer{ID: heldCallID, Extra: call}) // if lab is gone, the sidecar ends
+	return g.reported
+}
+
+// awaitKill returns when the process of a call has probably received SIGKILL. The kernel reports only the first signal
+// that a call gets, and not which signal it is.
+func awaitKill(interrupted <-chan struct{}) {
+	if isClosed(interrupted) {
+		interrupted = nil
+	}
+	select {
+	case <-interrupted:
+		time.Sleep(killDelay / 20)
+	case <-time.After(killDelay):
+	}
+}
