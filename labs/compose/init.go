@@ -112,10 +112,11 @@ func skeletonFiles(dir string, o InitOptions) (files map[string][]byte, result I
 	result.Compose = filepath.Base(existing)
 	var top struct {
 		Version  string
+		Services map[string]yaml.Node
 		Settings yaml.Node `yaml:"x-lab"`
 	}
 	unreadable := yaml.Unmarshal(own, &top) != nil // lab run reports the line
-	overrideText := []byte(overrideFile(result.Compose, top.Version) + settings + optionalSettings)
+	overrideText := []byte(overrideFile(result.Compose, top.Version, top.Services) + settings + optionalSettings)
 	other, _ := os.ReadFile(override)
 	if unreadable || !top.Settings.IsZero() || override != "" && !bytes.Equal(other, overrideText) {
 		result.Settings = settings
@@ -168,13 +169,16 @@ const optionalSettings = `  # nodes: [n1, n2]  # the services that receive opera
   # set: {level: strong}  # values for the client; --set overrides them
 `
 
-// overrideFile returns the start of an override file. docker-compose 1.x requires the version of the base file.
-func overrideFile(base, version string) string {
+// overrideFile returns the start of an override file. docker-compose 1.x requires the version and a service of the base.
+func overrideFile(base, version string, services map[string]yaml.Node) string {
 	text := "# lab's settings for " + base + ". docker compose ignores them.\n"
 	if version != "" {
 		text += fmt.Sprintf("version: %q\n", version)
 	}
-	return text + "services: {}\n"
+	if names := slices.Sorted(maps.Keys(services)); len(names) > 0 {
+		text += fmt.Sprintf("services: {%q: {}}\n", names[0])
+	}
+	return text
 }
 
 // writeNew creates all the files that dir lacks, or none. It returns their names.

@@ -11,11 +11,15 @@ import (
 	"faultlab/labs/compose/internal/workload"
 )
 
-// The descriptions of the functions that any client may define.
-const (
-	aboutSetup  = "Optional. Called for each node before the run, and again until it returns: create tables here."
-	aboutLeader = "Optional. Return whether the node is the leader. Faults such as kill:leader need it."
-)
+const aboutLeader = "Optional. Return whether the node is the leader. Faults such as kill:leader need it."
+
+// aboutSetup describes the setup function of a workload.
+func aboutSetup(w workload.Workload) string {
+	if w.Name == "bank" {
+		return "Called for each node until it returns: create the accounts 0 to 4 with 100 each, if they are missing."
+	}
+	return "Optional. Called for each node until it returns: create tables here, if they are missing."
+}
 
 // pythonKeywords are those that can be the names of functions and parameters in a Starlark model.
 var pythonKeywords = strings.Fields("and as assert async await break class continue def del elif else except finally " +
@@ -53,7 +57,7 @@ def db(node: str) -> Any:
 		fmt.Fprintf(&b, "\n\ndef %s(%s) -> Any:\n    \"\"\"%s\"\"\"\n    raise NotImplementedError\n",
 			identifier(f.Name), strings.Join(params, ", "), wrapComment(about, "\n    "))
 	}
-	fmt.Fprintf(&b, "\n\n# def setup(node: str) -> None:\n#     \"\"\"%s\"\"\"\n", aboutSetup)
+	fmt.Fprintf(&b, "\n\n# def setup(node: str) -> None:\n#     \"\"\"%s\"\"\"\n", aboutSetup(w))
 	fmt.Fprintf(&b, "\n\n# def leader(node: str) -> bool:\n#     \"\"\"%s\"\"\"\n", aboutLeader)
 	return b.Bytes()
 }
@@ -97,7 +101,7 @@ func main() {
 		// "leader": func(ctx context.Context, node string) (bool, error) { ... },
 	})
 }
-%s`, w.Name, &entries, aboutSetup, aboutLeader, &functions)
+%s`, w.Name, &entries, aboutSetup(w), aboutLeader, &functions)
 	if formatted, err := format.Source(text); err == nil {
 		return formatted
 	}
