@@ -10,7 +10,7 @@ import (
 
 // CannotAwait returns why the cluster cannot observe an event, or "" if it can.
 func (c *cluster) CannotAwait(e nemesis.Event) string {
-	if e.Log != "" || c == nil || c.Compose == nil {
+	if e.Log != "" || c.system == nil { // not started
 		return ""
 	}
 	if why := c.noDisk(e.On, false); why != "" {

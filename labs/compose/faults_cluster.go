@@ -26,7 +26,7 @@ func (c *cluster) Obstacle(f nemesis.Fault) string {
 	if slices.Contains([]string{"reorder", "duplicate", "corrupt"}, f.Kind) {
 		return "services speak TCP to each other, which hides reordered, duplicated and corrupted packets; use slow or loss"
 	}
-	if c == nil || c.Compose == nil {
+	if c.system == nil { // not started
 		return ""
 	}
 	// If the targets are not known yet, it suffices that the fault works for one service.
