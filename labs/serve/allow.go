@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -22,7 +23,7 @@ type allowList []string
 type forbidden struct{ kind, name string }
 
 func (f *forbidden) Error() string {
-	return fmt.Sprintf("the %s %q is not allowed: start lab serve with --allow for it, or use the command line", f.kind, f.name)
+	return fmt.Sprintf("the %s %q is not allowed: start lab serve or lab up with --allow for it, or use lab run", f.kind, f.name)
 }
 
 // check returns a *forbidden unless name is empty or allowed.
@@ -33,8 +34,10 @@ func (l allowList) check(kind, name string) error {
 	return &forbidden{kind, name}
 }
 
-// fault checks the fields of a fault that name a file.
-func (l allowList) fault(f nemesis.Fault) error { return l.check("program", f.Bin) }
+// fault checks the fields of a fault that name a file or an image.
+func (l allowList) fault(f nemesis.Fault) error {
+	return cmp.Or(l.check("program", f.Bin), l.check("image", f.Image))
+}
 
 // nemesis checks a value of --nemesis. It returns the checked faults encoded again, so that lab run cannot read
 // anything else from the value.
@@ -83,6 +86,9 @@ func (l allowList) spec(spec string) error {
 // run checks everything that a replay of a stored run would start. A run folder may come from another machine, so its
 // contents are trusted no more than a request.
 func (l allowList) run(run *labs.Run, lab labs.Lab) error {
+	if run.Description != nil { // its files may name any program, and may have changed since
+		return errors.New("a run of a compose file starts that file's programs, so repeat it from the command line")
+	}
 	o := run.Options
 	for i, word := range o.Program {
 		kind := "argument"

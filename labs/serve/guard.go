@@ -84,7 +84,7 @@ func (s *Server) known(w http.ResponseWriter, r *http.Request) bool {
 	}
 	query := r.URL.Query()
 	if !right(query.Get("token")) {
-		s.refuse(w, http.StatusUnauthorized, "This server wants a token. Open the address that lab serve printed when it began.")
+		s.refuse(w, http.StatusUnauthorized, "This server wants a token. Open the address that lab printed when it started.")
 		return false
 	}
 	http.SetCookie(w, &http.Cookie{Name: s.cookie(), Value: s.o.Token, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode})

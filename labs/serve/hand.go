@@ -2,6 +2,7 @@ package serve
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,6 +22,12 @@ type hand struct {
 	Seed   uint64
 	Place  Place
 	Kinds  []nemesis.Kind // that its cluster can suffer
+
+	// These fields are set only for the cluster of a Console.
+	Up       bool
+	Judged   bool     // it has a workload, and so it gets a verdict
+	Examples []string // faults that the page suggests
+	console  *Console
 
 	orders chan order
 	gone   chan struct{} // closed when nothing listens to orders any more
@@ -53,13 +60,15 @@ type handState struct {
 	Why        string // it ended without a run
 	Folder     string // LAB/FOLDER of the run, once it is saved
 	Run        *run
+	Ending     *Ending // of a Console
 
-	Nodes   []nodeState
-	Faults  []faultState // the latest first
-	Active  int
-	Regions []regionState
-	Broken  []string
-	Asked   int
+	Services []serviceState // of a Console
+	Nodes    []nodeState
+	Faults   []faultState // the latest first
+	Active   int
+	Regions  []regionState
+	Broken   []string
+	Asked    int
 }
 
 // A nodeState is a row of the matrix.
@@ -115,6 +124,8 @@ const (
 	chartSeconds = 60
 	handsMax     = 3
 	handLimit    = 10 * time.Minute
+	faultsShown  = 200 // of the latest faults, healed ones are listed too
+	noShare      = "–" // the share of successful operations, if there were no operations
 )
 
 func (h *hand) State() handState {
@@ -134,6 +145,9 @@ func (h *hand) steer(ctx context.Context, helm *labs.Helm) {
 		h.next = latest(h.next, time.Now().Add(-labs.Beat)) // what was lost is not made up for
 	}
 	h.tell(helm)
+	if h.console != nil {
+		h.console.beat(helm)
+	}
 	for !h.over {
 		wait := time.Until(h.next)
 		switch {
@@ -149,8 +163,7 @@ func (h *hand) steer(ctx context.Context, helm *labs.Helm) {
 		select {
 		case o := <-h.orders:
 			timer.Stop()
-			o.answer <- o.do(helm)
-			h.tell(helm)
+			h.obey(helm, o)
 			continue
 		case <-ctx.Done():
 			timer.Stop()
@@ -160,14 +173,64 @@ func (h *hand) steer(ctx context.Context, helm *labs.Helm) {
 		// Who pressed something at this very moment is heard too.
 		select {
 		case o := <-h.orders:
-			o.answer <- o.do(helm)
-			h.tell(helm)
+			h.obey(helm, o)
 		default:
 		}
 		if real || h.speed > 0 {
 			return
 		}
 	}
+}
+
+// obey executes an order. It updates the state before it answers, so that the caller's next request sees the effect.
+func (h *hand) obey(helm *labs.Helm, o order) {
+	err := o.do(helm)
+	h.tell(helm)
+	o.answer <- err
+}
+
+// end ends the phase with faults.
+func (h *hand) end(helm *labs.Helm) error {
+	h.over, h.speed = true, 100
+	return helm.End()
+}
+
+// inject injects the faults of a line. It injects none if one of them is invalid.
+func (h *hand) inject(helm *labs.Helm, line string, allowed allowList) error {
+	specs := splitFaults(line)
+	if len(specs) == 0 {
+		return errors.New("name a fault, as in pause:for=5s")
+	}
+	var faults []nemesis.Fault
+	for _, spec := range specs {
+		f, err := helm.Draw(spec)
+		if err == nil {
+			err = allowed.fault(f)
+		}
+		if err != nil {
+			return err
+		}
+		faults = append(faults, f)
+	}
+	for _, f := range faults {
+		if err := helm.Strike(f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// describe returns the text of the i-th fault. An active fault names the nodes that had its role, and has no duration if it
+// lasts until it is healed.
+func describe(helm *labs.Helm, i int, f nemesis.Fault, active bool) string {
+	if active && f.Role != "" {
+		f.Nodes = helm.Struck(i).Nodes
+	}
+	text := f.String()
+	if active && f.At+f.For >= helm.Limit() {
+		text = text[:strings.LastIndex(text, " for ")]
+	}
+	return text
 }
 
 func latest(a, b time.Time) time.Time {
@@ -183,11 +246,9 @@ func (h *hand) tell(helm *labs.Helm) {
 	faults, active := helm.Faults()
 	down, paused, cut, hurt := map[nodes.ID]int{}, map[nodes.ID]int{}, map[nodes.Link]int{}, map[nodes.Link]int{}
 	for i, f := range faults {
-		text := f.String()
-		if active[i] && f.At+f.For >= helm.Limit() {
-			text = text[:strings.LastIndex(text, " for ")]
+		if active[i] || i >= len(faults)-faultsShown {
+			s.Faults = append(s.Faults, faultState{i + 1, describe(helm, i, f, active[i]), active[i]})
 		}
-		s.Faults = append(s.Faults, faultState{i + 1, text, active[i]})
 		if !active[i] {
 			continue
 		}
@@ -219,7 +280,7 @@ func (h *hand) tell(helm *labs.Helm) {
 		}
 	}
 	region := ""
-	members := helm.Topology().Members
+	members := helm.Targets().Members
 	for _, m := range members {
 		n := nodeState{ID: string(m.ID), Region: m.Region, First: m.Region != region, State: "up", Leads: len(roles[m.ID]), Roles: strings.Join(roles[m.ID], ", ")}
 		region = m.Region
@@ -245,7 +306,12 @@ func (h *hand) tell(helm *labs.Helm) {
 		}
 		s.Nodes = append(s.Nodes, n)
 	}
-	s.Regions = fares(helm.Topology().Regions(), helm.History(), helm.Began(), helm.Now())
+	if h.console != nil {
+		s.Services = h.console.services(helm.Topology(), s.Nodes)
+	}
+	if !h.Up || h.Judged {
+		s.Regions = fares(helm.Topology().Regions(), helm.History(), helm.Began(), helm.Now())
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.state = s
@@ -279,7 +345,7 @@ func fares(regions []string, h *history.History, began, now time.Duration) []reg
 	}
 	var out []regionState
 	for _, name := range regions {
-		r := regionState{Name: name, Percent: "–"}
+		r := regionState{Name: name, Percent: noShare}
 		var ok, lost strings.Builder
 		recent := column{}
 		for i, c := range all[name] {

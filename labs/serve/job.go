@@ -247,7 +247,7 @@ func (s *Server) againPage(w http.ResponseWriter, r *http.Request) {
 		Known                         *runState
 		Simulated, Starts             bool
 		Faults                        int
-	}{at, s.o.Again(run, dir), s.o.Typed("replay", dir), s.o.Typed("shrink", dir), v.state(at), run.Options.On == "sim" && lab.System.New != nil, s.o.Begin != nil, len(run.Schedule)}})
+	}{at, s.o.Again(run, dir), s.o.Typed("replay", dir), s.o.Typed("shrink", dir), v.state(at), run.Options.On == "sim" && lab.System.New != nil, s.o.Begin != nil && run.Description == nil, len(run.Schedule)}})
 }
 
 // A runState is what a page needs of a run that the index may not know.

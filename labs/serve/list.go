@@ -60,7 +60,9 @@ func (s *Server) listPage(w http.ResponseWriter, r *http.Request) {
 	}
 	b := listBody{Query: q, Of: v.of[q.Set], Runs: f.Runs, Total: f.Total, From: from, Reading: reading, Bad: v.bad, All: len(v.runs)}
 	for _, l := range s.o.Labs {
-		b.Labs = append(b.Labs, l.Name)
+		if l.Restore == nil {
+			b.Labs = append(b.Labs, l.Name)
+		}
 	}
 	sum := 0
 	for _, n := range f.Counts {

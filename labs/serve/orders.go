@@ -141,7 +141,11 @@ func (h *hand) command(ctx context.Context, do func(*labs.Helm) error) error {
 		return errors.New("no faults can be done to it now")
 	}
 	o := order{do, make(chan error, 1)}
-	limit := time.NewTimer(5 * time.Second)
+	wait := 5 * time.Second
+	if h.Up {
+		wait = consoleWait
+	}
+	limit := time.NewTimer(wait)
 	defer limit.Stop()
 	select {
 	case h.orders <- o:
@@ -158,8 +162,10 @@ func (h *hand) command(ctx context.Context, do func(*labs.Helm) error) error {
 		}
 	case <-ctx.Done():
 		return ctx.Err()
+	case <-h.gone:
+		return errors.New("the cluster ended before that was done")
 	case <-limit.C:
-		return errors.New("the cluster did not listen for 5 seconds")
+		return fmt.Errorf("the cluster did not listen for %.0f seconds", wait.Seconds())
 	}
 }
 
@@ -187,7 +193,7 @@ func (s *Server) handPage(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	p := page{Title: fmt.Sprintf("%s by hand, seed %d", h.Lab, h.Seed), Here: "hand"}
-	s.live(w, r, "hand", p, 250*time.Millisecond, []string{"clock", "pace", "clients", "matrix", "done"}, func() (any, bool) {
+	s.live(w, r, "hand", p, 250*time.Millisecond, []string{"clock", "pace", "clients", "services", "matrix", "done"}, func() (any, bool) {
 		state := h.State()
 		if state.Folder != "" {
 			v, _ := s.index.now()
@@ -253,19 +259,14 @@ func (h *hand) parse(words []string, spec string, allowed allowList) (func(*labs
 					errs = append(errs, helm.Heal(i))
 				}
 			}
+			if args[0] == "all" {
+				_, err := h.console.restartExited()
+				errs = append(errs, err)
+			}
 			return errors.Join(errs...)
 		}, nil
 	case name == "fault" && spec != "":
-		return func(helm *labs.Helm) error {
-			f, err := helm.Draw(spec)
-			if err == nil {
-				err = allowed.fault(f)
-			}
-			if err != nil {
-				return err
-			}
-			return helm.Strike(f)
-		}, nil
+		return func(helm *labs.Helm) error { return h.inject(helm, spec, allowed) }, nil
 	case name == "fault":
 		return nil, errors.New("which fault? one is written as slow:region:delay=200ms")
 	case name == "speed" && len(args) == 1:
@@ -277,7 +278,7 @@ func (h *hand) parse(words []string, spec string, allowed allowList) (func(*labs
 	case name == "step" && !h.Place.Real:
 		return func(*labs.Helm) error { h.speed, h.steps = 0, int(time.Second/labs.Beat); return nil }, nil
 	case name == "end":
-		return func(helm *labs.Helm) error { h.over, h.speed = true, 100; return helm.End() }, nil
+		return h.end, nil
 	}
 	return nil, fmt.Errorf("%q is nothing that can be asked for", strings.Join(words, " "))
 }

@@ -102,6 +102,12 @@ func New(o Options) (*Server, error) {
 		mux.HandleFunc("GET /hand/{number}", s.handPage)
 		mux.HandleFunc("POST /hand/{number}", s.order)
 	}
+	s.complete(mux)
+	return s, nil
+}
+
+// complete adds the routes that every server has, and puts the guards in front of all routes.
+func (s *Server) complete(mux *http.ServeMux) {
 	for name, text := range assets {
 		mux.HandleFunc("GET /"+name, func(w http.ResponseWriter, r *http.Request) { asset(w, r, name, text) })
 	}
@@ -109,7 +115,6 @@ func New(o Options) (*Server, error) {
 		s.refuse(w, http.StatusNotFound, "There is no such page.")
 	})
 	s.mux = s.guarded(mux)
-	return s, nil
 }
 
 // ServeHTTP answers a request that its guards let in.

@@ -1,0 +1,208 @@
+package serve
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"faultlab/labs"
+)
+
+// This file has the text commands of a Console.
+
+const commandHelp = `FAULT       inject a fault, as --nemesis names it: kill:db, pause:db:for=5s
+heal [N]    heal fault N, or all faults
+status      list the services and the active faults
+sleep TIME  wait, as in sleep 5s
+quit        heal all faults and remove the cluster
+`
+
+// notReady is the exit status of the command status while the cluster accepts no faults.
+const notReady = 2
+
+// Command executes one line: a fault, "fault FAULT", "heal [N]", "status", "sleep TIME", "help", or "down" (also "quit"
+// and "exit"). It returns the text and the exit status for the caller. Faults wait until the cluster is ready, and down
+// waits for Finish.
+func (c *Console) Command(ctx context.Context, line string) (text string, status int, err error) {
+	line, _, _ = strings.Cut(line, "#")
+	words := strings.Fields(line)
+	if len(words) == 0 {
+		return "", 0, nil
+	}
+	switch name, args := strings.ToLower(words[0]), words[1:]; name {
+	case "help", "?":
+		return commandHelp, 0, nil
+	case "status":
+		text, status = c.status()
+	case "down", "quit", "exit":
+		if len(args) > 0 {
+			return "", 0, fmt.Errorf("%s takes no argument; to stop one service, use kill:%s", name, args[0])
+		}
+		c.End()
+		select {
+		case <-c.finished:
+			text, status = c.result.Text, c.result.Status
+		case <-ctx.Done():
+			err = ctx.Err()
+		}
+	case "sleep":
+		err = c.sleep(ctx, strings.Join(args, ""))
+	case "heal":
+		text, err = c.heal(ctx, args)
+	case "fault":
+		text, err = c.inject(ctx, args)
+	default:
+		text, err = c.inject(ctx, words)
+	}
+	return text, status, err
+}
+
+// sleep waits for a duration, or for a number of seconds, after the cluster is ready.
+func (c *Console) sleep(ctx context.Context, text string) error {
+	d, err := time.ParseDuration(text)
+	if err != nil {
+		d, err = time.ParseDuration(text + "s")
+	}
+	if err != nil || d < 0 {
+		return errors.New("sleep takes a duration, as in sleep 5s")
+	}
+	if err := c.await(ctx); err != nil {
+		return err
+	}
+	select {
+	case <-time.After(d):
+	case <-c.hand.gone:
+	case <-ctx.Done():
+	}
+	return ctx.Err()
+}
+
+// order runs do on the loop of the cluster, once that is ready, and returns the lines that do returned.
+func (c *Console) order(ctx context.Context, do func(*labs.Helm) ([]string, error)) (string, error) {
+	if err := c.await(ctx); err != nil {
+		return "", err
+	}
+	var lines []string
+	err := c.hand.command(ctx, func(helm *labs.Helm) (err error) { lines, err = do(helm); return err })
+	if err != nil {
+		return "", err
+	}
+	return strings.Join(lines, "\n") + "\n", nil
+}
+
+func (c *Console) inject(ctx context.Context, words []string) (string, error) {
+	return c.order(ctx, func(helm *labs.Helm) (lines []string, err error) {
+		before, _ := helm.Faults()
+		err = c.hand.inject(helm, strings.Join(words, " "), c.o.Allow)
+		all, active := helm.Faults()
+		for i := len(before); i < len(all); i++ {
+			lines = append(lines, fmt.Sprintf("fault %d: %s", i+1, describe(helm, i, all[i], active[i])))
+		}
+		if err != nil && len(lines) > 0 {
+			err = fmt.Errorf("%w\ninjected before that:\n%s", err, strings.Join(lines, "\n"))
+		}
+		return lines, err
+	})
+}
+
+func (c *Console) heal(ctx context.Context, args []string) (string, error) {
+	return c.order(ctx, func(helm *labs.Helm) (lines []string, err error) {
+		all, active := helm.Faults()
+		everything := len(args) == 0 || slices.Equal(args, []string{"all"})
+		chosen := map[int]bool{}
+		for _, word := range args {
+			n, err := strconv.Atoi(word)
+			if !everything && (err != nil || n < 1 || n > len(all)) {
+				return nil, fmt.Errorf("there is no fault %q; status lists the numbers of the active faults", word)
+			}
+			chosen[n-1] = true
+		}
+		for i, f := range all {
+			if !active[i] || !everything && !chosen[i] {
+				continue
+			}
+			text := describe(helm, i, f, true)
+			if err := helm.Heal(i); err != nil {
+				return nil, fmt.Errorf("heal fault %d: %w", i+1, err)
+			}
+			lines = append(lines, fmt.Sprintf("healed fault %d: %s", i+1, text))
+		}
+		if everything {
+			exited, err := c.restartExited()
+			if err != nil {
+				return nil, err
+			}
+			for _, id := range exited {
+				lines = append(lines, fmt.Sprintf("restarted %s, which had exited", id))
+			}
+		}
+		if len(lines) == 0 {
+			lines = []string{"there is nothing to heal"}
+		}
+		return lines, nil
+	})
+}
+
+// status lists the services and the active faults.
+func (c *Console) status() (text string, status int) {
+	state := c.hand.State()
+	switch state.Phase {
+	case "begins":
+		return c.hand.Lab + " is starting\n", notReady
+	case "ending", "ended":
+		return c.hand.Lab + " is shutting down\n", notReady
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s has been up for %s\n", c.hand.Lab, state.Now.Truncate(time.Second))
+	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "SERVICE\tSTATE\tADDRESS\tPORTS")
+	for _, s := range state.Services {
+		row := s.Name + "\t" + s.State + "\t" + s.Address + "\t"
+		if len(s.Ports) == 0 {
+			s.Ports = []string{"-"}
+		}
+		fmt.Fprintln(table, row+strings.Join(s.Ports, "\n\t\t\t"))
+	}
+	table.Flush()
+	for _, n := range state.Nodes {
+		if n.Roles != "" {
+			fmt.Fprintf(&b, "%s is the %s\n", n.ID, n.Roles)
+		}
+	}
+	for _, f := range slices.Backward(state.Faults) {
+		if f.Active {
+			fmt.Fprintf(&b, "fault %d: %s\n", f.Number, f.Text)
+		}
+	}
+	if state.Active == 0 {
+		b.WriteString("no fault is active\n")
+	}
+	for _, r := range state.Regions {
+		fmt.Fprintf(&b, "clients: %d operations so far", state.Asked)
+		if r.Percent != noShare {
+			fmt.Fprintf(&b, "; %s succeeded in the last 3 s", r.Percent)
+		}
+		b.WriteString("\n")
+	}
+	return b.String(), 0
+}
+
+// splitFaults returns the specs in a line. Commas separate faults, and so does a space before a word with a colon. Any
+// other space is a colon, so that "kill db for=5s" is "kill:db:for=5s".
+func splitFaults(line string) (specs []string) {
+	for part := range strings.SplitSeq(line, ",") {
+		for i, word := range strings.Fields(part) {
+			if i == 0 || strings.Contains(word, ":") {
+				specs = append(specs, word)
+			} else {
+				specs[len(specs)-1] += ":" + word
+			}
+		}
+	}
+	return specs
+}

@@ -1,0 +1,223 @@
+package serve
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes"
+)
+
+// ConsoleOptions describe the cluster of a [Console].
+type ConsoleOptions struct {
+	Lab   labs.Lab
+	Run   labs.Options // of a run on real time; the console sets Steer and Tick
+	Token string       // see Options.Token
+	Allow []string     // see Options.Allow
+
+	// Ready is called once, when the cluster accepts faults.
+	Ready func()
+	// Say is called with a line for each event that the user should see, such as the exit of a server.
+	Say func(line string)
+	// Abort ends the context of the run. It is called if the cluster is told to end before it is ready.
+	Abort func()
+}
+
+// A Console keeps one cluster running and injects faults on request. It serves the page of that cluster, and takes
+// the commands of [Console.Command] as POST /command with the form field "line".
+type Console struct {
+	o      ConsoleOptions
+	server *Server
+	hand   *hand
+
+	ready    chan struct{} // closed at the first beat
+	finished chan struct{} // closed by Finish
+	ending   atomic.Bool
+	result   Ending // valid once finished is closed
+
+	// These fields belong to the loop of the cluster.
+	containers containers // nil if the cluster has none
+	events     int        // how many events of the history have been considered for Say
+}
+
+// An Ending is the result of a console's run.
+type Ending struct {
+	Status  int             // the exit status of the process
+	Verdict history.Verdict // NotJudged if there was no workload
+	Text    string
+}
+
+// StatusHeader is the header of a reply to POST /command that holds the exit status for the caller, if that is not 0.
+const StatusHeader = "Lab-Status"
+
+// containers is a cluster whose nodes have addresses and may exit by themselves.
+type containers interface {
+	Hosts() map[string]netip.Addr
+	Published(nodes.ID) map[string]netip.AddrPort
+	Running(nodes.ID) bool
+	Exited() []nodes.ID
+	BootAll(context.Context, []nodes.ID) error
+}
+
+// A serviceState is a row of the table of services.
+type serviceState struct {
+	Name, State, Address string
+	Ports                []string // "127.0.0.1:8080->80/tcp"
+}
+
+// NewConsole returns a console whose cluster has not started. The caller must call Do, and then Finish.
+func NewConsole(o ConsoleOptions) *Console {
+	c := &Console{o: o, ready: make(chan struct{}), finished: make(chan struct{})}
+	c.hand = &hand{
+		Number: 1, Lab: o.Lab.Name, Seed: o.Run.Seed, Place: Place{Name: o.Run.On, Real: true},
+		Up: true, Judged: o.Lab.Workload != nil, Examples: o.Lab.Faults, console: c,
+		orders: make(chan order), gone: make(chan struct{}), state: handState{Phase: "begins"},
+	}
+	s := &Server{o: Options{Token: o.Token, Allow: o.Allow}, hands: []*hand{c.hand}, ctx: context.Background()}
+	mux := http.NewServeMux()
+	mux.Handle("GET /{$}", http.RedirectHandler("/hand/1", http.StatusSeeOther))
+	mux.HandleFunc("GET /hand/{number}", s.handPage)
+	mux.HandleFunc("POST /hand/{number}", s.order)
+	mux.HandleFunc("POST /command", c.serveCommand)
+	s.complete(mux)
+	c.server = s
+	return c
+}
+
+// ServeHTTP answers a request that the guards of a [Server] let in.
+func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) { c.server.ServeHTTP(w, r) }
+
+// Do starts the cluster, runs it until End is called or its time is over, and returns the run.
+func (c *Console) Do(ctx context.Context) (*labs.Run, error) {
+	o := c.o.Run
+	o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
+		cluster, err := c.o.Run.Start(spec)
+		c.containers, _ = cluster.(containers)
+		return cluster, err
+	}
+	return c.hand.do(ctx, c.o.Lab, o)
+}
+
+// End heals all faults and ends the run. It returns at once, and may be called from any goroutine.
+func (c *Console) End() {
+	c.ending.Store(true)
+	select {
+	case <-c.ready:
+	default:
+		c.o.Abort()
+	}
+}
+
+// Ending reports whether End has been called.
+func (c *Console) Ending() bool { return c.ending.Load() }
+
+// Finish publishes the result to the page and to the callers of the command down.
+func (c *Console) Finish(e Ending) {
+	c.result = e
+	c.hand.mu.Lock()
+	defer c.hand.mu.Unlock()
+	c.hand.state.Phase, c.hand.state.Ended, c.hand.state.Ending = "ended", true, &e
+	close(c.finished)
+}
+
+// beat is called at each beat of the cluster, after the page's state has been updated.
+func (c *Console) beat(helm *labs.Helm) {
+	select {
+	case <-c.ready:
+	default:
+		close(c.ready)
+		c.o.Ready()
+	}
+	events := helm.History().Events
+	for _, e := range events[c.events:] {
+		switch event := e.Event.(type) {
+		case interface{ Warning() string }:
+			c.o.Say(e.Node + " " + event.Warning())
+		case interface{ Notice() string }:
+			c.o.Say(e.Node + " " + event.Notice())
+		}
+	}
+	c.events = len(events)
+	if c.ending.Load() && !c.hand.over {
+		c.hand.end(helm) // the engine retries a healing that failed, and reports it
+	}
+}
+
+// services returns the table of all services. targets has the states that faults have given them.
+func (c *Console) services(t nodes.Topology, targets []nodeState) (all []serviceState) {
+	var hosts map[string]netip.Addr
+	if c.containers != nil {
+		hosts = c.containers.Hosts()
+	}
+	for _, id := range t.IDs() {
+		s := serviceState{Name: string(id), State: "up"}
+		if i := slices.IndexFunc(targets, func(n nodeState) bool { return n.ID == s.Name }); i >= 0 {
+			s.State = targets[i].State
+		}
+		if c.containers != nil {
+			if slices.Contains(c.containers.Exited(), id) {
+				s.State = "exited"
+			} else if s.State == "up" && !c.containers.Running(id) {
+				s.State = "down"
+			}
+			if address, ok := hosts[s.Name]; ok {
+				s.Address = address.String()
+			}
+			ports := c.containers.Published(id)
+			for _, port := range slices.Sorted(maps.Keys(ports)) {
+				s.Ports = append(s.Ports, ports[port].String()+"->"+port)
+			}
+		}
+		all = append(all, s)
+	}
+	return all
+}
+
+// restartExited starts the services that have exited by themselves, and returns them.
+func (c *Console) restartExited() ([]nodes.ID, error) {
+	if c == nil || c.containers == nil {
+		return nil, nil
+	}
+	exited := c.containers.Exited()
+	if len(exited) == 0 {
+		return nil, nil
+	}
+	return exited, c.containers.BootAll(context.Background(), exited)
+}
+
+// await waits until the cluster accepts faults, or has ended.
+func (c *Console) await(ctx context.Context) error {
+	select {
+	case <-c.ready:
+		return nil
+	case <-c.hand.gone:
+		return errors.New("the cluster has ended")
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (c *Console) serveCommand(w http.ResponseWriter, r *http.Request) {
+	text, status, err := c.Command(r.Context(), r.PostFormValue("line"))
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	if status != 0 {
+		w.Header().Set(StatusHeader, strconv.Itoa(status))
+	}
+	if err != nil {
+		w.WriteHeader(http.StatusConflict)
+		text = err.Error()
+	}
+	fmt.Fprint(w, text)
+}
+
+// consoleWait is how long an order waits for a console's cluster, which may be busy restarting containers.
+const consoleWait = 2 * time.Minute
