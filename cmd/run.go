@@ -242,7 +242,9 @@ func (a *app) saveCommand(lab labs.Lab, folder string) string {
 // do does one run with a progress line. An error has its exit status.
 func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, quiet bool, st store) (*labs.Run, error) {
 	bar := a.bar(quiet)
-	o.Tick = bar.tick
+	if lab.Job == nil {
+		o.Tick = bar.tick
+	}
 	run, err := labs.Do(ctx, lab, o)
 	bar.clear()
 	switch {

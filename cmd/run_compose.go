@@ -84,22 +84,53 @@ func (a *app) composeLab(ctx context.Context, c *cobra.Command, f *runFlags) (la
 	if c.Flags().Changed("on") && f.on != composePlace.name {
 		return labs.Lab{}, badly("--on %s: a compose file runs only in containers, so leave --on out", f.on)
 	}
-	if t := f.compose.timeout; c.Flags().Changed("timeout") && (t < time.Millisecond || t > maxTimeout) {
-		return labs.Lab{}, badly("--timeout %s: it must be between 1ms and %s", t, short(maxTimeout))
-	}
-	set, err := variables(f.set)
+	o, err := f.compose.options(c, f.set)
 	if err != nil {
 		return labs.Lab{}, err
 	}
-	f.on = composePlace.name
-	f.compose.system, err = a.loadCompose(ctx, f.compose.files, compose.Options{
-		Set: set, Workload: f.compose.workload, Timeout: f.compose.timeout, Clients: max(f.clients, 0),
-		Profiles: f.compose.profiles, AllowHostAccess: f.compose.hostAccess, Command: f.args,
-	}, f.output.quiet)
-	if err != nil {
+	if err := f.forCommand(c); err != nil {
+		return labs.Lab{}, err
+	}
+	f.on, o.Clients, o.Command = composePlace.name, max(f.clients, 0), f.args
+	if f.compose.system, err = a.loadCompose(ctx, f.compose.files, o, f.output.quiet); err != nil {
 		return labs.Lab{}, err
 	}
 	return f.compose.system.Lab(), nil
+}
+
+// options checks the flags, and returns them with the words of --set as the options of a compose file.
+func (f composeFlags) options(c *cobra.Command, set []string) (o compose.Options, err error) {
+	if t := f.timeout; c.Flags().Changed("timeout") && (t < time.Millisecond || t > maxTimeout) {
+		return o, badly("--timeout %s: it must be between 1ms and %s", t, short(maxTimeout))
+	}
+	o = compose.Options{Workload: f.workload, Timeout: f.timeout, Profiles: f.profiles, AllowHostAccess: f.hostAccess}
+	o.Set, err = variables(set)
+	return o, err
+}
+
+// forCommand checks and completes the flags of a run with a command after --. Without --time, faults are injected until the
+// command ends.
+func (f *runFlags) forCommand(c *cobra.Command) error {
+	if len(f.args) == 0 {
+		return nil
+	}
+	for _, name := range []string{"workload", "timeout", "clients", "rate"} {
+		if c.Flags().Changed(name) {
+			return badly("--%s does not apply with a command after --, which runs in place of the workload", name)
+		}
+	}
+	if !c.Flags().Changed("time") && !f.print {
+		f.time = untilEnded
+	}
+	return nil
+}
+
+// defaultTime returns the length of the fault phase of a lab if --time is not given.
+func defaultTime(lab labs.Lab) time.Duration {
+	if lab.Job != nil {
+		return untilEnded
+	}
+	return time.Minute
 }
 
 // variables reads the words of --set for a compose file. A word without "=" continues the value before it, which had a comma.
@@ -155,7 +186,9 @@ type composeSystem struct {
 // loadCompose loads compose files. The system is closed when the command ends.
 func (a *app) loadCompose(ctx context.Context, paths []string, o compose.Options, quiet bool) (*composeSystem, error) {
 	progress := &startProgress{bar: a.bar(quiet)}
-	o.Progress = progress.step
+	if o.Progress = progress.step; !quiet {
+		o.Output = a.err // standard output may have a format for programs
+	}
 	o.Note = func(text string) {
 		progress.above(func() { fmt.Fprintln(a.err, strings.Join(wrap("lab: "+text, a.screen.width), "\n")) })
 	}
@@ -178,7 +211,9 @@ func (a *app) loadCompose(ctx context.Context, paths []string, o compose.Options
 
 // use makes the runs with these options start the system and show their progress.
 func (s *composeSystem) use(o *labs.Options) {
-	o.Real, o.Tick = true, s.progress.tick
+	if o.Real = true; s.Lab().Job == nil { // the output of a command takes the place of the progress line
+		o.Tick = s.progress.tick
+	}
 	o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
 		defer s.progress.begin("starting")()
 		return s.start(spec)

@@ -33,7 +33,7 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 	add("seed", strconv.FormatUint(f.seed, 10), true)
 	add("vary", strings.Join(f.vary, ","), len(f.vary) > 0)
 	add("seeds", strconv.Itoa(f.seeds), f.seeds > 1 && f.during == 0)
-	add("time", short(f.time), f.time != time.Minute)
+	add("time", short(f.time), f.time != defaultTime(lab))
 	add("calm", short(f.calm), f.calm > 0)
 	add("rate", strconv.Itoa(f.rate), f.rate > 0)
 	add("clients", strconv.Itoa(f.clients), f.clients > 0)

@@ -71,7 +71,7 @@ func (a *app) doServe(ctx context.Context, f served, named bool) error {
 	if err != nil {
 		return err
 	}
-	o := serve.Options{Store: f.store, Labs: a.labs, Typed: a.typed, Again: a.commandAgain, Allow: spellings(f.allow)}
+	o := serve.Options{Store: f.store, Labs: a.readers(), Typed: a.typed, Again: a.commandAgain, Allow: spellings(f.allow)}
 	if !f.readOnly {
 		o.Begin = begin
 		for _, p := range places {
@@ -85,29 +85,37 @@ func (a *app) doServe(ctx context.Context, f served, named bool) error {
 	}
 	defer l.Close()
 	address, query := l.Addr().(*net.TCPAddr), ""
-	at := address.String()
 	if !address.IP.IsLoopback() {
 		if o.Token = os.Getenv("LAB_TOKEN"); o.Token == "" {
 			o.Token = rand.Text()
 		}
 		query = "?token=" + o.Token
-		if name, err := os.Hostname(); err == nil && address.IP.IsUnspecified() {
-			at = net.JoinHostPort(name, fmt.Sprint(address.Port))
-		}
 	}
 	s, err := serve.New(o)
 	if err != nil {
 		return badly("--store %s: %w", f.store, cause(err))
 	}
 	defer s.Close()
-	fmt.Fprintf(a.out, "the runs of %s: http://%s/%s\n", f.store, at, query)
-	server := &http.Server{Handler: s, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 1 << 16}
+	fmt.Fprintf(a.out, "the runs of %s: http://%s/%s\n", f.store, publicAddress(address), query)
+	server := newHTTPServer(s)
 	ended := context.AfterFunc(ctx, func() { server.Close() })
 	defer ended()
 	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 		return fmt.Errorf("serve: %w", err)
 	}
 	return nil
+}
+
+func newHTTPServer(h http.Handler) *http.Server {
+	return &http.Server{Handler: h, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 1 << 16}
+}
+
+// publicAddress returns the HOST:PORT at which a browser reaches a listener.
+func publicAddress(address *net.TCPAddr) string {
+	if name, err := os.Hostname(); err == nil && address.IP.IsUnspecified() {
+		return net.JoinHostPort(name, fmt.Sprint(address.Port))
+	}
+	return address.String()
 }
 
 // spellings returns the names of --allow as they were typed and, for files, as the absolute paths that runs record.
@@ -165,6 +173,9 @@ func (a *app) typed(args ...string) string {
 
 // commandAgain is what is typed to do a saved run again: its arguments, where they say all, or a replay of its folder.
 func (a *app) commandAgain(run *labs.Run, dir string) string {
+	if lab, err := labs.Find(a.readers(), run.Lab, run.Description); err == nil && run.Description != nil {
+		return a.replayLine(lab, dir)
+	}
 	lab, err := a.lab(run.Lab)
 	o := run.Options
 	if plan := labs.PlanFile(dir); err == nil && plan != "" {

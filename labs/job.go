@@ -119,10 +119,11 @@ func without[S ~[]E, E any](list S, indexes []int) (kept S) {
 
 // Timing of the faults of a job.
 const (
-	firstRound = 3 * time.Second
-	lastRound  = 10 * time.Minute
-	roundLead  = 400 * time.Millisecond // from the start of a round to its first fault
-	rebuildGap = 10 * time.Second       // after a round in which a node lost data, as package nemesis requires
+	firstRound   = 3 * time.Second
+	longestRound = 5 * time.Minute
+	roundLead    = 400 * time.Millisecond // from the start of a round to its first fault
+	roundGap     = 5 * time.Second        // the longest fault-free time after a round
+	rebuildGap   = 10 * time.Second       // added after a round in which a node lost data, as package nemesis requires
 )
 
 // jobSchedule generates the faults of a run whose length is not known in advance. It joins the schedules of rounds that
@@ -132,21 +133,20 @@ func jobSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.S
 	if slices.Equal(o.Nemesis, []string{"swarm"}) { // every round has the same subset
 		lab.Faults, o.Nemesis = nemesis.Swarm(generator(o.Seed, "swarm"), lab.Faults), []string{"all"}
 	}
-	start, length := time.Duration(0), firstRound
-	for n := uint64(0); o.Time-start >= time.Second; n++ {
+	var start, longest time.Duration
+	firsts := map[string]nemesis.Fault{} // of each user-defined fault
+	for n, length := 0, firstRound; o.Time-start >= time.Second; n++ {
 		round := o.round(n, min(length, o.Time-start))
-		length = min(2*length, max(lastRound, length))
-		faults, notes, err := schedule(lab, round, g, cluster)
-		tight := errors.As(err, new(*Invalid)) || truncates(g, faults) && round.Time < time.Minute
-		if tight && round.Time < o.Time-start {
-			length = 2 * round.Time // the faults need more room
+		faults, notes, err := schedule(lab.rotated(round.Seed), round, g, cluster)
+		tight := errors.As(err, new(*Invalid)) || err == nil && len(faults) == 0 && length < longestRound
+		switch {
+		case tight && round.Time < o.Time-start:
+			length *= 2
 			continue
-		}
-		if err != nil && start > 0 { // the rest of the time is too short for them
-			break
-		}
-		if start == 0 {
-			skipped = notes
+		case tight && start > 0: // the rest of the time is too short
+			return s, skipped, nil
+		case round.Time > longest:
+			skipped, longest = notes, round.Time
 		}
 		if err != nil || len(faults) == 0 {
 			return s, skipped, err
@@ -154,34 +154,38 @@ func jobSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.S
 		early := max(0, faults[0].At-roundLead)
 		for _, f := range faults {
 			f.At += start - early
-			if more := append(s, f); f.Kind != nemesis.Custom || more.Validate(g, o.Time) == nil {
-				s = more // a user-defined fault may be allowed only once
+			if first, again := firsts[f.Form]; f.Kind == nemesis.Custom && !again {
+				firsts[f.Form] = f
+			} else if f.Kind == nemesis.Custom && (nemesis.Schedule{first, f}).Validate(g, o.Time) != nil {
+				continue // a run may have it only once
 			}
+			s = append(s, f)
 		}
-		if start += round.Time - early; slices.ContainsFunc(faults, losesData) {
+		if start += round.Time - early + min(round.Time/2, roundGap); slices.ContainsFunc(faults, losesData) {
 			start += rebuildGap
 		}
+		length = min(2*length, max(longestRound, length))
 	}
 	return s, skipped, nil
 }
 
+// rotated returns the lab with another of its faults in the first position. A short round may have room only for that one.
+func (lab Lab) rotated(seed uint64) Lab {
+	if len(lab.Faults) > 0 {
+		first := seed % uint64(len(lab.Faults))
+		lab.Faults = slices.Concat(lab.Faults[first:], lab.Faults[:first])
+	}
+	return lab
+}
+
 // round returns the options from which the n-th round of a job's faults is generated.
-func (o Options) round(n uint64, length time.Duration) Options {
+func (o Options) round(n int, length time.Duration) Options {
 	mix := func(seed uint64) uint64 { return generator(seed, fmt.Sprint("round ", n)).Uint64() }
 	o.Time, o.Seed, o.Vary = length, mix(o.Seed), slices.Clone(o.Vary)
 	for i, seed := range o.Vary {
 		o.Vary[i] = mix(seed)
 	}
 	return o
-}
-
-// truncates reports whether s gives an operation less time than the operation needs.
-func truncates(g nemesis.Ground, s nemesis.Schedule) bool {
-	return slices.ContainsFunc(s, func(f nemesis.Fault) bool {
-		return slices.ContainsFunc(g.Operations, func(o nemesis.Operation) bool {
-			return o.Kind == f.Kind && o.Name == f.Form && f.For < o.Takes
-		})
-	})
 }
 
 // losesData reports whether f destroys data that its nodes had synced.

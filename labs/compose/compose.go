@@ -4,11 +4,13 @@
 package compose
 
 import (
+	"io"
 	"time"
 
 	"faultlab/labs/compose/internal/client"
 	"faultlab/labs/compose/internal/file"
 	"faultlab/labs/compose/internal/workload"
+	"faultlab/nodes"
 )
 
 // Options override or complete the settings of a compose file. The zero value uses the file as it is.
@@ -24,6 +26,9 @@ type Options struct {
 
 	// Command runs on this machine in place of the client and the workload. Its exit status is the verdict.
 	Command []string
+	Output  io.Writer // shows the output of Command; may be nil
+	// Interactive means that a person uses the services: the file's ports are published, and the workload is optional.
+	Interactive bool
 	// Manual means that there is no client, workload or command: the caller drives the system.
 	Manual bool
 
@@ -34,8 +39,9 @@ type Options struct {
 // A System is a compose project that is ready to run.
 type System struct {
 	file     *file.File
-	workload workload.Workload // the zero value if about.FaultsOnly
-	program  *client.Program   // nil unless there is a client that runs on this machine
+	workload workload.Workload   // the zero value if about.FaultsOnly
+	program  *client.Program     // nil unless there is a client that runs on this machine
+	adopted  map[nodes.ID]string // see Adopt; nil if the file's services are started
 	about    description
 	upgrades []string // the images that the words of --nemesis name
 	options  Options  // Progress and Note are not nil, and Clients is positive

@@ -43,6 +43,7 @@ func (d description) lab(w workload.Workload) labs.Lab {
 		w.Complete(&lab, d.Config)
 	}
 	d.addFaults(&lab)
+	d.addCommand(&lab)
 	return lab
 }
 

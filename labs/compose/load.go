@@ -63,6 +63,9 @@ func (s *System) check(ctx context.Context) error {
 		}
 		return nil
 	}
+	if err := checkCommand(s.about.Command); err != nil {
+		return &labs.Invalid{Err: err}
+	}
 	if err := validate("x-lab.options"); err != nil { // no function is known yet, so only the options are checked
 		return err
 	}
@@ -81,6 +84,7 @@ func (s *System) check(ctx context.Context) error {
 // describe fills in the description and the workload from the file and the options.
 func (s *System) describe() error {
 	o, settings, d := s.options, s.file.Settings, &s.about
+	o.Manual = o.Manual || o.Interactive && o.Workload == "" && settings.Workload == ""
 	*d = description{
 		Name: labName(s.file.Project.Name), Files: s.file.Paths, Services: longRunning(s.file.Project), Settings: settings,
 		Command: o.Command, FaultsOnly: o.Manual || len(o.Command) > 0,

@@ -58,13 +58,21 @@ func (s *System) Close() error {
 
 // startServices starts the containers. The caller calls Begin.
 func (s *System) startServices(ctx context.Context, spec nodes.Spec) (*cluster, error) {
+	if s.adopted != nil {
+		containers, err := docker.Adopt(ctx, spec, s.adopted)
+		if err != nil {
+			return nil, err
+		}
+		return s.wrap(containers), nil
+	}
 	return s.startProject(ctx, spec, s.file.Project)
 }
 
 func (s *System) startProject(ctx context.Context, spec nodes.Spec, project *types.Project) (*cluster, error) {
 	settings := s.file.Settings
 	options := docker.ComposeOptions{
-		FilePorts: s.about.FaultsOnly, StartWithin: settings.StartWithin, Progress: s.options.Progress,
+		FilePorts:   len(s.about.Command) > 0 || s.options.Interactive,
+		StartWithin: settings.StartWithin, Progress: s.options.Progress,
 		Images: s.upgradeImages(),
 	}
 	for _, name := range settings.Spare {

@@ -19,5 +19,8 @@ func Kill(pid int) {
 	}
 }
 
+// Terminate kills a process: there is no signal that requests its exit.
+func Terminate(pid int) { Kill(pid) }
+
 // Quit does nothing: there is no signal that makes a process print its stack.
 func Quit(int) {}

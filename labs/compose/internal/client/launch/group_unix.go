@@ -20,5 +20,8 @@ func ignoreSignals() { signal.Ignore(syscall.SIGPIPE, syscall.SIGTERM, syscall.S
 // Kill kills a process group.
 func Kill(pid int) { _ = syscall.Kill(-pid, syscall.SIGKILL) }
 
+// Terminate sends SIGTERM to a process group.
+func Terminate(pid int) { _ = syscall.Kill(-pid, syscall.SIGTERM) }
+
 // Quit sends SIGQUIT to a process group. Go, Java and lab's Python helper then print their stacks.
 func Quit(pid int) { _ = syscall.Kill(-pid, syscall.SIGQUIT) }

@@ -1,0 +1,293 @@
+package cmd
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+
+	"faultlab/labs"
+	"faultlab/labs/serve"
+)
+
+// untilEnded is the length of a fault phase that a command or the user ends. No run may be longer.
+const untilEnded = 24 * time.Hour
+
+// upFlags are the flags of lab up.
+type upFlags struct {
+	composeFlags
+	set    []string
+	seed   uint64
+	rate   int
+	beyond bool
+	store  string
+	listen string
+	allow  []string
+	output output
+}
+
+func (a *app) upCommand() *cobra.Command {
+	var f upFlags
+	c := &cobra.Command{
+		Use:   "up [FILE...]",
+		Short: "Keep the services of a compose file running, and inject faults by hand",
+		Long: `up starts the services of a compose file, publishes the file's ports, and keeps them running
+until Ctrl-C, quit or lab down, for 24 hours at most. It takes faults at its prompt or on
+standard input, from lab fault and lab heal in another terminal, and from a page in the browser.
+
+If x-lab names a workload, its clients run all the time, and the run is judged at the end, with
+the exit status of lab run. Otherwise, or with --workload none, up only injects faults.
+
+An invalid line on a standard input that is not a terminal ends the cluster with status 254.
+The end of such an input does not end the cluster.`,
+		Example: `  lab up compose.yaml
+  lab up compose.yaml --workload none
+  lab up compose.yaml < faults.txt`,
+		RunE: func(c *cobra.Command, args []string) error {
+			if c.ArgsLenAtDash() >= 0 {
+				return badly("lab up takes no command; to run one under faults, use lab run FILE -- COMMAND")
+			}
+			if f.files = args; len(args) == 0 {
+				f.files = []string{"."}
+			}
+			return a.doUp(c, &f)
+		},
+	}
+	f.composeFlags.flags(c)
+	flags := c.Flags()
+	flags.Lookup("workload").Usage = "the `name` of a workload, a .star file, or none (default: x-lab.workload)"
+	flags.Var(settingsFlag{&f.set}, "set", "`NAME=VALUE`, for the variables of the file and for the client")
+	flags.Uint64Var(&f.seed, "seed", 1, "the seed of the workload, and of the targets of faults that name no service")
+	flags.IntVar(&f.rate, "rate", 0, "requests per second, over all clients (default: x-lab.rate, or 100)")
+	flags.BoolVar(&f.beyond, "beyond", false, "permit faults that destroy more data than a quorum tolerates; the run is then not judged")
+	flags.StringVar(&f.store, "store", defaultStore, "the `folder` that run folders are kept in")
+	flags.StringVar(&f.listen, "listen", "127.0.0.1:0", "the `address` of the page; with port 0 a free one is taken")
+	flags.StringArrayVar(&f.allow, "allow", nil, "let upgrade:image= name this `image`; may be given more than once")
+	f.output.tableFlags(c)
+	return c
+}
+
+// An upSession is one call of lab up.
+type upSession struct {
+	*app
+	flags   *upFlags
+	console *serve.Console
+	lab     labs.Lab
+	store   store
+	page    string // the address of the page, with its token
+	typed   bool   // standard input is a terminal
+	invalid chan error
+}
+
+func (a *app) doUp(c *cobra.Command, f *upFlags) error {
+	// The first interrupt ends the cluster in order, so the run has its own context.
+	ctx, abort := context.WithCancel(context.WithoutCancel(c.Context()))
+	defer abort()
+	loading := context.AfterFunc(c.Context(), abort)
+	system, o, err := a.loadUp(ctx, c, f)
+	if loading(); err != nil {
+		return err
+	}
+	if err := f.output.open(a); err != nil {
+		return err
+	}
+	defer f.output.discard()
+	u := &upSession{app: a, flags: f, lab: system.Lab(), invalid: make(chan error, 1)}
+	if err := u.openStore(); err != nil {
+		return err
+	}
+	l, err := net.Listen("tcp", f.listen)
+	if err != nil {
+		return badly("--listen %s: %w", f.listen, listening(err))
+	}
+	defer l.Close()
+	token, address := rand.Text(), l.Addr().(*net.TCPAddr)
+	u.page = "http://" + publicAddress(address) + "/?token=" + token
+	o.Beyond = f.beyond || u.lab.Workload == nil
+	u.console = serve.NewConsole(serve.ConsoleOptions{
+		Lab: u.lab, Run: o, Token: token, Allow: f.allow,
+		Ready: func() { u.greet(ctx, c.InOrStdin()) }, Say: f.output.say, Abort: abort,
+	})
+	server := newHTTPServer(u.console)
+	go server.Serve(l)
+	defer shutDown(server)
+	unregister, err := register(u.lab.Name, address, token)
+	if err != nil {
+		fmt.Fprintf(a.err, "lab: lab fault will need --cluster with the address of the page: %v\n", err)
+	}
+	defer unregister()
+	defer context.AfterFunc(c.Context(), func() {
+		fmt.Fprintln(a.err, "\nlab: shutting down; another Ctrl-C ends lab at once")
+		u.console.End()
+	})()
+	run, err := u.console.Do(ctx)
+	unregister()
+	ending, err := u.conclude(run, err)
+	u.console.Finish(ending)
+	return err
+}
+
+// loadUp checks the flags and loads the compose files.
+func (a *app) loadUp(ctx context.Context, c *cobra.Command, f *upFlags) (*composeSystem, labs.Options, error) {
+	o := labs.Options{Seed: f.seed, Time: untilEnded, Rate: f.rate, On: composePlace.name}
+	if err := o.Validate(); err != nil {
+		return nil, o, badly("--%w", err)
+	}
+	with, err := f.options(c, f.set)
+	if err != nil {
+		return nil, o, err
+	}
+	if with.Interactive = true; with.Workload == "none" {
+		with.Workload, with.Manual = "", true
+	}
+	system, err := a.loadCompose(ctx, f.files, with, f.output.quiet)
+	if err != nil {
+		return nil, o, err
+	}
+	o.Settings = labs.NewSettings(with.Set)
+	system.use(&o)
+	return system, o, nil
+}
+
+// openStore checks that a run with a workload can be saved. Without a workload, only the logs of an error are saved.
+func (u *upSession) openStore() (err error) {
+	u.store = store{dir: u.flags.store, started: time.Now(), command: func(uint64, ...uint64) string { return "" }}
+	if u.lab.Workload == nil {
+		return nil
+	}
+	if err := u.store.open(u.lab.Name); err != nil {
+		return err
+	}
+	u.store.build, err = build()
+	return err
+}
+
+// greet prints the addresses of a cluster that has become ready, and starts to read commands.
+func (u *upSession) greet(ctx context.Context, in io.Reader) {
+	text, _, _ := u.console.Command(ctx, "status")
+	_, table, _ := strings.Cut(text, "\n")
+	u.print(u.lab.Name + " is up\n" + table + "page: " + u.page + "\n")
+	if file, ok := in.(*os.File); ok && isTerminal(file) {
+		u.typed, in = true, foreground(file)
+		u.print("Type a fault, such as kill or pause:for=5s. Type help for the other commands.\n")
+	} else { // a script may have been saved with a byte order mark, or as UTF-16
+		in = transform.NewReader(in, unicode.BOMOverride(transform.Nop))
+	}
+	go u.read(ctx, in)
+}
+
+// print writes text for people. It goes to standard error if standard output has a format for programs.
+func (u *upSession) print(text string) {
+	if u.flags.output.chatty {
+		fmt.Fprint(u.out, text)
+	} else {
+		fmt.Fprint(u.err, text)
+	}
+}
+
+// read executes the lines of standard input.
+func (u *upSession) read(ctx context.Context, in io.Reader) {
+	lines := bufio.NewScanner(in)
+	for n := 1; ; n++ {
+		if u.typed {
+			u.print("lab> ")
+		}
+		more := lines.Scan()
+		var text string
+		var err error
+		switch {
+		case more:
+			text, _, err = u.console.Command(ctx, lines.Text())
+		case errors.Is(lines.Err(), bufio.ErrTooLong):
+			err = lines.Err()
+		case u.typed: // Ctrl-D
+			u.console.End()
+		}
+		if u.console.Ending() {
+			return // conclude prints the result
+		}
+		if u.print(text); err != nil && !u.typed {
+			u.invalid <- badly("standard input, line %d: %w", n, err)
+			u.console.End()
+			return
+		}
+		if err != nil {
+			fmt.Fprintln(u.err, strings.Join(wrap(err.Error(), u.screen.width), "\n"))
+		}
+		if !more {
+			return
+		}
+	}
+}
+
+// conclude saves and prints the run. It returns the result for the page and for lab down, and the error of lab up.
+func (u *upSession) conclude(run *labs.Run, failed error) (e serve.Ending, err error) {
+	switch {
+	case failed != nil:
+		err = u.store.aborted(u.lab, failed)
+	case u.lab.Workload == nil || run.Stopped:
+		e.Text = u.lab.Name + " has been removed\n"
+		if u.print(e.Text); u.lab.Workload != nil {
+			err = verdict{Unknown} // it was ended before the workload began
+		}
+	default:
+		e.Verdict = run.Verdict
+		if e.Text, err = u.report(run); err == nil {
+			err = status(run.Verdict)
+		}
+	}
+	select {
+	case invalid := <-u.invalid:
+		if failed == nil {
+			err = invalid
+		}
+	default:
+	}
+	if v := (verdict{}); errors.As(err, &v) {
+		e.Status = v.status
+	} else if err != nil {
+		e.Status, e.Text = classOf(err), e.Text+err.Error()+"\n"
+	}
+	return e, err
+}
+
+// report saves a judged run with its plan, prints it, and returns it as text.
+func (u *upSession) report(run *labs.Run) (string, error) {
+	folder, err := u.store.saveAgain(run, u.lab, u.name)
+	if err != nil {
+		return "", err
+	}
+	if _, err := labs.SavePlan(folder, run, u.lab); err != nil {
+		return "", badly("cannot write to the store %s: %w", u.store.dir, cause(err))
+	}
+	if err := u.store.point(folder); err != nil {
+		return "", err
+	}
+	result := shown{run: run, lab: u.lab, folder: folder, command: u.replayLine(u.lab, folder)}
+	var text bytes.Buffer
+	if err := textRun(&text, screen{width: 80}, result); err != nil {
+		return "", err
+	}
+	return text.String(), u.flags.output.print(result)
+}
+
+// shutDown gives lab down and the page a moment to receive the result, and closes the server.
+func shutDown(server *http.Server) {
+	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
+	defer cancel()
+	if server.Shutdown(ctx) != nil {
+		server.Close()
+	}
+}

@@ -1,0 +1,11 @@
+//go:build !unix
+
+package cmd
+
+import (
+	"io"
+	"os"
+)
+
+// foreground returns the terminal itself: this system has no background jobs that a read could suspend.
+func foreground(terminal *os.File) io.Reader { return terminal }
