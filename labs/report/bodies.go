@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -212,10 +213,13 @@ func (v value) shortened(ends, near int, tell telling) []value {
 // Telling words are those with a figure in them that the reason of a failure names: keys and values, it is to be hoped.
 type telling map[string]bool
 
+// counts matches "196 of 1409", whose numbers are neither keys nor values.
+var counts = regexp.MustCompile(`\b[0-9]+ of [0-9]+ `)
+
 func newTelling(reason string) telling {
 	tell := telling{}
 	before := ""
-	for _, w := range pieces(reason) {
+	for _, w := range pieces(counts.ReplaceAllString(reason, "")) {
 		if isWord(w) {
 			operation := strings.HasSuffix(before, "#") || strings.HasPrefix(strings.TrimSpace(before), "operation")
 			if strings.ContainsAny(w, "0123456789") && !operation {

@@ -146,10 +146,9 @@ func focus(r *labs.Run) (ops []*history.Op, periods []period) {
 	for _, op := range ops {
 		periods = append(periods, period{op.Call, max(op.Call, op.Return)})
 	}
-	for _, w := range h.Windows {
-		near := func(op *history.Op) bool { return op.Call <= w.End+logMargin && op.Return >= w.Start-logMargin }
-		if w.Took && slices.ContainsFunc(ops, near) {
-			periods = append(periods, period{w.Start, w.End})
+	for _, op := range ops {
+		if op.Phase != history.Final {
+			periods = append(periods, nearestFaults(h.Windows, op)...)
 		}
 	}
 	if len(ops) > 0 {
@@ -165,6 +164,22 @@ func focus(r *labs.Run) (ops []*history.Op, periods []period) {
 	return nil, []period{{from, h.End}}
 }
 
+// nearestFaults returns the periods of the faults that were active during an operation. If none was, it returns those that
+// ended or started within logMargin of it.
+func nearestFaults(windows []history.Window, op *history.Op) (periods []period) {
+	for _, margin := range []time.Duration{0, logMargin} {
+		for _, w := range windows {
+			if w.Took && op.Call <= w.End+margin && op.Return >= w.Start-margin {
+				periods = append(periods, period{w.Start, w.End})
+			}
+		}
+		if len(periods) > 0 {
+			break
+		}
+	}
+	return periods
+}
+
 // newLogView returns the log lines around the failure of a run. It returns nil if the run passed or has no log lines.
 func newLogView(r *labs.Run) *logView {
 	if r.Verdict != history.Fail && r.Verdict != history.Undetermined {
@@ -176,11 +191,12 @@ func newLogView(r *labs.Run) *logView {
 	}
 	ops, periods := focus(r)
 	near := func(t time.Duration) bool { return distance(t, periods) <= logMargin }
+	startUp := func(l logRow) bool { return l.at == 0 && periods[0].from > 0 } // all of start-up is at time zero
 	var all [][]logRow
 	for _, id := range r.Topology.IDs() {
 		if len(r.Logs[id]) > 0 {
 			v.Files = append(v.Files, string(id))
-			all = append(all, slices.DeleteFunc(parseLog(r, id), func(l logRow) bool { return !near(l.at) }))
+			all = append(all, slices.DeleteFunc(parseLog(r, id), func(l logRow) bool { return !near(l.at) || startUp(l) }))
 		}
 	}
 	if len(all) == 0 {
