@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"time"
 
 	"faultlab/labs"
@@ -27,7 +28,8 @@ type ClientError = client.Error
 // A cluster is a running System: its containers, with all their faults, and the processes of its client.
 type cluster struct {
 	*docker.Compose
-	system *System
+	system   *System
+	observer nodes.Observer // may be nil
 
 	host     *client.Host    // nil unless the client runs on this machine
 	pool     *client.Pool    // nil if there is no client
@@ -184,6 +186,11 @@ func (c *cluster) Close() error {
 			}
 		}
 		c.pool.Close()
+		if c.observer != nil && (err != nil || c.run == nil) { // there will be no run folder for SaveDisks
+			for line := range strings.Lines(c.pool.Log()) {
+				c.observer.Log(c.Now(), "client", strings.TrimSuffix(line, "\n"))
+			}
+		}
 	}
 	if c.host != nil {
 		c.host.Close()

@@ -38,8 +38,8 @@ type InitResult struct {
 	Settings string
 }
 
-// Init writes a project into a folder, which it creates if necessary. It never changes an existing file: if one is in the
-// way, it writes nothing. A file that already has the right content is not in the way.
+// Init writes a project into a folder, which it creates if necessary. It never changes an existing file: if one is in
+// the way, it writes nothing. A file that already has the right content is not in the way.
 func Init(dir string, o InitOptions) (InitResult, error) {
 	var files map[string][]byte
 	var result InitResult
@@ -166,10 +166,10 @@ volumes: {n1: {}, n2: {}, n3: {}}
 
 const optionalSettings = `  # nodes: [n1, n2]  # the services that receive operations; default: all
   # timeout: 2s      # of one operation
-  # set: {level: strong}  # values for the client; --set overrides them
+  # set: {k: v}      # values for the client; --set overrides them
 `
 
-// overrideFile returns the start of an override file. docker-compose 1.x requires the version and a service of the base.
+// overrideFile returns the start of an override file. docker-compose 1.x needs the base's version and a service.
 func overrideFile(base, version string, services map[string]yaml.Node) string {
 	text := "# lab's settings for " + base + ". docker compose ignores them.\n"
 	if version != "" {

@@ -83,7 +83,8 @@ func goSkeleton(w workload.Workload) []byte {
 			wrapComment(strings.ReplaceAll(functionComment(f), "null", "nil"), "\n// "), name, strings.Join(params, ", "),
 			f.Name+" is not written yet")
 	}
-	text := fmt.Appendf(nil, `// This is a client for lab's workload %s. node is the name of a service: connect to it with your driver.
+	text := fmt.Appendf(nil, `// This is a client for lab's workload %s.
+// node is the name of a service: connect to it with your driver.
 //
 // A function that returns no error has succeeded. An error means that the outcome is unknown. If an operation
 // definitely had no effect, return Fail(err). PerNode in lab.go caches a connection for each node.

@@ -86,7 +86,8 @@ func TestInitKeepsAnExistingComposeFile(t *testing.T) {
 	const own = "\ufeffversion: '3.8'\r\nservices:\r\n  db: {image: server}\r\n"
 	dir := folderWith(t, map[string]string{"docker-compose.yml": own})
 	result, err := Init(dir, InitOptions{Workload: "set"})
-	if want := []string{"client.py", "docker-compose.override.yml", "lab.py"}; err != nil || !slices.Equal(result.Written, want) {
+	want := []string{"client.py", "docker-compose.override.yml", "lab.py"}
+	if err != nil || !slices.Equal(result.Written, want) {
 		t.Fatalf("%+v, %v", result, err)
 	}
 	files := folderContent(dir)

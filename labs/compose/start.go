@@ -37,11 +37,6 @@ func (s *System) Start(ctx context.Context, spec nodes.Spec) (labs.Cluster, erro
 		err = c.Begin()
 	}
 	if err != nil {
-		if c.pool != nil && spec.Observer != nil {
-			for line := range strings.Lines(c.pool.Log()) {
-				spec.Observer.Log(0, "client", strings.TrimSuffix(line, "\n"))
-			}
-		}
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
@@ -63,7 +58,9 @@ func (s *System) startServices(ctx context.Context, spec nodes.Spec) (*cluster, 
 		if err != nil {
 			return nil, err
 		}
-		return s.wrap(containers), nil
+		c := s.wrap(containers)
+		c.observer = spec.Observer
+		return c, nil
 	}
 	return s.startProject(ctx, spec, s.file.Project)
 }
@@ -85,7 +82,9 @@ func (s *System) startProject(ctx context.Context, spec nodes.Spec, project *typ
 	if err != nil {
 		return nil, err
 	}
-	return s.wrap(containers), nil
+	c := s.wrap(containers)
+	c.observer = spec.Observer
+	return c, nil
 }
 
 // inspectClient records the functions that the client defines. Without a workload the client is optional, and only its
@@ -112,6 +111,9 @@ func (s *System) tryClient(ctx context.Context) (err error) {
 	c := s.wrap(nil)
 	if settings.Service == "" {
 		s.program, err = client.Prepare(ctx, settings.Command, settings.Dir)
+		if invalid := (*ClientError)(nil); errors.As(err, &invalid) {
+			invalid.Problem = s.file.Errorf("x-lab.client", "%s", invalid.Problem).Error()
+		}
 	} else {
 		c, err = s.startAlone(ctx, settings.Service)
 	}
@@ -188,7 +190,7 @@ func (c *cluster) startClient(ctx context.Context) error {
 	if err := s.awaitReady(ctx, c.pool); err != nil {
 		return err
 	}
-	return c.pool.Begin(ctx)
+	return c.pool.Begin(ctx, warmUp)
 }
 
 // startPool starts n client processes.
@@ -216,7 +218,8 @@ func (c *cluster) startPool(ctx context.Context, hello client.Hello, n int) (err
 // execIn returns a function that runs commands in the container of a service.
 func (c *cluster) execIn(service nodes.ID) client.Exec {
 	return func(ctx context.Context, args, env []string, stdin io.Reader, stdout, stderr io.Writer) error {
-		status, err := c.Exec(ctx, service, docker.Command{Args: args, Env: env, Stdin: stdin, Stdout: stdout, Stderr: stderr})
+		command := docker.Command{Args: args, Env: env, Stdin: stdin, Stdout: stdout, Stderr: stderr}
+		status, err := c.Exec(ctx, service, command)
 		switch {
 		case errors.Is(err, docker.ErrNotRunning):
 			return fmt.Errorf("service %s must keep running: give it the command sleep infinity", service)

@@ -74,7 +74,7 @@ func (s *System) awaitReady(ctx context.Context, pool *client.Pool) error {
 
 // await sends a request to each node in turn, and again to the nodes where it failed, until enough reports true for
 // those. If body is not nil, it is the request's, and the shape of the reply is checked.
-func (r *readiness) await(ctx context.Context, request client.Request, body any, enough func(left []nodes.ID) bool) error {
+func (r *readiness) await(ctx context.Context, request client.Request, body any, enough func([]nodes.ID) bool) error {
 	left := slices.Clone(r.system.about.Config.Nodes)
 	var failed client.Request
 	var failure client.Reply

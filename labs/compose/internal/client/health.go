@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -24,6 +25,7 @@ const (
 type health struct {
 	mu        sync.Mutex
 	began     bool
+	faults    time.Time // no fault is active before this time
 	served    time.Time // when an operation last succeeded
 	functions map[string]*record
 	kinds     map[string]bool
@@ -39,16 +41,26 @@ type record struct {
 	reply    Reply
 	stack    string // of a call that timed out
 	sampled  bool   // a process has been asked for that stack
+	streak   streak
+}
+
+// A streak describes the failures of a function since it last worked.
+type streak struct {
+	calls        int
+	beforeFaults int
+	suspects     int
+	request      Request // of the last suspect failure, or else of the last one before the faults
+	reply        Reply
 }
 
 func newHealth() *health {
 	return &health{functions: map[string]*record{}, kinds: map[string]bool{}}
 }
 
-func (h *health) begin(now time.Time) {
+func (h *health) begin(now time.Time, faultFree time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.began, h.served = true, now
+	h.began, h.served, h.faults = true, now, now.Add(faultFree)
 }
 
 // of returns the record of a function. The caller holds h.mu.
@@ -66,31 +78,46 @@ func (h *health) record(now time.Time, r Request, reply Reply) (isNew bool, err 
 	defer h.mu.Unlock()
 	f := h.of(r.Function)
 	if reply.Outcome == OK || reply.Outcome == Failed && h.began {
-		f.worked = true
+		f.worked, f.streak = true, streak{}
 		if reply.Outcome == OK && r.Function != Leader {
 			h.served = now
 		}
 		return false, nil
 	}
 	f.request, f.reply = r, reply
-	if kind := r.Function + Shorten(reply.Text, 40); reply.Outcome == Unknown && !h.kinds[kind] && len(h.kinds) < maxKinds {
+	kind := r.Function + Shorten(reply.Text, 40)
+	if reply.Outcome == Unknown && !h.kinds[kind] && len(h.kinds) < maxKinds {
 		h.kinds[kind], isNew = true, true
 	}
 	if !h.began {
 		return isNew, nil
 	}
-	if f.failures++; f.failures == 1 {
-		f.first = now
-	}
+	called := now
 	if reply.Outcome == TimedOut {
-		if f.timeouts++; f.failures == 1 {
-			f.first = now.Add(-r.Timeout)
-		}
+		f.timeouts++
+		called = now.Add(-r.Timeout)
 	}
+	if f.failures++; f.failures == 1 {
+		f.first = called
+	}
+	f.streak.add(r, reply, now.Before(h.faults))
 	if f.failures >= minCallsEarly && now.Sub(f.first) >= minSpanEarly {
 		err = h.blame(f)
 	}
 	return isNew, err
+}
+
+func (s *streak) add(r Request, reply Reply, beforeFaults bool) {
+	s.calls++
+	if beforeFaults {
+		s.beforeFaults++
+	}
+	if reply.suspect {
+		s.suspects++
+	}
+	if reply.suspect || beforeFaults && s.suspects == 0 {
+		s.request, s.reply = r, reply
+	}
 }
 
 // needsStack reports whether a process that hangs in this function should be asked for its stack. It is true at most
@@ -130,7 +157,7 @@ func (h *health) review() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(h.functions)) {
-		if err := h.blame(h.functions[name]); err != nil {
+		if err := cmp.Or(h.blame(h.functions[name]), h.blameStreak(h.functions[name].streak)); err != nil {
 			return err
 		}
 	}
@@ -154,5 +181,19 @@ func (h *health) blame(f *record) error {
 		Problem: fmt.Sprintf("the client's %s never worked: all %d calls %s\nThe last call was %s:",
 			f.request.Function, f.failures, how, f.request),
 		Detail: f.lastFailure().Detail(), Advice: advice,
+	}
+}
+
+// blameStreak returns an error for a function that worked at first, as a read does while there is no data to convert,
+// and then failed until the end of the run. Either its exceptions look like programming errors, or they started before
+// the faults while other functions kept working.
+func (h *health) blameStreak(s streak) error {
+	if s.suspects < minCallsAtEnd && (s.beforeFaults < minCallsAtEnd || !h.served.After(h.faults)) {
+		return nil
+	}
+	return &Error{
+		Problem: fmt.Sprintf("the client's %s failed in its last %d calls, and the faults do not explain that\n"+
+			"One of the calls was %s:", s.request.Function, s.calls, s.request),
+		Detail: s.reply.Detail(),
 	}
 }

@@ -91,8 +91,8 @@ func (p *Pool) Defined() []string {
 }
 
 // Begin waits until the processes that were ordered have started, and marks the start of the run. Exceptions before it
-// are those of a system that is not ready.
-func (p *Pool) Begin(ctx context.Context) error {
+// are those of a system that is not ready. The run starts with a period without faults.
+func (p *Pool) Begin(ctx context.Context, faultFree time.Duration) error {
 	p.mu.Lock()
 	all := make([]*process, p.surplus)
 	p.mu.Unlock()
@@ -111,14 +111,14 @@ func (p *Pool) Begin(ctx context.Context) error {
 		p.offer(c)
 	}
 	p.log.begin()
-	p.health.begin(time.Now())
+	p.health.begin(time.Now(), faultFree)
 	return nil
 }
 
 // Err returns the first problem of the client, after which the pool makes no more calls.
 func (p *Pool) Err() error { return context.Cause(p.ctx) }
 
-// Review returns an *Error if a function has failed in every call, although the system was serving clients.
+// Review returns an *Error if a function keeps failing, and the faults do not explain that.
 func (p *Pool) Review() error { return p.health.review() }
 
 // Log returns the standard error of all processes, and the first traceback of each kind of exception.

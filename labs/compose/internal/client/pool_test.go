@@ -136,7 +136,8 @@ def read(node, key):
 	}
 	expect(t, pool, read(1, long), `ok ["7", [3], [1, 2], 4, 1180591620717411303424]`)
 	expect(t, pool, Request{"cas", "db1", []byte(`{"key":9,"old":2,"new":1}`), long}, `ok ["db1", 9, 2, 1]`)
-	if reply := expect(t, pool, Request{"write", "db1", []byte(`{"key":1,"value":2}`), long}, "ok null"); reply.Unencodable == "" {
+	reply = expect(t, pool, Request{"write", "db1", []byte(`{"key":1,"value":2}`), long}, "ok null")
+	if reply.Unencodable == "" {
 		t.Error("an object was taken for null")
 	}
 	pool.Close()
@@ -200,14 +201,16 @@ while read -r line; do id=$((id+1)); ` + command + "\ndone\n"
 }
 
 func TestALateReplyIsNotTakenForThatOfTheNextCall(t *testing.T) {
-	pool := mustStart(t, "client.sh", shell(`case $line in *late*) sleep 1; v=1;; *) v=2;; esac; echo "{\"id\":$id,\"ok\":$v}"`))
+	pool := mustStart(t, "client.sh", shell(`case $line in *late*) sleep 1; v=1;; *) v=2;; esac
+echo "{\"id\":$id,\"ok\":$v}"`))
 	expect(t, pool, read("late", 50*time.Millisecond), "timeout no reply within 50ms")
 	expect(t, pool, read("next", long), "ok 2")
 	expect(t, pool, read("late", long), "ok 1")
 }
 
 func TestABlockedSessionDoesNotDelayAnother(t *testing.T) {
-	pool := mustStart(t, "client.sh", shell(`case $line in *block*) echo blocked >&2; sleep 600;; esac; echo "{\"id\":$id,\"ok\":2}"`))
+	pool := mustStart(t, "client.sh", shell(`case $line in *block*) echo blocked >&2; sleep 600;; esac
+echo "{\"id\":$id,\"ok\":2}"`))
 	ended := make(chan error)
 	go func() {
 		_, err := pool.Call(context.Background(), "c2", read("block", time.Hour))
@@ -231,7 +234,7 @@ func TestABrokenClientIsAnErrorWithItsTraceback(t *testing.T) {
 		"syntax":       {py("def read(node key): pass"), []string{"at start", "SyntaxError", "line 2"}},
 		"import":       {py("import no_such_driver"), []string{"No module named 'no_such_driver'", "The interpreter was"}},
 		"signature":    {py("def read(key): pass"), []string{"line 2", "lab calls read(node, key)"}},
-		"name":         {py("def read(node, key): return typo"), []string{`in read("db1", key=1)`, "line 2, in read", "NameError"}},
+		"name":         {py("def read(node, key): return typo"), []string{`read("db1", key=1)`, "line 2", "NameError"}},
 		"hidden name":  {py("import lab\n@lab.fails_on(Exception)\ndef read(node, key): typo"), []string{"NameError"}},
 		"setting":      {py("import lab\ndef read(node, key): lab.set['x']"), []string{"--set x=VALUE", "line 3"}},
 		"exit":         {py("import os\ndef read(node, key): os._exit(3)"), []string{"exited in read(", "exit status 3"}},
@@ -242,7 +245,7 @@ func TestABrokenClientIsAnErrorWithItsTraceback(t *testing.T) {
 		"no outcome":   {sh(`echo '{"id":1,"error":"x"}'`), []string{"none of the fields"}},
 		"two outcomes": {sh(`echo '{"id":1,"ok":1,"fail":"x"}'`), []string{`both "ok" and "fail"`}},
 		"crash":        {sh("echo the reason >&2; exit 9"), []string{"exit status 9", "the reason"}},
-		"no hello":     {[2]string{"client.sh", "#!/bin/sh\nread x; echo '{\"id\":0,\"ok\":1}'; read x"}, []string{"answer hello"}},
+		"no hello":     {py(`import sys; print('{"id":0,"ok":1}', flush=True); sys.stdin.read()`), []string{"answer hello"}},
 		"not a script": {[2]string{"client.bin", "\x00\x01"}, []string{"cannot start the client"}},
 		"interpreter":  {[2]string{"client.py", "#!/no/such/python\n"}, []string{"/no/such/python", "service: tester"}},
 	} {
@@ -285,6 +288,7 @@ func TestPythonClientsAsPeopleSaveAndRunThem(t *testing.T) {
 	const plain = "import lab\ndef read(node, key): return lab.set['level']\n"
 	interpreter := strings.TrimSpace(python(t)[2:])
 	wrapper := "#!/bin/sh\nexec " + interpreter + ` "$@"`
+	windows := "\ufeff" + strings.ReplaceAll(python(t)+plain, "\n", "\r\n")
 	utf16 := "\xff\xfe" + strings.Join(strings.Split(plain, ""), "\x00") + "\x00"
 	t.Setenv("VIRTUAL_ENV", "")
 	t.Setenv("PATH", filepath.Dir(interpreter)+":"+os.Getenv("PATH"))
@@ -292,7 +296,7 @@ func TestPythonClientsAsPeopleSaveAndRunThem(t *testing.T) {
 		files   map[string]string
 		command []string
 	}{
-		"BOM and CRLF": {map[string]string{"my client.py": "\ufeff" + strings.ReplaceAll(python(t)+plain, "\n", "\r\n")}, []string{"my client.py"}},
+		"BOM and CRLF": {map[string]string{"my client.py": windows}, []string{"my client.py"}},
 		"UTF-16":       {map[string]string{"client.py": utf16}, []string{"./client.py"}},
 		"interpreter":  {map[string]string{"client.py": plain}, []string{"python3", "-u", "client.py"}},
 		"wrapper":      {map[string]string{"client.py": plain, "uv": wrapper}, []string{"./uv", "client.py"}},

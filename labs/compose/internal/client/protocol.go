@@ -1,6 +1,6 @@
-// Package client runs the user's client program: a process that reads requests from standard input and writes replies to
-// standard output, as JSON lines. docs/clients.md specifies the protocol. The package knows nothing of containers or of
-// the meaning of operations.
+// Package client runs the user's client program: a process that reads requests from standard input and writes replies
+// to standard output, as JSON lines. docs/clients.md specifies the protocol. The package knows nothing of containers or
+// of the meaning of operations.
 package client
 
 import (
@@ -93,6 +93,7 @@ type Reply struct {
 	Void bool
 
 	id       uint64
+	suspect  bool // the exception is probably a programming error
 	timeouts bool // in the reply to hello: the process ends a call that passes its timeout, and stays usable
 }
 
@@ -129,7 +130,8 @@ func decode(line []byte) (Reply, error) {
 		r.Text = Shorten(strings.Join(strings.Fields(r.Text), " "), maxText)
 	}
 	optional := map[string]any{
-		"traceback": &r.Traceback, "unencodable": &r.Unencodable, "void": &r.Void, "timeouts": &r.timeouts,
+		"traceback": &r.Traceback, "unencodable": &r.Unencodable, "void": &r.Void,
+		"suspect": &r.suspect, "timeouts": &r.timeouts,
 	}
 	for name, to := range optional {
 		if value, present := fields[name]; present && json.Unmarshal(value, to) != nil {

@@ -10,8 +10,9 @@ import (
 
 func FuzzDecode(f *testing.F) {
 	for _, seed := range []string{
-		`{"id":1,"ok":null}`, `{"id":1,"fail":"a\nb"}`, `{"id":-1,"ok":1}`, `{"id":null,"ok":1}`, `{"id":1,"unknown":null}`,
-		`null`, `[]`, `{"id":1,"unknown":"` + strings.Repeat("é", 400) + `","traceback":"x"}`, `{"id":0,"ok":[],"timeouts":1}`,
+		`{"id":1,"ok":null}`, `{"id":1,"fail":"a\nb"}`, `{"id":-1,"ok":1}`, `{"id":null,"ok":1}`,
+		`{"id":1,"unknown":null}`, `null`, `[]`,
+		`{"id":1,"unknown":"` + strings.Repeat("é", 400) + `","traceback":"x"}`, `{"id":0,"ok":[],"timeouts":1}`,
 	} {
 		f.Add([]byte(seed))
 	}
@@ -59,8 +60,9 @@ func TestTheLogKeepsItsStartAndItsEnd(t *testing.T) {
 	}
 }
 
-func TestOnlyAFunctionThatNeverWorksIsBlamed(t *testing.T) {
-	// Each letter is the outcome of a call in one second: ok, failed, unknown or timed out. A dot is no call.
+func TestAFunctionIsBlamedOnlyIfFaultsDoNotExplainItsFailures(t *testing.T) {
+	// Each letter is the outcome of a call in one second: ok, failed, unknown, suspect or timed out. A dot is no call.
+	// Faults start after four seconds.
 	for _, test := range []struct{ name, read, write, early, atEnd string }{
 		{"always raises", "oooo", "uuuu", "", "all 4 calls raised an exception"},
 		{"hangs from the first call", "....", "tttt", "", "all 4 calls timed out"},
@@ -68,19 +70,25 @@ func TestOnlyAFunctionThatNeverWorksIsBlamed(t *testing.T) {
 		{"worked before the faults", "", "o" + strings.Repeat("t", 30), "", ""},
 		{"worked after the faults", "", "uuuuuo", "", ""},
 		{"reports definite failures", "", "ffff", "", ""},
+		{"stops working before the faults", "oooooooo", "ouuuuuuu", "", "its last 7 calls"},
+		{"stops working with the faults", "oooooooo", "oooouuuu", "", ""},
+		{"the whole system stops before the faults", "ouuuuuuu", "ouuuuuuu", "", ""},
+		{"ends in type errors", "oooooooo", "ooooosuss", "", "its last 4 calls"},
+		{"has type errors during a fault", "oooooooo", "oooosssso", "", ""},
 		{"too few calls", "oo", "uu", "", ""},
 		{"first called when the system was down", "ouuuuuuuu", ".....uuuu", "", ""},
 		{"first called when the system was up", "ooooo....", ".....uuuu", "", "all 4 calls"},
 	} {
 		h, began := newHealth(), time.Unix(0, 0)
-		h.begin(began)
-		outcomes := map[byte]Outcome{'o': OK, 'f': Failed, 'u': Unknown, 't': TimedOut}
+		h.begin(began, 4*time.Second)
+		outcomes := map[byte]Outcome{'o': OK, 'f': Failed, 'u': Unknown, 's': Unknown, 't': TimedOut}
 		var early error
 		for i := range len(test.write) {
 			for _, calls := range [][2]string{{"read", test.read}, {"write", test.write}} {
 				if i < len(calls[1]) && calls[1][i] != '.' && early == nil {
+					reply := Reply{Outcome: outcomes[calls[1][i]], suspect: calls[1][i] == 's'}
 					now := began.Add(time.Duration(i) * time.Second)
-					_, early = h.record(now, Request{Function: calls[0]}, Reply{Outcome: outcomes[calls[1][i]]})
+					_, early = h.record(now, Request{Function: calls[0]}, reply)
 				}
 			}
 		}

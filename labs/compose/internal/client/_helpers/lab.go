@@ -40,7 +40,7 @@ func Fail(err error) error {
 	return labFailure{err}
 }
 
-// PerNode caches one connection for each node. It is closed and dropped when an operation that used it returns an error.
+// PerNode caches one connection for each node. It is closed and dropped when an operation that used it fails.
 func PerNode[T any](connect func(node string) (T, error)) func(node string) (T, error) {
 	cache := map[string]T{}
 	return func(node string) (T, error) {

@@ -203,6 +203,8 @@ def _call(function: Callable[..., Any], request: _Message) -> str:
         reply = _report("bug", error)
     except BaseException as error:
         reply = _report("unknown", error)
+        if isinstance(error, (TypeError, AttributeError)):  # a fault can cause these too, so lab looks for a pattern
+            reply["suspect"] = True
         _drop_connections()
     return json.dumps({"id": request["id"], **reply})
 
