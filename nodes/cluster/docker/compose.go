@@ -71,7 +71,8 @@ type Compose struct {
 type ComposeOptions struct {
 	// FilePorts publishes ports as the file says. Otherwise each port gets a free port on 127.0.0.1.
 	FilePorts bool
-	// StartWithin is how long the services may take to become ready, without builds and pulls. 0 means 3 minutes.
+	// StartWithin is how long the services may take to become ready, without builds and pulls. 0 means 3 minutes, or
+	// less for a service whose health check keeps failing.
 	StartWithin time.Duration
 	// Spare has the services that may finish with exit status 0.
 	Spare []nodes.ID
@@ -145,12 +146,10 @@ func launchCompose(ctx context.Context, spec nodes.Spec, services []*service, st
 	}
 	spec.Observer = silent.IfNil(spec.Observer)
 	e, err := connect(ctx)
-	if err == nil {
-		_, err = e.clean(ctx, false)
-	}
 	if err != nil {
 		return nil, cmp.Or(ctx.Err(), err)
 	}
+	e.clean(ctx, false) // may fail while the guard of a killed run removes the same things
 	c := &Compose{
 		Loop: live.New(), spec: spec, engine: e, run: newRun(), services: services,
 		index: map[nodes.ID]*service{}, images: map[string]string{}, preloads: map[string]preload{},

@@ -19,7 +19,8 @@ import (
 //
 // Kill, pause, link faults and Exec work. Disk faults, wipe and upgrade return an error. A container that boots gets a new
 // network from the engine: its address and its random published ports may change, and its link faults apply again only a
-// moment after its start. Close heals the containers and leaves them running.
+// moment after its start. A container that exits by itself counts as down until Boot, even if the engine restarts it.
+// Close heals the containers and leaves them running.
 func Adopt(ctx context.Context, spec nodes.Spec, containers map[nodes.ID]string) (*Compose, error) {
 	var services []*service
 	for _, id := range slices.Sorted(maps.Keys(containers)) {

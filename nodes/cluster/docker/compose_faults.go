@@ -192,6 +192,11 @@ func (c *Compose) PowerLoss(_ context.Context, ids []nodes.ID) error {
 		if err := c.kill(ctx, s); err != nil {
 			return err
 		}
+		for _, a := range s.attachments {
+			if a.storage != nil && a.storage.shared && !a.mount.ReadOnly {
+				c.log(s, "power loss: "+a.mount.Target+" is shared with another service, so it lost nothing")
+			}
+		}
 		if !s.powered() {
 			c.log(s, "power loss: the service has no volume of its own, so no data was lost")
 			return nil

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -22,7 +23,7 @@ import (
 const (
 	readyPoll      = 100 * time.Millisecond
 	quickInterval  = time.Second      // between health checks that no other service waits for
-	unhealthyGrace = 30 * time.Second // beyond the time at which Docker would call a service unhealthy
+	unhealthyGrace = time.Minute      // beyond the time at which Docker would call a service unhealthy
 	stableAfter    = time.Second      // a process without a health check must have run this long
 	firstPortWait  = 30 * time.Second // for a service to listen on any declared port
 	otherPortsWait = 2 * time.Second  // and then on all of them
@@ -143,10 +144,13 @@ func (s *service) startError(format string, args ...any) *StartError {
 	return &StartError{Service: string(s.id), Why: fmt.Sprintf(format, args...)}
 }
 
-// engineMessage returns an error of the engine as one line of plain text.
+// engineMessage returns an error of the engine as one line of plain text, without the engine's internal steps.
 func engineMessage(err error) string {
-	return plainText([]byte(oneLine(strings.ReplaceAll(err.Error(), "Error response from daemon: ", ""))))
+	return plainText([]byte(engineSteps.ReplaceAllString(oneLine(err.Error()), "")))
 }
+
+var engineSteps = regexp.MustCompile(`Error response from daemon: |failed to create (shim )?task.* container process: |` +
+	`driver failed programming external connectivity on endpoint \S+ \S+ |: unknown$`)
 
 func (c *Compose) reportWaiting() {
 	var waiting []string
@@ -183,8 +187,8 @@ type notReady struct {
 func (n *notReady) Error() string { return n.why }
 func (n *notReady) Unwrap() error { return n.cause }
 
-// awaitReady returns nil when a service is ready or has finished, and otherwise a *notReady. During the start, a health
-// check that keeps failing ends the wait.
+// awaitReady returns nil when a service is ready or has finished, and otherwise a *notReady. During a start without
+// StartWithin, a health check that keeps failing ends the wait.
 func (c *Compose) awaitReady(ctx context.Context, s *service, starting bool) error {
 	if s.job {
 		select {
@@ -277,8 +281,9 @@ func (c *Compose) awaitHealth(ctx context.Context, s *service, starting bool) er
 			failures++
 		}
 		allowed := h.startPeriod + time.Duration(h.retries)*h.interval + unhealthyGrace
-		if starting && failures >= h.retries && time.Since(began) > allowed {
-			last.why = fmt.Sprintf("is unhealthy after %s: it %s", time.Since(began).Round(time.Second), last.why)
+		if starting && c.options.StartWithin == 0 && failures >= h.retries && time.Since(began) > allowed {
+			last.why = fmt.Sprintf("is unhealthy after %s: it %s; if it needs more time, set x-lab.start_within",
+				time.Since(began).Round(time.Second), last.why)
 			return last
 		}
 	}

@@ -364,6 +364,87 @@ networks: {fixed: {internal: true, ipam: {config: [{subnet: 10.213.7.0/24}]}}}
 	}
 }
 
+func TestComposeRunsSideBySideAndSlowsOnlyItsOwnLinks(t *testing.T) {
+	needShell(t, false)
+	const text = `
+services:
+  a: {<<: *web, container_name: same, ports: ["80:7010"], volumes: ["data:/data"]}
+  b: *idle
+volumes: {data: {name: same}}
+networks: {default: {name: same, ipam: {config: [{subnet: 10.213.8.0/24}]}}}
+`
+	s := up(t, t.TempDir(), text, docker.ComposeOptions{})
+	other := &stack{t: t}
+	var err error
+	other.Compose, err = docker.StartCompose(t.Context(), nodes.Spec{}, loadProject(t, t.TempDir(), text), docker.ComposeOptions{})
+	must(t, err)
+	defer other.Close()
+	s.want("a", "touch /data/mine", "")
+	other.want("a", "ls -A /data", "")
+	for _, q := range []nodes.Quality{{Delay: 3 * time.Second}, {LossPerMille: 1000}} {
+		if why := s.Refuses(cutAB, q); why != "" {
+			t.Logf("NOT tried: %s", why)
+			continue
+		}
+		s.awaitReach("b", "same")
+		heal, err := s.Degrade(t.Context(), cutAB, q)
+		must(t, err)
+		if s.reaches("b", "same") {
+			t.Errorf("b gets a reply within 2 s under %+v", q)
+		}
+		other.awaitReach("b", "same")
+		must(t, heal(t.Context()))
+	}
+}
+
+func TestComposeRunEndsWithAnErrorIfASidecarDies(t *testing.T) {
+	needShell(t, false)
+	s := up(t, t.TempDir(), `services: {a: {<<: *idle, volumes: ["/data"]}}`, docker.ComposeOptions{})
+	dockerCLI(t, "kill", dockerCLI(t, "ps", "--quiet", "--filter", fmt.Sprintf("name=-%d-net-a$", os.Getpid())))
+	if err := s.Run(slack); err == nil || !strings.Contains(err.Error(), "sidecar") {
+		t.Errorf("Run returns %v", err)
+	}
+}
+
+// fileCalls uses a volume as database servers do.
+const fileCalls = `
+import fcntl, mmap, os, socket, tempfile
+log = os.open("log", os.O_RDWR | os.O_CREAT | os.O_DIRECT, 0o600)
+os.posix_fallocate(log, 0, 8192)
+fcntl.lockf(log, fcntl.LOCK_EX)
+fcntl.flock(log, fcntl.LOCK_EX)
+try:
+    fcntl.flock(os.open("log", os.O_RDWR), fcntl.LOCK_EX | fcntl.LOCK_NB)
+except BlockingIOError:
+    print("locked")
+with mmap.mmap(log, 8192) as pages:
+    pages[:6] = b"mapped"
+    pages.flush()
+os.link("log", "link")
+with tempfile.TemporaryFile(dir=".") as unnamed:
+    unnamed.truncate(7)
+    print(os.fstat(unnamed.fileno()).st_size)
+server = socket.create_server("socket", family=socket.AF_UNIX)
+socket.socket(socket.AF_UNIX).connect("socket")
+os.fsync(os.open(".", os.O_RDONLY))
+`
+
+func TestComposeVolumesServeTheFileCallsOfDatabases(t *testing.T) {
+	needShell(t, false)
+	ctx := t.Context()
+	_, err := docker.Build(ctx, docker.Recipe{Packages: []string{"python3"}, Tag: "python-standin"})
+	must(t, err)
+	s := up(t, t.TempDir(), `services: {a: {<<: *idle, image: python-standin, volumes: ["/data"], working_dir: /data}}`,
+		docker.ComposeOptions{})
+	if why := s.NoPower(); why != "" {
+		t.Skipf("*** SKIPPED, POWER LOSS OF VOLUMES: %s", why)
+	}
+	s.want("a", "chown 999 .; chmod 700 .; setpriv --reuid=999 --regid=999 --clear-groups python3 -c '"+fileCalls+"'", "locked 7")
+	must(t, s.PowerLoss(ctx, []nodes.ID{"a"}))
+	must(t, s.Boot(ctx, "a"))
+	s.want("a", "stat -c '%u %a' .; stat -c '%u %a %s %h' log; head -c 6 link", "999 700 999 600 8192 2 mapped")
+}
+
 func TestComposeWorksWithoutFUSEExceptForDiskFaults(t *testing.T) {
 	needShell(t, false)
 	ctx := t.Context()

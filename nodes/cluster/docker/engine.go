@@ -183,7 +183,7 @@ func (e *engine) holder(ctx context.Context, run, image string, id nodes.ID) (pa
 // openHolder is a holder for a node that may run as any user.
 func (e *engine) openHolder(ctx context.Context, run, image string, id nodes.ID) (pair, error) {
 	return e.holding(ctx, run, image, labels(run, id), disk(run, id), []string{sidecarCommand, "--open"}, func(c *container.HostConfig) {
-		c.CapAdd = append(c.CapAdd, "DAC_OVERRIDE")
+		c.CapAdd = append(c.CapAdd, "DAC_OVERRIDE", "FOWNER")
 	})
 }
 

@@ -150,7 +150,9 @@ func (c *Cluster) foreignNode(ctx context.Context, id nodes.ID, beside pair) (st
 		Image: c.theirs.id, Name: c.run + "-" + string(id), Labels: labels(c.run, id),
 		Env: map[string]string{"LAB_LISTEN": "0.0.0.0:" + strconv.Itoa(nodePort), "LAB_DATA": "/data"}, Cmd: c.theirs.words,
 		HostConfigModifier: func(h *container.HostConfig) {
-			h.SecurityOpt = []string{"no-new-privileges"} // with the default capabilities, for chown and su
+			h.CapDrop, h.SecurityOpt = []string{"ALL"}, []string{"no-new-privileges"}
+			// Stock entry points start as root, change the owner of the data folder, and then change the user.
+			h.CapAdd = []string{"CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "SETGID", "SETPCAP", "SETUID"}
 			h.Mounts, h.LogConfig, h.PidsLimit = []mount.Mount{beside.data}, logs, ptr(int64(processesMax))
 			h.NetworkMode = container.NetworkMode("container:" + beside.holder)
 		},

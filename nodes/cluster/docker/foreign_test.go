@@ -307,3 +307,16 @@ func nothingLeft(t *testing.T, pid int) {
 		}
 	}
 }
+
+func TestTheEntryPointOfAnImageMayChangeOwnersAndTheUser(t *testing.T) {
+	t.Parallel()
+	needShell(t, false)
+	script := filepath.Join(t.TempDir(), "entry")
+	must(t, os.WriteFile(script, []byte(`chown nobody /data && chmod 700 /data &&
+su nobody -s /bin/sh -c 'touch /data/f; stat -c "the owner is %U" /data/f'`), 0o755))
+	ref := pack(t, script, "FROM "+shellImage, "COPY program /entry", `ENTRYPOINT ["sh", "/entry"]`)
+	_, err := docker.StartImage(nodes.Spec{System: neighbours, Topology: nodes.Topology{Members: []nodes.Member{{ID: "n1"}}}}, ref)
+	if err == nil || !strings.Contains(err.Error(), "the owner is nobody") { // the error quotes the node's last words
+		t.Errorf("the error is %v", err)
+	}
+}
