@@ -71,6 +71,9 @@ func (s store) save(run *labs.Run, lab labs.Lab) (string, error) {
 func (s store) page(run *labs.Run) func(io.Writer) error {
 	return func(w io.Writer) error {
 		o := report.Options{Command: s.command(run.Options.Seed, run.Options.Vary...), Build: s.build, Files: labs.Files(), Pictures: run.Pictures()}
+		if run.Output != nil {
+			o.Files = append(o.Files, labs.JobFile)
+		}
 		return report.Write(w, run, o)
 	}
 }

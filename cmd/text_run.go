@@ -28,9 +28,12 @@ func textRun(w io.Writer, s screen, r shown) error {
 	}
 	p, results := &printer{w: w, s: s}, run.Results()
 	ops := results.Operations
-	p.text(fmt.Sprintf("%s, seed %d, nemesis %s%s: %s, %s; %s: %d ok, %d failed, %d unknown",
-		run.Lab, run.Options.Seed, results.Nemesis, bugNote(results.Bug), count(results.Nodes, "node"), faultPhase(run),
-		count(ops.Asked, "operation"), ops.OK, ops.Failed, ops.Unknown))
+	load := fmt.Sprintf("; %s: %d ok, %d failed, %d unknown", count(ops.Asked, "operation"), ops.OK, ops.Failed, ops.Unknown)
+	if r.lab.Job != nil { // a command's operations are not recorded
+		load = ""
+	}
+	p.text(fmt.Sprintf("%s, seed %d, nemesis %s%s: %s, %s%s",
+		run.Lab, run.Options.Seed, results.Nemesis, bugNote(results.Bug), count(results.Nodes, "node"), faultPhase(run), load))
 	p.faults(run.History.Windows, r.verbose)
 	p.settings(r.lab, run.Options)
 	p.line("")

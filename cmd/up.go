@@ -18,12 +18,15 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
+	"faultlab/cmd/internal/escape"
 	"faultlab/labs"
 	"faultlab/labs/serve"
 )
 
 // untilEnded is the length of a fault phase that a command or the user ends. No run may be longer.
 const untilEnded = 24 * time.Hour
+
+const prompt = "lab> "
 
 // upFlags are the flags of lab up.
 type upFlags struct {
@@ -118,7 +121,7 @@ func (a *app) doUp(c *cobra.Command, f *upFlags) error {
 	o.Beyond = f.beyond || u.lab.Workload == nil
 	u.console = serve.NewConsole(serve.ConsoleOptions{
 		Lab: u.lab, Run: o, Token: token, Allow: f.allow,
-		Ready: func() { u.greet(ctx, c.InOrStdin()) }, Say: f.output.say, Abort: abort,
+		Ready: func() { u.greet(ctx, c.InOrStdin()) }, Say: u.say, Abort: abort,
 	})
 	server := newHTTPServer(u.console)
 	go server.Serve(l)
@@ -188,6 +191,15 @@ func (u *upSession) greet(ctx context.Context, in io.Reader) {
 	go u.read(ctx, in)
 }
 
+// say prints a line that no command has caused. At a terminal it replaces the prompt, and prints the prompt again.
+func (u *upSession) say(line string) {
+	text := strings.Join(wrap(line, u.screen.width), "\n") + "\n"
+	if u.typed && !u.console.Ending() {
+		text = escape.Trusted("\r") + ansi("K") + text + prompt
+	}
+	u.print(text)
+}
+
 // print writes text for people. It goes to standard error if standard output has a format for programs.
 func (u *upSession) print(text string) {
 	if u.flags.output.chatty {
@@ -202,7 +214,7 @@ func (u *upSession) read(ctx context.Context, in io.Reader) {
 	lines := bufio.NewScanner(in)
 	for n := 1; ; n++ {
 		if u.typed {
-			u.print("lab> ")
+			u.print(prompt)
 		}
 		more := lines.Scan()
 		var text string
@@ -224,7 +236,9 @@ func (u *upSession) read(ctx context.Context, in io.Reader) {
 			return
 		}
 		if err != nil {
-			fmt.Fprintln(u.err, strings.Join(wrap(err.Error(), u.screen.width), "\n"))
+			for line := range strings.Lines(err.Error()) {
+				fmt.Fprintln(u.err, strings.Join(wrap(line, u.screen.width), "\n"))
+			}
 		}
 		if !more {
 			return

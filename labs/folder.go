@@ -200,7 +200,7 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 		return err
 	}
 	if run.Output != nil {
-		if err := os.WriteFile(filepath.Join(dir, jobFile), run.Output, 0o666); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, JobFile), run.Output, 0o666); err != nil {
 			return err
 		}
 	}

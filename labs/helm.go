@@ -140,7 +140,7 @@ func (h *Helm) Struck(i int) nemesis.Strike { return h.strikes.player.Struck(i) 
 // be done.
 func (h *Helm) Strike(f nemesis.Fault) error {
 	if f.Step != nil {
-		return errors.New("a fault by hand strikes now, and waits for no step")
+		return errors.New("a fault by hand is injected at once, so it waits for no step or event")
 	}
 	f.At = h.Now()
 	if f.For <= 0 {

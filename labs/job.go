@@ -23,8 +23,8 @@ type Job interface {
 	Close() (output []byte)
 }
 
-// jobFile is the file of a run folder that holds Run.Output.
-const jobFile = "command.log"
+// JobFile is the file of a run folder that holds Run.Output.
+const JobFile = "command.log"
 
 // A jobState is the engine's record of its Job. The methods accept a nil one, which is that of a run without a job.
 type jobState struct {

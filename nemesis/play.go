@@ -80,7 +80,9 @@ func (p *Player) Active(i int) bool {
 func (p *Player) Struck(i int) (s Strike) {
 	for _, a := range p.active {
 		if a.i == i {
-			s = a.window.Strike
+			if s = a.window.Strike; a.fault.Kind == Custom && s.late != nil { // its steps follow one another
+				s.late(&s)
+			}
 		}
 	}
 	return s

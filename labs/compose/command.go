@@ -97,6 +97,9 @@ func judgeCommand(h *history.History) history.Result {
 		output = "; its output ends with: " + strings.Join(exit.Tail, " | ")
 	}
 	faults := slices.DeleteFunc(slices.Clone(h.Windows), func(w history.Window) bool {
+		if exit.Status == 0 { // a pass needs a fault that was fully in effect; a failure may come from its start
+			w = w.Surely()
+		}
 		return !w.Took || w.Start > exit.At
 	})
 	switch {

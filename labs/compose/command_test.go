@@ -17,6 +17,7 @@ func TestTheExitStatusOfTheCommandIsTheVerdict(t *testing.T) {
 	const at = 5 * time.Second
 	kill := []history.Window{{Kind: "kill", Nodes: []string{"db"}, Start: time.Second, Took: true}}
 	late := []history.Window{{Kind: "kill", Start: at + 1, Took: true}}
+	starting := []history.Window{{Kind: "kill", Start: at - 1, Struck: at + 1, Took: true}}
 	missed := []history.Window{{Kind: "kill", Start: time.Second}}
 	for _, c := range []struct {
 		exit    commandExit
@@ -29,6 +30,8 @@ func TestTheExitStatusOfTheCommandIsTheVerdict(t *testing.T) {
 		{commandExit{Status: 3}, nil, history.Fail, "status 3"},
 		{commandExit{Status: 1, Tail: []string{"a", "b"}}, kill, history.Fail, "kill db from 1.0 s; its output ends with: a | b"},
 		{commandExit{Status: -1, Signal: "aborted"}, kill, history.Fail, "signal (aborted)"},
+		{commandExit{}, starting, history.Undetermined, "before any fault"},
+		{commandExit{Status: 1}, starting, history.Fail, "status 1"},
 		{commandExit{}, late, history.Undetermined, "before any fault"},
 		{commandExit{Status: 1, Tail: []string{"no module"}}, missed, history.Undetermined, "no module"},
 		{commandExit{Stopped: true}, kill, history.Pass, "status 0"},

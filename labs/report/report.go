@@ -139,7 +139,9 @@ func newPage(r *labs.Run, o Options) page {
 	p.draw("the table of faults", func() { p.Faults = faults(r.Schedule, r.History) })
 	p.draw("the chart of the whole run", func() {
 		s := newSeries(r.History)
-		p.Figure, p.Facts = newFigure(s, r.History), s.facts()
+		if p.Figure = newFigure(s, r.History); len(r.History.Ops) > 0 || r.Description == nil { // a command records none
+			p.Facts = s.facts()
+		}
 	})
 	p.draw("the table of shares", func() { p.Shares = newShares(labs.Available(r.History)) })
 	p.Kicker = []string{r.Lab, fmt.Sprintf("seed %d", r.Options.Seed)}

@@ -101,7 +101,7 @@ func (c *Console) inject(ctx context.Context, words []string) (string, error) {
 		err = c.hand.inject(helm, strings.Join(words, " "), c.o.Allow)
 		all, active := helm.Faults()
 		for i := len(before); i < len(all); i++ {
-			lines = append(lines, fmt.Sprintf("fault %d: %s", i+1, describe(helm, i, all[i], active[i])))
+			lines = append(lines, faultLine(i+1, describe(helm, i, all[i], active[i])))
 		}
 		if err != nil && len(lines) > 0 {
 			err = fmt.Errorf("%w\ninjected before that:\n%s", err, strings.Join(lines, "\n"))
@@ -130,7 +130,7 @@ func (c *Console) heal(ctx context.Context, args []string) (string, error) {
 			if err := helm.Heal(i); err != nil {
 				return nil, fmt.Errorf("heal fault %d: %w", i+1, err)
 			}
-			lines = append(lines, fmt.Sprintf("healed fault %d: %s", i+1, text))
+			lines = append(lines, "healed "+faultLine(i+1, text))
 		}
 		if everything {
 			exited, err := c.restartExited()
@@ -176,7 +176,7 @@ func (c *Console) status() (text string, status int) {
 	}
 	for _, f := range slices.Backward(state.Faults) {
 		if f.Active {
-			fmt.Fprintf(&b, "fault %d: %s\n", f.Number, f.Text)
+			fmt.Fprintln(&b, faultLine(f.Number, f.Text))
 		}
 	}
 	if state.Active == 0 {
@@ -190,6 +190,12 @@ func (c *Console) status() (text string, status int) {
 		b.WriteString("\n")
 	}
 	return b.String(), 0
+}
+
+// faultLine returns the line of the n-th fault. text comes from describe, and starts with the time of the fault.
+func faultLine(n int, text string) string {
+	at, fault, _ := strings.Cut(text, " ")
+	return fmt.Sprintf("fault %d: %s (at %s)", n, fault, at)
 }
 
 // splitFaults returns the specs in a line. Commas separate faults, and so does a space before a word with a colon. Any

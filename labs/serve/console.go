@@ -45,8 +45,9 @@ type Console struct {
 	result   Ending // valid once finished is closed
 
 	// These fields belong to the loop of the cluster.
-	containers containers // nil if the cluster has none
-	events     int        // how many events of the history have been considered for Say
+	containers containers   // nil if the cluster has none
+	events     int          // how many events of the history have been considered for Say
+	failed     map[int]bool // the numbers of the faults whose failed step has been reported
 }
 
 // An Ending is the result of a console's run.
@@ -76,7 +77,7 @@ type serviceState struct {
 
 // NewConsole returns a console whose cluster has not started. The caller must call Do, and then Finish.
 func NewConsole(o ConsoleOptions) *Console {
-	c := &Console{o: o, ready: make(chan struct{}), finished: make(chan struct{})}
+	c := &Console{o: o, ready: make(chan struct{}), finished: make(chan struct{}), failed: map[int]bool{}}
 	c.hand = &hand{
 		Number: 1, Lab: o.Lab.Name, Seed: o.Run.Seed, Place: Place{Name: o.Run.On, Real: true},
 		Up: true, Judged: o.Lab.Workload != nil, Examples: o.Lab.Faults, console: c,
@@ -147,6 +148,12 @@ func (c *Console) beat(helm *labs.Helm) {
 		}
 	}
 	c.events = len(events)
+	for _, f := range c.hand.State().Faults {
+		if f.Active && helm.Struck(f.Number-1).Failed && !c.failed[f.Number] {
+			c.failed[f.Number] = true
+			c.o.Say(faultLine(f.Number, f.Text))
+		}
+	}
 	if c.ending.Load() && !c.hand.over {
 		c.hand.end(helm) // the engine retries a healing that failed, and reports it
 	}

@@ -192,6 +192,9 @@ func (h *hand) obey(helm *labs.Helm, o order) {
 // end ends the phase with faults.
 func (h *hand) end(helm *labs.Helm) error {
 	h.over, h.speed = true, 100
+	if h.console != nil && h.Judged {
+		h.console.o.Say("healing all faults; the system recovers, and then the run is judged")
+	}
 	return helm.End()
 }
 
@@ -223,12 +226,16 @@ func (h *hand) inject(helm *labs.Helm, line string, allowed allowList) error {
 // describe returns the text of the i-th fault. An active fault names the nodes that had its role, and has no duration if it
 // lasts until it is healed.
 func describe(helm *labs.Helm, i int, f nemesis.Fault, active bool) string {
+	struck := helm.Struck(i)
 	if active && f.Role != "" {
-		f.Nodes = helm.Struck(i).Nodes
+		f.Nodes = struck.Nodes
 	}
 	text := f.String()
 	if active && f.At+f.For >= helm.Limit() {
 		text = text[:strings.LastIndex(text, " for ")]
+	}
+	if struck.Failed {
+		text += "; " + struck.Why
 	}
 	return text
 }

@@ -78,6 +78,7 @@ type containers interface {
 	Hosts() map[string]netip.Addr
 	Published(nodes.ID) map[string]netip.AddrPort
 	Ready(context.Context, nodes.ID) error
+	Running(nodes.ID) bool
 	Exited() []nodes.ID
 	BootAll(context.Context, []nodes.ID) error
 }

@@ -79,7 +79,7 @@ func (c *Cluster) Heal() {
 		return errors.Join(err, c.containers.BootAll(ctx, c.containers.Exited()))
 	})
 	for _, id := range c.services() {
-		if err == nil {
+		if err == nil && c.containers.Running(id) { // a fault of x-lab.faults may be permanent
 			err = c.containers.Ready(ctx, id)
 		}
 	}
