@@ -51,8 +51,8 @@ func (d definition) audit(s settings, h *history.History) audit {
 	}
 	best, unread := all[0], silent(s, h, all)
 	if best.lacks == 0 {
-		return a.intact(staleNote(all), "the final reads of %s found no loss among %s",
-			best.node, judging.Count(l.acknowledged, "acknowledged write"))
+		return a.intact(staleNote(all), "the final reads found no loss among %s",
+			judging.Count(l.acknowledged, "acknowledged write"))
 	}
 	missing, evidence := best.missing()
 	lack := fmt.Sprintf("%s lacks %s", best.node, judging.Count(best.lacks, "acknowledged write"))
@@ -65,11 +65,7 @@ func (d definition) audit(s settings, h *history.History) audit {
 		return a.undecided("%s, but it may still have been catching up when the final reads ended", lack)
 	}
 	a.losses.Note = cmp.Or(survivorNote(best, all), l.bound)
-	where := "the final reads of " + best.node
-	if len(missing) == 0 {
-		where = fmt.Sprintf("%s %s", best.node, best.findings[0].detail)
-	}
-	return a.lost(h, best.lacks, missing, evidence, where)
+	return a.lost(h, best.lacks, missing, evidence, best.findings[0].detail)
 }
 
 func isFinal(op *history.Op) bool { return op.Phase == history.Final }
@@ -229,9 +225,8 @@ func (a audit) intact(note, format string, args ...any) audit {
 	return a
 }
 
-// lost returns the failure for n lost writes. If some can be identified, where names the reads that lack them.
-// Otherwise it is the evidence for the count.
-func (a audit) lost(h *history.History, n int, missing []change, evidence []int, where string) audit {
+// lost returns the failure for n lost writes. If they cannot be identified, detail explains the count.
+func (a audit) lost(h *history.History, n int, missing []change, evidence []int, detail string) audit {
 	a.losses.Lost = n
 	for _, c := range missing {
 		a.losses.Writes = append(a.losses.Writes, labs.LostWrite{
@@ -244,12 +239,11 @@ func (a audit) lost(h *history.History, n int, missing []change, evidence []int,
 	}
 	if len(missing) > 0 {
 		first := a.losses.Writes[0]
-		where = fmt.Sprintf("the first write missing from %s is %q, which %s acknowledged at %s",
-			where, first.Write, first.Node, judging.Seconds(first.At))
+		detail = fmt.Sprintf("the first is %q, acknowledged at %s", first.Write, judging.Seconds(first.At))
 		if first.Fault != "" {
-			where += ", " + first.Fault
+			detail += ", " + first.Fault
 		}
 	}
-	a.result = history.Refuted(evidence, "%s writes %s lost: %s", a.losses, verb, where)
+	a.result = history.Refuted(evidence, "%s writes %s lost; %s", a.losses, verb, detail)
 	return a
 }

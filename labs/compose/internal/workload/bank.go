@@ -13,19 +13,14 @@ import (
 )
 
 type transfer struct {
-	Source int64 `json:"source"`
-	Target int64 `json:"target"`
+	Source int64 `json:"from"`
+	Target int64 `json:"to"`
 	Amount int64 `json:"amount"`
 }
 
-// readBalances reads the accounts 0 to Accounts-1.
-type readBalances struct {
-	Accounts int64 `json:"accounts"`
-}
-
-// balances is the reply to readBalances.
+// balances is the reply to a read of all accounts.
 type balances struct {
-	Values []*int64 `json:"values"` // by account; nil for an account that the read did not return
+	Values map[int64]int64 `json:"value"` // by account
 }
 
 const maxTransfer = 10
@@ -40,7 +35,7 @@ func bank() definition {
 				About: "Move the amount in one transaction, or return false if the source has too little."},
 			{Name: "read", About: "Return all balances from one snapshot, as a map from account to balance."},
 		},
-		bodies: []any{transfer{}, readBalances{}, balances{}},
+		bodies: []any{transfer{}, read{}, balances{}},
 		options: []option{
 			{"accounts", number, 5, 2, 1000}, {"balance", number, 100, 0, 1_000_000_000}, {"overdraft", boolean, 0, 0, 1},
 			settleOption(),
@@ -51,25 +46,19 @@ func bank() definition {
 			}
 			return "read", nil
 		},
-		reply:      bankReply,
-		probe:      func(s settings) any { return readBalances{s.values["accounts"]} },
-		class:      bankClass,
-		generator:  bankGenerator,
-		guarantees: bankGuarantees,
-		ledger:     bankLedger,
+		reply:        bankReply,
+		probe:        func(s settings) any { return read{Accounts: s.values["accounts"]} },
+		refusalFails: true,
+		class:        readOrWrite,
+		generator:    bankGenerator,
+		guarantees:   bankGuarantees,
+		ledger:       bankLedger,
 	}
-}
-
-func bankClass(body any) class {
-	if _, ok := body.(transfer); ok {
-		return writes
-	}
-	return reads
 }
 
 func bankReply(body any, raw json.RawMessage) (any, error) {
 	v := decode(raw)
-	if in, ok := body.(readBalances); ok {
+	if in, ok := body.(read); ok {
 		return parseBalances(v, in.Accounts)
 	}
 	moved, ok := truth(v)
@@ -102,7 +91,7 @@ func parseBalances(v any, accounts int64) (balances, error) {
 	default:
 		return balances{}, errors.New("it must return a map from account to balance")
 	}
-	b := balances{make([]*int64, accounts)}
+	b := balances{map[int64]int64{}}
 	for _, row := range rows {
 		account, ok := integer(row[0])
 		if !ok || account < 0 || account >= accounts {
@@ -113,25 +102,29 @@ func parseBalances(v any, accounts int64) (balances, error) {
 		if !ok {
 			return b, fmt.Errorf("the balance of account %d must be an integer", account)
 		}
-		if earlier := b.Values[account]; earlier != nil && balance != nil {
-			*balance += *earlier // the system returned a row twice, which the total will show
+		if balance != nil {
+			b.Values[account] += *balance // if the system returns a row twice, the total shows it
 		}
-		b.Values[account] = balance
 	}
 	return b, nil
 }
 
 // untouched reports whether every account that the read returned has the initial balance.
 func (b balances) untouched(s settings) bool {
-	return !slices.ContainsFunc(b.Values, func(v *int64) bool { return v != nil && *v != s.values["balance"] })
+	for _, balance := range b.Values {
+		if balance != s.values["balance"] {
+			return false
+		}
+	}
+	return true
 }
 
-func (b balances) complete() bool { return !slices.Contains(b.Values, nil) }
+func (b balances) complete(s settings) bool { return int64(len(b.Values)) == s.values["accounts"] }
 
 // showsSetup reports whether an operation read all accounts with their initial balances.
 func showsSetup(s settings, op *history.Op) bool {
 	b, ok := op.Out.(balances)
-	return ok && b.complete() && b.untouched(s)
+	return ok && b.complete(s) && b.untouched(s)
 }
 
 // bankGenerator sends no transfer until a read has confirmed the initial balances.
@@ -143,7 +136,7 @@ func bankGenerator(s settings) generator {
 		next: func(c *labs.Client, of class) any {
 			switch {
 			case of == reads:
-				return readBalances{accounts}
+				return read{Accounts: accounts}
 			case !ready:
 				return nil
 			}
@@ -157,15 +150,15 @@ func bankGuarantees(s settings) []labs.Guarantee {
 	accounts, initial := s.values["accounts"], s.values["balance"]
 	c := checker.Bank{
 		Totals: map[string]int64{"": accounts * initial}, AtLeast: minimumSamples,
-		Moves: func(op *history.Op) bool { return bankClass(op.In) == writes && served(op) },
+		Moves: func(op *history.Op) bool { return readOrWrite(op.In) == writes && served(op) },
 		View: func(op *history.Op) (all []checker.Balance, ok bool) {
 			b, ok := op.Out.(balances)
-			if !ok || !b.complete() && b.untouched(s) { // a replica may not have received all of the setup yet
+			if !ok || !b.complete(s) && b.untouched(s) { // a replica may not have received all of the setup yet
 				return nil, false
 			}
-			for account, balance := range b.Values {
-				if balance != nil {
-					all = append(all, checker.Balance{Account: fmt.Sprint("#", account), Amount: *balance})
+			for account := range accounts {
+				if balance, ok := b.Values[account]; ok {
+					all = append(all, checker.Balance{Account: fmt.Sprint("#", account), Amount: balance})
 				}
 			}
 			return all, true
@@ -192,7 +185,7 @@ func bankGuarantees(s settings) []labs.Guarantee {
 // bankLedger bounds each final balance by the acknowledged transfers, with or without those of unknown outcome.
 func bankLedger(s settings, ops []history.Op) ledger {
 	accounts := s.values["accounts"]
-	l := ledger{objects: 1, requests: []any{readBalances{accounts}},
+	l := ledger{objects: 1, requests: []any{read{Accounts: accounts}},
 		bound: "balances do not identify transfers; a transfer that was applied twice has the same effect as a lost one"}
 	least := slices.Repeat([]int64{s.values["balance"]}, int(accounts))
 	most := slices.Clone(least)
@@ -209,14 +202,14 @@ func bankLedger(s settings, ops []history.Op) ledger {
 			l.acknowledged++
 		}
 	}
-	compare := sinceHeal(ops, bankClass)
+	compare := sinceHeal(ops, readOrWrite)
 	l.inspect = func(op *history.Op) []finding {
 		f := compare(op)
-		for account, balance := range op.Out.(balances).Values {
+		for account := range accounts {
 			lacks, holds := 1, "no balance"
-			if balance != nil {
-				off := max(least[account]-*balance, *balance-most[account], 0)
-				lacks, holds = int(min((off+maxTransfer-1)/maxTransfer, int64(l.acknowledged))), decimal(*balance)
+			if balance, ok := op.Out.(balances).Values[account]; ok {
+				off := max(least[account]-balance, balance-most[account], 0)
+				lacks, holds = int(min((off+maxTransfer-1)/maxTransfer, int64(l.acknowledged))), decimal(balance)
 			}
 			if lacks <= f.lacks {
 				continue
@@ -226,7 +219,8 @@ func bankLedger(s settings, ops []history.Op) ledger {
 				want += " to " + decimal(most[account])
 			}
 			f.lacks = lacks
-			f.detail = fmt.Sprintf("read %s for account %d at the end, but the transfers add up to %s", holds, account, want)
+			f.detail = fmt.Sprintf("the final read has %s for account %d, but the transfers add up to %s",
+				holds, account, want)
 		}
 		return []finding{f}
 	}

@@ -10,11 +10,7 @@ import (
 	"faultlab/labs"
 )
 
-// increment always has the delta 1, so that the shortfall of the counter is a number of lost writes.
-type increment struct {
-	Delta int64 `json:"delta"`
-}
-
+// counter always adds 1, so that its shortfall is a number of lost writes.
 func counter() definition {
 	return definition{
 		name:    "counter",
@@ -24,17 +20,17 @@ func counter() definition {
 			{Name: "add", Params: []string{"delta"}, Writing: true, About: "Add delta to the counter, which starts at 0."},
 			{Name: "read", About: "Return the value of the counter."},
 		},
-		bodies:  []any{increment{}, read{}, found{}},
+		bodies:  []any{add{}, read{}, found{}},
 		models:  []string{eventual, strong},
 		options: []option{settleOption()},
 		call: func(body any) (string, []any) {
-			if in, ok := body.(increment); ok {
-				return "add", []any{in.Delta}
+			if in, ok := body.(add); ok {
+				return "add", []any{in.Value}
 			}
 			return "read", nil
 		},
 		reply: func(body any, raw json.RawMessage) (any, error) {
-			if _, ok := body.(increment); ok {
+			if _, ok := body.(add); ok {
 				return acknowledge(raw)
 			}
 			value, ok := optionalInteger(decode(raw))
@@ -50,7 +46,7 @@ func counter() definition {
 				if of == reads {
 					return read{}
 				}
-				return increment{1}
+				return add{1}
 			}}
 		},
 		guarantees: counterGuarantees,
@@ -59,8 +55,8 @@ func counter() definition {
 }
 
 func counterView(op *history.Op) (checker.CounterOp, bool) {
-	if in, ok := op.In.(increment); ok {
-		return checker.CounterOp{Add: in.Delta}, true
+	if in, ok := op.In.(add); ok {
+		return checker.CounterOp{Add: in.Value}, true
 	}
 	c := checker.CounterOp{Read: true}
 	if out, ok := op.Out.(found); ok && out.Value != nil {
@@ -102,7 +98,7 @@ func counterLedger(_ settings, ops []history.Op) ledger {
 		c, _ := counterView(op)
 		f := compare(op)
 		f.lacks = l.acknowledged - int(min(max(c.Value, 0), int64(l.acknowledged)))
-		f.detail = fmt.Sprintf("read %d at the end", c.Value)
+		f.detail = fmt.Sprintf("the final read returned %d", c.Value)
 		return []finding{f}
 	}
 	return l

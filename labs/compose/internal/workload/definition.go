@@ -32,6 +32,8 @@ type definition struct {
 	reply func(body any, value json.RawMessage) (any, error)
 	// class says whether a request reads or writes.
 	class func(body any) class
+	// refusalFails is true if a refused write counts as failed, because no checker uses it as an observation.
+	refusalFails bool
 	// probe returns the request of Workload.Probe. It is nil if there is none.
 	probe func(settings) any
 
@@ -53,11 +55,15 @@ const (
 	others // counts neither as a read nor as a write
 )
 
+// The names of bodies and of their JSON fields follow history.InJepsen, so that lab export can translate them.
+
 // acknowledged is the reply to a write that took effect.
 type acknowledged struct{}
 
 // refused is the reply to a conditional write whose condition did not hold.
-type refused struct{}
+type refused struct {
+	OK bool `json:"ok"` // always false
+}
 
 // served reports whether an operation succeeded and was not refused.
 func served(op *history.Op) bool {
@@ -160,8 +166,14 @@ func (d definition) complete(lab *labs.Lab, c Config) {
 	audits := &labs.Facts[audit]{Of: func(h *history.History) audit { return d.audit(s, h) }}
 	stores := d.ledger != nil || d.drains
 
-	lab.Outcome = func(_, _ any) history.Outcome { return history.OK }
+	lab.Outcome = func(_, out any) history.Outcome {
+		if _, no := out.(refused); no && d.refusalFails {
+			return history.Failed
+		}
+		return history.OK
+	}
 	lab.Models = defaultFirst(d.models, s.Consistency)
+	lab.Defaults.Calm = max(lab.Defaults.Calm, giveUpAfter(s.RecoverWithin)+s.Timeout)
 	lab.Demanded = func(_ nodes.Topology, demands labs.Demands) []labs.Guarantee {
 		s := s
 		s.Consistency = cmp.Or(demands.Consistency, s.Consistency)

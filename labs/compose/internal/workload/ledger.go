@@ -24,7 +24,7 @@ type finding struct {
 	key     int64
 	lacks   int      // the number of writes that the read lacks
 	missing []change // those writes, if they can be identified
-	detail  string   // if they cannot, the evidence: "read 7, but 9 increments were acknowledged"
+	detail  string   // if they cannot, the evidence: "the final read returned 7"
 	current bool     // the read shows a write that was sent after the last heal
 	frozen  bool     // the read shows that the node applied no write since the last heal
 }

@@ -14,7 +14,8 @@ import (
 
 // read reads one key, or the whole state of a workload that has no keys.
 type read struct {
-	Key int64 `json:"key,omitempty"`
+	Key      int64 `json:"key,omitempty"`
+	Accounts int64 `json:"accounts,omitempty"` // the number of accounts of a bank
 }
 
 // found is the reply to a request for one value.
@@ -65,7 +66,7 @@ func linKV() definition {
 			}
 			return "read", []any{body.(read).Key}
 		},
-		probe:     func(settings) any { return read{1} },
+		probe:     func(settings) any { return read{Key: 1} },
 		reply:     kvReply,
 		class:     readOrWrite,
 		generator: kvGenerator,
@@ -82,7 +83,7 @@ func linKV() definition {
 		},
 		ledger: keyedState{accesses: kvAccesses, overwrites: true, requests: func(keys []int64) (all []any) {
 			for _, key := range keys {
-				all = append(all, read{key})
+				all = append(all, read{Key: key})
 			}
 			return all
 		}}.ledger,
@@ -114,7 +115,7 @@ func kvGenerator(s settings) generator {
 		interrupted: keys.retireAll,
 		next: func(c *labs.Client, of class) any {
 			if of == reads {
-				return read{keys.forRead(c.Rand)}
+				return read{Key: keys.forRead(c.Rand)}
 			}
 			// Keys live longer as the run goes on, so that a long run does not need too many final reads.
 			key := keys.forWrite(c.Rand, max(30, int(keys.last/4)))

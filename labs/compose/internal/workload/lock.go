@@ -25,7 +25,7 @@ type acquire struct {
 
 // granted is the reply to an acquire that got the lock.
 type granted struct {
-	Token int64 `json:"token"`
+	Token int64 `json:"value"`
 }
 
 type release struct {
@@ -35,7 +35,7 @@ type release struct {
 // use accesses the resource that the lock protects.
 type use struct {
 	Owner string `json:"owner"`
-	Token int64  `json:"token"`
+	Token int64  `json:"value"`
 }
 
 // The consistency models of the lock.

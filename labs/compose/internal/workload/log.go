@@ -9,7 +9,8 @@ import (
 	"faultlab/labs"
 )
 
-type appendValue struct {
+// Append appends a value to the log. Its name is exported only because append is a built-in function.
+type Append struct {
 	Value int64 `json:"value"`
 }
 
@@ -28,17 +29,17 @@ func appendLog() definition {
 			{Name: "append", Params: []string{"value"}, Writing: true, About: "Append the value to the log."},
 			{Name: "read", About: "Return all values of the log, oldest first."},
 		},
-		bodies:  []any{appendValue{}, read{}, elements{}},
+		bodies:  []any{Append{}, read{}, elements{}},
 		models:  []string{atLeastOnce, exactlyOnce},
 		options: []option{settleOption()},
 		call: func(body any) (string, []any) {
-			if in, ok := body.(appendValue); ok {
+			if in, ok := body.(Append); ok {
 				return "append", []any{in.Value}
 			}
 			return "read", nil
 		},
 		reply: func(body any, raw json.RawMessage) (any, error) {
-			if _, ok := body.(appendValue); ok {
+			if _, ok := body.(Append); ok {
 				return acknowledge(raw)
 			}
 			values, err := integers(decode(raw))
@@ -46,10 +47,10 @@ func appendLog() definition {
 		},
 		probe:      func(settings) any { return read{} },
 		class:      readOrWrite,
-		generator:  func(settings) generator { return collectionGenerator(func(n int64) any { return appendValue{n} }) },
+		generator:  func(settings) generator { return collectionGenerator(func(n int64) any { return Append{n} }) },
 		guarantees: logGuarantees,
 		ledger: collection(func(body any) (int64, string) {
-			return body.(appendValue).Value, fmt.Sprint("append ", body.(appendValue).Value)
+			return body.(Append).Value, fmt.Sprint("append ", body.(Append).Value)
 		}).ledger,
 	}
 }
@@ -81,7 +82,7 @@ func logGuarantees(s settings) []labs.Guarantee {
 // logView uses the position of a value in a read as its offset.
 func logView(op *history.Op) (checker.LogOp[int64], bool) {
 	const name = "the log"
-	if in, ok := op.In.(appendValue); ok {
+	if in, ok := op.In.(Append); ok {
 		return checker.LogOp[int64]{Sends: []checker.Record[int64]{{Log: name, Offset: -1, Value: in.Value}}}, true
 	}
 	out, ok := op.Out.(elements)

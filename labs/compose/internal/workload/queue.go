@@ -235,5 +235,5 @@ func auditQueue(s settings, h *history.History) audit {
 	case t.unknown > 0:
 		a.losses.Note = fmt.Sprintf("%s; %s can explain %d of those listed", lack, excuse, t.unknown)
 	}
-	return a.lost(h, len(missing)-t.unknown, missing, []int{missing[0].op.Index, emptied.Index}, "the drained queue")
+	return a.lost(h, len(missing)-t.unknown, missing, []int{missing[0].op.Index, emptied.Index}, "")
 }

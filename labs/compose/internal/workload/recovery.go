@@ -32,6 +32,12 @@ func (d definition) recovers(s settings) labs.Guarantee {
 	}))
 }
 
+// giveUpAfter returns how long after the last heal a system that serves no request has failed. The margin is for a busy
+// machine, which slows the containers even when lab itself notices no stall.
+func giveUpAfter(recoverWithin time.Duration) time.Duration {
+	return recoverWithin + min(2*recoverWithin, time.Minute)
+}
+
 // A recovery checks that one class of request is served in time.
 type recovery struct {
 	noun    string
@@ -84,8 +90,8 @@ func (r recovery) Check(h *history.History) history.Result {
 	switch {
 	case !worked:
 		return history.Doubted("no %s succeeded in the whole run%s", r.noun, cause)
-	case lastAttempt < h.Healed+r.within || len(failures) < downAfter:
-		return history.Doubted("%s, which is too little evidence for a limit of %s%s", reason, limit, cause)
+	case lastAttempt < h.Healed+giveUpAfter(r.within) || len(failures) < downAfter:
+		return history.Doubted("%s; a failure needs %s of attempts%s", reason, judging.Limit(giveUpAfter(r.within)), cause)
 	case running(h, h.Healed, lastAttempt) < lastAttempt-h.Healed:
 		return history.Doubted("%s, but the machine was overloaded%s", reason, cause)
 	}

@@ -17,7 +17,7 @@ type add struct {
 
 // elements is the reply to a read of a set or a log.
 type elements struct {
-	Values []int64 `json:"values"`
+	Values []int64 `json:"value"`
 }
 
 // The consistency models of the set and the counter.

@@ -12,13 +12,14 @@ import (
 	"faultlab/labs"
 )
 
-type transaction struct {
-	Steps []step `json:"steps"`
+// Txn is a transaction. Its name is exported only because txn is the name of a package.
+type Txn struct {
+	Steps []step `json:"txn"`
 }
 
 // committed is the reply to a transaction. Its reads have their results.
 type committed struct {
-	Steps []step `json:"steps"`
+	Steps []step `json:"txn"`
 }
 
 // A step is one read or write of a transaction. Its JSON is [action, key, value].
@@ -78,17 +79,17 @@ func transactions(action string) definition {
 	registers := action == stepWrite
 	return definition{
 		functions: []Function{{Name: "txn", Params: []string{"steps"}, Writing: true}},
-		bodies:    []any{transaction{}, committed{}},
+		bodies:    []any{Txn{}, committed{}},
 		// The default is not strict-serializable, because a correct database may serve stale reads from a replica.
 		models:  defaultFirst(txn.Models(), "serializable"),
 		options: []option{keysOption(), {"steps", number, 4, 1, 100}, settleOption()},
-		call:    func(body any) (string, []any) { return "txn", []any{body.(transaction).Steps} },
+		call:    func(body any) (string, []any) { return "txn", []any{body.(Txn).Steps} },
 		reply: func(body any, raw json.RawMessage) (any, error) {
-			return parseSteps(body.(transaction).Steps, decode(raw), registers)
+			return parseSteps(body.(Txn).Steps, decode(raw), registers)
 		},
-		probe: func(settings) any { return transaction{[]step{{action: stepRead, key: 1}}} },
+		probe: func(settings) any { return Txn{[]step{{action: stepRead, key: 1}}} },
 		class: func(body any) class {
-			if slices.ContainsFunc(body.(transaction).Steps, func(s step) bool { return s.action != stepRead }) {
+			if slices.ContainsFunc(body.(Txn).Steps, func(s step) bool { return s.action != stepRead }) {
 				return writes
 			}
 			return reads
@@ -98,7 +99,7 @@ func transactions(action string) definition {
 		ledger: func(s settings, ops []history.Op) ledger {
 			requests := func(keys []int64) (all []any) {
 				for batch := range slices.Chunk(keys, int(s.values["steps"])) {
-					var t transaction
+					var t Txn
 					for _, key := range batch {
 						t.Steps = append(t.Steps, step{action: stepRead, key: key})
 					}
@@ -178,10 +179,10 @@ func txnGenerator(s settings, action string) generator {
 				value++
 				steps[i] = step{action: action, key: keys.forWrite(c.Rand, writesPerKey).id, value: new(value)}
 			}
-			return transaction{steps}
+			return Txn{steps}
 		},
 		done: func(_ *labs.Client, op *history.Op) {
-			for _, s := range op.In.(transaction).Steps {
+			for _, s := range op.In.(Txn).Steps {
 				if s.action != stepRead {
 					keys.written(s.key, op)
 				}
@@ -195,7 +196,7 @@ func stepsOf(op *history.Op) (steps []step, answered bool) {
 	if out, ok := op.Out.(committed); ok {
 		return out.Steps, true
 	}
-	return op.In.(transaction).Steps, false
+	return op.In.(Txn).Steps, false
 }
 
 func txnAccesses(op *history.Op) (all []access) {

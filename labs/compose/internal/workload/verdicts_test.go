@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/nemesis"
@@ -135,7 +136,7 @@ func TestAnAsynchronousFailoverLosesWrites(t *testing.T) {
 			run := trial{workload: name, behavior: f.behavior(), options: labs.Options{Plan: marker()}}.run(t)
 			losses := run.Impact.Losses
 			if name == "bank" && f.oldPrimary == "stale" { // the many unknown transfers can explain any balance
-				if expect(t, run, "W1", history.Pass, "n2"); !strings.HasPrefix(losses.String(), "none found") {
+				if expect(t, run, "W1", history.Pass, ""); !strings.HasPrefix(losses.String(), "none found") {
 					t.Errorf("the summary claims an exact count: %s", losses)
 				}
 				continue
@@ -226,7 +227,7 @@ func TestEachBugViolatesItsGuarantee(t *testing.T) {
 		{"set add", "", failed, "C1", "failed to add"},
 		{"set read", "", returns([]int{-4}), "C1", "no client tried to add"},
 		{"counter add", "", twice, "C1", "allow only"},
-		{"counter add", "", onCopy, "W1", "at the end"},
+		{"counter add", "", onCopy, "W1", "the final read returned"},
 		{"bank transfer", "", after(func(m *memoryStore) { m.balances[0]++ }), "C1", "instead of 500"},
 		{"bank read", "", returns([]int{-1, 201, 100, 100, 100}), "C1", "below its limit"},
 		{"bank transfer", "", onCopy, "W1", "the transfers add up to"},
@@ -236,7 +237,7 @@ func TestEachBugViolatesItsGuarantee(t *testing.T) {
 		{"queue dequeue", exactlyOnce, onCopy, "C1", "and so did"},
 		{"queue dequeue", "", returns(1 << 40), "C1", "no client enqueued"},
 		{"queue dequeue", fifo, after(func(m *memoryStore) { slices.Reverse(m.lists[0]) }), "C1", "was acknowledged before"},
-		{"queue enqueue", "", onCopy, "W1", "drained queue"},
+		{"queue enqueue", "", onCopy, "W1", `the first is "enqueue`},
 		{"log append", exactlyOnce, twice, "C1", "two offsets"},
 		{"log read", "", after(func(m *memoryStore) { slices.Reverse(m.lists[0]) }), "C1", "offset"},
 		{"lock acquire", "", after(func(m *memoryStore) { m.count-- }), "C1", "already granted"},
@@ -421,6 +422,44 @@ func TestGuaranteesApplyUnderEveryFault(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestAnExportedHistoryGetsTheSameVerdictFromTheMatchingModel(t *testing.T) {
+	for name, modelName := range map[string]string{
+		"lin-kv": "kv", "set": "set-full", "counter": "counter", "bank": "bank", "queue": "total-queue",
+		"log": "append-log", "txn-list-append": "list-append", "txn-rw-register": "rw-register", "unique-ids": "unique-ids",
+	} {
+		for _, broken := range []bool{false, true} {
+			m := newMemoryStore()
+			tr := trial{workload: name, behavior: func(c testCall) any {
+				if broken && c.now > failsAt && c.now < failsAt+time.Second {
+					m = newMemoryStore()
+					m.balances[0]++
+				}
+				return m.apply(c.invocation)
+			}}
+			run := tr.run(t)
+			var file bytes.Buffer
+			if err := history.WriteOps(&file, run.History.Ops, wire.Must(tr.lab(t).System.Bodies...)); err != nil {
+				t.Fatal(err)
+			}
+			plain, err := history.ReadOps(&file, &history.Plain{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			model, _ := checker.ModelNamed(modelName)
+			got, err := model.Judge(func(yield func(history.Op, error) bool) {
+				for _, op := range history.InJepsen(plain) {
+					if !yield(op, nil) {
+						return
+					}
+				}
+			}, checker.Question{})
+			if err != nil || got.Verdict != run.Verdict || broken != (run.Verdict == history.Fail) {
+				t.Errorf("%s: the run is %s, and the model says %s: %s, %v", name, run.Verdict, got.Verdict, got.Reason, err)
+			}
+		}
+	}
 }
 
 func TestASavedHistoryGetsTheSameResults(t *testing.T) {

@@ -32,8 +32,8 @@ func TestNamedAcceptsAliases(t *testing.T) {
 }
 
 var (
-	sampleAppend = transaction{[]step{{action: stepRead, key: 1}, {action: stepAppend, key: 2, value: new(int64(3))}}}
-	sampleWrite  = transaction{[]step{{action: stepRead, key: 1}, {action: stepWrite, key: 2, value: new(int64(3))}}}
+	sampleAppend = Txn{[]step{{action: stepRead, key: 1}, {action: stepAppend, key: 2, value: new(int64(3))}}}
+	sampleWrite  = Txn{[]step{{action: stepRead, key: 1}, {action: stepWrite, key: 2, value: new(int64(3))}}}
 )
 
 func TestArgumentsAreInTheOrderOfTheParameters(t *testing.T) {
@@ -52,42 +52,42 @@ var replyCases = []struct {
 	values   []string
 	want     string
 }{
-	{"lin-kv", read{1}, []string{`5`, `"5"`, `5.0`, `"5.00"`, `" 5\n"`, `5e0`, `[5]`, `[["5"]]`}, `found{"value":5}`},
-	{"lin-kv", read{1}, []string{``, `null`, `""`, `[]`, `[null]`, `0`}, `found{"value":null}`},
-	{"lin-kv", read{1}, []string{`"b'5'"`, `5.5`, `true`, `[1,2]`, `{"v":5}`, `1e999`, `"NaN"`},
+	{"lin-kv", read{Key: 1}, []string{`5`, `"5"`, `5.0`, `"5.00"`, `" 5\n"`, `5e0`, `[5]`, `[["5"]]`}, `found{"value":5}`},
+	{"lin-kv", read{Key: 1}, []string{``, `null`, `""`, `[]`, `[null]`, `0`}, `found{"value":null}`},
+	{"lin-kv", read{Key: 1}, []string{`"b'5'"`, `5.5`, `true`, `[1,2]`, `{"v":5}`, `1e999`, `"NaN"`},
 		"error: must return the integer"},
 	{"lin-kv", write{1, 2}, []string{`null`, `"OK"`, `{"revision":7}`}, `acknowledged{}`},
 	{"lin-kv", write{1, 2}, []string{`false`}, "error: counts as acknowledged"},
 	{"lin-kv", cas{1, 2, 3}, []string{`true`, `1`, `"1"`, `"True"`}, `acknowledged{}`},
-	{"lin-kv", cas{1, 2, 3}, []string{`false`, `0`, `[false]`}, `refused{}`},
+	{"lin-kv", cas{1, 2, 3}, []string{`false`, `0`, `[false]`}, `refused{"ok":false}`},
 	{"lin-kv", cas{1, 2, 3}, []string{`null`, `2`, `"OK"`}, "error: cas returned"},
 	{"set", read{}, []string{`[2,1]`, `["1","2","2"]`, `[[1],[2.0]]`, `"1,2"`, `"{2,1}"`, `" 1 2"`},
-		`elements{"values":[1,2]}`},
-	{"set", read{}, []string{`null`, `[]`, `""`}, `elements{"values":[]}`},
+		`elements{"value":[1,2]}`},
+	{"set", read{}, []string{`null`, `[]`, `""`}, `elements{"value":[]}`},
 	{"set", read{}, []string{`2`, `{"1":true}`}, "error: must be a list"},
 	{"set", read{}, []string{`[1,"x"]`}, `error: "x" is not an integer`},
-	{"log", read{}, []string{`[2,"1",2]`}, `elements{"values":[2,1,2]}`},
+	{"log", read{}, []string{`[2,"1",2]`}, `elements{"value":[2,1,2]}`},
 	{"counter", read{}, []string{`"0"`}, `found{"value":0}`},
 	{"counter", read{}, []string{`"many"`}, "error: must return an integer"},
-	{"bank", readBalances{2}, []string{`{"1":7,"0":"3.00"}`, `[[1,7],[0,3]]`, `[3,7]`, `[[3],[7]]`},
-		`balances{"values":[3,7]}`},
-	{"bank", readBalances{2}, []string{`{"0":3}`, `[3,null]`}, `balances{"values":[3,null]}`},
-	{"bank", readBalances{2}, []string{`{"1":3,"2":7}`}, "error: the accounts are 0 to 1"},
-	{"bank", readBalances{2}, []string{`[1,2,3]`}, "error: or all 2 balances"},
+	{"bank", read{Accounts: 2}, []string{`{"1":7,"0":"3.00"}`, `[[1,7],[0,3]]`, `[3,7]`, `[[3],[7]]`},
+		`balances{"value":{"0":3,"1":7}}`},
+	{"bank", read{Accounts: 2}, []string{`{"0":3}`, `[3,null]`}, `balances{"value":{"0":3}}`},
+	{"bank", read{Accounts: 2}, []string{`{"1":3,"2":7}`}, "error: the accounts are 0 to 1"},
+	{"bank", read{Accounts: 2}, []string{`[1,2,3]`}, "error: or all 2 balances"},
 	{"bank", transfer{}, []string{`null`, `true`}, `acknowledged{}`},
-	{"bank", transfer{}, []string{`false`, `0`}, `refused{}`},
+	{"bank", transfer{}, []string{`false`, `0`}, `refused{"ok":false}`},
 	{"append", sampleAppend, []string{`[["r",1,[4,5]],["append",2,3]]`, `[["r","1","4,5"],["append",2,"3"]]`,
 		`[["r",1,[[4,5]]],["append",2,3]]`, `[["r",1,[[4],[5]]],["append",2,3]]`},
-		`committed{"steps":[["r",1,[4,5]],["append",2,3]]}`},
+		`committed{"txn":[["r",1,[4,5]],["append",2,3]]}`},
 	{"append", sampleAppend, []string{`null`}, "error: must return the list of steps"},
 	{"append", sampleAppend, []string{`[["r",1,null]]`}, "error: one step for each step"},
 	{"append", sampleAppend, []string{`[["r",1,null],["append",2,4]]`, `[["r",1,null],[[],2,3]]`},
 		"error: step 2 must be"},
-	{"wr", sampleWrite, []string{`[["r",1,"4"],["w",2,3]]`}, `committed{"steps":[["r",1,4],["w",2,3]]}`},
+	{"wr", sampleWrite, []string{`[["r",1,"4"],["w",2,3]]`}, `committed{"txn":[["r",1,4],["w",2,3]]}`},
 	{"wr", sampleWrite, []string{`[["r",1,[4,5]],["w",2,3]]`}, "error: step 1 read must be an integer"},
 	{"queue", dequeue{}, []string{`["queue","5"]`}, "error: one integer"},
-	{"lock", acquire{}, []string{`null`, `false`}, `refused{}`},
-	{"lock", acquire{}, []string{`0`, `"0000000000"`}, `granted{"token":0}`},
+	{"lock", acquire{}, []string{`null`, `false`}, `refused{"ok":false}`},
+	{"lock", acquire{}, []string{`0`, `"0000000000"`}, `granted{"value":0}`},
 	{"lock", acquire{}, []string{`true`}, "error: fencing token"},
 	{"ids", generate{}, []string{`9007199254740993`, `"9007199254740993"`}, `generated{"id":"9007199254740993"}`},
 	{"ids", generate{}, []string{`null`, `true`}, "error: must return an id"},
