@@ -1,0 +1,190 @@
+//go:build linux
+
+package examples_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"faultlab/labs"
+)
+
+// This file runs the lab program as a user would. The tests need Docker and the Debian packages of the stand-in images.
+
+// deadline bounds one command or one wait. It is generous, because the machine may be busy.
+const deadline = 30 * time.Minute
+
+// bin is the folder of the lab program. standIns has one function per image, which builds it once.
+var (
+	bin      string
+	standIns sync.Map
+)
+
+func TestMain(m *testing.M) {
+	if os.Getenv("LAB_DOCKER") != "" {
+		var err error
+		if bin, err = os.MkdirTemp("", "examples-"); err != nil {
+			panic(err)
+		}
+		defer os.RemoveAll(bin)
+		// Clients run with Debian's Python, which has the drivers.
+		if err := os.Symlink("/usr/bin/python3", filepath.Join(bin, "python3")); err != nil {
+			panic(err)
+		}
+		build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", bin, "faultlab/cmd/lab")
+		build.Env = append(os.Environ(), "CGO_ENABLED=0")
+		if out, err := build.CombinedOutput(); err != nil {
+			panic(fmt.Sprintf("build lab: %v\n%s", err, out))
+		}
+	}
+	m.Run()
+}
+
+func brief() bool { return os.Getenv("LAB_DOCKER") == "brief" }
+
+func skipIfBrief(t *testing.T) {
+	t.Helper()
+	if brief() {
+		t.Skip("too long for CI: make test-examples")
+	}
+}
+
+// A project is a folder in which a test runs lab.
+type project struct {
+	*testing.T
+	dir string
+	tmp string // the TMPDIR of lab and its children
+}
+
+// newProject returns an empty folder. The test runs in parallel with others.
+func newProject(t *testing.T) *project {
+	t.Helper()
+	if os.Getenv("LAB_DOCKER") == "" {
+		t.Skip("LAB_DOCKER is not set: make test-examples")
+	}
+	t.Parallel()
+	return &project{T: t, dir: t.TempDir(), tmp: t.TempDir()}
+}
+
+// newExample returns a copy of an example, and builds the example's stand-in image.
+func newExample(t *testing.T, name string) *project {
+	t.Helper()
+	p := newProject(t)
+	p.lab(0, "init", "--example", name)
+	p.buildImage(name, "standin/build.sh")
+	return p
+}
+
+// buildImage runs sh with the arguments, unless another test has already done so for this name.
+func (p *project) buildImage(name string, args ...string) {
+	p.Helper()
+	build, _ := standIns.LoadOrStore(name, sync.OnceValues(p.command("sh", args...).CombinedOutput))
+	if out, err := build.(func() ([]byte, error))(); err != nil {
+		p.Fatalf("build the image for %s: %v\n%s", name, err, out)
+	}
+}
+
+func (p *project) must(err error) {
+	p.Helper()
+	if err != nil {
+		p.Fatal(err)
+	}
+}
+
+func (p *project) write(name, text string) {
+	p.Helper()
+	p.must(os.MkdirAll(filepath.Dir(filepath.Join(p.dir, name)), 0o755))
+	p.must(os.WriteFile(filepath.Join(p.dir, name), []byte(text), 0o644))
+}
+
+func (p *project) read(name string) string {
+	p.Helper()
+	text, err := os.ReadFile(filepath.Join(p.dir, name))
+	p.must(err)
+	return string(text)
+}
+
+// command returns a command in the project's folder. Its environment names the stand-in images, so nothing is pulled.
+func (p *project) command(name string, args ...string) *exec.Cmd {
+	ctx, cancel := context.WithTimeout(p.Context(), deadline)
+	p.Cleanup(cancel)
+	c := exec.CommandContext(ctx, name, args...)
+	c.Dir, c.WaitDelay = p.dir, time.Minute
+	c.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "TMPDIR="+p.tmp, "VIRTUAL_ENV=",
+		"POSTGRES_IMAGE=postgres-standin", "REDIS_IMAGE=redis-standin", "ETCD_IMAGE=etcd-standin", "PYTHON_IMAGE=python-standin")
+	return c
+}
+
+// A process is a lab command that has started.
+type process struct {
+	*exec.Cmd
+	project *project
+	output  bytes.Buffer
+	done    chan struct{}
+}
+
+// start starts lab in a process group of its own, as a shell does.
+func (p *project) start(args ...string) *process {
+	p.Helper()
+	lab := &process{Cmd: p.command(filepath.Join(bin, "lab"), args...), project: p, done: make(chan struct{})}
+	lab.Stdout, lab.Stderr = &lab.output, &lab.output
+	lab.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	p.must(lab.Start())
+	go func() {
+		defer close(lab.done)
+		lab.Wait()
+	}()
+	return lab
+}
+
+// expect waits for the process, checks its exit status, and returns its output with single spaces between words.
+func (lab *process) expect(status int) string {
+	lab.project.Helper()
+	<-lab.done
+	if got := lab.ProcessState.ExitCode(); got != status {
+		lab.project.Fatalf("%s: exit status %d, want %d\n%s", strings.Join(lab.Args, " "), got, status, &lab.output)
+	}
+	lab.project.Logf("lab %s\n%s", strings.Join(lab.Args[1:], " "), &lab.output)
+	return strings.Join(strings.Fields(lab.output.String()), " ")
+}
+
+// lab runs lab and checks its exit status.
+func (p *project) lab(status int, args ...string) string {
+	p.Helper()
+	return p.start(args...).expect(status)
+}
+
+// results returns the results of the latest run.
+func (p *project) results() (r labs.Results) {
+	p.Helper()
+	p.must(json.Unmarshal([]byte(p.read("store/latest/results.json")), &r))
+	return r
+}
+
+// logs returns the output of some services in the latest run.
+func (p *project) logs(services ...string) (text string) {
+	p.Helper()
+	for _, service := range services {
+		text += p.read("store/latest/nodes/" + service + "/log")
+	}
+	return text
+}
+
+func (p *project) contains(text string, parts ...string) {
+	p.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			p.Errorf("%q is missing from:\n%s", part, text)
+		}
+	}
+}

@@ -1,0 +1,110 @@
+//go:build linux
+
+package examples_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	"faultlab/labs"
+)
+
+// The exit statuses of lab.
+const (
+	passed  = 0
+	failed  = 1
+	unknown = 2
+	invalid = 254
+)
+
+// expectLostWrites checks that the latest run lost writes, that it lists them, and that each was acknowledged while
+// the primary was cut off.
+func (p *project) expectLostWrites(output string) {
+	p.Helper()
+	impact := p.results().Impact
+	if impact == nil || impact.Losses == nil || impact.Losses.Lost == 0 || len(impact.Losses.Writes) != impact.Losses.Lost {
+		p.Fatalf("the lost writes are not listed: %+v", impact)
+	}
+	writes := impact.Losses.Writes
+	p.contains(output, fmt.Sprintf("lost writes: %d of", len(writes)), writes[0].Write)
+	if last := writes[len(writes)-1]; len(impact.Outages) == 0 || last.At < impact.Outages[0].At {
+		p.Errorf("the writes were lost before any fault: the last is %+v, and the faults are %+v", last, impact.Outages)
+	}
+}
+
+// expectSeedsToPass runs ten seeds. It checks that they had writes and faults, without which a pass would mean nothing.
+func (p *project) expectSeedsToPass(args ...string) {
+	p.Helper()
+	p.lab(passed, append([]string{"run", "compose.yaml", "--seeds", "10", "--format", "json=summary.json"}, args...)...)
+	var summary struct {
+		Sum struct{ Impact labs.ImpactSum }
+	}
+	p.must(json.Unmarshal([]byte(p.read("summary.json")), &summary))
+	if impact := summary.Sum.Impact; impact.Faults < 10 || impact.Losses == nil || impact.Losses.Acknowledged < 1000 {
+		p.Errorf("too few faults or writes:\n%s", p.read("summary.json"))
+	}
+}
+
+func TestComposeAsynchronousPostgresLosesWritesInAFailover(t *testing.T) {
+	p := newExample(t, "postgres-replica")
+	p.write("quick.yaml", "x-lab: {options: {settle: 3s}}")
+	p.expectLostWrites(p.lab(failed, "run", "compose.yaml", "quick.yaml", "--nemesis", "failover", "--time", "10s"))
+	p.contains(p.logs("replica"), "started streaming WAL", "received promote request", "selected new timeline")
+}
+
+func TestComposeSynchronousPostgresPassesTenSeeds(t *testing.T) {
+	skipIfBrief(t)
+	p := newExample(t, "postgres-replica")
+	p.expectSeedsToPass("--nemesis", "failover", "--time", "10s", "--set", "synchronous_commit=on", "--keep", "all")
+	p.contains(p.logs("replica"), "selected new timeline")
+}
+
+func TestComposeAStarlarkModelCatchesAnOversoldStock(t *testing.T) {
+	skipIfBrief(t)
+	p := newExample(t, "postgres-replica")
+	run := []string{"run", "compose.yaml", "stock.yaml", "--nemesis", "none", "--time", "15s"}
+	p.contains(p.lab(failed, append(run, "--set", "isolation=read committed")...), "oversold")
+	p.contains(p.lab(failed, "check", "--model", "stock.star", "store/latest"), "oversold")
+	p.lab(passed, run...)
+}
+
+func TestComposeSentinelLosesWritesInAPartition(t *testing.T) {
+	skipIfBrief(t)
+	p := newExample(t, "redis-sentinel")
+	p.expectLostWrites(p.lab(failed, "run", "compose.yaml", "--nemesis", "partition:leader", "--time", "20s"))
+	p.contains(p.logs("sentinel1", "sentinel2", "sentinel3"), "+switch-master")
+}
+
+func TestComposeSentinelPassesWithoutFaults(t *testing.T) {
+	skipIfBrief(t)
+	p := newExample(t, "redis-sentinel")
+	p.contains(p.lab(passed, "run", "compose.yaml", "--nemesis", "none", "--time", "10s"), "lost writes: 0 of")
+}
+
+func TestComposeEtcdPassesTenSeeds(t *testing.T) {
+	skipIfBrief(t)
+	newExample(t, "etcd").expectSeedsToPass("--time", "30s")
+}
+
+func TestComposeEtcdWithSerializableReadsIsNotLinearizable(t *testing.T) {
+	p := newExample(t, "etcd")
+	output := p.lab(failed, "run", "compose.yaml", "--nemesis", "partition:leader", "--time", "10s", "--set", "reads=serializable")
+	p.contains(output, "C1 violated")
+	p.contains(p.logs("etcd1", "etcd2", "etcd3"), "stepped down to follower")
+}
+
+func TestComposeTheHTTPServiceFailsWithItsBug(t *testing.T) {
+	p := newExample(t, "http-service")
+	p.contains(p.lab(failed, "run", "compose.yaml", "--nemesis", "partition", "--time", "15s", "--set", "bug=true"), "C1")
+	p.contains(p.logs("n1", "n2", "n3"), "only 1 of 3 nodes replied")
+}
+
+func TestComposeTheHTTPServicePassesWithoutItsBug(t *testing.T) {
+	p := newExample(t, "http-service")
+	p.lab(passed, "run", "compose.yaml", "--nemesis", "partition", "--time", "15s")
+	p.contains(p.logs("n1", "n2", "n3"), "only 1 of 3 nodes replied")
+	if !brief() {
+		p.lab(passed, "run", "compose.yaml", "--nemesis", "power-loss:all,kill,pause", "--time", "40s")
+	}
+}
