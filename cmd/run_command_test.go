@@ -19,47 +19,47 @@ func underKill(script string, flags ...string) []string {
 
 func TestComposeCommandThatRetriesPassesAndOneThatDoesNotFails(t *testing.T) {
 	address := inWebProject(t, true)
-	expect(t, Held, underKill(`while fetch web:8080; do sleep 0.1; done; echo it is down
+	expectOutput(t, Held, underKill(`while fetch web:8080; do sleep 0.1; done; echo it is down
 		for a in web:8080 $LAB_HOST_WEB:8080 $LAB_ADDR_WEB_8080 `+address+`; do until fetch $a; do sleep 0.1; done; done`),
 		"it is down", "C1", "faults: kill")
-	expect(t, Failed, underKill(`while fetch web:8080; do sleep 0.1; done; echo lost the "server"; exit 3`, "--format", "junit=j.xml"),
+	expectOutput(t, Failed, underKill(`while fetch web:8080; do sleep 0.1; done; echo lost the "server"; exit 3`, "--format", "junit=j.xml"),
 		"exited with status 3", "the last fault was kill web", "| lost the server")
 	for _, name := range []string{filepath.Join("store", latest, "command.log"), "j.xml"} {
 		if text := contents(t, name); !strings.Contains(text, "lost the server") {
 			t.Errorf("%s: %s", name, text)
 		}
 	}
-	expect(t, Failed, []string{"check"}, "the same results")
+	expectOutput(t, Failed, []string{"check"}, "the same results")
 }
 
 func TestComposeCommandIsReplayed(t *testing.T) {
 	inWebProject(t, false)
-	expect(t, Failed, underKill(`while fetch web:8080; do sleep 0.1; done; exit 3`))
-	expect(t, Usage, []string{"replay"}, "--allow-host-access")
-	expect(t, Failed, []string{"replay", "--allow-host-access"}, "exited with status 3")
+	expectOutput(t, Failed, underKill(`while fetch web:8080; do sleep 0.1; done; exit 3`))
+	expectOutput(t, Usage, []string{"replay"}, "--allow-host-access")
+	expectOutput(t, Failed, []string{"replay", "--allow-host-access"}, "exited with status 3")
 }
 
 func TestComposeCommandThatNeverEndsIsStoppedWithItsChildren(t *testing.T) {
 	inWebProject(t, false)
-	expect(t, Held, underKill(`trap 'exit 0' TERM; busybox setsid sleep 1000 & echo $! >child; sleep 1000 & wait`, "--time", "3s", "--calm", "1s"))
+	expectOutput(t, Held, underKill(`trap 'exit 0' TERM; busybox setsid sleep 1000 & echo $! >child; sleep 1000 & wait`, "--time", "3s", "--calm", "1s"))
 	// A process that is gone, or that only waits to be reaped, has no command line.
 	if line, _ := os.ReadFile("/proc/" + strings.TrimSpace(contents(t, "child")) + "/cmdline"); len(line) > 0 {
 		t.Errorf("a child of the command still runs: %q", line)
 	}
-	expect(t, Unknown, underKill(`sleep 1000`, "--time", "3s", "--calm", "1s"), "still running")
+	expectOutput(t, Unknown, underKill(`sleep 1000`, "--time", "3s", "--calm", "1s"), "still running")
 }
 
 func TestComposeCommandThatCannotRunIsNoVerdict(t *testing.T) {
 	address := inWebProject(t, false)
-	expect(t, Usage, []string{"run", "compose.yaml", "--", "no-such-program"}, "cannot start the command")
+	expectOutput(t, Usage, []string{"run", "compose.yaml", "--", "no-such-program"}, "cannot start the command")
 	if err := os.WriteFile("script", []byte("#!/no/such/shell\n"), 0o777); err != nil {
 		t.Fatal(err)
 	}
-	expect(t, Usage, []string{"run", "compose.yaml", "--", "./script"}, "cannot start the command")
+	expectOutput(t, Usage, []string{"run", "compose.yaml", "--", "./script"}, "cannot start the command")
 	taken, err := net.Listen("tcp", address)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer taken.Close()
-	expect(t, Usage, underKill("true"), address[strings.LastIndex(address, ":")+1:], "in use")
+	expectOutput(t, Usage, underKill("true"), address[strings.LastIndex(address, ":")+1:], "in use")
 }

@@ -126,7 +126,7 @@ func (a *app) doUp(c *cobra.Command, f *upFlags) error {
 	server := newHTTPServer(u.console)
 	go server.Serve(l)
 	defer shutDown(server)
-	unregister, err := register(u.lab.Name, address, token)
+	unregister, err := registerCluster(u.lab.Name, address, token)
 	if err != nil {
 		fmt.Fprintf(a.err, "lab: lab fault will need --cluster with the address of the page: %v\n", err)
 	}

@@ -31,8 +31,8 @@ func registry() (string, error) {
 	return filepath.Join(cache, "faultlab", "up"), err
 }
 
-// register writes the registration of this process. remove is never nil, and may be called more than once.
-func register(name string, address *net.TCPAddr, token string) (remove func(), err error) {
+// registerCluster writes the registration of this process. remove is never nil, and may be called more than once.
+func registerCluster(name string, address *net.TCPAddr, token string) (remove func(), err error) {
 	remove = func() {}
 	r := registration{Name: name, PID: os.Getpid(), Address: address.String(), Token: token}
 	if address.IP.IsUnspecified() {

@@ -23,8 +23,8 @@ func ownRegistry(t *testing.T) {
 	}
 }
 
-// expect types a command, and fails the test unless it has this status and prints all these parts.
-func expect(t *testing.T, status int, args []string, parts ...string) {
+// expectOutput types a command, and fails the test unless it has this status and prints all these parts.
+func expectOutput(t *testing.T, status int, args []string, parts ...string) {
 	t.Helper()
 	got, out, errs := lab(t, args...)
 	text := strings.Join(strings.Fields(out+errs), " ")
@@ -40,12 +40,12 @@ func expect(t *testing.T, status int, args []string, parts ...string) {
 
 func TestControlCommandsSelectOneCluster(t *testing.T) {
 	ownRegistry(t)
-	expect(t, Usage, []string{"heal"}, "no cluster is up")
-	expect(t, Usage, []string{"fault"}, "name a fault")
-	expect(t, Usage, []string{"status", "--cluster", "http://127.0.0.1:1/"}, "with its token")
+	expectOutput(t, Usage, []string{"heal"}, "no cluster is up")
+	expectOutput(t, Usage, []string{"fault"}, "name a fault")
+	expectOutput(t, Usage, []string{"status", "--cluster", "http://127.0.0.1:1/"}, "with its token")
 	up := func(name string) (remove func()) {
 		t.Chdir(t.TempDir())
-		remove, err := register("compose-"+name, &net.TCPAddr{IP: net.IPv4zero, Port: 1}, "secret")
+		remove, err := registerCluster("compose-"+name, &net.TCPAddr{IP: net.IPv4zero, Port: 1}, "secret")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -135,23 +135,23 @@ func TestComposeUpWithoutAClientOnlyInjectsFaults(t *testing.T) {
 		return exec.Command("busybox", "timeout", "5", "busybox", "wget", "-Yoff", "-qO-", "http://"+address).Run() == nil
 	}
 	wait := startUp(t, "compose.yaml", "")
-	expect(t, Held, []string{"status", "--wait", "5m"}, "web up", address+"->8080/tcp", "no fault is active")
+	expectOutput(t, Held, []string{"status", "--wait", "5m"}, "web up", address+"->8080/tcp", "no fault is active")
 	if !serves() {
 		t.Error("the file's port is not published")
 	}
-	expect(t, Usage, []string{"fault", "kill:webb"}, "webb")
-	expect(t, Held, []string{"fault", "kill:web"}, "fault 1:")
-	expect(t, Held, []string{"status"}, "web down", "fault 1:")
+	expectOutput(t, Usage, []string{"fault", "kill:webb"}, "webb")
+	expectOutput(t, Held, []string{"fault", "kill:web"}, "fault 1:")
+	expectOutput(t, Held, []string{"status"}, "web down", "fault 1:")
 	if serves() {
 		t.Error("the server survived kill")
 	}
-	expect(t, Held, []string{"heal"}, "healed fault 1:")
-	expect(t, Held, []string{"status"}, "web up")
-	expect(t, Held, []string{"down"}, "has been removed")
+	expectOutput(t, Held, []string{"heal"}, "healed fault 1:")
+	expectOutput(t, Held, []string{"status"}, "web up")
+	expectOutput(t, Held, []string{"down"}, "has been removed")
 	if status, out := wait(); status != Held || !strings.Contains(out, "page: http://127.0.0.1:") {
 		t.Errorf("lab up: status %d\n%s", status, out)
 	}
-	expect(t, Usage, []string{"status"}, "no cluster is up")
+	expectOutput(t, Usage, []string{"status"}, "no cluster is up")
 }
 
 func TestComposeUpEndsAtAnInvalidLineOfAScript(t *testing.T) {
@@ -175,7 +175,7 @@ func TestComposeUpJudgesItsWorkload(t *testing.T) {
 			if status != want || !bytes.Contains(plan, []byte("partition")) {
 				t.Fatalf("status %d, want %d\n%s\nplan: %s", status, want, out, plan)
 			}
-			expect(t, want, []string{"check"}, "the same results")
+			expectOutput(t, want, []string{"check"}, "the same results")
 		})
 	}
 }
