@@ -233,6 +233,16 @@ func (n *node) CopyFileRange(context.Context, fs.FileHandle, uint64, *fs.Inode, 
 	return 0, syscall.ENOSYS
 }
 
+// Tmpfile refuses O_TMPFILE, whose files would bypass the model. Programs then create a file and unlink it.
+func (n *node) Tmpfile(context.Context, uint32, uint32, *fuse.EntryOut) (*fs.Inode, fs.FileHandle, uint32, syscall.Errno) {
+	return nil, nil, 0, syscall.ENOSYS
+}
+
+// Statx makes the kernel use Getattr instead, which also works for a file that is open and unlinked.
+func (n *node) Statx(context.Context, fs.FileHandle, uint32, uint32, *fuse.StatxOut) syscall.Errno {
+	return syscall.ENOSYS
+}
+
 // A handle is an open file.
 type handle struct {
 	*fs.LoopbackFile

@@ -61,6 +61,9 @@ func TestOnlyAServersOwnVolumesLosePowerAndUserDataIsNeverWritable(t *testing.T)
 	if want := []string{"/data", "/theirs", "/own", "/declared"}; !slices.Equal(a.volumes, want) || len(b.volumes) > 0 {
 		t.Errorf("a has the volumes %v and b has %v, want %v and none", a.volumes, b.volumes, want)
 	}
+	if got := a.withContainerPaths("power loss: 0/wal/1: it was lost"); got != "power loss: /data/wal/1: it was lost" {
+		t.Errorf("the log has %q", got)
+	}
 	if a.attachments[4].storage != b.attachments[1].storage {
 		t.Error("the reader of a folder does not see the writer's copy")
 	}

@@ -202,7 +202,7 @@ func (c *Compose) readSidecar(s *service, conn *sidecarConn) {
 		conn.mu.Lock()
 		conn.stderr = line
 		conn.mu.Unlock()
-		c.log(s, line)
+		c.log(s, s.withContainerPaths(line))
 	})
 	stdcopy.StdCopy(answers, log, conn.stream.Reader)
 }

@@ -53,6 +53,22 @@ func (s *service) sharesVolume() bool {
 	})
 }
 
+// withContainerPaths rewrites a line in which the sidecar reports on a file, "power loss: 3/log: ...", so that it has the
+// path that the service uses.
+func (s *service) withContainerPaths(line string) string {
+	fault, file, _ := strings.Cut(line, ": ")
+	for _, a := range s.attachments {
+		if a.storage == nil {
+			continue
+		}
+		rest, is := strings.CutPrefix(file, strconv.Itoa(a.storage.number))
+		if is && (strings.HasPrefix(rest, "/") || strings.HasPrefix(rest, ":")) {
+			return fault + ": " + path.Clean(a.mount.Target) + rest
+		}
+	}
+	return line
+}
+
 // A storagePlan collects the storages of a project.
 type storagePlan struct {
 	project  *types.Project
