@@ -184,12 +184,20 @@ type sequence struct {
 
 	actions []Action
 	next    int                              // index of the action that starts next
+	planned time.Duration                    // when the previous action was to start, from the start of the whole fault
 	running []func(block bool) (bool, error) // the commands of the previous action that have not exited
 
 	heals     []func(context.Context) error // in the order of injection
 	permanent []func(context.Context) error // called only if a step fails
+	timed     []timedHeal
 	healing   bool
 	strike    Strike
+}
+
+// A timedHeal ends an action that has a duration.
+type timedHeal struct {
+	due  time.Duration // from the start of the whole fault, if no action is late
+	heal func(context.Context) error
 }
 
 func injectCustom(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
@@ -234,6 +242,12 @@ func (s *sequence) advance(ctx context.Context, block bool) {
 		if wait := s.start + a.After - s.t.Now(); wait > 0 && !block {
 			later(wait)
 			return
+		}
+		s.planned = max(s.planned, a.After)
+		for _, earlier := range s.timed { // on a slow machine, its timer may come after this action's
+			if earlier.due <= s.planned {
+				earlier.heal(ctx)
+			}
 		}
 		if s.next++; a.Fault == "" {
 			s.exec(a)
@@ -293,9 +307,16 @@ func (s *sequence) inject(ctx context.Context, a Action) error {
 	}
 	f.At, f.For = s.fault.At, cmp.Or(a.duration(), max(0, s.start+s.fault.For-s.t.Now()))
 	k, _ := Find(f.Kind)
-	heal, w, err := k.Inject(ctx, s.t, f)
+	undo, w, err := k.Inject(ctx, s.t, f)
+	healed := undo == nil
+	heal := func(ctx context.Context) (err error) { // sequence.heal repeats a call that fails, and reports the error
+		if !healed {
+			err = undo(ctx)
+			healed = err == nil
+		}
+		return err
+	}
 	switch {
-	case heal == nil:
 	case a.Permanent:
 		s.permanent = append(s.permanent, heal)
 		if len(w.Down)+len(w.Cuts) > 0 {
@@ -304,11 +325,8 @@ func (s *sequence) inject(ctx context.Context, a Action) error {
 	default:
 		s.heals = append(s.heals, heal)
 		if a.duration() > 0 {
-			s.t.After(f.For, func() {
-				if !s.healing {
-					heal(ctx) // if this fails, sequence.heal tries again and reports the error
-				}
-			})
+			s.timed = append(s.timed, timedHeal{s.planned + f.For, heal})
+			s.t.After(f.For, func() { heal(ctx) })
 		}
 	}
 	s.strike.Nodes, s.strike.Down = merged(s.strike.Nodes, w.Nodes), merged(s.strike.Down, w.Down)

@@ -317,14 +317,14 @@ func (k Kind) drawAny(r *rand.Rand, g Ground, form string) Fault {
 	ids := g.Topology.IDs()
 	atEvent := k.set.apply(Fault{}).Step != nil && k.Name != restartAll.Name && k.Name != upgrade.Name
 	switch {
-	case len(ids) == 0 || slices.Contains(designForms, form):
+	case len(ids) == 0 || slices.Contains(designForms, form), len(ids) == 1 && k.Name == partition.Name:
 		return Fault{}
 	case k.Name == upgrade.Name && !k.set.has(optionImage.Name):
 		upgraded := g.among(slices.Collect(maps.Keys(g.Services.Upgrades)))
 		return k.Draw(r, upgraded, cmp.Or(form, "rolling"))
 	case k.Name == upgrade.Name:
 		return k.Draw(r, g, cmp.Or(form, "rolling"))
-	case len(ids) == 1 && k.Links != nil && k.Name != partition.Name && (form == "" || form == formOne):
+	case len(ids) == 1 && k.Links != nil && (form == "" || form == formOne):
 		return k.drawAt(r, g, form, target{word: string(ids[0]), ids: ids})
 	case atEvent && (form == "" || form == k.plainForm() || k.plainForm() == ""):
 		f := k.Draw(r, g, cmp.Or(form, k.plainForm()))

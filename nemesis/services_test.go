@@ -346,6 +346,17 @@ func TestStepsThatAreLateStillRun(t *testing.T) {
 	c.did(t, "0s exec proxy drain", "500ms pause r3", "500ms resume r3", "500ms exec proxy fill")
 }
 
+func TestASlowInjectionDoesNotReorderTheSteps(t *testing.T) {
+	g, c := sentinel(), newComposed()
+	c.takes = 5 * time.Second
+	g.Services.Faults["blip"] = []Action{
+		{Fault: "partition:r1", For: time.Second},
+		{After: 2 * time.Second, On: []string{"r1"}, Exec: []string{"check"}},
+	}
+	c.play(t, g, planned(t, g, `[{kind: blip, for: 30s}]`))
+	c.did(t, "0s cut", "10s mend", "10s exec r1 check")
+}
+
 func TestAFailedCommandIsReportedAndEverythingIsHealed(t *testing.T) {
 	for fault, command := range map[string]string{"failover": "promote", "drain": "fill"} {
 		g, c := sentinel(), newComposed()

@@ -1,9 +1,14 @@
 package docker
 
 import (
+	"archive/tar"
 	"bytes"
+	"cmp"
 	"context"
+	"debug/elf"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path"
 	"slices"
@@ -51,8 +56,9 @@ func (a architecture) faketimePaths() []string {
 
 // A preload says how libfaketime is loaded in an image.
 type preload struct {
-	libraries string // the value of LD_PRELOAD; "" if the image cannot load libfaketime
-	why       string // why it cannot, with the service as the subject
+	library   []byte // libfaketime
+	libraries string // the value of LD_PRELOAD
+	why       string // why the image cannot load libfaketime, with the service as the subject; "" if it can
 }
 
 // A serviceClock is the state of a service's clock.
@@ -141,7 +147,7 @@ func (c *Compose) addClock(ctx context.Context, s *service, o *client.ContainerC
 		"LD_PRELOAD="+strings.TrimSpace(p.libraries+" "+theirs),
 		"FAKETIME_TIMESTAMP_FILE="+path.Join(clockMount, offsetFile),
 		"FAKETIME_CACHE_DURATION=0", // the file is read once per second
-		"FAKETIME_DONT_FAKE_MONOTONIC=1", "NO_FAKE_STAT=1",
+		"FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0", "NO_FAKE_STAT=1",
 		// Old versions create shared memory that only the first user may open, and exit after an entry point has
 		// dropped its privileges. They get memory that every user may open. Newer versions can do without.
 		"FAKETIME_SHARED=/"+sharedName+" /"+sharedName, "FAKETIME_DISABLE_SHM=1",
@@ -163,33 +169,38 @@ func (c *Compose) preloadFor(ctx context.Context, s *service) (preload, error) {
 	if s.config.Ipc == "host" {
 		return preload{why: "shares /dev/shm with this machine, where lab must not put libfaketime's files"}, nil
 	}
-	arch := architectures[c.engine.arch]
-	var library []byte
-	for _, path := range arch.faketimePaths() {
-		if library == nil {
-			library, _ = os.ReadFile(path)
-		}
-	}
-	if err := s.sidecar.extra(ctx, sidecarRequest{Clock: &clockRequest{Create: true, Library: library}}, nil); err != nil {
-		return preload{}, err
-	}
 	c.probingImage.Lock()
 	defer c.probingImage.Unlock()
-	if p, known := c.preloads[s.nextImage]; known {
-		return p, nil
-	}
-	p, err := c.probeImage(ctx, s, arch, library != nil)
-	if err == nil {
+	p, known := c.preloads[s.nextImage]
+	if !known {
+		var err error
+		if p, err = c.probeImage(ctx, s); err != nil {
+			return p, err
+		}
 		c.preloads[s.nextImage] = p
 	}
-	return p, err
+	return p, s.createClock(ctx, p.library)
+}
+
+// createClock has the sidecar create the clock folder with that library.
+func (s *service) createClock(ctx context.Context, library []byte) error {
+	return s.sidecar.extra(ctx, sidecarRequest{Clock: &clockRequest{Create: true, Library: library}}, nil)
 }
 
 // probeImage looks for libfaketime in the next image of a service. If there is none, it tests this machine's library.
-func (c *Compose) probeImage(ctx context.Context, s *service, arch architecture, haveLibrary bool) (p preload, err error) {
-	ours := path.Join(clockMount, libraryFile)
+func (c *Compose) probeImage(ctx context.Context, s *service) (p preload, err error) {
+	arch := architectures[c.engine.arch]
+	for _, path := range arch.faketimePaths() {
+		if p.library == nil {
+			p.library, _ = os.ReadFile(path)
+		}
+	}
+	if err := s.createClock(ctx, p.library); err != nil {
+		return p, err
+	}
+	p.libraries = path.Join(clockMount, libraryFile)
 	id, err := c.createProbe(ctx, s,
-		&container.Config{Image: s.nextImage, Entrypoint: []string{arch.loader, "--list", ours}},
+		&container.Config{Image: s.nextImage, Entrypoint: []string{arch.loader, "--list", p.libraries}},
 		&container.HostConfig{Mounts: []mount.Mount{s.clockFolder()}})
 	if err != nil {
 		return p, err
@@ -197,19 +208,23 @@ func (c *Compose) probeImage(ctx context.Context, s *service, arch architecture,
 	defer c.engine.discard(ctx, id) // Close repeats a removal that fails
 	find := func(paths ...string) string {
 		for _, path := range paths {
-			if _, err := c.engine.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{Path: path}); err == nil {
-				return path
+			if seen, err := c.engine.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{Path: path}); err == nil {
+				return cmp.Or(seen.Stat.LinkTarget, path)
 			}
 		}
 		return ""
 	}
 	const fix = ": install libfaketime in the image"
-	switch p.libraries = find(arch.faketimePaths()...); {
-	case p.libraries != "":
-	case find(arch.loader) == "":
+	glibc := find(arch.loader) != ""
+	switch own := find(arch.faketimePaths()...); {
+	case own != "":
+		if p.library, err = c.engine.readFile(ctx, id, own); err != nil {
+			return p, err
+		}
+	case !glibc:
 		return preload{why: "has an image without glibc, so it cannot load this machine's libfaketime" + fix +
 			" (it has no effect on programs that are written in Go or linked statically)"}, nil
-	case !haveLibrary:
+	case p.library == nil:
 		return preload{why: "has no libfaketime" + fix + ", or on this machine (sudo apt-get install libfaketime)"}, nil
 	default:
 		output, status, err := c.runProbe(ctx, id)
@@ -219,14 +234,58 @@ func (c *Compose) probeImage(ctx context.Context, s *service, arch architecture,
 		if status != 0 || strings.Contains(output, "not found") {
 			return preload{why: "has an image whose C library does not fit this machine's libfaketime" + fix}, nil
 		}
-		p.libraries = ours
+	}
+	// libfaketime 0.9.10 shifts the deadlines of these functions even if they are monotonic, so that a sleep may last as
+	// long as the skew.
+	if err := hideSymbols(p.library, "clock_nanosleep", "timer_settime", "timerfd_settime"); err != nil {
+		return preload{why: fmt.Sprintf("has a libfaketime that lab cannot read (%v)", err)}, nil
 	}
 	// A shared jemalloc and libfaketime call each other while they initialize, and deadlock. With glibc before jemalloc,
 	// programs use glibc's allocator.
-	if find(arch.libraryPaths("libjemalloc.so.2")...) != "" && find(arch.loader) != "" {
+	if glibc && find(arch.libraryPaths("libjemalloc.so.2")...) != "" {
 		p.libraries += " libc.so.6"
 	}
 	return p, nil
+}
+
+// maxLibrary is the largest libfaketime that is copied from an image, in bytes.
+const maxLibrary = 8 << 20
+
+// readFile returns the start of a file in a container, up to maxLibrary bytes.
+func (e *engine) readFile(ctx context.Context, container, path string) ([]byte, error) {
+	copied, err := e.api.CopyFromContainer(ctx, container, client.CopyFromContainerOptions{SourcePath: path})
+	if err != nil {
+		return nil, err
+	}
+	defer copied.Content.Close()
+	files := tar.NewReader(copied.Content)
+	if _, err := files.Next(); err != nil {
+		return nil, err
+	}
+	return io.ReadAll(io.LimitReader(files, maxLibrary))
+}
+
+// hideSymbols changes a 64-bit shared library so that the loader takes these functions from the next library.
+func hideSymbols(library []byte, names ...string) error {
+	f, err := elf.NewFile(bytes.NewReader(library))
+	if err != nil {
+		return err
+	}
+	symbols, err := f.DynamicSymbols()
+	if err != nil {
+		return err
+	}
+	table := f.SectionByType(elf.SHT_DYNSYM)
+	if f.Class != elf.ELFCLASS64 || table.Offset+uint64(len(symbols)+1)*elf.Sym64Size > uint64(len(library)) {
+		return errors.New("it is not a 64-bit library")
+	}
+	for i, symbol := range symbols { // the table's first entry is not among them
+		if slices.Contains(names, symbol.Name) {
+			entry := library[table.Offset+uint64(i+1)*elf.Sym64Size:]
+			clear(entry[6:16]) // without a section and an address, the symbol is undefined
+		}
+	}
+	return nil
 }
 
 // createProbe creates a short-lived container without a network.

@@ -32,7 +32,7 @@ const driftStep = 250 * time.Millisecond
 // A clockRequest creates the clock folder, or sets the skew.
 type clockRequest struct {
 	Create  bool   `json:"create,omitempty"`
-	Library []byte `json:"library,omitempty"` // libfaketime, if lab's machine has it
+	Library []byte `json:"library,omitempty"` // libfaketime
 
 	Offset   time.Duration `json:"offset_ns,omitempty"`
 	DriftPPM int           `json:"drift_ppm,omitempty"`
@@ -63,11 +63,8 @@ func (c *clockFiles) serve(r clockRequest) (seen bool, err error) {
 	return seen, c.write()
 }
 
-// create creates the clock folder, unless it exists.
+// create creates the clock folder, or resets all of it but the offset. The service must not be running.
 func (c *clockFiles) create(library []byte) (err error) {
-	if c.opened != nil {
-		return nil
-	}
 	// glibc's sem_t: the value 1, and the mark of a semaphore that processes share.
 	semaphore := binary.NativeEndian.AppendUint32(binary.NativeEndian.AppendUint64(nil, 1), 128)
 	err = errors.Join(
@@ -76,7 +73,7 @@ func (c *clockFiles) create(library []byte) (err error) {
 		os.WriteFile(filepath.Join(c.dir, sharedName), make([]byte, 4096), 0o666),
 		os.WriteFile(filepath.Join(c.dir, semaphoreName), append(semaphore, make([]byte, 20)...), 0o666),
 	)
-	if err != nil {
+	if err != nil || c.opened != nil {
 		return err
 	}
 	if c.opened, err = watchOpens(c.dir, offsetFile); err == nil {
