@@ -2,6 +2,7 @@ package cmd
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -83,7 +84,7 @@ func inStandinProject(t *testing.T, inBrief bool, image docker.Recipe, files map
 	}
 	t.Chdir(t.TempDir())
 	for name, text := range files {
-		if err := os.WriteFile(name, text, 0o666); err != nil {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o777), os.WriteFile(name, text, 0o666)); err != nil {
 			t.Fatal(err)
 		}
 	}
