@@ -137,7 +137,8 @@ func awaited(project *types.Project, name, condition string) bool {
 }
 
 // launchCompose creates a cluster and calls start. If start fails, it removes everything.
-func launchCompose(ctx context.Context, spec nodes.Spec, services []*service, start func(context.Context, *Compose) error) (*Compose, error) {
+func launchCompose(ctx context.Context, spec nodes.Spec, services []*service,
+	start func(context.Context, *Compose) error) (*Compose, error) {
 	if len(services) == 0 {
 		return nil, errors.New("docker: there are no services")
 	}
@@ -192,8 +193,12 @@ func (c *Compose) startProject(ctx context.Context) error {
 	c.progress("creating the containers")
 	// The engine must not give a static address to another container first.
 	for _, static := range []bool{true, false} {
-		group := slices.DeleteFunc(slices.Clone(c.services), func(s *service) bool { return s.hasStaticAddress() != static })
-		err := firstError(ctx, group, func(ctx context.Context, s *service) error { return c.startSidecar(ctx, s, storages) })
+		group := slices.DeleteFunc(slices.Clone(c.services), func(s *service) bool {
+			return s.hasStaticAddress() != static
+		})
+		err := firstError(ctx, group, func(ctx context.Context, s *service) error {
+			return c.startSidecar(ctx, s, storages)
+		})
 		if err != nil {
 			return err
 		}

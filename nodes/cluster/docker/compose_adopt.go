@@ -88,7 +88,9 @@ func (c *Compose) join(ctx context.Context, s *service) error {
 	defer c.mu.Unlock()
 	for _, other := range c.services { // the engine may have reused the address of a container that is down
 		other.place.addresses = maps.Clone(other.place.addresses)
-		maps.DeleteFunc(other.place.addresses, func(network string, a netip.Addr) bool { return place.addresses[network] == a })
+		maps.DeleteFunc(other.place.addresses, func(network string, a netip.Addr) bool {
+			return place.addresses[network] == a
+		})
 	}
 	s.place, s.sidecar = place, sidecar
 	return nil

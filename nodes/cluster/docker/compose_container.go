@@ -92,7 +92,8 @@ func (s *service) resources() container.Resources {
 	}
 	for _, d := range from.Devices {
 		r.Devices = append(r.Devices, container.DeviceMapping{
-			PathOnHost: d.Source, PathInContainer: cmp.Or(d.Target, d.Source), CgroupPermissions: cmp.Or(d.Permissions, "rwm"),
+			PathOnHost: d.Source, PathInContainer: cmp.Or(d.Target, d.Source),
+			CgroupPermissions: cmp.Or(d.Permissions, "rwm"),
 		})
 	}
 	return r

@@ -69,17 +69,26 @@ func (c *Compose) Boot(ctx context.Context, id nodes.ID) error { return c.BootAl
 
 // BootAll boots services concurrently.
 func (c *Compose) BootAll(_ context.Context, ids []nodes.ID) error {
-	return c.operate("boot", ids, c.launch)
+	return c.operate("boot", ids, func(ctx context.Context, s *service) error {
+		c.mu.Lock()
+		s.restarts, s.crashes = 0, 0 // as after docker start, the restart policy applies afresh
+		c.mu.Unlock()
+		return c.launch(ctx, s)
+	})
 }
 
 // Pause freezes all processes of a service. It does nothing to a service that is down.
 func (c *Compose) Pause(_ context.Context, id nodes.ID) error {
-	return c.operate("pause", []nodes.ID{id}, func(ctx context.Context, s *service) error { return c.setPaused(ctx, s, true) })
+	return c.operate("pause", []nodes.ID{id}, func(ctx context.Context, s *service) error {
+		return c.setPaused(ctx, s, true)
+	})
 }
 
 // Resume ends a pause.
 func (c *Compose) Resume(_ context.Context, id nodes.ID) error {
-	return c.operate("resume", []nodes.ID{id}, func(ctx context.Context, s *service) error { return c.setPaused(ctx, s, false) })
+	return c.operate("resume", []nodes.ID{id}, func(ctx context.Context, s *service) error {
+		return c.setPaused(ctx, s, false)
+	})
 }
 
 // setPaused pauses or resumes a service. The caller holds s.operation.
@@ -291,7 +300,8 @@ func (c *Compose) Refuses(links []nodes.Link, q nodes.Quality) string {
 
 // Degrade cuts or slows links, or makes them lose packets, until heal is called. Faults of one link add up. heal returns
 // when packets pass again. Faults of links with clients apply only to CarryRequest and CarryReply.
-func (c *Compose) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality) (heal func(context.Context) error, err error) {
+func (c *Compose) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality) (
+	heal func(context.Context) error, err error) {
 	if err := checkQuality(q); err != nil {
 		return nil, err
 	}

@@ -225,7 +225,9 @@ func buildContext(config *types.BuildConfig) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read .dockerignore: %w", err)
 	}
-	files, err := archive.TarWithOptions(dir, &archive.TarOptions{ExcludePatterns: excluded, ChownOpts: &archive.ChownOpts{}})
+	files, err := archive.TarWithOptions(dir, &archive.TarOptions{
+		ExcludePatterns: excluded, ChownOpts: &archive.ChownOpts{},
+	})
 	if err != nil {
 		return nil, fmt.Errorf("read the build context: %w", err)
 	}

@@ -256,7 +256,9 @@ func (d *serviceDisk) restore() error {
 		return err
 	}
 	defer saved.Close()
-	return d.reset(func(dir string) error { return archive.Unpack(saved, dir, &archive.TarOptions{BestEffortXattrs: true}) })
+	return d.reset(func(dir string) error {
+		return archive.Unpack(saved, dir, &archive.TarOptions{BestEffortXattrs: true})
+	})
 }
 
 // listeningPorts returns the TCP ports that have a listener in this network namespace.

@@ -162,7 +162,9 @@ func (c *Compose) joinNetworks(s *service, o *client.ContainerCreateOptions) (ma
 			continue
 		}
 		o.HostConfig.NetworkMode = container.NetworkMode(name)
-		o.NetworkingConfig = &network.NetworkingConfig{EndpointsConfig: map[string]*network.EndpointSettings{name: endpoint}}
+		o.NetworkingConfig = &network.NetworkingConfig{
+			EndpointsConfig: map[string]*network.EndpointSettings{name: endpoint},
+		}
 	}
 	if s.config.NetworkMode != "" {
 		return nil, nil

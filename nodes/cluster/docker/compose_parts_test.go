@@ -68,7 +68,11 @@ func TestOnlyAServersOwnVolumesLosePowerAndUserDataIsNeverWritable(t *testing.T)
 		t.Error("the reader of a folder does not see the writer's copy")
 	}
 	for _, mounted := range slices.Concat(a.attachments, b.attachments) {
-		if st := mounted.storage; st == nil && !mounted.mount.ReadOnly || st != nil && st.source != nil && !st.source.ReadOnly {
+		original := &mounted.mount
+		if mounted.storage != nil {
+			original = mounted.storage.source
+		}
+		if original != nil && !original.ReadOnly {
 			t.Errorf("the user's data at %s is writable", mounted.mount.Target)
 		}
 	}
@@ -112,7 +116,8 @@ func TestRestartPoliciesApplyAsInDocker(t *testing.T) {
 		want          bool
 	}{
 		{"", 1, 0, false}, {"no", 1, 0, false}, {"always", 0, 99, true}, {"unless-stopped", 0, 0, true},
-		{"on-failure", 0, 0, false}, {"on-failure", 1, 99, true}, {"on-failure:2", 1, 1, true}, {"on-failure:2", 1, 2, false},
+		{"on-failure", 0, 0, false}, {"on-failure", 1, 99, true},
+		{"on-failure:2", 1, 1, true}, {"on-failure:2", 1, 2, false},
 	} {
 		if got := restarts(c.policy, c.status, c.count); got != c.want {
 			t.Errorf("%+v: got %v", c, got)

@@ -103,7 +103,8 @@ func (c *Compose) startSidecar(ctx context.Context, s *service, storages []*stor
 }
 
 // startProjectSidecar makes one attempt to start a sidecar, with or without powerfs.
-func (c *Compose) startProjectSidecar(ctx context.Context, s *service, disk string, owned []*storage, power bool) (*sidecarConn, error) {
+func (c *Compose) startProjectSidecar(ctx context.Context, s *service, disk string, owned []*storage,
+	power bool) (*sidecarConn, error) {
 	o := c.sidecarOptions(s)
 	o.Name = c.run + "-net-" + string(s.id)
 	if power {

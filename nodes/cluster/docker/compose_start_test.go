@@ -99,6 +99,25 @@ services:
 	}
 }
 
+func TestComposeWithStaticAddressesWaitsForItsSubnet(t *testing.T) {
+	needShell(t, false)
+	const text = `
+services: {a: {<<: *idle, networks: {default: {ipv4_address: 10.213.9.5}}}}
+networks: {default: {ipam: {config: [{subnet: 10.213.9.0/24}]}}}
+`
+	first, err := docker.StartCompose(t.Context(), nodes.Spec{}, loadProject(t, t.TempDir(), text), docker.ComposeOptions{})
+	must(t, err)
+	defer first.Close()
+	second := up(t, t.TempDir(), text, docker.ComposeOptions{Progress: func(step string) {
+		if strings.Contains(step, "release subnet 10.213.9.0/24") {
+			first.Close()
+		}
+	}})
+	if got := second.Hosts()["a"].String(); got != "10.213.9.5" {
+		t.Errorf("a has the address %s", got)
+	}
+}
+
 // mockRegistry serves an image with busybox as the repository "app", to the user "ann" with the password "secret".
 func mockRegistry(t *testing.T) (host string) {
 	t.Helper()
@@ -122,7 +141,8 @@ func mockRegistry(t *testing.T) (host string) {
 	}
 	config := fmt.Appendf(nil, `{"architecture":%q,"os":"linux","config":{"Cmd":["/busybox","sleep","3600"]},`+
 		`"rootfs":{"type":"layers","diff_ids":["sha256:%x"]}}`, runtime.GOARCH, sha256.Sum256(layer.Bytes()))
-	manifest := fmt.Appendf(nil, `{"schemaVersion":2,"mediaType":"%sdistribution.manifest.v2+json","config":%s,"layers":[%s]}`,
+	manifest := fmt.Appendf(nil,
+		`{"schemaVersion":2,"mediaType":"%sdistribution.manifest.v2+json","config":%s,"layers":[%s]}`,
 		media, describe("container.image.v1+json", config), describe("image.rootfs.diff.tar.gzip", zipped.Bytes()))
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Docker-Distribution-API-Version", "registry/2.0")
@@ -179,7 +199,8 @@ func TestComposeStartThatIsInterruptedLeavesNothing(t *testing.T) {
 			project := loadProject(t, t.TempDir(), text)
 			go func() {
 				defer close(reached)
-				_, err := docker.StartCompose(ctx, nodes.Spec{}, project, docker.ComposeOptions{Progress: func(s string) { reached <- s }})
+				options := docker.ComposeOptions{Progress: func(s string) { reached <- s }}
+				_, err := docker.StartCompose(ctx, nodes.Spec{}, project, options)
 				ended <- err
 			}()
 			for s := range reached {

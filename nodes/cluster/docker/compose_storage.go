@@ -87,7 +87,8 @@ func (c *Compose) planStorage(ctx context.Context) ([]*storage, error) {
 			}
 			name := cmp.Or(named.Name, v.Source)
 			if _, err := c.engine.api.VolumeInspect(ctx, name, client.VolumeInspectOptions{}); errdefs.IsNotFound(err) {
-				return nil, s.startError("needs the external volume %s, which does not exist: run docker volume create %[1]s", name)
+				return nil, s.startError("needs the external volume %s, which does not exist: "+
+					"run docker volume create %[1]s", name)
 			} else if err != nil {
 				return nil, fmt.Errorf("docker: look for volume %s: %w", name, err)
 			}
@@ -229,7 +230,8 @@ func holdsData(source string, info fs.FileInfo) bool {
 }
 
 // attachFile adds a config or a secret. A relative target is below folder.
-func (p *storagePlan) attachFile(s *service, ref types.FileReferenceConfig, from types.FileObjectConfig, folder string) error {
+func (p *storagePlan) attachFile(s *service, ref types.FileReferenceConfig, from types.FileObjectConfig,
+	folder string) error {
 	target := mount.Mount{Target: cmp.Or(ref.Target, ref.Source), ReadOnly: true}
 	if !path.IsAbs(target.Target) {
 		target.Target = path.Join(folder, target.Target)

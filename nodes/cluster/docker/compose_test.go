@@ -149,7 +149,8 @@ func checkNothingLeft(t *testing.T) {
 func (s *stack) sh(id nodes.ID, script string) (output string, status int) {
 	s.t.Helper()
 	var out strings.Builder
-	status, err := s.Exec(s.t.Context(), id, docker.Command{Args: []string{"sh", "-ec", script}, Stdout: &out, Stderr: &out})
+	command := docker.Command{Args: []string{"sh", "-ec", script}, Stdout: &out, Stderr: &out}
+	status, err := s.Exec(s.t.Context(), id, command)
 	must(s.t, err)
 	return strings.Join(strings.Fields(out.String()), " "), status
 }
@@ -218,7 +219,8 @@ networks: {front: {}, back: {}}
 	s.awaitReach("a", "beta")
 
 	must(t, s.Pause(ctx, "b"))
-	if _, err := s.Exec(ctx, "b", docker.Command{Args: []string{"true"}}); s.reaches("a", "b") || !errors.Is(err, docker.ErrNotRunning) {
+	_, err = s.Exec(ctx, "b", docker.Command{Args: []string{"true"}})
+	if s.reaches("a", "b") || !errors.Is(err, docker.ErrNotRunning) {
 		t.Errorf("b answers during its pause, or a command returns %v", err)
 	}
 	must(t, s.Resume(ctx, "b"))
@@ -229,7 +231,8 @@ networks: {front: {}, back: {}}
 		s.Exec(ctx, id, docker.Command{Args: []string{"sh", "-c", "echo dying >/proc/1/fd/1; kill 1"}})
 	}
 	s.until("both exit, and a restarts", func() bool { return len(s.exits) == 2 && s.Running("a") })
-	if exit := s.exits[0]; exit.Status != 143 || !slices.Contains(exit.Log, "dying") || !slices.Contains(s.log, "b: dying") {
+	exit := s.exits[0]
+	if exit.Status != 143 || !slices.Contains(exit.Log, "dying") || !slices.Contains(s.log, "b: dying") {
 		t.Errorf("the event is %+v", exit)
 	}
 	must(t, s.Pause(ctx, "a"))
@@ -309,7 +312,10 @@ func TestComposeSettingsReachTheContainer(t *testing.T) {
 	dir := t.TempDir()
 	docker.WriteFiles(t, dir, map[string]string{"password": "open", "ro/file": "fixed"})
 	external := fmt.Sprint("compose-test-", os.Getpid())
-	dockerCLI(t, "run", "--rm", "--network=none", "-v", external+":/v", shellImage, "sh", "-c", "echo theirs >/v/f; chmod 666 /v/f")
+	inExternal := func(script string) string {
+		return dockerCLI(t, "run", "--rm", "--network=none", "-v", external+":/v", shellImage, "sh", "-c", script)
+	}
+	inExternal("echo theirs >/v/f; chmod 666 /v/f")
 	t.Cleanup(func() { dockerCLI(t, "volume", "rm", external) })
 	s := up(t, dir, `
 services:
@@ -341,15 +347,17 @@ secrets: {password: {file: ./password}, token: {environment: TOKEN}}
 volumes: {theirs: {external: true, name: `+external+`}}
 networks: {fixed: {internal: true, ipam: {config: [{subnet: 10.213.7.0/24}]}}}
 `, docker.ComposeOptions{})
-	s.want("a", "ls /scratch; id -u; pwd; echo $GREETING; grep elsewhere /etc/hosts", "ready 1234 /etc hello 127.0.0.9 elsewhere")
-	s.want("a", "cat /proc/sys/net/core/somaxconn /proc/sys/kernel/shmmni; grep CapBnd /proc/1/status; grep 'open files' /proc/1/limits",
-		"777 555 CapBnd: 0000000000000001 Max open files 300 400 files")
-	s.want("a", "df -k --output=size /dev/shm; cat /sys/fs/cgroup/memory.max 2>/dev/null || cat /sys/fs/cgroup/memory/memory.limit_in_bytes",
-		"1K-blocks 3072 209715200")
-	s.want("a", "cat /etc/inline /run/secrets/password /run/secrets/token /ro/file; grep -cE ' (/|/ro) [^ ]+ ro,' /proc/mounts",
-		"writtenopenhushfixed2")
+	s.want("a", "ls /scratch; id -u; pwd; echo $GREETING; grep elsewhere /etc/hosts",
+		"ready 1234 /etc hello 127.0.0.9 elsewhere")
+	s.want("a", "cat /proc/sys/net/core/somaxconn /proc/sys/kernel/shmmni", "777 555")
+	s.want("a", "grep CapBnd /proc/1/status; grep 'open files' /proc/1/limits",
+		"CapBnd: 0000000000000001 Max open files 300 400 files")
+	s.want("a", "df -k --output=size /dev/shm", "1K-blocks 3072")
+	s.want("a", "cd /sys/fs/cgroup; cat memory.max 2>/dev/null || cat memory/memory.limit_in_bytes", "209715200")
+	s.want("a", "cat /etc/inline /run/secrets/password /run/secrets/token /ro/file", "writtenopenhushfixed")
+	s.want("a", "grep -cE ' (/|/ro) [^ ]+ ro,' /proc/mounts", "2")
 	s.want("a", "cat /theirs/f; echo ours >/theirs/f", "theirs")
-	if got := dockerCLI(t, "run", "--rm", "--network=none", "-v", external+":/v", shellImage, "cat", "/v/f"); got != "theirs" {
+	if got := inExternal("cat /v/f"); got != "theirs" {
 		t.Errorf("the external volume now has %q", got)
 	}
 	if got := s.Hosts()["a"].String(); got != "10.213.7.2" {
@@ -376,7 +384,8 @@ networks: {default: {name: same, ipam: {config: [{subnet: 10.213.8.0/24}]}}}
 	s := up(t, t.TempDir(), text, docker.ComposeOptions{})
 	other := &stack{t: t}
 	var err error
-	other.Compose, err = docker.StartCompose(t.Context(), nodes.Spec{}, loadProject(t, t.TempDir(), text), docker.ComposeOptions{})
+	project := loadProject(t, t.TempDir(), text)
+	other.Compose, err = docker.StartCompose(t.Context(), nodes.Spec{}, project, docker.ComposeOptions{})
 	must(t, err)
 	defer other.Close()
 	s.want("a", "touch /data/mine", "")
@@ -439,7 +448,8 @@ func TestComposeVolumesServeTheFileCallsOfDatabases(t *testing.T) {
 	if why := s.NoPower(); why != "" {
 		t.Skipf("*** SKIPPED, POWER LOSS OF VOLUMES: %s", why)
 	}
-	s.want("a", "chown 999 .; chmod 700 .; setpriv --reuid=999 --regid=999 --clear-groups python3 -c '"+fileCalls+"'", "locked 7")
+	s.want("a", "chown 999 .; chmod 700 .", "")
+	s.want("a", "setpriv --reuid=999 --regid=999 --clear-groups python3 -c '"+fileCalls+"'", "locked 7")
 	must(t, s.PowerLoss(ctx, []nodes.ID{"a"}))
 	must(t, s.Boot(ctx, "a"))
 	s.want("a", "stat -c '%u %a' .; stat -c '%u %a %s %h' log; head -c 6 link", "999 700 999 600 8192 2 mapped")
@@ -448,7 +458,8 @@ func TestComposeVolumesServeTheFileCallsOfDatabases(t *testing.T) {
 func TestComposeWorksWithoutFUSEExceptForDiskFaults(t *testing.T) {
 	needShell(t, false)
 	ctx := t.Context()
-	s := up(t, t.TempDir(), `services: {a: {<<: *idle, volumes: ["/data"]}, b: {<<: *idle, network_mode: host}}`, docker.WithoutFUSE())
+	s := up(t, t.TempDir(), `services: {a: {<<: *idle, volumes: ["/data"]}, b: {<<: *idle, network_mode: host}}`,
+		docker.WithoutFUSE())
 	if err := s.PowerLoss(ctx, []nodes.ID{"a"}); err == nil || !strings.Contains(s.Spoils(nodes.Full), "FUSE") {
 		t.Errorf("power loss returns %v, and disk faults are refused with %q", err, s.Spoils(nodes.Full))
 	}
@@ -497,7 +508,8 @@ func TestComposeAdoptsContainersAndLeavesThemHealed(t *testing.T) {
 	ctx := t.Context()
 	containers := map[nodes.ID]string{}
 	for _, id := range []nodes.ID{"a", "b"} {
-		containers[id] = dockerCLI(t, "run", "-d", "-p", "127.0.0.1::7010", shellImage, "busybox", "httpd", "-f", "-p", "7010", "-h", "/etc")
+		containers[id] = dockerCLI(t, "run", "-d", "-p", "127.0.0.1::7010", shellImage,
+			"busybox", "httpd", "-f", "-p", "7010", "-h", "/etc")
 		t.Cleanup(func() { dockerCLI(t, "rm", "-f", containers[id]) })
 	}
 	s := &stack{t: t}
@@ -523,7 +535,8 @@ func TestComposeAdoptsContainersAndLeavesThemHealed(t *testing.T) {
 	must(t, s.Kill(ctx, "a"))
 	must(t, s.Close())
 	checkNothingLeft(t)
-	dockerCLI(t, "exec", containers["a"], "timeout", "60", "busybox", "wget", "-qO", "/dev/null", "http://"+b+":7010/hostname")
+	dockerCLI(t, "exec", containers["a"], "timeout", "60",
+		"busybox", "wget", "-qO", "/dev/null", "http://"+b+":7010/hostname")
 }
 
 // BenchmarkComposeOverhead reports how much longer lab takes to start and remove a project than docker-compose does.
@@ -555,7 +568,8 @@ services:
 		lab += time.Since(began)
 		began = time.Now()
 		for _, args := range [][]string{{"up", "--detach"}, {"down", "--volumes"}} {
-			args = append([]string{"-f", filepath.Join(dir, "compose.yaml"), "-p", fmt.Sprint("bench", os.Getpid())}, args...)
+			name := fmt.Sprint("bench", os.Getpid())
+			args = append([]string{"-f", filepath.Join(dir, "compose.yaml"), "-p", name}, args...)
 			if out, err := exec.Command("docker-compose", args...).CombinedOutput(); err != nil {
 				b.Errorf("%v: %s", err, out)
 			}

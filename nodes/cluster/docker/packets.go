@@ -59,7 +59,8 @@ func sortedLinks(sum map[nodes.Link]nodes.Quality) []nodes.Link {
 }
 
 // packetRules returns, for each peer, the request that replaces all rules of its sidecar.
-func packetRules(sum map[nodes.Link]nodes.Quality, peers map[nodes.ID]peer, can holder.Abilities) map[nodes.ID]holder.Request {
+func packetRules(sum map[nodes.Link]nodes.Quality, peers map[nodes.ID]peer,
+	can holder.Abilities) map[nodes.ID]holder.Request {
 	in, out := map[nodes.ID][]holder.Link{}, map[nodes.ID][]holder.Out{}
 	for _, l := range sortedLinks(sum) {
 		q := sum[l]
@@ -87,7 +88,8 @@ func packetRules(sum map[nodes.Link]nodes.Quality, peers map[nodes.ID]peer, can 
 }
 
 // prove sends probes over links and returns an error if a probe does not arrive. It skips peers without a common network.
-func prove(ctx context.Context, peers map[nodes.ID]peer, links []nodes.Link, number uint64, sum map[nodes.Link]nodes.Quality) error {
+func prove(ctx context.Context, peers map[nodes.ID]peer, links []nodes.Link, number uint64,
+	sum map[nodes.Link]nodes.Quality) error {
 	send, hear := map[nodes.ID][]netip.Addr{}, map[nodes.ID][]netip.Addr{}
 	owners := map[netip.Addr]nodes.ID{}
 	timeout := proofPatience
@@ -102,12 +104,14 @@ func prove(ctx context.Context, peers map[nodes.ID]peer, links []nodes.Link, num
 	}
 	senders := slices.Sorted(maps.Keys(send))
 	err := together(senders, func(id nodes.ID) error {
-		_, err := peers[id].sidecar.Do(ctx, holder.Request{Probe: &holder.Probe{To: send[id], Number: number, For: timeout}})
+		probe := holder.Probe{To: send[id], Number: number, For: timeout}
+		_, err := peers[id].sidecar.Do(ctx, holder.Request{Probe: &probe})
 		return err
 	})
 	if err == nil {
 		err = together(slices.Sorted(maps.Keys(hear)), func(id nodes.ID) error {
-			a, err := peers[id].sidecar.Do(ctx, holder.Request{Heard: &holder.Expect{From: hear[id], Number: number, Wait: timeout}})
+			expect := holder.Expect{From: hear[id], Number: number, Wait: timeout}
+			a, err := peers[id].sidecar.Do(ctx, holder.Request{Heard: &expect})
 			if err == nil && len(a.Missing) > 0 {
 				return fmt.Errorf("nothing passes from %s to %s, though the link is healed", owners[a.Missing[0]], id)
 			}

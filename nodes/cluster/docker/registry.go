@@ -44,7 +44,8 @@ func (e *engine) pull(ctx context.Context, ref, platform string) error {
 }
 
 // runBuild builds an image from an archive, writes the builder's output to log, and returns the image's id.
-func (e *engine) runBuild(ctx context.Context, files io.Reader, log io.Writer, options client.ImageBuildOptions) (string, error) {
+func (e *engine) runBuild(ctx context.Context, files io.Reader, log io.Writer,
+	options client.ImageBuildOptions) (string, error) {
 	options.Remove, options.ForceRemove = true, true // also the containers of a build that fails or is interrupted
 	result, err := e.api.ImageBuild(ctx, files, options)
 	if err != nil {
@@ -99,7 +100,8 @@ func dockerConfig() (config dockercfg.Config) {
 func credentials(config dockercfg.Config, host string) (auth registry.AuthConfig, found bool) {
 	host = dockercfg.ResolveRegistryHost(host)
 	for key := range config.AuthConfigs { // old versions of docker login store a URL
-		if name, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(key, "https://"), "http://"), "/"); name == host {
+		address := strings.TrimPrefix(strings.TrimPrefix(key, "https://"), "http://")
+		if name, _, _ := strings.Cut(address, "/"); name == host {
 			host = key
 		}
 	}
@@ -114,7 +116,8 @@ func credentials(config dockercfg.Config, host string) (auth registry.AuthConfig
 func allCredentials() map[string]registry.AuthConfig {
 	config := dockerConfig()
 	all := map[string]registry.AuthConfig{}
-	for _, host := range slices.AppendSeq(slices.Collect(maps.Keys(config.AuthConfigs)), maps.Keys(config.CredentialHelpers)) {
+	hosts := slices.Collect(maps.Keys(config.AuthConfigs))
+	for _, host := range slices.AppendSeq(hosts, maps.Keys(config.CredentialHelpers)) {
 		if auth, found := credentials(config, host); found {
 			all[host] = auth
 		}
