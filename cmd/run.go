@@ -3,7 +3,6 @@ package cmd
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -120,7 +119,7 @@ func (a *app) labToRun(c *cobra.Command, args []string, f *runFlags) (labs.Lab, 
 	if err != nil {
 		return lab, err
 	}
-	if found, _ := filepath.Glob(filepath.Join(lab.Name, "*compose.y*ml")); len(found) > 0 {
+	if slices.Contains(composeFolders(), lab.Name) {
 		fmt.Fprintf(a.err, "lab: %s is a built-in lab; to run the folder, write ./%[1]s\n", lab.Name)
 	}
 	f.args = args[1:]

@@ -63,7 +63,7 @@ var notForCompose = []struct{ flag, why string }{
 	{"workers", "workers do not have your files; split the seeds with --part, and add them up with lab summary"},
 }
 
-// isCompose reports whether the first argument of lab run is a path. The name of a lab is never a path.
+// isCompose reports whether the first argument of lab run is a path, even a mistyped one. The name of a lab is not.
 func (a *app) isCompose(word string) bool {
 	if slices.Contains(a.labNames(), word) {
 		return false
@@ -71,7 +71,19 @@ func (a *app) isCompose(word string) bool {
 	if _, err := os.Stat(word); err == nil {
 		return true
 	}
-	return strings.ContainsAny(word, "./"+string(filepath.Separator))
+	if strings.ContainsAny(word, "./"+string(filepath.Separator)) {
+		return true
+	}
+	return nearest(word, a.labNames()) == "" && nearest(word, append(composeFolders(), "compose", "docker-compose")) != ""
+}
+
+// composeFolders returns the folders in the current directory that have a compose file.
+func composeFolders() (folders []string) {
+	files, _ := filepath.Glob("*/*compose.y*ml")
+	for _, path := range files {
+		folders = append(folders, filepath.Dir(path))
+	}
+	return folders
 }
 
 // composeLab checks the flags of a run of compose files, loads the files, and returns their lab.

@@ -147,6 +147,7 @@ func TestMistakesInTheRunOfAComposeFileAreNamed(t *testing.T) {
 	for args, want := range map[string]string{
 		"compse.yaml":               "compse.yaml",
 		"app/missing":               "app/missing",
+		"apq":                       "apq: no such file",
 		"empty":                     "empty",
 		"bare.yaml":                 "no workload is named",
 		"app --nodes 5":             "--nodes does not apply to a compose file",

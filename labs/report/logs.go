@@ -23,6 +23,7 @@ const (
 	maxLogLines   = 240             // of all services together
 	minLogLines   = 10              // of each service, however many there are
 	maxLogWidth   = 400             // runes of one line
+	leadRows      = 4               // rows before the failure that are not folded
 	maxLogOps     = 6               // operations that are shown among the lines
 	maxRepeats    = 5               // lines of one shape, from a service that has more lines than its share
 	maxEventLines = 100
@@ -37,6 +38,7 @@ type warning interface{ Warning() string }
 // A logView is the log lines of all services in the order of time, with the faults, events and operations among them.
 type logView struct {
 	Title   string
+	Earlier []logRow // the rows that lead up to the failure; the page folds them
 	Rows    []logRow
 	Omitted int      // lines in the same period that are not shown
 	Files   []string // the services that have a log
@@ -217,6 +219,10 @@ func newLogView(r *labs.Run) *logView {
 	}
 	slices.SortStableFunc(v.Rows, func(a, b logRow) int { return cmp.Compare(a.at, b.at) })
 	v.markGaps(near)
+	start := slices.MinFunc(periods, func(a, b period) int { return cmp.Compare(a.from, b.from) }).from
+	if first := slices.IndexFunc(v.Rows, func(l logRow) bool { return l.at >= start }); first > 2*leadRows {
+		v.Earlier, v.Rows = v.Rows[:first-leadRows], v.Rows[first-leadRows:]
+	}
 	return v
 }
 
