@@ -178,6 +178,9 @@ func (r *regression) options(a *app, name string, some map[string]string) (lab l
 	f = *flags
 	if f.compose.system = r.system; r.system != nil {
 		f.on = composePlace.name
+		if !c.Flags().Changed("time") {
+			f.time = defaultTime(lab)
+		}
 	}
 	f.settle(c)
 	if o, err = f.options(c, lab); err != nil {

@@ -63,9 +63,9 @@ var notForCompose = []struct{ flag, why string }{
 	{"workers", "workers do not have your files; split the seeds with --part, and add them up with lab summary"},
 }
 
-// isCompose reports whether the first argument of lab run is a path, even a mistyped one. The name of a lab is not.
+// isCompose reports whether the first argument of lab run is a path, even a mistyped one. A lab's name or a URL is not.
 func (a *app) isCompose(word string) bool {
-	if slices.Contains(a.labNames(), word) {
+	if slices.Contains(a.labNames(), word) || strings.Contains(word, "://") {
 		return false
 	}
 	if _, err := os.Stat(word); err == nil {

@@ -25,7 +25,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// These tests need no Docker: the simulator stands in for the containers and the client.
+// Most of these tests need no Docker: the simulator stands in for the containers and the client.
 
 const shopFile = `name: shop
 services:
@@ -203,7 +203,7 @@ func TestAFailedComposeRunFitsOnAScreenAndItsCommandsWork(t *testing.T) {
 	wantAll(t, typeShop(t, Failed, "lab replay"), "the same faults", "durable=no")
 
 	shrunk := typeShop(t, Failed, lineAfter(t, out, "next:"))
-	wantAll(t, shrunk, "attempt 1:", " to 1, clients", "faults: kill")
+	wantAll(t, shrunk, "attempt 1:", " to 1, load from 40s", "faults: kill")
 	typeShop(t, Held, lineAfter(t, shrunk, "next:"))
 	typeShop(t, Failed, "lab regress regress")
 }
@@ -348,6 +348,15 @@ func TestAnInterruptDuringStartUpKeepsOnlyEarlierSeeds(t *testing.T) {
 	if saved, _ := filepath.Glob("store/*/*/run.json"); len(saved) > 0 {
 		t.Errorf("runs were saved: %v", saved)
 	}
+}
+
+func TestComposeCommandIsShrunkAndRunAsARegression(t *testing.T) {
+	inWebProject(t, false)
+	const script = `while fetch web:8080; do sleep 0.1; done; exit 3`
+	expectOutput(t, Failed, underKill(script), "--allow-host-access")
+	expectOutput(t, Failed, strings.Fields("shrink --attempts 1 --save regress/down --allow-host-access"), "the same violation")
+	expectOutput(t, Usage, []string{"regress", "regress"}, "--allow-host-access")
+	expectOutput(t, Failed, []string{"regress", "regress", "--allow-host-access"}, "exited with status 3")
 }
 
 func TestValuesOfSetMayHaveCommasAndQuotes(t *testing.T) {

@@ -146,8 +146,13 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 		return err
 	}
 	was, is := saved.Options, run.Options
-	note := fmt.Sprintf("shrunk in %s: faults from %d to %d, clients from %d to %d, load from %s to %s",
-		count(runs, "run"), len(saved.Schedule), len(run.Schedule), was.Clients, is.Clients, short(was.Time), short(is.Time))
+	note := fmt.Sprintf("shrunk in %s: faults from %d to %d", count(runs, "run"), len(saved.Schedule), len(run.Schedule))
+	if lab.Description == nil {
+		note += fmt.Sprintf(", clients from %d to %d", was.Clients, is.Clients)
+	}
+	if lab.Job == nil {
+		note += fmt.Sprintf(", load from %s to %s", short(was.Time), short(is.Time))
+	}
 	notes := []string{note}
 	switch left := run.Knobs(); {
 	case len(left) > 0:

@@ -44,9 +44,7 @@ func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, la
 		if smaller {
 			outcome = "the same violation"
 		}
-		system.progress.above(func() {
-			out.say(fmt.Sprintf("attempt %d: %s in %s: %s", runs, count(len(r.Schedule), "fault"), short(r.Options.Time), outcome))
-		})
+		system.progress.above(func() { out.say(fmt.Sprintf("attempt %d: %s: %s", runs, faultPhase(r), outcome)) })
 		system.progress.label(fmt.Sprint("attempt ", runs+1))
 	})
 	system.progress.clear()

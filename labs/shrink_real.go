@@ -27,7 +27,10 @@ const (
 // attempt had the most basic violation of run.
 func ShrinkReal(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Cluster, error), attempts int,
 	tried func(r *Run, smaller bool)) (*Run, error) {
-	s := realShrinker{shrinker{ctx: ctx, lab: lab, broken: run.broke(), tried: tried, limit: attempts}, run.Again(), nil}
+	s := realShrinker{
+		shrinker: shrinker{ctx: ctx, lab: lab, broken: run.broke(), tried: tried},
+		ground:   lab.ground(run.Topology, run.Options), best: run.Again(),
+	}
 	s.best.Start, s.best.Real, s.best.Tick = start, true, run.Options.Tick
 	original := s.best
 	s.limit = max(attempts-realTries, 1) // the last attempts are for the run as it was
@@ -51,6 +54,7 @@ func ShrinkReal(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (
 
 type realShrinker struct {
 	shrinker
+	ground nemesis.Ground
 	best   Options   // of the smallest run that had the violation
 	missed []Options // candidates that did not have it in all their tries
 }
@@ -62,7 +66,7 @@ func (s *realShrinker) try(o Options, seeds int) bool {
 			return a.String() == b.String()
 		})
 	}
-	if slices.ContainsFunc(s.missed, same) {
+	if slices.ContainsFunc(s.missed, same) || !s.valid(o) {
 		return false
 	}
 	for range seeds {
@@ -78,13 +82,25 @@ func (s *realShrinker) try(o Options, seeds int) bool {
 	return false
 }
 
-// with returns the best options with these faults, and without the idle time around them.
+// valid reports whether a candidate's faults can be injected. A node that lost its data, for example, needs time to rebuild.
+func (s *realShrinker) valid(o Options) bool {
+	return o.Plan.Linked(s.ground).Validate(s.ground, o.Time) == nil
+}
+
+// with returns the best options with these faults, and if possible without the idle time around them. The faults of a job
+// keep their times, because each must meet the same part of the job.
 func (s *realShrinker) with(faults nemesis.Schedule) Options {
 	o := s.best
 	o.Plan = append(nemesis.Schedule{}, faults...)
-	if s.lab.Job != nil { // the job sets the length of the run, and each fault must meet the same part of the job
-		return o
+	if short := compacted(o); s.lab.Job == nil && s.valid(short) {
+		return short
 	}
+	return o
+}
+
+// compacted returns the options with less idle time before, between and after the faults of their plan.
+func compacted(o Options) Options {
+	o.Plan = slices.Clone(o.Plan)
 	var end, saved time.Duration
 	for i := range o.Plan {
 		f, gap := &o.Plan[i], realGap
@@ -124,7 +140,7 @@ func (s *realShrinker) halve() bool {
 	} else {
 		faults := slices.Clone(o.Plan)
 		for i := range faults {
-			if f := &faults[i]; f.For >= 2*realMargin && f.Kind != "ops" && f.Kind != "membership" {
+			if f := &faults[i]; f.For >= 2*realMargin && f.Kind != nemesis.Custom { // its steps need their time
 				f.For = (f.For / 2).Round(100 * time.Millisecond)
 			}
 		}

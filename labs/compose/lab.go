@@ -21,7 +21,6 @@ const (
 
 	defaultRate = 100
 	warmUp      = 2 * time.Second
-	calmMargin  = 5 * time.Second // of the recovery phase, beyond the time that the system may take to recover
 )
 
 // Lab returns the lab that loads and judges the system. Its clusters come from [System.Start].
@@ -35,7 +34,7 @@ func (d description) lab(w workload.Workload) labs.Lab {
 		Topology: d.topology,
 		Defaults: labs.Defaults{
 			Clients: d.clients(), Rate: cmp.Or(d.Settings.Rate, defaultRate),
-			WarmUp: warmUp, Calm: d.Config.RecoverWithin + calmMargin,
+			WarmUp: warmUp, Calm: d.Config.RecoverWithin, // a workload raises it
 		},
 	}
 	if !d.FaultsOnly {
