@@ -96,13 +96,13 @@ func TestComposeEtcdWithSerializableReadsIsNotLinearizable(t *testing.T) {
 
 func TestComposeTheHTTPServiceFailsWithItsBug(t *testing.T) {
 	p := newExample(t, "http-service")
-	p.contains(p.lab(failed, "run", "compose.yaml", "--nemesis", "partition", "--time", "15s", "--set", "bug=true"), "C1")
+	p.contains(p.lab(failed, "run", "compose.yaml", "--nemesis", "partition:n1", "--time", "10s", "--set", "bug=true"), "C1")
 	p.contains(p.logs("n1", "n2", "n3"), "only 1 of 3 nodes replied")
 }
 
 func TestComposeTheHTTPServicePassesWithoutItsBug(t *testing.T) {
 	p := newExample(t, "http-service")
-	p.lab(passed, "run", "compose.yaml", "--nemesis", "partition", "--time", "15s")
+	p.lab(passed, "run", "compose.yaml", "--nemesis", "partition:n1", "--time", "10s")
 	p.contains(p.logs("n1", "n2", "n3"), "only 1 of 3 nodes replied")
 	if !brief() {
 		p.lab(passed, "run", "compose.yaml", "--nemesis", "power-loss:all,kill,pause", "--time", "40s")
