@@ -2,13 +2,15 @@
 # make quick        gofmt, go vet and the fast tests: run it after each change
 # make test         make lint, and the tests of the simulator, the designs and the checkers: run it before a commit
 # make lint         gofmt, go vet and staticcheck
+# make lint-python  mypy on the Python client helper and on labs/examples
 # make test-real    the tests that run nodes as processes in real time; keep the machine otherwise idle
 # make test-manual  every command of the manual, and the other end-to-end tests of the program
 # make install      put lab into PREFIX/bin (/usr/local; DESTDIR stands before it); make uninstall takes it away
 # make package      dist: an archive for each system, a .deb and the image
 # make docs         write the tables and outputs of README.md, docs and the labs' READMEs from the code
-# make test-docker  the same designs in real containers; skips loudly where no Docker engine answers
+# make test-docker  the same designs, and compose files, in real containers; skips loudly where no Docker engine answers
 # make test-docker-brief   as much of that as fits in CI
+# make test-examples       every verdict of labs/examples, and the cleanup after runs; needs the packages in .ci/run
 # make test-slow    100 runs of correct nodes that are slow, on a machine that is kept busy
 # make bench        the numbers of docs/benchmarks.md; BENCH=Kernel for some of them
 # make mutants      small mistakes in the nodes' code, made by a tool, and how many of them each lab catches. All take
@@ -29,7 +31,7 @@ COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+change
 build = go build -trimpath -buildvcs=false -o $1 ./cmd/lab && \
 	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd.commit=$(COMMIT) -X faultlab/cmd.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
 
-.PHONY: lab install uninstall package docs format-check lint quick test test-real test-manual test-slow test-docker test-docker-brief bench mutants cross clean $(CROSS)
+.PHONY: lab install uninstall package docs format-check lint lint-python quick test test-real test-manual test-slow test-docker test-docker-brief test-examples bench mutants cross clean $(CROSS)
 
 lab:
 	$(call build,lab)
@@ -58,6 +60,11 @@ MANY_SEEDS = OtherLoadsAccuseNobody|WhoeverDiesAtWhateverMoment
 # except lists the packages $1 without the packages $2.
 except = $(filter-out $(patsubst ./%,faultlab/%,$2),$(shell go list $1))
 TEST = go test -vet=off -timeout 10m
+# The tests named TestCompose... in these packages start compose files, with images made from Debian's packages.
+COMPOSE = ./cmd ./labs/compose/... ./nodes/cluster/docker
+# test-compose runs those tests with LAB_DOCKER=$1 and the arguments $2.
+test-compose = if docker info >/dev/null 2>&1; then LAB_DOCKER=$1 go test -vet=off -count=1 -run '^TestCompose' $2; \
+	else echo '*** SKIPPED, THE TESTS OF COMPOSE FILES: no Docker engine answers'; fi
 
 format-check:
 	@unformatted=$$(gofmt -l .); test -z "$$unformatted" || { echo "not formatted by gofmt:" $$unformatted; exit 1; }
@@ -65,6 +72,11 @@ format-check:
 lint: format-check
 	go vet ./...
 	go tool staticcheck ./...
+
+lint-python:
+	for file in labs/compose/internal/client/_helpers/lab.py labs/examples/*/*.py; do \
+		mypy --config-file labs/examples/mypy.ini --no-error-summary $$file || exit 1; \
+	done
 
 quick: format-check
 	go vet ./...
@@ -84,11 +96,16 @@ test-slow:
 	LAB_SLOW=100 go test -count=1 -v -timeout 40m -run NoSlowNode ./labs/maelstrom
 
 test-docker:
-	LAB_DOCKER=1 go test -count=1 -parallel 4 -timeout 20m ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/databases
+	LAB_DOCKER=1 go test -count=1 -parallel 4 -timeout 20m -skip '^TestCompose' ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/databases
+	$(call test-compose,1,-parallel 2 -timeout 30m $(COMPOSE))
 
 test-docker-brief:
-	LAB_DOCKER=brief go test -count=1 -parallel 4 -timeout 7m -run 'HarmsThatMeet|GuaranteesHold|SameSeed|DisksOfNodes|Killed|ComesServes|SomebodyElses|LosesPower|StartImage|StartReports' ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/databases
+	LAB_DOCKER=brief go test -count=1 -parallel 4 -timeout 7m -skip '^TestCompose' -run 'HarmsThatMeet|GuaranteesHold|SameSeed|DisksOfNodes|Killed|ComesServes|SomebodyElses|LosesPower|StartImage|StartReports' ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/databases
 	LAB_DOCKER=brief go test -count=1 -timeout 15m -run 'ManualsCommands/docs/(containers|installing)' ./cmd/lab
+	$(call test-compose,brief,-parallel 2 -timeout 15m ./labs/examples $(COMPOSE))
+
+test-examples:
+	$(call test-compose,1,-v -parallel 2 -timeout 60m ./labs/examples)
 
 bench:
 	go test -timeout 60m -run '^$$' -bench '$(BENCH)' -benchmem ./...
