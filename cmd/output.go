@@ -241,11 +241,9 @@ func (b *bar) replace(text string) { fmt.Fprint(b.w, escape.Trusted("\r")+text+a
 
 // tick shows how far one run has got.
 func (b *bar) tick(now, end time.Duration, ops int) {
-	b.show(func() string { return tickLine(now, end, ops) })
-}
-
-func tickLine(now, end time.Duration, ops int) string {
-	return fmt.Sprintf("%3d %%  %s of %s, %d operations", now*100/end, now.Truncate(time.Second), end.Truncate(time.Second), ops)
+	b.show(func() string {
+		return fmt.Sprintf("%3d %%  %s of %s, %d operations", now*100/end, now.Truncate(time.Second), end.Truncate(time.Second), ops)
+	})
 }
 
 func (b *bar) clear() {

@@ -1,9 +1,12 @@
 package cmd
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 	"time"
+
+	"faultlab/labs"
 )
 
 // A startProgress is the progress line of the runs of a compose file. It shows the steps of start-up, which may take minutes,
@@ -47,9 +50,21 @@ func (p *startProgress) step(text string) { p.locked(func() { p.current = text }
 // label says which of several runs the following lines are about.
 func (p *startProgress) label(text string) { p.locked(func() { p.prefix = text + ": " }) }
 
-// tick is a labs.Options.Tick.
-func (p *startProgress) tick(now, end time.Duration, ops int) {
-	p.show(func() string { return tickLine(now, end, ops) })
+// phaseTick returns a labs.Options.Tick that passes the phase of a run to show. It shows no share of the whole run, because
+// the recovery phase of a compose file usually ends long before its limit.
+func phaseTick(lab labs.Lab, o labs.Options, show func(line func() string)) func(now, end time.Duration, ops int) {
+	warmUp, calm := lab.Defaults.WarmUp, cmp.Or(o.Calm, lab.Defaults.Calm)
+	return func(now, end time.Duration, ops int) {
+		show(func() string {
+			phase := "recovery and final reads"
+			if healed := end - calm; now < warmUp {
+				phase = "warm-up"
+			} else if now < healed {
+				phase = fmt.Sprintf("faults, %s of %s", short((now - warmUp).Truncate(time.Second)), short(healed-warmUp))
+			}
+			return phase + ", " + count(ops, "operation")
+		})
+	}
 }
 
 func (p *startProgress) show(line func() string) {

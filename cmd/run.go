@@ -241,8 +241,10 @@ func (a *app) saveCommand(lab labs.Lab, folder string) string {
 // do does one run with a progress line. An error has its exit status.
 func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, quiet bool, st store) (*labs.Run, error) {
 	bar := a.bar(quiet)
-	if lab.Job == nil {
+	if lab.Description == nil {
 		o.Tick = bar.tick
+	} else if lab.Job == nil {
+		o.Tick = phaseTick(lab, o, bar.show)
 	}
 	run, err := labs.Do(ctx, lab, o)
 	bar.clear()

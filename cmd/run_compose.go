@@ -37,10 +37,13 @@ type composeFlags struct {
 }
 
 func (f *composeFlags) flags(c *cobra.Command) {
-	c.Flags().StringVar(&f.workload, "workload", "", "for a compose file: the `name` of a workload, or a .star file (default: x-lab.workload)")
-	c.Flags().DurationVar(&f.timeout, "timeout", 0, "for a compose file: the `time` after which an operation's outcome is unknown (default: x-lab.timeout, or 2s)")
+	c.Flags().StringVar(&f.workload, "workload", "",
+		"for a compose file: the `name` of a workload, or a .star file (default: x-lab.workload)")
+	c.Flags().DurationVar(&f.timeout, "timeout", 0,
+		"for a compose file: the `time` after which an operation's outcome is unknown (default: x-lab.timeout, or 2s)")
 	c.Flags().StringSliceVar(&f.profiles, "profile", nil, "for a compose file: also start the services of these `profiles`")
-	c.Flags().BoolVar(&f.hostAccess, hostAccessFlag, false, "for a compose file: permit privileged containers, host networking and the Docker socket")
+	c.Flags().BoolVar(&f.hostAccess, hostAccessFlag, false,
+		"for a compose file: permit privileged containers, host networking and the Docker socket")
 }
 
 // refuse returns an error if one of the flags was given for a built-in lab.
@@ -223,8 +226,9 @@ func (a *app) loadCompose(ctx context.Context, paths []string, o compose.Options
 
 // use makes the runs with these options start the system and show their progress.
 func (s *composeSystem) use(o *labs.Options) {
-	if o.Real = true; s.Lab().Job == nil { // the output of a command takes the place of the progress line
-		o.Tick = s.progress.tick
+	o.Real = true
+	if lab := s.Lab(); lab.Job == nil { // the output of a command takes the place of the progress line
+		o.Tick = phaseTick(lab, *o, s.progress.show)
 	}
 	o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
 		defer s.progress.begin("starting")()
@@ -248,12 +252,14 @@ func permitCommand(from string, command []string, allowed bool) error {
 	for _, word := range command {
 		words = append(words, quoted(word))
 	}
-	return badly("%s runs this command on your machine: %s\ngive --%s to permit it", from, strings.Join(words, " "), hostAccessFlag)
+	return badly("%s runs this command on your machine: %s\ngive --%s to permit it",
+		from, strings.Join(words, " "), hostAccessFlag)
 }
 
 // reloadCompose loads the compose files of the run that is saved in dir. It returns the system, and the options that repeat
 // the run's faults on it.
-func (a *app) reloadCompose(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab, allowed, quiet bool) (*composeSystem, labs.Options, error) {
+func (a *app) reloadCompose(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab,
+	allowed, quiet bool) (*composeSystem, labs.Options, error) {
 	paths, with := compose.Source(lab)
 	if err := permitCommand(dir, with.Command, allowed); err != nil {
 		return nil, labs.Options{}, err

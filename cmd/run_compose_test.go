@@ -292,7 +292,8 @@ func TestOnlyTheCommandLineGrantsHostAccess(t *testing.T) {
 func TestManyUnknownOutcomesAreExplained(t *testing.T) {
 	shop(t)
 	out := typeShop(t, Unknown, "lab run app --nemesis none --time 5s --set db1=down,db2=down,db3=down")
-	if wantAll(t, out, "most common causes of unknown outcomes"); len(regexp.MustCompile(`(?m)^ +\d+  OSError`).FindAllString(out, -1)) != 1 {
+	wantAll(t, out, "most common causes of unknown outcomes")
+	if len(regexp.MustCompile(`(?m)^ +\d+  OSError`).FindAllString(out, -1)) != 1 {
 		t.Errorf("exceptions that differ only in numbers are not counted together:\n%s", out)
 	}
 	if out := typeShop(t, Held, "lab run app --nemesis none --time 5s"); strings.Contains(out, "most common") {
@@ -357,6 +358,19 @@ func TestComposeCommandIsShrunkAndRunAsARegression(t *testing.T) {
 	expectOutput(t, Failed, strings.Fields("shrink --attempts 1 --save regress/down --allow-host-access"), "the same violation")
 	expectOutput(t, Usage, []string{"regress", "regress"}, "--allow-host-access")
 	expectOutput(t, Failed, []string{"regress", "regress", "--allow-host-access"}, "exited with status 3")
+}
+
+func TestATerminalShowsThePhaseOfAComposeRun(t *testing.T) {
+	lab := labs.Lab{Defaults: labs.Defaults{WarmUp: 2 * time.Second, Calm: 90 * time.Second}}
+	var lines []string
+	tick := phaseTick(lab, labs.Options{}, func(line func() string) { lines = append(lines, line()) })
+	for _, seconds := range []time.Duration{1, 12, 63} {
+		tick(seconds*time.Second, 152*time.Second, 5)
+	}
+	want := []string{"warm-up, 5 operations", "faults, 10s of 1m, 5 operations", "recovery and final reads, 5 operations"}
+	if !slices.Equal(lines, want) {
+		t.Errorf("got %q", lines)
+	}
 }
 
 func TestValuesOfSetMayHaveCommasAndQuotes(t *testing.T) {

@@ -46,9 +46,9 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		}
 		return fmt.Sprintf("%s, %d failed, %d unknown", of, counts[history.Fail], counts[history.Undetermined])
 	}
-	show, clear := func() { bar.show(progress) }, bar.clear
+	show, hide := func() { bar.show(progress) }, bar.clear
 	if system := f.compose.system; system != nil { // each run takes long, so its own progress is shown too
-		show, clear = func() { system.progress.label(progress()) }, system.progress.clear
+		show, hide = func() { system.progress.label(progress()) }, system.progress.clear
 		show()
 	}
 	done := func(l labs.Line) {
@@ -67,7 +67,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	} else {
 		set, err = labs.DoSet(ctx, lab, o, f.seeds, keep, done)
 	}
-	clear()
+	hide()
 	if err != nil {
 		return st.aborted(lab, err)
 	}

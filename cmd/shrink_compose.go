@@ -11,7 +11,8 @@ import (
 const defaultAttempts = 12
 
 // shrinkCompose shrinks a failed run of a compose file on fresh containers.
-func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab, out *output, st store, f shrinkFlags) error {
+func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab,
+	out *output, st store, f shrinkFlags) error {
 	if f.attempts == 0 {
 		return a.saveRegression(ctx, f.save, saved, lab, out, false)
 	}
@@ -59,7 +60,8 @@ func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, la
 	case ctx.Err() != nil:
 		return errInterrupted()
 	}
-	out.say(fmt.Sprintf("the saved violation did not occur in %s; it is fixed, or it depends on timing", count(runs, "attempt")))
+	out.say(fmt.Sprintf("the saved violation did not occur in %s; it is fixed, or it depends on timing",
+		count(runs, "attempt")))
 	if f.save != "" {
 		return a.saveRegression(ctx, f.save, saved, lab, out, false)
 	}

@@ -144,8 +144,9 @@ func (s *System) chooseWorkload() (err error) {
 	}
 	inFile := d.Settings.Workload
 	if d.Settings.Workload = cmp.Or(d.Flags.Workload, inFile); d.Settings.Workload == "" {
-		return s.file.Errorf("x-lab.workload", "no workload is named; set x-lab.workload and x-lab.client (lab init writes both), "+
-			"or give a command to run under faults, as in -- pytest")
+		return s.file.Errorf("x-lab.workload",
+			"no workload is named; set x-lab.workload and x-lab.client (lab init writes both), "+
+				"or give a command to run under faults, as in -- pytest")
 	}
 	wrong := func(err error) error {
 		if d.Flags.Workload != "" {
@@ -191,5 +192,6 @@ func (d description) findWorkload() (workload.Workload, error) {
 	for _, w := range workload.All() {
 		names = append(names, w.Name)
 	}
-	return workload.Workload{}, fmt.Errorf("unknown workload %q: use one of %s, or a .star file", name, strings.Join(names, ", "))
+	return workload.Workload{}, fmt.Errorf("unknown workload %q: use one of %s, or a .star file",
+		name, strings.Join(names, ", "))
 }

@@ -86,7 +86,8 @@ func TestAFailureWithoutOperationsShowsTheLogsSinceTheLastFault(t *testing.T) {
 	for i := range r.Judged {
 		r.Judged[i].Ops = nil
 	}
-	if text := section(write(t, r, given), "logs"); !strings.Contains(text, "out of memory") || strings.Contains(text, "truncating") {
+	text := section(write(t, r, given), "logs")
+	if !strings.Contains(text, "out of memory") || strings.Contains(text, "truncating") {
 		t.Errorf("got:\n%s", text)
 	}
 }
