@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -233,6 +234,9 @@ func (p *printer) faults(windows []history.Window, verbose bool) {
 	var kinds []string
 	forms := map[string][]string{}
 	for _, w := range windows {
+		if w.Kind == nemesis.Custom { // the user knows it by its name
+			w.Kind, w.Form = w.Form, ""
+		}
 		if w.Took && !slices.Contains(kinds, w.Kind) {
 			kinds = append(kinds, w.Kind)
 		}

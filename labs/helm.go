@@ -88,6 +88,11 @@ func (h *Helm) lasted(i int, w nemesis.Window) {
 	}
 	f := &h.e.run.Schedule[i]
 	f.For = max(time.Millisecond, min(f.For, w.Healing-h.began-f.At))
+	if f.Kind == nemesis.Custom { // all of its steps have run, even if it was healed before their time
+		for _, a := range h.ground.Services.Faults[f.Form] {
+			f.For = max(f.For, a.After+time.Millisecond)
+		}
+	}
 }
 
 // Now is how long the phase with faults has lasted.

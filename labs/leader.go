@@ -71,7 +71,8 @@ func (p *leaderPoll) poll(m nodes.Member) {
 	if e.closed || e.phase == history.Final {
 		return
 	}
-	e.cluster.Call(nodes.Member{ID: "admin", Region: m.Region, Zone: m.Zone}, m.ID, IsLeader{}, leaderWait, func(reply any, _ bool) {
+	admin := nodes.Member{ID: "admin", Region: m.Region, Zone: m.Zone}
+	e.cluster.Call(admin, m.ID, IsLeader{}, leaderWait, func(reply any, _ bool) {
 		if !e.closed {
 			p.note(m.ID, reply)
 			e.cluster.After(leaderEvery, func() { p.poll(m) })

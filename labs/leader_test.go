@@ -41,7 +41,8 @@ func TestTheLeaderIsTheNewestClaimantThatReplies(t *testing.T) {
 	} {
 		p.note(step.node, step.reply)
 		if got := strings.Join(names(p.leader()), ""); got != step.leader || len(p.e.h.Events) != step.events {
-			t.Fatalf("step %d: leader %q after %d events; want %q after %d", i, got, len(p.e.h.Events), step.leader, step.events)
+			t.Fatalf("step %d: leader %q after %d events; want %q after %d",
+				i, got, len(p.e.h.Events), step.leader, step.events)
 		}
 	}
 }

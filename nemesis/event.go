@@ -15,7 +15,8 @@ import (
 	"faultlab/nodes"
 )
 
-// An Event is something that a real server does, and that a fault can wait for. Exactly one of Log, Fsync and Rename is set.
+// An Event is something that a real server does, and that a fault can wait for.
+// Exactly one of Log, Fsync and Rename is set.
 type Event struct {
 	On     []nodes.ID // the services at which it counts; empty: the fault's targets
 	Log    string     // a regular expression for a line of output
@@ -76,7 +77,8 @@ func (g Ground) event(name string) (e Event, err error) {
 		return e, errors.New("no event is named: add at=EVENT, log=REGEX, fsync=GLOB or rename=GLOB")
 	default:
 		known := append(slices.Sorted(maps.Keys(g.Services.Events)), "fsync", "rename")
-		return e, fmt.Errorf("there is no event %q: use one of %s, or define it in x-lab.events", name, strings.Join(known, ", "))
+		return e, fmt.Errorf("there is no event %q: use one of %s, or define it in x-lab.events",
+			name, strings.Join(known, ", "))
 	}
 	if _, err := path.Match(pattern, ""); err != nil {
 		return e, fmt.Errorf("%q is not a valid glob", pattern)

@@ -233,7 +233,7 @@ func (d *deck) pick(r *rand.Rand, k Kind, form string) (f Fault, why string) {
 }
 
 // DrawOne draws one fault of a spec over a ground with Services, by the rules of DrawExact. The fault has no time, and
-// has a duration only if the spec has one.
+// has a duration only if the spec has one or it is an upgrade.
 func DrawOne(r *rand.Rand, g Ground, spec string, cluster any) (Fault, error) {
 	k, form, err := g.Parse(spec)
 	if err != nil {
@@ -242,6 +242,9 @@ func DrawOne(r *rand.Rand, g Ground, spec string, cluster any) (Fault, error) {
 	f, why := (&deck{g: g, cluster: cluster}).pick(r, k, form)
 	if why != "" {
 		return Fault{}, fmt.Errorf("%s: %s", spec, why)
+	}
+	if f.Kind == upgrade.Name && f.For == 0 { // its restarts are spread over its duration
+		f.For = g.usualDuration(r, f)
 	}
 	return f, nil
 }

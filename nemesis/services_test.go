@@ -33,7 +33,9 @@ func sentinel() Ground {
 	g := services("r1 r2 r3 s1 s2 s3")
 	g.Roles, g.Groups = []string{Leader}, [][]nodes.ID{members("s1 s2 s3")}
 	g.Services = &Services{
-		Roles:    map[string][]nodes.ID{"redis": members("r1 r2 r3"), "sentinels": members("s1 s2 s3"), "front": members("proxy r1")},
+		Roles: map[string][]nodes.ID{
+			"redis": members("r1 r2 r3"), "sentinels": members("s1 s2 s3"), "front": members("proxy r1"),
+		},
 		Spared:   members("proxy"),
 		Upgrades: map[nodes.ID]string{"r1": "redis:8", "r2": "redis:8"},
 		Events:   map[string]Event{"elected": {On: members("s1"), Log: "elected"}},
@@ -219,6 +221,30 @@ func TestInvalidSpecsAreExplained(t *testing.T) {
 	}
 }
 
+func TestEverySpecThatParsesGivesAValidScheduleOrAReason(t *testing.T) {
+	kinds := append(names(), "failover", "drain", Custom, "")
+	words := strings.Fields(`r1 a proxy redis sentinels leader leader+minority r1+ minority+minority one minority all link
+		halves one-way flapping requests rolling torn jump in-turn at=elected at=fsync log=a:b rename=* nth=2 after=1s
+		for=3s image=x:1 hard=50 =`)
+	r := rand.New(rand.NewPCG(1, 1))
+	for range 1500 {
+		g, spec := []Ground{sentinel(), services("a"), services("a r1")}[r.IntN(3)], kinds[r.IntN(len(kinds))]
+		for range r.IntN(4) {
+			spec += ":" + words[r.IntN(len(words))]
+		}
+		c := newComposed()
+		s, skipped, err := DrawExact(r, g, []string{spec}, time.Minute, c)
+		if err != nil || len(skipped) > 0 {
+			continue
+		}
+		if err := s.Unlinked(g).Linked(g).Validate(g, time.Minute); err != nil || len(s) == 0 {
+			t.Fatalf("%s drew %v: %v", spec, s, err)
+		}
+		c.emit(30*time.Second, Event{Log: "elected"}, "s1")
+		c.play(t, g, s)
+	}
+}
+
 func TestAServiceMayHaveTheNameOfAForm(t *testing.T) {
 	g := services("leader follower one")
 	for _, name := range []string{"leader", "one"} {
@@ -289,7 +315,8 @@ func TestWipingAQuorumNeedsBeyond(t *testing.T) {
 
 func TestAPlanNamesRolesAndUserDefinedFaults(t *testing.T) {
 	g := sentinel()
-	s := planned(t, g, `[{kind: kill, role: sentinels, at: 1s, for: 1s}, {kind: partition, nodes: [leader, s1], at: 3s, for: 1s},
+	s := planned(t, g, `[{kind: kill, role: sentinels, at: 1s, for: 1s},
+  {kind: partition, nodes: [leader, s1], at: 3s, for: 1s},
   {kind: pause, form: redis, at: 5s, for: 1s}, {kind: drain, at: 7s}]`)
 	var got []string
 	for _, w := range newComposed().play(t, g, s) {

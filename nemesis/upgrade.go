@@ -38,4 +38,7 @@ var upgrade = Kind{
 }.with(form{"rolling", everyone}, form{"region", region}, form{"one", one})
 
 // optionImage replaces the option bin on a ground with Services.
-var optionImage = Option{"image", "the name of an image", func(f *Fault, text string) bool { f.Image = text; return text != "" }}
+var optionImage = Option{"image", "the name of an image", func(f *Fault, text string) bool {
+	f.Image = text
+	return text != ""
+}}

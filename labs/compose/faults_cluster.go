@@ -44,7 +44,8 @@ func (c *cluster) Obstacle(f nemesis.Fault) string {
 	case f.Kind == "clock":
 		return firstReason(targets, known, c.NoClock)
 	case f.Kind == "upgrade" && f.Image != "" && f.Form == "rolling" && c.system.differInImage(targets):
-		return "the services have different images: name those to upgrade, as in upgrade:" + string(targets[0]) + ":image=" + f.Image
+		return "the services have different images: name those to upgrade, as in upgrade:" +
+			string(targets[0]) + ":image=" + f.Image
 	case c.system.about.FaultsOnly && (onlyClients || f.Kind == "client-crash" || f.Kind == "duplicate-submit"):
 		return "it would affect only the requests of lab's own clients, and this run has none"
 	}
@@ -125,7 +126,8 @@ func (c *cluster) execute(ctx context.Context, id nodes.ID, command docker.Comma
 	program := command.Args[0]
 	c.Note(id, "running "+program)
 	status, err := c.Exec(ctx, id, command)
-	lines := strings.FieldsFunc(strings.ToValidUTF8(string(output), "?"), func(r rune) bool { return r == '\n' || r == '\r' })
+	text := strings.ToValidUTF8(string(output), "?")
+	lines := strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
 	for _, line := range lines {
 		c.Note(id, program+": "+line)
 	}

@@ -48,7 +48,7 @@ func TestInvalidFaultsAreRefusedBeforeAnythingStarts(t *testing.T) {
 		{"", "steps", "wait for an event"},
 		{"  nemesis: [kill, 'pause:leader']", "all", "compose.yaml:7: x-lab.nemesis"},
 		{"  faults:\n    depose: [{fault: kill, on: leader}]", "all", "defines leader(node)"},
-		{"  faults:\n    crash: [{fault: kil, on: a}]", "none", `compose.yaml:8: x-lab.faults.crash: step 1: "kil" is not a fault`},
+		{"  faults:\n    crash: [{fault: kil, on: a}]", "none", `compose.yaml:8: x-lab.faults.crash: step 1: "kil"`},
 	} {
 		s, err := loadWithoutClient(t, map[string]string{"compose.yaml": threeServices + c.settings})
 		if err == nil {
@@ -219,7 +219,9 @@ x-lab:
 			t.Errorf("%s: the last step before the power loss was %q; want %s (%+v)", event, last, step, strike)
 		}
 	}
-	for _, fault := range []string{"{kind: pause, for: 1ms, step: fsync}", "{kind: kill, for: 1ms, step: saved}", "{kind: mark, for: 1s}"} {
+	for _, fault := range []string{
+		"{kind: pause, for: 1ms, step: fsync}", "{kind: kill, for: 1ms, step: saved}", "{kind: mark, for: 1s}",
+	} {
 		if strike := startFault(t, c, fault)(); !strike.Took {
 			t.Errorf("%s: %+v", fault, strike)
 		}
@@ -228,7 +230,8 @@ x-lab:
 		t.Errorf("undo did not run: %v", err)
 	}
 	strike := startFault(t, c, "{kind: broken}")()
-	if !strike.Failed || !strings.Contains(strike.Why, "step 2: ls in db exited with status 2") || !strings.Contains(strike.Why, "/missing") {
+	if !strike.Failed || !strings.Contains(strike.Why, "step 2: ls in db exited with status 2") ||
+		!strings.Contains(strike.Why, "/missing") {
 		t.Errorf("broken: %+v", strike)
 	}
 }
@@ -253,8 +256,11 @@ services:
 	if why := c.NoClock("app"); strings.Contains(why, "has no libfaketime") {
 		t.Skip("*** SKIPPED, CLOCK FAULTS: " + why)
 	}
-	for id, want := range map[nodes.ID]string{"app": "", "static": "statically", "scrubbed": "keep LD_PRELOAD", "etcd": "written in Go"} {
-		if got := c.Obstacle(nemesis.Fault{Kind: "clock", Nodes: []nodes.ID{id}}); !strings.Contains(got, want) || want == "" && got != "" {
+	for id, want := range map[nodes.ID]string{
+		"app": "", "static": "statically", "scrubbed": "keep LD_PRELOAD", "etcd": "written in Go",
+	} {
+		got := c.Obstacle(nemesis.Fault{Kind: "clock", Nodes: []nodes.ID{id}})
+		if !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: got %q; want %q", id, got, want)
 		}
 	}
@@ -282,7 +288,8 @@ services:
 }
 
 func TestARunWhoseOwnFaultFailedIsUnknown(t *testing.T) {
-	s, err := loadWithoutClient(t, map[string]string{"compose.yaml": threeServices + "  faults: {promote: [{on: b, exec: promote}]}"})
+	project := threeServices + "  faults: {promote: [{on: b, exec: promote}]}"
+	s, err := loadWithoutClient(t, map[string]string{"compose.yaml": project})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,8 @@ func TestAHookSeesEachFsyncAndRenameWithItsPath(t *testing.T) {
 	write(t, filepath.Join(dir, "unseen"), "x")
 	mu.Lock()
 	defer mu.Unlock()
-	if want := []string{"fsync wal/tmp", "rename wal/1", "fsync wal/1", "fsync wal"}; err != nil || !slices.Equal(seen, want) {
+	want := []string{"fsync wal/tmp", "rename wal/1", "fsync wal/1", "fsync wal"}
+	if err != nil || !slices.Equal(seen, want) {
 		t.Errorf("saw %q (%v); want %q", seen, err, want)
 	}
 }

@@ -322,6 +322,7 @@ func (c *Compose) Close() error {
 		}
 		// The service goes first, because its sidecar serves its files. The sweep below repeats a removal that fails.
 		if s.container != "" {
+			c.openGate(ctx, s, gatePasses)
 			c.engine.discard(ctx, s.container)
 		}
 		return nil

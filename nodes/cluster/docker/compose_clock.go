@@ -143,7 +143,8 @@ func (c *Compose) addClock(ctx context.Context, s *service, o *client.ContainerC
 			theirs = value
 		}
 	}
-	o.Config.Env = append(slices.DeleteFunc(o.Config.Env, func(v string) bool { return strings.HasPrefix(v, "LD_PRELOAD") }),
+	isPreload := func(variable string) bool { return strings.HasPrefix(variable+"=", "LD_PRELOAD=") }
+	o.Config.Env = append(slices.DeleteFunc(o.Config.Env, isPreload),
 		"LD_PRELOAD="+strings.TrimSpace(p.libraries+" "+theirs),
 		"FAKETIME_TIMESTAMP_FILE="+path.Join(clockMount, offsetFile),
 		"FAKETIME_CACHE_DURATION=0", // the file is read once per second
@@ -155,7 +156,8 @@ func (c *Compose) addClock(ctx context.Context, s *service, o *client.ContainerC
 	o.HostConfig.Mounts = append(o.HostConfig.Mounts, s.clockFolder())
 	for _, name := range []string{sharedName, semaphoreName} {
 		source := path.Join(s.root, clockFolder, name)
-		o.HostConfig.Mounts = append(o.HostConfig.Mounts, mount.Mount{Type: mount.TypeBind, Source: source, Target: "/dev/shm/" + name})
+		o.HostConfig.Mounts = append(o.HostConfig.Mounts,
+			mount.Mount{Type: mount.TypeBind, Source: source, Target: "/dev/shm/" + name})
 	}
 	return nil
 }
@@ -208,7 +210,8 @@ func (c *Compose) probeImage(ctx context.Context, s *service) (p preload, err er
 	defer c.engine.discard(ctx, id) // Close repeats a removal that fails
 	find := func(paths ...string) string {
 		for _, path := range paths {
-			if seen, err := c.engine.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{Path: path}); err == nil {
+			seen, err := c.engine.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{Path: path})
+			if err == nil {
 				return cmp.Or(seen.Stat.LinkTarget, path)
 			}
 		}
@@ -289,7 +292,8 @@ func hideSymbols(library []byte, names ...string) error {
 }
 
 // createProbe creates a short-lived container without a network.
-func (c *Compose) createProbe(ctx context.Context, s *service, config *container.Config, host *container.HostConfig) (string, error) {
+func (c *Compose) createProbe(ctx context.Context, s *service, config *container.Config,
+	host *container.HostConfig) (string, error) {
 	ctx, cancel := uninterrupted(ctx)
 	defer cancel()
 	config.Labels, config.Healthcheck = labels(c.run, s.id), &container.HealthConfig{Test: []string{"NONE"}}
@@ -300,7 +304,9 @@ func (c *Compose) createProbe(ctx context.Context, s *service, config *container
 
 // runProbe runs a container to its end, and returns its output and exit status.
 func (c *Compose) runProbe(ctx context.Context, id string) (output string, status int, err error) {
-	attached, err := c.engine.api.ContainerAttach(ctx, id, client.ContainerAttachOptions{Stream: true, Stdout: true, Stderr: true})
+	attached, err := c.engine.api.ContainerAttach(ctx, id, client.ContainerAttachOptions{
+		Stream: true, Stdout: true, Stderr: true,
+	})
 	if err != nil {
 		return "", 0, err
 	}

@@ -139,7 +139,7 @@ func checkClock(proc string) (why string, err error) {
 	defer program.Close()
 	switch runs := "runs " + string(bytes.TrimSpace(name)); {
 	case program.Section(".go.buildinfo") != nil || program.Section(".gopclntab") != nil:
-		return runs + ", which is written in Go and reads the clock without the C library, so libfaketime has no effect", nil
+		return runs + ", which is written in Go and reads the clock without the C library or libfaketime", nil
 	case bytes.Contains(maps, []byte("libfaketime")):
 		return "", nil
 	case !slices.ContainsFunc(program.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP }):

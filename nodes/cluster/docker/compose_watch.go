@@ -73,7 +73,8 @@ func (c *Compose) Await(t Trigger, found func(nodes.ID) (enough bool)) (cancel f
 func (c *Compose) unwatch(w *watcher) {
 	for _, id := range w.On {
 		c.changeWatch(c.index[id], func(state *serviceWatch) {
-			state.watchers = slices.DeleteFunc(slices.Clone(state.watchers), func(other *watcher) bool { return other == w })
+			same := func(other *watcher) bool { return other == w }
+			state.watchers = slices.DeleteFunc(slices.Clone(state.watchers), same)
 		})
 	}
 }

@@ -53,7 +53,7 @@ func (r callRule) matches(op powerfs.Op, file string) bool {
 type gateState struct {
 	Mode     gateMode          `json:"mode,omitempty"`
 	Rules    []callRule        `json:"rules,omitempty"`
-	Mounts   map[string]string `json:"mounts,omitempty"`   // by the name of a storage on the disk, its path in the container
+	Mounts   map[string]string `json:"mounts,omitempty"`   // the path in the container, by storage
 	Released int               `json:"released,omitempty"` // the calls up to this number may proceed
 }
 

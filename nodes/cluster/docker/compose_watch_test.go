@@ -10,10 +10,11 @@ import (
 
 func TestAGlobMatchesAPathOrItsLastElements(t *testing.T) {
 	for glob, want := range map[string]bool{
-		"*": true, "*.wal": true, "wal/*": true, "/data/wal/1.wal": true, "/data/*": false, "wal": false, "/wal/1.wal": false,
+		"*": true, "*.wal": true, "wal/*": true, "/data/wal/1.wal": true,
+		"/data/*": false, "wal": false, "/wal/1.wal": false,
 	} {
-		rule := callRule{powerfs.Fsync, glob}
-		if got := rule.matches(powerfs.Fsync, "/data/wal/1.wal"); got != want || rule.matches(powerfs.Rename, "/data/wal/1.wal") {
+		rule, file := callRule{powerfs.Fsync, glob}, "/data/wal/1.wal"
+		if got := rule.matches(powerfs.Fsync, file); got != want || rule.matches(powerfs.Rename, file) {
 			t.Errorf("%s: got %v", glob, got)
 		}
 	}
@@ -38,7 +39,8 @@ func TestAHeldCallKeepsAllLaterCallsWaiting(t *testing.T) {
 			}
 			g.set(gateState{}) // the fault no longer waits, but has not been injected yet
 			synctest.Wait()
-			if len(results) != 1 || !<-results || strings.Count(out.String(), "\n") != 1 || !strings.Contains(out.String(), "/data/1.wal") {
+			reported := strings.Count(out.String(), "\n") == 1 && strings.Contains(out.String(), "/data/1.wal")
+			if len(results) != 1 || !<-results || !reported {
 				t.Errorf("%s: only the first call may have returned; reported %q", name, out.String())
 			}
 			if g.set(c.next); <-results != c.proceed || <-results != c.proceed {
