@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/escape"
@@ -57,7 +58,8 @@ func commonErrors(ops []history.Op, outcome history.Outcome) (kinds []errorKind,
 		}
 		text := "no reply within the timeout"
 		if isError {
-			text = cmp.Or(oneLine(e.Text), "an error without a message")
+			first, _, _ := strings.Cut(strings.TrimSpace(e.Text), "\n") // further lines are usually hints
+			text = cmp.Or(oneLine(first), "an error without a message")
 		}
 		key := numbers.ReplaceAllString(strings.ReplaceAll(text, op.Node, ""), "")
 		place, seen := places[key]
@@ -103,9 +105,13 @@ func (p *printer) clientErrors(run *labs.Run, verbose bool) {
 
 // elided shortens a message to width columns. It keeps both ends, because drivers put the type first and the cause last.
 func elided(text string, width int) string {
-	runes, half := []rune(escape.Line(text)), (width-5)/2
-	if len(runes) <= width {
-		return string(runes)
+	head := wrap(text, (width-5)*3/5)[0]
+	words, tail := strings.Fields(escape.Line(text)), ""
+	for _, word := range slices.Backward(words) {
+		if utf8.RuneCountInString(head+" ... "+word+tail) > width {
+			break
+		}
+		tail = " " + word + tail
 	}
-	return string(runes[:half]) + " ... " + string(runes[len(runes)-half:])
+	return head + " ..." + tail
 }
