@@ -29,10 +29,11 @@ const JobFile = "command.log"
 // A jobState is the engine's record of its Job. The methods accept a nil one, which is that of a run without a job.
 type jobState struct {
 	Job
+	closed    bool
 	overtaken []int // indexes of the scheduled faults that had no effect because the job ended first
 }
 
-func (j *jobState) ended() bool { return j != nil && j.Ended() }
+func (j *jobState) ended() bool { return j != nil && (j.closed || j.Ended()) }
 
 // overtakes reports whether the end of the job kept the i-th fault from taking effect, and notes it if so.
 func (j *jobState) overtakes(i int, w nemesis.Window, healing bool) bool {
@@ -58,7 +59,7 @@ func (e *engine) startJob(ctx context.Context) error {
 // closeJob ends the job at once, and keeps its output.
 func (e *engine) closeJob() {
 	if e.job != nil {
-		e.run.Output = e.job.Close()
+		e.run.Output, e.job.closed = e.job.Close(), true
 	}
 }
 
@@ -121,6 +122,7 @@ func without[S ~[]E, E any](list S, indexes []int) (kept S) {
 const (
 	firstRound   = 3 * time.Second
 	longestRound = 5 * time.Minute
+	fullRounds   = 12                     // that many rounds of the longest length are generated; later rounds repeat them
 	roundLead    = 400 * time.Millisecond // from the start of a round to its first fault
 	roundGap     = 5 * time.Second        // the longest fault-free time after a round
 	rebuildGap   = 10 * time.Second       // added after a round in which a node lost data, as package nemesis requires
@@ -135,9 +137,16 @@ func jobSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.S
 	}
 	var start, longest time.Duration
 	firsts := map[string]nemesis.Fault{} // of each user-defined fault
+	var cycle []nemesis.Schedule         // the rounds of the longest length
 	for n, length := 0, firstRound; o.Time-start >= time.Second; n++ {
 		round := o.round(n, min(length, o.Time-start))
-		faults, notes, err := schedule(lab.rotated(round.Seed), round, g, cluster)
+		var faults nemesis.Schedule
+		var notes []string
+		if full := round.Time == longestRound; full && len(cycle) == fullRounds {
+			faults = cycle[n%fullRounds]
+		} else if faults, notes, err = schedule(lab.rotated(round.Seed), round, g, cluster); full && err == nil {
+			cycle = append(cycle, faults)
+		}
 		tight := errors.As(err, new(*Invalid)) || err == nil && len(faults) == 0 && length < longestRound
 		switch {
 		case tight && round.Time < o.Time-start:

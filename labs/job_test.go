@@ -1,6 +1,7 @@
 package labs_test
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
@@ -94,6 +95,25 @@ func TestAJobThatEndsBeforeAnyFaultIsUnknownAlsoWhenLoaded(t *testing.T) {
 	}
 }
 
+func TestAnInterruptedJobKeepsOnlyTheFaultsThatItMet(t *testing.T) {
+	lab, o, job := withJob(time.Hour, "kill:one")
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	o.Tick = func(now, _ time.Duration, _ int) {
+		if now >= 2*time.Second {
+			interrupt()
+		}
+	}
+	o.Real = true // a simulation that is slow to stop would be abandoned
+	run, err := labs.Do(ctx, lab, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !run.Stopped || !job.closed || len(run.Schedule) != 1 || len(run.History.Windows) != 1 {
+		t.Errorf("stopped: %v, closed: %v, %d faults, %d windows", run.Stopped, job.closed, len(run.Schedule), len(run.History.Windows))
+	}
+}
+
 func TestAJobThatOutlastsItsTimeIsStoppedAfterRecovery(t *testing.T) {
 	lab, o, job := withJob(time.Hour, "kill")
 	o.Time = 10 * time.Second
@@ -109,7 +129,7 @@ func TestAJobThatOutlastsItsTimeIsStoppedAfterRecovery(t *testing.T) {
 func TestTheFaultsOfAJobAreAValidPlanThatLastsAsLongAsItMay(t *testing.T) {
 	for _, faults := range [][]string{{"kill", "pause"}, {"pause:for=20s"}, {"wipe", "kill"}, {"all"}, {"swarm"}} {
 		lab, o, _ := withJob(0, faults...)
-		o.Beyond = faults[0] == "wipe"
+		o.Time = 2 * time.Hour
 		s, _, err := labs.Plan(lab, o)
 		if err != nil || len(s) == 0 {
 			t.Fatalf("%v: %v, %v", faults, s, err)

@@ -222,7 +222,7 @@ func (s Schedule) Validate(g Ground, over time.Duration) error {
 		}
 		same := func(e Fault) bool { return e.Kind == Custom && e.Form == f.Form }
 		if f.Kind == Custom && g.once(f) && slices.ContainsFunc(s[:i], same) {
-			return fmt.Errorf("fault %d, %s: %s can happen only once in a run", i+1, f, f.Form)
+			return fmt.Errorf("fault %d, %s: %w", i+1, f, errors.New(f.Form+" can happen only once in a run"))
 		}
 		if i > 0 && f.At < s[i-1].At {
 			return fmt.Errorf("fault %d, %s: stands after one that begins later: put them in the order of time", i+1, f)

@@ -132,9 +132,11 @@ func (c *Console) Finish(e Ending) {
 
 // beat is called at each beat of the cluster, after the page's state has been updated.
 func (c *Console) beat(helm *labs.Helm) {
+	first := false
 	select {
 	case <-c.ready:
 	default:
+		first = true
 		close(c.ready)
 		c.o.Ready()
 	}
@@ -144,7 +146,9 @@ func (c *Console) beat(helm *labs.Helm) {
 		case interface{ Warning() string }:
 			c.o.Say(e.Node + " " + event.Warning())
 		case interface{ Notice() string }:
-			c.o.Say(e.Node + " " + event.Notice())
+			if !first { // the status that Ready shows has the outcome
+				c.o.Say(e.Node + " " + event.Notice())
+			}
 		}
 	}
 	c.events = len(events)
