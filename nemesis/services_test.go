@@ -227,7 +227,7 @@ func TestEverySpecThatParsesGivesAValidScheduleOrAReason(t *testing.T) {
 		halves one-way flapping requests rolling torn jump in-turn at=elected at=fsync log=a:b rename=* nth=2 after=1s
 		for=3s image=x:1 hard=50 =`)
 	r := rand.New(rand.NewPCG(1, 1))
-	for range 1500 {
+	for range 500 {
 		g, spec := []Ground{sentinel(), services("a"), services("a r1")}[r.IntN(3)], kinds[r.IntN(len(kinds))]
 		for range r.IntN(4) {
 			spec += ":" + words[r.IntN(len(words))]

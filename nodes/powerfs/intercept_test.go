@@ -22,7 +22,7 @@ func TestAHookSeesEachFsyncAndRenameWithItsPath(t *testing.T) {
 		seen = append(seen, string(op)+" "+path)
 		return true
 	})
-	m := mount{dir: dir}
+	m := mount{f, dir}
 	err := errors.Join(
 		m.Mkdir("wal"), m.Write("wal/tmp", os.O_CREATE|syscall.O_DSYNC, "x"), m.Rename("wal/tmp", "wal/1"),
 		m.with("wal/1", os.O_RDWR, (*os.File).Sync), m.with("wal", os.O_RDONLY, (*os.File).Sync),
