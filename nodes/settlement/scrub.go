@@ -32,7 +32,7 @@ func (l *ledger) recover(env nodes.Env) {
 		first := n * SegmentSize
 		should := min(max(l.tree.size, first)-first, SegmentSize)
 		if first+SegmentSize <= l.base || leaves != nil {
-			l.recoverBare(env, s, entries, leaves)
+			l.recoverBare(env, s, entries, leaves, err)
 			continue
 		}
 		have := min(uint64(len(entries)), should)
@@ -67,14 +67,16 @@ func (l *ledger) there(env nodes.Env, n uint64) bool {
 	return len(snapshot) > 0 || len(records) > 0 || err != nil
 }
 
-// recoverBare does so for a segment of which only hashes are needed.
-func (l *ledger) recoverBare(env nodes.Env, s *segment, entries [][]byte, leaves []tlog.Hash) {
+// recoverBare recovers a segment of which only hashes are needed. err is the error from reading the segment.
+func (l *ledger) recoverBare(env nodes.Env, s *segment, entries [][]byte, leaves []tlog.Hash, err error) {
 	for _, data := range entries {
 		leaves = append(leaves, tlog.RecordHash(data))
 	}
 	switch s.bare = true; {
 	case !l.tree.fits(s.number, leaves):
 		l.lose(env, s, "missing", s.number*SegmentSize, SegmentSize)
+	case err != nil: // a rollback to before the compaction leaves hashes that fit
+		l.lose(env, s, "unreadable", s.number*SegmentSize, SegmentSize)
 	case len(entries) > 0:
 		l.strip(env, s, leaves)
 	}

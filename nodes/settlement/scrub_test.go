@@ -210,6 +210,22 @@ func TestACompactedLogProvesWhatAWholeOneDoes(t *testing.T) {
 	}
 }
 
+func TestACompactedSegmentThatWasRolledBackIsReportedAtBoot(t *testing.T) {
+	d := newDesk()
+	l := filled(d, 2*SegmentSize+10)
+	uncompacted := *d.logs["EU1.0"]
+	l.compact(d, SegmentSize, nil)
+	uncompacted.err = errors.New("damaged")
+	*d.logs["EU1.0"] = uncompacted
+
+	booted := &ledger{shard: "EU1", blockSize: BlockSize, blocks: slices.Clone(l.blocks), base: l.base}
+	booted.tree.load(l.tree.save())
+	booted.recover(d)
+	if want := (Damaged{"EU1", "EU1.0", 0, 0, SegmentSize, "unreadable"}); !slices.Contains(d.events, any(want)) {
+		t.Errorf("the boot did not report %+v", want)
+	}
+}
+
 // A base that cannot be read is told of and written anew, by a boot and by a scrub.
 func TestADamagedBaseIsToldOfAndWrittenAnew(t *testing.T) {
 	d := newDesk()
