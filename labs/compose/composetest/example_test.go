@@ -16,26 +16,26 @@ import (
 // composeFile describes a key-value store of three nodes. With BUG=true in the environment it has a planted bug.
 const composeFile = "../../examples/http-service/compose.yaml"
 
-// This example is a whole test. Three clients read and write for 10 s while nodes are cut off and killed.
+// This example is a whole test. Three clients read and write for 12 s while nodes are cut off and killed.
 func TestComposeExample(t *testing.T) {
 	if os.Getenv("LAB_DOCKER") != "1" {
 		t.Skip("SKIPPED: set LAB_DOCKER=1 to run the example, which starts containers")
 	}
 	c := composetest.Start(t, composeFile, &composetest.Options{Set: map[string]string{"bug": os.Getenv("BUG")}})
-	c.Nemesis("partition:one-node", "kill:one")
+	c.Nemesis("partition:one-node:for=5s", "kill:one")
 
 	var clients sync.WaitGroup
-	end := time.Now().Add(10 * time.Second)
+	end := time.Now().Add(12 * time.Second)
 	for client, node := range []string{"n1", "n2", "n3"} {
 		url := "http://" + c.Addr(node, 8000) + "/kv/x"
 		clients.Go(func() {
 			for i := 0; time.Now().Before(end); i++ {
-				read := c.Call(client, composetest.Op{F: "read", Key: "x", Node: node})
-				read.End(send("GET", url, nil))
-
-				value := 3*i + client
-				write := c.Call(client, composetest.Op{F: "write", Key: "x", Value: value, Node: node})
-				write.End(send("PUT", url, value))
+				op, method := composetest.Op{F: "read", Key: "x", Node: node}, "GET"
+				if i%4 == 0 {
+					op.F, op.Value, method = "write", i+client, "PUT" // no value is written twice
+				}
+				call := c.Call(client, op)
+				call.End(send(method, url, op.Value))
 				time.Sleep(50 * time.Millisecond)
 			}
 		})
