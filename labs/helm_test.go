@@ -8,6 +8,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/multimaster"
 	"faultlab/labs/queue"
+	"faultlab/labs/testdata/register"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -78,5 +79,28 @@ func TestARunByHandIsDoneAgainByItsPlan(t *testing.T) {
 				t.Errorf("%s: %s is not what it was (%d bytes, and %d)", lab.Name, name, len(want[name]), len(got[name]))
 			}
 		}
+	}
+}
+
+func TestASteeredRunOnRealTimeSlowsItsClientsAsItsHistoryGrows(t *testing.T) {
+	const rate = 10_000
+	o := labs.Options{Seed: 1, Time: 24 * time.Hour, Calm: time.Second, Rate: rate, Clients: 500, Real: true, Start: simulated}
+	var counts []int // of operations, once per second after the first 100,000
+	o.Steer = func(h *labs.Helm) {
+		if n := len(h.History().Ops); n > 100_000 && h.Now()%time.Second == 0 {
+			if counts = append(counts, n); len(counts) == 3 {
+				h.End()
+			}
+		}
+	}
+	lab := register.Lab()
+	lab.Guarantees, lab.Demanded = nil, nil
+	run, err := labs.Do(t.Context(), lab, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	thinned, recovery := counts[2]-counts[1], len(run.History.Ops)-counts[2]
+	if thinned > rate*6/10 || recovery < thinned*13/10 {
+		t.Errorf("%d operations per second with a long history, and %d in the second of recovery", thinned, recovery)
 	}
 }

@@ -44,6 +44,19 @@ type spy struct {
 
 func (s *spy) Errorf(format string, args ...any) { s.errors += fmt.Sprintf(format, args...) + "\n" }
 
+func TestATestIsSkippedWithoutDocker(t *testing.T) {
+	t.Setenv("LAB_DOCKER", "")
+	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "none"))
+	var inner *testing.T
+	t.Run("no engine", func(t *testing.T) {
+		inner = t
+		composetest.Start(t, composeFile, nil)
+	})
+	if !inner.Skipped() {
+		t.Error("the test was not skipped")
+	}
+}
+
 // eventually calls try until it succeeds.
 func eventually(t *testing.T, try func() error) {
 	t.Helper()
