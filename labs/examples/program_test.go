@@ -66,14 +66,14 @@ type project struct {
 	tmp string // the TMPDIR of lab and its children
 }
 
-// newProject returns an empty folder. The test runs in parallel with others.
+// newProject returns an empty folder, which go test -artifacts keeps. The test runs in parallel with others.
 func newProject(t *testing.T) *project {
 	t.Helper()
 	if os.Getenv("LAB_DOCKER") == "" {
 		t.Skip("LAB_DOCKER is not set: make test-examples")
 	}
 	t.Parallel()
-	return &project{T: t, dir: t.TempDir(), tmp: t.TempDir()}
+	return &project{T: t, dir: t.ArtifactDir(), tmp: t.TempDir()}
 }
 
 // newExample returns a copy of an example, and builds the example's stand-in image.

@@ -9,7 +9,7 @@ services:
       - primary:/var/lib/postgresql/data
       - ./allow-replication.sh:/docker-entrypoint-initdb.d/allow-replication.sh:ro
     healthcheck: &ready
-      test: pg_isready --host 127.0.0.1
+      test: pg_isready --host 127.0.0.1 --username postgres
       interval: 2s
       retries: 90
 
