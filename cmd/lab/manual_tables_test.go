@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -14,6 +15,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/labs"
+	"faultlab/labs/compose/composetest"
 )
 
 // byHand are the tables of the manual that lab tables does not write, by their heads, each with what it must keep to.
@@ -47,6 +49,16 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			if !strings.Contains(folder, "testdata") && !strings.HasPrefix(folder, "labs/maelstrom/start/") && !told[folder] && !told[path.Dir(folder)+"/*"] {
 				t.Errorf("no row tells of %s", folder)
 				told[folder] = true
+			}
+		}
+	},
+	"call | effect": func(t *testing.T, rows [][]string) {
+		calls := fmt.Sprint(rows)
+		for _, of := range []reflect.Type{reflect.TypeFor[*composetest.Cluster](), reflect.TypeFor[*composetest.Call]()} {
+			for method := range of.Methods() {
+				if !strings.Contains(calls, "."+method.Name+"(") {
+					t.Errorf("no row describes the method %s of %s", method.Name, of)
+				}
 			}
 		}
 	},
@@ -100,6 +112,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 // explained lists the heads of the tables that state rules in prose. The tests of each package cover the rules.
 var explained = []string{
 	"after changing | run",
+	"at the prompt | in another terminal | effect",
 	"case | result now",
 	"field | meaning",
 	"format | what is read",
@@ -107,6 +120,8 @@ var explained = []string{
 	"knob | effect",
 	"mode | values",
 	"outcome | job",
+	"the command | verdict | exit status of lab",
+	"way | example",
 	"output | what is escaped",
 	"read | default | `initial` | `unobserved`",
 	"situation | verdict",
