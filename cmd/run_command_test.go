@@ -1,11 +1,15 @@
 package cmd
 
 import (
+	"context"
 	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"faultlab/labs/testdata/register"
 )
 
 // fetch is a shell function that succeeds if a URL replies.
@@ -22,7 +26,8 @@ func TestComposeCommandThatRetriesPassesAndOneThatDoesNotFails(t *testing.T) {
 	expectOutput(t, Held, underKill(`while fetch web:8080; do sleep 0.1; done; echo it is down
 		for a in web:8080 $LAB_HOST_WEB:8080 $LAB_ADDR_WEB_8080 `+address+`; do until fetch $a; do sleep 0.1; done; done`),
 		"it is down", "C1", "faults: kill")
-	expectOutput(t, Failed, underKill(`while fetch web:8080; do sleep 0.1; done; echo lost the "server"; exit 3`, "--format", "junit=j.xml"),
+	expectOutput(t, Failed, underKill(`while fetch web:8080; do sleep 0.1; done; echo lost the "server"; exit 3`,
+		"--format", "junit=j.xml"),
 		"exited with status 3", "the last fault was kill web", "| lost the server")
 	for _, name := range []string{filepath.Join("store", latest, "command.log"), "j.xml"} {
 		if text := contents(t, name); !strings.Contains(text, "lost the server") {
@@ -41,12 +46,31 @@ func TestComposeCommandIsReplayed(t *testing.T) {
 
 func TestComposeCommandThatNeverEndsIsStoppedWithItsChildren(t *testing.T) {
 	inWebProject(t, false)
-	expectOutput(t, Held, underKill(`trap 'exit 0' TERM; busybox setsid sleep 1000 & echo $! >child; sleep 1000 & wait`, "--time", "3s", "--calm", "1s"))
+	expectOutput(t, Held, underKill(`trap 'exit 0' TERM; busybox setsid sleep 1000 & echo $! >child; sleep 1000 & wait`,
+		"--time", "3s", "--calm", "1s"))
 	// A process that is gone, or that only waits to be reaped, has no command line.
 	if line, _ := os.ReadFile("/proc/" + strings.TrimSpace(contents(t, "child")) + "/cmdline"); len(line) > 0 {
 		t.Errorf("a child of the command still runs: %q", line)
 	}
 	expectOutput(t, Unknown, underKill(`sleep 1000`, "--time", "3s", "--calm", "1s"), "still running")
+}
+
+func TestComposeCommandThatFailsBecauseOfAnInterruptIsUnknown(t *testing.T) {
+	inWebProject(t, false)
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	go func() {
+		for ; ctx.Err() == nil; time.Sleep(50 * time.Millisecond) {
+			if _, err := os.Stat("down"); err == nil {
+				interrupt()
+			}
+		}
+	}()
+	script := `trap 'exit 1' TERM; while fetch web:8080; do sleep 0.1; done; touch down; sleep 1000 & wait`
+	status, out, errs := labOf(t, ctx, register.Lab(), screen{width: 80}, underKill(script, "--nemesis", "kill:for=1m")...)
+	if status != Unknown || !strings.Contains(out, "did not finish") {
+		t.Errorf("status %d\n%s%s", status, out, errs)
+	}
 }
 
 func TestComposeCommandThatCannotRunIsNoVerdict(t *testing.T) {

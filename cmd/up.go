@@ -74,7 +74,8 @@ The end of such an input does not end the cluster.`,
 	flags.Var(settingsFlag{&f.set}, "set", "`NAME=VALUE`, for the variables of the file and for the client")
 	flags.Uint64Var(&f.seed, "seed", 1, "the seed of the workload, and of the targets of faults that name no service")
 	flags.IntVar(&f.rate, "rate", 0, "requests per second, over all clients (default: x-lab.rate, or 100)")
-	flags.BoolVar(&f.beyond, "beyond", false, "permit faults that destroy more data than a quorum tolerates; the run is then not judged")
+	flags.BoolVar(&f.beyond, "beyond", false,
+		"permit faults that destroy more data than a quorum tolerates; the run is then not judged")
 	flags.StringVar(&f.store, "store", defaultStore, "the `folder` that run folders are kept in")
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:0", "the `address` of the page; with port 0 a free one is taken")
 	flags.StringArrayVar(&f.allow, "allow", nil, "let upgrade:image= name this `image`; may be given more than once")

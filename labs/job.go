@@ -94,7 +94,8 @@ func (e *engine) dropOvertaken() {
 	all := run.Schedule
 	run.Schedule, run.Struck, run.Taken = without(all, dropped), without(run.Struck, dropped), without(run.Taken, dropped)
 	if e.o.Plan != nil && len(dropped) > 0 {
-		run.Skipped = append(run.Skipped, fmt.Sprintf("the command ended before %d of the %d planned faults", len(dropped), len(all)))
+		note := fmt.Sprintf("the command ended before %d of the %d planned faults", len(dropped), len(all))
+		run.Skipped = append(run.Skipped, note)
 		return
 	}
 	if !e.o.named() {

@@ -110,7 +110,8 @@ func TestAnInterruptedJobKeepsOnlyTheFaultsThatItMet(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !run.Stopped || !job.closed || len(run.Schedule) != 1 || len(run.History.Windows) != 1 {
-		t.Errorf("stopped: %v, closed: %v, %d faults, %d windows", run.Stopped, job.closed, len(run.Schedule), len(run.History.Windows))
+		t.Errorf("stopped: %v, closed: %v, %d faults, %d windows",
+			run.Stopped, job.closed, len(run.Schedule), len(run.History.Windows))
 	}
 }
 

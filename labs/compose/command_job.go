@@ -32,6 +32,7 @@ type commandJob struct {
 	output  *jobOutput
 	exited  chan struct{} // closed when the command has exited and its output has been read
 	stopped atomic.Bool
+	aborted bool // Close has ended the command, so its exit status is no result; it belongs to the loop
 	ended   bool // the event of its exit has been reported; it belongs to the loop
 	closing sync.Once
 }
@@ -77,7 +78,9 @@ func (c *cluster) startJob(observer nodes.Observer) (labs.Job, error) {
 		defer close(j.exited)
 		exit := j.wait(from, c.Elapsed)
 		c.Post(c.Elapsed(), func() {
-			observer.Event(c.Now(), "", exit)
+			if !j.aborted {
+				observer.Event(c.Now(), "", exit)
+			}
 			j.ended = true
 		})
 	}()
@@ -112,7 +115,7 @@ func (j *commandJob) Stop() {
 
 func (j *commandJob) Close() []byte {
 	j.closing.Do(func() {
-		j.stopped.Store(true)
+		j.aborted = true
 		j.terminate(abortWithin)
 		j.host.Close()
 		<-j.exited

@@ -63,7 +63,8 @@ func (c *Cluster) CheckWith(model string, q checker.Question) {
 		if result.Verdict == history.Pass {
 			result.Reason = c.run.Reason
 		}
-		c.t.Errorf("composetest: %s by model %s, with seed %d: %s\n%s", c.run.Verdict, m.Name, c.options.Seed, result.Reason, c.save())
+		c.t.Errorf("composetest: %s by model %s, with seed %d: %s\n%s",
+			c.run.Verdict, m.Name, c.options.Seed, result.Reason, c.save())
 	}
 }
 

@@ -21,7 +21,8 @@ import (
 func TestMain(m *testing.M) {
 	if os.Getenv("LAB_DOCKER") != "" && os.Getenv("PYTHON_IMAGE") == "" {
 		os.Setenv("PYTHON_IMAGE", "python-standin")
-		if _, err := docker.Build(context.Background(), docker.Recipe{Packages: []string{"python3"}, Tag: "python-standin"}); err != nil {
+		image := docker.Recipe{Packages: []string{"python3"}, Tag: "python-standin"}
+		if _, err := docker.Build(context.Background(), image); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
@@ -135,7 +136,8 @@ func TestComposeAdoptsContainersAndLeavesThemRunning(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		status, _, err := all[0].Exec(t.Context(), []string{"busybox", "timeout", "3", "busybox", "wget", "-qO-", "http://" + ip + ":8080/x"})
+		wget := []string{"busybox", "timeout", "3", "busybox", "wget", "-qO-", "http://" + ip + ":8080/x"}
+		status, _, err := all[0].Exec(t.Context(), wget)
 		if err == nil && status != 0 {
 			err = fmt.Errorf("wget exited with status %d", status)
 		}
