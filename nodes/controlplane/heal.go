@@ -16,6 +16,8 @@ const (
 	restartsFor = 10 // ticks after which a repair has failed
 	movesFor    = 40
 	risky       = 500 // in thousandths
+
+	clockEveryMs = 2000 // how often a leader records its clock while a circuit breaker blocks a repair
 )
 
 // A healer finds out what is wrong, and has it repaired.
@@ -204,7 +206,9 @@ func (c *controller) mend(env nodes.Env, s *state) {
 			continue // it is well again, or died of what is known
 		}
 		remedy := s.remedy(symptom, func(remedy string) bool { return remedy != move || m.Out == "" })
-		if remedy != "" && (!m.tripped(now) || c.bug == noBreaker) {
+		// The breaker refuses a Begin, but the entry still records the clock. Otherwise each new leader would count the
+		// breaker's time from the last repair again.
+		if remedy != "" && (!m.tripped(now) || now-s.Clock >= clockEveryMs || c.bug == noBreaker) {
 			c.enter(env, "begin", Begin{Machine: m.ID, Symptom: symptom, Remedy: remedy, Clock: now})
 			return
 		}

@@ -24,3 +24,16 @@ func TestTheCircuitBreakerStopsRepairsButNotADrain(t *testing.T) {
 		t.Errorf("the drain was answered with %+v", answer)
 	}
 }
+
+func TestARepairThatTheCircuitBreakerRefusesRecordsTheClock(t *testing.T) {
+	env, s := &recorder{}, newState("", "A", NewLayout(yard()))
+	s.Do(env, Blame{Cause: "am1", Symptom: stuck})
+	for range 3 {
+		s.Do(env, Begin{Machine: "am1", Symptom: stuck, Remedy: restart})
+		s.Do(env, End{Number: s.Repaired})
+	}
+	answer := s.Do(env, Begin{Machine: "am1", Symptom: stuck, Remedy: restart, Clock: clockEveryMs})
+	if _, refused := answer.(replicated.Refused); !refused || s.Clock != clockEveryMs {
+		t.Errorf("the answer is %+v and the clock is %d ms, want a refusal and %d ms", answer, s.Clock, clockEveryMs)
+	}
+}
