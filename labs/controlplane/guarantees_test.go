@@ -258,3 +258,14 @@ func TestALinkOfADeadMachineMayBeBlamedOnlyIfAnotherFaultDelaysIt(t *testing.T) 
 		}
 	}
 }
+
+func TestAClockFaultInTheRegionIsAnotherFaultBesideWear(t *testing.T) {
+	death := on("am1", 20, p.Died{Ready: []string{"A/s1"}})
+	for node, fails := range map[string]bool{"a1": false, "b1": true} {
+		strobe := history.Window{Kind: "clock", Form: "strobe", Nodes: []string{node}, Start: 11 * s, End: 22 * s, Took: true}
+		h := history.History{End: 35 * s, Windows: []history.Window{strobe}, Events: []history.Event{death}}
+		if r := judge("H7", h); (r.Verdict == history.Fail) != fails {
+			t.Errorf("with a clock fault on %s, H7 is %v: %s", node, r.Verdict, r.Reason)
+		}
+	}
+}

@@ -90,7 +90,9 @@ func (f *facts) mayBeTripped(d death) bool {
 func (f *facts) isolatedDeaths() []death {
 	return slices.DeleteFunc(slices.Clone(f.deaths), func(d death) bool {
 		start := d.at - p.WearsFor
-		disturbed := disturb(f.besidesWear(labs.RegionOf(d.machine), start-f.settle, d.at))
+		others := f.besidesWear(labs.RegionOf(d.machine), start-f.settle, d.at)
+		// A controller cannot tell a jump of its clock from a pause, so it distrusts the reports that it has.
+		disturbed := disturb(others) || len(judging.SkewsClocks.Windows(others)) > 0
 		return disturbed || f.otherWear(d, start, d.at) || f.mayBeTripped(d)
 	})
 }
