@@ -109,7 +109,7 @@ func judgeCommand(h *history.History) history.Result {
 	case len(faults) == 0 && len(h.Windows) > 0 && exit.Status == 0:
 		return history.Doubted("%s, before any fault took effect; use a command that runs longer", text)
 	case len(faults) == 0 && len(h.Windows) > 0:
-		return history.Doubted("%s, before any fault took effect, so no fault is the cause%s", text, output)
+		text += ", before any fault took effect, so no fault is the cause"
 	case exit.Status == 0:
 		return history.Passed("%s", text)
 	case exit.Stopped:

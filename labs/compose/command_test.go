@@ -33,7 +33,7 @@ func TestTheExitStatusOfTheCommandIsTheVerdict(t *testing.T) {
 		{commandExit{}, starting, history.Undetermined, "before any fault"},
 		{commandExit{Status: 1}, starting, history.Fail, "status 1"},
 		{commandExit{}, late, history.Undetermined, "before any fault"},
-		{commandExit{Status: 1, Tail: []string{"no module"}}, missed, history.Undetermined, "no module"},
+		{commandExit{Status: 1, Tail: []string{"no module"}}, missed, history.Fail, "no fault is the cause; its output ends with: no module"},
 		{commandExit{Stopped: true}, kill, history.Pass, "status 0"},
 		{commandExit{Stopped: true, Status: 1}, kill, history.Fail, "after lab sent SIGTERM"},
 		{commandExit{Stopped: true, Status: statusTerminated}, kill, history.Undetermined, "still running"},
