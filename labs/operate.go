@@ -23,6 +23,8 @@ type wish struct {
 	fault nemesis.Fault
 	until time.Duration
 	over  func(done bool) // what follows, if the time of its fault was over first
+
+	timedOut bool // an attempt got no reply, so it may still take effect after a later attempt has succeeded
 }
 
 // A sequel is what became of an operation after the time of its fault.
@@ -95,11 +97,12 @@ func (e *engine) operate(f nemesis.Fault, undo bool, done func(why string)) {
 			if late {
 				s.done = e.cluster.Now()
 			}
-			begin(late)
+			begin(late && !w.timedOut)
 		}
 		return
 	}
-	begin(w == nil)
+	last := e.wishes[key]
+	begin(w == nil && (last == nil || !last.timedOut))
 }
 
 // ask asks for an operation, or for its end, until the system says that it is so. It returns nil if there is nothing to ask.
@@ -145,6 +148,7 @@ func (e *engine) ask(o Operation, aim nemesis.Aim, f nemesis.Fault, key string, 
 				end("")
 				return
 			}
+			w.timedOut = w.timedOut || !ok
 			if b, learns := body.(interface{ Again(reply any) any }); learns {
 				body = b.Again(reply)
 			}

@@ -42,7 +42,8 @@ func TestAnOperationIsAskedForUntilItIsDoneAndThenUndone(t *testing.T) {
 			}
 			return "yes", time.Millisecond, true
 		})
-	if want := []string{"a1 a2", "b1 a2", "a1 a2", "b1 a2", "a1 home"}; !slices.Equal(told, want) {
+	// An attempt that timed out may take effect after the first undo, so the undo is sent twice.
+	if want := []string{"a1 a2", "b1 a2", "a1 a2", "b1 a2", "a1 home", "a1 home"}; !slices.Equal(told, want) {
 		t.Errorf("asked %q, not %q", told, want)
 	}
 	if w := run.History.Windows; len(w) != 1 || !w[0].Took || w[0].Why != "" {
