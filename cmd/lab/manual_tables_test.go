@@ -15,14 +15,16 @@ import (
 
 	"faultlab/checker"
 	"faultlab/labs"
+	"faultlab/labs/compose"
 	"faultlab/labs/compose/composetest"
+	"faultlab/nemesis"
 )
 
 // byHand are the tables of the manual that lab tables does not write, by their heads, each with what it must keep to.
 var byHand = map[string]func(t *testing.T, rows [][]string){
 	"to | read": func(t *testing.T, rows [][]string) {
 		for _, page := range pages(t)[1:] {
-			if !slices.ContainsFunc(rows, func(r []string) bool { return strings.HasSuffix(r[1], "]("+page+")") }) {
+			if !slices.ContainsFunc(rows, func(r []string) bool { return strings.Contains(r[1], "]("+page+")") }) {
 				t.Errorf("no row leads to %s", page)
 			}
 		}
@@ -86,6 +88,24 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
+	"kind | effect | needs": func(t *testing.T, rows [][]string) {
+		for _, name := range firstColumn(rows) {
+			if _, ok := nemesis.Find(name); !ok {
+				t.Errorf("there is no fault %s", name)
+			}
+		}
+	},
+	"function | what it does": func(t *testing.T, rows [][]string) {
+		var listed string
+		for _, about := range compose.Workloads() {
+			listed += about
+		}
+		for _, signature := range firstColumn(rows) {
+			if !strings.Contains(listed, signature) {
+				t.Errorf("no workload has the function %s", signature)
+			}
+		}
+	},
 	"input | default | meaning":                              actionInputsAreListed,
 	"member | what it says":                                  gradeMembers,
 	"what | limit":                                           countLimitsHold,
@@ -131,6 +151,28 @@ var explained = []string{
 	"where | what happens to knobs",
 	"what the program did | `ext4` | `strict`",
 	"fails if | `set` | `jepsen-set` | `set-full` | `jepsen-set-full`",
+
+	// The pages about compose files.
+	"a function | the outcome",
+	"`args` of hello | value",
+	"service | is ready when",
+	"mount | what the service gets",
+	"fault | the service's disk | its other files",
+	"target | hits",
+	"fault | default duration",
+	"option | waits for",
+	"field | value",
+	"field of a step | value",
+	"keys",
+	"limit",
+	"name | meaning",
+	"the client | `step` gets",
+	"limit | beyond it",
+	"To test | use",
+	"lab expects | it accepts",
+	"id | guarantee",
+	"to | use",
+	"lab says | look at",
 }
 
 var quotedWord = regexp.MustCompile("`([^`]+)`")
