@@ -419,7 +419,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		a.Check = nil
 	}
 	run = &Run{
-		Lab: j.Lab, Edition: j.Edition, Description: j.Description,
+		Lab: j.Lab, Edition: j.Edition, Description: j.Description, AsCall: lab.AsCall,
 		Options: Options{
 			Seed: j.Seed, Time: a.Time, Calm: a.Calm, Rate: a.Rate, Clients: a.Clients, Nodes: a.Nodes, Bug: a.Bug, Image: a.Image, Beyond: a.Beyond, Nemesis: a.Nemesis, Vary: a.Vary, On: a.On,
 			Demands: Demands{Consistency: a.Consistency, Availability: a.Availability, Settings: NewSettings(a.Settings)}, Program: a.Program, DiskModel: a.DiskModel,

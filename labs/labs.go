@@ -63,6 +63,10 @@ type Lab struct {
 	// Impact summarizes lost writes and outages for people. nil: the lab has no such summary.
 	Impact func(*history.History) Impact
 
+	// AsCall returns an operation as a function call, for reports. args is a JSON object with the arguments in their
+	// order. result is nil if the function returned no value. If AsCall is nil, reports show the bodies themselves.
+	AsCall func(*history.Op) (function string, args, result json.RawMessage)
+
 	// Audits judge what is left on disks.
 	Audits []Audit
 

@@ -97,6 +97,8 @@ type Run struct {
 
 	Description json.RawMessage // see Lab.Description
 
+	AsCall func(*history.Op) (function string, args, result json.RawMessage) // see Lab.AsCall
+
 	made    bool              // by this process: what History says is what nodes said
 	undrawn map[string]string // by guarantee, why there is no picture of its failure
 	unused  time.Duration     // part of Options.Time that the safety phase did not get
