@@ -215,7 +215,7 @@ func newLogView(r *labs.Run) *logView {
 	marks := slices.DeleteFunc(landmarks(r.History), func(l logRow) bool { return !near(l.at) })
 	v.Rows = append(marks[:min(len(marks), maxEventLines)], v.Rows...)
 	for _, op := range ops {
-		v.Rows = append(v.Rows, citedRow(op))
+		v.Rows = append(v.Rows, citedRow(r, op))
 	}
 	slices.SortStableFunc(v.Rows, func(a, b logRow) int { return cmp.Compare(a.at, b.at) })
 	v.markGaps(near)
@@ -315,11 +315,11 @@ func landmarks(h *history.History) (rows []logRow) {
 }
 
 // citedRow returns the row of an operation that shows the failure.
-func citedRow(op *history.Op) logRow {
-	tell := newTelling("")
-	text := fmt.Sprintf("%s → %s: %s: %s", op.Client, op.Node, cut(words(op.In, tell), 120), op.Outcome)
+func citedRow(r *labs.Run, op *history.Op) logRow {
+	in, out := notation{run: r}.long(op)
+	text := fmt.Sprintf("%s → %s: %s: %s", op.Client, op.Node, cut(in, 120), op.Outcome)
 	if op.Out != nil {
-		text += " at " + at(op.Return) + ", " + cut(words(op.Out, tell), 120)
+		text += " at " + at(op.Return) + ", " + cut(out, 120)
 	}
 	return newLogRow(op.Call, fmt.Sprint("#", op.Index), text, "cited")
 }

@@ -102,7 +102,7 @@ func TestLinksAreSaidByRegionWhereTheyCan(t *testing.T) {
 
 func TestATimelineKeepsTheOrderOfTime(t *testing.T) {
 	r := fake(40)
-	f, ok := newFailure(r.History, r.Judged[3])
+	f, ok := newFailure(r, r.Judged[3])
 	if !ok {
 		t.Fatal("nothing was drawn")
 	}

@@ -27,7 +27,7 @@ func Picture(r *labs.Run, id string) string {
 	if i < 0 {
 		return ""
 	}
-	f, ok := newFailure(r.History, r.Judged[i])
+	f, ok := newFailure(r, r.Judged[i])
 	if !ok {
 		return ""
 	}

@@ -52,6 +52,7 @@ func Write(w io.Writer, r *labs.Run, o Options) error {
 type page struct {
 	CSS        template.CSS
 	Lab        string
+	Regional   bool // the run has regions worth naming; a user's system has none
 	Kicker     []string
 	Verdict    Verdict
 	Summary    string
@@ -135,6 +136,7 @@ func newPage(r *labs.Run, o Options) page {
 	if knobs := r.Knobs(); len(knobs) > 0 {
 		p.Notes = append(p.Notes, "knobs: "+strings.Join(knobs, ", "))
 	}
+	p.Regional = r.Description == nil
 	_, injected := r.Injected()
 	p.draw("the table of faults", func() { p.Faults = faults(r.Schedule, r.History) })
 	p.draw("the chart of the whole run", func() {
@@ -175,6 +177,9 @@ func newPage(r *labs.Run, o Options) page {
 		}
 	}
 	p.Parameters, p.Members = parameters(r, o), members(r.Topology)
+	if !p.Regional && len(p.Members) == 1 {
+		p.Members[0].Name = "services"
+	}
 	return p
 }
 
@@ -186,7 +191,7 @@ func (p *page) addResults(r *labs.Run, o Options) {
 			if len(p.Failures) == maxTimelines {
 				return
 			}
-			if f, ok := newFailure(r.History, j); ok {
+			if f, ok := newFailure(r, j); ok {
 				f.Picture = o.Pictures[j.ID]
 				p.Failures, drawn[j.ID] = append(p.Failures, f), true
 			}

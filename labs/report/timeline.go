@@ -44,12 +44,16 @@ type bar struct {
 	Named      bool
 	Outcome    string
 	Tag        string // "#12"
+	Via        string // "via n1"; only for a call
 	Title      string
 	In, Out    string
 	InX, InY   int
 	OutY       int
 	TagY, MidY int
 }
+
+// ViaX returns the offset of Via from the start of the tag.
+func (b bar) ViaX() int { return letter * (len(b.Tag) + 1) }
 
 type tick struct {
 	X     int
@@ -80,7 +84,8 @@ const (
 	letter    = 7 // width of a letter, rounded up
 )
 
-func newFailure(h *history.History, j labs.Judged) (failure, bool) {
+func newFailure(run *labs.Run, j labs.Judged) (failure, bool) {
+	h := run.History
 	named := slices.Clone(j.Ops)
 	named = slices.DeleteFunc(named, func(i int) bool { return i < 0 || i >= len(h.Ops) })
 	slices.Sort(named)
@@ -88,28 +93,29 @@ func newFailure(h *history.History, j labs.Judged) (failure, bool) {
 	if len(named) == 0 {
 		return failure{}, false
 	}
-	tell := newTelling(j.Reason)
+	say := notation{run, newTelling(j.Reason)}
 	f := failure{ID: j.ID, Name: j.Name, Statement: j.Statement, Reason: j.Reason}
 	if len(named) > maxNamed {
 		f.More = len(named) - maxNamed
 		named = slices.Delete(named, maxNamed/2, len(named)-maxNamed/2) // how it began, and who noticed
 	}
-	shown := append(slices.Clone(named), around(h, named)...)
+	shown := append(slices.Clone(named), around(h, named, say)...)
 	slices.Sort(shown)
 	f.Around = len(shown) - len(named)
 	for _, i := range named {
-		r := row(&h.Ops[i], tell)
+		r := row(&h.Ops[i], say)
 		f.Ops = append(f.Ops, r)
 		f.Told = f.Told || slices.ContainsFunc(append(slices.Clone(r.In), r.Out...), func(p piece) bool { return p.Tell })
 	}
-	f.draw(h, shown, named, tell)
+	f.draw(h, shown, named, say)
 	return f, true
 }
 
-func row(op *history.Op, tell telling) opRow {
+func row(op *history.Op, say notation) opRow {
+	in, out := say.long(op)
 	r := opRow{
 		Index: op.Index, Client: op.Client, Node: op.Node, Region: op.Region, Call: at(op.Call), Outcome: string(op.Outcome),
-		Return: at(op.Return), In: tell.mark(cut(words(op.In, tell), 600)), Out: tell.mark(cut(words(op.Out, tell), 800)),
+		Return: at(op.Return), In: say.tell.mark(cut(in, 600)), Out: say.tell.mark(cut(out, 800)),
 		FullIn: cut(full(op.In), 3000), FullOut: cut(full(op.Out), 3000),
 	}
 	if op.Outcome == history.Unknown {
@@ -120,7 +126,7 @@ func row(op *history.Op, tell telling) opRow {
 
 // around chooses operations near the named ones, the same number for each of them: those that speak of the same things
 // first (of the same key, by the words in their bodies), then those that overlap with it.
-func around(h *history.History, named []int) []int {
+func around(h *history.History, named []int, say notation) []int {
 	taken := map[int]bool{}
 	for _, i := range named {
 		taken[i] = true
@@ -129,7 +135,7 @@ func around(h *history.History, named []int) []int {
 	speaks := func(i int) []string {
 		ws, ok := said[i]
 		if !ok {
-			ws = tokens(h.Ops[i].In)
+			ws = say.subjects(&h.Ops[i])
 			said[i] = ws
 		}
 		return ws
@@ -138,6 +144,10 @@ func around(h *history.History, named []int) []int {
 	for k, n := range named {
 		near[k] = neighbours(h, n, speaks)
 	}
+	most := maxAround
+	if say.calls() {
+		most = 6 // their bars are wider
+	}
 	var out []int
 	for left := true; left; {
 		left = false
@@ -145,7 +155,7 @@ func around(h *history.History, named []int) []int {
 			for len(near[k]) > 0 && taken[near[k][0]] {
 				near[k] = near[k][1:]
 			}
-			if len(near[k]) > 0 && len(out) < maxAround {
+			if len(near[k]) > 0 && len(out) < most {
 				taken[near[k][0]], left = true, true
 				out = append(out, near[k][0])
 			}
@@ -242,7 +252,7 @@ func (w *warp) at(t time.Duration) int {
 
 func (w *warp) end() int { return w.x[len(w.x)-1] }
 
-func (f *failure) draw(h *history.History, shown, named []int, tell telling) {
+func (f *failure) draw(h *history.History, shown, named []int, say notation) {
 	var times []time.Duration
 	for _, i := range shown {
 		times = append(times, h.Ops[i].Call, max(h.Ops[i].Return, h.Ops[i].Call+1))
@@ -251,8 +261,14 @@ func (f *failure) draw(h *history.History, shown, named []int, tell telling) {
 	isNamed := func(i int) bool { _, ok := slices.BinarySearch(named, i); return ok }
 	for _, i := range shown {
 		if op := &h.Ops[i]; isNamed(i) {
-			room := max(runes(cut(gist(op.In, op.Client, tell), 24)), runes(cut(reply(op, tell), 24))+2)
+			in, out := say.brief(op)
+			room := max(runes(cut(in, say.room())), runes(cut(out, say.room()))+2)
+			if say.calls() {
+				room = max(room, runes(fmt.Sprintf("#%d via %s", op.Index, op.Node)))
+			}
 			w.widen(op.Call, max(op.Return, op.Call+1), 10+letter*room)
+		} else if say.calls() {
+			w.widen(op.Call, max(op.Return, op.Call+1), 6+letter*runes(cut(say.aside(op), 24)))
 		}
 	}
 
@@ -267,18 +283,25 @@ func (f *failure) draw(h *history.History, shown, named []int, tell telling) {
 			lane = len(lanes)
 			lanes[client] = lane
 			last = append(last, -1)
-			f.Names = append(f.Names, laneName{client, op.Region, top + lane*laneTall})
+			f.Names = append(f.Names, laneName{client, say.region(op), top + lane*laneTall})
 		}
 		x, y := w.at(op.Call), top+lane*laneTall+14
+		in, out := say.brief(op)
+		request, _ := say.long(op)
 		b := bar{
 			X: x, Y: y, W: max(w.at(max(op.Return, op.Call+1))-x, 3), H: barTall, Named: isNamed(i), Outcome: string(op.Outcome), Tag: indices([]int{i}, 1),
-			InX: x + 5, InY: y + 14, OutY: y + barTall + 12, TagY: y - 4, MidY: y + barTall/2, In: gist(op.In, op.Client, tell),
+			InX: x + 5, InY: y + 14, OutY: y + barTall + 12, TagY: y - 4, MidY: y + barTall/2, In: in,
 		}
-		b.Title = fmt.Sprintf("%s %s %s, %s: %s → %s", b.Tag, op.Client, at(op.Call), op.Outcome, cut(words(op.In, tell), 160), cut(reply(op, tell), 200))
+		if say.calls() {
+			b.Via = "via " + op.Node
+		}
+		b.Title = fmt.Sprintf("%s %s %s, %s: %s → %s", b.Tag, strings.TrimSpace(op.Client+" "+b.Via), at(op.Call),
+			op.Outcome, cut(request, 160), cut(out, 200))
 		if b.Named {
-			b.In, b.Out = fit(b.In, b.W-8), fit("→ "+reply(op, tell), b.W+letter)
+			b.In, b.Out = fit(b.In, b.W-8), fit("→ "+out, b.W+letter)
 		} else {
 			b.Y, b.H, b.InX, b.InY = y+6, barTall-12, x, b.OutY-4
+			b.In = say.aside(op)
 		}
 		if op.Outcome == history.Unknown {
 			b.Tail = x + b.W + 16

@@ -1,0 +1,120 @@
+package report
+
+import (
+	"strconv"
+	"strings"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes/wire"
+)
+
+// A notation writes the operations of a run: as function calls if the run has AsCall, and otherwise as bodies.
+type notation struct {
+	run  *labs.Run
+	tell telling
+}
+
+func (n notation) calls() bool { return n.run.AsCall != nil }
+
+// long returns the request and the reply of an operation, for a line of text.
+func (n notation) long(op *history.Op) (in, out string) {
+	if n.calls() {
+		return n.call(op, 3, 1)
+	}
+	return words(op.In, n.tell), words(op.Out, n.tell)
+}
+
+// brief returns the request and the reply of an operation, for a bar.
+func (n notation) brief(op *history.Op) (in, out string) {
+	if n.calls() {
+		return n.call(op, 1, 0)
+	}
+	return gist(op.In, op.Client, n.tell), reply(op, n.tell)
+}
+
+// aside returns the label of an operation that is not part of the evidence.
+func (n notation) aside(op *history.Op) string {
+	in, out := n.brief(op)
+	if n.calls() && op.Outcome == history.OK && out != noValue {
+		return in + " → " + out
+	}
+	return in
+}
+
+// room returns the most letters for which a bar is widened.
+func (n notation) room() int {
+	if n.calls() {
+		return 60
+	}
+	return 24
+}
+
+// region returns the region of an operation's client, or "" for a user's system, which has no regions.
+func (n notation) region(op *history.Op) string {
+	if n.run.Description != nil {
+		return ""
+	}
+	return op.Region
+}
+
+// subjects returns the words by which related operations are found. For a call, that is its key.
+func (n notation) subjects(op *history.Op) []string {
+	if n.calls() {
+		_, args, _ := n.run.AsCall(op)
+		for _, arg := range parse(string(args)).parts {
+			if arg.field == "key" {
+				return []string{arg.text}
+			}
+		}
+		return nil
+	}
+	return tokens(op.In)
+}
+
+// noValue is the result of a function that succeeded and returned no value.
+const noValue = "ok"
+
+// call returns "write(3, 1)" and the result. It shortens long lists as value.shortened does.
+func (n notation) call(op *history.Op, ends, near int) (call, result string) {
+	function, args, returned := n.run.AsCall(op)
+	var texts []string
+	for _, arg := range parse(string(args)).parts {
+		texts = append(texts, arg.literal(ends, near, n.tell))
+	}
+	call = function + "(" + list(texts) + ")"
+	failure, raised := op.Out.(wire.Error)
+	switch {
+	case returned != nil:
+		return call, parse(string(returned)).literal(ends, near, n.tell)
+	case op.Outcome == history.OK:
+		return call, noValue
+	case op.Outcome == history.Unknown && !raised:
+		return call, "no answer"
+	}
+	return call, strings.TrimSuffix(string(op.Outcome)+": "+failure.Text, ": ")
+}
+
+// literal writes a value in the syntax of JSON. Unlike words and gist, it keeps null and false.
+func (v value) literal(ends, near int, tell telling) string {
+	switch {
+	case v.word && v.text != "…" && v.text != `""`:
+		return strconv.Quote(v.text)
+	case v.text == "nil":
+		return "null"
+	case v.open == 0:
+		return v.text
+	}
+	var texts []string
+	for _, p := range v.shortened(ends, near, tell) {
+		text := p.literal(ends, near, tell)
+		if v.open == '{' {
+			text = p.field + ": " + text
+		}
+		texts = append(texts, text)
+	}
+	if v.open == '{' {
+		return "{" + list(texts) + "}"
+	}
+	return "[" + list(texts) + "]"
+}
