@@ -46,9 +46,10 @@ func (d description) lab(w workload.Workload) labs.Lab {
 	return lab
 }
 
-// clients returns the default number of clients: two for each node, but at least 6 and at most 12.
+// clients returns the default number of clients: three for each node, but at least 6 and at most 15. A workload
+// reserves one for the reads of each node and one for its writes.
 func (d description) clients() int {
-	return cmp.Or(d.Settings.Concurrency, min(max(2*len(d.Config.Nodes), 6), 12))
+	return cmp.Or(d.Settings.Concurrency, min(max(3*len(d.Config.Nodes), 6), 15))
 }
 
 // topology returns one region with a zone for each service. n is 0 or the number of services.

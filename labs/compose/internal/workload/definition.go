@@ -161,6 +161,41 @@ func (d definition) parse(body any, value json.RawMessage) (any, error) {
 	return reply, nil
 }
 
+// returned is the inverse of parse. It returns nil if the function of an operation returned no value.
+func returned(op *history.Op) json.RawMessage {
+	var value any
+	switch out := op.Out.(type) {
+	case acknowledged:
+		switch op.In.(type) {
+		case cas, transfer, use:
+			value = true
+		default:
+			return nil
+		}
+	case refused:
+		if _, acquires := op.In.(acquire); !acquires {
+			value = false
+		}
+	case found:
+		value = out.Value
+	case elements:
+		value = append([]int64{}, out.Values...)
+	case balances:
+		value = out.Values
+	case committed:
+		value = out.Steps
+	case granted:
+		value = out.Token
+	case generated:
+		value = out.ID
+	case modelResult:
+		value = out.Value
+	default:
+		return nil
+	}
+	return json.RawMessage(encode(value))
+}
+
 func (d definition) complete(lab *labs.Lab, c Config) {
 	s := d.settings(c)
 	audits := &labs.Facts[audit]{Of: func(h *history.History) audit { return d.audit(s, h) }}
@@ -172,12 +207,19 @@ func (d definition) complete(lab *labs.Lab, c Config) {
 		}
 		return history.OK
 	}
+	lab.AsCall = func(op *history.Op) (string, json.RawMessage, json.RawMessage) {
+		function, args := d.request(op.In)
+		return function, args, returned(op)
+	}
 	lab.Models = defaultFirst(d.models, s.Consistency)
 	lab.Defaults.Calm = max(lab.Defaults.Calm, giveUpAfter(s.RecoverWithin)+s.Timeout)
 	lab.Demanded = func(_ nodes.Topology, demands labs.Demands) []labs.Guarantee {
 		s := s
 		s.Consistency = cmp.Or(demands.Consistency, s.Consistency)
 		all := d.guarantees(s)
+		for i := range all {
+			all[i].Checker = d.attributed(all[i].Checker)
+		}
 		if stores {
 			all = append(all, guarantee("W1", "no-lost-writes", "No acknowledged write is lost.",
 				audits.Judge(func(a audit) history.Result { return a.result })))

@@ -88,15 +88,7 @@ func (d *driver) nextUnderLoad(c *labs.Client, state *clientState, phase history
 			return body
 		}
 	}
-	share := d.generator.readShare()
-	if phase == history.Recovery && d.total[reads] > 0 && d.recovered[reads] == 0 {
-		share = 0.5 // a workload whose reads are rare must not delay the evidence of recovery
-	}
-	of := writes
-	if c.Rand.Float64() < share {
-		of = reads
-	}
-	node := d.router.choose(c.Rand, of, state.index, len(d.clients))
+	of, node := d.route(c, state, phase)
 	if node == nil {
 		return nil
 	}
@@ -105,6 +97,30 @@ func (d *driver) nextUnderLoad(c *labs.Client, state *clientState, phase history
 		state.node, state.probe = node, d.router.begin(node, d.definition.class(body))
 	}
 	return body
+}
+
+// route returns the class and the node of a client's next request. The node is nil if the client should skip its turn.
+// If no node can take one class, route picks the class again, so that a client reads while writes are blocked.
+func (d *driver) route(c *labs.Client, state *clientState, phase history.Phase) (class, *target) {
+	const tries = 6
+	for try := 1; ; try++ {
+		of := d.pickClass(c, phase)
+		node := d.router.choose(c.Rand, of, state.index, len(d.clients))
+		if node != nil || try == tries || d.definition.drains { // more dequeues would remove the backlog
+			return of, node
+		}
+	}
+}
+
+func (d *driver) pickClass(c *labs.Client, phase history.Phase) class {
+	share := d.generator.readShare()
+	if phase == history.Recovery && d.total[reads] > 0 && d.recovered[reads] == 0 {
+		share = 0.5 // a workload whose reads are rare must not delay the evidence of recovery
+	}
+	if c.Rand.Float64() < share {
+		return reads
+	}
+	return writes
 }
 
 func (d *driver) nextFinal(state *clientState) (labs.Request, bool) {

@@ -77,17 +77,21 @@ func linKV() definition {
 			}
 			return []labs.Guarantee{guarantee("C1", "linearizable", "The operations on each key are linearizable.",
 				checker.NonVacuous{
-					Checker: checker.Linearizable[string]{Model: linear.KeyValue("null"), View: kvView, AtLeast: minimumSamples},
+					Checker: earliest(checker.Func(checkKV)),
 					Needs:   []checker.Need{checker.Ops("reads that returned a value", sawValue, 1)},
 				})}
 		},
-		ledger: keyedState{accesses: kvAccesses, overwrites: true, requests: func(keys []int64) (all []any) {
-			for _, key := range keys {
-				all = append(all, read{Key: key})
-			}
-			return all
-		}}.ledger,
+		ledger: kvLedger,
 	}
+}
+
+func kvLedger(s settings, ops []history.Op) ledger {
+	return keyedState{accesses: kvAccesses, overwrites: true, requests: func(keys []int64) (all []any) {
+		for _, key := range keys {
+			all = append(all, read{Key: key})
+		}
+		return all
+	}}.ledger(s, ops)
 }
 
 func kvReply(body any, raw json.RawMessage) (any, error) {

@@ -12,12 +12,16 @@ import (
 // That limits the number of writes with an unknown outcome. It also limits the clients that wait for one node, so that
 // a node that hangs does not make the whole system look unavailable.
 //
+// The router reserves one client for the reads of each node and one for its writes. Requests that hang therefore cannot
+// keep reads from an isolated leader, or writes from the majority.
+//
 // A workload has no clock, so the router measures time in turns. A turn is one chance of a client to send a request.
 type router struct {
 	targets []*target
 	// readsConsume is true if a read with an unknown outcome may remove a value. Only writes then probe a failing node.
 	readsConsume bool
 
+	reading    bool // a read was sent; some workloads have none
 	turn       int
 	lastServed [others]int // by class, the turn in which a node last served a request
 }
@@ -25,16 +29,17 @@ type router struct {
 // A target is a node that receives requests.
 type target struct {
 	id       nodes.ID
-	inFlight int
-	health   [others]health // by class
-	wrote    bool           // it acknowledged a write since it was last down
-	answered bool           // it answered at some time
-	back     bool           // it answered in the recovery phase
+	inFlight [others + 1]int // by class
+	health   [others]health  // by class
+	wrote    bool            // it acknowledged a write since it was last down
+	answered bool            // it answered at some time
+	back     bool            // it answered in the recovery phase
 }
 
 type health struct {
 	failures int // consecutive
 	failedAt int // the turn of the last failure
+	sentAt   int // the turn of the last request
 	probing  bool
 }
 
@@ -61,9 +66,14 @@ func newRouter(ids []nodes.ID, readsConsume bool) *router {
 func (r *router) choose(random *rand.Rand, of class, client, clients int) *target {
 	var up, due []*target
 	limit := (clients + len(r.targets) - 1) / len(r.targets)
+	spare, writing := r.usage(clients)
+	if of == writes && r.reserves(reads) && writing >= clients-clients/3 {
+		return nil // with too few clients for all reservations, a third remains for reads
+	}
 	for _, t := range r.targets {
 		switch h := t.health[of]; {
-		case t.inFlight >= limit:
+		case t.busy() >= limit && (t.inFlight[of] > 0 || !r.reserves(reads)):
+		case t.inFlight[of] > 0 && spare <= 0:
 		case r.readsConsume && of == reads && t.health[writes].failures > 0:
 		case !h.down():
 			up = append(up, t)
@@ -72,15 +82,43 @@ func (r *router) choose(random *rand.Rand, of class, client, clients int) *targe
 		}
 	}
 	home := r.targets[client%len(r.targets)]
+	// The clients whose home is a node may all wait for it. Other clients must then use its reservation.
+	neglected := slices.DeleteFunc(slices.Clone(up), func(t *target) bool {
+		return !r.reserves(of) || t.busy() == 0 || t.inFlight[of] > 0 || r.turn-t.health[of].sentAt <= len(r.targets)
+	})
 	switch {
 	case len(due) > 0 && (len(up) == 0 || random.IntN(2) == 0):
 		return due[random.IntN(len(due))]
 	case len(up) == 0:
 		return nil
+	case len(neglected) > 0:
+		return neglected[random.IntN(len(neglected))]
 	case clients >= len(r.targets) && slices.Contains(up, home):
 		return home
 	}
 	return up[random.IntN(len(up))]
+}
+
+// busy returns the number of clients that wait for the node.
+func (t *target) busy() int { return t.inFlight[reads] + t.inFlight[writes] + t.inFlight[others] }
+
+// reserves reports whether each node has a client reserved for that class.
+func (r *router) reserves(of class) bool { return of == writes || r.reading && !r.readsConsume }
+
+// usage returns the number of clients that are neither busy nor reserved, and the number that wait for a write. A node
+// that is down for a class has no reservation for it.
+func (r *router) usage(clients int) (spare, writing int) {
+	spare = clients
+	for _, t := range r.targets {
+		spare -= t.busy()
+		writing += t.inFlight[writes]
+		for of, h := range t.health {
+			if r.reserves(class(of)) && t.inFlight[of] == 0 && !h.down() {
+				spare--
+			}
+		}
+	}
+	return spare, writing
 }
 
 func (r *router) probeInterval(of class, h health) int {
@@ -92,17 +130,19 @@ func (r *router) probeInterval(of class, h health) int {
 
 // begin records that a request was sent, and reports whether the request is a probe.
 func (r *router) begin(t *target, of class) (probe bool) {
-	t.inFlight++
-	if of == others || !t.health[of].down() {
+	t.inFlight[of]++
+	r.reading = r.reading || of == reads
+	if of == others {
 		return false
 	}
-	t.health[of].probing = true
-	return true
+	h := &t.health[of]
+	h.sentAt, h.probing = r.turn, h.probing || h.down()
+	return h.down()
 }
 
 // end records the outcome of a request. It reports whether the node has just stopped acknowledging writes.
 func (r *router) end(t *target, of class, probe bool, op *history.Op) (interrupted bool) {
-	t.inFlight--
+	t.inFlight[of]--
 	if of == others {
 		return false
 	}

@@ -56,7 +56,7 @@ func Starlark(name, source string) (Workload, error) {
 		class:  m.class,
 		guarantees: func(settings) []labs.Guarantee {
 			return []labs.Guarantee{guarantee("C1", "linearizable",
-				"The operations are linearizable according to "+name+".", checker.Func(m.check))}
+				"The operations are linearizable according to "+name+".", earliest(checker.Func(m.check)))}
 		},
 	}
 	for _, f := range slices.Sorted(maps.Keys(params)) {
@@ -71,6 +71,10 @@ func Starlark(name, source string) (Workload, error) {
 	w.Request = func(body any) (string, json.RawMessage) { return starRequest(body.(modelCall), params) }
 	w.Complete = func(lab *labs.Lab, c Config) {
 		d.complete(lab, c)
+		lab.AsCall = func(op *history.Op) (string, json.RawMessage, json.RawMessage) {
+			function, args := w.Request(op.In)
+			return function, args, returned(op)
+		}
 		demanded := lab.Demanded
 		lab.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
 			return excuseRejections(demanded(t, demands))

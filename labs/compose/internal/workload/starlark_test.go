@@ -185,7 +185,7 @@ func TestStarlarkCatchesAnOversoldStock(t *testing.T) {
 	expect(t, run, "C1", history.Fail, "cannot happen: the stock is")
 	j := checkSaved(t, run)
 	if !slices.ContainsFunc(run.Judged,
-		func(g labs.Judged) bool { return g.Reason == j.Reason && slices.Equal(g.Ops, j.Ops) }) {
+		func(g labs.Judged) bool { return strings.HasPrefix(g.Reason, j.Reason) && slices.Equal(g.Ops, j.Ops) }) {
 		t.Errorf("the saved history has another verdict: %v: %s", j.Verdict, j.Reason)
 	}
 }

@@ -35,8 +35,8 @@ type Workload struct {
 	// Probe returns a request that tests whether the system is ready, and changes nothing that a checker sees. ok is
 	// false if the workload has no such request.
 	Probe func(Config) (body any, ok bool)
-	// Complete sets the fields of a lab that judge a history: Outcome, Demanded, Models and Impact. It also raises
-	// Defaults.Calm to the time that the recovery phase may need.
+	// Complete sets the fields of a lab that judge a history: Outcome, Demanded, Models, Impact and AsCall. It also
+	// raises Defaults.Calm to the time that the recovery phase may need.
 	Complete func(*labs.Lab, Config)
 }
 
