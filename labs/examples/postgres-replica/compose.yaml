@@ -35,6 +35,7 @@ x-lab:
   workload: set
   client: client.py
   set: {synchronous_commit: local}
+  start_within: 10m # initdb and the base backup are slow on a busy machine
   faults:
     # The primary loses its link to the replica and then dies. An operator promotes the replica.
     failover:
