@@ -35,7 +35,7 @@ services:
 x-lab:
   workload: set
   client: [sh, client.sh, "${SECRET:-}"]
-  set: {password: "${SECRET:-}"}
+  set: {password: "${SECRET:-}", durable: "yes"}
   faults:
     vacuum: [{on: db1, exec: [vacuum, "${SECRET:-none}"]}]
 `

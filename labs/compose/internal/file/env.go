@@ -46,6 +46,7 @@ func (l *loading) readEnv(path string, into, outer types.Mapping) error {
 		return position{path, valid + 1}.errorf("%s", mark.ReplaceAllString(firstLine(err.Error()), ""))
 	}
 	maps.Copy(into, variables)
+	l.inEnv = slices.AppendSeq(l.inEnv, maps.Keys(missed))
 	for i, line := range lines {
 		if !strings.HasPrefix(strings.TrimSpace(line), "#") {
 			l.warnUnset(position{path, i + 1}, line, func(name string) bool {

@@ -26,6 +26,7 @@ type loading struct {
 	files     int             // read so far
 	bases     map[string]bool // the files that were read for extends
 	unset     map[string]bool // the variables that have a warning
+	inEnv     []string        // the variables that env files refer to
 	warnings  []string
 	problems  []error
 }
@@ -75,7 +76,8 @@ func Load(ctx context.Context, paths []string, options Options) (*File, error) {
 	if len(l.problems) > 0 {
 		return nil, l.err()
 	}
-	l.warnAboutText(f.Settings, settings.declared)
+	l.warnAboutText()
+	l.warnUnusedSet(f.Settings.Client, settings.declared)
 	f.Warnings = l.warnings
 	return f, nil
 }
@@ -202,8 +204,7 @@ func compile(
 }
 
 // warnAboutText adds the warnings about text that is valid but probably not intended.
-func (l *loading) warnAboutText(s Settings, declared []string) {
-	mentioned := map[string]bool{}
+func (l *loading) warnAboutText() {
 	for _, d := range l.documents {
 		d.root.walk(func(n *node) {
 			l.warnUnset(n.at, n.text, func(name string) bool {
@@ -213,21 +214,11 @@ func (l *loading) warnAboutText(s Settings, declared []string) {
 			if strings.IndexAny(n.text, "“”„‘’") == 0 {
 				l.warn(n.at, "the typographic quotes are part of the value %q", n.text)
 			}
-			for name := range l.options.Set {
-				mentioned[name] = mentioned[name] || n.key == name || strings.Contains(n.text, name)
-			}
 		})
 		for _, n := range d.root.fields() {
 			if n.key != extension && distance(strings.ToLower(n.key), extension) <= 1 && n.child("workload") != nil {
 				l.warn(n.at, "%s is ignored: did you mean %s?", n.key, extension)
 			}
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(l.options.Set)) {
-		// A client may read any value, so with a client only a likely misspelling gets a warning.
-		if hint := didYouMean(name, declared); !mentioned[name] && (hint != "" || s.Client.Command == nil) {
-			l.warnings = append(l.warnings,
-				fmt.Sprintf("--set %q: the compose file does not use this name%s", name, hint))
 		}
 	}
 }

@@ -1,0 +1,101 @@
+package file
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// This file finds the names in --set that nothing reads.
+
+// maxSources is the number of the client's files that are searched for a name.
+const maxSources = 200
+
+var (
+	referenced = regexp.MustCompile(`\$\{?([A-Za-z_]\w*)`)
+	quotedName = regexp.MustCompile(`["']([A-Za-z_][\w.-]*)["']`)
+)
+
+// warnUnusedSet adds a warning for each name in --set that neither the compose files nor the client use. declared has
+// the names in x-lab.set. A client may compute a name, so this is never an error.
+func (l *loading) warnUnusedSet(client Client, declared []string) {
+	if len(l.options.Set) == 0 {
+		return
+	}
+	known := slices.Concat(declared, l.inEnv, l.variableNames())
+	source := clientSource(client)
+	candidates := slices.Clone(known)
+	for _, m := range quotedName.FindAllStringSubmatch(source, -1) {
+		candidates = append(candidates, m[1])
+	}
+	slices.Sort(candidates)
+	for _, name := range slices.Sorted(maps.Keys(l.options.Set)) {
+		word, err := regexp.Compile(`(^|\W)` + regexp.QuoteMeta(name) + `(\W|$)`)
+		if slices.Contains(known, name) || strings.HasPrefix(name, "COMPOSE_") || err == nil && word.MatchString(source) {
+			continue
+		}
+		switch hint := didYouMean(name, candidates); {
+		case source != "":
+			l.warnings = append(l.warnings,
+				fmt.Sprintf("--set %q: neither the compose file nor the client's source has this name%s", name, hint))
+		case hint != "" || client.Command == nil: // a client without source may read any name
+			l.warnings = append(l.warnings, fmt.Sprintf("--set %q: the compose file does not use this name%s", name, hint))
+		}
+	}
+}
+
+// variableNames returns the variables that the compose files interpolate or pass on.
+func (l *loading) variableNames() (names []string) {
+	for _, d := range l.documents {
+		d.root.walk(func(n *node) {
+			for _, m := range referenced.FindAllStringSubmatch(strings.ReplaceAll(n.key+" "+n.text, "$$", ""), -1) {
+				names = append(names, m[1])
+			}
+			if n.key != "environment" && n.key != "args" {
+				return
+			}
+			n.walk(func(entry *node) {
+				if entry.isNull() { // NAME:
+					names = append(names, entry.key)
+				} else if entry == n || entry.key == "" { // - NAME, or the variable of a secret
+					names = append(names, entry.text)
+				}
+			})
+		})
+	}
+	return names
+}
+
+// clientSource returns the text of the files that the client's command names, and of the files of the same type beside
+// them, which the client may import. It returns "" if it finds none.
+func clientSource(client Client) string {
+	var paths []string
+	for _, word := range client.Command {
+		if client.Service != "" { // the path is one in the container
+			word = filepath.Base(word)
+		}
+		path := absolute(client.Dir, word)
+		dir, extension := path, ".go"
+		if isFile(path) {
+			paths = append(paths, path)
+			dir, extension = filepath.Dir(path), filepath.Ext(path)
+		}
+		entries, _ := os.ReadDir(dir) // most words are not paths
+		for _, e := range entries {
+			if extension != "" && filepath.Ext(e.Name()) == extension && e.Name() != "lab.py" && e.Name() != "lab.go" {
+				paths = append(paths, filepath.Join(dir, e.Name()))
+			}
+		}
+	}
+	var source strings.Builder
+	for _, path := range paths[:min(len(paths), maxSources)] {
+		if text, err := ReadText(path); err == nil {
+			source.WriteString(text + "\n")
+		}
+	}
+	return source.String()
+}
