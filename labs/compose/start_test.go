@@ -81,6 +81,17 @@ func TestASystemThatIsNeverReadyIsAnErrorOfTheClient(t *testing.T) {
 	}
 }
 
+func TestAMissingClientIsReportedWithItsLine(t *testing.T) {
+	needPython(t)
+	for _, command := range []string{"gone.py", "./gone", "python3 -u gone.py"} {
+		text := "services: {a: {image: x}}\nx-lab:\n  workload: set\n  client: " + command
+		_, err := Load(t.Context(), []string{folderWith(t, map[string]string{"compose.yaml": text})}, Options{})
+		if err == nil || !strings.Contains(err.Error(), "compose.yaml:4: x-lab.client: cannot read the client") {
+			t.Errorf("%s: got %v", command, err)
+		}
+	}
+}
+
 func TestTheValueOfAWriteIsIgnored(t *testing.T) {
 	s := loadClient(t, "services: {a: {image: x}}\nx-lab: {client: client.py, workload: set}",
 		"def add(node, value): pass\ndef read(node): pass")

@@ -152,6 +152,9 @@ func TestACachedConnectionIsDroppedAfterAnException(t *testing.T) {
 	pool := mustStart(t, "client.py", python(t)+`import lab
 events = []
 class Connection:
+    def stop(self):
+        events.append("stop")
+        raise OSError("not connected")
     def close(self): events.append("close")
 @lab.per_node
 def db(node):
@@ -166,7 +169,7 @@ def read(node, key):
 	expect(t, pool, read("fail", long), "fail busy")
 	expect(t, pool, read(1, long), `ok "open"`)
 	expect(t, pool, read("raise", long), "unknown OSError: broken")
-	expect(t, pool, read(1, long), `ok "open close open"`)
+	expect(t, pool, read(1, long), `ok "open stop close open"`)
 }
 
 func TestAPythonCallThatTimesOutLeavesNoStateBehind(t *testing.T) {

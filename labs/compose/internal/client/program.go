@@ -106,6 +106,10 @@ func (p *Program) prepare(ctx context.Context) error {
 		}
 	}
 	if script := pythonScript(p.command); script > 0 {
+		path := p.absolute(p.command[script])
+		if _, err := os.Stat(path); err != nil {
+			return &Error{Problem: fmt.Sprintf("cannot read the client %s: %v", path, errors.Unwrap(err))}
+		}
 		p.interpreter = p.command[0]
 		p.command = slices.Insert(p.command, script, helper)
 	}
