@@ -23,6 +23,9 @@ type disk struct {
 	model  *crashfs.Disk
 	faults Faults
 
+	handles map[*handle]bool // the open files
+	written bool             // see FS.Written
+
 	hook atomic.Pointer[Hook] // runs without the lock
 }
 
@@ -32,7 +35,7 @@ func newDisk(back string, mode crashfs.Mode) (*disk, error) {
 		return nil, err
 	}
 	s.model = crashfs.New(mode, s)
-	return &disk{store: s, model: s.model}, nil
+	return &disk{store: s, model: s.model, handles: map[*handle]bool{}}, nil
 }
 
 // everything stands for all inodes in a call of sync.
@@ -86,6 +89,7 @@ func (d *disk) settle() error {
 func (d *disk) lose(draw *rand.Rand) ([]Loss, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	clear(d.handles)
 	losses, err := d.model.PowerLoss(draw)
 	if err != nil {
 		return nil, err
@@ -136,6 +140,7 @@ func lookup(path string) (name, error) {
 
 // made records that a path is new.
 func (d *disk) made(path string) error {
+	d.written = true
 	n, err := lookup(path)
 	if err != nil {
 		return err
@@ -155,6 +160,7 @@ func (d *disk) remove(path string) error {
 	if err != nil {
 		return err
 	}
+	d.written = true
 	return d.model.Unlinked(n.entry, n.target)
 }
 
@@ -173,6 +179,7 @@ func empty(folder string) error {
 
 // rename serves renameat2.
 func (d *disk) rename(from, to string, flags uint32) error {
+	d.written = true
 	source, err := lookup(from)
 	if err != nil {
 		return err

@@ -157,6 +157,16 @@ func (f *FS) Damage(kind string, seed uint64) (did string, err error) {
 // Settle makes all that there is durable.
 func (f *FS) Settle() error { return f.disk.settle() }
 
+// Written reports whether, since the last call, a program has opened a file for writing, or has created, renamed or
+// removed a name.
+func (f *FS) Written() bool {
+	f.disk.mu.Lock()
+	defer f.disk.mu.Unlock()
+	written := f.disk.written
+	f.disk.written = false
+	return written
+}
+
 // Ail sets how the disk works from now on.
 func (f *FS) Ail(how Faults) {
 	f.disk.mu.Lock()

@@ -45,6 +45,9 @@ func (*FS) Damage(string, uint64) (string, error) { return "", errSystem }
 // Settle says that it cannot.
 func (*FS) Settle() error { return errSystem }
 
+// Written returns false.
+func (*FS) Written() bool { return false }
+
 // Ail does nothing.
 func (*FS) Ail(Faults) {}
 

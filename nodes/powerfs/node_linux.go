@@ -150,6 +150,8 @@ func (d *disk) handle(at *fs.Inode, path string, flags uint32) (*handle, error) 
 		fd.Close()
 		return nil, err
 	}
+	d.handles[h] = true
+	d.written = d.written || mode == os.O_RDWR // writes to a mapping may arrive much later
 	return h, nil
 }
 
@@ -157,6 +159,9 @@ func (d *disk) handle(at *fs.Inode, path string, flags uint32) (*handle, error) 
 func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
 	size, sized := in.GetSize()
 	if !sized {
+		if _, parent := n.Parent(); f == nil && parent == nil && !n.IsRoot() {
+			return n.setattrUnlinked(ctx, in, out)
+		}
 		return n.LoopbackNode.Setattr(ctx, f, in, out)
 	}
 	h, mine := f.(*handle)
@@ -172,6 +177,18 @@ func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn,
 		return e
 	}
 	return n.LoopbackNode.Setattr(ctx, h, in, out)
+}
+
+// setattrUnlinked serves fchmod, fchown and futimens of a file without a name. The kernel sends no handle with them.
+func (n *node) setattrUnlinked(ctx context.Context, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
+	n.disk.mu.Lock()
+	defer n.disk.mu.Unlock()
+	for h := range n.disk.handles {
+		if h.ino == crashfs.Inode(n.StableAttr().Ino) {
+			return h.LoopbackFile.Setattr(ctx, in, out)
+		}
+	}
+	return syscall.ENOENT
 }
 
 // OpendirHandle opens a folder.
@@ -331,6 +348,7 @@ func (h *handle) Flush(context.Context) syscall.Errno { return syscall.ENOSYS }
 func (h *handle) Release(ctx context.Context) syscall.Errno {
 	h.disk.mu.Lock()
 	defer h.disk.mu.Unlock()
+	delete(h.disk.handles, h)
 	if h.current() {
 		if h.file.writers--; h.file.writers == 0 { // not for the handle that Setattr opens to serve O_TRUNC
 			h.disk.model.Closed(h.ino) // the kernel ignores the error of a release
