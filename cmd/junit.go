@@ -104,6 +104,9 @@ func junitRun(w io.Writer, _ screen, r shown) error {
 	if r.run.Reason != "" {
 		s.add(r.run.Lab, "the run as a whole", r.run.Whole, r.run.Reason, "repeat it: "+r.command)
 	}
+	if where, err := placeOf(r.lab, r.run.Options); err == nil && where.real { // a simulated run stays reproducible
+		r.took = r.run.History.End
+	}
 	s.lasted(r.took)
 	return s.write(w)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -23,6 +24,7 @@ const skipCommit = 125
 type regressFlags struct {
 	bug, bin string
 	check    []string
+	set      []string
 	note     bool
 	bisect   bool
 	store    store
@@ -45,6 +47,7 @@ not judged. The exit status is that of lab run: 1 if one breaks, 2 if one tests 
 break still, as its file says with "open: WHY", does not count.`,
 		Example: `  lab shrink --save regress/lost-ack
   lab regress regress/
+  lab regress regress/ --set sync=yes
   lab regress regress/ --format github --format junit=lab.xml
   git bisect run lab regress --bisect regress/lost-ack.yaml`,
 		Args: func(c *cobra.Command, args []string) error {
@@ -62,6 +65,7 @@ break still, as its file says with "open: WHY", does not count.`,
 	flags.BoolVar(&f.note, "note", false, "write today's date into each file that holds and does not say yet since when")
 	flags.BoolVar(&f.bisect, "bisect", false, "for git bisect run: end with 125, which skips the commit, where the status would be 2")
 	flags.StringVar(&f.store.dir, "store", defaultStore, "the `folder` that run folders are kept in")
+	setAgain(c, &f.set)
 	hostAccess(c, &f.hostAccess)
 	f.output.flags(c)
 	return c
@@ -120,12 +124,21 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	if f.check != nil {
 		some["check"] = strings.Join(f.check, ",")
 	}
+	if _, err := variables(f.set); err != nil {
+		return err
+	}
+	if f.note && len(f.set) > 0 {
+		return badly("--note cannot be combined with --set; write the values into the compose file first")
+	}
 	// All are read first: a mistake in the last one is told before anything runs.
 	all := make([]*regression, len(files))
 	for i, name := range files {
 		if all[i], err = a.checkedRegression(ctx, name, some, f); err != nil {
 			return err
 		}
+	}
+	if len(f.set) > 0 && !slices.ContainsFunc(all, func(r *regression) bool { return r.system != nil }) {
+		return badly("--set applies only to the regressions of compose files")
 	}
 	if err := f.output.open(a); err != nil {
 		return err
@@ -139,7 +152,10 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	bar := a.bar(f.output.quiet)
 	for i, r := range all {
 		bar.show(func() string { return fmt.Sprintf("%d of %d, %s", i, len(all), files[i]) })
-		found, err := a.test(ctx, files[i], r, some, f.store)
+		if r.system != nil { // it has a progress line of its own
+			bar.clear()
+		}
+		found, err := a.test(ctx, files[i], r, f.overrides(r, some), f.store, &f.output)
 		if err != nil {
 			bar.clear()
 			return err
@@ -167,6 +183,15 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	return status(shown.Verdict)
 }
 
+// overrides returns the flags that override those of a regression: some, and for a compose file also --set.
+func (f *regressFlags) overrides(r *regression, some map[string]string) map[string]string {
+	if len(r.Compose) > 0 && len(f.set) > 0 {
+		some = maps.Clone(some)
+		some["set"] = joinSettings(f.set)
+	}
+	return some
+}
+
 // checkedRegression reads a regression file, and refuses it if its flags or its faults cannot work.
 func (a *app) checkedRegression(ctx context.Context, name string, some map[string]string, f *regressFlags) (*regression, error) {
 	named := func(err error) error { return &failure{classOf(err), fmt.Errorf("%s: %w", name, err)} }
@@ -174,6 +199,7 @@ func (a *app) checkedRegression(ctx context.Context, name string, some map[strin
 	if err := interruptible(ctx, func() (err error) { r, err = readRegression(name); return err }); err != nil {
 		return nil, err
 	}
+	some = f.overrides(r, some)
 	if len(r.Compose) > 0 {
 		if err := r.loadCompose(ctx, a, name, some, f); err != nil {
 			return nil, named(err)
@@ -192,7 +218,8 @@ func (a *app) checkedRegression(ctx context.Context, name string, some map[strin
 }
 
 // test does a regression with each of its seeds.
-func (a *app) test(ctx context.Context, name string, r *regression, some map[string]string, st store) (t tested, err error) {
+func (a *app) test(ctx context.Context, name string, r *regression, some map[string]string, st store,
+	out *output) (t tested, err error) {
 	began := time.Now()
 	lab, o, f, err := r.options(a, name, some)
 	if err != nil {
@@ -202,7 +229,7 @@ func (a *app) test(ctx context.Context, name string, r *regression, some map[str
 		return t, err
 	}
 	again := a.name + " regress " + quoted(name)
-	for _, flag := range []string{"bug", "bin", "check"} {
+	for _, flag := range []string{"bug", "bin", "check", "set"} {
 		if some[flag] != "" {
 			again += " --" + flag + " " + quoted(some[flag])
 		}
@@ -212,6 +239,9 @@ func (a *app) test(ctx context.Context, name string, r *regression, some map[str
 		r.system.progress.label(name)
 		defer r.system.progress.clear()
 		o.Set.FailFast = true // further seeds would take minutes and add nothing
+		r.system.progress.above(func() {
+			out.say(fmt.Sprintf("%s: at most %s on real containers", name, count(f.seeds, "run")))
+		})
 	}
 	st.command = func(uint64, ...uint64) string { return again }
 	t = tested{File: name, Lab: lab.Name, Promise: r.Promise, Since: r.Holds, Command: again}
@@ -230,6 +260,9 @@ func (a *app) test(ctx context.Context, name string, r *regression, some map[str
 			}
 		}
 		mu.Unlock()
+		if r.system != nil && !run.Stopped {
+			r.system.progress.above(func() { out.say(fmt.Sprintf("%s: seed %d: %s", name, run.Options.Seed, run.Verdict)) })
+		}
 		if run.Verdict != history.Fail || !first.may(run) {
 			return "", nil
 		}

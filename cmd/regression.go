@@ -146,7 +146,7 @@ func (r *regression) flags(a *app, some map[string]string) (*cobra.Command, *run
 				words = append(words, n.Value)
 			}
 		}
-		if _, overruled := some[flag]; overruled {
+		if _, overruled := some[flag]; overruled && flag != "set" { // a value of --set replaces only its own name
 			continue
 		}
 		if err := set(flag, strings.Join(words, ",")); err != nil {

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,7 +20,7 @@ import (
 
 func (a *app) replayCommand() *cobra.Command {
 	var out output
-	var check []string
+	var check, set []string
 	var exact, allowed bool
 	st := store{}
 	c := &cobra.Command{
@@ -31,7 +32,7 @@ hit, clients ask what they asked, and the verdicts may differ, as in a regressio
 RUN is a run folder; without it, the last one. The replay leaves a run folder of its own.
 
 For a compose file, replay reads the file and its client as they are now, starts fresh containers,
-and injects the same faults at the same times.
+and injects the same faults at the same times. --set changes or adds values, to try a fix.
 
 The exit status is that of lab run; with --exact it is 1 unless the bytes are the same.`,
 		Example: `  lab replay
@@ -39,11 +40,12 @@ The exit status is that of lab run; with --exact it is 1 unless the bytes are th
 		Args:              atMost(1, "one run folder"),
 		ValidArgsFunction: completeFolders,
 		RunE: a.again("replay", &out, &st, func(ctx context.Context, dir string) error {
-			return a.doReplay(ctx, dir, &out, st, exact, allowed, check)
+			return a.doReplay(ctx, dir, &out, st, exact, allowed, check, set)
 		}),
 	}
 	c.Flags().BoolVar(&exact, "exact", false, "demand the same bytes")
 	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` that run folders are kept in, and whose last run is meant where none is named")
+	setAgain(c, &set)
 	hostAccess(c, &allowed)
 	out.tableFlags(c)
 	checkFlag(c, &check, "as in the saved run")
@@ -64,6 +66,9 @@ func (a *app) again(name string, out *output, st *store, do func(ctx context.Con
 		st.started = time.Now()
 		check, _ := c.Flags().GetStringSlice("check")
 		command := a.name + " " + name + " " + quoted(dir) + checkArgument(check)
+		if set := c.Flags().Lookup("set"); set != nil && set.Changed {
+			command += " --set " + quoted(joinSettings(*set.Value.(settingsFlag).words))
+		}
 		if allowed, _ := c.Flags().GetBool(hostAccessFlag); allowed {
 			command += " --" + hostAccessFlag
 		}
@@ -72,10 +77,13 @@ func (a *app) again(name string, out *output, st *store, do func(ctx context.Con
 	}
 }
 
-func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, exact, allowed bool, check []string) error {
+func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, exact, allowed bool, check, set []string) error {
 	saved, lab, origin, err := a.loadPromptly(ctx, dir)
 	if err == nil {
 		err = reselect(saved, lab, check)
+	}
+	if err == nil {
+		err = changeSettings(saved, set)
 	}
 	if err != nil {
 		return err
@@ -158,6 +166,27 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, e
 		return verdict{Failed}
 	}
 	return status(run.Verdict)
+}
+
+// setAgain adds --set to a command that runs a saved run or a regression again.
+func setAgain(c *cobra.Command, words *[]string) {
+	c.Flags().Var(settingsFlag{words}, "set", "for a compose file: `NAME=VALUE`, which changes or adds to the saved values")
+}
+
+// changeSettings applies the words of --set to the saved run of a compose file.
+func changeSettings(saved *labs.Run, words []string) error {
+	set, err := variables(words)
+	if err != nil || len(set) == 0 {
+		return err
+	}
+	if saved.Description == nil {
+		return badly("--set applies only to the run of a compose file")
+	}
+	all := map[string]string{}
+	maps.Copy(all, saved.Options.Settings.Map())
+	maps.Copy(all, set)
+	saved.Options.Settings = labs.NewSettings(all)
+	return nil
 }
 
 // compare returns which of the files of two runs differ that should not.

@@ -32,7 +32,7 @@ func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, la
 	}
 	out.say(fmt.Sprintf("shrinking %s on real containers, in at most %s; Ctrl-C keeps the smallest run so far",
 		dir, count(f.attempts, "attempt")))
-	runs := 0
+	runs, tries := 0, map[string]int{}
 	system.progress.label("attempt 1")
 	from := *saved
 	from.Options = o
@@ -45,7 +45,11 @@ func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, la
 		if smaller {
 			outcome = "the same violation"
 		}
-		system.progress.above(func() { out.say(fmt.Sprintf("attempt %d: %s: %s", runs, faultPhase(r), outcome)) })
+		what, candidate := faultPhase(r), fmt.Sprint(r.Options.Time, r.Schedule)
+		if tries[candidate]++; tries[candidate] > 1 {
+			what += ", again in case the violation depends on timing"
+		}
+		system.progress.above(func() { out.say(fmt.Sprintf("attempt %d: %s: %s", runs, what, outcome)) })
 		system.progress.label(fmt.Sprint("attempt ", runs+1))
 	})
 	system.progress.clear()
