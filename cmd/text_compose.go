@@ -11,6 +11,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/escape"
 	"faultlab/labs"
+	"faultlab/nodes/cluster/docker"
 	"faultlab/nodes/wire"
 )
 
@@ -22,14 +23,22 @@ const (
 	maxWarnings   = 2
 )
 
-// warnings prints what servers did without a fault, such as an exit.
+// warnings prints the services whose durability was not tested, and what servers did without a fault, such as an exit.
 func (p *printer) warnings(h *history.History, verbose bool) {
-	var lines []string
+	var unwritten, others []string
 	for _, e := range h.Events {
-		if w, ok := e.Event.(interface{ Warning() string }); ok {
-			lines = append(lines, fmt.Sprintf("warning: at %.1f s, %s %s", e.At.Seconds(), e.Node, w.Warning()))
+		switch w := e.Event.(type) {
+		case docker.Unwritten:
+			unwritten = append(unwritten, "warning: "+e.Node+" "+w.Warning())
+		case interface{ Warning() string }:
+			others = append(others, fmt.Sprintf("warning: at %.1f s, %s %s", e.At.Seconds(), e.Node, w.Warning()))
 		}
 	}
+	p.firstWarnings(unwritten, verbose)
+	p.firstWarnings(others, verbose)
+}
+
+func (p *printer) firstWarnings(lines []string, verbose bool) {
 	if most := p.most(maxWarnings, 1); len(lines) > most && !verbose {
 		lines[most-1] += fmt.Sprintf(" (the report has %d more)", len(lines)-most)
 		lines = lines[:most]

@@ -73,6 +73,12 @@ func (run *Run) Judge(lab Lab) {
 			run.Chance = false
 			say(history.Undetermined, "%s", why)
 		}
+		if lab.Untested != nil {
+			if why := lab.Untested(run); why != "" {
+				run.Chance = false
+				say(history.Undetermined, "%s", why)
+			}
+		}
 	}
 	succeeded := func(op history.Op) bool { return op.Outcome == history.OK }
 	if lab.Workload != nil && !slices.ContainsFunc(run.History.Ops, succeeded) {

@@ -77,6 +77,10 @@ type Lab struct {
 	// checks derive their bounds from the knobs.
 	RandomKnobs bool
 
+	// Untested, if not nil, returns why a complete run did not test what its faults were meant to test, or "". A reason
+	// makes the run unknown.
+	Untested func(*Run) string
+
 	// Description is set in a lab that is built from a user's files. It is saved with each run and set, so that they can be
 	// judged without those files.
 	Description json.RawMessage

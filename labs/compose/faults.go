@@ -83,9 +83,10 @@ func (s *System) checkListed(g nemesis.Ground, specs []string) error {
 func (d description) addFaults(lab *labs.Lab) {
 	lab.Ground = func(nodes.Topology) nemesis.Ground { return d.ground() }
 	lab.Faults = d.defaultFaults()
+	lab.Untested = d.untestedDurability
 	lab.PollsLeader = d.definesLeader()
 	lab.System.Bodies = slices.Concat(lab.System.Bodies, []any{
-		labs.IsLeader{}, labs.IsLeaderOK{}, labs.LeaderChange{}, docker.Exited{},
+		labs.IsLeader{}, labs.IsLeaderOK{}, labs.LeaderChange{}, docker.Exited{}, docker.Unwritten{},
 	})
 }
 

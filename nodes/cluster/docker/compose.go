@@ -314,6 +314,7 @@ func (c *Compose) Close() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 2*engineTimeout)
 	defer cancel()
+	c.reportUnwritten(ctx)
 	err := together(c.services, func(s *service) error {
 		s.operation.Lock()
 		defer s.operation.Unlock()

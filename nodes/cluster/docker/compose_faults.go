@@ -189,6 +189,7 @@ func (c *Compose) PowerLoss(_ context.Context, ids []nodes.ID) error {
 	seeds := map[*service]uint64{}
 	for _, s := range all {
 		s.tears++
+		s.diskHit = true
 		seeds[s] = tearSeed(c.spec.Seed, s.id, s.tears)
 		for _, other := range c.services {
 			both := []nodes.Link{{From: s.id, To: other.id}, {From: other.id, To: s.id}}
@@ -234,6 +235,7 @@ func (c *Compose) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal f
 	if why := c.Spoils(d.Form); why != "" {
 		return nil, &Cannot{Why: "no disk fault: " + why}
 	}
+	s.diskHit = true
 	nothing := func(context.Context) error { return nil }
 	if !s.powered() {
 		c.log(s, string(d.Form)+": the service has no volume of its own, so the fault has no effect")

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/moby/go-archive"
 	"github.com/spf13/pflag"
@@ -45,6 +46,7 @@ type sidecarRequest struct {
 	Fill      []content `json:"fill,omitempty"`      // create these storages
 	Snapshot  bool      `json:"snapshot,omitempty"`  // save the content of the disk, which a wipe restores
 	Listening bool      `json:"listening,omitempty"` // return the TCP ports on which the service listens
+	Written   bool      `json:"written,omitempty"`   // return whether the disk was written since the snapshot
 
 	Gate  *gateState    `json:"gate,omitempty"`
 	Clock *clockRequest `json:"clock,omitempty"`
@@ -67,6 +69,8 @@ type inlineFile struct {
 // A serviceDisk is the disk of a service, as its sidecar sees it.
 type serviceDisk struct {
 	fs *powerfs.FS // nil if the disk is a plain folder
+
+	written atomic.Bool // since the snapshot
 
 	gate  *gate
 	clock clockFiles
@@ -127,6 +131,11 @@ func (d *serviceDisk) serve(text json.RawMessage) (any, error) {
 		return d.clock.serve(*r.Clock)
 	case r.Snapshot:
 		return nil, d.snapshot()
+	case r.Written:
+		if d.fs.Written() {
+			d.written.Store(true)
+		}
+		return d.written.Load(), nil
 	case r.Listening:
 		return listeningPorts(), nil
 	}
@@ -246,6 +255,7 @@ func (d *serviceDisk) snapshot() error {
 	if err = errors.Join(err, saved.Close()); err != nil || d.fs == nil {
 		return err
 	}
+	d.fs.Written() // discards the engine's copy of the image's files
 	return d.fs.Settle()
 }
 

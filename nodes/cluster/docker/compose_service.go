@@ -69,6 +69,8 @@ type service struct {
 	restarts  int      // by the restart policy
 	crashes   int      // short lives in a row
 	tail      []string // the last lines of output
+
+	diskHit bool // a power loss or disk fault has hit the service; only the event loop uses this
 }
 
 func newService(id nodes.ID) *service {
