@@ -84,6 +84,16 @@ func eventRow(e history.Event) (logRow, bool) {
 	return logRow{}, false
 }
 
+// finalWarnings returns the first warnings that were recorded after the end of a run. They are about the whole run.
+func finalWarnings(h *history.History) (all []string) {
+	for _, e := range h.Events {
+		if w, is := e.Event.(warning); is && e.At >= h.End && len(all) < maxBroken {
+			all = append(all, printable(e.Node+" "+w.Warning()))
+		}
+	}
+	return all
+}
+
 // serverEvents returns the first warnings and notices of a run, and the number of the others.
 func serverEvents(r *labs.Run) (events []serverEvent, more int) {
 	warnings := 0

@@ -48,6 +48,17 @@ func section(page, id string) string {
 	return text
 }
 
+func TestTheHeaderHasTheWarningsAboutTheWholeRun(t *testing.T) {
+	r := logged()
+	r.History.Events = []history.Event{
+		{At: time.Second, Node: "a1", Event: crashed{}}, {At: r.History.End, Node: "b1", Event: crashed{}},
+	}
+	header, _, _ := strings.Cut(write(t, r, given), "</header>")
+	if !strings.Contains(header, "Warning:</strong> b1 exited") || strings.Contains(header, "a1 exited") {
+		t.Errorf("the header must have only the warning about b1:\n%s", header)
+	}
+}
+
 func TestLogsAroundAFailureAreMergedBoundedAndEscaped(t *testing.T) {
 	page := write(t, logged(), given)
 	wellFormed(t, page)

@@ -77,6 +77,7 @@ type page struct {
 	Faults     []fault
 	Skipped    []string
 	Undrawn    []string // parts of this page that could not be made
+	Warnings   []string // about the whole run; the header shows them
 	Notes      []string // on what the machine did to the run
 	Probes     []probed
 	Parameters []fact
@@ -167,6 +168,7 @@ func newPage(r *labs.Run, o Options) page {
 		p.Broken = append(p.Broken, broken{string(b.Node), at(b.At), b.What, lines[max(0, len(lines)-lastLines):]})
 	}
 	if r.Description != nil {
+		p.Warnings = finalWarnings(r.History)
 		p.draw("the server logs", func() { p.Logs = newLogView(r) })
 		p.draw("the table of server events", func() { p.Events, p.MoreEvents = serverEvents(r) })
 	}
