@@ -38,12 +38,17 @@ func (j *judge) availability() []labs.Guarantee {
 		fmt.Sprintf("the other regions answer 99%% of transactions on unlocked keys of a survive-region range after %s, "+
 			"with no gap over 2 s.", judging.Limit(j.failover)),
 		txns("transactions on a survive-region range outside the cut", 10, j.survives), j.unlocked(standard.Outside))
-	a5.Settle = j.failover
+	// During the cut, a transaction crosses the one remaining link between regions up to four times. Reordering delays
+	// each crossing by up to ten times its latency, so no implementation could meet the clients' deadline.
+	onlyCut := a5.Scope
+	a5.Settle, a5.Scope = j.failover, func(h *history.History, f checker.Faults) (string, bool) {
+		region, ok := onlyCut(h, f)
+		return region, ok && len(judging.Reorders.Windows(f.Active)) == 0
+	}
 
 	a6 := standard.RegionCut("A6", "available-analytics",
 		"the other regions answer 99% of analytics queries, possibly from a stale snapshot, with no gap over 2 s.",
 		standard.Requests{Name: "analytics queries outside the cut", Of: standard.Matching(isQuery), AtLeast: 10}, standard.Outside)
-	onlyCut := a6.Scope
 	a6.Settle, a6.Scope = time.Second, func(h *history.History, f checker.Faults) (string, bool) {
 		region, ok := onlyCut(h, f)
 		return region, ok && !j.emptied(h, theCut(f))

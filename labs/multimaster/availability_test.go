@@ -41,5 +41,11 @@ func TestTheDefaultPartitionRunJudgesARegionCutFromTheHistoryAlone(t *testing.T)
 		if r := j.Checker.Check(broken); r.Verdict != history.Fail {
 			t.Errorf("%s is %v for nodes that violate it: %s", id, r.Verdict, r.Reason)
 		}
+		reordered := *broken
+		reordered.Windows = append(slices.Clone(broken.Windows),
+			history.Window{Kind: "reorder", Form: "all", Start: cut.Start, End: cut.End, Took: true})
+		if r := j.Checker.Check(&reordered); (r.Verdict == history.Fail) == (id == "A5") {
+			t.Errorf("%s is %v while messages are reordered, which excuses only A5: %s", id, r.Verdict, r.Reason)
+		}
 	}
 }
