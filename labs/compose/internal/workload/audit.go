@@ -51,7 +51,7 @@ func (d definition) audit(s settings, h *history.History) audit {
 	}
 	best, unread := all[0], silent(s, h, all)
 	if best.lacks == 0 {
-		return a.intact(staleNote(all), "the final reads found no loss among %s",
+		return a.intact(staleNote(all, unread), "the final reads found no loss among %s",
 			judging.Count(l.acknowledged, "acknowledged write"))
 	}
 	missing, evidence := best.missing()
@@ -166,18 +166,21 @@ func silent(s settings, h *history.History, all []*replica) (names []string) {
 	return names
 }
 
-// staleNote names the nodes that lack writes which another node has.
-func staleNote(all []*replica) string {
-	var stale []string
+// staleNote names the nodes that lack writes which another node has, and the nodes whose state is not known.
+func staleNote(all []*replica, unread []string) string {
+	var stale, notes []string
 	for _, r := range all {
 		if r.lacks > 0 {
 			stale = append(stale, fmt.Sprintf("%s lacks %d", r.node, r.lacks))
 		}
 	}
-	if len(stale) == 0 {
-		return ""
+	if len(stale) > 0 {
+		notes = append(notes, "stale but not lost: "+judging.List(stale))
 	}
-	return "stale but not lost: " + judging.List(stale)
+	if len(unread) > 0 {
+		notes = append(notes, judging.List(unread)+" did not answer the final reads")
+	}
+	return strings.Join(notes, "; ")
 }
 
 // survivorNote names the nodes that still have a write that best lacks.
