@@ -203,7 +203,7 @@ func TestAFailedComposeRunFitsOnAScreenAndItsCommandsWork(t *testing.T) {
 	wantAll(t, typeShop(t, Failed, "lab replay"), "the same faults", "durable=no")
 
 	shrunk := typeShop(t, Failed, lineAfter(t, out, "next:"))
-	wantAll(t, shrunk, "attempt 1:", " to 1, load from 40s", "faults: kill")
+	wantAll(t, shrunk, "attempt 1:", "with 1 fault (kill)", " to 1, load from 40s", "faults: kill")
 	typeShop(t, Held, lineAfter(t, shrunk, "next:"))
 	typeShop(t, Failed, "lab regress regress")
 }

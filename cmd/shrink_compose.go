@@ -3,8 +3,11 @@ package cmd
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	"faultlab/labs"
+	"faultlab/nemesis"
 )
 
 // defaultAttempts is the default of lab shrink --attempts.
@@ -45,7 +48,7 @@ func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, la
 		if smaller {
 			outcome = "the same violation"
 		}
-		what, candidate := faultPhase(r), fmt.Sprint(r.Options.Time, r.Schedule)
+		what, candidate := faultPhase(r)+faultNames(r.Schedule), fmt.Sprint(r.Options.Time, r.Schedule)
 		if tries[candidate]++; tries[candidate] > 1 {
 			what += ", again in case the violation depends on timing"
 		}
@@ -70,4 +73,23 @@ func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, la
 		return a.saveRegression(ctx, f.save, saved, lab, out, false)
 	}
 	return nil
+}
+
+// faultNames returns the kinds of the faults, as " (kill, failover)", so that attempts of the same size can be told
+// apart. It returns "" if there are no faults.
+func faultNames(faults nemesis.Schedule) string {
+	var names []string
+	for _, f := range faults {
+		name := f.Kind
+		if name == nemesis.Custom {
+			name = f.Form
+		}
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return " (" + strings.Join(names, ", ") + ")"
 }
