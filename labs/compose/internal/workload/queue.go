@@ -33,7 +33,8 @@ func queue() definition {
 		},
 		bodies:  []any{enqueue{}, dequeue{}, found{}},
 		models:  []string{atLeastOnce, exactlyOnce, fifo},
-		options: []option{settleOption()},
+		// Brokers commonly redeliver an unacknowledged value after 30 s. Until then it only seems to be lost.
+		options: []option{{"settle", wholeSeconds, 45, 1, 600}},
 		call: func(body any) (string, []any) {
 			if in, ok := body.(enqueue); ok {
 				return "enqueue", []any{in.Value}
