@@ -101,7 +101,7 @@ test-docker:
 
 test-docker-brief:
 	LAB_DOCKER=brief go test -count=1 -parallel 4 -timeout 7m -skip '^TestCompose' -run 'HarmsThatMeet|GuaranteesHold|SameSeed|DisksOfNodes|Killed|ComesServes|SomebodyElses|LosesPower|StartImage|StartReports' ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/databases
-	LAB_DOCKER=brief go test -count=1 -timeout 15m -run 'ManualsCommands/docs/(containers|installing)' ./cmd/lab
+	LAB_DOCKER=brief go test -count=1 -timeout 15m -run 'ManualsCommands/docs/(containers|installing|your-own-system)' ./cmd/lab
 	$(call test-compose,brief,-parallel 2 -timeout 15m ./labs/examples $(COMPOSE))
 
 test-examples:

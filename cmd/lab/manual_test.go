@@ -182,6 +182,10 @@ func TestManualsCommandsDoWhatItSays(t *testing.T) {
 	l := newLectern(t)
 	docker := os.Getenv("LAB_DOCKER") != ""
 	if docker {
+		// The manual's clients import drivers that Debian's Python has, and another python3 on PATH may lack.
+		if err := os.Symlink("/usr/bin/python3", bin+"/python3"); err != nil && !os.IsExist(err) {
+			t.Fatal(err)
+		}
 		before := images(t)
 		t.Cleanup(func() {
 			for _, name := range images(t) {
@@ -240,7 +244,7 @@ func TestManualsCommandsDoWhatItSays(t *testing.T) {
 }
 
 // manualsImage is an image that commands of the manual make.
-var manualsImage = regexp.MustCompile(`^(keeper:|faultlab/lab:|faultlab/node:latest$)`)
+var manualsImage = regexp.MustCompile(`^(keeper:|redis-local:|faultlab/lab:|faultlab/node:latest$)`)
 
 // images are the names of all images on the engine.
 func images(t *testing.T) []string {
