@@ -43,7 +43,8 @@ func TestAHeldCallKeepsAllLaterCallsWaiting(t *testing.T) {
 			if len(results) != 1 || !<-results || !reported {
 				t.Errorf("%s: only the first call may have returned; reported %q", name, out.String())
 			}
-			if g.set(c.next); <-results != c.proceed || <-results != c.proceed {
+			g.set(c.next)
+			if second, third := <-results, <-results; second != c.proceed || third != c.proceed {
 				t.Errorf("%s: want proceed %v for both calls", name, c.proceed)
 			}
 		})
