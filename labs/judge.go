@@ -81,7 +81,8 @@ func (run *Run) Judge(lab Lab) {
 		}
 	}
 	succeeded := func(op history.Op) bool { return op.Outcome == history.OK }
-	if lab.Workload != nil && !slices.ContainsFunc(run.History.Ops, succeeded) {
+	hasClients := lab.Workload != nil || len(run.History.Ops) > 0
+	if hasClients && !slices.ContainsFunc(run.History.Ops, succeeded) {
 		run.Chance = false
 		say(history.Undetermined, "no operation succeeded (%d sent)%s", len(run.History.Ops), run.refusal())
 	}
