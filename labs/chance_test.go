@@ -88,10 +88,7 @@ func TestAnOperationThatIsDoneALittleLateTookEffectAndIsThenUndone(t *testing.T)
 		if w.Took != took || took && (w.End < 7*time.Second+late || w.End > 8*time.Second+late) || !took && w.End != 7*time.Second {
 			t.Errorf("done %v late: %+v", late, w)
 		}
-		home := []string{"home"}
-		if !took { // it may have been under way still
-			home = []string{"home", "home"}
-		}
+		home := []string{"home", "home"} // an attempt that timed out may have taken effect after the first undo
 		if first := slices.Index(told, "home"); first < 0 || !slices.Equal(told[first:], home) {
 			t.Errorf("done %v late: asked for %q", late, told)
 		}

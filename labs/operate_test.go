@@ -106,7 +106,7 @@ func TestAChangeOfMembersMayBeFeltUntilItIsUndone(t *testing.T) {
 	}{
 		{"done and undone at once", 0, 0, true, 7 * time.Second, 7001 * time.Millisecond},
 		{"undone late", 0, 9 * time.Second, true, 7 * time.Second, 9101 * time.Millisecond},
-		{"done late", 7500 * time.Millisecond, 0, true, 7901 * time.Millisecond, 7902 * time.Millisecond},
+		{"done late", 7500 * time.Millisecond, 0, true, 7901 * time.Millisecond, 8903 * time.Millisecond},
 		{"given up", time.Hour, 9 * time.Second, false, 7 * time.Second, 10302 * time.Millisecond},
 		{"never undone", time.Hour, time.Hour, false, 7 * time.Second, 11 * time.Second},
 	} {

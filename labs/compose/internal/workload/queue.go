@@ -31,8 +31,8 @@ func queue() definition {
 			{Name: "enqueue", Params: []string{"value"}, Writing: true, About: "Add the value to the queue."},
 			{Name: "dequeue", Writing: true, About: "Remove one value and return it, or return null if the queue is empty."},
 		},
-		bodies:  []any{enqueue{}, dequeue{}, found{}},
-		models:  []string{atLeastOnce, exactlyOnce, fifo},
+		bodies: []any{enqueue{}, dequeue{}, found{}},
+		models: []string{atLeastOnce, exactlyOnce, fifo},
 		// Brokers commonly redeliver an unacknowledged value after 30 s. Until then it only seems to be lost.
 		options: []option{{"settle", wholeSeconds, 45, 1, 600}},
 		call: func(body any) (string, []any) {
