@@ -94,6 +94,7 @@ func (m *member) handle(top entry) {
 
 // die ends the node; its disk is another matter.
 func (m *member) die() {
+	m.c.killed = m.c.killed || m.c.cur == m
 	m.life++
 	m.end()
 	m.node = nil

@@ -44,6 +44,7 @@ type Cluster struct {
 	index   map[nodes.ID]int32
 	near    [64]*member // by the first and the last letter of a name, one of those that have these, see find
 	cur     *member     // whose code is running
+	killed  bool        // a fault has killed cur during the current event
 	network network
 	watch   func(from, to nodes.ID, what any) // nil if nobody does
 	clients map[nodes.ID]*client
@@ -226,8 +227,12 @@ func (c *Cluster) Run(until time.Duration) error {
 	if c.closed {
 		return errors.New("sim: run: the cluster is closed")
 	}
-	if broken := c.loop(int64(until)); broken != nil {
-		return broken
+	for broken := c.loop(int64(until)); broken != nil; broken = c.loop(int64(until)) {
+		// A node that a fault killed in the middle of a call runs to the end of that call, but its writes have no effect.
+		// A real process would not have reached such a panic.
+		if !c.killed {
+			return broken
+		}
 	}
 	c.now = max(c.now, int64(until))
 	return nil
@@ -245,9 +250,12 @@ func (c *Cluster) loop(until int64) (broken *nodes.Broken) {
 		}
 		c.cur = nil
 		broken = &nodes.Broken{Node: m.id, At: c.Now(), What: nodes.Panicked(what)}
-		m.die()
+		if !c.killed {
+			m.die()
+		}
 	}()
 	for {
+		c.killed = false
 		top, due := c.queue.next(until)
 		if !due {
 			return nil

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/sim"
 )
 
 func TestAMemberMayDieBetweenWhatItWritesAndWhatItSendsBehindIt(t *testing.T) {
@@ -45,6 +46,34 @@ func TestAMemberMayDieBetweenWhatItWritesAndWhatItSendsBehindIt(t *testing.T) {
 		_, found, _ := strings.Cut(w.said(), "finds ")
 		if !slices.Contains(tc.want, found) {
 			t.Errorf("%s: it finds %s, and not %s", name, found, tc.want)
+		}
+	}
+}
+
+// An asserter appends a record when it starts, and then panics.
+type asserter struct{ nodes.Node }
+
+func (asserter) Start(env nodes.Env) {
+	env.Disk().Log("log").Append([]byte("x"))
+	panic("the record is not on disk")
+}
+
+func TestAPanicAfterAFaultHasKilledTheNodeIsNotItsFailure(t *testing.T) {
+	for _, kill := range []bool{true, false} {
+		c, err := sim.Start(nodes.Spec{
+			System:   nodes.System{New: func(string) nodes.Node { return asserter{} }},
+			Topology: nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A", Zone: "A1"}}},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Watch(func(nodes.ID, nodes.ID, any) {
+			if kill {
+				c.Kill(t.Context(), "a1")
+			}
+		})
+		if err := c.Run(ms); (err == nil) != kill || kill && c.Now() != ms {
+			t.Errorf("with kill %t, Run returned %v at %s", kill, err, c.Now())
 		}
 	}
 }
