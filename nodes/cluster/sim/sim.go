@@ -204,6 +204,9 @@ func (c *Cluster) recoded(body any) any {
 	if c.codec == nil {
 		return body
 	}
+	if _, packet := body.(func()); packet { // see Route.Send
+		return body
+	}
 	text, err := c.codec.Append(c.scratch[:0], body)
 	if err != nil {
 		panic(err)

@@ -1,0 +1,54 @@
+package gosim
+
+import (
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+)
+
+// A Client is a process on a machine of its own, outside the topology. Only faults of the network affect it.
+type Client struct {
+	machine *machine
+	process *kernel.Process
+}
+
+// ClientOptions describe a client. The functions are called on the event loop, and must not call Kill directly.
+type ClientOptions struct {
+	Member  nodes.Member // its name in faults and logs, and its place; clients with the same name share a machine
+	Program Program
+	Mounts  []Mount
+	Stdout  func(data []byte) // the data is valid only during the call; standard error goes to the log
+	Exited  func(Exit)        // not called after Kill or Close
+}
+
+// StartClient starts a client.
+func (c *Cluster) StartClient(o ClientOptions) (_ *Client, err error) {
+	client := &Client{}
+	for _, m := range c.machines[len(c.services):] {
+		if m.member.ID == o.Member.ID {
+			client.machine = m
+		}
+	}
+	if client.machine == nil {
+		client.machine, err = c.addMachine(o.Member, Service{ID: o.Member.ID, Address: c.freeAddress(nil), Mounts: o.Mounts})
+		if err != nil {
+			return nil, err
+		}
+	}
+	m := client.machine
+	client.process, err = m.start(o.Program, o.Stdout, func(e kernel.Exit) {
+		if !m.killing {
+			o.Exited(Exit{Status: e.Status, Crashed: e.Cause != kernel.Exited && e.Cause != kernel.Signaled})
+		}
+	})
+	return client, err
+}
+
+// Write appends data to the client's standard input.
+func (c *Client) Write(data []byte) { c.process.Input(data) }
+
+// Kill ends the client.
+func (c *Client) Kill() {
+	c.machine.killing = true
+	c.process.Kill()
+	c.machine.killing = false
+}

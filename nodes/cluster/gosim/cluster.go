@@ -1,0 +1,124 @@
+package gosim
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/host"
+	"faultlab/nodes/cluster/sim"
+)
+
+// A Cluster is a set of simulated machines. It is not safe for concurrent use.
+type Cluster struct {
+	*sim.Cluster
+	spec    nodes.Spec
+	options Options
+	core    *host.Core
+
+	machines []*machine // the services in the order of the topology, then the clients
+	services map[nodes.ID]*machine
+	network  network
+
+	origin      time.Duration // the simulator's time at Begin
+	errors      []error       // that Run has not returned yet
+	unsupported map[string]bool
+	closed      bool
+}
+
+// idle is the node of package sim that stands for a machine.
+type idle struct{}
+
+func (idle) Start(nodes.Env)                  {}
+func (idle) Receive(nodes.Env, nodes.Message) {}
+func (idle) Wake(nodes.Env, string)           {}
+
+// Start makes a machine for each service. The services must be the members of the topology. No program runs until
+// [Cluster.Boot] starts it. The caller calls Close.
+func Start(spec nodes.Spec, services []Service, o Options) (*Cluster, error) {
+	if !host.Supported {
+		return nil, host.ErrUnsupported
+	}
+	inner := spec
+	inner.System = nodes.System{Name: spec.System.Name, New: func(string) nodes.Node { return idle{} }}
+	inner.Recode = false
+	simulator, err := sim.Start(inner)
+	if err != nil {
+		return nil, err
+	}
+	c := &Cluster{
+		Cluster: simulator, spec: spec, options: o, core: host.NewCore(),
+		services: map[nodes.ID]*machine{}, unsupported: map[string]bool{},
+	}
+	c.core.SpinLimit = o.SpinLimit
+	if err := c.addServices(services); err != nil {
+		_ = c.Close() // nothing runs yet
+		return nil, err
+	}
+	return c, nil
+}
+
+// Within makes a program's turn end soon after ctx ends, so that an interrupted run need not wait for the watchdog.
+func (c *Cluster) Within(ctx context.Context) { c.core.Context = ctx }
+
+// Begin makes the present moment time zero. Before it, the services may be started and awaited.
+func (c *Cluster) Begin() { c.origin = c.Cluster.Now() }
+
+// Now returns the time since Begin, or since Start if Begin has not been called.
+func (c *Cluster) Now() time.Duration { return c.Cluster.Now() - c.origin }
+
+// Run handles every event up to and including that time. The error is a *nodes.Broken if a program crashed; Run may then
+// be called again.
+func (c *Cluster) Run(until time.Duration) error {
+	if len(c.errors) == 0 {
+		defer c.core.Enter()()
+		if err := c.Cluster.Run(c.origin + until); err != nil {
+			return err
+		}
+	}
+	if len(c.errors) == 0 {
+		return nil
+	}
+	err := c.errors[0]
+	c.errors = c.errors[1:]
+	return err
+}
+
+// CPUTime returns the real CPU time that the programs and the simulator have used.
+func (c *Cluster) CPUTime() time.Duration { return c.core.CPUTime() }
+
+// Close kills all programs. The disks can still be saved. Closing twice is the same as once.
+func (c *Cluster) Close() error {
+	if c.closed {
+		return nil
+	}
+	c.closed = true
+	for _, m := range c.machines {
+		m.kill()
+	}
+	c.core.Close()
+	return c.Cluster.Close()
+}
+
+func (c *Cluster) service(doing string, id nodes.ID) (*machine, error) {
+	if m := c.services[id]; m != nil {
+		return m, nil
+	}
+	return nil, fmt.Errorf("gosim: %s %s: no such service", doing, id)
+}
+
+// log adds a line to the log of a machine.
+func (c *Cluster) log(id nodes.ID, line string) {
+	if c.spec.Observer != nil {
+		c.spec.Observer.Log(c.Now(), id, line)
+	}
+}
+
+// reportUnsupported logs the first use of something that the kernel lacks.
+func (c *Cluster) reportUnsupported(id nodes.ID, what string) {
+	if !c.unsupported[what] {
+		c.unsupported[what] = true
+		c.log(id, "lab: the simulator does not support "+what)
+	}
+}

@@ -1,0 +1,97 @@
+package gosim
+
+import (
+	"context"
+	"time"
+
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+)
+
+// Boot starts the program of a service, as an event of this instant. It does nothing if the program runs.
+func (c *Cluster) Boot(_ context.Context, id nodes.ID) error {
+	m, err := c.service("boot", id)
+	if err != nil || m.process != nil {
+		return err
+	}
+	if m.off {
+		m.off = false
+		m.Reboot()
+		m.link.powerOn()
+	}
+	m.process, err = m.start(m.service.Program, nil, func(e kernel.Exit) {
+		if m.process = nil; !m.killing {
+			c.exited(m, e)
+		}
+	})
+	if err == nil {
+		m.process.CloseInput()
+	}
+	return err
+}
+
+// Running reports whether the program of a service runs or is paused.
+func (c *Cluster) Running(id nodes.ID) bool {
+	return c.services[id] != nil && c.services[id].process != nil
+}
+
+// Kill ends the program of a service with SIGKILL. Its machine closes its connections, and keeps what it wrote.
+func (c *Cluster) Kill(_ context.Context, id nodes.ID) error {
+	m, err := c.service("kill", id)
+	if err == nil {
+		m.kill()
+	}
+	return err
+}
+
+// Signal sends a signal to the program of a service, if it runs.
+func (c *Cluster) Signal(id nodes.ID, signal int) error {
+	return c.withProcess("signal", id, func(p *kernel.Process) { p.Signal(signal) })
+}
+
+// Pause stops the program of a service. Its machine still accepts connections and data.
+func (c *Cluster) Pause(_ context.Context, id nodes.ID) error {
+	return c.withProcess("pause", id, (*kernel.Process).Pause)
+}
+
+// Resume ends a pause.
+func (c *Cluster) Resume(_ context.Context, id nodes.ID) error {
+	return c.withProcess("resume", id, (*kernel.Process).Resume)
+}
+
+func (c *Cluster) withProcess(doing string, id nodes.ID, f func(*kernel.Process)) error {
+	m, err := c.service(doing, id)
+	if err == nil && m.process != nil {
+		f(m.process)
+	}
+	return err
+}
+
+// PowerLoss switches machines off until their next Boot. Their peers are not told, and their disks lose what the disk
+// model allows.
+func (c *Cluster) PowerLoss(_ context.Context, ids []nodes.ID) error {
+	for _, id := range ids {
+		if _, err := c.service("power loss of", id); err != nil {
+			return err
+		}
+	}
+	for _, id := range ids {
+		m := c.services[id]
+		m.off = true
+		m.link.powerOff()
+		m.kill()
+		if err := m.disk.powerLoss(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Skew sets the clock of a machine, as [sim.Cluster.Skew] does. The monotonic clock follows the drift, but not the offset.
+func (c *Cluster) Skew(ctx context.Context, id nodes.ID, offset time.Duration, driftPPM int) error {
+	err := c.Cluster.Skew(ctx, id, offset, driftPPM)
+	if err == nil {
+		c.services[id].ClockChanged()
+	}
+	return err
+}

@@ -1,0 +1,54 @@
+// Package gosim runs unmodified Go programs in the deterministic simulator.
+//
+// [Build] compiles a program with a runtime that has one thread, a virtual clock and a seeded scheduler. A [Cluster] runs
+// each program as a confined process on a simulated Linux machine, and executes its system calls in virtual time. The
+// event loop, the network model and the clocks are those of package sim. The same seed gives the same run.
+//
+// Building works on any system. Running needs Linux on amd64.
+package gosim
+
+import (
+	"net/netip"
+	"time"
+
+	"faultlab/nodes"
+)
+
+// DefaultMemory is the limit of a program's heap, in bytes, unless Program.Memory sets one.
+const DefaultMemory = 1 << 30
+
+// A Program is an executable that [Build] made, with its command line.
+type Program struct {
+	Path   string   // on the real machine
+	Args   []string // including the name of the program, which should not depend on Path
+	Env    []string // NAME=VALUE
+	Dir    string   // the working directory on the simulated machine; "" means /
+	Memory int64    // the limit of the heap, in bytes
+}
+
+// A Service is a member of a cluster: a machine with a disk, and the program that it runs.
+type Service struct {
+	ID       nodes.ID
+	Hostname string     // "" means the ID
+	Aliases  []string   // further names; several services may share one
+	Address  netip.Addr // the zero value lets the cluster choose
+	Program  Program
+	Mounts   []Mount
+}
+
+// A Mount is a file or directory that exists on a machine before its program starts.
+type Mount struct {
+	Target   string // an absolute path on the simulated machine
+	Source   string // a real file or directory that is copied; "" means an empty directory, unless Content is set
+	Content  []byte // of a file, if it is not nil
+	ReadOnly bool
+	Volatile bool // as tmpfs: it is emptied when the program ends
+}
+
+// Options are the settings of a cluster beyond its nodes.Spec.
+type Options struct {
+	// Exited is called when the program of a service ends without a fault having killed it. It may be nil.
+	Exited func(id nodes.ID, exit Exit)
+	// SpinLimit is the real CPU time after which the watchdog stops a program that never yields. 0 means 10 s.
+	SpinLimit time.Duration
+}

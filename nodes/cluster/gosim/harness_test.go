@@ -1,0 +1,113 @@
+//go:build linux && amd64
+
+package gosim
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"faultlab/nodes"
+)
+
+// built has the programs that the tests have built, in a folder that TestMain removes.
+var built struct {
+	dir      string
+	programs sync.Map // of func() (string, error), by name
+}
+
+func TestMain(m *testing.M) {
+	var err error
+	if built.dir, err = os.MkdirTemp("", "gosim-test-"); err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(built.dir)
+	m.Run()
+}
+
+// program builds testdata/programs/NAME once, and returns it with these arguments.
+func program(t testing.TB, name string, args ...string) Program {
+	t.Helper()
+	build, _ := built.programs.LoadOrStore(name, sync.OnceValues(func() (string, error) {
+		path := filepath.Join(built.dir, name)
+		return path, Build(context.Background(), BuildOptions{
+			Args: []string{"-ldflags=-w", "-o", path}, Packages: []string{"./testdata/programs/" + name},
+		})
+	}))
+	path, err := build.(func() (string, error))()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Program{Path: path, Args: append([]string{name}, args...)}
+}
+
+// A testCluster is a cluster with the record of what its programs did.
+type testCluster struct {
+	*Cluster
+	t      testing.TB
+	logs   map[nodes.ID][]string
+	merged []string // all lines, with their times and machines
+	exits  map[nodes.ID][]Exit
+}
+
+func (*testCluster) Event(time.Duration, nodes.ID, any) {}
+func (*testCluster) Reached(nodes.ID, string)           {}
+
+func (c *testCluster) Log(at time.Duration, id nodes.ID, line string) {
+	c.logs[id] = append(c.logs[id], line)
+	c.merged = append(c.merged, fmt.Sprint(at, " ", id, " ", line))
+}
+
+// start boots a cluster of services.
+func start(t testing.TB, seed uint64, services ...Service) *testCluster {
+	t.Helper()
+	return startWith(t, nodes.Spec{Seed: seed}, Options{}, services...)
+}
+
+func startWith(t testing.TB, spec nodes.Spec, o Options, services ...Service) *testCluster {
+	t.Helper()
+	c := &testCluster{t: t, logs: map[nodes.ID][]string{}, exits: map[nodes.ID][]Exit{}}
+	spec.Observer = c
+	for _, s := range services {
+		spec.Topology.Members = append(spec.Topology.Members, nodes.Member{ID: s.ID, Region: "here", Zone: string(s.ID)})
+	}
+	o.Exited = func(id nodes.ID, e Exit) { c.exits[id] = append(c.exits[id], e) }
+	var err error
+	if c.Cluster, err = Start(spec, services, o); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { c.must(c.Close()) })
+	for _, s := range services {
+		c.must(c.Boot(t.Context(), s.ID))
+	}
+	return c
+}
+
+func (c *testCluster) must(err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatalf("%v\n%s", err, strings.Join(c.merged, "\n"))
+	}
+}
+
+// runFor advances virtual time, and fails the test if a program crashes.
+func (c *testCluster) runFor(d time.Duration) {
+	c.t.Helper()
+	c.must(c.Run(c.Now() + d))
+}
+
+// output returns the log of a machine.
+func (c *testCluster) output(id nodes.ID) string { return strings.Join(c.logs[id], "\n") }
+
+// expect fails the test unless the log of a machine contains the text.
+func (c *testCluster) expect(id nodes.ID, text string) {
+	c.t.Helper()
+	if !strings.Contains(c.output(id), text) {
+		c.t.Fatalf("the log of %s does not contain %q:\n%s", id, text, strings.Join(c.merged, "\n"))
+	}
+}

@@ -1,0 +1,130 @@
+package abi
+
+// Version changes with each incompatible change to this file or to the meaning of its fields.
+const Version = 1
+
+// Magic is the first word of the shared memory.
+const Magic = 0x6c616273696d0000 + Version
+
+// MemoryFD is the real descriptor of the shared memory. Shared is at its start, and mapped files follow.
+const MemoryFD = 3
+
+// Sizes of the tables in Shared.
+const (
+	MaxFiles   = 1 << 14
+	MaxRecords = 1 << 10
+	MaxEvents  = 1 << 10
+	MaxFilter  = 1 << 7
+	OutboxSize = 1 << 20
+	InboxSize  = 1 << 18
+)
+
+// Values of Shared.Turn.
+const (
+	ProgramsTurn = iota
+	LabsTurn
+)
+
+// Values of Shared.Order: what the program does when its turn starts.
+const (
+	OrderContinue = iota // return Shared.Result from the last record
+	OrderSyscall         // make the real system call Shared.Real, and store its result in Shared.Result
+	OrderDump            // write the stacks of all goroutines to the real standard error
+)
+
+// Calls that Linux does not have, with their arguments.
+const (
+	CallWait       = 1000 + iota // deadline: wait for an event or for that monotonic time
+	CallWatch                    // fd: send an event whenever the descriptor becomes ready
+	CallUnwatch                  // fd
+	CallPut                      // fd, file offset or -1, start in Outbox, length: a write within Descriptor.Room
+	CallSkip                     // fd, length: a read from Inbox
+	CallPrint                    // unused, unused, start in Outbox, length: output of the runtime, such as a panic
+	CallSignal                   // signal, disposition
+	CallNextSignal               // wait for a signal whose disposition is SignalNotify, and return its number
+	CallExit                     // status, reason, number of the system call for ExitRawCall
+)
+
+// Dispositions of CallSignal.
+const (
+	SignalDefault = iota
+	SignalNotify
+	SignalIgnore
+)
+
+// Reasons of CallExit.
+const (
+	ExitNormal     = iota
+	ExitPanic      // a panic or a fatal error of the runtime
+	ExitMemory     // the heap would exceed Shared.MemoryLimit
+	ExitRawCall    // a system call that bypassed package syscall
+	ExitUnconfined // Linux refused the seccomp filter
+)
+
+// Bits of Event.Result for a descriptor.
+const (
+	Readable = 1 << iota
+	Writable
+)
+
+// Never is the deadline of a wait without a timeout.
+const Never = 1<<63 - 1
+
+// Shared is the start of the shared memory. Times are nanoseconds of the machine's monotonic clock.
+type Shared struct {
+	Magic  uint64
+	Turn   uint32 // a futex
+	Order  uint32
+	Result int64 // of the last record; an error is a negative errno
+	Real   [7]uint64
+
+	Now        int64 // at the start of the turn
+	WallOffset int64 // Unix time minus monotonic time
+	Turnover   int64 // the longest turn
+
+	PreemptEvery uint32 // the mean number of steps between two preemptions; 0 disables them
+	DelayOneIn   uint32 // one in so many preempted goroutines is also delayed; 0 disables delays
+	Delay        int64  // the longest delay
+
+	RecordCount uint32
+	EventCount  uint32 // lab appends events, and the program removes all of them at once
+
+	// lab sets these fields before the program starts.
+	Seed         [32]byte
+	MemoryLimit  uint64
+	FilterLength uint64
+	Filter       [MaxFilter]uint64 // a seccomp program
+
+	// The program sets these fields before it initializes its packages.
+	Counters, CountersEnd uint64 // the addresses of the coverage counters
+	CoverageMeta          uint64 // the address of the slice that describes the instrumented packages
+
+	Records [MaxRecords]Record
+	Events  [MaxEvents]Event
+	Files   [MaxFiles]Descriptor
+	Inbox   [InboxSize]byte
+	Outbox  [OutboxSize]byte
+}
+
+// A Record is a call of the program.
+type Record struct {
+	At     int64
+	Number uint64
+	Args   [6]uint64
+	Ticket uint64 // identifies a parked goroutine that waits for the result; 0 if there is none
+}
+
+// An Event is the result of a call with a ticket, or a change of a watched descriptor.
+type Event struct {
+	Ticket uint64 // 0 for a descriptor
+	Result int64
+	FD     uint64
+}
+
+// A Descriptor says which calls on a file the program may answer itself. The zero value allows none.
+type Descriptor struct {
+	Room          uint32 // so many bytes can be written without an error and without blocking
+	Start, Length uint32 // of the bytes in Inbox that the next reads return
+	Drained       bool   // after those bytes, a read fails with EAGAIN
+	Seekable      bool   // Room also applies to pwrite
+}

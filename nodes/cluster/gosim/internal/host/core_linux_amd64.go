@@ -1,0 +1,146 @@
+package host
+
+import (
+	"math/rand/v2"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// Supported is true where processes can be started.
+const Supported = true
+
+const (
+	reviewEvery = 200 * time.Millisecond
+	fairShare   = 0.75 // of a CPU; a core that gets less looks for another CPU
+)
+
+// A Core keeps the processes of one simulation and the thread that drives them on one CPU. Only one of them runs at a time,
+// and a switch within a CPU is several times cheaper than waking another one. The choice of CPU has no effect on the
+// simulation. A Core is not safe for concurrent use.
+type Core struct {
+	Limits
+	cpu       int // -1 if the affinity cannot be set
+	entered   bool
+	processes []*Process
+	spent     time.Duration // the CPU time of the driving thread, and of the processes that have ended
+
+	wall, reviewed time.Duration // real time since the last review, and CPUTime at that review
+}
+
+// A cpuPool counts the cores of this process on each CPU.
+type cpuPool struct {
+	mu      sync.Mutex
+	allowed unix.CPUSet
+	cpus    []int
+	users   map[int]int
+}
+
+var pool = sync.OnceValue(func() *cpuPool {
+	p := &cpuPool{users: map[int]int{}}
+	if unix.SchedGetaffinity(0, &p.allowed) == nil {
+		for cpu := 0; len(p.cpus) < p.allowed.Count(); cpu++ {
+			if p.allowed.IsSet(cpu) {
+				p.cpus = append(p.cpus, cpu)
+			}
+		}
+	}
+	return p
+})
+
+// move releases a CPU, unless it is -1, and takes one of the least used: the preferred one if possible, else a random one.
+func (p *cpuPool) move(from, preferred int) int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.users[from]--
+	best := -1
+	for _, i := range rand.Perm(len(p.cpus)) {
+		cpu := p.cpus[i]
+		if best < 0 || p.users[cpu] < p.users[best] || p.users[cpu] == p.users[best] && cpu == preferred {
+			best = cpu
+		}
+	}
+	p.users[best]++
+	return best
+}
+
+// NewCore returns a core without processes. The caller calls Close.
+func NewCore() *Core {
+	var current uint32
+	unix.RawSyscall(unix.SYS_GETCPU, uintptr(unsafe.Pointer(&current)), 0, 0)
+	return &Core{cpu: pool().move(-1, int(current))}
+}
+
+// Enter moves the calling goroutine to the core's CPU until it calls leave.
+func (c *Core) Enter() (leave func()) {
+	if c.entered {
+		return func() {}
+	}
+	c.review()
+	runtime.LockOSThread()
+	pin(0, c.cpu)
+	c.entered = true
+	began, used := time.Now(), cpuTime(unix.CLOCK_THREAD_CPUTIME_ID)
+	return func() {
+		c.wall += time.Since(began)
+		c.spent += cpuTime(unix.CLOCK_THREAD_CPUTIME_ID) - used
+		c.entered = false
+		_ = unix.SchedSetaffinity(0, &pool().allowed)
+		runtime.UnlockOSThread()
+	}
+}
+
+// review moves to a random CPU if another program competes for this one.
+func (c *Core) review() {
+	if c.wall < reviewEvery {
+		return
+	}
+	total := c.CPUTime()
+	if float64(total-c.reviewed) < fairShare*float64(c.wall) {
+		c.cpu = pool().move(c.cpu, -1)
+		for _, p := range c.processes {
+			pin(p.pid, c.cpu)
+		}
+	}
+	c.wall, c.reviewed = 0, total
+}
+
+// CPUTime returns the real CPU time of the processes and of the driving thread so far.
+func (c *Core) CPUTime() time.Duration {
+	total := c.spent
+	for _, p := range c.processes {
+		total += p.cpuTime()
+	}
+	return total
+}
+
+// Close kills all processes. Closing twice is the same as once.
+func (c *Core) Close() {
+	for _, p := range slices.Clone(c.processes) {
+		p.Kill()
+	}
+	p := pool()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.users[c.cpu]--
+	c.cpu = -1
+}
+
+// pin binds a thread to a CPU. A failure only costs speed.
+func pin(thread, cpu int) {
+	if cpu >= 0 {
+		var set unix.CPUSet
+		set.Set(cpu)
+		_ = unix.SchedSetaffinity(thread, &set)
+	}
+}
+
+func cpuTime(clock int32) time.Duration {
+	var t unix.Timespec
+	_ = unix.ClockGettime(clock, &t) // zero if the process is gone
+	return time.Duration(t.Nano())
+}

@@ -1,0 +1,60 @@
+package host
+
+import (
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
+)
+
+// Offsets in struct seccomp_data. An argument's low word comes first.
+const (
+	numberOffset = 0
+	archOffset   = 4
+	argsOffset   = 16
+)
+
+// filter returns the seccomp program of a process. It allows memory management, signal handling and taking turns. Any
+// other call is not executed and raises SIGSYS.
+func filter() []unix.SockFilter {
+	load := func(offset uint32) unix.SockFilter {
+		return unix.SockFilter{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, K: offset}
+	}
+	unless := func(test uint16, value uint32, skip uint8) unix.SockFilter {
+		return unix.SockFilter{Code: unix.BPF_JMP | test | unix.BPF_K, K: value, Jf: skip}
+	}
+	allow := unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K, K: unix.SECCOMP_RET_ALLOW}
+	refuse := unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K, K: unix.SECCOMP_RET_TRAP}
+
+	var body []unix.SockFilter
+	for _, number := range []uint32{
+		unix.SYS_FUTEX, unix.SYS_MADVISE, unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MINCORE,
+		unix.SYS_RT_SIGRETURN, unix.SYS_RT_SIGACTION, unix.SYS_RT_SIGPROCMASK, unix.SYS_SIGALTSTACK,
+		unix.SYS_SCHED_YIELD, unix.SYS_NANOSLEEP, unix.SYS_RESTART_SYSCALL, unix.SYS_EXIT_GROUP,
+	} {
+		body = append(body, unless(unix.BPF_JEQ, number, 1), allow)
+	}
+	for _, rule := range []struct {
+		number, argument uint32
+		test             uint16
+		value            uint32
+	}{
+		{unix.SYS_MMAP, 3, unix.BPF_JSET, unix.MAP_ANONYMOUS},
+		{unix.SYS_MMAP, 4, unix.BPF_JEQ, abi.MemoryFD},
+		{unix.SYS_WRITE, 0, unix.BPF_JEQ, 2}, // a file in memory
+	} {
+		body = append(body, load(numberOffset), unless(unix.BPF_JEQ, rule.number, 3),
+			load(argsOffset+8*rule.argument), unless(rule.test, rule.value, 1), allow)
+	}
+	program := []unix.SockFilter{
+		load(archOffset), unless(unix.BPF_JEQ, unix.AUDIT_ARCH_X86_64, uint8(1+len(body))), load(numberOffset),
+	}
+	return append(append(program, body...), refuse)
+}
+
+// storeFilter gives a process its seccomp program. The process installs it before it initializes any package.
+func storeFilter(shared *abi.Shared) {
+	for i, f := range filter() {
+		shared.Filter[i] = uint64(f.Code) | uint64(f.Jt)<<16 | uint64(f.Jf)<<24 | uint64(f.K)<<32
+		shared.FilterLength++
+	}
+}

@@ -1,0 +1,50 @@
+// Package host runs a program that lab build made as a real, confined process, one turn at a time. It knows nothing about
+// the meaning of the program's calls. It works only on Linux on amd64.
+package host
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
+)
+
+// ErrUnsupported is the error on a machine that cannot run the programs.
+var ErrUnsupported = errors.New("the simulator runs Go programs only on Linux on amd64")
+
+// DefaultSpinLimit is the default of Options.SpinLimit.
+const DefaultSpinLimit = 10 * time.Second
+
+// Options describe a process.
+type Options struct {
+	Path      string
+	Args, Env []string
+	Memory    int64 // the limit of the heap, in bytes
+
+	// Prepare sets the fields of the shared memory that the first turn needs.
+	Prepare func(*abi.Shared)
+}
+
+// Limits apply to the turns of all processes of a Core.
+type Limits struct {
+	SpinLimit time.Duration   // the CPU time that one turn may take; 0 means DefaultSpinLimit
+	Context   context.Context // a turn is abandoned when it ends; may be nil
+}
+
+// A Spinning is the error of a turn that exceeded its CPU time. The process has ended.
+type Spinning struct {
+	Limit time.Duration
+	Stack string // as the Go runtime prints it for SIGQUIT
+}
+
+func (s *Spinning) Error() string {
+	return "no system call or allocation for " + s.Limit.String() + " of CPU time"
+}
+
+// A Window is memory that both lab and a process have mapped.
+type Window struct {
+	Address uint64 // in the process
+	Data    []byte
+	offset  int64 // in the shared file
+}

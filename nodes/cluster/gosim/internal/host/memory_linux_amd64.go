@@ -1,0 +1,78 @@
+package host
+
+import (
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
+)
+
+// The windows of a process are at fixed addresses, so that the program sees the same ones in each run.
+const (
+	windowBase = 0x5000_0000_0000
+	windowsMax = 1 << 44 // bytes of all windows that a process ever maps
+)
+
+// Read copies memory of the process. The error is EFAULT if a part of it is not mapped.
+func (p *Process) Read(address uint64, into []byte) error {
+	return p.transfer(unix.ProcessVMReadv, address, into)
+}
+
+// Write copies data into the process. The error is EFAULT if a part of the range is not writable.
+func (p *Process) Write(address uint64, data []byte) error {
+	return p.transfer(unix.ProcessVMWritev, address, data)
+}
+
+func (p *Process) transfer(call func(int, []unix.Iovec, []unix.RemoteIovec, uint) (int, error), address uint64, b []byte) error {
+	switch {
+	case len(b) == 0:
+		return nil
+	case p.pid == 0:
+		return errEnded
+	}
+	n, err := call(p.pid, []unix.Iovec{{Base: &b[0], Len: uint64(len(b))}},
+		[]unix.RemoteIovec{{Base: uintptr(address), Len: len(b)}}, 0)
+	if err == nil && n < len(b) {
+		return unix.EFAULT
+	}
+	return err
+}
+
+// Map maps zeroed memory in lab and, with the protection prot, in the process. Pages take memory only once they are used.
+func (p *Process) Map(size int64, prot uint64) (*Window, error) {
+	if size <= 0 || size > windowsMax-p.size {
+		return nil, unix.ENOMEM
+	}
+	size = (size + pageSize - 1) &^ (pageSize - 1)
+	w := &Window{Address: windowBase + uint64(p.size), offset: p.size}
+	err := unix.Ftruncate(p.memory, p.size+size)
+	if err != nil {
+		return nil, err
+	}
+	if w.Data, err = unix.Mmap(p.memory, w.offset, int(size), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED); err != nil {
+		return nil, err
+	}
+	p.size += size
+	const flags = unix.MAP_SHARED | unix.MAP_FIXED_NOREPLACE
+	if _, err := p.Syscall(unix.SYS_MMAP, w.Address, uint64(size), prot, flags, abi.MemoryFD, uint64(w.offset)); err != nil {
+		_ = unix.Munmap(w.Data)
+		return nil, err
+	}
+	p.windows = append(p.windows, w)
+	return w, nil
+}
+
+// Unmap removes a window from lab and from the process.
+func (p *Process) Unmap(w *Window) error {
+	size := int64(len(w.Data))
+	if size == 0 {
+		return nil
+	}
+	_, err := p.Syscall(unix.SYS_MUNMAP, w.Address, uint64(size))
+	_ = unix.Munmap(w.Data)
+	_ = unix.Fallocate(p.memory, unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, w.offset, size) // only frees memory
+	w.Data = nil
+	p.windows = slices.DeleteFunc(p.windows, func(other *Window) bool { return other == w })
+	return err
+}

@@ -1,0 +1,60 @@
+//go:build !(linux && amd64)
+
+package host
+
+import (
+	"time"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
+)
+
+// Supported is true where processes can be started.
+const Supported = false
+
+// A Core runs nothing on this system.
+type Core struct{ Limits }
+
+// A Process does not exist on this system.
+type Process struct{ Shared *abi.Shared }
+
+// NewCore returns a core that cannot start processes.
+func NewCore() *Core { return &Core{} }
+
+// Enter does nothing.
+func (*Core) Enter() (leave func()) { return func() {} }
+
+// CPUTime returns 0.
+func (*Core) CPUTime() time.Duration { return 0 }
+
+// Close does nothing.
+func (*Core) Close() {}
+
+// Start returns ErrUnsupported.
+func (*Core) Start(Options) (*Process, error) { return nil, ErrUnsupported }
+
+// Await returns ErrUnsupported.
+func (*Process) Await() error { return ErrUnsupported }
+
+// Continue returns ErrUnsupported.
+func (*Process) Continue() error { return ErrUnsupported }
+
+// Syscall returns ErrUnsupported.
+func (*Process) Syscall(uint64, ...uint64) (int64, error) { return 0, ErrUnsupported }
+
+// Goroutines returns ErrUnsupported.
+func (*Process) Goroutines() (string, error) { return "", ErrUnsupported }
+
+// Read returns ErrUnsupported.
+func (*Process) Read(uint64, []byte) error { return ErrUnsupported }
+
+// Write returns ErrUnsupported.
+func (*Process) Write(uint64, []byte) error { return ErrUnsupported }
+
+// Map returns ErrUnsupported.
+func (*Process) Map(int64, uint64) (*Window, error) { return nil, ErrUnsupported }
+
+// Unmap returns ErrUnsupported.
+func (*Process) Unmap(*Window) error { return ErrUnsupported }
+
+// Kill does nothing.
+func (*Process) Kill() {}

@@ -1,0 +1,183 @@
+package host
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
+)
+
+const (
+	futexWait, futexWake = 0, 1
+
+	checkEvery = 50 * time.Millisecond // whether a process in a long turn still lives
+	stackWait  = 5 * time.Second       // for a spinning process to print its stack
+)
+
+var errEnded = errors.New("the process has ended")
+
+// A Process is a real process. It runs only during calls of its methods.
+type Process struct {
+	// Shared is valid until Kill.
+	Shared *abi.Shared
+
+	core           *Core
+	pid            int // 0 once the process has been reaped
+	memory, stderr int // files in memory
+	mapped         []byte
+	size           int64 // of memory
+	windows        []*Window
+	printed        int64 // bytes of stderr that have been read
+}
+
+// Continue starts the next turn and waits for its end. After an error the caller calls Kill.
+func (p *Process) Continue() error { return p.order(abi.OrderContinue) }
+
+func (p *Process) order(order uint32) error {
+	if p.pid == 0 {
+		return errEnded
+	}
+	p.Shared.Order = order
+	atomic.StoreUint32(&p.Shared.Turn, abi.ProgramsTurn)
+	unix.RawSyscall(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&p.Shared.Turn)), futexWake, 1)
+	return p.Await()
+}
+
+// Await waits for the end of the current turn. The error is a *Spinning if the turn took too long.
+func (p *Process) Await() error {
+	var began time.Duration // CPU time at the first check
+	timeout := unix.NsecToTimespec(int64(checkEvery))
+	for interruptions := 0; atomic.LoadUint32(&p.Shared.Turn) == abi.ProgramsTurn; {
+		// A raw call avoids a handoff in Go's scheduler. The signal with which Go preempts a goroutine interrupts it.
+		_, _, errno := unix.RawSyscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&p.Shared.Turn)), futexWait,
+			abi.ProgramsTurn, uintptr(unsafe.Pointer(&timeout)), 0, 0)
+		if errno == unix.EINTR {
+			interruptions++
+		}
+		if errno != unix.ETIMEDOUT && interruptions < 4 {
+			continue
+		}
+		if status, exited := p.reap(unix.WNOHANG); exited {
+			return p.vanished(status)
+		}
+		if ctx := p.core.Context; ctx != nil && ctx.Err() != nil {
+			return ctx.Err()
+		}
+		began = cmp.Or(began, p.cpuTime())
+		if limit := cmp.Or(p.core.SpinLimit, DefaultSpinLimit); p.cpuTime()-began > limit {
+			return &Spinning{Limit: limit, Stack: p.quit()}
+		}
+	}
+	return nil
+}
+
+// vanished returns the error of a process that ended without telling lab.
+func (p *Process) vanished(status unix.WaitStatus) error {
+	how := fmt.Sprint("with status ", status.ExitStatus())
+	if status.Signaled() {
+		how = "by the signal " + unix.SignalName(status.Signal())
+	}
+	return errors.New(strings.TrimSpace("the real process ended " + how + "\n" + p.output()))
+}
+
+// quit makes a process print its stacks and exit.
+func (p *Process) quit() string {
+	_ = unix.Kill(p.pid, unix.SIGQUIT)
+	for deadline := time.Now().Add(stackWait); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+		if _, exited := p.reap(unix.WNOHANG); exited {
+			break
+		}
+	}
+	return p.output()
+}
+
+// output returns what the process has written to its real standard error since the last call.
+func (p *Process) output() string {
+	var text strings.Builder
+	for chunk := make([]byte, 64<<10); ; {
+		n, _ := unix.Pread(p.stderr, chunk, p.printed)
+		if n <= 0 {
+			return text.String()
+		}
+		text.Write(chunk[:n])
+		p.printed += int64(n)
+	}
+}
+
+// Goroutines returns the stacks of all goroutines. It does not change what the program does next.
+func (p *Process) Goroutines() (string, error) {
+	err := p.order(abi.OrderDump)
+	return strings.TrimLeft(p.output(), "\n"), err
+}
+
+// Syscall makes the process execute a real system call that its filter allows. The error may be a syscall.Errno.
+func (p *Process) Syscall(number uint64, args ...uint64) (int64, error) {
+	if p.pid == 0 {
+		return 0, errEnded
+	}
+	p.Shared.Real = [7]uint64{number}
+	copy(p.Shared.Real[1:], args)
+	if err := p.order(abi.OrderSyscall); err != nil {
+		return 0, err
+	}
+	if result := p.Shared.Result; result < 0 {
+		return 0, unix.Errno(-result)
+	}
+	return p.Shared.Result, nil
+}
+
+func (p *Process) cpuTime() time.Duration {
+	const schedulerClock = 2
+	if p.pid == 0 {
+		return 0
+	}
+	return cpuTime(int32(^p.pid<<3 | schedulerClock)) // as clock_getcpuclockid computes it
+}
+
+func (p *Process) reap(options int) (status unix.WaitStatus, exited bool) {
+	var usage unix.Rusage
+	pid, err := unix.Wait4(p.pid, &status, options, &usage)
+	for err == unix.EINTR {
+		pid, err = unix.Wait4(p.pid, &status, options, &usage)
+	}
+	if pid == 0 {
+		return status, false
+	}
+	p.pid = 0
+	p.core.spent += time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+	p.core.processes = slices.DeleteFunc(p.core.processes, func(other *Process) bool { return other == p })
+	return status, true
+}
+
+// Kill ends the process and frees its memory, including its windows. Killing twice is the same as once.
+func (p *Process) Kill() {
+	if p.pid != 0 {
+		_ = unix.Kill(p.pid, unix.SIGKILL)
+		p.reap(0)
+	}
+	p.release()
+}
+
+func (p *Process) release() {
+	for _, w := range p.windows {
+		_ = unix.Munmap(w.Data)
+		w.Data = nil
+	}
+	if p.mapped != nil {
+		_ = unix.Munmap(p.mapped)
+	}
+	for _, fd := range []int{p.memory, p.stderr} {
+		if fd >= 0 {
+			_ = unix.Close(fd)
+		}
+	}
+	p.Shared, p.mapped, p.windows, p.memory, p.stderr = nil, nil, nil, -1, -1
+}

@@ -1,0 +1,187 @@
+package kernel
+
+import (
+	"syscall"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
+)
+
+// MaxFiles is the number of descriptors that a process may have.
+const MaxFiles = abi.MaxFiles
+
+// System calls of Linux on amd64 that this package handles.
+const (
+	sysRead, sysWrite, sysClose, sysIoctl, sysPwrite, sysReadv, sysWritev = 0, 1, 3, 16, 18, 19, 20
+	sysPipe, sysDup, sysDup2, sysFcntl, sysDup3, sysPipe2                 = 22, 32, 33, 72, 292, 293
+)
+
+type descriptor struct {
+	*Description
+	closeOnExec bool
+	unwatch     func() // nil unless the file is Pollable
+
+	stale   bool  // it is in turn.stale
+	watched bool  // by the program's runtime
+	pending int64 // the bits of an event that the program has not been sent
+}
+
+func (p *Process) descriptor(fd int) *descriptor {
+	if fd < 0 || fd >= len(p.files) {
+		return nil
+	}
+	return p.files[fd]
+}
+
+// File returns the open file of a descriptor, or nil.
+func (p *Process) File(fd int) *Description {
+	if d := p.descriptor(fd); d != nil {
+		return d.Description
+	}
+	return nil
+}
+
+// Descriptors returns the open descriptors, in order.
+func (p *Process) Descriptors() (fds []int) {
+	for fd, d := range p.files {
+		if d != nil {
+			fds = append(fds, fd)
+		}
+	}
+	return fds
+}
+
+// Open gives a file the lowest free descriptor. flags are those of open. If there is none, it closes the file.
+func (p *Process) Open(f File, flags int) (fd int64, err error) {
+	fd, err = p.duplicate(&Description{File: f, Flags: flags &^ CloseOnExec}, 0, flags&CloseOnExec != 0)
+	if err != nil {
+		f.Close()
+	}
+	return fd, err
+}
+
+// duplicate gives an open file the lowest free descriptor that is at least from.
+func (p *Process) duplicate(file *Description, from int, closeOnExec bool) (int64, error) {
+	for fd := from; fd < MaxFiles; fd++ {
+		if p.descriptor(fd) == nil {
+			p.install(fd, file, closeOnExec)
+			return int64(fd), nil
+		}
+	}
+	return 0, syscall.EMFILE
+}
+
+func (p *Process) install(fd int, file *Description, closeOnExec bool) {
+	d := &descriptor{Description: file, closeOnExec: closeOnExec}
+	file.references++
+	p.files = append(p.files, make([]*descriptor, max(0, fd+1-len(p.files)))...)
+	p.files[fd] = d
+	if f, ok := file.File.(Pollable); ok {
+		d.unwatch = f.Queue().Watch(func(events Events) { p.notify(fd, events) })
+	}
+	p.markStale(fd)
+}
+
+// Close closes a descriptor.
+func (p *Process) Close(fd int) error {
+	d := p.descriptor(fd)
+	if d == nil {
+		return syscall.EBADF
+	}
+	p.markStale(fd)
+	if p.files[fd] = nil; d.unwatch != nil {
+		d.unwatch()
+	}
+	d.release()
+	return nil
+}
+
+func (m *Machine) handleDescriptors() {
+	m.Handle(sysClose, func(c *Call) (int64, error) {
+		if d := c.Process.File(c.Int(0)); d != nil {
+			c.Path = d.path()
+		}
+		return 0, c.Process.Close(c.Int(0))
+	})
+	m.Handle(sysDup, func(c *Call) (int64, error) {
+		file, err := c.File(0)
+		if err != nil {
+			return 0, err
+		}
+		return c.Process.duplicate(file, 0, false)
+	})
+	m.Handle(sysDup2, func(c *Call) (int64, error) { return duplicateTo(c, false) })
+	m.Handle(sysDup3, func(c *Call) (int64, error) {
+		if c.Int(0) == c.Int(1) || c.Int(2)&^CloseOnExec != 0 {
+			return 0, syscall.EINVAL
+		}
+		return duplicateTo(c, c.Int(2) != 0)
+	})
+	m.Handle(sysFcntl, fcntl)
+	m.Handle(sysIoctl, ioctl)
+}
+
+func duplicateTo(c *Call, closeOnExec bool) (int64, error) {
+	file, err := c.File(0)
+	to := c.Int(1)
+	if err != nil || to < 0 || to >= MaxFiles {
+		return 0, syscall.EBADF
+	}
+	if to != c.Int(0) {
+		_ = c.Process.Close(to) // it need not be open
+		c.Process.install(to, file, closeOnExec)
+	}
+	return int64(to), nil
+}
+
+func fcntl(c *Call) (int64, error) {
+	const dupFD, getFD, setFD, getFlags, setFlags, dupFDCloseOnExec = 0, 1, 2, 3, 4, 1030
+	const direct, noAccessTime = 0x4000, 0x40000
+	file, err := c.File(0)
+	if err != nil {
+		return 0, err
+	}
+	switch command, argument := c.Int(1), c.Int(2); command {
+	case dupFD, dupFDCloseOnExec:
+		if argument < 0 || argument >= MaxFiles {
+			return 0, syscall.EINVAL
+		}
+		return c.Process.duplicate(file, argument, command == dupFDCloseOnExec)
+	case getFD:
+		if c.Process.files[c.Int(0)].closeOnExec {
+			return 1, nil
+		}
+	case setFD:
+		c.Process.files[c.Int(0)].closeOnExec = argument&1 != 0
+	case getFlags:
+		return int64(file.Flags), nil
+	case setFlags:
+		const changeable = Append | Nonblock | direct | noAccessTime
+		file.Flags = file.Flags&^changeable | argument&changeable
+	default:
+		if f, ok := file.File.(Controller); ok {
+			return f.Fcntl(c)
+		}
+		return 0, c.Unsupported(syscall.EINVAL, "fcntl command %d", command)
+	}
+	return 0, nil
+}
+
+func ioctl(c *Call) (int64, error) {
+	const setNonblocking = 0x5421
+	file, err := c.File(0)
+	if err != nil {
+		return 0, err
+	}
+	if c.Int(1) == setNonblocking {
+		var on int32
+		c.Load(c.Args[2], &on)
+		if file.Flags &^= Nonblock; on != 0 {
+			file.Flags |= Nonblock
+		}
+		return 0, nil
+	}
+	if f, ok := file.File.(Ioctler); ok {
+		return f.Ioctl(c)
+	}
+	return 0, syscall.ENOTTY
+}

@@ -1,0 +1,134 @@
+package kernel
+
+import "slices"
+
+// A File is what a descriptor refers to. It may also implement the other interfaces of this file.
+type File interface {
+	// Close is called when no descriptor and no call refers to the file any more.
+	Close()
+}
+
+// A Reader can be read. It returns EAGAIN if there is no data yet, and 0 at the end.
+type Reader interface {
+	Read(c *Call, into []byte) (int, error)
+}
+
+// A Writer can be written. It may take a part of the data, and returns EAGAIN if it can take none. It must copy the data.
+type Writer interface {
+	Write(c *Call, data []byte) (int, error)
+}
+
+// A Pollable is a file for which a program can wait.
+type Pollable interface {
+	Ready() Events
+	// Queue is notified with the events that have just occurred, as for edge-triggered epoll.
+	Queue() *Queue
+}
+
+// A Buffered file lets the program write without waiting for a result. The promise of Room holds until the program's next
+// turn, even if the file fails meanwhile. If Room shrinks for another reason than a call on the descriptor, the file must
+// notify its Queue or call [Machine.Refresh].
+type Buffered interface {
+	// Room returns how many bytes writes would accept at once, and whether that includes pwrite.
+	Room() (bytes int, seekable bool)
+	// Put is a write that cannot fail. The offset is that of pwrite, or -1. It must copy the data.
+	Put(data []byte, offset int64)
+}
+
+// A Peekable file lets the program read without asking. It must be Pollable, and notify its Queue of each change.
+type Peekable interface {
+	// Peek copies the data that reads would return. drained says that a further read would fail with EAGAIN.
+	Peek(into []byte) (n int, drained bool)
+	// Skip consumes bytes that Peek returned. The file may have discarded them since.
+	Skip(n int)
+}
+
+// A Named file has a path, which is reported in steps.
+type Named interface{ Path() string }
+
+// A Typed file has a type other than that of an anonymous inode. Mode returns st_mode.
+type Typed interface{ Mode() uint32 }
+
+// A Controller handles the commands of fcntl that do not concern descriptors or status flags, such as locks.
+type Controller interface {
+	Fcntl(c *Call) (int64, error)
+}
+
+// An Ioctler handles ioctl.
+type Ioctler interface {
+	Ioctl(c *Call) (int64, error)
+}
+
+// Flags of open on Linux.
+const (
+	ReadOnly, WriteOnly, ReadWrite = 0, 1, 2
+
+	Append      = 0x400
+	Nonblock    = 0x800
+	CloseOnExec = 0x80000
+)
+
+// A Description is an open file, which duplicated descriptors share.
+type Description struct {
+	File  File
+	Flags int // the access mode and the status flags
+
+	// Closed is notified after File.Close.
+	Closed Queue
+
+	references int
+}
+
+// Nonblocking reports whether O_NONBLOCK is set.
+func (d *Description) Nonblocking() bool { return d.Flags&Nonblock != 0 }
+
+func (d *Description) path() string {
+	if f, ok := d.File.(Named); ok {
+		return f.Path()
+	}
+	return ""
+}
+
+func (d *Description) release() {
+	if d.references--; d.references == 0 {
+		d.File.Close()
+		d.Closed.Notify(0)
+	}
+}
+
+// Events are the bits of poll and epoll.
+type Events uint32
+
+const (
+	In         Events = 0x1
+	Out        Events = 0x4
+	Error      Events = 0x8
+	HangUp     Events = 0x10
+	ReadHangUp Events = 0x2000
+)
+
+// A Queue tells its watchers that something has changed. The zero value is ready for use.
+type Queue struct{ watchers []*watcher }
+
+type watcher struct{ notify func(Events) }
+
+// Watch calls f for each notification until cancel is called. f must not change the file.
+func (q *Queue) Watch(f func(Events)) (cancel func()) {
+	w := &watcher{f}
+	q.watchers = append(q.watchers, w)
+	return func() {
+		w.notify = nil
+		if i := slices.Index(q.watchers, w); i >= 0 {
+			q.watchers = slices.Concat(q.watchers[:i], q.watchers[i+1:]) // Notify may be ranging over the old slice
+		}
+	}
+}
+
+// Notify calls the watchers. Without events it wakes blocked calls, but not pollers.
+func (q *Queue) Notify(events Events) {
+	for _, w := range q.watchers {
+		if w.notify != nil {
+			w.notify(events)
+		}
+	}
+}

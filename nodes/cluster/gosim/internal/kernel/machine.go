@@ -1,0 +1,128 @@
+// Package kernel is the core of the simulated Linux: machines, processes, descriptors and blocking calls. Other packages
+// add system calls with [Machine.Handle].
+//
+// The kernel may only do what Linux could do. It reads no real clock and never iterates over a map, so that the same
+// seed gives the same run. Everything runs on the simulator's event loop.
+package kernel
+
+import (
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"time"
+
+	"faultlab/nodes/cluster/gosim/internal/host"
+)
+
+// A Loop is the simulator's event loop. Its time is true time.
+type Loop interface {
+	Now() time.Duration
+	After(d time.Duration, f func())
+}
+
+// A Clock is the clock of one machine, which a fault may skew.
+type Clock interface {
+	Wall() time.Time
+	Elapsed() time.Duration             // drifts, but never jumps
+	Wait(d time.Duration) time.Duration // returns the true time in which Elapsed advances by d
+}
+
+// A Config describes a machine.
+type Config struct {
+	Hostname string
+	Address  netip.Addr
+	Loop     Loop
+	Clock    Clock
+	Rand     *rand.Rand
+	Core     *host.Core
+
+	// Unsupported is called with the name of each call or feature that a program uses and the kernel lacks.
+	Unsupported func(what string)
+}
+
+// uptimeAtBoot is what the monotonic clock shows when a machine has booted.
+const uptimeAtBoot = 10 * time.Second
+
+// A Machine has an address, a clock and processes.
+type Machine struct {
+	Config
+
+	// OnStep is called when a system call has taken effect, before the program sees its result. It may be nil. It must not
+	// harm the machine itself, but a function that it schedules without a delay runs before the program continues.
+	OnStep func(Step)
+
+	handlers  [512]Handler
+	processes []*Process
+	onExit    []func(*Process)
+	booted    time.Duration // Clock.Elapsed at the last boot
+	digest    digest
+	scratch   []byte
+}
+
+// A Step is a completed system call.
+type Step struct {
+	Number int
+	Path   string // of the file that the call concerns, if any; for a rename, the new path
+	Result int64  // an error is a negative errno
+}
+
+// NewMachine returns a machine that has the calls on descriptors and pipes.
+func NewMachine(c Config) *Machine {
+	m := &Machine{Config: c}
+	m.handleDescriptors()
+	m.handleTransfers()
+	m.handlePipes()
+	return m
+}
+
+// Handle sets the handler of a system call.
+func (m *Machine) Handle(number int, h Handler) { m.handlers[number] = h }
+
+// OnExit registers a function that is called when a process ends, before its descriptors are closed. The memory and the
+// windows of the process can still be read, unless the real process has failed.
+func (m *Machine) OnExit(f func(*Process)) { m.onExit = append(m.onExit, f) }
+
+// Processes returns the live processes, oldest first.
+func (m *Machine) Processes() []*Process { return slices.Clone(m.processes) }
+
+// Monotonic reads the monotonic clock.
+func (m *Machine) Monotonic() time.Duration { return m.Clock.Elapsed() - m.booted + uptimeAtBoot }
+
+// After calls f once the machine's clock has advanced by d at its present rate.
+func (m *Machine) After(d time.Duration, f func()) {
+	const never = 100 * 24 * time.Hour // and small enough for any drift
+	if d < never {
+		m.Loop.After(m.Clock.Wait(d), f)
+	}
+}
+
+// Reboot restarts the monotonic clock. The machine must have no processes.
+func (m *Machine) Reboot() { m.booted = m.Clock.Elapsed() }
+
+// ClockChanged makes the processes compute their timeouts again.
+func (m *Machine) ClockChanged() {
+	for _, p := range m.processes {
+		for _, c := range p.blocked {
+			c.wake(0)
+		}
+		p.wake()
+	}
+}
+
+// Refresh asks every open file again for its Room, before the next turn of its process.
+func (m *Machine) Refresh() {
+	for _, p := range m.processes {
+		for fd := range p.files {
+			p.markStale(fd)
+		}
+	}
+}
+
+// Digest returns a hash of all calls so far: their times, their results and the data that they transferred.
+func (m *Machine) Digest() uint64 { return uint64(m.digest) }
+
+// buffer returns memory that is valid until the next call.
+func (m *Machine) buffer(n int) []byte {
+	m.scratch = slices.Grow(m.scratch[:0], n)
+	return m.scratch[:n]
+}

@@ -1,0 +1,120 @@
+package kernel
+
+import (
+	"bytes"
+	"syscall"
+)
+
+const (
+	pipeCapacity = 64 << 10
+	pipeAtomic   = 4096 // PIPE_BUF
+	pipeMode     = 0o010600
+)
+
+// A pipe is the buffer between a readEnd and a writeEnd.
+type pipe struct {
+	data                       bytes.Buffer
+	readerClosed, writerClosed bool
+	readers, writers           Queue
+}
+
+type (
+	readEnd  struct{ *pipe }
+	writeEnd struct{ *pipe }
+)
+
+func (m *Machine) handlePipes() {
+	m.Handle(sysPipe, func(c *Call) (int64, error) { return 0, openPipe(c, 0) })
+	m.Handle(sysPipe2, func(c *Call) (int64, error) { return 0, openPipe(c, c.Int(1)) })
+}
+
+func openPipe(c *Call, flags int) error {
+	if flags&^(Nonblock|CloseOnExec) != 0 {
+		return syscall.EINVAL
+	}
+	c.Store(c.Args[0], [2]int32{}) // an invalid address must not leak the descriptors
+	p := &pipe{}
+	r, err := c.Process.Open(readEnd{p}, flags|ReadOnly)
+	if err != nil {
+		return err
+	}
+	w, err := c.Process.Open(writeEnd{p}, flags|WriteOnly)
+	if err != nil {
+		_ = c.Process.Close(int(r))
+		return err
+	}
+	c.Store(c.Args[0], [2]int32{int32(r), int32(w)})
+	return nil
+}
+
+func (*pipe) Mode() uint32 { return pipeMode }
+
+func (e readEnd) Queue() *Queue { return &e.readers }
+
+func (e readEnd) Ready() (events Events) {
+	if e.data.Len() > 0 {
+		events |= In
+	}
+	if e.writerClosed {
+		events |= HangUp
+	}
+	return events
+}
+
+func (e readEnd) Read(_ *Call, into []byte) (int, error) {
+	n, drained := e.Peek(into)
+	if n == 0 && drained && len(into) > 0 {
+		return 0, syscall.EAGAIN
+	}
+	e.Skip(n)
+	return n, nil
+}
+
+func (e readEnd) Peek(into []byte) (n int, drained bool) {
+	n = copy(into, e.data.Bytes())
+	return n, n == e.data.Len() && !e.writerClosed
+}
+
+func (e readEnd) Skip(n int) {
+	wasFull := e.data.Len() > pipeCapacity-pipeAtomic
+	if e.data.Next(n); wasFull {
+		e.writers.Notify(writeEnd(e).Ready())
+	}
+}
+
+func (e readEnd) Close() {
+	e.readerClosed = true
+	e.writers.Notify(Error)
+}
+
+func (e writeEnd) Queue() *Queue { return &e.writers }
+
+func (e writeEnd) Ready() (events Events) {
+	if e.data.Len() <= pipeCapacity-pipeAtomic {
+		events |= Out
+	}
+	if e.readerClosed {
+		events |= Error
+	}
+	return events
+}
+
+func (e writeEnd) Write(_ *Call, data []byte) (int, error) {
+	room := pipeCapacity - e.data.Len()
+	switch {
+	case len(data) == 0:
+		return 0, nil
+	case e.readerClosed:
+		return 0, syscall.EPIPE
+	case room <= 0 || len(data) <= pipeAtomic && len(data) > room:
+		return 0, syscall.EAGAIN
+	}
+	e.data.Write(data[:min(len(data), room)])
+	e.readers.Notify(In)
+	return min(len(data), room), nil
+}
+
+func (e writeEnd) Close() {
+	e.writerClosed = true
+	e.readers.Notify(HangUp)
+}

@@ -1,0 +1,188 @@
+package kernel
+
+import (
+	"encoding/binary"
+	"errors"
+	"slices"
+	"time"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
+	"faultlab/nodes/cluster/gosim/internal/host"
+)
+
+// A Program says how to start a process.
+type Program struct {
+	Path   string   // of the executable on the real machine
+	Args   []string // including the name of the program
+	Env    []string
+	Dir    string // the initial working directory
+	Memory int64  // the limit of the heap, in bytes
+
+	Preemption Preemption
+
+	// These functions must not be nil. The data is valid only during the call.
+	Stdout, Stderr func(data []byte)
+	Exited         func(Exit)
+}
+
+// Preemption says how often goroutines are interrupted. A step is an allocation, a lock or a channel operation.
+type Preemption struct {
+	Every      int           // the mean number of steps between two preemptions; 0 disables them
+	DelayOneIn int           // one in so many preempted goroutines is also delayed; 0 disables delays
+	Delay      time.Duration // the longest delay
+}
+
+// A Cause says why a process ended.
+type Cause int
+
+const (
+	Exited      Cause = iota // it called exit
+	Signaled                 // by Process.Kill, or by a signal that it does not handle
+	Panicked                 // a panic or a fatal error of the runtime
+	OutOfMemory              // it exceeded Program.Memory
+	RawCall                  // it made a system call that bypassed package syscall
+	Spinning                 // the watchdog stopped it; Exit.Err is a *host.Spinning
+	Failed                   // the real process failed or was interrupted, which is not the program's fault
+)
+
+// An Exit describes the end of a process.
+type Exit struct {
+	Cause  Cause
+	Status int    // as a shell shows it
+	Output string // the last output of the runtime, with the stacks
+	Call   string // for RawCall
+	Err    error  // for Spinning and Failed
+}
+
+// crashOutputMax is the number of bytes of Exit.Output.
+const crashOutputMax = 256 << 10
+
+// A Process is a running program.
+type Process struct {
+	Machine *Machine
+	Program Program // Preemption may be changed at any time
+	// Real is the real process. Its memory may be accessed, and it may be given orders, until this process has ended.
+	Real *host.Process
+
+	turn    turn
+	files   []*descriptor
+	stdin   *pipe
+	blocked []*Call
+	signals signals
+	printed []byte // by the runtime, since the last other call
+
+	paused bool
+	held   []func() // events that came during the pause
+	ended  bool
+}
+
+// Start starts a process. Its standard input stays open until CloseInput.
+func (m *Machine) Start(program Program) (*Process, error) {
+	p := &Process{Machine: m, Program: program, stdin: &pipe{}}
+	p.turn.execute, p.turn.resume = p.guarded(p.executeNext), p.guarded(p.resume)
+	real, err := m.Core.Start(host.Options{
+		Path: program.Path, Args: program.Args, Env: program.Env, Memory: program.Memory,
+		Prepare: func(shared *abi.Shared) {
+			for i := 0; i < len(shared.Seed); i += 8 {
+				binary.LittleEndian.PutUint64(shared.Seed[i:], m.Rand.Uint64()|1)
+			}
+			p.publishSettings(shared)
+		},
+	})
+	if err != nil {
+		return nil, err
+	}
+	p.Real = real
+	m.processes = append(m.processes, p)
+	p.openStandardFiles()
+	err = real.Await()
+	m.Loop.After(0, p.guarded(func() { p.turnEnded(err) })) // the caller has the process before any callback
+	return p, nil
+}
+
+// guarded returns a function that calls f while the process runs. It does nothing once the process has ended, and waits
+// while the process is paused.
+func (p *Process) guarded(f func()) func() {
+	var guard func()
+	guard = func() {
+		switch {
+		case p.ended:
+		case p.paused:
+			p.held = append(p.held, guard)
+		default:
+			f()
+		}
+	}
+	return guard
+}
+
+// Ended reports whether the process has ended.
+func (p *Process) Ended() bool { return p.ended }
+
+// Pause stops the process as SIGSTOP does. Its sockets still accept data.
+func (p *Process) Pause() { p.paused = true }
+
+// Resume ends a pause.
+func (p *Process) Resume() {
+	for _, f := range p.held {
+		p.Machine.Loop.After(0, f)
+	}
+	p.paused, p.held = false, nil
+}
+
+// Kill ends the process as SIGKILL does. It must not be called from a handler or from a callback of the process.
+func (p *Process) Kill() { p.Signal(sigKill) }
+
+// exit handles abi.CallExit.
+func (p *Process) exit(args [6]uint64) {
+	e := Exit{Status: int(args[0] & 0xff), Output: string(p.printed)}
+	switch args[1] {
+	case abi.ExitNormal:
+		e.Output = ""
+	case abi.ExitPanic:
+		e.Cause = Panicked
+	case abi.ExitMemory:
+		e.Cause = OutOfMemory
+	case abi.ExitRawCall:
+		e.Cause, e.Call = RawCall, abi.CallName(int(args[2]))
+	default:
+		e.Cause, e.Err = Failed, errors.New("this Linux kernel does not allow the seccomp filter that confines the program")
+	}
+	p.end(e)
+}
+
+// fail ends a process after an error of the real one.
+func (p *Process) fail(err error) {
+	e := Exit{Cause: Failed, Status: 128 + sigKill, Err: err}
+	if spinning := (*host.Spinning)(nil); errors.As(err, &spinning) {
+		e.Cause, e.Output = Spinning, spinning.Stack
+	}
+	p.end(e)
+}
+
+func (p *Process) end(e Exit) {
+	if p.ended {
+		return
+	}
+	m := p.Machine
+	p.ended = true
+	m.processes = slices.DeleteFunc(m.processes, func(other *Process) bool { return other == p })
+	for _, f := range m.onExit {
+		f(p)
+	}
+	for _, c := range slices.Clone(p.blocked) {
+		c.release()
+	}
+	for fd := range p.files {
+		_ = p.Close(fd) // EBADF for the gaps
+	}
+	p.Real.Kill()
+	p.held = nil
+	p.Program.Exited(e)
+}
+
+// print handles abi.CallPrint.
+func (p *Process) print(data []byte) {
+	p.printed = append(p.printed, data[:min(len(data), crashOutputMax-len(p.printed))]...)
+	p.Program.Stderr(data)
+}

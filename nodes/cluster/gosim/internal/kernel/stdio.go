@@ -1,0 +1,38 @@
+package kernel
+
+import "faultlab/nodes/cluster/gosim/internal/abi"
+
+// An output is standard output or standard error: a pipe whose reader takes all data at once.
+type output struct {
+	take  func([]byte)
+	queue Queue
+}
+
+func (p *Process) openStandardFiles() {
+	p.install(0, &Description{File: readEnd{p.stdin}, Flags: ReadOnly}, false)
+	p.install(1, &Description{File: &output{take: p.Program.Stdout}, Flags: WriteOnly}, false)
+	p.install(2, &Description{File: &output{take: p.Program.Stderr}, Flags: WriteOnly}, false)
+}
+
+// Input appends data to the standard input of the process.
+func (p *Process) Input(data []byte) {
+	if !p.stdin.readerClosed && !p.stdin.writerClosed {
+		p.stdin.data.Write(data)
+		p.stdin.readers.Notify(In)
+	}
+}
+
+// CloseInput ends the standard input of the process.
+func (p *Process) CloseInput() { writeEnd{p.stdin}.Close() }
+
+func (o *output) Write(_ *Call, data []byte) (int, error) {
+	o.take(data)
+	return len(data), nil
+}
+
+func (o *output) Put(data []byte, _ int64) { o.take(data) }
+func (o *output) Queue() *Queue            { return &o.queue }
+func (*output) Room() (int, bool)          { return abi.OutboxSize, false }
+func (*output) Ready() Events              { return Out }
+func (*output) Mode() uint32               { return pipeMode }
+func (*output) Close()                     {}

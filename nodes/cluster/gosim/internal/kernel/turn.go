@@ -1,0 +1,281 @@
+package kernel
+
+import (
+	"errors"
+	"syscall"
+	"time"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
+)
+
+const (
+	// turnover is the longest that a busy program runs without seeing new input.
+	turnover = 500 * time.Microsecond
+	// wakeLatency is the time from an event to the turn of a waiting process. Events within it share the turn.
+	wakeLatency = 10 * time.Microsecond
+	// offerMax is how many received bytes of one descriptor are copied to the program in advance.
+	offerMax = 32 << 10
+)
+
+// A turn is the state of the exchange with the real process; see package abi.
+type turn struct {
+	next, count int   // records of the last turn
+	result      int64 // of its last record
+	waiting     bool  // the last record is a CallWait that has not ended
+	waits       int   // counts them, so that a timeout can tell whether it is still due
+
+	results []abi.Event // that the program has not been sent
+	ready   []int       // descriptors with events that the program has not been sent
+	stale   []int       // descriptors whose abi.Descriptor is out of date
+	offered []int       // descriptors with bytes in the inbox
+
+	execute, resume func() // guarded, and allocated once
+}
+
+// resume runs the next turn.
+func (p *Process) resume() {
+	shared := p.Real.Shared
+	shared.Result = p.turn.result
+	p.publishSettings(shared)
+	p.publishDescriptors(shared)
+	p.publishEvents(shared)
+	p.turnEnded(p.Real.Continue())
+}
+
+func (p *Process) turnEnded(err error) {
+	if err != nil {
+		p.fail(err)
+		return
+	}
+	t, shared := &p.turn, p.Real.Shared
+	t.next, t.count = 0, int(shared.RecordCount)
+	if t.count < 1 || t.count > abi.MaxRecords || shared.EventCount > abi.MaxEvents {
+		p.fail(errCorrupt)
+		return
+	}
+	p.scheduleNext()
+}
+
+var errCorrupt = errors.New("the program has overwritten the memory that it shares with lab")
+
+// scheduleNext executes the next record at the time at which the program made it.
+func (p *Process) scheduleNext() {
+	at := time.Duration(p.Real.Shared.Records[p.turn.next].At)
+	p.Machine.After(at-p.Machine.Monotonic(), p.turn.execute)
+}
+
+func (p *Process) executeNext() {
+	t, m := &p.turn, p.Machine
+	r := p.Real.Shared.Records[t.next]
+	t.next++
+	last := t.next == t.count
+	m.digest.add(uint64(r.At) ^ r.Number<<48)
+	if r.Number != abi.CallPrint && r.Number != abi.CallExit && r.Number != abi.CallWait {
+		p.printed = p.printed[:0]
+	}
+	switch fd := int(int32(r.Args[0])); r.Number {
+	case abi.CallWait:
+		p.wait(time.Duration(r.Args[0]))
+	case abi.CallPut:
+		p.put(fd, int64(r.Args[1]), p.posted(r))
+	case abi.CallSkip:
+		p.skip(fd, int(r.Args[1]))
+	case abi.CallPrint:
+		p.print(p.posted(r))
+	case abi.CallUnwatch:
+		if d := p.descriptor(fd); d != nil {
+			d.watched = false
+		}
+	case abi.CallSignal:
+		p.signals.set(r.Args[0], r.Args[1])
+	case abi.CallExit:
+		p.exit(r.Args)
+	default:
+		c := &Call{Process: p, Number: int(r.Number), Args: r.Args, ticket: r.Ticket, started: m.Monotonic()}
+		c.attempt()
+	}
+	if !last && !p.ended {
+		p.scheduleNext()
+	}
+}
+
+// posted returns the data of a record.
+func (p *Process) posted(r abi.Record) []byte {
+	start := min(r.Args[2], abi.OutboxSize)
+	data := p.Real.Shared.Outbox[start : start+min(r.Args[3], abi.OutboxSize-start)]
+	p.Machine.digest.addBytes(data)
+	return data
+}
+
+// wait handles abi.CallWait.
+func (p *Process) wait(deadline time.Duration) {
+	t, m := &p.turn, p.Machine
+	left := deadline - m.Monotonic()
+	if left <= 0 || len(t.results) > 0 || len(t.ready) > 0 {
+		m.Loop.After(0, t.resume)
+		return
+	}
+	t.waiting = true
+	t.waits++
+	this := t.waits
+	m.After(left, func() {
+		if t.waiting && t.waits == this {
+			t.waiting = false
+			t.resume()
+		}
+	})
+}
+
+// wake ends the wait of the process, if it waits.
+func (p *Process) wake() {
+	if t := &p.turn; t.waiting {
+		t.waiting = false
+		p.Machine.Loop.After(wakeLatency, t.resume)
+	}
+}
+
+// deliver gives the program the result of a call. A call without a ticket is the last record of its turn.
+func (p *Process) deliver(ticket uint64, result int64) {
+	t := &p.turn
+	if ticket == 0 {
+		t.result = result
+		p.Machine.Loop.After(0, t.resume)
+		return
+	}
+	t.results = append(t.results, abi.Event{Ticket: ticket, Result: result})
+	p.wake()
+}
+
+func (p *Process) publishSettings(shared *abi.Shared) {
+	m, preemption := p.Machine, p.Program.Preemption
+	shared.Now, shared.Turnover = int64(m.Monotonic()), int64(turnover)
+	shared.WallOffset = m.Clock.Wall().UnixNano() - shared.Now
+	shared.PreemptEvery, shared.DelayOneIn = uint32(preemption.Every), uint32(preemption.DelayOneIn)
+	shared.Delay = int64(preemption.Delay)
+}
+
+// publishEvents appends as many results and events as fit.
+func (p *Process) publishEvents(shared *abi.Shared) {
+	t := &p.turn
+	sent := copy(shared.Events[shared.EventCount:], t.results)
+	shared.EventCount += uint32(sent)
+	t.results = t.results[:copy(t.results, t.results[sent:])]
+	for sent = 0; sent < len(t.ready) && shared.EventCount < abi.MaxEvents; sent++ {
+		d := p.descriptor(t.ready[sent])
+		if d == nil || d.pending == 0 {
+			continue
+		}
+		shared.Events[shared.EventCount] = abi.Event{FD: uint64(t.ready[sent]), Result: d.pending}
+		shared.EventCount++
+		d.pending = 0
+	}
+	t.ready = t.ready[:copy(t.ready, t.ready[sent:])]
+}
+
+// publishDescriptors tells the program which reads and writes it may answer itself in this turn.
+func (p *Process) publishDescriptors(shared *abi.Shared) {
+	t := &p.turn
+	for _, fd := range t.offered { // the inbox is filled anew
+		if d := &shared.Files[fd]; d.Length > 0 {
+			d.Length, d.Drained = 0, false
+		}
+	}
+	t.offered = t.offered[:0]
+	used := 0
+	for _, fd := range t.stale {
+		d, published := p.descriptor(fd), &shared.Files[fd]
+		*published = abi.Descriptor{}
+		if d == nil {
+			continue
+		}
+		// Another descriptor or a blocked call could change the file without the program's knowledge.
+		if d.stale = false; d.references > 1 {
+			continue
+		}
+		if f, ok := d.File.(Buffered); ok {
+			room, seekable := f.Room()
+			published.Room, published.Seekable = uint32(min(max(room, 0), abi.OutboxSize)), seekable
+		}
+		if f, ok := d.File.(Peekable); ok && used < abi.InboxSize {
+			n, drained := f.Peek(shared.Inbox[used:min(used+offerMax, abi.InboxSize)])
+			published.Start, published.Length, published.Drained = uint32(used), uint32(n), drained && d.Nonblocking()
+			if used += n; n > 0 {
+				t.offered = append(t.offered, fd)
+			}
+		}
+	}
+	t.stale = t.stale[:0]
+}
+
+// put handles abi.CallPut.
+func (p *Process) put(fd int, offset int64, data []byte) {
+	d := p.descriptor(fd)
+	if d == nil {
+		return
+	}
+	if f, ok := d.File.(Buffered); ok {
+		f.Put(data, offset)
+		p.markStale(fd)
+		step := Step{Number: sysWrite, Path: d.path(), Result: int64(len(data))}
+		if offset >= 0 {
+			step.Number = sysPwrite
+		}
+		p.Machine.step(step)
+	}
+}
+
+// skip handles abi.CallSkip.
+func (p *Process) skip(fd, n int) {
+	d := p.descriptor(fd)
+	if d == nil {
+		return
+	}
+	if f, ok := d.File.(Peekable); ok {
+		f.Skip(max(n, 0))
+		p.markStale(fd)
+		p.Machine.step(Step{Number: sysRead, Result: int64(n)})
+	}
+}
+
+// watch handles abi.CallWatch. As with epoll, the program is told at once if the descriptor is ready.
+func watch(c *Call) (int64, error) {
+	fd := c.Int(0)
+	d := c.Process.descriptor(fd)
+	if d == nil {
+		return 0, syscall.EBADF
+	}
+	f, ok := d.File.(Pollable)
+	if !ok {
+		return 0, syscall.EPERM
+	}
+	d.watched = true
+	c.Process.notify(fd, f.Ready())
+	return 0, nil
+}
+
+// notify handles a change of the file behind a descriptor.
+func (p *Process) notify(fd int, events Events) {
+	p.markStale(fd)
+	d, bits := p.files[fd], int64(0)
+	if events&(In|ReadHangUp|HangUp|Error) != 0 {
+		bits |= abi.Readable
+	}
+	if events&(Out|HangUp|Error) != 0 {
+		bits |= abi.Writable
+	}
+	if !d.watched || bits == 0 {
+		return
+	}
+	if d.pending == 0 {
+		p.turn.ready = append(p.turn.ready, fd)
+	}
+	d.pending |= bits
+	p.wake()
+}
+
+func (p *Process) markStale(fd int) {
+	if d := p.descriptor(fd); d != nil && !d.stale {
+		d.stale = true
+		p.turn.stale = append(p.turn.stale, fd)
+	}
+}

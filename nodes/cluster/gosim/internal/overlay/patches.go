@@ -1,0 +1,106 @@
+package overlay
+
+// A prologue is code that is inserted at the start of a function. Go has no error for the unreachable code that may follow.
+type prologue struct {
+	file     string // below GOROOT/src
+	function string // a method is written Type.Name
+	code     string
+}
+
+// prologues returns the changes to functions of the standard library.
+func prologues() []prologue {
+	const proc, signals = "runtime/proc.go", "runtime/signal_unix.go"
+	return []prologue{
+		// One thread.
+		{"runtime/os_linux.go", "osinit", "labAttach()"},
+		{"runtime/os_linux.go", "getCPUCount", "return 1"},
+		{proc, "procresize", "nprocs = 1"},
+		{proc, "newm", `throw("the simulator cannot start a second thread")`},
+		{proc, "wakep", "return"},
+		{proc, "LockOSThread", "return"},
+		{proc, "UnlockOSThread", "return"},
+		{proc, "lockOSThread", "return"},
+		{proc, "unlockOSThread", "return"},
+		{"runtime/lock_futex.go", "notetsleepg", "return labAwaitNote(n, ns)"},
+		{"runtime/os_linux.go", "signalM", "return"},
+
+		// Seeded scheduling.
+		{"runtime/rand.go", "randinit", "startupRand = labShared().Seed[:]"},
+		{proc, "findRunnable", "labSchedule()"},
+		{proc, "runqget", "labShuffle(pp)"},
+		{"runtime/malloc.go", "mallocgc", "labStep()"},
+		{"runtime/chan.go", "chansend", "labStep()"},
+		{"runtime/chan.go", "chanrecv", "labStep()"},
+		{"runtime/select.go", "selectgo", "labStep()"},
+		{"internal/sync/mutex.go", "Mutex.Lock", "labStep()"},
+		{"sync/rwmutex.go", "RWMutex.RLock", "labStep()"},
+		{"runtime/stack.go", "isShrinkStackSafe", "if gp.labPinned { return false }"},
+
+		// Nothing of the real machine.
+		{"runtime/time_nofake.go", "nanotime", "return labNow()"},
+		{"runtime/vdso_linux.go", "vdsoauxv", "return"},
+		{"runtime/vgetrandom_linux.go", "vgetrandomInit", "return"},
+		{"runtime/os_linux.go", "getHugePageSize", "return 0"},
+		{"runtime/cgroup_linux.go", "defaultGOMAXPROCSInit", "return"},
+		{"runtime/set_vma_name_linux.go", "setVMAName", "return"},
+		{"runtime/os_linux.go", "setProcessCPUProfiler", "return"},
+		{"runtime/os_linux.go", "setThreadCPUProfiler", "getg().m.profilehz = hz; return"},
+		{"runtime/mheap.go", "mheap.grow", "labGrow(npage)"},
+		{"runtime/mem_linux.go", "sysUnusedOS", "return"},          // returning pages to Linux only costs time
+		{"internal/coverage/cfile/hooks.go", "InitHook", "return"}, // lab reads the counters from memory
+
+		// System calls.
+		{"runtime/time_nofake.go", "write", "if fd == 2 && lab.address != 0 && !lab.direct { return labPrint(p, n) }"},
+		{"runtime/os_linux.go", "fcntl", "if lab.started { return labFcntl(fd, cmd, arg) }"},
+		{"runtime/os_linux.go", "syscall_runtime_doAllThreadsSyscall",
+			"return syscall_labSyscall(false, trap, a1, a2, a3, a4, a5, a6)"},
+		{"syscall/syscall_linux.go", "RawSyscall6", syscallBody("false", "a4, a5, a6")},
+		{"syscall/syscall_linux.go", "Syscall", syscallBody("true", "0, 0, 0")},
+		{"syscall/syscall_linux.go", "Syscall6", syscallBody("true", "a4, a5, a6")},
+		{"syscall/exec_linux.go", "forkAndExecInChild", "_, _, err = RawSyscall(SYS_FORK, 0, 0, 0); return 0, err"},
+
+		// Signals.
+		{signals, "sighandler", "if labSignal(sig, info, ctxt) { return }"},
+		{signals, "dieFromSignal", "exit(int32(128 + sig))"},
+		{signals, "sigenable", "labSetSignal(sig, labNotify); return"},
+		{signals, "sigdisable", "labSetSignal(sig, labDefault); return"},
+		{signals, "sigignore", "labSetSignal(sig, labIgnore); return"},
+		{"runtime/sigqueue.go", "signal_recv", "return labNextSignal()"},
+		{"runtime/sigqueue.go", "signalWaitUntilIdle", "return"},
+		{"runtime/sigqueue.go", "sigInitIgnored", "return"},
+	}
+}
+
+func syscallBody(mayPark, lastArguments string) string {
+	return "{ r1, r2, errno := labSyscall(" + mayPark + ", trap, a1, a2, a3, " + lastArguments + "); return r1, r2, Errno(errno) }"
+}
+
+// A replacement changes a text that occurs exactly once in a file.
+type replacement struct{ file, old, new string }
+
+func replacements() []replacement {
+	return []replacement{
+		{"runtime/proc.go", "const haveSysmon = ", "const haveSysmon = false && "},
+		{"runtime/proc.go", "\tgcenable()\n", "\tgcenable(); labStart()\n"},
+		{"runtime/runtime2.go", "\tvalgrindStackID uintptr\n",
+			"\tvalgrindStackID uintptr; labResult, labWake int64; labPinned bool\n"},
+		{"runtime/stubs2.go", "func exit(", "func labUnusedExit("},
+		{"runtime/sys_linux_amd64.s", "TEXT runtime·exit(", "TEXT runtime·labUnusedExit("},
+		{"runtime/cputicks.go", "func cputicks(", "func labUnusedTicks("},
+		{"runtime/asm_amd64.s", "TEXT runtime·cputicks(", "TEXT runtime·labUnusedTicks("},
+	}
+}
+
+// removed returns the files whose functions the files in _guest replace.
+func removed() []string {
+	return []string{"runtime/netpoll_epoll.go", "runtime/timeasm.go", "runtime/time_linux_amd64.s"}
+}
+
+// declarations returns, by package, the functions that the runtime provides to it.
+func declarations() map[string]string {
+	return map[string]string{
+		"syscall":       "func labSyscall(mayPark bool, number, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2, errno uintptr)",
+		"sync":          "func labStep()",
+		"internal/sync": "func labStep()",
+	}
+}

@@ -1,0 +1,147 @@
+package gosim
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"time"
+
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+)
+
+// maxLine is the length at which a line of output is split.
+const maxLine = 64 << 10
+
+// A machine is a kernel with its disk and its network interface.
+type machine struct {
+	*kernel.Machine
+	cluster *Cluster
+	member  nodes.Member
+	service Service // of a client, only the ID and the mounts are set
+	disk    disk
+	link    link
+
+	process *kernel.Process // of the service; nil while it is down
+	killing bool            // a fault or Close is ending the processes
+	off     bool            // from a power loss until the next boot
+}
+
+// addServices makes the machines of the services.
+func (c *Cluster) addServices(services []Service) error {
+	services = slices.Clone(services)
+	for i := range services {
+		if s := &services[i]; !s.Address.IsValid() {
+			s.Address = c.freeAddress(services)
+		}
+	}
+	c.network = c.newNetwork(services)
+	for _, member := range c.spec.Topology.Members {
+		i := slices.IndexFunc(services, func(s Service) bool { return s.ID == member.ID })
+		if i < 0 {
+			return fmt.Errorf("gosim: member %s has no service", member.ID)
+		}
+		m, err := c.addMachine(member, services[i])
+		if err != nil {
+			return fmt.Errorf("service %s: %w", member.ID, err)
+		}
+		c.services[member.ID] = m
+	}
+	return nil
+}
+
+// freeAddress returns the lowest address from 10.0.0.2 that none of the services and machines has.
+func (c *Cluster) freeAddress(services []Service) netip.Addr {
+	for address := netip.AddrFrom4([4]byte{10, 0, 0, 2}); ; address = address.Next() {
+		last := address.As4()[3]
+		taken := slices.ContainsFunc(services, func(s Service) bool { return s.Address == address }) ||
+			slices.ContainsFunc(c.machines, func(m *machine) bool { return m.Address == address })
+		if !taken && last != 0 && last != 255 {
+			return address
+		}
+	}
+}
+
+func (c *Cluster) addMachine(member nodes.Member, s Service) (_ *machine, err error) {
+	m := &machine{cluster: c, member: member, service: s}
+	m.Machine = kernel.NewMachine(kernel.Config{
+		Hostname: cmp.Or(s.Hostname, string(s.ID)), Address: s.Address,
+		Loop: c.Cluster, Clock: c.Clock(member.ID), Core: c.core, Rand: m.generator("kernel"),
+		Unsupported: func(what string) { c.reportUnsupported(member.ID, what) },
+	})
+	installSystem(m)
+	m.link = c.network.attach(m)
+	if m.disk, err = newDisk(m); err != nil {
+		return nil, err
+	}
+	c.machines = append(c.machines, m)
+	return m, nil
+}
+
+// generator returns the random numbers of one concern of the machine.
+func (m *machine) generator(concern string) *rand.Rand {
+	return rand.New(nodes.Generator(m.cluster.spec.Seed, concern+" "+string(m.member.ID)))
+}
+
+// start starts a process. stdout gets its standard output, or the log does if stdout is nil.
+func (m *machine) start(p Program, stdout func([]byte), exited func(kernel.Exit)) (*kernel.Process, error) {
+	log := func(line []byte) { m.cluster.log(m.member.ID, string(line)) }
+	out, errs := &lines{take: log, max: maxLine}, &lines{take: log, max: maxLine}
+	if stdout == nil {
+		stdout = out.write
+	}
+	return m.Start(kernel.Program{
+		Path: p.Path, Args: p.Args, Env: p.Env, Dir: cmp.Or(p.Dir, "/"), Memory: cmp.Or(p.Memory, DefaultMemory),
+		Preemption: m.preemption(), Stdout: stdout, Stderr: errs.write,
+		Exited: func(e kernel.Exit) {
+			out.flush()
+			errs.flush()
+			exited(e)
+		},
+	})
+}
+
+// preemption draws how often the goroutines of a new process are interrupted. Delays stay short, as on a healthy machine.
+func (m *machine) preemption() kernel.Preemption {
+	every := []int{30, 200, 1000, 5000}[m.Rand.IntN(4)]
+	return kernel.Preemption{Every: every, DelayOneIn: max(2, 2000/every), Delay: 200 * time.Microsecond}
+}
+
+// kill ends all processes of the machine, without reporting their exits.
+func (m *machine) kill() {
+	m.killing = true
+	for _, p := range m.Processes() {
+		p.Kill()
+	}
+	m.killing = false
+}
+
+// lines splits a stream into lines.
+type lines struct {
+	take    func(line []byte) // the line has no line end, and is valid only during the call
+	max     int
+	partial []byte
+}
+
+func (l *lines) write(data []byte) {
+	for len(data) > 0 {
+		line, rest, ends := bytes.Cut(data, []byte{'\n'})
+		if room := l.max - len(l.partial); len(line) > room {
+			line, rest, ends = line[:room], data[room:], true
+		}
+		l.partial, data = append(l.partial, line...), rest
+		if ends {
+			l.take(bytes.TrimSuffix(l.partial, []byte{'\r'}))
+			l.partial = l.partial[:0]
+		}
+	}
+}
+
+func (l *lines) flush() {
+	if len(l.partial) > 0 {
+		l.write([]byte{'\n'})
+	}
+}

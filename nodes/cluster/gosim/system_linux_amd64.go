@@ -1,0 +1,5 @@
+package gosim
+
+import "faultlab/nodes/cluster/gosim/internal/system"
+
+func installSystem(m *machine) { system.Install(m.Machine) }

@@ -1,0 +1,69 @@
+package sim
+
+import (
+	"time"
+
+	"faultlab/nodes"
+)
+
+// This file is for runtimes that model whole machines, and use a Cluster for its event loop, network and clocks.
+
+// A Route is one direction between two members, or between a member and a client.
+type Route struct {
+	c           *Cluster
+	from, to    int32 // ends of the link
+	link        nodes.Link
+	source, end int32 // places
+}
+
+// Route returns the route between two ends. An end that is not a member is a client.
+func (c *Cluster) Route(from, to nodes.Member) *Route {
+	n := &c.network
+	return &Route{
+		c: c, link: nodes.Link{From: from.ID, To: to.ID}, source: n.place(from), end: n.place(to),
+		from: min(n.end(c, from.ID), n.ends-1), to: min(n.end(c, to.ID), n.ends-1),
+	}
+}
+
+// Send sends a packet, which suffers the faults of the link. arrive is called once for each copy that arrives.
+func (r *Route) Send(arrive func()) {
+	c, n := r.c, &r.c.network
+	e := event{kind: callEvent, body: arrive}
+	if r.link.From == r.link.To {
+		c.push(c.now+int64(selfLatency), e)
+		return
+	}
+	link := r.from*n.ends + r.to
+	harms := n.links[link]
+	if len(n.named) > 0 {
+		harms = n.and(harms, r.link)
+	}
+	c.carry(n.ways[r.source][r.end], harms, e)
+	if clients := n.ends - 1; r.from != clients && r.to != clients {
+		c.carried++
+		c.copyLate(link, e)
+	}
+}
+
+// A Clock is the clock of a member, as Skew sets it.
+type Clock struct {
+	c     *Cluster
+	clock *clock
+}
+
+// Clock returns the clock of a member. For any other name it returns a true clock.
+func (c *Cluster) Clock(id nodes.ID) Clock {
+	if i, ok := c.index[id]; ok {
+		return Clock{c, &c.members[i].clock}
+	}
+	return Clock{c, &clock{}}
+}
+
+// Wall returns the time of day.
+func (k Clock) Wall() time.Time { return time.Unix(Epoch, k.clock.read(k.c.now)).UTC() }
+
+// Elapsed returns the time since the cluster started. It follows the clock's drift, but not its jumps.
+func (k Clock) Elapsed() time.Duration { return time.Duration(k.clock.elapsed(k.c.now)) }
+
+// Wait returns the true time in which the clock advances by d.
+func (k Clock) Wait(d time.Duration) time.Duration { return time.Duration(k.clock.wait(int64(d))) }
