@@ -21,6 +21,11 @@ type Options struct {
 	Profiles []string          // enabled in addition to x-lab.profiles
 	Clients  int               // the number of concurrent clients; it overrides x-lab.concurrency
 
+	// Simulated runs the Go programs of the services in the deterministic simulator, in place of containers.
+	Simulated bool
+	// Automatic sets Simulated if no service has an image or a build section that Docker could run.
+	Automatic bool
+
 	// AllowHostAccess permits privileged containers, host networking and mounts of the Docker socket.
 	AllowHostAccess bool
 
@@ -59,6 +64,10 @@ type description struct {
 
 	Command    []string `json:"command,omitempty"`     // see Options
 	FaultsOnly bool     `json:"faults_only,omitempty"` // there is no client and no workload
+
+	Simulated bool `json:"simulated,omitempty"` // see Options
+	// Programs has the SHA-256 of each binary of a simulation, by the name of its service, or "client" or "upgrade NAME".
+	Programs map[string]string `json:"programs,omitempty"`
 
 	Flags flags `json:"flags,omitzero"`
 }

@@ -87,7 +87,7 @@ func (s *System) describe() error {
 	o.Manual = o.Manual || o.Interactive && o.Workload == "" && settings.Workload == ""
 	*d = description{
 		Name: labName(s.file.Project.Name), Files: s.file.Paths, Services: longRunning(s.file.Project), Settings: settings,
-		Command: o.Command, FaultsOnly: o.Manual || len(o.Command) > 0,
+		Command: o.Command, FaultsOnly: o.Manual || len(o.Command) > 0, Simulated: o.Simulated,
 		Flags: flags{
 			Workload: strings.TrimSpace(o.Workload), Timeout: o.Timeout, Profiles: o.Profiles, HostAccess: o.AllowHostAccess,
 		},

@@ -85,7 +85,7 @@ func Source(lab labs.Lab) (paths []string, o Options) {
 	}
 	o = Options{
 		Workload: d.Flags.Workload, Timeout: d.Flags.Timeout, Profiles: d.Flags.Profiles, AllowHostAccess: d.Flags.HostAccess,
-		Command: d.Command, Manual: d.FaultsOnly && len(d.Command) == 0,
+		Command: d.Command, Manual: d.FaultsOnly && len(d.Command) == 0, Simulated: d.Simulated,
 	}
 	if isModel(o.Workload) {
 		o.Workload = d.relocate(o.Workload)
@@ -103,4 +103,20 @@ func (d description) relocate(path string) string {
 		return path
 	}
 	return relative
+}
+
+// ChangedPrograms returns the sorted names of the programs of a saved simulation that differ from those of the System.
+// A replay with another build is not the same run.
+func (s *System) ChangedPrograms(saved labs.Lab) (names []string) {
+	var d description
+	if err := json.Unmarshal(saved.Description, &d); err != nil {
+		return nil
+	}
+	for name, hash := range d.Programs {
+		if s.about.Programs[name] != hash {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
