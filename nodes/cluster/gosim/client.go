@@ -22,6 +22,9 @@ type ClientOptions struct {
 
 // StartClient starts a client.
 func (c *Cluster) StartClient(o ClientOptions) (_ *Client, err error) {
+	if err := Check(o.Program.Path); err != nil {
+		return nil, err
+	}
 	client := &Client{}
 	for _, m := range c.machines[len(c.services):] {
 		if m.member.ID == o.Member.ID {

@@ -25,6 +25,8 @@ type machine struct {
 	disk    disk
 	link    link
 
+	firstPath string // of the service's program, before any Use
+
 	process *kernel.Process // of the service; nil while it is down
 	killing bool            // a fault or Close is ending the processes
 	off     bool            // from a power loss until the next boot
@@ -43,6 +45,9 @@ func (c *Cluster) addServices(services []Service) error {
 		i := slices.IndexFunc(services, func(s Service) bool { return s.ID == member.ID })
 		if i < 0 {
 			return fmt.Errorf("gosim: member %s has no service", member.ID)
+		}
+		if err := Check(services[i].Program.Path); err != nil {
+			return fmt.Errorf("service %s: %w", member.ID, err)
 		}
 		m, err := c.addMachine(member, services[i])
 		if err != nil {
@@ -66,7 +71,7 @@ func (c *Cluster) freeAddress(services []Service) netip.Addr {
 }
 
 func (c *Cluster) addMachine(member nodes.Member, s Service) (_ *machine, err error) {
-	m := &machine{cluster: c, member: member, service: s}
+	m := &machine{cluster: c, member: member, service: s, firstPath: s.Program.Path}
 	m.Machine = kernel.NewMachine(kernel.Config{
 		Hostname: cmp.Or(s.Hostname, string(s.ID)), Address: s.Address,
 		Loop: c.Cluster, Clock: c.Clock(member.ID), Core: c.core, Rand: m.generator("kernel"),

@@ -1,0 +1,146 @@
+package gosim
+
+import (
+	"bytes"
+	"context"
+	"debug/elf"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"runtime"
+	"strconv"
+	"sync"
+
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/abi"
+	"faultlab/nodes/cluster/gosim/internal/overlay"
+)
+
+// IsProgram reports whether [Build] made the file, in any version of lab.
+func IsProgram(path string) bool {
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	_, err = interfaceOf(path, info)
+	return err == nil
+}
+
+// Check returns nil if the simulator can run the file: [Build] made it, for this version of the interface to lab.
+// The error starts with the path.
+func Check(path string) error {
+	err := checkFile(path)
+	if failed := (*fs.PathError)(nil); errors.As(err, &failed) {
+		err = failed.Err
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return nil
+}
+
+func checkFile(path string) error {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		return err
+	case info.IsDir():
+		return errors.New("is a folder, not a binary from lab build")
+	case !info.Mode().IsRegular():
+		return errors.New("is not a regular file")
+	}
+	version, err := interfaceOf(path, info)
+	switch {
+	case err != nil:
+		return err
+	case version != abi.Version:
+		return fmt.Errorf("was made by another version of lab (interface %d, not %d);\nrun lab build again",
+			version, abi.Version)
+	case runtime.GOOS != "windows" && info.Mode()&0o111 == 0:
+		return errors.New("is not executable; run chmod +x on it")
+	}
+	return nil
+}
+
+// identified has an identity for each path that was found to be a program, so that a set of runs reads the file once.
+var identified sync.Map
+
+type identity struct {
+	file    fs.FileInfo
+	version int
+}
+
+// interfaceOf returns the abi.Version of a program. The error says what else the file is.
+func interfaceOf(path string, info fs.FileInfo) (int, error) {
+	if value, ok := identified.Load(path); ok {
+		known := value.(identity)
+		if os.SameFile(known.file, info) && known.file.Size() == info.Size() && known.file.ModTime().Equal(info.ModTime()) {
+			return known.version, nil
+		}
+	}
+	version, err := readInterface(path)
+	if err == nil {
+		identified.Store(path, identity{info, version})
+	}
+	return version, err
+}
+
+func readInterface(path string) (int, error) {
+	const only = ";\nthe simulator needs a Go program that lab build made"
+	f, err := os.Open(path)
+	if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	head := make([]byte, len(elf.ELFMAG))
+	n, _ := f.Read(head) // a file that cannot be read is not a binary
+	if bytes.HasPrefix(head[:n], []byte("#!")) {
+		return 0, errors.New("is a script" + only)
+	}
+	if string(head[:n]) != elf.ELFMAG {
+		return 0, errors.New("is not a Linux executable" + only)
+	}
+	executable, err := elf.NewFile(f)
+	if err != nil {
+		return 0, errors.New("is truncated or damaged; run lab build again")
+	}
+	if executable.Section(".go.buildinfo") == nil {
+		return 0, errors.New("is not a Go program" + only)
+	}
+	// The notice alone could be part of a file that an ordinary program embeds.
+	_, rest, _ := bytes.Cut(sectionData(executable, ".rodata"), []byte(overlay.NoticePrefix()))
+	digits, _, _ := bytes.Cut(rest[:min(len(rest), 10)], []byte(")"))
+	version, err := strconv.Atoi(string(digits))
+	if err != nil || !bytes.Contains(sectionData(executable, ".gopclntab"), []byte("runtime.labAttach\x00")) {
+		return 0, errors.New("is an ordinary Go binary;\nbuild it with lab build in place of go build")
+	}
+	return version, nil
+}
+
+// sectionData returns nil if the section is missing or cannot be read.
+func sectionData(f *elf.File, name string) []byte {
+	s := f.Section(name)
+	if s == nil {
+		return nil
+	}
+	data, _ := s.Data()
+	return data
+}
+
+// Use makes a service run another binary from its next boot on, with the same arguments. The path "" selects the binary
+// that the service was started with.
+func (c *Cluster) Use(_ context.Context, id nodes.ID, path string) error {
+	m, err := c.service("upgrade", id)
+	if err != nil {
+		return err
+	}
+	if path == "" {
+		path = m.firstPath
+	}
+	if err := Check(path); err != nil {
+		return err
+	}
+	m.service.Program.Path = path
+	return nil
+}
