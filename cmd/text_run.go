@@ -203,7 +203,7 @@ func ids(all []labs.Judged) (ids []string) {
 // verdictReason names what failed or is unknown in a run. It returns "" for a pass.
 func verdictReason(run *labs.Run) string {
 	var clauses []string
-	broke := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Starved })
+	broke := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() })
 	if broke >= 0 {
 		clauses = append(clauses, fmt.Sprintf("node %s broke", run.Broken[broke].Node))
 	}

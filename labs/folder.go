@@ -435,7 +435,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		return fail("%s: %w", path, err)
 	}
 	for _, b := range j.Broken {
-		run.Broken = append(run.Broken, &nodes.Broken{Node: nodes.ID(b.Node), At: b.At, What: b.What, Starved: b.Starved})
+		run.Broken = append(run.Broken, b.broken())
 	}
 	if j.Phase != nil {
 		run.measure(lab, *j.Phase)

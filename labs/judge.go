@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/nemesis"
+	"faultlab/nodes"
 	"faultlab/nodes/wire"
 )
 
@@ -188,7 +189,8 @@ func (g Guarantee) Unexercised(s nemesis.Schedule) (why string) {
 // wrecked says that nodes broke so often that the run ended early. A program of others ends it when it breaks once: it would
 // break again, and its author waits for the reason.
 func (run *Run) wrecked() bool {
-	return len(run.Broken) >= brokenMax || len(run.Broken) > 0 && len(run.Options.Program) > 0
+	limited := slices.ContainsFunc(run.Broken, func(b *nodes.Broken) bool { return b.RuntimeLimit })
+	return limited || len(run.Broken) >= brokenMax || len(run.Broken) > 0 && len(run.Options.Program) > 0
 }
 
 // planned is what Options.Nemesis says of a run whose faults are a plan's: each of them was wanted.

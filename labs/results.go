@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/nodes"
 )
 
 // Format is the version of run.json, results.json and summary.json.
@@ -59,6 +60,9 @@ type Break struct {
 	At      time.Duration `json:"at_ns"`
 	What    string        `json:"what"`
 	Starved bool          `json:"starved,omitempty"`
+
+	RuntimeLimit bool   `json:"runtime_limit,omitempty"`
+	Stack        string `json:"stack,omitempty"`
 }
 
 // Results returns the results of a run that was judged.
@@ -115,9 +119,16 @@ func (run *Run) Stalled() string {
 func (run *Run) breaks() []Break {
 	var out []Break
 	for _, b := range run.Broken {
-		out = append(out, Break{string(b.Node), b.At, b.What, b.Starved})
+		out = append(out, Break{string(b.Node), b.At, b.What, b.Starved, b.RuntimeLimit, b.Stack})
 	}
 	return out
+}
+
+// broken is the inverse of Run.breaks.
+func (b Break) broken() *nodes.Broken {
+	return &nodes.Broken{
+		Node: nodes.ID(b.Node), At: b.At, What: b.What, Starved: b.Starved, RuntimeLimit: b.RuntimeLimit, Stack: b.Stack,
+	}
 }
 
 // JSON returns a value of results.json, summary.json or run.json as the bytes of its file.

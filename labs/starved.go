@@ -9,11 +9,11 @@ import (
 	"faultlab/nodes"
 )
 
-// breakage returns the verdict and the reason for a run in which nodes broke. The verdict is unknown if all of them only
-// missed init on a busy machine.
+// breakage returns the verdict and the reason for a run in which nodes broke. The verdict is unknown if all of them are
+// excused.
 func (run *Run) breakage() (history.Verdict, string) {
 	verdict, b, how := history.Undetermined, run.Broken[0], "was stopped"
-	if i := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Starved }); i >= 0 {
+	if i := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() }); i >= 0 {
 		verdict, b, how = history.Fail, run.Broken[i], "broke"
 	}
 	text := fmt.Sprintf("node %s %s at %d.%03d s: %s", b.Node, how, b.At/time.Second, b.At%time.Second/time.Millisecond, b.What)
@@ -34,7 +34,7 @@ func (run *Run) checked() *history.History {
 		labelled.Edition = run.Edition
 		h = &labelled
 	}
-	i := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return b.Starved })
+	i := slices.IndexFunc(run.Broken, (*nodes.Broken).Excused)
 	if i < 0 {
 		return h
 	}

@@ -63,7 +63,15 @@ type Broken struct {
 
 	// Starved is true if the node missed its init deadline because the machine was too busy. That is not the node's failure.
 	Starved bool
+	// RuntimeLimit is true if the runtime stopped the node for something that a real machine allows, such as a loop that
+	// the simulator cannot interrupt. That is not the node's failure either.
+	RuntimeLimit bool
+
+	Stack string // of the goroutine that caused it, if the runtime has it
 }
+
+// Excused reports whether the cause lies in the machine or the runtime, and not in the node.
+func (b *Broken) Excused() bool { return b.Starved || b.RuntimeLimit }
 
 func (b *Broken) Error() string {
 	return "node " + string(b.Node) + " broke at " + b.At.String() + ": " + b.What

@@ -40,7 +40,7 @@ func (c *Cluster) StartClient(o ClientOptions) (_ *Client, err error) {
 	m := client.machine
 	client.process, err = m.start(o.Program, o.Stdout, func(e kernel.Exit) {
 		if !m.killing {
-			o.Exited(Exit{Status: e.Status, Crashed: e.Cause != kernel.Exited && e.Cause != kernel.Signaled})
+			o.Exited(describeExit(o.Program, e))
 		}
 	})
 	return client, err

@@ -114,11 +114,3 @@ func (c *Cluster) log(id nodes.ID, line string) {
 		c.spec.Observer.Log(c.Now(), id, line)
 	}
 }
-
-// reportUnsupported logs the first use of something that the kernel lacks.
-func (c *Cluster) reportUnsupported(id nodes.ID, what string) {
-	if !c.unsupported[what] {
-		c.unsupported[what] = true
-		c.log(id, "lab: the simulator does not support "+what)
-	}
-}

@@ -9,20 +9,81 @@ import (
 
 // An Exit describes the end of a program.
 type Exit struct {
-	Status  int  // as a shell shows it
-	Crashed bool // Run reports it as an error
+	Status int // as a shell shows it
+	// Crashed is true if the program panicked, or if the simulator stopped it. For a service, Run returns that as an error.
+	Crashed bool
+	// Why describes a crash in one line, and Stack is the stack of the goroutine that caused it.
+	Why, Stack string
+}
+
+// Unsupported is the event of the first use of a system call or feature that the simulator lacks.
+type Unsupported struct {
+	What string `json:"what"`
+}
+
+// Warning returns the line for reports.
+func (u Unsupported) Warning() string {
+	return "used " + u.What + ", which the simulator does not support"
+}
+
+// reportUnsupported reports the first use in the cluster of something that the kernel lacks.
+func (c *Cluster) reportUnsupported(id nodes.ID, what string) {
+	const most = 100 // the name may contain a number that the program chooses
+	if c.unsupported[what] || len(c.unsupported) >= most {
+		return
+	}
+	c.unsupported[what] = true
+	c.log(id, "lab: the simulator does not support "+what)
+	if c.spec.Observer != nil {
+		c.spec.Observer.Event(c.Now(), id, Unsupported{what})
+	}
 }
 
 // exited handles the end of a service's program that no fault has killed.
 func (c *Cluster) exited(m *machine, e kernel.Exit) {
-	exit := Exit{Status: e.Status, Crashed: e.Cause != kernel.Exited && e.Cause != kernel.Signaled}
+	id, exit := m.member.ID, describeExit(m.service.Program, e)
 	switch {
 	case e.Cause == kernel.Failed:
-		c.errors = append(c.errors, fmt.Errorf("service %s: %w", m.member.ID, e.Err))
+		if ctx := c.core.Context; ctx == nil || ctx.Err() == nil {
+			c.errors = append(c.errors, fmt.Errorf("service %s: %w", id, e.Err))
+		}
+	case e.Cause == kernel.Panicked && m.diskFaulted:
+		// Many servers panic on purpose when their disk fails, because they cannot continue safely.
+		exit.Crashed = false
+		c.log(id, "lab: this panic is not a failure, because a fault has damaged the disk")
 	case exit.Crashed:
-		c.errors = append(c.errors, &nodes.Broken{Node: m.member.ID, At: c.Now(), What: fmt.Sprint(e.Cause, e.Call, e.Output)})
+		ownLimit := e.Cause == kernel.OutOfMemory && m.service.Program.Memory > 0
+		c.log(id, "lab: "+exit.Why)
+		c.errors = append(c.errors, &nodes.Broken{
+			Node: id, At: c.Now(), What: exit.Why, Stack: exit.Stack, RuntimeLimit: e.Cause != kernel.Panicked && !ownLimit,
+		})
 	}
 	if c.options.Exited != nil {
-		c.options.Exited(m.member.ID, exit)
+		c.options.Exited(id, exit)
 	}
+}
+
+func describeExit(p Program, e kernel.Exit) Exit {
+	exit := Exit{Status: e.Status, Crashed: e.Cause != kernel.Exited && e.Cause != kernel.Signaled}
+	crash := parseCrash(e.Output)
+	exit.Stack = crash.stack()
+	switch place := crash.place(); e.Cause {
+	case kernel.Panicked:
+		exit.Why = crash.message + place
+	case kernel.OutOfMemory:
+		exit.Why = fmt.Sprintf("its heap exceeded its memory limit of %d MiB%s", p.Memory>>20, place)
+		if p.Memory == 0 {
+			exit.Why = fmt.Sprintf("its heap exceeded the simulator's default limit of %d MiB%s; set mem_limit if it needs more",
+				DefaultMemory>>20, place)
+		}
+	case kernel.RawCall:
+		exit.Why = fmt.Sprintf("it made the system call %s in assembly%s; the simulator refused the call, "+
+			"and supports only calls through the packages syscall and golang.org/x/sys/unix", e.Call, place)
+	case kernel.Spinning:
+		exit.Why = fmt.Sprintf("the watchdog found it spinning%s, with %v; the simulator cannot interrupt such a loop, "+
+			"so call runtime.Gosched in it if it waits for another goroutine", place, e.Err)
+	case kernel.Failed:
+		exit.Why = e.Err.Error()
+	}
+	return exit
 }

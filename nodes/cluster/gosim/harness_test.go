@@ -52,11 +52,14 @@ type testCluster struct {
 	t      testing.TB
 	logs   map[nodes.ID][]string
 	merged []string // all lines, with their times and machines
+	events []any
 	exits  map[nodes.ID][]Exit
 }
 
-func (*testCluster) Event(time.Duration, nodes.ID, any) {}
-func (*testCluster) Reached(nodes.ID, string)           {}
+func (c *testCluster) Event(_ time.Duration, _ nodes.ID, event any) {
+	c.events = append(c.events, event)
+}
+func (*testCluster) Reached(nodes.ID, string) {}
 
 func (c *testCluster) Log(at time.Duration, id nodes.ID, line string) {
 	c.logs[id] = append(c.logs[id], line)

@@ -30,6 +30,9 @@ type machine struct {
 	process *kernel.Process // of the service; nil while it is down
 	killing bool            // a fault or Close is ending the processes
 	off     bool            // from a power loss until the next boot
+
+	// diskFaulted is true once an injected fault has made a call fail, or has damaged or wiped stored data.
+	diskFaulted bool
 }
 
 // addServices makes the machines of the services.

@@ -39,7 +39,7 @@ type Spinning struct {
 }
 
 func (s *Spinning) Error() string {
-	return "no system call or allocation for " + s.Limit.String() + " of CPU time"
+	return "no allocation, lock or system call in " + s.Limit.String() + " of CPU time"
 }
 
 // A Window is memory that both lab and a process have mapped.

@@ -1,0 +1,124 @@
+//go:build linux && amd64
+
+package gosim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/nodes"
+)
+
+// crashOf runs a program, and returns the error that ends it.
+func crashOf(t *testing.T, p Program) *nodes.Broken {
+	t.Helper()
+	c := startWith(t, nodes.Spec{Seed: 1}, Options{SpinLimit: 200 * time.Millisecond}, Service{ID: "a", Program: p})
+	var broken *nodes.Broken
+	if err := c.Run(time.Minute); !errors.As(err, &broken) {
+		t.Fatalf("the run ended with %v:\n%s", err, c.output("a"))
+	}
+	if c.Running("a") {
+		t.Error("the program still runs")
+	}
+	return broken
+}
+
+// marked returns the place of the line of the test program that ends with a comment.
+func marked(t *testing.T, comment string) string {
+	source, err := os.ReadFile("testdata/programs/escape/main.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	ends := func(line string) bool { return strings.HasSuffix(line, "// "+comment) }
+	return fmt.Sprintf("(main.go:%d)", 1+slices.IndexFunc(strings.Split(string(source), "\n"), ends))
+}
+
+func TestACrashNamesItsCauseAndPlace(t *testing.T) {
+	for _, test := range []struct {
+		scenario string
+		memory   int64
+		says     string
+		excused  bool
+	}{
+		{"nil", 0, "panic: runtime error: invalid memory address", false},
+		{"log", 0, "panic: bad index", false},
+		{"deadlock", 0, "fatal error: all goroutines are asleep", false},
+		{"allocate", 64 << 20, "exceeded its memory limit of 64 MiB", false},
+		{"allocate", 0, "set mem_limit", true},
+		{"spin", 0, "the watchdog found it spinning", true},
+	} {
+		t.Run(test.scenario, func(t *testing.T) {
+			p := program(t, "escape", test.scenario)
+			p.Memory = test.memory
+			b := crashOf(t, p)
+			if place := marked(t, test.scenario); !strings.Contains(b.What, test.says) || !strings.Contains(b.What, place) {
+				t.Errorf("the error is %q, want %q at %s", b.What, test.says, place)
+			}
+			if b.Excused() != test.excused || !strings.Contains(b.Stack, "main.main\n") || strings.Contains(b.Stack, "0x") {
+				t.Errorf("excused is %v, and the stack is\n%s", b.Excused(), b.Stack)
+			}
+		})
+	}
+}
+
+func TestARawSystemCallDoesNotReachLinux(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "escaped")
+	for call, args := range map[string][]string{"creat": {"create", path}, "socket": {"socket"}} {
+		b := crashOf(t, program(t, "escape", args...))
+		if !strings.Contains(b.What, "system call "+call+" in assembly (trap_amd64.s:") || !b.Excused() {
+			t.Errorf("the error is %q, and excused is %v", b.What, b.Excused())
+		}
+	}
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("the program created a real file: %v", err)
+	}
+}
+
+func TestTheAssemblyCallsOfTheStandardPackagesAreSimulated(t *testing.T) {
+	c := start(t, 1, Service{ID: "a", Program: program(t, "escape", "forwarded")})
+	c.runFor(time.Second)
+	c.expect("a", "true true")
+}
+
+func TestMappedMemoryIsBounded(t *testing.T) {
+	c := start(t, 1, Service{ID: "a", Program: program(t, "escape", "map")})
+	c.runFor(time.Second)
+	c.expect("a", "cannot allocate memory")
+}
+
+func TestAnUnsupportedCallIsReportedOnce(t *testing.T) {
+	p := program(t, "escape", "unsupported")
+	c := start(t, 1, Service{ID: "a", Program: p}, Service{ID: "b", Program: p})
+	c.runFor(time.Second)
+	c.expect("b", "function not implemented")
+	if !slices.Equal(c.events, []any{Unsupported{"swapoff"}}) {
+		t.Errorf("the events are %v", c.events)
+	}
+}
+
+func TestAPanicAfterADiskFaultIsNotAFailure(t *testing.T) {
+	c := start(t, 1, Service{ID: "a", Program: program(t, "escape", "log")})
+	c.services["a"].diskFaulted = true
+	c.runFor(time.Second)
+	if exits := c.exits["a"]; len(exits) != 1 || exits[0].Crashed || exits[0].Status != 2 {
+		t.Errorf("the exits are %v", exits)
+	}
+}
+
+func TestAnInterruptDoesNotWaitForTheWatchdog(t *testing.T) {
+	c := startWith(t, nodes.Spec{}, Options{SpinLimit: time.Hour}, Service{ID: "a", Program: program(t, "escape", "spin")})
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	c.Within(ctx)
+	if c.runFor(time.Second); c.Running("a") {
+		t.Error("the program still runs")
+	}
+}

@@ -1,0 +1,58 @@
+// This program crashes, or does what the simulator must stop. Its first argument selects a scenario.
+package main
+
+import (
+	"fmt"
+	"log"
+	"os"
+	"sync/atomic"
+	"syscall"
+	"time"
+	"unsafe"
+)
+
+// trap makes a system call without package syscall.
+func trap(number, a1, a2, a3 uintptr) uintptr
+
+func main() {
+	switch os.Args[1] {
+	case "nil":
+		var p *int
+		fmt.Println(*p) // nil
+	case "log":
+		defer func() { panic(recover()) }()
+		log.Panicf("bad %s", "index") // log
+	case "deadlock":
+		<-make(chan int) // deadlock
+	case "create":
+		name, _ := syscall.BytePtrFromString(os.Args[2])
+		trap(syscall.SYS_CREAT, uintptr(unsafe.Pointer(name)), 0o666, 0)
+	case "socket":
+		trap(syscall.SYS_SOCKET, syscall.AF_INET, syscall.SOCK_STREAM, 0)
+	case "forwarded":
+		var now syscall.Timeval
+		syscall.Gettimeofday(&now)
+		fmt.Println(int(trap(syscall.SYS_GETPID, 0, 0, 0)) == os.Getpid(), now.Sec == time.Now().Unix())
+	case "spin":
+		var done atomic.Bool
+		for !done.Load() { // spin
+		}
+	case "allocate":
+		var all [][]byte
+		for {
+			all = append(all, make([]byte, 1<<20)) // allocate
+		}
+	case "map":
+		for n := 0; ; n++ {
+			if _, err := syscall.Mmap(-1, 0, 64<<20, syscall.PROT_WRITE, syscall.MAP_ANON|syscall.MAP_SHARED); err != nil || n == 1000 {
+				fmt.Println(err)
+				return
+			}
+		}
+	case "unsupported":
+		for range 3 {
+			_, _, err := syscall.Syscall(syscall.SYS_SWAPOFF, 0, 0, 0)
+			fmt.Println(err)
+		}
+	}
+}
