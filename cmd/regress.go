@@ -152,7 +152,7 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	bar := a.bar(f.output.quiet)
 	for i, r := range all {
 		bar.show(func() string { return fmt.Sprintf("%d of %d, %s", i, len(all), files[i]) })
-		if r.system != nil { // it has a progress line of its own
+		if r.onContainers() { // it has a progress line of its own
 			bar.clear()
 		}
 		found, err := a.test(ctx, files[i], r, f.overrides(r, some), f.store, &f.output)
@@ -236,9 +236,11 @@ func (a *app) test(ctx context.Context, name string, r *regression, some map[str
 	}
 	if r.system != nil {
 		again += hostArgument(lab)
+		o.Set.FailFast = true // further seeds would take minutes and add nothing
+	}
+	if r.onContainers() {
 		r.system.progress.label(name)
 		defer r.system.progress.clear()
-		o.Set.FailFast = true // further seeds would take minutes and add nothing
 		r.system.progress.above(func() {
 			out.say(fmt.Sprintf("%s: at most %s on real containers", name, count(f.seeds, "run")))
 		})
@@ -260,7 +262,7 @@ func (a *app) test(ctx context.Context, name string, r *regression, some map[str
 			}
 		}
 		mu.Unlock()
-		if r.system != nil && !run.Stopped {
+		if r.onContainers() && !run.Stopped {
 			r.system.progress.above(func() { out.say(fmt.Sprintf("%s: seed %d: %s", name, run.Options.Seed, run.Verdict)) })
 		}
 		if run.Verdict != history.Fail || !first.may(run) {

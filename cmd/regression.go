@@ -177,7 +177,7 @@ func (r *regression) options(a *app, name string, some map[string]string) (lab l
 	}
 	f = *flags
 	if f.compose.system = r.system; r.system != nil {
-		f.on = composePlace.name
+		f.on = r.system.place().name
 		if !c.Flags().Changed("time") {
 			f.time = defaultTime(lab)
 		}
@@ -225,6 +225,7 @@ func newRegression(run *labs.Run, lab labs.Lab) (*regression, error) {
 	add("clients", strconv.Itoa(o.Clients), lab.Job == nil)
 	add("nodes", strconv.Itoa(o.Nodes), lab.Description == nil)
 	add("on", o.On, o.On != places[0].name && len(o.Program) == 0 && lab.Description == nil)
+	add("on", o.On, lab.Description != nil && !placeOfCompose(lab).real)
 	if len(o.Program) > 0 {
 		add("bin", near(o.Program[0]), true)
 		for _, arg := range o.Program[1:] {

@@ -43,6 +43,9 @@ func (r *regression) loadCompose(ctx context.Context, a *app, name string, some 
 	return err
 }
 
+// onContainers reports whether the regression has compose files that run on containers.
+func (r *regression) onContainers() bool { return r.system != nil && !r.system.Simulated() }
+
 func isModelFile(workload string) bool { return strings.EqualFold(filepath.Ext(workload), ".star") }
 
 // addCompose adds the compose files of a lab and the flags that only they take. name is the regression's file.

@@ -50,7 +50,7 @@ func dryPlan(lab labs.Lab, o labs.Options) (s nemesis.Schedule, skipped []string
 	if err != nil {
 		return nil, nil, err
 	}
-	if o.Start = p.begin(o.Program); p.real { // the type of a cluster shows which faults it supports
+	if o.Start = p.begin(o.Program); p.real || lab.Description != nil { // the type of a cluster shows which faults it supports
 		o.Start = func(nodes.Spec) (labs.Cluster, error) { return p.sort(o.Program), nil }
 	}
 	s, skipped, err = labs.Plan(lab, o)

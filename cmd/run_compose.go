@@ -33,6 +33,8 @@ type composeFlags struct {
 	profiles   []string
 	hostAccess bool
 
+	namesRuntime bool // --on was given
+
 	system *composeSystem // nil until the files are loaded
 }
 
@@ -96,8 +98,8 @@ func (a *app) composeLab(ctx context.Context, c *cobra.Command, f *runFlags) (la
 			return labs.Lab{}, badly("--%s does not apply to a compose file: %s", not.flag, not.why)
 		}
 	}
-	if c.Flags().Changed("on") && f.on != composePlace.name {
-		return labs.Lab{}, badly("--on %s: a compose file runs only in containers, so leave --on out", f.on)
+	if c.Flags().Changed("on") && f.on != composePlace.name && f.on != simulatedComposePlace.name {
+		return labs.Lab{}, badly("--on %s: a compose file runs on docker or on sim", f.on)
 	}
 	o, err := f.compose.options(c, f.set)
 	if err != nil {
@@ -106,10 +108,14 @@ func (a *app) composeLab(ctx context.Context, c *cobra.Command, f *runFlags) (la
 	if err := f.forCommand(c); err != nil {
 		return labs.Lab{}, err
 	}
-	f.on, o.Clients, o.Command = composePlace.name, max(f.clients, 0), f.args
+	o.Clients, o.Command = max(f.clients, 0), f.args
+	o.Automatic = !c.Flags().Changed("on")
+	o.Simulated = !o.Automatic && f.on == simulatedComposePlace.name
+	f.compose.namesRuntime = !o.Automatic
 	if f.compose.system, err = a.loadCompose(ctx, f.compose.files, o, f.output.quiet); err != nil {
 		return labs.Lab{}, err
 	}
+	f.on = f.compose.system.place().name
 	return f.compose.system.Lab(), nil
 }
 
@@ -224,9 +230,21 @@ func (a *app) loadCompose(ctx context.Context, paths []string, o compose.Options
 	return &composeSystem{s, start, progress}, nil
 }
 
-// use makes the runs with these options start the system and show their progress.
+// place returns the runtime of the system.
+func (s *composeSystem) place() place { return placeOfCompose(s.Lab()) }
+
+// use makes the runs with these options start the system. Runs on containers also show their progress. Simulated runs
+// do not, because several of them may run at once.
 func (s *composeSystem) use(o *labs.Options) {
-	o.Real = true
+	if o.Real = !s.Simulated(); !o.Real {
+		o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
+			if spec.Observer == nil { // a set plans its faults, and runs nothing on this cluster
+				return simulatedComposePlace.kind, nil
+			}
+			return s.start(spec)
+		}
+		return
+	}
 	if lab := s.Lab(); lab.Job == nil { // the output of a command takes the place of the progress line
 		o.Tick = phaseTick(lab, *o, s.progress.show)
 	}

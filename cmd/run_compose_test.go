@@ -155,7 +155,7 @@ func TestMistakesInTheRunOfAComposeFileAreNamed(t *testing.T) {
 		"app --bin x":               "--bin does not apply",
 		"app --image x":             "--image does not apply",
 		"app --workers nats://x":    "--part",
-		"app --on sim":              "only in containers",
+		"app --on process":          "on docker or on sim",
 		"app --timeout 0s":          "between 1ms and 10m",
 		"app --set durable":         "NAME=VALUE",
 		"app --workload sett":       `--workload: unknown workload "sett"`,

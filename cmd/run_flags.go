@@ -264,7 +264,7 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 func (f runFlags) runtime(c *cobra.Command, lab labs.Lab, o *labs.Options) (place, error) {
 	if f.compose.system != nil {
 		f.compose.system.use(o)
-		return composePlace, nil
+		return f.compose.system.place(), nil
 	}
 	if err := f.compose.refuse(c, lab); err != nil {
 		return place{}, err

@@ -29,6 +29,7 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 	add("nemesis", strings.Join(f.nemesis, ","), f.plan == "")
 	add("beyond", "", f.beyond)
 	add("on", f.on, f.on != places[0].name && f.system(lab).Server == nil && f.bin == "" && f.compose.files == nil)
+	add("on", f.on, f.compose.namesRuntime && f.on != composePlace.name)
 	add("bin", f.bin, f.bin != "")
 	add("seed", strconv.FormatUint(f.seed, 10), true)
 	add("vary", strings.Join(f.vary, ","), len(f.vary) > 0)

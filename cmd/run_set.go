@@ -47,8 +47,10 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		return fmt.Sprintf("%s, %d failed, %d unknown", of, counts[history.Fail], counts[history.Undetermined])
 	}
 	show, hide := func() { bar.show(progress) }, bar.clear
-	if system := f.compose.system; system != nil { // each run takes long, so its own progress is shown too
+	if system := f.compose.system; system != nil && o.Real { // each run takes long, so its own progress is shown too
 		show, hide = func() { system.progress.label(progress()) }, system.progress.clear
+	}
+	if lab.Description != nil { // the first run takes seconds
 		show()
 	}
 	done := func(l labs.Line) {

@@ -101,10 +101,24 @@ var places = []place{
 // composePlace is the runtime of compose files. Its clusters are started by a composeSystem.
 var composePlace = place{name: "docker", about: "real containers of a compose file, on real time", real: true, kind: compose.Unstarted()}
 
+// simulatedComposePlace is the runtime of compose files whose services are Go programs.
+var simulatedComposePlace = place{
+	name: "sim", about: "the Go programs of a compose file, in the deterministic simulator",
+	kind: compose.UnstartedSimulation(),
+}
+
+// placeOfCompose returns the runtime of the lab of a compose file.
+func placeOfCompose(lab labs.Lab) place {
+	if _, o := compose.Source(lab); o.Simulated {
+		return simulatedComposePlace
+	}
+	return composePlace
+}
+
 // placeOf returns the runtime of a run of the lab with these options.
 func placeOf(lab labs.Lab, o labs.Options) (place, error) {
 	if lab.Description != nil {
-		return composePlace, nil
+		return placeOfCompose(lab), nil
 	}
 	return where(o.On, o.Image, lab.System.Of(o.Program))
 }
