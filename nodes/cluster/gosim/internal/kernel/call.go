@@ -51,7 +51,7 @@ func (c *Call) Block(timeout time.Duration, queues ...*Queue) error {
 	for _, q := range queues {
 		c.cancels = append(c.cancels, q.Watch(c.wake))
 	}
-	if this := c.blocks; timeout >= 0 {
+	if this := c.blocks; timeout >= 0 && timeout < abi.Never {
 		c.Process.Machine.After(timeout+1, func() { // a drifting clock rounds down
 			if c.blocks == this {
 				c.wake(0)

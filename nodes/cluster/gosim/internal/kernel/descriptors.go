@@ -61,7 +61,7 @@ func (p *Process) Open(f File, flags int) (fd int64, err error) {
 
 // duplicate gives an open file the lowest free descriptor that is at least from.
 func (p *Process) duplicate(file *Description, from int, closeOnExec bool) (int64, error) {
-	for fd := from; fd < MaxFiles; fd++ {
+	for fd := from; fd < p.FileLimit; fd++ {
 		if p.descriptor(fd) == nil {
 			p.install(fd, file, closeOnExec)
 			return int64(fd), nil
@@ -123,7 +123,7 @@ func (m *Machine) handleDescriptors() {
 func duplicateTo(c *Call, closeOnExec bool) (int64, error) {
 	file, err := c.File(0)
 	to := c.Int(1)
-	if err != nil || to < 0 || to >= MaxFiles {
+	if err != nil || to < 0 || to >= c.Process.FileLimit {
 		return 0, syscall.EBADF
 	}
 	if to != c.Int(0) {
@@ -142,7 +142,7 @@ func fcntl(c *Call) (int64, error) {
 	}
 	switch command, argument := c.Int(1), c.Int(2); command {
 	case dupFD, dupFDCloseOnExec:
-		if argument < 0 || argument >= MaxFiles {
+		if argument < 0 || argument >= c.Process.FileLimit {
 			return 0, syscall.EINVAL
 		}
 		return c.Process.duplicate(file, argument, command == dupFDCloseOnExec)
@@ -167,12 +167,16 @@ func fcntl(c *Call) (int64, error) {
 }
 
 func ioctl(c *Call) (int64, error) {
-	const setNonblocking = 0x5421
+	const setNonblocking, clearCloseOnExec, setCloseOnExec = 0x5421, 0x5450, 0x5451
 	file, err := c.File(0)
 	if err != nil {
 		return 0, err
 	}
-	if c.Int(1) == setNonblocking {
+	switch c.Int(1) {
+	case clearCloseOnExec, setCloseOnExec:
+		c.Process.files[c.Int(0)].closeOnExec = c.Int(1) == setCloseOnExec
+		return 0, nil
+	case setNonblocking:
 		var on int32
 		c.Load(c.Args[2], &on)
 		if file.Flags &^= Nonblock; on != 0 {

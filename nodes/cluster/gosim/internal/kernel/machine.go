@@ -53,6 +53,7 @@ type Machine struct {
 
 	handlers  [512]Handler
 	processes []*Process
+	started   int // counts the processes
 	onExit    []func(*Process)
 	booted    time.Duration // Clock.Elapsed at the last boot
 	digest    digest

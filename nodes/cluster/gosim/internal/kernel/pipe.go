@@ -49,6 +49,29 @@ func openPipe(c *Call, flags int) error {
 
 func (*pipe) Mode() uint32 { return pipeMode }
 
+// Fcntl reports the capacity. A larger one is refused, as it is for a user who has reached pipe-user-pages-soft.
+func (*pipe) Fcntl(c *Call) (int64, error) {
+	const setSize, getSize = 1031, 1032
+	switch command, size := c.Int(1), c.Int(2); {
+	case command == getSize, command == setSize && size > pipeCapacity/2 && size <= pipeCapacity:
+		return pipeCapacity, nil
+	case command == setSize && size > pipeCapacity:
+		return 0, syscall.EPERM
+	default:
+		return 0, c.Unsupported(syscall.EINVAL, "fcntl command %d on a pipe", command)
+	}
+}
+
+// Ioctl handles FIONREAD.
+func (p *pipe) Ioctl(c *Call) (int64, error) {
+	const bytesToRead = 0x541b
+	if c.Int(1) != bytesToRead {
+		return 0, syscall.ENOTTY
+	}
+	c.Store(c.Args[2], int32(p.data.Len()))
+	return 0, nil
+}
+
 func (e readEnd) Queue() *Queue { return &e.readers }
 
 func (e readEnd) Ready() (events Events) {

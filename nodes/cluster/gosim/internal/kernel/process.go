@@ -54,6 +54,9 @@ type Exit struct {
 	Err    error  // for Spinning and Failed
 }
 
+// ParentPID is the parent of all processes. They are not init, so they do not ignore unhandled signals.
+const ParentPID = 1
+
 // crashOutputMax is the number of bytes of Exit.Output.
 const crashOutputMax = 256 << 10
 
@@ -63,6 +66,10 @@ type Process struct {
 	Program Program // Preemption may be changed at any time
 	// Real is the real process. Its memory may be accessed, and it may be given orders, until this process has ended.
 	Real *host.Process
+
+	PID       int           // also the id of its only thread; a machine never reuses one
+	Started   time.Duration // on the monotonic clock
+	FileLimit int           // the soft RLIMIT_NOFILE, at most MaxFiles
 
 	turn    turn
 	files   []*descriptor
@@ -78,7 +85,11 @@ type Process struct {
 
 // Start starts a process. Its standard input stays open until CloseInput.
 func (m *Machine) Start(program Program) (*Process, error) {
-	p := &Process{Machine: m, Program: program, stdin: &pipe{}}
+	m.started++
+	p := &Process{
+		Machine: m, Program: program, PID: ParentPID + m.started, Started: m.Monotonic(), FileLimit: MaxFiles,
+		stdin: &pipe{},
+	}
 	p.turn.execute, p.turn.resume = p.guarded(p.executeNext), p.guarded(p.resume)
 	real, err := m.Core.Start(host.Options{
 		Path: program.Path, Args: program.Args, Env: program.Env, Memory: program.Memory,
@@ -132,6 +143,9 @@ func (p *Process) Resume() {
 
 // Kill ends the process as SIGKILL does. It must not be called from a handler or from a callback of the process.
 func (p *Process) Kill() { p.Signal(sigKill) }
+
+// Exit ends the process with a status. It must not be called from a handler or from a callback of the process.
+func (p *Process) Exit(status int) { p.end(Exit{Status: status & 0xff}) }
 
 // exit handles abi.CallExit.
 func (p *Process) exit(args [6]uint64) {

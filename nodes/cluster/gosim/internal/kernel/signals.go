@@ -8,7 +8,8 @@ import (
 
 // Signals of Linux on amd64.
 const (
-	sigHangUp, sigInterrupt, sigQuit, sigAbort, sigKill, sigTerminate = 1, 2, 3, 6, 9, 15
+	sigHangUp, sigInterrupt, sigQuit, sigFloatingPoint, sigKill, sigSegmentation = 1, 2, 3, 8, 9, 11
+	sigPipe, sigTerminate, sigStackFault, sigContinue, sigStop, sigSystemCall    = 13, 15, 16, 18, 19, 31
 
 	signalCount = 65
 )
@@ -21,20 +22,29 @@ type signals struct {
 }
 
 func (s *signals) set(signal, disposition uint64) {
-	if signal < signalCount && signal != sigKill {
+	if signal < signalCount {
 		s.dispositions[signal] = disposition
 	}
 }
 
 // Signal sends a signal. A Go program ignores most signals that it does not handle. A paused process receives only SIGKILL
-// before it is resumed. A handler must not call Signal directly, but may schedule it.
+// and SIGCONT before it is resumed. A handler calls Raise instead.
 func (p *Process) Signal(signal int) {
-	if signal == sigKill {
+	switch {
+	case signal == sigKill:
 		p.end(Exit{Cause: Signaled, Status: 128 + signal})
-	} else if signal > 0 && signal < signalCount {
+	case signal == sigStop:
+		p.Pause()
+	case signal > 0 && signal < signalCount:
+		if signal == sigContinue {
+			p.Resume()
+		}
 		p.guarded(func() { p.receive(signal) })()
 	}
 }
+
+// Raise sends a signal from a handler. The signal arrives before the program sees the result of its call.
+func (p *Process) Raise(signal int) { p.Machine.Loop.After(0, func() { p.Signal(signal) }) }
 
 func (p *Process) receive(signal int) {
 	s := &p.signals
@@ -47,8 +57,9 @@ func (p *Process) receive(signal int) {
 		}
 	case signal == sigHangUp || signal == sigInterrupt || signal == sigTerminate:
 		p.end(Exit{Cause: Signaled, Status: 128 + signal})
-	case signal == sigQuit || signal == sigAbort:
-		p.end(Exit{Cause: Signaled, Status: 2})
+	case signal >= sigQuit && signal <= sigFloatingPoint, signal == sigSegmentation, signal == sigStackFault,
+		signal == sigSystemCall:
+		p.end(Exit{Cause: Signaled, Status: 2}) // as Go's handler does
 	}
 }
 

@@ -92,8 +92,11 @@ func write(c *Call, buffers []Buffer) (int64, error) {
 	}
 	data := c.Gather(buffers)
 	n, err := writer.Write(c, data[c.written:])
-	if err == nil {
+	switch err {
+	case nil:
 		c.written += n
+	case syscall.EPIPE:
+		c.Process.Raise(sigPipe)
 	}
 	f, pollable := file.File.(Pollable)
 	if unfinished := err == syscall.EAGAIN || err == nil && c.written < len(data); unfinished && pollable && !file.Nonblocking() {
