@@ -149,7 +149,8 @@ func TestInitCopiesAnExampleWithItsHelper(t *testing.T) {
 			t.Fatal(err)
 		}
 		files := folderContent(dir)
-		if len(files) != len(examples.Files(name))+1 || files["lab.py"]+files["lab.go"] == "" || files[result.Compose] == "" {
+		helper := files["lab.py"] + files["lab.go"] + files["client/lab.go"] + files["3.7.4/client/lab.go"]
+		if len(files) != len(examples.Files(name))+1 || helper == "" || files[result.Compose] == "" {
 			t.Errorf("%s: %v", name, result.Written)
 		}
 	}

@@ -2,8 +2,10 @@
 package examples
 
 import (
+	"archive/zip"
 	"embed"
 	"io/fs"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -11,26 +13,42 @@ import (
 //go:embed etcd http-service postgres-replica redis-sentinel
 var embedded embed.FS
 
-// Names returns the names of the examples, sorted.
-func Names() []string {
-	var names []string
-	folders, _ := embedded.ReadDir(".")
-	for _, folder := range folders {
-		names = append(names, folder.Name())
+// modules is a generated archive of the examples that have a go.mod, because Go cannot embed another module's files.
+//
+//go:generate go test -run TestTheArchiveMatchesTheExampleFolders -rewrite
+//go:embed modules.zip
+var modules string
+
+// sources returns, by the name of each example, the file system that has its folder.
+func sources() map[string]fs.FS {
+	archive, err := zip.NewReader(strings.NewReader(modules), int64(len(modules)))
+	if err != nil {
+		panic(err)
 	}
-	return names
+	byName := map[string]fs.FS{}
+	for _, source := range []fs.FS{embedded, archive} {
+		folders, _ := fs.ReadDir(source, ".")
+		for _, folder := range folders {
+			byName[folder.Name()] = source
+		}
+	}
+	return byName
 }
+
+// Names returns the names of the examples, sorted.
+func Names() []string { return slices.Sorted(maps.Keys(sources())) }
 
 // Files returns the files of an example by their paths, which have slashes. It returns nil for an unknown name.
 func Files(name string) map[string][]byte {
-	if !slices.Contains(Names(), name) {
+	source := sources()[name]
+	if source == nil {
 		return nil
 	}
 	files := map[string][]byte{}
-	fs.WalkDir(embedded, name, func(path string, entry fs.DirEntry, _ error) error {
+	fs.WalkDir(source, name, func(path string, entry fs.DirEntry, _ error) error {
 		if !entry.IsDir() {
-			// A folder with a go.mod cannot be embedded, so go.mod and go.sum are stored with a suffix.
-			files[strings.TrimSuffix(strings.TrimPrefix(path, name+"/"), ".embed")], _ = embedded.ReadFile(path)
+			// An embedded folder stores its go.mod and go.sum with a suffix.
+			files[strings.TrimSuffix(strings.TrimPrefix(path, name+"/"), ".embed")], _ = fs.ReadFile(source, path)
 		}
 		return nil
 	})

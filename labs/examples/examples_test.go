@@ -2,6 +2,7 @@ package examples_test
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,7 +16,11 @@ func TestEachExampleIsCompleteAndItsImagesCanBeReplaced(t *testing.T) {
 	image := regexp.MustCompile(`(?im)^\s*\w*image: (.*)`)
 	for _, name := range examples.Names() {
 		files := examples.Files(name)
-		for _, path := range []string{"README.md", "compose.yaml", "standin/build.sh"} {
+		required := []string{"README.md", "compose.yaml"}
+		if !slices.Contains(moduleExamples(), name) { // those run in the simulator, without an image
+			required = append(required, "standin/build.sh")
+		}
+		for _, path := range required {
 			if len(files[path]) == 0 {
 				t.Errorf("%s has no %s", name, path)
 			}

@@ -1,0 +1,5 @@
+# lab run compose.yaml lin-kv.yaml --on sim
+x-lab:
+  workload: lin-kv
+  consistency: linearizable
+  client: ./3.7.4/client lin-kv

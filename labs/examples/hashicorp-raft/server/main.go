@@ -1,0 +1,117 @@
+// The server is a key-value store on hashicorp/raft, with its TCP transport, its file snapshots and a bolt log.
+// POST /command runs a command on the leader, and GET /leader reports whether this node leads.
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+)
+
+const (
+	dataDir  = "/data"
+	raftPort = ":7000"
+)
+
+type server struct {
+	raft       *raft.Raft
+	store      *store
+	localReads bool
+}
+
+func main() {
+	s := &server{store: &store{values: map[int]int{}}, localReads: os.Getenv("READS") == "local"}
+	var err error
+	if s.raft, err = startRaft(strings.Split(os.Getenv("NODES"), ","), s.store); err != nil {
+		log.Fatal(err)
+	}
+	http.HandleFunc("POST /command", s.command)
+	http.HandleFunc("GET /leader", func(w http.ResponseWriter, _ *http.Request) {
+		json.NewEncoder(w).Encode(s.raft.State() == raft.Leader)
+	})
+	log.Fatal(http.ListenAndServe(":8000", nil))
+}
+
+// startRaft starts the member whose id is the host name.
+func startRaft(nodes []string, fsm raft.FSM) (*raft.Raft, error) {
+	name, err := os.Hostname()
+	if err != nil {
+		return nil, err
+	}
+	config := raft.DefaultConfig()
+	config.LocalID, config.LogLevel = raft.ServerID(name), "info"
+	// With these settings, every run takes snapshots, and a member that was away for seconds must install one.
+	config.SnapshotInterval, config.SnapshotThreshold, config.TrailingLogs = 2*time.Second, 64, 64
+
+	logs, err := raftboltdb.NewBoltStore(dataDir + "/raft.db")
+	if err != nil {
+		return nil, fmt.Errorf("open the log: %w", err)
+	}
+	snapshots, err := raft.NewFileSnapshotStore(dataDir, 2, os.Stderr)
+	if err != nil {
+		return nil, fmt.Errorf("open the snapshots: %w", err)
+	}
+	// Neither store makes its own entry in the data folder durable.
+	if err := syncDir(dataDir); err != nil {
+		return nil, err
+	}
+	address, err := net.ResolveTCPAddr("tcp", name+raftPort)
+	if err != nil {
+		return nil, err
+	}
+	transport, err := raft.NewTCPTransport(raftPort, address, 3, 2*time.Second, os.Stderr)
+	if err != nil {
+		return nil, err
+	}
+	var members raft.Configuration
+	for _, node := range nodes {
+		member := raft.Server{ID: raft.ServerID(node), Address: raft.ServerAddress(node + raftPort)}
+		members.Servers = append(members.Servers, member)
+	}
+	err = raft.BootstrapCluster(config, logs, logs, snapshots, transport, members)
+	if err != nil && !errors.Is(err, raft.ErrCantBootstrap) { // ErrCantBootstrap: this is a restart
+		return nil, fmt.Errorf("bootstrap: %w", err)
+	}
+	return raft.NewRaft(config, fsm, logs, logs, snapshots, transport)
+}
+
+func syncDir(path string) error {
+	dir, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
+}
+
+// command replies with 503 if the command is in no log, and with 504 if it may still be applied.
+// Reads go through the log too, which makes them linearizable.
+func (s *server) command(w http.ResponseWriter, request *http.Request) {
+	var c command
+	if err := json.NewDecoder(request.Body).Decode(&c); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	if c.Op == "read" && s.localReads {
+		json.NewEncoder(w).Encode(s.store.run(c))
+		return
+	}
+	entry, _ := json.Marshal(c)
+	future := s.raft.Apply(entry, time.Second)
+	switch err := future.Error(); {
+	case err == nil:
+		json.NewEncoder(w).Encode(future.Response())
+	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrEnqueueTimeout):
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+	default:
+		http.Error(w, err.Error(), http.StatusGatewayTimeout)
+	}
+}

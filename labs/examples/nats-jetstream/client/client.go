@@ -1,0 +1,95 @@
+// The client keeps lab's set in a JetStream stream with three replicas, one message for each value.
+// Serve, PerNode and Fail are in lab.go, which lab supplies.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+// stream is the name of the stream, and its only subject.
+const stream = "values"
+
+func main() { Serve(Functions{"setup": setup, "add": add, "read": read, "leader": leader}) }
+
+// A connection talks to one server. It does not reconnect, so it never sends a buffered message later.
+type connection struct{ jetstream.JetStream }
+
+func (c connection) Close() { c.Conn().Close() }
+
+var db = PerNode(func(node string) (connection, error) {
+	conn, err := nats.Connect(node, nats.NoReconnect(), nats.Timeout(time.Second))
+	if err != nil {
+		return connection{}, Fail(err) // nothing was sent
+	}
+	js, err := jetstream.New(conn)
+	return connection{js}, Fail(err)
+})
+
+func setup(ctx context.Context, node string) error {
+	js, err := db(node)
+	if err == nil {
+		_, err = js.CreateStream(ctx, jetstream.StreamConfig{Name: stream, Replicas: 3, Storage: jetstream.FileStorage})
+	}
+	return err
+}
+
+func add(ctx context.Context, node string, value int) error {
+	js, err := db(node)
+	if err != nil {
+		return err
+	}
+	_, err = js.Publish(ctx, stream, fmt.Append(nil, value), jetstream.WithRetryAttempts(0))
+	if errors.Is(err, jetstream.ErrNoStreamResponse) {
+		return Fail(err) // the server knew no leader of the stream, and dropped the message
+	}
+	return err
+}
+
+// read consumes the whole stream with a new consumer. It returns an error rather than a part of the stream.
+func read(ctx context.Context, node string) (values []string, err error) {
+	js, err := db(node)
+	if err != nil {
+		return nil, err
+	}
+	consumer, err := js.CreateConsumer(ctx, stream, jetstream.ConsumerConfig{
+		AckPolicy: jetstream.AckNonePolicy, MemoryStorage: true, Replicas: 1, InactiveThreshold: 5 * time.Second,
+	})
+	if err != nil {
+		return nil, Fail(err)
+	}
+	pending := int(consumer.CachedInfo().NumPending)
+	if pending == 0 {
+		return nil, nil
+	}
+	batch, err := consumer.Fetch(pending, jetstream.FetchContext(ctx))
+	if err != nil {
+		return nil, Fail(err)
+	}
+	for message := range batch.Messages() {
+		values = append(values, string(message.Data()))
+	}
+	if len(values) < pending {
+		return nil, Fail(errors.Join(fmt.Errorf("received %d of %d messages", len(values), pending), batch.Error()))
+	}
+	return values, nil
+}
+
+// leader reports whether the node leads the stream.
+func leader(ctx context.Context, node string) (bool, error) {
+	js, err := db(node)
+	if err != nil {
+		return false, err
+	}
+	s, err := js.Stream(ctx, stream)
+	if err != nil {
+		return false, err
+	}
+	cluster := s.CachedInfo().Cluster
+	return cluster != nil && cluster.Leader == js.Conn().ConnectedServerName(), nil
+}
