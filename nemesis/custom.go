@@ -155,7 +155,9 @@ func (g Ground) customRefused(cluster any, f Fault) string {
 		if a.Fault != "" {
 			_, why = g.drawAction(f.generator(), cluster, a)
 		} else if !has[Commands](cluster) {
-			why = "this runtime cannot run commands"
+			if why = "this runtime cannot run commands"; g.Services.Simulated {
+				why = "the simulator cannot run exec or undo: use built-in faults, or containers"
+			}
 		}
 		if why != "" {
 			return fmt.Sprintf("step %d: %s", i+1, why)

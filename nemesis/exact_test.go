@@ -48,6 +48,9 @@ func TestEveryOptionOfEveryKindIsKept(t *testing.T) {
 		"clock:drift":          {"5000", func(f Fault) bool { return f.DriftPPM == 5000 && f.Offset == 0 && f.Every == 0 }},
 		"clock:every":          every,
 		"disk:delay":           {"30ms", func(f Fault) bool { return *f.Damage == nodes.Damage{Form: nodes.SlowFsync, Delay: 30 * ms} }},
+		"starve:steps":         {"77", func(f Fault) bool { return f.Starvation.Steps == 77 }},
+		"starve:delay":         {"9ms", func(f Fault) bool { return f.Starvation.Delay == 9*ms }},
+		"starve:kill":          {"false", func(f Fault) bool { return !f.Starvation.Kill }},
 		"upgrade:bin":          {"/bin/other", func(f Fault) bool { return f.Bin == "/bin/other" }},
 	}
 	g := nine()

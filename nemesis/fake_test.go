@@ -122,6 +122,20 @@ func (c *fake) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (func(cont
 	}, nil
 }
 
+func (c *fake) Starve(ids []nodes.ID, s nodes.Starvation) (func(), error) {
+	c.ailing++
+	relieved := false
+	return func() {
+		if !relieved {
+			relieved = true
+			c.ailing--
+			c.does("relieve %s", join(ids))
+		}
+	}, c.does("starve %s %d %s", join(ids), s.Steps, s.Delay)
+}
+
+func (c *fake) Stop(_ context.Context, id nodes.ID) error { return c.does("stop %s", id) }
+
 func (c *fake) Wipe(_ context.Context, id nodes.ID) error {
 	c.down[id] = true
 	delete(c.frozen, id)

@@ -13,7 +13,39 @@ var kill = Kind{
 	Works: has[Processes],
 	Check: needNodes,
 	Takes: func(Fault) Loss { return Presence },
+	Refuses: func(cluster any, f Fault) string {
+		if f.Graceful && !has[Stops](cluster) {
+			return "a graceful stop needs Go programs in the simulator: leave out graceful"
+		}
+		return ""
+	},
 	Inject: func(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
+		if f.Graceful {
+			return stop(ctx, t, f)
+		}
 		return fell(ctx, t, f, func(ids []nodes.ID) error { return t.kill(ctx, ids) })
 	},
 }.with(form{"one", one}, form{"minority", minority}, form{"all", everyone}, form{"region", region}, form{"leader", leader}, form{"role", role}).named(form{"zone", zone})
+
+// optionGraceful is an option of kill on a ground with Services.
+var optionGraceful = switchOption("graceful", func(f *Fault) *bool { return &f.Graceful })
+
+// stop sends the targets of f their stop signals. A target that still runs when f ends is killed, so that it can boot.
+func stop(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
+	boot, w, err := fell(ctx, t, f, func(ids []nodes.ID) error {
+		for _, id := range ids {
+			if err := t.Cluster.(Stops).Stop(ctx, id); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	stopping := w.Down
+	return func(ctx context.Context) error {
+		if err := t.kill(ctx, stopping); err != nil {
+			return err
+		}
+		stopping = nil
+		return boot(ctx)
+	}, w, err
+}

@@ -13,7 +13,7 @@ import (
 // a seed draws of the others stay what they were.
 var Kinds = []Kind{
 	partition, kill, powerLoss, pause, slow, reorder, loss, lostReply, clock,
-	duplicate, corrupt, clog, restartAll, wipe, disk, ops, membership, upgrade, clientCrash, duplicateSubmit,
+	duplicate, corrupt, clog, restartAll, wipe, disk, ops, membership, upgrade, clientCrash, duplicateSubmit, starve,
 }
 
 // Find returns the kind of that name.
@@ -85,6 +85,8 @@ func (k Kind) refuses(cluster any, f Fault) string {
 		}
 	}
 	switch {
+	case !k.Works(cluster) && k.OnlyGo:
+		return "it needs Go programs in the simulator: use a compose file with --on sim"
 	case !k.Works(cluster) && has[Opaque](cluster):
 		return "it cannot be done to nodes of somebody else's image"
 	case !k.Works(cluster):

@@ -33,6 +33,9 @@ type Fault struct {
 	Bin      string         `json:"bin,omitempty"`       // upgrade: the path of the other build; "" for the same again
 	Image    string         `json:"image,omitempty"`     // upgrade of Services: the other image; "" for Services.Upgrades
 
+	Starvation *nodes.Starvation `json:"starvation,omitempty"` // starve: its intensity
+	Graceful   bool              `json:"graceful,omitempty"`   // kill: the service gets its stop signal first
+
 	Step *Step `json:"step,omitempty"` // it waits for this from At on, and lasts from then
 
 	from *source // the spec that it came from; nil once its schedule has been drawn
@@ -106,7 +109,9 @@ type Kind struct {
 	About string   // one sentence
 	Forms []string // its extents; the first is not special
 	Open  bool     // it takes any form: the lab's operations
-	Works func(cluster any) bool
+	// OnlyGo says that it works only on Go programs in the simulator. Lists of what other runtimes can do omit it.
+	OnlyGo bool
+	Works  func(cluster any) bool
 	// Lacks says in a sentence what a system on this ground lacks for it, "" if nothing; nil if it asks nothing of one.
 	Lacks func(g Ground) string
 	// Refuses says why this cluster cannot do this very fault, though it can do others of its kind; nil if it can do all.

@@ -130,6 +130,10 @@ func (f *Fault) harden(percent int) {
 		d.Delay = long(d.Delay)
 		f.Damage = &d
 	}
+	if f.Starvation != nil {
+		s := f.starvation()
+		s.Delay = min(max(long(s.Delay), time.Microsecond), maxStarveDelay)
+	}
 	f.Offset = long(f.Offset)
 	f.DriftPPM = max(part(f.DriftPPM, fastest/10), slowest/10)
 }

@@ -47,6 +47,15 @@ func (f Fault) String() string {
 	if d := f.Damage; d != nil && d.Delay > 0 {
 		words = append(words, "by "+rounded(d.Delay))
 	}
+	if s := f.Starvation; s != nil {
+		words = append(words, fmt.Sprintf("by up to %s every %d steps", s.Delay, s.Steps))
+		if s.Kill {
+			words = append(words, "and kill")
+		}
+	}
+	if f.Graceful {
+		words = append(words, "gracefully")
+	}
 	if build := cmp.Or(f.Bin, f.Image); build != "" {
 		words = append(words, "as "+build)
 	}

@@ -24,6 +24,10 @@ type Services struct {
 	Faults   map[string][]Action   // user-defined faults, by name
 	Events   map[string]Event      // by name
 	Upgrades map[nodes.ID]string   // by service, the image that the upgrade fault switches to
+
+	// Simulated says that the services are Go programs in the simulator. Faults are then short and close together, and
+	// those that only degrade a link or a disk run beside the others.
+	Simulated bool
 }
 
 // Leader is the role of the member that reports itself as the leader.
@@ -103,6 +107,9 @@ func (g Ground) parse(spec string) (Kind, string, error) {
 	k.Options = slices.Concat(k.Options, eventOptions)
 	if k.Name == upgrade.Name {
 		k.Options = slices.Concat([]Option{optionImage}, eventOptions)
+	}
+	if k.Name == kill.Name {
+		k.Options = append(k.Options, optionGraceful)
 	}
 	k, err := k.withOptions(spec, form, rest)
 	if err != nil {

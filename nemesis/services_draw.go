@@ -37,6 +37,9 @@ type slot struct {
 // If d.exact is true, every spec gets a fault, or the error says how much time they need. Otherwise the first spec
 // starts the schedule, and skipped names the one-time faults that have no room.
 func (d *deck) drawServices(specs []string, over time.Duration) (s Schedule, skipped []string, err error) {
+	if mild := only(specs, d.mild); d.g.Services.Simulated && 0 < len(mild) && len(mild) < len(specs) {
+		return d.drawSideBySide(only(specs, func(spec string) bool { return !d.mild(spec) }), mild, over)
+	}
 	var first, last []slot
 	var waiting []*source
 	for _, x := range sources(d.g, d.seed, specs) {
@@ -174,6 +177,9 @@ func (d *deck) slot(x *source) slot {
 	f.from = x
 	s := slot{fault: f, lasts: d.g.usualDuration(x.faults, f), least: shortestHarm, leastGap: shortestGap}
 	s.gap = uniform(x.faults, 3500*time.Millisecond, 5500*time.Millisecond).Truncate(time.Millisecond)
+	if d.g.Services.Simulated && f.Kind != Custom && f.Kind != upgrade.Name {
+		s.lasts, s.gap = denseTimes(x.faults, f)
+	}
 	if actions := d.g.Services.Faults[f.Form]; f.Kind == Custom {
 		s.lasts, s.least = usualLength(actions, s.lasts), usualLength(actions, shortestHarm)
 	}

@@ -131,7 +131,7 @@ func TestADrawnScheduleIsSurvived(t *testing.T) {
 		}
 		var specs []string
 		for _, k := range nemesis.Kinds {
-			if k.Lacks == nil && k.Code[0] != 'W' { // a system that has no operations, and clients that cannot be harmed
+			if k.Lacks == nil && k.Code[0] != 'W' && !k.OnlyGo { // a system that has no operations, and clients that cannot be harmed
 				specs = append(specs, k.Name)
 			}
 		}

@@ -55,6 +55,18 @@ type Pauses interface {
 	Resume(ctx context.Context, id nodes.ID) error // no-op if it is not paused
 }
 
+// Starves is a cluster whose programs can be short of CPU.
+type Starves interface {
+	// Starve holds back goroutines of these nodes until relieve is called. It kills nothing.
+	Starve(ids []nodes.ID, s nodes.Starvation) (relieve func(), err error)
+}
+
+// Stops is a cluster whose programs can be asked to end.
+type Stops interface {
+	// Stop sends a node its stop signal and returns. The node is killed if it still runs after its grace period.
+	Stop(ctx context.Context, id nodes.ID) error
+}
+
 // Power can fail: at one instant all these nodes die, and every byte not covered by a completed sync is lost or torn.
 // They come back with Processes.Boot.
 type Power interface {

@@ -61,6 +61,8 @@ func (f Fault) unusedFields() (names []string) {
 		{"offset", f.Offset != 0, onClocks},
 		{"drift_ppm", f.DriftPPM != 0, onClocks},
 		{"damage", f.Damage != nil, f.Kind == disk.Name},
+		{"starvation", f.Starvation != nil, f.Kind == starve.Name},
+		{"graceful", f.Graceful, f.Kind == kill.Name},
 		{"bin", f.Bin != "", f.Kind == upgrade.Name},
 		{"image", f.Image != "", f.Kind == upgrade.Name},
 	} {

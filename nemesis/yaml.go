@@ -75,6 +75,10 @@ var faultFields = []field[Fault]{
 	}, func(f *Fault) any { return writeFields(f.Damage, damageFields) }},
 	text("bin", func(f *Fault) *string { return &f.Bin }),
 	text("image", func(f *Fault) *string { return &f.Image }),
+	{"starvation", func(f *Fault, n *yaml.Node) error {
+		return readFields(f.starvation(), n, "a starvation", starvationFields)
+	}, func(f *Fault) any { return writeFields(f.Starvation, starvationFields) }},
+	flag("graceful", func(f *Fault) *bool { return &f.Graceful }),
 	{"step", func(f *Fault, n *yaml.Node) error {
 		f.Step = &Step{}
 		if n.Kind == yaml.ScalarNode { // its name alone
@@ -122,6 +126,12 @@ var damageFields = []field[nodes.Damage]{
 		return d.Seed
 	}},
 	duration("delay", func(d *nodes.Damage) *time.Duration { return &d.Delay }),
+}
+
+var starvationFields = []field[nodes.Starvation]{
+	whole("steps", func(s *nodes.Starvation) *int { return &s.Steps }),
+	duration("delay", func(s *nodes.Starvation) *time.Duration { return &s.Delay }),
+	flag("kill", func(s *nodes.Starvation) *bool { return &s.Kill }),
 }
 
 func text[T any](name string, part func(*T) *string) field[T] {
@@ -275,7 +285,7 @@ func writeFields[T any](of *T, fields []field[T]) any {
 		if err := item.Encode(value); err != nil {
 			panic(fmt.Sprintf("nemesis: a plan as YAML: %v", err)) // these are numbers, texts and lists
 		}
-		if item.Kind == yaml.SequenceNode || f.name == "quality" || f.name == "damage" || f.name == "step" {
+		if item.Kind == yaml.SequenceNode || slices.Contains([]string{"quality", "damage", "starvation", "step"}, f.name) {
 			item.Style = yaml.FlowStyle
 		}
 		n.Content = append(n.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: f.name}, item)

@@ -13,6 +13,7 @@ import (
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
+	"faultlab/nodes/cluster/gosim"
 )
 
 // Faults checks the words of --nemesis, and returns them without surrounding spaces. It needs no containers, so it
@@ -88,6 +89,9 @@ func (d description) addFaults(lab *labs.Lab) {
 	lab.System.Bodies = slices.Concat(lab.System.Bodies, []any{
 		labs.IsLeader{}, labs.IsLeaderOK{}, labs.LeaderChange{}, docker.Exited{}, docker.Unwritten{},
 	})
+	if d.Simulated {
+		lab.System.Bodies = append(lab.System.Bodies, gosim.Unsupported{})
+	}
 }
 
 func (d description) definesLeader() bool { return slices.Contains(d.Config.Defined, "leader") }
@@ -97,7 +101,7 @@ func (d description) ground() nemesis.Ground {
 	set := d.Settings
 	services := &nemesis.Services{
 		Spared: serviceIDs(set.Spare), Roles: map[string][]nodes.ID{}, Faults: map[string][]nemesis.Action{},
-		Events: map[string]nemesis.Event{}, Upgrades: map[nodes.ID]string{},
+		Events: map[string]nemesis.Event{}, Upgrades: map[nodes.ID]string{}, Simulated: d.Simulated,
 	}
 	g := nemesis.Ground{Services: services}
 	for _, name := range d.Services {
@@ -144,6 +148,9 @@ func (d description) defaultFaults() []string {
 		specs = append(specs, "partition:leader", "kill:leader")
 	}
 	specs = append(specs, "partition", "power-loss", "kill", "pause", "slow", "loss", "upgrade")
+	if d.Simulated {
+		specs = append(specs, "starve", "kill:graceful=true", "clog", "reorder", "disk:slow")
+	}
 	specs = slices.DeleteFunc(specs, func(spec string) bool { // such as a partition of a single service
 		_, _, err := g.Parse(spec)
 		return err != nil

@@ -39,7 +39,7 @@ var views = map[string]view{
 func Faults(t *testing.T, start func(nodes.Spec) (labs.Cluster, error), kinds []nemesis.Kind, cannot ...string) {
 	w := newWorld(t, start)
 	for _, k := range kinds {
-		if _, elsewhere := misuses[k.Name]; elsewhere {
+		if _, elsewhere := misuses[k.Name]; elsewhere || k.OnlyGo {
 			continue
 		}
 		see := views[k.Name]

@@ -48,6 +48,7 @@ var classes = map[string]Class{
 	"wipe":             Crashes | LosesData,
 	"disk":             Crashes | LosesData,
 	"pause":            Pauses,
+	"starve":           Crashes | Pauses,
 	"loss":             Drops,
 	"corrupt":          Drops,
 	"slow":             Delays,

@@ -51,4 +51,7 @@ type Options struct {
 	Exited func(id nodes.ID, exit Exit)
 	// SpinLimit is the real CPU time after which the watchdog stops a program that never yields. 0 means 10 s.
 	SpinLimit time.Duration
+	// Preemption is the mean number of allocations, locks and channel operations between two preemptions of a goroutine,
+	// or NoPreemption. 0 lets the seed choose for each process.
+	Preemption int
 }

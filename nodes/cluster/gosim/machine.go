@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"slices"
-	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
@@ -24,6 +23,8 @@ type machine struct {
 	service Service // of a client, only the ID and the mounts are set
 	disk    disk
 	link    link
+
+	scheduler scheduler
 
 	firstPath string // of the service's program, before any Use
 
@@ -110,12 +111,6 @@ func (m *machine) start(p Program, stdout func([]byte), exited func(kernel.Exit)
 			exited(e)
 		},
 	})
-}
-
-// preemption draws how often the goroutines of a new process are interrupted. Delays stay short, as on a healthy machine.
-func (m *machine) preemption() kernel.Preemption {
-	every := []int{30, 200, 1000, 5000}[m.Rand.IntN(4)]
-	return kernel.Preemption{Every: every, DelayOneIn: max(2, 2000/every), Delay: 200 * time.Microsecond}
 }
 
 // kill ends all processes of the machine, without reporting their exits.

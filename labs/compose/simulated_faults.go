@@ -1,0 +1,66 @@
+package compose
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// This file has the capabilities that a simulated system adds to those of its machines.
+
+// usualGrace is the default of stop_grace_period.
+const usualGrace = 10 * time.Second
+
+// Obstacle returns why a fault cannot be injected into these services, or "" if it can.
+func (c *simulated) Obstacle(f nemesis.Fault) string {
+	if c.system == nil { // not started
+		return ""
+	}
+	upgrades := slices.Collect(maps.Values(c.system.about.Settings.Upgrade))
+	if f.Image != "" && !slices.Contains(upgrades, f.Image) {
+		return "the simulator runs no images: name the new program in x-lab.upgrade"
+	}
+	for _, id := range f.Nodes {
+		if name, _ := c.stopSettings(id); f.Graceful && signalNumber(name) == 0 {
+			return "the stop_signal of " + string(id) + ", " + name + ", is not supported"
+		}
+	}
+	return ""
+}
+
+// Stop sends a service its stop_signal, and kills it after its stop_grace_period; see nemesis.Stops.
+func (c *simulated) Stop(ctx context.Context, id nodes.ID) error {
+	if !c.Running(id) {
+		return c.Kill(ctx, id) // which keeps its restart policy from starting it
+	}
+	name, grace := c.stopSettings(id)
+	return c.Terminate(id, signalNumber(name), grace)
+}
+
+// stopSettings returns the stop_signal and the stop_grace_period of a service.
+func (c *simulated) stopSettings(id nodes.ID) (signal string, grace time.Duration) {
+	service := c.system.file.Project.Services[string(id)]
+	if signal, grace = service.StopSignal, usualGrace; signal == "" {
+		signal = "SIGTERM"
+	}
+	if service.StopGracePeriod != nil {
+		grace = time.Duration(*service.StopGracePeriod)
+	}
+	return signal, grace
+}
+
+// signalNumber returns the number that a signal has on Linux, or 0 if the name is unknown. A name may be a number.
+func signalNumber(name string) int {
+	const names = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP TSTP " +
+		"TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS"
+	if n, err := strconv.Atoi(name); err == nil && 0 < n && n <= 64 {
+		return n
+	}
+	return 1 + slices.Index(strings.Fields(names), strings.TrimPrefix(strings.ToUpper(name), "SIG"))
+}

@@ -1,0 +1,124 @@
+package nemesis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"time"
+
+	"faultlab/nodes"
+)
+
+// Limits of the fields of a nodes.Starvation.
+const (
+	maxStarveSteps = 1_000_000
+	maxStarveDelay = time.Minute
+)
+
+var starve = Kind{
+	Name:    "starve",
+	Code:    "P3",
+	About:   "Go programs in the simulator run out of CPU or memory: goroutines are held back, and the process may be killed",
+	OnlyGo:  true,
+	Works:   func(cluster any) bool { return has[Starves](cluster) && has[Processes](cluster) },
+	Takes:   func(Fault) Loss { return Presence },
+	Inject:  injectStarve,
+	Options: starveOptions,
+	Check: func(f Fault) error {
+		switch s := f.Starvation; {
+		case s == nil:
+			return errors.New(`delays nothing: give it a "starvation" with "steps" and a "delay"`)
+		case s.Steps < 1 || s.Steps > maxStarveSteps:
+			return fmt.Errorf(`"steps" must be 1 to %d`, maxStarveSteps)
+		case s.Delay <= 0 || s.Delay > maxStarveDelay:
+			return fmt.Errorf(`"delay" must be above 0 and at most %s`, maxStarveDelay)
+		}
+		return needNodes(f)
+	},
+}.with(
+	form{"one", starved(one)},
+	form{"minority", starved(minority)},
+	form{"all", starved(everyone)},
+	form{"leader", starved(leader)},
+)
+
+var starveOptions = []Option{
+	{"steps", "the mean number of steps between two delays, 1 to 1000000", func(f *Fault, text string) (ok bool) {
+		f.starvation().Steps, ok = number(text, 1, maxStarveSteps)
+		return ok
+	}},
+	{"delay", "a duration of at most 1m", func(f *Fault, text string) bool {
+		d, err := time.ParseDuration(text)
+		f.starvation().Delay = d
+		return err == nil && 0 < d && d <= maxStarveDelay
+	}},
+	switchOption("kill", func(f *Fault) *bool { return &f.starvation().Kill }),
+}
+
+// switchOption returns an option that takes true or false.
+func switchOption(name string, part func(f *Fault) *bool) Option {
+	return Option{name, "true or false", func(f *Fault, text string) bool {
+		on, err := strconv.ParseBool(text)
+		*part(f) = on
+		return err == nil
+	}}
+}
+
+// starvation returns the starvation of f, which is its own to change.
+func (f *Fault) starvation() *nodes.Starvation {
+	f.Starvation = new(*cmp.Or(f.Starvation, &nodes.Starvation{}))
+	return f.Starvation
+}
+
+// starved adds a random intensity to a choice of members: a delay of up to 4 to 64 ms, every 32 to 1024 steps.
+func starved(choose func(*rand.Rand, Ground) Fault) func(*rand.Rand, Ground) Fault {
+	return func(r *rand.Rand, g Ground) Fault {
+		f := choose(r, g)
+		f.Starvation = &nodes.Starvation{
+			Steps: within(r, 32, 64) << r.IntN(5),
+			Delay: time.Duration(within(r, 4, 8)<<r.IntN(4)) * time.Millisecond,
+			Kill:  r.IntN(3) > 0,
+		}
+		return f
+	}
+}
+
+// injectStarve starves the targets of f. If f kills them, it does so after two thirds of its duration, and they stay
+// down for the last third.
+func injectStarve(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
+	t = t.holding()
+	ids, why := t.aim(f)
+	if why != "" {
+		return nothing, Strike{Why: why}, nil
+	}
+	w := Strike{Nodes: ids, Took: len(only(ids, func(id nodes.ID) bool { return t.held.down[id] == 0 })) > 0}
+	if !w.Took {
+		w.Why = join(ids) + ": down already"
+	}
+	relieve, err := t.Cluster.(Starves).Starve(ids, *f.Starvation)
+	if err != nil {
+		return nothing, w, err
+	}
+	healed, boot := false, nothing
+	if f.Starvation.Kill {
+		var killed []nodes.ID
+		t.After(f.For/3*2, func() {
+			if healed {
+				return
+			}
+			heal, strike, err := kill.Inject(ctx, t, Fault{Nodes: ids})
+			if boot, killed = heal, strike.Down; err != nil {
+				t.held.errs = append(t.held.errs, err)
+			}
+		})
+		w.late = func(w *Strike) { w.Down, w.Took = killed, w.Took || len(killed) > 0 }
+	}
+	return func(ctx context.Context) error {
+		healed = true
+		relieve()
+		return boot(ctx)
+	}, w, nil
+}
