@@ -252,3 +252,9 @@ func createFile(path string, text []byte) error {
 	}
 	return os.Rename(unfinished, path) // the file system has no hard links
 }
+
+// GoHelper returns the text of lab.go, the file that connects a Go client to lab.
+func GoHelper() []byte {
+	_, text := client.Helper(".go")
+	return text
+}

@@ -71,7 +71,7 @@ func (c *Compose) Boot(ctx context.Context, id nodes.ID) error { return c.BootAl
 func (c *Compose) BootAll(_ context.Context, ids []nodes.ID) error {
 	return c.operate("boot", ids, func(ctx context.Context, s *service) error {
 		c.mu.Lock()
-		s.restarts, s.crashes = 0, 0 // as after docker start, the restart policy applies afresh
+		s.exits = ExitCount{} // as after docker start, the restart policy applies afresh
 		c.mu.Unlock()
 		return c.launch(ctx, s)
 	})

@@ -46,13 +46,13 @@ func (w *lineWriter) flush() {
 
 // textLines returns a writer that calls emit with each line as plain text.
 func textLines(emit func(string)) *lineWriter {
-	return &lineWriter{limit: 4 * lineLength, emit: func(line []byte) { emit(plainText(line)) }}
+	return &lineWriter{limit: 4 * lineLength, emit: func(line []byte) { emit(PlainText(line)) }}
 }
 
 var terminalCode = regexp.MustCompile(`\x1b\[[0-?]*[ -/]*[@-~]`)
 
-// plainText removes colour codes, control characters and invalid UTF-8, so that a terminal shows a line as text.
-func plainText(line []byte) string {
+// PlainText removes colour codes, control characters and invalid UTF-8, so that a terminal shows a line as text.
+func PlainText(line []byte) string {
 	if bytes.IndexByte(line, 0x1b) >= 0 {
 		line = terminalCode.ReplaceAll(line, nil)
 	}

@@ -119,7 +119,7 @@ func TestRestartPoliciesApplyAsInDocker(t *testing.T) {
 		{"on-failure", 0, 0, false}, {"on-failure", 1, 99, true},
 		{"on-failure:2", 1, 1, true}, {"on-failure:2", 1, 2, false},
 	} {
-		if got := restarts(c.policy, c.status, c.count); got != c.want {
+		if got := (ExitCount{restarts: c.count}).Restarts(c.policy, c.status); got != c.want {
 			t.Errorf("%+v: got %v", c, got)
 		}
 	}

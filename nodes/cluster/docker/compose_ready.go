@@ -146,7 +146,7 @@ func (s *service) startError(format string, args ...any) *StartError {
 
 // engineMessage returns an error of the engine as one line of plain text, without the engine's internal steps.
 func engineMessage(err error) string {
-	return plainText([]byte(engineSteps.ReplaceAllString(oneLine(err.Error()), "")))
+	return PlainText([]byte(engineSteps.ReplaceAllString(oneLine(err.Error()), "")))
 }
 
 var engineSteps = regexp.MustCompile(`Error response from daemon: |failed to create (shim )?task.* container process: |` +
@@ -203,7 +203,7 @@ func (c *Compose) awaitReady(ctx context.Context, s *service, starting bool) err
 			return err
 		}
 	}
-	ports := declaredPorts(s.config)
+	ports := DeclaredPorts(s.config)
 	giveUp := time.Now().Add(firstPortWait)
 	if s.health != nil {
 		giveUp = time.Now().Add(otherPortsWait)
@@ -233,8 +233,8 @@ func (c *Compose) awaitReady(ctx context.Context, s *service, starting bool) err
 	return nil
 }
 
-// declaredPorts returns the TCP ports in a service's ports and expose.
-func declaredPorts(config types.ServiceConfig) []uint16 {
+// DeclaredPorts returns the TCP ports in a service's ports and expose.
+func DeclaredPorts(config types.ServiceConfig) []uint16 {
 	if config.NetworkMode == hostNetwork {
 		return nil // the sidecar does not see that network
 	}

@@ -4,13 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/compose-spec/compose-go/v2/types"
-	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
 	"faultlab/nodes"
@@ -19,14 +16,7 @@ import (
 
 // This file starts, follows and restarts the process of a service.
 
-// The delay before a restart doubles after each short life, as in Docker.
-const (
-	firstRestartDelay = 100 * time.Millisecond
-	maxRestartDelay   = time.Minute
-	longLife          = 10 * time.Second // resets the delay
-	crashLoop         = 8                // short lives in a row that end the start
-	drainTimeout      = 2 * time.Second  // for the output of a process that has ended
-)
+const drainTimeout = 2 * time.Second // for the output of a process that has ended
 
 // A service is one container and its sidecar.
 type service struct {
@@ -66,8 +56,7 @@ type service struct {
 	process   *process // the latest; nil before the first
 	wanted    bool     // no fault has killed it, and it has not finished
 	paused    bool
-	restarts  int      // by the restart policy
-	crashes   int      // short lives in a row
+	exits     ExitCount
 	tail      []string // the last lines of output
 
 	diskHit bool // a power loss or disk fault has hit the service; only the event loop uses this
@@ -243,7 +232,7 @@ func (c *Compose) ended(s *service, p *process, exit Exited) {
 		return
 	}
 	exit.Log = s.lastLines()
-	exit.Restarts = restarts(s.config.Restart, exit.Status, s.restarts)
+	exit.Restarts = s.exits.Restarts(s.config.Restart, exit.Status)
 	if exit.Status == 0 && (s.job || s.mayFinish && !exit.Restarts) {
 		s.wanted = false
 		if !isClosed(s.finished) {
@@ -252,48 +241,17 @@ func (c *Compose) ended(s *service, p *process, exit Exited) {
 		c.logLocked(s, "lab: finished with status 0")
 		return
 	}
-	if time.Since(p.began) >= longLife {
-		s.crashes = 0
-	}
-	s.crashes++
+	delay := s.exits.Add(exit, time.Since(p.began))
 	c.logLocked(s, "lab: exited by itself with "+exit.status())
-	switch {
-	case c.abort == nil:
+	if c.abort == nil {
 		c.observeLocked(func() { c.spec.Observer.Event(c.Now(), s.id, exit) })
-	case !exit.Restarts || s.crashes >= crashLoop:
-		c.abort(exitAtStart(s, exit))
+	} else if err := s.exits.AtStart(s.id, exit); err != nil {
+		c.abort(err)
 		return
 	}
 	if exit.Restarts {
-		s.restarts++
-		delay := min(firstRestartDelay<<min(s.crashes-1, 20), maxRestartDelay)
 		c.background.Go(func() { c.restartAfter(delay, s, p) })
 	}
-}
-
-// exitAtStart returns the error of a service that exited before the cluster was ready.
-func exitAtStart(s *service, exit Exited) error {
-	why := "exited with " + exit.status()
-	switch {
-	case exit.Restarts:
-		why = fmt.Sprintf("keeps exiting (%d times in a row, last with %s)", s.crashes, exit.status())
-	case exit.Status == 0:
-		why += "; a server must stay in the foreground, and a one-time job belongs in x-lab.spare"
-	}
-	return &StartError{Service: string(s.id), Why: why, Log: exit.Log}
-}
-
-// restarts reports whether a restart policy applies to an exit, after it was applied count times.
-func restarts(policy string, status, count int) bool {
-	name, limit, _ := strings.Cut(policy, ":")
-	switch container.RestartPolicyMode(name) {
-	case container.RestartPolicyAlways, container.RestartPolicyUnlessStopped:
-		return true
-	case container.RestartPolicyOnFailure:
-		most, _ := strconv.Atoi(limit)
-		return status != 0 && (most == 0 || count < most)
-	}
-	return false
 }
 
 // restartAfter starts a service again after its process p, unless a fault kills or boots the service first.

@@ -118,7 +118,7 @@ func dataPaths(changes []container.FilesystemChange, mounts []string) (paths []s
 		path := change.Path
 		if change.Kind != container.ChangeDelete && !parents[path] && !slices.Contains(mounts, path) &&
 			!notData.MatchString(path) {
-			paths = append(paths, plainText([]byte(path)))
+			paths = append(paths, PlainText([]byte(path)))
 		}
 	}
 	slices.Sort(paths)

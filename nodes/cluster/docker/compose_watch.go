@@ -168,7 +168,7 @@ func (c *Compose) callHeld(s *service, report json.RawMessage) {
 			release()
 			return
 		}
-		c.log(s, fmt.Sprintf("a fault was triggered by the %s of %s", call.Op, plainText([]byte(call.Path))))
+		c.log(s, fmt.Sprintf("a fault was triggered by the %s of %s", call.Op, PlainText([]byte(call.Path))))
 		c.After(0, release)
 	})
 }
@@ -176,6 +176,6 @@ func (c *Compose) callHeld(s *service, report json.RawMessage) {
 // Note adds a line of lab's own to the log of a service. It may be called from any goroutine.
 func (c *Compose) Note(id nodes.ID, line string) {
 	if s := c.index[id]; s != nil {
-		c.log(s, plainText([]byte(line)))
+		c.log(s, PlainText([]byte(line)))
 	}
 }

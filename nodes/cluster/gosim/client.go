@@ -16,7 +16,8 @@ type ClientOptions struct {
 	Member  nodes.Member // its name in faults and logs, and its place; clients with the same name share a machine
 	Program Program
 	Mounts  []Mount
-	Stdout  func(data []byte) // the data is valid only during the call; standard error goes to the log
+	Stdout  func(data []byte) // the data is valid only during the call
+	Stderr  func(data []byte) // likewise; nil sends it to the log
 	Exited  func(Exit)        // not called after Kill or Close
 }
 
@@ -38,7 +39,7 @@ func (c *Cluster) StartClient(o ClientOptions) (_ *Client, err error) {
 		}
 	}
 	m := client.machine
-	client.process, err = m.start(o.Program, o.Stdout, func(e kernel.Exit) {
+	client.process, err = m.start(o.Program, o.Stdout, o.Stderr, func(e kernel.Exit) {
 		if !m.killing {
 			o.Exited(describeExit(o.Program, e))
 		}

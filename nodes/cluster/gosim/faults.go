@@ -19,7 +19,7 @@ func (c *Cluster) Boot(_ context.Context, id nodes.ID) error {
 		m.Reboot()
 		m.link.powerOn()
 	}
-	m.process, err = m.start(m.service.Program, nil, func(e kernel.Exit) {
+	m.process, err = m.start(m.service.Program, nil, nil, func(e kernel.Exit) {
 		if m.process = nil; !m.killing {
 			c.exited(m, e)
 		}

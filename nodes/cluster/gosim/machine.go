@@ -95,16 +95,19 @@ func (m *machine) generator(concern string) *rand.Rand {
 	return rand.New(nodes.Generator(m.cluster.spec.Seed, concern+" "+string(m.member.ID)))
 }
 
-// start starts a process. stdout gets its standard output, or the log does if stdout is nil.
-func (m *machine) start(p Program, stdout func([]byte), exited func(kernel.Exit)) (*kernel.Process, error) {
+// start starts a process. stdout and stderr get its output. The log gets a stream whose function is nil.
+func (m *machine) start(p Program, stdout, stderr func([]byte), exited func(kernel.Exit)) (*kernel.Process, error) {
 	log := func(line []byte) { m.cluster.log(m.member.ID, string(line)) }
 	out, errs := &lines{take: log, max: maxLine}, &lines{take: log, max: maxLine}
 	if stdout == nil {
 		stdout = out.write
 	}
+	if stderr == nil {
+		stderr = errs.write
+	}
 	return m.Start(kernel.Program{
 		Path: p.Path, Args: p.Args, Env: p.Env, Dir: cmp.Or(p.Dir, "/"), Memory: cmp.Or(p.Memory, DefaultMemory),
-		Preemption: m.preemption(), Stdout: stdout, Stderr: errs.write,
+		Preemption: m.preemption(), Stdout: stdout, Stderr: stderr,
 		Exited: func(e kernel.Exit) {
 			out.flush()
 			errs.flush()
