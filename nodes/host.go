@@ -34,6 +34,9 @@ type Spec struct {
 
 	// Clocks means that the run may skew clocks. A runtime that must change its nodes for that does so only in such runs.
 	Clocks bool
+
+	// Trace is called with each system call of a simulated Go program, as strace would print it. It may be nil.
+	Trace func(at time.Duration, node ID, call string)
 }
 
 // A StoredLog is what a saved file holds of a log of a node's Disk, read without the node. Damage says that something is

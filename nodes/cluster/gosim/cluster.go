@@ -3,6 +3,7 @@ package gosim
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"faultlab/nodes"
@@ -25,6 +26,9 @@ type Cluster struct {
 	errors      []error       // that Run has not returned yet
 	unsupported map[string]bool
 	closed      bool
+
+	setups   []Service // as Start received them
+	recorder *recorder
 }
 
 // idle is the node of package sim that stands for a machine.
@@ -56,6 +60,8 @@ func Start(spec nodes.Spec, services []Service, o Options) (*Cluster, error) {
 		_ = c.Close() // nothing runs yet
 		return nil, err
 	}
+	c.setups = slices.Clone(services)
+	c.restartCheckpoints()
 	return c, nil
 }
 
@@ -63,7 +69,10 @@ func Start(spec nodes.Spec, services []Service, o Options) (*Cluster, error) {
 func (c *Cluster) Within(ctx context.Context) { c.core.Context = ctx }
 
 // Begin makes the present moment time zero. Before it, the services may be started and awaited.
-func (c *Cluster) Begin() { c.origin = c.Cluster.Now() }
+func (c *Cluster) Begin() {
+	c.origin = c.Cluster.Now()
+	c.restartCheckpoints()
+}
 
 // Now returns the time since Begin, or since Start if Begin has not been called.
 func (c *Cluster) Now() time.Duration { return c.Cluster.Now() - c.origin }

@@ -81,6 +81,9 @@ func (c *Cluster) addMachine(member nodes.Member, s Service) (_ *machine, err er
 		Loop: c.Cluster, Clock: c.Clock(member.ID), Core: c.core, Rand: m.generator("kernel"),
 		Unsupported: func(what string) { c.reportUnsupported(member.ID, what) },
 	})
+	if trace := c.spec.Trace; trace != nil {
+		m.Trace = func(call string) { trace(c.Now(), member.ID, call) }
+	}
 	installSystem(m)
 	m.link = c.network.attach(m)
 	if m.disk, err = newDisk(m); err != nil {

@@ -99,6 +99,7 @@ func (c *Call) attempt() {
 		p.fail(fmt.Errorf("%s: %w", abi.CallName(c.Number), err))
 		return
 	}
+	c.trace(result)
 	c.release()
 	p.Machine.digest.add(uint64(result))
 	if c.Number < abi.CallWait {

@@ -50,6 +50,8 @@ type Machine struct {
 	// OnStep is called when a system call has taken effect, before the program sees its result. It may be nil. It must not
 	// harm the machine itself, but a function that it schedules without a delay runs before the program continues.
 	OnStep func(Step)
+	// Trace is called with a description of each completed system call, in the style of strace. It may be nil.
+	Trace func(call string)
 
 	handlers  [512]Handler
 	processes []*Process

@@ -220,6 +220,9 @@ func (p *Process) put(fd int, offset int64, data []byte) {
 		if offset >= 0 {
 			step.Number = sysPwrite
 		}
+		if p.Machine.Trace != nil {
+			p.Machine.trace(step, fd, data)
+		}
 		p.Machine.step(step)
 	}
 }
@@ -231,6 +234,7 @@ func (p *Process) skip(fd, n int) {
 		return
 	}
 	if f, ok := d.File.(Peekable); ok {
+		p.Machine.traceSkip(f, fd, n)
 		f.Skip(max(n, 0))
 		p.markStale(fd)
 		p.Machine.step(Step{Number: sysRead, Result: int64(n)})

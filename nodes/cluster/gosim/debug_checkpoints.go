@@ -1,0 +1,113 @@
+package gosim
+
+import (
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"faultlab/nodes"
+)
+
+const (
+	checkpointInterval = 10 * time.Millisecond
+	maxCheckpoints     = 1 << 14 // of one machine; the interval then doubles
+)
+
+// A recorder samples the digests of all machines at fixed times.
+type recorder struct {
+	interval time.Duration
+	count    int
+	digests  [][]byte // in the order of Cluster.machines
+}
+
+// restartCheckpoints discards the checkpoints so far, and takes the first new one now. A digest covers everything before
+// it, so that checkpoint stands for the whole start-up.
+func (c *Cluster) restartCheckpoints() {
+	r := &recorder{interval: checkpointInterval}
+	c.recorder = r
+	var take func()
+	take = func() {
+		if c.recorder == r {
+			r.add(c.machines)
+			c.Cluster.After(r.interval, take)
+		}
+	}
+	take()
+}
+
+func (r *recorder) add(machines []*machine) {
+	for len(r.digests) < len(machines) { // a client may start late
+		r.digests = append(r.digests, make([]byte, r.count*nodes.CheckpointSize))
+	}
+	for i, m := range machines {
+		r.digests[i] = binary.BigEndian.AppendUint16(r.digests[i], uint16(m.Digest()))
+	}
+	if r.count++; r.count > maxCheckpoints {
+		r.thin()
+	}
+}
+
+// thin keeps every second checkpoint. Their count is odd, so it keeps the first and the last.
+func (r *recorder) thin() {
+	r.interval, r.count = 2*r.interval, (r.count+1)/2
+	for i, all := range r.digests {
+		var kept []byte
+		for pair := range slices.Chunk(all, 2*nodes.CheckpointSize) {
+			kept = append(kept, pair[:nodes.CheckpointSize]...)
+		}
+		r.digests[i] = kept
+	}
+}
+
+// Checkpoints returns the checkpoints since Begin, or since Start if Begin has not been called. It also works after Close.
+// It reads the programs and the mounted files of the services.
+func (c *Cluster) Checkpoints() nodes.Checkpoints {
+	all := nodes.Checkpoints{Interval: c.recorder.interval, Digests: map[nodes.ID][]byte{}, Setups: map[nodes.ID]uint32{}}
+	for i, digests := range c.recorder.digests {
+		all.Digests[c.machines[i].member.ID] = slices.Clone(digests)
+	}
+	for _, s := range c.setups {
+		all.Setups[s.ID] = s.checksum()
+	}
+	return all
+}
+
+// checksum returns a hash of everything that defines the service. It does not depend on where the real files are.
+func (s Service) checksum() uint32 {
+	h, p := crc32.NewIEEE(), s.Program
+	fmt.Fprintf(h, "%q %q %s %q %q %q %d", s.Hostname, s.Aliases, s.Address, p.Args, p.Env, p.Dir, p.Memory)
+	hashTree(h, p.Path)
+	for _, m := range s.Mounts {
+		fmt.Fprintf(h, "%q %q %t %t", m.Target, m.Content, m.ReadOnly, m.Volatile)
+		if m.Source != "" {
+			hashTree(h, m.Source)
+		}
+	}
+	return h.Sum32()
+}
+
+// hashTree writes the relative names and the contents of the regular files at or below root. It skips files that it
+// cannot read, because the hash only explains a divergence.
+func hashTree(h io.Writer, root string) {
+	root, err := filepath.EvalSymlinks(root)
+	if err != nil {
+		return
+	}
+	_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.Type().IsRegular() {
+			return nil
+		}
+		if file, err := os.Open(path); err == nil {
+			defer file.Close()
+			fmt.Fprintf(h, "%q", path[len(root):])
+			_, _ = io.Copy(h, file)
+		}
+		return nil
+	})
+}
