@@ -48,6 +48,9 @@ func DiskFolder(dir string, id nodes.ID) string {
 type Origin struct {
 	Started time.Time
 	Build   string // hash of the executable; another build may draw differently
+
+	// OmitDisks makes Save leave out the disks of the nodes. It is not saved.
+	OmitDisks bool
 }
 
 // A file of run.json.
@@ -199,12 +202,23 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 	if err := writeLogs(dir, run.Topology.IDs(), run.Logs); err != nil {
 		return err
 	}
+	if run.HasMergedLog() {
+		if err := writeFile(filepath.Join(dir, MergedLogFile), run.writeMergedLog); err != nil {
+			return err
+		}
+	}
+	if c, records := run.Cluster.(checkpointer); records {
+		write := func(w io.Writer) error { return writeJSON(w, c.Checkpoints()) }
+		if err := writeFile(filepath.Join(dir, checkpointsFile), write); err != nil {
+			return err
+		}
+	}
 	if run.Output != nil {
 		if err := os.WriteFile(filepath.Join(dir, JobFile), run.Output, 0o666); err != nil {
 			return err
 		}
 	}
-	if disks, ok := run.Cluster.(interface{ SaveDisks(dir string) error }); ok {
+	if disks, ok := run.Cluster.(interface{ SaveDisks(dir string) error }); ok && !o.OmitDisks {
 		return disks.SaveDisks(filepath.Join(dir, nodesFolder))
 	}
 	return nil

@@ -79,12 +79,17 @@ func (s *shrinker) fails(o Options) bool {
 		return false
 	}
 	s.runs++
-	run, err := Do(s.ctx, s.lab, o)
+	return s.record(Do(s.ctx, s.lab, o))
+}
+
+// record reports whether an attempt failed as the first run did. If so, the attempt is the smallest run.
+func (s *shrinker) record(run *Run, err error) bool {
 	if err != nil {
 		s.err = err
 		return false
 	}
-	same := !run.Stopped && (s.broken == "" && len(run.Broken) > 0 || run.Broke(s.broken))
+	crashed := slices.ContainsFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() })
+	same := !run.Stopped && (s.broken == "" && crashed || run.Broke(s.broken))
 	if same {
 		s.least = run
 	}
