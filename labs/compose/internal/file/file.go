@@ -20,7 +20,13 @@ type File struct {
 	// Warnings are for the user, one line each: an unset variable, an override file that was found automatically.
 	Warnings []string
 
+	// Simulated is true if the services run in the simulator; see Options.
+	Simulated bool
+	// Programs has the key x-lab-go of each service that has one.
+	Programs map[string]Program
+
 	documents documents
+	replicas  map[string][]string // the names of the replicas of each service that has several
 }
 
 // Errorf returns an error that starts with the file, the line and the name of a field, such as "x-lab.client",
@@ -38,6 +44,8 @@ type Options struct {
 	Profiles []string
 	// AllowHostAccess permits privileged containers, host namespaces, devices and mounts of the Docker socket.
 	AllowHostAccess bool
+	// Simulated reads the file for the simulator. Automatic does so only if Docker could run none of the services.
+	Simulated, Automatic bool
 }
 
 // Settings are the fields of x-lab. Every list of services has service names only, with roles expanded.
@@ -63,7 +71,7 @@ type Settings struct {
 	Nemesis []string          `json:"nemesis,omitempty"` // what --nemesis all picks from; empty: lab's choice
 	Faults  map[string][]Step `json:"faults,omitempty"`  // the user's own faults, by name
 	Events  map[string]Event  `json:"events,omitempty"`  // events that a fault can wait for, by name
-	Upgrade map[string]string `json:"upgrade,omitempty"` // by service, the image that the upgrade fault switches to
+	Upgrade map[string]string `json:"upgrade,omitempty"` // by service, the image or Go program to upgrade to
 }
 
 // A Client says how to start one client process.

@@ -29,6 +29,8 @@ type loading struct {
 	inEnv     []string        // the variables that env files refer to
 	warnings  []string
 	problems  []error
+	simulated bool
+	programs  map[string]Program // by service
 }
 
 // Load reads a compose file and its overrides. A folder stands for the compose file in it. A single file with a
@@ -72,7 +74,11 @@ func Load(ctx context.Context, paths []string, options Options) (*File, error) {
 	if len(l.problems) > 0 {
 		return nil, l.err()
 	}
-	f := &File{Paths: paths, Project: project, Settings: settings.read(project, replicas), documents: l.documents}
+	f := &File{
+		Paths: paths, Project: project, Simulated: l.simulated, Programs: l.programs,
+		documents: l.documents, replicas: maps.Clone(replicas),
+	}
+	f.Settings = settings.read(project, replicas)
 	if len(l.problems) > 0 {
 		return nil, l.err()
 	}
@@ -175,6 +181,7 @@ func (l *loading) loadProject(
 			delete(project.Services, name)
 		}
 	}
+	l.readPrograms(project)
 	l.checkReferences(project)
 	if len(l.problems) > 0 {
 		return nil, l.err()
@@ -182,7 +189,9 @@ func (l *loading) loadProject(
 	project = project.WithoutUnnecessaryResources()
 	l.checkSupport(project)
 	l.simplify(project)
-	if !l.options.AllowHostAccess {
+	if l.simulated {
+		l.checkSimulation(project)
+	} else if !l.options.AllowHostAccess {
 		l.checkHostAccess(project)
 	}
 	return project, l.err()

@@ -60,10 +60,13 @@ func (l *loading) checkReferences(p *types.Project) {
 }
 
 func (l *loading) checkService(s types.ServiceConfig, field string) {
-	if s.Image == "" && s.Build == nil && s.Provider == nil {
+	switch _, hasProgram := l.programs[s.Name]; {
+	case l.simulated:
+	case s.Image == "" && s.Build == nil && hasProgram:
+		l.reject(field, "", `on containers the service needs "image" or "build"; %s applies with --on sim`, programKey)
+	case s.Image == "" && s.Build == nil && s.Provider == nil:
 		l.reject(field, "", `the service needs "image" or "build"`)
-	}
-	if s.Image != "" && !isImage(s.Image) {
+	case s.Image != "" && !isImage(s.Image):
 		l.reject(field+".image", "", "%q is not a valid image name", s.Image)
 	}
 	if s.Build != nil && s.Build.Dockerfile != "" && s.Build.DockerfileInline != "" {
@@ -161,7 +164,7 @@ func (l *loading) checkBuild(b *types.BuildConfig, field string) {
 		l.reject(field+".context", "", "lab does not support the remote context %q: use a local folder", b.Context)
 	case err != nil || !info.IsDir():
 		l.reject(field+".context", "", "there is no folder %q", shortPath(b.Context))
-	case b.DockerfileInline == "" && !isFile(absolute(b.Context, b.Dockerfile)):
+	case !l.simulated && b.DockerfileInline == "" && !isFile(absolute(b.Context, b.Dockerfile)):
 		l.reject(field+".dockerfile", "", "there is no file %q", shortPath(absolute(b.Context, b.Dockerfile)))
 	}
 }

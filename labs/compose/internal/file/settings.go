@@ -233,7 +233,7 @@ func (r *settingsReader) readUpgrade(v value, spare []string) map[string]string 
 	images := map[string]string{}
 	assign := func(v value, services []string) {
 		image := v.string()
-		if !isImage(image) {
+		if !r.simulated && !isImage(image) {
 			v.rejectf("%q is not a valid image name", image)
 		}
 		for _, name := range services {

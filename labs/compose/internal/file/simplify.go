@@ -106,7 +106,9 @@ func (l *loading) expandReplicas(p *types.Project) map[string][]string {
 		s := p.Services[name]
 		scale := s.GetScale()
 		if s.Scale = nil; scale == 1 {
-			all[name] = s
+			if all[name] = s; l.simulated && s.ContainerName == "" {
+				all[name] = withAliases(s, l.containerNames(p, name, 1)...)
+			}
 			continue
 		}
 		for i := 1; i <= scale; i++ {
@@ -114,8 +116,10 @@ func (l *loading) expandReplicas(p *types.Project) map[string][]string {
 			if _, taken := p.Services[s.Name]; taken {
 				l.reject("services."+s.Name, "", "a replica of %s has the same name: rename the service", name)
 			}
-			// The last two aliases are the container names that versions 2 and 1 of Docker Compose choose.
-			all[s.Name] = withAliases(s, name, p.Name+"-"+s.Name, fmt.Sprintf("%s_%s_%d", p.Name, name, i))
+			all[s.Name] = withAliases(s, append(l.containerNames(p, name, i), name)...)
+			if program, ok := l.programs[name]; ok {
+				l.programs[s.Name] = program
+			}
 			replicas[name] = append(replicas[name], s.Name)
 		}
 	}
@@ -134,6 +138,17 @@ func (l *loading) expandReplicas(p *types.Project) map[string][]string {
 	}
 	p.Services = all
 	return replicas
+}
+
+// containerNames returns the names that versions 2 and 1 of Docker Compose give to a replica. They may contain the name of
+// the folder, on which a simulation must not depend, so it gets only those that the files use.
+func (l *loading) containerNames(p *types.Project, service string, replica int) []string {
+	names := []string{fmt.Sprintf("%s-%s-%d", p.Name, service, replica), fmt.Sprintf("%s_%s_%d", p.Name, service, replica)}
+	return slices.DeleteFunc(names, func(name string) bool {
+		return l.simulated && !slices.ContainsFunc(l.documents, func(d document) bool {
+			return d.root.child("name") != nil || containing(d.root, name) != nil
+		})
+	})
 }
 
 // driveLetter matches a mount such as "p:/data", which compose-go takes for a path on a Windows drive.

@@ -83,9 +83,13 @@ func (l *loading) checkSupport(p *types.Project) {
 	}
 }
 
-// checkKeys checks a struct of compose-go. Its JSON form has the keys of the file, without those that have zero values.
+// checkKeys checks a struct of compose-go.
 func (l *loading) checkKeys(config any, pattern, field string) {
-	var value any
+	l.checkTree(l.plain(config, field), pattern, field)
+}
+
+// plain returns the JSON form of a struct of compose-go. It has the keys of the file, without those that have zero values.
+func (l *loading) plain(config any, field string) (value any) {
 	data, err := json.Marshal(config)
 	if err == nil {
 		err = json.Unmarshal(data, &value)
@@ -93,7 +97,7 @@ func (l *loading) checkKeys(config any, pattern, field string) {
 	if err != nil {
 		l.reject(field, "", "%w", err)
 	}
-	l.checkTree(value, pattern, field)
+	return value
 }
 
 func (l *loading) checkTree(value any, pattern, field string) {
