@@ -1,0 +1,47 @@
+package cmd
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"faultlab/labs/compose"
+	"faultlab/nodes/cluster/gosim"
+)
+
+func (a *app) buildCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "build [-o OUTPUT] [flags of go build] [PACKAGES]",
+		Short: "Build Go programs for the simulator",
+		Long: `Runs go build with a runtime that has a virtual clock and a seeded scheduler. The program and the
+installed Go are not changed. The binary runs only in the simulator: as a service or the client of a compose
+file, or as a node for --bin.
+
+Flags and packages are those of go build. Coverage counters guide the search of --seeds; -coverpkg selects
+their packages, and -cover=false leaves them out.
+
+Building needs Go 1.26 or 1.27 and a program without cgo. Running needs Linux on amd64. See docs/go-build.md.`,
+		Example: `  lab build -o bin/ ./cmd/server ./cmd/client
+  lab build -o node -tags purego .`,
+		DisableFlagParsing:    true,
+		DisableFlagsInUseLine: true,
+		RunE: func(c *cobra.Command, args []string) error {
+			if slices.ContainsFunc(args, func(arg string) bool { return arg == "-h" || arg == "-help" || arg == "--help" }) {
+				return c.Help()
+			}
+			err := gosim.Build(c.Context(), gosim.BuildOptions{Args: args, Helper: compose.GoHelper(), Output: a.err})
+			switch refused := (*gosim.BuildError)(nil); {
+			case err == nil:
+				return nil
+			case c.Context().Err() != nil:
+				fmt.Fprintln(a.err, "lab: the build was interrupted")
+				return verdict{Unknown}
+			case errors.As(err, &refused) && !refused.Machine:
+				return &failure{Usage, err}
+			}
+			return &failure{Cannot, err}
+		},
+	}
+}
