@@ -52,6 +52,8 @@ type Machine struct {
 	OnStep func(Step)
 	// Trace is called with a description of each completed system call, in the style of strace. It may be nil.
 	Trace func(call string)
+	// ClockChanges is notified when the clock has jumped or changed its rate.
+	ClockChanges Queue
 
 	handlers  [512]Handler
 	processes []*Process
@@ -95,7 +97,7 @@ func (m *Machine) Monotonic() time.Duration { return m.Clock.Elapsed() - m.boote
 func (m *Machine) After(d time.Duration, f func()) {
 	const never = 100 * 24 * time.Hour // and small enough for any drift
 	if d < never {
-		m.Loop.After(m.Clock.Wait(d), f)
+		m.Loop.After(max(m.Clock.Wait(d), min(d, 1)), f) // a retry with the remaining time must make progress
 	}
 }
 
@@ -104,6 +106,7 @@ func (m *Machine) Reboot() { m.booted = m.Clock.Elapsed() }
 
 // ClockChanged makes the processes compute their timeouts again.
 func (m *Machine) ClockChanged() {
+	m.ClockChanges.Notify(0)
 	for _, p := range m.processes {
 		for _, c := range p.blocked {
 			c.wake(0)

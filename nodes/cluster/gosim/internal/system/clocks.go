@@ -1,0 +1,107 @@
+//go:build linux && amd64
+
+package system
+
+import (
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+)
+
+// longest limits the times that a program passes, so that the sum of two does not overflow. It is about 146 years.
+const longest = time.Duration(1<<62 - 1)
+
+func (s *system) handleClocks() {
+	s.Handle(unix.SYS_CLOCK_GETTIME, func(c *kernel.Call) (int64, error) {
+		now, err := readClock(c.Process, c.Int(0))
+		if err == nil {
+			c.Store(c.Args[1], timespec(now))
+		}
+		return 0, err
+	})
+	s.Handle(unix.SYS_CLOCK_GETRES, func(c *kernel.Call) (int64, error) {
+		_, err := readClock(c.Process, c.Int(0))
+		if err == nil {
+			storeOptional(c, c.Args[1], timespec(time.Nanosecond))
+		}
+		return 0, err
+	})
+	s.Handle(unix.SYS_GETTIMEOFDAY, func(c *kernel.Call) (int64, error) {
+		storeOptional(c, c.Args[0], timeval(wall(s.Machine)))
+		storeOptional(c, c.Args[1], [2]int32{}) // UTC
+		return 0, nil
+	})
+	s.Handle(unix.SYS_TIME, func(c *kernel.Call) (int64, error) {
+		seconds := s.Clock.Wall().Unix()
+		storeOptional(c, c.Args[0], seconds)
+		return seconds, nil
+	})
+	s.Handle(unix.SYS_NANOSLEEP, func(c *kernel.Call) (int64, error) {
+		return 0, sleep(c, unix.CLOCK_MONOTONIC, 0, c.Args[0])
+	})
+	s.Handle(unix.SYS_CLOCK_NANOSLEEP, func(c *kernel.Call) (int64, error) {
+		return 0, sleep(c, c.Int(0), c.Int(1), c.Args[2])
+	})
+}
+
+func wall(m *kernel.Machine) time.Duration { return time.Duration(m.Clock.Wall().UnixNano()) }
+
+func readClock(p *kernel.Process, clock int) (time.Duration, error) {
+	switch clock {
+	case unix.CLOCK_REALTIME, unix.CLOCK_REALTIME_COARSE, unix.CLOCK_TAI:
+		return wall(p.Machine), nil
+	case unix.CLOCK_MONOTONIC, unix.CLOCK_MONOTONIC_COARSE, unix.CLOCK_MONOTONIC_RAW, unix.CLOCK_BOOTTIME:
+		return p.Machine.Monotonic(), nil
+	case unix.CLOCK_PROCESS_CPUTIME_ID, unix.CLOCK_THREAD_CPUTIME_ID:
+		return cpuTime(p), nil
+	}
+	return 0, unix.EINVAL
+}
+
+func sleep(c *kernel.Call, clock, flags int, address uint64) error {
+	now, err := readClock(c.Process, clock)
+	if err != nil {
+		return err
+	}
+	switch clock {
+	case unix.CLOCK_REALTIME, unix.CLOCK_TAI, unix.CLOCK_MONOTONIC, unix.CLOCK_BOOTTIME:
+	case unix.CLOCK_PROCESS_CPUTIME_ID:
+		return c.Unsupported(unix.EOPNOTSUPP, "clock_nanosleep on a CPU-time clock")
+	default:
+		return unix.EOPNOTSUPP
+	}
+	end, err := loadTimespec(c, address)
+	if flags&unix.TIMER_ABSTIME == 0 {
+		now = c.Elapsed()
+	}
+	if err != nil || now >= end {
+		return err
+	}
+	return c.Block(end - now)
+}
+
+func loadTimespec(c *kernel.Call, address uint64) (time.Duration, error) {
+	var t unix.Timespec
+	c.Load(address, &t)
+	return duration(t)
+}
+
+// duration converts a timespec. The error is EINVAL if it is negative or not normalized.
+func duration(t unix.Timespec) (time.Duration, error) {
+	switch {
+	case t.Sec < 0 || t.Nsec < 0 || t.Nsec >= int64(time.Second):
+		return 0, unix.EINVAL
+	case t.Sec >= int64(longest/time.Second):
+		return longest, nil
+	}
+	return time.Duration(t.Nano()), nil
+}
+
+func timespec(d time.Duration) unix.Timespec { return unix.NsecToTimespec(int64(d)) }
+
+// timeval rounds down, as the clocks of Linux do.
+func timeval(d time.Duration) unix.Timeval {
+	return unix.NsecToTimeval(int64(d.Truncate(time.Microsecond)))
+}

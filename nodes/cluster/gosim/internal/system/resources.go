@@ -1,0 +1,111 @@
+//go:build linux && amd64
+
+package system
+
+import (
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+)
+
+const (
+	limitCount = 16
+	// openFilesMax is fs.nr_open. A process may raise its limit to it, but never gets more than kernel.MaxFiles descriptors.
+	openFilesMax = 1 << 20
+	clockTick    = 10 * time.Millisecond
+)
+
+func (s *system) handleResources() {
+	s.Handle(unix.SYS_GETRLIMIT, func(c *kernel.Call) (int64, error) {
+		return 0, s.limit(c, c.Process, c.Int(0), 0, c.Args[1])
+	})
+	s.Handle(unix.SYS_SETRLIMIT, func(c *kernel.Call) (int64, error) {
+		return 0, s.limit(c, c.Process, c.Int(0), c.Args[1], 0)
+	})
+	s.Handle(unix.SYS_PRLIMIT64, s.withProcess(0, func(c *kernel.Call, p *kernel.Process) (int64, error) {
+		return 0, s.limit(c, p, c.Int(1), c.Args[2], c.Args[3])
+	}))
+	s.Handle(unix.SYS_GETRUSAGE, getUsage)
+	s.Handle(unix.SYS_TIMES, func(c *kernel.Call) (int64, error) {
+		storeOptional(c, c.Args[0], unix.Tms{Utime: int64(cpuTime(c.Process) / clockTick)})
+		return int64(s.Monotonic() / clockTick), nil
+	})
+	s.Handle(unix.SYS_SYSINFO, s.information)
+}
+
+func defaultLimits() (limits [limitCount]unix.Rlimit) {
+	for i := range limits {
+		limits[i] = unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
+	}
+	limits[unix.RLIMIT_STACK].Cur = 8 << 20
+	limits[unix.RLIMIT_CORE].Cur = 0
+	limits[unix.RLIMIT_NOFILE] = unix.Rlimit{Cur: kernel.MaxFiles, Max: kernel.MaxFiles}
+	return limits
+}
+
+// limit reads a new limit from one address and writes the old limit to another. Either address may be NULL.
+func (s *system) limit(c *kernel.Call, p *kernel.Process, resource int, from, to uint64) error {
+	if resource < 0 || resource >= limitCount {
+		return unix.EINVAL
+	}
+	limit := &s.of(p).limits[resource]
+	old := *limit
+	if from != 0 {
+		var wanted unix.Rlimit
+		if c.Load(from, &wanted); wanted.Cur > wanted.Max {
+			return unix.EINVAL
+		}
+		switch resource {
+		case unix.RLIMIT_NOFILE:
+			if wanted.Max > openFilesMax {
+				return unix.EPERM
+			}
+			p.FileLimit = int(min(wanted.Cur, kernel.MaxFiles))
+		case unix.RLIMIT_CPU, unix.RLIMIT_FSIZE, unix.RLIMIT_DATA, unix.RLIMIT_AS:
+			if wanted.Cur != unix.RLIM_INFINITY {
+				s.Unsupported("the enforcement of resource limits other than RLIMIT_NOFILE")
+			}
+		}
+		*limit = wanted
+	}
+	storeOptional(c, to, old)
+	return nil
+}
+
+// cpuTime returns the CPU time of a process, which is 1% of its age. The real figure would differ between runs.
+func cpuTime(p *kernel.Process) time.Duration { return (p.Machine.Monotonic() - p.Started) / 100 }
+
+func getUsage(c *kernel.Call) (int64, error) {
+	var usage unix.Rusage
+	switch c.Int(0) {
+	case unix.RUSAGE_SELF, unix.RUSAGE_THREAD:
+		usage.Utime = timeval(cpuTime(c.Process))
+		usage.Maxrss = c.Process.Program.Memory / 16 / 1024
+	case unix.RUSAGE_CHILDREN:
+	default:
+		return 0, unix.EINVAL
+	}
+	c.Store(c.Args[1], usage)
+	return 0, nil
+}
+
+// information handles sysinfo. The memory of the machine is the limit of the caller's heap.
+func (s *system) information(c *kernel.Call) (int64, error) {
+	memory := c.Process.Program.Memory
+	c.Store(c.Args[0], struct {
+		Uptime      int64
+		_           [3]int64 // load averages
+		Total, Free int64
+		_           [4]int64 // shared memory, buffers and swap
+		Processes   uint16
+		_           [22]byte // high memory
+		Unit        uint32
+		_           [4]byte
+	}{
+		Uptime: int64(s.Monotonic() / time.Second), Total: memory, Free: memory / 4 * 3,
+		Processes: uint16(1 + len(s.Processes())), Unit: 1,
+	})
+	return 0, nil
+}

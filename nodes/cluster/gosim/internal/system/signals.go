@@ -1,0 +1,102 @@
+//go:build linux && amd64
+
+package system
+
+import (
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+)
+
+const (
+	lastSignal    = 64
+	signalSetSize = 8
+)
+
+func (s *system) handleSignals() {
+	s.Handle(unix.SYS_KILL, s.kill)
+	s.Handle(unix.SYS_TKILL, func(c *kernel.Call) (int64, error) { return 0, s.killThread(c, 0) })
+	s.Handle(unix.SYS_TGKILL, func(c *kernel.Call) (int64, error) { return 0, s.killThread(c, 1) })
+	s.Handle(unix.SYS_RT_SIGPROCMASK, s.maskSignals)
+	s.Handle(unix.SYS_RT_SIGPENDING, func(c *kernel.Call) (int64, error) {
+		if c.Args[1] > signalSetSize {
+			return 0, unix.EINVAL
+		}
+		c.CopyOut(c.Args[0], make([]byte, c.Args[1]))
+		return 0, nil
+	})
+	s.Handle(unix.SYS_PAUSE, func(c *kernel.Call) (int64, error) { return 0, c.Block(kernel.NoTimeout) })
+}
+
+func (s *system) kill(c *kernel.Call) (int64, error) {
+	const all = -1
+	pid := c.Int(0)
+	var targets []*kernel.Process
+	for _, p := range s.Processes() {
+		selected := pid == p.PID
+		switch group := s.of(p).group; {
+		case pid == all:
+			selected = p != c.Process
+		case pid == 0:
+			selected = group == s.of(c.Process).group
+		case pid < 0:
+			selected = group == -pid
+		}
+		if selected {
+			targets = append(targets, p)
+		}
+	}
+	if len(targets) == 0 && pid != kernel.ParentPID { // init ignores the signal
+		return 0, unix.ESRCH
+	}
+	return 0, raise(c.Int(1), targets...)
+}
+
+// killThread sends a signal to the thread that an argument names. The first argument names its process.
+func (s *system) killThread(c *kernel.Call, thread int) error {
+	if c.Int(0) <= 0 || c.Int(thread) <= 0 {
+		return unix.EINVAL
+	}
+	p, err := s.process(c, thread)
+	if err != nil || p.PID != c.Int(0) {
+		return unix.ESRCH
+	}
+	return raise(c.Int(thread+1), p)
+}
+
+func raise(signal int, targets ...*kernel.Process) error {
+	if signal < 0 || signal > lastSignal {
+		return unix.EINVAL
+	}
+	for _, p := range targets {
+		p.Raise(signal)
+	}
+	return nil
+}
+
+// maskSignals handles rt_sigprocmask. The mask delays no signal, because on Linux another thread of the program would
+// receive it.
+func (s *system) maskSignals(c *kernel.Call) (int64, error) {
+	const unblockable = 1<<(unix.SIGKILL-1) | 1<<(unix.SIGSTOP-1)
+	if c.Args[3] != signalSetSize {
+		return 0, unix.EINVAL
+	}
+	own := s.of(c.Process)
+	old := own.blockedSignals
+	if c.Args[1] != 0 {
+		var set uint64
+		c.Load(c.Args[1], &set)
+		switch set &^= unblockable; c.Int(0) {
+		case unix.SIG_BLOCK:
+			own.blockedSignals |= set
+		case unix.SIG_UNBLOCK:
+			own.blockedSignals &^= set
+		case unix.SIG_SETMASK:
+			own.blockedSignals = set
+		default:
+			return 0, unix.EINVAL
+		}
+	}
+	storeOptional(c, c.Args[2], old)
+	return 0, nil
+}
