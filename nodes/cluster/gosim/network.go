@@ -1,5 +1,12 @@
 package gosim
 
+import (
+	"net/netip"
+	"slices"
+
+	"faultlab/nodes"
+)
+
 // A network connects the machines of a cluster, and resolves the names of services.
 type network interface {
 	// attach gives a machine its sockets.
@@ -12,6 +19,41 @@ type link interface {
 	powerOn()
 	// files returns the files that configure name resolution, such as /etc/hosts.
 	files() []Mount
-	// listening returns the TCP ports on which the machine accepts connections, in order.
+	// listening returns the TCP ports on which other machines can connect, in order.
 	listening() []uint16
+}
+
+// Listening returns the TCP ports of a service on which other machines can connect, in order.
+func (c *Cluster) Listening(id nodes.ID) []uint16 {
+	if m := c.services[id]; m != nil {
+		return m.link.listening()
+	}
+	return nil
+}
+
+// Addresses returns the address for each ID, host name and alias of the services. An ID stands for its own service.
+// Another name that several services share stands for the first of them.
+func (c *Cluster) Addresses() map[string]netip.Addr {
+	addresses := map[string]netip.Addr{}
+	services := c.machines[:len(c.services)]
+	for _, m := range slices.Backward(services) {
+		for _, name := range m.service.names() {
+			addresses[name] = m.Address
+		}
+	}
+	for _, m := range services {
+		addresses[string(m.service.ID)] = m.Address
+	}
+	return addresses
+}
+
+// names returns the names that resolve to the service.
+func (s Service) names() []string {
+	names := []string{string(s.ID)}
+	for _, name := range append([]string{s.Hostname}, s.Aliases...) {
+		if name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }

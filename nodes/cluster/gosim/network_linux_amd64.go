@@ -1,11 +1,46 @@
 package gosim
 
-type unplugged struct{}
+import (
+	"net/netip"
 
-func (c *Cluster) newNetwork([]Service) network { return unplugged{} }
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/sockets"
+)
 
-func (unplugged) attach(*machine) link { return unplugged{} }
-func (unplugged) powerOff()            {}
-func (unplugged) powerOn()             {}
-func (unplugged) files() []Mount       { return nil }
-func (unplugged) listening() []uint16  { return nil }
+// A packetNetwork sends the packets of package sockets through the network model of package sim.
+type packetNetwork struct {
+	*sockets.Network
+	members map[netip.Addr]nodes.Member
+}
+
+func (c *Cluster) newNetwork(services []Service) network {
+	var names []sockets.Name
+	for _, s := range services {
+		for _, name := range s.names() {
+			names = append(names, sockets.Name{Name: name, Address: s.Address})
+		}
+	}
+	n := &packetNetwork{members: map[netip.Addr]nodes.Member{}}
+	n.Network = sockets.NewNetwork(names, func(from, to netip.Addr) sockets.Route {
+		return c.Route(n.members[from], n.members[to])
+	})
+	return n
+}
+
+func (n *packetNetwork) attach(m *machine) link {
+	n.members[m.Address] = m.member
+	return hostLink{n.Attach(m.Machine, m.generator("network"))}
+}
+
+type hostLink struct{ *sockets.Host }
+
+func (l hostLink) powerOff()           { l.PowerOff() }
+func (l hostLink) powerOn()            { l.PowerOn() }
+func (l hostLink) listening() []uint16 { return l.Listening() }
+
+func (l hostLink) files() []Mount {
+	return []Mount{
+		{Target: "/etc/hosts", Content: l.HostsFile()},
+		{Target: "/etc/resolv.conf", Content: sockets.ResolverFile()},
+	}
+}

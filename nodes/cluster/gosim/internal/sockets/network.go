@@ -1,0 +1,117 @@
+//go:build linux && amd64
+
+package sockets
+
+import (
+	"cmp"
+	"maps"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"time"
+
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+)
+
+// memoryMax is the number of bytes in the socket buffers of a host, beyond which the buffers stop growing.
+const memoryMax = 256 << 20
+
+// A Route carries packets from one host to another. It calls arrive once for each copy that arrives.
+type Route interface{ Send(arrive func()) }
+
+// A Network connects hosts.
+type Network struct {
+	names     []Name
+	route     func(from, to netip.Addr) Route
+	hosts     []*Host
+	byAddress map[netip.Addr]*Host
+}
+
+// NewNetwork returns a network without hosts. route is called at most once for each ordered pair of hosts.
+func NewNetwork(names []Name, route func(from, to netip.Addr) Route) *Network {
+	return &Network{names: names, route: route, byAddress: map[netip.Addr]*Host{}}
+}
+
+// A Host is the network stack of one machine.
+type Host struct {
+	network *Network
+	machine *kernel.Machine
+	rand    *rand.Rand
+	routes  map[*Host]Route
+	off     bool
+	memory  int // bytes in socket buffers
+
+	tcpPorts, udpPorts portTable
+	listeners          []*tcpSocket
+	connections        map[flow]*tcpSocket
+}
+
+// A flow identifies a TCP connection on a host.
+type flow struct{ local, remote netip.AddrPort }
+
+// Attach connects a machine to the network, and adds the system calls on sockets to it.
+func (n *Network) Attach(m *kernel.Machine, random *rand.Rand) *Host {
+	h := &Host{
+		network: n, machine: m, rand: random, routes: map[*Host]Route{},
+		tcpPorts: portTable{}, udpPorts: portTable{}, connections: map[flow]*tcpSocket{},
+	}
+	n.hosts = append(n.hosts, h)
+	n.byAddress[m.Address] = h
+	h.handleSockets()
+	h.handleMessages()
+	h.handleOptions()
+	return h
+}
+
+// PowerOff forgets all connections without notifying their peers. The host drops all packets until PowerOn.
+// The caller must end the machine's processes.
+func (h *Host) PowerOff() {
+	h.off = true
+	inOrder := func(a, b *tcpSocket) int { return cmp.Or(a.local.Compare(b.local), a.remote.Compare(b.remote)) }
+	for _, s := range slices.SortedFunc(maps.Values(h.connections), inOrder) {
+		s.end(0)
+	}
+}
+
+// PowerOn undoes PowerOff.
+func (h *Host) PowerOn() { h.off = false }
+
+// Listening returns the TCP ports on which other hosts can connect, in order.
+func (h *Host) Listening() (ports []uint16) {
+	for _, s := range h.listeners {
+		if s.covers(h.machine.Address) {
+			ports = append(ports, s.local.Port())
+		}
+	}
+	slices.Sort(ports)
+	return slices.Compact(ports)
+}
+
+func (h *Host) now() time.Duration { return h.machine.Loop.Now() }
+
+// owns reports whether an address belongs to one of the host's interfaces.
+func (h *Host) owns(a netip.Addr) bool { return a == h.machine.Address || a.IsLoopback() }
+
+// find returns the host that receives packets for an address, or nil if the address is outside the network.
+func (h *Host) find(a netip.Addr) *Host {
+	if h.owns(a) {
+		return h
+	}
+	return h.network.byAddress[a]
+}
+
+// transmit sends a packet. As on Linux, a packet to the host itself arrives before the program's next call.
+func (h *Host) transmit(to *Host, arrive func()) {
+	switch {
+	case h.off || to == nil:
+	case to == h:
+		h.machine.Loop.After(0, arrive)
+	default:
+		route := h.routes[to]
+		if route == nil {
+			route = h.network.route(h.machine.Address, to.machine.Address)
+			h.routes[to] = route
+		}
+		route.Send(arrive)
+	}
+}

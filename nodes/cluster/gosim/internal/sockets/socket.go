@@ -1,0 +1,184 @@
+//go:build linux && amd64
+
+package sockets
+
+import (
+	"bytes"
+	"encoding/binary"
+
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+)
+
+// A socket implements the system calls for one protocol. Addresses are the bytes of a struct sockaddr.
+// No method blocks: it returns EAGAIN, and notifies the Queue when another attempt may succeed.
+type socket interface {
+	kernel.File
+	kernel.Pollable
+	base() *common
+
+	bind(c *kernel.Call, address []byte) error
+	connect(c *kernel.Call, address []byte) error
+	listen(backlog int) error
+	accept() (s socket, peer []byte, err error)
+	shutdown(read, write bool) error
+	name() []byte
+	peerName() ([]byte, error)
+
+	// send must copy the data. It may take only a part of it on a stream.
+	send(c *kernel.Call, m message) (int, error)
+	// receive returns the next datagram, or up to limit bytes of a stream. The data is valid until the next call.
+	receive(limit int, peek bool) (message, error)
+	// queued returns the results of the ioctls SIOCINQ and SIOCOUTQ.
+	queued() (in, out int)
+}
+
+// A message is the unit of sendmsg and recvmsg.
+type message struct{ data, address, control []byte }
+
+// common is the state that all sockets have.
+type common struct {
+	host                   *Host
+	family, kind, protocol int
+	options                options
+	queue                  kernel.Queue
+	err                    unix.Errno // for SO_ERROR or the next call
+	listening              bool
+	readShut, writeShut    bool
+	wantsRoom              bool // a writer found no room, and has not been notified since
+}
+
+func (h *Host) newCommon(family, kind, protocol int) common {
+	return common{host: h, family: family, kind: kind, protocol: protocol, options: defaultOptions(protocol)}
+}
+
+func (s *common) base() *common        { return s }
+func (s *common) Queue() *kernel.Queue { return &s.queue }
+
+func (*common) listen(int) error                { return unix.EOPNOTSUPP }
+func (*common) accept() (socket, []byte, error) { return nil, nil, unix.EOPNOTSUPP }
+
+// takeError returns and clears the pending error.
+func (s *common) takeError() error {
+	err := s.err
+	if s.err = 0; err == 0 {
+		return nil
+	}
+	return err
+}
+
+// conditions returns the events that follow from a pending error and from shutdown.
+func (s *common) conditions() (events kernel.Events) {
+	if s.err != 0 {
+		events |= kernel.Error
+	}
+	if s.readShut {
+		events |= kernel.In | kernel.ReadHangUp
+	}
+	if s.readShut && s.writeShut {
+		events |= kernel.HangUp
+	}
+	return events
+}
+
+// offerRoom notifies a writer that found no room. Other writers are not woken, which saves a context switch.
+func (s *common) offerRoom() {
+	if s.wantsRoom {
+		s.wantsRoom = false
+		s.queue.Notify(kernel.Out)
+	}
+}
+
+// familyOf returns the family of a struct sockaddr, or -1 if it is too short.
+func familyOf(address []byte) int {
+	if len(address) < 2 {
+		return -1
+	}
+	return int(binary.LittleEndian.Uint16(address))
+}
+
+// A byteQueue is the buffer of a stream. It counts towards the memory of a host.
+type byteQueue struct{ buffer bytes.Buffer }
+
+func (q *byteQueue) len() int { return q.buffer.Len() }
+
+// front returns up to n bytes, which are valid until the next push.
+func (q *byteQueue) front(n int) []byte { return q.buffer.Bytes()[:min(n, q.len())] }
+
+func (q *byteQueue) push(h *Host, data []byte) {
+	h.memory += len(data)
+	q.buffer.Write(data)
+}
+
+// pop removes up to n bytes and returns them. They are valid until the next push.
+func (q *byteQueue) pop(h *Host, n int) []byte {
+	const keptMax = 64 << 10
+	data := q.buffer.Next(n)
+	h.memory -= len(data)
+	if q.len() == 0 && q.buffer.Cap() > keptMax {
+		q.buffer = bytes.Buffer{}
+	}
+	return data
+}
+
+func (q *byteQueue) clear(h *Host) {
+	h.memory -= q.len()
+	q.buffer = bytes.Buffer{}
+}
+
+// A file is a socket behind a descriptor.
+type file struct{ socket }
+
+// A bufferedSocket lets the program read and write without a context switch.
+type bufferedSocket interface {
+	kernel.Buffered
+	kernel.Peekable
+}
+
+// A bufferedFile is a bufferedSocket behind a descriptor.
+type bufferedFile struct {
+	file
+	bufferedSocket
+}
+
+// open gives a socket a descriptor. flags may have SOCK_NONBLOCK and SOCK_CLOEXEC.
+func open(c *kernel.Call, s socket, flags int) (int64, error) {
+	if buffered, ok := s.(bufferedSocket); ok {
+		return c.Process.Open(bufferedFile{file{s}, buffered}, flags|kernel.ReadWrite)
+	}
+	return c.Process.Open(file{s}, flags|kernel.ReadWrite)
+}
+
+func (file) Mode() uint32 { return unix.S_IFSOCK | 0o777 }
+
+func (f file) Read(_ *kernel.Call, into []byte) (int, error) {
+	if len(into) == 0 {
+		return 0, nil
+	}
+	m, err := f.receive(len(into), false)
+	return copy(into, m.data), err
+}
+
+func (f file) Write(c *kernel.Call, data []byte) (int, error) { return f.send(c, message{data: data}) }
+
+func (f file) Ioctl(c *kernel.Call) (int64, error) {
+	switch in, out := f.queued(); uint32(c.Args[1]) {
+	case unix.SIOCINQ:
+		return 0, storeCount(c, in)
+	case unix.SIOCOUTQ:
+		return 0, storeCount(c, out)
+	case unix.TCGETS, unix.TIOCGWINSZ:
+		return 0, unix.ENOTTY
+	}
+	return 0, c.Unsupported(unix.ENOTTY, "ioctl %#x on a socket", uint32(c.Args[1]))
+}
+
+// storeCount stores the result of an ioctl. A listener has a negative count.
+func storeCount(c *kernel.Call, n int) error {
+	if n < 0 {
+		return unix.EINVAL
+	}
+	c.Store(c.Args[2], int32(n))
+	return nil
+}
