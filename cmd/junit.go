@@ -102,7 +102,7 @@ func junitRun(w io.Writer, _ screen, r shown) error {
 		s.addResult(r.run.Lab, j.ID+" "+j.Name, j.Tier, j.Verdict, j.Reason, j.Statement+"\nrepeat it: "+r.command)
 	}
 	if r.run.Reason != "" {
-		s.add(r.run.Lab, "the run as a whole", r.run.Whole, r.run.Reason, "repeat it: "+r.command)
+		s.add(r.run.Lab, "the run as a whole", r.run.Whole, r.run.Reason, stackOf(r.run)+"repeat it: "+r.command)
 	}
 	if where, err := placeOf(r.lab, r.run.Options); err == nil && where.real { // a simulated run stays reproducible
 		r.took = r.run.History.End

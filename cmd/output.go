@@ -53,6 +53,10 @@ type shownSet struct {
 	folder  string
 	command func(seed uint64) string
 	next    func(folder string) string // the command to type after the run in that folder failed; may be nil
+
+	unsupported []string // the calls that the simulator lacked in any run
+	stack       string   // of the crash in the first run that failed, if any
+
 	notes   []string
 	took    time.Duration
 	quiet   bool

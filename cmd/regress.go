@@ -40,7 +40,8 @@ func (a *app) regressCommand() *cobra.Command {
 		Short: "Do runs again that once broke a promise, on this build",
 		Long: `regress does each run that lab shrink --save wrote, with this build, and fails if one breaks a
 promise. PATH is a file, or a folder of them. Since another build may draw differently, each is
-done with several seeds. The regression of a compose file runs on fresh containers.
+done with several seeds. The regression of a compose file runs on fresh containers, or in the
+simulator if it says "on: sim".
 
 It also says which of them no longer test anything: a fault never took effect, or the promise was
 not judged. The exit status is that of lab run: 1 if one breaks, 2 if one tests nothing. One that is known to
@@ -245,6 +246,7 @@ func (a *app) test(ctx context.Context, name string, r *regression, some map[str
 			out.say(fmt.Sprintf("%s: at most %s on real containers", name, count(f.seeds, "run")))
 		})
 	}
+	st.omitDisks = simulatesGo(lab, o)
 	st.command = func(uint64, ...uint64) string { return again }
 	t = tested{File: name, Lab: lab.Name, Promise: r.Promise, Since: r.Holds, Command: again}
 	var mu sync.Mutex

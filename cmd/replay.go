@@ -16,12 +16,18 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/labs"
+	"faultlab/nodes"
 )
+
+type replayFlags struct {
+	check, set        []string
+	exact, hostAccess bool
+	debug             debugFlags
+}
 
 func (a *app) replayCommand() *cobra.Command {
 	var out output
-	var check, set []string
-	var exact, allowed bool
+	var f replayFlags
 	st := store{}
 	c := &cobra.Command{
 		Use:   "replay [RUN]",
@@ -31,24 +37,41 @@ bytes, and says so. Another build may draw differently: there the saved faults h
 hit, clients ask what they asked, and the verdicts may differ, as in a regression test.
 RUN is a run folder; without it, the last one. The replay leaves a run folder of its own.
 
-For a compose file, replay reads the file and its client as they are now, starts fresh containers,
+For a compose file, replay reads the file and its client as they are now, starts fresh services,
 and injects the same faults at the same times. --set changes or adds values, to try a fix.
 
-The exit status is that of lab run; with --exact it is 1 unless the bytes are the same.`,
+Go programs in the simulator (--on sim) replay byte for byte. If a program or its settings have
+changed, replay says where the run diverges. --stop-at shows all goroutines at a virtual time, and
+--trace lists the system calls; both write their files into RUN.
+
+The exit status is that of lab run; with --exact it is 1 unless the bytes are the same. With
+--stop-at it is 0 if the replay reaches that time.`,
 		Example: `  lab replay
-  lab replay store/LAB/20260102T150405Z-7 --exact`,
+  lab replay store/LAB/20260102T150405Z-7 --exact
+  lab replay --stop-at 12.5s --node n1
+  lab replay --trace`,
 		Args:              atMost(1, "one run folder"),
 		ValidArgsFunction: completeFolders,
 		RunE: a.again("replay", &out, &st, func(ctx context.Context, dir string) error {
-			return a.doReplay(ctx, dir, &out, st, exact, allowed, check, set)
+			return a.doReplay(ctx, dir, &out, st, f)
 		}),
+		PreRunE: func(c *cobra.Command, _ []string) error {
+			f.debug.stops = c.Flags().Changed("stop-at")
+			for _, name := range []string{"exact", "format", "check"} {
+				if f.debug.stops && c.Flags().Changed(name) {
+					return badly("--%s does not apply with --stop-at, which gives no verdict", name)
+				}
+			}
+			return nil
+		},
 	}
-	c.Flags().BoolVar(&exact, "exact", false, "demand the same bytes")
+	f.debug.flags(c)
+	c.Flags().BoolVar(&f.exact, "exact", false, "demand the same bytes")
 	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` that run folders are kept in, and whose last run is meant where none is named")
-	setAgain(c, &set)
-	hostAccess(c, &allowed)
+	setAgain(c, &f.set)
+	hostAccess(c, &f.hostAccess)
 	out.tableFlags(c)
-	checkFlag(c, &check, "as in the saved run")
+	checkFlag(c, &f.check, "as in the saved run")
 	return c
 }
 
@@ -77,54 +100,103 @@ func (a *app) again(name string, out *output, st *store, do func(ctx context.Con
 	}
 }
 
-func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, exact, allowed bool, check, set []string) error {
+// A replay is a saved run that is ready to be done again.
+type replay struct {
+	replayFlags
+	dir         string
+	saved       *labs.Run
+	checkpoints nodes.Checkpoints // of the saved run, if it has any
+	debugger    *debugger
+
+	lab     labs.Lab
+	options labs.Options
+	where   place
+	changes changes
+}
+
+// prepareReplay loads the run that is saved in dir, and the programs that it needs. build identifies this executable.
+func (a *app) prepareReplay(ctx context.Context, dir, build string, f replayFlags, quiet bool) (*replay, error) {
 	saved, lab, origin, err := a.loadPromptly(ctx, dir)
 	if err == nil {
-		err = reselect(saved, lab, check)
+		err = reselect(saved, lab, f.check)
 	}
 	if err == nil {
-		err = changeSettings(saved, set)
+		err = changeSettings(saved, f.set)
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
+	r := &replay{replayFlags: f, dir: dir, saved: saved, lab: lab, options: saved.Again()}
+	r.changes = changes{labBuild: origin.Build != build, set: len(f.set) > 0, compose: lab.Description != nil}
+	if r.where, err = placeOf(lab, saved.Options); err != nil {
+		return nil, err
+	}
+	if r.checkpoints, err = labs.ReadCheckpoints(dir); err != nil {
+		return nil, badly("%w", err)
+	}
+	if r.debugger, err = f.debug.debugger(dir, saved, lab, slices.Sorted(maps.Keys(r.checkpoints.Digests))); err != nil {
+		return nil, err
+	}
+	if lab.Description != nil {
+		var system *composeSystem
+		if system, r.options, err = a.reloadCompose(ctx, dir, saved, lab, f.hostAccess, quiet); err != nil {
+			return nil, err
+		}
+		r.lab = system.Lab()
+		r.changes.programs, r.changes.settings = system.ChangedPrograms(lab), system.ChangedSettings(lab)
+		return r, nil
+	}
+	if r.changes.labBuild && !f.exact {
+		r.options = saved.Anew()
+	}
+	program := r.options.Program
+	if len(program) > 0 {
+		if r.where.program == nil {
+			return nil, badly("%s: it is a run of a program of others on %s, which knows none", dir, r.where.name)
+		}
+		if err := r.where.runnable(program[0]); err != nil {
+			return nil, badly("%s: its program can no longer be run: %w", dir, err)
+		}
+	}
+	r.options.Start, r.options.Real = r.where.begin(program), r.where.real
+	return r, nil
+}
+
+func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, f replayFlags) (err error) {
 	if st.build, err = build(); err != nil {
 		return err
 	}
-	where, err := placeOf(lab, saved.Options)
+	r, err := a.prepareReplay(ctx, dir, st.build, f, out.quiet)
 	if err != nil {
 		return err
 	}
-	o, same := saved.Again(), origin.Build == st.build
-	if !same && !exact {
-		o = saved.Anew()
-	}
-	if len(o.Program) > 0 {
-		if where.program == nil {
-			return badly("%s: it is a run of a program of others on %s, which knows none", dir, where.name)
-		}
-		if err := where.runnable(o.Program[0]); err != nil {
-			return badly("%s: its program can no longer be run: %w", dir, err)
-		}
-	}
-	o.Start, o.Real = where.begin(o.Program), where.real
-	if lab.Description != nil {
-		var system *composeSystem
-		if system, o, err = a.reloadCompose(ctx, dir, saved, lab, allowed, out.quiet); err != nil {
-			return err
-		}
-		lab = system.Lab()
-	}
+	lab, o := r.lab, r.options
 	if err := st.open(lab.Name); err != nil {
 		return err
 	}
 	if err := interruptible(ctx, func() error { _, err := preflight(lab, o); return err }); err != nil {
 		return err
 	}
-	out.say(where.about + "; a replay of " + dir)
-	run, err := a.do(ctx, lab, o, out.quiet, st)
-	if err != nil {
+	out.say(r.where.about + "; a replay of " + dir)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if err := r.debugger.attach(&o, cancel); err != nil {
 		return err
+	}
+	run, err := a.do(ctx, lab, o, out.quiet, st)
+	trace, unwritten := r.debugger.closeTrace()
+	stop := r.debugger.reached()
+	switch {
+	case unwritten != nil:
+		return unwritten
+	case stop != nil:
+		return r.showStop(stop, trace, out)
+	case err != nil:
+		return err
+	case f.debug.stops && run.Stopped:
+		return errInterrupted()
+	case f.debug.stops:
+		return &failure{Unknown, fmt.Errorf("--stop-at %s: the replay diverged and ended at %s", f.debug.stopAt, run.History.End)}
 	}
 	folder, err := st.save(run, lab)
 	if err != nil {
@@ -133,39 +205,94 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, e
 	if err := st.point(folder); err != nil {
 		return err
 	}
-	differ, err := compare(dir, folder)
+	notes, same, err := r.compare(run, folder, out.screen.width)
 	if err != nil {
 		return err
 	}
-	if check != nil { // another selection gives other results
+	result := shown{run: run, lab: lab, folder: folder, command: st.command(o.Seed), next: a.afterFailure(lab, o, folder), notes: notes}
+	if trace != "" {
+		result.notes = append(result.notes, "system calls: "+trace)
+	}
+	if err := out.print(result); err != nil {
+		return err
+	}
+	if f.exact && (!same || run.Stopped) {
+		fmt.Fprintf(a.err, "lab: --exact: %s\n", notes[0])
+		return verdict{Failed}
+	}
+	return status(run.Verdict)
+}
+
+// compare compares the run that is saved in folder with the original. It returns at least one note.
+func (r *replay) compare(run *labs.Run, folder string, width int) (notes []string, same bool, err error) {
+	differ, err := compare(r.dir, folder)
+	if err != nil {
+		return nil, false, err
+	}
+	if r.check != nil { // another selection gives other results
 		differ = slices.DeleteFunc(differ, func(name string) bool { return name == labs.ResultsFile })
 	}
+	var d divergence
+	if simulatesGo(r.lab, r.options) {
+		if d, err = compareSimulations(r.dir, r.checkpoints, folder, r.changes); err != nil {
+			return nil, false, err
+		}
+	}
+	same = len(differ) == 0 && !d.found()
 	var note string
 	switch {
-	case saved.Stopped:
+	case r.saved.Stopped:
 		note = "the saved run was interrupted, so the replay cannot be compared with it"
 	case run.Stopped:
 		note = "the replay was interrupted, so it cannot be compared with the saved run"
-	case where.real:
+	case r.where.real:
 		note = "the replay had the same faults; on real time, the histories always differ"
-	case len(differ) == 0 && same:
+	case same && !r.changes.labBuild:
 		note = "the replay has the same bytes as the saved run"
-	case len(differ) == 0:
-		note = "another build made the saved run, but the replay has the same bytes"
 	case same:
+		note = "another build made the saved run, but the replay has the same bytes"
+	case d.found():
+		return d.notes(width), false, nil
+	case len(d.causes) > 0:
+		note = "the replay has other bytes in " + strings.Join(differ, ", ") + "; likely cause: " + strings.Join(d.causes, "; ")
+	case !r.changes.labBuild:
 		note = "the run is NOT deterministic: the same build gave other bytes in " + strings.Join(differ, ", ")
 	default:
 		note = "another build made the saved run, and the replay has other bytes in " + strings.Join(differ, ", ")
 	}
-	result := shown{run: run, lab: lab, folder: folder, command: st.command(o.Seed), next: a.afterFailure(lab, o, folder), notes: []string{note}}
-	if err := out.print(result); err != nil {
+	return []string{note}, same, nil
+}
+
+// showStop saves and prints the goroutines at the time of --stop-at. trace is the path of the system calls, or "".
+func (r *replay) showStop(s *stop, trace string, out *output) error {
+	if s.err != nil {
+		return s.err
+	}
+	dumps, path, err := r.debugger.saveDumps(s)
+	if err != nil {
 		return err
 	}
-	if exact && (len(differ) > 0 || run.Stopped) {
-		fmt.Fprintf(a.err, "lab: --exact: %s\n", note)
-		return verdict{Failed}
+	p := &printer{w: out.stdout, s: out.screen}
+	if !out.quiet {
+		for _, dump := range dumps {
+			p.line("")
+			p.goroutines(dump, out.verbose)
+		}
+		p.line("")
 	}
-	return status(run.Verdict)
+	switch d := diverged(r.checkpoints, s.checkpoints, r.changes); {
+	case d.found():
+		for _, note := range d.notes(p.s.width) {
+			p.text(note)
+		}
+	case !out.quiet && r.checkpoints.Interval > 0:
+		p.text(fmt.Sprintf("stopped at %s; up to then, the replay matches the saved run", r.debug.stopAt))
+	}
+	p.line("goroutines:   " + path)
+	if trace != "" {
+		p.line("system calls: " + trace)
+	}
+	return p.err
 }
 
 // setAgain adds --set to a command that runs a saved run or a regression again.

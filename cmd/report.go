@@ -2,6 +2,8 @@ package cmd
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -28,7 +30,8 @@ of that page. RUN is a run folder; without it, the last one.`,
 			if err != nil {
 				return err
 			}
-			st.build = origin.Build
+			_, missing := os.Stat(filepath.Join(dir, labs.MergedLogFile))
+			st.build, st.omitMergedLog = origin.Build, missing != nil
 			st.command = func(uint64, ...uint64) string { return a.replayLine(lab, dir) }
 			if err := run.Draw(dir); err != nil {
 				return badly("cannot write the pictures of %s: %w", dir, cause(err))

@@ -32,6 +32,7 @@ and checks the recorded history against the lab's guarantees.
 To test your own system, name its compose file and any override files, or a folder that has one.
 The file's x-lab section names the workload and your client; lab init writes a start. --time
 counts from when all services are ready. A command after -- runs in place of the client.
+With --on sim, the services are Go programs that x-lab-go names, and no Docker is needed.
 
 In the simulator, the same seed gives the same run, byte for byte. Each run is saved in a run
 folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
@@ -51,6 +52,7 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
   lab run PROGRAMS --bin ./mynode --nemesis partition,kill --nodes 5 -- --verbose
   lab run LAB --format junit=lab.xml
   lab run compose.yaml --nemesis partition:leader,power-loss
+  lab run compose.yaml --on sim --seeds 200
   lab run compose.yaml sync.yaml --seeds 10 --set replicas=2
   lab run compose.yaml --nemesis kill,pause -- pytest`,
 		Args: func(c *cobra.Command, args []string) error {

@@ -26,7 +26,10 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	}
 	bar := a.bar(f.output.quiet)
 	var first firsts
+	var found goFindings
+	st.omitDisks = simulatesGo(lab, o) // they may be large, and lab replay recreates them
 	keep := func(run *labs.Run) (string, error) {
+		found.add(run)
 		if f.keep != "all" && run.Verdict == history.Pass || f.keep == "first" && !first.may(run) || neverStarted(run) {
 			return "", nil
 		}
@@ -110,6 +113,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	}
 	next := func(folder string) string { return a.afterFailure(lab, o, folder) }
 	result := shownSet{set: set, lab: lab, options: o, folder: dir, command: command, next: next, notes: notes, took: took}
+	result.unsupported, result.stack = found.unsupported, found.stack
 	if err := f.output.printSet(result); err != nil {
 		return err
 	}

@@ -19,6 +19,7 @@ type shrinkFlags struct {
 	save       string
 	check      []string
 	attempts   int
+	limited    bool // --attempts was given
 	hostAccess bool
 }
 
@@ -35,8 +36,11 @@ run folder, from which no single fault can be removed. This takes some tens of r
 after ` + strconv.Itoa(labs.ShrinkRuns) + ` with the smallest so far.
 RUN is a run folder of the simulator or of a compose file; the default is the last run.
 
-For a compose file each attempt starts fresh containers and takes real time. shrink drops faults
+On containers each attempt starts fresh services and takes real time. shrink drops faults
 and shortens the run within --attempts, so the result need not be minimal.
+
+For Go programs in the simulator each attempt takes seconds of CPU time. shrink first cuts off the
+end of the run, tries candidates on all processors, and stops after --attempts runs.
 
 --save also writes the smallest run as a regression file for lab regress. A built-in lab's run on
 real time, or a run that no longer fails, is saved without shrinking.
@@ -51,10 +55,14 @@ in which the bug is fixed.`,
 		RunE: a.again("shrink", &out, &st, func(ctx context.Context, dir string) error {
 			return a.doShrink(ctx, dir, &out, st, f)
 		}),
+		PreRun: func(c *cobra.Command, _ []string) { f.limited = c.Flags().Changed("attempts") },
 	}
 	c.Flags().StringVar(&f.save, "save", "", "write the smallest run into this `file` too, for lab regress")
 	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` that run folders are kept in, and whose last run is meant where none is named")
-	c.Flags().IntVar(&f.attempts, "attempts", defaultAttempts, "for a compose file: the most `runs` to try; with 0, --save saves the run as it is")
+	c.Flags().IntVar(&f.attempts, "attempts", defaultAttempts, fmt.Sprintf("for a compose file or Go programs: the most `runs` "+
+		"to try; with 0, --save saves the run as it is (default: %d on containers, %d in the simulator)",
+		defaultAttempts, simulatedAttempts))
+	c.Flags().Lookup("attempts").DefValue = "0" // the usage has both defaults
 	hostAccess(c, &f.hostAccess)
 	out.tableFlags(c)
 	checkFlag(c, &f.check, "as in the saved run")
@@ -87,13 +95,17 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, f
 		return err
 	case saved.Verdict != history.Fail:
 		return badly("nothing failed in %s, so there is nothing to shrink", dir)
+	case f.attempts == 0 && (lab.Description != nil || simulatesGo(lab, saved.Options)):
+		return a.saveRegression(ctx, f, saved, lab, out, false)
+	case simulatesGo(lab, saved.Options):
+		return a.shrinkGo(ctx, dir, saved, lab, out, st, f)
 	case lab.Description != nil:
 		return a.shrinkCompose(ctx, dir, saved, lab, out, st, f)
 	case f.attempts != defaultAttempts:
-		return badly("--attempts applies only to a run of a compose file")
+		return badly("--attempts applies only to a run of a compose file or of Go programs")
 	case where.real && save != "":
 		out.say("the run used real time, so it is saved without shrinking")
-		return a.saveRegression(ctx, save, saved, lab, out, false)
+		return a.saveRegression(ctx, f, saved, lab, out, false)
 	case where.real:
 		return badly("%s was made on %s, where no two runs are the same: shrink one of the simulator", dir, where.name)
 	}
@@ -120,11 +132,11 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, f
 	case run == nil:
 		out.say("the saved violation does not occur on this build")
 		if save != "" {
-			return a.saveRegression(ctx, save, saved, lab, out, true)
+			return a.saveRegression(ctx, f, saved, lab, out, true)
 		}
 		return nil
 	}
-	return a.showShrunk(ctx, shrunk{saved, run, runs, labs.ShrinkRuns, classed(ended)}, lab, out, st, save)
+	return a.showShrunk(ctx, shrunk{saved, run, runs, labs.ShrinkRuns, classed(ended)}, lab, out, st, f)
 }
 
 // A shrunk is the result of shrinking a saved run.
@@ -134,9 +146,9 @@ type shrunk struct {
 	ended        error // of the last attempt, with its exit status
 }
 
-// showShrunk keeps and prints the smallest run. It also writes that run as a regression, unless save is empty.
-func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *output, st store, save string) error {
-	saved, run, runs, ended := s.saved, s.least, s.runs, s.ended
+// showShrunk keeps and prints the smallest run. It also writes that run as a regression, if --save was given.
+func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *output, st store, f shrinkFlags) error {
+	saved, run, runs, ended, save := s.saved, s.least, s.runs, s.ended, f.save
 	folder, err := st.saveAgain(run, lab, a.name)
 	if err != nil {
 		return err
@@ -147,7 +159,7 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 	}
 	was, is := saved.Options, run.Options
 	note := fmt.Sprintf("shrunk in %s: faults from %d to %d", count(runs, "run"), len(saved.Schedule), len(run.Schedule))
-	if lab.Description == nil {
+	if lab.Description == nil || was.Clients != is.Clients {
 		note += fmt.Sprintf(", clients from %d to %d", was.Clients, is.Clients)
 	}
 	if lab.Job == nil {
@@ -163,6 +175,8 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 	switch {
 	case ended != nil:
 		notes = append(notes, "this is the smallest run so far; the next attempt ended with an error")
+	case ctx.Err() != nil:
+		notes = append(notes, "this is the smallest run so far; shrinking was interrupted")
 	case runs == s.limit:
 		notes = append(notes, fmt.Sprintf("this is the smallest run found within the limit of %d runs", runs))
 	}
@@ -177,7 +191,7 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 		return ended
 	}
 	if save != "" {
-		if err := a.saveRegression(ctx, save, run, lab, out, false); err != nil {
+		if err := a.saveRegression(ctx, f, run, lab, out, false); err != nil {
 			return err
 		}
 	}
@@ -198,7 +212,8 @@ func (s store) saveAgain(run *labs.Run, lab labs.Lab, program string) (string, e
 }
 
 // saveRegression writes a run that failed as a regression, and says where it is. holds says that it no longer fails.
-func (a *app) saveRegression(ctx context.Context, path string, run *labs.Run, lab labs.Lab, out *output, holds bool) error {
+func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run *labs.Run, lab labs.Lab, out *output, holds bool) error {
+	path := f.save
 	r, err := newRegression(run, lab)
 	if err != nil {
 		return err
@@ -216,13 +231,14 @@ func (a *app) saveRegression(ctx context.Context, path string, run *labs.Run, la
 			`"at: %s" is at %.1f s in the output and the report.`, short(warmUp), at, (warmUp+at).Seconds()))
 	}
 	seeds, note := 3, ""
-	if place, _ := placeOf(lab, run.Options); !place.real && !holds {
-		broke, err := a.trial(ctx, path, r)
+	if place, _ := placeOf(lab, run.Options); !place.real && !holds && ctx.Err() == nil {
+		broke, err := a.trial(ctx, path, r, &regressFlags{hostAccess: f.hostAccess, output: output{quiet: out.quiet}})
 		if err != nil {
 			return err
 		}
-		seeds = enough(broke)
-		note = fmt.Sprintf("; %d of %d seeds reproduce it", broke, trialSeeds)
+		if ctx.Err() == nil {
+			seeds, note = enough(broke), fmt.Sprintf("; %d of %d seeds reproduce it", broke, trialSeeds)
+		}
 	}
 	r.set("seeds", strconv.Itoa(seeds))
 	text, err := r.text(why)
@@ -245,13 +261,23 @@ const trialSeeds = 8
 
 // trial does a regression as lab regress will, and returns how many seeds break the promise: on another build, which draws
 // differently, about as many will.
-func (a *app) trial(ctx context.Context, name string, r *regression) (broke int, err error) {
+func (a *app) trial(ctx context.Context, name string, r *regression, f *regressFlags) (broke int, err error) {
+	if len(r.Compose) > 0 {
+		if err := r.loadCompose(ctx, a, name, nil, f); err != nil {
+			return 0, err
+		}
+	}
 	lab, o, _, err := r.options(a, name, nil)
 	if err != nil {
 		return 0, err
 	}
 	o.Brief = true
-	set, err := labs.DoSet(ctx, lab, o, trialSeeds, nil, nil)
+	bar, done := a.bar(f.output.quiet), 0
+	set, err := labs.DoSet(ctx, lab, o, trialSeeds, nil, func(labs.Line) {
+		done++
+		bar.show(func() string { return fmt.Sprintf("trying the regression: %d of %d seeds", done, trialSeeds) })
+	})
+	bar.clear()
 	if err != nil {
 		return 0, classed(err)
 	}

@@ -16,9 +16,6 @@ const defaultAttempts = 12
 // shrinkCompose shrinks a failed run of a compose file on fresh containers.
 func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab,
 	out *output, st store, f shrinkFlags) error {
-	if f.attempts == 0 {
-		return a.saveRegression(ctx, f.save, saved, lab, out, false)
-	}
 	system, o, err := a.reloadCompose(ctx, dir, saved, lab, f.hostAccess, out.quiet)
 	if err != nil {
 		return err
@@ -61,7 +58,7 @@ func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, la
 	}
 	switch {
 	case run != nil:
-		return a.showShrunk(ctx, shrunk{saved, run, runs, f.attempts, ended}, lab, out, st, f.save)
+		return a.showShrunk(ctx, shrunk{saved, run, runs, f.attempts, ended}, lab, out, st, f)
 	case ended != nil:
 		return ended
 	case ctx.Err() != nil:
@@ -70,7 +67,7 @@ func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, la
 	out.say(fmt.Sprintf("the saved violation did not occur in %s; it is fixed, or it depends on timing",
 		count(runs, "attempt")))
 	if f.save != "" {
-		return a.saveRegression(ctx, f.save, saved, lab, out, false)
+		return a.saveRegression(ctx, f, saved, lab, out, false)
 	}
 	return nil
 }

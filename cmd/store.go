@@ -24,6 +24,9 @@ type store struct {
 	command func(seed uint64, vary ...uint64) string // what is typed to repeat a run, for its report
 	build   string
 	started time.Time
+
+	omitDisks     bool // see labs.Origin
+	omitMergedLog bool // the folder is that of an earlier version
 }
 
 // open makes the folder if need be, and finds out whether it can be written.
@@ -60,7 +63,8 @@ func (s store) path(lab, seed string) string {
 
 // save keeps a run, and returns its folder.
 func (s store) save(run *labs.Run, lab labs.Lab) (string, error) {
-	dir, err := run.Save(s.path(run.Lab, fmt.Sprint(run.Options.Seed)), labs.Origin{Started: s.started, Build: s.build}, lab.System, s.page(run))
+	origin := labs.Origin{Started: s.started, Build: s.build, OmitDisks: s.omitDisks}
+	dir, err := run.Save(s.path(run.Lab, fmt.Sprint(run.Options.Seed)), origin, lab.System, s.page(run))
 	if errors.As(err, new(*fs.PathError)) || errors.As(err, new(*os.LinkError)) {
 		return "", badly("cannot write to the store %s: %w", s.dir, err)
 	}
@@ -73,6 +77,9 @@ func (s store) page(run *labs.Run) func(io.Writer) error {
 		o := report.Options{Command: s.command(run.Options.Seed, run.Options.Vary...), Build: s.build, Files: labs.Files(), Pictures: run.Pictures()}
 		if run.Output != nil {
 			o.Files = append(o.Files, labs.JobFile)
+		}
+		if run.HasMergedLog() && !s.omitMergedLog {
+			o.Files = append(o.Files, labs.MergedLogFile)
 		}
 		return report.Write(w, run, o)
 	}

@@ -12,6 +12,7 @@ import (
 	"faultlab/cmd/internal/escape"
 	"faultlab/labs"
 	"faultlab/nodes/cluster/docker"
+	"faultlab/nodes/cluster/gosim"
 	"faultlab/nodes/wire"
 )
 
@@ -28,6 +29,7 @@ func (p *printer) warnings(h *history.History, verbose bool) {
 	var unwritten, others []string
 	for _, e := range h.Events {
 		switch w := e.Event.(type) {
+		case gosim.Unsupported: // they have a line of their own
 		case docker.Unwritten:
 			unwritten = append(unwritten, "warning: "+e.Node+" "+w.Warning())
 		case interface{ Warning() string }:

@@ -61,6 +61,7 @@ func (p *printer) ending(r shown) {
 		p.clientErrors(run, r.verbose)
 		p.warnings(run.History, r.verbose)
 	}
+	p.unsupported(unsupportedOf(run.History), r.verbose)
 	p.remarks(r)
 	p.verdict(run.Verdict, verdictReason(run))
 	if r.folder != "" {
@@ -70,9 +71,14 @@ func (p *printer) ending(r shown) {
 	switch run.Verdict {
 	case history.Fail:
 		p.line("")
-		p.failure(run)
+		p.failure(run, r.verbose)
 		p.commands(r.command, r.next)
 	case history.Undetermined:
+		if stack := stackOf(run); stack != "" {
+			p.gap()
+			p.line(fmt.Sprintf("The simulator stopped %s here:", run.Broken[0].Node))
+			p.stack(stack, r.verbose)
+		}
 		p.undecided(run)
 	}
 }
@@ -135,9 +141,10 @@ func advisoriesOfRun(run *labs.Run) (notes []advice) {
 }
 
 // failure explains why a run failed.
-func (p *printer) failure(run *labs.Run) {
+func (p *printer) failure(run *labs.Run, verbose bool) {
 	if run.Whole == history.Fail {
 		p.paragraph("The run failed because " + sentence(run.Reason))
+		p.stack(stackOf(run), verbose)
 	}
 	if all := run.Violations(); len(all) > 0 {
 		first := all[0]

@@ -43,6 +43,7 @@ func textSet(w io.Writer, s screen, r shownSet) error {
 	if n := len(set.Unreached); n > 0 && r.verbose {
 		p.text(fmt.Sprintf("%s never reached: %s", count(n, "probe"), strings.Join(set.Unreached, "; ")))
 	}
+	p.unsupported(r.unsupported, r.verbose)
 	for _, note := range r.notes {
 		p.text(note)
 	}
@@ -107,6 +108,7 @@ func (p *printer) failedRun(r shownSet, l labs.Line) {
 	seed := fmt.Sprint("seed ", l.Seed)
 	if l.Whole == history.Fail {
 		p.paragraph("The run with " + seed + " failed because " + sentence(l.Reason))
+		p.stack(r.stack, r.verbose)
 	}
 	var others []string
 	for _, f := range l.Findings {

@@ -129,6 +129,20 @@ func parseLog(r *labs.Run, id nodes.ID) (lines []logRow) {
 	return lines
 }
 
+// beforeCrash returns the lines of a Go program's log up to a crash, without the stack that the Go runtime printed for it.
+func beforeCrash(lines []string, crash time.Duration) []string {
+	const printing = time.Millisecond // the runtime prints a stack within this time
+	for i, line := range lines {
+		t, text, ok := logs.Parse(line)
+		if ok && (t > crash || t > crash-printing && goroutineHeader.MatchString(text)) {
+			return lines[:i]
+		}
+	}
+	return lines
+}
+
+var goroutineHeader = regexp.MustCompile(`^goroutine \d+ .*\]:$`)
+
 // A period is a range of the run's time.
 type period struct{ from, to time.Duration }
 
@@ -142,7 +156,8 @@ func distance(t time.Duration, periods []period) time.Duration {
 }
 
 // focus returns the operations that show why a run did not pass, and the periods whose log lines may explain it: those of
-// the operations, and of the faults near them. Without such operations, the period is from the last fault to the end.
+// the operations, and of the faults near them. Without such operations, the period is the first crash of a node, or else
+// the time from the last fault to the end.
 func focus(r *labs.Run) (ops []*history.Op, periods []period) {
 	h := r.History
 	if all := r.Violations(); len(all) > 0 {
@@ -165,6 +180,9 @@ func focus(r *labs.Run) (ops []*history.Op, periods []period) {
 	}
 	if len(ops) > 0 {
 		return ops, periods
+	}
+	if len(r.Broken) > 0 {
+		return nil, []period{{r.Broken[0].At, r.Broken[0].At}}
 	}
 	var from time.Duration
 	for _, w := range slices.Backward(h.Windows) {

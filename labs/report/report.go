@@ -122,6 +122,7 @@ type guarantee struct {
 // A broken is a node that did what no node may.
 type broken struct {
 	Node, At, What string
+	Stack          string   // of the goroutine that caused it; may be empty
 	Log            []string // the last lines that it wrote
 }
 
@@ -165,7 +166,10 @@ func newPage(r *labs.Run, o Options) page {
 			break
 		}
 		lines := r.Logs[b.Node]
-		p.Broken = append(p.Broken, broken{string(b.Node), at(b.At), b.What, lines[max(0, len(lines)-lastLines):]})
+		if b.Stack != "" {
+			lines = beforeCrash(lines, b.At)
+		}
+		p.Broken = append(p.Broken, broken{string(b.Node), at(b.At), b.What, b.Stack, lines[max(0, len(lines)-lastLines):]})
 	}
 	if r.Description != nil {
 		p.Warnings = finalWarnings(r.History)

@@ -1,0 +1,125 @@
+package cmd
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"faultlab/labs"
+	"faultlab/nodes"
+)
+
+// This file explains why the replay of simulated Go programs differs from the saved run.
+
+// changes are the differences between the inputs of a saved run and those of its replay.
+type changes struct {
+	labBuild bool
+	set      bool     // --set was given
+	programs []string // of a compose file; see compose.System.ChangedPrograms
+	settings bool     // the x-lab section of a compose file
+	compose  bool     // the run is that of a compose file
+}
+
+// causes returns a clause for each change that may have made a replay diverge. setups are the members whose setup has changed.
+func (c changes) causes(setups []nodes.ID) (all []string) {
+	add := func(applies bool, clause string) {
+		if applies {
+			all = append(all, clause)
+		}
+	}
+	add(len(c.programs) > 0, "the binary of "+strings.Join(c.programs, ", ")+" has changed")
+	switch {
+	case len(setups) == 0 || len(c.programs) > 0: // a setup includes the binary
+	case !c.compose:
+		add(true, "the binary of --bin has changed")
+	case c.set:
+		add(true, "--set has changed the setup of "+joinIDs(setups))
+	default:
+		add(true, "the command, environment or mounted files of "+joinIDs(setups)+" have changed")
+	}
+	add(c.settings, "the services or the x-lab section of the compose file have changed")
+	add(c.labBuild, "another build of lab made the saved run")
+	return all
+}
+
+func joinIDs(ids []nodes.ID) string {
+	return strings.Trim(strings.ReplaceAll(fmt.Sprint(ids), " ", ", "), "[]")
+}
+
+// A divergence says how a replay differs from the saved run.
+type divergence struct {
+	at, interval time.Duration // of the first checkpoint that differs
+	machines     []nodes.ID    // empty if no checkpoint differs
+	lines        []labs.Difference
+	causes       []string
+}
+
+// diverged compares the checkpoints of a saved run with those of its replay.
+func diverged(saved, replay nodes.Checkpoints, c changes) divergence {
+	d := divergence{interval: max(saved.Interval, replay.Interval), causes: c.causes(saved.ChangedSetups(replay))}
+	d.at, d.machines = saved.Diverged(replay)
+	return d
+}
+
+// compareSimulations compares the replay in a folder with the run that is saved in dir, whose checkpoints are given.
+func compareSimulations(dir string, saved nodes.Checkpoints, folder string, c changes) (divergence, error) {
+	replay, err := labs.ReadCheckpoints(folder)
+	if err != nil {
+		return divergence{}, err
+	}
+	d := diverged(saved, replay, c)
+	if d.lines, err = labs.FirstDifferences(dir, folder); err != nil {
+		return d, badly("%w", err)
+	}
+	return d, nil
+}
+
+// found reports whether there is any difference.
+func (d divergence) found() bool { return len(d.machines) > 0 || len(d.lines) > 0 }
+
+// notes returns the lines that explain the divergence on a screen of that width.
+func (d divergence) notes(width int) []string {
+	first := "the replay diverged from the saved run"
+	switch {
+	case len(d.machines) > 0 && d.at == 0:
+		first += " during start-up, on " + joinIDs(d.machines)
+	case len(d.machines) > 0:
+		first += fmt.Sprintf(" between %.2f s and %.2f s, first on %s", (d.at - d.interval).Seconds(), d.at.Seconds(),
+			joinIDs(d.machines))
+	}
+	notes := []string{first}
+	for _, l := range d.lines {
+		saved, replay := contrast(l.Saved, l.Replay, width-len("  - replay: "))
+		notes = append(notes, fmt.Sprintf("first difference in %s, line %d:", l.File, l.Line),
+			"- saved: "+saved, "- replay: "+replay)
+	}
+	if len(d.causes) == 0 {
+		return append(notes, "the run is NOT deterministic: lab, the programs and their settings are unchanged")
+	}
+	return append(notes, "likely cause: "+strings.Join(d.causes, "; "))
+}
+
+// contrast shortens two lines to a width. It keeps their start, and the place where they first differ.
+func contrast(a, b string, width int) (string, string) {
+	const ellipsis = "..."
+	x, y := []rune(oneLine(a)), []rune(oneLine(b))
+	common := 0
+	for common < min(len(x), len(y)) && x[common] == y[common] {
+		common++
+	}
+	width = max(width, 24)
+	head, before := width/4, width/4
+	shorten := func(line []rune) string {
+		if len(line) == 0 {
+			return "(the file has ended)"
+		}
+		if max(len(x), len(y)) > width && common > head+len(ellipsis)+before {
+			line = []rune(string(line[:head]) + ellipsis + string(line[common-before:]))
+		}
+		if len(line) > width {
+			return string(line[:width-len(ellipsis)]) + ellipsis
+		}
+		return string(line)
+	}
+	return shorten(x), shorten(y)
+}
