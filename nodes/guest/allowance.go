@@ -33,7 +33,7 @@ func (n *node) afford() {
 	case a.Context != nil && a.Context.Err() != nil:
 		n.broke("was ended, since the time for the run was over")
 	case a.Steps > 0 && n.w.spent > a.Steps:
-		n.broke(fmt.Sprintf("computed too much: the nodes of this run took more than %d steps, which are calls and rounds of loops%s", a.Steps, n.lastWords()))
+		n.broke(fmt.Sprintf("computed too much: the nodes of this run took more than %d steps, which are calls and rounds of loops%s", a.Steps, n.talker.LastWords()))
 	}
 }
 

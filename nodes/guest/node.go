@@ -17,23 +17,12 @@ import (
 	"github.com/tetratelabs/wazero/sys"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/talk"
 	"faultlab/nodes/wasm"
-	"faultlab/nodes/wire"
 )
 
 const (
-	bootPatience = 10 * time.Second // for a program to answer init
-	readPatience = 5 * time.Second  // for it to read what waits for it
-	unreadMost   = 8 << 20          // bytes that wait for it to read them; what comes beyond is lost
-	earlyMost    = 1024             // lines kept for a program that boots
-	lineMost     = 16 << 20         // bytes of one line that it writes
-	wordsMost    = 2 << 10          // bytes of a line of standard error that are kept
-	lastMost     = 8                // such lines that a verdict shows
-	floodLines   = 50_000           // that it writes in a second of its time, as package process has it too
-	floodBytes   = 48 << 20
-
 	pollTimer = "poll"
-	bootTimer = "boot"
 
 	// killed is the exit status by which a program is ended from outside. None that it chooses is as high.
 	killed = 1 << 30
@@ -41,9 +30,9 @@ const (
 
 // A node is one process of a program.
 type node struct {
-	w    *world
-	life uint64 // of all processes of a run
-	env  nodes.Env
+	w      *world
+	talker *talk.Talker
+	env    nodes.Env
 
 	resume func() (struct{}, bool)
 	yield  func(struct{}) bool
@@ -55,19 +44,11 @@ type node struct {
 
 	until, reached time.Duration // when its next timer is due; how far a timer has brought it
 
-	in     []byte // standard input that it is yet to read
-	unread time.Duration
-	out    []byte // a line that it has begun to write
-	lines  int    // that it has written since second
-	bytes  int
-	second time.Duration
-	errors []byte
-	last   []string // of standard error
-	odd    error    // what it did that no node may
-	denied bool     // it asked for more memory than there is
+	unread time.Duration // since when input has been waiting
+	errors []byte        // an incomplete line of standard error
+	odd    error         // what it did that no node may
+	denied bool          // it asked for more memory than there is
 
-	ready bool // it has answered init, and is greeted
-	early []line
 	files *folder
 }
 
@@ -75,9 +56,9 @@ type node struct {
 func (n *node) Start(env nodes.Env) {
 	n.env = env
 	n.files = openFolder(env, n.w.mode, n.w.seed)
-	env.After(bootPatience, bootTimer)
+	env.After(talk.InitTimeout, talk.InitTimer)
 	n.resume, n.stop = iter.Pull(n.process)
-	n.introduce()
+	n.talker.Start(env)
 	n.run()
 }
 
@@ -113,7 +94,7 @@ func (n *node) run() {
 	_, waits := n.resume()
 	n.inside = false
 	n.spend()
-	if len(n.in) == 0 {
+	if len(n.talker.Input) == 0 {
 		n.unread = 0
 	}
 	if waits || n.over {
@@ -138,7 +119,7 @@ func (n *node) end() string {
 	case errors.As(n.err, &exit):
 		return n.ended(fmt.Sprintf("ended by itself with status %d", exit.ExitCode()))
 	case n.module != nil && n.module.ExportedGlobal(wasm.StepsName).Get() == 0:
-		return fmt.Sprintf("computed without end: it took %d steps, which are calls and rounds of loops, and waited for nothing%s", wasm.StepsMost, n.lastWords())
+		return fmt.Sprintf("computed without end: it took %d steps, which are calls and rounds of loops, and waited for nothing%s", wasm.StepsMost, n.talker.LastWords())
 	}
 	text, trace, _ := strings.Cut(n.err.Error(), "\n")
 	if said, ours := strings.CutSuffix(text, " (recovered by wazero)"); ours {
@@ -152,21 +133,11 @@ func (n *node) end() string {
 }
 
 func (n *node) ended(how string) string {
-	if !n.ready {
-		how += " before it had answered init"
-	}
+	detail := ""
 	if n.denied {
-		how += fmt.Sprintf(", after it had asked for more memory than there is (%d MiB for a program, %d MiB for all of a run)", memoryMost>>4, togetherMost>>20)
+		detail = fmt.Sprintf(", after it had asked for more memory than there is (%d MiB for a program, %d MiB for all of a run)", memoryMost>>4, togetherMost>>20)
 	}
-	return how + "; a node is expected to run until it is killed" + n.lastWords()
-}
-
-// lastWords is what the program wrote to standard error at last, as the end of a sentence.
-func (n *node) lastWords() string {
-	if len(n.last) == 0 {
-		return "; it wrote nothing to standard error"
-	}
-	return "; the last it wrote to standard error: " + strings.Join(n.last, " | ")
+	return n.talker.Ended(how, detail)
 }
 
 // End ends the process.
@@ -180,6 +151,16 @@ func (n *node) End() {
 	}
 }
 
+// Receive gives the program a line.
+func (n *node) Receive(env nodes.Env, m nodes.Message) {
+	if n.env = env; n.w.still() {
+		return
+	}
+	if line := n.talker.Receive(m); line != nil {
+		n.give(line)
+	}
+}
+
 // Wake lets the program have a time that it waited for.
 func (n *node) Wake(env nodes.Env, name string) {
 	n.env = env
@@ -188,8 +169,8 @@ func (n *node) Wake(env nodes.Env, name string) {
 	case name == pollTimer:
 		n.reached = n.until
 		n.run()
-	case !n.ready:
-		n.broke(fmt.Sprintf("did not answer init within %s; expected is %s%s", bootPatience, n.wantInit(), n.lastWords()))
+	case !n.talker.Ready:
+		n.broke(n.talker.NoInit())
 	}
 }
 
@@ -204,13 +185,13 @@ func (n *node) give(text []byte) {
 	switch now := n.elapsed(); {
 	case n.unread == 0:
 		n.unread = now
-	case now-n.unread >= readPatience:
-		n.broke(fmt.Sprintf("stopped reading: for %s it has not read all lines that wait for it on standard input; expected is that it reads each line soon%s", readPatience, n.lastWords()))
+	case now-n.unread >= talk.ReadTimeout:
+		n.broke(n.talker.NotReading())
 	}
-	if len(n.in)+len(text) > unreadMost && len(n.in) > 0 {
+	if len(n.talker.Input)+len(text) > talk.MaxUnread && len(n.talker.Input) > 0 {
 		return
 	}
-	n.in = append(n.in, text...)
+	n.talker.Input = append(n.talker.Input, text...)
 	n.run()
 }
 
@@ -227,15 +208,15 @@ type input struct{ n *node }
 
 func (i input) Read(buf []byte) (int, error) {
 	n := i.n
-	for len(n.in) == 0 {
+	for len(n.talker.Input) == 0 {
 		if n.w.program.polls {
 			return 0, syscall.EAGAIN
 		}
 		n.wait(1<<63 - 1)
 	}
-	k := copy(buf, n.in)
-	if n.in = n.in[k:]; len(n.in) == 0 {
-		n.in = nil
+	k := copy(buf, n.talker.Input)
+	if n.talker.Input = n.talker.Input[k:]; len(n.talker.Input) == 0 {
+		n.talker.Input = nil
 	}
 	return k, nil
 }
@@ -250,41 +231,10 @@ func (o output) Write(text []byte) (int, error) {
 
 // write takes what the program writes to standard output, and acts on each whole line.
 func (n *node) write(text []byte) {
-	n.out = append(n.out, text...)
-	for {
-		line, rest, whole := bytes.Cut(n.out, []byte{'\n'})
-		if !whole {
-			break
-		}
-		err := n.floods(line)
-		if err == nil {
-			err = n.hear(line)
-		}
-		if err != nil {
-			n.odd = err
-			panic(sys.NewExitError(killed))
-		}
-		n.out = rest
-	}
-	if len(n.out) > lineMost {
-		n.odd = fmt.Errorf("flooded: it wrote a line of more than %d MiB", lineMost>>20)
+	if err := n.talker.Write(text, n.elapsed()); err != nil {
+		n.odd = err
 		panic(sys.NewExitError(killed))
 	}
-	n.out = append([]byte(nil), n.out...)
-}
-
-// floods says that this line is one too many.
-func (n *node) floods(line []byte) error {
-	if now := n.elapsed(); now-n.second > time.Second {
-		n.lines, n.bytes, n.second = 0, 0, now
-	}
-	if n.lines, n.bytes = n.lines+1, n.bytes+len(line); n.lines <= floodLines && n.bytes <= floodBytes {
-		return nil
-	}
-	return breach(&wire.Odd{
-		What: fmt.Sprintf("flooded: it wrote %d lines, %d KiB, within a second", n.lines, n.bytes>>10),
-		Want: fmt.Sprintf("at most %d lines and %d MiB", floodLines, floodBytes>>20),
-	}, line)
 }
 
 // complain keeps what the program writes to standard error.
@@ -292,15 +242,12 @@ func (n *node) complain(text []byte) {
 	n.errors = append(n.errors, text...)
 	for {
 		line, rest, whole := bytes.Cut(n.errors, []byte{'\n'})
-		if !whole && len(n.errors) < wordsMost {
+		if !whole && len(n.errors) < talk.MaxLogLine {
 			return
 		}
 		n.errors = rest
-		if line = bytes.TrimSpace(line[:min(len(line), wordsMost)]); len(line) > 0 {
+		if line = n.talker.Remember(line); len(line) > 0 {
 			n.env.Logf("%s", line)
-			if n.last = append(n.last, string(line)); len(n.last) > lastMost {
-				n.last = n.last[1:]
-			}
 		}
 	}
 }

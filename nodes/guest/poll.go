@@ -75,7 +75,7 @@ func (n *node) poll(memory api.Memory, in, out, count, result uint32) uint64 {
 					continue
 				}
 			case readEvent:
-				if bytes = uint64(len(n.in)); bytes == 0 && binary.LittleEndian.Uint32(q[16:]) == 0 {
+				if bytes = uint64(len(n.talker.Input)); bytes == 0 && binary.LittleEndian.Uint32(q[16:]) == 0 {
 					continue
 				}
 			case writeEvent:

@@ -41,11 +41,17 @@ func (idle) Wake(nodes.Env, string)           {}
 // Start makes a machine for each service. The services must be the members of the topology. No program runs until
 // [Cluster.Boot] starts it. The caller calls Close.
 func Start(spec nodes.Spec, services []Service, o Options) (*Cluster, error) {
+	system := nodes.System{Name: spec.System.Name, New: func(string) nodes.Node { return idle{} }}
+	return newCluster(spec, system, services, o)
+}
+
+// newCluster is Start with the system whose nodes stand for the machines in package sim.
+func newCluster(spec nodes.Spec, system nodes.System, services []Service, o Options) (*Cluster, error) {
 	if !host.Supported {
 		return nil, host.ErrUnsupported
 	}
 	inner := spec
-	inner.System = nodes.System{Name: spec.System.Name, New: func(string) nodes.Node { return idle{} }}
+	inner.System = system
 	inner.Recode = false
 	simulator, err := sim.Start(inner)
 	if err != nil {

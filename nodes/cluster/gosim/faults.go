@@ -14,19 +14,24 @@ func (c *Cluster) Boot(_ context.Context, id nodes.ID) error {
 	if err != nil || m.process != nil {
 		return err
 	}
+	if err = c.boot(m, nil, nil); err == nil {
+		m.process.CloseInput()
+	}
+	return err
+}
+
+// boot starts the program of a service that is down. stdout and stderr are as for machine.start.
+func (c *Cluster) boot(m *machine, stdout, stderr func([]byte)) (err error) {
 	if m.off {
 		m.off = false
 		m.Reboot()
 		m.link.powerOn()
 	}
-	m.process, err = m.start(m.service.Program, nil, nil, func(e kernel.Exit) {
+	m.process, err = m.start(m.service.Program, stdout, stderr, func(e kernel.Exit) {
 		if m.process = nil; !m.killing {
 			c.exited(m, e)
 		}
 	})
-	if err == nil {
-		m.process.CloseInput()
-	}
 	return err
 }
 

@@ -45,6 +45,14 @@ func (r *Route) Send(arrive func()) {
 	}
 }
 
+// Wake makes the node of a member handle the timer of that name, as an event of this instant. It does nothing if the node
+// is down.
+func (c *Cluster) Wake(id nodes.ID, name string) {
+	if i, ok := c.index[id]; ok && c.members[i].node != nil {
+		c.members[i].timers.set(c.members[i], 0, name)
+	}
+}
+
 // A Clock is the clock of a member, as Skew sets it.
 type Clock struct {
 	c     *Cluster

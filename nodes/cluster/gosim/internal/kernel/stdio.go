@@ -22,6 +22,9 @@ func (p *Process) Input(data []byte) {
 	}
 }
 
+// UnreadInput returns the number of bytes of standard input that the process has not read.
+func (p *Process) UnreadInput() int { return p.stdin.data.Len() }
+
 // CloseInput ends the standard input of the process.
 func (p *Process) CloseInput() { writeEnd{p.stdin}.Close() }
 

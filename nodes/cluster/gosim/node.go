@@ -1,0 +1,97 @@
+package gosim
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+	"faultlab/nodes/internal/talk"
+)
+
+// nodeFolder is the working directory of a node, which keeps its data.
+const nodeFolder = "/data"
+
+// A NodeCluster is a cluster whose programs are the nodes of a lab. They exchange lines of JSON on standard input and
+// output, which travel through the message network of package sim.
+//
+// Each process has a node in package sim that starts, pauses and ends with it.
+type NodeCluster struct {
+	*Cluster
+	nodes map[nodes.ID]*node // of the last process of each member
+}
+
+// StartNodes starts spec.Program as each member of the topology. The caller calls Close.
+func StartNodes(spec nodes.Spec) (*NodeCluster, error) {
+	c := &NodeCluster{nodes: map[nodes.ID]*node{}}
+	system, err := talk.System(spec.System, func(t *talk.Talker) nodes.Node { return &node{cluster: c, talker: t} })
+	if err != nil {
+		return nil, fmt.Errorf("gosim: %w", err)
+	}
+	program := Program{Path: spec.Program[0], Args: append([]string{"node"}, spec.Program[1:]...), Dir: nodeFolder}
+	var services []Service
+	for _, id := range spec.Topology.IDs() {
+		services = append(services, Service{ID: id, Program: program, Mounts: []Mount{{Target: nodeFolder}}})
+	}
+	if spec.Observer != nil {
+		spec.Observer = withoutUnsupported{spec.Observer}
+	}
+	if c.Cluster, err = newCluster(spec, system, services, Options{Exited: c.exitedByItself}); err != nil {
+		return nil, err
+	}
+	for _, m := range c.machines {
+		id := m.member.ID
+		m.OnExit(func(*kernel.Process) { _ = c.Cluster.Cluster.Kill(context.Background(), id) }) // id is a member
+		if err := c.Boot(context.Background(), id); err != nil {
+			_ = c.Close() // the first error says more
+			return nil, err
+		}
+	}
+	return c, nil
+}
+
+// withoutUnsupported leaves unsupported calls to the log. Checkers take any event for a sign of the lab's own node.
+type withoutUnsupported struct{ nodes.Observer }
+
+func (o withoutUnsupported) Event(at time.Duration, id nodes.ID, event any) {
+	if _, unsupported := event.(Unsupported); !unsupported {
+		o.Observer.Event(at, id, event)
+	}
+}
+
+// Boot starts the program of a member, as an event of this instant. It does nothing if the program runs.
+func (c *NodeCluster) Boot(ctx context.Context, id nodes.ID) error {
+	m, err := c.service("boot", id)
+	if err != nil || m.process != nil {
+		return err
+	}
+	if err := c.Cluster.Cluster.Boot(ctx, id); err != nil { // the node starts before the first event of the process
+		return err
+	}
+	return c.boot(m, func(data []byte) { c.nodes[id].output(data) }, func(data []byte) { c.nodes[id].log.write(data) })
+}
+
+// Pause stops the program of a member. Its messages wait.
+func (c *NodeCluster) Pause(ctx context.Context, id nodes.ID) error {
+	if err := c.Cluster.Pause(ctx, id); err != nil {
+		return err
+	}
+	return c.Cluster.Cluster.Pause(ctx, id)
+}
+
+// Resume ends a pause.
+func (c *NodeCluster) Resume(ctx context.Context, id nodes.ID) error {
+	if err := c.Cluster.Resume(ctx, id); err != nil {
+		return err
+	}
+	return c.Cluster.Cluster.Resume(ctx, id)
+}
+
+// exitedByItself fails a node that exits, unless a fault of its disk explains that. The cluster reports crashes itself.
+func (c *NodeCluster) exitedByItself(id nodes.ID, exit Exit) {
+	if !exit.Crashed && !c.services[id].diskFaulted {
+		what := c.nodes[id].talker.Ended(fmt.Sprintf("ended by itself with status %d", exit.Status), "")
+		c.errors = append(c.errors, &nodes.Broken{Node: id, At: c.Now(), What: what})
+	}
+}

@@ -1,0 +1,296 @@
+// Package talk connects a program that reads and writes lines of JSON to the simulator's message network. The runtimes of
+// WebAssembly nodes and of Go nodes share it. It does not know how a program runs.
+package talk
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/nodes"
+	"faultlab/nodes/host"
+	"faultlab/nodes/wire"
+)
+
+// Limits that the runtime enforces.
+const (
+	InitTimeout = 10 * time.Second // for a program to answer init
+	ReadTimeout = 5 * time.Second  // for it to read its input
+	MaxUnread   = 8 << 20          // bytes of input; further messages are lost
+	MaxLogLine  = 2 << 10          // bytes of a line of standard error that a verdict shows
+)
+
+// InitTimer is the name of a timer that is stopped when the program is ready.
+const InitTimer = "boot"
+
+const (
+	earlyMost  = 1024     // lines kept for a program that boots
+	lineMost   = 16 << 20 // bytes of one line that it writes
+	lastMost   = 8        // lines of standard error that a verdict shows
+	floodLines = 50_000   // per second of its time, as in package process
+	floodBytes = 48 << 20
+
+	greeter nodes.ID = "c0" // the name under which lab itself talks to a program
+)
+
+// A ProgramLine is a message from a program to another program or to a service, or the reply of a service.
+type ProgramLine struct {
+	Text []byte `json:"text"`
+	Life uint64 `json:"life,omitempty"` // of the program that asked a service; 0: any program of that name may read it
+}
+
+// A world is the state that the nodes of one cluster share.
+type world struct {
+	system nodes.System
+	codec  *wire.Codec
+	lives  uint64
+	asked  map[nodes.ID]uint64 // by client: the number of its last request that came to a node
+}
+
+// System returns s with programs as its nodes. newNode is called for each process.
+func System(s nodes.System, newNode func(*Talker) nodes.Node) (nodes.System, error) {
+	codec, err := wire.New(s.Bodies...)
+	if err != nil {
+		return s, fmt.Errorf("system %s: %w", s.Name, err)
+	}
+	w := &world{system: s, codec: codec, asked: map[nodes.ID]uint64{}}
+	s.New = func(string) nodes.Node {
+		w.lives++
+		return newNode(&Talker{w: w, life: w.lives})
+	}
+	s.Bodies = append(slices.Clip(s.Bodies), ProgramLine{})
+	s.Services = map[string]func() nodes.Node{}
+	for name, made := range w.system.Services {
+		s.Services[name] = func() nodes.Node { return &service{w: w, node: made(), asks: map[nodes.ID]uint64{}} }
+	}
+	return s, nil
+}
+
+// A Talker speaks the protocol with one process. Start and Write must be called during a call of the process's node.
+type Talker struct {
+	Input   []byte                  // for standard input; the runtime takes it from here
+	Ready   bool                    // the program has answered init and the greeting
+	OnReply func(text []byte) error // may refuse a reply to a client; may be nil
+
+	w     *world
+	life  uint64 // the number of the process in the run
+	env   nodes.Env
+	early [][]byte
+
+	out          []byte // an incomplete line of standard output
+	lines, bytes int    // that the program has written since second
+	second       time.Duration
+	last         []string // of standard error
+}
+
+// Start puts init into Input.
+func (t *Talker) Start(env nodes.Env) {
+	t.env = env
+	text, err := host.Protocol().Encode(host.Init{NodeID: env.ID(), NodeIDs: env.Topology().IDs()})
+	if err != nil {
+		panic(err)
+	}
+	t.Input = t.ask(1, text)
+}
+
+// ask returns a request from lab itself.
+func (t *Talker) ask(number uint64, body []byte) []byte {
+	text, err := wire.Message{Src: greeter, Dest: t.env.ID(), ID: number, Body: body}.Append(nil)
+	if err != nil {
+		panic(err)
+	}
+	return text
+}
+
+func (t *Talker) wantInit() string {
+	return fmt.Sprintf(`{"src":"%s","dest":"%s","body":{"type":"init_ok","in_reply_to":1}}`, t.env.ID(), greeter)
+}
+
+// Receive returns the line for a message, or nil if the program does not get the message now.
+func (t *Talker) Receive(m nodes.Message) []byte {
+	text, given := m.Body.(ProgramLine)
+	if given && text.Life != 0 {
+		if text.Life == t.life {
+			return text.Text // also before the program is ready: it may need a service to answer init
+		}
+		return nil
+	}
+	if !given {
+		client, number, _ := m.From.Request()
+		t.w.asked[client] = max(t.w.asked[client], number)
+		body, err := t.w.codec.Encode(m.Body)
+		if err != nil {
+			panic(err) // the workload sent a request that its system does not declare
+		}
+		if text.Text, err = (wire.Message{Src: client, Dest: m.To, ID: number, Body: body}).Append(nil); err != nil {
+			panic(err)
+		}
+	}
+	if t.Ready {
+		return text.Text
+	}
+	if len(t.early) < earlyMost {
+		t.early = append(t.early, text.Text)
+	}
+	return nil
+}
+
+// Write takes standard output, and sends the message on each complete line. now is the program's monotonic time. The
+// error is a violation of the protocol.
+func (t *Talker) Write(text []byte, now time.Duration) error {
+	t.out = append(t.out, text...)
+	for {
+		line, rest, whole := bytes.Cut(t.out, []byte{'\n'})
+		if !whole {
+			break
+		}
+		if err := t.floods(line, now); err != nil {
+			return err
+		}
+		if err := t.hear(line); err != nil {
+			return err
+		}
+		t.out = rest
+	}
+	if len(t.out) > lineMost {
+		return fmt.Errorf("flooded: it wrote a line of more than %d MiB", lineMost>>20)
+	}
+	t.out = append([]byte(nil), t.out...)
+	return nil
+}
+
+// floods counts a line, and returns an error if the program has written too much within a second.
+func (t *Talker) floods(line []byte, now time.Duration) error {
+	if now-t.second > time.Second {
+		t.lines, t.bytes, t.second = 0, 0, now
+	}
+	if t.lines, t.bytes = t.lines+1, t.bytes+len(line); t.lines <= floodLines && t.bytes <= floodBytes {
+		return nil
+	}
+	return breach(&wire.Odd{
+		What: fmt.Sprintf("flooded: it wrote %d lines, %d KiB, within a second", t.lines, t.bytes>>10),
+		Want: fmt.Sprintf("at most %d lines and %d MiB", floodLines, floodBytes>>20),
+	}, line)
+}
+
+// hear acts on a line that the program wrote, and says what is wrong with it.
+func (t *Talker) hear(text []byte) error {
+	text = bytes.TrimSpace(text)
+	if len(text) == 0 {
+		return nil
+	}
+	e, odd := wire.Hear(text)
+	if odd != nil {
+		return breach(odd, text)
+	}
+	if _, member := t.env.Topology().Member(e.Dest); member {
+		if e.Src == "" {
+			whole, err := wire.Message{Src: t.env.ID(), Dest: e.Dest, Body: e.Body}.Append(nil)
+			if err != nil {
+				return breach(&wire.Odd{What: "wrote a message that is none", Want: err.Error()}, text)
+			}
+			t.env.Send(e.Dest, ProgramLine{Text: whole})
+			return nil
+		}
+		t.env.Send(e.Dest, ProgramLine{Text: append(bytes.Clone(text), '\n')})
+		return nil
+	}
+	if t.w.system.Services[string(e.Dest)] != nil {
+		t.env.Send(e.Dest, ProgramLine{Text: bytes.Clone(text), Life: t.life})
+		return nil
+	}
+	m, odd := e.Said()
+	if odd != nil {
+		return breach(odd, text)
+	}
+	if m.Dest == greeter {
+		return t.greeted(m, text)
+	}
+	reply, err := t.w.codec.Decode(m.Body)
+	if m.Type == "error" && errors.Is(err, wire.ErrUnknown) {
+		reply, err = host.Protocol().Decode(m.Body)
+	}
+	a := wire.Answer{To: m.Dest, Number: m.InReplyTo, Err: err}
+	asked, known := t.w.asked[m.Dest]
+	if odd := a.Odd(asked, known, slices.Sorted(maps.Keys(t.w.system.Services))); odd != nil {
+		return breach(odd, text)
+	}
+	if t.OnReply != nil {
+		if err := t.OnReply(text); err != nil {
+			return err
+		}
+	}
+	t.env.Send(nodes.Request(m.Dest, m.InReplyTo), reply)
+	return nil
+}
+
+func breach(odd *wire.Odd, text []byte) error { return errors.New(odd.Breach(wire.Short(text))) }
+
+// greeted reads what the program answers to init and to a greeting.
+func (t *Talker) greeted(m wire.Message, text []byte) error {
+	switch {
+	case t.Ready:
+		return nil
+	case m.InReplyTo == 1 && m.Type == "init_ok":
+		if greet := t.w.system.Greet; greet != nil {
+			if body := greet(t.env.Topology(), t.env.ID()); body != nil {
+				said, err := t.w.codec.Encode(body)
+				if err != nil {
+					panic(err)
+				}
+				t.Input = append(t.Input, t.ask(2, said)...)
+				return nil
+			}
+		}
+	case m.InReplyTo != 2:
+		return breach(&wire.Odd{What: "did not answer init as it should", Want: t.wantInit()}, text)
+	}
+	t.Ready = true
+	t.env.After(-1, InitTimer)
+	for _, early := range t.early {
+		t.Input = append(t.Input, early...)
+	}
+	t.early = nil
+	return nil
+}
+
+// Remember keeps a line of standard error for verdicts. It returns the part that it keeps, which may be empty.
+func (t *Talker) Remember(line []byte) []byte {
+	if line = bytes.TrimSpace(line[:min(len(line), MaxLogLine)]); len(line) > 0 {
+		if t.last = append(t.last, string(line)); len(t.last) > lastMost {
+			t.last = t.last[1:]
+		}
+	}
+	return line
+}
+
+// LastWords returns the last lines of standard error, as the end of a sentence.
+func (t *Talker) LastWords() string {
+	if len(t.last) == 0 {
+		return "; it wrote nothing to standard error"
+	}
+	return "; the last it wrote to standard error: " + strings.Join(t.last, " | ")
+}
+
+// Ended returns the verdict on a process that has ended. how says in which way, and detail may continue that sentence.
+func (t *Talker) Ended(how, detail string) string {
+	if !t.Ready {
+		how += " before it had answered init"
+	}
+	return how + detail + "; a node is expected to run until it is killed" + t.LastWords()
+}
+
+// NoInit returns the verdict on a program that has exceeded InitTimeout.
+func (t *Talker) NoInit() string {
+	return fmt.Sprintf("did not answer init within %s; expected is %s%s", InitTimeout, t.wantInit(), t.LastWords())
+}
+
+// NotReading returns the verdict on a program that has exceeded ReadTimeout.
+func (t *Talker) NotReading() string {
+	return fmt.Sprintf("stopped reading: for %s it has not read all lines that wait for it on standard input; "+
+		"expected is that it reads each line soon%s", ReadTimeout, t.LastWords())
+}
