@@ -56,12 +56,24 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 	case "none":
 		return nil, nil, nil
 	case stepped:
+		if g.Simulated() {
+			if s, skipped = lab.explore(o, g, cluster); s == nil {
+				return nil, nil, &Unsupported{stepped + ": no kill, power-loss, pause, partition or starve can be injected; " +
+					"check x-lab.nemesis, x-lab.quorums and --time"}
+			}
+			return s, skipped, nil
+		}
 		if why := lab.stepless(cluster); why != "" {
 			return nil, nil, &Unsupported{why}
 		}
 		return lab.drill(o, g, cluster), nil, nil
 	case "all":
 		specs, unasked = o.asked(lab.Faults)
+		if g.Simulated() && o.Seed%2 == 0 {
+			if s, skipped = lab.explore(o, g, cluster); s != nil {
+				return s, skipped, nil
+			}
+		}
 		if g.Services != nil {
 			break
 		}
@@ -155,6 +167,16 @@ func (lab Lab) stepless(cluster any) string {
 func (lab Lab) drill(o Options, g nemesis.Ground, cluster any) nemesis.Schedule {
 	specs, _ := o.asked(lab.Faults)
 	return nemesis.Drill(generator(o.Seed, stepped), g, specs, lab.faulty(o), cluster, o.Seed/2)
+}
+
+// explore draws faults that strike at rare steps of simulated services.
+func (lab Lab) explore(o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string) {
+	return nemesis.Explore(generator(o.Seed, stepped), g, lab.Faults, lab.faulty(o), cluster)
+}
+
+// explores reports whether the seed chose rare steps for faults of the run. Many such steps do not come.
+func (run *Run) explores() bool {
+	return !run.Options.named() && slices.ContainsFunc(run.Schedule, func(f nemesis.Fault) bool { return f.Step.Explores() })
 }
 
 // drilled says that faults of a schedule strike at steps. What is promised of a calm that such faults seldom leave is then

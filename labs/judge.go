@@ -65,7 +65,7 @@ func (run *Run) Judge(lab Lab) {
 		say(history.Undetermined, "the run was interrupted before recovery and the final reads")
 	default:
 		plan := slices.Equal(run.Options.Nemesis, []string{planned})
-		why := untouched(run.Schedule, run.History.Windows, plan, lab.Description == nil)
+		why := untouched(run.Schedule, run.History.Windows, plan, lab.Description == nil || run.explores())
 		for _, w := range why {
 			say(history.Undetermined, "%s", w)
 		}
@@ -222,7 +222,9 @@ func untouched(s nemesis.Schedule, windows []history.Window, plan, drills bool) 
 		spec := faultName(f.Kind, f.Form)
 		event := "" // the start of Window.Step, if f waits for an event
 		if !drills && f.Step != nil {
-			spec, event = spec+" at "+f.Step.Name, f.Step.Name+" at "
+			if spec += " at " + f.Step.Name; !f.Step.Explores() {
+				event = f.Step.Name + " at "
+			}
 		}
 		if slices.Contains(seen, spec) {
 			continue

@@ -79,7 +79,8 @@ type shape struct {
 // watch begins to tell of steps, if the schedule waits for any.
 func (e *engine) watch(t *nemesis.Target) {
 	c, able := e.cluster.(nemesis.Watched)
-	if !able || !drilled(e.run.Schedule) {
+	explores := slices.ContainsFunc(e.run.Schedule, func(f nemesis.Fault) bool { return f.Step.Explores() })
+	if !able || !drilled(e.run.Schedule) || e.ground.Services != nil && !explores {
 		return
 	}
 	s := &steps{codec: e.lab.codec(), marks: map[string]*mark{}}

@@ -16,13 +16,35 @@ import (
 )
 
 // An Event is something that a real server does, and that a fault can wait for.
-// Exactly one of Log, Fsync and Rename is set.
+// Exactly one of Log, Fsync, Rename and Call is set.
 type Event struct {
 	On     []nodes.ID // the services at which it counts; empty: the fault's targets
 	Log    string     // a regular expression for a line of output
 	Fsync  string     // a glob for the path or the base name of a file
 	Rename string     // a glob for the new path or base name
+	Call   string     // the name of a system call, which only the simulator reports
+	Path   string     // with Call: a glob for its file; "" for any
+
+	rare string // in place of all others: RareStep or RareFile
 }
+
+// String returns the name with which a Step waits for e: "rename=*.snap".
+func (e Event) String() string {
+	switch {
+	case e.Log != "":
+		return logPrefix + e.Log
+	case e.Fsync != "":
+		return "fsync=" + e.Fsync
+	case e.Rename != "":
+		return "rename=" + e.Rename
+	case e.Path != "":
+		return "call=" + e.Call + ":" + e.Path
+	}
+	return "call=" + e.Call
+}
+
+// logPrefix starts the name of a step that is a log line.
+const logPrefix = "log="
 
 // Events is a cluster that can report the events of its members.
 type Events interface {
@@ -34,13 +56,14 @@ type Events interface {
 }
 
 // eventTypes are the options that describe an event. A step may have such an option as its name: "rename=*.snap".
-var eventTypes = []string{"log", "fsync", "rename"}
+var eventTypes = []string{"log", "fsync", "rename", "call"}
 
 var eventOptions = []Option{
 	{"at", "the name of an event", func(f *Fault, text string) bool { f.step().Name = text; return text != "" }},
 	eventOption("log", "a regular expression"),
 	eventOption("fsync", "a file name or a glob"),
 	eventOption("rename", "a file name or a glob"),
+	eventOption("call", "the name of a system call, or NAME:GLOB"),
 	{"nth", "a number, 1 or more", func(f *Fault, text string) (ok bool) {
 		f.step().Nth, ok = number(text, 1, 1<<30)
 		return ok
@@ -73,10 +96,18 @@ func (g Ground) event(name string) (e Event, err error) {
 		e.Fsync = cmp.Or(pattern, "*")
 	case kind == "rename":
 		e.Rename = cmp.Or(pattern, "*")
+	case kind == "call" && pattern != "":
+		e.Call, e.Path, _ = strings.Cut(pattern, ":")
+		pattern = e.Path
+	case (name == RareStep || name == RareFile) && g.Simulated():
+		e.rare = name
 	case name == "":
 		return e, errors.New("no event is named: add at=EVENT, log=REGEX, fsync=GLOB or rename=GLOB")
 	default:
 		known := append(slices.Sorted(maps.Keys(g.Services.Events)), "fsync", "rename")
+		if g.Simulated() {
+			known = append(known, RareStep, RareFile)
+		}
 		return e, fmt.Errorf("there is no event %q: use one of %s, or define it in x-lab.events",
 			name, strings.Join(known, ", "))
 	}
@@ -115,7 +146,9 @@ func (g Ground) eventRefused(cluster any, f Fault) string {
 	switch {
 	case err != nil:
 		return err.Error()
-	case !able:
+	case e.rare != "" && has[Watched](cluster):
+		return ""
+	case !able || e.rare != "":
 		return "this runtime cannot observe log lines, fsyncs or renames"
 	}
 	return c.CannotAwait(e)
@@ -156,14 +189,14 @@ func (p *Player) awaitEvent(ctx context.Context, a *activeFault, start time.Dura
 	e, _ := g.awaited(f)
 	onlyTargets := f.Role != "" && f.Kind != Custom && len(g.Services.Events[f.Step.Name].On) == 0
 	seen := 0
-	cancel, err := p.t.Cluster.(Events).Await(e, func(id nodes.ID) bool {
+	cancel, err := p.listen(e, start, func(name string, id nodes.ID) bool {
 		if ids, _ := p.t.aim(f); onlyTargets && !slices.Contains(ids, id) {
 			return false
 		}
 		if seen++; seen < f.Step.nth() {
 			return false
 		}
-		a.window.Taken, a.unmet = Taken{Name: f.Step.Name, From: id, To: id}, ""
+		a.window.Taken, a.unmet = Taken{Name: cmp.Or(name, f.Step.Name), From: id, To: id}, ""
 		a.fault, _ = f.aimed(g, a.window.Taken)
 		p.t.After(f.Step.After, func() {
 			a.fault.At = p.t.Now() - start
@@ -183,6 +216,30 @@ func (p *Player) awaitEvent(ctx context.Context, a *activeFault, start time.Dura
 			}
 		})
 	}
+}
+
+// learning is the first part of the phase with faults. No step is rare in it, because the common ones are not known yet.
+const learning = 500 * time.Millisecond
+
+// listen is like Events.Await, and also knows rare steps. For these, found gets the name of the step. Only the first step
+// of each name counts, so that a fault that waits for that name strikes at the same moment.
+func (p *Player) listen(e Event, start time.Duration, found func(name string, id nodes.ID) bool) (func(), error) {
+	if e.rare == "" {
+		return p.t.Cluster.(Events).Await(e, func(id nodes.ID) bool { return found("", id) })
+	}
+	if p.t.Steps == nil {
+		return nil, errors.New("rare steps are known only to faults of the schedule")
+	}
+	met, cancelled := map[string]bool{}, false
+	p.t.Steps(func(t Taken) bool {
+		other := !slices.Contains(e.On, t.From) || e.rare == RareFile && strings.HasPrefix(t.Name, logPrefix)
+		if cancelled || other || met[t.Name] {
+			return cancelled
+		}
+		met[t.Name] = true
+		return t.Rare && p.t.Now() >= start+learning && found(t.Name, t.From)
+	})
+	return func() { cancelled = true }, nil
 }
 
 // preceded reports whether an earlier fault like f still waits for the same event, or is still active.

@@ -30,6 +30,9 @@ type Services struct {
 	Simulated bool
 }
 
+// Simulated reports whether the members are the services of a compose file, and run in the simulator.
+func (g Ground) Simulated() bool { return g.Services != nil && g.Services.Simulated }
+
 // Leader is the role of the member that reports itself as the leader.
 const Leader = "leader"
 

@@ -1,7 +1,6 @@
 package nemesis
 
 import (
-	"cmp"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -49,6 +48,6 @@ func (d *deck) drawSideBySide(first, second []string, over time.Duration) (s Sch
 		}
 		s, skipped = append(s, faults...), append(skipped, unfit...)
 	}
-	slices.SortStableFunc(s, func(a, b Fault) int { return cmp.Compare(a.At, b.At) })
+	s.sort()
 	return s, skipped, nil
 }

@@ -157,9 +157,8 @@ func (d *deck) withWaiting(s Schedule, x *source, over time.Duration) Schedule {
 		if f.At, f.For = at, next.lasts; at == 0 {
 			f.For = max(next.least, min(next.lasts, over/2))
 		}
-		more := append(slices.Clone(s), f)
-		slices.SortStableFunc(more, func(a, b Fault) int { return cmp.Compare(a.At, b.At) })
-		if more.Validate(d.g, over) != nil {
+		more := s.plus(d.g, f, over)
+		if more == nil {
 			return s
 		}
 		if s, at = more, at+f.For+next.gap; d.g.once(f) {

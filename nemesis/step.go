@@ -28,10 +28,16 @@ const (
 	AnyStep     = "any"          // steps of any sort
 	RareStep    = "rare"         // steps of a sort that has not been seen for Rarely
 	RareMessage = "rare-message" // such as one member takes towards another
+	RareFile    = "rare-file"    // such as a simulated service takes on a file
 )
 
 // sorts are the names that stand for steps of many sorts.
 func sorts() []string { return []string{AnyStep, RareStep, RareMessage} }
+
+// Explores reports whether s waits for steps of many sorts, and not for one that it names.
+func (s *Step) Explores() bool {
+	return s != nil && (s.Name == RareFile || slices.Contains(sorts(), s.Name))
+}
 
 // Rarely is how long no step of a sort was taken where the next one is rare.
 const Rarely = 2 * time.Second
@@ -100,7 +106,7 @@ func (f Fault) side() Side {
 func (s *Step) String() string {
 	what := s.Name
 	switch {
-	case slices.Contains(sorts(), s.Name):
+	case s.Explores():
 		what = fmt.Sprintf("the %s %s sort", ordinal(s.nth()), s.Name)
 	case s.Nth > 1:
 		what = fmt.Sprintf("the %s %s", ordinal(s.Nth), s.Name)
@@ -134,7 +140,7 @@ func ordinal(n int) string {
 // Called is s waiting for the step of that name, where it was to be one of many sorts: the first, since only the first of each
 // counts there.
 func (s *Step) Called(name string) *Step {
-	if !slices.Contains(sorts(), s.Name) {
+	if !s.Explores() {
 		return s
 	}
 	called := *s

@@ -117,8 +117,11 @@ func (d *drill) repeated(s Schedule) Schedule {
 	return d.fitted(s, f)
 }
 
-// further adds an operation with its trouble.
+// further adds an operation with its trouble. Simulated services have no operations, and get a fault instead.
 func (d *drill) further(s Schedule) Schedule {
+	if d.g.Simulated() {
+		return d.sequel(s)
+	}
 	wide := d.operations(false)
 	if len(wide) == 0 {
 		return nil

@@ -10,6 +10,9 @@ import (
 
 // CannotAwait returns why the cluster cannot observe an event, or "" if it can.
 func (c *cluster) CannotAwait(e nemesis.Event) string {
+	if e.Call != "" {
+		return "only the simulator reports system calls: wait for a log line, an fsync or a rename"
+	}
 	if e.Log != "" || c.system == nil { // not started
 		return ""
 	}

@@ -27,10 +27,10 @@ func (s *System) Faults(specs []string) ([]string, error) {
 	for i, spec := range specs {
 		words[i] = strings.TrimSpace(spec)
 		name, _, hasOptions := strings.Cut(words[i], ":")
-		switch whole := slices.Contains([]string{"all", "swarm", "none"}, name); {
-		case name == "steps":
-			return nil, errors.New("--nemesis steps is only for built-in designs; " +
-				"let a fault wait for an event instead, as in power-loss:at=rename")
+		switch whole := slices.Contains([]string{"all", "swarm", "steps", "none"}, name); {
+		case name == "steps" && !s.Simulated():
+			return nil, errors.New("--nemesis steps needs the simulator; " +
+				"on containers, let a fault wait for an event, as in power-loss:at=rename")
 		case whole && len(specs) > 1:
 			return nil, fmt.Errorf("--nemesis %s: %s cannot be combined with other faults", strings.Join(specs, ","), name)
 		case whole && hasOptions:
@@ -127,7 +127,9 @@ func (d description) ground() nemesis.Ground {
 		}
 	}
 	for name, e := range set.Events {
-		services.Events[name] = nemesis.Event{On: serviceIDs(e.On), Log: e.Log, Fsync: e.Fsync, Rename: e.Rename}
+		services.Events[name] = nemesis.Event{
+			On: serviceIDs(e.On), Log: e.Log, Fsync: e.Fsync, Rename: e.Rename, Call: e.Call, Path: e.Path,
+		}
 	}
 	for name, image := range set.Upgrade {
 		services.Upgrades[nodes.ID(name)] = image

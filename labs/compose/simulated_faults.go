@@ -2,7 +2,9 @@ package compose
 
 import (
 	"context"
+	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +12,7 @@ import (
 
 	"faultlab/nemesis"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim"
 )
 
 // This file has the capabilities that a simulated system adds to those of its machines.
@@ -63,4 +66,39 @@ func signalNumber(name string) int {
 		return n
 	}
 	return 1 + slices.Index(strings.Fields(names), strings.TrimPrefix(strings.ToUpper(name), "SIG"))
+}
+
+// CannotAwait returns why the cluster cannot observe an event, or "" if it can.
+func (c *simulated) CannotAwait(e nemesis.Event) string {
+	if e.Log+e.Fsync+e.Rename == "" && !gosim.IsCall(e.Call) {
+		return fmt.Sprintf("Linux has no system call %q: use a name such as unlink or connect", e.Call)
+	}
+	return ""
+}
+
+// Await calls found each time an event happens; see nemesis.Events.
+func (c *simulated) Await(e nemesis.Event, found func(nodes.ID) bool) (cancel func(), err error) {
+	t := gosim.Trigger{On: e.On, Call: e.Call, Path: e.Path}
+	switch {
+	case e.Log != "":
+		if t.Log, err = regexp.Compile(e.Log); err != nil {
+			return nil, err
+		}
+	case e.Fsync != "":
+		t.Call, t.Path = gosim.Fsync, e.Fsync
+	case e.Rename != "":
+		t.Call, t.Path = gosim.Rename, e.Rename
+	}
+	return c.Cluster.Await(t, found)
+}
+
+// Watch reports the steps that may be rare; see nemesis.Watched. Each is the name with which a fault can wait for it.
+func (c *simulated) Watch(f func(from, to nodes.ID, what any)) {
+	if f == nil {
+		c.WatchKinds(nil)
+		return
+	}
+	c.WatchKinds(func(id nodes.ID, k gosim.StepKind) {
+		f(id, id, nemesis.Event{Log: k.Log, Call: k.Call, Path: k.Path}.String())
+	})
 }

@@ -25,6 +25,7 @@ type machine struct {
 	link    link
 
 	scheduler scheduler
+	watchers  watchers
 
 	firstPath string // of the service's program, before any Use
 
@@ -100,7 +101,10 @@ func (m *machine) generator(concern string) *rand.Rand {
 
 // start starts a process. stdout and stderr get its output. The log gets a stream whose function is nil.
 func (m *machine) start(p Program, stdout, stderr func([]byte), exited func(kernel.Exit)) (*kernel.Process, error) {
-	log := func(line []byte) { m.cluster.log(m.member.ID, string(line)) }
+	log := func(line []byte) {
+		m.cluster.log(m.member.ID, string(line))
+		m.printed(line)
+	}
 	out, errs := &lines{take: log, max: maxLine}, &lines{take: log, max: maxLine}
 	if stdout == nil {
 		stdout = out.write

@@ -72,6 +72,9 @@ type Settings struct {
 	Faults  map[string][]Step `json:"faults,omitempty"`  // the user's own faults, by name
 	Events  map[string]Event  `json:"events,omitempty"`  // events that a fault can wait for, by name
 	Upgrade map[string]string `json:"upgrade,omitempty"` // by service, the image or Go program to upgrade to
+
+	// Preemption is gosim.Options.Preemption: a mean number of steps, -1 for off, or 0 for the seed's choice.
+	Preemption int `json:"preemption,omitempty"`
 }
 
 // A Client says how to start one client process.
@@ -103,4 +106,6 @@ type Event struct {
 	Log    string   `json:"log,omitempty"`    // a regular expression for a line of output
 	Fsync  string   `json:"fsync,omitempty"`  // a glob for the path or base name of a file on a volume
 	Rename string   `json:"rename,omitempty"` // a glob for the new path or base name
+	Call   string   `json:"call,omitempty"`   // the name of a system call
+	Path   string   `json:"path,omitempty"`   // a glob for the file of Call
 }

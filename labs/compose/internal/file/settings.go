@@ -6,6 +6,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -90,7 +91,8 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 	r.project, r.roles = p, replicas
 	x := r.root
 	x.only("workload", "options", "client", "set", "consistency", "concurrency", "rate", "timeout", "start_within",
-		"recover_within", "profiles", "nodes", "roles", "spare", "quorums", "nemesis", "faults", "events", "upgrade")
+		"recover_within", "profiles", "nodes", "roles", "spare", "quorums", "nemesis", "faults", "events", "upgrade",
+		"preemption")
 	r.readRoles(x.get("roles"))
 	s := Settings{
 		Workload:      strings.TrimSpace(x.get("workload").string()),
@@ -107,6 +109,7 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 		Nemesis:       x.get("nemesis").strings(),
 		Faults:        mapOf(x.get("faults"), r.readFault),
 		Events:        mapOf(x.get("events"), readEvent),
+		Preemption:    readPreemption(x.get("preemption")),
 	}
 	if len(r.set) > 0 {
 		s.Set = r.set
@@ -302,27 +305,47 @@ func (r *settingsReader) readStep(v value) Step {
 	return s
 }
 
+func readPreemption(v value) int {
+	const most = 1_000_000
+	text := strings.TrimSpace(v.string())
+	n, err := strconv.Atoi(text)
+	switch {
+	case text == "off":
+		return -1
+	case text == "" || text == "random":
+		return 0
+	case err != nil || n < 1 || n > most:
+		v.rejectf("%q must be off, random, or a number of steps from 1 to %d", text, most)
+	}
+	return n
+}
+
 func readEvent(v value) Event {
 	v.checkName()
 	before := len(v.reader.problems)
-	v.only("on", "log", "fsync", "rename")
+	v.only("on", "log", "fsync", "rename", "call", "path")
 	e := Event{
 		On:     v.get("on").services(),
 		Log:    v.get("log").string(),
 		Fsync:  v.get("fsync").string(),
 		Rename: v.get("rename").string(),
+		Call:   v.get("call").string(),
+		Path:   v.get("path").string(),
 	}
 	if _, err := regexp.Compile(e.Log); err != nil {
 		v.get("log").rejectf("%v", err)
 	}
-	for _, glob := range [][2]string{{"fsync", e.Fsync}, {"rename", e.Rename}} {
+	for _, glob := range [][2]string{{"fsync", e.Fsync}, {"rename", e.Rename}, {"path", e.Path}} {
 		if _, err := path.Match(glob[1], ""); err != nil {
 			v.get(glob[0]).rejectf("%q is not a valid glob", glob[1])
 		}
 	}
-	kinds := slices.DeleteFunc([]string{e.Log, e.Fsync, e.Rename}, func(s string) bool { return s == "" })
+	kinds := slices.DeleteFunc([]string{e.Log, e.Fsync, e.Rename, e.Call}, func(s string) bool { return s == "" })
 	if len(kinds) != 1 && len(v.reader.problems) == before {
-		v.rejectf(`an event needs exactly one of "log", "fsync" and "rename"`)
+		v.rejectf(`an event needs exactly one of "log", "fsync", "rename" and "call"`)
+	}
+	if e.Path != "" && e.Call == "" && len(v.reader.problems) == before {
+		v.get("path").rejectf(`"path" belongs to "call"`)
 	}
 	return e
 }

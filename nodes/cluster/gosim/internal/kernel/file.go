@@ -77,6 +77,7 @@ type Description struct {
 	Closed Queue
 
 	references int
+	synced     bool // see FirstSync
 }
 
 // Nonblocking reports whether O_NONBLOCK is set.

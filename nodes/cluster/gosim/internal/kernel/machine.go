@@ -64,11 +64,12 @@ type Machine struct {
 	scratch   []byte
 }
 
-// A Step is a completed system call.
+// A Step is a completed system call, or the start of a sync.
 type Step struct {
 	Number int
 	Path   string // of the file that the call concerns, if any; for a rename, the new path
 	Result int64  // an error is a negative errno
+	Sync   Sync
 }
 
 // NewMachine returns a machine that has the calls on descriptors and pipes.

@@ -92,7 +92,7 @@ func (p *Process) executeNext() {
 		p.exit(r.Args)
 	default:
 		c := &Call{Process: p, Number: int(r.Number), Args: r.Args, ticket: r.Ticket, started: m.Monotonic()}
-		c.attempt()
+		c.start()
 	}
 	if !last && !p.ended {
 		p.scheduleNext()

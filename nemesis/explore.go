@@ -1,0 +1,129 @@
+package nemesis
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// This file draws faults at rare steps of simulated services.
+
+// Explore draws a schedule for simulated services in which kills, power losses, pauses, partitions and starvations strike
+// at rare steps. Most rare steps are reactions to a fault, so most of these faults wait during or after an ordinary one.
+// All faults are of the specs, and keep their targets and options. Specs that wait for an event or happen once are left out.
+//
+// The schedule is nil if none of the specs can strike at a step. skipped is as for Draw.
+func Explore(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
+	d := deck{seed: seedOf(r), g: g, cluster: cluster}
+	specs, skipped = d.able(specs)
+	blows := d.blows(specs)
+	if len(blows) == 0 {
+		return nil, skipped
+	}
+	d.sources = only(d.repeatable(specs), func(x *source) bool { return !d.mild(x.spec) })
+	r = d.seed.stream("explore")
+	for at := min(lead, over/5); at < over; {
+		blow := d.blow(r, blows[r.IntN(len(blows))])
+		blow.At = at
+		if r.IntN(5) == 0 { // such as a snapshot or a new log segment, which need no fault
+			blow.Step.Nth, blow.Step.Within = min(blow.Step.Nth, 2), 2*blow.Step.Within
+		} else {
+			next := d.slot(d.next())
+			cause := next.fault
+			cause.At, cause.For = at, next.lasts
+			if more := s.plus(g, cause, over); more != nil {
+				s, at = more, cause.end()
+				if r.IntN(2) == 0 && bearable(g, cause, blow) {
+					blow.Step.Within = cause.For
+				} else {
+					blow.At = at // the steps of the recovery
+				}
+			}
+		}
+		blow.Step.Within = min(blow.Step.Within, over-blow.At-blow.Step.After-blow.For)
+		if more := s.plus(g, blow, over); more != nil && blow.Step.Within > 0 {
+			s, at = more, max(at, blow.end())
+		}
+		at += uniform(r, shortestGap, time.Second).Truncate(time.Millisecond)
+	}
+	if mild := only(specs, d.mild); len(mild) > 0 {
+		own := deck{seed: d.seed, g: g, cluster: cluster}
+		beside, _, _ := own.drawServices(mild, over) // only an exact deck has an error
+		s = append(s, beside...)
+		s.sort()
+	}
+	return s.anonymous(), skipped
+}
+
+// repeatable returns the sources of the specs whose faults may happen often and wait for no event.
+func (d *deck) repeatable(specs []string) []*source {
+	return only(sources(d.g, d.seed, specs), func(x *source) bool {
+		sample := x.kind.Draw(d.seed.stream("trial"), d.g, x.form)
+		return sample.Step == nil && !d.g.once(sample)
+	})
+}
+
+// blows returns a source of faults at a rare step for each of the specs that suits one.
+func (d *deck) blows(specs []string) []*source {
+	var waiting []string
+	for _, x := range d.repeatable(specs) {
+		if slices.Contains([]string{kill.Name, powerLoss.Name, pause.Name, partition.Name, starve.Name}, x.kind.Name) {
+			waiting = append(waiting, x.spec+":at="+RareStep)
+		}
+	}
+	waiting, _ = d.able(waiting)
+	return sources(d.g, d.seed, waiting)
+}
+
+// blow draws a fault of such a source, without its time. It waits for 2 s, as often for an early step as for a late one.
+func (d *deck) blow(r *rand.Rand, x *source) Fault {
+	f := d.slot(x).fault
+	f.For = cmp.Or(f.For, uniform(r, 100*time.Millisecond, 1500*time.Millisecond).Truncate(time.Millisecond))
+	f.Step = &Step{Name: RareStep, Nth: 1 + r.IntN(1<<r.IntN(7)), Within: 2 * time.Second}
+	if r.IntN(2) == 0 { // log lines far outnumber the steps on files
+		f.Step.Name, f.Step.Nth = RareFile, 1+r.IntN(1<<r.IntN(3))
+	}
+	if r.IntN(3) == 0 {
+		f.Step.After = uniform(r, 0, 50*time.Millisecond>>r.IntN(8))
+	}
+	return f
+}
+
+// plus returns s with one more fault, or nil if that is not a valid schedule.
+func (s Schedule) plus(g Ground, f Fault, over time.Duration) Schedule {
+	s = append(slices.Clone(s), f)
+	if s.sort(); s.Validate(g, over) != nil {
+		return nil
+	}
+	return s
+}
+
+// sort puts the faults in the order of time.
+func (s Schedule) sort() {
+	slices.SortStableFunc(s, func(a, b Fault) int { return cmp.Compare(a.At, b.At) })
+}
+
+// sequel returns s with a new fault that starts soon after the start or the end of another. The new fault replaces those
+// that it may not overlap. The result is nil if the new fault does not fit.
+func (d *drill) sequel(s Schedule) Schedule {
+	deck := deck{seed: seedOf(d.r), g: d.g, cluster: d.cluster}
+	specs, _ := deck.able(d.specs)
+	all := deck.repeatable(specs)
+	if len(s) == 0 || len(all) == 0 || d.exact != nil {
+		return nil
+	}
+	i := d.r.IntN(len(s))
+	next := deck.slot(all[d.r.IntN(len(all))])
+	f := next.fault
+	f.At, f.For = uniform(d.r, 0, time.Second).Truncate(time.Millisecond), next.lasts
+	if blows := deck.blows(specs); len(blows) > 0 && d.r.IntN(2) == 0 {
+		f = deck.blow(d.r, blows[d.r.IntN(len(blows))])
+	}
+	f.from, f.At = nil, f.At+[]time.Duration{s[i].At, s[i].end()}[d.r.IntN(2)]
+	conflicts := func(e Fault) bool { return e.At < f.end() && f.At < e.end() && !fits(d.g, e, f) }
+	if conflicts(s[i]) {
+		return nil
+	}
+	return d.fitted(slices.DeleteFunc(slices.Clone(s), conflicts), f)
+}

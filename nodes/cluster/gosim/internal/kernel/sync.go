@@ -1,0 +1,39 @@
+package kernel
+
+// A Sync says whether a step is the start of a call that makes data durable. Such a call is reported twice: with a Sync
+// before it has any effect, and as usual afterwards.
+type Sync int
+
+const (
+	NoSync    Sync = iota
+	FirstSync      // the first one of a file since it was opened for writing
+	LaterSync
+)
+
+// start makes the first attempt of a call. A sync is announced first, so that a fault can come before its effect.
+func (c *Call) start() {
+	const write, pwrite, writev, fsync, fdatasync, pwritev = 1, 18, 20, 74, 75, 296
+	const accessMode, dataSync = 3, 0x1000 // O_SYNC includes O_DSYNC
+	p, m := c.Process, c.Process.Machine
+	var d *Description
+	switch c.Number {
+	case fsync, fdatasync:
+		d = p.File(c.Int(0))
+	case write, pwrite, writev, pwritev:
+		if d = p.File(c.Int(0)); d != nil && d.Flags&dataSync == 0 {
+			d = nil
+		}
+	}
+	if d == nil {
+		c.attempt()
+		return
+	}
+	sync := LaterSync
+	if !d.synced && d.Flags&accessMode != ReadOnly {
+		d.synced, sync = true, FirstSync
+	}
+	if m.OnStep != nil {
+		m.OnStep(Step{Number: c.Number, Path: d.path(), Sync: sync})
+	}
+	m.Loop.After(0, p.guarded(c.attempt)) // also without a listener, which must not change the run
+}

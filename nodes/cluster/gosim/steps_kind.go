@@ -1,0 +1,123 @@
+package gosim
+
+import (
+	"bytes"
+	"regexp"
+	"strings"
+
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/abi"
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+)
+
+// A StepKind describes the steps that differ only in numbers and ids. A Trigger with the same fields matches them.
+type StepKind struct {
+	Log        string // a regular expression; if it is empty, the step is a call
+	Call, Path string
+}
+
+// WatchKinds calls f, under the rules of Await, with the kind of each log line, rename, unlink, truncate and first fsync
+// of a service. A nil f ends that.
+func (c *Cluster) WatchKinds(f func(nodes.ID, StepKind)) {
+	for _, m := range c.machines[:len(c.services)] {
+		m.watchers.kinds = f
+		m.listen()
+	}
+}
+
+// callKind returns the kind of a call that creates, replaces or removes stored data.
+func callKind(s kernel.Step) (kind StepKind, notable bool) {
+	switch abi.CallName(s.Number) {
+	case "rename", "renameat", "renameat2":
+		kind.Call = Rename
+	case "unlink", "unlinkat":
+		kind.Call = "unlink"
+	case "truncate", "ftruncate":
+		kind.Call = "truncate"
+	default:
+		if s.Sync != kernel.FirstSync {
+			return kind, false
+		}
+		kind.Call = FirstFsync
+	}
+	kind.Path = pathPattern(s.Path)
+	return kind, kind.Path != ""
+}
+
+// pathPattern returns a glob for the last two elements of a path, with a star for each word that has a digit.
+func pathPattern(file string) string {
+	elements := strings.Split(strings.TrimPrefix(file, "/"), "/")
+	rest := []byte(strings.Join(elements[max(0, len(elements)-2):], "/"))
+	var glob strings.Builder
+	for len(rest) > 0 {
+		var word []byte
+		switch word, rest = nextWord(rest, "/.-_"); {
+		case variable(word) || bytes.ContainsAny(word, `*?[\`):
+			glob.WriteByte('*')
+		default:
+			glob.Write(word)
+		}
+	}
+	return glob.String()
+}
+
+// linePattern returns a regular expression for the first words of a line's message, with a wildcard for each word that
+// has a digit. It returns "" if the line has no other words.
+func linePattern(line []byte) string {
+	const delimiters, maxWords = " \t\"=,()[]{}", 12
+	var pattern []byte
+	end, words := 0, 0 // of the pattern, up to its last constant word
+	for rest := message(line); len(rest) > 0 && words < maxWords; {
+		var word []byte
+		word, rest = nextWord(rest, delimiters)
+		isWord := strings.IndexByte(delimiters, word[0]) < 0
+		switch {
+		case isWord && !variable(word):
+			pattern = append(pattern, regexp.QuoteMeta(string(word))...)
+			end = len(pattern)
+			words++
+		case words == 0: // a timestamp, and its punctuation
+		case isWord:
+			pattern = append(pattern, `\S+`...)
+			words++
+		case word[0] == '\t':
+			pattern = append(pattern, `\t`...)
+		case len(pattern) < end+maxWords:
+			pattern = append(pattern, regexp.QuoteMeta(string(word))...)
+		default: // a ruler
+			rest = nil
+		}
+	}
+	return string(pattern[:end])
+}
+
+// message returns the quoted message of a structured log line, or else the whole line.
+func message(line []byte) []byte {
+	for _, key := range []string{`"msg":"`, `"message":"`, ` msg="`} {
+		if _, text, found := bytes.Cut(line, []byte(key)); found {
+			for i := 0; i < len(text); i++ {
+				if text[i] == '"' {
+					return text[:i]
+				} else if text[i] == '\\' {
+					i++
+				}
+			}
+		}
+	}
+	return line
+}
+
+// nextWord splits a text that is not empty after its first word. Each delimiter is a word of its own.
+func nextWord(text []byte, delimiters string) (word, rest []byte) {
+	n := bytes.IndexAny(text, delimiters)
+	if n < 0 {
+		return text, nil
+	}
+	return text[:max(n, 1)], text[max(n, 1):]
+}
+
+// variable reports whether a word is probably a number, an id or data.
+func variable(word []byte) bool {
+	const longestWord = 32
+	return len(word) > longestWord || bytes.ContainsFunc(word, func(r rune) bool { return r < ' ' || r > '~' || '0' <= r && r <= '9' })
+}
