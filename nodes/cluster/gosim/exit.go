@@ -1,6 +1,7 @@
 package gosim
 
 import (
+	"cmp"
 	"fmt"
 
 	"faultlab/nodes"
@@ -52,10 +53,9 @@ func (c *Cluster) exited(m *machine, e kernel.Exit) {
 		exit.Crashed = false
 		c.log(id, "lab: this panic is not a failure, because a fault has damaged the disk")
 	case exit.Crashed:
-		ownLimit := e.Cause == kernel.OutOfMemory && m.service.Program.Memory > 0
 		c.log(id, "lab: "+exit.Why)
 		c.errors = append(c.errors, &nodes.Broken{
-			Node: id, At: c.Now(), What: exit.Why, Stack: exit.Stack, RuntimeLimit: e.Cause != kernel.Panicked && !ownLimit,
+			Node: id, At: c.Now(), What: exit.Why, Stack: exit.Stack, RuntimeLimit: e.Cause != kernel.Panicked,
 		})
 	}
 	if c.options.Exited != nil {
@@ -71,11 +71,9 @@ func describeExit(p Program, e kernel.Exit) Exit {
 	case kernel.Panicked:
 		exit.Why = crash.message + place
 	case kernel.OutOfMemory:
-		exit.Why = fmt.Sprintf("its heap exceeded its memory limit of %d MiB%s", p.Memory>>20, place)
-		if p.Memory == 0 {
-			exit.Why = fmt.Sprintf("its heap exceeded the simulator's default limit of %d MiB%s; set mem_limit if it needs more",
-				DefaultMemory>>20, place)
-		}
+		// Unlike a cgroup, the limit counts pages that were never touched, so exceeding it does not prove a bug.
+		exit.Why = fmt.Sprintf("its heap exceeded the limit of %d MiB%s; unless that is a leak, raise mem_limit",
+			cmp.Or(p.Memory, DefaultMemory)>>20, place)
 	case kernel.RawCall:
 		exit.Why = fmt.Sprintf("it made the system call %s in assembly%s; the simulator refused the call, "+
 			"and supports only calls through the packages syscall and golang.org/x/sys/unix", e.Call, place)

@@ -51,8 +51,8 @@ func TestACrashNamesItsCauseAndPlace(t *testing.T) {
 		{"nil", 0, "panic: runtime error: invalid memory address", false},
 		{"log", 0, "panic: bad index", false},
 		{"deadlock", 0, "fatal error: all goroutines are asleep", false},
-		{"allocate", 64 << 20, "exceeded its memory limit of 64 MiB", false},
-		{"allocate", 0, "set mem_limit", true},
+		{"allocate", 64 << 20, "exceeded the limit of 64 MiB", true},
+		{"recorded", 0, "panic: recorded", false},
 		{"spin", 0, "the watchdog found it spinning", true},
 	} {
 		t.Run(test.scenario, func(t *testing.T) {
@@ -71,7 +71,7 @@ func TestACrashNamesItsCauseAndPlace(t *testing.T) {
 
 func TestARawSystemCallDoesNotReachLinux(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "escaped")
-	for call, args := range map[string][]string{"creat": {"create", path}, "socket": {"socket"}} {
+	for call, args := range map[string][]string{"creat": {"create", path}, "socket": {"socket"}, "futex": {"sleep"}} {
 		b := crashOf(t, program(t, "escape", args...))
 		if !strings.Contains(b.What, "system call "+call+" in assembly (trap_amd64.s:") || !b.Excused() {
 			t.Errorf("the error is %q, and excused is %v", b.What, b.Excused())
@@ -86,6 +86,9 @@ func TestTheAssemblyCallsOfTheStandardPackagesAreSimulated(t *testing.T) {
 	c := start(t, 1, Service{ID: "a", Program: program(t, "escape", "forwarded")})
 	c.runFor(time.Second)
 	c.expect("a", "true true")
+	if exits := c.exits["a"]; !slices.Equal(exits, []Exit{{Status: 7}}) {
+		t.Errorf("the exits are %v, want status 7", exits)
+	}
 }
 
 func TestMappedMemoryIsBounded(t *testing.T) {

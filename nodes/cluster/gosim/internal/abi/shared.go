@@ -9,6 +9,12 @@ const Magic = 0x6c616273696d0000 + Version
 // MemoryFD is the real descriptor of the shared memory. Shared is at its start, and mapped files follow.
 const MemoryFD = 3
 
+// SharedAddress is where the program maps Shared.
+const SharedAddress = 0x4f00_0000_0000
+
+// ExitMark is the second argument of the runtime's own exit_group. The seccomp filter traps any other.
+const ExitMark = 0x6c6162
+
 // Sizes of the tables in Shared.
 const (
 	MaxFiles   = 1 << 14
@@ -39,7 +45,7 @@ const (
 	CallUnwatch                  // fd
 	CallPut                      // fd, file offset or -1, start in Outbox, length: a write within Descriptor.Room
 	CallSkip                     // fd, length: a read from Inbox
-	CallPrint                    // unused, unused, start in Outbox, length: output of the runtime, such as a panic
+	CallPrint                    // 1 during a crash, unused, start in Outbox, length: output of the runtime, such as a panic
 	CallSignal                   // signal, disposition
 	CallNextSignal               // wait for a signal whose disposition is SignalNotify, and return its number
 	CallExit                     // status, reason, number of the system call for ExitRawCall

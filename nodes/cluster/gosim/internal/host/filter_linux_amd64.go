@@ -1,6 +1,8 @@
 package host
 
 import (
+	"unsafe"
+
 	"golang.org/x/sys/unix"
 
 	"faultlab/nodes/cluster/gosim/internal/abi"
@@ -27,9 +29,9 @@ func filter() []unix.SockFilter {
 
 	var body []unix.SockFilter
 	for _, number := range []uint32{
-		unix.SYS_FUTEX, unix.SYS_MADVISE, unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MINCORE,
+		unix.SYS_MADVISE, unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MINCORE,
 		unix.SYS_RT_SIGRETURN, unix.SYS_RT_SIGACTION, unix.SYS_RT_SIGPROCMASK, unix.SYS_SIGALTSTACK,
-		unix.SYS_SCHED_YIELD, unix.SYS_NANOSLEEP, unix.SYS_RESTART_SYSCALL, unix.SYS_EXIT_GROUP,
+		unix.SYS_SCHED_YIELD,
 	} {
 		body = append(body, unless(unix.BPF_JEQ, number, 1), allow)
 	}
@@ -38,6 +40,9 @@ func filter() []unix.SockFilter {
 		test             uint16
 		value            uint32
 	}{
+		// A process that slept anywhere else would use no CPU time, so the watchdog would never stop it.
+		{unix.SYS_FUTEX, 0, unix.BPF_JEQ, uint32(abi.SharedAddress%(1<<32) + unsafe.Offsetof(abi.Shared{}.Turn))},
+		{unix.SYS_EXIT_GROUP, 1, unix.BPF_JEQ, abi.ExitMark},
 		{unix.SYS_MMAP, 3, unix.BPF_JSET, unix.MAP_ANONYMOUS},
 		{unix.SYS_MMAP, 4, unix.BPF_JEQ, abi.MemoryFD},
 		{unix.SYS_WRITE, 0, unix.BPF_JEQ, 2}, // a file in memory

@@ -57,6 +57,9 @@ type Exit struct {
 // ParentPID is the parent of all processes. They are not init, so they do not ignore unhandled signals.
 const ParentPID = 1
 
+// execTime is the longest that a program takes to start.
+const execTime = time.Millisecond
+
 // crashOutputMax is the number of bytes of Exit.Output.
 const crashOutputMax = 256 << 10
 
@@ -76,7 +79,7 @@ type Process struct {
 	stdin   *pipe
 	blocked []*Call
 	signals signals
-	printed []byte // by the runtime, since the last other call
+	printed []byte // the latest output of the runtime
 
 	paused bool
 	held   []func() // events that came during the pause
@@ -98,6 +101,8 @@ func (m *Machine) Start(program Program) (*Process, error) {
 				binary.LittleEndian.PutUint64(shared.Seed[i:], m.Rand.Uint64()|1)
 			}
 			p.publishSettings(shared)
+			// Programs derive seeds and ids from the clock, so those that start together must not read the same time.
+			shared.Now += m.Rand.Int64N(int64(execTime))
 		},
 	})
 	if err != nil {
@@ -195,8 +200,12 @@ func (p *Process) end(e Exit) {
 	p.Program.Exited(e)
 }
 
-// print handles abi.CallPrint.
-func (p *Process) print(data []byte) {
+// print handles abi.CallPrint. The runtime prints the message of a fatal error just before it starts to crash.
+func (p *Process) print(data []byte, crashing bool) {
+	const recent = 4 << 10
+	if !crashing && len(p.printed) > 2*recent {
+		p.printed = slices.Delete(p.printed, 0, len(p.printed)-recent)
+	}
 	p.printed = append(p.printed, data[:min(len(data), crashOutputMax-len(p.printed))]...)
 	p.Program.Stderr(data)
 }

@@ -70,9 +70,6 @@ func (p *Process) executeNext() {
 	t.next++
 	last := t.next == t.count
 	m.digest.add(uint64(r.At) ^ r.Number<<48)
-	if r.Number != abi.CallPrint && r.Number != abi.CallExit && r.Number != abi.CallWait {
-		p.printed = p.printed[:0]
-	}
 	switch fd := int(int32(r.Args[0])); r.Number {
 	case abi.CallWait:
 		p.wait(time.Duration(r.Args[0]))
@@ -81,7 +78,7 @@ func (p *Process) executeNext() {
 	case abi.CallSkip:
 		p.skip(fd, int(r.Args[1]))
 	case abi.CallPrint:
-		p.print(p.posted(r))
+		p.print(p.posted(r), r.Args[0] != 0)
 	case abi.CallUnwatch:
 		if d := p.descriptor(fd); d != nil {
 			d.watched = false

@@ -50,7 +50,7 @@ func prologues() []prologue {
 		{"internal/coverage/cfile/hooks.go", "InitHook", "return"}, // lab reads the counters from memory
 
 		// System calls.
-		{"runtime/time_nofake.go", "write", "if fd == 2 && lab.address != 0 && !lab.direct { return labPrint(p, n) }"},
+		{"runtime/time_nofake.go", "write", "if lab.address != 0 && !lab.direct { return labPrint(fd, p, n) }"},
 		{"runtime/os_linux.go", "fcntl", "if lab.started { return labFcntl(fd, cmd, arg) }"},
 		{"runtime/os_linux.go", "syscall_runtime_doAllThreadsSyscall",
 			"return syscall_labSyscall(false, trap, a1, a2, a3, a4, a5, a6)"},
@@ -86,6 +86,8 @@ func replacements() []replacement {
 			"\tvalgrindStackID uintptr; labResult, labWake int64; labPinned bool\n"},
 		{"runtime/stubs2.go", "func exit(", "func labUnusedExit("},
 		{"runtime/sys_linux_amd64.s", "TEXT runtime·exit(", "TEXT runtime·labUnusedExit("},
+		{"runtime/stubs2.go", "func usleep(", "func labUnusedSleep("},
+		{"runtime/sys_linux_amd64.s", "TEXT runtime·usleep(", "TEXT runtime·labUnusedSleep("},
 		{"runtime/cputicks.go", "func cputicks(", "func labUnusedTicks("},
 		{"runtime/asm_amd64.s", "TEXT runtime·cputicks(", "TEXT runtime·labUnusedTicks("},
 	}

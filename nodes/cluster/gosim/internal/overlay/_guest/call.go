@@ -239,13 +239,17 @@ func labObey(shared *linux.Shared) {
 	lab.now = now
 }
 
-// labPrint sends output of the runtime to the simulated standard error.
+// labPrint sends output of the runtime to the simulated standard error, or to the file of debug.SetCrashOutput.
 //
 //go:nosplit
-func labPrint(p unsafe.Pointer, n int32) int32 {
+func labPrint(fd uintptr, p unsafe.Pointer, n int32) int32 {
 	address, length := uintptr(p), min(uintptr(n), linux.OutboxSize/2)
+	if fd != 2 {
+		return int32(labSyscall(false, labWrite, fd, address, length, 0, 0, 0))
+	}
 	systemstack(func() {
-		labRecord(linux.CallPrint, length).Args = [6]uint64{2: uint64(lab.outbox), 3: uint64(length)}
+		crashing := uint64(min(getg().m.dying, 1))
+		labRecord(linux.CallPrint, length).Args = [6]uint64{crashing, 0, uint64(lab.outbox), uint64(length)}
 		labAppend(address, length)
 	})
 	return int32(length)

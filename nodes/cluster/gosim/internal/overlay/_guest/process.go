@@ -10,12 +10,12 @@ import (
 
 // labAttach maps the shared memory. It is the first thing that the runtime does.
 func labAttach() {
-	const readWrite, mapShared, address = 3, 1, 0x4f00_0000_0000
+	const readWrite, mapShared, mapFixed = 3, 1, 0x10
 	var magic uint64
 	linux.Syscall6(labPread, linux.MemoryFD, uintptr(noescape(unsafe.Pointer(&magic))), 8, 0, 0, 0)
 	if magic == linux.Magic {
 		size := unsafe.Sizeof(linux.Shared{})
-		mapped, _, errno := linux.Syscall6(labMmap, address, size, readWrite, mapShared, linux.MemoryFD, 0)
+		mapped, _, errno := linux.Syscall6(labMmap, linux.SharedAddress, size, readWrite, mapShared|mapFixed, linux.MemoryFD, 0)
 		if errno == 0 {
 			lab.address = mapped
 			labStartTurn(labShared())
@@ -62,6 +62,9 @@ func labSignal(signal uint32, info *siginfo, context unsafe.Pointer) bool {
 		lab.direct = true
 	case _SIGSYS:
 		number := uintptr(c.rax())
+		if number == labExitGroup {
+			exit(int32(c.rdi()))
+		}
 		if !labForwards(number) {
 			lab.exit, lab.rawCall = linux.ExitRawCall, number
 			return false
@@ -95,7 +98,7 @@ func exit(code int32) {
 		}
 		labSyscall(false, linux.CallExit, uintptr(code), lab.exit, lab.rawCall, 0, 0, 0)
 	}
-	linux.Syscall6(labExitGroup, uintptr(code), 0, 0, 0, 0, 0)
+	linux.Syscall6(labExitGroup, uintptr(code), linux.ExitMark, 0, 0, 0, 0)
 }
 
 const labDefault, labNotify, labIgnore = linux.SignalDefault, linux.SignalNotify, linux.SignalIgnore

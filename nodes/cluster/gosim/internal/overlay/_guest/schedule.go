@@ -26,6 +26,11 @@ func time_now() (sec int64, nsec int32, mono int64) {
 //go:nosplit
 func cputicks() int64 { return labNow() }
 
+// usleep is how the runtime waits for its other threads.
+//
+//go:nosplit
+func usleep(microseconds uint32) { lab.now += 1000 * int64(microseconds) }
+
 // labRequestPreemption makes the running goroutine yield at its next function call if the turn is over.
 //
 //go:nosplit

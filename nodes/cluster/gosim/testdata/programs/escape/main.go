@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"runtime/debug"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -33,6 +34,12 @@ func main() {
 		var now syscall.Timeval
 		syscall.Gettimeofday(&now)
 		fmt.Println(int(trap(syscall.SYS_GETPID, 0, 0, 0)) == os.Getpid(), now.Sec == time.Now().Unix())
+		trap(syscall.SYS_EXIT_GROUP, 7, 0, 0)
+	case "sleep":
+		trap(syscall.SYS_FUTEX, uintptr(unsafe.Pointer(new(int32))), 0, 0)
+	case "recorded":
+		debug.SetCrashOutput(os.Stdout, debug.CrashOptions{})
+		panic("recorded") // recorded
 	case "spin":
 		var done atomic.Bool
 		for !done.Load() { // spin
