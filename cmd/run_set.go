@@ -151,6 +151,9 @@ func (s store) saveSet(set *labs.Set) (string, error) {
 	if err := os.WriteFile(filepath.Join(tmp, summaryFile), text, 0o666); err != nil {
 		return fail(err)
 	}
+	if err := set.SaveCoverage(tmp); err != nil {
+		return fail(err)
+	}
 	if err := os.Chmod(tmp, 0o755); err != nil {
 		return fail(err)
 	}

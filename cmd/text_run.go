@@ -61,6 +61,9 @@ func (p *printer) ending(r shown) {
 		p.clientErrors(run, r.verbose)
 		p.warnings(run.History, r.verbose)
 	}
+	if run.Coverage != nil {
+		p.text("code coverage: " + run.Coverage.Count().String())
+	}
 	p.unsupported(unsupportedOf(run.History), r.verbose)
 	p.remarks(r)
 	p.verdict(run.Verdict, verdictReason(run))

@@ -32,6 +32,9 @@ func textSet(w io.Writer, s screen, r shownSet) error {
 	p.results(countedRows(set.Guarantees, len(set.Runs)), r.verbose, false)
 	p.line("")
 	p.impactSum(set.Sum)
+	if set.Coverage != nil {
+		p.text("code coverage: " + set.Coverage.String())
+	}
 	if r.verbose {
 		p.eachRun(set)
 	} else {

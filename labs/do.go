@@ -428,7 +428,11 @@ func (e *engine) close() error {
 	}
 	e.closeJob()
 	e.closed, e.run.Cluster = true, e.cluster
-	return e.cluster.Close()
+	err := e.cluster.Close()
+	if c, ok := e.cluster.(instrumented); ok {
+		e.run.Coverage = c.Coverage()
+	}
+	return err
 }
 
 // Event, Reached and Log make the engine the observer of its cluster.

@@ -213,6 +213,9 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 			return err
 		}
 	}
+	if err := saveCoverage(dir, run.Coverage, !o.OmitDisks); err != nil { // a profile may be as large as the disks
+		return err
+	}
 	if run.Output != nil {
 		if err := os.WriteFile(filepath.Join(dir, JobFile), run.Output, 0o666); err != nil {
 			return err

@@ -7,6 +7,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/nemesis"
 	"faultlab/nodes"
+	"faultlab/nodes/coverage"
 )
 
 // Options are one run's arguments. Zero values mean the lab's defaults.
@@ -94,6 +95,8 @@ type Run struct {
 	Impact   *Impact         // from Lab.Impact; nil if the lab has none or the run was not judged
 	trail    trail           // of the probes that it reached
 	Cluster  Cluster         // closed; a runtime may still be able to save its disks; nil in a run that was loaded
+
+	Coverage *coverage.Profile // nil unless the nodes have coverage counters; nil in a run that was loaded
 
 	Description json.RawMessage // see Lab.Description
 

@@ -4,10 +4,12 @@ import (
 	"context"
 	"slices"
 	"sync"
+
+	"faultlab/nodes/coverage"
 )
 
 // A scout finds out what the runs of a set reach, and has some of the later ones vary the faults of those that reached
-// something for the first time: a probe, or a probe right after another.
+// something for the first time: a probe, a probe right after another, or a block of instrumented code.
 //
 // What a run may know of the others is given by its place in the set: all runs but those of its own block and of the one
 // before. So a set is the same however many runs are under way at a time, and none has to wait for long.
@@ -23,6 +25,7 @@ type scout struct {
 	// Of those whose turn it is to be begun, one after another.
 	absorbed int
 	met      map[[2]string]bool
+	blocks   coverage.Reached
 	parents  []int
 }
 
@@ -35,8 +38,9 @@ const (
 
 // A scouted is what a scout knows of a run.
 type scouted struct {
-	trail trail
-	vary  []uint64
+	trail  trail
+	blocks coverage.Reached
+	vary   []uint64
 }
 
 // A trail is which probe was reached right after which other; alone, after "".
@@ -59,12 +63,14 @@ func (t *trail) add(probe string) {
 
 // scouts says that the later runs of a set may vary the faults of earlier ones: where all that is drawn is the lab's to say,
 // and a run can be done again.
-func (o Options) scouts() bool {
-	return !o.Real && o.Plan == nil && len(o.Vary) == 0 && (len(o.Nemesis) == 0 || slices.Equal(o.Nemesis, []string{"all"}))
+func (o Options) scouts(lab Lab) bool {
+	all := len(o.Nemesis) == 0 || slices.Equal(o.Nemesis, []string{"all"})
+	explored := lab.Description != nil && slices.Equal(o.Nemesis, []string{stepped})
+	return !o.Real && o.Plan == nil && len(o.Vary) == 0 && (all || explored)
 }
 
 func newScout(first uint64) *scout {
-	return &scout{first: first, reached: map[string]bool{}, met: map[[2]string]bool{}}
+	return &scout{first: first, reached: map[string]bool{}, met: map[[2]string]bool{}, blocks: coverage.Reached{}}
 }
 
 // begin records the next run and its Options.Vary, before the run starts.
@@ -111,7 +117,8 @@ func (s *scout) vary(ctx context.Context, i int) []uint64 {
 
 // absorb learns from the next run what it was the first to reach.
 func (s *scout) absorb() {
-	run, news := &s.runs[s.absorbed], false
+	run := &s.runs[s.absorbed]
+	news := s.blocks.Add(run.blocks)
 	for pair := range run.trail.pairs {
 		news = news || !s.met[pair]
 		s.met[pair] = true
@@ -119,7 +126,7 @@ func (s *scout) absorb() {
 	if news && len(run.vary) < lineMax {
 		s.parents = append(s.parents, s.absorbed)
 	}
-	run.trail = trail{}
+	run.trail, run.blocks = trail{}, nil
 	s.absorbed++
 }
 
@@ -128,7 +135,9 @@ func (s *scout) learn(i int, run *Run) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if run != nil {
-		s.runs[i].trail = run.trail
+		if s.runs[i].trail = run.trail; run.Coverage != nil {
+			s.runs[i].blocks = run.Coverage.Reached
+		}
 	}
 	block := i / scoutBlock
 	if s.over[block]++; s.over[block] == scoutBlock {

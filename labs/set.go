@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/nodes/coverage"
 )
 
 // A Set is what many runs of one lab came to, seed after seed, in the shape of summary.json.
@@ -38,9 +39,12 @@ type Set struct {
 	Struck     []string        `json:"struck,omitempty"`    // faults that took effect, by kind and form
 	Sum        *Sum            `json:"sum,omitempty"`       // by which it is added to others
 
+	Coverage *coverage.Count `json:"coverage,omitempty"` // of all runs together; see Run.Coverage
+
 	Description json.RawMessage `json:"description,omitempty"` // see Lab.Description
 
-	optional map[string]bool // ids of the checks that the set may leave unjudged
+	profile  *coverage.Profile // that Coverage counts
+	optional map[string]bool   // ids of the checks that the set may leave unjudged
 }
 
 // A Count says how often a guarantee got each verdict.
@@ -139,6 +143,7 @@ type (
 		i       int
 		line    Line
 		reached map[string]int
+		covered *coverage.Profile
 		err     error
 	}
 )
@@ -189,6 +194,7 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 				}
 				set.Runs = append(set.Runs, next.line)
 				r.scout.reach(next.reached)
+				set.cover(next.covered)
 				if done != nil {
 					done(next.line)
 				}
@@ -211,6 +217,9 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 		lab.Faults = nil
 	}
 	set.judge(guarantees, lab.Faults, stopped)
+	if set.profile != nil {
+		set.Coverage = new(set.profile.Count())
+	}
 	if !o.foreign() {
 		set.Reached, set.Unreached = r.scout.ever(lab.System.Probes)
 		for _, probe := range set.Reached {
@@ -268,7 +277,7 @@ func (r *runner) start(ctx, begin context.Context) <-chan outcome {
 		}
 		for open && (r.count == 0 || started < r.count) {
 			vary := r.o.Vary
-			if r.o.scouts() {
+			if r.o.scouts(r.lab) {
 				vary = r.scout.vary(ctx, started)
 			}
 			send(vary, false)
@@ -322,7 +331,7 @@ func (r *runner) do(ctx context.Context, j job) outcome {
 	run, err := doKept(ctx, r.lab, o, j.planned, keep, &out.line)
 	r.scout.learn(j.i, run)
 	if out.err = err; err == nil {
-		out.reached = run.Reached
+		out.reached, out.covered = run.Reached, run.Coverage
 	}
 	return out
 }

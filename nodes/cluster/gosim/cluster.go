@@ -29,6 +29,7 @@ type Cluster struct {
 
 	setups   []Service // as Start received them
 	recorder *recorder
+	covered  covered
 }
 
 // idle is the node of package sim that stands for a machine.

@@ -59,6 +59,7 @@ func (c *Cluster) addServices(services []Service) error {
 			return fmt.Errorf("service %s: %w", member.ID, err)
 		}
 		c.services[member.ID] = m
+		m.OnExit(c.covered.read)
 	}
 	return nil
 }
