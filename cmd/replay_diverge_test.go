@@ -1,0 +1,19 @@
+package cmd
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestLongLinesAreShortenedAroundTheirDifference(t *testing.T) {
+	common := "12.345678 n1 | " + strings.Repeat("same ", 40)
+	saved, replay := contrast(common+"term=4"+strings.Repeat(" rest", 40), common+"term=5", 60)
+	for line, want := range map[string]string{saved: "term=4", replay: "term=5"} {
+		if !strings.HasPrefix(line, "12.345678 n1") || !strings.Contains(line, want) || len(line) > 60 {
+			t.Errorf("%q lacks its start or %q, or is too long", line, want)
+		}
+	}
+	if saved, replay := contrast("a", "", 60); saved != "a" || !strings.Contains(replay, "ended") {
+		t.Errorf("a missing line gives %q and %q", saved, replay)
+	}
+}
