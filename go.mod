@@ -48,6 +48,7 @@ require (
 	go.yaml.in/yaml/v3 v3.0.6 // plans: its nodes know their line and column, so a mistake is told with its place
 	go.yaml.in/yaml/v4 v4.0.0-rc.4 // the parser of compose-go, used directly to find the line of an error
 	golang.org/x/mod v0.42.0 // sumdb/tlog, the Merkle tree of the ledger's nodes; it also checks checker/merkle in tests
+	golang.org/x/net v0.62.0 // dns/dnsmessage, the wire format of the simulator's DNS server
 	golang.org/x/sys v0.50.0 // TCP_USER_TIMEOUT, the lock on a data folder, whether a process still lives
 	golang.org/x/term v0.48.0 // whether output is a terminal, and how wide
 	golang.org/x/text v0.44.0 // histories in UTF-16, as PowerShell writes them
@@ -141,7 +142,6 @@ require (
 	go.uber.org/zap v1.27.0 // indirect
 	golang.org/x/crypto v0.59.0 // indirect
 	golang.org/x/exp/typeparams v0.0.0-20231108232855-2478ac86f678 // indirect
-	golang.org/x/net v0.62.0 // indirect
 	golang.org/x/oauth2 v0.36.0 // indirect
 	golang.org/x/sync v0.25.0 // indirect
 	golang.org/x/time v0.16.0 // indirect

@@ -34,6 +34,8 @@ type Service struct {
 	Address  netip.Addr // the zero value lets the cluster choose
 	Program  Program
 	Mounts   []Mount
+
+	ExtraHosts map[string]netip.Addr // further lines of the machine's /etc/hosts
 }
 
 // A Mount is a file or directory that exists on a machine before its program starts.

@@ -1,9 +1,12 @@
 package gosim
 
 import (
+	"maps"
 	"net/netip"
+	"slices"
 
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/kernel"
 	"faultlab/nodes/cluster/gosim/internal/sockets"
 )
 
@@ -29,10 +32,27 @@ func (c *Cluster) newNetwork(services []Service) network {
 
 func (n *packetNetwork) attach(m *machine) link {
 	n.members[m.Address] = m.member
-	return hostLink{n.Attach(m.Machine, m.generator("network"))}
+	type socketFiles interface {
+		bindSocket(c *kernel.Call, path string, socket any) error
+		findSocket(c *kernel.Call, path string) (any, error)
+	}
+	paths := sockets.Paths{ // the machine has no disk yet
+		Bind: func(c *kernel.Call, path string, socket any) error {
+			return m.disk.(socketFiles).bindSocket(c, path, socket)
+		},
+		Find: func(c *kernel.Call, path string) (any, error) { return m.disk.(socketFiles).findSocket(c, path) },
+	}
+	l := hostLink{Host: n.Attach(m.Machine, m.generator("network"), paths)}
+	for _, name := range slices.Sorted(maps.Keys(m.service.ExtraHosts)) {
+		l.extraHosts = append(l.extraHosts, sockets.Name{Name: name, Address: m.service.ExtraHosts[name]})
+	}
+	return l
 }
 
-type hostLink struct{ *sockets.Host }
+type hostLink struct {
+	*sockets.Host
+	extraHosts []sockets.Name
+}
 
 func (l hostLink) powerOff()           { l.PowerOff() }
 func (l hostLink) powerOn()            { l.PowerOn() }
@@ -40,7 +60,7 @@ func (l hostLink) listening() []uint16 { return l.Listening() }
 
 func (l hostLink) files() []Mount {
 	return []Mount{
-		{Target: "/etc/hosts", Content: l.HostsFile()},
+		{Target: "/etc/hosts", Content: l.HostsFile(l.extraHosts)},
 		{Target: "/etc/resolv.conf", Content: sockets.ResolverFile()},
 	}
 }

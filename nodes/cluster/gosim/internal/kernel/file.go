@@ -1,6 +1,9 @@
 package kernel
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // A File is what a descriptor refers to. It may also implement the other interfaces of this file.
 type File interface {
@@ -23,6 +26,11 @@ type Pollable interface {
 	Ready() Events
 	// Queue is notified with the events that have just occurred, as for edge-triggered epoll.
 	Queue() *Queue
+}
+
+// A Timed file is a Pollable on which a blocking read or write fails with EAGAIN after a timeout. 0 means no timeout.
+type Timed interface {
+	Timeouts() (read, write time.Duration)
 }
 
 // A Buffered file lets the program write without waiting for a result. The promise of Room holds until the program's next

@@ -1,6 +1,9 @@
 package kernel
 
-import "syscall"
+import (
+	"syscall"
+	"time"
+)
 
 // TransferMax is the most that one read or write transfers. Linux may also transfer less than a program asks for.
 const TransferMax = 64 << 20
@@ -71,8 +74,8 @@ func read(c *Call, buffers []Buffer) (int64, error) {
 	}
 	data := c.Scratch(buffers)
 	n, err := reader.Read(c, data)
-	if f, ok := file.File.(Pollable); ok && err == syscall.EAGAIN && !file.Nonblocking() {
-		return 0, c.Block(NoTimeout, f.Queue())
+	if timeout, _ := timeouts(file); err == syscall.EAGAIN {
+		return 0, c.Wait(file, timeout, err)
 	}
 	if err == nil {
 		c.Scatter(buffers, data[:n])
@@ -98,12 +101,31 @@ func write(c *Call, buffers []Buffer) (int64, error) {
 	case syscall.EPIPE:
 		c.Process.Raise(sigPipe)
 	}
-	f, pollable := file.File.(Pollable)
-	if unfinished := err == syscall.EAGAIN || err == nil && c.written < len(data); unfinished && pollable && !file.Nonblocking() {
-		return 0, c.Block(NoTimeout, f.Queue())
+	if _, timeout := timeouts(file); err == syscall.EAGAIN || err == nil && c.written < len(data) {
+		err = c.Wait(file, timeout, err)
 	}
 	if c.written > 0 && err != errBlocked {
 		err = nil
 	}
 	return int64(c.written), err
+}
+
+func timeouts(file *Description) (read, write time.Duration) {
+	if f, ok := file.File.(Timed); ok {
+		return f.Timeouts()
+	}
+	return 0, 0
+}
+
+// Wait blocks the call until a file changes. It returns err instead if the file is not Pollable, if it is in non-blocking
+// mode, or if the call has lasted for the timeout. A timeout of 0 never expires.
+func (c *Call) Wait(file *Description, timeout time.Duration, err error) error {
+	switch f, pollable := file.File.(Pollable); {
+	case !pollable || file.Nonblocking():
+	case timeout == 0:
+		return c.Block(NoTimeout, f.Queue())
+	case c.Elapsed() < timeout:
+		return c.Block(timeout-c.Elapsed(), f.Queue())
+	}
+	return err
 }

@@ -3,8 +3,6 @@
 package sockets
 
 import (
-	"time"
-
 	"golang.org/x/sys/unix"
 
 	"faultlab/nodes/cluster/gosim/internal/kernel"
@@ -19,8 +17,8 @@ const (
 // A call is a system call whose first argument is a socket.
 type call struct {
 	*kernel.Call
-	socket      socket
-	nonblocking bool
+	socket socket
+	file   *kernel.Description
 }
 
 // handle sets the handler of a call on a socket.
@@ -32,9 +30,9 @@ func (h *Host) handle(number int, handler func(call) (int64, error)) {
 		}
 		switch f := d.File.(type) {
 		case file:
-			return handler(call{c, f.socket, d.Nonblocking()})
+			return handler(call{c, f.socket, d})
 		case bufferedFile:
-			return handler(call{c, f.socket, d.Nonblocking()})
+			return handler(call{c, f.socket, d})
 		}
 		return 0, unix.ENOTSOCK
 	})
@@ -48,6 +46,7 @@ func (h *Host) handleSockets() {
 		}
 		return open(c, s, c.Int(1)&openFlags)
 	})
+	h.machine.Handle(unix.SYS_SOCKETPAIR, h.socketpair)
 	h.handle(unix.SYS_BIND, func(c call) (int64, error) {
 		address, err := c.loadAddress(c.Args[1], c.Int(2))
 		if err != nil {
@@ -91,12 +90,30 @@ func (h *Host) newSocket(c *kernel.Call) (socket, error) {
 		switch {
 		case kind == unix.SOCK_STREAM && (protocol == 0 || protocol == unix.IPPROTO_TCP):
 			return h.newTCPSocket(family), nil
+		case kind == unix.SOCK_DGRAM && (protocol == 0 || protocol == unix.IPPROTO_UDP):
+			return h.newUDPSocket(family), nil
 		case kind == unix.SOCK_RAW, kind == unix.SOCK_DGRAM && protocol == unix.IPPROTO_ICMP:
 			return nil, c.Unsupported(unix.EPERM, "raw and ICMP sockets")
 		case kind == unix.SOCK_STREAM, kind == unix.SOCK_DGRAM:
 			return nil, unix.EPROTONOSUPPORT // Go tries Multipath TCP first, which many kernels lack
 		}
 		return nil, unix.ESOCKTNOSUPPORT
+	case unix.AF_UNIX:
+		switch {
+		case protocol != 0 && protocol != unix.AF_UNIX:
+			return nil, unix.EPROTONOSUPPORT
+		case kind == unix.SOCK_STREAM, kind == unix.SOCK_DGRAM, kind == unix.SOCK_SEQPACKET:
+			return h.newUnixSocket(kind).asSocket(), nil
+		}
+		return nil, unix.ESOCKTNOSUPPORT
+	case unix.AF_NETLINK:
+		switch {
+		case kind != unix.SOCK_RAW && kind != unix.SOCK_DGRAM:
+			return nil, unix.ESOCKTNOSUPPORT
+		case protocol == unix.NETLINK_ROUTE:
+			return &netlinkSocket{common: h.newCommon(family, kind, protocol)}, nil
+		}
+		return nil, c.Unsupported(unix.EPROTONOSUPPORT, "netlink protocols other than NETLINK_ROUTE")
 	}
 	if family <= unix.AF_UNSPEC || family >= unix.AF_MAX {
 		return nil, unix.EAFNOSUPPORT
@@ -114,7 +131,7 @@ func connect(c call) (int64, error) {
 		if c.State == nil {
 			c.State = err // a timeout returns the result of the first attempt
 		}
-		return 0, c.wait(c.socket.base().options.sendTimeout, c.State.(error))
+		return 0, c.Wait(c.file, c.socket.base().options.sendTimeout, c.State.(error))
 	}
 	return 0, err
 }
@@ -125,7 +142,7 @@ func accept(c call, flags int) (int64, error) {
 	}
 	s, peer, err := c.socket.accept()
 	if err == unix.EAGAIN {
-		return 0, c.wait(c.socket.base().options.receiveTimeout, err)
+		return 0, c.Wait(c.file, c.socket.base().options.receiveTimeout, err)
 	} else if err != nil {
 		return 0, err
 	}
@@ -134,22 +151,6 @@ func accept(c call, flags int) (int64, error) {
 		err = c.storeAddress(c.Args[1], c.Args[2], peer)
 	}
 	return fd, err
-}
-
-// mayWait reports whether the call may block. A timeout of 0 never expires.
-func (c call) mayWait(timeout time.Duration) bool {
-	return !c.nonblocking && (timeout == 0 || c.Elapsed() < timeout)
-}
-
-// wait blocks the call until the socket changes. It returns err if the call may not block.
-func (c call) wait(timeout time.Duration, err error) error {
-	switch {
-	case !c.mayWait(timeout):
-		return err
-	case timeout == 0:
-		return c.Block(kernel.NoTimeout, c.socket.Queue())
-	}
-	return c.Block(timeout-c.Elapsed(), c.socket.Queue())
 }
 
 func (c call) loadAddress(pointer uint64, length int) ([]byte, error) {

@@ -19,6 +19,7 @@ type inetSocket struct {
 	local, remote netip.AddrPort // remote is the zero value unless the socket is connected
 	bound         netip.AddrPort // the argument of bind, to which a disconnected socket returns
 	slot          int            // 1 + the index in the port table, or 0 if the socket holds no port
+	udp           *udpSocket     // of which this is a part, or nil
 	sharesPort    bool           // connect chose the port, and may choose it again for another destination
 }
 

@@ -45,12 +45,15 @@ func (h *Host) handleMessages() {
 	h.handle(unix.SYS_RECVMSG, func(c call) (int64, error) { return c.receiveMessage(c.Args[1], c.Int(2)) })
 	h.handle(unix.SYS_SENDMMSG, func(c call) (int64, error) { return c.batch(c.sendMessage) })
 	h.handle(unix.SYS_RECVMMSG, func(c call) (int64, error) {
-		if !c.nonblocking && c.Int(3)&(unix.MSG_DONTWAIT|unix.MSG_WAITFORONE) == 0 && c.Int(2) > 1 {
+		if c.blocking(c.Int(3)) && c.Int(3)&unix.MSG_WAITFORONE == 0 && c.Int(2) > 1 {
 			return 0, c.Unsupported(unix.EINVAL, "blocking recvmmsg without MSG_WAITFORONE")
 		}
 		return c.batch(c.receiveMessage)
 	})
 }
+
+// blocking reports whether a call with these flags may wait.
+func (c call) blocking(flags int) bool { return !c.file.Nonblocking() && flags&unix.MSG_DONTWAIT == 0 }
 
 // batch transfers the messages of sendmmsg or recvmmsg. Only the first one may block.
 func (c call) batch(transfer func(pointer uint64, flags int) (int64, error)) (done int64, err error) {
@@ -110,10 +113,14 @@ func (c call) send(head header, buffers []kernel.Buffer, flags int) (_ int64, er
 	m.data = m.data[min(sent, len(m.data)):]
 	n, err := c.socket.send(c.Call, m)
 	sent += n
-	c.nonblocking = c.nonblocking || flags&unix.MSG_DONTWAIT != 0
-	if unfinished := err == unix.EAGAIN || err == nil && n < len(m.data); unfinished && c.mayWait(s.options.sendTimeout) {
-		c.State = sent
-		return 0, c.wait(s.options.sendTimeout, nil)
+	if c.blocking(flags) && (err == unix.EAGAIN || err == nil && n < len(m.data)) {
+		if blocked := c.Wait(c.file, s.options.sendTimeout, nil); blocked != nil {
+			c.State = sent
+			return 0, blocked
+		}
+	}
+	if err == unix.EPIPE && s.kind == unix.SOCK_STREAM && flags&unix.MSG_NOSIGNAL == 0 {
+		c.Process.Raise(int(unix.SIGPIPE))
 	}
 	if sent > 0 {
 		err = nil
@@ -149,7 +156,6 @@ func (c call) receiveMessage(pointer uint64, flags int) (int64, error) {
 // receive receives one message into buffers, and returns the result of the call.
 func (c call) receive(buffers []kernel.Buffer, flags int) (int64, message, error) {
 	s, limit := c.socket.base(), capacity(buffers)
-	c.nonblocking = c.nonblocking || flags&unix.MSG_DONTWAIT != 0
 	switch {
 	case flags&unix.MSG_ERRQUEUE != 0:
 		return 0, message{}, unix.EAGAIN
@@ -166,11 +172,16 @@ func (c call) receive(buffers []kernel.Buffer, flags int) (int64, message, error
 	}
 	n := before + len(m.data)
 	wantsAll := flags&(unix.MSG_WAITALL|unix.MSG_PEEK) == unix.MSG_WAITALL && s.kind == unix.SOCK_STREAM
-	unfinished := err == unix.EAGAIN || wantsAll && n < limit && err == nil && !s.readShut
+	unfinished := c.blocking(flags) && (err == unix.EAGAIN || wantsAll && n < limit && err == nil)
+	if unfinished && s.readShut {
+		err = nil
+	} else if unfinished {
+		if blocked := c.Wait(c.file, s.options.receiveTimeout, nil); blocked != nil {
+			c.State = n
+			return 0, m, blocked
+		}
+	}
 	switch {
-	case unfinished && c.mayWait(s.options.receiveTimeout):
-		c.State = n
-		return 0, m, c.wait(s.options.receiveTimeout, nil)
 	case err != nil && n == 0:
 		return 0, m, err
 	case flags&unix.MSG_TRUNC == 0:

@@ -25,15 +25,19 @@ func ResolverFile() []byte {
 	return fmt.Appendf(nil, "nameserver %s\noptions ndots:0\n", resolverAddress().Addr())
 }
 
-// HostsFile returns the contents of /etc/hosts. It has every name with a single address, because a DNS query costs about
-// 20 system calls.
-func (h *Host) HostsFile() []byte {
-	own := Name{h.machine.Hostname, h.machine.Address}
-	text := fmt.Appendf(nil, "127.0.0.1\tlocalhost\n::1\tip6-localhost ip6-loopback\n%s\t%s\n", own.Address, own.Name)
+// HostsFile returns the contents of /etc/hosts, in which the extra names override those of the network. It also has every
+// name with a single address, because a DNS query costs about 20 system calls.
+func (h *Host) HostsFile(extra []Name) []byte {
+	names := append(slices.Clip(extra), Name{h.machine.Hostname, h.machine.Address})
 	for _, name := range h.network.names {
-		if !strings.EqualFold(name.Name, own.Name) && len(h.network.lookup(name.Name)) == 1 {
-			text = fmt.Appendf(text, "%s\t%s\n", name.Address, name.Name)
+		listed := slices.ContainsFunc(names, func(other Name) bool { return strings.EqualFold(other.Name, name.Name) })
+		if !listed && len(h.network.lookup(name.Name)) == 1 {
+			names = append(names, name)
 		}
+	}
+	text := []byte("127.0.0.1\tlocalhost\n::1\tip6-localhost ip6-loopback\n")
+	for _, name := range names {
+		text = fmt.Appendf(text, "%s\t%s\n", name.Address, name.Name)
 	}
 	return text
 }

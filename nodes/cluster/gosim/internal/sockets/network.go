@@ -34,6 +34,7 @@ func NewNetwork(names []Name, route func(from, to netip.Addr) Route) *Network {
 
 // A Host is the network stack of one machine.
 type Host struct {
+	paths   Paths
 	network *Network
 	machine *kernel.Machine
 	rand    *rand.Rand
@@ -44,17 +45,21 @@ type Host struct {
 	tcpPorts, udpPorts portTable
 	listeners          []*tcpSocket
 	connections        map[flow]*tcpSocket
+	resolver           *tcpSocket
+	abstractNames      map[abstractName]*unixSocket
 }
 
 // A flow identifies a TCP connection on a host.
 type flow struct{ local, remote netip.AddrPort }
 
 // Attach connects a machine to the network, and adds the system calls on sockets to it.
-func (n *Network) Attach(m *kernel.Machine, random *rand.Rand) *Host {
+func (n *Network) Attach(m *kernel.Machine, random *rand.Rand, paths Paths) *Host {
 	h := &Host{
 		network: n, machine: m, rand: random, routes: map[*Host]Route{},
 		tcpPorts: portTable{}, udpPorts: portTable{}, connections: map[flow]*tcpSocket{},
+		paths: paths, abstractNames: map[abstractName]*unixSocket{},
 	}
+	h.resolver = h.startResolver()
 	n.hosts = append(n.hosts, h)
 	n.byAddress[m.Address] = h
 	h.handleSockets()

@@ -324,7 +324,7 @@ func (c call) option(which option) []byte {
 	case which == option{unix.SOL_SOCKET, unix.SO_LINGER}:
 		return pack(o.linger)
 	case which == option{unix.SOL_SOCKET, unix.SO_PEERCRED} && s.family == unix.AF_UNIX:
-		return pack(unix.Ucred{Pid: 1}) // the only process of a machine runs as root
+		return pack(unix.Ucred{Pid: int32(c.Process.PID)}) // the only process of a machine runs as root
 	case which == option{unix.SOL_TCP, unix.TCP_INFO} && tcp != nil:
 		return pack(tcp.info())
 	}

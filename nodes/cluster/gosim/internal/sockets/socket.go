@@ -5,6 +5,7 @@ package sockets
 import (
 	"bytes"
 	"encoding/binary"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -158,6 +159,10 @@ func (f file) Read(_ *kernel.Call, into []byte) (int, error) {
 	}
 	m, err := f.receive(len(into), false)
 	return copy(into, m.data), err
+}
+
+func (f file) Timeouts() (read, write time.Duration) {
+	return f.base().options.receiveTimeout, f.base().options.sendTimeout
 }
 
 func (f file) Write(c *kernel.Call, data []byte) (int, error) { return f.send(c, message{data: data}) }

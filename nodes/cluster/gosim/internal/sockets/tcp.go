@@ -91,9 +91,14 @@ func (s *tcpSocket) accept() (socket, []byte, error) {
 	case len(s.accepted) == 0:
 		return nil, nil, unix.EAGAIN
 	}
+	next := s.nextAccepted()
+	return next, next.encode(next.remote), nil
+}
+
+func (s *tcpSocket) nextAccepted() *tcpSocket {
 	next := s.accepted[0]
 	s.accepted[0], s.accepted = nil, s.accepted[1:]
-	return next, next.encode(next.remote), nil
+	return next
 }
 
 func (s *tcpSocket) stopListening() {

@@ -57,6 +57,9 @@ func (h *Host) receiveTCP(p *tcpPacket) {
 }
 
 func (h *Host) listenerFor(p *tcpPacket) *tcpSocket {
+	if p.to == resolverAddress() {
+		return h.resolver
+	}
 	var listeners selection[*tcpSocket]
 	for _, s := range h.listeners {
 		if s.local.Port() == p.to.Port() && s.covers(p.to.Addr()) {
@@ -87,7 +90,7 @@ func (s *tcpSocket) admit(p *tcpPacket) {
 	}
 	child := s.host.newTCPSocket(s.family)
 	child.options, child.local, child.remote, child.connected = s.options, p.to, p.from, true
-	if s.slot != 0 {
+	if s != s.host.resolver {
 		s.host.tcpPorts.add(&child.inetSocket)
 	}
 	child.begin(synReceived)

@@ -1,0 +1,413 @@
+//go:build linux && amd64
+
+package sockets
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+)
+
+// Paths is the file system in which Unix sockets have their names.
+type Paths struct {
+	// Bind creates a socket file. It fails with EADDRINUSE if the path exists.
+	Bind func(c *kernel.Call, path string, socket any) error
+	// Find returns the socket that was bound to a path.
+	Find func(c *kernel.Call, path string) (socket any, err error)
+}
+
+// An abstractName is the name of a Unix socket outside the file system. Each type of socket has its own names.
+type abstractName struct {
+	kind int
+	path string
+}
+
+// A unixSocket is a socket of AF_UNIX. A write puts the data straight into the buffer of the receiver.
+type unixSocket struct {
+	common
+	path   string // an abstract name starts with a zero byte
+	peer   *unixSocket
+	closed bool
+
+	stream    byteQueue     // of SOCK_STREAM
+	datagrams datagramQueue // of the other types
+	backlog   int
+	accepted  []*unixSocket
+	waiting   []*unixSocket // found no room in the buffers or the backlog of this socket
+}
+
+// A unixStream is a unixSocket of SOCK_STREAM.
+type unixStream struct{ *unixSocket }
+
+func (h *Host) newUnixSocket(kind int) *unixSocket {
+	return &unixSocket{common: h.newCommon(unix.AF_UNIX, kind, 0)}
+}
+
+// asSocket returns the socket with the fast paths of its type.
+func (s *unixSocket) asSocket() socket {
+	if s.kind == unix.SOCK_STREAM {
+		return unixStream{s}
+	}
+	return s
+}
+
+func (h *Host) socketpair(c *kernel.Call) (int64, error) {
+	s, err := h.newSocket(c)
+	if err != nil {
+		return 0, err
+	} else if s.base().family != unix.AF_UNIX {
+		return 0, unix.EOPNOTSUPP
+	}
+	var fds [2]int32
+	c.Store(c.Args[3], fds) // an invalid address must not leak the descriptors
+	a, b := h.newUnixSocket(s.base().kind), h.newUnixSocket(s.base().kind)
+	a.peer, b.peer = b, a
+	first, err := open(c, a.asSocket(), c.Int(1)&openFlags)
+	if err != nil {
+		return 0, err
+	}
+	second, err := open(c, b.asSocket(), c.Int(1)&openFlags)
+	if err != nil {
+		_ = c.Process.Close(int(first)) // it is open
+		return 0, err
+	}
+	c.Store(c.Args[3], [2]int32{int32(first), int32(second)})
+	return 0, nil
+}
+
+// decodePath returns the name in a struct sockaddr_un.
+func decodePath(address []byte) (string, error) {
+	if familyOf(address) != unix.AF_UNIX || len(address) > unix.SizeofSockaddrUnix {
+		return "", unix.EINVAL
+	}
+	path := string(address[2:])
+	if !isAbstract(path) {
+		path, _, _ = strings.Cut(path, "\x00")
+	}
+	return path, nil
+}
+
+func isAbstract(path string) bool { return strings.HasPrefix(path, "\x00") }
+
+func (s *unixSocket) name() []byte {
+	address := append([]byte{unix.AF_UNIX, 0}, s.path...)
+	if s.path != "" && !isAbstract(s.path) {
+		address = append(address, 0)
+	}
+	return address
+}
+
+func (s *unixSocket) peerName() ([]byte, error) {
+	if s.peer == nil {
+		return nil, unix.ENOTCONN
+	}
+	return s.peer.name(), nil
+}
+
+func (s *unixSocket) bind(c *kernel.Call, address []byte) error {
+	h := s.host
+	path, err := decodePath(address)
+	if err != nil || s.path != "" {
+		return unix.EINVAL
+	}
+	for automatic := path == ""; automatic; automatic = h.abstractNames[abstractName{s.kind, path}] != nil {
+		path = fmt.Sprintf("\x00%05x", h.rand.IntN(1<<20))
+	}
+	switch name := (abstractName{s.kind, path}); {
+	case !isAbstract(path):
+		err = h.paths.Bind(c, path, s)
+	case h.abstractNames[name] != nil:
+		err = unix.EADDRINUSE
+	default:
+		h.abstractNames[name] = s
+	}
+	if err == nil {
+		s.path = path
+	}
+	return err
+}
+
+// find returns the socket that is bound to an address.
+func (s *unixSocket) find(c *kernel.Call, address []byte) (*unixSocket, error) {
+	path, err := decodePath(address)
+	if err != nil || path == "" {
+		return nil, unix.EINVAL
+	}
+	other := s.host.abstractNames[abstractName{s.kind, path}]
+	if !isAbstract(path) {
+		bound, err := s.host.paths.Find(c, path)
+		if err != nil {
+			return nil, err
+		}
+		other, _ = bound.(*unixSocket)
+	}
+	switch {
+	case other == nil || other.closed:
+		return nil, unix.ECONNREFUSED
+	case other.kind != s.kind:
+		return nil, unix.EPROTOTYPE
+	case other.kind == unix.SOCK_DGRAM && other.peer != nil && other.peer != s:
+		return nil, unix.EPERM
+	}
+	return other, nil
+}
+
+func (s *unixSocket) listen(backlog int) error {
+	switch {
+	case s.kind == unix.SOCK_DGRAM:
+		return unix.EOPNOTSUPP
+	case s.path == "" || s.peer != nil:
+		return unix.EINVAL
+	}
+	s.listening, s.backlog = true, backlog
+	s.wakeWaiting()
+	return nil
+}
+
+func (s *unixSocket) connect(c *kernel.Call, address []byte) error {
+	if s.kind == unix.SOCK_DGRAM && familyOf(address) == unix.AF_UNSPEC {
+		s.peer = nil
+		return nil
+	}
+	other, err := s.find(c, address)
+	switch {
+	case err != nil:
+		return err
+	case s.kind == unix.SOCK_DGRAM:
+		s.peer = other
+		return nil
+	case !other.listening || other.readShut:
+		return unix.ECONNREFUSED
+	case len(other.accepted) > other.backlog:
+		return s.waitFor(other)
+	case s.peer != nil:
+		return unix.EISCONN
+	case s.listening:
+		return unix.EINVAL
+	}
+	s.peer = s.host.newUnixSocket(s.kind)
+	s.peer.peer, s.peer.path = s, other.path
+	other.accepted = append(other.accepted, s.peer)
+	other.queue.Notify(kernel.In)
+	return nil
+}
+
+func (s *unixSocket) accept() (socket, []byte, error) {
+	switch {
+	case s.kind == unix.SOCK_DGRAM:
+		return nil, nil, unix.EOPNOTSUPP
+	case !s.listening:
+		return nil, nil, unix.EINVAL
+	case len(s.accepted) == 0:
+		return nil, nil, unix.EAGAIN
+	}
+	next := s.accepted[0]
+	s.accepted[0], s.accepted = nil, s.accepted[1:]
+	s.wakeWaiting()
+	return next.asSocket(), next.peer.name(), nil
+}
+
+// waitFor makes another socket notify s when it has room, and returns EAGAIN.
+func (s *unixSocket) waitFor(other *unixSocket) error {
+	other.waiting = slices.DeleteFunc(other.waiting, func(w *unixSocket) bool { return w == s || w.closed })
+	other.waiting = append(other.waiting, s)
+	return unix.EAGAIN
+}
+
+func (s *unixSocket) wakeWaiting() {
+	for _, w := range s.waiting {
+		w.queue.Notify(kernel.Out)
+	}
+	s.waiting = nil
+}
+
+func (s *unixSocket) shutdown(read, write bool) error {
+	s.readShut, s.writeShut = s.readShut || read, s.writeShut || write
+	s.queue.Notify(s.Ready())
+	if peer := s.peer; peer != nil && s.kind != unix.SOCK_DGRAM {
+		peer.readShut, peer.writeShut = peer.readShut || write, peer.writeShut || read
+		peer.queue.Notify(peer.Ready())
+	}
+	s.wakeWaiting()
+	return nil
+}
+
+func (s *unixSocket) Close() {
+	if s.peer != nil && s.kind != unix.SOCK_DGRAM && s.buffered() > 0 {
+		s.peer.err = unix.ECONNRESET
+	}
+	for _, waiting := range s.accepted {
+		waiting.peer.err = unix.ECONNRESET
+		waiting.Close()
+	}
+	s.closed, s.accepted = true, nil
+	if name := (abstractName{s.kind, s.path}); s.host.abstractNames[name] == s {
+		delete(s.host.abstractNames, name)
+	}
+	s.stream.clear(s.host)
+	s.datagrams.clear(s.host)
+	_ = s.shutdown(true, true) // it cannot fail
+}
+
+func (s *unixSocket) buffered() int { return s.stream.len() + s.datagrams.bytes }
+
+// roomAt returns how many more bytes s may put into the buffer of a receiver.
+func (s *unixSocket) roomAt(receiver *unixSocket) int {
+	if s.host.memory > memoryMax {
+		return max(sendBufferMin-receiver.buffered(), 0)
+	}
+	return max(s.options.sendBuffer-receiver.buffered(), 0)
+}
+
+func (s *unixSocket) Ready() kernel.Events {
+	events := s.conditions()
+	if s.buffered() > 0 || len(s.accepted) > 0 {
+		events |= kernel.In
+	}
+	switch {
+	case s.listening:
+	case s.peer == nil && s.kind != unix.SOCK_DGRAM:
+		events |= kernel.Out | kernel.HangUp
+	case s.peer == nil || s.roomAt(s.peer) >= 3*s.peer.buffered():
+		events |= kernel.Out
+	default:
+		_ = s.waitFor(s.peer)
+	}
+	return events
+}
+
+func (s *unixSocket) queued() (in, out int) {
+	if s.peer != nil {
+		out = s.peer.buffered()
+	}
+	if s.listening {
+		return -1, out
+	}
+	return s.stream.len() + s.datagrams.nextSize(), out
+}
+
+// receiver returns the socket to which a message goes.
+func (s *unixSocket) receiver(c *kernel.Call, m message) (_ *unixSocket, err error) {
+	to, connectionless := s.peer, s.kind == unix.SOCK_DGRAM
+	switch {
+	case len(m.control) > 0:
+		return nil, c.Unsupported(unix.EINVAL, "passing descriptors or credentials over a Unix socket")
+	case len(m.address) > 0 && connectionless:
+		if to, err = s.find(c, m.address); err != nil {
+			return nil, err
+		}
+	case len(m.address) > 0 && s.kind == unix.SOCK_STREAM && to == nil:
+		return nil, unix.EOPNOTSUPP
+	case len(m.address) > 0 && s.kind == unix.SOCK_STREAM:
+		return nil, unix.EISCONN
+	case to == nil:
+		return nil, unix.ENOTCONN
+	case to.closed && connectionless:
+		s.peer = nil
+		return nil, unix.ECONNREFUSED
+	}
+	if s.writeShut || to.readShut {
+		return nil, unix.EPIPE
+	}
+	return to, nil
+}
+
+func (s *unixSocket) send(c *kernel.Call, m message) (int, error) {
+	const headerSize = 32
+	to, err := s.receiver(c, m)
+	switch {
+	case err != nil:
+		return 0, err
+	case len(m.data) > s.options.sendBuffer-headerSize:
+		return 0, unix.EMSGSIZE
+	case s.roomAt(to) == 0:
+		return 0, s.waitFor(to)
+	}
+	to.datagrams.push(s.host, message{data: bytes.Clone(m.data), address: s.source()})
+	to.queue.Notify(kernel.In)
+	return len(m.data), nil
+}
+
+// source returns the address that the receivers of this socket's data see.
+func (s *unixSocket) source() []byte {
+	if s.path == "" {
+		return nil
+	}
+	return s.name()
+}
+
+func (s *unixSocket) receive(_ int, peek bool) (message, error) {
+	switch {
+	case s.peer == nil && s.kind == unix.SOCK_SEQPACKET:
+		return message{}, unix.ENOTCONN
+	case s.err != 0:
+		return message{}, s.takeError()
+	}
+	m, ok := s.datagrams.next(s.host, peek)
+	if ok {
+		s.wakeWaiting()
+	} else if !s.readShut || s.kind == unix.SOCK_DGRAM {
+		return m, unix.EAGAIN
+	}
+	return m, nil
+}
+
+func (s unixStream) send(c *kernel.Call, m message) (int, error) {
+	to, err := s.receiver(c, m)
+	if err != nil || len(m.data) == 0 {
+		return 0, err
+	}
+	n := min(len(m.data), s.roomAt(to))
+	if n < len(m.data) {
+		if err := s.waitFor(to); n == 0 {
+			return 0, err
+		}
+	}
+	s.Put(m.data[:n], -1)
+	return n, nil
+}
+
+func (s unixStream) Room() (int, bool) {
+	if s.peer == nil || s.writeShut {
+		return 0, false
+	}
+	return s.roomAt(s.peer), false
+}
+
+func (s unixStream) Put(data []byte, _ int64) {
+	if s.peer != nil && !s.peer.closed {
+		s.peer.stream.push(s.host, data)
+		s.peer.queue.Notify(kernel.In)
+	}
+}
+
+func (s unixStream) receive(limit int, peek bool) (m message, err error) {
+	switch {
+	case s.peer == nil:
+		err = unix.EINVAL
+	case s.stream.len() > 0:
+		if m = (message{data: s.stream.front(limit), address: s.peer.source()}); !peek {
+			s.Skip(len(m.data))
+		}
+	case s.err != 0:
+		err = s.takeError()
+	case !s.readShut:
+		err = unix.EAGAIN
+	}
+	return m, err
+}
+
+// Peek never reports that the socket is drained: the same program may write to the other end within its turn.
+func (s unixStream) Peek(into []byte) (n int, drained bool) {
+	return copy(into, s.stream.front(len(into))), false
+}
+
+func (s unixStream) Skip(n int) {
+	s.stream.pop(s.host, n)
+	s.wakeWaiting()
+}
