@@ -13,6 +13,7 @@ import (
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
+	"faultlab/nodes/cluster/gosim"
 	"faultlab/nodes/cluster/process"
 )
 
@@ -28,6 +29,8 @@ type findings struct {
 	finding
 	About  string    `json:"about,omitempty"`
 	Faults []finding `json:"faults"`
+	// GoPrograms says whether programs from lab build can run. Only the simulator has it.
+	GoPrograms *finding `json:"go_programs,omitempty"`
 }
 
 // A finding is one thing that works here, or not.
@@ -111,9 +114,20 @@ func (a *app) examine(ctx context.Context, p place) findings {
 			f.finding = no(p.name, err)
 		}
 	}
+	if !p.real {
+		f.GoPrograms = &finding{Name: "Go programs", Can: true}
+		if err := gosim.Available(); err != nil {
+			f.GoPrograms = &finding{Name: "Go programs", Why: err.Error(), Fix: "use Linux on amd64; see docs/go-build.md"}
+		}
+	}
 	for _, k := range nemesis.Kinds {
 		one := finding{Name: k.Name, Can: f.Can}
 		switch {
+		case k.OnlyGo && f.GoPrograms == nil:
+			continue
+		case k.OnlyGo:
+			f.Faults = append(f.Faults, finding{Name: k.Name, Can: f.GoPrograms.Can, Why: "only to Go programs from lab build"})
+			continue
 		case !k.Works(p.kind):
 			one = finding{Name: k.Name, Why: "this runtime cannot do it"}
 		case !f.Can:
@@ -235,7 +249,11 @@ func (a *app) prescribe(d diagnosis, format string, clean bool) error {
 			p.entries([]entry{{"  fix", r.Fix}})
 		}
 		var rows []entry
-		for _, f := range r.Faults {
+		listed := r.Faults
+		if r.GoPrograms != nil {
+			listed = append([]finding{*r.GoPrograms}, listed...)
+		}
+		for _, f := range listed {
 			text := f.Why
 			if f.Fix != "" {
 				text += "; fix: " + f.Fix

@@ -22,6 +22,7 @@ import (
 	"faultlab/labs/report"
 	"faultlab/nemesis"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim"
 	"faultlab/nodes/cluster/process"
 	"faultlab/nodes/cluster/sim"
 	"faultlab/nodes/guest"
@@ -341,7 +342,7 @@ func (m *marker) build(ctx context.Context, b *grade.Build, box, root string) (p
 // buildEnv is what builds see beside their assignment's own. There is no network, and Go says so sooner if it knows.
 var buildEnv = []string{"LANG=C.UTF-8", "GOPROXY=off", "GOTOOLCHAIN=local", "GOFLAGS=-buildvcs=false"}
 
-// hosted is a program on the simulator, if it was compiled to WebAssembly, or else as processes in a cell.
+// hosted is a program on the simulator, if it was compiled to WebAssembly or by lab build, or else as processes in a cell.
 func hosted(command []string, cell *process.Cell) (p grade.Program, why string, err error) {
 	p.Command = command
 	if guest.IsProgram(command[0]) {
@@ -359,6 +360,17 @@ func hosted(command []string, cell *process.Cell) (p grade.Program, why string, 
 				return c, nil
 			}
 		}
+		return p, "", nil
+	}
+	if gosim.IsProgram(command[0]) {
+		if cell != nil { // such a program confines itself, and a forged one would not
+			return p, "a program from lab build is graded only with --trust; build it with go build, or for WebAssembly", nil
+		}
+		if err := gosim.Check(command[0]); err != nil {
+			return p, strings.ReplaceAll(err.Error(), command[0], filepath.Base(command[0])), nil
+		}
+		p.On = "sim"
+		p.Start = func(context.Context, labs.Options) func(nodes.Spec) (labs.Cluster, error) { return simulateProgram }
 		return p, "", nil
 	}
 	if err := process.Runnable(command[0]); err != nil {

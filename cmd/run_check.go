@@ -10,6 +10,7 @@ import (
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim"
 )
 
 // This file has the checks of a run that need no running nodes.
@@ -32,9 +33,12 @@ func preflight(lab labs.Lab, o labs.Options) (ignored []string, err error) {
 		if f.Kind != "upgrade" || f.Bin == "" || lab.Description != nil { // a compose file upgrades to an image
 			continue
 		}
-		if p.runnable != nil {
+		switch {
+		case len(o.Program) > 0 && gosim.IsProgram(o.Program[0]):
+			err = gosim.Check(f.Bin)
+		case p.runnable != nil:
 			err = p.runnable(f.Bin)
-		} else {
+		default:
 			_, err = os.Stat(f.Bin)
 		}
 		if err != nil {

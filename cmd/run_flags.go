@@ -15,6 +15,7 @@ import (
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
+	"faultlab/nodes/cluster/gosim"
 	"faultlab/nodes/guest"
 )
 
@@ -76,7 +77,7 @@ func (f *runFlags) flags(a *app, c *cobra.Command) {
 	flags.StringSliceVar(&f.nemesis, "nemesis", []string{"all"}, "the `faults` to draw, as kill,partition:region,slow:delay=200ms; or all, swarm (some of all, each as hard as the seed says), steps (at steps of the system's own operations), none")
 	flags.BoolVar(&f.beyond, "beyond", false, "faults may take more from a consensus group than it tolerates; then nothing that depends on it is judged")
 	flags.StringVar(&f.on, "on", places[0].name, "where the nodes run: "+strings.Join(placeNames(), ", "))
-	flags.StringVar(&f.bin, "bin", "", "the `path` of a program that is each node, in any language, as a process, or compiled to WebAssembly on the simulator; its arguments follow --")
+	flags.StringVar(&f.bin, "bin", "", "the `path` of a program that is each node, in any language, as a process, or on the simulator if it is WebAssembly or from lab build; its arguments follow --")
 	f.seed = 1
 	flags.Var(seedFlag{f}, "seed", "what all chance is drawn from: a number, a commit's hash, or next, which follows those that the store knows of")
 	flags.IntVar(&f.seeds, "seeds", 1, "do so many runs, of this seed and those after it")
@@ -92,7 +93,7 @@ func (f *runFlags) flags(a *app, c *cobra.Command) {
 	f.compose.flags(c)
 	flags.StringVar(&f.consistency, "consistency", "", "the `model` that a lab of transactions is judged by, as read-committed or strict-serializable (default: the lab's)")
 	flags.StringVar(&f.availability, "availability", "", "the `share` of operations that must succeed: total, or a fraction as 0.95")
-	flags.StringVar(&f.diskModel, "disk-model", "", "the `model` of what survives a power loss, for WebAssembly programs, images, servers and compose files: ext4 (default), or strict (anything that POSIX allows)")
+	flags.StringVar(&f.diskModel, "disk-model", "", "the `model` of what survives a power loss, for simulated programs, images, servers and compose files: ext4 (default), or strict (anything that POSIX allows)")
 	checkFlag(c, &f.check, "guarantees, and the implementation checks of a lab's own nodes")
 	c.RegisterFlagCompletionFunc("disk-model", cobra.FixedCompletions(diskModels, cobra.ShellCompDirectiveNoFileComp))
 	c.RegisterFlagCompletionFunc("nemesis", completeFaults)
@@ -147,7 +148,7 @@ func completeFaults(_ *cobra.Command, _ []string, typed string) ([]string, cobra
 }
 
 // settle chooses the runtime where none is named: an image is for containers, and a program for processes, or for the
-// simulator if it is compiled to WebAssembly.
+// simulator if it is compiled to WebAssembly or by lab build.
 func (f *runFlags) settle(c *cobra.Command) {
 	switch {
 	case c.Flags().Changed("on"):
@@ -155,7 +156,7 @@ func (f *runFlags) settle(c *cobra.Command) {
 		f.on = "docker"
 	case f.bin != "":
 		f.on = "process"
-		if guest.IsProgram(found(f.bin)) {
+		if path := found(f.bin); guest.IsProgram(path) || gosim.IsProgram(path) {
 			f.on = "sim"
 		}
 	}
@@ -299,10 +300,10 @@ func (f runFlags) checkDiskModel(lab labs.Lab, p place) error {
 	case lab.Description != nil:
 	case f.bin != "" && p.real:
 		return badly("--disk-model %s has no effect on a program that runs as a process, which uses the real file system: "+
-			"compile it to WebAssembly, or give it as an --image", f.diskModel)
+			"compile it to WebAssembly or with lab build, or give it as an --image", f.diskModel)
 	case f.bin == "" && f.image == "" && lab.System.Server == nil:
 		return badly("--disk-model %s has no effect on the built-in nodes of lab %s, which use logs and no file system: "+
-			"it applies to a WebAssembly program (--bin), an --image or a database", f.diskModel, lab.Name)
+			"it applies to a simulated program (--bin), an --image or a database", f.diskModel, lab.Name)
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/compose"
 	"faultlab/nodes/cluster/docker"
+	"faultlab/nodes/cluster/gosim"
 	"faultlab/nodes/cluster/process"
 )
 
@@ -128,7 +129,8 @@ func classed(err error) error {
 	switch {
 	case errors.As(err, new(*labs.Invalid)), errors.As(err, new(*docker.BadImage)), errors.As(err, new(*process.Unrunnable)):
 		return &failure{Usage, err}
-	case errors.As(err, new(*labs.Unsupported)), errors.As(err, new(*docker.Cannot)), errors.As(err, new(*process.Cannot)):
+	case errors.As(err, new(*labs.Unsupported)), errors.As(err, new(*docker.Cannot)), errors.As(err, new(*process.Cannot)),
+		errors.Is(err, gosim.ErrUnsupported):
 		return &failure{Cannot, err}
 	}
 	return err

@@ -8,6 +8,7 @@ import (
 	"faultlab/labs/compose"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
+	"faultlab/nodes/cluster/gosim"
 	"faultlab/nodes/cluster/process"
 	"faultlab/nodes/cluster/sim"
 	"faultlab/nodes/guest"
@@ -40,15 +41,9 @@ type place struct {
 var places = []place{
 	{
 		name: "sim", about: "simulated (--on docker for real containers)",
-		start: func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
-		program: func(s nodes.Spec) (labs.Cluster, error) {
-			c, err := guest.Start(s)
-			if err != nil {
-				return nil, err
-			}
-			return c, nil
-		},
-		runnable: guest.Runnable,
+		start:    func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
+		program:  simulateProgram,
+		runnable: simulatable,
 		kind:     (*sim.Cluster)(nil),
 		foreign:  (*guest.Cluster)(nil),
 		disk:     sim.ReadDisk,
@@ -73,6 +68,9 @@ var places = []place{
 			if guest.IsProgram(path) {
 				return fmt.Errorf("%s: it is compiled to WebAssembly, which the simulator runs, so leave --on out", path)
 			}
+			if gosim.IsProgram(path) {
+				return fmt.Errorf("%s: lab build made it for the simulator, so leave --on out, or build it with go build", path)
+			}
 			return process.Runnable(path)
 		},
 		real:    true,
@@ -96,6 +94,27 @@ var places = []place{
 		disk:  host.ReadDisk,
 		image: imageOnDocker, server: serverOnDocker,
 	},
+}
+
+// simulateProgram starts nodes that are a Go program from lab build, or a WebAssembly module.
+func simulateProgram(s nodes.Spec) (c labs.Cluster, err error) {
+	if gosim.IsProgram(s.Program[0]) {
+		c, err = gosim.StartNodes(s)
+	} else {
+		c, err = guest.Start(s)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// simulatable returns why simulateProgram cannot run a file.
+func simulatable(path string) error {
+	if gosim.IsProgram(path) {
+		return gosim.Check(path)
+	}
+	return guest.Runnable(path)
 }
 
 // composePlace is the runtime of compose files. Its clusters are started by a composeSystem.

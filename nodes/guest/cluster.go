@@ -53,7 +53,8 @@ func Runnable(path string) error {
 	case info.IsDir():
 		return fmt.Errorf("%s: it is a folder; a program is wanted", path)
 	case !IsProgram(path):
-		return fmt.Errorf("%s: it is not compiled to WebAssembly, as the simulator needs it; --on process runs any program", path)
+		return fmt.Errorf("%s: it is not compiled to WebAssembly, as the simulator needs it; "+
+			"--on process runs any program, and lab build compiles Go for the simulator", path)
 	}
 	_, err = load(path)
 	return err

@@ -16,7 +16,7 @@ const nodeFolder = "/data"
 // A NodeCluster is a cluster whose programs are the nodes of a lab. They exchange lines of JSON on standard input and
 // output, which travel through the message network of package sim.
 //
-// Each process has a node in package sim that starts, pauses and ends with it.
+// Each process has a node in package sim that starts and ends with it.
 type NodeCluster struct {
 	*Cluster
 	nodes map[nodes.ID]*node // of the last process of each member
@@ -70,22 +70,6 @@ func (c *NodeCluster) Boot(ctx context.Context, id nodes.ID) error {
 		return err
 	}
 	return c.boot(m, func(data []byte) { c.nodes[id].output(data) }, func(data []byte) { c.nodes[id].log.write(data) })
-}
-
-// Pause stops the program of a member. Its messages wait.
-func (c *NodeCluster) Pause(ctx context.Context, id nodes.ID) error {
-	if err := c.Cluster.Pause(ctx, id); err != nil {
-		return err
-	}
-	return c.Cluster.Cluster.Pause(ctx, id)
-}
-
-// Resume ends a pause.
-func (c *NodeCluster) Resume(ctx context.Context, id nodes.ID) error {
-	if err := c.Cluster.Resume(ctx, id); err != nil {
-		return err
-	}
-	return c.Cluster.Cluster.Resume(ctx, id)
 }
 
 // exitedByItself fails a node that exits, unless a fault of its disk explains that. The cluster reports crashes itself.

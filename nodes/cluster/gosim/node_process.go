@@ -88,7 +88,7 @@ func (n *node) watch() {
 	unread, before := n.process.UnreadInput(), n.read
 	n.read = n.given - unread
 	switch {
-	case n.machine.slowed():
+	case n.process.Paused() || n.machine.slowed():
 		n.starting, n.stalled = 0, 0
 	case !n.talker.Ready:
 		if n.starting += watchInterval; n.starting >= talk.InitTimeout {

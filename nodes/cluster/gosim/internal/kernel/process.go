@@ -138,6 +138,9 @@ func (p *Process) Ended() bool { return p.ended }
 // Pause stops the process as SIGSTOP does. Its sockets still accept data.
 func (p *Process) Pause() { p.paused = true }
 
+// Paused reports whether the process is paused.
+func (p *Process) Paused() bool { return p.paused }
+
 // Resume ends a pause.
 func (p *Process) Resume() {
 	for _, f := range p.held {
