@@ -52,18 +52,12 @@ func (c *cluster) Within(ctx context.Context) { c.run = ctx }
 // Call calls a function in the process of a client. The caller has taken the time of the call before the request is
 // written, and the reply is stamped after it is read, so the recorded interval contains the real one.
 func (c *cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Duration, done func(reply any, ok bool)) {
-	request, session := client.Request{Node: string(to), Timeout: wait}, string(from.ID)
 	deadline := c.Now() + wait
 	if c.pool == nil {
 		c.Post(deadline, func() { done(nil, false) })
 		return
 	}
-	if _, poll := body.(labs.IsLeader); poll { // a blocked poll must not delay those of other nodes
-		request.Function, session = client.Leader, client.Leader+"-"+string(to)
-	} else {
-		request.Function, request.Args = c.system.workload.Request(body)
-	}
-
+	session, request := c.system.request(from.ID, to, body, wait)
 	finished, inClient := false, false
 	finish := func(reply any, ok bool) {
 		if !finished {
@@ -104,6 +98,17 @@ func (c *cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 			}
 		}()
 	})
+}
+
+// request returns the call of a client's function for a request body, and the session that makes it.
+func (s *System) request(from, to nodes.ID, body any, wait time.Duration) (session string, r client.Request) {
+	r = client.Request{Node: string(to), Timeout: wait}
+	if _, poll := body.(labs.IsLeader); poll { // a blocked poll must not delay those of other nodes
+		r.Function = client.Leader
+		return client.Leader + "-" + string(to), r
+	}
+	r.Function, r.Args = s.workload.Request(body)
+	return string(from), r
 }
 
 // replyBody returns the body that the history records for a reply. The error is about a value of the wrong shape.

@@ -1,6 +1,6 @@
-// Package compose tests a system that a Docker Compose file describes. It starts the services as containers, sends
-// operations through the user's client program, and provides the lab that judges them. The lab command uses this
-// package. Go tests use package composetest.
+// Package compose tests a system that a Docker Compose file describes. It starts the services as containers or in the
+// simulator, sends operations through the user's client program, and provides the lab that judges them. The lab command
+// uses this package. Go tests use package composetest.
 package compose
 
 import (
@@ -50,6 +50,9 @@ type System struct {
 	about    description
 	upgrades []string // the images that the words of --nemesis name
 	options  Options  // Progress and Note are not nil, and Clients is positive
+
+	simulation *simulation // nil unless about.Simulated
+	noted      []string    // see noteOnce
 }
 
 // A description has all that is needed to judge a saved run, without the compose file and the client.
@@ -66,7 +69,7 @@ type description struct {
 	FaultsOnly bool     `json:"faults_only,omitempty"` // there is no client and no workload
 
 	Simulated bool `json:"simulated,omitempty"` // see Options
-	// Programs has the SHA-256 of each binary of a simulation, by the name of its service, or "client" or "upgrade NAME".
+	// Programs has the SHA-256 of each binary of a simulation, by the name of its service or of its field in x-lab.
 	Programs map[string]string `json:"programs,omitempty"`
 
 	Flags flags `json:"flags,omitzero"`

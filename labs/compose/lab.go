@@ -19,8 +19,9 @@ const (
 	namePrefix = "compose-" // of every lab of this package; no built-in lab has it
 	maxName    = 64         // bytes of the project's name in a lab's name
 
-	defaultRate = 100
-	warmUp      = 2 * time.Second
+	defaultRate   = 100
+	simulatedRate = 50 // the CPU time of a simulation grows with its requests
+	warmUp        = 2 * time.Second
 )
 
 // Lab returns the lab that loads and judges the system. Its clusters come from [System.Start].
@@ -33,7 +34,7 @@ func (d description) lab(w workload.Workload) labs.Lab {
 		System:   nodes.System{Name: d.Name, Bodies: slices.Clone(w.Bodies)},
 		Topology: d.topology,
 		Defaults: labs.Defaults{
-			Clients: d.clients(), Rate: cmp.Or(d.Settings.Rate, defaultRate),
+			Clients: d.clients(), Rate: d.rate(),
 			WarmUp: warmUp, Calm: d.Config.RecoverWithin, // a workload raises it
 		},
 	}
@@ -44,6 +45,14 @@ func (d description) lab(w workload.Workload) labs.Lab {
 	d.addFaults(&lab)
 	d.addCommand(&lab)
 	return lab
+}
+
+// rate returns the default number of operations per second.
+func (d description) rate() int {
+	if d.Simulated {
+		return cmp.Or(d.Settings.Rate, simulatedRate)
+	}
+	return cmp.Or(d.Settings.Rate, defaultRate)
 }
 
 // clients returns the default number of clients: three for each node, but at least 6 and at most 15. A workload

@@ -25,12 +25,19 @@ const (
 )
 
 // Load reads a compose file and its overrides, and asks the client which functions it defines. A path may be a folder that
-// has a compose file. Load starts no service. An error in the user's files is a *labs.Invalid or a *ClientError. The caller
-// must close the System.
+// has a compose file. Load starts no service, but it builds the programs of a simulation. An error in the user's files is a
+// *labs.Invalid or a *ClientError. The caller must close the System.
 func Load(ctx context.Context, paths []string, o Options) (*System, error) {
-	f, err := file.Load(ctx, paths, file.Options{Set: o.Set, Profiles: o.Profiles, AllowHostAccess: o.AllowHostAccess})
+	f, err := file.Load(ctx, paths, file.Options{
+		Set: o.Set, Profiles: o.Profiles, AllowHostAccess: o.AllowHostAccess, Simulated: o.Simulated, Automatic: o.Automatic,
+	})
 	if err != nil {
 		return nil, &labs.Invalid{Err: err}
+	}
+	if f.Simulated {
+		if err := checkSimulatedOptions(o); err != nil {
+			return nil, err
+		}
 	}
 	s := &System{file: f, options: o}
 	if err := s.describe(); err != nil {
@@ -87,7 +94,7 @@ func (s *System) describe() error {
 	o.Manual = o.Manual || o.Interactive && o.Workload == "" && settings.Workload == ""
 	*d = description{
 		Name: labName(s.file.Project.Name), Files: s.file.Paths, Services: longRunning(s.file.Project), Settings: settings,
-		Command: o.Command, FaultsOnly: o.Manual || len(o.Command) > 0, Simulated: o.Simulated,
+		Command: o.Command, FaultsOnly: o.Manual || len(o.Command) > 0, Simulated: s.file.Simulated,
 		Flags: flags{
 			Workload: strings.TrimSpace(o.Workload), Timeout: o.Timeout, Profiles: o.Profiles, HostAccess: o.AllowHostAccess,
 		},

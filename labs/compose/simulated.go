@@ -1,7 +1,15 @@
 package compose
 
 import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
 	"faultlab/labs"
+	"faultlab/labs/compose/internal/client"
+	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim"
 )
 
@@ -9,6 +17,13 @@ import (
 type simulated struct {
 	*gosim.Cluster
 	system *System // nil if the cluster is not started
+	output *output
+
+	services []*simulatedService // sorted by name
+	pool     *client.SimulatedPool
+	run      context.Context // ends when the run is interrupted; nil until the run has started
+	err      error           // the first one that ends the run
+	closed   bool
 }
 
 // UnstartedSimulation returns a cluster that only shows which faults a simulated System supports.
@@ -16,3 +31,77 @@ func UnstartedSimulation() labs.Cluster { return &simulated{Cluster: &gosim.Clus
 
 // Simulated reports whether the services run in the simulator, and not in containers.
 func (s *System) Simulated() bool { return s.about.Simulated }
+
+// Within tells the cluster the context of the run.
+func (c *simulated) Within(ctx context.Context) {
+	c.run = ctx
+	c.Cluster.Within(ctx)
+}
+
+func (c *simulated) fail(err error) { c.err = cmp.Or(c.err, err) }
+
+// Call calls a function in the process of a client. Faults of the client's links affect the connections of that process.
+func (c *simulated) Call(from nodes.Member, to nodes.ID, body any, wait time.Duration, done func(reply any, ok bool)) {
+	session, request := c.system.request(from.ID, to, body, wait)
+	c.pool.Call(session, c.clientMachine(from), request, func(reply client.Reply) {
+		if reply.Outcome == client.TimedOut {
+			done(nil, false)
+			return
+		}
+		out, err := c.system.replyBody(body, request, reply)
+		if c.fail(err); err == nil {
+			done(out, true)
+		}
+	})
+}
+
+// clientMachine returns the machine of a client. It has the client's name, unless a service has that name.
+func (c *simulated) clientMachine(m nodes.Member) nodes.Member {
+	for c.service(m.ID) != nil {
+		m.ID = "client-" + m.ID
+	}
+	return m
+}
+
+// Use makes a service run a program of x-lab.upgrade from its next boot on; see nemesis.Builds.
+func (c *simulated) Use(ctx context.Context, id nodes.ID, program string) error {
+	path, built := c.system.simulation.upgrades[program]
+	if !built && program != "" {
+		return fmt.Errorf("upgrade %s: x-lab.upgrade does not name the program %s", id, program)
+	}
+	return c.Cluster.Use(ctx, id, path)
+}
+
+// Run handles all events up to that time. The error is a *nodes.Broken if a service has crashed, and a *ClientError if the
+// client has failed.
+func (c *simulated) Run(until time.Duration) error {
+	if err := c.Cluster.Run(until); err != nil {
+		return err
+	}
+	if c.run != nil && c.run.Err() != nil { // the interruption may have killed a client
+		return nil
+	}
+	return c.failure()
+}
+
+func (c *simulated) failure() error {
+	if c.err != nil || c.pool == nil {
+		return c.err
+	}
+	return c.pool.Err()
+}
+
+// Close ends all processes. After a complete run it returns a *ClientError if a function of the client has never worked.
+func (c *simulated) Close() error {
+	if c.closed {
+		return nil
+	}
+	c.closed = true
+	var err error
+	if c.run != nil && c.run.Err() == nil {
+		if err = c.failure(); err == nil && !c.crashed() {
+			err = c.pool.Review()
+		}
+	}
+	return errors.Join(err, c.Cluster.Close())
+}

@@ -24,8 +24,11 @@ const reachWithin = 10 * time.Second
 
 // Start starts the services and the client, and waits until the system is ready. That is time zero of the cluster. An
 // error leaves nothing running. It is a *ClientError or a *labs.Invalid if the cause is in the user's files, and a
-// *docker.Cannot if it is this machine.
+// *docker.Cannot if it is this machine. A simulated System may have several clusters at one time.
 func (s *System) Start(ctx context.Context, spec nodes.Spec) (labs.Cluster, error) {
+	if s.Simulated() {
+		return s.startSimulation(ctx, spec)
+	}
 	c, err := s.startServices(ctx, spec)
 	if err != nil {
 		return nil, err
@@ -42,11 +45,15 @@ func (s *System) Start(ctx context.Context, spec nodes.Spec) (labs.Cluster, erro
 	return c, nil
 }
 
-// Close removes the temporary files of the client. They are also removed when the process ends.
+// Close removes the temporary files of the client and of a simulation. They are also removed when the process ends.
 func (s *System) Close() error {
 	if s.program != nil {
 		s.program.Close()
 		s.program = nil
+	}
+	if s.simulation != nil && s.simulation.builder != nil {
+		s.simulation.builder.Close()
+		s.simulation.builder = nil
 	}
 	return nil
 }
@@ -90,6 +97,12 @@ func (s *System) startProject(ctx context.Context, spec nodes.Spec, project *typ
 // inspectClient records the functions that the client defines. Without a workload the client is optional, and only its
 // leader function is used.
 func (s *System) inspectClient(ctx context.Context) error {
+	if s.Simulated() {
+		if err := s.prepareSimulation(ctx); err != nil {
+			return err
+		}
+		return s.trySimulatedClient(ctx)
+	}
 	if len(s.file.Settings.Client.Command) == 0 {
 		if s.about.FaultsOnly {
 			return nil
@@ -187,7 +200,7 @@ func (c *cluster) startClient(ctx context.Context) error {
 	if err := c.startPool(ctx, hello, processes); err != nil {
 		return err
 	}
-	if err := s.awaitReady(ctx, c.pool); err != nil {
+	if err := s.awaitReady(ctx, c.startCalls()); err != nil {
 		return err
 	}
 	return c.pool.Begin(ctx, warmUp)

@@ -22,23 +22,61 @@ const (
 // readySession is the client whose process makes the calls before the run. The run's first client continues with it.
 const readySession = "c1"
 
+// startCalls are the calls of readySession, with the clock of their runtime.
+type startCalls interface {
+	call(context.Context, client.Request) (client.Reply, error)
+	lastFailure(function string) client.Reply
+	elapsed() time.Duration
+	sleep(context.Context, time.Duration) error
+	progress(step string)
+	note(text string)
+}
+
+// realCalls are the startCalls of containers.
+type realCalls struct {
+	*cluster
+	began time.Time
+}
+
+func (c *cluster) startCalls() startCalls { return realCalls{c, time.Now()} }
+
+func (c realCalls) call(ctx context.Context, request client.Request) (client.Reply, error) {
+	return c.pool.Call(ctx, readySession, request)
+}
+
+func (realCalls) sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}
+
+func (c realCalls) lastFailure(function string) client.Reply {
+	return c.pool.LastFailure(readySession, function)
+}
+func (c realCalls) elapsed() time.Duration { return time.Since(c.began) }
+func (c realCalls) progress(step string)   { c.system.options.Progress(step) }
+func (c realCalls) note(text string)       { c.system.options.Note(text) }
+
 // A readiness is the wait for a system that has just started.
 type readiness struct {
+	startCalls
 	system   *System
-	pool     *client.Pool
 	within   time.Duration
-	deadline time.Time
-	noteAt   time.Time // zero after the note
+	deadline time.Duration
+	noteAt   time.Duration // zero after the note
 }
 
 // awaitReady returns when setup has returned for every node, and a harmless operation has succeeded.
-func (s *System) awaitReady(ctx context.Context, pool *client.Pool) error {
-	r := &readiness{system: s, pool: pool, within: cmp.Or(s.file.Settings.StartWithin, defaultReadyWithin)}
-	r.deadline, r.noteAt = time.Now().Add(r.within), time.Now().Add(noteAfter)
+func (s *System) awaitReady(ctx context.Context, calls startCalls) error {
+	r := &readiness{startCalls: calls, system: s, within: cmp.Or(s.file.Settings.StartWithin, defaultReadyWithin)}
+	r.deadline, r.noteAt = r.elapsed()+r.within, r.elapsed()+noteAfter
 	config := s.about.Config
 	hasSetup := slices.Contains(config.Defined, client.Setup)
 	if hasSetup {
-		s.options.Progress("calling setup")
+		r.progress("calling setup")
 		setup := client.Request{Function: client.Setup, Timeout: max(config.Timeout, r.within/2)}
 		if err := r.await(ctx, setup, nil, func(left []nodes.ID) bool { return len(left) == 0 }); err != nil {
 			return err
@@ -58,17 +96,17 @@ func (s *System) awaitReady(ctx context.Context, pool *client.Pool) error {
 	default:
 		return nil
 	}
-	s.options.Progress("waiting for the first operation")
-	var served time.Time
+	r.progress("waiting for the first operation")
+	var served time.Duration
 	return r.await(ctx, probe, body, func(left []nodes.ID) bool {
 		if len(left) == len(config.Nodes) {
 			return false
 		}
-		if served.IsZero() {
-			served = time.Now()
+		if served == 0 {
+			served = r.elapsed()
 		}
 		// Some nodes never serve operations, such as followers that do not forward them.
-		return len(left) == 0 || hasSetup || time.Since(served) > stragglersWithin || time.Now().After(r.deadline)
+		return len(left) == 0 || hasSetup || r.elapsed()-served > stragglersWithin || r.elapsed() > r.deadline
 	})
 }
 
@@ -81,7 +119,7 @@ func (r *readiness) await(ctx context.Context, request client.Request, body any,
 	for {
 		for _, node := range slices.Clone(left) {
 			request.Node = string(node)
-			reply, err := r.pool.Call(ctx, readySession, request)
+			reply, err := r.call(ctx, request)
 			if err == nil && reply.Outcome == client.OK && body != nil {
 				_, err = r.system.replyBody(body, request, reply)
 			}
@@ -90,23 +128,21 @@ func (r *readiness) await(ctx context.Context, request client.Request, body any,
 			}
 			if reply.Outcome == client.OK {
 				left = slices.DeleteFunc(left, func(id nodes.ID) bool { return id == node })
-			} else if failed, failure = request, reply; time.Now().After(r.deadline) {
+			} else if failed, failure = request, reply; r.elapsed() > r.deadline {
 				break
 			}
 		}
-		switch now := time.Now(); {
+		switch now := r.elapsed(); {
 		case enough(left):
 			return nil
-		case now.After(r.deadline):
+		case now > r.deadline:
 			return r.notReady(failed, failure, len(left))
-		case !r.noteAt.IsZero() && now.After(r.noteAt):
-			r.noteAt = time.Time{}
-			r.system.options.Note(fmt.Sprintf("waiting for %s: %s", failed, failure.Text))
+		case r.noteAt > 0 && now > r.noteAt:
+			r.noteAt = 0
+			r.note(fmt.Sprintf("waiting for %s: %s", failed, failure.Text))
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(retryEvery):
+		if err := r.sleep(ctx, retryEvery); err != nil {
+			return err
 		}
 	}
 }
@@ -115,7 +151,7 @@ func (r *readiness) await(ctx context.Context, request client.Request, body any,
 func (r *readiness) notReady(request client.Request, reply client.Reply, n int) error {
 	advice := "Fix the client, or raise x-lab.start_within if the system needs more time."
 	if reply.Outcome == client.TimedOut {
-		reply = r.pool.LastFailure(readySession, request.Function)
+		reply = r.lastFailure(request.Function)
 		if request.Function != client.Setup {
 			advice = "Fix the client, or raise x-lab.timeout or x-lab.start_within."
 		}

@@ -43,7 +43,7 @@ func awaitClient(t *testing.T, settings, source string, within time.Duration) (l
 		t.Fatal(err)
 	}
 	s.file.Settings.StartWithin = within
-	err = s.awaitReady(t.Context(), c.pool)
+	err = s.awaitReady(t.Context(), c.startCalls())
 	c.pool.Close()
 	return c.pool.Log(), err
 }

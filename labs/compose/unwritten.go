@@ -14,6 +14,9 @@ import (
 // untestedDurability returns a reason if the user requested power losses or disk faults, and none of the services that
 // they hit ever wrote to a volume. It returns "" if the seed merely picked the stateless services of a stateful system.
 func (d description) untestedDurability(run *labs.Run) string {
+	if d.Simulated { // the faults affect the whole disk
+		return ""
+	}
 	requested := run.Options.Nemesis
 	if slices.Contains(requested, "all") || slices.Contains(requested, "swarm") {
 		requested = d.Settings.Nemesis

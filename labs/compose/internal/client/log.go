@@ -15,6 +15,8 @@ const (
 
 // A log has the standard error of all processes, with the time and the process of each line.
 type log struct {
+	forward func(line string) // if it is not nil, it gets the lines, without their times, and none are kept
+
 	mu          sync.Mutex
 	began       time.Time // zero before the clock of the run starts
 	first, last []byte
@@ -28,6 +30,12 @@ func (l *log) begin() {
 }
 
 func (l *log) add(name, text string) {
+	if l.forward != nil {
+		for line := range strings.Lines(text) {
+			l.forward(name + ": " + strings.TrimRight(line, "\r\n"))
+		}
+		return
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	at := "start"

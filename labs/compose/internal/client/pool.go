@@ -3,9 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"runtime"
 	"slices"
 	"sync"
@@ -13,10 +11,8 @@ import (
 )
 
 const (
-	defaultHelloWithin = 30 * time.Second
-	lateWait           = 5 * time.Second        // for the reply of a process that enforces timeouts itself
-	closeWait          = 500 * time.Millisecond // for a process to exit at the end of its input
-	spareProcesses     = 2                      // that are kept ready once a process has had to be replaced
+	closeWait      = 500 * time.Millisecond // for a process to exit at the end of its input
+	spareProcesses = 2                      // that are kept ready once a process has had to be replaced
 )
 
 var errClosed = errors.New("the client pool is closed")
@@ -26,11 +22,8 @@ var errClosed = errors.New("the client pool is closed")
 // A process whose call times out is killed and replaced, unless it has declared that it ends such calls itself. Its
 // replacement has new pipes and new connections, so a late reply cannot be taken for that of a later call.
 type Pool struct {
-	runner      Runner
-	hello       Hello
-	helloWithin time.Duration
-	log         *log
-	health      *health
+	caller
+	runner Runner
 
 	ctx      context.Context // ends with the first error, or at Close
 	cancel   context.CancelCauseFunc
@@ -48,12 +41,8 @@ type Pool struct {
 
 // NewPool returns a pool without processes. A process must answer hello within helloWithin; 0 means 30 s.
 func NewPool(runner Runner, hello Hello, helloWithin time.Duration) *Pool {
-	hello.Resolves = !runner.unresolved
-	hello.Nodes = append([]string{}, hello.Nodes...)
-	hello.Set, hello.Addresses, hello.Ports = orEmpty(hello.Set), orEmpty(hello.Addresses), orEmpty(hello.Ports)
 	p := &Pool{
-		runner: runner, hello: hello, helloWithin: cmp.Or(helloWithin, defaultHelloWithin),
-		log: &log{}, health: newHealth(),
+		caller: newCaller(hello, helloWithin, !runner.unresolved), runner: runner,
 		ready: make(chan *process), starting: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 		sessions: map[string]chan *process{}, processes: map[*process]bool{},
 	}
@@ -74,13 +63,6 @@ func (p *Pool) Start(ctx context.Context, n int) error {
 	p.offer(first)
 	p.order(n)
 	return nil
-}
-
-func orEmpty[V any](m map[string]V) map[string]V {
-	if m == nil {
-		return map[string]V{}
-	}
-	return m
 }
 
 // Defined returns the functions of Hello.Functions that the client defines, sorted. It is valid after Start.
@@ -117,9 +99,6 @@ func (p *Pool) Begin(ctx context.Context, faultFree time.Duration) error {
 
 // Err returns the first problem of the client, after which the pool makes no more calls.
 func (p *Pool) Err() error { return context.Cause(p.ctx) }
-
-// Review returns an *Error if a function keeps failing, and the faults do not explain that.
-func (p *Pool) Review() error { return p.health.review() }
 
 // Log returns the standard error of all processes, and the first traceback of each kind of exception.
 func (p *Pool) Log() string { return p.log.String() }
@@ -168,13 +147,11 @@ func (p *Pool) Call(ctx context.Context, session string, r Request) (Reply, erro
 	select {
 	case reply := <-c.replies:
 		slot <- c
-		if c.timeouts && reply.Outcome == Unknown && reply.Text == string(TimedOut) {
-			reply.Outcome, reply.Text = TimedOut, noReply(r)
-		}
+		reply = c.outcome(r, reply)
 		p.record(session, r, reply)
 		return reply, nil
 	case <-timer.C:
-		reply := Reply{Outcome: TimedOut, Text: noReply(r)}
+		reply := timedOut(r)
 		p.record(session, r, reply)
 		go func() { slot <- p.recycle(c, r) }()
 		return reply, nil
@@ -185,8 +162,6 @@ func (p *Pool) Call(ctx context.Context, session string, r Request) (Reply, erro
 		return Reply{}, p.Err()
 	}
 }
-
-func noReply(r Request) string { return fmt.Sprintf("no reply within %s", r.Timeout) }
 
 func (p *Pool) slot(session string) chan *process {
 	p.mu.Lock()
@@ -199,11 +174,7 @@ func (p *Pool) slot(session string) chan *process {
 }
 
 func (p *Pool) record(session string, r Request, reply Reply) {
-	isNew, err := p.health.record(time.Now(), r, reply)
-	if isNew {
-		p.log.add(session, r.String()+": "+reply.Detail())
-	}
-	if err != nil {
+	if err := p.note(time.Now(), session, r, reply); err != nil {
 		p.cancel(err)
 	}
 }
@@ -285,7 +256,7 @@ func (p *Pool) greet() (*process, error) {
 	if err := p.Err(); err != nil {
 		return nil, err
 	}
-	args, err := json.Marshal(p.hello)
+	hello, err := p.greeting()
 	if err != nil {
 		return nil, err
 	}
@@ -296,7 +267,7 @@ func (p *Pool) greet() (*process, error) {
 	p.mu.Lock()
 	p.processes[c] = true
 	p.mu.Unlock()
-	err = c.send(Request{Function: "hello", Args: args, Timeout: p.helloWithin})
+	err = c.send(hello)
 	go p.watch(c)
 	if err != nil {
 		return nil, err
@@ -310,10 +281,7 @@ func (p *Pool) greet() (*process, error) {
 		p.defined = defined
 		return c, err
 	case <-time.After(p.helloWithin):
-		return nil, &Error{
-			Problem: fmt.Sprintf("the client did not answer hello within %s", p.helloWithin), Detail: c.stack(),
-			Advice: "A client must not wait for the services when it starts, and must flush each reply.",
-		}
+		return nil, p.noHello(c.stack())
 	case <-p.ctx.Done():
 		return nil, p.Err()
 	}

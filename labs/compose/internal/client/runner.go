@@ -28,8 +28,8 @@ type child struct {
 	quit func() // makes the process print its stack, if it can
 }
 
-// marker tells lab.py that its process is a client.
-const marker = "LAB_CLIENT=1"
+// Marker tells lab.py that its process is a client.
+const Marker = "LAB_CLIENT=1"
 
 // Runner returns a runner that starts the program on a host.
 func (p *Program) Runner(h *Host) Runner {
@@ -39,7 +39,7 @@ func (p *Program) Runner(h *Host) Runner {
 		defer stdout.Close()
 		c := exec.Command(p.command[0], p.command[1:]...)
 		c.Dir, c.Stdin, c.Stdout, c.Stderr = p.dir, stdin, stdout, stderr
-		c.Env = append(c.Environ(), marker, "PYTHONPATH="+strings.Join(pythonPath, string(os.PathListSeparator)))
+		c.Env = append(c.Environ(), Marker, "PYTHONPATH="+strings.Join(pythonPath, string(os.PathListSeparator)))
 		if err := h.Start(c); err != nil {
 			return child{}, err
 		}
@@ -65,7 +65,7 @@ func InContainer(run Exec, command []string, addresses map[string]string, getenv
 	if script := pythonScript(command); script > 0 {
 		command = slices.Concat(command[:script], []string{"-c", pythonHelper}, command[script:])
 	}
-	env := append(noProxy(addresses, getenv), marker)
+	env := append(noProxy(addresses, getenv), Marker)
 	return Runner{start: func(stdin, stdout *os.File, stderr io.Writer) (child, error) {
 		ctx, cancel := context.WithCancel(context.Background())
 		wait := func() error {

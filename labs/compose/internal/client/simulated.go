@@ -1,0 +1,229 @@
+package client
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"time"
+
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim"
+)
+
+// A SimulatedPool is the twin of [Pool] in the simulator. It has one process for each session, which it starts at the
+// session's first call. Everything happens on the cluster's event loop, in virtual time.
+type SimulatedPool struct {
+	caller
+	cluster  *gosim.Cluster
+	program  gosim.Program
+	sessions map[string]*session
+	defined  []string
+	origin   time.Time // the time of the cluster's zero, as health sees it
+	err      error
+}
+
+// A session makes one call at a time.
+type session struct {
+	name    string
+	member  nodes.Member
+	process *simulatedProcess // nil before the first call, and after a process was killed
+	busy    bool
+	waiting []call
+}
+
+type call struct {
+	request Request
+	done    func(Reply)
+}
+
+// A simulatedProcess is one client on a simulated machine.
+type simulatedProcess struct {
+	dialog
+	*gosim.Client
+	partial []byte       // an incomplete line of standard output
+	await   func(*Reply) // gets the next reply
+}
+
+// NewSimulatedPool returns a pool without processes. A process must answer hello within helloWithin; 0 means 30 s. log
+// gets the standard error of all processes, and the first text of each kind of exception. The processes end when the
+// cluster is closed.
+func NewSimulatedPool(cluster *gosim.Cluster, program gosim.Program, hello Hello, helloWithin time.Duration,
+	log func(line string)) *SimulatedPool {
+	p := &SimulatedPool{
+		caller: newCaller(hello, helloWithin, true), cluster: cluster, program: program, sessions: map[string]*session{},
+		origin: time.Unix(0, 0),
+	}
+	p.log.forward = log
+	return p
+}
+
+// Start starts the process of a session on a machine, if the session has none.
+func (p *SimulatedPool) Start(name string, machine nodes.Member) {
+	p.proceed(p.session(name, machine), true)
+}
+
+// Defined returns the functions of Hello.Functions that the client defines, sorted. It returns nil until a process has
+// answered hello.
+func (p *SimulatedPool) Defined() []string { return p.defined }
+
+// Begin marks the start of the run, right after the cluster's Begin. The run starts with a period without faults.
+func (p *SimulatedPool) Begin(faultFree time.Duration) { p.health.begin(p.now(), faultFree) }
+
+// Err returns the first problem of the client, after which the pool makes no more calls.
+func (p *SimulatedPool) Err() error { return p.err }
+
+// LastFailure returns the last exception or timeout of a function.
+func (p *SimulatedPool) LastFailure(function string) Reply { return p.health.lastFailure(function) }
+
+// Call calls a function in the process of a session, after the session's earlier calls. The timeout starts when the
+// request is written. done is called from the event loop, unless the pool fails first.
+func (p *SimulatedPool) Call(name string, machine nodes.Member, r Request, done func(Reply)) {
+	s := p.session(name, machine)
+	s.waiting = append(s.waiting, call{r, done})
+	p.proceed(s, false)
+}
+
+func (p *SimulatedPool) now() time.Time { return p.origin.Add(p.cluster.Now()) }
+
+func (p *SimulatedPool) fail(err error) { p.err = cmp.Or(p.err, err) }
+
+func (p *SimulatedPool) session(name string, machine nodes.Member) *session {
+	if p.sessions[name] == nil {
+		p.sessions[name] = &session{name: name, member: machine}
+	}
+	return p.sessions[name]
+}
+
+// proceed starts the next step of a session that is not busy. Unless eager is true, only a call starts a process.
+func (p *SimulatedPool) proceed(s *session, eager bool) {
+	switch {
+	case s.busy || p.err != nil:
+	case s.process == nil && (eager || len(s.waiting) > 0):
+		s.busy = true
+		p.fail(p.greet(s))
+	case len(s.waiting) > 0:
+		next := s.waiting[0]
+		s.busy, s.waiting = true, s.waiting[1:]
+		p.fail(p.call(s, next))
+	}
+}
+
+func (p *SimulatedPool) release(s *session) {
+	s.busy = false
+	p.proceed(s, false)
+}
+
+// greet starts a process and sends hello.
+func (p *SimulatedPool) greet(s *session) error {
+	hello, err := p.greeting()
+	if err != nil {
+		return err
+	}
+	c := &simulatedProcess{dialog: dialog{stderr: &stream{log: p.log, name: s.name}, banner: true}}
+	c.Client, err = p.cluster.StartClient(gosim.ClientOptions{
+		Member: s.member, Program: p.program,
+		Stdout: func(data []byte) { p.fail(c.read(data)) },
+		Stderr: func(data []byte) { _, _ = c.stderr.Write(data) },
+		Exited: func(exit gosim.Exit) { p.fail(c.exited(exit)) },
+	})
+	if err != nil {
+		return err
+	}
+	s.process = c
+	return p.send(c, hello, func(reply *Reply) {
+		if reply == nil {
+			p.fail(p.noHello(c.stderr.tail()))
+			return
+		}
+		defined, err := p.hello.defined(*reply)
+		p.fail(err)
+		p.defined, c.timeouts = append([]string{}, defined...), reply.timeouts
+		p.release(s)
+	})
+}
+
+// call sends the request of a call. After a timeout it replaces the process, as [Pool] does.
+func (p *SimulatedPool) call(s *session, k call) error {
+	c, r := s.process, k.request
+	finish := func(reply Reply) {
+		p.fail(p.note(p.now(), s.name, r, reply))
+		k.done(reply)
+	}
+	recycle := func(late *Reply) {
+		if late != nil {
+			p.health.hungAt(r.Function, late.Traceback)
+		} else {
+			c.Kill()
+			c.stderr.flush()
+			s.process = nil
+		}
+		p.release(s)
+	}
+	return p.send(c, r, func(reply *Reply) {
+		if reply != nil {
+			finish(c.outcome(r, *reply))
+			p.release(s)
+			return
+		}
+		if finish(timedOut(r)); c.timeouts {
+			p.expect(c, r.Timeout+lateWait, recycle)
+		} else {
+			recycle(nil)
+		}
+	})
+}
+
+// send writes a request, and expects the reply within the request's timeout.
+func (p *SimulatedPool) send(c *simulatedProcess, r Request, then func(*Reply)) error {
+	line, err := c.request(r)
+	if err == nil {
+		c.Write(line)
+		p.expect(c, r.Timeout, then)
+	}
+	return err
+}
+
+// expect calls then once, in an event of its own: with the next reply of a process, or with nil after a time.
+func (p *SimulatedPool) expect(c *simulatedProcess, within time.Duration, then func(*Reply)) {
+	waiting := true
+	c.await = func(reply *Reply) {
+		if waiting {
+			waiting = false
+			p.cluster.After(0, func() { then(reply) })
+		}
+	}
+	p.cluster.After(within, func() {
+		if waiting {
+			waiting = false
+			then(nil)
+		}
+	})
+}
+
+// read handles bytes of the standard output.
+func (c *simulatedProcess) read(data []byte) error {
+	for part := range bytes.Lines(data) {
+		if len(c.partial)+len(part) > maxLine {
+			return c.tooLong()
+		}
+		if c.partial = append(c.partial, part...); part[len(part)-1] != '\n' {
+			break
+		}
+		reply, err := c.receive(c.partial)
+		if c.partial = c.partial[:0]; err != nil {
+			return err
+		}
+		if reply != nil {
+			c.await(reply)
+		}
+	}
+	return nil
+}
+
+func (c *simulatedProcess) exited(exit gosim.Exit) error {
+	c.stderr.flush()
+	if !exit.Crashed {
+		return c.exitError(fmt.Sprint("exit status ", exit.Status))
+	}
+	return &Error{Problem: fmt.Sprintf("the client crashed %s: %s", c.when(), exit.Why), Detail: exit.Stack}
+}

@@ -1,0 +1,115 @@
+package goprogram
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"faultlab/labs/compose/internal/client/launch"
+	"faultlab/nodes/cluster/gosim"
+)
+
+// A Binary is a program that the simulator can run.
+type Binary struct {
+	Path string
+	Hash string // SHA-256, in hexadecimal
+}
+
+// A Builder makes the binaries of one project. They are private copies, so that a set of runs is not affected when the
+// user or another lab process builds the programs again. The copies are removed by Close, or when the process ends.
+type Builder struct {
+	guard    *launch.Guard
+	cache    cache
+	progress func(step string)
+	made     map[string]Binary
+}
+
+// NewBuilder returns a builder that reports each build to progress. The caller calls Close.
+func NewBuilder(progress func(step string)) (*Builder, error) {
+	guard, err := launch.NewGuard()
+	if err != nil {
+		return nil, err
+	}
+	return &Builder{guard: guard, cache: userCache(), progress: progress, made: map[string]Binary{}}, nil
+}
+
+// Close removes the binaries.
+func (b *Builder) Close() { b.guard.Close() }
+
+// Build returns the binary of a source, which it builds at most once. helper is nil for a server. For a client it is the
+// text of lab.go, and the binary gets no coverage counters.
+func (b *Builder) Build(ctx context.Context, s Source, helper []byte) (Binary, error) {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %t", s.binary, s.dir, s.packages, helper != nil))
+	key := hex.EncodeToString(sum[:12])
+	if made, ok := b.made[key]; ok {
+		return made, nil
+	}
+	made := Binary{Path: filepath.Join(b.guard.Dir, key)}
+	var err error
+	if s.binary != "" {
+		err = copyProgram(made.Path, s.binary)
+	} else {
+		err = b.compile(ctx, s, helper, made.Path)
+	}
+	if err != nil {
+		return Binary{}, err
+	}
+	if made.Hash, err = hashFile(made.Path); err != nil {
+		return Binary{}, err
+	}
+	b.made[key] = made
+	return made, nil
+}
+
+// compile builds a package over its binary from the cache, which go build keeps if it is up to date.
+func (b *Builder) compile(ctx context.Context, s Source, helper []byte, to string) error {
+	b.progress("building " + s.Label + " for the simulator")
+	key := filepath.Base(to)
+	b.cache.fetch(key, to)
+	err := gosim.Build(ctx, gosim.BuildOptions{
+		Dir: s.dir, Args: []string{"-o", to}, Packages: s.packages,
+		NoCoverage: helper != nil, Helper: helper,
+	})
+	if err != nil {
+		return err
+	}
+	if !gosim.IsProgram(to) {
+		return &gosim.BuildError{Text: "it is not a main package"}
+	}
+	b.cache.keep(key, to)
+	return nil
+}
+
+func copyProgram(to, from string) error {
+	in, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	// A process that is forked while the file is open for writing would keep others from executing the file.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o755)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, in)
+	return errors.Join(err, out.Close())
+}
+
+func hashFile(path string) (string, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	hash := sha256.New()
+	_, err = io.Copy(hash, f)
+	return hex.EncodeToString(hash.Sum(nil)), err
+}

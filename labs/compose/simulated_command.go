@@ -1,0 +1,98 @@
+package compose
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"faultlab/labs/compose/internal/goprogram"
+	"faultlab/nodes/cluster/gosim"
+)
+
+// This file turns the entry point and the command of a service into the arguments of its Go program.
+
+// A commandLine is the entry point and the command of a service, without a shell.
+type commandLine struct {
+	words []string
+	named bool // the first word is definitely the name of the program
+}
+
+var (
+	shells   = []string{"sh", "bash", "ash", "dash"}
+	wrappers = []string{"tini", "dumb-init", "env", "gosu", "su-exec", "go", "wait-for", "wait-for-it", "dockerize"}
+
+	shellFlags  = regexp.MustCompile(`^-[eux]*c[eux]*$`)
+	shellSyntax = regexp.MustCompile("[|&;<>()$`*~#\n]|^\\w+=")
+	variable    = regexp.MustCompile(`\$([A-Za-z_]\w*|\{[A-Za-z_]\w*\})`)
+)
+
+// readCommand returns the command line of a service. It accepts a shell only if the shell starts one program.
+func readCommand(service types.ServiceConfig, env map[string]string) (commandLine, error) {
+	const advice = ":\nwrite the program's arguments as a list, or in x-lab-go as {package: ..., args: [...]}"
+	line := commandLine{words: slices.Concat(service.Entrypoint, service.Command), named: service.Entrypoint != nil}
+	if len(line.words) == 0 {
+		return line, nil
+	}
+	if words := line.words; slices.Contains(shells, path.Base(words[0])) {
+		plain := false
+		if len(words) == 3 && shellFlags.MatchString(words[1]) {
+			line.words, plain = splitScript(words[2], env)
+		}
+		if line.named = true; !plain {
+			return line, fmt.Errorf("the simulator has no shell, and this script does more than start a program%s", advice)
+		}
+	}
+	if first := path.Base(line.words[0]); slices.Contains(wrappers, first) || path.Ext(first) == ".sh" && first[0] != '-' {
+		return line, fmt.Errorf("the simulator runs only the Go program, so it cannot run %s%s", first, advice)
+	}
+	return line, nil
+}
+
+// splitScript returns the words of a script such as "exec server --id $HOSTNAME". ok is false for any other script.
+func splitScript(script string, env map[string]string) (words types.ShellCommand, ok bool) {
+	script = strings.TrimSpace(strings.ReplaceAll(script, "\\\n", ""))
+	ok = !strings.Contains(script, "$") || !strings.ContainsAny(script, `'\`) // which could make the $ literal
+	script = variable.ReplaceAllStringFunc(script, func(reference string) string {
+		value := os.Expand(reference, func(name string) string { return env[name] })
+		ok = ok && !strings.ContainsAny(value, `"'\`)
+		return value
+	})
+	if !ok || shellSyntax.MatchString(script) || words.DecodeMapstructure(script) != nil {
+		return nil, false
+	}
+	if len(words) > 0 && words[0] == "exec" {
+		words = words[1:]
+	}
+	return words, len(words) > 0
+}
+
+// arguments returns the command line with the name of the program as its first word.
+func (line commandLine) arguments(source goprogram.Source, image string, mounts []gosim.Mount) []string {
+	if len(line.words) > 0 && (line.named || namesProgram(line.words[0], source, image, mounts)) {
+		return line.words
+	}
+	return append([]string{source.Name}, line.words...)
+}
+
+// namesProgram reports whether the first word of a command is the program, and not an argument for the image's entry
+// point. It is if the package, the binary or the image has that name, or if it looks like the path of an executable.
+func namesProgram(word string, source goprogram.Source, image string, mounts []gosim.Mount) bool {
+	name := path.Base(word)
+	mounted := func(m gosim.Mount) bool { return strings.HasPrefix(word+"/", m.Target+"/") }
+	switch {
+	case strings.HasPrefix(word, "-") || strings.ContainsAny(word, ":="):
+		return false
+	case name != word:
+		return !slices.ContainsFunc(mounts, mounted) && (path.Ext(name) == "" || name == source.Name)
+	}
+	repository, _, _ := strings.Cut(path.Base(strings.Split(image, "@")[0]), ":")
+	unversioned := versionSuffix.ReplaceAllString(source.Name, "")
+	return slices.Contains(append(strings.Split(source.ImportPath, "/"), source.Name, unversioned, repository), name)
+}
+
+var versionSuffix = regexp.MustCompile(`[-_.]v?\d.*`)

@@ -1,0 +1,212 @@
+package compose
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"faultlab/labs"
+	"faultlab/labs/compose/internal/client"
+	"faultlab/labs/compose/internal/goprogram"
+	"faultlab/nodes/cluster/gosim"
+)
+
+// This file finds and builds the Go programs of a simulated System.
+
+// A simulation has what all runs of a simulated System share. It does not change after Load.
+type simulation struct {
+	builder  *goprogram.Builder
+	services []gosim.Service // sorted by name, with the one-shot services
+	client   gosim.Program
+	upgrades map[string]string // the path of the binary for each value of x-lab.upgrade
+}
+
+// A need is a program to build.
+type need struct {
+	name   string // in description.Programs
+	field  string // of the compose file
+	source goprogram.Source
+	helper []byte            // nil unless it is the client
+	use    func(path string) // gets the binary
+}
+
+// checkSimulatedOptions returns an error if the options or this machine rule out the simulator.
+func checkSimulatedOptions(o Options) error {
+	const instead = ", because no program on this machine can reach a simulated service; use --on docker"
+	switch {
+	case len(o.Command) > 0:
+		return &labs.Invalid{Err: errors.New("a command after -- needs containers" + instead)}
+	case o.Interactive || o.Manual:
+		return &labs.Invalid{Err: errors.New("a cluster for your own use needs containers" + instead)}
+	case runtime.GOOS != "linux" || runtime.GOARCH != "amd64":
+		return &labs.Unsupported{Why: "Go programs are simulated only on Linux on amd64; " +
+			"docs/go-simulator.md shows how to run lab in a container"}
+	}
+	return nil
+}
+
+// prepareSimulation translates the services and builds the programs. It checks the whole file before the first build.
+func (s *System) prepareSimulation(ctx context.Context) (err error) {
+	s.simulation = &simulation{upgrades: map[string]string{}}
+	var needs []need
+	for _, plan := range []func() ([]need, error){s.planClient, s.planServices, s.planUpgrades} {
+		more, err := plan()
+		if err != nil {
+			return &labs.Invalid{Err: err}
+		}
+		needs = append(needs, more...)
+	}
+	if s.simulation.builder, err = goprogram.NewBuilder(s.options.Progress); err != nil {
+		return err
+	}
+	s.about.Programs = map[string]string{}
+	for _, n := range needs {
+		binary, err := s.simulation.builder.Build(ctx, n.source, n.helper)
+		if err != nil {
+			return s.buildError(n, err)
+		}
+		s.about.Programs[n.name] = binary.Hash
+		n.use(binary.Path)
+	}
+	return nil
+}
+
+func (s *System) buildError(n need, err error) error {
+	switch failed, is := errors.AsType[*gosim.BuildError](err); {
+	case !is:
+		return fmt.Errorf("build %s: %w", n.source.Label, err)
+	case failed.Machine:
+		return &labs.Unsupported{Why: err.Error()}
+	case n.helper != nil:
+		return &ClientError{Problem: fmt.Sprintf("the client %s does not compile", n.source.Label), Detail: err.Error()}
+	}
+	return &labs.Invalid{Err: s.file.Errorf(n.field, "cannot build %s:\n%w", n.source.Label, err)}
+}
+
+// dir returns the folder of the first compose file.
+func (s *System) dir() string { return filepath.Dir(s.file.Paths[0]) }
+
+func (s *System) planClient() ([]need, error) {
+	const field = "x-lab.client"
+	const advice = ": name the folder of a Go client, as lab init --client go writes it, or use --on docker"
+	settings := s.file.Settings.Client
+	switch {
+	case len(settings.Command) == 0:
+		return nil, s.file.Errorf(field, "no client is named; lab init --client go writes one to start from")
+	case settings.Service != "":
+		return nil, s.file.Errorf(field+".service", "the simulator runs the client on machines of its own"+advice)
+	}
+	first := settings.Command[0]
+	isScript := slices.Contains([]string{".py", ".js", ".sh", ".rb"}, strings.ToLower(filepath.Ext(first)))
+	source, err := goprogram.Find(s.dir(), first)
+	switch {
+	case isScript || err != nil && len(settings.Command) > 1 && path.Base(first) == first:
+		return nil, s.file.Errorf(field, "the simulator runs only Go programs, so it cannot run %s"+advice, first)
+	case err != nil:
+		return nil, s.file.Errorf(field, "%w", err)
+	}
+	program := &s.simulation.client
+	program.Args = append([]string{"client"}, settings.Command[1:]...)
+	program.Env = []string{"HOME=" + home, client.Marker, "PATH=" + searchPath}
+	use := func(path string) { program.Path = path }
+	return []need{{name: "x-lab.client", field: field, source: source, helper: GoHelper(), use: use}}, nil
+}
+
+// planUpgrades also removes the images from x-lab.upgrade, so that their services restart as the same program.
+func (s *System) planUpgrades() (needs []need, err error) {
+	const field = "x-lab.upgrade"
+	upgrades := s.about.Settings.Upgrade
+	for _, text := range slices.Compact(slices.Sorted(maps.Values(upgrades))) {
+		if !goprogram.Exists(s.dir(), text) {
+			s.options.Note(field + ": " + text + " is not a Go program, so the upgrade fault only restarts the services")
+			maps.DeleteFunc(upgrades, func(_, other string) bool { return other == text })
+			continue
+		}
+		source, err := goprogram.Find(s.dir(), text)
+		if err != nil {
+			return nil, s.file.Errorf(field, "%w", err)
+		}
+		use := func(path string) { s.simulation.upgrades[text] = path }
+		needs = append(needs, need{name: field + " " + text, field: field, source: source, use: use})
+	}
+	return needs, nil
+}
+
+// findProgram returns the Go program of a service, and the field that names it.
+func (s *System) findProgram(name string, words []string) (source goprogram.Source, field string, err error) {
+	service, dir := s.file.Project.Services[name], s.dir()
+	find := func(key, dir, text string) (goprogram.Source, string, error) {
+		field := s.file.Field(name, key)
+		source, err := goprogram.Find(dir, text)
+		if err != nil {
+			err = s.file.Errorf(field, "%w", err)
+		}
+		return source, field, err
+	}
+	if named, ok := s.file.Programs[name]; ok {
+		return find("x-lab-go", named.Dir, named.Package)
+	}
+	if service.Image != "" && goprogram.Exists(dir, service.Image) {
+		return find("image", dir, service.Image)
+	}
+	command := ""
+	if len(words) > 0 {
+		command = path.Base(words[0])
+	}
+	var packages []string
+	if service.Build != nil {
+		packages = s.mainPackages(service.Build.Context, command)
+	}
+	if len(packages) == 1 {
+		s.noteOnce("the simulator runs " + packages[0] + " and does not read its Dockerfile; x-lab-go names another program")
+		return find("build", dir, packages[0])
+	}
+	if binary := path.Join("bin", command); command != "" && gosim.IsProgram(filepath.Join(dir, binary)) {
+		return find("command", dir, binary)
+	}
+	if len(packages) > 1 {
+		return source, "", s.file.Errorf(s.file.Field(name, "build"), "the context has %d main packages (%s):\n"+
+			"name the one to simulate, as in x-lab-go: %s",
+			len(packages), client.Shorten(strings.Join(packages, ", "), 100), packages[0])
+	}
+	return source, "", s.file.Errorf(s.file.Field(name, ""), "the simulator needs the service's Go program:\n"+
+		"add x-lab-go with a package (./cmd/server) or a binary from lab build,\n"+
+		"or leave the service out with profiles: [containers]")
+}
+
+// mainPackages returns the main packages in a build context, except the client. If one is named like the command, it
+// returns only that one.
+func (s *System) mainPackages(context, command string) (packages []string) {
+	own := filepath.Join(s.dir(), s.file.Settings.Client.Command[0])
+	if filepath.Ext(own) == ".go" {
+		own = filepath.Dir(own)
+	}
+	var named []string
+	for _, folder := range goprogram.MainPackages(context) {
+		if folder == own {
+			continue
+		}
+		packages = append(packages, goprogram.Relative(s.dir(), folder))
+		if filepath.Base(folder) == command {
+			named = append(named, packages[len(packages)-1])
+		}
+	}
+	if len(named) == 1 {
+		return named
+	}
+	return packages
+}
+
+// noteOnce passes a notice on, unless Load has done so before.
+func (s *System) noteOnce(text string) {
+	if !slices.Contains(s.noted, text) {
+		s.noted = append(s.noted, text)
+		s.options.Note(text)
+	}
+}

@@ -1,0 +1,167 @@
+package compose
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"faultlab/labs"
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/docker"
+	"faultlab/nodes/cluster/gosim"
+)
+
+// This file follows the processes of simulated services, and applies their restart policies as Docker does.
+
+// A simulatedService is the state of one service in one run.
+type simulatedService struct {
+	id        nodes.ID
+	config    types.ServiceConfig
+	args      []string
+	job       bool // it must finish before the cluster is ready
+	mayFinish bool // exit status 0 is its normal end
+
+	lives    int           // the number of its processes so far
+	launched time.Duration // when the last one started, on a clock that Begin does not reset
+	wanted   bool          // no fault has killed it, and it has not finished
+	finished bool
+	crashed  bool // a crash of it has made the run fail
+	exits    docker.ExitCount
+
+	start serviceStart
+}
+
+// service returns nil if there is no such service.
+func (c *simulated) service(id nodes.ID) *simulatedService {
+	if i := slices.IndexFunc(c.services, func(s *simulatedService) bool { return s.id == id }); i >= 0 {
+		return c.services[i]
+	}
+	return nil
+}
+
+// elapsed returns the virtual time since the cluster was made.
+func (c *simulated) elapsed() time.Duration { return c.Cluster.Cluster.Now() }
+
+func (c *simulated) crashed() bool {
+	return slices.ContainsFunc(c.services, func(s *simulatedService) bool { return s.crashed })
+}
+
+// launch starts the process of a service, unless it runs.
+func (c *simulated) launch(s *simulatedService) error {
+	if s.wanted = true; c.Running(s.id) {
+		return nil
+	}
+	s.lives, s.launched = s.lives+1, c.elapsed()
+	return c.Cluster.Boot(context.Background(), s.id)
+}
+
+// Boot starts a service that is down. Its restart policy applies afresh, as after docker start.
+func (c *simulated) Boot(_ context.Context, id nodes.ID) error {
+	s := c.service(id)
+	if s == nil {
+		return fmt.Errorf("boot %s: no such service", id)
+	}
+	s.exits = docker.ExitCount{}
+	return c.launch(s)
+}
+
+// BootAll boots several services; see nemesis.Together.
+func (c *simulated) BootAll(ctx context.Context, ids []nodes.ID) (err error) {
+	for _, id := range ids {
+		err = errors.Join(err, c.Boot(ctx, id))
+	}
+	return err
+}
+
+// Kill ends the process of a service, and keeps the service down until Boot.
+func (c *simulated) Kill(ctx context.Context, id nodes.ID) error {
+	c.keepDown(id)
+	return c.Cluster.Kill(ctx, id)
+}
+
+// KillAll kills several services; see nemesis.Together.
+func (c *simulated) KillAll(ctx context.Context, ids []nodes.ID) (err error) {
+	for _, id := range ids {
+		err = errors.Join(err, c.Kill(ctx, id))
+	}
+	return err
+}
+
+// PowerLoss switches the machines of services off until Boot.
+func (c *simulated) PowerLoss(ctx context.Context, ids []nodes.ID) error {
+	c.keepDown(ids...)
+	return c.Cluster.PowerLoss(ctx, ids)
+}
+
+// keepDown suspends the restart policy of services until their next Boot.
+func (c *simulated) keepDown(ids ...nodes.ID) {
+	for _, id := range ids {
+		if s := c.service(id); s != nil {
+			s.wanted = false
+		}
+	}
+}
+
+// Exited returns the services that exited by themselves and are still down. The run boots them when the faults end.
+func (c *simulated) Exited() (ids []nodes.ID) {
+	for _, s := range c.services {
+		if s.wanted && !c.Running(s.id) {
+			ids = append(ids, s.id)
+		}
+	}
+	return ids
+}
+
+// exited handles the end of a process that no fault has killed.
+func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
+	s := c.service(id)
+	exit := docker.Exited{
+		Status: e.Status, Restarts: s.exits.Restarts(s.config.Restart, e.Status), Log: slices.Clone(c.output.tails[id]),
+	}
+	note := func(text string) { c.output.note(c.Now(), id, "lab: "+text) }
+	if e.Status == 0 && (s.job || s.mayFinish && !exit.Restarts) {
+		s.wanted, s.finished = false, true
+		note("finished with status 0")
+		return
+	}
+	delay := s.exits.Add(exit, c.elapsed()-s.launched)
+	note(fmt.Sprint("exited by itself with status ", e.Status))
+	switch {
+	case !c.output.begun:
+		if err := s.exitAtStart(exit, e); err != nil {
+			c.fail(&labs.Invalid{Err: err})
+			return
+		}
+	case e.Crashed: // the failure of the run reports it
+		s.crashed = true
+	default:
+		c.output.Event(c.Now(), id, exit)
+	}
+	if life := s.lives; exit.Restarts {
+		c.After(delay, func() {
+			if s.wanted && s.lives == life {
+				note("restarting by its restart policy")
+				c.fail(c.launch(s))
+			}
+		})
+	}
+}
+
+// exitAtStart returns the error of a service that exited before the cluster was ready, or nil if it gets another chance.
+// The error has the command line, because lab may have misread the first word of the command.
+func (s *simulatedService) exitAtStart(exit docker.Exited, e gosim.Exit) error {
+	err, ends := errors.AsType[*docker.StartError](s.exits.AtStart(s.id, exit))
+	switch {
+	case !ends:
+		return nil
+	case e.Crashed:
+		err.Why, err.Log = "crashed during start-up: "+e.Why, strings.FieldsFunc(e.Stack, func(r rune) bool { return r == '\n' })
+		err.Log = err.Log[:min(len(err.Log), lastLogLines)]
+	}
+	return fmt.Errorf("%w\nits command line was: %s", err, strings.Join(s.args, " "))
+}

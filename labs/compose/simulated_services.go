@@ -1,0 +1,216 @@
+package compose
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"net/netip"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim"
+)
+
+// This file describes the machine of each service to the simulator. Nothing in a description depends on this machine.
+
+// The variables that Docker gives every process.
+const (
+	home       = "/root"
+	searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+)
+
+// planServices describes all services. The paths of their programs are filled in when those are built.
+func (s *System) planServices() (needs []need, err error) {
+	names := s.file.Project.ServiceNames()
+	services := make([]gosim.Service, len(names))
+	owners := map[netip.Addr]string{}
+	for i, name := range names {
+		n, err := s.planService(name, &services[i])
+		if err != nil {
+			return nil, err
+		}
+		address := services[i].Address
+		if other := owners[address]; other != "" && address.IsValid() {
+			return nil, s.file.Errorf(s.file.Field(name, "networks"), "%s has the address %s too", other, address)
+		}
+		owners[address], needs = name, append(needs, n)
+	}
+	s.simulation.services = services
+	return needs, s.planSharedVolumes()
+}
+
+func (s *System) planService(name string, to *gosim.Service) (n need, err error) {
+	from := s.file.Project.Services[name]
+	wrong := func(key string, err error) (need, error) {
+		return need{}, s.file.Errorf(s.file.Field(name, key), "%w", err)
+	}
+	*to = gosim.Service{ID: nodes.ID(name), Hostname: cmp.Or(from.Hostname, name), Aliases: aliasesOf(from)}
+	if to.Address, err = addressOf(from); err != nil {
+		return wrong("networks", err)
+	}
+	if to.ExtraHosts, err = extraHostsOf(from); err != nil {
+		return wrong("extra_hosts", err)
+	}
+	if to.Mounts, err = mountsOf(s.file.Project, from); err != nil {
+		return wrong("volumes", err)
+	}
+	env := map[string]string{"HOME": home, "PATH": searchPath, "HOSTNAME": to.Hostname}
+	maps.Copy(env, from.Environment.ToMapping())
+	to.Program = gosim.Program{Dir: path.Join("/", from.WorkingDir), Memory: int64(from.MemLimit)}
+	for _, variable := range slices.Sorted(maps.Keys(env)) {
+		to.Program.Env = append(to.Program.Env, variable+"="+env[variable])
+	}
+
+	args := s.file.Programs[name].Args
+	line, unusable := readCommand(from, env)
+	source, field, err := s.findProgram(name, line.words)
+	switch {
+	case err != nil:
+		return need{}, err
+	case args != nil:
+		to.Program.Args = append([]string{source.Name}, args...)
+	case unusable != nil && len(from.Entrypoint) > 0:
+		return wrong("entrypoint", unusable)
+	case unusable != nil:
+		return wrong("command", unusable)
+	default:
+		to.Program.Args = line.arguments(source, from.Image, to.Mounts)
+	}
+	return need{name: name, field: field, source: source, use: func(path string) { to.Program.Path = path }}, nil
+}
+
+// aliasesOf returns the sorted DNS names of a service, other than its own name.
+func aliasesOf(service types.ServiceConfig) []string {
+	names := []string{service.Hostname, service.ContainerName}
+	if service.Hostname != "" && service.DomainName != "" {
+		names = append(names, service.Hostname+"."+service.DomainName)
+	}
+	for _, network := range service.Networks {
+		if network != nil {
+			names = append(names, network.Aliases...)
+		}
+	}
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" || name == service.Name })
+}
+
+// addressOf returns the static address of a service, or the zero value if it has none.
+func addressOf(service types.ServiceConfig) (address netip.Addr, err error) {
+	for _, name := range slices.Sorted(maps.Keys(service.Networks)) {
+		network := service.Networks[name]
+		if network == nil || network.Ipv4Address == "" {
+			continue
+		}
+		if address.IsValid() {
+			return address, errors.New("a simulated machine has one address: remove the other ipv4_address")
+		}
+		if address, err = netip.ParseAddr(network.Ipv4Address); err != nil || !address.Is4() || !address.IsGlobalUnicast() {
+			return address, fmt.Errorf("%q is not the IPv4 address of a machine", network.Ipv4Address)
+		}
+	}
+	return address, nil
+}
+
+// extraHostsOf returns the first address of each name in extra_hosts. It omits this machine, which no service can reach.
+func extraHostsOf(service types.ServiceConfig) (hosts map[string]netip.Addr, err error) {
+	hosts = map[string]netip.Addr{}
+	for _, name := range slices.Sorted(maps.Keys(service.ExtraHosts)) {
+		if all := service.ExtraHosts[name]; len(all) > 0 && all[0] != "host-gateway" {
+			if hosts[name], err = netip.ParseAddr(all[0]); err != nil {
+				return nil, fmt.Errorf("%q is not an IP address", all[0])
+			}
+		}
+	}
+	return hosts, nil
+}
+
+// mountsOf returns the files and folders that a service starts with, parents first.
+func mountsOf(project *types.Project, service types.ServiceConfig) (mounts []gosim.Mount, err error) {
+	for _, v := range service.Volumes {
+		m := gosim.Mount{Target: path.Clean(v.Target), ReadOnly: v.ReadOnly, Volatile: v.Type == types.VolumeTypeTmpfs}
+		if v.Type == types.VolumeTypeBind {
+			if m.Source, err = boundSource(v); err != nil {
+				return nil, err
+			}
+		}
+		mounts = append(mounts, m)
+	}
+	for _, entry := range service.Tmpfs {
+		target, _, _ := strings.Cut(entry, ":")
+		mounts = append(mounts, gosim.Mount{Target: path.Join("/", target), Volatile: true})
+	}
+	add := func(ref types.FileReferenceConfig, from types.FileObjectConfig, folder string) {
+		m := gosim.Mount{Target: path.Clean(cmp.Or(ref.Target, ref.Source)), Source: from.File, ReadOnly: true}
+		if !path.IsAbs(m.Target) {
+			m.Target = path.Join(folder, m.Target)
+		}
+		if from.File == "" {
+			m.Content = append([]byte{}, cmp.Or(from.Content, project.Environment[from.Environment])...)
+		}
+		mounts = append(mounts, m)
+	}
+	for _, ref := range service.Configs {
+		add(types.FileReferenceConfig(ref), types.FileObjectConfig(project.Configs[ref.Source]), "/")
+	}
+	for _, ref := range service.Secrets {
+		add(types.FileReferenceConfig(ref), types.FileObjectConfig(project.Secrets[ref.Source]), "/run/secrets")
+	}
+	slices.SortStableFunc(mounts, func(a, b gosim.Mount) int { return strings.Compare(a.Target, b.Target) })
+	return mounts, nil
+}
+
+// boundSource returns the file or folder that a bind mount copies, or "" for an empty folder.
+func boundSource(v types.ServiceVolumeConfig) (string, error) {
+	switch info, err := os.Stat(v.Source); {
+	case errors.Is(err, fs.ErrNotExist) && v.Bind != nil && bool(v.Bind.CreateHostPath):
+		return "", nil
+	case err != nil:
+		return "", fmt.Errorf("cannot mount %s: %w", v.Source, errors.Unwrap(err))
+	case !info.IsDir() && !info.Mode().IsRegular():
+		return "", fmt.Errorf("the simulator cannot copy the device %s: remove the mount", v.Source)
+	}
+	return v.Source, nil
+}
+
+// A volumeUse is one mount of a named volume or of a folder.
+type volumeUse struct {
+	service nodes.ID
+	volume  types.ServiceVolumeConfig
+}
+
+// planSharedVolumes checks the volumes that several services mount. Each simulated machine has its own disk.
+func (s *System) planSharedVolumes() error {
+	project := s.file.Project
+	var uses []volumeUse
+	for _, name := range project.ServiceNames() {
+		for _, v := range project.Services[name].Volumes {
+			if v.Source != "" {
+				uses = append(uses, volumeUse{nodes.ID(name), v})
+			}
+		}
+	}
+	for _, writer := range uses {
+		for _, reader := range uses {
+			v := writer.volume
+			switch {
+			case v.ReadOnly || reader.service == writer.service || reader.volume.Source != v.Source:
+			case v.Type == types.VolumeTypeVolume:
+				return s.file.Errorf(s.file.Field(string(writer.service), "volumes"),
+					"%s and %s share the volume %s, but simulated machines share no disk:\ngive each service its own volume",
+					writer.service, reader.service, v.Source)
+			default:
+				if info, err := os.Stat(v.Source); err != nil || info.IsDir() {
+					s.noteOnce("each service gets its own copy of the folder at " + v.Target + "; mount it with :ro if none writes to it")
+				}
+			}
+		}
+	}
+	return nil
+}
