@@ -43,6 +43,12 @@ type Buffered interface {
 	Put(data []byte, offset int64)
 }
 
+// A Bounded file is a Writer that takes no more than a known number of bytes at once. A large write then copies only
+// that much from the program.
+type Bounded interface {
+	WriteLimit() int
+}
+
 // A Peekable file lets the program read without asking. It must be Pollable, and notify its Queue of each change.
 type Peekable interface {
 	// Peek copies the data that reads would return. drained says that a further read would fail with EAGAIN.

@@ -93,6 +93,13 @@ func write(c *Call, buffers []Buffer) (int64, error) {
 	if !ok {
 		return 0, syscall.EINVAL
 	}
+	if f, ok := file.File.(Bounded); ok && file.Nonblocking() && c.blocks == 0 {
+		left := uint64(f.WriteLimit()) + 1 // the extra byte tells the file that the write did not fit
+		for i := range buffers {
+			buffers[i].Length = min(buffers[i].Length, left)
+			left -= buffers[i].Length
+		}
+	}
 	data := c.Gather(buffers)
 	n, err := writer.Write(c, data[c.written:])
 	switch err {

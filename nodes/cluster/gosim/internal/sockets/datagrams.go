@@ -14,7 +14,7 @@ type datagramQueue struct {
 func (q *datagramQueue) push(h *Host, m message) {
 	q.messages = append(q.messages, m)
 	q.bytes += len(m.data) + datagramOverhead
-	h.memory += len(m.data) + datagramOverhead
+	h.charge(len(m.data) + datagramOverhead)
 }
 
 // next returns the first message, and removes it unless peek is true. ok is false if the queue is empty.

@@ -75,7 +75,7 @@ func (s *netlinkSocket) send(c *kernel.Call, m message) (int, error) {
 	if _, err := binary.Decode(m.data, binary.LittleEndian, &request); err != nil || len(m.data) == unix.SizeofNlMsghdr {
 		return len(m.data), nil // Linux ignores it too
 	}
-	if s.replies.bytes >= s.options.receiveBuffer || s.host.memory > memoryMax {
+	if s.replies.bytes >= s.options.receiveBuffer || s.host.lowOnMemory() {
 		return 0, unix.ENOBUFS
 	}
 	s.autobind(c)

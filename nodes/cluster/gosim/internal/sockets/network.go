@@ -13,8 +13,12 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
-// memoryMax is the number of bytes in the socket buffers of a host, beyond which the buffers stop growing.
-const memoryMax = 256 << 20
+// Limits of a host, which protect lab's own memory.
+const (
+	memoryMax = 256 << 20 // bytes in socket buffers, beyond which the buffers stop growing (net.ipv4.tcp_mem)
+	// With more TCP connections, a connection skips TIME_WAIT or is reset when it is closed.
+	timeWaitMax, orphansMax = 1 << 15, 1 << 16
+)
 
 // A Route carries packets from one host to another. It calls arrive once for each copy that arrives.
 type Route interface{ Send(arrive func()) }
@@ -93,6 +97,16 @@ func (h *Host) Listening() (ports []uint16) {
 }
 
 func (h *Host) now() time.Duration { return h.machine.Loop.Now() }
+
+func (h *Host) lowOnMemory() bool { return h.memory > memoryMax }
+
+// charge counts bytes that were added to a socket buffer.
+func (h *Host) charge(bytes int) {
+	wasLow := h.lowOnMemory()
+	if h.memory += bytes; h.lowOnMemory() && !wasLow {
+		h.machine.Refresh() // every socket now has less Room
+	}
+}
 
 // owns reports whether an address belongs to one of the host's interfaces.
 func (h *Host) owns(a netip.Addr) bool { return a == h.machine.Address || a.IsLoopback() }

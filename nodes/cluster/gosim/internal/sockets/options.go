@@ -28,12 +28,15 @@ type options struct {
 	sendTimeout, receiveTimeout                  time.Duration // 0 means none
 	linger                                       unix.Linger
 
-	keepAlive                             bool
-	keepIdleSeconds, keepIntervalSeconds  int
-	keepCount, synRetries, userTimeoutMS  int
-	packetInfo, packetInfo6, multicastOwn bool
-	groups                                []netip.Addr // multicast groups
-	hints                                 []hint
+	keepAlive                            bool
+	keepIdleSeconds, keepIntervalSeconds int
+	keepCount, synRetries, userTimeoutMS int
+
+	packetInfo, packetInfo6, trafficClass, trafficClass6 bool // control messages that recvmsg returns
+
+	multicastOwn bool         // the host receives its own multicast packets
+	groups       []netip.Addr // multicast groups
+	hints        []hint
 }
 
 // An option is the level and the name of a socket option.
@@ -73,6 +76,10 @@ func (o *options) flag(which option) *bool {
 		return &o.keepAlive
 	case option{unix.SOL_IP, unix.IP_PKTINFO}:
 		return &o.packetInfo
+	case option{unix.SOL_IP, unix.IP_RECVTOS}:
+		return &o.trafficClass
+	case option{unix.SOL_IPV6, unix.IPV6_RECVTCLASS}:
+		return &o.trafficClass6
 	case option{unix.SOL_IP, unix.IP_MULTICAST_LOOP}:
 		return &o.multicastOwn
 	case option{unix.SOL_IPV6, unix.IPV6_RECVPKTINFO}:

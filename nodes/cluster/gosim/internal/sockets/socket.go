@@ -108,17 +108,17 @@ func (q *byteQueue) len() int { return q.buffer.Len() }
 func (q *byteQueue) front(n int) []byte { return q.buffer.Bytes()[:min(n, q.len())] }
 
 func (q *byteQueue) push(h *Host, data []byte) {
-	h.memory += len(data)
+	h.charge(len(data))
 	q.buffer.Write(data)
 }
 
 // pop removes up to n bytes and returns them. They are valid until the next push.
 func (q *byteQueue) pop(h *Host, n int) []byte {
-	const keptMax = 64 << 10
+	const keptMax = 16 << 10
 	data := q.buffer.Next(n)
 	h.memory -= len(data)
-	if q.len() == 0 && q.buffer.Cap() > keptMax {
-		q.buffer = bytes.Buffer{}
+	if q.buffer.Cap() > max(keptMax, 8*q.len()) { // release the unused memory
+		q.buffer = *bytes.NewBuffer(append([]byte(nil), q.buffer.Bytes()...))
 	}
 	return data
 }
@@ -141,6 +141,11 @@ type bufferedSocket interface {
 type bufferedFile struct {
 	file
 	bufferedSocket
+}
+
+func (f bufferedFile) WriteLimit() int {
+	room, _ := f.Room()
+	return room
 }
 
 // open gives a socket a descriptor. flags may have SOCK_NONBLOCK and SOCK_CLOEXEC.

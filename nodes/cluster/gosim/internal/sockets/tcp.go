@@ -247,7 +247,8 @@ func (s *tcpSocket) Close() {
 	case s.listening:
 		s.stopListening()
 	case s.state == timeWait:
-	case s.state != established, unread, s.options.linger.Onoff != 0 && s.options.linger.Linger == 0:
+	case s.state != established, unread, len(s.host.connections) > orphansMax,
+		s.options.linger.Onoff != 0 && s.options.linger.Linger == 0:
 		s.abort(0)
 	default:
 		_ = s.shutdown(true, true) // it cannot fail in this state

@@ -27,6 +27,7 @@ type receiver struct {
 	acknowledged uint64        // the last acknowledgement that was sent
 	ackAt        time.Duration // when a delayed acknowledgement is due, or 0
 	echo         time.Duration // the peer's timestamp for the next acknowledgement
+	newest       time.Duration // the peer's latest timestamp
 	challengeAt  time.Duration // the earliest time for another reply to an invalid packet
 
 	consumed      int // bytes that the program has read since consumedSince
@@ -184,7 +185,7 @@ func (s *tcpSocket) challenge() {
 }
 
 func (s *tcpSocket) handleEstablished(p *tcpPacket) {
-	s.heardAt, s.probes = s.host.now(), 0
+	s.heardAt, s.probes, s.newest = s.host.now(), 0, max(s.newest, p.sent)
 	if p.seq <= s.acknowledged {
 		s.echo = max(s.echo, p.sent)
 	}
@@ -209,13 +210,13 @@ func (s *tcpSocket) reassemble(p *tcpPacket) (urgent bool) {
 	switch {
 	case p.seq < s.receiveNext:
 		return true
-	case s.host.memory > memoryMax && (p.seq > s.receiveNext || s.received.len() > 0):
+	case s.host.lowOnMemory() && (p.seq > s.receiveNext || s.received.len() > 0):
 		return false
 	case p.seq > s.receiveNext:
 		i, found := slices.BinarySearchFunc(s.early, p.seq, func(e *tcpPacket, seq uint64) int { return cmp.Compare(e.seq, seq) })
 		if !found {
 			s.early = slices.Insert(s.early, i, p)
-			s.host.memory += len(p.data)
+			s.host.charge(len(p.data))
 		}
 		return true
 	}
@@ -250,7 +251,7 @@ func (s *tcpSocket) discardEarly() {
 func (s *tcpSocket) advanceClose() {
 	switch {
 	case !s.finAcknowledged():
-	case s.finReceived && s.closedFirst:
+	case s.finReceived && s.closedFirst && len(s.host.connections) <= timeWaitMax:
 		s.state, s.endAt = timeWait, s.host.now()+lingerTime
 		s.discardUnsent()
 	case s.finReceived:

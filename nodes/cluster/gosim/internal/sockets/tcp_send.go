@@ -41,6 +41,7 @@ type tcpPacket struct {
 	window     int           // the number of bytes after ack that the sender of the packet accepts
 	sacks      []uint64      // the sequence numbers of the segments that arrived out of order, ascending
 	sent, echo time.Duration // timestamps as in RFC 7323
+	newest     time.Duration // the latest timestamp that has arrived; it tells which transmission of a segment did
 	data       []byte
 }
 
@@ -89,7 +90,7 @@ func (s *sender) finAcknowledged() bool { return s.finSent && len(s.flight) == 0
 // room returns the free space in the send buffer.
 func (s *tcpSocket) room() int {
 	size := s.options.sendBuffer
-	if s.host.memory > memoryMax {
+	if s.host.lowOnMemory() {
 		size = sendBufferMin
 	}
 	return max(size-s.unsent.len()-s.flightBytes, 0)
@@ -127,7 +128,7 @@ func (s *tcpSocket) sendSegment(flags tcpFlags, data []byte) {
 	s.flight = append(s.flight, segment{seq: s.sendNext, flags: flags, data: data})
 	s.sendNext += length(flags, data)
 	s.flightBytes += len(data)
-	s.host.memory += len(data)
+	s.host.charge(len(data))
 	s.transmit(&s.flight[len(s.flight)-1])
 	s.planTailProbe()
 }
@@ -147,7 +148,7 @@ func (s *tcpSocket) sendPacket(flags tcpFlags, seq uint64, data []byte) {
 	if s.state != synSent {
 		s.receiveLimit = s.windowEnd()
 		s.acknowledged, s.ackAt = s.receiveNext, 0
-		p.flags, p.ack, p.echo = flags|ack, s.receiveNext, s.echo
+		p.flags, p.ack, p.echo, p.newest = flags|ack, s.receiveNext, s.echo, s.newest
 		p.window = int(s.receiveLimit - s.receiveNext)
 		for _, early := range s.early {
 			p.sacks = append(p.sacks, early.seq)
@@ -177,7 +178,7 @@ func (s *tcpSocket) acknowledge(p *tcpPacket) {
 		} else if sacks[0] != g.seq {
 			continue
 		}
-		if !g.sacked && g.order > s.deliveredOrder {
+		if !g.sacked && g.order > s.deliveredOrder && g.sentAt <= p.newest {
 			s.deliveredOrder, s.deliveredRTT = g.order, now-g.sentAt
 		}
 		g.sacked = true

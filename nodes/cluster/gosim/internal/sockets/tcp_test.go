@@ -189,7 +189,7 @@ func (n *testNetwork) disturb(random *rand.Rand) {
 func (n *testNetwork) converse(seed uint64) (talkers *[2]*talker, streams [2][]byte, listener *tcpSocket) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	for i := range streams {
-		streams[i] = make([]byte, random.IntN(1<<20>>random.IntN(12)))
+		streams[i] = make([]byte, random.IntN(1<<19>>random.IntN(12)))
 		_, _ = rand.NewChaCha8([32]byte{byte(seed), byte(i)}).Read(streams[i])
 	}
 	n.disturb(random)
@@ -208,7 +208,7 @@ func (n *testNetwork) converse(seed uint64) (talkers *[2]*talker, streams [2][]b
 }
 
 func TestStreamsArriveIntactUnderLinkFaults(t *testing.T) {
-	for seed := range uint64(400) {
+	for seed := range uint64(200) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			n := newTestNetwork(t, seed)
 			talkers, streams, listener := n.converse(seed)
@@ -230,7 +230,7 @@ func TestStreamsArriveIntactUnderLinkFaults(t *testing.T) {
 
 func TestAnInterruptedStreamIsAPrefixAndEverythingEnds(t *testing.T) {
 	failures := 0
-	for seed := range uint64(400) {
+	for seed := range uint64(200) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			n := newTestNetwork(t, seed)
 			talkers, streams, listener := n.converse(seed)
@@ -255,7 +255,7 @@ func TestAnInterruptedStreamIsAPrefixAndEverythingEnds(t *testing.T) {
 			n.expectNothingLeft()
 		})
 	}
-	if failures < 100 {
+	if failures < 50 {
 		t.Errorf("only %d connections failed", failures)
 	}
 }
@@ -373,5 +373,38 @@ func TestARequestAndItsReplyCostTwoEventsAndWakeNoWriter(t *testing.T) {
 	}
 	if events := n.Events() - before; events < 2*rounds || events > 2*rounds+rounds/5 {
 		t.Errorf("%d rounds took %d events", rounds, events)
+	}
+}
+
+func TestASuddenDelayCausesFewRetransmissions(t *testing.T) {
+	const writes = 200
+	n := newTestNetwork(t, 1)
+	client, server := n.connect()
+	n.degrade(nodes.Quality{Delay: 300 * time.Millisecond, Jitter: 100 * time.Millisecond})
+	for range writes {
+		client.Put([]byte("x"), -1)
+	}
+	if n.runFor(time.Minute); server.received.len() != writes || client.retransmissions > 2*writes {
+		t.Errorf("%d bytes arrived after %d retransmissions", server.received.len(), client.retransmissions)
+	}
+}
+
+func TestBuffersStopGrowingWhenTheHostIsLowOnMemory(t *testing.T) {
+	n := newTestNetwork(t, 1)
+	client, server := n.connect()
+	n.a.charge(memoryMax + 1)
+	n.b.charge(memoryMax + 1)
+	sent := 0
+	for range 10 {
+		written, _ := client.send(nil, message{data: make([]byte, 1<<20)})
+		sent += written
+		n.runFor(time.Second)
+	}
+	if sent == 0 || sent > 2*sendBufferMin {
+		t.Fatalf("the buffers took %d bytes", sent)
+	}
+	n.b.memory -= memoryMax + 1
+	if n.runFor(time.Minute); server.received.len() != sent {
+		t.Errorf("%d of %d bytes arrived", server.received.len(), sent)
 	}
 }

@@ -230,25 +230,33 @@ func (s *udpSocket) matches(local, remote netip.AddrPort) bool {
 
 // deliver queues a datagram, or drops it if the receive buffer is full.
 func (s *udpSocket) deliver(p *udpPacket) {
-	if s.received.bytes >= s.options.receiveBuffer || s.host.memory > memoryMax {
+	if s.received.bytes >= s.options.receiveBuffer || s.host.lowOnMemory() {
 		return
 	}
-	m := message{data: p.data, address: s.encode(p.from)}
-	to, own, index := p.to.Addr(), p.to.Addr(), ethernetIndex
+	s.received.push(s.host, message{data: p.data, address: s.encode(p.from), control: s.controlMessages(p.to.Addr())})
+	s.queue.Notify(kernel.In)
+}
+
+// controlMessages returns the control messages for a datagram to an address. The network clears the traffic class.
+func (s *udpSocket) controlMessages(to netip.Addr) (control []byte) {
+	own, index := s.host.machine.Address, ethernetIndex
 	if to.IsLoopback() {
-		index = loopbackIndex
-	} else {
-		own = s.host.machine.Address
+		own, index = to, loopbackIndex
 	}
+	add := func(level, kind int32, value any) { control = append(control, controlMessage(level, kind, value)...) }
 	if s.options.packetInfo6 {
-		m.control = controlMessage(unix.SOL_IPV6, unix.IPV6_PKTINFO, unix.Inet6Pktinfo{Addr: to.As16(), Ifindex: uint32(index)})
+		add(unix.SOL_IPV6, unix.IPV6_PKTINFO, unix.Inet6Pktinfo{Addr: to.As16(), Ifindex: uint32(index)})
+	}
+	if s.options.trafficClass6 && to.Is6() {
+		add(unix.SOL_IPV6, unix.IPV6_TCLASS, int32(0))
 	}
 	if s.options.packetInfo && to.Is4() {
-		info := unix.Inet4Pktinfo{Ifindex: int32(index), Spec_dst: own.As4(), Addr: to.As4()}
-		m.control = append(m.control, controlMessage(unix.SOL_IP, unix.IP_PKTINFO, info)...)
+		add(unix.SOL_IP, unix.IP_PKTINFO, unix.Inet4Pktinfo{Ifindex: int32(index), Spec_dst: own.As4(), Addr: to.As4()})
 	}
-	s.received.push(s.host, m)
-	s.queue.Notify(kernel.In)
+	if s.options.trafficClass && to.Is4() {
+		add(unix.SOL_IP, unix.IP_TOS, uint8(0))
+	}
+	return control
 }
 
 func controlMessage(level, kind int32, value any) []byte {

@@ -258,7 +258,7 @@ func (s *unixSocket) buffered() int { return s.stream.len() + s.datagrams.bytes 
 
 // roomAt returns how many more bytes s may put into the buffer of a receiver.
 func (s *unixSocket) roomAt(receiver *unixSocket) int {
-	if s.host.memory > memoryMax {
+	if s.host.lowOnMemory() {
 		return max(sendBufferMin-receiver.buffered(), 0)
 	}
 	return max(s.options.sendBuffer-receiver.buffered(), 0)

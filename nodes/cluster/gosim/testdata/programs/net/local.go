@@ -61,6 +61,17 @@ func tcp() {
 	stream("tcp", anyPort)
 
 	a, b := pair("tcp", anyPort)
+	go func(b net.Conn) { // io.Copy uses splice
+		must(io.Copy(b, b))
+		check(b.Close())
+	}(b)
+	go func(a net.Conn) {
+		must(a.Write(make([]byte, 1<<20)))
+		check(a.(*net.TCPConn).CloseWrite())
+	}(a)
+	equal(len(must(io.ReadAll(a))), "1048576")
+
+	a, b = pair("tcp", anyPort)
 	check(b.Close())
 	fails(errorOf(read(a)), io.EOF)
 	check(write(a, "the first write after a close succeeds"))
