@@ -27,7 +27,7 @@ type simulated struct {
 }
 
 // UnstartedSimulation returns a cluster that only shows which faults a simulated System supports.
-func UnstartedSimulation() labs.Cluster { return &simulated{Cluster: &gosim.Cluster{}} }
+func UnstartedSimulation() labs.Cluster { return &simulated{Cluster: &gosim.Cluster{}, closed: true} }
 
 // Simulated reports whether the services run in the simulator, and not in containers.
 func (s *System) Simulated() bool { return s.about.Simulated }
