@@ -116,8 +116,8 @@ func (a *app) examine(ctx context.Context, p place) findings {
 	}
 	if !p.real {
 		f.GoPrograms = &finding{Name: "Go programs", Can: true}
-		if err := gosim.Available(); err != nil {
-			f.GoPrograms = &finding{Name: "Go programs", Why: err.Error(), Fix: "use Linux on amd64; see docs/go-build.md"}
+		if e, ok := errors.AsType[*gosim.UnavailableError](gosim.Available()); ok {
+			f.GoPrograms = &finding{Name: "Go programs", Why: e.Why, Fix: e.Fix}
 		}
 	}
 	for _, k := range nemesis.Kinds {

@@ -130,7 +130,7 @@ func classed(err error) error {
 	case errors.As(err, new(*labs.Invalid)), errors.As(err, new(*docker.BadImage)), errors.As(err, new(*process.Unrunnable)):
 		return &failure{Usage, err}
 	case errors.As(err, new(*labs.Unsupported)), errors.As(err, new(*docker.Cannot)), errors.As(err, new(*process.Cannot)),
-		errors.Is(err, gosim.ErrUnsupported):
+		errors.As(err, new(*gosim.UnavailableError)):
 		return &failure{Cannot, err}
 	}
 	return err

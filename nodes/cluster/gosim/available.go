@@ -1,21 +1,20 @@
 package gosim
 
-import (
-	"fmt"
+import "faultlab/nodes/cluster/gosim/internal/host"
 
-	"faultlab/nodes/cluster/gosim/internal/host"
-)
+// An UnavailableError means that this machine cannot run Go programs in the simulator.
+type UnavailableError struct{ Why, Fix string }
 
-// ErrUnsupported is the error of Start on a system other than Linux on amd64.
-var ErrUnsupported = host.ErrUnsupported
+func (e *UnavailableError) Error() string { return e.Why + ";\n" + e.Fix }
 
-// Available returns nil if this machine offers what the simulator needs to run Go programs. It starts no program.
+// Available returns nil if this machine has what the simulator needs to run Go programs, and otherwise an
+// *UnavailableError. It starts no program.
 func Available() error {
 	if !host.Supported {
-		return ErrUnsupported
+		return &UnavailableError{host.ErrUnsupported.Error(), "see docs/go-build.md for lab's container"}
 	}
-	if err := host.Probe(); err != nil {
-		return fmt.Errorf("the simulator cannot run Go programs here: %w", err)
+	if why, fix := host.Probe(); why != "" {
+		return &UnavailableError{"the simulator cannot run Go programs here: " + why, fix}
 	}
 	return nil
 }

@@ -48,8 +48,8 @@ func Start(spec nodes.Spec, services []Service, o Options) (*Cluster, error) {
 
 // newCluster is Start with the system whose nodes stand for the machines in package sim.
 func newCluster(spec nodes.Spec, system nodes.System, services []Service, o Options) (*Cluster, error) {
-	if !host.Supported {
-		return nil, host.ErrUnsupported
+	if err := Available(); err != nil {
+		return nil, err
 	}
 	inner := spec
 	inner.System = system

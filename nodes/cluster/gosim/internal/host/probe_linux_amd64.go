@@ -1,7 +1,6 @@
 package host
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -10,24 +9,25 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Probe returns an error if a sandbox, an emulator or a setting of Linux refuses a call that this package needs.
-func Probe() error {
+// Probe tries the calls that this package needs. why is "" unless a sandbox, an emulator or a setting of Linux refuses one.
+func Probe() (why, fix string) {
+	const native = "use Linux on amd64 without an emulator; see docs/go-build.md"
 	fd, err := unix.MemfdCreate("lab-probe", unix.MFD_CLOEXEC)
 	if err != nil {
-		return fmt.Errorf("memfd_create: %w", err)
+		return fmt.Sprint("memfd_create: ", err), native
 	}
 	unix.Close(fd)
 	if err := unix.Prctl(unix.PR_SET_SECCOMP, unix.SECCOMP_MODE_FILTER, 0, 0, 0); err != unix.EFAULT { // of the nil filter
-		return fmt.Errorf("seccomp filters: %w", err)
+		return fmt.Sprint("seccomp filters: ", err), native
 	}
 	into := new(byte)
 	if _, err := unix.ProcessVMReadv(os.Getpid(), []unix.Iovec{{Base: into, Len: 1}},
 		[]unix.RemoteIovec{{Base: uintptr(unsafe.Pointer(unsafe.StringData("lab"))), Len: 1}}, 0); err != nil {
-		return fmt.Errorf("process_vm_readv: %w", err)
+		return fmt.Sprint("process_vm_readv: ", err), "in a container, add --cap-add SYS_PTRACE to docker run"
 	}
 	text, _ := os.ReadFile("/proc/sys/kernel/yama/ptrace_scope") // missing without Yama
 	if scope := strings.TrimSpace(string(text)); scope == "3" || scope == "2" && os.Geteuid() != 0 {
-		return errors.New("kernel.yama.ptrace_scope is " + scope + ", so lab may not read the memory of its child processes")
+		return "lab may not read the memory of its child processes", "it needs kernel.yama.ptrace_scope 0 or 1, not " + scope
 	}
-	return nil
+	return "", ""
 }

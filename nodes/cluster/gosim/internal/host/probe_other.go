@@ -2,5 +2,5 @@
 
 package host
 
-// Probe returns ErrUnsupported.
-func Probe() error { return ErrUnsupported }
+// Probe has nothing to try on this system.
+func Probe() (why, fix string) { return "", "" }
