@@ -20,6 +20,11 @@ const nodeFolder = "/data"
 type NodeCluster struct {
 	*Cluster
 	nodes map[nodes.ID]*node // of the last process of each member
+
+	slowdowns []*slowdown
+
+	watcher func(from, to nodes.ID, what any) // may be nil
+	cancels []func()                          // of the triggers that serve the watcher
 }
 
 // StartNodes starts spec.Program as each member of the topology. The caller calls Close.
@@ -70,6 +75,34 @@ func (c *NodeCluster) Boot(ctx context.Context, id nodes.ID) error {
 		return err
 	}
 	return c.boot(m, func(data []byte) { c.nodes[id].output(data) }, func(data []byte) { c.nodes[id].log.write(data) })
+}
+
+// Watch is [sim.Cluster.Watch]. A write to a file is nodes.Appended, and the start of an fsync is nodes.Syncing.
+func (c *NodeCluster) Watch(f func(from, to nodes.ID, what any)) {
+	c.Cluster.Cluster.Watch(f)
+	for _, cancel := range c.cancels {
+		cancel()
+	}
+	if c.watcher, c.cancels = f, nil; f != nil {
+		c.watchCall(Trigger{Call: "write", Path: "*"}, nodes.Appended)
+		c.watchCall(Trigger{Call: Fsync}, nodes.Syncing)
+	}
+}
+
+func (c *NodeCluster) watchCall(t Trigger, step nodes.Write) {
+	t.On = c.spec.Topology.IDs()
+	cancel, err := c.Await(t, func(id nodes.ID) bool {
+		c.After(0, func() { // the watcher may kill the process
+			if c.watcher != nil {
+				c.watcher(id, id, step)
+			}
+		})
+		return false
+	})
+	if err != nil {
+		panic(err) // the calls and the members exist
+	}
+	c.cancels = append(c.cancels, cancel)
 }
 
 // exitedByItself fails a node that exits, unless a fault of its disk explains that. The cluster reports crashes itself.

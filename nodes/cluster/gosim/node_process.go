@@ -88,7 +88,7 @@ func (n *node) watch() {
 	unread, before := n.process.UnreadInput(), n.read
 	n.read = n.given - unread
 	switch {
-	case n.process.Paused() || n.machine.slowed():
+	case n.process.Paused() || n.cluster.slowed(n.machine.member.ID):
 		n.starting, n.stalled = 0, 0
 	case !n.talker.Ready:
 		if n.starting += watchInterval; n.starting >= talk.InitTimeout {
@@ -103,9 +103,6 @@ func (n *node) watch() {
 		}
 	}
 }
-
-// slowed reports whether a fault delays the programs of the machine.
-func (m *machine) slowed() bool { return len(m.scheduler.starvations) > 0 }
 
 // End is called when the process ends, and when the node has broken the protocol.
 func (n *node) End() {
