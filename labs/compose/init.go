@@ -18,6 +18,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/client"
 	"faultlab/labs/compose/internal/file"
+	"faultlab/labs/compose/internal/goprogram"
 	"faultlab/labs/compose/internal/workload"
 	"faultlab/labs/examples"
 )
@@ -26,7 +27,7 @@ import (
 type InitOptions struct {
 	Example  string // the name of an example; it excludes the other fields
 	Workload string // a built-in name or the path of a Starlark file; "": lin-kv
-	Client   string // "python" or "go"; "": python
+	Client   string // "python" or "go"; "": go in a Go module that needs a compose file, and python elsewhere
 }
 
 // An InitResult says what Init has done. Its paths are relative to the folder.
@@ -79,9 +80,17 @@ func skeletonFiles(dir string, o InitOptions) (files map[string][]byte, result I
 	if err != nil {
 		return nil, result, err
 	}
+	existing, override := file.Find(dir)
+	own, _ := os.ReadFile(existing)
+	language, template := strings.ToLower(strings.TrimSpace(o.Client)), newCompose
+	if existing == "" || bytes.HasPrefix(own, []byte(goHeading)) {
+		if servers := goServers(dir); len(servers) > 0 && slices.Contains([]string{"", "go", "golang"}, language) {
+			language, template = "go", goCompose(servers)
+		}
+	}
 	var command, source, extension string
 	var text []byte
-	switch strings.ToLower(strings.TrimSpace(o.Client)) {
+	switch language {
 	case "", "python", "python3", "py":
 		command, source, extension, text = "client.py", "client.py", ".py", pythonSkeleton(w)
 	case "go", "golang":
@@ -102,11 +111,9 @@ func skeletonFiles(dir string, o InitOptions) (files map[string][]byte, result I
 	}
 	settings := fmt.Sprintf("x-lab:\n  workload: %s  client: %s\n", scalar, command)
 	result.Edit = []string{source}
-	existing, override := file.Find(dir)
-	own, _ := os.ReadFile(existing)
-	if existing == "" || string(own) == newCompose+settings+optionalSettings {
+	if existing == "" || string(own) == template+settings+optionalSettings {
 		result.Compose, result.Edit = "compose.yaml", []string{"compose.yaml", source}
-		files[result.Compose] = []byte(newCompose + settings + optionalSettings)
+		files[result.Compose] = []byte(template + settings + optionalSettings)
 		return files, result, nil
 	}
 	result.Compose = filepath.Base(existing)
@@ -155,7 +162,9 @@ x-node: &node
   # environment: {}
 
 # The volumes are the disks that lose power: mount them where the server keeps its data.
-services:
+` + threeServices
+
+const threeServices = `services:
   n1: {<<: *node, hostname: n1, volumes: ["n1:/data"]}
   n2: {<<: *node, hostname: n2, volumes: ["n2:/data"]}
   n3: {<<: *node, hostname: n3, volumes: ["n3:/data"]}
@@ -163,6 +172,41 @@ services:
 volumes: {n1: {}, n2: {}, n3: {}}
 
 `
+
+const goHeading = "# A compose file whose services run in lab's simulator.\n"
+
+// goServers returns the main packages of the module whose root is dir, except the client. Those with "server" in their
+// path come first.
+func goServers(dir string) (packages []string) {
+	if _, err := os.Stat(filepath.Join(dir, "go.mod")); err != nil {
+		return nil
+	}
+	var others []string
+	for _, folder := range goprogram.MainPackages(dir) {
+		if name := goprogram.Relative(dir, folder); strings.Contains(name, "server") {
+			packages = append(packages, name)
+		} else if name != "./client" {
+			others = append(others, name)
+		}
+	}
+	return append(packages, others...)
+}
+
+// goCompose is newCompose for the main packages of a Go module.
+func goCompose(packages []string) string {
+	alternatives := ""
+	if len(packages) > 1 {
+		alternatives = " # or " + client.Shorten(strings.Join(packages[1:], ", "), 80)
+	}
+	return goHeading + fmt.Sprintf(`x-node: &node
+  x-lab-go: %q%s
+  # build: .     # to run the same file on containers too
+  # command: ... # the arguments
+  # environment: {}
+
+# Each service has its own disk. Its name resolves to its address.
+`, strings.ReplaceAll(packages[0], "$", "$$"), alternatives) + threeServices
+}
 
 const optionalSettings = `  # nodes: [n1, n2]  # the services that receive operations; default: all
   # timeout: 2s      # of one operation

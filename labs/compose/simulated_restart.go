@@ -156,12 +156,12 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 // The error has the command line, because lab may have misread the first word of the command.
 func (s *simulatedService) exitAtStart(exit docker.Exited, e gosim.Exit) error {
 	err, ends := errors.AsType[*docker.StartError](s.exits.AtStart(s.id, exit))
-	switch {
-	case !ends:
+	if !ends {
 		return nil
-	case e.Crashed:
-		err.Why, err.Log = "crashed during start-up: "+e.Why, strings.FieldsFunc(e.Stack, func(r rune) bool { return r == '\n' })
-		err.Log = err.Log[:min(len(err.Log), lastLogLines)]
+	}
+	if e.Crashed {
+		stack := strings.FieldsFunc(e.Stack, func(r rune) bool { return r == '\n' })
+		err.Why, err.Log = "crashed during start-up: "+e.Why, stack[:min(len(stack), lastLogLines)]
 	}
 	return fmt.Errorf("%w\nits command line was: %s", err, strings.Join(s.args, " "))
 }

@@ -207,7 +207,7 @@ func (s *System) planSharedVolumes() error {
 					writer.service, reader.service, v.Source)
 			default:
 				if info, err := os.Stat(v.Source); err != nil || info.IsDir() {
-					s.noteOnce("each service gets its own copy of the folder at " + v.Target + "; mount it with :ro if none writes to it")
+					s.noteOnce("each service gets its own copy of " + v.Target + "; mount it with :ro if none writes to it")
 				}
 			}
 		}

@@ -86,8 +86,8 @@ func (s *System) newSimulated(ctx context.Context, spec nodes.Spec, services []g
 func (c *simulated) runUntil(ctx context.Context, done func() bool) error {
 	for !done() {
 		err := c.Cluster.Run(c.Now() + startStep)
-		if errors.As(err, new(*nodes.Broken)) {
-			err = nil // exited has decided whether the crash ends the start
+		for errors.As(err, new(*nodes.Broken)) { // exited has decided whether the crash ends the start
+			err = c.Cluster.Run(c.Now())
 		}
 		if err = cmp.Or(ctx.Err(), err, c.failure()); err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
 	"faultlab/checker"
@@ -135,21 +136,23 @@ func judge(m checker.Model, q checker.Question, h *history.History) (history.Res
 }
 
 // save writes the run folder, and returns a line with the path of the report or with the reason why there is none.
-func (c *Cluster) save() string {
-	store, err := filepath.Abs(c.options.Store)
-	if c.options.Store == "" {
+func (c *Cluster) save() string { return save(c.t, c.run, c.lab, c.options.Store) }
+
+func save(t testing.TB, run *labs.Run, lab labs.Lab, folder string) string {
+	store, err := filepath.Abs(folder)
+	if folder == "" {
 		store, err = os.MkdirTemp("", "lab-test-")
 	}
 	if err != nil {
 		return "the report could not be saved: " + err.Error()
 	}
 	now := time.Now()
-	name := fmt.Sprintf("%s-%d", now.UTC().Format("20060102T150405Z"), c.options.Seed)
+	name := fmt.Sprintf("%s-%d", now.UTC().Format("20060102T150405Z"), run.Options.Seed)
 	page := func(w io.Writer) error {
-		command := fmt.Sprintf("LAB_SEED=%d go test -run '^%s$'", c.options.Seed, c.t.Name())
-		return report.Write(w, c.run, report.Options{Command: command, Files: labs.Files(), Pictures: c.run.Pictures()})
+		command := fmt.Sprintf("LAB_SEED=%d go test -run '^%s$'", run.Options.Seed, t.Name())
+		return report.Write(w, run, report.Options{Command: command, Files: labs.Files(), Pictures: run.Pictures()})
 	}
-	dir, err := c.run.Save(filepath.Join(store, c.lab.Name, name), labs.Origin{Started: now}, c.lab.System, page)
+	dir, err := run.Save(filepath.Join(store, lab.Name, name), labs.Origin{Started: now}, lab.System, page)
 	if err != nil {
 		return "the report could not be saved: " + err.Error()
 	}

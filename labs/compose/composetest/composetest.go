@@ -15,7 +15,8 @@
 //
 // The package needs a Docker engine on the same Linux machine, and skips the test without one. If the environment
 // variable LAB_DOCKER is set, the test fails instead. No TestMain is needed: the helper containers run a copy of the test
-// binary, which this package takes over before any test starts.
+// binary, which this package takes over before any test starts. [Simulate] runs Go services in the simulator, and needs
+// no Docker.
 //
 // Functions that can fail call t.Fatal, so only the test's own goroutine may call them. [Cluster.Call] and the methods
 // of [Call] are safe for concurrent use. docs/go-test.md is the manual.
@@ -114,13 +115,7 @@ func Adopt(t testing.TB, containers map[string]string, o *Options) *Cluster {
 func start(t testing.TB, system *compose.System, o Options) *Cluster {
 	t.Helper()
 	t.Cleanup(func() { system.Close() })
-	o.Seed = cmp.Or(o.Seed, 1)
-	if text := os.Getenv("LAB_SEED"); text != "" {
-		var err error
-		if o.Seed, err = strconv.ParseUint(text, 10, 64); err != nil {
-			t.Fatalf("composetest: LAB_SEED=%s: it must be a whole number", text)
-		}
-	}
+	o.Seed, _ = chooseSeed(t, o.Seed)
 	c := &Cluster{t: t, options: o, system: system, orders: make(chan func(*labs.Helm)), done: make(chan struct{})}
 	c.lab = c.judged(system.Lab())
 	run := labs.Options{
@@ -147,6 +142,20 @@ func start(t testing.TB, system *compose.System, o Options) *Cluster {
 	c.recorder.Now = c.containers.Elapsed
 	t.Cleanup(c.cleanUp)
 	return c
+}
+
+// chooseSeed returns the seed of LAB_SEED if that is set, and otherwise the given seed, or 1 for 0.
+func chooseSeed(t testing.TB, given uint64) (seed uint64, overridden bool) {
+	t.Helper()
+	text := os.Getenv("LAB_SEED")
+	if text == "" {
+		return cmp.Or(given, 1), false
+	}
+	seed, err := strconv.ParseUint(text, 10, 64)
+	if err != nil {
+		t.Fatalf("composetest: LAB_SEED=%s: it must be a whole number", text)
+	}
+	return seed, true
 }
 
 // steer executes the order that is waiting, if there is one.

@@ -18,7 +18,6 @@ type SimulatedPool struct {
 	program  gosim.Program
 	sessions map[string]*session
 	defined  []string
-	origin   time.Time // the time of the cluster's zero, as health sees it
 	err      error
 }
 
@@ -51,7 +50,6 @@ func NewSimulatedPool(cluster *gosim.Cluster, program gosim.Program, hello Hello
 	log func(line string)) *SimulatedPool {
 	p := &SimulatedPool{
 		caller: newCaller(hello, helloWithin, true), cluster: cluster, program: program, sessions: map[string]*session{},
-		origin: time.Unix(0, 0),
 	}
 	p.log.forward = log
 	return p
@@ -83,7 +81,7 @@ func (p *SimulatedPool) Call(name string, machine nodes.Member, r Request, done 
 	p.proceed(s, false)
 }
 
-func (p *SimulatedPool) now() time.Time { return p.origin.Add(p.cluster.Now()) }
+func (p *SimulatedPool) now() time.Time { return time.Unix(0, 0).Add(p.cluster.Now()) }
 
 func (p *SimulatedPool) fail(err error) { p.err = cmp.Or(p.err, err) }
 
