@@ -54,8 +54,8 @@ type builder struct {
 	printed bytes.Buffer      // by the last go command
 }
 
-// Build runs go build with the simulator's runtime, for Linux on amd64. It changes neither the program nor the installed
-// Go. If ctx ends, Build stops the compiler and returns the error of ctx.
+// Build runs go build with the simulator's runtime, for Linux on amd64. It changes neither the program nor the
+// installed Go. If ctx ends, Build stops the compiler and returns the error of ctx.
 func Build(ctx context.Context, o BuildOptions) (err error) {
 	b := &builder{BuildOptions: o, replace: map[string]string{}}
 	if err := b.readArguments(); err != nil {
@@ -64,7 +64,7 @@ func Build(ctx context.Context, o BuildOptions) (err error) {
 	if b.goPath, err = exec.LookPath("go"); err != nil {
 		return machineErrorf("there is no go command on PATH;\ninstall %s from https://go.dev/dl", supportedReleases)
 	}
-	if b.temp, err = os.MkdirTemp("", "lab-build-"); err != nil {
+	if b.temp, err = os.MkdirTemp(os.Getenv("GOTMPDIR"), "lab-build-"); err != nil {
 		return err
 	}
 	defer os.RemoveAll(b.temp)
@@ -95,6 +95,9 @@ func (b *builder) build(ctx context.Context) error {
 		return err
 	}
 	if err := b.readUserOverlay(userDir); err != nil {
+		return err
+	}
+	if err := b.refuseListedCgo(); err != nil {
 		return err
 	}
 	packages, err := b.list(ctx)

@@ -13,48 +13,72 @@ import (
 	"strings"
 )
 
-// withCgo returns a package as go would see it with cgo, or nil if the package has no files that need cgo.
-func (b *builder) withCgo(p listedPackage) *build.Package {
+// cgoFiles says how cgo changes the files of a package.
+type cgoFiles struct {
+	added    []string // are compiled only with cgo; those that import "C" come first
+	importsC bool
+	replaced []string // are compiled only without cgo
+}
+
+func (b *builder) cgoFiles(p listedPackage) cgoFiles {
 	if len(p.IgnoredGoFiles) == 0 {
-		return nil
+		return cgoFiles{}
 	}
 	context := build.Default
 	context.GOOS, context.GOARCH, context.CgoEnabled = "linux", "amd64", true
 	context.BuildTags = strings.Fields(strings.ReplaceAll(b.all.value("tags"), ",", " "))
 	full, _ := context.ImportDir(p.Dir, 0) // returns the files despite an error
-	full.CgoFiles = slices.DeleteFunc(full.CgoFiles, func(name string) bool { return !slices.Contains(p.IgnoredGoFiles, name) })
-	if len(full.CgoFiles) == 0 {
-		return nil
+	all := slices.Concat(full.CgoFiles, full.GoFiles)
+	var f cgoFiles
+	for _, name := range all {
+		if slices.Contains(p.IgnoredGoFiles, name) {
+			f.added, f.importsC = append(f.added, name), f.importsC || slices.Contains(full.CgoFiles, name)
+		}
 	}
-	return full
+	f.replaced = slices.DeleteFunc(slices.Clone(p.GoFiles), func(name string) bool { return slices.Contains(all, name) })
+	return f
 }
 
-func needsCgo(p listedPackage, full *build.Package) string {
-	return fmt.Sprintf("package %s needs cgo (%s imports \"C\").\n"+
-		"The simulator runs only pure Go: use a build tag or a library that avoids cgo.", p.ImportPath, full.CgoFiles[0])
+const avoidCgo = "The simulator runs only pure Go: use a build tag or a library that avoids cgo."
+
+func needsCgo(p listedPackage, f cgoFiles) string {
+	return fmt.Sprintf("package %s needs cgo (%s).\n%s", p.ImportPath, f.added[0], avoidCgo)
+}
+
+// refuseListedCgo returns an error if a list of files has one that imports "C". go would leave that file out.
+func (b *builder) refuseListedCgo() (err error) {
+	for _, name := range b.Packages {
+		if !strings.HasSuffix(name, ".go") {
+			continue
+		}
+		b.inspect(absolute(b.Dir, name), func(node ast.Node) {
+			if spec, ok := node.(*ast.ImportSpec); ok && spec.Path.Value == `"C"` {
+				err = buildErrorf("%s needs cgo.\n%s", name, avoidCgo)
+			}
+		})
+	}
+	return err
 }
 
 // refuseCgo returns an error for a package that is empty or a stub without cgo. A user who sets CGO_ENABLED=0 has
 // accepted stubs, and gets a warning.
 func (b *builder) refuseCgo(packages []listedPackage) error {
 	for _, p := range packages {
-		full := b.withCgo(p)
-		if full == nil {
+		f := b.cgoFiles(p)
+		if len(p.GoFiles) == 0 && len(f.added) > 0 {
+			return buildErrorf("%s", needsCgo(p, f))
+		}
+		if !f.importsC { // a wrapper with a stub makes cgo optional on purpose
 			continue
 		}
-		if len(p.GoFiles) == 0 {
-			return buildErrorf("%s", needsCgo(p, full))
-		}
-		stub := slices.IndexFunc(p.GoFiles, func(name string) bool {
-			return !slices.Contains(full.GoFiles, name) && b.failsForCgo(filepath.Join(p.Dir, name))
-		})
+		stub := slices.IndexFunc(f.replaced, func(name string) bool { return b.failsForCgo(filepath.Join(p.Dir, name)) })
 		switch {
 		case stub < 0:
 		case os.Getenv("CGO_ENABLED") == "0":
-			b.warn(fmt.Sprintf("package %s is a stub without cgo (%s)", p.ImportPath, p.GoFiles[stub]))
+			b.warn(fmt.Sprintf("package %s is a stub without cgo (%s)", p.ImportPath, f.replaced[stub]))
 		default:
 			return buildErrorf("%s\nWithout cgo the package is a stub (%s).\n"+
-				"If the program does not use it, set CGO_ENABLED=0 to build anyway.", needsCgo(p, full), p.GoFiles[stub])
+				"If the program does not use it, set CGO_ENABLED=0 to build anyway.", needsCgo(p, f), f.replaced[stub])
 		}
 	}
 	return nil
@@ -90,15 +114,8 @@ func (b *builder) blameCgo(packages []listedPackage, err error) error {
 		missed[strings.Join(match[1:], "")] = true
 	}
 	for _, p := range packages {
-		full := b.withCgo(p)
-		if full == nil {
-			continue
-		}
-		declares := false
-		for _, name := range slices.Concat(full.CgoFiles, full.GoFiles) {
-			if slices.Contains(p.GoFiles, name) {
-				continue
-			}
+		f, declares := b.cgoFiles(p), false
+		for _, name := range f.added {
 			b.inspect(filepath.Join(p.Dir, name), func(node ast.Node) {
 				switch node := node.(type) {
 				case *ast.FuncDecl:
@@ -111,7 +128,7 @@ func (b *builder) blameCgo(packages []listedPackage, err error) error {
 			})
 		}
 		if declares {
-			failed.Text += "\n" + needsCgo(p, full)
+			failed.Text += "\n" + needsCgo(p, f)
 		}
 	}
 	return failed

@@ -110,8 +110,9 @@ func (b *builder) matches(pattern string, p listedPackage) bool {
 	return matched
 }
 
-// instrumented returns the packages that get coverage counters: those outside the standard library, except for widely used
-// libraries of serialization, transport and telemetry. Their code is large, and says little about the state of a system.
+// instrumented returns the packages that get coverage counters: those outside the standard library, except for
+// widely used libraries of serialization, transport and telemetry. Their code is large, and says little about the state
+// of a system.
 func instrumented(packages []string) []string {
 	libraries := []string{
 		"golang.org/x/", "google.golang.org/", "go.opentelemetry.io/", "go.uber.org/", "gopkg.in/", "go.yaml.in/",

@@ -203,6 +203,9 @@ const cgoPackages = `
 -- only/c.go --
 package only
 import "C"
+-- tagged/c.go --
+//go:build cgo
+package tagged
 -- partly/c.go --
 package partly
 import "C"
@@ -238,6 +241,8 @@ func TestCgoIsRefusedByTheNameOfItsPackage(t *testing.T) {
 	dir := module(t, cgoPackages)
 	t.Setenv("CGO_ENABLED", "")
 	refused(t, dir, "./only", false, "package example.com/m/only needs cgo (c.go")
+	refused(t, dir, "only/c.go", false, "only/c.go needs cgo")
+	refused(t, dir, "./tagged", false, "package example.com/m/tagged needs cgo (c.go")
 	refused(t, dir, "./user", false, "package example.com/m/partly needs cgo (c.go")
 	refused(t, dir, "./stub", false, "is a stub (mock.go)")
 	mustBuild(t, dir, "./fallback")
@@ -282,6 +287,7 @@ func TestAnInterruptedBuildLeavesNothingBehind(t *testing.T) {
 	}
 	tool := script(t, "tool", "exec sleep 600 >"+fifo)
 	t.Setenv("TMPDIR", temp)
+	t.Setenv("GOTMPDIR", "")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	toolEnded := make(chan struct{})

@@ -1,5 +1,5 @@
-// Package talk connects a program that reads and writes lines of JSON to the simulator's message network. The runtimes of
-// WebAssembly nodes and of Go nodes share it. It does not know how a program runs.
+// Package talk connects a program that reads and writes lines of JSON to the simulator's message network. The
+// runtimes of WebAssembly nodes and of Go nodes share it. It does not know how a program runs.
 package talk
 
 import (

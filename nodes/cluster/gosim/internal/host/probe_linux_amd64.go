@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Probe tries the calls that this package needs. why is "" unless a sandbox, an emulator or a setting of Linux refuses one.
+// Probe tries the calls that this package needs. why is "" unless Linux, a sandbox or an emulator refuses one.
 func Probe() (why, fix string) {
 	const native = "use Linux on amd64 without an emulator; see docs/go-build.md"
 	fd, err := unix.MemfdCreate("lab-probe", unix.MFD_CLOEXEC)
