@@ -162,9 +162,9 @@ x-node: &node
   # environment: {}
 
 # The volumes are the disks that lose power: mount them where the server keeps its data.
-` + threeServices
+` + newServices
 
-const threeServices = `services:
+const newServices = `services:
   n1: {<<: *node, hostname: n1, volumes: ["n1:/data"]}
   n2: {<<: *node, hostname: n2, volumes: ["n2:/data"]}
   n3: {<<: *node, hostname: n3, volumes: ["n3:/data"]}
@@ -205,7 +205,7 @@ func goCompose(packages []string) string {
   # environment: {}
 
 # Each service has its own disk. Its name resolves to its address.
-`, strings.ReplaceAll(packages[0], "$", "$$"), alternatives) + threeServices
+`, strings.ReplaceAll(packages[0], "$", "$$"), alternatives) + newServices
 }
 
 const optionalSettings = `  # nodes: [n1, n2]  # the services that receive operations; default: all
