@@ -21,6 +21,7 @@ type descriptor struct {
 	unwatch     func() // nil unless the file is Pollable
 
 	stale   bool  // it is in turn.stale
+	partial bool  // the file may have more data than the program was offered
 	watched bool  // by the program's runtime
 	pending int64 // the bits of an event that the program has not been sent
 }

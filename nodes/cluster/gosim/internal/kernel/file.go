@@ -49,8 +49,9 @@ type Bounded interface {
 	WriteLimit() int
 }
 
-// A Peekable file lets the program read without asking. It must be Pollable, and notify its Queue of each change.
+// A Peekable file lets the program read without asking. It must notify its Queue of each change.
 type Peekable interface {
+	Pollable
 	// Peek copies the data that reads would return. drained says that a further read would fail with EAGAIN.
 	Peek(into []byte) (n int, drained bool)
 	// Skip consumes bytes that Peek returned. The file may have discarded them since.

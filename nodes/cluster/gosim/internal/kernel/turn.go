@@ -194,7 +194,12 @@ func (p *Process) publishDescriptors(shared *abi.Shared) {
 			published.Room, published.Seekable = uint32(min(max(room, 0), abi.OutboxSize)), seekable
 		}
 		if f, ok := d.File.(Peekable); ok && used < abi.InboxSize {
-			n, drained := f.Peek(shared.Inbox[used:min(used+offerMax, abi.InboxSize)])
+			space := shared.Inbox[used:min(used+offerMax, abi.InboxSize)]
+			n, drained := f.Peek(space)
+			d.partial = n == len(space)
+			if _, isPipe := f.(readEnd); isPipe && d.partial {
+				continue // the end of the offer could split an atomic write
+			}
 			published.Start, published.Length, published.Drained = uint32(used), uint32(n), drained && d.Nonblocking()
 			if used += n; n > 0 {
 				t.offered = append(t.offered, fd)
@@ -233,6 +238,11 @@ func (p *Process) skip(fd, n int) {
 	if f, ok := d.File.(Peekable); ok {
 		p.Machine.traceSkip(f, fd, n)
 		f.Skip(max(n, 0))
+		if d.partial {
+			// The end of the offer causes a short read, after which a user of edge-triggered epoll may wait for an event.
+			d.partial = false
+			f.Queue().Notify(f.Ready() & In)
+		}
 		p.markStale(fd)
 		p.Machine.step(Step{Number: sysRead, Result: int64(n)})
 	}
