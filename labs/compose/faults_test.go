@@ -2,6 +2,7 @@ package compose
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"slices"
 	"strconv"
@@ -21,6 +22,14 @@ var _ interface {
 	nemesis.Events
 	nemesis.Clocks
 } = (*cluster)(nil)
+
+var _ interface {
+	nemesis.Limited
+	nemesis.Events
+	nemesis.Watched
+	nemesis.Starves
+	nemesis.Stops
+} = (*simulated)(nil)
 
 // loadWithoutClient loads a project whose runs have only faults.
 func loadWithoutClient(t *testing.T, files map[string]string) (*System, error) {
@@ -46,6 +55,10 @@ func TestInvalidFaultsAreRefusedBeforeAnythingStarts(t *testing.T) {
 		{"", "pause:leader", "defines leader(node)"},
 		{"", "all,kill", "cannot be combined"},
 		{"", "steps", "wait for an event"},
+		{"", "kill:at=rare", `there is no event "rare"`},
+		{"", "kill:call=unlink:[", "not a valid glob"},
+		{"  events: {e: {log: x, path: y}}", "none", `"path" belongs to "call"`},
+		{"  preemption: 0", "none", "must be off, random, or a number"},
 		{"  nemesis: [kill, 'pause:leader']", "all", "compose.yaml:7: x-lab.nemesis"},
 		{"  faults:\n    depose: [{fault: kill, on: leader}]", "all", "defines leader(node)"},
 		{"  faults:\n    crash: [{fault: kil, on: a}]", "none", `compose.yaml:8: x-lab.faults.crash: step 1: "kil"`},
@@ -301,5 +314,39 @@ func TestARunWhoseOwnFaultFailedIsUnknown(t *testing.T) {
 	run.Judge(s.Lab())
 	if run.Verdict != history.Undetermined || run.Chance || !strings.Contains(run.Reason, "not in standby mode") {
 		t.Errorf("verdict %v: %s", run.Verdict, run.Reason)
+	}
+}
+
+func TestEachRuntimeRefusesTheFaultsOfTheOther(t *testing.T) {
+	for _, c := range []struct {
+		simulated  bool
+		spec, want string // "" if the fault works
+	}{
+		{false, "starve", "needs Go programs in the simulator"},
+		{false, "kill:graceful=true", "needs Go programs in the simulator"},
+		{false, "kill:call=unlink", "only the simulator reports system calls"},
+		{true, "promote", "the simulator cannot run exec"},
+		{true, "kill:call=remove", `no system call "remove"`},
+		{true, "starve:a:call=unlink:*.wal:nth=2", ""},
+		{true, "kill:graceful=true:at=rare", ""},
+		{true, "reorder", ""},
+	} {
+		g, cluster := description{Services: []string{"a", "b"}, Simulated: c.simulated}.ground(), Unstarted()
+		if c.simulated {
+			cluster = UnstartedSimulation()
+		}
+		g.Services.Faults["promote"] = []nemesis.Action{{On: []string{"a"}, Exec: []string{"promote"}}}
+		_, err := nemesis.DrawOne(rand.New(rand.NewPCG(1, 1)), g, c.spec, cluster)
+		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: got %v; want %q", c.spec, err, c.want)
+		}
+	}
+}
+
+func TestAStopSignalIsANameOrANumber(t *testing.T) {
+	for name, want := range map[string]int{"SIGTERM": 15, "int": 2, "SIGWINCH": 28, "10": 10, "99": 0, "SIGNAL": 0} {
+		if got := signalNumber(name); got != want {
+			t.Errorf("%s is %d; want %d", name, got, want)
+		}
 	}
 }
