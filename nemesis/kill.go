@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 
 	"faultlab/nodes"
@@ -41,6 +42,7 @@ func stop(ctx context.Context, t Target, f Fault) (func(context.Context) error, 
 		return nil
 	})
 	stopping := w.Down
+	w.Why = cmp.Or(w.Why, "stopped gracefully")
 	return func(ctx context.Context) error {
 		if err := t.kill(ctx, stopping); err != nil {
 			return err

@@ -105,7 +105,8 @@ func injectStarve(ctx context.Context, t Target, f Fault) (func(context.Context)
 	healed, boot := false, nothing
 	if f.Starvation.Kill {
 		var killed []nodes.ID
-		t.After(f.For/3*2, func() {
+		after := f.For / 3 * 2
+		t.After(after, func() {
 			if healed {
 				return
 			}
@@ -114,7 +115,11 @@ func injectStarve(ctx context.Context, t Target, f Fault) (func(context.Context)
 				t.held.errs = append(t.held.errs, err)
 			}
 		})
-		w.late = func(w *Strike) { w.Down, w.Took = killed, w.Took || len(killed) > 0 }
+		w.late = func(w *Strike) {
+			if len(killed) > 0 {
+				w.Down, w.Took, w.Why = killed, true, "killed after "+rounded(after)
+			}
+		}
 	}
 	return func(ctx context.Context) error {
 		healed = true
