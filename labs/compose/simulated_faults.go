@@ -38,10 +38,8 @@ func (c *simulated) Obstacle(f nemesis.Fault) string {
 }
 
 // Stop sends a service its stop_signal, and kills it after its stop_grace_period; see nemesis.Stops.
-func (c *simulated) Stop(ctx context.Context, id nodes.ID) error {
-	if !c.Running(id) {
-		return c.Kill(ctx, id) // which keeps its restart policy from starting it
-	}
+func (c *simulated) Stop(_ context.Context, id nodes.ID) error {
+	c.keepDown(id)
 	name, grace := c.stopSettings(id)
 	return c.Terminate(id, signalNumber(name), grace)
 }

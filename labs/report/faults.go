@@ -126,6 +126,15 @@ func how(f nemesis.Fault) string {
 	if f.DriftPPM != 0 {
 		ws = append(ws, fmt.Sprintf("clock drifts by %d ppm", f.DriftPPM))
 	}
+	if s := f.Starvation; s != nil {
+		ws = append(ws, fmt.Sprintf("goroutines delayed by up to %s every %d steps", short(s.Delay), s.Steps))
+		if s.Kill {
+			ws = append(ws, "then killed")
+		}
+	}
+	if f.Graceful {
+		ws = append(ws, "stop signal first")
+	}
 	return list(ws)
 }
 
