@@ -67,6 +67,12 @@ type Contents interface {
 	Size() (int64, error)
 }
 
+// Sparse is an optional interface of Contents. The Disk neither reads nor copies the holes of such a file.
+type Sparse interface {
+	// DataPages returns the numbers of the pages that overlap the bytes from..to and are not holes, in ascending order.
+	DataPages(from, to int64) []int64
+}
+
 // A Store holds the state that programs see.
 //
 // When a directory entry is removed or replaced, the store must keep the entry's inode until the Disk releases it,
@@ -112,23 +118,51 @@ func New(mode Mode, store Store) *Disk {
 
 // Sync is a successful fsync or fdatasync of a file or directory. A write with O_SYNC or O_DSYNC is a Write and a Sync.
 func (d *Disk) Sync(ino Inode) error {
-	grown, err := d.grown(ino)
+	pending, err := d.BeginSync(ino)
 	if err != nil {
 		return err
+	}
+	return d.FinishSync(pending)
+}
+
+// A PendingSync is an fsync that has begun. It covers only the changes that precede it.
+type PendingSync struct {
+	ino     Inode
+	changes uint64 // the value of state.Changes at the start
+	epoch   *epoch // the file's open epoch at the start, or nil
+	grown   bool
+}
+
+// BeginSync starts an fsync during which the file may change. Nothing becomes durable before FinishSync.
+func (d *Disk) BeginSync(ino Inode) (PendingSync, error) {
+	e := d.state.Files[ino].open()
+	if e != nil {
+		e.syncing = true
+	}
+	grown, err := d.grown(ino)
+	return PendingSync{ino, d.state.Changes, e, grown}, err
+}
+
+// FinishSync completes an fsync successfully. There must have been no power loss since it began.
+func (d *Disk) FinishSync(p PendingSync) error {
+	covered := func(c *change) bool {
+		return c.Number < p.changes || p.epoch != nil && p.epoch.Closed && c.Number == p.epoch.closedBy
 	}
 	var durable []bool
 	switch {
 	case d.mode == Strict:
-		durable = d.withDependencies(func(c *change) bool { return c.resolves(ino) || c.inDir(ino) })
-	case grown: // the new size is the newest change in the journal
-		durable = d.upToLast(func(*change) bool { return true })
+		durable = d.withDependencies(func(c *change) bool { return covered(c) && (c.resolves(p.ino) || c.inDir(p.ino)) })
+	case p.grown: // the new size is the newest change in the journal
+		durable = d.upToLast(covered)
 	default:
-		durable = d.upToLast(func(c *change) bool { return c.mentions(ino) })
+		durable = d.upToLast(func(c *change) bool { return covered(c) && c.mentions(p.ino) })
 	}
 	if err := d.commit(durable); err != nil {
 		return err
 	}
-	d.dropEpochs(ino, allEpochs)
+	if p.epoch != nil && p.epoch == d.state.Files[p.ino].open() {
+		d.dropEpochs(p.ino, allEpochs)
+	}
 	return nil
 }
 

@@ -26,6 +26,9 @@ type epoch struct {
 	Changes uint64           // the value of state.Changes at the latest write
 	Closed  bool
 	Shrunk  bool // a truncation closed the epoch
+
+	syncing  bool   // an fsync has begun, so the next change starts a new epoch
+	closedBy uint64 // the number of the epoch's change in the journal
 }
 
 // open returns the epoch that takes further changes, or nil.
@@ -49,7 +52,24 @@ func (d *Disk) Write(ino Inode, data []byte, offset int64) (int, error) {
 
 // WillChange must precede any change to the bytes from..to of a file that the front end makes itself, such as fallocate.
 // The change may extend the file, but may not shrink it.
-func (d *Disk) WillChange(ino Inode, from, to int64) error {
+func (d *Disk) WillChange(ino Inode, from, to int64) error { return d.save(ino, from, to, false) }
+
+// Punch records that discard turns the bytes from..to of a file into a hole, and calls it.
+func (d *Disk) Punch(ino Inode, from, to int64, discard func()) error {
+	if err := d.save(ino, from, to, true); err != nil {
+		return err
+	}
+	discard()
+	return d.flush(ino, d.state.Now)
+}
+
+// save keeps the previous contents of the bytes from..to. If the change only discards data, holes need not be kept.
+func (d *Disk) save(ino Inode, from, to int64, discards bool) error {
+	if e := d.state.Files[ino].open(); e != nil && e.syncing {
+		if err := d.flush(ino, d.state.Now); err != nil {
+			return err
+		}
+	}
 	contents := d.store.Contents(ino)
 	f := d.state.Files[ino]
 	if f == nil {
@@ -66,7 +86,22 @@ func (d *Disk) WillChange(ino Inode, from, to int64) error {
 		d.state.Files[ino] = f
 	}
 	e.Changes = d.state.Changes
-	for n := from / PageSize; from < to && n*PageSize < min(to, e.Size); n++ {
+	if from >= to {
+		return nil
+	}
+	start, end := from/PageSize*PageSize, min(to, e.Size)
+	var pages []int64
+	if discards {
+		pages = dataPages(contents, start, end)
+		for n := range f.Failed {
+			if start <= n*PageSize && n*PageSize < end {
+				pages = append(pages, n)
+			}
+		}
+	} else {
+		pages = allPages(start, end)
+	}
+	for _, n := range pages {
 		old, failed := f.Failed[n]
 		if e.Pages[n] != nil || !failed && from >= e.Size {
 			continue
@@ -93,7 +128,7 @@ func (d *Disk) Truncate(ino Inode, size int64) error {
 	if err != nil || size == old {
 		return err
 	}
-	if err := d.WillChange(ino, size, old); err != nil {
+	if err := d.save(ino, size, old, true); err != nil {
 		return err
 	}
 	if err := contents.Truncate(size); err != nil || size > old {
@@ -126,7 +161,7 @@ func (d *Disk) flush(ino Inode, at time.Duration) error {
 	if e == nil {
 		return nil
 	}
-	e.Closed = true
+	e.Closed, e.closedBy = true, d.state.Changes
 	return d.addAt(change{Inode: ino, Bytes: int64(len(e.Pages)) * PageSize}, at)
 }
 
@@ -150,7 +185,7 @@ func (d *Disk) FailSync(ino Inode) error {
 		f.Failed[n] = old
 	}
 	zeros := make([]byte, PageSize) // shared by the appended pages
-	for n := e.Size / PageSize; size > e.Size && n*PageSize < size; n++ {
+	for _, n := range dataPages(contents, e.Size, size) {
 		page := zeros[:min(PageSize, size-n*PageSize)]
 		if n*PageSize < e.Size { // the page in which the append starts
 			page = slices.Clone(page)
@@ -203,6 +238,22 @@ func (d *Disk) dropEpochs(ino Inode, n int) {
 	if len(f.Epochs) == 0 && len(f.Failed) == 0 {
 		delete(d.state.Files, ino)
 	}
+}
+
+// allPages returns the numbers of the pages that overlap the bytes from..to.
+func allPages(from, to int64) (pages []int64) {
+	for n := from / PageSize; from < to && n*PageSize < to; n++ {
+		pages = append(pages, n)
+	}
+	return pages
+}
+
+// dataPages is allPages without the holes of a Sparse file.
+func dataPages(contents Contents, from, to int64) []int64 {
+	if sparse, ok := contents.(Sparse); ok {
+		return sparse.DataPages(from, to)
+	}
+	return allPages(from, to)
 }
 
 // readAt fills buf as far as the file reaches.

@@ -41,6 +41,9 @@ func (c *change) mentions(ino Inode) bool {
 	return c.Inode == ino || slices.ContainsFunc(c.Undo, func(l Link) bool { return l.Dir == ino || l.Inode == ino })
 }
 
+// Holds reports whether a power loss could bring back a removed entry of the inode.
+func (d *Disk) Holds(ino Inode) bool { return d.state.Held[ino] > 0 }
+
 // Linked records a new entry, made by open with O_CREAT, mkdir, link, symlink or mknod.
 func (d *Disk) Linked(at Entry, t Target) error {
 	return d.add(change{Undo: []Link{{at, 0}}, Inode: t.Inode, Dir: t.Dir})

@@ -128,6 +128,12 @@ func (t *tear) appended(from int64, mode Mode, random *rand.Rand) {
 // scramble leaves garbage in the first written sector of a range, and data, zeros or garbage in each later one.
 // Sectors that hold only zeros stay as they are, because a hole or preallocated space never exposes old blocks.
 func (t *tear) scramble(from, to int64, random *rand.Rand) {
+	for _, n := range dataPages(t.Contents, from, to) {
+		t.scramblePage(max(from, n*PageSize), min(to, (n+1)*PageSize), random)
+	}
+}
+
+func (t *tear) scramblePage(from, to int64, random *rand.Rand) {
 	buf := make([]byte, SectorSize)
 	for at := from; at < to && t.err == nil; at += SectorSize - at%SectorSize {
 		sector := buf[:min(SectorSize-at%SectorSize, to-at)]
