@@ -21,6 +21,7 @@ type Cluster struct {
 	machines []*machine // the services in the order of the topology, then the clients
 	services map[nodes.ID]*machine
 	network  network
+	sources  sources
 
 	origin      time.Duration // the simulator's time at Begin
 	errors      []error       // that Run has not returned yet
@@ -77,6 +78,7 @@ func (c *Cluster) Within(ctx context.Context) { c.core.Context = ctx }
 
 // Begin makes the present moment time zero. Before it, the services may be started and awaited.
 func (c *Cluster) Begin() {
+	c.settleDisks()
 	c.origin = c.Cluster.Now()
 	c.restartCheckpoints()
 }

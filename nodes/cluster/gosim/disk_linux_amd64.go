@@ -1,7 +1,102 @@
 package gosim
 
-type diskless struct{}
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"time"
 
-func newDisk(*machine) (disk, error) { return diskless{}, nil }
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+	"faultlab/nodes/cluster/gosim/internal/vfs"
+	"faultlab/nodes/internal/crashfs"
+)
 
-func (diskless) powerLoss() error { return nil }
+// maxLoggedLosses is the number of files and directory entries that the log lists for one power loss.
+const maxLoggedLosses = 100
+
+// A fileSystem is the disk of a machine.
+type fileSystem struct {
+	*vfs.FS
+	machine *machine
+	losses  *rand.Rand
+}
+
+func newDisk(m *machine) (disk, error) {
+	mode, err := crashfs.ParseMode(m.cluster.spec.DiskModel)
+	if err != nil {
+		return nil, err
+	}
+	mounts, err := m.mounts()
+	if err != nil {
+		return nil, err
+	}
+	fs, err := vfs.New(m.Machine, vfs.Config{
+		Mode: mode, Rand: m.generator("disk"), Mounts: mounts, Faulted: func() { m.diskFaulted = true },
+	})
+	return &fileSystem{fs, m, m.generator("power loss")}, err
+}
+
+func (f *fileSystem) logf(format string, args ...any) {
+	f.machine.cluster.log(f.machine.member.ID, fmt.Sprintf(format, args...))
+}
+
+func (f *fileSystem) powerLoss() error {
+	random := f.losses
+	if random.IntN(2) == 0 {
+		random = nil // nothing unsynced has reached the disk
+	}
+	losses := f.PowerLoss(random)
+	f.logf("power loss: changes to %d files or directory entries were lost", len(losses))
+	for _, l := range losses[:min(len(losses), maxLoggedLosses)] {
+		f.logf("power loss: %s", l)
+	}
+	return nil
+}
+
+func (f *fileSystem) corrupt(d nodes.Damage) {
+	random := rand.New(nodes.Generator(d.Seed, "damage to "+string(f.machine.member.ID)))
+	var description string
+	if d.Form == nodes.Rollback {
+		description = f.Rollback(random)
+	} else {
+		description = f.Corrupt(crashfs.CorruptionNamed(string(d.Form)), random)
+	}
+	if description == "" {
+		description = "the service has written no data that could be corrupted"
+	} else {
+		f.machine.diskFaulted = true
+	}
+	f.logf("%s: %s", d.Form, description)
+}
+
+func (f *fileSystem) impair(d nodes.Damage, sign int) {
+	switch d.Form {
+	case nodes.Full:
+		f.AddFaults(vfs.Faults{Full: sign})
+	case nodes.FailedFsync:
+		f.AddFaults(vfs.Faults{FailedSync: sign})
+	default:
+		f.AddFaults(vfs.Faults{Slow: d.Delay * time.Duration(sign)})
+	}
+}
+
+func (f *fileSystem) copyFrom(source disk, from, to string) error {
+	tree, err := source.(*fileSystem).Export(from, maxSourceBytes)
+	if err != nil {
+		return err
+	}
+	return f.Import(to, tree)
+}
+
+func (f *fileSystem) wipe() error                               { return f.Format() }
+func (f *fileSystem) sync()                                     { f.Sync() }
+func (f *fileSystem) save(to *os.Root, dir string) (int, error) { return f.Save(to, dir) }
+
+func (f *fileSystem) bindSocket(c *kernel.Call, path string, socket any) error {
+	return f.BindSocket(c, path, socket)
+}
+
+func (f *fileSystem) findSocket(c *kernel.Call, path string) (any, error) {
+	return f.FindSocket(c, path)
+}

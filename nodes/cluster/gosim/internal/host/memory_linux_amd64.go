@@ -76,3 +76,17 @@ func (p *Process) Unmap(w *Window) error {
 	p.windows = slices.DeleteFunc(p.windows, func(other *Window) bool { return other == w })
 	return err
 }
+
+// Used returns the first range of a window, at or after an offset, whose pages lab or the process has accessed. The other
+// pages hold zeros. If there is no such range, start and end are the size of the window.
+func (p *Process) Used(w *Window, offset int64) (start, end int64) {
+	size := int64(len(w.Data))
+	start, err := unix.Seek(p.memory, w.offset+offset, unix.SEEK_DATA)
+	if err != nil || start >= w.offset+size { // ENXIO
+		return size, size
+	}
+	if end, err = unix.Seek(p.memory, start, unix.SEEK_HOLE); err != nil {
+		return start - w.offset, size
+	}
+	return start - w.offset, min(end-w.offset, size)
+}

@@ -1,0 +1,136 @@
+package gosim
+
+import (
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/vfs"
+)
+
+// Limits of the real files that one cluster copies.
+const (
+	maxSourceBytes = 256 << 20
+	maxSourceFiles = 20_000
+)
+
+// sources has the real files and directories that a cluster has read. The zero value is ready for use.
+type sources struct {
+	trees        map[string]*vfs.Tree // by Mount.Source
+	bytes, files int64
+}
+
+// mounts returns the initial files of a machine.
+func (m *machine) mounts() (mounts []vfs.Mount, err error) {
+	configuration := m.link.files()
+	for i, mount := range slices.Concat(configuration, m.service.Mounts) {
+		tree := &vfs.Tree{Mode: unix.S_IFDIR | 0o755}
+		if mount.Content != nil {
+			tree = &vfs.Tree{Mode: unix.S_IFREG | 0o644, Data: mount.Content}
+		} else if mount.Source != "" {
+			if tree, err = m.cluster.sources.get(mount.Source); err != nil {
+				return nil, fmt.Errorf("mount %s: %w", mount.Target, err)
+			}
+		}
+		mounts = append(mounts, vfs.Mount{
+			Target: mount.Target, Tree: tree, ReadOnly: mount.ReadOnly, Volatile: mount.Volatile,
+			Plain: i < len(configuration),
+		})
+	}
+	return mounts, nil
+}
+
+// get returns the copy of a real file or directory, which is read only once.
+func (s *sources) get(name string) (*vfs.Tree, error) {
+	if tree := s.trees[name]; tree != nil {
+		return tree, nil
+	}
+	info, err := os.Stat(name)
+	if err != nil {
+		return nil, err
+	}
+	tree, err := s.read(name, info)
+	if err != nil {
+		return nil, err
+	}
+	if tree == nil {
+		return nil, fmt.Errorf("%s is not a regular file or a directory", name)
+	}
+	if s.trees == nil {
+		s.trees = map[string]*vfs.Tree{}
+	}
+	s.trees[name] = tree
+	return tree, nil
+}
+
+// read copies a file, a directory or a symbolic link, which it does not follow. It returns nil for any other type.
+func (s *sources) read(name string, info fs.FileInfo) (*vfs.Tree, error) {
+	if s.files++; s.files > maxSourceFiles {
+		return nil, fmt.Errorf("the mounts have more than %d files; mount less", maxSourceFiles)
+	}
+	tree := &vfs.Tree{Name: info.Name(), Mode: portableMode(info.Mode())}
+	switch info.Mode().Type() {
+	case 0:
+		tree.Mode |= unix.S_IFREG
+		return tree, s.readData(name, tree)
+	case fs.ModeSymlink:
+		target, err := os.Readlink(name)
+		tree.Mode, tree.Data = unix.S_IFLNK|0o777, []byte(target)
+		return tree, err
+	case fs.ModeDir:
+		tree.Mode |= unix.S_IFDIR
+		return tree, s.readEntries(name, tree)
+	}
+	return nil, nil
+}
+
+func (s *sources) readData(name string, tree *vfs.Tree) error {
+	f, err := os.Open(name)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	tree.Data, err = io.ReadAll(io.LimitReader(f, maxSourceBytes-s.bytes+1))
+	if s.bytes += int64(len(tree.Data)); s.bytes > maxSourceBytes {
+		return fmt.Errorf("the mounts have more than %d MiB; mount less", maxSourceBytes>>20)
+	}
+	return err
+}
+
+func (s *sources) readEntries(name string, tree *vfs.Tree) error {
+	entries, err := os.ReadDir(name)
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		info, err := entry.Info()
+		if err != nil {
+			return err
+		}
+		child, err := s.read(filepath.Join(name, entry.Name()), info)
+		if err != nil {
+			return err
+		}
+		if child != nil {
+			tree.Children = append(tree.Children, child)
+		}
+	}
+	return nil
+}
+
+// portableMode keeps only whether a file is executable and whether it is private. The other bits vary between checkouts.
+func portableMode(real fs.FileMode) uint32 {
+	mode := uint32(0o644)
+	if real&0o100 != 0 {
+		mode = 0o755
+	}
+	if real&0o077 == 0 {
+		mode &= 0o700
+	}
+	return mode
+}

@@ -1,0 +1,6 @@
+//go:build !(linux && amd64)
+
+package gosim
+
+// sources is unused on a system that cannot run programs.
+type sources struct{}

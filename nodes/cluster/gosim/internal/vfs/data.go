@@ -1,0 +1,169 @@
+//go:build linux && amd64
+
+package vfs
+
+import "golang.org/x/sys/unix"
+
+// This file has the changes to the data of a regular file. Each one reaches the crash model and the file's mappings.
+
+// fits returns how many bytes of a write the disk has space for, or an error if it has none.
+func (n *inode) fits(offset int64, length int) (int, error) {
+	if offset >= maxFileSize {
+		return 0, unix.EFBIG
+	}
+	fs, end := n.fs, min(offset+int64(length), maxFileSize)
+	free := maxPages - fs.pages
+	for at := offset; at < end; at = roundUp(at + 1) {
+		if n.data.has(at / pageSize) {
+			continue
+		}
+		full := fs.faults.Full > 0 && n.durable() && at >= roundUp(n.reserved)
+		switch free--; {
+		case free >= 0 && !full:
+		case at > offset:
+			return int(at - offset), nil
+		case full:
+			return 0, fs.injected(unix.ENOSPC)
+		default:
+			return 0, fs.exhausted()
+		}
+	}
+	return int(end - offset), nil
+}
+
+// exhausted reports that the files have reached the limits of the simulated disk.
+func (fs *FS) exhausted() error {
+	fs.machine.Unsupported("more than 1 GiB of data or 100,000 files on one machine")
+	return fs.injected(unix.ENOSPC)
+}
+
+// write stores data. source is the mapping that the data comes from, or nil.
+func (n *inode) write(data []byte, offset int64, source *window) {
+	if n.durable() {
+		must(n.fs.disk.WillChange(n.number, offset, offset+int64(len(data))))
+	}
+	before := n.data.size
+	_, _ = n.data.WriteAt(data, offset) // it cannot fail
+	for _, w := range n.windows {
+		if w.resized(before); w != source && w.shared {
+			w.store(data, offset)
+		}
+	}
+	n.modified()
+}
+
+func (n *inode) truncate(size int64) {
+	before := n.data.size
+	if size < before {
+		n.collect(0, before)
+		n.past = past{}
+	}
+	if size <= before {
+		n.reserved = min(n.reserved, size)
+	}
+	if n.durable() {
+		must(n.fs.disk.Truncate(n.number, size))
+	} else {
+		must(n.data.Truncate(size))
+	}
+	for _, w := range n.windows {
+		w.resized(before)
+	}
+	n.modified()
+	n.notify(unix.IN_MODIFY)
+}
+
+// punch turns the bytes from..to into a hole.
+func (n *inode) punch(from, to int64) {
+	n.collect(from, to)
+	n.past = past{}
+	discard := func() { n.data.discard(from, to) }
+	if n.durable() {
+		must(n.fs.disk.Punch(n.number, from, to, discard))
+	} else {
+		discard()
+	}
+	for _, w := range n.windows {
+		if w.shared {
+			w.zero(from, to)
+		}
+	}
+	n.modified()
+	n.notify(unix.IN_MODIFY)
+}
+
+func (fs *FS) handleSizes() {
+	fs.handleVoid(unix.SYS_TRUNCATE, func(c call) error {
+		switch n, err := c.find(cwd, 0, 0); {
+		case err != nil:
+			return err
+		case n.isDir():
+			return unix.EISDIR
+		case n.is(unix.S_IFREG) && n.readOnly:
+			return unix.EROFS
+		default:
+			return n.resize(int64(c.Args[1]))
+		}
+	})
+	fs.handleVoid(unix.SYS_FTRUNCATE, func(c call) error {
+		switch f, err := c.file(0, unix.EINVAL); {
+		case err != nil:
+			return err
+		case !f.writable():
+			return unix.EINVAL
+		default:
+			return f.node.resize(int64(c.Args[1]))
+		}
+	})
+	fs.handleVoid(unix.SYS_FALLOCATE, call.fallocate)
+}
+
+func (n *inode) resize(size int64) error {
+	switch {
+	case size < 0 || !n.hasData():
+		return unix.EINVAL
+	case size > maxFileSize:
+		return unix.EFBIG
+	}
+	n.truncate(size)
+	return nil
+}
+
+func (c call) fallocate() error {
+	const keepSize, punch, zero = unix.FALLOC_FL_KEEP_SIZE, unix.FALLOC_FL_PUNCH_HOLE, unix.FALLOC_FL_ZERO_RANGE
+	mode, from, length := c.Int(1), int64(c.Args[2]), int64(c.Args[3])
+	f, err := c.file(0, unix.ESPIPE)
+	switch kind := mode &^ keepSize; {
+	case err != nil:
+		return err
+	case from < 0 || length <= 0:
+		return unix.EINVAL
+	case mode == punch, kind != 0 && kind != punch && kind != zero:
+		return unix.EOPNOTSUPP
+	case !f.writable():
+		return unix.EBADF
+	case !f.node.hasData():
+		return unix.ENODEV
+	case length > maxFileSize-from:
+		return unix.EFBIG
+	}
+	n, to := f.node, from+length
+	if mode&punch == 0 && to > n.reserved {
+		start := max(from, n.reserved)
+		missing := roundUp(to)/pageSize - start/pageSize - int64(len(n.data.DataPages(start, to)))
+		switch {
+		case missing > 0 && c.fs.faults.Full > 0 && n.durable():
+			return c.fs.injected(unix.ENOSPC)
+		case missing > c.fs.freePages():
+			return unix.ENOSPC
+		}
+		n.reserved = to
+	}
+	if mode&(punch|zero) != 0 && from < n.data.size {
+		n.punch(from, min(to, roundUp(n.data.size)))
+	}
+	if mode&keepSize == 0 && to > n.data.size {
+		n.truncate(to)
+	}
+	return nil
+}

@@ -1,0 +1,98 @@
+//go:build linux && amd64
+
+package vfs
+
+import (
+	"encoding/binary"
+
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+)
+
+// A device is a character device that never blocks.
+type device interface {
+	read(c call, into []byte) int
+	write(data []byte) (int, error)
+}
+
+type (
+	null   struct{}
+	zeros  struct{ null }
+	full   struct{ zeros }
+	random struct{ null }
+)
+
+func (null) read(call, []byte) int          { return 0 }
+func (null) write(data []byte) (int, error) { return len(data), nil }
+func (full) write([]byte) (int, error)      { return 0, unix.ENOSPC }
+
+func (zeros) read(_ call, into []byte) int {
+	clear(into)
+	return len(into)
+}
+
+func (random) read(c call, into []byte) int {
+	var word [8]byte
+	for i := 0; i < len(into); i += len(word) {
+		binary.LittleEndian.PutUint64(word[:], c.fs.Rand.Uint64())
+		copy(into[i:], word[:])
+	}
+	return len(into)
+}
+
+// newDev returns the directory /dev.
+func (fs *FS) newDev() *inode {
+	dev := fs.newVolume(unix.TMPFS_MAGIC, false).newInode(unix.S_IFDIR | 0o755)
+	for _, d := range []struct {
+		name   string
+		minor  uint32
+		device device
+	}{{"null", 3, null{}}, {"zero", 5, zeros{}}, {"full", 7, full{}}, {"random", 8, random{}}, {"urandom", 9, random{}}} {
+		n := dev.put(d.name, unix.S_IFCHR|0o666)
+		n.rdev = unix.Mkdev(1, d.minor)
+		n.open = func(c call) (kernel.File, error) {
+			f := c.newFile(n)
+			f.device = d.device
+			return f, nil
+		}
+	}
+	dev.put("tty", unix.S_IFCHR|0o666).rdev = unix.Mkdev(5, 0) // no process has a terminal, so open fails
+	for _, l := range [][2]string{{"fd", ""}, {"stdin", "/0"}, {"stdout", "/1"}, {"stderr", "/2"}} {
+		dev.put(l[0], unix.S_IFLNK|0o777).target = "/proc/self/fd" + l[1]
+	}
+	return dev
+}
+
+// A reopened file is a pipe that was opened through /proc/self/fd, as /dev/stdout is. It has status flags of its own, but
+// does not keep the pipe open.
+type reopened struct {
+	kernel.Pollable
+	kernel.Typed
+}
+
+func reopen(f kernel.File) (kernel.File, error) {
+	pollable, ok := f.(kernel.Pollable)
+	if !ok {
+		return nil, unix.ENXIO
+	}
+	return reopened{pollable, f.(kernel.Typed)}, nil
+}
+
+func (r reopened) Read(c *kernel.Call, into []byte) (int, error) {
+	reader, ok := r.Pollable.(kernel.Reader)
+	if !ok {
+		return 0, unix.EAGAIN
+	}
+	c.Process.Machine.Refresh() // the original descriptor may have been offered the same bytes
+	return reader.Read(c, into)
+}
+
+func (r reopened) Write(c *kernel.Call, data []byte) (int, error) {
+	if writer, ok := r.Pollable.(kernel.Writer); ok {
+		return writer.Write(c, data)
+	}
+	return 0, unix.EBADF
+}
+
+func (reopened) Close() {}

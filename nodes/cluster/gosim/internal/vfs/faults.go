@@ -1,0 +1,174 @@
+//go:build linux && amd64
+
+package vfs
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"path"
+	"time"
+
+	"faultlab/nodes/internal/crashfs"
+)
+
+// Faults are the active faults of a disk. Each count is a number of overlapping faults.
+type Faults struct {
+	Full       int           // a write fails with ENOSPC if it needs a new block
+	FailedSync int           // fsync fails with EIO
+	Slow       time.Duration // is added to each fsync
+}
+
+// AddFaults starts faults, or ends them if the values are negative.
+func (fs *FS) AddFaults(f Faults) {
+	fs.faults = Faults{fs.faults.Full + f.Full, fs.faults.FailedSync + f.FailedSync, fs.faults.Slow + f.Slow}
+	fs.machine.Refresh()
+}
+
+// injected returns the error of a call that fails through no fault of the program.
+func (fs *FS) injected(err error) error {
+	fs.Faulted()
+	return err
+}
+
+// Sync makes all changes durable, whatever faults are active.
+func (fs *FS) Sync() {
+	fs.advance()
+	must(fs.disk.SyncAll())
+}
+
+// PowerLoss is crashfs.Disk.PowerLoss. It describes the losses of the files and directories that still exist. The machine
+// must have no processes.
+func (fs *FS) PowerLoss(random *rand.Rand) (descriptions []string) {
+	fs.advance()
+	losses, err := fs.disk.PowerLoss(random)
+	must(err)
+	for _, l := range losses {
+		if n := fs.inodes[l.Inode]; n != nil {
+			descriptions = append(descriptions, path.Join(n.path(), l.Name)+": "+l.What)
+		}
+	}
+	fs.bootID = fs.uuid()
+	return descriptions
+}
+
+// store is the crashfs.Store of an FS.
+type store struct{ fs *FS }
+
+func (s store) Contents(number crashfs.Inode) crashfs.Contents { return &s.fs.inodes[number].data }
+
+func (s store) Release(number crashfs.Inode) error {
+	if n := s.fs.inodes[number]; n != nil {
+		n.freeIfUnused()
+	}
+	return nil
+}
+
+func (s store) Restore(links []crashfs.Link) error {
+	fs := s.fs
+	for _, l := range links {
+		if dir := fs.inodes[l.Dir]; dir != nil {
+			dir.set(l.Name, fs.inodes[l.Inode])
+		}
+	}
+	reached := map[*inode]bool{}
+	var reach func(n *inode)
+	reach = func(n *inode) {
+		reached[n] = true
+		for _, name := range n.sortedNames() {
+			if child := n.entries[name]; !reached[child] {
+				child.parent, child.name = n, name
+				reach(child)
+			}
+		}
+	}
+	reach(fs.root)
+	fs.moves++
+	for _, n := range fs.inodes { // the order has no effect
+		n.socket, n.unreported, n.reserved = nil, false, min(n.reserved, n.data.size)
+		if !reached[n] {
+			for name := range n.entries {
+				n.set(name, nil)
+			}
+			n.free()
+		}
+	}
+	return nil
+}
+
+// rememberEvery is the least time between the states that a file can be rolled back to.
+const rememberEvery = 5 * time.Second
+
+// past has two earlier states of a file. They share their unchanged pages with it.
+type past struct {
+	older, newer *contents
+	at           time.Duration
+}
+
+// remember is called after an fsync. Now and then it keeps the state of the file, for Rollback.
+func (n *inode) remember() {
+	if now := n.fs.machine.Loop.Now(); n.hasData() && n.links > 0 && (n.past.newer == nil || now-n.past.at >= rememberEvery) {
+		n.past = past{older: n.past.newer, newer: n.data.snapshot(), at: now}
+	}
+}
+
+// written returns the files on the disk that programs have stored data in.
+func (fs *FS) written() (files []*inode) {
+	seen := map[*inode]bool{}
+	fs.root.walk("/", func(_ string, n *inode) {
+		if n.durable() && n.touched && len(n.data.pages) > 0 && !seen[n] {
+			files, seen[n] = append(files, n), true
+		}
+	})
+	return files
+}
+
+// Corrupt makes all changes durable, and then damages a random page that a program has written. It describes the damage,
+// or returns "" if it found nothing to damage. The machine must have no processes.
+func (fs *FS) Corrupt(how crashfs.Corruption, random *rand.Rand) string {
+	const attempts = 64
+	type place struct {
+		file *inode
+		page int64
+	}
+	fs.Sync()
+	var places []place
+	for _, n := range fs.written() {
+		for _, page := range n.data.DataPages(0, n.data.size) {
+			places = append(places, place{n, page})
+		}
+	}
+	for i := 0; i < attempts && len(places) > 0; i++ {
+		p := places[random.IntN(len(places))]
+		at := p.page*pageSize + random.Int64N(min(pageSize, p.file.data.size-p.page*pageSize))
+		if description, err := how.Apply(&p.file.data, at, random); !errors.Is(err, crashfs.ErrUnsuitable) {
+			must(err)
+			return p.file.path() + ": " + description
+		}
+	}
+	return ""
+}
+
+// Rollback is like Corrupt, but returns a file to the state of an earlier fsync. If no file has one, it empties a file.
+func (fs *FS) Rollback(random *rand.Rand) string {
+	fs.Sync()
+	files := fs.written()
+	var changed []*inode
+	for _, n := range files {
+		if n.past.older != nil && !n.past.older.equal(&n.data) {
+			changed = append(changed, n)
+		}
+	}
+	if len(files) == 0 {
+		return ""
+	}
+	n, earlier := files[random.IntN(len(files))], &contents{}
+	if len(changed) > 0 {
+		n = changed[random.IntN(len(changed))]
+		earlier = n.past.older
+	}
+	description := fmt.Sprintf("%s: it is back at an earlier state of %d bytes; it had %d", n.path(), earlier.size, n.data.size)
+	n.data.restore(earlier)
+	n.past = past{}
+	return description
+}

@@ -1,0 +1,243 @@
+//go:build linux && amd64
+
+package vfs
+
+import (
+	"math"
+
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+)
+
+// A file is an open regular file, directory or device.
+type file struct {
+	handle
+	task        *task
+	description *kernel.Description
+	offset      int64
+	syncErrors  int // of the inode, that fsync has reported through this file
+
+	device  device    // nil unless the file is a device
+	text    *contents // of a file in /proc, from the last read at offset 0
+	render  func(call) string
+	listing []string // of a directory, from the last read at offset 0
+}
+
+func (c call) newFile(n *inode) *file {
+	f := &file{handle: n.hold(), task: c.task, syncErrors: n.syncErrors}
+	if n.unreported {
+		f.syncErrors--
+	}
+	return f
+}
+
+func (f *file) has(flag int) bool { return f.description != nil && f.description.Flags&flag != 0 }
+func (f *file) readable() bool    { return !f.has(unix.O_WRONLY) }
+func (f *file) writable() bool    { return f.has(unix.O_WRONLY) != f.has(unix.O_RDWR) }
+
+func (f *file) Close() {
+	n := f.node
+	n.locks.releaseAll(f)
+	if n.hasData() && f.writable() {
+		n.fs.advance()
+		must(n.fs.disk.Closed(n.number))
+		n.notify(unix.IN_CLOSE_WRITE)
+	} else {
+		n.notify(unix.IN_CLOSE_NOWRITE)
+	}
+	n.release()
+}
+
+func (f *file) Read(c *kernel.Call, into []byte) (int, error) {
+	n, err := f.readAt(f.node.fs.enter(c), into, f.offset)
+	f.offset += int64(n)
+	return n, err
+}
+
+func (f *file) readAt(c call, into []byte, offset int64) (int, error) {
+	data := &f.node.data
+	switch {
+	case f.node.isDir():
+		return 0, unix.EISDIR
+	case offset > math.MaxInt64-int64(len(into)):
+		return 0, unix.EINVAL
+	case f.device != nil:
+		return f.device.read(c, into), nil
+	case f.render != nil:
+		if offset == 0 || f.text == nil {
+			f.text = &contents{total: new(int64)}
+			f.text.fill([]byte(f.render(c)))
+		}
+		data = f.text
+	default:
+		f.node.collect(offset, offset+int64(len(into)))
+	}
+	n, _ := data.ReadAt(into, offset) // a short count is the end of the file
+	if n > 0 {
+		f.node.notify(unix.IN_ACCESS)
+	}
+	return n, nil
+}
+
+// atOffset stands for the file's own offset in a write.
+const atOffset = -1
+
+func (f *file) Write(c *kernel.Call, data []byte) (int, error) {
+	return f.write(f.node.fs.enter(c), data, atOffset)
+}
+
+// write writes as much of the data as the disk has space for. With O_SYNC or O_DSYNC it blocks until the data is durable.
+func (f *file) write(c call, data []byte, offset int64) (int, error) {
+	switch pending, blocked := c.State.(*pendingSync); {
+	case blocked:
+		return c.await(pending)
+	case f.device != nil:
+		return f.device.write(data)
+	case len(data) == 0:
+		return 0, nil
+	}
+	n, err := f.node.fits(f.position(offset), len(data))
+	if err != nil {
+		return 0, err
+	}
+	f.Put(data[:n], offset)
+	if f.has(unix.O_DSYNC) {
+		return c.await(c.beginSync(n, f))
+	}
+	return n, nil
+}
+
+// position returns where a write goes. As on Linux, O_APPEND also applies to pwrite.
+func (f *file) position(offset int64) int64 {
+	switch {
+	case f.has(unix.O_APPEND):
+		return f.node.data.size
+	case offset == atOffset:
+		return f.offset
+	}
+	return offset
+}
+
+// Room allows writes without a result only where they cannot fail, and where no mapping could show their delay.
+func (f *file) Room() (bytes int, seekable bool) {
+	const margin = 4 * abi.OutboxSize // of space that the writes of one turn cannot exhaust
+	n, fs := f.node, f.node.fs
+	switch {
+	case !n.hasData() || !f.writable() || f.has(unix.O_DSYNC):
+	case len(n.windows) > 0 || f.task.storesToFiles():
+	case fs.faults != Faults{} || fs.pages > maxPages-margin/pageSize:
+	case f.position(atOffset) > maxFileSize-margin:
+	default:
+		return abi.OutboxSize, true
+	}
+	return 0, false
+}
+
+func (f *file) Put(data []byte, offset int64) {
+	if !f.node.hasData() || offset > maxFileSize { // only a program that has overwritten the shared memory gets here
+		return
+	}
+	offset = max(offset, atOffset)
+	at := f.position(offset)
+	f.node.fs.advance()
+	f.node.write(data, at, nil)
+	if offset == atOffset {
+		f.offset = at + int64(len(data))
+	}
+	f.node.notify(unix.IN_MODIFY)
+}
+
+func (fs *FS) handleTransfers() {
+	single := func(c call) []kernel.Buffer { return []kernel.Buffer{{Address: c.Args[1], Length: c.Args[2]}} }
+	vector := func(c call) []kernel.Buffer { return c.Buffers(c.Args[1], c.Args[2]) }
+	fs.handle(unix.SYS_PREAD64, func(c call) (int64, error) { return c.pread(single(c)) })
+	fs.handle(unix.SYS_PREADV, func(c call) (int64, error) { return c.pread(vector(c)) })
+	fs.handle(unix.SYS_PWRITE64, func(c call) (int64, error) { return c.pwrite(single(c)) })
+	fs.handle(unix.SYS_PWRITEV, func(c call) (int64, error) { return c.pwrite(vector(c)) })
+	for number, transfer := range map[int]func(call, []kernel.Buffer) (int64, error){
+		unix.SYS_PREADV2: call.pread, unix.SYS_PWRITEV2: call.pwrite,
+	} {
+		fs.handle(number, func(c call) (int64, error) {
+			if c.Int(5) != 0 || int64(c.Args[3]) == atOffset {
+				return 0, c.Unsupported(unix.EOPNOTSUPP, "%s with flags or without an offset", abi.CallName(number))
+			}
+			return transfer(c, vector(c))
+		})
+	}
+	fs.handle(unix.SYS_LSEEK, call.seek)
+	// Linux returns these errors for files that cannot transfer data directly. Go then reads and writes.
+	fs.handleVoid(unix.SYS_COPY_FILE_RANGE, func(call) error { return unix.EOPNOTSUPP })
+	fs.handleVoid(unix.SYS_SENDFILE, func(call) error { return unix.EINVAL })
+	fs.handleVoid(unix.SYS_SPLICE, func(call) error { return unix.EINVAL })
+}
+
+// positioned returns the file and the offset of pread or pwrite.
+func (c call) positioned(allowed func(*file) bool) (*file, int64, error) {
+	offset := int64(c.Args[3])
+	if offset < 0 {
+		return nil, 0, unix.EINVAL
+	}
+	f, err := c.file(0, unix.ESPIPE)
+	if err == nil && !allowed(f) {
+		err = unix.EBADF
+	}
+	return f, offset, err
+}
+
+func (c call) pread(buffers []kernel.Buffer) (int64, error) {
+	f, offset, err := c.positioned((*file).readable)
+	if err != nil {
+		return 0, err
+	}
+	data := c.Scratch(buffers)
+	n, err := f.readAt(c, data, offset)
+	c.Scatter(buffers, data[:n])
+	return int64(n), err
+}
+
+func (c call) pwrite(buffers []kernel.Buffer) (int64, error) {
+	f, offset, err := c.positioned((*file).writable)
+	if err != nil {
+		return 0, err
+	}
+	n, err := f.write(c, c.Gather(buffers), offset)
+	return int64(n), err
+}
+
+func (c call) seek() (int64, error) {
+	f, err := c.file(0, unix.ESPIPE)
+	if err != nil || f.device != nil {
+		return 0, err
+	}
+	offset, data := int64(c.Args[1]), &f.node.data
+	switch whence := c.Int(2); whence {
+	case unix.SEEK_SET:
+	case unix.SEEK_CUR:
+		offset += f.offset
+	case unix.SEEK_END:
+		offset += data.size
+	case unix.SEEK_DATA, unix.SEEK_HOLE:
+		if offset < 0 || offset >= data.size {
+			return 0, unix.ENXIO
+		}
+		f.node.collect(offset, data.size)
+		if whence == unix.SEEK_HOLE {
+			for offset < data.size && data.has(offset/pageSize) {
+				offset = min(roundUp(offset+1), data.size)
+			}
+		} else if pages := data.DataPages(offset, data.size); len(pages) > 0 {
+			offset = max(offset, pages[0]*pageSize)
+		} else {
+			return 0, unix.ENXIO
+		}
+	default:
+		return 0, unix.EINVAL
+	}
+	if offset < 0 || offset > maxFileSize {
+		return 0, unix.EINVAL
+	}
+	f.offset = offset
+	return offset, nil
+}

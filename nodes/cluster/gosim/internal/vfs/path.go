@@ -1,0 +1,154 @@
+//go:build linux && amd64
+
+package vfs
+
+import (
+	"path"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/internal/crashfs"
+)
+
+// maxSymlinks is the number of symbolic links that one lookup follows.
+const maxSymlinks = 40
+
+// cwd stands for AT_FDCWD in the calls that have no argument for a directory.
+const cwd = -1
+
+// A location is the last component of a path.
+type location struct {
+	dir   *inode
+	name  string
+	node  *inode // nil if the name does not exist
+	slash bool   // the path ends with a slash
+}
+
+func (l location) entry() crashfs.Entry { return crashfs.Entry{Dir: l.dir.number, Name: l.name} }
+
+// special reports whether the location is the root, "." or "..", which are not entries.
+func (l location) special() bool { return l.name == "" || l.name == "." || l.name == ".." }
+
+func (l location) mountPoint() bool { return l.node != nil && l.node.volume != l.dir.volume }
+
+// A lookup resolves one path.
+type lookup struct {
+	call
+	symlinks int
+}
+
+// start returns the inode that an argument such as dirfd refers to.
+func (c call) start(argument int) (*inode, error) {
+	if argument == cwd || c.Int(argument) == unix.AT_FDCWD {
+		return c.cwd, nil
+	}
+	d := c.Process.File(c.Int(argument))
+	if d == nil {
+		return nil, unix.EBADF
+	}
+	return c.fs.inodeOf(d.File), nil
+}
+
+// locate resolves all of a path, and sets Call.Path. If follow is false, the last component may be a symbolic link.
+func (c call) locate(dirArgument int, name string, follow bool) (l location, err error) {
+	if name == "" {
+		return l, unix.ENOENT
+	}
+	dir := c.fs.root
+	if name[0] != '/' {
+		if dir, err = c.start(dirArgument); err != nil {
+			return l, err
+		}
+	}
+	if l, err = (&lookup{call: c}).walk(dir, name, follow); err == nil {
+		c.Path = path.Join(l.dir.path(), l.name)
+	}
+	return l, err
+}
+
+// locateArgument is locate for the path in an argument. It does not follow the last component.
+func (c call) locateArgument(dirArgument, pathArgument int) (location, error) {
+	return c.locate(dirArgument, c.String(c.Args[pathArgument]), false)
+}
+
+// find returns the existing inode at the path in an argument. It obeys AT_SYMLINK_NOFOLLOW and AT_EMPTY_PATH.
+func (c call) find(dirArgument, pathArgument, flags int) (*inode, error) {
+	name := c.String(c.Args[pathArgument])
+	if name == "" && flags&unix.AT_EMPTY_PATH != 0 {
+		return c.start(dirArgument)
+	}
+	return c.findPath(dirArgument, name, flags&unix.AT_SYMLINK_NOFOLLOW == 0)
+}
+
+func (c call) findPath(dirArgument int, name string, follow bool) (*inode, error) {
+	switch l, err := c.locate(dirArgument, name, follow || strings.HasSuffix(name, "/")); {
+	case err != nil:
+		return nil, err
+	case l.node == nil:
+		return nil, unix.ENOENT
+	case l.slash && !l.node.isDir():
+		return nil, unix.ENOTDIR
+	default:
+		return l.node, nil
+	}
+}
+
+func (k *lookup) walk(dir *inode, name string, follow bool) (l location, err error) {
+	if name[0] == '/' {
+		dir = k.fs.root
+	}
+	parts := strings.FieldsFunc(name, func(r rune) bool { return r == '/' })
+	l = location{dir: dir, node: dir}
+	for i, part := range parts {
+		switch {
+		case l.node == nil:
+			return l, unix.ENOENT
+		case !l.node.isDir():
+			return l, unix.ENOTDIR
+		case len(part) > maxName:
+			return l, unix.ENAMETOOLONG
+		}
+		l = location{dir: l.node, name: part, node: k.child(l.node, part)}
+		if l.node.is(unix.S_IFLNK) && (follow || i < len(parts)-1) {
+			if l, err = k.follow(l); err != nil {
+				return l, err
+			}
+		}
+	}
+	l.slash = l.slash || strings.HasSuffix(name, "/")
+	return l, nil
+}
+
+func (k *lookup) follow(l location) (location, error) {
+	if k.symlinks++; k.symlinks > maxSymlinks {
+		return l, unix.ELOOP
+	}
+	target, to := k.readLink(l.node)
+	if to != nil {
+		l.node = to
+		return l, nil
+	}
+	return k.walk(l.dir, target, true)
+}
+
+// readLink returns the text of a symbolic link. A link in /proc may also refer to an inode directly.
+func (c call) readLink(n *inode) (target string, to *inode) {
+	if n.link != nil {
+		return n.link(c)
+	}
+	return n.target, nil
+}
+
+// child returns the inode that a name in a directory refers to, or nil.
+func (c call) child(dir *inode, name string) *inode {
+	switch {
+	case name == "." || name == ".." && dir.parent == nil:
+		return dir
+	case name == "..":
+		return dir.parent
+	case dir.entries[name] == nil && dir.dynamic != nil:
+		return dir.dynamic(c)[name]
+	}
+	return dir.entries[name]
+}

@@ -1,0 +1,281 @@
+//go:build linux && amd64
+
+package vfs
+
+import (
+	"fmt"
+	"path"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+)
+
+// The figures in /proc agree with those of package system: the machine has one CPU, no swap and no load. Its memory is
+// the limit of the process, which uses a sixteenth of it and 1% of the CPU.
+
+// tick is the unit of CPU times in /proc.
+const tick = 10 * time.Millisecond
+
+// A textFile is a file whose text is made when a program reads it.
+type textFile struct {
+	path   string
+	render func(call) string
+}
+
+func constant(text string) func(call) string { return func(call) string { return text } }
+
+func (n *inode) putTexts(files []textFile) {
+	for _, t := range files {
+		dir := n
+		for part := range strings.SplitSeq(path.Dir(t.path), "/") {
+			if part != "." && dir.entries[part] == nil {
+				dir.put(part, unix.S_IFDIR|0o555)
+			}
+			if part != "." {
+				dir = dir.entries[part]
+			}
+		}
+		node := dir.put(path.Base(t.path), unix.S_IFREG|0o444)
+		node.open = func(c call) (kernel.File, error) {
+			f := c.newFile(node)
+			f.render = t.render
+			return f, nil
+		}
+	}
+}
+
+func (fs *FS) newProc() *inode {
+	proc := fs.newVolume(unix.PROC_SUPER_MAGIC, true).newInode(unix.S_IFDIR | 0o555)
+	proc.putTexts([]textFile{
+		{"cpuinfo", constant("processor\t: 0\nvendor_id\t: GenuineIntel\ncpu family\t: 6\nmodel\t\t: 1\n" +
+			"model name\t: Simulated CPU\nstepping\t: 0\ncpu MHz\t\t: 2000.000\ncache size\t: 4096 KB\nphysical id\t: 0\n" +
+			"siblings\t: 1\ncore id\t\t: 0\ncpu cores\t: 1\nflags\t\t: fpu sse sse2\n\n")},
+		{"diskstats", constant("")},
+		{"filesystems", constant("\text4\nnodev\ttmpfs\nnodev\tproc\nnodev\tsysfs\nnodev\tcgroup2\n")},
+		{"loadavg", func(c call) string { return fmt.Sprintf("0.00 0.00 0.00 1/1 %d\n", c.Process.PID) }},
+		{"meminfo", call.memoryInfo},
+		{"mounts", call.mountTable},
+		{"net/dev", constant(networkDevices)},
+		{"stat", call.machineStat},
+		{"swaps", constant("Filename\tType\tSize\tUsed\tPriority\n")},
+		{"uptime", func(call) string { return fmt.Sprintf("%.2f %[1].2f\n", fs.machine.Monotonic().Seconds()) }},
+		{"version", constant("Linux version 6.1.0 (lab) #1 SMP\n")},
+		{"vmstat", constant("pgpgin 0\npgpgout 0\npswpin 0\npswpout 0\npgfault 0\npgmajfault 0\n")},
+		{"sys/fs/file-max", constant("1048576\n")},
+		{"sys/fs/file-nr", func(c call) string { return fmt.Sprintf("%d\t0\t1048576\n", len(c.Process.Descriptors())) }},
+		{"sys/kernel/hostname", constant(fs.machine.Hostname + "\n")},
+		{"sys/kernel/osrelease", constant("6.1.0\n")},
+		{"sys/kernel/ostype", constant("Linux\n")},
+		{"sys/kernel/pid_max", constant("4194304\n")},
+		{"sys/kernel/random/boot_id", func(call) string { return fs.bootID + "\n" }},
+		{"sys/kernel/random/uuid", func(call) string { return fs.uuid() + "\n" }},
+		{"sys/net/core/somaxconn", constant("4096\n")},
+		{"sys/net/ipv4/ip_local_port_range", constant("32768\t60999\n")},
+		{"sys/vm/max_map_count", constant(fmt.Sprintln(maxRegions))},
+		{"sys/vm/overcommit_memory", constant("1\n")},
+	})
+	self := proc.newInode(unix.S_IFLNK | 0o777)
+	self.link = func(c call) (string, *inode) { return strconv.Itoa(c.Process.PID), nil }
+	proc.dynamic = func(c call) map[string]*inode {
+		if c.task == nil { // no process is looking
+			return nil
+		}
+		if c.proc == nil {
+			c.proc = c.newProcessDir(proc)
+		}
+		return map[string]*inode{"self": self, "thread-self": self, c.proc.name: c.proc}
+	}
+	return proc
+}
+
+const networkDevices = `Inter-|   Receive                                                |  Transmit
+ face |bytes    packets errs drop fifo frame compressed multicast|bytes    packets errs drop fifo colls carrier compressed
+    lo: 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0
+  eth0: 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0
+`
+
+// newProcessDir returns /proc/PID for the caller. A process sees no other processes.
+func (c call) newProcessDir(proc *inode) *inode {
+	dir := proc.newInode(unix.S_IFDIR | 0o555)
+	dir.parent, dir.name, dir.links = proc, strconv.Itoa(c.Process.PID), 1
+	program := c.Process.Program
+	terminated := func(list []string) func(call) string { return constant(strings.Join(list, "\x00") + "\x00") }
+	dir.putTexts([]textFile{
+		{"cgroup", constant("0::/\n")},
+		{"cmdline", terminated(program.Args)},
+		{"comm", constant(c.command() + "\n")},
+		{"environ", terminated(program.Env)},
+		{"io", constant("rchar: 0\nwchar: 0\nsyscr: 0\nsyscw: 0\nread_bytes: 0\nwrite_bytes: 0\ncancelled_write_bytes: 0\n")},
+		{"limits", call.limits},
+		{"mountinfo", call.mountInfo},
+		{"mounts", call.mountTable},
+		{"net/dev", constant(networkDevices)},
+		{"net/netstat", constant("IpExt: InOctets OutOctets\nIpExt: 0 0\n")},
+		{"oom_score_adj", constant("0\n")},
+		{"stat", call.processStat},
+		{"statm", constant(fmt.Sprintf("%d %d 0 0 0 0 0\n", program.Memory/pageSize, c.resident()/pageSize))},
+		{"status", call.processStatus},
+	})
+	dir.put("exe", unix.S_IFLNK|0o777).target = c.executable
+	dir.put("root", unix.S_IFLNK|0o777).target = "/"
+	dir.put("cwd", unix.S_IFLNK|0o777).link = func(c call) (string, *inode) { return c.cwd.describe(), c.cwd }
+	dir.put("task", unix.S_IFDIR|0o555).dynamic = func(call) map[string]*inode { return map[string]*inode{dir.name: dir} }
+	fds := dir.put("fd", unix.S_IFDIR|0o500)
+	fds.dynamic = func(c call) map[string]*inode {
+		entries := map[string]*inode{}
+		for _, fd := range c.Process.Descriptors() {
+			f, link := c.Process.File(fd).File, fds.newInode(unix.S_IFLNK|0o700)
+			link.parent, link.name, link.links = fds, strconv.Itoa(fd), 1
+			link.link = func(c call) (string, *inode) {
+				n := c.fs.inodeOf(f)
+				return n.describe(), n
+			}
+			entries[link.name] = link
+		}
+		return entries
+	}
+	return dir
+}
+
+// describe returns the text of a link in /proc that refers to the inode.
+func (n *inode) describe() string {
+	switch {
+	case n.parent == nil && n.name != "":
+		return n.name
+	case n.links == 0:
+		return n.path() + " (deleted)"
+	}
+	return n.path()
+}
+
+func (fs *FS) newSys() *inode {
+	sys := fs.newVolume(unix.SYSFS_MAGIC, true).newInode(unix.S_IFDIR | 0o555)
+	sys.putTexts([]textFile{
+		{"devices/system/cpu/online", constant("0\n")},
+		{"devices/system/cpu/possible", constant("0\n")},
+		{"devices/system/cpu/present", constant("0\n")},
+		{"kernel/mm/transparent_hugepage/enabled", constant("always madvise [never]\n")},
+	})
+	cgroup := fs.newVolume(unix.CGROUP2_SUPER_MAGIC, true).newInode(unix.S_IFDIR | 0o555)
+	cgroup.putTexts([]textFile{
+		{"cgroup.controllers", constant("cpuset cpu memory\n")},
+		{"cpu.max", constant("max 100000\n")},
+		{"cpu.stat", func(c call) string {
+			return fmt.Sprintf("usage_usec %d\nuser_usec %[1]d\nsystem_usec 0\n", c.cpuTime().Microseconds())
+		}},
+		{"cpuset.cpus.effective", constant("0\n")},
+		{"memory.current", func(c call) string { return fmt.Sprintln(c.resident()) }},
+		{"memory.max", func(c call) string { return fmt.Sprintln(c.Process.Program.Memory) }},
+		{"memory.stat", func(c call) string { return fmt.Sprintf("anon %d\nfile 0\ninactive_file 0\n", c.resident()) }},
+	})
+	sys.makeAll("fs").set("cgroup", cgroup)
+	return sys
+}
+
+func (fs *FS) uuid() string {
+	a, b := fs.Rand.Uint64(), fs.Rand.Uint64()
+	return fmt.Sprintf("%08x-%04x-4%03x-8%03x-%012x", a>>32, a>>16&0xffff, a&0xfff, b>>52, b&(1<<48-1))
+}
+
+func (c call) resident() int64        { return c.Process.Program.Memory / 16 }
+func (c call) cpuTime() time.Duration { return (c.fs.machine.Monotonic() - c.Process.Started) / 100 }
+
+// command returns the name of the process, which has at most 15 bytes.
+func (c call) command() string {
+	name := path.Base(c.executable)
+	return name[:min(len(name), 15)]
+}
+
+func (c call) memoryInfo() string {
+	total := c.Process.Program.Memory >> 10
+	text := fmt.Sprintf("MemTotal: %d kB\nMemFree: %d kB\nMemAvailable: %[2]d kB\n", total, total/4*3)
+	for name := range strings.FieldsSeq("Buffers Cached SwapCached Active Inactive SwapTotal SwapFree Dirty Shmem Slab") {
+		text += name + ": 0 kB\n"
+	}
+	return text
+}
+
+func (c call) machineStat() string {
+	uptime := c.fs.machine.Monotonic()
+	times := fmt.Sprintf("%d 0 0 %d 0 0 0 0 0 0", uptime/100/tick, (uptime-uptime/100)/tick)
+	return fmt.Sprintf("cpu  %s\ncpu0 %[1]s\nintr 0\nctxt 0\nbtime %d\nprocesses %d\nprocs_running 1\nprocs_blocked 0\n",
+		times, c.fs.now().Add(-uptime).Unix(), c.Process.PID)
+}
+
+func (c call) processStat() string {
+	p := c.Process
+	return fmt.Sprintf("%d (%s) R %d %[3]d %[3]d 0 -1 0 0 0 0 0 %d 0 0 0 20 0 1 0 %d %d %d 18446744073709551615%s\n",
+		p.PID, c.command(), kernel.ParentPID, c.cpuTime()/tick, p.Started/tick, p.Program.Memory, c.resident()/pageSize,
+		strings.Repeat(" 0", 27))
+}
+
+func (c call) processStatus() string {
+	p := c.Process
+	return fmt.Sprintf("Name:\t%s\nUmask:\t%04o\nState:\tR (running)\nTgid:\t%d\nPid:\t%[3]d\nPPid:\t%d\nTracerPid:\t0\n"+
+		"Uid:\t0\t0\t0\t0\nGid:\t0\t0\t0\t0\nGroups:\t0\nVmPeak:\t%d kB\nVmSize:\t%[5]d kB\nVmHWM:\t%d kB\nVmRSS:\t%[6]d kB\n"+
+		"VmSwap:\t0 kB\nThreads:\t1\nCpus_allowed:\t1\nCpus_allowed_list:\t0\n"+
+		"voluntary_ctxt_switches:\t0\nnonvoluntary_ctxt_switches:\t0\n",
+		c.command(), c.umask, p.PID, kernel.ParentPID, p.Program.Memory>>10, c.resident()>>10)
+}
+
+func (c call) limits() string {
+	const none = "unlimited"
+	var text strings.Builder
+	for _, row := range [][]any{
+		{"Limit", "Soft Limit", "Hard Limit", "Units"},
+		{"Max cpu time", none, none, "seconds"},
+		{"Max file size", none, none, "bytes"},
+		{"Max data size", none, none, "bytes"},
+		{"Max stack size", 8 << 20, none, "bytes"},
+		{"Max core file size", 0, none, "bytes"},
+		{"Max resident set", none, none, "bytes"},
+		{"Max processes", none, none, "processes"},
+		{"Max open files", c.Process.FileLimit, kernel.MaxFiles, "files"},
+		{"Max locked memory", none, none, "bytes"},
+		{"Max address space", none, none, "bytes"},
+	} {
+		fmt.Fprintf(&text, "%-25v %-20v %-20v %-10v\n", row...)
+	}
+	return text.String()
+}
+
+// eachMount formats a line for each mount point.
+func (fs *FS) eachMount(line func(id int, root *inode, where, fsType, access string) string) string {
+	types := map[int64]string{
+		unix.EXT4_SUPER_MAGIC: "ext4", unix.TMPFS_MAGIC: "tmpfs", unix.PROC_SUPER_MAGIC: "proc",
+		unix.SYSFS_MAGIC: "sysfs", unix.CGROUP2_SUPER_MAGIC: "cgroup2",
+	}
+	roots := []*inode{fs.root, fs.root.entries["dev"], fs.root.entries["proc"], fs.root.entries["sys"]}
+	if parent := roots[3].entries["fs"]; parent != nil && parent.entries["cgroup"] != nil {
+		roots = append(roots, parent.entries["cgroup"])
+	}
+	for _, m := range fs.mounts {
+		roots = append(roots, m.root)
+	}
+	escape := strings.NewReplacer(" ", `\040`, "\t", `\011`, "\n", `\012`, `\`, `\134`)
+	var text strings.Builder
+	for i, root := range roots {
+		access := "rw"
+		if root.readOnly {
+			access = "ro"
+		}
+		text.WriteString(line(i+1, root, escape.Replace(root.path()), types[root.magic], access))
+	}
+	return text.String()
+}
+
+func (c call) mountTable() string {
+	return c.fs.eachMount(func(_ int, _ *inode, where, fsType, access string) string {
+		return fmt.Sprintf("%s %s %[1]s %[3]s,noatime 0 0\n", fsType, where, access)
+	})
+}
+
+func (c call) mountInfo() string {
+	return c.fs.eachMount(func(id int, root *inode, where, fsType, access string) string {
+		return fmt.Sprintf("%d 1 0:%d / %s %s,noatime - %s %[5]s %[4]s\n", id, unix.Minor(root.device), where, access, fsType)
+	})
+}

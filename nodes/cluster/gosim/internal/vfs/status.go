@@ -1,0 +1,141 @@
+//go:build linux && amd64
+
+package vfs
+
+import (
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// diskPages is the size that statfs reports. Some programs refuse to start on a disk as small as maxPages.
+const diskPages = 64 << 30 / pageSize
+
+func (fs *FS) handleStatus() {
+	const lookupFlags = unix.AT_SYMLINK_NOFOLLOW | unix.AT_EMPTY_PATH | unix.AT_NO_AUTOMOUNT |
+		unix.AT_STATX_FORCE_SYNC | unix.AT_STATX_DONT_SYNC
+	fs.handleVoid(unix.SYS_STAT, func(c call) error { return c.stat(cwd, 0, 0) })
+	fs.handleVoid(unix.SYS_LSTAT, func(c call) error { return c.stat(cwd, 0, unix.AT_SYMLINK_NOFOLLOW) })
+	fs.handleVoid(unix.SYS_NEWFSTATAT, func(c call) error {
+		if c.Int(3)&^lookupFlags != 0 {
+			return unix.EINVAL
+		}
+		return c.stat(0, 1, c.Int(3))
+	})
+	fs.handleVoid(unix.SYS_FSTAT, func(c call) error {
+		d, err := c.File(0)
+		if err == nil {
+			c.Store(c.Args[1], fs.inodeOf(d.File).stat())
+		}
+		return err
+	})
+	fs.handleVoid(unix.SYS_STATX, func(c call) error {
+		if c.Int(2)&^lookupFlags != 0 {
+			return unix.EINVAL
+		}
+		n, err := c.find(0, 1, c.Int(2))
+		if err == nil {
+			c.Store(c.Args[4], extended(n.stat()))
+		}
+		return err
+	})
+	fs.handleVoid(unix.SYS_STATFS, func(c call) error {
+		n, err := c.find(cwd, 0, 0)
+		if err == nil {
+			c.Store(c.Args[1], n.statfs())
+		}
+		return err
+	})
+	fs.handleVoid(unix.SYS_FSTATFS, func(c call) error {
+		d, err := c.File(0)
+		if err == nil {
+			c.Store(c.Args[1], fs.inodeOf(d.File).statfs())
+		}
+		return err
+	})
+	fs.handleVoid(unix.SYS_ACCESS, func(c call) error { return c.access(cwd, 0, 0) })
+	fs.handleVoid(unix.SYS_FACCESSAT, func(c call) error { return c.access(0, 1, 0) })
+	fs.handleVoid(unix.SYS_FACCESSAT2, func(c call) error { return c.access(0, 1, c.Int(3)) })
+}
+
+func (c call) stat(dirArgument, pathArgument, flags int) error {
+	n, err := c.find(dirArgument, pathArgument, flags)
+	if err == nil {
+		c.Store(c.Args[pathArgument+1], n.stat())
+	}
+	return err
+}
+
+func (n *inode) stat() *unix.Stat_t {
+	const blockSize = 512
+	timespec := func(t time.Time) unix.Timespec { return unix.Timespec{Sec: t.Unix(), Nsec: int64(t.Nanosecond())} }
+	s := &unix.Stat_t{
+		Dev: n.device, Ino: uint64(n.number), Nlink: uint64(n.links), Mode: n.mode, Uid: n.uid, Gid: n.gid, Rdev: n.rdev,
+		Size: n.data.size, Blksize: pageSize, Blocks: max(n.data.allocated(), roundUp(n.reserved)) / blockSize,
+		Atim: timespec(n.atime), Mtim: timespec(n.mtime), Ctim: timespec(n.ctime),
+	}
+	switch {
+	case n.is(unix.S_IFLNK):
+		s.Size = int64(len(n.target))
+	case n.isDir() && n.links > 0:
+		s.Size, s.Blocks, s.Nlink = pageSize, pageSize/blockSize, uint64(2+n.subdirs)
+	}
+	return s
+}
+
+// extended converts a result of stat to one of statx. Files have no creation time.
+func extended(s *unix.Stat_t) *unix.Statx_t {
+	stamp := func(t unix.Timespec) unix.StatxTimestamp {
+		return unix.StatxTimestamp{Sec: t.Sec, Nsec: uint32(t.Nsec)}
+	}
+	return &unix.Statx_t{
+		Mask: unix.STATX_BASIC_STATS, Blksize: uint32(s.Blksize), Nlink: uint32(s.Nlink), Uid: s.Uid, Gid: s.Gid,
+		Mode: uint16(s.Mode), Ino: s.Ino, Size: uint64(s.Size), Blocks: uint64(s.Blocks),
+		Atime: stamp(s.Atim), Ctime: stamp(s.Ctim), Mtime: stamp(s.Mtim),
+		Rdev_major: unix.Major(s.Rdev), Rdev_minor: unix.Minor(s.Rdev),
+		Dev_major: unix.Major(s.Dev), Dev_minor: unix.Minor(s.Dev),
+	}
+}
+
+func (fs *FS) freePages() int64 {
+	if fs.pages >= maxPages {
+		return 0
+	}
+	return diskPages - fs.pages
+}
+
+func (v *volume) statfs() *unix.Statfs_t {
+	s := &unix.Statfs_t{Type: v.magic, Bsize: pageSize, Frsize: pageSize, Namelen: maxName, Flags: unix.ST_NOATIME}
+	s.Fsid.Val[0] = int32(v.device)
+	if v.readOnly {
+		s.Flags |= unix.ST_RDONLY
+	}
+	if !v.durable() && v.magic != unix.TMPFS_MAGIC {
+		return s
+	}
+	s.Blocks, s.Files, s.Ffree = diskPages, maxNames, uint64(max(maxNames-v.fs.names, 0))
+	if v.fs.faults.Full > 0 && v.durable() {
+		v.fs.Faulted() // a program may give up when it sees this
+	} else {
+		s.Bfree = uint64(v.fs.freePages())
+	}
+	s.Bavail = s.Bfree
+	return s
+}
+
+func (c call) access(dirArgument, pathArgument, flags int) error {
+	const known = unix.AT_EACCESS | unix.AT_SYMLINK_NOFOLLOW | unix.AT_EMPTY_PATH
+	mode := c.Int(pathArgument + 1)
+	if mode&^(unix.R_OK|unix.W_OK|unix.X_OK) != 0 || flags&^known != 0 {
+		return unix.EINVAL
+	}
+	switch n, err := c.find(dirArgument, pathArgument, flags); {
+	case err != nil:
+		return err
+	case mode&unix.X_OK != 0 && !n.isDir() && n.mode&0o111 == 0:
+		return unix.EACCES
+	case mode&unix.W_OK != 0 && n.readOnly:
+		return unix.EROFS
+	}
+	return nil
+}

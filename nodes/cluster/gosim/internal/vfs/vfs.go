@@ -1,0 +1,148 @@
+//go:build linux && amd64
+
+// Package vfs is the file system of a simulated Linux machine: its files, their locks and memory mappings, and the parts
+// of /dev, /proc and /sys that libraries read. Files are sparse and kept in memory. Package crashfs decides what a power
+// loss does to them. Programs run as root, so permissions are stored but not enforced.
+package vfs
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+	"faultlab/nodes/internal/crashfs"
+)
+
+const (
+	pageSize = crashfs.PageSize
+
+	// These limits bound the memory that a machine's files take in lab. Holes and preallocated space take none.
+	maxPages = 1 << 30 / pageSize
+	maxNames = 100_000
+
+	maxFileSize = 1 << 44 // as on ext4
+	maxName     = 255
+	maxPath     = 4096
+)
+
+// A Config describes a file system.
+type Config struct {
+	Mode   crashfs.Mode
+	Rand   *rand.Rand // for the duration of fsync, the order of directories, random devices and identifiers
+	Mounts []Mount
+	// Faulted is called when a call fails because of an injected fault or a limit of the simulated disk.
+	Faulted func()
+}
+
+// An FS is the file system of one machine.
+type FS struct {
+	Config
+	machine *kernel.Machine
+	disk    *crashfs.Disk
+	faults  Faults
+
+	root    *inode
+	mounts  []mounted
+	inodes  map[crashfs.Inode]*inode
+	last    crashfs.Inode
+	volumes int
+	pages   int64  // of all files
+	names   int    // entries of all directories
+	moves   uint64 // counts the changes that invalidate cached paths
+	salt    uint64 // for the order of directories
+	bootID  string
+	cookies uint32 // of inotify
+
+	tasks map[*kernel.Process]*task
+}
+
+// A task is the state of the file system that belongs to a process.
+type task struct {
+	process    *kernel.Process
+	cwd        *inode
+	umask      uint32
+	executable string
+	proc       *inode    // /proc/PID, once the process has looked at it
+	regions    []*region // sorted by address
+	windows    []*window
+}
+
+// A call is a system call of a task.
+type call struct {
+	*kernel.Call
+	*task
+	fs *FS
+}
+
+// New gives a machine a file system, and adds the calls on files to it.
+func New(m *kernel.Machine, config Config) (*FS, error) {
+	fs := &FS{Config: config, machine: m, salt: config.Rand.Uint64(), tasks: map[*kernel.Process]*task{}}
+	fs.bootID = fs.uuid()
+	if err := fs.Format(); err != nil {
+		return nil, err
+	}
+	fs.handleOpens()
+	fs.handleTransfers()
+	fs.handleNames()
+	fs.handleDirectories()
+	fs.handleStatus()
+	fs.handleAttributes()
+	fs.handleSizes()
+	fs.handleSyncs()
+	fs.handleLocks()
+	fs.handleMappings()
+	fs.handleInotify()
+	m.OnExit(fs.exit)
+	return fs, nil
+}
+
+// handle sets the handler of a call that has a result.
+func (fs *FS) handle(number int, h func(call) (int64, error)) {
+	fs.machine.Handle(number, func(c *kernel.Call) (int64, error) { return h(fs.enter(c)) })
+}
+
+// handleVoid sets the handler of a call that returns 0 on success.
+func (fs *FS) handleVoid(number int, h func(call) error) {
+	fs.machine.Handle(number, func(c *kernel.Call) (int64, error) { return 0, h(fs.enter(c)) })
+}
+
+func (fs *FS) enter(c *kernel.Call) call {
+	fs.advance()
+	t := fs.tasks[c.Process]
+	if t == nil {
+		t = fs.newTask(c.Process)
+		fs.tasks[c.Process] = t
+	}
+	return call{c, t, fs}
+}
+
+// exit writes back the mappings of a process. After the last process, it empties the volatile mounts.
+func (fs *FS) exit(p *kernel.Process) {
+	t := fs.tasks[p]
+	if t == nil {
+		return
+	}
+	fs.advance()
+	for len(t.windows) > 0 {
+		t.windows[0].close()
+	}
+	delete(fs.tasks, p)
+	if len(fs.machine.Processes()) == 0 {
+		fs.emptyVolatile()
+	}
+}
+
+// advance tells the crash model the time. It precedes each change.
+func (fs *FS) advance() { must(fs.disk.Advance(fs.machine.Loop.Now())) }
+
+func (fs *FS) now() time.Time { return fs.machine.Clock.Wall() }
+
+// must checks an error of the crash model, which fails only if its store does. The store of an FS never fails.
+func must(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+// roundUp rounds a size up to whole pages.
+func roundUp[T int64 | uint64](size T) T { return (size + pageSize - 1) &^ (pageSize - 1) }

@@ -1,0 +1,200 @@
+//go:build linux && amd64
+
+package vfs
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/host"
+)
+
+const (
+	// Each window holds a copy of its part of the file, so these limits bound lab's memory.
+	maxWindows  = 4096 // of a process
+	maxOverlaps = 8    // windows on one part of a file
+
+	// collectEvery is how often the stores to a mapping reach its file without a call of the program.
+	collectEvery = 5 * time.Second
+)
+
+// A window is the memory behind a mapping of a file. It is a copy of the file's data. lab applies writes to it at once,
+// and finds the program's stores by comparing the pages that are in use with the file.
+type window struct {
+	memory   *host.Window
+	task     *task
+	file     *file // may have been closed
+	node     *inode
+	from, to int64 // the range of the file
+	shared   bool
+	stores   bool // the mapping is shared, and is or was writable
+	regions  int  // that the program has not unmapped
+}
+
+// newWindow maps a range of a file. The program cannot access the memory yet.
+func (c call) newWindow(f *file, from, length int64, shared bool) (*window, error) {
+	n := f.node
+	if len(c.windows) >= maxWindows || len(n.overlapping(from, from+length)) >= maxOverlaps {
+		return nil, c.Unsupported(unix.ENOMEM, "more than %d mapped files, or %d mappings of one page", maxWindows, maxOverlaps)
+	}
+	memory, err := c.Process.Real.Map(length, unix.PROT_NONE)
+	if err != nil {
+		return nil, err
+	}
+	w := &window{memory: memory, task: c.task, file: f, node: n, from: from, to: from + length, shared: shared}
+	w.load(w.from, w.to)
+	n.users++
+	n.windows, c.windows = append(n.windows, w), append(c.windows, w)
+	c.fs.machine.Refresh()
+	return w, nil
+}
+
+func (n *inode) overlapping(from, to int64) []*window {
+	return slices.DeleteFunc(slices.Clone(n.windows), func(w *window) bool { return w.to <= from || to <= w.from })
+}
+
+// close writes back the program's stores, and detaches the window from its file.
+func (w *window) close() {
+	w.collect(w.from, w.to)
+	same := func(other *window) bool { return other == w }
+	w.node.windows, w.task.windows = slices.DeleteFunc(w.node.windows, same), slices.DeleteFunc(w.task.windows, same)
+	w.stores = false
+	w.node.release()
+	w.node.fs.machine.Refresh()
+}
+
+// allowStores records that the program may write to a shared mapping from now on.
+func (w *window) allowStores() {
+	if w.stores || !w.shared {
+		return
+	}
+	w.stores = true
+	fs := w.node.fs
+	fs.machine.Refresh()
+	var periodically func()
+	periodically = func() {
+		if w.stores {
+			fs.advance()
+			w.collect(w.from, w.to)
+			fs.machine.After(collectEvery, periodically)
+		}
+	}
+	fs.machine.After(collectEvery, periodically)
+}
+
+// storesToFiles reports whether the process can change a file without a call. Its writes must then not be deferred, or
+// a kill could keep a store and lose an earlier write.
+func (t *task) storesToFiles() bool {
+	return slices.ContainsFunc(t.windows, func(w *window) bool { return w.stores })
+}
+
+// bytes returns the window's memory for a range of the file.
+func (w *window) bytes(from, to int64) []byte {
+	from, to = max(from, w.from), min(to, w.to)
+	if from >= to {
+		return nil
+	}
+	return w.memory.Data[from-w.from : to-w.from]
+}
+
+// load copies the file's data to memory that holds zeros. The range consists of whole pages.
+func (w *window) load(from, to int64) {
+	w.node.collect(from, to)
+	for _, n := range w.node.data.DataPages(from, to) {
+		w.store(w.node.data.pages[n].data, n*pageSize)
+	}
+}
+
+// store applies a write to the window.
+func (w *window) store(data []byte, offset int64) {
+	if into := w.bytes(offset, offset+int64(len(data))); into != nil {
+		copy(into, data[max(w.from-offset, 0):])
+	}
+}
+
+// zero clears a range, and frees its whole pages.
+func (w *window) zero(from, to int64) {
+	first, last := min(roundUp(from), to), max(to&^(pageSize-1), from)
+	clear(w.bytes(from, first))
+	clear(w.bytes(last, to))
+	if whole := w.bytes(first, last); whole != nil && unix.Madvise(whole, unix.MADV_REMOVE) != nil {
+		for start, end := range w.used(first, last) {
+			clear(w.bytes(start, end))
+		}
+	}
+}
+
+// used yields the ranges of the file, within from..to, whose pages in the window may differ from zeros.
+func (w *window) used(from, to int64) func(yield func(from, to int64) bool) {
+	return func(yield func(from, to int64) bool) {
+		for at, end := max(from, w.from), min(to, w.to); at < end; {
+			start, stop := w.task.process.Real.Used(w.memory, at-w.from)
+			if at = w.from + stop; w.from+start >= end || !yield(w.from+start, min(at, end)) {
+				return
+			}
+		}
+	}
+}
+
+// resized adjusts the window to the file's size. As on Linux, an access to a page beyond the end is a fault.
+func (w *window) resized(before int64) {
+	size := w.node.data.size
+	if size < before {
+		w.zero(size, roundUp(before))
+	} else if size > before && w.stores {
+		w.zero(before, roundUp(before)) // stores beyond the end of the file do not count
+	}
+	from := min(max(roundUp(min(size, before)), w.from), w.to)
+	to := max(min(roundUp(max(size, before)), w.to), from)
+	for _, r := range w.task.overlapping(w.address(from), w.address(to)) {
+		// This fails only if the real process has ended, which its next turn reports.
+		_ = w.task.apply(r, max(r.start, w.address(from)), min(r.end, w.address(to)))
+	}
+}
+
+// address returns the address in the program of an offset in the file.
+func (w *window) address(offset int64) uint64 { return w.memory.Address + uint64(offset-w.from) }
+
+// offset is the inverse of address.
+func (w *window) offset(address uint64) int64 { return w.from + int64(address-w.memory.Address) }
+
+// collect writes the stores that programs have made to a range of the file through mappings.
+func (n *inode) collect(from, to int64) {
+	for _, w := range n.windows {
+		w.collect(from, to)
+	}
+}
+
+func (w *window) collect(from, to int64) {
+	if !w.stores {
+		return
+	}
+	n, zeros := w.node, [pageSize]byte{}
+	for start, end := range w.used(from&^(pageSize-1), min(roundUp(min(to, maxFileSize)), n.data.size)) {
+		for at := start; at < end; at += pageSize {
+			current, stored := w.bytes(at, min(at+pageSize, end)), n.data.pages[at/pageSize].data
+			if len(stored) < len(current) {
+				stored = append(slices.Clip(stored), zeros[len(stored):]...)
+			}
+			if bytes.Equal(current, stored[:len(current)]) {
+				continue
+			}
+			if n.fs.pages >= maxPages && !n.data.has(at/pageSize) {
+				_ = n.fs.exhausted()
+				n.syncErrors++ // the next fsync or msync reports the lost page
+				return
+			}
+			first, last := 0, len(current)-1
+			for current[first] == stored[first] {
+				first++
+			}
+			for current[last] == stored[last] {
+				last--
+			}
+			n.write(current[first:last+1], at+int64(first), w)
+		}
+	}
+}
