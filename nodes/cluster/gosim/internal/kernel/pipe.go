@@ -49,14 +49,19 @@ func openPipe(c *Call, flags int) error {
 
 func (*pipe) Mode() uint32 { return pipeMode }
 
-// Fcntl reports the capacity. A larger one is refused, as it is for a user who has reached pipe-user-pages-soft.
+// Fcntl reports the capacity. A larger one is refused, as it is for a user who has reached pipe-user-pages-soft. It also
+// reports that the pipe has no locks, since libraries probe their standard input for the support of locks.
 func (*pipe) Fcntl(c *Call) (int64, error) {
 	const setSize, getSize = 1031, 1032
+	const getLock, getDescriptionLock, unlocked = 5, 36, 2
 	switch command, size := c.Int(1), c.Int(2); {
 	case command == getSize, command == setSize && size > pipeCapacity/2 && size <= pipeCapacity:
 		return pipeCapacity, nil
 	case command == setSize && size > pipeCapacity:
 		return 0, syscall.EPERM
+	case command == getLock, command == getDescriptionLock:
+		c.Store(c.Args[2], int16(unlocked))
+		return 0, nil
 	default:
 		return 0, c.Unsupported(syscall.EINVAL, "fcntl command %d on a pipe", command)
 	}

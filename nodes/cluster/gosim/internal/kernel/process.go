@@ -70,9 +70,10 @@ type Process struct {
 	// Real is the real process. Its memory may be accessed, and it may be given orders, until this process has ended.
 	Real *host.Process
 
-	PID       int           // also the id of its only thread; a machine never reuses one
-	Started   time.Duration // on the monotonic clock
-	FileLimit int           // the soft RLIMIT_NOFILE, at most MaxFiles
+	PID          int           // also the id of its only thread; a machine never reuses one
+	Started      time.Duration // on the monotonic clock
+	FileLimit    int           // the soft RLIMIT_NOFILE, at most MaxFiles
+	FileLimitMax uint64        // the hard RLIMIT_NOFILE
 
 	turn    turn
 	files   []*descriptor
@@ -90,8 +91,8 @@ type Process struct {
 func (m *Machine) Start(program Program) (*Process, error) {
 	m.started++
 	p := &Process{
-		Machine: m, Program: program, PID: ParentPID + m.started, Started: m.Monotonic(), FileLimit: MaxFiles,
-		stdin: &pipe{},
+		Machine: m, Program: program, PID: ParentPID + m.started, Started: m.Monotonic(),
+		FileLimit: MaxFiles, FileLimitMax: MaxFiles, stdin: &pipe{},
 	}
 	p.turn.execute, p.turn.resume = p.guarded(p.executeNext), p.guarded(p.resume)
 	real, err := m.Core.Start(host.Options{

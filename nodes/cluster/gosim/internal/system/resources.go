@@ -12,7 +12,8 @@ import (
 
 const (
 	limitCount = 16
-	// openFilesMax is fs.nr_open. A process may raise its limit to it, but never gets more than kernel.MaxFiles descriptors.
+	// openFilesMax is fs.nr_open. A process may raise its limit to it, but never gets more than kernel.MaxFiles
+	// descriptors.
 	openFilesMax = 1 << 20
 	clockTick    = 10 * time.Millisecond
 )
@@ -62,7 +63,7 @@ func (s *system) limit(c *kernel.Call, p *kernel.Process, resource int, from, to
 			if wanted.Max > openFilesMax {
 				return unix.EPERM
 			}
-			p.FileLimit = int(min(wanted.Cur, kernel.MaxFiles))
+			p.FileLimit, p.FileLimitMax = int(min(wanted.Cur, kernel.MaxFiles)), wanted.Max
 		case unix.RLIMIT_CPU, unix.RLIMIT_FSIZE, unix.RLIMIT_DATA, unix.RLIMIT_AS:
 			if wanted.Cur != unix.RLIM_INFINITY {
 				s.Unsupported("the enforcement of resource limits other than RLIMIT_NOFILE")
