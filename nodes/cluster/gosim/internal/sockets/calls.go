@@ -31,7 +31,7 @@ func (h *Host) handle(number int, handler func(call) (int64, error)) {
 		switch f := d.File.(type) {
 		case file:
 			return handler(call{c, f.socket, d})
-		case bufferedFile:
+		case tcpFile:
 			return handler(call{c, f.socket, d})
 		}
 		return 0, unix.ENOTSOCK

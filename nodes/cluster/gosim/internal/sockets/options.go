@@ -263,6 +263,7 @@ func (c call) setOption(which option, value []byte) error {
 		if _, err := binary.Decode(value, binary.LittleEndian, &o.linger); err != nil {
 			return unix.EINVAL
 		}
+		o.linger.Onoff = int32(oneIf(n != 0))
 	case option{unix.SOL_SOCKET, unix.SO_TYPE}, option{unix.SOL_SOCKET, unix.SO_ERROR}:
 		return unix.ENOPROTOOPT
 	case option{unix.SOL_IP, unix.IP_ADD_MEMBERSHIP}, option{unix.SOL_IP, unix.IP_DROP_MEMBERSHIP}:

@@ -131,27 +131,22 @@ func (q *byteQueue) clear(h *Host) {
 // A file is a socket behind a descriptor.
 type file struct{ socket }
 
-// A bufferedSocket lets the program read and write without a context switch.
-type bufferedSocket interface {
+// A tcpFile is a TCP socket behind a descriptor. The program can read and write it without a context switch.
+type tcpFile struct {
+	file
 	kernel.Buffered
 	kernel.Peekable
 }
 
-// A bufferedFile is a bufferedSocket behind a descriptor.
-type bufferedFile struct {
-	file
-	bufferedSocket
-}
-
-func (f bufferedFile) WriteLimit() int {
+func (f tcpFile) WriteLimit() int {
 	room, _ := f.Room()
 	return room
 }
 
 // open gives a socket a descriptor. flags may have SOCK_NONBLOCK and SOCK_CLOEXEC.
 func open(c *kernel.Call, s socket, flags int) (int64, error) {
-	if buffered, ok := s.(bufferedSocket); ok {
-		return c.Process.Open(bufferedFile{file{s}, buffered}, flags|kernel.ReadWrite)
+	if tcp, ok := s.(*tcpSocket); ok {
+		return c.Process.Open(tcpFile{file{s}, tcp, tcp}, flags|kernel.ReadWrite)
 	}
 	return c.Process.Open(file{s}, flags|kernel.ReadWrite)
 }

@@ -323,6 +323,7 @@ func TestALostSegmentIsRepairedWithoutATimeout(t *testing.T) {
 	for lost := range 3 {
 		n := newTestNetwork(t, 1)
 		client, server := n.connect()
+		n.degrade(nodes.Quality{DuplicatePerMille: 1000 * oneIf(lost == 0)})
 		for i := range 3 {
 			heal := n.degrade(nodes.Quality{Cut: i == lost})
 			client.Put([]byte{'a' + byte(i)}, -1)

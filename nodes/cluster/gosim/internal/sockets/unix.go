@@ -41,14 +41,15 @@ type unixSocket struct {
 	waiting   []*unixSocket // found no room in the buffers or the backlog of this socket
 }
 
-// A unixStream is a unixSocket of SOCK_STREAM.
+// A unixStream is a unixSocket of SOCK_STREAM. It is neither Buffered nor Peekable: one program has both ends, and a
+// read must see a write of the same turn.
 type unixStream struct{ *unixSocket }
 
 func (h *Host) newUnixSocket(kind int) *unixSocket {
 	return &unixSocket{common: h.newCommon(unix.AF_UNIX, kind, 0)}
 }
 
-// asSocket returns the socket with the fast paths of its type.
+// asSocket returns the socket with the methods of its type.
 func (s *unixSocket) asSocket() socket {
 	if s.kind == unix.SOCK_STREAM {
 		return unixStream{s}
@@ -171,7 +172,7 @@ func (s *unixSocket) listen(backlog int) error {
 
 func (s *unixSocket) connect(c *kernel.Call, address []byte) error {
 	if s.kind == unix.SOCK_DGRAM && familyOf(address) == unix.AF_UNSPEC {
-		s.peer = nil
+		s.setPeer(nil)
 		return nil
 	}
 	other, err := s.find(c, address)
@@ -179,7 +180,7 @@ func (s *unixSocket) connect(c *kernel.Call, address []byte) error {
 	case err != nil:
 		return err
 	case s.kind == unix.SOCK_DGRAM:
-		s.peer = other
+		s.setPeer(other)
 		return nil
 	case !other.listening || other.readShut:
 		return unix.ECONNREFUSED
@@ -195,6 +196,20 @@ func (s *unixSocket) connect(c *kernel.Call, address []byte) error {
 	other.accepted = append(other.accepted, s.peer)
 	other.queue.Notify(kernel.In)
 	return nil
+}
+
+// setPeer connects or disconnects a socket of SOCK_DGRAM. Unread datagrams of its former peer are lost.
+func (s *unixSocket) setPeer(peer *unixSocket) {
+	former := s.peer
+	if s.peer = peer; former == nil || former == peer || s.buffered() == 0 {
+		return
+	}
+	s.datagrams.clear(s.host)
+	s.wakeWaiting()
+	if former.peer == s {
+		former.err = unix.ECONNRESET
+		former.queue.Notify(kernel.Error)
+	}
 }
 
 func (s *unixSocket) accept() (socket, []byte, error) {
@@ -307,11 +322,14 @@ func (s *unixSocket) receiver(c *kernel.Call, m message) (_ *unixSocket, err err
 		return nil, unix.EISCONN
 	case to == nil:
 		return nil, unix.ENOTCONN
-	case to.closed && connectionless:
-		s.peer = nil
-		return nil, unix.ECONNREFUSED
 	}
-	if s.writeShut || to.readShut {
+	switch {
+	case s.err != 0 && s.kind != unix.SOCK_STREAM:
+		return nil, s.takeError()
+	case to.closed && connectionless && !s.writeShut:
+		s.setPeer(nil)
+		return nil, unix.ECONNREFUSED
+	case s.writeShut || to.readShut:
 		return nil, unix.EPIPE
 	}
 	return to, nil
@@ -368,22 +386,9 @@ func (s unixStream) send(c *kernel.Call, m message) (int, error) {
 			return 0, err
 		}
 	}
-	s.Put(m.data[:n], -1)
+	to.stream.push(s.host, m.data[:n])
+	to.queue.Notify(kernel.In)
 	return n, nil
-}
-
-func (s unixStream) Room() (int, bool) {
-	if s.peer == nil || s.writeShut {
-		return 0, false
-	}
-	return s.roomAt(s.peer), false
-}
-
-func (s unixStream) Put(data []byte, _ int64) {
-	if s.peer != nil && !s.peer.closed {
-		s.peer.stream.push(s.host, data)
-		s.peer.queue.Notify(kernel.In)
-	}
 }
 
 func (s unixStream) receive(limit int, peek bool) (m message, err error) {
@@ -392,7 +397,8 @@ func (s unixStream) receive(limit int, peek bool) (m message, err error) {
 		err = unix.EINVAL
 	case s.stream.len() > 0:
 		if m = (message{data: s.stream.front(limit), address: s.peer.source()}); !peek {
-			s.Skip(len(m.data))
+			s.stream.pop(s.host, len(m.data))
+			s.wakeWaiting()
 		}
 	case s.err != 0:
 		err = s.takeError()
@@ -400,14 +406,4 @@ func (s unixStream) receive(limit int, peek bool) (m message, err error) {
 		err = unix.EAGAIN
 	}
 	return m, err
-}
-
-// Peek never reports that the socket is drained: the same program may write to the other end within its turn.
-func (s unixStream) Peek(into []byte) (n int, drained bool) {
-	return copy(into, s.stream.front(len(into))), false
-}
-
-func (s unixStream) Skip(n int) {
-	s.stream.pop(s.host, n)
-	s.wakeWaiting()
 }
