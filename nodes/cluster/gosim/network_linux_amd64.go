@@ -32,15 +32,11 @@ func (c *Cluster) newNetwork(services []Service) network {
 
 func (n *packetNetwork) attach(m *machine) link {
 	n.members[m.Address] = m.member
-	type socketFiles interface {
-		bindSocket(c *kernel.Call, path string, socket any) error
-		findSocket(c *kernel.Call, path string) (any, error)
-	}
 	paths := sockets.Paths{ // the machine has no disk yet
 		Bind: func(c *kernel.Call, path string, socket any) error {
-			return m.disk.(socketFiles).bindSocket(c, path, socket)
+			return m.disk.bindSocket(c, path, socket)
 		},
-		Find: func(c *kernel.Call, path string) (any, error) { return m.disk.(socketFiles).findSocket(c, path) },
+		Find: func(c *kernel.Call, path string) (any, error) { return m.disk.findSocket(c, path) },
 	}
 	l := hostLink{Host: n.Attach(m.Machine, m.generator("network"), paths)}
 	for _, name := range slices.Sorted(maps.Keys(m.service.ExtraHosts)) {

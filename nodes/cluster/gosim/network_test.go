@@ -16,11 +16,13 @@ import (
 func clientAndServer(t *testing.T, seed uint64, scenario string) *testCluster {
 	t.Helper()
 	return start(t, seed,
-		Service{ID: "server", Program: program(t, "net", "serve")}, Service{ID: "client", Program: program(t, "net", scenario)})
+		Service{ID: "server", Program: program(t, "net", "serve")},
+		Service{ID: "client", Program: program(t, "net", scenario)})
 }
 
 func (c *testCluster) degradeLinks(q nodes.Quality) {
-	_, err := c.Degrade(c.t.Context(), []nodes.Link{{From: "client", To: "server"}, {From: "server", To: "client"}}, q)
+	links := []nodes.Link{{From: "client", To: "server"}, {From: "server", To: "client"}}
+	_, err := c.Degrade(c.t.Context(), links, q)
 	c.must(err)
 }
 
@@ -84,8 +86,11 @@ func TestLinkFaultsActOnSingleDatagrams(t *testing.T) {
 	for replies, q := range map[string]nodes.Quality{"100": {}, "400": {DuplicatePerMille: 1000}, "0": {Cut: true}} {
 		c := clientAndServer(t, 1, "gossip")
 		c.degradeLinks(q)
-		c.runFor(5 * time.Second)
-		want := []string{replies + " replies from server:7", replies + " replies from 10.0.255.255:7", "done"}
+		c.runFor(6 * time.Second)
+		want := []string{
+			replies + " replies from server:7", replies + " replies from 10.0.255.255:7",
+			replies + " replies from 239.0.0.1:7", "0 replies from 239.0.0.2:7", "done",
+		}
 		if !slices.Equal(c.logs["client"], want) {
 			t.Errorf("with %+v: %q", q, c.logs["client"])
 		}

@@ -5,7 +5,7 @@ package sockets
 // datagramOverhead is about what Linux charges to a buffer for a datagram beyond its data, in bytes.
 const datagramOverhead = 768
 
-// A datagramQueue is the receive buffer of a socket that keeps message boundaries. It counts towards the memory of a host.
+// A datagramQueue is a receive buffer that keeps message boundaries. It counts towards the memory of a host.
 type datagramQueue struct {
 	messages []message
 	bytes    int

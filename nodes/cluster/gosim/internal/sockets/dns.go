@@ -52,7 +52,8 @@ func (h *Host) resolve(q dnsmessage.Question) (answers []dnsmessage.Resource, _ 
 	name := strings.TrimSuffix(q.Name.String(), ".")
 	if addresses := h.network.lookup(name); len(addresses) > 0 {
 		for _, i := range h.rand.Perm(len(addresses) * oneIf(q.Type == dnsmessage.TypeA)) {
-			answers = append(answers, dnsmessage.Resource{Header: header, Body: &dnsmessage.AResource{A: addresses[i].As4()}})
+			body := &dnsmessage.AResource{A: addresses[i].As4()}
+			answers = append(answers, dnsmessage.Resource{Header: header, Body: body})
 		}
 		return answers, dnsmessage.RCodeSuccess
 	}

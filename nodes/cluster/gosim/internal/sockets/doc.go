@@ -4,5 +4,5 @@
 // Docker network. Packets between machines take a [Route], which may lose, delay, reorder or duplicate them.
 //
 // TCP follows Linux in what a program can observe: errors, timeouts, retransmission times and buffer sizes. It has no
-// congestion control, because routes have no bandwidth limit. Its timers use true time, whatever the machine's clock does.
+// congestion control, because routes have no bandwidth limit. Its timers use true time, not the machine's clock.
 package sockets

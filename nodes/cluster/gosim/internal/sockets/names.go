@@ -25,8 +25,8 @@ func ResolverFile() []byte {
 	return fmt.Appendf(nil, "nameserver %s\noptions ndots:0\n", resolverAddress().Addr())
 }
 
-// HostsFile returns the contents of /etc/hosts, in which the extra names override those of the network. It also has every
-// name with a single address, because a DNS query costs about 20 system calls.
+// HostsFile returns the contents of /etc/hosts, in which the extra names override those of the network. It also has
+// every name with a single address, because a DNS query costs about 20 system calls.
 func (h *Host) HostsFile(extra []Name) []byte {
 	names := append(slices.Clip(extra), Name{h.machine.Hostname, h.machine.Address})
 	for _, name := range h.network.names {

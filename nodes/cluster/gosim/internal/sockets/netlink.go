@@ -15,7 +15,7 @@ import (
 // The indexes of the interfaces.
 const loopbackIndex, ethernetIndex = 1, 2
 
-// A netlinkSocket lists the interfaces and their addresses. They never change, so it has no notifications.
+// A netlinkSocket lists the interfaces, addresses and routes. They never change, so it has no notifications.
 type netlinkSocket struct {
 	common
 	port, groups uint32
@@ -72,7 +72,8 @@ func (s *netlinkSocket) receive(_ int, peek bool) (message, error) {
 
 func (s *netlinkSocket) send(c *kernel.Call, m message) (int, error) {
 	var request unix.NlMsghdr
-	if _, err := binary.Decode(m.data, binary.LittleEndian, &request); err != nil || len(m.data) == unix.SizeofNlMsghdr {
+	_, err := binary.Decode(m.data, binary.LittleEndian, &request)
+	if err != nil || len(m.data) == unix.SizeofNlMsghdr {
 		return len(m.data), nil // Linux ignores it too
 	}
 	if s.replies.bytes >= s.options.receiveBuffer || s.host.lowOnMemory() {
@@ -86,10 +87,14 @@ func (s *netlinkSocket) send(c *kernel.Call, m message) (int, error) {
 		reply.Type, bodies = unix.RTM_NEWLINK, s.host.describeLinks()
 	case dump && request.Type == unix.RTM_GETADDR:
 		reply.Type, bodies = unix.RTM_NEWADDR, s.host.describeAddresses(m.data[unix.SizeofNlMsghdr])
+	case dump && request.Type == unix.RTM_GETROUTE:
+		reply.Type, bodies = unix.RTM_NEWROUTE, s.host.describeRoutes(m.data[unix.SizeofNlMsghdr])
 	default:
 		return 0, c.Unsupported(unix.EOPNOTSUPP, "netlink request %d with flags %#x", request.Type, request.Flags)
 	}
-	s.reply(reply, bodies...)
+	if len(bodies) > 0 {
+		s.reply(reply, bodies...)
+	}
 	reply.Type = unix.NLMSG_DONE
 	s.reply(reply, pack(int32(0)))
 	return len(m.data), nil
@@ -118,17 +123,21 @@ func (h *Host) describeLinks() [][]byte {
 			attribute(unix.IFLA_ADDRESS, hardware))
 	}
 	loopback := unix.IfInfomsg{Type: unix.ARPHRD_LOOPBACK, Index: loopbackIndex, Flags: up | unix.IFF_LOOPBACK}
-	ethernet := unix.IfInfomsg{Type: unix.ARPHRD_ETHER, Index: ethernetIndex, Flags: up | unix.IFF_BROADCAST | unix.IFF_MULTICAST}
+	ethernet := unix.IfInfomsg{
+		Type: unix.ARPHRD_ETHER, Index: ethernetIndex, Flags: up | unix.IFF_BROADCAST | unix.IFF_MULTICAST,
+	}
 	return [][]byte{
 		link(loopback, "lo", loopbackMTU, make([]byte, 6)),
-		link(ethernet, "eth0", ethernetMTU, slices.Concat([]byte{0x02, 0x42}, h.machine.Address.AsSlice())), // as in Docker
+		link(ethernet, "eth0", ethernetMTU, slices.Concat([]byte{0x02, 0x42}, h.machine.Address.AsSlice())),
 	}
 }
 
 // describeAddresses returns the addresses of a family, or all of them.
 func (h *Host) describeAddresses(family uint8) (bodies [][]byte) {
 	add := func(family uint8, p netip.Prefix, index uint32, scope uint8) {
-		info := unix.IfAddrmsg{Family: family, Prefixlen: uint8(p.Bits()), Flags: unix.IFA_F_PERMANENT, Scope: scope, Index: index}
+		info := unix.IfAddrmsg{
+			Family: family, Prefixlen: uint8(p.Bits()), Flags: unix.IFA_F_PERMANENT, Scope: scope, Index: index,
+		}
 		body := pack(info, attribute(unix.IFA_ADDRESS, p.Addr().AsSlice()))
 		if family == unix.AF_INET {
 			body = pack(body, attribute(unix.IFA_LOCAL, p.Addr().AsSlice()))
@@ -143,4 +152,24 @@ func (h *Host) describeAddresses(family uint8) (bodies [][]byte) {
 		add(unix.AF_INET6, netip.PrefixFrom(netip.IPv6Loopback(), 128), loopbackIndex, unix.RT_SCOPE_HOST)
 	}
 	return bodies
+}
+
+// describeRoutes returns the main table: the default route and the route to the subnet. IPv6 has no routes.
+func (h *Host) describeRoutes(family uint8) [][]byte {
+	if family == unix.AF_INET6 {
+		return nil
+	}
+	subnet := h.subnet().Masked()
+	toGateway := unix.RtMsg{
+		Family: unix.AF_INET, Table: unix.RT_TABLE_MAIN, Protocol: unix.RTPROT_BOOT, Type: unix.RTN_UNICAST,
+	}
+	toSubnet := toGateway
+	toSubnet.Dst_len, toSubnet.Protocol, toSubnet.Scope = uint8(subnet.Bits()), unix.RTPROT_KERNEL, unix.RT_SCOPE_LINK
+	table := attribute(unix.RTA_TABLE, uint32(unix.RT_TABLE_MAIN))
+	device := attribute(unix.RTA_OIF, uint32(ethernetIndex))
+	return [][]byte{
+		pack(toGateway, table, attribute(unix.RTA_GATEWAY, subnet.Addr().Next().As4()), device),
+		pack(toSubnet, table, attribute(unix.RTA_DST, subnet.Addr().As4()),
+			attribute(unix.RTA_PREFSRC, h.machine.Address.As4()), device),
+	}
 }

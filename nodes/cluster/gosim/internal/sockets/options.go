@@ -125,7 +125,10 @@ func (o *options) hint(which option) (value int, ok bool) {
 	}
 	switch which.level {
 	case unix.SOL_SOCKET:
-		return 0, slices.Contains([]int{unix.SO_PRIORITY, unix.SO_MARK, unix.SO_BUSY_POLL, unix.SO_OOBINLINE}, which.name)
+		switch which.name {
+		case unix.SO_PRIORITY, unix.SO_MARK, unix.SO_BUSY_POLL, unix.SO_OOBINLINE:
+			return 0, true
+		}
 	case unix.SOL_TCP:
 		switch which.name {
 		case unix.TCP_NODELAY, unix.TCP_CORK, unix.TCP_DEFER_ACCEPT, unix.TCP_FASTOPEN, unix.TCP_NOTSENT_LOWAT:

@@ -145,7 +145,8 @@ func (s *tcpSocket) dial(to netip.AddrPort) error {
 	port := s.local.Port()
 	if s.slot == 0 {
 		port = h.ephemeralPort(func(port uint16) bool {
-			return unused(port) && !slices.ContainsFunc(h.tcpPorts[port], func(o *inetSocket) bool { return !o.sharesPort })
+			reserved := slices.ContainsFunc(h.tcpPorts[port], func(other *inetSocket) bool { return !other.sharesPort })
+			return unused(port) && !reserved
 		})
 	}
 	if port == 0 || !unused(port) {
@@ -238,7 +239,7 @@ func (s *tcpSocket) shutdown(read, write bool) error {
 	return nil
 }
 
-// Close resets the connection if data is unread or SO_LINGER is 0. Otherwise the remaining data is sent in the background.
+// Close resets the connection if data is unread or SO_LINGER is 0. Otherwise sending continues in the background.
 func (s *tcpSocket) Close() {
 	s.orphan = true
 	unread := s.received.len() > 0
@@ -362,7 +363,8 @@ func (s *tcpSocket) queued() (in, out int) {
 func (s *tcpSocket) info() unix.TCPInfo {
 	return unix.TCPInfo{
 		State: s.linuxState(), Retransmits: uint8(s.timeouts), Probes: uint8(s.probes), Backoff: uint8(s.timeouts),
-		Rto: uint32(s.rto.Microseconds()), Rtt: uint32(s.rtt.Microseconds()), Rttvar: uint32(s.rttDeviation.Microseconds()),
+		Rto: uint32(s.rto.Microseconds()),
+		Rtt: uint32(s.rtt.Microseconds()), Rttvar: uint32(s.rttDeviation.Microseconds()),
 		Snd_mss: ethernetMSS, Rcv_mss: ethernetMSS, Advmss: ethernetMSS, Pmtu: ethernetMTU, Snd_cwnd: flightMax,
 		Unacked: uint32(len(s.flight)), Notsent_bytes: uint32(s.unsent.len()), Total_retrans: uint32(s.retransmissions),
 	}

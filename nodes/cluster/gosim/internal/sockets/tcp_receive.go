@@ -205,7 +205,7 @@ func (s *tcpSocket) handleEstablished(p *tcpPacket) {
 	s.advanceClose()
 }
 
-// reassemble adds a segment to the incoming stream. It reports whether the acknowledgement must not be delayed.
+// reassemble adds a segment to the incoming stream. It reports whether the acknowledgement is due at once.
 func (s *tcpSocket) reassemble(p *tcpPacket) (urgent bool) {
 	switch {
 	case p.seq < s.receiveNext:
@@ -213,7 +213,7 @@ func (s *tcpSocket) reassemble(p *tcpPacket) (urgent bool) {
 	case s.host.lowOnMemory() && (p.seq > s.receiveNext || s.received.len() > 0):
 		return false
 	case p.seq > s.receiveNext:
-		i, found := slices.BinarySearchFunc(s.early, p.seq, func(e *tcpPacket, seq uint64) int { return cmp.Compare(e.seq, seq) })
+		i, found := slices.BinarySearchFunc(s.early, p, func(a, b *tcpPacket) int { return cmp.Compare(a.seq, b.seq) })
 		if !found {
 			s.early = slices.Insert(s.early, i, p)
 			s.host.charge(len(p.data))

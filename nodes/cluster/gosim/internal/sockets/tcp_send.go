@@ -16,7 +16,7 @@ const (
 	segmentMax = 45 * ethernetMSS
 	// flightMax is the number of unacknowledged segments. Further writes are merged into larger segments.
 	flightMax = 256
-	// splitOneIn is the inverse probability that a segment is cut at a frame boundary, so that a read may get a part of it.
+	// splitOneIn is the inverse probability that a segment is cut between two frames. A read may then get one part.
 	splitOneIn = 4
 
 	// The sizes of the send buffer after the handshake, and the limit of its growth (net.ipv4.tcp_wmem).

@@ -104,7 +104,8 @@ func (n *testNetwork) expectNothingLeft() {
 	n.runFor(time.Hour)
 	for _, h := range []*Host{n.a, n.b} {
 		if len(h.connections) != 0 || len(h.tcpPorts) != 0 || h.memory != 0 {
-			n.t.Fatalf("%v has %d connections, %d ports and %d bytes", h.machine.Address, len(h.connections), len(h.tcpPorts), h.memory)
+			n.t.Fatalf("%v has %d connections, %d ports and %d bytes",
+				h.machine.Address, len(h.connections), len(h.tcpPorts), h.memory)
 		}
 	}
 }
@@ -180,7 +181,8 @@ func (n *testNetwork) disturb(random *rand.Rand) {
 		{Delay: 100 * time.Millisecond, Jitter: 300 * time.Millisecond}, {Hold: true}, {Cut: true},
 	}
 	for range random.IntN(6) {
-		q, start := faults[random.IntN(len(faults))], time.Duration(random.Int64N(int64(10*time.Second)>>random.IntN(16)))
+		q := faults[random.IntN(len(faults))]
+		start := time.Duration(random.Int64N(int64(10*time.Second) >> random.IntN(16)))
 		n.After(start, func() { n.After(time.Duration(random.Int64N(int64(10*time.Second))), n.degrade(q)) })
 	}
 }

@@ -191,7 +191,9 @@ func (h *Host) receiveUDP(p *udpPacket, sender *Host) {
 		}
 	case h.isGroup(p.to.Addr()):
 		sockets := h.udpPorts[p.to.Port()]
-		joined := slices.ContainsFunc(sockets, func(s *inetSocket) bool { return slices.Contains(s.options.groups, p.to.Addr()) })
+		joined := slices.ContainsFunc(sockets, func(s *inetSocket) bool {
+			return slices.Contains(s.options.groups, p.to.Addr())
+		})
 		for _, s := range sockets {
 			if s.udp.matches(p.to, p.from) && (joined || !p.to.Addr().IsMulticast()) {
 				s.udp.deliver(p)

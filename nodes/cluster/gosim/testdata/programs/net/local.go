@@ -3,6 +3,7 @@ package main
 // The scenarios of this file use only loopback and the working directory, and also pass on Linux.
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net"
@@ -59,6 +60,7 @@ func stream(network, address string) {
 func tcp() {
 	const anyPort = "127.0.0.1:0"
 	stream("tcp", anyPort)
+	reusePort()
 
 	a, b := pair("tcp", anyPort)
 	go func(b net.Conn) { // io.Copy uses splice
@@ -96,6 +98,21 @@ func tcp() {
 	a = must(net.Dial("tcp", listener.Addr().String()))
 	check(listener.Close())
 	fails(errorOf(read(a)), syscall.ECONNRESET)
+}
+
+// reusePort checks that listeners with SO_REUSEPORT share the connections.
+func reusePort() {
+	const soReusePort = 15
+	config := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
+		return c.Control(func(fd uintptr) { check(syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, soReusePort, 1)) })
+	}}
+	first := must(config.Listen(context.Background(), "tcp", "127.0.0.1:0"))
+	second := must(config.Listen(context.Background(), "tcp", first.Addr().String()))
+	for range 30 {
+		must(net.Dial("tcp", first.Addr().String()))
+	}
+	must(first.Accept())
+	must(second.Accept())
 }
 
 func udp() {

@@ -12,6 +12,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -50,7 +51,7 @@ func equal(got any, want string) {
 
 // serve echoes the bodies of HTTP requests and UDP datagrams.
 func serve() {
-	packets := must(net.ListenPacket("udp", ":7"))
+	packets := must(net.ListenMulticastUDP("udp4", nil, &net.UDPAddr{IP: net.IPv4(239, 0, 0, 1), Port: 7}))
 	go func() {
 		for b := make([]byte, 100); ; {
 			n, from, err := packets.ReadFrom(b)
@@ -99,7 +100,8 @@ func names() {
 	for _, resolver := range []*net.Resolver{net.DefaultResolver, overTCP} {
 		equal(sorted(resolver.LookupHost(context.Background(), "Pool")), "[10.0.0.2 10.0.0.3]")
 		var missing *net.DNSError
-		equal(errors.As(errorOf(resolver.LookupHost(context.Background(), "absent")), &missing) && missing.IsNotFound, "true")
+		_, err := resolver.LookupHost(context.Background(), "absent")
+		equal(errors.As(err, &missing) && missing.IsNotFound, "true")
 	}
 	equal(sorted(net.LookupHost("second")), "[10.0.0.3]")
 	equal(sorted(net.LookupHost("one")), "[10.9.9.9]") // an extra host
@@ -108,6 +110,8 @@ func names() {
 
 	equal(must(net.InterfaceAddrs()), "[127.0.0.1/8 10.0.0.4/16 ::1/128]")
 	equal(*must(net.InterfaceByName("eth0")), "{2 1500 eth0 02:42:0a:00:00:04 up|broadcast|multicast|running}")
+	routes := must(syscall.ParseNetlinkMessage(must(syscall.NetlinkRIB(syscall.RTM_GETROUTE, syscall.AF_UNSPEC))))
+	equal(must(syscall.ParseNetlinkRouteAttr(&routes[0]))[1:], "[{{8 5} [10 0 0 1]} {{8 4} [2 0 0 0]}]") // gateway, eth0
 	equal(errorOf(net.Dial("tcp", "10.9.9.9:80")), "dial tcp 10.9.9.9:80: connect: network is unreachable")
 	equal(must(net.Dial("udp", "10.9.9.9:80")).LocalAddr().(*net.UDPAddr).IP, "10.0.0.4")
 	for listen, dials := range map[string][]string{
@@ -125,7 +129,7 @@ func names() {
 func gossip() {
 	time.Sleep(time.Second)
 	c := must(net.ListenPacket("udp4", ":0"))
-	for _, to := range []string{"server:7", "10.0.255.255:7"} {
+	for _, to := range []string{"server:7", "10.0.255.255:7", "239.0.0.1:7", "239.0.0.2:7"} {
 		for range 100 {
 			must(c.WriteTo([]byte("hello"), must(net.ResolveUDPAddr("udp", to))))
 		}
