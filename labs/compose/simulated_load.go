@@ -23,6 +23,7 @@ import (
 type simulation struct {
 	builder  *goprogram.Builder
 	services []gosim.Service // sorted by name, with the one-shot services
+	handed   []handover
 	client   gosim.Program
 	upgrades map[string]string // the path of the binary for each value of x-lab.upgrade
 }
@@ -118,13 +119,13 @@ func (s *System) planClient() ([]need, error) {
 	return []need{{name: "x-lab.client", field: field, source: source, helper: GoHelper(), use: use}}, nil
 }
 
-// planUpgrades also removes the images from x-lab.upgrade, so that their services restart as the same program.
+// planUpgrades also removes the images from x-lab.upgrade.
 func (s *System) planUpgrades() (needs []need, err error) {
 	const field = "x-lab.upgrade"
 	upgrades := s.about.Settings.Upgrade
 	for _, text := range slices.Compact(slices.Sorted(maps.Values(upgrades))) {
 		if !goprogram.Exists(s.dir(), text) {
-			s.options.Note(field + ": " + text + " is not a Go program, so the upgrade fault only restarts the services")
+			s.options.Note(field + ": " + text + " is not a Go program, so the simulator ignores it")
 			maps.DeleteFunc(upgrades, func(_, other string) bool { return other == text })
 			continue
 		}

@@ -179,19 +179,25 @@ func boundSource(v types.ServiceVolumeConfig) (string, error) {
 	return v.Source, nil
 }
 
+// A handover copies a volume from a one-shot service that has finished to a service that waited for it.
+type handover struct{ from, to volumeUse }
+
 // A volumeUse is one mount of a named volume or of a folder.
 type volumeUse struct {
 	service nodes.ID
 	volume  types.ServiceVolumeConfig
 }
 
-// planSharedVolumes checks the volumes that several services mount. Each simulated machine has its own disk.
+// planSharedVolumes checks the volumes that several services mount. Each simulated machine has its own disk, so a service
+// sees only what a one-shot service wrote before it started.
 func (s *System) planSharedVolumes() error {
 	project := s.file.Project
 	var uses []volumeUse
 	for _, name := range project.ServiceNames() {
 		for _, v := range project.Services[name].Volumes {
-			if v.Source != "" {
+			info, err := os.Stat(v.Source)
+			isFile := v.Type == types.VolumeTypeBind && err == nil && !info.IsDir() // usually a configuration
+			if v.Source != "" && !isFile {
 				uses = append(uses, volumeUse{nodes.ID(name), v})
 			}
 		}
@@ -201,16 +207,34 @@ func (s *System) planSharedVolumes() error {
 			v := writer.volume
 			switch {
 			case v.ReadOnly || reader.service == writer.service || reader.volume.Source != v.Source:
+			case s.follows(reader.service, writer.service):
+				s.simulation.handed = append(s.simulation.handed, handover{writer, reader})
+			case s.follows(writer.service, reader.service):
 			case v.Type == types.VolumeTypeVolume:
 				return s.file.Errorf(s.file.Field(string(writer.service), "volumes"),
-					"%s and %s share the volume %s, but simulated machines share no disk:\ngive each service its own volume",
+					"%s and %s share the volume %s, but simulated machines share no disk:\n"+
+						"give each service its own volume, or mount it with :ro in both",
 					writer.service, reader.service, v.Source)
 			default:
-				if info, err := os.Stat(v.Source); err != nil || info.IsDir() {
-					s.noteOnce("each service gets its own copy of " + v.Target + "; mount it with :ro if none writes to it")
-				}
+				s.noteOnce("each service gets its own copy of " + v.Target + "; mount it with :ro if none writes to it")
 			}
 		}
 	}
 	return nil
+}
+
+// follows reports whether a service starts only after another has finished.
+func (s *System) follows(later, first nodes.ID) bool {
+	seen := map[string]bool{}
+	for queue := []string{string(later)}; len(queue) > 0; queue = queue[1:] {
+		for name, dependency := range s.file.Project.Services[queue[0]].DependsOn {
+			if name == string(first) && dependency.Condition == types.ServiceConditionCompletedSuccessfully {
+				return true
+			}
+			if !seen[name] {
+				seen[name], queue = true, append(queue, name)
+			}
+		}
+	}
+	return false
 }

@@ -106,7 +106,7 @@ func (c *simulated) startServices(ctx context.Context, random *rand.Rand) error 
 		for _, s := range c.services {
 			if !s.start.due && c.dependenciesMet(s) {
 				s.start.due, s.start.giveUp = true, c.Now()+firstPortWait
-				c.After(time.Duration(random.Int64N(int64(maxStagger))), func() { c.fail(c.launch(s)) })
+				c.After(time.Duration(random.Int64N(int64(maxStagger))), func() { c.fail(c.firstLaunch(s)) })
 			}
 			s.start.ready = s.start.ready || c.isReady(s)
 			if all = all && s.start.ready; s.start.due && !s.start.ready {
@@ -138,6 +138,28 @@ func (c *simulated) dependenciesMet(s *simulatedService) bool {
 		}
 	}
 	return true
+}
+
+// firstLaunch gives a service the volumes that one-shot services have filled, and starts it.
+func (c *simulated) firstLaunch(s *simulatedService) error {
+	for _, earlier := range c.finishOrder() {
+		for _, h := range c.system.simulation.handed {
+			if h.from.service != earlier.id || h.to.service != s.id {
+				continue
+			}
+			if err := c.CopyTree(earlier.id, h.from.volume.Target, s.id, h.to.volume.Target); err != nil {
+				return err
+			}
+		}
+	}
+	return c.launch(s)
+}
+
+// finishOrder returns the services that have finished, in the order in which they last started.
+func (c *simulated) finishOrder() []*simulatedService {
+	finished := slices.DeleteFunc(slices.Clone(c.services), func(s *simulatedService) bool { return !s.finished })
+	slices.SortStableFunc(finished, func(a, b *simulatedService) int { return cmp.Compare(a.launched, b.launched) })
+	return finished
 }
 
 func (c *simulated) isStable(s *simulatedService) bool {

@@ -1,0 +1,22 @@
+package composetest_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/labs/compose/composetest"
+)
+
+func TestSimulateFailsTheTestOnlyIfTheServerLosesWrites(t *testing.T) {
+	for fsync, want := range map[string]string{"true": "", "false": "fail with seed 1: "} {
+		s := &spy{TB: t}
+		composetest.Simulate(s, "../testdata/replicated", &composetest.SimulateOptions{
+			Options: composetest.Options{Set: map[string]string{"fsync": fsync}, Store: t.TempDir()},
+			Seeds:   2, Time: 6 * time.Second, Nemesis: []string{"power-loss:all"},
+		})
+		if !strings.Contains(s.errors, want) || strings.Contains(s.errors, "report.html") != (want != "") {
+			t.Errorf("fsync=%s: the errors are %q", fsync, s.errors)
+		}
+	}
+}

@@ -1,0 +1,3 @@
+module replicated
+
+go 1.24

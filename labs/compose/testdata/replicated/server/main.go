@@ -1,0 +1,102 @@
+// The server is a set of numbers that every node stores. Its further flags make it misbehave for the tests of package
+// compose. A request is a line: "add N", "store N" or "read". So is a reply.
+package main
+
+import (
+	"bufio"
+	"flag"
+	"fmt"
+	"log"
+	"net"
+	"os"
+	"strings"
+	"time"
+)
+
+var (
+	peers    = flag.String("peers", "localhost", "all nodes")
+	fsync    = flag.Bool("fsync", true, "false is the planted bug")
+	show     = flag.String("show", "", "files to print, after the arguments and the environment")
+	write    = flag.String("write", "", "a file to create")
+	delay    = flag.Duration("delay", 0, "before it listens")
+	lifetime = flag.Duration("lifetime", time.Hour, "until it exits")
+	status   = flag.Int("status", 0, "of that exit; -1 is a panic")
+)
+
+func main() {
+	flag.Parse()
+	log.SetFlags(0)
+	dir, _ := os.Getwd()
+	host, _ := os.Hostname()
+	log.Printf("started at %d as %q in %s on %s with %q", time.Now().UnixMilli(), os.Args, dir, host, os.Environ())
+	for name := range strings.FieldsSeq(*show) {
+		text, err := os.ReadFile(name)
+		log.Printf("%s has %q, error %v", name, text, err)
+	}
+	if *write != "" {
+		must(os.WriteFile(*write, []byte("from "+host), 0o666))
+	}
+	time.AfterFunc(*lifetime, func() {
+		if log.Print("giving up"); *status < 0 {
+			panic("planted panic")
+		}
+		os.Exit(*status)
+	})
+	time.Sleep(*delay)
+	must(os.MkdirAll("/data", 0o777))
+	file, err := os.OpenFile("/data/set", os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o666)
+	must(err)
+	folder, err := os.Open("/data")
+	must(err)
+	must(folder.Sync())
+	listener, err := net.Listen("tcp", ":7000")
+	must(err)
+	for {
+		conn, err := listener.Accept()
+		must(err)
+		go serve(conn, file)
+	}
+}
+
+func must(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func serve(conn net.Conn, file *os.File) {
+	defer conn.Close()
+	for lines := bufio.NewScanner(conn); lines.Scan(); {
+		reply := "ok"
+		switch verb, value, _ := strings.Cut(lines.Text(), " "); verb {
+		case "add":
+			for peer := range strings.SplitSeq(*peers, ",") {
+				if store(peer, value) != nil {
+					return
+				}
+			}
+		case "store":
+			_, err := fmt.Fprintf(file, " <%s> ", value) // the brackets reveal a torn record
+			if must(err); *fsync {
+				must(file.Sync())
+			}
+		case "read":
+			text, err := os.ReadFile(file.Name())
+			must(err)
+			reply = string(text)
+		}
+		fmt.Fprintln(conn, reply)
+	}
+}
+
+func store(peer, value string) error {
+	conn, err := net.DialTimeout("tcp", peer+":7000", time.Second)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	conn.SetDeadline(time.Now().Add(time.Second))
+	fmt.Fprintln(conn, "store", value)
+	_, err = bufio.NewReader(conn).ReadString('\n')
+	return err
+}
