@@ -166,7 +166,7 @@ func (c call) receive(buffers []kernel.Buffer, flags int) (int64, message, error
 	if before > 0 && s.err != 0 {
 		return int64(before), message{}, nil
 	}
-	m, err := c.socket.receive(limit-before, flags&unix.MSG_PEEK != 0)
+	m, err := c.socket.receive(max(limit-before, 0), flags&unix.MSG_PEEK != 0)
 	if flags&unix.MSG_TRUNC == 0 || s.protocol != unix.IPPROTO_TCP {
 		c.Scatter(after(buffers, before), m.data)
 	}

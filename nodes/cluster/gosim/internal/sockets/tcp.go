@@ -174,6 +174,7 @@ func (s *tcpSocket) finishConnect() error {
 	if s.connecting, s.connected = false, s.state != closed; s.connected {
 		return nil
 	}
+	s.local = netip.AddrPortFrom(s.bound.Addr(), s.local.Port())
 	s.readShut, s.writeShut = false, false
 	if err := s.takeError(); err != nil {
 		return err
