@@ -98,7 +98,8 @@ func (p *Process) spawn(o Options) (pid int, err error) {
 }
 
 // withoutCPUFeatures adds GODEBUG=cpu.all=off to an environment. The CPU's features select the hash function of maps, and
-// with it their order.
+// with it their order. It also adds madvdontneed=0. Otherwise the runtime would expect zeros in the pages that it has
+// released, although the overlay does not return them to Linux.
 func withoutCPUFeatures(env []string) []string {
 	const name = "GODEBUG="
 	settings := ""
@@ -109,5 +110,5 @@ func withoutCPUFeatures(env []string) []string {
 		}
 		return is
 	})
-	return append(env, name+settings+"cpu.all=off")
+	return append(env, name+settings+"madvdontneed=0,cpu.all=off")
 }
