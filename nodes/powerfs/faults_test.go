@@ -205,7 +205,7 @@ func TestNamesOfOtherSortsAreUndoneToo(t *testing.T) {
 func TestDamageChangesWhatWasSynced(t *testing.T) {
 	f, dir := mounted(t)
 	text := strings.Repeat("0123456789abcdef", 1000)
-	for i := range page / 16 {
+	for i := range crashfs.PageSize / 16 {
 		text = text[:i*16] + "page one" + text[i*16+8:]
 	}
 	for _, kind := range []string{"bit-flip", "torn", "truncate", "misdirect"} {

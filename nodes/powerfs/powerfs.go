@@ -7,13 +7,6 @@ package powerfs
 import (
 	"errors"
 	"time"
-
-	"faultlab/nodes/internal/crashfs"
-)
-
-const (
-	page   = crashfs.PageSize
-	sector = crashfs.SectorSize
 )
 
 // ErrNothingStored is the error of Damage on a disk without data that it could corrupt.
