@@ -1,6 +1,7 @@
 package host
 
 import (
+	"errors"
 	"slices"
 
 	"golang.org/x/sys/unix"
@@ -13,6 +14,22 @@ const (
 	windowBase = 0x5000_0000_0000
 	windowsMax = 1 << 44 // bytes of all windows that a process ever maps
 )
+
+// No resource limit of Linux covers the pages of windows, so lab checks them in long turns and every few turns.
+const (
+	windowMemoryMax   = 2 << 30
+	checkWindowsEvery = 16
+)
+
+// checkWindows returns an error if the pages that are in use in the windows exceed their limit.
+func (p *Process) checkWindows() error {
+	const blockSize = 512
+	var stat unix.Stat_t
+	if len(p.windows) > 0 && unix.Fstat(p.memory, &stat) == nil && stat.Blocks*blockSize > windowMemoryMax {
+		return errors.New("the program has accessed more than 2 GiB of mapped files; use smaller files")
+	}
+	return nil
+}
 
 // Read copies memory of the process. The error is EFAULT if a part of it is not mapped.
 func (p *Process) Read(address uint64, into []byte) error {

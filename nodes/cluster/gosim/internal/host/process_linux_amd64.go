@@ -35,6 +35,7 @@ type Process struct {
 	mapped         []byte
 	size           int64 // of memory
 	windows        []*Window
+	turns          int
 	printed        int64 // bytes of stderr that have been read
 }
 
@@ -44,6 +45,11 @@ func (p *Process) Continue() error { return p.order(abi.OrderContinue) }
 func (p *Process) order(order uint32) error {
 	if p.pid == 0 {
 		return errEnded
+	}
+	if p.turns++; p.turns%checkWindowsEvery == 0 {
+		if err := p.checkWindows(); err != nil {
+			return err
+		}
 	}
 	p.Shared.Order = order
 	atomic.StoreUint32(&p.Shared.Turn, abi.ProgramsTurn)
@@ -70,6 +76,9 @@ func (p *Process) Await() error {
 		}
 		if ctx := p.core.Context; ctx != nil && ctx.Err() != nil {
 			return ctx.Err()
+		}
+		if err := p.checkWindows(); err != nil {
+			return err
 		}
 		began = cmp.Or(began, p.cpuTime())
 		if limit := cmp.Or(p.core.SpinLimit, DefaultSpinLimit); p.cpuTime()-began > limit {

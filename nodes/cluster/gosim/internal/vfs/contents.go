@@ -55,6 +55,12 @@ func (c *contents) has(n int64) bool {
 	return ok
 }
 
+// page returns all bytes of a page, for reading.
+func (c *contents) page(n int64) []byte {
+	data := c.pages[n].data
+	return append(slices.Clip(data), make([]byte, pageSize-len(data))...)
+}
+
 // writable returns a page that the file owns.
 func (c *contents) writable(n int64) []byte {
 	p, exists := c.pages[n]

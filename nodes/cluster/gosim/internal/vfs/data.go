@@ -42,6 +42,11 @@ func (n *inode) write(data []byte, offset int64, source *window) {
 	if n.durable() {
 		must(n.fs.disk.WillChange(n.number, offset, offset+int64(len(data))))
 	}
+	for _, w := range n.windows {
+		if !w.shared {
+			w.storeUnlessCopied(data, offset)
+		}
+	}
 	before := n.data.size
 	_, _ = n.data.WriteAt(data, offset) // it cannot fail
 	for _, w := range n.windows {

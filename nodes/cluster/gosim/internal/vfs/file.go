@@ -167,9 +167,9 @@ func (fs *FS) handleTransfers() {
 		})
 	}
 	fs.handle(unix.SYS_LSEEK, call.seek)
+	fs.handle(unix.SYS_SENDFILE, call.sendfile)
 	// Linux returns these errors for files that cannot transfer data directly. Go then reads and writes.
 	fs.handleVoid(unix.SYS_COPY_FILE_RANGE, func(call) error { return unix.EOPNOTSUPP })
-	fs.handleVoid(unix.SYS_SENDFILE, func(call) error { return unix.EINVAL })
 	fs.handleVoid(unix.SYS_SPLICE, func(call) error { return unix.EINVAL })
 }
 
@@ -204,6 +204,58 @@ func (c call) pwrite(buffers []kernel.Buffer) (int64, error) {
 	}
 	n, err := f.write(c, c.Gather(buffers), offset)
 	return int64(n), err
+}
+
+// sendfile copies from a regular file to any descriptor. As on Linux, it may copy less than the program requests.
+func (c call) sendfile() (int64, error) {
+	out, err := c.File(0)
+	if err != nil || out.Flags&unix.O_ACCMODE == unix.O_RDONLY {
+		return 0, unix.EBADF
+	}
+	in, err := c.file(1, unix.EINVAL)
+	if err != nil {
+		return 0, err
+	}
+	offset, pointer := in.offset, c.Args[2]
+	if pointer != 0 {
+		c.Load(pointer, &offset)
+	}
+	writer, writes := out.File.(kernel.Writer)
+	switch {
+	case !in.readable():
+		return 0, unix.EBADF
+	case !writes || !in.node.hasData() || out.Flags&unix.O_APPEND != 0 || offset < 0:
+		return 0, unix.EINVAL
+	}
+	length := min(c.Args[3], uint64(max(in.node.data.size-offset, 0)))
+	if f, ok := writer.(kernel.Bounded); ok {
+		length = min(length, uint64(f.WriteLimit())+1) // the extra byte tells the file that the write did not fit
+	}
+	data := c.Scratch([]kernel.Buffer{{Length: length}})
+	n, err := in.readAt(c, data, offset)
+	if n > 0 {
+		n, err = writer.Write(c.Call, data[:n])
+	}
+	switch {
+	case err == unix.EAGAIN:
+		return 0, c.Wait(out, 0, err)
+	case err == unix.EPIPE:
+		c.Process.Raise(int(unix.SIGPIPE))
+	case err == nil && pointer != 0:
+		c.Store(pointer, offset+int64(n))
+	case err == nil:
+		in.offset = offset + int64(n)
+	}
+	return int64(n), err
+}
+
+// Ioctl handles FIONREAD.
+func (f *file) Ioctl(c *kernel.Call) (int64, error) {
+	if c.Int(1) != unix.TIOCINQ || !f.node.hasData() {
+		return 0, unix.ENOTTY
+	}
+	c.Store(c.Args[2], int32(f.node.data.size-f.offset))
+	return 0, nil
 }
 
 func (c call) seek() (int64, error) {

@@ -210,9 +210,8 @@ func (fs *FS) newTask(p *kernel.Process) *task {
 	}
 	dir, name := fs.root.makeAll(path.Dir(t.executable)), path.Base(t.executable)
 	if dir != nil && name != "/" && dir.entries[name] == nil {
-		dir.put(name, unix.S_IFREG|0o755).open = func(c call) (kernel.File, error) {
-			return nil, c.Unsupported(unix.EACCES, "opening the program's own executable")
-		}
+		// It is execute-only, which libraries that hash or inspect their own binary must expect on Linux too.
+		dir.put(name, unix.S_IFREG|0o111).open = func(call) (kernel.File, error) { return nil, unix.EACCES }
 	}
 	return t
 }

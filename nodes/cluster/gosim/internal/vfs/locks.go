@@ -21,6 +21,15 @@ type lock struct {
 	first, last int64
 }
 
+// A lockRequest is struct flock. unix.Flock_t does not declare all of its padding.
+type lockRequest struct {
+	Type, Whence int16
+	_            int32
+	Start, Len   int64
+	Pid          int32
+	_            int32
+}
+
 // A lockTable has locks that can conflict with each other.
 type lockTable []lock
 
@@ -122,7 +131,7 @@ func (f *file) Fcntl(c *kernel.Call) (int64, error) {
 	default:
 		return 0, c.Unsupported(unix.EINVAL, "fcntl command %d", command)
 	}
-	var request unix.Flock_t
+	var request lockRequest
 	c.Load(c.Args[2], &request)
 	wanted, err := f.parseLock(owner, request)
 	if err != nil {
@@ -145,7 +154,7 @@ func (f *file) Fcntl(c *kernel.Call) (int64, error) {
 	return 0, ls.acquire(c, &ls.ranges, wanted, command == unix.F_SETLKW || command == unix.F_OFD_SETLKW)
 }
 
-func (f *file) parseLock(owner any, r unix.Flock_t) (lock, error) {
+func (f *file) parseLock(owner any, r lockRequest) (lock, error) {
 	origin, valid := map[int16]int64{unix.SEEK_SET: 0, unix.SEEK_CUR: f.offset, unix.SEEK_END: f.node.data.size}[r.Whence]
 	l := lock{owner, r.Type, origin + r.Start, math.MaxInt64}
 	switch {
@@ -166,8 +175,8 @@ func (f *file) parseLock(owner any, r unix.Flock_t) (lock, error) {
 }
 
 // describe returns the lock as F_GETLK reports it.
-func (l *lock) describe() unix.Flock_t {
-	r := unix.Flock_t{Type: l.kind, Start: l.first, Pid: -1}
+func (l *lock) describe() lockRequest {
+	r := lockRequest{Type: l.kind, Start: l.first, Pid: -1}
 	if l.last != math.MaxInt64 {
 		r.Len = l.last - l.first + 1
 	}

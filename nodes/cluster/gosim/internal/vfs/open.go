@@ -99,6 +99,9 @@ func (c call) open(dirArgument, pathArgument, flags int, mode uint64) (int64, er
 	if flags&unix.O_PATH != 0 {
 		flags &= pathFlags
 	}
+	if !c.hasFreeDescriptor() { // before the call creates a file
+		return 0, unix.EMFILE
+	}
 	n, created, err := c.findOrCreate(dirArgument, c.String(c.Args[pathArgument]), flags, mode)
 	if err != nil {
 		return 0, err
@@ -134,6 +137,15 @@ func (c call) open(dirArgument, pathArgument, flags int, mode uint64) (int64, er
 		}
 	}
 	return fd, err
+}
+
+func (c call) hasFreeDescriptor() bool {
+	for fd := range c.Process.FileLimit {
+		if c.Process.File(int(fd)) == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // findOrCreate returns the inode that open refers to.

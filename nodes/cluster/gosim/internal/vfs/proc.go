@@ -234,7 +234,7 @@ func (c call) limits() string {
 		{"Max core file size", 0, none, "bytes"},
 		{"Max resident set", none, none, "bytes"},
 		{"Max processes", none, none, "processes"},
-		{"Max open files", c.Process.FileLimit, kernel.MaxFiles, "files"},
+		{"Max open files", c.Process.FileLimit, c.Process.FileLimitMax, "files"},
 		{"Max locked memory", none, none, "bytes"},
 		{"Max address space", none, none, "bytes"},
 	} {

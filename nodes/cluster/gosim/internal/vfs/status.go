@@ -78,7 +78,9 @@ func (n *inode) stat() *unix.Stat_t {
 	case n.is(unix.S_IFLNK):
 		s.Size = int64(len(n.target))
 	case n.isDir() && n.links > 0:
-		s.Size, s.Blocks, s.Nlink = pageSize, pageSize/blockSize, uint64(2+n.subdirs)
+		if s.Nlink = uint64(2 + n.subdirs); n.durable() {
+			s.Size, s.Blocks = pageSize, pageSize/blockSize
+		}
 	}
 	return s
 }
@@ -114,9 +116,7 @@ func (v *volume) statfs() *unix.Statfs_t {
 		return s
 	}
 	s.Blocks, s.Files, s.Ffree = diskPages, maxNames, uint64(max(maxNames-v.fs.names, 0))
-	if v.fs.faults.Full > 0 && v.durable() {
-		v.fs.Faulted() // a program may give up when it sees this
-	} else {
+	if v.fs.faults.Full == 0 || !v.durable() {
 		s.Bfree = uint64(v.fs.freePages())
 	}
 	s.Bavail = s.Bfree

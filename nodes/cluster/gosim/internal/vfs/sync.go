@@ -46,6 +46,9 @@ func (fs *FS) handleSyncs() {
 	// These calls only start write-back or reads, so they make nothing durable.
 	fs.handleVoid(unix.SYS_SYNC_FILE_RANGE, func(c call) error {
 		const known = unix.SYNC_FILE_RANGE_WAIT_BEFORE | unix.SYNC_FILE_RANGE_WRITE | unix.SYNC_FILE_RANGE_WAIT_AFTER
+		if f, _ := c.file(0, nil); f != nil && f.device != nil {
+			return unix.ESPIPE
+		}
 		return c.hint(int64(c.Args[1]) >= 0 && int64(c.Args[2]) >= 0 && c.Int(3)&^known == 0)
 	})
 	fs.handleVoid(unix.SYS_FADVISE64, func(c call) error {

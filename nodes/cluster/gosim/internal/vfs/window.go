@@ -115,6 +115,19 @@ func (w *window) store(data []byte, offset int64) {
 	}
 }
 
+// storeUnlessCopied applies a write to a private window, before the file changes. As on Linux, the window follows the file
+// except in pages that the program has changed.
+func (w *window) storeUnlessCopied(data []byte, offset int64) {
+	for end := min(offset+int64(len(data)), w.to); offset < end; {
+		start := offset &^ (pageSize - 1)
+		part := data[:min(int64(len(data)), start+pageSize-offset)]
+		if bytes.Equal(w.bytes(start, start+pageSize), w.node.data.page(start/pageSize)) {
+			w.store(part, offset)
+		}
+		data, offset = data[len(part):], offset+int64(len(part))
+	}
+}
+
 // zero clears a range, and frees its whole pages.
 func (w *window) zero(from, to int64) {
 	first, last := min(roundUp(from), to), max(to&^(pageSize-1), from)
@@ -172,13 +185,10 @@ func (w *window) collect(from, to int64) {
 	if !w.stores {
 		return
 	}
-	n, zeros := w.node, [pageSize]byte{}
+	n := w.node
 	for start, end := range w.used(from&^(pageSize-1), min(roundUp(min(to, maxFileSize)), n.data.size)) {
 		for at := start; at < end; at += pageSize {
-			current, stored := w.bytes(at, min(at+pageSize, end)), n.data.pages[at/pageSize].data
-			if len(stored) < len(current) {
-				stored = append(slices.Clip(stored), zeros[len(stored):]...)
-			}
+			current, stored := w.bytes(at, min(at+pageSize, end)), n.data.page(at/pageSize)
 			if bytes.Equal(current, stored[:len(current)]) {
 				continue
 			}
