@@ -29,7 +29,8 @@ const (
 // *labs.Invalid or a *ClientError. The caller must close the System.
 func Load(ctx context.Context, paths []string, o Options) (*System, error) {
 	f, err := file.Load(ctx, paths, file.Options{
-		Set: o.Set, Profiles: o.Profiles, AllowHostAccess: o.AllowHostAccess, Simulated: o.Simulated, Automatic: o.Automatic,
+		Set: o.Set, Profiles: o.Profiles, AllowHostAccess: o.AllowHostAccess,
+		Simulated: o.Simulated, Automatic: o.Automatic,
 	})
 	if err != nil {
 		return nil, &labs.Invalid{Err: err}

@@ -91,7 +91,8 @@ func (c *simulated) failure() error {
 	return c.pool.Err()
 }
 
-// Close ends all processes. After a complete run it returns a *ClientError if a function of the client has never worked.
+// Close ends all processes. After a complete run it returns a *ClientError if a function of the client has never worked,
+// unless a crash of a service may be the reason.
 func (c *simulated) Close() error {
 	if c.closed {
 		return nil

@@ -165,7 +165,7 @@ func (s *System) findProgram(name string, words []string) (source goprogram.Sour
 		packages = s.mainPackages(service.Build.Context, command)
 	}
 	if len(packages) == 1 {
-		s.noteOnce("the simulator runs " + packages[0] + " and does not read its Dockerfile; x-lab-go names another program")
+		s.noteOnce("the simulator runs " + packages[0] + " without its Dockerfile; x-lab-go names another program")
 		return find("build", dir, packages[0])
 	}
 	if binary := path.Join("bin", command); command != "" && gosim.IsProgram(filepath.Join(dir, binary)) {

@@ -74,9 +74,11 @@ func TestTheProgramAndItsArgumentsFollowFromTheService(t *testing.T) {
 			continue
 		}
 		s := &System{file: f, simulation: &simulation{}, options: Options{Note: func(string) {}}}
-		if needs, err := s.planServices(); err != nil {
-			t.Errorf("%s: %v", service, err)
-		} else if got := needs[0].source.Label + ": " + strings.Join(s.simulation.services[0].Program.Args, "|"); got != want {
+		needs, err := s.planServices()
+		if err != nil {
+			t.Fatalf("%s: %v", service, err)
+		}
+		if got := needs[0].source.Label + ": " + strings.Join(s.simulation.services[0].Program.Args, "|"); got != want {
 			t.Errorf("%s: got %s, want %s", service, got, want)
 		}
 	}

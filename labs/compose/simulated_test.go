@@ -157,6 +157,29 @@ func TestASeedGivesTheSameBytesInAnotherFolderAndBesideOtherRuns(t *testing.T) {
 	}
 }
 
+func TestAStarlarkModelJudgesASimulation(t *testing.T) {
+	const model = `init = set()
+def generate(rand):
+    return rand.choice([{"f": "read"}, {"f": "add", "value": rand.unique()}])
+def step(state, op, result):
+    if op["f"] == "add":
+        return state | set([str(op["value"])])
+    if result != UNKNOWN and set(result) != state:
+        fail("the set is", state)
+    return state
+`
+	for services, want := range map[string]history.Verdict{
+		"a: {command: server}":                       history.Pass,
+		"a: {command: server}, b: {command: server}": history.Fail, // they do not replicate
+	} {
+		s, _ := loadSimulated(t, "services: {"+services+"}\nx-lab: {workload: set.star, client: bin/client, rate: 10}",
+			map[string]string{"set.star": model})
+		if run := mustSimulate(t, s, time.Second, "none"); run.Verdict != want {
+			t.Errorf("%s: the verdict is %s: %s", services, run.Verdict, run.Reason)
+		}
+	}
+}
+
 func TestASimulatedServiceGetsTheSettingsOfItsContainer(t *testing.T) {
 	s, notes := loadSimulated(t, `services:
   admin:
@@ -279,7 +302,7 @@ func TestAProblemOfASimulatedClientIsNoVerdict(t *testing.T) {
 		"crash": {"the client crashed in add(", "planted crash"},
 		"exit":  {"the client exited in add(", "(exit status 3)", "last words"},
 		"error": {"the client's add never worked", "planted error"},
-		"hang":  {"the client's add never worked", "timed out"},
+		"hang":  {"the client's add never worked", "timed out", "main.add"},
 	} {
 		s, _ := loadSimulated(t, "services: {a: {command: server}}"+setClient+"  set: {add: "+mode+"}", nil)
 		_, err := simulate(s, 1, 3*time.Second, "none")

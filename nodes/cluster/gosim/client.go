@@ -1,6 +1,8 @@
 package gosim
 
 import (
+	"strings"
+
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
@@ -49,6 +51,20 @@ func (c *Cluster) StartClient(o ClientOptions) (_ *Client, err error) {
 
 // Write appends data to the client's standard input.
 func (c *Client) Write(data []byte) { c.process.Input(data) }
+
+// Stack returns the stack of the client's main goroutine, or "" if it is not available. It does not change the run.
+func (c *Client) Stack() string {
+	if c.process.Ended() {
+		return ""
+	}
+	text, _ := c.process.Real.Goroutines() // the next turn reports a process that has failed
+	for block := range strings.SplitSeq(text, "\n\n") {
+		if block = strings.TrimLeft(block, "\n"); strings.HasPrefix(block, "goroutine 1 ") {
+			return parseCrash(block).stack()
+		}
+	}
+	return ""
+}
 
 // Kill ends the client.
 func (c *Client) Kill() {

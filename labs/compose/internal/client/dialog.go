@@ -66,7 +66,8 @@ func (d *dialog) receive(line []byte) (*Reply, error) {
 			Advice:  "Standard output is for replies. Print everything else to standard error.",
 		}
 	case reply.Outcome == bug:
-		return nil, &Error{Problem: "the client failed " + d.when(), Detail: reply.Detail(), Advice: d.advice(reply, id == 0)}
+		advice := d.advice(reply, id == 0)
+		return nil, &Error{Problem: "the client failed " + d.when(), Detail: reply.Detail(), Advice: advice}
 	}
 	return &reply, nil
 }

@@ -130,7 +130,7 @@ func (p *SimulatedPool) greet(s *session) error {
 	s.process = c
 	return p.send(c, hello, func(reply *Reply) {
 		if reply == nil {
-			p.fail(p.noHello(c.stderr.tail()))
+			p.fail(p.noHello(c.stderr.tail() + c.Stack()))
 			return
 		}
 		defined, err := p.hello.defined(*reply)
@@ -148,14 +148,17 @@ func (p *SimulatedPool) call(s *session, k call) error {
 		k.done(reply)
 	}
 	recycle := func(late *Reply) {
+		defer p.release(s)
 		if late != nil {
 			p.health.hungAt(r.Function, late.Traceback)
-		} else {
-			c.Kill()
-			c.stderr.flush()
-			s.process = nil
+			return
 		}
-		p.release(s)
+		if p.health.needsStack(r.Function) {
+			p.health.hungAt(r.Function, Shorten(c.Stack(), maxTail))
+		}
+		c.Kill()
+		c.stderr.flush()
+		s.process = nil
 	}
 	return p.send(c, r, func(reply *Reply) {
 		if reply != nil {

@@ -39,8 +39,8 @@ func Find(dir, text string) (Source, error) {
 	case err == nil && info.IsDir():
 		return inFolder(dir, at, text)
 	case err == nil && filepath.Ext(at) == ".go":
-		name := filepath.Base(at)
-		return Source{Label: text, Name: strings.TrimSuffix(name, ".go"), dir: filepath.Dir(at), packages: []string{name}}, nil
+		folder, name := filepath.Split(at)
+		return Source{Label: text, Name: strings.TrimSuffix(name, ".go"), dir: folder, packages: []string{name}}, nil
 	case err == nil:
 		if err := gosim.Check(at); err != nil {
 			return Source{}, fmt.Errorf("%s: %w", text, errors.Unwrap(err))
@@ -64,7 +64,10 @@ func Find(dir, text string) (Source, error) {
 // Exists reports whether a text that may also be the name of an image names a Go program.
 func Exists(dir, text string) bool {
 	at := absolute(dir, text)
-	return strings.Contains(text, "@v") || file.IsPath(text) || gosim.IsProgram(at) || len(mainFiles(at)) > 0 || provided(dir, text)
+	if file.IsPath(text) || strings.Contains(text, "@v") {
+		return true
+	}
+	return gosim.IsProgram(at) || len(mainFiles(at)) > 0 || provided(dir, text)
 }
 
 // MainPackages returns the folders at or below root that have a main package, in lexical order.
