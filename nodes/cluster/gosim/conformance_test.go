@@ -1,0 +1,125 @@
+//go:build linux && amd64
+
+package gosim
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+const (
+	conformanceSource = "testdata/programs/conformance"
+	conformanceSeeds  = 3
+)
+
+// TestTheKernelAgreesWithLinux runs the conformance program on this machine and in the simulator. TMPDIR selects the
+// real file system.
+func TestTheKernelAgreesWithLinux(t *testing.T) {
+	native := filepath.Join(t.TempDir(), "conformance")
+	build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-w", "-o", native, "./"+conformanceSource)
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("go build: %v\n%s", err, out)
+	}
+	for _, topic := range strings.Fields(`files directories locks mappings descriptors tcp udp unix net polling time
+		process signals sigterm sigkill exit random-files random-sockets random-epoll`) {
+		t.Run(topic, func(t *testing.T) {
+			want := runOnLinux(t, native, topic)
+			for seed := range uint64(conformanceSeeds) {
+				if found := differences(want, runSimulated(t, seed, topic)); len(found) > 0 {
+					t.Fatalf("seed %d:\n%s", seed, strings.Join(found, "\n"))
+				}
+			}
+		})
+	}
+}
+
+// runOnLinux returns the lines that the program prints, followed by its exit status.
+func runOnLinux(t *testing.T, native, topic string) []string {
+	cmd := exec.CommandContext(t.Context(), native, topic, t.TempDir())
+	cmd.Env = []string{"GODEBUG=asyncpreemptoff=1"}
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState == nil || len(out) == 0 || strings.Contains(string(out), "FAILED") {
+		t.Fatalf("the program does not work on Linux: %v\n%s", err, out)
+	}
+	status := cmd.ProcessState.ExitCode()
+	if wait := cmd.ProcessState.Sys().(syscall.WaitStatus); wait.Signaled() {
+		status = 128 + int(wait.Signal())
+	}
+	return strings.Split(fmt.Sprint(string(out), "exit status ", status), "\n")
+}
+
+func runSimulated(t *testing.T, seed uint64, topic string) []string {
+	c := start(t, seed, conformance(t, topic))
+	c.runFor(time.Hour)
+	if len(c.exits["a"]) != 1 {
+		t.Fatalf("the program did not end:\n%s", c.output("a"))
+	}
+	return append(c.logs["a"], fmt.Sprint("exit status ", c.exits["a"][0].Status))
+}
+
+// differences describes the lines that differ. It compares case by case, so that an extra line affects only its case.
+func differences(linux, simulated []string) (found []string) {
+	const mostPerCase = 6
+	want, got := splitCases(linux), splitCases(simulated)
+	for i := range max(len(want), len(got)) {
+		want, got, before := item(want, i), item(got, i), len(found)
+		for j := 0; j < max(len(want), len(got)) && len(found) < before+mostPerCase; j++ {
+			if w, g := item(want, j), item(got, j); w != g {
+				found = append(found, fmt.Sprintf("%s: %s\n\tLinux:     %s\n\tsimulator: %s",
+					item(want, 0), sourceOf(cmp.Or(w, g)), w, g))
+			}
+		}
+	}
+	return found
+}
+
+func splitCases(lines []string) (cases [][]string) {
+	for i, line := range lines {
+		if i == 0 || strings.HasPrefix(line, "case ") {
+			cases = append(cases, nil)
+		}
+		cases[len(cases)-1] = append(cases[len(cases)-1], line)
+	}
+	return cases
+}
+
+// item returns the element at an index, or the zero value.
+func item[T any](list []T, i int) (element T) {
+	if i >= 0 && i < len(list) {
+		return list[i]
+	}
+	return element
+}
+
+// sourceOf returns the statement that printed a line, which starts with FILE:LINE.
+func sourceOf(line string) string {
+	position, _, _ := strings.Cut(line, " ")
+	name, digits, _ := strings.Cut(position, ":")
+	number, _ := strconv.Atoi(digits)
+	source, _ := os.ReadFile(filepath.Join(conformanceSource, name)) // some lines have no position
+	return strings.TrimSpace(item(strings.Split(string(source), "\n"), number-1))
+}
+
+func TestTheComparisonWithLinuxFindsChangedMissingAndExtraLines(t *testing.T) {
+	linux := []string{"case 0 a", "ok", "case 1 b", "ENOENT"}
+	for _, simulated := range [][]string{
+		{"case 0 a", "ok", "case 1 b", "ENOTDIR"},
+		{"case 0 a", "case 1 b", "ENOENT"},
+		{"case 0 a", "ok", "extra", "case 1 b", "ENOENT"},
+		append(slices.Clone(linux), "case 2 c"),
+	} {
+		if found := differences(linux, simulated); len(found) != 1 {
+			t.Errorf("the differences of %q are %q, want one", simulated, found)
+		}
+	}
+}

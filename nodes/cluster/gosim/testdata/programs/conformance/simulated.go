@@ -1,0 +1,49 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// The cases of this file run only in the simulator. They show where it differs from Linux, and what its faults do.
+
+func missingFeatures() {
+	fmt.Println("child:", describe((&exec.Cmd{Path: "/absent", Args: []string{"absent"}}).Run()))
+	fmt.Println("exec:", describe(syscall.Exec("/absent", []string{"absent"}, nil)))
+	fmt.Println("user:", describe(syscall.Setuid(1000)))
+
+	fd := create("f", "a")
+	first := get(unix.Mmap(fd, 0, page, readWrite, unix.MAP_SHARED))
+	second := get(unix.Mmap(fd, 0, page, readWrite, unix.MAP_SHARED))
+	first[0] = 'b'
+	must(unix.Msync(first, unix.MS_SYNC))
+	fmt.Println("mapped twice:", describe(second[:1]))
+}
+
+func machine() {
+	var info unix.Sysinfo_t
+	must(unix.Sysinfo(&info))
+	fmt.Println(get(os.Hostname()), "pid", os.Getpid(), "uid", os.Getuid(), "memory", info.Totalram)
+}
+
+// waitAcrossJump starts three waits of an hour, and prints the monotonic time at which each ends.
+func waitAcrossJump() {
+	start, end := time.Now(), clock(unix.CLOCK_REALTIME)+time.Hour
+	report := func(name string, err error) { fmt.Println(name, time.Since(start).Round(time.Second), describe(err)) }
+	timer := func(name string, flags int, value time.Duration) {
+		fd := get(unix.TimerfdCreate(unix.CLOCK_REALTIME, 0))
+		must(setTimer(fd, flags, value, 0))
+		report(name, errorOf(take(fd)))
+	}
+	go timer("relative timer", 0, time.Hour)
+	go timer("absolute timer", unix.TFD_TIMER_ABSTIME, end)
+	go func() {
+		report("absolute sleep", unix.ClockNanosleep(unix.CLOCK_REALTIME, unix.TIMER_ABSTIME, timespec(end), nil))
+	}()
+	time.Sleep(time.Minute)
+}
