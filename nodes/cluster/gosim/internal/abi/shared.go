@@ -98,6 +98,8 @@ type Shared struct {
 	// lab sets these fields before the program starts.
 	Seed         [32]byte
 	MemoryLimit  uint64
+	HeapMinimum  uint64 // a smaller heap is not collected
+	HugePages    bool
 	FilterLength uint64
 	Filter       [MaxFilter]uint64 // a seccomp program
 
@@ -131,6 +133,7 @@ type Event struct {
 type Descriptor struct {
 	Room          uint32 // so many bytes can be written without an error and without blocking
 	Start, Length uint32 // of the bytes in Inbox that the next reads return
+	Position      int64  // one more than the file offset, if writes within Room advance it by their length
 	Drained       bool   // after those bytes, a read fails with EAGAIN
 	Seekable      bool   // Room also applies to pwrite
 }

@@ -18,6 +18,7 @@ import (
 const (
 	pageSize    = 4096
 	sharedSize  = (int64(unsafe.Sizeof(abi.Shared{})) + pageSize - 1) &^ (pageSize - 1)
+	heapMinimum = 32 << 20 // Go collects from 4 MiB, which costs more time than the memory is worth here
 	stderrLimit = 64 << 20
 	dataSlack   = 256 << 20 // for the runtime's own tables, beyond twice the limit of the heap
 )
@@ -46,6 +47,7 @@ func (c *Core) Start(o Options) (_ *Process, err error) {
 	p.Shared = (*abi.Shared)(unsafe.Pointer(&p.mapped[0]))
 	p.Shared.Magic, p.Shared.MemoryLimit = abi.Magic, uint64(o.Memory)
 	storeFilter(p.Shared)
+	p.Shared.HeapMinimum, p.Shared.HugePages = min(heapMinimum, uint64(o.Memory)/4), true
 	o.Prepare(p.Shared)
 	if p.pid, err = p.spawn(o); err != nil {
 		return nil, err
@@ -98,8 +100,7 @@ func (p *Process) spawn(o Options) (pid int, err error) {
 }
 
 // withoutCPUFeatures adds GODEBUG=cpu.all=off to an environment. The CPU's features select the hash function of maps, and
-// with it their order. It also adds madvdontneed=0. Otherwise the runtime would expect zeros in the pages that it has
-// released, although the overlay does not return them to Linux.
+// with it their order.
 func withoutCPUFeatures(env []string) []string {
 	const name = "GODEBUG="
 	settings := ""
@@ -110,5 +111,5 @@ func withoutCPUFeatures(env []string) []string {
 		}
 		return is
 	})
-	return append(env, name+settings+"madvdontneed=0,cpu.all=off")
+	return append(env, name+settings+"cpu.all=off")
 }

@@ -49,6 +49,9 @@ type Bounded interface {
 	WriteLimit() int
 }
 
+// A Positioned file is a Buffered file that lets the program read its offset without asking.
+type Positioned interface{ Offset() int64 }
+
 // A Peekable file lets the program read without asking. It must notify its Queue of each change.
 type Peekable interface {
 	Pollable

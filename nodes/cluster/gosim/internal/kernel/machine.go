@@ -112,7 +112,7 @@ func (m *Machine) ClockChanged() {
 		for _, c := range p.blocked {
 			c.wake(0)
 		}
-		p.wake()
+		p.wake(0)
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 const (
 	// turnover is the longest that a busy program runs without seeing new input.
 	turnover = 500 * time.Microsecond
-	// wakeLatency is the time from an event to the turn of a waiting process. Events within it share the turn.
-	wakeLatency = 10 * time.Microsecond
+	// resultLatency is the time from the result of a call to the turn of a waiting process.
+	resultLatency = 10 * time.Microsecond
 	// offerMax is how many received bytes of one descriptor are copied to the program in advance.
 	offerMax = 32 << 10
 )
@@ -124,11 +124,16 @@ func (p *Process) wait(deadline time.Duration) {
 }
 
 // wake ends the wait of the process, if it waits.
-func (p *Process) wake() {
+func (p *Process) wake(latency time.Duration) {
 	if t := &p.turn; t.waiting {
 		t.waiting = false
-		p.Machine.Loop.After(wakeLatency, t.resume)
+		p.Machine.Loop.After(latency, t.resume)
 	}
+}
+
+// inputLatency draws the time from new input to the turn of a waiting process. All input within it shares the turn.
+func (p *Process) inputLatency() time.Duration {
+	return resultLatency + time.Duration(p.Machine.Rand.Int64N(int64(turnover)))
 }
 
 // deliver gives the program the result of a call. A call without a ticket is the last record of its turn.
@@ -140,7 +145,7 @@ func (p *Process) deliver(ticket uint64, result int64) {
 		return
 	}
 	t.results = append(t.results, abi.Event{Ticket: ticket, Result: result})
-	p.wake()
+	p.wake(resultLatency)
 }
 
 func (p *Process) publishSettings(shared *abi.Shared) {
@@ -192,6 +197,9 @@ func (p *Process) publishDescriptors(shared *abi.Shared) {
 		if f, ok := d.File.(Buffered); ok {
 			room, seekable := f.Room()
 			published.Room, published.Seekable = uint32(min(max(room, 0), abi.OutboxSize)), seekable
+		}
+		if f, ok := d.File.(Positioned); ok && published.Room > 0 && d.Flags&Append == 0 {
+			published.Position = f.Offset() + 1
 		}
 		if f, ok := d.File.(Peekable); ok && used < abi.InboxSize {
 			space := shared.Inbox[used:min(used+offerMax, abi.InboxSize)]
@@ -281,7 +289,7 @@ func (p *Process) notify(fd int, events Events) {
 		p.turn.ready = append(p.turn.ready, fd)
 	}
 	d.pending |= bits
-	p.wake()
+	p.wake(p.inputLatency())
 }
 
 func (p *Process) markStale(fd int) {

@@ -46,7 +46,8 @@ func prologues() []prologue {
 		{"runtime/os_linux.go", "setProcessCPUProfiler", "return"},
 		{"runtime/os_linux.go", "setThreadCPUProfiler", "getg().m.profilehz = hz; return"},
 		{"runtime/mheap.go", "mheap.grow", "labGrow(npage)"},
-		{"runtime/mem_linux.go", "sysUnusedOS", "return"},          // returning pages to Linux only costs time
+		{"runtime/mem_linux.go", "sysUnusedOS", "return"}, // returning pages to Linux only costs time
+		{"runtime/mem_linux.go", "needZeroAfterSysUnusedOS", "return true"},
 		{"internal/coverage/cfile/hooks.go", "InitHook", "return"}, // lab reads the counters from memory
 
 		// System calls.
@@ -84,6 +85,8 @@ func replacements() []replacement {
 		{"runtime/proc.go", "\tgcenable()\n", "\tgcenable(); labStart()\n"},
 		{"runtime/runtime2.go", "\tvalgrindStackID uintptr\n",
 			"\tvalgrindStackID uintptr; labResult, labWake int64; labPinned bool\n"},
+		{"runtime/mem.go", "\tsysMapOS(v, n, vmaName)\n", "\tsysMapOS(v, n, vmaName); labMapped(v, n)\n"},
+		{"runtime/mgcpacer.go", "c.heapMinimum = defaultHeapMinimum * ", "c.heapMinimum = labShared().HeapMinimum * "},
 		{"runtime/stubs2.go", "func exit(", "func labUnusedExit("},
 		{"runtime/sys_linux_amd64.s", "TEXT runtime·exit(", "TEXT runtime·labUnusedExit("},
 		{"runtime/stubs2.go", "func usleep(", "func labUnusedSleep("},

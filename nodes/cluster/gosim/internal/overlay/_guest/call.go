@@ -37,6 +37,7 @@ const (
 const (
 	labRead, labWrite, labMmap, labPread, labPwrite, labWritev = 0, 1, 9, 17, 18, 20
 	labDup2, labPrctl, labFutex, labExitGroup, labDup3         = 33, 157, 202, 231, 292
+	labLseek, labSeekCurrent                                   = 8, 1
 )
 
 //go:nosplit
@@ -121,6 +122,9 @@ func labAnswer(number, fd, address, length, offset uintptr) (result int64, answe
 		if n := labPut(fd, offset, whole[:]); n > 0 {
 			return n, true
 		}
+	case number == labLseek && d.Position > 0 && address == 0 && length == labSeekCurrent:
+		lab.now += labCallCost
+		return d.Position - 1, true
 	case number == labWritev && valid && length <= 1024:
 		if n := labPut(fd, ^uintptr(0), unsafe.Slice((*[2]uintptr)(unsafe.Pointer(address)), length)); n > 0 {
 			return n, true
@@ -147,6 +151,9 @@ func labPut(fd, offset uintptr, buffers [][2]uintptr) int64 {
 		return 0
 	}
 	d.Room -= uint32(total)
+	if offset == ^uintptr(0) && d.Position > 0 {
+		d.Position += int64(total)
+	}
 	labRecord(linux.CallPut, total).Args = [6]uint64{uint64(fd), uint64(offset), uint64(lab.outbox), uint64(total)}
 	for _, b := range buffers {
 		labAppend(b[0], b[1])

@@ -54,6 +54,13 @@ func labGrow(pages uintptr) {
 	}
 }
 
+// labMapped asks for huge pages in a new part of the heap. Faults rarely let a process live long, so page faults are frequent.
+func labMapped(address unsafe.Pointer, size uintptr) {
+	if labShared().HugePages {
+		madvise(address, size, _MADV_HUGEPAGE)
+	}
+}
+
 // labSignal handles a real signal, and reports whether the program continues. lab sends SIGQUIT to a program that spins.
 // The seccomp filter raises SIGSYS.
 func labSignal(signal uint32, info *siginfo, context unsafe.Pointer) bool {

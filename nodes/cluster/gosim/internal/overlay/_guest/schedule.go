@@ -175,7 +175,11 @@ func netpoll(delay int64) (ready gList, delta int32) {
 		if lab.delayed != 0 {
 			deadline = min(deadline, lab.delayed.ptr().labWake)
 		}
-		systemstack(func() { labWait(deadline) })
+		if deadline < lab.horizon { // a short wait is not worth a turn
+			lab.now = max(lab.now, deadline)
+		} else {
+			systemstack(func() { labWait(deadline) })
+		}
 	}
 	for lab.delayed != 0 && lab.delayed.ptr().labWake <= lab.now {
 		gp := lab.delayed.ptr()

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -134,6 +135,7 @@ func terminate() {
 
 // churn keeps the garbage collector, finalizers and the scheduler busy, and prints a hash of the order of events.
 func churn() {
+	debug.SetGCPercent(10)
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	order := sha256.New()

@@ -1,0 +1,6 @@
+//go:build linux && amd64
+
+package vfs
+
+// Offset implements kernel.Positioned.
+func (f *file) Offset() int64 { return f.offset }
