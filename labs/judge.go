@@ -173,10 +173,16 @@ func (o Options) unseen(g Guarantee) string {
 	return ""
 }
 
+// appliesUnder reports whether the guarantee is promised under a fault. Starvation only delays and kills a program, so it
+// is included wherever all forms of pause and kill are.
+func (g Guarantee) appliesUnder(f nemesis.Fault) bool {
+	return covers(g.Under, f) || f.Starvation != nil && slices.Contains(g.Under, "pause") && slices.Contains(g.Under, "kill")
+}
+
 // Unexercised says why a run with this schedule does not judge the guarantee; "" if it does.
 func (g Guarantee) Unexercised(s nemesis.Schedule) (why string) {
 	for _, f := range s {
-		if !covers(g.Under, f) {
+		if !g.appliesUnder(f) {
 			return fmt.Sprintf("it does not apply under %s, which this run has", faultName(f.Kind, f.Form))
 		}
 	}
