@@ -1,0 +1,75 @@
+//go:build linux && amd64
+
+package maelstrom
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim"
+)
+
+func TestGoNodesFromLabBuildRunOnTheSimulator(t *testing.T) {
+	dir := t.TempDir()
+	err := errors.Join(os.CopyFS(dir, os.DirFS("start/go")), os.Remove(filepath.Join(dir, "main.go")),
+		os.CopyFS(dir, os.DirFS("testdata/solutions")))
+	if err == nil {
+		err = gosim.Build(t.Context(), gosim.BuildOptions{Dir: dir, Args: []string{"-ldflags=-w", "-o", "node"}})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	run := func(l labs.Lab, seed uint64, nemesis []string, args ...string) *labs.Run {
+		r, err := labs.Do(t.Context(), l, labs.Options{
+			Seed: seed, Time: 10 * time.Second, Rate: 50, Nemesis: nemesis, On: "sim", DiskModel: "strict",
+			Program: append([]string{filepath.Join(dir, "node"), l.Name}, args...),
+			Start:   func(s nodes.Spec) (labs.Cluster, error) { return gosim.StartNodes(s) },
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return r
+	}
+
+	// The solutions use goroutines, files with fsync, gossip and the services.
+	for _, l := range []labs.Lab{BroadcastLab(), UniqueIDs(), Kafka()} {
+		if r := run(l, 2, []string{"partition", "kill", "power-loss", "clock"}); r.Verdict != history.Pass {
+			t.Errorf("%s: %s: %s", l.Name, r.Verdict, r.Reason)
+		}
+	}
+
+	if r := run(EchoLab(), 1, []string{"starve"}); r.Verdict != history.Pass || len(r.Schedule) == 0 {
+		t.Errorf("with %d starvations: %s: %s", len(r.Schedule), r.Verdict, r.Reason)
+	}
+
+	power := []string{"power-loss:all"}
+	if r := run(LinKV(), 1, power); r.Verdict != history.Pass {
+		t.Errorf("with fsync: %s: %s", r.Verdict, r.Reason)
+	}
+	var folders [2]string
+	for i := range folders {
+		r := run(LinKV(), 1, power, "never-syncs")
+		if !slices.ContainsFunc(r.Judged, func(j labs.Judged) bool { return j.ID == "L1" && j.Verdict == history.Fail }) {
+			t.Fatalf("without fsync: %s: %s", r.Verdict, r.Reason)
+		}
+		origin := labs.Origin{Started: time.Unix(0, 0)}
+		if folders[i], err = r.Save(filepath.Join(t.TempDir(), "run"), origin, LinKV().System, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, name := range labs.Repeated() {
+		a, errA := os.ReadFile(filepath.Join(folders[0], name))
+		b, errB := os.ReadFile(filepath.Join(folders[1], name))
+		if err := errors.Join(errA, errB); err != nil || !bytes.Equal(a, b) {
+			t.Errorf("%s differs between two runs of a seed (%v)", name, err)
+		}
+	}
+}
