@@ -103,7 +103,7 @@ func TestSimulatedServerPassesUnlessItOmitsFsync(t *testing.T) {
 		t.Fatal(err)
 	}
 	if run := mustSimulate(t, correct, 6*time.Second, "power-loss:all"); run.Verdict != history.Pass {
-		t.Errorf("with fsync: %s: %+v", run.Verdict, run.Results)
+		t.Errorf("with fsync: %s: %s", run.Verdict, run.Reason)
 	}
 	faulty, err := Load(t.Context(), []string{"testdata/replicated"}, Options{
 		Simulated: true, Set: map[string]string{"fsync": "false"},
@@ -113,7 +113,7 @@ func TestSimulatedServerPassesUnlessItOmitsFsync(t *testing.T) {
 	}
 	defer faulty.Close()
 	if run := mustSimulate(t, faulty, 6*time.Second, "power-loss:all"); run.Verdict != history.Fail {
-		t.Errorf("without fsync: %s: %+v", run.Verdict, run.Results)
+		t.Errorf("without fsync: %s: %s", run.Verdict, run.Reason)
 	}
 	if changed := faulty.ChangedPrograms(correct.Lab()); len(changed) > 0 || len(faulty.about.Programs) != 4 {
 		t.Errorf("a second build changed %v of %v", changed, faulty.about.Programs)
