@@ -79,7 +79,7 @@ func (d divergence) found() bool { return len(d.machines) > 0 || len(d.lines) > 
 
 // notes returns the lines that explain the divergence on a screen of that width.
 func (d divergence) notes(width int) []string {
-	first := "the replay diverged from the saved run"
+	first := "the replay diverged"
 	switch {
 	case len(d.machines) > 0 && d.at == 0:
 		first += " during start-up, on " + joinIDs(d.machines)

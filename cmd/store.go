@@ -75,11 +75,10 @@ func (s store) save(run *labs.Run, lab labs.Lab) (string, error) {
 func (s store) page(run *labs.Run) func(io.Writer) error {
 	return func(w io.Writer) error {
 		o := report.Options{Command: s.command(run.Options.Seed, run.Options.Vary...), Build: s.build, Files: labs.Files(), Pictures: run.Pictures()}
-		if run.Output != nil {
-			o.Files = append(o.Files, labs.JobFile)
-		}
-		if run.HasMergedLog() && !s.omitMergedLog {
-			o.Files = append(o.Files, labs.MergedLogFile)
+		for _, name := range run.OptionalFiles() {
+			if name != labs.MergedLogFile || !s.omitMergedLog {
+				o.Files = append(o.Files, name)
+			}
 		}
 		return report.Write(w, run, o)
 	}

@@ -36,6 +36,20 @@ const (
 // Files are the files of a run folder, beside those of its nodes.
 func Files() []string { return []string{runFile, historyFile, eventsFile, ResultsFile, reportFile} }
 
+// OptionalFiles returns the files for people that Save writes for this run in addition to [Files].
+func (run *Run) OptionalFiles() (names []string) {
+	if run.Output != nil {
+		names = append(names, JobFile)
+	}
+	if run.hasMergedLog() {
+		names = append(names, MergedLogFile)
+	}
+	if run.Coverage != nil {
+		names = append(names, coverageTableFile)
+	}
+	return names
+}
+
 // Repeated are those of them that two runs of one seed by one build have the same, to the byte.
 func Repeated() []string { return []string{historyFile, eventsFile, ResultsFile} }
 
@@ -202,7 +216,7 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 	if err := writeLogs(dir, run.Topology.IDs(), run.Logs); err != nil {
 		return err
 	}
-	if run.HasMergedLog() {
+	if run.hasMergedLog() {
 		if err := writeFile(filepath.Join(dir, MergedLogFile), run.writeMergedLog); err != nil {
 			return err
 		}

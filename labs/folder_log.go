@@ -24,8 +24,8 @@ type mergedLine struct {
 	source, text string
 }
 
-// HasMergedLog reports whether Save writes MergedLogFile for the run.
-func (run *Run) HasMergedLog() bool {
+// hasMergedLog reports whether Save writes MergedLogFile for the run.
+func (run *Run) hasMergedLog() bool {
 	_, simulatesGo := run.Cluster.(checkpointer)
 	return run.Description != nil || simulatesGo
 }
