@@ -30,8 +30,8 @@ type disk interface {
 	findSocket(c *kernel.Call, path string) (socket any, err error)
 }
 
-// Damage injects a disk fault. A fault that corrupts stored data needs a service that is down, and is permanent. The other
-// faults last until heal is called.
+// Damage injects a disk fault. A fault that corrupts stored data needs a service that is down, and is permanent. The
+// other faults last until heal is called.
 func (c *Cluster) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal func(context.Context) error, err error) {
 	const doing = "damage the disk of"
 	m, err := c.service(doing, id)
@@ -68,8 +68,8 @@ func (c *Cluster) Wipe(_ context.Context, id nodes.ID) error {
 	return m.disk.wipe()
 }
 
-// CopyTree copies the contents of a directory to a service that is down, as if the two services shared a volume. The copy
-// is durable.
+// CopyTree copies the contents of a directory to a service that is down, as if the two services shared a volume. The
+// copy is durable.
 func (c *Cluster) CopyTree(from nodes.ID, fromPath string, to nodes.ID, toPath string) error {
 	source, badSource := c.service("copy from", from)
 	target, badTarget := c.service("copy to", to)
@@ -120,7 +120,8 @@ func (c *Cluster) saveDisks(dir string) error {
 	return nil
 }
 
-// settleDisks makes the files from the first start durable, as on containers. The strict model requires an fsync for that.
+// settleDisks makes the files from the first start durable, as on containers. The strict model requires an fsync for
+// that.
 func (c *Cluster) settleDisks() {
 	if mode, _ := crashfs.ParseMode(c.spec.DiskModel); mode == crashfs.Ext4 {
 		for _, m := range c.machines {

@@ -123,7 +123,8 @@ func (s *sources) readEntries(name string, tree *vfs.Tree) error {
 	return nil
 }
 
-// portableMode keeps only whether a file is executable and whether it is private. The other bits vary between checkouts.
+// portableMode keeps only whether a file is executable and whether it is private. The other bits vary between
+// checkouts.
 func portableMode(real fs.FileMode) uint32 {
 	mode := uint32(0o644)
 	if real&0o100 != 0 {

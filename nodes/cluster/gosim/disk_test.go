@@ -287,7 +287,8 @@ func TestMountsAreCopiesThatAWipeRestores(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(source, "seed"), []byte("initial"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	d := newDiskTest(t, 1, "", Mount{Target: "/data", Source: source}, Mount{Target: "/ro", Source: source, ReadOnly: true},
+	d := newDiskTest(t, 1, "",
+		Mount{Target: "/data", Source: source}, Mount{Target: "/ro", Source: source, ReadOnly: true},
 		Mount{Target: "/scratch/kept"}, Mount{Target: "/scratch", Volatile: true})
 	d.play(`open f /data/seed; write f IN; cat /ro/seed -> "initial"; create /ro/seed x -> read-only file system
 		create /tmp/t x; rename /tmp/t /data/t -> invalid cross-device link; remove /data -> device or resource busy

@@ -130,7 +130,8 @@ func (c call) utimes(n *inode, argument int) error {
 	if c.Load(c.Args[argument], &t); uint64(t[0].Usec) >= 1e6 || uint64(t[1].Usec) >= 1e6 {
 		return unix.EINVAL
 	}
-	return n.setTimes(unix.Timespec{Sec: t[0].Sec, Nsec: t[0].Usec * 1e3}, unix.Timespec{Sec: t[1].Sec, Nsec: t[1].Usec * 1e3})
+	precise := func(t unix.Timeval) unix.Timespec { return unix.Timespec{Sec: t.Sec, Nsec: t.Usec * 1e3} }
+	return n.setTimes(precise(t[0]), precise(t[1]))
 }
 
 func (c call) utimens(n *inode, argument int) error {

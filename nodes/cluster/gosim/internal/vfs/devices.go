@@ -48,7 +48,10 @@ func (fs *FS) newDev() *inode {
 		name   string
 		minor  uint32
 		device device
-	}{{"null", 3, null{}}, {"zero", 5, zeros{}}, {"full", 7, full{}}, {"random", 8, random{}}, {"urandom", 9, random{}}} {
+	}{
+		{"null", 3, null{}}, {"zero", 5, zeros{}}, {"full", 7, full{}},
+		{"random", 8, random{}}, {"urandom", 9, random{}},
+	} {
 		n := dev.put(d.name, unix.S_IFCHR|0o666)
 		n.rdev = unix.Mkdev(1, d.minor)
 		n.open = func(c call) (kernel.File, error) {
@@ -64,8 +67,8 @@ func (fs *FS) newDev() *inode {
 	return dev
 }
 
-// A reopened file is a pipe that was opened through /proc/self/fd, as /dev/stdout is. It has status flags of its own, but
-// does not keep the pipe open.
+// A reopened file is a pipe that was opened through /proc/self/fd, as /dev/stdout is. It has status flags of its own,
+// but does not keep the pipe open.
 type reopened struct {
 	kernel.Pollable
 	kernel.Typed

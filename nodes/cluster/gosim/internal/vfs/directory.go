@@ -97,7 +97,9 @@ func (fs *FS) shuffled(names []string) []string {
 	for _, name := range names {
 		hashes[name] = (uint64(crc32.ChecksumIEEE([]byte(name))) ^ fs.salt) * 0x9e3779b97f4a7c15
 	}
-	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(hashes[a], hashes[b]), strings.Compare(a, b)) })
+	slices.SortFunc(names, func(a, b string) int {
+		return cmp.Or(cmp.Compare(hashes[a], hashes[b]), strings.Compare(a, b))
+	})
 	return append([]string{".", ".."}, names...)
 }
 

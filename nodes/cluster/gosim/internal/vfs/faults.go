@@ -37,8 +37,8 @@ func (fs *FS) Sync() {
 	must(fs.disk.SyncAll())
 }
 
-// PowerLoss is crashfs.Disk.PowerLoss. It describes the losses of the files and directories that still exist. The machine
-// must have no processes.
+// PowerLoss is crashfs.Disk.PowerLoss. It describes the losses of the files and directories that still exist. The
+// machine must have no processes.
 func (fs *FS) PowerLoss(random *rand.Rand) (descriptions []string) {
 	fs.advance()
 	losses, err := fs.disk.PowerLoss(random)
@@ -107,7 +107,8 @@ type past struct {
 
 // remember is called after an fsync. Now and then it keeps the state of the file, for Rollback.
 func (n *inode) remember() {
-	if now := n.fs.machine.Loop.Now(); n.hasData() && n.links > 0 && (n.past.newer == nil || now-n.past.at >= rememberEvery) {
+	now := n.fs.machine.Loop.Now()
+	if n.hasData() && n.links > 0 && (n.past.newer == nil || now-n.past.at >= rememberEvery) {
 		n.past = past{older: n.past.newer, newer: n.data.snapshot(), at: now}
 	}
 }
@@ -123,8 +124,8 @@ func (fs *FS) written() (files []*inode) {
 	return files
 }
 
-// Corrupt makes all changes durable, and then damages a random page that a program has written. It describes the damage,
-// or returns "" if it found nothing to damage. The machine must have no processes.
+// Corrupt makes all changes durable, and then damages a random page that a program has written. It describes the
+// damage, or returns "" if it found nothing to damage. The machine must have no processes.
 func (fs *FS) Corrupt(how crashfs.Corruption, random *rand.Rand) string {
 	const attempts = 64
 	type place struct {
@@ -149,7 +150,8 @@ func (fs *FS) Corrupt(how crashfs.Corruption, random *rand.Rand) string {
 	return ""
 }
 
-// Rollback is like Corrupt, but returns a file to the state of an earlier fsync. If no file has one, it empties a file.
+// Rollback is like Corrupt, but returns a file to the state of an earlier fsync. If no file has one, it empties a
+// file.
 func (fs *FS) Rollback(random *rand.Rand) string {
 	fs.Sync()
 	files := fs.written()
@@ -167,7 +169,8 @@ func (fs *FS) Rollback(random *rand.Rand) string {
 		n = changed[random.IntN(len(changed))]
 		earlier = n.past.older
 	}
-	description := fmt.Sprintf("%s: it is back at an earlier state of %d bytes; it had %d", n.path(), earlier.size, n.data.size)
+	description := fmt.Sprintf("%s: it is back at an earlier state of %d bytes; it had %d",
+		n.path(), earlier.size, n.data.size)
 	n.data.restore(earlier)
 	n.past = past{}
 	return description

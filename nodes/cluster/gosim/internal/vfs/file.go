@@ -88,7 +88,8 @@ func (f *file) Write(c *kernel.Call, data []byte) (int, error) {
 	return f.write(f.node.fs.enter(c), data, atOffset)
 }
 
-// write writes as much of the data as the disk has space for. With O_SYNC or O_DSYNC it blocks until the data is durable.
+// write writes as much of the data as the disk has space for. With O_SYNC or O_DSYNC it blocks until the data is
+// durable.
 func (f *file) write(c call, data []byte, offset int64) (int, error) {
 	switch pending, blocked := c.State.(*pendingSync); {
 	case blocked:

@@ -39,8 +39,8 @@ type mounted struct {
 	root *inode
 }
 
-const imageFolders = "bin etc/ssl/certs home lib mnt opt root run/lock sbin srv usr/bin usr/lib usr/local/bin usr/sbin " +
-	"usr/share var/cache var/lib var/log"
+const imageFolders = "bin etc/ssl/certs home lib mnt opt root run/lock sbin srv usr/bin usr/lib usr/local/bin " +
+	"usr/sbin usr/share var/cache var/lib var/log"
 
 // Format replaces all files with the initial ones. The machine must have no processes.
 func (fs *FS) Format() error {
@@ -86,7 +86,8 @@ func (n *inode) put(name string, mode uint32) *inode {
 	return child
 }
 
-// makeAll returns the directory at a path below n, and creates it if necessary. It returns nil if a file is in the way.
+// makeAll returns the directory at a path below n, and creates it if necessary. It returns nil if a file is in the
+// way.
 func (n *inode) makeAll(name string) *inode {
 	k := &lookup{call: call{fs: n.fs}}
 	for part := range strings.SplitSeq(name, "/") {
@@ -216,8 +217,8 @@ func (fs *FS) newTask(p *kernel.Process) *task {
 	return t
 }
 
-// Export returns a copy of the directory at a path, without other volumes and special files. Holes become zeros, so the
-// error is ENOSPC beyond limit bytes.
+// Export returns a copy of the directory at a path, without other volumes and special files. Holes become zeros, so
+// the error is ENOSPC beyond limit bytes.
 func (fs *FS) Export(name string, limit int64) (*Tree, error) {
 	var export func(name string, n *inode) *Tree
 	export = func(name string, n *inode) *Tree {

@@ -91,7 +91,8 @@ func (ls *locks) acquire(c *kernel.Call, table *lockTable, wanted lock, wait boo
 	return nil
 }
 
-// releaseAll handles the close of a file, which also releases the POSIX locks that its process took through other files.
+// releaseAll handles the close of a file, which also releases the POSIX locks that its process took through other
+// files.
 func (ls *locks) releaseAll(f *file) {
 	owned := func(l lock) bool { return l.owner == f || l.owner == f.task }
 	ls.whole, ls.ranges = slices.DeleteFunc(ls.whole, owned), slices.DeleteFunc(ls.ranges, owned)
@@ -155,7 +156,8 @@ func (f *file) Fcntl(c *kernel.Call) (int64, error) {
 }
 
 func (f *file) parseLock(owner any, r lockRequest) (lock, error) {
-	origin, valid := map[int16]int64{unix.SEEK_SET: 0, unix.SEEK_CUR: f.offset, unix.SEEK_END: f.node.data.size}[r.Whence]
+	origins := map[int16]int64{unix.SEEK_SET: 0, unix.SEEK_CUR: f.offset, unix.SEEK_END: f.node.data.size}
+	origin, valid := origins[r.Whence]
 	l := lock{owner, r.Type, origin + r.Start, math.MaxInt64}
 	switch {
 	case !valid || uint16(r.Type) > unix.F_UNLCK || owner == f && r.Pid != 0:

@@ -36,7 +36,9 @@ func (fs *FS) handleMappings() {
 	fs.handleVoid(unix.SYS_MSYNC, onRange(call.msync))
 	fs.handleVoid(unix.SYS_MINCORE, onRange(call.mincore))
 	// The machine has no swap, so all memory is locked already.
-	for _, number := range []int{unix.SYS_MLOCK, unix.SYS_MLOCK2, unix.SYS_MUNLOCK, unix.SYS_MLOCKALL, unix.SYS_MUNLOCKALL} {
+	for _, number := range []int{
+		unix.SYS_MLOCK, unix.SYS_MLOCK2, unix.SYS_MUNLOCK, unix.SYS_MLOCKALL, unix.SYS_MUNLOCKALL,
+	} {
 		fs.handleVoid(number, func(call) error { return nil })
 	}
 }
@@ -111,7 +113,8 @@ func (t *task) apply(r *region, start, end uint64) error {
 	}
 	for _, part := range []region{{start: start, end: limit, protection: r.protection}, {start: limit, end: end}} {
 		if part.start < part.end {
-			if _, err := t.process.Real.Syscall(unix.SYS_MPROTECT, part.start, part.end-part.start, part.protection); err != nil {
+			_, err := t.process.Real.Syscall(unix.SYS_MPROTECT, part.start, part.end-part.start, part.protection)
+			if err != nil {
 				return err
 			}
 		}
@@ -188,7 +191,8 @@ func (c call) mapFixed(r *region, address uint64, replace bool) (int64, error) {
 		return 0, err
 	}
 	const flags = unix.MAP_PRIVATE | unix.MAP_ANONYMOUS | unix.MAP_NORESERVE | unix.MAP_FIXED_NOREPLACE
-	if _, err := c.Process.Real.Syscall(unix.SYS_MMAP, r.start, r.end-r.start, r.protection, flags, math.MaxUint64, 0); err != nil {
+	_, err := c.Process.Real.Syscall(unix.SYS_MMAP, r.start, r.end-r.start, r.protection, flags, math.MaxUint64, 0)
+	if err != nil {
 		return 0, err
 	}
 	c.insert(r)

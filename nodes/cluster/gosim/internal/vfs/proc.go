@@ -93,7 +93,7 @@ func (fs *FS) newProc() *inode {
 }
 
 const networkDevices = `Inter-|   Receive                                                |  Transmit
- face |bytes    packets errs drop fifo frame compressed multicast|bytes    packets errs drop fifo colls carrier compressed
+ face |bytes packets errs drop fifo frame compressed multicast|bytes packets errs drop fifo colls carrier compressed
     lo: 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0
   eth0: 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0
 `
@@ -109,7 +109,8 @@ func (c call) newProcessDir(proc *inode) *inode {
 		{"cmdline", terminated(program.Args)},
 		{"comm", constant(c.command() + "\n")},
 		{"environ", terminated(program.Env)},
-		{"io", constant("rchar: 0\nwchar: 0\nsyscr: 0\nsyscw: 0\nread_bytes: 0\nwrite_bytes: 0\ncancelled_write_bytes: 0\n")},
+		{"io", constant("rchar: 0\nwchar: 0\nsyscr: 0\nsyscw: 0\n" +
+			"read_bytes: 0\nwrite_bytes: 0\ncancelled_write_bytes: 0\n")},
 		{"limits", call.limits},
 		{"mountinfo", call.mountInfo},
 		{"mounts", call.mountTable},
@@ -123,7 +124,9 @@ func (c call) newProcessDir(proc *inode) *inode {
 	dir.put("exe", unix.S_IFLNK|0o777).target = c.executable
 	dir.put("root", unix.S_IFLNK|0o777).target = "/"
 	dir.put("cwd", unix.S_IFLNK|0o777).link = func(c call) (string, *inode) { return c.cwd.describe(), c.cwd }
-	dir.put("task", unix.S_IFDIR|0o555).dynamic = func(call) map[string]*inode { return map[string]*inode{dir.name: dir} }
+	dir.put("task", unix.S_IFDIR|0o555).dynamic = func(call) map[string]*inode {
+		return map[string]*inode{dir.name: dir}
+	}
 	fds := dir.put("fd", unix.S_IFDIR|0o500)
 	fds.dynamic = func(c call) map[string]*inode {
 		entries := map[string]*inode{}
@@ -216,8 +219,8 @@ func (c call) processStat() string {
 func (c call) processStatus() string {
 	p := c.Process
 	return fmt.Sprintf("Name:\t%s\nUmask:\t%04o\nState:\tR (running)\nTgid:\t%d\nPid:\t%[3]d\nPPid:\t%d\nTracerPid:\t0\n"+
-		"Uid:\t0\t0\t0\t0\nGid:\t0\t0\t0\t0\nGroups:\t0\nVmPeak:\t%d kB\nVmSize:\t%[5]d kB\nVmHWM:\t%d kB\nVmRSS:\t%[6]d kB\n"+
-		"VmSwap:\t0 kB\nThreads:\t1\nCpus_allowed:\t1\nCpus_allowed_list:\t0\n"+
+		"Uid:\t0\t0\t0\t0\nGid:\t0\t0\t0\t0\nGroups:\t0\nVmPeak:\t%d kB\nVmSize:\t%[5]d kB\n"+
+		"VmHWM:\t%d kB\nVmRSS:\t%[6]d kB\nVmSwap:\t0 kB\nThreads:\t1\nCpus_allowed:\t1\nCpus_allowed_list:\t0\n"+
 		"voluntary_ctxt_switches:\t0\nnonvoluntary_ctxt_switches:\t0\n",
 		c.command(), c.umask, p.PID, kernel.ParentPID, p.Program.Memory>>10, c.resident()>>10)
 }
@@ -276,6 +279,7 @@ func (c call) mountTable() string {
 
 func (c call) mountInfo() string {
 	return c.fs.eachMount(func(id int, root *inode, where, fsType, access string) string {
-		return fmt.Sprintf("%d 1 0:%d / %s %s,noatime - %s %[5]s %[4]s\n", id, unix.Minor(root.device), where, access, fsType)
+		return fmt.Sprintf("%d 1 0:%d / %s %s,noatime - %s %[5]s %[4]s\n",
+			id, unix.Minor(root.device), where, access, fsType)
 	})
 }

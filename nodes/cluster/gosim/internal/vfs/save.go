@@ -19,8 +19,8 @@ const (
 	maxSavedSize = 256 << 20
 )
 
-// Save copies the regular files that programs have created or changed on the disk to a real directory, as sparse files.
-// It returns the number of files that it left out because of its limits or their names.
+// Save copies the regular files that programs have created or changed on the disk to a real directory, as sparse
+// files. It returns the number of files that it left out because of its limits or their names.
 func (fs *FS) Save(to *os.Root, dir string) (omitted int, err error) {
 	bytes, files := int64(0), 0
 	fs.root.walk("/", func(name string, n *inode) {
@@ -47,9 +47,10 @@ func (fs *FS) Save(to *os.Root, dir string) (omitted int, err error) {
 // savedName escapes, as in a URL, the parts of a path that have a percent sign or unprintable bytes.
 func savedName(name string) (_ string, valid bool) {
 	const maxDepth = 64
+	odd := func(r rune) bool { return r == '%' || !unicode.IsPrint(r) }
 	parts := strings.Split(name, "/")
 	for i, part := range parts {
-		if !utf8.ValidString(part) || strings.ContainsFunc(part, func(r rune) bool { return r == '%' || !unicode.IsPrint(r) }) {
+		if !utf8.ValidString(part) || strings.ContainsFunc(part, odd) {
 			parts[i] = url.PathEscape(part)
 		}
 		if len(parts[i]) > maxName {

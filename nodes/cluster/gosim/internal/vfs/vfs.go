@@ -1,8 +1,8 @@
 //go:build linux && amd64
 
-// Package vfs is the file system of a simulated Linux machine: its files, their locks and memory mappings, and the parts
-// of /dev, /proc and /sys that libraries read. Files are sparse and kept in memory. Package crashfs decides what a power
-// loss does to them. Programs run as root, so permissions are stored but not enforced.
+// Package vfs is the file system of a simulated Linux machine: its files, their locks and memory mappings, and the
+// parts of /dev, /proc and /sys that libraries read. Files are sparse and kept in memory. Package crashfs decides what
+// a power loss does to them. Programs run as root, so permissions are stored but not enforced.
 package vfs
 
 import (

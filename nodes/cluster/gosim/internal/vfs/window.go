@@ -21,8 +21,8 @@ const (
 	collectEvery = 5 * time.Second
 )
 
-// A window is the memory behind a mapping of a file. It is a copy of the file's data. lab applies writes to it at once,
-// and finds the program's stores by comparing the pages that are in use with the file.
+// A window is the memory behind a mapping of a file. It is a copy of the file's data. lab applies writes to it at
+// once, and finds the program's stores by comparing the pages that are in use with the file.
 type window struct {
 	memory   *host.Window
 	task     *task
@@ -38,7 +38,8 @@ type window struct {
 func (c call) newWindow(f *file, from, length int64, shared bool) (*window, error) {
 	n := f.node
 	if len(c.windows) >= maxWindows || len(n.overlapping(from, from+length)) >= maxOverlaps {
-		return nil, c.Unsupported(unix.ENOMEM, "more than %d mapped files, or %d mappings of one page", maxWindows, maxOverlaps)
+		return nil, c.Unsupported(unix.ENOMEM, "more than %d mapped files, or %d mappings of one page",
+			maxWindows, maxOverlaps)
 	}
 	memory, err := c.Process.Real.Map(length, unix.PROT_NONE)
 	if err != nil {
@@ -115,8 +116,8 @@ func (w *window) store(data []byte, offset int64) {
 	}
 }
 
-// storeUnlessCopied applies a write to a private window, before the file changes. As on Linux, the window follows the file
-// except in pages that the program has changed.
+// storeUnlessCopied applies a write to a private window, before the file changes. As on Linux, the window follows the
+// file except in pages that the program has changed.
 func (w *window) storeUnlessCopied(data []byte, offset int64) {
 	for end := min(offset+int64(len(data)), w.to); offset < end; {
 		start := offset &^ (pageSize - 1)

@@ -76,7 +76,8 @@ func (s state) run(verb string, a []string) (any, error) {
 		time.Sleep(d)
 		return nil, err
 	case "open": // NAME PATH [FLAG]
-		flags := map[string]int{"": os.O_RDWR | os.O_CREATE, "sync": os.O_RDWR | os.O_CREATE | os.O_SYNC, "read": os.O_RDONLY}
+		const create = os.O_RDWR | os.O_CREATE
+		flags := map[string]int{"": create, "sync": create | os.O_SYNC, "read": os.O_RDONLY}
 		f, err := os.OpenFile(a[1], flags[strings.Join(a[2:], "")], 0o644)
 		s.files[a[0]] = f
 		return nil, err
