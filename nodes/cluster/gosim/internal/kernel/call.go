@@ -170,6 +170,7 @@ func (c *Call) File(argument int) (*Description, error) {
 		d.references++
 		c.files[argument] = d
 	}
+	c.Process.markStale(c.Int(argument)) // the call may change the file, as sendfile does with its second argument
 	if c.Path == "" {
 		c.Path = c.files[argument].path()
 	}
