@@ -82,7 +82,7 @@ func syscall_labSyscall(mayPark bool, number, a1, a2, a3, a4, a5, a6 uintptr) (r
 	if result < 0 && result > -4096 {
 		return ^uintptr(0), 0, uintptr(-result)
 	}
-	return uintptr(result), 0, 0
+	return uintptr(result), a3, 0 // r2 is the register of a3, which Linux preserves
 }
 
 // labFcntl is the fcntl that packages os and net use.
