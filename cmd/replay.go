@@ -209,7 +209,8 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, f
 	if err != nil {
 		return err
 	}
-	result := shown{run: run, lab: lab, folder: folder, command: st.command(o.Seed), next: a.afterFailure(lab, o, folder), notes: notes}
+	result := shown{run: run, lab: lab, folder: folder, command: st.command(o.Seed), notes: notes}
+	result.next = a.afterFailure(lab, o, folder)
 	if trace != "" {
 		result.notes = append(result.notes, "system calls: "+trace)
 	}

@@ -31,9 +31,11 @@ type debugFlags struct {
 }
 
 func (f *debugFlags) flags(c *cobra.Command) {
-	c.Flags().DurationVar(&f.stopAt, "stop-at", 0, "for simulated Go programs: stop at this virtual `time`, and dump all goroutines")
+	c.Flags().DurationVar(&f.stopAt, "stop-at", 0,
+		"for simulated Go programs: stop at this virtual `time`, and dump all goroutines")
 	c.Flags().BoolVar(&f.trace, "trace", false, "for simulated Go programs: write each system call to "+traceFile+" in RUN")
-	c.Flags().StringSliceVar(&f.nodes, "node", nil, "with --stop-at or --trace: only these `nodes` or clients (default: all nodes)")
+	c.Flags().StringSliceVar(&f.nodes, "node", nil,
+		"with --stop-at or --trace: only these `nodes` or clients (default: all nodes)")
 }
 
 // simulatesGo reports whether the nodes of a run are Go programs in the simulator.
