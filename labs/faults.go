@@ -176,7 +176,12 @@ func (lab Lab) explore(o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 
 // explores reports whether the seed chose rare steps for faults of the run. Many such steps do not come.
 func (run *Run) explores() bool {
-	return !run.Options.named() && slices.ContainsFunc(run.Schedule, func(f nemesis.Fault) bool { return f.Step.Explores() })
+	return !run.Options.named() && exploring(run.Schedule)
+}
+
+// exploring reports whether a fault of s waits for steps of many sorts.
+func exploring(s nemesis.Schedule) bool {
+	return slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Step.Explores() })
 }
 
 // drilled says that faults of a schedule strike at steps. What is promised of a calm that such faults seldom leave is then

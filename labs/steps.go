@@ -79,8 +79,7 @@ type shape struct {
 // watch begins to tell of steps, if the schedule waits for any.
 func (e *engine) watch(t *nemesis.Target) {
 	c, able := e.cluster.(nemesis.Watched)
-	explores := slices.ContainsFunc(e.run.Schedule, func(f nemesis.Fault) bool { return f.Step.Explores() })
-	if !able || !drilled(e.run.Schedule) || e.ground.Services != nil && !explores {
+	if !able || !drilled(e.run.Schedule) || e.ground.Services != nil && !exploring(e.run.Schedule) {
 		return
 	}
 	s := &steps{codec: e.lab.codec(), marks: map[string]*mark{}}

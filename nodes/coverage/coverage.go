@@ -91,7 +91,8 @@ func (p *Profile) count(packages ...*Package) (c Count) {
 
 // sorted returns the packages in the order of their paths.
 func (p *Profile) sorted() []*Package {
-	return slices.SortedStableFunc(slices.Values(p.packages), func(a, b *Package) int { return cmp.Compare(a.Path, b.Path) })
+	byPath := func(a, b *Package) int { return cmp.Compare(a.Path, b.Path) }
+	return slices.SortedStableFunc(slices.Values(p.packages), byPath)
 }
 
 // WriteTable writes a line for each package that has statements, and one for the total.

@@ -119,5 +119,6 @@ func nextWord(text []byte, delimiters string) (word, rest []byte) {
 // variable reports whether a word is probably a number, an id or data.
 func variable(word []byte) bool {
 	const longestWord = 32
-	return len(word) > longestWord || bytes.ContainsFunc(word, func(r rune) bool { return r < ' ' || r > '~' || '0' <= r && r <= '9' })
+	digitOrBinary := func(r rune) bool { return r < ' ' || r > '~' || '0' <= r && r <= '9' }
+	return len(word) > longestWord || bytes.ContainsFunc(word, digitOrBinary)
 }
