@@ -111,6 +111,9 @@ func setGuarantees(s settings) []labs.Guarantee {
 	}
 	check := func(h *history.History) history.Result {
 		r := c.Check(h)
+		if r.Verdict == history.Fail && c.Strict {
+			return explainDivergence(h, r)
+		}
 		if r.Verdict == history.Fail {
 			return r
 		}
