@@ -62,7 +62,10 @@ func (fs *FS) newProc() *inode {
 		{"net/dev", constant(networkDevices)},
 		{"stat", call.machineStat},
 		{"swaps", constant("Filename\tType\tSize\tUsed\tPriority\n")},
-		{"uptime", func(call) string { return fmt.Sprintf("%.2f %[1].2f\n", fs.machine.Monotonic().Seconds()) }},
+		{"uptime", func(call) string {
+			seconds := fs.machine.Monotonic().Seconds()
+			return fmt.Sprintf("%.2f %.2f\n", seconds, seconds)
+		}},
 		{"version", constant("Linux version 6.1.0 (lab) #1 SMP\n")},
 		{"vmstat", constant("pgpgin 0\npgpgout 0\npswpin 0\npswpout 0\npgfault 0\npgmajfault 0\n")},
 		{"sys/fs/file-max", constant("1048576\n")},
