@@ -11,6 +11,7 @@
 # make test-docker  the same designs, and compose files, in real containers; skips loudly where no Docker engine answers
 # make test-docker-brief   as much of that as fits in CI
 # make test-examples       every verdict of labs/examples, and the cleanup after runs; needs the packages in .ci/run
+# make test-servers        etcd, nats-server and hashicorp/raft in the simulator; SEEDS=50 seeds per set, RUN=Etcd for some tests
 # make test-slow    100 runs of correct nodes that are slow, on a machine that is kept busy
 # make bench        the numbers of docs/benchmarks.md; BENCH=Kernel for some of them
 # make mutants      small mistakes in the nodes' code, made by a tool, and how many of them each lab catches. All take
@@ -31,7 +32,7 @@ COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+change
 build = go build -trimpath -buildvcs=false -o $1 ./cmd/lab && \
 	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd.commit=$(COMMIT) -X faultlab/cmd.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
 
-.PHONY: lab install uninstall package docs format-check lint lint-python quick test test-real test-manual test-slow test-docker test-docker-brief test-examples bench mutants cross clean $(CROSS)
+.PHONY: lab install uninstall package docs format-check lint lint-python quick test test-real test-manual test-slow test-docker test-docker-brief test-examples test-servers bench mutants cross clean $(CROSS)
 
 lab:
 	$(call build,lab)
@@ -71,6 +72,7 @@ format-check:
 
 lint: format-check
 	go vet ./...
+	go -C labs/examples/go-service vet ./server
 	go tool staticcheck ./...
 
 lint-python:
@@ -106,6 +108,9 @@ test-docker-brief:
 
 test-examples:
 	$(call test-compose,1,-v -parallel 2 -timeout 60m ./labs/examples)
+
+test-servers:
+	LAB_SERVERS=$(or $(SEEDS),50) go test -vet=off -count=1 -v -timeout 6h -run '^TestServers.*$(RUN)' ./labs/examples
 
 bench:
 	go test -timeout 60m -run '^$$' -bench '$(BENCH)' -benchmem ./...

@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,10 +18,11 @@ import (
 	"faultlab/labs"
 )
 
-// This file runs the lab program as a user would. The tests need Docker and the Debian packages of the stand-in images.
+// This file runs the lab program as a user would. The tests named TestCompose... need Docker and the Debian packages of
+// the stand-in images.
 
-// deadline bounds one command or one wait. It is generous, because the machine may be busy.
-const deadline = 30 * time.Minute
+// deadline bounds one command or one wait. It is generous, because a set of seeds is one command.
+const deadline = 2 * time.Hour
 
 // bin is the folder of the lab program. standIns has one function per image, which builds it once.
 var (
@@ -31,24 +31,24 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	if os.Getenv("LAB_DOCKER") != "" {
-		var err error
-		if bin, err = os.MkdirTemp("", "examples-"); err != nil {
-			panic(err)
-		}
-		defer os.RemoveAll(bin)
-		// Clients run with Debian's Python, which has the drivers.
-		if err := os.Symlink("/usr/bin/python3", filepath.Join(bin, "python3")); err != nil {
-			panic(err)
-		}
-		build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", bin, "faultlab/cmd/lab")
-		build.Env = append(os.Environ(), "CGO_ENABLED=0")
-		if out, err := build.CombinedOutput(); err != nil {
-			panic(fmt.Sprintf("build lab: %v\n%s", err, out))
-		}
+	var err error
+	if bin, err = os.MkdirTemp("", "examples-"); err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(bin)
+	// Clients run with Debian's Python, which has the drivers.
+	if err := os.Symlink("/usr/bin/python3", filepath.Join(bin, "python3")); err != nil {
+		panic(err)
 	}
 	m.Run()
 }
+
+// buildLab builds the lab program for the first test that needs it.
+var buildLab = sync.OnceValues(func() ([]byte, error) {
+	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", bin, "faultlab/cmd/lab")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	return build.CombinedOutput()
+})
 
 func brief() bool { return os.Getenv("LAB_DOCKER") == "brief" }
 
@@ -61,19 +61,28 @@ func skipIfBrief(t *testing.T) {
 
 // A project is a folder in which a test runs lab.
 type project struct {
-	*testing.T
+	testing.TB
 	dir string
 	tmp string // the TMPDIR of lab and its children
 }
 
-// newProject returns an empty folder, which go test -artifacts keeps. The test runs in parallel with others.
+// newProject returns an empty folder for a test on containers. The test runs in parallel with others.
 func newProject(t *testing.T) *project {
 	t.Helper()
 	if os.Getenv("LAB_DOCKER") == "" {
 		t.Skip("LAB_DOCKER is not set: make test-examples")
 	}
 	t.Parallel()
-	return &project{T: t, dir: t.ArtifactDir(), tmp: t.TempDir()}
+	return newFolder(t)
+}
+
+// newFolder returns an empty folder, which go test -artifacts keeps.
+func newFolder(t testing.TB) *project {
+	t.Helper()
+	if out, err := buildLab(); err != nil {
+		t.Fatalf("build lab: %v\n%s", err, out)
+	}
+	return &project{TB: t, dir: t.ArtifactDir(), tmp: t.TempDir()}
 }
 
 // newExample returns a copy of an example, and builds the example's stand-in image.
