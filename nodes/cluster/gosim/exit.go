@@ -42,6 +42,9 @@ func (c *Cluster) reportUnsupported(id nodes.ID, what string) {
 
 // exited handles the end of a service's program that no fault has killed.
 func (c *Cluster) exited(m *machine, e kernel.Exit) {
+	if e.Cause == kernel.Panicked && parseCrash(e.Output).outOfMemory() {
+		e.Cause = kernel.NoMemory
+	}
 	id, exit := m.member.ID, describeExit(m.service.Program, e)
 	switch {
 	case e.Cause == kernel.Failed:
@@ -74,6 +77,8 @@ func describeExit(p Program, e kernel.Exit) Exit {
 		// Unlike a cgroup, the limit counts pages that were never touched, so exceeding it does not prove a bug.
 		exit.Why = fmt.Sprintf("its heap exceeded the limit of %d MiB%s; unless that is a leak, raise mem_limit",
 			cmp.Or(p.Memory, DefaultMemory)>>20, place)
+	case kernel.NoMemory:
+		exit.Why = "Linux refused it more memory" + place + "; raise mem_limit, or lower --jobs"
 	case kernel.RawCall:
 		exit.Why = fmt.Sprintf("it made the system call %s in assembly%s; the simulator refused the call, "+
 			"and supports only calls through the packages syscall and golang.org/x/sys/unix", e.Call, place)

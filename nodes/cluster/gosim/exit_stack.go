@@ -56,6 +56,12 @@ func (c crash) shortened() crash {
 	return c
 }
 
+// outOfMemory reports whether the runtime could not get memory from Linux.
+func (c crash) outOfMemory() bool {
+	cause, fatal := strings.CutPrefix(c.message, "fatal error: ")
+	return fatal && (strings.Contains(cause, "out of memory") || strings.Contains(cause, "cannot allocate memory"))
+}
+
 // stack returns the frames in the format of the runtime.
 func (c crash) stack() string {
 	var text strings.Builder

@@ -52,6 +52,7 @@ func TestACrashNamesItsCauseAndPlace(t *testing.T) {
 		{"log", 0, "panic: bad index", false},
 		{"deadlock", 0, "fatal error: all goroutines are asleep", false},
 		{"allocate", 64 << 20, "exceeded the limit of 64 MiB", true},
+		{"crowd", 0, "Linux refused it more memory", true},
 		{"recorded", 0, "panic: recorded", false},
 		{"spin", 0, "the watchdog found it spinning", true},
 	} {
@@ -95,6 +96,7 @@ func TestMappedMemoryIsBounded(t *testing.T) {
 	c := start(t, 1, Service{ID: "a", Program: program(t, "escape", "map")})
 	c.runFor(time.Second)
 	c.expect("a", "cannot allocate memory")
+	c.expect("a", "does not support anonymous mappings beyond")
 }
 
 func TestAnUnsupportedCallIsReportedOnce(t *testing.T) {

@@ -40,6 +40,7 @@ const (
 	Signaled                 // by Process.Kill, or by a signal that it does not handle
 	Panicked                 // a panic or a fatal error of the runtime
 	OutOfMemory              // it exceeded Program.Memory
+	NoMemory                 // Linux refused memory to its runtime, at the limit of all mappings or on a full machine
 	RawCall                  // it made a system call that bypassed package syscall
 	Spinning                 // the watchdog stopped it; Exit.Err is a *host.Spinning
 	Failed                   // the real process failed or was interrupted, which is not the program's fault

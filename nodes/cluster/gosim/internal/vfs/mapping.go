@@ -192,6 +192,9 @@ func (c call) mapFixed(r *region, address uint64, replace bool) (int64, error) {
 	}
 	const flags = unix.MAP_PRIVATE | unix.MAP_ANONYMOUS | unix.MAP_NORESERVE | unix.MAP_FIXED_NOREPLACE
 	_, err := c.Process.Real.Syscall(unix.SYS_MMAP, r.start, r.end-r.start, r.protection, flags, math.MaxUint64, 0)
+	if err == unix.ENOMEM { // Linux would overcommit
+		return 0, c.Unsupported(unix.ENOMEM, "anonymous mappings beyond twice mem_limit")
+	}
 	if err != nil {
 		return 0, err
 	}

@@ -49,6 +49,14 @@ func main() {
 		for {
 			all = append(all, make([]byte, 1<<20)) // allocate
 		}
+	case "crowd": // the mappings leave less than the heap's own limit
+		for err := error(nil); err == nil; {
+			_, err = syscall.Mmap(-1, 0, 64<<20, syscall.PROT_WRITE, syscall.MAP_ANON|syscall.MAP_PRIVATE)
+		}
+		var all [][]byte
+		for {
+			all = append(all, make([]byte, 16<<20)) // crowd
+		}
 	case "map":
 		for n := 0; ; n++ {
 			if _, err := syscall.Mmap(-1, 0, 64<<20, syscall.PROT_WRITE, syscall.MAP_ANON|syscall.MAP_SHARED); err != nil || n == 1000 {
