@@ -137,6 +137,9 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 			c.fail(&labs.Invalid{Err: err})
 			return
 		}
+		if e.Crashed { // a server may panic until its peers are up, so this is a warning and not a failure
+			c.output.Event(c.Now(), id, exit)
+		}
 	case e.Crashed: // the failure of the run reports it
 		s.crashed = true
 	default:

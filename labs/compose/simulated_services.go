@@ -63,7 +63,7 @@ func (s *System) planService(name string, to *gosim.Service) (n need, err error)
 	}
 	env := map[string]string{"HOME": home, "PATH": searchPath, "HOSTNAME": to.Hostname}
 	maps.Copy(env, from.Environment.ToMapping())
-	to.Program = gosim.Program{Dir: path.Join("/", from.WorkingDir), Memory: int64(from.MemLimit)}
+	to.Program = gosim.Program{Dir: path.Join("/", from.WorkingDir), Memory: memoryOf(from)}
 	for _, variable := range slices.Sorted(maps.Keys(env)) {
 		to.Program.Env = append(to.Program.Env, variable+"="+env[variable])
 	}
@@ -84,6 +84,15 @@ func (s *System) planService(name string, to *gosim.Service) (n need, err error)
 		to.Program.Args = line.arguments(source, from.Image, to.Mounts)
 	}
 	return need{name: name, field: field, source: source, use: func(path string) { to.Program.Path = path }}, nil
+}
+
+// memoryOf returns the memory limit of a service, or 0 if it has none. Docker reads a negative value as no limit.
+func memoryOf(service types.ServiceConfig) int64 {
+	limit := service.MemLimit
+	if d := service.Deploy; d != nil && d.Resources.Limits != nil {
+		limit = cmp.Or(limit, d.Resources.Limits.MemoryBytes)
+	}
+	return max(int64(limit), 0)
 }
 
 // aliasesOf returns the sorted DNS names of a service, other than its own name.

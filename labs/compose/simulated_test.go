@@ -260,6 +260,34 @@ func TestAnExitIsAnEventAndAPanicIsAFailure(t *testing.T) {
 	expectText(t, run.Broken[0].What, "planted panic")
 }
 
+func TestAPanicDuringStartUpIsAWarningIfTheServiceRestarts(t *testing.T) {
+	s, _ := loadSimulated(t, "services: {a: {command: server -panic-once, restart: always}}"+setClient, nil)
+	run := mustSimulate(t, s, time.Second, "none")
+	var warnings []string
+	for _, e := range run.History.Events {
+		if exit, is := e.Event.(docker.Exited); is {
+			warnings = append(warnings, exit.Warning())
+		}
+	}
+	if run.Verdict != history.Pass || len(warnings) != 1 {
+		t.Fatalf("the verdict is %s, and the warnings are %q", run.Verdict, warnings)
+	}
+	expectText(t, warnings[0], "panic: planted panic (main.go:")
+}
+
+func TestBothMemoryLimitsOfComposeApplyToASimulatedService(t *testing.T) {
+	s, _ := loadSimulated(t, `services:
+  a: {command: server, mem_limit: 2g}
+  b: {command: server, deploy: {resources: {limits: {memory: 3g}}}}
+  c: {command: server, mem_limit: -1}
+`+setClient, nil)
+	for i, want := range []int64{2 << 30, 3 << 30, 0} {
+		if service := s.simulation.services[i]; service.Program.Memory != want {
+			t.Errorf("the limit of %s is %d, want %d", service.ID, service.Program.Memory, want)
+		}
+	}
+}
+
 func TestARestartPolicyDoesNotUndoAKill(t *testing.T) {
 	s, _ := loadSimulated(t, "services: {a: {command: server -lifetime 3s -status 1, restart: always}}"+setClient, nil)
 	topology, _ := s.Lab().Topology(0)

@@ -18,6 +18,7 @@ var (
 	fsync    = flag.Bool("fsync", true, "false is the planted bug")
 	show     = flag.String("show", "", "files to print, after the arguments and the environment")
 	write    = flag.String("write", "", "a file to create")
+	once     = flag.Bool("panic-once", false, "in the first process on a disk")
 	delay    = flag.Duration("delay", 0, "before it listens")
 	lifetime = flag.Duration("lifetime", time.Hour, "until it exits")
 	status   = flag.Int("status", 0, "of that exit; -1 is a panic")
@@ -35,6 +36,9 @@ func main() {
 	}
 	if *write != "" {
 		must(os.WriteFile(*write, []byte("from "+host), 0o666))
+	}
+	if *once && os.Mkdir("/panicked", 0o777) == nil {
+		panic("planted panic")
 	}
 	time.AfterFunc(*lifetime, func() {
 		if log.Print("giving up"); *status < 0 {
