@@ -103,9 +103,6 @@ func (c *Cluster) Run(until time.Duration) error {
 	return err
 }
 
-// CPUTime returns the real CPU time that the programs and the simulator have used.
-func (c *Cluster) CPUTime() time.Duration { return c.core.CPUTime() }
-
 // Close kills all programs. The disks can still be saved. Closing twice is the same as once.
 func (c *Cluster) Close() error {
 	if c.closed {
