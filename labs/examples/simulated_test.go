@@ -4,6 +4,7 @@ package examples_test
 
 import (
 	"encoding/json"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -17,7 +18,11 @@ import (
 func newSimulated(t testing.TB, name string) *project {
 	t.Helper()
 	p := newFolder(t)
-	p.lab(passed, "init", "--example", name)
+	parent, err := os.MkdirTemp(p.dir, "") // a test may have several copies
+	p.must(err)
+	p.dir = parent
+	p.lab(passed, "init", name, "--example", name)
+	p.dir = filepath.Join(parent, name)
 	return p
 }
 
