@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"context"
 	"debug/elf"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"runtime"
@@ -101,6 +103,9 @@ func readInterface(path string) (int, error) {
 	if string(head[:n]) != elf.ELFMAG {
 		return 0, errors.New("is not a Linux executable" + only)
 	}
+	if compressedNames(f) {
+		return 0, errors.New("is not a Go program" + only)
+	}
 	executable, err := elf.NewFile(f)
 	if err != nil {
 		return 0, errors.New("is truncated or damaged; run lab build again")
@@ -118,10 +123,29 @@ func readInterface(path string) (int, error) {
 	return version, nil
 }
 
-// sectionData returns nil if the section is missing or cannot be read.
+// compressedNames reports whether elf.NewFile might decompress the names of the sections. The file may come from anyone,
+// and a small one could expand to gigabytes. Go's linker writes neither such names nor an extended section index.
+func compressedNames(f io.ReaderAt) bool {
+	read := func(offset uint64, into any) bool {
+		return binary.Read(io.NewSectionReader(f, int64(offset), 1<<10), binary.LittleEndian, into) == nil
+	}
+	var header elf.Header64
+	var names elf.Section64
+	if !read(0, &header) {
+		return false
+	}
+	amd64 := header.Ident[elf.EI_CLASS] == byte(elf.ELFCLASS64) && header.Ident[elf.EI_DATA] == byte(elf.ELFDATA2LSB)
+	if !amd64 || header.Shnum == 0 {
+		return true
+	}
+	return read(header.Shoff+uint64(header.Shstrndx)*uint64(header.Shentsize), &names) &&
+		elf.SectionFlag(names.Flags)&elf.SHF_COMPRESSED != 0
+}
+
+// sectionData returns nil if the section is missing, compressed or unreadable.
 func sectionData(f *elf.File, name string) []byte {
 	s := f.Section(name)
-	if s == nil {
+	if s == nil || s.Flags&elf.SHF_COMPRESSED != 0 {
 		return nil
 	}
 	data, _ := s.Data()

@@ -4,6 +4,8 @@ package gosim
 
 import (
 	"bytes"
+	"debug/elf"
+	"encoding/binary"
 	"os"
 	"path/filepath"
 	"strings"
@@ -52,6 +54,7 @@ func TestEachFileThatLabBuildDidNotMakeHasItsOwnRefusal(t *testing.T) {
 		{holding("#!/bin/sh\n"), "is a script", false},
 		{holding(""), "is not a Linux executable", false},
 		{edited(t, p, 0o755, func(data []byte) []byte { return data[:100] }), "truncated", false},
+		{edited(t, p, 0o755, markNamesCompressed), "is not a Go program", false},
 		{t.TempDir(), "is a folder", false},
 		{filepath.Join(t.TempDir(), "missing"), "no such file", false},
 		{os.DevNull, "is not a regular file", false},
@@ -99,4 +102,15 @@ func TestAnotherProgramIsRefusedBeforeItStarts(t *testing.T) {
 	if _, err := os.Stat(witness); err == nil {
 		t.Error("the script ran")
 	}
+}
+
+// markNamesCompressed sets SHF_COMPRESSED on the section that has the names of all sections.
+func markNamesCompressed(data []byte) []byte {
+	var header elf.Header64
+	if _, err := binary.Decode(data, binary.LittleEndian, &header); err != nil {
+		panic(err)
+	}
+	flags := data[header.Shoff+uint64(header.Shstrndx)*uint64(header.Shentsize)+8:]
+	binary.LittleEndian.PutUint64(flags, uint64(elf.SHF_COMPRESSED))
+	return data
 }
