@@ -97,8 +97,15 @@ func TestAFailureWithoutOperationsShowsTheLogsSinceTheLastFault(t *testing.T) {
 	for i := range r.Judged {
 		r.Judged[i].Ops = nil
 	}
+	crash := r.Broken[0]
+	r.Broken = nil
 	text := section(write(t, r, given), "logs")
 	if !strings.Contains(text, "out of memory") || strings.Contains(text, "truncating") {
 		t.Errorf("got:\n%s", text)
+	}
+	r.Broken = append(r.Broken, crash)
+	text = section(write(t, r, given), "logs")
+	if !strings.Contains(text, at(crash.At)) || strings.Contains(text, "out of memory") {
+		t.Errorf("after a crash, the logs are not those of its time:\n%s", text)
 	}
 }
