@@ -173,6 +173,17 @@ var explained = []string{
 	"id | guarantee",
 	"to | use",
 	"lab says | look at",
+
+	// The pages about Go programs in the simulator.
+	"`x-lab-go` | the program",
+	"fault | effect",
+	"flag or package | in `lab build`",
+	"host | state",
+	"question | where to look",
+	"likely cause | what to do",
+	"area | contents",
+	"operation | virtual time",
+	"the program | the verdict",
 }
 
 var quotedWord = regexp.MustCompile("`([^`]+)`")
