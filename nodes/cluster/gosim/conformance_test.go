@@ -31,7 +31,7 @@ func TestTheKernelAgreesWithLinux(t *testing.T) {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
 	for _, topic := range strings.Fields(`files directories locks mappings descriptors tcp udp unix net polling time
-		process signals sigterm sigkill exit random-files random-sockets random-epoll`) {
+		process signals sigterm sigaction sigkill exit random-files random-sockets random-epoll`) {
 		t.Run(topic, func(t *testing.T) {
 			want := runOnLinux(t, native, topic)
 			for seed := range uint64(conformanceSeeds) {

@@ -11,12 +11,30 @@ const (
 	sigHangUp, sigInterrupt, sigQuit, sigFloatingPoint, sigKill, sigSegmentation = 1, 2, 3, 8, 9, 11
 	sigPipe, sigTerminate, sigStackFault, sigContinue, sigStop, sigSystemCall    = 13, 15, 16, 18, 19, 31
 
+	sigChild, sigTerminalStop, sigTerminalOutput, sigUrgent, sigWindow = 17, 20, 22, 23, 28
+
 	signalCount = 65
 )
+
+// A SignalAction is what a program has set with rt_sigaction. It takes precedence over package os/signal.
+type SignalAction uint8
+
+// The actions of a signal.
+const (
+	goHandler     SignalAction = iota
+	DefaultAction              // SIG_DFL
+	IgnoreAction               // SIG_IGN
+)
+
+// SetSignalAction replaces Go's handler of a signal between 1 and 64.
+func (p *Process) SetSignalAction(signal int, action SignalAction) {
+	p.signals.actions[signal] = action
+}
 
 // signals is the state of package os/signal in a process.
 type signals struct {
 	dispositions [signalCount]uint64
+	actions      [signalCount]SignalAction
 	pending      []int
 	queue        Queue
 }
@@ -24,6 +42,9 @@ type signals struct {
 func (s *signals) set(signal, disposition uint64) {
 	if signal < signalCount {
 		s.dispositions[signal] = disposition
+		if disposition == abi.SignalIgnore { // otherwise Go assumes that its handler is still installed
+			s.actions[signal] = goHandler
+		}
 	}
 }
 
@@ -49,7 +70,9 @@ func (p *Process) Raise(signal int) { p.Machine.Loop.After(0, func() { p.Signal(
 func (p *Process) receive(signal int) {
 	s := &p.signals
 	switch disposition := s.dispositions[signal]; {
-	case disposition == abi.SignalIgnore:
+	case s.actions[signal] == DefaultAction:
+		p.actByDefault(signal)
+	case s.actions[signal] == IgnoreAction, disposition == abi.SignalIgnore:
 	case disposition == abi.SignalNotify:
 		if !slices.Contains(s.pending, signal) {
 			s.pending = append(s.pending, signal)
@@ -60,6 +83,16 @@ func (p *Process) receive(signal int) {
 	case signal >= sigQuit && signal <= sigFloatingPoint, signal == sigSegmentation, signal == sigStackFault,
 		signal == sigSystemCall:
 		p.end(Exit{Cause: Signaled, Status: 2}) // as Go's handler does
+	}
+}
+
+// actByDefault does what Linux does with a signal that has no handler.
+func (p *Process) actByDefault(signal int) {
+	switch {
+	case signal == sigChild, signal == sigContinue, signal == sigUrgent, signal == sigWindow:
+	case signal >= sigTerminalStop && signal <= sigTerminalOutput: // an orphaned process group ignores them
+	default:
+		p.end(Exit{Cause: Signaled, Status: 128 + signal})
 	}
 }
 

@@ -17,6 +17,7 @@ func (s *system) handleSignals() {
 	s.Handle(unix.SYS_KILL, s.kill)
 	s.Handle(unix.SYS_TKILL, func(c *kernel.Call) (int64, error) { return 0, s.killThread(c, 0) })
 	s.Handle(unix.SYS_TGKILL, func(c *kernel.Call) (int64, error) { return 0, s.killThread(c, 1) })
+	s.Handle(unix.SYS_RT_SIGACTION, setSignalAction)
 	s.Handle(unix.SYS_RT_SIGPROCMASK, s.maskSignals)
 	s.Handle(unix.SYS_RT_SIGPENDING, func(c *kernel.Call) (int64, error) {
 		if c.Args[1] > signalSetSize {
@@ -72,6 +73,31 @@ func raise(signal int, targets ...*kernel.Process) error {
 		p.Raise(signal)
 	}
 	return nil
+}
+
+// setSignalAction handles rt_sigaction. Servers restore the default action to die of the signal that has stopped them.
+func setSignalAction(c *kernel.Call) (int64, error) {
+	const byDefault, ignore = 0, 1
+	var action struct{ Handler, Flags, Restorer, Mask uint64 }
+	signal, sets := c.Int(0), c.Args[1] != 0
+	if c.Args[3] != signalSetSize {
+		return 0, unix.EINVAL
+	}
+	if sets {
+		c.Load(c.Args[1], &action)
+	}
+	switch {
+	case signal < 1 || signal > lastSignal, sets && (signal == int(unix.SIGKILL) || signal == int(unix.SIGSTOP)):
+		return 0, unix.EINVAL
+	case c.Args[2] != 0 || action.Handler > ignore:
+		return 0, c.Unsupported(unix.ENOSYS, "reading or installing a signal handler with rt_sigaction")
+	case !sets:
+	case action.Handler == byDefault:
+		c.Process.SetSignalAction(signal, kernel.DefaultAction)
+	default:
+		c.Process.SetSignalAction(signal, kernel.IgnoreAction)
+	}
+	return 0, nil
 }
 
 // maskSignals handles rt_sigprocmask. The mask delays no signal, because on Linux another thread of the program would

@@ -45,6 +45,7 @@ func topics() map[string][]func() {
 		"process":        processCases(),
 		"signals":        signalCases(),
 		"sigterm":        {reraiseSIGTERM},
+		"sigaction":      {replaceHandlers},
 		"sigkill":        {raiseSIGKILL},
 		"exit":           {exitByRawCall},
 		"random-files":   seeded(30, randomFileCalls),

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"syscall"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -85,6 +86,24 @@ func reraiseSIGTERM() {
 	show(unix.Kill(os.Getpid(), unix.SIGTERM), <-c)
 	signal.Stop(c)
 	must(unix.Kill(os.Getpid(), unix.SIGTERM))
+	time.Sleep(2 * caseTimeout)
+}
+
+// replaceHandlers ends the process with a signal that Go's handler would have passed to a channel.
+func replaceHandlers() {
+	const byDefault, ignore = 0, 1
+	set := func(s unix.Signal, handler uint64, size uintptr) (int, error) {
+		action := [4]uint64{handler}
+		return result(unix.Syscall6(unix.SYS_RT_SIGACTION, uintptr(s), uintptr(unsafe.Pointer(&action)), 0, size, 0, 0))
+	}
+	for _, s := range []unix.Signal{0, unix.SIGKILL, unix.SIGSTOP, 65, unix.SIGWINCH, unix.SIGUSR1} {
+		showAs(int(s))(set(s, byDefault, 8))
+	}
+	show(set(unix.SIGTERM, ignore, 4))
+	show(set(unix.SIGTERM, ignore, 8))
+	show(unix.Kill(os.Getpid(), unix.SIGTERM), unix.Kill(os.Getpid(), unix.SIGWINCH))
+	notify(unix.SIGUSR1)
+	must(unix.Kill(os.Getpid(), unix.SIGUSR1))
 	time.Sleep(2 * caseTimeout)
 }
 
