@@ -16,6 +16,9 @@ import (
 // Limits of a host, which protect lab's own memory.
 const (
 	memoryMax = 256 << 20 // bytes in socket buffers, beyond which the buffers stop growing (net.ipv4.tcp_mem)
+	// queuedSocketSize is what a socket in an accept queue counts towards memoryMax. It has no descriptor to limit it.
+	queuedSocketSize = 2 << 10
+	transitMax       = 64 << 20 // bytes in UDP packets that have not arrived, beyond which the oldest are lost
 	// With more TCP connections, a connection skips TIME_WAIT or is reset when it is closed.
 	timeWaitMax, orphansMax = 1 << 15, 1 << 16
 )
@@ -45,6 +48,7 @@ type Host struct {
 	routes  map[*Host]Route
 	off     bool
 	memory  int // bytes in socket buffers
+	transit transit
 
 	tcpPorts, udpPorts portTable
 	listeners          []*tcpSocket
@@ -106,6 +110,11 @@ func (h *Host) charge(bytes int) {
 	if h.memory += bytes; h.lowOnMemory() && !wasLow {
 		h.machine.Refresh() // every socket now has less Room
 	}
+}
+
+// acceptQueueFull reports whether a listener refuses connections. Linux allows one connection more than the backlog.
+func (h *Host) acceptQueueFull(length, backlog int) bool {
+	return length > backlog || length > 0 && h.lowOnMemory()
 }
 
 // owns reports whether an address belongs to one of the host's interfaces.

@@ -34,6 +34,8 @@ type options struct {
 
 	packetInfo, packetInfo6, trafficClass, trafficClass6 bool // control messages that recvmsg returns
 
+	segmentSize int // UDP splits a longer message into datagrams of this size; 0 means never
+
 	multicastOwn bool         // the host receives its own multicast packets
 	groups       []netip.Addr // multicast groups
 	hints        []hint
@@ -103,6 +105,8 @@ func (o *options) number(which option) (field *int, least, most int) {
 		return &o.synRetries, 1, math.MaxInt8
 	case option{unix.SOL_TCP, unix.TCP_USER_TIMEOUT}:
 		return &o.userTimeoutMS, 0, math.MaxInt32
+	case option{unix.SOL_UDP, unix.UDP_SEGMENT}:
+		return &o.segmentSize, 0, math.MaxUint16
 	}
 	return nil, 0, 0
 }
@@ -138,6 +142,8 @@ func (o *options) hint(which option) (value int, ok bool) {
 		case unix.TCP_MAXSEG:
 			return ethernetMSS, true
 		}
+	case unix.SOL_UDP:
+		return 0, which.name == unix.UDP_GRO // Linux may merge datagrams, but need not
 	case unix.SOL_IP:
 		switch which.name {
 		case unix.IP_TOS, unix.IP_MULTICAST_IF, unix.IP_BIND_ADDRESS_NO_PORT:

@@ -98,6 +98,7 @@ func (s *tcpSocket) accept() (socket, []byte, error) {
 func (s *tcpSocket) nextAccepted() *tcpSocket {
 	next := s.accepted[0]
 	s.accepted[0], s.accepted = nil, s.accepted[1:]
+	s.host.memory -= queuedSocketSize
 	return next
 }
 
@@ -108,6 +109,7 @@ func (s *tcpSocket) stopListening() {
 		waiting.abort(0)
 		waiting.Close()
 	}
+	s.host.memory -= len(s.accepted) * queuedSocketSize
 	s.accepted = nil
 }
 

@@ -81,8 +81,8 @@ func (h *Host) refuse(p *tcpPacket) {
 	}
 }
 
-// full reports whether a listener's accept queue is full. Linux allows one connection more than the backlog.
-func (s *tcpSocket) full() bool { return len(s.accepted) > s.backlog }
+// full reports whether a listener's accept queue is full.
+func (s *tcpSocket) full() bool { return s.host.acceptQueueFull(len(s.accepted), s.backlog) }
 
 // admit answers a SYN to a listener. If the listener is full, the peer must send the SYN again.
 func (s *tcpSocket) admit(p *tcpPacket) {
@@ -136,6 +136,7 @@ func (s *tcpSocket) handle(p *tcpPacket) {
 		s.state, s.listener = established, nil
 		listener.embryos--
 		listener.accepted = append(listener.accepted, s)
+		s.host.charge(queuedSocketSize)
 		s.handleEstablished(p)
 		listener.queue.Notify(kernel.In)
 	case s.state == established:

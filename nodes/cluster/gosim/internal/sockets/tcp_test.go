@@ -411,3 +411,19 @@ func TestBuffersStopGrowingWhenTheHostIsLowOnMemory(t *testing.T) {
 		t.Errorf("%d of %d bytes arrived", server.received.len(), sent)
 	}
 }
+
+func TestAnAcceptQueueCountsTowardsTheMemoryOfTheHost(t *testing.T) {
+	n := newTestNetwork(t, 1)
+	listener := n.listen(backlogMax)
+	n.b.charge(memoryMax - 2*queuedSocketSize)
+	for range 10 {
+		n.dial()
+	}
+	if n.runFor(time.Second); len(listener.accepted) != 3 {
+		t.Fatalf("the queue has %d connections, want 3", len(listener.accepted))
+	}
+	listener.nextAccepted()
+	if listener.Close(); n.b.memory != memoryMax-2*queuedSocketSize {
+		t.Errorf("the queue has left %d bytes", n.b.memory-memoryMax+2*queuedSocketSize)
+	}
+}

@@ -4,6 +4,7 @@ package sockets
 
 import (
 	"bytes"
+	"encoding/binary"
 	"net/netip"
 	"slices"
 
@@ -14,6 +15,9 @@ import (
 
 // The most data in a UDP datagram.
 const datagramMax4, datagramMax6 = 65507, 65527
+
+// The limits of UDP_SEGMENT. On Ethernet, a segment and its headers must fit into one frame.
+const segmentsMax, segmentSizeMax = 64, ethernetMTU - 28
 
 type udpSocket struct {
 	inetSocket
@@ -119,8 +123,9 @@ func (s *udpSocket) receive(_ int, peek bool) (message, error) {
 
 func (s *udpSocket) send(c *kernel.Call, m message) (int, error) {
 	from, to, err := s.destination(m.address)
+	o := sendOptions{from, s.options.segmentSize}
 	if err == nil {
-		from, err = s.applyControl(c, m.control, from)
+		err = s.applyControl(c, m.control, &o)
 	}
 	switch {
 	case err != nil:
@@ -134,10 +139,25 @@ func (s *udpSocket) send(c *kernel.Call, m message) (int, error) {
 	case s.writeShut:
 		return 0, unix.EPIPE
 	}
-	h, p := s.host, &udpPacket{from, to, bytes.Clone(m.data)}
+	if o.segmentSize == 0 || len(m.data) <= o.segmentSize {
+		s.route(&udpPacket{o.from, to, bytes.Clone(m.data)})
+		return len(m.data), nil
+	}
+	if len(m.data) > segmentsMax*o.segmentSize || o.segmentSize > segmentSizeMax && !s.host.owns(to.Addr()) {
+		return 0, unix.EINVAL
+	}
+	for data := range slices.Chunk(m.data, o.segmentSize) {
+		s.route(&udpPacket{o.from, to, bytes.Clone(data)})
+	}
+	return len(m.data), nil
+}
+
+// route sends a packet to each host that its address selects.
+func (s *udpSocket) route(p *udpPacket) {
+	h, to := s.host, p.to
 	if !h.isGroup(to.Addr()) {
 		h.sendUDP(h.find(to.Addr()), p)
-		return len(m.data), nil
+		return
 	}
 	for _, other := range h.network.hosts {
 		switch a := to.Addr(); {
@@ -147,11 +167,15 @@ func (s *udpSocket) send(c *kernel.Call, m message) (int, error) {
 			h.sendUDP(other, p)
 		}
 	}
-	return len(m.data), nil
 }
 
-// applyControl returns the source address after the control messages of sendmsg.
-func (s *udpSocket) applyControl(c *kernel.Call, control []byte, from netip.AddrPort) (netip.AddrPort, error) {
+// sendOptions are what the control messages of sendmsg can change.
+type sendOptions struct {
+	from        netip.AddrPort
+	segmentSize int
+}
+
+func (s *udpSocket) applyControl(c *kernel.Call, control []byte, o *sendOptions) error {
 	messages, err := unix.ParseSocketControlMessage(control)
 	for _, m := range messages {
 		source := netip.IPv4Unspecified()
@@ -161,23 +185,30 @@ func (s *udpSocket) applyControl(c *kernel.Call, control []byte, from netip.Addr
 		case which == option{unix.SOL_IPV6, unix.IPV6_PKTINFO} && len(m.Data) >= unix.SizeofInet6Pktinfo:
 			source = netip.AddrFrom16([16]byte(m.Data)).Unmap()
 		case which == option{unix.SOL_IP, unix.IP_TOS}, which == option{unix.SOL_IPV6, unix.IPV6_TCLASS}:
+		case which == option{unix.SOL_UDP, unix.UDP_SEGMENT} && len(m.Data) == 2:
+			o.segmentSize = int(binary.LittleEndian.Uint16(m.Data))
 		default:
-			return from, c.Unsupported(unix.EINVAL, "control message %d of level %d", which.name, which.level)
+			return c.Unsupported(unix.EINVAL, "control message %d of level %d", which.name, which.level)
 		}
 		switch {
 		case source.IsUnspecified():
-		case source.Is4() != from.Addr().Is4() || !s.host.owns(source):
-			return from, unix.ENETUNREACH
+		case source.Is4() != o.from.Addr().Is4() || !s.host.owns(source):
+			return unix.ENETUNREACH
 		default:
-			from = netip.AddrPortFrom(source, from.Port())
+			o.from = netip.AddrPortFrom(source, o.from.Port())
 		}
 	}
-	return from, err
+	return err
 }
 
 func (h *Host) sendUDP(to *Host, p *udpPacket) {
 	if to == h || !p.from.Addr().IsLoopback() {
-		h.transmit(to, func() { to.receiveUDP(p, h) })
+		sent := h.transit.add(p)
+		h.transmit(to, func() {
+			if h.transit.remove(sent); sent.packet != nil {
+				to.receiveUDP(sent.packet, h)
+			}
+		})
 	}
 }
 

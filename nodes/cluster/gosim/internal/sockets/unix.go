@@ -184,7 +184,7 @@ func (s *unixSocket) connect(c *kernel.Call, address []byte) error {
 		return nil
 	case !other.listening || other.readShut:
 		return unix.ECONNREFUSED
-	case len(other.accepted) > other.backlog:
+	case s.host.acceptQueueFull(len(other.accepted), other.backlog):
 		return s.waitFor(other)
 	case s.peer != nil:
 		return unix.EISCONN
@@ -194,6 +194,7 @@ func (s *unixSocket) connect(c *kernel.Call, address []byte) error {
 	s.peer = s.host.newUnixSocket(s.kind)
 	s.peer.peer, s.peer.path = s, other.path
 	other.accepted = append(other.accepted, s.peer)
+	s.host.charge(queuedSocketSize)
 	other.queue.Notify(kernel.In)
 	return nil
 }
@@ -223,6 +224,7 @@ func (s *unixSocket) accept() (socket, []byte, error) {
 	}
 	next := s.accepted[0]
 	s.accepted[0], s.accepted = nil, s.accepted[1:]
+	s.host.memory -= queuedSocketSize
 	s.wakeWaiting()
 	return next.asSocket(), next.peer.name(), nil
 }
@@ -260,6 +262,7 @@ func (s *unixSocket) Close() {
 		waiting.peer.err = unix.ECONNRESET
 		waiting.Close()
 	}
+	s.host.memory -= len(s.accepted) * queuedSocketSize
 	s.closed, s.accepted = true, nil
 	if name := (abstractName{s.kind, s.path}); s.host.abstractNames[name] == s {
 		delete(s.host.abstractNames, name)

@@ -3,7 +3,7 @@ package main
 import "golang.org/x/sys/unix"
 
 func udpCases() []func() {
-	return []func(){udpErrors, datagrams, connectedUDP, unreachablePort, fullReceiveBuffer}
+	return []func(){udpErrors, datagrams, connectedUDP, unreachablePort, fullReceiveBuffer, segmentedDatagrams}
 }
 
 func udp() int { return bound(socket(unix.AF_INET, unix.SOCK_DGRAM)) }
@@ -58,6 +58,28 @@ func datagrams() {
 	wait := background(func() string { return describe(read(b, 10)) })
 	show(unix.SendmsgBuffers(a, [][]byte{[]byte("one"), []byte("two")}, nil, address(b), 0))
 	show(wait())
+}
+
+// segmentedDatagrams sends several datagrams with one call, as QUIC libraries do.
+func segmentedDatagrams() {
+	a, b := udp(), udp()
+	receive := func(count int) {
+		for range count {
+			await(b, unix.POLLIN)
+			show(read(b, 10))
+		}
+	}
+	show(unix.GetsockoptInt(a, unix.SOL_UDP, unix.UDP_SEGMENT))
+	show(unix.SetsockoptInt(a, unix.SOL_UDP, unix.UDP_GRO, 1))
+	show(unix.SetsockoptInt(a, unix.SOL_UDP, unix.UDP_SEGMENT, 1<<16))
+	show(unix.SetsockoptInt(a, unix.SOL_UDP, unix.UDP_SEGMENT, 3))
+	show(unix.Sendto(a, make([]byte, 3000), 0, address(b)))
+	show(unix.Sendto(a, []byte("abcdefg"), 0, address(b)))
+	receive(3)
+	sizeFive := []byte{18, 8: unix.SOL_UDP, 12: unix.UDP_SEGMENT, 16: 5, 23: 0} // a struct cmsghdr and its data
+	show(unix.SendmsgN(a, []byte("abcdefg"), sizeFive, address(b), 0))
+	receive(2)
+	show(read(b, 10))
 }
 
 func connectedUDP() {
