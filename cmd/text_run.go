@@ -198,6 +198,9 @@ func (p *printer) undecided(run *labs.Run) {
 
 // undecided returns the unknown results that count towards the verdict.
 func undecided(run *labs.Run) []labs.Judged {
+	if slices.ContainsFunc(run.Broken, func(b *nodes.Broken) bool { return b.RuntimeLimit }) {
+		return nil // the run ended there, which is the only reason worth printing
+	}
 	return slices.DeleteFunc(slices.Clone(run.Judged), func(j labs.Judged) bool {
 		return j.Verdict != history.Undetermined || j.Tier == labs.TierAdvisory
 	})

@@ -26,6 +26,7 @@ type Cluster struct {
 	origin      time.Duration // the simulator's time at Begin
 	errors      []error       // that Run has not returned yet
 	unsupported map[string]bool
+	halted      bool // the watchdog has stopped a program, so no service runs any more
 	closed      bool
 
 	setups   []Service // as Start received them

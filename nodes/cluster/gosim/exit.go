@@ -61,6 +61,12 @@ func (c *Cluster) exited(m *machine, e kernel.Exit) {
 			Node: id, At: c.Now(), What: exit.Why, Stack: exit.Stack, RuntimeLimit: e.Cause != kernel.Panicked,
 		})
 	}
+	if e.Cause == kernel.Spinning { // the other services often have the same loop, and each would take as long
+		c.halted = true
+		for _, other := range c.machines[:len(c.services)] {
+			other.kill()
+		}
+	}
 	if c.options.Exited != nil {
 		c.options.Exited(id, exit)
 	}
@@ -83,8 +89,8 @@ func describeExit(p Program, e kernel.Exit) Exit {
 		exit.Why = fmt.Sprintf("it made the system call %s in assembly%s; the simulator refused the call, "+
 			"and supports only calls through the packages syscall and golang.org/x/sys/unix", e.Call, place)
 	case kernel.Spinning:
-		exit.Why = fmt.Sprintf("the watchdog found it spinning%s, with %v; the simulator cannot interrupt such a loop, "+
-			"so call runtime.Gosched in it if it waits for another goroutine", place, e.Err)
+		exit.Why = fmt.Sprintf("the watchdog found it spinning%s, with %v; "+
+			"a loop that waits for another goroutine must call runtime.Gosched", place, e.Err)
 	case kernel.Failed:
 		exit.Why = e.Err.Error()
 	}

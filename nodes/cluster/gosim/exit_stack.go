@@ -62,10 +62,11 @@ func (c crash) outOfMemory() bool {
 	return fatal && (strings.Contains(cause, "out of memory") || strings.Contains(cause, "cannot allocate memory"))
 }
 
-// stack returns the frames in the format of the runtime.
+// stack returns the frames in the format of the runtime, without the innermost ones that are its own.
 func (c crash) stack() string {
 	var text strings.Builder
-	for _, f := range c.frames {
+	program := max(0, slices.IndexFunc(c.frames, func(f frame) bool { return !strings.HasPrefix(f.line, "runtime/") }))
+	for _, f := range c.frames[program:] {
 		text.WriteString(f.function + "\n\t" + f.line + "\n")
 	}
 	return text.String()

@@ -70,6 +70,18 @@ func TestACrashNamesItsCauseAndPlace(t *testing.T) {
 	}
 }
 
+func TestTheWatchdogStopsAllServicesAtTheFirstLoop(t *testing.T) {
+	p := program(t, "escape", "spin")
+	c := startWith(t, nodes.Spec{}, Options{SpinLimit: 200 * time.Millisecond},
+		Service{ID: "a", Program: p}, Service{ID: "b", Program: program(t, "core", "clock")})
+	if err := c.Run(time.Second); !errors.As(err, new(*nodes.Broken)) {
+		t.Fatalf("the run ended with %v", err)
+	}
+	if c.must(c.Boot(t.Context(), "a")); c.Running("a") || c.Running("b") {
+		t.Error("a service still runs")
+	}
+}
+
 func TestARawSystemCallDoesNotReachLinux(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "escaped")
 	for call, args := range map[string][]string{"creat": {"create", path}, "socket": {"socket"}, "futex": {"sleep"}} {

@@ -11,7 +11,7 @@ import (
 // Boot starts the program of a service, as an event of this instant. It does nothing if the program runs.
 func (c *Cluster) Boot(_ context.Context, id nodes.ID) error {
 	m, err := c.service("boot", id)
-	if err != nil || m.process != nil {
+	if err != nil || m.process != nil || c.halted {
 		return err
 	}
 	if err = c.boot(m, nil, nil); err == nil {

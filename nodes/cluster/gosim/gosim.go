@@ -52,7 +52,7 @@ type Mount struct {
 type Options struct {
 	// Exited is called when the program of a service ends without a fault having killed it. It may be nil.
 	Exited func(id nodes.ID, exit Exit)
-	// SpinLimit is the real CPU time after which the watchdog stops a program that never yields. 0 means 10 s.
+	// SpinLimit is the real CPU time after which the watchdog stops a program that never yields. 0 means 5 s.
 	SpinLimit time.Duration
 	// Preemption is the mean number of allocations, locks and channel operations between two preemptions of a goroutine,
 	// or NoPreemption. 0 lets the seed choose for each process.

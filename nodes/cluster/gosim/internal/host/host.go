@@ -14,7 +14,7 @@ import (
 var ErrUnsupported = errors.New("the simulator runs Go programs only on Linux on amd64")
 
 // DefaultSpinLimit is the default of Options.SpinLimit.
-const DefaultSpinLimit = 10 * time.Second
+const DefaultSpinLimit = 5 * time.Second
 
 // Options describe a process.
 type Options struct {
