@@ -101,7 +101,7 @@ func (c *simulated) Close() error {
 	var err error
 	if c.run != nil && c.run.Err() == nil {
 		if err = c.failure(); err == nil && !c.crashed() {
-			err = c.pool.Review()
+			err = c.withPorts(c.pool.Review(), false)
 		}
 	}
 	return errors.Join(err, c.Cluster.Close())

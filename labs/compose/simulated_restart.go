@@ -66,6 +66,9 @@ func (c *simulated) Boot(_ context.Context, id nodes.ID) error {
 	if s == nil {
 		return fmt.Errorf("boot %s: no such service", id)
 	}
+	if s.wanted && !c.Running(id) {
+		c.output.note(c.Now(), id, "lab: starting it again, because a fault has ended")
+	}
 	s.exits = docker.ExitCount{}
 	return c.launch(s)
 }

@@ -48,7 +48,7 @@ func (s *System) startSimulation(ctx context.Context, spec nodes.Spec) (labs.Clu
 		waiting := simulatedCalls{c, c.clientMachine(nodes.Member{
 			ID: readySession, Region: spec.Topology.Members[0].Region, Zone: spec.Topology.Members[0].Zone,
 		})}
-		err = s.awaitReady(ctx, waiting)
+		err = c.withPorts(s.awaitReady(ctx, waiting), true)
 	}
 	if err != nil {
 		return nil, errors.Join(err, c.Close())

@@ -313,7 +313,7 @@ func TestASimulatedServiceThatDoesNotStartIsExplained(t *testing.T) {
 
 		"command: server -lifetime 0, restart: always": {"keeps exiting (8 times"},
 		"command: server -delay 1h, expose: [7000]":    {"not ready within 20s", "does not listen"},
-		"command: server -delay 1h":                    {"not ready within 20s", "connection refused"},
+		"command: server -delay 1h":                    {"not ready within 20s", "connection refused", "a accepts no TCP"},
 	} {
 		s, _ := loadSimulated(t, "services: {a: {"+service+"}}"+setClient+"  start_within: 20s", nil)
 		_, err := simulate(s, 1, time.Second, "none")
