@@ -65,7 +65,7 @@ func (c crash) outOfMemory() bool {
 // stack returns the frames in the format of the runtime, without the innermost ones that are its own.
 func (c crash) stack() string {
 	var text strings.Builder
-	program := max(0, slices.IndexFunc(c.frames, func(f frame) bool { return !strings.HasPrefix(f.line, "runtime/") }))
+	program := max(0, slices.IndexFunc(c.frames, func(f frame) bool { return !strings.HasPrefix(f.function, "runtime.") }))
 	for _, f := range c.frames[program:] {
 		text.WriteString(f.function + "\n\t" + f.line + "\n")
 	}
