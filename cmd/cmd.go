@@ -267,12 +267,15 @@ func spaced(c *cobra.Command) (why string) {
 	return why
 }
 
-// lab finds a lab by its name.
+// lab finds a lab, or a stage of one, by its name.
 func (a *app) lab(name string) (labs.Lab, error) {
 	for _, l := range a.labs {
 		if l.Name == name {
 			return l, nil
 		}
+	}
+	if design, n := a.stageNamed(name); n > 0 {
+		return design.Stage(n)
 	}
 	return labs.Lab{}, badly("%s", unknown("lab", name, a.labNames()))
 }

@@ -50,6 +50,7 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
   lab run LAB --on process --time 20s
   lab run SERVER --nemesis power-loss:all --set fsync=ignored
   lab run PROGRAMS --bin ./mynode --nemesis partition,kill --nodes 5 -- --verbose
+  lab run queue --stage 2 --bin node.wasm
   lab run LAB --format junit=lab.xml
   lab run compose.yaml --nemesis partition:leader,power-loss
   lab run compose.yaml --on sim --seeds 200
@@ -90,6 +91,7 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 	}
 	f.flags(a, c)
 	flags := c.Flags()
+	stageFlag(c, &f.stage)
 	flags.StringVar(&f.plan, "plan", "", "do the faults of this `file` (YAML or JSON) and draw none")
 	flags.BoolVar(&f.print, "print-plan", false, "print the faults as a plan in YAML, and run nothing")
 	flags.DurationVar(&f.during, "for", 0, "do as many seeds as fit into this `time`, each run to its end; without --seed, those after the last that the store knows of")
@@ -106,6 +108,9 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 // labToRun returns the lab that the arguments name, and completes the flags that depend on it.
 func (a *app) labToRun(c *cobra.Command, args []string, f *runFlags) (labs.Lab, error) {
 	if a.isCompose(args[0]) {
+		if c.Flags().Changed("stage") {
+			return labs.Lab{}, badly("--stage is for the course projects; a compose file has no stages")
+		}
 		f.compose.files = args
 		if dash := c.ArgsLenAtDash(); dash == len(args) {
 			return labs.Lab{}, badly("no command follows --")
@@ -123,6 +128,9 @@ func (a *app) labToRun(c *cobra.Command, args []string, f *runFlags) (labs.Lab, 
 	}
 	if slices.Contains(composeFolders(), lab.Name) {
 		fmt.Fprintf(a.err, "lab: %s is a built-in lab; to run the folder, write ./%[1]s\n", lab.Name)
+	}
+	if lab, err = chosenStage(c, lab, f.stage); err != nil {
+		return lab, err
 	}
 	f.args = args[1:]
 	if lab.System.Server != nil && !c.Flags().Changed("on") {

@@ -70,7 +70,7 @@ var notForCompose = []struct{ flag, why string }{
 
 // isCompose reports whether the first argument of lab run is a path, even a mistyped one. A lab's name or a URL is not.
 func (a *app) isCompose(word string) bool {
-	if slices.Contains(a.labNames(), word) || strings.Contains(word, "://") {
+	if _, err := a.lab(word); err == nil || strings.Contains(word, "://") {
 		return false
 	}
 	if _, err := os.Stat(word); err == nil {

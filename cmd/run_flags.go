@@ -21,6 +21,7 @@ import (
 
 // runFlags are the flags of lab run.
 type runFlags struct {
+	stage   int // of the lab's course project; 0 for the lab itself
 	nemesis []string
 	plan    string
 	print   bool // the plan, and run nothing

@@ -11,6 +11,9 @@ import (
 // commandOf is what is typed to get a run with these flags.
 func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 	words := []string{a.name, "run", lab.Name}
+	if design, n := a.stageNamed(lab.Name); n > 0 {
+		words = []string{a.name, "run", design.Name, "--stage", strconv.Itoa(n)}
+	}
 	if f.compose.files != nil {
 		words = words[:2]
 		for _, path := range f.compose.files {

@@ -21,6 +21,9 @@ func Find(labs []Lab, name string, description json.RawMessage) (Lab, error) {
 			if l.Name == name {
 				return l, nil
 			}
+			if i := slices.IndexFunc(l.Stages, func(s Lab) bool { return s.Name == name }); i >= 0 {
+				return l.Stages[i], nil
+			}
 			names = append(names, l.Name)
 		}
 		return Lab{}, fmt.Errorf("it is a run of lab %q; this program has %s", name, strings.Join(names, ", "))

@@ -26,6 +26,12 @@ type Lab struct {
 	Topology func(nodes int) (nodes.Topology, error) // the default for 0; an error for a number it cannot be built with
 	Ground   func(nodes.Topology) nemesis.Ground     // groups and roles, for the nemesis
 
+	// Protocol declares every request that clients send to external nodes, with its replies and errors.
+	Protocol []Endpoint
+	// Stages are the steps of the design's course project, from one node to the whole design. Each stage is a lab for
+	// external nodes. See [Lab.Stage].
+	Stages []Lab
+
 	// Workload returns the requests of one run. If it is nil, a run has no clients.
 	Workload func(nodes.Topology, *rand.Rand) Workload
 	// Job, if not nil, starts the external program that loads the cluster. The program reports its result to the observer.

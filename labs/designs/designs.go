@@ -9,6 +9,10 @@ import (
 	"faultlab/labs/edge"
 	"faultlab/labs/graph"
 	"faultlab/labs/identity"
+	"faultlab/labs/internal/project"
+	"faultlab/labs/internal/project/ledgerstages"
+	"faultlab/labs/internal/project/queuestages"
+	"faultlab/labs/internal/project/storestages"
 	"faultlab/labs/lakehouse"
 	"faultlab/labs/multicloud"
 	"faultlab/labs/multimaster"
@@ -22,7 +26,14 @@ import (
 // Labs returns the labs that have nodes of their own, in the order in which lab lists them.
 func Labs() []labs.Lab {
 	return []labs.Lab{
-		multimaster.Lab(), queue.Lab(), settlement.Lab(), rollout.Lab(), controlplane.Lab(), multicloud.Lab(), edge.Lab(),
+		withStages(multimaster.Lab(), storestages.Project()), withStages(queue.Lab(), queuestages.Project()),
+		withStages(settlement.Lab(), ledgerstages.Project()), rollout.Lab(), controlplane.Lab(), multicloud.Lab(), edge.Lab(),
 		cdn.Lab(), training.Lab(), identity.Lab(), analytics.Lab(), recommender.Lab(), lakehouse.Lab(), graph.Lab(),
 	}
+}
+
+// withStages adds the stages of a course project to its design.
+func withStages(lab labs.Lab, p project.Project) labs.Lab {
+	lab.Stages = p.Labs()
+	return lab
 }

@@ -1,0 +1,77 @@
+package project
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
+)
+
+// available returns A1, which requires service wherever the groups that a request needs have a majority.
+func (s Stage) available() labs.Guarantee {
+	return labs.Guarantee{
+		ID: "A1", Name: "available",
+		Statement: fmt.Sprintf("From %s after a crash or partition starts, %s of %s are served by nodes that reach a majority of the groups involved.",
+			judging.Limit(failover), judging.Percent(servedPerMille), s.Covered),
+		Checker: checker.Availability{
+			Class:  s.Covered + " at nodes that reach a majority",
+			When:   func(f checker.Faults) bool { return len(f.Active) > 0 && !slices.ContainsFunc(f.All(), isUnsteady) },
+			Of:     func(op *history.Op, f checker.Faults) bool { return s.Cluster.Reaches(f, op.Node, s.Available(op)) },
+			Served: s.served, Writes: s.Writes,
+			PerMille: servedPerMille, Settle: failover, Grace: failover, AtLeast: 20, Least: 2 * time.Second,
+		},
+	}
+}
+
+// isUnsteady reports whether a fault does anything other than keep nodes down or links cut for its whole duration.
+func isUnsteady(w history.Window) bool {
+	return !slices.Contains([]string{"partition", "kill", "pause", "power-loss"}, w.Kind) || w.Form == "flapping"
+}
+
+// Reaches reports whether a node is up and connected to a majority of each of the groups. It returns false for no groups.
+//
+// The node's side of the network must be clean: its nodes all reach each other in both directions, and exchange nothing
+// with the other nodes. Correct consensus algorithms differ in what they can serve under partial or one-way partitions.
+func (c Cluster) Reaches(f checker.Faults, node string, groups []string) bool {
+	down, cut := map[string]bool{}, map[history.Link]bool{}
+	for _, w := range f.All() {
+		for _, id := range w.Down {
+			down[id] = true
+		}
+		for _, link := range w.Cuts {
+			cut[link] = true
+		}
+	}
+	if down[node] || len(groups) == 0 {
+		return false
+	}
+	var up []string
+	for _, g := range c {
+		for _, id := range g.Members {
+			if !down[string(id)] {
+				up = append(up, string(id))
+			}
+		}
+	}
+	onSide := func(id string) bool { return !down[id] && !cut[history.Link{From: node, To: id}] }
+	for _, a := range up {
+		for _, b := range up {
+			if (onSide(a) || onSide(b)) && cut[history.Link{From: a, To: b}] == (onSide(a) && onSide(b)) {
+				return false
+			}
+		}
+	}
+	for _, name := range groups {
+		members := c.Named(name).Members
+		missing := slices.DeleteFunc(slices.Clone(members), func(id nodes.ID) bool { return onSide(string(id)) })
+		if 2*len(missing) >= len(members) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,108 @@
+package project
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes/wire"
+)
+
+// Bounds of A1 and R1. They leave room for several elections with the timeouts of the Raft paper.
+const (
+	failover       = 4 * time.Second
+	servedPerMille = 900
+)
+
+// guarantees returns the stage's own guarantees, followed by the shared ones.
+func (s Stage) guarantees() []labs.Guarantee {
+	all := slices.Clone(s.Guarantees)
+	if s.Available != nil {
+		all = append(all, s.available())
+	}
+	all = append(all, s.wellFormed(), s.recovers())
+	for i := range all {
+		if all[i].Under == nil {
+			all[i].Under = Tolerated
+		}
+	}
+	return all
+}
+
+// violation returns why a reply other than an error breaks the protocol, or "".
+func (s Stage) violation(in, out any) string {
+	for _, e := range s.Protocol {
+		if reflect.TypeOf(e.Request) != reflect.TypeOf(in) {
+			continue
+		}
+		if !slices.ContainsFunc(e.Replies, func(r any) bool { return reflect.TypeOf(r) == reflect.TypeOf(out) }) {
+			return fmt.Sprintf("the reply must have the type %s", typeName(e.Replies[0]))
+		}
+	}
+	if s.Malformed == nil {
+		return ""
+	}
+	return s.Malformed(in, out)
+}
+
+func typeName(body any) string {
+	name, _ := wire.Must(body).Name(body)
+	return name
+}
+
+// Text returns a message body as JSON, shortened for use in a sentence.
+func Text(body any) string {
+	text, err := wire.Must(body).Encode(body)
+	if err != nil {
+		return fmt.Sprintf("%+v", body)
+	}
+	return wire.Short(text)
+}
+
+func (s Stage) wellFormed() labs.Guarantee {
+	return labs.Guarantee{
+		ID: "M1", Name: "follows-protocol",
+		Statement: "Every reply is an error, or has the type and fields that its request requires.",
+		Checker: checker.Func(func(h *history.History) history.Result {
+			replies := 0
+			for i := range h.Ops {
+				op := &h.Ops[i]
+				if _, isError := op.Out.(wire.Error); isError || op.Out == nil {
+					continue
+				}
+				if why := s.violation(op.In, op.Out); why != "" {
+					return history.Refuted([]int{op.Index}, "%s answered %s with %s: %s", op.Node, Text(op.In), Text(op.Out), why)
+				}
+				replies++
+			}
+			if replies == 0 {
+				return history.Doubted("every reply was an error")
+			}
+			return history.Passed("%s matched the protocol", judging.Count(replies, "reply"))
+		}),
+	}
+}
+
+// served reports whether an operation succeeded, or was rejected as the protocol requires.
+func (s Stage) served(op *history.Op) bool {
+	return op.Outcome == history.OK || op.Outcome == history.Failed && s.Rejected != nil && s.Rejected(op.In, op.Out)
+}
+
+func (s Stage) recovers() labs.Guarantee {
+	return labs.Guarantee{
+		ID: "R1", Name: "recovers",
+		Statement: fmt.Sprintf("Within %s of the last heal, every node serves requests again. From then on, %s of requests are served.",
+			judging.Limit(failover), judging.Percent(servedPerMille)),
+		Checker: checker.Recovery{
+			Class:  "requests",
+			Of:     func(op *history.Op) bool { return op.Phase != history.Final },
+			Pairs:  func(op *history.Op) []string { return []string{"node " + op.Node} },
+			Served: s.served, Writes: s.Writes, Within: failover, PerMille: servedPerMille, AtLeast: 20,
+		},
+	}
+}

@@ -1,0 +1,126 @@
+// Package project builds the labs of a course project. A project divides a design into stages that students implement as
+// external nodes. This package has what all stages share: the cluster layout, the consensus service, and the guarantees
+// about replies, availability and recovery.
+package project
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/project/consensus"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+	"faultlab/nodes/wire"
+)
+
+// A Project is the sequence of stages that leads to a design.
+type Project struct {
+	Design string // the name of the design's lab
+	Stages []Stage
+}
+
+// A Stage describes one step of a project.
+type Stage struct {
+	About    string // one sentence, for lab list stages
+	Cluster  Cluster
+	Protocol []labs.Endpoint // without layout, which all stages have
+
+	Workload func(*rand.Rand) labs.Workload
+	// Malformed returns why a reply breaks the protocol although it has a declared type, or "". Such a reply violates M1
+	// and has an unknown outcome. Malformed may be nil.
+	Malformed func(in, out any) string
+	// Rejected reports whether a reply is a definite refusal that the protocol requires, such as an overdraft. Such an
+	// operation has the outcome Failed, and counts as served. Rejected is also called with errors, and may be nil.
+	Rejected func(in, out any) bool
+	// Writes names the kinds of write that an operation belongs to, and returns nil for a read.
+	Writes func(*history.Op) []string
+	// Deduplicated means that requests carry an id under which nodes apply them at most once. See labs.Lab.FailureIsFinal.
+	Deduplicated bool
+
+	// Guarantees are those of this stage, without M1 and R1. If Under is nil, a guarantee holds under all of Tolerated.
+	Guarantees []labs.Guarantee
+	// Available, if not nil, adds the guarantee A1. It returns the groups that an operation needs, or nil if A1 does not
+	// cover the operation.
+	Available func(*history.Op) []string
+	// Covered completes the statement of A1: "requests", or "transactions on one range".
+	Covered string
+
+	Faults  []string // what --nemesis all picks from
+	Clients int
+	Rate    int // requests per second, over all clients
+}
+
+// Tolerated lists the faults under which the guarantees of a stage hold.
+var Tolerated = []string{
+	"partition", "slow", "reorder", "pause", "kill", "restart-all", "power-loss", "loss", "lost-reply", "duplicate", "clog", "clock",
+	"client-crash",
+}
+
+const (
+	warmUp   = 2 * time.Second
+	recovery = 8 * time.Second // the length of the recovery phase
+)
+
+// Labs returns one lab for each stage.
+func (p Project) Labs() []labs.Lab {
+	var all []labs.Lab
+	for i, s := range p.Stages {
+		all = append(all, s.lab(fmt.Sprintf("%s-stage-%d", p.Design, i+1)))
+	}
+	return all
+}
+
+func (s Stage) lab(name string) labs.Lab {
+	layout := s.Cluster.layout()
+	protocol := append([]labs.Endpoint{layoutEndpoint(layout)}, s.Protocol...)
+	system := nodes.System{Name: name, Bodies: []any{wire.Error{}}, Greet: func(nodes.Topology, nodes.ID) any { return layout }}
+	for _, e := range protocol {
+		system.Bodies = slices.Concat(system.Bodies, []any{e.Request}, e.Replies)
+	}
+	if s.Cluster.Replicated() {
+		system.Bodies = append(system.Bodies, consensus.Bodies()...)
+		system.Services = map[string]func() nodes.Node{consensus.Name: func() nodes.Node { return consensus.New(layout.Groups) }}
+	}
+	return labs.Lab{
+		Name: name, About: s.About, System: system, Protocol: protocol,
+		Topology: func(n int) (nodes.Topology, error) {
+			t := s.Cluster.topology()
+			if n != 0 && n != len(t.Members) {
+				return t, fmt.Errorf("%d nodes: the size of this stage is fixed at %d", n, len(t.Members))
+			}
+			return t, nil
+		},
+		Ground: func(t nodes.Topology) nemesis.Ground {
+			g := nemesis.Ground{Topology: t}
+			for _, group := range s.Cluster {
+				g.Groups = append(g.Groups, group.Members)
+			}
+			return g
+		},
+		Workload:       func(_ nodes.Topology, r *rand.Rand) labs.Workload { return s.Workload(r) },
+		Outcome:        s.outcome,
+		Refusal:        func(in any, e wire.Error) history.Outcome { return s.outcome(in, e) },
+		FailureIsFinal: s.Deduplicated,
+		Guarantees:     func(nodes.Topology) []labs.Guarantee { return s.guarantees() },
+		Faults:         s.Faults,
+		Defaults:       labs.Defaults{Clients: s.Clients, Rate: s.Rate, WarmUp: warmUp, Calm: recovery},
+	}
+}
+
+// outcome returns what a reply says about its request.
+func (s Stage) outcome(in, out any) history.Outcome {
+	e, isError := out.(wire.Error)
+	switch {
+	case !isError && s.violation(in, out) != "":
+		return history.Unknown
+	case s.Rejected != nil && s.Rejected(in, out), isError && e.Code.Definite():
+		return history.Failed
+	case isError:
+		return history.Unknown
+	}
+	return history.OK
+}
