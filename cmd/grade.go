@@ -127,6 +127,11 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 	if m.lab, err = a.lab(m.assignment.Lab); err != nil {
 		return badly("%s: %w", path, err)
 	}
+	if n := m.assignment.Stage; n != 0 {
+		if m.lab, err = m.lab.Stage(n); err != nil {
+			return badly("%s: stage: %d: %w (lab list stages)", path, n, err)
+		}
+	}
 	if err := m.assignment.Fits(m.lab); err != nil {
 		return badly("%s: %w", path, err)
 	}

@@ -25,6 +25,9 @@ type Assignment struct {
 	Name   string `yaml:"name"`  // a word; secret seeds are drawn from it too
 	Title  string `yaml:"title"` // for people; the name if it is empty
 	Lab    string `yaml:"lab"`
+	// Stage selects a stage of the lab's course project; 0 selects the whole design. The caller passes the stage's lab
+	// (see [labs.Lab.Stage]) to [Assignment.Fits] and [Grader].
+	Stage int `yaml:"stage"`
 
 	Services   string        `yaml:"services"`   // NoServices: programs cannot ask those that the lab offers, as lin-kv
 	DiskModel  string        `yaml:"disk-model"` // "ext4" (also if empty) or "strict", as lab run has it
