@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -11,14 +13,17 @@ import (
 )
 
 func (a *app) courseCommand() *cobra.Command {
-	return &cobra.Command{
+	var o course.Options
+	c := &cobra.Command{
 		Use:   "course new DIR",
-		Short: "Write a course to start from: eight assignments with handouts, starters, solutions and autograders",
-		Long: `course new writes a course into a folder that is new or empty: eight assignments, from an
-echo to a replicated store and a hunt for bugs. Each has a handout, starters in Go and Python,
-a solution, and what lab grade needs; autograders for Gradescope, Classroom 50 and GitHub
-Actions are there too. It is yours to change.`,
-		Example: `  lab course new distributed-systems`,
+		Short: "Write a course: assignments and projects with handouts, starters, solutions and autograders",
+		Long: `course new writes a course into a new or empty folder. It has eight assignments, from an echo
+to a replicated store, and three projects of five stages each: the multi-master store, the queue
+and the settlement ledger. Each assignment and stage has a handout, starters in Go and Python,
+a solution, and the file for lab grade. Autograders for Gradescope, Classroom 50 and GitHub
+Actions are included. You may change all of it.`,
+		Example: `  lab course new distributed-systems
+  lab course new distributed-systems --consensus service`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			switch {
 			case len(args) > 0 && args[0] != "new":
@@ -29,7 +34,10 @@ Actions are there too. It is yours to change.`,
 				return badly("lab course new takes one folder, and %q is one argument too many", args[2])
 			}
 			dir := args[1]
-			if err := course.New(dir); errors.Is(err, course.ErrNotEmpty) {
+			if o.Consensus = strings.ToLower(strings.TrimSpace(o.Consensus)); !slices.Contains(consensusModes, o.Consensus) {
+				return badly("--consensus: %s", unknown("value", o.Consensus, consensusModes))
+			}
+			if err := o.New(dir); errors.Is(err, course.ErrNotEmpty) {
 				return badly("%s: %w", dir, err)
 			} else if err != nil {
 				return badly("cannot write a course to %s: %w", dir, cause(err))
@@ -42,4 +50,10 @@ Actions are there too. It is yours to change.`,
 			return err
 		},
 	}
+	c.Flags().StringVar(&o.Consensus, "consensus", course.ConsensusLibrary,
+		"`how` students get consensus in the projects: library (Raft in the starter), service (a log that lab runs) or none")
+	c.RegisterFlagCompletionFunc("consensus", cobra.FixedCompletions(consensusModes, cobra.ShellCompDirectiveNoFileComp))
+	return c
 }
+
+var consensusModes = []string{course.ConsensusLibrary, course.ConsensusService, course.ConsensusNone}

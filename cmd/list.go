@@ -69,6 +69,7 @@ var lists = []struct {
 		p.entries(rows)
 	}},
 	{"labs", (*app).listLabs},
+	{"stages", (*app).listStages},
 	{"workloads", func(_ *app, p *printer) {
 		var rows []entry
 		for name, about := range compose.Workloads() {

@@ -34,6 +34,7 @@ func (a *app) overview(p *printer) {
 		{command + "LAB", "the guarantees, messages and known bugs of one lab"},
 		{command + "designs", "the question that each design answers"},
 		{command + "labs", "the guarantees and messages of all labs"},
+		{command + "stages", "the stages of the course projects, for --stage"},
 		{command + "workloads", "the workloads for a compose file, and their functions"},
 		{command + "faults", "the faults for --nemesis, with forms and options"},
 		{command + "checkers", "the checkers, and the models for checking a history"},

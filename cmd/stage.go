@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -33,4 +34,22 @@ func (a *app) stageNamed(name string) (design labs.Lab, n int) {
 		}
 	}
 	return labs.Lab{}, 0
+}
+
+// listStages prints the stages of each course project.
+func (a *app) listStages(p *printer) {
+	for _, l := range a.labs {
+		if len(l.Stages) == 0 {
+			continue
+		}
+		if p.lines > 0 {
+			p.line("")
+		}
+		p.line(fmt.Sprintf("%s run %s --stage N --bin PROGRAM", a.program(), l.Name))
+		var rows []entry
+		for i, s := range l.Stages {
+			rows = append(rows, entry{fmt.Sprint("  ", i+1), s.About})
+		}
+		p.entries(rows)
+	}
 }

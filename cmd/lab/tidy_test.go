@@ -34,7 +34,7 @@ var arrows = []struct {
 	{"cmd", []string{"labs", "labs/report", "labs/serve", "labs/grade", "labs/course", "labs/campaign", "labs/compose", "labs/examples", "checker", "checker/*", "nemesis", "nodes", "nodes/wire", "nodes/host", "nodes/guest", "nodes/powerfs", "nodes/server", "nodes/cluster/*", "nodes/cluster/docker/holder"}},
 	{"labs/report", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},
 	{"labs/serve", []string{"labs", "labs/report", "labs/campaign", "checker/history", "nemesis", "nodes"}},
-	{"labs/course", []string{"labs", "nodes/wire"}},
+	{"labs/course", []string{"labs", "labs/grade", "nodes/wire"}},
 	{"labs/examples", nil},
 	{"labs/examples/*", nil},
 	{"labs/compose", []string{"labs", "labs/examples", "labs/maelstrom", "checker", "checker/*", "nemesis", "nodes", "nodes/wire", "nodes/cluster/docker", "nodes/cluster/gosim", "nodes/cluster/live"}},

@@ -1,16 +1,15 @@
-// Package course is a course to start from: eight assignments with handouts, starters, solutions and autograders, which
-// lab course new writes into a folder. What it writes is in _files; the tests hold it to what lab grade says of it.
+// Package course generates the course that lab course new writes: eight assignments and three projects, with handouts,
+// starters, solutions and autograders. The sources are in _files.
 package course
 
 import (
 	"bytes"
+	"cmp"
 	"embed"
-	"errors"
 	"fmt"
 	"io/fs"
-	"os"
+	"maps"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"text/template"
@@ -25,6 +24,7 @@ const goMod = "module node\n\ngo 1.24\n"
 // A language is one that there are starters for. Handouts are written for each, since they say what to type.
 type language struct {
 	folder  string
+	ext     string // of source files
 	starter string
 	helpers map[string][]byte // files beside each starter
 
@@ -35,8 +35,8 @@ type language struct {
 
 func languages() []language {
 	return []language{
-		{folder: "go", starter: "main.go", helpers: goHelpers(), Go: true, Node: "node.wasm", Build: "GOOS=wasip1 GOARCH=wasm go build -o node.wasm ."},
-		{folder: "python", starter: "main.py", helpers: map[string][]byte{"node.py": text("node.py")}, Node: "./main.py"},
+		{folder: "go", ext: ".go", starter: "main.go", helpers: goHelpers(), Go: true, Node: "node.wasm", Build: "GOOS=wasip1 GOARCH=wasm go build -o node.wasm ."},
+		{folder: "python", ext: ".py", starter: "main.py", helpers: map[string][]byte{"node.py": text("node.py")}, Node: "./main.py"},
 	}
 }
 
@@ -44,9 +44,42 @@ func goHelpers() map[string][]byte {
 	return map[string][]byte{"node.go": text("node.go"), "go.mod": []byte(goMod)}
 }
 
-// Files returns the course: the text of each file by its path, with slashes.
+// Options select a variant of the course.
+type Options struct {
+	Consensus string // how students get consensus in the projects; "" means ConsensusLibrary
+}
+
+// Values of Options.Consensus.
+const (
+	ConsensusLibrary = "library" // the starters include Raft
+	ConsensusService = "service" // the starters include a client of lab's consensus service
+	ConsensusNone    = "none"    // students implement consensus
+)
+
+// Files returns the course with the default options. See [Options.Files].
 func Files() map[string][]byte {
-	all := map[string][]byte{"README.md": text("README.md")}
+	all, err := Options{}.Files()
+	if err != nil {
+		panic(err)
+	}
+	return all
+}
+
+// Files returns the content of each file of the course, by its path with slashes. It fails only for invalid options.
+func (o Options) Files() (map[string][]byte, error) {
+	o.Consensus = cmp.Or(o.Consensus, ConsensusLibrary)
+	if !slices.Contains([]string{ConsensusLibrary, ConsensusService, ConsensusNone}, o.Consensus) {
+		return nil, fmt.Errorf("consensus %q: want %s, %s or %s", o.Consensus, ConsensusLibrary, ConsensusService, ConsensusNone)
+	}
+	all := assignmentFiles()
+	maps.Copy(all, o.projectFiles())
+	all["README.md"] = render("README.md", o)
+	return all, nil
+}
+
+// assignmentFiles returns the eight assignments, their solutions and the autograders.
+func assignmentFiles() map[string][]byte {
+	all := map[string][]byte{}
 	beside := func(name string, helpers map[string][]byte) {
 		for helper, text := range helpers {
 			all[path.Join(path.Dir(name), helper)] = text
@@ -65,10 +98,10 @@ func Files() map[string][]byte {
 			case l.starter:
 				all[name] = text(from)
 				beside(name, l.helpers)
-				beside(name, map[string][]byte{"guide.md": l.render("guide.md")})
+				beside(name, map[string][]byte{"guide.md": render("guide.md", l)})
 			case "main.go", "main.py": // another language's
 			case "README.md":
-				all[name] = l.render(from)
+				all[name] = render(from, l)
 			case "assignment.yaml":
 				all[name] = text(from)
 				if programmed(from) {
@@ -111,74 +144,11 @@ func below(dir string) (names []string) {
 	return names
 }
 
-// render is an embedded page with what differs between languages filled in.
-func (l language) render(name string) []byte {
+// render executes an embedded template.
+func render(name string, data any) []byte {
 	var b bytes.Buffer
-	if err := template.Must(template.New(name).Parse(string(text(name)))).Execute(&b, l); err != nil {
+	if err := template.Must(template.New(name).Parse(string(text(name)))).Execute(&b, data); err != nil {
 		panic(err)
 	}
 	return b.Bytes()
-}
-
-// unfinished begins the name of the folder in which a course is written before it is in its place.
-const unfinished = ".unfinished-"
-
-// ErrNotEmpty says that there is something in the folder that the course was to be written to.
-var ErrNotEmpty = errors.New("it is not empty, and nothing in it is to be overwritten")
-
-// New writes the course into a folder that is new or empty. It writes all of it or nothing: if the process is killed
-// meanwhile, what it leaves is in the way of nobody who tries again.
-func New(dir string) (err error) {
-	there, err := os.ReadDir(dir)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		if err := os.MkdirAll(dir, 0o777); err != nil {
-			return err
-		}
-		defer func() {
-			if err != nil {
-				os.Remove(dir)
-			}
-		}()
-	case err != nil:
-		return err
-	}
-	for _, d := range there {
-		if !strings.HasPrefix(d.Name(), unfinished) {
-			return ErrNotEmpty
-		}
-	}
-	for _, d := range there {
-		if err := os.RemoveAll(filepath.Join(dir, d.Name())); err != nil {
-			return err
-		}
-	}
-	tmp, err := os.MkdirTemp(dir, unfinished)
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(tmp)
-	for name, text := range Files() {
-		to := filepath.Join(tmp, filepath.FromSlash(name))
-		mode := fs.FileMode(0o666)
-		if bytes.HasPrefix(text, []byte("#!")) {
-			mode = 0o777
-		}
-		if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o777), os.WriteFile(to, text, mode)); err != nil {
-			return err
-		}
-	}
-	parts, err := os.ReadDir(tmp)
-	if err != nil {
-		return err
-	}
-	for i, d := range parts {
-		if err := os.Rename(filepath.Join(tmp, d.Name()), filepath.Join(dir, d.Name())); err != nil {
-			for _, moved := range parts[:i] {
-				os.RemoveAll(filepath.Join(dir, moved.Name()))
-			}
-			return fmt.Errorf("cannot put it in place: %w", err)
-		}
-	}
-	return nil
 }

@@ -1,0 +1,98 @@
+package course
+
+import (
+	"fmt"
+	"strings"
+
+	"faultlab/labs/grade"
+	"faultlab/labs/internal/project"
+	"faultlab/nodes/wire"
+)
+
+// A page is the data of a stage's templates.
+type page struct {
+	language
+	Consensus  string
+	Replicated bool // the stage has a consensus file
+
+	stage      stage
+	assignment *grade.Assignment // nil while assignment.yaml itself is rendered
+}
+
+// Title returns the title of the assignment.
+func (p page) Title() string { return p.assignment.Title }
+
+// Points returns a table of the points of each task, and a table of the guarantees that earn them.
+func (p page) Points() string {
+	var b strings.Builder
+	b.WriteString("| task | faults | points |\n|---|---|---|\n")
+	graded := map[string]bool{}
+	for _, t := range p.assignment.Tasks {
+		var points []string
+		for _, x := range t.Points {
+			points = append(points, fmt.Sprintf("%s: %d", x.Name, x.Most))
+			graded[x.Name] = true
+		}
+		condition := ""
+		if t.Needs != "" {
+			condition, graded[t.Needs] = "; none if "+t.Needs+" is violated", true
+		}
+		faults := strings.Join(t.Nemesis, ",")
+		if t.Plan != "" {
+			faults = t.Plan
+		}
+		fmt.Fprintf(&b, "| %s | `%s` | %s%s |\n", t.Name, faults, strings.Join(points, ", "), condition)
+	}
+	b.WriteString("\n| guarantee | statement |\n|---|---|\n")
+	topology, _ := p.stage.lab.Topology(0) // the default size is always valid
+	for _, g := range p.stage.lab.Guarantees(topology) {
+		note := ""
+		if !graded[g.ID] {
+			note = " (no points of its own)"
+		}
+		fmt.Fprintf(&b, "| %s %s%s | %s |\n", g.ID, g.Name, note, g.Statement)
+	}
+	return strings.TrimSpace(b.String())
+}
+
+// Commands returns a code block that builds the node, runs each task with one seed, and grades the folder.
+func (p page) Commands() string {
+	var lines []string
+	if p.Build != "" {
+		lines = append(lines, p.Build)
+	}
+	for _, t := range p.assignment.Tasks {
+		line := fmt.Sprintf("lab run %s --stage %d --bin %s", p.stage.design, p.stage.number, p.Node)
+		flag := func(name string, value any, set bool) {
+			if set {
+				line += fmt.Sprintf(" --%s %v", name, value)
+			}
+		}
+		flag("nemesis", strings.Join(t.Nemesis, ","), t.Plan == "")
+		flag("plan", t.Plan, t.Plan != "")
+		flag("time", t.Time, true)
+		flag("calm", t.Calm, t.Calm > 0)
+		flag("rate", t.Rate, t.Rate > 0)
+		flag("clients", t.Clients, t.Clients > 0)
+		flag("disk-model", p.assignment.DiskModel, p.Go && p.assignment.DiskModel != "")
+		lines = append(lines, line)
+	}
+	lines = append(lines, "lab grade assignment.yaml --public --trust")
+	return "    " + strings.Join(lines, "\n    ")
+}
+
+// A handler describes one request type for a starter.
+type handler struct {
+	Type           string
+	Request, Reply string // examples, as JSON
+}
+
+// Handlers returns the requests that a student must handle.
+func (p page) Handlers() []handler {
+	var all []handler
+	for _, e := range p.stage.Protocol {
+		name, _ := wire.Must(e.Request).Name(e.Request)
+		all = append(all, handler{name, project.Text(e.Request), project.Text(e.Replies[0])})
+	}
+	return all
+}

@@ -1,0 +1,210 @@
+package course_test
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"faultlab/labs"
+	"faultlab/labs/course"
+	"faultlab/labs/designs"
+	"faultlab/labs/grade"
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/process"
+	"faultlab/nodes/guest"
+)
+
+// A projectStage is a stage in a course that was written to disk.
+type projectStage struct {
+	root, design, name string
+}
+
+func (s projectStage) number() string { return s.name[:1] }
+
+func (s projectStage) folder(language string) string {
+	return filepath.Join(s.root, language, s.design, s.name)
+}
+
+func (s projectStage) solution(language string) string {
+	return filepath.Join(s.root, "solutions", s.design, language, s.name)
+}
+
+func (s projectStage) wrongSolutions() []string {
+	dirs, _ := filepath.Glob(filepath.Join(s.root, "solutions", s.design, "wrong", s.number()+"-*"))
+	return dirs
+}
+
+// projectStages writes a course and returns the stages of its projects.
+func projectStages(t *testing.T, consensus string) []projectStage {
+	t.Helper()
+	root := filepath.Join(t.TempDir(), "course")
+	if err := (course.Options{Consensus: consensus}).New(root); err != nil {
+		t.Fatal(err)
+	}
+	found, _ := filepath.Glob(filepath.Join(root, "go", "*", "*", "assignment.yaml"))
+	var all []projectStage
+	for _, file := range found {
+		dir := filepath.Dir(file)
+		all = append(all, projectStage{root, filepath.Base(filepath.Dir(dir)), filepath.Base(dir)})
+	}
+	return all
+}
+
+// grader returns the grader of a stage. Its feedback names the seed of a failure.
+func (s projectStage) grader(t *testing.T, language string) *grade.Grader {
+	t.Helper()
+	a, err := grade.Read(filepath.Join(s.folder(language), "assignment.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	design, err := labs.Find(designs.Labs(), a.Lab, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n, _ := strconv.Atoi(s.number())
+	lab, err := design.Stage(n)
+	if err == nil {
+		err = a.Fits(lab)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &grade.Grader{Assignment: a, Lab: lab, Typed: func(o labs.Options, _ int) string { return fmt.Sprint("seed ", o.Seed) }}
+}
+
+// withMoreSeeds adds LAB_SEEDS public seeds.
+func withMoreSeeds(g *grade.Grader) *grade.Grader {
+	n, _ := strconv.Atoi(os.Getenv("LAB_SEEDS"))
+	var more []uint64
+	for i := range uint64(n) {
+		more = append(more, 1000+i)
+	}
+	g.Seeds.Public = slices.Concat(g.Seeds.Public, more)
+	for _, task := range g.Tasks {
+		if task.Seeds != nil && task.Seeds != &g.Seeds {
+			task.Seeds.Public = slices.Concat(task.Seeds.Public, more)
+		}
+	}
+	return g
+}
+
+// goProgram compiles a folder to WebAssembly.
+func goProgram(t *testing.T, dir string) grade.Program {
+	t.Helper()
+	wasm := filepath.Join(t.TempDir(), "node.wasm")
+	build := exec.Command("go", "build", "-o", wasm, ".")
+	build.Dir, build.Env = dir, append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return grade.Program{Command: []string{wasm}, On: "sim", Start: func(ctx context.Context, o labs.Options) func(nodes.Spec) (labs.Cluster, error) {
+		steps, replies := grade.Steps(o)
+		return func(s nodes.Spec) (labs.Cluster, error) {
+			return guest.StartWithin(s, guest.Allowance{Context: ctx, Steps: steps, Replies: replies})
+		}
+	}}
+}
+
+func pythonProgram(t *testing.T, dir string) grade.Program {
+	t.Helper()
+	python, err := exec.LookPath("python3")
+	if err != nil {
+		t.Skip("the Python solution was NOT tried: ", err)
+	}
+	start := func(s nodes.Spec) (labs.Cluster, error) { return process.Start(s) }
+	return grade.Program{
+		Command: []string{python, "-B", filepath.Join(dir, "main.py")}, On: "process", Real: true,
+		Start: func(context.Context, labs.Options) func(nodes.Spec) (labs.Cluster, error) { return start },
+	}
+}
+
+// losses grades a program. It returns the points, and the reason for each "TASK: GUARANTEE" that earned less than all.
+func losses(t *testing.T, g *grade.Grader, p grade.Program) (float64, map[string]string) {
+	t.Helper()
+	got, err := g.Grade(t.Context(), p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	lost := map[string]string{}
+	for _, task := range got.Tasks {
+		for _, e := range task.Earned {
+			if e.Points < float64(e.Most) {
+				lost[task.Name+": "+e.ID] = strings.TrimSpace(fmt.Sprintf("%s %s (%s)", task.Note, e.Why, e.Repeat))
+			}
+		}
+	}
+	return got.Points, lost
+}
+
+func wantFullPoints(t *testing.T, g *grade.Grader, p grade.Program) {
+	t.Helper()
+	points, lost := losses(t, withMoreSeeds(g), p)
+	if points != 100 {
+		t.Errorf("the solution earns %v of 100 points", points)
+	}
+	for _, name := range slices.Sorted(maps.Keys(lost)) {
+		t.Errorf("%s: %s", name, lost[name])
+	}
+}
+
+// wantListedLosses checks that a wrong solution earns and loses exactly what its README says.
+func wantListedLosses(t *testing.T, g *grade.Grader, dir string) {
+	t.Helper()
+	readme, err := os.ReadFile(filepath.Join(dir, "README.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, list, _ := strings.Cut(strings.TrimSpace(string(readme)), "loses:\n\n- ")
+	want := slices.Sorted(slices.Values(strings.Split(list, "\n- ")))
+	points, lost := losses(t, g, goProgram(t, dir))
+	got := slices.Sorted(maps.Keys(lost))
+	for _, name := range got {
+		t.Logf("%s: %s", name, lost[name])
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("it loses %q, want %q", got, want)
+	} else if !strings.Contains(string(readme), fmt.Sprintf("earns %v points", points)) {
+		t.Errorf("it earns %v points, and its README says:\n%s", points, readme)
+	}
+}
+
+// TestProjects grades the starters, reference solutions and wrong solutions of all projects. It takes minutes.
+func TestProjects(t *testing.T) {
+	if os.Getenv("LAB_PROJECTS") == "" {
+		t.Skip("make test-projects runs this test")
+	}
+	withService := projectStages(t, course.ConsensusService)
+	for i, s := range projectStages(t, course.ConsensusLibrary) {
+		run := func(kind string, f func(t *testing.T)) {
+			t.Run(path.Join(s.design, s.number(), kind), func(t *testing.T) {
+				t.Parallel()
+				f(t)
+			})
+		}
+		run("solution", func(t *testing.T) { wantFullPoints(t, s.grader(t, "go"), goProgram(t, s.solution("go"))) })
+		if s := withService[i]; len(s.grader(t, "go").Lab.System.Services) > 0 {
+			run("service", func(t *testing.T) { wantFullPoints(t, s.grader(t, "go"), goProgram(t, s.solution("go"))) })
+		}
+		run("starter", func(t *testing.T) {
+			g := s.grader(t, "go")
+			g.Show.Public = grade.ShowPoints
+			if points, _ := losses(t, g, goProgram(t, s.folder("go"))); points != 0 {
+				t.Errorf("the starter earns %v points", points)
+			}
+		})
+		for _, dir := range s.wrongSolutions() {
+			run("wrong/"+filepath.Base(dir)[2:], func(t *testing.T) { wantListedLosses(t, s.grader(t, "go"), dir) })
+		}
+		if _, err := os.Stat(s.solution("python")); err == nil {
+			run("python", func(t *testing.T) { wantFullPoints(t, s.grader(t, "python"), pythonProgram(t, s.solution("python"))) })
+		}
+	}
+}
