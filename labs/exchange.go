@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"faultlab/labs/internal/protocol"
 	"faultlab/nodes"
 )
 
@@ -29,6 +30,17 @@ func Exchanged(s nodes.System, about string, ask, answer any) Exchange {
 		return string(b)
 	}
 	return Exchange{about, text(ask), text(answer)}
+}
+
+// Exchanges derives [Lab.Messages] from [Lab.Protocol]. Each exchange has the first sentence of an endpoint's description,
+// its request, and its usual reply.
+func Exchanges(endpoints []Endpoint) []Exchange {
+	var all []Exchange
+	for _, e := range endpoints {
+		about, _, _ := strings.Cut(strings.Join(strings.Fields(e.About), " "), ". ")
+		all = append(all, Exchange{strings.TrimSuffix(about, "."), protocol.Encode(e.Request), protocol.Encode(e.Replies[0])})
+	}
+	return all
 }
 
 // Markdown is the exchange as a guide shows it.

@@ -22,12 +22,18 @@ type Lab struct {
 	Guide string // the lab's README: the design and its promises, in Markdown
 
 	System   nodes.System
-	Messages []Exchange                              // what a program of others must answer
+	Messages []Exchange                              // examples of requests and replies; see [Exchanges]
 	Topology func(nodes int) (nodes.Topology, error) // the default for 0; an error for a number it cannot be built with
 	Ground   func(nodes.Topology) nemesis.Ground     // groups and roles, for the nemesis
 
-	// Protocol declares every request that clients send to external nodes, with its replies and errors.
+	// Protocol declares every request that clients send to external nodes, with its replies and errors. A reply that
+	// violates it breaks the node, and does not enter the history.
 	Protocol []Endpoint
+	// ZeroIsOptional lets a reply omit a required field whose value is zero, unless the field has the tag required:"true".
+	ZeroIsOptional bool
+	// JudgesReplies means that a guarantee of the lab judges the types and fields of replies. A violation of Protocol then
+	// breaks a node only if the reply cannot be decoded.
+	JudgesReplies bool
 	// Stages are the steps of the design's course project, from one node to the whole design. Each stage is a lab for
 	// external nodes. See [Lab.Stage].
 	Stages []Lab

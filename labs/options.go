@@ -61,6 +61,9 @@ type SetOptions struct {
 
 // spec returns the specification from which a runtime starts the cluster of a run. The observer may be nil.
 func (o Options) spec(lab Lab, t nodes.Topology, observer nodes.Observer) nodes.Spec {
+	if o.foreign() && len(lab.Protocol) > 0 {
+		lab.System.CheckReply = lab.replyCheck()
+	}
 	return nodes.Spec{
 		System: lab.System, Bug: o.Bug, Topology: t, Seed: o.Seed, Observer: observer, Recode: o.Recode,
 		Program: o.Program, Settings: o.Settings.Map(), DiskModel: o.DiskModel, Clocks: lab.skewsClocks(t, o),

@@ -1,16 +1,28 @@
 package labs
 
-import "faultlab/nodes/wire"
+import (
+	"fmt"
+	"reflect"
+	"slices"
 
-// An Endpoint declares one request type of a lab's client protocol.
+	"faultlab/labs/internal/protocol"
+	"faultlab/nodes/wire"
+)
+
+// An Endpoint declares one request type of a lab's client protocol. Further endpoints with the same request type add
+// examples, replies and errors to the first one.
 //
 // The fields of a message come from its Go type. A field's doc tag describes the field, and its enum tag lists the allowed
-// values of a string, separated by commas. A field is required unless its json tag has omitempty or omitzero.
+// values of a string, separated by commas. A field is required unless its json tag has omitempty or omitzero. A required
+// slice, map or pointer may be null, because Go encodes nil that way.
 type Endpoint struct {
 	About   string       // what the request does, in full sentences
 	Request any          // an example
 	Replies []any        // an example of each reply type other than error, the usual one first
 	Errors  []ErrorReply // the error codes that have a meaning of their own for this request
+
+	// Check, if not nil, returns the rule that a well-typed reply violates, such as one result per step, or nil.
+	Check func(request, reply any) error
 }
 
 // An ErrorReply says when a node replies with an error code.
@@ -19,8 +31,42 @@ type ErrorReply struct {
 	When string // one sentence
 }
 
-// ProtocolReference returns the reference of the lab's Protocol in Markdown. Its top headings have level 2.
-func (lab Lab) ProtocolReference() string { return "" }
+// ProtocolReference returns the reference of the lab's Protocol in Markdown. Its top headings have level 2. The reference
+// includes the request init, which all labs share.
+func (lab Lab) ProtocolReference() string { return lab.protocol().Reference() }
 
-// ProtocolSchema returns the JSON Schema of the message bodies in the lab's Protocol.
-func (lab Lab) ProtocolSchema() []byte { return nil }
+// ProtocolSchema returns the JSON Schema (draft 2020-12) of the message bodies in the lab's Protocol.
+func (lab Lab) ProtocolSchema() []byte { return lab.protocol().Schema() }
+
+func (lab Lab) protocol() *protocol.Protocol {
+	p := protocol.New(lab.Name, lab.ZeroIsOptional)
+	for _, e := range lab.Protocol {
+		p.Add(e.About, e.Request, e.Replies)
+		for _, reply := range e.Errors {
+			p.AddError(e.Request, reply.Code, reply.When)
+		}
+	}
+	return p
+}
+
+// replyCheck returns the nodes.System.CheckReply that enforces the lab's Protocol.
+func (lab Lab) replyCheck() func(request, reply any, text []byte) error {
+	p := lab.protocol()
+	return func(request, reply any, text []byte) error {
+		if lab.JudgesReplies && reply != nil {
+			return nil
+		}
+		err := p.Check(request, text)
+		i := slices.IndexFunc(lab.Protocol, func(e Endpoint) bool {
+			return e.Check != nil && reflect.TypeOf(e.Request) == reflect.TypeOf(request)
+		})
+		if err == nil && reply != nil && i >= 0 {
+			err = lab.Protocol[i].Check(request, reply)
+		}
+		if err == nil {
+			return nil
+		}
+		return fmt.Errorf("broke the protocol: %w; the request was %s, and the reply was %s",
+			err, wire.Short([]byte(protocol.Encode(request))), wire.Short(text))
+	}
+}

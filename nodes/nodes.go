@@ -142,6 +142,10 @@ type System struct {
 	// Greet is what each member that is a program of others is asked at every boot, before anything else; its reply is
 	// awaited and means nothing more. nil, or a nil body: nothing.
 	Greet func(t Topology, id ID) any
+	// CheckReply, if not nil, is called with an external node's first reply to a client's request. text is the body as the
+	// node wrote it, and reply is its decoded form, or nil if it cannot be decoded. An error breaks the node. The text of
+	// the error completes the sentence "the node ...". A run sets CheckReply from its lab's protocol.
+	CheckReply func(request, reply any, text []byte) error
 }
 
 // Of returns the system whose nodes are that program of others, or what they are by themselves if there is none.

@@ -242,6 +242,9 @@ func (x Trial) Guide(t *testing.T) {
 			t.Errorf("README.md has no row %s", row)
 		}
 	}
+	if len(x.Lab.Protocol) > 0 {
+		return // the messages are in a generated reference
+	}
 	for _, m := range x.Lab.Messages {
 		if text := m.Markdown(); !strings.Contains(x.Lab.Guide, text) {
 			t.Errorf("README.md does not have this:\n%s", text)

@@ -75,6 +75,8 @@ type Cluster struct {
 type call struct {
 	from, to nodes.ID
 	done     func(any, bool)
+
+	unchecked any // the request, until System.CheckReply has seen a reply to it
 }
 
 // Start makes a cluster of the topology's members and returns when all have booted, which is time zero. It first removes
@@ -266,7 +268,7 @@ func together[T any](all []T, f func(T) error) error {
 func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Duration, done func(reply any, ok bool)) {
 	c.numbers[from.ID]++
 	id := nodes.Request(from.ID, c.numbers[from.ID])
-	c.calls[id] = &call{from: from.ID, to: to, done: done}
+	c.calls[id] = &call{from: from.ID, to: to, done: done, unchecked: body}
 	c.Post(c.Now()+max(wait, 0), func() { c.answer(id, nil, false) })
 	m := c.index[to]
 	text, err := c.codec.Encode(body)

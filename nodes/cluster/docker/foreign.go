@@ -290,18 +290,25 @@ func (l *line) readForeign(in *bufio.Reader) {
 			text = append(long, text...)
 			long = nil
 		}
-		id, reply, err := l.hearForeign(text)
+		r, err := l.hearForeign(text)
+		if err != nil {
+			err = fmt.Errorf("broke the protocol: %w: %q", err, short(text))
+		}
 		switch {
-		case err != nil:
-			broke(fmt.Sprintf("broke the protocol: %v: %q", err, short(text)))
+		case r.request == "" && err != nil:
+			broke(err.Error())
 			return
-		case id == "":
+		case r.request == "":
 			continue
 		}
 		size := int64(len(text))
 		if waiting := backlog.Add(size); waiting > backlogMax || !c.Arrive(func() {
 			backlog.Add(-size)
-			c.replied(m, id, reply)
+			if err := cmp.Or(c.checkReply(r), err); err == nil {
+				c.replied(m, r.request, r.body)
+			} else if m.line == l {
+				m.broke(err.Error())
+			}
 		}) {
 			broke(fmt.Sprintf("flooded: more than %d MiB of replies wait to be handled", backlogMax>>20))
 			return
@@ -309,25 +316,44 @@ func (l *line) readForeign(in *bufio.Reader) {
 	}
 }
 
-// hearForeign reads one line. It answers that request, or nothing if id is "".
-func (l *line) hearForeign(text []byte) (id nodes.ID, reply any, err error) {
+// A foreignReply is a line that a node of an image wrote to a client.
+type foreignReply struct {
+	request nodes.ID // "" if the line answers no request
+	body    any      // nil if text cannot be decoded
+	text    []byte
+}
+
+// checkReply passes the first reply to a request that still waits to System.CheckReply.
+func (c *Cluster) checkReply(r foreignReply) error {
+	k, check := c.calls[r.request], c.spec.System.CheckReply
+	if check == nil || k == nil || k.unchecked == nil {
+		return nil
+	}
+	request := k.unchecked
+	k.unchecked = nil
+	return check(request, r.body, r.text)
+}
+
+// hearForeign reads one line.
+func (l *line) hearForeign(text []byte) (r foreignReply, err error) {
 	c := l.m.c
 	msg, err := wire.ReadMessage(text)
 	switch {
 	case err != nil:
-		return "", nil, fmt.Errorf(`%w; a message on a line of its own was expected, {"src":%q,"dest":CLIENT,"body":{"type":...,"in_reply_to":NUMBER,...}}`, err, l.m.id)
+		return r, fmt.Errorf(`%w; a message on a line of its own was expected, {"src":%q,"dest":CLIENT,"body":{"type":...,"in_reply_to":NUMBER,...}}`, err, l.m.id)
 	case msg.InReplyTo == 0 && c.index[msg.Dest] != nil: // a client may have the name of a node
-		return "", nil, fmt.Errorf("a message to %s went to the lab, and nodes reach each other at the addresses in init", msg.Dest)
+		return r, fmt.Errorf("a message to %s went to the lab, and nodes reach each other at the addresses in init", msg.Dest)
 	case msg.InReplyTo == 0 || msg.Dest == host.Lab:
-		return "", nil, nil
+		return r, nil
 	case msg.Type == "error":
-		reply, err = host.Protocol().Decode(msg.Body)
+		r.body, err = host.Protocol().Decode(msg.Body)
 	default:
-		if reply, err = c.codec.Decode(msg.Body); errors.Is(err, wire.ErrUnknown) {
+		if r.body, err = c.codec.Decode(msg.Body); errors.Is(err, wire.ErrUnknown) {
 			err = fmt.Errorf("%w; one of %s, or error, was expected", err, strings.Join(c.codec.Names(), ", "))
 		}
 	}
-	return nodes.Request(msg.Dest, msg.InReplyTo), reply, err
+	r.request, r.text = nodes.Request(msg.Dest, msg.InReplyTo), msg.Body
+	return r, err
 }
 
 // lostForeign is told that a connection ended. The lab has one to a node for as long as that lives.

@@ -320,7 +320,7 @@ func (k *child) hear(text []byte) (func(), error) {
 		}
 	}
 	reply, err := c.decode(msg)
-	a := answer{msg.Dest, msg.InReplyTo, reply, err, len(text), wire.Short(text)}
+	a := answer{msg.Dest, msg.InReplyTo, reply, err, len(text), wire.Short(text), msg.Body}
 	return func() { m.replied(k, a) }, nil
 }
 
@@ -362,6 +362,7 @@ type answer struct {
 	err   error // it is no reply that is known
 	size  int   // of its line
 	quote string
+	body  []byte
 }
 
 // replied is told what a node wrote to a client. What answers nothing that was ever asked is a mistake of the node; what
@@ -372,6 +373,15 @@ func (m *member) replied(k *child, a answer) {
 	call := c.calls[nodes.Request(a.to, a.n)]
 	if call != nil {
 		said.Asked = call.asked
+	}
+	if check := c.spec.System.CheckReply; check != nil && call != nil && call.unchecked != nil {
+		err := check(call.unchecked, a.reply, a.body)
+		if call.unchecked = nil; err != nil {
+			if m.child == k {
+				m.broke(err.Error())
+			}
+			return
+		}
 	}
 	asked, known := c.numbers[a.to]
 	if why := said.Odd(asked, known, c.serviceNames()); why != nil {

@@ -93,6 +93,8 @@ type call struct {
 	from  nodes.Member
 	asked string // the type of the request
 	done  func(any, bool)
+
+	unchecked any // the request, until System.CheckReply has seen a reply to it
 }
 
 // Start makes a cluster of the topology's members, each the program of the spec with a folder of its own to work in, and
@@ -216,7 +218,7 @@ func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 	n := c.numbers[name]
 	id := nodes.Request(name, n)
 	asked, _ := c.codec.Name(body)
-	c.calls[id] = &call{from, asked, done}
+	c.calls[id] = &call{from, asked, done, body}
 	c.Post(c.Now()+max(wait, 0), func() { c.answer(id, nil, false) })
 	text, err := c.codec.Encode(body)
 	if err != nil {

@@ -49,6 +49,8 @@ type world struct {
 	codec  *wire.Codec
 	lives  uint64
 	asked  map[nodes.ID]uint64 // by client: the number of its last request that came to a node
+
+	unanswered map[nodes.ID]any // the bodies of requests, for System.CheckReply
 }
 
 // System returns s with programs as its nodes. newNode is called for each process.
@@ -57,7 +59,7 @@ func System(s nodes.System, newNode func(*Talker) nodes.Node) (nodes.System, err
 	if err != nil {
 		return s, fmt.Errorf("system %s: %w", s.Name, err)
 	}
-	w := &world{system: s, codec: codec, asked: map[nodes.ID]uint64{}}
+	w := &world{system: s, codec: codec, asked: map[nodes.ID]uint64{}, unanswered: map[nodes.ID]any{}}
 	s.New = func(string) nodes.Node {
 		w.lives++
 		return newNode(&Talker{w: w, life: w.lives})
@@ -122,6 +124,9 @@ func (t *Talker) Receive(m nodes.Message) []byte {
 	if !given {
 		client, number, _ := m.From.Request()
 		t.w.asked[client] = max(t.w.asked[client], number)
+		if t.w.system.CheckReply != nil {
+			t.w.unanswered[m.From] = m.Body
+		}
 		body, err := t.w.codec.Encode(m.Body)
 		if err != nil {
 			panic(err) // the workload sent a request that its system does not declare
@@ -214,6 +219,13 @@ func (t *Talker) hear(text []byte) error {
 	if m.Type == "error" && errors.Is(err, wire.ErrUnknown) {
 		reply, err = host.Protocol().Decode(m.Body)
 	}
+	id := nodes.Request(m.Dest, m.InReplyTo)
+	if request, first := t.w.unanswered[id]; first {
+		delete(t.w.unanswered, id)
+		if err := t.w.system.CheckReply(request, reply, m.Body); err != nil {
+			return err
+		}
+	}
 	a := wire.Answer{To: m.Dest, Number: m.InReplyTo, Err: err}
 	asked, known := t.w.asked[m.Dest]
 	if odd := a.Odd(asked, known, slices.Sorted(maps.Keys(t.w.system.Services))); odd != nil {
@@ -224,7 +236,7 @@ func (t *Talker) hear(text []byte) error {
 			return err
 		}
 	}
-	t.env.Send(nodes.Request(m.Dest, m.InReplyTo), reply)
+	t.env.Send(id, reply)
 	return nil
 }
 
