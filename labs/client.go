@@ -237,6 +237,7 @@ func (c *client) finish(now time.Duration, reply any, outcome history.Outcome) {
 		c.names++
 		c.Identity = fmt.Sprintf("%s.%d", c.ID, c.names)
 	}
+	c.e.stagger.freed()
 }
 
 // sound calls the workload, which is made for replies of the lab's own system and may panic at others: that is a verdict on

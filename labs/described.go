@@ -42,6 +42,19 @@ func Find(labs []Lab, name string, description json.RawMessage) (Lab, error) {
 	return lab, nil
 }
 
+// Varied returns the variant of the lab with these settings, or the lab itself if variant is nil. See [Lab.WithVariant].
+func (lab Lab) Varied(variant json.RawMessage) (Lab, error) {
+	switch {
+	case variant == nil:
+		return lab, nil
+	case lab.WithVariant == nil:
+		return Lab{}, fmt.Errorf("lab %s has no variants", lab.Name)
+	}
+	varied, err := lab.WithVariant(variant)
+	varied.Variant = variant
+	return varied, err
+}
+
 // Aborted is the error of a run that could not start or finish, with the log lines up to then. Only a lab with a
 // Description returns it.
 type Aborted struct {

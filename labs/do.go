@@ -83,7 +83,7 @@ func (o Options) resolved(lab Lab) (Options, nodes.Topology, error) {
 func newEngine(lab Lab, o Options, topology nodes.Topology) *engine {
 	e := &engine{lab: lab, o: o, h: &history.History{}, logs: map[nodes.ID]nodeLog{}, wishes: map[string]*wish{}, doing: map[string]*wish{}}
 	e.run = &Run{Lab: lab.Name, Edition: lab.Edition, Options: o, Topology: topology, History: e.h, Reached: map[string]int{}, Logs: map[nodes.ID][]string{}}
-	e.run.Description, e.run.AsCall = lab.Description, lab.AsCall
+	e.run.Description, e.run.Variant, e.run.AsCall = lab.Description, lab.Variant, lab.AsCall
 	for _, m := range topology.Members {
 		e.h.Members = append(e.h.Members, history.Member{ID: string(m.ID), Region: m.Region, Zone: m.Zone})
 	}
@@ -94,7 +94,11 @@ func newEngine(lab Lab, o Options, topology nodes.Topology) *engine {
 func (e *engine) record(ctx context.Context) (err error) {
 	lab, o, topology := e.lab, e.o, e.run.Topology
 	began := time.Now()
-	e.cluster, err = o.Start(o.spec(lab, topology, e))
+	spec := o.spec(lab, topology, e)
+	if lab.Tap != nil {
+		spec.Tap, e.tapped = lab.Tap(topology)
+	}
+	e.cluster, err = o.Start(spec)
 	if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
 		e.run.Broken = append(e.run.Broken, broken)
 		e.run.measure(lab, 0)
@@ -239,6 +243,8 @@ type engine struct {
 	helm    *Helm       // nil unless the run is steered
 	leaders *leaderPoll // nil unless the leader is polled
 	job     *jobState   // nil unless the lab has a Job
+	stagger *stagger    // nil unless the load is staggered
+	tapped  func() any  // nil unless the lab has a Tap
 }
 
 // live leads the cluster through its phases.
@@ -246,9 +252,7 @@ func (e *engine) live(ctx context.Context, p phases) error {
 	end := p.calm
 	e.h.Ops = make([]history.Op, 0, min(e.o.Rate*int(p.end/time.Second), 1<<17))
 	e.phase, e.loading = history.WarmUp, true
-	for _, c := range e.clients {
-		c.start()
-	}
+	e.startLoad()
 	e.pollLeader()
 	if err := e.until(ctx, p.warm, end); err != nil {
 		return err
@@ -289,14 +293,7 @@ func (e *engine) live(ctx context.Context, p phases) error {
 	if err := e.stopJob(ctx, end); err != nil {
 		return err
 	}
-	e.loading = false
-	last := e.cluster.Now() + patience
-	for _, c := range e.clients {
-		if c.busy {
-			last = max(last, c.giveUp)
-		}
-	}
-	if err := e.quiet(ctx, last-e.cluster.Now(), end); err != nil {
+	if err := e.stopLoad(ctx, end); err != nil {
 		return err
 	}
 	if ctx.Err() == nil && !e.wrecked() {
@@ -318,8 +315,35 @@ func (e *engine) live(ctx context.Context, p phases) error {
 	if c, counts := e.cluster.(Carrier); counts && e.lab.Traffic != nil {
 		e.h.Events = append(e.h.Events, history.Event{At: e.h.End, Event: e.lab.Traffic(c.Carried())})
 	}
+	if e.tapped != nil {
+		e.h.Events = append(e.h.Events, history.Event{At: e.h.End, Event: e.tapped()})
+	}
 	e.h.Stalls = append(e.h.Stalls, e.stalls()...)
 	return nil
+}
+
+// startLoad makes the clients send requests.
+func (e *engine) startLoad() {
+	if e.lab.Defaults.Staggered && e.o.Requests == nil {
+		e.stagger = &stagger{e: e, rand: generator(e.o.Seed, "load")}
+		e.stagger.schedule()
+		return
+	}
+	for _, c := range e.clients {
+		c.start()
+	}
+}
+
+// stopLoad makes the clients send no more requests, and waits for the operations that are under way.
+func (e *engine) stopLoad(ctx context.Context, end time.Duration) error {
+	e.loading = false
+	last := e.cluster.Now() + patience
+	for _, c := range e.clients {
+		if c.busy {
+			last = max(last, c.giveUp)
+		}
+	}
+	return e.quiet(ctx, last-e.cluster.Now(), end)
 }
 
 // until runs the cluster to that time, or until ctx ends or the cluster is wrecked.
@@ -334,6 +358,9 @@ func (e *engine) until(ctx context.Context, to, end time.Duration) error {
 
 // calm runs the cluster to the end of the recovery phase, or until a workload that can tell has seen enough.
 func (e *engine) calm(ctx context.Context, p phases, end time.Duration) error {
+	if e.lab.Defaults.Staggered {
+		return e.idle(ctx, p.rest, end)
+	}
 	s, tells := e.work.(Settler)
 	loaded := func() bool { return e.work != nil || e.job != nil && !e.job.Ended() }
 	for ctx.Err() == nil && loaded() && !e.wrecked() && !(tells && (len(e.run.Broken) > 0 || s.Settled())) {

@@ -94,6 +94,7 @@ type runJSON struct {
 	Unfit     []string          `json:"unfit,omitempty"`
 
 	Description json.RawMessage `json:"description,omitempty"` // see Lab.Description
+	Variant     json.RawMessage `json:"variant,omitempty"`     // see Lab.Variant
 }
 
 type arguments struct {
@@ -197,7 +198,7 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 				Build:     o.Build, Started: o.Started.UTC().Truncate(time.Second),
 				Topology: run.Topology, Schedule: run.Schedule, Skipped: run.Skipped, Struck: run.Struck, Taken: run.Taken, Windows: h.Windows, Stalls: h.Stalls, Carried: h.Carried, Healed: h.Healed, End: h.End, Stopped: run.Stopped,
 				Phase: phase, Recorded: recorded{len(h.Ops), len(h.Events)}, Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
-				Description: run.Description,
+				Description: run.Description, Variant: run.Variant,
 			})
 		}},
 		{historyFile, func(w io.Writer) error { return history.WriteOps(w, h.Ops, codec) }},
@@ -443,6 +444,9 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 	if lab, err = Find(labs, j.Lab, j.Description); err != nil {
 		return fail("%s: %w", path, err)
 	}
+	if lab, err = lab.Varied(j.Variant); err != nil {
+		return fail("%s: %w", path, err)
+	}
 	a := j.Arguments
 	if len(a.Check) == 0 {
 		a.Check = []string{CheckAll}
@@ -450,7 +454,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		a.Check = nil
 	}
 	run = &Run{
-		Lab: j.Lab, Edition: j.Edition, Description: j.Description, AsCall: lab.AsCall,
+		Lab: j.Lab, Edition: j.Edition, Description: j.Description, Variant: lab.Variant, AsCall: lab.AsCall,
 		Options: Options{
 			Seed: j.Seed, Time: a.Time, Calm: a.Calm, Rate: a.Rate, Clients: a.Clients, Nodes: a.Nodes, Bug: a.Bug, Image: a.Image, Beyond: a.Beyond, Nemesis: a.Nemesis, Vary: a.Vary, On: a.On,
 			Demands: Demands{Consistency: a.Consistency, Availability: a.Availability, Settings: NewSettings(a.Settings)}, Program: a.Program, DiskModel: a.DiskModel,

@@ -53,6 +53,9 @@ func (run *Run) Judge(lab Lab) {
 	if lab.Impact != nil && len(unfit) == 0 {
 		run.Impact = new(lab.Impact(h))
 	}
+	if run.Statistics = nil; lab.Statistics != nil && len(unfit) == 0 {
+		run.Statistics = new(lab.Statistics(h))
+	}
 	if len(run.Broken) > 0 {
 		verdict, text := run.breakage()
 		say(verdict, "%s", text)

@@ -98,6 +98,19 @@ type Lab struct {
 	Description json.RawMessage
 	// Restore rebuilds a lab from a saved Description. A lab with Restore only serves [Load] and [Find]; it cannot be run.
 	Restore func(description json.RawMessage) (Lab, error)
+
+	// WithVariant returns this lab with other settings, which are JSON in a format of the lab's own. It is nil if the lab
+	// has no variants.
+	WithVariant func(variant json.RawMessage) (Lab, error)
+	// Variant is set in a lab that WithVariant returned. It is saved with each run, so that [Load] returns the same lab.
+	Variant json.RawMessage
+
+	// Latency is the latency of the network; see [nodes.Spec].
+	Latency nodes.Quality
+	// Tap, if not nil, returns an observer for the lines of one run's programs. The result of summary is the run's last event.
+	Tap func(nodes.Topology) (tap nodes.Tap, summary func() any)
+	// Statistics, if not nil, computes figures that are printed and saved with the results.
+	Statistics func(*history.History) Statistics
 }
 
 // Demands are what a person may ask of a system beyond what its lab promises anyway.
@@ -160,6 +173,10 @@ type Defaults struct {
 	// faults; see Run.Shortened. The recovery phase ends early when a Settler has settled, and is extended by the time that
 	// a busy machine lost, while time is left. 0: each phase has its full time.
 	Over time.Duration
+
+	// Staggered makes the load that of a Jepsen test. All clients share one sequence of requests, and each request goes to
+	// a client that is free. The recovery phase has no requests, and starts when the last operation has returned.
+	Staggered bool
 }
 
 // A Guarantee is a promise, as data. ID and Name never change once published.

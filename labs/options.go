@@ -67,6 +67,7 @@ func (o Options) spec(lab Lab, t nodes.Topology, observer nodes.Observer) nodes.
 	return nodes.Spec{
 		System: lab.System, Bug: o.Bug, Topology: t, Seed: o.Seed, Observer: observer, Recode: o.Recode,
 		Program: o.Program, Settings: o.Settings.Map(), DiskModel: o.DiskModel, Clocks: lab.skewsClocks(t, o),
+		Latency: lab.Latency,
 	}
 }
 
@@ -102,6 +103,8 @@ type Run struct {
 	Coverage *coverage.Profile // nil unless the nodes have coverage counters; nil in a run that was loaded
 
 	Description json.RawMessage // see Lab.Description
+	Variant     json.RawMessage // see Lab.Variant
+	Statistics  *Statistics     // from Lab.Statistics; nil if the lab has none or the run was not judged
 
 	AsCall func(*history.Op) (function string, args, result json.RawMessage) // see Lab.AsCall
 

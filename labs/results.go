@@ -33,6 +33,7 @@ type Results struct {
 	Reached      map[string]int    `json:"reached"`
 	Operations   Operations        `json:"operations"`
 	Impact       *Impact           `json:"impact,omitempty"`
+	Statistics   *Statistics       `json:"statistics,omitempty"`
 	Broken       []Break           `json:"broken,omitempty"`
 	Stalls       []history.Stall   `json:"stalls,omitempty"` // times in which the machine was too busy
 }
@@ -70,7 +71,7 @@ func (run *Run) Results() Results {
 	r := Results{
 		Format: Format, Lab: run.Lab, On: run.Options.On, Nemesis: strings.Join(run.Options.Nemesis, ","),
 		Nodes: len(run.Topology.Members), Seed: run.Options.Seed, Bug: run.Options.Bug, Image: run.Options.Image,
-		Knobs: run.Knobs(), Impact: run.Impact,
+		Knobs: run.Knobs(), Impact: run.Impact, Statistics: run.Statistics,
 		Verdict: run.Verdict, Reason: run.Reason, Guarantees: []GuaranteeResult{},
 		Availability: Available(run.History), Reached: run.Reached, Broken: run.breaks(), Stalls: run.History.Stalls, Operations: run.operations(),
 	}

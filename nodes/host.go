@@ -37,7 +37,17 @@ type Spec struct {
 
 	// Trace is called with each system call of a simulated Go program, as strace would print it. It may be nil.
 	Trace func(at time.Duration, node ID, call string)
+
+	// Latency delays every message that involves no client: between nodes, from a node to itself, and to and from services.
+	// It is a property of the network and not a fault. Only Delay and Spread are used, and not by containers.
+	Latency Quality
+	// Tap observes the lines of Program. It may be nil.
+	Tap Tap
 }
+
+// A Tap is called in the cluster's loop with each message that a node's program wrote to standard output, or that was
+// delivered to its standard input. It must not keep the line.
+type Tap func(node ID, written bool, line []byte)
 
 // A StoredLog is what a saved file holds of a log of a node's Disk, read without the node. Damage says that something is
 // not as it was written, and where; then the rest is what lies before it.

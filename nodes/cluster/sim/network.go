@@ -96,7 +96,7 @@ func (c *Cluster) send(from *member, to nodes.ID, body any) {
 	if i, ok := c.find(to); ok {
 		e := event{kind: messageEvent, node: i, from: from.id, body: body}
 		if i == from.index {
-			c.push(c.now+int64(selfLatency), e)
+			c.push(c.now+int64(selfLatency+c.latency()), e)
 			return
 		}
 		c.carried++
@@ -104,14 +104,16 @@ func (c *Cluster) send(from *member, to nodes.ID, body any) {
 			c.watch(from.id, to, body)
 		}
 		link := from.index*n.ends + i
-		c.carry(n.ways[from.place][c.members[i].place], n.links[link], e)
+		w := n.ways[from.place][c.members[i].place]
+		w.least += int64(c.latency())
+		c.carry(w, n.links[link], e)
 		if len(n.links[link]) > 0 {
 			c.copyLate(link, e)
 		}
 		return
 	}
 	if s := c.served[to]; s != nil {
-		c.After(serviceLatency, func() { s.node.Receive(s, nodes.Message{From: from.id, To: to, Body: body}) })
+		c.After(serviceLatency+c.latency(), func() { s.node.Receive(s, nodes.Message{From: from.id, To: to, Body: body}) })
 		return
 	}
 	i, ok := c.calls[to]
@@ -127,6 +129,14 @@ func (c *Cluster) send(from *member, to nodes.ID, body any) {
 		harms = n.and(harms, nodes.Link{From: from.id, To: k.client.member.ID})
 	}
 	c.carry(n.ways[from.place][k.client.place], harms, event{kind: replyEvent, index: i, gen: k.gen, body: body})
+}
+
+// latency returns the delay that Spec.Latency adds to one message.
+func (c *Cluster) latency() time.Duration {
+	if c.spec.Latency.Delay == 0 {
+		return 0
+	}
+	return c.spec.Latency.Late(c.network.draw)
 }
 
 // carry sends a message down a link: it is lost, or arrives once or more.

@@ -35,7 +35,7 @@ func (c *Cluster) serve(id nodes.ID, node nodes.Node) {
 // Send answers a member.
 func (s *service) Send(to nodes.ID, body any) {
 	if i, ok := s.c.index[to]; ok {
-		s.c.push(s.c.now+int64(serviceLatency), event{kind: messageEvent, node: i, from: s.id, body: body})
+		s.c.push(s.c.now+int64(serviceLatency+s.c.latency()), event{kind: messageEvent, node: i, from: s.id, body: body})
 	}
 }
 
