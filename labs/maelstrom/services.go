@@ -2,6 +2,7 @@ package maelstrom
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -21,13 +22,18 @@ import (
 // services returns a new node for each.
 func services() map[string]func() nodes.Node {
 	return map[string]func() nodes.Node{
-		"lin-kv": func() nodes.Node { return &linKV{at: map[JSON]JSON{}} },
-		"seq-kv": func() nodes.Node {
-			return &seqKV{keys: map[JSON][]version{}, past: []moment{{}}, seen: map[nodes.ID]int{}}
-		},
+		"lin-kv":  func() nodes.Node { return &linKV{at: map[JSON]JSON{}} },
+		"seq-kv":  func() nodes.Node { return newSeqKV(pastLast) },
 		"lww-kv":  func() nodes.Node { return newLWWKV() },
 		"lin-tso": func() nodes.Node { return &oracle{} },
 	}
+}
+
+// maelstromServices is like services, but its seq-kv may stay stale without a time limit, as Maelstrom's does.
+func maelstromServices() map[string]func() nodes.Node {
+	all := services()
+	all["seq-kv"] = func() nodes.Node { return newSeqKV(math.MaxInt64) }
+	return all
 }
 
 // do does a request to a store, which is asked by get. It returns the reply, and what to set if set is true.
@@ -40,7 +46,7 @@ func do(body any, get func(key JSON) (JSON, bool)) (reply any, key, value JSON, 
 		if v, there := get(b.Key); there {
 			return ReadOK{Value: v}, "", "", false
 		}
-		return missing(b.Key), "", "", false
+		return keyNotFound, "", "", false
 	case Write:
 		if b.Key == "" {
 			return wire.Error{Code: wire.Malformed, Text: "this write has no key"}, "", "", false
@@ -52,9 +58,9 @@ func do(body any, get func(key JSON) (JSON, bool)) (reply any, key, value JSON, 
 		case b.Key == "":
 			return wire.Error{Code: wire.Malformed, Text: "this cas has no key"}, "", "", false
 		case !there && !b.Create:
-			return missing(b.Key), "", "", false
+			return keyNotFound, "", "", false
 		case there && v != some(b.From):
-			return wire.Error{Code: wire.Precondition, Text: fmt.Sprintf("key %s is %s, not %s", b.Key.short(), v.short(), some(b.From).short())}, "", "", false
+			return mismatch(v, some(b.From)), "", "", false
 		}
 		return CasOK{}, b.Key, some(b.To), true
 	}
@@ -69,8 +75,11 @@ func some(v JSON) JSON {
 	return v
 }
 
-func missing(key JSON) wire.Error {
-	return wire.Error{Code: wire.KeyNotFound, Text: "there is no key " + key.short()}
+// keyNotFound and mismatch must keep Maelstrom's wording: some nodes parse it, for example to learn the current value.
+var keyNotFound = wire.Error{Code: wire.KeyNotFound, Text: "key does not exist"}
+
+func mismatch(current, from JSON) wire.Error {
+	return wire.Error{Code: wire.Precondition, Text: fmt.Sprintf("current value %s is not %s", current.short(), from.short())}
 }
 
 // asker is who asked: a node, whichever of its requests it is.
@@ -123,6 +132,12 @@ type seqKV struct {
 	first int                // number of past[0]
 	seen  map[nodes.ID]int   // number of the state that each client saw last
 	held  int
+
+	maxStale time.Duration // how long a state may be seen after it was replaced
+}
+
+func newSeqKV(maxStale time.Duration) *seqKV {
+	return &seqKV{keys: map[JSON][]version{}, past: []moment{{}}, seen: map[nodes.ID]int{}, maxStale: maxStale}
 }
 
 // A version is what a key was from a state on.
@@ -147,7 +162,7 @@ func (s *seqKV) Wake(nodes.Env, string) {}
 
 func (s *seqKV) Receive(env nodes.Env, m nodes.Message) {
 	who, now := asker(m.From), env.Now()
-	for len(s.past) > pastMost || len(s.past) > 1 && now.Sub(s.past[0].ended) > pastLast {
+	for len(s.past) > pastMost || len(s.past) > 1 && now.Sub(s.past[0].ended) > s.maxStale {
 		s.forget()
 	}
 	present := s.first + len(s.past) - 1

@@ -76,6 +76,33 @@ func TestSeqKVServesThePastAndNeverGoesBack(t *testing.T) {
 	}
 }
 
+func TestOnlyMaelstromsSeqKVIsStillStaleAfterAnHour(t *testing.T) {
+	staleReads := func(s nodes.Node) (stale int) {
+		d := newDesk(1)
+		d.ask(s, "writer", Write{"1", "1"})
+		d.ask(s, "writer", Write{"1", "2"})
+		d.now = d.now.Add(time.Hour)
+		for i := range 30 {
+			reader := nodes.ID(fmt.Sprint("n", i))
+			if d.ask(s, reader, Read{"1"}) != any(ReadOK{Value: "2"}) {
+				stale++
+			}
+			d.ask(s, reader, Write{"2", number(int64(i))})
+			if got := d.ask(s, reader, Read{"1"}); got != any(ReadOK{Value: "2"}) {
+				t.Errorf("%s read %v after a write of its own", reader, got)
+			}
+			d.now = d.now.Add(time.Hour)
+		}
+		return stale
+	}
+	if n := staleReads(services()["seq-kv"]()); n != 0 {
+		t.Errorf("the seq-kv of lab run served %d stale reads", n)
+	}
+	if staleReads(maelstromServices()["seq-kv"]()) == 0 {
+		t.Error("the seq-kv of lab test served no stale read")
+	}
+}
+
 // Requests that come one after another, from several clients, are no run of one store; those of lin-kv are.
 func TestOnlyLinKVIsLinearizable(t *testing.T) {
 	for name, want := range map[string]history.Verdict{"lin-kv": history.Pass, "seq-kv": history.Fail, "lww-kv": history.Fail} {
