@@ -73,7 +73,7 @@ func TestExitStatuses(t *testing.T) {
 		}
 	}
 	write("file", "text\n")
-	write("junk", "text\n")
+	write("junk", "\x00text\n")
 	if err := errors.Join(os.Chmod("junk", 0o755), os.Mkdir("empty.d", 0o777)); err != nil {
 		t.Fatal(err)
 	}

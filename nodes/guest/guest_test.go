@@ -131,6 +131,30 @@ func TestAProgramIsAnsweredByServices(t *testing.T) {
 	}
 }
 
+func TestEveryLineThatAProgramReadsHasAnID(t *testing.T) {
+	log := &logs{}
+	c, err := Start(nodes.Spec{
+		System:  nodes.System{Name: "test", Bodies: []any{Hello{}}, Services: map[string]func() nodes.Node{"counter": func() nodes.Node { return &counter{} }}},
+		Program: []string{built(t, "testdata/odd"), "logs its input"}, Observer: log,
+		Topology: nodes.Topology{Members: []nodes.Member{{ID: "n1", Region: "here", Zone: "n1"}}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	c.Call(nodes.Member{ID: "c1", Region: "here"}, "n1", Hello{}, time.Second, func(any, bool) {})
+	if err := c.Run(2 * time.Second); err != nil {
+		t.Fatal(err)
+	}
+	const want = `{"id":0,"src":"c0","dest":"n1","body":{"type":"init","node_id":"n1","node_ids":["n1"],"msg_id":1}}
+{"id":1,"src":"c1","dest":"n1","body":{"type":"hello","msg_id":1}}
+{"id":2,"src":"n1","dest":"n1","body":{"type":"hello","msg_id":7}}
+{"id":3,"src":"counter","dest":"n1","body":{"type":"hello","in_reply_to":7}}`
+	if got := strings.Join(log.lines, "\n"); got != want {
+		t.Errorf("the program read\n%s\nwant\n%s", got, want)
+	}
+}
+
 func TestProgramsStandStillOnceTheirRunIsInterrupted(t *testing.T) {
 	c, err := Start(nodes.Spec{
 		System: nodes.System{Name: "test", Bodies: []any{Hello{}}}, Program: []string{built(t, "testdata/odd"), "forwards"}, Observer: &logs{},

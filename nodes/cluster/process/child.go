@@ -50,6 +50,8 @@ type child struct {
 	code int           // the same
 	dead chan struct{} // closed when it is no more, and neither is what it started
 
+	shell bool // the program is a script without a #! line
+
 	mu     sync.Mutex
 	queue  [][]byte
 	bytes  int
@@ -76,6 +78,9 @@ type child struct {
 // spawn starts a process of a node, and all that serves it.
 func (c *Cluster) spawn(m *member, program []string, mark string) (*child, error) {
 	k := &child{c: c, m: m, mark: mark, dead: make(chan struct{}), news: make(chan struct{}, 1), slots: make(chan struct{}, unhandled), n: 2}
+	if k.shell = needsShell(program[0]); k.shell {
+		program = append([]string{shell}, program...)
+	}
 	k.cmd = exec.Command(program[0], program[1:]...)
 	k.cmd.Dir = m.dir
 	k.cmd.Env = append(os.Environ(), markName+"="+mark)
@@ -196,8 +201,11 @@ func (k *child) poke() {
 	}
 }
 
-// send puts a line on its way. It is lost if too many wait.
+// send queues a line for the process, with an envelope id if it is an external node. The line is lost if the queue is full.
 func (k *child) send(line []byte) {
+	if !k.c.own {
+		line = k.c.envelopes.Number(line)
+	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.closed {

@@ -229,6 +229,9 @@ func (m *member) ended(k *child) {
 	}
 	if !m.ready {
 		what += " before it had answered init"
+		if k.shell {
+			what += " (it has no #! line, so " + shell + " ran it)"
+		}
 	}
 	m.broke(what + "; a node is expected to run until it is killed" + m.lastWords())
 }

@@ -22,6 +22,7 @@ import (
 	"faultlab/nodes/cluster/internal/silent"
 	"faultlab/nodes/cluster/internal/starve"
 	"faultlab/nodes/cluster/live"
+	"faultlab/nodes/internal/envelope"
 	"faultlab/nodes/wire"
 )
 
@@ -72,6 +73,8 @@ type Cluster struct {
 	network  network
 	carried  uint64 // messages from members to other members
 	budget   budget // of bytes of lines that were read and are yet to be handled
+
+	envelopes envelope.Counter
 
 	numbers map[nodes.ID]uint64 // requests of each client so far
 	calls   map[nodes.ID]*call

@@ -13,6 +13,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/host"
+	"faultlab/nodes/internal/envelope"
 	"faultlab/nodes/wire"
 )
 
@@ -51,6 +52,8 @@ type world struct {
 	asked  map[nodes.ID]uint64 // by client: the number of its last request that came to a node
 
 	unanswered map[nodes.ID]any // the bodies of requests, for System.CheckReply
+
+	envelopes envelope.Counter
 }
 
 // System returns s with programs as its nodes. newNode is called for each process.
@@ -105,7 +108,7 @@ func (t *Talker) ask(number uint64, body []byte) []byte {
 	if err != nil {
 		panic(err)
 	}
-	return text
+	return t.w.envelopes.Number(text)
 }
 
 func (t *Talker) wantInit() string {
@@ -117,7 +120,7 @@ func (t *Talker) Receive(m nodes.Message) []byte {
 	text, given := m.Body.(ProgramLine)
 	if given && text.Life != 0 {
 		if text.Life == t.life {
-			return text.Text // also before the program is ready: it may need a service to answer init
+			return t.w.envelopes.Number(text.Text) // also before the program is ready: it may need a service to answer init
 		}
 		return nil
 	}
@@ -135,11 +138,12 @@ func (t *Talker) Receive(m nodes.Message) []byte {
 			panic(err)
 		}
 	}
+	line := t.w.envelopes.Number(text.Text)
 	if t.Ready {
-		return text.Text
+		return line
 	}
 	if len(t.early) < earlyMost {
-		t.early = append(t.early, text.Text)
+		t.early = append(t.early, line)
 	}
 	return nil
 }

@@ -22,8 +22,16 @@ func main() {
 		}
 	}
 	fmt.Printf(`{"src":"%s","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}`+"\n", id)
-	in.ReadString('\n')
+	request, _ := in.ReadString('\n')
 	switch os.Args[1] {
+	case "logs its input":
+		fmt.Fprint(os.Stderr, line, request)
+		for _, dest := range []string{id, "counter"} {
+			fmt.Printf(`{"src":"%s","dest":"%s","id":99,"body":{"type":"hello","msg_id":7}}`+"\n", id, dest)
+			line, _ = in.ReadString('\n')
+			fmt.Fprint(os.Stderr, line)
+		}
+		in.ReadString('\n')
 	case "relays":
 		for {
 			fmt.Printf(`{"src":"%s","dest":"counter","body":{"type":"hello","msg_id":7}}`+"\n", id)
