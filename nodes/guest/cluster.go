@@ -27,7 +27,7 @@ func start(spec nodes.Spec, a Allowance) (*Cluster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("guest: %w", err)
 	}
-	system, w, err := system(spec.System, spec.Program, a)
+	system, w, err := system(spec.System, spec.Program, spec.Tap, a)
 	if err != nil {
 		return nil, err
 	}

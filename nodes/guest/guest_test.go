@@ -132,8 +132,11 @@ func TestAProgramIsAnsweredByServices(t *testing.T) {
 }
 
 func TestEveryLineThatAProgramReadsHasAnID(t *testing.T) {
-	log := &logs{}
+	log, tapped := &logs{}, map[bool][]string{}
 	c, err := Start(nodes.Spec{
+		Tap: func(_ nodes.ID, written bool, line []byte) {
+			tapped[written] = append(tapped[written], strings.TrimSpace(string(line)))
+		},
 		System:  nodes.System{Name: "test", Bodies: []any{Hello{}}, Services: map[string]func() nodes.Node{"counter": func() nodes.Node { return &counter{} }}},
 		Program: []string{built(t, "testdata/odd"), "logs its input"}, Observer: log,
 		Topology: nodes.Topology{Members: []nodes.Member{{ID: "n1", Region: "here", Zone: "n1"}}},
@@ -152,6 +155,9 @@ func TestEveryLineThatAProgramReadsHasAnID(t *testing.T) {
 {"id":3,"src":"counter","dest":"n1","body":{"type":"hello","in_reply_to":7}}`
 	if got := strings.Join(log.lines, "\n"); got != want {
 		t.Errorf("the program read\n%s\nwant\n%s", got, want)
+	}
+	if strings.Join(tapped[false], "\n") != want || len(tapped[true]) != 3 {
+		t.Errorf("the tap saw %v; want the lines that the program read, and the 3 that it wrote", tapped)
 	}
 }
 

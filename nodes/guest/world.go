@@ -41,13 +41,13 @@ func (w *world) still() bool {
 }
 
 // system returns a system with the program as its node: the path of a WebAssembly file, and its arguments.
-func system(s nodes.System, command []string, a Allowance) (nodes.System, *world, error) {
+func system(s nodes.System, command []string, tap nodes.Tap, a Allowance) (nodes.System, *world, error) {
 	p, err := load(command[0])
 	if err != nil {
 		return s, nil, err
 	}
 	w := &world{program: p, args: command, allowance: a}
-	s, err = talk.System(s, func(t *talk.Talker) nodes.Node {
+	s, err = talk.System(s, tap, func(t *talk.Talker) nodes.Node {
 		t.OnReply = w.say
 		return &node{w: w, talker: t}
 	})

@@ -30,7 +30,7 @@ type NodeCluster struct {
 // StartNodes starts spec.Program as each member of the topology. The caller calls Close.
 func StartNodes(spec nodes.Spec) (*NodeCluster, error) {
 	c := &NodeCluster{nodes: map[nodes.ID]*node{}}
-	system, err := talk.System(spec.System, func(t *talk.Talker) nodes.Node { return &node{cluster: c, talker: t} })
+	system, err := talk.System(spec.System, spec.Tap, func(t *talk.Talker) nodes.Node { return &node{cluster: c, talker: t} })
 	if err != nil {
 		return nil, fmt.Errorf("gosim: %w", err)
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -217,6 +218,9 @@ func (k *child) send(line []byte) {
 		}
 		return
 	}
+	if tap := k.c.spec.Tap; tap != nil && !k.c.own {
+		tap(k.m.id, false, line)
+	}
 	k.queue = append(k.queue, line)
 	k.bytes += len(line)
 	k.poke()
@@ -308,6 +312,7 @@ func (k *child) read() {
 		var f func()
 		if err == nil {
 			f, err = k.hear(text)
+			f = k.tapped(text, f)
 		}
 		k.behind.Store(false)
 		if why := (*wire.Odd)(nil); errors.As(err, &why) {
@@ -338,6 +343,19 @@ func (k *child) read() {
 		if err != nil {
 			return
 		}
+	}
+}
+
+// tapped returns a function that passes a line to Spec.Tap and then calls handle. It returns nil if handle is nil.
+func (k *child) tapped(text []byte, handle func()) func() {
+	tap := k.c.spec.Tap
+	if tap == nil || handle == nil || k.c.own {
+		return handle
+	}
+	line := slices.Clone(text) // the reader reuses its buffer
+	return func() {
+		tap(k.m.id, true, line)
+		handle()
 	}
 }
 

@@ -50,6 +50,10 @@ func (n *network) carry(from, to nodes.Member, size int, arrive func(), names ..
 	if from.ID == to.ID {
 		least = int64(selfLatency)
 	}
+	var latency time.Duration
+	if n.c.index[from.ID] != nil && n.c.index[to.ID] != nil {
+		latency = n.latency()
+	}
 	var harms []*harm
 	if len(n.harms) > 0 {
 		for _, l := range names {
@@ -74,10 +78,10 @@ func (n *network) carry(from, to nodes.Member, size int, arrive func(), names ..
 			n.underWay -= size
 			arrive()
 		}
-		late := least + below(n.draw, least*jitterPercent/100+int64(jitterLeast))
+		late := int64(latency) + least + below(n.draw, least*jitterPercent/100+int64(jitterLeast))
 		if i := slices.IndexFunc(harms, func(h *harm) bool { return h.Hold }); i >= 0 {
 			if h := harms[i]; len(h.held) < heldMost {
-				h.held = append(h.held, func() { n.c.Post(n.c.Now()+time.Duration(least), done) })
+				h.held = append(h.held, func() { n.c.Post(n.c.Now()+latency+time.Duration(least), done) })
 			} else {
 				n.underWay -= size
 			}
@@ -91,6 +95,11 @@ func (n *network) carry(from, to nodes.Member, size int, arrive func(), names ..
 		}
 		n.c.Post(n.c.Now()+time.Duration(late), done)
 	}
+}
+
+// latency returns the delay that Spec.Latency adds to one message.
+func (n *network) latency() time.Duration {
+	return nodes.Quality{Delay: n.c.spec.Latency.Delay, Spread: n.c.spec.Latency.Spread}.Late(n.draw)
 }
 
 // copyLate delivers a line between nodes again later, if a harm to its link says so.

@@ -25,16 +25,15 @@ type logged struct {
 func (l *logged) Log(_ time.Duration, _ nodes.ID, line string) { l.lines = append(l.lines, line) }
 
 // startScript starts one node, n1, that is a script with this file name and text.
-func startScript(t *testing.T, name, text string, log *logged, args ...string) (*process.Cluster, error) {
+func startScript(t *testing.T, name, text string, spec nodes.Spec, args ...string) (*process.Cluster, error) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
 	if err := os.WriteFile(path, []byte(text), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	c, err := process.Start(nodes.Spec{
-		System: maelstrom.EchoLab().System, Topology: nodes.Topology{Members: three.Members[:1]}, Observer: log,
-		Program: append([]string{path}, args...),
-	})
+	spec.System, spec.Topology = maelstrom.EchoLab().System, nodes.Topology{Members: three.Members[:1]}
+	spec.Program = append([]string{path}, args...)
+	c, err := process.Start(spec)
 	t.Cleanup(func() { c.Close() })
 	return c, err
 }
@@ -54,8 +53,13 @@ next; read -r line
 		`{"id":2,"src":"n1","dest":"n1","body":{"id":5}}`,
 		`{"id":3,"src":"lin-tso","dest":"n1","body":{"type":"ts_ok","ts":0,"in_reply_to":0}}`,
 	}
-	log := &logged{}
-	c, err := startScript(t, "run", script, log, "two words")
+	const latency = 100 * time.Millisecond
+	log, tapped := &logged{}, map[bool][]string{}
+	spec := nodes.Spec{Observer: log, Latency: nodes.Quality{Delay: latency, Spread: nodes.Constant}}
+	spec.Tap = func(_ nodes.ID, written bool, line []byte) {
+		tapped[written] = append(tapped[written], strings.TrimSpace(string(line)))
+	}
+	c, err := startScript(t, "run", script, spec, "two words")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,15 +72,21 @@ next; read -r line
 	if !slices.Equal(log.lines, want) {
 		t.Errorf("the node logged\n%s\nwant\n%s", strings.Join(log.lines, "\n"), strings.Join(want, "\n"))
 	}
+	if !slices.Equal(tapped[false], want[1:]) || len(tapped[true]) != 3 {
+		t.Errorf("the tap saw %v; want the lines that the node read, and the 3 that it wrote", tapped)
+	}
+	if c.Now() < 3*latency {
+		t.Errorf("three messages with a latency of %s arrived within %s", latency, c.Now())
+	}
 }
 
 func TestAScriptInAnotherLanguageStillNeedsAShebang(t *testing.T) {
 	const python = "print('hello')\n"
-	_, err := startScript(t, "node.py", python, &logged{})
+	_, err := startScript(t, "node.py", python, nodes.Spec{})
 	if unrunnable := (*process.Unrunnable)(nil); !errors.As(err, &unrunnable) || !strings.Contains(err.Error(), "#!") {
 		t.Errorf("node.py: %v; want a refusal that mentions #!", err)
 	}
-	c, err := startScript(t, "node", python, &logged{})
+	c, err := startScript(t, "node", python, nodes.Spec{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -56,7 +56,7 @@ func (s *service) hear(k *child, e wire.Envelope) (func(), error) {
 	return func() {
 		m := s.c.index[from]
 		id, life := nodes.Request(from, n), m.life
-		s.c.Post(s.c.Now()+serviceLatency, func() {
+		s.c.Post(s.c.Now()+serviceLatency+s.c.network.latency(), func() {
 			s.asks[id] = life
 			switch {
 			case errors.Is(err, wire.ErrUnknown):
@@ -90,7 +90,7 @@ func (s *service) Send(to nodes.ID, body any) {
 	if err != nil {
 		panic(err)
 	}
-	s.c.Post(s.c.Now()+serviceLatency, func() {
+	s.c.Post(s.c.Now()+serviceLatency+s.c.network.latency(), func() {
 		if m.life == life && m.child != nil {
 			m.child.send(line) // also to one that has not answered init yet: it may need this for it
 		}

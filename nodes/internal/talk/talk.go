@@ -54,15 +54,16 @@ type world struct {
 	unanswered map[nodes.ID]any // the bodies of requests, for System.CheckReply
 
 	envelopes envelope.Counter
+	tap       nodes.Tap // may be nil
 }
 
-// System returns s with programs as its nodes. newNode is called for each process.
-func System(s nodes.System, newNode func(*Talker) nodes.Node) (nodes.System, error) {
+// System returns s with programs as its nodes. newNode is called for each process. tap may be nil.
+func System(s nodes.System, tap nodes.Tap, newNode func(*Talker) nodes.Node) (nodes.System, error) {
 	codec, err := wire.New(s.Bodies...)
 	if err != nil {
 		return s, fmt.Errorf("system %s: %w", s.Name, err)
 	}
-	w := &world{system: s, codec: codec, asked: map[nodes.ID]uint64{}, unanswered: map[nodes.ID]any{}}
+	w := &world{system: s, codec: codec, tap: tap, asked: map[nodes.ID]uint64{}, unanswered: map[nodes.ID]any{}}
 	s.New = func(string) nodes.Node {
 		w.lives++
 		return newNode(&Talker{w: w, life: w.lives})
@@ -108,7 +109,16 @@ func (t *Talker) ask(number uint64, body []byte) []byte {
 	if err != nil {
 		panic(err)
 	}
-	return t.w.envelopes.Number(text)
+	return t.deliver(text)
+}
+
+// deliver returns a line as the program reads it, and passes it to the tap.
+func (t *Talker) deliver(text []byte) []byte {
+	line := t.w.envelopes.Number(text)
+	if t.w.tap != nil {
+		t.w.tap(t.env.ID(), false, line)
+	}
+	return line
 }
 
 func (t *Talker) wantInit() string {
@@ -120,7 +130,7 @@ func (t *Talker) Receive(m nodes.Message) []byte {
 	text, given := m.Body.(ProgramLine)
 	if given && text.Life != 0 {
 		if text.Life == t.life {
-			return t.w.envelopes.Number(text.Text) // also before the program is ready: it may need a service to answer init
+			return t.deliver(text.Text) // also before the program is ready: it may need a service to answer init
 		}
 		return nil
 	}
@@ -138,12 +148,11 @@ func (t *Talker) Receive(m nodes.Message) []byte {
 			panic(err)
 		}
 	}
-	line := t.w.envelopes.Number(text.Text)
 	if t.Ready {
-		return line
+		return t.deliver(text.Text)
 	}
 	if len(t.early) < earlyMost {
-		t.early = append(t.early, line)
+		t.early = append(t.early, text.Text)
 	}
 	return nil
 }
@@ -195,6 +204,9 @@ func (t *Talker) hear(text []byte) error {
 	e, odd := wire.Hear(text)
 	if odd != nil {
 		return breach(odd, text)
+	}
+	if t.w.tap != nil {
+		t.w.tap(t.env.ID(), true, text)
 	}
 	if _, member := t.env.Topology().Member(e.Dest); member {
 		if e.Src == "" {
@@ -268,7 +280,7 @@ func (t *Talker) greeted(m wire.Message, text []byte) error {
 	t.Ready = true
 	t.env.After(-1, InitTimer)
 	for _, early := range t.early {
-		t.Input = append(t.Input, early...)
+		t.Input = append(t.Input, t.deliver(early)...)
 	}
 	t.early = nil
 	return nil
