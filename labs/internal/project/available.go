@@ -28,6 +28,17 @@ func (s Stage) available() labs.Guarantee {
 	}
 }
 
+// availableIn returns A1 for a stage with AvailableIn.
+func (s Stage) availableIn() labs.Guarantee {
+	g := s.available()
+	g.Checker = checker.Func(func(h *history.History) history.Result {
+		bound := s
+		bound.Available = s.AvailableIn(h)
+		return bound.available().Checker.Check(h)
+	})
+	return g
+}
+
 // isUnsteady reports whether a fault does anything other than keep nodes down or links cut for its whole duration.
 func isUnsteady(w history.Window) bool {
 	return !slices.Contains([]string{"partition", "kill", "pause", "power-loss"}, w.Kind) || w.Form == "flapping"

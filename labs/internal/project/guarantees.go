@@ -24,6 +24,8 @@ func (s Stage) guarantees() []labs.Guarantee {
 	all := slices.Clone(s.Guarantees)
 	if s.Available != nil {
 		all = append(all, s.available())
+	} else if s.AvailableIn != nil {
+		all = append(all, s.availableIn())
 	}
 	all = append(all, s.wellFormed(), s.recovers())
 	for i := range all {

@@ -46,6 +46,8 @@ type Stage struct {
 	// Available, if not nil, adds the guarantee A1. It returns the groups that an operation needs, or nil if A1 does not
 	// cover the operation.
 	Available func(*history.Op) []string
+	// AvailableIn replaces Available if the groups that an operation needs depend on the other operations of the history.
+	AvailableIn func(*history.History) func(*history.Op) []string
 	// Covered completes the statement of A1: "requests", or "transactions on one range".
 	Covered string
 
