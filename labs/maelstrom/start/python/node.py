@@ -1,71 +1,78 @@
 #!/usr/bin/env python3
-"""A node that echoes: begin here. It needs Python 3.8 or later and its standard library.
+"""An echo node to start from. It needs Python 3.8 or later and no packages.
 
     chmod +x node.py && lab run echo --bin ./node.py
 
-Standard output is for messages alone: print what you want to see with log(), which goes to the node's log. The part
-above the line of equals signs has all that a node needs to talk; what is below is yours.
+Standard output is reserved for messages. Print with log(), which writes to the node's log. The part above the line of
+equals signs handles messages and durable files. Your code goes below that line.
 """
 
 import json
 import os
+import queue
 import random
 import sys
 import threading
 import time
+from typing import Any, Callable, Dict, List, NoReturn, Optional
 
-TIMEOUT = 0  # perhaps it happened
-NOT_SUPPORTED = 10  # there is no such request
-UNAVAILABLE = 11  # not now
+Body = Dict[str, Any]  # has a "type"; a request has a "msg_id", and its reply has that number as "in_reply_to"
+Message = Dict[str, Any]  # has "src", "dest" and "body"
+Handler = Callable[[Message], Optional[Body]]
+
+TIMEOUT = 0  # the request may have taken effect
+NOT_SUPPORTED = 10  # the type of the request is unknown
+UNAVAILABLE = 11  # the request cannot be served now
 MALFORMED = 12
-CRASH = 13  # perhaps it happened
+CRASH = 13  # the request may have taken effect
 ABORT = 14
 KEY_NOT_FOUND = 20
 KEY_EXISTS = 21
-PRECONDITION = 22  # a compare-and-set saw another value
+PRECONDITION = 22  # a compare-and-set found another value
 TXN_CONFLICT = 30
 
 
 class Error(Exception):
-    """A reply that says why there is no other. All codes but TIMEOUT and CRASH say that what was asked for did not
-    happen and never will."""
+    """An error reply. Every code other than TIMEOUT and CRASH is definite: the request has not taken effect and never
+    will."""
 
-    def __init__(self, code, text):
+    def __init__(self, code: int, text: str) -> None:
         super().__init__("error %s: %s" % (code, text))
         self.code, self.text = code, text
 
 
-def log(*words):
+def log(*words: object) -> None:
+    """Writes a line to the node's log."""
     print(*words, file=sys.stderr, flush=True)
 
 
 class Node:
-    """Talks on standard input and output. Handlers run side by side, each in a thread: guard what they share with
-    node.state, a lock."""
+    """Exchanges messages on standard input and output. Handlers run concurrently, each in its own thread. Guard the
+    data that they share with the lock node.state."""
 
-    def __init__(self):
-        self.id = None  # "n1", once init has come
-        self.all = []  # every node, in the same order everywhere
-        self.peers = []  # every node but this one
-        self.ready = None  # called once after init, in a thread of its own
+    def __init__(self) -> None:
+        self.id = ""  # such as "n1"; set by init
+        self.all: List[str] = []  # all nodes, in the same order on every node
+        self.peers: List[str] = []  # all nodes except this one
+        self.ready: Optional[Callable[[], object]] = None  # called once after init, in its own thread
         self.state = threading.RLock()
-        self._handlers = {}
-        self._lock = threading.Lock()  # of standard output, and of what follows
-        self._last_id = random.randrange(1 << 30)  # replies to a node that was killed come to the next of its name
-        self._calls = {}  # by msg_id, those that wait for a reply
+        self._handlers: Dict[str, Handler] = {}
+        self._lock = threading.Lock()  # guards standard output and the fields below
+        self._last_id = random.randrange(1 << 30)  # random, because replies to a killed process reach its successor
+        self._calls: Dict[int, "queue.SimpleQueue[Message]"] = {}  # by msg_id, the calls that wait for a reply
 
-    def on(self, kind):
-        """Decorates what to do with messages of a type: a function of the message that returns the body of the reply,
-        or None for none."""
+    def on(self, kind: str) -> Callable[[Handler], Handler]:
+        """Returns a decorator that registers the handler of a message type. The handler takes the message, and returns
+        the body of the reply, or None for no reply."""
 
-        def keep(f):
+        def register(f: Handler) -> Handler:
             self._handlers[kind] = f
             return f
 
-        return keep
+        return register
 
-    def run(self):
-        """Reads messages until there are no more."""
+    def run(self) -> None:
+        """Reads and handles messages until standard input is closed."""
         for line in sys.stdin:
             try:
                 m = json.loads(line)
@@ -75,10 +82,9 @@ class Node:
                 continue
             if "in_reply_to" in body:
                 with self._lock:
-                    call = self._calls.pop(body["in_reply_to"], None)
-                if call:  # else its time was over
-                    call["reply"] = body
-                    call["done"].set()
+                    replies = self._calls.pop(body["in_reply_to"], None)
+                if replies is not None:  # otherwise the call has timed out
+                    replies.put(m)
             elif body.get("type") == "init":
                 self.id, self.all = body["node_id"], body["node_ids"]
                 self.peers = [n for n in self.all if n != self.id]
@@ -86,9 +92,12 @@ class Node:
                 if self.ready:
                     threading.Thread(target=self.ready, daemon=True).start()
             else:
-                threading.Thread(target=self._handle, args=(m,)).start()
+                self._dispatch(m)
 
-    def _handle(self, m):
+    def _dispatch(self, m: Message) -> None:
+        threading.Thread(target=self._handle, args=(m,)).start()
+
+    def _handle(self, m: Message) -> None:
         kind = m["body"].get("type")
         try:
             if kind not in self._handlers:
@@ -102,42 +111,52 @@ class Node:
         if reply is not None:
             self.reply(m, reply)
 
-    def reply(self, m, body):
-        """Answers a message, unless it asks for no answer."""
+    def reply(self, m: Message, body: Body) -> None:
+        """Replies to a message. It does nothing if the message has no msg_id."""
         if "msg_id" in m["body"]:
             self.send(m["src"], dict(body, in_reply_to=m["body"]["msg_id"]))
 
-    def send(self, dest, body):
-        """Tells somebody something. It may be lost, come late, or come twice."""
+    def send(self, dest: str, body: Body) -> None:
+        """Sends a message and does not wait for a reply. The message may be lost, delayed or duplicated."""
         line = json.dumps({"src": self.id, "dest": dest, "body": body})
         with self._lock:
             try:
                 sys.stdout.write(line + "\n")
                 sys.stdout.flush()
             except BrokenPipeError:
-                os._exit(0)  # nobody listens any more
+                os._exit(0)  # lab has closed the pipe
 
-    def call(self, dest, body, wait=1.0):
-        """Asks somebody, a node or a service, and waits for the reply. Raises Error: theirs, or TIMEOUT."""
-        call = {"done": threading.Event()}
-        with self._lock:
-            self._last_id += 1
-            number = self._last_id
-            self._calls[number] = call
-        self.send(dest, dict(body, msg_id=number))
-        if not call["done"].wait(wait):
-            with self._lock:
-                self._calls.pop(number, None)
-            raise Error(TIMEOUT, "%s did not answer" % dest)
-        reply = call["reply"]
+    def call(self, dest: str, body: Body, wait: float = 1.0) -> Body:
+        """Sends a request to a node or a service, and returns the reply. It raises Error for an error reply, and with
+        the code TIMEOUT if no reply arrives within wait seconds."""
+        replies: "queue.SimpleQueue[Message]" = queue.SimpleQueue()
+        number = self._request(dest, body, replies)
+        try:
+            reply: Body = replies.get(timeout=max(wait, 0))["body"]
+        except queue.Empty:
+            self._forget(number)
+            raise Error(TIMEOUT, "%s did not answer" % dest) from None
         if reply["type"] == "error":
             raise Error(reply["code"], reply.get("text", ""))
         return reply
 
+    def _request(self, dest: str, body: Body, replies: "queue.SimpleQueue[Message]") -> int:
+        """Sends a request whose reply goes to a queue, and returns its msg_id."""
+        with self._lock:
+            self._last_id += 1
+            number = self._last_id
+            self._calls[number] = replies
+        self.send(dest, dict(body, msg_id=number))
+        return number
+
+    def _forget(self, number: int) -> None:
+        with self._lock:
+            self._calls.pop(number, None)
+
 
 def sync_folder_of(name: str) -> None:
-    """Returns when the disk has the names in a file's folder. Call it after creating, renaming or removing the file:
-    syncing a file makes its contents durable, but not its name."""
+    """Makes the names in a file's folder durable. Call it after creating, renaming or removing the file: syncing a file
+    makes its contents durable, but not its name."""
     folder = os.open(os.path.dirname(name) or ".", os.O_RDONLY)
     try:
         os.fsync(folder)
@@ -146,11 +165,12 @@ def sync_folder_of(name: str) -> None:
 
 
 class Log:
-    """A file of lines in the folder that the node was started in, which is its own and outlives it. lines is what was
-    there. After a power loss the end of the file may be cut short, or hold zeros or garbage: that part is dropped."""
+    """A file of JSON lines in the node's working directory, which is private to the node and survives a restart.
+    lines holds the values that the file had when it was opened. After a power loss the end of the file may be truncated,
+    or hold zeros or garbage. That part is dropped."""
 
-    def __init__(self, name):
-        self.lines = []
+    def __init__(self, name: str) -> None:
+        self.lines: List[Any] = []
         self._lock = threading.Lock()
         self._file = open(name, "a+b")
         self._file.seek(0)
@@ -164,11 +184,11 @@ class Log:
             except ValueError:
                 break
         self._file.truncate(whole)
-        os.fsync(self._file.fileno())  # a process that was killed may have left lines that the disk does not have yet
+        os.fsync(self._file.fileno())  # a killed process may have left lines that are not durable yet
         sync_folder_of(name)
 
-    def append(self, *lines):
-        """Writes lines and returns when the disk has them."""
+    def append(self, *lines: object) -> None:
+        """Writes one line for each value, and returns when the lines are durable."""
         with self._lock:
             for line in lines:
                 self._file.write(json.dumps(line).encode() + b"\n")
@@ -176,8 +196,8 @@ class Log:
             os.fsync(self._file.fileno())
 
 
-def every(seconds, f):
-    """Calls f now and then, for ever: node.ready = lambda: every(0.2, gossip)."""
+def every(seconds: float, f: Callable[[], object]) -> NoReturn:
+    """Calls f periodically and never returns: node.ready = lambda: every(0.2, gossip)."""
     while True:
         time.sleep(seconds)
         f()
@@ -189,7 +209,7 @@ if __name__ == "__main__":
     node = Node()
 
     @node.on("echo")
-    def echo(m):
+    def echo(m: Message) -> Body:
         return {"type": "echo_ok", "echo": m["body"]["echo"]}
 
     node.run()

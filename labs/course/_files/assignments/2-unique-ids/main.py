@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 """Assignment 2: ids that nobody else has. README.md says what to build."""
 
-from node import NOT_SUPPORTED, Error, Node
+from node import NOT_SUPPORTED, Body, Error, Message, Node
 
 node = Node()
 
 
 @node.on("generate")
-def generate(m):
+def generate(m: Message) -> Body:
     # Return a dict of type "generate_ok" with an "id" that no node has ever given to anybody.
     raise Error(NOT_SUPPORTED, "generate is not written yet")
 

@@ -1,29 +1,29 @@
 #!/usr/bin/env python3
 """Assignment 5: logs with offsets. README.md says what to build."""
 
-from node import NOT_SUPPORTED, Error, Node
+from node import NOT_SUPPORTED, Body, Error, Message, Node
 
 node = Node()
 
 
 @node.on("send")
-def send(m):
+def send(m: Message) -> Body:
     # m["body"]["key"] names the log, m["body"]["msg"] is to be appended to it. The reply says at which offset it stands.
     raise Error(NOT_SUPPORTED, "send is not written yet")
 
 
 @node.on("poll")
-def poll(m):
+def poll(m: Message) -> Body:
     raise Error(NOT_SUPPORTED, "poll is not written yet")
 
 
 @node.on("commit_offsets")
-def commit_offsets(m):
+def commit_offsets(m: Message) -> Body:
     raise Error(NOT_SUPPORTED, "commit_offsets is not written yet")
 
 
 @node.on("list_committed_offsets")
-def list_committed_offsets(m):
+def list_committed_offsets(m: Message) -> Body:
     raise Error(NOT_SUPPORTED, "list_committed_offsets is not written yet")
 
 

@@ -1,24 +1,24 @@
 #!/usr/bin/env python3
 """Assignment 6: a store on one node that loses power. README.md says what to build."""
 
-from node import NOT_SUPPORTED, Error, Node
+from node import NOT_SUPPORTED, Body, Error, Message, Node
 
 node = Node()
 
 
 @node.on("read")
-def read(m):
+def read(m: Message) -> Body:
     # Of a key that was never written: raise Error(KEY_NOT_FOUND, "there is no such key")
     raise Error(NOT_SUPPORTED, "read is not written yet")
 
 
 @node.on("write")
-def write(m):
+def write(m: Message) -> Body:
     raise Error(NOT_SUPPORTED, "write is not written yet")
 
 
 @node.on("cas")
-def cas(m):
+def cas(m: Message) -> Body:
     raise Error(NOT_SUPPORTED, "cas is not written yet")
 
 

@@ -25,7 +25,7 @@ SHA256 = ""  # of that file, as sha256sum prints it; "" if you do not mind which
 here = pathlib.Path(__file__).resolve().parent
 
 
-def lab():
+def lab() -> pathlib.Path:
     """The path of the program."""
     if not LAB:
         sys.exit("autograder.py: LAB is empty: say at its top where the program lab can be had")
