@@ -212,7 +212,7 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 	root.CompletionOptions.HiddenDefaultCmd = false
 	root.Version = versionText()
 	root.SetVersionTemplate("{{.Version}}\n")
-	root.AddCommand(a.initCommand(), a.buildCommand(), a.runCommand(), a.listCommand(), a.checkCommand(), a.verbatim(a.exportCommand()), a.replayCommand(), a.shrinkCommand(), a.regressCommand(), a.workerCommand(), a.summaryCommand(), a.natsCommand(), a.reportCommand(), a.gradeCommand(), a.courseCommand(), a.confinedCommand(), a.imageCommand(), a.doctorCommand(), a.tablesCommand(), a.versionCommand(), a.serveCommand(), a.verbatim(a.nodeCommand()), a.verbatim(a.nodeServerCommand()), a.nodeInitCommand(), a.upCommand())
+	root.AddCommand(a.initCommand(), a.buildCommand(), a.runCommand(), a.testCommand(), a.listCommand(), a.checkCommand(), a.verbatim(a.exportCommand()), a.replayCommand(), a.shrinkCommand(), a.regressCommand(), a.workerCommand(), a.summaryCommand(), a.natsCommand(), a.reportCommand(), a.gradeCommand(), a.courseCommand(), a.confinedCommand(), a.imageCommand(), a.doctorCommand(), a.tablesCommand(), a.versionCommand(), a.serveCommand(), a.verbatim(a.nodeCommand()), a.verbatim(a.nodeServerCommand()), a.nodeInitCommand(), a.upCommand())
 	root.AddCommand(a.controlCommands()...)
 	return root
 }
@@ -230,6 +230,8 @@ func wantedOf(kind string) string {
 		return "a whole number, 0 or more,"
 	case "int":
 		return "a whole number"
+	case "float64":
+		return "a number"
 	case "duration":
 		return "a duration, as 90s or 2m,"
 	case "bool":

@@ -40,6 +40,8 @@ type regression struct {
 
 	Compose []string `yaml:"compose,omitempty,flow"` // the compose files, relative to the regression's file
 
+	Test map[string]any `yaml:"test,omitempty,flow"` // the lab's variant, if lab test made the run
+
 	Run    yaml.Node         `yaml:"run,omitempty"`       // flags of lab run, by name
 	Args   []string          `yaml:"args,omitempty,flow"` // of the program that run names as bin, or the command of a compose file
 	Faults *nemesis.Schedule `yaml:"faults,omitempty"`    // none: those that run's nemesis draws
@@ -58,6 +60,7 @@ var regressionMembers = []nemesis.Member{
 	{Name: "holds", About: "since when it holds, for people; `lab regress --note` writes it"},
 	{Name: "open", About: "why it breaks still; it may, then, without effect on the exit status"},
 	{Name: "compose", About: "the compose file and its overrides, relative to the regression file, as is a `workload` that is a file"},
+	{Name: "test", About: "the settings of [`lab test`](maelstrom.md), if that command made the run"},
 	{Name: "run", About: "flags of `lab run`, by name; paths are relative to the folder in which `lab regress` is typed"},
 	{Name: "args", About: "arguments for the program that `bin` names; with `compose`, the command after `--`, which needs `--allow-host-access`"},
 	{Name: "faults", About: "those of a [plan](running.md#plans); without them, what the flag `nemesis` draws"},
@@ -171,6 +174,11 @@ func (r *regression) options(a *app, name string, some map[string]string) (lab l
 	} else if lab, err = a.lab(r.Lab); err != nil {
 		return fail(err)
 	}
+	if r.Test != nil {
+		if lab, err = testVariant(lab, r.Test); err != nil {
+			return fail(err)
+		}
+	}
 	c, flags, err := r.flags(a, some)
 	if err != nil {
 		return fail(err)
@@ -210,6 +218,11 @@ func newRegression(run *labs.Run, lab labs.Lab) (*regression, error) {
 		return nil, err
 	}
 	r := &regression{Format: labs.Format, Lab: run.Lab, Broke: today(), Faults: &faults}
+	if run.Variant != nil {
+		if err := yaml.Unmarshal(run.Variant, &r.Test); err != nil {
+			return nil, err
+		}
+	}
 	if all := run.Violations(); len(all) > 0 {
 		r.Promise = all[0].ID + " " + all[0].Name
 	}

@@ -145,6 +145,11 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 	if err := interruptible(c.Context(), func() (err error) { o, err = f.options(c, lab); return err }); err != nil {
 		return err
 	}
+	if f.test != nil {
+		if err := f.test.complete(lab, &o, a.err); err != nil {
+			return err
+		}
+	}
 	if f.print {
 		return a.printPlan(c.Context(), lab, o, f.seeds)
 	}
@@ -198,6 +203,9 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 		// more, which are those of an array that nobody touches, and so take no memory.
 		defer debug.SetGCPercent(debug.SetGCPercent(100))
 		defer runtime.KeepAlive(make([]byte, 32<<20))
+	}
+	if f.test != nil && !p.real {
+		p.about = "simulated" // lab test has no --on
 	}
 	f.output.say(p.about)
 	if many {

@@ -61,6 +61,8 @@ type runFlags struct {
 	parsedPart *labs.Share // nil without --part
 
 	compose composeFlags
+
+	test *testFlags // nil unless these flags were derived from those of lab test
 }
 
 // Limits of flags. labs.Options.Validate has those of a single run.

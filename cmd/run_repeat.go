@@ -10,6 +10,9 @@ import (
 
 // commandOf is what is typed to get a run with these flags.
 func (a *app) commandOf(lab labs.Lab, f runFlags) string {
+	if f.test != nil {
+		return f.test.command(a.name, f.seed)
+	}
 	words := []string{a.name, "run", lab.Name}
 	if design, n := a.stageNamed(lab.Name); n > 0 {
 		words = []string{a.name, "run", design.Name, "--stage", strconv.Itoa(n)}

@@ -57,6 +57,9 @@ func (p *printer) ending(r shown) {
 	run := r.run
 	p.line("")
 	p.impact(run.Impact, r.verbose)
+	for _, line := range run.Statistics.Lines() {
+		p.text(line)
+	}
 	if run.Description != nil {
 		p.clientErrors(run, r.verbose)
 		p.warnings(run.History, r.verbose)
@@ -191,7 +194,11 @@ func (p *printer) undecided(run *labs.Run) {
 	if len(all) > maxExplained {
 		p.paragraph("--verbose prints the reasons of the others.")
 	}
-	if slices.ContainsFunc(all, func(j labs.Judged) bool { return j.Chance }) {
+	switch {
+	case !slices.ContainsFunc(all, func(j labs.Judged) bool { return j.Chance }):
+	case run.Variant != nil:
+		p.paragraph("A longer --time-limit or a higher --rate gives more samples.")
+	default:
 		p.paragraph("A longer --time or more --seeds gives more samples.")
 	}
 }

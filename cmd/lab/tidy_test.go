@@ -31,7 +31,7 @@ var arrows = []struct {
 	{"labs/designs", []string{"labs", "labs/*"}},
 	{"cmd/mutants", []string{"cmd/mutants/mutant", "labs", "labs/*", "checker/history", "nodes", "nodes/wire", "nodes/cluster/sim"}},
 	{"cmd/mutants/mutant", nil},
-	{"cmd", []string{"labs", "labs/report", "labs/serve", "labs/grade", "labs/course", "labs/campaign", "labs/compose", "labs/examples", "checker", "checker/*", "nemesis", "nodes", "nodes/wire", "nodes/host", "nodes/guest", "nodes/powerfs", "nodes/server", "nodes/cluster/*", "nodes/cluster/docker/holder"}},
+	{"cmd", []string{"labs", "labs/report", "labs/serve", "labs/grade", "labs/course", "labs/campaign", "labs/compose", "labs/examples", "labs/maelstrom", "checker", "checker/*", "nemesis", "nodes", "nodes/wire", "nodes/host", "nodes/guest", "nodes/powerfs", "nodes/server", "nodes/cluster/*", "nodes/cluster/docker/holder"}},
 	{"labs/report", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},
 	{"labs/serve", []string{"labs", "labs/report", "labs/campaign", "checker/history", "nemesis", "nodes"}},
 	{"labs/course", []string{"labs", "labs/grade", "nodes/wire"}},

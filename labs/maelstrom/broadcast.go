@@ -1,7 +1,6 @@
 package maelstrom
 
 import (
-	"math"
 	"math/rand/v2"
 
 	"faultlab/checker"
@@ -38,7 +37,11 @@ func BroadcastLab() labs.Lab {
 			return newSetWork(t, func(e JSON) any { return Broadcast{e} }, broadcastView)
 		},
 		promises: func(t nodes.Topology) []labs.Guarantee { return setPromises(t, "B", "message", broadcastView) },
-		greet:    func(t nodes.Topology, _ nodes.ID) any { return grid(t) },
+		greet:    func(t nodes.Topology, _ nodes.ID) any { return neighbours(t, grid) },
+		asTest: func(p *testPlan) {
+			p.asSet("B", "message", broadcastView)
+			p.greet = func(t nodes.Topology, _ nodes.ID) any { return neighbours(t, layouts()[p.Topology]) }
+		},
 	}.lab()
 }
 
@@ -54,24 +57,4 @@ func broadcastView(op *history.Op) (s checker.SetOp[JSON], ok bool) {
 		return s, true
 	}
 	return s, false
-}
-
-// grid is the nodes in rows of a square, each beside up to four others, as Maelstrom has it if nothing else is asked for.
-func grid(t nodes.Topology) Topology {
-	n := len(t.Members)
-	side := int(math.Ceil(math.Sqrt(float64(n))))
-	beside := map[string][]string{}
-	for i, m := range t.Members {
-		list := []string{}
-		for _, j := range [...]struct {
-			at   int
-			near bool
-		}{{i + side, true}, {i - side, true}, {i + 1, (i+1)%side != 0}, {i - 1, i%side != 0}} {
-			if j.near && j.at >= 0 && j.at < n {
-				list = append(list, string(t.Members[j.at].ID))
-			}
-		}
-		beside[string(m.ID)] = list
-	}
-	return Topology{beside}
 }

@@ -74,6 +74,7 @@ func counter(name, about, letter, change, example string, draw func(r *rand.Rand
 			}
 			return all[:min(len(all), len(t.Members))] // one node has nobody to agree with
 		},
+		asTest: func(p *testPlan) { p.asCounter(letter) },
 	}.lab()
 }
 

@@ -21,6 +21,7 @@ func EchoLab() labs.Lab {
 		},
 		fits:     func(_, out any) string { return is[EchoOK](out) },
 		noWrites: true,
+		asTest:   (*testPlan).asEcho,
 		work: func(t nodes.Topology, _ *rand.Rand) *driver {
 			d := newDriver(t)
 			d.draw = func(c *labs.Client, _ bool) any {

@@ -33,6 +33,7 @@ func GSet() labs.Lab {
 			return newSetWork(t, func(e JSON) any { return Add{Element: e} }, gsetView)
 		},
 		promises: func(t nodes.Topology) []labs.Guarantee { return setPromises(t, "S", "element", gsetView) },
+		asTest:   func(p *testPlan) { p.asSet("S", "element", gsetView) },
 	}.lab()
 }
 

@@ -24,8 +24,11 @@ func Kafka() labs.Lab {
 			{About: "all up to and including these offsets has been dealt with", Ask: `{"type":"commit_offsets","offsets":{"1":1001,"2":2000}}`, Answer: `{"type":"commit_offsets_ok"}`},
 			{About: "what has been committed: for each log the last offset, or always the next one; logs of which nothing has been may be left out, or have 0. Clients poll from there on", Ask: `{"type":"list_committed_offsets","keys":["1","2"]}`, Answer: `{"type":"list_committed_offsets_ok","offsets":{"1":1001,"2":2000}}`},
 		},
-		fits: fitsKafka,
-		work: newLogWork,
+		fits: func(in, out any) string { return fitsKafka(in, out, true) },
+		work: func(t nodes.Topology, _ *rand.Rand) *driver {
+			return newLogWork(t, keyPool{logsLive, logLife, (*rand.Rand).IntN}, emptyMost)
+		},
+		asTest: (*testPlan).asKafka,
 		promises: func(nodes.Topology) []labs.Guarantee {
 			return []labs.Guarantee{
 				{
@@ -44,7 +47,8 @@ func Kafka() labs.Lab {
 	}.lab()
 }
 
-func fitsKafka(in, out any) string {
+// fitsKafka returns what is wrong with a reply. With asRequested, a poll may only return the logs and offsets of its request.
+func fitsKafka(in, out any, asRequested bool) string {
 	switch in := in.(type) {
 	case Send:
 		if ok, is := out.(SendOK); is {
@@ -65,10 +69,10 @@ func fitsKafka(in, out any) string {
 					return fmt.Sprintf("an entry of log %s is not a pair of an offset and a message", log)
 				}
 				from, asked := in.Offsets[log]
-				if !asked {
+				if asRequested && !asked {
 					return "it has messages of log " + log + ", which was not requested"
 				}
-				if i == 0 && n < from {
+				if asRequested && i == 0 && n < from {
 					return fmt.Sprintf("the messages of log %s begin at %d, before the offset that was asked for", log, n)
 				}
 			}
@@ -97,13 +101,15 @@ const (
 // A logWork is what the clients know of the logs.
 type logWork struct {
 	*driver
-	logs    []int64 // in use
-	sent    []int
-	all     int64 // logs so far
-	message int64
-	high    map[string]int64 // the highest offset of each log that was acknowledged
-	readers map[nodes.ID]*reader
-	finals  *queue[int64]
+	pool     keyPool
+	maxEmpty int     // see emptyMost
+	logs     []int64 // in use
+	sent     []int
+	all      int64 // logs so far
+	message  int64
+	high     map[string]int64 // the highest offset of each log that was acknowledged
+	readers  map[nodes.ID]*reader
+	finals   *queue[int64]
 }
 
 // A reader is where a client reads.
@@ -117,9 +123,9 @@ type reader struct {
 	placed bool
 }
 
-func newLogWork(t nodes.Topology, _ *rand.Rand) *driver {
-	w := &logWork{driver: newDriver(t), high: map[string]int64{}, readers: map[nodes.ID]*reader{}}
-	for range logsLive {
+func newLogWork(t nodes.Topology, pool keyPool, maxEmpty int) *driver {
+	w := &logWork{driver: newDriver(t), pool: pool, maxEmpty: maxEmpty, high: map[string]int64{}, readers: map[nodes.ID]*reader{}}
+	for range pool.live {
 		w.all++
 		w.logs, w.sent = append(w.logs, w.all), append(w.sent, 0)
 	}
@@ -143,9 +149,9 @@ func (w *logWork) request(c *labs.Client, changing bool) any {
 	r := w.reader(c)
 	switch n := c.Rand.IntN(100); {
 	case changing && n < 45:
-		i := c.Rand.IntN(len(w.logs))
+		i := w.pool.pick(c.Rand, len(w.logs))
 		log := logName(w.logs[i])
-		if w.sent[i]++; w.sent[i] >= logLife {
+		if w.sent[i]++; w.sent[i] >= w.pool.life {
 			w.all++
 			w.logs[i], w.sent[i] = w.all, 0
 		}
@@ -155,10 +161,10 @@ func (w *logWork) request(c *labs.Client, changing bool) any {
 		return CommitOffsets{maps.Clone(r.polled)}
 	case n >= 90 || len(r.at) == 0:
 		var some []string
-		for _, i := range c.Rand.Perm(len(w.logs))[:1+c.Rand.IntN(len(w.logs)-1)] {
+		for _, i := range c.Rand.Perm(len(w.logs))[:1+c.Rand.IntN(max(1, len(w.logs)-1))] {
 			some = append(some, logName(w.logs[i]))
 		}
-		if before := w.all - int64(c.Rand.IntN(logsLive)) - logsLive; before > 0 && c.Rand.IntN(2) == 0 {
+		if before := w.all - int64(c.Rand.IntN(w.pool.live)+w.pool.live); before > 0 && c.Rand.IntN(2) == 0 {
 			some = append(some, logName(before)) // one that is full by now
 		}
 		slices.Sort(some)
@@ -224,7 +230,7 @@ func (w *logWork) final(c *labs.Client, _ int) (any, nodes.ID, bool) {
 			switch {
 			case !r.placed:
 				return ListCommittedOffsets{[]string{r.log}}, "", true
-			case any && r.at[r.log] <= high && r.empty < emptyMost, r.empty == 0:
+			case any && r.at[r.log] <= high && r.empty < w.maxEmpty, r.empty == 0:
 				return Poll{map[string]int64{r.log: r.at[r.log]}}, "", true
 			}
 			r.logs++

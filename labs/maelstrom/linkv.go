@@ -30,7 +30,8 @@ func LinKV() labs.Lab {
 			}
 			return is[ReadOK](out)
 		},
-		work: newKVWork,
+		work:   func(t nodes.Topology, _ *rand.Rand) *driver { return newKVWork(t, kvLive) },
+		asTest: (*testPlan).asLinKV,
 		promises: func(nodes.Topology) []labs.Guarantee {
 			return []labs.Guarantee{{
 				ID: "L1", Name: "linearizable",
@@ -59,9 +60,9 @@ type kvWork struct {
 	reads *queue[int64]
 }
 
-func newKVWork(t nodes.Topology, _ *rand.Rand) *driver {
+func newKVWork(t nodes.Topology, live int) *driver {
 	w := &kvWork{driver: newDriver(t), value: map[int64]int64{}, held: map[int64]int64{}, own: map[nodes.ID]int64{}}
-	for range kvLive {
+	for range live {
 		w.keys, w.uses, w.all = append(w.keys, w.all+1), append(w.uses, 0), w.all+1
 	}
 	w.draw, w.learn, w.uncontended = w.request, w.hear, w.writeOwnKey

@@ -59,6 +59,7 @@ type plan struct {
 	models      []string
 	noWrites    bool // no request of this workload changes what another request reads
 	greet       func(t nodes.Topology, id nodes.ID) any
+	asTest      func(*testPlan) // changes what differs under lab test
 }
 
 // lab makes a lab of a plan.
@@ -88,6 +89,8 @@ func (p plan) lab() labs.Lab {
 		Models:   p.models,
 		Faults:   gentle,
 		Defaults: labs.Defaults{Clients: 10, Rate: 100, WarmUp: time.Second, Calm: 11 * time.Second, Over: 15 * time.Second},
+
+		WithVariant: p.withVariant,
 	}
 }
 
@@ -244,20 +247,8 @@ func available(share float64) []labs.Guarantee {
 		{
 			ID: "D1", Name: "availability",
 			Statement: fmt.Sprintf("%.4g%% of all operations in the run are served.", share*100),
-			Checker: checker.Func(func(h *history.History) history.Result {
-				r := servedOf(h, share, func(*history.Op) bool { return true })
-				if r.Verdict != history.Fail || len(h.Stalls) == 0 {
-					return r
-				}
-				calm := servedOf(h, share, func(op *history.Op) bool {
-					return served(op) || !slices.ContainsFunc(h.Stalls, func(s history.Stall) bool { return s.Start <= op.Return && op.Call <= s.End })
-				})
-				if calm.Verdict == history.Fail {
-					return calm
-				}
-				return history.Doubted("%s; the machine was overloaded, which may be the cause", r.Reason)
-			}),
-			Under: under,
+			Checker:   servesShare(share, served),
+			Under:     under,
 		}, {
 			ID: "D2", Name: "availability-in-calm",
 			Statement: fmt.Sprintf("While no fault has been active for 3 s, %.4g%% of operations are served within 1 s, with no gap over 2 s.", share*100),
@@ -270,8 +261,26 @@ func available(share float64) []labs.Guarantee {
 	}
 }
 
+// servesShare checks that a share of all operations was served. The result is unknown if only misses on a busy machine
+// keep the run below that share.
+func servesShare(share float64, served func(*history.Op) bool) checker.Checker {
+	return checker.Func(func(h *history.History) history.Result {
+		r := servedOf(h, share, served, func(*history.Op) bool { return true })
+		if r.Verdict != history.Fail || len(h.Stalls) == 0 {
+			return r
+		}
+		calm := servedOf(h, share, served, func(op *history.Op) bool {
+			return served(op) || !slices.ContainsFunc(h.Stalls, func(s history.Stall) bool { return s.Start <= op.Return && op.Call <= s.End })
+		})
+		if calm.Verdict == history.Fail {
+			return calm
+		}
+		return history.Doubted("%s; the machine was overloaded, which may be the cause", r.Reason)
+	})
+}
+
 // servedOf says whether such a share of those operations that count was served.
-func servedOf(h *history.History, share float64, counts func(op *history.Op) bool) history.Result {
+func servedOf(h *history.History, share float64, served, counts func(op *history.Op) bool) history.Result {
 	asked, done := 0, 0
 	var first []int
 	for i := range h.Ops {

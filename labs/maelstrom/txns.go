@@ -43,7 +43,9 @@ func transactions(name, about, letter string, write JSON, ask, answer string) la
 			}
 			return is[TxnOK](out)
 		},
-		work:     func(t nodes.Topology, _ *rand.Rand) *driver { return newTxnWork(t, write) },
+		work: func(t nodes.Topology, _ *rand.Rand) *driver {
+			return newTxnWork(t, write, keyPool{txnLive, txnLife, (*rand.Rand).IntN}, stepsMax)
+		},
 		promises: func(nodes.Topology) []labs.Guarantee { return nil },
 		demanded: func(d labs.Demands) []labs.Guarantee {
 			model := d.Consistency
@@ -62,6 +64,7 @@ func transactions(name, about, letter string, write JSON, ask, answer string) la
 			}}
 		},
 		models: txn.Models(),
+		asTest: func(p *testPlan) { p.asTransactions(letter, write) },
 	}.lab()
 }
 
@@ -113,24 +116,24 @@ type txnWork struct {
 	reads  *queue[int64]
 }
 
-func newTxnWork(t nodes.Topology, write JSON) *driver {
+func newTxnWork(t nodes.Topology, write JSON, pool keyPool, maxSteps int) *driver {
 	w := &txnWork{driver: newDriver(t), write: write}
-	for range txnLive {
+	for range pool.live {
 		w.all++
 		w.keys, w.writes = append(w.keys, w.all), append(w.writes, 0)
 	}
 	w.draw = func(c *labs.Client, changing bool) any {
-		n := 1 + c.Rand.IntN(stepsMax)
+		n := 1 + c.Rand.IntN(maxSteps)
 		steps := make([]Step, n)
 		for i := range steps {
-			k := c.Rand.IntN(len(w.keys))
+			k := pool.pick(c.Rand, len(w.keys))
 			if !changing || c.Rand.IntN(2) == 0 {
 				steps[i] = Step{doRead, number(w.keys[k]), null}
 				continue
 			}
 			w.writes[k]++
 			steps[i] = Step{w.write, number(w.keys[k]), number(w.writes[k])}
-			if w.writes[k] == txnLife {
+			if w.writes[k] == int64(pool.life) {
 				w.all++
 				w.keys[k], w.writes[k] = w.all, 0
 			}

@@ -24,6 +24,7 @@ func UniqueIDs() labs.Lab {
 			return is[GenerateOK](out)
 		},
 		noWrites: true,
+		asTest:   (*testPlan).asUniqueIDs,
 		work: func(t nodes.Topology, _ *rand.Rand) *driver {
 			d := newDriver(t)
 			d.draw = func(*labs.Client, bool) any { return Generate{} }

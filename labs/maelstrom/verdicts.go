@@ -1,0 +1,133 @@
+package maelstrom
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes/wire"
+)
+
+// This file has the checks that only lab test makes.
+
+// succeeded reports whether Maelstrom counts an operation as ok: its reply is well-formed, and is not an error.
+func succeeded(op *history.Op) bool {
+	_, refused := op.Out.(wire.Error)
+	return op.Outcome == history.OK && !refused
+}
+
+// succeedsShare returns the guarantee of --availability, or none for a share of 0.
+func succeedsShare(share float64) []labs.Guarantee {
+	if share <= 0 {
+		return nil
+	}
+	return []labs.Guarantee{{
+		ID: "D3", Name: "ok-fraction", Statement: fmt.Sprintf("%.4g%% of all operations get a reply that is not an error.", share*100),
+		Checker: servesShare(share, succeeded), Under: under,
+	}}
+}
+
+// eachTypeSucceeds is the check of Jepsen's stats.
+func eachTypeSucceeds() labs.Guarantee {
+	return labs.Guarantee{
+		ID: "M2", Name: "each-type-ok", Statement: "Each type of request succeeds at least once.", Under: under,
+		Checker: checker.Func(func(h *history.History) history.Result {
+			last, ok := map[string]*history.Op{}, map[string]bool{}
+			for i := range h.Ops {
+				op := &h.Ops[i]
+				name := nameOf(op.In)
+				last[name], ok[name] = op, ok[name] || succeeded(op)
+			}
+			for _, name := range slices.Sorted(maps.Keys(last)) {
+				switch op := last[name]; {
+				case ok[name]:
+				case op.Out == nil:
+					return history.Refuted([]int{op.Index}, "no %s request succeeded; %s did not reply to the last one", name, op.Node)
+				default:
+					return history.Refuted([]int{op.Index}, "no %s request succeeded; %s replied to the last one with %s", name, op.Node, text(op.Out))
+				}
+			}
+			if len(last) == 0 {
+				return history.Doubted("no request was made")
+			}
+			return history.Passed("%s of request succeeded", judging.Count(len(last), "type"))
+		}),
+	}
+}
+
+// noExtraFields fails where Maelstrom's schemas leave a type of request without any success.
+func noExtraFields() labs.Guarantee {
+	return labs.Guarantee{
+		ID: "M3", Name: "no-extra-fields", Under: under,
+		Statement: "Of each type of reply, at least one has only the fields of the protocol. Maelstrom discards the others as malformed.",
+		Checker: checker.Func(func(h *history.History) history.Result {
+			counts := countsOf(h)
+			if len(counts.Extra) == 0 {
+				return history.Skipped("no client got a reply")
+			}
+			for _, reply := range slices.Sorted(maps.Keys(counts.Extra)) {
+				if field := counts.Extra[reply]; field != "" {
+					return history.Refuted(nil, "every %s has a field that the protocol does not have, such as %.40q", reply, field)
+				}
+			}
+			return history.Passed("%s of reply matched the protocol", judging.Count(len(counts.Extra), "type"))
+		}),
+	}
+}
+
+// afterRecovery makes a failure of c unknown if a busy machine took a part of the recovery phase from the nodes.
+func afterRecovery(c checker.Checker) checker.Checker {
+	return checker.Func(func(h *history.History) history.Result {
+		r := c.Check(h)
+		if r.Verdict != history.Fail || len(h.Stalls) == 0 {
+			return r
+		}
+		from := ripe(h)
+		if slices.ContainsFunc(h.Ops, func(op history.Op) bool { return op.Phase != history.Final && op.Return > from }) {
+			return history.Doubted("%s; but the machine was overloaded, and the nodes had less than %s to converge", r.Reason, agreeWithin)
+		}
+		return r
+	})
+}
+
+// notLost is the verdict of Jepsen's set-full, in which the read that started last decides. Final reads start in an
+// arbitrary order, so here an element is lost if any of them lacks it.
+func notLost(noun string, v view) checker.Checker {
+	return checker.Func(func(h *history.History) history.Result {
+		var lost []*element
+		stable := 0
+		for _, e := range elements(h, v) {
+			switch {
+			case e.lost():
+				lost = append(lost, e)
+			case e.stable():
+				stable++
+			}
+		}
+		switch {
+		case len(lost) > 0:
+			e := lost[0]
+			return history.Refuted([]int{e.known.Index, e.absent.Index}, "%s confirmed %s %s at %.3f s, but the read from %s at %.3f s lacks it (%d lost in all)",
+				e.known.Node, noun, e.value.short(), e.known.Return.Seconds(), e.absent.Node, e.absent.Call.Seconds(), len(lost))
+		case stable == 0:
+			return history.Doubted("no read returned any %s", noun)
+		}
+		return history.Passed("%s stable, none lost", judging.Count(stable, noun))
+	})
+}
+
+// completeLog looks for the anomalies of Jepsen's Kafka workload. One of them is an acknowledged message that no poll returned.
+func completeLog(h *history.History) history.Result {
+	allowed := []string{checker.RealTimeSend, checker.PhantomRead, checker.FutureRead, checker.CommitAhead}
+	r := checker.Log[int64]{View: logView, Allow: allowed}.Check(h)
+	unseen := r.Verdict == history.Undetermined && !r.Chance
+	finalReads := slices.ContainsFunc(h.Ops, func(op history.Op) bool { return op.Phase == history.Final })
+	if unseen && finalReads && len(h.Stalls) == 0 {
+		r.Verdict = history.Fail
+	}
+	return r
+}
