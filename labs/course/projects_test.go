@@ -77,7 +77,11 @@ func (s projectStage) grader(t *testing.T, language string) *grade.Grader {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &grade.Grader{Assignment: a, Lab: lab, Typed: func(o labs.Options, _ int) string { return fmt.Sprint("seed ", o.Seed) }}
+	return &grade.Grader{
+		Assignment: a, Lab: lab,
+		Typed: func(o labs.Options, _ int) string { return fmt.Sprint("seed ", o.Seed) },
+		Draw:  func(*labs.Run, string) string { return "" },
+	}
 }
 
 // withMoreSeeds adds LAB_SEEDS public seeds.
