@@ -45,26 +45,30 @@ type gradeFlags struct {
 	warm       bool
 	quiet      bool
 	formats    []string
+	check      bool
+	anyVersion bool
+	inClass    bool // this process grades one submission for --all, which has checked the assignment
 }
 
 func (a *app) gradeCommand() *cobra.Command {
 	var f gradeFlags
 	c := &cobra.Command{
 		Use:   "grade ASSIGNMENT",
-		Short: "Give points for what students built, by the promises that hold",
-		Long: `grade builds what a student handed in, runs it under the tasks of an assignment, and gives points for
-each promise that was judged and held. ASSIGNMENT is a YAML file; docs/grading.md has all that may
-stand in it.
+		Short: "Grade submissions by the guarantees that hold under faults",
+		Long: `grade builds a submission, runs it under the tasks of an assignment, and gives points for each
+guarantee that was judged and held. ASSIGNMENT is a YAML file; docs/grading.md describes it.
 
-What is built and run is kept from the files, the environment and the network of this machine,
-which takes Linux and root, as in a container; --trust does without. Seeds that students do not know
-are drawn from a key and the student's name: the key is in the file that --key names, or in ` + keyName + `.
+Builds and programs are isolated from the files, the environment and the network of this machine.
+Isolation needs Linux and root, as in a container; --trust turns it off. Secret seeds are derived
+from a key and the student's name. The key is in the file that --key names, or in ` + keyName + `.
 
-The exit status is 0 whatever was earned; any other is a failure of the grader's, and then nobody
-gets points, nor loses any.`,
+The exit status is 0 whatever the points are. Any other status means that the grader failed and
+gave no grade. With --check, the status is 1 if the assignment has a warning or the solution misses
+a point.`,
 		Example: `  lab grade broadcast.yaml --public --trust
+  lab grade broadcast.yaml --check --submission solution --trust
   lab grade broadcast.yaml --submission ada.zip --student ada --key key
-  lab grade broadcast.yaml --all submissions --jobs 2 --key key`,
+  lab grade broadcast.yaml --all submissions.zip --jobs 2 --key key`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return badly("which assignment? name its file, as in lab grade broadcast.yaml")
@@ -74,21 +78,25 @@ gets points, nor loses any.`,
 		RunE: func(c *cobra.Command, args []string) error { return a.doGrade(c, args[0], f) },
 	}
 	flags := c.Flags()
-	flags.StringArrayVar(&f.submission, "submission", []string{"."}, "the `folder`, archive or file that was handed in; several files may be named")
-	flags.StringVar(&f.all, "all", "", "grade each submission in this `folder`, as people or Moodle and Canvas save them")
-	flags.StringVar(&f.to, "to", "grades", "with --all, the `folder` for grades.csv, grades.html and a page for each student")
+	flags.StringArrayVar(&f.submission, "submission", []string{"."}, "the `folder`, archive or file to grade; repeat the flag for several files")
+	flags.StringVar(&f.all, "all", "", "grade every submission in this `folder`, or in a zip file from Moodle, Canvas or Gradescope")
+	flags.StringVar(&f.to, "to", "grades", "with --all, the `folder` for the gradebook and a page for each student")
 	flags.IntVar(&f.jobs, "jobs", max(1, runtime.NumCPU()), "with --all, how many submissions are graded at a time")
-	flags.StringVar(&f.student, "student", "", "the `name` by which secret seeds are drawn, or Gradescope's submission_metadata.json")
+	flags.StringVar(&f.student, "student", "", "the `name` from which secret seeds are derived, or Gradescope's submission_metadata.json")
 	flags.StringVar(&f.key, "key", "", "the `file` with the key of secret seeds")
-	flags.BoolVar(&f.public, "public", false, "try public seeds alone, as students do")
-	flags.BoolVar(&f.trust, "trust", false, "build and run submissions as you, with all that you may do")
-	flags.BoolVar(&f.warm, "warm", false, "grade nothing, but do once what all builds need, as for the image of a grading platform")
-	flags.BoolVar(&f.quiet, "quiet", false, "no progress, and one line of text")
+	flags.BoolVar(&f.public, "public", false, "run only the public seeds, as students do")
+	flags.BoolVar(&f.trust, "trust", false, "build and run submissions with your own permissions, without isolation")
+	flags.BoolVar(&f.check, "check", false, "check that all points can be earned and, with --submission, that this solution earns them")
+	flags.BoolVar(&f.anyVersion, "any-version", false, "grade even if the assignment's lab-version names another version of lab")
+	flags.BoolVar(&f.warm, "warm", false, "only fill the build caches, as for the image of a grading platform")
+	flags.BoolVar(&f.quiet, "quiet", false, "print no progress, and one line of text")
+	flags.BoolVar(&f.inClass, "in-class", false, "skip the checks of the assignment, which --all has done")
+	flags.MarkHidden("in-class")
 	var names []string
 	for _, g := range gradeFormats {
 		names = append(names, g.name)
 	}
-	flags.StringArrayVar(&f.formats, "format", nil, "how a grade is printed: "+strings.Join(names, ", ")+"; `FORMAT=FILE` writes a file, anew after each task; may be given more than once")
+	flags.StringArrayVar(&f.formats, "format", nil, "how a grade is printed: "+strings.Join(names, ", ")+"; `FORMAT=FILE` rewrites a file after each task; may be repeated")
 	c.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace))
 	return c
 }
@@ -116,6 +124,7 @@ type marker struct {
 	assignment *grade.Assignment
 	lab        labs.Lab
 	secret     []byte
+	unpacked   string // with --all, the temporary folder of the zip file's contents; "" if --all is a folder
 }
 
 func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
@@ -123,6 +132,9 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 	var err error
 	if m.assignment, err = grade.Read(path); err != nil {
 		return badly("%w", err)
+	}
+	if err := m.checkVersion(); err != nil {
+		return err
 	}
 	if m.lab, err = a.lab(m.assignment.Lab); err != nil {
 		return badly("%s: %w", path, err)
@@ -138,6 +150,17 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 	m.lab = m.assignment.Restricted(m.lab)
 	if f.jobs < 1 {
 		return badly("--jobs %d: it must be at least 1", f.jobs)
+	}
+	if f.check {
+		for _, name := range []string{"all", "format", "key", "public", "student", "warm"} {
+			if c.Flags().Changed(name) {
+				return badly("--check cannot be combined with --%s: it gives no grade, and picks its own seeds", name)
+			}
+		}
+		return m.checkAssignment(c.Context(), c.Flags().Changed("submission"))
+	}
+	if !f.inClass {
+		m.warn()
 	}
 	if f.warm {
 		for i := range m.assignment.Build {
@@ -155,7 +178,7 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 	}
 	if f.all != "" {
 		if c.Flags().Changed("submission") || f.student != "" || len(f.formats) > 0 {
-			return badly("--all finds submissions and names by itself, and writes grades.csv and grades.html: leave --submission, --student and --format out")
+			return badly("--all finds submissions and names by itself, and writes a gradebook: leave --submission, --student and --format out")
 		}
 		return m.class(c.Context())
 	}
@@ -257,6 +280,7 @@ func (m *marker) mark(ctx context.Context, s grade.Submission, told func(*grade.
 	defer bar.clear()
 	g := &grade.Grader{
 		Assignment: m.assignment, Lab: m.lab, Student: s.Student, Key: m.secret, Told: told, Draw: report.Picture,
+		Version: versionID(),
 		Tick: func(task string, done, all int) {
 			bar.show(func() string { return fmt.Sprintf("%s: %d of %d runs", task, done, all) })
 		},
@@ -272,7 +296,7 @@ func (m *marker) mark(ctx context.Context, s grade.Submission, told func(*grade.
 	if err := errors.Join(os.Chmod(work, 0o711), os.Mkdir(box, 0o755)); err != nil {
 		return nil, err
 	}
-	root, why, err := s.Unpack(box)
+	root, why, err := m.assignment.Unpack(s, box)
 	if err != nil {
 		return nil, badly("cannot read the submission: %w", err)
 	}

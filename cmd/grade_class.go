@@ -6,19 +6,16 @@ import (
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
-	"encoding/csv"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"hash"
 	"io"
 	"io/fs"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -37,17 +34,45 @@ type record struct {
 	Grade *grade.Grade `json:"grade,omitempty"`
 	Error string       `json:"error,omitempty"` // why there is none
 
-	student, file, warning string
+	submission grade.Submission
+	file       string // the name of the student's files, without an extension
 }
 
-// class grades all submissions in a folder, each in a process of its own, so that none can harm another's grade.
+// submissions returns the submissions that --all names. It unpacks a zip file into m.unpacked, which the caller removes.
+func (m *marker) submissions(ctx context.Context) (all []grade.Submission, err error) {
+	info, err := os.Stat(m.all)
+	switch {
+	case err != nil:
+		return nil, err
+	case info.IsDir():
+		return grade.Submissions(m.all)
+	case !info.Mode().IsRegular():
+		return nil, errors.New("it is neither a folder nor a zip file")
+	}
+	if m.unpacked, err = os.MkdirTemp("", "lab-export-"); err != nil {
+		return nil, err
+	}
+	return grade.Extract(ctx, m.all, m.unpacked)
+}
+
+// interrupted ends a class run that was interrupted.
+func (m *marker) interrupted() error {
+	fmt.Fprintln(m.out, "interrupted: run the same command again to continue")
+	return verdict{Unknown}
+}
+
+// class grades all submissions of --all, each in a process of its own, so that none can harm another's grade.
 func (m *marker) class(ctx context.Context) error {
-	all, err := grade.Submissions(m.all)
+	all, err := m.submissions(ctx)
+	defer os.RemoveAll(m.unpacked)
+	if ctx.Err() != nil {
+		return m.interrupted()
+	}
 	if err != nil {
 		return badly("--all %s: %w", m.all, cause(err))
 	}
 	if len(all) == 0 {
-		return badly("--all %s: there is no submission in it", m.all)
+		return badly("--all %s: it contains no submission", m.all)
 	}
 	warned := map[string]bool{"": true}
 	for _, s := range all {
@@ -84,7 +109,7 @@ func (m *marker) class(ctx context.Context) error {
 			if r.Grade != nil {
 				got = fmt.Sprintf("%s of %d points%s", points(r.Grade.Points), r.Grade.Most, because(strings.SplitN(r.Grade.Note, "\n", 2)[0]))
 			}
-			fmt.Fprintf(m.out, "%s: %s\n", escape.Line(r.student), got)
+			fmt.Fprintf(m.out, "%s: %s\n", escape.Line(r.submission.Student), got)
 		}
 		return m.summary(records)
 	}
@@ -105,13 +130,26 @@ func (m *marker) class(ctx context.Context) error {
 		})
 	}
 	for i, s := range all {
-		r := &record{student: s.Student, file: fileName(s.Student, taken), warning: s.Warning}
+		if ctx.Err() != nil {
+			break
+		}
+		r := &record{submission: s, file: fileName(s.Student, taken)}
 		if r.Of, err = m.hash(rules, s); err != nil {
 			err = badly("cannot read the submission of %s: %w", s.Student, err)
 			break
 		}
 		var old record
-		if text, err := labs.ReadFile(m.kept(r, ".json")); err == nil && json.Unmarshal(text, &old) == nil && old.Of == r.Of && old.Grade != nil {
+		if text, err := labs.ReadFile(m.kept(r, ".json")); err != nil || json.Unmarshal(text, &old) != nil {
+			old = record{}
+		}
+		if old.Grade != nil && old.Grade.LabVersion != versionID() {
+			notice := fmt.Sprintf("%s has grades from lab %s; lab %s grades those submissions again",
+				m.to, cmp.Or(old.Grade.LabVersion, "of an unknown version"), versionID())
+			if !warned[notice] {
+				fmt.Fprintf(m.err, "lab: warning: %s\n", escape.Line(notice))
+			}
+			warned[notice] = true
+		} else if old.Grade != nil && old.Of == r.Of {
 			r.Grade = old.Grade
 			if err := finished(i, r); err != nil {
 				return err
@@ -132,20 +170,19 @@ func (m *marker) class(ctx context.Context) error {
 		return err
 	}
 	if ctx.Err() != nil {
-		fmt.Fprintf(m.out, "interrupted: the same command goes on\n")
-		return verdict{Unknown}
+		return m.interrupted()
 	}
 	var without []string
 	for _, r := range records {
 		if r.Grade == nil {
-			without = append(without, escape.Line(r.student))
+			without = append(without, escape.Line(r.submission.Student))
 		}
 	}
 	if !m.quiet {
 		fmt.Fprintf(m.out, "%s, and a page: %s\n", filepath.Join(m.to, "grades.csv"), filepath.Join(m.to, "grades.html"))
 	}
 	if len(without) > 0 {
-		return &failure{Internal, fmt.Errorf("the grader failed with %s: %s; nobody of them got a grade, and the same command tries again", count(len(without), "submission"), strings.Join(without, ", "))}
+		return &failure{Internal, fmt.Errorf("the grader failed on %s: %s; they have no grade, so run the same command again to retry", count(len(without), "submission"), strings.Join(without, ", "))}
 	}
 	return nil
 }
@@ -191,14 +228,14 @@ func (m *marker) rules() (hash.Hash, error) {
 // hash adds a submission to the rules.
 func (m *marker) hash(rules hash.Hash, s grade.Submission) (string, error) {
 	h := sha256.New()
-	fmt.Fprintf(h, "%x %q\n", rules.Sum(nil), s.Student)
+	fmt.Fprintf(h, "%x %q %q\n", rules.Sum(nil), s.Student, s.ID)
 	for _, path := range s.Paths {
 		err := filepath.WalkDir(path, func(name string, d fs.DirEntry, err error) error {
 			if err != nil || !d.Type().IsRegular() {
 				return err
 			}
 			sum, err := hashFile(name)
-			fmt.Fprintf(h, "%q %s\n", name, sum)
+			fmt.Fprintf(h, "%q %s\n", strings.TrimPrefix(name, m.unpacked), sum)
 			return err
 		})
 		if err != nil {
@@ -211,14 +248,14 @@ func (m *marker) hash(rules hash.Hash, s grade.Submission) (string, error) {
 // apart grades one submission in another process. What that has earned counts even if it has to be ended. It returns nil if ctx
 // ended before it was done.
 func (m *marker) apart(ctx context.Context, s grade.Submission, blank *record) (*record, error) {
-	r := &record{Of: blank.Of, student: blank.student, file: blank.file, warning: blank.warning}
+	r := &record{Of: blank.Of, submission: s, file: blank.file}
 	self, err := executable()
 	if err != nil {
 		return nil, err
 	}
 	result := m.kept(r, ".part")
 	defer os.Remove(result)
-	args := []string{"grade", m.path, "--quiet", "--format", "json=" + result, "--format", "html=" + m.kept(r, ".html")}
+	args := []string{"grade", m.path, "--in-class", "--quiet", "--format", "json=" + result, "--format", "html=" + m.kept(r, ".html")}
 	for _, p := range s.Paths {
 		args = append(args, "--submission", p)
 	}
@@ -241,6 +278,8 @@ func (m *marker) apart(ctx context.Context, s grade.Submission, blank *record) (
 	c.Stderr = &said
 	err = c.Run()
 	if ctx.Err() != nil {
+		os.Remove(m.kept(r, ".html")) // it may show a part of the grade, and the record is not valid without it
+		os.Remove(m.kept(r, ".json"))
 		return nil, nil
 	}
 	g := &grade.Grade{}
@@ -252,122 +291,19 @@ func (m *marker) apart(ctx context.Context, s grade.Submission, blank *record) (
 	switch ended := errors.As(err, &exit) && (!exit.Exited() || exit.ExitCode() == Unknown); {
 	case err != nil && !ended, unread != nil:
 		r.Error = "the grader failed: " + cmp.Or(strings.TrimSpace(said.String()), fmt.Sprint(err))
+		if m.unpacked != "" {
+			r.Error = strings.ReplaceAll(r.Error, filepath.Dir(s.Paths[0]), m.all)
+		}
 		if within.Err() != nil {
 			r.Error = fmt.Sprintf("the grader had to be ended after %s, before anything was earned", limit)
 		}
+	case g.LabVersion != versionID():
+		r.Error = fmt.Sprintf("lab %s was replaced by lab %s while the class was graded", versionID(), g.LabVersion)
 	case ended:
 		g.Note = strings.TrimSpace(g.Note + "\nunfinished: the grader had to be ended, and what was earned by then counts")
 		fallthrough
 	default:
-		g.Student, r.Grade = s.Student, g
+		g.Student, g.StudentID, r.Grade = s.Student, s.ID, g
 	}
 	return r, writeWhole(m.kept(r, ".json"), func(w io.Writer) error { return writeJSON(w, r) })
-}
-
-// A classPage is grades.html.
-type classPage struct {
-	Title   string
-	All     int
-	Failed  int
-	Most    int
-	Mean    float64
-	Columns []string
-	Rows    []classRow
-	Lost    []lost
-}
-
-type classRow struct {
-	Student, Page, Points string
-	Cells                 []string
-	Note                  string
-}
-
-// A lost is a promise that cost points.
-type lost struct {
-	Count               int
-	Task, ID, Name, Who string
-	Why                 string
-}
-
-// summary writes grades.csv and grades.html of what is there by now.
-func (m *marker) summary(records []*record) error {
-	p := classPage{Title: m.assignment.Title, All: len(records), Most: m.assignment.Most()}
-	blank := (&grade.Grader{Assignment: m.assignment, Lab: m.lab}).Blank()
-	for _, t := range blank.Tasks {
-		for _, e := range t.Earned {
-			p.Columns = append(p.Columns, t.Name+": "+e.ID)
-		}
-	}
-	sum, graded := 0.0, 0
-	for _, r := range records {
-		if r == nil || r.Grade == nil && r.Error == "" {
-			continue
-		}
-		row := classRow{Student: escape.Line(r.student), Note: r.Error, Cells: make([]string, len(p.Columns))}
-		if g := r.Grade; g != nil {
-			row.Points, row.Note = points(g.Points), g.Note
-			row.Page = "students/" + url.PathEscape(r.file) + ".html"
-			sum, graded = sum+g.Points, graded+1
-			column := 0
-			for _, t := range g.Tasks {
-				for _, e := range t.Earned {
-					if column < len(row.Cells) {
-						row.Cells[column] = points(e.Points)
-					}
-					column++
-					if e.Points < float64(e.Most) && g.Note == "" {
-						p.lose(t.Name, e, r.student)
-					}
-				}
-			}
-		} else {
-			p.Failed++
-		}
-		row.Note = strings.TrimSpace(row.Note + "\n" + r.warning)
-		p.Rows = append(p.Rows, row)
-	}
-	if graded > 0 {
-		p.Mean = float64(int(sum/float64(graded)*100+0.5)) / 100
-	}
-	slices.SortStableFunc(p.Lost, func(a, b lost) int { return cmp.Compare(b.Count, a.Count) })
-	p.Lost = p.Lost[:min(len(p.Lost), 12)]
-	err := writeWhole(filepath.Join(m.to, "grades.csv"), func(w io.Writer) error { return p.csv(w) })
-	if err == nil {
-		err = writeWhole(filepath.Join(m.to, "grades.html"), func(w io.Writer) error { return writeGradePage(w, "class", p) })
-	}
-	if err != nil {
-		return badly("cannot write to %s: %w", m.to, cause(err))
-	}
-	return nil
-}
-
-func (p *classPage) lose(task string, e grade.Earned, who string) {
-	i := slices.IndexFunc(p.Lost, func(l lost) bool { return l.Task == task && l.ID == e.ID })
-	if i < 0 {
-		why := []rune(e.Why)
-		p.Lost = append(p.Lost, lost{0, task, e.ID, e.Name, who, string(why[:min(len(why), 300)])})
-		i = len(p.Lost) - 1
-	}
-	p.Lost[i].Count++
-}
-
-// csv writes a table as spreadsheets read it: with a mark by which they know its letters, and no cell that they would compute.
-func (p *classPage) csv(w io.Writer) error {
-	if _, err := io.WriteString(w, "\ufeff"); err != nil {
-		return err
-	}
-	c := csv.NewWriter(w)
-	c.Write(inert(slices.Concat([]string{"student", "points", "of"}, p.Columns, []string{"note"})))
-	for _, r := range p.Rows {
-		c.Write(inert(slices.Concat([]string{r.Student, r.Points, fmt.Sprint(p.Most)}, r.Cells, []string{r.Note})))
-	}
-	c.Flush()
-	return c.Error()
-}
-
-func inert(cells []string) []string {
-	for i, text := range cells {
-		cells[i] = escape.Cell(text)
-	}
-	return cells
 }

@@ -81,5 +81,9 @@ func classroom50(w io.Writer, _ screen, g *grade.Grade) error {
 	if g.Note != "" && len(r.Tests) > 0 {
 		r.Tests[0].Output = strings.TrimSpace(escape.Text(g.Note) + "\n" + r.Tests[0].Output)
 	}
+	if g.LabVersion != "" && len(r.Tests) > 0 { // the schema has no field for it
+		last := &r.Tests[len(r.Tests)-1]
+		last.Output = strings.TrimSpace(last.Output + "\n" + gradedBy(g))
+	}
 	return writeJSON(w, r)
 }

@@ -174,30 +174,42 @@ func gradeText(w io.Writer, s screen, g *grade.Grade) error {
 			p.line("  not reached yet")
 			continue
 		}
-		for _, e := range t.Earned {
-			what := e.ID
-			if e.Name != e.ID {
-				what += " " + e.Name
-			}
-			p.text(fmt.Sprintf("  %s  %s of %d  %s", what, points(e.Points), e.Most, s.paint(e.Verdict, e.Verdict.String())))
-			p.paragraphs("    ", e.Why)
-			if e.Example != nil {
-				for _, l := range e.Example.Words {
-					p.paragraphs("    - ", l)
-				}
-				if e.Example.Plan != "" {
-					p.line("    plan.yaml:")
-					for l := range strings.Lines(e.Example.Plan) {
-						p.line("      " + strings.TrimRight(l, "\n"))
-					}
-				}
-			}
-			if e.Repeat != "" {
-				p.line("    see it: " + e.Repeat)
-			}
-		}
+		p.earned(t.Earned)
+	}
+	if g.LabVersion != "" {
+		p.line("")
+		p.line(gradedBy(g))
 	}
 	return p.err
+}
+
+// gradedBy returns the line that names the version of lab.
+func gradedBy(g *grade.Grade) string { return "graded by lab " + g.LabVersion }
+
+// earned prints the points of guarantees, each with its reason and its example.
+func (p *printer) earned(all []grade.Earned) {
+	for _, e := range all {
+		what := e.ID
+		if e.Name != e.ID {
+			what += " " + e.Name
+		}
+		p.text(fmt.Sprintf("  %s  %s of %d  %s", what, points(e.Points), e.Most, p.s.paint(e.Verdict, e.Verdict.String())))
+		p.paragraphs("    ", e.Why)
+		if e.Example != nil {
+			for _, l := range e.Example.Words {
+				p.paragraphs("    - ", l)
+			}
+			if e.Example.Plan != "" {
+				p.line("    plan.yaml:")
+				for l := range strings.Lines(e.Example.Plan) {
+					p.line("      " + strings.TrimRight(l, "\n"))
+				}
+			}
+		}
+		if e.Repeat != "" {
+			p.line("    see it: " + e.Repeat)
+		}
+	}
 }
 
 // paragraphs prints lines of text with something before the first, and the others below it.
@@ -230,7 +242,7 @@ func said(e grade.Earned) string {
 
 // gradeJUnit is XML as continuous integration reads it. What could not be judged is an error there.
 func gradeJUnit(w io.Writer, _ screen, g *grade.Grade) error {
-	s := &junitSuite{Name: g.Title}
+	s := &junitSuite{Name: g.Title, Properties: &junitProperties{[]junitProperty{{"lab_version", g.LabVersion}}}}
 	for _, t := range g.Tasks {
 		for _, e := range t.Earned {
 			v := e.Verdict

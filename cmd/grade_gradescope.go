@@ -13,10 +13,11 @@ import (
 // gradescopeResults is results.json as Gradescope's "Autograder Specifications" have it. There is no leaderboard, and students
 // do not see what the grader prints.
 type gradescopeResults struct {
-	Output           string           `json:"output,omitempty"`
-	OutputFormat     string           `json:"output_format"`
-	StdoutVisibility string           `json:"stdout_visibility"`
-	Tests            []gradescopeTest `json:"tests"`
+	Output           string            `json:"output,omitempty"`
+	OutputFormat     string            `json:"output_format"`
+	StdoutVisibility string            `json:"stdout_visibility"`
+	Tests            []gradescopeTest  `json:"tests"`
+	ExtraData        map[string]string `json:"extra_data"`
 }
 
 type gradescopeTest struct {
@@ -35,6 +36,7 @@ type gradescopeTest struct {
 // trust: the words are there without it.
 func gradescope(w io.Writer, _ screen, g *grade.Grade) error {
 	r := gradescopeResults{Output: escape.Text(g.Note), OutputFormat: "text", StdoutVisibility: "hidden", Tests: []gradescopeTest{}}
+	r.ExtraData = map[string]string{"lab_version": g.LabVersion}
 	for i, t := range g.Tasks {
 		for k, e := range t.Earned {
 			x := gradescopeTest{

@@ -1,11 +1,13 @@
 package cmd
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"strings"
 
 	"github.com/spf13/cobra"
 )
@@ -29,8 +31,8 @@ func build() (string, error) {
 	return hashFile(filepath.Clean(path))
 }
 
-// versionText is one line: the version, the commit if it is known, the Go release and the system.
-func versionText() string {
+// builtFrom returns the commit of this program, or "" if it is not known.
+func builtFrom() string {
 	of := commit
 	info, ok := debug.ReadBuildInfo()
 	if of == "" && ok && info.Main.Path == "faultlab" { // or else it is the commit of a module with labs of its own
@@ -44,9 +46,15 @@ func versionText() string {
 			of += "+changes"
 		}
 	}
-	if of == "" {
-		of = "unknown"
-	}
+	return of
+}
+
+// versionID returns the version that grades record: 1.0.0+4f1c2ab90d3e, or 1.0.0 if the commit is not known.
+func versionID() string { return strings.TrimSuffix(version+"+"+builtFrom(), "+") }
+
+// versionText is one line: the version, the commit if it is known, the Go release and the system.
+func versionText() string {
+	of := cmp.Or(builtFrom(), "unknown")
 	return fmt.Sprintf("lab %s, commit %s, %s %s/%s", version, of, runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }
 

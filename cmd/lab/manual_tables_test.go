@@ -107,7 +107,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 		}
 	},
 	"input | default | meaning":                              actionInputsAreListed,
-	"member | what it says":                                  gradeMembers,
+	"field | what it sets":                                   gradeMembers,
 	"what | limit":                                           countLimitsHold,
 	"anomaly | meaning":                                      logAnomaliesAreListed,
 	"model | operations | rule":                              modelsExist,

@@ -28,6 +28,9 @@ type Assignment struct {
 	// Stage selects a stage of the lab's course project; 0 selects the whole design. The caller passes the stage's lab
 	// (see [labs.Lab.Stage]) to [Assignment.Fits] and [Grader].
 	Stage int `yaml:"stage"`
+	// LabVersion pins the version of lab that may grade the assignment: 1, 1.0, 1.0.0, or 1.0.0+COMMIT. If it is empty,
+	// any version may. See [Assignment.Allows].
+	LabVersion string `yaml:"lab-version"`
 
 	Services   string        `yaml:"services"`   // NoServices: programs cannot ask those that the lab offers, as lin-kv
 	DiskModel  string        `yaml:"disk-model"` // "ext4" (also if empty) or "strict", as lab run has it
@@ -327,6 +330,9 @@ func (a *Assignment) fill() error {
 	}
 	if a.Lab == "" {
 		return errors.New("lab is missing: which one is it for?")
+	}
+	if a.LabVersion != "" && !versionPin.MatchString(a.LabVersion) {
+		return fmt.Errorf("lab-version: %s: use a version such as 1.0 or 1.0.0, or 1.0.0+COMMIT with at least 7 digits of the commit", a.LabVersion)
 	}
 	if a.Services != "" && a.Services != NoServices {
 		return fmt.Errorf("services: %s: it is none, or left out", a.Services)

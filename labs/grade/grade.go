@@ -19,6 +19,9 @@ type Grade struct {
 	Most       int      `json:"most"`
 	Note       string   `json:"note,omitempty"` // what is to be said of all of it: why it earned nothing, what was left out
 	Tasks      []Result `json:"tasks"`
+
+	StudentID  string `json:"student_id,omitempty"`  // see Submission.ID
+	LabVersion string `json:"lab_version,omitempty"` // see Grader.Version
 }
 
 // A Result is what one task earned.

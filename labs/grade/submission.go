@@ -12,11 +12,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/unicode/norm"
 )
 
@@ -25,6 +24,55 @@ type Submission struct {
 	Student string
 	Paths   []string
 	Warning string // from Submissions: why a teacher should check whose work this is, with the paths
+	ID      string // from Submissions: the learning platform's id of the student, or ""
+	Late    bool   // from Submissions: Canvas marked a file as late
+
+	expected []string // file names that the assignment mentions
+}
+
+// Unpack is like [Submission.Unpack], but uses the assignment's builds. It keeps file names that a build mentions. If
+// no build fits and the submission has one archive, such as code.zip beside report.pdf, it unpacks that archive.
+func (a *Assignment) Unpack(s Submission, to string) (root, why string, err error) {
+	for _, b := range a.Build {
+		for _, word := range slices.Concat([]string{b.When}, b.Run, b.Program) {
+			s.expected = append(s.expected, filepath.Base(word))
+		}
+	}
+	if root, why, err = s.Unpack(to); why != "" || err != nil || a.Hunt != nil {
+		return root, why, err
+	}
+	if b, _ := a.Choose(root); b != nil {
+		return root, "", nil
+	}
+	entries, err := visible(root)
+	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return e.IsDir() || !archived(e.Name()) })
+	if err != nil || len(entries) != 1 {
+		return root, "", err
+	}
+	archive := filepath.Join(root, entries[0].Name())
+	if err := os.Mkdir(archive+" unpacked", 0o755); err != nil {
+		return "", "", err
+	}
+	return Submission{Paths: []string{archive}}.Unpack(archive + " unpacked")
+}
+
+// resubmitted matches the suffix that Canvas adds to a file name that the student has used before: main-1.go.
+var resubmitted = regexp.MustCompile(`-\d{1,2}(\.[^.]*)?$`)
+
+// fileName returns the name that the student gave a file. Canvas's suffix stays if the assignment mentions the name with
+// the suffix, or if two files would otherwise have the same name.
+func (s Submission) fileName(path string) string {
+	o := originOf(filepath.Base(path))
+	if o.upload == "" || slices.Contains(s.expected, o.file) {
+		return cmp.Or(o.file, filepath.Base(path))
+	}
+	original := resubmitted.ReplaceAllString(o.file, "$1")
+	for _, other := range s.Paths {
+		if name := originOf(filepath.Base(other)).file; name != o.file && resubmitted.ReplaceAllString(name, "$1") == original {
+			return o.file
+		}
+	}
+	return cmp.Or(original, o.file)
 }
 
 // extension is that of a file's name, with both parts of .tar.gz.
@@ -78,7 +126,7 @@ func (s Submission) Unpack(to string) (root, why string, err error) {
 		if c.source = path; info.IsDir() {
 			err = c.folder(path)
 		} else {
-			err = c.file(path, cmp.Or(originOf(info.Name()).file, info.Name()))
+			err = c.file(path, s.fileName(path))
 		}
 		if errors.Is(err, errLarge) {
 			return to, err.Error(), nil
@@ -89,11 +137,10 @@ func (s Submission) Unpack(to string) (root, why string, err error) {
 	}
 	root = to
 	for depth := 0; depth < 8; depth++ {
-		entries, err := os.ReadDir(root)
+		entries, err := visible(root)
 		if err != nil {
 			return "", "", err
 		}
-		entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), ".") || e.Name() == "__MACOSX" })
 		if len(entries) == 0 {
 			return root, "it is empty", nil
 		}
@@ -217,11 +264,7 @@ func (c *copier) unpack(path string) error {
 		}
 		defer z.Close()
 		for _, f := range z.File {
-			name := f.Name
-			if !utf8.ValidString(name) { // of an old Windows
-				name, _ = charmap.CodePage437.NewDecoder().String(name)
-			}
-			name = strings.ReplaceAll(name, `\`, "/")
+			name := entryName(f)
 			if strings.HasSuffix(name, "/") || !f.Mode().IsRegular() || strings.HasPrefix(name, "__MACOSX/") {
 				continue
 			}

@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,7 +14,7 @@ import (
 // The names that learning platforms give to downloaded submissions.
 var (
 	moodle     = regexp.MustCompile(`^(.+?)_(\d+)_assignsubmission_[a-z]+_?(.*)$`) // name, id, file
-	canvas     = regexp.MustCompile(`^([^_]+)_(?:LATE_)?(\d+)_(\d+)_(.+)$`)        // name, id, id of the file, file
+	canvas     = regexp.MustCompile(`^([^_]+)_(LATE_)?(\d+)_(\d+)_(.+)$`)          // name, late, id, id of the file, file
 	blackboard = regexp.MustCompile(`_attempt_\d{4}-\d\d-\d\d-`)                   // it can look like a name of Canvas
 )
 
@@ -23,6 +24,7 @@ type origin struct {
 	id      string // the platform's id of the student; "" if no platform named the file
 	upload  string // Canvas's id of the file, which no other file has
 	file    string // the name that the student gave the file
+	late    bool
 }
 
 // originOf parses a name. It returns an origin with only the file for a name that is not from Moodle or Canvas.
@@ -31,16 +33,27 @@ func originOf(name string) origin {
 		return origin{student: m[1], id: m[2], file: m[3]}
 	}
 	if m := canvas.FindStringSubmatch(name); m != nil && !blackboard.MatchString(name) {
-		return origin{student: m[1] + "_" + m[2], id: m[2], upload: m[3], file: m[4]}
+		return origin{student: m[1] + "_" + m[3], id: m[3], upload: m[4], file: m[5], late: m[2] != ""}
 	}
 	return origin{file: name}
 }
 
+// fromPlatform reports whether a learning platform gave a file or folder its name.
+func fromPlatform(name string) bool { return name == rosterFile || originOf(name).id != "" }
+
 // Submissions returns the submissions in a folder, in the order of their file names. Each entry is one submission,
 // except that entries with the same student name and id from Moodle or Canvas belong together. No two submissions get
 // the same Student.
-func Submissions(folder string) (all []Submission, err error) {
-	entries, err := os.ReadDir(folder)
+func Submissions(folder string) (all []Submission, err error) { return submissions(folder, false) }
+
+// submissions implements Submissions. If byAddress is true, it names Gradescope's submissions by their students'
+// addresses. Submissions must not: secret seeds depend on the name, and earlier releases used the entry's name.
+func submissions(folder string, byAddress bool) (all []Submission, err error) {
+	entries, err := visible(folder)
+	if err != nil {
+		return nil, err
+	}
+	roster, err := readRoster(folder)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +67,7 @@ func Submissions(folder string) (all []Submission, err error) {
 	index := map[origin]int{} // of a student's submission in all
 	for _, e := range entries {
 		name := e.Name()
-		if strings.HasPrefix(name, ".") || name == "__MACOSX" {
+		if name == rosterFile {
 			continue
 		}
 		o := originOf(name)
@@ -65,14 +78,19 @@ func Submissions(folder string) (all []Submission, err error) {
 			if !e.IsDir() {
 				o.student = strings.TrimSuffix(name, extension(name))
 			}
+			o.id = roster[name].id
+			if byAddress {
+				o.student = cmp.Or(roster[name].student, o.student)
+			}
 		}
 		key := origin{student: who(o.student), id: o.id, file: o.file}
 		i, known := index[key]
 		if !known {
 			i, index[key] = len(all), len(all)
-			all, marks = append(all, Submission{Student: strings.TrimSpace(o.student)}), append(marks, mark)
+			all, marks = append(all, Submission{Student: strings.TrimSpace(o.student), ID: o.id}), append(marks, mark)
 		}
 		all[i].Paths = append(all[i].Paths, filepath.Join(folder, name))
+		all[i].Late = all[i].Late || o.late
 	}
 	distinguish(all, marks)
 	return all, nil

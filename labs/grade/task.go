@@ -30,6 +30,7 @@ type Grader struct {
 	*Assignment
 	Lab     labs.Lab
 	Student string
+	Version string                                 // of lab, which each grade records
 	Folder  string                                 // in which the program was built; it is left out of what students read
 	Key     []byte                                 // of secret seeds; nil: they are left out
 	Typed   func(o labs.Options, seeds int) string // what a student types to do a run with so many seeds; its faults are those of plan.yaml, if it has any
@@ -40,7 +41,7 @@ type Grader struct {
 
 // Blank is a grade of nothing yet.
 func (g *Grader) Blank() *Grade {
-	grade := &Grade{Format: 1, Assignment: g.Name, Title: g.Title, Student: g.Student, Most: g.Most()}
+	grade := &Grade{Format: 1, Assignment: g.Name, Title: g.Title, Student: g.Student, Most: g.Most(), LabVersion: g.Version}
 	if g.Assignment.Secret() && g.Key == nil {
 		grade.Note = "only public seeds were tried: the grade is made with secret ones too"
 	}
@@ -134,17 +135,23 @@ func Steps(o labs.Options) (steps uint64, replies int) {
 	return stepsEach * uint64(max(o.Nodes, 1)) * uint64((o.Time+o.Calm)/time.Second+30), repliesMost
 }
 
-// options are those of a run of the task.
-func (g *Grader) options(ctx context.Context, p Program, t *Task, seed uint64) labs.Options {
+// options returns the options of a run of the task, without those that depend on the program.
+func (t *Task) options(seed uint64) labs.Options {
 	o := labs.Options{
 		Seed: seed, Time: t.Time, Calm: t.Calm, Rate: t.Rate, Clients: t.Clients, Nodes: t.Nodes, Nemesis: t.Nemesis, Plan: t.Faults,
-		Demands: t.demands(), Program: p.Command, On: p.On, Real: p.Real,
-		Knobs: labs.KnobsDefault,
+		Demands: t.demands(), Knobs: labs.KnobsDefault,
 		Check: []string{labs.CheckAll}, // an assignment may give points for an implementation check
 	}
 	if o.Plan != nil {
 		o.Nemesis = []string{"plan"}
 	}
+	return o
+}
+
+// options returns the options of a run of the task with a program.
+func (g *Grader) options(ctx context.Context, p Program, t *Task, seed uint64) labs.Options {
+	o := t.options(seed)
+	o.Program, o.On, o.Real = p.Command, p.On, p.Real
 	if !p.Real { // processes use the machine's own file system
 		o.DiskModel = g.DiskModel
 	}

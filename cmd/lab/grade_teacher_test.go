@@ -1,0 +1,110 @@
+package main
+
+import (
+	"archive/zip"
+	"bytes"
+	"encoding/csv"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"faultlab/cmd"
+	"faultlab/labs/grade"
+)
+
+// A teacher runs lab grade in a folder with some files.
+type teacher struct {
+	*testing.T
+	dir string
+}
+
+func newTeacher(t *testing.T, files map[string]string) teacher {
+	x := teacher{t, t.TempDir()}
+	x.write("tmp/.keep", "")
+	for name, text := range files {
+		x.write(name, text)
+	}
+	return x
+}
+
+func (x teacher) write(name, text string) {
+	path := filepath.Join(x.dir, name)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o777), os.WriteFile(path, []byte(text), 0o666)); err != nil {
+		x.Fatal(err)
+	}
+}
+
+func (x teacher) read(name string) string {
+	text, err := os.ReadFile(filepath.Join(x.dir, name))
+	if err != nil {
+		x.Fatal(err)
+	}
+	return string(text)
+}
+
+// grade fails the test unless lab grade ends with the status, prints the texts, and leaves no temporary file.
+func (x teacher) grade(args string, status int, texts ...string) (stdout, stderr string) {
+	x.Helper()
+	var out, errs bytes.Buffer
+	c := exec.Command(program(x.T), append([]string{"grade"}, strings.Fields(args)...)...)
+	c.Dir, c.Stdout, c.Stderr, c.Env = x.dir, &out, &errs, append(os.Environ(), "TMPDIR="+filepath.Join(x.dir, "tmp"))
+	err := c.Run()
+	all := out.String() + errs.String()
+	if c.ProcessState.ExitCode() != status || slices.ContainsFunc(texts, func(s string) bool { return !strings.Contains(all, s) }) {
+		x.Fatalf("lab grade %s: %v, want status %d and %q\n%s", args, err, status, texts, all)
+	}
+	if left, _ := os.ReadDir(filepath.Join(x.dir, "tmp")); len(left) > 1 {
+		x.Errorf("lab grade %s left %v", args, left)
+	}
+	return out.String(), errs.String()
+}
+
+const (
+	echoAssignment = "format: 1\nname: a\nlab: echo\nbuild: [{when: main.py, program: [python3, main.py]}]\n"
+	fairTasks      = "tasks: [{name: calm, nemesis: none, points: {E1: 5}}]\n"
+	unfairTasks    = "tasks: [{name: power, nemesis: power-loss, points: {E1: 5}}]\n"
+)
+
+func TestAWarningFailsTheCheckButNotAGrade(t *testing.T) {
+	x := newTeacher(t, map[string]string{"fair.yaml": echoAssignment + fairTasks, "unfair.yaml": echoAssignment + unfairTasks, "s/a.txt": ""})
+	x.grade("fair.yaml --check", 0, "check passed")
+	x.grade("unfair.yaml --check", cmd.Failed, `task "power" cannot judge E1`, "check failed: 1 warning")
+	x.grade("fair.yaml --check --submission s --trust", cmd.Failed, "no main.py", "misses points")
+	out, errs := x.grade("unfair.yaml --submission s --trust --format json", 0)
+	if g := decode[grade.Grade](t, []byte(out)); g.LabVersion == "" || !strings.Contains(errs, "cannot judge") {
+		t.Errorf("version %q, standard error %q", g.LabVersion, errs)
+	}
+}
+
+func TestAnotherVersionNeedsAnOverride(t *testing.T) {
+	x := newTeacher(t, map[string]string{"a.yaml": echoAssignment + fairTasks + "lab-version: 0.9\n"})
+	x.grade("a.yaml --check", cmd.Usage, "requires lab 0.9", "--any-version")
+	x.grade("a.yaml --check --any-version", 0, "warning: a.yaml requires lab 0.9")
+}
+
+func TestAClassIsGradedFromItsExportAndResumed(t *testing.T) {
+	var export bytes.Buffer
+	z := zip.NewWriter(&export)
+	if _, err := z.Create("ada_LATE_5_10_notes.txt"); errors.Join(err, z.Close()) != nil {
+		t.Fatal(err)
+	}
+	x := newTeacher(t, map[string]string{"a.yaml": echoAssignment + fairTasks, "export.zip": export.String()})
+	const command, saved = "a.yaml --all export.zip --trust", "grades/students/ada_5.json"
+	x.grade(command, 0, "ada_5: 0 of 5")
+	version := decode[struct{ Grade grade.Grade }](t, []byte(x.read(saved))).Grade.LabVersion
+	rows, err := csv.NewReader(strings.NewReader(x.read("grades/grades.csv"))).ReadAll()
+	if err != nil || strings.Join(rows[0][1:], "|") != "points|of|calm: E1|note|id|late|lab version" || strings.Join(rows[1][5:], "|") != "5|yes|"+version {
+		t.Errorf("grades.csv has %q: %v", rows, err)
+	}
+	if !strings.Contains(x.read("grades/grades.json"), `"student_id": "5"`) || !strings.Contains(x.read("grades/grades.html"), "<td>5</td>") {
+		t.Error("grades.json or grades.html lacks the id")
+	}
+	x.write(saved, strings.Replace(x.read(saved), `"points": 0`, `"points": 3`, 1))
+	x.grade(command, 0, "ada_5: 3 of 5") // so the saved grade was used
+	x.write(saved, strings.Replace(x.read(saved), version, "0.9.0", 1))
+	x.grade(command, 0, "grades from lab 0.9.0", "ada_5: 0 of 5")
+}

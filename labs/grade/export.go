@@ -1,0 +1,195 @@
+package grade
+
+import (
+	"archive/zip"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
+)
+
+// Limits of a learning platform's export, once it is unpacked.
+const (
+	exportFilesMost = 200_000
+	exportBytesMost = 4 << 30
+)
+
+// Extract unpacks the zip file that a learning platform exported into an empty folder, and returns its submissions as
+// [Submissions] does. It refuses an export with a link, with a path that leaves the folder, or over the size limits.
+// Submissions from Gradescope are named by their students' email addresses, as in Gradescope's autograder.
+func Extract(ctx context.Context, export, to string) ([]Submission, error) {
+	root, err := extract(ctx, export, filepath.Join(to, "1"))
+	if err != nil {
+		return nil, err
+	}
+	entries, err := visible(root)
+	if err != nil {
+		return nil, err
+	}
+	if len(entries) == 1 && !entries[0].IsDir() && !fromPlatform(entries[0].Name()) {
+		if inner := filepath.Join(root, entries[0].Name()); isExport(inner) {
+			if root, err = extract(ctx, inner, filepath.Join(to, "2")); err != nil {
+				return nil, fmt.Errorf("%s: %w", entries[0].Name(), err)
+			}
+		}
+	}
+	all, err := submissions(root, true)
+	for i := range all {
+		all[i].Warning = strings.ReplaceAll(all[i].Warning, root, export)
+	}
+	return all, err
+}
+
+// isExport reports whether a file is a zip file with names that a learning platform gives.
+func isExport(file string) bool {
+	z, err := zip.OpenReader(file)
+	if err != nil {
+		return false
+	}
+	defer z.Close()
+	return slices.ContainsFunc(z.File, func(f *zip.File) bool {
+		return slices.ContainsFunc(strings.Split(entryName(f), "/"), fromPlatform)
+	})
+}
+
+// extract unpacks a zip file into a new folder, and returns the folder that has the submissions.
+func extract(ctx context.Context, export, to string) (string, error) {
+	z, err := zip.OpenReader(export)
+	if errors.Is(err, zip.ErrFormat) {
+		return "", errors.New("it is neither a folder nor a complete zip file")
+	}
+	if err != nil {
+		return "", err
+	}
+	defer z.Close()
+	if err := checkExport(z.File); err != nil {
+		return "", err
+	}
+	if err := os.Mkdir(to, 0o755); err != nil {
+		return "", err
+	}
+	for _, f := range z.File {
+		if err := ctx.Err(); err != nil {
+			return "", err
+		}
+		name := entryName(f)
+		if slices.Contains(strings.Split(name, "/"), "__MACOSX") {
+			continue
+		}
+		err := extractEntry(f, filepath.Join(to, filepath.FromSlash(name)), strings.HasSuffix(name, "/"))
+		if errors.Is(err, fs.ErrExist) {
+			return "", fmt.Errorf("two entries have the name %q", name)
+		}
+		if inner := (*fs.PathError)(nil); errors.As(err, &inner) {
+			err = inner.Err // without the temporary path
+		}
+		if err != nil {
+			return "", fmt.Errorf("unpack %q: %w", name, err)
+		}
+	}
+	return unwrapped(to)
+}
+
+// checkExport returns why the entries must not be unpacked. It can trust their sizes, because package zip reads no more
+// than an entry declares.
+func checkExport(files []*zip.File) error {
+	const byHand = "unpack the export yourself and give --all the folder"
+	if len(files) > exportFilesMost {
+		return fmt.Errorf("it has %d entries, and the limit is %d; %s", len(files), exportFilesMost, byHand)
+	}
+	left := uint64(exportBytesMost)
+	for _, f := range files {
+		name := entryName(f)
+		switch {
+		case !filepath.IsLocal(filepath.FromSlash(path.Clean(name))):
+			return fmt.Errorf("the path %q leads outside the export; download the export again", name)
+		case !f.Mode().IsRegular() && !f.Mode().IsDir():
+			return fmt.Errorf("%q is a link or special file; remove it, or %s", name, byHand)
+		case f.Flags&1 != 0:
+			return fmt.Errorf("%q is encrypted; %s", name, byHand)
+		case f.UncompressedSize64 > left:
+			return fmt.Errorf("it unpacks to more than the limit of %d GiB; %s", exportBytesMost>>30, byHand)
+		}
+		left -= f.UncompressedSize64
+	}
+	return nil
+}
+
+func extractEntry(f *zip.File, to string, isFolder bool) error {
+	if isFolder || f.Mode().IsDir() {
+		return os.MkdirAll(to, 0o755)
+	}
+	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
+		return err
+	}
+	r, err := f.Open()
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	w, err := os.OpenFile(to, os.O_CREATE|os.O_WRONLY|os.O_EXCL, 0o644|f.Mode()&0o111)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(w, r)
+	return errors.Join(err, w.Close())
+}
+
+// entryName returns the name of a zip entry in UTF-8, with forward slashes. A name in another encoding is taken from the
+// entry's Unicode Path field if it has one, and is otherwise read as code page 437, the default of the format.
+func entryName(f *zip.File) string {
+	const unicodePath = 0x7075 // the field has a version byte, the CRC-32 of f.Name, and the name
+	name := f.Name
+	for extra := f.Extra; len(extra) >= 4; {
+		tag, size := binary.LittleEndian.Uint16(extra), int(binary.LittleEndian.Uint16(extra[2:]))
+		field := extra[4:min(4+size, len(extra))]
+		if tag == unicodePath && len(field) > 5 && binary.LittleEndian.Uint32(field[1:]) == crc32.ChecksumIEEE([]byte(f.Name)) {
+			name = string(field[5:])
+		}
+		extra = extra[4+len(field):]
+	}
+	if !utf8.ValidString(name) {
+		name, _ = charmap.CodePage437.NewDecoder().String(name)
+	}
+	return strings.ReplaceAll(name, `\`, "/")
+}
+
+// unwrapped descends into a folder that is alone in root, if that folder holds a class and not one student's files.
+func unwrapped(root string) (string, error) {
+	entries, err := visible(root)
+	if err != nil || len(entries) != 1 || !entries[0].IsDir() || fromPlatform(entries[0].Name()) {
+		return root, err
+	}
+	inner := filepath.Join(root, entries[0].Name())
+	if entries, err = visible(inner); err != nil {
+		return "", err
+	}
+	isExported := func(e fs.DirEntry) bool { return fromPlatform(e.Name()) }
+	isLoose := func(e fs.DirEntry) bool { return !e.IsDir() && !archived(e.Name()) }
+	switch {
+	case slices.ContainsFunc(entries, isExported):
+		return inner, nil
+	case len(entries) == 0 || slices.ContainsFunc(entries, isLoose):
+		return root, nil
+	}
+	return unwrapped(inner)
+}
+
+// visible returns the entries of a folder, without hidden files and the metadata of macOS.
+func visible(folder string) ([]fs.DirEntry, error) {
+	entries, err := os.ReadDir(folder)
+	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
+		return strings.HasPrefix(e.Name(), ".") || e.Name() == "__MACOSX"
+	}), err
+}

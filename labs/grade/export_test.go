@@ -1,0 +1,129 @@
+package grade
+
+import (
+	"archive/zip"
+	"bytes"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// zipOf returns a zip file. Its arguments are pairs of a name or header, and a content.
+func zipOf(t *testing.T, pairs ...any) string {
+	t.Helper()
+	var b bytes.Buffer
+	z := zip.NewWriter(&b)
+	for i := 0; i < len(pairs); i += 2 {
+		h, ok := pairs[i].(*zip.FileHeader)
+		if !ok {
+			h = &zip.FileHeader{Name: pairs[i].(string)}
+		}
+		create := z.CreateHeader
+		if h.UncompressedSize64 > 0 {
+			create = z.CreateRaw
+		}
+		w, err := create(h)
+		if err != nil {
+			t.Fatal(err)
+		}
+		fmt.Fprint(w, pairs[i+1])
+	}
+	if err := z.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+func TestAnExportYieldsStudentsIDsAndFiles(t *testing.T) {
+	code := zipOf(t, "hw/main.py", "x")
+	const legacy = "\x88\xa2\xa0\xad_9_assignsubmission_file/main.py" // code page 866
+	field := append(binary.LittleEndian.AppendUint32([]byte{1}, crc32.ChecksumIEEE([]byte(legacy))), "Иван_9_assignsubmission_file/main.py"...)
+	const roster = `---
+submission_1:
+  :submitters:
+  - {":name": Bob, ":sid": 0042, ":email": bob@example.com}
+  - :name: Ada
+    :sid:
+    :email: ada@example.com
+  :score: 0.0
+`
+	a := &Assignment{Build: []Build{{When: "main.py"}, {When: "part-1.py"}}}
+	for about, c := range map[string]struct{ export, want string }{
+		"Moodle with folders": {
+			zipOf(t, "Zoë Li_7_assignsubmission_file/hw.zip", code, "Zoë Li_7_assignsubmission_onlinetext/onlinetext.html", "x", "__MACOSX/._a", "x"),
+			"Zoë Li|7|false|main.py",
+		},
+		"flat Moodle": {zipOf(t, "Ann_1_assignsubmission_file_main.py", "x", "Ann_1_assignsubmission_file_a-1.py", "x"), "Ann|1|false|a-1.py main.py"},
+		"Canvas": {
+			zipOf(t, "ada_LATE_5_10_main-1.py", "x", "bob_6_11_a-1.py", "x", "bob_6_12_a-2.py", "y", "cy_7_13_part-1.py", "x", "di_8_14_hw-2.zip", code),
+			"ada_5|5|true|main.py; bob_6|6|false|a-1.py a-2.py; cy_7|7|false|part-1.py; di_8|8|false|main.py",
+		},
+		"Gradescope": {
+			zipOf(t, "assignment_3_export/submission_metadata.yml", roster, "assignment_3_export/submission_1/main.py", "x"),
+			"ada@example.com, bob@example.com|ada@example.com, 0042|false|main.py",
+		},
+		"a zipped folder":  {zipOf(t, "class/ada/main.py", "x", "class/bob.zip", code), "ada||false|main.py; bob||false|main.py"},
+		"one student":      {zipOf(t, "ada/main.py", "x"), "ada||false|main.py"},
+		"a zipped export":  {zipOf(t, "submissions.zip", zipOf(t, "ada_5_10_main.py", "x")), "ada_5|5|false|main.py"},
+		"an old Windows":   {zipOf(t, "M\x81ller_2_assignsubmission_file\\main.py", "x"), "Müller|2|false|main.py"},
+		"the Unicode Path": {zipOf(t, &zip.FileHeader{Name: legacy, Extra: append([]byte{0x75, 0x70, byte(len(field)), 0}, field...)}, "x"), "Иван|9|false|main.py"},
+	} {
+		t.Run(about, func(t *testing.T) {
+			all, err := Extract(context.Background(), put(t, filepath.Join(t.TempDir(), "export.zip"), c.export), t.TempDir())
+			if err != nil {
+				t.Fatal(err)
+			}
+			var got []string
+			for _, s := range all {
+				root, why, err := a.Unpack(s, t.TempDir())
+				if why != "" || err != nil {
+					t.Fatal(why, err)
+				}
+				files, _ := fs.Glob(os.DirFS(root), "*")
+				got = append(got, fmt.Sprintf("%s|%s|%v|%s", s.Student, s.ID, s.Late, strings.Join(files, " ")))
+			}
+			if strings.Join(got, "; ") != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+func TestAnUnsafeOrBrokenExportIsRefused(t *testing.T) {
+	link := &zip.FileHeader{Name: "ada/key"}
+	link.SetMode(fs.ModeSymlink | 0o777)
+	for _, c := range [][2]string{
+		{zipOf(t, "ada/../../x", "x"), "leads outside"},
+		{zipOf(t, `..\x`, "x"), "leads outside"},
+		{zipOf(t, "/x", "x"), "leads outside"},
+		{zipOf(t, link, "../key"), "is a link"},
+		{zipOf(t, &zip.FileHeader{Name: "a", UncompressedSize64: 3 << 30}, "", &zip.FileHeader{Name: "b", UncompressedSize64: 3 << 30}, ""), "limit of 4 GiB"},
+		{zipOf(t, &zip.FileHeader{Name: "a", UncompressedSize64: 1, CompressedSize64: 4}, "more"), `unpack "a"`},
+		{zipOf(t, &zip.FileHeader{Name: "a", Flags: 1}, "x"), "encrypted"},
+		{zipOf(t, "a", "x", "a", "y"), "two entries"},
+		{zipOf(t, "a", "x")[:40], "complete zip file"},
+		{zipOf(t, rosterFile, "[a]"), "not a Gradescope export"},
+	} {
+		_, err := Extract(context.Background(), put(t, filepath.Join(t.TempDir(), "export.zip"), c[0]), t.TempDir())
+		if err == nil || !strings.Contains(err.Error(), c[1]) {
+			t.Errorf("got %v, want %q", err, c[1])
+		}
+	}
+}
+
+func TestAnUnpackedGradescopeExportKeepsTheNamesOfItsSeeds(t *testing.T) {
+	dir := t.TempDir()
+	put(t, filepath.Join(dir, rosterFile), "submission_1:\n  :submitters:\n  - :sid: '42'\n    :email: ada@example.com\n")
+	if err := os.Mkdir(filepath.Join(dir, "submission_1"), 0o777); err != nil {
+		t.Fatal(err)
+	}
+	if all, err := Submissions(dir); err != nil || len(all) != 1 || all[0].Student != "submission_1" || all[0].ID != "42" {
+		t.Errorf("got %+v, %v", all, err)
+	}
+}

@@ -1,0 +1,34 @@
+package grade
+
+import "slices"
+
+// trialSeedsLeast is the least number of non-public seeds that a trial gives a task.
+const trialSeedsLeast = 3
+
+// Trial returns the assignment with which a teacher tests a solution. Each task runs once on its public seeds, and once
+// on other seeds in place of the secret ones. The other seeds are fixed, so all seeds and failures are shown.
+func (a *Assignment) Trial() *Assignment {
+	trial := *a
+	trial.Show.Public, trial.Tasks = ShowAll, nil
+	trial.Seeds = Seeds{Public: slices.Concat(a.Seeds.Public, a.Seeds.others(a.Seeds.Secret))} // those of a hunt
+	for _, t := range a.Tasks {
+		public, other := t, t
+		public.Name, public.Seeds = t.Name+", public seeds", &Seeds{Public: t.Seeds.Public}
+		other.Name, other.Seeds = t.Name+", other seeds", &Seeds{Public: t.Seeds.others(max(t.Seeds.Secret, trialSeedsLeast))}
+		if len(t.Seeds.Public) > 0 {
+			trial.Tasks = append(trial.Tasks, public)
+		}
+		trial.Tasks = append(trial.Tasks, other)
+	}
+	return &trial
+}
+
+// others returns n fixed seeds that are not public.
+func (s Seeds) others(n int) (all []uint64) {
+	for seed := uint64(1001); len(all) < n; seed++ {
+		if !slices.Contains(s.Public, seed) {
+			all = append(all, seed)
+		}
+	}
+	return all
+}

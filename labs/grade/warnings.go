@@ -1,0 +1,208 @@
+package grade
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes"
+)
+
+// A Warning describes points that no submission can earn, because their task cannot judge their guarantee.
+type Warning struct {
+	Task     string
+	ID, Name string // of the guarantee
+	Points   int
+	Cause    string
+	Fix      string // what to change in the assignment
+	// ProcessesOnly means that the points are out of reach only for builds that run as processes, and that the
+	// assignment also has a build for the simulator.
+	ProcessesOnly bool
+}
+
+// Runtimes lets [Assignment.Warnings] find out which faults a submission would get, without a submission.
+type Runtimes struct {
+	Simulate func(nodes.Spec) (labs.Cluster, error) // starts a system's own nodes in the simulator
+	Process  labs.Cluster                           // a cluster of external processes that is not started; only its type matters
+}
+
+// sampledSeeds is the number of seeds that stand in for the secret seeds of a task.
+const sampledSeeds = 32
+
+// Warnings returns the entries of the assignment whose points cannot be earned. The assignment must fit the lab. No
+// submission runs, so Warnings misses a guarantee for which the workload happens to send too few suitable requests.
+func (a *Assignment) Warnings(lab labs.Lab, r Runtimes) (all []Warning) {
+	hasProcesses := slices.ContainsFunc(a.Build, Build.runsAsProcess)
+	hasSimulated := slices.ContainsFunc(a.Build, func(b Build) bool { return !b.runsAsProcess() })
+	for i := range a.Tasks {
+		t := &a.Tasks[i]
+		first := rehearsal{lab, t, r, !hasSimulated}.warnings()
+		all = append(all, first...)
+		if !hasProcesses || !hasSimulated {
+			continue
+		}
+		for _, w := range (rehearsal{lab, t, r, true}).warnings() {
+			if !slices.ContainsFunc(first, func(v Warning) bool { return v.ID == w.ID }) {
+				w.ProcessesOnly = true
+				all = append(all, w)
+			}
+		}
+	}
+	return all
+}
+
+// runsAsProcess reports whether the build's program runs on real time. It returns false for WebAssembly, for the output
+// of lab build, and for a prebuilt binary without an extension, which may be either.
+func (b Build) runsAsProcess() bool {
+	words := slices.Concat(b.Program[:1], b.Run, slices.Collect(maps.Values(b.Env)))
+	if slices.ContainsFunc(words, func(w string) bool { return strings.Contains(strings.ToLower(w), "wasm") }) {
+		return false
+	}
+	if len(b.Run) > 0 {
+		return filepath.Base(b.Run[0]) != "lab"
+	}
+	return slices.ContainsFunc(b.Program, func(w string) bool { return filepath.Ext(w) != "" })
+}
+
+// A rehearsal plays the fault schedules of a task on one runtime, without a submission.
+type rehearsal struct {
+	lab  labs.Lab
+	task *Task
+	Runtimes
+	real bool // the runtime is processes, not the simulator
+}
+
+// An obstacle keeps a run from judging a guarantee.
+type obstacle struct{ cause, fix string }
+
+// warnings applies the rule of [Grader.settle]: a guarantee earns points only if more than half of the runs judge it.
+func (r rehearsal) warnings() (all []Warning) {
+	topology, _ := r.lab.Topology(r.task.Nodes)
+	var scored []labs.Guarantee
+	points := map[string]int{}
+	for _, p := range r.task.Points {
+		points[p.Name] = p.Most
+	}
+	for _, g := range r.lab.Promises(topology, r.task.demands()) {
+		if points[g.ID] > 0 {
+			scored = append(scored, g)
+		}
+	}
+	seeds := r.task.Seeds
+	blocked, first := map[string]int{}, map[string]obstacle{} // by the id of a guarantee
+	needingFaults := sync.OnceValue(r.needingFaults)
+	try := func(seed uint64, of []labs.Guarantee) map[string]obstacle {
+		found := r.obstacles(topology, seed, of, needingFaults)
+		for id, o := range found {
+			first[id] = cmp.Or(first[id], o)
+		}
+		return found
+	}
+	for _, seed := range seeds.Public {
+		for id := range try(seed, scored) {
+			blocked[id]++
+		}
+	}
+	if seeds.Secret > 0 {
+		never := slices.Clone(scored)
+		for _, seed := range seeds.others(sampledSeeds) {
+			if len(never) == 0 {
+				break
+			}
+			found := try(seed, never)
+			never = slices.DeleteFunc(never, func(g labs.Guarantee) bool { return found[g.ID] == obstacle{} })
+		}
+		for _, g := range never {
+			blocked[g.ID] += seeds.Secret
+		}
+	}
+	total := len(seeds.Public) + seeds.Secret
+	for _, g := range scored {
+		n, o := blocked[g.ID], first[g.ID]
+		if 2*n < total {
+			continue
+		}
+		if n < total {
+			o.cause = fmt.Sprintf("more than half of the runs must judge it, and %d of %d cannot: %s", n, total, o.cause)
+		}
+		all = append(all, Warning{Task: r.task.Name, ID: g.ID, Name: g.Name, Points: points[g.ID], Cause: o.cause, Fix: o.fix})
+	}
+	return all
+}
+
+// obstacles returns, by id, why the run with this seed cannot judge some of the guarantees.
+func (r rehearsal) obstacles(topology nodes.Topology, seed uint64, of []labs.Guarantee, needingFaults func() []string) map[string]obstacle {
+	found := map[string]obstacle{}
+	o := r.task.options(seed)
+	o.Program, o.On, o.Real, o.Start = []string{"submission"}, "sim", r.real, r.startIdle
+	if r.real {
+		o.On, o.Start = "process", func(nodes.Spec) (labs.Cluster, error) { return r.Process, nil }
+	}
+	schedule, _, err := labs.Plan(r.lab, o)
+	if why, ofTask := blamed(err); ofTask {
+		refusal := obstacle{"the task's faults cannot be injected: " + why, "change the task's faults or its time"}
+		if errors.As(err, new(*labs.Unsupported)) && r.real {
+			refusal = obstacle{"the task's faults cannot be injected into processes: " + why,
+				"choose other faults, or build submissions for WebAssembly"}
+		}
+		for _, g := range of {
+			found[g.ID] = refusal
+		}
+	}
+	if err != nil {
+		return found
+	}
+	if r.lab.Ground != nil {
+		schedule = schedule.Linked(r.lab.Ground(topology))
+	}
+
+	// With checkers that always pass, the engine skips exactly the guarantees that the runtime or the schedule rules out.
+	passing := slices.Clone(of)
+	for i := range passing {
+		passing[i].Checker = alwaysPasses
+	}
+	run := &labs.Run{Options: o, Edition: r.lab.Edition, Topology: topology, Schedule: schedule, History: &history.History{}}
+	run.Judge(labs.Lab{Ground: r.lab.Ground, Guarantees: func(nodes.Topology) []labs.Guarantee { return passing }})
+	var ideal *history.History
+	for i, g := range of {
+		if j := run.Judged[i]; j.Verdict == history.NotJudged {
+			found[g.ID] = obstacle{j.Reason, r.fixFor(g)}
+			continue
+		}
+		c, timed := lenient(g.Checker)
+		if !timed {
+			if len(schedule) == 0 && slices.Contains(needingFaults(), g.ID) {
+				found[g.ID] = obstacle{"it is about faults, and the task has none", r.fixFor(g)}
+			}
+			continue
+		}
+		if ideal == nil {
+			if ideal = r.idealHistory(o, schedule); ideal == nil {
+				continue
+			}
+		}
+		if result := c.Check(ideal); result.Verdict == history.NotJudged || result.Chance {
+			fix := "give the task the faults that " + g.ID + " is about, or raise its time or calm"
+			found[g.ID] = obstacle{result.Reason, fix}
+		}
+	}
+	return found
+}
+
+// fixFor returns what to change if the engine skips the guarantee.
+func (r rehearsal) fixFor(g labs.Guarantee) string {
+	switch {
+	case g.Inside:
+		return "give the points to a guarantee that clients can observe"
+	case g.Timed && r.real:
+		return "give the points to another guarantee, or build submissions for WebAssembly"
+	}
+	return "change the task's faults, or move " + g.ID + " to another task"
+}
