@@ -187,6 +187,7 @@ type kitRun struct {
 	seconds int
 	seed    uint64
 	bug     string
+	only    string // if not "", the only guarantee that counts
 }
 
 // failures does the run, and returns what went wrong, or "".
@@ -210,7 +211,9 @@ func (k kitRun) failures(t *testing.T, p grade.Program) string {
 		all = append(all, run.Reason)
 	}
 	for _, j := range run.Judged {
-		if j.Verdict == history.Fail || j.Verdict != history.Pass && j.ID != "A1" && j.ID != "R1" {
+		needsFaults := j.ID == "A1" || j.ID == "R1"
+		failed := j.Verdict == history.Fail || j.Verdict != history.Pass && !needsFaults
+		if failed && (k.only == "" || k.only == j.ID) {
 			all = append(all, j.ID+": "+j.Reason)
 		}
 	}
@@ -224,10 +227,13 @@ func (k kitRun) wantPass(t *testing.T, p grade.Program) {
 	}
 }
 
-func (k kitRun) wantFailure(t *testing.T, p grade.Program, want string) {
+func (k kitRun) wantFailure(t *testing.T, p grade.Program, parts ...string) {
 	t.Helper()
-	if got := k.failures(t, p); !strings.Contains(got, want) {
-		t.Errorf("%+v: got %q, want a failure with %q", k, got, want)
+	got := k.failures(t, p)
+	for _, want := range parts {
+		if !strings.Contains(got, want) {
+			t.Errorf("%+v: got %q, want a failure with %q", k, got, want)
+		}
 	}
 }
 
@@ -235,9 +241,8 @@ func TestTheGoKitReplicatesAndExplainsFailures(t *testing.T) {
 	t.Parallel()
 	p := kitProgram(t, ".go", course.ConsensusLibrary)
 	kitRun{sizes: []int{3, 1}, nemesis: "partition,power-loss,duplicate", seconds: 12, seed: 1}.wantPass(t, p)
-	for bug, want := range map[string]string{"panics": "panicked: applied twice", "blocks": "has been blocked for 5 s"} {
-		kitRun{sizes: []int{1}, nemesis: "none", seconds: 8, bug: bug}.wantFailure(t, p, want)
-	}
+	kitRun{sizes: []int{1}, nemesis: "none", seconds: 1, bug: "panics"}.wantFailure(t, p, "standard error: at main.go:", "panicked: applied twice")
+	kitRun{sizes: []int{1}, nemesis: "none", seconds: 8, bug: "blocks"}.wantFailure(t, p, "has been blocked for 5 s")
 	kitRun{sizes: []int{2}, nemesis: "none", seconds: 1, bug: "local"}.wantFailure(t, p, "K1: ")
 	kitRun{sizes: []int{2}, nemesis: "none", seconds: 1, bug: "all-lead"}.wantFailure(t, p, "K2: group A has 2 leaders")
 }
@@ -280,19 +285,42 @@ func TestKit(t *testing.T) {
 			kitRun{sizes: []int{3}, nemesis: "none", seconds: 1}.wantFailure(t, p, "K2: group A has 0 leaders")
 		})
 	}
+
+	// With these changes Raft holds several elections per second. It must stay safe, but need not be available.
+	unstable := map[string][]change{
+		".go": {{"raftElection+rand.Intn(5)", "rand.Intn(8)"}, {"n.quiet >= raftSilence", "true"}},
+		".py": {{"ELECTION + random.randint(0, 4)", "random.randint(0, 7)"}, {"self.quiet >= SILENCE", "True"}},
+	}
+	unstableRunOf := func(seed uint64) kitRun {
+		k := runOf(seed)
+		k.only = "K1"
+		return k
+	}
+	t.Run("python/unstable", func(t *testing.T) {
+		k := kitRun{sizes: []int{3}, nemesis: "partition,kill,loss,reorder", seconds: 20, seed: 3, only: "K1"}
+		k.wantPass(t, kitProgram(t, ".py", course.ConsensusLibrary, unstable[".py"]...))
+	})
+	t.Run("go/unstable", func(t *testing.T) {
+		t.Parallel()
+		p := kitProgram(t, ".go", course.ConsensusLibrary, unstable[".go"]...)
+		for seed := range seeds {
+			unstableRunOf(seed).wantPass(t, p)
+		}
+	})
 	for name, c := range map[string]change{
 		"no-fsync":          {"if err := l.file.Sync(); err != nil {", "if err := error(nil); err != nil {"},
 		"no-deduplication":  {"if !n.inLog[c.ID] {", "if true {"},
 		"votes-for-stale":   {"term == n.term && upToDate", "term == n.term && (upToDate || true)"},
 		"no-quorum":         {"matches[len(matches)-n.majority]", "n.last()"},
+		"two-of-five":       {"n.majority == 2 &&", "true &&"},
 		"definite-too-soon": {"if attempt == 0 {", "if true {"},
 	} {
 		t.Run("mutant/"+name, func(t *testing.T) {
 			t.Parallel()
-			p := kitProgram(t, ".go", course.ConsensusLibrary, c)
+			p := kitProgram(t, ".go", course.ConsensusLibrary, append(slices.Clone(unstable[".go"]), c)...)
 			for seed := range seeds {
-				if got := runOf(seed).failures(t, p); got != "" {
-					t.Logf("seed %d: %.300s", seed, got)
+				if got := unstableRunOf(seed).failures(t, p); got != "" {
+					t.Logf("seed %d: %s", seed, got)
 					return
 				}
 			}

@@ -15,7 +15,8 @@ import (
 	"time"
 )
 
-// A Body is what a message says. It has a "type"; a request has a "msg_id", and a reply the same number as "in_reply_to".
+// A Body is the content of a message. It has a "type". A request has a "msg_id", and its reply has that number as
+// "in_reply_to".
 type Body = map[string]any
 
 // A Message is one line of standard input or output.
@@ -25,8 +26,8 @@ type Message struct {
 	Body Body   `json:"body"`
 }
 
-// An Error is a reply that says why there is no other. All codes but Timeout and Crash say that what was asked for did
-// not happen and never will.
+// An Error is an error reply. Every code other than Timeout and Crash is definite: the request has not taken effect and
+// never will.
 type Error struct {
 	Code int
 	Text string
@@ -35,51 +36,51 @@ type Error struct {
 func (e *Error) Error() string { return fmt.Sprintf("error %d: %s", e.Code, e.Text) }
 
 const (
-	Timeout      = 0  // perhaps it happened
-	NotSupported = 10 // there is no such request
-	Unavailable  = 11 // not now
+	Timeout      = 0  // the request may have taken effect
+	NotSupported = 10 // the type of the request is unknown
+	Unavailable  = 11 // the request cannot be served now
 	Malformed    = 12
-	Crash        = 13 // perhaps it happened
+	Crash        = 13 // the request may have taken effect
 	Abort        = 14
 	KeyNotFound  = 20
 	KeyExists    = 21
-	Precondition = 22 // a compare-and-set saw another value
+	Precondition = 22 // a compare-and-set found another value
 	TxnConflict  = 30
 )
 
-// A Node talks on standard input and output.
+// A Node exchanges messages on standard input and output.
 type Node struct {
-	ID    string   // "n1", once init has come
-	All   []string // every node, in the same order everywhere
-	Peers []string // every node but this one
-	Ready func()   // called once after init, beside the handlers; may be nil
+	ID    string   // such as "n1"; set by init
+	All   []string // all nodes, in the same order on every node
+	Peers []string // all nodes except this one
+	Ready func()   // called once after init, in its own goroutine; may be nil
 
 	handlers map[string]func(Message) (Body, error)
 
-	mu     sync.Mutex // of what follows
+	mu     sync.Mutex // guards the fields below
 	out    *bufio.Writer
-	lastID int               // which begins anywhere, since replies to a node that was killed come to the next of its name
-	calls  map[int]chan Body // by msg_id, those that wait for a reply
+	lastID int               // starts at random, because replies to a killed process reach its successor
+	calls  map[int]chan Body // by msg_id, the calls that wait for a reply
 }
 
-// NewNode returns a node that knows no request but init.
+// NewNode returns a node that handles only init.
 func NewNode() *Node {
 	return &Node{handlers: map[string]func(Message) (Body, error){}, out: bufio.NewWriter(os.Stdout), lastID: rand.Intn(1 << 30), calls: map[int]chan Body{}}
 }
 
-// Handle says what to do with messages of a type. The body that f returns is the reply; nil is none.
+// Handle registers the handler of a message type. f returns the reply, an error, or nil and nil for no reply.
 func (n *Node) Handle(kind string, f func(Message) (Body, error)) { n.handlers[kind] = f }
 
-// Run reads messages until there are no more. Each is handled in a goroutine of its own.
+// Run reads messages until standard input is closed. Handlers run concurrently, each in its own goroutine.
 func (n *Node) Run() {
 	in := bufio.NewReader(os.Stdin)
 	var busy sync.WaitGroup
-	idle := make(chan Message) // to goroutines that have handled theirs, whose stacks have grown already
+	idle := make(chan Message) // finished goroutines are reused, because their stacks have already grown
 	defer busy.Wait()
 	for {
 		line, err := in.ReadBytes('\n')
 		if err != nil {
-			return // whoever started this node is gone
+			return // lab has closed the pipe
 		}
 		m, err := read(line)
 		if err != nil {
@@ -91,7 +92,7 @@ func (n *Node) Run() {
 			waits := n.calls[number(reply)]
 			delete(n.calls, number(reply))
 			n.mu.Unlock()
-			if waits != nil { // else its time was over
+			if waits != nil { // otherwise the call has timed out
 				waits <- m.Body
 			}
 			continue
@@ -114,7 +115,7 @@ func (n *Node) Run() {
 	}
 }
 
-// read takes a line apart. A body is read fastest as an any.
+// read parses a line. Decoding the body into an any is faster than decoding it into a map.
 func read(line []byte) (Message, error) {
 	var m struct {
 		Src, Dest string
@@ -158,14 +159,14 @@ func (n *Node) handle(m Message) {
 	}
 }
 
-// Reply answers a message, unless it asks for no answer.
+// Reply replies to a message. It does nothing if the message has no msg_id.
 func (n *Node) Reply(to Message, body Body) {
 	if id, ok := to.Body["msg_id"]; ok {
 		n.Send(to.Src, with(body, "in_reply_to", id))
 	}
 }
 
-// Send tells somebody something. It may be lost, come late, or come twice.
+// Send sends a message and does not wait for a reply. The message may be lost, delayed or duplicated.
 func (n *Node) Send(dest string, body Body) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -179,11 +180,12 @@ func (n *Node) write(dest string, body Body) {
 	}
 	n.out.Write(append(line, '\n'))
 	if err := n.out.Flush(); err != nil {
-		os.Exit(0) // nobody listens any more
+		os.Exit(0) // lab has closed the pipe
 	}
 }
 
-// Call asks somebody and waits for the reply. The error is an *Error: theirs, or Timeout.
+// Call sends a request to a node or a service, and returns the reply. The error is an *Error: an error reply, or Timeout if
+// no reply arrives within wait.
 func (n *Node) Call(dest string, body Body, wait time.Duration) (Body, error) {
 	answer := make(chan Body, 1)
 	n.mu.Lock()
@@ -207,27 +209,27 @@ func (n *Node) Call(dest string, body Body, wait time.Duration) (Body, error) {
 	}
 }
 
-// with is a copy of a body that has one member more, or another one.
+// with returns a copy of a body in which one field is set.
 func with(body Body, name string, value any) Body {
 	body = maps.Clone(body)
 	body[name] = value
 	return body
 }
 
-// number is a whole number of a body; JSON makes them all float64.
+// number converts a field of a body to an int. JSON decodes every number as a float64.
 func number(v any) int {
 	f, _ := v.(float64)
 	return int(f)
 }
 
-// A Log is a file of lines in the folder that the node was started in, which is its own and outlives it.
+// A Log is a file of JSON lines in the node's working directory, which is private to the node and survives a restart.
 type Log struct {
 	mu   sync.Mutex
 	file *os.File
 }
 
-// OpenLog opens a file, or makes one, and returns what was written to it. After a power loss the end
-// of the file may be cut short, or hold zeros or garbage: that part is dropped.
+// OpenLog opens or creates a file, and returns its lines. After a power loss the end of the file may be truncated, or hold
+// zeros or garbage. That part is dropped.
 func OpenLog(name string) (*Log, []Body) {
 	text, err := os.ReadFile(name)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -251,7 +253,7 @@ func OpenLog(name string) (*Log, []Body) {
 		_, err = file.Seek(int64(whole), 0)
 	}
 	if err == nil {
-		err = file.Sync() // a process that was killed may have left lines that the disk does not have yet
+		err = file.Sync() // a killed process may have left lines that are not durable yet
 	}
 	if err == nil {
 		err = syncFolderOf(name)
@@ -262,8 +264,8 @@ func OpenLog(name string) (*Log, []Body) {
 	return &Log{file: file}, all
 }
 
-// syncFolderOf returns when the disk has the names in a file's folder. Call it after creating, renaming or removing the
-// file: syncing a file makes its contents durable, but not its name.
+// syncFolderOf makes the names in a file's folder durable. Call it after creating, renaming or removing the file:
+// syncing a file makes its contents durable, but not its name.
 func syncFolderOf(name string) error {
 	dir, err := os.Open(filepath.Dir(name))
 	if err != nil {
@@ -273,7 +275,7 @@ func syncFolderOf(name string) error {
 	return dir.Sync()
 }
 
-// Append writes lines and returns when the disk has them.
+// Append writes one line for each body, and returns when the lines are durable.
 func (l *Log) Append(lines ...Body) {
 	var text []byte
 	for _, b := range lines {

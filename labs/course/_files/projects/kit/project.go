@@ -8,9 +8,11 @@ import (
 	"fmt"
 	"log"
 	"math/rand"
+	"path"
 	"reflect"
-	"runtime/debug"
+	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -156,11 +158,22 @@ func kitCheckFields[T any]() {
 	}
 }
 
-// kitExitOnPanic prints the cause of a panic after the stack, because a verdict quotes only the end of the log.
+// kitExitOnPanic prints the calls that led to a panic, and then its cause. A verdict quotes only the end of the log, so it
+// leaves out the calls of the kit and of the standard library.
 func kitExitOnPanic(where, input string) {
-	if cause := recover(); cause != nil {
-		log.Fatalf("%s%s %.200s panicked: %v", debug.Stack(), where, input, cause)
+	cause := recover()
+	if cause == nil {
+		return
 	}
+	callers := make([]uintptr, 64)
+	frames := runtime.CallersFrames(callers[:runtime.Callers(1, callers)])
+	stack := ""
+	for f, more := frames.Next(); more; f, more = frames.Next() {
+		if file := path.Base(f.File); strings.HasPrefix(f.Function, "main.") && file != "project.go" && file != "node.go" {
+			stack = fmt.Sprintf("at %s:%d in %s\n%s", file, f.Line, f.Function, stack)
+		}
+	}
+	log.Fatalf("%s%s %.200s panicked: %v", stack, where, input, cause)
 }
 
 // A kitApplier is the half of a Replica that does not depend on the consensus algorithm. It calls apply for committed
