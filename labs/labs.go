@@ -105,8 +105,9 @@ type Lab struct {
 	// Variant is set in a lab that WithVariant returned. It is saved with each run, so that [Load] returns the same lab.
 	Variant json.RawMessage
 
-	// Latency is the latency of the network; see [nodes.Spec].
-	Latency nodes.Quality
+	// Latency and NoJitter describe the network; see [nodes.Spec].
+	Latency  nodes.Quality
+	NoJitter bool
 	// Tap, if not nil, returns an observer for the lines of one run's programs. The result of summary is the run's last event.
 	Tap func(nodes.Topology) (tap nodes.Tap, summary func() any)
 	// Statistics, if not nil, computes figures that are printed and saved with the results.

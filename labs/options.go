@@ -67,7 +67,7 @@ func (o Options) spec(lab Lab, t nodes.Topology, observer nodes.Observer) nodes.
 	return nodes.Spec{
 		System: lab.System, Bug: o.Bug, Topology: t, Seed: o.Seed, Observer: observer, Recode: o.Recode,
 		Program: o.Program, Settings: o.Settings.Map(), DiskModel: o.DiskModel, Clocks: lab.skewsClocks(t, o),
-		Latency: lab.Latency,
+		Latency: lab.Latency, NoJitter: lab.NoJitter,
 	}
 }
 

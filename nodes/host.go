@@ -41,6 +41,8 @@ type Spec struct {
 	// Latency delays every message that involves no client: between nodes, from a node to itself, and to and from services.
 	// It is a property of the network and not a fault. Only Delay and Spread are used, and not by containers.
 	Latency Quality
+	// NoJitter turns off the small random delay of each message. A link with a constant latency then keeps messages in order.
+	NoJitter bool
 	// Tap observes the lines of Program. It may be nil.
 	Tap Tap
 }

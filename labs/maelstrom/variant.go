@@ -62,7 +62,7 @@ func (p plan) withVariant(variant json.RawMessage) (labs.Lab, error) {
 	lab.WithVariant = p.withVariant
 	lab.System.Bodies, lab.System.Services = append(bodies(), messageCounts{}), maelstromServices()
 	lab.Topology, lab.Models, lab.Traffic = t.topology, nil, nil
-	lab.Latency = nodes.Quality{Delay: t.latency(), Spread: spreads()[t.LatencyDist]}
+	lab.Latency, lab.NoJitter = nodes.Quality{Delay: t.latency(), Spread: spreads()[t.LatencyDist]}, true
 	lab.Defaults = labs.Defaults{Clients: len(t.Nodes), Rate: 5, WarmUp: time.Nanosecond, Calm: agreeWithin, Staggered: true}
 	lab.Workload = func(top nodes.Topology, r *rand.Rand) labs.Workload {
 		return &testWork{driver: t.work(top, r), test: t, rand: r}

@@ -21,6 +21,7 @@ const (
 // jitter. A fault acts on what is sent while it lasts; what was under way when it began arrives.
 type network struct {
 	topology nodes.Topology
+	noJitter bool
 	draw     *rand.PCG
 	places   []nodes.Member
 	ways     [][]way   // by place, from and to
@@ -71,7 +72,11 @@ func (n *network) place(m nodes.Member) int32 {
 	for i, a := range n.places {
 		for _, b := range n.places {
 			least := int64(n.topology.RoundTrip(a, b)) / 2
-			n.ways[i] = append(n.ways[i], way{least, least*jitterPercent/100 + int64(jitterLeast)})
+			w := way{least, least*jitterPercent/100 + int64(jitterLeast)}
+			if n.noJitter {
+				w.jitter = 0
+			}
+			n.ways[i] = append(n.ways[i], w)
 		}
 	}
 	return int32(len(n.places) - 1)

@@ -92,6 +92,7 @@ func Start(spec nodes.Spec) (*Cluster, error) {
 		c.codec = codec
 	}
 	c.network.init(spec.Topology, nodes.Generator(spec.Seed, "network"))
+	c.network.noJitter = spec.NoJitter
 	for i, who := range spec.Topology.Members {
 		if _, twice := c.index[who.ID]; twice || who.ID == "" || who.ID == nodes.Clients || strings.Contains(string(who.ID), ":") {
 			return nil, fmt.Errorf("sim: member %d: a name of its own is needed, not %q", i+1, who.ID)
