@@ -179,10 +179,10 @@ func (m *marker) class(ctx context.Context) error {
 		}
 	}
 	if !m.quiet {
-		fmt.Fprintf(m.out, "%s, and a page: %s\n", filepath.Join(m.to, "grades.csv"), filepath.Join(m.to, "grades.html"))
+		fmt.Fprintf(m.out, "gradebook: %s and %s\n", filepath.Join(m.to, "grades.csv"), filepath.Join(m.to, "grades.html"))
 	}
 	if len(without) > 0 {
-		return &failure{Internal, fmt.Errorf("the grader failed on %s: %s; they have no grade, so run the same command again to retry", count(len(without), "submission"), strings.Join(without, ", "))}
+		return &failure{Internal, fmt.Errorf("the grader failed on %s: %s; see the gradebook's notes, and run the same command again to retry", count(len(without), "submission"), strings.Join(without, ", "))}
 	}
 	return nil
 }

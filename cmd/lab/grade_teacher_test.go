@@ -73,7 +73,7 @@ func TestAWarningFailsTheCheckButNotAGrade(t *testing.T) {
 	x := newTeacher(t, map[string]string{"fair.yaml": echoAssignment + fairTasks, "unfair.yaml": echoAssignment + unfairTasks, "s/a.txt": ""})
 	x.grade("fair.yaml --check", 0, "check passed")
 	x.grade("unfair.yaml --check", cmd.Failed, `task "power" cannot judge E1`, "check failed: 1 warning")
-	x.grade("fair.yaml --check --submission s --trust", cmd.Failed, "no main.py", "misses points")
+	x.grade("fair.yaml --check --submission . --trust", cmd.Failed, "no main.py", "misses points") // TMPDIR is inside
 	out, errs := x.grade("unfair.yaml --submission s --trust --format json", 0)
 	if g := decode[grade.Grade](t, []byte(out)); g.LabVersion == "" || !strings.Contains(errs, "cannot judge") {
 		t.Errorf("version %q, standard error %q", g.LabVersion, errs)

@@ -295,14 +295,16 @@ func unread(name string, err error) error {
 		place, text = name+":"+line, rest
 	}
 	if m := unknownField.FindStringSubmatch(text); m != nil {
-		text = m[1] + " is no member that belongs here"
+		text = "unknown field " + m[1] + " (docs/grading.md lists the fields)"
 	}
 	if m := wrongType.FindStringSubmatch(text); m != nil {
-		wanted := map[string]string{"int": "a whole number", "uint64": "a whole number, 0 or more", "float64": "a number", "string": "a word", "time.Duration": "a duration, as 10s or 2m,"}[m[3]]
+		wanted := map[string]string{"int": "a whole number", "uint64": "a whole number, 0 or more", "float64": "a number", "string": "a word", "time.Duration": "a duration such as 10s or 2m"}[m[3]]
 		if wanted == "" {
-			wanted = "something else"
+			wanted = "another kind of value"
 		}
-		text = strings.TrimSpace(m[2]+" stands") + " where " + wanted + " belongs"
+		if text = "expected " + wanted; m[2] != "" {
+			text += ", found " + m[2]
+		}
 	}
 	return fmt.Errorf("%s: %s", place, text)
 }

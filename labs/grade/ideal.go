@@ -10,6 +10,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/derived"
 	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -50,6 +51,8 @@ func lenient(c checker.Checker) (_ checker.Checker, timed bool) {
 	case checker.Calm:
 		within := func(*history.Op) time.Duration { return time.Second }
 		return checker.Calm{Class: c.Class, Within: within, AtLeast: c.AtLeast, After: c.After}, true
+	case derived.Checker:
+		return lenient(c.From)
 	case checker.NonVacuous:
 		return lenient(c.Checker)
 	case checker.All:

@@ -177,7 +177,16 @@ func (s Submission) Unpack(to string) (root, why string, err error) {
 	return root, "", nil
 }
 
+// folder copies the files of a folder. It skips the destination, which is inside the folder if TMPDIR is.
 func (c *copier) folder(from string) error {
+	destination, err := c.to.Stat(".")
+	if err != nil {
+		return err
+	}
+	isDestination := func(d fs.DirEntry) bool {
+		info, err := d.Info()
+		return err == nil && os.SameFile(info, destination)
+	}
 	return filepath.WalkDir(from, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -186,7 +195,7 @@ func (c *copier) folder(from string) error {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && d.Name() == ".git":
+		case d.IsDir() && (d.Name() == ".git" || isDestination(d)):
 			return fs.SkipDir
 		case d.IsDir():
 			return c.to.MkdirAll(name, 0o755)
