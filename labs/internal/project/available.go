@@ -14,17 +14,27 @@ import (
 
 // available returns A1, which requires service wherever the groups that a request needs have a majority.
 func (s Stage) available() labs.Guarantee {
+	a := checker.Availability{
+		Class:  s.Covered + " at nodes that reach a majority",
+		When:   func(f checker.Faults) bool { return len(f.Active) > 0 && !slices.ContainsFunc(f.All(), isUnsteady) },
+		Of:     func(op *history.Op, f checker.Faults) bool { return s.Cluster.Reaches(f, op.Node, s.Available(op)) },
+		Served: s.served, Writes: s.Writes,
+		PerMille: servedPerMille, Settle: failover, Grace: failover, AtLeast: 20, Least: 2 * time.Second,
+	}
 	return labs.Guarantee{
 		ID: "A1", Name: "available",
 		Statement: fmt.Sprintf("From %s after a crash or partition starts, %s of %s are served by nodes that reach a majority of the groups involved.",
 			judging.Limit(failover), judging.Percent(servedPerMille), s.Covered),
-		Checker: checker.Availability{
-			Class:  s.Covered + " at nodes that reach a majority",
-			When:   func(f checker.Faults) bool { return len(f.Active) > 0 && !slices.ContainsFunc(f.All(), isUnsteady) },
-			Of:     func(op *history.Op, f checker.Faults) bool { return s.Cluster.Reaches(f, op.Node, s.Available(op)) },
-			Served: s.served, Writes: s.Writes,
-			PerMille: servedPerMille, Settle: failover, Grace: failover, AtLeast: 20, Least: 2 * time.Second,
-		},
+		Checker: checker.Func(func(h *history.History) history.Result {
+			// Clients that wait for timeouts make few requests, so a short outage must be able to fail on fewer samples
+			// than a pass needs.
+			few := a
+			few.AtLeast = 6
+			if r := few.Check(h); r.Verdict == history.Fail {
+				return r
+			}
+			return a.Check(h)
+		}),
 	}
 }
 
