@@ -1,0 +1,133 @@
+package queuestages
+
+import (
+	"fmt"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/project/queuestages/msg"
+)
+
+const (
+	heartbeat  = time.Second
+	hang       = 4 * time.Second // longer than the recommended session timeout
+	finalJoins = 9               // one per heartbeat, to outlast sessionMost
+)
+
+// A consumer is a member of a consumer group. It joins, polls and commits. Sometimes it hangs, leaves or crashes.
+type consumer struct {
+	w      *workload
+	group  string
+	client int
+	lives  int // how often it has left or crashed; each life has its own member name
+
+	assigned  msg.Assigned   // the generation is 0 if it must join
+	position  map[string]int // by shard: the last record that it has polled
+	processed string         // a shard with polled records to commit, or ""
+	joined    time.Duration
+	wakes     time.Duration
+
+	joinsLeft int // in the final phase; -1 before it
+}
+
+func newConsumer(w *workload, group string, client int) *consumer {
+	return &consumer{w: w, group: group, client: client, position: map[string]int{}, joinsLeft: -1}
+}
+
+func (m *consumer) name() string { return fmt.Sprintf("m%d-%d", m.client, m.lives) }
+
+func (m *consumer) next(c *labs.Client) (labs.Request, bool) {
+	body := m.request(c)
+	return atHome(c, body), body != nil
+}
+
+// request returns the next request, or nil if the consumer is idle.
+func (m *consumer) request(c *labs.Client) any {
+	r, now := c.Rand, m.w.now
+	switch {
+	case now < m.wakes:
+		return nil
+	case m.assigned.Generation == 0 || now >= m.joined+heartbeat:
+		return msg.Join{Group: m.group, Member: m.name()}
+	case percent(r, 1): // it hangs, and then continues with its old assignment
+		m.wakes, m.joined = now+hang, now+hang
+		return nil
+	case percent(r, 1): // it crashes
+		m.restart()
+		return nil
+	case percent(r, 2):
+		leave := msg.Leave{Group: m.group, Member: m.name()}
+		m.restart()
+		return leave
+	case percent(r, 4): // it may not own this shard
+		shard := pick(r, m.w.shards)
+		if percent(r, 50) {
+			return m.poll(shard, 1)
+		}
+		return m.commit(shard, m.position[shard])
+	case m.processed != "":
+		shard := m.processed
+		m.processed = ""
+		return m.commit(shard, m.position[shard])
+	case len(m.assigned.Shards) == 0:
+		return nil
+	}
+	shard := pick(r, m.assigned.Shards).Shard
+	if percent(r, 10) { // a late commit, which must not move the cursor back
+		return m.commit(shard, m.position[shard]/2)
+	}
+	return m.poll(shard, 1+r.IntN(8))
+}
+
+func (m *consumer) poll(shard string, most int) msg.Poll {
+	return msg.Poll{Group: m.group, Member: m.name(), Generation: m.assigned.Generation, Shard: shard, After: m.position[shard], Max: most}
+}
+
+func (m *consumer) commit(shard string, seq int) msg.Commit {
+	return msg.Commit{Group: m.group, Member: m.name(), Generation: m.assigned.Generation, Shard: shard, Seq: seq}
+}
+
+func (m *consumer) restart() {
+	m.lives++
+	m.assigned = msg.Assigned{}
+}
+
+// final makes one member of each group join once and fall silent, while the others keep joining. G4 judges the replies.
+func (m *consumer) final(c *labs.Client) (labs.Request, bool) {
+	if m.joinsLeft < 0 {
+		if m.joinsLeft = finalJoins; !m.w.silenced[m.group] {
+			m.joinsLeft, m.w.silenced[m.group] = 1, true
+		}
+	}
+	r := atHome(c, msg.Join{Group: m.group, Member: m.name()})
+	r.Rest = heartbeat
+	return r, m.joinsLeft > 0
+}
+
+func (m *consumer) done(op *history.Op) {
+	if isRefusal(op.Out) {
+		m.assigned = msg.Assigned{}
+	}
+	if op.Outcome != history.OK {
+		return
+	}
+	switch in := op.In.(type) {
+	case msg.Join:
+		if op.Phase == history.Final {
+			m.joinsLeft--
+		}
+		out := op.Out.(msg.Assigned)
+		if out.Generation != m.assigned.Generation {
+			m.processed = ""
+			for _, cursor := range out.Shards {
+				m.position[cursor.Shard] = max(cursor.Seq, 0)
+			}
+		}
+		m.assigned, m.joined = out, op.Return
+	case msg.Poll:
+		if out := op.Out.(msg.Records); len(out.Records) > 0 {
+			m.position[in.Shard], m.processed = lastRead(asRead(in), out), in.Shard
+		}
+	}
+}

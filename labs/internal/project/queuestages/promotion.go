@@ -1,0 +1,178 @@
+package queuestages
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/project/queuestages/msg"
+)
+
+const (
+	takeoverMost   = 2 * time.Second // from the first promote request until the promoted region serves sends
+	servedPerMille = 900
+	notPromoted    = "no promote request succeeded"
+)
+
+// promotionGuarantees returns the guarantees about the promotion of a keyspace.
+func (s setup) promotionGuarantees() []labs.Guarantee {
+	return []labs.Guarantee{
+		s.guarantee("P1", "inherits", "Epoch 2 starts only on request, and inherits every record that the mirror has shown. All promote replies agree.", (*index).inherits),
+		s.guarantee("P2", "fenced", fmt.Sprintf("A region that has shown epoch 2 never returns to epoch 1. After %s without faults, the old home learns of a promotion within %s.",
+			judging.Limit(quietAfter), judging.Limit(lagMost)), (*index).fencesOldHome),
+		s.guarantee("P3", "tail-reported", "Once the old home knows of the promotion, each of its reports lists exactly the records of epoch 1 that epoch 2 did not inherit.", (*index).tailReported),
+		s.guarantee("A2", "takes-over", fmt.Sprintf("While the regions are cut apart, each serves %s of the sends to its own keyspace, and to a keyspace whose promotion was requested there %s ago.",
+			judging.Percent(servedPerMille), judging.Limit(takeoverMost)), (*index).takesOver),
+	}
+}
+
+// keyspaceOf returns the keyspace that a request of stage 5 is about.
+func keyspaceOf(in any) string {
+	switch in := in.(type) {
+	case msg.Send:
+		return homeOf(in.Shard)
+	case msg.Read:
+		return homeOf(in.Shard)
+	case Report:
+		return in.Home
+	}
+	return in.(Promote).Home
+}
+
+func (x *index) inherits() history.Result {
+	for _, op := range x.replied {
+		home := keyspaceOf(op.In)
+		if epoch, _ := epochOf(op.Out); epoch == 2 && (!x.promoting(home) || op.Return < x.promote.Call) {
+			return violated("%s returned epoch 2, but no client had requested the promotion of keyspace %s", op, home)
+		}
+		out, isPromoted := op.Out.(Promoted)
+		for _, shard := range x.keyspace(home) {
+			if isPromoted && out.Ends[shard] != x.ends[shard] {
+				return violated("epoch 2 inherits %d records of %s according to %s, but %d according to %s", x.ends[shard], shard, x.promoted, out.Ends[shard], op)
+			}
+		}
+	}
+	if x.promoted == nil {
+		return history.Doubted(notPromoted)
+	}
+	for _, e := range x.extents {
+		inherited := x.ends[e.log.shard]
+		switch {
+		case !x.promoting(e.log.shard):
+		case e.isRead && e.log.epoch == 2 && e.end < inherited:
+			return violated("%s found that %s ends at %d, but that epoch inherits %d records according to %s", e.op, x.name(e.log), e.end, inherited, x.promoted)
+		case e.isRead && e.log.epoch == 1 && x.groupAt(e.op) != e.log.server() && e.end > inherited:
+			return violated("%s found %d records in the mirror of %s, but epoch 2 inherits only %d according to %s", e.op, e.end, e.log.shard, inherited, x.promoted)
+		}
+	}
+	return history.Passed("epoch 2 inherited every record that the mirror had shown")
+}
+
+func (x *index) fencesOldHome() history.Result {
+	if x.promoted == nil {
+		return history.Doubted(notPromoted)
+	}
+	home := keyspaceOf(x.promoted.In)
+	knows := map[string]*history.Op{} // by group: the first reply that proves that it is in epoch 2
+	for _, op := range x.replied {
+		if keyspaceOf(op.In) != home {
+			continue
+		}
+		group := x.groupAt(op)
+		_, isSend := op.In.(msg.Send)
+		switch epoch, has := epochOf(op.Out); {
+		case !has || epoch == 2:
+			if knows[group] == nil && !isSend { // the reply to a forwarded send says nothing about the forwarding region
+				knows[group] = op
+			}
+		case knows[group] != nil && knows[group].Before(op):
+			return violated("%s returned epoch 1 of keyspace %s, but %s had already shown that its region was in epoch 2", op, home, knows[group])
+		case x.quiet(op) && op.Call > x.promoted.Return+lagMost:
+			return violated("%s returned epoch 1 of keyspace %s, %s after %s, although no fault had been active for %s",
+				op, home, judging.Seconds(op.Call-x.promoted.Return), x.promoted, judging.Limit(quietAfter))
+		}
+	}
+	if knows[home] == nil {
+		return history.Doubted("no read or report at the old home of keyspace %s returned epoch 2", home)
+	}
+	return history.Passed("both regions moved to epoch 2 and stayed there")
+}
+
+func (x *index) tailReported() history.Result {
+	if x.promoted == nil {
+		return history.Doubted(notPromoted)
+	}
+	last := map[string]mark{} // by shard: the highest position of epoch 1 in any reply
+	raise := func(log logID, seq int, op *history.Op) {
+		if log.epoch == 1 && seq > last[log.shard].value {
+			last[log.shard] = mark{seq, op}
+		}
+	}
+	for _, e := range x.extents {
+		raise(e.log, e.end, e.op)
+	}
+	for _, s := range x.sightings {
+		raise(s.log, s.Seq, s.op)
+	}
+	reports, listed := 0, 0
+	for _, op := range x.replied {
+		out, _ := op.Out.(Reported)
+		if out.Epoch != 2 {
+			continue
+		}
+		reports, listed = reports+1, 0
+		for _, shard := range x.keyspace(keyspaceOf(op.In)) {
+			var tail []msg.Record
+			if i := slices.IndexFunc(out.Tail, func(t Tail) bool { return t.Shard == shard }); i >= 0 {
+				tail = out.Tail[i].Records
+			}
+			for i, r := range tail {
+				if want := x.ends[shard] + 1 + i; r.Seq != want {
+					return violated("%s lists position %d in the tail of %s where position %d belongs; epoch 2 inherits %d records according to %s",
+						op, r.Seq, shard, want, x.ends[shard], x.promoted)
+				}
+			}
+			if m := last[shard]; m.value > x.ends[shard]+len(tail) {
+				return violated("%s showed position %d of %s in epoch 1, but that record has vanished: epoch 2 inherits %d records, and %s lists %d more",
+					m.op, m.value, shard, x.ends[shard], op, len(tail))
+			}
+			listed += len(tail)
+		}
+	}
+	if reports == 0 {
+		return history.Doubted("no report returned epoch 2")
+	}
+	return history.Passed("%s listed the whole tail of %s", judging.Count(reports, "report"), judging.Count(listed, "record"))
+}
+
+func (x *index) takesOver() history.Result {
+	isRegionCut := func(w history.Window) bool { return w.Kind == "partition" && w.Form == "region" }
+	return checker.Availability{
+		Class: "sends at a region that must serve their keyspace",
+		When: func(f checker.Faults) bool {
+			return len(f.Active) > 0 && !slices.ContainsFunc(f.All(), func(w history.Window) bool { return !isRegionCut(w) })
+		},
+		Of: func(op *history.Op, f checker.Faults) bool {
+			send, isSend := op.In.(msg.Send)
+			switch atHome := x.groupAt(op) == homeOf(send.Shard); {
+			case !isSend:
+				return false
+			case !x.promoting(send.Shard):
+				return atHome
+			case atHome: // the old home cannot know of a promotion that was requested during the current cut
+				return op.Return < x.promote.Call || slices.ContainsFunc(f.Active, func(w history.Window) bool { return w.Surely().Start < x.promote.Call })
+			}
+			return op.Call > x.promote.Call+takeoverMost
+		},
+		Served: func(op *history.Op) bool { return op.Outcome == history.OK || isRefusal(op.Out) },
+		Per: func(op *history.Op) string {
+			return fmt.Sprintf("keyspace %s in group %s", keyspaceOf(op.In), x.groupAt(op))
+		},
+		Writes:   writes,
+		PerMille: servedPerMille, Grace: quietAfter, AtLeast: 20, Least: 2 * time.Second,
+	}.Check(x.h)
+}

@@ -1,0 +1,108 @@
+package queuestages
+
+import (
+	"math/rand/v2"
+	"strconv"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/project"
+	"faultlab/labs/internal/project/queuestages/msg"
+	"faultlab/nodes"
+)
+
+// finalFailures is the number of failed requests after which a client gives up its final requests.
+const finalFailures = 10
+
+// A role is the behavior of one client.
+type role interface {
+	next(c *labs.Client) (labs.Request, bool)  // under load
+	final(c *labs.Client) (labs.Request, bool) // after the load
+	done(op *history.Op)
+}
+
+// A workload gives each client a role, and holds the state that the roles share.
+type workload struct {
+	setup
+	roles    map[nodes.ID]role
+	failures map[nodes.ID]int // by client, in the final phase
+	now      time.Duration    // when the last operation returned
+	sent     map[string]int   // the number of different records, by shard
+	audited  map[nodes.ID]bool
+	silenced map[string]bool // the consumer groups in which a member stops in the final phase
+	operator *operator       // nil before stage 5
+}
+
+func newWorkload(s setup, r *rand.Rand) *workload {
+	w := &workload{
+		setup: s, roles: map[nodes.ID]role{}, failures: map[nodes.ID]int{},
+		sent: map[string]int{}, audited: map[nodes.ID]bool{}, silenced: map[string]bool{},
+	}
+	if s.promotion {
+		w.operator = newOperator(r)
+	}
+	return w
+}
+
+// Next implements labs.Workload.
+func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
+	if w.roles[c.ID] == nil {
+		w.roles[c.ID] = w.newRole(c)
+	}
+	if phase == history.Final {
+		if w.failures[c.ID] >= finalFailures {
+			return labs.Request{}, false
+		}
+		return w.roles[c.ID].final(c)
+	}
+	if w.operator != nil {
+		if body := w.operator.next(c, w.groupOf(c), phase, w.now); body != nil {
+			return atHome(c, body), true
+		}
+	}
+	return w.roles[c.ID].next(c)
+}
+
+// Done implements labs.Workload.
+func (w *workload) Done(c *labs.Client, op *history.Op) {
+	w.now = op.Return
+	if op.Phase == history.Final && op.Outcome != history.OK {
+		w.failures[c.ID]++
+	}
+	if w.operator != nil {
+		w.operator.done(op)
+	}
+	w.roles[c.ID].done(op)
+}
+
+// newRole returns the role of a client. With consumers, the three nodes each get a producer, then a member of the first
+// consumer group, then a member of the second one, and so on.
+func (w *workload) newRole(c *labs.Client) role {
+	n := clientNumber(c)
+	if group := []string{"", "billing", "search"}[(n-1)/3%3]; w.consumers && group != "" {
+		return newConsumer(w, group, n)
+	}
+	return newProducer(w, n)
+}
+
+func (w *workload) groupOf(c *labs.Client) string { return w.cluster.GroupOf(project.Home(c)).Name }
+
+func atHome(c *labs.Client, body any) labs.Request {
+	return labs.Request{Body: body, To: []nodes.ID{project.Home(c)}}
+}
+
+// clientNumber returns 3 for the client c3.
+func clientNumber(c *labs.Client) int {
+	n, _ := strconv.Atoi(strings.TrimPrefix(string(c.ID), "c"))
+	return n
+}
+
+func pick[T any](r *rand.Rand, list []T) T { return list[r.IntN(len(list))] }
+
+// percent returns true with a probability of n%.
+func percent(r *rand.Rand, n int) bool { return r.IntN(100) < n }
+
+// lastRead returns the position up to which a client has read after a reply.
+func lastRead(in msg.Read, out msg.Records) int { return min(in.After+len(out.Records), out.End) }
