@@ -1,0 +1,9 @@
+about: A region keeps no copy, and forwards reads of the other keyspace to its home.
+edits:
+  - file: main.go
+    from: "\t\tgo pull(c, replica, g)\n"
+    to: ""
+  - file: main.go
+    from: "return replica.Submit(Command{Read: &r}, wait)"
+    to: "if !g.serves(r.Shard) {\n\t\t\t\trequest := Decode[Body](r)\n\t\t\t\trequest[\"type\"] = \"read\"\n\t\t\t\treturn Ask[Body](c, g.other(), request, wait)\n\t\t\t}\n\t\t\treturn replica.Submit(Command{Read: &r}, wait)"
+loses: ["no faults: L1", "region cut: A1"]
