@@ -24,8 +24,8 @@ const (
 	heldMost     = 1 << 16  // lines on a link that holds them back
 )
 
-// A network carries lines. It keeps no order: one may overtake another by jitter. A fault acts on what is sent while it
-// lasts; what was under way when it began arrives.
+// A network carries lines. One may overtake another by jitter, unless Spec.NoJitter is set. A fault acts on what is sent while
+// it lasts; what was under way when it began arrives.
 type network struct {
 	c        *Cluster
 	draw     *rand.PCG
@@ -78,7 +78,10 @@ func (n *network) carry(from, to nodes.Member, size int, arrive func(), names ..
 			n.underWay -= size
 			arrive()
 		}
-		late := int64(latency) + least + below(n.draw, least*jitterPercent/100+int64(jitterLeast))
+		late := int64(latency) + least
+		if !n.c.spec.NoJitter {
+			late += below(n.draw, least*jitterPercent/100+int64(jitterLeast))
+		}
 		if i := slices.IndexFunc(harms, func(h *harm) bool { return h.Hold }); i >= 0 {
 			if h := harms[i]; len(h.held) < heldMost {
 				h.held = append(h.held, func() { n.c.Post(n.c.Now()+latency+time.Duration(least), done) })
