@@ -1,0 +1,4 @@
+# All members of group A are down.
+format: 1
+faults:
+  - {kind: kill, form: minority, at: 0s, for: 9s, nodes: [n1, n2, n3]}

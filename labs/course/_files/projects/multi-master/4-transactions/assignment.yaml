@@ -1,0 +1,33 @@
+format: 1
+name: multi-master-4
+title: "Multi-master store, stage 4: transactions across ranges"
+lab: multi-master
+stage: 4
+{{if .Go}}disk-model: strict
+seeds: {public: [1, 2], secret: 1}
+{{else}}seeds: {public: [1], secret: 1}
+{{end}}time: 10s
+tasks:
+  - name: no faults
+    nemesis: none
+    time: 2s
+    needs: S1
+    points: {S4: 5, S5: 5, R1: 5}
+  - name: contention
+    plan: contention.yaml
+    time: 7s
+    needs: R1
+    points: {S1: 20, S3: 5}
+  - name: crashes
+    plan: crashes.yaml
+    needs: S1
+    points: {S3: 10, S4: 5, S6: 15}
+  - name: coordinator down
+    plan: coordinator-down.yaml
+    time: 9s
+    needs: S1
+    points: {A1: 10, S6: 5}
+  - name: cut
+    plan: cut.yaml
+    needs: S1
+    points: {A1: 15}

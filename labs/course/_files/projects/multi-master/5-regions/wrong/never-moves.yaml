@@ -1,0 +1,4 @@
+about: The node acknowledges a move and leaves range M in group A. The west then needs the east for its own range.
+edits:
+  - {file: main.go, from: "\"move_range_ok\"}, s.Move(m)", to: "\"move_range_ok\"}, nil"}
+loses: ["no faults: S7", "cut: A1"]

@@ -1,0 +1,213 @@
+package storestages
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes/wire"
+)
+
+func read(key string) Op            { return Op{F: stepRead, Key: key} }
+func add(key string, v int64) Op    { return Op{F: stepAppend, Key: key, Value: v} }
+func expect(key string, n int) Op   { return Op{F: stepExpect, Key: key, Length: n} }
+func numbered(n int, ops ...Op) Txn { return Txn{Session: "s", Number: n, Ops: ops} }
+
+// committed returns txn_ok with one result for each list.
+func committed(lists ...[]int64) TxnOK {
+	var reply TxnOK
+	for _, list := range lists {
+		reply.Results = append(reply.Results, Result{List: list})
+	}
+	return reply
+}
+
+// A script builds a history in which each operation ends before the next one starts.
+type script struct {
+	history.History
+	phase history.Phase
+}
+
+// call adds an operation at n1 that takes 1 ms. A nil reply is a timeout.
+func (s *script) call(in, out any) *history.Op {
+	op := history.Op{Index: len(s.Ops), Client: "c1", Node: "n1", In: in, Out: out, Call: s.End, Phase: s.phase, Outcome: history.OK}
+	switch e, isError := out.(wire.Error); {
+	case out == nil, isError && !e.Code.Definite():
+		op.Outcome = history.Unknown
+	case isError, rejected(in, out):
+		op.Outcome = history.Failed
+	}
+	op.Return, s.End = op.Call+time.Millisecond, op.Call+100*time.Millisecond
+	s.Ops = append(s.Ops, op)
+	return &s.Ops[op.Index]
+}
+
+// sound returns a correct history with enough samples for S1 to S5. It uses the keys A/8 and B/8, and the session "base".
+func sound() *script {
+	s := &script{phase: history.Safety}
+	var list []int64
+	for n := 1; n <= 60; n++ {
+		list = append(slices.Clone(list), int64(n))
+		t := Txn{"base", n, []Op{add("A/8", int64(n)), add("B/8", int64(n)), read("B/8"), read("A/8"), expect("A/8", n)}}
+		s.call(t, committed(nil, nil, list, list, nil))
+		s.call(t, committed(nil, nil, list, list, nil))
+	}
+	return s
+}
+
+// judge returns the result of a guarantee of the last stage.
+func judge(id string, s *script) history.Result {
+	lab := Project().Labs()[4]
+	topology, _ := lab.Topology(0)
+	all := lab.Guarantees(topology)
+	return all[slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == id })].Checker.Check(&s.History)
+}
+
+func TestSafetyGuarantees(t *testing.T) {
+	var (
+		write, look = numbered(1, add("A/1", 7)), numbered(2, read("A/1"))
+		wrote       = committed(nil)
+		seven       = []int64{7}
+		guarded     = numbered(3, read("A/1"), expect("A/1", 1), add("A/1", 8))
+		stale       = wire.Error{Code: wire.Precondition}
+		refused     = wire.Error{Code: wire.Unavailable}
+	)
+	for _, test := range []struct {
+		name     string
+		calls    [][2]any
+		violates string // ids; all others must pass
+	}{
+		{"a read sees an append", [][2]any{{write, wrote}, {look, committed(seven)}}, ""},
+		{"a stale read", [][2]any{{write, wrote}, {look, committed(nil)}, {numbered(3, add("A/1", 8), read("A/1")), committed(nil, []int64{7, 8})}}, "S1"},
+		{"a lost append", [][2]any{{write, wrote}, {look, committed(nil)}}, "S1 S2"},
+		{"a timeout commits late", [][2]any{{write, nil}, {look, committed(nil)}, {numbered(3, read("A/1")), committed(seven)}}, ""},
+		{"a refused transaction is visible", [][2]any{{write, refused}, {look, committed(seven)}}, "S1 S3"},
+		{"a refused transaction commits when it is resent", [][2]any{{write, refused}, {write, wrote}, {look, committed(seven)}}, ""},
+		{"a resend is refused after a timeout", [][2]any{{write, nil}, {write, refused}, {look, committed(seven)}}, ""},
+		{"a resend times out after a refusal", [][2]any{{write, refused}, {write, nil}, {look, committed(seven)}}, ""},
+		{"half a transaction", [][2]any{
+			{numbered(1, add("A/1", 7), add("B/1", 7)), nil}, {numbered(2, read("A/1"), read("B/1")), committed(seven, nil)},
+		}, "S1 S3"},
+		{"a resend is applied again", [][2]any{{write, wrote}, {write, wrote}, {look, committed([]int64{7, 7})}}, "S1 S4"},
+		{"a resend gets other reads", [][2]any{
+			{numbered(1, read("A/1"), add("A/1", 7)), committed(nil, nil)},
+			{numbered(1, read("A/1"), add("A/1", 7)), committed(seven, nil)}, {look, committed(seven)},
+		}, "S4"},
+		{"a resend is aborted after a commit", [][2]any{{write, wrote}, {write, TxnAborted{}}, {look, committed(seven)}}, "S4"},
+		{"error 22 for an old number", [][2]any{{write, wrote}, {look, committed(seven)}, {write, stale}}, ""},
+		{"error 22 for the latest number", [][2]any{{write, wrote}, {write, stale}, {look, committed(seven)}}, "S4"},
+		{"a failed expect step aborts", [][2]any{{guarded, TxnAborted{}}}, ""},
+		{"a failed expect step commits", [][2]any{{guarded, committed(nil, nil, nil)}, {numbered(4, read("A/1")), committed([]int64{8})}}, "S5"},
+		{"an expect step that holds aborts", [][2]any{{write, wrote}, {look, committed(seven)}, {guarded, TxnAborted{}}}, "S5"},
+		{"an unknown append explains an abort", [][2]any{
+			{write, wrote}, {numbered(2, add("A/1", 9)), nil}, {guarded, TxnAborted{}}, {numbered(4, read("A/1")), committed([]int64{7, 9})},
+		}, ""},
+		{"an abort without an expect step", [][2]any{{write, TxnAborted{}}}, "S5"},
+	} {
+		s := sound()
+		for _, c := range test.calls {
+			s.call(c[0], c[1])
+		}
+		for _, g := range safety() {
+			want := history.Pass
+			if strings.Contains(test.violates, g.ID) {
+				want = history.Fail
+			}
+			if got := judge(g.ID, s); got.Verdict != want {
+				t.Errorf("%s: %s is %v (%s), want %v", test.name, g.ID, got.Verdict, got.Reason, want)
+			}
+		}
+	}
+}
+
+func TestAReplyNeedsOneResultForEachStep(t *testing.T) {
+	for results, want := range []history.Verdict{history.Fail, history.Pass, history.Fail} {
+		s := &script{}
+		s.call(numbered(1, read("A/1")), TxnOK{make([]Result, results)})
+		if got := judge("M1", s); got.Verdict != want {
+			t.Errorf("%d results: M1 is %v (%s), want %v", results, got.Verdict, got.Reason, want)
+		}
+	}
+}
+
+func TestAKeyThatRefusesEveryFinalTryIsLocked(t *testing.T) {
+	for timeouts, want := range map[int]history.Verdict{finalTries - 1: history.Pass, finalTries: history.Fail} {
+		s := &script{phase: history.Final}
+		s.call(numbered(1, add("A/1", 1)), committed(nil))
+		for n := range finalTries {
+			if request := numbered(2+n, add("B/1", int64(n))); n < timeouts {
+				s.call(request, nil)
+			} else {
+				s.call(request, committed(nil))
+			}
+		}
+		if got := judge("S6", s); got.Verdict != want {
+			t.Errorf("%d timeouts: S6 is %v (%s), want %v", timeouts, got.Verdict, got.Reason, want)
+		}
+	}
+}
+
+func TestNeedsFollowsLocksAndMoves(t *testing.T) {
+	s := &script{}
+	want := map[int]string{}
+	use := func(groups string, ops ...Op) { want[s.call(numbered(len(s.Ops), ops...), nil).Index] = groups }
+	use("B", read("B/1"))
+	use("A B", read("B/1"), read("A/1"))
+	use("A B", read("B/2"), read("B/1"))
+	use("B", read("B/2"))
+	use("A", read("M/1"))
+	s.call(moveTo(2), nil)
+	use("", read("M/1"))
+	s.call(moveTo(2), MoveRangeOK{})
+	use("", read("M/1"))
+	s.End += moveGrace
+	s.call(moveTo(2), MoveRangeOK{}) // a resend changes nothing
+	use("B", read("M/1"))
+	p := placementOf(&s.History)
+	for i := range s.Ops {
+		if got := strings.Join(p.needs(&s.Ops[i]), " "); got != want[i] {
+			t.Errorf("operation %d, %+v, needs %q, want %q", i, s.Ops[i].In, got, want[i])
+		}
+	}
+}
+
+// afterMove returns a history in which n4 gets requests for a key for 10 s, after range M has moved to its group.
+func afterMove(key string, reply any, latency time.Duration) *script {
+	s := &script{phase: history.Safety}
+	s.call(moveTo(2), MoveRangeOK{})
+	for n := range 100 {
+		op := s.call(numbered(n, read(key)), reply)
+		op.Node, op.Return = "n4", op.Call+latency
+	}
+	return s
+}
+
+func TestALocalTransactionMustBeFasterThanARoundTrip(t *testing.T) {
+	for latency, want := range map[time.Duration]history.Verdict{79 * time.Millisecond: history.Pass, 80 * time.Millisecond: history.Fail} {
+		if got := judge("S7", afterMove("M/1", committed(nil), latency)); got.Verdict != want {
+			t.Errorf("%v: S7 is %v (%s), want %v", latency, got.Verdict, got.Reason, want)
+		}
+	}
+}
+
+func TestTheOwnerMustServeARangeWhileTheOtherGroupIsDown(t *testing.T) {
+	for _, test := range []struct {
+		key   string
+		reply any
+		want  history.Verdict
+	}{
+		{"M/1", committed(nil), history.Pass},
+		{"M/1", nil, history.Fail},
+		{"B/1", wire.Error{Code: wire.Conflict}, history.Fail},
+		{"A/1", nil, history.Undetermined},
+	} {
+		s := afterMove(test.key, test.reply, time.Millisecond)
+		s.Windows = []history.Window{{Kind: "kill", End: s.End, Down: []string{"n1", "n2", "n3"}, Took: true}}
+		if got := judge("A1", s); got.Verdict != test.want {
+			t.Errorf("%s answered with %v: A1 is %v (%s), want %v", test.key, test.reply, got.Verdict, got.Reason, test.want)
+		}
+	}
+}

@@ -1,0 +1,208 @@
+package storestages
+
+import (
+	"fmt"
+	"slices"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/checker/txn"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/project"
+)
+
+// safety returns the guarantees of all stages.
+func safety() []labs.Guarantee {
+	return []labs.Guarantee{{
+		ID: "S1", Name: "strictly-serializable",
+		Statement: "Transactions appear to execute one at a time, each at some moment between its first request and its first answer.",
+		Checker:   onLists(func(t *checker.Transactions) checker.Checker { return checker.Isolation{Of: t} }),
+	}, {
+		ID: "S2", Name: "durable",
+		Statement: "Every acknowledged append is in its list at the end of the run.",
+		Checker:   onLists(func(t *checker.Transactions) checker.Checker { return checker.Durable{Of: t} }),
+	}, {
+		ID: "S3", Name: "all-or-nothing",
+		Statement: "No read sees only part of a transaction. An aborted or definitely refused transaction is never visible.",
+		Checker: onLists(func(t *checker.Transactions) checker.Checker {
+			return checker.All{checker.Atomic{Of: t}, judging.Supplementary(checker.Outcomes{Of: t})}
+		}),
+	}, {
+		ID: "S4", Name: "exactly-once",
+		Statement: "A resent transaction is applied at most once, and all its answers agree. Error 22 is given only after the session has sent a higher number.",
+		Checker: checker.All{
+			onLists(func(t *checker.Transactions) checker.Checker { return checker.Duplicates{Of: t} }),
+			checker.Func(checkResends),
+		},
+	}, {
+		ID: "S5", Name: "expect-decides",
+		Statement: "A transaction commits only if all its expect steps hold. It is answered with txn_aborted only if one of them fails.",
+		Checker:   checker.Func(checkExpectations),
+	}}
+}
+
+// isAnswer reports whether an operation got the outcome of its transaction: txn_ok or txn_aborted.
+func isAnswer(op *history.Op) bool {
+	_, aborted := op.Out.(TxnAborted)
+	return op.Outcome == history.OK || aborted
+}
+
+// merged returns a history with one operation for each transaction. The operation is the transaction's first request,
+// with the earliest answer to any of its requests. Without an answer, it has failed only if all its requests have.
+func merged(h *history.History) *history.History {
+	m := *h
+	m.Ops = nil
+	position := map[txnID]int{}
+	for _, op := range h.Ops {
+		t, isTxn := op.In.(Txn)
+		if !isTxn {
+			continue
+		}
+		if isStale(op.Out) {
+			op.Outcome = history.Unknown // the node has forgotten the outcome
+		}
+		i, resent := position[t.id()]
+		if !resent {
+			position[t.id()], m.Ops = len(m.Ops), append(m.Ops, op)
+			continue
+		}
+		first := &m.Ops[i]
+		earlier := isAnswer(&op) && op.Return < first.Return
+		if earlier || !isAnswer(first) && (isAnswer(&op) || op.Outcome == history.Unknown) {
+			first.Out, first.Outcome, first.Return = op.Out, op.Outcome, op.Return
+		}
+	}
+	return &m
+}
+
+// onLists runs a checker of list-append transactions on the merged history.
+func onLists(build func(*checker.Transactions) checker.Checker) checker.Checker {
+	return checker.Func(func(h *history.History) history.Result {
+		return build(&checker.Transactions{View: view}).Check(merged(h))
+	})
+}
+
+// view returns the appends of an operation of the merged history, and the reads whose results are known.
+func view(op *history.Op) (ops []txn.Op, ok bool) {
+	for i, step := range op.In.(Txn).Ops {
+		switch {
+		case step.F == stepAppend:
+			ops = append(ops, txn.Op{Kind: txn.Append, Key: step.Key, Value: step.Value})
+		case step.F == stepRead && op.Outcome == history.OK:
+			ops = append(ops, txn.Op{Kind: txn.Read, Key: step.Key, List: op.Out.(TxnOK).Results[i].List})
+		}
+	}
+	return ops, true
+}
+
+// checkResends judges the replies to transactions that were sent more than once, and the use of error 22.
+func checkResends(h *history.History) history.Result {
+	answers := map[txnID]*history.Op{}
+	compared := 0
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		t, isTxn := op.In.(Txn)
+		if isTxn && isStale(op.Out) && !superseded(h, op) {
+			return history.Refuted([]int{op.Index}, "%s refused %s with error 22 (operation %d), but the session had not sent a higher number",
+				op.Node, t.id(), op.Index)
+		}
+		if !isTxn || !isAnswer(op) {
+			continue
+		}
+		first := answers[t.id()]
+		if first == nil {
+			answers[t.id()] = op
+			continue
+		}
+		compared++
+		if !sameAnswer(t, first.Out, op.Out) {
+			return history.Refuted([]int{first.Index, op.Index}, "%s got two different answers: %s from %s (operation %d), and %s from %s (operation %d)",
+				t.id(), project.Text(first.Out), first.Node, first.Index, project.Text(op.Out), op.Node, op.Index)
+		}
+	}
+	r := history.Passed("%s got the same answer again", judging.Count(compared, "resend"))
+	return judging.Enough(r, compared, 5, "resends were answered")
+}
+
+// superseded reports whether the session of an operation sent a higher number before the operation returned.
+func superseded(h *history.History, op *history.Op) bool {
+	t := op.In.(Txn)
+	return slices.ContainsFunc(h.Ops, func(other history.Op) bool {
+		later, _ := other.In.(Txn)
+		return later.Session == t.Session && later.Number > t.Number && other.Call <= op.Return
+	})
+}
+
+// sameAnswer reports whether two answers to t have the same outcome and the same reads.
+func sameAnswer(t Txn, a, b any) bool {
+	x, committed := a.(TxnOK)
+	y, alsoCommitted := b.(TxnOK)
+	if !committed || !alsoCommitted {
+		return committed == alsoCommitted
+	}
+	for i, step := range t.Ops {
+		if step.F == stepRead && !slices.Equal(x.Results[i].List, y.Results[i].List) {
+			return false
+		}
+	}
+	return true
+}
+
+// checkExpectations judges the expect steps. The workload puts a read of the same key directly before each of them.
+func checkExpectations(h *history.History) history.Result {
+	h = merged(h)
+	held, aborted := 0, 0
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		steps := op.In.(Txn).Ops
+		switch {
+		case op.Outcome == history.OK:
+			for j, step := range steps {
+				if step.F != stepExpect {
+					continue
+				}
+				held++
+				if n := len(op.Out.(TxnOK).Results[j-1].List); n != step.Length {
+					return history.Refuted([]int{op.Index}, "operation %d committed, although it expected %s in %s and had just read %d",
+						op.Index, judging.Count(step.Length, "element"), step.Key, n)
+				}
+			}
+		case isAnswer(op):
+			aborted++
+			if why := mustCommit(h, op); why != "" {
+				return history.Refuted([]int{op.Index}, "operation %d was answered with txn_aborted, but %s", op.Index, why)
+			}
+		}
+	}
+	r := history.Passed("%s held in committed transactions, and %s had a cause", judging.Count(held, "expect step"), judging.Count(aborted, "abort"))
+	return judging.Enough(r, held+aborted, 10, "transactions with an expect step were answered")
+}
+
+// mustCommit returns why no expect step of an operation can have failed, or "" if one can have. h is a merged history.
+func mustCommit(h *history.History, op *history.Op) string {
+	why := "it has no expect step"
+	steps := op.In.(Txn).Ops
+	for i, step := range steps {
+		if step.F != stepExpect {
+			continue
+		}
+		least := appendsTo(step.Key, steps[:i])
+		most := least
+		for j := range h.Ops {
+			other := &h.Ops[j]
+			if other.Outcome == history.Failed || other.Call > op.Return {
+				continue
+			}
+			n := appendsTo(step.Key, other.In.(Txn).Ops)
+			if most += n; other.Before(op) {
+				least += n
+			}
+		}
+		if least != step.Length || most != step.Length {
+			return ""
+		}
+		why = fmt.Sprintf("the acknowledged appends and its own gave %s exactly the %s that it expected", step.Key, judging.Count(step.Length, "element"))
+	}
+	return why
+}

@@ -1,0 +1,164 @@
+package storestages
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/project"
+	"faultlab/nodes"
+)
+
+const (
+	moveGrace  = 500 * time.Millisecond // after a move is acknowledged, for the new owner's members to learn of it
+	faultGrace = 4 * time.Second        // after a fault, before latency is judged again
+
+	localPerMille = 900
+	localLeast    = 10 // transactions that are needed to judge one range in one group
+)
+
+// A placement says which groups the transactions of a history depend on.
+type placement struct {
+	sharedFrom map[string]time.Duration // by key: the first request of a transaction across ranges that uses it
+	requested  map[int]time.Duration    // by epoch: the first request of its move
+	acked      map[int]time.Duration    // by epoch: the first acknowledgement of its move
+}
+
+func placementOf(h *history.History) placement {
+	p := placement{map[string]time.Duration{}, map[int]time.Duration{}, map[int]time.Duration{1: -moveGrace}}
+	for i := range h.Ops {
+		switch op := &h.Ops[i]; in := op.In.(type) {
+		case MoveRange:
+			keepEarliest(p.requested, in.Epoch, op.Call)
+			if op.Outcome == history.OK {
+				keepEarliest(p.acked, in.Epoch, op.Return)
+			}
+		case Txn:
+			if len(in.ranges()) > 1 {
+				for _, step := range in.Ops {
+					keepEarliest(p.sharedFrom, step.Key, op.Call)
+				}
+			}
+		}
+	}
+	return p
+}
+
+func keepEarliest[K comparable](times map[K]time.Duration, key K, at time.Duration) {
+	if before, known := times[key]; !known || at < before {
+		times[key] = at
+	}
+}
+
+// needs returns the groups that a transaction depends on. A key that a transaction across ranges has used may be locked
+// until both groups are reachable. It returns nil for a move, and for a transaction on a range that may be moving.
+func (p placement) needs(op *history.Op) []string {
+	t, isTxn := op.In.(Txn)
+	if !isTxn {
+		return nil
+	}
+	for _, step := range t.Ops {
+		if from, shared := p.sharedFrom[step.Key]; shared && from <= op.Return {
+			return []string{"A", "B"}
+		}
+	}
+	if ranges := t.ranges(); ranges[0] != movable {
+		return ranges
+	}
+	for epoch, acked := range p.acked {
+		if next, ends := p.requested[epoch+1]; acked+moveGrace <= op.Call && (!ends || op.Return < next) {
+			return []string{ownerIn(epoch)}
+		}
+	}
+	return nil
+}
+
+func noLockLeft() labs.Guarantee {
+	return labs.Guarantee{
+		ID: "S6", Name: "no-lock-left",
+		Statement: fmt.Sprintf("After the recovery phase, a transaction that appends to any one key commits within %d tries.", finalTries),
+		Checker:   checker.Func(checkUnlocked),
+	}
+}
+
+// checkUnlocked judges the final phase, in which each transaction uses one key.
+func checkUnlocked(h *history.History) history.Result {
+	tries, free := map[string][]int{}, 0
+	for i := range h.Ops {
+		if op := &h.Ops[i]; op.Phase == history.Final {
+			key := op.In.(Txn).Ops[0].Key
+			tries[key] = append(tries[key], op.Index)
+			if op.Outcome == history.OK {
+				delete(tries, key)
+				free++
+			}
+		}
+	}
+	stuck := slices.DeleteFunc(slices.Sorted(maps.Keys(tries)), func(key string) bool { return len(tries[key]) < finalTries })
+	switch {
+	case len(stuck) > 0:
+		return history.Refuted(tries[stuck[0]], "after the recovery phase, %d tries in a row could not append to %s; a transaction may still hold a lock there",
+			finalTries, judging.List(stuck))
+	case len(tries) > 0 || free == 0:
+		return history.Doubted("the run ended before all keys were tried")
+	}
+	return history.Passed("%s accepted an append at the end", judging.Count(free, "key"))
+}
+
+func localLatency(cluster project.Cluster) labs.Guarantee {
+	return labs.Guarantee{
+		ID: "S7", Name: "local-is-fast", Timed: true,
+		Statement: fmt.Sprintf("Without faults, %s of the local transactions on each range are served in less than %s, the round trip between the regions.",
+			judging.Percent(localPerMille), judging.Limit(project.RoundTrip)),
+		Checker: checker.Func(func(h *history.History) history.Result { return checkLocal(cluster, h) }),
+	}
+}
+
+// checkLocal judges the latency of the transactions that need only the group of the node that received them.
+func checkLocal(cluster project.Cluster, h *history.History) history.Result {
+	type site struct{ name, group string } // a range in a group
+	p := placementOf(h)
+	asked, slow := map[site]int{}, map[site][]int{}
+	var sites []site
+	total, fast := 0, 0
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		group := cluster.GroupOf(nodes.ID(op.Node)).Name
+		if op.Phase == history.WarmUp || nearFault(h, op) || !slices.Equal(p.needs(op), []string{group}) {
+			continue
+		}
+		s := site{op.In.(Txn).ranges()[0], group}
+		if asked[s]++; asked[s] == localLeast {
+			sites = append(sites, s)
+		}
+		total++
+		if served := op.Outcome == history.OK || rejected(op.In, op.Out); served && op.Return-op.Call < project.RoundTrip {
+			fast++
+		} else {
+			slow[s] = append(slow[s], op.Index)
+		}
+	}
+	for _, s := range sites {
+		if good := asked[s] - len(slow[s]); checker.BelowShare(good, asked[s], localPerMille) {
+			return history.Refuted(slow[s][:min(5, len(slow[s]))],
+				"while group %s owned range %s, its nodes served only %d of %d local transactions on that range in less than %s; %s are required",
+				s.group, s.name, good, asked[s], judging.Limit(project.RoundTrip), judging.Percent(localPerMille))
+		}
+	}
+	if n := asked[site{movable, "B"}]; n < localLeast {
+		return judging.Missing(h, "too few local transactions on range %s while group B owned it (%d; the minimum is %d)", movable, n, localLeast)
+	}
+	return history.Passed("%d of %d local transactions were served in less than %s", fast, total, judging.Limit(project.RoundTrip))
+}
+
+// nearFault reports whether an operation overlaps a fault or the grace period after it.
+func nearFault(h *history.History, op *history.Op) bool {
+	return slices.ContainsFunc(h.Windows, func(w history.Window) bool {
+		return w.Took && w.Start <= op.Return && op.Call < w.End+faultGrace
+	})
+}

@@ -1,0 +1,53 @@
+package storestages
+
+import (
+	"math/rand/v2"
+	"reflect"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes"
+)
+
+// TestTheWorkloadKeepsTheHandoutsPromises checks the properties of requests that solutions and checkers rely on.
+func TestTheWorkloadKeepsTheHandoutsPromises(t *testing.T) {
+	for i, stage := range Project().Stages {
+		r := rand.New(rand.NewPCG(1, 2))
+		w, c := stage.Workload(r), &labs.Client{Member: nodes.Member{ID: "c1", Zone: "n1"}, Rand: r}
+		sent := map[txnID]Txn{}
+		resends, across, epoch := 0, 0, 1
+		for n := range 1000 {
+			request, _ := w.Next(c, history.Safety)
+			w.Done(c, &history.Op{In: request.Body, Outcome: history.OK, Return: time.Duration(n) * 30 * time.Millisecond})
+			if move, isMove := request.Body.(MoveRange); isMove {
+				if move.Epoch > epoch+1 {
+					t.Fatalf("stage %d: %+v skips an epoch", i+1, move)
+				}
+				epoch = max(epoch, move.Epoch)
+				continue
+			}
+			next := request.Body.(Txn)
+			if first, resent := sent[next.id()]; resent {
+				if resends++; !next.appends() || !reflect.DeepEqual(first, next) {
+					t.Fatalf("stage %d: %+v is resent as %+v", i+1, first, next)
+				}
+			}
+			sent[next.id()] = next
+			if ranges := next.ranges(); len(ranges) > 1 {
+				if across++; ranges[len(ranges)-1] == movable {
+					t.Fatalf("stage %d: %+v uses the movable range with another one", i+1, next)
+				}
+			}
+			for j, step := range next.Ops {
+				if step.F == stepExpect && (!next.appends() || step.Length < 1 || next.Ops[j-1] != read(step.Key)) {
+					t.Fatalf("stage %d: %+v has an invalid expect step", i+1, next)
+				}
+			}
+		}
+		if resends == 0 || (across > 0) != (i >= 3) || (epoch > 1) != (i == 4) {
+			t.Errorf("stage %d has %d resends, %d transactions across ranges, and reaches epoch %d", i+1, resends, across, epoch)
+		}
+	}
+}
