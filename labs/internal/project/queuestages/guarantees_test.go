@@ -244,13 +244,17 @@ func TestPromotionGuarantees(t *testing.T) {
 		}
 	}
 	whole := report(record(19, 38), record(20, 40))
-	// cut sends to keyspace A in both regions during a cut, and fails the sends at one node.
+	// cut has sends to keyspace A at n1 and n4, and reads at n5, during a cut. The requests at one node fail.
 	cut := func(failing string) func(*script) {
 		return func(s *script) {
 			s.Windows = []history.Window{{Kind: "partition", Form: "region", End: 10 * time.Second, Took: true}}
 			for s.now < 10*time.Second {
-				for _, node := range []string{"n1", "n4"} {
-					if op := s.ack(node, 41, 21); node == failing {
+				for _, node := range []string{"n1", "n4", "n5"} {
+					op := s.ack(node, 41, 21)
+					if node == "n5" {
+						op.In, op.Out = msg.Read{Shard: "A/0"}, Records{Epoch: 2}
+					}
+					if node == failing {
 						op.Out, op.Outcome = nil, history.Unknown
 					}
 				}
@@ -279,6 +283,7 @@ func TestPromotionGuarantees(t *testing.T) {
 		{"A2", "both regions serve during the cut", "", cut("")},
 		{"A2", "the promoted region does not serve", "were served", cut("n4")},
 		{"A2", "the old home stops serving", "were served", cut("n1")},
+		{"A2", "the mirror cannot be read", "reads of a mirror", cut("n5")},
 	})
 }
 

@@ -26,6 +26,7 @@ func (s setup) mirrorGuarantees() []labs.Guarantee {
 			judging.Limit(quietAfter), judging.Limit(lagMost)), (*index).catchesUp),
 		s.guarantee("L1", "local", fmt.Sprintf("Without faults, the median latency is at most %d ms for sends in the serving region, and for reads of a mirror.",
 			localMost.Milliseconds()), (*index).local),
+		s.cutGuarantee(),
 	}
 }
 

@@ -3,20 +3,14 @@ package queuestages
 import (
 	"fmt"
 	"slices"
-	"time"
 
-	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/project/queuestages/msg"
 )
 
-const (
-	takeoverMost   = 2 * time.Second // from the first promote request until the promoted region serves sends
-	servedPerMille = 900
-	notPromoted    = "no promote request succeeded"
-)
+const notPromoted = "no promote request succeeded"
 
 // promotionGuarantees returns the guarantees about the promotion of a keyspace.
 func (s setup) promotionGuarantees() []labs.Guarantee {
@@ -25,12 +19,10 @@ func (s setup) promotionGuarantees() []labs.Guarantee {
 		s.guarantee("P2", "fenced", fmt.Sprintf("A region that has shown epoch 2 never returns to epoch 1. After %s without faults, the old home learns of a promotion within %s.",
 			judging.Limit(quietAfter), judging.Limit(lagMost)), (*index).fencesOldHome),
 		s.guarantee("P3", "tail-reported", "Once the old home knows of the promotion, each of its reports lists exactly the records of epoch 1 that epoch 2 did not inherit.", (*index).tailReported),
-		s.guarantee("A2", "takes-over", fmt.Sprintf("While the regions are cut apart, each serves %s of the sends to its own keyspace, and to a keyspace whose promotion was requested there %s ago.",
-			judging.Percent(servedPerMille), judging.Limit(takeoverMost)), (*index).takesOver),
 	}
 }
 
-// keyspaceOf returns the keyspace that a request of stage 5 is about.
+// keyspaceOf returns the keyspace that a request of stage 4 or 5 is about.
 func keyspaceOf(in any) string {
 	switch in := in.(type) {
 	case msg.Send:
@@ -147,32 +139,4 @@ func (x *index) tailReported() history.Result {
 		return history.Doubted("no report returned epoch 2")
 	}
 	return history.Passed("%s listed the whole tail of %s", judging.Count(reports, "report"), judging.Count(listed, "record"))
-}
-
-func (x *index) takesOver() history.Result {
-	isRegionCut := func(w history.Window) bool { return w.Kind == "partition" && w.Form == "region" }
-	return checker.Availability{
-		Class: "sends at a region that must serve their keyspace",
-		When: func(f checker.Faults) bool {
-			return len(f.Active) > 0 && !slices.ContainsFunc(f.All(), func(w history.Window) bool { return !isRegionCut(w) })
-		},
-		Of: func(op *history.Op, f checker.Faults) bool {
-			send, isSend := op.In.(msg.Send)
-			switch atHome := x.groupAt(op) == homeOf(send.Shard); {
-			case !isSend:
-				return false
-			case !x.promoting(send.Shard):
-				return atHome
-			case atHome: // the old home cannot know of a promotion that was requested during the current cut
-				return op.Return < x.promote.Call || slices.ContainsFunc(f.Active, func(w history.Window) bool { return w.Surely().Start < x.promote.Call })
-			}
-			return op.Call > x.promote.Call+takeoverMost
-		},
-		Served: func(op *history.Op) bool { return op.Outcome == history.OK || isRefusal(op.Out) },
-		Per: func(op *history.Op) string {
-			return fmt.Sprintf("keyspace %s in group %s", keyspaceOf(op.In), x.groupAt(op))
-		},
-		Writes:   writes,
-		PerMille: servedPerMille, Grace: quietAfter, AtLeast: 20, Least: 2 * time.Second,
-	}.Check(x.h)
 }

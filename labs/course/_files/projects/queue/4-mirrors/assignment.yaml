@@ -20,7 +20,7 @@ tasks:
     plan: cut.yaml
     time: 11s
     needs: Q1
-    points: {A1: 20, Q2: 5, C1: 10}
+    points: {A2: 20, Q2: 5, C1: 10}
   - name: one node down
     plan: one-node-down.yaml
     time: 15s

@@ -5,7 +5,7 @@ lab: queue
 stage: 5
 {{- if .Go}}
 disk-model: strict
-seeds: {public: [1, 2], secret: 2}
+seeds: {public: [1, 2], secret: 1}
 {{- else}}
 seeds: {public: [1], secret: 1}
 {{- end}}

@@ -6,4 +6,4 @@ edits:
   - file: main.go
     from: "return replica.Submit(Command{Read: &r}, wait)"
     to: "if !g.serves(r.Shard) {\n\t\t\t\trequest := Decode[Body](r)\n\t\t\t\trequest[\"type\"] = \"read\"\n\t\t\t\treturn Ask[Body](c, g.other(), request, wait)\n\t\t\t}\n\t\t\treturn replica.Submit(Command{Read: &r}, wait)"
-loses: ["no faults: L1", "region cut: A1"]
+loses: ["no faults: L1", "region cut: A2"]

@@ -1,6 +1,12 @@
-about: Group A serves both keyspaces, and group B only mirrors them.
+about: Group A serves both keyspaces, and group B forwards every request to it.
 edits:
   - file: state.go
     from: "return homeOf(shard) == g.name"
     to: "return g.name == \"A\""
-loses: ["no faults: L1", "region cut: A1"]
+  - file: main.go
+    from: "\t\tgo pull(c, replica, g)\n"
+    to: ""
+  - file: main.go
+    from: "return replica.Submit(Command{Read: &r}, wait)"
+    to: "if !g.serves(r.Shard) {\n\t\t\t\trequest := Decode[Body](r)\n\t\t\t\trequest[\"type\"] = \"read\"\n\t\t\t\treturn Ask[Body](c, g.other(), request, wait)\n\t\t\t}\n\t\t\treturn replica.Submit(Command{Read: &r}, wait)"
+loses: ["no faults: L1", "region cut: A2"]

@@ -1,0 +1,62 @@
+package queuestages
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/project/queuestages/msg"
+)
+
+const (
+	takeoverMost   = 2 * time.Second // from the first promote request until the promoted region serves sends
+	servedPerMille = 900
+)
+
+// cutGuarantee returns A2. Unlike A1, it judges reads and sends separately, and allows no time for an election.
+func (s setup) cutGuarantee() labs.Guarantee {
+	statement := fmt.Sprintf("While the regions are cut apart, they serve %s of the reads of mirrors, and of the sends to their own keyspaces.",
+		judging.Percent(servedPerMille))
+	if s.promotion {
+		statement += fmt.Sprintf(" A promoted keyspace counts from %s after the request.", judging.Limit(takeoverMost))
+	}
+	return s.guarantee("A2", "survives-cut", statement, (*index).survivesCut)
+}
+
+func (x *index) survivesCut() history.Result {
+	isOther := func(w history.Window) bool { return w.Kind != "partition" || w.Form != "region" }
+	sends := checker.Availability{
+		Class: "local sends", Of: x.isLocalSend, Writes: writes,
+		When:   func(f checker.Faults) bool { return len(f.Active) > 0 && !slices.ContainsFunc(f.All(), isOther) },
+		Served: func(op *history.Op) bool { return op.Outcome == history.OK || isRefusal(op.Out) },
+		Per: func(op *history.Op) string {
+			return fmt.Sprintf("keyspace %s in group %s", keyspaceOf(op.In), x.groupAt(op))
+		},
+		PerMille: servedPerMille, Grace: quietAfter, AtLeast: 10, Least: 2 * time.Second,
+	}
+	reads := sends
+	reads.Class, reads.Of = "reads of a mirror", func(op *history.Op, _ checker.Faults) bool {
+		read, isRead := op.In.(msg.Read)
+		return isRead && x.groupAt(op) != homeOf(read.Shard)
+	}
+	return checker.All{sends, reads}.Check(x.h)
+}
+
+// isLocalSend reports whether an operation is a send that its region must serve by itself during a cut.
+func (x *index) isLocalSend(op *history.Op, f checker.Faults) bool {
+	send, isSend := op.In.(msg.Send)
+	switch atHome := x.groupAt(op) == homeOf(send.Shard); {
+	case !isSend:
+		return false
+	case !x.promoting(send.Shard):
+		return atHome
+	case atHome: // the old home cannot know of a promotion that was requested during the current cut
+		cutFirst := func(w history.Window) bool { return w.Surely().Start < x.promote.Call }
+		return op.Return < x.promote.Call || slices.ContainsFunc(f.Active, cutFirst)
+	}
+	return op.Call > x.promote.Call+takeoverMost
+}
