@@ -1,7 +1,132 @@
 // Package ledgerstages has the stages of the course project that leads to the settlement design.
+//
+// Each group keeps a journal that clients can read, and every reply names a position in that journal. The checkers replay
+// the journals that clients read at the end of a run, and compare each reply with them. They need no search.
 package ledgerstages
 
-import "faultlab/labs/internal/project"
+import (
+	"fmt"
+	"math/rand/v2"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/project"
+	"faultlab/nodes"
+)
+
+// A stage selects the features of the ledger.
+type stage struct {
+	cluster project.Cluster
+	proofs  bool
+	holds   bool
+}
+
+func (s stage) crossRegion() bool { return len(s.cluster) > 1 }
 
 // Project returns the stages.
-func Project() project.Project { return project.Project{Design: "settlement"} }
+func Project() project.Project {
+	one, two := project.Groups("east"), project.Groups("east", "west")
+	return project.Project{Design: "settlement", Stages: []project.Stage{
+		stage{cluster: project.OneNode()}.build("A durable double-entry ledger with idempotent payments, on one node."),
+		stage{cluster: one}.build("The ledger replicated on three nodes."),
+		stage{cluster: two}.build("Atomic payments between two regions."),
+		stage{cluster: one, proofs: true}.build("Receipts and consistency proofs from a Merkle tree over the journal."),
+		stage{cluster: two, proofs: true, holds: true}.build("Compliance holds that each region sets on its own accounts."),
+	}}
+}
+
+func (s stage) build(about string) project.Stage {
+	p := project.Stage{
+		About: about, Cluster: s.cluster, Protocol: s.protocol(),
+		Workload:  func(*rand.Rand) labs.Workload { return newWorkload(s) },
+		Malformed: s.malformed, Rejected: rejected, Writes: writes, Deduplicated: true,
+		Guarantees: s.guarantees(),
+		Faults:     []string{"kill", "power-loss", "pause", "lost-reply", "client-crash"},
+		Clients:    6 * len(s.cluster), Rate: 30,
+	}
+	if s.cluster.Replicated() {
+		p.Faults, p.Available, p.Covered = project.Tolerated, s.needs, "requests"
+	}
+	return p
+}
+
+// needs returns the groups without which an operation cannot be served.
+func (s stage) needs(op *history.Op) []string {
+	if pay, ok := op.In.(Pay); ok {
+		return groupsOf(pay.Legs)
+	}
+	return []string{s.cluster.GroupOf(nodes.ID(op.Node)).Name}
+}
+
+func writes(op *history.Op) []string {
+	if pay, ok := op.In.(Pay); ok && sum(pay.Legs) == 0 {
+		return []string{"payments in group " + groupOf(pay.Legs[0].Account)}
+	}
+	return nil
+}
+
+func (s stage) guarantees() []labs.Guarantee {
+	var all []labs.Guarantee
+	add := func(id, name string, check func(*book) history.Result, statement string) {
+		all = append(all, labs.Guarantee{ID: id, Name: name, Statement: statement, Checker: s.onIntactJournals(check)})
+	}
+	add("L1", "double-entry", (*book).doubleEntry,
+		"Every entry records a valid request, unbalanced payments are rejected, and every balance is the sum of the account's posted legs.")
+	if s.crossRegion() {
+		add("L2", "all-legs-or-none", (*book).atomic,
+			"A payment between regions is posted in both groups or in neither.")
+	}
+	add("L3", "idempotent-write", (*book).idempotent,
+		"A key takes effect at most once: a retry gets the same outcome, other legs get a conflict, and a rejected request has no effect.")
+	if s.proofs {
+		add("L4", "append-only", (*book).consistent,
+			"Every head has the root of the journal at its size, and every consistency proof verifies.")
+		add("L5", "verifiable-receipt", (*book).receipts,
+			"Every acknowledged payment has a receipt, with its final entry and an inclusion proof that verifies against the journal's root.")
+	}
+	all = append(all, labs.Guarantee{
+		ID: "L7", Name: "durable-journal", Checker: checker.Func(s.durable),
+		Statement: "Every entry that was acknowledged or read is in the final journal, at the same index, on every node of its group.",
+	})
+	add("L8", "no-overdraft", (*book).funded,
+		"No payment overdraws a customer account, and a payment is voided only if an account lacks the funds.")
+	add("L9", "linearizable", (*book).linearizable,
+		"The journal's order agrees with real time: a request sees every entry that was acknowledged or read before the request was sent.")
+	if s.holds {
+		add("L12", "compliance-gate", (*book).compliant,
+			"No group admits a payment while one of the payment's accounts in that group is held. A payment is parked only for a hold.")
+	}
+	if s.crossRegion() {
+		add("L13", "no-reserve-left", (*book).finished,
+			"At the end of the run, every reserved entry is followed by a final entry for its payment.")
+		add("L17", "rarely-expires", (*book).rarelyExpires, fmt.Sprintf(
+			"At most %s of the payments between regions expire, not counting those sent from %s before a fault to %s after it.",
+			judging.Percent(expiredPerMille), judging.Limit(beforeFault), judging.Limit(afterFault)))
+	}
+	return all
+}
+
+// onIntactJournals returns a checker that runs check only if L7 holds. Once a journal has lost or changed an entry, a
+// comparison of replies with the final journal would report the same bug under a misleading name.
+func (s stage) onIntactJournals(check func(*book) history.Result) checker.Checker {
+	return checker.Func(func(h *history.History) history.Result {
+		b, r := s.read(h)
+		if r.Verdict == history.Fail {
+			return history.Doubted("the journal lost or changed an entry; fix L7 first")
+		}
+		if b == nil {
+			return r
+		}
+		return b.withEnoughPosted(check(b))
+	})
+}
+
+func (s stage) durable(h *history.History) history.Result {
+	b, r := s.read(h)
+	if b == nil {
+		return r
+	}
+	return b.withEnoughPosted(r)
+}

@@ -1,0 +1,98 @@
+package ledgerstages
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+)
+
+// Bounds of L17.
+const (
+	expiredPerMille = 100
+	beforeFault     = 2 * time.Second
+	afterFault      = 4 * time.Second
+)
+
+// atomic judges L2.
+func (b *book) atomic() history.Result {
+	payments := 0
+	for j, r := range b.rows {
+		involved := b.journalsOf(r.Legs)
+		if !slices.Contains(involved, j) {
+			return b.refutedEntry(j, r.Entry, "has no leg in group %s; each group keeps its own journal", j.group)
+		}
+		if r.State != posted || len(involved) == 1 {
+			continue
+		}
+		for _, other := range involved {
+			switch final := other.final[r.Key]; {
+			case final == nil:
+				return b.refutedEntry(j, r.Entry, "is posted, but group %s never posted its legs", other.group)
+			case final.State != posted || !slices.Equal(final.Legs, r.Legs):
+				return b.refutedEntry(j, r.Entry, "disagrees with %s", other.name(final.Entry))
+			}
+		}
+		if j.isHome(r.Entry) {
+			payments++
+		}
+	}
+	r := history.Passed("both groups posted each of %s between regions", judging.Count(payments, "payment"))
+	return judging.Enough(r, payments, 5, "payments between regions were posted")
+}
+
+// finished judges L13.
+func (b *book) finished() history.Result {
+	reserves := 0
+	for j, r := range b.rows {
+		if r.State != reserved {
+			continue
+		}
+		reserves++
+		if final := j.final[r.Key]; final == nil || final.Index < r.Index {
+			return b.refutedEntry(j, r.Entry, "is never followed by a final entry; nodes must finish a payment even if its client does not retry")
+		}
+	}
+	return history.Passed("the journals have %s, and none is left open", judging.Count(reserves, "reserve"))
+}
+
+// rarelyExpires judges L17.
+func (b *book) rarelyExpires() history.Result {
+	payments := 0
+	var expiries []int
+	for j, r := range b.rows {
+		requests := b.requests(r.Entry)
+		if r.State == reserved || !j.isHome(r.Entry) || len(requests) == 0 {
+			continue
+		}
+		if len(groupsOf(r.Legs)) == 1 {
+			if r.State == expired {
+				return b.refutedEntry(j, r.Entry, "has all its legs in one group; only a payment between regions may expire")
+			}
+			continue
+		}
+		if slices.ContainsFunc(requests, b.nearFault) {
+			continue
+		}
+		payments++
+		if r.State == expired {
+			expiries = append(expiries, requests[0].Index)
+		}
+	}
+	const least = 10
+	if payments >= least && len(expiries)*1000 > payments*expiredPerMille {
+		return history.Refuted(expiries[:min(5, len(expiries))], "%d of %d payments between regions expired while no fault was active; the limit is %s",
+			len(expiries), payments, judging.Percent(expiredPerMille))
+	}
+	r := history.Passed("%d of %d payments between regions expired while no fault was active", len(expiries), payments)
+	return judging.EnoughFaultFree(b.h, r, payments, least, "payments between regions ended while no fault was active")
+}
+
+// nearFault reports whether an operation was sent close to a fault, to a stall of the machine, or to the start of the run.
+func (b *book) nearFault(op *history.Op) bool {
+	near := func(start, end time.Duration) bool { return start-beforeFault <= op.Call && op.Call <= end+afterFault }
+	return near(0, 0) ||
+		slices.ContainsFunc(b.h.Windows, func(w history.Window) bool { return near(w.Start, w.End) }) ||
+		slices.ContainsFunc(b.h.Stalls, func(s history.Stall) bool { return near(s.Start, s.End) })
+}
