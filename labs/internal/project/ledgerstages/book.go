@@ -8,6 +8,7 @@ import (
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/project"
 	"faultlab/nodes"
+	"faultlab/nodes/wire"
 )
 
 // leastPosted is the number of posted entries without which no guarantee passes.
@@ -163,7 +164,8 @@ func refuted(op *history.Op, format string, args ...any) history.Result {
 }
 
 func replyTo(op *history.Op) string {
-	return fmt.Sprintf("the reply of %s to %s", op.Node, judging.RequestOf(op))
+	request, _ := wire.Must(op.In).Name(op.In)
+	return fmt.Sprintf("the reply of %s to %s (client %s, %s)", op.Node, request, op.Client, judging.Seconds(op.Call))
 }
 
 // refutedEntry returns a failure whose reason starts with an entry. The format continues that sentence.

@@ -22,9 +22,9 @@ tasks:
     points: {A1: 15, L12: 5}
   - name: crashes
     plan: crashes.yaml
-    needs: L12
+    needs: L2
     points: {L2: 5, L12: 10, L13: 5}
   - name: unreliable links
     plan: unreliable.yaml
-    needs: L12
-    points: {L2: 10, L12: 5, L13: 5}
+    needs: L2
+    points: {L2: 5, L12: 10, L13: 5}

@@ -6,4 +6,4 @@ edits:
   - file: main.go
     from: "e, err := replica.Submit("
     to: "var e Entry\n\t\tvar known bool\n\t\treplica.View(func() { e, known = ledger.latest[p.Key] })\n\t\tif known {\n\t\t\treturn answer(p, e), nil\n\t\t}\n\t\te, err := replica.Submit("
-loses: ["slow links: L3"]
+loses: ["slow links: L3", "partitions: L3", "power loss: L3"]

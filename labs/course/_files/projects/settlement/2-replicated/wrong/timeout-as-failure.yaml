@@ -3,4 +3,4 @@ edits:
   - file: main.go
     from: "if err != nil {\n\t\t\treturn nil, err\n\t\t}\n\t\treturn answer"
     to: "if err != nil {\n\t\t\treturn nil, &Error{Unavailable, \"try again\"}\n\t\t}\n\t\treturn answer"
-loses: ["partitions: L3"]
+loses: ["slow links: L3"]

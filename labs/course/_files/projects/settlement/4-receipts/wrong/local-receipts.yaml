@@ -7,4 +7,4 @@ edits:
       		replica.View(func() { reply, err = prover.receipt(r) })
       		return reply, err
       	})
-loses: ["partitions: L5"]
+loses: ["slow links: L5", "slow links: L9", "partitions: L5", "partitions: L9"]
