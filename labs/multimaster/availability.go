@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/derived"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
 	"faultlab/nodes"
@@ -57,10 +58,10 @@ func (j *judge) availability() []labs.Guarantee {
 	var all []labs.Guarantee
 	for _, o := range []standard.Outage{a1, a2, a3, a4, a5, a6} {
 		g := o.Guarantee()
-		g.Checker = checker.Func(func(h *history.History) history.Result {
+		g.Checker = derived.Checker{From: g.Checker, Func: func(h *history.History) history.Result {
 			o.Requests.Served = answeredIn(h)
 			return o.Check(h)
-		})
+		}}
 		all = append(all, g)
 	}
 	return all
@@ -75,10 +76,10 @@ func (j *judge) recovery() labs.Guarantee {
 		Pairs: j.pairs, Expect: j.allPairs(j.topology), Each: keysOf,
 	}
 	g := r.Guarantee()
-	g.Checker = checker.Func(func(h *history.History) history.Result {
+	g.Checker = derived.Checker{From: g.Checker, Func: func(h *history.History) history.Result {
 		r.Requests.Served = answeredIn(h)
 		return r.Check(h)
-	})
+	}}
 	return g
 }
 
