@@ -45,7 +45,7 @@ def lab() -> pathlib.Path:
 # is a failure of the grader's, for which nobody loses points.
 sys.exit(
     subprocess.run(
-        [lab(), "grade", here / "assignment.yaml", "--public", "--trust", "--submission", os.getcwd()]
+        [str(lab()), "grade", str(here / "assignment.yaml"), "--public", "--trust", "--submission", os.getcwd()]
         + ["--format", "text", "--format", "classroom50=result.json"]
     ).returncode
 )

@@ -33,7 +33,7 @@ func (r *Replica[C, R]) Submit(command C, wait time.Duration) (R, error) {
 func (r *Replica[C, R]) View(f func()) { r.applier.view(f) }
 
 // Leading is a hint for background work. It is normally true on exactly one live member, but may be true on none or on
-// several during a fault.
+// several after a start or during a fault.
 func (r *Replica[C, R]) Leading() bool {
 	n := r.raft
 	n.mu.Lock()

@@ -30,7 +30,7 @@ class Replica:
 
     def leading(self) -> bool:
         """A hint for background work. It is normally true on exactly one live member, but may be true on none or on
-        several during a fault."""
+        several after a start or during a fault."""
         return self._raft.leading()
 
 

@@ -39,7 +39,7 @@ func (r *Replica[C, R]) View(f func()) {
 }
 
 // Leading is a hint for background work. It is normally true on exactly one live member, but may be true on none or on
-// several during a fault.
+// several after a start or during a fault.
 func (r *Replica[C, R]) Leading() bool {
 	// TODO: Report whether this node is the leader.
 	return false

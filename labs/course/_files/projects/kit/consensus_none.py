@@ -34,6 +34,6 @@ class Replica:
 
     def leading(self) -> bool:
         """A hint for background work. It is normally true on exactly one live member, but may be true on none or on
-        several during a fault."""
+        several after a start or during a fault."""
         # TODO: Report whether this node is the leader.
         return False

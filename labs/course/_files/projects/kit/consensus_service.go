@@ -54,7 +54,7 @@ func (r *Replica[C, R]) Submit(command C, wait time.Duration) (R, error) {
 func (r *Replica[C, R]) View(f func()) { r.applier.view(f) }
 
 // Leading is a hint for background work. It is normally true on exactly one live member, but may be true on none or on
-// several during a fault.
+// several after a start or during a fault.
 //
 // The leader is the first member that hears from a majority. The service cannot choose it: the service also reaches a
 // member that is cut off from all other nodes.

@@ -46,7 +46,7 @@ class Replica:
 
     def leading(self) -> bool:
         """A hint for background work. It is normally true on exactly one live member, but may be true on none or on
-        several during a fault.
+        several after a start or during a fault.
 
         The leader is the first member that hears from a majority. The service cannot choose it: the service also reaches
         a member that is cut off from all other nodes."""

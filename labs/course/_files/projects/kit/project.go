@@ -158,7 +158,7 @@ func kitCheckFields[T any]() {
 	}
 }
 
-// kitExitOnPanic prints the calls that led to a panic, and then its cause. A verdict quotes only the end of the log, so it
+// kitExitOnPanic prints the calls that led to a panic, and then its cause. A verdict quotes only the end of the log, so the list
 // leaves out the calls of the kit and of the standard library.
 func kitExitOnPanic(where, input string) {
 	cause := recover()
