@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -84,14 +83,14 @@ func testVariant(lab labs.Lab, settings any) (labs.Lab, error) {
 	return lab, nil
 }
 
-// complete adds the partitions and the logging to the options of one test. Logs go to w.
+// complete adds the faults and the logging to the options of one test. Logs go to w.
 func (t *testFlags) complete(lab labs.Lab, o *labs.Options, w io.Writer) error {
-	if slices.Contains(o.Nemesis, partitionFault) {
+	if len(t.nemesis) > 0 {
 		topology, err := lab.Topology(o.Nodes)
 		if err != nil {
 			return err
 		}
-		o.Plan = partitions(lab.Ground(topology), o.Seed, time.Duration(t.interval*float64(time.Second)), o.Time)
+		o.Plan = flipFlop(lab.Ground(topology), t.nemesis, o.Seed, time.Duration(t.interval*float64(time.Second)), o.Time)
 	}
 	start := o.Start
 	o.Start = func(spec nodes.Spec) (labs.Cluster, error) { return start(t.log.attach(spec, w)) }

@@ -3,6 +3,7 @@ package cmd
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -23,7 +24,7 @@ const (
 	maxTestClients = 100_000
 	maxTestRate    = 1_000_000
 	maxTestSeconds = 24 * 60 * 60
-	maxPartitions  = 10_000
+	maxTestFaults  = 10_000
 )
 
 // testFlags are the flags of lab test.
@@ -91,8 +92,8 @@ func (t *testFlags) flags(a *app, c *cobra.Command) {
 	flags.IntVar(&s.Latency, "latency", 0, "mean latency in `ms` of messages that involve no client")
 	flags.StringVar(&s.LatencyDist, "latency-dist", "constant", "the `distribution` of that latency: constant, uniform or exponential")
 	flags.StringVar(&s.Topology, "topology", "grid", "the `topology` that broadcast proposes: grid, line, total, tree, tree2, tree3 or tree4")
-	flags.StringSliceVar(&t.nemesis, "nemesis", nil, "the `fault` to inject: partition (default: none)")
-	flags.Float64Var(&t.interval, "nemesis-interval", 10, "mean `seconds` between the start and the end of a partition, and until the next")
+	flags.StringSliceVar(&t.nemesis, "nemesis", nil, "the `faults` to inject, with commas: partition, kill, pause (default: none)")
+	flags.Float64Var(&t.interval, "nemesis-interval", 10, "the mean length in `seconds` of a fault, and of the time until the next")
 	flags.StringVar(&t.availability, "availability", "", "the `share` of operations that must succeed: total, or 0 to 1")
 	flags.StringSliceVar(&s.ConsistencyModels, "consistency-models", []string{"strict-serializable"}, "the `models` that transactions must satisfy, with commas")
 	flags.IntVar(&s.KeyCount, "key-count", 10, "the `number` of keys in use at one time, in transactions and kafka")
@@ -102,7 +103,7 @@ func (t *testFlags) flags(a *app, c *cobra.Command) {
 	flags.BoolVar(&t.log.send, "log-net-send", false, "print each message when it is sent")
 	flags.BoolVar(&t.log.recv, "log-net-recv", false, "print each message when it is received")
 	flags.IntVar(&t.count, "test-count", 1, "run up to `N` tests with successive seeds, and stop at the first that is not valid")
-	flags.Uint64Var(&t.run.seed, "seed", 1, "the `number` from which requests, latencies and partitions are generated")
+	flags.Uint64Var(&t.run.seed, "seed", 1, "the `number` from which requests, latencies and faults are generated")
 	flags.StringVar(&t.run.store, "store", defaultStore, "the `folder` that run folders are kept in")
 	t.run.output.tableFlags(c)
 	for _, f := range idleFlags {
@@ -255,26 +256,30 @@ func (t *testFlags) clients() (int, error) {
 	return int(n), nil
 }
 
-// faults returns the value of lab run's --nemesis.
+// faults checks --nemesis, and returns the value of that flag for lab run.
 func (t *testFlags) faults() ([]string, error) {
-	t.nemesis = trimmed(t.nemesis)
+	t.nemesis = slices.Compact(slices.Sorted(slices.Values(trimmed(t.nemesis))))
 	for _, name := range t.nemesis {
-		if _, known := nemesis.Find(name); known && name != partitionFault {
-			return nil, badly("--nemesis %s: lab test has only partition; use lab run %s --nemesis %[1]s", name, t.workload)
-		} else if !known {
-			return nil, badly("%s", unknown("fault", name, []string{partitionFault}))
+		_, inRun := nemesis.Find(name)
+		switch {
+		case testFaults[name] != nil:
+		case inRun:
+			return nil, badly("--nemesis %s: Maelstrom has no such fault; use lab run %s --nemesis %[1]s", name, t.workload)
+		default:
+			return nil, badly("%s", unknown("fault", name, slices.Sorted(maps.Keys(testFaults))))
 		}
+	}
+	if i := slices.Index(t.nemesis, "partition"); i >= 0 && len(t.settings.Nodes) == 1 {
+		t.note("--nemesis partition has no effect: there is only one node")
+		t.nemesis = slices.Delete(t.nemesis, i, i+1)
 	}
 	switch {
 	case len(t.nemesis) == 0:
-	case len(t.settings.Nodes) == 1:
-		t.note("--nemesis partition has no effect: there is only one node")
-	case float64(t.timeLimit) > 2*t.interval*maxPartitions:
-		return nil, badly("--nemesis-interval %v: that gives more than %d partitions", t.interval, maxPartitions)
-	default:
-		return []string{partitionFault}, nil
+		return []string{"none"}, nil
+	case float64(t.timeLimit) > 2*t.interval*maxTestFaults:
+		return nil, badly("--nemesis-interval %v: that gives more than %d faults", t.interval, maxTestFaults)
 	}
-	return []string{"none"}, nil
+	return t.nemesis, nil
 }
 
 // record adds a flag that was given to the command that repeats the test, or notes that the flag has no effect.
@@ -287,10 +292,10 @@ func (t *testFlags) record(f *pflag.Flag) {
 	case users != nil && !slices.Contains(users, t.workload):
 		t.note("--%s has no effect: it is for %s", f.Name, strings.Join(users, ", "))
 	case f.Name == "nemesis-interval" && len(t.nemesis) == 0:
-		t.note("--nemesis-interval has no effect without --nemesis partition")
+		t.note("--nemesis-interval has no effect without a fault in --nemesis")
 	case f.Name == "latency-dist" && t.settings.Latency == 0:
 		t.note("--latency-dist has no effect without --latency")
-	case slices.Contains(unrepeated, f.Name):
+	case slices.Contains(unrepeated, f.Name), isList && len(trimmed(list.GetSlice())) == 0:
 	case f.Name == "node":
 		for _, name := range t.node {
 			t.typed = append(t.typed, "--node", quoted(name))

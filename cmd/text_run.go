@@ -115,7 +115,8 @@ func (p *printer) remarks(r shown) {
 	for _, why := range r.run.Skipped {
 		p.text("skipped: " + why)
 	}
-	if !r.verbose { // the full table has them
+	repeats := r.run.Variant != nil && r.run.Verdict == history.Fail // lab test's advisory checks include its other checks
+	if !r.verbose && !repeats {                                      // the full table has them
 		p.advisories(advisoriesOfRun(r.run))
 	}
 	for _, why := range []string{r.run.Shortened(), r.run.Stalled()} {

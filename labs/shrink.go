@@ -162,6 +162,9 @@ func (s *shrinker) shorter() (done bool) {
 			if o.Time < time.Second {
 				break
 			}
+			if s.lab.Defaults.Staggered { // the faults of such a run often last until the load ends
+				o = cutAt(o, o.Time)
+			}
 			o.Plan = slices.DeleteFunc(slices.Clone(o.Plan), func(f nemesis.Fault) bool { return f.At+f.For > o.Time })
 			if o.Time == s.least.Options.Time || !s.fail(o) {
 				break

@@ -19,7 +19,7 @@ type Statistics struct {
 	StableLatencies map[string]int64 `json:"stable_latencies_ms,omitempty"`
 }
 
-// Lines returns the statistics as text. s may be nil.
+// Lines returns the statistics as lines of the form "name: figures". s may be nil.
 func (s *Statistics) Lines() (lines []string) {
 	if s == nil {
 		return nil

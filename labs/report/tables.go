@@ -70,6 +70,10 @@ func parameters(r *labs.Run, o Options) []fact {
 	}
 	add("clients", Number(opt.Clients))
 	add("nodes", Number(len(r.Topology.Members)))
+	for _, line := range r.Statistics.Lines() {
+		name, value, _ := strings.Cut(line, ": ")
+		add(name, value)
+	}
 	add("events", Number(len(r.History.Events)))
 	if opt.Recode {
 		add("messages", "encoded and decoded on the way")
