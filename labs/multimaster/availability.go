@@ -83,17 +83,17 @@ func (j *judge) recovery() labs.Guarantee {
 	return g
 }
 
-// answeredIn returns [answered] for the lab's own nodes. Third-party nodes emit no events and word their reasons freely, so
-// for them every abort of a transaction with a condition is an answer. Some of those transactions must still commit: see
-// [writeKinds].
+// answeredIn returns [answered] for the lab's own nodes. Third-party nodes emit no events and need not state the cause
+// of an abort. For them, an abort without a cause is an answer if the transaction has a condition. Some of those
+// transactions must still commit: see [writeKinds].
 func answeredIn(h *history.History) func(*history.Op) bool {
 	if len(h.Events) > 0 {
 		return answered
 	}
 	return func(op *history.Op) bool {
-		_, aborted := op.Out.(mm.TxnAborted)
+		abort, aborted := op.Out.(mm.TxnAborted)
 		conditional := slices.ContainsFunc(steps(op), func(s mm.Op) bool { return s.F == mm.CAS || s.F == mm.Transfer })
-		return answered(op) || aborted && conditional
+		return answered(op) || aborted && abort.Cause == "" && conditional
 	}
 }
 

@@ -3,7 +3,6 @@ package multimaster
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/checker/history"
@@ -25,7 +24,7 @@ func (j *judge) caused(h *history.History) history.Result {
 			continue
 		}
 		aborts++
-		if why := c.baseless(op, no.Reason); why != "" {
+		if why := c.baseless(op, no.WithCause()); why != "" {
 			return history.Refuted([]int{i}, "%s was aborted with the reason %q, but %s", describe(op), no.Reason, why)
 		}
 	}
@@ -40,23 +39,19 @@ type causes struct {
 	lockTimes lockTimes
 }
 
-// baseless returns a clause that contradicts the reason of an abort, or "" if the history supports the reason.
-func (c causes) baseless(op *history.Op, reason string) string {
-	_, rest, _ := strings.Cut(reason, ": ")
-	has := func(f mm.F) bool {
-		return slices.ContainsFunc(steps(op), func(s mm.Op) bool { return s.F == f && strings.HasPrefix(rest, s.Key+" ") })
-	}
-	switch {
-	case strings.HasPrefix(reason, mm.AbortCAS): // O1 judges the key's value
-		if !has(mm.CAS) {
+// baseless returns a clause that contradicts the cause of an abort, or "" if the history supports the cause.
+func (c causes) baseless(op *history.Op, abort mm.TxnAborted) string {
+	switch abort.Cause {
+	case mm.CauseCAS: // O1 judges the key's value
+		if !hasStep(steps(op), mm.CAS, abort.Key) {
 			return "it has no such compare-and-set"
 		}
-	case reason == mm.AbortNegative:
+	case mm.CauseNegative:
 		if !slices.ContainsFunc(steps(op), func(s mm.Op) bool { return s.F == mm.Transfer && s.Value < 0 }) {
 			return "it has no negative transfer"
 		}
-	case strings.HasPrefix(reason, mm.AbortTransfer):
-		if !has(mm.Transfer) {
+	case mm.CauseFunds:
+		if !hasStep(steps(op), mm.Transfer, abort.Key) {
 			return "it has no such transfer"
 		}
 		for _, s := range steps(op) {
@@ -64,7 +59,7 @@ func (c causes) baseless(op *history.Op, reason string) string {
 				return fmt.Sprintf("it transfers %d and %s held at least %d", s.Value, s.Key, least)
 			}
 		}
-	case strings.HasPrefix(reason, mm.AbortFind):
+	case mm.CauseFind:
 		keys, open := keysOf(op), false
 		for _, s := range steps(op) {
 			if s.F == mm.Find {
@@ -74,7 +69,7 @@ func (c causes) baseless(op *history.Op, reason string) string {
 		if !open && c.homes(c.h).together(keys) {
 			return "all its keys were always in one range"
 		}
-	case reason == mm.AbortStaleSession:
+	case mm.CauseStaleSession:
 		t := op.In.(mm.Txn)
 		if !slices.ContainsFunc(c.h.Ops, func(o history.Op) bool {
 			later, is := o.In.(mm.Txn)
@@ -82,14 +77,20 @@ func (c causes) baseless(op *history.Op, reason string) string {
 		}) {
 			return "its session had submitted no later transaction"
 		}
-	case reason == mm.AbortVoteTimeout || reason == mm.AbortQueried:
+	case mm.CauseTimeout:
 		if !c.disturbed(op) && len(c.homes(c.h).kept(c.lockTimes, op)) == 0 {
 			return "it met no lock, fault, move or split"
 		}
-	case !c.disturbed(op) && !rivals(c.h, op): // every other reason is a conflict
-		return "it met no other transaction, fault, move or split"
+	default:
+		if !c.disturbed(op) && !rivals(c.h, op) {
+			return "it met no other transaction, fault, move or split"
+		}
 	}
 	return ""
+}
+
+func hasStep(ops []mm.Op, f mm.F, key string) bool {
+	return slices.ContainsFunc(ops, func(s mm.Op) bool { return s.F == f && s.Key == key })
 }
 
 // disturbed reports whether a fault, or a change of an owner or a leader, may have delayed a transaction.

@@ -55,15 +55,15 @@ func results(op *history.Op) []mm.Result {
 }
 
 // answered reports whether an operation succeeded, or was aborted because of its own steps: a condition failed, or it
-// searches a span that has been split. O16 checks those reasons.
+// searches a span that has been split. O16 checks those causes.
 func answered(op *history.Op) bool {
-	return op.Outcome == history.OK || abortedBy(op, mm.AbortCAS) || abortedBy(op, mm.AbortTransfer) || abortedBy(op, mm.AbortFind)
+	return op.Outcome == history.OK || abortedBy(op, mm.CauseCAS, mm.CauseFunds, mm.CauseNegative, mm.CauseFind)
 }
 
-// abortedBy reports whether a transaction was aborted with a reason that has the prefix.
-func abortedBy(op *history.Op, prefix string) bool {
-	a, _ := op.Out.(mm.TxnAborted)
-	return strings.HasPrefix(a.Reason, prefix)
+// abortedBy reports whether a transaction was aborted for one of these causes.
+func abortedBy(op *history.Op, causes ...mm.Cause) bool {
+	a, aborted := op.Out.(mm.TxnAborted)
+	return aborted && slices.Contains(causes, a.WithCause().Cause)
 }
 
 // describe names an operation for a reason: "the move of A1/m1 to group A2 (c3, 71.250 s)".
@@ -120,8 +120,9 @@ func cellView(op *history.Op) []linear.Op {
 	var outs [][]linear.CellResult
 	seen := results(op)
 	if a, ok := op.Out.(mm.TxnAborted); ok && op.Outcome == history.Failed {
+		a = a.WithCause()
 		for _, step := range steps(op) {
-			if step.F == mm.CAS && strings.HasPrefix(a.Reason, mm.AbortCAS+step.Key+" ") {
+			if step.F == mm.CAS && a.Cause == mm.CauseCAS && a.Key == step.Key {
 				look := linear.CellStep{Do: linear.CompareInt, Old: step.Old, Value: step.Value}
 				refused := linear.From(op, linear.CellIn{Key: step.Key, Steps: []linear.CellStep{look}}, []linear.CellResult{{Known: true}})
 				refused.Outcome = history.OK

@@ -398,7 +398,7 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if e, refused := op.Out.(wire.Error); refused && e.Code == wire.NotSupported {
 		w.findless = w.findless || slices.ContainsFunc(ops, func(op mm.Op) bool { return op.F == mm.Find })
 	}
-	w.findless = w.findless || abortedBy(op, mm.AbortFind) && !byOperator(op)
+	w.findless = w.findless || abortedBy(op, mm.CauseFind) && !byOperator(op)
 	w.now = max(w.now, op.Return)
 	if op.Phase == history.Recovery && w.healed == 0 {
 		w.healed = op.Call

@@ -8,24 +8,24 @@ import (
 // A Txn is a transaction, submitted whole: its Ops are done in order, all or none. Session and Number name it: a session
 // has one transaction outstanding, with numbers that rise from 1, and the same number again is the same transaction.
 type Txn struct {
-	Session string `json:"session"`
-	Number  uint64 `json:"number"`
-	Ops     []Op   `json:"ops"`
+	Session string `json:"session" doc:"The name of the client's session."`
+	Number  uint64 `json:"number" doc:"The number of the transaction in its session. Numbers rise from 1."`
+	Ops     []Op   `json:"ops" doc:"The steps, in order. There may be none."`
 }
 
 // An Op is one step of a program. A key holds a list and an integer, both empty at first.
 type Op struct {
-	F     F      `json:"f"               cbor:"1,keyasint"`
-	Key   string `json:"key"             cbor:"2,keyasint"`
-	To    string `json:"to,omitempty"    cbor:"3,keyasint,omitempty"`
-	Value int64  `json:"value,omitempty" cbor:"4,keyasint,omitempty"`
-	Old   int64  `json:"old,omitempty"   cbor:"5,keyasint,omitempty"`
+	F     F      `json:"f" cbor:"1,keyasint" enum:"r,append,w,cas,transfer,find" doc:"The operation."`
+	Key   string `json:"key" cbor:"2,keyasint" doc:"The key. For transfer it is the source, and for find the first key of the span."`
+	To    string `json:"to,omitempty" cbor:"3,keyasint,omitempty" doc:"For transfer, the destination. For find, the key before which the span ends; empty means no end."`
+	Value int64  `json:"value,omitempty" cbor:"4,keyasint,omitempty" doc:"The value to append, write or set, or the amount to transfer."`
+	Old   int64  `json:"old,omitempty" cbor:"5,keyasint,omitempty" doc:"For cas, the expected integer."`
 
 	// Of Find alone.
-	Low   int64  `json:"low,omitempty"   cbor:"6,keyasint,omitempty"`
-	High  int64  `json:"high,omitempty"  cbor:"7,keyasint,omitempty"`
-	Skip  uint32 `json:"skip,omitempty"  cbor:"8,keyasint,omitempty"`
-	Limit uint32 `json:"limit,omitempty" cbor:"9,keyasint,omitempty"`
+	Low   int64  `json:"low,omitempty" cbor:"6,keyasint,omitempty" doc:"For find, the lowest integer that matches."`
+	High  int64  `json:"high,omitempty" cbor:"7,keyasint,omitempty" doc:"For find, the highest integer that matches."`
+	Skip  uint32 `json:"skip,omitempty" cbor:"8,keyasint,omitempty" doc:"For find, the number of matching rows to omit at the start."`
+	Limit uint32 `json:"limit,omitempty" cbor:"9,keyasint,omitempty" doc:"For find, the maximum number of rows. 0 means no limit."`
 }
 
 // F is what an Op does.
@@ -47,20 +47,22 @@ const (
 // A Result is what one Op saw: for Read the list and the integer, for Find the rows, otherwise nothing; and under which
 // epoch of its range it was done.
 type Result struct {
-	List  []int64 `json:"list,omitempty"  cbor:"1,keyasint,omitempty"`
-	Int   int64   `json:"int,omitempty"   cbor:"2,keyasint,omitempty"`
-	Epoch uint64  `json:"epoch,omitempty" cbor:"3,keyasint,omitempty"`
-	Rows  []Row   `json:"rows,omitempty"  cbor:"4,keyasint,omitempty"`
+	List  []int64 `json:"list,omitempty" cbor:"1,keyasint,omitempty" doc:"For r, the key's list."`
+	Int   int64   `json:"int,omitempty" cbor:"2,keyasint,omitempty" doc:"For r, the key's integer."`
+	Epoch uint64  `json:"epoch,omitempty" cbor:"3,keyasint,omitempty" doc:"The epoch of the key's range in which the step ran. A node may always omit this field."`
+	Rows  []Row   `json:"rows,omitempty" cbor:"4,keyasint,omitempty" doc:"For find, the matching keys with their integers."`
 }
 
 // TxnOK says that a transaction committed; a result for each of its Ops.
 type TxnOK struct {
-	Results []Result `json:"results"`
+	Results []Result `json:"results" doc:"One result for each step, in order. The result of a step that does not read is an empty object."`
 }
 
 // TxnAborted says that a transaction surely did not happen, and never will.
 type TxnAborted struct {
-	Reason string `json:"reason"`
+	Reason string `json:"reason" doc:"The reason, for people."`
+	Cause  Cause  `json:"cause,omitempty" enum:"cas,insufficient_funds,negative_amount,find_spans_ranges,stale_session,timeout,conflict" doc:"Why the transaction aborted. See txn."`
+	Key    string `json:"key,omitempty" doc:"For the causes cas and insufficient_funds, the key of the step that failed."`
 }
 
 // An ID names a transaction.

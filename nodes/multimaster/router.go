@@ -52,7 +52,7 @@ func (n *node) route(env nodes.Env, client nodes.ID, t Txn) {
 	tell := func(env nodes.Env, r Reply) {
 		switch {
 		case r.Abort != "":
-			env.Send(client, TxnAborted{r.Abort})
+			env.Send(client, TxnAborted{Reason: r.Abort}.WithCause())
 		case r.Results == nil:
 			env.Send(client, TxnOK{make([]Result, len(t.Ops))})
 		default:
