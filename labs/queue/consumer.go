@@ -176,7 +176,8 @@ func (k *consumer) done(w *workload, c *labs.Client, op *history.Op) {
 			if n := len(out.Names); n > 0 {
 				k.after = out.Names[n-1]
 			}
-			k.counted = !out.More
+			// An external node need not set More, so its list ends only with a page that makes no progress.
+			k.counted = !out.More && (!w.foreign || k.after == in.After)
 		}
 	}
 	if op.Out == nil && op.Phase != history.Final && c.Rand.IntN(5) == 0 { // it crashed, and forgot all

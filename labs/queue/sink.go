@@ -79,20 +79,25 @@ const effectsTold = 100
 // effects are the names that took effect, as they were listed in the end, each as often as it did; ok is false if a list
 // is not complete.
 func (j *judge) effects(h *history.History) (names []string, ok bool) {
-	whole := map[string]bool{}
+	whole, pageOf := map[string]bool{}, map[[2]string]int{} // by keyspace; by keyspace and name
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		out, listed := op.Out.(q.Effected)
-		if !listed || op.Phase != history.Final {
+		in, is := op.In.(q.Effects)
+		if !is || op.Phase != history.Final {
 			continue
 		}
+		out, listed := op.Out.(q.Effected)
 		for k, n := range out.Names {
+			if page, repeated := pageOf[[2]string{in.Home, n}]; repeated && page != i {
+				continue // overlapping pages violate Q18, but show no second effect
+			}
+			pageOf[[2]string{in.Home, n}] = i
 			for range min(out.Counts[k], effectsTold) {
 				names = append(names, n)
 			}
 		}
-		if !out.More {
-			whole[op.In.(q.Effects).Home] = true
+		if delete(whole, in.Home); listed && !out.More { // the last request decides
+			whole[in.Home] = true
 		}
 	}
 	return names, len(whole) == len(j.regions)
