@@ -35,7 +35,7 @@ require (
 	github.com/rabbitmq/amqp091-go v1.17.0 // asks RabbitMQ, whose protocol is a long one
 	github.com/redis/go-redis/v9 v9.24.0 // the Redis adapter's client, with retries off
 	github.com/russellhaering/goxmldsig v1.6.1 // signatures in XML, with a clock that can be set
-	github.com/santhosh-tekuri/jsonschema/v6 v6.0.1
+	github.com/santhosh-tekuri/jsonschema/v6 v6.0.1 // tests validate the generated schemas of protocols
 	github.com/sirupsen/logrus v1.10.1 // the logger of compose-go, which is silenced while a compose file is read
 	github.com/spf13/cobra v1.10.2 // commands, help and shell completion
 	github.com/spf13/pflag v1.0.9 // cobra's flags, named for the types of its errors, from which cmd makes sentences

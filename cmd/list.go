@@ -156,6 +156,9 @@ func (a *app) listLabs(p *printer) {
 			p.line("    " + x.Ask) // in one piece, to be copied
 			p.line("    " + x.Answer)
 		}
+		if len(l.Protocol) > 0 {
+			p.line(fmt.Sprintf("  All fields, replies and errors: %s protocol %s", a.program(), l.Name))
+		}
 	}
 }
 

@@ -94,7 +94,7 @@ func newEngine(lab Lab, o Options, topology nodes.Topology) *engine {
 func (e *engine) record(ctx context.Context) (err error) {
 	lab, o, topology := e.lab, e.o, e.run.Topology
 	began := time.Now()
-	spec := o.spec(lab, topology, e)
+	spec := e.notingViolations(o.spec(lab, topology, e))
 	if lab.Tap != nil {
 		spec.Tap, e.tapped = lab.Tap(topology)
 	}
@@ -243,8 +243,10 @@ type engine struct {
 	helm    *Helm       // nil unless the run is steered
 	leaders *leaderPoll // nil unless the leader is polled
 	job     *jobState   // nil unless the lab has a Job
-	stagger *stagger    // nil unless the load is staggered
-	tapped  func() any  // nil unless the lab has a Tap
+
+	violated bool       // a reply has violated the protocol
+	stagger  *stagger   // nil unless the load is staggered
+	tapped   func() any // nil unless the lab has a Tap
 }
 
 // live leads the cluster through its phases.
@@ -447,7 +449,7 @@ func (e *engine) step(to, end time.Duration) error {
 }
 
 // wrecked says that the cluster broke so often that the run ends here, to be judged.
-func (e *engine) wrecked() bool { return e.run.wrecked() }
+func (e *engine) wrecked() bool { return e.run.wrecked() || e.violated && len(e.run.Broken) > 0 }
 
 func (e *engine) close() error {
 	if e.closed {

@@ -32,12 +32,13 @@ func Exchanged(s nodes.System, about string, ask, answer any) Exchange {
 	return Exchange{about, text(ask), text(answer)}
 }
 
-// Exchanges derives [Lab.Messages] from [Lab.Protocol]. Each exchange has the first sentence of an endpoint's description,
+// Exchanges derives [Lab.Messages] from [Lab.Protocol]. Each exchange has the first paragraph of an endpoint's description,
 // its request, and its usual reply.
 func Exchanges(endpoints []Endpoint) []Exchange {
 	var all []Exchange
 	for _, e := range endpoints {
-		about, _, _ := strings.Cut(strings.Join(strings.Fields(e.About), " "), ". ")
+		about, _, _ := strings.Cut(e.About, "\n\n")
+		about = strings.Join(strings.Fields(about), " ")
 		all = append(all, Exchange{strings.TrimSuffix(about, "."), protocol.Encode(e.Request), protocol.Encode(e.Replies[0])})
 	}
 	return all

@@ -29,6 +29,9 @@ type Lab struct {
 	// Protocol declares every request that clients send to external nodes, with its replies and errors. A reply that
 	// violates it breaks the node, and does not enter the history.
 	Protocol []Endpoint
+	// ProtocolIntro is Markdown that opens the reference of Protocol. It has what no single request explains, such as the
+	// names of the nodes. Its top headings have level 2.
+	ProtocolIntro string
 	// ZeroIsOptional lets a reply omit a required field whose value is zero, unless the field has the tag required:"true".
 	ZeroIsOptional bool
 	// JudgesReplies means that a guarantee of the lab judges the types and fields of replies. A violation of Protocol then

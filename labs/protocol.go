@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 
 	"faultlab/labs/internal/protocol"
+	"faultlab/nodes"
 	"faultlab/nodes/wire"
 )
 
@@ -33,7 +35,12 @@ type ErrorReply struct {
 
 // ProtocolReference returns the reference of the lab's Protocol in Markdown. Its top headings have level 2. The reference
 // includes the request init, which all labs share.
-func (lab Lab) ProtocolReference() string { return lab.protocol().Reference() }
+func (lab Lab) ProtocolReference() string {
+	if lab.ProtocolIntro == "" {
+		return lab.protocol().Reference()
+	}
+	return strings.TrimSpace(lab.ProtocolIntro) + "\n\n" + lab.protocol().Reference()
+}
 
 // ProtocolSchema returns the JSON Schema (draft 2020-12) of the message bodies in the lab's Protocol.
 func (lab Lab) ProtocolSchema() []byte { return lab.protocol().Schema() }
@@ -69,4 +76,17 @@ func (lab Lab) replyCheck() func(request, reply any, text []byte) error {
 		return fmt.Errorf("broke the protocol: %w; the request was %s, and the reply was %s",
 			err, wire.Short([]byte(protocol.Encode(request))), wire.Short(text))
 	}
+}
+
+// notingViolations returns a spec under which a violation of the protocol ends the run on every runtime. Otherwise the data
+// of the stopped node would seem lost.
+func (e *engine) notingViolations(s nodes.Spec) nodes.Spec {
+	if check := s.System.CheckReply; check != nil {
+		s.System.CheckReply = func(request, reply any, text []byte) error {
+			err := check(request, reply, text)
+			e.violated = e.violated || err != nil
+			return err
+		}
+	}
+	return s
 }

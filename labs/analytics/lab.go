@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/labs"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	a "faultlab/nodes/analytics"
@@ -19,12 +20,11 @@ var guide string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
-	return labs.Lab{
+	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "private-analytics",
 		About:    "analytics over three regions with differential privacy: budgets, noise, and reports that no node can read",
 		Guide:    guide,
 		System:   a.System(),
-		Messages: messages(),
 		Topology: topology,
 		Ground:   func(t nodes.Topology) nemesis.Ground { return purse.Ground(t, a.Groups(t), 12) },
 		Workload: newWorkload,
@@ -44,7 +44,7 @@ func Lab() labs.Lab {
 		Defaults: labs.Defaults{Clients: 18, Rate: 30, WarmUp: 4 * time.Second, Calm: 14 * time.Second},
 
 		RandomKnobs: true,
-	}
+	})
 }
 
 // topology is three nodes in each region.

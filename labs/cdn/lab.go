@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/labs"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cdn"
@@ -19,12 +20,11 @@ var guide string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
-	return labs.Lab{
+	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "cdn",
 		About:    "a content network: caches in three tiers whose fresh answers are linearizable, and purges that are final",
 		Guide:    guide,
 		System:   cdn.System(),
-		Messages: messages(),
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
@@ -44,7 +44,7 @@ func Lab() labs.Lab {
 		Defaults: labs.Defaults{Clients: staffEnd, Rate: 283, WarmUp: 4 * time.Second, Calm: 13 * time.Second},
 
 		RandomKnobs: true,
-	}
+	})
 }
 
 // topology is two edges, a cluster and a core node in each region.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"faultlab/labs"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	p "faultlab/nodes/controlplane"
@@ -20,12 +21,11 @@ var guide string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
-	return labs.Lab{
+	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "control-plane",
 		About:    "a data centre that runs, foresees and heals itself: plans, scaling, repairs, and what keeps them from doing harm",
 		Guide:    guide,
 		System:   p.System(),
-		Messages: messages(),
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
@@ -45,7 +45,7 @@ func Lab() labs.Lab {
 		Defaults: labs.Defaults{Clients: 18, Rate: 150, Most: 250, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 
 		RandomKnobs: true,
-	}
+	})
 }
 
 const (

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"faultlab/labs"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	p "faultlab/nodes/edge"
@@ -20,7 +21,7 @@ var guide string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
-	return labs.Lab{
+	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "edge",
 		About:    "users' WebAssembly close to users, under limits, with a global store and objects that live in one region each",
 		Guide:    guide,
@@ -42,7 +43,7 @@ func Lab() labs.Lab {
 		Defaults: labs.Defaults{Clients: 18, Rate: 40, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 
 		RandomKnobs: true,
-	}
+	})
 }
 
 // lasting is a fault that some promise speaks of, as often as there are seconds from one time that it takes to another: so it has

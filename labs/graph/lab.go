@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/labs"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/graph"
@@ -19,12 +20,11 @@ var guide string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
-	return labs.Lab{
+	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "graph",
 		About:    "a graph in shards by communities, and computations on exact snapshots of all of it",
 		Guide:    guide,
 		System:   graph.System(),
-		Messages: messages(),
 		Topology: topology,
 		Ground:   func(t nodes.Topology) nemesis.Ground { return coordinators.Ground(t, graph.Groups(t), 7) },
 		Workload: newWorkload,
@@ -43,7 +43,7 @@ func Lab() labs.Lab {
 		Defaults: labs.Defaults{Clients: 18, Rate: 70, WarmUp: 4 * time.Second, Calm: 13 * time.Second},
 
 		RandomKnobs: true,
-	}
+	})
 }
 
 func topology(n int) (nodes.Topology, error) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"faultlab/labs"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	l "faultlab/nodes/lakehouse"
@@ -21,12 +22,11 @@ var guide string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
-	return labs.Lab{
+	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "lakehouse",
 		About:    "tables for SQL and for learning, in one copy on object stores: snapshots that stay, and commits to several tables at once",
 		Guide:    guide,
 		System:   l.System(),
-		Messages: messages(),
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
@@ -44,7 +44,7 @@ func Lab() labs.Lab {
 		Defaults: labs.Defaults{Clients: 12, Rate: 15, Most: 30, WarmUp: 4 * time.Second, Calm: cleanUp + 16*time.Second},
 
 		RandomKnobs: true,
-	}
+	})
 }
 
 // topology is a node of the catalog, two stores and an engine in each region.

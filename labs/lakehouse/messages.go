@@ -2,19 +2,35 @@ package lakehouse
 
 import (
 	"faultlab/labs"
+	"faultlab/labs/internal/standard"
 	l "faultlab/nodes/lakehouse"
+	"faultlab/nodes/replicated"
 )
 
-// messages are what clients exchange with engines, by example.
-func messages() []labs.Exchange {
-	s := l.System()
-	return []labs.Exchange{
-		labs.Exchanged(s, "rows are added to one table or several, all at once, and once for each id",
+const protocolIntro = "## Overview\n\n" +
+	"A value in a row is a number, a string or `null`."
+
+// protocol declares the requests that external nodes get.
+func protocol() []labs.Endpoint {
+	return append([]labs.Endpoint{
+		standard.Endpoint("Appends rows to one or more tables atomically.",
 			l.Append{ID: "c3/7", Rows: map[string][][]l.Value{"sales": {{"9", "7", l.Text("ulm"), "12.5"}}, "stock": {{"9", "7", "-1"}}}}, l.Committed{Snapshot: 18}),
-		labs.Exchanged(s, "the rows go that a predicate holds for now", l.Delete{ID: "c3/8", From: "sales", Where: "day<3"}, l.Committed{Snapshot: 19}),
-		labs.Exchanged(s, "a query in SQLite's dialect, at a snapshot or without at the newest; the answer says how many bytes it read, how many files it could skip, and what it costs",
-			l.SQL{Text: "select city,sum(price) from sales group by city", At: 18}, l.Rows{At: 18, Rows: [][]l.Value{{l.Text("ulm"), "12.5"}}, Read: 1190, Skipped: 2, Price: 2}),
-		labs.Exchanged(s, "a model is fitted to the rows of a snapshot; its first weight is the constant",
+		standard.Endpoint("Deletes the rows that match a predicate now.",
+			l.Delete{ID: "c3/8", From: "sales", Where: "day<3"}, l.Committed{Snapshot: 19}),
+		standard.Endpoint("Runs a query on one snapshot.",
+			l.SQL{Text: "select city,sum(price) from sales group by city", At: 18},
+			l.Rows{At: 18, Rows: [][]l.Value{{l.Text("ulm"), "12.5"}}, Read: 1190, Skipped: 2, Price: 2}),
+		standard.Endpoint("Fits a linear model to the rows of a table.",
 			l.Train{Table: "sales", Target: "price", By: []string{"day"}, At: 18}, l.Model{At: 18, Weights: []float64{3, 0.5}, Error: 1.2, Rows: 40}),
-	}
+		standard.Endpoint("Returns the objects of the store that gets the request.",
+			l.List{}, l.Listed{Store: "s1", Objects: []l.Item{{Name: "9f2c", Commit: "c3/7", Size: 1190}}}),
+		standard.Endpoint("Rewrites a table into few files, without its deleted rows (`--nemesis ops:compact`).",
+			l.Compact{Table: "sales"}, replicated.Done{}, l.Committed{Snapshot: 20}),
+		standard.Operation("Expires all snapshots but the newest (`--nemesis ops:expire`).",
+			l.Expire{}),
+		standard.Operation("Starts a search of the stores for unused objects (`--nemesis ops:sweep`).",
+			l.Sweep{}),
+		standard.Operation("Keeps a table's objects on one store fewer (`--nemesis ops:cool`).",
+			l.Cool{Table: "sales"}),
+	}, standard.GroupOperations()...)
 }

@@ -12,13 +12,9 @@ import (
 // BroadcastLab is the workload broadcast: what one node is told, all come to know.
 func BroadcastLab() labs.Lab {
 	return plan{
-		name:  "broadcast",
-		about: "what one node is told, all come to know (Maelstrom's broadcast)",
-		messages: []labs.Exchange{
-			{About: "whom to tell first, if the node likes; asked once at every boot, before any other request", Ask: `{"type":"topology","topology":{"n0":["n1","n2"],"n1":["n0"],"n2":["n0"]}}`, Answer: `{"type":"topology_ok"}`},
-			{About: "tell a message to all nodes; each is another whole number", Ask: `{"type":"broadcast","message":8}`, Answer: `{"type":"broadcast_ok"}`},
-			{About: "all messages that this node knows", Ask: `{"type":"read"}`, Answer: `{"type":"read_ok","messages":[1,8,72]}`},
-		},
+		name:     "broadcast",
+		about:    "what one node is told, all come to know (Maelstrom's broadcast)",
+		protocol: broadcastProtocol(),
 		fits: func(in, out any) string {
 			switch in.(type) {
 			case Broadcast:

@@ -15,13 +15,10 @@ import (
 // What g-counter and pn-counter have in common: a number that every node comes to know.
 
 // counter makes the plan of a counter to which draw adds.
-func counter(name, about, letter, change, example string, draw func(r *rand.Rand) int64) labs.Lab {
+func counter(name, about, letter, change string, example int64, draw func(r *rand.Rand) int64) labs.Lab {
 	return plan{
 		name: name, about: about,
-		messages: []labs.Exchange{
-			{About: change, Ask: `{"type":"add","delta":` + example + `}`, Answer: `{"type":"add_ok"}`},
-			{About: "the sum of all that this node knows", Ask: `{"type":"read"}`, Answer: `{"type":"read_ok","value":31}`},
-		},
+		protocol: counterProtocol(change, example),
 		fits: func(in, out any) string {
 			if _, add := in.(Add); add {
 				return is[AddOK](out)

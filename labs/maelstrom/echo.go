@@ -14,11 +14,9 @@ import (
 // EchoLab is the workload echo: a node sends back what it is sent.
 func EchoLab() labs.Lab {
 	return plan{
-		name:  "echo",
-		about: "a node sends back what it is sent (Maelstrom's echo)",
-		messages: []labs.Exchange{
-			{About: "send back what echo holds", Ask: `{"type":"echo","echo":"please echo 35"}`, Answer: `{"type":"echo_ok","echo":"please echo 35"}`},
-		},
+		name:     "echo",
+		about:    "a node sends back what it is sent (Maelstrom's echo)",
+		protocol: echoProtocol(),
 		fits:     func(_, out any) string { return is[EchoOK](out) },
 		noWrites: true,
 		asTest:   (*testPlan).asEcho,

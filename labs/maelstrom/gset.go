@@ -12,12 +12,9 @@ import (
 // GSet is the workload g-set: a set that only grows, which all nodes come to know.
 func GSet() labs.Lab {
 	return plan{
-		name:  "g-set",
-		about: "a set that only grows, which all nodes come to know (Maelstrom's g-set)",
-		messages: []labs.Exchange{
-			{About: "add an element to the set; each is another whole number", Ask: `{"type":"add","element":3}`, Answer: `{"type":"add_ok"}`},
-			{About: "all elements that this node knows", Ask: `{"type":"read"}`, Answer: `{"type":"read_ok","value":[1,3,9]}`},
-		},
+		name:     "g-set",
+		about:    "a set that only grows, which all nodes come to know (Maelstrom's g-set)",
+		protocol: setProtocol(),
 		fits: func(in, out any) string {
 			if _, add := in.(Add); add {
 				return is[AddOK](out)

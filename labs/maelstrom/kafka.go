@@ -16,15 +16,10 @@ import (
 // Kafka is the workload kafka: logs to which clients send, which they poll, and in which they commit how far they are.
 func Kafka() labs.Lab {
 	return plan{
-		name:  "kafka",
-		about: "append-only logs with offsets, polled from where a client is, and committed offsets (Maelstrom's kafka)",
-		messages: []labs.Exchange{
-			{About: "append a message to a log; the reply says at which offset. Each message is another whole number, and logs are named by numbers", Ask: `{"type":"send","key":"1","msg":123}`, Answer: `{"type":"send_ok","offset":1000}`},
-			{About: "messages of logs, each from that offset on, as many as the node likes but with none left out: pairs of an offset and a message", Ask: `{"type":"poll","offsets":{"1":1000,"2":2000}}`, Answer: `{"type":"poll_ok","msgs":{"1":[[1000,9],[1001,5]],"2":[[2000,7]]}}`},
-			{About: "all up to and including these offsets has been dealt with", Ask: `{"type":"commit_offsets","offsets":{"1":1001,"2":2000}}`, Answer: `{"type":"commit_offsets_ok"}`},
-			{About: "what has been committed: for each log the last offset, or always the next one; logs of which nothing has been may be left out, or have 0. Clients poll from there on", Ask: `{"type":"list_committed_offsets","keys":["1","2"]}`, Answer: `{"type":"list_committed_offsets_ok","offsets":{"1":1001,"2":2000}}`},
-		},
-		fits: func(in, out any) string { return fitsKafka(in, out, true) },
+		name:     "kafka",
+		about:    "append-only logs with offsets, polled from where a client is, and committed offsets (Maelstrom's kafka)",
+		protocol: kafkaProtocol(),
+		fits:     func(in, out any) string { return fitsKafka(in, out, true) },
 		work: func(t nodes.Topology, _ *rand.Rand) *driver {
 			return newLogWork(t, keyPool{logsLive, logLife, (*rand.Rand).IntN}, emptyMost)
 		},

@@ -14,13 +14,9 @@ import (
 // LinKV is the workload lin-kv: a linearizable store of keys and values.
 func LinKV() labs.Lab {
 	return plan{
-		name:  "lin-kv",
-		about: "a linearizable store of keys and values with compare-and-set (Maelstrom's lin-kv)",
-		messages: []labs.Exchange{
-			{About: "the value of a key; error 20 if there is no such key", Ask: `{"type":"read","key":1}`, Answer: `{"type":"read_ok","value":3}`},
-			{About: "set the value of a key, which need not be there yet", Ask: `{"type":"write","key":1,"value":3}`, Answer: `{"type":"write_ok"}`},
-			{About: "set the value of a key to to if it is from; else error 22, or 20 if there is no such key", Ask: `{"type":"cas","key":1,"from":3,"to":4}`, Answer: `{"type":"cas_ok"}`},
-		},
+		name:     "lin-kv",
+		about:    "a linearizable store of keys and values with compare-and-set (Maelstrom's lin-kv)",
+		protocol: keyValueProtocol(),
 		fits: func(in, out any) string {
 			switch in.(type) {
 			case Write:

@@ -51,7 +51,7 @@ const (
 // A plan is what sets one workload apart.
 type plan struct {
 	name, about string
-	messages    []labs.Exchange
+	protocol    []labs.Endpoint
 	fits        func(in, out any) string // what is wrong with a reply that is no error; "" if nothing
 	work        func(t nodes.Topology, r *rand.Rand) *driver
 	promises    func(t nodes.Topology) []labs.Guarantee
@@ -67,7 +67,7 @@ func (p plan) lab() labs.Lab {
 	return labs.Lab{
 		Name: p.name, About: p.about, Guide: guide,
 		System:   nodes.System{Name: p.name, Bodies: bodies(), Services: services(), Greet: p.greet},
-		Messages: p.messages,
+		Protocol: p.protocol, Messages: labs.Exchanges(p.protocol), JudgesReplies: true,
 		Topology: topology,
 		Ground: func(t nodes.Topology) nemesis.Ground {
 			return nemesis.Ground{Topology: t, Groups: [][]nodes.ID{t.IDs()}, First: first}
@@ -77,7 +77,7 @@ func (p plan) lab() labs.Lab {
 		Refusal:  refusal,
 		Traffic:  func(messages uint64) any { return Traffic{messages} },
 		Guarantees: func(t nodes.Topology) []labs.Guarantee {
-			return slices.Concat(p.promises(t), []labs.Guarantee{p.answers(), p.recovers()})
+			return slices.Concat(p.namingOmissions(p.promises(t)), []labs.Guarantee{p.answers(), p.recovers()})
 		},
 		Demanded: func(_ nodes.Topology, d labs.Demands) []labs.Guarantee {
 			var all []labs.Guarantee

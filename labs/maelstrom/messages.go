@@ -3,7 +3,7 @@ package maelstrom
 import "faultlab/nodes/wire"
 
 // The messages of all workloads and services, by the names that Maelstrom gives them. Where one name has several
-// members, each workload uses those that stand in the examples of its exchanges, and no others.
+// members, each workload uses only those that protocol.go declares for it.
 
 // Echo asks for what it carries.
 type Echo struct {

@@ -28,15 +28,12 @@ const (
 )
 
 // transactions makes the lab of transactions that write by that step.
-func transactions(name, about, letter string, write JSON, ask, answer string) labs.Lab {
+func transactions(name, about, letter string, write JSON) labs.Lab {
 	registers := write == doWrite
 	view := func(op *history.Op) ([]txn.Op, bool) { return txnView(op, write) }
 	return plan{
 		name: name, about: about,
-		messages: []labs.Exchange{{
-			About: "do these steps in order, as one transaction; the reply has them all, with what was read. A key that nobody has written is null. Keys and values are whole numbers",
-			Ask:   ask, Answer: answer,
-		}},
+		protocol: txnProtocol(write),
 		fits: func(in, out any) string {
 			if ok, is := out.(TxnOK); is {
 				return fitsTxn(in.(Txn).Txn, ok.Txn, registers)

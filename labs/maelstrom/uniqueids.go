@@ -12,11 +12,9 @@ import (
 // UniqueIDs is the workload unique-ids: nodes make ids, and no two are the same.
 func UniqueIDs() labs.Lab {
 	return plan{
-		name:  "unique-ids",
-		about: "nodes make ids of any type, and no two are the same (Maelstrom's unique-ids)",
-		messages: []labs.Exchange{
-			{About: "make an id that was never given to anybody", Ask: `{"type":"generate"}`, Answer: `{"type":"generate_ok","id":"n1-17"}`},
-		},
+		name:     "unique-ids",
+		about:    "nodes make ids of any type, and no two are the same (Maelstrom's unique-ids)",
+		protocol: uniqueIDsProtocol(),
 		fits: func(_, out any) string {
 			if ok, is := out.(GenerateOK); is && (ok.ID == "" || ok.ID == null) {
 				return "it has no id"

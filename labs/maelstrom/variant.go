@@ -70,7 +70,7 @@ func (p plan) withVariant(variant json.RawMessage) (labs.Lab, error) {
 	lab.Guarantees = t.guarantees
 	lab.Demanded = func(_ nodes.Topology, d labs.Demands) []labs.Guarantee { return succeedsShare(d.Availability) }
 	lab.Tap = func(top nodes.Topology) (nodes.Tap, func() any) {
-		m := newMeter(top, t.messages)
+		m := newMeter(top, lab.Messages)
 		return m.tap, func() any { return m.counts }
 	}
 	lab.Statistics = func(h *history.History) labs.Statistics { return statistics(h, t.set) }
@@ -88,8 +88,8 @@ func (p *testPlan) decide(id, name, statement string, c checker.Checker) {
 
 // guarantees returns the decisive guarantees, and then the advisory ones.
 func (p *testPlan) guarantees(t nodes.Topology) []labs.Guarantee {
-	all := slices.Concat(p.decisive, []labs.Guarantee{eachTypeSucceeds(), noExtraFields()})
-	for _, g := range append(p.promises(t), p.answers()) {
+	all := slices.Concat(p.namingOmissions(p.decisive), []labs.Guarantee{eachTypeSucceeds(), noExtraFields()})
+	for _, g := range append(p.namingOmissions(p.promises(t)), p.answers()) {
 		if !slices.ContainsFunc(all, func(other labs.Guarantee) bool { return other.ID == g.ID }) {
 			g.Tier = labs.TierAdvisory
 			all = append(all, g)

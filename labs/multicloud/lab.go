@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/labs"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	p "faultlab/nodes/multicloud"
@@ -19,12 +20,11 @@ var guide string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
-	return labs.Lab{
+	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "multi-cloud",
 		About:    "one control plane over AWS, Azure and GCP: resources are made once, moved when a cloud is lost, and never over the limit",
 		Guide:    guide,
 		System:   p.System(),
-		Messages: messages(),
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
@@ -42,7 +42,7 @@ func Lab() labs.Lab {
 		Defaults: labs.Defaults{Clients: 12, Rate: 40, WarmUp: 5 * time.Second, Calm: 32 * time.Second},
 
 		RandomKnobs: true,
-	}
+	})
 }
 
 // turns are so many faults of a kind. Each lasts a little longer than the one before, since what is named twice has one turn.

@@ -2,18 +2,28 @@ package multicloud
 
 import (
 	"faultlab/labs"
+	"faultlab/labs/internal/standard"
 	p "faultlab/nodes/multicloud"
 )
 
-// messages are what clients exchange with the control plane, by example.
-func messages() []labs.Exchange {
-	s := p.System()
-	return []labs.Exchange{
-		labs.Exchanged(s, "a resource is made, once for each id; a single one never works twice at a time",
+// protocol declares the requests that external nodes get.
+func protocol() []labs.Endpoint {
+	return append([]labs.Endpoint{
+		standard.Endpoint("Creates a resource.",
 			p.Create{ID: "c3/7", Kind: "machine", Size: 2, Where: "any"}, p.Accepted{Resource: "r12"}),
-		labs.Exchanged(s, "how is it; an answer with age_ms is what was known so long ago", p.Get{Resource: "r12"}, p.Is{State: "ready", Cloud: "gcp", Size: 2, Generation: 3}),
-		labs.Exchanged(s, "another size is wanted, if nothing has changed since the client looked", p.Update{ID: "c3/9", Resource: "r12", Size: 4, If: 3}, p.Updated{Generation: 4}),
-		labs.Exchanged(s, "it is deleted", p.Delete{Resource: "r12"}, p.Deleting{}),
-		labs.Exchanged(s, "what does all cost that may be alive", p.Bill{}, p.Owes{Limit: p.Limit, AWS: 12, GCP: 31}),
-	}
+		standard.Endpoint("Returns the state of a resource.",
+			p.Get{Resource: "r12"}, p.Is{State: "ready", Cloud: "gcp", Size: 2, Generation: 3}),
+		standard.Endpoint("Changes the size of a resource.",
+			p.Update{ID: "c3/9", Resource: "r12", Size: 4, If: 3}, p.Updated{Generation: 4}),
+		standard.Endpoint("Starts the deletion of a resource.",
+			p.Delete{Resource: "r12"}, p.Deleting{}),
+		standard.Endpoint("Returns the cost of all resources that may exist.",
+			p.Bill{}, p.Owes{Limit: p.Limit, AWS: 12, GCP: 31}),
+		standard.Operation("Moves all movable resources out of a cloud, and places no new ones there (`--nemesis ops:evacuate`).",
+			p.Evacuate{Cloud: "gcp"}),
+		standard.Operation("Starts or ends a problem at the provider that gets the request (`--nemesis ops`).",
+			p.Trouble{What: "outage", On: true}),
+		standard.Operation("Deletes an instance at a provider without the control plane's knowledge (`--nemesis ops:stray`).",
+			p.Stray{ID: "s1"}),
+	}, standard.GroupOperations()...)
 }

@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
@@ -19,12 +20,11 @@ var guide string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
-	return labs.Lab{
+	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "multi-master",
 		About:    "a multi-region multi-master OLTP store: consensus per key range, two-phase commit between ranges",
 		Guide:    guide,
 		System:   mm.System(),
-		Messages: messages(),
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
@@ -48,7 +48,7 @@ func Lab() labs.Lab {
 		Defaults: labs.Defaults{Clients: 18, Rate: 200, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 
 		RandomKnobs: true,
-	}
+	})
 }
 
 func topology(n int) (nodes.Topology, error) { return labs.ThreeRegions("multi-master", n) }

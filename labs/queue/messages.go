@@ -1,44 +1,97 @@
 package queue
 
 import (
+	"fmt"
+
 	"faultlab/labs"
+	"faultlab/labs/internal/standard"
 	q "faultlab/nodes/queue"
 )
 
-// messages are what a node must know to be one of this lab, whoever wrote it.
-func messages() []labs.Exchange {
-	s := q.System()
-	do := func(about string, ask, answer any) labs.Exchange { return labs.Exchanged(s, about, ask, answer) }
+const protocolIntro = "## The cluster\n\n" +
+	"The nodes are `a1` to `c3`. The first letter of a name gives the node's region: A, B or C. A client sends its requests to\n" +
+	"any node of its own region. Each region has a keyspace of its name, which starts with four shards of epoch 1:\n" +
+	"`A/0000-3fff`, `A/4000-7fff`, `A/8000-bfff` and `A/c000-ffff`. The consensus groups A1 to A4 hold them.\n\n" +
+	"A shard that gets more than 40 records per second for 4 s should split by itself (the knobs `split-rate` and `split-after`).\n" +
+	"The guarantees about splits are unknown in a run in which no shard is split or merged.\n\n" +
+	"The requests from `lead` on are sent only under the fault that their description names."
+
+// protocol declares the requests that external nodes get.
+func protocol() []labs.Endpoint {
 	shard := q.Shard{Range: "A/0000-3fff", Epoch: 1}
-	record := q.Record{Seq: 18, Producer: "p1", Number: 7, Key: "k3", Value: "v"}
-	return []labs.Exchange{
-		do("append values to the log of the shard of the keyspace that holds the key (by a hash of 16 bits, whichever the nodes like), one after another, all or none: the first becomes its producer's number 7 and stands at seq, the others follow. The same numbers again are answered with the place that they have",
-			q.Send{Home: "A", Key: "k3", Producer: "p1", Number: 7, Values: []string{"v", "w"}}, q.SendOK{Shard: shard, Seq: 18}),
-		do("what surely was not done and never will be under its name: a number that its producer has gone past, a commit under an old generation",
-			q.Send{Home: "A", Key: "k3", Producer: "p1", Number: 3, Values: []string{"v"}}, q.Refused{Why: "its producer is at 8"}),
-		do("what this try did not do, and says nothing of other tries",
-			q.Send{Home: "A", Key: "k3", Producer: "p1", Number: 9, Values: []string{"v"}}, q.NotNow{Why: "the shard is being split"}),
-		do("become, or stay, one of the consumers that share a group of a keyspace; asked again within 3 s. The answer is the shards to read, each with the place up to which the group has dealt with it",
-			q.Join{Home: "A", Group: "plain", Member: "c4"}, q.Assigned{Generation: 2, Shards: []q.Cursor{{Shard: shard, Seq: 12}}}),
-		do("be one no more", q.Leave{Home: "A", Group: "plain", Member: "c4"}, q.Assigned{Generation: 3}),
-		do("read a shard for a group from the place after 17 on, and wait so long if there is nothing. End is the last place there is; with sealed the last that there will be",
-			q.Poll{Home: "A", Group: "plain", Member: "c4", Generation: 2, Shard: shard, After: 17, Max: 50, WaitMs: 200}, q.Records{Shard: shard, Records: []q.Record{record}, End: 18}),
-		do("what was asked for has been dropped by retention, and this is the first place that is left",
-			q.Poll{Home: "A", Group: "plain", Member: "c4", Generation: 2, Shard: shard, After: 0, Max: 50}, q.Gone{Shard: shard, First: 9}),
-		do("the group has dealt with all up to and including this place", q.Commit{Home: "A", Group: "plain", Member: "c4", Generation: 2, Shard: shard, Seq: 18}, q.Committed{Seq: 18}),
-		do("what a shard holds, or the copy of it in the region of the node that is asked", q.Read{Shard: shard, After: 17, Max: 200}, q.Records{Shard: shard, Records: []q.Record{record}, End: 18, Copy: true, LagMs: 60}),
-		do("what a region knows of a keyspace: all shards on its lineage, parents before children. Sum is over the records 1 to end, by whichever function the nodes like",
-			q.Describe{Home: "A"}, q.Described{Region: "B", Generation: 0, Served: "A", Shards: []q.State{{Shard: shard, Group: "A1", End: 18, First: 1, Sum: 4711, Cursors: []q.Reading{{Group: "plain", Seq: 18}}}}}),
-		do("let the effects of records happen, each once by its name", q.Deliver{Home: "A", Names: []string{"p1/7", "p1/8"}}, q.Delivered{Fresh: 2}),
-		do("what took effect, and how often", q.Effects{Home: "A", After: "p1/6", Max: 500}, q.Effected{Names: []string{"p1/7", "p1/8"}, Counts: []uint64{1, 1}}),
-		do("what a region acknowledged and the lineage does not have, since another region was promoted", q.Report{Home: "A"}, q.Reported{Generation: 1, Tail: []q.Tail{{Shard: shard, Records: []q.Record{record}}}}),
-		do("send that again, under the names that it had", q.Resend{Home: "A"}, q.Done{}),
-		do("compare the copies of a keyspace with what it holds, and repair them", q.Reconcile{Home: "A"}, q.Reconciled{Compared: 4}),
-		do("--nemesis ops:transfer; what is not so yet, and may be soon, is answered with {\"type\":\"not_yet\",\"why\":\"...\"}, and asked again", q.Lead{Group: "A1", Node: "a2"}, q.Done{}),
-		do("--nemesis ops:split", q.Split{Range: "A/0000-3fff"}, q.Done{}),
-		do("--nemesis ops:merge", q.Merge{Left: "A/0000-1fff", Right: "A/2000-3fff"}, q.Done{}),
-		do("--nemesis ops:promote", q.Promote{Home: "A", To: "B"}, q.Done{}),
-		do("--nemesis ops:snapshot", q.SnapshotNow{Group: "A1"}, q.Done{}),
-		do("--nemesis ops:reload", q.Reload{Group: "A1"}, q.Done{}),
+	records := []q.Record{{Seq: 18, Producer: "p1", Number: 7, Key: "k3", Value: "v"}}
+	gone := q.Gone{Shard: shard, First: 25}
+	refused, notNow := q.Refused{Why: "the request is invalid"}, q.NotNow{Why: "there is no leader"}
+	return []labs.Endpoint{
+		{
+			About: "Appends values to the shard that holds a key, all or none, at consecutive offsets.\n\n" +
+				"A producer's numbers rise from 1, and may have gaps. A retry has the same numbers, and gets the original offset. A send\n" +
+				"is refused if it was never appended and its producer has since used a higher number in that shard.",
+			Request: q.Send{Home: "A", Key: "k3", Producer: "p1", Number: 7, Values: []string{"v", "w"}},
+			Replies: []any{q.SendOK{Shard: shard, Seq: 18}, refused, notNow},
+		}, {
+			About: "Adds a consumer to a group, or renews its membership, and returns its shards.\n\n" +
+				"A consumer that does not join again within 3 s (the knob `session-timeout`) is removed.",
+			Request: q.Join{Home: "A", Group: "plain", Member: "c4"},
+			Replies: []any{q.Assigned{Generation: 2, Shards: []q.Cursor{{Shard: shard, Seq: 12}}}, refused, notNow},
+		}, {
+			About:   "Removes a consumer from its group.",
+			Request: q.Leave{Home: "A", Group: "plain", Member: "c4"},
+			Replies: []any{q.Assigned{Generation: 3}, refused, notNow},
+		}, {
+			About: "Reads a shard for a consumer group.\n\n" +
+				"A poll is refused if the group has a newer generation. The reply is `gone` if retention has dropped the first requested\n" +
+				"record. A group may read a shard only after it has committed all records of the shard's parents.",
+			Request: q.Poll{Home: "A", Group: "plain", Member: "c4", Generation: 2, Shard: shard, After: 17, Max: 50, WaitMs: 200},
+			Replies: []any{q.Records{Shard: shard, Records: records, End: 18}, gone, refused, notNow},
+		}, {
+			About: "Advances a group's cursor in a shard.\n\n" +
+				"A cursor never moves back. A commit is refused if the group has a newer generation.",
+			Request: q.Commit{Home: "A", Group: "plain", Member: "c4", Generation: 2, Shard: shard, Seq: 18},
+			Replies: []any{q.Committed{Seq: 18}, refused, notNow},
+		}, {
+			About:   "Reads a shard, or its mirror in the node's region, without a consumer group.",
+			Request: q.Read{Shard: shard, After: 17, Max: 200},
+			Replies: []any{q.Records{Shard: shard, Records: records, End: 18, Copy: true, LagMs: 60}, gone, refused, notNow},
+		},
+		standard.Endpoint("Returns the shards of a keyspace as the node's region has them.", q.Describe{Home: "A"},
+			q.Described{Region: "B", Served: "A", Shards: []q.State{
+				{Shard: shard, Group: "A1", End: 18, First: 1, Sum: 4711, Cursors: []q.Reading{{Group: "plain", Seq: 18}}},
+			}}),
+		{
+			About:   "Delivers records to the keyspace's sink. Each name takes effect once, however often it is delivered.",
+			Request: q.Deliver{Home: "A", Names: []string{"p1/7", "p1/8"}},
+			Replies: []any{q.Delivered{Fresh: 2}, refused, notNow},
+		}, {
+			About: "Returns one page of the names that took effect at the sink.\n\n" +
+				"The client requests the next page, after the last name, until it gets an empty page.",
+			Request: q.Effects{Home: "A", After: "p1/6", Max: 2},
+			Replies: []any{q.Effected{Names: []string{"p1/7", "p1/8"}, Counts: []uint64{1, 1}, More: true}, refused, notNow},
+			Check:   checkEffects,
+		},
+		standard.Endpoint("Returns the region's tail: the records that it acknowledged and that a promotion left out.\n\n"+
+			"Without a promotion the tail is empty. A report changes nothing.", q.Report{Home: "A"},
+			q.Reported{Generation: 1, Tail: []q.Tail{{Shard: shard, Records: records}}}),
+		standard.Operation("Sends the region's tail again, with the original producers and numbers.", q.Resend{Home: "A"}),
+		standard.Endpoint("Compares the region's mirrors of a keyspace with the serving region, and repairs them.",
+			q.Reconcile{Home: "A"}, q.Reconciled{Compared: 4}),
+		standard.Operation("Transfers the leadership of a group (`--nemesis ops:transfer`).", q.Lead{Group: "A1", Node: "a2"}),
+		standard.Operation("Splits the open shard that spans the middle of a range, if there is one (`--nemesis ops:split`, `ops:merge`).",
+			q.Split{Range: "A/0000-3fff"}),
+		standard.Operation("Merges the open shards that meet between two ranges, if there are two (`--nemesis ops:merge`, `ops:split`).",
+			q.Merge{Left: "A/0000-1fff", Right: "A/2000-3fff"}),
+		standard.Operation("Makes a region serve a keyspace (`--nemesis ops:promote`).\n\n"+
+			"If the serving region is reachable, it seals its shards and all records are copied first. Otherwise the shards end where\n"+
+			"the new region's mirrors end.", q.Promote{Home: "A", To: "B"}),
+		standard.Operation("Makes all members of a group take a snapshot (`--nemesis ops:snapshot`).", q.SnapshotNow{Group: "A1"}),
+		standard.Operation("Makes the node rebuild its state of a group from a snapshot (`--nemesis ops:reload`).", q.Reload{Group: "A1"}),
 	}
+}
+
+// checkEffects rejects a page in which a name has no count.
+func checkEffects(_, reply any) error {
+	if out, _ := reply.(q.Effected); len(out.Counts) < len(out.Names) {
+		return fmt.Errorf(`the field "counts" of effected must have one element for each name: %d, not %d`, len(out.Names), len(out.Counts))
+	}
+	return nil
 }

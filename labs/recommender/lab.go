@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	r "faultlab/nodes/recommender"
@@ -20,12 +21,11 @@ var guide string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
-	return labs.Lab{
+	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "recommender",
 		About:    "a recommender platform: three regions train one model, and no event leaves its region for that",
 		Guide:    guide,
 		System:   r.System(),
-		Messages: messages(),
 		Topology: func(n int) (nodes.Topology, error) { return labs.ThreeRegions("recommender", n) },
 		Ground:   ground,
 		Workload: newWorkload,
@@ -43,7 +43,7 @@ func Lab() labs.Lab {
 		Defaults: labs.Defaults{Clients: 18, Rate: 120, WarmUp: 3 * time.Second, Calm: 13 * time.Second},
 
 		RandomKnobs: true,
-	}
+	})
 }
 
 // core is all nodes of the registry. Most of what strikes at a role takes all of them.

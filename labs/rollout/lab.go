@@ -11,6 +11,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	r "faultlab/nodes/rollout"
@@ -21,12 +22,11 @@ var guide string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
-	return labs.Lab{
+	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "rollout",
 		About:    "new versions for every region and every user, without a gap: rings, canaries, shadow traffic, rollback",
 		Guide:    guide,
 		System:   r.System(),
-		Messages: messages(),
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
@@ -45,7 +45,7 @@ func Lab() labs.Lab {
 		Defaults: labs.Defaults{Clients: 18, Rate: 600, Most: 2500, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 
 		RandomKnobs: true,
-	}
+	})
 }
 
 // topology is a controller and four servers in each region, or more servers. The servers of a pool stand in two zones.

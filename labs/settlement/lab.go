@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	s "faultlab/nodes/settlement"
@@ -20,7 +21,7 @@ var guide string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
-	return labs.Lab{
+	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "settlement",
 		About:    "a ledger for payments within and between regions and currencies, immutable, on three clouds",
 		Guide:    guide,
@@ -41,7 +42,7 @@ func Lab() labs.Lab {
 		Defaults:   labs.Defaults{Clients: 18, Rate: 90, WarmUp: 6 * time.Second, Calm: 15 * time.Second},
 
 		RandomKnobs: true,
-	}
+	})
 }
 
 // faults are those from which --nemesis all picks.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"faultlab/labs"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/training"
@@ -21,12 +22,11 @@ var guide string
 // Lab returns the lab.
 func Lab() labs.Lab {
 	o := &oracle{jobs: map[task]*process{}}
-	return labs.Lab{
+	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "training",
 		About:    "a platform that trains a model on workers that come and go, with the weights of one process to the bit",
 		Guide:    guide,
 		System:   training.System(),
-		Messages: messages(),
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
@@ -44,7 +44,7 @@ func Lab() labs.Lab {
 		Defaults: labs.Defaults{Clients: 9, Rate: 40, WarmUp: 4 * time.Second, Calm: 14 * time.Second},
 
 		RandomKnobs: true,
-	}
+	})
 }
 
 // topology is a coordinator, a store and four workers in each rack. Coordinators share a zone, and so do stores.

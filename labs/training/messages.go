@@ -2,22 +2,26 @@ package training
 
 import (
 	"faultlab/labs"
+	"faultlab/labs/internal/standard"
 	"faultlab/nodes/training"
 )
 
-// messages are what clients exchange with the platform, by example.
-func messages() []labs.Exchange {
-	s := training.System()
-	return []labs.Exchange{
-		labs.Exchanged(s, "a job is submitted, once for each id; gradients are added up in a ring or by servers, and may be compressed",
+// protocol declares the requests that external nodes get.
+func protocol() []labs.Endpoint {
+	return append([]labs.Endpoint{
+		standard.Endpoint("Submits a training job.",
 			training.Submit{ID: "c1/1", Steps: 200, Seed: 7, Exchange: "ring", Compress: true, Priority: 2}, training.Accepted{Job: "j1"}),
-		labs.Exchanged(s, "a client asks how far it is",
+		standard.Endpoint("Returns the progress of a job.",
 			training.Status{Job: "j1"}, training.At{Step: 61, Generation: 4, Workers: 7, Loss: 2.1, Saved: 60}),
-		labs.Exchanged(s, "a store says what the weights of the last checkpoint add up to, and their loss on unseen text",
+		standard.Endpoint("Returns the checksum and the loss of a job's last checkpoint. It goes to a store.",
 			training.Weights{Job: "j1"}, training.Summed{Step: 60, Sum: "9f2c41d07be35a68", Loss: 1.9}),
-		labs.Exchanged(s, "a store guesses the next letter",
+		standard.Endpoint("Predicts the next letter of a text. It goes to a store.",
 			training.Next{Job: "j1", Text: "the ca"}, training.Letter{Step: 60, Letter: "t"}),
-		labs.Exchanged(s, "any node lays out a model of a real size on accelerators",
+		standard.Endpoint("Lays out a model of a given size on accelerators. It goes to any node.",
 			training.Fit{Parameters: 1e12, MemoryGB: 80}, training.Layout{Tensor: 8, Pipeline: 16, Data: 8}),
-	}
+		standard.Operation("Limits the workers of a job, from its next checkpoint on (`--nemesis ops:resize`).",
+			training.Resize{Workers: 4}),
+		standard.Operation("Requests a checkpoint soon, instead of after ten steps (`--nemesis ops:save`).",
+			training.Save{}),
+	}, standard.GroupOperations()...)
 }

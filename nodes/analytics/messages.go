@@ -6,73 +6,73 @@ import "faultlab/nodes"
 type (
 	// Events brings what people did. However often it comes with the same ID, it counts once.
 	Events struct {
-		ID     string  `json:"id"`
-		Events []Event `json:"events"`
+		ID     string  `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		Events []Event `json:"events" doc:"The events."`
 	}
 	// An Event is that a person did something. A person counts once for each metric in a window: with the first event.
 	Event struct {
-		User   string `json:"user"`   // "A/kqzvhwpt": A is the region that keeps it
-		Metric string `json:"metric"` // "visits/p3"; of "health/p3" the client has drawn the bucket, see [Draw]
-		Bucket int    `json:"bucket"` // 0 to 7
-		Mark   string `json:"mark"`   // random, so that an audit can look for it: see [Mark]
+		User   string `json:"user" doc:"The person, as REGION/NAME. That region keeps the event."`
+		Metric string `json:"metric" doc:"The metric. For a health metric, the client has randomized the bucket."`
+		Bucket int    `json:"bucket" doc:"The bucket, from 0 to 7."`
+		Mark   string `json:"mark" doc:"A random marker, for which an audit searches the disks."`
 	}
 	// Taken answers Events and Shared: they count in that window of their region.
 	Taken struct {
-		Window int `json:"window"`
+		Window int `json:"window" doc:"The window of the region in which the data counts."`
 	}
 	// Keys asks for the keys of a region's nodes, to which shares are sealed.
 	Keys struct {
-		Region string `json:"region"`
+		Region string `json:"region" doc:"The region."`
 	}
 	// KeysOk answers it.
 	KeysOk struct {
-		Keys map[nodes.ID][]byte `json:"keys"`
+		Keys map[nodes.ID][]byte `json:"keys" doc:"The public key of each node."`
 	}
 	// Shared brings reports that no node can read: see [Split]. Users are those who report, in order.
 	Shared struct {
-		ID     string   `json:"id"`
-		Users  []string `json:"users"`
-		Metric string   `json:"metric"` // "income/p3"
+		ID     string   `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		Users  []string `json:"users" doc:"The people who report, in the order of the reports."`
+		Metric string   `json:"metric" doc:"The metric."`
 		Sealed
 	}
 	// Ask asks for the number of people in each bucket of a closed window. The same ID has the same answer for ever.
 	Ask struct {
-		ID       string   `json:"id"`
-		Consumer string   `json:"consumer"`
-		Metric   string   `json:"metric"`
-		Window   int      `json:"window"`
-		Regions  []string `json:"regions"`
-		Epsilon  int      `json:"epsilon"` // 1, 2 or 4: what it costs, and the higher it is, the less noise there is
+		ID       string   `json:"id" doc:"Identifies the query. A retry gets the same answer, and is charged once."`
+		Consumer string   `json:"consumer" doc:"The consumer whose budget is charged."`
+		Metric   string   `json:"metric" doc:"The metric."`
+		Window   int      `json:"window" doc:"The window."`
+		Regions  []string `json:"regions" doc:"The regions to add up."`
+		Epsilon  int      `json:"epsilon" doc:"The cost: 1, 2 or 4. A higher cost buys less noise."`
 	}
 	// Answer answers it.
 	Answer struct {
-		Counts []int `json:"counts"`
-		Left   int   `json:"left"` // of the consumer's budget
+		Counts []int `json:"counts" doc:"The number of people in each bucket."`
+		Left   int   `json:"left" doc:"The consumer's remaining budget."`
 	}
 	// Dashboard asks for what a consumer was answered before, of any node. It costs nothing.
 	Dashboard struct {
-		Consumer string `json:"consumer"`
-		Metric   string `json:"metric,omitempty"` // "": all
+		Consumer string `json:"consumer" doc:"The consumer."`
+		Metric   string `json:"metric,omitempty" doc:"The metric. Empty means all metrics."`
 	}
 	// Answers answers it.
 	Answers struct {
-		Answers []Kept `json:"answers"`
+		Answers []Kept `json:"answers" doc:"The answers."`
 	}
 	// Proof asks a region to prove that its trail has an entry about a question, or about a window that is closed ("window 7"), and
 	// that it begins with the tree of the size Since.
 	Proof struct {
-		Region string `json:"region"`
-		ID     string `json:"id"`
-		Since  int    `json:"since,omitempty"`
+		Region string `json:"region" doc:"The region."`
+		ID     string `json:"id" doc:"The id of a query, or a closed window, as in \"window 7\"."`
+		Since  int    `json:"since,omitempty" doc:"The size of a tree that the client has seen before."`
 	}
 	// Proven answers it, as RFC 9162 has it.
 	Proven struct {
-		Entry      string   `json:"entry"`
-		Index      int      `json:"index"`
-		Size       int      `json:"size"`
-		Root       []byte   `json:"root"`
-		Path       [][]byte `json:"path"`
-		Consistent [][]byte `json:"consistent,omitempty"`
+		Entry      string   `json:"entry" doc:"The entry."`
+		Index      int      `json:"index" doc:"The position of the entry in the trail."`
+		Size       int      `json:"size" doc:"The size of the tree."`
+		Root       []byte   `json:"root" doc:"The root of the tree."`
+		Path       [][]byte `json:"path" doc:"The inclusion proof of the entry."`
+		Consistent [][]byte `json:"consistent,omitempty" doc:"The consistency proof from the size since."`
 	}
 )
 
@@ -80,9 +80,9 @@ type (
 type (
 	// Close closes the window of a region that is open, if it is that one, or Early and not empty.
 	Close struct {
-		Region string `json:"region"`
-		Window int    `json:"window,omitempty"`
-		Early  bool   `json:"early,omitempty"`
+		Region string `json:"region" doc:"The region."`
+		Window int    `json:"window,omitempty" doc:"The window to close, if it is open."`
+		Early  bool   `json:"early,omitempty" doc:"Closes the open window whatever its number, unless it is empty."`
 	}
 	// Rekey gives a node a new key. It keeps the old one, for what was sealed to that.
 	Rekey struct{}
@@ -90,10 +90,10 @@ type (
 	Search struct{}
 	// Found answers it.
 	Found struct {
-		Marks  string   `json:"marks"` // all marks of events, one after another
-		Users  []string `json:"users,omitempty"`
-		Opened int      `json:"opened"` // reports of which the keys on this disk open a share
-		Read   int      `json:"read"`   // and those of which they open both
+		Marks  string   `json:"marks" doc:"The markers of all events on the disk, concatenated."`
+		Users  []string `json:"users,omitempty" doc:"The people who are named on the disk."`
+		Opened int      `json:"opened" doc:"The number of reports of which the keys on the disk open a share."`
+		Read   int      `json:"read" doc:"The number of reports of which those keys open both shares."`
 	}
 )
 
@@ -200,12 +200,12 @@ type (
 	}
 	// A Kept answer is one in the warehouse.
 	Kept struct {
-		ID       string   `json:"id"`
-		Consumer string   `json:"consumer"`
-		Metric   string   `json:"metric"`
-		Window   int      `json:"window"`
-		Regions  []string `json:"regions"`
-		Counts   []int    `json:"counts"`
+		ID       string   `json:"id" doc:"The id of the query."`
+		Consumer string   `json:"consumer" doc:"The consumer of the query."`
+		Metric   string   `json:"metric" doc:"The metric of the query."`
+		Window   int      `json:"window" doc:"The window of the query."`
+		Regions  []string `json:"regions" doc:"The regions of the query."`
+		Counts   []int    `json:"counts" doc:"The counts that were returned."`
 	}
 )
 

@@ -18,13 +18,13 @@ import (
 // Sealed is reports of several people that no node can read. Each report is split three times, once for each pair of its region's
 // nodes (Prio3, the IETF's VDAF), and all shares for one node are sealed to its key (HPKE).
 type Sealed struct {
-	To     []nodes.ID `json:"to"`
-	Keys   [][]byte   `json:"keys"`   // of these nodes
-	Boxes  [][]byte   `json:"boxes"`  // for them
-	Public [][]byte   `json:"public"` // what all may know of the shares, by report and pair
+	To     []nodes.ID `json:"to" doc:"The nodes that get shares."`
+	Keys   [][]byte   `json:"keys" doc:"The public key of each of those nodes."`
+	Boxes  [][]byte   `json:"boxes" doc:"The sealed shares for each of those nodes."`
+	Public [][]byte   `json:"public" doc:"The public shares, by report and then by pair of nodes."`
 
 	// Nonces has one random nonce for each element of Public. Prio3's privacy needs them to be random, not only unique.
-	Nonces [][]byte `json:"nonces,omitempty"`
+	Nonces [][]byte `json:"nonces,omitempty" doc:"One random nonce for each public share. Prio3's privacy needs them to be random, not only unique."`
 }
 
 // pairs are those of three nodes, by their places. The first one of each is what Prio3 calls the leader.

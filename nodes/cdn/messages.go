@@ -6,44 +6,44 @@ import "faultlab/nodes"
 type (
 	// Publish makes a new version of an object, or a new object. With the same ID it does so once.
 	Publish struct {
-		Name    string   `json:"name"`
-		ID      string   `json:"id"`
-		Size    int      `json:"size"`           // of its body in bytes
-		Vary    []string `json:"vary,omitempty"` // what the body depends on: "lang", or nothing
-		Private bool     `json:"private,omitempty"`
-		Tags    []string `json:"tags,omitempty"`
+		Name    string   `json:"name" doc:"The object."`
+		ID      string   `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		Size    int      `json:"size" doc:"The size of the body in bytes."`
+		Vary    []string `json:"vary,omitempty" doc:"Has the element lang if the body depends on the language."`
+		Private bool     `json:"private,omitempty" doc:"The body differs for each user."`
+		Tags    []string `json:"tags,omitempty" doc:"Tags by which the object can be purged."`
 	}
 	// Published answers it: nobody is shown an older version as fresh any more.
 	Published struct {
-		Version int `json:"version"`
+		Version int `json:"version" doc:"The new version."`
 	}
 	// Get asks for an object, or for some of its bytes.
 	Get struct {
-		Name  string `json:"name"`
-		Lang  string `json:"lang,omitempty"`
-		User  string `json:"user,omitempty"`
-		Range []int  `json:"range,omitempty"` // the first byte and the last one
-		Wait  int    `json:"wait,omitempty"`  // milliseconds after which the user is gone; 0: the user waits
+		Name  string `json:"name" doc:"The object."`
+		Lang  string `json:"lang,omitempty" doc:"The user's language."`
+		User  string `json:"user,omitempty" doc:"The user."`
+		Range []int  `json:"range,omitempty" doc:"The first and the last byte. Empty means the whole body."`
+		Wait  int    `json:"wait,omitempty" doc:"The time after which the user leaves, in milliseconds. 0 means that the user waits."`
 	}
 	// Object answers it.
 	Object struct {
-		Version  int    `json:"version"`
-		Etag     string `json:"etag"`
-		Body     string `json:"body"`
-		Fresh    bool   `json:"fresh"` // it was current when it was asked for; false: it may be up to 14 s old
-		From     string `json:"from"`  // what had it: "edge", "cluster" or "core"
-		Position uint64 `json:"position"`
+		Version  int    `json:"version" doc:"The version."`
+		Etag     string `json:"etag" doc:"The entity tag."`
+		Body     string `json:"body" doc:"The requested bytes."`
+		Fresh    bool   `json:"fresh" doc:"The version was current at the time of the request. Otherwise it may be up to 14 s old."`
+		From     string `json:"from" doc:"The tier that had the copy: edge, cluster or core."`
+		Position uint64 `json:"position" doc:"The core's position when it served the copy. The position rises with every change."`
 	}
 	// Purge has all copies dropped of one object, of those with a tag, or of all. With the same ID it does so once.
 	Purge struct {
-		ID   string `json:"id"`
-		Name string `json:"name,omitempty"`
-		Tag  string `json:"tag,omitempty"`
-		All  bool   `json:"all,omitempty"`
+		ID   string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		Name string `json:"name,omitempty" doc:"Purges this object."`
+		Tag  string `json:"tag,omitempty" doc:"Purges the objects with this tag."`
+		All  bool   `json:"all,omitempty" doc:"Purges all objects."`
 	}
 	// Purged answers it: no copy from before that position is shown any more, not even as stale.
 	Purged struct {
-		Position uint64 `json:"position"`
+		Position uint64 `json:"position" doc:"No copy from before this position is served any more, not even as stale."`
 	}
 )
 
@@ -51,11 +51,11 @@ type (
 type (
 	// Drain has a cluster turn edges away, which use the next one.
 	Drain struct {
-		Off bool `json:"off,omitempty"`
+		Off bool `json:"off,omitempty" doc:"Ends the drain."`
 	}
 	// Resize gives an edge another size on disk, in bytes.
 	Resize struct {
-		Size int `json:"size"`
+		Size int `json:"size" doc:"The size in bytes."`
 	}
 )
 

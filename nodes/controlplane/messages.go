@@ -9,66 +9,66 @@ import (
 type (
 	// Call asks a service for so many units of work.
 	Call struct {
-		Service string `json:"service"` // "A/s1" is region A's
-		Units   int    `json:"units"`
+		Service string `json:"service" doc:"The service, as REGION/NAME."`
+		Units   int    `json:"units" doc:"The amount of work."`
 	}
 	// Served answers it: who did it, and the generation of the plan that this machine goes by.
 	Served struct {
-		By   nodes.ID `json:"by"`
-		Plan uint64   `json:"plan"`
+		By   nodes.ID `json:"by" doc:"The machine that did the work."`
+		Plan uint64   `json:"plan" doc:"The generation of the plan that this machine follows."`
 	}
 	// Store adds a value to a volume of the region, once for each ID.
 	Store struct {
-		Volume string `json:"volume"`
-		ID     string `json:"id"`
-		Value  string `json:"value"`
+		Volume string `json:"volume" doc:"The volume."`
+		ID     string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		Value  string `json:"value" doc:"The value."`
 	}
 	// Stored answers it with the value's place, and the epoch of the pair that has it.
 	Stored struct {
-		At    int    `json:"at"`
-		Epoch uint64 `json:"epoch"`
+		At    int    `json:"at" doc:"The position of the value in the volume."`
+		Epoch uint64 `json:"epoch" doc:"The epoch of the pair of machines that holds the volume."`
 	}
 	// Read asks for all values of a volume.
 	Read struct {
-		Volume string `json:"volume"`
+		Volume string `json:"volume" doc:"The volume."`
 	}
 	// Values answers it.
 	Values struct {
-		Values []string `json:"values"`
-		Epoch  uint64   `json:"epoch"`
+		Values []string `json:"values" doc:"The values, in order."`
+		Epoch  uint64   `json:"epoch" doc:"The epoch of the pair of machines that holds the volume."`
 	}
 	// Fleet asks how the regions are. Any controller knows.
 	Fleet struct{}
 	// Seen answers it.
 	Seen struct {
-		Regions []Summary `json:"regions"`
+		Regions []Summary `json:"regions" doc:"The summaries."`
 	}
 	// Why asks for the reason of a service's newest plan.
 	Why struct {
-		Service string `json:"service"`
+		Service string `json:"service" doc:"The service."`
 	}
 	// Because answers it: what was the cause, and what was done about it.
 	Because struct {
-		Cause  string `json:"cause"`
-		Remedy string `json:"remedy"`
+		Cause  string `json:"cause" doc:"The cause of the plan."`
+		Remedy string `json:"remedy" doc:"The action that was taken."`
 	}
 )
 
 // Want says what is to run of a service. With If it is taken only if nobody has wanted anything else since that generation.
 type Want struct {
-	ID      string   `json:"id,omitempty"` // under which it is done once
-	Service string   `json:"service"`
-	Class   string   `json:"class"` // gold or bronze
-	Min     int      `json:"min"`   // replicas that are ready at any time
-	Max     int      `json:"max"`
-	Size    int      `json:"size"`    // of a replica, of the Room of a machine
-	Volumes []string `json:"volumes"` // a volume, once made, is kept
-	If      uint64   `json:"if,omitempty"`
+	ID      string   `json:"id,omitempty" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+	Service string   `json:"service" doc:"The service, as REGION/NAME."`
+	Class   string   `json:"class" doc:"The class: gold or bronze."`
+	Min     int      `json:"min" doc:"The number of replicas that must be ready at any time."`
+	Max     int      `json:"max" doc:"The maximum number of replicas."`
+	Size    int      `json:"size" doc:"The capacity of a machine that one replica uses."`
+	Volumes []string `json:"volumes" doc:"The service's volumes. A volume is never deleted."`
+	If      uint64   `json:"if,omitempty" doc:"If not 0, the request is refused unless this is the service's current generation."`
 }
 
 // Wanted answers it.
 type Wanted struct {
-	Generation uint64 `json:"generation"`
+	Generation uint64 `json:"generation" doc:"The service's new generation."`
 }
 
 // Name returns the name under which it is done once.
@@ -79,64 +79,64 @@ func (w Want) Name() replicated.Once { return replicated.Once{Session: w.ID} }
 type (
 	// Drain has a machine emptied and left alone, or takes that back.
 	Drain struct {
-		Machine nodes.ID `json:"machine"`
-		Off     bool     `json:"off,omitempty"`
+		Machine nodes.ID `json:"machine" doc:"The machine."`
+		Off     bool     `json:"off,omitempty" doc:"Ends the drain."`
 	}
 	// Drill has a replica of a service stopped and started again, once for each ID.
 	Drill struct {
-		Service string `json:"service"`
-		ID      string `json:"id"`
+		Service string `json:"service" doc:"The service."`
+		ID      string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 	}
 	// Switch turns something of a region on or off: "mute" loses its telemetry, "freeze" stops its automation, and "shadow" has
 	// another policy of scaling say what it would do.
 	Switch struct {
-		Region string `json:"region"`
-		What   string `json:"what"`
-		On     bool   `json:"on"`
+		Region string `json:"region" doc:"The region."`
+		What   string `json:"what" doc:"The mode: mute drops telemetry, freeze stops automation, and shadow lets another scaling policy report its decisions."`
+		On     bool   `json:"on" doc:"Whether the mode is to be on."`
 	}
 	// Wear has machines begin to wear out. Any of them tells the others.
 	Wear struct {
-		Machines []nodes.ID `json:"machines"`
-		Drain    bool       `json:"drain,omitempty"` // somebody has seen it coming, and wants them drained
+		Machines []nodes.ID `json:"machines" doc:"The machines."`
+		Drain    bool       `json:"drain,omitempty" doc:"Also drains the machines."`
 	}
 )
 
 // A Summary is how a region is, as its leader tells the others every second.
 type Summary struct {
-	Region string `json:"region"`
-	Up     int    `json:"up"`     // machines
-	Load   int    `json:"load"`   // of a hundred parts of what its replicas can do
-	Free   int    `json:"free"`   // room on its machines
-	Fits   int    `json:"fits"`   // the largest replica that one of them has room for
-	Watts  int    `json:"watts"`  // of its machines
-	AgeMs  int    `json:"age_ms"` // since it was told
+	Region string `json:"region" doc:"The region."`
+	Up     int    `json:"up" doc:"The number of machines that are up."`
+	Load   int    `json:"load" doc:"The load, in percent of the replicas' capacity."`
+	Free   int    `json:"free" doc:"The free capacity of all machines."`
+	Fits   int    `json:"fits" doc:"The size of the largest replica for which a machine has room."`
+	Watts  int    `json:"watts" doc:"The power that the machines use."`
+	AgeMs  int    `json:"age_ms" doc:"The age of the summary in milliseconds."`
 
-	Serial uint64 `json:"serial,omitempty"` // orders the summaries between controllers; clients get 0
+	Serial uint64 `json:"serial,omitempty" doc:"Orders summaries between controllers. Clients get 0."`
 }
 
 // A Plan says where a service runs.
 type Plan struct {
-	Service    string     `json:"service"`
-	Generation uint64     `json:"generation"`
-	Min        int        `json:"min"`
-	Target     int        `json:"target"`   // replicas that there should be
-	Replicas   []nodes.ID `json:"replicas"` // machines
-	Leaving    []nodes.ID `json:"leaving"`  // machines that have one until they are let off: endpoints too
-	Volumes    []Volume   `json:"volumes"`
-	Elsewhere  string     `json:"elsewhere"` // the region that helps out, "" if none does
-	Cause      string     `json:"cause"`
-	Remedy     string     `json:"remedy"`
-	Decision   string     `json:"decision"` // the one that Target comes from, if Cause is load
+	Service    string     `json:"service" doc:"The service."`
+	Generation uint64     `json:"generation" doc:"Rises with each plan of the service."`
+	Min        int        `json:"min" doc:"The number of replicas that must be ready at any time."`
+	Target     int        `json:"target" doc:"The desired number of replicas."`
+	Replicas   []nodes.ID `json:"replicas" doc:"The machines that run a replica."`
+	Leaving    []nodes.ID `json:"leaving" doc:"The machines that keep serving until they are released."`
+	Volumes    []Volume   `json:"volumes" doc:"The service's volumes."`
+	Elsewhere  string     `json:"elsewhere" doc:"The region that helps to serve the load, if any."`
+	Cause      string     `json:"cause" doc:"The cause of the plan."`
+	Remedy     string     `json:"remedy" doc:"The action that the plan takes."`
+	Decision   string     `json:"decision" doc:"If the cause is load, the scaling decision that set the target."`
 }
 
 // A Volume has two copies. Each pair of machines that holds it is an epoch of its own.
 type Volume struct {
-	Name    string     `json:"name"`
-	Epoch   uint64     `json:"epoch"`
-	Pair    []nodes.ID `json:"pair"`
-	From    nodes.ID   `json:"from"`    // it is on its way from this machine to the pair, and nobody is served; "": it is there
-	Base    uint64     `json:"base"`    // the last epoch in which it was served
-	Holders []nodes.ID `json:"holders"` // who has all of it, as of that epoch
+	Name    string     `json:"name" doc:"The name of the volume."`
+	Epoch   uint64     `json:"epoch" doc:"Rises with each new pair of machines."`
+	Pair    []nodes.ID `json:"pair" doc:"The two machines that hold a copy."`
+	From    nodes.ID   `json:"from" doc:"The machine from which the volume is being copied to the pair. The volume is not served until this is empty."`
+	Base    uint64     `json:"base" doc:"The last epoch in which the volume was served."`
+	Holders []nodes.ID `json:"holders" doc:"The machines that have the whole volume as of that epoch."`
 }
 
 // What the leader of a region enters in its log by itself. All are answered with Entered.
@@ -230,7 +230,7 @@ type Plans struct {
 type (
 	// Enact brings a plan to a machine.
 	Enact struct {
-		Plan Plan `json:"plan"`
+		Plan Plan `json:"plan" doc:"The plan."`
 	}
 	// Confirm answers it with the generation that the machine goes by.
 	Confirm struct {

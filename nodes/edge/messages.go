@@ -10,61 +10,61 @@ type (
 	// Deploy asks for a new release of a tenant's module, once for each ID. It is put in force if it answers the test request
 	// wherever it is to run.
 	Deploy struct {
-		Tenant string `json:"tenant"`
-		ID     string `json:"id"`
-		Wasm   []byte `json:"wasm"`
-		Test   string `json:"test"`
+		Tenant string `json:"tenant" doc:"The tenant."`
+		ID     string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		Wasm   []byte `json:"wasm" doc:"The WebAssembly module."`
+		Test   string `json:"test" doc:"The body of the test request."`
 	}
 	// Deployed answers it.
 	Deployed struct {
-		Version uint64 `json:"version"`
+		Version uint64 `json:"version" doc:"The version of the release."`
 	}
 	// Invoke has a tenant's module answer a body.
 	Invoke struct {
-		Tenant string `json:"tenant"`
-		ID     string `json:"id"` // "c1:5": numbers of one caller rise
-		Body   string `json:"body"`
+		Tenant string `json:"tenant" doc:"The tenant."`
+		ID     string `json:"id" doc:"Identifies the request, as CALLER:NUMBER. A caller's numbers rise."`
+		Body   string `json:"body" doc:"The input of the module."`
 	}
 	// Returned answers it.
 	Returned struct {
-		Pop     string `json:"pop"`
-		Version uint64 `json:"version"`
-		Steps   uint64 `json:"steps"`
-		Body    string `json:"body"`
+		Pop     string `json:"pop" doc:"The PoP that ran the module."`
+		Version uint64 `json:"version" doc:"The version that ran."`
+		Steps   uint64 `json:"steps" doc:"The number of steps that the module took."`
+		Body    string `json:"body" doc:"The output of the module."`
 	}
 	// KVPut writes a value, everywhere in a while.
 	KVPut struct {
-		Tenant string `json:"tenant"`
-		Key    string `json:"key"`
-		Value  string `json:"value"`
+		Tenant string `json:"tenant" doc:"The tenant."`
+		Key    string `json:"key" doc:"The key."`
+		Value  string `json:"value" doc:"The value."`
 	}
 	// Put answers it.
 	Put struct {
-		Index uint64 `json:"index"` // of the change, among all that core has made
+		Index uint64 `json:"index" doc:"The position of the write among all changes at the core."`
 	}
 	// KVGet reads what the PoP that is asked has.
 	KVGet struct {
-		Tenant string `json:"tenant"`
-		Key    string `json:"key"`
+		Tenant string `json:"tenant" doc:"The tenant."`
+		Key    string `json:"key" doc:"The key."`
 	}
 	// Got answers it. An index of 0 says that there is no such key.
 	Got struct {
-		Pop   string `json:"pop"`
-		Value string `json:"value"`
-		Index uint64 `json:"index"`
+		Pop   string `json:"pop" doc:"The PoP that replies."`
+		Value string `json:"value" doc:"The value."`
+		Index uint64 `json:"index" doc:"The index of the write that set the value. 0 means that the key does not exist."`
 	}
 	// Call has an object do something, once for each ID: see Invoke.
 	Call struct {
-		Tenant string `json:"tenant"`
-		Object string `json:"object"`
-		ID     string `json:"id"`
-		Method string `json:"method"`
-		Arg    int64  `json:"arg"`
-		Depth  int    `json:"depth,omitempty"` // of calls that led to this one
+		Tenant string `json:"tenant" doc:"The tenant."`
+		Object string `json:"object" doc:"The object."`
+		ID     string `json:"id" doc:"Identifies the call, as CALLER:NUMBER. A retry is applied at most once."`
+		Method string `json:"method" doc:"The method."`
+		Arg    int64  `json:"arg" doc:"The argument."`
+		Depth  int    `json:"depth,omitempty" doc:"The number of nested calls that led to this one."`
 	}
 	// Answered answers it.
 	Answered struct {
-		Result int64 `json:"result"`
+		Result int64 `json:"result" doc:"The result of the method."`
 	}
 )
 
@@ -72,23 +72,23 @@ type (
 type (
 	// Move has an object live in another region.
 	Move struct {
-		Tenant string `json:"tenant"`
-		Object string `json:"object"`
-		To     string `json:"to"`
+		Tenant string `json:"tenant" doc:"The tenant."`
+		Object string `json:"object" doc:"The object."`
+		To     string `json:"to" doc:"The destination region."`
 	}
 	// Drain has a PoP withdraw: it is silent to users, who go to the next one. Off takes that back.
 	//
 	// After is the last order to that PoP that the asker knows of, as in [replicated.Reseat]: 1 at first, and then what
 	// [replicated.NotYet] says. So what comes late undoes nothing that was asked for since. With 0 it is done whenever it comes.
 	Drain struct {
-		Pop   nodes.ID `json:"pop"`
-		Off   bool     `json:"off,omitempty"`
-		After uint64   `json:"after,omitempty"`
+		Pop   nodes.ID `json:"pop" doc:"The PoP."`
+		Off   bool     `json:"off,omitempty" doc:"Ends the drain."`
+		After uint64   `json:"after,omitempty" doc:"The last order to this PoP that the sender knows: 1 at first, then the field changed of not_yet. After a later order, the request does nothing. 0 disables this test."`
 	}
 	// Rollback puts a tenant's former release in force again, once for each ID.
 	Rollback struct {
-		ID     string `json:"id"`
-		Tenant string `json:"tenant"`
+		ID     string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		Tenant string `json:"tenant" doc:"The tenant."`
 	}
 )
 

@@ -7,62 +7,62 @@ import "faultlab/nodes"
 type (
 	// Link makes an edge, or gives it another weight.
 	Link struct {
-		ID     string `json:"id"`
-		From   int    `json:"from"`
-		To     int    `json:"to"`
-		Weight int64  `json:"weight"` // from 1 to 1000
-		Seen   uint64 `json:"seen,omitempty"`
+		ID     string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		From   int    `json:"from" doc:"The source vertex."`
+		To     int    `json:"to" doc:"The target vertex."`
+		Weight int64  `json:"weight" doc:"The weight, from 1 to 1000."`
+		Seen   uint64 `json:"seen,omitempty" doc:"The highest stamp that the client has seen."`
 	}
 	// Unlink takes an edge away, if it is there.
 	Unlink struct {
-		ID   string `json:"id"`
-		From int    `json:"from"`
-		To   int    `json:"to"`
-		Seen uint64 `json:"seen,omitempty"`
+		ID   string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		From int    `json:"from" doc:"The source vertex."`
+		To   int    `json:"to" doc:"The target vertex."`
+		Seen uint64 `json:"seen,omitempty" doc:"The highest stamp that the client has seen."`
 	}
 	// Drop takes a vertex away for ever, with all its edges.
 	Drop struct {
-		ID     string `json:"id"`
-		Vertex int    `json:"vertex"`
-		Seen   uint64 `json:"seen,omitempty"`
+		ID     string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		Vertex int    `json:"vertex" doc:"The vertex."`
+		Seen   uint64 `json:"seen,omitempty" doc:"The highest stamp that the client has seen."`
 	}
 	// Written answers them.
 	Written struct {
-		Stamp uint64 `json:"stamp"`
+		Stamp uint64 `json:"stamp" doc:"The logical time of the write."`
 	}
 	// Near asks which vertices are at most so many edges away.
 	Near struct {
-		Of   int    `json:"of"`
-		Hops int    `json:"hops"`           // from 1 to 3
-		Back bool   `json:"back,omitempty"` // against the direction of edges
-		Seen uint64 `json:"seen,omitempty"`
+		Of   int    `json:"of" doc:"The vertex at which the search starts."`
+		Hops int    `json:"hops" doc:"The maximum number of edges, from 1 to 3."`
+		Back bool   `json:"back,omitempty" doc:"Follows edges against their direction."`
+		Seen uint64 `json:"seen,omitempty" doc:"The highest stamp that the client has seen."`
 	}
 	// Found answers it.
 	Found struct {
-		Vertices []int  `json:"vertices"`
-		Stamp    uint64 `json:"stamp"`
+		Vertices []int  `json:"vertices" doc:"The vertices."`
+		Stamp    uint64 `json:"stamp" doc:"The logical time of the read."`
 	}
 	// Run has something computed on the whole graph: paths (from a vertex), triangles, embed, rank or components.
 	Run struct {
-		ID   string `json:"id"`
-		What string `json:"what"`
-		From int    `json:"from,omitempty"`
+		ID   string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		What string `json:"what" doc:"The algorithm: paths, triangles, embed, rank or components."`
+		From int    `json:"from,omitempty" doc:"For paths, the source vertex."`
 	}
 	// Running answers it: the job works on all that was written up to a stamp.
 	Running struct {
-		Job string `json:"job"`
-		At  uint64 `json:"at"`
+		Job string `json:"job" doc:"The name of the job."`
+		At  uint64 `json:"at" doc:"The job sees all writes up to this stamp."`
 	}
 	// Result asks what came of a job, for some vertices. Until it is over the answer is Running.
 	Result struct {
-		Job string `json:"job"`
-		Of  []int  `json:"of"`
+		Job string `json:"job" doc:"The job."`
+		Of  []int  `json:"of" doc:"The vertices."`
 	}
 	// Values answers it, with a list of numbers for each vertex: none if it was not there.
 	Values struct {
-		At     uint64    `json:"at"`
-		Steps  int       `json:"steps"`
-		Values [][]int64 `json:"values"`
+		At     uint64    `json:"at" doc:"The job saw all writes up to this stamp."`
+		Steps  int       `json:"steps" doc:"The number of steps that the job took."`
+		Values [][]int64 `json:"values" doc:"A list of numbers for each requested vertex. It is empty if the vertex did not exist."`
 	}
 )
 
@@ -70,8 +70,8 @@ type (
 type (
 	// Move has a community live in another shard. It is answered with done once it does.
 	Move struct {
-		Community int    `json:"community"`
-		To        string `json:"to"`
+		Community int    `json:"community" doc:"The community."`
+		To        string `json:"to" doc:"The destination shard."`
 	}
 	// Checkpoint requests an extra checkpoint of the running job, after its next step.
 	Checkpoint struct{}

@@ -26,13 +26,13 @@ func (k key) kid(org string) string { return fmt.Sprint(org, k.Number) }
 
 // A JWK is a public key as organisations publish it, after RFC 7517.
 type JWK struct {
-	Kid string   `json:"kid"`
-	Kty string   `json:"kty"`
-	Crv string   `json:"crv,omitempty"`
-	X   string   `json:"x,omitempty"`
-	N   string   `json:"n,omitempty"`
-	E   string   `json:"e,omitempty"`
-	X5c []string `json:"x5c,omitempty"` // of a key for SAML: its certificate
+	Kid string   `json:"kid" doc:"The id of the key."`
+	Kty string   `json:"kty" doc:"The type of the key."`
+	Crv string   `json:"crv,omitempty" doc:"The curve of an OKP key."`
+	X   string   `json:"x,omitempty" doc:"The public value of an OKP key."`
+	N   string   `json:"n,omitempty" doc:"The modulus of an RSA key."`
+	E   string   `json:"e,omitempty" doc:"The exponent of an RSA key."`
+	X5c []string `json:"x5c,omitempty" doc:"The certificate of a SAML key."`
 }
 
 // newKey makes a key. The dice are 32 bytes that nobody else knows.

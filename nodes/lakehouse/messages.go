@@ -6,45 +6,45 @@ import "faultlab/nodes"
 type (
 	// Append adds rows to one table or several, all at once. With the same ID it does so once.
 	Append struct {
-		ID   string               `json:"id"`
-		Rows map[string][][]Value `json:"rows"`
+		ID   string               `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		Rows map[string][][]Value `json:"rows" doc:"The rows, by table. A row has one value for each column."`
 	}
 	// Delete takes away the rows of a table that a predicate holds for now. With the same ID it does so once.
 	Delete struct {
-		ID    string `json:"id"`
-		From  string `json:"from"`
-		Where string `json:"where"` // SQL over the columns of the table: no query in it, and no function that can fail
+		ID    string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		From  string `json:"from" doc:"The table."`
+		Where string `json:"where" doc:"An SQL expression over the table's columns, without a subquery or a function that can fail."`
 	}
 	// Committed answers both: they made that snapshot.
 	Committed struct {
-		Snapshot uint64 `json:"snapshot"`
+		Snapshot uint64 `json:"snapshot" doc:"The snapshot that the commit created."`
 	}
 	// SQL is a query, in SQLite's dialect.
 	SQL struct {
-		Text string `json:"text"`
-		At   uint64 `json:"at,omitempty"` // a snapshot; 0: the newest
+		Text string `json:"text" doc:"The query, in SQLite's dialect."`
+		At   uint64 `json:"at,omitempty" doc:"The snapshot to read. 0 means the newest."`
 	}
 	// Rows answers it.
 	Rows struct {
-		At      uint64    `json:"at"`
-		Rows    [][]Value `json:"rows"`
-		Read    int       `json:"read"`    // bytes of the files that were looked at
-		Skipped int       `json:"skipped"` // files that were not, since no row in them could be asked for
-		Price   int       `json:"price"`
+		At      uint64    `json:"at" doc:"The snapshot that was read."`
+		Rows    [][]Value `json:"rows" doc:"The result."`
+		Read    int       `json:"read" doc:"The size of the files that were read, in bytes."`
+		Skipped int       `json:"skipped" doc:"The number of files that were skipped because no row in them could match."`
+		Price   int       `json:"price" doc:"The cost of the query."`
 	}
 	// Train fits a line through the rows of a table: the target as a sum of columns, each with its weight, and of a constant.
 	Train struct {
-		Table  string   `json:"table"`
-		Target string   `json:"target"`
-		By     []string `json:"by"`
-		At     uint64   `json:"at,omitempty"`
+		Table  string   `json:"table" doc:"The table."`
+		Target string   `json:"target" doc:"The column to predict."`
+		By     []string `json:"by" doc:"The columns to predict it from."`
+		At     uint64   `json:"at,omitempty" doc:"The snapshot to read. 0 means the newest."`
 	}
 	// Model answers it.
 	Model struct {
-		At      uint64    `json:"at"`
-		Weights []float64 `json:"weights"` // the constant, and those of the columns
-		Error   float64   `json:"error"`   // the mean of its squares
-		Rows    int       `json:"rows"`    // that it was fitted to: those without null and NaN
+		At      uint64    `json:"at" doc:"The snapshot that was read."`
+		Weights []float64 `json:"weights" doc:"The constant, followed by the weight of each column."`
+		Error   float64   `json:"error" doc:"The mean squared error."`
+		Rows    int       `json:"rows" doc:"The number of rows that were used: those without null and NaN."`
 	}
 )
 
@@ -52,7 +52,7 @@ type (
 type (
 	// Compact puts the rows of a table into few files, without those that were deleted.
 	Compact struct {
-		Table string `json:"table"`
+		Table string `json:"table" doc:"The table."`
 	}
 	// Expire ends all snapshots but the newest.
 	Expire struct{}
@@ -60,21 +60,21 @@ type (
 	Sweep struct{}
 	// Cool has the objects of a table kept on one store fewer.
 	Cool struct {
-		Table string `json:"table"`
-		Off   bool   `json:"off,omitempty"`
+		Table string `json:"table" doc:"The table."`
+		Off   bool   `json:"off,omitempty" doc:"Restores the usual number of stores."`
 	}
 	// List asks a store for what it has.
 	List struct{}
 	// Listed answers it, and Inventory.
 	Listed struct {
-		Store   nodes.ID `json:"store"`
-		Objects []Item   `json:"objects"`
+		Store   nodes.ID `json:"store" doc:"The store."`
+		Objects []Item   `json:"objects" doc:"Its objects."`
 	}
 	// An Item is an object that a store has, and the commit that brought it.
 	Item struct {
-		Name   string `json:"name"`
-		Commit string `json:"commit"`
-		Size   int    `json:"size"`
+		Name   string `json:"name" doc:"The name of the object."`
+		Commit string `json:"commit" doc:"The commit that wrote the object."`
+		Size   int    `json:"size" doc:"The size in bytes."`
 	}
 )
 

@@ -12,42 +12,42 @@ import (
 type (
 	// Create asks for a machine, a bucket or an address, once for each ID.
 	Create struct {
-		ID     string `json:"id"`
-		Kind   string `json:"kind"`
-		Size   int    `json:"size"`
-		Where  string `json:"where"`  // a cloud, or "any"
-		Single bool   `json:"single"` // never two of it may work at a time
+		ID     string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		Kind   string `json:"kind" doc:"machine, bucket or address."`
+		Size   int    `json:"size" doc:"The size."`
+		Where  string `json:"where" doc:"A cloud, or any."`
+		Single bool   `json:"single" doc:"Two instances of the resource must never run at the same time."`
 	}
 	// Accepted answers it.
 	Accepted struct {
-		Resource string `json:"resource"`
+		Resource string `json:"resource" doc:"The name of the resource."`
 	}
 	// Get asks how a resource is.
 	Get struct {
-		Resource string `json:"resource"`
+		Resource string `json:"resource" doc:"The resource."`
 	}
 	// Is answers it. With an age it is what a control node knew so long ago, since it has heard of no leader.
 	Is struct {
-		State      string `json:"state"` // making, ready or deleted
-		Cloud      string `json:"cloud,omitempty"`
-		Size       int    `json:"size,omitempty"`
-		Generation uint64 `json:"generation,omitempty"`
-		AgeMs      int    `json:"age_ms,omitempty"`
+		State      string `json:"state" doc:"making, ready or deleted."`
+		Cloud      string `json:"cloud,omitempty" doc:"The cloud that has the resource."`
+		Size       int    `json:"size,omitempty" doc:"The size."`
+		Generation uint64 `json:"generation,omitempty" doc:"Rises with each change of the resource."`
+		AgeMs      int    `json:"age_ms,omitempty" doc:"If the node knows no leader: the age of this information in milliseconds."`
 	}
 	// Update asks for another size, once for each ID; with If only while nothing has changed since that generation.
 	Update struct {
-		ID       string `json:"id"`
-		Resource string `json:"resource"`
-		Size     int    `json:"size"`
-		If       uint64 `json:"if,omitempty"`
+		ID       string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		Resource string `json:"resource" doc:"The resource."`
+		Size     int    `json:"size" doc:"The new size."`
+		If       uint64 `json:"if,omitempty" doc:"If not 0, the request is refused unless this is the resource's current generation."`
 	}
 	// Updated answers it.
 	Updated struct {
-		Generation uint64 `json:"generation"`
+		Generation uint64 `json:"generation" doc:"The resource's new generation."`
 	}
 	// Delete asks for the end of a resource.
 	Delete struct {
-		Resource string `json:"resource"`
+		Resource string `json:"resource" doc:"The resource."`
 	}
 	// Deleting answers it.
 	Deleting struct{}
@@ -55,10 +55,10 @@ type (
 	Bill struct{}
 	// Owes answers it.
 	Owes struct {
-		Limit int `json:"limit"`
-		AWS   int `json:"aws"`
-		Azure int `json:"azure"`
-		GCP   int `json:"gcp"`
+		Limit int `json:"limit" doc:"The spending limit."`
+		AWS   int `json:"aws" doc:"The cost at aws."`
+		Azure int `json:"azure" doc:"The cost at azure."`
+		GCP   int `json:"gcp" doc:"The cost at gcp."`
 	}
 )
 
@@ -72,18 +72,18 @@ func (b Update) Name() replicated.Once { return replicated.Once{Session: b.ID} }
 type (
 	// Evacuate has what can move leave a cloud, and nothing come there, or takes that back.
 	Evacuate struct {
-		Cloud string `json:"cloud"`
-		Off   bool   `json:"off,omitempty"`
+		Cloud string `json:"cloud" doc:"The cloud."`
+		Off   bool   `json:"off,omitempty" doc:"Ends the evacuation."`
 	}
 	// Trouble is something wrong at a provider: its interface is silent ("outage") or throttles most calls ("throttle"), or its
 	// quota is half of what it was ("quota").
 	Trouble struct {
-		What string `json:"what"`
-		On   bool   `json:"on"`
+		What string `json:"what" doc:"outage (the API is silent), throttle (most calls are throttled) or quota (the quota is halved)."`
+		On   bool   `json:"on" doc:"Whether the problem is to be active."`
 	}
 	// Stray deletes an instance at a provider by hand, once for each ID.
 	Stray struct {
-		ID string `json:"id"`
+		ID string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 	}
 )
 

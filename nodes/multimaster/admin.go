@@ -10,8 +10,8 @@ import (
 
 // Lead asks that a group be led by a member.
 type Lead struct {
-	Group string   `json:"group"`
-	Node  nodes.ID `json:"node"`
+	Group string   `json:"group" doc:"The consensus group."`
+	Node  nodes.ID `json:"node" doc:"The node that is to lead the group."`
 }
 
 // Members asks that some nodes vote in a group, and others be no members. It is a [replicated.Reseat].
@@ -24,31 +24,31 @@ func (m Members) Again(answer any) any {
 
 // MoveRange asks that the range that holds a key be owned by a group.
 type MoveRange struct {
-	Range string `json:"range"` // its name, or any key in it
-	To    string `json:"to"`
+	Range string `json:"range" doc:"The name of the range, or any key in it."`
+	To    string `json:"to" doc:"The consensus group that is to own the range."`
 }
 
 // Split asks that a range begin at a key.
 type Split struct {
-	At string `json:"at"`
+	At string `json:"at" doc:"The first key of the new range, which is also its name."`
 }
 
 // Fence asks that a range be under a higher epoch than it is, so that nothing which begins after the answer is done under
 // the epoch of now. It is answered with Fenced once a majority of the group that owns the range has that on disk; with
 // NotYet if that takes too long, and then it may yet happen.
 type Fence struct {
-	Range string `json:"range"` // its name, or any key in it
+	Range string `json:"range" doc:"The name of the range, or any key in it."`
 }
 
 // Fenced answers Fence.
 type Fenced struct {
-	Range string `json:"range"`
-	Epoch uint64 `json:"epoch"`
+	Range string `json:"range" doc:"The name of the range."`
+	Epoch uint64 `json:"epoch" doc:"The range's new epoch."`
 }
 
 // Compact asks a member of a group to take a snapshot now.
 type Compact struct {
-	Group string `json:"group"`
+	Group string `json:"group" doc:"The consensus group."`
 }
 
 // Order is what a router asks of the leader of a range for an administrator.
@@ -79,8 +79,8 @@ type (
 // that key remembers of a session: so that it can be tried whether a replica that differs is found. Neither the log nor any
 // sum knows of it.
 type Flip struct {
-	Key     string `json:"key"`
-	Session string `json:"session,omitempty"`
+	Key     string `json:"key" doc:"The key whose integer is to change."`
+	Session string `json:"session,omitempty" doc:"If present, the node changes its record of this session in the key's range instead."`
 }
 
 func (n *node) flip(env nodes.Env, from nodes.ID, f Flip) {

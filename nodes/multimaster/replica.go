@@ -49,42 +49,42 @@ const (
 
 // A Span is the keys from From up to To.
 type Span struct {
-	From string `json:"from"`
-	To   string `json:"to"`
+	From string `json:"from" doc:"The first key."`
+	To   string `json:"to" doc:"The key before which the span ends."`
 }
 
 // Scan asks an analytics replica for the first Limit keys of a span that hold something, and of each of some more spans, all
 // as of one watermark, which is not below After: what a session has seen, it does not go behind.
 type Scan struct {
-	Spans []Span `json:"spans"`
-	Limit int    `json:"limit"`
-	After uint64 `json:"after,omitempty"`
+	Spans []Span `json:"spans" doc:"The spans to read."`
+	Limit int    `json:"limit" doc:"The maximum number of rows for each span."`
+	After uint64 `json:"after,omitempty" doc:"The lowest acceptable watermark: the highest that the client has seen."`
 }
 
 // Scanned answers Scan: for each span its rows, in the order of keys. There are more if Limit were returned.
 type Scanned struct {
-	Watermark uint64  `json:"watermark"`
-	Pages     [][]Row `json:"pages"`
+	Watermark uint64  `json:"watermark" doc:"Names the snapshot that was read. A later snapshot has a higher watermark."`
+	Pages     [][]Row `json:"pages" doc:"For each span, its keys that are not empty, in order."`
 }
 
 // A Row is what a key holds.
 type Row struct {
-	Key  string  `json:"key"`
-	List []int64 `json:"list,omitempty"`
-	Int  int64   `json:"int,omitempty"`
+	Key  string  `json:"key" required:"true" doc:"The key."`
+	List []int64 `json:"list,omitempty" doc:"The key's list. The rows of find omit it."`
+	Int  int64   `json:"int,omitempty" doc:"The key's integer."`
 }
 
 // Aggregate asks an analytics replica how many keys of some spans hold something, and what their integers come to.
 type Aggregate struct {
-	Spans []Span `json:"spans"`
-	After uint64 `json:"after,omitempty"`
+	Spans []Span `json:"spans" doc:"The spans to read."`
+	After uint64 `json:"after,omitempty" doc:"The lowest acceptable watermark: the highest that the client has seen."`
 }
 
 // Aggregated answers Aggregate.
 type Aggregated struct {
-	Watermark uint64 `json:"watermark"`
-	Count     int    `json:"count"`
-	Sum       int64  `json:"sum"`
+	Watermark uint64 `json:"watermark" doc:"Names the snapshot that was read. A later snapshot has a higher watermark."`
+	Count     int    `json:"count" doc:"The number of keys that are not empty."`
+	Sum       int64  `json:"sum" doc:"The sum of their integers."`
 }
 
 // startReplica makes a replica of the last node of each region.

@@ -9,36 +9,36 @@ import (
 type (
 	// Recommend asks what to show a user.
 	Recommend struct {
-		User string `json:"user"` // "A/u7" is at home in region A
+		User string `json:"user" doc:"The user, as REGION/NAME."`
 	}
 	// Recommended answers it.
 	Recommended struct{ Shown }
 	// Shown is what a user sees, and where it comes from: the best items by a model, the first one first, and one at random.
 	Shown struct {
-		Items   []int  `json:"items"`
-		AsOf    int    `json:"as_of"`             // the position of the region's log that it was served from
-		Model   string `json:"model"`             // "popular": the most popular items, without any
-		Variant string `json:"variant,omitempty"` // of an experiment: "x1/b"
-		Table   int    `json:"table"`             // the version of the table that says how popular items are
+		Items   []int  `json:"items" doc:"The four best items by the model, the best first, and one random item."`
+		AsOf    int    `json:"as_of" doc:"The position of the region's log from which the items were computed."`
+		Model   string `json:"model" doc:"The hash of the model, or popular for the most popular items."`
+		Variant string `json:"variant,omitempty" doc:"The user's variant, as EXPERIMENT/NAME."`
+		Table   int    `json:"table" doc:"The version of the popularity table."`
 	}
 	// Seen reports that a user was shown something. As each event it counts once for each session and number.
 	Seen struct {
 		replicated.Once
-		User string `json:"user"`
+		User string `json:"user" doc:"The user, as REGION/NAME."`
 		Shown
-		AtMs int `json:"at_ms"` // when it happened, by the user's clock
+		AtMs int `json:"at_ms" doc:"The time of the event by the user's clock, in milliseconds."`
 	}
 	// Click reports that a user clicked an item.
 	Click struct {
 		replicated.Once
-		User string `json:"user"`
-		Item int    `json:"item"`
-		Seen int    `json:"seen"` // where that it was shown stands in the log
-		AtMs int    `json:"at_ms"`
+		User string `json:"user" doc:"The user, as REGION/NAME."`
+		Item int    `json:"item" doc:"The item."`
+		Seen int    `json:"seen" doc:"The position of the event that showed the item."`
+		AtMs int    `json:"at_ms" doc:"The time of the event by the user's clock, in milliseconds."`
 	}
 	// Taken answers both: the event stands in the log.
 	Taken struct {
-		Position int `json:"position"`
+		Position int `json:"position" doc:"The position of the event in the region's log."`
 	}
 )
 
@@ -46,31 +46,31 @@ type (
 type (
 	// Log asks for the events of a region after a position, the first ones.
 	Log struct {
-		Region string `json:"region"`
-		After  int    `json:"after"`
+		Region string `json:"region" doc:"The region."`
+		After  int    `json:"after" doc:"The reply starts after this position."`
 	}
 	// Entries answers it.
 	Entries struct {
-		Entries []Entry `json:"entries"`
-		Last    int     `json:"last"` // position of the whole log
+		Entries []Entry `json:"entries" doc:"The events, in order."`
+		Last    int     `json:"last" doc:"The last position of the log."`
 	}
 	// An Entry is an event in a log: the one or the other.
 	Entry struct {
-		Position int    `json:"position"`
-		Seen     *Seen  `json:"seen,omitempty"`
-		Click    *Click `json:"click,omitempty"`
+		Position int    `json:"position" doc:"The position of the event."`
+		Seen     *Seen  `json:"seen,omitempty" doc:"The event, if it is an exposure."`
+		Click    *Click `json:"click,omitempty" doc:"The event, if it is a click."`
 	}
 	// Report asks how an experiment goes.
 	Report struct {
-		Experiment string `json:"experiment"`
+		Experiment string `json:"experiment" doc:"The experiment."`
 	}
 	// Reported answers it, with a number for each variant.
 	Reported struct {
-		AsOf      []int  `json:"as_of"` // the position in the log of each region
-		Users     []int  `json:"users"`
-		Exposures []int  `json:"exposures"`
-		Clicks    []int  `json:"clicks"`
-		Verdict   string `json:"verdict"` // the better variant, "draw", or "unsound" if users are not split as they should be
+		AsOf      []int  `json:"as_of" doc:"The position in each region's log up to which events are counted."`
+		Users     []int  `json:"users" doc:"The number of users, for each variant."`
+		Exposures []int  `json:"exposures" doc:"The number of exposures, for each variant."`
+		Clicks    []int  `json:"clicks" doc:"The number of clicks, for each variant."`
+		Verdict   string `json:"verdict" doc:"The better variant, draw, or unsound if the users are not split as configured."`
 	}
 	// Train asks for a job now.
 	Train struct {
@@ -79,16 +79,16 @@ type (
 	// Offer gives a model that was made elsewhere, which is tested like any other.
 	Offer struct {
 		replicated.Once
-		Model Model `json:"model"`
+		Model Model `json:"model" doc:"1808 numbers: 8 factors for each of 200 items, the items' biases, and a weight for each step."`
 	}
 	// Offered answers it.
 	Offered struct {
-		Model string `json:"model"`
+		Model string `json:"model" doc:"The hash of the model."`
 	}
 	// Promote has a model serve all who are in no experiment.
 	Promote struct {
 		replicated.Once
-		Model string `json:"model"`
+		Model string `json:"model" doc:"The hash of the model."`
 	}
 	// Rollback takes the model that serves out of service for ever, and gives its place to the one before.
 	Rollback struct {
@@ -96,20 +96,20 @@ type (
 	}
 	// RolledBack answers it.
 	RolledBack struct {
-		Model string `json:"model"` // that serves no more; "": none did
+		Model string `json:"model" doc:"The model that was withdrawn. It is empty if no model served."`
 	}
 	// Experiment begins an experiment, or ends it.
 	Experiment struct {
 		replicated.Once
-		Name     string    `json:"name"`
-		Variants []Variant `json:"variants,omitempty"` // two
-		End      bool      `json:"end,omitempty"`
+		Name     string    `json:"name" doc:"The name of the experiment."`
+		Variants []Variant `json:"variants,omitempty" doc:"The two variants."`
+		End      bool      `json:"end,omitempty" doc:"Ends the experiment."`
 	}
 	// A Variant is what some users get.
 	Variant struct {
-		Name    string `json:"name"`
-		Model   string `json:"model,omitempty"` // "popular", or the hash of one; "": the one that serves all others
-		Buckets int    `json:"buckets"`         // of 1000, into which users fall
+		Name    string `json:"name" doc:"The name of the variant."`
+		Model   string `json:"model,omitempty" doc:"The hash of a model, or popular. Empty means the model that serves all other users."`
+		Buckets int    `json:"buckets" doc:"The variant's share of the 1000 buckets of users."`
 	}
 )
 

@@ -12,8 +12,8 @@ import (
 
 // HandOver asks that a group be led by a member.
 type HandOver struct {
-	Group string   `json:"group"`
-	Node  nodes.ID `json:"node"`
+	Group string   `json:"group" doc:"The consensus group."`
+	Node  nodes.ID `json:"node" doc:"The node that is to lead the group."`
 }
 
 // Reseat asks that some nodes vote in a group, and others be no members. Those in are taken in first, one after another.
@@ -22,10 +22,10 @@ type HandOver struct {
 // one, nothing is done: so what comes late, from whatever node had it in hand, undoes no change that was asked for since.
 // With 0 it is done whenever it comes.
 type Reseat struct {
-	Group string     `json:"group"`
-	In    []nodes.ID `json:"in,omitempty"`
-	Out   []nodes.ID `json:"out,omitempty"`
-	After uint64     `json:"after,omitempty"`
+	Group string     `json:"group" doc:"The consensus group."`
+	In    []nodes.ID `json:"in,omitempty" doc:"The nodes that are to become voters. They are added first."`
+	Out   []nodes.ID `json:"out,omitempty" doc:"The nodes that are to leave the group."`
+	After uint64     `json:"after,omitempty" doc:"The last membership change that the sender knows: 1 at first, then the field changed of not_yet. After a later change, the request does nothing. 0 disables this test, and a node may ignore it."`
 }
 
 // Again returns what to ask for next, after an answer.
@@ -38,7 +38,7 @@ func (r Reseat) Again(answer any) any {
 
 // Snapshot asks a member of a group to take a snapshot now, and to cut its log. Where a [Leader] proposes one, all members do.
 type Snapshot struct {
-	Group string `json:"group"`
+	Group string `json:"group" doc:"The consensus group."`
 }
 
 // Done answers all of them: it is so.
@@ -46,8 +46,8 @@ type Done struct{}
 
 // NotYet answers them: it is not so, but may be soon.
 type NotYet struct {
-	Why     string `json:"why"`
-	Changed uint64 `json:"changed,omitempty"` // the last change of what is to be changed, if the request did not know of it: see [Reseat]
+	Why     string `json:"why" doc:"The reason, for people. The operation is not complete, but may be under way. The sender repeats the request."`
+	Changed uint64 `json:"changed,omitempty" doc:"If the request's field after is out of date: the value with which to repeat the request."`
 }
 
 // Snapshot takes a snapshot of a group's state now, and cuts its log. The answer is [Done], or [NotYet].

@@ -10,12 +10,12 @@ import (
 type (
 	// Refused says that the request was not done, and never will be under its name.
 	Refused struct {
-		Why string `json:"why"`
+		Why string `json:"why" doc:"The reason, for people. The request has not taken effect, and no retry of it will."`
 	}
 	// NotNow says that nothing came of it so far, and speaks of this try alone: an earlier one of the same request may have
 	// been done.
 	NotNow struct {
-		Why string `json:"why"`
+		Why string `json:"why" doc:"The reason, for people. This attempt has no effect, but an earlier attempt of the same request may have one."`
 	}
 )
 

@@ -6,8 +6,8 @@ import "faultlab/nodes"
 // session asks for one thing at a time; a group remembers its last answer for ever. A request type embeds it, or has a
 // method Name of its own that returns one. Without a session a request has no name, and is done as often as it is asked.
 type Once struct {
-	Session string `json:"session,omitempty"`
-	Number  uint64 `json:"number,omitempty"`
+	Session string `json:"session,omitempty" doc:"The name of the client's session."`
+	Number  uint64 `json:"number,omitempty" doc:"The number of the request in its session. A retry has the same number, and is applied at most once."`
 }
 
 // Name returns the name.

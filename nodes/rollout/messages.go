@@ -6,16 +6,16 @@ import "faultlab/nodes/replicated"
 type (
 	// Ask has the version that a user gets answer an input. Seen is the highest entry that the user was ever answered at.
 	Ask struct {
-		User  uint64 `json:"user"`
-		Input string `json:"input"`
-		Seen  uint64 `json:"seen,omitempty"`
+		User  uint64 `json:"user" doc:"The user."`
+		Input string `json:"input" doc:"The input."`
+		Seen  uint64 `json:"seen,omitempty" doc:"The highest entry in any reply to this user."`
 	}
 	// Answer answers it.
 	Answer struct {
-		Output  string `json:"output"`
-		Version int    `json:"version"`
-		Variant string `json:"variant"`
-		Entry   uint64 `json:"entry"`
+		Output  string `json:"output" doc:"The program's output."`
+		Version int    `json:"version" doc:"The version that ran."`
+		Variant string `json:"variant" doc:"The user's variant: a or b."`
+		Entry   uint64 `json:"entry" doc:"The last entry of the controllers' log that the server knew."`
 	}
 )
 
@@ -24,70 +24,70 @@ type (
 type (
 	// Publish makes a version known. With Start its rollout begins at once, and one that is under way ends.
 	Publish struct {
-		ID      string `json:"id,omitempty"`
-		Program string `json:"program"`
-		Config  Config `json:"config"`
-		Start   bool   `json:"start,omitempty"`
+		ID      string `json:"id,omitempty" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		Program string `json:"program" doc:"The source of the program."`
+		Config  Config `json:"config" doc:"The configuration."`
+		Start   bool   `json:"start,omitempty" doc:"Starts the rollout at once, and ends a rollout that is under way."`
 	}
 	// Published answers it.
 	Published struct {
-		Version int    `json:"version"`
-		Entry   uint64 `json:"entry"`
+		Version int    `json:"version" doc:"The number of the version."`
+		Entry   uint64 `json:"entry" doc:"The position of the change in the controllers' log."`
 	}
 	// Start begins the rollout of a version.
 	Start struct {
-		ID      string `json:"id,omitempty"`
-		Version int    `json:"version"`
-		If      uint64 `json:"if,omitempty"`
+		ID      string `json:"id,omitempty" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		Version int    `json:"version" doc:"The version."`
+		If      uint64 `json:"if,omitempty" doc:"If not 0, the request is refused if anything has changed since this entry."`
 	}
 	// Started answers it.
 	Started struct {
-		Entry uint64 `json:"entry"`
+		Entry uint64 `json:"entry" doc:"The position of the change in the controllers' log."`
 	}
 	// Rollback takes a version back: the one that is under way, or the last proven one, for the one before it. 0 is
 	// whichever of the two it would be.
 	Rollback struct {
-		ID      string `json:"id,omitempty"`
-		Version int    `json:"version,omitempty"`
+		ID      string `json:"id,omitempty" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		Version int    `json:"version,omitempty" doc:"The version to roll back. 0 means whichever version is next in line."`
 	}
 	// RolledBack answers it.
 	RolledBack struct {
-		Entry uint64 `json:"entry"`
+		Entry uint64 `json:"entry" doc:"The position of the change in the controllers' log."`
 	}
 	// Freeze has everything but rollbacks refused, until it is taken off.
 	Freeze struct {
-		ID string `json:"id,omitempty"`
-		On bool   `json:"on"`
-		If uint64 `json:"if,omitempty"`
+		ID string `json:"id,omitempty" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		On bool   `json:"on" doc:"Whether the freeze is to be active."`
+		If uint64 `json:"if,omitempty" doc:"If not 0, the request is refused if anything has changed since this entry."`
 	}
 	// Frozen answers it.
 	Frozen struct {
-		Entry uint64 `json:"entry"`
+		Entry uint64 `json:"entry" doc:"The position of the change in the controllers' log."`
 	}
 	// Flip asks that a region's traffic go to a pool, "blue" or "green". It is answered with replicated.Done once it does,
 	// and with replicated.NotYet before.
 	Flip struct {
-		Region string `json:"region"`
-		To     string `json:"to"`
+		Region string `json:"region" doc:"The region."`
+		To     string `json:"to" doc:"The pool: blue or green."`
 	}
 	// State asks how far things are.
 	State struct{}
 	// At answers it: the last entry, the step that is under way, how many of a hundred answers of the version under way
 	// were good when it last passed a step, and whether all is frozen.
 	At struct {
-		Entry  uint64 `json:"entry"`
-		Step   string `json:"step,omitempty"`
-		Score  int    `json:"score"`
-		Frozen bool   `json:"frozen"`
+		Entry  uint64 `json:"entry" doc:"The last entry of the controllers' log."`
+		Step   string `json:"step,omitempty" doc:"The step that is under way."`
+		Score  int    `json:"score" doc:"The percentage of good answers when the new version last passed a step."`
+		Frozen bool   `json:"frozen" doc:"A freeze is active."`
 	}
 	// Compare asks a controller what a version gave otherwise than the proven one, when it was given copies of requests.
 	Compare struct {
-		Version int `json:"version"`
+		Version int `json:"version" doc:"The version."`
 	}
 	// Compared answers it: the input, and the answers of the proven version and of the new one.
 	Compared struct {
-		Answers int         `json:"answers"`
-		Differ  [][3]string `json:"differ"`
+		Answers int         `json:"answers" doc:"The number of answers that were compared."`
+		Differ  [][3]string `json:"differ" doc:"Each difference: the input, the proven version's output and the new version's output."`
 	}
 )
 
@@ -114,8 +114,8 @@ type Version struct {
 
 // A Config sets a version up: the flags that are on, and how many of a hundred users get variant b of it, the others a.
 type Config struct {
-	Flags map[string]int `json:"flags,omitempty"`
-	B     int            `json:"b,omitempty"`
+	Flags map[string]int `json:"flags,omitempty" doc:"The flags that are on."`
+	B     int            `json:"b,omitempty" doc:"The percentage of users who get the variant b."`
 }
 
 // A Picture is all that a server needs to know, as of an entry.

@@ -13,31 +13,31 @@ import (
 
 // An Entry is one leaf of a shard's log. Which fields matter depends on Kind; the others are zero.
 type Entry struct {
-	Shard   string `json:"shard"`
-	Index   uint64 `json:"index"` // from 0, without gaps
-	Time    int64  `json:"time"`  // ledger time in nanoseconds: the larger of the entry before and the leader's clock
-	Kind    Kind   `json:"kind"`
-	Payment string `json:"payment,omitempty"`
-	Body    Hash   `json:"body"` // BodyHash of what the client asked, in every entry of its payment
+	Shard   string `json:"shard" doc:"The shard."`
+	Index   uint64 `json:"index" doc:"The position in the log, from 0, without gaps."`
+	Time    int64  `json:"time" doc:"The ledger time in nanoseconds: the larger of the previous entry's time and the leader's clock."`
+	Kind    Kind   `json:"kind" enum:"accepted,screened,quoted,decided,prepared,posted,released,closed,settled,planted,corrected,compacted" doc:"What the entry records. The fields that a kind does not use are zero."`
+	Payment string `json:"payment,omitempty" doc:"The id of the payment, in every entry of a payment."`
+	Body    Hash   `json:"body" doc:"The body hash of the client's request, in every entry of a payment, in hexadecimal."`
 
-	Client   string  `json:"client,omitempty"`
-	Key      string  `json:"key,omitempty"`
-	From     string  `json:"from,omitempty"`
-	To       string  `json:"to,omitempty"`
-	Amount   int64   `json:"amount,omitempty"`
-	Memo     string  `json:"memo,omitempty"`
-	Expires  int64   `json:"expires,omitempty"`  // ledger time
-	Reverses string  `json:"reverses,omitempty"` // the payment that this one pays back
-	Quote    Quote   `json:"quote"`
-	Region   string  `json:"region,omitempty"`
-	Verdict  Verdict `json:"verdict,omitempty"`
-	State    State   `json:"state,omitempty"`
-	Why      string  `json:"why,omitempty"`
-	Windows  []Place `json:"windows,omitempty"`
-	Legs     []Leg   `json:"legs,omitempty"`
-	Nets     []Net   `json:"nets,omitempty"`
-	Item     string  `json:"item,omitempty"`
-	Size     uint64  `json:"size,omitempty"`
+	Client   string  `json:"client,omitempty" doc:"In accepted: the client."`
+	Key      string  `json:"key,omitempty" doc:"In accepted: the idempotency key."`
+	From     string  `json:"from,omitempty" doc:"In accepted: the source account."`
+	To       string  `json:"to,omitempty" doc:"In accepted: the destination account."`
+	Amount   int64   `json:"amount,omitempty" doc:"In accepted: the amount."`
+	Memo     string  `json:"memo,omitempty" doc:"In accepted: the memo."`
+	Expires  int64   `json:"expires,omitempty" doc:"In accepted: the ledger time after which the payment expires."`
+	Reverses string  `json:"reverses,omitempty" doc:"In accepted: the payment that this one reverses."`
+	Quote    Quote   `json:"quote" doc:"In accepted: the client's quote. In quoted: the ledger's quote. In posted: the id and rate of the quote that was used."`
+	Region   string  `json:"region,omitempty" doc:"In screened, closed and settled: the region."`
+	Verdict  Verdict `json:"verdict,omitempty" enum:"allow,deny,review" doc:"In screened: the verdict of the region's compliance service."`
+	State    State   `json:"state,omitempty" enum:"accepted,posted,voided,expired,parked" doc:"In decided: the final state."`
+	Why      string  `json:"why,omitempty" doc:"In decided: the reason, unless the payment is posted. For insufficient funds it is \"not enough on \" and the account."`
+	Windows  []Place `json:"windows,omitempty" doc:"In posted: the windows in which the payment counts."`
+	Legs     []Leg   `json:"legs,omitempty" doc:"In prepared, posted, settled, planted and corrected: the legs. They sum to zero in each currency."`
+	Nets     []Net   `json:"nets,omitempty" doc:"In closed: the shard's totals of the window. In settled: the region's totals."`
+	Item     string  `json:"item,omitempty" doc:"In planted and corrected: the name of the break."`
+	Size     uint64  `json:"size,omitempty" doc:"In closed and settled: the number of the window. In compacted: the new base."`
 }
 
 // Kind is what an entry says.
@@ -64,14 +64,14 @@ const (
 
 // A Leg is a change of an account's posted balance. In every entry that posts, legs sum to zero for each currency.
 type Leg struct {
-	Account string `json:"account"`
-	Amount  int64  `json:"amount"`
+	Account string `json:"account" doc:"The account."`
+	Amount  int64  `json:"amount" doc:"The change of its posted balance."`
 }
 
 // A Place is the window of a region in which a payment is posted.
 type Place struct {
-	Region string `json:"region"`
-	Window uint64 `json:"window"`
+	Region string `json:"region" doc:"The region."`
+	Window uint64 `json:"window" doc:"The number of the window."`
 }
 
 // A Block is a run of entries in a chain. The knob block-entries sets its length.

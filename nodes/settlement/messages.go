@@ -17,38 +17,38 @@ import (
 // default) has passed after its end. It is answered with Paid,
 // Conflict or Refused.
 type Pay struct {
-	Client string `json:"client"`
-	Key    string `json:"key"`
-	From   string `json:"from"` // an account: SHARD/HOLDER/CURRENCY ("EU1/anna/EUR")
-	To     string `json:"to"`
-	Amount int64  `json:"amount"`           // from 1 to MaxAmount
-	Quote  *Quote `json:"quote,omitempty"`  // where the currencies differ: one that the client asked for; nil, and the ledger asks for one
-	Within int64  `json:"within,omitempty"` // milliseconds of ledger time after which it expires if it is not decided, up to MaxExpiry; 0: the knob payment-expiry
-	Memo   string `json:"memo,omitempty"`
+	Client string `json:"client" doc:"The client, as SHARD/NAME. That shard is its home."`
+	Key    string `json:"key" doc:"The idempotency key, which the client chooses."`
+	From   string `json:"from" doc:"The source account, as SHARD/HOLDER/CURRENCY."`
+	To     string `json:"to" doc:"The destination account."`
+	Amount int64  `json:"amount" doc:"Minor units of the source currency, from 1 to 10^15."`
+	Quote  *Quote `json:"quote,omitempty" doc:"A quote for different currencies. If it is absent, the ledger gets a quote itself."`
+	Within int64  `json:"within,omitempty" doc:"Milliseconds of ledger time after which the payment expires if it is undecided, up to 120,000. 0 means the knob payment-expiry."`
+	Memo   string `json:"memo,omitempty" doc:"Free text, which the log keeps."`
 }
 
 // Reverse asks that a posted payment of the same client be paid back, leg by leg, by a new payment. A payment is
 // reversed once at most; one whose reversal came to nothing may be reversed again. The answers are those of Pay.
 type Reverse struct {
-	Client  string `json:"client"`
-	Key     string `json:"key"`
-	Payment string `json:"payment"`
+	Client  string `json:"client" doc:"The client, as SHARD/NAME. That shard is its home."`
+	Key     string `json:"key" doc:"The idempotency key of the reversal."`
+	Payment string `json:"payment" doc:"The id of the payment to reverse."`
 }
 
 // Status asks what became of a payment: Paid, or Refused if the client's home shard knows no such key. It is strict.
 type Status struct {
-	Client string `json:"client"`
-	Key    string `json:"key"`
+	Client string `json:"client" doc:"The client, as SHARD/NAME. That shard is its home."`
+	Key    string `json:"key" doc:"The idempotency key of the payment."`
 }
 
 // Paid says where a payment stands. State is final unless it is Accepted: then the payment will come to an end by
 // itself, and Status tells. Pay and Reverse are answered with Posted once all legs are, so that whoever then asks for a
 // balance sees it; Status is, once that is decided.
 type Paid struct {
-	Payment string `json:"payment"` // "EU1-17": home shard, and the index there of the entry that accepted it
-	State   State  `json:"state"`
-	Why     string `json:"why,omitempty"`
-	Index   uint64 `json:"index"` // in the home shard, of the entry that decided it, or that accepted it if none has
+	Payment string `json:"payment" required:"true" doc:"The id: the home shard, a hyphen, and the index of the entry that accepted the payment."`
+	State   State  `json:"state" required:"true" enum:"accepted,posted,voided,expired,parked" doc:"The state. All but accepted are final, and only posted moves money."`
+	Why     string `json:"why,omitempty" doc:"The reason in the entry that decided the payment. It is empty if the payment is posted or undecided."`
+	Index   uint64 `json:"index" doc:"The index in the home shard of the entry that decided the payment, or else of the entry that accepted it."`
 }
 
 // State is where a payment stands. All but Accepted are final.
@@ -64,7 +64,7 @@ const (
 
 // Conflict says that the key was used for another body. The payment surely does not happen.
 type Conflict struct {
-	Why string `json:"why"`
+	Why string `json:"why" doc:"The reason, for people. The key belongs to a request with another body."`
 }
 
 // Refused says that what was asked surely did not happen and will not: it makes no sense, or the quote is no good.
@@ -72,167 +72,167 @@ type Refused = replicated.Refused
 
 // GetQuote asks for a quote for one payment of the client, answered with Quote, or NoQuote.
 type GetQuote struct {
-	Client string `json:"client"`
-	From   string `json:"from"` // currency
-	To     string `json:"to"`
+	Client string `json:"client" doc:"The client, as SHARD/NAME. That shard is its home."`
+	From   string `json:"from" doc:"The source currency."`
+	To     string `json:"to" doc:"The destination currency."`
 }
 
 // A Quote is a rate for one payment of one client. An amount a of From is a*Rate/RateUnit of To, in minor units,
 // rounded down; what is rounded off, a*Rate mod RateUnit, is booked to the rounding account.
 type Quote struct {
-	ID     string `json:"id"`
-	Client string `json:"client"`
-	From   string `json:"from"`
-	To     string `json:"to"`
-	Rate   int64  `json:"rate"`
-	Issued int64  `json:"issued"` // ledger time of the client's home shard, in nanoseconds
-	Until  int64  `json:"until"`  // good in entries stamped up to then
-	Sig    []byte `json:"sig"`    // ed25519, by the FX engine, of QuoteBytes
+	ID     string `json:"id" doc:"A unique id. One payment may use the quote."`
+	Client string `json:"client" doc:"The client that may use the quote."`
+	From   string `json:"from" doc:"The source currency."`
+	To     string `json:"to" doc:"The destination currency."`
+	Rate   int64  `json:"rate" doc:"The rate in millionths. An amount a becomes a × rate / 1,000,000, rounded down."`
+	Issued int64  `json:"issued" doc:"The ledger time of the client's home shard at which the quote was issued, in nanoseconds."`
+	Until  int64  `json:"until" doc:"The last ledger time at which an entry may use the quote."`
+	Sig    []byte `json:"sig" doc:"The Ed25519 signature of the node fx."`
 }
 
 // NoQuote says that there is no quote to be had now.
 type NoQuote struct {
-	Why string `json:"why"`
+	Why string `json:"why" doc:"The reason, for people. No quote is available now."`
 }
 
 // GetBalance asks for the balance of an account, answered with Balance. It is strict: linearizable.
 type GetBalance struct {
-	Account string `json:"account"`
+	Account string `json:"account" doc:"The account, as SHARD/HOLDER/CURRENCY."`
 }
 
 // Balance is what an account holds. What may be spent is Posted less Pending.
 type Balance struct {
-	Account string `json:"account"`
-	Posted  int64  `json:"posted"`
-	Pending int64  `json:"pending"` // reserved by payments that are prepared and not decided
-	Size    uint64 `json:"size"`    // of the shard's log
+	Account string `json:"account" required:"true" doc:"The account of the request."`
+	Posted  int64  `json:"posted" doc:"The sum of the account's posted legs."`
+	Pending int64  `json:"pending" doc:"The amount that prepared payments have reserved. The available balance is posted minus pending."`
+	Size    uint64 `json:"size" doc:"The number of entries in the shard's log at the time of the read."`
 }
 
 // GetStatement asks the node that gets it, whoever leads, for an account's entries up to AsOf (a tree size: the entries
 // with a lower index), from From on. AsOf 0 is the newest that the node has published. It is answered with Statement,
 // or Refused: compacted, not yet here, or being repaired.
 type GetStatement struct {
-	Account string `json:"account"`
-	From    uint64 `json:"from,omitempty"`
-	AsOf    uint64 `json:"as_of,omitempty"`
+	Account string `json:"account" doc:"The account, as SHARD/HOLDER/CURRENCY."`
+	From    uint64 `json:"from,omitempty" doc:"The index of the first entry. 0 means the first entry that is not compacted."`
+	AsOf    uint64 `json:"as_of,omitempty" doc:"The log size at which the statement ends. 0 means the node's newest head."`
 }
 
 // A Statement is the fold of the log below Head.Size, as far as it concerns an account. Lines lie in [From, Head.Size),
 // Opening is the balance below From.
 type Statement struct {
-	Account string `json:"account"`
-	From    uint64 `json:"from"`
-	Opening int64  `json:"opening"`
-	Lines   []Line `json:"lines"`
-	Closing int64  `json:"closing"`
-	Head    Head   `json:"head"`
+	Account string `json:"account" doc:"The account of the request."`
+	From    uint64 `json:"from" doc:"The index at which the statement starts."`
+	Opening int64  `json:"opening" doc:"The posted balance before that index."`
+	Lines   []Line `json:"lines" doc:"The changes of the balance from that index up to the head's size, in order."`
+	Closing int64  `json:"closing" doc:"The posted balance at the head's size."`
+	Head    Head   `json:"head" required:"true" doc:"The head at which the statement ends."`
 }
 
 // A Line is one entry's effect on the posted balance of an account.
 type Line struct {
-	Index   uint64 `json:"index"`
-	Payment string `json:"payment"`
-	Amount  int64  `json:"amount"`
+	Index   uint64 `json:"index" doc:"The index of the entry."`
+	Payment string `json:"payment" doc:"The entry's payment."`
+	Amount  int64  `json:"amount" doc:"The change of the posted balance."`
 }
 
 // GetReceipt asks the node that gets it for proof that a payment of the client is in the log of the client's home shard:
 // of the entry that decided it, or of the one that accepted it if Accepted is set or none has decided it yet. Answered
 // with Receipt or Refused.
 type GetReceipt struct {
-	Client   string `json:"client"`
-	Key      string `json:"key"`
-	Accepted bool   `json:"accepted,omitempty"`
+	Client   string `json:"client" doc:"The client, as SHARD/NAME. That shard is its home."`
+	Key      string `json:"key" doc:"The idempotency key of the payment."`
+	Accepted bool   `json:"accepted,omitempty" doc:"Requests the entry that accepted the payment, even if the payment is decided."`
 }
 
 // A Receipt is an entry with its inclusion proof under a signed tree head (RFC 6962, 2.1.1). The leaf is to be recomputed
 // from Entry, whose Body must be BodyHash of what the client asked.
 type Receipt struct {
-	Entry Entry  `json:"entry"`
-	Head  Head   `json:"head"`
-	Proof []Hash `json:"proof"`
+	Entry Entry  `json:"entry" required:"true" doc:"The entry."`
+	Head  Head   `json:"head" required:"true" doc:"A head that includes the entry."`
+	Proof []Hash `json:"proof" doc:"The audit path from the entry's leaf to the head's root (RFC 6962, 2.1.1)."`
 }
 
 // GetHead asks a node for its signed head of a shard's tree: of Size, or its newest if that is 0. Answered with Head or
 // Refused.
 type GetHead struct {
-	Shard string `json:"shard"`
-	Size  uint64 `json:"size,omitempty"`
+	Shard string `json:"shard" doc:"The shard."`
+	Size  uint64 `json:"size,omitempty" doc:"The log size. 0 means the node's newest head."`
 }
 
 // A Head is a signed tree head: a node says that a shard's log of Size entries has this Merkle root, and this last block.
 type Head struct {
-	Shard string   `json:"shard"`
-	Size  uint64   `json:"size"`
-	Root  Hash     `json:"root"`
-	Chain Hash     `json:"chain"` // of the last block that ends at or below Size; zero if none does
-	Time  int64    `json:"time"`  // ledger time of that block
-	Node  nodes.ID `json:"node"`
-	Sig   []byte   `json:"sig"` // ed25519, by the node, of HeadBytes
+	Shard string   `json:"shard" required:"true" doc:"The shard."`
+	Size  uint64   `json:"size" doc:"The number of entries."`
+	Root  Hash     `json:"root" required:"true" doc:"The Merkle root of those entries, in hexadecimal."`
+	Chain Hash     `json:"chain" doc:"The hash of the last block that ends at or below size, in hexadecimal. It is zero if there is no such block."`
+	Time  int64    `json:"time" doc:"The ledger time of that block, or 0."`
+	Node  nodes.ID `json:"node" doc:"The node that signed the head."`
+	Sig   []byte   `json:"sig" required:"true" doc:"That node's Ed25519 signature."`
 }
 
 // GetConsistency asks a node for the proof that its tree of size Old is a prefix of that of size New (RFC 6962, 2.1.2).
 type GetConsistency struct {
-	Shard string `json:"shard"`
-	Old   uint64 `json:"old"`
-	New   uint64 `json:"new"`
+	Shard string `json:"shard" doc:"The shard."`
+	Old   uint64 `json:"old" doc:"The smaller log size, at least 1."`
+	New   uint64 `json:"new" doc:"The larger log size."`
 }
 
 // Consistency answers GetConsistency, or Refused does.
 type Consistency struct {
-	Shard string `json:"shard"`
-	Old   Head   `json:"old"`
-	New   Head   `json:"new"`
-	Proof []Hash `json:"proof"`
+	Shard string `json:"shard" doc:"The shard."`
+	Old   Head   `json:"old" required:"true" doc:"The head of the smaller size."`
+	New   Head   `json:"new" required:"true" doc:"The head of the larger size."`
+	Proof []Hash `json:"proof" doc:"The consistency proof (RFC 6962, 2.1.2)."`
 }
 
 // GetEntries asks the node that gets it for up to 256 entries of a shard from First on. Answered with Entries or Refused.
 type GetEntries struct {
-	Shard string `json:"shard"`
-	First uint64 `json:"first"`
-	Count uint64 `json:"count"`
+	Shard string `json:"shard" doc:"The shard."`
+	First uint64 `json:"first" doc:"The index of the first entry."`
+	Count uint64 `json:"count" doc:"The maximum number of entries. A node need not return more than 256."`
 }
 
 // Entries is canonical entries, and what a verifier needs to see that they are the log's: the node's newest head. Fewer
 // than asked for, or none, where the log ends. Base is the size up to which the log was compacted: entries below are
 // gone, Balances are what they left (once, with the entries that begin at Base).
 type Entries struct {
-	Shard    string         `json:"shard"`
-	First    uint64         `json:"first"`
-	Entries  [][]byte       `json:"entries"`
-	Head     Head           `json:"head"`
-	Base     uint64         `json:"base"`
-	Balances []SavedBalance `json:"balances,omitempty"`
+	Shard    string         `json:"shard" required:"true" doc:"The shard."`
+	First    uint64         `json:"first" doc:"The index in the request."`
+	Entries  [][]byte       `json:"entries" doc:"The canonical bytes of consecutive entries. There is at least one if first is at least base and below the head's size."`
+	Head     Head           `json:"head" doc:"The node's newest head."`
+	Base     uint64         `json:"base" doc:"The entries below this index are compacted."`
+	Balances []SavedBalance `json:"balances,omitempty" doc:"If first equals base: the posted balances that the compacted entries left."`
 }
 
 // A SavedBalance is the posted balance of an account after the entries below the base of a compacted log.
 type SavedBalance struct {
-	Account string `json:"account"`
-	Posted  int64  `json:"posted"`
+	Account string `json:"account" doc:"The account."`
+	Posted  int64  `json:"posted" doc:"Its posted balance."`
 }
 
 // CloseWindow asks that a region's settlement window be closed, netted and settled. It is answered with WindowClosed
 // once nothing can post into the window any more and it has been settled; it may be asked again. Window 0 is the one
 // that is open when the leader of the region's first shard hears of it.
 type CloseWindow struct {
-	Region string `json:"region"`
-	Window uint64 `json:"window"`
+	Region string `json:"region" doc:"The region."`
+	Window uint64 `json:"window" doc:"The number of the window, from 1. 0 means the open window."`
 }
 
 // WindowClosed says what a closed window came to. Order is the index in the region's first shard of the entry that
 // settled it.
 type WindowClosed struct {
-	Region string `json:"region"`
-	Window uint64 `json:"window"`
-	Nets   []Net  `json:"nets"`
-	Order  uint64 `json:"order"`
+	Region string `json:"region" required:"true" doc:"The region."`
+	Window uint64 `json:"window" required:"true" doc:"The number of the window."`
+	Nets   []Net  `json:"nets" doc:"The totals of the window, for each currency."`
+	Order  uint64 `json:"order" doc:"The index of the settled entry in the region's first shard."`
 }
 
 // A Net is what a region's accounts paid and received in one currency, in payments posted in a window.
 type Net struct {
-	Currency string `json:"currency"`
-	Count    uint64 `json:"count"` // of payments
-	Out      int64  `json:"out"`
-	In       int64  `json:"in"`
+	Currency string `json:"currency" required:"true" doc:"The currency."`
+	Count    uint64 `json:"count" doc:"The number of payments."`
+	Out      int64  `json:"out" doc:"The amount that the region's accounts paid."`
+	In       int64  `json:"in" doc:"The amount that the region's accounts received."`
 }
 
 // Reconcile asks a node to compare what shards hold against each other, and to correct each break by a compensating
@@ -241,26 +241,26 @@ type Reconcile struct{}
 
 // Reconciled lists the breaks that were found and are corrected, by item in order. What is in flight is no break.
 type Reconciled struct {
-	Breaks []Break `json:"breaks"`
+	Breaks []Break `json:"breaks" doc:"The breaks that were found and corrected, sorted by item."`
 }
 
 // A Break is an item that one shard has on its account with another, and the other has not.
 type Break struct {
-	Shard   string `json:"shard"`
-	Account string `json:"account"`
-	Item    string `json:"item"`
-	Amount  int64  `json:"amount"`
-	Matched bool   `json:"matched,omitempty"` // between shards: a former run has found it on both sides
+	Shard   string `json:"shard" required:"true" doc:"The shard that has the item."`
+	Account string `json:"account" required:"true" doc:"The shard's account with the other shard."`
+	Item    string `json:"item" required:"true" doc:"The name of the item."`
+	Amount  int64  `json:"amount" required:"true" doc:"The amount that the other shard lacks."`
+	Matched bool   `json:"matched,omitempty" doc:"Used between nodes only. Omit it."`
 }
 
 // Plant makes a break, as a mistaken booking by hand does: Amount to the shard's account with another shard, against its
 // suspense account, and nothing at the other side. The same item is planted once. Answered with Done.
 type Plant struct {
-	Shard    string `json:"shard"`
-	With     string `json:"with"` // the other shard
-	Currency string `json:"currency"`
-	Item     string `json:"item"`
-	Amount   int64  `json:"amount"`
+	Shard    string `json:"shard" doc:"The shard that posts the break."`
+	With     string `json:"with" doc:"The other shard."`
+	Currency string `json:"currency" doc:"The currency."`
+	Item     string `json:"item" doc:"The name of the break. A name is planted at most once."`
+	Amount   int64  `json:"amount" doc:"The amount, which is not 0."`
 }
 
 // Scrub asks a node to read all its entries back from disk now and to compare them with its tree. Answered with Scrubbed.
@@ -269,35 +269,35 @@ type Scrub struct{}
 // Scrubbed says what a node's scrub found. Damaged counts entries that are not what they were; Missing those still to be
 // had from other nodes, of which none is served.
 type Scrubbed struct {
-	Node    nodes.ID `json:"node"`
-	Entries uint64   `json:"entries"`
-	Damaged uint64   `json:"damaged"`
-	Missing uint64   `json:"missing"`
+	Node    nodes.ID `json:"node" doc:"The node that replies."`
+	Entries uint64   `json:"entries" doc:"The number of entries that the node read."`
+	Damaged uint64   `json:"damaged" doc:"The number of entries that differ from their hashes."`
+	Missing uint64   `json:"missing" doc:"The number of entries that the node has yet to fetch from other replicas."`
 }
 
 // Compact asks that all replicas of a shard replace full segments of entries that are older than what is retained by
 // their leaf hashes and the balances that they left. Answered with Done, also if none is old enough.
 type Compact struct {
-	Shard string `json:"shard"`
+	Shard string `json:"shard" doc:"The shard."`
 }
 
 // TakeSnapshot asks a node to take a snapshot of a shard's consensus group now, so that its log is cut. Answered with
 // Done.
 type TakeSnapshot struct {
-	Shard string `json:"shard"`
+	Shard string `json:"shard" doc:"The shard."`
 }
 
 // Lead asks that a shard be led by a node. It is answered with Done if it is so, else with NotYet.
 type Lead struct {
-	Shard string   `json:"shard"`
-	Node  nodes.ID `json:"node"`
+	Shard string   `json:"shard" doc:"The shard."`
+	Node  nodes.ID `json:"node" doc:"The node that is to lead the shard."`
 }
 
 // Service tells an FX engine or a compliance service how to be: "up", "slow" (it answers SlowBy later) or "down": an
 // engine that is down has a rate source that does not answer, and says NoQuote once its rates are stale; a compliance
 // service that is down is silent. Answered with Done.
 type Service struct {
-	Be string `json:"be"`
+	Be string `json:"be" enum:"up,slow,down" doc:"How the service is to behave."`
 }
 
 // Done says that what an administrator asked is so.

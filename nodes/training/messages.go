@@ -6,59 +6,59 @@ import "faultlab/nodes"
 type (
 	// Submit asks for a training. With the same ID it is one job.
 	Submit struct {
-		ID       string `json:"id"`
-		Steps    int    `json:"steps"`
-		Seed     uint64 `json:"seed"`
-		Exchange string `json:"exchange"` // how gradients are added up: "ring" or "servers"
-		Compress bool   `json:"compress,omitempty"`
-		Priority int    `json:"priority,omitempty"`
+		ID       string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
+		Steps    int    `json:"steps" doc:"The number of training steps."`
+		Seed     uint64 `json:"seed" doc:"The random seed."`
+		Exchange string `json:"exchange" doc:"How gradients are summed: ring or servers."`
+		Compress bool   `json:"compress,omitempty" doc:"Compresses the gradients."`
+		Priority int    `json:"priority,omitempty" doc:"A job with a higher priority preempts one with a lower priority."`
 	}
 	// Accepted answers it.
 	Accepted struct {
-		Job string `json:"job"`
+		Job string `json:"job" doc:"The name of the job."`
 	}
 	// Status asks how far a job is.
 	Status struct {
-		Job string `json:"job"`
+		Job string `json:"job" doc:"The job."`
 	}
 	// At answers it.
 	At struct {
-		Step       int     `json:"step"` // that a worker has told of last
-		Generation int     `json:"generation"`
-		Workers    int     `json:"workers"` // 0: it is not its turn
-		Loss       float64 `json:"loss,omitempty"`
-		Saved      int     `json:"saved"` // the step of its last whole checkpoint
+		Step       int     `json:"step" doc:"The last step that a worker has reported."`
+		Generation int     `json:"generation" doc:"Rises whenever the job gets a new set of workers."`
+		Workers    int     `json:"workers" doc:"The number of workers. It is 0 while the job waits."`
+		Loss       float64 `json:"loss,omitempty" doc:"The last reported loss."`
+		Saved      int     `json:"saved" doc:"The step of the last complete checkpoint."`
 	}
 	// Weights asks what the weights of a job's last checkpoint add up to, and how good they are.
 	Weights struct {
-		Job string `json:"job"`
+		Job string `json:"job" doc:"The job."`
 	}
 	// Summed answers it.
 	Summed struct {
-		Step int     `json:"step"`
-		Sum  string  `json:"sum"`
-		Loss float64 `json:"loss"` // on phrases that no step has
+		Step int     `json:"step" doc:"The step of the checkpoint."`
+		Sum  string  `json:"sum" doc:"The checksum of the weights."`
+		Loss float64 `json:"loss" doc:"The loss on text that was not used for training."`
 	}
 	// Next asks for the letter that probably follows a text.
 	Next struct {
-		Job  string `json:"job"`
-		Text string `json:"text"`
+		Job  string `json:"job" doc:"The job."`
+		Text string `json:"text" doc:"The text so far."`
 	}
 	// Letter answers it.
 	Letter struct {
-		Step   int    `json:"step"`
-		Letter string `json:"letter"`
+		Step   int    `json:"step" doc:"The step of the checkpoint that was used."`
+		Letter string `json:"letter" doc:"The most probable next letter."`
 	}
 	// Fit asks how a model of some size is laid out on accelerators with so much memory.
 	Fit struct {
-		Parameters int64 `json:"parameters"`
-		MemoryGB   int64 `json:"memory_gb"`
+		Parameters int64 `json:"parameters" doc:"The number of parameters."`
+		MemoryGB   int64 `json:"memory_gb" doc:"The memory of one accelerator in GB."`
 	}
 	// Layout answers it: so many accelerators share a matrix, are the stages of a copy, and are copies.
 	Layout struct {
-		Tensor   int `json:"tensor"`
-		Pipeline int `json:"pipeline"`
-		Data     int `json:"data"`
+		Tensor   int `json:"tensor" doc:"The number of accelerators that share a matrix."`
+		Pipeline int `json:"pipeline" doc:"The number of pipeline stages."`
+		Data     int `json:"data" doc:"The number of data-parallel copies."`
 	}
 )
 
@@ -66,7 +66,7 @@ type (
 type (
 	// Resize says how many workers a job may have, from its next checkpoint on.
 	Resize struct {
-		Workers int `json:"workers"`
+		Workers int `json:"workers" doc:"The maximum number of workers."`
 	}
 	// Save asks for a checkpoint soon, and not only after ten steps.
 	Save struct{}

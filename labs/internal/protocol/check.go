@@ -19,7 +19,7 @@ import (
 // Check returns the first rule that the body of a reply violates, or nil. A request that the protocol does not declare has
 // no rules. Like encoding/json, Check ignores the case of field names.
 func (p *Protocol) Check(body any, reply []byte) error {
-	r := p.byType[reflect.TypeOf(body)]
+	r := p.byType[reflect.TypeOf(body).Name()]
 	if r == nil {
 		return nil
 	}

@@ -13,8 +13,8 @@ import (
 type Protocol struct {
 	name     string
 	requests []*request
-	byType   map[reflect.Type]*request
-	failure  *message // the reply "error"
+	byType   map[string]*request // by the name of the Go type
+	failure  *message            // the reply "error"
 	shapes   shapes
 }
 
@@ -30,13 +30,14 @@ type request struct {
 type message struct {
 	name   string // the value of its "type" field
 	fields []field
+	text   string // the example from which the type was derived
 }
 
-// An example is a request and some replies, as JSON.
+// An example is a request, as JSON, and some replies.
 type example struct {
 	about   string
 	request string
-	replies []string
+	replies []*message
 }
 
 // An errorUse says when a request gets an error code.
@@ -57,7 +58,7 @@ func New(name string, zeroIsOptional bool) *Protocol {
 		Code wire.Code `json:"code,omitempty" doc:"One of the error codes. An absent code means 0."`
 		Text string    `json:"text,omitempty" doc:"An explanation for people."`
 	}
-	p := &Protocol{name: name, byType: map[reflect.Type]*request{}}
+	p := &Protocol{name: name, byType: map[string]*request{}}
 	p.shapes = shapes{zeroIsOptional: zeroIsOptional, objects: map[reflect.Type]*shape{}}
 	p.failure = p.message(Error{})
 	p.Add("Tells a node its name. This is the first message at every start of a node.",
@@ -68,16 +69,17 @@ func New(name string, zeroIsOptional bool) *Protocol {
 // Add declares a request by an example of it and of its replies. A further call with the same request type adds an
 // example. Add panics if a value cannot be a message body.
 func (p *Protocol) Add(about string, body any, replies []any) {
-	r := p.byType[reflect.TypeOf(body)]
+	r := p.byType[reflect.TypeOf(body).Name()]
 	if r == nil {
 		r = &request{message: p.message(body)}
-		p.requests, p.byType[reflect.TypeOf(body)] = append(p.requests, r), r
+		p.requests, p.byType[reflect.TypeOf(body).Name()] = append(p.requests, r), r
 	}
 	x := example{about: about, request: Encode(body)}
 	for _, reply := range replies {
-		x.replies = append(x.replies, Encode(reply))
-		if r.reply(nameOf(reply)) == nil && nameOf(reply) != p.failure.name {
-			r.replies = append(r.replies, p.message(reply))
+		m := p.message(reply)
+		x.replies = append(x.replies, m)
+		if r.reply(m.name) == nil && m.name != p.failure.name {
+			r.replies = append(r.replies, m)
 		}
 	}
 	r.examples = append(r.examples, x)
@@ -85,7 +87,7 @@ func (p *Protocol) Add(about string, body any, replies []any) {
 
 // AddError says when a request that was added before gets an error code.
 func (p *Protocol) AddError(body any, code wire.Code, when string) {
-	r := p.byType[reflect.TypeOf(body)]
+	r := p.byType[reflect.TypeOf(body).Name()]
 	r.errors = append(r.errors, errorUse{code, when})
 }
 
@@ -98,7 +100,7 @@ func (r *request) reply(name string) *message {
 }
 
 func (p *Protocol) message(body any) *message {
-	return &message{name: nameOf(body), fields: p.shapes.fields(reflect.TypeOf(body))}
+	return &message{name: nameOf(body), fields: p.shapes.fields(reflect.TypeOf(body)), text: Encode(body)}
 }
 
 func nameOf(body any) string {

@@ -40,7 +40,7 @@ func (p *Protocol) Reference() string {
 		b.WriteString("\n## Shared replies\n")
 	}
 	for _, m := range shared {
-		fmt.Fprintf(&b, "\n### Reply `%s`\n", m.name)
+		fmt.Fprintf(&b, "\n### Reply `%s`\n\n```text\n%s\n```\n", m.name, m.text)
 		writeFields(&b, m.fields)
 	}
 	if len(p.shapes.order) > 0 {
@@ -79,10 +79,12 @@ func (r *request) write(b *strings.Builder, shared []*message) {
 	fmt.Fprintf(b, "\n### `%s`\n", r.name)
 	for _, x := range r.examples {
 		fmt.Fprintf(b, "\n%s\n\n```text\nrequest  %s\n", strings.TrimSpace(x.about), x.request)
-		label := "reply"
-		for _, reply := range x.replies {
-			fmt.Fprintf(b, "%-8s %s\n", label, reply)
-			label = "or"
+		for i, m := range x.replies {
+			if i == 0 {
+				fmt.Fprintf(b, "reply    %s\n", m.text)
+			} else if !slices.ContainsFunc(shared, func(o *message) bool { return o.text == m.text }) {
+				fmt.Fprintf(b, "or       %s\n", m.text)
+			}
 		}
 		b.WriteString("```\n")
 	}

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -208,6 +209,19 @@ func TestAnImageThatBreaksTheProtocolIsTold(t *testing.T) {
 			}
 		})
 	}
+	t.Run("violates a declared protocol", func(t *testing.T) {
+		l := alone()
+		l.Protocol = []labs.Endpoint{
+			{Request: register.Put{}, Replies: []any{register.Stored{}}}, {Request: register.Get{}, Replies: []any{register.Number{}}},
+		}
+		run := runOf(t, l, 1, build(t, "wrong", `ENTRYPOINT ["/program", "unknown"]`), "none")
+		if want := `or error, not "riddle"; the request was {"type":`; run.Verdict != history.Fail || !strings.Contains(run.Reason, want) {
+			t.Errorf("%s: %s", run.Verdict, run.Reason)
+		}
+		if slices.ContainsFunc(run.History.Ops, func(op history.Op) bool { return op.Phase == history.Recovery }) {
+			t.Error("the run continued after the violation")
+		}
+	})
 	t.Run("silent", func(t *testing.T) {
 		run := runOf(t, alone(), 1, build(t, "wrong", `ENTRYPOINT ["/program", "silent"]`), "none")
 		if want := "did not answer init within 30s: it took the connection and said nothing"; run.Verdict != history.Fail || !strings.Contains(run.Reason, want) {

@@ -176,7 +176,7 @@ func TestAHostileNodeGetsAVerdictAndLeavesNothing(t *testing.T) {
 		{"stops reading", cmdFailed, nil},
 		{"wrong id", cmdFailed, []string{broke, "answered request 1073741824 of c1, which has made", "1073741824"}},
 		{"no id", cmdFailed, []string{broke, "wrote to a client what answers nothing", `an \"in_reply_to\"`}},
-		{"wrong type", cmdFailed, []string{broke, "answered with what is no reply", "ecco_ok", "a reply to echo, as echo_ok, or an error"}},
+		{"wrong type", cmdFailed, []string{broke, `must be echo_ok or error, not "ecco_ok"`, `the request was {"type":"echo"`}},
 		{"nobody", cmdFailed, []string{broke, `wrote to \"n77\", whom nobody knows`, "lin-kv"}},
 	} {
 		t.Run(c.character, func(t *testing.T) {
