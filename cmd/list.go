@@ -219,10 +219,11 @@ func listNames() (names []string) {
 
 func (a *app) listCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "list [" + strings.Join(listNames(), "|") + "] [LAB]",
+		Use:   "list [LIST] [LAB]",
 		Short: "List the labs, their guarantees, the faults, the checkers and the known bugs",
 		Long: `Without arguments, list prints an overview of the labs. With the name of a lab, it prints that lab's
-guarantees, messages, knobs and known bugs. A lab after the name of a list limits the list to that lab.`,
+guarantees, messages, knobs and known bugs. A lab after the name of a list limits the list to that lab.
+The lists are ` + strings.Join(listNames(), ", ") + ".",
 		Example: `  lab list
   lab list LAB
   lab list faults

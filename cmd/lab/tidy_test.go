@@ -28,6 +28,8 @@ var arrows = []struct {
 }{
 	{"cmd/lab", []string{"cmd", "labs", "labs/*"}},
 	{"labs/internal/standard", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/replicated"}},
+	{"labs/internal/project", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},
+	{"labs/internal/project/*", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},
 	{"labs/designs", []string{"labs", "labs/*"}},
 	{"cmd/mutants", []string{"cmd/mutants/mutant", "labs", "labs/*", "checker/history", "nodes", "nodes/wire", "nodes/cluster/sim"}},
 	{"cmd/mutants/mutant", nil},
@@ -158,7 +160,7 @@ func inits(tree *ast.File, say say) {
 // package has a row of its own.
 func owner(folder string) string {
 	for _, a := range arrows {
-		if a.folder == folder {
+		if strings.Contains(a.folder, "/internal/") && matches(a.folder, folder) {
 			return folder
 		}
 	}

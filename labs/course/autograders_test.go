@@ -57,7 +57,7 @@ func TestClassroom50HasLabGrade(t *testing.T) {
 		t.Run(title, func(t *testing.T) {
 			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Write(lab) }))
 			defer server.Close()
-			script := strings.Replace(string(course.Files()["autograders/classroom50/autograder.py"]), `LAB = ""`, `LAB = "`+server.URL+`"`, 1)
+			script := strings.Replace(string(courseFiles()["autograders/classroom50/autograder.py"]), `LAB = ""`, `LAB = "`+server.URL+`"`, 1)
 			dir, student := t.TempDir(), t.TempDir()
 			if err := os.WriteFile(filepath.Join(dir, "autograder.py"), []byte(script), 0o666); err != nil {
 				t.Fatal(err)
@@ -77,7 +77,7 @@ func TestClassroom50HasLabGrade(t *testing.T) {
 	}
 	t.Run("nobody said where lab is", func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "autograder.py")
-		if err := os.WriteFile(path, course.Files()["autograders/classroom50/autograder.py"], 0o666); err != nil {
+		if err := os.WriteFile(path, courseFiles()["autograders/classroom50/autograder.py"], 0o666); err != nil {
 			t.Fatal(err)
 		}
 		if out, err := exec.Command("python3", path).CombinedOutput(); !failsWith(err, 1) || !strings.Contains(string(out), "LAB is empty") {
@@ -125,7 +125,7 @@ func TestGradescopeHasLabGrade(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(there, "source"), 0o777); err != nil {
 		t.Fatal(err)
 	}
-	for name, text := range map[string]string{"source/lab": fake, "run_autograder": string(course.Files()["autograders/gradescope/run_autograder"])} {
+	for name, text := range map[string]string{"source/lab": fake, "run_autograder": string(courseFiles()["autograders/gradescope/run_autograder"])} {
 		if err := os.WriteFile(filepath.Join(there, name), []byte(text), 0o777); err != nil {
 			t.Fatal(err)
 		}
@@ -147,7 +147,7 @@ func TestTheWorkflowIsOne(t *testing.T) {
 			Steps  []struct{ Uses, Run string }
 		}
 	}
-	if err := yaml.Unmarshal(course.Files()["autograders/github/grade.yml"], &w); err != nil {
+	if err := yaml.Unmarshal(courseFiles()["autograders/github/grade.yml"], &w); err != nil {
 		t.Fatal(err)
 	}
 	graded := false

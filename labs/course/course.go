@@ -44,6 +44,11 @@ func goHelpers() map[string][]byte {
 	return map[string][]byte{"node.go": text("node.go"), "go.mod": []byte(goMod)}
 }
 
+// builds is the data of build.yaml.
+type builds struct {
+	Python bool // the assignment accepts a submission in Python
+}
+
 // Options select a variant of the course.
 type Options struct {
 	Consensus string // how students get consensus in the projects; "" means ConsensusLibrary
@@ -105,7 +110,7 @@ func assignmentFiles() map[string][]byte {
 			case "assignment.yaml":
 				all[name] = text(from)
 				if programmed(from) {
-					all[name] = slices.Concat(text(from), text("build.yaml"))
+					all[name] = slices.Concat(text(from), render("build.yaml", builds{Python: true}))
 				}
 			default:
 				all[name] = text(from)

@@ -10,16 +10,20 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"faultlab/labs/course"
 	"faultlab/labs/grade"
 )
 
+// courseFiles returns the default course. Tests must not change it.
+var courseFiles = sync.OnceValue(course.Files)
+
 var assignments = []string{"1-echo", "2-unique-ids", "3-broadcast", "4-counter", "5-log", "6-store", "7-replicated-store", "8-hunt"}
 
 func TestACourseIsWrittenWholeOrNotAtAll(t *testing.T) {
-	files := course.Files()
+	files := courseFiles()
 	holds := func(t *testing.T, dir string) {
 		t.Helper()
 		entries, err := os.ReadDir(dir)
@@ -86,7 +90,7 @@ func TestACourseIsWrittenWholeOrNotAtAll(t *testing.T) {
 
 // The helpers are those of the starting points of package maelstrom, which cannot be embedded from there.
 func TestHelpersAreThoseOfTheStartingPoints(t *testing.T) {
-	files := course.Files()
+	files := courseFiles()
 	if text, err := os.ReadFile("../maelstrom/start/go/node.go"); err != nil || !bytes.Equal(text, files["go/1-echo/node.go"]) {
 		t.Errorf("_files/node.go is another than labs/maelstrom/start/go/node.go (%v): copy it", err)
 	}
@@ -103,7 +107,7 @@ func TestHelpersAreThoseOfTheStartingPoints(t *testing.T) {
 
 // What a handout says of points is what the assignment gives: a row for each promise of each task.
 func TestHandoutsSayWhatAssignmentsGive(t *testing.T) {
-	files := course.Files()
+	files := courseFiles()
 	for _, language := range []string{"go", "python"} {
 		for _, name := range assignments {
 			folder := language + "/" + name + "/"
@@ -146,7 +150,7 @@ func TestHandoutsSayWhatAssignmentsGive(t *testing.T) {
 
 // Solutions are kept apart: nothing of them is in what students get.
 func TestStudentsGetNoSolution(t *testing.T) {
-	files := course.Files()
+	files := courseFiles()
 	for _, name := range assignments {
 		folder := slices.DeleteFunc([]string{"main.go", "plan.yaml"}, func(f string) bool { return files["solutions/"+name+"/"+f] == nil })
 		if len(folder) != 1 {

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"faultlab/labs"
-	"faultlab/labs/course"
 	"faultlab/labs/grade"
 	"faultlab/labs/maelstrom"
 	"faultlab/labs/queue"
@@ -30,7 +29,7 @@ var thorough = os.Getenv("LAB_SLOW") != ""
 func assignment(t *testing.T, name string) *grade.Grader {
 	t.Helper()
 	dir := t.TempDir()
-	for path, text := range course.Files() {
+	for path, text := range courseFiles() {
 		if file, ours := strings.CutPrefix(path, "go/"+name+"/"); ours {
 			if err := os.WriteFile(filepath.Join(dir, file), text, 0o666); err != nil {
 				t.Fatal(err)
@@ -111,7 +110,7 @@ func TestMain(m *testing.M) {
 // below are the files of the course in a folder.
 func below(folder string) map[string]string {
 	files := map[string]string{}
-	for path, text := range course.Files() {
+	for path, text := range courseFiles() {
 		if name, ours := strings.CutPrefix(path, folder+"/"); ours {
 			files[name] = string(text)
 		}

@@ -43,12 +43,9 @@ func stages() []stage {
 	for _, p := range []project.Project{storestages.Project(), queuestages.Project(), ledgerstages.Project()} {
 		var dirs []string
 		for i, lab := range p.Labs() {
-			found := glob(fmt.Sprintf("projects/%s/%d-*", p.Design, i+1))
-			if len(found) == 0 {
-				continue
-			}
-			dirs = append(dirs, found[0])
-			all = append(all, stage{p.Stages[i], lab, p.Design, i + 1, path.Base(found[0]), slices.Clone(dirs)})
+			dir := glob(fmt.Sprintf("projects/%s/%d-*", p.Design, i+1))[0]
+			dirs = append(dirs, dir)
+			all = append(all, stage{p.Stages[i], lab, p.Design, i + 1, path.Base(dir), slices.Clone(dirs)})
 		}
 	}
 	return all
@@ -75,9 +72,7 @@ func (o Options) projectFiles() folder {
 	}
 	for _, s := range stages() {
 		solutions := path.Join("solutions", s.design)
-		for _, overview := range glob("projects/" + s.design + "/README.md") {
-			all[solutions+"/README.md"] = text(overview)
-		}
+		all[solutions+"/README.md"] = text("projects/" + s.design + "/README.md")
 		for _, l := range languages() {
 			files, assignment := s.handout(l, o.Consensus)
 			all.add(path.Join(l.folder, s.design, s.name), files)
@@ -92,15 +87,10 @@ func (o Options) projectFiles() folder {
 
 // kit returns the library files of a starter or solution. A stage with one node has no consensus file.
 func (s stage) kit(l language, consensus string) folder {
-	files := folder{"project" + l.ext: nil}
+	files := folder{"project" + l.ext: text("projects/kit/project" + l.ext)}
 	maps.Copy(files, l.helpers)
-	for _, name := range glob("projects/kit/project" + l.ext) {
-		files["project"+l.ext] = text(name)
-	}
 	if s.Cluster.Replicated() {
-		for _, name := range glob("projects/kit/consensus_" + consensus + l.ext) {
-			files["consensus"+l.ext] = text(name)
-		}
+		files["consensus"+l.ext] = text("projects/kit/consensus_" + consensus + l.ext)
 	}
 	return files
 }
@@ -109,22 +99,22 @@ func (s stage) kit(l language, consensus string) folder {
 func (s stage) handout(l language, consensus string) (folder, *grade.Assignment) {
 	data := page{language: l, Consensus: consensus, Replicated: s.Cluster.Replicated(), stage: s}
 	files := s.kit(l, consensus)
-	for _, plan := range glob(s.dir() + "/*.yaml") {
-		files[path.Base(plan)] = text(plan)
-	}
 	yaml := render(s.dir()+"/assignment.yaml", data)
 	if data.Replicated && consensus != ConsensusService {
 		yaml = append(yaml, "services: none # nodes cannot use lab's consensus service\n"...)
 	}
-	files["assignment.yaml"] = append(yaml, text("build.yaml")...)
+	files["assignment.yaml"] = append(yaml, render("build.yaml", builds{Python: !l.Go})...)
 	var err error
 	if data.assignment, err = grade.Parse(s.dir()+"/assignment.yaml", files["assignment.yaml"]); err != nil {
 		panic(err)
 	}
-	files["README.md"] = render(s.dir()+"/README.md", data)
-	for _, guide := range glob("projects/kit/guide.md") {
-		files["guide.md"] = render(guide, data)
+	for _, t := range data.assignment.Tasks {
+		if t.Plan != "" {
+			files[t.Plan] = text(path.Join(s.dir(), t.Plan))
+		}
 	}
+	files["README.md"] = render(s.dir()+"/README.md", data)
+	files["guide.md"] = render("projects/kit/guide.md", data)
 	files["protocol.md"] = fmt.Appendf(nil, "# Protocol of %s, stage %d\n\n%s", s.design, s.number, s.lab.ProtocolReference())
 	files["protocol.schema.json"] = s.lab.ProtocolSchema()
 	files[l.starter] = render("projects/starter"+l.ext+".tmpl", data)

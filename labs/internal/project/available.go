@@ -8,9 +8,14 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/derived"
 	"faultlab/labs/internal/judging"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
+
+// shortestOutage is how long a fault must last for A1 to say anything: the failover time and one client timeout.
+const shortestOutage = failover + time.Second
 
 // available returns A1, which requires service wherever the groups that a request needs have a majority.
 func (s Stage) available() labs.Guarantee {
@@ -25,7 +30,9 @@ func (s Stage) available() labs.Guarantee {
 		ID: "A1", Name: "available",
 		Statement: fmt.Sprintf("From %s after a crash or partition starts, %s of %s are served by nodes that reach a majority of the groups involved.",
 			judging.Limit(failover), judging.Percent(servedPerMille), s.Covered),
-		Checker: checker.Func(func(h *history.History) history.Result {
+		Exercised: labs.Lacks("no crash or steady partition of this run lasts longer than "+judging.Limit(shortestOutage),
+			func(f nemesis.Fault) bool { return isSteady(f.Kind, f.Form) && f.For > shortestOutage }),
+		Checker: derived.Checker{From: a, Func: func(h *history.History) history.Result {
 			// Clients that wait for timeouts make few requests, so a short outage must be able to fail on fewer samples
 			// than a pass needs.
 			few := a
@@ -34,25 +41,27 @@ func (s Stage) available() labs.Guarantee {
 				return r
 			}
 			return a.Check(h)
-		}),
+		}},
 	}
 }
 
 // availableIn returns A1 for a stage with AvailableIn.
 func (s Stage) availableIn() labs.Guarantee {
 	g := s.available()
-	g.Checker = checker.Func(func(h *history.History) history.Result {
+	g.Checker = derived.Checker{From: g.Checker, Func: func(h *history.History) history.Result {
 		bound := s
 		bound.Available = s.AvailableIn(h)
 		return bound.available().Checker.Check(h)
-	})
+	}}
 	return g
 }
 
-// isUnsteady reports whether a fault does anything other than keep nodes down or links cut for its whole duration.
-func isUnsteady(w history.Window) bool {
-	return !slices.Contains([]string{"partition", "kill", "pause", "power-loss"}, w.Kind) || w.Form == "flapping"
+// isSteady reports whether a fault only keeps nodes down or links cut, and does so for its whole duration.
+func isSteady(kind, form string) bool {
+	return slices.Contains([]string{"partition", "kill", "pause", "power-loss"}, kind) && form != "flapping"
 }
+
+func isUnsteady(w history.Window) bool { return !isSteady(w.Kind, w.Form) }
 
 // Reaches reports whether a node is up and connected to a majority of each of the groups. It returns false for no groups.
 //
