@@ -28,7 +28,7 @@ func (s Stage) available() labs.Guarantee {
 	}
 	return labs.Guarantee{
 		ID: "A1", Name: "available",
-		Statement: fmt.Sprintf("From %s after a crash or partition starts, %s of %s are served by nodes that reach a majority of the groups involved.",
+		Statement: fmt.Sprintf("From %s after a crash or partition starts, %s of %s are served by nodes that reach a majority of each group needed.",
 			judging.Limit(failover), judging.Percent(servedPerMille), s.Covered),
 		Exercised: labs.Lacks("no crash or steady partition of this run lasts longer than "+judging.Limit(shortestOutage),
 			func(f nemesis.Fault) bool { return isSteady(f.Kind, f.Form) && f.For > shortestOutage }),
