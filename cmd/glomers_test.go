@@ -4,7 +4,6 @@ package cmd
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -27,6 +26,7 @@ type challenge struct {
 	line  string            // after "maelstrom"
 	pass  []string          // correct nodes
 	fail  map[string]string // wrong nodes, each with a guarantee that it violates
+	lucky string            // a wrong node whose bug does not show in every run, so that it gets up to 10 seeds
 	goal  *efficiency       // the correct nodes must meet it; may be nil
 	naive []string          // nodes that pass but miss the goal
 	quick bool              // runs without LAB_GLOMERS
@@ -79,6 +79,7 @@ func challenges() []challenge {
 			name: "4",
 			line: "test -w g-counter --bin ~/go/bin/maelstrom-counter --node-count 3 --rate 100 --time-limit 20 --nemesis partition",
 			pass: []string{"counter"}, fail: map[string]string{"counter-without-cas": "C3", "counter-stale-read": "C3"},
+			lucky: "counter-stale-read",
 		}, {
 			name: "5a", line: kafka + "--node-count 1 --concurrency 2n --time-limit 20 --rate 1000",
 			pass: []string{"log-local"}, fail: map[string]string{"log-off-by-one": "K3"},
@@ -103,6 +104,7 @@ func challenges() []challenge {
 			name: "6c", // the page of this challenge has an en dash in --nemesis
 			line: txn + twoNodes + " --consistency-models read-committed --availability total \u2013-nemesis partition",
 			pass: []string{"txn"}, fail: map[string]string{"txn-intermediate": "W1", "txn-waits": "D3"},
+			lucky: "txn-intermediate",
 		},
 	}
 }
@@ -122,7 +124,7 @@ func TestGossipGlomers(t *testing.T) {
 		for _, node := range slices.Concat(c.pass, c.naive) {
 			t.Run(c.name+"/passes/"+node, func(t *testing.T) {
 				t.Parallel()
-				status, out := c.run(t, program, node)
+				status, out, results := c.run(t, program, node)
 				if status != Held {
 					t.Fatalf("exit status %d:\n%s", status, out)
 				}
@@ -131,6 +133,9 @@ func TestGossipGlomers(t *testing.T) {
 				}
 				got := printedEfficiency(t, out)
 				t.Logf("%+v", got)
+				if len(results.Stalls) > 0 {
+					t.Skip("the node passed, but the machine was too busy to measure its efficiency")
+				}
 				met := got.messages < c.goal.messages && got.median < c.goal.median && got.max < c.goal.max
 				if want := slices.Contains(c.pass, node); met != want {
 					t.Errorf("%+v meets the goal %+v: %t, want %t", got, *c.goal, met, want)
@@ -140,8 +145,15 @@ func TestGossipGlomers(t *testing.T) {
 		for node, guarantee := range c.fail {
 			t.Run(c.name+"/fails/"+node, func(t *testing.T) {
 				t.Parallel()
-				status, out := c.run(t, program, node, "--format", "json")
-				if status != Failed || !violates(t, out, guarantee) {
+				status, out, results := c.run(t, program, node)
+				for seed := 2; node == c.lucky && status == Held && seed <= 10; seed++ {
+					t.Logf("the node passed; trying seed %d", seed)
+					status, out, results = c.run(t, program, node, "--seed", strconv.Itoa(seed))
+				}
+				violated := slices.ContainsFunc(results.Guarantees, func(g labs.GuaranteeResult) bool {
+					return g.ID == guarantee && g.Verdict == history.Fail
+				})
+				if status != Failed || !violated {
 					t.Errorf("exit status %d; want a violation of %s:\n%s", status, guarantee, out)
 				}
 			})
@@ -173,8 +185,8 @@ func buildGlomers(t *testing.T, native bool) string {
 }
 
 // run installs a node where the command line expects it, and runs that line. A native node is a wrapper script without
-// a #! line. A WebAssembly node gets its name as an argument.
-func (c challenge) run(t *testing.T, program, node string, flags ...string) (status int, out string) {
+// a #! line. A WebAssembly node gets its name as an argument. The test is skipped if load left the verdict unknown.
+func (c challenge) run(t *testing.T, program, node string, flags ...string) (status int, out string, results labs.Results) {
 	t.Helper()
 	home := t.TempDir()
 	args := slices.Concat(strings.Fields(c.line), flags, []string{"--store", filepath.Join(home, "store")})
@@ -193,29 +205,18 @@ func (c challenge) run(t *testing.T, program, node string, flags ...string) (sta
 	if err != nil {
 		t.Fatal(err)
 	}
-	var stdout, stderr bytes.Buffer
-	a := &app{labs: maelstrom.Labs(), name: "lab", out: &stdout, err: &stderr, screen: screen{width: 80}}
+	var text bytes.Buffer
+	a := &app{labs: maelstrom.Labs(), name: "lab", out: &text, err: &text, screen: screen{width: 80}}
 	status = a.run(t.Context(), args)
-	if stderr.Len() > 0 {
-		t.Log(stderr.String())
+	saved, _ := filepath.Glob(filepath.Join(home, "store", "*", "[0-9]*", "results.json"))
+	if len(saved) != 1 {
+		t.Fatalf("exit status %d, and no single run folder:\n%s", status, &text)
 	}
-	return status, stdout.String()
-}
-
-// violates reports whether the JSON results of a run have a violation of the guarantee.
-func violates(t *testing.T, text, id string) bool {
-	t.Helper()
-	var results labs.Results
-	if err := json.Unmarshal([]byte(text), &results); err != nil {
-		t.Fatalf("%v:\n%s", err, text)
+	readJSON(t, saved[0], &results)
+	if results.Verdict == history.Undetermined && len(results.Stalls) > 0 {
+		t.Skipf("the machine was too busy for a verdict:\n%s", &text)
 	}
-	for _, g := range results.Guarantees {
-		if g.ID == id && g.Verdict == history.Fail {
-			t.Log(g.Reason)
-			return true
-		}
-	}
-	return false
+	return status, text.String(), results
 }
 
 func printedEfficiency(t *testing.T, out string) efficiency {
