@@ -252,6 +252,9 @@ func (m *member) lastWords() string {
 func (c *Cluster) watch() {
 	c.After(watchEvery, c.watch)
 	c.lookAtWaits()
+	if c.Elapsed()-c.Now() > watchEvery/2 {
+		return // a loop that is catching up calls watch in quick succession, and nodes have no time to read in between
+	}
 	for _, m := range c.members {
 		if m.child == nil || m.paused || m.starved || m.child.behind.Load() {
 			m.slow = 0

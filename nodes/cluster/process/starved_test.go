@@ -39,6 +39,22 @@ func TestANodeThatWaitsForAProcessorIsKeptWaitingByTheMachine(t *testing.T) {
 	}
 }
 
+func TestUnreadLinesCountAgainstANodeOnlyWhileTheLoopIsOnTime(t *testing.T) {
+	m := &member{child: &child{queue: [][]byte{nil}}}
+	c := &Cluster{Loop: live.New(), members: []*member{m}, looking: true}
+	time.Sleep(watchEvery * 6 / 10)
+	if c.watch(); m.slow != 0 {
+		t.Fatal("a late loop counted a second against the node")
+	}
+	for try := 0; m.slow == 0 && try < 100; try++ { // this test may be delayed too
+		c.Begin()
+		c.watch()
+	}
+	if m.slow != 1 {
+		t.Errorf("a loop that is on time counted %d seconds against the node, want 1", m.slow)
+	}
+}
+
 func TestANodeThatMissedInitOnABusyMachineIsStarved(t *testing.T) {
 	c := &Cluster{Loop: live.New()}
 	// The node was started startPatience ago, and the machine has only now run its process.
