@@ -10,6 +10,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/project/queuestages/msg"
+	"faultlab/nemesis"
 )
 
 const (
@@ -24,7 +25,15 @@ func (s setup) cutGuarantee() labs.Guarantee {
 	if s.promotion {
 		statement += fmt.Sprintf(" A promoted keyspace counts from %s after the request.", judging.Limit(takeoverMost))
 	}
-	return s.guarantee("A2", "survives-cut", statement, (*index).survivesCut)
+	g := s.guarantee("A2", "survives-cut", statement, (*index).survivesCut)
+	g.Under = []string{"partition:region"}
+	g.Exercised = func(faults nemesis.Schedule) string {
+		if len(faults) == 0 {
+			return "this run has no cut between the regions"
+		}
+		return ""
+	}
+	return g
 }
 
 func (x *index) survivesCut() history.Result {
