@@ -2,7 +2,7 @@
 # make quick        gofmt, go vet and the fast tests: run it after each change
 # make test         make lint, and the tests of the simulator, the designs and the checkers: run it before a commit
 # make lint         gofmt, go vet and staticcheck
-# make lint-python  mypy on the Python client helper and on labs/examples
+# make lint-python  mypy on the Python client helper, labs/examples and the course
 # make test-real    the tests that run nodes as processes in real time; keep the machine otherwise idle
 # make test-manual  every command of the manual, and the other end-to-end tests of the program
 # make install      put lab into PREFIX/bin (/usr/local; DESTDIR stands before it); make uninstall takes it away
@@ -12,6 +12,8 @@
 # make test-docker-brief   as much of that as fits in CI
 # make test-examples       every verdict of labs/examples, and the cleanup after runs; needs the packages in .ci/run
 # make test-servers        etcd, nats-server and hashicorp/raft in the simulator; SEEDS=50 seeds per set, RUN=Etcd for some tests
+# make test-projects       grade the starters, solutions and wrong solutions of the course projects; SEEDS=10 adds seeds
+# make test-glomers        every Gossip Glomers command line with a correct and a wrong node; ON=real for processes
 # make test-slow    100 runs of correct nodes that are slow, on a machine that is kept busy
 # make bench        the numbers of docs/benchmarks.md; BENCH=Kernel for some of them
 # make mutants      small mistakes in the nodes' code, made by a tool, and how many of them each lab catches. All take
@@ -32,7 +34,7 @@ COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+change
 build = go build -trimpath -buildvcs=false -o $1 ./cmd/lab && \
 	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd.commit=$(COMMIT) -X faultlab/cmd.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
 
-.PHONY: lab install uninstall package docs format-check lint lint-python quick test test-real test-manual test-slow test-docker test-docker-brief test-examples test-servers bench mutants cross clean $(CROSS)
+.PHONY: lab install uninstall package docs format-check lint lint-python quick test test-real test-manual test-slow test-docker test-docker-brief test-examples test-servers test-projects test-glomers bench mutants cross clean $(CROSS)
 
 lab:
 	$(call build,lab)
@@ -79,6 +81,8 @@ lint-python:
 	for file in labs/compose/internal/client/_helpers/lab.py labs/examples/*/*.py; do \
 		mypy --config-file labs/examples/mypy.ini --no-error-summary $$file || exit 1; \
 	done
+	mypy --config-file labs/examples/mypy.ini --no-error-summary labs/maelstrom/start/python/node.py
+	LAB_MYPY=1 go test -vet=off -count=1 -run '^TestPythonProgramsOfTheCourse' ./labs/course
 
 quick: format-check
 	go vet ./...
@@ -111,6 +115,12 @@ test-examples:
 
 test-servers:
 	LAB_SERVERS=$(or $(SEEDS),50) go test -vet=off -count=1 -v -timeout 6h -run '^TestServers.*$(RUN)' ./labs/examples
+
+test-projects:
+	LAB_PROJECTS=1 LAB_SEEDS=$(SEEDS) go test -vet=off -count=1 -v -timeout 3h -run '^Test(Projects|Kit)$$' ./labs/course
+
+test-glomers:
+	LAB_GLOMERS=$(or $(ON),1) go test -vet=off -count=1 -v -timeout 1h -run '^TestGossipGlomers' ./cmd
 
 bench:
 	go test -timeout 60m -run '^$$' -bench '$(BENCH)' -benchmem ./...

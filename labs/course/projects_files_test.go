@@ -175,3 +175,31 @@ func TestLastStagesEarnFullPointsWithOneSeed(t *testing.T) {
 		})
 	}
 }
+
+func TestPythonProgramsOfTheCourseAreWellTyped(t *testing.T) {
+	if os.Getenv("LAB_MYPY") == "" {
+		t.Skip("make lint-python runs this test")
+	}
+	config, err := filepath.Abs("../examples/mypy.ini")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cache := t.TempDir()
+	for _, mode := range consensusModes {
+		stages := projectStages(t, mode)
+		programs := []string{filepath.Join(stages[1].folder("python"), "consensus.py")}
+		if mode == course.ConsensusLibrary {
+			for _, pattern := range []string{"python/*/main.py", "python/*/*/main.py", "solutions/*/python/*/main.py", "autograders/*/*.py"} {
+				found, _ := filepath.Glob(filepath.Join(stages[0].root, pattern))
+				programs = append(programs, found...)
+			}
+		}
+		for _, program := range programs {
+			mypy := exec.Command("mypy", "--config-file", config, "--cache-dir", cache, filepath.Base(program))
+			mypy.Dir = filepath.Dir(program)
+			if out, err := mypy.CombinedOutput(); err != nil {
+				t.Errorf("%s: %v\n%s", program, err, out)
+			}
+		}
+	}
+}
