@@ -150,6 +150,32 @@ func TestAKeyThatRefusesEveryFinalTryIsLocked(t *testing.T) {
 	}
 }
 
+func TestALockMustNotOutliveACrashedMember(t *testing.T) {
+	for _, test := range []struct {
+		name     string
+		down     []string
+		from     time.Duration
+		timeouts int
+		want     history.Verdict
+	}{
+		{"the key stays locked", []string{"n2"}, faultGrace, stuckAfter, history.Fail},
+		{"the lock is released", []string{"n2"}, faultGrace, stuckAfter - 1, history.Pass},
+		{"the crash is recent", []string{"n2"}, 0, stuckAfter, history.Pass},
+		{"a group has no majority", []string{"n4", "n5"}, faultGrace, stuckAfter, history.Pass},
+	} {
+		s := &script{phase: history.Safety}
+		s.Windows, s.End = []history.Window{{Kind: "kill", End: time.Minute, Down: test.down, Took: true}}, test.from
+		for n := range test.timeouts {
+			s.call(numbered(n, read("A/1"), read("A/1"), read("B/1")), nil)
+		}
+		s.phase = history.Final
+		s.call(numbered(99, add("A/1", 1)), committed(nil))
+		if got := judge("S6", s); got.Verdict != test.want {
+			t.Errorf("%s: S6 is %v (%s), want %v", test.name, got.Verdict, got.Reason, test.want)
+		}
+	}
+}
+
 func TestNeedsFollowsLocksAndMoves(t *testing.T) {
 	s := &script{}
 	want := map[int]string{}

@@ -48,6 +48,9 @@ func isAnswer(op *history.Op) bool {
 	return op.Outcome == history.OK || aborted
 }
 
+// served reports whether an operation succeeded, or was refused as the protocol requires.
+func served(op *history.Op) bool { return op.Outcome == history.OK || rejected(op.In, op.Out) }
+
 // merged returns a history with one operation for each transaction. The operation is the transaction's first request,
 // with the earliest answer to any of its requests. Without an answer, it has failed only if all its requests have.
 func merged(h *history.History) *history.History {

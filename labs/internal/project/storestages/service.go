@@ -16,7 +16,9 @@ import (
 
 const (
 	moveGrace  = 500 * time.Millisecond // after a move is acknowledged, for the new owner's members to learn of it
-	faultGrace = 4 * time.Second        // after a fault, before latency is judged again
+	faultGrace = 4 * time.Second        // for a group to get over the start or the end of a fault
+
+	stuckAfter = 10 // unserved transactions in a row, after which their key counts as locked
 
 	localPerMille = 900
 	localLeast    = 10 // transactions that are needed to judge one range in one group
@@ -78,12 +80,53 @@ func (p placement) needs(op *history.Op) []string {
 	return nil
 }
 
-func noLockLeft() labs.Guarantee {
+func noLockLeft(cluster project.Cluster) labs.Guarantee {
 	return labs.Guarantee{
 		ID: "S6", Name: "no-lock-left",
-		Statement: fmt.Sprintf("After the recovery phase, a transaction that appends to any one key commits within %d tries.", finalTries),
-		Checker:   checker.Func(checkUnlocked),
+		Statement: fmt.Sprintf("Without faults, and from %s after a crash that leaves both groups a majority, no key has %d unserved transactions in a row. "+
+			"After the recovery phase, every key accepts an append within %d tries.", judging.Limit(faultGrace), stuckAfter, finalTries),
+		Checker: checker.Func(func(h *history.History) history.Result {
+			if r := checkReleased(cluster, h); r.Verdict == history.Fail {
+				return r
+			}
+			return checkUnlocked(h)
+		}),
 	}
+}
+
+// checkReleased looks for a key that stays locked while both groups have a majority. A1 can miss such a key, because
+// most transactions use other keys.
+func checkReleased(cluster project.Cluster, h *history.History) history.Result {
+	p := placementOf(h)
+	unserved := map[string][]int{} // by key: the judged operations since the last one that was served
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		groups := p.needs(op)
+		if len(groups) < 2 || !served(op) && !mustServe(cluster, h, op, groups) {
+			continue
+		}
+		for _, step := range op.In.(Txn).Ops {
+			ops := unserved[step.Key]
+			if served(op) {
+				ops = nil
+			} else if !slices.Contains(ops, op.Index) {
+				ops = append(ops, op.Index)
+			}
+			if unserved[step.Key] = ops; len(ops) == stuckAfter {
+				return history.Refuted(ops, "%d transactions in a row on %s were not served, the last at %s, although both groups had a majority; a transaction may still hold a lock there",
+					stuckAfter, step.Key, judging.Seconds(op.Call))
+			}
+		}
+	}
+	return history.Passed("no key stayed locked")
+}
+
+// mustServe reports whether the only faults near an operation are crashes that the groups have had time to get over, and
+// that leave its node a majority of each group.
+func mustServe(cluster project.Cluster, h *history.History, op *history.Op, groups []string) bool {
+	near := faultsNear(h, op)
+	excused := slices.ContainsFunc(near, func(w history.Window) bool { return w.Kind != "kill" || op.Call < w.Start+faultGrace })
+	return op.Phase != history.WarmUp && !excused && cluster.Reaches(checker.Faults{Active: near}, op.Node, groups)
 }
 
 // checkUnlocked judges the final phase, in which each transaction uses one key.
@@ -129,7 +172,7 @@ func checkLocal(cluster project.Cluster, h *history.History) history.Result {
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		group := cluster.GroupOf(nodes.ID(op.Node)).Name
-		if op.Phase == history.WarmUp || nearFault(h, op) || !slices.Equal(p.needs(op), []string{group}) {
+		if op.Phase == history.WarmUp || len(faultsNear(h, op)) > 0 || !slices.Equal(p.needs(op), []string{group}) {
 			continue
 		}
 		s := site{op.In.(Txn).ranges()[0], group}
@@ -137,7 +180,7 @@ func checkLocal(cluster project.Cluster, h *history.History) history.Result {
 			sites = append(sites, s)
 		}
 		total++
-		if served := op.Outcome == history.OK || rejected(op.In, op.Out); served && op.Return-op.Call < project.RoundTrip {
+		if served(op) && op.Return-op.Call < project.RoundTrip {
 			fast++
 		} else {
 			slow[s] = append(slow[s], op.Index)
@@ -156,9 +199,12 @@ func checkLocal(cluster project.Cluster, h *history.History) history.Result {
 	return history.Passed("%d of %d local transactions were served in less than %s", fast, total, judging.Limit(project.RoundTrip))
 }
 
-// nearFault reports whether an operation overlaps a fault or the grace period after it.
-func nearFault(h *history.History, op *history.Op) bool {
-	return slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-		return w.Took && w.Start <= op.Return && op.Call < w.End+faultGrace
-	})
+// faultsNear returns the faults that overlap an operation, or that ended less than faultGrace before it.
+func faultsNear(h *history.History, op *history.Op) (near []history.Window) {
+	for _, w := range h.Windows {
+		if w.Took && w.Start <= op.Return && op.Call < w.End+faultGrace {
+			near = append(near, w)
+		}
+	}
+	return near
 }

@@ -30,12 +30,12 @@ func Project() project.Project {
 	ranges.Clients = 36 // most of them wait for a timeout while a group is unreachable
 
 	across := stage("Transactions across ranges commit atomically, also if their coordinator crashes.",
-		project.Groups("east", "east"), mix{remote: 20, across: 35, shared: 15, sharedKeys: 4})
-	across.Guarantees = append(across.Guarantees, noLockLeft())
+		project.Groups("east", "east"), mix{remote: 20, across: 35, shared: 15, sharedKeys: 4, insist: true})
+	across.Guarantees = append(across.Guarantees, noLockLeft(across.Cluster))
 
 	regions := stage("Two regions serve their own ranges locally, and a range moves between them.",
 		project.Groups("east", "west"), mix{remote: 15, across: 12, shared: 5, sharedKeys: 8, movable: 35})
-	regions.Guarantees = append(regions.Guarantees, noLockLeft(), localLatency(regions.Cluster))
+	regions.Guarantees = append(regions.Guarantees, noLockLeft(regions.Cluster), localLatency(regions.Cluster))
 	regions.Protocol = append(regions.Protocol, moveEndpoint())
 
 	return project.Project{Design: "multi-master", Stages: []project.Stage{single, replicated, ranges, across, regions}}

@@ -20,6 +20,9 @@ type mix struct {
 	remote  int // of the transactions on one fixed range: those that a client sends to the other group's range
 
 	sharedKeys int // the number of shared keys in each range at a time
+	// insist keeps a shared key in use while its latest request was not served. Otherwise clients would soon move on to
+	// other keys, and a lock that outlives its coordinator would go unnoticed.
+	insist bool
 }
 
 // Each range has a window of keys in use, which advances so that lists stay short. A key enters the window as a private
@@ -61,10 +64,11 @@ type workload struct {
 	mix     mix
 	clients map[nodes.ID]*clientState
 
-	value   int64          // the last value that was generated
-	used    map[string]int // transactions, by range
-	lengths map[string]int // acknowledged appends, by key; it has every key that was used
-	keys    []string       // the keys that the final phase has yet to check
+	value   int64           // the last value that was generated
+	used    map[string]int  // transactions, by range
+	lengths map[string]int  // acknowledged appends, by key; it has every key that was used
+	stalled map[string]bool // by key: its latest request was not served
+	keys    []string        // the keys that the final phase has yet to check
 
 	submissions []*submission
 	byID        map[txnID]*submission
@@ -78,7 +82,7 @@ type workload struct {
 func newWorkload(cluster project.Cluster, m mix) *workload {
 	return &workload{
 		cluster: cluster, mix: m, clients: map[nodes.ID]*clientState{}, used: map[string]int{}, lengths: map[string]int{},
-		byID: map[txnID]*submission{}, epoch: 1, moveDue: moveEvery,
+		stalled: map[string]bool{}, byID: map[txnID]*submission{}, epoch: 1, moveDue: moveEvery,
 	}
 }
 
@@ -108,7 +112,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 // Done records the reply to a request.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
 	w.now = op.Return
-	if op.Outcome != history.OK && !rejected(op.In, op.Out) {
+	if !served(op) {
 		w.troubled = op.Return
 	}
 	if op.Phase == history.Final && op.Outcome == history.OK {
@@ -120,6 +124,9 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 			w.epoch, w.moving, w.moveDue = in.Epoch, false, op.Return+moveEvery
 		}
 	case Txn:
+		for _, step := range in.Ops {
+			w.stalled[step.Key] = !served(op)
+		}
 		s := w.byID[in.id()]
 		if s == nil || s.answered {
 			return
@@ -232,16 +239,20 @@ func (w *workload) windows(c *labs.Client) [][]string {
 // window returns the shared or the private keys of a range, for one transaction.
 func (w *workload) window(name string, shared bool) []string {
 	first, count := w.used[name]/txnsPerKey, w.mix.sharedKeys
+	if !w.mix.insist || !w.stalled[keyName(name, first)] {
+		w.used[name]++
+	}
 	if !shared {
 		first, count = first+count, privateKeys
 	}
-	w.used[name]++
 	var keys []string
 	for i := range count {
-		keys = append(keys, fmt.Sprintf("%s/%d", name, first+i))
+		keys = append(keys, keyName(name, first+i))
 	}
 	return keys
 }
+
+func keyName(rangeName string, n int) string { return fmt.Sprintf("%s/%d", rangeName, n) }
 
 // finalTxn returns a transaction that checks one key, or nil if none is left. It appends as well as reads, so that it
 // conflicts with any kind of lock.

@@ -3,6 +3,7 @@ name: multi-master-1
 title: "Multi-master store, stage 1: one durable node"
 lab: multi-master
 stage: 1
+budget: 8m
 {{if .Go}}disk-model: strict
 seeds: {public: [1, 2], secret: 3}
 {{else}}seeds: {public: [1], secret: 1}

@@ -3,6 +3,7 @@ name: multi-master-2
 title: "Multi-master store, stage 2: a replicated range"
 lab: multi-master
 stage: 2
+budget: 8m
 {{if .Go}}disk-model: strict
 seeds: {public: [1, 2], secret: 2}
 {{else}}seeds: {public: [1], secret: 1}

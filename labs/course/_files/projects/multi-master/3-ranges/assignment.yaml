@@ -3,6 +3,7 @@ name: multi-master-3
 title: "Multi-master store, stage 3: several ranges"
 lab: multi-master
 stage: 3
+budget: 8m
 {{if .Go}}disk-model: strict
 seeds: {public: [1, 2], secret: 1}
 {{else}}seeds: {public: [1], secret: 1}

@@ -3,6 +3,7 @@ name: multi-master-4
 title: "Multi-master store, stage 4: transactions across ranges"
 lab: multi-master
 stage: 4
+budget: 8m
 {{if .Go}}disk-model: strict
 seeds: {public: [1, 2], secret: 1}
 {{else}}seeds: {public: [1], secret: 1}
@@ -11,6 +12,7 @@ tasks:
   - name: no faults
     nemesis: none
     time: 2s
+    seeds: {public: [1]}
     needs: S1
     points: {S4: 5, S5: 5, R1: 5}
   - name: contention
@@ -24,10 +26,11 @@ tasks:
     points: {S3: 10, S4: 5, S6: 15}
   - name: coordinator down
     plan: coordinator-down.yaml
-    time: 9s
+    time: 11s
     needs: S1
-    points: {A1: 10, S6: 5}
+    points: {A1: 5, S6: 10}
   - name: cut
     plan: cut.yaml
+    seeds: {public: [1], secret: 1}
     needs: S1
     points: {A1: 15}

@@ -3,6 +3,7 @@ name: multi-master-5
 title: "Multi-master store, stage 5: regions and cuts"
 lab: multi-master
 stage: 5
+budget: 8m
 {{if .Go}}disk-model: strict
 seeds: {public: [1, 2], secret: 1}
 {{else}}seeds: {public: [1], secret: 1}
