@@ -54,7 +54,7 @@ func (s stage) protocol() []labs.Endpoint {
 // states returns the final states of a payment in this stage, and the states of all entries.
 func (s stage) states() (final, all []string) {
 	final = []string{posted, voided}
-	if s.crossRegion() || s.proofs {
+	if s.crossRegion() {
 		final, all = append(final, expired), append(all, reserved)
 	}
 	if s.holds {
