@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// States of a journal entry.
+// States of a journal entry. They depend on the stage, so malformed checks them and no field has an enum tag.
 const (
 	posted   = "posted"
 	voided   = "voided"
@@ -30,7 +30,7 @@ type Pay struct {
 
 // Paid reports the outcome of a payment.
 type Paid struct {
-	State string `json:"state" enum:"posted,voided,expired,parked" doc:"The final state of the payment. Stage 3 adds expired, and stage 5 adds parked."`
+	State string `json:"state" doc:"The final state of the payment. The description of pay lists the values."`
 	Index int    `json:"index" doc:"The index of the entry with this state, in the journal of the node's group."`
 }
 
@@ -64,7 +64,7 @@ type Entries struct {
 type Entry struct {
 	Index int    `json:"index" doc:"The position in the journal, counted from 0."`
 	Key   string `json:"key" doc:"The key of the request."`
-	State string `json:"state" enum:"posted,voided,reserved,expired,parked,held,lifted" doc:"What the entry records. Stage 3 adds reserved and expired, and stage 5 adds parked, held and lifted."`
+	State string `json:"state" doc:"What the entry records. The description of get_entries lists the values."`
 	Legs  []Leg  `json:"legs" doc:"All legs of the request, in the order of the request."`
 }
 

@@ -3,6 +3,7 @@ package ledgerstages
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"faultlab/checker/merkle"
 	"faultlab/labs"
@@ -12,9 +13,10 @@ import (
 // protocol returns the requests of a stage.
 func (s stage) protocol() []labs.Endpoint {
 	entry := Entry{Index: 0, Key: "k1", State: posted, Legs: []Leg{{"A/@bank", -30}, {"A/anna", 30}}}
+	final, states := s.states()
 	all := []labs.Endpoint{{
 		About: "Makes a payment, at most once for each key. The reply is paid if the payment has a final state, " +
-			"and conflict if the key belongs to a payment with other legs.",
+			"and conflict if the key belongs to a payment with other legs. The final states are " + codeList(final) + ".",
 		Request: Pay{Key: entry.Key, Legs: entry.Legs},
 		Replies: []any{Paid{State: posted}, Conflict{}},
 		Errors:  []labs.ErrorReply{{Code: wire.Malformed, When: "The amounts of the legs do not sum to zero."}},
@@ -23,7 +25,7 @@ func (s stage) protocol() []labs.Endpoint {
 		Request: GetBalance{Account: "A/anna"},
 		Replies: []any{Balance{Posted: 30, Size: 1}},
 	}, {
-		About:   "Reads a part of the journal of the node's group.",
+		About:   "Reads a part of the journal of the node's group. The states of entries are " + codeList(states) + ".",
 		Request: GetEntries{First: 0, Count: 10},
 		Replies: []any{Entries{Entries: []Entry{entry}, Size: 1}},
 	}}
@@ -49,6 +51,12 @@ func (s stage) protocol() []labs.Endpoint {
 		})
 	}
 	return all
+}
+
+// codeList joins two or more words in Markdown: "`a`, `b` and `c`".
+func codeList(words []string) string {
+	last := len(words) - 1
+	return "`" + strings.Join(words[:last], "`, `") + "` and `" + words[last] + "`"
 }
 
 // states returns the final states of a payment in this stage, and the states of all entries.

@@ -80,13 +80,13 @@ func (b *book) rarelyExpires() history.Result {
 			expiries = append(expiries, requests[0].Index)
 		}
 	}
-	const least = 10
-	if payments >= least && len(expiries)*1000 > payments*expiredPerMille {
+	// In a small sample, a single expiry says nothing about the share.
+	if len(expiries) > 1 && len(expiries)*1000 > payments*expiredPerMille {
 		return history.Refuted(expiries[:min(5, len(expiries))], "%d of %d payments between regions expired while no fault was active; the limit is %s",
 			len(expiries), payments, judging.Percent(expiredPerMille))
 	}
 	r := history.Passed("%d of %d payments between regions expired while no fault was active", len(expiries), payments)
-	return judging.EnoughFaultFree(b.h, r, payments, least, "payments between regions ended while no fault was active")
+	return judging.EnoughFaultFree(b.h, r, payments, 3, "payments between regions ended while no fault was active")
 }
 
 // nearFault reports whether an operation was sent close to a fault, to a stall of the machine, or to the start of the run.

@@ -6,7 +6,7 @@ stage: 2
 {{if .Go}}disk-model: strict
 seeds: {public: [1, 2], secret: 1}
 {{else}}seeds: {public: [1], secret: 1}
-{{end}}budget: 10m
+{{end}}budget: 8m
 time: 10s
 calm: 6s
 tasks:
