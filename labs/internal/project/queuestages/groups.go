@@ -22,11 +22,16 @@ const (
 // groupGuarantees returns the guarantees about consumer groups.
 func (s setup) groupGuarantees() []labs.Guarantee {
 	return []labs.Guarantee{
-		s.guarantee("G1", "one-owner", "In one generation, a member's shards are fixed and no shard has two owners. The generation never falls, and a leave raises it.", (*index).oneOwner),
-		s.guarantee("G2", "fenced", "A poll or commit is refused if and only if its generation is over or its member does not own the shard.", (*index).fenced),
+		s.guarantee("G1", "one-owner",
+			"In one generation, a member's shards are fixed and no shard has two owners. The generation never falls, and a leave raises it.",
+			(*index).oneOwner),
+		s.guarantee("G2", "fenced",
+			"A poll or commit is refused if and only if its generation is over or its member does not own the shard.",
+			(*index).fenced),
 		s.guarantee("G3", "cursors", "A cursor never moves back, and only an accepted commit moves it.", (*index).cursors),
-		s.guarantee("G4", "rebalances", fmt.Sprintf("Without faults, a silent member is removed within %s. The remaining members share all shards evenly, in a stable generation.",
-			judging.Limit(sessionMost)), (*index).rebalances),
+		s.guarantee("G4", "rebalances",
+			fmt.Sprintf("Without faults, a silent member is removed within %s. The remaining members share all shards evenly, in a stable generation.",
+				judging.Limit(sessionMost)), (*index).rebalances),
 	}
 }
 
@@ -79,7 +84,8 @@ func (x *index) oneOwner() history.Result {
 	first, owners := map[membership]assignment{}, map[claim]assignment{}
 	for _, a := range x.assignments() {
 		if m := generations[a.group].before(a.op.Call); a.generation < m.value {
-			return violated("%s returned generation %d of %s, but %s had already returned generation %d", a.op, a.generation, a.group, m.op, m.value)
+			return violated("%s returned generation %d of %s, but %s had already returned generation %d",
+				a.op, a.generation, a.group, m.op, m.value)
 		}
 		generations[a.group] = generations[a.group].raised(a.generation, a.op)
 		f, seen := first[a.membership]
@@ -97,7 +103,8 @@ func (x *index) oneOwner() history.Result {
 		for _, shard := range a.shards {
 			owned := claim{membership{group: a.group, generation: a.generation}, shard}
 			if o, taken := owners[owned]; taken && o.member != a.member {
-				return violated("in generation %d of %s, %s gave %s to %s, and %s gave it to %s", a.generation, a.group, o.op, shard, o.member, a.op, a.member)
+				return violated("in generation %d of %s, %s gave %s to %s, and %s gave it to %s",
+					a.generation, a.group, o.op, shard, o.member, a.op, a.member)
 			}
 			owners[owned] = a
 		}
@@ -129,7 +136,8 @@ func (x *index) fenced() history.Result {
 		case !known:
 		case op.Outcome == history.OK:
 			if m := generations[c.group].before(op.Call); m.value > c.generation {
-				return violated("%s was accepted from %s in generation %d of %s, but %s had already returned generation %d", op, c.member, c.generation, c.group, m.op, m.value)
+				return violated("%s was accepted from %s in generation %d of %s, but %s had already returned generation %d",
+					op, c.member, c.generation, c.group, m.op, m.value)
 			}
 			if accepted++; !owns {
 				return violated("%s was accepted for %s, but %s owns only %v according to %s", op, c.shard, c.member, a.shards, a.op)
@@ -137,7 +145,8 @@ func (x *index) fenced() history.Result {
 		case isRefusal(op.Out):
 			refused++
 			if join := lastSeen[membership{group: c.group, generation: c.generation}]; owns && op.Before(join) {
-				return violated("%s was refused, but %s owns %s in generation %d of %s, which was still current at %s", op, c.member, c.shard, c.generation, c.group, join)
+				return violated("%s was refused, but %s owns %s in generation %d of %s, which was still current at %s",
+					op, c.member, c.shard, c.generation, c.group, join)
 			}
 		}
 	}
@@ -207,10 +216,12 @@ func (x *index) cursors() history.Result {
 		}
 		for _, v := range shown {
 			if commit := requested[v]; v.seq != 0 && (commit == nil || commit.Call > op.Return) {
-				return violated("%s returned the cursor %d of %s in %s, but no commit of that position could have been accepted by then", op, v.seq, v.group, v.shard)
+				return violated("%s returned the cursor %d of %s in %s, but no commit of that position could have been accepted by then",
+					op, v.seq, v.group, v.shard)
 			}
 			if m := known[v.cursorID].before(op.Call); v.seq < m.value {
-				return violated("%s returned the cursor %d of %s in %s, but %s had already returned %d", op, v.seq, v.group, v.shard, m.op, m.value)
+				return violated("%s returned the cursor %d of %s in %s, but %s had already returned %d",
+					op, v.seq, v.group, v.shard, m.op, m.value)
 			}
 			known[v.cursorID] = known[v.cursorID].raised(v.seq, op)
 		}
@@ -246,7 +257,8 @@ func (x *index) settled(group string, joins []assignment) history.Result {
 		if !again {
 			changed = a.op.Return
 		} else if active[a.member] = true; a.op.Return-previous.op.Call > sessionLeast {
-			return history.Scarce("two successful joins of %s were more than %s apart, so its session may have ended", a.member, judging.Limit(sessionLeast))
+			return history.Scarce("two successful joins of %s were more than %s apart, so its session may have ended",
+				a.member, judging.Limit(sessionLeast))
 		}
 		latest[a.member] = a
 	}
@@ -269,7 +281,8 @@ func (x *index) settled(group string, joins []assignment) history.Result {
 	}
 	for _, shard := range x.shards {
 		if !slices.Contains(owned, shard) {
-			return violated("no active member of %s owns %s at %s, although the other members had been silent for %s", group, shard, late[len(late)-1].op, judging.Limit(sessionMost))
+			return violated("no active member of %s owns %s at %s, although the other members had been silent for %s",
+				group, shard, late[len(late)-1].op, judging.Limit(sessionMost))
 		}
 	}
 	for _, a := range late {

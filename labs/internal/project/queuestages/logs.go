@@ -19,10 +19,16 @@ func (s setup) logGuarantees() []labs.Guarantee {
 		fresh = "In the serving region, a read includes every record acknowledged or read before it, and a new record goes after those. A mirror never shrinks."
 	}
 	return []labs.Guarantee{
-		s.guarantee("Q1", "one-log", "All replies agree on the record at each position of a shard, and a client sent that record.", (*index).oneLog),
+		s.guarantee("Q1", "one-log",
+			"All replies agree on the record at each position of a shard, and a client sent that record.",
+			(*index).oneLog),
 		s.guarantee("Q2", "nothing-lost", fresh, (*index).nothingLost),
-		s.guarantee("Q3", "exactly-once", "A shard stores each producer's number at most once, and a retry gets the original position.", (*index).exactlyOnce),
-		s.guarantee("Q4", "producer-order", "Each producer's numbers rise within a shard. A send is refused only if a higher number has overtaken it.", (*index).producerOrder),
+		s.guarantee("Q3", "exactly-once",
+			"A shard stores each producer's number at most once, and a retry gets the original position.",
+			(*index).exactlyOnce),
+		s.guarantee("Q4", "producer-order",
+			"Each producer's numbers rise within a shard. A send is refused only if a higher number has overtaken it.",
+			(*index).producerOrder),
 	}
 }
 
@@ -35,7 +41,8 @@ func (x *index) oneLog() history.Result {
 	for _, s := range x.sightings {
 		attempts := x.attempts[s.id()]
 		if len(attempts) == 0 || attempts[0].Call > s.op.Return {
-			return violated("%s returned %s, but until then no client had sent that record, or every attempt was refused or failed with a definite error", s.op, s.id())
+			return violated("%s returned %s, but until then no client had sent that record, or every attempt was refused or failed with a definite error",
+				s.op, s.id())
 		}
 		if send := attempts[0].In.(msg.Send); send.Shard != s.log.shard || send.Value != s.Value {
 			return violated("%s returned %s in %s with the value %q, but %s sent it to %s with the value %q",
@@ -44,7 +51,8 @@ func (x *index) oneLog() history.Result {
 		if f, seen := first[position{s.log, s.Seq}]; !seen {
 			first[position{s.log, s.Seq}] = s
 		} else if f.id() != s.id() {
-			return violated("position %d of %s holds %s according to %s, but %s according to %s", s.Seq, x.name(s.log), f.id(), f.op, s.id(), s.op)
+			return violated("position %d of %s holds %s according to %s, but %s according to %s",
+				s.Seq, x.name(s.log), f.id(), f.op, s.id(), s.op)
 		}
 	}
 	return enough(len(first), recordsLeast, "position", "held the same record in every reply")
@@ -60,14 +68,16 @@ func (x *index) nothingLost() history.Result {
 		server, here := replica{e.log, e.log.server()}, replica{e.log, x.groupAt(e.op)}
 		if e.isRead {
 			if m := known[here].before(e.op.Call); e.end < m.value {
-				return violated("%s found that %s ends at %d, but %s had already shown position %d", e.op, x.name(e.log), e.end, m.op, m.value)
+				return violated("%s found that %s ends at %d, but %s had already shown position %d",
+					e.op, x.name(e.log), e.end, m.op, m.value)
 			}
 			known[here] = known[here].raised(e.end, e.op)
 		} else {
 			send := e.op.In.(msg.Send)
 			first := x.attempts[recordID{send.Producer, send.Number}][0]
 			if m := known[server].before(first.Call); e.end <= m.value {
-				return violated("%s put a new record at position %d of %s, but %s had already shown position %d", e.op, e.end, x.name(e.log), m.op, m.value)
+				return violated("%s put a new record at position %d of %s, but %s had already shown position %d",
+					e.op, e.end, x.name(e.log), m.op, m.value)
 			}
 		}
 		known[server] = known[server].raised(e.end, e.op)
@@ -111,7 +121,8 @@ func (x *index) exactlyOnce() history.Result {
 		if f, seen := first[stored{s.log, s.id()}]; !seen {
 			first[stored{s.log, s.id()}] = s
 		} else if f.Seq != s.Seq {
-			return violated("%s is at position %d of %s according to %s, and at position %d according to %s", s.id(), f.Seq, x.name(s.log), f.op, s.Seq, s.op)
+			return violated("%s is at position %d of %s according to %s, and at position %d according to %s",
+				s.id(), f.Seq, x.name(s.log), f.op, s.Seq, s.op)
 		}
 	}
 	retries := 0
@@ -120,7 +131,8 @@ func (x *index) exactlyOnce() history.Result {
 		s, seen := first[stored{logID{send.Shard, 1}, recordID{send.Producer, send.Number}}]
 		// A record that only one epoch has may be refused in the other epoch.
 		if seen && (!x.promoting(send.Shard) || s.Seq <= x.ends[send.Shard]) {
-			return violated("%s was refused, but %s shows that record, %s, at position %d of %s; a retry must get that position", op, s.op, s.id(), s.Seq, send.Shard)
+			return violated("%s was refused, but %s shows that record, %s, at position %d of %s; a retry must get that position",
+				op, s.op, s.id(), s.Seq, send.Shard)
 		}
 	}
 	for _, attempts := range x.attempts {
@@ -163,7 +175,8 @@ func (x *index) producerOrder() history.Result {
 	}
 	for _, op := range x.refusedSends() {
 		if send := op.In.(msg.Send); !x.overtaken(send, op) {
-			return violated("%s of %s was refused, but %s could not have had a higher number of that producer", op, recordID{send.Producer, send.Number}, send.Shard)
+			return violated("%s of %s was refused, but %s could not have had a higher number of that producer",
+				op, recordID{send.Producer, send.Number}, send.Shard)
 		}
 	}
 	return enough(records, recordsLeast, "record", "kept the order of their producers")

@@ -21,12 +21,14 @@ const (
 
 // mirrorGuarantees returns the guarantees about two regions.
 func (s setup) mirrorGuarantees() []labs.Guarantee {
-	local := s.guarantee("L1", "local", fmt.Sprintf("Without faults, the median latency is at most %d ms for sends in the serving region, and for reads of a mirror.",
-		localMost.Milliseconds()), (*index).local)
+	local := s.guarantee("L1", "local",
+		fmt.Sprintf("Without faults, the median latency is at most %d ms for sends in the serving region, and for reads of a mirror.",
+			localMost.Milliseconds()), (*index).local)
 	local.Under = []string{} // no fault
 	return []labs.Guarantee{
-		s.guarantee("C1", "catches-up", fmt.Sprintf("After %s without faults, a mirror has every record that was acknowledged more than %s ago.",
-			judging.Limit(quietAfter), judging.Limit(lagMost)), (*index).catchesUp),
+		s.guarantee("C1", "catches-up",
+			fmt.Sprintf("After %s without faults, a mirror has every record that was acknowledged more than %s ago.",
+				judging.Limit(quietAfter), judging.Limit(lagMost)), (*index).catchesUp),
 		local,
 		s.cutGuarantee(),
 	}

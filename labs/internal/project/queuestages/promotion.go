@@ -15,10 +15,15 @@ const notPromoted = "no promote request succeeded"
 // promotionGuarantees returns the guarantees about the promotion of a keyspace.
 func (s setup) promotionGuarantees() []labs.Guarantee {
 	return []labs.Guarantee{
-		s.guarantee("P1", "inherits", "Epoch 2 starts only on request, and inherits every record that the mirror has shown. All promote replies agree.", (*index).inherits),
-		s.guarantee("P2", "fenced", fmt.Sprintf("A region that has shown epoch 2 never returns to epoch 1. After %s without faults, the old home learns of a promotion within %s.",
-			judging.Limit(quietAfter), judging.Limit(lagMost)), (*index).fencesOldHome),
-		s.guarantee("P3", "tail-reported", "Once the old home knows of the promotion, each of its reports lists exactly the records of epoch 1 that epoch 2 did not inherit.", (*index).tailReported),
+		s.guarantee("P1", "inherits",
+			"Epoch 2 starts only on request, and inherits every record that the mirror has shown. All promote replies agree.",
+			(*index).inherits),
+		s.guarantee("P2", "fenced",
+			fmt.Sprintf("A region that has shown epoch 2 never returns to epoch 1. After %s without faults, the old home learns of a promotion within %s.",
+				judging.Limit(quietAfter), judging.Limit(lagMost)), (*index).fencesOldHome),
+		s.guarantee("P3", "tail-reported",
+			"Once the old home knows of the promotion, each of its reports lists exactly the records of epoch 1 that epoch 2 did not inherit.",
+			(*index).tailReported),
 	}
 }
 
@@ -44,7 +49,8 @@ func (x *index) inherits() history.Result {
 		out, isPromoted := op.Out.(Promoted)
 		for _, shard := range x.keyspace(home) {
 			if isPromoted && out.Ends[shard] != x.ends[shard] {
-				return violated("epoch 2 inherits %d records of %s according to %s, but %d according to %s", x.ends[shard], shard, x.promoted, out.Ends[shard], op)
+				return violated("epoch 2 inherits %d records of %s according to %s, but %d according to %s",
+					x.ends[shard], shard, x.promoted, out.Ends[shard], op)
 			}
 		}
 	}
@@ -56,9 +62,11 @@ func (x *index) inherits() history.Result {
 		switch {
 		case !x.promoting(e.log.shard):
 		case e.isRead && e.log.epoch == 2 && e.end < inherited:
-			return violated("%s found that %s ends at %d, but that epoch inherits %d records according to %s", e.op, x.name(e.log), e.end, inherited, x.promoted)
+			return violated("%s found that %s ends at %d, but that epoch inherits %d records according to %s",
+				e.op, x.name(e.log), e.end, inherited, x.promoted)
 		case e.isRead && e.log.epoch == 1 && x.groupAt(e.op) != e.log.server() && e.end > inherited:
-			return violated("%s found %d records in the mirror of %s, but epoch 2 inherits only %d according to %s", e.op, e.end, e.log.shard, inherited, x.promoted)
+			return violated("%s found %d records in the mirror of %s, but epoch 2 inherits only %d according to %s",
+				e.op, e.end, e.log.shard, inherited, x.promoted)
 		}
 	}
 	return history.Passed("epoch 2 inherited every record that the mirror had shown")
@@ -82,7 +90,8 @@ func (x *index) fencesOldHome() history.Result {
 				knows[group] = op
 			}
 		case knows[group] != nil && knows[group].Before(op):
-			return violated("%s returned epoch 1 of keyspace %s, but %s had already shown that its region was in epoch 2", op, home, knows[group])
+			return violated("%s returned epoch 1 of keyspace %s, but %s had already shown that its region was in epoch 2",
+				op, home, knows[group])
 		case x.quiet(op) && op.Call > x.promoted.Return+lagMost:
 			return violated("%s returned epoch 1 of keyspace %s, %s after %s, although no fault had been active for %s",
 				op, home, judging.Seconds(op.Call-x.promoted.Return), x.promoted, judging.Limit(quietAfter))
