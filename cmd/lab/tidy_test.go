@@ -30,6 +30,7 @@ var arrows = []struct {
 	{"labs/internal/standard", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/replicated"}},
 	{"labs/internal/project", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},
 	{"labs/internal/project/*", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},
+	{"labs/internal/project/*/*", nil},
 	{"labs/designs", []string{"labs", "labs/*"}},
 	{"cmd/mutants", []string{"cmd/mutants/mutant", "labs", "labs/*", "checker/history", "nodes", "nodes/wire", "nodes/cluster/sim"}},
 	{"cmd/mutants/mutant", nil},
