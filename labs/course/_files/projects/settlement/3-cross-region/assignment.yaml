@@ -14,17 +14,17 @@ tasks:
     nemesis: none
     time: 5s
     needs: L2
-    points: {L1: 5, L2: 5, L3: 5, L8: 5, L9: 5, L17: 5}
+    points: {L1: 3, L2: 5, L3: 3, L8: 5, L9: 2, L17: 2}
   - name: cut
     plan: cut.yaml
     time: 11s
     needs: L2
-    points: {A1: 15, L2: 5, L8: 5}
+    points: {A1: 35, L2: 2, L8: 3}
   - name: crashes
     plan: crashes.yaml
     needs: L2
-    points: {L2: 10, L13: 10, R1: 5}
+    points: {L2: 10, L13: 10, R1: 2}
   - name: unreliable links
     plan: unreliable.yaml
     needs: L2
-    points: {L2: 10, L3: 5, L13: 5}
+    points: {L2: 8, L3: 3, L13: 7}

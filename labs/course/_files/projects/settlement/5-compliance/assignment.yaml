@@ -14,12 +14,12 @@ tasks:
     nemesis: none
     time: 8s
     needs: L12
-    points: {L2: 10, L3: 5, L4: 5, L5: 5, L12: 15}
+    points: {L2: 5, L3: 3, L4: 3, L5: 3, L12: 6}
   - name: cut
     plan: cut.yaml
     time: 11s
     needs: L12
-    points: {A1: 15, L12: 5}
+    points: {A1: 35, L12: 5}
   - name: crashes
     plan: crashes.yaml
     needs: L2
