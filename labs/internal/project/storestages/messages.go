@@ -68,7 +68,7 @@ func txnEndpoint() labs.Endpoint {
 		Errors: []labs.ErrorReply{
 			{Code: wire.Timeout, When: "The node does not know the outcome. The transaction may have committed, or may commit later."},
 			{Code: wire.Unavailable, When: "The node cannot serve the request now. This request has no effect, now or later."},
-			{Code: wire.Precondition, When: "The session has already sent a higher number. This request has no effect, and counts as served."},
+			{Code: wire.Precondition, When: "The session has already sent a higher number. The reply counts as served. Unlike other definite errors, it allows that another copy of the transaction has committed."},
 			{Code: wire.Conflict, When: "The store gave up on the transaction, for example after a conflict. This request has no effect, now or later."},
 		},
 	}

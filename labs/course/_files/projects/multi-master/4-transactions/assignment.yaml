@@ -14,23 +14,23 @@ tasks:
     time: 2s
     seeds: {public: [1]}
     needs: S1
-    points: {S4: 5, S5: 5, R1: 5}
+    points: {S4: 5, S5: 5}
   - name: contention
     plan: contention.yaml
     time: 7s
     needs: R1
-    points: {S1: 20, S3: 5}
+    points: {S1: 15, S3: 5}
   - name: crashes
     plan: crashes.yaml
     needs: S1
-    points: {S3: 10, S4: 5, S6: 15}
+    points: {S3: 5, S4: 5, S6: 10}
   - name: coordinator down
     plan: coordinator-down.yaml
     time: 11s
     needs: S1
-    points: {A1: 5, S6: 10}
+    points: {A1: 5, S6: 5}
   - name: cut
     plan: cut.yaml
     seeds: {public: [1], secret: 1}
     needs: S1
-    points: {A1: 15}
+    points: {A1: 40}
