@@ -132,6 +132,9 @@ func (a *app) labToRun(c *cobra.Command, args []string, f *runFlags) (labs.Lab, 
 	if lab, err = chosenStage(c, lab, f.stage); err != nil {
 		return lab, err
 	}
+	if err := a.checkStageProgram(lab, *f); err != nil {
+		return lab, err
+	}
 	f.args = args[1:]
 	if lab.System.Server != nil && !c.Flags().Changed("on") {
 		f.on = "docker"

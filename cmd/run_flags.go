@@ -317,8 +317,6 @@ func (f runFlags) command(lab labs.Lab, p place) ([]string, error) {
 	switch {
 	case f.bin == "" && len(f.args) > 0:
 		return nil, badly("arguments after -- are those of the program that --bin names")
-	case f.bin == "" && f.stage > 0 && f.image == "":
-		return nil, badly("a stage runs your own node: name it with --bin\n(lab course new DIR writes handouts, starters and solutions)")
 	case f.bin == "" && lab.System.New == nil && lab.System.Server == nil && f.image == "":
 		return nil, badly("lab %s has no node of its own: give the program that is to be one, as --bin ./mynode, or an image", lab.Name)
 	case f.bin == "":

@@ -26,6 +26,17 @@ func chosenStage(c *cobra.Command, lab labs.Lab, n int) (labs.Lab, error) {
 	return stage, nil
 }
 
+// checkStageProgram returns an error if the lab is a stage and the flags name no program that can be its node.
+func (a *app) checkStageProgram(lab labs.Lab, f runFlags) error {
+	switch _, n := a.stageNamed(lab.Name); {
+	case n > 0 && f.image != "":
+		return badly("a stage cannot run an --image: containers get no layout request\nName a program with --bin instead.")
+	case n > 0 && f.bin == "":
+		return badly("a stage runs your own node: name it with --bin\n(lab course new DIR writes handouts, starters and solutions)")
+	}
+	return nil
+}
+
 // stageNamed returns the design and the number of the stage with this name. The number is 0 if no stage has the name.
 func (a *app) stageNamed(name string) (design labs.Lab, n int) {
 	for _, l := range a.labs {

@@ -1,0 +1,33 @@
+package cmd
+
+import (
+	"strings"
+	"testing"
+
+	"faultlab/labs"
+	"faultlab/labs/testdata/register"
+)
+
+func TestAStageIsListedAndRunsOnlyAProgram(t *testing.T) {
+	t.Chdir(t.TempDir())
+	l, stage := register.Lab(), nodeless()
+	stage.Name, stage.About = "first", "One node."
+	l.Stages = []labs.Lab{stage}
+	for _, c := range []struct {
+		args   string
+		status int
+		want   string
+	}{
+		{"list stages", Held, "1  One node."},
+		{"run " + l.Name + " --stage 2", Usage, "stages 1 to 1"},
+		{"run " + l.Name + " --stage 1", Usage, "a stage runs your own node"},
+		{"run first", Usage, "a stage runs your own node"},
+		{"run " + l.Name + " --stage 1 --image node:1", Usage, "cannot run an --image"},
+		{"run first --image node:1", Usage, "cannot run an --image"},
+	} {
+		status, out, err := labOf(t, t.Context(), l, screen{width: 80}, strings.Fields(c.args)...)
+		if status != c.status || !strings.Contains(out+err, c.want) {
+			t.Errorf("lab %s: status %d, want %d and %q:\n%s%s", c.args, status, c.status, c.want, out, err)
+		}
+	}
+}
