@@ -41,7 +41,7 @@ type database struct {
 
 func (d database) lab() labs.Lab {
 	l := d.workload
-	l.WithVariant = nil // lab test is for programs
+	l.WithVariant, l.Protocol = nil, nil // lab test and lab protocol are for nodes that users write
 	l.Name, l.About, l.Guide = d.name, d.about, guide
 	l.System.Name, l.System.Server, l.System.Services, l.System.Greet = d.name, &d.server, nil, nil
 	topology, ground, promised, workload := l.Topology, l.Ground, l.Promises, l.Workload

@@ -113,3 +113,11 @@ func TestListsAreReadAndGrow(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestADatabaseOffersNothingForExternalNodes(t *testing.T) {
+	for _, l := range Labs() {
+		if l.Protocol != nil || l.WithVariant != nil {
+			t.Errorf("%s inherits the protocol or the variants of its workload", l.Name)
+		}
+	}
+}
