@@ -14,8 +14,22 @@ import (
 	"faultlab/nodes"
 )
 
-// shortestOutage is how long a fault must last for A1 to say anything: the failover time and one client timeout.
-const shortestOutage = failover + time.Second
+const (
+	observed       = 2 * time.Second                   // for how long A1 must see requests served
+	shortestOutage = failover + observed + time.Second // how long a fault must last for that, with one client timeout
+)
+
+// faults returns what --nemesis all picks from. Most random faults end before A1 applies, so a stage with A1 gets longer
+// crashes and partitions.
+func (s Stage) faults() []string {
+	all := slices.Clone(s.Faults)
+	for i, kind := range all {
+		if (s.Available != nil || s.AvailableIn != nil) && (kind == "kill" || kind == "partition") {
+			all[i] = fmt.Sprintf("%s:for=%s", kind, shortestOutage+2*time.Second)
+		}
+	}
+	return all
+}
 
 // available returns A1, which requires service wherever the groups that a request needs have a majority.
 func (s Stage) available() labs.Guarantee {
@@ -24,14 +38,14 @@ func (s Stage) available() labs.Guarantee {
 		When:   func(f checker.Faults) bool { return len(f.Active) > 0 && !slices.ContainsFunc(f.All(), isUnsteady) },
 		Of:     func(op *history.Op, f checker.Faults) bool { return s.Cluster.Reaches(f, op.Node, s.Available(op)) },
 		Served: s.served, Writes: s.Writes,
-		PerMille: servedPerMille, Settle: failover, Grace: failover, AtLeast: 20, Least: 2 * time.Second,
+		PerMille: servedPerMille, Settle: failover, Grace: failover, AtLeast: 20, Least: observed,
 	}
 	return labs.Guarantee{
 		ID: "A1", Name: "available",
 		Statement: fmt.Sprintf("From %s after a crash or partition starts, %s of %s are served by nodes that reach a majority of each group needed.",
 			judging.Limit(failover), judging.Percent(servedPerMille), s.Covered),
-		Exercised: labs.Lacks("no crash or steady partition of this run lasts longer than "+judging.Limit(shortestOutage),
-			func(f nemesis.Fault) bool { return isSteady(f.Kind, f.Form) && f.For > shortestOutage }),
+		Exercised: labs.Lacks("no crash or steady partition of this run lasts at least "+judging.Limit(shortestOutage),
+			func(f nemesis.Fault) bool { return isSteady(f.Kind, f.Form) && f.For >= shortestOutage }),
 		Checker: derived.Checker{From: a, Func: func(h *history.History) history.Result {
 			// Clients that wait for timeouts make few requests, so a short outage must be able to fail on fewer samples
 			// than a pass needs.

@@ -108,7 +108,7 @@ func (s Stage) lab(name string) labs.Lab {
 		Refusal:        func(in any, e wire.Error) history.Outcome { return s.outcome(in, e) },
 		FailureIsFinal: s.Deduplicated,
 		Guarantees:     func(nodes.Topology) []labs.Guarantee { return s.guarantees() },
-		Faults:         s.Faults,
+		Faults:         s.faults(),
 		Defaults:       labs.Defaults{Clients: s.Clients, Rate: s.Rate, WarmUp: warmUp, Calm: recovery},
 	}
 }
