@@ -207,9 +207,6 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 		defer debug.SetGCPercent(debug.SetGCPercent(100))
 		defer runtime.KeepAlive(make([]byte, 32<<20))
 	}
-	if f.test != nil && !p.real {
-		p.about = "simulated" // lab test has no --on
-	}
 	f.output.say(p.about)
 	if many {
 		return a.doSet(c.Context(), lab, o, f, st, known)

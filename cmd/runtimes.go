@@ -139,7 +139,11 @@ func placeOf(lab labs.Lab, o labs.Options) (place, error) {
 	if lab.Description != nil {
 		return placeOfCompose(lab), nil
 	}
-	return where(o.On, o.Image, lab.System.Of(o.Program))
+	p, err := where(o.On, o.Image, lab.System.Of(o.Program))
+	if len(o.Program) > 0 && !p.real {
+		p.about = "simulated" // without the hint of --on docker, which refuses a program
+	}
+	return p, err
 }
 
 // imageOnDocker is the runtime of containers with nodes of an image.
