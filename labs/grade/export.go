@@ -25,6 +25,9 @@ const (
 	exportBytesMost = 4 << 30
 )
 
+// byHand is the remedy for an export that Extract refuses.
+const byHand = "unpack the export yourself and give --all the folder"
+
 // Extract unpacks the zip file that a learning platform exported into an empty folder, and returns its submissions as
 // [Submissions] does. It refuses an export with a link, with a path that leaves the folder, or over the size limits.
 // Submissions from Gradescope are named by their students' email addresses, as in Gradescope's autograder.
@@ -89,13 +92,13 @@ func extract(ctx context.Context, export, to string) (string, error) {
 		}
 		err := extractEntry(f, filepath.Join(to, filepath.FromSlash(name)), strings.HasSuffix(name, "/"))
 		if errors.Is(err, fs.ErrExist) {
-			return "", fmt.Errorf("two entries have the name %q", name)
+			return "", fmt.Errorf("two entries have the name %q; %s", name, byHand)
 		}
 		if inner := (*fs.PathError)(nil); errors.As(err, &inner) {
 			err = inner.Err // without the temporary path
 		}
 		if err != nil {
-			return "", fmt.Errorf("unpack %q: %w", name, err)
+			return "", fmt.Errorf("unpack %q: %w; %s", name, err, byHand)
 		}
 	}
 	return unwrapped(to)
@@ -104,7 +107,6 @@ func extract(ctx context.Context, export, to string) (string, error) {
 // checkExport returns why the entries must not be unpacked. It can trust their sizes, because package zip reads no more
 // than an entry declares.
 func checkExport(files []*zip.File) error {
-	const byHand = "unpack the export yourself and give --all the folder"
 	if len(files) > exportFilesMost {
 		return fmt.Errorf("it has %d entries, and the limit is %d; %s", len(files), exportFilesMost, byHand)
 	}
