@@ -29,7 +29,7 @@ const (
 const byHand = "unpack the export yourself and give --all the folder"
 
 // Extract unpacks the zip file that a learning platform exported into an empty folder, and returns its submissions as
-// [Submissions] does. It refuses an export with a link, with a path that leaves the folder, or over the size limits.
+// [Submissions] does. It leaves out links. It refuses an export with a path that leaves the folder, or over the size limits.
 // Submissions from Gradescope are named by their students' email addresses, as in Gradescope's autograder.
 func Extract(ctx context.Context, export, to string) ([]Submission, error) {
 	root, err := extract(ctx, export, filepath.Join(to, "1"))
@@ -87,7 +87,7 @@ func extract(ctx context.Context, export, to string) (string, error) {
 			return "", err
 		}
 		name := entryName(f)
-		if slices.Contains(strings.Split(name, "/"), "__MACOSX") {
+		if slices.Contains(strings.Split(name, "/"), "__MACOSX") || !f.Mode().IsRegular() && !f.Mode().IsDir() {
 			continue
 		}
 		err := extractEntry(f, filepath.Join(to, filepath.FromSlash(name)), strings.HasSuffix(name, "/"))
@@ -116,8 +116,6 @@ func checkExport(files []*zip.File) error {
 		switch {
 		case !filepath.IsLocal(filepath.FromSlash(path.Clean(name))):
 			return fmt.Errorf("the path %q leads outside the export; download the export again", name)
-		case !f.Mode().IsRegular() && !f.Mode().IsDir():
-			return fmt.Errorf("%q is a link or special file; remove it, or %s", name, byHand)
 		case f.Flags&1 != 0:
 			return fmt.Errorf("%q is encrypted; %s", name, byHand)
 		case f.UncompressedSize64 > left:

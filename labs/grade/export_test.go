@@ -95,14 +95,24 @@ submission_1:
 	}
 }
 
-func TestAnUnsafeOrBrokenExportIsRefused(t *testing.T) {
+func TestALinkInAnExportIsLeftOut(t *testing.T) {
 	link := &zip.FileHeader{Name: "ada/key"}
 	link.SetMode(fs.ModeSymlink | 0o777)
+	export := put(t, filepath.Join(t.TempDir(), "export.zip"), zipOf(t, link, "../key", "ada/main.py", "x", "bob/main.py", "y"))
+	all, err := Extract(context.Background(), export, t.TempDir())
+	if err != nil || len(all) != 2 {
+		t.Fatalf("got %+v, %v; want two submissions", all, err)
+	}
+	if files, _ := fs.Glob(os.DirFS(all[0].Paths[0]), "*"); len(files) != 1 || files[0] != "main.py" {
+		t.Errorf("ada has the files %q, want only main.py", files)
+	}
+}
+
+func TestAnUnsafeOrBrokenExportIsRefused(t *testing.T) {
 	for _, c := range [][2]string{
 		{zipOf(t, "ada/../../x", "x"), "leads outside"},
 		{zipOf(t, `..\x`, "x"), "leads outside"},
 		{zipOf(t, "/x", "x"), "leads outside"},
-		{zipOf(t, link, "../key"), "is a link"},
 		{zipOf(t, &zip.FileHeader{Name: "a", UncompressedSize64: 3 << 30}, "", &zip.FileHeader{Name: "b", UncompressedSize64: 3 << 30}, ""), "limit of 4 GiB"},
 		{zipOf(t, &zip.FileHeader{Name: "a", UncompressedSize64: 1, CompressedSize64: 4}, "more"), `unpack "a"`},
 		{zipOf(t, &zip.FileHeader{Name: "a", Flags: 1}, "x"), "encrypted"},
