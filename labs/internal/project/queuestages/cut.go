@@ -48,6 +48,7 @@ func (x *index) survivesCut() history.Result {
 		PerMille: servedPerMille, Grace: quietAfter, AtLeast: 10, Least: 2 * time.Second,
 	}
 	reads := sends
+	reads.Served = func(op *history.Op) bool { return op.Outcome == history.OK } // a read cannot be refused
 	reads.Class, reads.Of = "reads of a mirror", func(op *history.Op, _ checker.Faults) bool {
 		read, isRead := op.In.(msg.Read)
 		return isRead && x.groupAt(op) != homeOf(read.Shard)

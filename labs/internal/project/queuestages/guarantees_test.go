@@ -284,6 +284,14 @@ func TestPromotionGuarantees(t *testing.T) {
 		{"A2", "the promoted region does not serve", "were served", cut("n4")},
 		{"A2", "the old home stops serving", "were served", cut("n1")},
 		{"A2", "the mirror cannot be read", "reads of a mirror", cut("n5")},
+		{"A2", "reads of the mirror are refused", "reads of a mirror", func(s *script) {
+			cut("n5")(s)
+			for i := range s.Ops {
+				if s.Ops[i].Node == "n5" {
+					s.Ops[i].Out = msg.Refused{}
+				}
+			}
+		}},
 	})
 }
 
