@@ -95,7 +95,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	switch {
 	case phase == history.Final:
 		body = w.finalTxn(c)
-	case w.moveIsDue():
+	case w.moveIsDue(phase):
 		w.moving, w.moveDue = true, w.now+moveRetry
 		body = moveTo(w.epoch + 1)
 	case c.Rand.IntN(100) < resendPercent:
@@ -141,8 +141,11 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	}
 }
 
-func (w *workload) moveIsDue() bool {
-	return w.mix.movable > 0 && w.now >= w.moveDue && (w.moving || w.now >= w.troubled+moveQuiet)
+// moveIsDue reports whether a move is to be sent now. The first move and those of the recovery phase do not wait for
+// moveQuiet, so a node that fails a few requests cannot avoid moves.
+func (w *workload) moveIsDue(phase history.Phase) bool {
+	quiet := w.now >= w.troubled+moveQuiet
+	return w.mix.movable > 0 && w.now >= w.moveDue && (quiet || w.moving || w.epoch == 1 || phase == history.Recovery)
 }
 
 // moveTo returns the move that starts an epoch.

@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/nodes"
+	"faultlab/nodes/wire"
 )
 
 // TestTheWorkloadKeepsTheHandoutsPromises checks the properties of requests that solutions and checkers rely on.
@@ -48,6 +49,32 @@ func TestTheWorkloadKeepsTheHandoutsPromises(t *testing.T) {
 		}
 		if resends == 0 || (across > 0) != (i >= 3) || (epoch > 1) != (i == 4) {
 			t.Errorf("stage %d has %d resends, %d transactions across ranges, and reaches epoch %d", i+1, resends, across, epoch)
+		}
+	}
+}
+
+// TestAFewFailedRequestsDoNotPreventMoves uses a node that refuses 1 in 20 transactions, which A1 and R1 allow.
+func TestAFewFailedRequestsDoNotPreventMoves(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	w, c := Project().Stages[4].Workload(r), &labs.Client{Member: nodes.Member{ID: "c1", Zone: "n1"}, Rand: r}
+	n, epoch := 0, 1
+	for _, step := range []struct {
+		phase history.Phase
+		epoch int // after 7.5 s in the phase
+	}{{history.Safety, 2}, {history.Recovery, 5}} {
+		for range 250 {
+			request, _ := w.Next(c, step.phase)
+			op := history.Op{In: request.Body, Outcome: history.OK, Return: time.Duration(n) * 30 * time.Millisecond}
+			if move, isMove := request.Body.(MoveRange); isMove {
+				epoch = max(epoch, move.Epoch)
+			} else if n%20 == 0 {
+				op.Out, op.Outcome = wire.Error{Code: wire.Conflict}, history.Failed
+			}
+			w.Done(c, &op)
+			n++
+		}
+		if epoch != step.epoch {
+			t.Errorf("after the phase %v, the range is in epoch %d, want %d", step.phase, epoch, step.epoch)
 		}
 	}
 }
