@@ -271,6 +271,8 @@ func TestPromotionGuarantees(t *testing.T) {
 		{"P1", "a repeated request gets other ends", "but 19", func(s *script) { promote(s, 19) }},
 		{"P1", "epoch 2 lacks an inherited record", "ends at 17", func(s *script) { s.read("n4", 17) }},
 		{"P1", "the mirror had more", "inherits only 18", func(s *script) { s.epoch = 1; s.read("n5", 19) }},
+		{"P1", "epoch 2 copies a record of the tail", "sent the record again", func(s *script) { s.read("n4", 19, record(19, 38)) }},
+		{"P1", "a retry stores a record of the tail", "", func(s *script) { s.ack("n4", 38, 19); s.read("n4", 19, record(19, 38)) }},
 		{"P1", "the other keyspace changes its epoch", "keyspace B", func(s *script) { s.do("n1", msg.Read{Shard: "B/0"}, Records{Epoch: 2}) }},
 		{"P2", "the old home serves until it learns", "", func(s *script) { s.epoch = 1; s.ack("n1", 41, 21); whole(s) }},
 		{"P2", "the old home serves after it learns", "already shown", func(s *script) { whole(s); s.epoch = 1; s.ack("n2", 41, 21) }},

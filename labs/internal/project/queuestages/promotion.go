@@ -16,7 +16,7 @@ const notPromoted = "no promote request succeeded"
 func (s setup) promotionGuarantees() []labs.Guarantee {
 	return []labs.Guarantee{
 		s.guarantee("P1", "inherits",
-			"Epoch 2 starts only on request, and inherits every record that the mirror has shown. All promote replies agree.",
+			"Epoch 2 starts only on request, inherits every record that the mirror has shown, and copies none later. All promote replies agree.",
 			(*index).inherits),
 		s.guarantee("P2", "fenced",
 			fmt.Sprintf("A region that has shown epoch 2 never returns to epoch 1. After %s without faults, the old home learns of a promotion within %s.",
@@ -69,7 +69,22 @@ func (x *index) inherits() history.Result {
 				e.op, e.end, e.log.shard, inherited, x.promoted)
 		}
 	}
+	for _, s := range x.sightings {
+		if s.log.epoch == 2 && s.Seq > x.ends[s.log.shard] && x.sentOnlyToEpoch1(s) {
+			return violated("%s shows %s at position %d of %s, but that epoch inherits only %d records, and no client had sent the record again since %s",
+				s.op, s.id(), s.Seq, x.name(s.log), x.ends[s.log.shard], x.promote)
+		}
+	}
 	return history.Passed("epoch 2 inherited every record that the mirror had shown")
+}
+
+// sentOnlyToEpoch1 reports whether a record was sent, and all its sends until a sighting were acknowledged in the old home
+// before the promotion. Any other send, or a forwarded copy of it, may be executed in epoch 2.
+func (x *index) sentOnlyToEpoch1(s sighting) bool {
+	attempts := x.attempts[s.id()]
+	return len(attempts) > 0 && !slices.ContainsFunc(attempts, func(op *history.Op) bool {
+		return op.Call <= s.op.Return && (!op.Before(x.promote) || x.groupAt(op) != homeOf(s.log.shard))
+	})
 }
 
 func (x *index) fencesOldHome() history.Result {
