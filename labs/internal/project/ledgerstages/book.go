@@ -155,7 +155,7 @@ func (b *book) withEnoughPosted(r history.Result) history.Result {
 			n++
 		}
 	}
-	return judging.Enough(r, n, leastPosted, "payments were posted")
+	return judging.Enough(r, n, leastPosted, "posted entries were written")
 }
 
 // refuted returns a failure whose reason starts with the reply to an operation. The format continues that sentence.
