@@ -17,6 +17,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/compose"
 	"faultlab/labs/compose/composetest"
+	"faultlab/labs/designs"
 	"faultlab/nemesis"
 )
 
@@ -106,6 +107,21 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
+	"flag | default | meaning": func(t *testing.T, rows [][]string) {
+		help, _ := exec.Command(program(t), "test", "--help").CombinedOutput()
+		for _, flag := range firstColumn(rows) {
+			if !regexp.MustCompile(`\s` + flag + `[\s,]`).Match(help) {
+				t.Errorf("lab test has no flag %s", flag)
+			}
+		}
+	},
+	"stage | multi-master | queue | settlement": func(t *testing.T, rows [][]string) {
+		for _, design := range designs.Labs()[:3] {
+			if len(design.Stages) != len(rows) {
+				t.Errorf("%s has %d stages, and the table has %d", design.Name, len(design.Stages), len(rows))
+			}
+		}
+	},
 	"input | default | meaning":                              actionInputsAreListed,
 	"field | what it sets":                                   gradeMembers,
 	"what | limit":                                           countLimitsHold,
@@ -151,6 +167,12 @@ var explained = []string{
 	"where | what happens to knobs",
 	"what the program did | `ext4` | `strict`",
 	"fails if | `set` | `jepsen-set` | `set-full` | `jepsen-set-full`",
+
+	// The pages about courses and Maelstrom.
+	"folder | content",
+	"`--consensus` | the starter has | note",
+	"Maelstrom | lab",
+	"id | workloads | fails if",
 
 	// The pages about compose files.
 	"a function | the outcome",
