@@ -31,24 +31,6 @@ func words(body any, tell telling) string {
 	return said
 }
 
-// gist is words, for where there is room for a few letters only. Where a body has parts they are the gist of it, without
-// the names of their fields: append k7 5. The client is not said again.
-func gist(body any, client string, tell telling) string {
-	if body == nil {
-		return ""
-	}
-	v := parse(full(body))
-	if slices.ContainsFunc(v.parts, func(p value) bool { return p.open != 0 && len(p.parts) > 0 }) {
-		v.parts = slices.DeleteFunc(v.parts, func(p value) bool { return p.open == 0 && !p.word })
-	}
-	name, _, _ := strings.Cut(client, ".")
-	v.parts = slices.DeleteFunc(v.parts, func(p value) bool { return p.word && (p.text == client || p.text == name) })
-	if said := v.gist(tell); said != "" {
-		return said
-	}
-	return typeName(body)
-}
-
 // full is a body as JSON, or "" if there is none.
 func full(body any) string {
 	if body == nil {
@@ -156,32 +138,6 @@ func (v value) words(top bool, tell telling) string {
 		return strings.Join(said, by)
 	}
 	return "[" + strings.Join(said, by) + "]"
-}
-
-// gist writes a value without names and brackets.
-func (v value) gist(tell telling) string {
-	if v.open == 0 {
-		if v.text == "true" {
-			return v.field
-		}
-		if v.text == "false" || v.text == "nil" {
-			return ""
-		}
-		return v.text
-	}
-	var said []string
-	for _, p := range v.shortened(1, 0, tell) {
-		if w := p.gist(tell); w != "" {
-			said = append(said, w)
-		}
-	}
-	switch {
-	case v.open == '{':
-		return strings.Join(said, " ")
-	case v.plain():
-		return "[" + strings.Join(said, " ") + "]"
-	}
-	return strings.Join(said, ", ")
 }
 
 // plain says of a list that nothing in it has parts.

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"reflect"
 	"strconv"
 	"strings"
 
@@ -13,6 +14,18 @@ import (
 type notation struct {
 	run  *labs.Run
 	tell telling
+
+	room   int // the most letters for which a bar is widened
+	shapes map[reflect.Type]shape
+}
+
+// newNotation returns the notation for a failure with the given reason and number of cited operations.
+func newNotation(run *labs.Run, reason string, cited int) notation {
+	n := notation{run, newTelling(reason), 60, map[reflect.Type]shape{}}
+	if !n.calls() && cited > 2 {
+		n.room = 40
+	}
+	return n
 }
 
 func (n notation) calls() bool { return n.run.AsCall != nil }
@@ -30,24 +43,20 @@ func (n notation) brief(op *history.Op) (in, out string) {
 	if n.calls() {
 		return n.call(op, 1, 0)
 	}
-	return gist(op.In, op.Client, n.tell), reply(op, n.tell)
+	return n.labels(op, n.room-2)
 }
 
 // aside returns the label of an operation that is not part of the evidence.
 func (n notation) aside(op *history.Op) string {
+	if !n.calls() {
+		in, _ := n.labels(op, maxAside)
+		return in
+	}
 	in, out := n.brief(op)
-	if n.calls() && op.Outcome == history.OK && out != noValue {
+	if op.Outcome == history.OK && out != noValue {
 		return in + " → " + out
 	}
 	return in
-}
-
-// room returns the most letters for which a bar is widened.
-func (n notation) room() int {
-	if n.calls() {
-		return 60
-	}
-	return 24
 }
 
 // region returns the region of an operation's client, or "" for a user's system, which has no regions.
@@ -95,7 +104,7 @@ func (n notation) call(op *history.Op, ends, near int) (call, result string) {
 	return call, strings.TrimSuffix(string(op.Outcome)+": "+failure.Text, ": ")
 }
 
-// literal writes a value in the syntax of JSON. Unlike words and gist, it keeps null and false.
+// literal writes a value in the syntax of JSON. Unlike words and label, it keeps null and false.
 func (v value) literal(ends, near int, tell telling) string {
 	switch {
 	case v.word && v.text != "…" && v.text != `""`:

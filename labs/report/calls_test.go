@@ -35,7 +35,7 @@ func TestCallsKeepTheirResults(t *testing.T) {
 		{history.Op{Outcome: history.Unknown, Out: wire.Error{Text: "reset"}}, `{}`, "", "f() → unknown: reset"},
 		{history.Op{Outcome: history.Failed, Out: wire.Error{}}, `{}`, "", "f() → failed"},
 	} {
-		say := notation{&labs.Run{AsCall: asCall("f", tc.args, tc.result)}, newTelling("lacks 5")}
+		say := newNotation(&labs.Run{AsCall: asCall("f", tc.args, tc.result)}, "lacks 5", 1)
 		if in, out := say.brief(&tc.op); in+" → "+out != tc.want {
 			t.Errorf("got %s → %s, want %s", in, out, tc.want)
 		}
@@ -48,12 +48,12 @@ func TestThePageOfAUsersSystemShowsCallsAndServices(t *testing.T) {
 	page := write(t, r, given)
 	wellFormed(t, page)
 	op := r.History.Ops[r.Judged[3].Ops[0]]
-	for _, want := range []string{">&lt;read&gt;(3)</text>", ">→ null</text>", ">via " + op.Node + "</text>"} {
+	for _, want := range []string{">&lt;read&gt;(3)</text>", ">→ null</text>", ">via node " + op.Node + "</text>"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %s", want)
 		}
 	}
-	if strings.Contains(page, "<small>"+op.Region+"</small></span>") {
+	if strings.Contains(page, "<small>region "+op.Region+"</small></span>") {
 		t.Error("a lane names a region")
 	}
 }

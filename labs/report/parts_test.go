@@ -18,29 +18,25 @@ func TestABodyIsSaidInFewWords(t *testing.T) {
 	}
 	tell := newTelling("the append of 16 to k7 is missing, says operation 13 (#14)")
 	for _, c := range []struct {
-		name        string
-		body        any
-		words, gist string
+		name  string
+		body  any
+		words string
 	}{
-		{"none", nil, "", ""},
-		{"a word", "get", "get", "get"},
-		{"numbers keep their names, words need none", Txn{7, []step{{Do: "append", Key: "k7", Value: 5}}}, "txn number=7 [append k7 value=5]", "append k7 5"},
-		{"several parts", &Txn{7, []step{{Do: "read", Key: "a"}, {Do: "read", Key: "b"}}}, "txn number=7 [read a, read b]", "read a, read b"},
-		{"nothing but numbers", Txn{Number: 7}, "txn number=7", "7"},
+		{"none", nil, ""},
+		{"a word", "get", "get"},
+		{"numbers keep their names, words need none", Txn{7, []step{{Do: "append", Key: "k7", Value: 5}}}, "txn number=7 [append k7 value=5]"},
+		{"several parts", &Txn{7, []step{{Do: "read", Key: "a"}, {Do: "read", Key: "b"}}}, "txn number=7 [read a, read b]"},
+		{"nothing but numbers", Txn{Number: 7}, "txn number=7"},
 		{"of a long list its ends and what is telling", Done{[]step{{Do: "read", Key: "a", List: long}}},
-			"done [read a [10, 11, 12, …, 15, 16, 17, …, 27, 28, 29]]", "read a [10 … 16 … 29]"},
-		{"a list that is not long", Done{[]step{{Do: "read", Key: "a", List: long[:5]}}}, "done [read a [10, 11, 12, 13, 14]]", "read a [10 11 12 13 14]"},
-		{"the client itself", []string{"c3", "c4", "c3.1"}, "c3, c4, c3.1", "[c4]"},
-		{"JSON of a type that nobody knows", json.RawMessage(`{"type":"cas","key":"x","from":1,"to":2,"dry":false,"wait":true}`), "cas x from=1 to=2 wait", "cas x 1 2 wait"},
-		{"what JSON cannot say", func() {}, "\"\"", "\"\""},
-		{"a list alone", long[:3], "10, 11, 12", "[10 11 12]"},
+			"done [read a [10, 11, 12, …, 15, 16, 17, …, 27, 28, 29]]"},
+		{"a list that is not long", Done{[]step{{Do: "read", Key: "a", List: long[:5]}}}, "done [read a [10, 11, 12, 13, 14]]"},
+		{"JSON of a type that nobody knows", json.RawMessage(`{"type":"cas","key":"x","from":1,"to":2,"dry":false,"wait":true}`), "cas x from=1 to=2 wait"},
+		{"what JSON cannot say", func() {}, "\"\""},
+		{"a list alone", long[:3], "10, 11, 12"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := words(c.body, tell); got != c.words {
 				t.Errorf("words: %q, want %q", got, c.words)
-			}
-			if got := gist(c.body, "c3.1", tell); got != c.gist {
-				t.Errorf("gist: %q, want %q", got, c.gist)
 			}
 		})
 	}
@@ -130,10 +126,10 @@ func TestATimelineKeepsTheOrderOfTime(t *testing.T) {
 			}
 		}
 	}
-	if named != 3 || f.Around != maxAround {
+	if named != 3 || f.Around == 0 || f.Around != len(f.Bars)-named {
 		t.Errorf("%d operations that show it and %d around", named, f.Around)
 	}
-	if !slices.ContainsFunc(f.Breaks, func(b tick) bool { return b.Label == "58.7 s" }) {
+	if !slices.ContainsFunc(f.Breaks, func(b tick) bool { return b.Label == "58.8 s" }) {
 		t.Errorf("the long silence is not named: %v", f.Breaks)
 	}
 }

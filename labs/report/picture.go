@@ -44,4 +44,4 @@ func Picture(r *labs.Run, id string) string {
 }
 
 // Right is how wide a picture is, with the names of clients.
-func (f failure) Right() int { return f.Width + 44 }
+func (f failure) Right() int { return f.Width + 80 }

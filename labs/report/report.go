@@ -198,7 +198,8 @@ func (p *page) addResults(r *labs.Run, o Options) {
 				return
 			}
 			if f, ok := newFailure(r, j); ok {
-				f.Picture = o.Pictures[j.ID]
+				f.Picture, f.Lead = o.Pictures[j.ID], len(p.Failures) == 0
+				f.Repeats = f.Lead && len(p.Causes) > 0 && p.Causes[0].Link == "g-"+j.ID
 				p.Failures, drawn[j.ID] = append(p.Failures, f), true
 			}
 		})

@@ -29,6 +29,8 @@ type failure struct {
 	Ops           []opRow
 	More          int  // operations that show it too and are not drawn
 	Around        int  // operations drawn that only stand around
+	Lead          bool // it is the first picture, and stands at the top of the page
+	Repeats       bool // the headline already gives its reason
 	Told          bool // some word of Ops is a telling one
 }
 
@@ -44,7 +46,7 @@ type bar struct {
 	Named      bool
 	Outcome    string
 	Tag        string // "#12"
-	Via        string // "via n1"; only for a call
+	Via        string // "via node n1"
 	Title      string
 	In, Out    string
 	InX, InY   int
@@ -55,15 +57,13 @@ type bar struct {
 // ViaX returns the offset of Via from the start of the tag.
 func (b bar) ViaX() int { return letter * (len(b.Tag) + 1) }
 
+// LanesEnd returns the y of the bottom of the last lane.
+func (f failure) LanesEnd() int { return f.Axis - rowTall }
+
 type tick struct {
 	X     int
 	Label string
 	End   bool // the label ends there
-}
-
-type shade struct {
-	X, W int
-	Name string
 }
 
 // An opRow is an operation in words.
@@ -77,8 +77,11 @@ type opRow struct {
 
 const (
 	maxNamed  = 12
-	maxAround = 10 // operations that only stand around
-	nearby    = 80 // where they are looked for: so many before and after
+	maxAside  = 24  // letters of the label of an operation that is not cited
+	maxAround = 6   // operations that only stand around
+	nearby    = 80  // where they are looked for: so many before and after
+	maxWidth  = 950 // pixels that a picture has on a desktop screen
+	maxIndent = 120 // pixels before the first cited bar, so that a phone shows it
 	laneTall  = 50
 	barTall   = 20
 	letter    = 7 // width of a letter, rounded up
@@ -93,22 +96,34 @@ func newFailure(run *labs.Run, j labs.Judged) (failure, bool) {
 	if len(named) == 0 {
 		return failure{}, false
 	}
-	say := notation{run, newTelling(j.Reason)}
+	say := newNotation(run, j.Reason, len(named))
 	f := failure{ID: j.ID, Name: j.Name, Statement: j.Statement, Reason: j.Reason}
 	if len(named) > maxNamed {
 		f.More = len(named) - maxNamed
 		named = slices.Delete(named, maxNamed/2, len(named)-maxNamed/2) // how it began, and who noticed
 	}
-	shown := append(slices.Clone(named), around(h, named, say)...)
-	slices.Sort(shown)
-	f.Around = len(shown) - len(named)
 	for _, i := range named {
 		r := row(&h.Ops[i], say)
 		f.Ops = append(f.Ops, r)
 		f.Told = f.Told || slices.ContainsFunc(append(slices.Clone(r.In), r.Out...), func(p piece) bool { return p.Tell })
 	}
-	f.draw(h, shown, named, say)
-	return f, true
+	// Other operations are omitted until they do not push the cited ones out of view.
+	others := around(h, named, say)
+	for {
+		g := f
+		g.Around = len(others)
+		g.draw(h, slices.Sorted(slices.Values(slices.Concat(named, others))), named, say)
+		first := slices.IndexFunc(g.Bars, func(b bar) bool { return b.Named })
+		switch {
+		case first > 0 && g.Bars[first].X > maxIndent:
+			earliest := slices.Min(others)
+			others = slices.DeleteFunc(others, func(i int) bool { return i == earliest })
+		case len(others) > 0 && g.Width > maxWidth:
+			others = others[:len(others)-1]
+		default:
+			return g, true
+		}
+	}
 }
 
 func row(op *history.Op, say notation) opRow {
@@ -144,10 +159,6 @@ func around(h *history.History, named []int, say notation) []int {
 	for k, n := range named {
 		near[k] = neighbours(h, n, speaks)
 	}
-	most := maxAround
-	if say.calls() {
-		most = 6 // their bars are wider
-	}
 	var out []int
 	for left := true; left; {
 		left = false
@@ -155,7 +166,7 @@ func around(h *history.History, named []int, say notation) []int {
 			for len(near[k]) > 0 && taken[near[k][0]] {
 				near[k] = near[k][1:]
 			}
-			if len(near[k]) > 0 && len(out) < most {
+			if len(near[k]) > 0 && len(out) < maxAround {
 				taken[near[k][0]], left = true, true
 				out = append(out, near[k][0])
 			}
@@ -252,89 +263,111 @@ func (w *warp) at(t time.Duration) int {
 
 func (w *warp) end() int { return w.x[len(w.x)-1] }
 
-func (f *failure) draw(h *history.History, shown, named []int, say notation) {
+// end returns the time at which the bar of an operation ends.
+func end(op *history.Op) time.Duration { return max(op.Return, op.Call+1) }
+
+// lane returns the name of the client that ran an operation, without the suffix of its identity.
+func lane(op *history.Op) string {
+	client, _, _ := strings.Cut(op.Client, ".")
+	return client
+}
+
+// via names the node to which an operation was last sent.
+func via(op *history.Op) string {
+	if op.Node == "" {
+		return ""
+	}
+	return "via node " + op.Node
+}
+
+// layOut returns the time axis for the operations, with room for their labels, and the faults to draw.
+func layOut(h *history.History, shown, named []int, say notation) (warp, []int) {
 	var times []time.Duration
 	for _, i := range shown {
-		times = append(times, h.Ops[i].Call, max(h.Ops[i].Return, h.Ops[i].Call+1))
+		times = append(times, h.Ops[i].Call, end(&h.Ops[i]))
+	}
+	first, last := slices.Min(times), slices.Max(times)
+	faults := faultsNear(h, first, last)
+	for _, i := range faults {
+		if win := h.Windows[i]; win.End < first || win.Start > last {
+			times = append(times, win.Start, win.End)
+		}
 	}
 	w := newWarp(times)
-	isNamed := func(i int) bool { _, ok := slices.BinarySearch(named, i); return ok }
-	for _, i := range shown {
-		if op := &h.Ops[i]; isNamed(i) {
-			in, out := say.brief(op)
-			room := max(runes(cut(in, say.room())), runes(cut(out, say.room()))+2)
-			if say.calls() {
-				room = max(room, runes(fmt.Sprintf("#%d via %s", op.Index, op.Node)))
-			}
-			w.widen(op.Call, max(op.Return, op.Call+1), 10+letter*room)
-		} else if say.calls() {
-			w.widen(op.Call, max(op.Return, op.Call+1), 6+letter*runes(cut(say.aside(op), 24)))
+	starts := map[int]int{} // the number of faults that start in each interval
+	for _, i := range faults {
+		if k, _ := slices.BinarySearch(w.times, h.Windows[i].Start); k > 0 {
+			starts[k]++
+			w.widen(w.times[k-1], w.times[k], min(30*starts[k], 240))
 		}
 	}
+	for k, i := range shown {
+		op := &h.Ops[i]
+		if slices.Contains(named, i) {
+			in, out := say.brief(op)
+			room := max(min(max(runes(in), runes(out)+2), say.room), runes(fmt.Sprintf("#%d %s", i, via(op))))
+			w.widen(op.Call, end(op), 10+letter*room)
+		} else if next := slices.IndexFunc(shown[k+1:], func(j int) bool { return lane(&h.Ops[j]) == lane(op) }); next >= 0 {
+			room := max(min(runes(say.aside(op)), maxAside), runes(via(op)))
+			w.widen(op.Call, h.Ops[shown[k+1+next]].Call, 6+letter*room)
+		}
+	}
+	return w, faults
+}
 
-	const top = 22
+func (f *failure) draw(h *history.History, shown, named []int, say notation) {
+	w, faults := layOut(h, shown, named, say)
+	f.Width = max(w.end()+16, 320)
+	top := f.shade(h, &w, faults)
 	lanes := map[string]int{}
 	var last []int // the last bar of each lane
+
+	// The lanes of the cited operations are at the top.
+	for _, i := range slices.Concat(named, shown) {
+		op := &h.Ops[i]
+		if _, ok := lanes[lane(op)]; !ok {
+			f.Names = append(f.Names, laneName{lane(op), say.region(op), top + len(lanes)*laneTall})
+			lanes[lane(op)], last = len(lanes), append(last, -1)
+		}
+	}
 	for _, i := range shown {
 		op := &h.Ops[i]
-		client, _, _ := strings.Cut(op.Client, ".")
-		lane, ok := lanes[client]
-		if !ok {
-			lane = len(lanes)
-			lanes[client] = lane
-			last = append(last, -1)
-			f.Names = append(f.Names, laneName{client, say.region(op), top + lane*laneTall})
-		}
+		lane := lanes[lane(op)]
 		x, y := w.at(op.Call), top+lane*laneTall+14
 		in, out := say.brief(op)
 		request, _ := say.long(op)
 		b := bar{
-			X: x, Y: y, W: max(w.at(max(op.Return, op.Call+1))-x, 3), H: barTall, Named: isNamed(i), Outcome: string(op.Outcome), Tag: indices([]int{i}, 1),
-			InX: x + 5, InY: y + 14, OutY: y + barTall + 12, TagY: y - 4, MidY: y + barTall/2, In: in,
+			X: x, Y: y, W: max(w.at(end(op))-x, 3), H: barTall, Named: slices.Contains(named, i), Outcome: string(op.Outcome), Tag: indices([]int{i}, 1),
+			InX: x + 5, InY: y + 14, OutY: y + barTall + 12, TagY: y - 4, MidY: y + barTall/2, In: in, Via: via(op),
 		}
-		if say.calls() {
-			b.Via = "via " + op.Node
-		}
-		b.Title = fmt.Sprintf("%s %s %s, %s: %s → %s", b.Tag, strings.TrimSpace(op.Client+" "+b.Via), at(op.Call),
+		b.Title = fmt.Sprintf("%s client %s %s, %s: %s → %s", b.Tag, strings.TrimSpace(op.Client+" "+b.Via), at(op.Call),
 			op.Outcome, cut(request, 160), cut(out, 200))
 		if b.Named {
 			b.In, b.Out = fit(b.In, b.W-8), fit("→ "+out, b.W+letter)
 		} else {
 			b.Y, b.H, b.InX, b.InY = y+6, barTall-12, x, b.OutY-4
-			b.In = say.aside(op)
+			b.In = cut(say.aside(op), maxAside)
 		}
 		if op.Outcome == history.Unknown {
 			b.Tail = x + b.W + 16
 		}
-		if l := last[lane]; l >= 0 && !f.Bars[l].Named { // what it says ends where the next one begins
-			f.Bars[l].In = fit(f.Bars[l].In, x-f.Bars[l].X-4)
+		if l := last[lane]; l >= 0 && f.Bars[l].Tail+12 > x { // The tail would run into this bar.
+			f.Bars[l].Tail = 0
 		}
 		last[lane] = len(f.Bars)
 		f.Bars = append(f.Bars, b)
 	}
-	for _, l := range last {
-		if b := &f.Bars[l]; !b.Named {
-			b.In = fit(b.In, 24*letter)
+	f.Axis = top + len(lanes)*laneTall + rowTall // The extra row holds the lengths of breaks.
+	f.Height = f.Axis + 20
+	for _, b := range f.Bars {
+		f.Width = max(f.Width, b.InX+letter*max(runes(b.In), runes(b.Via))+4, b.Tail+12)
+	}
+	for i := range f.Shades {
+		if s := &f.Shades[i]; s.Open {
+			s.W = f.Width - s.X
 		}
 	}
-	f.Axis = top + len(lanes)*laneTall + 4
-	f.Height = f.Axis + 20
-	f.Width = max(w.end()+16, 320)
-	for _, b := range f.Bars {
-		f.Width = max(f.Width, b.InX+letter*runes(b.In)+4, b.Tail+12)
-	}
 	f.mark(h, &w, named)
-}
-
-// reply says what a client heard.
-func reply(op *history.Op, tell telling) string {
-	switch {
-	case op.Outcome == history.Unknown && op.Out == nil:
-		return "no answer"
-	case op.Outcome == history.Failed:
-		return strings.TrimSpace("failed " + gist(op.Out, op.Client, tell))
-	}
-	return gist(op.Out, op.Client, tell)
 }
 
 func runes(s string) int { return utf8.RuneCountInString(s) }
@@ -348,11 +381,11 @@ func fit(text string, width int) string {
 	return cut(text, n)
 }
 
-// mark labels the axis: when named operations began and ended, where much time was left out, and the faults.
+// mark labels the axis: when named operations began and ended, and where much time was left out.
 func (f *failure) mark(h *history.History, w *warp, named []int) {
 	var times []time.Duration
 	for _, i := range named {
-		times = append(times, h.Ops[i].Call, max(h.Ops[i].Return, h.Ops[i].Call+1))
+		times = append(times, h.Ops[i].Call, end(&h.Ops[i]))
 	}
 	slices.Sort(times)
 	free := 0
@@ -367,29 +400,14 @@ func (f *failure) mark(h *history.History, w *warp, named []int) {
 			free = x + wide
 		}
 	}
+	free = 0
 	for i := 1; i < len(w.times); i++ {
 		if d := w.times[i] - w.times[i-1]; d >= time.Second {
-			f.Breaks = append(f.Breaks, tick{X: (w.x[i] + w.x[i-1]) / 2, Label: short(d)})
+			k := tick{X: (w.x[i] + w.x[i-1]) / 2}
+			if half := letter * runes(short(d)) / 2; k.X-half >= free {
+				k.Label, free = short(d), k.X+half
+			}
+			f.Breaks = append(f.Breaks, k)
 		}
-	}
-	for i, win := range h.Windows {
-		first, last := w.times[0], w.times[len(w.times)-1]
-		if !win.Took || win.End < first || win.Start > last {
-			continue
-		}
-		from, to := 0, f.Width
-		if win.Start > first {
-			from = w.at(win.Start)
-		}
-		if win.End < last {
-			to = w.at(win.End)
-		}
-		s := shade{from, max(to-from, 2), ""}
-		if n := len(f.Shades); n == 0 || from >= f.Shades[n-1].X+90 {
-			s.Name = Number(i+1) + " " + faultName(win.Kind, win.Form)
-		} else {
-			s.Name = Number(i + 1)
-		}
-		f.Shades = append(f.Shades, s)
 	}
 }

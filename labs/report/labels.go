@@ -1,0 +1,240 @@
+package report
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+
+	"faultlab/checker/history"
+)
+
+// This file writes the labels of the bars of a timeline.
+
+const (
+	maxSamples = 300 // operations of one request type from which a shape is inferred
+	maxList    = 44  // letters of a list of objects in a label
+	maxWord    = 24  // letters of one string in a label
+)
+
+// A shape describes the replies to one type of request. It is inferred from the history.
+type shape struct {
+	// steps is true if each request has a list of steps and its reply has one result for each step.
+	steps bool
+	// lists has the list fields that replies contain, by the verb of the step, or under "" if there are no steps.
+	// A reply omits an empty list, so only other replies show that a read returns one.
+	lists map[string][]string
+}
+
+// shapeOf returns the shape of the replies to requests of op's type.
+func (n notation) shapeOf(op *history.Op) shape {
+	kind := reflect.TypeOf(op.In)
+	if s, ok := n.shapes[kind]; ok {
+		return s
+	}
+	var same []*history.Op
+	for i := range n.run.History.Ops {
+		if o := &n.run.History.Ops[i]; o.Outcome == history.OK && reflect.TypeOf(o.In) == kind {
+			same = append(same, o)
+		}
+	}
+	s := shape{lists: map[string][]string{}}
+	note := func(verb string, result value) {
+		for _, p := range result.parts {
+			if p.open == '[' && p.field != "" && !slices.Contains(s.lists[verb], p.field) {
+				s.lists[verb] = append(s.lists[verb], p.field)
+			}
+		}
+	}
+	paired := true
+	for i := 0; i < len(same); i += 1 + len(same)/maxSamples {
+		out := parse(full(same[i].Out))
+		note("", out)
+		steps, results := parse(full(same[i].In)).objects(), out.objects()
+		if paired = paired && len(steps) == len(results); paired {
+			for k, step := range steps {
+				s.steps = true
+				note(step.verb(), results[k])
+			}
+		}
+	}
+	s.steps = s.steps && paired
+	if typeName(op.In) == "" { // Untyped requests of all kinds share one Go type.
+		s.lists = nil
+	}
+	n.shapes[kind] = s
+	return s
+}
+
+// objects returns the elements of v's first list of objects.
+func (v value) objects() []value {
+	for _, p := range v.parts {
+		if p.open == '[' && len(p.parts) > 0 && p.parts[0].open == '{' {
+			return p.parts
+		}
+	}
+	return nil
+}
+
+// verb returns the first field of a step if that field is a string.
+func (v value) verb() string {
+	if len(v.parts) > 0 && v.parts[0].word {
+		return v.parts[0].text
+	}
+	return "step"
+}
+
+// withLists returns the object v with an empty list for each of the fields that it omits.
+func (v value) withLists(fields []string) value {
+	for _, field := range fields {
+		if !slices.ContainsFunc(v.parts, func(p value) bool { return p.field == field && p.text != "nil" }) {
+			empty := value{field: field, open: '['}
+			if len(fields) > 1 {
+				empty = value{text: field + "=[]"}
+			}
+			v.parts = append([]value{empty}, v.parts...)
+		}
+	}
+	return v
+}
+
+// labels returns the request and the reply of an operation. It omits their least relevant parts to fit in room letters.
+func (n notation) labels(op *history.Op, room int) (in, out string) {
+	s := n.shapeOf(op)
+	request, reply := parse(full(op.In)), parse(full(op.Out))
+	steps, results := request.objects(), reply.objects()
+	if s.steps && len(steps) > 0 {
+		ins, ranks := make([]string, len(steps)), make([]int, len(steps))
+		var outs []string
+		for i, step := range steps {
+			ins[i], ranks[i] = step.label(n.tell), step.relevance(n.tell)*len(steps)-i
+			if op.Outcome == history.OK && len(results) == len(steps) {
+				text := results[i].withLists(s.lists[step.verb()]).label(n.tell)
+				if text == "" {
+					text = noValue
+				}
+				outs = append(outs, text)
+			}
+		}
+		kept := trim(ranks, ", ", room, ins, outs)
+		if in = kept[0]; outs != nil {
+			return in, kept[1]
+		}
+	} else {
+		client, _, _ := strings.Cut(op.Client, ".")
+		name := typeName(op.In)
+		in = n.fields(request, room-len(name)-1, func(p value) bool { return p.word && (p.text == op.Client || p.text == client) })
+		if in != name && !strings.HasPrefix(in, name+" ") {
+			in = strings.TrimSpace(name + " " + in)
+		}
+		if op.Outcome == history.OK && reply.open == '{' {
+			reply = reply.withLists(s.lists[""])
+		}
+	}
+	out = n.fields(reply, room, func(p value) bool { // An object that repeats the request adds nothing.
+		return p.open == '{' && slices.ContainsFunc(request.parts, func(q value) bool { return reflect.DeepEqual(p, q) })
+	})
+	switch {
+	case op.Outcome == history.Unknown && op.Out == nil:
+		out = "no answer"
+	case op.Outcome != history.OK:
+		out = strings.TrimSpace(string(op.Outcome) + " " + out)
+	case out == "":
+		out = noValue
+	}
+	return in, out
+}
+
+// fields returns the label of a body without the fields to skip. If it exceeds room letters, the first fields that the
+// reason of the failure does not mention are omitted. Lists are omitted last.
+func (n notation) fields(body value, room int, skip func(value) bool) string {
+	if body.open != '{' {
+		return body.label(n.tell)
+	}
+	var texts []string
+	var ranks []int
+	for i, p := range body.parts {
+		if text := p.label(n.tell); text != "" && !skip(p) {
+			rank := p.relevance(n.tell)
+			if p.open == '[' || p.field == "type" {
+				rank = 1000
+			}
+			texts, ranks = append(texts, text), append(ranks, rank*len(body.parts)+i)
+		}
+	}
+	return trim(ranks, " ", room, texts)[0]
+}
+
+// trim joins each row of texts. While a row exceeds room letters, it replaces the column of the lowest rank with "…"
+// in all rows. One column always remains.
+func trim(ranks []int, sep string, room int, rows ...[]string) []string {
+	order := make([]int, len(ranks))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return ranks[a] - ranks[b] })
+	for {
+		var joined []string
+		fits := true
+		for _, row := range rows {
+			text := strings.Join(slices.CompactFunc(slices.Clone(row), func(a, b string) bool { return a == "…" && b == a }), sep)
+			joined, fits = append(joined, text), fits && runes(text) <= room
+		}
+		if fits || len(order) <= 1 {
+			return joined
+		}
+		drop := max(1, len(order)-room) // No more than room columns can fit.
+		for _, row := range rows {
+			for _, i := range order[:drop] {
+				if i < len(row) {
+					row[i] = "…"
+				}
+			}
+		}
+		order = order[drop:]
+	}
+}
+
+// relevance scores the values in v that the reason of the failure mentions: 3 for each string and 1 for each number.
+func (v value) relevance(tell telling) int {
+	rank := 0
+	for _, p := range v.parts {
+		rank += p.relevance(tell)
+	}
+	switch {
+	case !tell[v.text]:
+		return rank
+	case v.word:
+		return 3
+	}
+	return 1
+}
+
+// label writes a value briefly. Numbers keep their field names, except for "value". Empty lists are written as "[]".
+func (v value) label(tell telling) string {
+	switch {
+	case v.word:
+		return cut(v.text, maxWord)
+	case v.text == "true" && v.field != "":
+		return v.field
+	case (v.text == "false" || v.text == "nil") && v.field != "":
+		return ""
+	case v.open == 0 && v.field != "" && v.field != "value":
+		return v.field + "=" + v.text
+	case v.open == 0:
+		return v.text
+	}
+	var texts []string
+	var ranks []int
+	for i, p := range v.shortened(1, 0, tell) {
+		if text := p.label(tell); text != "" {
+			texts, ranks = append(texts, text), append(ranks, p.relevance(tell)*len(v.parts)-i)
+		}
+	}
+	switch {
+	case v.open == '{':
+		return strings.Join(texts, " ")
+	case v.plain():
+		return "[" + strings.Join(texts, " ") + "]"
+	}
+	return "[" + trim(ranks, ", ", maxList, texts)[0] + "]"
+}
