@@ -21,8 +21,12 @@ func TestARunThatFailedIsSavedInAFewLinesAndTriedAgain(t *testing.T) {
 		t.Fatalf("%d: %s%s", status, out, err)
 	}
 	file := contents(t, "regress/lost-ack.yaml")
-	if n := strings.Count(file, "\n"); n > 12 || !strings.Contains(file, "promise: R") || !strings.Contains(file, "# operation ") || !strings.Contains(file, "kind: power-loss") || strings.Contains(file, "kind: slow") {
+	if n := strings.Count(file, "\n"); n > 14 || !strings.Contains(file, "promise: R") || !strings.Contains(file, "# operation ") || !strings.Contains(file, "kind: power-loss") || strings.Contains(file, "kind: slow") {
 		t.Errorf("%d lines:\n%s", n, file)
+	}
+	if start := regexp.MustCompile(`# fault from ([\d.]+ s) to .*: power-loss`).FindStringSubmatch(file); start == nil ||
+		!strings.Contains(file, " is "+start[1]+" in the run") {
+		t.Errorf("the comment does not have the fault on the clock of the operations:\n%s", file)
 	}
 	if status, _, err := lab(t, "shrink", "--save", "regress/lost-ack"); status != Usage || !strings.Contains(err, "it is there already") {
 		t.Errorf("saved over another: %d: %s", status, err)

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
+	"faultlab/cmd/internal/escape"
 	"faultlab/labs"
 	"faultlab/nemesis"
 )
@@ -280,6 +281,19 @@ func (r *regression) set(flag, value string) {
 		}
 	}
 	r.Run.Content = slices.Insert(r.Run.Content, min(2, len(r.Run.Content)), &yaml.Node{Kind: yaml.ScalarNode, Value: flag}, &yaml.Node{Kind: yaml.ScalarNode, Value: value})
+}
+
+// regressionComment returns the comment of a run's regression file: the violation of the guarantee id, or the first
+// violation if id is "", with its operations and the faults on one clock.
+func regressionComment(run *labs.Run, lab labs.Lab, id string) []string {
+	lines := whyBroke(run, lab, id)
+	for _, fault := range run.CitedFaults(5) {
+		lines = append(lines, escape.Text(fault))
+	}
+	if note := lab.PlanNote(run.Schedule); note != "" {
+		lines = append(lines, note)
+	}
+	return lines
 }
 
 // text is the file, with why it broke above it.

@@ -224,12 +224,7 @@ func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run *labs.Run, 
 	if holds {
 		r.Holds = today()
 	}
-	why := whyBroke(run, lab, "")
-	if warmUp := lab.Defaults.WarmUp; lab.Description != nil && lab.Job == nil && len(*r.Faults) > 0 {
-		at := (*r.Faults)[0].At
-		why = append(why, fmt.Sprintf(`A fault's "at" counts from the end of the %s warm-up: `+
-			`"at: %s" is at %.1f s in the output and the report.`, short(warmUp), at, (warmUp+at).Seconds()))
-	}
+	why := regressionComment(run, lab, "")
 	seeds, note := 3, ""
 	if place, _ := placeOf(lab, run.Options); !place.real && !holds && ctx.Err() == nil {
 		broke, err := a.trial(ctx, path, r, &regressFlags{hostAccess: f.hostAccess, output: output{quiet: out.quiet}})

@@ -96,7 +96,7 @@ func (a *app) task(ctx context.Context, t campaign.Task) (done campaign.Result, 
 			small.Promise = j.ID + " " + j.Name
 		}
 	}
-	text, err := small.text(whyBroke(least, lab, t.Promise))
+	text, err := small.text(regressionComment(least, lab, t.Promise))
 	done.Regression = string(text)
 	return done, err
 }
