@@ -54,8 +54,9 @@ type shownSet struct {
 	command func(seed uint64) string
 	next    func(folder string) string // the command to type after the run in that folder failed; may be nil
 
-	unsupported []string // the calls that the simulator lacked in any run
-	stack       string   // of the crash in the first run that failed, if any
+	unsupported []string          // the calls that the simulator lacked in any run
+	stack       string            // of the crash in the first run that failed, if any
+	diagnostics *labs.Diagnostics // of that run; may be nil
 
 	notes   []string
 	took    time.Duration

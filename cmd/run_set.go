@@ -114,7 +114,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	}
 	next := func(folder string) string { return a.afterFailure(lab, o, folder) }
 	result := shownSet{set: set, lab: lab, options: o, folder: dir, command: command, next: next, notes: notes, took: took}
-	result.unsupported, result.stack = found.unsupported, found.stack
+	result.unsupported, result.stack, result.diagnostics = found.unsupported, found.stack, found.diagnostics
 	if err := f.output.printSet(result); err != nil {
 		return err
 	}

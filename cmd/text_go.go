@@ -122,6 +122,8 @@ type goFindings struct {
 	failed      bool   // a run has failed
 	seed        uint64 // the lowest that failed
 	stack       string // of that run's crash, if any
+
+	diagnostics *labs.Diagnostics // of that run; may be nil
 }
 
 func (f *goFindings) add(run *labs.Run) {
@@ -134,6 +136,6 @@ func (f *goFindings) add(run *labs.Run) {
 		}
 	}
 	if seed := run.Options.Seed; run.Verdict == history.Fail && (!f.failed || seed < f.seed) {
-		f.failed, f.seed, f.stack = true, seed, stackOf(run)
+		f.failed, f.seed, f.stack, f.diagnostics = true, seed, stackOf(run), run.Diagnostics
 	}
 }

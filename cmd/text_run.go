@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -60,6 +61,9 @@ func (p *printer) ending(r shown) {
 	for _, line := range run.Statistics.Lines() {
 		p.text(line)
 	}
+	if run.Verdict != history.Pass || r.verbose {
+		p.diagnostics(run.Diagnostics)
+	}
 	if run.Description != nil {
 		p.clientErrors(run, r.verbose)
 		p.warnings(run.History, r.verbose)
@@ -86,6 +90,20 @@ func (p *printer) ending(r shown) {
 			p.stack(stack, r.verbose)
 		}
 		p.undecided(run)
+	}
+}
+
+// diagnostics prints the message counts, the unhandled message types and the exceptions of a user's nodes. d may be nil.
+func (p *printer) diagnostics(d *labs.Diagnostics) {
+	if sent := d.Sent(); sent != "" {
+		p.text(sent)
+	}
+	for _, problem := range d.Problems() {
+		lines := strings.Split(problem, "\n")
+		p.text(lines[0])
+		for _, line := range lines[1:] { // a traceback keeps its layout
+			p.line("  " + escape.Line(line))
+		}
 	}
 }
 

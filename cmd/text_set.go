@@ -124,6 +124,10 @@ func (p *printer) failedRun(r shownSet, l labs.Line) {
 			p.violation(c.ID+" "+c.Name, c.Statement, seed, l.Of(c.ID, history.Fail), others)
 		}
 	}
+	if r.diagnostics != nil {
+		p.line("")
+		p.diagnostics(r.diagnostics)
+	}
 	if l.Impact != nil && l.Impact.Losses != nil && len(l.Impact.Losses.Writes) > 0 {
 		p.line("")
 		p.losses(*l.Impact.Losses, r.verbose)

@@ -98,6 +98,10 @@ func (e *engine) record(ctx context.Context) (err error) {
 	if lab.Tap != nil {
 		spec.Tap, e.tapped = lab.Tap(topology)
 	}
+	if len(o.Program) > 0 && lab.Description == nil {
+		e.diagnoser = newDiagnoser()
+		spec.Tap = e.diagnoser.tapping(spec.Tap)
+	}
 	e.cluster, err = o.Start(spec)
 	if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
 		e.run.Broken = append(e.run.Broken, broken)
@@ -152,7 +156,7 @@ func (e *engine) record(ctx context.Context) (err error) {
 // judged judges what was recorded, of a cluster that is closed or never was whole.
 func (e *engine) judged(ctx context.Context) (*Run, error) {
 	run := e.run
-	run.made = true
+	run.made, run.Diagnostics = true, e.diagnoser.diagnostics()
 	// The checkers get copies, because they may still be at work after they have been abandoned.
 	judged, h := *run, *run.History
 	judged.History, h.Brief = &h, e.o.Brief
@@ -247,6 +251,8 @@ type engine struct {
 	violated bool       // a reply has violated the protocol
 	stagger  *stagger   // nil unless the load is staggered
 	tapped   func() any // nil unless the lab has a Tap
+
+	diagnoser *diagnoser // nil unless the nodes are a user's program
 }
 
 // live leads the cluster through its phases.
@@ -488,6 +494,9 @@ func (e *engine) Log(at time.Duration, node nodes.ID, line string) {
 		e.logs[node] = t
 	}
 	t.Add(at, line)
+	if e.diagnoser != nil {
+		e.diagnoser.log(at, node, line)
+	}
 }
 
 // A nodeLog holds the lines that are kept of one node.

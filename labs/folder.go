@@ -95,6 +95,7 @@ type runJSON struct {
 
 	Description json.RawMessage `json:"description,omitempty"` // see Lab.Description
 	Variant     json.RawMessage `json:"variant,omitempty"`     // see Lab.Variant
+	Diagnostics *Diagnostics    `json:"diagnostics,omitempty"`
 }
 
 type arguments struct {
@@ -198,7 +199,7 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 				Build:     o.Build, Started: o.Started.UTC().Truncate(time.Second),
 				Topology: run.Topology, Schedule: run.Schedule, Skipped: run.Skipped, Struck: run.Struck, Taken: run.Taken, Windows: h.Windows, Stalls: h.Stalls, Carried: h.Carried, Healed: h.Healed, End: h.End, Stopped: run.Stopped,
 				Phase: phase, Recorded: recorded{len(h.Ops), len(h.Events)}, Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
-				Description: run.Description, Variant: run.Variant,
+				Description: run.Description, Variant: run.Variant, Diagnostics: run.Diagnostics,
 			})
 		}},
 		{historyFile, func(w io.Writer) error { return history.WriteOps(w, h.Ops, codec) }},
@@ -454,7 +455,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		a.Check = nil
 	}
 	run = &Run{
-		Lab: j.Lab, Edition: j.Edition, Description: j.Description, Variant: lab.Variant, AsCall: lab.AsCall,
+		Lab: j.Lab, Edition: j.Edition, Description: j.Description, Variant: lab.Variant, AsCall: lab.AsCall, Diagnostics: j.Diagnostics,
 		Options: Options{
 			Seed: j.Seed, Time: a.Time, Calm: a.Calm, Rate: a.Rate, Clients: a.Clients, Nodes: a.Nodes, Bug: a.Bug, Image: a.Image, Beyond: a.Beyond, Nemesis: a.Nemesis, Vary: a.Vary, On: a.On,
 			Demands: Demands{Consistency: a.Consistency, Availability: a.Availability, Settings: NewSettings(a.Settings)}, Program: a.Program, DiskModel: a.DiskModel,

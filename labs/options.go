@@ -105,6 +105,7 @@ type Run struct {
 	Description json.RawMessage // see Lab.Description
 	Variant     json.RawMessage // see Lab.Variant
 	Statistics  *Statistics     // from Lab.Statistics; nil if the lab has none or the run was not judged
+	Diagnostics *Diagnostics    // nil unless the nodes are a user's program
 
 	AsCall func(*history.Op) (function string, args, result json.RawMessage) // see Lab.AsCall
 

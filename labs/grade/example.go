@@ -22,6 +22,7 @@ const (
 	shrinkFor    = 4                // how many runs as long as the first may be spent on making one smaller
 	around       = 10 * time.Second // of a run, beside its load
 	opsMost      = 12               // that are told in words
+	faultsMost   = 12               // that are listed
 	wordsMost    = 300              // letters of a request or reply
 )
 
@@ -49,10 +50,25 @@ func (g *Grader) teach(ctx context.Context, p Program, e *Earned, of *tally) {
 func (g *Grader) show(e *Earned, run *labs.Run, id string) {
 	e.Repeat = g.Typed(run.Options, 1)
 	words := slices.DeleteFunc(g.words(run, id), func(w string) bool { return strings.Contains(e.Why, w) })
-	e.Example = &Example{Words: words, Picture: g.Draw(run, id)}
+	e.Example = &Example{Words: append(words, g.diagnostics(run)...), Picture: g.Draw(run, id)}
 	if len(run.Options.Plan) > 0 {
 		e.Example.Plan = g.plan(run)
+		if note := g.Lab.PlanNote(run.Schedule); note != "" {
+			e.Example.Words = append(e.Example.Words, note)
+		}
 	}
+}
+
+// diagnostics returns the unhandled message types, the exceptions and the message counts of a run. A program chooses
+// their text, so the run must not have a secret seed.
+func (g *Grader) diagnostics(run *labs.Run) (words []string) {
+	for _, problem := range run.Diagnostics.Problems() {
+		words = append(words, g.cleaned(problem))
+	}
+	if sent := run.Diagnostics.Sent(); sent != "" {
+		words = append(words, sent)
+	}
+	return words
 }
 
 // rounded is a schedule without what only its seed could say.
@@ -144,9 +160,7 @@ func (g *Grader) plan(run *labs.Run) string {
 func (g *Grader) words(run *labs.Run, id string) []string {
 	o := run.Options
 	all := []string{fmt.Sprintf("%d nodes, %d clients, %s of requests", len(run.Topology.Members), o.Clients, o.Time)}
-	for _, f := range run.Schedule {
-		all = append(all, "fault at "+f.String())
-	}
+	all = append(all, run.CitedFaults(faultsMost)...)
 	all = append(all, g.cleaned(find(run, id).why))
 	codec, err := wire.New(append(slices.Clip(g.Lab.System.Bodies), wire.Error{})...)
 	if err != nil {

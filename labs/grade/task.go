@@ -287,6 +287,10 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result) (lesso
 			show = g.Show.Secret
 		}
 		switch {
+		case of.first.verdict == history.Undetermined && !of.seed.secret && (show == ShowAll || show == ShowExample):
+			if len(of.run.Diagnostics.Problems()) > 0 { // they may be why too few requests were served
+				e.Example = &Example{Words: g.diagnostics(of.run)}
+			}
 		case of.first.verdict != history.Fail:
 		case show == ShowAll:
 			g.show(e, of.run, of.first.id)

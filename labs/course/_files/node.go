@@ -145,6 +145,7 @@ func (n *Node) handle(m Message) {
 	kind, _ := m.Body["type"].(string)
 	f := n.handlers[kind]
 	if f == nil {
+		fmt.Fprintln(os.Stderr, "unhandled message type:", kind) // lab reports this line
 		n.Reply(m, Body{"type": "error", "code": NotSupported, "text": "this node does not know " + kind})
 		return
 	}

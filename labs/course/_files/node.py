@@ -10,6 +10,7 @@ import random
 import sys
 import threading
 import time
+import traceback
 from typing import Any, Callable, Dict, List, NoReturn, Optional
 
 Body = Dict[str, Any]  # has a "type"; a request has a "msg_id", and its reply has that number as "in_reply_to"
@@ -39,7 +40,8 @@ class Error(Exception):
 
 def log(*words: object) -> None:
     """Writes a line to the node's log."""
-    print(*words, file=sys.stderr, flush=True)
+    sys.stderr.write(" ".join(map(str, words)) + "\n")  # one write, so that the lines of threads do not mix
+    sys.stderr.flush()
 
 
 class Node:
@@ -97,13 +99,14 @@ class Node:
         kind = m["body"].get("type")
         try:
             if kind not in self._handlers:
+                log("unhandled message type: %s" % kind)  # lab reports this line
                 raise Error(NOT_SUPPORTED, "this node does not know %s" % kind)
             reply = self._handlers[kind](m)
         except Error as e:
             reply = {"type": "error", "code": e.code, "text": e.text}
         except Exception as e:
             reply = {"type": "error", "code": CRASH, "text": repr(e)}
-            log("a handler failed:", repr(e))
+            log(traceback.format_exc().rstrip())
         if reply is not None:
             self.reply(m, reply)
 

@@ -24,6 +24,18 @@ func main() {
 		n.Handle("broadcast", refuse)
 	case "answers anything":
 		n.Handle("broadcast", func(Message) (Body, error) { return Body{"type": "done"}, nil })
+	case "misspells":
+		n.Handle("broadcast", func(m Message) (Body, error) {
+			n.Send(n.Peers[0], Body{"type": "gosip"})
+			return ok(m)
+		})
+	case "raises": // as a Python node does
+		raise := func(Message) (Body, error) {
+			fmt.Fprintln(os.Stderr, "Traceback (most recent call last):\n  File \"main.py\", line 9, in f\n    m['x']\nKeyError: 'x'")
+			return nil, &Error{Crash, "KeyError"}
+		}
+		n.Handle("broadcast", raise)
+		n.Handle("read", raise)
 	case "burns":
 		n.Handle("read", func(m Message) (Body, error) {
 			x := 1

@@ -1,0 +1,61 @@
+package grade
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestFeedbackShowsFaultsOnTheClockOfOperations(t *testing.T) {
+	g := grader(t, "unique-ids", "kill", "{U1: 1}")
+	g.Tasks, g.Key = g.Tasks[1:], nil
+	grade := graded(t, g, program("solutions", "unique-ids", "forgets-starts"))
+	text := told(t, grade)
+	fault := regexp.MustCompile(`fault from ([\d.]+) s to [\d.]+ s: kill`).FindStringSubmatch(text)
+	if fault == nil {
+		t.Fatalf("no fault is listed:\n%s", text)
+	}
+	run, err := g.run(t.Context(), program("solutions", "unique-ids", "forgets-starts"), &g.Tasks[0], seed{number: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	start, _ := strconv.ParseFloat(fault[1], 64)
+	if want := run.Schedule[0].At + g.Lab.Defaults.WarmUp; (time.Duration(start*1e9) - want).Abs() > time.Millisecond {
+		t.Errorf("the fault starts at %s, but the feedback says %s s", want, fault[1])
+	}
+	run.Options.Plan = run.Schedule
+	g.show(&grade.Tasks[0].Earned[0], run, "U1")
+	if text := told(t, grade); !strings.Contains(text, fmt.Sprintf("is %s s in the run", fault[1])) {
+		t.Errorf("the plan's clock is not explained:\n%s", text)
+	}
+}
+
+func TestFeedbackShowsDiagnosticsOnlyWhereShowAllows(t *testing.T) {
+	for _, tc := range []struct {
+		program, show string
+		secret, shown bool
+		want          string
+	}{
+		{"misspells", ShowAll, false, true, `has no handler for messages of type \"gosip\"`},
+		{"misspells", ShowPoints, false, false, "gosip"},
+		{"raises", ShowAll, false, true, "KeyError: 'x'"},
+		{"raises", ShowPoints, false, false, "KeyError"},
+		{"raises", ShowAll, true, false, "KeyError"},
+	} {
+		g := grader(t, "broadcast", "partition:halves", "{B2: 1}")
+		g.Tasks, g.Show.Public = g.Tasks[:1], tc.show
+		g.Tasks[0].Time = 2 * time.Second
+		if tc.secret {
+			g.Assignment.Seeds.Public = nil
+		} else {
+			g.Key = nil
+		}
+		text := told(t, graded(t, g, program("wrong", tc.program)))
+		if strings.Contains(text, tc.want) != tc.shown || strings.Contains(text, "messages sent by the nodes") != tc.shown {
+			t.Errorf("%+v:\n%s", tc, text)
+		}
+	}
+}
