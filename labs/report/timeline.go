@@ -98,9 +98,9 @@ func newFailure(run *labs.Run, j labs.Judged) (failure, bool) {
 	}
 	say := newNotation(run, j.Reason, len(named))
 	f := failure{ID: j.ID, Name: j.Name, Statement: j.Statement, Reason: j.Reason}
-	if len(named) > maxNamed {
-		f.More = len(named) - maxNamed
-		named = slices.Delete(named, maxNamed/2, len(named)-maxNamed/2) // how it began, and who noticed
+	if cited := len(named); cited > maxNamed {
+		named = choose(h, named, say.tell)
+		f.More = cited - len(named)
 	}
 	for _, i := range named {
 		r := row(&h.Ops[i], say)
@@ -124,6 +124,20 @@ func newFailure(run *labs.Run, j labs.Judged) (failure, bool) {
 			return g, true
 		}
 	}
+}
+
+// choose selects from more than maxNamed cited operations. It returns those whose client and time the reason mentions.
+// If they are fewer than two or still too many, it returns the first and the last operations.
+func choose(h *history.History, cited []int, tell telling) []int {
+	mentions := func(t time.Duration) bool { return tell[strings.TrimSuffix(at(t), " s")] }
+	mentioned := slices.DeleteFunc(slices.Clone(cited), func(i int) bool {
+		op := &h.Ops[i]
+		return !tell[op.Client] || !mentions(op.Call) && !mentions(op.Return)
+	})
+	if len(mentioned) >= 2 && len(mentioned) <= maxNamed {
+		return mentioned
+	}
+	return slices.Delete(cited, maxNamed/2, len(cited)-maxNamed/2)
 }
 
 func row(op *history.Op, say notation) opRow {

@@ -129,3 +129,20 @@ func TestTheFirstTimelineIsInTheHeaderAndNamesClientsAndNodes(t *testing.T) {
 		t.Error("the first timeline is drawn twice")
 	}
 }
+
+func TestOfManyCitedOperationsThoseInTheReasonAreDrawn(t *testing.T) {
+	r := fake(40)
+	var cited []int
+	for i := range 40 {
+		cited = append(cited, i)
+	}
+	a, b := &r.History.Ops[20], &r.History.Ops[25]
+	f, _ := newFailure(r, labs.Judged{Result: history.Refuted(cited, "(%s, %s) lacks (%s, %s)", b.Client, at(b.Return), a.Client, at(a.Return))})
+	if len(f.Ops) != 2 || f.Ops[0].Index != 20 || f.Ops[1].Index != 25 || f.More != 38 {
+		t.Errorf("%d operations are drawn and %d omitted, want #20 and #25 alone", len(f.Ops), f.More)
+	}
+	f, _ = newFailure(r, labs.Judged{Result: history.Refuted(cited, "a cycle")})
+	if len(f.Ops) != maxNamed || f.Ops[0].Index != 0 || f.Ops[maxNamed-1].Index != 39 {
+		t.Errorf("%d operations are drawn, want the first and the last ones", len(f.Ops))
+	}
+}
