@@ -38,7 +38,7 @@ func TestARunShowsUnhandledTypesAndTracebacksOfAPythonNode(t *testing.T) {
 	}
 	const run = "test -w broadcast --bin ./main.py --node-count 2 --time-limit 1 --rate 40"
 	_, out, errs := labOf(t, t.Context(), maelstrom.BroadcastLab(), screen{width: 80}, strings.Fields(run)...)
-	wantAll(t, out+errs, `has no handler for messages of type "gosip"`, "messages sent by the nodes: ",
+	wantAll(t, out+errs, `does not handle messages of type "gosip"`, "messages sent by the nodes: ",
 		"raised an exception at ", `main.py", line 11, in read`, "KeyError: 'missing'")
 	wantAll(t, contents(t, "store/latest/run.json"), `"unhandled_by"`)
 }

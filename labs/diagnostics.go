@@ -23,7 +23,7 @@ type MessageCount struct {
 	Type        string   `json:"type"`
 	Sent        uint64   `json:"sent"`                   // by nodes
 	Received    uint64   `json:"received"`               // by nodes
-	UnhandledBy nodes.ID `json:"unhandled_by,omitempty"` // the first node that had no handler for the type
+	UnhandledBy nodes.ID `json:"unhandled_by,omitempty"` // the first node that did not handle the type
 }
 
 // An Exception is a Python traceback that nodes wrote to standard error.
@@ -66,7 +66,7 @@ func (d *Diagnostics) Problems() (all []string) {
 	}
 	for _, m := range d.Messages {
 		if m.UnhandledBy != "" && len(all) < maxUnhandledShown {
-			all = append(all, fmt.Sprintf("%s has no handler for messages of type %q (the nodes received %d)",
+			all = append(all, fmt.Sprintf("%s does not handle messages of type %q (the nodes received %d)",
 				m.UnhandledBy, m.Type, m.Received))
 		}
 	}

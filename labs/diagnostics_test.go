@@ -47,8 +47,8 @@ func TestUnhandledTypesAreFoundInRepliesAndLogs(t *testing.T) {
 	send("n0", "n2", `"type":"gosip"`)
 	d.log(0, "n2", "unhandled message type: gosip")
 	want := []string{
-		`n1 has no handler for messages of type "fech" (the nodes received 1)`,
-		`n2 has no handler for messages of type "gosip" (the nodes received 1)`,
+		`n1 does not handle messages of type "fech" (the nodes received 1)`,
+		`n2 does not handle messages of type "gosip" (the nodes received 1)`,
 	}
 	if got := d.diagnostics().Problems(); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

@@ -39,7 +39,7 @@ func TestFeedbackShowsDiagnosticsOnlyWhereShowAllows(t *testing.T) {
 		secret, shown bool
 		want          string
 	}{
-		{"misspells", ShowAll, false, true, `has no handler for messages of type \"gosip\"`},
+		{"misspells", ShowAll, false, true, `does not handle messages of type \"gosip\"`},
 		{"misspells", ShowPoints, false, false, "gosip"},
 		{"raises", ShowAll, false, true, "KeyError: 'x'"},
 		{"raises", ShowPoints, false, false, "KeyError"},
