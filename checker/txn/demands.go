@@ -285,21 +285,23 @@ func (f *findings) demanding(x *facts, name string, base *edges, demands []deman
 	}
 	f.add(name, func() Anomaly {
 		var txns []int32
-		var words []string
 		for _, d := range c.core {
-			words = append(words, x.sayDemand(d))
 			txns = append(txns, x.writer[d.first], d.reader)
 			if d.then >= 0 {
 				txns = append(txns, x.writer[d.then])
 			}
 			txns = append(txns, d.path()...)
 		}
-		words = slices.Compact(words)
-		if len(c.core) > 1 {
-			words = append(words, "these cannot all be")
-		}
-		a := x.anomaly(strings.Join(words, "; "), txns...)
+		a := x.anomaly("", txns...)
 		a.Cycle = x.circle(c, flow)
+		switch d := c.core[0]; {
+		case len(c.hops) > 0:
+			a.Reason = sayCycle(a.Cycle) + "; no order satisfies all of these"
+		case d.then == initial:
+			a.Reason = x.sayDemand(d)
+		default:
+			a.Reason = fmt.Sprintf("%s; but %s was written first", x.sayDemand(d), x.value(d.then))
+		}
 		return a
 	})
 }
@@ -315,6 +317,7 @@ func (d demand) path() []int32 {
 	return path
 }
 
+// sayDemand explains why version d.first must precede version d.then.
 func (x *facts) sayDemand(d demand) string {
 	key := x.keys.name[x.vs.key[d.first]]
 	var way []string
@@ -325,15 +328,17 @@ func (x *facts) sayDemand(d demand) string {
 	if len(way) > 0 {
 		through = " (through " + strings.Join(way, ", ") + ")"
 	}
-	who, from := x.name(d.reader), x.name(x.writer[d.first])
+	reader, first := x.name(d.reader), x.value(d.first)
+	before := fmt.Sprintf("%s wrote %s to %s and comes before %s%s", x.name(x.writer[d.first]), first, key, reader, through)
 	if d.then == initial {
-		return fmt.Sprintf("%s saw %s in its initial state, after %s%s, which wrote %s to it", who, key, from, through, x.value(d.first))
+		return fmt.Sprintf("%s, but %s read the initial state of %s", before, reader, key)
 	}
+	then := x.value(d.then)
+	did := fmt.Sprintf("read %s's %s from %s", x.name(x.writer[d.then]), then, key)
 	if x.writer[d.then] == d.reader {
-		return fmt.Sprintf("%s wrote %s to %s after %s%s had written %s", who, x.value(d.then), key, from, through, x.value(d.first))
+		did = fmt.Sprintf("wrote %s to %s", then, key)
 	}
-	return fmt.Sprintf("%s saw %s's %s in %s after %s%s, which wrote %s to it: %s must be the older", who, x.name(x.writer[d.then]), x.value(d.then), key, from, through,
-		x.value(d.first), x.value(d.first))
+	return fmt.Sprintf("%s, and %s %s, so %s must have been written before %s", before, reader, did, first, then)
 }
 
 // circle draws a contradiction as a cycle; nil if it is none.

@@ -73,6 +73,36 @@ type reason struct {
 	witness int32
 }
 
+// maxEdgesSaid is the number of edges of a cycle that a reason spells out.
+const maxEdgesSaid = 12
+
+// sayCycle describes a cycle all the way around. In a long cycle it spells out the anti-dependencies and real-time edges
+// first, because a stale read or a reordering shows there, and it summarizes each stretch of omitted edges.
+func sayCycle(cycle []Step) string {
+	said, left := make([]bool, len(cycle)), maxEdgesSaid
+	for _, kind := range []string{edgeNames[rw], edgeNames[rt], edgeNames[ww], edgeNames[wr], edgeNames[so]} {
+		for i, s := range cycle {
+			if s.Edge == kind && left > 0 {
+				said[i] = true
+				left--
+			}
+		}
+	}
+	var clauses []string
+	for i := 0; i < len(cycle); {
+		end := i + 1
+		for !said[i] && end < len(cycle) && !said[end] {
+			end++
+		}
+		clause := cycle[i].Why
+		if end-i > 1 {
+			clause = fmt.Sprintf("T%d comes before T%d through %d more dependencies", cycle[i].From, cycle[end-1].To, end-i)
+		}
+		clauses, i = append(clauses, clause), end
+	}
+	return strings.Join(clauses, "; ")
+}
+
 // timeWhy explains the edges that do not depend on data.
 func (c *compiled) timeWhy(u, v int32, e edge) reason {
 	if e == so {

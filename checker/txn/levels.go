@@ -337,7 +337,6 @@ func (s *search) explain(hops []hop) Anomaly {
 	hops = append(slices.Clone(hops[least:]), hops[:least]...)
 	var a Anomaly
 	var txns []int32
-	var whys []string
 	for _, h := range hops {
 		u, v := s.p.node[h.from], s.p.node[h.to]
 		r := s.why(u, v, h.edge)
@@ -346,14 +345,8 @@ func (s *search) explain(hops []hop) Anomaly {
 		if r.witness >= 0 {
 			txns = append(txns, r.witness)
 		}
-		if len(whys) < 6 {
-			whys = append(whys, r.why)
-		}
 	}
-	if n := len(hops) - len(whys); n > 0 {
-		whys = append(whys, "and so on around")
-	}
-	a.Reason = strings.Join(whys, "; ")
+	a.Reason = sayCycle(a.Cycle)
 	a.Ops = s.c.indices(txns)
 	return a
 }
