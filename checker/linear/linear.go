@@ -106,7 +106,8 @@ type Op struct {
 	Return  time.Duration // ignored where the outcome is unknown
 	Outcome history.Outcome
 
-	told *told // nil: Call and Return are as they were given
+	node string // the node that the request was last sent to; "" if unknown
+	told *told  // nil: Call and Return are as they were given
 }
 
 // From is a history's operation with the input and output that a model knows.
@@ -114,7 +115,7 @@ func From(o *history.Op, in, out any) Op {
 	if o.Outcome != history.OK {
 		out = nil
 	}
-	return Op{Index: o.Index, Client: o.Client, In: in, Out: out, Call: o.Call, Return: o.Return, Outcome: o.Outcome}
+	return Op{Index: o.Index, Client: o.Client, In: in, Out: out, Call: o.Call, Return: o.Return, Outcome: o.Outcome, node: o.Node}
 }
 
 // A Budget bounds the work on one object. The zero Budget is a generous one. Steps and States are the same on every

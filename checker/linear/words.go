@@ -47,12 +47,16 @@ func client(o *Op) string {
 	return o.Client
 }
 
-// who tells whose operation it is and when it was known to be over: "client 4, 1.20 s".
+// who returns the client of an operation, its node if that is known, and its completion time: "c4 via node n1, 1.200 s".
 func who(o *Op) string {
-	if o.Outcome == history.Unknown {
-		return fmt.Sprintf("%s, from %s, outcome unknown", client(o), clock(o.called()))
+	caller := client(o)
+	if o.node != "" {
+		caller += " via node " + o.node
 	}
-	return client(o) + ", " + clock(o.over())
+	if o.Outcome == history.Unknown {
+		return fmt.Sprintf("%s, from %s, outcome unknown", caller, clock(o.called()))
+	}
+	return caller + ", " + clock(o.over())
 }
 
 // spent is the reason of a search that was not finished.

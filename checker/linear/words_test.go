@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"faultlab/checker/history"
 )
@@ -152,5 +153,16 @@ func TestACounterexampleInALongHistoryIsShort(t *testing.T) {
 		if r.Verdict != history.Fail || len(r.Ops) != 1 || !strings.Contains(r.Reason, "no client wrote 9") {
 			t.Errorf("%d clients: %s %v %s", clients, r.Verdict, r.Ops, r.Reason)
 		}
+	}
+}
+
+func TestAStaleReadNamesItsNode(t *testing.T) {
+	from := func(i int, node string, in, out any) Op {
+		call := time.Duration(i+1) * time.Second
+		return From(&history.Op{Index: i, Client: "c1", Node: node, Call: call, Return: call + time.Millisecond, Outcome: history.OK}, in, out)
+	}
+	r := Check(Register("0"), []Op{from(0, "n1", Write{Key: "x", Value: "5"}, nil), from(1, "n2", Read{Key: "x"}, "0")}, Budget{})
+	if want := "read x=0 (c1 via node n2, 2.001 s)"; !strings.Contains(r.Reason, want) {
+		t.Errorf("%q lacks %q", r.Reason, want)
 	}
 }
