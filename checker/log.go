@@ -177,6 +177,15 @@ func (s *logState[V]) note(kind string, ops []int, format string, args ...any) {
 	}
 }
 
+// repeats counts an anomaly and returns true if its kind already has an example, so that no other needs to be built.
+func (s *logState[V]) repeats(kind string) bool {
+	if s.counts[kind] == 0 {
+		return false
+	}
+	s.counts[kind]++
+	return true
+}
+
 func (s *logState[V]) log(name string) *oneLog[V] {
 	if s.last != nil && s.last.name == name {
 		return s.last
@@ -356,12 +365,13 @@ func (s *logState[V]) commits(ops []*LogOp[V]) {
 // losses counts acknowledged values, and those of them that were polled.
 func (s *logState[V]) losses(ops []*LogOp[V]) (acked, seen int) {
 	type who struct{ client, log string }
-	after := sync.OnceValue(func() map[who]int { // the last send of a client to a log that was polled
-		last := map[who]int{}
+	type delivery struct{ send, poll int }
+	after := sync.OnceValue(func() map[who]delivery { // the last send of a client to a log that was polled
+		last := map[who]delivery{}
 		for i := range s.h.Ops {
 			for _, r := range ops[i].Sends {
-				if s.values[r.Value].polled >= 0 {
-					last[who{s.h.Ops[i].Client, r.Log}] = i
+				if poll := s.values[r.Value].polled; poll >= 0 {
+					last[who{s.h.Ops[i].Client, r.Log}] = delivery{i, poll}
 				}
 			}
 		}
@@ -380,9 +390,10 @@ func (s *logState[V]) losses(ops []*LogOp[V]) (acked, seen int) {
 			}
 			missed := !s.unobserved && v.polled < 0 && v.offset >= 0 && s.log(v.log).polled > v.offset
 			if proved {
-				if missed {
-					s.note(LostWrite, indices(s.h, i, proof), "%s sent %v to offset %d of %s, and took effect, since %s polled another of its values; no successful poll returned it, although offset %d was polled",
-						name(op), r.Value, v.offset, v.log, name(&s.h.Ops[proof]), s.log(v.log).polled)
+				if missed && !s.repeats(LostWrite) {
+					poll, got := s.pollPast(ops, v)
+					s.note(LostWrite, indices(s.h, i, proof, poll), "%s sent %v to offset %d of %s, and took effect, since %s polled another of its values; no successful poll returned it, although %s polled %v at offset %d",
+						name(op), r.Value, v.offset, v.log, name(&s.h.Ops[proof]), name(&s.h.Ops[poll]), got.Value, got.Offset)
 				}
 				continue
 			}
@@ -393,18 +404,41 @@ func (s *logState[V]) losses(ops []*LogOp[V]) (acked, seen int) {
 			}
 			later, known := after()[who{op.Client, r.Log}]
 			switch {
+			case missed && s.repeats(LostWrite):
 			case missed:
-				s.note(LostWrite, indices(s.h, i), "%s sent %v to offset %d of %s and was acknowledged; no successful poll returned it, although offset %d was polled",
-					name(op), r.Value, v.offset, v.log, s.log(v.log).polled)
-			case known && !s.unobserved && op.Before(&s.h.Ops[later]):
-				s.note(LostWrite, indices(s.h, i, later), "%s sent %v to %s and was acknowledged; no successful poll returned it, although a later value of %s was polled",
-					name(op), r.Value, r.Log, name(&s.h.Ops[later]))
+				poll, got := s.pollPast(ops, v)
+				s.note(LostWrite, indices(s.h, i, poll), "%s sent %v to offset %d of %s and was acknowledged; no successful poll returned it, although %s polled %v at offset %d",
+					name(op), r.Value, v.offset, v.log, name(&s.h.Ops[poll]), got.Value, got.Offset)
+			case known && !s.unobserved && op.Before(&s.h.Ops[later.send]):
+				s.note(LostWrite, indices(s.h, i, later.send, later.poll), "%s sent %v to %s and was acknowledged; no successful poll returned it, although %s polled a later value of %s",
+					name(op), r.Value, r.Log, name(&s.h.Ops[later.poll]), name(&s.h.Ops[later.send]))
 			default:
 				s.note(Unseen, indices(s.h, i), "%s sent %v to %s and was acknowledged; no poll returned it or any later value", name(op), r.Value, r.Log)
 			}
 		}
 	}
 	return acked, seen
+}
+
+// pollPast returns the position of the successful poll that best shows the loss of v, and the record that it returned at
+// v's offset or nearest after it. It prefers a poll that started after the send completed. Some poll must have passed v.
+func (s *logState[V]) pollPast(ops []*LogOp[V], v *sent) (poll int, got Record[V]) {
+	poll = -1
+	follows := func(i int) bool { return s.h.Ops[v.op].Before(&s.h.Ops[i]) }
+	for i := range s.h.Ops {
+		if s.h.Ops[i].Outcome != history.OK {
+			continue
+		}
+		for _, r := range ops[i].Polls {
+			if r.Log != v.log || r.Offset < v.offset {
+				continue
+			}
+			if poll < 0 || r.Offset < got.Offset || r.Offset == got.Offset && follows(i) && !follows(poll) {
+				poll, got = i, r
+			}
+		}
+	}
+	return poll, got
 }
 
 func (s *logState[V]) result(acked, seen int) history.Result {

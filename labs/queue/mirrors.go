@@ -2,6 +2,7 @@ package queue
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"sort"
@@ -132,8 +133,7 @@ func (j *judge) mirrored(h *history.History) history.Result {
 						v, region, out.Shard)
 				}
 				if want := original[at]; want != nil && want != v {
-					return refute(h, []int{i}, "got record %s from region %s's mirror at %s, but the shard has record %s there",
-						v, region, at, want)
+					return f.replaced(i, at, v, want)
 				}
 				if read++; !slices.Contains(readers[n], region) {
 					readers[n] = append(readers[n], region)
@@ -154,6 +154,46 @@ func (j *judge) mirrored(h *history.History) history.Result {
 	r = judging.Enough(r, read, 50, "records were read from mirrors")
 	r.Evidence["acknowledged"], r.Evidence["read from all copies"] = acknowledged, everywhere
 	return r
+}
+
+// replaced returns the failure of a mirror read that got one record at an offset where the shard acknowledged another.
+// It cites the sends of both records, and the first poll that returned the shard's record at that offset.
+func (f *facts) replaced(read int, at place, got, want *value) history.Result {
+	ack, poll := f.firstWith(at, want)
+	ops := []int{f.of(got).op, ack}
+	if earlier, _ := f.firstWith(at, got); earlier >= 0 {
+		ops[0] = earlier
+	}
+	polled := ""
+	if poll >= 0 {
+		ops = append(ops, poll)
+		polled = fmt.Sprintf(", and %s returned %s there", cite(&f.h.Ops[poll]), want)
+	}
+	op := &f.h.Ops[read]
+	return refute(f.h, append(ops, read), "got record %s from region %s's mirror at %s, but the shard acknowledged that offset "+
+		"for record %s to %s%s", got, op.Region, at, want, cite(&f.h.Ops[ack]), polled)
+}
+
+// firstWith returns the positions of the first acknowledged send and the first poll that have v at a place, or -1.
+func (f *facts) firstWith(at place, v *value) (ack, poll int) {
+	ack, poll = -1, -1
+	for i := range slices.Backward(f.h.Ops) {
+		k := slices.Index(f.values[i], v)
+		if k < 0 {
+			continue
+		}
+		switch out := f.h.Ops[i].Out.(type) {
+		case q.SendOK:
+			if at == (place{out.Shard, out.Seq + uint64(k)}) {
+				ack = i
+			}
+		case q.Records:
+			if _, polls := f.h.Ops[i].In.(q.Poll); polls && at == (place{out.Shard, out.Records[k].Seq}) {
+				poll = i
+			}
+		}
+	}
+	return ack, poll
 }
 
 // originals returns the records whose offsets the serving regions have acknowledged.

@@ -2,6 +2,7 @@ package queue
 
 import (
 	"math"
+	"slices"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
@@ -30,7 +31,7 @@ func (j *judge) once(h *history.History) history.Result {
 			}
 		}
 	}
-	return checker.Once[string]{
+	r := checker.Once[string]{
 		Asked:   func(op *history.Op) (string, bool) { return op.In.(string), true },
 		Effects: func(*history.History) ([]string, bool) { return j.effects(h) },
 		Again: func(*history.History) int {
@@ -49,6 +50,34 @@ func (j *judge) once(h *history.History) history.Result {
 		},
 		AtLeast: 50,
 	}.Check(each)
+	if r.Verdict == history.Fail && len(r.Ops) == 1 {
+		if page := wrongPage(h, h.Ops[r.Ops[0]].In.(q.Send)); page != nil {
+			r.Ops = append(r.Ops, page.Index)
+			r.Reason += ", as " + cite(page) + " shows"
+		}
+	}
+	return r
+}
+
+// wrongPage returns the last final page of the sink's effects that omits or repeats a record of a send, or nil.
+func wrongPage(h *history.History, send q.Send) *history.Op {
+	for i := range slices.Backward(h.Ops) {
+		op := &h.Ops[i]
+		in, _ := op.In.(q.Effects)
+		out, listed := op.Out.(q.Effected)
+		if !listed || op.Phase != history.Final || in.Home != send.Home {
+			continue
+		}
+		for k := range send.Values {
+			n := name(send.Producer, send.Number+uint64(k))
+			at, found := slices.BinarySearch(out.Names, n)
+			covered := n > in.After && (at < len(out.Names) || !out.More)
+			if found && out.Counts[at] > 1 || !found && covered {
+				return op
+			}
+		}
+	}
+	return nil
 }
 
 // muteTimes is how often a sink is asked in vain before that is no chance.

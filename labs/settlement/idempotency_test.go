@@ -1,6 +1,7 @@
 package settlement
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -43,4 +44,28 @@ func TestAKeyHasOnePaymentWithinItsWindow(t *testing.T) {
 			judged(t, j.idempotent(f), c.why)
 		})
 	}
+}
+
+func TestADoublePaymentCitesBothRequests(t *testing.T) {
+	pay := s.Pay{Client: "EU1/c1", Key: "k", From: "EU1/anna/EUR", To: "EU1/bert/EUR", Amount: 5}
+	_, body, _ := bodyOf(pay)
+	accepted := func(id string) ledger.Entry {
+		return ledger.Entry{
+			Shard: "EU1", Kind: "accepted", Payment: id, Client: pay.Client, Key: pay.Key, Body: body,
+			From: pay.From, To: pay.To, Amount: pay.Amount,
+		}
+	}
+	for why, last := range map[string]any{"got payment EU1-1": s.Paid{Payment: "EU1-1"}, "got no payment in reply": s.Refused{}} {
+		first := s.Paid{Payment: "EU1-0"}
+		j, f := factsOf(t, []history.Op{roundTrip(0, pay, first), roundTrip(time.Second, pay, first), roundTrip(2*time.Second, pay, last)},
+			accepted("EU1-0"), accepted("EU1-1"))
+		r := j.idempotent(f)
+		judged(t, r, "and got payment EU1-0 from node l1; c1 sent the key at 2.000 s and "+why)
+		want := `accepted, payment EU1-1, key "k" of EU1/c1, 5 from EU1/anna/EUR to EU1/bert/EUR`
+		if !slices.Equal(r.Ops, []int{0, 2}) || len(r.Evidence) != 2 || r.Evidence["entry 1 of EU1"] != want {
+			t.Errorf("operations %v, evidence %v", r.Ops, r.Evidence)
+		}
+	}
+	j, f := factsOf(t, []history.Op{roundTrip(0, pay, s.Paid{Payment: "EU1-1"})}, accepted("EU1-0"), accepted("EU1-1"))
+	judged(t, j.idempotent(f), "got payment EU1-1 from node l1; no other operation has this key")
 }

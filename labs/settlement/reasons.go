@@ -1,6 +1,7 @@
 package settlement
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/labs/internal/judging"
+	s "faultlab/nodes/settlement"
 )
 
 // byClient returns a violation that op shows. The reason starts with the time of the reply and the client, which is the
@@ -33,6 +35,9 @@ func citing(r history.Result, op *history.Op) history.Result {
 // breach returns a violation of the ledger's rules. The reason names the client that requested the entry's payment, or
 // else the client that read the entry.
 func (f *facts) breach(b *ledger.Breach) history.Result {
+	if r, ok := f.paidTwice(b); ok {
+		return r
+	}
 	r := history.Refuted(nil, "%s", b.String())
 	at, shown := f.entries[b.Shard][b.Index]
 	if !shown {
@@ -41,6 +46,7 @@ func (f *facts) breach(b *ledger.Breach) history.Result {
 	read := &f.h.Ops[at.op]
 	source := fmt.Sprintf("%s read the entry from %s at %s", read.Client, read.Node, judging.Seconds(read.Return))
 	if e := f.entry(b.Shard, b.Index); e != nil {
+		r.Evidence = entryEvidence(e)
 		if request := f.request(f.book.Payments[e.Payment]); request != nil {
 			_, key := named(request.In)
 			source = fmt.Sprintf("%s first sent key %q at %s", request.Client, key, judging.Seconds(request.Call))
@@ -49,6 +55,93 @@ func (f *facts) breach(b *ledger.Breach) history.Result {
 	}
 	r.Reason += "; " + source
 	return citing(r, read)
+}
+
+// paidTwice returns the violation for a key that was accepted twice. It cites the request behind each payment, and its
+// evidence is the entries that accepted and decided them. ok is false for another breach, or if no request is found.
+func (f *facts) paidTwice(b *ledger.Breach) (r history.Result, ok bool) {
+	i := slices.IndexFunc(f.book.Order, func(p *ledger.Payment) bool {
+		return p.Accepted.Shard == b.Shard && p.Accepted.Index == b.Index
+	})
+	if b.Rule != ledger.Once || i < 0 {
+		return r, false
+	}
+	all := f.payments(nameOf(f.book.Order[i]))
+	second := slices.Index(all, f.book.Order[i])
+	if second < 1 {
+		return r, false
+	}
+	r = history.Refuted(nil, "%s", b.String())
+	var entries []*ledger.Entry
+	for _, p := range all[second-1 : second+1] {
+		if op := f.requestOf(p, r.Ops); op != nil && !slices.Contains(r.Ops, op.Index) {
+			reply := "got no payment in reply"
+			if paid, is := op.Out.(s.Paid); is {
+				reply = "got payment " + paid.Payment
+			}
+			r.Reason += fmt.Sprintf("; %s sent the key at %s and %s from node %s", op.Client, judging.Seconds(op.Call), reply, op.Node)
+			r = citing(r, op)
+		}
+		entries = append(entries, p.Accepted)
+		if p.Decided != nil {
+			entries = append(entries, p.Decided)
+		}
+	}
+	if len(r.Ops) == 0 {
+		return r, false
+	}
+	if len(f.asked[nameOf(all[0])].ops) == 1 {
+		r.Reason += "; no other operation has this key, so retries or duplicates of that request started both payments"
+	}
+	r.Evidence = entryEvidence(entries...)
+	return r, true
+}
+
+// requestOf returns the first request that was answered with p. If there is none, it returns the first request with p's
+// key and body that is not yet cited, preferring one that got no payment in reply, or nil.
+func (f *facts) requestOf(p *ledger.Payment, cited []int) *history.Op {
+	w := f.asked[nameOf(p)]
+	if w == nil {
+		return nil
+	}
+	var unanswered, other *history.Op
+	for k, i := range w.ops {
+		op := &f.h.Ops[i]
+		switch paid, answered := op.Out.(s.Paid); {
+		case answered && paid.Payment == p.ID:
+			return op
+		case w.bodies[k] != p.Accepted.Body || slices.Contains(cited, op.Index):
+		case answered:
+			other = cmp.Or(other, op)
+		default:
+			unanswered = cmp.Or(unanswered, op)
+		}
+	}
+	return cmp.Or(unanswered, other)
+}
+
+// entryEvidence returns entries as readable evidence. Clients read them only as canonical bytes.
+func entryEvidence(entries ...*ledger.Entry) map[string]any {
+	evidence := map[string]any{}
+	for _, e := range entries {
+		parts := []string{e.Kind}
+		for _, field := range [][2]string{{"payment", e.Payment}, {"state", e.State}, {"verdict", e.Verdict}, {"reason", e.Why}} {
+			if field[1] != "" {
+				parts = append(parts, field[0]+" "+field[1])
+			}
+		}
+		if e.Key != "" {
+			parts = append(parts, name{e.Client, e.Key}.String())
+		}
+		if e.From != "" {
+			parts = append(parts, fmt.Sprintf("%d from %s to %s", e.Amount, e.From, e.To))
+		}
+		for _, leg := range e.Legs {
+			parts = append(parts, fmt.Sprintf("%s %+d", leg.Account, leg.Amount))
+		}
+		evidence[fmt.Sprintf("entry %d of %s", e.Index, e.Shard)] = strings.Join(parts, ", ")
+	}
+	return evidence
 }
 
 // byEntry returns a violation that an entry of a log shows.

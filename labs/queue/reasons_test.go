@@ -1,0 +1,46 @@
+package queue
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	q "faultlab/nodes/queue"
+)
+
+// A shard loses record p/1 after a mirror copied it, and gives its offset to p/2.
+func TestALostRecordCitesThePollThatShowsTheLoss(t *testing.T) {
+	var s story
+	s.send(first, 1, 1, 1)
+	s.op("B", q.Read{Shard: first}, q.Records{Shard: first, Copy: true, Records: listed(1, 1, 1), End: 1})
+	s.send(first, 1, 2, 2)
+	s.poll(plainGroup, first, 0, 2, 2)
+	for _, home := range []string{"A", "B", "C"} {
+		var out q.Effected
+		if home == "A" {
+			out = q.Effected{Names: []string{"p/2", "p/3"}, Counts: []uint64{1, 1}}
+		}
+		s.op(home, q.Effects{Home: home}, out).Phase = history.Final
+	}
+	top, err := topology(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := guarantees(top)
+	for _, c := range []struct {
+		id, reason string
+		ops        []int
+	}{
+		{"Q1", "although operation 3 (client c3, 0.040 s) polled p/2 at offset 1", []int{0, 3}},
+		{"Q4", "got offset 1 of A/0000-3fff@1, but an earlier send had been acknowledged with offset 1 of", []int{0, 2}},
+		{"Q11", "for record p/2 to c2's send at 0.030 s, and c3's poll at 0.040 s returned p/2 there", []int{0, 1, 2, 3}},
+		{"Q15", "never took effect, as c4's effects at 0.050 s shows", []int{0, 4}},
+	} {
+		g := all[slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == c.id })]
+		if r := g.Checker.Check(&s.h); r.Verdict != history.Fail || !strings.Contains(r.Reason, c.reason) || !slices.Equal(r.Ops, c.ops) {
+			t.Errorf("%s is %v with operations %v: %s", c.id, r.Verdict, r.Ops, r.Reason)
+		}
+	}
+}
