@@ -55,7 +55,7 @@ type bar struct {
 }
 
 // ViaX returns the offset of Via from the start of the tag.
-func (b bar) ViaX() int { return letter * (len(b.Tag) + 1) }
+func (b bar) ViaX() int { return (letter+1)*len(b.Tag) + 6 }
 
 // LanesEnd returns the y of the bottom of the last lane.
 func (f failure) LanesEnd() int { return f.Axis - rowTall }
