@@ -1,7 +1,9 @@
 package labs
 
 import (
+	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"reflect"
 	"slices"
 	"strings"
@@ -23,6 +25,33 @@ func TestAHeaderIsReadPastAnyPayload(t *testing.T) {
 	for i := range line { // malformed lines must not panic
 		readHeader([]byte(line[:i]))
 		readHeader([]byte(line[i:]))
+	}
+}
+
+func TestAHeaderAgreesWithTheJSONDecoder(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	words := []string{"type", "body", "msg_id", "src", "a", `"`, `\`, "{", "],", ":", "ü", ""}
+	word := func() string { return words[r.IntN(len(words))] }
+	var value func(depth int) any
+	value = func(depth int) any {
+		switch kind := r.IntN(4); {
+		case kind == 0 && depth > 0:
+			return []any{value(depth - 1), value(depth - 1)}
+		case kind == 1 && depth > 0:
+			return map[string]any{word(): value(depth - 1), word(): value(depth - 1)}
+		case kind == 2:
+			return r.IntN(100)
+		}
+		return word() + word()
+	}
+	for range 2000 {
+		kind, id, src := word()+word(), r.IntN(100), word()
+		body := map[string]any{word(): value(3), word(): value(3), "type": kind, "msg_id": id}
+		line, _ := json.Marshal(map[string]any{word(): value(3), "src": src, "body": body})
+		quotedSrc, _ := json.Marshal(src)
+		if h := readHeader(line); h.kind != kind || string(h.id) != fmt.Sprint(id) || string(h.src) != string(quotedSrc) {
+			t.Fatalf("got %q from %s", h, line)
+		}
 	}
 }
 

@@ -182,8 +182,16 @@ func (j *judge) fifo(h *history.History) history.Result {
 	case r.Verdict == history.Fail && len(r.Ops) == 2:
 		earlier, later := &f.merged.Ops[r.Ops[0]], &f.merged.Ops[r.Ops[1]]
 		a, b := earlier.Out.(q.SendOK), later.Out.(q.SendOK)
-		return refute(h, r.Ops, "to key %s got %s, but an earlier send had been acknowledged with %s at %s",
-			later.In.(q.Send).Key, place{b.Shard, b.Seq}, place{a.Shard, a.Seq}, earlier.Return)
+		ops, shown := r.Ops, ""
+		if _, answered := h.Ops[later.Index].Out.(q.SendOK); !answered && len(f.values[later.Index]) > 0 {
+			// The offset is known only from a retry or a poll.
+			retry, poll := f.firstWith(place{b.Shard, b.Seq}, f.values[later.Index][0])
+			if i := max(retry, poll); i >= 0 {
+				ops, shown = append([]int{i}, ops...), ", as "+cite(&h.Ops[i])+" shows"
+			}
+		}
+		return refute(h, ops, "to key %s got %s%s, but an earlier send had been acknowledged with %s at %s",
+			later.In.(q.Send).Key, place{b.Shard, b.Seq}, shown, place{a.Shard, a.Seq}, earlier.Return)
 	}
 	return r
 }

@@ -44,3 +44,20 @@ func TestALostRecordCitesThePollThatShowsTheLoss(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUnansweredSendOutOfOrderCitesThePollThatShowsItsOffset(t *testing.T) {
+	var s story
+	s.send(first, 1, 1, 1)
+	s.send(first, 0, 2, 2)
+	s.send(first, 1, 2, 2) // the retry
+	s.poll(plainGroup, first, 0, 2, 2)
+	top, err := topology(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := guarantees(top)
+	r := all[slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == "Q4" })].Checker.Check(&s.h)
+	if r.Verdict != history.Fail || !strings.Contains(r.Reason, "as c3's poll at 0.040 s shows") || !slices.Equal(r.Ops, []int{0, 1, 3}) {
+		t.Errorf("Q4 is %v with operations %v: %s", r.Verdict, r.Ops, r.Reason)
+	}
+}
