@@ -21,7 +21,7 @@ func TestACourseIsWrittenOnceAndSaysWhatIsNext(t *testing.T) {
 		}
 	}
 	for _, c := range []struct{ args, err string }{
-		{"course new my_course", "my course: it is not empty, and nothing in it is to be overwritten"},
+		{"course new my_course", "my course: the folder is not empty"},
 		{"course", "which folder is the course to be in?"},
 		{"course new", "which folder is the course to be in?"},
 		{"course nwe x", `unknown command "nwe": did you mean new?`},

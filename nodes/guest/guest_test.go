@@ -43,7 +43,7 @@ func TestWhatNoNodeMayDoIsSaidInASentence(t *testing.T) {
 		{"loops", "computed without end: it took 1073741824 steps, which are calls and rounds of loops, and waited for nothing; it wrote nothing to standard error"},
 		{"grows", "ended by itself with status 2, after it had asked for more memory than there is (128 MiB for a program, 768 MiB for all of a run); a node is expected to run until it is killed; the last it wrote to standard error: "},
 		{"floods", "flooded: it wrote 50001 lines"},
-		{"forwards", `flooded: it wrote 50001 lines, 2392 KiB, within a second; it wrote "{\"src\":\"n1\",\"dest\":\"n1\",\"body\":{\"type\":\"rumour\"}}"; expected: at most 50000 lines and 48 MiB`},
+		{"forwards", `flooded: it wrote 50001 lines, 2908 KiB, within a second; it wrote "{\"id\":25001,\"src\":\"n1\",\"dest\":\"n1\",\"body\":{\"type\":\"rumour\"}}"; expected: at most 50000 lines and 48 MiB`},
 		{"writes one line", "flooded: it wrote a line of more than 16 MiB"},
 		{"writes garbage", `broke the protocol: it wrote a line that is no message; it wrote "hello"; expected: one JSON object on each line`},
 		{"exits", "ended by itself with status 3; a node is expected to run until it is killed; the last it wrote to standard error: I have had enough"},
