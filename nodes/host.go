@@ -45,6 +45,8 @@ type Spec struct {
 	NoJitter bool
 	// Tap observes the lines of Program. It may be nil.
 	Tap Tap
+	// Tracer records messages, timers, writes and crashes. It may be nil. A runtime reports as much as it can see.
+	Tracer Tracer
 }
 
 // A Tap is called in the cluster's loop with each message that a node's program wrote to standard output, or that was

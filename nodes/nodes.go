@@ -146,6 +146,9 @@ type System struct {
 	// node wrote it, and reply is its decoded form, or nil if it cannot be decoded. An error breaks the node. The text of
 	// the error completes the sentence "the node ...". A run sets CheckReply from its lab's protocol.
 	CheckReply func(request, reply any, text []byte) error
+	// Describe, if not nil, presents a message body, an event or a [LogRecord] in a trace. If ok is false, the value is shown
+	// as a [Describer], or else as JSON.
+	Describe func(v any) (d Description, ok bool)
 }
 
 // Of returns the system whose nodes are that program of others, or what they are by themselves if there is none.

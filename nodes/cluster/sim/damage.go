@@ -61,9 +61,10 @@ func (c *Cluster) Wipe(_ context.Context, id nodes.ID) error {
 	if err != nil {
 		return err
 	}
-	m.die()
+	m.die(killed)
 	d := &m.disk
 	d.settle()
+	c.trace(nodes.Action{Kind: nodes.ActionFile, Node: id, Detail: "the disk is wiped"})
 	d.logs, d.byName = nil, map[string]*log{}
 	m.wiped = m.booted
 	return nil
@@ -74,12 +75,15 @@ func (m *member) stop(why nodes.DamageForm) {
 	if m.node != nil && m.c.spec.Observer != nil {
 		m.c.spec.Observer.Log(m.c.Now(), m.id, "stopped: an fsync failed, the disk is "+map[nodes.DamageForm]string{nodes.Full: "full", nodes.FailedFsync: "failing"}[why])
 	}
-	m.die()
+	m.die("stopped after a failed fsync")
 	m.disk.fail()
 }
 
 // settle makes durable what a dead process wrote, and ends the fsync that runs.
 func (d *disk) settle() {
+	if d.m.c.tracer != nil {
+		d.traceSettled()
+	}
 	d.failures++
 	d.done = d.begun
 	d.dirty, d.flushed = d.dirty[:0], d.flushed[:0]
@@ -136,6 +140,7 @@ func (d *disk) spoil(how nodes.Damage) error {
 	}
 	l := able[draw.IntN(len(able))]
 	n := l.synced.frames()
+	d.m.c.trace(nodes.Action{Kind: nodes.ActionFile, Node: d.m.id, Name: l.name, Detail: "damaged: " + string(how.Form)})
 	switch how.Form {
 	case nodes.BitFlip, nodes.Truncate:
 		l.spoiled(l.synced.cut(draw.IntN(n)))

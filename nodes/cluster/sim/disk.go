@@ -75,6 +75,9 @@ func (d *disk) Sync() {
 	}
 	d.m.limit()
 	d.syncs++
+	if d.m.c.tracer != nil {
+		d.traceSync()
+	}
 	switch {
 	case len(d.dirty) == 0:
 		d.barrier = d.begun
@@ -96,6 +99,9 @@ func (d *disk) Unsynced(name string) bool {
 
 func (d *disk) begin() {
 	d.begun++
+	if d.m.c.tracer != nil {
+		d.traceBegin()
+	}
 	d.dirty, d.flushed = d.flushed[:0], d.dirty
 	for _, l := range d.flushed {
 		l.next, l.dirty = l.written, false
@@ -115,6 +121,9 @@ func (d *disk) complete(failures uint32) {
 	}
 	d.done = d.begun
 	d.m.wiped = false
+	if d.m.c.tracer != nil {
+		d.traceSynced()
+	}
 	for _, l := range d.flushed {
 		l.synced, l.next = l.next, version{}
 		l.note()
@@ -152,6 +161,9 @@ func (d *disk) fail() {
 		}
 		l.written, l.next, l.synced, l.dirty = kept, version{}, kept, false
 	}
+	if d.m.c.tracer != nil {
+		d.traceFailure()
+	}
 }
 
 func (l *log) Append(rec []byte) uint64 {
@@ -162,6 +174,9 @@ func (l *log) Append(rec []byte) uint64 {
 	l.soil()
 	l.written.records = append(l.written.records, rec)
 	at := l.written.end() - 1
+	if l.d.m.c.tracer != nil {
+		l.traceWrite(nodes.LogRecord{Number: at, Data: rec})
+	}
 	l.d.m.wrote(nodes.Appended)
 	return at
 }
@@ -183,6 +198,9 @@ func (l *log) Snapshot(upTo uint64, data []byte) {
 		rest = slices.Clone(rest) // or the records gone would stay in memory
 	}
 	*w = version{snapshot: data, first: upTo + 1, records: rest, damaged: w.damaged && upTo+1 < end}
+	if l.d.m.c.tracer != nil {
+		l.traceWrite(nodes.LogRecord{Number: upTo, Snapshot: true, Data: data})
+	}
 	l.d.m.wrote(nodes.Appended)
 }
 

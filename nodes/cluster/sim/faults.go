@@ -20,7 +20,7 @@ func (c *Cluster) member(doing string, id nodes.ID) (*member, error) {
 func (c *Cluster) Kill(_ context.Context, id nodes.ID) error {
 	m, err := c.member("kill", id)
 	if err == nil {
-		m.die()
+		m.die(killed)
 	}
 	return err
 }
@@ -39,6 +39,7 @@ func (c *Cluster) Pause(_ context.Context, id nodes.ID) error {
 	m, err := c.member("pause", id)
 	if err == nil && m.node != nil {
 		m.frozen, m.resuming = true, false
+		c.trace(nodes.Action{Kind: nodes.ActionPause, Node: id})
 	}
 	return err
 }
@@ -63,7 +64,7 @@ func (c *Cluster) PowerLoss(_ context.Context, ids []nodes.ID) error {
 	}
 	for _, id := range ids {
 		m := c.members[c.index[id]]
-		m.die()
+		m.die(powerLoss)
 		m.disk.fail()
 	}
 	return nil
@@ -79,6 +80,7 @@ func (c *Cluster) Skew(_ context.Context, id nodes.ID, offset time.Duration, dri
 	if driftPPM <= -million || driftPPM > 1000*million {
 		return fmt.Errorf("sim: skew %s: a drift of %d ppm is not one of a clock", id, driftPPM)
 	}
+	c.trace(nodes.Action{Kind: nodes.ActionSkew, Node: id, Detail: skewText(offset, driftPPM)})
 	m.timers.drift(m, clock{offset: int64(offset), since: c.now, ppm: int64(driftPPM), gained: m.clock.elapsed(c.now) - c.now})
 	return nil
 }

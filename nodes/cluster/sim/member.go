@@ -45,6 +45,7 @@ type held struct {
 	emit  bool
 	to    nodes.ID
 	body  any
+	sent  nodes.ActionID // in a trace
 }
 
 // start boots the node, unless it runs or has crashed again since the boot was asked for.
@@ -60,6 +61,7 @@ func (m *member) start(life uint32) {
 		m.boot = nodes.Replaced
 	}
 	m.booted = true
+	m.c.trace(nodes.Action{Kind: nodes.ActionBoot, Node: m.id, Detail: m.boot.String()})
 	m.c.handled++
 	m.c.cur, m.acts = m, 0
 	m.node = m.c.spec.System.New(m.c.spec.Bug)
@@ -72,17 +74,24 @@ func (m *member) handle(top entry) {
 	c := m.c
 	e := &c.queue.events[top.slot]
 	if m.node == nil {
+		c.traceDrop(e.sent, "the receiver was down")
 		c.queue.release(top.slot)
 		return
 	}
 	if e.kind == timerEvent {
 		name := m.timers.fire(e.index)
+		if c.tracer != nil {
+			c.trace(nodes.Action{Kind: nodes.ActionTimer, Node: m.id, Name: name})
+		}
 		c.queue.release(top.slot)
 		c.handled++
 		c.cur, m.acts = m, 0
 		m.node.Wake(m, name)
 		c.cur = nil
 		return
+	}
+	if e.sent != 0 {
+		c.traceReceive(e.sent)
 	}
 	from, body := e.from, e.body
 	c.queue.release(top.slot)
@@ -92,8 +101,11 @@ func (m *member) handle(top entry) {
 	c.cur = nil
 }
 
-// die ends the node; its disk is another matter.
-func (m *member) die() {
+// die ends the node's process and leaves its disk as it is. how is the cause, for a trace.
+func (m *member) die(how string) {
+	if m.c.tracer != nil {
+		m.traceCrash(how)
+	}
 	m.c.killed = m.c.killed || m.c.cur == m
 	m.life++
 	m.end()
@@ -122,6 +134,7 @@ func (m *member) thaw() {
 		return
 	}
 	m.frozen, m.resuming = false, false
+	m.c.trace(nodes.Action{Kind: nodes.ActionResume, Node: m.id})
 	m.flush()
 	for len(m.backlog) > 0 && !m.frozen {
 		next := m.backlog[0]
@@ -144,9 +157,12 @@ func (m *member) flush() {
 		h := m.outbox[n]
 		if h.emit {
 			m.tell(h.body)
-		} else {
-			m.c.send(m, h.to, h.body)
+			continue
 		}
+		if h.sent != 0 {
+			m.c.trace(nodes.Action{Kind: nodes.ActionRelease, Node: m.id, Cause: h.sent, Ref: m.disk.traced().synced})
+		}
+		m.c.send(m, h.to, h.body, h.sent)
 	}
 	rest := copy(m.outbox, m.outbox[n:])
 	clear(m.outbox[rest:])
@@ -197,7 +213,11 @@ func (m *member) Boot() nodes.Boot         { return m.boot }
 func (m *member) Disk() nodes.Disk         { return &m.disk }
 
 func (m *member) Now() time.Time {
-	return time.Unix(Epoch, m.clock.read(m.c.now)).UTC()
+	reads := m.clock.read(m.c.now)
+	if m.c.tracer != nil {
+		m.traceClock(reads)
+	}
+	return time.Unix(Epoch, reads).UTC()
 }
 
 // Elapsed is the time since the cluster started, by the node's clock, without the jumps of that.
@@ -215,11 +235,15 @@ func (m *member) Send(to nodes.ID, body any) {
 		m.sent.Add(body)
 	}
 	body = m.c.recoded(body)
+	var sent nodes.ActionID
+	if m.c.tracer != nil {
+		sent = m.c.traceSend(m.id, to, body)
+	}
 	if m.disk.barrier > m.disk.done {
-		m.outbox = append(m.outbox, held{fsync: m.disk.barrier, to: to, body: body})
+		m.outbox = append(m.outbox, held{fsync: m.disk.barrier, to: to, body: body, sent: sent})
 		return
 	}
-	m.c.send(m, to, body)
+	m.c.send(m, to, body, sent)
 }
 
 func (m *member) Emit(event any) {

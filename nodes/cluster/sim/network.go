@@ -92,14 +92,19 @@ func (c *Cluster) request(from *client, id nodes.ID, to int32, body any) {
 	if len(n.named) > 0 {
 		harms = n.and(harms, nodes.Link{From: from.member.ID, To: c.members[to].id})
 	}
-	c.carry(n.ways[from.place][c.members[to].place], harms, event{kind: messageEvent, node: to, from: id, body: body})
+	e := event{kind: messageEvent, node: to, from: id, body: body}
+	if c.tracer != nil {
+		e.sent = c.traceSend(id, c.members[to].id, body)
+	}
+	c.carry(n.ways[from.place][c.members[to].place], harms, e)
 }
 
 // send carries what a node sends: to another node, or a reply to a request that waits. Anything else vanishes.
-func (c *Cluster) send(from *member, to nodes.ID, body any) {
+// sent is the message's id in a trace.
+func (c *Cluster) send(from *member, to nodes.ID, body any, sent nodes.ActionID) {
 	n := &c.network
 	if i, ok := c.find(to); ok {
-		e := event{kind: messageEvent, node: i, from: from.id, body: body}
+		e := event{kind: messageEvent, node: i, from: from.id, body: body, sent: sent}
 		if i == from.index {
 			c.push(c.now+int64(selfLatency+c.latency()), e)
 			return
@@ -118,11 +123,23 @@ func (c *Cluster) send(from *member, to nodes.ID, body any) {
 		return
 	}
 	if s := c.served[to]; s != nil {
-		c.After(serviceLatency+c.latency(), func() { s.node.Receive(s, nodes.Message{From: from.id, To: to, Body: body}) })
+		c.After(serviceLatency+c.latency(), func() {
+			if sent != 0 {
+				c.traceReceive(sent)
+			}
+			s.node.Receive(s, nodes.Message{From: from.id, To: to, Body: body})
+		})
 		return
 	}
 	i, ok := c.calls[to]
 	if !ok {
+		if sent != 0 {
+			why := "there is no such node"
+			if _, _, request := to.Request(); request {
+				why = clientGone
+			}
+			c.traceDrop(sent, why)
+		}
 		return
 	}
 	if c.watch != nil {
@@ -133,7 +150,7 @@ func (c *Cluster) send(from *member, to nodes.ID, body any) {
 	if len(n.named) > 0 {
 		harms = n.and(harms, nodes.Link{From: from.id, To: k.client.member.ID})
 	}
-	c.carry(n.ways[from.place][k.client.place], harms, event{kind: replyEvent, index: i, gen: k.gen, body: body})
+	c.carry(n.ways[from.place][k.client.place], harms, event{kind: replyEvent, index: i, gen: k.gen, body: body, sent: sent})
 }
 
 // latency returns the delay that Spec.Latency adds to one message.
@@ -151,9 +168,17 @@ func (c *Cluster) carry(w way, harms []*harm, e event) {
 		c.push(c.now+w.least+below(n.draw, w.jitter), e)
 		return
 	}
+	if e.sent != 0 {
+		c.traceDue(e.sent, w)
+	}
 	copies := 1
 	for _, h := range harms {
-		if h.Cut || n.chance(h.LossPerMille) || n.chance(h.CorruptPerMille) {
+		if h.Cut {
+			c.traceDrop(e.sent, "the link was cut")
+			return
+		}
+		if n.chance(h.LossPerMille) || n.chance(h.CorruptPerMille) {
+			c.traceDrop(e.sent, "packet loss")
 			return
 		}
 		if n.chance(h.DuplicatePerMille) {
@@ -167,6 +192,8 @@ func (c *Cluster) carry(w way, harms []*harm, e event) {
 		if i := slices.IndexFunc(harms, func(h *harm) bool { return h.Hold }); i >= 0 {
 			if h := harms[i]; len(h.held) < heldMax {
 				h.held = append(h.held, entrusted{w, e})
+			} else {
+				c.traceDrop(e.sent, "the clogged link was full")
 			}
 			continue
 		}

@@ -25,6 +25,7 @@ type event struct {
 	node  int32
 	index int32
 	gen   uint32
+	sent  nodes.ActionID // of a message in a trace
 	from  nodes.ID
 	body  any
 }

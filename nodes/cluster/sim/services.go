@@ -35,7 +35,11 @@ func (c *Cluster) serve(id nodes.ID, node nodes.Node) {
 // Send answers a member.
 func (s *service) Send(to nodes.ID, body any) {
 	if i, ok := s.c.index[to]; ok {
-		s.c.push(s.c.now+int64(serviceLatency+s.c.latency()), event{kind: messageEvent, node: i, from: s.id, body: body})
+		e := event{kind: messageEvent, node: i, from: s.id, body: body}
+		if s.c.tracer != nil {
+			e.sent = s.c.traceSend(s.id, to, body)
+		}
+		s.c.push(s.c.now+int64(serviceLatency+s.c.latency()), e)
 	}
 }
 
@@ -48,6 +52,7 @@ func (s *service) After(d time.Duration, name string) {
 		s.c.After(d, func() {
 			if s.set[name] == n {
 				delete(s.set, name)
+				s.c.trace(nodes.Action{Kind: nodes.ActionTimer, Node: s.id, Name: name})
 				s.node.Wake(s, name)
 			}
 		})

@@ -47,6 +47,7 @@ type Cluster struct {
 	killed  bool        // a fault has killed cur during the current event
 	network network
 	watch   func(from, to nodes.ID, what any) // nil if nobody does
+	tracer  *tracer                           // nil unless the spec has one
 	clients map[nodes.ID]*client
 	served  map[nodes.ID]*service
 	calls   map[nodes.ID]int32 // by request
@@ -74,6 +75,7 @@ type call struct {
 func Start(spec nodes.Spec) (*Cluster, error) {
 	c := &Cluster{
 		spec:    spec,
+		tracer:  newTracer(spec),
 		index:   map[nodes.ID]int32{},
 		clients: map[nodes.ID]*client{},
 		calls:   map[nodes.ID]int32{},
@@ -255,7 +257,7 @@ func (c *Cluster) loop(until int64) (broken *nodes.Broken) {
 		c.cur = nil
 		broken = &nodes.Broken{Node: m.id, At: c.Now(), What: nodes.Panicked(what)}
 		if !c.killed {
-			m.die()
+			m.die("panicked")
 		}
 	}()
 	for {
@@ -295,6 +297,9 @@ func (c *Cluster) dispatch(top entry) {
 			return
 		}
 		if m.frozen {
+			if c.tracer != nil {
+				c.traceDelay(e.sent, "delayed by a pause")
+			}
 			m.backlog = append(m.backlog, top)
 			return
 		}
@@ -305,6 +310,8 @@ func (c *Cluster) dispatch(top entry) {
 				if next.gen == 0 { // or it waited for a process that is no more
 					m.free, next.gen = max(m.free, c.now)+int64(c.spec.Handling), life
 					c.push(m.free, next)
+				} else {
+					c.traceDrop(next.sent, "the receiver crashed")
 				}
 				return
 			}
@@ -312,6 +319,11 @@ func (c *Cluster) dispatch(top entry) {
 		m.handle(top)
 	case replyEvent, timeoutEvent:
 		i, gen, body, ok := e.index, e.gen, e.body, e.kind == replyEvent
+		if e.sent != 0 && c.pending[i].gen == gen {
+			c.traceReceive(e.sent)
+		} else {
+			c.traceDrop(e.sent, clientGone)
+		}
 		c.queue.release(top.slot)
 		c.finish(i, gen, body, ok)
 	case callEvent:

@@ -1,0 +1,209 @@
+package sim
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"faultlab/nodes"
+)
+
+// This file reports to Spec.Tracer. Callers test c.tracer first, so that a run without a tracer pays only for that test.
+// Nothing here draws a random number or adds an event.
+
+// A tracer has what the cluster remembers only for a trace.
+type tracer struct {
+	nodes.Tracer
+	messages map[nodes.ActionID]*tracedMessage // by send
+	disks    []tracedDisk                      // by member
+}
+
+// A tracedMessage is a message that has been sent.
+type tracedMessage struct {
+	from, to nodes.ID
+	due      int64  // the latest arrival without faults
+	delay    string // the cause of a later arrival, if it is known
+	arrived  bool
+}
+
+// A tracedDisk has the writes of a member that no fsync has covered yet.
+type tracedDisk struct {
+	unsynced         []tracedWrite
+	request, running nodes.ActionID // the last call of Sync; the call that the running fsync serves
+	covers           nodes.ActionID // the last write that the running fsync covers
+	synced           nodes.ActionID // the end of the last fsync
+}
+
+type tracedWrite struct {
+	id       nodes.ActionID
+	log      *log
+	number   uint64
+	snapshot bool
+}
+
+func newTracer(spec nodes.Spec) *tracer {
+	if spec.Tracer == nil {
+		return nil
+	}
+	return &tracer{Tracer: spec.Tracer, messages: map[nodes.ActionID]*tracedMessage{}, disks: make([]tracedDisk, len(spec.Topology.Members))}
+}
+
+// trace records an action of this instant. It does nothing without a tracer.
+func (c *Cluster) trace(a nodes.Action) nodes.ActionID {
+	if c.tracer == nil {
+		return 0
+	}
+	a.At = c.Now()
+	return c.tracer.Record(a)
+}
+
+// traceSend records a message. Its id travels with the message's events.
+func (c *Cluster) traceSend(from, to nodes.ID, body any) nodes.ActionID {
+	id := c.trace(nodes.Action{Kind: nodes.ActionSend, Node: from, Peer: to, Body: body})
+	if id != 0 {
+		c.tracer.messages[id] = &tracedMessage{from: from, to: to, due: -1}
+	}
+	return id
+}
+
+// traceDue notes when a message arrives at the latest if no fault delays it.
+func (c *Cluster) traceDue(sent nodes.ActionID, w way) {
+	if m := c.tracer.messages[sent]; m != nil {
+		m.due = c.now + w.least + w.jitter
+	}
+}
+
+// traceDelay notes why a message is handled late.
+func (c *Cluster) traceDelay(sent nodes.ActionID, why string) {
+	if m := c.tracer.messages[sent]; m != nil {
+		m.delay = why
+	}
+}
+
+// traceReceive records that a copy of a message is handled.
+func (c *Cluster) traceReceive(sent nodes.ActionID) {
+	m := c.tracer.messages[sent]
+	if m == nil {
+		return
+	}
+	detail := m.delay
+	switch {
+	case m.arrived:
+		detail = "duplicate"
+	case detail == "" && m.due >= 0 && c.now > m.due && c.spec.Handling == 0:
+		detail = "delayed"
+	}
+	m.arrived = true
+	c.trace(nodes.Action{Kind: nodes.ActionReceive, Node: m.to, Peer: m.from, Cause: sent, Detail: detail})
+}
+
+// traceDrop records that a copy of a message is never handled. It does nothing for a message that was not recorded.
+func (c *Cluster) traceDrop(sent nodes.ActionID, why string) {
+	if sent == 0 {
+		return
+	}
+	m := c.tracer.messages[sent]
+	c.trace(nodes.Action{Kind: nodes.ActionDrop, Node: m.to, Peer: m.from, Cause: sent, Detail: why})
+}
+
+// traceCrash records the end of a member's process, and of the messages that waited in it.
+func (m *member) traceCrash(how string) {
+	c := m.c
+	if m.node != nil || how == powerLoss { // the disk of a dead process can still lose data
+		c.trace(nodes.Action{Kind: nodes.ActionCrash, Node: m.id, Detail: how})
+	}
+	for _, waiting := range m.backlog {
+		c.traceDrop(c.queue.events[waiting.slot].sent, "the receiver crashed while paused")
+	}
+	for _, h := range m.outbox {
+		c.traceDrop(h.sent, "the sender crashed before its fsync completed")
+	}
+}
+
+// clientGone is why a reply is dropped after a timeout or after another reply.
+const clientGone = "the client no longer waited"
+
+// How a process ends, in a trace.
+const (
+	killed    = "killed"
+	powerLoss = "power loss"
+)
+
+// traceClock records that the member's code reads a wall clock that is off by a millisecond or more.
+func (m *member) traceClock(reads int64) {
+	if off := time.Duration(reads - m.c.now); off.Abs() >= time.Millisecond && m.c.cur == m {
+		m.c.trace(nodes.Action{Kind: nodes.ActionClock, Node: m.id, Detail: skewText(off, 0)})
+	}
+}
+
+// skewText describes a clock, or returns "" for a true one.
+func skewText(offset time.Duration, driftPPM int) string {
+	var parts []string
+	switch {
+	case offset > 0:
+		parts = append(parts, fmt.Sprintf("%.3f s ahead", offset.Seconds()))
+	case offset < 0:
+		parts = append(parts, fmt.Sprintf("%.3f s behind", -offset.Seconds()))
+	}
+	switch percent := float64(driftPPM) / 1e4; {
+	case driftPPM > 0:
+		parts = append(parts, fmt.Sprintf("running %g%% fast", percent))
+	case driftPPM < 0:
+		parts = append(parts, fmt.Sprintf("running %g%% slow", -percent))
+	}
+	return strings.Join(parts, " and ")
+}
+
+// traceWrite records a write to the log.
+func (l *log) traceWrite(r nodes.LogRecord) {
+	m := l.d.m
+	r.Log = l.name
+	if id := m.c.trace(nodes.Action{Kind: nodes.ActionWrite, Node: m.id, Name: l.name, Body: r}); id != 0 {
+		t := l.d.traced()
+		t.unsynced = append(t.unsynced, tracedWrite{id, l, r.Number, r.Snapshot})
+	}
+}
+
+func (d *disk) traced() *tracedDisk { return &d.m.c.tracer.disks[d.m.index] }
+
+// traceSync records a call of Sync.
+func (d *disk) traceSync() {
+	d.traced().request = d.m.c.trace(nodes.Action{Kind: nodes.ActionSync, Node: d.m.id})
+}
+
+// traceBegin notes which writes the fsync that starts now covers.
+func (d *disk) traceBegin() {
+	t := d.traced()
+	if t.running = t.request; len(t.unsynced) > 0 {
+		t.covers = t.unsynced[len(t.unsynced)-1].id
+	}
+}
+
+// traceSynced records the end of the running fsync.
+func (d *disk) traceSynced() {
+	t := d.traced()
+	t.synced = d.m.c.trace(nodes.Action{Kind: nodes.ActionSynced, Node: d.m.id, Cause: t.running, Ref: t.covers})
+	for len(t.unsynced) > 0 && t.unsynced[0].id <= t.covers {
+		t.unsynced = t.unsynced[1:]
+	}
+}
+
+// traceFailure records the writes that the logs no longer have after a power loss.
+func (d *disk) traceFailure() {
+	t := d.traced()
+	for _, w := range t.unsynced {
+		if kept := w.log.written; w.snapshot && kept.first <= w.number || !w.snapshot && kept.end() <= w.number {
+			d.m.c.trace(nodes.Action{Kind: nodes.ActionLost, Node: d.m.id, Name: w.log.name, Cause: w.id, Detail: "not synced"})
+		}
+	}
+	t.unsynced = nil
+}
+
+// traceSettled records that the operating system has written out all that a dead process wrote.
+func (d *disk) traceSettled() {
+	if t := d.traced(); len(t.unsynced) > 0 {
+		last := t.unsynced[len(t.unsynced)-1].id
+		d.m.c.trace(nodes.Action{Kind: nodes.ActionSynced, Node: d.m.id, Ref: last, Detail: "written back by the operating system"})
+		t.unsynced = nil
+	}
+}
