@@ -141,6 +141,9 @@ func (c *client) ask() bool {
 	e.h.Ops = append(e.h.Ops, history.Op{
 		Index: c.index, Client: c.Identity, Region: c.Region, In: r.Body, Call: now, Outcome: history.Unknown, Phase: e.phase,
 	})
+	if e.recorder != nil {
+		e.recorder.Invoked(string(c.ID), &e.h.Ops[c.index])
+	}
 	c.try(now)
 	return true
 }
@@ -233,6 +236,9 @@ func (c *client) finish(now time.Duration, reply any, outcome history.Outcome) {
 	op.Return, op.Out, op.Outcome = now, reply, outcome
 	c.heard = nodes.ID(op.Node)
 	c.sound(func() { c.e.work.Done(&c.Client, op) })
+	if c.e.recorder != nil {
+		c.e.recorder.Returned(string(c.ID), op)
+	}
 	if outcome == history.Unknown {
 		c.names++
 		c.Identity = fmt.Sprintf("%s.%d", c.ID, c.names)

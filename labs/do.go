@@ -11,6 +11,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/logs"
+	"faultlab/labs/trace"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -102,6 +103,9 @@ func (e *engine) record(ctx context.Context) (err error) {
 		e.diagnoser = newDiagnoser()
 		spec.Tap = e.diagnoser.tapping(spec.Tap)
 	}
+	if e.recorder = o.recorder(); e.recorder != nil {
+		spec.Tracer = e.recorder
+	}
 	e.cluster, err = o.Start(spec)
 	if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
 		e.run.Broken = append(e.run.Broken, broken)
@@ -157,6 +161,7 @@ func (e *engine) record(ctx context.Context) (err error) {
 func (e *engine) judged(ctx context.Context) (*Run, error) {
 	run := e.run
 	run.made, run.Diagnostics = true, e.diagnoser.diagnostics()
+	run.Trace = e.finishTrace()
 	// The checkers get copies, because they may still be at work after they have been abandoned.
 	judged, h := *run, *run.History
 	judged.History, h.Brief = &h, e.o.Brief
@@ -252,7 +257,8 @@ type engine struct {
 	stagger  *stagger   // nil unless the load is staggered
 	tapped   func() any // nil unless the lab has a Tap
 
-	diagnoser *diagnoser // nil unless the nodes are a user's program
+	recorder  *trace.Recorder // nil unless the run is traced
+	diagnoser *diagnoser      // nil unless the nodes are a user's program
 }
 
 // live leads the cluster through its phases.
@@ -473,6 +479,9 @@ func (e *engine) close() error {
 // Event, Reached and Log make the engine the observer of its cluster.
 func (e *engine) Event(at time.Duration, node nodes.ID, event any) {
 	e.h.Events = append(e.h.Events, history.Event{At: at, Node: string(node), Event: event})
+	if e.recorder != nil {
+		e.recorder.Record(nodes.Action{At: at, Kind: trace.Emit, Node: node, Body: event})
+	}
 	e.took(event, node)
 }
 
@@ -480,6 +489,9 @@ func (e *engine) Event(at time.Duration, node nodes.ID, event any) {
 func (e *engine) Reached(node nodes.ID, probe string) {
 	e.run.Reached[probe]++
 	e.run.trail.add(probe)
+	if e.recorder != nil && e.cluster != nil {
+		e.recorder.Record(nodes.Action{At: e.cluster.Now(), Kind: trace.Probe, Node: node, Body: probe})
+	}
 	e.took(probe, node)
 }
 
@@ -494,6 +506,9 @@ func (e *engine) Log(at time.Duration, node nodes.ID, line string) {
 		e.logs[node] = t
 	}
 	t.Add(at, line)
+	if e.recorder != nil {
+		e.recorder.Record(nodes.Action{At: at, Kind: trace.Log, Node: node, Body: line})
+	}
 	if e.diagnoser != nil {
 		e.diagnoser.log(at, node, line)
 	}

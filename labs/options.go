@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/trace"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/coverage"
@@ -43,6 +44,9 @@ type Options struct {
 	// Check selects the results that count towards the verdict: ids, and words such as CheckAll. All others are advisory.
 	// Empty means CheckDefault.
 	Check []string
+
+	// Trace, if not nil, makes the run record its messages, timers and writes in Run.Trace. The history stays the same.
+	Trace *TraceOptions
 
 	Set SetOptions // used by DoSet and DoFor; Do ignores it
 }
@@ -99,6 +103,8 @@ type Run struct {
 	Impact   *Impact         // from Lab.Impact; nil if the lab has none or the run was not judged
 	trail    trail           // of the probes that it reached
 	Cluster  Cluster         // closed; a runtime may still be able to save its disks; nil in a run that was loaded
+
+	Trace *trace.Trace // nil unless the run was traced
 
 	Coverage *coverage.Profile // nil unless the nodes have coverage counters; nil in a run that was loaded
 

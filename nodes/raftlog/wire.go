@@ -98,3 +98,8 @@ type Seats struct {
 	Voters   []nodes.ID `json:"voters"`
 	Learners []nodes.ID `json:"learners,omitempty"`
 }
+
+// Describe implements nodes.Describer.
+func (l Leads) Describe() nodes.Description {
+	return nodes.Description{Type: "leads", Text: fmt.Sprintf("term %d", l.Term), Group: l.Group, Leader: l.Node}
+}

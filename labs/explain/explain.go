@@ -1,0 +1,65 @@
+// Package explain shows why a run failed. It shrinks the run, replays it with tracing, and tells the story of the events
+// that led to the violation. Further replays find out which faults are necessary, and when the failure became certain.
+package explain
+
+import (
+	"context"
+
+	"faultlab/labs"
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// Options are the arguments of Explain.
+type Options struct {
+	// Start starts a cluster of a deterministic runtime, and must be safe for concurrent use. If it is nil, nothing is
+	// replayed, and the explanation comes from the run's own Trace.
+	Start func(nodes.Spec) (labs.Cluster, error)
+	// Check is the id of the violation to explain. "" means the most basic one.
+	Check string
+	// Progress is called as the work proceeds. It may be nil.
+	Progress func(Progress)
+}
+
+// Progress says how far one stage of the work is.
+type Progress struct {
+	Stage       string // "shrinking"
+	Done, Total int    // runs
+}
+
+// An Explanation says why a run failed. For a run that did not fail it has only Run and Trace.
+type Explanation struct {
+	Original *labs.Run
+	Run      *labs.Run // the run that the story is about: the shrunk one, or Original
+	Trace    *trace.Trace
+
+	// Violation is the result that is explained. Its ID is "" if a node crashed and no guarantee was violated.
+	Violation labs.Judged
+	Story     Story
+	Faults    []Fault    // of Original, in the order of time
+	Certainty *Certainty // nil if it was not measured
+	Bug       *Bug       // nil unless a known bug was switched on
+	Notes     []string   // what was left out and why, a sentence each
+}
+
+// Explain explains a run. If ctx ends, it returns what it has found so far.
+func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Explanation, error) {
+	x := &Explanation{Original: run, Run: run, Trace: run.Trace}
+	if o.Start != nil {
+		least, err := labs.Shrink(ctx, lab, run, o.Start, nil)
+		if err != nil {
+			return nil, err
+		}
+		again := least.Again()
+		again.Start, again.Trace = o.Start, &labs.TraceOptions{}
+		if x.Run, err = labs.Do(ctx, lab, again); err != nil {
+			return nil, err
+		}
+		x.Trace = x.Run.Trace
+	}
+	if all := x.Run.Violations(); len(all) > 0 {
+		x.Violation = all[0]
+	}
+	x.Story = tell(x.Run, x.Trace, x.Violation)
+	return x, nil
+}
