@@ -1,17 +1,30 @@
 package explain
 
-import "faultlab/nodes"
+import (
+	"faultlab/labs"
+	"faultlab/nodes"
+)
 
 // A Bug is a known bug and its place in the source code.
 type Bug struct {
 	nodes.Bug
-	Places []Place
+	Places []Place // the most telling place comes first
 }
 
 // A Place is a piece of code that a known bug switches on.
 type Place struct {
 	File     string // "nodes/multimaster/leader.go"
-	Function string
+	Function string // "(*leader).commit"
 	Line     int    // of the first line of Code; 0 if it is not known
+	Comment  string // the function's comment, if it mentions the mistake
 	Code     string // a few lines
+}
+
+// knownBug returns the lab's known bug of that name with its places, or nil if the lab has no such bug.
+func knownBug(lab labs.Lab, name string) *Bug {
+	bug, ok := lab.System.Bug(name)
+	if !ok {
+		return nil
+	}
+	return &Bug{Bug: bug}
 }
