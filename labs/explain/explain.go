@@ -4,6 +4,7 @@ package explain
 
 import (
 	"context"
+	"errors"
 
 	"faultlab/labs"
 	"faultlab/labs/trace"
@@ -17,14 +18,28 @@ type Options struct {
 	Start func(nodes.Spec) (labs.Cluster, error)
 	// Check is the id of the violation to explain. "" means the most basic one.
 	Check string
-	// Progress is called as the work proceeds. It may be nil.
+	// Budget scales the number of replays: 2 allows twice the default work, and 0.5 half of it. 0 means 1. Work is counted
+	// in simulated time and operations, so the explanation does not depend on the machine.
+	Budget float64
+	// NoShrink explains the run as it is.
+	NoShrink bool
+	// NoCertainty leaves out the continuations that show when the failure became certain.
+	NoCertainty bool
+	// Progress is called as the work proceeds, from one goroutine at a time. It may be nil.
 	Progress func(Progress)
 }
+
+var (
+	// ErrNotReproduced means that the replay of a failed run did not have the violation, as on a build without the bug.
+	ErrNotReproduced = errors.New("the run does not fail when it is replayed on this build")
+	// ErrNotViolated means that Options.Check names no violation of the run.
+	ErrNotViolated = errors.New("the run has no such violation")
+)
 
 // Progress says how far one stage of the work is.
 type Progress struct {
 	Stage       string // "shrinking"
-	Done, Total int    // runs
+	Done, Total int    // runs; Total is an estimate, and a stage may end early
 }
 
 // An Explanation says why a run failed. For a run that did not fail it has only Run and Trace.
