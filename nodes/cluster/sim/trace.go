@@ -15,6 +15,7 @@ import (
 type tracer struct {
 	nodes.Tracer
 	messages map[nodes.ActionID]*tracedMessage // by send
+	last     nodes.ActionKind                  // of the last action
 	disks    []tracedDisk                      // by member
 }
 
@@ -53,7 +54,7 @@ func (c *Cluster) trace(a nodes.Action) nodes.ActionID {
 	if c.tracer == nil {
 		return 0
 	}
-	a.At = c.Now()
+	a.At, c.tracer.last = c.Now(), a.Kind
 	return c.tracer.Record(a)
 }
 
@@ -129,9 +130,10 @@ const (
 	powerLoss = "power loss"
 )
 
-// traceClock records that the member's code reads a wall clock that is off by a millisecond or more.
+// traceClock records that the member's code reads the wall clock. Of several reads in a row, only the first is recorded.
 func (m *member) traceClock(reads int64) {
-	if off := time.Duration(reads - m.c.now); off.Abs() >= time.Millisecond && m.c.cur == m {
+	if m.c.cur == m && m.c.tracer.last != nodes.ActionClock {
+		off := time.Duration(reads - m.c.now).Round(time.Millisecond)
 		m.c.trace(nodes.Action{Kind: nodes.ActionClock, Node: m.id, Detail: skewText(off, 0)})
 	}
 }
