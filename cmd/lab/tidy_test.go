@@ -61,6 +61,7 @@ var arrows = []struct {
 	{"nodes/server", []string{"nodes", "nodes/wire", "nodes/host"}},
 	{"nodes/cluster/gosim", []string{"nodes", "nodes/wire", "nodes/host", "nodes/coverage", "nodes/cluster/sim"}},
 	{"nodes/coverage", nil},
+	{"nodes/internal/describe", []string{"nodes", "nodes/wire"}},
 	{"nodes/internal/talk", []string{"nodes", "nodes/wire", "nodes/host"}},
 	{"nodes/cluster/live", nil},
 	{"nodes/cluster/docker/holder", []string{"nodes/powerfs"}},

@@ -182,6 +182,9 @@ func Count[T any](p *Pack, list *[]T) {
 	n := uint64(len(*list))
 	p.Number(&n)
 	if p.reading {
+		if n > uint64(len(p.data)) { // an allocation that fails cannot be recovered from
+			panic("pack: a list is longer than its bytes")
+		}
 		*list = nil
 		if n > 0 {
 			*list = make([]T, n)

@@ -130,14 +130,11 @@ func (d *disk) recover() (b base, entries []raftpb.Entry, machine []byte, err er
 		}
 		return b, nil, nil, errFresh
 	}
-	r := reader{rest: snapshot}
-	b.id = r.number()
-	b.hard = r.hard()
-	b.index, b.term, b.tail, b.tailTerm = r.number(), r.number(), r.number(), r.number()
-	if conf := r.bytes(); r.bad || b.conf.Unmarshal(conf) != nil {
+	b, machine, ok := readBase(snapshot)
+	if !ok {
 		return b, nil, nil, errDamaged
 	}
-	machine, entries = r.rest, make([]raftpb.Entry, 0, len(records))
+	entries = make([]raftpb.Entry, 0, len(records))
 	for i, rec := range records {
 		r := reader{rest: rec}
 		hard := r.hard()
@@ -168,6 +165,16 @@ func (d *disk) recover() (b base, entries []raftpb.Entry, machine []byte, err er
 		return b, nil, nil, errDamaged
 	}
 	return b, entries, machine, nil
+}
+
+// readBase splits a snapshot on disk into its base and the machine's state.
+func readBase(snapshot []byte) (b base, machine []byte, ok bool) {
+	r := reader{rest: snapshot}
+	b.id = r.number()
+	b.hard = r.hard()
+	b.index, b.term, b.tail, b.tailTerm = r.number(), r.number(), r.number(), r.number()
+	conf := r.bytes()
+	return b, r.rest, !r.bad && b.conf.Unmarshal(conf) == nil
 }
 
 // A reader takes numbers and byte strings off a record; bad is set when there are none.

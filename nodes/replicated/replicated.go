@@ -7,7 +7,7 @@
 // group is not certain), member.go (a member of a group), lead.go (what only its leader knows), sessions.go and
 // duplicates.go (once), snapshot.go,
 // compare.go (how a replica that differs is found, stopped and repaired), admin.go (what an administrator may ask), bugs.go
-// (mistakes that any design can make).
+// (mistakes that any design can make), describe.go (messages and disk records in a trace).
 //
 // It knows neither time nor place beyond [nodes.Env], and has no transactions over several groups.
 package replicated
@@ -64,6 +64,11 @@ type Design struct {
 	Digest func(StateDigest, State) any
 	// Kept makes the event of a member that has taken a snapshot of its state after the entry index. nil: there is none.
 	Kept func(group string, index uint64) any
+
+	// Describe presents a request, an answer, a message, an event, a decoded command of Entries or a [SavedState] in a trace.
+	// It also gets each [nodes.LogRecord], and returns no Type for a record of a group's log. The type, text, keys and
+	// group that it leaves empty are derived from the fields of v. It may be nil.
+	Describe func(v any) nodes.Description
 }
 
 // A Group is one consensus group.
@@ -113,5 +118,7 @@ func System(d Design) nodes.System {
 		Bugs:   d.Bugs,
 		Knobs:  d.knobs(),
 		Probes: append(append(raftlog.Probes(), probes...), d.Probes...),
+
+		Describe: describer{&d, v}.describe,
 	}
 }

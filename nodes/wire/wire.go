@@ -58,7 +58,7 @@ func New(bodies ...any) (*Codec, error) {
 		if _, known := c.byType[t]; known {
 			continue
 		}
-		name := snake(t.Name())
+		name := Snake(t.Name())
 		if other, taken := c.byName[name]; taken {
 			return nil, fmt.Errorf("wire: %s: both %s and %s have this name", name, other, t)
 		}
@@ -195,8 +195,8 @@ func taken(t reflect.Type) string {
 	return ""
 }
 
-// snake turns TxnOK into txn_ok and HTTPReply into http_reply.
-func snake(name string) string {
+// Snake turns TxnOK into txn_ok and HTTPReply into http_reply.
+func Snake(name string) string {
 	var b strings.Builder
 	letters := []rune(name)
 	for i, r := range letters {

@@ -1,0 +1,136 @@
+// Package describe has the wording that the descriptions of all designs share (see [nodes.Description]): a value as one
+// short line, abridged lists, and JSON with a type. Only traced runs use it.
+package describe
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"faultlab/nodes"
+)
+
+// Complete fills in the type, the text and the keys of d from v, where they are missing.
+func Complete(d nodes.Description, v any) nodes.Description {
+	if d.Type == "" {
+		d.Type = Type(v)
+	}
+	if d.Text == "" || d.Keys == nil {
+		var w writer
+		w.value(reflect.ValueOf(v), 0)
+		if d.Text == "" {
+			d.Text = w.String()
+		}
+		if d.Keys == nil {
+			d.Keys = w.keys
+		}
+	}
+	if d.Text == "" {
+		d.Text = strings.ReplaceAll(d.Type, "_", " ")
+	}
+	return d
+}
+
+// Line returns the text of d for use within another text. The line starts with the type.
+func Line(d nodes.Description) string {
+	name := strings.ReplaceAll(d.Type, "_", " ")
+	if rest, ok := strings.CutPrefix(d.Text, name); ok && (rest == "" || rest[0] == ' ' || rest[0] == ':') {
+		return d.Text
+	}
+	return d.Type + " " + d.Text
+}
+
+// JSON returns v as JSON. An object gets the member "type" first, as a message has it.
+func JSON(typ string, v any) json.RawMessage {
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	if e.Encode(v) != nil {
+		b.Reset()
+		b.WriteString("{}")
+	}
+	text := bytes.TrimSpace(b.Bytes())
+	if text[0] != '{' || bytes.HasPrefix(text, []byte(`{"type":`)) {
+		return text
+	}
+	out := strconv.AppendQuote(append(make([]byte, 0, len(text)+len(typ)+10), `{"type":`...), typ)
+	if text[1] != '}' {
+		out = append(out, ',')
+	}
+	return append(out, text[1:]...)
+}
+
+// Body returns the JSON that shows v, which d describes.
+func Body(d nodes.Description, v any) json.RawMessage {
+	if d.Body != nil {
+		v = d.Body
+	}
+	return JSON(d.Type, v)
+}
+
+// Try calls decode and reports whether it returned. Decoders of logs panic on bytes that no node wrote.
+func Try(decode func()) (ok bool) {
+	defer func() { ok = recover() == nil }()
+	decode()
+	return true
+}
+
+// Count returns "1 entry" or "3 entries".
+func Count(n int, noun string) string {
+	if stem, y := strings.CutSuffix(noun, "y"); n != 1 && y && !strings.HasSuffix(stem, "e") {
+		noun = stem + "ies"
+	} else if n != 1 {
+		noun += "s"
+	}
+	return strconv.Itoa(n) + " " + noun
+}
+
+// A list with more than listHead+listTail+1 items is abridged to its first and its last items.
+const listHead, listTail = 2, 3
+
+// Join returns the text of each item, separated by sep. It abridges a long list in the middle.
+func Join[T any](items []T, sep string, text func(T) string) string {
+	var parts []string
+	abridge(len(items), func(i int) { parts = append(parts, text(items[i])) }, func(gap string) { parts = append(parts, gap) })
+	return strings.Join(parts, sep)
+}
+
+// List returns the items in brackets, abridged as by [Join].
+func List[T any](items []T) string {
+	return "[" + Join(items, " ", func(item T) string { return fmt.Sprint(item) }) + "]"
+}
+
+func abridge(n int, item func(i int), gap func(text string)) {
+	for i := 0; i < n; i++ {
+		if omitted := n - listHead - listTail; i == listHead && omitted > 1 {
+			gap("…" + strconv.Itoa(omitted) + " more…")
+			i += omitted
+		}
+		item(i)
+	}
+}
+
+// If returns text if the condition holds, and "" otherwise.
+func If(condition bool, text string) string {
+	if condition {
+		return text
+	}
+	return ""
+}
+
+// AddKeys returns keys with those of more that it lacks.
+func AddKeys(keys []string, more ...string) []string {
+	for _, k := range more {
+		if k != "" && len(keys) < maxKeys && !slices.Contains(keys, k) {
+			keys = append(keys, k)
+		}
+	}
+	return keys
+}
+
+// maxKeys bounds the keys of one description, because a bulk transfer can name every key of a run.
+const maxKeys = 256

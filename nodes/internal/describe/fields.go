@@ -1,0 +1,214 @@
+package describe
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"faultlab/nodes/wire"
+)
+
+// Fields returns the fields of v that are not zero, under their JSON names: "key k7, value 5, final". It abridges long
+// lists and strings, and shows binary data by its size.
+func Fields(v any) string {
+	var w writer
+	w.value(reflect.ValueOf(v), 0)
+	return w.String()
+}
+
+// Type returns the name of the type of v as messages have it: TxnOK is "txn_ok".
+func Type(v any) string {
+	t := reflect.TypeOf(v)
+	if t == nil {
+		return ""
+	}
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	return layoutOf(t).name
+}
+
+// A layout has the names of a type and of its fields.
+type layout struct {
+	name   string
+	fields []field
+}
+
+type field struct {
+	index    int
+	name     string
+	embedded bool
+}
+
+var layouts sync.Map // of *layout, by reflect.Type
+
+func layoutOf(t reflect.Type) *layout {
+	if l, known := layouts.Load(t); known {
+		return l.(*layout)
+	}
+	l := &layout{name: wire.Snake(t.Name())}
+	for i := 0; t.Kind() == reflect.Struct && i < t.NumField(); i++ {
+		f := t.Field(i)
+		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		if name != "-" && (f.IsExported() || f.Anonymous) {
+			l.fields = append(l.fields, field{i, cmp.Or(name, wire.Snake(f.Name)), f.Anonymous && name == ""})
+		}
+	}
+	layouts.Store(t, l)
+	return l
+}
+
+const (
+	maxDepth  = 6
+	maxString = 120 // bytes of a text that are shown
+	maxWord   = 32  // bytes of a string without spaces that are shown; a longer one is a hash, a token or encoded data
+)
+
+// A writer builds the text of a value, and collects the values of its fields "key" and "keys".
+type writer struct {
+	strings.Builder
+	keys []string
+}
+
+func (w *writer) value(v reflect.Value, depth int) {
+	if depth > maxDepth {
+		w.WriteString("…")
+		return
+	}
+	switch v.Kind() {
+	case reflect.Invalid:
+	case reflect.Pointer, reflect.Interface:
+		w.value(v.Elem(), depth)
+	case reflect.String:
+		w.WriteString(Short(v.String()))
+	case reflect.Struct:
+		if s, ok := stringer(v); ok && depth > 0 {
+			w.WriteString(s.String())
+			return
+		}
+		w.WriteString(If(depth > 0, "{"))
+		w.fields(v, depth, w.Len())
+		w.WriteString(If(depth > 0, "}"))
+	case reflect.Slice, reflect.Array:
+		if v.Type().Elem().Kind() == reflect.Uint8 {
+			data := make([]byte, v.Len())
+			if v.Kind() == reflect.Slice {
+				data = v.Bytes()
+			}
+			w.WriteString(Bytes(data))
+			return
+		}
+		w.list(v.Len(), func(i int) { w.value(v.Index(i), depth+1) })
+	case reflect.Map:
+		keys := v.MapKeys()
+		slices.SortFunc(keys, func(a, b reflect.Value) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+		w.list(len(keys), func(i int) {
+			w.value(keys[i], depth+1)
+			w.WriteByte('=')
+			w.value(v.MapIndex(keys[i]), depth+1)
+		})
+	case reflect.Float32, reflect.Float64:
+		w.WriteString(strconv.FormatFloat(v.Float(), 'g', 5, 64))
+	default:
+		w.number(v)
+	}
+}
+
+func stringer(v reflect.Value) (s fmt.Stringer, ok bool) {
+	if v.CanInterface() && v.Type().NumMethod() > 0 {
+		s, ok = v.Interface().(fmt.Stringer)
+	}
+	return s, ok
+}
+
+// number writes a number or a truth value. A number of more than 48 bits is a hash or a random id, and is shortened.
+func (w *writer) number(v reflect.Value) {
+	switch s, named := stringer(v); {
+	case v.Type() == reflect.TypeFor[time.Duration]():
+		w.WriteString(Seconds(time.Duration(v.Int())))
+	case named:
+		w.WriteString(s.String())
+	case v.CanUint() && v.Uint()>>48 != 0:
+		w.WriteString(Sum(v.Uint()))
+	case v.CanUint():
+		w.WriteString(strconv.FormatUint(v.Uint(), 10))
+	case v.CanInt():
+		w.WriteString(strconv.FormatInt(v.Int(), 10))
+	case v.Kind() == reflect.Bool:
+		w.WriteString(strconv.FormatBool(v.Bool()))
+	}
+}
+
+// fields writes the fields of a struct. start is the length of the text before the first field.
+func (w *writer) fields(v reflect.Value, depth, start int) {
+	for _, f := range layoutOf(v.Type()).fields {
+		x := v.Field(f.index)
+		if x.IsZero() || (x.Kind() == reflect.Slice || x.Kind() == reflect.Map) && x.Len() == 0 {
+			continue
+		}
+		if f.embedded && x.Kind() == reflect.Struct {
+			w.fields(x, depth, start)
+			continue
+		}
+		w.WriteString(If(w.Len() > start, ", "))
+		w.WriteString(f.name)
+		if x.Kind() != reflect.Bool {
+			w.WriteByte(' ')
+			w.value(x, depth+1)
+		}
+		if f.name == "key" && x.Kind() == reflect.String {
+			w.keys = AddKeys(w.keys, x.String())
+		} else if f.name == "keys" && x.Kind() == reflect.Slice && x.Index(0).Kind() == reflect.String {
+			for i := range x.Len() {
+				w.keys = AddKeys(w.keys, x.Index(i).String())
+			}
+		}
+	}
+}
+
+func (w *writer) list(n int, item func(i int)) {
+	w.WriteByte('[')
+	abridge(n, func(i int) {
+		w.WriteString(If(i > 0, " "))
+		item(i)
+	}, func(gap string) { w.WriteString(" " + gap) })
+	w.WriteByte(']')
+}
+
+// Short returns a string as a text shows it: on one line, and cut if it is long. Binary data is shown by its size.
+func Short(s string) string {
+	if !utf8.ValidString(s) || strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) && !unicode.IsSpace(r) }) {
+		return "<" + Count(len(s), "byte") + ">"
+	}
+	limit := maxString
+	if strings.ContainsFunc(s, unicode.IsSpace) {
+		s = strings.Join(strings.Fields(s), " ")
+	} else if len(s) > maxWord && !strings.ContainsAny(s[:maxWord], `/:"`) {
+		limit = maxWord / 2
+	}
+	if len(s) > limit {
+		return strings.ToValidUTF8(s[:limit], "") + "…"
+	}
+	return s
+}
+
+// Bytes returns short text as it is, and other data by its size.
+func Bytes(data []byte) string {
+	if len(data) > maxString {
+		return "<" + Count(len(data), "byte") + ">"
+	}
+	return Short(string(data))
+}
+
+// Sum returns the first digits of a checksum, which are enough to tell two checksums apart.
+func Sum(sum uint64) string { return fmt.Sprintf("#%08x", sum>>32) }
+
+// Seconds returns a duration or a time since the start of the cluster, to the millisecond.
+func Seconds(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', 3, 64) + " s" }
