@@ -1,0 +1,84 @@
+package diagram
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// The kinds of moments. A moment is a row that is not an event of the trace, so that the reader can step to it. It has
+// no id and no lane.
+const (
+	faultKind  trace.Kind = "fault"
+	healedKind trace.Kind = "healed"
+	stepKind   trace.Kind = "step" // a step that has neither an event nor the time of a fault
+)
+
+// A row is an event or a moment on the page.
+type row struct {
+	*trace.Event
+	bodyDropped bool
+}
+
+// rowsOf returns the events of the extent and the moments, in the order of time.
+func rowsOf(t *trace.Trace, o Options, x extent) []row {
+	moments := momentsOf(t, o)
+	rows := make([]row, 0, x.events.len()+len(moments))
+	for i := range t.Events {
+		e := &t.Events[i]
+		// Within one instant, a fault follows the event that triggered it and precedes its effects.
+		effect := changesState(e.Kind) || e.Kind == nodes.ActionDrop
+		for len(moments) > 0 && (moments[0].At < e.At || moments[0].At == e.At && effect) {
+			rows, moments = append(rows, moments[0]), moments[1:]
+		}
+		if x.pinned[i] || x.events.has(i) {
+			rows = append(rows, row{e, e.Body != "" && !x.pinned[i] && !x.bodies.has(i)})
+		}
+	}
+	return append(rows, moments...)
+}
+
+func momentsOf(t *trace.Trace, o Options) (moments []row) {
+	add := func(at time.Duration, kind trace.Kind, name, text string) {
+		moments = append(moments, row{Event: &trace.Event{At: at, Kind: kind, Op: trace.NoOp, Name: name, Text: text}})
+	}
+	for _, w := range t.Faults {
+		add(w.Start, faultKind, trace.FaultName(w), faultText(w))
+		add(w.End, healedKind, trace.FaultName(w), faultText(w))
+	}
+	for _, s := range o.Steps {
+		if len(existing(t, s.Events)) == 0 && !slices.ContainsFunc(moments, func(m row) bool { return m.At == s.At }) {
+			add(s.At, stepKind, "", s.Text)
+		}
+	}
+	slices.SortStableFunc(moments, func(a, b row) int { return cmp.Compare(a.At, b.At) })
+	return moments
+}
+
+// faultText lists the nodes and links that a fault affects.
+func faultText(w history.Window) string {
+	var parts []string
+	if len(w.Nodes) > 0 {
+		parts = append(parts, "on "+strings.Join(w.Nodes, ", "))
+	}
+	if w.Step != "" {
+		parts = append(parts, "at the step "+w.Step)
+	}
+	list := func(what string, links []history.Link) {
+		var names []string
+		for _, l := range links {
+			names = append(names, l.From+"→"+l.To)
+		}
+		if len(names) > 0 {
+			parts = append(parts, what+strings.Join(names, ", "))
+		}
+	}
+	list("cut links: ", w.Cuts)
+	list("slow or lossy links: ", w.Hurts)
+	return strings.Join(parts, "; ")
+}
