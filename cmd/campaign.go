@@ -310,7 +310,7 @@ func githubCampaign(w io.Writer, _ screen, r shownCampaign) error {
 }
 
 func markdownCampaign(w io.Writer, _ screen, r shownCampaign) error {
-	p := &page{printer{w: w}}
+	p := &markdownPage{printer{w: w}}
 	p.head(r.Verdict, r.title())
 	for _, g := range r.Groups {
 		if g.Excused {

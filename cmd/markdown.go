@@ -15,7 +15,7 @@ import (
 var markdownFormat = format{name: "markdown", about: "a short page in Markdown, as for a job's summary on GitHub", alone: true, run: markdownRun, set: markdownSet, regress: markdownRegress, campaign: markdownCampaign}
 
 func markdownRun(w io.Writer, _ screen, r shown) error {
-	p := &page{printer{w: w}}
+	p := &markdownPage{printer{w: w}}
 	p.head(r.run.Verdict, fmt.Sprintf("%s, seed %d", r.run.Lab, r.run.Options.Seed))
 	for _, j := range slices.Concat(r.run.Violations(), undecided(r.run)) {
 		p.item(j.Verdict, title(j.ID, j.Name, j.Tier), j.Reason)
@@ -28,7 +28,7 @@ func markdownRun(w io.Writer, _ screen, r shown) error {
 }
 
 func markdownSet(w io.Writer, _ screen, r shownSet) error {
-	set, p := r.set, &page{printer{w: w}}
+	set, p := r.set, &markdownPage{printer{w: w}}
 	p.head(set.Verdict, fmt.Sprintf("%s, seeds %d to %d", set.Lab, set.Seed, set.Seed+uint64(set.Seeds)-1))
 	rows := countedRows(set.Guarantees, len(set.Runs))
 	for _, c := range slices.Concat(ofTier(rows, labs.TierGuarantee), ofTier(rows, labs.TierImplementation)) {
@@ -70,15 +70,15 @@ func markdownSet(w io.Writer, _ screen, r shownSet) error {
 	return p.err
 }
 
-// A page is Markdown being printed.
-type page struct{ printer }
+// A markdownPage is Markdown being printed.
+type markdownPage struct{ printer }
 
-func (p *page) head(v history.Verdict, what string) {
+func (p *markdownPage) head(v history.Verdict, what string) {
 	p.line("### " + plain(what) + ": " + v.String())
 	p.line("")
 }
 
-func (p *page) item(v history.Verdict, what, why string) {
+func (p *markdownPage) item(v history.Verdict, what, why string) {
 	p.line("- **" + plain(what) + "** " + v.String() + ": " + plain(why))
 }
 
@@ -90,7 +90,7 @@ func title(id, name string, tier labs.Tier) string {
 	return id + " " + name
 }
 
-func (p *page) end(rows []row, notes []advice, command string, v history.Verdict) {
+func (p *markdownPage) end(rows []row, notes []advice, command string, v history.Verdict) {
 	if held := passed(rows); held != "" {
 		p.line("")
 		p.line(held + ".")

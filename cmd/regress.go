@@ -431,7 +431,7 @@ func githubRegress(w io.Writer, _ screen, r shownRegressions) error {
 }
 
 func markdownRegress(w io.Writer, _ screen, r shownRegressions) error {
-	p := &page{printer{w: w}}
+	p := &markdownPage{printer{w: w}}
 	p.head(r.Verdict, "Regressions")
 	held := 0
 	for _, t := range r.Regressions {

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/labs"
+	"faultlab/labs/report"
 )
 
 func (a *app) reportCommand() *cobra.Command {
@@ -30,15 +31,9 @@ of that page. RUN is a run folder; without it, the last one.`,
 			if err != nil {
 				return err
 			}
-			_, missing := os.Stat(filepath.Join(dir, labs.MergedLogFile))
-			st.build, st.omitMergedLog = origin.Build, missing != nil
-			st.command = func(uint64, ...uint64) string { return a.replayLine(lab, dir) }
-			if err := run.Draw(dir); err != nil {
-				return badly("cannot write the pictures of %s: %w", dir, cause(err))
-			}
-			path, err := labs.Report(dir, st.page(run))
+			path, err := a.rewriteReport(dir, run, lab, origin.Build)
 			if err != nil {
-				return badly("cannot write the page of %s: %w", dir, cause(err))
+				return err
 			}
 			_, err = fmt.Fprintln(a.out, path)
 			return err
@@ -46,4 +41,19 @@ of that page. RUN is a run folder; without it, the last one.`,
 	}
 	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` whose last run is meant where none is named")
 	return c
+}
+
+// rewriteReport writes report.html of the run that is saved in dir again, and returns its path. build made the run.
+func (a *app) rewriteReport(dir string, run *labs.Run, lab labs.Lab, build string) (string, error) {
+	_, missing := os.Stat(filepath.Join(dir, labs.MergedLogFile))
+	st := store{build: build, omitMergedLog: missing != nil, explanation: report.ExplanationIn(dir)}
+	st.command = func(uint64, ...uint64) string { return a.replayLine(lab, dir) }
+	if err := run.Draw(dir); err != nil {
+		return "", badly("cannot write the pictures of %s: %w", dir, cause(err))
+	}
+	path, err := labs.Report(dir, st.page(run))
+	if err != nil {
+		return "", badly("cannot write the page of %s: %w", dir, cause(err))
+	}
+	return path, nil
 }

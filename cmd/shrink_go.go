@@ -19,20 +19,8 @@ func (a *app) shrinkGo(ctx context.Context, dir string, saved *labs.Run, lab lab
 	if st.build, err = build(); err != nil {
 		return err
 	}
-	from := *saved
-	if lab.Description == nil {
-		if err := places[0].runnable(saved.Options.Program[0]); err != nil {
-			return badly("%s: its program can no longer be run: %w", dir, err)
-		}
-		from.Options.Start = places[0].program
-	} else {
-		var system *composeSystem
-		if system, from.Options, err = a.reloadCompose(ctx, dir, saved, lab, f.hostAccess, out.quiet); err != nil {
-			return err
-		}
-		lab = system.Lab()
-	}
-	if _, err := preflight(lab, from.Again()); err != nil {
+	from, lab, err := a.restartable(ctx, dir, saved, lab, f.hostAccess, out.quiet)
+	if err != nil {
 		return err
 	}
 	if err := st.open(lab.Name); err != nil {
@@ -43,7 +31,7 @@ func (a *app) shrinkGo(ctx context.Context, dir string, saved *labs.Run, lab lab
 	bar, runs := a.bar(out.quiet), 0
 	progress := func() string { return fmt.Sprintf("attempt %d of at most %d", runs+1, f.attempts) }
 	bar.show(progress)
-	run, ended := labs.ShrinkCostly(ctx, lab, &from, from.Options.Start, f.attempts, func(r *labs.Run, smaller bool) {
+	run, ended := labs.ShrinkCostly(ctx, lab, from, from.Options.Start, f.attempts, func(r *labs.Run, smaller bool) {
 		if runs++; smaller {
 			bar.clear()
 			out.say(fmt.Sprintf("attempt %d fails: %s, %s", runs, faultPhase(r), count(r.Options.Clients, "client")))
@@ -67,4 +55,26 @@ func (a *app) shrinkGo(ctx context.Context, dir string, saved *labs.Run, lab lab
 		return a.saveRegression(ctx, f, saved, lab, out, true)
 	}
 	return nil
+}
+
+// restartable returns a copy of a saved run of the simulator whose Options.Start is set, and the lab that runs it again.
+func (a *app) restartable(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab,
+	hostAccess, quiet bool) (*labs.Run, labs.Lab, error) {
+	from, simulator, program := *saved, places[0], saved.Options.Program
+	if lab.Description != nil {
+		system, o, err := a.reloadCompose(ctx, dir, saved, lab, hostAccess, quiet)
+		if err != nil {
+			return nil, lab, err
+		}
+		from.Options, lab = o, system.Lab()
+	} else {
+		if len(program) > 0 {
+			if err := simulator.runnable(program[0]); err != nil {
+				return nil, lab, badly("%s: its program can no longer be run: %w", dir, err)
+			}
+		}
+		from.Options.Start = simulator.begin(program)
+	}
+	_, err := preflight(lab, from.Again())
+	return &from, lab, err
 }

@@ -27,6 +27,8 @@ type store struct {
 
 	omitDisks     bool // see labs.Origin
 	omitMergedLog bool // the folder is that of an earlier version
+
+	explanation *report.Explanation // that the run's folder has; may be nil
 }
 
 // open makes the folder if need be, and finds out whether it can be written.
@@ -75,6 +77,7 @@ func (s store) save(run *labs.Run, lab labs.Lab) (string, error) {
 func (s store) page(run *labs.Run) func(io.Writer) error {
 	return func(w io.Writer) error {
 		o := report.Options{Command: s.command(run.Options.Seed, run.Options.Vary...), Build: s.build, Files: labs.Files(), Pictures: run.Pictures()}
+		o.Explanation = s.explanation
 		for _, name := range run.OptionalFiles() {
 			if name != labs.MergedLogFile || !s.omitMergedLog {
 				o.Files = append(o.Files, name)

@@ -23,6 +23,8 @@ type Options struct {
 	Build    string            // the executable, by version or hash
 	Pictures map[string]string // a checker's own picture of a failure, by guarantee id: a path relative to the page
 	Files    []string          // the run's other files that a reader may want, relative to the page
+
+	Explanation *Explanation // what lab explain left in the run's folder
 }
 
 // CSS is the style of the page, and of all pages that show runs.
@@ -68,6 +70,8 @@ type page struct {
 	Logs       *logView
 	Events     []serverEvent
 	MoreEvents int
+
+	Explanation *Explanation
 
 	Impact     *impact
 	Failures   []failure
@@ -138,7 +142,7 @@ func newPage(r *labs.Run, o Options) page {
 	if knobs := r.Knobs(); len(knobs) > 0 {
 		p.Notes = append(p.Notes, "knobs: "+strings.Join(knobs, ", "))
 	}
-	p.Regional = r.Description == nil
+	p.Regional, p.Explanation = r.Description == nil, o.Explanation
 	_, injected := r.Injected()
 	p.draw("the table of faults", func() { p.Faults = faults(r.Schedule, r.History) })
 	p.draw("the chart of the whole run", func() {

@@ -1,0 +1,161 @@
+package cmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/explain"
+)
+
+// maxBudget is the largest value of lab explain --budget.
+const maxBudget = 100
+
+type explainFlags struct {
+	explain.Options
+	json, hostAccess bool
+}
+
+func (a *app) explainCommand() *cobra.Command {
+	var out output
+	var f explainFlags
+	st := store{}
+	c := &cobra.Command{
+		Use:   "explain [RUN]",
+		Short: "Show why a saved run failed",
+		Long: `explain shrinks a failed run, replays it with tracing, and prints the messages, disk writes and
+faults that led to the violation. Further replays show which faults are necessary, and when the
+failure became certain. It writes explain.html, which adds a space-time diagram and works offline.
+RUN is a run folder; the default is the last run. For a set of runs, explain takes the first run
+that failed.
+
+The shrunk run gets a new run folder. A run on real time is not replayed: its explanation comes
+from what it recorded, and is written into RUN. A run that did not fail gets only the diagram.
+Ctrl-C keeps what was found so far.
+
+The exit status is that of the run: 1 if it failed. It is 0 if the run no longer fails, as on a
+build in which the bug is fixed.`,
+		Example: `  lab run LAB --bug BUG --nemesis all
+  lab explain
+  lab explain store/LAB/20260102T150405Z-7 --verbose
+  lab explain --no-shrink --budget 0.5`,
+		Args:              atMost(1, "one run folder"),
+		ValidArgsFunction: completeFolders,
+		PreRunE: func(*cobra.Command, []string) error {
+			if !(f.Budget > 0 && f.Budget <= maxBudget) {
+				return badly("--budget %v: it must be above 0 and at most %d", f.Budget, maxBudget)
+			}
+			if f.json {
+				out.wanted = []string{jsonFormat.name}
+			}
+			return nil
+		},
+		RunE: a.again("explain", &out, &st, func(ctx context.Context, dir string) error {
+			return a.doExplain(ctx, dir, &out, st, f)
+		}),
+	}
+	flags := c.Flags()
+	flags.StringVar(&f.Check, "check", "", "explain the violation with this `id` (default: the most basic one)")
+	flags.Float64Var(&f.Budget, "budget", 1, "scale the number of replays by this `factor`; more replays give a finer plot")
+	flags.BoolVar(&f.NoShrink, "no-shrink", false, "explain the run as it is")
+	flags.BoolVar(&f.NoCertainty, "no-certainty", false, "do not measure when the failure became certain")
+	flags.BoolVar(&out.verbose, "verbose", false, "print all steps, findings and faults, and the code of a known bug")
+	flags.BoolVar(&out.quiet, "quiet", false, "print no progress, and the result in one line")
+	flags.BoolVar(&f.json, "json", false, "print the explanation as one JSON object")
+	flags.StringVar(&st.dir, "store", defaultStore, "the `folder` that keeps run folders, and whose last run is the default")
+	hostAccess(c, &f.hostAccess)
+	return c
+}
+
+func (a *app) doExplain(ctx context.Context, dir string, out *output, st store, f explainFlags) error {
+	dir, err := failedRunOfSet(dir)
+	if err != nil {
+		return err
+	}
+	saved, lab, origin, err := a.loadPromptly(ctx, dir)
+	if err != nil {
+		return err
+	}
+	run := *saved // saved keeps the verdicts that its report shows
+	if f.Check != "" {
+		if f.Check, err = chooseViolation(&run, lab, f.Check); err != nil {
+			return err
+		}
+	}
+	where, err := placeOf(lab, run.Options)
+	if err != nil {
+		return err
+	}
+	from, runner := &run, lab
+	if !where.real {
+		if from, runner, err = a.restartable(ctx, dir, &run, lab, f.hostAccess, out.quiet); err != nil {
+			return err
+		}
+		if err := st.open(lab.Name); err != nil {
+			return err
+		}
+		f.Start = from.Options.Start
+	}
+	out.say("explaining " + dir)
+	bar := a.bar(out.quiet)
+	f.Progress = func(p explain.Progress) { bar.show(func() string { return progressLine(p) }) }
+	x, err := explain.Explain(ctx, runner, from, f.Options)
+	bar.clear()
+	switch {
+	case errors.Is(err, explain.ErrNotReproduced):
+		return printNotReproduced(out, dir, a.replayLine(lab, dir))
+	case err != nil:
+		return st.aborted(runner, err)
+	}
+	folder := dir
+	if sameHistory(saved, x.Run) {
+		err = a.addExplanation(dir, x, saved, lab, origin.Build)
+	} else {
+		folder, err = a.saveExplained(st, x, runner)
+	}
+	if err != nil {
+		return err
+	}
+	if err := printExplanation(out, x, folder); err != nil {
+		return err
+	}
+	return status(x.Run.Verdict)
+}
+
+// chooseViolation returns the id of the violation that --check names by id or name. If that failure does not count
+// towards the verdict, the run is judged again so that it does.
+func chooseViolation(run *labs.Run, lab labs.Lab, word string) (string, error) {
+	i := slices.IndexFunc(run.Judged, func(j labs.Judged) bool {
+		return strings.EqualFold(j.ID, word) || strings.EqualFold(j.Name, word)
+	})
+	violated := "nothing was violated in this run"
+	if all := ids(run.Violations()); len(all) > 0 {
+		violated = "this run violated " + strings.Join(all, ", ")
+	}
+	if i < 0 {
+		return "", badly("--check %s: %s has no such guarantee or check; %s", word, lab.Name, violated)
+	}
+	j := run.Judged[i]
+	switch {
+	case j.Verdict != history.Fail:
+		return "", badly("--check %s: %s %s did not fail; %s", word, j.ID, j.Name, violated)
+	case j.Tier == labs.TierAdvisory:
+		return j.ID, reselect(run, lab, []string{j.ID})
+	}
+	return j.ID, nil
+}
+
+// progressLine returns a line such as "[#####---------------] shrinking, 12 of about 48 runs".
+func progressLine(p explain.Progress) string {
+	const cells = 20
+	total := max(p.Total, p.Done, 1)
+	full := cells * p.Done / total
+	return fmt.Sprintf("[%s%s] %s, %d of about %s",
+		strings.Repeat("#", full), strings.Repeat("-", cells-full), p.Stage, p.Done, count(total, "run"))
+}

@@ -1,0 +1,88 @@
+package cmd
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/explain"
+	"faultlab/labs/explain/page"
+	"faultlab/labs/report"
+)
+
+// This file finds the run folder that lab explain reads, and writes the explanation into one.
+
+// failedRunOfSet returns the folder of the first failed run if dir is the folder of a set of runs, and otherwise dir.
+func failedRunOfSet(dir string) (string, error) {
+	path := filepath.Join(dir, summaryFile)
+	text, err := labs.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return dir, nil
+	}
+	var set labs.Set
+	if err == nil {
+		err = json.Unmarshal(text, &set)
+	}
+	if err != nil {
+		return "", badly("%s: %w", path, cause(err))
+	}
+	failed := slices.DeleteFunc(set.Runs, func(l labs.Line) bool { return l.Verdict != history.Fail })
+	if len(failed) == 0 {
+		return "", badly("no run of the set %s failed; name the folder of one run to get its diagram", dir)
+	}
+	for _, l := range failed {
+		// Runs are kept beside their set. The recorded path is relative to where lab ran, and the store may have moved.
+		folder := filepath.Join(dir, "..", filepath.Base(l.Folder))
+		if _, err := os.Stat(folder); l.Folder != "" && err == nil {
+			return folder, nil
+		}
+	}
+	return "", badly("no failed run of the set %s has a run folder beside it; run seed %d again", dir, failed[0].Seed)
+}
+
+// sameHistory reports whether two runs have the same faults and operations, so that a story of one is true of the other.
+func sameHistory(a, b *labs.Run) bool {
+	return len(a.Schedule) == len(b.Schedule) && slices.EqualFunc(a.History.Ops, b.History.Ops, func(a, b history.Op) bool {
+		return a.Client == b.Client && a.Node == b.Node && a.Call == b.Call && a.Return == b.Return && a.Outcome == b.Outcome
+	})
+}
+
+// saveExplained keeps the explained run in a new run folder, which becomes the last run, and returns that folder.
+func (a *app) saveExplained(st store, x *explain.Explanation, lab labs.Lab) (folder string, err error) {
+	if st.build, err = build(); err != nil {
+		return "", err
+	}
+	if folder, err = st.save(x.Run, lab); err != nil {
+		return "", err
+	}
+	if err := a.addExplanation(folder, x, x.Run, lab, st.build); err != nil {
+		return "", err
+	}
+	return folder, st.point(folder)
+}
+
+// addExplanation writes the page and the picture of x into the folder of a saved run, and links them from its report.
+// Each file is replaced whole. build made the run.
+func (a *app) addExplanation(dir string, x *explain.Explanation, saved *labs.Run, lab labs.Lab, build string) error {
+	var html bytes.Buffer
+	if err := page.Write(&html, x, page.Options{Command: a.replayLine(lab, dir)}); err != nil {
+		return err
+	}
+	err := replaceFile(filepath.Join(dir, report.ExplanationFile), html.Bytes())
+	if picture, path := page.Picture(x), filepath.Join(dir, report.SliceFile); err == nil && picture != nil {
+		err = replaceFile(path, picture)
+	} else if err == nil {
+		os.Remove(path) // an earlier explanation may have left one
+	}
+	if err != nil {
+		return badly("cannot write the explanation into %s: %w; explain a copy of the folder", dir, cause(err))
+	}
+	_, err = a.rewriteReport(dir, saved, lab, build)
+	return err
+}

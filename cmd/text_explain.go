@@ -1,0 +1,240 @@
+package cmd
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
+	"faultlab/labs/explain"
+	"faultlab/labs/explain/page"
+	"faultlab/labs/report"
+)
+
+// Limits of the lists that lab explain prints without --verbose.
+const (
+	maxFindings   = 3
+	maxFaultRows  = 4
+	maxStepLines  = 2 // of the text of one step
+	maxPlotPoints = 48
+)
+
+// printExplanation prints x, whose page is in folder.
+func printExplanation(out *output, x *explain.Explanation, folder string) error {
+	if !out.chatty {
+		return writeJSON(out.stdout, newExplanationJSON(x, folder))
+	}
+	p, path := &printer{w: out.stdout, s: out.screen}, filepath.Join(folder, report.ExplanationFile)
+	if run := x.Run; out.quiet {
+		p.line(fmt.Sprintf("%s  %s seed %d  %s%s", p.s.paint(run.Verdict, run.Verdict.String()), run.Lab, run.Options.Seed, path,
+			because(oneLine(verdictReason(run)))))
+		return p.err
+	}
+	p.explanation(x, out.verbose)
+	p.line("")
+	p.line("page: " + path)
+	return p.err
+}
+
+// printNotReproduced says that the failed run in dir passes on this build. replay is the command that replays it.
+func printNotReproduced(out *output, dir, replay string) error {
+	const note = "The saved violation does not occur when the run is replayed on this build, so there is nothing to explain."
+	if !out.chatty {
+		return writeJSON(out.stdout, explanationJSON{Verdict: history.Pass, Folder: dir, Notes: []string{note}})
+	}
+	p := &printer{w: out.stdout, s: out.screen}
+	if out.quiet {
+		p.line("no longer fails  " + dir)
+		return p.err
+	}
+	p.paragraph(note)
+	p.commands("", replay)
+	return p.err
+}
+
+func (p *printer) explanation(x *explain.Explanation, verbose bool) {
+	if reduction := page.Reduction(x); reduction != "" {
+		p.text(reduction)
+	}
+	p.line("")
+	if x.Run.Verdict == history.Fail {
+		for _, l := range wrap(page.Headline(x), p.s.width) {
+			p.line(p.s.paint(history.Fail, l))
+		}
+		if verbose && x.Violation.Statement != "" {
+			p.paragraph("It states: " + x.Violation.Statement)
+		}
+		p.paragraph("In this run, " + sentence(page.Reason(x)))
+	} else {
+		p.paragraph(page.Headline(x) + " The page has the space-time diagram of the run.")
+	}
+	p.findings(x.Story.Findings, verbose)
+	p.steps(x.Story.Steps, verbose)
+	p.needs(x.Faults, verbose)
+	p.certainty(x.Certainty)
+	p.knownBug(x.Bug, verbose)
+	for i, note := range page.Notes(x) {
+		if i == 0 {
+			p.line("")
+		}
+		p.text("note: " + note)
+	}
+}
+
+// hanging prints text after a prefix, and indents further lines as far. It prints at most limit lines, unless limit is 0.
+func (p *printer) hanging(prefix, text string, limit int) {
+	indent := utf8.RuneCountInString(prefix)
+	width := max(p.s.width-indent, 16)
+	lines := wrap(text, width)
+	if limit > 0 && len(lines) > limit {
+		lines = lines[:limit]
+		last := []rune(lines[limit-1])
+		lines[limit-1] = string(last[:min(len(last), width-3)]) + "..."
+	}
+	for _, l := range lines {
+		p.line(prefix + l)
+		prefix = strings.Repeat(" ", indent)
+	}
+}
+
+func (p *printer) findings(all []explain.Finding, verbose bool) {
+	if len(all) == 0 {
+		return
+	}
+	p.line("")
+	if verbose || len(all) <= maxFindings {
+		p.line("Findings:")
+	} else {
+		p.text(fmt.Sprintf("Findings (%d of %d):", maxFindings, len(all)))
+		all = all[:maxFindings]
+	}
+	for _, f := range all {
+		var numbers []string
+		for _, i := range f.Steps {
+			numbers = append(numbers, fmt.Sprint(i+1))
+		}
+		switch len(numbers) {
+		case 0:
+		case 1:
+			f.Text += " (step " + numbers[0] + ")"
+		default:
+			f.Text += " (steps " + strings.Join(numbers, ", ") + ")"
+		}
+		p.hanging("  - ", f.Text, 0)
+	}
+}
+
+// steps prints the key steps with the numbers that they have among all steps. With verbose, it prints all steps.
+func (p *printer) steps(all []explain.Step, verbose bool) {
+	if len(all) == 0 {
+		return
+	}
+	key, limit := page.KeySteps(all), maxStepLines
+	if verbose {
+		limit = 0
+	}
+	p.line("")
+	if verbose || len(key) == len(all) {
+		p.line("Steps:")
+	} else {
+		p.text(fmt.Sprintf("Key steps (%d of %d; --verbose prints all):", len(key), len(all)))
+	}
+	digits, clock := len(fmt.Sprint(len(all))), len(page.Clock(all[len(all)-1].At))
+	for i, s := range all {
+		if verbose || slices.Contains(key, i) {
+			p.hanging(fmt.Sprintf("  %*d  %*s  ", digits, i+1, clock, page.Clock(s.At)), s.Text, limit)
+		}
+	}
+}
+
+// needs prints whether each fault is necessary. Without verbose, the faults that shrinking removed share one line.
+func (p *printer) needs(all []explain.Fault, verbose bool) {
+	if len(all) == 0 {
+		return
+	}
+	p.line("")
+	p.line("Faults:")
+	rows, others := 0, map[explain.Need]int{}
+	for _, f := range all {
+		if !verbose && (!f.Kept || f.Need != explain.Necessary && rows >= maxFaultRows) {
+			others[f.Need]++
+			continue
+		}
+		rows++
+		text := page.FaultText(f.Window) + " at " + page.Clock(f.Window.Start) + colon(page.Evidence(f))
+		p.hanging("  "+pad(string(f.Need), len(explain.Unnecessary))+"  ", text, 0)
+	}
+	for _, need := range []explain.Need{explain.Necessary, explain.Unnecessary, explain.Untested} {
+		noun := "other fault"
+		if rows == 0 {
+			noun = "fault"
+		}
+		if others[need] > 0 {
+			p.hanging("  "+pad(string(need), len(explain.Unnecessary))+"  ", count(others[need], noun), 0)
+		}
+	}
+}
+
+// certainty prints the summary, and a plot with a column for each moment and a row for each kind of continuation.
+func (p *printer) certainty(c *explain.Certainty) {
+	if c == nil {
+		return
+	}
+	p.line("")
+	p.text("Certainty: " + c.Summary)
+	const label = "  with later faults  "
+	points := c.Points
+	if len(points) < 2 || len(points) > min(maxPlotPoints, p.s.width-len(label)) {
+		return
+	}
+	first, last := page.Clock(points[0].At), page.Clock(points[len(points)-1].At)
+	cell := min(3, (p.s.width-len(label))/len(points))
+	var planned, calm string
+	for _, point := range points {
+		planned += strings.Repeat(shareBar(point.Planned), cell)
+		calm += strings.Repeat(shareBar(point.Calm), cell)
+	}
+	if planned == calm {
+		p.line(pad("  share that fails", len(label)) + strings.TrimRight(planned, " "))
+	} else {
+		p.line(label + strings.TrimRight(planned, " "))
+		p.line(pad("  without them", len(label)) + strings.TrimRight(calm, " "))
+	}
+	if axis := pad(first+" ", cell*len(points)-len(last)) + last; len(label)+len(axis) <= p.s.width {
+		p.line(pad("  continued from", len(label)) + axis)
+	}
+}
+
+// shareBar returns one character whose height is the share of failures. Only 0% is "_", and only 100% is a full block.
+func shareBar(s explain.Share) string {
+	switch {
+	case s.Runs == 0:
+		return " "
+	case s.Failed == 0:
+		return "_"
+	case s.Failed == s.Runs:
+		return "█"
+	}
+	bars := []rune("▂▃▄▅▆▇")
+	return string(bars[len(bars)*s.Failed/s.Runs])
+}
+
+func (p *printer) knownBug(b *explain.Bug, verbose bool) {
+	if b == nil {
+		return
+	}
+	p.line("")
+	p.text("Known bug " + b.Name + ": " + sentence(b.About))
+	for _, place := range b.Places {
+		p.hanging("  in ", page.Location(place), 0)
+		if !verbose {
+			return
+		}
+		for line := range strings.Lines(place.Code) {
+			p.line("    " + escape.Line(strings.ReplaceAll(strings.TrimRight(line, "\n"), "\t", "  ")))
+		}
+	}
+}

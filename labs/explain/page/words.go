@@ -1,0 +1,115 @@
+package page
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/explain"
+	"faultlab/labs/report"
+	"faultlab/labs/trace"
+)
+
+// This file has the wording that the page shares with the terminal.
+
+// Clock returns a time of the run to a tenth of a millisecond, because the steps of a story are often that close.
+func Clock(d time.Duration) string {
+	return fmt.Sprintf("%d.%04d s", d/time.Second, d%time.Second/(100*time.Microsecond))
+}
+
+// Headline says in one sentence how the run ended.
+func Headline(x *explain.Explanation) string {
+	switch v := x.Violation; {
+	case v.ID != "":
+		return v.ID + " " + v.Name + " was violated."
+	case x.Run.Verdict != history.Fail:
+		return "No violation was found."
+	case len(x.Run.Broken) > 0:
+		return "Node " + string(x.Run.Broken[0].Node) + " broke."
+	}
+	return "The run failed."
+}
+
+// Reason returns the evidence of the failure, as a clause.
+func Reason(x *explain.Explanation) string {
+	if x.Violation.ID != "" {
+		return x.Violation.Reason
+	}
+	return x.Run.Reason
+}
+
+// Reduction says how much smaller the explained run is than the original. It returns "" if the run was not shrunk.
+func Reduction(x *explain.Explanation) string {
+	if x.Original == nil {
+		return ""
+	}
+	var parts []string
+	was, is := x.Original.Options, x.Run.Options
+	if from, to := len(x.Original.Schedule), len(x.Run.Schedule); from != to {
+		parts = append(parts, fmt.Sprintf("faults from %d to %d", from, to))
+	}
+	if was.Clients != is.Clients {
+		parts = append(parts, fmt.Sprintf("clients from %d to %d", was.Clients, is.Clients))
+	}
+	if was.Time != is.Time {
+		parts = append(parts, fmt.Sprintf("load from %s to %s", was.Time.Round(time.Millisecond), is.Time.Round(time.Millisecond)))
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return "shrunk: " + strings.Join(parts, ", ")
+}
+
+// Notes returns what the explanation and its trace leave out, a sentence each.
+func Notes(x *explain.Explanation) []string {
+	notes := slices.Clone(x.Notes)
+	if x.Trace != nil {
+		for _, note := range x.Trace.Notes {
+			if !slices.Contains(notes, note) {
+				notes = append(notes, note)
+			}
+		}
+	}
+	return notes
+}
+
+// KeySteps returns the indexes of the key steps, or of all steps if none is marked.
+func KeySteps(steps []explain.Step) (indexes []int) {
+	marked := slices.ContainsFunc(steps, func(s explain.Step) bool { return s.Key })
+	for i, s := range steps {
+		if s.Key || !marked {
+			indexes = append(indexes, i)
+		}
+	}
+	return indexes
+}
+
+// FaultText names a fault and its targets: "kill:one of a2".
+func FaultText(w history.Window) string {
+	const most = 5
+	switch n := len(w.Nodes); {
+	case n == 0:
+		return trace.FaultName(w)
+	case n > most:
+		return trace.FaultName(w) + " of " + report.Plural(n, "node")
+	}
+	return trace.FaultName(w) + " of " + strings.Join(w.Nodes, ", ")
+}
+
+// Evidence returns the reason for a fault's Need as a clause, or "" if there is none.
+func Evidence(f explain.Fault) string {
+	if f.Runs == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%d of %s without it failed", f.Failed, report.Plural(f.Runs, "replay"))
+}
+
+// Location returns the file and the function of a place in the code.
+func Location(p explain.Place) string {
+	if p.Line > 0 {
+		return fmt.Sprintf("%s:%d, %s", p.File, p.Line, p.Function)
+	}
+	return p.File + ", " + p.Function
+}
