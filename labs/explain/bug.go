@@ -1,7 +1,10 @@
 package explain
 
 import (
+	"strings"
+
 	"faultlab/labs"
+	"faultlab/labs/explain/internal/places"
 	"faultlab/nodes"
 )
 
@@ -14,9 +17,9 @@ type Bug struct {
 // A Place is a piece of code that a known bug switches on.
 type Place struct {
 	File     string // "nodes/multimaster/leader.go"
-	Function string // "(*leader).commit"
+	Function string // "leader.commit"
 	Line     int    // of the first line of Code; 0 if it is not known
-	Comment  string // the function's comment, if it mentions the mistake
+	Comment  string // a comment from the source that explains the mistake, or ""
 	Code     string // a few lines
 }
 
@@ -26,5 +29,10 @@ func knownBug(lab labs.Lab, name string) *Bug {
 	if !ok {
 		return nil
 	}
-	return &Bug{Bug: bug}
+	known := &Bug{Bug: bug}
+	for _, p := range places.Of(lab.System.Name, name) {
+		code := strings.Join(p.Code, "\n")
+		known.Places = append(known.Places, Place{File: p.File, Function: p.Function, Comment: p.Comment, Code: code})
+	}
+	return known
 }
