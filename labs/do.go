@@ -84,7 +84,7 @@ func (o Options) resolved(lab Lab) (Options, nodes.Topology, error) {
 func newEngine(lab Lab, o Options, topology nodes.Topology) *engine {
 	e := &engine{lab: lab, o: o, h: &history.History{}, logs: map[nodes.ID]nodeLog{}, wishes: map[string]*wish{}, doing: map[string]*wish{}}
 	e.run = &Run{Lab: lab.Name, Edition: lab.Edition, Options: o, Topology: topology, History: e.h, Reached: map[string]int{}, Logs: map[nodes.ID][]string{}}
-	e.run.Description, e.run.Variant, e.run.AsCall = lab.Description, lab.Variant, lab.AsCall
+	e.run.Description, e.run.Variant, e.run.AsCall, e.run.Readable = lab.Description, lab.Variant, lab.AsCall, lab.Readable
 	for _, m := range topology.Members {
 		e.h.Members = append(e.h.Members, history.Member{ID: string(m.ID), Region: m.Region, Zone: m.Zone})
 	}

@@ -82,6 +82,10 @@ type Lab struct {
 	// order. result is nil if the function returned no value. If AsCall is nil, reports show the bodies themselves.
 	AsCall func(*history.Op) (function string, args, result json.RawMessage)
 
+	// Readable returns a reply in the form that reports show, such as with its encoded parts decoded. It returns most replies
+	// unchanged, and may be nil.
+	Readable func(reply any) any
+
 	// Audits judge what is left on disks.
 	Audits []Audit
 

@@ -113,7 +113,8 @@ type Run struct {
 	Statistics  *Statistics     // from Lab.Statistics; nil if the lab has none or the run was not judged
 	Diagnostics *Diagnostics    // nil unless the nodes are a user's program
 
-	AsCall func(*history.Op) (function string, args, result json.RawMessage) // see Lab.AsCall
+	AsCall   func(*history.Op) (function string, args, result json.RawMessage) // see Lab.AsCall
+	Readable func(reply any) any                                               // see Lab.Readable
 
 	made    bool              // by this process: what History says is what nodes said
 	undrawn map[string]string // by guarantee, why there is no picture of its failure

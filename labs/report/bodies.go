@@ -110,6 +110,8 @@ func (v value) words(top bool, tell telling) string {
 	if v.open == 0 || len(v.parts) == 0 {
 		text := v.text
 		switch {
+		case v.open == '{':
+			text = "{}"
 		case v.open != 0:
 			text = "[]"
 		case v.word || v.field == "":
@@ -129,7 +131,11 @@ func (v value) words(top bool, tell telling) string {
 		by = ", "
 	}
 	var said []string
-	for _, p := range v.shortened(3, 1, tell) {
+	parts := v.shortened(3, 1, tell)
+	if v.open == '[' && !v.plain() {
+		parts = v.mostRelevant(tell)
+	}
+	for _, p := range parts {
 		if w := p.words(v.open == '[', tell); w != "" {
 			said = append(said, w)
 		}
@@ -164,6 +170,28 @@ func (v value) shortened(ends, near int, tell telling) []value {
 		}
 	}
 	return out
+}
+
+// mostRelevant returns the elements of a list of objects. Of a long list it keeps the first, the last, and the few that
+// the reason of the failure mentions most.
+func (v value) mostRelevant(tell telling) (kept []value) {
+	const long, few = 12, 4
+	if len(v.parts) <= long {
+		return v.parts
+	}
+	order, ranks := make([]int, len(v.parts)), make([]int, len(v.parts))
+	for i, p := range v.parts {
+		order[i], ranks[i] = i, p.relevance(tell)
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return ranks[b] - ranks[a] })
+	for i, p := range v.parts {
+		if i == 0 || i == len(v.parts)-1 || ranks[i] > 0 && slices.Contains(order[:few], i) {
+			kept = append(kept, p)
+		} else if kept[len(kept)-1].text != "…" {
+			kept = append(kept, value{text: "…", word: true})
+		}
+	}
+	return kept
 }
 
 // Telling words are those with a figure in them that the reason of a failure names: keys and values, it is to be hoped.

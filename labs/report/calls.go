@@ -30,12 +30,20 @@ func newNotation(run *labs.Run, reason string, cited int) notation {
 
 func (n notation) calls() bool { return n.run.AsCall != nil }
 
+// reply returns the reply of an operation in its readable form.
+func (n notation) reply(op *history.Op) any {
+	if n.run.Readable == nil || op.Out == nil {
+		return op.Out
+	}
+	return n.run.Readable(op.Out)
+}
+
 // long returns the request and the reply of an operation, for a line of text.
 func (n notation) long(op *history.Op) (in, out string) {
 	if n.calls() {
 		return n.call(op, 3, 1)
 	}
-	return words(op.In, n.tell), words(op.Out, n.tell)
+	return words(op.In, n.tell), words(n.reply(op), n.tell)
 }
 
 // brief returns the request and the reply of an operation, for a bar.

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"unicode"
 
 	"faultlab/checker/history"
 )
@@ -23,6 +24,10 @@ type shape struct {
 	// lists has the list fields that replies contain, by the verb of the step, or under "" if there are no steps.
 	// A reply omits an empty list, so only other replies show that a read returns one.
 	lists map[string][]string
+	// numbers has the same for the number fields of steps. A reply also omits the number 0.
+	numbers map[string][]string
+	// listed says whether any step of a kind returned a list. A kind is absent if its steps returned neither list nor number.
+	listed map[string]bool
 }
 
 // shapeOf returns the shape of the replies to requests of op's type.
@@ -37,7 +42,8 @@ func (n notation) shapeOf(op *history.Op) shape {
 			same = append(same, o)
 		}
 	}
-	s := shape{lists: map[string][]string{}}
+	s := shape{lists: map[string][]string{}, numbers: map[string][]string{}, listed: map[string]bool{}}
+	var seen [][2]value // steps with their results
 	note := func(verb string, result value) {
 		for _, p := range result.parts {
 			if p.open == '[' && p.field != "" && !slices.Contains(s.lists[verb], p.field) {
@@ -47,23 +53,90 @@ func (n notation) shapeOf(op *history.Op) shape {
 	}
 	paired := true
 	for i := 0; i < len(same); i += 1 + len(same)/maxSamples {
-		out := parse(full(same[i].Out))
+		out := parse(full(n.reply(same[i])))
 		note("", out)
 		steps, results := parse(full(same[i].In)).objects(), out.objects()
 		if paired = paired && len(steps) == len(results); paired {
 			for k, step := range steps {
 				s.steps = true
 				note(step.verb(), results[k])
+				seen = append(seen, [2]value{step, results[k]})
 			}
 		}
 	}
 	s.steps = s.steps && paired
+	s.learnNumbers(seen)
 	if typeName(op.In) == "" { // Untyped requests of all kinds share one Go type.
-		s.lists = nil
+		s.lists, s.numbers = nil, nil
 	}
 	n.shapes[kind] = s
 	return s
 }
+
+// learnNumbers fills in numbers and listed from steps with their results. A number field that several verbs return, or that
+// steps which read lists return, is an annotation such as a version, and not a result.
+func (s shape) learnNumbers(seen [][2]value) {
+	for _, x := range seen {
+		if slices.ContainsFunc(x[1].parts, value.list) {
+			s.listed[x[0].kind()] = true
+		}
+	}
+	verbs := map[string]string{} // by field; "" for an annotation
+	for _, x := range seen {
+		for _, p := range x[1].parts {
+			switch verb, known := verbs[p.field]; {
+			case !p.number():
+			case s.listed[x[0].kind()] || known && verb != x[0].verb():
+				verbs[p.field] = ""
+			default:
+				verbs[p.field] = x[0].verb()
+			}
+		}
+	}
+	for _, x := range seen {
+		for _, p := range x[1].parts {
+			if verb := x[0].verb(); p.number() && verbs[p.field] == verb {
+				s.listed[x[0].kind()] = false
+				if !slices.Contains(s.numbers[verb], p.field) {
+					s.numbers[verb] = append(s.numbers[verb], p.field)
+				}
+			}
+		}
+	}
+}
+
+// complete returns the result of a step with the empty list or the 0 that the reply omits. If steps with that verb return
+// both lists and numbers, other steps of the same kind decide.
+func (s shape) complete(step, result value) value {
+	lists, numbers := s.lists[step.verb()], s.numbers[step.verb()]
+	has := func(p value) bool { return slices.Contains(numbers, p.field) }
+	listed, known := s.listed[step.kind()]
+	switch {
+	case len(numbers) == 0 || listed || slices.ContainsFunc(result.parts, value.list):
+		return result.withLists(lists)
+	case slices.ContainsFunc(result.parts, has):
+	case known || len(lists) == 0:
+		result.parts = append([]value{{field: numbers[0], text: "0"}}, result.parts...)
+	default:
+		result.parts = append([]value{{text: "empty"}}, result.parts...)
+	}
+	return result
+}
+
+// kind returns the strings of a step without their digits, so that reads of "a/list1" and "a/list2" are of one kind.
+func (v value) kind() string {
+	var b strings.Builder
+	for _, p := range v.parts {
+		if p.word {
+			b.WriteString(strings.Join(strings.FieldsFunc(p.text, unicode.IsDigit), "") + " ")
+		}
+	}
+	return b.String()
+}
+
+func (v value) list() bool { return v.open == '[' }
+
+func (v value) number() bool { return !v.word && strings.IndexAny(v.text, "-0123456789") == 0 }
 
 // objects returns the elements of v's first list of objects.
 func (v value) objects() []value {
@@ -100,7 +173,7 @@ func (v value) withLists(fields []string) value {
 // labels returns the request and the reply of an operation. It omits their least relevant parts to fit in room letters.
 func (n notation) labels(op *history.Op, room int) (in, out string) {
 	s := n.shapeOf(op)
-	request, reply := parse(full(op.In)), parse(full(op.Out))
+	request, reply := parse(full(op.In)), parse(full(n.reply(op)))
 	steps, results := request.objects(), reply.objects()
 	if s.steps && len(steps) > 0 {
 		ins, ranks := make([]string, len(steps)), make([]int, len(steps))
@@ -108,7 +181,7 @@ func (n notation) labels(op *history.Op, room int) (in, out string) {
 		for i, step := range steps {
 			ins[i], ranks[i] = step.label(n.tell), step.relevance(n.tell)*len(steps)-i
 			if op.Outcome == history.OK && len(results) == len(steps) {
-				text := results[i].withLists(s.lists[step.verb()]).label(n.tell)
+				text := s.complete(step, results[i]).label(n.tell)
 				if text == "" {
 					text = noValue
 				}

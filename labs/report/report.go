@@ -72,6 +72,7 @@ type page struct {
 	MoreEvents int
 
 	Explanation *Explanation
+	Diagnostics *labs.Diagnostics
 
 	Impact     *impact
 	Failures   []failure
@@ -164,7 +165,7 @@ func newPage(r *labs.Run, o Options) page {
 	}
 	p.Summary, p.Causes = headline(r, len(r.History.Ops), injected)
 	p.addResults(r, o)
-	p.Impact = newImpact(r.Impact)
+	p.Impact, p.Diagnostics = newImpact(r.Impact), r.Diagnostics
 	for i, b := range r.Broken {
 		if i == maxBroken {
 			break

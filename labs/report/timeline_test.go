@@ -14,6 +14,7 @@ import (
 type (
 	outcome struct {
 		List  []int `json:"list,omitempty"`
+		Int   int   `json:"int,omitempty"`
 		Epoch int   `json:"epoch,omitempty"`
 	}
 	outcomes struct {
@@ -63,6 +64,49 @@ func TestBarsShowTheVerbAndTheResult(t *testing.T) {
 		if in, out := say.brief(&h.Ops[i]); in+" → "+out != c.want {
 			t.Errorf("got %s → %s, want %s", in, out, c.want)
 		}
+	}
+}
+
+func TestAnOmittedResultIsZeroOrAnEmptyListByTheKindOfKey(t *testing.T) {
+	cases := []struct {
+		do, key string
+		out     outcome
+		want    string
+	}{
+		{"read", "list1", outcome{List: []int{4}}, "[4]"},
+		{"read", "list2", outcome{}, "[]"},
+		{"read", "account1", outcome{Int: 5, Epoch: 1}, "int=5 epoch=1"},
+		{"read", "account2", outcome{Epoch: 1}, "int=0 epoch=1"},
+		{"read", "other", outcome{}, "empty"},
+		{"write", "account1", outcome{Epoch: 1}, "epoch=1"},
+	}
+	h := &history.History{}
+	for _, c := range cases {
+		h.Ops = append(h.Ops, history.Op{In: Txn{1, []step{{Do: c.do, Key: c.key}}}, Out: outcomes{[]outcome{c.out}}, Outcome: history.OK})
+	}
+	say := newNotation(&labs.Run{History: h}, "", 1)
+	for i, c := range cases {
+		if _, out := say.brief(&h.Ops[i]); out != c.want {
+			t.Errorf("%s %s: got %s, want %s", c.do, c.key, out, c.want)
+		}
+	}
+}
+
+func TestAReplyIsShownInItsReadableForm(t *testing.T) {
+	h := &history.History{Ops: []history.Op{{In: fetch{Topic: "jobs"}, Out: []byte("encoded"), Outcome: history.OK}}}
+	decode := func(any) any {
+		var f fetched
+		for i := range 100 {
+			f.Entries = append(f.Entries, entry{i, "text"})
+		}
+		return f
+	}
+	say := newNotation(&labs.Run{History: h, Readable: decode}, "entry 43 differs", 1)
+	if _, out := say.long(&h.Ops[0]); out != "fetched [seq=0 text, …, seq=43 text, …, seq=99 text] end=0" {
+		t.Errorf("row: %s", out)
+	}
+	if _, out := say.brief(&h.Ops[0]); !strings.Contains(out, "seq=43 text") {
+		t.Errorf("bar: %s", out)
 	}
 }
 

@@ -30,6 +30,7 @@ func Lab() labs.Lab {
 		Ground:   ground,
 		Workload: newWorkload,
 		Edition:  5,
+		Readable: readable,
 		Outcome:  outcome,
 
 		FailureIsFinal: true, // a payment has a key, under which it is done once; what was refused was refused for good
