@@ -90,4 +90,5 @@ type LogRecord struct {
 	Number   uint64 // of the record; for a snapshot, of the last record that it replaces
 	Snapshot bool
 	Data     []byte
+	Members  []ID // of the topology, in order; a record may name a node by its position
 }
