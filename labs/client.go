@@ -59,9 +59,9 @@ func (e *engine) employ() {
 			Client: Client{
 				Member:   nodes.Member{ID: id, Region: region, Zone: neighbour.Zone},
 				Identity: string(id),
-				Rand:     generator(e.o.Seed, "client "+string(id)),
+				Rand:     e.generator("client " + string(id)),
 			},
-			e: e, gaps: generator(e.o.Seed, "load of "+string(id)), mean: mean,
+			e: e, gaps: e.generator("load of " + string(id)), mean: mean,
 		}
 		c.arrive, c.next = c.due, c.proceed
 		c.listen()

@@ -127,7 +127,7 @@ func (e *engine) record(ctx context.Context) (err error) {
 		awaitLeader(e.run.Schedule)
 	}
 	if lab.Workload != nil {
-		e.work = lab.Workload(topology, generator(o.Seed, "workload"))
+		e.work = lab.Workload(topology, e.generator("workload"))
 		e.employ()
 	}
 	if g, ok := e.work.(Guest); ok && o.foreign() {
@@ -142,6 +142,9 @@ func (e *engine) record(ctx context.Context) (err error) {
 		for _, c := range e.clients {
 			c.scripted, c.script = true, s.due(c.ID)
 		}
+	}
+	if err := e.branch(); err != nil {
+		return err
 	}
 	spent := time.Since(began)
 	if !o.Real || o.Image != "" { // the clock of an image starts when its containers are ready
@@ -166,7 +169,8 @@ func (e *engine) judged(ctx context.Context) (*Run, error) {
 	judged, h := *run, *run.History
 	judged.History, h.Brief = &h, e.o.Brief
 	err := abandonable(ctx, func() error {
-		if judged.Judge(e.lab); !e.o.Brief || judged.Verdict != history.Pass {
+		judged.Judge(e.lab)
+		if f := e.o.focus; (f == nil || !f.verdictOnly) && (!e.o.Brief || judged.Verdict != history.Pass) {
 			judged.complete()
 		}
 		return nil
@@ -179,7 +183,7 @@ func (e *engine) judged(ctx context.Context) (*Run, error) {
 	default:
 		*run = judged
 	}
-	if e.o.Brief && run.Verdict == history.Pass {
+	if e.o.Brief && run.Verdict == history.Pass || e.o.focus != nil && !run.Has(e.o.focus.id) {
 		return run, nil
 	}
 	run.Logs = e.keptLogs()
@@ -256,6 +260,8 @@ type engine struct {
 	violated bool       // a reply has violated the protocol
 	stagger  *stagger   // nil unless the load is staggered
 	tapped   func() any // nil unless the lab has a Tap
+
+	generators map[string]*rand.Rand // of the load, by concern
 
 	recorder  *trace.Recorder // nil unless the run is traced
 	diagnoser *diagnoser      // nil unless the nodes are a user's program
@@ -339,7 +345,7 @@ func (e *engine) live(ctx context.Context, p phases) error {
 // startLoad makes the clients send requests.
 func (e *engine) startLoad() {
 	if e.lab.Defaults.Staggered && e.o.Requests == nil {
-		e.stagger = &stagger{e: e, rand: generator(e.o.Seed, "load")}
+		e.stagger = &stagger{e: e, rand: e.generator("load")}
 		e.stagger.schedule()
 		return
 	}

@@ -307,6 +307,7 @@ func (e *engine) unleash(ctx context.Context) *strikes {
 	}
 	target := nemesis.Target{Cluster: e.cluster, After: e.cluster.After, Now: e.cluster.Now, Resolve: e.resolve}
 	target.Operate, target.Clients, target.Ground = e.operate, crowd{e}, e.ground
+	target.Omits = e.omits
 	e.watch(&target)
 	s.player = nemesis.Play(ctx, target, e.run.Schedule, e.cluster.Now(), func(i int, w nemesis.Window) {
 		if e.job.overtakes(i, w, e.healing) {

@@ -26,6 +26,9 @@ func (run *Run) Judge(lab Lab) {
 	}
 	h := run.checked()
 	for _, g := range run.promises(lab) {
+		if run.Options.focus.skips(g) {
+			continue
+		}
 		why := excess
 		if why == "" && run.Edition < g.Since {
 			why = "an earlier version made this run, and its clients did not send the requests that this check needs"
@@ -50,10 +53,11 @@ func (run *Run) Judge(lab Lab) {
 		}
 	}
 	run.Unfit, run.Impact = unfit, nil
-	if lab.Impact != nil && len(unfit) == 0 {
+	measured := len(unfit) == 0 && run.Options.focus == nil
+	if lab.Impact != nil && measured {
 		run.Impact = new(lab.Impact(h))
 	}
-	if run.Statistics = nil; lab.Statistics != nil && len(unfit) == 0 {
+	if run.Statistics = nil; lab.Statistics != nil && measured {
 		run.Statistics = new(lab.Statistics(h))
 	}
 	if len(run.Broken) > 0 {

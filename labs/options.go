@@ -48,7 +48,12 @@ type Options struct {
 	// Trace, if not nil, makes the run record its messages, timers and writes in Run.Trace. The history stays the same.
 	Trace *TraceOptions
 
+	// Branch, if not nil, makes the run take another course from some moment on. It is not saved with the run.
+	Branch *Branch
+
 	Set SetOptions // used by DoSet and DoFor; Do ignores it
+
+	focus *focus // nil unless only one guarantee is judged
 }
 
 // SetOptions are the options of a multi-seed run.

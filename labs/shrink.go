@@ -71,6 +71,7 @@ type shrinker struct {
 	limit  int // of runs
 	least  *Run
 	err    error
+	search func(Options) bool // if not nil, it replaces the search over seeds in fail
 }
 
 // fails does a run, and keeps it if it fails as the first did.
@@ -88,8 +89,7 @@ func (s *shrinker) record(run *Run, err error) bool {
 		s.err = err
 		return false
 	}
-	crashed := slices.ContainsFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() })
-	same := !run.Stopped && (s.broken == "" && crashed || run.Broke(s.broken))
+	same := run.Has(s.broken)
 	if same {
 		s.least = run
 	}
@@ -101,6 +101,9 @@ func (s *shrinker) record(run *Run, err error) bool {
 
 // fail does it with further seeds too: three, and up to twelve if it is short.
 func (s *shrinker) fail(o Options) bool {
+	if s.search != nil {
+		return s.search(o)
+	}
 	for range min(3*s.whole/o.Time, 12) {
 		if s.fails(o) {
 			return true

@@ -26,10 +26,7 @@ const costlySeeds = 3
 // concurrent use.
 func ShrinkCostly(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Cluster, error), attempts int,
 	tried func(r *Run, smaller bool)) (*Run, error) {
-	s := costlyShrinker{
-		shrinker: shrinker{ctx: ctx, lab: lab, broken: run.broke(), tried: tried, limit: attempts},
-		ground:   lab.ground(run.Topology, run.Options), missed: map[string]bool{},
-	}
+	s := newCostlyShrinker(ctx, lab, run, attempts, tried)
 	o := run.Again()
 	if o.Start = start; !s.first(o) {
 		return nil, s.err
@@ -54,12 +51,24 @@ type costlyShrinker struct {
 	shrinker
 	ground nemesis.Ground
 	missed map[string]bool // the keys of the candidates that did not have the violation
+	focus  *focus          // nil if attempts are judged in full
+
+	budget, spent time.Duration // see Run.Work; a budget of 0 is no limit
 }
+
+func newCostlyShrinker(ctx context.Context, lab Lab, run *Run, attempts int, tried func(*Run, bool)) *costlyShrinker {
+	return &costlyShrinker{
+		shrinker: shrinker{ctx: ctx, lab: lab, broken: run.broke(), tried: tried, limit: attempts},
+		ground:   lab.ground(run.Topology, run.Options), missed: map[string]bool{},
+	}
+}
+
+func (s *costlyShrinker) exhausted() bool { return s.budget > 0 && s.spent >= s.budget }
 
 // key identifies a candidate.
 func (*costlyShrinker) key(o Options) string {
 	plan, _ := json.Marshal(o.Plan) // a schedule has only plain data
-	return fmt.Sprint(o.Seed, o.Time, o.Clients, string(plan))
+	return fmt.Sprint(o.Seed, o.Time, o.Clients, o.Settings.Map(), string(plan))
 }
 
 // first makes the run of the first candidate that has the violation the smallest run, and reports whether there is such a
@@ -71,7 +80,7 @@ func (s *costlyShrinker) first(candidates ...Options) bool {
 			open = append(open, i)
 		}
 	}
-	if open = open[:min(len(open), s.limit-s.runs)]; s.err != nil {
+	if open = open[:min(len(open), s.limit-s.runs)]; s.err != nil || s.exhausted() {
 		return false
 	}
 	type result struct {
@@ -87,7 +96,7 @@ func (s *costlyShrinker) first(candidates ...Options) bool {
 	for n, i := range open {
 		for ; started < min(n+runtime.GOMAXPROCS(0), len(open)) && ctx.Err() == nil; started++ {
 			done, o := make(chan result, 1), candidates[open[started]]
-			results[started], o.Brief = done, true
+			results[started], o.Brief, o.focus = done, true, s.focus
 			workers.Go(func() {
 				var r result
 				defer func() { done <- r }()
@@ -102,10 +111,13 @@ func (s *costlyShrinker) first(candidates ...Options) bool {
 		if ctx.Err() != nil {
 			return false
 		}
+		if r.err == nil {
+			s.spent += r.run.Work()
+		}
 		if s.runs++; s.record(r.run, r.err) {
 			return true
 		}
-		if s.err != nil {
+		if s.err != nil || s.exhausted() {
 			return false
 		}
 		s.missed[s.key(candidates[i])] = true

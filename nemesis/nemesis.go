@@ -38,6 +38,9 @@ type Fault struct {
 
 	Step *Step `json:"step,omitempty"` // it waits for this from At on, and lasts from then
 
+	// Tag lets a caller recognize the fault in a schedule that was derived from this one. It has no effect and is not saved.
+	Tag int `json:"-"`
+
 	from *source // the spec that it came from; nil once its schedule has been drawn
 }
 
@@ -98,6 +101,9 @@ type Target struct {
 	// tell. Ground is what faults that strike at one are aimed over.
 	Steps  func(f func(Taken) (enough bool))
 	Ground Ground
+
+	// Omits reports whether the fault at that place of the schedule, which is about to start, is left out. It may be nil.
+	Omits func(place int) bool
 
 	held *holds // what faults that overlap hold between them; set by Play
 }

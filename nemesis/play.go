@@ -124,6 +124,8 @@ func (p *Player) strike(ctx context.Context, a *activeFault, start time.Duration
 	w.Start = p.t.Now()
 	k, ok := Find(f.Kind)
 	switch {
+	case p.t.Omits != nil && p.t.Omits(a.i):
+		w.Strike.Why = "it was left out"
 	case !ok:
 		w.Strike.Why = fmt.Sprintf("%q is no fault", f.Kind)
 	case k.refuses(p.t.Cluster, f) != "":

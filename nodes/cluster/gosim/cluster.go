@@ -23,6 +23,8 @@ type Cluster struct {
 	network  network
 	sources  sources
 
+	generators []generator // of all machines
+
 	origin      time.Duration // the simulator's time at Begin
 	errors      []error       // that Run has not returned yet
 	unsupported map[string]bool

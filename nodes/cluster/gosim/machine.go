@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"math/rand/v2"
 	"net/netip"
 	"slices"
 
@@ -93,11 +92,6 @@ func (c *Cluster) addMachine(member nodes.Member, s Service) (_ *machine, err er
 	}
 	c.machines = append(c.machines, m)
 	return m, nil
-}
-
-// generator returns the random numbers of one concern of the machine.
-func (m *machine) generator(concern string) *rand.Rand {
-	return rand.New(nodes.Generator(m.cluster.spec.Seed, concern+" "+string(m.member.ID)))
 }
 
 // start starts a process. stdout and stderr get its output. The log gets a stream whose function is nil.

@@ -1,0 +1,64 @@
+package labs
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"faultlab/nodes"
+)
+
+// This file is for searches that do many runs and ask one question of each: does it have a certain violation?
+
+// A focus limits the judgement of a run to one guarantee.
+type focus struct {
+	id          string // "" for none, if only crashes matter
+	verdictOnly bool   // the evidence of a failure is not needed
+}
+
+// skips reports whether a guarantee is left out. f may be nil.
+func (f *focus) skips(g Guarantee) bool { return f != nil && g.ID != f.id }
+
+// Has reports whether the run is complete and violated the guarantee or check with that id. For "" it reports whether a
+// node crashed.
+func (run *Run) Has(id string) bool {
+	crashed := slices.ContainsFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() })
+	return !run.Stopped && (id == "" && crashed || run.Broke(id))
+}
+
+// Attempt does a run and reports whether it has a violation; see [Run.Has]. It is cheaper than Do, because it judges
+// nothing else. If ctx ends, the error is that of ctx.
+func Attempt(ctx context.Context, lab Lab, o Options, id string) (has bool, err error) {
+	defer Recover(&err)
+	o.Brief, o.focus = true, &focus{id: id, verdictOnly: true}
+	run, err := Do(ctx, lab, o)
+	if ctx.Err() != nil {
+		return false, ctx.Err()
+	}
+	return err == nil && run.Has(id), err
+}
+
+// Work estimates the CPU time of a simulated run from its events and operations. Unlike a measurement, it is the same on
+// every machine. For a run that was loaded, it counts only the operations.
+func (run *Run) Work() time.Duration {
+	perEvent := builtInEvent
+	if run.Description != nil {
+		perEvent = kernelEvent
+	} else if run.Options.foreign() {
+		perEvent = programEvent
+	}
+	work := startWork + time.Duration(len(run.History.Ops))*operationWork
+	if c, ok := run.Cluster.(interface{ Events() uint64 }); ok {
+		work += time.Duration(c.Events()) * perEvent
+	}
+	return work
+}
+
+// The weights of Run.Work.
+const (
+	startWork     = time.Millisecond
+	operationWork = 15 * time.Microsecond
+	builtInEvent  = 2 * time.Microsecond
+	programEvent  = 30 * time.Microsecond // a node that is a user's program
+	kernelEvent   = 15 * time.Microsecond // services on simulated machines
+)

@@ -1,0 +1,52 @@
+package labs
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// A Branch makes a run take another course from some moment on. Until then the run is the same as without the Branch.
+type Branch struct {
+	At time.Duration // since the start of the cluster
+	// Seed, if not 0, seeds all generators anew at that moment: those of the cluster, the clients and the workload. The
+	// schedule and the knobs stay as they are.
+	Seed uint64
+	// Omit lists faults, by place in the schedule, that do not start at or after that moment. A fault that has started
+	// lasts as planned.
+	Omit []int
+}
+
+// branch prepares the reseeding that Options.Branch asks for.
+func (e *engine) branch() error {
+	b := e.o.Branch
+	if b == nil || b.Seed == 0 {
+		return nil
+	}
+	cluster, ok := e.cluster.(interface{ Reseed(seed uint64) })
+	if !ok {
+		return &Unsupported{"this runtime cannot continue a run with other random numbers"}
+	}
+	e.cluster.After(b.At-e.cluster.Now(), func() {
+		cluster.Reseed(b.Seed)
+		for concern, r := range e.generators {
+			*r = *generator(b.Seed, concern) // in place, because the workload keeps the pointer
+		}
+	})
+	return nil
+}
+
+// generator returns the generator of one concern of the load. A Branch can reseed it.
+func (e *engine) generator(concern string) *rand.Rand {
+	if e.generators == nil {
+		e.generators = map[string]*rand.Rand{}
+	}
+	e.generators[concern] = generator(e.o.Seed, concern)
+	return e.generators[concern]
+}
+
+// omits reports whether Options.Branch keeps a fault of the schedule from starting now.
+func (e *engine) omits(place int) bool {
+	b := e.o.Branch
+	return b != nil && e.cluster.Now() >= b.At && slices.Contains(b.Omit, place)
+}

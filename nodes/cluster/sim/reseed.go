@@ -1,0 +1,20 @@
+package sim
+
+import (
+	"math/rand/v2"
+
+	"faultlab/nodes"
+)
+
+// Reseed gives the network, the nodes, the disks and the services the random numbers of another seed. Messages and timers
+// that are under way keep their times. The generators change in place, because a node may have kept its own.
+func (c *Cluster) Reseed(seed uint64) {
+	*c.network.draw = *nodes.Generator(seed, "network")
+	for _, m := range c.members {
+		*m.rand = *rand.New(nodes.Generator(seed, "node "+string(m.id)))
+		*m.disk.tear = *nodes.Generator(seed, "disk "+string(m.id))
+	}
+	for id, s := range c.served {
+		*s.rand = *rand.New(nodes.Generator(seed, "service "+string(id)))
+	}
+}
