@@ -5,6 +5,8 @@ package explain
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 
 	"faultlab/labs"
 	"faultlab/labs/trace"
@@ -19,7 +21,7 @@ type Options struct {
 	// Check is the id of the violation to explain. "" means the most basic one.
 	Check string
 	// Budget scales the number of replays: 2 allows twice the default work, and 0.5 half of it. 0 means 1. Work is counted
-	// in simulated time and operations, so the explanation does not depend on the machine.
+	// in simulated events and operations, so the explanation does not depend on the machine.
 	Budget float64
 	// NoShrink explains the run as it is.
 	NoShrink bool
@@ -38,7 +40,7 @@ var (
 
 // Progress says how far one stage of the work is.
 type Progress struct {
-	Stage       string // "shrinking"
+	Stage       string // "shrinking", "tracing", "testing faults" or "continuing"
 	Done, Total int    // runs; Total is an estimate, and a stage may end early
 }
 
@@ -57,24 +59,60 @@ type Explanation struct {
 	Notes     []string   // what was left out and why, a sentence each
 }
 
-// Explain explains a run. If ctx ends, it returns what it has found so far.
+// Explain explains a run. If ctx ends, it returns what it has found so far, with a note. Trace is then nil if the traced
+// replay had not ended.
 func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Explanation, error) {
 	x := &Explanation{Original: run, Run: run, Trace: run.Trace}
-	if o.Start != nil {
-		least, err := labs.Shrink(ctx, lab, run, o.Start, nil)
-		if err != nil {
+	failed, err := x.choose(o.Check)
+	if err != nil {
+		return nil, err
+	}
+	if failed {
+		x.Faults, x.Bug = untested(lab, run), knownBug(lab, run.Options.Bug)
+	}
+	if o.Start == nil {
+		if failed {
+			x.note("A run on real time cannot be replayed, so it was not shrunk and its faults were not tested.")
+			x.tellStory()
+		}
+		return x, nil
+	}
+	r := newReplayer(ctx, lab, x, o)
+	stages := []func() error{r.traceOnly}
+	if failed {
+		stages = []func() error{r.shrink, r.trace, r.testFaults, r.measureCertainty}
+	}
+	for _, stage := range stages {
+		if err := stage(); ctx.Err() != nil {
+			x.note("The work was interrupted, so this explanation is incomplete.")
+			break
+		} else if err != nil {
 			return nil, err
 		}
-		again := least.Again()
-		again.Start, again.Trace = o.Start, &labs.TraceOptions{}
-		if x.Run, err = labs.Do(ctx, lab, again); err != nil {
-			return nil, err
-		}
-		x.Trace = x.Run.Trace
 	}
-	if all := x.Run.Violations(); len(all) > 0 {
-		x.Violation = all[0]
-	}
-	x.Story = tell(x.Run, x.Trace, x.Violation)
 	return x, nil
+}
+
+// choose sets the violation to explain, and reports whether the run has a failure to explain.
+func (x *Explanation) choose(check string) (failed bool, err error) {
+	all := x.Run.Violations()
+	i := slices.IndexFunc(all, func(j labs.Judged) bool { return check == "" || j.ID == check })
+	if i >= 0 {
+		x.Violation = all[i]
+		return true, nil
+	}
+	if check != "" {
+		return false, fmt.Errorf("%s: %w", check, ErrNotViolated)
+	}
+	return slices.ContainsFunc(x.Run.Broken, func(b *nodes.Broken) bool { return !b.Excused() }), nil
+}
+
+func (x *Explanation) tellStory() {
+	if x.Trace != nil {
+		x.Story = tell(x.Run, x.Trace, x.Violation)
+	}
+}
+
+func (x *Explanation) note(format string, args ...any) {
+	x.Notes = append(x.Notes, fmt.Sprintf(format, args...))
 }

@@ -1,0 +1,131 @@
+package explain
+
+import (
+	"cmp"
+	"context"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"faultlab/labs"
+)
+
+// The default budgets, in the estimated CPU time of [labs.Run.Work].
+const (
+	designBudget   = 40 * time.Second
+	programBudget  = 2 * time.Minute // nodes that are a user's program
+	servicesBudget = 8 * time.Minute // the Go programs of a compose file
+)
+
+// A replayer does the stages of Explain that need replays, and fills in the explanation.
+type replayer struct {
+	ctx context.Context
+	lab labs.Lab
+	o   Options
+	x   *Explanation
+
+	left         time.Duration // of the budget
+	originalWork time.Duration // of one replay of the original run; 0 unless it was shrunk
+	progress     Progress
+	outcomes     map[fork]Share // of the continuations so far
+}
+
+func newReplayer(ctx context.Context, lab labs.Lab, x *Explanation, o Options) *replayer {
+	budget := designBudget
+	if lab.Description != nil {
+		budget = servicesBudget
+	} else if len(x.Original.Options.Program) > 0 {
+		budget = programBudget
+	}
+	const most = 1e6 // keeps the product within a Duration
+	left := time.Duration(float64(budget) * min(cmp.Or(o.Budget, 1), most))
+	return &replayer{ctx: ctx, lab: lab, o: o, x: x, left: left, outcomes: map[fork]Share{}}
+}
+
+// begin reports the start of a stage that will do about that many runs.
+func (r *replayer) begin(stage string, runs int) {
+	r.progress = Progress{Stage: stage, Total: runs}
+	r.advance(0)
+}
+
+// advance reports that more runs are done.
+func (r *replayer) advance(runs int) {
+	r.progress.Done += runs
+	r.progress.Total = max(r.progress.Total, r.progress.Done)
+	if r.o.Progress != nil {
+		r.o.Progress(r.progress)
+	}
+}
+
+// affordable returns how many replays of the explained run fit in the rest of the budget.
+func (r *replayer) affordable() int { return int(max(r.left, 0) / r.x.Run.Work()) }
+
+// again returns the options that replay a run.
+func (r *replayer) again(run *labs.Run) labs.Options {
+	o := run.Again()
+	o.Start = r.o.Start
+	return o
+}
+
+// attempt does runs on all processors, and reports which of them have the violation. Each run costs work.
+func (r *replayer) attempt(work time.Duration, runs ...labs.Options) ([]bool, error) {
+	r.left -= work * time.Duration(len(runs))
+	failed, errs := make([]bool, len(runs)), make([]error, len(runs))
+	var next atomic.Int64
+	var reporting sync.Mutex
+	var workers sync.WaitGroup
+	for range min(runtime.GOMAXPROCS(0), len(runs)) {
+		workers.Go(func() {
+			for i := int(next.Add(1)) - 1; i < len(runs) && r.ctx.Err() == nil; i = int(next.Add(1)) - 1 {
+				failed[i], errs[i] = labs.Attempt(r.ctx, r.lab, runs[i], r.x.Violation.ID)
+				reporting.Lock()
+				r.advance(1)
+				reporting.Unlock()
+			}
+		})
+	}
+	workers.Wait()
+	return failed, cmp.Or(r.ctx.Err(), cmp.Or(errs...))
+}
+
+// A fork is a way to continue the explained run with fresh randomness.
+type fork struct {
+	at   time.Duration
+	omit int // the place of a fault in the schedule, omitNone or omitAll
+}
+
+const (
+	omitNone = -1
+	omitAll  = -2
+)
+
+// sample does continuations until each fork has n of them in r.outcomes.
+func (r *replayer) sample(n int, forks ...fork) error {
+	var runs []labs.Options
+	var of []fork
+	queued := map[fork]bool{}
+	for _, f := range forks {
+		var omit []int
+		for i := range r.x.Run.Schedule {
+			if f.omit == i || f.omit == omitAll {
+				omit = append(omit, i)
+			}
+		}
+		for k := r.outcomes[f].Runs; k < n && !queued[f]; k++ {
+			o := r.again(r.x.Run)
+			// No seed is 0 or the run's own, which would repeat the run from its start.
+			o.Branch = &labs.Branch{At: f.at, Seed: ^o.Seed<<16 | uint64(k+1), Omit: omit}
+			runs, of = append(runs, o), append(of, f)
+		}
+		queued[f] = true
+	}
+	failed, err := r.attempt(r.x.Run.Work(), runs...)
+	if err != nil {
+		return err
+	}
+	for i, f := range of {
+		r.outcomes[f] = r.outcomes[f].with(failed[i])
+	}
+	return nil
+}
