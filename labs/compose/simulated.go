@@ -43,7 +43,9 @@ func (c *simulated) fail(err error) { c.err = cmp.Or(c.err, err) }
 // Call calls a function in the process of a client. Faults of the client's links affect the connections of that process.
 func (c *simulated) Call(from nodes.Member, to nodes.ID, body any, wait time.Duration, done func(reply any, ok bool)) {
 	session, request := c.system.request(from.ID, to, body, wait)
-	c.pool.Call(session, c.clientMachine(from), request, func(reply client.Reply) {
+	machine := c.clientMachine(from)
+	c.TraceCall(machine.ID, from.ID, request.Function == client.Leader)
+	c.pool.Call(session, machine, request, func(reply client.Reply) {
 		if reply.Outcome == client.TimedOut {
 			done(nil, false)
 			return

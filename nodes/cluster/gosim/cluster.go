@@ -8,6 +8,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/host"
+	"faultlab/nodes/cluster/gosim/internal/tracing"
 	"faultlab/nodes/cluster/sim"
 )
 
@@ -34,6 +35,7 @@ type Cluster struct {
 	setups   []Service // as Start received them
 	recorder *recorder
 	covered  covered
+	traced   *tracing.Cluster // nil unless the spec has a tracer
 }
 
 // idle is the node of package sim that stands for a machine.
@@ -55,17 +57,16 @@ func newCluster(spec nodes.Spec, system nodes.System, services []Service, o Opti
 	if err := Available(); err != nil {
 		return nil, err
 	}
+	c := &Cluster{spec: spec, options: o, services: map[nodes.ID]*machine{}, unsupported: map[string]bool{}}
 	inner := spec
+	inner.Tracer = c.startTrace()
 	inner.System = system
 	inner.Recode = false
 	simulator, err := sim.Start(inner)
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{
-		Cluster: simulator, spec: spec, options: o, core: host.NewCore(),
-		services: map[nodes.ID]*machine{}, unsupported: map[string]bool{},
-	}
+	c.Cluster, c.core = simulator, host.NewCore()
 	c.core.SpinLimit = o.SpinLimit
 	if err := c.addServices(services); err != nil {
 		_ = c.Close() // nothing runs yet
@@ -83,6 +84,9 @@ func (c *Cluster) Within(ctx context.Context) { c.core.Context = ctx }
 func (c *Cluster) Begin() {
 	c.settleDisks()
 	c.origin = c.Cluster.Now()
+	if c.traced != nil {
+		c.traced.StartingUp = false
+	}
 	c.restartCheckpoints()
 }
 
@@ -111,7 +115,9 @@ func (c *Cluster) Close() error {
 	if c.closed {
 		return nil
 	}
-	c.closed = true
+	if c.closed = true; c.traced != nil {
+		c.traced.Close()
+	}
 	for _, m := range c.machines {
 		m.kill()
 	}

@@ -64,7 +64,9 @@ func (c *Cluster) Wipe(_ context.Context, id nodes.ID) error {
 		return err
 	}
 	m.kill()
-	m.diskFaulted = true
+	if m.diskFaulted = true; m.Traced != nil {
+		m.Traced.Wiped()
+	}
 	return m.disk.wipe()
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"strings"
 	"time"
 
 	"faultlab/nodes"
@@ -64,8 +65,9 @@ func (f *fileSystem) corrupt(d nodes.Damage) {
 	}
 	if description == "" {
 		description = "the service has written no data that could be corrupted"
-	} else {
-		f.machine.diskFaulted = true
+	} else if f.machine.diskFaulted = true; f.machine.Traced != nil {
+		file, what, _ := strings.Cut(description, ": ")
+		f.machine.Traced.Changed(file, fmt.Sprintf("damaged: %s: %s", d.Form, what))
 	}
 	f.logf("%s: %s", d.Form, description)
 }

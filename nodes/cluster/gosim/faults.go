@@ -27,6 +27,9 @@ func (c *Cluster) boot(m *machine, stdout, stderr func([]byte)) (err error) {
 		m.Reboot()
 		m.link.powerOn()
 	}
+	if m.Traced != nil {
+		m.Traced.Booted()
+	}
 	m.process, err = m.start(m.service.Program, stdout, stderr, func(e kernel.Exit) {
 		if m.process = nil; !m.killing {
 			c.exited(m, e)
@@ -56,12 +59,18 @@ func (c *Cluster) Signal(id nodes.ID, signal int) error {
 
 // Pause stops the program of a service. Its machine still accepts connections and data.
 func (c *Cluster) Pause(_ context.Context, id nodes.ID) error {
-	return c.withProcess("pause", id, (*kernel.Process).Pause)
+	return c.withProcess("pause", id, func(p *kernel.Process) {
+		p.Pause()
+		tracePause(p)
+	})
 }
 
 // Resume ends a pause.
 func (c *Cluster) Resume(_ context.Context, id nodes.ID) error {
-	return c.withProcess("resume", id, (*kernel.Process).Resume)
+	return c.withProcess("resume", id, func(p *kernel.Process) {
+		p.Resume()
+		tracePause(p)
+	})
 }
 
 func (c *Cluster) withProcess(doing string, id nodes.ID, f func(*kernel.Process)) error {
@@ -82,7 +91,9 @@ func (c *Cluster) PowerLoss(_ context.Context, ids []nodes.ID) error {
 	}
 	for _, id := range ids {
 		m := c.services[id]
-		m.off = true
+		if m.off = true; m.Traced != nil {
+			m.Traced.LostPower()
+		}
 		m.link.powerOff()
 		m.kill()
 		if err := m.disk.powerLoss(); err != nil {

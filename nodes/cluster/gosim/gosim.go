@@ -57,4 +57,6 @@ type Options struct {
 	// Preemption is the mean number of allocations, locks and channel operations between two preemptions of a goroutine,
 	// or NoPreemption. 0 lets the seed choose for each process.
 	Preemption int
+	// StartUp says that the caller will call [Cluster.Begin]. Until then, a trace has only boots and crashes, at time zero.
+	StartUp bool
 }

@@ -85,6 +85,7 @@ func (c *Cluster) addMachine(member nodes.Member, s Service) (_ *machine, err er
 	if trace := c.spec.Trace; trace != nil {
 		m.Trace = func(call string) { trace(c.Now(), member.ID, call) }
 	}
+	m.startTrace()
 	installSystem(m)
 	m.link = c.network.attach(m)
 	if m.disk, err = newDisk(m); err != nil {

@@ -26,9 +26,17 @@ func (c *Cluster) Route(from, to nodes.Member) *Route {
 }
 
 // Send sends a packet, which suffers the faults of the link. arrive is called once for each copy that arrives.
-func (r *Route) Send(arrive func()) {
+func (r *Route) Send(arrive func()) { r.send(event{kind: callEvent, body: arrive}) }
+
+// SendTraced is Send for a packet that the caller has reported to Spec.Tracer as a send between two lanes. If the link
+// loses the packet, the route reports the drop.
+func (r *Route) SendTraced(sent nodes.ActionID, from, to nodes.ID, arrive func()) {
+	r.c.tracer.messages[sent] = &tracedMessage{from: from, to: to}
+	r.send(event{kind: callEvent, body: arrive, sent: sent})
+}
+
+func (r *Route) send(e event) {
 	c, n := r.c, &r.c.network
-	e := event{kind: callEvent, body: arrive}
 	if r.link.From == r.link.To {
 		c.push(c.now+int64(selfLatency), e)
 		return

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"faultlab/nodes/cluster/gosim/internal/host"
+	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
 
 // A Loop is the simulator's event loop. Its time is true time.
@@ -35,6 +36,7 @@ type Config struct {
 	Clock    Clock
 	Rand     *rand.Rand
 	Core     *host.Core
+	Traced   *tracing.Machine // nil unless the run has a tracer
 
 	// Unsupported is called with the name of each call or feature that a program uses and the kernel lacks.
 	Unsupported func(what string)

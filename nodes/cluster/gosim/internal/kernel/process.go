@@ -75,6 +75,7 @@ type Process struct {
 	Started      time.Duration // on the monotonic clock
 	FileLimit    int           // the soft RLIMIT_NOFILE, at most MaxFiles
 	FileLimitMax uint64        // the hard RLIMIT_NOFILE
+	Ending       Exit          // how the process has ended, once it has
 
 	turn    turn
 	files   []*descriptor
@@ -189,7 +190,7 @@ func (p *Process) end(e Exit) {
 		return
 	}
 	m := p.Machine
-	p.ended = true
+	p.ended, p.Ending = true, e
 	m.processes = slices.DeleteFunc(m.processes, func(other *Process) bool { return other == p })
 	for _, f := range m.onExit {
 		f(p)

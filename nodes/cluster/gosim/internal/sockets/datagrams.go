@@ -26,6 +26,9 @@ func (q *datagramQueue) next(h *Host, peek bool) (m message, ok bool) {
 		q.messages[0], q.messages = message{}, q.messages[1:]
 		q.bytes -= len(m.data) + datagramOverhead
 		h.memory -= len(m.data) + datagramOverhead
+		if m.traced != nil {
+			m.traced.Received()
+		}
 	}
 	return m, true
 }
@@ -39,6 +42,9 @@ func (q *datagramQueue) nextSize() int {
 }
 
 func (q *datagramQueue) clear(h *Host) {
+	for _, m := range q.messages {
+		traceDrop(m.traced, "the receiver closed its socket")
+	}
 	h.memory -= q.bytes
 	*q = datagramQueue{}
 }

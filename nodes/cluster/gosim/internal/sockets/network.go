@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"faultlab/nodes/cluster/gosim/internal/kernel"
+	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
 
 // Limits of a host, which protect lab's own memory.
@@ -129,7 +130,10 @@ func (h *Host) find(a netip.Addr) *Host {
 }
 
 // transmit sends a packet. As on Linux, a packet to the host itself arrives before the program's next call.
-func (h *Host) transmit(to *Host, arrive func()) {
+func (h *Host) transmit(to *Host, arrive func()) { h.transmitTraced(to, nil, arrive) }
+
+// transmitTraced is transmit for a packet that is a whole message of a trace, unless traced is nil.
+func (h *Host) transmitTraced(to *Host, traced *tracing.Message, arrive func()) {
 	switch {
 	case h.off || to == nil:
 	case to == h:
@@ -140,6 +144,10 @@ func (h *Host) transmit(to *Host, arrive func()) {
 			route = h.network.route(h.machine.Address, to.machine.Address)
 			h.routes[to] = route
 		}
-		route.Send(arrive)
+		if traced == nil {
+			route.Send(arrive)
+		} else {
+			route.(tracedRoute).SendTraced(traced.ID, traced.From, traced.To, arrive)
+		}
 	}
 }

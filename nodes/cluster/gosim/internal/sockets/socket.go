@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"faultlab/nodes/cluster/gosim/internal/kernel"
+	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
 
 // A socket implements the system calls for one protocol. Addresses are the bytes of a struct sockaddr.
@@ -36,7 +37,10 @@ type socket interface {
 }
 
 // A message is the unit of sendmsg and recvmsg.
-type message struct{ data, address, control []byte }
+type message struct {
+	data, address, control []byte
+	traced                 *tracing.Message // of a UDP datagram; nil unless it is in a trace
+}
 
 // common is the state that all sockets have.
 type common struct {

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"faultlab/nodes/cluster/gosim/internal/kernel"
+	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
 
 // A tcpState is a state of RFC 9293. The closing states are part of established; see connection.
@@ -38,6 +39,8 @@ type tcpSocket struct {
 
 	timerAt time.Duration // when onTimer is called next, or 0
 	onTimer func()
+
+	traced *tracing.End // nil unless the run is traced and the peer is another host
 }
 
 // A connection is the state of the protocol. Sequence numbers have 64 bits and start at random, so they never wrap, and
@@ -164,6 +167,7 @@ func (s *tcpSocket) dial(to netip.AddrPort) error {
 	}
 	s.connecting, s.err, s.readShut, s.writeShut = true, 0, false, false
 	s.begin(synSent)
+	s.traceDial()
 	s.sendSegment(syn, nil)
 	s.setTimer()
 	return unix.EINPROGRESS
@@ -198,6 +202,9 @@ func (s *tcpSocket) end(err unix.Errno) {
 	h := s.host
 	if s.state == closed {
 		return
+	}
+	if s.traced != nil {
+		s.traced.Ended(failure(err))
 	}
 	if s.state == synReceived {
 		s.listener.embryos--
@@ -244,7 +251,9 @@ func (s *tcpSocket) shutdown(read, write bool) error {
 
 // Close resets the connection if data is unread or SO_LINGER is 0. Otherwise sending continues in the background.
 func (s *tcpSocket) Close() {
-	s.orphan = true
+	if s.orphan = true; s.traced != nil {
+		s.traced.Closed(s.state == established)
+	}
 	unread := s.received.len() > 0
 	s.received.clear(s.host)
 	switch {
@@ -318,6 +327,9 @@ func (s *tcpSocket) Room() (int, bool) {
 
 func (s *tcpSocket) Put(data []byte, _ int64) {
 	if s.state == established && !s.writeShut {
+		if s.traced != nil {
+			s.traced.Wrote(data)
+		}
 		s.unsent.push(s.host, data)
 		s.push()
 		s.setTimer()
@@ -350,7 +362,10 @@ func (s *tcpSocket) Peek(into []byte) (n int, drained bool) {
 }
 
 func (s *tcpSocket) Skip(n int) {
-	if n = len(s.received.pop(s.host, n)); s.state == established && !s.finReceived {
+	if n = len(s.received.pop(s.host, n)); s.traced != nil {
+		s.traced.Read(n)
+	}
+	if s.state == established && !s.finReceived {
 		s.openWindow(n)
 	}
 }

@@ -95,7 +95,7 @@ func (s *tcpSocket) admit(p *tcpPacket) {
 		s.host.tcpPorts.add(&child.inetSocket)
 	}
 	child.begin(synReceived)
-	child.listener = s
+	child.listener, child.traced = s, p.traced
 	s.embryos++
 	child.synchronize(p)
 	child.sendSegment(syn, nil)
@@ -134,6 +134,7 @@ func (s *tcpSocket) handle(p *tcpPacket) {
 	case s.state == synReceived:
 		listener := s.listener
 		s.state, s.listener = established, nil
+		s.traceEstablished()
 		listener.embryos--
 		listener.accepted = append(listener.accepted, s)
 		s.host.charge(queuedSocketSize)
@@ -155,6 +156,7 @@ func (s *tcpSocket) handleSynSent(p *tcpPacket) {
 		s.end(unix.ECONNREFUSED)
 	case p.flags&syn != 0:
 		s.state, s.heardAt = established, s.host.now()
+		s.traceEstablished()
 		s.synchronize(p)
 		s.acknowledge(p)
 		s.sendAck()
@@ -234,6 +236,9 @@ func (s *tcpSocket) reassemble(p *tcpPacket) (urgent bool) {
 }
 
 func (s *tcpSocket) deliver(p *tcpPacket) {
+	if s.traced != nil {
+		s.traced.Arrived(len(p.data))
+	}
 	s.received.push(s.host, p.data)
 	s.receiveNext = p.end()
 	if p.flags&fin != 0 {

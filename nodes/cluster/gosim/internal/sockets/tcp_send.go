@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
 
 const (
@@ -43,6 +45,7 @@ type tcpPacket struct {
 	sent, echo time.Duration // timestamps as in RFC 7323
 	newest     time.Duration // the latest timestamp that has arrived; it tells which transmission of a segment did
 	data       []byte
+	traced     *tracing.End // in a first SYN, the end that accepts the connection
 }
 
 // length returns the number of sequence numbers that a segment takes.
@@ -134,6 +137,9 @@ func (s *tcpSocket) sendSegment(flags tcpFlags, data []byte) {
 }
 
 func (s *tcpSocket) transmit(g *segment) {
+	if s.traced != nil && g.order != 0 && len(g.data) > 0 {
+		s.traced.Resent(s.unsent.len() + int(s.sendNext-g.seq) - len(g.data))
+	}
 	s.retransmissions += oneIf(g.order != 0)
 	s.transmissions++
 	g.sentAt, g.order = s.host.now(), s.transmissions
@@ -153,6 +159,8 @@ func (s *tcpSocket) sendPacket(flags tcpFlags, seq uint64, data []byte) {
 		for _, early := range s.early {
 			p.sacks = append(p.sacks, early.seq)
 		}
+	} else if s.traced != nil {
+		p.traced = s.traced.Peer
 	}
 	s.host.sendTCP(s.peer, p)
 }

@@ -21,7 +21,7 @@ func TestACloggedLinkHoldsALimitedAmountOfUDP(t *testing.T) {
 	n.check(s.bind(nil, s.encode(to)))
 	s.options.receiveBuffer = memoryMax
 	heal := n.degrade(nodes.Quality{Hold: true, DuplicatePerMille: 1000})
-	p := &udpPacket{netip.AddrPortFrom(n.a.machine.Address, 80), to, make([]byte, datagramMax4)}
+	p := &udpPacket{from: netip.AddrPortFrom(n.a.machine.Address, 80), to: to, data: make([]byte, datagramMax4)}
 	for range fit + 100 {
 		n.a.sendUDP(n.b, p)
 	}

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"faultlab/nodes/cluster/gosim/internal/kernel"
+	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
 
 // The most data in a UDP datagram.
@@ -28,6 +29,7 @@ type udpSocket struct {
 type udpPacket struct {
 	from, to netip.AddrPort
 	data     []byte
+	traced   *tracing.Message // nil unless it is in a trace
 }
 
 func (h *Host) newUDPSocket(family int) *udpSocket {
@@ -140,14 +142,14 @@ func (s *udpSocket) send(c *kernel.Call, m message) (int, error) {
 		return 0, unix.EPIPE
 	}
 	if o.segmentSize == 0 || len(m.data) <= o.segmentSize {
-		s.route(&udpPacket{o.from, to, bytes.Clone(m.data)})
+		s.route(&udpPacket{from: o.from, to: to, data: bytes.Clone(m.data)})
 		return len(m.data), nil
 	}
 	if len(m.data) > segmentsMax*o.segmentSize || o.segmentSize > segmentSizeMax && !s.host.owns(to.Addr()) {
 		return 0, unix.EINVAL
 	}
 	for data := range slices.Chunk(m.data, o.segmentSize) {
-		s.route(&udpPacket{o.from, to, bytes.Clone(data)})
+		s.route(&udpPacket{from: o.from, to: to, data: bytes.Clone(data)})
 	}
 	return len(m.data), nil
 }
@@ -203,10 +205,13 @@ func (s *udpSocket) applyControl(c *kernel.Call, control []byte, o *sendOptions)
 
 func (h *Host) sendUDP(to *Host, p *udpPacket) {
 	if to == h || !p.from.Addr().IsLoopback() {
-		sent := h.transit.add(p)
-		h.transmit(to, func() {
+		p = h.traceDatagram(to, p)
+		sent, traced := h.transit.add(p), p.traced
+		h.transmitTraced(to, traced, func() {
 			if h.transit.remove(sent); sent.packet != nil {
 				to.receiveUDP(sent.packet, h)
+			} else {
+				traceDrop(traced, "too many packets were in transit")
 			}
 		})
 	}
@@ -216,24 +221,31 @@ func (h *Host) sendUDP(to *Host, p *udpPacket) {
 func (h *Host) receiveUDP(p *udpPacket, sender *Host) {
 	switch {
 	case h.off:
+		traceDrop(p.traced, "")
 	case p.to == resolverAddress():
 		if reply := h.answerQuery(p.data, udpReplyMax); reply != nil {
-			h.sendUDP(h, &udpPacket{p.to, p.from, reply})
+			h.sendUDP(h, &udpPacket{from: p.to, to: p.from, data: reply})
 		}
 	case h.isGroup(p.to.Addr()):
 		sockets := h.udpPorts[p.to.Port()]
 		joined := slices.ContainsFunc(sockets, func(s *inetSocket) bool {
 			return slices.Contains(s.options.groups, p.to.Addr())
 		})
+		taken := false
 		for _, s := range sockets {
 			if s.udp.matches(p.to, p.from) && (joined || !p.to.Addr().IsMulticast()) {
 				s.udp.deliver(p)
+				taken = true
 			}
+		}
+		if !taken {
+			traceDrop(p.traced, noSocket)
 		}
 	default:
 		if s := h.udpSocketFor(p.to, p.from); s != nil {
 			s.deliver(p)
 		} else {
+			traceDrop(p.traced, noSocket)
 			h.transmit(sender, func() { sender.portUnreachable(p) })
 		}
 	}
@@ -264,9 +276,12 @@ func (s *udpSocket) matches(local, remote netip.AddrPort) bool {
 // deliver queues a datagram, or drops it if the receive buffer is full.
 func (s *udpSocket) deliver(p *udpPacket) {
 	if s.received.bytes >= s.options.receiveBuffer || s.host.lowOnMemory() {
+		traceDrop(p.traced, "the receive buffer was full")
 		return
 	}
-	s.received.push(s.host, message{data: p.data, address: s.encode(p.from), control: s.controlMessages(p.to.Addr())})
+	s.received.push(s.host, message{
+		data: p.data, address: s.encode(p.from), control: s.controlMessages(p.to.Addr()), traced: p.traced,
+	})
 	s.queue.Notify(kernel.In)
 }
 

@@ -2,7 +2,11 @@
 
 package vfs
 
-import "golang.org/x/sys/unix"
+import (
+	"fmt"
+
+	"golang.org/x/sys/unix"
+)
 
 // This file has the changes to the data of a regular file. Each one reaches the crash model and the file's mappings.
 
@@ -39,6 +43,9 @@ func (fs *FS) exhausted() error {
 
 // write stores data. source is the mapping that the data comes from, or nil.
 func (n *inode) write(data []byte, offset int64, source *window) {
+	if n.isTraced() {
+		n.trace().Write(n.path(), data, offset)
+	}
 	if n.durable() {
 		must(n.fs.disk.WillChange(n.number, offset, offset+int64(len(data))))
 	}
@@ -59,6 +66,9 @@ func (n *inode) write(data []byte, offset int64, source *window) {
 
 func (n *inode) truncate(size int64) {
 	before := n.data.size
+	if n.isTraced() && size != before {
+		n.traceChange(resizeText(before, size))
+	}
 	if size < before {
 		n.collect(0, before)
 		n.past = past{}
@@ -81,6 +91,9 @@ func (n *inode) truncate(size int64) {
 // punch turns the bytes from..to into a hole.
 func (n *inode) punch(from, to int64) {
 	n.collect(from, to)
+	if n.isTraced() {
+		n.traceChange(fmt.Sprintf("zeroed from offset %d to %d", from, to))
+	}
 	n.past = past{}
 	discard := func() { n.data.discard(from, to) }
 	if n.durable() {

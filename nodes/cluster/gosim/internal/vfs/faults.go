@@ -35,17 +35,28 @@ func (fs *FS) injected(err error) error {
 func (fs *FS) Sync() {
 	fs.advance()
 	must(fs.disk.SyncAll())
+	for _, f := range fs.tracedFiles() {
+		f.Settled()
+	}
 }
 
 // PowerLoss is crashfs.Disk.PowerLoss. It describes the losses of the files and directories that still exist. The
 // machine must have no processes.
 func (fs *FS) PowerLoss(random *rand.Rand) (descriptions []string) {
 	fs.advance()
+	traced := fs.tracedFiles()
+	for _, f := range traced {
+		f.BeforePowerLoss()
+	}
 	losses, err := fs.disk.PowerLoss(random)
 	must(err)
+	for _, f := range traced {
+		f.AfterPowerLoss()
+	}
 	for _, l := range losses {
 		if n := fs.inodes[l.Inode]; n != nil {
 			descriptions = append(descriptions, path.Join(n.path(), l.Name)+": "+l.What)
+			location{dir: n, name: l.Name}.traceChange(l.What)
 		}
 	}
 	fs.bootID = fs.uuid()

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"faultlab/nodes/cluster/gosim/internal/kernel"
+	"faultlab/nodes/cluster/gosim/internal/tracing"
 	"faultlab/nodes/internal/crashfs"
 )
 
@@ -62,6 +63,7 @@ type inode struct {
 
 	locks   locks
 	watches []*watch
+	traced  *tracing.File // nil until a traced run writes or syncs the inode
 
 	// These functions give the files of /dev and /proc their behavior.
 	open    func(c call) (kernel.File, error)

@@ -52,6 +52,7 @@ func (l location) add(n *inode) {
 	if l.dir.durable() {
 		must(l.dir.fs.disk.Linked(l.entry(), n.asTarget()))
 	}
+	l.traceChange("created")
 	l.notify(n, unix.IN_CREATE, 0)
 }
 
@@ -196,6 +197,7 @@ func (c call) unlink(dirArgument, pathArgument, flags int) error {
 		return unix.ENOTEMPTY
 	}
 	defer n.hold().Close()
+	l.traceChange("removed")
 	l.dir.set(l.name, nil)
 	l.dir.modified()
 	if n.durable() {
@@ -236,6 +238,7 @@ func (c call) rename(fromDir, fromPath, toDir, toPath, flags int) error {
 	if other != nil {
 		defer other.hold().Close()
 	}
+	from.traceRename(to, flags == unix.RENAME_EXCHANGE)
 	from.dir.set(from.name, nil)
 	to.dir.set(to.name, moved)
 	from.dir.modified()

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"faultlab/nodes/cluster/gosim/internal/tracing"
 	"faultlab/nodes/internal/crashfs"
 )
 
@@ -26,6 +27,7 @@ type pendingSync struct {
 	everything bool
 	until      time.Duration // the value of Call.Elapsed at the end
 	result     int
+	traced     []*tracing.Sync
 }
 
 func (fs *FS) handleSyncs() {
@@ -93,6 +95,9 @@ func (c call) syncAll() error {
 			}
 		}
 		pending = &pendingSync{everything: true, until: c.Elapsed() + c.fs.syncTime()}
+		if traced := c.fs.machine.Traced; traced != nil {
+			pending.traced = append(pending.traced, traced.Sync("", c.fs.tracedFiles()...))
+		}
 	}
 	_, err := c.await(pending)
 	return err
@@ -114,6 +119,9 @@ func (c call) beginSync(result int, files ...*file) *pendingSync {
 			changes, err := c.fs.disk.BeginSync(f.node.number)
 			must(err)
 			pending.files, pending.changes = append(pending.files, f), append(pending.changes, changes)
+			if n := f.node; n.isTraced() {
+				pending.traced = append(pending.traced, c.fs.machine.Traced.Sync(n.path(), n.trace()))
+			}
 		}
 	}
 	if len(pending.files) > 0 {
@@ -129,6 +137,9 @@ func (c call) await(pending *pendingSync) (result int, err error) {
 		return 0, c.Block(left)
 	}
 	fs, fails := c.fs, c.fs.faults.FailedSync > 0
+	for _, s := range pending.traced {
+		s.Finish(fails)
+	}
 	for i, f := range pending.files {
 		n := f.node
 		if fails {

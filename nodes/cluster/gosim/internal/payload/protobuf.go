@@ -1,0 +1,162 @@
+package payload
+
+import (
+	"encoding/binary"
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// This file shows protocol buffers by their field numbers, as in {1:"key" 2:7 3:{1:2}}. It omits zero and empty fields.
+
+// The wire types.
+const (
+	varintType  = 0
+	fixed64Type = 1
+	bytesType   = 2
+	fixed32Type = 5
+)
+
+const (
+	maxFieldNumber = 2047 // the highest with a tag of two bytes
+	maxDepth       = 8
+)
+
+type field struct {
+	number, wireType, value uint64
+	data                    []byte
+}
+
+// nextField reads the field at the start of the data. It returns the bytes that it took, or 0.
+func nextField(data []byte) (f field, taken int) {
+	tag, n := binary.Uvarint(data)
+	if f.number, f.wireType = tag>>3, tag&7; n <= 0 || f.number == 0 || f.number > maxFieldNumber {
+		return f, 0
+	}
+	size := 0
+	switch rest := data[n:]; {
+	case f.wireType == varintType:
+		f.value, size = binary.Uvarint(rest)
+	case f.wireType == fixed64Type && len(rest) >= 8:
+		f.value, size = binary.LittleEndian.Uint64(rest), 8
+	case f.wireType == fixed32Type && len(rest) >= 4:
+		f.value, size = uint64(binary.LittleEndian.Uint32(rest)), 4
+	case f.wireType == bytesType:
+		if length, n := binary.Uvarint(rest); n > 0 && length <= uint64(len(rest)-n) {
+			size = n + int(length)
+			f.data = rest[n:size]
+		}
+	}
+	if size <= 0 {
+		return f, 0
+	}
+	return f, n + size
+}
+
+// readFields reads fields for as long as their numbers do not decrease, which is the order in which encoders write them.
+func readFields(data []byte, repeats bool) (fields []field, taken int) {
+	for last := uint64(0); ; {
+		f, n := nextField(data[taken:])
+		if n == 0 || f.number < last || f.number == last && !repeats {
+			return fields, taken
+		}
+		fields, taken, last = append(fields, f), taken+n, f.number
+	}
+}
+
+// wholeRecord reads data that is exactly one record.
+func wholeRecord(data []byte) (part, bool) {
+	fields, taken := readFields(data, true)
+	if taken == 0 || taken < len(data) || isString(data) {
+		return part{}, false
+	}
+	return record(fields), true
+}
+
+// bareRecord reads a record of unknown length whose first field is a string. It returns the bytes that it took, or 0.
+func bareRecord(data []byte) (part, int) {
+	if data[0] != 1<<3|bytesType {
+		return part{}, 0
+	}
+	fields, taken := readFields(data, false)
+	if len(fields) < 2 || len(fields[0].data) == 0 || !isString(fields[0].data) {
+		return part{}, 0
+	}
+	return record(fields), taken
+}
+
+// isString reports whether the bytes of a field are text. A line feed at the start is the tag of a nested field.
+func isString(data []byte) bool { return isText(data) && (len(data) == 0 || data[0] != '\n') }
+
+// A dump is the text of a record while it is written.
+type dump struct {
+	text, shape []byte
+	strings     []string
+}
+
+func record(fields []field) part {
+	var d dump
+	if first := fields[0]; first.wireType == varintType && first.value < 64 { // it often says what the record is
+		d.shape = strconv.AppendUint(nil, first.value, 10)
+	}
+	d.fields(fields, 0)
+	return part{text: string(d.text), record: true, strings: d.strings, shape: string(d.shape)}
+}
+
+func (d *dump) fields(fields []field, depth int) {
+	d.text = append(d.text, '{')
+	start := len(d.text)
+	for _, f := range fields {
+		before := len(d.text)
+		if before > start {
+			d.text = append(d.text, ' ')
+		}
+		if d.text = fmt.Appendf(d.text, "%d:", f.number); d.value(f, depth) {
+			d.shape = fmt.Appendf(d.shape, " %d", f.number)
+		} else {
+			d.text = d.text[:before]
+		}
+	}
+	d.text = append(d.text, '}')
+}
+
+// value appends the value of a field, and reports whether it is worth showing.
+func (d *dump) value(f field, depth int) bool {
+	switch {
+	case f.value >= 1<<32: // ids and hashes
+		d.text = fmt.Appendf(d.text, "%#x", f.value)
+	case f.value > 0:
+		d.text = strconv.AppendUint(d.text, f.value, 10)
+	case len(f.data) == 0:
+		return false
+	case isString(f.data):
+		s := clip(string(f.data), maxBody)
+		d.text, d.shape, d.strings = strconv.AppendQuote(d.text, s), append(d.shape, s...), append(d.strings, s)
+	default:
+		nested, taken := readFields(f.data, true)
+		if taken < len(f.data) || depth == maxDepth {
+			d.opaque(f.data)
+			break
+		}
+		start := len(d.text)
+		d.fields(nested, depth+1)
+		return len(d.text) > start+len("{}")
+	}
+	return true
+}
+
+// opaque appends bytes that are neither text nor a record: their strings if they have some, or else their size.
+func (d *dump) opaque(data []byte) {
+	var parts []part
+	for rest, n := data, 0; len(rest) > 0; rest = rest[max(n, 1):] {
+		parts, n = appendRun(parts, rest)
+	}
+	words := []string{Size(len(data))}
+	for _, p := range parts {
+		words = append(words, p.text)
+		if s, err := strconv.Unquote(p.text); err == nil {
+			d.shape, d.strings = append(d.shape, s...), append(d.strings, s)
+		}
+	}
+	d.text = fmt.Appendf(d.text, "<%s>", strings.Join(words, " "))
+}

@@ -1,0 +1,46 @@
+package tracing
+
+import "time"
+
+// This file recognizes keep-alive traffic: small messages of one shape that repeat at a steady pace between two machines.
+
+const (
+	maxRoutineSize = 512 // bytes
+	minPeriod      = 5 * time.Millisecond
+	maxRhythms     = 1 << 14 // all are forgotten when there are more
+
+	// An interval within a factor of two of the last one adds 1 to the score of a shape, and any other takes 2 from it.
+	// One in three intervals between random arrivals is that close.
+	routineScore, maxScore = 3, 8
+)
+
+type rhythms map[rhythmKey]rhythm
+
+type rhythmKey struct {
+	from, to    *Machine
+	kind, shape string
+}
+
+type rhythm struct {
+	last, interval time.Duration
+	score          int
+}
+
+// beat notes a message, and reports whether its shape is periodic.
+func (all *rhythms) beat(key rhythmKey, now time.Duration) bool {
+	if *all == nil || len(*all) > maxRhythms {
+		*all = rhythms{}
+	}
+	r, known := (*all)[key]
+	interval := now - r.last
+	switch {
+	case !known || interval < 0: // the clock starts again after start-up
+		interval = r.interval
+	case interval >= minPeriod && interval < 2*r.interval && r.interval < 2*interval:
+		r.score = min(r.score+1, maxScore)
+	default:
+		r.score = max(r.score-2, 0)
+	}
+	(*all)[key] = rhythm{now, interval, r.score}
+	return r.score >= routineScore
+}
