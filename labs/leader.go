@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/trace"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/wire"
@@ -108,6 +109,9 @@ func (p *leaderPoll) note(id nodes.ID, reply any) {
 		id = nodes.ID(now.Leader)
 	}
 	p.e.h.Events = append(p.e.h.Events, history.Event{At: p.e.cluster.Now(), Node: string(id), Event: now})
+	if p.e.recorder != nil {
+		p.e.recorder.Record(nodes.Action{At: p.e.cluster.Now(), Kind: trace.Emit, Node: id, Body: now})
+	}
 }
 
 // leader returns the current leader, or nil if there is none.

@@ -28,7 +28,7 @@ func (d *describer) describe(e *Event, body any) {
 		return
 	}
 	if line, ok := body.(string); ok {
-		if e.Text = cut(line, MaxText); e.Text != line {
+		if e.Text = cut(readableLine(line), MaxText); e.Text != line {
 			e.Body = cut(line, MaxBody)
 		}
 		return
