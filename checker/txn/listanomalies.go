@@ -96,7 +96,11 @@ func (l *lists) stray(t, f int32) bool {
 
 func (l *lists) duplicate(t, f int32, v int64) {
 	l.found.add("duplicate-elements", func() Anomaly {
-		return l.anomaly(fmt.Sprintf("%s read %s, which holds %s more than once; it was appended once", l.name(t), l.listAt(t, f), l.say(v)), t)
+		txns := []int32{t}
+		if w := l.vs.find(l.key[f], v); w >= 0 && l.writer[w] != t {
+			txns = append(txns, l.writer[w])
+		}
+		return l.anomaly(fmt.Sprintf("%s read %s, which holds %s more than once; it was appended once", l.name(t), l.listAt(t, f), l.say(v)), txns...)
 	})
 }
 

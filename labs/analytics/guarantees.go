@@ -69,7 +69,8 @@ func budgetHolds(f *facts) history.Result {
 		consumer string
 		n        int // of its budget, counted from the last one to be spent
 	}
-	paid := map[unit]int{} // by which operation
+	paid := map[unit]int{}         // by which operation
+	spenders := map[string][]int{} // by consumer: the operations that were charged
 	spent, used, from := map[string]int{}, map[string]bool{}, map[string]map[string]bool{}
 	for _, id := range f.order {
 		b := f.asks[id]
@@ -88,8 +89,9 @@ func budgetHolds(f *facts) history.Result {
 		if !told && no.Why != a.WhyTooFew {
 			continue
 		}
+		spenders[b.Consumer] = append(spenders[b.Consumer], op)
 		if spent[b.Consumer] += b.Epsilon; spent[b.Consumer] > a.Budget {
-			return history.Refuted([]int{op}, "%s brought the spending of consumer %s to ε %d; the budget is ε %d",
+			return history.Refuted(slices.Sorted(slices.Values(spenders[b.Consumer])), "%s brought the spending of consumer %s to ε %d; the budget is ε %d",
 				describe(&f.h.Ops[op]), b.Consumer, spent[b.Consumer], a.Budget)
 		}
 		for n := answer.Left; told && n < answer.Left+b.Epsilon; n++ {
@@ -223,7 +225,7 @@ func peoplePlusNoise(f *facts) history.Result {
 	}
 	known, answers := laws{}, 0
 	samples := map[string][]sample{}
-	drawn, drawnBefore, again := count{}, map[string]bool{}, 0
+	drawn, drawnBefore, again := count{}, map[string]int{}, 0
 	for _, id := range f.order {
 		b := f.asks[id]
 		out, op := f.first(b)
@@ -249,13 +251,13 @@ func peoplePlusNoise(f *facts) history.Result {
 		}
 		if open == 0 && b.Epsilon == 1 && len(b.Regions) == 1 && b.Metric != health {
 			noise := fmt.Sprint(b.Regions, counts)
-			if drawnBefore[noise] { // which happens once in some runs
+			if earlier, same := drawnBefore[noise]; same { // which happens once in some runs
 				if again++; again > 1 {
-					return history.Refuted([]int{op}, "%s got the same noise as an earlier question, so their difference has no noise",
+					return history.Refuted([]int{earlier, op}, "%s got the same noise as an earlier question, so their difference has no noise",
 						describe(&f.h.Ops[op]))
 				}
 			}
-			drawnBefore[noise] = true
+			drawnBefore[noise] = op
 		}
 		for _, n := range counts {
 			samples[b.Metric] = append(samples[b.Metric], sample{n, open, &f.h.Ops[op], known.of(b.Epsilon, draws)})
@@ -390,6 +392,7 @@ func auditTrail(f *facts) history.Result {
 		n      int
 	}
 	roots, proofs := map[size]merkle.Hash{}, 0
+	shown := map[size]int{}   // the operation that returned each root
 	batches := map[page]int{} // of each window
 	for _, b := range f.batches {
 		batches[page{region: b.Region, window: b.Window}]++
@@ -408,14 +411,14 @@ func auditTrail(f *facts) history.Result {
 		now := size{in.Region, out.Size}
 		root := merkle.Hash(out.Root)
 		if before, seen := roots[now]; seen && before != root {
-			return history.Refuted([]int{i}, "%s returned a second root for the tree of size %d", describe(&f.h.Ops[i]), out.Size)
+			return history.Refuted([]int{shown[now], i}, "%s returned a second root for the tree of size %d", describe(&f.h.Ops[i]), out.Size)
 		}
-		roots[now] = root
+		roots[now], shown[now] = root, i
 		if !merkle.Included(merkle.Leaf([]byte(out.Entry)), uint64(out.Index), uint64(out.Size), hashes(out.Path), root) {
 			return history.Refuted([]int{i}, "%s returned an inclusion proof that does not verify", describe(&f.h.Ops[i]))
 		}
 		if old, seen := roots[size{in.Region, in.Since}]; seen && !merkle.Consistent(uint64(in.Since), old, uint64(out.Size), root, hashes(out.Consistent)) {
-			return history.Refuted([]int{i}, "%s returned a tree of size %d that does not extend the earlier tree of size %d",
+			return history.Refuted([]int{shown[size{in.Region, in.Since}], i}, "%s returned a tree of size %d that does not extend the earlier tree of size %d",
 				describe(&f.h.Ops[i]), out.Size, in.Since)
 		}
 		if b := f.asks[in.ID]; b != nil && !f.says(b, out.Entry) {

@@ -91,7 +91,11 @@ func difference(body, want string) string {
 // rightEtags checks that the bodies of an object and their etags correspond one to one, and counts the samples of N3.
 func rightEtags(f *facts, headers map[version][]cdn.Header) history.Result {
 	type key struct{ name, text string }
-	bodies, etags := map[key]string{}, map[key]string{} // a body's first line by etag, and the reverse
+	type reply struct {
+		text string
+		op   int
+	}
+	bodies, etags := map[key]reply{}, map[key]reply{} // a body's first line by etag, and the reverse
 	replies, hits, private, ranges := 0, 0, 0, 0
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
@@ -104,15 +108,15 @@ func rightEtags(f *facts, headers map[version][]cdn.Header) history.Result {
 		if slices.ContainsFunc(possible[1:], func(h cdn.Header) bool { return wanted(in, h, 0, lineFor) != body }) {
 			continue // the replies do not show which publish made this version
 		}
-		if other, used := bodies[key{in.Name, out.Etag}]; used && other != body {
-			return history.Refuted([]int{i}, "edge %s served %s to client %s at %s with the etag %q, which belongs to another body",
+		if other, used := bodies[key{in.Name, out.Etag}]; used && other.text != body {
+			return history.Refuted([]int{other.op, i}, "edge %s served %s to client %s at %s with the etag %q, which belongs to another body",
 				op.Node, in.Name, op.Client, judging.Seconds(op.Return), out.Etag)
 		}
-		if other, tagged := etags[key{in.Name, body}]; tagged && other != out.Etag {
-			return history.Refuted([]int{i}, "edge %s served %s to client %s at %s with the etag %q, but the same body had the etag %q before",
-				op.Node, in.Name, op.Client, judging.Seconds(op.Return), out.Etag, other)
+		if other, tagged := etags[key{in.Name, body}]; tagged && other.text != out.Etag {
+			return history.Refuted([]int{other.op, i}, "edge %s served %s to client %s at %s with the etag %q, but the same body had the etag %q before",
+				op.Node, in.Name, op.Client, judging.Seconds(op.Return), out.Etag, other.text)
 		}
-		bodies[key{in.Name, out.Etag}], etags[key{in.Name, body}] = body, out.Etag
+		bodies[key{in.Name, out.Etag}], etags[key{in.Name, body}] = reply{body, i}, reply{out.Etag, i}
 		replies++
 		if out.From == "edge" {
 			hits++

@@ -19,6 +19,16 @@ func (f *facts) results(job string) (ops []*history.Op) {
 	return ops
 }
 
+// starts returns the first operation that was told that a job is running, if there is one.
+func (f *facts) starts(job string) []int {
+	for _, op := range f.runs() {
+		if op.Out.(graph.Running).Job == job {
+			return []int{op.Index}
+		}
+	}
+	return nil
+}
+
 // right checks B3: it compares the values that clients read with the oracle's. Clients read a sample of the vertices,
 // so it also compares the checksum of all values where the nodes reported one.
 func right(f *facts) history.Result {
@@ -39,7 +49,7 @@ func right(f *facts) history.Result {
 			}
 			for n, v := range op.In.(graph.Result).Of {
 				if !slices.Equal(out.Values[n], want[v]) {
-					return history.Refuted([]int{op.Index}, "%s (%s) returned %v for vertex %d, but the right value is %v",
+					return history.Refuted(append(f.starts(s.Job), op.Index), "%s (%s) returned %v for vertex %d, but the right value is %v",
 						describe(op), s.what, out.Values[n], v, want[v])
 				}
 			}
@@ -54,7 +64,7 @@ func right(f *facts) history.Result {
 			}
 		}
 		if sum != j.ended.Sum {
-			return history.Refuted(nil, "job %s (%s) ended at %s, after %s, with values whose checksum differs from the sequential program's",
+			return history.Refuted(f.starts(s.Job), "job %s (%s) ended at %s, after %s, with values whose checksum differs from the sequential program's",
 				s.Job, s.what, judging.Seconds(j.end), judging.Count(j.ended.Attempt, "attempt"))
 		}
 		if j.ended.Attempt > 1 {

@@ -21,11 +21,22 @@ const (
 	lingers = p.GoneAfter - time.Second   // after an instance was made, a repeated create call may still arrive
 )
 
+// creation returns the first request that created the resource of an instance, if the log names one.
+func (f *facts) creation(k p.Key) []int {
+	at := slices.IndexFunc(f.log, func(e entry) bool { return e.What == p.LogCreated && e.Key.Resource == k.Resource })
+	for i := range f.h.Ops {
+		if in, ok := f.h.Ops[i].In.(p.Create); ok && at >= 0 && in.ID == f.log[at].ID {
+			return []int{i}
+		}
+	}
+	return nil
+}
+
 func createOnce(f *facts) history.Result {
 	var last *life
 	for _, l := range slices.SortedStableFunc(slices.Values(f.lives), func(a, b life) int { return cmp.Compare(a.Tag, b.Tag) }) {
 		if last != nil && last.Tag == l.Tag && l.from < last.to {
-			return history.Refuted(nil, "%s had two live instances in %s at %s: %s and %s",
+			return history.Refuted(f.creation(l.key), "%s had two live instances in %s at %s: %s and %s",
 				l.Tag, l.cloud, seconds(l.from), last.Name, l.Name)
 		}
 		last = &l

@@ -175,12 +175,17 @@ func (j *judge) ownerless(h *history.History) (list []string) {
 // with a stale session number.
 func resubmitted(h *history.History) history.Result {
 	committed := map[uint64]bool{}
+	attempts := map[uint64][]int{} // the first operation with each number, and the latest
+	var stale []int                // the latest transaction with a used session number
 	retries := 0
 	for i := range h.Ops {
 		op := &h.Ops[i]
+		if t, is := op.In.(mm.Txn); is && isStale(t) {
+			stale = []int{i}
+		}
 		for k, seen := range results(op) {
 			if s := steps(op)[k]; s.F == mm.Read && kindOf(s.Key) == memoryKind && seen.Int == staleValue {
-				return history.Refuted([]int{i}, "%s read %d, which only a transaction with an already used session number wrote",
+				return history.Refuted(append(stale, i), "%s read %d, which only a transaction with an already used session number wrote",
 					describe(op), staleValue)
 			}
 		}
@@ -188,9 +193,11 @@ func resubmitted(h *history.History) history.Result {
 		if !is || t.Session != operatorSession || len(t.Ops) != 1 || t.Ops[0].F != mm.CAS {
 			continue
 		}
+		earlier := attempts[t.Number]
+		attempts[t.Number] = append(earlier[:min(1, len(earlier))], i)
 		switch no, _ := op.Out.(mm.TxnAborted); {
 		case op.Outcome == history.Failed:
-			return history.Refuted([]int{i}, "%s was aborted with the reason %q. Only an earlier attempt of the same transaction "+
+			return history.Refuted(attempts[t.Number], "%s was aborted with the reason %q. Only an earlier attempt of the same transaction "+
 				"can have changed that key, so the retry was executed again", describe(op), no.Reason)
 		case op.Outcome == history.OK && committed[t.Number]:
 			retries++

@@ -198,8 +198,8 @@ func (j *judge) sealed(h *history.History) history.Result {
 		case q.Records:
 			n := len(out.Records)
 			if end, known := f.seals[out.Shard]; known && n > 0 && out.Records[n-1].Seq > end.seq {
-				return refute(h, []int{i}, "returned offset %d of %s, but that shard was sealed at offset %d",
-					out.Records[n-1].Seq, out.Shard, end.seq)
+				return citing(refute(h, []int{i}, "returned offset %d of %s, but that shard was sealed at offset %d",
+					out.Records[n-1].Seq, out.Shard, end.seq), f.ackOf(place{out.Shard, out.Records[n-1].Seq}))
 			}
 		}
 	}
@@ -251,9 +251,9 @@ func (j *judge) opened(h *history.History) history.Result {
 		}
 		for _, p := range parents[in.Shard] {
 			if done := asked[progress{in.Home + " " + in.Group, p.Shard}]; done < p.Seq {
-				return refute(h, []int{i},
+				return citing(refute(h, []int{i},
 					"gave group %s records of %s, but the group had committed only %d of the %d records of its parent %s",
-					in.Group, in.Shard, done, p.Seq, p.Shard)
+					in.Group, in.Shard, done, p.Seq, p.Shard), f.ackOf(place{p.Shard, done + 1}))
 			}
 		}
 		shown++

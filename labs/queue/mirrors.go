@@ -118,8 +118,8 @@ func (j *judge) mirrored(h *history.History) history.Result {
 			compared += out.Compared
 			for _, c := range out.Repaired {
 				if !slices.ContainsFunc(f.flips(), func(o *flipped) bool { return o.op < i && o.region == region && o.Shard == c.Shard }) {
-					return refute(h, []int{i}, "found that region %s's mirror of %s differs from the shard at offset %d",
-						region, c.Shard, c.Seq)
+					return citing(refute(h, []int{i}, "found that region %s's mirror of %s differs from the shard at offset %d",
+						region, c.Shard, c.Seq), f.ackOf(place{c.Shard, c.Seq}))
 				}
 			}
 		case q.Records:
@@ -282,9 +282,9 @@ func (j *judge) lag(h *history.History) history.Result {
 		if label := time.Duration(out.LagMs+1) * time.Millisecond; op.Return < clocks {
 			labels++
 			if must := before(acks[out.Shard], op.Call-label); must > out.End {
-				return refute(h, []int{i},
+				return citing(refute(h, []int{i},
 					"shows a lag of %s for region %s's mirror of %s, but the mirror lacks offset %d, which is older",
-					label-time.Millisecond, op.Region, out.Shard, must)
+					label-time.Millisecond, op.Region, out.Shard, must), f.ackOf(place{out.Shard, must}))
 			}
 		}
 		if !settled || f.corrupted(op, out.Shard) {
@@ -292,9 +292,9 @@ func (j *judge) lag(h *history.History) history.Result {
 		}
 		bounded++
 		if must := before(acks[out.Shard], op.Call-j.lagBound); must > out.End {
-			return refute(h, []int{i},
+			return citing(refute(h, []int{i},
 				"shows that region %s's mirror of %s lacks offset %d, %s after its acknowledgement; the limit is %s",
-				op.Region, out.Shard, must, op.Call-reached(acks[out.Shard], must), j.lagBound)
+				op.Region, out.Shard, must, op.Call-reached(acks[out.Shard], must), j.lagBound), f.ackOf(place{out.Shard, must}))
 		}
 	}
 	r := history.Passed("mirrors were within the limit in %d reads without faults, and reported a true lag in %d reads", bounded, labels)

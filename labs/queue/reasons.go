@@ -8,11 +8,57 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
+	q "faultlab/nodes/queue"
 )
 
 // cite names an operation in a reason: "c3's poll at 12.345 s".
 func cite(op *history.Op) string {
 	return fmt.Sprintf("%s's %s at %s", op.Client, typeName(op.In), judging.Seconds(op.Call))
+}
+
+// citing adds operations to those that show a failure, without changing its reason. It ignores -1.
+func citing(r history.Result, ops ...int) history.Result {
+	all := slices.DeleteFunc(slices.Concat(r.Ops, ops), func(i int) bool { return i < 0 })
+	slices.Sort(all)
+	r.Ops = slices.Compact(all)
+	return r
+}
+
+// firstShowing returns the first operation that was told where the record with this name stands, or -1.
+func (f *facts) firstShowing(n id) int {
+	for i := range f.h.Ops {
+		has := func(v *value) bool { return n == id{v.Producer, v.Number} }
+		if f.h.Ops[i].Outcome == history.OK && slices.ContainsFunc(f.values[i], has) {
+			return i
+		}
+	}
+	return -1
+}
+
+// ackOf returns the first send that was acknowledged at an offset, or -1.
+func (f *facts) ackOf(at place) int {
+	for i := range f.h.Ops {
+		out, ok := f.h.Ops[i].Out.(q.SendOK)
+		if ok && out.Shard == at.shard && out.Seq <= at.seq && at.seq-out.Seq < uint64(len(f.values[i])) {
+			return i
+		}
+	}
+	return -1
+}
+
+// finalReport returns the last report of the region that served a shard, which has to list the shard's tail, or -1.
+func (f *facts) finalReport(s q.Shard) int {
+	home := homeOf(s)
+	region := home
+	for _, p := range f.promotions[home] {
+		if p.Generation == generationOf(s) {
+			region = p.Region
+		}
+	}
+	if last, _ := f.final(home, region); last != nil {
+		return last.op
+	}
+	return -1
 }
 
 // typeName returns the type of a request or reply as the protocol spells it: "send_ok".

@@ -61,3 +61,45 @@ func TestAnUnansweredSendOutOfOrderCitesThePollThatShowsItsOffset(t *testing.T) 
 		t.Errorf("Q4 is %v with operations %v: %s", r.Verdict, r.Ops, r.Reason)
 	}
 }
+
+func TestAViolationCitesBothSidesOfTheContradiction(t *testing.T) {
+	top, err := topology(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	effects := func(s *story, listed q.Effected) {
+		s.op("A", q.Effects{Home: "A"}, listed).Phase = history.Final
+		s.op("B", q.Effects{Home: "B"}, q.Effected{}).Phase = history.Final
+		s.op("C", q.Effects{Home: "C"}, q.Effected{}).Phase = history.Final
+	}
+	deliver := func(s *story, name string) { s.op("A", q.Deliver{Home: "A", Names: []string{name}}, q.Delivered{}) }
+	for _, c := range []struct {
+		name, id string
+		tell     func(*story)
+		ops      []int
+	}{
+		{"a refused record is polled", "Q16", func(s *story) {
+			s.send(first, 1, 1, 1)
+			s.h.Ops[0].Out, s.h.Ops[0].Outcome = q.Refused{}, history.Failed
+			s.poll(plainGroup, first, 0, 1, 1)
+		}, []int{0, 1}},
+		{"a record takes effect twice", "Q15", func(s *story) {
+			s.send(first, 1, 1, 1)
+			deliver(s, "p/1")
+			deliver(s, "p/1")
+			effects(s, q.Effected{Names: []string{"p/1"}, Counts: []uint64{2}})
+		}, []int{0, 1, 2, 3}},
+		{"a record that nobody sent takes effect", "Q15", func(s *story) {
+			deliver(s, "x/1")
+			effects(s, q.Effected{Names: []string{"x/1"}, Counts: []uint64{1}})
+		}, []int{0, 1}},
+	} {
+		var s story
+		c.tell(&s)
+		all := guarantees(top)
+		r := all[slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == c.id })].Checker.Check(&s.h)
+		if r.Verdict != history.Fail || !slices.Equal(r.Ops, c.ops) {
+			t.Errorf("%s: %s is %v with operations %v: %s", c.name, c.id, r.Verdict, r.Ops, r.Reason)
+		}
+	}
+}

@@ -18,8 +18,8 @@ func (j *judge) refusedAreAbsent(h *history.History) history.Result {
 		}
 		refused++
 		if n := f.names[id{in.Producer, in.Number}]; n.placed && !n.tail {
-			return refute(h, []int{i}, "of record %s to key %s was refused, but that record is at %s",
-				name(in.Producer, in.Number), in.Key, n.at)
+			return citing(refute(h, []int{i}, "of record %s to key %s was refused, but that record is at %s",
+				name(in.Producer, in.Number), in.Key, n.at), f.firstShowing(id{in.Producer, in.Number}))
 		}
 	}
 	return history.Passed("none of %s is in the log", judging.Count(refused, "refused send"))
@@ -104,8 +104,8 @@ func (j *judge) undone(h *history.History) history.Result {
 		}
 		said++
 		if n := f.names[id{in.Producer, in.Number}]; n.placed || n.tail {
-			return refute(h, []int{i}, "of record %s was reported as not applied (%s), but it was applied",
-				name(in.Producer, in.Number), no.Why)
+			return citing(refute(h, []int{i}, "of record %s was reported as not applied (%s), but it was applied",
+				name(in.Producer, in.Number), no.Why), f.firstShowing(id{in.Producer, in.Number}))
 		}
 	}
 	if said == 0 {

@@ -30,6 +30,20 @@ func (f *facts) final(home, region string) (last, other *report) {
 	return last, other
 }
 
+// lastListing returns the last report on a keyspace that lists a record in a tail, or -1.
+func (f *facts) lastListing(home string, n id) int {
+	for i := range slices.Backward(f.h.Ops) {
+		out, _ := f.h.Ops[i].Out.(q.Reported)
+		for _, t := range out.Tail {
+			has := func(r q.Record) bool { return n == id{r.Producer, r.Number} }
+			if f.h.Ops[i].In == any(q.Report{Home: home}) && slices.ContainsFunc(t.Records, has) {
+				return i
+			}
+		}
+	}
+	return -1
+}
+
 // vain says that a region was asked for its report on a keyspace again and again in the end, and never gave it.
 func (f *facts) vain(home, region string) bool {
 	asked := 0
@@ -128,9 +142,9 @@ func (j *judge) fenced(h *history.History) history.Result {
 		}
 		for k := range in.Values {
 			if _, listed := tails[home][id{in.Producer, in.Number + uint64(k)}]; !listed && !f.canonical(out.Shard, out.Seq+uint64(k)) {
-				return refute(h, []int{i},
+				return citing(refute(h, []int{i},
 					"got offset %d of %s, which a promotion left behind, but no report lists that record",
-					out.Seq+uint64(k), out.Shard)
+					out.Seq+uint64(k), out.Shard), f.finalReport(out.Shard))
 			}
 		}
 	}
@@ -182,14 +196,15 @@ func (j *judge) conserved(h *history.History) history.Result {
 			n := f.names[at]
 			switch {
 			case n == nil:
-				return history.Refuted(nil, "the final report on keyspace %s lists record %s, which no client sent", home, name(at.producer, at.number))
+				return citing(history.Refuted(nil, "the final report on keyspace %s lists record %s, which no client sent", home, at),
+					f.lastListing(home, at))
 			case n.placed && !tail[at]:
-				return refute(h, []int{n.op}, "put record %s at %s, but the final report lists it as missing from the log",
-					name(at.producer, at.number), n.at)
+				return citing(refute(h, []int{n.op}, "put record %s at %s, but the final report lists it as missing from the log",
+					name(at.producer, at.number), n.at), f.firstShowing(at), f.lastListing(home, at))
 			case !n.placed && tail[at]:
-				return refute(h, []int{n.op},
+				return citing(refute(h, []int{n.op},
 					"has record %s, which the final report on keyspace %s lists as resent, but no client found it in the log",
-					name(at.producer, at.number), home)
+					name(at.producer, at.number), home), f.lastListing(home, at))
 			}
 		}
 		for i := range h.Ops {
@@ -203,9 +218,9 @@ func (j *judge) conserved(h *history.History) history.Result {
 					continue
 				}
 				if _, listed := tail[id{in.Producer, in.Number + uint64(k)}]; !listed {
-					return refute(h, []int{i},
+					return citing(refute(h, []int{i},
 						"to key %s was acknowledged at offset %d of %s, but after recovery that record is neither in the log nor in a report",
-						in.Key, out.Seq+uint64(k), out.Shard)
+						in.Key, out.Seq+uint64(k), out.Shard), f.finalReport(out.Shard))
 				}
 			}
 		}

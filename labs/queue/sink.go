@@ -51,16 +51,48 @@ func (j *judge) once(h *history.History) history.Result {
 		AtLeast: 50,
 	}.Check(each)
 	if r.Verdict == history.Fail && len(r.Ops) == 1 {
-		if page := wrongPage(h, h.Ops[r.Ops[0]].In.(q.Send)); page != nil {
-			r.Ops = append(r.Ops, page.Index)
+		send := h.Ops[r.Ops[0]].In.(q.Send)
+		if page, record := wrongPage(h, send); page != nil {
+			r = citing(r, append(deliveries(h, send.Home, record), page.Index)...)
 			r.Reason += ", as " + cite(page) + " shows"
 		}
+	} else if r.Verdict == history.Fail {
+		r = citing(r, unrequested(h, each)...)
 	}
 	return r
 }
 
-// wrongPage returns the last final page of the sink's effects that omits or repeats a record of a send, or nil.
-func wrongPage(h *history.History, send q.Send) *history.Op {
+// unrequested returns the first final page of effects that lists a record which no operation of asked sent, and the
+// deliveries of that record.
+func unrequested(h, asked *history.History) []int {
+	sent := map[string]bool{}
+	for i := range asked.Ops {
+		sent[asked.Ops[i].In.(string)] = true
+	}
+	for i := range h.Ops {
+		in, _ := h.Ops[i].In.(q.Effects)
+		out, _ := h.Ops[i].Out.(q.Effected)
+		if k := slices.IndexFunc(out.Names, func(n string) bool { return !sent[n] }); k >= 0 && h.Ops[i].Phase == history.Final {
+			return append(deliveries(h, in.Home, out.Names[k]), i)
+		}
+	}
+	return nil
+}
+
+// deliveries returns the first two operations that may have delivered a record to the sink of a keyspace.
+func deliveries(h *history.History, home, record string) (ops []int) {
+	for i := 0; i < len(h.Ops) && len(ops) < 2; i++ {
+		in, ok := h.Ops[i].In.(q.Deliver)
+		if ok && h.Ops[i].Outcome != history.Failed && in.Home == home && slices.Contains(in.Names, record) {
+			ops = append(ops, i)
+		}
+	}
+	return ops
+}
+
+// wrongPage returns the last final page of the sink's effects that omits or repeats a record of a send, and that record's
+// name. The page is nil if there is none.
+func wrongPage(h *history.History, send q.Send) (page *history.Op, record string) {
 	for i := range slices.Backward(h.Ops) {
 		op := &h.Ops[i]
 		in, _ := op.In.(q.Effects)
@@ -73,11 +105,11 @@ func wrongPage(h *history.History, send q.Send) *history.Op {
 			at, found := slices.BinarySearch(out.Names, n)
 			covered := n > in.After && (at < len(out.Names) || !out.More)
 			if found && out.Counts[at] > 1 || !found && covered {
-				return op
+				return op, n
 			}
 		}
 	}
-	return nil
+	return nil, ""
 }
 
 // muteTimes is how often a sink is asked in vain before that is no chance.

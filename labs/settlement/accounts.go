@@ -137,8 +137,8 @@ func (j *judge) strictBalances(f *facts) history.Result {
 					out.Account, a.size, high.op.Client, high.size, shard, judging.Seconds(high.op.Return)), high.op)
 			}
 			if v, known := f.book.Balance(out.Account, a.size); known && (v.Posted != out.Posted || v.Pending != out.Pending && f.book.Logs[shard].First == 0) {
-				return byClient(a.op, "read that %s holds %d with %d reserved, but the log at size %d gives %d with %d reserved",
-					out.Account, out.Posted, out.Pending, a.size, v.Posted, v.Pending)
+				return citing(byClient(a.op, "read that %s holds %d with %d reserved, but the log at size %d gives %d with %d reserved",
+					out.Account, out.Posted, out.Pending, a.size, v.Posted, v.Pending), f.request(f.paymentAt(shard, v.Index)))
 			}
 		}
 	}
@@ -165,9 +165,10 @@ func (j *judge) honestStatements(f *facts) history.Result {
 		folded++
 		same := opening == out.Opening && closing == out.Closing && slices.EqualFunc(lines, out.Lines, func(a ledger.Line, b s.Line) bool { return a == ledger.Line(b) })
 		if !same {
-			return byClient(&f.h.Ops[i], "got a statement of %s from %s for sizes %d to %d that goes from %d to %d in %s; "+
+			r := byClient(&f.h.Ops[i], "got a statement of %s from %s for sizes %d to %d that goes from %d to %d in %s; "+
 				"the log goes from %d to %d in %s", out.Account, f.h.Ops[i].Node, out.From, out.Head.Size,
 				out.Opening, out.Closing, judging.Count(len(out.Lines), "line"), opening, closing, judging.Count(len(lines), "line"))
+			return citing(r, f.request(f.book.Payments[firstDifference(lines, out.Lines)]))
 		}
 	}
 	back := checker.Monotonic{View: func(op *history.Op) (checker.Reading, bool) {
@@ -181,6 +182,20 @@ func (j *judge) honestStatements(f *facts) history.Result {
 		return back
 	}
 	return judging.Enough(history.Passed("all %d statements match the log", folded), folded, 20, "statements were served")
+}
+
+// firstDifference returns the payment of the first line that only one of two statements has, or "".
+func firstDifference(want []ledger.Line, got []s.Line) string {
+	for len(want) > 0 && len(got) > 0 && want[0] == ledger.Line(got[0]) {
+		want, got = want[1:], got[1:]
+	}
+	switch {
+	case len(want) > 0 && (len(got) == 0 || want[0].Index <= got[0].Index):
+		return want[0].Payment
+	case len(got) > 0:
+		return got[0].Payment
+	}
+	return ""
 }
 
 // fell reports whether a node was ever down. After a restart it may serve an older size.

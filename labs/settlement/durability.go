@@ -98,9 +98,20 @@ func (f *facts) truncated(ack *history.Op, paid s.Paid, read *history.Op) (r his
 			judging.Seconds(read.Return), log.Shard, paid.Index), read), true
 	}
 	if !log.Open && log.End() <= paid.Index {
-		return lost(ack, "the final log of %s ends before entry %d", log.Shard, paid.Index), true
+		return citing(lost(ack, "the final log of %s ends before entry %d", log.Shard, paid.Index), f.endOf(log)), true
 	}
 	return r, false
+}
+
+// endOf returns the first read of the final phase that found nothing beyond the end of a log, or nil.
+func (f *facts) endOf(log *ledger.Log) *history.Op {
+	for i := range f.h.Ops {
+		out, ok := f.h.Ops[i].Out.(s.Entries)
+		if ok && f.h.Ops[i].Phase == history.Final && out.Shard == log.Shard && out.First == log.End() && len(out.Entries) == 0 {
+			return &f.h.Ops[i]
+		}
+	}
+	return nil
 }
 
 // shortestAtEnd returns, by shard, the balance read of the final phase that saw the shortest log.
@@ -117,6 +128,16 @@ func (f *facts) shortestAtEnd() map[string]*history.Op {
 	return shortest
 }
 
+// ackOf returns the first operation that was answered with a payment, or nil.
+func (f *facts) ackOf(payment string) *history.Op {
+	for i := range f.h.Ops {
+		if paid, ok := f.h.Ops[i].Out.(s.Paid); ok && paid.Payment == payment {
+			return &f.h.Ops[i]
+		}
+	}
+	return nil
+}
+
 // eventLag is how much later than a reply the matching event may be recorded. In real time, events take another path.
 const eventLag = time.Second
 
@@ -125,10 +146,11 @@ func (j *judge) durableBeforeAck(f *facts) history.Result {
 	reported := map[string]time.Duration{} // by payment, the time of the first report
 	for e, d := range events[s.Durable](f.h) {
 		if !slices.Contains(d.Nodes, nodes.ID(e.Node)) {
-			return byNode(e, "acknowledged payment %s before it was on its own disk", d.Payment)
+			return citing(byNode(e, "acknowledged payment %s before it was on its own disk", d.Payment), f.ackOf(d.Payment))
 		}
 		if j.layout.spread(d.Nodes) < 2 {
-			return byNode(e, "acknowledged payment %s when it was stored in one cloud only, on %s", d.Payment, judging.List(d.Nodes))
+			return citing(byNode(e, "acknowledged payment %s when it was stored in one cloud only, on %s",
+				d.Payment, judging.List(d.Nodes)), f.ackOf(d.Payment))
 		}
 		if _, known := reported[d.Payment]; !known {
 			reported[d.Payment] = e.At

@@ -96,7 +96,7 @@ func (f *facts) wrongPayment(n name, op *history.Op, body ledger.Hash) (r histor
 	switch p := f.book.Payments[op.Out.(s.Paid).Payment]; {
 	case p == nil:
 	case nameOf(p) != n:
-		return byClient(op, "got payment %s for %s, but that payment belongs to %s", p.ID, n, nameOf(p)), true
+		return citing(byClient(op, "got payment %s for %s, but that payment belongs to %s", p.ID, n, nameOf(p)), f.request(p)), true
 	case p.Accepted.Body != body:
 		r = byClient(op, "reused %s with a different body, and got payment %s instead of a conflict", n, p.ID)
 		return citing(r, f.request(p)), true
@@ -113,7 +113,8 @@ func (f *facts) wronglyRejected(n name, op *history.Op, body ledger.Hash) (r his
 	for _, p := range f.payments(n) {
 		read := f.h.Ops[f.entries[p.Accepted.Shard][p.Accepted.Index].op].Return // p was accepted by then
 		if p.Accepted.Body == body && !f.mayForget(n, max(op.Return, read)) {
-			return byClient(op, "got a rejection for %s, but the same request was accepted as payment %s", n, p.ID), true
+			r = byClient(op, "got a rejection for %s, but the same request was accepted as payment %s", n, p.ID)
+			return citing(r, f.requestOf(p, r.Ops), f.readOf(p.Accepted)), true
 		}
 	}
 	return r, false

@@ -67,8 +67,8 @@ func (j *judge) atomic(f *facts) history.Result {
 			continue
 		}
 		if p := f.book.Payments[paid.Payment]; p != nil && p.Decided != nil && p.State() != string(paid.State) {
-			return byClient(&f.h.Ops[i], "got the reply that payment %s is %s, but entry %d of %s says that it is %s",
-				p.ID, paid.State, p.Decided.Index, p.Decided.Shard, p.State())
+			return citing(byClient(&f.h.Ops[i], "got the reply that payment %s is %s, but entry %d of %s says that it is %s",
+				p.ID, paid.State, p.Decided.Index, p.Decided.Shard, p.State()), f.readOf(p.Decided))
 		}
 	}
 	if f.readToEnd() {
@@ -138,9 +138,10 @@ func (j *judge) windowed(f *facts) history.Result {
 		case e == nil:
 			return byClient(op, closed+", but no entry settles it", out.Window, out.Region)
 		case e.Index != out.Order:
-			return byClient(op, closed+" by entry %d, but entry %d settles it", out.Window, out.Region, out.Order, e.Index)
+			return citing(byClient(op, closed+" by entry %d, but entry %d settles it", out.Window, out.Region, out.Order, e.Index), f.readOf(e))
 		case !slices.Equal(netsOf(out.Nets), e.Nets):
-			return byClient(op, closed+", with sums that differ from those in entry %d of %s", out.Window, out.Region, e.Index, e.Shard)
+			return citing(byClient(op, closed+", with sums that differ from those in entry %d of %s",
+				out.Window, out.Region, e.Index, e.Shard), f.readOf(e))
 		}
 	}
 	n := len(f.book.Settled)

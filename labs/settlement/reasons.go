@@ -24,9 +24,13 @@ func byNode(e *history.Event, format string, args ...any) history.Result {
 	return history.Refuted(nil, "at %s, %s %s", judging.Seconds(e.At), e.Node, fmt.Sprintf(format, args...))
 }
 
-// citing adds another operation to those that a violation points at.
-func citing(r history.Result, op *history.Op) history.Result {
-	r.Ops = append(r.Ops, op.Index)
+// citing adds operations to those that a violation points at. It ignores nil.
+func citing(r history.Result, ops ...*history.Op) history.Result {
+	for _, op := range ops {
+		if op != nil {
+			r.Ops = append(r.Ops, op.Index)
+		}
+	}
 	slices.Sort(r.Ops)
 	r.Ops = slices.Compact(r.Ops)
 	return r
@@ -50,11 +54,51 @@ func (f *facts) breach(b *ledger.Breach) history.Result {
 		if request := f.request(f.book.Payments[e.Payment]); request != nil {
 			_, key := named(request.In)
 			source = fmt.Sprintf("%s first sent key %q at %s", request.Client, key, judging.Seconds(request.Call))
-			r = citing(r, request)
+			r = citing(r, request, f.request(f.rival(b.Rule, e)))
 		}
 	}
 	r.Reason += "; " + source
 	return citing(r, read)
+}
+
+// rival returns the payment that competes with the payment of an entry under a rule, or nil: the last payment to change
+// the account that is overdrawn, or the payment that used the same quote.
+func (f *facts) rival(rule ledger.Rule, e *ledger.Entry) *ledger.Payment {
+	accepted := f.book.Payments[e.Payment].Accepted
+	switch {
+	case rule == ledger.Exchange && accepted.Quote.ID != "":
+		for _, p := range f.book.Order {
+			if p.Accepted != accepted && p.Accepted.Quote.ID == accepted.Quote.ID {
+				return p
+			}
+		}
+	case rule == ledger.Overdraft && ledger.Shard(accepted.From) == e.Shard:
+		for _, v := range slices.Backward(f.book.Accounts[accepted.From]) {
+			if v.Index >= e.Index {
+				continue
+			}
+			if p := f.paymentAt(e.Shard, v.Index); p != nil && p.ID != e.Payment {
+				return p
+			}
+		}
+	}
+	return nil
+}
+
+// paymentAt returns the payment that an entry belongs to, or nil.
+func (f *facts) paymentAt(shard string, index uint64) *ledger.Payment {
+	if e := f.entry(shard, index); e != nil {
+		return f.book.Payments[e.Payment]
+	}
+	return nil
+}
+
+// readOf returns the first operation that read an entry, or nil.
+func (f *facts) readOf(e *ledger.Entry) *history.Op {
+	if at, shown := f.entries[e.Shard][e.Index]; shown {
+		return &f.h.Ops[at.op]
+	}
+	return nil
 }
 
 // paidTwice returns the violation for a key that was accepted twice. It cites the request behind each payment, and its
