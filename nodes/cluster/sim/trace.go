@@ -14,6 +14,7 @@ import (
 // A tracer has what the cluster remembers only for a trace.
 type tracer struct {
 	nodes.Tracer
+	members  []nodes.ID
 	messages map[nodes.ActionID]*tracedMessage // by send
 	last     nodes.ActionKind                  // of the last action
 	disks    []tracedDisk                      // by member
@@ -46,7 +47,10 @@ func newTracer(spec nodes.Spec) *tracer {
 	if spec.Tracer == nil {
 		return nil
 	}
-	return &tracer{Tracer: spec.Tracer, messages: map[nodes.ActionID]*tracedMessage{}, disks: make([]tracedDisk, len(spec.Topology.Members))}
+	members := spec.Topology.IDs()
+	return &tracer{
+		Tracer: spec.Tracer, members: members, messages: map[nodes.ActionID]*tracedMessage{}, disks: make([]tracedDisk, len(members)),
+	}
 }
 
 // trace records an action of this instant. It does nothing without a tracer.
@@ -159,7 +163,7 @@ func skewText(offset time.Duration, driftPPM int) string {
 // traceWrite records a write to the log.
 func (l *log) traceWrite(r nodes.LogRecord) {
 	m := l.d.m
-	r.Log = l.name
+	r.Log, r.Members = l.name, m.c.tracer.members
 	if id := m.c.trace(nodes.Action{Kind: nodes.ActionWrite, Node: m.id, Name: l.name, Body: r}); id != 0 {
 		t := l.d.traced()
 		t.unsynced = append(t.unsynced, tracedWrite{id, l, r.Number, r.Snapshot})
