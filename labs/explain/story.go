@@ -1,10 +1,12 @@
 package explain
 
 import (
+	"slices"
 	"time"
 
 	"faultlab/labs"
 	"faultlab/labs/trace"
+	"faultlab/nodes"
 )
 
 // A Story is the causal slice of a violation in words.
@@ -49,7 +51,82 @@ const (
 	NodeStep    StepKind = "node" // a boot, a new leader, a timer, a clock read, a probe or a log line
 )
 
-// tell returns the story of a violation.
+// tell returns the story of a violation, or of a node's crash if the violation has no id.
 func tell(run *labs.Run, t *trace.Trace, violation labs.Judged) Story {
-	return Story{}
+	in := incident{reason: violation.Reason, cited: violation.Ops}
+	if i := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() }); i >= 0 && violation.ID == "" {
+		in.broken = run.Broken[i]
+	}
+	return tellIncident(t, in)
+}
+
+func tellIncident(t *trace.Trace, in incident) Story {
+	if t == nil || len(t.Events) == 0 {
+		return Story{}
+	}
+	s := newSlice(t, in)
+	observations := s.observations()
+	for _, o := range observations {
+		s.add(o.events...)
+	}
+	var story Story
+	for _, d := range s.drafts() {
+		step := s.step(d)
+		step.Key = s.isKey(d)
+		story.Steps = append(story.Steps, step)
+	}
+	for _, w := range s.faults {
+		for _, step := range s.faultSteps(w) {
+			i := slices.IndexFunc(story.Steps, func(st Step) bool { return st.At >= step.At })
+			if i < 0 {
+				i = len(story.Steps)
+			}
+			story.Steps = slices.Insert(story.Steps, i, step)
+		}
+	}
+	for _, o := range observations {
+		story.addFinding(o)
+	}
+	events := s.sorted()
+	for _, e := range events {
+		story.Slice = append(story.Slice, e.ID)
+	}
+	story.Lanes = s.lanes(events)
+	return story
+}
+
+// addFinding adds an observation, and makes its steps key steps.
+func (story *Story) addFinding(o observation) {
+	f := Finding{Text: o.text}
+	for i := range story.Steps {
+		step := &story.Steps[i]
+		if slices.ContainsFunc(o.events, func(e *trace.Event) bool { return slices.Contains(step.Events, e.ID) }) {
+			step.Key, f.Steps = true, append(f.Steps, i)
+		}
+	}
+	story.Findings = append(story.Findings, f)
+}
+
+// isKey reports whether a step belongs in the shortest form of the story, whatever the findings are.
+func (s *slice) isKey(d *draft) bool {
+	switch h := d.head(); h.Kind {
+	case trace.Invoke, trace.Return, nodes.ActionLost:
+		return true
+	case nodes.ActionSend:
+		return h.Op != trace.NoOp
+	case nodes.ActionWrite: // the first write of each request
+		return slices.ContainsFunc(s.ops, func(op *operation) bool {
+			return writes(op) && slices.Contains(d.heads, op.ofKind(nodes.ActionWrite, s.horizon+1)[0])
+		})
+	}
+	return len(s.ops) == 0
+}
+
+// lanes returns the lanes of the events: the clients, and then the nodes.
+func (s *slice) lanes(events []*trace.Event) (lanes []string) {
+	used := slices.Concat(lanesOf(events, nodeOf), lanesOf(events, peerOf))
+	for _, client := range s.Clients {
+		lanes = append(lanes, trace.Lane(client))
+	}
+	return slices.DeleteFunc(append(lanes, s.Nodes...), func(lane string) bool { return !slices.Contains(used, lane) })
 }

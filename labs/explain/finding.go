@@ -1,0 +1,314 @@
+package explain
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// This file notices facts in a slice that often explain a failure. Each finding states what the trace shows. None of them
+// knows a system or a bug, and none claims to be the cause.
+
+// An observation is a finding with the events that show it.
+type observation struct {
+	text   string
+	events []*trace.Event
+}
+
+// maxFindings is the number of findings that a story keeps.
+const maxFindings = 5
+
+func (s *slice) observations() (all []observation) {
+	detectors := []func(*operation) *observation{
+		s.lostWrite, s.earlyAcknowledgement, s.changedRequest, s.answerWithoutPeers, s.repeatedRequest, s.undelivered,
+		s.unanswered, s.overlap, s.restartBetween, s.leaderChange,
+	}
+	for _, detect := range detectors {
+		for _, op := range s.ops {
+			if o := detect(op); o != nil {
+				all = append(all, *o)
+				break
+			}
+		}
+	}
+	return all[:min(len(all), maxFindings)]
+}
+
+// ofKind returns the carriers of that kind before an event.
+func (op *operation) ofKind(kind trace.Kind, before trace.ID) []*trace.Event {
+	return slices.DeleteFunc(slices.Clone(op.carriers), func(e *trace.Event) bool { return e.Kind != kind || e.ID >= before })
+}
+
+// lostWrite notices that a request's write was discarded.
+func (s *slice) lostWrite(op *operation) *observation {
+	var losses, kept []*trace.Event
+	for _, w := range op.ofKind(nodes.ActionWrite, s.horizon) {
+		if fate := s.fate(w); fate != nil && fate.Kind == nodes.ActionLost && fate.ID <= s.horizon {
+			losses = append(losses, fate)
+		} else {
+			kept = append(kept, w)
+		}
+	}
+	if len(losses) == 0 {
+		return nil
+	}
+	losers := lanesOf(losses, nodeOf)
+	text := fmt.Sprintf("At %s, %s lost the write of %s, because it had not been synced.", moment(losses[0].At), list(losers), request(op))
+	kept = slices.DeleteFunc(kept, func(w *trace.Event) bool { return w.ID > losses[0].ID || slices.Contains(losers, w.Node) })
+	if len(kept) == 0 {
+		text += " No other node had written it."
+	} else {
+		text += " It survived only on " + list(lanesOf(kept, nodeOf)) + "."
+	}
+	return &observation{text, losses}
+}
+
+// earlyAcknowledgement notices that a client was told of success before its write was durable on a majority of the
+// nodes that it was sent to.
+func (s *slice) earlyAcknowledgement(op *operation) *observation {
+	reply := s.reply(op)
+	if reply == nil || !op.ok() || !writes(op) {
+		return nil
+	}
+	left := max(reply.ID, reply.Ref)
+	first := op.ofKind(nodes.ActionWrite, s.horizon+1)[0]
+	written := slices.DeleteFunc(op.ofKind(nodes.ActionWrite, left), func(w *trace.Event) bool { return w.Name != first.Name })
+	durable := slices.DeleteFunc(slices.Clone(written), func(w *trace.Event) bool {
+		fate := s.fate(w)
+		return fate == nil || fate.Kind != nodes.ActionSynced || fate.ID > left
+	})
+	replicas, safe := s.writersOf(first.Name), lanesOf(durable, nodeOf)
+	if 2*len(safe) > min(len(replicas), 3) { // a file of that name may be on more nodes than one record goes to
+		return nil
+	}
+	text := fmt.Sprintf("%s acknowledged %s at %s, ", reply.Node, request(op), moment(max(reply.At, reply.Left)))
+	switch {
+	case len(written) == 0:
+		text += "before any node had written it to disk."
+	case len(durable) > 0:
+		text += fmt.Sprintf("when it was durable only on %s, of the %d nodes that keep %s.", list(safe), len(replicas), first.Name)
+	case !slices.ContainsFunc(written, func(w *trace.Event) bool { return s.syncState(w) == synced || s.syncState(w) == interrupted }):
+		text += fmt.Sprintf("when it was not durable on any node: %s had written it without an fsync.", list(lanesOf(written, nodeOf)))
+	default:
+		text += fmt.Sprintf("before the fsync of %s had completed.", list(lanesOf(written, nodeOf)))
+	}
+	return &observation{text, append(written, reply)}
+}
+
+// writersOf returns the nodes that write to a log or file of that name.
+func (s *slice) writersOf(name string) (lanes []string) {
+	for i := range s.Events {
+		if e := &s.Events[i]; e.Kind == nodes.ActionWrite && e.Name == name && !slices.Contains(lanes, e.Node) {
+			lanes = append(lanes, e.Node)
+		}
+	}
+	return lanes
+}
+
+// changedRequest notices that a node passed on a request with another value in a field that it had first left as it was.
+func (s *slice) changedRequest(op *operation) *observation {
+	if s.matcher.raw {
+		return nil
+	}
+	fields, intact := s.matcher.fields(op), map[string]*trace.Event{} // by type: the first carrier
+	for _, e := range op.carriers {
+		first := intact[e.Type]
+		if first == nil {
+			intact[e.Type] = e
+			continue
+		}
+		before, after := slices.Concat(objects(first.Body)...), slices.Concat(objects(e.Body)...)
+		for _, f := range fields {
+			if !f.quoted || !slices.Contains(before, f) || slices.Contains(after, f) {
+				continue
+			}
+			// The new value must be one that no client sent: others belong to other requests in the same batch.
+			i := slices.IndexFunc(after, func(g field) bool { return g.name == f.name && s.matcher.requests[g] == nil })
+			if i >= 0 {
+				return &observation{fmt.Sprintf("At %s, %s appeared again on %s with a different %s: %q instead of %q.",
+					moment(e.At), request(op), e.Node, f.name, after[i].value, f.value), []*trace.Event{first, e}}
+			}
+		}
+	}
+	return nil
+}
+
+// answerWithoutPeers notices that a node of a cluster answered from its own state, and says what that state lacked.
+func (s *slice) answerWithoutPeers(op *operation) *observation {
+	if !s.alone(op) || !op.ok() || len(s.Nodes) < 2 || op.related || len(op.carriers) > 0 && op != s.ops[len(s.ops)-1] {
+		return nil
+	}
+	reply := s.reply(op)
+	o := &observation{events: []*trace.Event{reply}}
+	o.text = fmt.Sprintf("%s answered %s from its own state, without waiting for any other node.", reply.Node, request(op))
+	for _, earlier := range s.ops {
+		if earlier != op && earlier.ok() && earlier.end.ID < op.invoke.ID && len(earlier.carriers) > 0 && !s.reached(earlier, reply) {
+			o.text += fmt.Sprintf(" It had not received %s.", request(earlier))
+			break
+		}
+	}
+	for _, e := range s.sorted() {
+		if e.Kind != trace.Leader || e.Node != reply.Node || e.ID > reply.ID {
+			continue
+		}
+		sameGroup := func(l *trace.Event) bool { return l.Kind == trace.Leader && l.Group == e.Group }
+		if now := s.previous(reply.ID, sameGroup); now.Node != reply.Node {
+			o.text += fmt.Sprintf(" It had been the %s, but %s had taken over %s earlier.",
+				strings.TrimSuffix("leader of "+e.Group, " of "), now.Node, span(reply.At-now.At))
+			o.events = append(o.events, e, now)
+			break
+		}
+	}
+	if reads := s.effects(s.Event(reply.Cause), nodes.ActionClock); len(reads) > 0 {
+		o.text += " Before it answered, it read its wall clock" + inFunction(reads[0])
+		if reads[0].Detail != "" {
+			o.text += ", which was " + reads[0].Detail
+		}
+		o.text, o.events = o.text+".", append(o.events, reads[0])
+	}
+	return o
+}
+
+// reached reports whether the request of an operation was on the node of an event before that event.
+func (s *slice) reached(op *operation, at *trace.Event) bool {
+	for _, e := range slices.Concat(op.own, op.carriers) {
+		for _, seen := range append(s.effects(e, nodes.ActionReceive), e) {
+			if seen.Node == at.Node && seen.ID < at.ID && seen.Kind != nodes.ActionDrop {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// repeatedRequest notices that a request was written to the same log again after it had been sent again.
+func (s *slice) repeatedRequest(op *operation) *observation {
+	var all []*trace.Event // of all attempts
+	for _, attempt := range s.ops {
+		if attempt.invoke.Body == op.invoke.Body {
+			all = append(all, slices.Concat(attempt.own, attempt.carriers)...)
+		}
+	}
+	slices.SortFunc(all, func(a, b *trace.Event) int { return int(a.ID) - int(b.ID) })
+	fields := s.matcher.fields(op)
+	whole := func(e *trace.Event) bool {
+		has := slices.Concat(objects(e.Body)...)
+		return e.Kind == nodes.ActionWrite && !slices.ContainsFunc(fields, func(f field) bool { return !slices.Contains(has, f) })
+	}
+	for i, first := range all {
+		if !whole(first) {
+			continue
+		}
+		for j := i + 1; j < len(all); j++ {
+			second := all[j]
+			if second.Node != first.Node || second.Name != first.Name || second.Type != first.Type || !whole(second) {
+				continue
+			}
+			k := slices.IndexFunc(all[i:j], func(e *trace.Event) bool { return s.resends(e, all) })
+			if k < 0 {
+				continue
+			}
+			again := all[i+k]
+			return &observation{fmt.Sprintf("%s sent %s again at %s. The request is in %s twice: written at %s and at %s.",
+				sentence(name(again.Node)), request(op), moment(again.At), first.Name, moment(first.At), moment(second.At)),
+				[]*trace.Event{first, again, second}}
+		}
+	}
+	return nil
+}
+
+// resends reports whether e is a message whose sender had sent a message of that type earlier, in another handler.
+func (s *slice) resends(e *trace.Event, all []*trace.Event) bool {
+	return e.Kind == nodes.ActionSend && slices.ContainsFunc(all, func(o *trace.Event) bool {
+		return o.Kind == e.Kind && o.At < e.At && o.Node == e.Node && o.Type == e.Type && o.Group == e.Group && !s.writtenBy(o)
+	})
+}
+
+// writtenBy reports whether the handler that sent a message also wrote to disk, as a leader that replicates an entry does.
+func (s *slice) writtenBy(send *trace.Event) bool {
+	cause := s.Event(send.Cause)
+	return cause != nil && len(s.effects(cause, nodes.ActionWrite)) > 0
+}
+
+// undelivered notices that all messages which should have brought a request to some nodes were lost.
+func (s *slice) undelivered(op *operation) *observation {
+	var drops []*trace.Event
+	for _, send := range op.ofKind(nodes.ActionSend, s.horizon) {
+		for _, drop := range s.effects(send, nodes.ActionDrop) {
+			end := *s.Event(s.horizon)
+			if end.Node = drop.Node; s.events[drop.ID] && !s.reached(op, &end) {
+				drops = append(drops, drop)
+			}
+		}
+	}
+	if len(drops) == 0 {
+		return nil
+	}
+	return &observation{sentence(fmt.Sprintf("%s never reached %s: %s when %s sent it at %s.", request(op),
+		list(lanesOf(drops, nodeOf)), drops[0].Detail, drops[0].Peer, moment(s.Content(drops[0]).At))), drops[:1]}
+}
+
+// unanswered notices that a running node received a request and never replied.
+func (s *slice) unanswered(op *operation) *observation {
+	if op.related || op.end == nil || op.ok() || slices.ContainsFunc(op.own, func(e *trace.Event) bool { return isClient(e.Peer) && e.Kind == nodes.ActionSend }) {
+		return nil
+	}
+	i := slices.IndexFunc(op.own, func(e *trace.Event) bool { return e.Kind == nodes.ActionReceive })
+	if i < 0 || s.band(trace.DownBand, op.own[i].Node, op.end.At) != nil {
+		return nil
+	}
+	return &observation{fmt.Sprintf("%s received %s at %s and never replied.", op.own[i].Node, request(op), moment(op.own[i].At)),
+		[]*trace.Event{op.own[i], op.end}}
+}
+
+// overlap notices that a node wrote a request while an earlier one in the same log was not yet answered.
+func (s *slice) overlap(op *operation) *observation {
+	for _, other := range s.ops {
+		if other == op || !writes(op) || !writes(other) || other.invoke.Body == op.invoke.Body {
+			continue
+		}
+		mine, theirs := op.ofKind(nodes.ActionWrite, s.horizon+1)[0], other.ofKind(nodes.ActionWrite, s.horizon+1)[0]
+		if mine.Name == theirs.Name && theirs.ID <= mine.ID && mine.ID < other.last().ID {
+			return &observation{fmt.Sprintf("Two requests were in progress at once: %s wrote %s to %s before %s had been answered.",
+				mine.Node, request(op), mine.Name, request(other)), []*trace.Event{theirs, mine}}
+		}
+	}
+	return nil
+}
+
+// restartBetween notices that the node which answered the last operation had restarted since an earlier one started.
+func (s *slice) restartBetween(op *operation) *observation {
+	last := s.ops[len(s.ops)-1]
+	if op == last || last.end == nil {
+		return nil
+	}
+	on := func(kind trace.Kind) func(*trace.Event) bool {
+		return func(e *trace.Event) bool { return e.Kind == kind && e.Node == last.end.Peer }
+	}
+	crash, boot := s.previous(last.end.ID, on(nodes.ActionCrash)), s.previous(last.end.ID, on(nodes.ActionBoot))
+	if crash == nil || boot == nil || crash.ID < op.invoke.ID || boot.ID < crash.ID {
+		return nil
+	}
+	text := fmt.Sprintf("%s, which gave the last reply, had crashed at %s (%s) and restarted at %s.", crash.Node, moment(crash.At), crash.Detail, moment(boot.At))
+	if s.Source != trace.Processes && s.Source != trace.Containers && s.matcher.signature(op).attempts > 0 && op.ok() && !writes(op) {
+		text += " The trace has no disk write of " + request(op) + "."
+	}
+	return &observation{text, []*trace.Event{crash, boot}}
+}
+
+// leaderChange notices that a group which wrote a request changed its leader before the violation was visible.
+func (s *slice) leaderChange(op *operation) *observation {
+	for _, w := range op.ofKind(nodes.ActionWrite, s.horizon) {
+		before := s.previous(w.ID, func(e *trace.Event) bool { return e.Kind == trace.Leader && e.Group == w.Group })
+		for _, e := range s.sorted() {
+			if before != nil && e.Kind == trace.Leader && e.Group == w.Group && e.ID > w.ID && e.Node != before.Node {
+				return &observation{fmt.Sprintf("At %s, %s replaced %s as the %s, %s after %s had written %s.", moment(e.At), e.Node, before.Node,
+					strings.TrimSuffix("leader of "+e.Group, " of "), span(e.At-w.At), w.Node, request(op)), []*trace.Event{e}}
+			}
+		}
+	}
+	return nil
+}

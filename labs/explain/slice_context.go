@@ -1,0 +1,237 @@
+package explain
+
+import (
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"faultlab/checker/history"
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// This file adds to a slice what happened to the nodes and groups that its messages and writes touch.
+
+const (
+	// aftermath is how long after its end a fault may still have caused what a slice starts with.
+	aftermath = 5 * time.Second
+	maxFaults = 4
+	// A probe or a log line is rare if the run has at most maxRare like it on one node.
+	maxRare = 6
+	// maxRemarks is the number of rare probes and log lines that a slice takes from outside its own events.
+	maxRemarks = 10
+)
+
+// A scope is the nodes, groups and time that a slice touches.
+type scope struct {
+	nodes, groups []string
+	first         trace.ID
+}
+
+func (s *slice) scope() scope {
+	sc := scope{first: s.horizon}
+	for _, e := range s.sorted() {
+		sc.first = min(sc.first, e.ID)
+		for _, lane := range []string{e.Node, e.Peer} {
+			if lane != "" && !isClient(lane) && !slices.Contains(sc.nodes, lane) {
+				sc.nodes = append(sc.nodes, lane)
+			}
+		}
+		if e.Group != "" && !slices.Contains(sc.groups, e.Group) {
+			sc.groups = append(sc.groups, e.Group)
+		}
+	}
+	if len(sc.nodes) == 0 || s.Source == trace.Containers { // nothing says which nodes took part
+		sc.nodes = s.Nodes
+	}
+	return sc
+}
+
+func (s *slice) addContext() {
+	if s.horizon == 0 {
+		return
+	}
+	sc := s.scope()
+	s.addRemarksOfHandlers()
+	s.addFaults(sc)
+	since := sc.first
+	if len(s.faults) > 0 {
+		since = min(since, s.lastAt(s.faults[0].Start-1)+1)
+	}
+	s.addLifecycle(sc, since)
+	s.addLeaders(sc)
+	s.addRareRemarks(sc, since)
+}
+
+// addFaults adds the last faults that started before the violation. If the run has many, it adds only those that hit a
+// node of the slice, during the slice or shortly before it.
+func (s *slice) addFaults(sc scope) {
+	start, end := s.Event(sc.first).At, s.Event(s.horizon).At
+	s.faults = slices.DeleteFunc(slices.Clone(s.Faults), func(w history.Window) bool { return w.Start > end })
+	if len(s.faults) > maxFaults {
+		s.faults = slices.DeleteFunc(s.faults, func(w history.Window) bool { return w.End+aftermath < start || !hits(w, sc.nodes) })
+	}
+	slices.SortStableFunc(s.faults, func(a, b history.Window) int { return int((a.Start - b.Start).Microseconds()) })
+	s.faults = s.faults[max(0, len(s.faults)-maxFaults):]
+}
+
+// hits reports whether a fault affects one of the nodes. A fault that names no node may affect any.
+func hits(w history.Window, names []string) bool {
+	targets := slices.Concat(w.Nodes, w.Down)
+	for _, l := range slices.Concat(w.Cuts, w.Hurts) {
+		targets = append(targets, l.From, l.To)
+	}
+	return len(targets) == 0 || slices.ContainsFunc(targets, func(n string) bool { return slices.Contains(names, n) })
+}
+
+// addLifecycle adds the crashes, restarts, pauses, clock changes and disk damage of the slice's nodes.
+func (s *slice) addLifecycle(sc scope, since trace.ID) {
+	events := s.between(since-1, s.horizon)
+	for i := range events {
+		e := &events[i]
+		switch e.Kind {
+		case nodes.ActionCrash, nodes.ActionPause, nodes.ActionResume, nodes.ActionSkew:
+		case nodes.ActionBoot:
+			if e.Detail == nodes.New.String() {
+				continue
+			}
+		case nodes.ActionFile:
+			if !s.exactCauses() || len(e.Site) > 0 || !s.isDown(e) {
+				continue
+			}
+		default:
+			continue
+		}
+		if slices.Contains(sc.nodes, e.Node) {
+			s.add(e)
+		}
+	}
+}
+
+func (s *slice) isDown(e *trace.Event) bool { return s.band(trace.DownBand, e.Node, e.At) != nil }
+
+// addLeaders adds, for each group of the slice, the leader at each of the slice's events in that group, and the last
+// leadership of each node that replied to a client.
+func (s *slice) addLeaders(sc scope) {
+	changes := map[string][]*trace.Event{} // by group
+	for i := range s.between(0, s.horizon) {
+		if e := &s.Events[i]; e.Kind == trace.Leader {
+			changes[e.Group] = append(changes[e.Group], e)
+		}
+	}
+	var found []*trace.Event
+	latest := func(group, node string, before trace.ID) {
+		for _, e := range slices.Backward(changes[group]) {
+			if e.ID < before && (node == "" || e.Node == node) {
+				found = append(found, e)
+				return
+			}
+		}
+	}
+	for _, e := range s.sorted() {
+		latest(e.Group, "", e.ID)
+	}
+	for _, op := range s.ops {
+		if reply := s.reply(op); reply != nil && s.alone(op) {
+			for _, group := range sc.groups {
+				latest(group, "", reply.ID)
+				latest(group, reply.Node, reply.ID)
+			}
+		}
+	}
+	for _, e := range found {
+		// The first leader of a group is worth a step only beside a later one.
+		other := func(o *trace.Event) bool { return o.Group == e.Group && o != e }
+		if e != changes[e.Group][0] || slices.ContainsFunc(found, other) {
+			s.add(e)
+		}
+	}
+}
+
+// alone reports whether a node answered the operation in the handler of the request, without a message to another node.
+func (s *slice) alone(op *operation) bool {
+	reply := s.reply(op)
+	if reply == nil || s.Source == trace.GoPrograms {
+		return false
+	}
+	request := s.Event(reply.Cause)
+	return request != nil && request.Kind == nodes.ActionReceive && request.Op == op.invoke.Op
+}
+
+// addRemarksOfHandlers adds what the nodes said while they handled the slice's events: log lines, probes that are not
+// commonplace, and clock reads that could matter.
+func (s *slice) addRemarksOfHandlers() {
+	if s.Source == trace.GoPrograms {
+		return
+	}
+	const commonplace = 2000
+	counts, seen := s.remarkCounts(), map[remark]int{}
+	for _, input := range s.sorted() {
+		if input.Kind != nodes.ActionReceive && input.Kind != nodes.ActionTimer || isClient(input.Node) {
+			continue
+		}
+		for _, e := range s.effects(input, trace.Probe, trace.Log, nodes.ActionClock) {
+			op := s.byIndex[input.Op]
+			r := remarkOf(e)
+			if e.Kind == nodes.ActionClock && e.Detail == "" && (op == nil || !s.alone(op)) || counts[r] > commonplace || seen[r] >= 2 {
+				continue
+			}
+			seen[r]++
+			s.add(e)
+		}
+	}
+}
+
+// addRareRemarks adds the rarest probes and log lines of the slice's nodes. Warnings and errors come first.
+func (s *slice) addRareRemarks(sc scope, since trace.ID) {
+	counts, seen := s.remarkCounts(), map[remark]bool{}
+	var rare []*trace.Event
+	events := s.between(since, s.horizon)
+	for i := range events {
+		e := &events[i]
+		if e.Kind != trace.Log || !slices.Contains(sc.nodes, e.Node) || s.events[e.ID] {
+			continue
+		}
+		if r := remarkOf(e); !seen[r] && (counts[r] <= maxRare || alarming(e.Text)) {
+			seen[r], rare = true, append(rare, e)
+		}
+	}
+	if len(rare) > maxRemarks {
+		rare = slices.DeleteFunc(rare, func(e *trace.Event) bool { return !alarming(e.Text) })
+		slices.SortStableFunc(rare, func(a, b *trace.Event) int { return counts[remarkOf(a)] - counts[remarkOf(b)] })
+	}
+	s.add(rare[:min(len(rare), maxRemarks)]...)
+}
+
+// A remark is a probe or a log line of one node, without its numbers.
+type remark struct{ node, pattern string }
+
+func remarkOf(e *trace.Event) remark {
+	const prefix = 60 // bytes; the rest of a log line is mostly values
+	pattern := strings.Map(func(r rune) rune {
+		if unicode.IsDigit(r) {
+			return -1
+		}
+		return r
+	}, e.Text)
+	return remark{e.Node, pattern[:min(len(pattern), prefix)]}
+}
+
+func (s *slice) remarkCounts() map[remark]int {
+	counts := map[remark]int{}
+	for i := range s.Events {
+		if e := &s.Events[i]; e.Kind == trace.Probe || e.Kind == trace.Log {
+			counts[remarkOf(e)]++
+		}
+	}
+	return counts
+}
+
+// alarming reports whether a log line has the words of a warning or an error.
+func alarming(line string) bool {
+	line = strings.ToLower(line)
+	return slices.ContainsFunc([]string{"warn", "error", "fatal", "panic", "traceback", "exception", "corrupt"}, func(w string) bool {
+		return strings.Contains(line, w)
+	})
+}

@@ -1,0 +1,105 @@
+package explain
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"faultlab/labs/trace"
+)
+
+// This file chooses the operations and names that a slice starts from.
+
+const (
+	maxFocus   = 4 // cited operations that a story follows
+	maxRelated = 2 // earlier operations on the same data that it adds
+)
+
+// focus returns the cited operations that the story follows. A checker may cite many that only support its argument, so
+// the operations whose times the reason mentions come first, and then the latest.
+func (x *index) focus(reason string, cited []int) []*operation {
+	var named, others []*operation
+	for _, i := range cited {
+		op := x.byIndex[i]
+		switch {
+		case op == nil || slices.Contains(named, op) || slices.Contains(others, op):
+		case mentionsTime(reason, op.invoke) || mentionsTime(reason, op.last()):
+			named = append(named, op)
+		default:
+			others = append(others, op)
+		}
+	}
+	if len(named) < 2 || len(named)+len(others) <= 3 {
+		slices.SortFunc(others, func(a, b *operation) int { return byStart(b, a) })
+		named = append(named, others...)
+	}
+	named = named[:min(len(named), maxFocus)]
+	slices.SortFunc(named, byStart)
+	return named
+}
+
+func byStart(a, b *operation) int { return int(a.invoke.ID) - int(b.invoke.ID) }
+
+func mentionsTime(reason string, e *trace.Event) bool {
+	return mentions(reason, fmt.Sprintf("%.3f", e.At.Seconds()))
+}
+
+var quotedText = regexp.MustCompile(`"([^"]{3,})"`)
+
+// clues returns the ids and keys in the reason of a violation: quoted texts, and words with both letters and digits or
+// a slash. The names of nodes and clients are no clues.
+func (x *index) clues(reason string) (names []string) {
+	add := func(name string) {
+		lane, _, _ := strings.Cut(name, ".") // of a retired identity, such as c3.1
+		if !slices.Contains(names, name) && !slices.Contains(x.Nodes, name) && !slices.Contains(x.Clients, lane) {
+			names = append(names, name)
+		}
+	}
+	for _, m := range quotedText.FindAllStringSubmatch(reason, -1) {
+		add(m[1])
+	}
+	for _, w := range words(reason) {
+		if len(w) >= 3 && strings.ContainsFunc(w, unicode.IsLetter) && strings.ContainsAny(w, "0123456789/") {
+			add(w)
+		}
+	}
+	return names
+}
+
+// sharingData returns the operations that started before the end of op and name the same data, the latest first. The data
+// is the first of these that any of them names: the rarest clue, or a key of op.
+func (x *index) sharingData(op *operation, clues []string) (best []*operation) {
+	naming := func(name string) (ops []*operation) {
+		for _, other := range slices.Backward(x.ops) {
+			if other != op && other.invoke.ID < op.last().ID && (mentions(other.invoke.Body, name) || slices.Contains(other.invoke.Keys, name)) {
+				ops = append(ops, other)
+			}
+		}
+		return ops
+	}
+	for _, names := range [][]string{clues, op.invoke.Keys} {
+		for _, name := range names {
+			if ops := naming(name); len(ops) > 0 && (best == nil || len(ops) < len(best)) {
+				best = ops
+			}
+		}
+		if best != nil {
+			break
+		}
+	}
+	return best
+}
+
+var secondsText = regexp.MustCompile(`\b(\d+\.\d{3}) s\b`)
+
+// lastTime returns the latest time that a reason mentions, or 0.
+func lastTime(reason string) (last time.Duration) {
+	for _, m := range secondsText.FindAllStringSubmatch(reason, -1) {
+		at, _ := time.ParseDuration(m[1] + "s") // 0 if it is too large
+		last = max(last, at)
+	}
+	return last
+}

@@ -1,0 +1,135 @@
+package explain
+
+import (
+	"slices"
+	"sort"
+	"time"
+
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// An index answers questions about a trace.
+type index struct {
+	*trace.Trace
+	firstEffect, nextEffect []trace.ID // by id: lists of the events that have the same cause
+	ops                     []*operation
+	byIndex                 map[int]*operation
+	bands                   []trace.Band
+}
+
+// An operation is a client's operation in a trace.
+type operation struct {
+	invoke *trace.Event
+	end    *trace.Event   // its Return; nil if the trace ends before it
+	own    []*trace.Event // the messages between the client and nodes
+
+	// The slice sets these for the operations that it follows.
+	carriers []*trace.Event // messages between nodes, writes and events that contain the request
+	related  bool           // the violation does not cite it
+}
+
+func newIndex(t *trace.Trace) *index {
+	x := &index{Trace: t, byIndex: map[int]*operation{}, bands: t.Bands()}
+	x.firstEffect, x.nextEffect = make([]trace.ID, len(t.Events)+1), make([]trace.ID, len(t.Events)+1)
+	for i := len(t.Events) - 1; i >= 0; i-- {
+		if e := &t.Events[i]; e.Cause != 0 {
+			x.nextEffect[e.ID], x.firstEffect[e.Cause] = x.firstEffect[e.Cause], e.ID
+		}
+	}
+	for i := range t.Events {
+		e := &t.Events[i]
+		switch op := x.byIndex[e.Op]; {
+		case e.Kind == trace.Invoke:
+			x.byIndex[e.Op] = &operation{invoke: e}
+			x.ops = append(x.ops, x.byIndex[e.Op])
+		case op == nil:
+		case e.Kind == trace.Return:
+			op.end = e
+		default:
+			op.own = append(op.own, e)
+		}
+	}
+	return x
+}
+
+// ok reports whether the operation succeeded.
+func (op *operation) ok() bool { return op.end != nil && op.end.Detail == "ok" }
+
+// last returns the operation's Return, or its Invoke if it has none.
+func (op *operation) last() *trace.Event {
+	if op.end != nil {
+		return op.end
+	}
+	return op.invoke
+}
+
+// effects returns the events that e caused directly, of the given kinds or of any kind.
+func (x *index) effects(e *trace.Event, kinds ...trace.Kind) (all []*trace.Event) {
+	for id := x.firstEffect[e.ID]; id != 0; id = x.nextEffect[id] {
+		if effect := x.Event(id); len(kinds) == 0 || slices.Contains(kinds, effect.Kind) {
+			all = append(all, effect)
+		}
+	}
+	return all
+}
+
+// between returns the events after from, up to and including to.
+func (x *index) between(from, to trace.ID) []trace.Event {
+	return x.Events[min(from, to):to]
+}
+
+// lastAt returns the id of the last event at or before that time.
+func (x *index) lastAt(at time.Duration) trace.ID {
+	return trace.ID(sort.Search(len(x.Events), func(i int) bool { return x.Events[i].At > at }))
+}
+
+// previous returns the last event before that id which matches, or nil.
+func (x *index) previous(before trace.ID, match func(*trace.Event) bool) *trace.Event {
+	for id := int(before) - 1; id > 0; id-- {
+		if e := x.Event(trace.ID(id)); match(e) {
+			return e
+		}
+	}
+	return nil
+}
+
+// exactCauses reports whether the causes in the trace are known rather than guessed.
+func (x *index) exactCauses() bool { return x.Source == trace.Simulator }
+
+// reply returns the send of the reply that ended the operation, or nil.
+func (x *index) reply(op *operation) *trace.Event {
+	if op.end == nil || x.Event(op.end.Cause) == nil {
+		return nil
+	}
+	return x.Event(x.Event(op.end.Cause).Cause)
+}
+
+// fate returns the fsync that made a write durable, or the event that discarded it. It returns nil if there is neither.
+func (x *index) fate(write *trace.Event) *trace.Event {
+	if lost := x.effects(write, nodes.ActionLost); len(lost) > 0 {
+		return lost[0]
+	}
+	for id := write.ID + 1; int(id) <= len(x.Events); id++ {
+		e := x.Event(id)
+		if e.Kind == nodes.ActionSynced && e.Node == write.Node && e.Ref >= write.ID && (e.Name == "" || e.Name == write.Name) {
+			return e
+		}
+	}
+	return nil
+}
+
+// band returns the band of that kind which covers the node at that time, or nil.
+func (x *index) band(kind trace.BandKind, node string, at time.Duration) *trace.Band {
+	for i := range x.bands {
+		if b := &x.bands[i]; b.Kind == kind && b.From <= at && at <= b.To && slices.Contains(b.Nodes, node) {
+			return b
+		}
+	}
+	return nil
+}
+
+func isClient(lane string) bool {
+	_, client := trace.Client(lane)
+	return client
+}

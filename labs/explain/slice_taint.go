@@ -1,0 +1,134 @@
+package explain
+
+import (
+	"slices"
+	"strings"
+
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// This file follows a request through a system by its content. Causes alone cannot do that: a leader batches requests,
+// and a timer sends them again.
+
+// maxRetries is the number of operations with the same request that count as attempts of one request.
+const maxRetries = 6
+
+// A matcher finds the events that contain the request of an operation.
+type matcher struct {
+	raw      bool                   // bodies are bytes on a connection or in a file, so fields have no names
+	requests map[field][]*operation // the operations whose request has the field
+}
+
+func newMatcher(x *index) *matcher {
+	m := &matcher{raw: x.Source == trace.GoPrograms, requests: map[field][]*operation{}}
+	for _, op := range x.ops {
+		for _, f := range m.fields(op) {
+			m.requests[f] = append(m.requests[f], op)
+		}
+	}
+	return m
+}
+
+// fields returns the distinct fields of an operation's request.
+func (m *matcher) fields(op *operation) (all []field) {
+	for _, f := range slices.Concat(objects(op.invoke.Body)...) {
+		if m.raw {
+			f = field{value: f.value}
+		}
+		if f.value != "" && !slices.Contains(all, f) {
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+// attempts returns the operations whose request has all these fields, or nil if there are many.
+func (m *matcher) attempts(fields []field) (ops []*operation) {
+	if len(fields) == 0 {
+		return nil
+	}
+	rarest := slices.MinFunc(fields, func(a, b field) int { return len(m.requests[a]) - len(m.requests[b]) })
+	for _, op := range m.requests[rarest] {
+		has := func(f field) bool {
+			_, found := slices.BinarySearchFunc(m.requests[f], op, func(a, b *operation) int { return a.invoke.Op - b.invoke.Op })
+			return found
+		}
+		if !slices.ContainsFunc(fields, func(f field) bool { return !has(f) }) {
+			if ops = append(ops, op); len(ops) > maxRetries {
+				return nil
+			}
+		}
+	}
+	return ops
+}
+
+// A signature recognizes one request.
+type signature struct {
+	fields   []field
+	attempts int // operations that have all the fields; 0 if the request is too common to be recognized
+}
+
+func (m *matcher) signature(op *operation) signature {
+	fields := m.fields(op)
+	return signature{fields, len(m.attempts(fields))}
+}
+
+// mayCarry reports whether an event is of a kind that can contain a request on its way through the nodes.
+func mayCarry(e *trace.Event) bool {
+	switch e.Kind {
+	case nodes.ActionSend:
+		return !e.Routine && !isClient(e.Node) && !isClient(e.Peer)
+	case nodes.ActionWrite, trace.Emit, trace.Log:
+		return !e.Routine
+	}
+	return false
+}
+
+// carries reports whether an event contains the request: some object in it shares fields with the request, and no other
+// request has all those fields.
+func (m *matcher) carries(e *trace.Event, s signature) bool {
+	if s.attempts == 0 {
+		return false
+	}
+	text := e.Body
+	if text == "" {
+		text = e.Text
+	}
+	if m.raw || e.Kind == trace.Log {
+		shared := slices.DeleteFunc(slices.Clone(s.fields), func(f field) bool { return !mentions(text, f.value) })
+		return len(shared) >= min(2, len(s.fields)) && len(m.attempts(shared)) == s.attempts && slices.ContainsFunc(shared, distinctive)
+	}
+	if !slices.ContainsFunc(s.fields, func(f field) bool { return strings.Contains(text, f.value) }) {
+		return false
+	}
+	for _, object := range objects(text) {
+		shared, conflicts := compare(object, s.fields)
+		enough := len(shared) > 1 && len(shared) > conflicts || len(shared) == 1 && conflicts == 0 && (shared[0].quoted || len(s.fields) == 1)
+		if enough && len(m.attempts(shared)) == s.attempts {
+			return true
+		}
+	}
+	return false
+}
+
+// distinctive reports whether a value is unlikely to occur in unrelated bytes.
+func distinctive(f field) bool { return len(f.value) >= 3 }
+
+// compare returns the fields that an object shares with a request, and the number of names that both have with different
+// values.
+func compare(object, request []field) (shared []field, conflicts int) {
+	for _, f := range object {
+		if slices.Contains(request, f) && !slices.Contains(shared, f) {
+			shared = append(shared, f)
+		}
+	}
+	var names []string
+	for _, f := range object {
+		sameName := func(g field) bool { return g.name == f.name }
+		if slices.ContainsFunc(request, sameName) && !slices.ContainsFunc(shared, sameName) && !slices.Contains(names, f.name) {
+			names = append(names, f.name)
+		}
+	}
+	return shared, len(names)
+}

@@ -1,0 +1,130 @@
+package explain
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// This file folds the events of a slice into the steps of a story.
+
+// A draft is a step before it has its words.
+type draft struct {
+	heads  []*trace.Event // events of one kind that say the same: a message to several nodes, a write on several replicas
+	others []*trace.Event // their deliveries and fsyncs, and the messages of a client
+}
+
+func (d *draft) head() *trace.Event { return d.heads[0] }
+
+// foldWithin is the time within which events that say the same become one step.
+const foldWithin = 250 * time.Millisecond
+
+// drafts returns the steps of a slice in the order of time, without its faults.
+func (s *slice) drafts() []*draft {
+	var all []*draft
+	of := map[trace.ID]*draft{}
+	open := 0 // steps before this index take no further heads
+	for _, e := range s.sorted() {
+		if e.Kind == nodes.ActionTimer {
+			continue // the steps that it causes name it
+		}
+		d := of[s.parent(e)]
+		if d != nil {
+			d.others = append(d.others, e)
+		} else if i := slices.IndexFunc(all[open:], func(d *draft) bool { return s.folds(d, e) }); i >= 0 {
+			d = all[open+i]
+			d.heads = append(d.heads, e)
+		} else {
+			d = &draft{heads: []*trace.Event{e}}
+			all = append(all, d)
+			if e.Kind == trace.Invoke || e.Kind == trace.Return || s.endsOperation(e) || e.Kind == trace.Leader {
+				open = len(all)
+			}
+		}
+		of[e.ID] = d
+		if e.Kind == nodes.ActionWrite {
+			if fate := s.fate(e); fate != nil && fate.Kind == nodes.ActionSynced && of[fate.ID] == nil {
+				of[fate.ID] = d
+			}
+		}
+	}
+	return all
+}
+
+// parent returns the event whose step also stands for e, or 0.
+func (s *slice) parent(e *trace.Event) trace.ID {
+	switch e.Kind {
+	case nodes.ActionReceive, nodes.ActionDrop, trace.Return:
+		return e.Cause
+	case nodes.ActionSynced:
+		return e.ID // drafts has assigned it to the write
+	case nodes.ActionSend:
+		if op := s.byIndex[e.Op]; op != nil && len(op.own) > 0 && op.own[0] == e && isClient(e.Node) {
+			return op.invoke.ID
+		}
+	}
+	return 0
+}
+
+// endsOperation reports whether e is the reply that the client of an operation took as the result.
+func (s *slice) endsOperation(e *trace.Event) bool {
+	op := s.byIndex[e.Op]
+	return op != nil && s.reply(op) == e
+}
+
+// folds reports whether an event says the same as a step, on another node or to another node.
+func (s *slice) folds(d *draft, e *trace.Event) bool {
+	h := d.head()
+	if h.Kind != e.Kind || e.Op != trace.NoOp || h.Op != trace.NoOp || e.Kind == trace.Leader || h.Detail != e.Detail {
+		return false
+	}
+	if e.Kind == nodes.ActionLost { // all that one power loss discards
+		return e.At == h.At
+	}
+	if slices.ContainsFunc(d.heads, func(h *trace.Event) bool { return h.Node == e.Node && h.Peer == e.Peer }) {
+		return false
+	}
+	same := h.Type == e.Type && h.Text == e.Text && h.Name == e.Name && h.Group == e.Group && e.At-h.At <= foldWithin
+	switch e.Kind {
+	case nodes.ActionSend:
+		senders, receivers := lanesOf(d.heads, nodeOf), lanesOf(d.heads, peerOf)
+		return same && (len(senders) == 1 && h.Node == e.Node || len(receivers) == 1 && h.Peer == e.Peer)
+	case nodes.ActionWrite:
+		return same && s.syncState(h) == s.syncState(e)
+	}
+	return same
+}
+
+// A syncState says whether a write was made durable promptly.
+type syncState int
+
+const (
+	synced      syncState = iota
+	syncedLater           // the node did not request an fsync for it, but a later one covered it
+	interrupted           // the node requested an fsync, which had not completed at the horizon or at a power loss
+	notSynced             // no fsync was requested before the horizon or the loss of the write
+)
+
+func (s *slice) syncState(write *trace.Event) syncState {
+	const prompt = 50 * time.Millisecond // a program without handlers requests its fsync within this time
+	fate, end := s.fate(write), s.horizon
+	if fate != nil {
+		end = min(end, fate.ID)
+	}
+	events := s.between(write.ID, end)
+	i := slices.IndexFunc(events, func(e trace.Event) bool {
+		return e.Kind == nodes.ActionSync && e.Node == write.Node && (e.Name == "" || e.Name == write.Name)
+	})
+	durable := fate != nil && fate.Kind == nodes.ActionSynced && fate.ID <= s.horizon
+	switch {
+	case durable && i >= 0 && (events[i].At == write.At || !s.exactCauses() && events[i].At-write.At <= prompt):
+		return synced
+	case durable:
+		return syncedLater
+	case i >= 0:
+		return interrupted
+	}
+	return notSynced
+}

@@ -1,0 +1,238 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"faultlab/checker/history"
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// maxLabel is the length of Step.Label, in characters.
+const maxLabel = 48
+
+// step puts a draft into words.
+func (s *slice) step(d *draft) Step {
+	h := d.head()
+	st := Step{At: h.At, Kind: NodeStep, Lanes: lanesOf(d.heads, nodeOf), Site: h.Site}
+	for _, e := range slices.Concat(d.heads, d.others) {
+		st.Events = append(st.Events, e.ID)
+	}
+	slices.Sort(st.Events)
+	who := list(st.Lanes)
+	does := func(singular, plural string) string { return who + " " + verb(st.Lanes, singular, plural) }
+	switch h.Kind {
+	case trace.Invoke:
+		s.wordRequest(&st, d)
+	case trace.Return:
+		s.wordResult(&st, d, h)
+	case nodes.ActionSend:
+		if s.endsOperation(h) {
+			s.wordResult(&st, d, s.byIndex[h.Op].end)
+		} else {
+			s.wordMessage(&st, d)
+		}
+	case nodes.ActionWrite:
+		s.wordWrite(&st, d)
+	case nodes.ActionLost:
+		st.Kind, st.Label = LossStep, "unsynced write lost"
+		st.Text = fmt.Sprintf("%s the unsynced write to %s: %s", does("loses", "lose"), h.Name, content(s.Content(h)))
+	case nodes.ActionFile:
+		st.Kind, st.Label = DiskStep, strings.TrimSpace(h.Name+" "+h.Detail)
+		st.Text = "On " + who + ": " + st.Label
+	case nodes.ActionCrash:
+		st.Kind, st.Label = FaultStep, cmp.Or(h.Detail, "down")
+		st.Text = does("crashes", "crash") + ": " + st.Label
+	case nodes.ActionBoot:
+		st.Label, st.Text = "restart", does("restarts", "restart")
+		if h.Detail == nodes.Replaced.String() {
+			st.Text += " with an empty disk"
+		} else if h.Detail == nodes.New.String() {
+			st.Label, st.Text = "start", does("starts", "start")
+		}
+	case nodes.ActionPause:
+		st.Kind, st.Label, st.Text = FaultStep, "paused", does("is", "are")+" paused"
+	case nodes.ActionResume:
+		st.Label, st.Text = "resumed", does("resumes", "resume")
+	case nodes.ActionSkew:
+		st.Kind, st.Label = FaultStep, "clock "+cmp.Or(h.Detail, "correct again")
+		st.Text = "The clock of " + who + " is " + cmp.Or(h.Detail, "correct again")
+	case nodes.ActionClock:
+		st.Label, st.Text = "reads its wall clock", does("reads its", "read their")+" wall clock"+inFunction(h)
+		if h.Detail != "" {
+			st.Text += "; the clock is " + h.Detail
+		}
+	case trace.Leader:
+		st.Label = strings.TrimSuffix("leader of "+h.Group, " of ")
+		st.Text = strings.TrimSuffix(who+" becomes the "+st.Label+" ("+h.Text+")", " ()")
+	case trace.Probe:
+		st.Label, st.Text = h.Text, does("reports", "report")+": "+h.Text
+	case trace.Log:
+		st.Label, st.Text = h.Text, does("logs", "log")+": "+clip(h.Text, 2*maxContent)
+	default:
+		st.Label = cmp.Or(content(h), h.Detail)
+		st.Text = does("reports", "report") + " " + st.Label
+	}
+	if n := s.repeats[h.ID]; n > 0 {
+		st.Text += fmt.Sprintf(" (%d more like this before it are not shown)", n)
+	}
+	st.Label, st.Text = clip(st.Label, maxLabel), sentence(st.Text)
+	return st
+}
+
+// inFunction returns the innermost function of an event's site as " in machine.leased", or "".
+func inFunction(e *trace.Event) string {
+	if len(e.Site) == 0 {
+		return ""
+	}
+	_, function, _ := strings.Cut(e.Site[0].Function, ".")
+	return " in " + strings.NewReplacer("(*", "", ")", "").Replace(function)
+}
+
+func (s *slice) wordRequest(st *Step, d *draft) {
+	h := d.head()
+	op := s.byIndex[h.Op]
+	to := ""
+	if len(op.own) > 0 {
+		to = op.own[0].Peer
+	} else if op.end != nil {
+		to = op.end.Peer
+	}
+	st.Kind, st.Label = RequestStep, cmp.Or(h.Text, h.Type)
+	st.Text = name(h.Node) + " sends " + cmp.Or(to, "a node") + " a request, " + content(h) + deliveries(d)
+}
+
+func (s *slice) wordResult(st *Step, d *draft, end *trace.Event) {
+	st.Kind, st.Label = ResultStep, cmp.Or(end.Text, end.Type, end.Detail)
+	if end.Type == "" && end.Text == "" {
+		st.Label = "no reply"
+		st.Text = fmt.Sprintf("%s gets no reply, so the outcome of its request is %s", name(end.Node), end.Detail)
+		return
+	}
+	from := cmp.Or(end.Peer, "The node")
+	if h := d.head(); h != end {
+		from = h.Node
+	}
+	st.Text = fmt.Sprintf("%s replies to %s, %s", from, name(end.Node), content(end))
+	if end.Detail != string(history.OK) {
+		st.Text += " (outcome: " + end.Detail + ")"
+	}
+}
+
+func (s *slice) wordMessage(st *Step, d *draft) {
+	h := d.head()
+	st.Kind, st.Label = MessageStep, content(h)
+	to := list(lanesOf(d.heads, peerOf))
+	if len(d.heads) == 1 && h.Peer == h.Node {
+		to = "itself"
+	}
+	if isClient(h.Node) {
+		st.Label = "the same request again"
+		st.Text = fmt.Sprintf("%s sends the same request again, to %s%s", name(h.Node), to, deliveries(d))
+		return
+	}
+	st.Text = fmt.Sprintf("%s %s %s to %s", list(st.Lanes), verb(st.Lanes, "sends", "send"), cmp.Or(h.Type, "a message"), to)
+	if h.Group != "" {
+		st.Text += " in " + h.Group
+	}
+	st.Text += s.trigger(h)
+	if h.Text != "" {
+		st.Text += ": " + clip(h.Text, maxContent)
+	}
+	st.Text += deliveries(d)
+}
+
+// trigger returns " on a timer (name)" if a timer caused the event, and else "".
+func (s *slice) trigger(e *trace.Event) string {
+	if cause := s.Event(e.Cause); cause != nil && cause.Kind == nodes.ActionTimer && s.events[cause.ID] {
+		return strings.Replace(" on a timer ("+cause.Name+")", " ()", "", 1)
+	}
+	return ""
+}
+
+// deliveries returns what went wrong with the messages of a step, as the end of its text.
+func deliveries(d *draft) string {
+	var notes []string
+	add := func(note string) {
+		if !slices.Contains(notes, note) {
+			notes = append(notes, note)
+		}
+	}
+	for _, e := range d.others {
+		alike := lanesOf(d.others, func(o *trace.Event) string {
+			if o.Kind != e.Kind || o.Detail != e.Detail {
+				return ""
+			}
+			return o.Node
+		})
+		switch {
+		case e.Kind == nodes.ActionDrop:
+			add(fmt.Sprintf("It never reaches %s: %s", list(alike), e.Detail))
+		case e.Kind == nodes.ActionReceive && e.Detail != "":
+			add(fmt.Sprintf("It reaches %s at %s (%s)", name(e.Node), moment(e.At), e.Detail))
+		}
+	}
+	if len(notes) == 0 {
+		return ""
+	}
+	return ". " + strings.Join(notes, ". ")
+}
+
+func (s *slice) wordWrite(st *Step, d *draft) {
+	h := d.head()
+	st.Kind = DiskStep
+	var outcome string
+	switch s.syncState(h) {
+	case synced:
+		st.Label, outcome = "write and fsync", " and "+verb(st.Lanes, "fsyncs", "fsync")
+	case syncedLater:
+		st.Label, outcome = "write, synced later", " (synced only at "+moment(s.fate(h).At)+")"
+	case interrupted:
+		st.Label, outcome = "write, fsync not complete", " (the fsync has not completed)"
+	case notSynced:
+		st.Label, outcome = "write, no fsync", " without an fsync"
+	}
+	st.Label += ": " + content(h)
+	st.Text = fmt.Sprintf("%s %s to %s%s%s: %s", list(st.Lanes), verb(st.Lanes, "writes", "write"), h.Name, s.trigger(h), outcome, content(h))
+}
+
+// faultSteps returns the start of a fault, and its end if that is before the horizon.
+func (s *slice) faultSteps(w history.Window) []Step {
+	kind := trace.FaultName(w)
+	start := Step{At: w.Start, Kind: FaultStep, Lanes: w.Nodes, Label: clip(kind, maxLabel), Text: "The fault " + kind + " starts", Key: true}
+	if len(w.Nodes) > 0 {
+		start.Text += " on " + list(w.Nodes)
+	}
+	if w.Step != "" {
+		start.Text += ", at the step " + w.Step
+	}
+	if cuts := cutText(w.Cuts); cuts != "" {
+		start.Text += "; " + cuts
+	}
+	if w.End >= s.Event(s.horizon).At || w.End == w.Start || len(w.Down) > 0 { // restarts have their own steps
+		return []Step{start}
+	}
+	end := Step{At: w.End, Kind: FaultStep, Lanes: w.Nodes, Label: clip(kind+" ends", maxLabel), Text: "The fault " + kind + " ends"}
+	return []Step{start, end}
+}
+
+// cutText describes the links of a partition by the smallest set of nodes that cannot reach the same others.
+func cutText(cuts []history.Link) string {
+	var senders []string
+	lost := map[string][]string{}
+	for _, l := range cuts {
+		if lost[l.From] == nil {
+			senders = append(senders, l.From)
+		}
+		lost[l.From] = append(lost[l.From], l.To)
+	}
+	if len(senders) == 0 {
+		return ""
+	}
+	worst := slices.MaxFunc(senders, func(a, b string) int { return len(lost[a]) - len(lost[b]) })
+	side := slices.DeleteFunc(senders, func(n string) bool { return !slices.Equal(lost[n], lost[worst]) })
+	return list(side) + " cannot reach " + list(lost[worst])
+}

@@ -1,0 +1,101 @@
+package explain
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/labs/trace"
+)
+
+// name returns a lane as a sentence names it.
+func name(lane string) string {
+	if client, ok := trace.Client(lane); ok {
+		return "client " + client
+	}
+	return lane
+}
+
+// list returns "a1", "a1 and a2" or "a1, a2 and a3".
+func list(lanes []string) string {
+	names := make([]string, len(lanes))
+	for i, lane := range lanes {
+		names[i] = name(lane)
+	}
+	if n := len(names); n > 1 {
+		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
+	}
+	return strings.Join(names, "")
+}
+
+// verb returns the singular form for one subject, and else the plural form.
+func verb(subjects []string, singular, plural string) string {
+	if len(subjects) == 1 {
+		return singular
+	}
+	return plural
+}
+
+// lanesOf returns the distinct lanes that pick returns for the events.
+func lanesOf(events []*trace.Event, pick func(*trace.Event) string) (lanes []string) {
+	for _, e := range events {
+		if lane := pick(e); lane != "" && !slices.Contains(lanes, lane) {
+			lanes = append(lanes, lane)
+		}
+	}
+	slices.Sort(lanes)
+	return lanes
+}
+
+func nodeOf(e *trace.Event) string { return e.Node }
+func peerOf(e *trace.Event) string { return e.Peer }
+
+// moment returns a time since the start of the cluster.
+func moment(at time.Duration) string { return fmt.Sprintf("%.3f s", at.Seconds()) }
+
+// span returns the length of an interval.
+func span(d time.Duration) string {
+	if d < 100*time.Millisecond {
+		return fmt.Sprintf("%.1f ms", d.Seconds()*1000)
+	}
+	return moment(d)
+}
+
+// clip returns at most n characters of a text. It leaves out the middle, because a list grows at its end.
+func clip(text string, n int) string {
+	runes := []rune(text)
+	if len(runes) <= n {
+		return text
+	}
+	tail := n / 3
+	return string(runes[:n-tail-1]) + "…" + string(runes[len(runes)-tail:])
+}
+
+// maxContent is the number of characters of a body that a step quotes.
+const maxContent = 200
+
+// content returns the type and the text of a message, write or operation: "MsgApp: term 2, entry 57".
+func content(e *trace.Event) string {
+	text := clip(e.Text, maxContent)
+	switch {
+	case e.Type == "" || strings.HasPrefix(text, e.Type+" "):
+		return text
+	case text == "":
+		return e.Type
+	}
+	return e.Type + ": " + text
+}
+
+// request returns a short name for an operation: `client c1's request "append 194 to A2/l1"`.
+func request(op *operation) string {
+	return fmt.Sprintf("%s's request (%s)", name(op.invoke.Node), clip(content(op.invoke), 70))
+}
+
+// sentence starts a text with a capital letter, unless it starts with the name of a node.
+func sentence(text string) string {
+	if rest, ok := strings.CutPrefix(text, "client "); ok {
+		return "Client " + rest
+	}
+	return text
+}
