@@ -103,10 +103,9 @@ func (e *engine) record(ctx context.Context) (err error) {
 		e.diagnoser = newDiagnoser()
 		spec.Tap = e.diagnoser.tapping(spec.Tap)
 	}
-	if e.recorder = o.recorder(); e.recorder != nil {
-		spec.Tracer = e.recorder
-	}
+	spec.Tracer = e.startTrace()
 	e.cluster, err = o.Start(spec)
+	e.clusterStarted()
 	if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
 		e.run.Broken = append(e.run.Broken, broken)
 		e.run.measure(lab, 0)
@@ -164,7 +163,7 @@ func (e *engine) record(ctx context.Context) (err error) {
 func (e *engine) judged(ctx context.Context) (*Run, error) {
 	run := e.run
 	run.made, run.Diagnostics = true, e.diagnoser.diagnostics()
-	run.Trace = e.finishTrace()
+	e.finishTrace()
 	// The checkers get copies, because they may still be at work after they have been abandoned.
 	judged, h := *run, *run.History
 	judged.History, h.Brief = &h, e.o.Brief
@@ -184,6 +183,7 @@ func (e *engine) judged(ctx context.Context) (*Run, error) {
 		*run = judged
 	}
 	if e.o.Brief && run.Verdict == history.Pass || e.o.focus != nil && !run.Has(e.o.focus.id) {
+		run.recorded = nil
 		return run, nil
 	}
 	run.Logs = e.keptLogs()
@@ -263,7 +263,8 @@ type engine struct {
 
 	generators map[string]*rand.Rand // of the load, by concern
 
-	recorder  *trace.Recorder // nil unless the run is traced
+	tracer    nodes.Tracer    // nil unless the run is traced; the recorder, or a *trace.Buffer on real time
+	recorder  *trace.Recorder // nil unless a simulation is traced
 	diagnoser *diagnoser      // nil unless the nodes are a user's program
 }
 
@@ -485,8 +486,8 @@ func (e *engine) close() error {
 // Event, Reached and Log make the engine the observer of its cluster.
 func (e *engine) Event(at time.Duration, node nodes.ID, event any) {
 	e.h.Events = append(e.h.Events, history.Event{At: at, Node: string(node), Event: event})
-	if e.recorder != nil {
-		e.recorder.Record(nodes.Action{At: at, Kind: trace.Emit, Node: node, Body: event})
+	if e.tracer != nil {
+		e.tracer.Record(nodes.Action{At: at, Kind: trace.Emit, Node: node, Body: event})
 	}
 	e.took(event, node)
 }
@@ -495,8 +496,8 @@ func (e *engine) Event(at time.Duration, node nodes.ID, event any) {
 func (e *engine) Reached(node nodes.ID, probe string) {
 	e.run.Reached[probe]++
 	e.run.trail.add(probe)
-	if e.recorder != nil && e.cluster != nil {
-		e.recorder.Record(nodes.Action{At: e.cluster.Now(), Kind: trace.Probe, Node: node, Body: probe})
+	if e.tracer != nil && e.cluster != nil {
+		e.tracer.Record(nodes.Action{At: e.cluster.Now(), Kind: trace.Probe, Node: node, Body: probe})
 	}
 	e.took(probe, node)
 }
@@ -512,8 +513,8 @@ func (e *engine) Log(at time.Duration, node nodes.ID, line string) {
 		e.logs[node] = t
 	}
 	t.Add(at, line)
-	if e.recorder != nil {
-		e.recorder.Record(nodes.Action{At: at, Kind: trace.Log, Node: node, Body: line})
+	if e.tracer != nil {
+		e.tracer.Record(nodes.Action{At: at, Kind: trace.Log, Node: node, Body: line})
 	}
 	if e.diagnoser != nil {
 		e.diagnoser.log(at, node, line)

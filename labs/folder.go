@@ -44,6 +44,9 @@ func (run *Run) OptionalFiles() (names []string) {
 	if run.hasMergedLog() {
 		names = append(names, MergedLogFile)
 	}
+	if run.recorded != nil {
+		names = append(names, TraceFile)
+	}
 	if run.Coverage != nil {
 		names = append(names, coverageTableFile)
 	}
@@ -220,6 +223,11 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 	}
 	if run.hasMergedLog() {
 		if err := writeFile(filepath.Join(dir, MergedLogFile), run.writeMergedLog); err != nil {
+			return err
+		}
+	}
+	if run.recorded != nil {
+		if err := writeFile(filepath.Join(dir, TraceFile), run.recorded.trace().Write); err != nil {
 			return err
 		}
 	}

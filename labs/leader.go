@@ -109,8 +109,8 @@ func (p *leaderPoll) note(id nodes.ID, reply any) {
 		id = nodes.ID(now.Leader)
 	}
 	p.e.h.Events = append(p.e.h.Events, history.Event{At: p.e.cluster.Now(), Node: string(id), Event: now})
-	if p.e.recorder != nil {
-		p.e.recorder.Record(nodes.Action{At: p.e.cluster.Now(), Kind: trace.Emit, Node: id, Body: now})
+	if p.e.tracer != nil {
+		p.e.tracer.Record(nodes.Action{At: p.e.cluster.Now(), Kind: trace.Emit, Node: id, Body: now})
 	}
 }
 

@@ -109,7 +109,8 @@ type Run struct {
 	trail    trail           // of the probes that it reached
 	Cluster  Cluster         // closed; a runtime may still be able to save its disks; nil in a run that was loaded
 
-	Trace *trace.Trace // nil unless the run was traced
+	Trace    *trace.Trace // nil unless Options.Trace was set; see also [Run.TraceOrDerived]
+	recorded *recording   // nil unless the nodes were processes; nil in a run that was loaded
 
 	Coverage *coverage.Profile // nil unless the nodes have coverage counters; nil in a run that was loaded
 

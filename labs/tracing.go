@@ -1,34 +1,63 @@
 package labs
 
 import (
+	"sync"
 	"time"
 
 	"faultlab/labs/trace"
+	"faultlab/nodes"
 )
 
 // TraceOptions say what a traced run records.
 type TraceOptions struct {
-	From time.Duration // before this time, only faults, crashes and leader changes are recorded
+	From time.Duration // a simulation records only faults, crashes and leader changes before this time
 }
 
-// recorder returns the recorder of a run, or nil if the run is not traced.
-func (o Options) recorder() *trace.Recorder {
-	if o.Trace == nil {
-		return nil
+// A traceSourcer is a cluster that names its [trace.Source].
+type traceSourcer interface{ TraceSource() string }
+
+// A recording is the trace of a run on processes. It is described at the first call of trace, which many runs never get.
+type recording struct{ trace func() *trace.Trace }
+
+// startTrace returns the tracer of the run, or nil. A run on real time always has one, because it cannot be replayed.
+func (e *engine) startTrace() nodes.Tracer {
+	switch o := e.o; {
+	case o.Real:
+		e.tracer = trace.NewBuffer()
+	case o.Trace != nil:
+		e.recorder = trace.NewRecorder()
+		e.recorder.From, e.recorder.Sites = o.Trace.From, !o.foreign() && e.lab.Description == nil
+		e.tracer = e.recorder
 	}
-	r := trace.NewRecorder()
-	r.From, r.Sites = o.Trace.From, !o.foreign() && !o.Real
-	return r
+	return e.tracer
 }
 
-// finishTrace returns the trace of the run, or nil if the run is not traced.
-func (e *engine) finishTrace() *trace.Trace {
-	if e.recorder == nil {
-		return nil
+// clusterStarted begins the time of a trace on real time. It ends that trace unless the cluster records its messages.
+func (e *engine) clusterStarted() {
+	if buffer, real := e.tracer.(*trace.Buffer); real && e.traceSource() == trace.Processes {
+		buffer.Begin()
+	} else if real {
+		e.tracer = nil
 	}
-	source := trace.Simulator
-	if c, ok := e.cluster.(interface{ TraceSource() string }); ok {
-		source = trace.Source(c.TraceSource())
+}
+
+func (e *engine) traceSource() trace.Source {
+	if c, ok := e.cluster.(traceSourcer); ok {
+		return trace.Source(c.TraceSource())
 	}
-	return e.recorder.Finish(source, e.lab.System, e.h)
+	return trace.Simulator
+}
+
+// finishTrace passes what was recorded to the run.
+func (e *engine) finishTrace() {
+	system, own, h := e.lab.System, !e.o.foreign(), e.h
+	switch tracer := e.tracer.(type) {
+	case *trace.Recorder:
+		e.run.Trace = tracer.Finish(e.traceSource(), system, h)
+	case *trace.Buffer:
+		e.run.recorded = &recording{sync.OnceValue(func() *trace.Trace { return tracer.Finish(system, own, h) })}
+		if e.o.Trace != nil {
+			e.run.Trace = e.run.recorded.trace()
+		}
+	}
 }

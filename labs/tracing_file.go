@@ -39,6 +39,9 @@ func (run *Run) TraceOrDerived(lab Lab) *trace.Trace {
 	if run.Trace != nil {
 		return run.Trace
 	}
+	if run.recorded != nil {
+		return run.recorded.trace()
+	}
 	var lines []trace.Line
 	for _, id := range slices.Sorted(maps.Keys(run.Logs)) {
 		for _, l := range logLines(id, run.Logs[id]) {

@@ -202,21 +202,21 @@ func (k *child) poke() {
 	}
 }
 
-// send queues a line for the process, with an envelope id if it is an external node. The line is lost if the queue is full.
-func (k *child) send(line []byte) {
+// send queues a line for the process, with an envelope id if it is an external node. If the line is lost, it returns why.
+func (k *child) send(line []byte) (lost string) {
 	if !k.c.own {
 		line = k.c.envelopes.Number(line)
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.closed {
-		return
+		return receiverDown
 	}
 	if len(k.queue) >= queueLines || k.bytes+len(line) > queueBytes && len(k.queue) > 0 {
 		if k.lost++; k.lost == 1 {
 			k.c.spec.Observer.Log(k.c.Now(), k.m.id, fmt.Sprintf("the lab drops lines for it, since %d wait for it to read them", len(k.queue)))
 		}
-		return
+		return inputFull
 	}
 	if tap := k.c.spec.Tap; tap != nil && !k.c.own {
 		tap(k.m.id, false, line)
@@ -224,6 +224,7 @@ func (k *child) send(line []byte) {
 	k.queue = append(k.queue, line)
 	k.bytes += len(line)
 	k.poke()
+	return ""
 }
 
 // say sends a word of the host's protocol.

@@ -22,7 +22,7 @@ func (c *Cluster) member(doing string, id nodes.ID) (*member, error) {
 func (c *Cluster) Kill(_ context.Context, id nodes.ID) error {
 	m, err := c.member("kill", id)
 	if err == nil && m.up {
-		m.fall()
+		m.fall(killed, nil)
 	}
 	return err
 }
@@ -45,6 +45,7 @@ func (c *Cluster) Pause(_ context.Context, id nodes.ID) error {
 		return err
 	}
 	m.paused = true
+	c.trace(nodes.Action{Kind: nodes.ActionPause, Node: id})
 	m.child.signal(stop)
 	for began := time.Now(); !halted(m.child.cmd.Process.Pid) && time.Since(began) < stopPatience; {
 		time.Sleep(time.Millisecond) // a process that runs on another processor may get so far as to answer
@@ -61,6 +62,7 @@ func (c *Cluster) Resume(_ context.Context, id nodes.ID) error {
 		return err
 	}
 	m.paused = false
+	m.traceResume()
 	m.child.signal(goOn)
 	return nil
 }
@@ -78,7 +80,7 @@ func (c *Cluster) Wipe(_ context.Context, id nodes.ID) error {
 	if err != nil {
 		return err
 	}
-	m.fall()
+	m.fall("wiped", nil)
 	m.own.wiped()
 	last, busy := m.last, m.busy
 	err = c.Slowly(callPatience, func(ctx context.Context) error {

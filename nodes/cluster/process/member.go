@@ -26,7 +26,7 @@ type member struct {
 	life   uint64 // boots so far
 	paused bool
 	ready  bool          // it has answered init, and is greeted
-	early  [][]byte      // lines that came before
+	early  []earlyLine   // lines that came before
 	child  *child        // nil when it is down, or not yet started
 	last   *child        // the latest, dead or alive
 	busy   chan struct{} // closed when its folder is no longer at work on; nil if it never was
@@ -39,11 +39,19 @@ type member struct {
 	waited  wait // for a processor
 	starved bool // it waited too long in the last second
 
+	unread []*tracedMessage // those that were written to its input while it was paused
+
 	kept []stored // of its folder, when the cluster is closed
 
 	settled func() // told when the first boot has ended, well or not
 
 	own own
+}
+
+// An earlyLine waits for a node that boots.
+type earlyLine struct {
+	text   []byte
+	traced *tracedMessage
 }
 
 // Whom the lab speaks as: to our own node, and to a program of anybody's.
@@ -64,6 +72,7 @@ func (m *member) start() {
 	c := m.c
 	m.up, m.ready, m.booted, m.life, m.slow = true, false, c.Now(), m.life+1, 0
 	m.meter = nil
+	m.traceBoot()
 	life, old, busy, wipe, program, mark := m.life, m.last, m.busy, m.own.gone, m.program, fmt.Sprintf("%s/%s/%d", c.run, m.id, m.life)
 	c.booting.Add(1)
 	go func() {
@@ -169,8 +178,8 @@ func (m *member) greeted() {
 	m.meter.Stop()
 	early := m.early
 	m.early = nil
-	for _, line := range early {
-		m.child.send(line)
+	for _, e := range early {
+		m.give(e.text, e.traced, "delayed by a boot")
 	}
 	if m.settled != nil {
 		m.settled()
@@ -178,20 +187,35 @@ func (m *member) greeted() {
 }
 
 // take gives the node a line. It is lost if the node is down, and waits if the node boots.
-func (m *member) take(line []byte) {
+func (m *member) take(line []byte, traced *tracedMessage, delay string) {
 	switch {
 	case !m.up:
-	case !m.ready:
-		if len(m.early) < earlyMost {
-			m.early = append(m.early, line)
-		}
+		traced.drop(receiverDown)
+	case m.ready:
+		m.give(line, traced, delay)
+	case len(m.early) < earlyMost:
+		m.early = append(m.early, earlyLine{line, traced})
 	default:
-		m.child.send(line)
+		traced.drop(inputFull)
 	}
 }
 
-// fall ends the node's process, and all that it started. What it had said before is still heard.
-func (m *member) fall() {
+// give queues a line for the standard input of the node's process, which must exist.
+func (m *member) give(line []byte, traced *tracedMessage, delay string) {
+	switch lost := m.child.send(line); {
+	case lost != "":
+		traced.drop(lost)
+	case m.paused && traced != nil:
+		m.unread = append(m.unread, traced)
+	default:
+		traced.receive(delay)
+	}
+}
+
+// fall ends the node's process, and all that it started. What it had said before is still heard. how and why
+// are for the trace.
+func (m *member) fall(how string, why any) {
+	m.traceCrash(how, why)
 	m.own.fall(m)
 	m.meter.Stop()
 	m.up, m.ready, m.paused, m.early = false, false, false, nil
@@ -208,7 +232,7 @@ func (m *member) broke(what string) { m.stop(nodes.Broken{What: what}) }
 func (m *member) stop(b nodes.Broken) {
 	b.Node, b.At = m.id, m.c.Now()
 	m.c.broken = append(m.c.broken, &b)
-	m.fall()
+	m.fall("crashed", b.What)
 	if m.settled != nil {
 		m.settled()
 	}
@@ -302,8 +326,9 @@ func (k *child) hear(text []byte) (func(), error) {
 			if to != m {
 				c.carried++
 			}
-			link, arrive := nodes.Link{From: m.id, To: e.Dest}, func() { to.take(line) }
-			c.network.carry(m.at, to.at, len(line), arrive, link)
+			traced := k.traceSend(e.Dest, wire.RawBody(e.Body))
+			link, arrive := nodes.Link{From: m.id, To: e.Dest}, func(delay string) { to.take(line, traced, delay) }
+			c.network.carry(m.at, to.at, len(line), traced, arrive, link)
 			c.network.copyLate(link, len(line), arrive)
 		}, nil
 	}
@@ -380,24 +405,40 @@ func (m *member) replied(k *child, a answer) {
 	if call != nil {
 		said.Asked = call.asked
 	}
+	asked, known := c.numbers[a.to]
+	var traced *tracedMessage
+	if known {
+		traced = k.traceSend(tracedRequest(a.to, a.n), wire.RawBody(a.body))
+	}
 	if check := c.spec.System.CheckReply; check != nil && call != nil && call.unchecked != nil {
 		err := check(call.unchecked, a.reply, a.body)
 		if call.unchecked = nil; err != nil {
-			if m.child == k {
+			if traced.drop(badReply); m.child == k {
 				m.broke(err.Error())
 			}
 			return
 		}
 	}
-	asked, known := c.numbers[a.to]
 	if why := said.Odd(asked, known, c.serviceNames()); why != nil {
+		traced.drop(badReply)
 		m.oddly(k, a.quote, why)
 		return
 	}
-	if call != nil {
-		c.network.carry(m.at, call.from, a.size, func() { c.answer(nodes.Request(a.to, a.n), a.reply, true) },
-			nodes.Link{From: m.id, To: nodes.Clients}, nodes.Link{From: m.id, To: call.from.ID})
+	if call == nil {
+		traced.drop(clientGone)
+		return
 	}
+	arrive := func(delay string) {
+		id := nodes.Request(a.to, a.n)
+		if c.calls[id] == nil {
+			traced.drop(clientGone)
+			return
+		}
+		traced.receive(delay)
+		c.answer(id, a.reply, true)
+	}
+	c.network.carry(m.at, call.from, a.size, traced, arrive,
+		nodes.Link{From: m.id, To: nodes.Clients}, nodes.Link{From: m.id, To: call.from.ID})
 }
 
 // oddly ends a node for what it wrote.

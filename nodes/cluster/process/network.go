@@ -44,8 +44,8 @@ func (n *network) init(c *Cluster) {
 }
 
 // carry brings a line of that size from one place to another over a link that goes by all of these names: it is lost, or
-// arrives once or more.
-func (n *network) carry(from, to nodes.Member, size int, arrive func(), names ...nodes.Link) {
+// arrives once or more. arrive is told why the line is late, or "" if no fault delayed it.
+func (n *network) carry(from, to nodes.Member, size int, traced *tracedMessage, arrive func(delay string), names ...nodes.Link) {
 	least := int64(n.c.spec.Topology.RoundTrip(from, to)) / 2
 	if from.ID == to.ID {
 		least = int64(selfLatency)
@@ -62,7 +62,12 @@ func (n *network) carry(from, to nodes.Member, size int, arrive func(), names ..
 	}
 	copies := 1
 	for _, h := range harms {
-		if h.Cut || n.chance(h.LossPerMille) || n.chance(h.CorruptPerMille) {
+		if h.Cut {
+			traced.drop(linkCut)
+			return
+		}
+		if n.chance(h.LossPerMille) || n.chance(h.CorruptPerMille) {
+			traced.drop("packet loss")
 			return
 		}
 		if n.chance(h.DuplicatePerMille) {
@@ -71,12 +76,14 @@ func (n *network) carry(from, to nodes.Member, size int, arrive func(), names ..
 	}
 	for range copies {
 		if n.underWay+size > underWayMost {
+			traced.drop("the network was full")
 			return
 		}
 		n.underWay += size
+		delay := ""
 		done := func() {
 			n.underWay -= size
-			arrive()
+			arrive(delay)
 		}
 		late := int64(latency) + least
 		if !n.c.spec.NoJitter {
@@ -84,17 +91,23 @@ func (n *network) carry(from, to nodes.Member, size int, arrive func(), names ..
 		}
 		if i := slices.IndexFunc(harms, func(h *harm) bool { return h.Hold }); i >= 0 {
 			if h := harms[i]; len(h.held) < heldMost {
+				delay = "delayed"
 				h.held = append(h.held, func() { n.c.Post(n.c.Now()+latency+time.Duration(least), done) })
 			} else {
 				n.underWay -= size
+				traced.drop("the clogged link was full")
 			}
 			continue
 		}
+		due := late
 		for _, h := range harms {
 			late += int64(h.Late(n.draw))
 			if n.chance(h.ReorderPerMille) {
 				late += below(n.draw, 10*least)
 			}
+		}
+		if late > due {
+			delay = "delayed"
 		}
 		n.c.Post(n.c.Now()+time.Duration(late), done)
 	}
@@ -106,7 +119,7 @@ func (n *network) latency() time.Duration {
 }
 
 // copyLate delivers a line between nodes again later, if a harm to its link says so.
-func (n *network) copyLate(link nodes.Link, size int, arrive func()) {
+func (n *network) copyLate(link nodes.Link, size int, arrive func(delay string)) {
 	blocked := func() bool { return slices.ContainsFunc(n.harms[link], func(h *harm) bool { return h.Cut || h.Hold }) }
 	for _, h := range n.harms[link] {
 		after, copied := h.LateCopy(n.draw)
@@ -117,7 +130,7 @@ func (n *network) copyLate(link nodes.Link, size int, arrive func()) {
 		drops := n.drops
 		n.c.Post(n.c.Now()+after, func() {
 			if n.underWay -= size; drops == n.drops && !blocked() {
-				arrive()
+				arrive("duplicate")
 			}
 		})
 	}

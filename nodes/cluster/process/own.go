@@ -117,7 +117,7 @@ func (m *member) stoppedByItsDisk(k *child) bool {
 	if k.code != stopped || !m.own.disk.FailSync && !m.own.disk.Full && !m.own.disk.IOError {
 		return false
 	}
-	m.fall()
+	m.fall("stopped by its disk", nil)
 	m.own.tears++
 	seed, busy := tearSeed(m.c.spec.Seed, m.id, m.own.tears), make(chan struct{})
 	m.busy = busy
@@ -161,7 +161,7 @@ func (o *Own) PowerLoss(_ context.Context, ids []nodes.ID) error {
 		if m.last != nil {
 			m.last.mute = true
 		}
-		m.fall()
+		m.fall(powerLoss, nil)
 		m.own.tears++
 		victims = append(victims, victim{m, m.last, m.busy, tearSeed(o.spec.Seed, m.id, m.own.tears)})
 	}
@@ -188,6 +188,7 @@ func (o *Own) Skew(_ context.Context, id nodes.ID, offset time.Duration, driftPP
 		return err
 	}
 	m.own.skew = host.Skew{Offset: int64(offset), DriftPPM: int64(driftPPM), Since: time.Now().UnixNano()}
+	m.traceSkew(offset, driftPPM)
 	skew := m.own.skew
 	m.tell(host.Ctl{Skew: &skew})
 	return nil

@@ -214,7 +214,7 @@ func (c *Cluster) bringUp() error {
 // exist, or is down, is one that never answers.
 func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Duration, done func(reply any, ok bool)) {
 	if c.index[from.ID] != nil {
-		from.ID = "client." + from.ID // neither a line nor a link says of a name whether it is a node's or a client's
+		from.ID = clientPrefix + from.ID // neither a line nor a link says of a name whether it is a node's or a client's
 	}
 	name := from.ID
 	c.numbers[name]++
@@ -235,9 +235,14 @@ func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 		panic(fmt.Sprintf("process: a request of %d bytes: many programs read no line over %d", len(line), askMost))
 	}
 	if m := c.index[to]; m != nil {
-		c.network.carry(from, m.at, len(line), func() { m.take(line) }, nodes.Link{From: nodes.Clients, To: to}, nodes.Link{From: from.ID, To: to})
+		traced := c.traceSend(tracedRequest(name, n), to, body, "")
+		c.network.carry(from, m.at, len(line), traced, func(delay string) { m.take(line, traced, delay) },
+			nodes.Link{From: nodes.Clients, To: to}, nodes.Link{From: from.ID, To: to})
 	}
 }
+
+// clientPrefix starts the name of a client that has the name of a node.
+const clientPrefix = "client."
 
 // askMost is the longest line that a client sends.
 const askMost = 64 << 10
@@ -299,7 +304,7 @@ func (c *Cluster) Close() error {
 	}
 	close(c.gone)
 	for _, m := range c.members {
-		m.fall()
+		m.fall(killed, nil)
 	}
 	c.budget.close()
 	c.booting.Wait()

@@ -56,7 +56,9 @@ func (s *service) hear(k *child, e wire.Envelope) (func(), error) {
 	return func() {
 		m := s.c.index[from]
 		id, life := nodes.Request(from, n), m.life
+		traced := k.traceSend(s.id, wire.RawBody(e.Body))
 		s.c.Post(s.c.Now()+serviceLatency+s.c.network.latency(), func() {
+			traced.receive("")
 			s.asks[id] = life
 			switch {
 			case errors.Is(err, wire.ErrUnknown):
@@ -90,10 +92,13 @@ func (s *service) Send(to nodes.ID, body any) {
 	if err != nil {
 		panic(err)
 	}
+	traced := s.c.traceSend(s.id, client, wire.RawBody(text), "")
 	s.c.Post(s.c.Now()+serviceLatency+s.c.network.latency(), func() {
-		if m.life == life && m.child != nil {
-			m.child.send(line) // also to one that has not answered init yet: it may need this for it
+		if m.life != life || m.child == nil {
+			traced.drop("the process that asked had crashed")
+			return
 		}
+		m.give(line, traced, "") // also to one that has not answered init yet: it may need this for it
 	})
 }
 
