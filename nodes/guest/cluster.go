@@ -32,6 +32,10 @@ func start(spec nodes.Spec, a Allowance) (*Cluster, error) {
 		return nil, err
 	}
 	spec.System, w.seed, w.mode = system, spec.Seed, mode
+	if spec.Tracer != nil {
+		w.tracer = newTracer(spec.Tracer)
+		spec.Tracer = w.tracer
+	}
 	c, err := sim.Start(spec)
 	if err != nil {
 		return nil, err

@@ -78,7 +78,7 @@ func TestFilesAreAsThoseOfTheOperatingSystem(t *testing.T) {
 		r, root := rand.New(rand.NewPCG(seed, 1)), t.TempDir()
 		var before string
 		on(t, seed, struck, func(env nodes.Env) {
-			f := openFolder(env, crashfs.Mode(seed%2), seed)
+			f := openFolder(env, crashfs.Mode(seed%2), seed, nil)
 			m := mount{folder: f}
 			names := []string{"a", "b", "c", "a/x", "a/y", "b/x", "b/x/z"}
 			name := func() string { return names[r.IntN(len(names))] }
@@ -140,7 +140,7 @@ func TestFilesAreAsThoseOfTheOperatingSystem(t *testing.T) {
 			}
 			before = f.held()
 		}, func(env nodes.Env) {
-			if f := openFolder(env, crashfs.Mode(seed%2), seed); f.held() != before {
+			if f := openFolder(env, crashfs.Mode(seed%2), seed, nil); f.held() != before {
 				t.Errorf("seed %d: after a kill there is\n%.500s\nand there was\n%.500s", seed, f.held(), before)
 			}
 		})

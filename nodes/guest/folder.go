@@ -30,6 +30,8 @@ type folder struct {
 	env  nodes.Env // the simulator's, which is the same value in every call
 	disk simulatedDisk
 
+	trace *fileTrace // nil unless the run is traced
+
 	outages  uint64 // the power losses that the log accounts for
 	snapshot int    // the size of the log's snapshot, in bytes
 	since    int    // the size of the log's records, in bytes
@@ -89,8 +91,8 @@ func (c *change) pack(p *pack.Pack) {
 	}
 }
 
-// openFolder returns the file system of a booting node. The seed is that of the run.
-func openFolder(env nodes.Env, mode crashfs.Mode, seed uint64) *folder {
+// openFolder returns the file system of a booting node. The seed is that of the run, and t may be nil.
+func openFolder(env nodes.Env, mode crashfs.Mode, seed uint64, t *tracer) *folder {
 	disk := env.Disk().(simulatedDisk)
 	disk.CutOnlyBefore(logName, func(record []byte) bool { return record[0] == fsync })
 	snapshot, first, records, err := disk.Log(logName).Read()
@@ -98,7 +100,7 @@ func openFolder(env nodes.Env, mode crashfs.Mode, seed uint64) *folder {
 		env.Logf("its files are as they were before some of their last changes, which the disk has lost: %v", err)
 	}
 	f := replay(mode, snapshot, records)
-	f.env, f.disk = env, disk
+	f.env, f.disk, f.trace = env, disk, t.open(env, f.Memory)
 	if f.outages != disk.Outages() {
 		// The seed depends on the position in the log. If another power loss drops this record, the same state returns.
 		concern := fmt.Sprintf("power loss of %s at %d", env.ID(), first+uint64(len(records)))
@@ -150,10 +152,12 @@ func (f *folder) losePower(seed uint64) {
 
 // do logs and applies a change. It returns the losses of a power loss.
 func (f *folder) do(c change) []crashfs.Loss {
+	f.trace.begin(&c)
 	c.at = f.env.Now().UnixNano()
 	record := pack.Write(48+len(c.entry.Name)+len(c.to.Name)+len(c.data), c.pack)
 	number := f.disk.Log(logName).Append(record)
 	losses := f.apply(&c)
+	f.trace.applied(&c)
 	if f.since += len(record); f.since > max(snapshotLeast, 2*f.snapshot, 2*int(f.Used())) {
 		encoded, err := f.Snapshot()
 		must(err)

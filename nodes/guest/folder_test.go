@@ -153,9 +153,9 @@ func TestPowerLossTearsAnUnsyncedAppendOnce(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(60) {
 		var found []string
-		look := func(env nodes.Env) { found = append(found, openFolder(env, crashfs.Ext4, seed).held()) }
+		look := func(env nodes.Env) { found = append(found, openFolder(env, crashfs.Ext4, seed, nil).held()) }
 		on(t, seed, unplugged, func(env nodes.Env) {
-			w := wasiFS{mount: mount{folder: openFolder(env, crashfs.Ext4, seed)}}
+			w := wasiFS{mount: mount{folder: openFolder(env, crashfs.Ext4, seed, nil)}}
 			crashtest.Play(t, w, "append-sync log synced; append log ++")
 		}, look, look)
 		if seen[found[0]] = true; found[0] != found[1] {

@@ -55,7 +55,7 @@ type node struct {
 // Start begins the process, and tells it who it is.
 func (n *node) Start(env nodes.Env) {
 	n.env = env
-	n.files = openFolder(env, n.w.mode, n.w.seed)
+	n.files = openFolder(env, n.w.mode, n.w.seed, n.w.tracer)
 	env.After(talk.InitTimeout, talk.InitTimer)
 	n.resume, n.stop = iter.Pull(n.process)
 	n.talker.Start(env)
@@ -247,6 +247,7 @@ func (n *node) complain(text []byte) {
 		}
 		n.errors = rest
 		if line = n.talker.Remember(line); len(line) > 0 {
+			n.w.tracer.output(n.env.ID())
 			n.env.Logf("%s", line)
 		}
 	}

@@ -17,6 +17,7 @@ type world struct {
 	seed    uint64
 	mode    crashfs.Mode
 	memory  memory
+	tracer  *tracer // nil unless the run is traced
 
 	allowance Allowance
 	spent     uint64 // steps of it

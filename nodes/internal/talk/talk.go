@@ -44,6 +44,12 @@ type ProgramLine struct {
 	Life uint64 `json:"life,omitempty"` // of the program that asked a service; 0: any program of that name may read it
 }
 
+// Describe presents the body of the line in a trace.
+func (l ProgramLine) Describe() nodes.Description {
+	e, _ := wire.ReadEnvelope(l.Text) // the line was read once before it was sent
+	return wire.RawBody(e.Body).Describe()
+}
+
 // A world is the state that the nodes of one cluster share.
 type world struct {
 	system nodes.System

@@ -1,0 +1,57 @@
+package guest
+
+import "faultlab/nodes"
+
+// A tracer stands between the simulator and Spec.Tracer, and shows what a program did. It replaces the records of the log
+// that implements a program's file system with the operations on its files. It withholds timers and clock reads unless
+// output follows, because the runtime of a language wakes up and reads the clock far more often than its program acts.
+type tracer struct {
+	nodes.Tracer
+	files    map[nodes.ID]*fileTrace
+	withheld []nodes.Action // of the current call of a node: its timer and its first clock read
+	internal bool           // the file system, not the program, is calling the simulator
+}
+
+func newTracer(t nodes.Tracer) *tracer {
+	return &tracer{Tracer: t, files: map[nodes.ID]*fileTrace{}}
+}
+
+// Record implements [nodes.Tracer].
+func (t *tracer) Record(a nodes.Action) nodes.ActionID {
+	switch a.Kind {
+	case nodes.ActionTimer:
+		t.withheld = append(t.withheld[:0], a)
+		return 0
+	case nodes.ActionClock:
+		if n := len(t.withheld); !t.internal && (n == 0 || t.withheld[n-1].Kind != nodes.ActionClock) {
+			t.withheld = append(t.withheld, a)
+		}
+		return 0
+	case nodes.ActionWrite:
+		return t.files[a.Node].record(a)
+	case nodes.ActionSync:
+		return t.files[a.Node].recordSync(a)
+	case nodes.ActionSynced:
+		return t.files[a.Node].recordSynced(a)
+	case nodes.ActionLost:
+		return 0 // the next boot finds out which changes the files have lost
+	case nodes.ActionSend:
+		t.output(a.Node)
+	default:
+		t.withheld = t.withheld[:0]
+	}
+	return t.Tracer.Record(a)
+}
+
+// output records what was withheld, before a node sends a message, changes a file or logs a line. t may be nil.
+func (t *tracer) output(node nodes.ID) {
+	if t == nil {
+		return
+	}
+	for _, a := range t.withheld {
+		if a.Node == node {
+			t.Tracer.Record(a)
+		}
+	}
+	t.withheld = t.withheld[:0]
+}
