@@ -1,0 +1,190 @@
+package explain
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/testdata/register"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/sim"
+)
+
+func startSim(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) }
+
+// registerRun returns a run of the register lab with these faults, each for 0.5 s at the keeper, 2 s apart.
+func registerRun(t *testing.T, bug string, kinds ...string) *labs.Run {
+	t.Helper()
+	plan := nemesis.Schedule{}
+	for i, kind := range kinds {
+		plan = append(plan, nemesis.Fault{
+			Kind: kind, Form: "one", At: time.Duration(2*i+1) * time.Second, For: 500 * time.Millisecond, Nodes: []nodes.ID{"n1"},
+		})
+	}
+	o := labs.Options{Seed: 1, Start: startSim, Bug: bug, Plan: plan, Time: time.Duration(2*len(kinds)+1) * time.Second}
+	if bug == "panic-at-1000" {
+		o.Time = 25 * time.Second
+	}
+	run, err := labs.Do(t.Context(), register.Lab(), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return run
+}
+
+func mustExplain(t *testing.T, run *labs.Run, o Options) *Explanation {
+	t.Helper()
+	o.Start = startSim
+	x, err := Explain(t.Context(), register.Lab(), run, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return x
+}
+
+func wantNeeds(t *testing.T, x *Explanation, want ...Need) {
+	t.Helper()
+	if !slices.EqualFunc(x.Faults, want, func(f Fault, need Need) bool { return f.Need == need }) {
+		t.Fatalf("the faults are %+v, want %q", x.Faults, want)
+	}
+}
+
+func wantNote(t *testing.T, x *Explanation, text string) {
+	t.Helper()
+	if !strings.Contains(strings.Join(x.Notes, "\n"), text) {
+		t.Errorf("no note has %q: %q", text, x.Notes)
+	}
+}
+
+func TestExplainFindsTheFaultAndTheMomentOnAnyNumberOfProcessors(t *testing.T) {
+	run := registerRun(t, "ack-before-sync", "pause", "power-loss", "kill")
+	explain := func(processors int) *Explanation {
+		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(processors))
+		return mustExplain(t, run, Options{Check: "R3"})
+	}
+	x := explain(1)
+	wantNeeds(t, x, Unnecessary, Necessary, Unnecessary)
+	if x.Violation.ID != "R3" || !x.Run.Broke("R1") || len(x.Run.Schedule) != 1 || x.Trace == nil || x.Bug == nil {
+		t.Errorf("%s is explained by a run with %v; trace: %t, bug: %v", x.Violation.ID, x.Run.Schedule, x.Trace != nil, x.Bug)
+	}
+	loss, c := x.Faults[1].Window, x.Certainty
+	for _, p := range c.Points {
+		if p.At <= loss.Start && p.Calm.Failed > 0 {
+			t.Errorf("%+v fails without the power loss", p)
+		}
+	}
+	if last := c.Points[len(c.Points)-1]; !last.Planned.all() || c.From < loss.Start || c.From >= c.To {
+		t.Errorf("the power loss is at %v, and the certainty is %+v", loss.Start, c)
+	}
+	if other := explain(4); !reflect.DeepEqual(other.Faults, x.Faults) || !reflect.DeepEqual(other.Certainty, c) {
+		t.Errorf("four processors found %+v and %+v, but one found %+v and %+v", other.Faults, other.Certainty, x.Faults, c)
+	}
+}
+
+func TestFaultsOfWhichEitherSufficesAreNoted(t *testing.T) {
+	run := registerRun(t, "ack-before-sync", "power-loss", "power-loss")
+	x := mustExplain(t, run, Options{NoShrink: true, NoCertainty: true})
+	wantNeeds(t, x, Unnecessary, Unnecessary)
+	wantNote(t, x, "can stand in for another")
+	wantNote(t, mustExplain(t, run, Options{NoCertainty: true}), "The original run also fails without")
+}
+
+func TestACrashThatNeedsNoFault(t *testing.T) {
+	x := mustExplain(t, registerRun(t, "panic-at-1000", "pause"), Options{NoCertainty: true})
+	wantNeeds(t, x, Unnecessary)
+	if wantNote(t, x, "needs no fault"); x.Violation.ID != "" || len(x.Run.Broken) == 0 {
+		t.Errorf("the violation is %q, and the crashes are %v", x.Violation.ID, x.Run.Broken)
+	}
+}
+
+func TestRunsThatAreNotExplainedInFull(t *testing.T) {
+	lab, run := register.Lab(), registerRun(t, "ack-before-sync", "power-loss")
+	if x := mustExplain(t, registerRun(t, "", "power-loss"), Options{}); x.Trace == nil || x.Faults != nil || x.Certainty != nil {
+		t.Errorf("a passing run has faults %v and certainty %v; trace: %t", x.Faults, x.Certainty, x.Trace != nil)
+	}
+	x := mustExplain(t, run, Options{Budget: 1e-6})
+	wantNeeds(t, x, Untested)
+	wantNote(t, x, "The budget did not suffice to measure")
+
+	x, err := Explain(t.Context(), lab, run, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantNeeds(t, x, Untested)
+	wantNote(t, x, "cannot be replayed")
+
+	if _, err := Explain(t.Context(), lab, run, Options{Start: startSim, Check: "R2"}); !errors.Is(err, ErrNotViolated) {
+		t.Errorf("a guarantee that holds: %v", err)
+	}
+	run.Options.Bug = ""
+	for _, asItIs := range []bool{false, true} {
+		if _, err := Explain(t.Context(), lab, run, Options{Start: startSim, NoShrink: asItIs}); !errors.Is(err, ErrNotReproduced) {
+			t.Errorf("without the bug: %v", err)
+		}
+	}
+}
+
+func TestAnInterruptKeepsWhatWasFound(t *testing.T) {
+	run := registerRun(t, "ack-before-sync", "pause", "power-loss")
+	for i, stage := range []string{"shrinking", "tracing", "testing faults", "continuing"} {
+		ctx, cancel := context.WithCancel(t.Context())
+		x, err := Explain(ctx, register.Lab(), run, Options{Start: startSim, Progress: func(p Progress) {
+			if p.Stage == stage {
+				cancel()
+			}
+		}})
+		if cancel(); err != nil {
+			t.Fatalf("%s: %v", stage, err)
+		}
+		wantNote(t, x, "interrupted")
+		got := []bool{!x.Faults[0].Kept, x.Trace != nil, x.Faults[1].Need == Necessary, x.Certainty != nil}
+		if want := []bool{i > 0, i > 1, i > 2, false}; !slices.Equal(got, want) || !x.Run.Has(x.Violation.ID) {
+			t.Errorf("%s: the stages with results are %v, want %v", stage, got, want)
+		}
+	}
+}
+
+func TestChanceDoesNotMakeAFaultNecessary(t *testing.T) {
+	for _, c := range []struct {
+		with, without Share
+		want          Need
+	}{
+		{Share{3, 3}, Share{0, 3}, Necessary},
+		{Share{2, 3}, Share{0, 3}, Unclear},
+		{Share{4, 12}, Share{0, 12}, Necessary},
+		{Share{3, 12}, Share{0, 12}, Unclear},
+		{Share{0, 48}, Share{0, 48}, Unclear},
+		{Share{12, 12}, Share{1, 12}, Unnecessary},
+	} {
+		if got := need(c.with, c.without); got != c.want {
+			t.Errorf("%v with the fault and %v without it: %s, want %s", c.with, c.without, got, c.want)
+		}
+	}
+}
+
+func TestAFullTraceStartsAgainBeforeTheViolation(t *testing.T) {
+	const s = time.Second
+	write, read := history.Op{Return: 100 * s}, history.Op{Return: 110 * s}
+	final := history.Op{Return: 300 * s, Phase: history.Final}
+	for _, c := range []struct {
+		evidence   []history.Op
+		full, want time.Duration
+	}{
+		{[]history.Op{write, read}, 30 * s, 90 * s},
+		{[]history.Op{write, read}, 120 * s, 0},
+		{[]history.Op{write, final}, 30 * s, 80 * s},
+		{[]history.Op{final}, 30 * s, 280 * s},
+	} {
+		if got := traceStart(c.evidence, 0, c.full); got != c.want {
+			t.Errorf("%v in a trace that is full at %v: it starts at %v, want %v", c.evidence, c.full, got, c.want)
+		}
+	}
+}
