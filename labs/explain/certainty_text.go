@@ -58,8 +58,6 @@ func (x *Explanation) summary(points []Point) string {
 	return fmt.Sprintf("%s %s rises from %s to %s %s.", lead, subject, share(from).text(), share(to).text(), when)
 }
 
-func moment(at time.Duration) string { return fmt.Sprintf("%.3f s", at.Seconds()) }
-
 // happenings returns clauses on what happened from one moment until just before another: at most two, faults first.
 func (x *Explanation) happenings(from, to time.Duration) (clauses []string) {
 	add := func(at time.Duration, format string, args ...any) {
