@@ -51,6 +51,9 @@ func lanesOf(events []*trace.Event, pick func(*trace.Event) string) (lanes []str
 func nodeOf(e *trace.Event) string { return e.Node }
 func peerOf(e *trace.Event) string { return e.Peer }
 
+// moment returns a time since the start of the cluster.
+func moment(at time.Duration) string { return fmt.Sprintf("%.3f s", at.Seconds()) }
+
 // span returns the length of an interval.
 func span(d time.Duration) string {
 	if d < 100*time.Millisecond {
