@@ -106,9 +106,9 @@ const digitsFor = step => clamp(9 - Math.floor(Math.log10(step)), 0, 9);
 
 function paintAxis(frame) {
   const g = frame.g, room = 96;
-  const tick = (x, text, font) => {
+  const tick = (x, text) => {
     line(g, Math.round(x) + 0.5, 4, Math.round(x) + 0.5, AXIS_HEIGHT, C.rule);
-    if (x + 4 + textWidth(g, text, C.font) < L.width) write(g, text, x + 4, 11, C.dim, font);
+    if (x + 4 + textWidth(g, text, C.font) < L.width) write(g, text, x + 4, 11, C.dim);
   };
   line(g, L.left, AXIS_HEIGHT - 0.5, L.width, AXIS_HEIGHT - 0.5, C.rule);
   if (V.trueTime) {
@@ -117,10 +117,10 @@ function paintAxis(frame) {
     return;
   }
   const span = timeAt(V.to) - timeAt(V.from), gaps = paintGaps(frame, span), digits = span > 2e7 ? 3 : 6;
-  for (let i = firstFrom(V.from); i < V.shown.length && V.position[i] <= V.to;) {
+  for (let i = firstFrom(V.from), last; i < V.shown.length && V.position[i] <= V.to;) {
     const x = xOf(V.position[i]), text = seconds(shownAt(i), digits), end = x + textWidth(g, text, C.font) + 8;
     const gap = gaps.find(([from, to]) => x < to && from < end);
-    if (!gap) tick(x, text);
+    if (!gap && text !== last) tick(x, last = text);
     i = Math.max(i + 1, firstFrom(positionUnder(gap ? gap[1] : x + room)));
   }
 }

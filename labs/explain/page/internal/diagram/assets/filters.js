@@ -108,7 +108,7 @@ function listenToFilters() {
       summary.focus();
     };
     for (const type of ["pointerdown", "focusin"]) {
-      document.addEventListener(type, event => { if (!event.target.contains(menu) || type === "pointerdown") menu.open &&= menu.contains(event.target); });
+      document.addEventListener(type, event => menu.open &&= menu.contains(event.target));
     }
   }
 }

@@ -138,16 +138,16 @@ function arrow(g, x1, y1, x2, y2, fate, colour, width, head) {
   if (head) arrowhead(g, x1, y1, x2, y2, 0, head, colour);
 }
 
-// bar draws an operation with the outcome "ok", "fail" or any other, which means that the outcome is unknown.
+// bar draws an operation with the outcome "ok", "failed" or any other, which means that the outcome is unknown.
 function bar(g, x1, x2, y, height, outcome) {
   const width = Math.max(x2 - x1, 2), top = y - height / 2;
   box(g, x1, top, width, height, outcome === "ok" ? C.area : C.page);
-  g.strokeStyle = outcome === "ok" ? C.line : outcome === "fail" ? C.dim : C.unknown;
+  g.strokeStyle = outcome === "ok" ? C.line : outcome === "failed" ? C.dim : C.unknown;
   g.lineWidth = 1;
-  if (outcome !== "ok" && outcome !== "fail") g.setLineDash(DASHED);
+  if (outcome !== "ok" && outcome !== "failed") g.setLineDash(DASHED);
   g.strokeRect(x1, top, width, height);
   g.setLineDash(SOLID);
-  if (outcome === "fail") cross(g, x1 + width, y, 3, C.dim);
+  if (outcome === "failed") cross(g, x1 + width, y, 3, C.dim);
 }
 
 const unsyncedLine = (g, x1, x2, y) => line(g, x1, y, x2, y, C.unknown, 2, DOTTED);

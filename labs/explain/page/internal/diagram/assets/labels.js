@@ -19,8 +19,9 @@ function textWidth(g, text, font) {
 function fitText(g, text, font, width) {
   const full = textWidth(g, text, font);
   if (full <= width) return text;
-  const most = Math.floor(text.length * width / full) - 1;
-  return most < 3 ? "" : shorten(text, most);
+  let most = Math.floor(text.length * width / full);
+  while (most >= 4 && textWidth(g, shorten(text, most), font) > width) most -= Math.ceil(most / 16);
+  return most < 4 ? "" : shorten(text, most);
 }
 
 // claim returns the first free rectangle of that width at one of the spots, and reserves it. A spot is a left edge and a

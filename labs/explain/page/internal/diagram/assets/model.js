@@ -67,7 +67,7 @@ const contentOf = r => T.kind[r] === RETURN ? r : T.origin[r];
 function indexLanes() {
   T.until = new Int32Array(T.rows).fill(T.rows);
   for (const lane of T.lanes) Object.assign(lane, {writes: [], operations: [], lines: []});
-  const disks = T.lanes.map(() => ({unsynced: [], powerLost: false}));
+  const disks = T.lanes.map(() => ({files: new Map(), powerLost: false}));
   for (let r = 0; r < T.rows; r++) {
     if (T.lane[r] < 0) continue;
     const lane = T.lanes[T.lane[r]], disk = disks[T.lane[r]];
@@ -75,7 +75,10 @@ function indexLanes() {
     case INVOKE: lane.operations.push(r); break;
     case LOG: case PROBE: case EMIT: case LEADER: lane.lines.push(r); break;
     case RETURN: case LOST: T.until[T.origin[r]] = r; break;
-    case WRITE: lane.writes.push(r); disk.unsynced.push(r); break;
+    case WRITE:
+      lane.writes.push(r);
+      if (disk.files.has(T.name[r])) disk.files.get(T.name[r]).push(r); else disk.files.set(T.name[r], [r]);
+      break;
     case SYNCED: settle(disk, r, T.refId[r], T.name[r]); break;
     case CRASH: disk.powerLost ||= T.string(T.detail[r]) === "power loss"; break;
     case BOOT: // a write that survived a power loss is on the disk
@@ -87,10 +90,11 @@ function indexLanes() {
 
 // settle ends the unsynced time of the writes to a file up to an id. File 0 stands for all files.
 function settle(disk, row, lastId, file) {
-  disk.unsynced = disk.unsynced.filter(w => {
-    if (T.until[w] === T.rows && T.id[w] <= lastId && (!file || T.name[w] === file)) T.until[w] = row;
-    return T.until[w] === T.rows;
-  });
+  for (const name of file ? [file] : disk.files.keys()) {
+    const unsynced = disk.files.get(name) ?? [];
+    for (const w of unsynced.splice(0, search(unsynced.length, i => T.id[unsynced[i]] > lastId))) T.until[w] = Math.min(T.until[w], row);
+    if (!unsynced.length) disk.files.delete(name);
+  }
 }
 
 // markRoutine marks heartbeats, and the timers and clock reads that lead to nothing else.

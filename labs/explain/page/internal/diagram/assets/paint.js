@@ -8,7 +8,7 @@ let lastFrame; // its hits tell which row is under the pointer
 function paint() {
   const g = surface(ui.canvas, L.width, L.height), perPixel = rowsInWindow() / (L.width - L.left);
   const frame = lastFrame = {
-    g, hits: [], labels: [], taken: [], texts: [],
+    g, hits: [], labels: [], taken: [], texts: [], unsyncedTo: [],
     words: perPixel <= WORDS_PER_PIXEL, heads: perPixel <= HEADS_PER_PIXEL, dense: perPixel > SHAPES_PER_PIXEL,
     chosen: new Set((T.steps[V.step]?.rows ?? [V.selected]).map(r => T.origin[r])),
   };
@@ -55,8 +55,12 @@ function rowsToPaint(frame) {
     const slice = T.sliceRows.filter(visible);
     return [...slice.length <= most ? slice : [], ...[...frame.chosen].filter(visible)];
   }
+  const unsyncedTo = []; // by lane; one line stands for all earlier writes that it covers
   for (let i = first - 1; i >= 0 && V.reach[i] >= V.from && rows.length < most; i--) {
-    if (lastPosition(V.shown[i]) >= V.from) rows.push(V.shown[i]);
+    const r = V.shown[i], last = lastPosition(r);
+    if (last < V.from || T.kind[r] === WRITE && last <= unsyncedTo[T.lane[r]]) continue;
+    if (T.kind[r] === WRITE) unsyncedTo[T.lane[r]] = last < V.to ? last : Infinity;
+    rows.push(r);
   }
   rows.reverse();
   for (let i = first; i < V.shown.length && V.position[i] <= V.to; i++) rows.push(V.shown[i]);
@@ -109,7 +113,9 @@ function paintSpan(frame, r) {
   if (T.kind[r] !== WRITE && T.kind[r] !== INVOKE) return;
   const g = frame.g, y = L.y[T.lane[r]], end = T.until[r], x1 = clipX(xOfRow(r)), x2 = clipX(xOfRow(end));
   if (T.kind[r] === WRITE) {
-    if (frame.heads) unsyncedLine(g, x1, x2, y + 6.5);
+    const from = Math.max(x1, frame.unsyncedTo[T.lane[r]] ?? x1);
+    if (!frame.heads || x2 <= from) return;
+    unsyncedLine(g, from, frame.unsyncedTo[T.lane[r]] = x2, y + 6.5);
     return;
   }
   const height = Math.min(16, L.heights[T.lane[r]] - 3), outcome = end < T.rows ? field("detail", end) : "";

@@ -78,14 +78,16 @@ function chooseBands() {
 
 const leaderOf = groups => groups.some(Boolean) ? "leader of " + groups.join(", ") : "leader";
 
-// placeRows gives a gap a width that grows with the logarithm of its length, unless true time is on.
+// spacing grows with the logarithm of the time between two rows. The rows of a burst, such as a broadcast, are closest.
+function spacing(before, r) {
+  const gap = T.at[r] - T.at[before];
+  if (gap) return 1 + Math.min(2, 0.4 * Math.log10(1 + gap / 1e5));
+  return T.kind[r] === T.kind[before] && T.lane[r] === T.lane[before] ? 0.4 : 1;
+}
+
 function placeRows() {
   const n = V.shown.length, position = V.position = new Float64Array(n);
-  for (let i = 0; i < n; i++) {
-    const at = T.at[V.shown[i]];
-    if (V.trueTime) position[i] = at;
-    else if (i) position[i] = position[i - 1] + 1 + Math.min(2, 0.4 * Math.log10(1 + (at - T.at[V.shown[i - 1]]) / 1e5));
-  }
+  for (let i = 0; i < n; i++) position[i] = V.trueTime ? shownAt(i) : i && position[i - 1] + spacing(V.shown[i - 1], V.shown[i]);
   const reach = V.reach = position.slice();
   for (let i = 0; i < n; i++) {
     const r = V.shown[i], start = V.index[T.origin[r]];
