@@ -5,13 +5,6 @@ import (
 	s "faultlab/nodes/settlement"
 )
 
-// readableEntries is an [s.Entries] as reports show it.
-type readableEntries struct {
-	Shard   string          `json:"shard"`
-	Size    uint64          `json:"size"` // of the log
-	Entries []readableEntry `json:"entries"`
-}
-
 type readableEntry struct {
 	Index   uint64       `json:"entry"`
 	Kind    string       `json:"kind"`
@@ -28,7 +21,12 @@ func readable(reply any) any {
 	if !ok {
 		return reply
 	}
-	shown := readableEntries{Shard: out.Shard, Size: out.Head.Size, Entries: []readableEntry{}}
+	type entries struct { // reports show the name of the type
+		Shard   string          `json:"shard"`
+		Size    uint64          `json:"size"` // of the log
+		Entries []readableEntry `json:"entries"`
+	}
+	shown := entries{Shard: out.Shard, Size: out.Head.Size, Entries: []readableEntry{}}
 	for k, data := range out.Entries {
 		one := readableEntry{Index: out.First + uint64(k), Kind: "malformed"}
 		if e, err := ledger.Decode(data); err == nil {
