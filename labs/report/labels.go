@@ -74,19 +74,19 @@ func (n notation) shapeOf(op *history.Op) shape {
 }
 
 // learnNumbers fills in numbers and listed from steps with their results. A number field that several verbs return, or that
-// steps which read lists return, is an annotation such as a version, and not a result.
+// only steps which read lists return, is an annotation such as a version, and not a result.
 func (s shape) learnNumbers(seen [][2]value) {
 	for _, x := range seen {
 		if slices.ContainsFunc(x[1].parts, value.list) {
 			s.listed[x[0].kind()] = true
 		}
 	}
-	verbs := map[string]string{} // by field; "" for an annotation
+	verbs := map[string]string{} // by field; "" if there are several
 	for _, x := range seen {
 		for _, p := range x[1].parts {
 			switch verb, known := verbs[p.field]; {
 			case !p.number():
-			case s.listed[x[0].kind()] || known && verb != x[0].verb():
+			case known && verb != x[0].verb():
 				verbs[p.field] = ""
 			default:
 				verbs[p.field] = x[0].verb()
@@ -95,7 +95,7 @@ func (s shape) learnNumbers(seen [][2]value) {
 	}
 	for _, x := range seen {
 		for _, p := range x[1].parts {
-			if verb := x[0].verb(); p.number() && verbs[p.field] == verb {
+			if verb := x[0].verb(); p.number() && verbs[p.field] == verb && !s.listed[x[0].kind()] {
 				s.listed[x[0].kind()] = false
 				if !slices.Contains(s.numbers[verb], p.field) {
 					s.numbers[verb] = append(s.numbers[verb], p.field)

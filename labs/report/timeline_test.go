@@ -77,6 +77,7 @@ func TestAnOmittedResultIsZeroOrAnEmptyListByTheKindOfKey(t *testing.T) {
 		{"read", "list2", outcome{}, "[]"},
 		{"read", "account1", outcome{Int: 5, Epoch: 1}, "int=5 epoch=1"},
 		{"read", "account2", outcome{Epoch: 1}, "int=0 epoch=1"},
+		{"read", "both", outcome{List: []int{4}, Int: 5}, "[4] int=5"},
 		{"read", "other", outcome{}, "empty"},
 		{"write", "account1", outcome{Epoch: 1}, "epoch=1"},
 	}
