@@ -68,6 +68,9 @@ func short(d time.Duration) string {
 	return fmt.Sprintf("%d min %02d s", d/time.Minute, d/time.Second%60)
 }
 
+// Duration writes a duration as the report does.
+func Duration(d time.Duration) string { return short(d) }
+
 // at writes a time of the run to the millisecond: "12.345 s".
 func at(d time.Duration) string {
 	return fmt.Sprintf("%d.%03d s", d/time.Second, d/time.Millisecond%1000)

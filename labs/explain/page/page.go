@@ -4,7 +4,6 @@ package page
 
 import (
 	_ "embed"
-	"fmt"
 	"html/template"
 	"io"
 	"slices"
@@ -12,6 +11,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs/explain"
+	"faultlab/labs/explain/page/internal/diagram"
 	"faultlab/labs/report"
 )
 
@@ -42,7 +42,12 @@ type view struct {
 	Failed                      bool
 	Headline, Reason, Reduction string
 	Remarks                     []string
-	key                         []int
+	Kept, Removed               []explain.Fault
+
+	Picture, Plot, NearPlot, Diagram template.HTML
+	PictureWidth                     int // in pixels
+
+	key []int
 }
 
 // IsKey reports whether the step with that index is a key step.
@@ -51,14 +56,34 @@ func (v view) IsKey(step int) bool { return slices.Contains(v.key, step) }
 // Write writes the page of x.
 func Write(w io.Writer, x *explain.Explanation, o Options) error {
 	v := view{
-		Explanation: x, Options: o, CSS: template.CSS(report.CSS + css), Failed: x.Run.Verdict == history.Fail,
+		Explanation: x, Options: o, CSS: template.CSS(report.CSS + css + pictureCSS), Failed: x.Run.Verdict == history.Fail,
 		Headline: Headline(x), Reason: Reason(x), Reduction: Reduction(x), Remarks: Notes(x), key: KeySteps(x.Story.Steps),
 	}
-	if err := parsed().Execute(w, v); err != nil {
-		return fmt.Errorf("the page of the explanation: %w", err)
+	for _, f := range x.Faults {
+		if f.Kept {
+			v.Kept = append(v.Kept, f)
+		} else {
+			v.Removed = append(v.Removed, f)
+		}
 	}
-	return nil
+	if len(x.Story.Steps) > 0 {
+		p := newPicture(x)
+		v.Picture, v.PictureWidth = template.HTML(p.svg("")), p.width
+	}
+	v.Plot, v.NearPlot = plots(x)
+	if x.Trace != nil {
+		var err error
+		if v.Diagram, err = diagram.HTML(x.Trace, diagramOptions(x.Story)); err != nil {
+			return err
+		}
+	}
+	return parsed().Execute(w, v)
 }
 
-// Picture returns the causal slice as an SVG file, or nil if x has no story.
-func Picture(x *explain.Explanation) []byte { return nil }
+func diagramOptions(story explain.Story) diagram.Options {
+	o := diagram.Options{Slice: story.Slice, Lanes: story.Lanes}
+	for _, s := range story.Steps {
+		o.Steps = append(o.Steps, diagram.Step{Text: s.Text, Label: s.Label, Key: s.Key, Events: s.Events, At: s.At})
+	}
+	return o
+}

@@ -1,0 +1,137 @@
+package page
+
+import (
+	"bytes"
+	"encoding/xml"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"faultlab/checker/history"
+	"faultlab/labs/explain"
+	"faultlab/labs/internal/browsertest"
+	"faultlab/labs/trace"
+)
+
+const hostile = `</text></title></svg></pre></script><img src=x onerror="window.hit=1"><script>window.hit=1</script>]]>&` +
+	"\x00\x1b\u202e\xff 漢字漢字漢字漢字"
+
+func written(t *testing.T, x *explain.Explanation) string {
+	t.Helper()
+	var b strings.Builder
+	if err := Write(&b, x, Options{Command: "lab run queue --bug " + bugName}); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+func TestSameExplanationGivesSameBytes(t *testing.T) {
+	if written(t, lostWrite("")) != written(t, lostWrite("")) || !bytes.Equal(Picture(lostWrite("")), Picture(lostWrite(""))) {
+		t.Error("two renderings differ")
+	}
+}
+
+func TestSequenceShowsWhatBecameOfMessagesAndWrites(t *testing.T) {
+	x := lostWrite("")
+	s := newSequence(x.Story, x.Trace)
+	if r := s.rows[0]; r.step != caption || r.label != "delay starts" || len(s.rows) != len(x.Story.Steps)+1 {
+		t.Fatalf("only the fault without a step should get a caption; the rows are %+v", s.rows)
+	}
+	steps := s.rows[1:]
+	if want := []arrow{{"n1", "n2", delayed, ms / 2}, {"n1", "c1", lost, 0}}; !slices.Equal(steps[2].arrows, want) {
+		t.Errorf("arrows: got %v, want %v", steps[2].arrows, want)
+	}
+	got := []mark{steps[1].marks["n1"], steps[3].marks["n2"], steps[5].marks["n2"], steps[6].marks["n1"], steps[7].marks["n1"]}
+	if want := []mark{writeMark, syncMark, faultMark, lossMark, eventMark}; !slices.Equal(got, want) {
+		t.Errorf("marks: got %v, want %v", got, want)
+	}
+	isLeader := func(b trace.Band) bool { return b.Kind == trace.LeaderBand }
+	if !slices.ContainsFunc(s.bands, isLeader) {
+		t.Error("the leader of the story's group has no band")
+	}
+	x.Trace.Events[0].Group = "other"
+	if bands := newSequence(x.Story, x.Trace).bands; bands[slices.IndexFunc(bands, isLeader)].Nodes[0] != "n2" {
+		t.Error("the leader of another group has a band")
+	}
+}
+
+func TestPictureIsWellFormedWithHostileText(t *testing.T) {
+	d := xml.NewDecoder(bytes.NewReader(Picture(lostWrite(hostile))))
+	for {
+		token, err := d.Token()
+		if err == io.EOF {
+			return
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		if e, ok := token.(xml.StartElement); ok && !slices.Contains(strings.Fields("svg style g a title rect path text"), e.Name.Local) {
+			t.Errorf("the picture has the element %s", e.Name.Local)
+		}
+	}
+}
+
+// An interrupted explanation may lack any part.
+func TestPartialExplanations(t *testing.T) {
+	x := lostWrite("")
+	x.Trace, x.Story.Lanes, x.Certainty.Points = nil, nil, x.Certainty.Points[:1]
+	if page := written(t, x); !strings.Contains(page, `id="picture"`) || strings.Contains(page, "data-step") {
+		t.Error("without a trace, the page should have the picture and no link to the diagram")
+	}
+	x = lostWrite("")
+	x = &explain.Explanation{Run: x.Run, Trace: x.Trace}
+	x.Run.Verdict = history.Pass
+	page := written(t, x)
+	if Picture(x) != nil || !strings.Contains(page, `id="diagram"`) || strings.Contains(page, `id="violation"`) {
+		t.Error("a run that passed should get only the diagram")
+	}
+}
+
+// overprinted is JavaScript for the texts of each picture that overlap another text or leave the page's pictures.
+const overprinted = `[...document.querySelectorAll("svg.seq, svg.x-plot")].flatMap(svg => {
+	const frame = (svg.matches(".seq") ? svg : document.body).getBoundingClientRect();
+	const texts = [...svg.querySelectorAll("text")].map(e => [e.textContent, e.getBoundingClientRect()]);
+	return texts.filter(([, a], i) => a.left < frame.left - 1 || a.right > frame.right + 1 || texts.slice(0, i).some(([, b]) =>
+		a.left < b.right - 1 && b.left < a.right - 1 && a.top < b.bottom - 1 && b.top < a.bottom - 1)).map(([text]) => text);
+})`
+
+func TestPageInBrowser(t *testing.T) {
+	browser := browsertest.Start(t)
+	for _, c := range []struct {
+		width   int
+		scripts bool
+		suffix  string
+	}{{1280, true, ""}, {390, false, ""}, {390, true, hostile}} {
+		t.Run(fmt.Sprintf("width %d, scripts %t", c.width, c.scripts), func(t *testing.T) {
+			b := browser.For(t)
+			b.Viewport(c.width, 800)
+			b.Scripts(c.scripts)
+			b.OpenHTML(written(t, lostWrite(c.suffix)))
+			want := func(what, expression string) {
+				t.Helper()
+				if !b.True(expression) {
+					t.Errorf("not true: %s", what)
+				}
+			}
+			var texts []string
+			if b.Eval(overprinted, &texts); len(texts) > 0 {
+				t.Errorf("overprinted or cut off: %q", texts)
+			}
+			want("the page does not scroll sideways", fmt.Sprint("document.documentElement.scrollWidth <= ", c.width))
+			want("text stays text", `!window.hit && !document.querySelector("img")`)
+			want("the picture starts on the first screen", `document.querySelector(".seq").getBoundingClientRect().top < 700`)
+			want("links lead to steps", `[...document.querySelectorAll('a[href^="#"]')].every(a =>
+				document.querySelector(a.getAttribute("href")))`)
+			want("the buttons need scripts", fmt.Sprint(`document.querySelector(".x-show").checkVisibility() == `, c.scripts))
+			if c.scripts {
+				b.Until(`document.querySelector("#diagram[data-ready]")`)
+			}
+			b.Eval(`document.querySelectorAll("#known-bug, #command").forEach(e => e.remove())`, nil)
+			want("two elements hide the bug's name", `!document.documentElement.outerHTML.includes("`+bugName+`")`)
+			if errors, requests := b.Errors(), b.Requests(); len(errors)+len(requests) > 0 {
+				t.Errorf("errors %q, requests %q", errors, requests)
+			}
+		})
+	}
+}

@@ -1,0 +1,190 @@
+package page
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"faultlab/labs/explain"
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// This file decides what the sequence diagram of a story shows. picture.go draws it.
+
+// A sequence is a story as lanes and rows.
+type sequence struct {
+	lanes []string
+	rows  []row
+	bands []trace.Band
+}
+
+// A row is a step, or the caption of a fault that has no step.
+type row struct {
+	at     time.Duration
+	step   int // index in Story.Steps, or caption
+	key    bool
+	kind   explain.StepKind
+	label  string
+	title  string
+	arrows []arrow
+	marks  map[string]mark // by lane
+}
+
+const caption = -1
+
+// An arrow stands for the messages of one step from one lane to another.
+type arrow struct {
+	from, to string
+	fate     fate
+	took     time.Duration // from the send to the receive
+}
+
+// A fate is what became of a message. If one arrow stands for several messages, the highest fate is shown.
+type fate int
+
+const (
+	sent fate = iota // the step does not say more
+	lost
+	delayed
+	delivered
+)
+
+// A mark is a symbol on a lane. If a step has several for one lane, the highest is shown.
+type mark int
+
+const (
+	noMark mark = iota
+	eventMark
+	writeMark
+	syncMark
+	faultMark
+	lossMark
+)
+
+var (
+	eventMarks = map[trace.Kind]mark{
+		nodes.ActionWrite: writeMark, nodes.ActionFile: writeMark, nodes.ActionSynced: syncMark, nodes.ActionLost: lossMark,
+		nodes.ActionCrash: faultMark,
+	}
+	stepMarks = map[explain.StepKind]mark{explain.LossStep: lossMark, explain.FaultStep: faultMark}
+)
+
+// newSequence returns the sequence of a story that has steps. t may be nil.
+func newSequence(story explain.Story, t *trace.Trace) *sequence {
+	if t == nil {
+		t = &trace.Trace{}
+	}
+	s, key := &sequence{lanes: slices.Clone(story.Lanes)}, KeySteps(story.Steps)
+	for i, step := range story.Steps {
+		r := row{at: step.At, step: i, kind: step.Kind, label: cmp.Or(step.Label, step.Text), title: step.Text}
+		r.key, r.marks = slices.Contains(key, i), map[string]mark{}
+		s.fill(&r, step, t)
+		s.rows = append(s.rows, r)
+	}
+	s.addBands(t, mainGroup(story, t))
+	return s
+}
+
+// fill adds the arrows and marks of a step to its row.
+func (s *sequence) fill(r *row, step explain.Step, t *trace.Trace) {
+	for _, id := range step.Events {
+		e := t.Event(id)
+		if e == nil {
+			continue
+		}
+		if a, ok := arrowOf(e, t); ok && s.admit(a.from, step) && s.admit(a.to, step) {
+			r.addArrow(a)
+		} else if m := eventMarks[e.Kind]; m != noMark && s.admit(e.Node, step) {
+			r.marks[e.Node] = max(r.marks[e.Node], m)
+		}
+	}
+	if len(r.arrows) > 0 || len(r.marks) > 0 {
+		return
+	}
+	for _, lane := range step.Lanes {
+		if s.admit(lane, step) {
+			r.marks[lane] = cmp.Or(stepMarks[step.Kind], eventMark)
+		}
+	}
+}
+
+// admit reports whether a lane is drawn, and adds it if the story lacks it. A fault adds no lane, because it may hit many
+// nodes that have no other part in the story.
+func (s *sequence) admit(lane string, step explain.Step) bool {
+	if slices.Contains(s.lanes, lane) {
+		return true
+	}
+	if lane == "" || step.Kind == explain.FaultStep {
+		return false
+	}
+	s.lanes = append(s.lanes, lane)
+	return true
+}
+
+// arrowOf returns the arrow of an event, and whether the event is part of a message between two lanes.
+func arrowOf(e *trace.Event, t *trace.Trace) (a arrow, ok bool) {
+	switch e.Kind {
+	case nodes.ActionSend:
+		a = arrow{from: e.Node, to: e.Peer}
+	case nodes.ActionDrop:
+		a = arrow{from: e.Peer, to: e.Node, fate: lost}
+	case nodes.ActionReceive:
+		a = arrow{from: e.Peer, to: e.Node, fate: delivered, took: e.At - t.Content(e).At}
+		if e.Detail != "" {
+			a.fate = delayed
+		}
+	case trace.Invoke:
+		a = arrow{from: e.Node, to: e.Peer}
+	}
+	return a, a.from != "" && a.to != "" && a.from != a.to
+}
+
+func (r *row) addArrow(a arrow) {
+	i := slices.IndexFunc(r.arrows, func(b arrow) bool { return a.from == b.from && a.to == b.to })
+	if i < 0 {
+		r.arrows = append(r.arrows, a)
+	} else if a.fate > r.arrows[i].fate {
+		r.arrows[i] = a
+	}
+}
+
+// mainGroup returns the consensus group that most events of the steps belong to. A node may lead many groups, and its lane
+// has room for one.
+func mainGroup(story explain.Story, t *trace.Trace) (main string) {
+	counts := map[string]int{}
+	for _, step := range story.Steps {
+		for _, id := range step.Events {
+			if e := t.Event(id); e != nil && e.Group != "" {
+				if counts[e.Group]++; counts[e.Group] > counts[main] {
+					main = e.Group
+				}
+			}
+		}
+	}
+	return main
+}
+
+// addBands keeps the bands that overlap the story and touch its lanes. A fault that no step names is kept only if a step
+// happens during it, and gets a caption.
+func (s *sequence) addBands(t *trace.Trace, group string) {
+	steps := slices.Clone(s.rows)
+	first, last := steps[0].at, steps[len(steps)-1].at
+	shown := func(lane string) bool { return slices.Contains(s.lanes, lane) }
+	for _, b := range t.Bands() {
+		if b.To < first || b.From > last || b.Kind == trace.LeaderBand && b.Group != group ||
+			len(b.Nodes) > 0 && len(b.Cuts) == 0 && !slices.ContainsFunc(b.Nodes, shown) {
+			continue
+		}
+		during := func(r row) bool { return b.From <= r.at && r.at <= b.To }
+		named := func(r row) bool { return r.kind == explain.FaultStep && during(r) }
+		if b.Kind == trace.FaultBand && !slices.ContainsFunc(steps, named) {
+			if !slices.ContainsFunc(steps, during) {
+				continue
+			}
+			i := slices.IndexFunc(s.rows, func(r row) bool { return r.at >= b.From && r.step != caption || r.at > b.From })
+			s.rows = slices.Insert(s.rows, i, row{at: b.From, step: caption, kind: explain.FaultStep, label: b.Label + " starts"})
+		}
+		s.bands = append(s.bands, b)
+	}
+}
