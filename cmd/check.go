@@ -108,7 +108,8 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 			result := shown{run: run, lab: lab, folder: dir, notes: []string{note}}
 			result.command = a.replayLine(lab, dir) + checkArgument(check)
 			if p, err := placeNamed(run.Options.On); err == nil && shrinkable {
-				result.next = a.afterFailure(lab, labs.Options{Real: p.real}, dir) + checkArgument(check)
+				result.next = a.afterFailure(lab, labs.Options{Real: p.real}, dir)
+				result.next.next += checkArgument(check)
 			}
 			if err := out.print(result); err != nil {
 				return err

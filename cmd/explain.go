@@ -93,7 +93,11 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output, st store, 
 		return err
 	}
 	from, runner := &run, lab
-	if !where.real {
+	if where.real {
+		if run.Trace, err = labs.LoadTrace(dir, &run, lab); err != nil {
+			return badly("%w", err)
+		}
+	} else {
 		if from, runner, err = a.restartable(ctx, dir, &run, lab, f.hostAccess, out.quiet); err != nil {
 			return err
 		}

@@ -103,7 +103,7 @@ func newExplanationJSON(x *explain.Explanation, folder string) explanationJSON {
 		j.Steps = append(j.Steps, stepJSON{i + 1, s.At, s.Kind, s.Lanes, s.Text, s.Key, s.Site})
 	}
 	for _, f := range x.Faults {
-		j.Faults = append(j.Faults, faultJSON{f.Window, f.Kept, f.Need, page.Evidence(f), shareJSON{f.Failed, f.Runs}})
+		j.Faults = append(j.Faults, faultJSON{f.Window, f.Kept, f.Need, f.Reason, shareJSON{f.Failed, f.Runs}})
 	}
 	if c := x.Certainty; c != nil {
 		j.Certainty = &certaintyJSON{Summary: c.Summary, From: c.From, To: c.To}

@@ -38,12 +38,15 @@ type shown struct {
 	lab     labs.Lab
 	folder  string
 	command string   // what is typed to repeat it
-	next    string   // the command to type after a failure; may be empty
+	next    followUp // what to type after a failure
 	notes   []string // what else there is to say
 	took    time.Duration
 	quiet   bool
 	verbose bool
 }
+
+// A followUp has the commands to type after a failure. Either may be empty.
+type followUp struct{ explain, next string }
 
 // A shownSet is a set of runs and what is said about it.
 type shownSet struct {
@@ -52,7 +55,7 @@ type shownSet struct {
 	options labs.Options
 	folder  string
 	command func(seed uint64) string
-	next    func(folder string) string // the command to type after the run in that folder failed; may be nil
+	next    func(folder string) followUp // what to type after the run in that folder failed; may be nil
 
 	unsupported []string          // the calls that the simulator lacked in any run
 	stack       string            // of the crash in the first run that failed, if any

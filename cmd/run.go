@@ -233,13 +233,17 @@ func (a *app) printPlan(ctx context.Context, lab labs.Lab, o labs.Options, seeds
 	return nemesis.WriteYAML(a.out, s)
 }
 
-// afterFailure returns the command to type after the run in a folder has failed. A built-in lab's run on real time
+// afterFailure returns the commands to type after the run in a folder has failed. A built-in lab's run on real time
 // cannot be shrunk, so it is saved as a regression.
-func (a *app) afterFailure(lab labs.Lab, o labs.Options, folder string) string {
-	if o.Real && lab.Description == nil {
-		return a.saveCommand(lab, folder)
+func (a *app) afterFailure(lab labs.Lab, o labs.Options, folder string) followUp {
+	f := followUp{explain: a.name + " explain " + quoted(folder), next: a.name + " shrink " + quoted(folder) + hostArgument(lab)}
+	switch {
+	case !o.Real: // only then does explain start the system again
+		f.explain += hostArgument(lab)
+	case lab.Description == nil:
+		f.next = a.saveCommand(lab, folder)
 	}
-	return a.name + " shrink " + quoted(folder) + hostArgument(lab)
+	return f
 }
 
 // replayLine returns the command that replays the run in a folder.

@@ -112,7 +112,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		i := slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Seed == seed })
 		return st.command(seed, set.Runs[i].Vary...)
 	}
-	next := func(folder string) string { return a.afterFailure(lab, o, folder) }
+	next := func(folder string) followUp { return a.afterFailure(lab, o, folder) }
 	result := shownSet{set: set, lab: lab, options: o, folder: dir, command: command, next: next, notes: notes, took: took}
 	result.unsupported, result.stack, result.diagnostics = found.unsupported, found.stack, found.diagnostics
 	if err := f.output.printSet(result); err != nil {

@@ -131,7 +131,8 @@ func TestAFailingRunEndsWithItsMostBasicViolation(t *testing.T) {
 	l := tiered(labs.TierImplementation, tooSlow)
 	const run = "run register --nemesis power-loss:all --bug ack-before-sync"
 	ending := regexp.MustCompile(`(?s)\n\nR1 keeps was violated\. It states: The number is never.*\nIn (this run|seed 1), .*\.\n` +
-		`Also violated: (R3, X1|X1, R3)\.\n\nrepeat it:  \./lab run [^\n]*\nnext:       \./lab shrink store/register/\S+\n$`)
+		`Also violated: (R3, X1|X1, R3)\.\n\nrepeat it:  \./lab run [^\n]*\n` +
+		`see why:    \./lab explain store/register/\S+\nnext:       \./lab shrink store/register/\S+\n$`)
 	for _, command := range []string{run, run + " --seeds 2"} {
 		if out := expect(t, l, command, Failed); !ending.MatchString(out) {
 			t.Errorf("lab %s:\n%s", command, out)

@@ -182,7 +182,7 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 	}
 	result := shown{run: run, lab: lab, folder: folder, command: again, notes: notes}
 	if save == "" {
-		result.next = a.saveCommand(lab, folder)
+		result.next = followUp{next: a.saveCommand(lab, folder)}
 	}
 	if err := out.print(result); err != nil {
 		return err

@@ -51,7 +51,7 @@ func printNotReproduced(out *output, dir, replay string) error {
 		return p.err
 	}
 	p.paragraph(note)
-	p.commands("", replay)
+	p.commands("", followUp{next: replay})
 	return p.err
 }
 
@@ -164,10 +164,10 @@ func (p *printer) needs(all []explain.Fault, verbose bool) {
 			continue
 		}
 		rows++
-		text := page.FaultText(f.Window) + " at " + page.Clock(f.Window.Start) + colon(page.Evidence(f))
+		text := page.FaultText(f.Window) + " at " + page.Clock(f.Window.Start) + colon(f.Reason)
 		p.hanging("  "+pad(string(f.Need), len(explain.Unnecessary))+"  ", text, 0)
 	}
-	for _, need := range []explain.Need{explain.Necessary, explain.Unnecessary, explain.Untested} {
+	for _, need := range []explain.Need{explain.Necessary, explain.Unclear, explain.Unnecessary, explain.Untested} {
 		noun := "other fault"
 		if rows == 0 {
 			noun = "fault"

@@ -189,14 +189,17 @@ func (p *printer) violation(what, statement, where, reason string, others []stri
 	}
 }
 
-// commands prints the commands that repeat a failure and that follow it up. Either may be empty.
-func (p *printer) commands(repeat, next string) {
+// commands prints the commands that repeat a failure and that follow it up. Any may be empty.
+func (p *printer) commands(repeat string, f followUp) {
 	if repeat != "" {
 		p.gap()
 		p.line("repeat it:  " + repeat)
 	}
-	if next != "" {
-		p.line("next:       " + next)
+	if f.explain != "" {
+		p.line("see why:    " + f.explain)
+	}
+	if f.next != "" {
+		p.line("next:       " + f.next)
 	}
 }
 

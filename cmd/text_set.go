@@ -135,7 +135,7 @@ func (p *printer) failedRun(r shownSet, l labs.Line) {
 	if !slices.Equal(l.Knobs, r.set.Pinned) && r.set.Description == nil {
 		p.text("knobs of " + seed + ": " + strings.Join(l.Knobs, ", "))
 	}
-	next := ""
+	var next followUp
 	if l.Folder != "" && r.next != nil {
 		next = r.next(l.Folder)
 	}

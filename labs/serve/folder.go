@@ -76,6 +76,12 @@ func (s *Server) holds(at string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
+// explained reports whether lab explain has written its page into the folder of a run.
+func (s *Server) explained(at string) bool {
+	info, err := s.root.Stat(at + "/" + report.ExplanationFile)
+	return err == nil && info.Mode().IsRegular()
+}
+
 // report shows the page that stands in a run folder, with a bar above it; or makes one, if there is none.
 func (s *Server) report(w http.ResponseWriter, r *http.Request, at string) {
 	if !strings.HasSuffix(r.URL.Path, "/") { // or else the links of the page lead elsewhere
@@ -104,7 +110,8 @@ func (s *Server) report(w http.ResponseWriter, r *http.Request, at string) {
 	body := struct {
 		Path, Set string
 		Starts    bool
-	}{at, "", s.o.Begin != nil}
+		Explained bool
+	}{at, "", s.o.Begin != nil, s.explained(at)}
 	if known := v.at[at]; known != nil {
 		body.Set = known.Set
 	}

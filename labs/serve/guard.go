@@ -49,7 +49,7 @@ const (
 	ownPolicy = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' data:; frame-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 	// The page of a run, which may come from anywhere: it runs no script, loads nothing and sends nothing.
 	reportPolicy = "default-src 'none'; style-src 'self' 'unsafe-inline'; img-src data:; form-action 'none'; base-uri 'none'; frame-ancestors 'none'"
-	// A checker's own picture, which is made by a script of its own: that runs as nobody, and can ask for nothing.
+	// A checker's own picture and explain.html have scripts. These run in an origin of their own, and can load nothing.
 	picturePolicy = "sandbox allow-scripts; default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; img-src data:; font-src data:; form-action 'none'; base-uri 'none'; frame-ancestors 'none'"
 )
 

@@ -244,11 +244,12 @@ func (s *Server) againPage(w http.ResponseWriter, r *http.Request) {
 	v, _ := s.index.now()
 	simulated := run.Options.On == "sim" && (lab.System.New != nil || run.Description != nil)
 	s.show(w, "again", page{Title: "Do it again: " + at, Here: "runs", Body: struct {
-		Path, Command, Replay, Shrink string
-		Known                         *runState
-		Simulated, Starts             bool
-		Faults                        int
-	}{at, s.o.Again(run, dir), s.o.Typed("replay", dir), s.o.Typed("shrink", dir), v.state(at), simulated, s.o.Begin != nil && run.Description == nil, len(run.Schedule)}})
+		Path, Command, Replay, Shrink, Explain string
+		Known                                  *runState
+		Simulated, Starts                      bool
+		Faults                                 int
+	}{at, s.o.Again(run, dir), s.o.Typed("replay", dir), s.o.Typed("shrink", dir), s.o.Typed("explain", dir),
+		v.state(at), simulated, s.o.Begin != nil && run.Description == nil, len(run.Schedule)}})
 }
 
 // A runState is what a page needs of a run that the index may not know.

@@ -320,7 +320,7 @@ func (p *picture) explain(text string, draw func(x, y int)) {
 }
 
 func (p *picture) drawLegend() {
-	const sample, lineHeight = 30, 20
+	const sample, lineHeight = 34, 20
 	x, y := 0, p.end+lineHeight
 	for _, e := range p.legend {
 		width := sample + textWidth(e.text) + 10

@@ -43,7 +43,7 @@ func plots(x *explain.Explanation) (whole, near template.HTML) {
 	whole = drawPlot(x, from, to)
 	reach := (to - from) / 25
 	around := slices.DeleteFunc(slices.Clone(c.Points), func(p explain.Point) bool { return p.At < c.From-reach || p.At > c.To+reach })
-	if c.From < c.To && c.To-c.From < reach && len(around) > 2 {
+	if c.From < c.To && c.To-c.From < reach && len(around) > 2 && around[len(around)-1].At-around[0].At > time.Millisecond {
 		near = drawPlot(x, around[0].At, around[len(around)-1].At)
 	}
 	return whole, near

@@ -98,14 +98,6 @@ func FaultText(w history.Window) string {
 	return trace.FaultName(w) + " of " + strings.Join(w.Nodes, ", ")
 }
 
-// Evidence returns the reason for a fault's Need as a clause, or "" if there is none.
-func Evidence(f explain.Fault) string {
-	if f.Runs == 0 {
-		return ""
-	}
-	return fmt.Sprintf("%d of %s without it failed", f.Failed, report.Plural(f.Runs, "replay"))
-}
-
 // Location returns the file and the function of a place in the code.
 func Location(p explain.Place) string {
 	if p.Line > 0 {
