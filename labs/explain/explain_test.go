@@ -29,13 +29,16 @@ func registerRun(t *testing.T, bug string, kinds ...string) *labs.Run {
 			Kind: kind, Form: "one", At: time.Duration(2*i+1) * time.Second, For: 500 * time.Millisecond, Nodes: []nodes.ID{"n1"},
 		})
 	}
-	o := labs.Options{Seed: 1, Start: startSim, Bug: bug, Plan: plan, Time: time.Duration(2*len(kinds)+1) * time.Second}
+	o := labs.Options{Seed: 7, Start: startSim, Bug: bug, Plan: plan, Time: time.Duration(2*len(kinds)+1) * time.Second}
 	if bug == "panic-at-1000" {
 		o.Time = 25 * time.Second
 	}
 	run, err := labs.Do(t.Context(), register.Lab(), o)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if (run.Verdict == history.Fail) != (bug != "") {
+		t.Fatalf("the verdict with the bug %q is %s", bug, run.Verdict)
 	}
 	return run
 }
