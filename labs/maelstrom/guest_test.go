@@ -12,6 +12,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/trace"
 	"faultlab/nodes"
 	"faultlab/nodes/guest"
 )
@@ -21,8 +22,14 @@ var wasm = []string{"GOOS=wasip1", "GOARCH=wasm"}
 // hosted runs a lab with a program on the simulator.
 func hosted(t *testing.T, l labs.Lab, seed uint64, nemesis []string, program ...string) *labs.Run {
 	t.Helper()
+	return hostedTracing(t, l, seed, nemesis, nil, program...)
+}
+
+// hostedTracing is hosted with a trace, unless tracing is nil.
+func hostedTracing(t *testing.T, l labs.Lab, seed uint64, nemesis []string, tracing *labs.TraceOptions, program ...string) *labs.Run {
+	t.Helper()
 	r, err := labs.Do(context.Background(), l, labs.Options{
-		Seed: seed, Time: 10 * time.Second, Nemesis: nemesis, On: "sim", Program: program, DiskModel: "strict",
+		Seed: seed, Time: 10 * time.Second, Nemesis: nemesis, On: "sim", Program: program, DiskModel: "strict", Trace: tracing,
 		Start: func(s nodes.Spec) (labs.Cluster, error) { return guest.Start(s) },
 	})
 	if err != nil {
@@ -32,7 +39,7 @@ func hosted(t *testing.T, l labs.Lab, seed uint64, nemesis []string, program ...
 }
 
 // A program that does it right keeps every promise of every workload on the simulator too, where its power can fail and its
-// clock be wrong; and the same seed gives the same bytes, however busy the machine is.
+// clock be wrong; and the same seed gives the same bytes, however busy the machine is, with or without a trace.
 func TestSolutionsHoldOnTheSimulator(t *testing.T) {
 	program := builtFor(t, wasm, "start/go/go.mod", "start/go/node.go", "testdata/solutions/*.go")
 	type trial struct {
@@ -53,8 +60,11 @@ func TestSolutionsHoldOnTheSimulator(t *testing.T) {
 			t.Parallel()
 			faults := []string{"partition", "kill", "power-loss", "clock"}
 			var folders []string
-			for range 2 {
-				r := hosted(t, l, 2, faults, x.program...)
+			for _, tracing := range []*labs.TraceOptions{nil, {}} {
+				r := hostedTracing(t, l, 2, faults, tracing, x.program...)
+				if tracing != nil {
+					checkTrace(t, r)
+				}
 				if r.Verdict != history.Pass {
 					t.Errorf("%s: %s", r.Verdict, r.Reason)
 				}
@@ -72,6 +82,23 @@ func TestSolutionsHoldOnTheSimulator(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// checkTrace checks that the trace of a program is consistent, and shows nothing of how the runtime carries its lines.
+func checkTrace(t *testing.T, r *labs.Run) {
+	t.Helper()
+	var file bytes.Buffer
+	if err := r.Trace.Write(&file); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := trace.Read(&file, len(r.History.Ops)); err != nil {
+		t.Error(err)
+	}
+	for _, e := range r.Trace.Events {
+		if e.Kind == nodes.ActionSend && (e.Type == "" || e.Type == "program_line") || e.Name == "files" {
+			t.Fatalf("the trace has %+v", e)
+		}
 	}
 }
 

@@ -56,13 +56,13 @@ func (w wasiFS) Truncate(name string, size int64) error {
 }
 
 func (w wasiFS) Sync(name string, fail bool) error {
-	disk := w.folder.disk.(*fakeDisk)
-	disk.failing = fail
-	err := w.with(name, sys.O_RDONLY, sys.File.Sync)
-	if disk.failing = false; !fail {
-		return err
+	if !fail {
+		return w.with(name, sys.O_RDONLY, sys.File.Sync)
 	}
-	if !errors.Is(err, sys.EIO) {
+	disk := w.folder.disk.(*fakeDisk)
+	disk.failing = true
+	err := w.with(name, sys.O_RDONLY, sys.File.Sync)
+	if disk.failing = false; !errors.Is(err, sys.EIO) {
 		return fmt.Errorf("got %v, want EIO", err)
 	}
 	return nil
