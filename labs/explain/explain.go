@@ -96,7 +96,12 @@ func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Expl
 // choose sets the violation to explain, and reports whether the run has a failure to explain.
 func (x *Explanation) choose(check string) (failed bool, err error) {
 	all := x.Run.Violations()
-	i := slices.IndexFunc(all, func(j labs.Judged) bool { return check == "" || j.ID == check })
+	if check == "" && len(all) > 0 {
+		if check = clearest(x.Run, all).ID; check != all[0].ID {
+			x.note("This explains %s, which has simpler evidence than %s, the run's first violation.", check, all[0].ID)
+		}
+	}
+	i := slices.IndexFunc(all, func(j labs.Judged) bool { return j.ID == check })
 	if i >= 0 {
 		x.Violation = all[i]
 		return true, nil

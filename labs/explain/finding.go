@@ -26,7 +26,11 @@ func (s *slice) observations() (all []observation) {
 		s.lostWrite, s.earlyAcknowledgement, s.changedRequest, s.answerWithoutPeers, s.repeatedRequest, s.undelivered,
 		s.unanswered, s.overlap, s.restartBetween, s.leaderChange,
 	}
-	for _, detect := range detectors {
+	const background = 2 // the last detectors describe what is common in any run, and are used if little else was found
+	for i, detect := range detectors {
+		if i == len(detectors)-background && len(all) > 1 {
+			break
+		}
 		for _, op := range s.ops {
 			if o := detect(op); o != nil {
 				all = append(all, *o)
@@ -73,8 +77,12 @@ func (s *slice) earlyAcknowledgement(op *operation) *observation {
 	if reply == nil || !op.ok() || !writes(op) {
 		return nil
 	}
+	first := op.firstWrite()
+	chain := append([]*trace.Event{reply}, s.causes(reply, op.invoke.ID)...)
+	if i := slices.IndexFunc(chain, func(e *trace.Event) bool { return e.Kind == nodes.ActionSend && e.Node == first.Node }); i >= 0 {
+		reply = chain[i] // a gateway only passes on the answer of the node that did the work
+	}
 	left := max(reply.ID, reply.Ref)
-	first := op.ofKind(nodes.ActionWrite, s.horizon+1)[0]
 	written := slices.DeleteFunc(op.ofKind(nodes.ActionWrite, left), func(w *trace.Event) bool { return w.Name != first.Name })
 	durable := slices.DeleteFunc(slices.Clone(written), func(w *trace.Event) bool {
 		fate := s.fate(w)
@@ -113,11 +121,11 @@ func (s *slice) changedRequest(op *operation) *observation {
 	if s.matcher.raw {
 		return nil
 	}
-	fields, intact := s.matcher.fields(op), map[string]*trace.Event{} // by type: the first carrier
+	fields, intact := s.matcher.fields(op), map[[2]string]*trace.Event{} // the first carrier of each type and group
 	for _, e := range op.carriers {
-		first := intact[e.Type]
+		first := intact[[2]string{e.Type, e.Group}]
 		if first == nil {
-			intact[e.Type] = e
+			intact[[2]string{e.Type, e.Group}] = e
 			continue
 		}
 		before, after := slices.Concat(objects(first.Body)...), slices.Concat(objects(e.Body)...)
@@ -126,7 +134,7 @@ func (s *slice) changedRequest(op *operation) *observation {
 				continue
 			}
 			// The new value must be one that no client sent: others belong to other requests in the same batch.
-			i := slices.IndexFunc(after, func(g field) bool { return g.name == f.name && s.matcher.requests[g] == nil })
+			i := slices.IndexFunc(after, func(g field) bool { return g.name == f.name && g.value != "" && s.matcher.requests[g] == nil })
 			if i >= 0 {
 				return &observation{fmt.Sprintf("At %s, %s appeared again on %s with a different %s: %q instead of %q.",
 					moment(e.At), request(op), e.Node, f.name, after[i].value, f.value), []*trace.Event{first, e}}
@@ -270,7 +278,7 @@ func (s *slice) overlap(op *operation) *observation {
 		if other == op || !writes(op) || !writes(other) || other.invoke.Body == op.invoke.Body {
 			continue
 		}
-		mine, theirs := op.ofKind(nodes.ActionWrite, s.horizon+1)[0], other.ofKind(nodes.ActionWrite, s.horizon+1)[0]
+		mine, theirs := op.firstWrite(), other.firstWrite()
 		if mine.Name == theirs.Name && theirs.ID <= mine.ID && mine.ID < other.last().ID {
 			return &observation{fmt.Sprintf("Two requests were in progress at once: %s wrote %s to %s before %s had been answered.",
 				mine.Node, request(op), mine.Name, request(other)), []*trace.Event{theirs, mine}}

@@ -26,7 +26,9 @@ type slice struct {
 }
 
 const (
-	maxChain    = 24 // direct causes of one reply
+	maxChain    = 60 // direct causes of one reply
+	maxDetour   = 6  // of those, if they do not lead back to the request
+	maxSources  = 2  // messages that brought a node the data of its answer
 	maxAlike    = 3  // events of one type between the same nodes that contain the same request
 	maxMentions = 60 // a clue in more events than this identifies nothing
 	maxScanned  = 40 // operations that are examined to find the related ones
@@ -52,11 +54,21 @@ func newSlice(t *trace.Trace, in incident) *slice {
 	s.addRelated(clues)
 	slices.SortFunc(s.ops, byStart)
 	for _, op := range s.ops {
-		s.follow(op)
+		s.followClient(op)
+	}
+	s.dropSideEffects()
+	for _, op := range s.ops {
+		s.addCarriers(op.carriers)
+	}
+	for _, op := range s.ops {
+		s.followReplies(op)
+		s.addSources(op)
 	}
 	s.addMentions(clues)
 	if in.broken != nil {
 		s.addCrash(in.broken)
+	} else if events := s.sorted(); len(events) > 0 && len(s.ops) > 0 {
+		s.horizon = events[len(events)-1].ID
 	}
 	s.addContext()
 	return s
@@ -67,13 +79,12 @@ func (s *slice) findHorizon(in incident) {
 	for _, op := range s.ops {
 		s.horizon = max(s.horizon, op.last().ID)
 	}
-	switch {
+	switch mentioned := times(in.reason); {
 	case in.broken != nil:
 		s.horizon = s.lastAt(in.broken.At)
-	case len(s.ops) > 0:
-	case lastTime(in.reason) > 0:
-		s.horizon = s.lastAt(lastTime(in.reason) + time.Millisecond)
-	default:
+	case len(mentioned) > 0 && (len(s.ops) != 1 || slices.Max(mentioned) > s.Event(s.horizon).At):
+		s.horizon = max(s.horizon, s.lastAt(slices.Max(mentioned)+time.Millisecond))
+	case len(s.ops) <= 1: // what happens to a single operation may show only later
 		s.horizon = trace.ID(len(s.Events))
 	}
 }
@@ -91,30 +102,36 @@ func (s *slice) addAttempts() {
 	}
 }
 
-// addRelated adds the last operations that wrote the same data, unless the story already has a write and its observer.
+// addRelated adds the last operations that wrote the same data, and one that ran at the same time as one of those. It adds
+// none if the story already has a write and its observer.
 func (s *slice) addRelated(clues []string) {
 	if len(s.ops) == 0 || len(s.ops) > 1 && slices.ContainsFunc(s.ops, writes) {
 		return
 	}
-	candidates, added := s.sharingData(s.ops[len(s.ops)-1], clues), 0
+	last := s.ops[len(s.ops)-1]
+	candidates, added := s.sharingData(last, clues), 0
 	for _, op := range candidates[:min(len(candidates), maxScanned)] {
-		if slices.Contains(s.ops, op) {
+		concurrent := slices.ContainsFunc(s.ops, func(o *operation) bool { return o.invoke.ID < op.last().ID && op.invoke.ID < o.last().ID })
+		if slices.Contains(s.ops, op) || added > maxRelated || added == maxRelated && !concurrent {
 			continue
 		}
-		if s.findCarriers(op); writes(op) {
+		if s.findCarriers(op); writes(op) && (!writes(last) || op.firstWrite().Name == last.firstWrite().Name) {
 			op.related = true
-			s.ops = append(s.ops, op)
-			if added++; added == maxRelated {
-				return
-			}
+			s.ops, added = append(s.ops, op), added+1
 		}
 	}
 }
 
-// writes reports whether the request of the operation reached a disk.
-func writes(op *operation) bool {
-	return slices.ContainsFunc(op.carriers, func(e *trace.Event) bool { return e.Kind == nodes.ActionWrite })
+// firstWrite returns the first disk write that contains the request of the operation, or nil.
+func (op *operation) firstWrite() *trace.Event {
+	if i := slices.IndexFunc(op.carriers, func(e *trace.Event) bool { return e.Kind == nodes.ActionWrite }); i >= 0 {
+		return op.carriers[i]
+	}
+	return nil
 }
+
+// writes reports whether the request of the operation reached a disk.
+func writes(op *operation) bool { return op.firstWrite() != nil }
 
 // findCarriers finds the events that contain the request of an operation. The attempts of one request share them by time.
 func (s *slice) findCarriers(op *operation) {
@@ -132,36 +149,99 @@ func (s *slice) findCarriers(op *operation) {
 	}
 }
 
-// follow adds the events of one operation.
-func (s *slice) follow(op *operation) {
+// followClient adds what the client of an operation sent and received, and how nodes reacted to its requests.
+func (s *slice) followClient(op *operation) {
 	s.add(op.invoke, op.end)
 	for _, e := range op.own {
 		if e.ID > s.horizon {
 			break
 		}
-		s.add(e)
-		switch {
-		case isClient(e.Node):
-		case e.Kind == nodes.ActionSend:
-			s.addCauses(e, op.invoke.ID)
-		case e.Kind == nodes.ActionReceive && s.Source != trace.GoPrograms:
+		if s.add(e); e.Kind == nodes.ActionReceive && !isClient(e.Node) && s.Source != trace.GoPrograms {
 			s.addReactions(e)
 		}
 	}
-	s.addCarriers(op.carriers)
 }
 
-// addCauses adds the chain of direct causes of an event, back to a timer or to the event since.
-func (s *slice) addCauses(e *trace.Event, since trace.ID) {
-	if s.Source == trace.GoPrograms { // the last input of a process with many goroutines is rarely the cause
+// dropSideEffects forgets the copies of a request that were made after its reply, in groups and on nodes that no operation
+// of the slice used, such as a mirror in another region.
+func (s *slice) dropSideEffects() {
+	var used []*trace.Event
+	during := func(op *operation, e *trace.Event) bool { return !op.ok() || e.ID < op.end.ID }
+	for _, op := range s.ops {
+		used = append(used, op.own...)
+		used = append(used, slices.DeleteFunc(slices.Clone(op.carriers), func(e *trace.Event) bool { return !during(op, e) })...)
+		if reply := s.reply(op); reply != nil {
+			used = append(used, s.causes(reply, op.invoke.ID)...)
+		}
+	}
+	sc := scopeOf(append(used, s.sorted()...))
+	if len(sc.groups) == 0 {
+		return // nothing tells a replica from a mirror
+	}
+	repliers := map[string]bool{}
+	for _, op := range s.ops {
+		repliers[op.last().Peer] = true
+	}
+	for _, op := range s.ops {
+		op.carriers = slices.DeleteFunc(op.carriers, func(e *trace.Event) bool {
+			if e.Group == "" && e.Kind == nodes.ActionSend {
+				return !during(op, e) && !repliers[e.Peer]
+			}
+			return !during(op, e) && !sc.covers(e)
+		})
+	}
+}
+
+// followReplies adds the chain of direct causes of each reply, back to an event that the slice has. A chain that leads to
+// none belongs to other requests, and only its end is added.
+func (s *slice) followReplies(op *operation) {
+	for _, reply := range op.own {
+		if reply.Kind != nodes.ActionSend || isClient(reply.Node) || reply.ID > s.horizon {
+			continue
+		}
+		chain := s.causes(reply, op.invoke.ID)
+		joins := slices.IndexFunc(chain, func(e *trace.Event) bool { return e.Op == op.invoke.Op || slices.Contains(op.carriers, e) })
+		if joins < 0 {
+			joins = min(len(chain), maxDetour)
+		}
+		s.add(chain[:joins]...)
+	}
+}
+
+// addSources adds the last messages about its keys that a node received before it answered a request from its own state.
+func (s *slice) addSources(op *operation) {
+	if !s.alone(op) {
 		return
 	}
-	for range maxChain {
-		if e = s.Event(e.Cause); e == nil || e.ID <= since || isClient(e.Node) || isClient(e.Peer) {
-			return
+	reply := s.reply(op)
+	source := func(e *trace.Event) bool {
+		if e.Kind != nodes.ActionReceive || e.Node != reply.Node || isClient(e.Peer) {
+			return false
+		}
+		sent := s.Content(e)
+		return !sent.Routine && slices.ContainsFunc(op.invoke.Keys, func(key string) bool { return slices.Contains(sent.Keys, key) })
+	}
+	for n, e := 0, s.previous(reply.Cause, source); e != nil && n < maxSources; n, e = n+1, s.previous(e.ID, source) {
+		if reply.At-e.At > aftermath {
+			break
 		}
 		s.add(e)
 	}
+}
+
+// causes returns the chain of direct causes of an event, the nearest first. It ends at a timer, at the request of a client,
+// or at the event since.
+func (s *slice) causes(e *trace.Event, since trace.ID) (chain []*trace.Event) {
+	if s.Source == trace.GoPrograms { // the last input of a process with many goroutines is rarely the cause
+		return nil
+	}
+	for op := e.Op; len(chain) < maxChain; {
+		if e = s.Event(e.Cause); e == nil || e.ID <= since || isClient(e.Node) || isClient(e.Peer) && e.Op != op {
+			break
+		}
+		chain = append(chain, e)
+	}
+	return chain
 }
 
 // addReactions adds what a node sends and writes when it receives a request.
@@ -177,23 +257,36 @@ func (s *slice) addReactions(receive *trace.Event) {
 func (s *slice) addCarriers(carriers []*trace.Event) {
 	type likeness struct{ kind, typ, node, peer, name string }
 	alike := map[likeness][]*trace.Event{}
-	like := func(e *trace.Event) likeness { return likeness{string(e.Kind), e.Type, e.Node, e.Peer, e.Name} }
+	like := func(e *trace.Event) likeness {
+		if e.Kind == nodes.ActionSend && s.refused(e, carriers) { // a search for the leader may try many nodes
+			return likeness{"refused", e.Type, e.Node, "", ""}
+		}
+		return likeness{string(e.Kind), e.Type, e.Node, e.Peer, e.Name}
+	}
 	for _, e := range carriers {
 		alike[like(e)] = append(alike[like(e)], e)
 	}
 	for _, e := range carriers {
 		all := alike[like(e)]
 		last := e == all[len(all)-1]
-		if limit := maxAlike; len(all) > 2*limit && !last && !slices.Contains(all[:limit], e) {
+		if len(all) > maxAlike+1 && last {
+			s.repeats[e.ID] = len(all) - maxAlike - 1
+		} else if !slices.Contains(all[:min(len(all), maxAlike+1)], e) || len(all) > maxAlike+1 && e == all[maxAlike] {
 			continue
-		} else if len(all) > 2*limit && last {
-			s.repeats[e.ID] = len(all) - limit - 1
 		}
 		s.addWithOutcome(e)
 		if cause := s.Event(e.Cause); cause != nil && s.exactCauses() && (cause.Kind == nodes.ActionTimer || cause.Kind == nodes.ActionBoot) {
 			s.add(cause)
 		}
 	}
+}
+
+// refused reports whether a message was sent alone, and its receiver neither wrote its content nor passed it on.
+func (s *slice) refused(send *trace.Event, carriers []*trace.Event) bool {
+	receives := s.effects(send, nodes.ActionReceive)
+	return s.exactCauses() && len(receives) > 0 && !slices.ContainsFunc(carriers, func(e *trace.Event) bool {
+		return e.Cause == receives[0].ID || e != send && e.Cause == send.Cause
+	})
 }
 
 // addWithOutcome adds a write with its fsync or loss, or a message with its deliveries and the direct answers to it.
@@ -226,11 +319,18 @@ func (s *slice) addWithOutcome(e *trace.Event) {
 func (s *slice) addMentions(clues []string) {
 	events := s.between(0, s.horizon)
 	for _, name := range clues {
+		if slices.ContainsFunc(s.ops, func(op *operation) bool { return mentions(op.invoke.Body, name) }) {
+			continue // it is data that many requests share, or the carriers have it
+		}
 		var found []*trace.Event
 		for i := range events {
 			if e := &events[i]; mayCarry(e) && (mentions(e.Text, name) || mentions(e.Body, name)) {
 				found = append(found, e)
 			}
+		}
+		if len(s.ops) > 0 {
+			sc := s.scope()
+			found = slices.DeleteFunc(found, func(e *trace.Event) bool { return !sc.covers(e) })
 		}
 		switch {
 		case len(found) <= maxMentions:
@@ -249,7 +349,8 @@ func (s *slice) addCrash(b *nodes.Broken) {
 	}
 	if input := s.previous(s.horizon+1, on(nodes.ActionReceive, nodes.ActionTimer, nodes.ActionBoot)); input != nil {
 		s.add(input)
-		s.addCauses(input, s.lastAt(input.At-time.Second))
+		chain := s.causes(input, s.lastAt(input.At-time.Second))
+		s.add(chain[:min(len(chain), maxDetour)]...)
 		if op := s.byIndex[input.Op]; op != nil {
 			s.add(op.invoke)
 		}

@@ -29,10 +29,11 @@ type scope struct {
 	first         trace.ID
 }
 
-func (s *slice) scope() scope {
-	sc := scope{first: s.horizon}
-	for _, e := range s.sorted() {
-		sc.first = min(sc.first, e.ID)
+func scopeOf(events []*trace.Event) (sc scope) {
+	for _, e := range events {
+		if sc.first == 0 || e.ID < sc.first {
+			sc.first = e.ID
+		}
 		for _, lane := range []string{e.Node, e.Peer} {
 			if lane != "" && !isClient(lane) && !slices.Contains(sc.nodes, lane) {
 				sc.nodes = append(sc.nodes, lane)
@@ -41,6 +42,22 @@ func (s *slice) scope() scope {
 		if e.Group != "" && !slices.Contains(sc.groups, e.Group) {
 			sc.groups = append(sc.groups, e.Group)
 		}
+	}
+	return sc
+}
+
+// covers reports whether an event is in a group of the scope or, if it has no group, on one of its nodes.
+func (sc scope) covers(e *trace.Event) bool {
+	if e.Group != "" {
+		return slices.Contains(sc.groups, e.Group)
+	}
+	return slices.Contains(sc.nodes, e.Node)
+}
+
+func (s *slice) scope() scope {
+	sc := scopeOf(s.sorted())
+	if sc.first == 0 {
+		sc.first = s.horizon
 	}
 	if len(sc.nodes) == 0 || s.Source == trace.Containers { // nothing says which nodes took part
 		sc.nodes = s.Nodes
@@ -166,18 +183,21 @@ func (s *slice) addRemarksOfHandlers() {
 		return
 	}
 	const commonplace = 2000
-	counts, seen := s.remarkCounts(), map[remark]int{}
+	counts, seen := s.remarkCounts(), map[remark]bool{}
 	for _, input := range s.sorted() {
 		if input.Kind != nodes.ActionReceive && input.Kind != nodes.ActionTimer || isClient(input.Node) {
 			continue
 		}
+		if len(s.effects(input, trace.Leader)) > 0 {
+			continue // the new leader has its own step
+		}
 		for _, e := range s.effects(input, trace.Probe, trace.Log, nodes.ActionClock) {
 			op := s.byIndex[input.Op]
 			r := remarkOf(e)
-			if e.Kind == nodes.ActionClock && e.Detail == "" && (op == nil || !s.alone(op)) || counts[r] > commonplace || seen[r] >= 2 {
+			if e.Kind == nodes.ActionClock && e.Detail == "" && (op == nil || !s.alone(op)) || counts[r] > commonplace || seen[r] {
 				continue
 			}
-			seen[r]++
+			seen[r] = e.Kind != nodes.ActionClock
 			s.add(e)
 		}
 	}

@@ -5,7 +5,8 @@ import (
 	"unicode"
 )
 
-// A field is a string, number or boolean in a JSON body. The elements of an array have the array's name.
+// A field is a string, number or boolean in a JSON body. The elements of an array have the array's name. Names are in
+// lower case.
 type field struct {
 	name, value string
 	quoted      bool
@@ -42,7 +43,7 @@ func objects(text string) (all [][]field) {
 				return all
 			}
 			if strings.HasPrefix(strings.TrimLeft(text[i+1:], " "), ":") && len(stack) > 0 {
-				stack[len(stack)-1].name = text[start:i]
+				stack[len(stack)-1].name = strings.ToLower(text[start:i])
 			} else {
 				add(text[start:i], true)
 			}

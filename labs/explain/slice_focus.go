@@ -1,13 +1,14 @@
 package explain
 
 import (
-	"fmt"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
 
+	"faultlab/labs"
 	"faultlab/labs/trace"
 )
 
@@ -44,7 +45,7 @@ func (x *index) focus(reason string, cited []int) []*operation {
 func byStart(a, b *operation) int { return int(a.invoke.ID) - int(b.invoke.ID) }
 
 func mentionsTime(reason string, e *trace.Event) bool {
-	return mentions(reason, fmt.Sprintf("%.3f", e.At.Seconds()))
+	return slices.ContainsFunc(times(reason), func(at time.Duration) bool { return (at - e.At).Abs() < time.Millisecond })
 }
 
 var quotedText = regexp.MustCompile(`"([^"]{3,})"`)
@@ -62,7 +63,7 @@ func (x *index) clues(reason string) (names []string) {
 		add(m[1])
 	}
 	for _, w := range words(reason) {
-		if len(w) >= 3 && strings.ContainsFunc(w, unicode.IsLetter) && strings.ContainsAny(w, "0123456789/") {
+		if len(w) >= 3 && strings.ContainsFunc(w, unicode.IsLetter) && strings.ContainsAny(w, digits+"/") {
 			add(w)
 		}
 	}
@@ -95,11 +96,38 @@ func (x *index) sharingData(op *operation, clues []string) (best []*operation) {
 
 var secondsText = regexp.MustCompile(`\b(\d+\.\d{3}) s\b`)
 
-// lastTime returns the latest time that a reason mentions, or 0.
-func lastTime(reason string) (last time.Duration) {
+// times returns the times that a reason mentions.
+func times(reason string) (all []time.Duration) {
 	for _, m := range secondsText.FindAllStringSubmatch(reason, -1) {
-		at, _ := time.ParseDuration(m[1] + "s") // 0 if it is too large
-		last = max(last, at)
+		if at, err := time.ParseDuration(m[1] + "s"); err == nil {
+			all = append(all, at)
+		}
 	}
-	return last
+	return all
 }
+
+// clearest returns the violation whose story is easiest to follow. That is the most basic one, unless another of the same
+// kind cites just two operations of different types, such as a write and the read that lacks it.
+func clearest(run *labs.Run, violations []labs.Judged) labs.Judged {
+	first := violations[0]
+	types := func(j labs.Judged) (all []reflect.Type) {
+		for _, i := range j.Ops {
+			if i >= 0 && i < len(run.History.Ops) && !slices.Contains(all, reflect.TypeOf(run.History.Ops[i].In)) {
+				all = append(all, reflect.TypeOf(run.History.Ops[i].In))
+			}
+		}
+		return all
+	}
+	if len(types(first)) > 1 {
+		return first
+	}
+	for _, j := range run.Judged { // a lab lists its main guarantees first
+		sameKind := j.Tier == first.Tier && j.Timed == first.Timed && strings.TrimRight(j.ID, digits) == strings.TrimRight(first.ID, digits)
+		if sameKind && run.Broke(j.ID) && len(j.Ops) == 2 && len(types(j)) == 2 {
+			return j
+		}
+	}
+	return first
+}
+
+const digits = "0123456789"

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/labs/trace"
@@ -80,13 +81,13 @@ func (s *slice) folds(d *draft, e *trace.Event) bool {
 	if h.Kind != e.Kind || e.Op != trace.NoOp || h.Op != trace.NoOp || e.Kind == trace.Leader || h.Detail != e.Detail {
 		return false
 	}
-	if e.Kind == nodes.ActionLost { // all that one power loss discards
-		return e.At == h.At
+	if e.Kind == nodes.ActionLost {
+		return e.At == h.At && e.Name == h.Name && s.Content(e).Text == s.Content(h).Text
 	}
 	if slices.ContainsFunc(d.heads, func(h *trace.Event) bool { return h.Node == e.Node && h.Peer == e.Peer }) {
 		return false
 	}
-	same := h.Type == e.Type && h.Text == e.Text && h.Name == e.Name && h.Group == e.Group && e.At-h.At <= foldWithin
+	same := h.Type == e.Type && anonymous(h) == anonymous(e) && h.Name == e.Name && h.Group == e.Group && e.At-h.At <= foldWithin
 	switch e.Kind {
 	case nodes.ActionSend:
 		senders, receivers := lanesOf(d.heads, nodeOf), lanesOf(d.heads, peerOf)
@@ -96,6 +97,9 @@ func (s *slice) folds(d *draft, e *trace.Event) bool {
 	}
 	return same
 }
+
+// anonymous returns the text of an event without the name of its node.
+func anonymous(e *trace.Event) string { return strings.ReplaceAll(e.Text, " "+e.Node, " ") }
 
 // A syncState says whether a write was made durable promptly.
 type syncState int

@@ -22,7 +22,7 @@ func (s *slice) step(d *draft) Step {
 		st.Events = append(st.Events, e.ID)
 	}
 	slices.Sort(st.Events)
-	who := list(st.Lanes)
+	who := s.list(st.Lanes)
 	does := func(singular, plural string) string { return who + " " + verb(st.Lanes, singular, plural) }
 	switch h.Kind {
 	case trace.Invoke:
@@ -39,13 +39,13 @@ func (s *slice) step(d *draft) Step {
 		s.wordWrite(&st, d)
 	case nodes.ActionLost:
 		st.Kind, st.Label = LossStep, "unsynced write lost"
-		st.Text = fmt.Sprintf("%s the unsynced write to %s: %s", does("loses", "lose"), h.Name, content(s.Content(h)))
+		st.Text = fmt.Sprintf("%s the unsynced write to %s: %s", does("loses", "lose"), h.Name, written(s.Content(h)))
 	case nodes.ActionFile:
 		st.Kind, st.Label = DiskStep, strings.TrimSpace(h.Name+" "+h.Detail)
 		st.Text = "On " + who + ": " + st.Label
 	case nodes.ActionCrash:
 		st.Kind, st.Label = FaultStep, cmp.Or(h.Detail, "down")
-		st.Text = does("crashes", "crash") + ": " + st.Label
+		st.Text = does("goes", "go") + " down (" + st.Label + ")"
 	case nodes.ActionBoot:
 		st.Label, st.Text = "restart", does("restarts", "restart")
 		if h.Detail == nodes.Replaced.String() {
@@ -195,16 +195,19 @@ func (s *slice) wordWrite(st *Step, d *draft) {
 	case notSynced:
 		st.Label, outcome = "write, no fsync", " without an fsync"
 	}
-	st.Label += ": " + content(h)
-	st.Text = fmt.Sprintf("%s %s to %s%s%s: %s", list(st.Lanes), verb(st.Lanes, "writes", "write"), h.Name, s.trigger(h), outcome, content(h))
+	st.Label += ": " + written(h)
+	st.Text = fmt.Sprintf("%s %s to %s%s%s: %s", s.list(st.Lanes), verb(st.Lanes, "writes", "write"), h.Name, s.trigger(h), outcome, written(h))
 }
+
+// written returns what a write contains.
+func written(e *trace.Event) string { return cmp.Or(clip(e.Text, maxContent), e.Type) }
 
 // faultSteps returns the start of a fault, and its end if that is before the horizon.
 func (s *slice) faultSteps(w history.Window) []Step {
 	kind := trace.FaultName(w)
 	start := Step{At: w.Start, Kind: FaultStep, Lanes: w.Nodes, Label: clip(kind, maxLabel), Text: "The fault " + kind + " starts", Key: true}
 	if len(w.Nodes) > 0 {
-		start.Text += " on " + list(w.Nodes)
+		start.Text += " on " + s.list(w.Nodes)
 	}
 	if w.Step != "" {
 		start.Text += ", at the step " + w.Step

@@ -29,6 +29,14 @@ func list(lanes []string) string {
 	return strings.Join(names, "")
 }
 
+// list is like the function of that name, but says "all 9 nodes" for a long list that has every node.
+func (x *index) list(lanes []string) string {
+	if len(lanes) > 3 && len(lanes) == len(x.Nodes) && !slices.ContainsFunc(lanes, isClient) {
+		return fmt.Sprintf("all %d nodes", len(lanes))
+	}
+	return list(lanes)
+}
+
 // verb returns the singular form for one subject, and else the plural form.
 func verb(subjects []string, singular, plural string) string {
 	if len(subjects) == 1 {
@@ -94,8 +102,8 @@ func request(op *operation) string {
 
 // sentence starts a text with a capital letter, unless it starts with the name of a node.
 func sentence(text string) string {
-	if rest, ok := strings.CutPrefix(text, "client "); ok {
-		return "Client " + rest
+	if strings.HasPrefix(text, "client ") || strings.HasPrefix(text, "all ") {
+		return strings.ToUpper(text[:1]) + text[1:]
 	}
 	return text
 }

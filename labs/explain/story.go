@@ -81,6 +81,11 @@ func tellIncident(t *trace.Trace, in incident) Story {
 			if i < 0 {
 				i = len(story.Steps)
 			}
+			if i < len(story.Steps) && story.Steps[i].Kind == FaultStep && story.Steps[i].At == step.At && len(story.Steps[i].Events) > 0 {
+				story.Steps[i].Text += ", by the fault " + trace.FaultName(w) // a crash, a pause or a clock jump
+				story.Steps[i].Key = true
+				continue
+			}
 			story.Steps = slices.Insert(story.Steps, i, step)
 		}
 	}
@@ -116,7 +121,7 @@ func (s *slice) isKey(d *draft) bool {
 		return h.Op != trace.NoOp
 	case nodes.ActionWrite: // the first write of each request
 		return slices.ContainsFunc(s.ops, func(op *operation) bool {
-			return writes(op) && slices.Contains(d.heads, op.ofKind(nodes.ActionWrite, s.horizon+1)[0])
+			return slices.Contains(d.heads, op.firstWrite())
 		})
 	}
 	return len(s.ops) == 0
