@@ -72,7 +72,7 @@ func System() nodes.System {
 			Pull{}, Pulled{}, Scan{}, Scanned{}, Aggregate{}, Aggregated{},
 			Digest{}, Locked{}, Unlocked{}, Owns{}, Sealed{}, Released{}, Crossed{},
 		},
-		Bugs: bugs, Probes: probes,
+		Describe: description, Bugs: bugs, Probes: probes,
 	})
 }
 

@@ -49,6 +49,7 @@ func System() nodes.System {
 		Leader:      addressee,
 		Patience:    patience,
 		Entries:     commands{},
+		Describe:    description,
 		DigestEvery: checkEvery, SnapshotEvery: 1000,
 		Digest: func(d replicated.StateDigest, _ replicated.State) any {
 			return Digest{d.Group, d.Index, d.Sum, d.Snapshot, d.Kept}

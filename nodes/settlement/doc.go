@@ -158,6 +158,6 @@ func design() replicated.Design {
 			PriceQuote{}, Priced{}, CloseShard{}, ShardClosed{}, Fetch{}, Fetched{},
 			Sealed{}, Digest{}, Kept{}, Durable{}, Screened{}, Issued{}, Crossed{}, Notified{}, Damaged{}, Repaired{}, Halted{}, Scanned{},
 		},
-		Bugs: bugs, Probes: probes, Knobs: knobs,
+		Describe: description, Bugs: bugs, Probes: probes, Knobs: knobs,
 	}
 }

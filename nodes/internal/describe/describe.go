@@ -35,6 +35,11 @@ func Complete(d nodes.Description, v any) nodes.Description {
 	return d
 }
 
+// Text returns a description that has a formatted text and nothing else.
+func Text(format string, args ...any) nodes.Description {
+	return nodes.Description{Text: fmt.Sprintf(format, args...)}
+}
+
 // Line returns the text of d for use within another text. The line starts with the type.
 func Line(d nodes.Description) string {
 	name := strings.ReplaceAll(d.Type, "_", " ")

@@ -98,11 +98,7 @@ func (w *writer) value(v reflect.Value, depth int) {
 		w.WriteString(If(depth > 0, "}"))
 	case reflect.Slice, reflect.Array:
 		if v.Type().Elem().Kind() == reflect.Uint8 {
-			data := make([]byte, v.Len())
-			if v.Kind() == reflect.Slice {
-				data = v.Bytes()
-			}
-			w.WriteString(Bytes(data))
+			w.bytes(v)
 			return
 		}
 		w.list(v.Len(), func(i int) { w.value(v.Index(i), depth+1) })
@@ -118,6 +114,18 @@ func (w *writer) value(v reflect.Value, depth int) {
 		w.WriteString(strconv.FormatFloat(v.Float(), 'g', 5, 64))
 	default:
 		w.number(v)
+	}
+}
+
+// bytes writes a byte slice as data, and a byte array as the first digits of a hash.
+func (w *writer) bytes(v reflect.Value) {
+	if v.Kind() == reflect.Slice {
+		w.WriteString(Bytes(v.Bytes()))
+		return
+	}
+	w.WriteByte('#')
+	for i := range min(v.Len(), 4) {
+		fmt.Fprintf(w, "%02x", v.Index(i).Uint())
 	}
 }
 

@@ -1,0 +1,212 @@
+package multimaster
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"faultlab/nodes"
+	"faultlab/nodes/internal/describe"
+	"faultlab/nodes/replicated"
+)
+
+// description is [replicated.Design.Describe].
+func description(v any) (d nodes.Description) {
+	switch v := v.(type) {
+	case *command:
+		return v.description()
+	case Txn:
+		d.Text, d.Keys = fmt.Sprintf("%s (%s)", programText(v.Ops), v.id().text()), programKeys(v.Ops)
+	case TxnOK:
+		d.Text = Reply{Results: v.Results}.text()
+	case TxnAborted:
+		d.Text = Reply{Abort: v.Reason}.text()
+	case Executed:
+		d.Text = v.Reply.text() + ", in range " + v.Range
+	case NotLeader:
+		d.Text = fmt.Sprintf("does not lead range %s", v.Range) + describe.If(v.Leader != "", ", ask "+string(v.Leader))
+	case Moved:
+		d.Text = describe.Join(v.Places, "; ", Place.text)
+	case Prepare:
+		d.Text = fmt.Sprintf("lock range %s for %s: %s; coordinator %s", v.Range, v.ID.attempt(v.Attempt), programText(v.Ops), v.Coordinator)
+		d.Keys, d.Body = programKeys(v.Ops), withTxn{v, v.ID.txn(v.Ops)}
+	case Vote:
+		if d.Text = "yes" + resultsText(v.Results); !v.Yes {
+			d.Text = "no: " + cmp.Or(v.Reason, "lock conflict")
+		}
+		d.Text = fmt.Sprintf("range %s on %s: %s", v.Participant, v.ID.attempt(v.Attempt), d.Text)
+	case Resolve:
+		d.Text = fmt.Sprintf("%s %s in range %s", outcomeText(v.Commit), v.ID.attempt(v.Attempt), v.Range)
+	case Resolved:
+		d.Text = fmt.Sprintf("range %s has applied the outcome of %s", v.Participant, v.ID.attempt(v.Attempt))
+	case Query:
+		d.Text = fmt.Sprintf("range %s asks for the outcome of %s, which aborts if it is undecided", v.Participant, v.ID.attempt(v.Attempt))
+	case Locked:
+		d.Text = fmt.Sprintf("%s locks %s in range %s", v.ID.attempt(v.Attempt), describe.List(v.Keys), v.Range)
+	case Unlocked:
+		d.Text = fmt.Sprintf("%s releases its locks in range %s", v.ID.attempt(v.Attempt), v.Range)
+	case Crossed:
+		d.Text = fmt.Sprintf("%s has keys outside range %s", v.ID.text(), v.Range)
+	case Offer:
+		d.Text, d.Group = fmt.Sprintf("can the group take over range %s (epoch %d)?", v.Range, v.Epoch), v.Group
+	case Adopt:
+		d.Text, d.Group = fmt.Sprintf("range %s in epoch %d: %s", v.Range, v.Epoch, rangeText(v.State)), v.Group
+		d.Body = Place{v.Range, v.Epoch, v.Group}
+	case Pull:
+		d.Text = fmt.Sprintf("analytics replica asks for changes to range %s after entry %d", v.Range, v.After)
+		d.Group, d.Routine = v.Group, true
+	case Pulled:
+		d.Text = fmt.Sprintf("%s to range %s up to entry %d, closed at mark %d", describe.Count(len(v.Changes), "change"), v.Range, v.Index, v.Closed)
+		d.Text += describe.If(v.Whole, ", full copy") + describe.If(len(v.Changes) > 0, ": "+describe.Join(v.Changes, ", ", Change.text))
+		d.Group, d.Routine = v.Group, len(v.Changes) == 0
+	case Digest:
+		d.Text = fmt.Sprintf("state checksum %s after entry %d", describe.Sum(v.Sum), v.Index)
+		d.Group, d.Routine = v.Group, true
+	case replicated.SavedState:
+		var s snapshot
+		unmarshal(v.Data, &s)
+		d.Text = cmp.Or(describe.Join(s.Ranges, "; ", func(r savedRange) string { return "range " + r.Name + " with " + r.text() }), "no ranges")
+	}
+	return d
+}
+
+// withTxn shows a message or a command together with the client's transaction that it carries.
+type withTxn struct {
+	Step any `json:"step"`
+	Txn  Txn `json:"txn"`
+}
+
+func (c *command) description() nodes.Description {
+	d := nodes.Description{Keys: programKeys(c.Ops)}
+	step := struct {
+		Range   string `json:"range"`
+		ID      ID     `json:"id,omitzero"`
+		Attempt uint64 `json:"attempt,omitempty"`
+		Commit  bool   `json:"commit,omitempty"`
+		Reply   Reply  `json:"reply,omitzero"`
+		Epoch   uint64 `json:"epoch,omitempty"`
+		To      string `json:"to,omitempty"`
+		Mark    uint64 `json:"mark,omitempty"`
+	}{c.Range, c.ID, c.Attempt, c.Commit, c.Reply, c.Epoch, c.To, c.Mark}
+	if d.Body = step; len(c.Ops) > 0 {
+		d.Body = withTxn{step, c.ID.txn(c.Ops)}
+	}
+	attempt := c.ID.attempt(c.Attempt)
+	switch c.Kind {
+	case execute:
+		d.Type, d.Text = "txn", fmt.Sprintf("%s (%s)", programText(c.Ops), c.ID.text())
+		d.Body = c.ID.txn(c.Ops)
+	case begin:
+		d.Type, d.Text = "begin", fmt.Sprintf("two-phase commit of %s over ranges %v: %s", c.ID.text(), c.Parts, programText(c.Ops))
+	case decide:
+		d.Type, d.Text = "decide", fmt.Sprintf("to %s %s", outcomeText(c.Commit), attempt)
+		d.Text += describe.If(c.Again, " and try again") + describe.If(c.Reply.Abort != "", ": "+c.Reply.Abort) + resultsText(c.Reply.Results)
+	case forget:
+		d.Type, d.Text = "forget", "the finished transactions "+describe.Join(c.IDs, ", ", ID.text)
+	case prepare:
+		d.Type, d.Text = "prepare", fmt.Sprintf("%s in range %s: %s", attempt, c.Range, programText(c.Ops))
+	case resolve:
+		d.Type, d.Text = "resolve", fmt.Sprintf("%s in range %s: %s", attempt, c.Range, outcomeText(c.Commit))
+	case fence:
+		d.Type, d.Text = "fence", fmt.Sprintf("range %s at epoch %d", c.Range, c.Epoch)
+	case seal:
+		d.Type, d.Text = "seal", fmt.Sprintf("range %s, which moves to group %s in epoch %d", c.Range, c.To, c.Epoch)
+	case adopt:
+		d.Type, d.Text = "adopt", fmt.Sprintf("range %s in epoch %d: %s", c.Range, c.Epoch, rangeText(c.State))
+	case release:
+		d.Type, d.Text = "release", fmt.Sprintf("range %s, which another group owns in epoch %d", c.Range, c.Epoch)
+	case split:
+		d.Type, d.Text = "split", fmt.Sprintf("range %s at key %s, epoch %d", c.Range, c.To, c.Epoch)
+	case raise:
+		d.Type, d.Text, d.Routine = "raise", fmt.Sprintf("the mark of range %s to %d", c.Range, c.Mark), true
+	}
+	return d
+}
+
+func (id ID) txn(ops []Op) Txn { return Txn{id.Session, id.Number, ops} }
+
+func (id ID) text() string { return fmt.Sprintf("%s #%d", id.Session, id.Number) }
+
+// attempt returns the name of one attempt to commit the transaction. The first attempt has the transaction's name.
+func (id ID) attempt(n uint64) string {
+	return id.text() + describe.If(n > 1, fmt.Sprintf(" attempt %d", n))
+}
+
+func outcomeText(commit bool) string {
+	if commit {
+		return "commit"
+	}
+	return "abort"
+}
+
+func programKeys(ops []Op) (keys []string) {
+	for _, op := range ops {
+		keys = describe.AddKeys(keys, op.Key, describe.If(op.F == Transfer, op.To))
+	}
+	return keys
+}
+
+func programText(ops []Op) string { return cmp.Or(describe.Join(ops, ", ", Op.text), "no steps") }
+
+func (op Op) text() string {
+	switch op.F {
+	case Read:
+		return "read " + op.Key
+	case Append:
+		return fmt.Sprintf("append %d to %s", op.Value, op.Key)
+	case Write:
+		return fmt.Sprintf("write %d to %s", op.Value, op.Key)
+	case CAS:
+		return fmt.Sprintf("cas %s from %d to %d", op.Key, op.Old, op.Value)
+	case Transfer:
+		return fmt.Sprintf("transfer %d from %s to %s", op.Value, op.Key, op.To)
+	case Find:
+		return fmt.Sprintf("find values %d..%d in keys %s..%s", op.Low, op.High, op.Key, op.To)
+	}
+	return describe.Fields(op)
+}
+
+func (r Reply) text() string {
+	if r.Abort != "" {
+		return "aborted: " + r.Abort
+	}
+	return "committed" + resultsText(r.Results)
+}
+
+// resultsText returns the result of each step. A step that writes has an empty result, as a read of an empty key has.
+func resultsText(results []Result) string {
+	return describe.If(len(results) > 0, ", results "+describe.Join(results, ", ", func(r Result) string {
+		if len(r.Rows) > 0 {
+			return "rows [" + describe.Join(r.Rows, " ", func(r Row) string { return r.Key + "=" + valueText(r.List, r.Int) }) + "]"
+		}
+		return valueText(r.List, r.Int)
+	}))
+}
+
+// valueText returns the list and the integer of a key.
+func valueText(list []int64, n int64) string {
+	if n == 0 {
+		return describe.List(list)
+	}
+	return strings.TrimPrefix(fmt.Sprintf("%s %d", describe.List(list), n), "[] ")
+}
+
+func (c Change) text() string { return c.Key + "=" + valueText(c.List, c.Int) }
+
+func (p Place) text() string {
+	return fmt.Sprintf("range %s is in group %s (epoch %d)", p.Range, p.Group, p.Epoch)
+}
+
+// rangeText says what a range holds when it is handed over.
+func rangeText(state []byte) string {
+	var r savedRange
+	if !describe.Try(func() { unmarshal(state, &r) }) {
+		return describe.Bytes(state)
+	}
+	return r.text()
+}
+
+func (r savedRange) text() string {
+	text := describe.Count(len(r.Cells), "key") + ", " + describe.Count(len(r.Sessions), "client session")
+	return text + describe.If(len(r.Prepared) > 0, ", "+describe.Count(len(r.Prepared), "prepared transaction"))
+}

@@ -1,0 +1,253 @@
+package settlement
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"fmt"
+	"strings"
+	"time"
+
+	"faultlab/nodes"
+	"faultlab/nodes/internal/describe"
+	"faultlab/nodes/pack"
+	"faultlab/nodes/replicated"
+)
+
+// description is [replicated.Design.Describe].
+func description(v any) (d nodes.Description) {
+	switch v := v.(type) {
+	case *command:
+		return v.description()
+	case Pay:
+		d = describe.Text("%d from %s to %s (%s, key %s)", v.Amount, v.From, v.To, v.Client, v.Key)
+		if d.Keys = describe.AddKeys(nil, v.Key, v.From, v.To); v.Quote != nil {
+			d.Text += ", quote " + v.Quote.ID
+		}
+	case Reverse:
+		d = describe.Text("payment %s (%s, key %s)", v.Payment, v.Client, v.Key)
+		d.Keys = describe.AddKeys(nil, v.Key, v.Payment)
+	case Paid:
+		d = onPayment(v.Payment, "is %s%s", v.State, whyText(v.Why))
+	case GetBalance:
+		d.Text, d.Keys = v.Account, []string{v.Account}
+	case Balance:
+		d.Text, d.Keys = fmt.Sprintf("%s has %d posted and %d reserved", v.Account, v.Posted, v.Pending), []string{v.Account}
+	case GetStatement:
+		d.Keys = []string{v.Account}
+	case Statement:
+		d = describe.Text("%s goes from %d to %d in %s, %s", v.Account, v.Opening, v.Closing, describe.Count(len(v.Lines), "line"), v.Head.text())
+		d.Keys = []string{v.Account}
+	case Quote:
+		d.Text = v.text()
+	case Issued:
+		d.Text = v.Quote.text()
+	case PriceQuote:
+		d = describe.Text("%s to %s for %s, as of %s", v.From, v.To, v.Client, timeText(v.AsOf))
+	case Priced:
+		if d.Text = "no quote" + whyText(v.Why); v.Quote != nil {
+			d.Text = v.Quote.text()
+		}
+	case Head:
+		d.Text, d.Group = v.text(), v.Shard
+	case Receipt:
+		d = v.Entry.description()
+		d.Text += "; proof under " + v.Head.text()
+	case Consistency:
+		d.Text, d.Group = fmt.Sprintf("proof that %s extends %s", v.New.text(), v.Old.text()), v.Shard
+	case Entries:
+		d = entriesDescription(v.Shard, v.Entries)
+	case Fetched:
+		d = entriesDescription(v.Shard, v.Entries)
+		d.Text = fmt.Sprintf("segment %d, %s", v.Segment, d.Text) + describe.If(len(v.Leaves) > 0, fmt.Sprintf(", %d leaf hashes", len(v.Leaves)))
+	case Prepare:
+		d = v.Order.description()
+	case Vote:
+		if d = onPayment(v.Payment, "is reserved in %s: yes", v.Participant); !v.Yes {
+			d = onPayment(v.Payment, "is refused by %s%s", v.Participant, whyText(v.Why))
+		}
+	case Resolve:
+		d = onPayment(v.Payment, "%s", outcomeText(v.Commit))
+	case Resolved:
+		d = onPayment(v.Payment, "is finished in %s", v.Participant)
+	case Query:
+		d = onPayment(v.Payment, "is still reserved in %s, which asks for the outcome", v.Participant)
+	case Screen:
+		d = onPayment(v.Payment, "of %d from %s to %s, in region %s", v.Amount, v.From, v.To, v.Region)
+	case Screening:
+		d = onPayment(v.Payment, "in region %s: %s", v.Region, v.Verdict)
+	case Screened:
+		d = onPayment(v.Payment, "in region %s: %s", v.Region, v.Verdict)
+	case Durable:
+		d = onPayment(v.Payment, "is acknowledged, and is on the disks of %v", v.Nodes)
+		d.Group = v.Shard
+	case Notified:
+		d = onPayment(v.Payment, "is %s", v.State)
+	case Digest:
+		d.Text, d.Group, d.Routine = fmt.Sprintf("state checksum %s after entry %d", describe.Sum(v.Sum), v.Index), v.Shard, true
+	case Scanned:
+		d.Group, d.Routine = v.Shard, true
+	case nodes.LogRecord:
+		return recordDescription(v)
+	case replicated.SavedState:
+		var s saved
+		pack.Share(v.Data, s.pack)
+		d = describe.Text("%s, the idempotency keys of %s", describe.Count(len(s.Accounts), "account"), describe.Count(len(s.Payments), "payment"))
+	}
+	return d
+}
+
+func (c *command) description() (d nodes.Description) {
+	switch c.Do {
+	case accept:
+		pay := Pay{Client: c.Client, Key: c.Key, From: c.From, To: c.To, Amount: c.Amount, Within: c.Within, Memo: c.Memo}
+		if c.Quote.ID != "" {
+			pay.Quote = &c.Quote
+		}
+		var request any = pay
+		if c.Payment != "" {
+			request = Reverse{c.Client, c.Key, c.Payment}
+		}
+		d = description(request)
+		d.Type, d.Body = describe.Type(request), request
+		return d
+	case screen:
+		d = description(Screening{Payment: c.Payment, Region: c.Region, Verdict: c.Verdict})
+	case quote:
+		d = onPayment(c.Payment, "gets %s", c.Quote.text())
+	case decide:
+		d = description(Paid{Payment: c.Payment, State: c.State, Why: c.Why})
+	case forget:
+		d.Text = "the finished payments " + describe.List(c.IDs)
+	case prepare:
+		d = c.Order.description()
+	case resolve:
+		d = onPayment(c.Payment, "%s", outcomeText(c.Commit))
+	case closing, settle:
+		d = describe.Text("window %d of region %s", c.Window, c.Region)
+	case plant, correct:
+		d = describe.Text("the break %s: %d on %s", c.Item, c.Amount, c.From)
+	case match:
+		d.Text = "the items " + describe.List(c.IDs)
+	case compact:
+		d.Text = "old ledger entries"
+	}
+	d.Type = deedNames[c.Do]
+	d.Body = struct {
+		Payment string `json:"payment,omitempty"`
+		Clock   string `json:"leader_clock"`
+		Order   Order  `json:"order,omitzero"`
+		State   State  `json:"state,omitempty"`
+		Nets    []Net  `json:"nets,omitempty"`
+	}{cmp.Or(c.Payment, c.Order.Payment), timeText(c.Now), c.Order, c.State, c.Nets}
+	return d
+}
+
+var deedNames = map[deed]string{
+	screen: "screen", quote: "quote", decide: "decide", forget: "forget", prepare: "prepare", resolve: "resolve",
+	closing: "close", settle: "settle", plant: "plant", match: "match", correct: "correct", compact: "compact",
+}
+
+// recordDescription describes a record of the ledger's own logs. Their names are a shard, a dot and a suffix.
+func recordDescription(r nodes.LogRecord) (d nodes.Description) {
+	shard, suffix, ours := strings.Cut(r.Log, ".")
+	switch {
+	case !ours:
+		return d
+	case len(r.Data) == 1:
+		d.Type, d.Text = "ledger.marker", "precedes a rewrite of this log" // see replaceLog
+	case r.Snapshot:
+		d.Type, d.Text = "ledger.snapshot", "rewrites this log with "+describe.Count(len(r.Data), "byte")
+	case suffix == "blocks":
+		var b Block
+		pack.Read(r.Data[:len(r.Data)-ed25519.SignatureSize], b.pack)
+		d = describe.Text("signed block %d, up to ledger entry %d, root #%x", b.Number, b.Size, b.Root[:4])
+		d.Type, d.Body = "ledger.block", b
+	default:
+		e := ParseEntry(r.Data)
+		d = e.description()
+		d.Type, d.Body = "ledger.entry", e.shown()
+	}
+	d.Group = shard
+	return d
+}
+
+// entriesDescription describes canonical entries of a shard.
+func entriesDescription(shard string, canonical [][]byte) nodes.Description {
+	d := nodes.Description{Group: shard, Keys: []string{}}
+	d.Text = describe.Count(len(canonical), "ledger entry") + describe.If(len(canonical) > 0, ": ")
+	var shown []any
+	d.Text += describe.Join(canonical, "; ", func(data []byte) string {
+		text := describe.Bytes(data)
+		describe.Try(func() {
+			e := ParseEntry(data)
+			text, shown = e.description().Text, append(shown, e.shown())
+		})
+		return text
+	})
+	d.Body = map[string]any{"shard": shard, "count": len(canonical), "first_and_last_entries": shown}
+	return d
+}
+
+// shown returns the entry for a trace, without the quote if it has none.
+func (e *Entry) shown() any {
+	return struct {
+		*Entry
+		Quote Quote `json:"quote,omitzero"`
+	}{e, e.Quote}
+}
+
+func (e *Entry) description() nodes.Description {
+	d := nodes.Description{Group: e.Shard, Keys: describe.AddKeys(nil, e.Payment, e.Key, e.From, e.To)}
+	d.Text = fmt.Sprintf("ledger entry %d: %s", e.Index, e.Kind) + describe.If(e.Payment != "", " payment "+e.Payment)
+	switch e.Kind {
+	case KindAccepted:
+		d.Text += ", " + description(Pay{Client: e.Client, Key: e.Key, From: e.From, To: e.To, Amount: e.Amount}).Text
+		d.Text += describe.If(e.Reverses != "", ", reverses "+e.Reverses)
+	case KindScreened:
+		d.Text += fmt.Sprintf(" in region %s, %s", e.Region, e.Verdict)
+	case KindQuoted:
+		d.Text += ", " + e.Quote.text()
+	case KindDecided:
+		d.Text += ", " + string(e.State) + whyText(e.Why)
+	case KindClosed, KindSettled:
+		d.Text += fmt.Sprintf(" window %d of region %s", e.Size, e.Region)
+	case KindPlanted, KindCorrected:
+		d.Text += " the break " + e.Item
+	case KindCompacted:
+		d.Text += fmt.Sprintf(" the entries before %d", e.Size)
+	}
+	for _, leg := range e.Legs {
+		d.Text, d.Keys = fmt.Sprintf("%s, %s %+d", d.Text, leg.Account, leg.Amount), describe.AddKeys(d.Keys, leg.Account)
+	}
+	return d
+}
+
+// onPayment returns a description whose text starts with the payment, and whose key is the payment.
+func onPayment(payment, format string, args ...any) nodes.Description {
+	return nodes.Description{Text: "payment " + payment + " " + fmt.Sprintf(format, args...), Keys: []string{payment}}
+}
+
+func (o Order) description() nodes.Description {
+	d := onPayment(o.Payment, "takes %d from %s and gives %d to %s", o.Out, o.From, o.In, o.To)
+	d.Keys = describe.AddKeys(d.Keys, o.From, o.To)
+	return d
+}
+
+func (q Quote) text() string {
+	return fmt.Sprintf("quote %s, %s to %s at %g, valid until %s", q.ID, q.From, q.To, float64(q.Rate)/RateUnit, timeText(q.Until))
+}
+
+func (h Head) text() string {
+	return fmt.Sprintf("the tree of %s with %d entries and root #%x", h.Shard, h.Size, h.Root[:4])
+}
+
+func outcomeText(commit bool) string {
+	if commit {
+		return "commits"
+	}
+	return "aborts"
+}
+
+func whyText(why string) string { return describe.If(why != "", ": "+why) }
+
+func timeText(ns int64) string { return describe.Seconds(time.Duration(ns)) }
