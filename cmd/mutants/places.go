@@ -100,7 +100,7 @@ func load(ctx context.Context, root string, folders []string) (*code, error) {
 	}
 	slices.SortFunc(c.files, func(a, b *file) int { return strings.Compare(a.name, b.name) })
 	for _, f := range c.files {
-		if watches(f.name) {
+		if watches(f.name) || path.Base(f.name) == "describe.go" { // only a trace uses describe.go
 			continue
 		}
 		for _, d := range f.tree.Decls {

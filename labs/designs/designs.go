@@ -35,5 +35,8 @@ func Labs() []labs.Lab {
 // withStages adds the stages of a course project to its design.
 func withStages(lab labs.Lab, p project.Project) labs.Lab {
 	lab.Stages = p.Labs()
+	for i := range lab.Stages {
+		lab.Stages[i].System.Describe = lab.System.Describe // the stages use the design's requests
+	}
 	return lab
 }

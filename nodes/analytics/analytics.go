@@ -66,5 +66,7 @@ func System() nodes.System {
 		Bugs:   bugs,
 		Probes: probes,
 		Beside: func(bug string, n *replicated.Node) nodes.Node { return &node{bug: bug, n: n} },
+
+		Describe: description,
 	})
 }

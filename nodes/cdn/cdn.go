@@ -74,5 +74,7 @@ func System() nodes.System {
 		Probes:      probes,
 		DigestEvery: 2, // editors are few
 		Beside:      func(bug string, n *replicated.Node) nodes.Node { return &cache{bug: bug, n: n} },
+
+		Describe: description,
 	})
 }

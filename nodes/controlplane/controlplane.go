@@ -27,6 +27,8 @@ func System() nodes.System {
 		Bugs:     bugs,
 		Probes:   probes,
 		Beside:   func(bug string, n *replicated.Node) nodes.Node { return &role{bug: bug, n: n} },
+
+		Describe: description,
 	})
 }
 

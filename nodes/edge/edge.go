@@ -39,6 +39,8 @@ func System() nodes.System {
 			return ""
 		},
 		Beside: func(bug string, n *replicated.Node) nodes.Node { return newPop(bug, n) },
+
+		Describe: description,
 	})
 }
 

@@ -73,6 +73,8 @@ func System() nodes.System {
 		Bugs:   bugs,
 		Probes: probes,
 		Beside: func(bug string, n *replicated.Node) nodes.Node { return newRole(bug, n) },
+
+		Describe: description,
 	})
 }
 

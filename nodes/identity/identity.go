@@ -79,5 +79,7 @@ func System() nodes.System {
 		Probes:      probes,
 		Beside:      func(bug string, n *replicated.Node) nodes.Node { return newServer(bug, n) },
 		DigestEvery: 32, // a state holds some thousand requests
+
+		Describe: description,
 	})
 }

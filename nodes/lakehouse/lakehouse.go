@@ -87,6 +87,8 @@ func System() nodes.System {
 		Bugs:        bugs,
 		Probes:      probes,
 		Beside:      func(bug string, n *replicated.Node) nodes.Node { return &member{bug: bug, n: n} },
+
+		Describe: description,
 	})
 }
 

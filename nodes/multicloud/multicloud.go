@@ -36,6 +36,8 @@ func System() nodes.System {
 		Probes:   probes,
 		Patience: patience,
 		Beside:   func(bug string, n *replicated.Node) nodes.Node { return &role{bug: bug, n: n} },
+
+		Describe: description,
 	})
 }
 

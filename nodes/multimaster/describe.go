@@ -3,6 +3,7 @@ package multimaster
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"faultlab/nodes"
@@ -28,7 +29,8 @@ func description(v any) (d nodes.Description) {
 	case Moved:
 		d.Text = describe.Join(v.Places, "; ", Place.text)
 	case Prepare:
-		d.Text = fmt.Sprintf("lock range %s for %s: %s; coordinator %s", v.Range, v.ID.attempt(v.Attempt), programText(v.Ops), v.Coordinator)
+		d.Text = fmt.Sprintf("lock range %s for %s: %s; coordinator %s",
+			v.Range, v.ID.attempt(v.Attempt), programText(v.Ops), v.Coordinator)
 		d.Keys, d.Body = programKeys(v.Ops), withTxn{v, v.ID.txn(v.Ops)}
 	case Vote:
 		if d.Text = "yes" + resultsText(v.Results); !v.Yes {
@@ -40,7 +42,8 @@ func description(v any) (d nodes.Description) {
 	case Resolved:
 		d.Text = fmt.Sprintf("range %s has applied the outcome of %s", v.Participant, v.ID.attempt(v.Attempt))
 	case Query:
-		d.Text = fmt.Sprintf("range %s asks for the outcome of %s, which aborts if it is undecided", v.Participant, v.ID.attempt(v.Attempt))
+		d.Text = fmt.Sprintf("range %s asks for the outcome of %s, which aborts if it is undecided",
+			v.Participant, v.ID.attempt(v.Attempt))
 	case Locked:
 		d.Text = fmt.Sprintf("%s locks %s in range %s", v.ID.attempt(v.Attempt), describe.List(v.Keys), v.Range)
 	case Unlocked:
@@ -56,16 +59,26 @@ func description(v any) (d nodes.Description) {
 		d.Text = fmt.Sprintf("analytics replica asks for changes to range %s after entry %d", v.Range, v.After)
 		d.Group, d.Routine = v.Group, true
 	case Pulled:
-		d.Text = fmt.Sprintf("%s to range %s up to entry %d, closed at mark %d", describe.Count(len(v.Changes), "change"), v.Range, v.Index, v.Closed)
-		d.Text += describe.If(v.Whole, ", full copy") + describe.If(len(v.Changes) > 0, ": "+describe.Join(v.Changes, ", ", Change.text))
+		d.Text = fmt.Sprintf("%s to range %s up to entry %d, closed at mark %d",
+			describe.Count(len(v.Changes), "change"), v.Range, v.Index, v.Closed)
+		d.Text += describe.If(v.Whole, ", full copy") +
+			describe.If(len(v.Changes) > 0, ": "+describe.Join(v.Changes, ", ", Change.text))
 		d.Group, d.Routine = v.Group, len(v.Changes) == 0
+	case Scan:
+		d.Text = fmt.Sprintf("keys %s, at watermark %d or later", describe.Join(v.Spans, ", ", Span.text), v.After)
+	case Aggregate:
+		d.Text = fmt.Sprintf("keys %s, at watermark %d or later", describe.Join(v.Spans, ", ", Span.text), v.After)
+	case Scanned:
+		d.Text = fmt.Sprintf("at watermark %d: %s", v.Watermark, describe.Join(v.Pages, ", ", rowsText))
 	case Digest:
 		d.Text = fmt.Sprintf("state checksum %s after entry %d", describe.Sum(v.Sum), v.Index)
 		d.Group, d.Routine = v.Group, true
 	case replicated.SavedState:
 		var s snapshot
 		unmarshal(v.Data, &s)
-		d.Text = cmp.Or(describe.Join(s.Ranges, "; ", func(r savedRange) string { return "range " + r.Name + " with " + r.text() }), "no ranges")
+		d.Text = cmp.Or(describe.Join(s.Ranges, "; ", func(r savedRange) string {
+			return "range " + r.Name + " with " + r.text()
+		}), "no ranges")
 	}
 	return d
 }
@@ -79,7 +92,7 @@ type withTxn struct {
 func (c *command) description() nodes.Description {
 	d := nodes.Description{Keys: programKeys(c.Ops)}
 	step := struct {
-		Range   string `json:"range"`
+		Range   string `json:"range,omitempty"`
 		ID      ID     `json:"id,omitzero"`
 		Attempt uint64 `json:"attempt,omitempty"`
 		Commit  bool   `json:"commit,omitempty"`
@@ -91,7 +104,11 @@ func (c *command) description() nodes.Description {
 	if d.Body = step; len(c.Ops) > 0 {
 		d.Body = withTxn{step, c.ID.txn(c.Ops)}
 	}
-	attempt := c.ID.attempt(c.Attempt)
+	attempt, theRange := c.ID.attempt(c.Attempt), "range "+c.Range
+	if c.Range == "" {
+		theRange = "the group's first range"
+	}
+	here := describe.If(c.Range != "", " in "+theRange)
 	switch c.Kind {
 	case execute:
 		d.Type, d.Text = "txn", fmt.Sprintf("%s (%s)", programText(c.Ops), c.ID.text())
@@ -100,25 +117,26 @@ func (c *command) description() nodes.Description {
 		d.Type, d.Text = "begin", fmt.Sprintf("two-phase commit of %s over ranges %v: %s", c.ID.text(), c.Parts, programText(c.Ops))
 	case decide:
 		d.Type, d.Text = "decide", fmt.Sprintf("to %s %s", outcomeText(c.Commit), attempt)
-		d.Text += describe.If(c.Again, " and try again") + describe.If(c.Reply.Abort != "", ": "+c.Reply.Abort) + resultsText(c.Reply.Results)
+		d.Text += describe.If(c.Again, " and try again") + describe.If(c.Reply.Abort != "", ": "+c.Reply.Abort) +
+			resultsText(c.Reply.Results)
 	case forget:
 		d.Type, d.Text = "forget", "the finished transactions "+describe.Join(c.IDs, ", ", ID.text)
 	case prepare:
-		d.Type, d.Text = "prepare", fmt.Sprintf("%s in range %s: %s", attempt, c.Range, programText(c.Ops))
+		d.Type, d.Text = "prepare", fmt.Sprintf("%s%s: %s", attempt, here, programText(c.Ops))
 	case resolve:
-		d.Type, d.Text = "resolve", fmt.Sprintf("%s in range %s: %s", attempt, c.Range, outcomeText(c.Commit))
+		d.Type, d.Text = "resolve", fmt.Sprintf("%s%s: %s", attempt, here, outcomeText(c.Commit))
 	case fence:
-		d.Type, d.Text = "fence", fmt.Sprintf("range %s at epoch %d", c.Range, c.Epoch)
+		d.Type, d.Text = "fence", fmt.Sprintf("%s at epoch %d", theRange, c.Epoch)
 	case seal:
-		d.Type, d.Text = "seal", fmt.Sprintf("range %s, which moves to group %s in epoch %d", c.Range, c.To, c.Epoch)
+		d.Type, d.Text = "seal", fmt.Sprintf("%s, which moves to group %s in epoch %d", theRange, c.To, c.Epoch)
 	case adopt:
-		d.Type, d.Text = "adopt", fmt.Sprintf("range %s in epoch %d: %s", c.Range, c.Epoch, rangeText(c.State))
+		d.Type, d.Text = "adopt", fmt.Sprintf("%s in epoch %d: %s", theRange, c.Epoch, rangeText(c.State))
 	case release:
-		d.Type, d.Text = "release", fmt.Sprintf("range %s, which another group owns in epoch %d", c.Range, c.Epoch)
+		d.Type, d.Text = "release", fmt.Sprintf("%s, which another group owns in epoch %d", theRange, c.Epoch)
 	case split:
-		d.Type, d.Text = "split", fmt.Sprintf("range %s at key %s, epoch %d", c.Range, c.To, c.Epoch)
+		d.Type, d.Text = "split", fmt.Sprintf("%s at key %s, epoch %d", theRange, c.To, c.Epoch)
 	case raise:
-		d.Type, d.Text, d.Routine = "raise", fmt.Sprintf("the mark of range %s to %d", c.Range, c.Mark), true
+		d.Type, d.Text, d.Routine = "raise", fmt.Sprintf("the mark for analytics replicas to %d%s", c.Mark, here), true
 	}
 	return d
 }
@@ -175,13 +193,19 @@ func (r Reply) text() string {
 
 // resultsText returns the result of each step. A step that writes has an empty result, as a read of an empty key has.
 func resultsText(results []Result) string {
-	return describe.If(len(results) > 0, ", results "+describe.Join(results, ", ", func(r Result) string {
+	return describe.If(len(results) > 0, ", results by step: "+describe.Join(results, ", ", func(r Result) string {
 		if len(r.Rows) > 0 {
-			return "rows [" + describe.Join(r.Rows, " ", func(r Row) string { return r.Key + "=" + valueText(r.List, r.Int) }) + "]"
+			return "rows " + rowsText(r.Rows)
 		}
 		return valueText(r.List, r.Int)
 	}))
 }
+
+func rowsText(rows []Row) string {
+	return "{" + describe.Join(rows, " ", func(r Row) string { return r.Key + "=" + valueText(r.List, r.Int) }) + "}"
+}
+
+func (s Span) text() string { return s.From + ".." + strings.Trim(strconv.Quote(s.To), `"`) }
 
 // valueText returns the list and the integer of a key.
 func valueText(list []int64, n int64) string {

@@ -18,7 +18,8 @@ func description(v any) (d nodes.Description) {
 		return commandDescription(v)
 	case Send:
 		d = describe.Text("%s to key %s of keyspace %s", namesText(v.Producer, v.Number, len(v.Values)), v.Key, v.Home)
-		d.Text += describe.If(slices.ContainsFunc(v.Values, func(s string) bool { return s != "" }), ": "+describe.Join(v.Values, " ", describe.Short))
+		d.Text += describe.If(slices.ContainsFunc(v.Values, func(s string) bool { return s != "" }),
+			": "+describe.Join(v.Values, " ", describe.Short))
 	case SendOK:
 		d = onShard(v.Shard, "stored at offset %d of %s", v.Seq, v.Shard)
 	case Taken:
@@ -60,7 +61,8 @@ func description(v any) (d nodes.Description) {
 	case Pulled:
 		d = broughtDescription(v.From, v.Keyspaces)
 	case Regimes:
-		d.Text, d.Routine = fmt.Sprintf("directory version %d: %s", v.Version, describe.Join(v.Keyspaces, ", ", Keyspace.text)), true
+		d.Text = fmt.Sprintf("directory version %d: %s", v.Version, describe.Join(v.Keyspaces, ", ", Keyspace.text))
+		d.Routine = true
 	case Progress, Progressed, Locate, Located, Prefix:
 		d.Routine = true
 	case Sealed:
@@ -96,7 +98,8 @@ func commandDescription(c command) (d nodes.Description) {
 		d = onShard(c.Shard, "offset %d of %s (group %s, generation %d)", c.Seq, c.Shard, c.Group, c.Generation)
 		d.Body = Commit{Home: c.Shard.Home(), Group: c.Group, Generation: c.Generation, Shard: c.Shard, Seq: c.Seq}
 	case *seal:
-		d = onShard(c.Shard, "%s, which continues in %s", c.Shard, describe.Join(c.Births, " and ", func(b birth) string { return b.Child.Shard.String() }))
+		d = onShard(c.Shard, "%s, which continues in %s", c.Shard,
+			describe.Join(c.Births, " and ", func(b birth) string { return b.Child.Shard.String() }))
 	case *adopt:
 		d = onShard(c.Child.Shard, "%s from its parent %s, with the deduplication state of %s", c.Child.Shard, c.From,
 			describe.Count(len(c.Producers), "producer"))
@@ -128,7 +131,12 @@ func broughtDescription(from string, keyspaces []Brought) nodes.Description {
 	for _, k := range keyspaces {
 		for _, u := range k.Shards {
 			d.Keys = recordKeys(describe.AddKeys(d.Keys, u.Shard.String()), u.Records)
-			parts = append(parts, offsetsText(u.Records)+" of "+u.Shard.String()+describe.If(u.Sealed, ", sealed")+recordsText(u.Records))
+			records := slices.Clone(u.Records)
+			for i := range records {
+				records[i].Seq = u.After + 1 + uint64(i) // the log does not store it
+			}
+			parts = append(parts, offsetsText(records)+" of "+u.Shard.String()+describe.If(u.Sealed, ", sealed")+
+				recordsText(records))
 		}
 		if len(k.Names) > 0 {
 			parts = append(parts, "delivered names "+describe.List(k.Names))
@@ -178,7 +186,8 @@ func cursorsText(cursors []Cursor) string {
 }
 
 func (k Keyspace) text() string {
-	return fmt.Sprintf("region %s serves keyspace %s", k.Region, k.Home) + describe.If(k.Generation > 0, fmt.Sprintf(" (promotion %d)", k.Generation))
+	return fmt.Sprintf("region %s serves keyspace %s", k.Region, k.Home) +
+		describe.If(k.Generation > 0, fmt.Sprintf(" (promotion %d)", k.Generation))
 }
 
 // snapshotText counts the shards, records and producers of a snapshot.

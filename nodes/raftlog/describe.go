@@ -174,7 +174,7 @@ func (x Describer) snapshot(group string, body *shown, data []byte) string {
 
 // record describes a record in the format of disk.append.
 func (x Describer) record(rec nodes.LogRecord) (d nodes.Description, ok bool) {
-	r, p := reader{rest: rec.Data}, peers{}
+	r, p := reader{rest: rec.Data}, peers{ids: rec.Members}
 	hard := r.hard()
 	var entries []raftpb.Entry
 	for len(r.rest) > 0 {

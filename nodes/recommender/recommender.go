@@ -55,6 +55,8 @@ func System() nodes.System {
 		Bugs:   bugs,
 		Probes: probes,
 		Beside: func(bug string, n *replicated.Node) nodes.Node { return newServer(bug, n) },
+
+		Describe: description,
 	})
 }
 

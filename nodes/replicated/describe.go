@@ -26,16 +26,18 @@ type describer struct {
 
 // describe is [nodes.System.Describe].
 func (x describer) describe(v any) (d nodes.Description, ok bool) {
-	if !describe.Try(func() { d, ok = x.any(v) }) {
-		return nodes.Description{}, false
+	describe.Try(func() { d, ok = x.decode(v) })
+	if r, isRecord := v.(nodes.LogRecord); isRecord && !ok {
+		return describe.Opaque(r, "record"), true
 	}
 	return d, ok
 }
 
-func (x describer) any(v any) (d nodes.Description, ok bool) {
+// decode describes v. It may panic on bytes that no node wrote.
+func (x describer) decode(v any) (d nodes.Description, ok bool) {
 	if r, isRecord := v.(nodes.LogRecord); isRecord && x.d.Describe != nil {
 		if d = x.d.Describe(r); d.Type != "" {
-			return d, true
+			return d, d.Text != ""
 		}
 	}
 	if d, ok = (raftlog.Describer{Entry: x.entry, Snapshot: x.snapshot}).Describe(v); ok {
@@ -52,7 +54,7 @@ func (x describer) any(v any) (d nodes.Description, ok bool) {
 	return x.body(v), true
 }
 
-// body describes a value that has no other value within it.
+// body describes a value that is not a relay and not one of package raftlog.
 func (x describer) body(v any) (d nodes.Description) {
 	switch v := v.(type) {
 	case interface{ Told() StateDigest }:
@@ -62,7 +64,8 @@ func (x describer) body(v any) (d nodes.Description) {
 		d.Text, d.Routine = fmt.Sprintf("state checksum %s after entry %d", describe.Sum(v.Sum), v.Index), true
 	case Diverged:
 		d.Group = v.Group
-		d.Text = fmt.Sprintf("state checksum %s after entry %d, but the majority has %s", describe.Sum(v.Sum), v.Index, describe.Sum(v.Others))
+		d.Text = fmt.Sprintf("state checksum %s after entry %d, but the majority has %s",
+			describe.Sum(v.Sum), v.Index, describe.Sum(v.Others))
 	case GiveState:
 		d.Text, d.Group = fmt.Sprintf("asks for a copy of the state after entry %d or later", v.After), v.Group
 	case GivenState:

@@ -28,6 +28,10 @@ func description(v any) (d nodes.Description) {
 		d.Keys = describe.AddKeys(nil, v.Key, v.Payment)
 	case Paid:
 		d = onPayment(v.Payment, "is %s%s", v.State, whyText(v.Why))
+	case Conflict:
+		d.Text = v.Why
+	case NoQuote:
+		d.Text = v.Why
 	case GetBalance:
 		d.Text, d.Keys = v.Account, []string{v.Account}
 	case Balance:
@@ -35,7 +39,8 @@ func description(v any) (d nodes.Description) {
 	case GetStatement:
 		d.Keys = []string{v.Account}
 	case Statement:
-		d = describe.Text("%s goes from %d to %d in %s, %s", v.Account, v.Opening, v.Closing, describe.Count(len(v.Lines), "line"), v.Head.text())
+		d = describe.Text("%s goes from %d to %d in %s, %s",
+			v.Account, v.Opening, v.Closing, describe.Count(len(v.Lines), "line"), v.Head.text())
 		d.Keys = []string{v.Account}
 	case Quote:
 		d.Text = v.text()
@@ -58,7 +63,8 @@ func description(v any) (d nodes.Description) {
 		d = entriesDescription(v.Shard, v.Entries)
 	case Fetched:
 		d = entriesDescription(v.Shard, v.Entries)
-		d.Text = fmt.Sprintf("segment %d, %s", v.Segment, d.Text) + describe.If(len(v.Leaves) > 0, fmt.Sprintf(", %d leaf hashes", len(v.Leaves)))
+		d.Text = fmt.Sprintf("segment %d, %s", v.Segment, d.Text) +
+			describe.If(len(v.Leaves) > 0, fmt.Sprintf(", %d leaf hashes", len(v.Leaves)))
 	case Prepare:
 		d = v.Order.description()
 	case Vote:
@@ -91,7 +97,8 @@ func description(v any) (d nodes.Description) {
 	case replicated.SavedState:
 		var s saved
 		pack.Share(v.Data, s.pack)
-		d = describe.Text("%s, the idempotency keys of %s", describe.Count(len(s.Accounts), "account"), describe.Count(len(s.Payments), "payment"))
+		d = describe.Text("%s, the idempotency keys of %s",
+			describe.Count(len(s.Accounts), "account"), describe.Count(len(s.Payments), "payment"))
 	}
 	return d
 }
@@ -99,9 +106,12 @@ func description(v any) (d nodes.Description) {
 func (c *command) description() (d nodes.Description) {
 	switch c.Do {
 	case accept:
-		pay := Pay{Client: c.Client, Key: c.Key, From: c.From, To: c.To, Amount: c.Amount, Within: c.Within, Memo: c.Memo}
+		pay := Pay{Client: c.Client, Key: c.Key, From: c.From, To: c.To, Amount: c.Amount, Memo: c.Memo}
 		if c.Quote.ID != "" {
 			pay.Quote = &c.Quote
+		}
+		if pay.BodyHash() != c.Body { // the client chose the deadline; otherwise c.Within is the ledger's default
+			pay.Within = c.Within / int64(time.Millisecond)
 		}
 		var request any = pay
 		if c.Payment != "" {
@@ -156,7 +166,7 @@ func recordDescription(r nodes.LogRecord) (d nodes.Description) {
 	case len(r.Data) == 1:
 		d.Type, d.Text = "ledger.marker", "precedes a rewrite of this log" // see replaceLog
 	case r.Snapshot:
-		d.Type, d.Text = "ledger.snapshot", "rewrites this log with "+describe.Count(len(r.Data), "byte")
+		d = describe.Opaque(r, "ledger")
 	case suffix == "blocks":
 		var b Block
 		pack.Read(r.Data[:len(r.Data)-ed25519.SignatureSize], b.pack)
@@ -250,4 +260,5 @@ func outcomeText(commit bool) string {
 
 func whyText(why string) string { return describe.If(why != "", ": "+why) }
 
-func timeText(ns int64) string { return describe.Seconds(time.Duration(ns)) }
+// timeText returns a ledger time as a time of day.
+func timeText(ns int64) string { return time.Unix(0, ns).UTC().Format("15:04:05.000") }

@@ -97,6 +97,8 @@ func System() nodes.System {
 		Bugs:   bugs,
 		Probes: probes,
 		Beside: func(bug string, n *replicated.Node) nodes.Node { return &beside{bug: bug, n: n} },
+
+		Describe: description,
 	})
 }
 

@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,15 +18,11 @@ func Complete(d nodes.Description, v any) nodes.Description {
 	if d.Type == "" {
 		d.Type = Type(v)
 	}
-	if d.Text == "" || d.Keys == nil {
-		var w writer
-		w.value(reflect.ValueOf(v), 0)
-		if d.Text == "" {
-			d.Text = w.String()
-		}
-		if d.Keys == nil {
-			d.Keys = w.keys
-		}
+	if d.Keys == nil {
+		d.Keys = Keys(v, "key", "keys")
+	}
+	if d.Text == "" {
+		d.Text = Fields(v)
 	}
 	if d.Text == "" {
 		d.Text = strings.ReplaceAll(d.Type, "_", " ")
@@ -75,6 +70,30 @@ func Body(d nodes.Description, v any) json.RawMessage {
 		v = d.Body
 	}
 	return JSON(d.Type, v)
+}
+
+// Record describes a record of a design's own log, which unmarshal decodes into a T. of describes the T. A snapshot is
+// shown by its size.
+func Record[T any](r nodes.LogRecord, typ string, unmarshal func([]byte, any) error,
+	of func(any) nodes.Description) nodes.Description {
+	var v T
+	if r.Snapshot || unmarshal(r.Data, &v) != nil {
+		return Opaque(r, typ)
+	}
+	d := of(v)
+	if d.Type, d.Routine = typ, false; d.Body == nil {
+		d.Body = v
+	}
+	return Complete(d, v)
+}
+
+// Opaque describes a record or a snapshot by its size.
+func Opaque(r nodes.LogRecord, typ string) nodes.Description {
+	size := Count(len(r.Data), "byte")
+	if r.Snapshot {
+		return nodes.Description{Type: typ + ".snapshot", Text: "replaces the log with " + size}
+	}
+	return nodes.Description{Type: typ, Text: size}
 }
 
 // Try calls decode and reports whether it returned. Decoders of logs panic on bytes that no node wrote.

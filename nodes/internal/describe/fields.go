@@ -3,6 +3,7 @@ package describe
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"reflect"
 	"slices"
 	"strconv"
@@ -21,6 +22,30 @@ func Fields(v any) string {
 	var w writer
 	w.value(reflect.ValueOf(v), 0)
 	return w.String()
+}
+
+// Keys returns the strings in the fields of v, at any depth, that have one of these JSON names.
+func Keys(v any, names ...string) (keys []string) {
+	var walk func(v reflect.Value, named bool, depth int)
+	walk = func(v reflect.Value, named bool, depth int) {
+		switch kind := v.Kind(); {
+		case depth > maxDepth:
+		case kind == reflect.String && named:
+			keys = AddKeys(keys, v.String())
+		case kind == reflect.Pointer || kind == reflect.Interface:
+			walk(v.Elem(), named, depth)
+		case kind == reflect.Struct:
+			for _, f := range layoutOf(v.Type()).fields {
+				walk(v.Field(f.index), slices.Contains(names, f.name), depth+1)
+			}
+		case kind == reflect.Slice && v.Type().Elem().Kind() > reflect.Complex128: // the items are not numbers
+			for i := range v.Len() {
+				walk(v.Index(i), named, depth+1)
+			}
+		}
+	}
+	walk(reflect.ValueOf(v), false, 0)
+	return keys
 }
 
 // Type returns the name of the type of v as messages have it: TxnOK is "txn_ok".
@@ -68,14 +93,11 @@ func layoutOf(t reflect.Type) *layout {
 const (
 	maxDepth  = 6
 	maxString = 120 // bytes of a text that are shown
-	maxWord   = 32  // bytes of a string without spaces that are shown; a longer one is a hash, a token or encoded data
+	maxWord   = 36  // bytes of a string without spaces that are shown; a longer one is a hash, a token or encoded data
 )
 
-// A writer builds the text of a value, and collects the values of its fields "key" and "keys".
-type writer struct {
-	strings.Builder
-	keys []string
-}
+// A writer builds the text of a value.
+type writer struct{ strings.Builder }
 
 func (w *writer) value(v reflect.Value, depth int) {
 	if depth > maxDepth {
@@ -136,15 +158,18 @@ func stringer(v reflect.Value) (s fmt.Stringer, ok bool) {
 	return s, ok
 }
 
-// number writes a number or a truth value. A number of more than 48 bits is a hash or a random id, and is shortened.
+// number writes a number or a truth value. An unsigned number of more than 40 bits is a hash, or a counter with a random
+// start, and is shown by its last digits.
 func (w *writer) number(v reflect.Value) {
 	switch s, named := stringer(v); {
 	case v.Type() == reflect.TypeFor[time.Duration]():
 		w.WriteString(Seconds(time.Duration(v.Int())))
 	case named:
 		w.WriteString(s.String())
-	case v.CanUint() && v.Uint()>>48 != 0:
-		w.WriteString(Sum(v.Uint()))
+	case v.CanUint() && v.Uint() == math.MaxUint64, v.CanInt() && v.Int() == math.MaxInt64:
+		w.WriteString("max")
+	case v.CanUint() && v.Uint()>>40 != 0:
+		fmt.Fprintf(w, "…%06d", v.Uint()%1e6)
 	case v.CanUint():
 		w.WriteString(strconv.FormatUint(v.Uint(), 10))
 	case v.CanInt():
@@ -171,13 +196,6 @@ func (w *writer) fields(v reflect.Value, depth, start int) {
 			w.WriteByte(' ')
 			w.value(x, depth+1)
 		}
-		if f.name == "key" && x.Kind() == reflect.String {
-			w.keys = AddKeys(w.keys, x.String())
-		} else if f.name == "keys" && x.Kind() == reflect.Slice && x.Index(0).Kind() == reflect.String {
-			for i := range x.Len() {
-				w.keys = AddKeys(w.keys, x.Index(i).String())
-			}
-		}
 	}
 }
 
@@ -198,8 +216,8 @@ func Short(s string) string {
 	limit := maxString
 	if strings.ContainsFunc(s, unicode.IsSpace) {
 		s = strings.Join(strings.Fields(s), " ")
-	} else if len(s) > maxWord && !strings.ContainsAny(s[:maxWord], `/:"`) {
-		limit = maxWord / 2
+	} else if len(s) > maxWord {
+		limit = maxWord * 2 / 3
 	}
 	if len(s) > limit {
 		return strings.ToValidUTF8(s[:limit], "") + "…"
