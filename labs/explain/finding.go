@@ -24,7 +24,7 @@ const maxFindings = 5
 func (s *slice) observations() (all []observation) {
 	detectors := []func(*operation) *observation{
 		s.lostWrite, s.earlyAcknowledgement, s.changedRequest, s.answerWithoutPeers, s.repeatedRequest, s.undelivered,
-		s.unanswered, s.overlap, s.restartBetween, s.leaderChange,
+		s.missingCopy, s.unanswered, s.overlap, s.restartBetween, s.leaderChange,
 	}
 	const background = 2 // the last detectors describe what is common in any run, and are used if little else was found
 	for i, detect := range detectors {
@@ -97,7 +97,7 @@ func (s *slice) earlyAcknowledgement(op *operation) *observation {
 	case len(written) == 0:
 		text += "before any node had written it to disk."
 	case len(durable) > 0:
-		text += fmt.Sprintf("when it was durable only on %s, of the %d nodes that keep %s.", list(safe), len(replicas), first.Name)
+		text += fmt.Sprintf("when it was durable only on %s, of the %d nodes that keep %s.", list(safe), len(replicas), fileName(first.Name))
 	case !slices.ContainsFunc(written, func(w *trace.Event) bool { return s.syncState(w) == synced || s.syncState(w) == interrupted }):
 		text += fmt.Sprintf("when it was not durable on any node: %s had written it without an fsync.", list(lanesOf(written, nodeOf)))
 	default:
@@ -221,7 +221,7 @@ func (s *slice) repeatedRequest(op *operation) *observation {
 			}
 			again := all[i+k]
 			return &observation{fmt.Sprintf("%s sent %s again at %s. The request is in %s twice: written at %s and at %s.",
-				sentence(name(again.Node)), request(op), moment(again.At), first.Name, moment(first.At), moment(second.At)),
+				sentence(name(again.Node)), request(op), moment(again.At), fileName(first.Name), moment(first.At), moment(second.At)),
 				[]*trace.Event{first, again, second}}
 		}
 	}
@@ -281,7 +281,7 @@ func (s *slice) overlap(op *operation) *observation {
 		mine, theirs := op.firstWrite(), other.firstWrite()
 		if mine.Name == theirs.Name && theirs.ID <= mine.ID && mine.ID < other.last().ID {
 			return &observation{fmt.Sprintf("Two requests were in progress at once: %s wrote %s to %s before %s had been answered.",
-				mine.Node, request(op), mine.Name, request(other)), []*trace.Event{theirs, mine}}
+				mine.Node, request(op), fileName(mine.Name), request(other)), []*trace.Event{theirs, mine}}
 		}
 	}
 	return nil

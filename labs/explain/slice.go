@@ -17,12 +17,13 @@ import (
 //   - the faults, crashes and leader changes of the nodes and groups that these touch (slice_context.go).
 type slice struct {
 	*index
-	matcher *matcher
-	ops     []*operation // in the order of their start
-	events  map[trace.ID]bool
-	repeats map[trace.ID]int // how many events like this one were left out
-	faults  []history.Window
-	horizon trace.ID // the last event that can matter
+	matcher    *matcher
+	ops        []*operation // in the order of their start
+	events     map[trace.ID]bool
+	repeats    map[trace.ID]int  // how many events like this one were left out
+	introduces map[trace.ID]bool // the first event that names a clue
+	faults     []history.Window
+	horizon    trace.ID // the last event that can matter
 }
 
 const (
@@ -44,6 +45,7 @@ type incident struct {
 func newSlice(t *trace.Trace, in incident) *slice {
 	x := newIndex(t)
 	s := &slice{index: x, matcher: newMatcher(x), events: map[trace.ID]bool{}, repeats: map[trace.ID]int{}}
+	s.introduces = map[trace.ID]bool{}
 	s.ops = x.focus(in.reason, in.cited)
 	clues := x.clues(in.reason)
 	s.findHorizon(in)
@@ -319,7 +321,7 @@ func (s *slice) addWithOutcome(e *trace.Event) {
 func (s *slice) addMentions(clues []string) {
 	events := s.between(0, s.horizon)
 	for _, name := range clues {
-		if slices.ContainsFunc(s.ops, func(op *operation) bool { return mentions(op.invoke.Body, name) }) {
+		if slices.ContainsFunc(s.ops, func(op *operation) bool { return op.names(name) }) {
 			continue // it is data that many requests share, or the carriers have it
 		}
 		var found []*trace.Event
@@ -328,15 +330,17 @@ func (s *slice) addMentions(clues []string) {
 				found = append(found, e)
 			}
 		}
-		if len(s.ops) > 0 {
-			sc := s.scope()
-			found = slices.DeleteFunc(found, func(e *trace.Event) bool { return !sc.covers(e) })
-		}
 		switch {
-		case len(found) <= maxMentions:
-			s.addCarriers(found)
-		case len(s.ops) == 0: // there is nothing else to start from
-			s.addCarriers(found[len(found)-maxMentions/3:])
+		case len(found) > maxMentions && len(s.ops) > 0:
+			continue
+		case len(found) > maxMentions: // there is nothing else to start from
+			found = found[len(found)-maxMentions/3:]
+		case len(s.ops) > 0:
+			sc := s.scope()
+			found = slices.DeleteFunc(found, func(e *trace.Event) bool { return !sc.covers(e) && !sc.covers(&trace.Event{Node: e.Peer}) })
+		}
+		if s.addCarriers(found); len(found) > 0 {
+			s.introduces[found[0].ID] = true
 		}
 	}
 }

@@ -70,20 +70,31 @@ func (x *index) clues(reason string) (names []string) {
 	return names
 }
 
+// names reports whether the request of the operation has the name in it.
+func (op *operation) names(name string) bool {
+	return mentions(op.invoke.Body, name) || mentions(op.invoke.Text, name) || slices.Contains(op.invoke.Keys, name)
+}
+
 // sharingData returns the operations that started before the end of op and name the same data, the latest first. The data
-// is the first of these that any of them names: the rarest clue, or a key of op.
+// is the first of these that any of them names: the rarest clue, a key of op, or a word in its request.
 func (x *index) sharingData(op *operation, clues []string) (best []*operation) {
 	naming := func(name string) (ops []*operation) {
 		for _, other := range slices.Backward(x.ops) {
-			if other != op && other.invoke.ID < op.last().ID && (mentions(other.invoke.Body, name) || slices.Contains(other.invoke.Keys, name)) {
+			if other != op && other.invoke.ID < op.last().ID && other.names(name) {
 				ops = append(ops, other)
 			}
 		}
 		return ops
 	}
-	for _, names := range [][]string{clues, op.invoke.Keys} {
+	var values []string
+	for _, f := range slices.Concat(objects(op.invoke.Body)...) {
+		if f.quoted {
+			values = append(values, slices.DeleteFunc(words(f.value), func(w string) bool { return len(w) < 3 })...)
+		}
+	}
+	for _, names := range [][]string{clues, op.invoke.Keys, values} {
 		for _, name := range names {
-			if ops := naming(name); len(ops) > 0 && (best == nil || len(ops) < len(best)) {
+			if ops := naming(name); slices.ContainsFunc(ops, func(o *operation) bool { return o.invoke.Body != op.invoke.Body }) && (best == nil || len(ops) < len(best)) {
 				best = ops
 			}
 		}

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -95,9 +96,13 @@ func (m *matcher) carries(e *trace.Event, s signature) bool {
 	if text == "" {
 		text = e.Text
 	}
-	if m.raw || e.Kind == trace.Log {
+	if m.raw || e.Kind == trace.Log || !strings.HasPrefix(text, "{") {
+		if m.raw { // outside strings, most numbers are lengths and positions
+			text = strings.Join(quotedString.FindAllString(text, -1), " ")
+		}
 		shared := slices.DeleteFunc(slices.Clone(s.fields), func(f field) bool { return !mentions(text, f.value) })
-		return len(shared) >= min(2, len(s.fields)) && len(m.attempts(shared)) == s.attempts && slices.ContainsFunc(shared, distinctive)
+		enough := len(shared) == len(s.fields) && (m.raw || len(shared) > 1) || slices.ContainsFunc(shared, distinctive)
+		return enough && len(m.attempts(shared)) == s.attempts
 	}
 	if !slices.ContainsFunc(s.fields, func(f field) bool { return strings.Contains(text, f.value) }) {
 		return false
@@ -110,6 +115,18 @@ func (m *matcher) carries(e *trace.Event, s signature) bool {
 		}
 	}
 	return false
+}
+
+var quotedString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+
+// namesRequest reports whether an event has a value that occurs in the request of only one operation.
+func (m *matcher) namesRequest(e *trace.Event) bool {
+	if !m.raw {
+		return slices.ContainsFunc(slices.Concat(objects(e.Body)...), func(f field) bool { return len(m.requests[f]) == 1 })
+	}
+	return slices.ContainsFunc(quotedString.FindAllString(e.Text, -1), func(q string) bool {
+		return slices.ContainsFunc(words(q), func(w string) bool { return len(m.requests[field{value: w}]) == 1 })
+	})
 }
 
 // distinctive reports whether a value is unlikely to occur in unrelated bytes.

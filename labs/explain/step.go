@@ -87,7 +87,7 @@ func (s *slice) folds(d *draft, e *trace.Event) bool {
 	if slices.ContainsFunc(d.heads, func(h *trace.Event) bool { return h.Node == e.Node && h.Peer == e.Peer }) {
 		return false
 	}
-	same := h.Type == e.Type && anonymous(h) == anonymous(e) && h.Name == e.Name && h.Group == e.Group && e.At-h.At <= foldWithin
+	same := h.Type == e.Type && (h.Text == e.Text || anonymous(h) == anonymous(e)) && h.Name == e.Name && h.Group == e.Group && e.At-h.At <= foldWithin
 	switch e.Kind {
 	case nodes.ActionSend:
 		senders, receivers := lanesOf(d.heads, nodeOf), lanesOf(d.heads, peerOf)
@@ -107,27 +107,32 @@ type syncState int
 const (
 	synced      syncState = iota
 	syncedLater           // the node did not request an fsync for it, but a later one covered it
-	interrupted           // the node requested an fsync, which had not completed at the horizon or at a power loss
-	notSynced             // no fsync was requested before the horizon or the loss of the write
+	interrupted           // the node requested an fsync, but lost power before it completed
+	notSynced             // the node never requested an fsync
 )
 
 func (s *slice) syncState(write *trace.Event) syncState {
 	const prompt = 50 * time.Millisecond // a program without handlers requests its fsync within this time
-	fate, end := s.fate(write), s.horizon
+	fate, end := s.fate(write), trace.ID(len(s.Events))
 	if fate != nil {
-		end = min(end, fate.ID)
+		end = fate.ID
+	}
+	if crash := slices.IndexFunc(s.between(write.ID, end), func(e trace.Event) bool {
+		return e.Kind == nodes.ActionCrash && e.Node == write.Node
+	}); crash >= 0 && (fate == nil || fate.Kind == nodes.ActionLost) {
+		end = write.ID + trace.ID(crash) // a file system may report the loss only at the next boot
 	}
 	events := s.between(write.ID, end)
 	i := slices.IndexFunc(events, func(e trace.Event) bool {
 		return e.Kind == nodes.ActionSync && e.Node == write.Node && (e.Name == "" || e.Name == write.Name)
 	})
-	durable := fate != nil && fate.Kind == nodes.ActionSynced && fate.ID <= s.horizon
+	durable := fate != nil && fate.Kind == nodes.ActionSynced
 	switch {
 	case durable && i >= 0 && (events[i].At == write.At || !s.exactCauses() && events[i].At-write.At <= prompt):
 		return synced
 	case durable:
 		return syncedLater
-	case i >= 0:
+	case i >= 0 && (fate != nil || events[i].At-write.At <= prompt):
 		return interrupted
 	}
 	return notSynced

@@ -39,9 +39,9 @@ func (s *slice) step(d *draft) Step {
 		s.wordWrite(&st, d)
 	case nodes.ActionLost:
 		st.Kind, st.Label = LossStep, "unsynced write lost"
-		st.Text = fmt.Sprintf("%s the unsynced write to %s: %s", does("loses", "lose"), h.Name, written(s.Content(h)))
+		st.Text = fmt.Sprintf("%s the unsynced write to %s: %s", does("loses", "lose"), fileName(h.Name), written(s.Content(h)))
 	case nodes.ActionFile:
-		st.Kind, st.Label = DiskStep, strings.TrimSpace(h.Name+" "+h.Detail)
+		st.Kind, st.Label = DiskStep, strings.TrimSpace(fileName(h.Name)+" "+h.Detail)
 		st.Text = "On " + who + ": " + st.Label
 	case nodes.ActionCrash:
 		st.Kind, st.Label = FaultStep, cmp.Or(h.Detail, "down")
@@ -77,7 +77,7 @@ func (s *slice) step(d *draft) Step {
 		st.Text = does("reports", "report") + " " + st.Label
 	}
 	if n := s.repeats[h.ID]; n > 0 {
-		st.Text += fmt.Sprintf(" (%d more like this before it are not shown)", n)
+		st.Text += fmt.Sprintf(" (left out: %d earlier like it)", n)
 	}
 	st.Label, st.Text = clip(st.Label, maxLabel), sentence(st.Text)
 	return st
@@ -189,14 +189,14 @@ func (s *slice) wordWrite(st *Step, d *draft) {
 	case synced:
 		st.Label, outcome = "write and fsync", " and "+verb(st.Lanes, "fsyncs", "fsync")
 	case syncedLater:
-		st.Label, outcome = "write, synced later", " (synced only at "+moment(s.fate(h).At)+")"
+		st.Label, outcome = "write, synced later", " without an fsync (one covers it at "+moment(s.fate(h).At)+")"
 	case interrupted:
-		st.Label, outcome = "write, fsync not complete", " (the fsync has not completed)"
+		st.Label, outcome = "write, fsync not complete", " (its fsync never completes)"
 	case notSynced:
 		st.Label, outcome = "write, no fsync", " without an fsync"
 	}
 	st.Label += ": " + written(h)
-	st.Text = fmt.Sprintf("%s %s to %s%s%s: %s", s.list(st.Lanes), verb(st.Lanes, "writes", "write"), h.Name, s.trigger(h), outcome, written(h))
+	st.Text = fmt.Sprintf("%s %s to %s%s%s: %s", s.list(st.Lanes), verb(st.Lanes, "writes", "write"), fileName(h.Name), s.trigger(h), outcome, written(h))
 }
 
 // written returns what a write contains.

@@ -114,6 +114,9 @@ func (story *Story) addFinding(o observation) {
 
 // isKey reports whether a step belongs in the shortest form of the story, whatever the findings are.
 func (s *slice) isKey(d *draft) bool {
+	if slices.ContainsFunc(d.heads, func(e *trace.Event) bool { return s.introduces[e.ID] }) {
+		return true
+	}
 	switch h := d.head(); h.Kind {
 	case trace.Invoke, trace.Return, nodes.ActionLost:
 		return true

@@ -1,0 +1,109 @@
+package explain
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// This file compares what the nodes wrote to a file of the same name.
+
+// maxBatch is the number of writes that a finding shows of one batch.
+const maxBatch = 4
+
+// missingCopy notices that other nodes wrote a request to a file, and the node that gave the last reply did not. It shows
+// what that node wrote to the file instead: last before it crashed, and first after it restarted.
+func (s *slice) missingCopy(op *operation) *observation {
+	last := s.ops[len(s.ops)-1].last()
+	if last.Op == op.invoke.Op || !op.ok() {
+		return nil
+	}
+	all := op.ofKind(nodes.ActionWrite, last.ID)
+	own := slices.DeleteFunc(slices.Clone(all), func(w *trace.Event) bool { return w.Node != last.Peer })
+	i := slices.IndexFunc(all, func(w *trace.Event) bool {
+		return !slices.ContainsFunc(own, func(o *trace.Event) bool { return o.Name == w.Name }) && s.lastBatch(last.Peer, w.Name, op.invoke.ID, last.ID) != nil
+	})
+	if i < 0 {
+		return nil
+	}
+	file := all[i].Name
+	others := slices.DeleteFunc(slices.Clone(all), func(w *trace.Event) bool { return w.Name != file })
+	o := &observation{events: others}
+	o.text = fmt.Sprintf("%s wrote %s to %s, but %s did not, although it wrote other data there",
+		list(lanesOf(others, nodeOf)), request(op), fileName(file), last.Peer)
+	if len(own) > 0 {
+		o.text += " and had the request in " + fileName(own[0].Name)
+	}
+	o.text += "."
+	crash := s.previous(last.ID, func(e *trace.Event) bool { return e.Kind == nodes.ActionCrash && e.Node == last.Peer })
+	if crash == nil || crash.ID < op.invoke.ID {
+		return o
+	}
+	before := s.lastBatch(last.Peer, file, op.invoke.ID, crash.ID)
+	if setting, number := sharedNumber(before, own, op); setting != "" {
+		o.text += fmt.Sprintf(" Its last writes to that file before it went down have %s, and %s is also in its record of the request.", setting, number)
+	}
+	o.events = slices.Concat(o.events, before, []*trace.Event{crash}, s.firstBatch(last.Peer, file, crash.ID, last.ID))
+	return o
+}
+
+// readableWrites returns a node's writes to a file between two events, without those that have only a size.
+func (s *slice) readableWrites(node, file string, from, to trace.ID) (all []*trace.Event) {
+	events := s.between(from, to)
+	for i := range events {
+		if e := &events[i]; e.Kind == nodes.ActionWrite && e.Node == node && e.Name == file && !onlySize.MatchString(e.Text) {
+			all = append(all, e)
+		}
+	}
+	return all
+}
+
+var onlySize = regexp.MustCompile(`^\d+ bytes$`)
+
+// lastBatch returns the last readable writes between two events that one fsync covers.
+func (s *slice) lastBatch(node, file string, from, to trace.ID) []*trace.Event {
+	all := s.readableWrites(node, file, from, to)
+	if len(all) == 0 {
+		return nil
+	}
+	fate := s.fate(all[len(all)-1])
+	return slices.DeleteFunc(all[max(0, len(all)-maxBatch):], func(w *trace.Event) bool { return s.fate(w) != fate })
+}
+
+// firstBatch returns the first readable writes between two events that one fsync covers, starting with one that
+// contains a request.
+func (s *slice) firstBatch(node, file string, from, to trace.ID) []*trace.Event {
+	all := s.readableWrites(node, file, from, to)
+	i := slices.IndexFunc(all, func(w *trace.Event) bool { return s.matcher.namesRequest(w) })
+	if i < 0 {
+		return nil
+	}
+	fate := s.fate(all[i])
+	return slices.DeleteFunc(all[i:min(len(all), i+maxBatch)], func(w *trace.Event) bool { return s.fate(w) != fate })
+}
+
+var namedNumber = regexp.MustCompile(`\b[A-Za-z][\w.-]*=(\d{2,})\b`)
+
+// sharedNumber returns a name=number of the writes whose number also occurs in the records, but not in the request itself.
+// Such a number is often the position of the request in a log.
+func sharedNumber(writes, records []*trace.Event, op *operation) (setting, number string) {
+	for _, w := range writes {
+		for _, m := range namedNumber.FindAllStringSubmatch(w.Text, -1) {
+			has := func(r *trace.Event) bool { return mentions(r.Text, m[1]) || mentions(r.Body, m[1]) }
+			if !mentions(op.invoke.Body, m[1]) && slices.ContainsFunc(records, has) {
+				return m[0], m[1]
+			}
+		}
+	}
+	return "", ""
+}
+
+// fileName returns the last two elements of a path.
+func fileName(path string) string {
+	parts := strings.Split(strings.TrimPrefix(path, "/"), "/")
+	return strings.Join(parts[max(0, len(parts)-2):], "/")
+}
