@@ -59,6 +59,6 @@ const (
 	startWork     = time.Millisecond
 	operationWork = 15 * time.Microsecond
 	builtInEvent  = 2 * time.Microsecond
-	programEvent  = 30 * time.Microsecond // a node that is a user's program
-	kernelEvent   = 15 * time.Microsecond // services on simulated machines
+	programEvent  = 60 * time.Microsecond // a node that is a user's program
+	kernelEvent   = 22 * time.Microsecond // services on simulated machines
 )

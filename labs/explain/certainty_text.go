@@ -74,6 +74,12 @@ func (x *Explanation) happenings(from, to time.Duration) (clauses []string) {
 	if x.Violation.ID == "" && len(x.Run.Broken) > 0 {
 		add(x.Run.Broken[0].At, "%s crashes", x.Run.Broken[0].Node)
 	}
+	bands := x.Trace.Bands()
+	for _, b := range bands {
+		if b.Kind == trace.DownBand && len(clauses) == 0 { // a fault may kill a node long after its start
+			add(b.From, "%s goes down (%s)", b.Nodes[0], b.Label)
+		}
+	}
 	for _, op := range slices.Backward(x.evidence()) {
 		if op.Index == trace.NoOp {
 			continue
@@ -85,7 +91,7 @@ func (x *Explanation) happenings(from, to time.Duration) (clauses []string) {
 			add(op.Return, "%s of client %s returns", name, op.Client)
 		}
 	}
-	for _, b := range x.Trace.Bands() {
+	for _, b := range bands {
 		if b.Kind == trace.LeaderBand && b.From > 0 && slices.Contains(x.Story.Lanes, b.Nodes[0]) {
 			add(b.From, "%s becomes the %s", b.Nodes[0], b.Label)
 		}

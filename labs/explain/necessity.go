@@ -72,7 +72,7 @@ func keptFaults(lab labs.Lab, original, shrunk *labs.Run) []Fault {
 	return faults
 }
 
-// testFaults judges the faults that shrinking left. It uses at most half of the remaining budget.
+// testFaults judges the faults that shrinking left. It leaves two thirds of the remaining budget for measureCertainty.
 func (r *replayer) testFaults() error {
 	var kept []*Fault
 	for i := range r.x.Faults {
@@ -86,7 +86,10 @@ func (r *replayer) testFaults() error {
 		}
 		return nil
 	}
-	reserve := r.affordable() / 2
+	reserve := r.affordable() * 2 / 3
+	if r.o.NoCertainty {
+		reserve = 0
+	}
 	spare := func() int { return r.affordable() - reserve }
 	if spare() < len(kept) {
 		r.x.note("The budget did not suffice to test the faults of the explained run.")

@@ -14,7 +14,7 @@ import (
 // This file makes the run that the story is about: it shrinks the original run, and replays the result with tracing.
 
 const (
-	shrinkPercent = 45 // of the budget
+	shrinkPercent = 35 // of the budget
 	usualAttempts = 30 // of the shrinker, for the progress report
 	tracings      = 3  // at most, to get the violation into a trace of limited size
 )

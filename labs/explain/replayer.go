@@ -13,7 +13,7 @@ import (
 
 // The default budgets, in the estimated CPU time of [labs.Run.Work].
 const (
-	designBudget   = 40 * time.Second
+	designBudget   = 50 * time.Second
 	programBudget  = 2 * time.Minute // nodes that are a user's program
 	servicesBudget = 8 * time.Minute // the Go programs of a compose file
 )
