@@ -6,7 +6,7 @@ const MOST_LINKS = 12;
 function element(tag, className, ...children) {
   const e = document.createElement(tag);
   if (className) e.className = className;
-  e.append(...children.flat().filter(Boolean));
+  e.append(...children.flat(2).filter(Boolean));
   return e;
 }
 
@@ -93,7 +93,7 @@ function statesAt(r) {
 
 function laneState(i, r, bands) {
   const lane = T.lanes[i], state = stateOf(i, r, bands), here = i === T.lane[r];
-  const fact = (tone, text) => element("span", "d-fact " + tone, text + " ");
+  const fact = (tone, text) => [element("span", "d-fact " + tone, text), " "];
   const entry = row => link(row, `${seconds(T.at[row], 3)} ${T.kind[row] === LEADER ? headline(row) : gist(row)}`);
   let parts;
   if (lane.client) {

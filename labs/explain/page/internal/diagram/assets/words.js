@@ -7,7 +7,7 @@ const plural = (n, noun) => `${numeral(n)} ${noun}${n === 1 ? "" : "s"}`;
 const seconds = (ns, digits = 6) => (ns / 1e9).toFixed(digits) + " s";
 
 function duration(ns) {
-  const [unit, name] = ns >= 1e9 ? [1e9, "s"] : ns >= 1e6 ? [1e6, "ms"] : [1e3, "µs"];
+  const [unit, name] = ns >= 0.9995e9 ? [1e9, "s"] : ns >= 0.9995e6 ? [1e6, "ms"] : [1e3, "µs"];
   return `${+(ns / unit).toPrecision(3)} ${name}`;
 }
 

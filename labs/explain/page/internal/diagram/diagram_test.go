@@ -1,0 +1,51 @@
+package diagram
+
+import (
+	"strings"
+	"testing"
+
+	"faultlab/labs/trace"
+)
+
+func TestTheSameTraceGivesTheSameBytes(t *testing.T) {
+	one, other := lostWrite(""), lostWrite("")
+	if fragment(t, one, pageLimits) != fragment(t, other, pageLimits) {
+		t.Error("the fragments differ")
+	}
+}
+
+func TestNoTraceIsAnError(t *testing.T) {
+	if _, err := HTML(nil, Options{}); err == nil {
+		t.Error("no error")
+	}
+}
+
+func TestTheDataStaysWithinItsLimits(t *testing.T) {
+	s := busy(1000)
+	s.Slice = append(s.Slice, 0, trace.ID(len(s.Events)+1)) // ids that do not exist are ignored
+	for _, l := range []limits{{40_000, 1 << 30}, {10_000, 1 << 30}, {2000, 1 << 30}} {
+		if data, err := packWithin(s.Trace, s.Options, l); err != nil || len(data) > l.packed || len(data) < l.packed/4 {
+			t.Errorf("limit %d: %d bytes, error %v", l.packed, len(data), err)
+		}
+	}
+}
+
+// The scripts are inside a script element, which these strings would end or change.
+func TestScriptsCanBeInlined(t *testing.T) {
+	for _, name := range scripts {
+		for _, forbidden := range []string{"</script", "<!--", "innerHTML", "insertAdjacentHTML"} {
+			if strings.Contains(asset(name+".js"), forbidden) {
+				t.Errorf("%s.js contains %s", name, forbidden)
+			}
+		}
+	}
+}
+
+func fragment(t testing.TB, s *sample, l limits) string {
+	t.Helper()
+	html, err := render(s.Trace, s.Options, l)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(html)
+}
