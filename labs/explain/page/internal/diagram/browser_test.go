@@ -35,7 +35,7 @@ func checkSlice(v viewer) {
 	if lanes := v.frame().Lanes; !slices.Equal(lanes, []string{"client c1", "c1"}) {
 		v.t.Errorf("lanes: %q", lanes)
 	}
-	v.wantDrawn("early ack", "put: x=5", "leader of G1", "down: power loss", "power-loss on c1", "+1 s")
+	v.wantDrawn("early ack", "put: x=5", "leader of G1", "down: power loss", "power-loss", "+1 s")
 	v.wantText(".d-caption", "Step 1 of 5", "the client puts x")
 
 	apart := func() float64 { return v.find("request in", true).X - v.find("request", true).X }

@@ -13,8 +13,6 @@ function layOut() {
 
   const ends = []; // overlapping faults get rows of their own
   for (const band of V.bands.filter(band => band.kind === "fault")) {
-    const [first, last] = wholeRange();
-    if (positionOf(band.toRow) < first || positionOf(band.fromRow) > last) continue;
     const free = ends.findIndex(end => end <= band.fromRow);
     band.level = free >= 0 ? free : Math.min(ends.length, MOST_FAULT_ROWS - 1);
     ends[band.level] = band.toRow;
@@ -22,8 +20,8 @@ function layOut() {
   L.top = AXIS_HEIGHT + ends.length * FAULT_HEIGHT;
 
   const clients = V.lanes.filter(i => T.lanes[i].client).length, nodes = V.lanes.length - clients;
-  const unit = 420 / (nodes + clients * 0.8 || 1);
-  const nodeHeight = Math.min(clamp(unit, 30, 84), 2000 / nodes), clientHeight = Math.min(clamp(unit * 0.8, 14, 68), 900 / clients);
+  const unit = (V.sliceOnly ? 460 : 420) / (nodes + clients * 0.8 || 1);
+  const nodeHeight = Math.min(clamp(unit, 32, 88), 2000 / nodes), clientHeight = Math.min(clamp(unit * 0.8, 14, 56), 900 / clients);
   let y = L.top;
   L.y = [];
   for (const i of V.lanes) {
@@ -77,9 +75,10 @@ function paintBands(frame) {
     if (band.kind === "fault") {
       paintFault(frame, band, x1, x2);
     } else if (lanes.length && x2 - x1 > 12) {
-      const y = L.y[lanes[0]], left = Math.max(x1, L.left) + 6, dy = band.kind === "skew" ? -16 : band.kind === "leader" ? 11 : 15;
+      const y = L.y[lanes[0]], left = Math.max(x1, L.left) + 6, dy = band.kind === "skew" ? -16 : 14;
       const text = band.kind === "down" && band.label !== "down" ? "down: " + band.label : band.label;
-      const spots = width => [0, 0.25, 0.5, 0.75, 1].map(share => [left + share * Math.max(0, x2 - left - width - 8), y + dy]);
+      const spots = width => [dy, -dy].flatMap(dy => [0, 0.2, 0.4, 0.6, 0.8, 1]
+        .map(share => [left + share * Math.max(0, x2 - left - width - 10), y + dy]));
       frame.labels.push({rank: RANK.band, texts: [fitText(g, text, C.font, x2 - left + 40)], colour: C[colour], spots, row: band.fromRow});
     }
   }
@@ -90,7 +89,9 @@ function paintFault(frame, band, x1, x2) {
   tint(g, x1, x2, top + 1, FAULT_HEIGHT - 2, C.unknown, 0.25);
   for (const x of [x1, x2]) line(g, Math.round(x) + 0.5, top + 1, Math.round(x) + 0.5, L.height, C.unknown, 1, DOTTED);
   const nodes = band.lanes.map(laneName).join(", ");
-  const text = fitText(g, join(band.label, nodes && "on " + nodes), C.bold, x2 - left - 2);
+  const next = V.bands.find(other => other.level === band.level && other.fromRow > band.fromRow);
+  const room = Math.min(L.width, next ? xOfRow(next.fromRow) : Infinity) - left - 2, long = join(band.label, nodes && "on " + nodes);
+  const text = textWidth(g, long, C.bold) <= Math.min(room, x2 - left) ? long : fitText(g, band.label, C.bold, room);
   write(g, text, left, y + 0.5, C.ink, C.bold);
   frame.texts.push(text);
   frame.hits.push({row: band.fromRow, x1, x2, y1: y, y2: y, bias: 1});

@@ -80,9 +80,9 @@ function open() {
   ui.heartbeats.parentNode.hidden = !T.routine.includes(1);
   ui.notes.textContent = T.notes.join(" ");
   update(() => Object.assign(V, {sliceOnly: hasSlice, trueTime: !T.kind.includes(SEND) && !hasSlice}));
-  const first = hasSlice ? T.steps[0]?.row ?? V.shown[0] : [FAULT, INVOKE].map(kind => T.kind.indexOf(kind)).find(r => r >= 0) ?? V.shown[0];
+  const start = hasSlice ? T.steps[0]?.row : [FAULT, INVOKE].map(kind => T.kind.indexOf(kind)).find(r => r >= 0);
   showSelection();
-  select(first, {step: T.steps.length ? 0 : -1, move: !hasSlice && !V.trueTime});
+  select(start ?? V.shown[0], {step: T.steps.length ? 0 : -1, move: !hasSlice && !V.trueTime});
 }
 
 // inspect describes the current frame to tests, which cannot read a canvas. Points are in the viewport.

@@ -119,7 +119,6 @@ function rowAt(time, from, test) {
 function markSlice() {
   T.inSlice = new Uint8Array(T.rows);
   T.stepOf = new Map();
-  T.stepsAt = new Map(); // by the row that shows their numbers
   for (const id of T.slice) T.inSlice[T.origin[T.rowOf(id)]] = 1;
   T.steps.forEach((step, i) => {
     step.rows = step.events.map(T.rowOf).sort((a, b) => a - b);
@@ -128,7 +127,6 @@ function markSlice() {
       step.rows = [unused < T.rows ? unused : rowAt(step.at, 0, r => !T.id[r])];
     }
     step.row = step.rows.find(r => T.at[r] === step.at) ?? step.rows[0];
-    T.stepsAt.set(step.row, [...T.stepsAt.get(step.row) ?? [], i]);
     for (const r of step.rows) {
       T.inSlice[T.origin[r]] = 1;
       if (r === step.row || !T.stepOf.has(r)) T.stepOf.set(r, i);

@@ -14,17 +14,17 @@ function paintOverview() {
     const height = Math.ceil(Math.sqrt(count / most) * 18);
     box(g, i * 2, floor - height, 2, height, C.area);
   });
-  let free = 0;
+  const faults = T.bands.filter(band => band.kind === "fault");
   for (const band of T.bands) {
     const x1 = x(band.from), x2 = Math.max(x(band.to), x1 + 2);
     if (band.kind === "down") box(g, x1, 13, x2 - x1, 2, C.fail);
     if (band.kind !== "fault") continue;
     tint(g, x1, x2, 0, 13, C.unknown, 0.3);
     box(g, x1, 13, x2 - x1, floor - 13, C.shade);
-    const text = x1 < free ? "" : fitText(g, band.label, C.font, x2 - x1 - 4);
-    write(g, text, x1 + 2, 7, C.ink);
-    if (text) free = x1 + textWidth(g, text, C.font) + 4;
   }
+  faults.forEach((band, i) => {
+    write(g, fitText(g, band.label, C.font, x((faults[i + 1]?.from ?? T.end) - band.from) - 4), x(band.from) + 2, 7, C.ink);
+  });
   for (const column of new Set(T.sliceRows.map(r => Math.floor(x(T.at[r]))))) box(g, Math.min(column, width - 2), floor - 7, 2, 7, C.ink);
 
   const step = roundStep(T.end * 70 / width);

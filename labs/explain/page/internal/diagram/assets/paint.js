@@ -40,11 +40,15 @@ function paint() {
 const xOfRow = r => xOf(positionOf(r));
 const onCanvas = x => x >= L.left - 6 && x <= L.width + 6;
 
-// pointOf returns where a row is drawn. A lost message ends before the lane of its receiver.
+const barHeight = lane => Math.min(16, L.heights[lane] - 3);
+
+// pointOf returns where a row is drawn. A lost message ends before the lane of its receiver, and a client's message ends
+// at the edge of the operation's bar.
 function pointOf(r) {
-  const y = L.y[T.lane[r]] ?? L.top + 8, from = L.y[T.lane[T.origin[r]]];
-  const short = T.kind[r] === DROP ? Math.sign(y - from) * Math.min(L.heights[T.lane[r]] * 0.4, 16) : 0;
-  return [xOfRow(r), y - short];
+  const lane = T.lane[r], y = L.y[lane] ?? L.top + 8, towardsPeer = Math.sign(L.y[T.peer[r]] - y) || 0;
+  const atBar = T.lanes[lane]?.client && (T.kind[r] === SEND || T.kind[r] === RECEIVE);
+  const offset = T.kind[r] === DROP ? Math.min(L.heights[lane] * 0.4, 16) : atBar ? barHeight(lane) / 2 : 0;
+  return [xOfRow(r), y + towardsPeer * offset];
 }
 
 // rowsToPaint returns the rows in the window, and the earlier rows whose arrow or bar reaches into it.
@@ -100,11 +104,9 @@ function paintDensity({g}) {
 }
 
 // around lists places for a label near a point, first on one side of the lane: -1 is above and 1 is below.
-const around = (x, y, side, reach = 1) => width => [13, -13, 27, -27].slice(0, 2 * reach)
-  .flatMap(dy => [[x - 5, y + side * dy], [x - width + 5, y + side * dy]]);
+const around = (x, y, side) => width => [14, -14].flatMap(dy => [[x - 5, y + side * dy], [x - width + 5, y + side * dy]]);
 
 function addLabel(frame, r, rank, colour, texts, spots) {
-  if (T.stepsAt.has(r) && T.kind[r] !== INVOKE) return; // the step has the words
   frame.labels.push({row: r, rank: r === V.selected ? RANK.selected : rank + (T.inSlice[r] ? 0 : 10), colour, texts, spots});
 }
 
@@ -118,13 +120,14 @@ function paintSpan(frame, r) {
     unsyncedLine(g, from, frame.unsyncedTo[T.lane[r]] = x2, y + 6.5);
     return;
   }
-  const height = Math.min(16, L.heights[T.lane[r]] - 3), outcome = end < T.rows ? field("detail", end) : "";
+  const height = barHeight(T.lane[r]), outcome = end < T.rows ? field("detail", end) : "";
   bar(g, x1, x2, y, height, outcome);
   frame.hits.push({row: r, x1, x2, y1: y, y2: y, bias: 3});
   const left = Math.max(x1, L.left) + 4, room = Math.min(x2, L.width) - left - 4;
   if (room < 24 || height < 11) return;
   const result = end < T.rows ? "→ " + join(outcome === "ok" && T.text[end] ? "" : outcome, field("text", end)) : "";
-  const text = fitText(g, join(shorten(gist(r), Math.max(24, room / 9 | 0)), result), C.font, room);
+  const asked = fitText(g, gist(r), C.font, Math.max(room * 0.6, room - textWidth(g, result, C.font) - 5)) || field("type", r);
+  const text = fitText(g, join(asked, result), C.font, room);
   write(g, text, left, y + 0.5, C.ink);
   frame.texts.push(text);
   frame.taken.push({x: left, y, width: room});
@@ -137,7 +140,7 @@ function fateOf(arrival) {
 
 function paintMessage(frame, r) {
   if (T.kind[r] !== SEND) return;
-  const g = frame.g, y1 = L.y[T.lane[r]], target = L.y[T.peer[r]] ?? y1, sent = xOfRow(r), arrivals = arrivalsOf(r);
+  const g = frame.g, [sent, y1] = pointOf(r), target = L.y[T.peer[r]] ?? y1, arrivals = arrivalsOf(r);
   const chosen = frame.chosen.has(r), width = chosen ? 2.5 : T.inSlice[r] && frame.words ? 1.3 : 1;
   const colour = chosen ? C.accent : T.routine[r] ? C.dim : C.line, head = chosen ? 10 : frame.heads ? 7 : 0;
   let x1 = sent;
@@ -190,6 +193,7 @@ function paintMark(frame, r) {
   frame.hits.push({row: r, x1: x, x2: x, y1: y, y2: y, bias: 0});
   if (kind === RETURN) return;
   const notable = kind === LOST || kind === CRASH || kind === BOOT || kind === LEADER || T.inSlice[r];
+  if (frame.words) frame.taken.push({x: x - 4, y, width: 8});
   if (frame.heads || notable) (MARKS.get(kind)?.[1] ?? dot)(frame.g, x, y);
   else box(frame.g, x - 0.5, y - 3, 1, 6, C.dim);
   const text = frame.words && !T.stepOf.has(r) && markLabel(r);
@@ -203,9 +207,14 @@ function labelSteps(frame) {
     const [x, y] = pointOf(r), side = T.kind[r] === SEND && L.y[T.peer[r]] < y ? 1 : -1;
     const text = step.label || (T.kind[r] === SEND ? gist(r) : markLabel(r));
     const rank = i === V.step ? RANK.selected : step.key ? RANK.keyStep : RANK.step;
-    const texts = frame.words || rank < RANK.step ? [shorten(text, 48), shorten(text, 22)] : [];
-    const spots = around(x, T.lane[r] < 0 ? y + 13 : T.lanes[T.lane[r]].client ? y + 4 * side : y, side, 2);
-    frame.labels.push({row: r, step: i, rank, colour: T.kind[r] === LOST || T.kind[r] === DROP ? C.fail : C.ink, texts, spots});
+    if (!frame.words && rank === RANK.step) return;
+    const worded = rank === RANK.selected || (step.key ? frame.words : rowsInWindow() * 18 < L.width);
+    const offsets = T.lane[r] < 0 ? [0, 14] : [16, -16, 30, -30].map(dy => dy * side);
+    frame.labels.push({
+      row: r, step: i, rank, point: [x, y], text: worded ? shorten(text, 48) : "",
+      colour: T.kind[r] === LOST || T.kind[r] === DROP ? C.fail : step.key || i === V.step ? C.ink : C.dim,
+      spots: width => offsets.map(dy => [clamp(x - width / 2, L.left, L.width - width), y + dy]),
+    });
   });
 }
 

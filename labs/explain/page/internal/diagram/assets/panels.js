@@ -34,6 +34,8 @@ function showSelection() {
   ui.event.replaceChildren(...r < 0 ? [] : [element("h3", "", headline(r)), factsOf(r)]);
   ui.state.replaceChildren(...r < 0 ? [] : statesAt(r));
   ui.event.scrollTop = 0;
+  const here = ui.state.querySelector(".d-here");
+  if (here) ui.state.scrollTop = here.offsetTop + here.offsetHeight - ui.state.clientHeight;
 }
 
 function factsOf(r) {
@@ -75,16 +77,18 @@ function factsOf(r) {
   fact("Effects", links(handled.flatMap(effectsOf)));
   fact("Body", T.body[content] ? element("pre", "d-body", pretty(field("body", content)))
     : T.flags[content] & BODY_DROPPED_FLAG && "left out to limit the size of this page");
-  fact("Source", T.site[content] && element("pre", "", field("site", content)));
+  fact("Source", T.site[content] && field("site", content).split("\n").map(frame => {
+    const [place, name] = frame.split("  ");
+    return element("div", "d-frame", place + " ", element("span", "d-quiet", name));
+  }));
   return list;
 }
 
-// statesAt lists the lane of the row first, then the other shown lanes, then the remaining nodes.
+// statesAt lists the shown nodes, the shown clients that are busy, and then the remaining nodes.
 function statesAt(r) {
   const bands = bandsAt(r), faults = bands.filter(band => band.kind === "fault").map(band => band.label);
   const isNode = i => !T.lanes[i].client;
-  const lanes = new Set([T.lane[r], ...V.lanes.filter(isNode), ...V.lanes, ...[...T.lanes.keys()].filter(isNode)]);
-  lanes.delete(-1);
+  const lanes = new Set([...V.lanes.filter(isNode), ...V.lanes, ...[...T.lanes.keys()].filter(isNode)]);
   return [
     element("h3", "", `State at ${seconds(T.at[r])} `, faults.length && element("span", "d-warn", "during " + faults.join(", "))),
     ...[...lanes].map(i => laneState(i, r, bands)).filter(Boolean),

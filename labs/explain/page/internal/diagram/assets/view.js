@@ -74,6 +74,9 @@ function chooseBands() {
       if (led.length) V.bands.push({kind: "leader", lanes: [lane], fromRow: edges[i - 1], toRow: edges[i], label: leaderOf(led)});
     }
   }
+  const [first, last] = wholeRange();
+  V.bands = V.bands.filter(band => positionOf(band.toRow) >= first && positionOf(band.fromRow) <= last &&
+    (band.kind === "fault" || V.lanes.includes(band.lanes[0])));
 }
 
 const leaderOf = groups => groups.some(Boolean) ? "leader of " + groups.join(", ") : "leader";
@@ -164,8 +167,8 @@ function changeView(change) {
   change();
   chooseRows();
   chooseLanes();
-  chooseBands();
   placeRows();
+  chooseBands();
   const first = times ? search(V.shown.length, i => shownAt(i) >= times[0]) : 0;
   const last = times ? search(V.shown.length, i => shownAt(i) > times[1]) - 1 : -1;
   setWindow(...first < last ? padded(V.position[first], V.position[last]) : wholeRange());

@@ -53,7 +53,7 @@ function headline(r) {
 }
 
 function sentence(r) {
-  const group = T.kind[r] === LEADER ? "" : field("group", contentOf(r));
+  const group = T.kind[r] === LEADER || T.group[contentOf(r)] === T.name[r] ? "" : field("group", contentOf(r));
   return [headline(r), join(group && `[${group}]`, field("text", contentOf(r)))].filter(Boolean).join(": ");
 }
 
