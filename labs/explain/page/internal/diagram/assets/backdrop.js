@@ -79,7 +79,8 @@ function paintBands(frame) {
       const text = band.kind === "down" && band.label !== "down" ? "down: " + band.label : band.label;
       const spots = width => [dy, -dy].flatMap(dy => [0, 0.2, 0.4, 0.6, 0.8, 1]
         .map(share => [left + share * Math.max(0, x2 - left - width - 10), y + dy]));
-      frame.labels.push({rank: RANK.band, texts: [fitText(g, text, C.font, x2 - left + 40)], colour: C[colour], spots, row: band.fromRow});
+      const room = x2 - left + 40, short = band.kind === "down" ? "down" : fitText(g, text, C.font, room);
+      frame.labels.push({rank: RANK.band, texts: [textWidth(g, text, C.font) <= room ? text : "", short], colour: C[colour], spots, row: band.fromRow});
     }
   }
 }
@@ -108,8 +109,9 @@ const digitsFor = step => clamp(9 - Math.floor(Math.log10(step)), 0, 9);
 function paintAxis(frame) {
   const g = frame.g, room = 96;
   const tick = (x, text) => {
+    if (x + 4 + textWidth(g, text, C.font) > L.width) return;
     line(g, Math.round(x) + 0.5, 4, Math.round(x) + 0.5, AXIS_HEIGHT, C.rule);
-    if (x + 4 + textWidth(g, text, C.font) < L.width) write(g, text, x + 4, 11, C.dim);
+    write(g, text, x + 4, 11, C.dim);
   };
   line(g, L.left, AXIS_HEIGHT - 0.5, L.width, AXIS_HEIGHT - 0.5, C.rule);
   if (V.trueTime) {

@@ -22,12 +22,12 @@ function paint() {
   paintBands(frame);
   if (V.index[V.selected] >= 0) tint(g, xOfRow(V.selected) - 1, xOfRow(V.selected) + 1, AXIS_HEIGHT, L.height, C.accent, 0.35);
   if (frame.dense) paintDensity(frame);
-  const rows = rowsToPaint(frame);
+  const rows = rowsToPaint(frame), opacities = rows.map(r => opacityOf(frame, r));
   for (const layer of [paintSpan, paintMessage, paintMark]) {
-    for (const r of rows) {
-      g.globalAlpha = T.sliceRows.length && !V.sliceOnly && !T.inSlice[r] && !frame.chosen.has(T.origin[r]) ? 0.5 : 1;
+    rows.forEach((r, i) => {
+      g.globalAlpha = opacities[i];
       layer(frame, r);
-    }
+    });
   }
   g.globalAlpha = 1;
   labelSteps(frame);
@@ -37,18 +37,25 @@ function paint() {
   g.restore();
 }
 
+// opacityOf fades the events outside the slice, and the messages that only pass through the window.
+function opacityOf(frame, r) {
+  if (T.inSlice[r] || frame.chosen.has(T.origin[r])) return 1;
+  if (T.kind[r] === SEND && positionOf(r) < V.from && lastPosition(r) > V.to) return 0.2;
+  return T.sliceRows.length && !V.sliceOnly ? 0.55 : 1;
+}
+
 const xOfRow = r => xOf(positionOf(r));
 const onCanvas = x => x >= L.left - 6 && x <= L.width + 6;
 
 const barHeight = lane => Math.min(16, L.heights[lane] - 3);
 
 // pointOf returns where a row is drawn. A lost message ends before the lane of its receiver, and a client's message ends
-// at the edge of the operation's bar.
+// at the edge of the operation's bar. A lost write is beside the mark of the crash.
 function pointOf(r) {
   const lane = T.lane[r], y = L.y[lane] ?? L.top + 8, towardsPeer = Math.sign(L.y[T.peer[r]] - y) || 0;
   const atBar = T.lanes[lane]?.client && (T.kind[r] === SEND || T.kind[r] === RECEIVE);
   const offset = T.kind[r] === DROP ? Math.min(L.heights[lane] * 0.4, 16) : atBar ? barHeight(lane) / 2 : 0;
-  return [xOfRow(r), y + towardsPeer * offset];
+  return [xOfRow(r) + (T.kind[r] === LOST ? 12 : 0), y + towardsPeer * offset];
 }
 
 // rowsToPaint returns the rows in the window, and the earlier rows whose arrow or bar reaches into it.
@@ -128,7 +135,9 @@ function paintSpan(frame, r) {
   const result = end < T.rows ? "→ " + join(outcome === "ok" && T.text[end] ? "" : outcome, field("text", end)) : "";
   const asked = fitText(g, gist(r), C.font, Math.max(room * 0.6, room - textWidth(g, result, C.font) - 5)) || field("type", r);
   const text = fitText(g, join(asked, result), C.font, room);
-  write(g, text, left, y + 0.5, C.ink);
+  const colour = g.globalAlpha < 1 ? C.dim : C.ink;
+  g.globalAlpha = 1;
+  write(g, text, left, y + 0.5, colour);
   frame.texts.push(text);
   frame.taken.push({x: left, y, width: room});
 }
@@ -188,8 +197,8 @@ function clipLine(x1, y1, x2, y2) {
 }
 
 function paintMark(frame, r) {
-  const kind = T.kind[r], y = L.y[T.lane[r]], x = xOfRow(r);
-  if (!y || !onCanvas(x) || kind === SEND || kind === INVOKE || isArrival(r) && T.origin[r] !== r) return;
+  const kind = T.kind[r], [x, y] = pointOf(r);
+  if (T.lane[r] < 0 || !onCanvas(x) || kind === SEND || kind === INVOKE || isArrival(r) && T.origin[r] !== r) return;
   frame.hits.push({row: r, x1: x, x2: x, y1: y, y2: y, bias: 0});
   if (kind === RETURN) return;
   const notable = kind === LOST || kind === CRASH || kind === BOOT || kind === LEADER || T.inSlice[r];

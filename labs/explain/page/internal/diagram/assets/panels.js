@@ -98,7 +98,8 @@ function statesAt(r) {
 function laneState(i, r, bands) {
   const lane = T.lanes[i], state = stateOf(i, r, bands), here = i === T.lane[r];
   const fact = (tone, text) => [element("span", "d-fact " + tone, text), " "];
-  const entry = row => link(row, `${seconds(T.at[row], 3)} ${T.kind[row] === LEADER ? headline(row) : gist(row)}`);
+  const words = row => T.kind[row] === LEADER ? headline(row) : T.kind[row] === WRITE ? "unsynced " + markLabel(row) : gist(row);
+  const entry = row => link(row, `${seconds(T.at[row], 3)} ${words(row)}`);
   let parts;
   if (lane.client) {
     if (state.operation === undefined && !here) return null;
@@ -114,8 +115,7 @@ function laneState(i, r, bands) {
       cut("cut off from", both),
       cut("cannot send to", state.cutTo.filter(name => !both.includes(name))),
       cut("cannot hear", state.cutFrom.filter(name => !both.includes(name))),
-      ...here ? state.unsynced.slice(-3).map(w => link(w, `${seconds(T.at[w], 3)} unsynced ${markLabel(w)}`)) : [],
-      ...upTo(lane.lines, r, here ? 5 : 1).map(entry),
+      ...[...here ? state.unsynced.slice(-2) : [], ...upTo(lane.lines, r, here ? 5 : 1)].sort((a, b) => a - b).map(entry),
     ];
   }
   const name = element(lane.client ? "span" : "b", "", laneName(i));

@@ -81,11 +81,15 @@ function chooseBands() {
 
 const leaderOf = groups => groups.some(Boolean) ? "leader of " + groups.join(", ") : "leader";
 
-// spacing grows with the logarithm of the time between two rows. The rows of a burst, such as a broadcast, are closest.
+const FAULT_EFFECTS = new Set([CRASH, LOST, BOOT, PAUSE, RESUME, SKEW]);
+
+// spacing grows with the logarithm of the time between two rows. The rows of a burst, such as a broadcast, are closer,
+// and the effects of one fault on several nodes are almost in one column. In the slice, their labels get room.
 function spacing(before, r) {
   const gap = T.at[r] - T.at[before];
-  if (gap) return 1 + Math.min(2, 0.4 * Math.log10(1 + gap / 1e5));
-  return T.kind[r] === T.kind[before] && T.lane[r] === T.lane[before] ? 0.4 : 1;
+  if (gap) return (V.sliceOnly && FAULT_EFFECTS.has(T.kind[before]) ? 4 : 1) + Math.min(2, 0.4 * Math.log10(1 + gap / 1e5));
+  if (T.kind[r] === T.kind[before] && T.lane[r] === T.lane[before]) return 0.4;
+  return FAULT_EFFECTS.has(T.kind[r]) && FAULT_EFFECTS.has(T.kind[before]) ? 0.03 : 1;
 }
 
 function placeRows() {
