@@ -36,7 +36,7 @@ type Buffer struct {
 // NewBuffer returns an empty buffer.
 func NewBuffer() *Buffer {
 	return &Buffer{
-		peers:   quota{of: "messages between nodes", limit: 200_000},
+		peers:   quota{of: "messages between nodes", limit: 100_000},
 		clients: quota{of: "messages of clients", limit: 2 * maxOperations},
 		logs:    quota{of: "log lines", limit: 40_000},
 		events:  quota{of: "probes and events", limit: 40_000},
@@ -124,7 +124,7 @@ func (b *Buffer) Finish(system nodes.System, own bool, h *history.History) *Trac
 		head, tail = h.Ops[:headOf(maxOperations)], h.Ops[len(h.Ops)-maxOperations+headOf(maxOperations):]
 		notes = append(notes, gapNote("operations", head[len(head)-1].Call, tail[0].Call, maxOperations, "operations"))
 	}
-	l := linker{player: newPlayer(head, tail), ids: make(map[ID]ID, len(all)/2), requests: map[request]ID{}, sent: map[nodes.ID]bool{}}
+	l := linker{player: newPlayer(len(all), head, tail), ids: map[ID]ID{}, requests: map[request]ID{}, sent: map[nodes.ID]bool{}}
 	if own {
 		l.codec = newDescriber(system).codec
 	}

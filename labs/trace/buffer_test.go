@@ -144,11 +144,11 @@ func BenchmarkBufferRecord(b *testing.B) {
 	}
 }
 
-// BenchmarkBufferSave measures describing and writing 100,000 messages.
+// BenchmarkBufferSave measures describing and writing 50,000 messages, which fill their quota.
 func BenchmarkBufferSave(b *testing.B) {
 	for b.Loop() {
 		buffer := NewBuffer()
-		for i := range time.Duration(100_000) {
+		for i := range time.Duration(50_000) {
 			carry(buffer, i, "n1", "n2", typicalBody)
 		}
 		if err := buffer.Finish(pingSystem, false, &history.History{}).Write(io.Discard); err != nil {

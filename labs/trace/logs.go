@@ -30,7 +30,7 @@ func FromLogs(source Source, system nodes.System, h *history.History, lines []Li
 		actions = append(actions, nodes.Action{At: l.At, Kind: Log, Node: l.Node, Body: l.Text})
 	}
 	slices.SortStableFunc(actions, func(a, b nodes.Action) int { return cmp.Compare(a.At, b.At) })
-	p := newPlayer(h.Ops)
+	p := newPlayer(len(actions), h.Ops)
 	for _, a := range actions {
 		p.play(a)
 	}
@@ -97,13 +97,16 @@ type player struct {
 	calls, returns []*history.Op // those that are yet to be recorded, in the order of time
 }
 
-func newPlayer(ops ...[]history.Op) *player {
+// newPlayer returns a player with room for that number of actions.
+func newPlayer(actions int, ops ...[]history.Op) *player {
 	p := &player{Recorder: NewRecorder()}
 	for _, part := range ops {
 		for i := range part {
 			p.calls = append(p.calls, &part[i])
 		}
 	}
+	room := min(actions+2*len(p.calls), MaxEvents)
+	p.events, p.bodies = make([]Event, 0, room), make([]any, 0, room)
 	p.returns = slices.Clone(p.calls)
 	slices.SortStableFunc(p.returns, func(a, b *history.Op) int { return cmp.Compare(a.Return, b.Return) })
 	return p
