@@ -35,11 +35,16 @@ func (c *eventCounter) Event(time.Duration, nodes.ID, any) { c.events++ }
 
 func startNode(t *testing.T, scenario string) *testNode {
 	t.Helper()
+	return startTracedNode(t, scenario, nil)
+}
+
+func startTracedNode(t *testing.T, scenario string, tracer nodes.Tracer) *testNode {
+	t.Helper()
 	observed := &eventCounter{testCluster: &testCluster{t: t, logs: map[nodes.ID][]string{}}}
 	c, err := StartNodes(nodes.Spec{
 		System:   nodes.System{Name: "test", Bodies: []any{Hello{}, HelloOK{}}},
 		Topology: nodes.Topology{Members: []nodes.Member{{ID: "n1", Region: "here", Zone: "n1"}}},
-		Program:  []string{program(t, "build").Path, scenario}, Observer: observed,
+		Program:  []string{program(t, "build").Path, scenario}, Observer: observed, Tracer: tracer,
 	})
 	if err != nil {
 		t.Fatal(err)

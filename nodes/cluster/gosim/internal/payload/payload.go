@@ -38,7 +38,12 @@ func Datagram(data []byte) Summary {
 // content describes data that has no protocol around it. The result has no Type.
 func content(data []byte) Summary {
 	if data = data[:min(len(data), maxScanned)]; !isText(data) {
-		return summarize(carve(data), len(data))
+		const longestInHex = 64
+		s := summarize(carve(data), len(data))
+		if s.Body == "" && len(data) <= longestInHex {
+			s.Body = fmt.Sprintf("% x", data)
+		}
+		return s
 	}
 	text := string(data[:min(len(data), maxBody+1)])
 	return Summary{Text: clip(strings.Join(strings.Fields(text), " "), maxText), Body: clip(text, maxBody), Shape: text}

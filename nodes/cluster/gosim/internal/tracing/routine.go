@@ -9,9 +9,9 @@ const (
 	minPeriod      = 5 * time.Millisecond
 	maxRhythms     = 1 << 14 // all are forgotten when there are more
 
-	// An interval within a factor of two of the last one adds 1 to the score of a shape, and any other takes 2 from it.
-	// One in three intervals between random arrivals is that close.
-	routineScore, maxScore = 3, 8
+	// An interval within 5% of the last one adds 3 to the score of a shape, and one within a factor of two adds 1, because
+	// some timers have jitter. Any other interval, as two in three between random arrivals, takes 3 from the score.
+	routineScore, maxScore = 6, 12
 )
 
 type rhythms map[rhythmKey]rhythm
@@ -36,10 +36,12 @@ func (all *rhythms) beat(key rhythmKey, now time.Duration) bool {
 	switch {
 	case !known || interval < 0: // the clock starts again after start-up
 		interval = r.interval
-	case interval >= minPeriod && interval < 2*r.interval && r.interval < 2*interval:
-		r.score = min(r.score+1, maxScore)
+	case interval < minPeriod || interval >= 2*r.interval || r.interval >= 2*interval:
+		r.score = max(r.score-3, 0)
+	case (interval - r.interval).Abs() <= interval/20:
+		r.score = min(r.score+3, maxScore)
 	default:
-		r.score = max(r.score-2, 0)
+		r.score = min(r.score+1, maxScore)
 	}
 	(*all)[key] = rhythm{now, interval, r.score}
 	return r.score >= routineScore

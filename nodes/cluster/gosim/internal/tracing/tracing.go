@@ -77,8 +77,11 @@ type description struct {
 }
 
 func (c *Cluster) describe(s payload.Summary, routine bool) description {
-	if s.Body == s.Text || c.bodies > maxBodies {
+	switch {
+	case s.Body == s.Text || s.Body == "":
 		s.Body = ""
+	case c.bodies > maxBodies:
+		s.Body = "(left out, because the trace has reached its limit of 64 MiB of bodies)"
 	}
 	return description{s.Type, s.Text, s.Body, routine}
 }

@@ -18,7 +18,7 @@ import (
 
 func main() {
 	map[string]func(){
-		"serve": serve, "fetch": fetch, "watch": watch, "names": names, "gossip": gossip,
+		"serve": serve, "fetch": fetch, "twice": twice, "watch": watch, "names": names, "gossip": gossip,
 		"tcp": tcp, "udp": udp, "unix": unixSockets, "blocking": blocking,
 	}[os.Args[1]]()
 	fmt.Println("done")
@@ -74,6 +74,16 @@ func fetch() {
 		equal(bytes.Equal(must(io.ReadAll(response.Body)), body), "true")
 		if i%5 == 0 {
 			http.DefaultClient.CloseIdleConnections()
+		}
+	}
+}
+
+// twice sends two requests on one connection, after 1 s and after 2 s.
+func twice() {
+	for i := range 2 {
+		time.Sleep(time.Second)
+		if response, err := http.Post("http://server/", "text/plain", strings.NewReader(fmt.Sprint(i, i, i))); err == nil {
+			must(io.ReadAll(response.Body))
 		}
 	}
 }
