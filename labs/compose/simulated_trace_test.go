@@ -3,6 +3,7 @@
 package compose
 
 import (
+	"encoding/json"
 	"fmt"
 	"reflect"
 	"slices"
@@ -33,7 +34,8 @@ func TestATraceFollowsAnOperationThroughGoPrograms(t *testing.T) {
 	}
 	tr, kinds := run.Trace, map[trace.Kind]int{}
 	for i, e := range tr.Events {
-		if kinds[e.Kind]++; i > 0 && e.At < tr.Events[i-1].At || e.Site != nil || e.Node == trace.Lane("admin") && e.Op != trace.NoOp {
+		if kinds[e.Kind]++; i > 0 && e.At < tr.Events[i-1].At || e.Site != nil ||
+			e.Node == trace.Lane("admin") && e.Op != trace.NoOp {
 			t.Fatalf("event %+v", e)
 		}
 	}
@@ -44,18 +46,23 @@ func TestATraceFollowsAnOperationThroughGoPrograms(t *testing.T) {
 	}
 	adds := 0
 	for _, op := range run.History.Ops {
-		function, args := s.workload.Request(op.In)
+		function, raw := s.workload.Request(op.In)
 		if function != "add" || op.Outcome != history.OK {
 			continue
 		}
 		adds++
+		var args struct{ Value int }
+		if err := json.Unmarshal(raw, &args); err != nil {
+			t.Fatal(err)
+		}
 		client, _, _ := strings.Cut(op.Client, ".")
 		for what, match := range map[string]func(trace.Event) bool{
 			"request": func(e trace.Event) bool {
-				return e.Kind == nodes.ActionSend && e.Op == op.Index && e.Node == trace.Lane(client) && e.Text == fmt.Sprint("add ", args[0])
+				return e.Kind == nodes.ActionSend && e.Op == op.Index && e.Node == trace.Lane(client) &&
+					e.Text == fmt.Sprint("add ", args.Value)
 			},
 			"write": func(e trace.Event) bool {
-				return e.Kind == nodes.ActionWrite && strings.Contains(e.Text, fmt.Sprintf("<%v>", args[0]))
+				return e.Kind == nodes.ActionWrite && strings.Contains(e.Text, fmt.Sprintf("<%v>", args.Value))
 			},
 			"reply": func(e trace.Event) bool {
 				return e.Kind == trace.Return && e.Op == op.Index && e.Cause != 0 && tr.Event(e.Cause).Op == op.Index
