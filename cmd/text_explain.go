@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"faultlab/checker/history"
@@ -14,13 +15,19 @@ import (
 	"faultlab/labs/report"
 )
 
-// Limits of the lists that lab explain prints without --verbose.
 const (
-	maxFindings   = 3
-	maxFaultRows  = 4
-	maxStepLines  = 2 // of the text of one step
-	maxPlotPoints = 48
+	explanationLines = 42 // the length that an explanation aims at without --verbose
+	maxFaultRows     = 4  // without --verbose, unless more faults are necessary
 )
+
+// A detail says how much of an explanation is printed. The zero value prints everything.
+type detail struct {
+	findings  int // the most findings
+	stepLines int // the most lines for the text of one step
+}
+
+// details are the forms of an explanation without --verbose, from long to short.
+var details = []detail{{3, 3}, {3, 2}, {2, 2}, {2, 1}}
 
 // printExplanation prints x, whose page is in folder.
 func printExplanation(out *output, x *explain.Explanation, folder string) error {
@@ -33,7 +40,15 @@ func printExplanation(out *output, x *explain.Explanation, folder string) error 
 			because(oneLine(verdictReason(run)))))
 		return p.err
 	}
-	p.explanation(x, out.verbose)
+	var d detail
+	if !out.verbose {
+		for _, d = range details {
+			if p.measure(func(p *printer) { p.explanation(x, d) }) <= explanationLines {
+				break
+			}
+		}
+	}
+	p.explanation(x, d)
 	p.line("")
 	p.line("page: " + path)
 	return p.err
@@ -55,7 +70,8 @@ func printNotReproduced(out *output, dir, replay string) error {
 	return p.err
 }
 
-func (p *printer) explanation(x *explain.Explanation, verbose bool) {
+func (p *printer) explanation(x *explain.Explanation, d detail) {
+	verbose := d == detail{}
 	if reduction := page.Reduction(x); reduction != "" {
 		p.text(reduction)
 	}
@@ -71,8 +87,8 @@ func (p *printer) explanation(x *explain.Explanation, verbose bool) {
 	} else {
 		p.paragraph(page.Headline(x) + " The page has the space-time diagram of the run.")
 	}
-	p.findings(x.Story.Findings, verbose)
-	p.steps(x.Story.Steps, verbose)
+	p.findings(x.Story.Findings, d.findings)
+	p.steps(x.Story.Steps, d.stepLines)
 	p.needs(x.Faults, verbose)
 	p.certainty(x.Certainty)
 	p.knownBug(x.Bug, verbose)
@@ -90,8 +106,8 @@ func (p *printer) hanging(prefix, text string, limit int) {
 	width := max(p.s.width-indent, 16)
 	lines := wrap(text, width)
 	if limit > 0 && len(lines) > limit {
+		last := []rune(strings.Join(lines[limit-1:], " "))
 		lines = lines[:limit]
-		last := []rune(lines[limit-1])
 		lines[limit-1] = string(last[:min(len(last), width-3)]) + "..."
 	}
 	for _, l := range lines {
@@ -100,16 +116,17 @@ func (p *printer) hanging(prefix, text string, limit int) {
 	}
 }
 
-func (p *printer) findings(all []explain.Finding, verbose bool) {
+// findings prints at most limit findings, unless limit is 0.
+func (p *printer) findings(all []explain.Finding, limit int) {
 	if len(all) == 0 {
 		return
 	}
 	p.line("")
-	if verbose || len(all) <= maxFindings {
+	if limit == 0 || len(all) <= limit {
 		p.line("Findings:")
 	} else {
-		p.text(fmt.Sprintf("Findings (%d of %d):", maxFindings, len(all)))
-		all = all[:maxFindings]
+		p.text(fmt.Sprintf("Findings (%d of %d):", limit, len(all)))
+		all = all[:limit]
 	}
 	for _, f := range all {
 		var numbers []string
@@ -127,15 +144,12 @@ func (p *printer) findings(all []explain.Finding, verbose bool) {
 	}
 }
 
-// steps prints the key steps with the numbers that they have among all steps. With verbose, it prints all steps.
-func (p *printer) steps(all []explain.Step, verbose bool) {
+// steps prints the key steps in at most limit lines each, numbered among all steps. If limit is 0, it prints all steps in full.
+func (p *printer) steps(all []explain.Step, limit int) {
 	if len(all) == 0 {
 		return
 	}
-	key, limit := page.KeySteps(all), maxStepLines
-	if verbose {
-		limit = 0
-	}
+	key, verbose := page.KeySteps(all), limit == 0
 	p.line("")
 	if verbose || len(key) == len(all) {
 		p.line("Steps:")
@@ -178,34 +192,36 @@ func (p *printer) needs(all []explain.Fault, verbose bool) {
 	}
 }
 
-// certainty prints the summary, and a plot with a column for each moment and a row for each kind of continuation.
+// certainty prints the summary, and a plot over time with a row for each kind of continuation.
 func (p *printer) certainty(c *explain.Certainty) {
 	if c == nil {
 		return
 	}
 	p.line("")
 	p.text("Certainty: " + c.Summary)
-	const label = "  with later faults  "
-	points := c.Points
-	if len(points) < 2 || len(points) > min(maxPlotPoints, p.s.width-len(label)) {
+	if len(c.Points) < 2 {
 		return
 	}
-	first, last := page.Clock(points[0].At), page.Clock(points[len(points)-1].At)
-	cell := min(3, (p.s.width-len(label))/len(points))
+	const label = "  with later faults  "
+	from, to := c.Points[0].At, c.Points[len(c.Points)-1].At
+	left, right := page.Clock(from)+" ", " "+page.Clock(to)
+	columns := min(30, p.s.width-len(label+left+right))
+	if columns < 10 {
+		return
+	}
 	var planned, calm string
-	for _, point := range points {
-		planned += strings.Repeat(shareBar(point.Planned), cell)
-		calm += strings.Repeat(shareBar(point.Calm), cell)
+	for column, i := 0, 0; column < columns; column++ { // a column shows the last point up to its time
+		for at := from + (to-from)*time.Duration(column)/time.Duration(columns-1); i+1 < len(c.Points) && c.Points[i+1].At <= at; {
+			i++
+		}
+		planned, calm = planned+shareBar(c.Points[i].Planned), calm+shareBar(c.Points[i].Calm)
 	}
 	if planned == calm {
-		p.line(pad("  share that fails", len(label)) + strings.TrimRight(planned, " "))
-	} else {
-		p.line(label + strings.TrimRight(planned, " "))
-		p.line(pad("  without them", len(label)) + strings.TrimRight(calm, " "))
+		p.line(pad("  share that fails", len(label)) + left + planned + right)
+		return
 	}
-	if axis := pad(first+" ", cell*len(points)-len(last)) + last; len(label)+len(axis) <= p.s.width {
-		p.line(pad("  continued from", len(label)) + axis)
-	}
+	p.line(label + left + planned + right)
+	p.line(pad("  without them", len(label)) + left + calm + right)
 }
 
 // shareBar returns one character whose height is the share of failures. Only 0% is "_", and only 100% is a full block.

@@ -44,8 +44,9 @@ type view struct {
 	Remarks                     []string
 	Kept, Removed               []explain.Fault
 
-	Picture, Plot, NearPlot, Diagram template.HTML
-	PictureWidth                     int // in pixels
+	Picture, WholePicture   template.HTML // the second is set if the first leaves out steps
+	PictureWidth            int           // in pixels
+	Plot, NearPlot, Diagram template.HTML
 
 	key []int
 }
@@ -67,8 +68,11 @@ func Write(w io.Writer, x *explain.Explanation, o Options) error {
 		}
 	}
 	if len(x.Story.Steps) > 0 {
-		p := newPicture(x)
+		p := newPicture(x, true)
 		v.Picture, v.PictureWidth = template.HTML(p.svg("")), p.width
+		if p.left > 0 {
+			v.WholePicture = template.HTML(newPicture(x, false).svg(""))
+		}
 	}
 	v.Plot, v.NearPlot = plots(x)
 	if x.Trace != nil {

@@ -35,7 +35,7 @@ func TestSameExplanationGivesSameBytes(t *testing.T) {
 
 func TestSequenceShowsWhatBecameOfMessagesAndWrites(t *testing.T) {
 	x := lostWrite("")
-	s := newSequence(x.Story, x.Trace)
+	s := newSequence(x.Story, x.Trace, false)
 	if r := s.rows[0]; r.step != caption || r.label != "delay starts" || len(s.rows) != len(x.Story.Steps)+1 {
 		t.Fatalf("only the fault without a step should get a caption; the rows are %+v", s.rows)
 	}
@@ -52,8 +52,30 @@ func TestSequenceShowsWhatBecameOfMessagesAndWrites(t *testing.T) {
 		t.Error("the leader of the story's group has no band")
 	}
 	x.Trace.Events[0].Group = "other"
-	if bands := newSequence(x.Story, x.Trace).bands; bands[slices.IndexFunc(bands, isLeader)].Nodes[0] != "n2" {
+	if bands := newSequence(x.Story, x.Trace, false).bands; bands[slices.IndexFunc(bands, isLeader)].Nodes[0] != "n2" {
 		t.Error("the leader of another group has a band")
+	}
+}
+
+func TestLongStoryIsReducedToKeyAndCitedSteps(t *testing.T) {
+	x := lostWrite("")
+	for range headerEvery {
+		x.Story.Steps = append(x.Story.Steps, explain.Step{At: 5003 * ms, Kind: explain.NodeStep, Lanes: []string{"c1"}, Label: "timer"})
+	}
+	x.Story.Findings[0].Steps = []int{3}
+	s := newSequence(x.Story, x.Trace, true)
+	var steps []int
+	for _, r := range s.rows {
+		steps = append(steps, r.step)
+	}
+	if want := []int{caption, 0, 1, 3, 4, 5, 6, 9, 10}; !slices.Equal(steps, want) {
+		t.Errorf("rows: got %v, want %v", steps, want)
+	}
+	if want := []string{trace.Lane("c1"), "n1", "n2", trace.Lane("c2")}; !slices.Equal(s.lanes, want) {
+		t.Errorf("lanes: got %v, want %v", s.lanes, want)
+	}
+	if last := fmt.Sprintf(`href="#step-%d"`, len(x.Story.Steps)); !strings.Contains(written(t, x), last) {
+		t.Error("the page has no picture with the last step")
 	}
 }
 

@@ -30,12 +30,12 @@ const (
 	headerEvery  = 24 // rows
 )
 
-// Picture returns the causal slice as an SVG file, or nil if x has no story.
+// Picture returns the causal slice as an SVG file, or nil if x has no story. Of a long story it shows the key steps.
 func Picture(x *explain.Explanation) []byte {
 	if len(x.Story.Steps) == 0 {
 		return nil
 	}
-	return []byte(newPicture(x).svg(report.CSS + pictureCSS)) // the report's style has the colours
+	return []byte(newPicture(x, true).svg(report.CSS + pictureCSS)) // the report's style has the colours
 }
 
 // A picture is a sequence with its layout.
@@ -57,8 +57,8 @@ type legendEntry struct {
 	draw func(x, y int)
 }
 
-func newPicture(x *explain.Explanation) *picture {
-	p := &picture{sequence: newSequence(x.Story, x.Trace)}
+func newPicture(x *explain.Explanation, brief bool) *picture {
+	p := &picture{sequence: newSequence(x.Story, x.Trace, brief)}
 	p.layOut()
 	p.drawLanes()
 	for i := range p.rows {
@@ -70,8 +70,8 @@ func newPicture(x *explain.Explanation) *picture {
 
 func (p *picture) svg(style string) string {
 	var c canvas
-	c.add(`<svg xmlns="http://www.w3.org/2000/svg" class="seq" viewBox="0 0 %d %d" width="%[1]d" height="%[2]d" role="group" `+
-		`aria-label="A sequence diagram of the steps that led to the failure">`, p.width, p.height)
+	c.add(`<svg xmlns="http://www.w3.org/2000/svg" class="seq" viewBox="0 0 %d %d" width="%[1]d" height="%[2]d" `+
+		`style="--width:%[1]dpx" role="group" aria-label="A sequence diagram of the steps that led to the failure">`, p.width, p.height)
 	if style != "" {
 		c.WriteString("<style>" + style + "</style>\n")
 	}
@@ -330,6 +330,10 @@ func (p *picture) drawLegend() {
 		e.draw(x+sample/2, y)
 		p.front.add(`<text class="seq-legend" x="%d" y="%d">%s</text>`, x+sample+2, y+4, e.text)
 		x += width
+	}
+	if p.left > 0 {
+		y += lineHeight
+		p.front.add(`<text class="seq-legend" y="%d">The picture leaves out %s.</text>`, y+4, report.Plural(p.left, "minor step"))
 	}
 	p.height = y + lineHeight/2
 }

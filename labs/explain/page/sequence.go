@@ -2,6 +2,7 @@ package page
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -17,6 +18,7 @@ type sequence struct {
 	lanes []string
 	rows  []row
 	bands []trace.Band
+	left  int // the number of steps that have no row
 }
 
 // A row is a step, or the caption of a fault that has no step.
@@ -31,7 +33,10 @@ type row struct {
 	marks  map[string]mark // by lane
 }
 
-const caption = -1
+const (
+	caption   = -1
+	briefRows = 18 // fit on a screen
+)
 
 // An arrow stands for the messages of one step from one lane to another.
 type arrow struct {
@@ -70,8 +75,9 @@ var (
 	stepMarks = map[explain.StepKind]mark{explain.LossStep: lossMark, explain.FaultStep: faultMark}
 )
 
-// newSequence returns the sequence of a story that has steps. t may be nil.
-func newSequence(story explain.Story, t *trace.Trace) *sequence {
+// newSequence returns the sequence of a story that has steps. t may be nil. If brief is set, a story of more than
+// briefRows steps is reduced to its key steps and the steps that its findings cite.
+func newSequence(story explain.Story, t *trace.Trace, brief bool) *sequence {
 	if t == nil {
 		t = &trace.Trace{}
 	}
@@ -82,8 +88,36 @@ func newSequence(story explain.Story, t *trace.Trace) *sequence {
 		s.fill(&r, step, t)
 		s.rows = append(s.rows, r)
 	}
+	if brief && len(s.rows) > briefRows {
+		s.reduce(story.Findings)
+	}
 	s.addBands(t, mainGroup(story, t))
 	return s
+}
+
+// reduce drops the steps that are neither key steps nor cited, and the lanes that the other steps do not need. A step that
+// hits many nodes alike, such as a power loss, needs its lanes only if none of them is shown anyway.
+func (s *sequence) reduce(findings []explain.Finding) {
+	all := len(s.rows)
+	s.rows = slices.DeleteFunc(s.rows, func(r row) bool {
+		return !r.key && !slices.ContainsFunc(findings, func(f explain.Finding) bool { return slices.Contains(f.Steps, r.step) })
+	})
+	s.left = all - len(s.rows)
+	needed := map[string]bool{}
+	for _, r := range s.rows {
+		for _, a := range r.arrows {
+			needed[a.from], needed[a.to] = true, true
+		}
+	}
+	for _, r := range s.rows {
+		lanes := slices.Collect(maps.Keys(r.marks))
+		if r.kind == explain.DiskStep || !slices.ContainsFunc(lanes, func(lane string) bool { return needed[lane] }) {
+			for _, lane := range lanes {
+				needed[lane] = true
+			}
+		}
+	}
+	s.lanes = slices.DeleteFunc(s.lanes, func(lane string) bool { return !needed[lane] })
 }
 
 // fill adds the arrows and marks of a step to its row.

@@ -1,0 +1,162 @@
+package cmd
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/explain"
+	"faultlab/labs/testdata/register"
+)
+
+const lostAck = "run register --nemesis power-loss:all --bug ack-before-sync --time 5s --clients 3"
+
+// explainTyped types a command line, checks its exit status, and returns all of its output.
+func explainTyped(t *testing.T, want int, line string) string {
+	t.Helper()
+	status, out, err := lab(t, strings.Fields(line)...)
+	if status != want {
+		t.Fatalf("%s: status %d, want %d\n%s%s", line, status, want, out, err)
+	}
+	return out + err
+}
+
+func explainedAsJSON(t *testing.T, want int, flags string) (j explanationJSON) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(explainTyped(t, want, "explain --json --budget 0.1 "+flags)), &j); err != nil {
+		t.Fatal(err)
+	}
+	return j
+}
+
+func fileText(t *testing.T, path ...string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(path...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func lastRun(t *testing.T) string {
+	t.Helper()
+	dir, err := store{dir: defaultStore}.find(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func TestExplainFailedRun(t *testing.T) {
+	t.Chdir(t.TempDir())
+	explainTyped(t, Failed, lostAck+" --seeds 2")
+	original := lastRun(t)
+	sets, _ := filepath.Glob("store/register/*-1-to-2")
+
+	j := explainedAsJSON(t, Failed, sets[0])
+	if j.Folder == original || j.Folder != lastRun(t) {
+		t.Errorf("the shrunk run is in %s, and the last run is %s", j.Folder, lastRun(t))
+	}
+	if j.Violation == nil || len(j.Steps) == 0 || len(j.Faults) == 0 || j.Bug == nil {
+		t.Fatalf("the explanation lacks a part: %+v", j)
+	}
+	wantAll(t, fileText(t, j.Page), `id="picture"`, `id="diagram"`, `id="known-bug"`)
+	explainTyped(t, Held, "report")
+	wantAll(t, fileText(t, j.Folder, "report.html"), `href="explain.html"`, `<img src="data:image/svg`)
+
+	check := strings.ToLower(j.Violation.ID)
+	out := explainTyped(t, Failed, "explain --no-shrink --no-certainty --budget 0.1 --check "+check+" "+original)
+	wantAll(t, out, j.Violation.ID+" "+j.Violation.Name+" was violated.", "Known bug ack-before-sync",
+		"page: "+filepath.Join(original, "explain.html"))
+
+	wantAll(t, explainTyped(t, Usage, "explain --check Z9"), "no such guarantee or check", j.Violation.ID)
+	wantAll(t, explainTyped(t, Usage, "explain --budget 0"), "must be above 0")
+	wantAll(t, explainTyped(t, Usage, "explain store"), "no run folder")
+
+	// Without the bug, the same run passes.
+	path := filepath.Join(original, "run.json")
+	fixed := strings.Replace(fileText(t, path), `"ack-before-sync"`, `""`, 1)
+	if err := os.WriteFile(path, []byte(fixed), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	wantAll(t, explainTyped(t, Held, "explain "+original), "does not occur")
+}
+
+func TestExplainPassedRun(t *testing.T) {
+	t.Chdir(t.TempDir())
+	explainTyped(t, Held, "run register --nemesis kill --time 5s --clients 3")
+	j := explainedAsJSON(t, Held, "")
+	if j.Folder != lastRun(t) || j.Violation != nil {
+		t.Errorf("got %+v", j)
+	}
+	wantAll(t, fileText(t, j.Page), `id="diagram"`)
+	wantAll(t, fileText(t, j.Folder, "report.html"), "Open the space-time diagram")
+}
+
+// cancelOnWrite cancels a context when the command prints its first progress line.
+type cancelOnWrite context.CancelFunc
+
+func (cancel cancelOnWrite) Write(p []byte) (int, error) {
+	cancel()
+	return len(p), nil
+}
+
+func TestExplainInterrupted(t *testing.T) {
+	t.Chdir(t.TempDir())
+	explainTyped(t, Failed, lostAck)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var out bytes.Buffer
+	a := &app{labs: []labs.Lab{register.Lab()}, name: "lab", out: &out, err: cancelOnWrite(cancel), progress: true}
+	a.screen.width = 80
+	if status := a.run(ctx, []string{"explain"}); status != Failed {
+		t.Fatalf("status %d\n%s", status, &out)
+	}
+	wantAll(t, out.String(), "was violated", "interrupted")
+	wantAll(t, fileText(t, lastRun(t), "explain.html"), "</html>")
+	inStore, _ := filepath.Glob("store/register/.unfinished*")
+	inFolders, _ := filepath.Glob("store/register/*/*.unfinished*")
+	if left := slices.Concat(inStore, inFolders); len(left) > 0 {
+		t.Errorf("left behind: %v", left)
+	}
+}
+
+func TestExplanationFitsTheScreen(t *testing.T) {
+	long := strings.Repeat("a node says \x1b[2J and\nmore ", 6)
+	x := &explain.Explanation{Run: &labs.Run{Verdict: history.Fail, Reason: "a node broke"}, Certainty: &explain.Certainty{
+		Points: []explain.Point{
+			{Planned: explain.Share{Failed: 1, Runs: 2}, Calm: explain.Share{Runs: 2}},
+			{At: time.Second, Planned: explain.Share{Failed: 2, Runs: 2}, Calm: explain.Share{Failed: 2, Runs: 2}},
+		},
+	}}
+	for i := range 40 {
+		x.Story.Steps = append(x.Story.Steps, explain.Step{At: time.Duration(i) * time.Second, Text: long, Key: i%3 == 0})
+		x.Story.Findings = append(x.Story.Findings, explain.Finding{Text: long, Steps: []int{i}})
+		x.Faults = append(x.Faults, explain.Fault{Need: explain.Unnecessary})
+	}
+	for _, verbose := range []bool{false, true} {
+		var text bytes.Buffer
+		if err := printExplanation(&output{stdout: &text, screen: screen{width: 80}, chatty: true, verbose: verbose}, x, "run"); err != nil {
+			t.Fatal(err)
+		}
+		lines := strings.Split(text.String(), "\n")
+		if !verbose && len(lines) > explanationLines || verbose && len(lines) < 3*len(x.Faults) {
+			t.Errorf("verbose %t: %d lines\n%s", verbose, len(lines), &text)
+		}
+		for _, line := range lines {
+			if utf8.RuneCountInString(line) > 80 || strings.Contains(line, "\x1b") {
+				t.Errorf("verbose %t: %q", verbose, line)
+			}
+		}
+		wantAll(t, text.String(), "▅█ 1.0000 s", "_█ 1.0000 s")
+	}
+}
