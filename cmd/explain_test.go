@@ -18,7 +18,7 @@ import (
 	"faultlab/labs/testdata/register"
 )
 
-const lostAck = "run register --nemesis power-loss:all --bug ack-before-sync --time 5s --clients 3"
+const lostAck = "run register --nemesis power-loss:all --bug ack-before-sync --time 20s"
 
 // explainTyped types a command line, checks its exit status, and returns all of its output.
 func explainTyped(t *testing.T, want int, line string) string {
@@ -112,7 +112,7 @@ func (cancel cancelOnWrite) Write(p []byte) (int, error) {
 
 func TestExplainInterrupted(t *testing.T) {
 	t.Chdir(t.TempDir())
-	explainTyped(t, Failed, lostAck)
+	explainTyped(t, Failed, lostAck+" --seed 2")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var out bytes.Buffer
