@@ -55,7 +55,7 @@ func (n told) words(body any) string {
 		}
 		return ""
 	}
-	name, text := describe(body)
+	name, text := scriptLine(body)
 	if m := n.store().machine(name); m != nil && m.lead == nil {
 		return ""
 	}
@@ -94,8 +94,8 @@ func (n told) follows(body any) bool {
 
 func text(id ID) string { return fmt.Sprint(id.Session, "/", id.Number) }
 
-// describe returns a message in words, and the range whose leader it looks for.
-func describe(body any) (name, words string) {
+// scriptLine returns a message in words, and the range whose leader it looks for.
+func scriptLine(body any) (name, words string) {
 	switch b := body.(type) {
 	case Prepare:
 		return b.Range, fmt.Sprintf("prepare %s attempt %d at %s", text(b.ID), b.Attempt, b.Range)

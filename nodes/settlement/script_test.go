@@ -43,7 +43,7 @@ func (n *told) Start(env nodes.Env) {
 }
 
 func (n *told) Receive(env nodes.Env, m nodes.Message) {
-	if shard, text := describe(m.Body); text != "" && (n.State(shard) == nil || n.Leads(shard)) {
+	if shard, text := scriptLine(m.Body); text != "" && (n.State(shard) == nil || n.Leads(shard)) {
 		env.Logf("< %s: %s", m.From, text)
 	}
 	n.Node.Receive(discreet{env, n}, m)
@@ -169,8 +169,8 @@ func (d discreet) Reached(probe string) {
 	}
 }
 
-// describe returns a message in words, and the shard whose leader it looks for.
-func describe(body any) (shard, words string) {
+// scriptLine returns a message in words, and the shard whose leader it looks for.
+func scriptLine(body any) (shard, words string) {
 	switch b := body.(type) {
 	case Prepare:
 		return b.Shard, fmt.Sprintf("prepare %s at %s", b.Order.Payment, b.Shard)
