@@ -46,6 +46,7 @@ const (
 	firstMoments = 8                     // at most, before the bisection
 	bisections   = 10                    // at most
 	resolution   = 10 * time.Millisecond // a jump that is this short is not bisected
+	roughly      = 16                    // without a jump, the resolution is this part of the run
 	leastJump    = 0.3                   // a smaller rise of the share may be noise
 )
 
@@ -97,14 +98,15 @@ func nextMoment(points []Point, end time.Duration) (at time.Duration, ok bool) {
 		return end, true
 	}
 	from, to, rise := jump(points)
-	if rise < leastJump { // without a jump, look for the start of certainty
+	shortest := resolution
+	if rise < leastJump { // without a jump, look for the start of certainty, which samples can place only roughly
 		i := certainFrom(points)
 		if i == 0 || i == len(points) {
 			return 0, false
 		}
-		from, to = points[i-1], points[i]
+		from, to, shortest = points[i-1], points[i], end/roughly
 	}
-	return ((from.At + to.At) / 2).Truncate(time.Millisecond), to.At-from.At > resolution
+	return ((from.At + to.At) / 2).Truncate(time.Millisecond), to.At-from.At > shortest
 }
 
 // certainFrom returns the index of the point from which on every planned continuation fails, or len(points).

@@ -33,7 +33,12 @@ func (x *Explanation) summary(points []Point) string {
 	case points[certain-1].At >= lastOp.Call && points[certain].At <= lastOp.Return+1:
 		lead = "The failure was never certain until it happened."
 	default:
-		lead = fmt.Sprintf("The failure was certain%s by %s.", faults, moment(points[certain].At))
+		runs := 0
+		for _, p := range points[certain:] {
+			runs += p.Planned.Runs
+		}
+		lead = fmt.Sprintf("The failure was certain%s by %s: all %d continuations from then or later fail.",
+			faults, moment(points[certain].At), runs)
 	}
 	if certain > 0 && first.Planned.rate() >= 0.5 {
 		lead += fmt.Sprintf(" It was likely from the start: %s continuations from time 0 fail.", first.Planned.text())
