@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/explain"
+	"faultlab/labs/explain/page"
 )
 
 // maxBudget is the largest value of lab explain --budget.
@@ -74,6 +76,9 @@ build in which the bug is fixed.`,
 }
 
 func (a *app) doExplain(ctx context.Context, dir string, out *output, st store, f explainFlags) error {
+	if target, err := filepath.EvalSymlinks(dir); err == nil { // the page names the folder, and store/latest will move
+		dir = target
+	}
 	dir, err := failedRunOfSet(dir)
 	if err != nil {
 		return err
@@ -121,6 +126,9 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output, st store, 
 	if sameHistory(saved, x.Run) {
 		err = a.addExplanation(dir, x, saved, lab, origin.Build)
 	} else {
+		if page.Reduction(x) == "" {
+			x.Notes = append(x.Notes, "The replay differs from the saved run, so it has a run folder of its own.")
+		}
 		folder, err = a.saveExplained(st, x, runner)
 	}
 	if err != nil {
@@ -129,7 +137,7 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output, st store, 
 	if err := printExplanation(out, x, folder); err != nil {
 		return err
 	}
-	return status(x.Run.Verdict)
+	return status(run.Verdict)
 }
 
 // chooseViolation returns the id of the violation that --check names by id or name. If that failure does not count

@@ -87,9 +87,9 @@ type placeJSON struct {
 }
 
 func newExplanationJSON(x *explain.Explanation, folder string) explanationJSON {
-	j := explanationJSON{Verdict: x.Run.Verdict, Folder: folder, Page: filepath.Join(folder, report.ExplanationFile)}
+	j := explanationJSON{Verdict: x.Original.Verdict, Folder: folder, Page: filepath.Join(folder, report.ExplanationFile)}
 	j.Notes = page.Notes(x)
-	if v := x.Violation; x.Run.Verdict == history.Fail {
+	if v := x.Violation; page.Failed(x) {
 		j.Violation = &violationJSON{v.ID, v.Name, v.Statement, page.Reason(x), v.Ops}
 	}
 	for _, f := range x.Story.Findings {

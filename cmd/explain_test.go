@@ -132,7 +132,8 @@ func TestExplainInterrupted(t *testing.T) {
 
 func TestExplanationFitsTheScreen(t *testing.T) {
 	long := strings.Repeat("a node says \x1b[2J and\nmore ", 6)
-	x := &explain.Explanation{Run: &labs.Run{Verdict: history.Fail, Reason: "a node broke"}, Certainty: &explain.Certainty{
+	run := &labs.Run{Verdict: history.Fail, Reason: "a node broke"}
+	x := &explain.Explanation{Original: run, Run: run, Certainty: &explain.Certainty{
 		Points: []explain.Point{
 			{Planned: explain.Share{Failed: 1, Runs: 2}, Calm: explain.Share{Runs: 2}},
 			{At: time.Second, Planned: explain.Share{Failed: 2, Runs: 2}, Calm: explain.Share{Failed: 2, Runs: 2}},
@@ -140,6 +141,7 @@ func TestExplanationFitsTheScreen(t *testing.T) {
 	}}
 	for i := range 40 {
 		x.Story.Steps = append(x.Story.Steps, explain.Step{At: time.Duration(i) * time.Second, Text: long, Key: i%3 == 0})
+		x.Story.Steps[i].Label = long[:20]
 		x.Story.Findings = append(x.Story.Findings, explain.Finding{Text: long, Steps: []int{i}})
 		x.Faults = append(x.Faults, explain.Fault{Need: explain.Unnecessary})
 	}

@@ -23,7 +23,7 @@ const (
 // A detail says how much of an explanation is printed. The zero value prints everything.
 type detail struct {
 	findings  int // the most findings
-	stepLines int // the most lines for the text of one step
+	stepLines int // the most lines for the text of one step; with 1, a longer text gives way to the step's caption
 }
 
 // details are the forms of an explanation without --verbose, from long to short.
@@ -35,7 +35,7 @@ func printExplanation(out *output, x *explain.Explanation, folder string) error 
 		return writeJSON(out.stdout, newExplanationJSON(x, folder))
 	}
 	p, path := &printer{w: out.stdout, s: out.screen}, filepath.Join(folder, report.ExplanationFile)
-	if run := x.Run; out.quiet {
+	if run := x.Original; out.quiet {
 		p.line(fmt.Sprintf("%s  %s seed %d  %s%s", p.s.paint(run.Verdict, run.Verdict.String()), run.Lab, run.Options.Seed, path,
 			because(oneLine(verdictReason(run)))))
 		return p.err
@@ -76,7 +76,7 @@ func (p *printer) explanation(x *explain.Explanation, d detail) {
 		p.text(reduction)
 	}
 	p.line("")
-	if x.Run.Verdict == history.Fail {
+	if page.Failed(x) {
 		for _, l := range wrap(page.Headline(x), p.s.width) {
 			p.line(p.s.paint(history.Fail, l))
 		}
@@ -88,7 +88,7 @@ func (p *printer) explanation(x *explain.Explanation, d detail) {
 		p.paragraph(page.Headline(x) + " The page has the space-time diagram of the run.")
 	}
 	p.findings(x.Story.Findings, d.findings)
-	p.steps(x.Story.Steps, d.stepLines)
+	p.steps(x, d.stepLines)
 	p.needs(x.Faults, verbose)
 	p.certainty(x.Certainty)
 	p.knownBug(x.Bug, verbose)
@@ -145,7 +145,8 @@ func (p *printer) findings(all []explain.Finding, limit int) {
 }
 
 // steps prints the key steps in at most limit lines each, numbered among all steps. If limit is 0, it prints all steps in full.
-func (p *printer) steps(all []explain.Step, limit int) {
+func (p *printer) steps(x *explain.Explanation, limit int) {
+	all := x.Story.Steps
 	if len(all) == 0 {
 		return
 	}
@@ -157,9 +158,16 @@ func (p *printer) steps(all []explain.Step, limit int) {
 		p.text(fmt.Sprintf("Key steps (%d of %d; --verbose prints all):", len(key), len(all)))
 	}
 	digits, clock := len(fmt.Sprint(len(all))), len(page.Clock(all[len(all)-1].At))
+	captions := page.Captions(x)
 	for i, s := range all {
-		if verbose || slices.Contains(key, i) {
-			p.hanging(fmt.Sprintf("  %*d  %*s  ", digits, i+1, clock, page.Clock(s.At)), s.Text, limit)
+		if !verbose && !slices.Contains(key, i) {
+			continue
+		}
+		prefix := fmt.Sprintf("  %*d  %*s  ", digits, i+1, clock, page.Clock(s.At))
+		if limit == 1 && utf8.RuneCountInString(prefix+s.Text) > p.s.width {
+			p.hanging(prefix, captions[i], 2) // it seldom needs the second line
+		} else {
+			p.hanging(prefix, s.Text, limit)
 		}
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"sync"
 
-	"faultlab/checker/history"
 	"faultlab/labs/explain"
 	"faultlab/labs/explain/page/internal/diagram"
 	"faultlab/labs/report"
@@ -57,7 +56,7 @@ func (v view) IsKey(step int) bool { return slices.Contains(v.key, step) }
 // Write writes the page of x.
 func Write(w io.Writer, x *explain.Explanation, o Options) error {
 	v := view{
-		Explanation: x, Options: o, CSS: template.CSS(report.CSS + css + pictureCSS), Failed: x.Run.Verdict == history.Fail,
+		Explanation: x, Options: o, CSS: template.CSS(report.CSS + css + pictureCSS), Failed: Failed(x),
 		Headline: Headline(x), Reason: Reason(x), Reduction: Reduction(x), Remarks: Notes(x), key: KeySteps(x.Story.Steps),
 	}
 	for _, f := range x.Faults {

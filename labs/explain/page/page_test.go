@@ -57,6 +57,13 @@ func TestSequenceShowsWhatBecameOfMessagesAndWrites(t *testing.T) {
 	}
 }
 
+func TestCaptionsNameTheLanes(t *testing.T) {
+	got := Captions(lostWrite(""))[:2]
+	if want := []string{"client c1 -> n1: send 75 to k1", "n1: write entry 57"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestLongStoryIsReducedToKeyAndCitedSteps(t *testing.T) {
 	x := lostWrite("")
 	for range headerEvery {
@@ -102,7 +109,7 @@ func TestPartialExplanations(t *testing.T) {
 		t.Error("without a trace, the page should have the picture and no link to the diagram")
 	}
 	x = lostWrite("")
-	x = &explain.Explanation{Run: x.Run, Trace: x.Trace}
+	x = &explain.Explanation{Original: x.Run, Run: x.Run, Trace: x.Trace}
 	x.Run.Verdict = history.Pass
 	page := written(t, x)
 	if Picture(x) != nil || !strings.Contains(page, `id="diagram"`) || strings.Contains(page, `id="violation"`) {

@@ -19,12 +19,15 @@ func Clock(d time.Duration) string {
 	return fmt.Sprintf("%d.%04d s", d/time.Second, d%time.Second/(100*time.Microsecond))
 }
 
+// Failed reports whether x explains a failure. The replay of a run that passed may fail on another build.
+func Failed(x *explain.Explanation) bool { return x.Original.Verdict == history.Fail }
+
 // Headline says in one sentence how the run ended.
 func Headline(x *explain.Explanation) string {
 	switch v := x.Violation; {
 	case v.ID != "":
 		return v.ID + " " + v.Name + " was violated."
-	case x.Run.Verdict != history.Fail:
+	case !Failed(x):
 		return "No violation was found."
 	case len(x.Run.Broken) > 0:
 		return "Node " + string(x.Run.Broken[0].Node) + " broke."
@@ -42,9 +45,6 @@ func Reason(x *explain.Explanation) string {
 
 // Reduction says how much smaller the explained run is than the original. It returns "" if the run was not shrunk.
 func Reduction(x *explain.Explanation) string {
-	if x.Original == nil {
-		return ""
-	}
 	var parts []string
 	was, is := x.Original.Options, x.Run.Options
 	if from, to := len(x.Original.Schedule), len(x.Run.Schedule); from != to {
@@ -86,16 +86,52 @@ func KeySteps(steps []explain.Step) (indexes []int) {
 	return indexes
 }
 
-// FaultText names a fault and its targets: "kill:one of a2".
-func FaultText(w history.Window) string {
-	const most = 5
-	switch n := len(w.Nodes); {
-	case n == 0:
-		return trace.FaultName(w)
-	case n > most:
-		return trace.FaultName(w) + " of " + report.Plural(n, "node")
+// Captions returns a short form of each step: its lanes and its label, as in "client c2 -> b1: read x".
+func Captions(x *explain.Explanation) (captions []string) {
+	if len(x.Story.Steps) == 0 {
+		return nil
 	}
-	return trace.FaultName(w) + " of " + strings.Join(w.Nodes, ", ")
+	for _, r := range newSequence(x.Story, x.Trace, false).rows {
+		if r.step == caption {
+			continue
+		}
+		var from, to []string
+		for _, a := range r.arrows {
+			from, to = append(from, a.from), append(to, a.to)
+		}
+		switch {
+		case len(r.arrows) == 0:
+			captions = append(captions, strings.TrimPrefix(laneNames(x.Story.Steps[r.step].Lanes)+": "+r.label, ": "))
+		case slices.ContainsFunc(r.arrows, func(a arrow) bool { return a.fate != lost }):
+			captions = append(captions, laneNames(from)+" -> "+laneNames(to)+": "+r.label)
+		default:
+			captions = append(captions, laneNames(from)+" -> "+laneNames(to)+" (lost): "+r.label)
+		}
+	}
+	return captions
+}
+
+// laneNames lists lanes without repeats, or counts them if they are many.
+func laneNames(lanes []string) string {
+	const most = 5
+	names := slices.Compact(slices.Sorted(slices.Values(lanes)))
+	if len(names) > most {
+		return report.Plural(len(names), "node")
+	}
+	for i, lane := range names {
+		if name, client := trace.Client(lane); client {
+			names[i] = "client " + name
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// FaultText names a fault and its targets: "kill:one on a2".
+func FaultText(w history.Window) string {
+	if len(w.Nodes) == 0 {
+		return trace.FaultName(w)
+	}
+	return trace.FaultName(w) + " on " + laneNames(w.Nodes)
 }
 
 // Location returns the file and the function of a place in the code.
