@@ -89,7 +89,7 @@ func (c *Connection) http1(d *direction, data []byte) Summary {
 	m := startLine.FindSubmatch(data)
 	if m == nil || d.chunk > 0 {
 		s := content(d.unchunk(data))
-		s.Type, s.Control = "HTTP body "+c.route, s.Text == ""
+		s.Type, s.Control, s.Text = "HTTP body "+c.route, s.Text == "", cmp.Or(s.Text, "no data")
 		return s
 	}
 	header, body, _ := bytes.Cut(data, []byte("\r\n\r\n"))
