@@ -15,7 +15,7 @@ func TestTheSummaryOfCertaintyNamesWhatHappenedInTheJump(t *testing.T) {
 		Run: &labs.Run{History: &history.History{End: 9 * s, Ops: []history.Op{
 			{Index: 0, Client: "c1", Call: 1 * s, Return: 2 * s}, {Index: 1, Client: "c2", Call: 6 * s, Return: 7 * s},
 		}}},
-		Trace:     &trace.Trace{Events: []trace.Event{{Kind: trace.Invoke, Op: 1, Text: "read x"}}},
+		Trace:     &trace.Trace{Events: []trace.Event{{Kind: trace.Invoke, Op: 1, Type: "read", Text: "x"}}},
 		Violation: labs.Judged{Guarantee: labs.Guarantee{ID: "O1"}, Result: history.Result{Ops: []int{1, 0}}},
 		Faults:    []Fault{{Kept: true, Window: history.Window{Kind: "kill", Start: 3 * s, End: 5 * s, Took: true}}},
 	}

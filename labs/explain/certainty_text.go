@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -109,7 +108,8 @@ func (x *Explanation) operationName(index int) string {
 	const longest = 60
 	i := slices.IndexFunc(x.Trace.Events, func(e trace.Event) bool { return e.Kind == trace.Invoke && e.Op == index })
 	if i >= 0 {
-		if text := cmp.Or(x.Trace.Events[i].Text, x.Trace.Events[i].Type); text != "" && len(text) <= longest {
+		e := &x.Trace.Events[i]
+		if text := strings.TrimSpace(e.Type + " " + e.Text); text != "" && len(text) <= longest {
 			return `"` + text + `"`
 		}
 	}
