@@ -105,7 +105,7 @@ func (e *engine) record(ctx context.Context) (err error) {
 	}
 	spec.Tracer = e.startTrace()
 	e.cluster, err = o.Start(spec)
-	e.clusterStarted()
+	e.clusterStarted(err)
 	if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
 		e.run.Broken = append(e.run.Broken, broken)
 		e.run.measure(lab, 0)
@@ -263,9 +263,10 @@ type engine struct {
 
 	generators map[string]*rand.Rand // of the load, by concern
 
-	tracer    nodes.Tracer    // nil unless the run is traced; the recorder, or a *trace.Buffer on real time
-	recorder  *trace.Recorder // nil unless a simulation is traced
-	diagnoser *diagnoser      // nil unless the nodes are a user's program
+	tracer      nodes.Tracer    // nil unless the run is traced; the recorder, or a *trace.Buffer on real time
+	recorder    *trace.Recorder // nil unless a simulation is traced
+	traceSource trace.Source
+	diagnoser   *diagnoser // nil unless the nodes are a user's program
 }
 
 // live leads the cluster through its phases.

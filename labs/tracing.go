@@ -32,20 +32,18 @@ func (e *engine) startTrace() nodes.Tracer {
 	return e.tracer
 }
 
-// clusterStarted begins the time of a trace on real time. It ends that trace unless the cluster records its messages.
-func (e *engine) clusterStarted() {
-	if buffer, real := e.tracer.(*trace.Buffer); real && e.traceSource() == trace.Processes {
+// clusterStarted finds the source of the trace, given the error of Options.Start. On real time it begins the time of the
+// trace, or ends the trace if the cluster does not record its messages.
+func (e *engine) clusterStarted(err error) {
+	e.traceSource = trace.Simulator
+	if c, ok := e.cluster.(traceSourcer); ok && err == nil { // after an error, the cluster may be a nil pointer
+		e.traceSource = trace.Source(c.TraceSource())
+	}
+	if buffer, real := e.tracer.(*trace.Buffer); real && e.traceSource == trace.Processes {
 		buffer.Begin()
 	} else if real {
 		e.tracer = nil
 	}
-}
-
-func (e *engine) traceSource() trace.Source {
-	if c, ok := e.cluster.(traceSourcer); ok {
-		return trace.Source(c.TraceSource())
-	}
-	return trace.Simulator
 }
 
 // finishTrace passes what was recorded to the run.
@@ -53,7 +51,7 @@ func (e *engine) finishTrace() {
 	system, own, h := e.lab.System, !e.o.foreign(), e.h
 	switch tracer := e.tracer.(type) {
 	case *trace.Recorder:
-		e.run.Trace = tracer.Finish(e.traceSource(), system, h)
+		e.run.Trace = tracer.Finish(e.traceSource, system, h)
 	case *trace.Buffer:
 		e.run.recorded = &recording{sync.OnceValue(func() *trace.Trace { return tracer.Finish(system, own, h) })}
 		if e.o.Trace != nil {
