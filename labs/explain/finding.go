@@ -21,24 +21,27 @@ type observation struct {
 // maxFindings is the number of findings that a story keeps.
 const maxFindings = 5
 
-func (s *slice) observations() (all []observation) {
-	detectors := []func(*operation) *observation{
-		s.lostWrite, s.earlyAcknowledgement, s.changedRequest, s.answerWithoutPeers, s.repeatedRequest, s.undelivered,
-		s.missingCopy, s.unanswered, s.overlap, s.restartBetween, s.leaderChange,
-	}
-	const background = 2 // the last detectors describe what is common in any run, and are used if little else was found
-	for i, detect := range detectors {
-		if i == len(detectors)-background && len(all) > 1 {
-			break
-		}
+// observations returns the unusual facts in a slice, the most telling first.
+func (s *slice) observations() []observation {
+	all := s.detect(s.lostWrite, s.earlyAcknowledgement, s.changedRequest, s.complaint, s.answerWithoutPeers, s.repeatedRequest, s.undelivered,
+		s.missingCopy, s.unanswered, s.overlap)
+	return all[:min(len(all), maxFindings)]
+}
+
+// circumstances returns facts that are common in any run with faults. They help if there are few observations.
+func (s *slice) circumstances() []observation { return s.detect(s.restartBetween, s.leaderChange) }
+
+// detect returns, for each detector, what it notices in the first operation in which it notices anything.
+func (s *slice) detect(detectors ...func(*operation) *observation) (all []observation) {
+	for _, detector := range detectors {
 		for _, op := range s.ops {
-			if o := detect(op); o != nil {
+			if o := detector(op); o != nil {
 				all = append(all, *o)
 				break
 			}
 		}
 	}
-	return all[:min(len(all), maxFindings)]
+	return all
 }
 
 // ofKind returns the carriers of that kind before an event.
@@ -144,6 +147,24 @@ func (s *slice) changedRequest(op *operation) *observation {
 	return nil
 }
 
+// complaint notices that a node did nothing with a message that contained a request, except to write to its log.
+func (s *slice) complaint(op *operation) *observation {
+	if s.Source == trace.GoPrograms {
+		return nil
+	}
+	for _, send := range append(op.ofKind(nodes.ActionSend, s.horizon), op.own...) {
+		for _, receive := range s.effects(send, nodes.ActionReceive) {
+			lines := s.effects(receive, trace.Log)
+			if len(lines) == 0 || len(s.effects(receive, nodes.ActionSend, nodes.ActionWrite)) > 0 || !s.events[lines[0].ID] {
+				continue
+			}
+			return &observation{fmt.Sprintf("%s received %s in a message of type %s, and sent nothing in response. It logged: %s",
+				receive.Node, request(op), send.Type, clip(lines[len(lines)-1].Text, maxContent)), []*trace.Event{send, lines[len(lines)-1]}}
+		}
+	}
+	return nil
+}
+
 // answerWithoutPeers notices that a node of a cluster answered from its own state, and says what that state lacked.
 func (s *slice) answerWithoutPeers(op *operation) *observation {
 	if !s.alone(op) || !op.ok() || len(s.Nodes) < 2 || op.related || len(op.carriers) > 0 && op != s.ops[len(s.ops)-1] {
@@ -200,7 +221,7 @@ func (s *slice) repeatedRequest(op *operation) *observation {
 			all = append(all, slices.Concat(attempt.own, attempt.carriers)...)
 		}
 	}
-	slices.SortFunc(all, func(a, b *trace.Event) int { return int(a.ID) - int(b.ID) })
+	slices.SortFunc(all, byID)
 	fields := s.matcher.fields(op)
 	whole := func(e *trace.Event) bool {
 		has := slices.Concat(objects(e.Body)...)
@@ -301,7 +322,7 @@ func (s *slice) restartBetween(op *operation) *observation {
 		return nil
 	}
 	text := fmt.Sprintf("%s, which gave the last reply, had crashed at %s (%s) and restarted at %s.", crash.Node, moment(crash.At), crash.Detail, moment(boot.At))
-	if s.Source != trace.Processes && s.Source != trace.Containers && s.matcher.signature(op).attempts > 0 && op.ok() && !writes(op) {
+	if s.hasDisks() && s.matcher.signature(op).attempts > 0 && op.ok() && !writes(op) {
 		text += " The trace has no disk write of " + request(op) + "."
 	}
 	return &observation{text, []*trace.Event{crash, boot}}

@@ -117,7 +117,9 @@ func (s *slice) addRelated(clues []string) {
 		if slices.Contains(s.ops, op) || added > maxRelated || added == maxRelated && !concurrent {
 			continue
 		}
-		if s.findCarriers(op); writes(op) && (!writes(last) || op.firstWrite().Name == last.firstWrite().Name) {
+		s.findCarriers(op)
+		sameLog := writes(op) && (!writes(last) || op.firstWrite().Name == last.firstWrite().Name)
+		if sameLog || !s.hasDisks() && op.ok() && s.matcher.signature(op).attempts == 1 { // a read is rarely unique
 			op.related = true
 			s.ops, added = append(s.ops, op), added+1
 		}
@@ -149,11 +151,22 @@ func (s *slice) findCarriers(op *operation) {
 			op.carriers = append(op.carriers, e)
 		}
 	}
+	if writes(op) || !s.exactCauses() || len(s.ops) > 1 && op == s.ops[len(s.ops)-1] || len(s.ops) == 1 && op == s.ops[0] {
+		return
+	}
+	for _, e := range op.own { // a node may store the effect of a request in a form of its own
+		if e.Kind == nodes.ActionReceive && !isClient(e.Node) {
+			op.carriers = append(op.carriers, s.effects(e, nodes.ActionWrite)...)
+		}
+	}
+	slices.SortFunc(op.carriers, byID)
 }
+
+func byID(a, b *trace.Event) int { return int(a.ID) - int(b.ID) }
 
 // followClient adds what the client of an operation sent and received, and how nodes reacted to its requests.
 func (s *slice) followClient(op *operation) {
-	s.add(op.invoke, op.end)
+	s.add(op.invoke, op.end, s.reply(op))
 	for _, e := range op.own {
 		if e.ID > s.horizon {
 			break
@@ -395,6 +408,6 @@ func (s *slice) sorted() []*trace.Event {
 	for id := range s.events {
 		all = append(all, s.Event(id))
 	}
-	slices.SortFunc(all, func(a, b *trace.Event) int { return int(a.ID) - int(b.ID) })
+	slices.SortFunc(all, byID)
 	return all
 }

@@ -17,9 +17,9 @@ const (
 	// aftermath is how long after its end a fault may still have caused what a slice starts with.
 	aftermath = 5 * time.Second
 	maxFaults = 4
-	// A probe or a log line is rare if the run has at most maxRare like it on one node.
+	// A log line is rare if the run has at most maxRare like it on one node.
 	maxRare = 6
-	// maxRemarks is the number of rare probes and log lines that a slice takes from outside its own events.
+	// maxRemarks is the number of rare log lines that a slice takes from outside its own events.
 	maxRemarks = 10
 )
 
@@ -78,7 +78,6 @@ func (s *slice) addContext() {
 	}
 	s.addLifecycle(sc, since)
 	s.addLeaders(sc)
-	s.addRareRemarks(sc, since)
 }
 
 // addFaults adds the last faults that started before the violation. If the run has many, it adds only those that hit a
@@ -203,11 +202,12 @@ func (s *slice) addRemarksOfHandlers() {
 	}
 }
 
-// addRareRemarks adds the rarest probes and log lines of the slice's nodes. Warnings and errors come first.
-func (s *slice) addRareRemarks(sc scope, since trace.ID) {
+// addRareLogLines adds the rarest log lines of the slice's nodes. If there are many, it takes only warnings and errors.
+func (s *slice) addRareLogLines() {
+	sc := s.scope()
 	counts, seen := s.remarkCounts(), map[remark]bool{}
 	var rare []*trace.Event
-	events := s.between(since, s.horizon)
+	events := s.between(sc.first, s.horizon)
 	for i := range events {
 		e := &events[i]
 		if e.Kind != trace.Log || !slices.Contains(sc.nodes, e.Node) || s.events[e.ID] {

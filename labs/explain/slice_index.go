@@ -46,7 +46,7 @@ func newIndex(t *trace.Trace) *index {
 		case op == nil:
 		case e.Kind == trace.Return:
 			op.end = e
-		default:
+		case e.Kind != nodes.ActionConn && !t.Content(e).Routine:
 			op.own = append(op.own, e)
 		}
 	}
@@ -96,6 +96,9 @@ func (x *index) previous(before trace.ID, match func(*trace.Event) bool) *trace.
 
 // exactCauses reports whether the causes in the trace are known rather than guessed.
 func (x *index) exactCauses() bool { return x.Source == trace.Simulator }
+
+// hasDisks reports whether the trace has the writes of the nodes.
+func (x *index) hasDisks() bool { return x.Source == trace.Simulator || x.Source == trace.GoPrograms }
 
 // reply returns the send of the reply that ended the operation, or nil.
 func (x *index) reply(op *operation) *trace.Event {

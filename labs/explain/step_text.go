@@ -67,7 +67,9 @@ func (s *slice) step(d *draft) Step {
 		}
 	case trace.Leader:
 		st.Label = strings.TrimSuffix("leader of "+h.Group, " of ")
-		st.Text = strings.TrimSuffix(who+" becomes the "+st.Label+" ("+h.Text+")", " ()")
+		if st.Text = who + " becomes the " + st.Label; strings.ContainsAny(h.Text, digits) {
+			st.Text += " (" + h.Text + ")" // its term
+		}
 	case trace.Probe:
 		st.Label, st.Text = h.Text, does("reports", "report")+": "+h.Text
 	case trace.Log:
@@ -129,7 +131,7 @@ func (s *slice) wordMessage(st *Step, d *draft) {
 	if len(d.heads) == 1 && h.Peer == h.Node {
 		to = "itself"
 	}
-	if isClient(h.Node) {
+	if op := s.byIndex[h.Op]; op != nil && isClient(h.Node) && len(op.own) > 0 && op.own[0].Text == h.Text {
 		st.Label = "the same request again"
 		st.Text = fmt.Sprintf("%s sends the same request again, to %s%s", name(h.Node), to, deliveries(d))
 		return

@@ -66,6 +66,12 @@ func tellIncident(t *trace.Trace, in incident) Story {
 	}
 	s := newSlice(t, in)
 	observations := s.observations()
+	if len(observations) == 0 && s.horizon > 0 {
+		s.addRareLogLines()
+	}
+	if len(observations) < 2 {
+		observations = append(observations, s.circumstances()...)
+	}
 	for _, o := range observations {
 		s.add(o.events...)
 	}
