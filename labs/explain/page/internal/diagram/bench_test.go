@@ -17,12 +17,25 @@ func BenchmarkHTML(b *testing.B) {
 	b.ReportMetric(float64(size)/1e6, "MB")
 }
 
+type metric struct {
+	Name  string
+	Value float64
+}
+
 // BenchmarkBrowser reports times that the page measures: from navigation to the first frame, for a frame at each level of
 // detail, and for the switch to all events. A frame includes the rasterization of the canvas, which is done in software.
 func BenchmarkBrowser(b *testing.B) {
 	s := busy(benchmarkMessages)
 	browser := browsertest.Start(b)
+	browser.Call("Performance.enable", browsertest.Params{"timeDomain": "threadTicks"}, nil)
 	v := view(b, browser, s, pageLimits)
+	var result struct{ Metrics []metric }
+	v.Call("Performance.getMetrics", nil, &result)
+	for _, m := range result.Metrics {
+		if m.Name == "TaskDuration" { // CPU time of the page's main thread, which other work on the machine does not inflate
+			b.ReportMetric(m.Value*1000, "load-cpu-ms")
+		}
+	}
 	report := func(unit, expression string) {
 		var time float64
 		v.Eval(expression, &time)

@@ -38,12 +38,13 @@ function hoverAt({x, y}) {
 
 function listenToPointer() {
   const canvas = ui.canvas, pointers = new Map();
-  let dragging = false;
+  let dragging = false, clicked = false;
   canvas.onpointerdown = event => {
     if (event.button) return;
     canvas.setPointerCapture(event.pointerId);
     pointers.set(event.pointerId, pointIn(canvas, event));
     dragging = pointers.size > 1;
+    clicked = true;
   };
   canvas.onpointermove = event => {
     const now = pointIn(canvas, event), before = pointers.get(event.pointerId);
@@ -58,14 +59,18 @@ function listenToPointer() {
     if (pointers.delete(event.pointerId) && !dragging) clickAt(pointIn(canvas, event), event.pointerType === "touch" ? 18 : 8);
   };
   canvas.onpointercancel = event => pointers.delete(event.pointerId);
-  canvas.onpointerleave = () => ui.tip.hidden = true;
+  canvas.onpointerleave = () => {
+    ui.tip.hidden = true;
+    clicked = false;
+  };
   canvas.ondblclick = event => zoomBy(3, pointIn(canvas, event).x);
 
-  // The wheel scrolls the page until the diagram has the focus. A pinch on a touchpad arrives as a wheel with Ctrl.
+  // The wheel scrolls the page unless the pointer has stayed on the diagram since a click. A pinch
+  // on a touchpad arrives as a wheel with Ctrl.
   canvas.addEventListener("wheel", event => {
     const unit = event.deltaMode ? 30 : 1, dx = event.deltaX * unit, dy = event.deltaY * unit;
     if (event.shiftKey || Math.abs(dx) > Math.abs(dy)) panPixels(dx || dy);
-    else if (event.ctrlKey || document.activeElement === canvas) {
+    else if (event.ctrlKey || clicked) {
       zoomBy(Math.exp(-clamp(dy * (event.ctrlKey ? 0.01 : 0.003), -0.5, 0.5)), pointIn(canvas, event).x);
     } else return;
     event.preventDefault();
