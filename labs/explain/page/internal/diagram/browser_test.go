@@ -78,8 +78,8 @@ func checkAllEvents(v viewer) {
 	v.wantText(".d-tip", "c1 sends Append to n2")
 	v.ClickAt(v.find("append", true))
 	v.wantText(".d-event", "Sent 1.000005 s", "after 300 ms: delayed", "duplicate", "nodes/kv/leader.go:42", "n2 writes to wal")
-	const body = "{\n  \"offset\": 18446744073709551615,\n  \"entries\": [\n    {\"key\": \"x\", \"value\": \"a needle, in a {body}\"}\n  ],\n" +
-		"  \"term\": 2\n}"
+	const body = "{\n  \"offset\": 18446744073709551615,\n  \"entries\": [\n" +
+		"    {\"key\": \"x\", \"value\": \"a needle, in a {body}\"}\n  ],\n  \"term\": 2\n}"
 	if got := v.Text(".d-body"); got != body {
 		v.t.Errorf("body:\n%s", got)
 	}

@@ -34,7 +34,9 @@ type Step struct {
 var assets embed.FS
 
 // scripts are the files in assets that make up the script, in order. They share one scope.
-var scripts = []string{"data", "model", "words", "view", "glyphs", "labels", "backdrop", "paint", "overview", "panels", "filters", "input", "main"}
+var scripts = []string{
+	"data", "model", "words", "view", "glyphs", "labels", "backdrop", "paint", "overview", "panels", "filters", "input", "main",
+}
 
 // HTML returns the diagram of a trace. A page can have one diagram, and its element has the id "diagram". The fragment
 // stays hidden without scripts. It takes its colours from the custom properties of the report's style sheet.

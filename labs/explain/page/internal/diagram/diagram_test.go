@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/checker/history"
 	"faultlab/labs/trace"
 )
 
@@ -27,6 +28,15 @@ func TestTheDataStaysWithinItsLimits(t *testing.T) {
 		if data, err := packWithin(s.Trace, s.Options, l); err != nil || len(data) > l.packed || len(data) < l.packed/4 {
 			t.Errorf("limit %d: %d bytes, error %v", l.packed, len(data), err)
 		}
+	}
+}
+
+func TestAFaultListsItsLinksBySets(t *testing.T) {
+	w := history.Window{Nodes: []string{"c"}, Cuts: []history.Link{
+		{From: "a", To: "c"}, {From: "c", To: "a"}, {From: "b", To: "c"}, {From: "c", To: "b"},
+	}}
+	if got, want := faultText(w), "on c; cuts a, b → c; cuts c → a, b"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

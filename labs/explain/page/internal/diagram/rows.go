@@ -69,16 +69,28 @@ func faultText(w history.Window) string {
 	if w.Step != "" {
 		parts = append(parts, "at the step "+w.Step)
 	}
-	list := func(what string, links []history.Link) {
-		var names []string
-		for _, l := range links {
-			names = append(names, l.From+"→"+l.To)
+	return strings.Join(slices.Concat(parts, linkTexts("cuts", w.Cuts), linkTexts("degrades", w.Hurts)), "; ")
+}
+
+// linkTexts returns one text for each set of senders with the same receivers: "cuts a1, a2 → b1, b2".
+func linkTexts(verb string, links []history.Link) (texts []string) {
+	var senders, sets []string
+	receivers, sendersTo := map[string][]string{}, map[string][]string{}
+	for _, l := range links {
+		if receivers[l.From] == nil {
+			senders = append(senders, l.From)
 		}
-		if len(names) > 0 {
-			parts = append(parts, what+strings.Join(names, ", "))
-		}
+		receivers[l.From] = append(receivers[l.From], l.To)
 	}
-	list("cut links: ", w.Cuts)
-	list("slow or lossy links: ", w.Hurts)
-	return strings.Join(parts, "; ")
+	for _, sender := range senders {
+		set := strings.Join(receivers[sender], ", ")
+		if sendersTo[set] == nil {
+			sets = append(sets, set)
+		}
+		sendersTo[set] = append(sendersTo[set], sender)
+	}
+	for _, set := range sets {
+		texts = append(texts, verb+" "+strings.Join(sendersTo[set], ", ")+" → "+set)
+	}
+	return texts
 }

@@ -30,6 +30,7 @@ function layOut() {
     y += L.heights[i];
   }
   L.height = Math.max(Math.ceil(y) + 6, 120);
+  ui.foot.classList.toggle("d-tall", L.height > innerHeight - 200); // the buttons and the caption stay in sight
 }
 
 const xOf = position => L.left + (position - V.from) / (V.to - V.from) * (L.width - L.left);
@@ -80,7 +81,8 @@ function paintBands(frame) {
       const spots = width => [dy, -dy].flatMap(dy => [0, 0.2, 0.4, 0.6, 0.8, 1]
         .map(share => [left + share * Math.max(0, x2 - left - width - 10), y + dy]));
       const room = x2 - left + 40, short = band.kind === "down" ? "down" : fitText(g, text, C.font, room);
-      frame.labels.push({rank: RANK.band, texts: [textWidth(g, text, C.font) <= room ? text : "", short], colour: C[colour], spots, row: band.fromRow});
+      const texts = [textWidth(g, text, C.font) <= room ? text : "", short];
+      frame.labels.push({rank: RANK.band, texts, colour: C[colour], spots, row: band.fromRow});
     }
   }
 }
@@ -130,13 +132,13 @@ function paintAxis(frame) {
 
 // paintGaps marks the longest idle times that the axis compresses, and returns the ranges of x that their labels take.
 function paintGaps(frame, span) {
-  const g = frame.g, taken = [], gaps = [], length = i => shownAt(i) - shownAt(i - 1), count = rowsInWindow();
+  const g = frame.g, taken = [], gaps = [], count = rowsInWindow();
   if (count > L.width) return taken;
   for (let i = Math.max(1, firstFrom(V.from)); i < V.shown.length && V.position[i] <= V.to; i++) {
-    if (length(i) >= 1e6 && length(i) > span * Math.min(0.3, 4 / count)) gaps.push(i);
+    if (gapBefore(i) >= 1e6 && gapBefore(i) > span * Math.min(0.3, 4 / count)) gaps.push(i);
   }
-  for (const i of gaps.sort((a, b) => length(b) - length(a))) {
-    const x = xOf(between(i, 0.5)), text = "+" + duration(length(i)), half = textWidth(g, text, C.bold) / 2 + 4;
+  for (const i of gaps.sort((a, b) => gapBefore(b) - gapBefore(a))) {
+    const x = xOf(between(i, 0.5)), text = "+" + duration(gapBefore(i)), half = textWidth(g, text, C.bold) / 2 + 4;
     if (x - half < L.left || taken.some(([from, to]) => x - half < to && from < x + half)) continue;
     taken.push([x - half, x + half]);
     write(g, text, x - half + 4, 11, C.ink, C.bold);

@@ -69,7 +69,8 @@ function showControls() {
   ui.heartbeats.disabled = V.sliceOnly;
   ui.true.checked = V.trueTime;
   ui.clear.hidden = !filtering();
-  for (const [name, title, n] of [["lanes", "Nodes", lanes.size], ["keys", "Keys", keys.size], ["types", "Types", types.size + kinds.size]]) {
+  const menus = [["lanes", "Nodes", lanes.size], ["keys", "Keys", keys.size], ["types", "Types", types.size + kinds.size]];
+  for (const [name, title, n] of menus) {
     ui[name].classList.toggle("d-active", n > 0);
     ui[name].firstElementChild.textContent = n ? `${title}: ${n}` : title;
   }

@@ -125,7 +125,7 @@ function listenToPage() {
     if (row < 0) return;
     event.preventDefault();
     select(row, {step: step && Number(target.dataset.step)});
-    const top = root.getBoundingClientRect().top, bottom = ui.caption.getBoundingClientRect().bottom;
+    const top = root.getBoundingClientRect().top, bottom = ui.canvas.getBoundingClientRect().bottom + ui.foot.offsetHeight;
     if (top < 0 || bottom > innerHeight) root.scrollIntoView();
     ui.canvas.focus({preventScroll: true});
   });

@@ -43,7 +43,9 @@ function fit() {
 // reveal brings a row into the window. It zooms in if the window has more than perPixel events in each pixel.
 function reveal(r, perPixel) {
   const width = L.width - L.left, span = V.to - V.from, position = positionOf(r);
-  if (position < V.from + span * 0.03 || position > V.to - span * 0.03) pan(position - V.from - span * (position < V.from + span / 2 ? 0.7 : 0.3));
+  if (position < V.from + span * 0.03 || position > V.to - span * 0.03) {
+    pan(position - V.from - span * (position < V.from + span / 2 ? 0.7 : 0.3));
+  }
   if (rowsInWindow() > width * perPixel) windowAround(V.index[r], Math.max(12, width * perPixel / 3));
 }
 

@@ -92,7 +92,8 @@ function indexLanes() {
 function settle(disk, row, lastId, file) {
   for (const name of file ? [file] : disk.files.keys()) {
     const unsynced = disk.files.get(name) ?? [];
-    for (const w of unsynced.splice(0, search(unsynced.length, i => T.id[unsynced[i]] > lastId))) T.until[w] = Math.min(T.until[w], row);
+    const covered = unsynced.splice(0, search(unsynced.length, i => T.id[unsynced[i]] > lastId));
+    for (const w of covered) T.until[w] = Math.min(T.until[w], row);
     if (!unsynced.length) disk.files.delete(name);
   }
 }

@@ -25,7 +25,8 @@ function paintOverview() {
   faults.forEach((band, i) => {
     write(g, fitText(g, band.label, C.font, x((faults[i + 1]?.from ?? T.end) - band.from) - 4), x(band.from) + 2, 7, C.ink);
   });
-  for (const column of new Set(T.sliceRows.map(r => Math.floor(x(T.at[r]))))) box(g, Math.min(column, width - 2), floor - 7, 2, 7, C.ink);
+  const ticks = new Set(T.sliceRows.map(r => Math.min(Math.floor(x(T.at[r])), width - 2)));
+  for (const tick of ticks) box(g, tick, floor - 7, 2, 7, C.ink);
 
   const step = roundStep(T.end * 70 / width);
   for (let t = 0; x(t) < width - 30; t += step) {

@@ -33,7 +33,8 @@ function paint() {
   labelSteps(frame);
   paintLabels(frame);
   if (V.index[V.selected] >= 0 && L.y[T.lane[V.selected]]) circle(g, ...pointOf(V.selected), 9, null, C.accent);
-  if (!V.shown.length) write(g, filtering() ? "No event passes the filters." : "The trace has no events.", L.left + 12, L.height / 2, C.dim);
+  const absence = filtering() ? "No event passes the filters." : "The trace has no events.";
+  if (!V.shown.length) write(g, absence, L.left + 12, L.height / 2, C.dim);
   g.restore();
 }
 
@@ -206,7 +207,8 @@ function paintMark(frame, r) {
   if (frame.heads || notable) (MARKS.get(kind)?.[1] ?? dot)(frame.g, x, y);
   else box(frame.g, x - 0.5, y - 3, 1, 6, C.dim);
   const text = frame.words && !T.stepOf.has(r) && markLabel(r);
-  if (text) addLabel(frame, r, kind === LOST ? RANK.trouble : RANK.mark, kind === LOST ? C.fail : C.dim, wordings(text, text), around(x, y, -1));
+  const [rank, colour] = kind === LOST || kind === CRASH ? [RANK.trouble, C.fail] : [RANK.mark, C.dim];
+  if (text) addLabel(frame, r, rank, colour, wordings(text, text), around(x, y, -1));
 }
 
 function labelSteps(frame) {

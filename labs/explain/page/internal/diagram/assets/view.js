@@ -115,7 +115,8 @@ function positionOf(r) {
 }
 
 const shownAt = i => T.at[V.shown[i]];
-const shareOfGap = (next, time) => shownAt(next) > shownAt(next - 1) ? (time - shownAt(next - 1)) / (shownAt(next) - shownAt(next - 1)) : 0.5;
+const gapBefore = i => shownAt(i) - shownAt(i - 1);
+const shareOfGap = (next, time) => gapBefore(next) ? (time - shownAt(next - 1)) / gapBefore(next) : 0.5;
 const between = (next, share) => V.position[next - 1] + share * (V.position[next] - V.position[next - 1]);
 const firstFrom = position => search(V.shown.length, i => V.position[i] >= position);
 
@@ -130,7 +131,7 @@ function timeAt(position) {
   const n = V.shown.length, next = firstFrom(position);
   if (next === 0 || next === n) return shownAt(Math.min(next, n - 1));
   const share = (position - V.position[next - 1]) / (V.position[next] - V.position[next - 1]);
-  return shownAt(next - 1) + share * (shownAt(next) - shownAt(next - 1));
+  return shownAt(next - 1) + share * gapBefore(next);
 }
 
 const leastSpan = () => V.trueTime ? 1000 : 6;

@@ -68,7 +68,7 @@ function markLabel(r) {
   case CLOCK: return join("reads clock", detail);
   case BOOT: return "starts";
   case FILE: case CONNECTION: return join(name, detail);
-  case LOG: case PROBE: case EMIT: return gist(r);
+  case LOG: case PROBE: case EMIT: case CRASH: return gist(r);
   default: return ""; // a band has the words
   }
 }
