@@ -32,8 +32,8 @@ type connection struct {
 	requests []string
 }
 
-// Start starts a browser with a viewport of 1200 by 900 pixels. The browser ends with the test. A start costs about one
-// CPU-second, so subtests should share a browser through [Browser.For].
+// Start starts a browser with a viewport of 1200 by 900 pixels. The browser ends with the test. A start costs about two
+// CPU-seconds, so subtests should share a browser through [Browser.For].
 func Start(t testing.TB) *Browser {
 	t.Helper()
 	path := find()
@@ -52,6 +52,9 @@ func Start(t testing.TB) *Browser {
 		"--headless", "--disable-gpu", "--disable-background-networking", "--disable-component-update", "--disable-extensions",
 		"--no-first-run", "--no-startup-window", "--remote-debugging-pipe", "--user-data-dir=" + t.TempDir(),
 		"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost",
+		// These save CPU time: pages share one process, and the browser does not prepare its own interface.
+		"--disable-site-isolation-trials", "--in-process-gpu", "--disable-software-rasterizer", "--disable-smooth-scrolling",
+		"--disable-features=BackForwardCache,RenderDocument,SpareRendererForSitePerProcess,WebUIOmniboxPopup,WebUIOmniboxAimPopup",
 	}
 	if os.Getuid() == 0 {
 		args = append(args, "--no-sandbox") // Chromium does not start as root with its sandbox
