@@ -367,9 +367,12 @@ func (s *slice) addCrash(b *nodes.Broken) {
 	if input := s.previous(s.horizon+1, on(nodes.ActionReceive, nodes.ActionTimer, nodes.ActionBoot)); input != nil {
 		s.add(input)
 		chain := s.causes(input, s.lastAt(input.At-time.Second))
-		s.add(chain[:min(len(chain), maxDetour)]...)
-		if op := s.byIndex[input.Op]; op != nil {
-			s.add(op.invoke)
+		chain = append([]*trace.Event{input}, chain[:min(len(chain), maxDetour)]...)
+		s.add(chain...)
+		for _, e := range []*trace.Event{input, s.Event(chain[len(chain)-1].Cause)} { // the request that started it
+			if e != nil && s.byIndex[e.Op] != nil {
+				s.add(e, s.byIndex[e.Op].invoke)
+			}
 		}
 	}
 	for before, n := s.horizon+1, 0; n < logLines; n++ {

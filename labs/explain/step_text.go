@@ -103,12 +103,12 @@ func (s *slice) wordRequest(st *Step, d *draft) {
 	} else if op.end != nil {
 		to = op.end.Peer
 	}
-	st.Kind, st.Label = RequestStep, cmp.Or(h.Text, h.Type)
+	st.Kind, st.Label = RequestStep, content(h)
 	st.Text = name(h.Node) + " sends " + cmp.Or(to, "a node") + " a request, " + content(h) + deliveries(d)
 }
 
 func (s *slice) wordResult(st *Step, d *draft, end *trace.Event) {
-	st.Kind, st.Label = ResultStep, cmp.Or(end.Text, end.Type, end.Detail)
+	st.Kind, st.Label = ResultStep, content(end)
 	if end.Type == "" && end.Text == "" {
 		st.Label = "no reply"
 		st.Text = fmt.Sprintf("%s gets no reply, so the outcome of its request is %s", name(end.Node), end.Detail)

@@ -1,0 +1,213 @@
+package explain
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// A script builds the trace of a cluster of n1, n2 and n3. Each of its events takes a millisecond.
+type script struct {
+	*trace.Recorder
+	now time.Duration
+	ops []*history.Op
+}
+
+const (
+	put = `{"type":"put","session":"s1","key":"k1","value":"v100"}`
+	get = `{"type":"get","key":"k1"}`
+)
+
+func (s *script) do(kind trace.Kind, node nodes.ID, a nodes.Action) trace.ID {
+	s.now += time.Millisecond
+	a.At, a.Kind, a.Node = s.now, kind, node
+	return s.Record(a)
+}
+
+func (s *script) send(from, to nodes.ID, body string) {
+	sent := s.do(nodes.ActionSend, from, nodes.Action{Peer: to, Body: json.RawMessage(body)})
+	s.do(nodes.ActionReceive, to, nodes.Action{Peer: from, Cause: sent})
+}
+
+func (s *script) write(node nodes.ID, file, body string, sync bool) trace.ID {
+	id := s.do(nodes.ActionWrite, node, nodes.Action{Name: file, Body: json.RawMessage(body)})
+	if sync {
+		s.now -= time.Millisecond
+		s.do(nodes.ActionSync, node, nodes.Action{})
+		s.do(nodes.ActionSynced, node, nodes.Action{Ref: id})
+	}
+	return id
+}
+
+// replicate copies a request from n1 to the log of another node, which acknowledges it.
+func (s *script) replicate(to nodes.ID, request string) {
+	s.send("n1", to, `{"type":"append","entry":`+request+`}`)
+	s.write(to, "log", request, true)
+	s.send(to, "n1", `{"type":"append_ok"}`)
+}
+
+// call sends a request to a node, and returns the function that sends the reply.
+func (s *script) call(node nodes.ID, request string) (reply func()) {
+	op := &history.Op{Index: len(s.ops), Call: s.now, In: json.RawMessage(request), Node: string(node)}
+	s.ops = append(s.ops, op)
+	client := "c" + string(rune('0'+op.Index))
+	s.Invoked(client, op)
+	from := nodes.Request(nodes.ID(client), 1)
+	s.send(from, node, request)
+	return func() {
+		s.send(node, from, `{"type":"ok"}`)
+		op.Return, op.Outcome, op.Out = s.now, history.OK, json.RawMessage(`{"type":"ok"}`)
+		s.Returned(client, op)
+	}
+}
+
+// safePut makes a request durable on n1 and n2 before its reply.
+func (s *script) safePut(request string) {
+	reply := s.call("n1", request)
+	s.write("n1", "log", request, true)
+	s.replicate("n2", request)
+	reply()
+}
+
+// safeGet reads at a node that first hears from n2.
+func (s *script) safeGet(node nodes.ID) {
+	reply := s.call(node, get)
+	s.send(node, "n2", `{"type":"confirm"}`)
+	s.send("n2", node, `{"type":"confirmed"}`)
+	reply()
+}
+
+// story cites the first and the last operation.
+func (s *script) story() Story {
+	h := &history.History{Members: []history.Member{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}, End: s.now}
+	return tellIncident(s.Finish(trace.Simulator, nodes.System{}, h), incident{cited: []int{0, len(s.ops) - 1}})
+}
+
+func TestFindings(t *testing.T) {
+	for _, test := range []struct {
+		name string
+		play func(*script)
+		want []string // a part of each finding
+	}{
+		{"nothing unusual", func(s *script) {
+			s.safePut(put)
+			s.safeGet("n1")
+		}, nil},
+		{"no fsync", func(s *script) {
+			reply := s.call("n1", put)
+			id := s.write("n1", "log", put, false)
+			reply()
+			s.do(nodes.ActionCrash, "n1", nodes.Action{Detail: "power loss"})
+			s.do(nodes.ActionLost, "n1", nodes.Action{Name: "log", Cause: id})
+			s.safeGet("n3")
+		}, []string{"n1 lost the write of client c0's request", "n1 had written it without an fsync"}},
+		{"no quorum", func(s *script) {
+			reply := s.call("n1", put)
+			s.write("n1", "log", put, true)
+			reply()
+			s.replicate("n2", put)
+			s.safeGet("n1")
+		}, []string{"durable only on n1, of the 2 nodes"}},
+		{"a local read", func(s *script) {
+			s.safePut(put)
+			reply := s.call("n3", get)
+			s.do(nodes.ActionClock, "n3", nodes.Action{Detail: "2.000 s behind"})
+			reply()
+		}, []string{"It had not received client c0's request (put: key:k1,session:s1,value:v100). " +
+			"Before it answered, it read its wall clock, which was 2.000 s behind."}},
+		{"a retry under another name", func(s *script) {
+			s.safePut(put)
+			s.replicate("n2", strings.Replace(put, "s1", "s2", 1))
+			s.safeGet("n1")
+		}, []string{`with a different session: "s2" instead of "s1"`}},
+		{"a retry that is applied twice", func(s *script) {
+			reply := s.call("n3", put)
+			for range 2 {
+				s.do(nodes.ActionTimer, "n3", nodes.Action{})
+				s.send("n3", "n1", `{"type":"forward","request":`+put+`}`)
+				s.write("n1", "log", put, true)
+				s.replicate("n2", put)
+			}
+			s.send("n1", "n3", `{"type":"done"}`)
+			reply()
+			s.safeGet("n1")
+		}, []string{"The request is in log twice"}},
+		{"a lost message", func(s *script) {
+			s.safePut(put)
+			sent := s.do(nodes.ActionSend, "n1", nodes.Action{Peer: "n3", Body: json.RawMessage(put)})
+			s.do(nodes.ActionDrop, "n3", nodes.Action{Peer: "n1", Cause: sent, Detail: "the link was cut"})
+			s.safeGet("n3")
+		}, []string{"never reached n3: the link was cut"}},
+		{"an ignored message", func(s *script) {
+			s.safePut(put)
+			s.send("n1", "n3", `{"type":"gosip","value":"v100"}`)
+			s.do(trace.Log, "n3", nodes.Action{Body: "unknown type"})
+			s.safeGet("n3")
+		}, []string{"in a message of type gosip, and sent nothing in response. It logged: unknown type"}},
+		{"a skipped entry", func(s *script) {
+			s.safePut(`{"type":"put","key":"k1","value":"v100"}`)
+			s.write("n2", "db", `{"value":"v100"}`, true)
+			s.write("n1", "db", `{"applied":true}`, true)
+			s.safeGet("n1")
+		}, []string{"to db, but n1 did not, although it wrote other data there and had the request in log"}},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			s := &script{Recorder: trace.NewRecorder()}
+			test.play(s)
+			story := s.story()
+			if len(story.Findings) != len(test.want) {
+				t.Fatalf("the findings are %+v, want %q", story.Findings, test.want)
+			}
+			for i, f := range story.Findings {
+				if !strings.Contains(f.Text, test.want[i]) || len(f.Steps) == 0 || !story.Steps[f.Steps[0]].Key {
+					t.Errorf("finding %d is %+v, want one with %q and key steps", i, f, test.want[i])
+				}
+			}
+		})
+	}
+}
+
+func TestAStoryLeavesOutOtherRequests(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.safePut(put)
+	s.safePut(`{"type":"put","session":"s1","key":"k2","value":"v200"}`)
+	s.safeGet("n1")
+	var all string
+	for _, step := range s.story().Steps {
+		all += step.Text + "\n"
+	}
+	if strings.Contains(all, "v200") || !strings.Contains(all, "n1 and n2 write to log and fsync") {
+		t.Errorf("the story is:\n%s", all)
+	}
+}
+
+func TestTheStoryOfACrashHasTheLastInputAndTheLog(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.call("n1", put)
+	s.send("n1", "n2", `{"type":"append"}`)
+	s.do(trace.Log, "n2", nodes.Action{Body: "KeyError: 'entry'"})
+	s.do(nodes.ActionCrash, "n2", nodes.Action{Detail: "crashed"})
+	tr := s.Finish(trace.Simulator, nodes.System{}, &history.History{})
+	wantSteps(t, tellIncident(tr, incident{broken: &nodes.Broken{Node: "n2", At: s.now}}),
+		"sends n1 a request", "n1 sends append to n2", "n2 logs: KeyError", "n2 goes down (crashed)")
+}
+
+func FuzzObjects(f *testing.F) {
+	for _, text := range []string{put, `{"a":[1,{"b":"x\"y"}],"c":tru`, `}}{"`, `{"a":-`, `"\`} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		for _, object := range objects(text) {
+			for _, field := range object {
+				if !strings.Contains(text, field.value) {
+					t.Errorf("%q has no value %q", text, field.value)
+				}
+			}
+		}
+	})
+}

@@ -1,0 +1,90 @@
+package explain
+
+import (
+	"flag"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/designs"
+	"faultlab/labs/queue"
+	"faultlab/nemesis"
+)
+
+var everyDesign = flag.Bool("every-design", false, "tell stories about all designs, not about three")
+
+// wantSteps checks that the story has steps with these texts, in this order.
+func wantSteps(t *testing.T, story Story, want ...string) {
+	t.Helper()
+	var all string
+	for _, step := range story.Steps {
+		if all += step.Text + "\n"; len(want) > 0 && strings.Contains(step.Text, want[0]) {
+			want = want[1:]
+		}
+	}
+	if len(want) > 0 {
+		t.Errorf("the story lacks a step with %q:\n%s", want[0], all)
+	}
+}
+
+func TestTheStoryOfAMissingFsync(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs the queue twice")
+	}
+	lab := queue.Lab()
+	o := labs.Options{Seed: 1, Start: startSim, Bug: "ack-before-sync", Nemesis: []string{"power-loss:all"}, Time: 3 * time.Second, Clients: 6}
+	o.Trace, o.Brief = &labs.TraceOptions{}, true
+	run, err := labs.Do(t.Context(), lab, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	x, err := Explain(t.Context(), lab, run, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantSteps(t, x.Story, "a request, send", "without an fsync", "replies to client", "power loss", "the unsynced write", "a request, poll")
+	if n := len(x.Story.Steps); n > 25 {
+		t.Errorf("the story has %d steps, from a trace of %d events", n, len(x.Trace.Events))
+	}
+	if again := tell(run, run.Trace, x.Violation); !reflect.DeepEqual(again, x.Story) {
+		t.Error("the same trace gave two stories")
+	}
+}
+
+// A finding about durability or identity in a correct design without faults would mislead the reader.
+func TestACorrectDesignHasNoAlarmingFindings(t *testing.T) {
+	const sample = 12 // operations of each design
+	all := designs.Labs()
+	if !*everyDesign {
+		all = all[:3]
+	}
+	for _, lab := range all {
+		o := labs.Options{Seed: 1, Start: startSim, Plan: nemesis.Schedule{}, Time: time.Second, Calm: time.Second, Brief: true}
+		o.Trace = &labs.TraceOptions{}
+		run, err := labs.Do(t.Context(), lab, o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		x, followed := newIndex(run.Trace), 0
+		s := &slice{index: x, matcher: newMatcher(x)}
+		for i := 0; i < len(x.ops); i += max(1, len(x.ops)/sample) {
+			op := x.ops[i]
+			if run.History.Ops[op.invoke.Op].Outcome != history.OK {
+				continue
+			}
+			s.ops, s.horizon = []*operation{op}, x.lastAt(op.end.At+time.Second)
+			if s.findCarriers(op); len(op.carriers) > 0 {
+				followed++
+			}
+			for _, o := range s.detect(s.lostWrite, s.earlyAcknowledgement, s.changedRequest) {
+				t.Errorf("%s: %s", lab.Name, o.text)
+			}
+		}
+		if followed == 0 {
+			t.Errorf("%s: no request could be followed to another node or a disk", lab.Name)
+		}
+	}
+}
