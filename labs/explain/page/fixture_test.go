@@ -81,7 +81,7 @@ func lostWrite(suffix string) *explain.Explanation {
 		})
 	}
 	x.Bug = &explain.Bug{
-		Bug:    nodes.Bug{Name: bugName, About: "The leader replies before the fsync." + suffix},
+		Bug:    nodes.Bug{Name: bugName, About: "the leader replies before the fsync" + suffix},
 		Places: []explain.Place{{File: "nodes/queue/log.go", Function: "append", Code: "if bug(\"" + bugName + "\") {\n}" + suffix}},
 	}
 	return x

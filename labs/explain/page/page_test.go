@@ -153,6 +153,11 @@ func TestPageInBrowser(t *testing.T) {
 			want("links lead to steps", `[...document.querySelectorAll('a[href^="#"]')].every(a =>
 				document.querySelector(a.getAttribute("href")))`)
 			want("the buttons need scripts", fmt.Sprint(`document.querySelector(".x-show").checkVisibility() == `, c.scripts))
+			if c.scripts {
+				b.Until(`document.querySelector("#diagram[data-ready]")`)
+				b.Click("#step-7 .x-show")
+				b.Until(`document.querySelector("#diagram").innerText.includes("In full: entry 57 is lost")`)
+			}
 			b.Eval(`document.querySelectorAll("#known-bug, #command").forEach(e => e.remove())`, nil)
 			want("two elements hide the bug's name", `!document.documentElement.outerHTML.includes("`+bugName+`")`)
 			if errors, requests := b.Errors(), b.Requests(); len(errors)+len(requests) > 0 {

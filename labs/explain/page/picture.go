@@ -21,7 +21,6 @@ const (
 	labelChars   = 56 // characters of a label; a story's own labels are shorter
 	nameChars    = 16 // characters of a lane's name
 	minPitch     = 52 // between lanes
-	maxPitch     = 130
 	headerHeight = 38
 	labelHeight  = 16
 	markHeight   = 15
@@ -90,7 +89,7 @@ func (p *picture) layOut() {
 	}
 	lanes := max(len(p.lanes), 1)
 	p.gutter = 28 + textWidth(Clock(p.rows[len(p.rows)-1].at))
-	p.pitch = max(minPitch, name, min(maxPitch, max(widest, 440)/lanes))
+	p.pitch = max(minPitch, name, widest/lanes)
 	p.width = p.gutter + max(widest, lanes*p.pitch)
 	y := 0
 	for i, r := range p.rows {
@@ -261,7 +260,7 @@ func (p *picture) drawRow(i int) {
 			to += min(max(from-to, -p.pitch/2), p.pitch/2)
 		}
 		p.drawArrow(from, to, p.line(i)+n*arrowPitch, a.fate)
-		p.explain(fateNames[a.fate], func(x, y int) { p.drawArrow(x-12, x+12, y, a.fate) })
+		p.explain(fateNames[a.fate], func(x, y int) { p.drawArrow(x-12, x+9, y, a.fate) })
 	}
 	for _, lane := range p.lanes {
 		if m := r.marks[lane]; m != noMark {

@@ -38,9 +38,9 @@ func Headline(x *explain.Explanation) string {
 // Reason returns the evidence of the failure, as a clause.
 func Reason(x *explain.Explanation) string {
 	if x.Violation.ID != "" {
-		return x.Violation.Reason
+		return strings.TrimRight(x.Violation.Reason, ". \n")
 	}
-	return x.Run.Reason
+	return strings.TrimRight(x.Run.Reason, ". \n")
 }
 
 // Reduction says how much smaller the explained run is than the original. It returns "" if the run was not shrunk.
