@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"faultlab/labs"
 	"faultlab/labs/trace"
@@ -53,6 +54,7 @@ type Explanation struct {
 	// Violation is the result that is explained. Its ID is "" if a node crashed and no guarantee was violated.
 	Violation labs.Judged
 	Story     Story
+	Contrast  *Contrast  // nil unless a known bug was switched on, and its first effect is in the trace
 	Faults    []Fault    // of Original, in the order of time
 	Certainty *Certainty // nil if it was not measured
 	Bug       *Bug       // nil unless a known bug was switched on
@@ -80,7 +82,7 @@ func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Expl
 	r := newReplayer(ctx, lab, x, o)
 	stages := []func() error{r.traceOnly}
 	if failed {
-		stages = []func() error{r.shrink, r.trace, r.testFaults, r.measureCertainty}
+		stages = []func() error{r.shrink, r.trace, r.contrast, r.testFaults, r.measureCertainty}
 	}
 	for _, stage := range stages {
 		if err := stage(); ctx.Err() != nil {
@@ -89,6 +91,9 @@ func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Expl
 		} else if err != nil {
 			return nil, err
 		}
+	}
+	if knobs := x.Run.Knobs(); failed && len(knobs) > 0 {
+		x.note("The run has these settings: %s.", strings.Join(knobs, ", "))
 	}
 	return x, nil
 }

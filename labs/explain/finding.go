@@ -173,6 +173,7 @@ func (s *slice) answerWithoutPeers(op *operation) *observation {
 	reply := s.reply(op)
 	o := &observation{events: []*trace.Event{reply}}
 	o.text = fmt.Sprintf("%s answered %s from its own state, without waiting for any other node.", reply.Node, request(op))
+	bare := o.text
 	for _, earlier := range s.ops {
 		if earlier != op && earlier.ok() && earlier.end.ID < op.invoke.ID && len(earlier.carriers) > 0 && !s.reached(earlier, reply) {
 			o.text += fmt.Sprintf(" It had not received %s.", request(earlier))
@@ -197,6 +198,9 @@ func (s *slice) answerWithoutPeers(op *operation) *observation {
 			o.text += ", which was " + reads[0].Detail
 		}
 		o.text, o.events = o.text+".", append(o.events, reads[0])
+	}
+	if o.text == bare && !slices.ContainsFunc(s.ops, func(other *operation) bool { return !other.related && writes(other) }) {
+		return nil // many correct systems answer so, and no write is missing
 	}
 	return o
 }
@@ -236,7 +240,10 @@ func (s *slice) repeatedRequest(op *operation) *observation {
 			if second.Node != first.Node || second.Name != first.Name || second.Type != first.Type || !whole(second) {
 				continue
 			}
-			k := slices.IndexFunc(all[i:j], func(e *trace.Event) bool { return s.resends(e, all) })
+			k := slices.IndexFunc(all[i:j], func(e *trace.Event) bool { return isClient(e.Node) && s.resends(e, all) })
+			if k < 0 {
+				k = slices.IndexFunc(all[i:j], func(e *trace.Event) bool { return s.resends(e, all) })
+			}
 			if k < 0 {
 				continue
 			}

@@ -22,6 +22,7 @@ type slice struct {
 	events     map[trace.ID]bool
 	repeats    map[trace.ID]int  // how many events like this one were left out
 	introduces map[trace.ID]bool // the first event that names a clue
+	names      []string          // the clues and other names that it follows
 	faults     []history.Window
 	horizon    trace.ID // the last event that can matter
 }
@@ -42,12 +43,20 @@ type incident struct {
 	broken *nodes.Broken // the node that crashed, if no guarantee was violated
 }
 
-func newSlice(t *trace.Trace, in incident) *slice {
+func emptySlice(t *trace.Trace) *slice {
 	x := newIndex(t)
-	s := &slice{index: x, matcher: newMatcher(x), events: map[trace.ID]bool{}, repeats: map[trace.ID]int{}}
-	s.introduces = map[trace.ID]bool{}
-	s.ops = x.focus(in.reason, in.cited)
-	clues := x.clues(in.reason)
+	return emptySliceOf(x, newMatcher(x))
+}
+
+func emptySliceOf(x *index, m *matcher) *slice {
+	return &slice{index: x, matcher: m, events: map[trace.ID]bool{}, repeats: map[trace.ID]int{}, introduces: map[trace.ID]bool{}}
+}
+
+// newSlice returns the slice of an incident, without its context.
+func newSlice(t *trace.Trace, in incident) *slice {
+	s := emptySlice(t)
+	s.ops = s.focus(in.reason, in.cited)
+	clues := s.clues(in.reason)
 	s.findHorizon(in)
 	s.addAttempts()
 	for _, op := range s.ops {
@@ -66,13 +75,15 @@ func newSlice(t *trace.Trace, in incident) *slice {
 		s.followReplies(op)
 		s.addSources(op)
 	}
+	if len(s.ops) == 0 {
+		s.addMoments(in.reason)
+	}
 	s.addMentions(clues)
 	if in.broken != nil {
 		s.addCrash(in.broken)
 	} else if events := s.sorted(); len(events) > 0 && len(s.ops) > 0 {
 		s.horizon = events[len(events)-1].ID
 	}
-	s.addContext()
 	return s
 }
 
@@ -119,11 +130,19 @@ func (s *slice) addRelated(clues []string) {
 		}
 		s.findCarriers(op)
 		sameLog := writes(op) && (!writes(last) || op.firstWrite().Name == last.firstWrite().Name)
-		if sameLog || !s.hasDisks() && op.ok() && s.matcher.signature(op).attempts == 1 { // a read is rarely unique
+		if sameLog || !writes(last) && s.changesDisk(op) || !s.hasDisks() && op.ok() && s.matcher.signature(op).attempts == 1 { // a read is rarely unique
 			op.related = true
 			s.ops, added = append(s.ops, op), added+1
 		}
 	}
+}
+
+// changesDisk reports whether a node wrote to disk on the way to the reply, though perhaps not the request itself.
+func (s *slice) changesDisk(op *operation) bool {
+	reply := s.reply(op)
+	return reply != nil && op.ok() && slices.ContainsFunc(s.causes(reply, op.invoke.ID), func(e *trace.Event) bool {
+		return len(s.effects(e, nodes.ActionWrite)) > 0
+	})
 }
 
 // firstWrite returns the first disk write that contains the request of the operation, or nil.
@@ -200,11 +219,18 @@ func (s *slice) dropSideEffects() {
 	for _, op := range s.ops {
 		op.carriers = slices.DeleteFunc(op.carriers, func(e *trace.Event) bool {
 			if e.Group == "" && e.Kind == nodes.ActionSend {
-				return !during(op, e) && !repliers[e.Peer]
+				return !during(op, e) && (!repliers[e.Peer] || s.answersClient(e))
 			}
-			return !during(op, e) && !sc.covers(e)
+			return !during(op, e) && (!sc.covers(e) || s.answersClient(e))
 		})
 	}
+}
+
+// answersClient reports whether a gateway passes the message on to a client, whose read has found the request's data.
+func (s *slice) answersClient(send *trace.Event) bool {
+	return slices.ContainsFunc(s.effects(send, nodes.ActionReceive), func(receive *trace.Event) bool {
+		return slices.ContainsFunc(s.effects(receive, nodes.ActionSend), func(e *trace.Event) bool { return isClient(e.Peer) })
+	})
 }
 
 // followReplies adds the chain of direct causes of each reply, back to an event that the slice has. A chain that leads to
@@ -271,33 +297,38 @@ func (s *slice) addReactions(receive *trace.Event) {
 // addCarriers adds events that contain a request or a clue. Of many that are alike it adds the first ones and the last.
 func (s *slice) addCarriers(carriers []*trace.Event) {
 	type likeness struct{ kind, typ, node, peer, name string }
-	alike := map[likeness][]*trace.Event{}
-	like := func(e *trace.Event) likeness {
-		if e.Kind == nodes.ActionSend && s.refused(e, carriers) { // a search for the leader may try many nodes
-			return likeness{"refused", e.Type, e.Node, "", ""}
+	alike, like := map[likeness][]*trace.Event{}, map[*trace.Event]likeness{}
+	for _, e := range carriers {
+		l := likeness{string(e.Kind), e.Type, e.Node, e.Peer, e.Name}
+		if e.Kind == nodes.ActionSend && s.fruitless(e, carriers) { // a search for the leader, or a retransmission
+			l = likeness{"", e.Type, e.Node, "", ""}
 		}
-		return likeness{string(e.Kind), e.Type, e.Node, e.Peer, e.Name}
+		alike[l], like[e] = append(alike[l], e), l
 	}
 	for _, e := range carriers {
-		alike[like(e)] = append(alike[like(e)], e)
-	}
-	for _, e := range carriers {
-		all := alike[like(e)]
-		last := e == all[len(all)-1]
-		if len(all) > maxAlike+1 && last {
-			s.repeats[e.ID] = len(all) - maxAlike - 1
-		} else if !slices.Contains(all[:min(len(all), maxAlike+1)], e) || len(all) > maxAlike+1 && e == all[maxAlike] {
+		all, limit := alike[like[e]], maxAlike
+		if like[e].kind == "" {
+			limit = 1
+		}
+		if i := slices.Index(all, e); i >= limit && i < len(all)-1 {
 			continue
+		} else if i > limit {
+			s.repeats[e.ID] = i - limit
 		}
 		s.addWithOutcome(e)
-		if cause := s.Event(e.Cause); cause != nil && s.exactCauses() && (cause.Kind == nodes.ActionTimer || cause.Kind == nodes.ActionBoot) {
-			s.add(cause)
-		}
+		s.addTrigger(e)
 	}
 }
 
-// refused reports whether a message was sent alone, and its receiver neither wrote its content nor passed it on.
-func (s *slice) refused(send *trace.Event, carriers []*trace.Event) bool {
+// addTrigger adds the timer or the boot that caused an event, if one did.
+func (s *slice) addTrigger(e *trace.Event) {
+	if cause := s.Event(e.Cause); cause != nil && s.exactCauses() && (cause.Kind == nodes.ActionTimer || cause.Kind == nodes.ActionBoot) {
+		s.add(cause)
+	}
+}
+
+// fruitless reports whether a message was sent alone, and its receiver neither wrote its content nor passed it on.
+func (s *slice) fruitless(send *trace.Event, carriers []*trace.Event) bool {
 	receives := s.effects(send, nodes.ActionReceive)
 	return s.exactCauses() && len(receives) > 0 && !slices.ContainsFunc(carriers, func(e *trace.Event) bool {
 		return e.Cause == receives[0].ID || e != send && e.Cause == send.Cause
@@ -332,56 +363,23 @@ func (s *slice) addWithOutcome(e *trace.Event) {
 
 // addMentions adds the events that name a rare clue.
 func (s *slice) addMentions(clues []string) {
-	events := s.between(0, s.horizon)
 	for _, name := range clues {
 		if slices.ContainsFunc(s.ops, func(op *operation) bool { return op.names(name) }) {
 			continue // it is data that many requests share, or the carriers have it
 		}
-		var found []*trace.Event
-		for i := range events {
-			if e := &events[i]; mayCarry(e) && (mentions(e.Text, name) || mentions(e.Body, name)) {
-				found = append(found, e)
-			}
-		}
-		switch {
-		case len(found) > maxMentions && len(s.ops) > 0:
+		found := s.mentioning(name, s.horizon)
+		switch n := len(distinctTexts(found)); {
+		case n > maxMentions/2 && len(s.events) > 0:
 			continue
-		case len(found) > maxMentions: // there is nothing else to start from
+		case n > maxMentions/2: // there is nothing else to start from
 			found = found[len(found)-maxMentions/3:]
 		case len(s.ops) > 0:
 			sc := s.scope()
 			found = slices.DeleteFunc(found, func(e *trace.Event) bool { return !sc.covers(e) && !sc.covers(&trace.Event{Node: e.Peer}) })
 		}
 		if s.addCarriers(found); len(found) > 0 {
-			s.introduces[found[0].ID] = true
+			s.introduces[found[0].ID], s.names = true, append(s.names, name)
 		}
-	}
-}
-
-// addCrash adds the input that a node handled when it broke, and the last lines of its log.
-func (s *slice) addCrash(b *nodes.Broken) {
-	const logLines = 8
-	on := func(kinds ...trace.Kind) func(*trace.Event) bool {
-		return func(e *trace.Event) bool { return e.Node == string(b.Node) && slices.Contains(kinds, e.Kind) }
-	}
-	if input := s.previous(s.horizon+1, on(nodes.ActionReceive, nodes.ActionTimer, nodes.ActionBoot)); input != nil {
-		s.add(input)
-		chain := s.causes(input, s.lastAt(input.At-time.Second))
-		chain = append([]*trace.Event{input}, chain[:min(len(chain), maxDetour)]...)
-		s.add(chain...)
-		for _, e := range []*trace.Event{input, s.Event(chain[len(chain)-1].Cause)} { // the request that started it
-			if e != nil && s.byIndex[e.Op] != nil {
-				s.add(e, s.byIndex[e.Op].invoke)
-			}
-		}
-	}
-	for before, n := s.horizon+1, 0; n < logLines; n++ {
-		line := s.previous(before, on(trace.Log))
-		if line == nil {
-			break
-		}
-		s.add(line)
-		before = line.ID
 	}
 }
 

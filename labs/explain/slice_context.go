@@ -77,6 +77,7 @@ func (s *slice) addContext() {
 		since = min(since, s.lastAt(s.faults[0].Start-1)+1)
 	}
 	s.addLifecycle(sc, since)
+	s.addRecovery(sc)
 	s.addLeaders(sc)
 }
 
@@ -120,6 +121,32 @@ func (s *slice) addLifecycle(sc scope, since trace.ID) {
 			continue
 		}
 		if slices.Contains(sc.nodes, e.Node) {
+			s.add(e)
+		}
+	}
+}
+
+// addRecovery adds the snapshots from which a restarted node got its state: the last one that it wrote before its crash,
+// and the first one after its boot. It does so only for nodes that act in the slice after that boot.
+func (s *slice) addRecovery(sc scope) {
+	events := s.sorted()
+	for _, boot := range events {
+		replies := func(e *trace.Event) bool {
+			return e.Node == boot.Node && e.ID > boot.ID && (e.ID == s.horizon || e.Kind == trace.Emit || isClient(e.Peer) || e.Kind == trace.Leader)
+		}
+		if boot.Kind != nodes.ActionBoot || !slices.ContainsFunc(events, replies) {
+			continue
+		}
+		snapshot := func(e *trace.Event) bool {
+			return e.Kind == nodes.ActionWrite && e.Node == boot.Node && strings.Contains(e.Type, "snapshot") && slices.Contains(sc.groups, e.Group)
+		}
+		if e := s.previous(boot.ID, snapshot); e != nil && e.ID > sc.first && boot.Detail == nodes.Restart.String() {
+			s.add(e)
+		}
+		received := func(e *trace.Event) bool {
+			return snapshot(e) && s.Event(e.Cause) != nil && s.Event(e.Cause).Kind == nodes.ActionReceive
+		}
+		if e := s.following(boot.ID, received); e != nil && e.ID < s.horizon && e.At-boot.At < aftermath {
 			s.add(e)
 		}
 	}

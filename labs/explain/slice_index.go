@@ -94,6 +94,16 @@ func (x *index) previous(before trace.ID, match func(*trace.Event) bool) *trace.
 	return nil
 }
 
+// following returns the first event after that id which matches, or nil.
+func (x *index) following(after trace.ID, match func(*trace.Event) bool) *trace.Event {
+	for e := x.Event(after + 1); e != nil; e = x.Event(e.ID + 1) {
+		if match(e) {
+			return e
+		}
+	}
+	return nil
+}
+
 // exactCauses reports whether the causes in the trace are known rather than guessed.
 func (x *index) exactCauses() bool { return x.Source == trace.Simulator }
 
@@ -113,13 +123,9 @@ func (x *index) fate(write *trace.Event) *trace.Event {
 	if lost := x.effects(write, nodes.ActionLost); len(lost) > 0 {
 		return lost[0]
 	}
-	for id := write.ID + 1; int(id) <= len(x.Events); id++ {
-		e := x.Event(id)
-		if e.Kind == nodes.ActionSynced && e.Node == write.Node && e.Ref >= write.ID && (e.Name == "" || e.Name == write.Name) {
-			return e
-		}
-	}
-	return nil
+	return x.following(write.ID, func(e *trace.Event) bool {
+		return e.Kind == nodes.ActionSynced && e.Node == write.Node && e.Ref >= write.ID && (e.Name == "" || e.Name == write.Name)
+	})
 }
 
 // band returns the band of that kind which covers the node at that time, or nil.

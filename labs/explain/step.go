@@ -28,8 +28,8 @@ func (s *slice) drafts() []*draft {
 	of := map[trace.ID]*draft{}
 	open := 0 // steps before this index take no further heads
 	for _, e := range s.sorted() {
-		if e.Kind == nodes.ActionTimer {
-			continue // the steps that it causes name it
+		if e.Kind == nodes.ActionTimer || e.Kind == nodes.ActionSynced {
+			continue // the steps of its effects name a timer, and the step of a write has its fsync
 		}
 		d := of[s.parent(e)]
 		if d != nil {
@@ -46,8 +46,8 @@ func (s *slice) drafts() []*draft {
 		}
 		of[e.ID] = d
 		if e.Kind == nodes.ActionWrite {
-			if fate := s.fate(e); fate != nil && fate.Kind == nodes.ActionSynced && of[fate.ID] == nil {
-				of[fate.ID] = d
+			if fate := s.fate(e); fate != nil && fate.Kind == nodes.ActionSynced && s.syncState(e) == synced {
+				d.others = append(d.others, fate)
 			}
 		}
 	}
@@ -59,8 +59,6 @@ func (s *slice) parent(e *trace.Event) trace.ID {
 	switch e.Kind {
 	case nodes.ActionReceive, nodes.ActionDrop, trace.Return:
 		return e.Cause
-	case nodes.ActionSynced:
-		return e.ID // drafts has assigned it to the write
 	case nodes.ActionSend:
 		if op := s.byIndex[e.Op]; op != nil && len(op.own) > 0 && op.own[0] == e && isClient(e.Node) {
 			return op.invoke.ID

@@ -22,6 +22,7 @@ func (s *slice) step(d *draft) Step {
 		st.Events = append(st.Events, e.ID)
 	}
 	slices.Sort(st.Events)
+	st.Events = slices.Compact(st.Events)
 	who := s.list(st.Lanes)
 	does := func(singular, plural string) string { return who + " " + verb(st.Lanes, singular, plural) }
 	switch h.Kind {
@@ -39,7 +40,7 @@ func (s *slice) step(d *draft) Step {
 		s.wordWrite(&st, d)
 	case nodes.ActionLost:
 		st.Kind, st.Label = LossStep, "unsynced write lost"
-		st.Text = fmt.Sprintf("%s the unsynced write to %s: %s", does("loses", "lose"), fileName(h.Name), written(s.Content(h)))
+		st.Text = fmt.Sprintf("%s the unsynced write to %s: %s", does("loses", "lose"), fileName(h.Name), s.excerpt(s.Content(h)))
 	case nodes.ActionFile:
 		st.Kind, st.Label = DiskStep, strings.TrimSpace(fileName(h.Name)+" "+h.Detail)
 		st.Text = "On " + who + ": " + st.Label
@@ -142,7 +143,7 @@ func (s *slice) wordMessage(st *Step, d *draft) {
 	}
 	st.Text += s.trigger(h)
 	if h.Text != "" {
-		st.Text += ": " + clip(h.Text, maxContent)
+		st.Text += ": " + s.excerpt(h)
 	}
 	st.Text += deliveries(d)
 }
@@ -197,12 +198,22 @@ func (s *slice) wordWrite(st *Step, d *draft) {
 	case notSynced:
 		st.Label, outcome = "write, no fsync", " without an fsync"
 	}
-	st.Label += ": " + written(h)
-	st.Text = fmt.Sprintf("%s %s to %s%s%s: %s", s.list(st.Lanes), verb(st.Lanes, "writes", "write"), fileName(h.Name), s.trigger(h), outcome, written(h))
+	st.Label += ": " + s.excerpt(h)
+	st.Text = fmt.Sprintf("%s %s to %s%s%s: %s", s.list(st.Lanes), verb(st.Lanes, "writes", "write"), fileName(h.Name), s.trigger(h), outcome, s.excerpt(h))
 }
 
-// written returns what a write contains.
-func written(e *trace.Event) string { return cmp.Or(clip(e.Text, maxContent), e.Type) }
+// excerpt returns the text of a message or a write. Of a batch it returns the parts that the story is about.
+func (s *slice) excerpt(e *trace.Event) string {
+	parts := strings.Split(e.Text, "; ")
+	kept := slices.DeleteFunc(slices.Clone(parts), func(part string) bool {
+		has := func(name string) bool { return mentions(part, name) }
+		return !slices.ContainsFunc(s.names, has) && !slices.ContainsFunc(s.ops, func(op *operation) bool { return has(op.invoke.Text) })
+	})
+	if len(kept) == 0 || len(kept) == len(parts) || len(e.Text) <= maxContent {
+		return cmp.Or(clip(e.Text, maxContent), e.Type)
+	}
+	return clip(strings.Join(kept, "; "), maxContent) + " (in a batch)"
+}
 
 // faultSteps returns the start of a fault, and its end if that is before the horizon.
 func (s *slice) faultSteps(w history.Window) []Step {

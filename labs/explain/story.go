@@ -65,8 +65,13 @@ func tellIncident(t *trace.Trace, in incident) Story {
 		return Story{}
 	}
 	s := newSlice(t, in)
+	s.addContext()
 	observations := s.observations()
-	if len(observations) == 0 && s.horizon > 0 {
+	if len(observations) == 0 && s.horizon > 0 { // the requests alone do not show what went wrong
+		if len(s.ops) > 0 && len(s.events) < maxWithOrigins {
+			s.addStateOrigins()
+			s.addContext()
+		}
 		s.addRareLogLines()
 	}
 	if len(observations) < 2 {
@@ -75,26 +80,7 @@ func tellIncident(t *trace.Trace, in incident) Story {
 	for _, o := range observations {
 		s.add(o.events...)
 	}
-	var story Story
-	for _, d := range s.drafts() {
-		step := s.step(d)
-		step.Key = s.isKey(d)
-		story.Steps = append(story.Steps, step)
-	}
-	for _, w := range s.faults {
-		for _, step := range s.faultSteps(w) {
-			i := slices.IndexFunc(story.Steps, func(st Step) bool { return st.At >= step.At })
-			if i < 0 {
-				i = len(story.Steps)
-			}
-			if i < len(story.Steps) && story.Steps[i].Kind == FaultStep && story.Steps[i].At == step.At && len(story.Steps[i].Events) > 0 {
-				story.Steps[i].Text += ", by the fault " + trace.FaultName(w) // a crash, a pause or a clock jump
-				story.Steps[i].Key = true
-				continue
-			}
-			story.Steps = slices.Insert(story.Steps, i, step)
-		}
-	}
+	story := Story{Steps: s.steps()}
 	for _, o := range observations {
 		story.addFinding(o)
 	}
@@ -104,6 +90,33 @@ func tellIncident(t *trace.Trace, in incident) Story {
 	}
 	story.Lanes = s.lanes(events)
 	return story
+}
+
+// maxWithOrigins is the number of events in a slice above which it is too long to add the origins of a node's state.
+const maxWithOrigins = 150
+
+// steps returns the events and faults of the slice in words.
+func (s *slice) steps() (steps []Step) {
+	for _, d := range s.drafts() {
+		step := s.step(d)
+		step.Key = s.isKey(d)
+		steps = append(steps, step)
+	}
+	for _, w := range s.faults {
+		for _, step := range s.faultSteps(w) {
+			i := slices.IndexFunc(steps, func(st Step) bool { return st.At >= step.At })
+			switch {
+			case i < 0:
+				steps = append(steps, step)
+			case steps[i].Kind == FaultStep && steps[i].At == step.At && len(steps[i].Events) > 0: // a crash, a pause or a clock jump
+				steps[i].Text += ", by the fault " + trace.FaultName(w)
+				steps[i].Key = true
+			default:
+				steps = slices.Insert(steps, i, step)
+			}
+		}
+	}
+	return steps
 }
 
 // addFinding adds an observation, and makes its steps key steps.

@@ -68,8 +68,8 @@ func TestACorrectDesignHasNoAlarmingFindings(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		x, followed := newIndex(run.Trace), 0
-		s := &slice{index: x, matcher: newMatcher(x)}
+		s, followed := emptySlice(run.Trace), 0
+		x := s.index
 		for i := 0; i < len(x.ops); i += max(1, len(x.ops)/sample) {
 			op := x.ops[i]
 			if run.History.Ops[op.invoke.Op].Outcome != history.OK {

@@ -1,0 +1,170 @@
+package explain
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// This file looks for the origin of a node's state, where no request leads to it: by the names that the node's messages
+// contain, and by what the node last wrote.
+
+const (
+	maxNames     = 6 // names whose earlier mentions are searched for
+	maxOrigins   = 5 // earlier events for one name
+	maxLastWrite = 3 // last writes of a node
+)
+
+// addAnchor adds an input of a node with the events that led to it, and the origins of the names in it and in its results.
+func (s *slice) addAnchor(input *trace.Event, results []*trace.Event) {
+	chain := append([]*trace.Event{input}, s.causes(input, s.lastAt(input.At-time.Second))...)
+	chain = chain[:min(len(chain), maxDetour+1)]
+	s.add(chain...)
+	for _, e := range []*trace.Event{input, s.Event(chain[len(chain)-1].Cause)} { // the request that started it
+		if e != nil && s.byIndex[e.Op] != nil {
+			s.add(e, s.byIndex[e.Op].invoke)
+		}
+	}
+	if !s.addOrigins(slices.Concat(results, chain), input.ID) {
+		s.addLastWrites(input.Node, scopeOf(slices.Concat(results, s.sorted())).groups, input.ID)
+	}
+}
+
+// addOrigins adds earlier events that have the rare names in these events, such as the write and the deletion of an
+// object. It reports whether it found any.
+func (s *slice) addOrigins(events []*trace.Event, before trace.ID) (found bool) {
+	var names []string
+	for _, e := range events {
+		for _, f := range slices.Concat(objects(s.Content(e).Body)...) {
+			isID := f.quoted && len(f.value) >= 3 && len(f.value) <= 64 && strings.ContainsAny(f.value, digits)
+			if isID && !slices.Contains(names, f.value) && !slices.Contains(s.Nodes, f.value) && f.value != e.Group {
+				names = append(names, f.value)
+			}
+		}
+	}
+	searched := 0
+	for _, name := range names[:min(len(names), 3*maxNames)] {
+		earlier := slices.DeleteFunc(s.mentioning(name, before), func(e *trace.Event) bool { return s.events[e.ID] })
+		distinct := distinctTexts(earlier)
+		if len(distinct) == 0 || len(distinct) > maxMentions/2 {
+			continue
+		}
+		if len(distinct) > maxOrigins { // where it came from, and what last happened to it
+			distinct = slices.Concat(distinct[:1], distinct[len(distinct)-maxOrigins+1:])
+		}
+		for _, e := range earlier {
+			if slices.ContainsFunc(distinct, func(d *trace.Event) bool { return sameText(d, e) && e.At >= d.At && e.At-d.At <= foldWithin }) {
+				s.add(e)
+				s.addTrigger(e)
+			}
+		}
+		s.names, found = append(s.names, name), true
+		if searched++; searched == maxNames/2 {
+			break
+		}
+	}
+	return found
+}
+
+// mentioning returns the messages between nodes, the writes and the reports before an event that have a name in them.
+func (s *slice) mentioning(name string, before trace.ID) (found []*trace.Event) {
+	events := s.between(0, before)
+	for i := range events {
+		if e := &events[i]; mayCarry(e) && (mentions(e.Text, name) || mentions(e.Body, name)) {
+			found = append(found, e)
+		}
+	}
+	return found
+}
+
+func sameText(a, b *trace.Event) bool {
+	return a.Kind == b.Kind && a.Type == b.Type && a.Text == b.Text
+}
+
+// distinctTexts returns the first event with each text. It leaves out a message that only brings a node what the node then
+// writes.
+func distinctTexts(events []*trace.Event) (distinct []*trace.Event) {
+	type text struct{ kind, typ, text string }
+	seen, replicated := map[text]bool{}, map[trace.ID]bool{}
+	for _, e := range events {
+		replicated[e.Cause] = replicated[e.Cause] || e.Kind == nodes.ActionWrite
+	}
+	replication := map[string]bool{} // types of message
+	for _, e := range events {
+		replication[e.Type] = replication[e.Type] || e.Kind == nodes.ActionSend && e.Group != "" && replicated[e.Cause]
+	}
+	for _, e := range events {
+		if t := (text{string(e.Kind), e.Type, e.Text}); !seen[t] && !(e.Kind == nodes.ActionSend && replication[e.Type]) {
+			seen[t], distinct = true, append(distinct, e)
+		}
+	}
+	return distinct
+}
+
+// addLastWrites adds what a node last wrote before an event, in these groups if there are any.
+func (s *slice) addLastWrites(node string, groups []string, before trace.ID) {
+	write := func(e *trace.Event) bool {
+		return e.Kind == nodes.ActionWrite && e.Node == node && !e.Routine && (len(groups) == 0 || slices.Contains(groups, e.Group))
+	}
+	for n, e := 0, s.previous(before, write); e != nil && n < maxLastWrite; n, e = n+1, s.previous(e.ID, write) {
+		s.add(e)
+	}
+}
+
+// addStateOrigins adds the origin of the state from which the last operation was answered.
+func (s *slice) addStateOrigins() {
+	op := s.ops[len(s.ops)-1]
+	reply := s.reply(op)
+	if reply == nil || !s.exactCauses() {
+		return
+	}
+	var own []*trace.Event // the latest first
+	for _, e := range slices.Backward(s.sorted()) {
+		if e.ID > op.invoke.ID && e.Kind == nodes.ActionSend && !isClient(e.Node) {
+			own = append(own, e)
+		}
+	}
+	if s.addOrigins(own, op.invoke.ID) {
+		return
+	}
+	node := reply.Node // or the node that a gateway got the answer from
+	if cause := s.Event(reply.Cause); cause != nil && cause.Kind == nodes.ActionReceive && !isClient(cause.Peer) {
+		if s.previous(reply.ID, func(e *trace.Event) bool { return s.events[e.ID] && e.Kind == nodes.ActionWrite }) == nil {
+			node = cause.Peer
+		}
+	}
+	s.addLastWrites(node, s.scope().groups, reply.ID)
+}
+
+// addMoments adds what the nodes that a reason names did at the times that it names. It is for violations that cite no
+// operation.
+func (s *slice) addMoments(reason string) {
+	for _, at := range times(reason) {
+		events := s.between(s.lastAt(at-time.Millisecond), s.lastAt(at+time.Millisecond))
+		for i := range events {
+			e := &events[i]
+			if input := s.Event(e.Cause); input != nil && (e.Kind == trace.Emit || e.Kind == trace.Leader) && mentions(reason, e.Node) {
+				s.add(e)
+				s.introduces[e.ID] = true
+				s.addAnchor(input, []*trace.Event{e})
+				break
+			}
+		}
+	}
+}
+
+// addCrash adds the input that a node handled when it broke, and the last lines of its log.
+func (s *slice) addCrash(b *nodes.Broken) {
+	const logLines = 8
+	input := s.previous(s.horizon+1, func(e *trace.Event) bool { return e.Node == string(b.Node) && inputRank(e) == 1 })
+	if input != nil {
+		s.addAnchor(input, nil)
+	}
+	logged := func(e *trace.Event) bool { return e.Node == string(b.Node) && e.Kind == trace.Log }
+	for n, e := 0, s.previous(s.horizon+1, logged); e != nil && n < logLines; n, e = n+1, s.previous(e.ID, logged) {
+		s.add(e)
+	}
+}
