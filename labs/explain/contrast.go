@@ -16,7 +16,7 @@ type Contrast struct {
 	At      time.Duration
 	Node    string
 	Before  []Step // what led to that moment; it is the same in both runs
-	With    []Step // what the node then does with the bug; those of its steps that differ are Key
+	With    []Step // what the node then does with the bug, and what follows; those of its steps that differ are Key
 	Without []Step // what it does without the bug
 }
 
@@ -106,12 +106,29 @@ func contrast(with, without *trace.Trace) *Contrast {
 		}
 	}
 	c.With, c.Without = sides[0].handling(inputs[0], sides[1], inputs[1]), sides[1].handling(inputs[1], sides[0], inputs[0])
+	results := [2][]*trace.Event{sides[0].effectsOf(inputs[0]), sides[1].effectsOf(inputs[1])}
+	changed := slices.DeleteFunc(slices.Concat(results[:]...), func(e *trace.Event) bool {
+		has := func(events []*trace.Event) bool {
+			return slices.ContainsFunc(events, func(o *trace.Event) bool { return alike(e, o) })
+		}
+		return has(results[0]) && has(results[1])
+	})
 	if inputs[0] != nil {
 		before := emptySliceOf(sides[0].index, sides[0].matcher)
 		before.horizon = inputs[0].ID
-		before.addAnchor(inputs[0], append(sides[0].effects(inputs[0]), sides[1].effectsOf(inputs[1])...))
+		before.addAnchor(inputs[0], changed)
+		before.addLastWrites(c.Node, scopeOf(append(before.sorted(), changed...)).groups, inputs[0].ID)
 		before.addContext()
 		c.Before = before.steps()
+		for i := range c.Before {
+			c.Before[i].Key = false
+		}
+		if len(before.names) > 0 && inputs[1] != nil {
+			with, without := sides[0].sequel(before.names[0], inputs[0]), sides[1].sequel(before.names[0], inputs[1])
+			if !slices.EqualFunc(with, without, func(a, b Step) bool { return a.Text == b.Text }) {
+				c.With, c.Without = append(c.With, with...), append(c.Without, without...)
+			}
+		}
 		if in := inputs[0]; in.Kind == nodes.ActionTimer && inputRank(first) == 0 {
 			c.Before = append(c.Before, timerStep(in))
 		}
@@ -137,6 +154,24 @@ func (x *index) effectsOf(input *trace.Event) []*trace.Event {
 func timerStep(e *trace.Event) Step {
 	return Step{At: e.At, Kind: NodeStep, Lanes: []string{e.Node}, Label: "timer", Text: "The timer " + e.Name + " of " + e.Node + " fires"}
 }
+
+// sequel returns the next steps that have a name in them, after the handling of an input.
+func (s *slice) sequel(name string, input *trace.Event) []Step {
+	later := slices.DeleteFunc(s.mentioning(name, input.ID, trace.ID(len(s.Events))), func(e *trace.Event) bool {
+		return slices.ContainsFunc(s.effects(input), func(own *trace.Event) bool { return sameText(own, e) })
+	})
+	distinct, next := distinctTexts(later), emptySliceOf(s.index, s.matcher)
+	next.horizon, next.names = trace.ID(len(s.Events)), []string{name}
+	next.addCopies(distinct[:min(len(distinct), maxSequel)], later)
+	steps := next.steps()
+	for i := range steps {
+		steps[i].Key, steps[i].Events = false, nil
+	}
+	return steps
+}
+
+// maxSequel is the number of later events with different texts that a contrast shows of one side.
+const maxSequel = 4
 
 // maxHandling is the number of steps that a contrast shows of one side.
 const maxHandling = 8

@@ -199,7 +199,7 @@ func (s *slice) answerWithoutPeers(op *operation) *observation {
 		}
 		o.text, o.events = o.text+".", append(o.events, reads[0])
 	}
-	if o.text == bare && !slices.ContainsFunc(s.ops, func(other *operation) bool { return !other.related && writes(other) }) {
+	if o.text == bare && !s.citesWrite() {
 		return nil // many correct systems answer so, and no write is missing
 	}
 	return o

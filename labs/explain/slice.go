@@ -297,6 +297,7 @@ func (s *slice) addReactions(receive *trace.Event) {
 // addCarriers adds events that contain a request or a clue. Of many that are alike it adds the first ones and the last.
 func (s *slice) addCarriers(carriers []*trace.Event) {
 	type likeness struct{ kind, typ, node, peer, name string }
+	carriers = s.withoutCatchUp(carriers)
 	alike, like := map[likeness][]*trace.Event{}, map[*trace.Event]likeness{}
 	for _, e := range carriers {
 		l := likeness{string(e.Kind), e.Type, e.Node, e.Peer, e.Name}
@@ -318,6 +319,29 @@ func (s *slice) addCarriers(carriers []*trace.Event) {
 		s.addWithOutcome(e)
 		s.addTrigger(e)
 	}
+}
+
+// withoutCatchUp leaves out the messages with which a node later brings a slow replica what it wrote and sent before, and
+// that replica's writes. It keeps them if the replica talks to a client of the slice.
+func (s *slice) withoutCatchUp(carriers []*trace.Event) []*trace.Event {
+	if !s.exactCauses() {
+		return carriers
+	}
+	type stream struct{ node, typ, group string }
+	wrote, replicates, late := map[trace.ID]bool{}, map[stream]bool{}, map[trace.ID]bool{}
+	for _, e := range carriers {
+		wrote[e.Cause] = wrote[e.Cause] || e.Kind == nodes.ActionWrite
+	}
+	return slices.DeleteFunc(slices.Clone(carriers), func(e *trace.Event) bool {
+		if cause := s.Event(e.Cause); e.Kind != nodes.ActionSend {
+			return cause != nil && late[cause.Cause]
+		}
+		key := stream{e.Node, e.Type, e.Group}
+		replicates[key] = replicates[key] || wrote[e.Cause]
+		late[e.ID] = e.Group != "" && replicates[key] && !wrote[e.Cause] &&
+			!slices.ContainsFunc(s.ops, func(op *operation) bool { return op.last().Peer == e.Peer })
+		return late[e.ID]
+	})
 }
 
 // addTrigger adds the timer or the boot that caused an event, if one did.
@@ -367,7 +391,7 @@ func (s *slice) addMentions(clues []string) {
 		if slices.ContainsFunc(s.ops, func(op *operation) bool { return op.names(name) }) {
 			continue // it is data that many requests share, or the carriers have it
 		}
-		found := s.mentioning(name, s.horizon)
+		found := s.mentioning(name, 0, s.horizon)
 		switch n := len(distinctTexts(found)); {
 		case n > maxMentions/2 && len(s.events) > 0:
 			continue

@@ -13,9 +13,10 @@ import (
 // contain, and by what the node last wrote.
 
 const (
-	maxNames     = 6 // names whose earlier mentions are searched for
-	maxOrigins   = 5 // earlier events for one name
-	maxLastWrite = 3 // last writes of a node
+	maxCandidates = 16 // names whose mentions are counted
+	maxNames      = 3  // names whose origins are added
+	maxOrigins    = 5  // earlier events for one name
+	maxLastWrite  = 3  // last writes of a node
 )
 
 // addAnchor adds an input of a node with the events that led to it, and the origins of the names in it and in its results.
@@ -33,45 +34,56 @@ func (s *slice) addAnchor(input *trace.Event, results []*trace.Event) {
 	}
 }
 
-// addOrigins adds earlier events that have the rare names in these events, such as the write and the deletion of an
-// object. It reports whether it found any.
-func (s *slice) addOrigins(events []*trace.Event, before trace.ID) (found bool) {
-	var names []string
+// rareNames returns the ids in these events that few other events of the trace have, the rarest first.
+func (s *slice) rareNames(events []*trace.Event) (names []string) {
+	counts := map[string]int{}
 	for _, e := range events {
 		for _, f := range slices.Concat(objects(s.Content(e).Body)...) {
 			isID := f.quoted && len(f.value) >= 3 && len(f.value) <= 64 && strings.ContainsAny(f.value, digits)
-			if isID && !slices.Contains(names, f.value) && !slices.Contains(s.Nodes, f.value) && f.value != e.Group {
+			if _, seen := counts[f.value]; seen || !isID || len(counts) == maxCandidates || slices.Contains(s.Nodes, f.value) {
+				continue
+			}
+			counts[f.value] = len(distinctTexts(s.mentioning(f.value, 0, trace.ID(len(s.Events)))))
+			if n := counts[f.value]; n > 1 && n <= maxMentions {
 				names = append(names, f.value)
 			}
 		}
 	}
-	searched := 0
-	for _, name := range names[:min(len(names), 3*maxNames)] {
-		earlier := slices.DeleteFunc(s.mentioning(name, before), func(e *trace.Event) bool { return s.events[e.ID] })
+	slices.SortStableFunc(names, func(a, b string) int { return counts[a] - counts[b] })
+	return names
+}
+
+// addOrigins adds earlier events that have the rare names in these events, such as the write and the deletion of an
+// object. It reports whether it found any.
+func (s *slice) addOrigins(events []*trace.Event, before trace.ID) bool {
+	followed := 0
+	for _, name := range s.rareNames(events) {
+		earlier := slices.DeleteFunc(s.mentioning(name, 0, before), func(e *trace.Event) bool { return s.events[e.ID] })
 		distinct := distinctTexts(earlier)
-		if len(distinct) == 0 || len(distinct) > maxMentions/2 {
-			continue
-		}
 		if len(distinct) > maxOrigins { // where it came from, and what last happened to it
 			distinct = slices.Concat(distinct[:1], distinct[len(distinct)-maxOrigins+1:])
 		}
-		for _, e := range earlier {
-			if slices.ContainsFunc(distinct, func(d *trace.Event) bool { return sameText(d, e) && e.At >= d.At && e.At-d.At <= foldWithin }) {
-				s.add(e)
-				s.addTrigger(e)
-			}
-		}
-		s.names, found = append(s.names, name), true
-		if searched++; searched == maxNames/2 {
-			break
+		if len(distinct) > 0 && followed < maxNames {
+			s.addCopies(distinct, earlier)
+			s.names, followed = append(s.names, name), followed+1
 		}
 	}
-	return found
+	return followed > 0
 }
 
-// mentioning returns the messages between nodes, the writes and the reports before an event that have a name in them.
-func (s *slice) mentioning(name string, before trace.ID) (found []*trace.Event) {
-	events := s.between(0, before)
+// addCopies adds the chosen events, and those of all that say the same at about the same time.
+func (s *slice) addCopies(chosen, all []*trace.Event) {
+	for _, e := range all {
+		if slices.ContainsFunc(chosen, func(c *trace.Event) bool { return sameText(c, e) && e.At >= c.At && e.At-c.At <= foldWithin }) {
+			s.add(e)
+			s.addTrigger(e)
+		}
+	}
+}
+
+// mentioning returns the messages between nodes, the writes and the reports between two events that have a name in them.
+func (s *slice) mentioning(name string, from, to trace.ID) (found []*trace.Event) {
+	events := s.between(from, to)
 	for i := range events {
 		if e := &events[i]; mayCarry(e) && (mentions(e.Text, name) || mentions(e.Body, name)) {
 			found = append(found, e)
@@ -127,7 +139,7 @@ func (s *slice) addStateOrigins() {
 			own = append(own, e)
 		}
 	}
-	if s.addOrigins(own, op.invoke.ID) {
+	if s.addOrigins(own, op.invoke.ID) || s.citesWrite() {
 		return
 	}
 	node := reply.Node // or the node that a gateway got the answer from
@@ -137,6 +149,11 @@ func (s *slice) addStateOrigins() {
 		}
 	}
 	s.addLastWrites(node, s.scope().groups, reply.ID)
+}
+
+// citesWrite reports whether the violation itself cites an operation whose request reached a disk.
+func (s *slice) citesWrite() bool {
+	return slices.ContainsFunc(s.ops, func(op *operation) bool { return !op.related && writes(op) })
 }
 
 // addMoments adds what the nodes that a reason names did at the times that it names. It is for violations that cite no

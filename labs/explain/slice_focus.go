@@ -94,6 +94,9 @@ func (x *index) sharingData(op *operation, clues []string) (best []*operation) {
 	}
 	for _, names := range [][]string{clues, op.invoke.Keys, values} {
 		for _, name := range names {
+			if slices.ContainsFunc(x.bands, func(b trace.Band) bool { return b.Group == name }) {
+				continue // a whole group is no piece of data
+			}
 			if ops := naming(name); slices.ContainsFunc(ops, func(o *operation) bool { return o.invoke.Body != op.invoke.Body }) && (best == nil || len(ops) < len(best)) {
 				best = ops
 			}

@@ -192,7 +192,7 @@ func (s *slice) wordWrite(st *Step, d *draft) {
 	case synced:
 		st.Label, outcome = "write and fsync", " and "+verb(st.Lanes, "fsyncs", "fsync")
 	case syncedLater:
-		st.Label, outcome = "write, synced later", " without an fsync (one covers it at "+moment(s.fate(h).At)+")"
+		st.Label, outcome = "write, synced later", " (not synced until "+moment(s.fate(h).At)+")"
 	case interrupted:
 		st.Label, outcome = "write, fsync not complete", " (its fsync never completes)"
 	case notSynced:
