@@ -2,6 +2,7 @@ package explain
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -123,8 +124,9 @@ func contrast(with, without *trace.Trace) *Contrast {
 		for i := range c.Before {
 			c.Before[i].Key = false
 		}
-		if len(before.names) > 0 && inputs[1] != nil {
-			with, without := sides[0].sequel(before.names[0], inputs[0]), sides[1].sequel(before.names[0], inputs[1])
+		chain := before.causes(inputs[0], 0)
+		if names := before.rareNames(append(changed, chain[:min(len(chain), maxDetour)]...), math.MaxInt); len(names) > 0 && inputs[1] != nil {
+			with, without := sides[0].sequel(names[0], inputs[0]), sides[1].sequel(names[0], inputs[1])
 			if !slices.EqualFunc(with, without, func(a, b Step) bool { return a.Text == b.Text }) {
 				c.With, c.Without = append(c.With, with...), append(c.Without, without...)
 			}

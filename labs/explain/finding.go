@@ -248,8 +248,8 @@ func (s *slice) repeatedRequest(op *operation) *observation {
 				continue
 			}
 			again := all[i+k]
-			return &observation{fmt.Sprintf("%s sent %s again at %s. The request is in %s twice: written at %s and at %s.",
-				sentence(name(again.Node)), request(op), moment(again.At), fileName(first.Name), moment(first.At), moment(second.At)),
+			return &observation{fmt.Sprintf("%s was sent again by %s at %s. The request is in %s twice: written at %s and at %s.",
+				sentence(request(op)), name(again.Node), moment(again.At), fileName(first.Name), moment(first.At), moment(second.At)),
 				[]*trace.Event{first, again, second}}
 		}
 	}

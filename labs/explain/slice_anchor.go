@@ -34,8 +34,8 @@ func (s *slice) addAnchor(input *trace.Event, results []*trace.Event) {
 	}
 }
 
-// rareNames returns the ids in these events that few other events of the trace have, the rarest first.
-func (s *slice) rareNames(events []*trace.Event) (names []string) {
+// rareNames returns the ids in these events that occur in at most limit different texts of the trace, the rarest first.
+func (s *slice) rareNames(events []*trace.Event, limit int) (names []string) {
 	counts := map[string]int{}
 	for _, e := range events {
 		for _, f := range slices.Concat(objects(s.Content(e).Body)...) {
@@ -44,7 +44,7 @@ func (s *slice) rareNames(events []*trace.Event) (names []string) {
 				continue
 			}
 			counts[f.value] = len(distinctTexts(s.mentioning(f.value, 0, trace.ID(len(s.Events)))))
-			if n := counts[f.value]; n > 1 && n <= maxMentions {
+			if n := counts[f.value]; n > 1 && n <= limit {
 				names = append(names, f.value)
 			}
 		}
@@ -57,7 +57,7 @@ func (s *slice) rareNames(events []*trace.Event) (names []string) {
 // object. It reports whether it found any.
 func (s *slice) addOrigins(events []*trace.Event, before trace.ID) bool {
 	followed := 0
-	for _, name := range s.rareNames(events) {
+	for _, name := range s.rareNames(events, maxMentions) {
 		earlier := slices.DeleteFunc(s.mentioning(name, 0, before), func(e *trace.Event) bool { return s.events[e.ID] })
 		distinct := distinctTexts(earlier)
 		if len(distinct) > maxOrigins { // where it came from, and what last happened to it

@@ -3,6 +3,7 @@ package multimaster
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -193,12 +194,15 @@ func (r Reply) text() string {
 
 // resultsText returns the result of each step. A step that writes has an empty result, as a read of an empty key has.
 func resultsText(results []Result) string {
-	return describe.If(len(results) > 0, ", results by step: "+describe.Join(results, ", ", func(r Result) string {
+	if !slices.ContainsFunc(results, func(r Result) bool { return len(r.Rows)+len(r.List) > 0 || r.Int != 0 }) {
+		return describe.If(len(results) > 0, ", no values returned")
+	}
+	return ", results by step: " + describe.Join(results, ", ", func(r Result) string {
 		if len(r.Rows) > 0 {
 			return "rows " + rowsText(r.Rows)
 		}
 		return valueText(r.List, r.Int)
-	}))
+	})
 }
 
 func rowsText(rows []Row) string {
