@@ -65,10 +65,10 @@ func (s *slice) lostWrite(op *operation) *observation {
 	losers := lanesOf(losses, nodeOf)
 	text := fmt.Sprintf("At %s, %s lost the write of %s, because it had not been synced.", moment(losses[0].At), list(losers), request(op))
 	kept = slices.DeleteFunc(kept, func(w *trace.Event) bool { return w.ID > losses[0].ID || slices.Contains(losers, w.Node) })
-	if len(kept) == 0 {
+	if len(kept) > 0 {
+		text += " It survived on " + list(lanesOf(kept, nodeOf)) + "."
+	} else if !op.inferred {
 		text += " No other node had written it."
-	} else {
-		text += " It survived only on " + list(lanesOf(kept, nodeOf)) + "."
 	}
 	return &observation{text, losses}
 }
@@ -92,7 +92,7 @@ func (s *slice) earlyAcknowledgement(op *operation) *observation {
 		return fate == nil || fate.Kind != nodes.ActionSynced || fate.ID > left
 	})
 	replicas, safe := s.writersOf(first.Name), lanesOf(durable, nodeOf)
-	if 2*len(safe) > min(len(replicas), 3) { // a file of that name may be on more nodes than one record goes to
+	if op.inferred && len(safe) > 0 || 2*len(safe) > min(len(replicas), 3) { // a file of that name may be on more nodes than one record goes to
 		return nil
 	}
 	text := fmt.Sprintf("%s acknowledged %s at %s, ", reply.Node, request(op), moment(max(reply.At, reply.Left)))
@@ -102,7 +102,7 @@ func (s *slice) earlyAcknowledgement(op *operation) *observation {
 	case len(durable) > 0:
 		text += fmt.Sprintf("when it was durable only on %s, of the %d nodes that keep %s.", list(safe), len(replicas), fileName(first.Name))
 	case !slices.ContainsFunc(written, func(w *trace.Event) bool { return s.syncState(w) == synced || s.syncState(w) == interrupted }):
-		text += fmt.Sprintf("when it was not durable on any node: %s had written it without an fsync.", list(lanesOf(written, nodeOf)))
+		text += fmt.Sprintf("when it was not durable: %s had written it without an fsync.", list(lanesOf(written, nodeOf)))
 	default:
 		text += fmt.Sprintf("before the fsync of %s had completed.", list(lanesOf(written, nodeOf)))
 	}

@@ -19,7 +19,7 @@ const maxBatch = 4
 // what that node wrote to the file instead: last before it crashed, and first after it restarted.
 func (s *slice) missingCopy(op *operation) *observation {
 	last := s.ops[len(s.ops)-1].last()
-	if last.Op == op.invoke.Op || !op.ok() {
+	if last.Op == op.invoke.Op || !op.ok() || op.inferred {
 		return nil
 	}
 	all := op.ofKind(nodes.ActionWrite, last.ID)

@@ -173,9 +173,19 @@ func (s *slice) findCarriers(op *operation) {
 	if writes(op) || !s.exactCauses() || len(s.ops) > 1 && op == s.ops[len(s.ops)-1] || len(s.ops) == 1 && op == s.ops[0] {
 		return
 	}
-	for _, e := range op.own { // a node may store the effect of a request in a form of its own
+	var direct []*trace.Event // a node may store the effect of a request in a form of its own
+	for _, e := range op.own {
 		if e.Kind == nodes.ActionReceive && !isClient(e.Node) {
-			op.carriers = append(op.carriers, s.effects(e, nodes.ActionWrite)...)
+			direct = append(direct, s.effects(e, nodes.ActionWrite)...)
+		}
+	}
+	for i := range events {
+		e := &events[i]
+		copies := func(w *trace.Event) bool {
+			return w.Node != e.Node && w.Name == e.Name && sameText(w, e) && e.At-w.At <= foldWithin
+		}
+		if slices.Contains(direct, e) || slices.ContainsFunc(direct, copies) {
+			op.carriers, op.inferred = append(op.carriers, e), true
 		}
 	}
 	slices.SortFunc(op.carriers, byID)

@@ -26,6 +26,7 @@ type operation struct {
 
 	// The slice sets these for the operations that it follows.
 	carriers []*trace.Event // messages between nodes, writes and events that contain the request
+	inferred bool           // its writes were found by cause and not by content, so some copies may be missing
 	related  bool           // the violation does not cite it
 }
 
