@@ -40,7 +40,11 @@ func (x *Explanation) summary(points []Point) string {
 			faults, moment(points[certain].At), runs)
 	}
 	if certain > 0 && first.Planned.rate() >= 0.5 {
-		lead += fmt.Sprintf(" It was likely from the start: %s continuations from time 0 fail.", first.Planned.text())
+		lead += fmt.Sprintf(" It was likely from the start: %s continuations from time 0 fail", first.Planned.text())
+		if first.Planned.all() {
+			lead += ", but some from later moments pass"
+		}
+		lead += "."
 	}
 	subject := "The share of continuations that fail"
 	if calm {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"faultlab/labs/trace"
 	"faultlab/nodes"
@@ -24,7 +25,7 @@ const maxFindings = 5
 // observations returns the unusual facts in a slice, the most telling first.
 func (s *slice) observations() []observation {
 	all := s.detect(s.lostWrite, s.earlyAcknowledgement, s.changedRequest, s.complaint, s.answerWithoutPeers, s.repeatedRequest, s.undelivered,
-		s.missingCopy, s.unanswered, s.overlap)
+		s.missingCopy, s.unanswered, s.repetition, s.overlap)
 	return all[:min(len(all), maxFindings)]
 }
 
@@ -298,6 +299,42 @@ func (s *slice) unanswered(op *operation) *observation {
 	}
 	return &observation{fmt.Sprintf("%s received %s at %s and never replied.", op.own[i].Node, request(op), moment(op.own[i].At)),
 		[]*trace.Event{op.own[i], op.end}}
+}
+
+// repetition notices that, while an operation failed, one of its nodes kept sending the same message to another.
+func (s *slice) repetition(op *operation) *observation {
+	const (
+		often  = 20
+		window = time.Second // before the operation
+	)
+	if op.ok() || op != s.ops[len(s.ops)-1] {
+		return nil
+	}
+	type message struct{ from, to, typ, text string }
+	sc, counts := s.scope(), map[message]int{}
+	var most *trace.Event
+	key := func(e *trace.Event) message { return message{e.Node, e.Peer, e.Type, e.Text} }
+	since := s.lastAt(op.invoke.At - window)
+	events := s.between(since, op.last().ID)
+	for i := range events {
+		e := &events[i]
+		if e.Kind != nodes.ActionSend || !mayCarry(e) || !sc.covers(e) || !slices.Contains(sc.nodes, e.Node) || !slices.Contains(sc.nodes, e.Peer) {
+			continue
+		}
+		if counts[key(e)]++; most == nil || counts[key(e)] >= counts[key(most)] {
+			most = e
+		}
+	}
+	if most == nil || counts[key(most)] < often {
+		return nil
+	}
+	o := &observation{events: []*trace.Event{most}}
+	if cause := s.Event(most.Cause); cause != nil && cause.Kind == nodes.ActionReceive && s.exactCauses() {
+		o.events = append(o.events, cause)
+	}
+	o.text = fmt.Sprintf("In the %s before the last operation ended, %s sent %s the same message %d times: %s.",
+		span(op.last().At-events[0].At), most.Node, most.Peer, counts[key(most)], content(most))
+	return o
 }
 
 // overlap notices that a node wrote a request while an earlier one in the same log was not yet answered.

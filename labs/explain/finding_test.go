@@ -21,10 +21,12 @@ type script struct {
 const (
 	put = `{"type":"put","session":"s1","key":"k1","value":"v100"}`
 	get = `{"type":"get","key":"k1"}`
+
+	tick = time.Millisecond
 )
 
 func (s *script) do(kind trace.Kind, node nodes.ID, a nodes.Action) trace.ID {
-	s.now += time.Millisecond
+	s.now += tick
 	a.At, a.Kind, a.Node = s.now, kind, node
 	return s.Record(a)
 }
@@ -37,7 +39,7 @@ func (s *script) send(from, to nodes.ID, body string) {
 func (s *script) write(node nodes.ID, file, body string, sync bool) trace.ID {
 	id := s.do(nodes.ActionWrite, node, nodes.Action{Name: file, Body: json.RawMessage(body)})
 	if sync {
-		s.now -= time.Millisecond
+		s.now -= tick
 		s.do(nodes.ActionSync, node, nodes.Action{})
 		s.do(nodes.ActionSynced, node, nodes.Action{Ref: id})
 	}
@@ -149,6 +151,13 @@ func TestFindings(t *testing.T) {
 			s.do(trace.Log, "n3", nodes.Action{Body: "unknown type"})
 			s.safeGet("n3")
 		}, []string{"in a message of type gosip, and sent nothing in response. It logged: unknown type"}},
+		{"a stuck exchange", func(s *script) {
+			s.safePut(put)
+			for range 30 {
+				s.send("n2", "n1", `{"type":"rejected","index":7}`)
+			}
+			s.call("n1", get)
+		}, []string{"n2 sent n1 the same message 30 times: rejected: index:7"}},
 		{"a skipped entry", func(s *script) {
 			s.safePut(`{"type":"put","key":"k1","value":"v100"}`)
 			s.write("n2", "db", `{"value":"v100"}`, true)

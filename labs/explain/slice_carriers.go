@@ -1,0 +1,138 @@
+package explain
+
+import (
+	"slices"
+
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// This file chooses, of the events that contain a request, those that a reader needs.
+
+// dropSideEffects forgets the copies of a request that were made after its reply, in groups and on nodes that no operation
+// of the slice used, such as a mirror in another region.
+func (s *slice) dropSideEffects() {
+	var used []*trace.Event
+	during := func(op *operation, e *trace.Event) bool { return !op.ok() || e.ID < op.end.ID }
+	for _, op := range s.ops {
+		used = append(used, op.own...)
+		used = append(used, slices.DeleteFunc(slices.Clone(op.carriers), func(e *trace.Event) bool { return !during(op, e) })...)
+		if reply := s.reply(op); reply != nil {
+			used = append(used, s.causes(reply, op.invoke.ID)...)
+		}
+	}
+	sc := scopeOf(append(used, s.sorted()...))
+	if len(sc.groups) == 0 {
+		return // nothing tells a replica from a mirror
+	}
+	repliers := map[string]bool{}
+	for _, op := range s.ops {
+		repliers[op.last().Peer] = true
+	}
+	for _, op := range s.ops {
+		op.carriers = slices.DeleteFunc(op.carriers, func(e *trace.Event) bool {
+			if e.Group == "" && e.Kind == nodes.ActionSend {
+				return !during(op, e) && (!repliers[e.Peer] || s.answersClient(e))
+			}
+			return !during(op, e) && (!sc.covers(e) || s.answersClient(e))
+		})
+	}
+}
+
+// answersClient reports whether a gateway passes the message on to a client, whose read has found the request's data.
+func (s *slice) answersClient(send *trace.Event) bool {
+	return slices.ContainsFunc(s.effects(send, nodes.ActionReceive), func(receive *trace.Event) bool {
+		return slices.ContainsFunc(s.effects(receive, nodes.ActionSend), func(e *trace.Event) bool { return isClient(e.Peer) })
+	})
+}
+
+// addCarriers adds events that contain a request or a clue. Of many that are alike it adds the first ones and the last.
+func (s *slice) addCarriers(carriers []*trace.Event) {
+	type likeness struct{ kind, typ, node, peer, name string }
+	carriers = s.withoutCatchUp(carriers)
+	alike, like := map[likeness][]*trace.Event{}, map[*trace.Event]likeness{}
+	for _, e := range carriers {
+		l := likeness{string(e.Kind), e.Type, e.Node, e.Peer, e.Name}
+		if e.Kind == nodes.ActionSend && s.fruitless(e, carriers) { // a search for the leader, or a retransmission
+			l = likeness{"", e.Type, e.Node, "", ""}
+		}
+		alike[l], like[e] = append(alike[l], e), l
+	}
+	for _, e := range carriers {
+		all, limit := alike[like[e]], maxAlike
+		if like[e].kind == "" {
+			limit = 1
+		}
+		if i := slices.Index(all, e); i >= limit && i < len(all)-1 {
+			continue
+		} else if i > limit {
+			s.repeats[e.ID] = i - limit
+		}
+		s.addWithOutcome(e)
+		s.addTrigger(e)
+	}
+}
+
+// withoutCatchUp leaves out the messages with which a node later brings a slow replica what it wrote and sent before, and
+// that replica's writes. It keeps them if the replica talks to a client of the slice.
+func (s *slice) withoutCatchUp(carriers []*trace.Event) []*trace.Event {
+	if !s.exactCauses() {
+		return carriers
+	}
+	type stream struct{ node, typ, group string }
+	wrote, replicates, late := map[trace.ID]bool{}, map[stream]bool{}, map[trace.ID]bool{}
+	for _, e := range carriers {
+		wrote[e.Cause] = wrote[e.Cause] || e.Kind == nodes.ActionWrite
+	}
+	return slices.DeleteFunc(slices.Clone(carriers), func(e *trace.Event) bool {
+		if cause := s.Event(e.Cause); e.Kind != nodes.ActionSend {
+			return cause != nil && late[cause.Cause]
+		}
+		key := stream{e.Node, e.Type, e.Group}
+		replicates[key] = replicates[key] || wrote[e.Cause]
+		late[e.ID] = e.Group != "" && replicates[key] && !wrote[e.Cause] &&
+			!slices.ContainsFunc(s.ops, func(op *operation) bool { return op.last().Peer == e.Peer })
+		return late[e.ID]
+	})
+}
+
+// addTrigger adds the timer or the boot that caused an event, if one did.
+func (s *slice) addTrigger(e *trace.Event) {
+	if cause := s.Event(e.Cause); cause != nil && s.exactCauses() && (cause.Kind == nodes.ActionTimer || cause.Kind == nodes.ActionBoot) {
+		s.add(cause)
+	}
+}
+
+// fruitless reports whether a message was sent alone, and its receiver neither wrote its content nor passed it on.
+func (s *slice) fruitless(send *trace.Event, carriers []*trace.Event) bool {
+	receives := s.effects(send, nodes.ActionReceive)
+	return s.exactCauses() && len(receives) > 0 && !slices.ContainsFunc(carriers, func(e *trace.Event) bool {
+		return e.Cause == receives[0].ID || e != send && e.Cause == send.Cause
+	})
+}
+
+// addWithOutcome adds a write with its fsync or loss, or a message with its deliveries and the direct answers to it.
+func (s *slice) addWithOutcome(e *trace.Event) {
+	s.add(e)
+	if e.Kind == nodes.ActionWrite {
+		if fate := s.fate(e); fate != nil && fate.ID <= s.horizon {
+			s.add(fate)
+		}
+		return
+	}
+	for _, end := range s.effects(e, nodes.ActionReceive, nodes.ActionDrop) {
+		if end.ID > s.horizon {
+			continue
+		}
+		s.add(end)
+		if s.Source == trace.GoPrograms {
+			continue
+		}
+		for _, answer := range s.effects(end, nodes.ActionSend) {
+			if answer.Peer == e.Node && answer.Peer != answer.Node && !answer.Routine && (answer.Group == "" || e.Group == "" || answer.Group == e.Group) {
+				s.add(answer)
+				break
+			}
+		}
+	}
+}

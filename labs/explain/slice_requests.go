@@ -1,0 +1,99 @@
+package explain
+
+import (
+	"slices"
+
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// This file finds the operations that a slice follows beside the cited ones, and the events that contain their requests.
+
+// addAttempts adds the earlier operations that sent the same request as a followed one, if the client got no answer to them.
+func (s *slice) addAttempts() {
+	for _, op := range slices.Clone(s.ops) {
+		for _, other := range s.matcher.attempts(s.matcher.fields(op)) {
+			if other.invoke.ID < op.invoke.ID && other.invoke.Body == op.invoke.Body && !other.ok() && !slices.Contains(s.ops, other) {
+				other.related = true
+				s.ops = append(s.ops, other)
+				break
+			}
+		}
+	}
+}
+
+// addRelated adds the last operations that wrote the same data, and one that ran at the same time as one of those. It adds
+// none if the story already has a write and its observer.
+func (s *slice) addRelated(clues []string) {
+	if len(s.ops) == 0 || len(s.ops) > 1 && slices.ContainsFunc(s.ops, writes) {
+		return
+	}
+	last := s.ops[len(s.ops)-1]
+	candidates, added := s.sharingData(last, clues), 0
+	for _, op := range candidates[:min(len(candidates), maxScanned)] {
+		concurrent := slices.ContainsFunc(s.ops, func(o *operation) bool { return o.invoke.ID < op.last().ID && op.invoke.ID < o.last().ID })
+		if slices.Contains(s.ops, op) || added > maxRelated || added == maxRelated && !concurrent {
+			continue
+		}
+		s.findCarriers(op)
+		sameLog := writes(op) && (!writes(last) || op.firstWrite().Name == last.firstWrite().Name)
+		if sameLog || !writes(last) && s.changesDisk(op) || !s.hasDisks() && op.ok() && s.matcher.signature(op).attempts == 1 { // a read is rarely unique
+			op.related = true
+			s.ops, added = append(s.ops, op), added+1
+		}
+	}
+}
+
+// changesDisk reports whether a node wrote to disk on the way to the reply, though perhaps not the request itself.
+func (s *slice) changesDisk(op *operation) bool {
+	reply := s.reply(op)
+	return reply != nil && op.ok() && slices.ContainsFunc(s.causes(reply, op.invoke.ID), func(e *trace.Event) bool {
+		return len(s.effects(e, nodes.ActionWrite)) > 0
+	})
+}
+
+// firstWrite returns the first disk write that contains the request of the operation, or nil.
+func (op *operation) firstWrite() *trace.Event {
+	if i := slices.IndexFunc(op.carriers, func(e *trace.Event) bool { return e.Kind == nodes.ActionWrite }); i >= 0 {
+		return op.carriers[i]
+	}
+	return nil
+}
+
+// writes reports whether the request of the operation reached a disk.
+func writes(op *operation) bool { return op.firstWrite() != nil }
+
+// findCarriers finds the events that contain the request of an operation. The attempts of one request share them by time.
+func (s *slice) findCarriers(op *operation) {
+	signature, until := s.matcher.signature(op), s.horizon
+	for _, other := range s.matcher.attempts(signature.fields) {
+		if other.invoke.ID > op.invoke.ID && (slices.Contains(s.ops, other) || op.ok()) {
+			until = min(until, other.invoke.ID)
+		}
+	}
+	events := s.between(op.invoke.ID, until)
+	for i := range events {
+		if e := &events[i]; mayCarry(e) && s.matcher.carries(e, signature) {
+			op.carriers = append(op.carriers, e)
+		}
+	}
+	if writes(op) || !s.exactCauses() || len(s.ops) > 1 && op == s.ops[len(s.ops)-1] || len(s.ops) == 1 && op == s.ops[0] {
+		return
+	}
+	var direct []*trace.Event // a node may store the effect of a request in a form of its own
+	for _, e := range op.own {
+		if e.Kind == nodes.ActionReceive && !isClient(e.Node) {
+			direct = append(direct, s.effects(e, nodes.ActionWrite)...)
+		}
+	}
+	for i := range events {
+		e := &events[i]
+		copies := func(w *trace.Event) bool {
+			return w.Node != e.Node && w.Name == e.Name && sameText(w, e) && e.At-w.At <= foldWithin
+		}
+		if slices.Contains(direct, e) || slices.ContainsFunc(direct, copies) {
+			op.carriers, op.inferred = append(op.carriers, e), true
+		}
+	}
+	slices.SortFunc(op.carriers, byID)
+}
