@@ -19,6 +19,7 @@ type explanationJSON struct {
 	Violation *violationJSON  `json:"violation,omitempty"`
 	Findings  []findingJSON   `json:"findings,omitempty"`
 	Steps     []stepJSON      `json:"steps,omitempty"`
+	Contrast  *contrastJSON   `json:"contrast,omitempty"`
 	Faults    []faultJSON     `json:"faults,omitempty"`
 	Certainty *certaintyJSON  `json:"certainty,omitempty"`
 	Bug       *bugJSON        `json:"bug,omitempty"`
@@ -46,6 +47,15 @@ type stepJSON struct {
 	Text   string           `json:"text"`
 	Key    bool             `json:"key"`
 	Site   []trace.Frame    `json:"site,omitempty"`
+}
+
+// A contrastJSON numbers the steps of each list from 1.
+type contrastJSON struct {
+	At      time.Duration `json:"at_ns"`
+	Node    string        `json:"node"`
+	Before  []stepJSON    `json:"before,omitempty"`
+	With    []stepJSON    `json:"with,omitempty"`
+	Without []stepJSON    `json:"without,omitempty"`
 }
 
 type faultJSON struct {
@@ -99,8 +109,9 @@ func newExplanationJSON(x *explain.Explanation, folder string) explanationJSON {
 		}
 		j.Findings = append(j.Findings, findingJSON{f.Text, numbers})
 	}
-	for i, s := range x.Story.Steps {
-		j.Steps = append(j.Steps, stepJSON{i + 1, s.At, s.Kind, s.Lanes, s.Text, s.Key, s.Site})
+	j.Steps = stepsJSON(x.Story.Steps)
+	if c := x.Contrast; c != nil {
+		j.Contrast = &contrastJSON{c.At, c.Node, stepsJSON(c.Before), stepsJSON(c.With), stepsJSON(c.Without)}
 	}
 	for _, f := range x.Faults {
 		j.Faults = append(j.Faults, faultJSON{f.Window, f.Kept, f.Need, f.Reason, shareJSON{f.Failed, f.Runs}})
@@ -118,4 +129,11 @@ func newExplanationJSON(x *explain.Explanation, folder string) explanationJSON {
 		}
 	}
 	return j
+}
+
+func stepsJSON(steps []explain.Step) (all []stepJSON) {
+	for i, s := range steps {
+		all = append(all, stepJSON{i + 1, s.At, s.Kind, s.Lanes, s.Text, s.Key, s.Site})
+	}
+	return all
 }

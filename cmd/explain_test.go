@@ -66,7 +66,7 @@ func TestExplainFailedRun(t *testing.T) {
 	if j.Folder == original || j.Folder != lastRun(t) {
 		t.Errorf("the shrunk run is in %s, and the last run is %s", j.Folder, lastRun(t))
 	}
-	if j.Violation == nil || len(j.Steps) == 0 || len(j.Faults) == 0 || j.Bug == nil {
+	if j.Violation == nil || len(j.Steps) == 0 || len(j.Faults) == 0 || j.Bug == nil || j.Contrast == nil {
 		t.Fatalf("the explanation lacks a part: %+v", j)
 	}
 	wantAll(t, fileText(t, j.Page), `id="picture"`, `id="diagram"`, `id="known-bug"`)
@@ -75,7 +75,7 @@ func TestExplainFailedRun(t *testing.T) {
 
 	check := strings.ToLower(j.Violation.ID)
 	out := explainTyped(t, Failed, "explain --no-shrink --no-certainty --budget 0.1 --check "+check+" "+original)
-	wantAll(t, out, j.Violation.ID+" "+j.Violation.Name+" was violated.", "Known bug ack-before-sync",
+	wantAll(t, out, j.Violation.ID+" "+j.Violation.Name+" was violated.", "Known bug ack-before-sync", "First effect of the bug",
 		"page: "+filepath.Join(original, "explain.html"))
 
 	wantAll(t, explainTyped(t, Usage, "explain --check Z9"), "no such guarantee or check", j.Violation.ID)

@@ -17,6 +17,7 @@ import (
 
 const (
 	explanationLines = 42 // the length that an explanation aims at without --verbose
+	maxContrastSteps = 3  // of each side, without --verbose
 	maxFaultRows     = 4  // without --verbose, unless more faults are necessary
 )
 
@@ -89,7 +90,8 @@ func (p *printer) explanation(x *explain.Explanation, d detail) {
 	}
 	p.findings(x.Story.Findings, d.findings)
 	p.steps(x, d.stepLines)
-	p.needs(x.Faults, verbose)
+	p.contrast(x.Contrast, d)
+	p.needs(x, verbose)
 	p.certainty(x.Certainty)
 	p.knownBug(x.Bug, verbose)
 	for i, note := range page.Notes(x) {
@@ -172,13 +174,52 @@ func (p *printer) steps(x *explain.Explanation, limit int) {
 	}
 }
 
+// contrast prints what a node first does differently with a known bug. Only --verbose prints the steps that are the same.
+func (p *printer) contrast(c *explain.Contrast, d detail) {
+	if c == nil {
+		return
+	}
+	verbose := d == detail{}
+	side := func(name string, all []explain.Step) {
+		prefix, steps := pad("  "+name, len("  without:  ")), all
+		if !verbose {
+			steps = slices.DeleteFunc(slices.Clone(all), func(s explain.Step) bool { return !s.Key })
+			steps = steps[:min(len(steps), maxContrastSteps)]
+		}
+		if len(all) == 0 {
+			p.hanging(prefix, c.Node+" does nothing", 0)
+		} else if len(steps) == 0 {
+			p.hanging(prefix, "no step that the other run lacks", 0)
+		}
+		for _, s := range steps {
+			if verbose {
+				p.hanging(prefix+page.Clock(s.At)+"  ", s.Text, 0)
+			} else {
+				p.hanging(prefix, s.Text, max(d.stepLines, 2)) // the difference may be at the end of the text
+			}
+			prefix = strings.Repeat(" ", len(prefix))
+		}
+	}
+	p.line("")
+	p.text("First effect of the bug, at " + page.Clock(c.At) + " on " + c.Node + " (it may be harmless):")
+	if verbose && len(c.Before) > 0 {
+		side("before:", c.Before)
+	}
+	side("with:", c.With)
+	side("without:", c.Without)
+}
+
 // needs prints whether each fault is necessary. Without verbose, the faults that shrinking removed share one line.
-func (p *printer) needs(all []explain.Fault, verbose bool) {
-	if len(all) == 0 {
+func (p *printer) needs(x *explain.Explanation, verbose bool) {
+	all, faultless := x.Faults, page.Faultless(x)
+	if len(all) == 0 && faultless == "" {
 		return
 	}
 	p.line("")
-	p.line("Faults:")
+	p.text("Faults: " + faultless)
+	if faultless != "" && !verbose {
+		return
+	}
 	rows, others := 0, map[explain.Need]int{}
 	for _, f := range all {
 		if !verbose && (!f.Kept || f.Need != explain.Necessary && rows >= maxFaultRows) {

@@ -13,7 +13,7 @@ import (
 // fresh randomness.
 type Certainty struct {
 	Points []Point // in the order of time
-	// From and To are the moments between which the share of failures rises most. They are equal if it does not rise.
+	// From and To are the moments between which the share of failures rises most. They are equal if no rise is clear.
 	// The share is that of the planned continuations, or of the calm ones if most planned ones fail from the start.
 	From, To time.Duration
 	Summary  string // what the points show, in one or two sentences
@@ -82,7 +82,10 @@ func (r *replayer) measureCertainty() error {
 		err = m.add(at)
 	}
 	if len(m.points) > 0 {
-		from, to, _ := jump(m.points)
+		from, to, rise := jump(m.points)
+		if rise < leastJump {
+			from = to
+		}
 		r.x.Certainty = &Certainty{Points: m.points, From: from.At, To: to.At, Summary: r.x.summary(m.points), Runs: m.runs}
 	}
 	if unsupported := (*labs.Unsupported)(nil); errors.As(err, &unsupported) {

@@ -29,7 +29,7 @@ var (
 var parsed = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("page").Funcs(template.FuncMap{
 		"clock": Clock, "fault": FaultText, "location": Location, "plural": report.Plural,
-		"number": func(index int) int { return index + 1 },
+		"faultless": Faultless, "number": func(index int) int { return index + 1 },
 	}).Parse(html))
 })
 

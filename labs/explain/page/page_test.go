@@ -57,6 +57,15 @@ func TestSequenceShowsWhatBecameOfMessagesAndWrites(t *testing.T) {
 	}
 }
 
+func TestPageSaysThatNoFaultIsNeeded(t *testing.T) {
+	x := lostWrite("")
+	with := written(t, x)
+	x.Faults = x.Faults[:1] // shrinking removed it
+	if text := "No fault is needed"; strings.Contains(with, text) || !strings.Contains(written(t, x), text) {
+		t.Error("only a run without faults should say so")
+	}
+}
+
 func TestCaptionsNameTheLanes(t *testing.T) {
 	got := Captions(lostWrite(""))[:2]
 	if want := []string{"client c1 -> n1: send 75 to k1", "n1: write entry 57"}; !slices.Equal(got, want) {
@@ -148,6 +157,8 @@ func TestPageInBrowser(t *testing.T) {
 				t.Errorf("overprinted or cut off: %q", texts)
 			}
 			want("the page does not scroll sideways", fmt.Sprint("document.documentElement.scrollWidth <= ", c.width))
+			want("both sides of the contrast are shown", `/With the bug.*write entry 57.*Without the bug.*does nothing/s.test(
+				document.querySelector("#contrast").innerText)`)
 			want("text stays text", `!window.hit && !document.querySelector("img")`)
 			want("the picture starts on the first screen", `document.querySelector(".seq").getBoundingClientRect().top < 700`)
 			want("links lead to steps", `[...document.querySelectorAll('a[href^="#"]')].every(a =>

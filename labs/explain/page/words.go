@@ -54,12 +54,17 @@ func Reduction(x *explain.Explanation) string {
 		parts = append(parts, fmt.Sprintf("clients from %d to %d", was.Clients, is.Clients))
 	}
 	if was.Time != is.Time {
-		parts = append(parts, fmt.Sprintf("load from %s to %s", was.Time.Round(time.Millisecond), is.Time.Round(time.Millisecond)))
+		parts = append(parts, fmt.Sprintf("load from %s to %s", asFlag(was.Time), asFlag(is.Time)))
 	}
 	if len(parts) == 0 {
 		return ""
 	}
 	return "shrunk: " + strings.Join(parts, ", ")
+}
+
+// asFlag returns a duration as one would type it: "1m", "2.5s".
+func asFlag(d time.Duration) string {
+	return strings.Replace(d.Round(time.Millisecond).String(), "m0s", "m", 1)
 }
 
 // Notes returns what the explanation and its trace leave out, a sentence each.
@@ -124,6 +129,14 @@ func laneNames(lanes []string) string {
 		}
 	}
 	return strings.Join(names, ", ")
+}
+
+// Faultless returns a sentence if the explained run failed without any fault, and otherwise "".
+func Faultless(x *explain.Explanation) string {
+	if !Failed(x) || len(x.Run.Schedule) > 0 || slices.ContainsFunc(x.Faults, func(f explain.Fault) bool { return f.Kept }) {
+		return ""
+	}
+	return "No fault is needed: the run fails without any."
 }
 
 // FaultText names a fault and its targets: "kill:one on a2".

@@ -93,7 +93,7 @@ const MARKS = new Map([
   [FILE, ["file operation", (g, x, y) => polygon(g, x, y, [-4, -5, 1, -5, 4, -2, 4, 5, -4, 5], C.area, C.ink)]],
   [CONNECTION, ["connection", (g, x, y) => { circle(g, x - 2, y, 3, C.page, C.line); circle(g, x + 2, y, 3, null, C.line); }]],
   [TIMER, ["timer", (g, x, y) => circle(g, x, y, 3.5, C.page, C.dim)]],
-  [CLOCK, ["read of a wrong clock", (g, x, y) => {
+  [CLOCK, ["wall clock read", (g, x, y) => {
     circle(g, x, y, 5, C.page, C.unknown);
     polygon(g, x, y, [0, -3.5, 0, 0, 3, 0, 0, 0], null, C.unknown);
   }]],
