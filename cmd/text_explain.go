@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	explanationLines = 42 // the length that an explanation aims at without --verbose
+	explanationLines = 55 // the length that an explanation aims at without --verbose
 	maxContrastSteps = 3  // of each side, without --verbose
 	maxFaultRows     = 4  // without --verbose, unless more faults are necessary
 )
@@ -24,11 +24,11 @@ const (
 // A detail says how much of an explanation is printed. The zero value prints everything.
 type detail struct {
 	findings  int // the most findings
-	stepLines int // the most lines for the text of one step; with 1, a longer text gives way to the step's caption
+	stepLines int // the most lines for the text of one step
 }
 
 // details are the forms of an explanation without --verbose, from long to short.
-var details = []detail{{3, 3}, {3, 2}, {2, 2}, {2, 1}}
+var details = []detail{{3, 3}, {3, 2}, {2, 2}}
 
 // printExplanation prints x, whose page is in folder.
 func printExplanation(out *output, x *explain.Explanation, folder string) error {
@@ -160,17 +160,12 @@ func (p *printer) steps(x *explain.Explanation, limit int) {
 		p.text(fmt.Sprintf("Key steps (%d of %d; --verbose prints all):", len(key), len(all)))
 	}
 	digits, clock := len(fmt.Sprint(len(all))), len(page.Clock(all[len(all)-1].At))
-	captions := page.Captions(x)
 	for i, s := range all {
 		if !verbose && !slices.Contains(key, i) {
 			continue
 		}
 		prefix := fmt.Sprintf("  %*d  %*s  ", digits, i+1, clock, page.Clock(s.At))
-		if limit == 1 && utf8.RuneCountInString(prefix+s.Text) > p.s.width {
-			p.hanging(prefix, captions[i], 2) // it seldom needs the second line
-		} else {
-			p.hanging(prefix, s.Text, limit)
-		}
+		p.hanging(prefix, s.Text, limit)
 	}
 }
 

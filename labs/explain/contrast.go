@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/labs"
@@ -157,6 +158,24 @@ func timerStep(e *trace.Event) Step {
 	return Step{At: e.At, Kind: NodeStep, Lanes: []string{e.Node}, Label: "timer", Text: "The timer " + e.Name + " of " + e.Node + " fires"}
 }
 
+// bodyDifference returns the first fields that a body has and another lacks, as the end of a step's text.
+func bodyDifference(body, other string) string {
+	const most = 3
+	var extra []string
+	theirs := slices.Concat(objects(other)...)
+	for _, f := range slices.Concat(objects(body)...) {
+		if i := slices.Index(theirs, f); i >= 0 {
+			theirs = slices.Delete(theirs, i, i+1)
+		} else if len(extra) < most {
+			extra = append(extra, f.name+" "+clip(f.value, maxLabel))
+		}
+	}
+	if len(extra) == 0 {
+		return ""
+	}
+	return ". Only here its body has " + strings.Join(extra, ", ")
+}
+
 // sequel returns the next steps that have a name in them, after the handling of an input.
 func (s *slice) sequel(name string, input *trace.Event) []Step {
 	later := slices.DeleteFunc(s.mentioning(name, input.ID, trace.ID(len(s.Events))), func(e *trace.Event) bool {
@@ -199,6 +218,9 @@ func (s *slice) handling(input *trace.Event, other *slice, otherInput *trace.Eve
 		step.Key = !slices.ContainsFunc(theirs, func(o *trace.Event) bool {
 			return alike(h, o) && (h.Kind != nodes.ActionWrite || s.syncState(h) == other.syncState(o))
 		})
+		if i := slices.IndexFunc(theirs, func(o *trace.Event) bool { return sameText(h, o) && h.Name == o.Name }); step.Key && i >= 0 {
+			step.Text += bodyDifference(h.Body, theirs[i].Body)
+		}
 		step.Events = nil // they are not in the explanation's trace
 		steps = append(steps, step)
 	}

@@ -49,3 +49,13 @@ func TestAContrastShowsTheFirstStepThatDiffers(t *testing.T) {
 		t.Errorf("without the bug:\n%s", without)
 	}
 }
+
+func TestBodiesWithTheSameTextShowTheirDifference(t *testing.T) {
+	const bare, full = `{"id":1,"legs":[{"n":1}]}`, `{"id":1,"legs":[{"n":1,"window":7}]}`
+	if got := bodyDifference(full, bare); !strings.HasSuffix(got, "has window 7") {
+		t.Errorf("the fuller body has the note %q", got)
+	}
+	if got := bodyDifference(bare, full); got != "" {
+		t.Errorf("the other body has the note %q", got)
+	}
+}

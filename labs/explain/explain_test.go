@@ -103,8 +103,8 @@ func TestFaultsOfWhichEitherSufficesAreNoted(t *testing.T) {
 func TestACrashThatNeedsNoFault(t *testing.T) {
 	x := mustExplain(t, registerRun(t, "panic-at-1000", "pause"), Options{NoCertainty: true})
 	wantNeeds(t, x, Unnecessary)
-	if wantNote(t, x, "needs no fault"); x.Violation.ID != "" || len(x.Run.Broken) == 0 {
-		t.Errorf("the violation is %q, and the crashes are %v", x.Violation.ID, x.Run.Broken)
+	if len(x.Run.Schedule) > 0 || x.Violation.ID != "" || len(x.Run.Broken) == 0 {
+		t.Errorf("the faults are %v, the violation is %q, and the crashes are %v", x.Run.Schedule, x.Violation.ID, x.Run.Broken)
 	}
 }
 

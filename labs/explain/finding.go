@@ -193,17 +193,26 @@ func (s *slice) answerWithoutPeers(op *operation) *observation {
 			break
 		}
 	}
-	if reads := s.effects(s.Event(reply.Cause), nodes.ActionClock); len(reads) > 0 {
+	reads := s.effects(s.Event(reply.Cause), nodes.ActionClock)
+	if o.text == bare && !s.followsWrite(op) && (len(reads) == 0 || reads[0].Detail == "") {
+		return nil // many correct systems answer so, and nothing suggests that this state was stale
+	}
+	if len(reads) > 0 {
 		o.text += " Before it answered, it read its wall clock" + inFunction(reads[0])
 		if reads[0].Detail != "" {
 			o.text += ", which was " + reads[0].Detail
 		}
 		o.text, o.events = o.text+".", append(o.events, reads[0])
 	}
-	if o.text == bare && !s.citesWrite() {
-		return nil // many correct systems answer so, and no write is missing
-	}
 	return o
+}
+
+// followsWrite reports whether the operation started so soon after a cited write that a replica may not have applied it.
+func (s *slice) followsWrite(op *operation) bool {
+	const lag = 100 * time.Millisecond
+	return slices.ContainsFunc(s.ops, func(w *operation) bool {
+		return w != op && !w.related && writes(w) && w.last().ID < op.invoke.ID && op.invoke.At-w.last().At < lag
+	})
 }
 
 // reached reports whether the request of an operation was on the node of an event before that event.

@@ -81,9 +81,6 @@ func (r *replayer) testFaults() error {
 		}
 	}
 	if len(kept) == 0 {
-		if len(r.x.Faults) > 0 {
-			r.x.note("The violation needs no fault: the shrunk run has none.")
-		}
 		return nil
 	}
 	reserve := r.affordable() * 2 / 3

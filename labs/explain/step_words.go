@@ -76,8 +76,14 @@ func clip(text string, n int) string {
 	if len(runes) <= n {
 		return text
 	}
-	tail := n / 3
-	return string(runes[:n-tail-1]) + "…" + string(runes[len(runes)-tail:])
+	head, tail := string(runes[:n-n/3-1]), string(runes[len(runes)-n/3:])
+	if i := strings.LastIndexByte(head, ' '); i > len(head)/2 { // whole words, where that loses little
+		head = head[:i+1]
+	}
+	if i := strings.IndexByte(tail, ' '); i >= 0 && i < len(tail)/2 {
+		tail = tail[i:]
+	}
+	return head + "…" + tail
 }
 
 // maxContent is the number of characters of a body that a step quotes.

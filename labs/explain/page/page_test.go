@@ -66,13 +66,6 @@ func TestPageSaysThatNoFaultIsNeeded(t *testing.T) {
 	}
 }
 
-func TestCaptionsNameTheLanes(t *testing.T) {
-	got := Captions(lostWrite(""))[:2]
-	if want := []string{"client c1 -> n1: send 75 to k1", "n1: write entry 57"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
 func TestLongStoryIsReducedToKeyAndCitedSteps(t *testing.T) {
 	x := lostWrite("")
 	for range headerEvery {

@@ -91,31 +91,6 @@ func KeySteps(steps []explain.Step) (indexes []int) {
 	return indexes
 }
 
-// Captions returns a short form of each step: its lanes and its label, as in "client c2 -> b1: read x".
-func Captions(x *explain.Explanation) (captions []string) {
-	if len(x.Story.Steps) == 0 {
-		return nil
-	}
-	for _, r := range newSequence(x.Story, x.Trace, false).rows {
-		if r.step == caption {
-			continue
-		}
-		var from, to []string
-		for _, a := range r.arrows {
-			from, to = append(from, a.from), append(to, a.to)
-		}
-		switch {
-		case len(r.arrows) == 0:
-			captions = append(captions, strings.TrimPrefix(laneNames(x.Story.Steps[r.step].Lanes)+": "+r.label, ": "))
-		case slices.ContainsFunc(r.arrows, func(a arrow) bool { return a.fate != lost }):
-			captions = append(captions, laneNames(from)+" -> "+laneNames(to)+": "+r.label)
-		default:
-			captions = append(captions, laneNames(from)+" -> "+laneNames(to)+" (lost): "+r.label)
-		}
-	}
-	return captions
-}
-
 // laneNames lists lanes without repeats, or counts them if they are many.
 func laneNames(lanes []string) string {
 	const most = 5
