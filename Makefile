@@ -8,6 +8,7 @@
 # make install      put lab into PREFIX/bin (/usr/local; DESTDIR stands before it); make uninstall takes it away
 # make package      dist: an archive for each system, a .deb and the image
 # make docs         write the tables and outputs of README.md, docs and the labs' READMEs from the code
+# make picture      docs/explain.png, the README's picture; needs chromium
 # make test-docker  the same designs, and compose files, in real containers; skips loudly where no Docker engine answers
 # make test-docker-brief   as much of that as fits in CI
 # make test-examples       every verdict of labs/examples, and the cleanup after runs; needs the packages in .ci/run
@@ -34,7 +35,7 @@ COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+change
 build = go build -trimpath -buildvcs=false -o $1 ./cmd/lab && \
 	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd.commit=$(COMMIT) -X faultlab/cmd.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
 
-.PHONY: lab install uninstall package docs format-check lint lint-python quick test test-real test-manual test-slow test-docker test-docker-brief test-examples test-servers test-projects test-glomers bench mutants cross clean $(CROSS)
+.PHONY: lab install uninstall package docs picture format-check lint lint-python quick test test-real test-manual test-slow test-docker test-docker-brief test-examples test-servers test-projects test-glomers bench mutants cross clean $(CROSS)
 
 lab:
 	$(call build,lab)
@@ -68,6 +69,12 @@ COMPOSE = ./cmd ./labs/compose/... ./nodes/cluster/docker
 # test-compose runs those tests with LAB_DOCKER=$1 and the arguments $2.
 test-compose = if docker info >/dev/null 2>&1; then LAB_DOCKER=$1 go test -vet=off -count=1 -run '^TestCompose' $2; \
 	else echo '*** SKIPPED, THE TESTS OF COMPOSE FILES: no Docker engine answers'; fi
+
+picture: lab
+	store=$$(mktemp -d) && trap 'rm -rf $$store' EXIT; \
+	./lab run multi-master --bug lease-on-wall-clock --store $$store --quiet; ./lab explain --store $$store --quiet; \
+	chromium --headless --no-sandbox --disable-gpu --disable-background-networking --hide-scrollbars --window-size=1200,625 \
+		--screenshot=docs/explain.png file://$$store/latest/explain.html
 
 format-check:
 	@unformatted=$$(gofmt -l .); test -z "$$unformatted" || { echo "not formatted by gofmt:" $$unformatted; exit 1; }

@@ -155,6 +155,8 @@ var explained = []string{
 	"function | value",
 	"knob | effect",
 	"mode | values",
+	"need | meaning",
+	"nodes | the trace has | replayed",
 	"outcome | job",
 	"the command | verdict | exit status of lab",
 	"way | example",
