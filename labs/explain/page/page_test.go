@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
 	"faultlab/labs/explain"
 	"faultlab/labs/internal/browsertest"
 	"faultlab/labs/trace"
@@ -54,6 +55,46 @@ func TestSequenceShowsWhatBecameOfMessagesAndWrites(t *testing.T) {
 	x.Trace.Events[0].Group = "other"
 	if bands := newSequence(x.Story, x.Trace, false).bands; bands[slices.IndexFunc(bands, isLeader)].Nodes[0] != "n2" {
 		t.Error("the leader of another group has a band")
+	}
+}
+
+// A trace of containers has operations and no messages.
+func TestOperationsWithoutMessagesHaveArrows(t *testing.T) {
+	client := trace.Lane("c1")
+	tr := &trace.Trace{Events: []trace.Event{
+		{ID: 1, Kind: trace.Invoke, Node: client},
+		{ID: 2, Kind: trace.Return, Node: client, Peer: "n1", Ref: 1, Detail: string(history.OK)},
+		{ID: 3, Kind: trace.Invoke, Node: client},
+		{ID: 4, Kind: trace.Return, Node: client, Peer: "n2", Ref: 3, Detail: string(history.Unknown)},
+	}}
+	var story explain.Story
+	for _, e := range tr.Events {
+		story.Steps = append(story.Steps, explain.Step{Lanes: []string{client}, Events: []trace.ID{e.ID}})
+	}
+	want := [][]arrow{{{from: client, to: "n1"}}, {{from: "n1", to: client}}, {{from: client, to: "n2"}}, nil}
+	for i, r := range newSequence(story, tr, false).rows {
+		if !slices.Equal(r.arrows, want[i]) {
+			t.Errorf("step %d: got %v, want %v", i+1, r.arrows, want[i])
+		}
+	}
+}
+
+func TestHeadlineOfRunThatDidNotFail(t *testing.T) {
+	for replay, want := range map[history.Verdict]string{
+		history.Pass: "No violation was found.", history.Undetermined: "the verdict is unknown", history.Fail: "its replay on this build fails",
+	} {
+		x := &explain.Explanation{Original: &labs.Run{Verdict: history.Undetermined}, Run: &labs.Run{Verdict: replay}}
+		if got := Headline(x); !strings.Contains(got, want) {
+			t.Errorf("the replay's verdict is %s: got %q", replay, got)
+		}
+	}
+}
+
+func TestFaultTextNamesATargetOnce(t *testing.T) {
+	for form, want := range map[string]string{"one": "kill:one on n1", "n1": "kill:n1"} {
+		if got := FaultText(history.Window{Kind: "kill", Form: form, Nodes: []string{"n1"}}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }
 
@@ -154,6 +195,9 @@ func TestPageInBrowser(t *testing.T) {
 				document.querySelector("#contrast").innerText)`)
 			want("text stays text", `!window.hit && !document.querySelector("img")`)
 			want("the picture starts on the first screen", `document.querySelector(".seq").getBoundingClientRect().top < 700`)
+			if c.suffix == "" {
+				want("all lanes of the picture are in view", `(e => e.scrollWidth <= e.clientWidth)(document.querySelector("#picture .scroll"))`)
+			}
 			want("links lead to steps", `[...document.querySelectorAll('a[href^="#"]')].every(a =>
 				document.querySelector(a.getAttribute("href")))`)
 			want("the buttons need scripts", fmt.Sprint(`document.querySelector(".x-show").checkVisibility() == `, c.scripts))

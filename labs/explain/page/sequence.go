@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs/explain"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
@@ -133,6 +134,9 @@ func (s *sequence) fill(r *row, step explain.Step, t *trace.Trace) {
 			r.marks[e.Node] = max(r.marks[e.Node], m)
 		}
 	}
+	if a, ok := operationArrow(step, t); ok && len(r.arrows) == 0 && s.admit(a.from, step) && s.admit(a.to, step) {
+		r.addArrow(a)
+	}
 	if len(r.arrows) > 0 || len(r.marks) > 0 {
 		return
 	}
@@ -168,10 +172,25 @@ func arrowOf(e *trace.Event, t *trace.Trace) (a arrow, ok bool) {
 		if e.Detail != "" {
 			a.fate = delayed
 		}
-	case trace.Invoke:
-		a = arrow{from: e.Node, to: e.Peer}
 	}
 	return a, a.from != "" && a.to != "" && a.from != a.to
+}
+
+// operationArrow returns the arrow between a client and its node for a step that starts or ends an operation. It stands in for
+// the messages that a trace of containers lacks. Only an operation that succeeded is known to have had a reply.
+func operationArrow(step explain.Step, t *trace.Trace) (a arrow, ok bool) {
+	for _, id := range step.Events {
+		switch e := t.Event(id); {
+		case e == nil:
+		case e.Kind == trace.Invoke:
+			if i := slices.IndexFunc(t.Events, func(end trace.Event) bool { return end.Kind == trace.Return && end.Ref == id }); i >= 0 {
+				a = arrow{from: e.Node, to: t.Events[i].Peer}
+			}
+		case e.Kind == trace.Return && e.Detail == string(history.OK):
+			a = arrow{from: e.Peer, to: e.Node}
+		}
+	}
+	return a, a.from != "" && a.to != ""
 }
 
 func (r *row) addArrow(a arrow) {

@@ -27,6 +27,10 @@ func Headline(x *explain.Explanation) string {
 	switch v := x.Violation; {
 	case v.ID != "":
 		return v.ID + " " + v.Name + " was violated."
+	case !Failed(x) && x.Run.Verdict == history.Fail:
+		return "The saved run did not fail, but its replay on this build fails."
+	case !Failed(x) && x.Run.Verdict == history.Undetermined:
+		return "No violation was found, but the verdict is unknown."
 	case !Failed(x):
 		return "No violation was found."
 	case len(x.Run.Broken) > 0:
@@ -114,9 +118,9 @@ func Faultless(x *explain.Explanation) string {
 	return "No fault is needed: the run fails without any."
 }
 
-// FaultText names a fault and its targets: "kill:one on a2".
+// FaultText names a fault and its targets: "kill:one on a2", but "kill:a2".
 func FaultText(w history.Window) string {
-	if len(w.Nodes) == 0 {
+	if len(w.Nodes) == 0 || len(w.Nodes) == 1 && w.Nodes[0] == w.Form {
 		return trace.FaultName(w)
 	}
 	return trace.FaultName(w) + " on " + laneNames(w.Nodes)

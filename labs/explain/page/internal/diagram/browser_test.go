@@ -227,11 +227,13 @@ func checkNoSlice(t *testing.T, b *browsertest.Browser) {
 	s.Faults = []history.Window{{Kind: "kill", Start: 2000 * ms, End: 3000 * ms, Nodes: []string{"n1"}}}
 	get := s.add("get", 1000*ms, trace.Invoke, trace.Lane("c1"), trace.Event{Type: "get"})
 	s.add("log", 1900*ms, trace.Log, "n1", trace.Event{Text: "slow fdatasync"})
-	s.add("timeout", 4000*ms, trace.Return, trace.Lane("c1"), trace.Event{Ref: get, Detail: "unknown"})
+	s.add("timeout", 4000*ms, trace.Return, trace.Lane("c1"), trace.Event{Peer: "n2", Ref: get, Detail: "unknown"})
 	v := view(t, b, s, pageLimits)
 	v.wantShown("get", "log", "timeout")
 	v.wantDrawn("n2", "kill on n1", "get → unknown", "slow fdatasync")
 	v.wantText(".d-state", "during kill", "slow fdatasync")
+	v.ClickAt(v.find("get", false))
+	v.wantText(".d-event", "Sent to n2")
 	if tools := v.Text(".d-tools") + v.Text(".d-bar"); strings.Contains(tools, "Slice") || strings.Contains(tools, "Step") {
 		t.Errorf("controls without a use: %s", tools)
 	}

@@ -64,6 +64,7 @@ function factsOf(r) {
   case INVOKE:
     fact("Started", r === origin ? seconds(T.at[r]) : link(origin, `${seconds(T.at[origin])}: ${gist(origin)}`));
     fact("Ended", end < T.rows ? [outcome(end), r === origin && gist(end)] : "not on this page");
+    fact("Sent to", end < T.rows && laneName(T.peer[end]));
     break;
   default:
     fact("Time", seconds(T.at[r]));
