@@ -123,15 +123,21 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output, st store, 
 		return st.aborted(runner, err)
 	}
 	folder := dir
-	if sameHistory(saved, x.Run) {
-		err = a.addExplanation(dir, x, saved, lab, origin.Build)
-	} else {
+	switch {
+	case !sameHistory(saved, x.Run):
 		if page.Reduction(x) == "" {
 			x.Notes = append(x.Notes, "The replay differs from the saved run, so it has a run folder of its own.")
 		}
 		folder, err = a.saveExplained(st, x, runner)
+	case ctx.Err() != nil && hasExplanation(dir):
+		x.Notes = append(x.Notes, "The page is that of an earlier explanation, which was not replaced.")
+	default:
+		err = a.addExplanation(dir, x, saved, lab, origin.Build)
 	}
 	if err != nil {
+		if out.chatty && !out.quiet {
+			printExplanation(out, x, "") // the replays may have taken minutes
+		}
 		return err
 	}
 	if err := printExplanation(out, x, folder); err != nil {

@@ -53,6 +53,12 @@ func sameHistory(a, b *labs.Run) bool {
 	})
 }
 
+// hasExplanation reports whether the run folder has the page of an explanation.
+func hasExplanation(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, report.ExplanationFile))
+	return err == nil
+}
+
 // saveExplained keeps the explained run in a new run folder, which becomes the last run, and returns that folder.
 func (a *app) saveExplained(st store, x *explain.Explanation, lab labs.Lab) (folder string, err error) {
 	if st.build, err = build(); err != nil {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -100,6 +101,12 @@ func TestExplainPassedRun(t *testing.T) {
 	}
 	wantAll(t, fileText(t, j.Page), `id="diagram"`)
 	wantAll(t, fileText(t, j.Folder, "report.html"), "Open the space-time diagram")
+
+	// A folder in the place of the page makes the write fail, also for root.
+	if err := errors.Join(os.Remove(j.Page), os.MkdirAll(filepath.Join(j.Page, "taken"), 0o777)); err != nil {
+		t.Fatal(err)
+	}
+	wantAll(t, explainTyped(t, Usage, "explain"), "No violation was found", "cannot write the explanation")
 }
 
 // cancelOnWrite cancels a context when the command prints its first progress line.
@@ -113,16 +120,28 @@ func (cancel cancelOnWrite) Write(p []byte) (int, error) {
 func TestExplainInterrupted(t *testing.T) {
 	t.Chdir(t.TempDir())
 	explainTyped(t, Failed, lostAck+" --seed 2")
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	var out bytes.Buffer
-	a := &app{labs: []labs.Lab{register.Lab()}, name: "lab", out: &out, err: cancelOnWrite(cancel), progress: true}
-	a.screen.width = 80
-	if status := a.run(ctx, []string{"explain"}); status != Failed {
-		t.Fatalf("status %d\n%s", status, &out)
+	interrupt := func() string {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		var out bytes.Buffer
+		a := &app{labs: []labs.Lab{register.Lab()}, name: "lab", out: &out, err: cancelOnWrite(cancel), progress: true}
+		a.screen.width = 80
+		if status := a.run(ctx, []string{"explain"}); status != Failed {
+			t.Fatalf("status %d\n%s", status, &out)
+		}
+		return out.String()
 	}
-	wantAll(t, out.String(), "was violated", "interrupted")
+	wantAll(t, interrupt(), "was violated", "interrupted")
 	wantAll(t, fileText(t, lastRun(t), "explain.html"), "</html>")
+
+	const earlier = "a complete page"
+	if err := os.WriteFile(filepath.Join(lastRun(t), "explain.html"), []byte(earlier), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	wantAll(t, interrupt(), "an earlier explanation")
+	if fileText(t, lastRun(t), "explain.html") != earlier {
+		t.Error("an incomplete page replaced the earlier one")
+	}
 	inStore, _ := filepath.Glob("store/register/.unfinished*")
 	inFolders, _ := filepath.Glob("store/register/*/*.unfinished*")
 	if left := slices.Concat(inStore, inFolders); len(left) > 0 {

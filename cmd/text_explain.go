@@ -30,7 +30,7 @@ type detail struct {
 // details are the forms of an explanation without --verbose, from long to short.
 var details = []detail{{3, 3}, {3, 2}, {2, 2}}
 
-// printExplanation prints x, whose page is in folder.
+// printExplanation prints x, whose page is in folder. folder is "" if the page could not be written.
 func printExplanation(out *output, x *explain.Explanation, folder string) error {
 	if !out.chatty {
 		return writeJSON(out.stdout, newExplanationJSON(x, folder))
@@ -51,7 +51,9 @@ func printExplanation(out *output, x *explain.Explanation, folder string) error 
 	}
 	p.explanation(x, d)
 	p.line("")
-	p.line("page: " + path)
+	if folder != "" {
+		p.line("page: " + path)
+	}
 	return p.err
 }
 
@@ -85,8 +87,10 @@ func (p *printer) explanation(x *explain.Explanation, d detail) {
 			p.paragraph("It states: " + x.Violation.Statement)
 		}
 		p.paragraph("In this run, " + sentence(page.Reason(x)))
-	} else {
+	} else if x.Trace != nil {
 		p.paragraph(page.Headline(x) + " The page has the space-time diagram of the run.")
+	} else {
+		p.paragraph(page.Headline(x))
 	}
 	p.findings(x.Story.Findings, d.findings)
 	p.steps(x, d.stepLines)
