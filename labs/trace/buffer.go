@@ -110,19 +110,25 @@ func (b *Buffer) Finish(system nodes.System, own bool, h *history.History) *Trac
 			b.shortFrom.Seconds(), shortBody, wholeBytes>>20))
 	}
 	var all []*stored
+	var gaps []Gap
 	for _, q := range b.quotas() {
 		for i := range min(q.n, q.limit) {
 			all = append(all, q.slot(i))
 		}
 		if q.n > q.limit {
-			notes = append(notes, gapNote(q.of, q.slot(headOf(q.limit)-1).At, q.slot(q.n).At, q.limit, "events"))
+			gap := Gap{q.slot(headOf(q.limit) - 1).At, q.slot(q.n).At}
+			notes = append(notes, gapNote(q.of, gap, q.limit, "events"))
+			if q == &b.peers || q == &b.clients {
+				gaps = append(gaps, gap)
+			}
 		}
 	}
 	slices.SortFunc(all, func(a, b *stored) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.id, b.id)) })
 	head, tail := h.Ops, []history.Op(nil)
 	if len(head) > maxOperations {
 		head, tail = h.Ops[:headOf(maxOperations)], h.Ops[len(h.Ops)-maxOperations+headOf(maxOperations):]
-		notes = append(notes, gapNote("operations", head[len(head)-1].Call, tail[0].Call, maxOperations, "operations"))
+		gap := Gap{head[len(head)-1].Call, tail[0].Call}
+		notes, gaps = append(notes, gapNote("operations", gap, maxOperations, "operations")), append(gaps, gap)
 	}
 	l := linker{player: newPlayer(len(all), head, tail), ids: map[ID]ID{}, requests: map[request]ID{}, sent: map[nodes.ID]bool{}}
 	if own {
@@ -133,13 +139,13 @@ func (b *Buffer) Finish(system nodes.System, own bool, h *history.History) *Trac
 	}
 	*b = Buffer{}
 	t := l.finish(Processes, system, h)
-	t.Notes = append(t.Notes, notes...)
+	t.Notes, t.Gaps = append(t.Notes, notes...), append(t.Gaps, gaps...)
 	return t
 }
 
-func gapNote(of string, from, to time.Duration, limit int, unit string) string {
+func gapNote(of string, gap Gap, limit int, unit string) string {
 	return fmt.Sprintf("The trace lacks the %s from %.3f s to %.3f s, because it keeps at most %d such %s.",
-		of, from.Seconds(), to.Seconds(), limit, unit)
+		of, gap.From.Seconds(), gap.To.Seconds(), limit, unit)
 }
 
 // A stored is an action with its id in a Buffer.

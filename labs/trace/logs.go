@@ -38,6 +38,7 @@ func FromLogs(source Source, system nodes.System, h *history.History, lines []Li
 	for i := range t.Events {
 		t.Events[i].Cause = 0 // without messages, the last boot would count as the cause of every line
 	}
+	t.Gaps = []Gap{{0, t.End}}
 	why := "This run did not record a trace"
 	if source == Containers {
 		why = "Messages between containers are not recorded"

@@ -142,9 +142,11 @@ func (r *Recorder) Finish(source Source, system nodes.System, h *history.History
 	}
 	t.findLanes(h.Members)
 	if r.From > 0 {
+		t.Gaps = append(t.Gaps, Gap{0, r.From})
 		t.Notes = append(t.Notes, fmt.Sprintf("Before %.3f s the trace has only faults, crashes and leader changes.", r.From.Seconds()))
 	}
 	if r.fullAt > 0 {
+		t.Gaps = append(t.Gaps, Gap{r.fullAt, t.End})
 		t.Notes = append(t.Notes, fmt.Sprintf("The trace reached its limit of %d events at %.3f s. "+
 			"After that it has only faults, crashes and leader changes.", MaxEvents, r.fullAt.Seconds()))
 	}

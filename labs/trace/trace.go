@@ -3,6 +3,7 @@
 package trace
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -18,9 +19,16 @@ type Trace struct {
 	Faults  []history.Window `json:"faults"`  // the faults that took effect
 	End     time.Duration    `json:"end_ns"`
 	Notes   []string         `json:"notes,omitempty"` // what the trace lacks, a sentence each
+	Gaps    []Gap            `json:"gaps,omitempty"`  // the times for which it lacks messages, writes or operations
 
 	// Events are in the order of time. The event with id n is Events[n-1].
 	Events []Event `json:"-"`
+}
+
+// A Gap is a time in which events happened that the trace does not have. The absence of an event in a gap proves nothing.
+type Gap struct {
+	From time.Duration `json:"from_ns"`
+	To   time.Duration `json:"to_ns"`
 }
 
 // A Source is the kind of runtime that a trace comes from. It determines which events the trace has.
@@ -94,6 +102,9 @@ const (
 	MaxText = 400
 	MaxBody = 4096
 )
+
+// IsCut reports whether the trace has only a part of the event's body, or of its text if it has no body.
+func (e *Event) IsCut() bool { return strings.Contains(cmp.Or(e.Body, e.Text), "…") }
 
 // A Frame is a line of source code.
 type Frame struct {
