@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -63,15 +64,26 @@ func (s *slice) lostWrite(op *operation) *observation {
 	if len(losses) == 0 {
 		return nil
 	}
-	losers := lanesOf(losses, nodeOf)
-	text := fmt.Sprintf("At %s, %s lost the write of %s, because it had not been synced.", moment(losses[0].At), list(losers), request(op))
+	slices.SortFunc(losses, byID)
+	losers, when := lanesOf(losses, nodeOf), "At "+moment(losses[0].At)
+	if last := moment(losses[len(losses)-1].At); last != moment(losses[0].At) {
+		when = "From " + moment(losses[0].At) + " to " + last
+	}
+	text := fmt.Sprintf("%s, %s lost the write of %s, because %s.", when, list(losers), request(op), lossReason(losses[0]))
 	kept = slices.DeleteFunc(kept, func(w *trace.Event) bool { return w.ID > losses[0].ID || slices.Contains(losers, w.Node) })
 	if len(kept) > 0 {
 		text += " It survived on " + list(lanesOf(kept, nodeOf)) + "."
-	} else if !op.inferred {
+	} else if !op.inferred && !s.mayHide(op, losses[0], writeOfOthers(s.Content(losses[0]).Name, losers)) {
 		text += " No other node had written it."
 	}
 	return &observation{text, losses}
+}
+
+// writeOfOthers matches the writes to a file by all nodes except these.
+func writeOfOthers(file string, except []string) func(*trace.Event) bool {
+	return func(e *trace.Event) bool {
+		return e.Kind == nodes.ActionWrite && e.Name == file && !slices.Contains(except, e.Node)
+	}
 }
 
 // earlyAcknowledgement notices that a client was told of success before its write was durable on a majority of the
@@ -96,18 +108,38 @@ func (s *slice) earlyAcknowledgement(op *operation) *observation {
 	if op.inferred && len(safe) > 0 || 2*len(safe) > min(len(replicas), 3) { // a file of that name may be on more nodes than one record goes to
 		return nil
 	}
+	if s.mayHide(op, s.Event(left), writeOfOthers(first.Name, lanesOf(written, nodeOf))) || s.writtenForEarlierAttempt(op) {
+		return nil
+	}
 	text := fmt.Sprintf("%s acknowledged %s at %s, ", reply.Node, request(op), moment(max(reply.At, reply.Left)))
 	switch {
 	case len(written) == 0:
 		text += "before any node had written it to disk."
 	case len(durable) > 0:
 		text += fmt.Sprintf("when it was durable only on %s, of the %d nodes that keep %s.", list(safe), len(replicas), fileName(first.Name))
+	case s.syncState(written[0]) == syncedInVain:
+		text += fmt.Sprintf("when it was not durable on %s: %s.", written[0].Node, lossReason(s.fate(written[0])))
 	case !slices.ContainsFunc(written, func(w *trace.Event) bool { return s.syncState(w) == synced || s.syncState(w) == interrupted }):
 		text += fmt.Sprintf("when it was not durable: %s had written it without an fsync.", list(lanesOf(written, nodeOf)))
 	default:
 		text += fmt.Sprintf("before the fsync of %s had completed.", list(lanesOf(written, nodeOf)))
 	}
 	return &observation{text, append(written, reply)}
+}
+
+// writtenForEarlierAttempt reports whether a node wrote the request before the operation started, for an attempt that got no
+// answer. A node may then acknowledge the operation without a new write.
+func (s *slice) writtenForEarlierAttempt(op *operation) bool {
+	signature := s.matcher.signature(op)
+	attempts := s.matcher.attempts(signature.fields)
+	i := slices.IndexFunc(attempts, func(o *operation) bool { return !o.ok() })
+	return i >= 0 && slices.ContainsFunc(s.between(attempts[i].invoke.ID, op.invoke.ID), func(e trace.Event) bool {
+		if e.Kind != nodes.ActionWrite || !s.matcher.carries(&e, signature) {
+			return false
+		}
+		fate := s.fate(&e)
+		return fate != nil && fate.Kind == nodes.ActionSynced
+	})
 }
 
 // writersOf returns the nodes that write to a log or file of that name.
@@ -131,6 +163,9 @@ func (s *slice) changedRequest(op *operation) *observation {
 		if first == nil {
 			intact[[2]string{e.Type, e.Group}] = e
 			continue
+		}
+		if e.IsCut() || s.hasGap(op.invoke.At-aftermath, e.At) {
+			continue // the field, or the request that has the other value, may be in the missing part
 		}
 		before, after := slices.Concat(objects(first.Body)...), slices.Concat(objects(e.Body)...)
 		for _, f := range fields {
@@ -159,6 +194,9 @@ func (s *slice) complaint(op *operation) *observation {
 			if len(lines) == 0 || len(s.effects(receive, nodes.ActionSend, nodes.ActionWrite)) > 0 || !s.events[lines[0].ID] {
 				continue
 			}
+			if s.hasGap(receive.At, lines[len(lines)-1].At) {
+				continue
+			}
 			return &observation{fmt.Sprintf("%s received %s in a message of type %s, and sent nothing in response. It logged: %s",
 				receive.Node, request(op), send.Type, clip(lines[len(lines)-1].Text, maxContent)), []*trace.Event{send, lines[len(lines)-1]}}
 		}
@@ -176,7 +214,7 @@ func (s *slice) answerWithoutPeers(op *operation) *observation {
 	o.text = fmt.Sprintf("%s answered %s from its own state, without waiting for any other node.", reply.Node, request(op))
 	bare := o.text
 	for _, earlier := range s.ops {
-		if earlier != op && earlier.ok() && earlier.end.ID < op.invoke.ID && len(earlier.carriers) > 0 && !s.reached(earlier, reply) {
+		if earlier != op && earlier.ok() && earlier.end.ID < op.invoke.ID && len(earlier.carriers) > 0 && s.lacked(earlier, reply.Node, reply) {
 			o.text += fmt.Sprintf(" It had not received %s.", request(earlier))
 			break
 		}
@@ -215,16 +253,32 @@ func (s *slice) followsWrite(op *operation) bool {
 	})
 }
 
-// reached reports whether the request of an operation was on the node of an event before that event.
-func (s *slice) reached(op *operation, at *trace.Event) bool {
+// lacked reports whether the trace shows that the request of an operation had not reached a node before an event.
+func (s *slice) lacked(op *operation, node string, at *trace.Event) bool {
 	for _, e := range slices.Concat(op.own, op.carriers) {
 		for _, seen := range append(s.effects(e, nodes.ActionReceive), e) {
-			if seen.Node == at.Node && seen.ID < at.ID && seen.Kind != nodes.ActionDrop {
-				return true
+			if seen.Node == node && seen.ID < at.ID && seen.Kind != nodes.ActionDrop {
+				return false
 			}
 		}
 	}
-	return false
+	groups, types := scopeOf(op.carriers).groups, map[string]bool{}
+	for _, e := range op.carriers {
+		types[e.Type] = true
+	}
+	received := func(e *trace.Event) bool {
+		group := s.Content(e).Group
+		return e.Kind == nodes.ActionReceive && e.Node == node && !isClient(e.Peer) && (group == "" || slices.Contains(groups, group))
+	}
+	// A message of another type about the same key may have the effect of the request, as a feed of changes does.
+	events := s.between(op.invoke.ID, at.ID)
+	for i := range events {
+		sent := s.Content(&events[i])
+		if received(&events[i]) && !types[sent.Type] && slices.ContainsFunc(sent.Keys, op.names) {
+			return false
+		}
+	}
+	return !s.mayHide(op, at, received)
 }
 
 // repeatedRequest notices that a request was written to the same log again after it had been sent again.
@@ -239,38 +293,45 @@ func (s *slice) repeatedRequest(op *operation) *observation {
 	fields := s.matcher.fields(op)
 	whole := func(e *trace.Event) bool {
 		has := slices.Concat(objects(e.Body)...)
-		return e.Kind == nodes.ActionWrite && !slices.ContainsFunc(fields, func(f field) bool { return !slices.Contains(has, f) })
+		return !slices.ContainsFunc(fields, func(f field) bool { return !slices.Contains(has, f) })
 	}
-	for i, first := range all {
-		if !whole(first) {
+	// A vote or a reply that only names the request is neither a copy of it nor a retry.
+	all = slices.DeleteFunc(all, func(e *trace.Event) bool { return !isClient(e.Node) && !whole(e) })
+	type place struct{ node, name, typ string }
+	firsts, resent := map[place]*trace.Event{}, s.resends(all)
+	for _, second := range all {
+		if second.Kind != nodes.ActionWrite {
 			continue
 		}
-		for j := i + 1; j < len(all); j++ {
-			second := all[j]
-			if second.Node != first.Node || second.Name != first.Name || second.Type != first.Type || !whole(second) {
-				continue
-			}
-			k := slices.IndexFunc(all[i:j], func(e *trace.Event) bool { return isClient(e.Node) && s.resends(e, all) })
-			if k < 0 {
-				k = slices.IndexFunc(all[i:j], func(e *trace.Event) bool { return s.resends(e, all) })
-			}
-			if k < 0 {
-				continue
-			}
-			again := all[i+k]
-			return &observation{fmt.Sprintf("%s was sent again by %s at %s. The request is in %s twice: written at %s and at %s.",
-				sentence(request(op)), name(again.Node), moment(again.At), fileName(first.Name), moment(first.At), moment(second.At)),
-				[]*trace.Event{first, again, second}}
+		at := place{second.Node, second.Name, second.Type}
+		first := cmp.Or(firsts[at], second)
+		firsts[at] = first
+		between := within(resent, first.ID, second.ID)
+		if len(between) == 0 {
+			continue
 		}
+		again := between[max(0, slices.IndexFunc(between, func(e *trace.Event) bool { return isClient(e.Node) }))]
+		return &observation{fmt.Sprintf("%s was sent again by %s at %s. The request was written to %s twice: at %s and at %s.",
+			sentence(request(op)), name(again.Node), moment(again.At), fileName(first.Name), moment(first.At), moment(second.At)),
+			[]*trace.Event{first, again, second}}
 	}
 	return nil
 }
 
-// resends reports whether e is a message whose sender had sent a message of that type earlier, in another handler.
-func (s *slice) resends(e *trace.Event, all []*trace.Event) bool {
-	return e.Kind == nodes.ActionSend && slices.ContainsFunc(all, func(o *trace.Event) bool {
-		return o.Kind == e.Kind && o.At < e.At && o.Node == e.Node && o.Type == e.Type && o.Group == e.Group && !s.writtenBy(o)
-	})
+// resends returns the messages among the events whose sender had sent a message of that type earlier, in another handler.
+func (s *slice) resends(events []*trace.Event) (again []*trace.Event) {
+	type stream struct{ node, typ, group string }
+	firsts := map[stream]*trace.Event{}
+	for _, e := range events {
+		switch key := (stream{e.Node, e.Type, e.Group}); {
+		case e.Kind != nodes.ActionSend || s.writtenBy(e):
+		case firsts[key] == nil:
+			firsts[key] = e
+		case firsts[key].At < e.At:
+			again = append(again, e)
+		}
+	}
+	return again
 }
 
 // writtenBy reports whether the handler that sent a message also wrote to disk, as a leader that replicates an entry does.
@@ -284,17 +345,17 @@ func (s *slice) undelivered(op *operation) *observation {
 	var drops []*trace.Event
 	for _, send := range op.ofKind(nodes.ActionSend, s.horizon) {
 		for _, drop := range s.effects(send, nodes.ActionDrop) {
-			end := *s.Event(s.horizon)
-			if end.Node = drop.Node; s.events[drop.ID] && !s.reached(op, &end) {
+			if s.events[drop.ID] && !slices.ContainsFunc(drops, func(d *trace.Event) bool { return d.Node == drop.Node }) {
 				drops = append(drops, drop)
 			}
 		}
 	}
-	if len(drops) == 0 {
+	end := s.Event(s.horizon)
+	if drops = slices.DeleteFunc(drops, func(d *trace.Event) bool { return !s.lacked(op, d.Node, end) }); len(drops) == 0 {
 		return nil
 	}
-	return &observation{sentence(fmt.Sprintf("%s never reached %s: %s when %s sent it at %s.", request(op),
-		list(lanesOf(drops, nodeOf)), drops[0].Detail, drops[0].Peer, moment(s.Content(drops[0]).At))), drops[:1]}
+	return &observation{sentence(fmt.Sprintf("%s had not reached %s by %s: %s when %s sent it at %s.", request(op),
+		list(lanesOf(drops, nodeOf)), moment(end.At), drops[0].Detail, drops[0].Peer, moment(s.Content(drops[0]).At))), drops[:1]}
 }
 
 // unanswered notices that a running node received a request and never replied.
@@ -303,7 +364,7 @@ func (s *slice) unanswered(op *operation) *observation {
 		return nil
 	}
 	i := slices.IndexFunc(op.own, func(e *trace.Event) bool { return e.Kind == nodes.ActionReceive })
-	if i < 0 || s.band(trace.DownBand, op.own[i].Node, op.end.At) != nil {
+	if i < 0 || s.band(trace.DownBand, op.own[i].Node, op.end.At) != nil || s.hasGap(op.own[i].At, s.End) {
 		return nil
 	}
 	return &observation{fmt.Sprintf("%s received %s at %s and never replied.", op.own[i].Node, request(op), moment(op.own[i].At)),
@@ -375,7 +436,8 @@ func (s *slice) restartBetween(op *operation) *observation {
 		return nil
 	}
 	text := fmt.Sprintf("%s, which gave the last reply, had crashed at %s (%s) and restarted at %s.", crash.Node, moment(crash.At), crash.Detail, moment(boot.At))
-	if s.hasDisks() && s.matcher.signature(op).attempts > 0 && op.ok() && !writes(op) {
+	write := func(e *trace.Event) bool { return e.Kind == nodes.ActionWrite && !isSnapshot(e) }
+	if s.hasDisks() && s.matcher.signature(op).attempts > 0 && op.ok() && !writes(op) && !s.mayHide(op, last.end, write) {
 		text += " The trace has no disk write of " + request(op) + "."
 	}
 	return &observation{text, []*trace.Event{crash, boot}}
@@ -383,9 +445,10 @@ func (s *slice) restartBetween(op *operation) *observation {
 
 // leaderChange notices that a group which wrote a request changed its leader before the violation was visible.
 func (s *slice) leaderChange(op *operation) *observation {
-	for _, w := range op.ofKind(nodes.ActionWrite, s.horizon) {
+	events, written := s.sorted(), op.ofKind(nodes.ActionWrite, s.horizon)
+	for _, w := range written[:min(len(written), maxScanned)] {
 		before := s.previous(w.ID, func(e *trace.Event) bool { return e.Kind == trace.Leader && e.Group == w.Group })
-		for _, e := range s.sorted() {
+		for _, e := range events {
 			if before != nil && e.Kind == trace.Leader && e.Group == w.Group && e.ID > w.ID && e.Node != before.Node {
 				return &observation{fmt.Sprintf("At %s, %s replaced %s as the %s, %s after %s had written %s.", moment(e.At), e.Node, before.Node,
 					strings.TrimSuffix("leader of "+e.Group, " of "), span(e.At-w.At), w.Node, request(op)), []*trace.Event{e}}

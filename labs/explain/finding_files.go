@@ -19,22 +19,32 @@ const maxBatch = 4
 // what that node wrote to the file instead: last before it crashed, and first after it restarted.
 func (s *slice) missingCopy(op *operation) *observation {
 	last := s.ops[len(s.ops)-1].last()
-	if last.Op == op.invoke.Op || !op.ok() || op.inferred {
+	if last.Op == op.invoke.Op || !op.ok() || op.inferred || s.hasGap(op.invoke.At, last.At) {
 		return nil
 	}
 	all := op.ofKind(nodes.ActionWrite, last.ID)
 	own := slices.DeleteFunc(slices.Clone(all), func(w *trace.Event) bool { return w.Node != last.Peer })
+	examined := map[string]bool{} // files
+	for _, w := range own {
+		examined[w.Name] = true
+	}
 	i := slices.IndexFunc(all, func(w *trace.Event) bool {
-		return !slices.ContainsFunc(own, func(o *trace.Event) bool { return o.Name == w.Name }) && s.lastBatch(last.Peer, w.Name, op.invoke.ID, last.ID) != nil
+		isNew := !examined[w.Name]
+		examined[w.Name] = true
+		return isNew && s.lastBatch(last.Peer, w.Name, op.invoke.ID, last.ID) != nil
 	})
 	if i < 0 {
 		return nil
 	}
 	file := all[i].Name
 	others := slices.DeleteFunc(slices.Clone(all), func(w *trace.Event) bool { return w.Name != file })
-	o := &observation{events: others}
-	o.text = fmt.Sprintf("%s wrote %s to %s, but %s did not, although it wrote other data there",
-		list(lanesOf(others, nodeOf)), request(op), fileName(file), last.Peer)
+	o := &observation{events: others[:min(len(others), maxAlike*len(s.Nodes))]}
+	missing := last.Peer + " did not"
+	if s.mayHide(op, last, func(e *trace.Event) bool { return e.Kind == nodes.ActionWrite && e.Node == last.Peer && e.Name == file }) {
+		missing = "it is not in the readable part of the writes of " + last.Peer
+	}
+	o.text = fmt.Sprintf("%s wrote %s to %s, but %s, although that node wrote other data there",
+		list(lanesOf(others, nodeOf)), request(op), fileName(file), missing)
 	if len(own) > 0 {
 		o.text += " and had the request in " + fileName(own[0].Name)
 	}

@@ -2,6 +2,8 @@ package explain
 
 import (
 	"encoding/json"
+	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -57,7 +59,7 @@ func (s *script) replicate(to nodes.ID, request string) {
 func (s *script) call(node nodes.ID, request string) (reply func()) {
 	op := &history.Op{Index: len(s.ops), Call: s.now, In: json.RawMessage(request), Node: string(node)}
 	s.ops = append(s.ops, op)
-	client := "c" + string(rune('0'+op.Index))
+	client := "c" + strconv.Itoa(op.Index%10)
 	s.Invoked(client, op)
 	from := nodes.Request(nodes.ID(client), 1)
 	s.send(from, node, request)
@@ -85,9 +87,14 @@ func (s *script) safeGet(node nodes.ID) {
 }
 
 // story cites the first and the last operation.
-func (s *script) story() Story {
+func (s *script) story() Story { return s.storyOf(func(*trace.Trace) {}) }
+
+// storyOf is like story, but first changes the trace.
+func (s *script) storyOf(change func(*trace.Trace)) Story {
 	h := &history.History{Members: []history.Member{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}, End: s.now}
-	return tellIncident(s.Finish(trace.Simulator, nodes.System{}, h), incident{cited: []int{0, len(s.ops) - 1}})
+	t := s.Finish(trace.Simulator, nodes.System{}, h)
+	change(t)
+	return tellIncident(t, incident{cited: []int{0, len(s.ops) - 1}})
 }
 
 func TestFindings(t *testing.T) {
@@ -108,6 +115,14 @@ func TestFindings(t *testing.T) {
 			s.do(nodes.ActionLost, "n1", nodes.Action{Name: "log", Cause: id})
 			s.safeGet("n3")
 		}, []string{"n1 lost the write of client c0's request", "n1 had written it without an fsync"}},
+		{"no fsync of the directory", func(s *script) {
+			reply := s.call("n1", put)
+			id := s.write("n1", "log", put, true)
+			reply()
+			s.do(nodes.ActionCrash, "n1", nodes.Action{Detail: "power loss"})
+			s.do(nodes.ActionLost, "n1", nodes.Action{Name: "log", Cause: id, Detail: "the directory was not synced"})
+			s.safeGet("n3")
+		}, []string{"because the directory was not synced", "not durable on n1: the directory was not synced"}},
 		{"no quorum", func(s *script) {
 			reply := s.call("n1", put)
 			s.write("n1", "log", put, true)
@@ -138,13 +153,13 @@ func TestFindings(t *testing.T) {
 			s.send("n1", "n3", `{"type":"done"}`)
 			reply()
 			s.safeGet("n1")
-		}, []string{"The request is in log twice"}},
+		}, []string{"The request was written to log twice"}},
 		{"a lost message", func(s *script) {
 			s.safePut(put)
 			sent := s.do(nodes.ActionSend, "n1", nodes.Action{Peer: "n3", Body: json.RawMessage(put)})
 			s.do(nodes.ActionDrop, "n3", nodes.Action{Peer: "n1", Cause: sent, Detail: "the link was cut"})
 			s.safeGet("n3")
-		}, []string{"never reached n3: the link was cut"}},
+		}, []string{"had not reached n3 by 0.022 s: the link was cut"}},
 		{"an ignored message", func(s *script) {
 			s.safePut(put)
 			s.send("n1", "n3", `{"type":"gosip","value":"v100"}`)
@@ -163,7 +178,7 @@ func TestFindings(t *testing.T) {
 			s.write("n2", "db", `{"value":"v100"}`, true)
 			s.write("n1", "db", `{"applied":true}`, true)
 			s.safeGet("n1")
-		}, []string{"to db, but n1 did not, although it wrote other data there and had the request in log"}},
+		}, []string{"to db, but n1 did not, although that node wrote other data there and had the request in log"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := &script{Recorder: trace.NewRecorder()}
@@ -178,6 +193,73 @@ func TestFindings(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// In each run, a finding would be true only if the trace had everything that happened.
+func TestAFindingNeedsEvidence(t *testing.T) {
+	batch := `{"type":"append","padding":"` + strings.Repeat("x", trace.MaxBody) + `","entry":` + put + `}`
+	whole := func(*trace.Trace) {}
+	for _, test := range []struct {
+		name     string
+		play     func(*script)
+		change   func(*trace.Trace)
+		unproven string
+	}{
+		{"a message that is cut", func(s *script) {
+			s.safePut(put)
+			s.send("n1", "n3", batch)
+			s.call("n3", get)()
+		}, whole, "had not received"},
+		{"a snapshot", func(s *script) {
+			s.safePut(put)
+			s.send("n1", "n3", `{"type":"MsgSnap"}`)
+			s.call("n3", get)()
+		}, whole, "had not received"},
+		{"a write that is cut", func(s *script) {
+			reply := s.call("n1", put)
+			s.write("n1", "log", put, true)
+			s.write("n2", "log", batch, true)
+			reply()
+			s.safeGet("n1")
+		}, whole, "durable only on"},
+		{"a gap", func(s *script) {
+			s.safePut(put)
+			s.call("n3", get)()
+		}, func(t *trace.Trace) { t.Gaps = []trace.Gap{{From: 5 * tick, To: 6 * tick}} }, "had not received"},
+		{"a process that asks another node", func(s *script) {
+			s.safePut(put)
+			s.safeGet("n3")
+		}, func(t *trace.Trace) {
+			x := newIndex(t)
+			t.Source, x.reply(x.ops[1]).Cause = trace.Processes, x.ops[1].own[1].ID
+		}, "from its own state"},
+	} {
+		s := &script{Recorder: trace.NewRecorder()}
+		test.play(s)
+		for _, f := range s.storyOf(test.change).Findings {
+			if strings.Contains(f.Text, test.unproven) {
+				t.Errorf("%s: %s", test.name, f.Text)
+			}
+		}
+	}
+}
+
+// BenchmarkStory tells the story of a request that every message and every write of a long run repeats.
+func BenchmarkStory(b *testing.B) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.safePut(put)
+	in := incident{cited: []int{0}}
+	for i := range 50_000 {
+		s.send("n1", "n2", put)
+		s.write("n2", "state", put, false)
+		s.call("n1", fmt.Sprintf(`{"type":"get","key":"k%d"}`, i))()
+		in.cited = append(in.cited, i+1)
+	}
+	t := s.Finish(trace.Simulator, nodes.System{}, &history.History{End: s.now})
+	for b.Loop() {
+		tellIncident(t, in)
+		tellIncident(t, incident{cited: []int{0, 50_000}})
 	}
 }
 

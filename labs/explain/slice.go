@@ -33,7 +33,7 @@ const (
 	maxSources  = 2  // messages that brought a node the data of its answer
 	maxAlike    = 3  // events of one type between the same nodes that contain the same request
 	maxMentions = 60 // a clue in more events than this identifies nothing
-	maxScanned  = 40 // operations that are examined to find the related ones
+	maxScanned  = 40 // operations or writes that one search examines
 )
 
 // An incident is what a slice explains.

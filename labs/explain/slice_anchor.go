@@ -17,6 +17,7 @@ const (
 	maxNames      = 3  // names whose origins are added
 	maxOrigins    = 5  // earlier events for one name
 	maxLastWrite  = 3  // last writes of a node
+	maxMoments    = 6  // times in a reason whose events are added
 )
 
 // addAnchor adds an input of a node with the events that led to it, and the origins of the names in it and in its results.
@@ -159,7 +160,8 @@ func (s *slice) citesWrite() bool {
 // addMoments adds what the nodes that a reason names did at the times that it names. It is for violations that cite no
 // operation.
 func (s *slice) addMoments(reason string) {
-	for _, at := range times(reason) {
+	moments := times(reason)
+	for _, at := range moments[:min(len(moments), maxMoments)] {
 		events := s.between(s.lastAt(at-time.Millisecond), s.lastAt(at+time.Millisecond))
 		for i := range events {
 			e := &events[i]

@@ -50,20 +50,24 @@ func (s *slice) answersClient(send *trace.Event) bool {
 func (s *slice) addCarriers(carriers []*trace.Event) {
 	type likeness struct{ kind, typ, node, peer, name string }
 	carriers = s.withoutCatchUp(carriers)
-	alike, like := map[likeness][]*trace.Event{}, map[*trace.Event]likeness{}
+	caused := map[trace.ID]int{} // the number of carriers with each cause
+	for _, e := range carriers {
+		caused[e.Cause]++
+	}
+	total, seen, like := map[likeness]int{}, map[likeness]int{}, map[*trace.Event]likeness{}
 	for _, e := range carriers {
 		l := likeness{string(e.Kind), e.Type, e.Node, e.Peer, e.Name}
-		if e.Kind == nodes.ActionSend && s.fruitless(e, carriers) { // a search for the leader, or a retransmission
+		if e.Kind == nodes.ActionSend && s.fruitless(e, caused) { // a search for the leader, or a retransmission
 			l = likeness{"", e.Type, e.Node, "", ""}
 		}
-		alike[l], like[e] = append(alike[l], e), l
+		total[l], like[e] = total[l]+1, l
 	}
 	for _, e := range carriers {
-		all, limit := alike[like[e]], maxAlike
+		i, limit := seen[like[e]], maxAlike
 		if like[e].kind == "" {
 			limit = 1
 		}
-		if i := slices.Index(all, e); i >= limit && i < len(all)-1 {
+		if seen[like[e]]++; i >= limit && i < total[like[e]]-1 {
 			continue
 		} else if i > limit {
 			s.repeats[e.ID] = i - limit
@@ -103,12 +107,11 @@ func (s *slice) addTrigger(e *trace.Event) {
 	}
 }
 
-// fruitless reports whether a message was sent alone, and its receiver neither wrote its content nor passed it on.
-func (s *slice) fruitless(send *trace.Event, carriers []*trace.Event) bool {
+// fruitless reports whether a message was sent alone, and its receiver neither wrote its content nor passed it on. caused
+// has the number of carriers with each cause.
+func (s *slice) fruitless(send *trace.Event, caused map[trace.ID]int) bool {
 	receives := s.effects(send, nodes.ActionReceive)
-	return s.exactCauses() && len(receives) > 0 && !slices.ContainsFunc(carriers, func(e *trace.Event) bool {
-		return e.Cause == receives[0].ID || e != send && e.Cause == send.Cause
-	})
+	return s.exactCauses() && len(receives) > 0 && caused[receives[0].ID] == 0 && caused[send.Cause] == 1
 }
 
 // addWithOutcome adds a write with its fsync or loss, or a message with its deliveries and the direct answers to it.

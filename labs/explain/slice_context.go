@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -89,7 +90,7 @@ func (s *slice) addFaults(sc scope) {
 	if len(s.faults) > maxFaults {
 		s.faults = slices.DeleteFunc(s.faults, func(w history.Window) bool { return w.End+aftermath < start || !hits(w, sc.nodes) })
 	}
-	slices.SortStableFunc(s.faults, func(a, b history.Window) int { return int((a.Start - b.Start).Microseconds()) })
+	slices.SortStableFunc(s.faults, func(a, b history.Window) int { return cmp.Compare(a.Start, b.Start) })
 	s.faults = s.faults[max(0, len(s.faults)-maxFaults):]
 }
 
@@ -138,7 +139,7 @@ func (s *slice) addRecovery(sc scope) {
 			continue
 		}
 		snapshot := func(e *trace.Event) bool {
-			return e.Kind == nodes.ActionWrite && e.Node == boot.Node && strings.Contains(e.Type, "snapshot") && slices.Contains(sc.groups, e.Group)
+			return e.Kind == nodes.ActionWrite && e.Node == boot.Node && isSnapshot(e) && slices.Contains(sc.groups, e.Group)
 		}
 		if e := s.previous(boot.ID, snapshot); e != nil && e.ID > sc.first && boot.Detail == nodes.Restart.String() {
 			s.add(e)
@@ -199,7 +200,13 @@ func (s *slice) alone(op *operation) bool {
 		return false
 	}
 	request := s.Event(reply.Cause)
-	return request != nil && request.Kind == nodes.ActionReceive && request.Op == op.invoke.Op
+	if request == nil || request.Kind != nodes.ActionReceive || request.Op != op.invoke.Op {
+		return false
+	}
+	// In a trace of processes, the cause of a reply is always its request, whatever the node waited for in between.
+	return s.exactCauses() || !s.hasGap(request.At, reply.At) && !slices.ContainsFunc(s.between(request.ID, reply.ID), func(e trace.Event) bool {
+		return e.Kind == nodes.ActionReceive && e.Node == reply.Node && !isClient(e.Peer)
+	})
 }
 
 // addRemarksOfHandlers adds what the nodes said while they handled the slice's events: log lines, probes that are not

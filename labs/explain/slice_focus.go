@@ -15,23 +15,29 @@ import (
 // This file chooses the operations and names that a slice starts from.
 
 const (
-	maxFocus   = 4 // cited operations that a story follows
-	maxRelated = 2 // earlier operations on the same data that it adds
+	maxFocus   = 4  // cited operations that a story follows
+	maxRelated = 2  // earlier operations on the same data that it adds
+	maxClues   = 16 // names in a reason that it looks for; each costs a pass over the trace
 )
 
 // focus returns the cited operations that the story follows. A checker may cite many that only support its argument, so
 // the operations whose times the reason mentions come first, and then the latest.
 func (x *index) focus(reason string, cited []int) []*operation {
 	var named, others []*operation
+	mentioned, seen := times(reason), map[int]bool{}
+	isMentioned := func(e *trace.Event) bool {
+		return slices.ContainsFunc(mentioned, func(at time.Duration) bool { return (at - e.At).Abs() < time.Millisecond })
+	}
 	for _, i := range cited {
 		op := x.byIndex[i]
 		switch {
-		case op == nil || slices.Contains(named, op) || slices.Contains(others, op):
-		case mentionsTime(reason, op.invoke) || mentionsTime(reason, op.last()):
+		case op == nil || seen[i]:
+		case isMentioned(op.invoke) || isMentioned(op.last()):
 			named = append(named, op)
 		default:
 			others = append(others, op)
 		}
+		seen[i] = true
 	}
 	if len(named) < 2 || len(named)+len(others) <= 3 {
 		slices.SortFunc(others, func(a, b *operation) int { return byStart(b, a) })
@@ -44,10 +50,6 @@ func (x *index) focus(reason string, cited []int) []*operation {
 
 func byStart(a, b *operation) int { return int(a.invoke.ID) - int(b.invoke.ID) }
 
-func mentionsTime(reason string, e *trace.Event) bool {
-	return slices.ContainsFunc(times(reason), func(at time.Duration) bool { return (at - e.At).Abs() < time.Millisecond })
-}
-
 var quotedText = regexp.MustCompile(`"([^"]{3,})"`)
 
 // clues returns the ids and keys in the reason of a violation: quoted texts, and words with both letters and digits or
@@ -55,7 +57,7 @@ var quotedText = regexp.MustCompile(`"([^"]{3,})"`)
 func (x *index) clues(reason string) (names []string) {
 	add := func(name string) {
 		lane, _, _ := strings.Cut(name, ".") // of a retired identity, such as c3.1
-		if !slices.Contains(names, name) && !slices.Contains(x.Nodes, name) && !slices.Contains(x.Clients, lane) {
+		if len(names) < maxClues && !slices.Contains(names, name) && !slices.Contains(x.Nodes, name) && !slices.Contains(x.Clients, lane) {
 			names = append(names, name)
 		}
 	}
@@ -93,7 +95,7 @@ func (x *index) sharingData(op *operation, clues []string) (best []*operation) {
 		}
 	}
 	for _, names := range [][]string{clues, op.invoke.Keys, values} {
-		for _, name := range names {
+		for _, name := range names[:min(len(names), maxClues)] {
 			if slices.ContainsFunc(x.bands, func(b trace.Band) bool { return b.Group == name }) {
 				continue // a whole group is no piece of data
 			}

@@ -1,8 +1,10 @@
 package explain
 
 import (
+	"cmp"
 	"slices"
 	"sort"
+	"strings"
 	"time"
 
 	"faultlab/labs/trace"
@@ -16,6 +18,8 @@ type index struct {
 	ops                     []*operation
 	byIndex                 map[int]*operation
 	bands                   []trace.Band
+	syncedBy                map[trace.ID]*trace.Event // by write: the first completed fsync that covers it
+	syncs, crashes          map[string][]*trace.Event // by node
 }
 
 // An operation is a client's operation in a trace.
@@ -51,7 +55,41 @@ func newIndex(t *trace.Trace) *index {
 			op.own = append(op.own, e)
 		}
 	}
+	x.indexDisks()
 	return x
+}
+
+// indexDisks fills in syncedBy, syncs and crashes.
+func (x *index) indexDisks() {
+	x.syncedBy, x.syncs, x.crashes = map[trace.ID]*trace.Event{}, map[string][]*trace.Event{}, map[string][]*trace.Event{}
+	type file struct{ node, name string } // the name "" stands for all files of the node
+	unsynced := map[file][]trace.ID{}
+	for i := range x.Events {
+		e := &x.Events[i]
+		switch f := (file{e.Node, e.Name}); e.Kind {
+		case nodes.ActionWrite:
+			if unsynced[f] = append(unsynced[f], e.ID); f.name != "" {
+				f.name = ""
+				unsynced[f] = append(unsynced[f], e.ID)
+			}
+		case nodes.ActionSynced:
+			writes := unsynced[f]
+			for ; len(writes) > 0 && writes[0] <= e.Ref; writes = writes[1:] {
+				x.syncedBy[writes[0]] = cmp.Or(x.syncedBy[writes[0]], e)
+			}
+			unsynced[f] = writes
+		case nodes.ActionSync:
+			x.syncs[e.Node] = append(x.syncs[e.Node], e)
+		case nodes.ActionCrash:
+			x.crashes[e.Node] = append(x.crashes[e.Node], e)
+		}
+	}
+}
+
+// within returns the part of a sorted list of events after from, up to and including to.
+func within(events []*trace.Event, from, to trace.ID) []*trace.Event {
+	after := func(id trace.ID) int { return sort.Search(len(events), func(i int) bool { return events[i].ID > id }) }
+	return events[after(min(from, to)):after(to)]
 }
 
 // ok reports whether the operation succeeded.
@@ -111,12 +149,35 @@ func (x *index) exactCauses() bool { return x.Source == trace.Simulator }
 // hasDisks reports whether the trace has the writes of the nodes.
 func (x *index) hasDisks() bool { return x.Source == trace.Simulator || x.Source == trace.GoPrograms }
 
+// hasGap reports whether the trace lacks events at some time from one moment to another.
+func (x *index) hasGap(from, to time.Duration) bool {
+	return slices.ContainsFunc(x.Gaps, func(g trace.Gap) bool { return g.From <= to && from <= g.To })
+}
+
+// mayHide reports whether a request could be in a matching event without the trace showing it, between the start of the
+// operation and the event until. That is so if the trace has a gap there, or has only a part of such an event's body.
+func (x *index) mayHide(op *operation, until *trace.Event, match func(*trace.Event) bool) bool {
+	events := x.between(op.invoke.ID, until.ID)
+	for i := range events {
+		if e, body := &events[i], x.Content(&events[i]); match(e) && !body.Routine && (body.IsCut() || isSnapshot(body)) {
+			return true
+		}
+	}
+	return x.hasGap(op.invoke.At, until.At)
+}
+
+// isSnapshot reports whether a message or a write has a node's state in place of the requests that led to that state.
+func isSnapshot(e *trace.Event) bool { return strings.Contains(strings.ToLower(e.Type), "snap") }
+
 // reply returns the send of the reply that ended the operation, or nil.
 func (x *index) reply(op *operation) *trace.Event {
 	if op.end == nil || x.Event(op.end.Cause) == nil {
 		return nil
 	}
-	return x.Event(x.Event(op.end.Cause).Cause)
+	if send := x.Event(x.Event(op.end.Cause).Cause); send != nil && send.Kind == nodes.ActionSend {
+		return send
+	}
+	return nil
 }
 
 // fate returns the fsync that made a write durable, or the event that discarded it. It returns nil if there is neither.
@@ -124,9 +185,7 @@ func (x *index) fate(write *trace.Event) *trace.Event {
 	if lost := x.effects(write, nodes.ActionLost); len(lost) > 0 {
 		return lost[0]
 	}
-	return x.following(write.ID, func(e *trace.Event) bool {
-		return e.Kind == nodes.ActionSynced && e.Node == write.Node && e.Ref >= write.ID && (e.Name == "" || e.Name == write.Name)
-	})
+	return x.syncedBy[write.ID]
 }
 
 // band returns the band of that kind which covers the node at that time, or nil.

@@ -103,10 +103,11 @@ func anonymous(e *trace.Event) string { return strings.ReplaceAll(e.Text, " "+e.
 type syncState int
 
 const (
-	synced      syncState = iota
-	syncedLater           // the node did not request an fsync for it, but a later one covered it
-	interrupted           // the node requested an fsync, but lost power before it completed
-	notSynced             // the node never requested an fsync
+	synced       syncState = iota
+	syncedLater            // the node did not request an fsync for it, but a later one covered it
+	interrupted            // the node requested an fsync, but lost power before it completed
+	syncedInVain           // the fsync completed, but the write was lost, as when the directory of a new file was not synced
+	notSynced              // the node never requested an fsync
 )
 
 func (s *slice) syncState(write *trace.Event) syncState {
@@ -115,21 +116,19 @@ func (s *slice) syncState(write *trace.Event) syncState {
 	if fate != nil {
 		end = fate.ID
 	}
-	if crash := slices.IndexFunc(s.between(write.ID, end), func(e trace.Event) bool {
-		return e.Kind == nodes.ActionCrash && e.Node == write.Node
-	}); crash >= 0 && (fate == nil || fate.Kind == nodes.ActionLost) {
-		end = write.ID + trace.ID(crash) // a file system may report the loss only at the next boot
+	if crashes := within(s.crashes[write.Node], write.ID, end); len(crashes) > 0 && (fate == nil || fate.Kind == nodes.ActionLost) {
+		end = crashes[0].ID // a file system may report the loss only at the next boot
 	}
-	events := s.between(write.ID, end)
-	i := slices.IndexFunc(events, func(e trace.Event) bool {
-		return e.Kind == nodes.ActionSync && e.Node == write.Node && (e.Name == "" || e.Name == write.Name)
-	})
+	events := within(s.syncs[write.Node], write.ID, end)
+	i := slices.IndexFunc(events, func(e *trace.Event) bool { return e.Name == "" || e.Name == write.Name })
 	durable := fate != nil && fate.Kind == nodes.ActionSynced
 	switch {
 	case durable && i >= 0 && (events[i].At == write.At || !s.exactCauses() && events[i].At-write.At <= prompt):
 		return synced
 	case durable:
 		return syncedLater
+	case fate != nil && s.syncedBy[write.ID] != nil && s.syncedBy[write.ID].ID < end:
+		return syncedInVain
 	case i >= 0 && (fate != nil || events[i].At-write.At <= prompt):
 		return interrupted
 	}

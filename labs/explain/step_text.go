@@ -198,11 +198,21 @@ func (s *slice) wordWrite(st *Step, d *draft) {
 		st.Label, outcome = "write, synced later", " (not synced until "+moment(s.fate(h).At)+")"
 	case interrupted:
 		st.Label, outcome = "write, fsync not complete", " (its fsync never completes)"
+	case syncedInVain:
+		st.Label, outcome = "write and fsync, not durable", " and "+verb(st.Lanes, "fsyncs", "fsync")+" (but "+lossReason(s.fate(h))+")"
 	case notSynced:
 		st.Label, outcome = "write, no fsync", " without an fsync"
 	}
 	st.Label += ": " + s.excerpt(h)
 	st.Text = fmt.Sprintf("%s %s to %s%s%s: %s", s.list(st.Lanes), verb(st.Lanes, "writes", "write"), fileName(h.Name), s.trigger(h), outcome, s.excerpt(h))
+}
+
+// lossReason returns why a write was lost, as a clause.
+func lossReason(loss *trace.Event) string {
+	if loss.Detail == "" || strings.HasPrefix(loss.Detail, "not synced") {
+		return "it had not been synced"
+	}
+	return loss.Detail
 }
 
 // excerpt returns the text of a message or a write. Of a batch it returns the parts that the story is about.
