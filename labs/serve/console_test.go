@@ -13,6 +13,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/browsertest"
 	"faultlab/labs/testdata/register"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
@@ -127,21 +128,21 @@ func TestAConsoleObeysOnlyItsTokenAndItsOwnPages(t *testing.T) {
 }
 
 func TestTheConsolesPageInABrowser(t *testing.T) {
-	b, lab := chromium(t), register.Lab()
+	b, lab := browsertest.Start(t), register.Lab()
 	lab.Workload = nil
 	c, web, _ := console(t, lab)
-	b.do("Page.navigate", map[string]any{"url": web.URL + "/?token=secret"}, nil)
-	b.until(`document.readyState === "complete" && document.querySelector(".services")?.innerText.includes("127.0.0.1:8080")`)
+	b.Open(web.URL + "/?token=secret")
+	b.Until(`document.readyState === "complete" && document.querySelector(".services")?.innerText.includes("127.0.0.1:8080")`)
 	// Enter in the text field injects the fault, and does not press the button that ends the cluster.
-	b.eval(`{ const field = document.querySelector("[name=fault]"); field.value = "pause:one"; field.focus() }`)
-	b.do("Input.dispatchKeyEvent", map[string]any{"type": "keyDown", "key": "Enter", "text": "\r"}, nil)
-	b.until(`document.querySelector(".services").innerText.includes("paused")`)
+	b.Eval(`{ const field = document.querySelector("[name=fault]"); field.value = "pause:one"; field.focus() }`, nil)
+	b.Call("Input.dispatchKeyEvent", browsertest.Params{"type": "keyDown", "key": "Enter", "text": "\r"}, nil)
+	b.Until(`document.querySelector(".services").innerText.includes("paused")`)
 	if text, _, _ := c.Command(t.Context(), "status"); !strings.Contains(text, "fault 1: ") {
 		t.Errorf("status: %s", text)
 	}
-	b.eval(`document.querySelector(".end").click()`)
-	b.until(`document.querySelector("pre")?.innerText.includes("the <result>")`)
-	if b.said != nil {
-		t.Errorf("the browser logged %q", b.said)
+	b.Eval(`document.querySelector(".end").click()`, nil)
+	b.Until(`document.querySelector("pre")?.innerText.includes("the <result>")`)
+	if logged := b.Logged(); len(logged) > 0 {
+		t.Errorf("the browser logged %q", logged)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,6 +30,7 @@ type connection struct {
 	lastID   int
 	loaded   bool
 	errors   []string
+	warnings []string
 	requests []string
 }
 
@@ -107,7 +109,11 @@ func (b *Browser) For(t testing.TB) *Browser { return &Browser{t, b.connection} 
 // Params are the parameters of a method of the DevTools protocol.
 type Params map[string]any
 
-// Call calls a method of the DevTools protocol, and decodes its result into result unless that is nil.
+// navigated has the errors of an expression whose page was replaced by another during its evaluation.
+var navigated = []string{"Inspected target navigated or closed", "Execution context was destroyed."}
+
+// Call calls a method of the DevTools protocol, and decodes its result into result unless that is nil. An evaluation that a
+// navigation interrupts has no result.
 func (b *Browser) Call(method string, params Params, result any) {
 	b.t.Helper()
 	if err := b.send(method, params); err != nil {
@@ -116,6 +122,9 @@ func (b *Browser) Call(method string, params Params, result any) {
 	m := b.receive(method)
 	for m.ID != b.lastID {
 		m = b.receive(method)
+	}
+	if method == "Runtime.evaluate" && slices.Contains(navigated, m.Error.Message) {
+		return
 	}
 	if m.Error.Message != "" {
 		b.t.Fatalf("%s: %s", method, m.Error.Message)
@@ -186,6 +195,8 @@ func (b *Browser) receive(awaited string) (m message) {
 		b.errors = append(b.errors, p.ExceptionDetails.String())
 	case m.Method == "Log.entryAdded" && p.Entry.Level == "error":
 		b.errors = append(b.errors, p.Entry.Text)
+	case m.Method == "Log.entryAdded":
+		b.warnings = append(b.warnings, p.Entry.Text)
 	case m.Method == "Runtime.consoleAPICalled" && p.Type == "error":
 		line := "console.error:"
 		for _, arg := range p.Args {

@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// Open loads a URL and waits for its load event. It clears [Browser.Errors] and [Browser.Requests].
+// Open loads a URL and waits for its load event. It clears [Browser.Logged] and [Browser.Requests].
 func (b *Browser) Open(address string) {
 	b.t.Helper()
 	b.Eval("0", nil) // reads the remaining events of the last page
-	b.loaded, b.errors, b.requests = false, nil, nil
+	b.loaded, b.errors, b.warnings, b.requests = false, nil, nil, nil
 	var result struct{ LoaderID, ErrorText string }
 	if b.Call("Page.navigate", Params{"url": address}, &result); result.ErrorText != "" {
 		b.t.Fatalf("opening %s: %s", address, result.ErrorText)
@@ -45,6 +45,12 @@ func (b *Browser) Errors() []string {
 	b.t.Helper()
 	b.Eval("0", nil)
 	return b.errors
+}
+
+// Logged returns [Browser.Errors], and the warnings and advice that the browser has logged since the page was opened.
+func (b *Browser) Logged() []string {
+	b.t.Helper()
+	return slices.Concat(b.Errors(), b.warnings)
 }
 
 // Requests returns the URLs that the page has requested, other than its own and data URLs.
@@ -82,14 +88,14 @@ func (b *Browser) Dark(on bool) {
 func (b *Browser) Eval(expression string, result any) {
 	b.t.Helper()
 	var r struct {
-		Result           remoteValue
+		Result           *remoteValue
 		ExceptionDetails *exception
 	}
 	b.Call("Runtime.evaluate", Params{"expression": expression, "returnByValue": true, "awaitPromise": true}, &r)
 	if r.ExceptionDetails != nil {
 		b.t.Fatalf("%s: %s", expression, r.ExceptionDetails)
 	}
-	if result != nil {
+	if result != nil && r.Result != nil {
 		if err := json.Unmarshal(r.Result.Value, result); err != nil {
 			b.t.Fatalf("%s: %v", expression, err)
 		}
