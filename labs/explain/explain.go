@@ -41,7 +41,7 @@ var (
 
 // Progress says how far one stage of the work is.
 type Progress struct {
-	Stage       string // "shrinking", "tracing", "testing faults" or "continuing"
+	Stage       string // "shrinking", "tracing", "comparing", "testing faults" or "continuing"
 	Done, Total int    // runs; Total is an estimate, and a stage may end early
 }
 

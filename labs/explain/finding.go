@@ -437,8 +437,10 @@ func (s *slice) restartBetween(op *operation) *observation {
 	}
 	text := fmt.Sprintf("%s, which gave the last reply, had crashed at %s (%s) and restarted at %s.", crash.Node, moment(crash.At), crash.Detail, moment(boot.At))
 	write := func(e *trace.Event) bool { return e.Kind == nodes.ActionWrite && !isSnapshot(e) }
-	if s.hasDisks() && s.matcher.signature(op).attempts > 0 && op.ok() && !writes(op) && !s.mayHide(op, last.end, write) {
-		text += " The trace has no disk write of " + request(op) + "."
+	signature := s.matcher.signature(op)
+	recognizable := signature.attempts > 0 && (!s.matcher.raw || slices.ContainsFunc(signature.fields, distinctive))
+	if s.hasDisks() && recognizable && op.ok() && !writes(op) && !s.mayHide(op, last.end, write) {
+		text += " No disk write was found that contains " + request(op) + "."
 	}
 	return &observation{text, []*trace.Event{crash, boot}}
 }

@@ -55,7 +55,8 @@ func (s *slice) missingCopy(op *operation) *observation {
 	}
 	before := s.lastBatch(last.Peer, file, op.invoke.ID, crash.ID)
 	if setting, number := sharedNumber(before, own, op); setting != "" {
-		o.text += fmt.Sprintf(" Just before it went down, it stored %s in that file. Its record of the request has the same number, %s.", setting, number)
+		o.text += fmt.Sprintf(" Just before it went down, it stored %s in %s. Its record of the request has the same number, %s.",
+			setting, fileName(file), number)
 	}
 	o.events = slices.Concat(o.events, before, []*trace.Event{crash}, s.firstBatch(last.Peer, file, crash.ID, last.ID))
 	return o
