@@ -131,15 +131,3 @@ func element(selector string) string {
 	quoted, _ := json.Marshal(selector) // a string always has a JSON form
 	return "document.querySelector(" + string(quoted) + ")"
 }
-
-// Screenshot writes the whole page to a PNG file.
-func (b *Browser) Screenshot(path string) {
-	b.t.Helper()
-	var clip Params
-	b.Eval("({x: 0, y: 0, scale: 1, width: innerWidth, height: document.documentElement.scrollHeight})", &clip)
-	var shot struct{ Data []byte }
-	b.Call("Page.captureScreenshot", Params{"clip": clip, "captureBeyondViewport": true}, &shot)
-	if err := os.WriteFile(path, shot.Data, 0o644); err != nil {
-		b.t.Fatal(err)
-	}
-}
