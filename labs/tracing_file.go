@@ -28,7 +28,7 @@ func LoadTrace(dir string, run *Run, lab Lab) (*trace.Trace, error) {
 	defer f.Close()
 	t, err := trace.Read(f, len(run.History.Ops))
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w; without this file, the run is shown without its messages", path, err)
+		return nil, fmt.Errorf("%s: %w; remove the file to see the run without its messages", path, err)
 	}
 	return t, nil
 }
