@@ -29,7 +29,8 @@ func written(t *testing.T, x *explain.Explanation) string {
 }
 
 func TestSameExplanationGivesSameBytes(t *testing.T) {
-	if written(t, lostWrite("")) != written(t, lostWrite("")) || !bytes.Equal(Picture(lostWrite("")), Picture(lostWrite(""))) {
+	first, second := lostWrite(""), lostWrite("")
+	if written(t, first) != written(t, second) || !bytes.Equal(Picture(first), Picture(second)) {
 		t.Error("two renderings differ")
 	}
 }
