@@ -305,6 +305,9 @@ func (e *engine) live(ctx context.Context, p phases) error {
 		return err
 	}
 	e.unwatch()
+	if err := e.settleCalls(ctx, strikes, end); err != nil {
+		return err
+	}
 	e.amend()
 	e.dropOvertaken()
 	e.h.Healed = e.cluster.Now()

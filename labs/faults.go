@@ -296,6 +296,7 @@ type strikes struct {
 	cluster Cluster
 	player  *nemesis.Player
 	windows []history.Window
+	calling []nemesis.Window // of the faults that called functions of the client
 }
 
 // unleash begins the schedule, whose times count from now.
@@ -307,7 +308,7 @@ func (e *engine) unleash(ctx context.Context) *strikes {
 	}
 	target := nemesis.Target{Cluster: e.cluster, After: e.cluster.After, Now: e.cluster.Now, Resolve: e.resolve}
 	target.Operate, target.Clients, target.Ground = e.operate, crowd{e}, e.ground
-	target.Omits = e.omits
+	target.Omits, target.Call = e.omits, e.administer
 	e.watch(&target)
 	s.player = nemesis.Play(ctx, target, e.run.Schedule, e.cluster.Now(), func(i int, w nemesis.Window) {
 		if e.job.overtakes(i, w, e.healing) {
@@ -315,6 +316,9 @@ func (e *engine) unleash(ctx context.Context) *strikes {
 		}
 		e.run.Struck[i] = w.Strike.Nodes
 		e.helm.lasted(i, w)
+		if len(w.Strike.Calls) > 0 {
+			s.calling = append(s.calling, w)
+		}
 		if w.Fault.Step != nil {
 			e.run.Taken[i] = w.Taken.Name
 		}

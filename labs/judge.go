@@ -72,7 +72,11 @@ func (run *Run) Judge(lab Lab) {
 		say(history.Undetermined, "the run was interrupted before recovery and the final reads")
 	default:
 		plan := slices.Equal(run.Options.Nemesis, []string{planned})
-		why := untouched(run.Schedule, run.History.Windows, plan, lab.Description == nil || run.explores())
+		windows := run.History.Windows
+		if lab.Description != nil {
+			windows = excused(lab.ground(run.Topology, run.Options), windows)
+		}
+		why := untouched(run.Schedule, windows, plan, lab.Description == nil || run.explores())
 		for _, w := range why {
 			say(history.Undetermined, "%s", w)
 		}

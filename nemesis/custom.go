@@ -17,11 +17,11 @@ import (
 // kind, but Kinds omits it, because only a ground with Services has such faults.
 const Custom = "custom"
 
-// An Action is one step of a user-defined fault: a built-in fault, or a command. An action starts when the previous one
-// has been injected or has exited.
+// An Action is one step of a user-defined fault: a built-in fault, a command, or a call of a function of the client. An
+// action starts when the previous one has been injected, has exited or has returned.
 type Action struct {
 	After time.Duration // the earliest start, counted from the start of the whole fault
-	On    []string      // services, roles, or Leader for the service that led when the whole fault started
+	On    []string      // services, roles, Any, Follower, or Leader for the service that led when the whole fault started
 
 	Fault     string        // a spec
 	For       time.Duration // 0: until the whole fault is healed
@@ -30,6 +30,10 @@ type Action struct {
 	Exec []string // a program and its arguments
 	Undo []string // runs when the whole fault is healed
 	User string   // runs Exec and Undo; "": the service's user
+
+	Call     string        // a function of the client, which gets the service
+	UndoCall string        // is called from when the whole fault is healed until it succeeds
+	Timeout  time.Duration // of Call and UndoCall; 0: 5 s
 
 	Once bool // a run has the whole fault at most once
 }
@@ -56,20 +60,28 @@ func custom() Kind {
 	}
 }
 
-// drawCustom returns the user-defined fault of that name. It has the role Leader if an action needs the leader, and
-// otherwise the services that its actions name.
-func drawCustom(_ *rand.Rand, g Ground, name string) Fault {
-	if g.Services == nil {
-		return Fault{}
-	}
+// drawCustom returns the user-defined fault of that name. It has the role Leader or Follower if an action needs the leader.
+// Otherwise it has the service that r picks for Any, followed by the services that its actions name.
+func drawCustom(r *rand.Rand, g Ground, name string) Fault {
 	f := Fault{Kind: Custom, Form: name}
+	switch {
+	case g.Services == nil:
+		return Fault{}
+	case g.needsLeader(name):
+		f.Role = Leader
+		return f
+	case g.names(name, Follower):
+		f.Role = Follower
+		return f
+	}
 	for _, a := range g.Services.Faults[name] {
 		for _, word := range slices.Concat(a.On, splitSpec(a.Fault)[1:]) {
 			t, _ := g.target(word) // a form or an option is an empty target
-			if f.Nodes = g.union(f.Nodes, t.ids); t.leader {
-				return Fault{Kind: Custom, Form: name, Role: Leader}
-			}
+			f.Nodes = g.union(f.Nodes, t.ids)
 		}
+	}
+	if g.names(name, Any) {
+		f.Nodes = merged([]nodes.ID{g.pickService(r, "")}, f.Nodes)
 	}
 	return f
 }
@@ -80,7 +92,7 @@ func usualLength(actions []Action, open time.Duration) (length time.Duration) {
 	for _, a := range actions {
 		start = max(start, a.After)
 		switch lasts := a.duration(); {
-		case a.Permanent || a.Fault == "" && len(a.Undo) == 0:
+		case a.Permanent || a.Fault == "" && len(a.Undo) == 0 && a.UndoCall == "":
 			length = max(length, start+min(open, time.Second))
 		case lasts > 0:
 			length = max(length, start+lasts)
@@ -112,11 +124,13 @@ func (a Action) spec() string {
 
 // checkCustom returns an error if a user-defined fault is unknown, is too short for its steps, or has an invalid step.
 func (g Ground) checkCustom(f Fault) error {
-	actions, known := g.Services.Faults[f.Form]
-	if !known {
+	if _, known := g.Services.Faults[f.Form]; !known {
 		return fmt.Errorf("x-lab.faults has no fault %q", f.Form)
 	}
-	for i, a := range actions {
+	if err := g.checkPick(f.Form); err != nil {
+		return err
+	}
+	for i, a := range g.actions(f.Form, "") {
 		err := g.checkAction(a)
 		if err == nil && f.For > 0 && f.For <= a.After {
 			err = fmt.Errorf("it starts after %s, but the whole fault lasts only %s", a.After, f.For)
@@ -150,13 +164,19 @@ func (g Ground) checkAction(a Action) error {
 
 // customRefused returns why the cluster cannot inject a step of a user-defined fault, or "" if it can inject all.
 func (g Ground) customRefused(cluster any, f Fault) string {
-	for i, a := range g.Services.Faults[f.Form] {
+	for i, a := range g.actions(f.Form, "") {
 		why := ""
 		if a.Fault != "" {
 			_, why = g.drawAction(f.generator(), cluster, a)
+		} else if a.Call != "" {
+			for _, function := range []string{a.UndoCall, a.Call} {
+				if function != "" && !slices.Contains(g.Services.Functions, function) {
+					why = "the client does not define " + function + "(node)"
+				}
+			}
 		} else if !has[Commands](cluster) {
 			if why = "this runtime cannot run commands"; g.Services.Simulated {
-				why = "the simulator cannot run exec or undo: use built-in faults, or containers"
+				why = "the simulator cannot run exec or undo: use built-in faults, call, or containers"
 			}
 		}
 		if why != "" {
@@ -203,15 +223,17 @@ type timedHeal struct {
 }
 
 func injectCustom(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
-	s := &sequence{t: t.holding(), fault: f, r: f.generator(), start: t.Now(), actions: t.Ground.Services.Faults[f.Form]}
-	if f.Role != "" {
-		ids, why := t.aim(f)
-		if why != "" {
-			return nothing, Strike{Why: why}, nil
-		}
-		// The leader comes first in Strike.Nodes, which a replay passes back as Fault.Nodes.
-		s.leaders, s.strike.Nodes = []nodes.ID{ids[0]}, []nodes.ID{ids[0]}
+	leader, picked, why := t.cast(f)
+	if why != "" {
+		return nothing, Strike{Why: why}, nil
+	}
+	s := &sequence{t: t.holding(), fault: f, r: f.generator(), start: t.Now(), actions: t.Ground.actions(f.Form, picked)}
+	if leader != "" {
+		s.leaders, s.strike.Nodes = []nodes.ID{leader}, []nodes.ID{leader}
 		s.t.Resolve = func(string) []nodes.ID { return s.leaders }
+	}
+	if picked != "" {
+		s.strike.Nodes = append(s.strike.Nodes, picked)
 	}
 	s.advance(ctx, false)
 	w := s.strike
@@ -251,9 +273,12 @@ func (s *sequence) advance(ctx context.Context, block bool) {
 				earlier.heal(ctx)
 			}
 		}
-		if s.next++; a.Fault == "" {
+		switch s.next++; {
+		case a.Call != "":
+			s.call(a)
+		case a.Fault == "":
 			s.exec(a)
-		} else {
+		default:
 			s.fail(s.next, s.inject(ctx, a))
 		}
 	}
@@ -266,10 +291,9 @@ func (s *sequence) fail(step int, err error) {
 	}
 }
 
-// exec starts the command of an action in all of its services.
-func (s *sequence) exec(a Action) {
-	g, step, cluster := s.t.Ground, s.next, s.t.Cluster.(Commands)
-	var ids []nodes.ID
+// services returns the services in which an action runs its command, or for which it calls its function.
+func (s *sequence) services(a Action) (ids []nodes.ID) {
+	g := s.t.Ground
 	for _, name := range a.On {
 		switch role := g.Services.Roles[name]; {
 		case role != nil:
@@ -280,6 +304,12 @@ func (s *sequence) exec(a Action) {
 			ids = merged(ids, s.leaders)
 		}
 	}
+	return ids
+}
+
+// exec starts the command of an action in all of its services.
+func (s *sequence) exec(a Action) {
+	ids, step, cluster := s.services(a), s.next, s.t.Cluster.(Commands)
 	s.strike.Nodes, s.strike.Took = merged(s.strike.Nodes, ids), true
 	for _, id := range ids {
 		if len(a.Exec) > 0 {

@@ -32,7 +32,8 @@ func Explore(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster
 			next := d.slot(d.next())
 			cause := next.fault
 			cause.At, cause.For = at, next.lasts
-			if more := s.plus(g, cause, over); more != nil {
+			excluded := g.Administrative(cause) && slices.ContainsFunc(s, g.excludes(cause))
+			if more := s.plus(g, cause, over); more != nil && !excluded {
 				s, at = more, cause.end()
 				if r.IntN(2) == 0 && bearable(g, cause, blow) {
 					blow.Step.Within = cause.For
@@ -53,6 +54,7 @@ func Explore(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster
 		s = append(s, beside...)
 		s.sort()
 	}
+	s, _ = d.withAdministrative(s, only(specs, d.administrative), over) // one without room may be among the causes
 	return s.anonymous(), skipped
 }
 

@@ -17,6 +17,7 @@ type holds struct {
 	down   map[nodes.ID]int
 	paused map[nodes.ID]int
 	skews  map[nodes.ID][]*skew
+	calls  []*Call // of all user-defined faults
 	errs   []error // of what was done between a strike and its healing, for HealAll to tell
 }
 
@@ -42,6 +43,8 @@ func (t Target) aim(f Fault) (ids []nodes.ID, why string) {
 	case t.Resolve == nil:
 	case t.Ground.Services != nil:
 		aim, _ := t.Ground.target(f.Role) // Validate reports an invalid role
+		// Target.cast picks a follower once the leader is known.
+		aim.leader = aim.leader || f.Kind == Custom
 		ids = aim.resolve(f.generator(), t.Ground, t.Resolve(Leader))
 	default:
 		ids = t.Resolve(f.Role)

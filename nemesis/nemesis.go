@@ -97,6 +97,9 @@ type Target struct {
 	Operate func(f Fault, undo bool, done func(why string))
 	Clients Clients // of the workload; nil if the run has no clients that could be harmed
 
+	// Call calls a function of the user's client for a service, and later done from the event loop. It may be nil.
+	Call func(function string, id nodes.ID, timeout time.Duration, done func(CallResult))
+
 	// Steps has f told of each step that is taken from now on, before it takes effect, until f returns true; nil: nobody can
 	// tell. Ground is what faults that strike at one are aimed over.
 	Steps  func(f func(Taken) (enough bool))
@@ -166,6 +169,7 @@ type Strike struct {
 
 	Failed    bool       // a step of a user-defined fault failed; Why has the error
 	Permanent []nodes.ID // who stays down or cut off after the fault
+	Calls     []*Call    // of functions of the client; Took, Why and Failed lack their results until Conclude
 
 	late func(*Strike) // completes it when the fault has been healed; may be nil
 }

@@ -25,6 +25,9 @@ type Services struct {
 	Events   map[string]Event      // by name
 	Upgrades map[nodes.ID]string   // by service, the image that the upgrade fault switches to
 
+	Receivers []nodes.ID // the services that receive operations; empty: all
+	Functions []string   // that the client defines
+
 	// Simulated says that the services are Go programs in the simulator. Faults are then short and close together, and
 	// those that only degrade a link or a disk run beside the others.
 	Simulated bool
@@ -172,9 +175,13 @@ func (g Ground) check(f Fault) error {
 		if err := g.checkCustom(f); err != nil {
 			return err
 		}
-		ids = nil
+		if ids = nil; len(f.Nodes) > 0 && (f.Role == Follower || g.names(f.Form, Any)) {
+			if _, member := g.Topology.Member(f.Nodes[0]); !member {
+				return fmt.Errorf("%s cannot be picked: use one of %s", f.Nodes[0], join(g.pickable()))
+			}
+		}
 	}
-	if f.Role != "" {
+	if f.Role != "" && (f.Kind != Custom || f.Role != Follower) {
 		ids = append(ids, nodes.ID(f.Role))
 	}
 	for _, id := range ids {
@@ -416,8 +423,13 @@ func (g Ground) expanded(f Fault) Fault {
 		f.Kind, f.Form = Custom, f.Kind
 	}
 	if f.Kind == Custom {
-		whole := drawCustom(nil, g, f.Form)
-		if len(f.Nodes) == 0 || f.Role == "" {
+		whole := drawCustom(f.generator(), g, f.Form)
+		switch {
+		case len(f.Nodes) > 0 && g.names(f.Form, Any): // the plan has picked the service
+			f.Role = ""
+		case len(f.Nodes) > 0 && whole.Role == Follower:
+			f.Role = Follower
+		case len(f.Nodes) == 0 || f.Role == "" || whole.Role == Leader && f.Role == Follower:
 			f.Nodes, f.Role = whole.Nodes, whole.Role
 		}
 		f.For = cmp.Or(f.For, usualLength(g.Services.Faults[f.Form], detection))

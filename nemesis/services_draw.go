@@ -37,6 +37,9 @@ type slot struct {
 // If d.exact is true, every spec gets a fault, or the error says how much time they need. Otherwise the first spec
 // starts the schedule, and skipped names the one-time faults that have no room.
 func (d *deck) drawServices(specs []string, over time.Duration) (s Schedule, skipped []string, err error) {
+	if some := only(specs, d.administrative); 0 < len(some) && len(some) < len(specs) {
+		return d.drawAdministered(only(specs, func(spec string) bool { return !d.administrative(spec) }), some, over)
+	}
 	if mild := only(specs, d.mild); d.g.Services.Simulated && 0 < len(mild) && len(mild) < len(specs) {
 		return d.drawSideBySide(only(specs, func(spec string) bool { return !d.mild(spec) }), mild, over)
 	}
@@ -176,7 +179,7 @@ func (d *deck) slot(x *source) slot {
 	f.from = x
 	s := slot{fault: f, lasts: d.g.usualDuration(x.faults, f), least: shortestHarm, leastGap: shortestGap}
 	s.gap = uniform(x.faults, 3500*time.Millisecond, 5500*time.Millisecond).Truncate(time.Millisecond)
-	if d.g.Services.Simulated && f.Kind != Custom && f.Kind != upgrade.Name {
+	if d.g.Services.Simulated && (f.Kind != Custom || d.g.Administrative(f)) && f.Kind != upgrade.Name {
 		s.lasts, s.gap = denseTimes(x.faults, f)
 	}
 	if actions := d.g.Services.Faults[f.Form]; f.Kind == Custom {

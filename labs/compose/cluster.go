@@ -107,6 +107,10 @@ func (s *System) request(from, to nodes.ID, body any, wait time.Duration) (sessi
 		r.Function = client.Leader
 		return client.Leader + "-" + string(to), r
 	}
+	if call, is := body.(labs.Administer); is { // an undo must not overtake its call
+		r.Function, r.Administrative = call.Function, true
+		return "admin-" + string(to), r
+	}
 	r.Function, r.Args = s.workload.Request(body)
 	return string(from), r
 }
@@ -118,6 +122,9 @@ func (s *System) replyBody(body any, request client.Request, reply client.Reply)
 		return wire.Error{Code: wire.Abort, Text: reply.Text}, nil
 	case client.Unknown:
 		return wire.Error{Code: wire.Crash, Text: reply.Text}, nil
+	}
+	if request.Administrative {
+		return labs.AdministerOK{}, nil
 	}
 	parse := s.workload.Reply
 	if _, poll := body.(labs.IsLeader); poll {

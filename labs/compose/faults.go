@@ -88,6 +88,7 @@ func (d description) addFaults(lab *labs.Lab) {
 	lab.PollsLeader = d.definesLeader()
 	lab.System.Bodies = slices.Concat(lab.System.Bodies, []any{
 		labs.IsLeader{}, labs.IsLeaderOK{}, labs.LeaderChange{}, docker.Exited{}, docker.Unwritten{},
+		labs.Administer{}, labs.AdministerOK{}, labs.AdminCall{},
 	})
 	if d.Simulated {
 		lab.System.Bodies = append(lab.System.Bodies, gosim.Unsupported{})
@@ -102,6 +103,7 @@ func (d description) ground() nemesis.Ground {
 	services := &nemesis.Services{
 		Spared: serviceIDs(set.Spare), Roles: map[string][]nodes.ID{}, Faults: map[string][]nemesis.Action{},
 		Events: map[string]nemesis.Event{}, Upgrades: map[nodes.ID]string{}, Simulated: d.Simulated,
+		Receivers: d.Config.Nodes, Functions: d.Config.Defined,
 	}
 	g := nemesis.Ground{Services: services}
 	for _, name := range d.Services {
@@ -123,6 +125,7 @@ func (d description) ground() nemesis.Ground {
 			services.Faults[name] = append(services.Faults[name], nemesis.Action{
 				After: s.After, On: s.On, Fault: s.Fault, For: s.For, Permanent: s.Permanent,
 				Exec: s.Exec, Undo: s.Undo, User: s.User, Once: s.Once,
+				Call: s.Call, UndoCall: s.UndoCall, Timeout: s.Timeout,
 			})
 		}
 	}

@@ -77,11 +77,17 @@ func (s *System) check(ctx context.Context) error {
 	if err := validate("x-lab.options"); err != nil { // no function is known yet, so only the options are checked
 		return err
 	}
+	if err := s.checkCalledNames(); err != nil {
+		return &labs.Invalid{Err: err}
+	}
 	if err := s.inspectClient(ctx); err != nil {
 		return err
 	}
 	if err := validate("x-lab.client"); err != nil {
 		return err
+	}
+	if err := s.checkCalledFunctions(); err != nil {
+		return &labs.Invalid{Err: err}
 	}
 	if err := s.checkFaultSettings(s.about.ground()); err != nil {
 		return &labs.Invalid{Err: err}

@@ -159,6 +159,7 @@ func (s *System) hello() client.Hello {
 	if !s.about.FaultsOnly {
 		hello.Functions[client.Setup] = []string{}
 	}
+	s.about.calledFunctions(func(_, function string) { hello.Functions[function] = []string{} })
 	for _, f := range s.workload.Functions {
 		hello.Functions[f.Name] = append([]string{}, f.Params...)
 	}
@@ -196,6 +197,11 @@ func (c *cluster) startClient(ctx context.Context) error {
 	}
 	if s.about.definesLeader() {
 		processes += len(s.about.ground().Topology.Members)
+	}
+	calls := 0
+	s.about.calledFunctions(func(_, _ string) { calls++ })
+	if calls > 0 { // a call that waits for a new process misses its moment
+		processes += len(s.about.Config.Nodes)
 	}
 	if err := c.startPool(ctx, hello, processes); err != nil {
 		return err

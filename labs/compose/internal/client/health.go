@@ -79,7 +79,7 @@ func (h *health) record(now time.Time, r Request, reply Reply) (isNew bool, err 
 	f := h.of(r.Function)
 	if reply.Outcome == OK || reply.Outcome == Failed && h.began {
 		f.worked, f.streak = true, streak{}
-		if reply.Outcome == OK && r.Function != Leader {
+		if reply.Outcome == OK && r.Function != Leader && !r.Administrative {
 			h.served = now
 		}
 		return false, nil
@@ -90,6 +90,10 @@ func (h *health) record(now time.Time, r Request, reply Reply) (isNew bool, err 
 		h.kinds[kind], isNew = true, true
 	}
 	if !h.began {
+		return isNew, nil
+	}
+	if r.Administrative { // only a programming error is the client's problem
+		f.streak.add(r, reply, false)
 		return isNew, nil
 	}
 	called := now

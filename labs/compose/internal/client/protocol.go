@@ -38,6 +38,9 @@ type Request struct {
 	Node     string
 	Args     json.RawMessage // an object; nil: no arguments
 	Timeout  time.Duration
+
+	// Administrative marks the call of a fault. Other faults may make every such call fail.
+	Administrative bool
 }
 
 // String returns the request as a call, such as read("n1", key=3).

@@ -85,10 +85,10 @@ type Client struct {
 	Service string   `json:"service,omitempty"` // the spared service in which Command runs; "": on this machine
 }
 
-// A Step is one part of a user-defined fault: a built-in fault, or a command in a container.
+// A Step is one part of a user-defined fault: a built-in fault, a command in a container, or a call of the client.
 type Step struct {
 	After time.Duration `json:"after_ns,omitempty"` // from the start of the whole fault
-	On    []string      `json:"on,omitempty"`       // services, and the word "leader"
+	On    []string      `json:"on,omitempty"`       // services, and the words "leader", "follower" and "any"
 	Once  bool          `json:"once,omitempty"`     // the whole fault runs at most once in a run
 
 	Fault     string        `json:"fault,omitempty"` // as in --nemesis: "partition", "slow:delay=200ms"
@@ -98,6 +98,10 @@ type Step struct {
 	Exec []string `json:"exec,omitempty"`
 	Undo []string `json:"undo,omitempty"` // runs when the whole fault is healed
 	User string   `json:"user,omitempty"` // for Exec and Undo; "": the service's user
+
+	Call     string        `json:"call,omitempty"`       // a function of the client
+	UndoCall string        `json:"undo_call,omitempty"`  // the function that "undo" names in a step with Call
+	Timeout  time.Duration `json:"timeout_ns,omitempty"` // of Call and UndoCall
 }
 
 // An Event is something that a server does. Exactly one of Log, Fsync and Rename is set.

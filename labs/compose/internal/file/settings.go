@@ -279,22 +279,35 @@ func (r *settingsReader) readFault(v value) (steps []Step) {
 
 func (r *settingsReader) readStep(v value) Step {
 	before := len(r.problems)
-	v.only("after", "on", "nodes", "fault", "kind", "for", "permanent", "once", "exec", "undo", "user")
+	v.only("after", "on", "nodes", "fault", "kind", "for", "permanent", "once", "exec", "undo", "user", "call", "timeout")
 	s := Step{
 		After:     v.get("after").duration(0),
 		Fault:     strings.TrimSpace(v.either("fault", "kind").string()),
-		On:        v.either("on", "nodes").services(leader),
+		On:        v.either("on", "nodes").services(leader, nemesis.Follower, nemesis.Any),
 		Once:      v.get("once").bool(),
 		Permanent: v.get("permanent").bool(),
 		For:       v.get("for").duration(time.Millisecond),
 		Exec:      v.get("exec").command(),
-		Undo:      v.get("undo").command(),
 		User:      v.get("user").string(),
+		Call:      v.get("call").function(),
+		Timeout:   v.get("timeout").duration(time.Millisecond),
+	}
+	if s.Call != "" {
+		s.UndoCall = v.get("undo").function()
+	} else {
+		s.Undo = v.get("undo").command()
 	}
 	switch {
 	case len(r.problems) > before:
+	case s.Call != "" && (s.Fault != "" || s.Exec != nil || s.User != "" || s.Permanent || s.For > 0):
+		v.rejectf(`a step with "call" cannot have "fault", "exec", "user", "for" or "permanent"`)
+	case s.Call != "" && s.On == nil:
+		v.rejectf(`"call" needs "on": services, leader, follower or any`)
+	case s.Call != "":
+	case s.Timeout > 0:
+		v.rejectf(`"timeout" applies only to a step with "call"`)
 	case (s.Fault == "") == (s.Exec == nil):
-		v.rejectf(`a step needs either "fault" or "exec"`)
+		v.rejectf(`a step needs either "fault" or "exec", or else "call"`)
 	case s.Exec != nil && s.On == nil:
 		v.rejectf(`"exec" needs "on": the services in which the command runs`)
 	case s.Exec == nil && (s.Undo != nil || s.User != ""):
@@ -303,6 +316,15 @@ func (r *settingsReader) readStep(v value) Step {
 		v.rejectf(`"permanent" applies only to a step with "fault" and without "for"`)
 	}
 	return s
+}
+
+// function reads the name of a function of the client.
+func (v value) function() string {
+	name := strings.TrimSpace(v.string())
+	if !v.isNull() && !validName.MatchString(name) {
+		v.rejectf("%q is not the name of a function of the client", name)
+	}
+	return name
 }
 
 func readPreemption(v value) int {

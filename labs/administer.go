@@ -1,0 +1,118 @@
+package labs
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/trace"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+	"faultlab/nodes/wire"
+)
+
+// This file runs and judges the steps of user-defined faults that call a function of the client.
+
+// Administer is the request that calls such a function for a node. The reply is AdministerOK or a wire.Error.
+type Administer struct {
+	Function string `json:"function"`
+}
+
+// AdministerOK is the reply to Administer.
+type AdministerOK struct{}
+
+// An AdminCall is the event that a function has returned or timed out.
+type AdminCall struct {
+	Function string        `json:"function"`
+	Called   time.Duration `json:"called_ns"`
+	Error    string        `json:"error,omitempty"`
+	Definite bool          `json:"definite,omitempty"` // the call failed without any effect
+}
+
+// Notice describes the call for the report, without the name of the event's node.
+func (a AdminCall) Notice() string {
+	switch {
+	case a.Error == "":
+		return "was the target of " + a.Function + ", which succeeded"
+	case a.Definite:
+		return "was the target of " + a.Function + ", which failed: " + a.Error
+	}
+	return "was the target of " + a.Function + ", whose outcome is unknown: " + a.Error
+}
+
+// administer calls a function of the client, and records the result; see nemesis.Target.Call.
+func (e *engine) administer(function string, id nodes.ID, timeout time.Duration, done func(nemesis.CallResult)) {
+	if e.closed || e.phase != history.Safety { // the run has given up on an undo
+		return
+	}
+	m, _ := e.run.Topology.Member(id)
+	event := AdminCall{Function: function, Called: e.cluster.Now()}
+	admin := nodes.Member{ID: "admin", Region: m.Region, Zone: m.Zone}
+	e.cluster.Call(admin, id, Administer{function}, timeout, func(reply any, _ bool) {
+		if e.closed {
+			return
+		}
+		switch r := reply.(type) {
+		case AdministerOK:
+		case wire.Error:
+			first, _, _ := strings.Cut(r.Text, "\n")
+			event.Error, event.Definite = cmp.Or(first, "an error without text"), r.Code == wire.Abort
+		default:
+			event.Error = "no reply within " + timeout.String()
+		}
+		e.h.Events = append(e.h.Events, history.Event{At: e.cluster.Now(), Node: string(id), Event: event})
+		if e.tracer != nil {
+			e.tracer.Record(nodes.Action{At: e.cluster.Now(), Kind: trace.Emit, Node: id, Body: event})
+		}
+		done(nemesis.CallResult{Error: event.Error, Definite: event.Definite})
+	})
+}
+
+// settleCalls runs the healed cluster until all calls have ended and have been undone, and completes their windows.
+// Recovery is judged from then on. A call that cannot be undone makes its fault a failed one.
+func (e *engine) settleCalls(ctx context.Context, s *strikes, end time.Duration) error {
+	giveUp := e.cluster.Now() + max(undoUntil, e.lab.Defaults.Calm)
+	for !s.player.Settled() && e.cluster.Now() < giveUp && ctx.Err() == nil && !e.wrecked() {
+		if err := e.step(min(e.cluster.Now()+askAgain, giveUp), end); err != nil {
+			return err
+		}
+	}
+	for i := range e.h.Windows {
+		w := &e.h.Windows[i]
+		n := slices.IndexFunc(s.calling, func(c nemesis.Window) bool {
+			return w.Kind == nemesis.Custom && c.Fault.Form == w.Form && c.Start == w.Start
+		})
+		if n < 0 {
+			continue
+		}
+		strike := s.calling[n].Strike
+		s.calling = slices.Delete(s.calling, n, n+1)
+		if felt := strike.Conclude(e.cluster.Now()); felt > w.End || felt > 0 && !strike.Took {
+			w.Undone = max(felt, w.End)
+		}
+		w.Took, w.Why, w.Failed = strike.Took, strike.Why, strike.Failed
+	}
+	return nil
+}
+
+// disturbedFor is how long after its end a fault explains that an administrative operation fails.
+const disturbedFor = 15 * time.Second
+
+// excused returns the windows, with those of administrative faults counted as effective if another fault explains their
+// failure. An operation that a partition made fail is a test of the system too.
+func excused(g nemesis.Ground, windows []history.Window) []history.Window {
+	all := slices.Clone(windows)
+	for i, w := range windows {
+		disturbs := func(v history.Window) bool {
+			other := v.Kind != w.Kind || v.Form != w.Form
+			return other && v.Felt().Took && v.Start <= w.Felt().End && w.Start < v.Felt().End+disturbedFor
+		}
+		if g.Administrative(nemesis.Fault{Kind: w.Kind, Form: w.Form}) && len(w.Nodes)+len(w.Role) > 0 {
+			all[i].Took = w.Took || slices.ContainsFunc(windows, disturbs)
+		}
+	}
+	return all
+}

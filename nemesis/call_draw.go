@@ -1,0 +1,102 @@
+package nemesis
+
+import (
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// This file draws administrative faults. Most bugs in administrative operations need another fault at the same time, so
+// these faults are placed around the others, and take no turn of their own.
+
+// Administrative reports whether f is a user-defined fault that only calls functions of the client.
+func (g Ground) Administrative(f Fault) bool {
+	other := func(a Action) bool { return a.Call == "" }
+	return f.Kind == Custom && g.Services != nil && !slices.ContainsFunc(g.Services.Faults[f.Form], other)
+}
+
+// administrative reports whether the faults of a valid spec are administrative, may be repeated, and wait for no event.
+func (d *deck) administrative(spec string) bool {
+	k, form, _ := d.g.Parse(spec)
+	f := k.Draw(d.seed.stream("trial"), d.g, form)
+	return d.g.Administrative(f) && f.Step == nil && !d.g.once(f)
+}
+
+// drawAdministered draws the faults of the other specs, and then the administrative ones around them.
+func (d *deck) drawAdministered(others, specs []string, over time.Duration) (s Schedule, skipped []string, err error) {
+	if s, skipped, err = d.drawServices(others, over); err != nil {
+		return nil, nil, err
+	}
+	s, unfit := d.withAdministrative(s, specs, over)
+	if d.exact && len(unfit) > 0 {
+		return nil, nil, errors.New(unfit[0])
+	}
+	return s, append(skipped, unfit...), nil
+}
+
+// withAdministrative returns s with at least one fault of each spec. unfit has a sentence for each spec that has no room.
+// A fault of s meets two of the new faults on average, or fewer if there are fewer specs.
+func (d *deck) withAdministrative(s Schedule, specs []string, over time.Duration) (_ Schedule, unfit []string) {
+	anchors := only(s, func(f Fault) bool { return f.Step == nil && !f.mild() && !d.g.Administrative(f) })
+	if len(anchors) == 0 {
+		anchors = Schedule{{For: over}}
+	}
+	for _, x := range sources(d.g, d.seed, specs) {
+		placed := false
+		place := func(anchor Fault) {
+			next := d.slot(x)
+			f := next.fault
+			f.For = max(next.least, min(next.lasts, over/2))
+			f.At = max(0, min(timeNear(x.turns, anchor), over-f.For)).Truncate(time.Millisecond)
+			if more := s.plus(d.g, f, over); more != nil && !slices.ContainsFunc(s, d.g.excludes(f)) {
+				s, placed = more, true
+			}
+		}
+		for _, anchor := range anchors {
+			if x.turns.IntN(len(specs)) < 2 {
+				place(anchor)
+			}
+		}
+		for n := 0; !placed && n < exactTries; n++ {
+			if n < tries {
+				place(anchors[x.turns.IntN(len(anchors))])
+			} else {
+				place(Fault{For: over})
+			}
+		}
+		if !placed {
+			unfit = append(unfit, x.spec+": it does not fit beside the other faults; raise --time, or run it alone")
+		}
+	}
+	return s.anonymous(), unfit
+}
+
+// timeNear returns a time just before a fault, during it, or just after its end.
+func timeNear(r *rand.Rand, f Fault) time.Duration {
+	soon := uniform(r, 0, time.Second>>r.IntN(8))
+	switch r.IntN(6) {
+	case 0, 1:
+		return f.At - soon
+	case 2:
+		return f.At + soon // before a failure detector has noticed the fault
+	case 3:
+		return f.At + f.For + soon
+	}
+	return uniform(r, f.At, f.At+f.For)
+}
+
+// excludes returns a test for the faults that an administrative fault must not be drawn beside. A fault with an undo may
+// change the members, so it stays away from other such faults, and from the loss of a member's data.
+func (g Ground) excludes(f Fault) func(Fault) bool {
+	changes := func(f Fault) bool {
+		return f.Kind == Custom && slices.ContainsFunc(g.Services.Faults[f.Form], func(a Action) bool { return a.UndoCall != "" })
+	}
+	return func(e Fault) bool {
+		within := func(margin time.Duration) bool { return e.At < f.end()+margin && f.At < e.end()+margin }
+		if changes(f) && e.takes() == Promises {
+			return within(replacedWithin)
+		}
+		return within(0) && (e.Kind == Custom && e.Form == f.Form || changes(f) && changes(e))
+	}
+}
