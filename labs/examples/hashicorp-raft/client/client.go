@@ -12,7 +12,7 @@ import (
 	"net/http"
 )
 
-func main() { Serve(Functions{"read": read, "write": write, "cas": cas, "leader": leader}) }
+func main() { Serve(withAdmin(Functions{"read": read, "write": write, "cas": cas, "leader": leader})) }
 
 type command struct {
 	Op              string

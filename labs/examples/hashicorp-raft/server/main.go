@@ -35,6 +35,7 @@ func main() {
 		log.Fatal(err)
 	}
 	http.HandleFunc("POST /command", s.command)
+	http.HandleFunc("POST /admin/{operation}/{node}", s.administer)
 	http.HandleFunc("GET /leader", func(w http.ResponseWriter, _ *http.Request) {
 		json.NewEncoder(w).Encode(s.raft.State() == raft.Leader)
 	})

@@ -17,9 +17,9 @@ import (
 
 func main() {
 	if slices.Contains(os.Args[1:], "lin-kv") {
-		Serve(Functions{"read": read, "write": write, "cas": cas, "leader": leader})
+		Serve(withAdmin(Functions{"read": read, "write": write, "cas": cas, "leader": leader}))
 	} else {
-		Serve(Functions{"add": add, "read": readSet, "leader": leader})
+		Serve(withAdmin(Functions{"add": add, "read": readSet, "leader": leader}))
 	}
 }
 
