@@ -111,6 +111,9 @@ func (s *System) describe() error {
 			Consistency:   settings.Consistency, Options: settings.Options,
 		},
 	}
+	if d.Config.EveryNode = settings.EveryNode; settings.EveryNode {
+		d.Config.Destructive = destructive(settings.Faults)
+	}
 	var err error
 	if d.Dir, err = os.Getwd(); err != nil {
 		return err
@@ -134,6 +137,20 @@ func (s *System) describe() error {
 		return s.file.Errorf("x-lab.spare", "every service is spared; name the services that receive operations in x-lab.nodes")
 	}
 	return s.chooseWorkload()
+}
+
+// destructive returns the sorted names of the user's faults that have a wipe or a disk fault among their steps.
+func destructive(faults map[string][]file.Step) (names []string) {
+	for name, steps := range faults {
+		if slices.ContainsFunc(steps, func(s file.Step) bool {
+			kind, _, _ := strings.Cut(s.Fault, ":")
+			return kind == "wipe" || kind == "disk"
+		}) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // longRunning returns the sorted names of the services, without those whose completion another service waits for.
@@ -183,6 +200,11 @@ func (s *System) chooseWorkload() (err error) {
 			d.Config.Consistency = ""
 		}
 	}
+	if d.Config.EveryNode {
+		if err := s.workload.CanSurvey(d.Config); err != nil {
+			return s.file.Errorf("x-lab.every_node", "%s", err)
+		}
+	}
 	if model := d.Config.Consistency; model != "" && !slices.Contains(s.workload.Models, model) {
 		return s.file.Errorf("x-lab.consistency", "workload %s has no model %q; it has %s",
 			s.workload.Name, model, cmp.Or(strings.Join(s.workload.Models, ", "), "none"))
@@ -195,6 +217,14 @@ func isModel(name string) bool { return strings.EqualFold(filepath.Ext(name), ".
 
 // findWorkload returns the workload of a description. It reads no file.
 func (d description) findWorkload() (workload.Workload, error) {
+	w, err := d.namedWorkload()
+	if err == nil && d.Config.EveryNode {
+		w = w.OnEveryNode()
+	}
+	return w, err
+}
+
+func (d description) namedWorkload() (workload.Workload, error) {
 	name := d.Settings.Workload
 	if isModel(name) {
 		return workload.Starlark(filepath.Base(name), d.Model)

@@ -62,6 +62,8 @@ type Settings struct {
 	StartWithin time.Duration `json:"start_within_ns,omitempty"`
 	// RecoverWithin is how long the system may take to serve clients again after the last fault.
 	RecoverWithin time.Duration `json:"recover_within_ns,omitempty"`
+	// EveryNode adds the guarantees that every node recovers and that all nodes agree.
+	EveryNode bool `json:"every_node,omitempty"`
 
 	Nodes   []string            `json:"nodes,omitempty"`   // receive operations; empty: all that are not spared
 	Roles   map[string][]string `json:"roles,omitempty"`   // named lists of services, including those of replicas

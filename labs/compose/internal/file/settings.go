@@ -91,7 +91,7 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 	r.project, r.roles = p, replicas
 	x := r.root
 	x.only("workload", "options", "client", "set", "consistency", "concurrency", "rate", "timeout", "start_within",
-		"recover_within", "profiles", "nodes", "roles", "spare", "quorums", "nemesis", "faults", "events", "upgrade",
+		"recover_within", "every_node", "profiles", "nodes", "roles", "spare", "quorums", "nemesis", "faults", "events", "upgrade",
 		"preemption")
 	r.readRoles(x.get("roles"))
 	s := Settings{
@@ -104,6 +104,7 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 		Timeout:       x.get("timeout").duration(time.Millisecond),
 		StartWithin:   x.get("start_within").duration(time.Second),
 		RecoverWithin: x.get("recover_within").duration(time.Second),
+		EveryNode:     x.get("every_node").bool(),
 		Nodes:         x.get("nodes").services(),
 		Quorums:       readQuorums(x.get("quorums")),
 		Nemesis:       x.get("nemesis").strings(),

@@ -98,6 +98,7 @@ func (d definition) workload() Workload {
 			}
 			return d.probe(d.settings(c)), true
 		},
+		definition: &d,
 	}
 }
 

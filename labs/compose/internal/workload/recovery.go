@@ -102,7 +102,7 @@ func (r recovery) Check(h *history.History) history.Result {
 func lastError(h *history.History, matches func(*history.Op) bool) string {
 	for i := range slices.Backward(h.Ops) {
 		op := &h.Ops[i]
-		if !matches(op) || served(op) {
+		if !matches(op) || served(op) || op.Out == maskedReply {
 			continue
 		}
 		switch out := op.Out.(type) {

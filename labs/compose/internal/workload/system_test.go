@@ -212,6 +212,9 @@ func (tr trial) lab(t *testing.T) labs.Lab {
 		t.Fatalf("no workload %s", tr.workload)
 	}
 	c := tr.config
+	if c.EveryNode {
+		w = w.OnEveryNode()
+	}
 	c.Nodes, c.Timeout, c.RecoverWithin = []nodes.ID{"n1", "n2", "n3"}, time.Second, 10*time.Second
 	if c.Defined == nil {
 		for _, f := range w.Functions {

@@ -38,6 +38,8 @@ type Workload struct {
 	// Complete sets the fields of a lab that judge a history: Outcome, Demanded, Models, Impact and AsCall. It also
 	// raises Defaults.Calm to the time that the recovery phase may need.
 	Complete func(*labs.Lab, Config)
+
+	definition *definition
 }
 
 // A Function is one operation that a client may define.
@@ -57,6 +59,10 @@ type Config struct {
 	RecoverWithin time.Duration              `json:"recover_within_ns"`
 	Consistency   string                     `json:"consistency,omitempty"` // applies unless --consistency is given
 	Options       map[string]json.RawMessage `json:"options,omitempty"`
+
+	// EveryNode selects [Workload.OnEveryNode]. Destructive then names the user's faults that wipe or damage a disk.
+	EveryNode   bool     `json:"every_node,omitempty"`
+	Destructive []string `json:"destructive,omitempty"`
 }
 
 // All returns the built-in workloads.

@@ -1,0 +1,202 @@
+package workload
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes"
+)
+
+// A surveyor is the labs.Workload of a run with Config.EveryNode. Under load, it uses some turns to ask each node for
+// its state. After the workload's final reads, one client asks all nodes in rounds until they agree.
+type surveyor struct {
+	labs.Workload
+	definition definition
+	settings   settings
+
+	ops      []history.Op      // completed before the final phase
+	own      map[nodes.ID]bool // by client: its request is the surveyor's
+	finished map[nodes.ID]bool // by client: the workload has no more final reads for it
+	queue    []question        // the rest of the round
+	polling  bool              // a question is in flight under load
+	turns    int               // until the next round under load
+	read     map[string]bool   // by node: it has served a read
+
+	survey *survey // nil until the final phase
+	client nodes.ID
+	rounds int
+	clock  phaseClock
+}
+
+type question struct {
+	node string
+	body any
+}
+
+// turnsPerQuestion makes the questions under load about a tenth of all requests.
+const turnsPerQuestion = 9
+
+func newSurveyor(w labs.Workload, d definition, s settings) *surveyor {
+	return &surveyor{
+		Workload: w, definition: d, settings: s,
+		own: map[nodes.ID]bool{}, finished: map[nodes.ID]bool{}, read: map[string]bool{},
+	}
+}
+
+func (s settings) names() (all []string) {
+	for _, id := range s.Nodes {
+		all = append(all, string(id))
+	}
+	return all
+}
+
+// Next implements labs.Workload.
+func (s *surveyor) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
+	if phase == history.Final {
+		return s.nextFinal(c)
+	}
+	s.finished[c.ID] = false
+	if s.turns--; len(s.queue) == 0 && s.turns <= 0 {
+		s.turns = turnsPerQuestion * len(s.settings.Nodes)
+		s.planUnderLoad(phase)
+	}
+	if len(s.queue) == 0 || s.polling { // a node that hangs must not occupy more than one client
+		return s.Workload.Next(c, phase)
+	}
+	s.polling = true
+	return s.ask(c), true
+}
+
+// planUnderLoad asks the nodes right after one another, so that they are often at the same position. In the warm-up it
+// also finds out whether every node serves reads.
+func (s *surveyor) planUnderLoad(phase history.Phase) {
+	for _, node := range s.settings.names() {
+		if phase == history.WarmUp && !s.read[node] {
+			s.queue = append(s.queue, question{node, s.definition.probe(s.settings)})
+		}
+	}
+	for _, node := range s.settings.names() {
+		if s.settings.defines(stateFunction) {
+			s.queue = append(s.queue, question{node, localState{}})
+		}
+	}
+}
+
+func (s *surveyor) ask(c *labs.Client) labs.Request {
+	q := s.queue[0]
+	s.queue, s.own[c.ID] = s.queue[1:], true
+	return labs.Request{Body: q.body, To: []nodes.ID{nodes.ID(q.node)}, Deadline: s.settings.Timeout}
+}
+
+func (s *surveyor) nextFinal(c *labs.Client) (labs.Request, bool) {
+	if s.survey == nil {
+		slices.SortFunc(s.ops, func(a, b history.Op) int { return a.Index - b.Index })
+		s.survey, s.queue = newSurvey(s.definition, s.settings, s.settings.names(), s.ops), nil
+	}
+	if s.client != c.ID {
+		r, ok := s.Workload.Next(c, history.Final)
+		if s.finished[c.ID] = !ok; ok || s.client != "" {
+			return r, ok
+		}
+		for _, finished := range s.finished {
+			if !finished {
+				return r, false
+			}
+		}
+		s.client = c.ID
+	}
+	if len(s.queue) == 0 && s.undecided() {
+		s.planFinal()
+	}
+	if len(s.queue) == 0 {
+		return labs.Request{}, false
+	}
+	r := s.ask(c)
+	if s.rounds > 1 && (len(s.queue) == 0 || s.queue[0].node != string(r.To[0])) {
+		r.Rest = min(firstRest*time.Duration(s.rounds-1), maxRest) / time.Duration(len(s.settings.Nodes))
+	}
+	return r, true
+}
+
+// patience is the longest time for the rounds of the final phase. A node that makes progress gets more time than one
+// that is stuck.
+func (s *surveyor) patience() time.Duration { return 2 * giveUpAfter(s.settings.RecoverWithin) }
+
+// undecided reports whether another round can change a verdict.
+func (s *surveyor) undecided() bool {
+	v, limit := s.survey, giveUpAfter(s.settings.RecoverWithin)
+	switch {
+	case s.rounds == 0:
+		return true
+	case !v.writing || s.clock.elapsed >= s.patience():
+		return false
+	}
+	for _, n := range v.nodes {
+		t := v.trouble(n)
+		if t == nil && !v.complete(n) || t != nil && t.to-t.from < limit && !v.byDesign(t) {
+			return true
+		}
+	}
+	for i := range v.requests {
+		// Two nodes that have caught up may differ in their positions, if these grow without load.
+		if d := v.dispute(i); d != nil && (v.ledger == nil && s.clock.elapsed < rejoinWithin ||
+			v.ledger != nil && d.to-d.from < limit && !v.anyByDesign()) {
+			return true
+		}
+	}
+	return false
+}
+
+// planFinal asks each node what it has not answered yet, and what is in dispute. Every node gets a question, because a
+// node can only be blamed while the others answer.
+func (s *surveyor) planFinal() {
+	v := s.survey
+	s.rounds++
+	for _, n := range v.nodes {
+		if v.ledger == nil && v.allRead && (n.reads.served == nil || v.anyRefuses()) {
+			s.queue = append(s.queue, question{n.name, s.definition.probe(s.settings)})
+		}
+		for i, body := range v.requests {
+			if i == 0 || n.answers[i] == nil || v.dispute(i) != nil {
+				s.queue = append(s.queue, question{n.name, body})
+			}
+		}
+	}
+}
+
+// Done implements labs.Workload.
+func (s *surveyor) Done(c *labs.Client, op *history.Op) {
+	own := s.own[c.ID]
+	if delete(s.own, c.ID); !own {
+		s.Workload.Done(c, op)
+	}
+	if op.Phase != history.Final {
+		s.ops, s.polling = append(s.ops, *op), s.polling && !own
+		s.read[op.Node] = s.read[op.Node] || served(op) && !isState(op) && s.definition.class(op.In) == reads
+		return
+	}
+	s.survey.observe(new(*op))
+	if own {
+		s.clock.observe(op)
+	}
+	if own && op.Outcome != history.OK && s.survey.ledger != nil {
+		s.queue = slices.DeleteFunc(s.queue, func(q question) bool { return q.node == op.Node })
+	}
+}
+
+// Settled implements labs.Settler.
+func (s *surveyor) Settled() bool {
+	w, ok := s.Workload.(labs.Settler)
+	return ok && w.Settled()
+}
+
+// FinalTime implements labs.SlowReader.
+func (s *surveyor) FinalTime() time.Duration {
+	limit := s.patience() + 30*time.Second
+	if w, ok := s.Workload.(labs.SlowReader); ok {
+		limit += w.FinalTime()
+	}
+	return limit
+}

@@ -1,0 +1,211 @@
+package workload
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+)
+
+// A survey follows each node through the final phase. The surveyor uses it to decide which nodes to ask again, and the
+// checkers use it to judge the same operations.
+type survey struct {
+	class func(body any) class
+	nodes []*surveyed
+	// requests together return the state of a node: one localState, or the final reads of the workload.
+	requests []any
+	index    map[string]int // in requests, by their JSON
+	ledger   *ledger        // nil if the client defines state
+	// allRead is true if every node served reads before the first fault. Otherwise a node may refuse them by design.
+	allRead bool
+	writing bool // a write was acknowledged after the last heal
+}
+
+// A surveyed is what is known of one node.
+type surveyed struct {
+	name    string
+	answers []*answer // by request; nil until the node has answered it
+	reads   attempts
+	states  attempts
+	stated  bool // it answered localState before the final phase
+	// progress is when the node last gave a first answer, reached a new highest position, or changed a read.
+	progress        time.Duration
+	lowest, highest int64         // of its positions
+	appeared        time.Duration // when it first showed a position
+}
+
+// attempts are a node's requests of one kind in the final phase.
+type attempts struct {
+	served *history.Op   // the last that succeeded
+	failed []*history.Op // those after it
+}
+
+// An answer is the latest reply to one request, with the first of the consecutive replies that equal it.
+type answer struct {
+	first, last *history.Op
+	text        string
+	lacks       int // acknowledged writes
+}
+
+// newSurvey returns the survey of some nodes. It ignores the operations of the final phase; pass those to observe.
+func newSurvey(d definition, s settings, names []string, ops []history.Op) *survey {
+	v := &survey{class: d.class, requests: []any{localState{}}, index: map[string]int{}}
+	stated, read := map[string]bool{}, map[string]bool{}
+	for i := range ops {
+		switch op := &ops[i]; {
+		case isFinal(op) || !served(op):
+		case isState(op):
+			stated[op.Node] = true
+		case op.Phase == history.WarmUp && d.class(op.In) == reads:
+			read[op.Node] = true
+		case op.Phase == history.Recovery && d.class(op.In) == writes:
+			v.writing = true
+		}
+	}
+	v.allRead = len(read) == len(s.Nodes)
+	if !s.defines(stateFunction) {
+		v.ledger = new(d.ledger(s, slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool { return isFinal(&op) })))
+		if v.requests = v.ledger.requests; len(v.requests) == 0 {
+			v.requests = []any{d.probe(s)}
+		}
+		for i, body := range v.requests {
+			v.index[encode(body)] = i
+		}
+	}
+	for _, name := range names {
+		v.nodes = append(v.nodes, &surveyed{name: name, answers: make([]*answer, len(v.requests)), stated: stated[name]})
+	}
+	return v
+}
+
+// observe records a completed operation of the final phase.
+func (v *survey) observe(op *history.Op) {
+	i := slices.IndexFunc(v.nodes, func(n *surveyed) bool { return n.name == op.Node })
+	if i < 0 || !isState(op) && v.class(op.In) != reads {
+		return
+	}
+	n := v.nodes[i]
+	kind := &n.reads
+	if isState(op) {
+		kind = &n.states
+	}
+	if op.Outcome != history.OK {
+		kind.failed = append(kind.failed, op)
+		return
+	}
+	*kind = attempts{served: op}
+	if out, ok := op.Out.(stateAt); ok {
+		if n.answers[0] == nil {
+			n.lowest, n.highest, n.progress, n.appeared = out.Position, out.Position, op.Return, op.Return
+		} else if out.Position > n.highest {
+			n.highest, n.progress = out.Position, op.Return
+		}
+		n.lowest = min(n.lowest, out.Position)
+		n.record(0, op)
+	} else if i, ok := v.index[encode(op.In)]; ok && n.record(i, op) {
+		n.progress = op.Return
+		for _, f := range v.ledger.inspect(op) {
+			n.answers[i].lacks += f.lacks
+		}
+	}
+}
+
+// record stores the answer to a request, and reports whether it differs from the previous one.
+func (n *surveyed) record(request int, op *history.Op) (changed bool) {
+	text := encode(op.Out)
+	if a := n.answers[request]; a != nil && a.text == text {
+		a.last = op
+		return false
+	}
+	n.answers[request] = &answer{first: op, last: op, text: text}
+	return true
+}
+
+// A trouble is a reason why a node has not recovered: it does not answer, or it is behind another node.
+type trouble struct {
+	node     *surveyed
+	from, to time.Duration // the time in which it was seen without any progress
+
+	failed []*history.Op // if the node does not answer
+
+	ahead   *surveyed // if the node is behind
+	request int
+}
+
+// trouble returns the trouble of a node, or nil if its answers show none.
+func (v *survey) trouble(n *surveyed) *trouble {
+	failed := n.states.failed
+	if len(failed) == 0 && (v.allRead || v.ledger != nil) {
+		failed = n.reads.failed
+	}
+	if len(failed) > 0 {
+		return &trouble{node: n, from: max(failed[0].Call, n.progress), to: failed[len(failed)-1].Return, failed: failed}
+	}
+	for i, own := range n.answers {
+		for _, peer := range v.nodes {
+			other := peer.answers[i]
+			switch {
+			case own == nil || other == nil:
+			case v.ledger != nil && own.lacks > other.lacks:
+				return &trouble{node: n, from: max(n.progress, other.first.Return), to: own.last.Call, ahead: peer, request: i}
+			// Positions may keep growing without load, so a node only has to reach the lowest position of each peer.
+			case v.ledger == nil && n.highest < peer.lowest:
+				return &trouble{node: n, from: max(n.progress, peer.appeared), to: own.last.Call, ahead: peer}
+			}
+		}
+	}
+	return nil
+}
+
+// complete reports whether a node has answered everything that the survey needs.
+func (v *survey) complete(n *surveyed) bool {
+	return !slices.Contains(n.answers, nil) && (!v.allRead || n.reads.served != nil)
+}
+
+// A dispute is a request to which two nodes last gave different answers.
+type dispute struct {
+	a, b     *answer
+	from, to time.Duration // the time in which neither answer changed; it may be empty
+}
+
+// dispute returns the longest dispute about a request, or nil if the nodes agree.
+func (v *survey) dispute(request int) (longest *dispute) {
+	for i, n := range v.nodes {
+		for _, peer := range v.nodes[i+1:] {
+			a, b := n.answers[request], peer.answers[request]
+			if a == nil || b == nil || a.text == b.text {
+				continue
+			}
+			d := &dispute{a, b, max(a.first.Return, b.first.Return), min(a.last.Call, b.last.Call)}
+			if longest == nil || d.to-d.from > longest.to-longest.from {
+				longest = d
+			}
+		}
+	}
+	return longest
+}
+
+// byDesign reports whether a trouble may be the normal behavior of the node, because the node does not answer a kind of
+// request that it need not answer.
+func (v *survey) byDesign(t *trouble) bool {
+	if len(t.failed) == 0 {
+		return false
+	}
+	if isState(t.failed[0]) {
+		return !t.node.stated
+	}
+	return !v.allRead
+}
+
+// anyByDesign reports whether some node has a trouble that may be its normal behavior.
+func (v *survey) anyByDesign() bool {
+	return slices.ContainsFunc(v.nodes, func(n *surveyed) bool {
+		t := v.trouble(n)
+		return t != nil && v.byDesign(t)
+	})
+}
+
+// anyRefuses reports whether the last read of some node failed.
+func (v *survey) anyRefuses() bool {
+	return slices.ContainsFunc(v.nodes, func(n *surveyed) bool { return len(n.reads.failed) > 0 })
+}

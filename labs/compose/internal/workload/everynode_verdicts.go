@@ -1,0 +1,290 @@
+package workload
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/docker"
+)
+
+// verdicts judges R2 and A1 from the survey of a history.
+type verdicts struct {
+	*survey
+	definition definition
+	settings   settings
+	h          *history.History
+	excused    string // a clause about the nodes that are not in the survey
+}
+
+func newVerdicts(d definition, s settings, h *history.History) *verdicts {
+	v := &verdicts{definition: d, settings: s, h: h}
+	var names []string
+	for _, name := range s.names() {
+		i := slices.IndexFunc(h.Windows, func(w history.Window) bool {
+			return slices.Contains(w.Permanent, name) || s.destroysData(w) && slices.Contains(w.Nodes, name)
+		})
+		if i < 0 {
+			names = append(names, name)
+		} else {
+			v.excused += fmt.Sprintf("; %s is excused after %s", name, describe(h.Windows[i]))
+		}
+	}
+	v.survey = newSurvey(d, s, names, h.Ops)
+	var final []*history.Op
+	for i := range h.Ops {
+		if isFinal(&h.Ops[i]) {
+			final = append(final, &h.Ops[i])
+		}
+	}
+	slices.SortStableFunc(final, func(a, b *history.Op) int { return cmp.Compare(a.Return, b.Return) })
+	for _, op := range final {
+		v.observe(op)
+	}
+	return v
+}
+
+// destroysData reports whether a fault may have removed or changed synced data. A correct node may then refuse to start.
+func (s settings) destroysData(w history.Window) bool {
+	switch form := nodes.DamageForm(w.Form); {
+	case !w.Took:
+		return false
+	case w.Kind == "disk":
+		return w.FsyncDelay == 0 && form != nodes.Full && form != nodes.FailedFsync && form != nodes.SlowFsync
+	}
+	return w.Kind == "wipe" || w.Kind == nemesis.Custom && slices.Contains(s.Destructive, w.Form)
+}
+
+// liveness judges R2.
+func (v *verdicts) liveness() history.Result {
+	var doubt *history.Result
+	for _, n := range v.nodes {
+		r := v.livenessOf(n)
+		if r.Verdict == history.Fail {
+			return r
+		}
+		if r.Verdict != history.Pass && doubt == nil {
+			doubt = &r
+		}
+	}
+	switch {
+	case doubt != nil:
+		return *doubt
+	case len(v.nodes) == 0:
+		return history.Doubted("no node is left to judge%s", v.excused)
+	}
+	return history.Passed("%s answered and caught up%s", judging.Count(len(v.nodes), "node"), v.excused)
+}
+
+func (v *verdicts) livenessOf(n *surveyed) history.Result {
+	t := v.trouble(n)
+	if t == nil {
+		if !v.complete(n) {
+			return history.Doubted("the run ended before %s had answered all final reads", n.name)
+		}
+		if took := v.lastTrouble(n) - finalStart(v.h); took > v.settings.RecoverWithin {
+			return history.Doubted("%s recovered more than %s after the end of the load, and the limit is %s; raise "+
+				"recover_within if the system or this machine needs longer", n.name, judging.Seconds(took),
+				judging.Limit(v.settings.RecoverWithin))
+		}
+		return history.Passed("")
+	}
+	reason, evidence := v.explain(t)
+	exits := v.exits(n)
+	if len(exits) > 0 {
+		reason += fmt.Sprintf("; it has had %s since its last answer, and last %s", judging.Count(len(exits), "exit"),
+			exits[len(exits)-1].Warning())
+	}
+	switch {
+	case v.byDesign(t) && v.ledger != nil:
+		return history.Doubted("%s; not every node served reads before the faults, so define state(node) in the client", reason)
+	case v.byDesign(t):
+		return history.Doubted("%s; state never worked on this node", reason)
+	case len(exits) == 1 && !exits[0].Restarts:
+		return history.Doubted("%s; nothing started it again, so give the service a restart policy", reason)
+	case !v.writing || !v.othersServe(t):
+		return history.Doubted("%s, but the other nodes did not serve either", reason)
+	}
+	return v.lasting(t.from, t.to, evidence, reason)
+}
+
+// lasting returns a failure if a problem lasted for the time that R1 allows, on a machine that was not overloaded.
+func (v *verdicts) lasting(from, to time.Duration, evidence []int, reason string) history.Result {
+	switch limit := giveUpAfter(v.settings.RecoverWithin); {
+	case to-from < limit:
+		return history.Doubted("%s; a failure needs %s without progress", reason, judging.Limit(limit))
+	case running(v.h, from, to) < to-from:
+		return history.Doubted("%s, but the machine was overloaded", reason)
+	}
+	slices.Sort(evidence)
+	return history.Refuted(slices.Compact(evidence), "%s", reason)
+}
+
+// lastTrouble returns the last time in the final phase at which a node that has recovered was seen to fail or to lag.
+func (v *verdicts) lastTrouble(n *surveyed) (at time.Duration) {
+	var target int64
+	for _, peer := range v.nodes {
+		target = max(target, peer.lowest)
+	}
+	for i := range v.h.Ops {
+		op := &v.h.Ops[i]
+		if !isFinal(op) || op.Node != n.name || !isState(op) && v.ledger == nil && !v.allRead {
+			continue
+		}
+		lags := false
+		if out, ok := op.Out.(stateAt); ok {
+			lags = out.Position < target
+		} else if request, ok := v.index[encode(op.In)]; ok {
+			lags = op.Call < n.answers[request].first.Call
+		}
+		if lags || op.Outcome != history.OK {
+			at = op.Call
+		}
+	}
+	return at
+}
+
+// othersServe reports whether another node answered the same kind of request in the second half of a trouble.
+func (v *verdicts) othersServe(t *trouble) bool {
+	return slices.ContainsFunc(v.nodes, func(peer *surveyed) bool {
+		last := peer.states.served
+		if v.ledger != nil || len(t.failed) > 0 && !isState(t.failed[0]) {
+			last = peer.reads.served
+		}
+		return peer != t.node && last != nil && last.Return >= (t.from+t.to)/2
+	})
+}
+
+// explain says what a node did, and returns the operations that show it.
+func (v *verdicts) explain(t *trouble) (reason string, evidence []int) {
+	name, span := t.node.name, judging.Seconds(max(t.to-t.from, 0))
+	if n := len(t.failed); n > 0 {
+		last, noun := t.failed[n-1], "read"
+		if isState(last) {
+			noun = "call of state"
+		}
+		cause := lastError(&history.History{Ops: []history.Op{*last}}, func(*history.Op) bool { return true })
+		return fmt.Sprintf("%s answered no %s for %s after the last heal (%s)%s", name, noun, span, judging.Count(n, "attempt"),
+			cause), []int{t.failed[0].Index, last.Index}
+	}
+	own, other := t.node.answers[t.request], t.ahead.answers[t.request]
+	evidence = []int{own.first.Index, own.last.Index, other.last.Index}
+	if v.ledger == nil {
+		return fmt.Sprintf("%s stayed at position %d for %s after the last heal, while %s was at position %d", name,
+			t.node.highest, span, t.ahead.name, other.last.Out.(stateAt).Position), evidence
+	}
+	return fmt.Sprintf("%s stayed behind for %s after the last heal: its reply to %s lacks %s that %s has", name, span,
+		v.call(own.last), judging.Count(own.lacks-other.lacks, "acknowledged write"), t.ahead.name), evidence
+}
+
+// call returns the request of an operation as text: `read {"key":4}`.
+func (v *verdicts) call(op *history.Op) string {
+	function, args := v.definition.request(op.In)
+	if string(args) == "{}" {
+		return function
+	}
+	return function + " " + abbreviate(string(args))
+}
+
+// exits returns the exits of a node that no fault caused, since its last answer.
+func (v *verdicts) exits(n *surveyed) (all []docker.Exited) {
+	var answered time.Duration
+	for i := range v.h.Ops {
+		if op := &v.h.Ops[i]; op.Node == n.name && op.Outcome == history.OK {
+			answered = op.Call
+		}
+	}
+	for _, e := range v.h.Events {
+		if exit, ok := e.Event.(docker.Exited); ok && e.Node == n.name && e.At >= answered {
+			all = append(all, exit)
+		}
+	}
+	return all
+}
+
+// agreement judges A1.
+func (v *verdicts) agreement() history.Result {
+	if len(v.nodes) < 2 {
+		return history.Doubted("fewer than two nodes are left to compare%s", v.excused)
+	}
+	if v.ledger == nil {
+		return v.agreementOfStates()
+	}
+	var longest *dispute
+	for i := range v.requests {
+		if d := v.dispute(i); d != nil && (longest == nil || d.to-d.from > longest.to-longest.from) {
+			longest = d
+		}
+	}
+	if d := longest; d != nil {
+		a, b := d.a.last, d.b.last
+		reason := fmt.Sprintf("%s and %s disagreed for %s after the last heal: %s returned %s on %s, and %s on %s", a.Node, b.Node,
+			judging.Seconds(max(d.to-d.from, 0)), v.call(a), abbreviate(string(returned(a))), a.Node,
+			abbreviate(string(returned(b))), b.Node)
+		if !v.writing {
+			return history.Doubted("%s, but the system had not recovered", reason)
+		}
+		return v.lasting(d.from, d.to, []int{a.Index, b.Index}, reason)
+	}
+	for _, n := range v.nodes {
+		if slices.Contains(n.answers, nil) {
+			return history.Doubted("%s did not answer all final reads", n.name)
+		}
+	}
+	return history.Passed("%s gave the same replies to %s%s", judging.Count(len(v.nodes), "node"),
+		judging.Count(len(v.requests), "final read"), v.excused)
+}
+
+// agreementOfStates compares the digests of the whole run. It leaves a node that stays behind to R2.
+func (v *verdicts) agreementOfStates() history.Result {
+	first := map[int64]*history.Op{}     // by position
+	final := map[int64]map[string]bool{} // the nodes that showed a position in the final phase
+	compared := map[int64]bool{}
+	var common *stateAt
+	for i := range v.h.Ops {
+		op := &v.h.Ops[i]
+		out, ok := op.Out.(stateAt)
+		if !ok || !slices.ContainsFunc(v.nodes, func(n *surveyed) bool { return n.name == op.Node }) {
+			continue
+		}
+		earlier := cmp.Or(first[out.Position], op)
+		first[out.Position] = earlier
+		if digest := earlier.Out.(stateAt).Digest; digest != out.Digest {
+			reason := fmt.Sprintf("position %d has two states: %s had the digest %q at %s, and %s had %q at %s", out.Position,
+				earlier.Node, digest, judging.Seconds(earlier.Return), op.Node, out.Digest, judging.Seconds(op.Return))
+			if fault := nearestFault(v.h, op.Return); fault != "" {
+				reason += ", " + fault
+			}
+			return history.Refuted([]int{earlier.Index, op.Index}, "%s", reason)
+		}
+		if earlier.Node != op.Node {
+			compared[out.Position] = true
+		}
+		if isFinal(op) {
+			if final[out.Position] == nil {
+				final[out.Position] = map[string]bool{}
+			}
+			if final[out.Position][op.Node] = true; len(final[out.Position]) == len(v.nodes) {
+				common = &out
+			}
+		}
+	}
+	if common == nil {
+		var positions []string
+		for _, n := range v.nodes {
+			if a := n.answers[0]; a != nil {
+				positions = append(positions, fmt.Sprintf("%s at %d", n.name, a.last.Out.(stateAt).Position))
+			} else {
+				positions = append(positions, n.name+" without an answer")
+			}
+		}
+		return history.Doubted("no digests differ, but the run ended with %s", judging.List(positions))
+	}
+	return history.Passed("%s reached position %d with the same digest; digests were compared at %s%s",
+		judging.Count(len(v.nodes), "node"), common.Position, judging.Count(len(compared), "position"), v.excused)
+}
