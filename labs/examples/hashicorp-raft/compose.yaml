@@ -3,6 +3,10 @@ x-node: &node
   environment:
     NODES: n1,n2,n3
     READS: ${reads:-log}
+    # With these defaults, every run takes snapshots, and a member that was away for seconds must install one.
+    SNAPSHOT_INTERVAL_MS: ${snapshot_interval_ms:-2000}
+    SNAPSHOT_THRESHOLD: ${snapshot_threshold:-64}
+    TRAILING_LOGS: ${trailing_logs:-64}
 
 services:
   n1: {<<: *node, hostname: n1, volumes: ["n1:/data"]}
@@ -15,4 +19,9 @@ x-lab:
   workload: lin-kv
   client: ./client
   rate: 50
-  set: {reads: log} # or local: any node answers from its own state
+  every_node: true
+  set:
+    reads: log # or local: any node answers from its own state
+    snapshot_interval_ms: 2000
+    snapshot_threshold: 64
+    trailing_logs: 64

@@ -139,7 +139,7 @@ func TestEveryNodeVerdicts(t *testing.T) {
 			return c.node == "n3" && c.function == "set state"
 		}, connectionRefused)}, true, want{unknown, "never worked"}, want{unknown, ""}},
 		{"all down", replicaSet{fails: replies(func(c testCall) bool { return c.now > 5*time.Second }, connectionRefused)}, true,
-			want{unknown, "the run ended before"}, want{unknown, ""}},
+			want{unknown, "did not serve either"}, want{unknown, ""}},
 		{"state fails everywhere", replicaSet{fails: replies(func(c testCall) bool {
 			return c.function == "set state" && c.now > 5*time.Second
 		}, connectionRefused)}, true, want{unknown, "did not serve either"}, want{unknown, ""}},

@@ -12,7 +12,9 @@ import (
 	"net/http"
 )
 
-func main() { Serve(withAdmin(Functions{"read": read, "write": write, "cas": cas, "leader": leader})) }
+func main() {
+	Serve(withAdmin(Functions{"read": read, "write": write, "cas": cas, "leader": leader, "state": state}))
+}
 
 type command struct {
 	Op              string
@@ -34,6 +36,12 @@ func cas(ctx context.Context, node string, key, old, new int) (bool, error) {
 
 func leader(ctx context.Context, node string) (bool, error) {
 	return send[bool](ctx, "GET", node, "/leader", nil)
+}
+
+// state returns the index of the last command that the node applied, and its values. lab hashes the values.
+func state(ctx context.Context, node string) ([]any, error) {
+	contents, err := send[map[string]json.RawMessage](ctx, "GET", node, "/state", nil)
+	return []any{contents["Index"], contents["Values"]}, err
 }
 
 // send returns the decoded reply. An error is an unknown outcome, unless Fail marks it as a definite failure.

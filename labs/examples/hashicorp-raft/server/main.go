@@ -1,5 +1,6 @@
 // The server is a key-value store on hashicorp/raft, with its TCP transport, its file snapshots and a bolt log.
-// POST /command runs a command on the leader, and GET /leader reports whether this node leads.
+// POST /command runs a command on the leader, GET /leader reports whether this node leads, and GET /state returns this
+// node's own contents.
 package main
 
 import (
@@ -10,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
@@ -29,7 +31,7 @@ type server struct {
 }
 
 func main() {
-	s := &server{store: &store{values: map[int]int{}}, localReads: os.Getenv("READS") == "local"}
+	s := &server{store: &store{contents: contents{Values: map[int]int{}}}, localReads: os.Getenv("READS") == "local"}
 	var err error
 	if s.raft, err = startRaft(strings.Split(os.Getenv("NODES"), ","), s.store); err != nil {
 		log.Fatal(err)
@@ -38,6 +40,10 @@ func main() {
 	http.HandleFunc("POST /admin/{operation}/{node}", s.administer)
 	http.HandleFunc("GET /leader", func(w http.ResponseWriter, _ *http.Request) {
 		json.NewEncoder(w).Encode(s.raft.State() == raft.Leader)
+	})
+	http.HandleFunc("GET /state", func(w http.ResponseWriter, _ *http.Request) {
+		data, _ := s.store.encode()
+		w.Write(data)
 	})
 	log.Fatal(http.ListenAndServe(":8000", nil))
 }
@@ -50,8 +56,8 @@ func startRaft(nodes []string, fsm raft.FSM) (*raft.Raft, error) {
 	}
 	config := raft.DefaultConfig()
 	config.LocalID, config.LogLevel = raft.ServerID(name), "info"
-	// With these settings, every run takes snapshots, and a member that was away for seconds must install one.
-	config.SnapshotInterval, config.SnapshotThreshold, config.TrailingLogs = 2*time.Second, 64, 64
+	config.SnapshotInterval = time.Duration(setting("SNAPSHOT_INTERVAL_MS")) * time.Millisecond
+	config.SnapshotThreshold, config.TrailingLogs = setting("SNAPSHOT_THRESHOLD"), setting("TRAILING_LOGS")
 
 	logs, err := raftboltdb.NewBoltStore(dataDir + "/raft.db")
 	if err != nil {
@@ -85,6 +91,15 @@ func startRaft(nodes []string, fsm raft.FSM) (*raft.Raft, error) {
 	return raft.NewRaft(config, fsm, logs, logs, snapshots, transport)
 }
 
+// setting returns the number in an environment variable.
+func setting(name string) uint64 {
+	n, err := strconv.ParseUint(os.Getenv(name), 10, 64)
+	if err != nil {
+		log.Fatalf("%s: %v", name, err)
+	}
+	return n
+}
+
 func syncDir(path string) error {
 	dir, err := os.Open(path)
 	if err != nil {
@@ -102,7 +117,7 @@ func (s *server) command(w http.ResponseWriter, request *http.Request) {
 		return
 	}
 	if c.Op == "read" && s.localReads {
-		json.NewEncoder(w).Encode(s.store.run(c))
+		json.NewEncoder(w).Encode(s.store.run(c, 0))
 		return
 	}
 	entry, _ := json.Marshal(c)

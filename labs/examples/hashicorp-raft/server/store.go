@@ -18,24 +18,32 @@ type command struct {
 
 // A store is the replicated state machine. A key without a value reads as 0.
 type store struct {
-	mu     sync.Mutex
-	values map[int]int
+	mu sync.Mutex
+	contents
 }
 
-// run returns the value for a read, whether the value was replaced for a cas, and nil for a write.
-func (s *store) run(c command) any {
+// contents is the part of a store that a snapshot saves.
+type contents struct {
+	Index  uint64 // of the last entry that was applied
+	Values map[int]int
+}
+
+// run returns the value for a read, whether the value was replaced for a cas, and nil for a write. index is that of the
+// command in the log, or 0 for a local read.
+func (s *store) run(c command, index uint64) any {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.Index = max(s.Index, index)
 	switch c.Op {
 	case "read":
-		return s.values[c.Key]
+		return s.Values[c.Key]
 	case "write":
-		s.values[c.Key] = c.Value
+		s.Values[c.Key] = c.Value
 	case "cas":
-		if s.values[c.Key] != c.Old {
+		if s.Values[c.Key] != c.Old {
 			return false
 		}
-		s.values[c.Key] = c.Value
+		s.Values[c.Key] = c.Value
 		return true
 	}
 	return nil
@@ -46,28 +54,33 @@ func (s *store) Apply(entry *raft.Log) any {
 	if err := json.Unmarshal(entry.Data, &c); err != nil {
 		log.Panicf("decode entry %d: %v", entry.Index, err)
 	}
-	return s.run(c)
+	return s.run(c, entry.Index)
+}
+
+// encode returns the contents as JSON.
+func (s *store) encode() ([]byte, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return json.Marshal(s.contents)
 }
 
 func (s *store) Snapshot() (raft.FSMSnapshot, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	data, err := json.Marshal(s.values)
+	data, err := s.encode()
 	return snapshot(data), err
 }
 
 func (s *store) Restore(from io.ReadCloser) error {
-	values := map[int]int{}
-	if err := json.NewDecoder(from).Decode(&values); err != nil {
+	var restored contents
+	if err := json.NewDecoder(from).Decode(&restored); err != nil {
 		return err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.values = values
+	s.contents = restored
 	return nil
 }
 
-// A snapshot is the values of a store as JSON.
+// A snapshot is the contents of a store as JSON.
 type snapshot []byte
 
 func (s snapshot) Persist(sink raft.SnapshotSink) error {

@@ -17,9 +17,9 @@ import (
 
 func main() {
 	if slices.Contains(os.Args[1:], "lin-kv") {
-		Serve(withAdmin(Functions{"read": read, "write": write, "cas": cas, "leader": leader}))
+		Serve(withAdmin(Functions{"read": read, "write": write, "cas": cas, "leader": leader, "state": state}))
 	} else {
-		Serve(withAdmin(Functions{"add": add, "read": readSet, "leader": leader}))
+		Serve(withAdmin(Functions{"add": add, "read": readSet, "leader": leader, "state": state}))
 	}
 }
 
