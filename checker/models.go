@@ -105,6 +105,8 @@ func ModelNamed(name string) (Model, bool) {
 	switch name = txn.Plain(name); name {
 	case "kafka":
 		name = "log"
+	case "change-feed":
+		name = "watch"
 	case "key-value":
 		name = "kv"
 	}

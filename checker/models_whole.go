@@ -224,5 +224,7 @@ func wholeModels() []Model {
 			"a read that shows a write also shows every write acknowledged before that one started"),
 		whole("monotonic", "read n", monotonicReader{},
 			"numbers that are read never go back in real time"),
+		feedModel("watch", false, "a change feed delivers every change once, in the order of its revisions"),
+		feedModel("coalescing-watch", true, "like watch, but the feed may omit a change that a later change of the key replaced"),
 	}
 }

@@ -44,6 +44,8 @@ type definition struct {
 	ledger func(s settings, ops []history.Op) ledger
 	// drains is true for a queue, whose reads remove values. The final phase then drains the queue.
 	drains bool
+	// finisher returns the final phase of a workload that has neither a ledger nor a drain. It may be nil.
+	finisher func(s settings, ops []history.Op, clients int) finisher
 }
 
 // A class is a kind of request. A node may serve one class and reject another, as a replica does.
@@ -189,6 +191,14 @@ func returned(op *history.Op) json.RawMessage {
 		value = out.Token
 	case generated:
 		value = out.ID
+	case revised:
+		if out.Value.Revision > 0 {
+			value = out.Value.Revision
+		}
+	case delivered:
+		value = out.Events
+	case compacted:
+		value = out.Value
 	case modelResult:
 		value = out.Value
 	default:

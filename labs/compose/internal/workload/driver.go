@@ -129,6 +129,8 @@ func (d *driver) nextFinal(state *clientState) (labs.Request, bool) {
 		switch {
 		case d.total[writes] == 0:
 			return labs.Request{}, false
+		case d.definition.finisher != nil:
+			d.finisher = d.definition.finisher(d.settings, d.ops, len(d.clients))
 		case d.definition.drains:
 			d.finisher = newDrain(d.ops, d.router.accepting(), d.settings.settle())
 		case d.definition.ledger != nil:

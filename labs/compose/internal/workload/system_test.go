@@ -28,6 +28,7 @@ type memoryStore struct {
 	fence     int64
 	owner     string
 	expires   time.Duration
+	feed      memoryFeed
 }
 
 func newMemoryStore() *memoryStore {
@@ -39,6 +40,7 @@ func newMemoryStore() *memoryStore {
 func (m *memoryStore) clone() *memoryStore {
 	c := *m
 	c.registers, c.balances, c.lists = maps.Clone(m.registers), slices.Clone(m.balances), map[int64][]int64{}
+	c.feed.events = slices.Clone(m.feed.events)
 	for key, list := range m.lists {
 		c.lists[key] = slices.Clone(list)
 	}
@@ -51,6 +53,7 @@ type invocation struct {
 	now      time.Duration
 
 	Key, Value, Old, New, Delta, Source, Target, Amount, TTL, Token int64
+	After, Revision                                                 int64
 	Owner                                                           string
 	Steps                                                           [][3]any
 }
@@ -114,6 +117,8 @@ func (m *memoryStore) apply(in invocation) any {
 	case "lock use":
 		m.fence = max(m.fence, in.Token)
 		return in.Token == m.fence
+	case "watch write", "watch delete", "watch compact", "watch watch":
+		return m.feed.apply(in)
 	case "unique-ids generate":
 		m.count++
 		return 1<<60 + m.count
@@ -174,7 +179,7 @@ func (n *testNode) Wake(nodes.Env, string) {}
 
 func (n *testNode) Receive(env nodes.Env, m nodes.Message) {
 	name, args := n.workload.Request(m.Body)
-	c := testCall{node: n.id, writes: name != "read"}
+	c := testCall{node: n.id, writes: name != "read" && name != "watch"}
 	if err := json.Unmarshal(args, &c.invocation); err != nil {
 		panic(err)
 	}

@@ -428,6 +428,7 @@ func TestAnExportedHistoryGetsTheSameVerdictFromTheMatchingModel(t *testing.T) {
 	for name, modelName := range map[string]string{
 		"lin-kv": "kv", "set": "set-full", "counter": "counter", "bank": "bank", "queue": "total-queue",
 		"log": "append-log", "txn-list-append": "list-append", "txn-rw-register": "rw-register", "unique-ids": "unique-ids",
+		"watch": "watch",
 	} {
 		for _, broken := range []bool{false, true} {
 			m := newMemoryStore()

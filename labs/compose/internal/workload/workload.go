@@ -77,6 +77,7 @@ func All() []Workload {
 func definitions() []definition {
 	return []definition{
 		linKV(), set(), counter(), bank(), listAppend(), rwRegister(), queue(), appendLog(), lock(), uniqueIDs(),
+		changeFeed(),
 	}
 }
 

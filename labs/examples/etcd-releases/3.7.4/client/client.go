@@ -18,6 +18,8 @@ import (
 func main() {
 	if slices.Contains(os.Args[1:], "lin-kv") {
 		Serve(withAdmin(Functions{"read": read, "write": write, "cas": cas, "leader": leader, "state": state}))
+	} else if slices.Contains(os.Args[1:], "watch") {
+		Serve(watchFunctions)
 	} else {
 		Serve(withAdmin(Functions{"add": add, "read": readSet, "leader": leader, "state": state}))
 	}

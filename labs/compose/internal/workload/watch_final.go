@@ -1,0 +1,167 @@
+package workload
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
+)
+
+// finalWatches reads the feed of every node, from the last compaction to the highest acknowledged revision.
+type finalWatches struct {
+	settings
+	floor, top int64
+	byClient   [][]*finalWatch // a client works on its first watch
+	caughtUp   time.Duration   // when the first node reached top; 0 if none has
+}
+
+// A finalWatch is the progress of one node's feed in the final phase.
+type finalWatch struct {
+	node  nodes.ID
+	after int64
+	// moved is when the feed last advanced, or when its first watch returned. asked is when its last watch started.
+	moved, asked time.Duration
+}
+
+func newFinalWatches(s settings, ops []history.Op, clients int) finisher {
+	f := &finalWatches{settings: s, byClient: make([][]*finalWatch, clients)}
+	for i := range ops {
+		f.top = max(f.top, revisionOf(&ops[i]))
+		if in, ok := ops[i].In.(compact); ok && ops[i].Outcome != history.Failed {
+			f.floor = max(f.floor, in.Revision)
+		}
+	}
+	for i, node := range s.Nodes {
+		f.byClient[i%clients] = append(f.byClient[i%clients], &finalWatch{node: node, after: max(f.floor-1, 0)})
+	}
+	return f
+}
+
+func (f *finalWatches) next(client int) (labs.Request, bool) {
+	if client >= len(f.byClient) {
+		return labs.Request{}, false
+	}
+	f.byClient[client] = slices.DeleteFunc(f.byClient[client], func(w *finalWatch) bool {
+		return w.after >= f.top || w.asked >= w.moved+f.settle() ||
+			f.caughtUp > 0 && w.asked >= max(w.moved, f.caughtUp)+catchUpWithin
+	})
+	if len(f.byClient[client]) == 0 {
+		return labs.Request{}, false
+	}
+	w := f.byClient[client][0]
+	r := labs.Request{Body: watch{w.after, max(f.Timeout.Milliseconds()/2, 1)}, To: []nodes.ID{w.node}}
+	if w.asked > w.moved {
+		r.Rest = firstRest
+	}
+	return r, true
+}
+
+func (f *finalWatches) done(client int, op *history.Op) {
+	watches := f.byClient[client]
+	w := watches[0]
+	before := w.after
+	switch out := op.Out.(type) {
+	case delivered:
+		if w.after = out.reached(w.after); w.after >= f.top {
+			f.caughtUp = cmp.Or(f.caughtUp, op.Return)
+		}
+	case compacted:
+		w.after = pastCompaction(w.after, f.floor, f.top)
+	}
+	if w.asked = op.Call; w.after > before || w.moved == 0 {
+		w.moved = op.Return
+	}
+	f.byClient[client] = append(watches[1:], w)
+}
+
+// A finalFeed summarizes the final watches of one node.
+type finalFeed struct {
+	start, reached int64 // the node was read without a compaction from start to reached
+	last           *history.Op
+	idleSince      *history.Op // the first of the successful watches without events that end the phase; nil if there is none
+}
+
+// checkDelivery judges the final watches. A missing change is a violation only if every node that acknowledged a change
+// after the last heal has either gone past that change, or has answered without an event for the settle time. Other
+// nodes may be stale replicas.
+func checkDelivery(feed checker.Feed, settle time.Duration, h *history.History) history.Result {
+	var final history.History // without the earlier watches
+	var current []string      // the nodes that acknowledged a change after the last heal
+	var start, top int64
+	feeds := map[string]*finalFeed{}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		in, watches := op.In.(watch)
+		if !watches || op.Phase == history.Final {
+			final.Ops = append(final.Ops, *op)
+		}
+		top = max(top, revisionOf(op))
+		if revisionOf(op) > 0 && op.Phase == history.Recovery && !slices.Contains(current, op.Node) {
+			current = append(current, op.Node)
+		}
+		if watches && op.Phase == history.Final {
+			feeds[op.Node] = feeds[op.Node].extended(op, in.After)
+			start = max(start, feeds[op.Node].start)
+		}
+	}
+	switch {
+	case top == 0:
+		return history.Doubted("no change was acknowledged")
+	case len(feeds) == 0:
+		return history.Doubted("the run has no final watch")
+	case start >= top:
+		return history.Doubted("a node reported a compaction for the last acknowledged change, at revision %d", top)
+	}
+	missing := feed.Undelivered(&final, start)
+	if len(missing) == 0 {
+		reason := fmt.Sprintf("the final watches returned the acknowledged changes from revision %d to %d", start+1, top)
+		for _, m := range h.Members {
+			if f := feeds[m.ID]; f != nil && f.reached < top {
+				reason += fmt.Sprintf("; %s only reached revision %d", m.ID, f.reached)
+			}
+		}
+		return history.Passed("%s", reason)
+	}
+	first := missing[0]
+	view, _ := feedView(first)
+	reason := fmt.Sprintf("no final watch returned %s; the first is %s, which %s acknowledged (#%d) at %s",
+		judging.Count(len(missing), "acknowledged change"), view.Change, first.Node, first.Index, judging.Seconds(first.Return))
+	if len(current) == 0 {
+		return history.Doubted("%s, but no node acknowledged a change after the last heal", reason)
+	}
+	for _, node := range current {
+		f := feeds[node]
+		if f == nil || f.reached < view.Change.Revision && !f.idleFor(settle, h) {
+			return history.Doubted("%s, but %s did not answer or may still be catching up", reason, node)
+		}
+	}
+	f := feeds[current[0]]
+	return history.Refuted([]int{first.Index, f.last.Index}, "%s; the feed of %s ended at revision %d", reason, current[0], f.reached)
+}
+
+// extended adds a watch to a summary, which is nil before the first watch.
+func (f *finalFeed) extended(op *history.Op, after int64) *finalFeed {
+	if f == nil || after > f.reached { // a compaction moved the watcher
+		f = &finalFeed{start: after, reached: after}
+	}
+	out, answered := op.Out.(delivered)
+	if !answered || out.reached(after) > after {
+		f.idleSince = nil
+	} else if f.idleSince == nil {
+		f.idleSince = op
+	}
+	f.reached, f.last = out.reached(after), op
+	return f
+}
+
+// idleFor reports whether the node answered without an event for most of the settle time, while the machine was not
+// overloaded. The rest of that time is for the pauses between watches, and for errors before the first answer.
+func (f *finalFeed) idleFor(settle time.Duration, h *history.History) bool {
+	return f.idleSince != nil && running(h, f.idleSince.Call, f.last.Return) >= settle*4/5
+}

@@ -1,0 +1,132 @@
+package workload
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes"
+)
+
+const (
+	writesPerKey = 10               // a new key replaces the oldest one after this many writes
+	meanFollow   = 30 * time.Second // the mean time for which a follower stays with its node
+	recentDepth  = 50               // rewinds and compactions go back at most this many acknowledged changes
+)
+
+// feedLoad generates the requests of the workload watch. It has two kinds of watchers. A follower only watches, at one
+// node, so that its client can keep a stream open through a fault. The other clients watch between their writes, and
+// resume at the node that the router picks.
+type feedLoad struct {
+	settings
+	cursors   map[nodes.ID]int64    // by client, the revision after which it resumes
+	followers map[nodes.ID]follower // by client
+
+	written     int64
+	recent      []int64 // the revisions of the latest acknowledged changes
+	top         int64   // the highest acknowledged revision
+	floor       int64   // the highest revision sent to compact
+	now         time.Duration
+	nextCompact time.Duration
+}
+
+type follower struct {
+	node  string
+	until time.Duration
+}
+
+func feedGenerator(s settings) generator {
+	l := &feedLoad{settings: s, cursors: map[nodes.ID]int64{}, followers: map[nodes.ID]follower{}}
+	return generator{readShare: fixedShare(0.2), next: l.next, followUp: l.followUp, done: l.done}
+}
+
+func (l *feedLoad) resume(c *labs.Client) watch {
+	return watch{l.cursors[c.ID], max(l.Timeout.Milliseconds()/8, 1)}
+}
+
+func (l *feedLoad) followUp(c *labs.Client) any {
+	if _, known := l.cursors[c.ID]; !known {
+		l.cursors[c.ID] = 0 // done counts the clients
+	}
+	if _, follows := l.followers[c.ID]; follows {
+		return l.resume(c)
+	}
+	return nil
+}
+
+func (l *feedLoad) next(c *labs.Client, of class) any {
+	if of == reads {
+		l.rewind(c)
+		return l.resume(c)
+	}
+	if l.defines("compact") && l.now >= l.nextCompact && len(l.recent) >= minimumSamples {
+		if revision := l.pickRecent(c.Rand); revision > l.floor {
+			l.floor, l.nextCompact = revision, l.now+time.Duration(l.values["compact_every"])*time.Second
+			return compact{revision}
+		}
+	}
+	key := 1 + l.written/writesPerKey + c.Rand.Int64N(l.values["keys"])
+	if l.defines("delete") && c.Rand.IntN(3) == 0 {
+		return Delete{key}
+	}
+	l.written++
+	return write{key, l.written}
+}
+
+func (l *feedLoad) pickRecent(r *rand.Rand) int64 { return l.recent[r.IntN(len(l.recent))] }
+
+// rewind sometimes moves a client to a recent revision, or to the edge of the last compaction.
+func (l *feedLoad) rewind(c *labs.Client) {
+	switch n := c.Rand.IntN(20); {
+	case n == 0 && len(l.recent) > 0:
+		l.cursors[c.ID] = l.pickRecent(c.Rand)
+	case n <= 2 && len(l.recent) > 0 && l.floor >= l.recent[0]:
+		l.cursors[c.ID] = l.floor - 1
+	}
+}
+
+func (l *feedLoad) done(c *labs.Client, op *history.Op) {
+	l.now = op.Return
+	if revision := revisionOf(op); revision > 0 {
+		l.top, l.recent = max(l.top, revision), append(l.recent[max(len(l.recent)+1-recentDepth, 0):], revision)
+	}
+	in, watches := op.In.(watch)
+	if !watches {
+		return
+	}
+	switch out := op.Out.(type) {
+	case delivered:
+		l.cursors[c.ID] = out.reached(in.After)
+	case compacted:
+		l.cursors[c.ID] = pastCompaction(in.After, l.floor, l.top)
+	}
+	if f, follows := l.followers[c.ID]; follows {
+		if op.Outcome != history.OK || l.now >= f.until {
+			delete(l.followers, c.ID)
+		}
+	} else if op.Outcome == history.OK && len(l.followers) < len(l.cursors)/3 && !l.followed(op.Node) {
+		l.followers[c.ID] = follower{op.Node, l.now + time.Duration(c.Rand.Int64N(int64(2*meanFollow)))}
+	}
+}
+
+func (l *feedLoad) followed(node string) bool {
+	for _, f := range l.followers {
+		if f.node == node {
+			return true
+		}
+	}
+	return false
+}
+
+// pastCompaction returns the revision after which a watcher resumes when its events were compacted. It tries both sides
+// of floor, the last compaction. A system that compacts on its own needs more, so it then halves the distance to top.
+func pastCompaction(after, floor, top int64) int64 {
+	switch {
+	case after < floor:
+		return max(after+1, floor-1)
+	case after < top:
+		return after + (top-after+1)/2
+	}
+	return after
+}

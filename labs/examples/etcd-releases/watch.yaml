@@ -1,0 +1,5 @@
+# lab run compose.yaml watch.yaml --on sim
+x-lab:
+  workload: watch
+  consistency: complete
+  client: ./3.7.4/client watch
