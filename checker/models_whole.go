@@ -226,5 +226,6 @@ func wholeModels() []Model {
 			"numbers that are read never go back in real time"),
 		feedModel("watch", false, "a change feed delivers every change once, in the order of its revisions"),
 		feedModel("coalescing-watch", true, "like watch, but the feed may omit a change that a later change of the key replaced"),
+		ttlModel(),
 	}
 }

@@ -163,6 +163,18 @@ func (d description) defaultFaults() []string {
 	return append(slices.Sorted(maps.Keys(d.Settings.Faults)), specs...)
 }
 
+// clockFaults returns the names of the user-defined faults that have a clock fault as a step.
+func (d description) clockFaults() (names []string) {
+	g := d.ground()
+	skews := func(a nemesis.Action) bool { kind, _, _ := g.Parse(a.Fault); return kind.Name == "clock" }
+	for _, name := range slices.Sorted(maps.Keys(g.Services.Faults)) {
+		if slices.ContainsFunc(g.Services.Faults[name], skews) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 func serviceIDs(names []string) (ids []nodes.ID) {
 	for _, name := range names {
 		ids = append(ids, nodes.ID(name))

@@ -109,10 +109,10 @@ func main() {
 	return text
 }
 
-// parameterType picks the type of a parameter. Those of the built-in workloads are integers, except for steps.
+// parameterType picks the type of a parameter. Those of the built-in workloads are integers, except for steps and ids.
 func parameterType(w workload.Workload, name, integer, steps, unknown string) string {
 	switch _, builtIn := workload.Named(w.Name); {
-	case !builtIn || isModel(w.Name):
+	case !builtIn || isModel(w.Name) || name == "id":
 		return unknown
 	case name == "steps":
 		return steps

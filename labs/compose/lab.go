@@ -40,7 +40,9 @@ func (d description) lab(w workload.Workload) labs.Lab {
 	}
 	if !d.FaultsOnly {
 		lab.Workload = func(_ nodes.Topology, r *rand.Rand) labs.Workload { return w.New(d.Config, r) }
-		w.Complete(&lab, d.Config)
+		config := d.Config
+		config.ClockFaults = d.clockFaults()
+		w.Complete(&lab, config)
 	}
 	d.addFaults(&lab)
 	d.addCommand(&lab)

@@ -170,7 +170,7 @@ func returned(op *history.Op) json.RawMessage {
 	switch out := op.Out.(type) {
 	case acknowledged:
 		switch op.In.(type) {
-		case cas, transfer, use:
+		case cas, transfer, use, renew:
 			value = true
 		default:
 			return nil
@@ -189,6 +189,10 @@ func returned(op *history.Op) json.RawMessage {
 		value = out.Steps
 	case granted:
 		value = out.Token
+	case leased:
+		return json.RawMessage(out.ID)
+	case leaseState:
+		value = out.Alive
 	case generated:
 		value = out.ID
 	case revised:

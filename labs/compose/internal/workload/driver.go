@@ -21,6 +21,8 @@ type generator struct {
 	done func(c *labs.Client, op *history.Op)
 	// interrupted is called when a node stops acknowledging writes.
 	interrupted func()
+	// finalTime is how long the final phase may wait, in addition to the option settle.
+	finalTime time.Duration
 }
 
 // fixedShare returns a readShare that does not change.
@@ -173,7 +175,8 @@ func (d *driver) Done(c *labs.Client, op *history.Op) {
 
 // FinalTime implements labs.SlowReader. The margin is for the last round of reads on a slow machine.
 func (d *driver) FinalTime() time.Duration {
-	return d.settings.settle() + 30*time.Second + 2*d.settings.Timeout + time.Duration(len(d.ops))*time.Millisecond
+	wait := d.settings.settle() + d.generator.finalTime
+	return wait + 30*time.Second + 2*d.settings.Timeout + time.Duration(len(d.ops))*time.Millisecond
 }
 
 const (

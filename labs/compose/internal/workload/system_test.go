@@ -29,16 +29,19 @@ type memoryStore struct {
 	owner     string
 	expires   time.Duration
 	feed      memoryFeed
+	leases    map[int64]time.Duration // when each lease expires
 }
 
 func newMemoryStore() *memoryStore {
 	return &memoryStore{
 		registers: map[int64]int64{}, lists: map[int64][]int64{}, balances: []int64{100, 100, 100, 100, 100},
+		leases: map[int64]time.Duration{},
 	}
 }
 
 func (m *memoryStore) clone() *memoryStore {
 	c := *m
+	c.leases = maps.Clone(m.leases)
 	c.registers, c.balances, c.lists = maps.Clone(m.registers), slices.Clone(m.balances), map[int64][]int64{}
 	c.feed.events = slices.Clone(m.feed.events)
 	for key, list := range m.lists {
@@ -54,6 +57,7 @@ type invocation struct {
 
 	Key, Value, Old, New, Delta, Source, Target, Amount, TTL, Token int64
 	After, Revision                                                 int64
+	ID                                                              int64
 	Owner                                                           string
 	Steps                                                           [][3]any
 }
@@ -119,6 +123,8 @@ func (m *memoryStore) apply(in invocation) any {
 		return in.Token == m.fence
 	case "watch write", "watch delete", "watch compact", "watch watch":
 		return m.feed.apply(in)
+	case "ttl grant", "ttl renew", "ttl revoke", "ttl alive":
+		return m.applyToLease(in)
 	case "unique-ids generate":
 		m.count++
 		return 1<<60 + m.count
@@ -179,7 +185,7 @@ func (n *testNode) Wake(nodes.Env, string) {}
 
 func (n *testNode) Receive(env nodes.Env, m nodes.Message) {
 	name, args := n.workload.Request(m.Body)
-	c := testCall{node: n.id, writes: name != "read" && name != "watch"}
+	c := testCall{node: n.id, writes: name != "read" && name != "watch" && name != "alive"}
 	if err := json.Unmarshal(args, &c.invocation); err != nil {
 		panic(err)
 	}

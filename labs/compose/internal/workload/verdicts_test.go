@@ -41,7 +41,7 @@ func flaky(b behavior, seed uint64) behavior {
 
 func TestACorrectSystemPassesUnderFaults(t *testing.T) {
 	strongest := map[string]string{
-		"set": strong, "counter": strong, "queue": fifo, "log": exactlyOnce, "lock": lease,
+		"set": strong, "counter": strong, "queue": fifo, "log": exactlyOnce, "lock": lease, "ttl": strong,
 		"txn-list-append": "strict-serializable", "txn-rw-register": "strict-serializable",
 	}
 	eachWorkload(t, false, func(t *testing.T, name string) {

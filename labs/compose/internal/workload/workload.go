@@ -63,6 +63,8 @@ type Config struct {
 	// EveryNode selects [Workload.OnEveryNode]. Destructive then names the user's faults that wipe or damage a disk.
 	EveryNode   bool     `json:"every_node,omitempty"`
 	Destructive []string `json:"destructive,omitempty"`
+
+	ClockFaults []string `json:"-"` // the user-defined faults that skew a clock
 }
 
 // All returns the built-in workloads.
@@ -78,6 +80,7 @@ func definitions() []definition {
 	return []definition{
 		linKV(), set(), counter(), bank(), listAppend(), rwRegister(), queue(), appendLog(), lock(), uniqueIDs(),
 		changeFeed(),
+		ttl(),
 	}
 }
 

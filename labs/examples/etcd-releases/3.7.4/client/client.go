@@ -20,6 +20,8 @@ func main() {
 		Serve(withAdmin(Functions{"read": read, "write": write, "cas": cas, "leader": leader, "state": state}))
 	} else if slices.Contains(os.Args[1:], "watch") {
 		Serve(watchFunctions)
+	} else if slices.Contains(os.Args[1:], "ttl") {
+		Serve(withAdmin(ttlFunctions))
 	} else {
 		Serve(withAdmin(Functions{"add": add, "read": readSet, "leader": leader, "state": state}))
 	}

@@ -1,0 +1,5 @@
+# lab run compose.yaml ttl.yaml --on sim
+x-lab:
+  workload: ttl
+  consistency: strong
+  client: ./3.7.4/client ttl
