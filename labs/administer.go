@@ -3,6 +3,8 @@ package labs
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -90,8 +92,8 @@ func (e *engine) settleCalls(ctx context.Context, s *strikes, end time.Duration)
 		}
 		strike := s.calling[n].Strike
 		s.calling = slices.Delete(s.calling, n, n+1)
-		if felt := strike.Conclude(e.cluster.Now()); felt > w.End || felt > 0 && !strike.Took {
-			w.Undone = max(felt, w.End)
+		if felt := strike.Conclude(e.cluster.Now()); felt > w.End {
+			w.Undone = felt
 		}
 		w.Took, w.Why, w.Failed = strike.Took, strike.Why, strike.Failed
 	}
@@ -101,18 +103,49 @@ func (e *engine) settleCalls(ctx context.Context, s *strikes, end time.Duration)
 // disturbedFor is how long after its end a fault explains that an administrative operation fails.
 const disturbedFor = 15 * time.Second
 
-// excused returns the windows, with those of administrative faults counted as effective if another fault explains their
-// failure. An operation that a partition made fail is a test of the system too.
+// excused returns the windows as untouched needs them. An administrative fault counts as effective if its calls succeeded,
+// or if another fault explains their failure: an operation that a partition made fail is a test of the system too.
 func excused(g nemesis.Ground, windows []history.Window) []history.Window {
 	all := slices.Clone(windows)
 	for i, w := range windows {
 		disturbs := func(v history.Window) bool {
 			other := v.Kind != w.Kind || v.Form != w.Form
-			return other && v.Felt().Took && v.Start <= w.Felt().End && w.Start < v.Felt().End+disturbedFor
+			return other && v.Took && v.Start <= w.Felt().End && w.Start < v.Felt().End+disturbedFor
 		}
-		if g.Administrative(nemesis.Fault{Kind: w.Kind, Form: w.Form}) && len(w.Nodes)+len(w.Role) > 0 {
-			all[i].Took = w.Took || slices.ContainsFunc(windows, disturbs)
+		tried := len(w.Nodes) > 0 || w.Role != "" // otherwise its event did not happen
+		if tried && w.Why != "" && g.Administrative(nemesis.Fault{Kind: w.Kind, Form: w.Form}) {
+			all[i].Took = slices.ContainsFunc(windows, disturbs)
 		}
 	}
 	return all
+}
+
+// AdminNeverWorked is the event, at the end of a run, that no call of a function has succeeded.
+type AdminNeverWorked struct {
+	Function string `json:"function"`
+	Calls    int    `json:"calls"`
+	Error    string `json:"error"` // of the last call
+}
+
+// Warning describes the event for the output and the report, without the name of the node of the last call.
+func (a AdminNeverWorked) Warning() string {
+	return fmt.Sprintf("was the last target of %s, which never succeeded in %d calls: %s", a.Function, a.Calls, a.Error)
+}
+
+// warnOfCalls records an event for each function that failed in several calls and succeeded in none. Other faults excuse
+// each failure, so a broken function would otherwise go unnoticed.
+func (e *engine) warnOfCalls() {
+	calls, last, worked := map[string]int{}, map[string]history.Event{}, map[string]bool{}
+	for _, event := range e.h.Events {
+		if c, is := event.Event.(AdminCall); is {
+			calls[c.Function]++
+			last[c.Function], worked[c.Function] = event, worked[c.Function] || c.Error == ""
+		}
+	}
+	for _, function := range slices.Sorted(maps.Keys(calls)) {
+		if event := last[function]; calls[function] > 1 && !worked[function] {
+			event.At, event.Event = e.h.End, AdminNeverWorked{function, calls[function], event.Event.(AdminCall).Error}
+			e.h.Events = append(e.h.Events, event)
+		}
+	}
 }

@@ -337,6 +337,7 @@ func (e *engine) live(ctx context.Context, p phases) error {
 		c.abandon()
 	}
 	e.h.End = e.cluster.Now()
+	e.warnOfCalls()
 	if c, counts := e.cluster.(Carrier); counts && e.lab.Traffic != nil {
 		e.h.Events = append(e.h.Events, history.Event{At: e.h.End, Event: e.lab.Traffic(c.Carried())})
 	}

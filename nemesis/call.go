@@ -129,11 +129,12 @@ func (p *Player) Settled() bool {
 
 // Conclude adds the results of its calls to the Strike of a user-defined fault, when the Player has settled or the caller
 // has given up. It returns the time until which the calls may have been felt, or 0 if none can have had an effect.
+// A call with an unknown outcome counts as an effect. Why has the first error.
 func (w *Strike) Conclude(now time.Duration) (felt time.Duration) {
 	for _, c := range w.Calls {
 		r := cmp.Or(c.result, &CallResult{Error: "the run ended first"})
 		if !r.Definite {
-			felt = max(felt, c.returned, c.undone)
+			w.Took, felt = true, max(felt, c.returned, c.undone)
 		}
 		switch {
 		case w.Failed:
@@ -141,9 +142,7 @@ func (w *Strike) Conclude(now time.Duration) (felt time.Duration) {
 			w.Failed, felt = true, now
 			w.Why = fmt.Sprintf("step %d: undo: %s(%s) never succeeded: %s",
 				c.step, c.action.UndoCall, c.node, cmp.Or(c.undoErr, "the run ended first"))
-		case r.Error == "":
-			w.Took = true
-		case w.Why == "":
+		case r.Error != "" && w.Why == "":
 			w.Why = c.name() + ": " + r.Error
 		}
 	}

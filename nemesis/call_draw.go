@@ -25,7 +25,7 @@ func (d *deck) administrative(spec string) bool {
 
 // drawAdministered draws the faults of the other specs, and then the administrative ones around them.
 func (d *deck) drawAdministered(others, specs []string, over time.Duration) (s Schedule, skipped []string, err error) {
-	if s, skipped, err = d.drawServices(others, over); err != nil {
+	if s, skipped, err = d.drawSourced(others, over); err != nil {
 		return nil, nil, err
 	}
 	s, unfit := d.withAdministrative(s, specs, over)
@@ -44,32 +44,37 @@ func (d *deck) withAdministrative(s Schedule, specs []string, over time.Duration
 	}
 	for _, x := range sources(d.g, d.seed, specs) {
 		placed := false
-		place := func(anchor Fault) {
+		place := func(anchor Fault, evict bool) {
 			next := d.slot(x)
 			f := next.fault
 			f.For = max(next.least, min(next.lasts, over/2))
 			f.At = max(0, min(timeNear(x.turns, anchor), over-f.For)).Truncate(time.Millisecond)
-			if more := s.plus(d.g, f, over); more != nil && !slices.ContainsFunc(s, d.g.excludes(f)) {
+			rest := slices.DeleteFunc(slices.Clone(s), d.g.excludes(f))
+			lastOfItsSpec := func(e Fault) bool { return !slices.ContainsFunc(rest, func(r Fault) bool { return r.from == e.from }) }
+			if len(rest) < len(s) && (!evict || slices.ContainsFunc(s, lastOfItsSpec)) {
+				return
+			}
+			if more := rest.plus(d.g, f, over); more != nil {
 				s, placed = more, true
 			}
 		}
 		for _, anchor := range anchors {
 			if x.turns.IntN(len(specs)) < 2 {
-				place(anchor)
+				place(anchor, false)
 			}
 		}
 		for n := 0; !placed && n < exactTries; n++ {
 			if n < tries {
-				place(anchors[x.turns.IntN(len(anchors))])
-			} else {
-				place(Fault{For: over})
+				place(anchors[x.turns.IntN(len(anchors))], false)
+			} else { // anywhere, and in the end in place of faults that are repetitions
+				place(Fault{For: over}, n > exactTries/2)
 			}
 		}
 		if !placed {
 			unfit = append(unfit, x.spec+": it does not fit beside the other faults; raise --time, or run it alone")
 		}
 	}
-	return s.anonymous(), unfit
+	return s, unfit
 }
 
 // timeNear returns a time just before a fault, during it, or just after its end.

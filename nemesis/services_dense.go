@@ -42,7 +42,7 @@ func (d *deck) mild(spec string) bool {
 func (d *deck) drawSideBySide(first, second []string, over time.Duration) (s Schedule, skipped []string, err error) {
 	for _, specs := range [][]string{first, second} {
 		own := deck{seed: d.seed, g: d.g, cluster: d.cluster, exact: d.exact}
-		faults, unfit, err := own.drawServices(specs, over)
+		faults, unfit, err := own.drawSourced(specs, over)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -37,6 +37,12 @@ type slot struct {
 // If d.exact is true, every spec gets a fault, or the error says how much time they need. Otherwise the first spec
 // starts the schedule, and skipped names the one-time faults that have no room.
 func (d *deck) drawServices(specs []string, over time.Duration) (s Schedule, skipped []string, err error) {
+	s, skipped, err = d.drawSourced(specs, over)
+	return s.anonymous(), skipped, err
+}
+
+// drawSourced is drawServices for faults that still know their sources.
+func (d *deck) drawSourced(specs []string, over time.Duration) (s Schedule, skipped []string, err error) {
 	if some := only(specs, d.administrative); 0 < len(some) && len(some) < len(specs) {
 		return d.drawAdministered(only(specs, func(spec string) bool { return !d.administrative(spec) }), some, over)
 	}
@@ -101,7 +107,7 @@ func (d *deck) drawServices(specs []string, over time.Duration) (s Schedule, ski
 		}
 		s = more
 	}
-	return s.anonymous(), skipped, nil
+	return s, skipped, nil
 }
 
 func tooLong(specs []string, least, over time.Duration) error {

@@ -88,7 +88,7 @@ func (d description) addFaults(lab *labs.Lab) {
 	lab.PollsLeader = d.definesLeader()
 	lab.System.Bodies = slices.Concat(lab.System.Bodies, []any{
 		labs.IsLeader{}, labs.IsLeaderOK{}, labs.LeaderChange{}, docker.Exited{}, docker.Unwritten{},
-		labs.Administer{}, labs.AdministerOK{}, labs.AdminCall{},
+		labs.Administer{}, labs.AdministerOK{}, labs.AdminCall{}, labs.AdminNeverWorked{},
 	})
 	if d.Simulated {
 		lab.System.Bodies = append(lab.System.Bodies, gosim.Unsupported{})

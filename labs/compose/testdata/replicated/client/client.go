@@ -19,7 +19,7 @@ func main() {
 	if len(os.Args) > 1 { // it never answers hello
 		time.Sleep(time.Hour)
 	}
-	Serve(Functions{"add": add, "read": read, "leader": leader})
+	Serve(Functions{"add": add, "read": read, "leader": leader, "ping": ping, "refuse": refuse, "hang": hang})
 }
 
 func send(node, request string) (string, error) {
