@@ -195,6 +195,9 @@ var explained = []string{
 	"To test | use",
 	"lab expects | it accepts",
 	"id | guarantee",
+	"id | guarantee | not judged",
+	"consistency | C1 and C2 use | choose it if",
+	"function | invocation | `ok` completion",
 	"to | use",
 	"lab says | look at",
 
