@@ -30,6 +30,8 @@ type compact struct {
 type watch struct {
 	After      int64 `json:"value"`
 	WaitMillis int64 `json:"wait_ms"`
+	// Follower is the index of the client plus 1 if it follows the feed of one node, and otherwise 0.
+	Follower int `json:"follower,omitempty"`
 }
 
 // delivered is the reply to a watch that returned events, or none.

@@ -13,7 +13,8 @@ import (
 	"faultlab/nodes"
 )
 
-// finalWatches reads the feed of every node, from the last compaction to the highest acknowledged revision.
+// finalWatches reads the feed of every node, from the last compaction to the highest acknowledged revision. Each
+// follower first continues its stream to that revision, because its node may catch up only in the final phase.
 type finalWatches struct {
 	settings
 	floor, top int64
@@ -23,8 +24,9 @@ type finalWatches struct {
 
 // A finalWatch is the progress of one node's feed in the final phase.
 type finalWatch struct {
-	node  nodes.ID
-	after int64
+	node     nodes.ID
+	after    int64
+	follower int // as in watch
 	// moved is when the feed last advanced, or when its first watch returned. asked is when its last watch started.
 	moved, asked time.Duration
 }
@@ -32,6 +34,12 @@ type finalWatch struct {
 func newFinalWatches(s settings, ops []history.Op, clients int) finisher {
 	f := &finalWatches{settings: s, byClient: make([][]*finalWatch, clients)}
 	for i := range ops {
+		if in, ok := ops[i].In.(watch); ok && in.Follower > 0 && ops[i].Phase == history.Recovery {
+			f.byClient[in.Follower-1] = nil
+			if out, ok := ops[i].Out.(delivered); ok {
+				f.byClient[in.Follower-1] = []*finalWatch{{node: nodes.ID(ops[i].Node), after: out.reached(in.After), follower: in.Follower}}
+			}
+		}
 		f.top = max(f.top, revisionOf(&ops[i]))
 		if in, ok := ops[i].In.(compact); ok && ops[i].Outcome != history.Failed {
 			f.floor = max(f.floor, in.Revision)
@@ -48,6 +56,9 @@ func (f *finalWatches) next(client int) (labs.Request, bool) {
 		return labs.Request{}, false
 	}
 	f.byClient[client] = slices.DeleteFunc(f.byClient[client], func(w *finalWatch) bool {
+		if w.follower > 0 {
+			return w.after >= f.top || w.asked >= w.moved+rejoinWithin
+		}
 		return w.after >= f.top || w.asked >= w.moved+f.settle() ||
 			f.caughtUp > 0 && w.asked >= max(w.moved, f.caughtUp)+catchUpWithin
 	})
@@ -55,7 +66,7 @@ func (f *finalWatches) next(client int) (labs.Request, bool) {
 		return labs.Request{}, false
 	}
 	w := f.byClient[client][0]
-	r := labs.Request{Body: watch{w.after, max(f.Timeout.Milliseconds()/2, 1)}, To: []nodes.ID{w.node}}
+	r := labs.Request{Body: watch{w.after, max(f.Timeout.Milliseconds()/2, 1), w.follower}, To: []nodes.ID{w.node}}
 	if w.asked > w.moved {
 		r.Rest = firstRest
 	}
@@ -68,7 +79,7 @@ func (f *finalWatches) done(client int, op *history.Op) {
 	before := w.after
 	switch out := op.Out.(type) {
 	case delivered:
-		if w.after = out.reached(w.after); w.after >= f.top {
+		if w.after = out.reached(w.after); w.after >= f.top && w.follower == 0 {
 			f.caughtUp = cmp.Or(f.caughtUp, op.Return)
 		}
 	case compacted:
@@ -77,7 +88,11 @@ func (f *finalWatches) done(client int, op *history.Op) {
 	if w.asked = op.Call; w.after > before || w.moved == 0 {
 		w.moved = op.Return
 	}
-	f.byClient[client] = append(watches[1:], w)
+	if w.follower == 0 {
+		f.byClient[client] = append(watches[1:], w)
+	} else if _, open := op.Out.(delivered); !open {
+		f.byClient[client] = watches[1:]
+	}
 }
 
 // A finalFeed summarizes the final watches of one node.
@@ -91,21 +106,22 @@ type finalFeed struct {
 // after the last heal has either gone past that change, or has answered without an event for the settle time. Other
 // nodes may be stale replicas.
 func checkDelivery(feed checker.Feed, settle time.Duration, h *history.History) history.Result {
-	var final history.History // without the earlier watches
+	var final history.History // its only watches are those that read a feed from the last compaction
 	var current []string      // the nodes that acknowledged a change after the last heal
 	var start, top int64
 	feeds := map[string]*finalFeed{}
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		in, watches := op.In.(watch)
-		if !watches || op.Phase == history.Final {
+		rereads := watches && op.Phase == history.Final && in.Follower == 0
+		if !watches || rereads {
 			final.Ops = append(final.Ops, *op)
 		}
 		top = max(top, revisionOf(op))
 		if revisionOf(op) > 0 && op.Phase == history.Recovery && !slices.Contains(current, op.Node) {
 			current = append(current, op.Node)
 		}
-		if watches && op.Phase == history.Final {
+		if rereads {
 			feeds[op.Node] = feeds[op.Node].extended(op, in.After)
 			start = max(start, feeds[op.Node].start)
 		}

@@ -20,6 +20,7 @@ const (
 // resume at the node that the router picks.
 type feedLoad struct {
 	settings
+	numbers   map[nodes.ID]int      // the clients in the order of their first turns, from 1
 	cursors   map[nodes.ID]int64    // by client, the revision after which it resumes
 	followers map[nodes.ID]follower // by client
 
@@ -37,22 +38,24 @@ type follower struct {
 }
 
 func feedGenerator(s settings) generator {
-	l := &feedLoad{settings: s, cursors: map[nodes.ID]int64{}, followers: map[nodes.ID]follower{}}
+	l := &feedLoad{settings: s, numbers: map[nodes.ID]int{}, cursors: map[nodes.ID]int64{}, followers: map[nodes.ID]follower{}}
 	return generator{readShare: fixedShare(0.2), next: l.next, followUp: l.followUp, done: l.done}
 }
 
 func (l *feedLoad) resume(c *labs.Client) watch {
-	return watch{l.cursors[c.ID], max(l.Timeout.Milliseconds()/8, 1)}
+	return watch{After: l.cursors[c.ID], WaitMillis: max(l.Timeout.Milliseconds()/8, 1)}
 }
 
 func (l *feedLoad) followUp(c *labs.Client) any {
-	if _, known := l.cursors[c.ID]; !known {
-		l.cursors[c.ID] = 0 // done counts the clients
+	if l.numbers[c.ID] == 0 {
+		l.numbers[c.ID] = len(l.numbers) + 1
 	}
-	if _, follows := l.followers[c.ID]; follows {
-		return l.resume(c)
+	if _, follows := l.followers[c.ID]; !follows {
+		return nil
 	}
-	return nil
+	w := l.resume(c)
+	w.Follower = l.numbers[c.ID]
+	return w
 }
 
 func (l *feedLoad) next(c *labs.Client, of class) any {
@@ -105,7 +108,7 @@ func (l *feedLoad) done(c *labs.Client, op *history.Op) {
 		if op.Outcome != history.OK || l.now >= f.until {
 			delete(l.followers, c.ID)
 		}
-	} else if op.Outcome == history.OK && len(l.followers) < len(l.cursors)/3 && !l.followed(op.Node) {
+	} else if op.Outcome == history.OK && len(l.followers) < len(l.numbers)/3 && !l.followed(op.Node) {
 		l.followers[c.ID] = follower{op.Node, l.now + time.Duration(c.Rand.Int64N(int64(2*meanFollow)))}
 	}
 }

@@ -88,7 +88,9 @@ func TestEachMistakeOfAFeedViolatesItsGuarantee(t *testing.T) {
 		{"C2", "resumed at", inEvents(func(_ *memoryFeed, e [][3]int64) [][3]int64 { return e[1:] })},
 		{"C2", "went from", inEvents(func(_ *memoryFeed, e [][3]int64) [][3]int64 { return slices.Delete(e, 1, 2) })},
 		{"C3", "no client made", inEvents(func(_ *memoryFeed, e [][3]int64) [][3]int64 { return [][3]int64{{e[0][0], e[0][1], -1}} })},
-		{"C4", "lacks that event", inEvents(func(_ *memoryFeed, e [][3]int64) [][3]int64 { return [][3]int64{{e[0][0], e[1][1], e[1][2]}} })},
+		{"C4", "lacks that event", inEvents(func(_ *memoryFeed, e [][3]int64) [][3]int64 {
+			return [][3]int64{{e[0][0], e[1][1], e[1][2]}}
+		})},
 		{"C5", "decreased", func(_ *memoryFeed, c testCall, reply any) any {
 			if revision, ok := reply.(int64); ok && c.node == "n2" {
 				return revision/2 + 1
@@ -170,6 +172,25 @@ func TestASilentReplicaAloneCannotProveThatAChangeIsUndelivered(t *testing.T) {
 		return f.apply(c.invocation)
 	}}.run(t)
 	expect(t, run, "W1", history.Undetermined, "n1 did not answer")
+}
+
+func TestAFollowerKeepsItsStreamUntilItsNodeCatchesUp(t *testing.T) {
+	f, frozenAt := &memoryFeed{}, int64(0)
+	tr := trial{workload: "watch", options: labs.Options{Rate: 40}, behavior: func(c testCall) any {
+		reply := f.apply(c.invocation)
+		switch events, watches := reply.([][3]int64); {
+		case c.now < healed:
+			frozenAt = f.last()
+		case !watches || c.node != "n2":
+		case c.now < healed+minRecovery+2*catchUpWithin:
+			return slices.DeleteFunc(events, func(e [3]int64) bool { return e[0] > frozenAt })
+		default: // n2 catches up, and repeats old events
+			return f.events
+		}
+		return reply
+	}}
+	tr.options.Clients = 9
+	expect(t, tr.run(t), "C1", history.Fail, "went back")
 }
 
 func TestFeedReplies(t *testing.T) {
