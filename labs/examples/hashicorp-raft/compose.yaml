@@ -20,6 +20,7 @@ x-lab:
   client: ./client
   rate: 50
   every_node: true
+  recover_within: 15s # the leader waits up to 10 s before it retries a follower
   set:
     reads: log # or local: any node answers from its own state
     snapshot_interval_ms: 2000

@@ -56,6 +56,7 @@ func startRaft(nodes []string, fsm raft.FSM) (*raft.Raft, error) {
 	}
 	config := raft.DefaultConfig()
 	config.LocalID, config.LogLevel = raft.ServerID(name), "info"
+	config.ShutdownOnRemove = false // otherwise a leader that is demoted or removed never takes part again
 	config.SnapshotInterval = time.Duration(setting("SNAPSHOT_INTERVAL_MS")) * time.Millisecond
 	config.SnapshotThreshold, config.TrailingLogs = setting("SNAPSHOT_THRESHOLD"), setting("TRAILING_LOGS")
 
