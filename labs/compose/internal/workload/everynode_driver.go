@@ -24,10 +24,11 @@ type surveyor struct {
 	turns    int               // until the next round under load
 	read     map[string]bool   // by node: it has served a read
 
-	survey *survey // nil until the final phase
-	client nodes.ID
-	rounds int
-	clock  phaseClock
+	survey  *survey // nil until the final phase
+	client  nodes.ID
+	rounds  int
+	clock   phaseClock // of the rounds
+	reading phaseClock // of the final reads of the workload
 }
 
 type question struct {
@@ -96,7 +97,10 @@ func (s *surveyor) nextFinal(c *labs.Client) (labs.Request, bool) {
 		s.survey, s.queue = newSurvey(s.definition, s.settings, s.settings.names(), s.ops), nil
 	}
 	if s.client != c.ID {
-		r, ok := s.Workload.Next(c, history.Final)
+		r, ok := labs.Request{}, false
+		if s.reading.elapsed < s.readingTime() {
+			r, ok = s.Workload.Next(c, history.Final)
+		}
 		if s.finished[c.ID] = !ok; ok || s.client != "" {
 			return r, ok
 		}
@@ -180,6 +184,8 @@ func (s *surveyor) Done(c *labs.Client, op *history.Op) {
 	s.survey.observe(new(*op))
 	if own {
 		s.clock.observe(op)
+	} else {
+		s.reading.observe(op)
 	}
 	if own && op.Outcome != history.OK && s.survey.ledger != nil {
 		s.queue = slices.DeleteFunc(s.queue, func(q question) bool { return q.node == op.Node })
@@ -192,11 +198,13 @@ func (s *surveyor) Settled() bool {
 	return ok && w.Settled()
 }
 
-// FinalTime implements labs.SlowReader.
-func (s *surveyor) FinalTime() time.Duration {
-	limit := s.patience() + 30*time.Second
+// FinalTime implements labs.SlowReader. The margin is for the last round.
+func (s *surveyor) FinalTime() time.Duration { return s.readingTime() + s.patience() + 30*time.Second }
+
+// readingTime returns the time limit of the workload's own final reads.
+func (s *surveyor) readingTime() time.Duration {
 	if w, ok := s.Workload.(labs.SlowReader); ok {
-		limit += w.FinalTime()
+		return w.FinalTime()
 	}
-	return limit
+	return 30 * time.Second
 }
