@@ -20,9 +20,10 @@ x-lab:
   client: ./client
   rate: 50
   every_node: true
-  recover_within: 15s # the leader waits up to 10 s before it retries a follower
+  recover_within: ${recover_within:-15s}
   set:
     reads: log # or local: any node answers from its own state
     snapshot_interval_ms: 2000
     snapshot_threshold: 64
     trailing_logs: 64
+    recover_within: 15s # the leader waits up to 10 s before it retries a follower
