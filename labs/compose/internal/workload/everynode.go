@@ -61,12 +61,10 @@ func (w Workload) OnEveryNode() Workload {
 // CanSurvey returns an error if [Workload.OnEveryNode] cannot work with the workload or the system.
 func (w Workload) CanSurvey(c Config) error {
 	switch d := w.definition; {
-	case d.probe == nil || d.class(d.probe(d.settings(c))) != reads:
-		return fmt.Errorf("every_node needs a workload that can read its data back, and %s cannot", d.name)
+	case d.probe == nil || d.ledger == nil:
+		return fmt.Errorf("every_node needs a workload that reads all its data back at the end, and %s does not", d.name)
 	case len(c.Nodes) < 2:
 		return errors.New("every_node needs at least two nodes")
-	case d.ledger == nil && c.Defined != nil && !slices.Contains(c.Defined, stateFunction):
-		return fmt.Errorf("with workload %s, every_node needs the function state(node)", d.name)
 	}
 	return nil
 }
