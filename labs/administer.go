@@ -105,7 +105,9 @@ const disturbedFor = 15 * time.Second
 
 // excused returns the windows as untouched needs them. An administrative fault counts as effective if its calls succeeded,
 // or if another fault explains their failure: an operation that a partition made fail is a test of the system too.
-func excused(g nemesis.Ground, windows []history.Window) []history.Window {
+// Unless it was planned, so does a fault that found no leader after an administrative one, which may have deposed the leader.
+func excused(g nemesis.Ground, windows []history.Window, plan bool) []history.Window {
+	administrative := func(w history.Window) bool { return g.Administrative(nemesis.Fault{Kind: w.Kind, Form: w.Form}) }
 	all := slices.Clone(windows)
 	for i, w := range windows {
 		disturbs := func(v history.Window) bool {
@@ -113,8 +115,11 @@ func excused(g nemesis.Ground, windows []history.Window) []history.Window {
 			return other && v.Took && v.Start <= w.Felt().End && w.Start < v.Felt().End+disturbedFor
 		}
 		tried := len(w.Nodes) > 0 || w.Role != "" // otherwise its event did not happen
-		if tried && w.Why != "" && g.Administrative(nemesis.Fault{Kind: w.Kind, Form: w.Form}) {
+		switch {
+		case tried && w.Why != "" && administrative(w):
 			all[i].Took = slices.ContainsFunc(windows, disturbs)
+		case !plan && !w.Took && w.Role != "" && len(w.Nodes) == 0:
+			all[i].Took = slices.ContainsFunc(windows, func(v history.Window) bool { return administrative(v) && disturbs(v) })
 		}
 	}
 	return all

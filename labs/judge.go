@@ -74,7 +74,7 @@ func (run *Run) Judge(lab Lab) {
 		plan := slices.Equal(run.Options.Nemesis, []string{planned})
 		windows := run.History.Windows
 		if lab.Description != nil {
-			windows = excused(lab.ground(run.Topology, run.Options), windows)
+			windows = excused(lab.ground(run.Topology, run.Options), windows, plan)
 		}
 		why := untouched(run.Schedule, windows, plan, lab.Description == nil || run.explores())
 		for _, w := range why {
