@@ -135,8 +135,8 @@ def read(node, key):
 		t.Errorf("traceback:\n%s", reply.Traceback)
 	}
 	expect(t, pool, read(1, long), `ok ["7", [3], [1, 2], 4, 1180591620717411303424]`)
-	expect(t, pool, Request{"cas", "db1", []byte(`{"key":9,"old":2,"new":1}`), long}, `ok ["db1", 9, 2, 1]`)
-	reply = expect(t, pool, Request{"write", "db1", []byte(`{"key":1,"value":2}`), long}, "ok null")
+	expect(t, pool, Request{Function: "cas", Node: "db1", Args: []byte(`{"key":9,"old":2,"new":1}`), Timeout: long}, `ok ["db1", 9, 2, 1]`)
+	reply = expect(t, pool, Request{Function: "write", Node: "db1", Args: []byte(`{"key":1,"value":2}`), Timeout: long}, "ok null")
 	if reply.Unencodable == "" {
 		t.Error("an object was taken for null")
 	}
@@ -351,7 +351,7 @@ func read(ctx context.Context, node string, key string) (string, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect(t, pool, Request{"cas", "db1", []byte(`{"key":9,"old":2,"new":1}`), long}, "ok [9,2,1]")
+	expect(t, pool, Request{Function: "cas", Node: "db1", Args: []byte(`{"key":9,"old":2,"new":1}`), Timeout: long}, "ok [9,2,1]")
 	expect(t, pool, read("x", long), `ok "strong1"`)
 	expect(t, pool, read("fail", long), "fail read: refused")
 	expect(t, pool, read("error", long), "unknown reset")
@@ -384,7 +384,7 @@ def setup(node): return node
 	if pool.runner.unresolved {
 		t.Skip("this machine permits no mount namespace")
 	}
-	expect(t, pool, Request{Setup, "db1", nil, long}, `ok "db1"`)
+	expect(t, pool, Request{Function: Setup, Node: "db1", Args: nil, Timeout: long}, `ok "db1"`)
 }
 
 func TestWithoutAMountNamespaceTheNodeIsAnAddress(t *testing.T) {
