@@ -117,7 +117,8 @@ func excused(g nemesis.Ground, windows []history.Window, plan bool) []history.Wi
 		tried := len(w.Nodes) > 0 || w.Role != "" // otherwise its event did not happen
 		switch {
 		case tried && w.Why != "" && administrative(w):
-			all[i].Took = slices.ContainsFunc(windows, disturbs)
+			// Two functions that always fail must not excuse each other.
+			all[i].Took = slices.ContainsFunc(windows, func(v history.Window) bool { return disturbs(v) && (v.Why == "" || !administrative(v)) })
 		case !plan && !w.Took && w.Role != "" && len(w.Nodes) == 0:
 			all[i].Took = slices.ContainsFunc(windows, func(v history.Window) bool { return administrative(v) && disturbs(v) })
 		}

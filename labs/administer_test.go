@@ -9,10 +9,13 @@ import (
 )
 
 func TestOnlyANearbyFaultExcusesAFaultWithoutEffect(t *testing.T) {
-	g := nemesis.Ground{Services: &nemesis.Services{Faults: map[string][]nemesis.Action{"demote": {{Call: "demote"}}}}}
+	g := nemesis.Ground{Services: &nemesis.Services{Faults: map[string][]nemesis.Action{
+		"demote": {{Call: "demote"}}, "compact": {{Call: "compact"}},
+	}}}
 	n1 := []string{"n1"}
 	demoted := history.Window{Kind: nemesis.Custom, Form: "demote", Nodes: n1, Took: true}
 	timedOut := history.Window{Kind: nemesis.Custom, Form: "demote", Nodes: n1, Took: true, Why: "no reply"}
+	alsoTimedOut := history.Window{Kind: nemesis.Custom, Form: "compact", Nodes: n1, Took: true, Why: "no reply"}
 	paused := history.Window{Kind: "pause", Nodes: n1, Took: true}
 	leaderless := history.Window{Kind: "kill", Role: nemesis.Leader, Why: "no leader"}
 	for i, c := range []struct {
@@ -23,6 +26,8 @@ func TestOnlyANearbyFaultExcusesAFaultWithoutEffect(t *testing.T) {
 		{paused, timedOut, time.Second, true, true},
 		{paused, timedOut, time.Minute, false, false},
 		{timedOut, timedOut, time.Second, false, false},
+		{alsoTimedOut, timedOut, time.Second, false, false},
+		{demoted, alsoTimedOut, time.Second, false, true},
 		{demoted, leaderless, time.Second, false, true},
 		{demoted, leaderless, time.Second, true, false},
 		{demoted, leaderless, time.Minute, false, false},
