@@ -337,6 +337,10 @@ func (s *feedState) checkGaps(w *feedOp) {
 func (s *feedState) replaced(k sighting, w *feedOp) bool {
 	return s.Coalescing && (s.strays[k.Key] > k.Revision || slices.ContainsFunc(s.changesOf[k.Key], func(c *feedOp) bool {
 		itself := c == k.by || c.Change.change() == k.change() && len(s.causes[k.change()]) == 1
+		// A change without a revision may have come later, unless it had returned before the event's change started.
+		if c.Outcome == history.OK && c.Change.Revision == 0 && k.by.Change != nil && c.Before(k.by.Op) {
+			return false
+		}
 		return !itself && (c.Change.Revision == 0 || c.Change.Revision >= k.Revision) && (w == nil || c.mayPrecede(w))
 	}))
 }
