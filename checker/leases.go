@@ -235,10 +235,10 @@ func (c Leases) StayGone(h *history.History) history.Result {
 func (c Leases) Expire(h *history.History) history.Result {
 	return c.judge(h, true, func(lives []leaseLife) history.Result {
 		var found leaseFindings
-		expired := 0
+		expired, exempt := 0, false
 		for _, l := range lives {
 			for _, e := range l.events {
-				if l.grant.Grace == 0 || !e.showsAlive() || e.Return >= l.openRenewal || clockFault(h, 0, e.Return) {
+				if l.grant.Grace == 0 || !e.showsAlive() || e.Return >= l.openRenewal {
 					continue
 				}
 				limit := l.grant.TTL + l.grant.Grace
@@ -251,7 +251,9 @@ func (c Leases) Expire(h *history.History) history.Result {
 						last = other
 					}
 				}
-				if since := max(last.Return, undisturbedSince(h, e.Return)); e.Call-since > limit {
+				if lastingFault(h, e.Return) {
+					exempt = exempt || e.Call-last.Return > limit
+				} else if since := max(last.Return, undisturbedSince(h, e.Return)); e.Call-since > limit {
 					found.add(last, e, "lease %s did not expire: %s was the last to extend it, at %s, but %s found it alive "+
 						"after %s without a renewal or a fault; the TTL is %s and the grace is %s",
 						e.Lease, last, seconds(last.Return), e, seconds(e.Call-since), l.grant.TTL, l.grant.Grace)
@@ -263,6 +265,9 @@ func (c Leases) Expire(h *history.History) history.Result {
 				expired++
 			}
 		}
+		if exempt {
+			return found.or(history.Skipped("a lease outlived its grace after a clock fault or a permanent fault, which may be the cause"))
+		}
 		if expired == 0 {
 			return found.or(history.Scarce("no lease was seen to expire"))
 		}
@@ -270,15 +275,17 @@ func (c Leases) Expire(h *history.History) history.Result {
 	})
 }
 
+// lastingFault reports whether a fault that may delay every later expiry has started by a time.
+func lastingFault(h *history.History, at time.Duration) bool {
+	return clockFault(h, 0, at) || slices.ContainsFunc(h.Windows, func(w history.Window) bool { return w.Start <= at && len(w.Permanent) > 0 })
+}
+
 // undisturbedSince returns the end of the last fault or stall that started up to a time. A slow fsync may outlast
 // its fault.
 func undisturbedSince(h *history.History, at time.Duration) (since time.Duration) {
 	for _, w := range h.Windows {
-		if w.Start > at {
-			continue
-		}
-		if since = max(since, w.Felt().End+w.FsyncDelay); len(w.Permanent) > 0 {
-			return at
+		if w.Start <= at {
+			since = max(since, w.Felt().End+w.FsyncDelay)
 		}
 	}
 	for _, s := range h.Stalls {

@@ -87,6 +87,10 @@ func TestLeasesFindEachViolationAndAcceptEachExcuse(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", ops, got, want)
 		}
 	}
+	overdue := leaseHistory("0 0.1 grant, 1 2 clock, 99 100 alive, 101 102 alive gone")
+	if r := leaseChecks.Expire(overdue); r.Verdict != history.NotJudged {
+		t.Errorf("a lease that is overdue after a clock fault: %s: %s", r.Verdict, r.Reason)
+	}
 	stale := leaseChecks
 	stale.StaleQueries = true
 	if got := leaseViolations(stale, leaseHistory("0 0.1 grant, 1 1.5 alive gone, 2 3 revoke, 4 5 alive")); got != "" {

@@ -164,11 +164,16 @@ func (d description) defaultFaults() []string {
 }
 
 // clockFaults returns the names of the user-defined faults that have a clock fault as a step.
-func (d description) clockFaults() (names []string) {
+func (d description) clockFaults() []string {
 	g := d.ground()
-	skews := func(a nemesis.Action) bool { kind, _, _ := g.Parse(a.Fault); return kind.Name == "clock" }
+	return d.faultsWith(func(a nemesis.Action) bool { kind, _, _ := g.Parse(a.Fault); return kind.Name == "clock" })
+}
+
+// faultsWith returns the sorted names of the user-defined faults that have a matching step.
+func (d description) faultsWith(match func(nemesis.Action) bool) (names []string) {
+	g := d.ground()
 	for _, name := range slices.Sorted(maps.Keys(g.Services.Faults)) {
-		if slices.ContainsFunc(g.Services.Faults[name], skews) {
+		if slices.ContainsFunc(g.Services.Faults[name], match) {
 			names = append(names, name)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/workload"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -42,6 +43,7 @@ func (d description) lab(w workload.Workload) labs.Lab {
 		lab.Workload = func(_ nodes.Topology, r *rand.Rand) labs.Workload { return w.New(d.Config, r) }
 		config := d.Config
 		config.ClockFaults = d.clockFaults()
+		config.PermanentFaults = d.faultsWith(func(a nemesis.Action) bool { return a.Permanent })
 		w.Complete(&lab, config)
 	}
 	d.addFaults(&lab)

@@ -147,15 +147,16 @@ func leaseGone(op *history.Op) bool { return op.Out == refused{} || op.Out == le
 func ttlGuarantees(s settings) []labs.Guarantee {
 	check := func(method func(checker.Leases, *history.History) history.Result) checker.Checker {
 		return checker.Func(func(h *history.History) history.Result {
+			h = s.withUserFaults(h)
 			c := checker.Leases{View: s.leaseView, StaleQueries: s.Consistency != strong}
 			if s.Consistency == bestEffort {
 				c.Excused = func(from, to time.Duration) bool {
 					return running(h, from, to) < to-from || slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-						return w.Start <= to && from <= w.End+w.FsyncDelay+faultAftermath
+						return w.Start <= to && from <= w.Felt().End+w.FsyncDelay+faultAftermath
 					})
 				}
 			}
-			r := method(c, s.withClockFaults(h))
+			r := method(c, h)
 			if r.Chance && c.Excused != nil && len(h.Windows) > 0 {
 				return history.Skipped("%s", r.Reason)
 			}
@@ -178,18 +179,22 @@ func ttlGuarantees(s settings) []labs.Guarantee {
 		guarantee("C3", "leases-expire",
 			fmt.Sprintf("An abandoned lease is gone after its TTL and another %s without a fault.", judging.Limit(s.seconds("grace"))),
 			checker.Func(func(h *history.History) history.Result {
-				return checker.Leases{View: s.leaseView}.Expire(withOutages(s.withClockFaults(h)))
+				return checker.Leases{View: s.leaseView}.Expire(withOutages(s.withUserFaults(h)))
 			})),
 	}
 }
 
-// withClockFaults returns a history in which each user-defined fault that skews a clock is a clock fault.
-func (s settings) withClockFaults(h *history.History) *history.History {
+// withUserFaults returns a history in which a user-defined fault that skews a clock is a clock fault, and one with a
+// permanent step lasts until the end.
+func (s settings) withUserFaults(h *history.History) *history.History {
 	c := *h
 	c.Windows = slices.Clone(h.Windows)
 	for i, w := range c.Windows {
 		if w.Kind == nemesis.Custom && slices.Contains(s.ClockFaults, w.Form) {
 			c.Windows[i].Kind = "clock"
+		}
+		if w.Kind == nemesis.Custom && slices.Contains(s.PermanentFaults, w.Form) {
+			c.Windows[i].End = max(w.End, h.End)
 		}
 	}
 	return &c

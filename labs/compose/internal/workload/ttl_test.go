@@ -132,6 +132,22 @@ func TestTTLExcusesAUserDefinedClockFault(t *testing.T) {
 	}
 }
 
+func TestTTLExcusesAPermanentClockFaultUntilTheEnd(t *testing.T) {
+	h := &history.History{
+		Ops: []history.Op{
+			{In: grant{1, 3}, Out: leased{"1"}, Call: time.Minute, Return: time.Minute + 1, Outcome: history.OK},
+			{Index: 1, In: renew{1, "1", 3}, Out: refused{}, Call: time.Minute + 2, Return: time.Minute + 3, Outcome: history.OK},
+		},
+		Windows: []history.Window{{Kind: nemesis.Custom, Form: "leap", End: time.Second, Took: true}}, End: 2 * time.Minute,
+	}
+	for permanent, want := range map[string]history.Verdict{"leap": history.Undetermined, "other": history.Fail} {
+		lasts := ttlGuarantees(ttl().settings(Config{ClockFaults: []string{"leap"}, PermanentFaults: []string{permanent}}))[0].Checker
+		if got := lasts.Check(h); got.Verdict != want {
+			t.Errorf("%s is permanent: %s: %s", permanent, got.Verdict, got.Reason)
+		}
+	}
+}
+
 func TestTTLPassesAnIDBackUnchanged(t *testing.T) {
 	w := named(t, "ttl")
 	for _, id := range []string{`7587869753155677445`, `"adf4238a-882b"`, `"7"`} {

@@ -64,7 +64,8 @@ type Config struct {
 	EveryNode   bool     `json:"every_node,omitempty"`
 	Destructive []string `json:"destructive,omitempty"`
 
-	ClockFaults []string `json:"-"` // the user-defined faults that skew a clock
+	ClockFaults     []string `json:"-"` // the user-defined faults that skew a clock
+	PermanentFaults []string `json:"-"` // the user-defined faults with a step that is never healed
 }
 
 // All returns the built-in workloads.
