@@ -139,12 +139,16 @@ func (s *System) describe() error {
 	return s.chooseWorkload()
 }
 
-// destructive returns the sorted names of the user's faults that have a wipe or a disk fault among their steps.
+// destructive returns the sorted names of the user's faults with a step that may remove or change stored data.
 func destructive(faults map[string][]file.Step) (names []string) {
 	for name, steps := range faults {
 		if slices.ContainsFunc(steps, func(s file.Step) bool {
-			kind, _, _ := strings.Cut(s.Fault, ":")
-			return kind == "wipe" || kind == "disk"
+			words := strings.Split(s.Fault, ":")
+			intact := slices.ContainsFunc(words[1:], func(word string) bool {
+				form := nodes.DamageForm(word)
+				return form == nodes.SlowFsync || form == nodes.Full || form == nodes.FailedFsync
+			})
+			return words[0] == "wipe" || words[0] == "disk" && !intact
 		}) {
 			names = append(names, name)
 		}
