@@ -75,7 +75,7 @@ func TestFeedModelsAcceptWhatACorrectSystemCanDo(t *testing.T) {
 		{name: "replaced too late", models: "coalescing-watch", want: history.Fail,
 			lines: afterChanges("1 watch 2 -> [[7 :a nil]]", "0 write [:b 3] -> {:revision 8}")},
 		{name: "an earlier delete replaces nothing", models: "coalescing-watch", want: history.Fail, reason: "skipped", lines: []string{
-			"0 delete :a -> nil", "0 write [:a 1] -> {:revision 2}", "0 write [:b 2] -> {:revision 4}", "1 watch 0 -> [[4 :b 2]]",
+			"0 delete :a -> {:revision 0}", "0 write [:a 1] -> {:revision 2}", "0 write [:b 2] -> {:revision 4}", "1 watch 0 -> [[4 :b 2]]",
 		}},
 		{name: "behind", models: "watch", lines: afterChanges("1 watch 0 -> [[2 :a 1]]"), want: history.Undetermined, reason: "2 acknowledged"},
 		{name: "no event", models: "watch", lines: afterChanges("1 watch 0 -> []"), want: history.Undetermined},
