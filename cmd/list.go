@@ -38,6 +38,7 @@ var checkers = []entry{
 	{"counter", "each read of a counter lies between the least and the most that it can be"},
 	{"settled-counter", "a counter comes to the sum of all that was acknowledged, once changes have spread"},
 	{"total-queue", "what was enqueued comes out of a queue that is drained in the end"},
+	{"feed", "a change feed is ordered and has no gaps, duplicates or invented events"},
 	{"log", "what is sent to a partitioned log is polled, at one place and in order"},
 	{"reverse", "no read shows an element without one that was acknowledged before it"},
 	{"limit", "a running number keeps its bound: how often a version that fails is tried"},
