@@ -80,8 +80,9 @@ func TestWhatAClientSeesOfEachFaultOnProgramsOfOthers(t *testing.T) {
 	faults(t, 4, theirs, "power-loss", "clock", "disk")
 }
 
+// This test is not parallel. Its faults last 0.6 s and its nodes sync their disks, so it must not run beside the test that
+// links a second program.
 func TestWhatClientsSeeWhenTheyOrAdministratorsMisbehaveOnProcesses(t *testing.T) {
-	t.Parallel()
 	labstest.Misuse(t, own)
 }
 
