@@ -13,11 +13,11 @@
 # make test-docker-brief   as much of that as fits in CI
 # make test-examples       every verdict of labs/examples, and the cleanup after runs; needs the packages in .ci/run
 # make test-servers        etcd, nats-server and hashicorp/raft in the simulator; SEEDS=50 seeds per set, RUN=Etcd for some tests
-# make track-record        the simulated entries of docs/track-record.md and their controls; RUN=etcd for some
+# make track-record        the simulated entries of docs/reference/track-record.md and their controls; RUN=etcd for some
 # make test-projects       grade the starters, solutions and wrong solutions of the course projects; SEEDS=10 adds seeds
 # make test-glomers        every Gossip Glomers command line with a correct and a wrong node; ON=real for processes
 # make test-slow    100 runs of correct nodes that are slow, on a machine that is kept busy
-# make bench        the numbers of docs/benchmarks.md; BENCH=Kernel for some of them
+# make bench        the numbers of docs/reference/benchmarks.md; BENCH=Kernel for some of them
 # make mutants      small mistakes in the nodes' code, made by a tool, and how many of them each lab catches. All take
 #                   minutes; LAB=queue NUMBER=40 SEED=1 SEEDS=3 NEMESIS=all TIME=1m AT=FILE:LINE ASSERTIONS=true say what and how,
 #                   and go tool mutants --help says more
@@ -52,7 +52,7 @@ package: lab cross
 	docker/package $(VERSION) $(CROSS)
 
 docs: lab
-	./lab tables README.md docs/*.md labs/*/README.md
+	./lab tables README.md docs/*/*.md labs/*/README.md
 	go test ./cmd/lab -run Manual -rewrite
 
 # These packages run programs in real time, so they must not share the cores with the simulator's tests.
@@ -115,7 +115,7 @@ test-docker:
 
 test-docker-brief:
 	LAB_DOCKER=brief go test -count=1 -parallel 4 -timeout 7m -skip '^TestCompose' -run 'HarmsThatMeet|GuaranteesHold|SameSeed|DisksOfNodes|Killed|ComesServes|SomebodyElses|LosesPower|StartImage|StartReports' ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/databases
-	LAB_DOCKER=brief go test -count=1 -timeout 15m -run 'ManualsCommands/docs/(containers|installing|your-own-system)' ./cmd/lab
+	LAB_DOCKER=brief go test -count=1 -timeout 15m -run 'ManualsCommands/docs/.*/(containers|installing|your-own-system)' ./cmd/lab
 	$(call test-compose,brief,-parallel 2 -timeout 15m ./labs/examples $(COMPOSE))
 
 test-examples:

@@ -16,7 +16,7 @@ import (
 // with the file and the line. The error says nothing about the system under test.
 var ErrModelBug = star.ErrBug
 
-// Starlark is a user's operations and sequential model, as docs/starlark.md describes them. It is safe for concurrent
+// Starlark is a user's operations and sequential model, as docs/reference/starlark.md describes them. It is safe for concurrent
 // use.
 type Starlark struct{ program *star.Program }
 

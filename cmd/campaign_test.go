@@ -70,9 +70,9 @@ func TestWorkersStartNothingButTheLabsOwnNodes(t *testing.T) {
 	}
 }
 
-// What the containers of docs/campaigns.md are told to do are commands that this program has, with flags that they have.
+// What the containers of docs/guides/campaigns.md are told to do are commands that this program has, with flags that they have.
 func TestManifestsCallCommandsThatExist(t *testing.T) {
-	text, err := os.ReadFile("../docs/campaigns.md")
+	text, err := os.ReadFile("../docs/guides/campaigns.md")
 	if err != nil {
 		t.Fatal(err)
 	}

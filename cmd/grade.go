@@ -56,7 +56,7 @@ func (a *app) gradeCommand() *cobra.Command {
 		Use:   "grade ASSIGNMENT",
 		Short: "Grade submissions by the guarantees that hold under faults",
 		Long: `grade builds a submission, runs it under the tasks of an assignment, and gives points for each
-guarantee that was judged and held. ASSIGNMENT is a YAML file; docs/grading.md describes it.
+guarantee that was judged and held. ASSIGNMENT is a YAML file; docs/reference/grading.md describes it.
 
 Builds and programs are isolated from the files, the environment and the network of this machine.
 Isolation needs Linux and root, as in a container; --trust turns it off. Secret seeds are derived

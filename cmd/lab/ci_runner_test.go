@@ -17,7 +17,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// This file interprets the part of GitHub's workflow syntax that the Action and docs/ci.md use.
+// This file interprets the part of GitHub's workflow syntax that the Action and docs/guides/ci.md use.
 
 const actionFolder = ".github/actions/lab"
 

@@ -38,13 +38,13 @@ func newForge(t *testing.T) *forge {
 
 func checkout() step { return step{Uses: "actions/checkout@v7"} }
 
-// documented returns the block of docs/ci.md that has the given kind.
+// documented returns the block of docs/guides/ci.md that has the given kind.
 func documented(t *testing.T, kind string) string {
 	t.Helper()
-	all := blocks(read(t, "docs/ci.md"))
+	all := blocks(read(t, "docs/guides/ci.md"))
 	i := slices.IndexFunc(all, func(b block) bool { return b.kind == kind })
 	if i < 0 {
-		t.Fatalf("docs/ci.md has no block %q", kind)
+		t.Fatalf("docs/guides/ci.md has no block %q", kind)
 	}
 	return all[i].text
 }

@@ -93,7 +93,7 @@ func TestASubmissionReachesNothingOfTheGrader(t *testing.T) {
 	}
 }
 
-// gradeMembers holds a table of docs/grading.md to what an assignment may have: no other member, and each of a table's kind.
+// gradeMembers holds a table of docs/reference/grading.md to what an assignment may have: no other member, and each of a table's kind.
 func gradeMembers(t *testing.T, rows [][]string) {
 	kinds := []reflect.Type{reflect.TypeFor[grade.Assignment](), reflect.TypeFor[grade.Build](), reflect.TypeFor[grade.Task](), reflect.TypeFor[grade.Hunt]()}
 	var told []string

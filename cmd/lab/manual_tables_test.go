@@ -56,7 +56,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 		}
 	},
 	"system | what lab finds | CPU time": func(t *testing.T, rows [][]string) {
-		record, err := os.ReadFile(filepath.Join(root, "docs/track-record.md"))
+		record, err := os.ReadFile(filepath.Join(root, "docs/reference/track-record.md"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -88,7 +88,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
-	"id | name | promise": func(t *testing.T, rows [][]string) { // of the design that is made in docs/adding-a-design.md
+	"id | name | promise": func(t *testing.T, rows [][]string) { // of the design that is made in docs/develop/adding-a-design.md
 		for _, row := range rows {
 			if len(row) != 3 || row[2] == "" {
 				t.Errorf("%q promises nothing", row)
@@ -278,7 +278,7 @@ func countLimitsHold(t *testing.T, rows [][]string) {
 }
 
 // measured is the page whose tables are figures. Their commands are looked up as those of all pages are.
-const measured = "docs/benchmarks.md"
+const measured = "docs/reference/benchmarks.md"
 
 func TestManualsTablesSayWhatTheProgramKnows(t *testing.T) {
 	check := exec.Command(program(t), append([]string{"tables", "--check"}, append(pages(t), guides(t)...)...)...)

@@ -28,13 +28,13 @@ const root = "../.."
 // pages are the manual, by path from the root.
 func pages(t *testing.T) []string {
 	t.Helper()
-	found, err := filepath.Glob(root + "/docs/*.md")
+	found, err := filepath.Glob(root + "/docs/*/*.md")
 	if err != nil || len(found) == 0 {
 		t.Fatal(found, err)
 	}
 	all := []string{"README.md"}
 	for _, path := range found {
-		all = append(all, "docs/"+filepath.Base(path))
+		all = append(all, strings.TrimPrefix(filepath.ToSlash(path), root+"/"))
 	}
 	return all
 }

@@ -30,9 +30,9 @@ func tutorial(page string) map[string]string {
 	return files
 }
 
-// The code of docs/adding-a-design.md is built and run as it stands on the page: as if its files were in the repository.
+// The code of docs/develop/adding-a-design.md is built and run as it stands on the page: as if its files were in the repository.
 func TestTheTutorialIsTrue(t *testing.T) {
-	page, err := os.ReadFile("../../docs/adding-a-design.md")
+	page, err := os.ReadFile("../../docs/develop/adding-a-design.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -56,7 +56,7 @@ func (c *cluster) startJob(observer nodes.Observer) (labs.Job, error) {
 	}
 	if why := host.Unresolved; why != nil {
 		options.Note(fmt.Sprintf("the command cannot resolve service names on this machine (%v); "+
-			"it can use the published ports and the LAB_ variables, see docs/faults-only.md", why))
+			"it can use the published ports and the LAB_ variables, see docs/guides/faults-only.md", why))
 	}
 	j := &commandJob{
 		host: host, process: exec.Command(words[0], words[1:]...),

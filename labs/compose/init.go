@@ -97,7 +97,7 @@ func skeletonFiles(dir string, o InitOptions) (files map[string][]byte, result I
 		command, source, extension, text = "./client", "client/client.go", ".go", goSkeleton(w)
 	default:
 		return nil, result, fmt.Errorf("unknown client language %q: use python or go; "+
-			"docs/clients.md has the protocol for other languages", o.Client)
+			"docs/reference/clients.md has the protocol for other languages", o.Client)
 	}
 	helper, helperText := client.Helper(extension)
 	files = map[string][]byte{source: text, path.Join(path.Dir(source), helper): helperText}

@@ -50,7 +50,7 @@ func checkSimulatedOptions(o Options) error {
 		return &labs.Invalid{Err: errors.New("a cluster for your own use needs containers" + instead)}
 	case runtime.GOOS != "linux" || runtime.GOARCH != "amd64":
 		return &labs.Unsupported{Why: "Go programs are simulated only on Linux on amd64; " +
-			"docs/go-simulator.md shows how to run lab in a container"}
+			"docs/guides/go-simulator.md shows how to run lab in a container"}
 	}
 	return nil
 }

@@ -247,7 +247,7 @@ func (c *cluster) startPool(ctx context.Context, hello client.Hello, n int) (err
 		}
 		if why := c.host.Unresolved; why != nil {
 			s.options.Note(fmt.Sprintf("the client cannot resolve service names on this machine (%v), "+
-				"so its node argument is an IP address; see docs/clients.md", why))
+				"so its node argument is an IP address; see docs/reference/clients.md", why))
 		}
 		runner = s.program.Runner(c.host)
 	}

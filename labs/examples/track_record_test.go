@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// An entry is a regression file of an example, and one row of docs/track-record.md.
+// An entry is a regression file of an example, and one row of docs/reference/track-record.md.
 type entry struct {
 	path      string // relative to this package
 	simulated bool
@@ -88,17 +88,17 @@ func TestTrackRecord(t *testing.T) {
 }
 
 func TestThePageOfTheTrackRecordLinksEveryEntry(t *testing.T) {
-	page, err := os.ReadFile("../../docs/track-record.md")
+	page, err := os.ReadFile("../../docs/reference/track-record.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	all := entries(t)
 	for _, e := range all {
 		if !strings.Contains(string(page), "(../labs/examples/"+filepath.ToSlash(e.path)+")") {
-			t.Errorf("docs/track-record.md has no link to %s", e.path)
+			t.Errorf("docs/reference/track-record.md has no link to %s", e.path)
 		}
 	}
 	if links := regexp.MustCompile(`(?m)^\|.*\]\(\.\./labs/examples/[^/]+/regress/`).FindAll(page, -1); len(links) != len(all) {
-		t.Errorf("docs/track-record.md has %d rows for %d regression files", len(links), len(all))
+		t.Errorf("docs/reference/track-record.md has %d rows for %d regression files", len(links), len(all))
 	}
 }

@@ -295,7 +295,7 @@ func unread(name string, err error) error {
 		place, text = name+":"+line, rest
 	}
 	if m := unknownField.FindStringSubmatch(text); m != nil {
-		text = "unknown field " + m[1] + " (docs/grading.md lists the fields)"
+		text = "unknown field " + m[1] + " (docs/reference/grading.md lists the fields)"
 	}
 	if m := wrongType.FindStringSubmatch(text); m != nil {
 		wanted := map[string]string{"int": "a whole number", "uint64": "a whole number, 0 or more", "float64": "a number", "string": "a word", "time.Duration": "a duration such as 10s or 2m"}[m[3]]

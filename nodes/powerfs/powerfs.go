@@ -1,5 +1,5 @@
 // Package powerfs is a FUSE file system, for Linux, that can lose power under any program. It keeps its files in a folder,
-// and a power loss drops or tears the changes that are not durable, by the model that docs/disks.md describes. Its disk
+// and a power loss drops or tears the changes that are not durable, by the model that docs/reference/disks.md describes. Its disk
 // can also be slow, full or failing, ignore fsync, and corrupt stored data. It knows neither the programs that use it nor
 // why a fault is injected.
 package powerfs

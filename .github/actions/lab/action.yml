@@ -1,7 +1,7 @@
 name: lab
 description: Install lab from a cache, run the regression files and new seeds, and upload the reports.
 
-# docs/ci.md is the manual. The logic is in lab.sh, which gets every input through the environment.
+# docs/guides/ci.md is the manual. The logic is in lab.sh, which gets every input through the environment.
 inputs:
   lab:
     description: The lab to run with new seeds, such as multi-master or g-set. If empty, only the regression files run.

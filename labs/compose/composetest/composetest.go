@@ -19,7 +19,7 @@
 // no Docker.
 //
 // Functions that can fail call t.Fatal, so only the test's own goroutine may call them. [Cluster.Call] and the methods
-// of [Call] are safe for concurrent use. docs/go-test.md is the manual.
+// of [Call] are safe for concurrent use. docs/guides/go-test.md is the manual.
 package composetest
 
 import (

@@ -5,7 +5,7 @@
 // [Disk.PowerLoss]. [Memory] is a complete in-memory file system on top of a Disk.
 //
 // The package reads no clock and has no randomness of its own: the same calls with the same generator give the same
-// result. No type is safe for concurrent use. docs/disks.md states the rules of both modes.
+// result. No type is safe for concurrent use. docs/reference/disks.md states the rules of both modes.
 package crashfs
 
 import (

@@ -118,7 +118,7 @@ func (p *Program) prepare(ctx context.Context) error {
 
 // ServiceForm shows the settings for a client that runs in a container.
 const ServiceForm = "    client: {service: tester, command: python3 client.py}\n" +
-	"where tester is a service that has the driver and keeps running (docs/clients.md)."
+	"where tester is a service that has the driver and keeps running (docs/reference/clients.md)."
 
 func onPath(name string) bool {
 	_, err := exec.LookPath(name)

@@ -1,5 +1,5 @@
 // Package client runs the user's client program: a process that reads requests from standard input and writes replies
-// to standard output, as JSON lines. docs/clients.md specifies the protocol. The package knows nothing of containers or
+// to standard output, as JSON lines. docs/reference/clients.md specifies the protocol. The package knows nothing of containers or
 // of the meaning of operations.
 package client
 

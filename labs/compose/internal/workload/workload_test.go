@@ -164,7 +164,7 @@ func TestValidateNamesTheCause(t *testing.T) {
 }
 
 func TestTheManualDescribesEveryWorkload(t *testing.T) {
-	manual, err := os.ReadFile("../../../../docs/workloads.md")
+	manual, err := os.ReadFile("../../../../docs/reference/workloads.md")
 	if err != nil {
 		t.Fatal(err)
 	}

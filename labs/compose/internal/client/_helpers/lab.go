@@ -1,4 +1,4 @@
-// This file connects a Go client to lab. See docs/clients.md in lab's manual.
+// This file connects a Go client to lab. See docs/reference/clients.md in lab's manual.
 
 package main
 

@@ -1,4 +1,4 @@
-"""Connects a Python client to lab. See docs/clients.md in lab's manual.
+"""Connects a Python client to lab. See docs/reference/clients.md in lab's manual.
 
 A client is a file of plain functions, such as read(node, key). A function that returns has succeeded. An exception
 means that the outcome is unknown. Fail means that the operation definitely had no effect.

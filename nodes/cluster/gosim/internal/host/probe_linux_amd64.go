@@ -11,7 +11,7 @@ import (
 
 // Probe tries the calls that this package needs. why is "" unless Linux, a sandbox or an emulator refuses one.
 func Probe() (why, fix string) {
-	const native = "use Linux on amd64 without an emulator; see docs/go-build.md"
+	const native = "use Linux on amd64 without an emulator; see docs/reference/go-build.md"
 	fd, err := unix.MemfdCreate("lab-probe", unix.MFD_CLOEXEC)
 	if err != nil {
 		return fmt.Sprint("memfd_create: ", err), native
