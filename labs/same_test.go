@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,9 +20,9 @@ import (
 	"faultlab/labs/multimaster"
 )
 
-var renew = flag.Bool("renew", false, "write testdata/same.txt anew: a design, or what faults are drawn, was changed on purpose")
+var renew = flag.Bool("renew", false, "rewrite testdata/same.txt after an intended change of behaviour")
 
-// repeated returns all that a run leaves and two runs of one seed have the same.
+// repeated returns the files of a run that must be identical for the same seed.
 func repeated(t *testing.T, lab labs.Lab, run *labs.Run) map[string]string {
 	t.Helper()
 	dir, err := run.Save(filepath.Join(t.TempDir(), "run"), labs.Origin{}, lab.System, nil)
@@ -75,21 +76,67 @@ func TestRunsAreTheSameAsBefore(t *testing.T) {
 			fmt.Fprintf(&now, "%s %d %x %x\n", lab.Name, o.Seed, behaviour, shortHash(verdicts(run)))
 		}
 	}
-	if *renew {
-		if err := os.WriteFile(path, []byte(now.String()), 0o666); err != nil {
-			t.Fatal(err)
-		}
-	}
 	before, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if now.String() != string(before) {
-		t.Errorf("runs differ from those that %s has. If a design was changed, -renew is in order. Now they are:\n%s", path, now.String())
+	changes := strings.Join(changedRuns(string(before), now.String()), "\n")
+	switch {
+	case changes == "":
+	case *renew:
+		t.Logf("updating %s:\n%s", path, changes)
+		if err := os.WriteFile(path, []byte(now.String()), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	default:
+		t.Errorf("these runs differ from %s; if that is intended, run make generate:\n%s", path, changes)
 	}
 }
 
-// A run of a set that is to be brief has the verdicts of a whole one, and all of it if it does not pass.
+// changedRuns compares two versions of the golden file, and returns one sorted line for each run that differs.
+func changedRuns(before, after string) (changes []string) {
+	type hashes struct{ behaviour, verdicts string }
+	parse := func(text string) map[string]hashes {
+		runs := map[string]hashes{}
+		for line := range strings.Lines(text) {
+			var lab, seed string
+			var h hashes
+			fmt.Sscan(line, &lab, &seed, &h.behaviour, &h.verdicts) // a missing field shows as a change
+			runs[lab+", seed "+seed] = h
+		}
+		return runs
+	}
+	old := parse(before)
+	for run, got := range parse(after) {
+		switch want, ok := old[run]; {
+		case !ok:
+			changes = append(changes, run+": added")
+		case got.behaviour != want.behaviour:
+			changes = append(changes, run+": the history or the events changed")
+		case got.verdicts != want.verdicts:
+			changes = append(changes, run+": only the verdicts changed")
+		}
+		delete(old, run)
+	}
+	for run := range old {
+		changes = append(changes, run+": removed")
+	}
+	slices.Sort(changes)
+	return changes
+}
+
+func TestAGoldenMismatchListsOnlyTheRunsThatDiffer(t *testing.T) {
+	got := changedRuns("a 1 h v\na 2 h v\na 3 h v\nb 1 h v\n", "a 1 h v\na 2 x v\na 3 h x\nc 1 h v\n")
+	want := []string{
+		"a, seed 2: the history or the events changed", "a, seed 3: only the verdicts changed",
+		"b, seed 1: removed", "c, seed 1: added",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// Options.Brief does not change the verdicts, and a brief run that does not pass has all the files of a full run.
 func TestABriefRunHasTheVerdictsOfAWholeOne(t *testing.T) {
 	for _, bug := range []string{"", "read-local-no-quorum"} {
 		lab := multimaster.Lab()
