@@ -4,41 +4,41 @@ go 1.26.0
 
 require (
 	github.com/anishathalye/porcupine v1.3.1 // draws a failure of linearizability, races long searches, and checks checker/linear in tests
-	github.com/beevik/etree v1.8.1 // the XML of identity's SAML: what was signed is read as goxmldsig returns it
-	github.com/cloudflare/circl v1.6.5 // what private analytics shares: Prio3, and HPKE that takes its randomness from the caller
-	github.com/cockroachdb/datadriven v1.0.3 // the scripts that nodes/nodestest plays, and their rewriting
+	github.com/beevik/etree v1.8.1 // parses the XML of identity's SAML responses, in the form that goxmldsig verifies
+	github.com/cloudflare/circl v1.6.5 // Prio3 for private-analytics, and HPKE with caller-supplied randomness
+	github.com/cockroachdb/datadriven v1.0.3 // reads and regenerates the test scripts of nodes/nodestest
 	github.com/compose-spec/compose-go/v2 v2.16.2 // reads compose files as docker compose does
-	github.com/containerd/errdefs v1.0.0 // what kind of error the engine's client returned: not found is no failure of a removal
-	github.com/coreos/go-oidc/v3 v3.22.0 // in tests, a stranger who must accept identity's ID tokens
+	github.com/containerd/errdefs v1.0.0 // classifies the Docker client's errors, such as not found
+	github.com/coreos/go-oidc/v3 v3.22.0 // in tests, an independent verifier of identity's ID tokens
 	github.com/cpuguy83/dockercfg v0.3.2 // the logins of docker login, for pulls
-	github.com/crewjam/saml v0.6.3 // in tests, a stranger who must accept identity's SAML responses
-	github.com/distribution/reference v0.6.0 // what names an image, so that a mistake in --image is told before an engine is asked
+	github.com/crewjam/saml v0.6.3 // in tests, an independent verifier of identity's SAML responses
+	github.com/distribution/reference v0.6.0 // validates the name in --image without contacting Docker
 	github.com/docker/go-units v0.5.0 // sizes as people write them: 512MiB, 2GiB
 	github.com/florianl/go-nfqueue/v2 v2.0.2 // delays packets one by one where the kernel has no netem
 	github.com/fxamacker/cbor/v2 v2.9.6 // snapshots of the store: compact, and the same value gives the same bytes
 	github.com/go-jose/go-jose/v4 v4.1.9 // identity's tokens: signed JSON, with keys of Ed25519
 	github.com/google/nftables v0.3.0 // cuts and loses packets in a node's network namespace
 	github.com/hanwen/go-fuse/v2 v2.12.1 // nodes/powerfs, a disk that can lose power under any program
-	github.com/hashicorp/golang-lru/v2 v2.0.7 // in a measurement, the plain cache beside which those of the content network stand
+	github.com/hashicorp/golang-lru/v2 v2.0.7 // the baseline cache in cdn's figures
 	github.com/hashicorp/memberlist v0.7.0 // gossip among real nodes, a hint for nodes.Watcher
 	github.com/jackc/pgx/v5 v5.13.0 // the PostgreSQL adapter's client; its package pgconn never retries
-	github.com/landlock-lsm/go-landlock v0.11.2 // keeps programs that nobody trusts from all files but their own
+	github.com/landlock-lsm/go-landlock v0.11.2 // confines untrusted programs to their own files
 	github.com/moby/go-archive v0.3.3 // build contexts and copies of volumes, with owners and links as Docker keeps them
 	github.com/moby/moby/api v1.56.1 // the types of the engine's client
-	github.com/moby/moby/client v0.6.2 // what testcontainers-go has no call for: pause, signals, volumes, labels
+	github.com/moby/moby/client v0.6.2 // Docker calls that testcontainers-go lacks: pause, signals, volumes, labels
 	github.com/moby/patternmatcher v0.6.1 // reads .dockerignore
-	github.com/nats-io/nats-server/v2 v2.14.8 // lab nats, the server of campaigns where there is none; in a benchmark, a stream beside one shard of the queue
+	github.com/nats-io/nats-server/v2 v2.14.8 // the embedded server of lab nats, and the baseline in the queue's benchmark
 	github.com/nats-io/nats.go v1.55.0 // hands out the seeds of campaigns over JetStream
-	github.com/ncruces/go-sqlite3 v0.38.0 // the lakehouse's SQL, over tables of its own; its lab holds answers against plain ones
+	github.com/ncruces/go-sqlite3 v0.38.0 // the lakehouse's SQL engine, and the oracle for its query results
 	github.com/opencontainers/image-spec v1.1.1 // names the platform of a pull or a build
 	github.com/parquet-go/parquet-go v0.32.1 // the files in which the lakehouse keeps rows
-	github.com/rabbitmq/amqp091-go v1.17.0 // asks RabbitMQ, whose protocol is a long one
+	github.com/rabbitmq/amqp091-go v1.17.0 // the RabbitMQ adapter's client
 	github.com/redis/go-redis/v9 v9.24.0 // the Redis adapter's client, with retries off
 	github.com/russellhaering/goxmldsig v1.6.1 // signatures in XML, with a clock that can be set
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.1 // tests validate the generated schemas of protocols
 	github.com/sirupsen/logrus v1.10.1 // the logger of compose-go, which is silenced while a compose file is read
 	github.com/spf13/cobra v1.10.2 // commands, help and shell completion
-	github.com/spf13/pflag v1.0.9 // cobra's flags, named for the types of its errors, from which cmd makes sentences
+	github.com/spf13/pflag v1.0.9 // cobra's flags, imported for its error types
 	github.com/testcontainers/testcontainers-go v0.44.0 // makes containers
 	github.com/tetratelabs/wazero v1.12.0 // runs programs compiled to WebAssembly as nodes of the simulator
 	github.com/vishvananda/netlink v1.3.1 // delays packets by netem where the kernel has it
@@ -46,7 +46,7 @@ require (
 	go.etcd.io/etcd/client/v3 v3.6.17 // the etcd adapter's client
 	go.etcd.io/raft/v3 v3.6.0 // Raft without input or output of its own; nodes/raftlog says why this release
 	go.starlark.net v0.0.0-20260908191801-89a6a09411d5 // the programs that rollout ships: the same input gives the same result, in bounded steps
-	go.yaml.in/yaml/v3 v3.0.6 // plans: its nodes know their line and column, so a mistake is told with its place
+	go.yaml.in/yaml/v3 v3.0.6 // parses plans, with the line and column of each error
 	go.yaml.in/yaml/v4 v4.0.0-rc.4 // the parser of compose-go, used directly to find the line of an error
 	golang.org/x/mod v0.42.0 // sumdb/tlog, the Merkle tree of the ledger's nodes; it also checks checker/merkle in tests
 	golang.org/x/net v0.62.0 // dns/dnsmessage, the wire format of the simulator's DNS server
