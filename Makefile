@@ -5,12 +5,15 @@
 # make lint-python  mypy on the Python client helper, labs/examples and the course
 # make test-real    the tests that run nodes as processes in real time; keep the machine otherwise idle
 # make test-manual  every command of the manual, and the other end-to-end tests of the program
-# make install      put lab into PREFIX/bin (/usr/local; DESTDIR stands before it); make uninstall takes it away
-# make package      dist: an archive for each system, a .deb and the image
-# make docs         write the tables and outputs of README.md, docs and the labs' READMEs from the code
-# make picture      docs/explain.png, the README's picture; needs chromium
-# make test-docker  the same designs, and compose files, in real containers; skips loudly where no Docker engine answers
-# make test-docker-brief   as much of that as fits in CI
+# make test-race    the concurrent packages under the race detector; needs a C compiler
+# make one          the tests of one package: PKG=./nemesis RUN=SameSeed
+# make install      copy lab to DESTDIR/PREFIX/bin (default: /usr/local/bin); make uninstall removes it
+# make package      write an archive for each system, a .deb and the image to dist
+# make generate     regenerate all generated files, including golden files; read the diff afterwards
+# make docs         regenerate only the tables and outputs of the manual
+# make picture      regenerate only docs/explain.png; needs chromium
+# make test-docker  the designs, compose files and the manual in containers; skipped with a message without Docker
+# make test-docker-brief   the part of test-docker that fits in CI
 # make test-examples       every verdict of labs/examples, and the cleanup after runs; needs the packages in .ci/run
 # make test-servers        etcd, nats-server and hashicorp/raft in the simulator; SEEDS=50 seeds per set, RUN=Etcd for some tests
 # make track-record        the simulated entries of docs/reference/track-record.md and their controls; RUN=etcd for some
@@ -18,25 +21,26 @@
 # make test-glomers        every Gossip Glomers command line with a correct and a wrong node; ON=real for processes
 # make test-slow    100 runs of correct nodes that are slow, on a machine that is kept busy
 # make bench        the numbers of docs/reference/benchmarks.md; BENCH=Kernel for some of them
-# make mutants      small mistakes in the nodes' code, made by a tool, and how many of them each lab catches. All take
-#                   minutes; LAB=queue NUMBER=40 SEED=1 SEEDS=3 NEMESIS=all TIME=1m AT=FILE:LINE ASSERTIONS=true say what and how,
-#                   and go tool mutants --help says more
+# make mutants      mutation testing of the designs, which takes minutes; go tool mutants --help explains the options
+#                   LAB=queue NUMBER=40 SEED=1 SEEDS=3 NEMESIS=all TIME=1m AT=FILE:LINE ASSERTIONS=true
 # make cross        ./lab for other systems, as lab-OS-ARCH
 
 export CGO_ENABLED = 0
-# The program and the tests use the same flags, so that each package is compiled once.
-export GOFLAGS := $(shell go env GOFLAGS) -trimpath
+# The program and the tests use the same flags, so that each package is compiled once. The program is linked without
+# debug information, so the compiler need not generate any.
+export GOFLAGS := $(shell go env GOFLAGS) -trimpath -gcflags=all=-dwarf=false
 BENCH = .
 CROSS = darwin-arm64 windows-amd64 linux-arm64
 PREFIX = /usr/local
 VERSION = $(shell sed -n 's/^const version = "\(.*\)"/\1/p' cmd/version.go)
 COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+changes 2>/dev/null)
 
-# build makes the program $1, first without its commit and then with it, and with the identity of the first (cmd/version.go).
-build = go build -trimpath -buildvcs=false -o $1 ./cmd/lab && \
+# build links the program $1 twice. The second link embeds the commit and the build ID of the first, which depends only on the
+# source (cmd/version.go). GOGC makes the compiler faster, at the cost of memory.
+build = GOGC=$${GOGC:-400} go build -trimpath -buildvcs=false -ldflags "-s -w" -o $1 ./cmd/lab && \
 	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd.commit=$(COMMIT) -X faultlab/cmd.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
 
-.PHONY: lab install uninstall package docs picture format-check lint lint-python quick test test-real test-manual test-slow test-docker test-docker-brief test-examples test-servers track-record test-projects test-glomers bench mutants cross clean $(CROSS)
+.PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-real test-race test-manual test-slow test-docker test-docker-brief test-examples test-servers track-record test-projects test-glomers bench mutants cross clean $(CROSS)
 
 lab:
 	$(call build,lab)
@@ -51,9 +55,21 @@ uninstall:
 package: lab cross
 	docker/package $(VERSION) $(CROSS)
 
+# The packages whose tests compare the output of scripts with files in testdata.
+SCRIPTED = ./labs/maelstrom $(addprefix ./nodes/,controlplane multimaster nodestest queue raftlog replicated rollout settlement)
+
+# The program embeds the first files, so they are written before make docs builds it.
+generate:
+	$(TEST) ./nodes/graph -run Communities -renew
+	go generate ./labs/examples ./labs/explain/internal/places
+	$(TEST) $(SCRIPTED) -run Script -rewrite
+	$(TEST) ./labs -v -run SameAsBefore -renew
+	$(MAKE) docs picture
+
 docs: lab
-	./lab tables README.md docs/*/*.md labs/*/README.md
-	go test ./cmd/lab -run Manual -rewrite
+	$(TEST) ./labs/maelstrom -run Guide -rewrite
+	./lab tables README.md docs/*/*.md labs/*/*.md
+	$(TEST) ./cmd/lab -run Manual -rewrite
 
 # These packages run programs in real time, so they must not share the cores with the simulator's tests.
 REAL = ./nodes/cluster/process ./labs/maelstrom
@@ -103,6 +119,9 @@ test: lint
 test-real:
 	$(TEST) $(REAL)
 
+one:
+	$(TEST) -count=1 -v -run '$(RUN)' $(or $(PKG),$(error name a package, as in: make one PKG=./nemesis RUN=SameSeed))
+
 test-manual:
 	$(TEST) ./cmd/lab
 
@@ -111,6 +130,7 @@ test-slow:
 
 test-docker:
 	LAB_DOCKER=1 go test -count=1 -parallel 4 -timeout 20m -skip '^TestCompose' ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/databases
+	LAB_DOCKER=1 go test -count=1 -timeout 40m -run ManualsCommands ./cmd/lab
 	$(call test-compose,1,-parallel 2 -timeout 30m $(COMPOSE))
 
 test-docker-brief:
