@@ -21,27 +21,20 @@ import (
 	"faultlab/nemesis"
 )
 
-// byHand are the tables of the manual that lab tables does not write, by their heads, each with what it must keep to.
+// byHand maps the header of each table that lab tables does not generate to the check of its rows.
 var byHand = map[string]func(t *testing.T, rows [][]string){
-	"to | read": func(t *testing.T, rows [][]string) {
-		for _, page := range pages(t)[1:] {
-			if !slices.ContainsFunc(rows, func(r []string) bool { return strings.Contains(r[1], "]("+page+")") }) {
-				t.Errorf("no row leads to %s", page)
-			}
-		}
-	},
 	"file | what it has": func(t *testing.T, rows [][]string) {
 		for _, name := range labs.Files() {
 			if !slices.ContainsFunc(rows, func(r []string) bool { return r[0] == name }) {
-				t.Errorf("no row tells of %s", name)
+				t.Errorf("no row describes %s", name)
 			}
 		}
 	},
-	"folder | why it exists | never in it": func(t *testing.T, rows [][]string) {
-		told := map[string]bool{}
+	"folder | purpose | must not contain": func(t *testing.T, rows [][]string) {
+		listed := map[string]bool{}
 		for _, row := range rows {
 			for _, name := range quotedWord.FindAllStringSubmatch(row[0], -1) {
-				told[name[1]] = true
+				listed[name[1]] = true
 				if found, err := filepath.Glob(filepath.Join(root, name[1])); err != nil || len(found) == 0 {
 					t.Errorf("there is no folder %s", name[1])
 				}
@@ -49,9 +42,9 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 		}
 		for _, f := range house(t) {
 			folder := path.Dir(f.name)
-			if !strings.Contains(folder, "testdata") && !strings.HasPrefix(folder, "labs/maelstrom/start/") && !told[folder] && !told[path.Dir(folder)+"/*"] {
-				t.Errorf("no row tells of %s", folder)
-				told[folder] = true
+			if !strings.Contains(folder, "testdata") && !strings.HasPrefix(folder, "labs/maelstrom/start/") && !listed[folder] && !listed[path.Dir(folder)+"/*"] {
+				t.Errorf("no row describes %s", folder)
+				listed[folder] = true
 			}
 		}
 	},
@@ -78,7 +71,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
-	"held by | what": func(t *testing.T, rows [][]string) {
+	"tests | what is deterministic": func(t *testing.T, rows [][]string) {
 		for _, row := range rows {
 			folder, tests, _ := strings.Cut(strings.TrimPrefix(row[0], "`"), "`: ")
 			for _, name := range strings.Split(tests, ", ") {
@@ -88,7 +81,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
-	"id | name | promise": func(t *testing.T, rows [][]string) { // of the design that is made in docs/develop/adding-a-design.md
+	"id | name | guarantee": func(t *testing.T, rows [][]string) { // of the design that is made in docs/develop/adding-a-design.md
 		for _, row := range rows {
 			if len(row) != 3 || row[2] == "" {
 				t.Errorf("%q promises nothing", row)
@@ -143,7 +136,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 	"model | `--initial` | default":                          modelsExist,
 	"model | duplicates | value of a failed enqueue | order": modelsExist,
 	"command | what it runs | when to run it": func(t *testing.T, rows [][]string) {
-		for _, found := range regexp.MustCompile(`(?m)^step (make test(?:-real|-manual)?)$`).FindAllStringSubmatch(read(t, ".ci/run"), -1) {
+		for _, found := range regexp.MustCompile(`(?m)^step (make test(?:-real|-race|-manual)?)$`).FindAllStringSubmatch(read(t, ".ci/run"), -1) {
 			if !slices.Contains(firstColumn(rows), found[1]) {
 				t.Errorf("no row describes %s, which CI runs", found[1])
 			}
@@ -160,7 +153,12 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 
 // explained lists the heads of the tables that state rules in prose. The tests of each package cover the rules.
 var explained = []string{
-	"after changing | run",
+	"to add | read",
+	"page | contents",
+	"part | contents",
+	"part | job | read first",
+	"you have | command | guide",
+	"tool | prefer it for | lab adds",
 	"at the prompt | in another terminal | effect",
 	"case | result now",
 	"field | meaning",
@@ -281,10 +279,10 @@ func countLimitsHold(t *testing.T, rows [][]string) {
 const measured = "docs/reference/benchmarks.md"
 
 func TestManualsTablesSayWhatTheProgramKnows(t *testing.T) {
-	check := exec.Command(program(t), append([]string{"tables", "--check"}, append(pages(t), guides(t)...)...)...)
+	check := exec.Command(program(t), append([]string{"tables", "--check"}, allPages(t)...)...)
 	check.Dir = root
 	if out, err := check.CombinedOutput(); err != nil {
-		t.Errorf("%v: make docs writes them anew\n%s", err, out)
+		t.Errorf("%v: make docs regenerates them\n%s", err, out)
 	}
 	for _, page := range pages(t) {
 		if page == measured {
@@ -311,56 +309,10 @@ func TestManualsTablesSayWhatTheProgramKnows(t *testing.T) {
 				}
 				hold, ok := byHand[strings.Join(rows[0], " | ")]
 				if !ok {
-					t.Errorf("%s: nothing holds the table %s", page, strings.Join(rows[0], " | "))
+					t.Errorf("%s: the table %q is in neither byHand nor explained", page, strings.Join(rows[0], " | "))
 					continue
 				}
 				hold(t, rows[2:])
-			}
-		}
-	}
-}
-
-// guides are the READMEs of the labs, by path from the root.
-func guides(t *testing.T) []string {
-	t.Helper()
-	found, err := filepath.Glob(root + "/labs/*/README.md")
-	if err != nil || len(found) == 0 {
-		t.Fatal(found, err)
-	}
-	for i, path := range found {
-		found[i], _ = filepath.Rel(root, path)
-	}
-	return found
-}
-
-var (
-	link    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
-	heading = regexp.MustCompile(`(?m)^#+ (.*)$`)
-	odd     = regexp.MustCompile("[^a-z0-9 _-]")
-)
-
-func TestManualsLinksLeadSomewhere(t *testing.T) {
-	for _, page := range append(pages(t), "labs/maelstrom/README.md") {
-		for _, found := range link.FindAllStringSubmatch(read(t, page), -1) {
-			to, anchor, _ := strings.Cut(found[1], "#")
-			if strings.Contains(to, "://") {
-				continue
-			}
-			target := page
-			if to != "" {
-				target = path.Join(path.Dir(page), to)
-			}
-			if _, err := os.Stat(filepath.Join(root, target)); err != nil {
-				t.Errorf("%s: there is no %s", page, target)
-				continue
-			}
-			if anchor == "" {
-				continue
-			}
-			if !slices.ContainsFunc(heading.FindAllStringSubmatch(read(t, target), -1), func(h []string) bool {
-				return strings.ReplaceAll(odd.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-") == anchor
-			}) {
-				t.Errorf("%s: %s has no heading #%s", page, target, anchor)
 			}
 		}
 	}

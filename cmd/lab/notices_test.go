@@ -13,7 +13,7 @@ func TestAnArchiveHasTheLicenceOfEveryLinkedModule(t *testing.T) {
 	if testing.Short() || runtime.GOOS != "linux" {
 		t.Skip("it builds a package, which needs GNU tar")
 	}
-	clone := newLectern(t).repository
+	clone := newSnapshot(t).repository
 	info, err := buildinfo.ReadFile(program(t))
 	if err != nil || len(info.Deps) == 0 {
 		t.Fatal("the program lists no modules: ", err)

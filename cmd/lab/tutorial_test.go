@@ -12,9 +12,11 @@ import (
 )
 
 // A file that the tutorial names where its code begins: `nodes/booking/booking.go`.
+const tutorialPage = "docs/develop/adding-a-design.md"
+
 var named = regexp.MustCompile("`([a-z]+/booking/[a-z_]+\\.go)`")
 
-// tutorial is the files that the blocks of a page come to, each block being added to the file that was named last.
+// tutorial returns the Go files of a page. Each block is appended to the file that the text last named.
 func tutorial(page string) map[string]string {
 	files, file := map[string]string{}, ""
 	for i, part := range strings.Split(page, "```") {
@@ -30,13 +32,28 @@ func tutorial(page string) map[string]string {
 	return files
 }
 
+// addTutorialDesign follows the tutorial in a clone: it writes the design's files and registers its lab.
+func addTutorialDesign(t *testing.T, clone string) {
+	t.Helper()
+	const list = "labs/designs/designs.go"
+	files := tutorial(read(t, tutorialPage))
+	files[list] = strings.NewReplacer(
+		"import (", `import ("faultlab/labs/booking";`, "return []labs.Lab{", "return []labs.Lab{booking.Lab(),",
+	).Replace(read(t, list))
+	for name, code := range files {
+		path := filepath.Join(clone, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(code), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 // The code of docs/develop/adding-a-design.md is built and run as it stands on the page: as if its files were in the repository.
 func TestTheTutorialIsTrue(t *testing.T) {
-	page, err := os.ReadFile("../../docs/develop/adding-a-design.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	files := tutorial(string(page))
+	files := tutorial(read(t, tutorialPage))
 	for name, most := range map[string]int{"nodes/booking/booking.go": 150, "labs/booking/lab.go": 200, "labs/booking/lab_test.go": 50} {
 		if n := strings.Count(files[name], "\n"); n == 0 || n >= most {
 			t.Errorf("%s has %d lines, and is to have fewer than %d", name, n, most)
@@ -79,8 +96,8 @@ func TestTheTutorialIsTrue(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	for pattern, test := range map[string]string{
-		"Bug|Same":       "TestEveryKnownBugIsCaught",
-		"Promises/all_1": "TestThePromisesHold", // the others take longer
+		"Bug|Same":         "TestEveryKnownBugIsCaught",
+		"Guarantees/all_1": "TestTheGuaranteesHold", // the others take longer
 	} {
 		run := exec.Command(program, "-test.v", "-test.run", pattern)
 		run.Dir = dir

@@ -1,0 +1,240 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// A snapshot is a git repository with the current working tree. The commands of each page run in a clone of it.
+type snapshot struct{ repository string }
+
+func newSnapshot(t *testing.T) snapshot {
+	t.Helper()
+	for _, tool := range []string{"git", "bash", "make"} {
+		if _, err := exec.LookPath(tool); err != nil {
+			t.Skip("the commands of the manual were NOT run: ", err)
+		}
+	}
+	program(t)
+	l := snapshot{t.TempDir()}
+	do := func(dir, command string) {
+		c := exec.Command("bash", "-euo", "pipefail", "-c", command)
+		c.Dir, c.Env = dir, append(os.Environ(), "TO="+l.repository)
+		if out, err := c.CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v\n%s", command, err, out)
+		}
+	}
+	do(root, `git ls-files -z --cached --others --exclude-standard | while IFS= read -r -d '' f; do if [ -e "$f" ]; then printf '%s\0' "$f"; fi; done | tar -c --null -T - | tar -x -C "$TO"`)
+	do(l.repository, `git init -q . && git add -A && git -c user.name=x -c user.email=x@localhost commit -qm "The files as they are"`)
+	return l
+}
+
+// prelude runs before each block. It only dry-runs the make targets that take many minutes. It accepts the verdict unknown,
+// because the manual's runs are short. It installs Debian packages below HOME.
+const prelude = `set -euo pipefail
+make() {
+	case " $* " in
+	*" test"* | *" quick "* | *" lint "* | *" bench"* | *" mutants "* | *" generate "* | *" track-record "*) command make -n "$@" >/dev/null ;;
+	*" package "*) command make "$@" CROSS= ;;
+	*) command make "$@" ;;
+	esac
+}
+sudo() {
+	mkdir -p "$HOME/.local/var/lib/dpkg/info" "$HOME/.local/var/lib/dpkg/updates"
+	touch "$HOME/.local/var/lib/dpkg/status"
+	command "$1" --force-not-root --force-script-chrootless --root="$HOME/.local" "${@:2}"
+}
+judged() { "$@" || [ $? = 2 ]; }
+`
+
+var (
+	labCommand = regexp.MustCompile(`(?m)^((?:\./)?lab |docker run )`)
+	endsWith   = regexp.MustCompile(`(?m)^(.*?) +# exit status (\d+)$`)
+)
+
+// script returns the bash script that runs a block and checks its exit statuses.
+func script(text string) string {
+	text = endsWith.ReplaceAllString(text, "status=0; $1 || status=$$?; [ $$status = $2 ]")
+	return prelude + labCommand.ReplaceAllString(text, "judged $1")
+}
+
+// runBlock runs the commands of a block in dir, and returns their standard output.
+func runBlock(t *testing.T, dir, home, text string) string {
+	t.Helper()
+	c := exec.Command("bash", "-c", script(text))
+	c.Dir = dir
+	c.Env = append(os.Environ(), "HOME="+home, "PATH="+strings.Join([]string{home + "/.local/bin", home + "/.local/usr/bin", bin, os.Getenv("PATH")}, ":"))
+	for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOPATH"} { // by default these depend on HOME
+		value, err := exec.Command("go", "env", name).Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Env = append(c.Env, name+"="+strings.TrimSpace(string(value)))
+	}
+	var out, errors bytes.Buffer
+	c.Stdout, c.Stderr = &out, &errors
+	if err := c.Run(); err != nil {
+		t.Errorf("%v of\n%s\n%s%s", err, text, tail(out.String()), tail(errors.String()))
+	}
+	return out.String()
+}
+
+func tail(text string) string { return text[max(0, len(text)-2000):] }
+
+func TestManualsCommandsDoWhatItSays(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it runs all commands of the manual")
+	}
+	l := newSnapshot(t)
+	docker := os.Getenv("LAB_DOCKER") != ""
+	if docker {
+		// The manual's clients import drivers that Debian's Python has, and another python3 on PATH may lack.
+		if err := os.Symlink("/usr/bin/python3", bin+"/python3"); err != nil && !os.IsExist(err) {
+			t.Fatal(err)
+		}
+		before := images(t)
+		t.Cleanup(func() {
+			for _, name := range images(t) {
+				if manualsImage.MatchString(name) && !slices.Contains(before, name) {
+					if out, err := exec.Command("docker", "image", "rm", "--force", name).CombinedOutput(); err != nil {
+						t.Errorf("%s stays: %v: %s", name, err, out)
+					}
+				}
+			}
+		})
+	}
+	for _, page := range allPages(t) {
+		text := read(t, page)
+		all := blocks(text)
+		if !slices.ContainsFunc(all, func(b block) bool { return b.kind == "sh" || b.kind == "sh docker" || b.kind == "console" }) {
+			continue
+		}
+		t.Run(page, func(t *testing.T) {
+			home, dir := t.TempDir(), filepath.Join(t.TempDir(), "clone")
+			if out, err := exec.Command("git", "clone", "-q", l.repository, dir).CombinedOutput(); err != nil {
+				t.Fatalf("%v: %s", err, out)
+			}
+			if page == tutorialPage {
+				addTutorialDesign(t, dir)
+			}
+			shown := map[int]string{}
+			for _, b := range all {
+				switch {
+				case b.kind == "sh docker" && !docker:
+					t.Logf("not run without LAB_DOCKER:\n%s", b.text)
+				case b.kind == "sh", b.kind == "sh docker":
+					runBlock(t, dir, home, b.text)
+				case b.kind == "console":
+					line, excerpt, _ := strings.Cut(b.text, "\n")
+					command, is := strings.CutPrefix(line, "$ ")
+					if !is {
+						t.Errorf("%q does not start with a command", line)
+						continue
+					}
+					out := runBlock(t, dir, home, command)
+					switch {
+					case *rewrite:
+						shown[b.at] = line + "\n" + newExcerpt(excerpt, out)
+					case !matchesExcerpt(excerpt, out):
+						t.Errorf("%s does not print what the page shows (make docs updates the page):\n%s", command, out)
+					}
+				}
+			}
+			for _, b := range slices.Backward(all) {
+				if is, ok := shown[b.at]; ok {
+					text = text[:b.at] + is + text[b.at+len(b.text):]
+				}
+			}
+			if *rewrite {
+				updatePage(t, page, text)
+			}
+		})
+	}
+}
+
+// manualsImage matches the images that the manual's commands build.
+var manualsImage = regexp.MustCompile(`^(keeper:|redis-local:|faultlab/lab:|faultlab/node:latest$)`)
+
+// images returns the names of all images on the engine.
+func images(t *testing.T) []string {
+	t.Helper()
+	out, err := exec.Command("docker", "images", "--format", "{{.Repository}}:{{.Tag}}").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Fields(string(out))
+}
+
+// updatePage writes a page if its text has changed.
+func updatePage(t *testing.T, page, text string) {
+	t.Helper()
+	if text == read(t, page) {
+		return
+	}
+	if err := os.WriteFile(filepath.Join(root, page), []byte(text), 0o666); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// more stands for lines that a page does not show.
+const more = "...\n"
+
+// matchesExcerpt reports whether out contains the parts of the excerpt in order. It ignores numbers and line breaks, which
+// change with every change of a design.
+func matchesExcerpt(excerpt, out string) bool {
+	plain := func(text string) string {
+		return strings.Join(strings.Fields(regexp.MustCompile(`\d[\d.]*`).ReplaceAllString(text, "0")), " ")
+	}
+	out = plain(out)
+	for i, part := range strings.Split(excerpt, more) {
+		at := strings.Index(out, plain(part))
+		if at < 0 || i == 0 && at > 0 {
+			return false
+		}
+		out = out[at+len(plain(part)):]
+	}
+	return strings.HasSuffix(excerpt, more) || out == ""
+}
+
+// newExcerpt returns as many of the first and last lines of out as the old excerpt has.
+func newExcerpt(excerpt, out string) string {
+	head, foot, cut := strings.Cut(excerpt, more)
+	if !cut {
+		return out
+	}
+	lines := strings.SplitAfter(out, "\n")
+	n, m := strings.Count(head, "\n"), strings.Count(foot, "\n")+1 // the last element of lines is empty
+	return strings.Join(lines[:n], "") + more + strings.Join(lines[len(lines)-m:], "")
+}
+
+func TestAnOutputIsComparedByItsWords(t *testing.T) {
+	const out = "a 12 b\nc\nd 3.5 e\nf\n"
+	for excerpt, want := range map[string]bool{
+		"a 9 b\nc\nd 1 e\nf\n": true, "a 9\nb c\n...\nf\n": true, "a 9 b\n...\n": true,
+		"a 9 b\n": false, "c\n...\nf\n": false, "a 9 b\n...\nx\n": false, "a 9 b\n...\nc\n": false,
+	} {
+		if matchesExcerpt(excerpt, out) != want {
+			t.Errorf("%q: %v", excerpt, !want)
+		}
+	}
+	if got := newExcerpt("x\n...\ny\n", out); got != "a 12 b\n...\nf\n" {
+		t.Errorf("%q", got)
+	}
+}
+
+// A block of another kind looks the same to a reader, but no test would run it.
+func TestManualsShellBlocksAreOfAKindThatIsRun(t *testing.T) {
+	for _, page := range allPages(t) {
+		for _, b := range blocks(read(t, page)) {
+			if b.kind == "bash" || b.kind == "shell" {
+				t.Errorf("%s: mark this block as sh, or as sh docker:\n%s", page, b.text)
+			}
+		}
+	}
+}

@@ -1,0 +1,140 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	link    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	heading = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	odd     = regexp.MustCompile("[^a-z0-9 _-]")
+)
+
+func TestManualsLinksLeadSomewhere(t *testing.T) {
+	for _, page := range append(allPages(t), glob(t, "labs/examples/*/README.md", "labs/examples/*/reports/*.md")...) {
+		for _, found := range link.FindAllStringSubmatch(read(t, page), -1) {
+			to, anchor, _ := strings.Cut(found[1], "#")
+			if strings.Contains(to, "://") {
+				continue
+			}
+			target := page
+			if to != "" {
+				target = path.Join(path.Dir(page), to)
+			}
+			if _, err := os.Stat(filepath.Join(root, target)); err != nil {
+				t.Errorf("%s: there is no %s", page, target)
+				continue
+			}
+			if anchor == "" {
+				continue
+			}
+			if !slices.ContainsFunc(heading.FindAllStringSubmatch(read(t, target), -1), func(h []string) bool {
+				return strings.ReplaceAll(odd.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-") == anchor
+			}) {
+				t.Errorf("%s: %s has no heading #%s", page, target, anchor)
+			}
+		}
+	}
+}
+
+func TestManualsIndexListsEveryPage(t *testing.T) {
+	index := read(t, "docs/README.md")
+	for _, page := range glob(t, "docs/*/*.md") {
+		if !strings.Contains(index, "]("+strings.TrimPrefix(page, "docs/")+")") {
+			t.Errorf("docs/README.md has no link to %s", page)
+		}
+	}
+}
+
+func TestManualsPicturesAreMadeByTheMakefile(t *testing.T) {
+	picture := regexp.MustCompile(`!\[[^]]*\]\(([^)]+)\)`)
+	for _, page := range allPages(t) {
+		for _, found := range picture.FindAllStringSubmatch(read(t, page), -1) {
+			if file := path.Join(path.Dir(page), found[1]); !strings.Contains(read(t, "Makefile"), "--screenshot="+file) {
+				t.Errorf("%s: make picture does not write %s", page, file)
+			}
+		}
+	}
+}
+
+// inlineCommand matches a command in a sentence or a table. Such commands are not run, but they and their flags must exist.
+var inlineCommand = regexp.MustCompile("`((?:\\./)?lab [^`]+|make [^`]+|go test [^`]+)`")
+
+func TestManualNamesNoCommandThatIsNotThere(t *testing.T) {
+	help := map[string]string{}
+	targets := read(t, "Makefile")
+	for _, page := range allPages(t) {
+		for _, found := range inlineCommand.FindAllStringSubmatch(read(t, page), -1) {
+			command := strings.Fields(strings.TrimPrefix(found[1], "./"))
+			switch command[0] {
+			case "make":
+				if !regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(command[1]) + `:`).MatchString(targets) {
+					t.Errorf("%s: %s: the Makefile has no such target", page, found[1])
+				}
+			case "go":
+				if why := untestable(command); why != "" {
+					t.Errorf("%s: %s: %s", page, found[1], why)
+				}
+			default:
+				name := command[1]
+				if name == "COMMAND" || strings.HasPrefix(name, "-") {
+					continue
+				}
+				if help[name] == "" {
+					out, err := exec.Command(program(t), name, "--help").CombinedOutput()
+					if err != nil || !bytes.Contains(out, []byte("lab "+name)) {
+						t.Errorf("%s: %s: there is no command %s", page, found[1], name)
+					}
+					help[name] = string(out)
+				}
+				for _, word := range command[2:] {
+					if f, _, _ := strings.Cut(word, "="); strings.HasPrefix(f, "--") && len(f) > 2 && !strings.Contains(help[name], f+" ") {
+						t.Errorf("%s: %s: there is no flag %s", page, found[1], f)
+					}
+				}
+			}
+		}
+	}
+}
+
+// untestable returns the reason why a go test command would run nothing, or "".
+func untestable(command []string) string {
+	var folders []string
+	named := ""
+	for i, word := range command {
+		word = strings.Trim(word, "'")
+		switch {
+		case strings.HasPrefix(word, "./"):
+			folders = append(folders, word)
+		case i > 0 && (command[i-1] == "-bench" || command[i-1] == "-run") && word != "^$":
+			named = word
+		}
+	}
+	pattern, err := regexp.Compile(strings.ReplaceAll(named, "/", "|"))
+	if err != nil {
+		return err.Error()
+	}
+	for _, folder := range folders {
+		tests, _ := filepath.Glob(filepath.Join(root, folder, "*_test.go"))
+		found := false
+		for _, path := range tests {
+			text, _ := os.ReadFile(path)
+			for _, f := range regexp.MustCompile(`(?m)^func (?:Test|Benchmark)(\w*)\(`).FindAllStringSubmatch(string(text), -1) {
+				found = found || pattern.MatchString("Benchmark"+f[1])
+			}
+		}
+		if !found {
+			return fmt.Sprintf("%s has no test or benchmark %q", folder, named)
+		}
+	}
+	return ""
+}
