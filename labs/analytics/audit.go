@@ -45,7 +45,7 @@ func (l secret) misplaced(node string, on a.Found, found map[string]bool) string
 		case labs.RegionOf(node):
 			found[mark] = true
 		default:
-			return fmt.Sprintf("the disk of %s holds an event of region %s (mark %s)", node, l.home[mark], mark)
+			return fmt.Sprintf("the disk of %s holds an event of region %s (marker %s)", node, l.home[mark], mark)
 		}
 	}
 	return ""
@@ -79,8 +79,9 @@ func audit(run *labs.Run, disks []labs.Disk) history.Result {
 		}
 	}
 	if len(found) == 0 || len(owner) == 0 {
-		return history.Doubted("the disks have no event and no key")
+		return history.Doubted("no event and no private key was found on the saved disks, so there is nothing to check")
 	}
-	return history.Passed("%s held %s and %s, none of them misplaced, and no user name",
+	return history.Passed("%s held %s and %s; no event was outside its region, no key was on another node, "+
+		"and no user name was stored",
 		judging.Count(len(disks), "disk"), judging.Count(len(found), "event"), judging.Count(len(owner), "private key"))
 }

@@ -22,11 +22,13 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	}
 	failover := judging.Limit(judging.Failover(t))
 
-	reachable := standard.Requests{Name: "events and questions that avoid the cut", Writes: writeKinds, Deadline: deadline, AtLeast: 30}
-	cut := standard.RegionCut("A2", "available-around-cut", "99% of events, and of questions that avoid that region, are answered from "+failover+
-		" on; no question is answered inside it.", reachable, reaches)
+	reachable := standard.Requests{Name: "event uploads and queries that do not cross the partition",
+		Writes: writeKinds, Deadline: deadline, AtLeast: 30}
+	cut := standard.RegionCut("A2", "available-around-cut",
+		"99% of event uploads, and of queries that do not involve that region, are answered, starting "+failover+
+			" after the partition begins. No query is answered inside that region.", reachable, reaches)
 	cut.Scope, cut.Settle, cut.Least = standard.CutOrJustHealed, judging.Failover(t), 2*time.Second
-	questions := standard.Requests{Name: "questions inside the region that is cut off", Deadline: deadline}
+	questions := standard.Requests{Name: "queries inside the region that is cut off", Deadline: deadline}
 	questions.Of = standard.Matching(func(op *history.Op) bool { _, is := op.In.(a.Ask); return is })
 	onCredit := standard.RegionCut("", "", "", questions, standard.Inside)
 	onCredit.Refuse, onCredit.Least = true, 2*time.Second
@@ -38,10 +40,11 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 		return inOrder(cut).Check(h)
 	})
 
-	local := standard.Requests{Name: "events and dashboards", Writes: writeKinds, AtLeast: 20}
+	local := standard.Requests{Name: "event uploads and dashboard reads", Writes: writeKinds, AtLeast: 20}
 	local.Of = standard.Matching(func(op *history.Op) bool { _, is := op.In.(a.Dashboard); return is || batchID(op.In) != "" })
-	down := standard.RoleDown("A3", "available-without-budget", "While all nodes that hold the budgets are down, "+
-		"99% of events and dashboards are answered, from "+failover+" on.", local, purse)
+	down := standard.RoleDown("A3", "available-without-budget",
+		"While all nodes that hold the privacy budgets are down, "+
+			"99% of event uploads and dashboard reads are answered, starting "+failover+" into the outage.", local, purse)
 	down.Settle, down.Exercised = judging.Failover(t), losesBudget
 	noBudget := down.Guarantee()
 	noBudget.Timed = true
@@ -73,16 +76,18 @@ func reaches(_ *history.History, op *history.Op, cut string, _ checker.Faults) b
 	return false
 }
 
-var losesBudget = labs.Lacks("no fault of this run stops exactly the nodes that hold the budgets", func(f nemesis.Fault) bool {
-	named := len(f.Nodes) == 3 && !slices.ContainsFunc(f.Nodes, func(id nodes.ID) bool { return !purse.Has(id) })
-	return judging.Crashes.Has(f.Kind) && (f.Role == purse.Role || named)
-})
+var losesBudget = labs.Lacks("no fault of this run stops exactly the nodes that hold the privacy budgets",
+	func(f nemesis.Fault) bool {
+		named := len(f.Nodes) == 3 && !slices.ContainsFunc(f.Nodes, func(id nodes.ID) bool { return !purse.Has(id) })
+		return judging.Crashes.Has(f.Kind) && (f.Role == purse.Role || named)
+	})
 
 // unanswered names the questions that got no answer, although their clients retried them until the end.
 func (f *facts) unanswered() (left []string) {
 	for _, id := range f.order {
 		if b := f.asks[id]; len(b.told) == 0 {
-			left = append(left, fmt.Sprintf("question %q, first sent at %s, was never answered", id, judging.Seconds(b.call)))
+			left = append(left, fmt.Sprintf("query %q, first sent at %s, was never answered",
+				id, judging.Seconds(b.call)))
 		}
 	}
 	return left

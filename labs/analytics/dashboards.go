@@ -36,8 +36,8 @@ func dashboardsConverge(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("dashboards showed %s in time", judging.Count(required, "answer"))
-	return judging.EnoughFaultFree(f.h, r, required, 1, "answers were old enough to be required on a dashboard")
+	r := history.Passed("dashboards showed %s in time", judging.Count(required, "query result"))
+	return judging.EnoughFaultFree(f.h, r, required, 1, "query results were old enough to be required on a dashboard")
 }
 
 // mustShow reports whether a dashboard must have an answer that was given at a time.

@@ -200,9 +200,9 @@ func describe(op *history.Op) string {
 	case a.Events, a.Shared:
 		what = fmt.Sprintf("batch %q", batchID(in))
 	case a.Ask:
-		what = fmt.Sprintf("question %q", in.ID)
+		what = fmt.Sprintf("query %q", in.ID)
 	case a.Dashboard:
-		what = "dashboard of consumer " + in.Consumer
+		what = "dashboard read for consumer " + in.Consumer
 	case a.Proof:
 		what = fmt.Sprintf("request to region %s for a proof of %q", in.Region, in.ID)
 	}
@@ -217,7 +217,7 @@ func outcome(reply any) string {
 	case replicated.Refused:
 		return fmt.Sprintf("the rejection %q", out.Why)
 	case a.Answer:
-		return fmt.Sprintf("the counts %v with ε %d left", out.Counts, out.Left)
+		return fmt.Sprintf("the counts %v with a remaining budget of ε = %d", out.Counts, out.Left)
 	}
 	return "an acknowledgement"
 }

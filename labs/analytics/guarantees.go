@@ -37,31 +37,40 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		g.Inside = true
 		return g
 	}
-	windows := claim("P10", "windows-end", fmt.Sprintf("A window lasts %s. If another region has already closed it, it ends once that is known, "+
-		"but not before %s. An administrator may close it at any time.", judging.Limit(lasts), judging.Limit(atLeast)), windowsEnd)
+	windows := claim("P10", "windows-end", fmt.Sprintf("A region closes each aggregation window after %s. "+
+		"It closes the window earlier if it learns that another region has done so, "+
+		"but not before the window is %s old. An administrator may close a window at any time.",
+		judging.Limit(lasts), judging.Limit(atLeast)), windowsEnd)
 	windows.Tier, windows.Inside, windows.Timed = labs.TierImplementation, true, true
-	dashboards := claim("P15", "dashboards-converge", fmt.Sprintf("An answer is on every node's dashboard within %s while no fault is active, "+
-		"and after recovery, unless its only copy was lost with a disk or with power.", judging.Limit(spread)), dashboardsConverge)
+	dashboards := claim("P15", "dashboards-converge", fmt.Sprintf("While no fault is active, "+
+		"a query's result appears on every node's dashboard within %s. It is also there after recovery, "+
+		"unless a disk loss or power loss destroyed its only copy.", judging.Limit(spread)), dashboardsConverge)
 	dashboards.Tier = labs.TierImplementation
 	groups := a.Groups(t)
 	return slices.Concat([]labs.Guarantee{
-		claim("P1", "budget-holds", fmt.Sprintf("A consumer's answers and small-cohort rejections never cost more than ε %d in total, "+
-			"across all regions, and each answer states the remaining budget correctly.", a.Budget), budgetHolds),
-		claim("P2", "one-answer", "A valid question has exactly one answer: it is not rejected without cause, "+
-			"and every retry and dashboard returns the same result.", oneAnswer),
-		claim("P3", "people-plus-noise", "An answer is the number of people in each bucket plus noise of the stated scale. "+
-			"Each person counts once, despite retries and invalid reports.", peoplePlusNoise),
-		claim("P4", "small-cohorts", fmt.Sprintf("A question is rejected as too_few if one of its regions has under %d people, "+
-			"and never if each has at least %d.", few, many), smallCohorts),
+		claim("P1", "budget-holds", fmt.Sprintf("No data consumer spends more than its privacy budget of ε = %d, "+
+			"summed over all regions. Both answered queries and queries that are rejected for covering too few "+
+			"people are charged. Each answer states the remaining budget correctly.", a.Budget), budgetHolds),
+		claim("P2", "one-answer", "A valid query has exactly one result, "+
+			"which every retry and every dashboard returns. The query is not rejected without cause.", oneAnswer),
+		claim("P3", "people-plus-noise", "A query returns the true number of people in each histogram bucket, "+
+			"plus random noise of the scale that its ε requires. Each person counts once, "+
+			"despite retries and invalid reports.", peoplePlusNoise),
+		claim("P4", "small-cohorts", fmt.Sprintf("A query is rejected as too_few if it covers fewer than %d people "+
+			"in one of its regions. It is never rejected as too_few if it covers at least %d people in each.",
+			few, many), smallCohorts),
 		onDisks(claim("P5", "stays-home", "No event is stored outside its region, and no user name is stored anywhere.", staysHome)),
-		onDisks(claim("P6", "no-node-alone", "The keys on one node's disk never open both shares of a report.", noNodeAlone)),
-		claim("P7", "audit-trail", "Each region's audit trail is one append-only Merkle log, with a provable and correct entry "+
-			"for every closed window and every answer.", auditTrail),
-		claim("P9", "refused-with-cause", "A malformed request is rejected as invalid, and a different question "+
-			"under a known id is rejected as other_question.", refusedWithCause),
+		onDisks(claim("P6", "no-node-alone",
+			"No single node can read a secret-shared report: the keys on its disk never decrypt both shares.",
+			noNodeAlone)),
+		claim("P7", "audit-trail", "Each region's audit trail is one append-only Merkle log. It has a correct entry, "+
+			"with an inclusion proof, for every closed aggregation window and every answered query.", auditTrail),
+		claim("P9", "refused-with-cause", "A malformed request is rejected as invalid. "+
+			"A query that reuses the id of a different query is rejected as other_question.", refusedWithCause),
 	}, available(t, known), []labs.Guarantee{labs.SameStates("P8", "same-states"), windows},
 		standard.Raft(t, groups, standard.RaftIDs{Elections: "P11", Votes: "P12", Operations: "P13", KeepUp: "P14"}),
-		[]labs.Guarantee{dashboards, prompt(t), standard.CleansUp("every group has all its voters.", standard.MissingVoters(groups))})
+		[]labs.Guarantee{dashboards, prompt(t), standard.CleansUp("every Raft group has all its voters.",
+			standard.MissingVoters(groups))})
 }
 
 func budgetHolds(f *facts) history.Result {
@@ -91,12 +100,14 @@ func budgetHolds(f *facts) history.Result {
 		}
 		spenders[b.Consumer] = append(spenders[b.Consumer], op)
 		if spent[b.Consumer] += b.Epsilon; spent[b.Consumer] > a.Budget {
-			return history.Refuted(slices.Sorted(slices.Values(spenders[b.Consumer])), "%s brought the spending of consumer %s to ε %d; the budget is ε %d",
+			return history.Refuted(slices.Sorted(slices.Values(spenders[b.Consumer])),
+				"%s brought the spending of consumer %s to ε = %d; the privacy budget is ε = %d",
 				describe(&f.h.Ops[op]), b.Consumer, spent[b.Consumer], a.Budget)
 		}
 		for n := answer.Left; told && n < answer.Left+b.Epsilon; n++ {
 			if before, again := paid[unit{b.Consumer, n}]; again || n < 0 || n >= a.Budget {
-				return history.Refuted([]int{before, op}, "%s cost ε %d and reported ε %d left, which contradicts the other answers to consumer %s",
+				return history.Refuted([]int{before, op}, "%s cost ε = %d and reported a remaining budget of ε = %d, "+
+					"which contradicts the other answers to consumer %s",
 					describe(&f.h.Ops[op]), b.Epsilon, answer.Left, b.Consumer)
 			}
 			paid[unit{b.Consumer, n}] = op
@@ -108,7 +119,8 @@ func budgetHolds(f *facts) history.Result {
 			both++
 		}
 	}
-	r := history.Passed("no budget was exceeded (%s used up, %d from several regions)", judging.Count(len(used), "budget"), both)
+	r := history.Passed("no privacy budget was exceeded (%s used up, %d by queries from several regions)",
+		judging.Count(len(used), "budget"), both)
 	return judging.Enough(judging.Enough(r, len(used), 10, "budgets were used up"), both, 1, "budgets were used up from several regions")
 }
 
@@ -137,8 +149,8 @@ func oneAnswer(f *facts) history.Result {
 	if f.h.Edition == 0 {
 		required = 20
 	}
-	r := history.Passed("%s got the same answer as before", judging.Count(repeated, "repeated question"))
-	return judging.Enough(r, repeated, required, "questions were repeated")
+	r := history.Passed("%s got the same answer as before", judging.Count(repeated, "repeated query"))
+	return judging.Enough(r, repeated, required, "queries were repeated")
 }
 
 // shown fails if operation i is a dashboard that shows anything but its consumer's answers, each once.
@@ -153,11 +165,14 @@ func (f *facts) shown(i int) history.Result {
 	for _, k := range all.Answers {
 		b := f.asks[k.ID]
 		if b == nil || has[k.ID] || k.Consumer != in.Consumer || in.Metric != "" && k.Metric != in.Metric {
-			return history.Refuted([]int{i}, "%s shows the answer to %q twice, or without having requested it", describe(op), k.ID)
+			return history.Refuted([]int{i},
+				"%s shows the answer to query %q twice, or although the request does not cover that query",
+				describe(op), k.ID)
 		}
 		has[k.ID] = true
 		if k.Consumer != b.Consumer || k.Metric != b.Metric || k.Window != b.Window || !slices.Equal(k.Regions, b.Regions) {
-			return history.Refuted([]int{i}, "%s shows %q with another consumer, metric, window or region than it had", describe(op), k.ID)
+			return history.Refuted([]int{i}, "%s shows query %q with the wrong consumer, metric, window or region",
+				describe(op), k.ID)
 		}
 		if out, told := f.first(b); told >= 0 {
 			if answer, _ := out.(a.Answer); !slices.Equal(answer.Counts, k.Counts) {
@@ -253,7 +268,8 @@ func peoplePlusNoise(f *facts) history.Result {
 			noise := fmt.Sprint(b.Regions, counts)
 			if earlier, same := drawnBefore[noise]; same { // which happens once in some runs
 				if again++; again > 1 {
-					return history.Refuted([]int{earlier, op}, "%s got the same noise as an earlier question, so their difference has no noise",
+					return history.Refuted([]int{earlier, op},
+						"%s got the same noise as an earlier query, so subtracting the two answers cancels the noise",
 						describe(&f.h.Ops[op]))
 				}
 			}
@@ -274,7 +290,7 @@ func peoplePlusNoise(f *facts) history.Result {
 	if drawn.seldom() {
 		return history.Refuted(nil, "randomized response reported the true bucket %.0f times; about %.0f were expected", drawn.seen, drawn.mean)
 	}
-	r := history.Passed("the noise in %s fits the stated distribution", judging.Count(answers, "answer"))
+	r := history.Passed("the privacy noise in %s fits the expected distribution", judging.Count(answers, "answer"))
 	for _, metric := range slices.Sorted(maps.Keys(samples)) {
 		if each := fits(metric, samples[metric]); each.Verdict == history.Fail {
 			return each
@@ -283,7 +299,9 @@ func peoplePlusNoise(f *facts) history.Result {
 	for _, need := range []struct {
 		n, least int
 		what     string
-	}{{answers, 100, "questions were answered"}, {f.again + f.twice, 20, "events were repeated"}, {f.cheats, 20, "reports were invalid"}} {
+	}{{answers, 100,
+		"queries " +
+			"were answered"}, {f.again + f.twice, 20, "events were repeated"}, {f.cheats, 20, "reports were invalid"}} {
 		r = judging.Enough(r, need.n, need.least, need.what)
 	}
 	return r
@@ -353,10 +371,11 @@ func smallCohorts(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("questions about small cohorts were rejected (%d), and those about large cohorts were answered (%d)", small, large)
-	r = judging.Enough(r, large, 10, "questions were about a large cohort")
-	r = judging.EnoughFaultFree(f.h, r, small, 10, "questions were about a small cohort")
-	return judging.EnoughFaultFree(f.h, r, cheated, 1, "questions were about a small cohort with 40 invalid reports")
+	r := history.Passed("queries that covered too few people were rejected (%d), "+
+		"and queries that covered enough people were answered (%d)", small, large)
+	r = judging.Enough(r, large, 10, "queries were about a large cohort")
+	r = judging.EnoughFaultFree(f.h, r, small, 10, "queries were about a small cohort")
+	return judging.EnoughFaultFree(f.h, r, cheated, 1, "queries were about a small cohort with 40 invalid reports")
 }
 
 // staysHome looks at what nodes found on their disks.
@@ -379,11 +398,13 @@ func noNodeAlone(f *facts) history.Result {
 	for i := range f.h.Ops {
 		out, _ := f.h.Ops[i].Out.(a.Found)
 		if opened += out.Opened; out.Read > 0 {
-			return history.Refuted([]int{i}, "the keys on the disk of %s open both shares of %s", f.h.Ops[i].Node, judging.Count(out.Read, "report"))
+			return history.Refuted([]int{i}, "the keys on the disk of %s decrypt both shares of %s",
+				f.h.Ops[i].Node, judging.Count(out.Read, "report"))
 		}
 	}
-	r := history.Passed("no disk's keys opened more than one share (%s)", judging.Count(opened, "report"))
-	return judging.Enough(r, opened, 100, "shares were opened")
+	r := history.Passed("no node's keys decrypted more than one of a report's two secret shares (%s)",
+		judging.Count(opened, "report"))
+	return judging.Enough(r, opened, 100, "secret shares were decrypted in the search of the disks")
 }
 
 func auditTrail(f *facts) history.Result {
@@ -403,7 +424,8 @@ func auditTrail(f *facts) history.Result {
 		if !ok {
 			no, refused := f.h.Ops[i].Out.(replicated.Refused)
 			if later, _ := f.h.Ops[i].Out.(replicated.NotNow); asks && !isSenseless(in) && (refused || later.Why == a.WhyNoEntry && !f.faded(in, f.h.Ops[i].Return)) {
-				return history.Refuted([]int{i}, "%s failed with %q, although the trail must have that entry", describe(&f.h.Ops[i]), no.Why+later.Why)
+				return history.Refuted([]int{i}, "%s failed with %q, although the audit trail must have that entry",
+					describe(&f.h.Ops[i]), no.Why+later.Why)
 			}
 			continue
 		}
@@ -411,7 +433,9 @@ func auditTrail(f *facts) history.Result {
 		now := size{in.Region, out.Size}
 		root := merkle.Hash(out.Root)
 		if before, seen := roots[now]; seen && before != root {
-			return history.Refuted([]int{shown[now], i}, "%s returned a second root for the tree of size %d", describe(&f.h.Ops[i]), out.Size)
+			return history.Refuted([]int{shown[now], i},
+				"%s returned a different root than before for the Merkle tree of size %d",
+				describe(&f.h.Ops[i]), out.Size)
 		}
 		roots[now], shown[now] = root, i
 		if !merkle.Included(merkle.Leaf([]byte(out.Entry)), uint64(out.Index), uint64(out.Size), hashes(out.Path), root) {
@@ -431,7 +455,8 @@ func auditTrail(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%s verified against one log per region", judging.Count(proofs, "proof"))
+	r := history.Passed("each region's audit trail was one consistent Merkle log (%s verified)",
+		judging.Count(proofs, "proof"))
 	return judging.Enough(r, proofs, 50, "proofs were returned")
 }
 

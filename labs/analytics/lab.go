@@ -22,8 +22,9 @@ var guide string
 // Lab returns the lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
-		Name:     "private-analytics",
-		About:    "analytics over three regions with differential privacy: budgets, noise, and reports that no node can read",
+		Name: "private-analytics",
+		About: "differentially private analytics across three regions, " +
+			"with privacy budgets and secret-shared reports",
 		Guide:    guide,
 		System:   a.System(),
 		Topology: topology,
@@ -51,7 +52,8 @@ func Lab() labs.Lab {
 // topology is three nodes in each region.
 func topology(n int) (nodes.Topology, error) {
 	if n != 0 && n != 9 {
-		return nodes.Topology{}, errors.New("private-analytics can be built with 9 nodes alone: reports are split among the three of a region")
+		return nodes.Topology{}, errors.New("private-analytics needs exactly 9 nodes: " +
+			"reports are secret-shared among the 3 nodes of each of 3 regions")
 	}
 	return labs.ThreeRegions("private-analytics", 9)
 }

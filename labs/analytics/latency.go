@@ -30,8 +30,10 @@ func prompt(t nodes.Topology) labs.Guarantee {
 	perSecond := judging.Heartbeats(a.System(), t, a.Groups(t)) + pulls + spare
 	return labs.Guarantee{
 		ID: "A4", Name: "prompt", Tier: labs.TierImplementation, Under: labs.SafetyFaults, Timed: true, Inside: true,
-		Statement: fmt.Sprintf("From %s after the last fault, 98%% of events and dashboards take at most %s, 90%% of proofs %s, and 95%% of questions %s. "+
-			"The median for shared metrics is at most %s. Nodes exchange at most %d messages per second, plus %d per request.",
+		Statement: fmt.Sprintf("These bounds apply starting %s after the last fault. "+
+			"98%% of event uploads and dashboard reads take at most %s. 90%% of audit proofs take at most %s. "+
+			"95%% of queries take at most %s. The median query on a secret-shared metric takes at most %s. "+
+			"Nodes exchange at most %d messages per second, plus %d per request.",
 			judging.Limit(judging.Recovery), judging.Limit(atHome), judging.Limit(farOff), judging.Limit(3*farOff),
 			judging.Limit(sharedMedian), perSecond, perOperation),
 		Checker: latencies(perSecond),
@@ -52,20 +54,20 @@ func latencies(perSecond int) checker.Checker {
 		}
 	}
 	return checker.All{
-		of("events, reports and dashboards", 980, 30, func(op *history.Op) time.Duration {
+		of("uploads and dashboard reads", 980, 30, func(op *history.Op) time.Duration {
 			switch op.In.(type) {
 			case a.Events, a.Shared, a.Dashboard:
 				return atHome
 			}
 			return 0
 		}),
-		of("questions", 950, 15, func(op *history.Op) time.Duration {
+		of("queries", 950, 15, func(op *history.Op) time.Duration {
 			if _, asks := op.In.(a.Ask); asks {
 				return 3 * farOff // to pay, to the region that is asked, and there to a log
 			}
 			return 0
 		}),
-		judging.Supplementary(of("questions about shared metrics", 500, 3, func(op *history.Op) time.Duration {
+		judging.Supplementary(of("queries on secret-shared metrics", 500, 3, func(op *history.Op) time.Duration {
 			if b, asks := op.In.(a.Ask); asks && (b.Metric == income || b.Metric == rareIncome) {
 				return sharedMedian
 			}

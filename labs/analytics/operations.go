@@ -10,7 +10,7 @@ import (
 // operations are what an administrator may ask, beside what every group of consensus can be asked for.
 var operations = append(labs.Administered(a.Groups),
 	labs.Operation{
-		Kind: "ops", Name: "close", About: "the window of a region is closed before its time",
+		Kind: "ops", Name: "close", About: "close a region's aggregation window early",
 		Aims: func(t nodes.Topology) (all []nemesis.Aim) {
 			for _, name := range t.Regions() {
 				all = append(all, nemesis.Aim{Group: name})
@@ -20,7 +20,7 @@ var operations = append(labs.Administered(a.Groups),
 		Ask: func(t nodes.Topology, aim nemesis.Aim) []nodes.ID { return t.In(aim.Group) },
 		Do:  func(aim nemesis.Aim) any { return a.Close{Region: aim.Group, Early: true} },
 	}, labs.Operation{
-		Kind: "ops", Name: "rekey", About: "a node has a new key, and keeps the old one",
+		Kind: "ops", Name: "rekey", About: "give a node a new encryption key; the node also keeps its old key",
 		Aims: func(t nodes.Topology) (all []nemesis.Aim) {
 			for _, id := range t.IDs() {
 				all = append(all, nemesis.Aim{Group: string(id), Nodes: []nodes.ID{id}})

@@ -115,6 +115,6 @@ func refusedWithCause(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s must be rejected as %q, but got %s", describe(op), why, outcome(op.Out))
 		}
 	}
-	r := history.Passed("%s got the right rejection", judging.Count(refused, "invalid request"))
+	r := history.Passed("%s got the expected error code", judging.Count(refused, "invalid request"))
 	return judging.Enough(r, refused, 20, "invalid requests were rejected")
 }

@@ -56,8 +56,8 @@ func windowsEnd(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%s closed on time", judging.Count(judged, "window"))
-	return judging.EnoughFaultFree(f.h, r, judged, 3, "windows had no fault in their region")
+	r := history.Passed("%s closed on time", judging.Count(judged, "aggregation window"))
+	return judging.EnoughFaultFree(f.h, r, judged, 3, "aggregation windows passed without a fault in their region")
 }
 
 // harmed says that something was wrong with nodes of a region in some time, or between them.

@@ -28,8 +28,10 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	oneDown.Covers = inTime
 
 	failover := judging.Limit(judging.Failover(t))
-	requests.Name = "requests that stay on one side of the cut"
-	cut := standard.RegionCut("A2", "available-around-cut", "99% of the requests that stay on one side of the cut are answered, from "+failover+" on.",
+	requests.Name = "requests that stay on one side of the partition"
+	cut := standard.RegionCut("A2", "available-around-cut",
+		"99% of the requests that stay on one side of the partition are "+
+			"answered, starting "+failover+" after the partition begins.",
 		requests, func(h *history.History, op *history.Op, cut string, faults checker.Faults) bool {
 			region, one := known.In(h).stays(op)
 			sameSide := one && (region == cut) == (op.Region == cut) || readsResult(op) && op.Region != cut
@@ -39,8 +41,8 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 
 	requests.Name = "writes and queries"
 	requests.Of = standard.Matching(func(op *history.Op) bool { return immediate(op) && !readsResult(op) })
-	noJobs := standard.RoleDown("A3", "available-without-jobs", "While all nodes of the job coordinator S are down, "+
-		"99% of writes and queries are answered, from "+failover+" on.", requests, coordinators)
+	noJobs := standard.RoleDown("A3", "available-without-jobs", "While all nodes of the job coordinator are down, "+
+		"99% of writes and queries are answered, starting "+failover+" into the outage.", requests, coordinators)
 	noJobs.Settle, noJobs.Covers = judging.Failover(t), inTime
 
 	all := []labs.Guarantee{oneDown.Guarantee(), cut.Guarantee(), noJobs.Guarantee(), standard.Recovery{
@@ -99,13 +101,15 @@ func (l limits) across(f *facts) history.Result {
 			}
 		}
 		if checker.BelowShare(queries-len(silent), queries, 900) {
-			return history.Refuted([]int{silent[0].Index}, "while region %s was cut off, %d of %d queries across the cut got no not_now, such as %s",
+			return history.Refuted([]int{silent[0].Index}, "while region %s was cut off, "+
+				"%d of %d queries across the partition did not get the error not_now, such as %s",
 				cut, len(silent), queries, describe(silent[0]))
 		}
 		judged += queries
 	}
-	r := history.Passed("the cut was reported to enough of the %s across it", judging.Count(judged, "query"))
-	return judging.EnoughInFault(r, judged, 1, "queries crossed a cut while no other fault was active")
+	r := history.Passed("at least 90%% of the queries across the partition got the error not_now (%s)",
+		judging.Count(judged, "query"))
+	return judging.EnoughInFault(r, judged, 1, "queries crossed a partition while no other fault was active")
 }
 
 // stillRunning names the jobs that started before the last heal, and that a client saw running after recovery.
@@ -114,7 +118,7 @@ func (f *facts) stillRunning() (left []string) {
 		if i := slices.IndexFunc(f.h.Ops, func(op history.Op) bool {
 			return op.Call > f.h.Healed+judging.Recovery && readsResult(&op) && op.Out == run.Out
 		}); i >= 0 && run.Return < f.h.Healed {
-			left = append(left, describe(&f.h.Ops[i])+" found it still running")
+			left = append(left, describe(&f.h.Ops[i])+" found the job still running")
 		}
 	}
 	return left
@@ -129,7 +133,8 @@ func (f *facts) stuckJobs() (left []string) {
 		return runs && op.Outcome != history.Failed && since < op.Call && op.Call < until
 	})
 	if requested && !stepped {
-		left = append(left, "no job made a step after "+judging.Seconds(since)+", although clients requested jobs")
+		left = append(left,
+			"no job completed a superstep after "+judging.Seconds(since)+", although clients requested jobs")
 	}
 	for _, j := range f.jobs {
 		if j.What != "" && j.at < f.h.Healed && (j.ended == nil || j.end > f.h.Healed+judging.Recovery) {
@@ -154,7 +159,8 @@ func backlog(h *history.History) []string {
 			}
 		}
 		if b.Waiting > recent {
-			return []string{fmt.Sprintf("shard %s had %d unsent edge copies at %s", b.Group, b.Waiting, judging.Seconds(e.At))}
+			return []string{fmt.Sprintf("shard %s still had %d edge updates to send to other shards at %s",
+				b.Group, b.Waiting, judging.Seconds(e.At))}
 		}
 	}
 	return nil

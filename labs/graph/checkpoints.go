@@ -44,8 +44,9 @@ func (l limits) saved(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%s started with a recent checkpoint", judging.Count(judged, "step"))
-	return judging.EnoughFaultFree(f.h, r, judged, 5, "steps needed a checkpoint while no fault was active")
+	r := history.Passed("jobs had a recent checkpoint at the start of every superstep (%s)",
+		judging.Count(judged, "step"))
+	return judging.EnoughFaultFree(f.h, r, judged, 5, "supersteps needed a checkpoint while no fault was active")
 }
 
 // ignoredRequest returns an acknowledged checkpoint request that attempt b did not carry out, or nil.
@@ -106,8 +107,8 @@ func (l limits) redone(f *facts) history.Result {
 			failures, mostSteps, longest = failures+1, max(mostSteps, repeated), max(longest, regained-w.Start)
 		}
 	}
-	r := history.Passed("%s cost a job at most %s and %s",
-		judging.Count(failures, "node failure"), judging.Count(mostSteps, "step"), judging.Seconds(longest))
+	r := history.Passed("after %s, jobs repeated at most %s and regained their progress within %s",
+		judging.Count(failures, "node failure"), judging.Count(mostSteps, "superstep"), judging.Seconds(longest))
 	return judging.EnoughInFault(r, failures, 1, "jobs lost a node while no other fault was active")
 }
 

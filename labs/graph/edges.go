@@ -130,7 +130,8 @@ func bothEnds(f *facts) history.Result {
 	if f.h.Edition == 0 {
 		drops = 1
 	}
-	r := history.Passed("both ends agreed on %s after %s", judging.Count(crossing, "cross-shard edge"), judging.Count(len(gone), "drop"))
+	r := history.Passed("source and target vertices agreed on %s after %s",
+		judging.Count(crossing, "cross-shard edge"), judging.Count(len(gone), "vertex deletion"))
 	return judging.Enough(judging.Enough(r, crossing, 100, "cross-shard edges were read"), len(gone), drops, "vertices were dropped")
 }
 
@@ -163,7 +164,8 @@ func far(f *facts) history.Result {
 				return history.Refuted([]int{i}, "%s did not return vertex %d, which is within that distance", describe(op), v)
 			}
 		}
-		return history.Refuted([]int{i}, "%s returned a list of length %d, which is not the sorted list of the %d within that distance",
+		return history.Refuted([]int{i}, "%s returned a list of length %d, "+
+			"which is not the sorted list of the vertices within that distance (%d expected)",
 			describe(op), len(found.Vertices), len(want))
 	}
 	r := history.Passed("%s returned the right vertices", judging.Count(queries, "multi-hop query"))

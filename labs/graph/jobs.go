@@ -45,7 +45,9 @@ func right(f *facts) history.Result {
 		for _, op := range reads {
 			out := op.Out.(graph.Values)
 			if out.At != s.At {
-				return history.Refuted([]int{op.Index}, "%s returned a result for stamp %d, but the job's snapshot is at stamp %d", describe(op), out.At, s.At)
+				return history.Refuted([]int{op.Index},
+					"%s returned a result for timestamp %d, but the job's snapshot is at timestamp %d",
+					describe(op), out.At, s.At)
 			}
 			for n, v := range op.In.(graph.Result).Of {
 				if !slices.Equal(out.Values[n], want[v]) {
@@ -71,7 +73,8 @@ func right(f *facts) history.Result {
 			restarted++
 		}
 	}
-	r := history.Passed("the results of %s of %s were right", judging.Count(judged, "job"), judging.Count(len(kinds), "kind"))
+	r := history.Passed("the results of %s (%s) matched those of a sequential program",
+		judging.Count(judged, "job"), judging.Count(len(kinds), "algorithm"))
 	crashed := func(w history.Window) bool { return w.Took && (w.Kind == "kill" || w.Kind == "power-loss") }
 	if len(f.jobs) > 0 && slices.ContainsFunc(f.h.Windows, crashed) {
 		r = judging.EnoughInFault(r, restarted, 1, "jobs were restarted by a crash")
@@ -152,6 +155,7 @@ func fenced(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("shards rejected %s from older attempts", judging.Count(late, "batch"))
-	return judging.EnoughInFault(r, late, 1, "batches arrived from an older attempt")
+	r := history.Passed("shards rejected %s sent before a job's restart, and accepted none",
+		judging.Count(late, "message batch"))
+	return judging.EnoughInFault(r, late, 1, "message batches from before a job's restart arrived after it")
 }

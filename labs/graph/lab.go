@@ -22,7 +22,7 @@ var guide string
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "graph",
-		About:    "a graph in shards by communities, and computations on exact snapshots of all of it",
+		About:    "a graph database sharded by community, with Pregel-style jobs on consistent snapshots",
 		Guide:    guide,
 		System:   graph.System(),
 		Topology: topology,
@@ -48,7 +48,7 @@ func Lab() labs.Lab {
 
 func topology(n int) (nodes.Topology, error) {
 	if n != 0 && n != 9 {
-		return nodes.Topology{}, errors.New("graph can be built with 9 nodes alone: three in each of three regions")
+		return nodes.Topology{}, errors.New("graph needs exactly 9 nodes: 3 in each of 3 regions")
 	}
 	return labs.ThreeRegions("graph", 9)
 }

@@ -74,7 +74,8 @@ func (l limits) latency(f *facts) history.Result {
 				judging.Seconds(j.end-j.at), judging.Count(j.ended.Step, "step"), judging.Seconds(limit))
 		}
 	}
-	r := history.Passed("%d of %d single-shard requests and %s were on time", requests-len(late), requests, judging.Count(jobs, "job"))
+	r := history.Passed("%d of %d single-shard requests and %s met their latency bounds",
+		requests-len(late), requests, judging.Count(jobs, "job"))
 	r = judging.Enough(r, requests, 100, "single-shard requests were made while no fault was active")
 	return judging.EnoughFaultFree(f.h, r, jobs, 1, "jobs ran while no fault was active")
 }

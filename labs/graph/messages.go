@@ -7,7 +7,7 @@ import (
 )
 
 const protocolIntro = "## Overview\n\n" +
-	"Any node accepts any request. An id is a client's name and a rising number."
+	"Any node accepts any request. A request id is the client's name, a slash and an increasing number."
 
 // protocol declares the requests that external nodes get.
 func protocol() []labs.Endpoint {
@@ -26,7 +26,7 @@ func protocol() []labs.Endpoint {
 			graph.Result{Job: "j5", Of: []int{31}}, graph.Values{At: 920, Steps: 9, Values: [][]int64{{12}}}, graph.Running{Job: "j5", At: 920}),
 		standard.Operation("Moves a community to another shard (`--nemesis ops:move`).",
 			graph.Move{Community: 3, To: "s2"}),
-		standard.Operation("Saves the running job after its next step (`--nemesis ops:checkpoint`).",
+		standard.Operation("Checkpoints the running job after its next step (`--nemesis ops:checkpoint`).",
 			graph.Checkpoint{}),
 	}, standard.GroupOperations()...)
 }

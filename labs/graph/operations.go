@@ -15,7 +15,7 @@ import (
 // operations are what an administrator may ask, beside what every group of consensus can be asked for.
 var operations = append(labs.Administered(graph.Groups),
 	labs.Operation{
-		Kind: "ops", Name: "move", About: "a community lives in another shard from now on", Takes: 5 * time.Second,
+		Kind: "ops", Name: "move", About: "move a community of vertices to another shard", Takes: 5 * time.Second,
 		Aims: func(nodes.Topology) (all []nemesis.Aim) {
 			for c := range graph.Communities {
 				for _, shard := range graph.Shards {
@@ -31,10 +31,11 @@ var operations = append(labs.Administered(graph.Groups),
 			return graph.Move{Community: n, To: to}
 		},
 	}, labs.Operation{
-		Kind: "ops", Name: "checkpoint", About: "the job that runs is saved after its next step", Takes: 3 * time.Second,
-		Aims: func(nodes.Topology) []nemesis.Aim { return []nemesis.Aim{{Group: graph.Jobs}} },
-		Ask:  coordinator,
-		Do:   func(nemesis.Aim) any { return graph.Checkpoint{} },
+		Kind: "ops", Name: "checkpoint", About: "checkpoint the running job after its next superstep",
+		Takes: 3 * time.Second,
+		Aims:  func(nodes.Topology) []nemesis.Aim { return []nemesis.Aim{{Group: graph.Jobs}} },
+		Ask:   coordinator,
+		Do:    func(nemesis.Aim) any { return graph.Checkpoint{} },
 	},
 )
 

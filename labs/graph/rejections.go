@@ -80,7 +80,7 @@ func rejections(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s was valid, but was rejected with %q", describe(op), out.Why)
 		}
 	}
-	r := history.Passed("every invalid request was rejected (%d), and no valid one", no)
+	r := history.Passed("every invalid request was rejected (%d), and no valid request was rejected", no)
 	return judging.Enough(r, no, 10, "requests were invalid")
 }
 

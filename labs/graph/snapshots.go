@@ -21,17 +21,20 @@ func exact(f *facts) history.Result {
 			continue
 		}
 		if seen := seenBy(w.first.In); w.Stamp <= seen {
-			return history.Refuted([]int{w.acked.Index}, "%s got stamp %d after its client had seen stamp %d, so a snapshot can have the write without its cause",
+			return history.Refuted([]int{w.acked.Index}, "%s got timestamp %d after its client had seen timestamp "+
+				"%d, so a snapshot can have the write without its cause",
 				describe(w.acked), w.Stamp, seen)
 		}
 		for _, run := range runs {
 			out := run.Out.(graph.Running)
 			if w.acked.Return < run.Call && w.Stamp > out.At {
-				return history.Refuted([]int{w.acked.Index, run.Index}, "%s (stamp %d) was acknowledged before job %s was requested, but the job's snapshot ends at stamp %d",
+				return history.Refuted([]int{w.acked.Index, run.Index}, "%s (timestamp %d) was acknowledged before "+
+					"job %s was requested, but the job's snapshot ends at timestamp %d",
 					describe(w.acked), w.Stamp, out.Job, out.At)
 			}
 			if w.first.Call > run.Return && w.Stamp <= out.At {
-				return history.Refuted([]int{run.Index, w.acked.Index}, "%s got stamp %d, although the snapshot of job %s had been closed at stamp %d before",
+				return history.Refuted([]int{run.Index, w.acked.Index},
+					"%s got timestamp %d, although the snapshot of job %s had been closed at timestamp %d before",
 					describe(w.first), w.Stamp, out.Job, out.At)
 			}
 		}
@@ -58,18 +61,21 @@ func (f *facts) stampsCoverReads() history.Result {
 		}
 		in := op.In.(graph.Near)
 		if out.Stamp < in.Seen {
-			return history.Refuted([]int{i}, "%s returned stamp %d, although its client had seen stamp %d", describe(op), out.Stamp, in.Seen)
+			return history.Refuted([]int{i}, "%s returned timestamp %d, although its client had seen timestamp %d",
+				describe(op), out.Stamp, in.Seen)
 		}
 		if in.Hops > 1 || in.Back || op.Return >= knownUntil {
 			continue
 		}
 		for _, v := range out.Vertices {
 			if stamp := created[[2]int{in.Of, v}]; stamp > out.Stamp && !initial(in.Of, v) {
-				return history.Refuted([]int{i}, "%s returned stamp %d with an edge to vertex %d that has stamp %d", describe(op), out.Stamp, v, stamp)
+				return history.Refuted([]int{i},
+					"%s returned timestamp %d with an edge to vertex %d that has timestamp %d",
+					describe(op), out.Stamp, v, stamp)
 			}
 		}
 	}
-	return history.Passed("every query's stamp covered its edges")
+	return history.Passed("no query returned an edge that is newer than the query's timestamp")
 }
 
 // seenBy returns the highest stamp that the client of a write had seen.
@@ -142,7 +148,8 @@ func loaded(f *facts) history.Result {
 			continue
 		}
 		if j.At != s.At {
-			return history.Refuted(nil, "job %s ran on the snapshot at stamp %d, but its client was given stamp %d", s.Job, j.At, s.At)
+			return history.Refuted(nil,
+				"job %s ran on the snapshot at timestamp %d, but its client was given timestamp %d", s.Job, j.At, s.At)
 		}
 		for _, op := range f.results(s.Job) {
 			if steps := op.Out.(graph.Values).Steps; j.ended != nil && steps != j.ended.Step {
@@ -160,11 +167,12 @@ func loaded(f *facts) history.Result {
 				edges, sum = edges+took.Edges, sum+took.Sum
 			}
 			if edges != wantEdges || sum != wantSum {
-				return history.Refuted(nil, "attempt %d of job %s, at %s, loaded %d edges that differ from the %d edges of its snapshot (stamp %d)",
+				return history.Refuted(nil, "attempt %d of job %s, at %s, "+
+					"loaded %d edges that differ from the %d edges of its snapshot (timestamp %d)",
 					b.Attempt, s.Job, judging.Seconds(b.at), edges, wantEdges, s.At)
 			}
 		}
 	}
-	r := history.Passed("%s loaded the right edges", judging.Count(attempts, "attempt"))
-	return judging.EnoughFaultFree(f.h, r, attempts, 1, "attempts loaded a snapshot")
+	r := history.Passed("jobs loaded exactly the edges of their snapshots (%s)", judging.Count(attempts, "attempt"))
+	return judging.EnoughFaultFree(f.h, r, attempts, 1, "job attempts loaded a snapshot")
 }

@@ -92,7 +92,8 @@ func writtenOnce(f *facts) history.Result {
 					describe(before), judging.Seconds(op.Call))
 			}
 			if before := acked[id]; before != nil && before.Out != op.Out {
-				return history.Refuted([]int{before.Index, i}, "%s was applied twice: it got stamp %d, and its retry at %s got stamp %d",
+				return history.Refuted([]int{before.Index, i},
+					"%s was applied twice: it got timestamp %d, and its retry at %s got timestamp %d",
 					describe(before), before.Out.(graph.Written).Stamp, judging.Seconds(op.Call), out.Stamp)
 			}
 			acked[id] = op
@@ -118,7 +119,8 @@ func logged(f *facts) history.Result {
 			continue // the shard may have cut the edge itself
 		}
 		if requested[b]--; requested[b] < 0 {
-			return history.Refuted(nil, "the logs have the %s more often than clients requested it; shard %s has it at stamp %d",
+			return history.Refuted(nil,
+				"the logs have the %s more often than clients requested it; shard %s has it at timestamp %d",
 				describeWrite(b), entry.Shard, entry.Stamp)
 		}
 	}
@@ -128,10 +130,12 @@ func logged(f *facts) history.Result {
 			continue
 		}
 		if acked++; !inLog[w.Wrote] {
-			return history.Refuted([]int{w.acked.Index}, "%s was acknowledged with stamp %d, but is in no shard's log", describe(w.acked), w.Stamp)
+			return history.Refuted([]int{w.acked.Index},
+				"%s was acknowledged with timestamp %d, but is in no shard's log", describe(w.acked), w.Stamp)
 		}
 	}
-	return judging.Enough(history.Passed("the logs match %s", judging.Count(acked, "acknowledged write")), acked, 1, "writes were acknowledged")
+	return judging.Enough(history.Passed("the shards' logs match %s",
+		judging.Count(acked, "acknowledged write")), acked, 1, "writes were acknowledged")
 }
 
 // wants returns the log entry that a write produces, without its stamp and shard. ok is false for other requests.

@@ -20,8 +20,10 @@ func available(t nodes.Topology) []labs.Guarantee {
 	}
 	failover := judging.Limit(judging.Failover(t))
 
-	cut := standard.RegionCut("A2", "available-around-cut", "99% of the requests that do not cross the cut are answered, from "+failover+
-		" on, and no request into the region succeeds.", some("requests that do not cross the cut"),
+	cut := standard.RegionCut("A2", "available-around-cut",
+		"99% of the requests that do not cross the partition are answered, starting "+failover+
+			" after the partition begins. No request from outside into that region succeeds.",
+		some("requests that do not cross the partition"),
 		func(_ *history.History, op *history.Op, cut string, _ checker.Faults) bool {
 			return (op.Region == cut) == (askedOf(op) == cut)
 		})
@@ -29,8 +31,10 @@ func available(t nodes.Topology) []labs.Guarantee {
 
 	requests := some("requests to organisations")
 	requests.Of = standard.Matching(func(op *history.Op) bool { return askedOf(op) != identity.Authority })
-	down := standard.RoleDown("A3", "available-without-authority", "While all nodes of the authority are down, "+
-		"99% of logins, refreshes and accesses are answered, from "+failover+" on, and no exchange succeeds.", requests, authority)
+	down := standard.RoleDown("A3", "available-without-authority",
+		"While all nodes of the token-exchange authority are down, "+
+			"99% of logins, token refreshes and resource accesses are "+
+			"answered, starting "+failover+" into the outage. No token exchange succeeds.", requests, authority)
 	down.Settle = judging.Failover(t)
 
 	return []labs.Guarantee{

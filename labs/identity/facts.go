@@ -331,16 +331,16 @@ func describe(op *history.Op) string {
 	case identity.Saml:
 		what = fmt.Sprintf("SAML login of %s/%s", in.Org, in.User)
 	case identity.Token:
-		what = "token request to " + in.Org
+		what = "token request to organisation " + in.Org
 		if in.RefreshToken != "" {
 			what = "refresh of session " + sessionOf(in.RefreshToken)
 		}
 	case identity.Exchange:
 		what = "token exchange"
 	case identity.Access:
-		what = "access to " + in.Org
+		what = "access to organisation " + in.Org
 	case identity.Keys:
-		what = "request for the keys of " + in.Org
+		what = "request for the keys of organisation " + in.Org
 	case identity.Revoke:
 		what = "revocation of session " + sessionOf(in.Token)
 	case identity.Disable:

@@ -35,7 +35,8 @@ func keysTakeTurns(groups []replicated.Group) func(*facts) history.Result {
 				return r
 			}
 		}
-		return judging.EnoughFaultFree(f.h, history.Passed("%s happened on schedule", judging.Count(judged, "rotation")), judged, 3, "keys were rotated")
+		return judging.EnoughFaultFree(f.h, history.Passed("%s happened on schedule",
+			judging.Count(judged, "key rotation")), judged, 3, "keys were rotated")
 	}
 }
 
@@ -65,7 +66,9 @@ func (f *facts) turns(g replicated.Group) (r history.Result, judged int) {
 	}
 	if len(rotations) > 0 { // a later one may have the ID of the first, and is then done already
 		if w := rotations[0]; w.Took && !slices.ContainsFunc(at, func(t time.Duration) bool { return w.Start <= t && t <= w.End }) {
-			return history.Refuted(nil, "group %s acknowledged the rotation that was requested at %s, but kept its key", g.Name, judging.Seconds(w.Start)), 0
+			return history.Refuted(nil,
+				"group %s acknowledged the key rotation that was requested at %s, but kept its key",
+				g.Name, judging.Seconds(w.Start)), 0
 		}
 	}
 	if i, kid := f.keptTooLong(g.Name, at, quiet); kid != "" {
@@ -141,8 +144,10 @@ func groupsWork(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 		statement, raft = statement+g.Statement+" ", append(raft, judging.Supplementary(g.Checker))
 	}
 	return []labs.Guarantee{
-		check("I10", "keys-take-turns", fmt.Sprintf("A key signs for %s, unless a rotation is requested, and stays published for %s after that. "+
-			"Only a fault or an election in its group extends these times.", judging.Limit(signs), judging.Limit(identity.KeyRetention)),
+		check("I10", "keys-take-turns", fmt.Sprintf("A signing key is used for %s, "+
+			"unless an administrator requests a rotation. It stays published for %s after that. "+
+			"Only a fault or an election in the issuer's Raft group extends these times.",
+			judging.Limit(signs), judging.Limit(identity.KeyRetention)),
 			known.Judge(keysTakeTurns(groups))),
 		check("I11", "groups-keep-together", statement+"No leader changes after recovery.", append(raft, checker.Func(leadersStay))),
 	}
@@ -150,7 +155,7 @@ func groupsWork(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 
 // votersReturn returns R3. It is the check that other labs call R2, an id that this lab uses for latency.
 func votersReturn(t nodes.Topology) labs.Guarantee {
-	g := standard.CleansUp("every group has all its voters.", standard.MissingVoters(identity.Groups(t)))
+	g := standard.CleansUp("every Raft group has all its voters.", standard.MissingVoters(identity.Groups(t)))
 	g.ID = "R3"
 	return g
 }

@@ -37,22 +37,27 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		"has exactly the value that follows from the request.", tokenContents)
 	format.Tier = labs.TierImplementation
 	return slices.Concat([]labs.Guarantee{
-		claim("I1", "spent-once", "A code or SAML assertion yields tokens for only one request. A retry gets the same tokens; "+
-			"any other request gets none and ends the session.", spentOnce),
+		claim("I1", "spent-once", "An authorization code or SAML assertion can be redeemed for tokens only once. "+
+			"A retry of the same request gets the same tokens. Any other request that presents it gets no tokens and "+
+			"ends the session.", spentOnce),
 		claim("I2", "one-live-refresh", "A session has one valid refresh token, which each refresh replaces. "+
 			"Reusing a spent token ends the session, but retrying a refresh does not.", oneLiveRefresh),
-		claim("I3", "no-forgery", "Only genuine credentials work: access needs an unexpired token issued for that user, organisation and scope, "+
-			"and a code needs its own client within "+judging.Limit(codeLives)+".", noForgery),
+		claim("I3", "no-forgery", "Forged credentials are rejected. Access requires an unexpired token that was "+
+			"issued for that user, organisation and scope. An authorization code can be redeemed only by the client "+
+			"that it was issued to, within "+judging.Limit(codeLives)+".", noForgery),
 		byDates(claim("I4", "silent-rotation", "An unexpired token of a live session is never rejected, even while keys are rotated.", silentRotation)),
-		byDates(claim("I5", "revoked-means-out", fmt.Sprintf("An acknowledged revocation is final: the session gets no new tokens, and servers "+
-			"reject its old ones within %s, or within %s if a fault interferes.", judging.Limit(revokedSoon), judging.Limit(revokedSurely)), revokedMeansOut)),
-		claim("I6", "rights-shrink", "An exchanged token has no scope that its subject token lacked, and names all actors in order.", rightsShrink),
-		byDates(claim("I8", "welcome", "A login with the right password is never rejected, nor is the first use of a fresh code or SAML assertion, "+
-			"unless the user is disabled.", welcome)),
+		byDates(claim("I5", "revoked-means-out", fmt.Sprintf("After a session's revocation is acknowledged, "+
+			"the session gets no new tokens. Servers reject its existing tokens within %s, or within %s during a fault.",
+			judging.Limit(revokedSoon), judging.Limit(revokedSurely)), revokedMeansOut)),
+		claim("I6", "rights-shrink", "A token exchange never grants a scope that the original token lacked. "+
+			"The new token lists, in order, every client that acts on behalf of the user.", rightsShrink),
+		byDates(claim("I8", "welcome", "Unless the user is disabled, a login with the right password is never "+
+			"rejected. Neither is the first use of an unexpired authorization code or SAML assertion.", welcome)),
 		since(1, claim("I9", "nonsense-refused", "A request with a wrong password, an unknown client, organisation or scope, "+
 			"or another client's credentials is rejected with an OAuth error code.", nonsense)),
-		since(2, claim("I12", "token-types", "Tokens declare their types: only access tokens have the typ at+jwt, every reply has the token_type Bearer, "+
-			"and every exchange has an issued_token_type.", func(f *facts) history.Result { return tokenTypes(f.h) })),
+		since(2, claim("I12", "token-types", "Access tokens, and no other tokens, have the JWT header typ: at+jwt. "+
+			"Every token response has token_type Bearer. Every response to a token exchange has an "+
+			"issued_token_type field.", func(f *facts) history.Result { return tokenTypes(f.h) })),
 	}, available(t), []labs.Guarantee{labs.SameStates("I7", "same-states")}, groupsWork(t, known), []labs.Guarantee{
 		format, prompt(t), votersReturn(t),
 	})
@@ -96,7 +101,8 @@ func spentOnce(f *facts) history.Result {
 			}
 			told[p.id] = p.op
 			if bought >= 0 && all[bought].id != p.id && !isRefresh(op) {
-				return history.Refuted([]int{all[bought].op, p.op}, "%s and %s both got tokens for the same code or assertion",
+				return history.Refuted([]int{all[bought].op, p.op},
+					"%s and %s both got tokens for the same authorization code or SAML assertion",
 					describe(&f.h.Ops[all[bought].op]), describe(op))
 			}
 			if bought < 0 {
@@ -120,13 +126,16 @@ func spentOnce(f *facts) history.Result {
 				continue
 			}
 			if i := f.issuedAfter(f.cameOf(what), op.Return); i >= 0 {
-				return history.Refuted([]int{all[bought].op, p.op, i}, "%s reused a spent code, which must end its session, but %s still got tokens",
+				return history.Refuted([]int{all[bought].op, p.op, i},
+					"%s reused a redeemed authorization code, which must end its session, but %s still got tokens",
 					describe(op), describe(&f.h.Ops[i]))
 			}
 		}
 	}
-	r := history.Passed("no code or assertion yielded tokens twice (%s, %d concurrent)", judging.Count(twice, "reuse"), together)
-	return judging.Enough(judging.Enough(r, twice, 30, "codes and assertions were used twice"), together, 10, "codes and assertions were used twice concurrently")
+	r := history.Passed("no authorization code or SAML assertion was redeemed twice (%s, %d concurrent)",
+		judging.Count(twice, "attempted reuse"), together)
+	return judging.Enough(judging.Enough(r, twice, 30, "authorization codes and SAML assertions were reused"), together, 10,
+		"authorization codes and SAML assertions were reused concurrently")
 }
 
 func isRefresh(op *history.Op) bool {
@@ -188,7 +197,9 @@ func noForgery(f *facts) history.Result {
 			if out, ok := op.Out.(identity.Tokens); ok {
 				x := f.tokens[out.IDToken]
 				if late || f.missing[i] != "" {
-					return history.Refuted([]int{at, i}, "%s got tokens, although its code had expired or its credentials were not its own", describe(op))
+					return history.Refuted([]int{at, i}, "%s got tokens, "+
+						"although the authorization code had expired or the credentials belonged to another client",
+						describe(op))
 				}
 				if x == nil || x.claims.Subject != x.sub || x.claims.Nonce != f.sessions[x.session].nonce {
 					return history.Refuted([]int{i}, "%s returned an ID token without the user or the nonce of its login", describe(op))
@@ -196,9 +207,9 @@ func noForgery(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("no forged token and no misused code was accepted (%s, %s)",
-		judging.Count(granted, "grant"), judging.Count(misused, "misused code"))
-	r = judging.Enough(r, misused, 10, "codes were expired or used by another client")
+	r := history.Passed("no forged token and no misused authorization code was accepted (%s, %s)",
+		judging.Count(granted, "granted access"), judging.Count(misused, "misused code"))
+	r = judging.Enough(r, misused, 10, "authorization codes were expired or used by another client")
 	for _, kind := range forgeries {
 		r = judging.Enough(r, tried[kind], f.minimum(20), fmt.Sprintf("forgeries were of the kind %q", kind))
 	}
@@ -266,7 +277,7 @@ func silentRotation(f *facts) history.Result {
 			over++
 		}
 	}
-	r := history.Passed("no live token was rejected (%s, %s of a token whose key was replaced)",
+	r := history.Passed("no valid token was rejected (%s, %s of a token whose signing key had been replaced)",
 		judging.Count(len(replaced), "rotation"), judging.Count(over, "use"))
 	r = judging.EnoughFaultFree(f.h, r, len(replaced), 3, "keys were rotated")
 	return judging.Enough(r, over, 50, "tokens were used after their key was replaced")
@@ -341,7 +352,8 @@ func revokedMeansOut(f *facts) history.Result {
 			return history.Refuted([]int{e.op, i}, "%s succeeded, although %s had been acknowledged", describe(op), describe(&f.h.Ops[e.op]))
 		}
 	}
-	r := history.Passed("no token was accepted too long after %s", judging.Count(len(used), "revocation"))
+	r := history.Passed("servers stopped accepting the tokens of revoked sessions in time (%s)",
+		judging.Count(len(used), "revocation"))
 	return judging.Enough(r, len(used), 20, "revocations were followed by a use of their tokens")
 }
 
@@ -368,6 +380,7 @@ func rightsShrink(f *facts) history.Result {
 			again++
 		}
 	}
-	r := history.Passed("no token gained scope or lost an actor (%s, %d chained)", judging.Count(all, "exchange"), again)
+	r := history.Passed("no token exchange added a scope or omitted a client from the delegation chain (%s, "+
+		"%d of an already exchanged token)", judging.Count(all, "exchange"), again)
 	return judging.Enough(judging.Enough(r, all, 30, "tokens were exchanged"), again, 10, "exchanged tokens were exchanged again")
 }

@@ -23,7 +23,7 @@ var guide string
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "identity",
-		About:    "one login for several organisations: tokens that all accept, and none that was not issued",
+		About:    "federated single sign-on across organisations, with OpenID Connect, SAML and token exchange",
 		Guide:    guide,
 		System:   identity.System(),
 		Topology: topology,
@@ -52,7 +52,8 @@ func Lab() labs.Lab {
 // topology is the three nodes of an organisation in each region, and one of the authority, which is a zone of its own.
 func topology(n int) (nodes.Topology, error) {
 	if n != 0 && n != 12 {
-		return nodes.Topology{}, errors.New("identity can be built with 12 nodes alone: three of an organisation and one of the authority in each of three regions")
+		return nodes.Topology{}, errors.New("identity needs exactly 12 nodes: " +
+			"3 for an organisation and 1 for the authority in each of 3 regions")
 	}
 	t, err := labs.ThreeRegions("identity", 12)
 	for i := range t.Members {

@@ -34,9 +34,10 @@ func prompt(t nodes.Topology) labs.Guarantee {
 	idle := judging.Heartbeats(identity.System(), t, groups) + polls + spare
 	return labs.Guarantee{
 		ID: "R2", Name: "prompt-in-calm", Tier: labs.TierImplementation, Since: 1, Timed: true, Under: labs.SafetyFaults,
-		Statement: fmt.Sprintf("From %s after the last fault, every request is answered within %s in its organisation's region, and within %s "+
-			"from another region. Nodes exchange at most %d messages per second, "+
-			"plus %d per write, %d per read of keys and %d per remote access.",
+		Statement: fmt.Sprintf("Starting %s after the last fault, every request to an organisation is answered "+
+			"within %s from the same region, and within %s from another region. "+
+			"Nodes exchange at most %d messages per second, plus %d per write, "+
+			"%d per request for public keys and %d per access to another region.",
 			judging.Limit(after), judging.Limit(homeMost), judging.Limit(abroadMost), idle, perWrite, perRead, forwarding),
 		Checker: checker.Calm{
 			Class: "requests", After: after, Served: labs.Answered, PerMille: 1000, PerSecond: idle, Each: sends,

@@ -13,7 +13,7 @@ const drawn = 5 // rotations of each group that the nemesis can draw
 
 // operations are what an administrator may ask, beside what every group of consensus can be asked for.
 var operations = append(labs.Administered(identity.Groups), labs.Operation{
-	Kind: "ops", Name: "rotate", About: "an organisation, or the authority, signs with a new key",
+	Kind: "ops", Name: "rotate", About: "rotate the signing key of an organisation or of the authority",
 	Takes: askedIn + 2*slack,
 	Aims: func(t nodes.Topology) (all []nemesis.Aim) {
 		for _, g := range identity.Groups(t) {

@@ -89,11 +89,11 @@ func (f *facts) shown(assertion, audience string) (client, lacks string) {
 	case strings.HasSuffix(assertion, "."):
 		return "", "its client's signature"
 	case kid != c.Issuer || !slices.Contains(identity.Clients, kid):
-		return "", "an assertion that a known client made for itself"
+		return "", "a client assertion that a known client signed in its own name"
 	case !c.Audience.Contains(audience):
-		return "", "an assertion for the right audience"
+		return "", "a client assertion for the right audience"
 	case c.ID == "":
-		return "", "a jti in its assertion"
+		return "", "a jti in its client assertion"
 	}
 	return c.Issuer, ""
 }
@@ -135,7 +135,8 @@ func nonsense(f *facts) history.Result {
 		}
 		sorts[why] = true
 	}
-	r := history.Passed("no invalid request was accepted (%s)", judging.Count(len(sorts), "kind"))
+	r := history.Passed("no invalid request was accepted (%s of invalid request tried)",
+		judging.Count(len(sorts), "kind"))
 	return judging.Enough(r, len(sorts), 5, "kinds of invalid request were sent")
 }
 

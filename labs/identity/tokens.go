@@ -22,7 +22,7 @@ func tokenContents(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s returned %s", describe(&f.h.Ops[i]), what)
 		}
 	}
-	r := history.Passed("%s had the right claims", judging.Count(len(f.tokens), "token"))
+	r := history.Passed("%s had exactly the expected claims", judging.Count(len(f.tokens), "token"))
 	return judging.Enough(r, len(f.tokens), 1, "tokens were issued")
 }
 

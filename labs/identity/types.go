@@ -41,7 +41,7 @@ func tokenTypes(h *history.History) history.Result {
 	if replies == 0 {
 		return history.Scarce("no token was issued")
 	}
-	return history.Passed("%s had the right types", judging.Count(replies, "token reply"))
+	return history.Passed("%s declared the correct token types", judging.Count(replies, "token reply"))
 }
 
 // isAccessToken reports whether the header of a JWT has the media type of an access token.

@@ -26,11 +26,12 @@ func acknowledged(f *facts) history.Result {
 		switch out := op.Out.(type) {
 		case l.Committed:
 			if commits++; applied && e.Number != out.Snapshot {
-				return history.Refuted([]int{i}, "%s was acknowledged as snapshot %d, but made snapshot %d", describe(op), out.Snapshot, e.Number)
+				return history.Refuted([]int{i}, "%s was acknowledged as snapshot %d, but created snapshot %d",
+					describe(op), out.Snapshot, e.Number)
 			}
 		case replicated.NotNow:
 			if applied && f.onlyAttempt(op, e.at) {
-				return history.Refuted([]int{i}, "%s was reported by %s as not applied, but made snapshot %d at %s",
+				return history.Refuted([]int{i}, "%s was reported by %s as not applied, but created snapshot %d at %s",
 					describe(op), op.Node, e.Number, judging.Seconds(e.at))
 			}
 		}
@@ -74,11 +75,12 @@ func (f *facts) missingEffect(w history.Window) (missing string, judged bool) {
 	case "compact":
 		return unless(during(func(s *state) bool { return s.compacted > w.Start }), "no table was compacted")
 	case "cool":
-		return unless(during(func(s *state) bool { return len(s.cold) > 0 }), "no table was cold")
+		return unless(during(func(s *state) bool { return len(s.cold) > 0 }), "no table had reduced replication")
 	case "warm":
-		return unless(during(func(s *state) bool { return len(s.cold) < len(l.Tables()) }), "all tables stayed cold")
+		return unless(during(func(s *state) bool { return len(s.cold) < len(l.Tables()) }),
+			"all tables still had reduced replication")
 	case "sweep":
-		return unless(f.sweptOrDisturbed(w), "the stores were not swept")
+		return unless(f.sweptOrDisturbed(w), "no garbage collection ran on the object stores")
 	}
 	return "", false
 }

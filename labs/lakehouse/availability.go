@@ -21,9 +21,12 @@ import l "faultlab/nodes/lakehouse"
 func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	requests := standard.Requests{Name: "requests", Writes: writeKinds, Deadline: deadline}
 
-	outside := standard.Requests{Name: "requests outside the cut", Writes: writeKinds, Deadline: deadline, AtLeast: 20}
-	cut := standard.RegionCut("A2", "available-around-cut", "99% of the requests from other regions are answered, from "+
-		judging.Limit(judging.Failover(t))+" on, and its own engine commits nothing.", outside, standard.Outside)
+	outside := standard.Requests{Name: "requests from regions that are not cut off",
+		Writes: writeKinds, Deadline: deadline, AtLeast: 20}
+	cut := standard.RegionCut("A2", "available-around-cut",
+		"99% of the requests from other regions are answered, starting "+
+			judging.Limit(judging.Failover(t))+" after the partition begins. "+
+			"The query engine in the isolated region commits nothing.", outside, standard.Outside)
 	cut.Scope, cut.Settle, cut.Least = standard.CutOrJustHealed, judging.Failover(t), 2*time.Second
 	long := cut.Settle + deadline + cut.Least + 500*time.Millisecond
 	cut.Exercised = alone("cuts off a region", long, func(f nemesis.Fault) bool { return f.Is("partition:region") })
@@ -40,8 +43,9 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 		around,
 		{
 			ID: "A3", Name: "available-without-catalog",
-			Statement: fmt.Sprintf("An engine that cannot reach the catalog answers, within %s, 95%% of the queries at retained snapshots "+
-				"that it served in the last %s.", judging.Limit(queryWait), judging.Limit(cachedFor)),
+			Statement: fmt.Sprintf("A query engine that cannot reach the catalog still answers 95%% of queries on "+
+				"cached snapshots within %s. A snapshot counts as cached if it has not expired and the engine served "+
+				"it in the last %s.", judging.Limit(queryWait), judging.Limit(cachedFor)),
 			Under: labs.SafetyFaults, Timed: true, Exercised: losesCatalog, Checker: known.Judge(servesCached),
 		},
 		standard.Recovery{Requests: requests, Pairs: func(op *history.Op) []string {
@@ -92,7 +96,7 @@ func noCommitInside(h *history.History) history.Result {
 			}
 		}
 	}
-	return history.Passed("no engine committed while it was cut off")
+	return history.Passed("no query engine committed while it was cut off")
 }
 
 // duringOutage returns the requests to an engine that could not reach the catalog, while no other fault was active.
@@ -136,11 +140,14 @@ func servesCached(f *facts) history.Result {
 		}
 	}
 	if checker.BelowShare(queries-len(missed), queries, 950) {
-		return history.Refuted([]int{missed[0].Index}, "while the catalog was unreachable, %d of %d queries at recently served snapshots were not answered in time, such as %s",
+		return history.Refuted([]int{missed[0].Index}, "while the catalog was unreachable, "+
+			"%d of %d queries on recently served snapshots were not answered in time, such as %s",
 			len(missed), queries, describe(missed[0]))
 	}
-	r := history.Passed("%d of %d queries at recently served snapshots were answered without the catalog", queries-len(missed), queries)
-	return judging.EnoughInFault(r, queries, 5, "queries at recently served snapshots were made without the catalog")
+	r := history.Passed("%d of %d queries on recently served snapshots were answered while the catalog was unreachable",
+		queries-len(missed), queries)
+	return judging.EnoughInFault(r, queries, 5,
+		"queries on recently served snapshots were made while the catalog was unreachable")
 }
 
 // reportsOutage checks T17.
@@ -151,8 +158,9 @@ func reportsOutage(f *facts) history.Result {
 		return history.Refuted([]int{late[0].Index}, "while the catalog was unreachable, %d of %d requests got no reply in time, such as %s",
 			len(late), len(ops), describe(late[0]))
 	}
-	r := history.Passed("%d of %d requests got a reply in time without the catalog", len(ops)-len(late), len(ops))
-	return judging.EnoughInFault(r, len(ops), 1, "requests were made without the catalog")
+	r := history.Passed("%d of %d requests got a reply in time while the catalog was unreachable",
+		len(ops)-len(late), len(ops))
+	return judging.EnoughInFault(r, len(ops), 1, "requests were made while the catalog was unreachable")
 }
 
 func regionOf(members []history.Member, id string) string {

@@ -36,7 +36,8 @@ func (f *facts) objectsExist() history.Result {
 	for _, e := range f.h.Events {
 		if b, is := e.Event.(l.Lacking); is {
 			if oldest, _ := f.until(e.At); b.At >= oldest {
-				return history.Refuted(nil, "at %s, %s found object %s of snapshot %d in no store, although that snapshot was retained",
+				return history.Refuted(nil, "at %s, %s could not find object %s of snapshot %d in any object store, "+
+					"although that snapshot had not expired",
 					judging.Seconds(e.At), e.Node, b.Name, b.At)
 			}
 		}
@@ -134,7 +135,7 @@ func (f *facts) commitsExpire() history.Result {
 			closed[id] = e.at
 		}
 	}
-	return history.Passed("commits expired on time")
+	return history.Passed("unfinished commits expired on time")
 }
 
 // readsAlike fails if one query reads different amounts of data at one snapshot.
@@ -168,7 +169,7 @@ func leaks(f *facts) history.Result {
 		}
 	}
 	if f.h.End > clean && swept.Open+swept.Copied > 0 {
-		return history.Refuted(nil, "the last sweep before %s found %s and %s",
+		return history.Refuted(nil, "the last garbage collection before %s found %s and %s",
 			judging.Seconds(f.h.End), judging.Count(swept.Open, "open commit"), judging.Count(swept.Copied, "missing replica"))
 	}
 	stores, objects := 0, 0
@@ -197,8 +198,10 @@ func leaks(f *facts) history.Result {
 		stores++
 		objects += len(has)
 	}
-	r := history.Passed("the stores held exactly the %s that they should, after %d were swept", judging.Count(objects, "object"), f.removed)
-	return judging.Enough(judging.Enough(r, stores, 6, "stores were listed after the clean-up"), f.removed, 20, "objects were swept")
+	r := history.Passed("the object stores held exactly the %s that retained snapshots need; "+
+		"garbage collection had deleted %d", judging.Count(objects, "object"), f.removed)
+	return judging.Enough(judging.Enough(r, stores, 6,
+		"stores were listed after the clean-up"), f.removed, 20, "objects were garbage-collected")
 }
 
 // objects are those that the snapshots kept at a time have, and whether their tables are cold.

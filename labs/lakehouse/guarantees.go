@@ -30,20 +30,26 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		return checker.Oracle{AtLeast: least, Answers: func(h *history.History) ([]checker.Answer, error) { return view(known.In(h)), nil }}
 	}
 	return slices.Concat([]labs.Guarantee{
-		claim("T1", "row-once", "Every acknowledged row is in every later snapshot exactly once, until a delete covers it. "+
-			"A rejected row never appears, and an indeterminate one appears permanently or never.",
+		claim("T1", "row-once", "Every acknowledged row is in every later snapshot exactly once, "+
+			"until it is deleted. A rejected row never appears. A row whose append has an unknown outcome either "+
+			"appears and stays, or never appears.",
 			checker.All{checker.SetFull[int64]{View: rows, Strict: true, AtLeast: 40}, right(50, listings), known.Judge(enoughChanges)}),
-		claim("T2", "all-tables-or-none", "The rows of one append are visible in all of its tables or in none.",
+		claim("T2", "all-tables-or-none",
+			"An append to several tables is atomic: its rows are visible in all of those tables or in none.",
 			checker.Atomic{Of: &checker.Transactions{View: appends}, AtLeast: 50}),
-		claim("T3", "newest-is-newest", "A query that names no snapshot reads one that is at least as new as any that was committed or read before the query started.",
+		claim("T3", "newest-is-newest", "A query that does not specify a snapshot never reads stale data. "+
+			"Its snapshot is at least as new as every snapshot that was committed or read before the query started.",
 			checker.Monotonic{View: newest, AtLeast: 200, Compared: true}),
-		claim("T4", "snapshot-stays", fmt.Sprintf("A snapshot stays readable, with the same rows on every engine and across compactions, "+
-			"for %s after it is superseded, unless an administrator expires it.", judging.Limit(l.Kept)), known.Judge(stays)),
+		claim("T4", "snapshot-stays", fmt.Sprintf("A snapshot stays readable for %s after a newer one is committed, "+
+			"unless an administrator expires it. Its rows are the same on every query engine, "+
+			"and compaction does not change them.", judging.Limit(l.Kept)), known.Judge(stays)),
 		claim("T5", "answer-is-right", "Every query returns the rows that SQLite returns on plain tables with the snapshot's contents. Floats are compared to nine digits.",
 			checker.All{right(200, queries), known.Judge(enoughSkips)}),
-		claim("T6", "model-is-reproducible", "A model is bit for bit the exact least-squares fit of its snapshot's rows, on every engine.", right(10, models)),
+		claim("T6", "model-is-reproducible", "On every query engine, a linear model that is trained on a snapshot is "+
+			"bit-identical to the exact least-squares fit of the snapshot's rows.", right(10, models)),
 		claim("T8", "refused-for-cause", fmt.Sprintf("Malformed rows, unsafe predicates and invalid or nondeterministic queries are rejected. "+
-			"Valid requests are not, except a commit that is unfinished after %s.", judging.Limit(l.Open)), known.Judge(rejections)),
+			"Valid requests are never rejected, except for a commit that is still unfinished after %s.",
+			judging.Limit(l.Open)), known.Judge(rejections)),
 	}, available(t, known), implementation(t, known))
 }
 
@@ -67,25 +73,30 @@ func implementation(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarante
 		}
 		return d.Check(h)
 	})
-	reports := budget(check("T17", "outage-is-reported", fmt.Sprintf("An engine that cannot reach the catalog replies to 99%% of requests in time: "+
-		"within %s for a query, and %s for a commit.", judging.Limit(queryWait), judging.Limit(commitWait)), reportsOutage))
+	reports := budget(check("T17", "outage-is-reported", fmt.Sprintf("A query engine that cannot reach the catalog "+
+		"still replies to 99%% of requests, if only with an error. It replies within %s to a query, "+
+		"and within %s to a commit.", judging.Limit(queryWait), judging.Limit(commitWait)), reportsOutage))
 	reports.Exercised = losesCatalog
 	groups := l.Groups(t)
 	return slices.Concat([]labs.Guarantee{
-		check("T7", "nothing-leaks", fmt.Sprintf("From %s after the last fault and the last commit, the stores hold exactly the objects of the retained snapshots.",
+		check("T7", "nothing-leaks", fmt.Sprintf("Starting %s after the last fault and the last commit, "+
+			"the object stores hold all objects of unexpired snapshots, and no other objects.",
 			judging.Limit(judging.Failover(t)+cleanUp)), leaks),
 		check("T9", "told-is-done", "Every acknowledged commit or admin operation has taken effect. If a commit was sent to only one engine, "+
 			"and that engine reported it as not applied, it is never applied later.", acknowledged),
 		same,
-		budget(check("T12", "prompt", fmt.Sprintf("From %s after a fault, 99%% of queries take at most %s and 99%% of commits at most %s. "+
+		budget(check("T12", "prompt", fmt.Sprintf("Starting %s after a fault ends, 99%% of queries take at most %s, "+
+			"and 99%% of commits take at most %s. "+
 			"The median commit takes at most %s.", judging.Limit(settling(t)), judging.Limit(queryMost), judging.Limit(commitMost),
 			judging.Limit(commitMedian)), latency)),
 	}, standard.Raft(t, groups, standard.RaftIDs{Elections: "T11", Votes: "T13", Operations: "T14", KeepUp: "T15"}), []labs.Guarantee{
-		check("T16", "expires-on-time", fmt.Sprintf("The catalog expires a superseded snapshot after %s to %s, and an unfinished commit not before %s. "+
-			"Until then a snapshot has all its objects, and a query of it always reads the same bytes. An engine that knows of an expiry rejects the snapshot.",
+		check("T16", "expires-on-time", fmt.Sprintf("A snapshot expires %s to %s after a newer one is committed. "+
+			"An unfinished commit is not aborted before it is %s old. An unexpired snapshot keeps all its objects, "+
+			"and repeating a query on it reads the same number of bytes. "+
+			"A query engine rejects a snapshot that it knows to have expired.",
 			judging.Limit(l.Kept), judging.Limit(keptMost), judging.Limit(openLeast)), expiry),
 		reports,
-		standard.CleansUp("the catalog has all its voters.", standard.MissingVoters(groups)),
+		standard.CleansUp("the catalog's Raft group has all its voters.", standard.MissingVoters(groups)),
 	})
 }
 
@@ -243,5 +254,6 @@ func enoughSkips(f *facts) history.Result {
 			skips++
 		}
 	}
-	return judging.Enough(history.Passed("%s skipped files", judging.Count(skips, "query")), skips, 50, "queries skipped files")
+	return judging.Enough(history.Passed("%s skipped files that could not contain a matching row",
+		judging.Count(skips, "query")), skips, 50, "queries skipped files")
 }

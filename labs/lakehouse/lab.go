@@ -23,8 +23,9 @@ var guide string
 // Lab returns the lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
-		Name:     "lakehouse",
-		About:    "tables for SQL and for learning, in one copy on object stores: snapshots that stay, and commits to several tables at once",
+		Name: "lakehouse",
+		About: "tables on object stores for SQL and machine learning, " +
+			"with immutable snapshots and multi-table commits",
 		Guide:    guide,
 		System:   l.System(),
 		Topology: topology,
@@ -50,7 +51,8 @@ func Lab() labs.Lab {
 // topology is a node of the catalog, two stores and an engine in each region.
 func topology(n int) (t nodes.Topology, err error) {
 	if n != 0 && n != 12 {
-		return t, errors.New("lakehouse can be built with 12 nodes alone: a node of the catalog, two stores and an engine in each of three regions")
+		return t, errors.New("lakehouse needs exactly 12 nodes: a catalog node, " +
+			"2 object stores and a query engine in each of 3 regions")
 	}
 	t.RoundTrips = []nodes.RoundTrip{
 		{A: "A", B: "B", Time: 40 * time.Millisecond},

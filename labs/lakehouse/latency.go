@@ -51,6 +51,7 @@ func latency(f *facts) history.Result {
 				len(late), len(budget.ops), budget.name, judging.Seconds(budget.limit), describe(late[0]), judging.Seconds(late[0].Return-late[0].Call))
 		}
 	}
-	r := history.Passed("%s and %s met their budgets", judging.Count(len(queries), "query"), judging.Count(len(commits), "commit"))
+	r := history.Passed("%s and %s met their latency bounds",
+		judging.Count(len(queries), "query"), judging.Count(len(commits), "commit"))
 	return judging.Enough(r, len(queries), 50, "queries were made while no fault was active")
 }

@@ -28,9 +28,9 @@ func protocol() []labs.Endpoint {
 			l.Compact{Table: "sales"}, replicated.Done{}, l.Committed{Snapshot: 20}),
 		standard.Operation("Expires all snapshots but the newest (`--nemesis ops:expire`).",
 			l.Expire{}),
-		standard.Operation("Starts a search of the stores for unused objects (`--nemesis ops:sweep`).",
+		standard.Operation("Starts a garbage collection of unused objects (`--nemesis ops:sweep`).",
 			l.Sweep{}),
-		standard.Operation("Keeps a table's objects on one store fewer (`--nemesis ops:cool`).",
+		standard.Operation("Reduces the number of replicas of a table's objects by one (`--nemesis ops:cool`).",
 			l.Cool{Table: "sales"}),
 	}, standard.GroupOperations()...)
 }

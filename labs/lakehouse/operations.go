@@ -13,7 +13,8 @@ import (
 // operations are what an administrator may ask, beside what every group of consensus can be asked for.
 var operations = append(labs.Administered(l.Groups),
 	labs.Operation{
-		Kind: "ops", Name: "compact", About: "an engine puts the rows of a table into few files, without those that were deleted", Takes: 4 * time.Second,
+		Kind: "ops", Name: "compact", About: "rewrite a table into fewer files, without its deleted rows",
+		Takes: 4 * time.Second,
 		Aims: func(t nodes.Topology) (all []nemesis.Aim) {
 			for _, table := range l.Tables() {
 				for _, id := range l.Engines(t) {
@@ -25,10 +26,10 @@ var operations = append(labs.Administered(l.Groups),
 		Ask: func(_ nodes.Topology, a nemesis.Aim) []nodes.ID { return a.Nodes },
 		Do:  func(a nemesis.Aim) any { return l.Compact{Table: a.Group} },
 	},
-	ofCatalog("expire", "all snapshots but the newest end", l.Expire{}),
-	ofCatalog("sweep", "the stores are looked through now", l.Sweep{}),
-	ofTable("cool", "the objects of a table are kept on one store fewer from now on", false),
-	ofTable("warm", "and on as many as at first again", true),
+	ofCatalog("expire", "expire all snapshots except the newest", l.Expire{}),
+	ofCatalog("sweep", "start garbage collection and repair on the object stores", l.Sweep{}),
+	ofTable("cool", "reduce the number of replicas of a table's objects by one", false),
+	ofTable("warm", "restore the full number of replicas of a table's objects", true),
 )
 
 func ofTable(name, about string, off bool) labs.Operation {

@@ -129,6 +129,7 @@ func rejections(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s is valid, but %s rejected it with %.100q", describe(op), op.Node, no.Why)
 		}
 	}
-	r := history.Passed("none of %s was accepted, and no valid one was rejected", judging.Count(invalid, "invalid request"))
+	r := history.Passed("no invalid request was accepted, and no valid request was rejected (%s sent)",
+		judging.Count(invalid, "invalid request"))
 	return judging.Enough(r, invalid, 5, "requests were invalid")
 }

@@ -55,7 +55,7 @@ func stays(f *facts) history.Result {
 	r := history.Passed("%s returned the same rows, %d of them across a compaction", judging.Count(repeated, "repeated query"), acrossCompaction)
 	r = judging.Enough(judging.Enough(r, repeated, 30, "queries were repeated"), acrossCompaction, required, "queries were repeated across a compaction")
 	if len(f.log) > 0 {
-		r = judging.Enough(r, f.removed, 1, "objects were swept")
+		r = judging.Enough(r, f.removed, 1, "objects were garbage-collected")
 	}
 	return r
 }

@@ -132,7 +132,7 @@ func (x *pinned) ask() any {
 		b.At = x.at
 		return b
 	}
-	panic("nothing else is asked again")
+	panic("lakehouse: the workload cannot repeat a request of this type")
 }
 
 var cities = []l.Value{l.Text("ulm"), l.Text("köln"), l.Text("bern"), l.Text(""), l.Null}

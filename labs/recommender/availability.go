@@ -25,11 +25,13 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 		Of: standard.Matching(func(op *history.Op) bool { return recommends(op) || reports(op) }),
 	}
 	cut := standard.RegionCut("A2", "available-cut-off",
-		fmt.Sprintf("99%% of %s are answered in all regions, from %s on.", users.Name, judging.Limit(rerouted)), users, nil)
+		fmt.Sprintf("99%% of %s are answered in all regions, starting %s after the partition begins.",
+			users.Name, judging.Limit(rerouted)), users, nil)
 	cut.Settle, cut.Least = rerouted, 2*time.Second
 	cut.Scope = standard.CutOrJustHealed
 	noRegistry := standard.RoleDown("A3", "available-without-registry",
-		fmt.Sprintf("From %s after all registry nodes go down, 99%% of recommendations are answered.", judging.Limit(rerouted)),
+		fmt.Sprintf("Starting %s after all nodes of the model registry go down, "+
+			"99%% of recommendation requests are answered.", judging.Limit(rerouted)),
 		recommendations, core)
 	noRegistry.Settle, noRegistry.Requests.AtLeast = rerouted, 30
 
@@ -63,8 +65,8 @@ func noPromotionInCut(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("no promotion succeeded inside a cut (%s)", judging.Count(n, "attempt"))
-	return judging.EnoughInFault(r, n, 1, "promotions were requested inside a cut")
+	r := history.Passed("no model was promoted from a region that was cut off (%s)", judging.Count(n, "attempt"))
+	return judging.EnoughInFault(r, n, 1, "model promotions were requested in a region that was cut off")
 }
 
 // recommends says that an operation is a look of a user who is at home.
@@ -98,7 +100,7 @@ func (f *facts) unreported() (all []string) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(reported)) {
 		if !reported[name] && slices.ContainsFunc(f.requested[name], func(x started) bool { return x.from < f.h.End }) {
-			all = append(all, "the report of "+name)
+			all = append(all, "the report of experiment"+name)
 		}
 	}
 	return all

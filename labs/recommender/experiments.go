@@ -102,8 +102,8 @@ func oneVariant(f *facts) history.Result {
 				describe(op), out.Variant, bucket(in.User))
 		}
 	}
-	res := history.Passed("%d users got the same variant repeatedly", len(twice))
-	return judging.Enough(res, len(twice), 200, "users got a variant twice")
+	res := history.Passed("%d users got the same experiment variant on every repeated request", len(twice))
+	return judging.Enough(res, len(twice), 200, "users got an experiment variant more than once")
 }
 
 // variantsUseTheirModels judges S15. Reports count an exposure for the variant that its recommendation names. Fallback items
@@ -137,8 +137,9 @@ func variantsUseTheirModels(f *facts) history.Result {
 		}
 	}
 	if named == 0 {
-		return history.Skipped("no recommendation named a variant")
+		return history.Skipped("no recommendation was part of an experiment")
 	}
-	return history.Passed("%s came from their variant's model, and %s named no variant",
+	return history.Passed("%s came from the model of the assigned experiment variant, "+
+		"and %s counted towards no variant",
 		judging.Count(named, "recommendation"), judging.Count(fallbacks, "fallback"))
 }

@@ -186,15 +186,15 @@ func describe(op *history.Op) string {
 	what := "request"
 	switch in := op.In.(type) {
 	case r.Recommend:
-		what = "recommendation request for " + in.User
+		what = "recommendation request for user " + in.User
 	case r.Seen:
-		what = "exposure of " + in.User
+		what = "exposure event of user " + in.User
 	case r.Click:
-		what = "click of " + in.User
+		what = "click of user " + in.User
 	case r.Log:
 		what = "read of the log of region " + in.Region
 	case r.Report:
-		what = "report request for " + in.Experiment
+		what = "report request for experiment " + in.Experiment
 	case r.Experiment:
 		what = "request for experiment " + strconv.Quote(in.Name)
 	case r.Offer:

@@ -26,43 +26,53 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	claims := []labs.Guarantee{
 		{
 			ID: "S1", Name: "no-future", Inside: true, Checker: known.Judge(whole(noFuture)),
-			Statement: "A training row has only the features that its region's log had when the recommendation was served.",
+			Statement: "Training data never leaks the future: a training row uses only events that were in the " +
+				"region's log when the recommendation was served.",
 		}, {
 			ID: "S2", Name: "served-as-trained", Inside: true, Checker: known.Judge(whole(servedAsTrained)),
-			Statement: "A recommendation is the four best items by the model, table and log position that it names, and one uniformly random item.",
+			Statement: "A recommendation consists of the 4 top-ranked items and 1 uniformly random item. " +
+				"The ranking can be reproduced from the model, popularity table and log position that the reply names.",
 		}, {
 			ID: "S3", Name: "event-once", Checker: known.Judge(eventOnce),
-			Statement: "Logs and experiment reports count every acknowledged event exactly once, and never a refused event or a click on an item that was not shown.",
+			Statement: "Event logs and experiment reports count every acknowledged event exactly once. " +
+				"They never count a rejected event, or a click on an item that was not shown.",
 		}, {
 			ID: "S4", Name: "same-model", Inside: true, Checker: known.Judge(whole(sameModel)),
-			Statement: "A job's model and test result depend only on its registry entry and the logs, whichever trainers ran it or crashed.",
+			Statement: "A training job's model and validation result depend only on the job's recorded parameters " +
+				"and the event logs. They do not depend on which nodes ran the job, or on crashes.",
 		}, {
 			ID: "S5", Name: "one-variant", Checker: known.Judge(oneVariant),
-			Statement: "While an experiment runs, a user gets the variant of the user's bucket from every node.",
+			Statement: "While an A/B experiment runs, every node gives a user the same variant: " +
+				"the one that the user's hash bucket is assigned to.",
 		}, {
 			ID: "S6", Name: "rollback-holds", Inside: true, Checker: known.Judge(whole(rollbackHolds)),
-			Statement: fmt.Sprintf("Nodes serve the registry's model: never one that failed its test and, without faults, "+
-				"the current one from %s after a rollback or promotion.", judging.Limit(followed)),
+			Statement: fmt.Sprintf("Nodes never serve a model that failed validation. While no fault is active, "+
+				"they switch to the registry's current model within %s of a rollback or promotion.",
+				judging.Limit(followed)),
 		}, {
 			ID: "S9", Name: "refused-with-cause", Checker: known.Judge(rejections),
-			Statement: "Invalid requests are refused, and valid exposures and experiments are never refused as invalid.",
+			Statement: "Invalid requests are rejected. A valid request to record shown items or to run an experiment " +
+				"is never rejected as invalid.",
 		}, {
 			ID: "S15", Name: "fallback-has-no-variant", Checker: known.Judge(variantsUseTheirModels),
-			Statement: "A recommendation names a variant only if that variant's model made it, so fallback items never count in an experiment.",
+			Statement: "A recommendation counts towards an A/B variant only if that variant's model produced it. " +
+				"Popular items that are shown as a fallback never count in an experiment.",
 		},
 	}
 	checks := []labs.Guarantee{
 		labs.SameStates("S8", "same-states"),
 		{
 			ID: "S10", Name: "jobs-in-time", Inside: true, Timed: true, Checker: known.Judge(whole(jobsInTime)),
-			Statement: fmt.Sprintf("Without faults, a job starts within %s of the end of the last one, and keeps its trainer.",
+			Statement: fmt.Sprintf("While no fault is active, a training job starts within %s of the end of the "+
+				"previous job, and is not reassigned to another node.",
 				judging.Limit(r.JobEvery+soon)),
 		}, {
 			ID: "S16", Name: "no-promotion-inside-cut", Exercised: labs.CutsRegion, Checker: checker.Func(noPromotionInCut),
-			Statement: "A region that is cut off acknowledges no promotion.",
+			Statement: "A region that is cut off never acknowledges a request to promote a model.",
 		}, {
 			ID: "S17", Name: "jobs-read-recent-events", Inside: true, Checker: known.Judge(jobsReadRecentEvents),
-			Statement: fmt.Sprintf("Without faults, a job reads every event that was acknowledged at least %s before it started.",
+			Statement: fmt.Sprintf("While no fault is active, a training job reads every event that was acknowledged "+
+				"at least %s before the job started.",
 				judging.Limit(readAfter)),
 		},
 		{ID: "A4", Name: "prompt", Inside: true, Timed: true, Checker: latency(t), Statement: latencyStatement(t)},
@@ -71,17 +81,19 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	checks = append(checks,
 		standard.Raft(t, groups, standard.RaftIDs{Elections: "S11", Votes: "S12", Operations: "S13", KeepUp: "S14"})...)
 	checks = append(checks, standard.CleansUp(
-		fmt.Sprintf("every group has its original voters, jobs end within %s, and every offered model has been tested.", judging.Limit(jobIn)),
+		fmt.Sprintf("every Raft group has its original voters, training jobs end within %s, "+
+			"and every uploaded model has been validated.", judging.Limit(jobIn)),
 		standard.MissingVoters(groups), func(h *history.History) []string { return known.In(h).unfinishedJobs() }))
 	all := standard.Tiered(append(claims, availability(t, known)...), checks)
 	return append(all, labs.Guarantee{ // it holds only without faults
 		ID: "S7", Name: "it-learns", Tier: labs.TierImplementation, Inside: true, Checker: known.Judge(whole(learns)),
-		Statement: "Without faults, models from the second job on get at least 1.2 times the clicks of the popular items. " +
-			"A model that knows the users' tastes wins its experiment, and equal models draw.",
+		Statement: "In a run without faults, models from the second training job onwards get at least 1.2 times as " +
+			"many clicks as the most popular items. A model built from the users' true preferences wins its A/B " +
+			"experiment. An experiment between identical models has no winner.",
 	})
 }
 
-const incomplete = "the logs could not be read completely at the end of the run"
+const incomplete = "the event logs could not be read completely at the end of the run"
 
 // whole judges by the logs if all of them were read.
 func whole(judge func(*facts) history.Result) func(*facts) history.Result {
@@ -112,8 +124,10 @@ func noFuture(f *facts) history.Result {
 			}
 		}
 	}
-	res := history.Passed("the rows of %s match the logs, despite %s", judging.Count(len(f.jobs), "job"), judging.Count(late, "late click"))
-	return judging.Enough(judging.EnoughFaultFree(f.h, res, len(f.jobs), jobsLeast, "jobs ended"), late, 20, "clicks came late")
+	res := history.Passed("the training rows of %s match the event logs, despite %s",
+		judging.Count(len(f.jobs), "job"), judging.Count(late, "late click"))
+	return judging.Enough(judging.EnoughFaultFree(f.h, res, len(f.jobs), jobsLeast,
+		"training jobs ended"), late, 20, "clicks came late")
 }
 
 // nameOf returns the session and number of an event.
@@ -150,7 +164,7 @@ func (f *facts) positions() history.Result {
 				describe(first[at]), at.position, at.region, describe(op))
 		}
 	}
-	return history.Passed("each position has one event")
+	return history.Passed("no two events were acknowledged at the same log position")
 }
 
 func eventOnce(f *facts) history.Result {
@@ -202,7 +216,7 @@ func eventOnce(f *facts) history.Result {
 	if res := f.reports(); res.Verdict == history.Fail {
 		return res
 	}
-	res = history.Passed("%d events counted once, although %d were sent again", len(asked), again)
+	res = history.Passed("each of %d events was counted once, although clients resent %d", len(asked), again)
 	return judging.Enough(res, again, 50, "events were sent again")
 }
 
@@ -233,7 +247,7 @@ func (f *facts) reports() history.Result {
 				describe(&f.h.Ops[i]), text(out), text(f.report(possible[0], out.AsOf)))
 		}
 	}
-	return history.Passed("all reports agree with the logs")
+	return history.Passed("all experiment reports agree with the event logs")
 }
 
 // refusals wants clicks to be refused only on what was not seen.
@@ -245,10 +259,11 @@ func (f *facts) refusals() history.Result {
 		}
 		log := f.logs[slices.Index(regions, in.User[:1])].entries
 		if e := log[min(in.Seen, len(log))-1].Seen; e != nil && e.User == in.User && slices.Contains(e.Items, in.Item) {
-			return history.Refuted([]int{i}, "%s was refused, although item %d had been shown to that user", describe(&f.h.Ops[i]), in.Item)
+			return history.Refuted([]int{i}, "%s was rejected, although item %d had been shown to that user",
+				describe(&f.h.Ops[i]), in.Item)
 		}
 	}
-	return history.Passed("every refused click was on an item that was not shown")
+	return history.Passed("every rejected click was on an item that was not shown")
 }
 
 // pages wants an answer to have the events that follow, and none only where no more do.
@@ -266,7 +281,7 @@ func (f *facts) pages() history.Result {
 			}
 		}
 	}
-	return history.Passed("the logs have no gaps")
+	return history.Passed("the event logs have no gaps")
 }
 
 // untrue finds a click in a log on what its user was not shown, "" if there is none.
@@ -323,7 +338,7 @@ func sameModel(f *facts) history.Result {
 	trained, again := 0, 0
 	for i := range f.h.Ops {
 		if _, offers := f.h.Ops[i].In.(r.Offer); offers && f.h.Ops[i].Outcome == history.Failed && !isInvalid(f.h.Ops[i].In) {
-			return history.Refuted([]int{i}, "%s was refused without a test", describe(&f.h.Ops[i]))
+			return history.Refuted([]int{i}, "%s was rejected before the model was validated", describe(&f.h.Ops[i]))
 		}
 	}
 	for _, j := range f.jobs {
@@ -337,9 +352,9 @@ func sameModel(f *facts) history.Result {
 		}
 		withdrawn := slices.ContainsFunc(f.records[:j.Position], func(x record) bool { return x.What == "withdrawn" && x.Model == j.model })
 		if passes := j.test.passes() && !withdrawn; passes != (j.What == "model") {
-			did, although := "accepted", "failed its test or was withdrawn"
+			did, although := "accepted", "failed validation or was withdrawn"
 			if passes {
-				did, although = "rejected", "passed its test"
+				did, although = "rejected", "passed validation"
 			}
 			return history.Refuted(nil, "the registry %s model %s of job %d at %s, although it %s", did, j.model, j.Job.Number, judging.Seconds(j.at), although)
 		}
@@ -350,6 +365,7 @@ func sameModel(f *facts) history.Result {
 			again++
 		}
 	}
-	res := history.Passed("%s produced the expected models, %d of them after a change of trainer", judging.Count(trained, "job"), again)
+	res := history.Passed("%s produced the expected models (%d after reassignment to another node)",
+		judging.Count(trained, "training job"), again)
 	return judging.EnoughFaultFree(f.h, res, trained, jobsLeast, "models were trained")
 }

@@ -37,7 +37,8 @@ func jobsInTime(f *facts) history.Result {
 				continue
 			}
 			if f.due(from, e.At, leader) {
-				return history.Refuted(nil, "no job started between %s and %s, although no fault was active", judging.Seconds(from), judging.Seconds(e.At))
+				return history.Refuted(nil, "no training job started between %s and %s, although no fault was active",
+					judging.Seconds(from), judging.Seconds(e.At))
 			}
 			from, leader = e.At, e.Node
 		case r.Recorded:
@@ -52,7 +53,8 @@ func jobsInTime(f *facts) history.Result {
 				}
 			case b.What == "begun":
 				if f.due(from, e.At, leader) {
-					return history.Refuted(nil, "job %d started at %s, %s after the last one, although no fault was active",
+					return history.Refuted(nil,
+						"training job %d started at %s, %s after the previous job, although no fault was active",
 						b.Job.Number, judging.Seconds(e.At), judging.Seconds(e.At-from))
 				}
 				if e.At >= from+r.JobEvery {
@@ -63,9 +65,11 @@ func jobsInTime(f *facts) history.Result {
 		}
 	}
 	if f.due(from, f.h.End, leader) {
-		return history.Refuted(nil, "no job started after %s, although no fault was active", judging.Seconds(from))
+		return history.Refuted(nil, "no training job started after %s, although no fault was active",
+			judging.Seconds(from))
 	}
-	return judging.EnoughFaultFree(f.h, history.Passed("%s started on schedule", judging.Count(judged, "job")), judged, 1, "jobs started on schedule")
+	return judging.EnoughFaultFree(f.h, history.Passed("%s started on schedule", judging.Count(judged, "training job")), judged, 1,
+		"training jobs started on schedule")
 }
 
 // due says that a job should have begun between two times.
@@ -100,7 +104,7 @@ func (f *facts) handed() history.Result {
 			return history.Refuted(nil, "job %d was reassigned to %s at %s, although no fault was active", x.Job.Number, x.Job.Trainer, judging.Seconds(x.at))
 		}
 	}
-	return history.Passed("jobs were reassigned only during faults")
+	return history.Passed("training jobs were reassigned only during faults")
 }
 
 // silenced reports whether a fault may have kept a trainer's messages from the registry shortly before a time.
@@ -132,9 +136,9 @@ func jobsReadRecentEvents(f *facts) history.Result {
 		}
 	}
 	if jobs == 0 {
-		return history.Skipped("no job started while no fault was active")
+		return history.Skipped("no training job started while no fault was active")
 	}
-	return history.Passed("%s read all earlier events", judging.Count(jobs, "job"))
+	return history.Passed("%s read all previously acknowledged events", judging.Count(jobs, "training job"))
 }
 
 // unfinishedJobs returns a clause for each job that did not end in time after recovery, and for each untested model.
@@ -161,7 +165,8 @@ func (f *facts) unfinishedJobs() (all []string) {
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		if out, ok := op.Out.(r.Offered); ok && !ended[out.Model] && f.h.End > max(op.Return, f.h.Healed)+judging.Recovery {
-			all = append(all, fmt.Sprintf("model %s, which was offered at %s, was not tested", out.Model, judging.Seconds(op.Return)))
+			all = append(all, fmt.Sprintf("model %s, which was uploaded at %s, was not validated",
+				out.Model, judging.Seconds(op.Return)))
 		}
 	}
 	return all

@@ -23,7 +23,7 @@ var guide string
 func Lab() labs.Lab {
 	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "recommender",
-		About:    "a recommender platform: three regions train one model, and no event leaves its region for that",
+		About:    "a recommender platform that trains one model across three regions without moving their events",
 		Guide:    guide,
 		System:   r.System(),
 		Topology: func(n int) (nodes.Topology, error) { return labs.ThreeRegions("recommender", n) },

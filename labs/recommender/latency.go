@@ -28,8 +28,8 @@ func perSecond(t nodes.Topology) int {
 }
 
 func latencyStatement(t nodes.Topology) string {
-	return fmt.Sprintf("From %s after the last heal, 98%% of recommendations take at most %s, and 98%% of events %s. "+
-		"Nodes exchange at most %d messages per second, plus %d per request.",
+	return fmt.Sprintf("Starting %s after the last fault, 98%% of recommendations take at most %s, "+
+		"and 98%% of event writes take at most %s. Nodes exchange at most %d messages per second, plus %d per request.",
 		judging.Limit(judging.Recovery), judging.Limit(recommendIn), judging.Limit(loggedIn), perSecond(t), perOperation)
 }
 

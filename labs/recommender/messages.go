@@ -26,13 +26,13 @@ func protocol() []labs.Endpoint {
 			r.Reported{AsOf: []int{512, 498, 530}, Users: []int{148, 152}, Exposures: []int{810, 795}, Clicks: []int{290, 631}, Verdict: "b"}),
 		standard.Operation("Starts or ends an experiment.",
 			r.Experiment{Once: once(7), Name: "x1", Variants: []r.Variant{{Name: "a", Model: "popular", Buckets: 250}, {Name: "b", Model: "6f1c", Buckets: 250}}}),
-		standard.Operation("Makes a model that has passed its test serve all users who are in no experiment.",
+		standard.Operation("Promotes a validated model, so that it serves all users who are not in an experiment.",
 			r.Promote{Once: once(8), Model: "6f1c"}),
 		standard.Endpoint("Withdraws the serving model permanently. The previous model serves again.",
 			r.Rollback{Once: once(9)}, r.RolledBack{Model: "6f1c"}),
 		standard.Operation("Starts a training job now.",
 			r.Train{Once: once(10)}),
-		standard.Endpoint("Submits a model that was trained elsewhere. It is tested like any other model.",
+		standard.Endpoint("Submits a model that was trained elsewhere. It is validated like any other model.",
 			r.Offer{Once: once(11)}, r.Offered{Model: "6f1c"}),
 	}, standard.GroupOperations()...)
 }

@@ -15,8 +15,9 @@ const drawn = 20 // jobs and rollbacks that the nemesis can ask for
 
 // operations are what an administrator may ask, beside what every group of consensus can be asked for.
 var operations = append(labs.Administered(r.Groups),
-	once("train", "a job begins now", func(o replicated.Once) any { return r.Train{Once: o} }),
-	once("rollback", "the model that serves is withdrawn for ever", func(o replicated.Once) any { return r.Rollback{Once: o} }),
+	once("train", "start a training job now", func(o replicated.Once) any { return r.Train{Once: o} }),
+	once("rollback", "permanently withdraw the model that is being served",
+		func(o replicated.Once) any { return r.Rollback{Once: o} }),
 )
 
 // once is an operation of the registry that is done once under each name, however often it is asked for.

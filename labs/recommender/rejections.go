@@ -90,17 +90,19 @@ func rejections(f *facts) history.Result {
 		no, isRefused := op.Out.(replicated.Refused)
 		switch invalid := isInvalid(op.In); {
 		case !invalid && isRefused && wronglyRefused(op.In, no.Why):
-			return history.Refuted([]int{i}, "%s was valid, but was refused with %q", describe(op), no.Why)
+			return history.Refuted([]int{i}, "%s was valid, but was rejected with %q", describe(op), no.Why)
 		case !invalid:
 		case isRefused:
 			refused++
 		case op.Outcome == history.OK:
 			return history.Refuted([]int{i}, "%s was invalid, but succeeded", describe(op))
 		case f.faultFree(op.Call, op.Return) && !judging.Reordered(f.h, op.Call, op.Return):
-			return history.Refuted([]int{i}, "%s was invalid, but was not refused although no fault was active", describe(op))
+			return history.Refuted([]int{i}, "%s was invalid, but was not rejected although no fault was active",
+				describe(op))
 		}
 	}
-	return judging.Enough(history.Passed("%d invalid requests were refused", refused), refused, 20, "invalid requests were refused")
+	return judging.Enough(history.Passed("%d invalid requests were rejected",
+		refused), refused, 20, "invalid requests were rejected")
 }
 
 // wronglyRefused reports whether a reason cannot apply to a valid request, whatever the state of the system.

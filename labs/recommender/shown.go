@@ -32,7 +32,7 @@ func servedAsTrained(f *facts) history.Result {
 			continue // S4 judges it
 		}
 		if want := four(score); len(out.Items) != 5 || !slices.Equal(out.Items[:4], want) || slices.Contains(want, out.Items[4]) {
-			return history.Refuted([]int{i}, "%s returned the items %v, but the best four by model %s are %v",
+			return history.Refuted([]int{i}, "%s returned the items %v, but the top 4 items of model %s are %v",
 				describe(&f.h.Ops[i]), out.Items, out.Model, want)
 		} else {
 			for q := range others {
@@ -49,7 +49,8 @@ func servedAsTrained(f *facts) history.Result {
 	}
 	for q, x := range others {
 		if x.seldom() {
-			return history.Refuted(nil, "items %d to %d were the random item %.0f times, but a uniform choice gives about %.0f",
+			return history.Refuted(nil, "items %d to %d were picked as the random recommendation %.0f times, "+
+				"but a uniform choice gives about %.0f",
 				q*r.Items/len(others), (q+1)*r.Items/len(others)-1, x.seen, x.mean)
 		}
 	}
@@ -89,7 +90,8 @@ func rollbackHolds(f *facts) history.Result {
 		op := &f.h.Ops[i]
 		in, out, ok := got(op)
 		if ok && f.failed[out.Model] {
-			return history.Refuted([]int{i}, "%s was answered by model %s, which failed its test", describe(op), out.Model)
+			return history.Refuted([]int{i}, "%s was answered by model %s, which failed validation",
+				describe(op), out.Model)
 		}
 		for ; next < len(f.records) && f.records[next].at <= op.Return; next++ {
 			serves, since = f.records[next].Serves, f.records[next].at
@@ -99,12 +101,13 @@ func rollbackHolds(f *facts) history.Result {
 		}
 		served++
 		if want := cmp.Or(f.modelOf(in.User, op.Call), serves, "popular"); out.Model != want {
-			return history.Refuted([]int{i}, "%s was answered by model %s, but the registry has named model %s since %s",
+			return history.Refuted([]int{i},
+				"%s was answered by model %s, but the registry has had %s as its current model since %s",
 				describe(op), out.Model, want, judging.Seconds(since))
 		}
 	}
-	res := history.Passed("%d recommendations came from the registry's model (%s, %s)",
-		served, judging.Count(withdrawn, "rollback"), judging.Count(failed, "failed test"))
+	res := history.Passed("%d recommendations came from the registry's current model (%s, %s)",
+		served, judging.Count(withdrawn, "rollback"), judging.Count(failed, "failed validation"))
 	return judging.Enough(res, served, 100, "recommendations were made while no fault was active")
 }
 
@@ -145,20 +148,25 @@ func learns(f *facts) history.Result {
 	}
 	switch {
 	case popular == 0 && f.h.Healed < 4*r.JobEvery:
-		return history.Scarce("the run ended before the model of a second job was served; that needs %s", judging.Limit(4*r.JobEvery))
+		return history.Scarce("the run ended before the model of a second training job was served; "+
+			"the run must last at least %s", judging.Limit(4*r.JobEvery))
 	case jobs < 2:
 		return history.Refuted(nil, "fewer than 2 models were promoted in %s without a fault", judging.Seconds(f.h.End))
 	case ours < 1.2*popular:
-		return history.Refuted(nil, "from the second job on, models got only %.2f times the clicks of the popular items", ours/popular)
+		return history.Refuted(nil,
+			"from the second training job onwards, models got only %.2f times as many clicks as the most popular items",
+			ours/popular)
 	}
 	for i := range f.h.Ops {
 		in, report := f.h.Ops[i].In.(r.Report)
 		out, ok := f.h.Ops[i].Out.(r.Reported)
 		want := map[string]string{"x1": "b", "x2": "draw", "x3": "draw"}[in.Experiment]
 		if report && ok && f.h.Ops[i].Phase == history.Final && out.Verdict != want {
-			return history.Refuted([]int{i}, "the final report of %s has the verdict %q instead of %q", in.Experiment, out.Verdict, want)
+			return history.Refuted([]int{i}, "the final report of experiment %s has the verdict %q instead of %q",
+				in.Experiment, out.Verdict, want)
 		}
 	}
-	res := history.Passed("from the second job on, models got %.2f times the clicks of the popular items", ours/popular)
+	res := history.Passed("from the second training job onwards, models got %.2f times as many clicks as the most "+
+		"popular items", ours/popular)
 	return judging.Enough(res, exposures, 2000, "recommendations were made")
 }

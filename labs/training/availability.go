@@ -21,10 +21,10 @@ const pace = 4 * slowestStep
 func availability(known *labs.Facts[*facts]) []labs.Guarantee {
 	// Stores need no leader to answer, so the time for a failover does not follow the election timeout.
 	letters := standard.OneNodeDown(nodes.Topology{},
-		standard.Requests{Name: "requests for a letter", Of: standard.Matching(isNext)})
+		standard.Requests{Name: "prediction requests", Of: standard.Matching(isNext)})
 	letters.Name, letters.Settle = "available-without-workers", time.Second
-	letters.Statement = "From 1 s after workers or a rack fail, stores that are not cut off answer 99% of requests for a " +
-		"letter, with no gap over 2 s."
+	letters.Statement = "Starting 1 s after workers or a rack fail, the storage nodes that are not cut off answer " +
+		"99% of prediction requests. At most 2 s pass between answers."
 	letters.Scope = func(_ *history.History, f checker.Faults) (string, bool) { return "", storesServe(f.All()) }
 	letters.Covers = func(_ *history.History, op *history.Op, _ string, f checker.Faults) bool {
 		// A store that is cut off may lack the job's first checkpoint.
@@ -35,7 +35,8 @@ func availability(known *labs.Facts[*facts]) []labs.Guarantee {
 		why := "no fault of this run kills all " + name + " for " + judging.Limit(2*pace)
 		return labs.Lacks(why, func(f nemesis.Fault) bool { return killsAll(f, role) })
 	}
-	claim := " are down and no other fault is active, training continues, with no gap over " + judging.Limit(pace) + "."
+	claim := " are down and no other fault is active, training continues. " +
+		"The time between two steps is at most " + judging.Limit(pace) + "."
 	return []labs.Guarantee{
 		letters.Guarantee(),
 		{
@@ -44,11 +45,12 @@ func availability(known *labs.Facts[*facts]) []labs.Guarantee {
 				"coordinators"),
 			Statement: "While all coordinators" + claim, Checker: known.Judge(stepsWithoutCoordinators),
 		}, {
-			ID: "A3", Name: "steps-without-stores", Timed: true, Exercised: kills(store, "stores"),
-			Statement: "While all stores" + claim, Checker: known.Judge(stepsWithoutStores),
+			ID: "A3", Name: "steps-without-stores", Timed: true, Exercised: kills(store, "storage nodes"),
+			Statement: "While all storage nodes" + claim, Checker: known.Judge(stepsWithoutStores),
 		},
 		standard.Recovery{
-			Requests: standard.Requests{Name: "status, submit and letter requests", Of: standard.Matching(isQuestion), Writes: writeKinds},
+			Requests: standard.Requests{Name: "status, submit and prediction requests",
+				Of: standard.Matching(isQuestion), Writes: writeKinds},
 			Unfinished: func(h *history.History) []string {
 				_, stalls := progress(h, span{h.Healed + judging.Recovery, h.End})
 				return stalls
@@ -118,7 +120,8 @@ func stepsWithoutCoordinators(f *facts) history.Result {
 		for _, s := range f.waits() {
 			// A job that has done its last step waits for its checkpoint.
 			if g := f.during(s.from); s.meet(down) > pace && g != nil && !g.endedBy(s.from) {
-				return history.Refuted(nil, "no step was done from %s to %s, while only the coordinators were down",
+				return history.Refuted(nil,
+					"no training step completed from %s to %s, while only the coordinators were down",
 					seconds(s.from), seconds(s.to))
 			}
 		}
@@ -128,8 +131,8 @@ func stepsWithoutCoordinators(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%s were done without coordinators", judging.Count(steps, "step"))
-	return judging.EnoughInFault(r, steps, 10, "steps were done without coordinators")
+	r := history.Passed("workers completed %s while all coordinators were down", judging.Count(steps, "training step"))
+	return judging.EnoughInFault(r, steps, 10, "training steps completed while all coordinators were down")
 }
 
 // stepsWithoutStores uses only the operations and the fault windows of f.
@@ -138,11 +141,12 @@ func stepsWithoutStores(f *facts) history.Result {
 	for _, down := range f.without(store) {
 		n, stalls := progress(f.h, down)
 		if steps += n; len(stalls) > 0 {
-			return history.Refuted(nil, "%s, while only the stores were down", stalls[0])
+			return history.Refuted(nil, "%s, while only the storage nodes were down", stalls[0])
 		}
 	}
-	r := history.Passed("clients saw %s without stores", judging.Count(steps, "step"))
-	return judging.EnoughInFault(r, steps, 10, "steps were seen without stores")
+	r := history.Passed("clients saw training advance by %s while all storage nodes were down",
+		judging.Count(steps, "step"))
+	return judging.EnoughInFault(r, steps, 10, "training steps were observed while all storage nodes were down")
 }
 
 // progress returns how many steps clients saw running jobs do in a time, and a clause for each job that stalled. While the
@@ -171,7 +175,8 @@ func progress(h *history.History, in span) (steps int, stalls []string) {
 			s.step, s.since = out.Step, op.Return
 		case op.Call > s.since+pace && !s.stalled && !excused:
 			s.stalled = true
-			stalls = append(stalls, fmt.Sprintf("%s stayed at step %d from %s to %s", job, s.step, seconds(s.since), seconds(op.Call)))
+			stalls = append(stalls, fmt.Sprintf("job %s stayed at step %d from %s to %s",
+				job, s.step, seconds(s.since), seconds(op.Call)))
 		}
 	}
 	return steps, stalls
@@ -185,18 +190,21 @@ func haltsSaving(f *facts) history.Result {
 	}
 	for _, g := range f.generations {
 		if during(uncoordinated, g.at) {
-			return history.Refuted(nil, "generation %d started at %s, while all coordinators were down",
+			return history.Refuted(nil, "worker generation %d started at %s, while all coordinators were down",
 				g.Generation, seconds(g.at))
 		}
 	}
 	for _, c := range f.kept {
 		if during(outages, c.at) {
-			return history.Refuted(nil, "the checkpoint of %s at step %d became whole at %s, while all coordinators or all stores were down",
+			return history.Refuted(nil, "the checkpoint of job %s at step %d completed at %s, "+
+				"while all coordinators or all storage nodes were down",
 				c.job, c.step, seconds(c.at))
 		}
 	}
-	r := history.Passed("nothing was saved during %s", judging.Count(len(outages), "outage"))
-	return judging.EnoughInFault(r, len(outages), 1, "outages of coordinators or stores had no other fault")
+	r := history.Passed("no checkpoint completed during %s of all coordinators or all storage nodes",
+		judging.Count(len(outages), "outage"))
+	return judging.EnoughInFault(r, len(outages), 1,
+		"outages of all coordinators or all storage nodes occurred without another fault")
 }
 
 // writeKinds names the writes that must be acknowledged, and not merely answered.

@@ -169,7 +169,8 @@ func (f *facts) found(b training.Found, e *history.Event) {
 				return judging.LosesData.Has(w.Kind) && slices.Contains(w.Nodes, e.Node) && w.Start <= e.At
 			})
 			if told && !spoilt && !slices.Contains(b.Chunks, chunk) {
-				f.forgot = fmt.Sprintf("%s acknowledged chunk %d of the checkpoint of %s at step %d at %s, but lacked it after its restart at %s",
+				f.forgot = fmt.Sprintf("%s acknowledged chunk %d of the checkpoint of job %s at step %d at %s, "+
+					"but lacked it after its restart at %s",
 					e.Node, rank, job, chunk.Step, seconds(at), seconds(e.At))
 			}
 		}
@@ -232,7 +233,7 @@ func (g *generation) by(at time.Duration) int {
 
 // String names the generation in a reason.
 func (g *generation) String() string {
-	return fmt.Sprintf("generation %d, started at %s", g.Generation, seconds(g.at))
+	return fmt.Sprintf("worker generation %d, started at %s", g.Generation, seconds(g.at))
 }
 
 // workers is how many it had.

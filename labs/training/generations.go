@@ -35,7 +35,8 @@ func littleRedone(f *facts) history.Result {
 	for _, w := range f.waits() {
 		for _, s := range connected {
 			if w.meet(s) > f.resumes {
-				return history.Refuted(nil, "no step was done from %s to %s, although enough nodes were connected from %s to %s",
+				return history.Refuted(nil,
+					"no training step completed from %s to %s, although enough nodes were connected from %s to %s",
 					seconds(w.from), seconds(w.to), seconds(s.from-f.resumes), seconds(s.to))
 			}
 		}
@@ -47,19 +48,21 @@ func littleRedone(f *facts) history.Result {
 	for _, g := range f.generations {
 		for i, at := range g.done {
 			if unsaved := g.From + i + 1 - f.savedBy(g.Job, at); unsaved > repeatedMost && applies(at) {
-				return history.Refuted(nil, "at %s, a failure would have cost %d steps of %s", seconds(at), unsaved, g.Job)
+				return history.Refuted(nil,
+					"at %s, %d steps of job %s were not yet in a checkpoint, which is more than a failure may lose",
+					seconds(at), unsaved, g.Job)
 			}
 		}
 		if !g.Lost || !applies(g.at) {
 			continue
 		}
 		if failures++; g.discarded > repeatedMost {
-			return history.Refuted(nil, "the change to generation %d at %s discarded %d steps",
+			return history.Refuted(nil, "the change to worker generation %d at %s discarded %d training steps",
 				g.Generation, seconds(g.at), g.discarded)
 		}
 		most = max(most, g.discarded)
 	}
-	r := history.Passed("%s cost at most %s, and steps resumed in time",
+	r := history.Passed("training resumed in time after %s, and repeated at most %s per failure",
 		judging.Count(failures, "failure"), judging.Count(most, "step"))
 	return judging.EnoughInFault(r, failures, 1, "workers failed while enough nodes were connected")
 }
@@ -68,7 +71,8 @@ func inTurn(f *facts) history.Result {
 	connected := f.connected()
 	for _, t := range f.first {
 		if slices.ContainsFunc(connected, func(s span) bool { return s.from <= t.since && t.at <= s.to }) {
-			return history.Refuted(nil, "%s did a step at %s, although %s has a higher priority and had waited since %s",
+			return history.Refuted(nil,
+				"job %s completed a step at %s, although job %s has a higher priority and had waited since %s",
 				t.before, seconds(t.at), t.job, seconds(t.since))
 		}
 	}
@@ -78,8 +82,9 @@ func inTurn(f *facts) history.Result {
 			urgent++
 		}
 	}
-	return judging.EnoughInFault(history.Passed("%s preempted another", judging.Count(urgent, "job")), urgent, 1,
-		"jobs preempted another")
+	return judging.EnoughInFault(history.Passed("%s preempted a job of lower priority",
+		judging.Count(urgent, "job")), urgent, 1,
+		"jobs preempted a job of lower priority")
 }
 
 // limitAt returns the limit on workers that was in force at a time.
@@ -106,8 +111,9 @@ func asResized(f *facts) history.Result {
 				g.Generation, seconds(g.at), g.workers(), l.workers, seconds(l.at))
 		}
 	}
-	r := history.Passed("%s respected a limit", judging.Count(judged, "generation"))
-	return judging.EnoughInFault(r, judged, 1, "generations started under a limit")
+	r := history.Passed("the administrator's limit on workers was respected by %s",
+		judging.Count(judged, "worker generation"))
+	return judging.EnoughInFault(r, judged, 1, "worker generations started while the number of workers was limited")
 }
 
 func usesAllWorkers(f *facts) history.Result {
@@ -123,8 +129,9 @@ func usesAllWorkers(f *facts) history.Result {
 				g.Generation, g.workers(), seconds(c.at), l.workers, seconds(since))
 		}
 	}
-	r := history.Passed("all allowed workers took part in %s", judging.Count(judged, "checkpoint"))
-	return judging.EnoughFaultFree(f.h, r, judged, 1, "checkpoints followed a long enough fault-free time")
+	r := history.Passed("the job was using all the workers that it was allowed at %s",
+		judging.Count(judged, "checkpoint"))
+	return judging.EnoughFaultFree(f.h, r, judged, 1, "checkpoints were taken after a long enough fault-free period")
 }
 
 func endsForAReason(f *facts) history.Result {
@@ -135,16 +142,19 @@ func endsForAReason(f *facts) history.Result {
 			return cause && w.Took && w.Start <= g.at && until(w) > since
 		})
 		if g.Lost && !hit {
-			return history.Refuted(nil, "generation %d replaced its predecessor at %s, although no worker had a fault",
+			return history.Refuted(nil,
+				"the workers were reassigned (generation %d) at %s, although no worker had a fault",
 				g.Generation, seconds(g.at))
 		}
 		if !g.Lost && g.discarded > discardedMost && f.faultFree(since, g.at, anyNode) {
-			return history.Refuted(nil, "the change to generation %d at %s discarded %d steps, although no fault was active",
+			return history.Refuted(nil,
+				"the change to worker generation %d at %s discarded %d training steps, although no fault was active",
 				g.Generation, seconds(g.at), g.discarded)
 		}
 	}
-	r := history.Passed("%s started, each for a reason", judging.Count(len(f.generations), "generation"))
-	return judging.EnoughFaultFree(f.h, r, len(f.generations), 3, "generations started")
+	r := history.Passed("workers were reassigned only after a fault or for a planned change (%s)",
+		judging.Count(len(f.generations), "worker generation"))
+	return judging.EnoughFaultFree(f.h, r, len(f.generations), 3, "worker generations started")
 }
 
 // idle names a time after the recovery in which a job did no step, or ran without some of the workers.
@@ -152,7 +162,7 @@ func (f *facts) idle() []string {
 	late := span{f.h.Healed + judging.Recovery, f.h.End}
 	for _, s := range f.waits() {
 		if s.meet(late) > pace {
-			return []string{"no step was done from " + seconds(s.from) + " to " + seconds(s.to)}
+			return []string{"no training step completed from " + seconds(s.from) + " to " + seconds(s.to)}
 		}
 	}
 	for i, g := range f.generations {
@@ -194,7 +204,7 @@ func (f *facts) missingChunks() (all []string) {
 		for _, job := range slices.Sorted(maps.Keys(last)) {
 			for rank, sum := range last[job].sums {
 				if f.stored[training.Stored{Job: job, Step: last[job].step, Rank: rank, Sum: sum}][m.ID] <= wiped {
-					all = append(all, m.ID+" lacks a chunk of the last checkpoint of "+job)
+					all = append(all, m.ID+" lacks a chunk of the last checkpoint of job"+job)
 					break
 				}
 			}

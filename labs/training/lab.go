@@ -24,7 +24,7 @@ func Lab() labs.Lab {
 	o := &oracle{jobs: map[task]*process{}}
 	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "training",
-		About:    "a platform that trains a model on workers that come and go, with the weights of one process to the bit",
+		About:    "distributed model training on workers that join and fail, with bit-identical results",
 		Guide:    guide,
 		System:   training.System(),
 		Topology: topology,
@@ -50,7 +50,8 @@ func Lab() labs.Lab {
 // topology is a coordinator, a store and four workers in each rack. Coordinators share a zone, and so do stores.
 func topology(n int) (nodes.Topology, error) {
 	if n != 0 && n != 18 {
-		return nodes.Topology{}, fmt.Errorf("training cannot be built with %d nodes, but with 18 alone: a coordinator, a store and four workers in each of three racks", n)
+		return nodes.Topology{}, fmt.Errorf("training cannot run on %d nodes; it needs exactly 18: a coordinator, "+
+			"a storage node and 4 workers in each of 3 racks", n)
 	}
 	t := nodes.Topology{}
 	racks := []string{"X", "Y", "Z"}

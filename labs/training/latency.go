@@ -38,7 +38,7 @@ func upToDate(f *facts) history.Result {
 			continue
 		}
 		if op.Out == nil && op.Phase != history.Final {
-			return judging.WrongReply(op, "got no reply, although coordinators and stores had no fault")
+			return judging.WrongReply(op, "got no reply, although no fault affected coordinators or storage nodes")
 		}
 		switch out := op.Out.(type) {
 		case training.At:
@@ -47,21 +47,23 @@ func upToDate(f *facts) history.Result {
 				continue
 			}
 			if judged++; out.Workers == 0 || out.Step < g.by(before) || out.Loss <= 0 {
-				return judging.WrongReply(op, "returned step %d, %s and a loss of %.2f, but %s had done step %d by %s",
+				return judging.WrongReply(op,
+					"returned step %d, %s and a loss of %.2f, but job %s had completed step %d by %s",
 					out.Step, judging.Count(out.Workers, "worker"), out.Loss, g.Job, g.by(before), seconds(before))
 			}
 		case training.Letter, training.Summed, replicated.NotNow:
 			job, step := checkpointRead(op)
 			if want := f.savedBy(job, op.Call-servedWithin); want > 0 {
 				if judged++; step < want {
-					return judging.WrongReply(op, "was not answered from step %d of %s, whose checkpoint was whole by %s",
+					return judging.WrongReply(op,
+						"was not answered from the checkpoint at step %d of job %s, which was complete by %s",
 						want, job, seconds(op.Call-servedWithin))
 				}
 			}
 		}
 	}
-	r := history.Passed("%s were up to date", judging.Count(judged, "reply"))
-	return judging.Enough(r, judged, 50, "replies came while coordinators and stores had no fault")
+	r := history.Passed("job status and checkpoints were up to date in %s", judging.Count(judged, "reply"))
+	return judging.Enough(r, judged, 50, "replies arrived while no fault affected coordinators or storage nodes")
 }
 
 func savedOnRequest(f *facts) history.Result {
@@ -71,7 +73,8 @@ func savedOnRequest(f *facts) history.Result {
 			continue
 		}
 		if done := g.done[c.step-g.From-1]; c.at > done+wholeWithin {
-			return history.Refuted(nil, "%s did step %d at %s, but its checkpoint was not whole until %s",
+			return history.Refuted(nil,
+				"job %s finished step %d at %s, but the checkpoint of that step was not complete until %s",
 				c.job, c.step, seconds(done), seconds(c.at))
 		}
 	}
@@ -91,9 +94,10 @@ func savedOnRequest(f *facts) history.Result {
 		if !slices.ContainsFunc(f.kept, func(c checkpoint) bool {
 			return c.job == g.Job && c.step <= last && c.at >= op.Call && c.at <= due
 		}) {
-			return judging.WrongReply(op, "was acknowledged, but %s got no checkpoint up to step %d by %s", g.Job, last, seconds(due))
+			return judging.WrongReply(op, "was acknowledged, but job %s got no checkpoint up to step %d by %s",
+				g.Job, last, seconds(due))
 		}
 	}
-	r := history.Passed("%s came in time", judging.Count(judged, "requested checkpoint"))
-	return judging.EnoughFaultFree(f.h, r, judged, 1, "checkpoints were requested in fault-free time")
+	r := history.Passed("%s completed in time", judging.Count(judged, "requested checkpoint"))
+	return judging.EnoughFaultFree(f.h, r, judged, 1, "checkpoints were requested while no fault was active")
 }

@@ -16,7 +16,7 @@ const urgent = 8 // jobs of high priority that the nemesis can draw
 // operations are what an administrator may ask, beside what every group of consensus can be asked for.
 var operations = append(labs.Administered(training.Groups),
 	labs.Operation{
-		Kind: "ops", Name: "resize", About: "a job may have fewer workers for a while: 4, 6 or 8", Takes: 9 * time.Second,
+		Kind: "ops", Name: "resize", About: "temporarily limit jobs to 4, 6 or 8 workers", Takes: 9 * time.Second,
 		Aims: aims("4", "6", "8"), Ask: ask,
 		Do: func(a nemesis.Aim) any {
 			n, _ := strconv.Atoi(a.Group)
@@ -24,7 +24,8 @@ var operations = append(labs.Administered(training.Groups),
 		},
 		Undo: func(nemesis.Aim) any { return training.Resize{Workers: training.Most} },
 	}, labs.Operation{
-		Kind: "ops", Name: "preempt", About: "a job of higher priority comes", Takes: 5 * time.Second,
+		Kind: "ops", Name: "preempt", About: "submit a job of higher priority, which preempts the running job",
+		Takes: 5 * time.Second,
 		Aims: func(nodes.Topology) (all []nemesis.Aim) {
 			for i := range urgent {
 				all = append(all, nemesis.Aim{Group: fmt.Sprint("urgent ", i+1)})
@@ -36,7 +37,7 @@ var operations = append(labs.Administered(training.Groups),
 			return training.Submit{ID: a.Group, Steps: 15, Seed: 1, Exchange: "servers", Priority: 9}
 		},
 	}, labs.Operation{
-		Kind: "ops", Name: "save", About: "a checkpoint is made soon, and not only after ten steps", Aims: aims("all ranks"), Ask: ask,
+		Kind: "ops", Name: "save", About: "request a checkpoint ahead of schedule", Aims: aims("all ranks"), Ask: ask,
 		Do: func(nemesis.Aim) any { return training.Save{} },
 	},
 )

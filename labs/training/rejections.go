@@ -63,7 +63,7 @@ func rejections(h *history.History) history.Result {
 			return judging.WrongReply(op, "is invalid or impossible, but was accepted")
 		}
 	}
-	r := history.Passed("%s were rejected, all with cause", judging.Count(rejected, "request"))
+	r := history.Passed("only invalid or impossible requests were rejected (%s)", judging.Count(rejected, "request"))
 	return judging.Enough(r, rejected, 10, "requests were rejected")
 }
 
@@ -82,6 +82,7 @@ func bestLayouts(h *history.History) history.Result {
 				in.Parameters, in.MemoryGB, got.Tensor, got.Pipeline, got.Data, want.Tensor, want.Pipeline, want.Data)
 		}
 	}
-	return judging.Enough(history.Passed("%s were optimal", judging.Count(layouts, "layout")), layouts, 10,
+	return judging.Enough(history.Passed("every model layout used the fewest accelerators possible (%s)",
+		judging.Count(layouts, "layout")), layouts, 10,
 		"models were laid out")
 }

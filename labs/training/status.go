@@ -20,10 +20,12 @@ func ownJob(h *history.History) history.Result {
 		}
 		in := op.In.(training.Submit)
 		if other, known := jobs[out.Job]; known && other.ID != in.ID {
-			return judging.WrongReply(op, "got the job %s for the id %s, but that job has the id %s", out.Job, in.ID, other.ID)
+			return judging.WrongReply(op, "returned job %s for request id %s, but that job belongs to request id %s",
+				out.Job, in.ID, other.ID)
 		}
 		if name, known := names[in.ID]; known && name != out.Job {
-			return judging.WrongReply(op, "got the job %s for the id %s, which already had the job %s", out.Job, in.ID, name)
+			return judging.WrongReply(op, "returned job %s for request id %s, but that id had already created job %s",
+				out.Job, in.ID, name)
 		}
 		if at, known := accepted[out.Job]; !known || op.Return < at {
 			accepted[out.Job] = op.Return
@@ -38,17 +40,19 @@ func ownJob(h *history.History) history.Result {
 		switch out := op.Out.(type) {
 		case replicated.Refused:
 			if known && accepted[in.Job] < op.Call {
-				return judging.WrongReply(op, "was rejected with %q, but %s had been accepted at %s",
+				return judging.WrongReply(op, "was rejected with %q, but job %s had been accepted at %s",
 					out.Why, in.Job, seconds(accepted[in.Job]))
 			}
 		case training.At:
 			replies++
 			if out.Step < out.Saved || out.Workers == 0 && out.Step != out.Saved {
-				return judging.WrongReply(op, "returned step %d of %s with %s, but a checkpoint at step %d",
+				return judging.WrongReply(op,
+					"returned an inconsistent status: step %d of job %s with %s, and a checkpoint at step %d",
 					out.Step, in.Job, judging.Count(out.Workers, "worker"), out.Saved)
 			}
 			if known && out.Step > task.Steps {
-				return judging.WrongReply(op, "returned step %d of %s, which has %d steps", out.Step, in.Job, task.Steps)
+				return judging.WrongReply(op, "returned step %d of job %s, which has only %d steps",
+					out.Step, in.Job, task.Steps)
 			}
 		}
 	}
@@ -59,13 +63,15 @@ func ownJob(h *history.History) history.Result {
 	}}.Check(h)
 	if saved.Verdict == history.Fail {
 		earlier, later := &h.Ops[saved.Ops[0]], &h.Ops[saved.Ops[1]]
-		r := judging.WrongReply(later, "returned a checkpoint at step %d of %s, but %s had seen one at step %d by %s",
+		r := judging.WrongReply(later,
+			"returned a checkpoint at step %d of job %s, but %s had seen one at step %d by %s",
 			later.Out.(training.At).Saved,
 			later.In.(training.Status).Job, earlier.Client, earlier.Out.(training.At).Saved, seconds(earlier.Return))
 		r.Ops = saved.Ops
 		return r
 	}
-	r := history.Passed("%s about %s were consistent", judging.Count(replies, "status reply"), judging.Count(len(jobs), "job"))
+	r := history.Passed("no job was lost, confused with another or set back to an older checkpoint (%s, %s)",
+		judging.Count(replies, "status reply"), judging.Count(len(jobs), "job"))
 	return judging.Enough(r, replies, 20, "status requests were answered")
 }
 
@@ -85,17 +91,19 @@ func statusMatchesLog(f *facts) history.Result {
 			replies++
 			job := op.In.(training.Status).Job
 			if least, most := f.savedBy(job, op.Call-1), f.savedBy(job, op.Return); out.Saved < least || out.Saved > most {
-				return judging.WrongReply(op, "returned a checkpoint at step %d of %s, but the last whole one was at step %d",
+				return judging.WrongReply(op,
+					"returned a checkpoint at step %d of job %s, but the last complete checkpoint was at step %d",
 					out.Saved, job, most)
 			}
 			g := f.generation(out.Generation)
 			ran := g != nil && g.Job == job && g.workers() == out.Workers && out.Step <= max(g.most, out.Saved)
 			if out.Workers > 0 && !ran {
-				return judging.WrongReply(op, "returned step %d of %s with %d workers in generation %d, which contradicts the log",
+				return judging.WrongReply(op, "returned step %d of job %s with %d workers in generation %d, "+
+					"which contradicts the coordinators' log",
 					out.Step, job, out.Workers, out.Generation)
 			}
 		}
 	}
-	r := history.Passed("%s agreed with the log", judging.Count(replies, "status reply"))
+	r := history.Passed("%s agreed with the coordinators' log", judging.Count(replies, "status reply"))
 	return judging.Enough(r, replies, 20, "status requests were answered")
 }

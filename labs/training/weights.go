@@ -55,25 +55,28 @@ func (o *oracle) sameWeights(h *history.History) history.Result {
 			continue
 		}
 		if step > task.Steps {
-			return judging.WrongReply(op, "was answered from step %d of %s, which has %d steps", step, job, task.Steps)
+			return judging.WrongReply(op, "was answered from step %d of job %s, which has %d steps",
+				step, job, task.Steps)
 		}
 		want := o.after(task, step)
 		switch out := op.Out.(type) {
 		case training.Summed:
 			if out.Sum != want.all {
-				return judging.WrongReply(op, "returned the digest %s for step %d of %s, but a single process gets %s",
+				return judging.WrongReply(op,
+					"returned the digest %s for step %d of job %s, but single-process training gives %s",
 					out.Sum, step, job, want.all)
 			}
 		case training.Letter:
 			if letter := model.Next(want.whole, op.In.(training.Next).Text); out.Letter != letter {
-				return judging.WrongReply(op, "returned the letter %q from step %d of %s, but a single process gets %q",
+				return judging.WrongReply(op,
+					"returned the letter %q from step %d of job %s, but single-process training gives %q",
 					out.Letter, step, job, letter)
 			}
 		}
 		read[checkpoint{job, step}] = true
 		replies++
 	}
-	r := history.Passed("%s from %s matched a single process",
+	r := history.Passed("%s from %s matched the result of training in a single process",
 		judging.Count(replies, "reply"), judging.Count(len(read), "checkpoint"))
 	return judging.Enough(r, replies, 50, "replies came from checkpoints")
 }
@@ -83,21 +86,24 @@ func (o *oracle) sameSteps(f *facts) history.Result {
 	for _, g := range f.generations {
 		for _, s := range g.steps {
 			if s.Sum != o.after(g.Task, s.Step).parts[model.Of(s.Rank)] {
-				return history.Refuted(nil, "after step %d of %s, the weights of rank %d differ from those of a single process (%s)",
+				return history.Refuted(nil,
+					"after step %d of job %s, the weights of rank %d differ from those of a single process (%s)",
 					s.Step, g.Job, s.Rank, g)
 			}
 		}
 		steps += len(g.steps)
 	}
 	steps /= training.Ranks
-	return judging.Enough(history.Passed("%s matched a single process", judging.Count(steps, "step")), steps, 100,
-		"steps were done")
+	return judging.Enough(history.Passed("the weights matched those of single-process training after every step (%s)",
+		judging.Count(steps, "step")), steps, 100,
+		"training steps completed")
 }
 
 func (o *oracle) wholeCheckpoint(f *facts) history.Result {
 	for _, c := range f.kept {
 		if c.thin > 0 {
-			return history.Refuted(nil, "the checkpoint of %s at step %d was logged as whole at %s, with %s on fewer than two stores",
+			return history.Refuted(nil, "the checkpoint of job %s at step %d was recorded as complete at %s, "+
+				"with %s on fewer than 2 storage nodes",
 				c.job, c.step, seconds(c.at), judging.Count(c.thin, "chunk"))
 		}
 	}
@@ -108,7 +114,8 @@ func (o *oracle) wholeCheckpoint(f *facts) history.Result {
 	for _, g := range f.generations {
 		for _, l := range g.loaded {
 			if l.Step > 0 && l.Sum != o.after(g.Task, l.Step).parts[model.Of(l.Rank)] {
-				return history.Refuted(nil, "rank %d loaded the checkpoint of %s at step %d, but got other weights than that step's (%s)",
+				return history.Refuted(nil, "rank %d loaded the checkpoint of job %s at step %d, "+
+					"but the loaded weights differ from the weights at that step (%s)",
 					l.Rank, g.Job, l.Step, g)
 			}
 		}
@@ -116,10 +123,10 @@ func (o *oracle) wholeCheckpoint(f *facts) history.Result {
 			restarts++
 		}
 	}
-	r := history.Passed("%s were durable, and %s loaded the right weights",
+	r := history.Passed("every complete checkpoint was durable (%s), and %s loaded the right weights",
 		judging.Count(len(f.kept), "checkpoint"), judging.Count(restarts, "restart"))
-	r = judging.EnoughFaultFree(f.h, r, len(f.kept), 100/training.CheckpointEvery, "checkpoints were whole")
-	return judging.EnoughInFault(r, restarts, 2, "generations loaded a checkpoint")
+	r = judging.EnoughFaultFree(f.h, r, len(f.kept), 100/training.CheckpointEvery, "checkpoints completed")
+	return judging.EnoughInFault(r, restarts, 2, "worker generations loaded a checkpoint")
 }
 
 func sampleOnce(f *facts) history.Result {
@@ -141,7 +148,8 @@ func sampleOnce(f *facts) history.Result {
 			generations[e][g.Generation] = true
 			for _, sample := range s.Samples {
 				if before, again := stepOf[e][sample]; again {
-					return history.Refuted(nil, "epoch %d of %s used sample %d in step %d and again in step %d (%s)",
+					return history.Refuted(nil,
+						"epoch %d of job %s used sample %d in step %d and again in step %d (%s)",
 						e.number, e.job, sample, before, s.Step, g)
 				}
 				stepOf[e][sample] = s.Step
@@ -152,15 +160,17 @@ func sampleOnce(f *facts) history.Result {
 	for _, e := range epochs {
 		switch n := len(stepOf[e]); {
 		case n < model.Samples && stepOf[epoch{e.job, e.number + 1}] != nil:
-			return history.Refuted(nil, "epoch %d of %s used only %d of %d samples", e.number, e.job, n, model.Samples)
+			return history.Refuted(nil, "epoch %d of job %s used only %d of %d samples",
+				e.number, e.job, n, model.Samples)
 		case n == model.Samples:
 			if complete++; len(generations[e]) > 1 {
 				restarted++
 			}
 		}
 	}
-	r := history.Passed("%s used each sample once, %d of them across a restart", judging.Count(complete, "epoch"), restarted)
-	return judging.EnoughInFault(r, restarted, 1, "epochs had a restart")
+	r := history.Passed("every epoch used each training sample exactly once (%s, %d interrupted by a restart)",
+		judging.Count(complete, "epoch"), restarted)
+	return judging.EnoughInFault(r, restarted, 1, "epochs were interrupted by a restart")
 }
 
 func fenced(f *facts) history.Result {
@@ -168,14 +178,16 @@ func fenced(f *facts) history.Result {
 	for _, g := range f.generations {
 		for _, s := range g.steps {
 			if s.Oldest < g.Generation {
-				return history.Refuted(nil, "rank %d used a message from generation %d in step %d of %s (%s)",
+				return history.Refuted(nil,
+					"rank %d used a message from the outdated generation %d in step %d of job %s (%s)",
 					s.Rank, s.Oldest, s.Step, g.Job, g)
 			}
 			late += s.Late
 		}
 	}
-	r := history.Passed("workers dropped %s from older generations", judging.Count(late, "message"))
-	return judging.EnoughInFault(r, late, 1, "messages from older generations arrived")
+	r := history.Passed("workers discarded %s sent under an earlier assignment of workers, and used none",
+		judging.Count(late, "message"))
+	return judging.EnoughInFault(r, late, 1, "messages arrived from an earlier assignment of workers")
 }
 
 // memoryBound relies on the workers' own counts. A job has its weights, one gradient per slot, and two moments.
@@ -185,7 +197,8 @@ func memoryBound(f *facts) history.Result {
 	for _, g := range f.generations {
 		for _, s := range g.steps {
 			if highest = max(highest, s.Held); s.Held > most {
-				return history.Refuted(nil, "%s held %d numbers in step %d of %s (%s); half of the job is %d",
+				return history.Refuted(nil, "worker %s held %d values in memory in step %d of job %s (%s); "+
+					"the limit is %d, half of the job's state",
 					g.Hosts[s.Rank], s.Held, s.Step, g.Job, g, most)
 			}
 		}
@@ -193,8 +206,9 @@ func memoryBound(f *facts) history.Result {
 			few += g.until - g.From
 		}
 	}
-	r := history.Passed("no worker held more than %d numbers; half of the job is %d", highest, most)
-	return judging.EnoughInFault(r, few, 10, fmt.Sprintf("steps were done by %d workers", training.Fewest))
+	r := history.Passed("no worker held more than %d values in memory; the limit is %d, half of the job's state",
+		highest, most)
+	return judging.EnoughInFault(r, few, 10, fmt.Sprintf("training steps ran on only %d workers", training.Fewest))
 }
 
 func learns(h *history.History) history.Result {
@@ -202,13 +216,14 @@ func learns(h *history.History) history.Result {
 	for i := range h.Ops {
 		if out, ok := h.Ops[i].Out.(training.Summed); ok && out.Step >= learnedAfter {
 			if replies++; out.Loss >= baseline || out.Loss <= 0 {
-				return judging.WrongReply(&h.Ops[i], "returned a loss of %.2f after %d steps; guessing by letter frequency has %.2f",
+				return judging.WrongReply(&h.Ops[i],
+					"returned a loss of %.2f after %d steps; the letter-frequency baseline has a loss of %.2f",
 					out.Loss, out.Step, baseline)
 			}
 			worst = max(worst, out.Loss)
 		}
 	}
-	r := history.Passed("the loss after %d steps was at most %.2f; guessing by letter frequency has %.2f",
+	r := history.Passed("the loss after %d steps was at most %.2f; the letter-frequency baseline has a loss of %.2f",
 		learnedAfter, worst, baseline)
 	return judging.EnoughFaultFree(h, r, replies, 1, fmt.Sprintf("replies came from step %d or later", learnedAfter))
 }
@@ -230,10 +245,10 @@ func light(f *facts) history.Result {
 			most /= 5
 		}
 		if steps += len(g.done); len(g.done) > 0 && sent > most*len(g.done) {
-			return history.Refuted(nil, "%s sent %d bytes of gradients per step (%s); the limit is %d",
+			return history.Refuted(nil, "job %s sent %d bytes of gradients per step (%s); the limit is %d",
 				g.Job, sent/len(g.done), g, most)
 		}
 	}
-	r := history.Passed("the gradients of %s stayed within the budget", judging.Count(steps, "step"))
-	return judging.Enough(r, steps, 100, "steps were done")
+	r := history.Passed("gradient traffic stayed within its byte limit over %s", judging.Count(steps, "training step"))
+	return judging.Enough(r, steps, 100, "training steps completed")
 }

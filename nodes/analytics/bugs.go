@@ -21,12 +21,13 @@ const (
 
 var bugs = []nodes.Bug{
 	{
-		Name:    checkThenDebit,
-		About:   "two concurrent questions see the same budget (W3C attribution #371 calls for atomic deductions)",
+		Name: checkThenDebit,
+		About: "two concurrent queries both pass the budget check before either is charged (W3C attribution #371 " +
+			"calls for atomic deductions)",
 		Refutes: []string{"P1"}, Nemesis: "none", Seeds: 3,
 	}, {
 		Name:    budgetRenews,
-		About:   "the budget is full again with each window (Apple, macOS 10.12: each day; arXiv 1709.02753)",
+		About:   "the privacy budget is reset for each window (Apple, macOS 10.12: each day; arXiv 1709.02753)",
 		Refutes: []string{"P1"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    noiseCosts,
@@ -34,7 +35,7 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"P1"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    noiseAgain,
-		About:   "a repeated question gets new noise, so averaging the answers reveals the true count",
+		About:   "a repeated query gets new noise, so averaging the answers reveals the true count",
 		Refutes: []string{"P2"}, Nemesis: "lost-reply", Seeds: 1,
 	}, {
 		Name:    addedTwice,
@@ -46,7 +47,7 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"P3"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    countsCheats,
-		About:   "reports that fail verification count as people (Janus #1414)",
+		About:   "reports that fail verification count towards the minimum number of people (Janus #1414)",
 		Refutes: []string{"P4"}, Nemesis: "none", Seeds: 2,
 	}, {
 		Name:    keepsNames,
@@ -58,7 +59,7 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"P6"}, Nemesis: "wipe", Seeds: 1,
 	}, {
 		Name:    updatesTrail,
-		About:   "a repeated question rewrites its entry in the audit trail",
+		About:   "a repeated query rewrites its entry in the audit trail",
 		Refutes: []string{"P7"}, Nemesis: "none", Seeds: 1,
 	},
 	replicated.Mistake(replicated.AckBeforeSync, "", 2, "P2", "P3", "P7", "P8"),

@@ -11,7 +11,7 @@ import (
 func description(v any) (d nodes.Description) {
 	switch v := v.(type) {
 	case Pull:
-		d = describe.Text("asks for the stored answers from position %d", v.From)
+		d = describe.Text("requests the stored answers from position %d", v.From)
 		d.Routine = true
 	case Pulled:
 		d.Routine = len(v.Answers) == 0

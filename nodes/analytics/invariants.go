@@ -51,10 +51,12 @@ func (s *budget) Holds() {
 	if name, wrong := first(s.Spent, func(name string, n int) bool {
 		return n != spent[name] || n > Budget || least[name] != Budget-n+1
 	}); wrong || len(spent) != len(s.Spent) {
-		breach("what is spent is what was paid, and leaves the rest of ε %d: %s has spent %d, has paid %d, and was told that %d are left", Budget, name, s.Spent[name], spent[name], least[name]-1)
+		breach("a privacy budget of ε = %d does not add up: %s has spent %d, its queries cost %d, "+
+			"and the reported remainder is %d", Budget, name, s.Spent[name], spent[name], least[name]-1)
 	}
 	if id, wrong := first(s.Known, func(_ string, x bill) bool { return x.Why != "" && Budget-s.Spent[x.Consumer] >= x.Epsilon }); wrong {
-		breach("a question is refused if too little is left for it: %s is, and its consumer has spent %d", id, s.Spent[s.Known[id].Consumer])
+		breach("query %s was rejected for lack of budget, although its consumer has spent only %d",
+			id, s.Spent[s.Known[id].Consumer])
 	}
 }
 
@@ -68,19 +70,23 @@ func (s *region) Holds() {
 		batches[at]++
 	}
 	if len(s.Windows) != min(open.Number, Keeps) {
-		breach("%d windows are kept: when number %d is open there are %d", Keeps, open.Number, len(s.Windows))
+		breach("a region must retain the last %d windows, but with window %d open it has %d",
+			Keeps, open.Number, len(s.Windows))
 	}
 	for i, w := range s.Windows {
 		all += w.Batches
 		if w.Number != open.Number-len(s.Windows)+1+i || batches[w.Number] != w.Batches {
-			breach("each window follows the one before, and has its batches: number %d has %d, and %d are known", w.Number, w.Batches, batches[w.Number])
+			breach("window %d is out of sequence or miscounted: it counts %d batches, and %d are recorded for it",
+				w.Number, w.Batches, batches[w.Number])
 		}
 		if name, wrong := first(w.Metrics, func(_ string, m *metric) bool { return !m.whole(w == open) }); wrong {
-			breach("each person counts once while a window is open, and is forgotten then: that is not so of %s in window %d", name, w.Number)
+			breach("metric %s in window %d does not count each person once, "+
+				"or still identifies people after the window closed", name, w.Number)
 		}
 	}
 	if all != len(s.Batches) || all > s.Number || open.Number <= Keeps && all < s.Number {
-		breach("each batch is in one window: there were %d, %d are known, and %d are in windows", s.Number, len(s.Batches), all)
+		breach("each batch must be in one window, but %d were accepted, %d are recorded, and %d are in windows",
+			s.Number, len(s.Batches), all)
 	}
 	s.checkTrail()
 }
@@ -102,7 +108,8 @@ func (m *metric) whole(open bool) bool {
 func (s *region) checkTrail() {
 	closed := s.open().Number - 1
 	if s.Trail.Size != closed+len(s.Parts) || int64(len(s.Trail.Hashes)) != tlog.StoredHashCount(int64(s.Trail.Size)) {
-		breach("each closed window and each part of an answer has one entry: %d windows and %d parts have %d", closed, len(s.Parts), s.Trail.Size)
+		breach("the audit trail does not match %d closed windows and %d partial answers: it has %d entries",
+			closed, len(s.Parts), s.Trail.Size)
 	}
 	is := func(at int, entry string) bool {
 		return s.Trail.Hashes[tlog.StoredHashIndex(0, int64(at))] == tlog.RecordHash([]byte(entry))
@@ -110,11 +117,11 @@ func (s *region) checkTrail() {
 	if id, wrong := first(s.Parts, func(id string, p *part) bool {
 		return (p.Why == "") != (len(p.Counts) == Buckets) || p.Entry >= s.Trail.Size-checkEvery && !is(p.Entry, p.entry(id))
 	}); wrong {
-		breach("an entry says what was answered: that of %s does not", id)
+		breach("the audit entry of query %s does not match its answer", id)
 	}
 	for _, w := range s.Windows[:len(s.Windows)-1] {
 		if !is(w.Entry, w.entry()) {
-			breach("an entry says how a window was closed: that of number %d does not", w.Number)
+			breach("the audit entry of window %d does not match the window", w.Number)
 		}
 	}
 }
@@ -155,7 +162,7 @@ func (s *region) Sum() uint64 {
 // checkSecret panics if what nobody may guess was not drawn.
 func checkSecret(what string, size int, secret []byte) {
 	if len(secret) != size || len(bytes.Trim(secret, "\x00")) < size*3/4 {
-		breach("%s is drawn: it is %x", what, secret)
+		breach("%s has the wrong length or is not random: %x", what, secret)
 	}
 }
 
@@ -164,10 +171,10 @@ func checkSecret(what string, size int, secret []byte) {
 func (x *node) check() {
 	x.keyring.check()
 	if len(x.shelf) != len(x.has) {
-		breach("each answer is on a shelf once: there are %d, and %d are known", len(x.shelf), len(x.has))
+		breach("a node stores %d answers, but its index has %d", len(x.shelf), len(x.has))
 	}
 	if _, _, records, _ := x.disk.Read(); len(records) != len(x.shelf) {
-		breach("what is on a shelf is on disk: there are %d answers, and %d records", len(x.shelf), len(records))
+		breach("a node has %d answers in memory, but %d on disk", len(x.shelf), len(records))
 	}
 }
 
@@ -179,11 +186,11 @@ func (k *keyring) check() {
 		checkSecret("a key", 32, a.seed)
 		own = append(append(own, secretKey...), a.seed...)
 		if slices.ContainsFunc(k.keys[:i], func(b key) bool { return bytes.Equal(a.seed, b.seed) }) {
-			breach("a node has each of its keys once: it has number %d twice", i)
+			breach("key %d of this node duplicates an earlier key", i)
 		}
 	}
 	if len(k.keys) == 0 || !bytes.Equal(own, kept) {
-		breach("a node has the keys that are on its disk: it has %d, and there are %d bytes of them", len(k.keys), len(kept))
+		breach("the %d keys in memory do not match the %d bytes of keys on disk", len(k.keys), len(kept))
 	}
 }
 
@@ -194,11 +201,11 @@ func (x *node) checkJob(s *region, m *metric, j *job) {
 		people += len(r.Public)/len(pairs) - len(r.Skip)
 	}
 	if len(j.mine) != people || len(j.shown) != people {
-		breach("each report is verified once: there are %d, and %d are", people, len(j.mine))
+		breach("each report must be verified once, but there are %d reports and %d verifications", people, len(j.mine))
 	}
 	for _, old := range x.jobs {
 		if s.metric(old.Window, old.Metric) == nil {
-			breach("a job is forgotten with its window: one is not")
+			breach("an aggregation job remains after its window was deleted")
 		}
 	}
 }
@@ -215,10 +222,10 @@ func (c *counter) check() {
 			return false
 		})
 		if !waited || slices.ContainsFunc(c.open[:i], func(o *question) bool { return o.ID == q.ID }) {
-			breach("a question is added up once, for somebody who waits: %s is not", q.ID)
+			breach("query %s is being aggregated twice, or no request is waiting for it", q.ID)
 		}
 		if longest >= otherPair<<pairsMost {
-			breach("nobody is waited for that long: somebody has waited for %s for %d ticks", q.ID, longest)
+			breach("a request has waited for query %s for %d ticks, which exceeds the timeout", q.ID, longest)
 		}
 	}
 }
@@ -226,6 +233,7 @@ func (c *counter) check() {
 // checkSum panics if the two of a pair do not agree whose reports are valid.
 func checkSum(a, b Added) {
 	if a.People != b.People || a.Reports != b.Reports || a.People > a.Reports || a.Node == b.Node {
-		breach("both of a pair count the same people: %s has %d of %d, and %s %d of %d", a.Node, a.People, a.Reports, b.Node, b.People, b.Reports)
+		breach("two aggregators disagree on the valid reports: %s counts %d of %d, and %s counts %d of %d",
+			a.Node, a.People, a.Reports, b.Node, b.People, b.Reports)
 	}
 }

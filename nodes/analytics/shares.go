@@ -150,7 +150,7 @@ func pairOf(me, other int) (pair int, as uint8) {
 			return p, 1
 		}
 	}
-	panic("analytics: a pair is two of three nodes")
+	panic("analytics: a pair of aggregators must be 2 of the region's 3 nodes")
 }
 
 // A preparation is what one of a pair has of one report.

@@ -64,11 +64,11 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"B1"}, Nemesis: "ops:move", Seeds: 3,
 	}, {
 		Name:    staysOpen,
-		About:   "shards keep assigning stamps at or below a snapshot's stamp",
+		About:   "shards keep assigning timestamps at or below that of a snapshot",
 		Refutes: []string{"B2"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    seenForgotten,
-		About:   "a write gets a stamp below one that its writer has seen",
+		About:   "a write gets a lower timestamp than one that its client has already seen",
 		Refutes: []string{"B2"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    takenTwice,
@@ -76,7 +76,7 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"B3", "B4"}, Nemesis: "slow", Seeds: 2,
 	}, {
 		Name:    unfenced,
-		About:   "messages of an older attempt are delivered if their step number matches",
+		About:   "messages from before a job's restart are delivered if their step number matches",
 		Refutes: []string{"B3", "B5"}, Nemesis: "pause", Seeds: 5,
 	},
 	replicated.Mistake(replicated.ReadUnapplied, "", 4, "B1"),

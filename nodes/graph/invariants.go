@@ -18,17 +18,19 @@ type past struct{ stamp, last uint64 }
 // Holds panics if stamps or numbers go back, or a community is here and elsewhere.
 func (s *shard) Holds() {
 	if s.Stamp < s.stamp || s.Last < s.last {
-		panic(fmt.Sprintf("graph: stamps and numbers of copies rise: %s had %d and %d, and has %d and %d", s.Name, s.stamp, s.last, s.Stamp, s.Last))
+		panic(fmt.Sprintf("graph: shard %s went backwards: from timestamp %d and edge update %d to timestamp %d and "+
+			"edge update %d", s.Name, s.stamp, s.last, s.Stamp, s.Last))
 	}
 	s.past = past{s.Stamp, s.Last}
 	for c, p := range s.Parts {
 		if p != nil && s.Left[c] != "" {
-			panic(fmt.Sprintf("graph: %s has community %d, and says that it is in %s", s.Name, c, s.Left[c]))
+			panic(fmt.Sprintf("graph: shard %s holds community %d, but records it as moved to %s",
+				s.Name, c, s.Left[c]))
 		}
 	}
 	for i, c := range s.Outbox {
 		if c.Number > s.Last || i > 0 && c.Number <= s.Outbox[i-1].Number {
-			panic(fmt.Sprintf("graph: copies are in the order of their numbers, and copy %d is not", c.Number))
+			panic(fmt.Sprintf("graph: edge update %d is out of order in the outbox", c.Number))
 		}
 	}
 }
@@ -49,32 +51,35 @@ func (s *shard) checkVertex(n int, old, v *Vertex) {
 		before := slices.IndexFunc(old.Out, same(e))
 		switch {
 		case e.Died > 0 && e.Died <= e.Born, max(e.Born, e.Died) > s.Stamp, e.Vertex == n:
-			panic(fmt.Sprintf("graph: an edge ends after it began: that from %d to %d lived from %d to %d, at stamp %d", n, e.Vertex, e.Born, e.Died, s.Stamp))
+			panic(fmt.Sprintf("graph: the edge from %d to %d is a loop or has an invalid lifetime, %d to %d, "+
+				"at timestamp %d", n, e.Vertex, e.Born, e.Died, s.Stamp))
 		case before < 0 && e.Born != s.Stamp, before >= 0 && e.Died != old.Out[before].Died && (old.Out[before].Died > 0 || e.Died != s.Stamp):
-			panic(fmt.Sprintf("graph: nobody changes what was: the edge from %d to %d is now said to have lived from %d to %d", n, e.Vertex, e.Born, e.Died))
+			panic(fmt.Sprintf("graph: the lifetime of the edge from %d to %d was changed retroactively, "+
+				"to timestamps %d to %d", n, e.Vertex, e.Born, e.Died))
 		case e.Died == 0 && slices.ContainsFunc(v.Out[:i], func(o Edge) bool { return o.Vertex == e.Vertex && o.Died == 0 }):
 			panic(fmt.Sprintf("graph: two edges lead from %d to %d", n, e.Vertex))
 		}
 	}
 	for _, e := range old.Out {
 		if e.Died == 0 && !slices.ContainsFunc(v.Out, same(e)) {
-			panic(fmt.Sprintf("graph: the edge from %d to %d is gone, and nobody took it away", n, e.Vertex))
+			panic(fmt.Sprintf("graph: the edge from %d to %d disappeared without being unlinked", n, e.Vertex))
 		}
 	}
 	if old.Dropped > 0 && slices.ContainsFunc(v.Back, func(e Edge) bool { return e.Died == 0 && !slices.Contains(old.Back, e) }) {
 		panic(fmt.Sprintf("graph: an edge leads to vertex %d, which was dropped", n))
 	}
 	if len(v.Back) < len(old.Back) {
-		panic(fmt.Sprintf("graph: %d has lost a copy of an edge that comes to it", n))
+		panic(fmt.Sprintf("graph: vertex %d lost the record of an incoming edge", n))
 	}
 	for i, e := range v.Back {
 		switch {
 		case i >= len(old.Back):
 			if slices.ContainsFunc(old.Back, func(o Edge) bool { return o.Vertex == e.Vertex }) {
-				panic(fmt.Sprintf("graph: %d has two copies of the edge that comes from %d", n, e.Vertex))
+				panic(fmt.Sprintf("graph: vertex %d has two records of the incoming edge from %d", n, e.Vertex))
 			}
 		case e.Vertex != old.Back[i].Vertex, max(e.Born, e.Died) < max(old.Back[i].Born, old.Back[i].Died):
-			panic(fmt.Sprintf("graph: a later copy takes the place of an earlier one: %d has %+v in the place of %+v", n, e, old.Back[i]))
+			panic(fmt.Sprintf("graph: vertex %d has the incoming edge %+v in place of the newer or unrelated edge %+v",
+				n, e, old.Back[i]))
 		}
 	}
 }
@@ -96,7 +101,8 @@ func (s *shard) checkTotal() {
 func (s *shard) checkAdopted(community int) {
 	for n, v := range s.Parts[community].Vertices {
 		if late := func(e Edge) bool { return max(e.Born, e.Died) > s.Stamp }; s.bug == "" && (CommunityOf(n) != community || v.Dropped > s.Stamp || slices.ContainsFunc(v.Out, late)) {
-			panic(fmt.Sprintf("graph: %s took in vertex %d, which has a later stamp than %d, or is of another community than %d", s.Name, n, s.Stamp, community))
+			panic(fmt.Sprintf("graph: shard %s adopted vertex %d, which has a timestamp above %d or is not in "+
+				"community %d", s.Name, n, s.Stamp, community))
 		}
 	}
 }
@@ -104,11 +110,11 @@ func (s *shard) checkAdopted(community int) {
 // Holds panics if jobs are not done one after another, or more or less is kept of them than anybody needs.
 func (s *jobs) Holds() {
 	if m := s.Move; m != nil && s.Places[m.Community] == m.To {
-		panic(fmt.Sprintf("graph: community %d moves to %s, where it is", m.Community, m.To))
+		panic(fmt.Sprintf("graph: community %d is moving to shard %s, which already holds it", m.Community, m.To))
 	}
 	for _, shard := range s.Places {
 		if !slices.Contains(Shards, shard) {
-			panic("graph: a community lives in " + shard)
+			panic("graph: a community is assigned to the unknown shard " + shard)
 		}
 	}
 	now, _ := s.current()
@@ -118,13 +124,17 @@ func (s *jobs) Holds() {
 	for i := range s.Jobs {
 		j, n := &s.Jobs[i], i+1
 		if n < now && j.Steps == 0 || n > now && j.Steps+j.Attempt > 0 || s.named(j.ID) != n {
-			panic(fmt.Sprintf("graph: each job is done once, one after another, and now it is job %d: %d, %q, had %d attempts and %d steps", now, n, j.ID, j.Attempt, j.Steps))
+			panic(fmt.Sprintf("graph: jobs must run once and in order, but while job %d is current, "+
+				"job %d (%q) has %d attempts and %d steps", now, n, j.ID, j.Attempt, j.Steps))
 		}
 		if kept := n < now && n >= now-ResultsKept; kept != (len(j.Parts) == len(Shards)) || n < now && len(j.Whole)+len(j.Task.Places) > 0 {
-			panic(fmt.Sprintf("graph: of the last %d jobs the results are kept, and of job %d, before job %d, there are %d parts and %d checkpoints", ResultsKept, n, now, len(j.Parts), len(j.Whole)))
+			panic(fmt.Sprintf("graph: only the last %d results must be kept, "+
+				"but job %d (the current job is %d) has %d result parts and %d checkpoints",
+				ResultsKept, n, now, len(j.Parts), len(j.Whole)))
 		}
 		if !slices.IsSortedFunc(j.Whole, func(a, b Mark) int { return a.Step - b.Step }) || n == now && j.Attempt > 0 && len(j.Task.Places) != Communities {
-			panic(fmt.Sprintf("graph: job %d has checkpoints out of order, or no places", n))
+			panic(fmt.Sprintf("graph: job %d has checkpoints out of order, or no assignment of communities to shards",
+				n))
 		}
 	}
 }
@@ -135,7 +145,7 @@ type told struct{ once bool }
 // tells panics if a client is answered twice.
 func (t *told) tells() {
 	if t.once {
-		panic("graph: whoever looks is answered once")
+		panic("graph: a query was answered twice")
 	}
 	t.once = true
 }
@@ -143,7 +153,8 @@ func (t *told) tells() {
 // checkTotals panics if the shards have not done a step with all vertices together.
 func (d *driver) checkTotals(t Totals) {
 	if want := int64(Vertices - len(d.task.Dropped)); d.s.bug == "" && t.Count != want {
-		panic(fmt.Sprintf("graph: step %d of job %d was done with %d vertices, and there are %d", d.Step, d.Job, t.Count, want))
+		panic(fmt.Sprintf("graph: step %d of job %d ran on %d vertices, but the graph has %d",
+			d.Step, d.Job, t.Count, want))
 	}
 }
 
@@ -153,21 +164,27 @@ func (w *worker) checkMail(told *Stepped) {
 		return
 	}
 	if !told.First && len(told.In) != len(Shards) {
-		panic(fmt.Sprintf("graph: %s took in messages of %d shards in step %d of job %d", w.s.Name, len(told.In), told.Step, told.Job))
+		panic(fmt.Sprintf("graph: shard %s received messages from %d shards, not from all, in step %d of job %d",
+			w.s.Name, len(told.In), told.Step, told.Job))
 	}
 	for i, p := range told.In {
 		if p.Shard != Shards[i] || p.Step != told.Step-1 || p.Attempt != told.Attempt {
-			panic(fmt.Sprintf("graph: %s took in messages of step %d and attempt %d in step %d of attempt %d", w.s.Name, p.Step, p.Attempt, told.Step, told.Attempt))
+			panic(fmt.Sprintf("graph: shard %s accepted messages from step %d of attempt %d in step %d of attempt %d",
+				w.s.Name, p.Step, p.Attempt, told.Step, told.Attempt))
 		}
 	}
 	for at := range w.saved {
 		if at.Job != w.e.Job || at.Attempt != w.e.Attempt {
-			panic(fmt.Sprintf("graph: %s is in attempt %d of job %d, and keeps who has saved attempt %d of job %d", w.s.Name, w.e.Attempt, w.e.Job, at.Attempt, at.Job))
+			panic(fmt.Sprintf("graph: shard %s is in attempt %d of job %d, "+
+				"but still tracks a checkpoint of attempt %d of job %d",
+				w.s.Name, w.e.Attempt, w.e.Job, at.Attempt, at.Job))
 		}
 	}
 	for i, m := range w.mail {
 		if m.older(w.e.Place) || m.Job == w.e.Job && m.Attempt == w.e.Attempt && m.Step < w.e.Step || slices.ContainsFunc(w.mail[:i], func(o Batch) bool { return o.Place == m.Place && o.From == m.From }) {
-			panic(fmt.Sprintf("graph: %s is in step %d of attempt %d, and keeps messages of %s from step %d of attempt %d", w.s.Name, w.e.Step, w.e.Attempt, m.From, m.Step, m.Attempt))
+			panic(fmt.Sprintf("graph: shard %s is in step %d of attempt %d, "+
+				"but holds outdated or duplicate messages from %s for step %d of attempt %d",
+				w.s.Name, w.e.Step, w.e.Attempt, m.From, m.Step, m.Attempt))
 		}
 	}
 }
@@ -227,7 +244,8 @@ func checkFounding(all [][]Tie) {
 		}
 	}
 	if edges != 15000 || sum != founded {
-		panic(fmt.Sprintf("graph: communities were found for a graph of 15000 edges that add up to %x, and this one has %d, %x", uint64(founded), edges, sum))
+		panic(fmt.Sprintf("graph: communities.txt is for a graph of 15000 edges with checksum %x, "+
+			"but this graph has %d edges with checksum %x", uint64(founded), edges, sum))
 	}
 }
 
@@ -237,11 +255,13 @@ const founded = 0xa1a29029c1950e35 // changes with the graph, as communities.txt
 func (x *saves) checkDisk(log nodes.Log) {
 	has := readSaves(log)
 	if has.last != x.last || has.job != x.job || len(has.data) != len(x.data) {
-		panic(fmt.Sprintf("graph: a node keeps %d steps of job %d, up to record %d, and on disk there are %d of job %d, up to %d", len(x.data), x.job, x.last, len(has.data), has.job, has.last))
+		panic(fmt.Sprintf("graph: a node has %d checkpoints of job %d up to record %d in memory, "+
+			"but %d of job %d up to record %d on disk", len(x.data), x.job, x.last, len(has.data), has.job, has.last))
 	}
 	for step, data := range x.data {
 		if string(has.data[step]) != string(data) {
-			panic(fmt.Sprintf("graph: what was saved before step %d of job %d is not on disk as it is in memory", step, x.job))
+			panic(fmt.Sprintf("graph: the checkpoint before step %d of job %d differs between disk and memory",
+				step, x.job))
 		}
 	}
 }

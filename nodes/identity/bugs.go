@@ -17,8 +17,9 @@ const (
 
 var bugs = []nodes.Bug{
 	{
-		Name:    checkThenSpend,
-		About:   "a code is checked before the log entry that spends it, so concurrent requests both succeed (Supabase auth #2613)",
+		Name: checkThenSpend,
+		About: "an authorization code is checked and redeemed in separate steps, " +
+			"so concurrent requests both succeed (Supabase auth #2613)",
 		Refutes: []string{"I1"}, Nemesis: "duplicate-submit", Seeds: 2,
 	}, {
 		Name:    retryIsTheft,
@@ -37,8 +38,9 @@ var bugs = []nodes.Bug{
 		About:   "a key that is trusted for one issuer is accepted for all (Storm-0558, 2023; Entra, CVE-2025-55241)",
 		Refutes: []string{"I3"}, Nemesis: "none", Seeds: 1,
 	}, {
-		Name:    readsFirst,
-		About:   "one assertion's signature is checked, and another's user is read (dex #895; crewjam/saml, CVE-2022-41912)",
+		Name: readsFirst,
+		About: "the signature of one SAML assertion is verified, but the user is read from another (dex #895; " +
+			"crewjam/saml, CVE-2022-41912)",
 		Refutes: []string{"I3"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    revokeSaysDone,

@@ -20,11 +20,11 @@ func (s *state) Holds() {
 	for id, x := range s.Sessions {
 		switch {
 		case s.ended(id):
-			panic("identity: session " + id + " goes on after its end")
+			panic("identity: session " + id + " is still active after it ended")
 		case s.Disabled[x.User]:
-			panic("identity: a user who is disabled has no session: " + x.User + " has " + id)
+			panic("identity: disabled user " + x.User + " still has session " + id)
 		case x.Refreshed == 0:
-			panic("identity: a session begins with its first tokens: " + id + " has had none")
+			panic("identity: session " + id + " exists, but no tokens were issued for it")
 		}
 	}
 }
@@ -32,14 +32,15 @@ func (s *state) Holds() {
 func (s *state) checkNew(id string, x session) {
 	_, open := s.Sessions[id]
 	if s.bug == "" && (open || s.ended(id) || s.Disabled[x.User] || x.User == "" || x.Client == "" || x.Scope == "" || within(x.Scope, scopes) != x.Scope) {
-		panic(fmt.Sprintf("identity: a session begins once, for a user who may have one: %s, %+v", id, x))
+		panic(fmt.Sprintf("identity: new session %s is a duplicate, or has an invalid user, client or scope: %+v",
+			id, x))
 	}
 }
 
 func (s *state) checkCode(name string) {
 	c := s.now().Codes[name]
 	if s.bug == "" && (c.At == 0 || c.Session != "" || s.Disabled[c.User] || c.Challenge == "" || !slices.Contains(Clients, c.Client) || within(c.Scope, scopes) != c.Scope) {
-		panic(fmt.Sprintf("identity: a code is for a login that may be: %+v", c))
+		panic(fmt.Sprintf("identity: an authorization code was issued for an invalid login: %+v", c))
 	}
 }
 
@@ -53,21 +54,23 @@ func (s *state) checkReply(o order, r reply) {
 	switch {
 	case strings.HasSuffix(r.Why, spentBefore):
 		if of := s.spentBy(o); !s.ended(of) {
-			panic("identity: what is spent twice ends its session: " + of + " goes on")
+			panic("identity: session " + of + " is still active after one of its credentials was reused")
 		}
 	case r.Why != "":
 	case o.Spend != "" && s.ended(r.Session):
-		panic("identity: an assertion is spent once: " + o.Spend + " was spent for a session that has ended")
+		panic("identity: assertion " + o.Spend + " was redeemed for a session that has ended")
 	case r.At == 0 || r.Until <= r.At || r.Until > r.At+tokenLives:
-		panic(fmt.Sprintf("identity: a token lives from %d to %d ms", r.At, r.Until))
+		panic(fmt.Sprintf("identity: a token has an invalid lifetime, from %d ms to %d ms", r.At, r.Until))
 	case s.org == Authority:
 		if len(r.Act) == 0 || r.Act[len(r.Act)-1] != o.Client || r.Client != o.Client || r.Scope == "" || r.Session == "" || r.Refresh != "" || r.Assertion {
-			panic(fmt.Sprintf("identity: a token of the authority names who asked for it, a session and a scope: %+v", r))
+			panic(fmt.Sprintf("identity: an exchanged token must be an access token that names its client, "+
+				"session and scope: %+v", r))
 		}
 	case r.Sub != s.org+"/"+x.User || r.Scope != x.Scope || r.Client != x.Client || x.Client != o.Client || r.Nonce != x.Nonce || r.At != o.At || len(r.Act) > 0:
-		panic(fmt.Sprintf("identity: tokens say what their session says: %+v, of %+v", r, x))
+		panic(fmt.Sprintf("identity: the tokens %+v do not match their session %+v", r, x))
 	case r.Assertion != (s.org == SAMLOrg), !r.Assertion && (id != r.Session || number != x.Refreshed || s.spentBy(o) != id):
-		panic(fmt.Sprintf("identity: a refresh token is the last one of its session: %+v, of %+v", r, x))
+		panic(fmt.Sprintf("identity: the reply %+v has the wrong credential type, "+
+			"or is not for the latest refresh of session %+v", r, x))
 	}
 }
 
@@ -92,7 +95,7 @@ func (s *state) checkTurn(o order) {
 		last = s.now().Key.Number
 	}
 	if o.Key != nil && (s.Next != nil || o.Key.Number != last+1) || o.Turn > 0 && (s.Next == nil || o.Turn != last+1) || o.Drop > 0 && (len(s.Eras) < 2 || s.Eras[0].Key.Number != o.Drop) {
-		panic(fmt.Sprintf("identity: keys of %s take turns, each once: after key %d came %+v", s.org, last, o))
+		panic(fmt.Sprintf("identity: key rotation of %s is out of order: key %d was followed by %+v", s.org, last, o))
 	}
 }
 
@@ -100,11 +103,11 @@ func (s *state) checkEras() {
 	numbers := 0
 	for i, e := range s.Eras {
 		if numbers += e.Key.Number - s.Eras[0].Key.Number - i; e.Codes == nil || e.Replies == nil || e.Spent == nil || e.Ended == nil {
-			panic("identity: an era has a place for all that is filed there")
+			panic("identity: one of the maps that are stored with a signing key is nil")
 		}
 	}
 	if numbers != 0 || s.Next != nil && len(s.Eras) > 0 && s.Next.Number != s.now().Key.Number+1 {
-		panic("identity: keys have numbers that follow each other")
+		panic("identity: the numbers of the signing keys are not consecutive")
 	}
 }
 
@@ -121,13 +124,15 @@ func (s *state) checkPublished() {
 		ended += len(e.Ended)
 	}
 	if s.bug == "" && (p.Version != s.Version || len(p.Keys) != keys || len(p.Ended) != ended) {
-		panic(fmt.Sprintf("identity: what %s publishes is what there is: %d keys and %d ended sessions as of %d, not %d and %d as of %d", s.org, keys, ended, s.Version, len(p.Keys), len(p.Ended), p.Version))
+		panic(fmt.Sprintf("identity: %s has %d keys and %d ended sessions at version %d, "+
+			"but publishes %d keys and %d ended sessions at version %d",
+			s.org, keys, ended, s.Version, len(p.Keys), len(p.Ended), p.Version))
 	}
 }
 
 // checkHeard panics if a server decides without a word of the organisation whose session it is.
 func (s *server) checkHeard(c Claims) {
 	if s.bug == "" && s.trusts[c.home()].version == 0 {
-		panic("identity: nobody decides who has not heard which sessions have ended: of " + c.home() + " nothing was heard")
+		panic("identity: a server judged a token before it had fetched the ended sessions of " + c.home())
 	}
 }

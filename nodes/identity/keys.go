@@ -52,7 +52,7 @@ func (k key) signer() crypto.Signer {
 	}
 	signer, err := x509.ParsePKCS8PrivateKey(k.Private)
 	if err != nil {
-		panic(fmt.Sprintf("identity: a key that nobody made: %v", err))
+		panic(fmt.Sprintf("identity: invalid signing key: %v", err))
 	}
 	return signer.(crypto.Signer)
 }
@@ -68,7 +68,7 @@ func (k key) jwk(org string) JWK {
 	}
 	certificate, err := x509.ParseCertificate(k.Public)
 	if err != nil {
-		panic(fmt.Sprintf("identity: a certificate that nobody made: %v", err))
+		panic(fmt.Sprintf("identity: invalid certificate: %v", err))
 	}
 	public := certificate.PublicKey.(*rsa.PublicKey)
 	return JWK{

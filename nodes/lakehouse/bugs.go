@@ -36,11 +36,11 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"T1"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    takesUnborn,
-		About:   "the sweep deletes the objects of a commit that is in progress (delta-rs #3645)",
+		About:   "garbage collection deletes the objects of a commit that is in progress (delta-rs #3645)",
 		Refutes: []string{"T4"}, Nemesis: "ops:sweep", Seeds: 3,
 	}, {
 		Name:    bySpelling,
-		About:   "the sweep deletes objects whose names are spelled in two ways (Iceberg #1471)",
+		About:   "garbage collection deletes objects whose names are spelled in two ways (Iceberg #1471)",
 		Refutes: []string{"T4"}, Nemesis: "ops:sweep", Seeds: 2,
 	}, {
 		Name:    nanUnbounded,

@@ -18,9 +18,11 @@ func (c *catalog) Holds() {
 		for i, v := range all {
 			switch x, known := c.Objects[v.Name]; {
 			case v.Name != "" && (!known || (x.To == 0) != (i == len(all)-1)):
-				panic(fmt.Sprintf("lakehouse: version %d of %s is kept, and its object does not count so", v.Number, table))
+				panic(fmt.Sprintf("lakehouse: version %d of table %s is retained, "+
+					"but its object is unknown or has the wrong lifetime", v.Number, table))
 			case i > 0 && (v.Number <= all[i-1].Number || v.Number <= c.Oldest), v.Number > c.Newest:
-				panic(fmt.Sprintf("lakehouse: versions are in their order, and one alone is from before the oldest snapshot, %d: %s has %v", c.Oldest, table, all))
+				panic(fmt.Sprintf("lakehouse: with %d as the oldest snapshot, "+
+					"the versions of table %s are out of order or out of range: %v", c.Oldest, table, all))
 			}
 		}
 	}
@@ -33,18 +35,19 @@ func (c *catalog) checkAll() {
 	made := uint64(0)
 	for id, number := range c.Done {
 		if c.Open[id] {
-			panic("lakehouse: a commit is under way, and over")
+			panic("lakehouse: a commit is recorded as both open and finished")
 		}
 		if number > 0 {
 			made++
 		}
 	}
 	if made != c.Newest {
-		panic(fmt.Sprintf("lakehouse: each snapshot is that of one commit: there are %d of these, and %d commits", c.Newest, made))
+		panic(fmt.Sprintf("lakehouse: each snapshot must come from one commit, "+
+			"but there are %d snapshots and %d commits", c.Newest, made))
 	}
 	for name, x := range c.Objects {
 		if x.To > 0 && x.To <= c.Oldest || name == "" {
-			panic("lakehouse: an object is remembered that no kept snapshot has")
+			panic("lakehouse: the catalog lists an object that is in no retained snapshot")
 		}
 	}
 }
@@ -54,12 +57,14 @@ func (c *catalog) checkChanges(changes []Change) {
 	for _, x := range changes {
 		for _, name := range append([]string{x.Next}, x.Added...) {
 			if _, known := c.Objects[name]; known && c.bug == "" {
-				panic(fmt.Sprintf("lakehouse: a commit to %s brings object %s, which was there", x.Table, name))
+				panic(fmt.Sprintf("lakehouse: a commit to table %s adds object %s, which already exists",
+					x.Table, name))
 			}
 		}
 		for _, name := range x.Gone {
 			if o, known := c.Objects[name]; (!known || o.To > 0 || o.Table != x.Table) && c.bug == "" {
-				panic(fmt.Sprintf("lakehouse: a commit to %s takes away object %s, which was not there", x.Table, name))
+				panic(fmt.Sprintf("lakehouse: a commit to table %s removes object %s, which is not in the table",
+					x.Table, name))
 			}
 		}
 	}
@@ -72,7 +77,8 @@ func (d *leader) checkDrop(t nodes.Topology, store nodes.ID, has []Item, drop []
 		open := d.c.Open[item.Commit]
 		home := known && slices.Contains(Homes(t, item.Name, d.c.Cold[x.Table]), store)
 		if d.c.bug == "" && slices.Contains(drop, item.Name) && (home || open) {
-			panic(fmt.Sprintf("lakehouse: %s is to forget object %s, which a kept snapshot or an open commit has", store, item.Name))
+			panic(fmt.Sprintf("lakehouse: store %s is about to delete object %s, "+
+				"which a retained snapshot or an open commit needs", store, item.Name))
 		}
 	}
 }
@@ -80,7 +86,7 @@ func (d *leader) checkDrop(t nodes.Topology, store nodes.ID, has []Item, drop []
 // checkSaid panics if a store says that it has an object which it may yet forget.
 func (s *store) checkSaid(name string) {
 	if _, has := s.objects[plain(s.bug, name)]; !has || s.owes {
-		panic("lakehouse: a store says that it has " + name + ", and that is not on disk")
+		panic("lakehouse: a store acknowledged object " + name + " before it was on disk")
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 // checkCell panics if a value is taken for null and is none, or the other way round.
 func checkCell(v Value, x cell) {
 	if (x.kind == null) != (v == Null || v == "") {
-		panic(fmt.Sprintf("lakehouse: %.40s is taken for %.40s", v, x.value()))
+		panic(fmt.Sprintf("lakehouse: the value %.40s was parsed as %.40s", v, x.value()))
 	}
 }
 
@@ -39,9 +39,9 @@ func (c *commit) checkEnd(answer any) {
 	case c.checks.over:
 		panic("lakehouse: commit " + c.id + " ends twice")
 	case nothing && len(c.checks.unsure) > 0:
-		panic("lakehouse: commit " + c.id + " may be done yet, and is said to have come to nothing")
+		panic("lakehouse: commit " + c.id + " was reported as not applied, but may still be applied")
 	case answer == nil && len(c.checks.unsure) == 0 && !c.checks.silent:
-		panic("lakehouse: nothing came of commit " + c.id + ", and nobody is told so")
+		panic("lakehouse: commit " + c.id + " definitely failed, but its client got no reply")
 	}
 	c.checks.over = true
 }
@@ -53,11 +53,12 @@ func (e *engine) checkChange(before, after *Snapshot, x Change) {
 	switch {
 	case e.bug != "":
 	case len(slices.Compact(all)) != len(after.Files):
-		panic("lakehouse: " + x.Table + " has a file twice")
+		panic("lakehouse: " + x.Table + " lists the same file twice")
 	case len(before.Files)+len(x.Added)-len(x.Gone) != len(after.Files):
-		panic(fmt.Sprintf("lakehouse: %s had %d files, has %d more and %d fewer, and that makes %d", x.Table, len(before.Files), len(x.Added), len(x.Gone), len(after.Files)))
+		panic(fmt.Sprintf("lakehouse: table %s had %d files, and a commit added %d and removed %d, "+
+			"but the table now has %d", x.Table, len(before.Files), len(x.Added), len(x.Gone), len(after.Files)))
 	case x.Parent == "" && len(before.Files) > 0:
-		panic("lakehouse: the next version of " + x.Table + " is to follow on nothing")
+		panic("lakehouse: the next version of " + x.Table + " has no parent version")
 	case len(x.Gone) == 0 && len(x.Added) == 0 && len(after.Deletes) != len(before.Deletes)+1:
 		panic("lakehouse: a commit to " + x.Table + " changes nothing")
 	}
@@ -66,7 +67,7 @@ func (e *engine) checkChange(before, after *Snapshot, x Change) {
 // checkProposed panics if a commit is proposed before its files are stored. It records the attempt for checkEnd.
 func (c *commit) checkProposed(changes []Change) {
 	if len(c.files) > 0 {
-		panic("lakehouse: commit " + c.id + " is proposed, and some of its files are not stored")
+		panic("lakehouse: commit " + c.id + " was proposed before all its files were stored")
 	}
 	if c.checks.unsure == nil {
 		c.checks.unsure = map[string]bool{}

@@ -13,11 +13,13 @@ func (e *engine) checkFile(t Table, f *File, data []byte, rows []row) {
 		return
 	}
 	if len(rows) != f.Rows || len(data) != f.Size {
-		panic(fmt.Sprintf("lakehouse: %s has %d rows in %d bytes, and is said to have %d in %d", f.Name, len(rows), len(data), f.Rows, f.Size))
+		panic(fmt.Sprintf("lakehouse: file %s has %d rows in %d bytes, but its metadata says %d rows in %d bytes",
+			f.Name, len(rows), len(data), f.Rows, f.Size))
 	}
 	for i, r := range rows {
 		if n := uint64(r.place >> placeBits); n > f.Number || n < f.Number && !f.Compacted || i > 0 && r.place <= rows[i-1].place {
-			panic(fmt.Sprintf("lakehouse: row %d of %s, of snapshot %d, is at place %x", i, f.Name, f.Number, r.place))
+			panic(fmt.Sprintf("lakehouse: row %d of file %s (snapshot %d) has the invalid position %x",
+				i, f.Name, f.Number, r.place))
 		}
 	}
 	for i, c := range t.Columns {
@@ -35,13 +37,15 @@ func (e *engine) checkFile(t Table, f *File, data []byte, rows []row) {
 				below, _ := x.compare(b.low)
 				above, _ := x.compare(b.high)
 				if b.Min == "" || below < 0 || above > 0 {
-					panic(fmt.Sprintf("lakehouse: %s of %s is %s, and said to be from %s to %s", c.Name, f.Name, x.value(), b.Min, b.Max))
+					panic(fmt.Sprintf("lakehouse: column %s of file %s has the value %s, "+
+						"outside its recorded bounds %s to %s", c.Name, f.Name, x.value(), b.Min, b.Max))
 				}
 				low, high = low || below == 0, high || above == 0
 			}
 		}
 		if none != b.Null || nan != b.NaN || long != b.Long || !low || !high {
-			panic(fmt.Sprintf("lakehouse: the bounds of %s in %s are %+v, and there are null: %v, NaN: %v, too long: %v", c.Name, f.Name, b, none, nan, long))
+			panic(fmt.Sprintf("lakehouse: the statistics of column %s in file %s are %+v, "+
+				"which does not match the data (null: %v, NaN: %v, too long: %v)", c.Name, f.Name, b, none, nan, long))
 		}
 	}
 }
@@ -67,7 +71,8 @@ func (v *view) checkCost(said any) {
 		}
 	}
 	if v.e.bug == "" && (r.Read != read || r.Skipped != skipped) {
-		panic(fmt.Sprintf("lakehouse: an answer reads %d bytes and skips %d files, and says %d and %d", read, skipped, r.Read, r.Skipped))
+		panic(fmt.Sprintf("lakehouse: a query read %d bytes and skipped %d files, "+
+			"but its reply reports %d bytes and %d files", read, skipped, r.Read, r.Skipped))
 	}
 }
 
@@ -82,11 +87,13 @@ func (t *virtual) checkPlan(idx *sqlite3.IndexInfo) {
 		if u.ArgvIndex > 0 {
 			args++
 		} else if c.Usable && c.Column >= 0 && t.Columns[c.Column].Type != "text" && c.Op&compares == c.Op {
-			panic("lakehouse: a query compares " + t.Columns[c.Column].Name + " with a value, and looks at all files")
+			panic("lakehouse: a query compares " + t.Columns[c.Column].Name + " with a value, " +
+				"but does not use the comparison to skip files")
 		}
 	}
 	if 2*args > len(idx.IdxStr) {
-		panic(fmt.Sprintf("lakehouse: SQLite is to tell %d values, and they are for %q", args, idx.IdxStr))
+		panic(fmt.Sprintf("lakehouse: the query plan takes %d arguments from SQLite, too many for its index string %q",
+			args, idx.IdxStr))
 	}
 }
 
@@ -112,7 +119,7 @@ func (c *cursor) checkLook(f *File) {
 				none := x.kind == null || x.f != x.f
 				return len(x.s) > longest || none == (op == sqlite3.INDEX_CONSTRAINT_ISNULL) && (none || !beside(x, side))
 			}) {
-				panic(fmt.Sprintf("lakehouse: a query looks at %s, which has nothing for it", f.Name))
+				panic(fmt.Sprintf("lakehouse: a query reads file %s, which it should have skipped", f.Name))
 			}
 		}
 	}
@@ -130,7 +137,7 @@ func beside(x cell, w want) bool {
 func (c *cursor) checkOrder() {
 	for i := 1; i < len(c.rows); i++ {
 		if c.rows[i].place <= c.rows[i-1].place && c.t.now.view.e.bug == "" {
-			panic(fmt.Sprintf("lakehouse: rows of %s are read in another order than they came in", c.t.Name))
+			panic(fmt.Sprintf("lakehouse: the rows of table %s are not read in insertion order", c.t.Name))
 		}
 	}
 }

@@ -45,7 +45,7 @@ func (s *store) Start(env nodes.Env) {
 			var r record
 			rest, err := cbor.UnmarshalFirst(data, &r)
 			if err != nil {
-				panic("lakehouse: the disk holds a record that nobody wrote: " + err.Error()) // checksummed below us
+				panic("lakehouse: decode an object store's record from disk: " + err.Error()) // checksummed below us
 			}
 			s.note(r)
 			data = rest

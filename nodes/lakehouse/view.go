@@ -44,7 +44,8 @@ func (v *view) table(name string) *Snapshot {
 	if k.version == nil {
 		s := &Snapshot{}
 		if err := cbor.Unmarshal(k.data, s); err != nil {
-			panic(fmt.Sprintf("lakehouse: %s is no version of a table: %v", x.Name, err)) // its name is its hash
+			panic(fmt.Sprintf("lakehouse: decode object %s as a table version: %v",
+				x.Name, err)) // its name is its hash
 		}
 		s.know(x.Number)
 		k.version = s
@@ -75,7 +76,8 @@ func (v *view) rows(t *Snapshot, f *File) []row {
 		table, _ := TableOf(t.Table)
 		rows, err := table.read(k.data)
 		if err != nil {
-			panic(fmt.Sprintf("lakehouse: %s is no file of %s: %v", f.Name, t.Table, err)) // its name is its hash
+			panic(fmt.Sprintf("lakehouse: decode object %s as a data file of table %s: %v",
+				f.Name, t.Table, err)) // its name is its hash
 		}
 		for i := range rows {
 			if !f.Compacted {
@@ -130,7 +132,7 @@ func (v *view) ready() bool {
 			about.before = d.Number
 			places, err := v.e.sql().where(about, x.Table, d.Where)
 			if err != nil {
-				panic(fmt.Sprintf("lakehouse: a delete that was checked fails: %v", err))
+				panic(fmt.Sprintf("lakehouse: evaluate a delete predicate that passed validation: %v", err))
 			}
 			if v.missing = append(v.missing, about.missing...); len(about.missing) == 0 {
 				v.e.deleted[id] = places

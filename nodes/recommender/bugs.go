@@ -29,24 +29,26 @@ var bugs = []nodes.Bug{
 		About:   "a late click replaces a newer one in the online features (Feast #5163)",
 		Refutes: []string{"S2"}, Nemesis: "none", Seeds: 1,
 	}, {
-		Name:    missingOnline,
-		About:   "a user's recent clicks are used in training but missing in serving (Google Play had such a feature, by the TFX paper)",
+		Name: missingOnline,
+		About: "a user's recent clicks are used in training but missing in serving (Google Play had such a " +
+			"feature, according to the TFX paper)",
 		Refutes: []string{"S2", "S7"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    trainsTwice,
 		About:   "a region that gets a retried request trains on its rows twice (Metarank #1682)",
 		Refutes: []string{"S4"}, Nemesis: "loss:region:per-mille=400", Seeds: 3,
 	}, {
-		Name:    doubledTable,
-		About:   "a table with every row twice is too large to load, and servers fail (Cloudflare, 18 November 2025)",
+		Name: doubledTable,
+		About: "a popularity table with duplicated rows is too large to load, and servers fail (Cloudflare, " +
+			"18 November 2025)",
 		Refutes: []string{"A1"}, Nemesis: "ops:train,kill:one", Seeds: 2,
 	}, {
 		Name:    bucketShort,
-		About:   "each variant gets one bucket too few (Fabijan et al., KDD 2019)",
+		About:   "each experiment variant gets one hash bucket too few (Fabijan et al., KDD 2019)",
 		Refutes: []string{"S5"}, Nemesis: "none", Seeds: 3,
 	}, {
 		Name:    drawnEach,
-		About:   "the variant is picked at random for each request (as api7/aisix #687 repaired)",
+		About:   "the variant is picked at random for each request (fixed in api7/aisix #687)",
 		Refutes: []string{"S5"}, Nemesis: "none", Seeds: 1,
 	},
 	replicated.Mistake(replicated.AckBeforeSync, "", 1, "S3", "S8"),
@@ -59,11 +61,11 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"S6"}, Nemesis: "ops:rollback", Seeds: 2,
 	}, {
 		Name:    untested,
-		About:   "a model is accepted although it failed its test",
+		About:   "a model is accepted although it failed validation",
 		Refutes: []string{"S4", "S6"}, Nemesis: "ops:rollback", Seeds: 1,
 	}, {
 		Name:    countsFallback,
-		About:   "popular items that replace a missing model or log are counted for the user's variant",
+		About:   "popular items that are shown as a fallback count towards the user's experiment variant",
 		Refutes: []string{"S15"}, Nemesis: "none", Seeds: 1,
 	},
 }

@@ -16,24 +16,26 @@ func breach(format string, args ...any) { panic("recommender: " + fmt.Sprintf(fo
 func (s *registry) Holds() {
 	for _, hash := range s.Gone {
 		if s.Models[hash] != nil || slices.Contains(s.Line, hash) {
-			breach("a model that was withdrawn never serves again: %s may", hash)
+			breach("model %s was withdrawn, but can still be served", hash)
 		}
 	}
 	for _, hash := range s.Line {
 		if s.Models[hash] == nil {
-			breach("a model that served and was not withdrawn can be gone back to: %s is not there", hash)
+			breach("model %s is in the rollback history, but its weights are missing", hash)
 		}
 	}
 	if len(s.Line) > keeps || s.current() != "" && s.Models[s.current()].Hash() != s.current() {
-		breach("%d models are kept to go back to, by their hashes: %v", keeps, s.Line)
+		breach("the rollback history has more than %d models, or the current model has the wrong hash: %v",
+			keeps, s.Line)
 	}
 	if len(slices.Compact(slices.Clone(s.Line))) < len(s.Line) {
-		breach("a model gives its place to another one: in %v one follows itself", s.Line)
+		breach("the rollback history has the same model twice in a row: %v", s.Line)
 	}
 	end := 0
 	for i, r := range s.Running {
 		if r.From < end || r.From+r.size() > buckets || len(r.Variants) != 2 || slices.ContainsFunc(slices.Concat(s.Running[:i], s.Past), func(o Running) bool { return o.Name == r.Name }) {
-			breach("each experiment has a name and some buckets for itself: %+v has not", s.Running)
+			breach("each experiment must have a unique name, 2 variants and its own buckets, "+
+				"but the experiments are %+v", s.Running)
 		}
 		end = r.From + r.size()
 	}
@@ -45,16 +47,17 @@ func (s *registry) checkJob() {
 	last := len(s.Tables) - 1
 	for item := range s.Tables[max(0, last-1)] {
 		if len(s.Tables[last]) != Items || s.Tables[last][item] < s.Tables[last-1][item] {
-			breach("clicks are never forgotten: of item %d table %d has fewer than the one before", item, last)
+			breach("the click count of item %d decreased in popularity table %d, or that table has the wrong size",
+				item, last)
 		}
 	}
 	switch j := s.Job; {
 	case j == nil:
 		if s.Given != nil || s.Old != nil {
-			breach("a job leaves nothing but its table and its model: there is more after job %d", last)
+			breach("the registry still holds the input models of job %d, which has ended", last)
 		}
 	case j.Number != last+1 || j.Epoch < 1 || (j.Offered == "") != (s.Given == nil) || (j.Before == "") != (s.Old == nil):
-		breach("a job is the next one, and has the models that it names: %+v is not", *j)
+		breach("a job is out of sequence, or lacks a model that it names: %+v", *j)
 	}
 }
 
@@ -62,7 +65,7 @@ func (s *registry) checkJob() {
 func (s *region) Holds() {
 	if n := len(s.Entries); n > 0 {
 		if e := s.Entries[n-1]; e.Position != n || (e.Seen == nil) == (e.Click == nil) {
-			breach("each entry is one event, and has its position: %+v is at %d", e, n)
+			breach("log entry %+v must hold exactly one event and have position %d", e, n)
 		}
 	}
 }
@@ -95,10 +98,10 @@ func (s *server) checkFollowed() {
 	}
 	for _, hash := range s.Serve {
 		if s.models[hash] == nil {
-			breach("a server has all models that may serve: %s is not there", hash)
+			breach("a server lacks model %s, which it must be able to serve", hash)
 		}
 	}
 	if len(s.models) != len(s.Serve) {
-		breach("a server has the models that may serve, and no others: it has %d of %d", len(s.models), len(s.Serve))
+		breach("a server holds %d models, but the registry lists %d", len(s.models), len(s.Serve))
 	}
 }

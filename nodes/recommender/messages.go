@@ -79,7 +79,7 @@ type (
 	// Offer gives a model that was made elsewhere, which is tested like any other.
 	Offer struct {
 		replicated.Once
-		Model Model `json:"model" doc:"1808 numbers: 8 factors for each of 200 items, the items' biases, and a weight for each step."`
+		Model Model `json:"model" doc:"1808 numbers: 8 factors for each of 200 items, the items' biases, and a weight for each of 8 popularity levels."`
 	}
 	// Offered answers it.
 	Offered struct {

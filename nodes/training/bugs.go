@@ -19,12 +19,14 @@ const (
 
 var bugs = []nodes.Bug{
 	{
-		Name:    shardsFirst,
-		About:   "gradients are sharded before the two ends of the embedding are added (Megatron-LM #844)",
+		Name: shardsFirst,
+		About: "gradients are sharded before those of the tied input and output embeddings are summed " +
+			"(Megatron-LM #844)",
 		Refutes: []string{"G1"}, Nemesis: "none", Seeds: 1,
 	}, {
-		Name:    meanOfMeans,
-		About:   "the loss of each micro-batch is divided by its own number of letters instead of the step's (Transformers #34191)",
+		Name: meanOfMeans,
+		About: "the loss of each micro-batch is divided by its own token count, " +
+			"not by that of the whole step (Transformers #34191)",
 		Refutes: []string{"G1"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    byArrival,
@@ -48,7 +50,7 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"G5"}, Nemesis: "kill", Seeds: 3,
 	}, {
 		Name:    takesOld,
-		About:   "a rank accepts messages from an older generation",
+		About:   "a worker accepts messages that were sent under an earlier assignment of workers",
 		Refutes: []string{"G4"}, Nemesis: "pause:one:for=1500ms", Seeds: 5,
 	}, {
 		Name:    keepsChunks,

@@ -17,14 +17,17 @@ func (s *state) Holds() {
 		checkHosts(s.Hosts)
 	}
 	if s.Workers < Fewest || s.Workers > Most || len(s.Lives) != len(s.Hosts) {
-		panic(fmt.Sprintf("training: a job may have %d workers, and generation %d has %d hosts with %d lives", s.Workers, s.Generation, len(s.Hosts), len(s.Lives)))
+		panic(fmt.Sprintf("training: invalid coordinator state: the worker limit is %d, "+
+			"and generation %d has %d hosts with %d incarnations", s.Workers, s.Generation, len(s.Hosts), len(s.Lives)))
 	}
 	for i := range s.Jobs {
 		if j := &s.Jobs[i]; j.Saved > j.Steps || j.Saved > 0 && len(j.Sums) != Ranks {
-			panic(fmt.Sprintf("training: %s is saved at step %d of %d with %d chunks", name(i+1), j.Saved, j.Steps, len(j.Sums)))
+			panic(fmt.Sprintf("training: job %s has an invalid checkpoint: step %d of %d, with %d chunks",
+				name(i+1), j.Saved, j.Steps, len(j.Sums)))
 		}
 		if first := slices.IndexFunc(s.Jobs, func(j job) bool { return j.ID == s.Jobs[i].ID }); first < i {
-			panic(fmt.Sprintf("training: %s and %s are both job %q", name(first+1), name(i+1), s.Jobs[i].ID))
+			panic(fmt.Sprintf("training: jobs %s and %s have the same request id %q",
+				name(first+1), name(i+1), s.Jobs[i].ID))
 		}
 	}
 }
@@ -32,11 +35,12 @@ func (s *state) Holds() {
 // checkHosts panics if a rank has no host, or a host has two parts of the model.
 func checkHosts(hosts []nodes.ID) {
 	if len(hosts) != Ranks || slices.Contains(hosts, "") {
-		panic(fmt.Sprintf("training: each rank has a host, and these are %v", hosts))
+		panic(fmt.Sprintf("training: every rank must have a host, but the hosts are %v", hosts))
 	}
 	for rank, host := range hosts {
 		if first := slices.Index(hosts, host); model.Of(first) != model.Of(rank) {
-			panic(fmt.Sprintf("training: a worker has one part, and %s has that of rank %d and of rank %d", host, first, rank))
+			panic(fmt.Sprintf("training: worker %s hosts ranks %d and %d, which hold different parts of the model",
+				host, first, rank))
 		}
 	}
 }
@@ -60,14 +64,18 @@ func (s *store) checkDisk() {
 	s.checked = s.last
 	has := &store{log: s.log}
 	if err := has.read(); err != nil || has.last != s.last || len(has.chunks) != len(s.chunks) || len(has.jobs) != len(s.jobs) {
-		panic(fmt.Sprintf("training: a store has %d chunks of %d jobs up to record %d, and on disk there are %d of %d up to %d", len(s.chunks), len(s.jobs), s.last, len(has.chunks), len(has.jobs), has.last))
+		panic(fmt.Sprintf("training: a storage node has %d chunks of %d jobs up to record %d in memory, "+
+			"but %d chunks of %d jobs up to record %d on disk",
+			len(s.chunks), len(s.jobs), s.last, len(has.chunks), len(has.jobs), has.last))
 	}
 	for _, c := range s.chunks {
 		if o := has.find(c.Job, c.Step, c.Rank); o == nil || o.sum != c.sum {
-			panic(fmt.Sprintf("training: the chunk of rank %d of %s after step %d is not on disk as it is in memory", c.Rank, c.Job, c.Step))
+			panic(fmt.Sprintf("training: the chunk of rank %d of job %s at step %d differs between disk and memory",
+				c.Rank, c.Job, c.Step))
 		}
 		if slices.ContainsFunc(s.jobs, func(j Checkpoint) bool { return j.Job == c.Job && j.Step > c.Step }) {
-			panic(fmt.Sprintf("training: a store keeps a chunk of %s after step %d, and a later checkpoint is whole", c.Job, c.Step))
+			panic(fmt.Sprintf("training: a storage node still has a chunk of job %s at step %d, "+
+				"although a later checkpoint is complete", c.Job, c.Step))
 		}
 	}
 }
@@ -91,7 +99,8 @@ func (r *rank) check(p Piece) {
 	}
 	all, bit := &r.pieces[slices.Index(kinds[:], p.Kind)], uint64(1)<<(p.From*micros+p.Of)
 	if p.Step < r.step || *all&bit > 0 {
-		panic(fmt.Sprintf("training: each piece comes once, in its step: rank %d is in step %d, and %s %d of rank %d came, of step %d", r.number, r.step, p.Kind, p.Of, p.From, p.Step))
+		panic(fmt.Sprintf("training: rank %d, in step %d, received a duplicate or outdated message: "+
+			"%s %d from rank %d for step %d", r.number, r.step, p.Kind, p.Of, p.From, p.Step))
 	}
 	*all |= bit
 }

@@ -78,7 +78,7 @@ func (r *rank) store(env nodes.Env, m moments) {
 func (r *rank) load(env nodes.Env) moments {
 	data, _, _, err := r.disk(env).Read()
 	if err != nil {
-		panic("training: moments that this process has written cannot be read: " + err.Error()) // damage is done to who is down
+		panic("training: read back the optimizer state from disk: " + err.Error()) // damage is done to who is down
 	}
 	return r.decode(data)
 }

@@ -72,7 +72,7 @@ func (s *store) read() error {
 			var r record
 			rest, err := cbor.UnmarshalFirst(data, &r)
 			if err != nil {
-				panic("training: the disk holds a chunk that nobody wrote: " + err.Error()) // checksummed below us
+				panic("training: decode a checkpoint chunk from disk: " + err.Error()) // checksummed below us
 			}
 			if data = rest; r.Chunk != nil {
 				s.put(*r.Chunk)
