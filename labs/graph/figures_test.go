@@ -16,16 +16,20 @@ func TestFigures(t *testing.T) {
 	took := map[string][]time.Duration{}
 	for i := range h.Ops {
 		op := &h.Ops[i]
+		if op.Outcome != history.OK {
+			continue // the request may be invalid
+		}
 		what, home := "", true
 		switch in := op.In.(type) {
 		case graph.Link:
 			what, home = "write", graph.Shards[graph.CommunityOf(in.From)/4][:1] == op.Region
 		case graph.Near:
-			what, home = []string{"", "one hop", "two hops"}[in.Hops], graph.Shards[graph.CommunityOf(in.Of)/4][:1] == op.Region
+			what = []string{"", "one hop", "two hops", "three hops"}[in.Hops]
+			home = graph.Shards[graph.CommunityOf(in.Of)/4][:1] == op.Region
 		case graph.Run:
 			what = "snapshot"
 		}
-		if op.Outcome == history.OK && what != "" {
+		if what != "" {
 			if !home {
 				what += " from another region"
 			}
