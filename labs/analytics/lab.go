@@ -1,6 +1,6 @@
-// Package analytics is the lab of the private analytics system in nodes/analytics: its topology, the reports of 3000 users,
-// the consumers' queries, and its guarantees and implementation checks P1 to P15, A1 to A4, R1 and R2. README.md describes
-// them.
+// Package analytics is the lab of the private analytics system in nodes/analytics: its topology, the reports of 3000
+// users, the consumers' queries, and its guarantees and implementation checks P1 to P15, A1 to A4, R1 and R2. README.md
+// explains the design, and REFERENCE.md lists the guarantees.
 package analytics
 
 import (
@@ -17,7 +17,10 @@ import (
 )
 
 //go:embed README.md
-var guide string
+var readme string
+
+//go:embed REFERENCE.md
+var reference string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
@@ -25,7 +28,7 @@ func Lab() labs.Lab {
 		Name: "private-analytics",
 		About: "differentially private analytics across three regions, " +
 			"with privacy budgets and secret-shared reports",
-		Guide:    guide,
+		Guide:    readme + "\n" + reference,
 		System:   a.System(),
 		Topology: topology,
 		Ground:   func(t nodes.Topology) nemesis.Ground { return purse.Ground(t, a.Groups(t), 12) },

@@ -1,5 +1,6 @@
-// Package graph is the lab of the graph engine in nodes/graph: its topology, its workload, its admin operations, and its
-// guarantees and implementation checks B1 to B20, A1 to A3, R1 and R2. README.md describes them.
+// Package graph is the lab of the graph engine in nodes/graph: its topology, its workload, its admin operations, and
+// its guarantees and implementation checks B1 to B20, A1 to A3, R1 and R2. README.md explains the design, and
+// REFERENCE.md lists the guarantees.
 package graph
 
 import (
@@ -16,14 +17,17 @@ import (
 )
 
 //go:embed README.md
-var guide string
+var readme string
+
+//go:embed REFERENCE.md
+var reference string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "graph",
 		About:    "a graph database sharded by community, with Pregel-style jobs on consistent snapshots",
-		Guide:    guide,
+		Guide:    readme + "\n" + reference,
 		System:   graph.System(),
 		Topology: topology,
 		Ground:   func(t nodes.Topology) nemesis.Ground { return coordinators.Ground(t, graph.Groups(t), 7) },

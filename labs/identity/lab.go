@@ -1,6 +1,6 @@
-// Package identity is the lab of the identity federation in nodes/identity: its topology, the requests of users, clients,
-// thieves and forgers, and its guarantees and implementation checks I1 to I13, A1 to A3 and R1 to R3. README.md describes
-// them.
+// Package identity is the lab of the identity federation in nodes/identity: its topology, the requests of users,
+// clients, thieves and forgers, and its guarantees and implementation checks I1 to I13, A1 to A3 and R1 to R3.
+// README.md explains the design, and REFERENCE.md lists the guarantees.
 package identity
 
 import (
@@ -17,14 +17,17 @@ import (
 )
 
 //go:embed README.md
-var guide string
+var readme string
+
+//go:embed REFERENCE.md
+var reference string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "identity",
 		About:    "federated single sign-on across organisations, with OpenID Connect, SAML and token exchange",
-		Guide:    guide,
+		Guide:    readme + "\n" + reference,
 		System:   identity.System(),
 		Topology: topology,
 		Ground:   ground,

@@ -1,5 +1,6 @@
-// Package lakehouse is the lab of the lakehouse in nodes/lakehouse: its topology, its workload, its admin operations, and its
-// guarantees and implementation checks T1 to T17, A1 to A3, R1 and R2. README.md describes them.
+// Package lakehouse is the lab of the lakehouse in nodes/lakehouse: its topology, its workload, its admin operations,
+// and its guarantees and implementation checks T1 to T17, A1 to A3, R1 and R2. README.md explains the design, and
+// REFERENCE.md lists the guarantees.
 package lakehouse
 
 import (
@@ -18,7 +19,10 @@ import (
 )
 
 //go:embed README.md
-var guide string
+var readme string
+
+//go:embed REFERENCE.md
+var reference string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
@@ -26,7 +30,7 @@ func Lab() labs.Lab {
 		Name: "lakehouse",
 		About: "tables on object stores for SQL and machine learning, " +
 			"with immutable snapshots and multi-table commits",
-		Guide:    guide,
+		Guide:    readme + "\n" + reference,
 		System:   l.System(),
 		Topology: topology,
 		Ground:   ground,

@@ -1,6 +1,6 @@
-// Package recommender is the lab of the recommender system in nodes/recommender: its topology, 600 users whose tastes the
-// nodes learn only from clicks, its admin operations, and its guarantees and implementation checks S1 to S17, A1 to A4, R1 and
-// R2. README.md describes them.
+// Package recommender is the lab of the recommender system in nodes/recommender: its topology, 600 users whose tastes
+// the nodes learn only from clicks, its admin operations, and its guarantees and implementation checks S1 to S17, A1 to
+// A4, R1 and R2. README.md explains the design, and REFERENCE.md lists the guarantees.
 package recommender
 
 import (
@@ -17,14 +17,17 @@ import (
 )
 
 //go:embed README.md
-var guide string
+var readme string
+
+//go:embed REFERENCE.md
+var reference string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "recommender",
 		About:    "a recommender platform that trains one model across three regions without moving their events",
-		Guide:    guide,
+		Guide:    readme + "\n" + reference,
 		System:   r.System(),
 		Topology: func(n int) (nodes.Topology, error) { return labs.ThreeRegions("recommender", n) },
 		Ground:   ground,

@@ -1,5 +1,6 @@
-// Package training is the lab of the training platform in nodes/training: its topology, its workload, its admin operations,
-// and its guarantees and implementation checks G1 to G25, A1 to A3, R1 and R2. README.md describes them.
+// Package training is the lab of the training platform in nodes/training: its topology, its workload, its admin
+// operations, and its guarantees and implementation checks G1 to G25, A1 to A3, R1 and R2. README.md explains the
+// design, and REFERENCE.md lists the guarantees.
 package training
 
 import (
@@ -17,7 +18,10 @@ import (
 )
 
 //go:embed README.md
-var guide string
+var readme string
+
+//go:embed REFERENCE.md
+var reference string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
@@ -25,7 +29,7 @@ func Lab() labs.Lab {
 	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "training",
 		About:    "distributed model training on workers that join and fail, with bit-identical results",
-		Guide:    guide,
+		Guide:    readme + "\n" + reference,
 		System:   training.System(),
 		Topology: topology,
 		Ground:   ground,
