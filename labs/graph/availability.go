@@ -107,7 +107,7 @@ func (l limits) across(f *facts) history.Result {
 		}
 		judged += queries
 	}
-	r := history.Passed("at least 90%% of the queries across the partition got the error not_now (%s)",
+	r := history.Passed("enough queries across the partition got the error not_now instead of a timeout (%s)",
 		judging.Count(judged, "query"))
 	return judging.EnoughInFault(r, judged, 1, "queries crossed a partition while no other fault was active")
 }

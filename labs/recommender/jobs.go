@@ -68,8 +68,8 @@ func jobsInTime(f *facts) history.Result {
 		return history.Refuted(nil, "no training job started after %s, although no fault was active",
 			judging.Seconds(from))
 	}
-	return judging.EnoughFaultFree(f.h, history.Passed("%s started on schedule", judging.Count(judged, "training job")), judged, 1,
-		"training jobs started on schedule")
+	return judging.EnoughFaultFree(f.h, history.Passed("%s started on schedule", judging.Count(judged, "training job")),
+		judged, 1, "training jobs started on schedule")
 }
 
 // due says that a job should have begun between two times.

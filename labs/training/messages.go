@@ -21,7 +21,7 @@ func protocol() []labs.Endpoint {
 			training.Fit{Parameters: 1e12, MemoryGB: 80}, training.Layout{Tensor: 8, Pipeline: 16, Data: 8}),
 		standard.Operation("Limits the workers of a job, from its next checkpoint on (`--nemesis ops:resize`).",
 			training.Resize{Workers: 4}),
-		standard.Operation("Requests a checkpoint ahead of the regular one, which is taken every 10 steps (`--nemesis ops:save`).",
+		standard.Operation("Requests a checkpoint ahead of the regular 10-step schedule (`--nemesis ops:save`).",
 			training.Save{}),
 	}, standard.GroupOperations()...)
 }

@@ -1,4 +1,5 @@
-# Region A is cut off while a job runs, and there each node loses its disk, one after another: what its shards had saved is gone.
+# Cuts off region A while a job runs, and wipes the disks of its nodes one after another.
+# This destroys every copy of the checkpoints of that region's shards.
 format: 1
 faults:
   - kind: partition

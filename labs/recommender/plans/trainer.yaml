@@ -1,4 +1,4 @@
-# Whoever trains a model dies before it is made, three times. Another node makes the model that it would have made.
+# Kills the trainer during a training job, three times. Each time, another node must produce the identical model.
 format: 1
 faults:
   - kind: kill

@@ -1,5 +1,5 @@
-// Package proofs remembers signatures that were made in this process. It says nothing that the signature itself would not say:
-// it saves the time to work that out.
+// Package proofs caches the signatures that this process has created, so that simulated nodes can skip verifying them.
+// The cache only saves CPU time: a hit gives the same result as verifying the signature.
 package proofs
 
 import (

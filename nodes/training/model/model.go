@@ -1,7 +1,8 @@
-// Package model is a small model that guesses the next letter of a text, as functions on plain numbers: what one rank computes
-// with its part of the weights, and what is made of all their gradients. It knows nothing of ranks that wait, send or die.
+// Package model implements a small language model that predicts the next letter of a text. Its functions compute the
+// forward and backward passes of one rank (a shard of the model), and update the weights from the summed gradients.
+// The package has only arithmetic: messaging and failure handling are in package training.
 //
-// Each function does its sums in one order, and no product is fused with a sum, so that every processor gets the same bits.
+// Every function adds in a fixed order and avoids fused multiply-add, so results are bit-identical on all processors.
 package model
 
 const (
