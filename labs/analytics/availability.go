@@ -44,7 +44,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	local.Of = standard.Matching(func(op *history.Op) bool { _, is := op.In.(a.Dashboard); return is || batchID(op.In) != "" })
 	down := standard.RoleDown("A3", "available-without-budget",
 		"While all nodes that hold the privacy budgets are down, "+
-			"99% of event uploads and dashboard reads are answered, starting "+failover+" into the outage.", local, purse)
+			"99% of event uploads and dashboard reads are answered, starting "+failover+" into the outage.", local, budgetNodes)
 	down.Settle, down.Exercised = judging.Failover(t), losesBudget
 	noBudget := down.Guarantee()
 	noBudget.Timed = true
@@ -78,8 +78,8 @@ func reaches(_ *history.History, op *history.Op, cut string, _ checker.Faults) b
 
 var losesBudget = labs.Lacks("no fault of this run stops exactly the nodes that hold the privacy budgets",
 	func(f nemesis.Fault) bool {
-		named := len(f.Nodes) == 3 && !slices.ContainsFunc(f.Nodes, func(id nodes.ID) bool { return !purse.Has(id) })
-		return judging.Crashes.Has(f.Kind) && (f.Role == purse.Role || named)
+		named := len(f.Nodes) == 3 && !slices.ContainsFunc(f.Nodes, func(id nodes.ID) bool { return !budgetNodes.Has(id) })
+		return judging.Crashes.Has(f.Kind) && (f.Role == budgetNodes.Role || named)
 	})
 
 // unanswered names the questions that got no answer, although their clients retried them until the end.
@@ -97,7 +97,7 @@ func (f *facts) unanswered() (left []string) {
 var writeKinds = judging.Writes(func(request any) bool {
 	switch request.(type) {
 	case a.Events, a.Shared:
-		return !isSenseless(request)
+		return !isInvalid(request)
 	}
 	return false
 })

@@ -74,7 +74,7 @@ func factsOf(h *history.History) *facts {
 	sent := map[string]*sending{}
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if isSenseless(op.In) {
+		if isInvalid(op.In) {
 			continue
 		}
 		if id := batchID(op.In); id != "" {

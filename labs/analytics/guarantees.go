@@ -69,7 +69,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			"A query that reuses the id of a different query is rejected as other_question.", refusedWithCause),
 	}, available(t, known), []labs.Guarantee{labs.SameStates("P8", "same-states"), windows},
 		standard.Raft(t, groups, standard.RaftIDs{Elections: "P11", Votes: "P12", Operations: "P13", KeepUp: "P14"}),
-		[]labs.Guarantee{dashboards, prompt(t), standard.CleansUp("every Raft group has all its voters.",
+		[]labs.Guarantee{dashboards, latencyBounds(t), standard.CleansUp("every Raft group has all its voters.",
 			standard.MissingVoters(groups))})
 }
 
@@ -166,7 +166,7 @@ func (f *facts) shown(i int) history.Result {
 		b := f.asks[k.ID]
 		if b == nil || has[k.ID] || k.Consumer != in.Consumer || in.Metric != "" && k.Metric != in.Metric {
 			return history.Refuted([]int{i},
-				"%s shows the answer to query %q twice, or although the request does not cover that query",
+				"%s shows a duplicate or unrequested answer, for query %q",
 				describe(op), k.ID)
 		}
 		has[k.ID] = true
@@ -234,7 +234,7 @@ func peoplePlusNoise(f *facts) history.Result {
 		if refused && in[batchID(op.In)] > 0 && !abroad(op) {
 			return history.Refuted([]int{i}, "%s was rejected as %q, but was counted in window %d", describe(op), no.Why, in[batchID(op.In)])
 		}
-		if refused && batchID(op.In) != "" && !isSenseless(op.In) && !(no.Why == a.WhyOldKey && f.rekeyed(op)) && !abroad(op) {
+		if refused && batchID(op.In) != "" && !isInvalid(op.In) && !(no.Why == a.WhyOldKey && f.rekeyed(op)) && !abroad(op) {
 			return history.Refuted([]int{i}, "%s was valid, but was rejected as %q", describe(op), no.Why)
 		}
 	}
@@ -299,9 +299,11 @@ func peoplePlusNoise(f *facts) history.Result {
 	for _, need := range []struct {
 		n, least int
 		what     string
-	}{{answers, 100,
-		"queries " +
-			"were answered"}, {f.again + f.twice, 20, "events were repeated"}, {f.cheats, 20, "reports were invalid"}} {
+	}{
+		{answers, 100, "queries were answered"},
+		{f.again + f.twice, 20, "events were repeated"},
+		{f.cheats, 20, "reports were invalid"},
+	} {
 		r = judging.Enough(r, need.n, need.least, need.what)
 	}
 	return r
@@ -423,7 +425,7 @@ func auditTrail(f *facts) history.Result {
 		out, ok := f.h.Ops[i].Out.(a.Proven)
 		if !ok {
 			no, refused := f.h.Ops[i].Out.(replicated.Refused)
-			if later, _ := f.h.Ops[i].Out.(replicated.NotNow); asks && !isSenseless(in) && (refused || later.Why == a.WhyNoEntry && !f.faded(in, f.h.Ops[i].Return)) {
+			if later, _ := f.h.Ops[i].Out.(replicated.NotNow); asks && !isInvalid(in) && (refused || later.Why == a.WhyNoEntry && !f.faded(in, f.h.Ops[i].Return)) {
 				return history.Refuted([]int{i}, "%s failed with %q, although the audit trail must have that entry",
 					describe(&f.h.Ops[i]), no.Why+later.Why)
 			}

@@ -116,9 +116,9 @@ func TestPromisesAreJudged(t *testing.T) {
 		}},
 		{"P9", refusedWithCause, func(w world) {
 			for range 20 {
-				w.add("A", "a1", a.Events{ID: nonsense}, refused(a.WhyInvalid))
+				w.add("A", "a1", a.Events{ID: invalidPrefix}, refused(a.WhyInvalid))
 			}
-		}, func(w world) { w.add("A", "a1", a.Events{ID: nonsense}, a.Taken{Window: 1}) }},
+		}, func(w world) { w.add("A", "a1", a.Events{ID: invalidPrefix}, a.Taken{Window: 1}) }},
 		{"P9 where an ID is known", refusedWithCause, nil, func(w world) {
 			w.add("A", "a1", ask("x", "k", visits), a.Answer{Counts: w.noisy(80)})
 			w.add("A", "a1", ask("x", "k", income), a.Answer{Counts: w.noisy(80)})

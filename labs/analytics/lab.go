@@ -31,15 +31,15 @@ func Lab() labs.Lab {
 		Guide:    readme + "\n" + reference,
 		System:   a.System(),
 		Topology: topology,
-		Ground:   func(t nodes.Topology) nemesis.Ground { return purse.Ground(t, a.Groups(t), 12) },
+		Ground:   func(t nodes.Topology) nemesis.Ground { return budgetNodes.Ground(t, a.Groups(t), 12) },
 		Workload: newWorkload,
 		Edition:  1, // repeats more questions
-		Outcome:  labs.ToldBut(looks),
+		Outcome:  labs.ToldBut(isReadOnly),
 
 		FailureIsFinal: true, // what counts or costs has an id, under which it does so once
 
 		Operations: operations,
-		Resolve:    purse.Resolve,
+		Resolve:    budgetNodes.Resolve,
 		Guarantees: guarantees,
 		Audits:     []labs.Audit{saved()},
 		// What some promises speak of has turns of its own.
@@ -61,12 +61,12 @@ func topology(n int) (nodes.Topology, error) {
 	return labs.ThreeRegions("private-analytics", 9)
 }
 
-// purse is the nodes that have the budgets, one in each region. Most of what strikes at a role takes all of them.
-var purse = labs.Crew{Role: "all of budget", Has: func(id nodes.ID) bool { return hasBudget(string(id)) }}
+// budgetNodes is the nodes that have the budgets, one in each region. Most of what strikes at a role takes all of them.
+var budgetNodes = labs.Crew{Role: "all of budget", Has: func(id nodes.ID) bool { return hasBudget(string(id)) }}
 
 func hasBudget(id string) bool { return id[1:] == "1" }
 
-func looks(in any) bool {
+func isReadOnly(in any) bool {
 	switch in.(type) {
 	case a.Dashboard, a.Keys, a.Proof, a.Search:
 		return true

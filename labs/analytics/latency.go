@@ -24,8 +24,8 @@ const (
 	sharedMedian = 2*farOff + 50*time.Millisecond // a short run may ask only the farthest regions, which take 0.34 s
 )
 
-// prompt returns A4, the budgets for latency and messages after recovery.
-func prompt(t nodes.Topology) labs.Guarantee {
+// latencyBounds returns A4, the budgets for latency and messages after recovery.
+func latencyBounds(t nodes.Topology) labs.Guarantee {
 	pulls := int(time.Duration(2*len(t.Members)) * time.Second / a.Tick)
 	perSecond := judging.Heartbeats(a.System(), t, a.Groups(t)) + pulls + spare
 	return labs.Guarantee{
@@ -46,7 +46,7 @@ func latencies(perSecond int) checker.Checker {
 		return checker.Calm{
 			Class: class, Served: labs.Answered, PerMille: perMille, AtLeast: atLeast, PerSecond: perSecond, PerOperation: perOperation,
 			Within: func(op *history.Op) time.Duration {
-				if isSenseless(op.In) || early(op) || abroad(op) {
+				if isInvalid(op.In) || early(op) || abroad(op) {
 					return 0
 				}
 				return within(op)

@@ -16,14 +16,14 @@ import (
 // This file is what nobody can answer: how clients ask for it now and then, and what they must be told.
 
 const (
-	senselessly = 3     // of a hundred requests
-	nonsense    = "no " // begins the names of such requests
+	invalidPercent = 3     // of a hundred requests
+	invalidPrefix  = "no " // begins the names of such requests
 )
 
-// senseless makes a request of which one thing is wrong: another one each time.
-func (w *workload) senseless(c *labs.Client, x *app) any {
+// invalidRequest makes a request of which one thing is wrong: another one each time.
+func (w *workload) invalidRequest(c *labs.Client, x *app) any {
 	w.wrong++
-	id, home := nonsense+w.id(c), name(c.Region, c.Rand.IntN(people), false)
+	id, home := invalidPrefix+w.id(c), name(c.Region, c.Rand.IntN(people), false)
 	ask := func(change func(*a.Ask)) any {
 		b := a.Ask{ID: id, Consumer: "nobody", Metric: visits, Window: 1, Regions: []string{"A", "B"}, Epsilon: 1}
 		change(&b)
@@ -84,15 +84,15 @@ func (x *app) another(c *labs.Client) any {
 	return b
 }
 
-// isSenseless says that nobody can answer a request, whenever it is asked.
-func isSenseless(in any) bool {
+// isInvalid says that nobody can answer a request, whenever it is asked.
+func isInvalid(in any) bool {
 	switch b := in.(type) {
 	case a.Ask:
-		return b.ID == "" || strings.HasPrefix(b.ID, nonsense)
+		return b.ID == "" || strings.HasPrefix(b.ID, invalidPrefix)
 	case a.Proof:
-		return strings.HasPrefix(b.ID, nonsense)
+		return strings.HasPrefix(b.ID, invalidPrefix)
 	}
-	return strings.HasPrefix(batchID(in), nonsense)
+	return strings.HasPrefix(batchID(in), invalidPrefix)
 }
 
 // refusedWithCause judges P9.
@@ -101,7 +101,7 @@ func refusedWithCause(f *facts) history.Result {
 	for i := range f.h.Ops {
 		op, why := &f.h.Ops[i], ""
 		switch {
-		case isSenseless(op.In):
+		case isInvalid(op.In):
 			why = a.WhyInvalid
 		case slices.Contains(f.others, i):
 			why = a.WhyOther

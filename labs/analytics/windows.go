@@ -46,7 +46,7 @@ func windowsEnd(f *facts) history.Result {
 			if is && f.faultFree(ahead-heard, to) {
 				end = min(end, max(from+atLeast, ahead+heard))
 			}
-			if slow || f.harmed(region, from-lasts, to) {
+			if slow || f.hadFault(region, from-lasts, to) {
 				continue
 			}
 			judged++
@@ -60,8 +60,8 @@ func windowsEnd(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, judged, 3, "aggregation windows passed without a fault in their region")
 }
 
-// harmed says that something was wrong with nodes of a region in some time, or between them.
-func (f *facts) harmed(region string, from, to time.Duration) bool {
+// hadFault says that something was wrong with nodes of a region in some time, or between them.
+func (f *facts) hadFault(region string, from, to time.Duration) bool {
 	in := func(id string) bool { return labs.RegionOf(id) == region }
 	inside := func(l history.Link) bool { return in(l.From) && in(l.To) }
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {

@@ -75,8 +75,8 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	}
 	var body any
 	switch n := c.Rand.IntN(100); {
-	case n >= 100-senselessly:
-		body = w.senseless(c, x)
+	case n >= 100-invalidPercent:
+		body = w.invalidRequest(c, x)
 	case n < 30:
 		body = w.ask(c, x, phase)
 	case n < 42:
@@ -258,7 +258,7 @@ func (w *workload) look(c *labs.Client, x *app) any {
 // Done notes what a client was told.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
 	x := w.app(c)
-	if b, asks := op.In.(a.Ask); isSenseless(op.In) || asks && slices.ContainsFunc(x.asked, func(q a.Ask) bool { return q.ID == b.ID && q.About() != b.About() }) {
+	if b, asks := op.In.(a.Ask); isInvalid(op.In) || asks && slices.ContainsFunc(x.asked, func(q a.Ask) bool { return q.ID == b.ID && q.About() != b.About() }) {
 		return
 	}
 	refused, no := op.Out.(replicated.Refused)

@@ -33,7 +33,7 @@ func Lab() labs.Lab {
 		Ground:   func(t nodes.Topology) nemesis.Ground { return coordinators.Ground(t, graph.Groups(t), 7) },
 		Workload: newWorkload,
 		Edition:  1, // resolves unknown writes, drops more vertices and samples more of each result
-		Outcome:  labs.ToldBut(looks),
+		Outcome:  labs.ToldBut(isReadOnly),
 
 		FailureIsFinal: true, // a write and a job have an id, under which they are done once; the others change nothing
 
@@ -60,8 +60,8 @@ func topology(n int) (nodes.Topology, error) {
 // coordinators are the members of S. Half of what strikes at a role takes all of them.
 var coordinators = labs.Crew{Role: "all of S", Has: func(id nodes.ID) bool { return id[1:] == "3" }}
 
-// looks says that a request changes nothing.
-func looks(in any) bool {
+// isReadOnly says that a request changes nothing.
+func isReadOnly(in any) bool {
 	switch in.(type) {
 	case graph.Near, graph.Result:
 		return true

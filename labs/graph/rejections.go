@@ -61,7 +61,7 @@ func rejections(f *facts) history.Result {
 		out, refused := op.Out.(replicated.Refused)
 		can := possible(op.In)
 		w, writes := wants(op.In)
-		near, looks := op.In.(graph.Near)
+		near, isNear := op.In.(graph.Near)
 		_, again := f.again[i]
 		if at := gone[max(w.From, near.Of)]; at > 0 && at < op.Call && !again {
 			can = false
@@ -75,7 +75,7 @@ func rejections(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s was accepted, although it is invalid or its vertex had been dropped", describe(op))
 		case !can:
 			no++
-		case writes && (f.drops[w.From] || again), looks && f.drops[near.Of], asks && f.mayHaveExpired(result.Job, op.Return):
+		case writes && (f.drops[w.From] || again), isNear && f.drops[near.Of], asks && f.mayHaveExpired(result.Job, op.Return):
 		default:
 			return history.Refuted([]int{i}, "%s was valid, but was rejected with %q", describe(op), out.Why)
 		}

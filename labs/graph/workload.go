@@ -135,7 +135,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		return labs.Near(w.t, c, b), true
 	case n < 30 && phase == history.Safety:
 		b := odd(c)
-		if near, looks := b.(graph.Near); looks {
+		if near, isNear := b.(graph.Near); isNear {
 			return w.look(c, near), true
 		}
 		return labs.Near(w.t, c, b), true

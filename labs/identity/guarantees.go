@@ -52,14 +52,14 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		claim("I6", "rights-shrink", "A token exchange never grants a scope that the original token lacked. "+
 			"The new token lists, in order, every client that acts on behalf of the user.", rightsShrink),
 		byDates(claim("I8", "welcome", "Unless the user is disabled, a login with the right password is never "+
-			"rejected. Neither is the first use of an unexpired authorization code or SAML assertion.", welcome)),
+			"rejected. Neither is the first use of an unexpired authorization code or SAML assertion.", validLoginsAccepted)),
 		since(1, claim("I9", "nonsense-refused", "A request with a wrong password, an unknown client, organisation or scope, "+
-			"or another client's credentials is rejected with an OAuth error code.", nonsense)),
+			"or another client's credentials is rejected with an OAuth error code.", invalidRequestsRejected)),
 		since(2, claim("I12", "token-types", "Access tokens, and no other tokens, have the JWT header typ: at+jwt. "+
 			"Every token response has token_type Bearer. Every response to a token exchange has an "+
 			"issued_token_type field.", func(f *facts) history.Result { return tokenTypes(f.h) })),
 	}, available(t), []labs.Guarantee{labs.SameStates("I7", "same-states")}, groupsWork(t, known), []labs.Guarantee{
-		format, prompt(t), votersReturn(t),
+		format, latencyBounds(t), votersReturn(t),
 	})
 }
 

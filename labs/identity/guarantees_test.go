@@ -303,16 +303,16 @@ func TestWhoHasThePasswordIsWelcome(t *testing.T) {
 		s.ask(in("u1"), identity.Authorized{Code: "A." + s.name()})
 		s.ask(in("u2"), over)
 	}
-	s.judge(t, "users who log in", welcome, history.Pass)
+	s.judge(t, "users who log in", validLoginsAccepted, history.Pass)
 
 	x := *s
 	x.ask(in("u1"), over)
-	x.judge(t, "a user who is refused", welcome, history.Fail)
+	x.judge(t, "a user who is refused", validLoginsAccepted, history.Fail)
 
 	x = *s
 	buy, _ := x.login("u3")
 	x.ask(buy, spent)
-	x.judge(t, "a fresh code that is refused", welcome, history.Fail)
+	x.judge(t, "a fresh code that is refused", validLoginsAccepted, history.Fail)
 }
 
 func TestRightsShrink(t *testing.T) {
@@ -358,19 +358,19 @@ func TestWhatLacksSomethingIsRefused(t *testing.T) {
 	} {
 		s.ask(in, replicated.Refused{Why: "invalid_request: no"})
 	}
-	s.judge(t, "nonsense that is refused", nonsense, history.Pass)
+	s.judge(t, "nonsense that is refused", invalidRequestsRejected, history.Pass)
 
 	x := *s
 	good.ClientAssertion = good.ClientAssertion[:strings.LastIndex(good.ClientAssertion, ".")+1]
 	x.ask(good, got)
-	x.judge(t, "a client that signs nothing", nonsense, history.Fail)
+	x.judge(t, "a client that signs nothing", invalidRequestsRejected, history.Fail)
 
 	y := *s
 	buys, bought := y.login("u3")
 	y.ask(buys, bought)
 	shown := identity.Exchange{SubjectToken: bought.IDToken, SubjectTokenType: "id_token", Audience: "B", Scope: "files", ClientAssertion: asserted("mail-B", identity.Authority, "i")}
 	y.ask(shown, identity.Tokens{AccessToken: bought.AccessToken})
-	y.judge(t, "an ID token that is shown by somebody for whom it is not", nonsense, history.Fail)
+	y.judge(t, "an ID token that is shown by somebody for whom it is not", invalidRequestsRejected, history.Fail)
 }
 
 func TestKeysTakeTurns(t *testing.T) {

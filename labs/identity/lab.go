@@ -33,7 +33,7 @@ func Lab() labs.Lab {
 		Ground:   ground,
 		Workload: newWorkload,
 		Edition:  3,
-		Outcome:  labs.ToldBut(looks),
+		Outcome:  labs.ToldBut(isReadOnly),
 
 		FailureIsFinal: true, // what gives tokens has a name, under which it is done once; an access changes nothing
 
@@ -72,7 +72,7 @@ var authority = labs.Crew{Role: "the authority", Has: func(id nodes.ID) bool { r
 
 func ground(t nodes.Topology) nemesis.Ground { return authority.Ground(t, identity.Groups(t), 6) }
 
-func looks(in any) bool {
+func isReadOnly(in any) bool {
 	switch in.(type) {
 	case identity.Access, identity.Keys:
 		return true

@@ -26,8 +26,8 @@ const (
 	perWrite   = forwarding + 2*round // the entry, and then the new commit index
 )
 
-// prompt returns R2, the budgets for latency and messages after recovery.
-func prompt(t nodes.Topology) labs.Guarantee {
+// latencyBounds returns R2, the budgets for latency and messages after recovery.
+func latencyBounds(t nodes.Topology) labs.Guarantee {
 	const spare = 60 // per second, for key rotations and the lookups of unknown keys
 	groups, after := identity.Groups(t), judging.Elections(t, 5*time.Second)
 	polls := int(time.Duration(perRead*len(t.Members)*len(groups)) * time.Second / identity.PollInterval)

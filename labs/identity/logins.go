@@ -11,8 +11,8 @@ import (
 
 const codeLives = identity.CodeLifetime
 
-// welcome checks I8. Without it, a system that rejects every login would pass.
-func welcome(f *facts) history.Result {
+// validLoginsAccepted checks I8. Without it, a system that rejects every login would pass.
+func validLoginsAccepted(f *facts) history.Result {
 	disabled := map[string]time.Duration{} // from when that may have been so
 	logins := 0
 	for i := range f.h.Ops {

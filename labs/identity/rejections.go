@@ -116,8 +116,8 @@ func codes(in any) []string {
 	return all
 }
 
-// nonsense checks I9.
-func nonsense(f *facts) history.Result {
+// invalidRequestsRejected checks I9.
+func invalidRequestsRejected(f *facts) history.Result {
 	sorts := map[string]bool{}
 	for i := range f.h.Ops {
 		if out, no := f.h.Ops[i].Out.(replicated.Refused); no {

@@ -38,7 +38,7 @@ func TestAnIDTokenIsNotExchangedAsAnAccessToken(t *testing.T) {
 			SubjectToken: got.IDToken, SubjectTokenType: declared, Audience: "B", Scope: "files",
 			ClientAssertion: asserted("portal", identity.Authority, s.name()),
 		}, identity.Tokens{AccessToken: got.AccessToken})
-		if r := nonsense(factsOf(&s.h)); (r.Verdict == history.Fail) != fails {
+		if r := invalidRequestsRejected(factsOf(&s.h)); (r.Verdict == history.Fail) != fails {
 			t.Errorf("declared as %s: %s (%s)", declared, r.Verdict, r.Reason)
 		}
 	}

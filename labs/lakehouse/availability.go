@@ -49,7 +49,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			Under: labs.SafetyFaults, Timed: true, Exercised: losesCatalog, Checker: known.Judge(servesCached),
 		},
 		standard.Recovery{Requests: requests, Pairs: func(op *history.Op) []string {
-			if looks(op.In) {
+			if isReadOnly(op.In) {
 				return []string{"queries in " + op.Region}
 			}
 			return []string{"commits in " + op.Region}
@@ -189,7 +189,7 @@ func sorted[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m))
 var writeKinds = judging.Writes(func(request any) bool {
 	switch request.(type) {
 	case l.Append, l.Delete:
-		return !senseless(request)
+		return !isInvalid(request)
 	}
 	return false
 })

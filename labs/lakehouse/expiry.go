@@ -44,7 +44,7 @@ func (f *facts) objectsExist() history.Result {
 	}
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
-		if _, rejected := op.Out.(replicated.Refused); !rejected || pinnedAt(op) == 0 || senseless(op.In) {
+		if _, rejected := op.Out.(replicated.Refused); !rejected || pinnedAt(op) == 0 || isInvalid(op.In) {
 			continue
 		}
 		oldest, _ := f.until(op.Return)
@@ -106,7 +106,7 @@ func (f *facts) expiredAreRejected() history.Result {
 	engines := map[string][]learned{}
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
-		if !looks(op.In) || snapshotOf(op) == 0 {
+		if !isReadOnly(op.In) || snapshotOf(op) == 0 {
 			continue
 		}
 		oldest, _ := f.until(op.Call)

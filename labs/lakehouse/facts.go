@@ -108,7 +108,7 @@ func (f *facts) orderCommits() {
 		first := attempts[0]
 		acked := slices.IndexFunc(attempts, func(op *history.Op) bool { return op.Outcome == history.OK })
 		switch {
-		case senseless(first.In):
+		case isInvalid(first.In):
 		case acked >= 0:
 			f.applied = append(f.applied, applied{snapshotOf(attempts[acked]), first.In})
 		case slices.ContainsFunc(attempts, labs.Answered):

@@ -36,7 +36,7 @@ func Lab() labs.Lab {
 		Ground:   ground,
 		Workload: newWorkload,
 		Edition:  1, // queries both sides of each compaction, and retries unknown commits repeatedly
-		Outcome:  labs.ToldBut(looks),
+		Outcome:  labs.ToldBut(isReadOnly),
 
 		FailureIsFinal: true, // an append and a delete have an id, under which they are done once; the rest changes nothing
 
@@ -83,7 +83,7 @@ func ground(t nodes.Topology) nemesis.Ground {
 	return g
 }
 
-func looks(in any) bool {
+func isReadOnly(in any) bool {
 	switch in.(type) {
 	case l.SQL, l.Train, l.List:
 		return true

@@ -60,8 +60,8 @@ func spoil(c *labs.Client, b l.Append) l.Append {
 	return b
 }
 
-// senseless says that a request is wrong in itself.
-func senseless(in any) bool {
+// isInvalid says that a request is wrong in itself.
+func isInvalid(in any) bool {
 	switch b := in.(type) {
 	case l.SQL:
 		return slices.Contains(impossible, b.Text)
@@ -111,7 +111,7 @@ func rejections(f *facts) history.Result {
 		if _, is := op.Out.(l.Committed); is {
 			acked = append(acked, op.Return)
 		}
-		if senseless(op.In) {
+		if isInvalid(op.In) {
 			if invalid++; op.Outcome == history.OK {
 				return history.Refuted([]int{i}, "%s is invalid, but %s accepted it", describe(op), op.Node)
 			}

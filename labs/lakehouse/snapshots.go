@@ -18,7 +18,7 @@ func stays(f *facts) history.Result {
 		no, rejected := op.Out.(replicated.Refused)
 		later, _ := op.Out.(replicated.NotNow)
 		switch {
-		case rejected && pinnedAt(op) > 0 && !senseless(op.In) && f.mustBeKept(op):
+		case rejected && pinnedAt(op) > 0 && !isInvalid(op.In) && f.mustBeKept(op):
 			return history.Refuted([]int{i}, "%s was rejected by %s with %.100q, although snapshot %d must still be retained",
 				describe(op), op.Node, no.Why, pinnedAt(op))
 		case later.Why == l.WhyLost && f.mustBeKept(op):

@@ -229,7 +229,7 @@ func (w *workload) engine(c *labs.Client, body any) labs.Request {
 
 // waitFor returns how long a client waits for one engine's reply.
 func waitFor(request any) time.Duration {
-	if looks(request) {
+	if isReadOnly(request) {
 		return queryWait
 	}
 	return commitWait
@@ -244,7 +244,7 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	case l.Committed:
 		w.findCompactions(c, out.Snapshot)
 	case replicated.NotNow:
-		w.left[c.ID] = looks(op.In)
+		w.left[c.ID] = isReadOnly(op.In)
 	case l.Rows:
 		w.note(op.Node, pinned{op.In, out.At, op.Return})
 	case l.Model:

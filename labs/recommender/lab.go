@@ -33,7 +33,7 @@ func Lab() labs.Lab {
 		Ground:   ground,
 		Workload: newWorkload,
 		Edition:  1, // in 0, a retried experiment could be refused although it had started
-		Outcome:  labs.ToldBut(looks),
+		Outcome:  labs.ToldBut(isReadOnly),
 
 		FailureIsFinal: true, // what changes something has a session and a number, under which it is done once
 
@@ -77,8 +77,8 @@ func resolve(h *history.History, role string) []nodes.ID {
 	return nil
 }
 
-// looks says that a request changes nothing.
-func looks(in any) bool {
+// isReadOnly says that a request changes nothing.
+func isReadOnly(in any) bool {
 	switch in.(type) {
 	case r.Recommend, r.Log, r.Report:
 		return true

@@ -34,7 +34,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Outcome:  labs.ToldBut(looks),
+		Outcome:  labs.ToldBut(isReadOnly),
 
 		FailureIsFinal: true, // a job has an ID, under which it is one; all else changes nothing
 
@@ -82,7 +82,7 @@ func ground(t nodes.Topology) nemesis.Ground {
 
 func isWorker(id string) bool { return id[0] >= 'x' }
 
-func looks(in any) bool {
+func isReadOnly(in any) bool {
 	switch in.(type) {
 	case training.Submit:
 		return false

@@ -2,7 +2,7 @@
 //
 // Each region has a consensus group that stores its users' events (region.go), its part of each answer, and a Merkle log of
 // those parts (trail.go). One more group, across all regions, tracks the privacy budget that each consumer has spent
-// (budget.go). Any node accepts events, without their users' names (node.go), and queries (ask.go).
+// (budget.go). Any node accepts events, without their users' names (node.go), and queries (query.go).
 //
 // No single node can read a secret-shared report. Clients split it into shares (shares.go), and pairs of nodes verify and
 // aggregate the shares (pairing.go) at the request of the region's leader (count.go). Noise is added to all data that leaves a

@@ -7,7 +7,7 @@
 // One more group, S, stores the jobs and the locations of communities (jobs.go). Its leader drives the operations that span
 // shards: snapshots and moves (drive.go), and the steps of a job (coordinate.go). In each step, the leaders of the shards run
 // their vertices on the messages of the previous step (work.go, step.go, programs.go). This working state is not logged. It is
-// checkpointed periodically on the nodes of the shard's region (keep.go), and after a failure all shards roll back to the last
+// checkpointed periodically on the nodes of the shard's region (checkpoints.go), and after a failure all shards roll back to the last
 // complete checkpoint.
 package graph
 

@@ -13,7 +13,7 @@ import (
 )
 
 // A server decides who is let in. It has copies of what all organisations publish, and asks for them again every second. What is
-// for another organisation it passes on: see pass.go.
+// for another organisation it passes on: see forward.go.
 type server struct {
 	bug    string
 	n      *replicated.Node

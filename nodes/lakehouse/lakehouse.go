@@ -1,8 +1,8 @@
 // Package lakehouse keeps one copy of the data for both SQL and machine learning. The rows of its tables are in Parquet files
 // on object stores.
 //
-// One consensus group, the catalog, records the files of each snapshot (catalog.go). Its leader orders commits (turns.go),
-// expires old snapshots, and has the stores delete objects that no snapshot uses (tend.go). Stores keep immutable objects
+// One consensus group, the catalog, records the files of each snapshot (catalog.go). Its leader orders commits (commit_queue.go),
+// expires old snapshots, and has the stores delete objects that no snapshot uses (maintenance.go). Stores keep immutable objects
 // under their hashes (store.go): files of rows (files.go) and versions of tables (snapshot.go).
 //
 // Engines are stateless (engine.go). They upload and download objects (objects.go), and commit appends, deletes (commit.go)

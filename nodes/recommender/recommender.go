@@ -5,7 +5,7 @@
 //
 // The leader of the registry starts training jobs (lead.go). A trainer sends a model to each region (trainer.go), where the
 // model is trained on the rows of that region's log (worker.go, rows.go). The trainer then averages the returned models, so no
-// event leaves its region for training. model.go and rank.go hold the arithmetic, and trial.go compares two models by the
+// event leaves its region for training. model.go and rank.go hold the arithmetic, and experiments.go compares two models by the
 // behaviour of the users who got them. invariants.go checks a node's invariants.
 package recommender
 
