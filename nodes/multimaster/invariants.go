@@ -25,7 +25,7 @@ func (g *group) Holds() {
 		return
 	}
 	if g.lead != nil && !g.lead.Leads() {
-		panic(fmt.Sprintf("what a leader knows is lost with its leadership: this one of %s leads no more", g.Name))
+		panic(fmt.Sprintf("a replica of group %s kept its leader state after it stopped leading", g.Name))
 	}
 	var last *machine
 	for _, name := range g.order {
@@ -35,12 +35,13 @@ func (g *group) Holds() {
 		}
 		if m.keyed {
 			if last != nil && (last.to == "" || last.to > m.from) {
-				panic(fmt.Sprintf("a key is in one range: %s of %s goes up to %q, and %s begins at %q", last.name, g.Name, last.to, m.name, m.from))
+				panic(fmt.Sprintf("ranges overlap: %s of group %s ends at %q, but %s starts at %q",
+					last.name, g.Name, last.to, m.name, m.from))
 			}
 			last = m
 		}
 		if m.keyed && m.store.epoch != m.epoch {
-			panic(fmt.Sprintf("answers have the epoch of their range: those of %s have %d, and it is at %d", m.name, m.store.epoch, m.epoch))
+			panic(fmt.Sprintf("range %s replies with epoch %d, but is in epoch %d", m.name, m.store.epoch, m.epoch))
 		}
 		m.checkLocks()
 		m.lead.checkDrives()
@@ -57,15 +58,25 @@ func (m *machine) checkSaved(s savedRange) {
 	}
 	again := newMachine(m.bug, m.layout, m.name)
 	again.fill(&s)
-	if again.sum() != m.sum() || len(again.locks) != len(m.locks) || again.from != m.from || again.to != m.to || again.epoch != m.epoch || again.stage != m.stage || again.mark != m.mark {
-		panic(fmt.Sprintf("a snapshot holds the whole state: that of %s comes to %x with %d locks, and the range to %x with %d", m.name, again.sum(), len(again.locks), m.sum(), len(m.locks)))
+	sameData := again.sum() == m.sum() && len(again.locks) == len(m.locks) && again.mark == m.mark
+	sameRange := again.from == m.from && again.to == m.to && again.epoch == m.epoch && again.stage == m.stage
+	if !sameData || !sameRange {
+		panic(fmt.Sprintf("the snapshot of range %s is incomplete: it restores checksum %x and %d locks, but the "+
+			"range has %x and %d", m.name, again.sum(), len(again.locks), m.sum(), len(m.locks)))
 	}
 }
 
 // checkWritten panics if a key's value changed but its mark did not. Analytics replicas would miss such a write.
 func (s *store) checkWritten(t *touched) {
-	if c := s.cells[t.key]; s.index.bug == "" && t.cell.mark != s.mark && (c == nil && (t.cell.value != 0 || t.cell.list != nil) || c != nil && (c.value != t.cell.value || len(c.list) != len(t.cell.list))) {
-		panic(fmt.Sprintf("what is written gets the next mark: %s was written at %d, and says %d", t.key, s.mark, t.cell.mark))
+	if s.index.bug != "" || t.cell.mark == s.mark {
+		return
+	}
+	changed := t.cell.value != 0 || t.cell.list != nil
+	if c := s.cells[t.key]; c != nil {
+		changed = c.value != t.cell.value || len(c.list) != len(t.cell.list)
+	}
+	if changed {
+		panic(fmt.Sprintf("key %s was written at mark %d, but still has mark %d", t.key, s.mark, t.cell.mark))
 	}
 }
 
@@ -74,26 +85,29 @@ func (m *machine) checkLocks() {
 	held := 0
 	for id, p := range m.prepared {
 		if held += len(p.keys); !slices.Equal(p.keys, keys(p.Ops, m.holds)) {
-			panic(fmt.Sprintf("who is prepared has locked all its keys: %v has %v of %s", id, p.keys, m.name))
+			panic(fmt.Sprintf("prepared transaction %v locked %v in range %s, which differs from the keys that it uses",
+				id, p.keys, m.name))
 		}
 		for _, key := range p.keys {
 			if m.locks[key] != p {
-				panic(fmt.Sprintf("who is prepared holds the locks on its keys: %v does not hold %s of %s", id, key, m.name))
+				panic(fmt.Sprintf("prepared transaction %v does not hold the lock on its key %s in range %s",
+					id, key, m.name))
 			}
 		}
 		if s := m.sessions[id.Session]; s == nil || s.Answer.prepared < id.Number {
-			panic(fmt.Sprintf("a session remembers what was prepared: that of %v in %s does not", id, m.name))
+			panic(fmt.Sprintf("transaction %v is prepared in range %s, but its session does not record that", id, m.name))
 		}
 		if p.Mark > m.mark {
-			panic(fmt.Sprintf("marks rise: %v was prepared in %s at %d, which is at %d", id, m.name, p.Mark, m.mark))
+			panic(fmt.Sprintf("transaction %v was prepared in range %s at mark %d, but the range is only at mark %d",
+				id, m.name, p.Mark, m.mark))
 		}
 	}
 	if held != len(m.locks) {
-		panic(fmt.Sprintf("a lock is that of somebody prepared: in %s %d keys are locked, and %d by those who are", m.name, len(m.locks), held))
+		panic(fmt.Sprintf("range %s has %d locks, but its prepared transactions hold %d", m.name, len(m.locks), held))
 	}
 	for _, w := range m.queue {
 		if c := w.command; !slices.ContainsFunc(w.keys, func(key string) bool { return m.locks[key] != nil }) && !(c.Kind == execute && m.awaited(c.Ops)) {
-			panic(fmt.Sprintf("who waits does so for a lock: %v waits in %s, and its keys are free", c.ID, m.name))
+			panic(fmt.Sprintf("transaction %v waits in range %s, but none of its keys is locked", c.ID, m.name))
 		}
 	}
 }
@@ -102,7 +116,7 @@ func (m *machine) checkLocks() {
 func (m *machine) checkTried(c *command, done bool) {
 	for i := range c.Ops {
 		if p := m.locks[c.Ops[i].Key]; !done && p != nil && older(p.Priority, p.ID, c.Priority, c.ID) {
-			m.broken("the older waits for the younger: %v waits for %v", c.ID, p.ID)
+			m.broken("wait-die is violated: transaction %v waits for the older transaction %v", c.ID, p.ID)
 		}
 	}
 }
@@ -113,7 +127,8 @@ func (m *machine) checkOver(c *command) {
 	if p != nil && p.Attempt <= c.Attempt || slices.ContainsFunc(m.queue, func(w waiter) bool {
 		return w.command.Kind == prepare && w.command.ID == c.ID && w.command.Attempt <= c.Attempt
 	}) {
-		panic(fmt.Sprintf("what is over neither holds locks nor waits for any: attempt %d of %v in %s does", c.Attempt, c.ID, m.name))
+		panic(fmt.Sprintf("attempt %d of transaction %v is resolved in range %s, but still holds or waits for a lock",
+			c.Attempt, c.ID, m.name))
 	}
 }
 
@@ -131,12 +146,14 @@ func (l *leader) checkDrives() {
 	for id, r := range l.records {
 		if r.State == pending {
 			if driven--; l.find(id) == nil {
-				panic(fmt.Sprintf("a coordinator drives what is undecided in its log: %v of %s is forgotten", id, l.name))
+				panic(fmt.Sprintf("transaction %v is undecided in the log of %s, but the coordinator does not drive it",
+					id, l.name))
 			}
 		}
 	}
 	if driven != 0 {
-		panic(fmt.Sprintf("a coordinator drives a transaction once, and while it is in its log: in %s there are %d too many", l.name, driven))
+		panic(fmt.Sprintf("the coordinator of %s drives more undecided transactions than its log has (%d more)",
+			l.name, driven))
 	}
 }
 
@@ -150,11 +167,12 @@ func (g *group) checkWaiter(name string, w *replicated.Waiter) {
 	switch what := w.Request.(type) {
 	case []Op:
 		if !m.blocked(what) {
-			panic(fmt.Sprintf("a read waits for a lock: one waits in %s, and its keys are free", m.name))
+			panic(fmt.Sprintf("a read waits in range %s, but none of its keys is locked", m.name))
 		}
 	case ID:
 		if w.Ticks > askedMax && m.records[what] == nil && !slices.ContainsFunc(m.queue, func(w waiter) bool { return w.command.ID == what }) {
-			panic(fmt.Sprintf("whoever asks for a transaction is answered: somebody waits for %v in %s, where it is over", what, m.name))
+			panic(fmt.Sprintf("a request still waits for transaction %v in range %s, although the transaction has "+
+				"ended", what, m.name))
 		}
 	}
 }
@@ -174,13 +192,15 @@ func (m *machine) checkStore() {
 			chain = pack.Mix(chain ^ uint64(v))
 		}
 		if !m.holds(key) || c.mark > m.mark+1 || chain != c.chain {
-			panic(fmt.Sprintf("a key is of its range, written at a mark that was reached, and hashed: %s of %s (%q to %q, at %d) has the mark %d, and the hash %x of what comes to %x",
+			panic(fmt.Sprintf("key %s is inconsistent with range %s (%q to %q, mark %d): it has mark %d and list hash "+
+				"%x, and its list hashes to %x",
 				key, m.name, m.from, m.to, m.mark, c.mark, c.chain, chain))
 		}
 	}
 	rows := m.store.index.rows
 	if sum != m.store.sum || indexed != len(rows) || !slices.IsSortedFunc(rows, m.store.index.compare) {
-		panic(fmt.Sprintf("the digest and the index are those of all keys: %s has %d with integers and %d in its index, and comes to %x and not %x",
+		panic(fmt.Sprintf("the index or checksum of range %s is wrong: %d keys have integers and %d are indexed; the "+
+			"checksum is %x, but %x is stored",
 			m.name, indexed, len(rows), sum, m.store.sum))
 	}
 }
@@ -188,6 +208,6 @@ func (m *machine) checkStore() {
 // checkCommand panics if encoding a command loses data. It checks only a sample of the commands.
 func (g *group) checkCommand(c *command) {
 	if g.n.bug == "" && g.index%digestEvery == 0 && !pack.Same(c, decodeCommand(c.encode())) {
-		panic(fmt.Sprintf("a command is written whole: one of kind %d in %s is not", c.Kind, g.Name))
+		panic(fmt.Sprintf("a command of kind %d in group %s changes when it is encoded and decoded", c.Kind, g.Name))
 	}
 }

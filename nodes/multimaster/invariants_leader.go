@@ -26,7 +26,7 @@ func (l *leader) votes() int {
 // checkAnswered panics if a Prepare was neither answered with a vote nor queued. before is the earlier result of votes.
 func (l *leader) checkAnswered(c *command, before int) {
 	if l != nil && l.voted == before && !l.waits(c.ID) {
-		l.broken("a coordinator hears of each part that does not wait: of attempt %d of %v it does not", c.Attempt, c.ID)
+		l.broken("the prepare for attempt %d of transaction %v got no vote and was not queued", c.Attempt, c.ID)
 	}
 }
 
@@ -34,17 +34,20 @@ func (l *leader) checkAnswered(c *command, before int) {
 func (m *machine) checkResolved(c *command, before memory) {
 	s := &m.sessions.Of(c.ID.Session).Answer
 	if s.prepared < before.prepared || s.prepared == before.prepared && s.attempt < before.attempt {
-		m.broken("a session goes on: %s was at attempt %d of %d, and is at %d of %d", c.ID.Session, before.attempt, before.prepared, s.attempt, s.prepared)
+		m.broken("session %s went back from attempt %d of transaction %d to attempt %d of transaction %d",
+			c.ID.Session, before.attempt, before.prepared, s.attempt, s.prepared)
 	}
-	if s.prepared < c.ID.Number || s.prepared == c.ID.Number && s.attempt < c.Attempt || c.Commit && m.mark+1 < c.Mark {
-		m.broken("what was resolved is over, and has its mark: attempt %d of %v at %d, where %d of %d was the last, at %d", c.Attempt, c.ID, c.Mark, s.attempt, s.prepared, m.mark)
+	sessionBehind := s.prepared < c.ID.Number || s.prepared == c.ID.Number && s.attempt < c.Attempt
+	if sessionBehind || c.Commit && m.mark+1 < c.Mark {
+		m.broken("attempt %d of %v was resolved at mark %d, but its session is at attempt %d of transaction %d and "+
+			"the range at mark %d", c.Attempt, c.ID, c.Mark, s.attempt, s.prepared, m.mark)
 	}
 }
 
 // checkOnce panics unless exactly one reply was sent.
 func checkOnce(env *replicated.Counted) {
 	if env.Sent != 1 {
-		panic(fmt.Sprintf("who asks is answered once: %s is %d times", env.To, env.Sent))
+		panic(fmt.Sprintf("a request must get exactly one reply, but %s got %d", env.To, env.Sent))
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 func (m *machine) checkLocked(p *part) {
 	for _, t := range m.store.touched {
 		if m.locks[t.key] != p {
-			m.broken("a part locks all keys that it uses: %v has not locked %s", p.ID, t.key)
+			m.broken("prepared transaction %v uses key %s without locking it", p.ID, t.key)
 		}
 	}
 }
@@ -31,14 +31,15 @@ func (m *machine) meets(ops []Op) bool {
 // checkWaits panics if a single-range transaction ignores a lock, or waits although its keys are free.
 func (m *machine) checkWaits(ops []Op, waits bool) {
 	if m.meets(ops) != waits {
-		m.broken("who meets a lock waits, and nobody else: %v waits: %t", ops, waits)
+		m.broken("a transaction must wait if and only if one of its keys is locked: steps %v, waits: %t", ops, waits)
 	}
 }
 
 // checkAttempt panics if an attempt is about to be prepared a second time, or while an earlier attempt holds locks.
 func (m *machine) checkAttempt(c *command, last *memory) {
 	if m.prepared[c.ID] != nil || c.ID.Number == last.prepared && c.Attempt <= last.attempt {
-		m.broken("attempts are prepared once, one after another: %d of %v follows %d", c.Attempt, c.ID, last.attempt)
+		m.broken("attempt %d of transaction %v is prepared twice or out of order; the last attempt was %d",
+			c.Attempt, c.ID, last.attempt)
 	}
 }
 
@@ -47,7 +48,9 @@ func (m *machine) checkAttempt(c *command, last *memory) {
 func (l *leader) checkVote(c *command, v Vote) {
 	p := l.prepared[c.ID]
 	holds := p != nil && p.Attempt == c.Attempt
-	if c.Coordinator == "" || v.Yes && !holds || !v.Yes && holds && l.draining == 0 {
-		l.broken("a part says yes to its coordinator if it holds its locks: attempt %d of %v says %t to %q", c.Attempt, c.ID, v.Yes, c.Coordinator)
+	wrongYes, wrongNo := v.Yes && !holds, !v.Yes && holds && l.draining == 0
+	if c.Coordinator == "" || wrongYes || wrongNo {
+		l.broken("a vote must match its locks and have a coordinator: attempt %d of %v votes %t to coordinator %q",
+			c.Attempt, c.ID, v.Yes, c.Coordinator)
 	}
 }

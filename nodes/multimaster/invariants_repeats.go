@@ -52,6 +52,6 @@ func (g *group) checkRepeat(env nodes.Env, c *command) {
 	g.do(replicated.Mute{Env: env}, c)
 	g.lead, m.lead = lead, own
 	if now := g.ranges[c.Range]; now != m || m.sum()+m.epoch<<2+uint64(m.stage) != before {
-		panic(fmt.Sprintf("a command that comes twice, or too late, changes nothing: one of kind %d does in %s", c.Kind, c.Range))
+		panic(fmt.Sprintf("a repeated or obsolete command of kind %d changed the state of range %s", c.Kind, c.Range))
 	}
 }

@@ -303,7 +303,8 @@ func (m *machine) hold(p *part) {
 	m.prepared[p.ID] = p
 	for _, key := range p.keys {
 		if other := m.locks[key]; other != nil && m.bug == "" {
-			panic(fmt.Sprintf("a key is locked by one transaction at a time: %s of %s is locked by %v, and would be by %v", key, m.name, other.ID, p.ID))
+			panic(fmt.Sprintf("key %s of range %s is locked by transaction %v, but %v is about to lock it too",
+				key, m.name, other.ID, p.ID))
 		}
 		m.locks[key] = p
 	}

@@ -85,14 +85,14 @@ func (m *machine) load(data []byte) {
 func marshal(v any) []byte {
 	data, err := cbor.Marshal(v)
 	if err != nil {
-		panic(fmt.Sprintf("multimaster: snapshot: %v", err)) // structs of plain fields
+		panic(fmt.Sprintf("multimaster: encode snapshot: %v", err)) // structs of plain fields
 	}
 	return data
 }
 
 func unmarshal(data []byte, v any) {
 	if err := cbor.Unmarshal(data, v); err != nil {
-		panic(fmt.Sprintf("multimaster: the log holds a snapshot that nobody wrote: %v", err)) // lower layers verify checksums
+		panic(fmt.Sprintf("multimaster: decode the snapshot in the log: %v", err)) // lower layers verify checksums
 	}
 }
 

@@ -17,7 +17,8 @@ func (n *node) reload(env nodes.Env, from nodes.ID, b Reload) {
 	m.clear()
 	m.Load(env, saved)
 	if after := m.Sum(); after != before && n.bug == "" {
-		panic(fmt.Sprintf("%s: a snapshot holds the whole state: it added up to %x, and does to %x", m.Name, before, after))
+		panic(fmt.Sprintf("%s: reloading from a snapshot changed the state checksum from %x to %x",
+			m.Name, before, after))
 	}
 	env.Reached("queue: a node reloaded its state")
 	env.Send(from, Done{})

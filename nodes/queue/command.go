@@ -147,7 +147,9 @@ func requestOf(c command) any {
 // theirs is embedded in the commands that package replicated applies.
 type theirs struct{}
 
-func (theirs) apply(nodes.Env, *machine) any { panic("queue: this is not for the machine") }
+func (theirs) apply(nodes.Env, *machine) any {
+	panic("queue: this command must not be applied to the state machine")
+}
 
 // A snapshot is a replicated.Snapshot.
 type snapshot struct{ theirs }

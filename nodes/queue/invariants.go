@@ -44,24 +44,27 @@ func (m *machine) check() {
 	for i := range m.tails {
 		t := &m.tails[i]
 		if s := m.shards[t.Shard]; len(t.Records) == 0 || s != nil && s.end() >= t.Records[0].Seq {
-			panic(fmt.Sprintf("%s: a tail is what the lineage does not have: %d records are kept of %v, which has %v", m.Name, len(t.Records), t.Shard, s != nil))
+			panic(fmt.Sprintf("%s: a tail is empty or overlaps its shard: it has %d records of %v (shard exists: %v)",
+				m.Name, len(t.Records), t.Shard, s != nil))
 		}
 	}
 	if m.lead != nil && !m.lead.group.Leads() {
-		m.broken("what a leader knows is lost with its leadership: this one leads no more")
+		m.broken("the replica kept its leader state after it stopped leading")
 	}
 	if r := firstOf(m.regimes, func(r *regime) bool { _, still := m.frozen[r.Home]; return still && r.Region != m.Region }); r != nil {
-		m.broken("a group holds still what its region serves: keyspace %s is served by %s", r.Home, r.Region)
+		m.broken("keyspace %s is frozen in this group, but region %s serves it", r.Home, r.Region)
 	}
 	if len(m.list) != len(m.shards) {
-		panic(fmt.Sprintf("%s: each shard is in the list once: there are %d in it, and %d shards", m.Name, len(m.list), len(m.shards)))
+		panic(fmt.Sprintf("%s: the shard list has %d entries, but the shard map has %d",
+			m.Name, len(m.list), len(m.shards)))
 	}
 	for i, s := range m.list {
 		if i > 0 && m.list[i-1].compare(s.Shard) >= 0 {
-			panic(fmt.Sprintf("%s: parents come before children: %v stands before %v", m.Name, m.list[i-1].Shard, s.Shard))
+			panic(fmt.Sprintf("%s: the shard list is out of order: %v is before %v", m.Name, m.list[i-1].Shard, s.Shard))
 		}
 		if live := !s.Sealed && m.regime(s.home).Region == m.Region; live != slices.Contains(m.lives, s) {
-			panic(fmt.Sprintf("%s: sends go to the shards that are served here and not sealed: for %v that is %v, and it takes sends: %v", m.Name, s.Shard, live, !live))
+			panic(fmt.Sprintf("%s: shard %v is open and served here: %v, but accepts sends: %v",
+				m.Name, s.Shard, live, !live))
 		}
 		if !s.Sealed || (m.index+uint64(i))%4 == 0 { // sealed shards hardly change
 			m.checkShard(s)
@@ -71,13 +74,14 @@ func (m *machine) check() {
 	for i, a := range m.lives {
 		for _, b := range m.lives[:i] {
 			if a.home == b.home && a.from <= b.to && b.from <= a.to {
-				panic(fmt.Sprintf("%s: a key has one shard: %v and %v both take sends", m.Name, b.Shard, a.Shard))
+				panic(fmt.Sprintf("%s: shards %v and %v overlap, and both accept sends", m.Name, b.Shard, a.Shard))
 			}
 		}
 	}
 	for _, h := range m.handovers {
 		if s := m.shards[h.From]; s == nil || !s.Sealed || !slices.Contains(s.Children, h.Child) {
-			panic(fmt.Sprintf("%s: what is handed over is a child of a sealed shard: %v is none of %v", m.Name, h.Child.Shard, h.From))
+			panic(fmt.Sprintf("%s: shard %v is being handed over, but %v is not its sealed parent",
+				m.Name, h.Child.Shard, h.From))
 		}
 	}
 }
@@ -92,17 +96,22 @@ func (m *machine) checkShard(s *shard) {
 		}
 		l := &s.Lines[at]
 		if l.Seq != s.First+at || l.Sum != Sum(before, &l.Record) {
-			panic(fmt.Sprintf("%s: places of %v follow one another, each with the sum so far: at %d is %d, with the sum %x", m.Name, s.Shard, s.First+at, l.Seq, l.Sum))
+			panic(fmt.Sprintf("%s: shard %v has a wrong record at offset %d: its offset is %d and its running "+
+				"checksum %x", m.Name, s.Shard, s.First+at, l.Seq, l.Sum))
 		}
-		if p := s.producers[l.Producer]; l.At > m.clock || m.clock-l.At < m.tuning.ProducerExpiry.Milliseconds() && (p == nil || p.Last < l.Number || s.generation() > 0 && !p.Since.has(l.Number)) {
-			panic(fmt.Sprintf("%s: who sent a record of %v is remembered: of %s/%d, which came at %d ms, that is not so at %d ms", m.Name, s.Shard, l.Producer, l.Number, l.At, m.clock))
+		p := s.producers[l.Producer]
+		forgotten := p == nil || p.Last < l.Number || s.generation() > 0 && !p.Since.has(l.Number)
+		if l.At > m.clock || forgotten && m.clock-l.At < m.tuning.ProducerExpiry.Milliseconds() {
+			panic(fmt.Sprintf("%s: shard %v has no valid deduplication state for record %s/%d, appended at %d ms; the "+
+				"clock is at %d ms", m.Name, s.Shard, l.Producer, l.Number, l.At, m.clock))
 		}
 	}
 	if c := firstOf(s.groups, func(c *cursor) bool { return c.Open && !m.mayRead(s, c.Group) }); c != nil {
-		m.broken("a group of consumers reads a shard once it has dealt with its parents: %v is open to %s", s.Shard, c.Group)
+		m.broken("shard %v is open to consumer group %s, which has not finished the shard's parents", s.Shard, c.Group)
 	}
 	if c := firstOf(s.groups, func(c *cursor) bool { return c.Seq > s.end() }); c != nil {
-		panic(fmt.Sprintf("%s: no cursor is beyond the end of a shard: that of %s in %v is at %d, and the end at %d", m.Name, c.Group, s.Shard, c.Seq, s.end()))
+		panic(fmt.Sprintf("%s: the cursor of group %s in shard %v is at offset %d, but the shard ends at %d",
+			m.Name, c.Group, s.Shard, c.Seq, s.end()))
 	}
 	if m.index%(4*checkEvery) != 0 { // there are many producers, and a corrupt one stays corrupt
 		return
@@ -112,7 +121,8 @@ func (m *machine) checkShard(s *shard) {
 		return n > s.window || n > 0 && p.Runs[n-1].Number+p.Runs[n-1].Count-1 > p.Last
 	})
 	if p != nil {
-		panic(fmt.Sprintf("%s: %v remembers the last %d sends of a producer: of %s there are %d, up to number %d", m.Name, s.Shard, s.window, p.Name, len(p.Runs), p.Last))
+		panic(fmt.Sprintf("%s: the deduplication window of shard %v (%d sends) is invalid for producer %s: it has %d "+
+			"sends, and the last number is %d", m.Name, s.Shard, s.window, p.Name, len(p.Runs), p.Last))
 	}
 }
 
@@ -133,17 +143,21 @@ func (m *machine) checkPlace(s *shard) {
 	d := r.stretch(s.Shard)
 	switch {
 	case d != nil && (s.end() > d.End || s.Sealed != (s.end() == d.End)):
-		panic(fmt.Sprintf("%s: %v ends where promotion %d has declared, at %d: it is at %d, sealed: %v", m.Name, s.Shard, r.Generation, d.End, s.end(), s.Sealed))
+		panic(fmt.Sprintf("%s: shard %v must be sealed where promotion %d declared, at offset %d, but it ends at %d "+
+			"(sealed: %v)", m.Name, s.Shard, r.Generation, d.End, s.end(), s.Sealed))
 	case d == nil && s.generation() != r.Generation:
-		panic(fmt.Sprintf("%s: %v is not on the lineage that promotion %d has declared", m.Name, s.Shard, r.Generation))
+		panic(fmt.Sprintf("%s: shard %v is not in the lineage that promotion %d declared", m.Name, s.Shard, r.Generation))
 	case d == nil && s.Own != (r.Region == m.Region):
-		panic(fmt.Sprintf("%s: who serves a keyspace accounts for its shards: region %s serves that of %v, and accounts for it: %v", m.Name, r.Region, s.Shard, s.Own))
+		panic(fmt.Sprintf("%s: region %s serves the keyspace of shard %v, but the shard's Own flag is %v here",
+			m.Name, r.Region, s.Shard, s.Own))
 	case s.Sealed != (len(s.Births) > 0) || s.Sealed && s.Merging != nil || len(s.Children) != len(s.Births):
-		panic(fmt.Sprintf("%s: what is sealed has children, and is not to be merged any more: %v, sealed: %v, has %v", m.Name, s.Shard, s.Sealed, s.Births))
+		panic(fmt.Sprintf("%s: the seal of shard %v (sealed: %v) contradicts its pending merge or its children %v",
+			m.Name, s.Shard, s.Sealed, s.Births))
 	}
 	for _, b := range s.Births {
 		if b.Child.Number == m.Number && m.ready(b) && m.shards[b.Child.Shard] == nil {
-			panic(fmt.Sprintf("%s: a shard begins when its parents have ended: %v is not here, and all of %v are", m.Name, b.Child.Shard, b.Parents))
+			panic(fmt.Sprintf("%s: shard %v was not created, although all its parents %v have ended",
+				m.Name, b.Child.Shard, b.Parents))
 		}
 	}
 }
@@ -154,7 +168,8 @@ func checkLineage(home string, all []Stretch) {
 	for _, s := range all {
 		for _, p := range s.Parents {
 			if parent[p.Shard] = true; !on[p.Shard] {
-				panic(fmt.Sprintf("a lineage has the parents of each shard before it: that of keyspace %s has %v, and not %v", home, s.At.Shard, p.Shard))
+				panic(fmt.Sprintf("the lineage of keyspace %s lists shard %v without its parent %v before it",
+					home, s.At.Shard, p.Shard))
 			}
 		}
 		on[s.At.Shard] = true
@@ -165,7 +180,8 @@ func checkLineage(home string, all []Stretch) {
 		}
 	}
 	if taken != 1<<16 {
-		panic(fmt.Sprintf("the last shards of a lineage take each key of keyspace %s once: those of %v take %d", home, all, taken))
+		panic(fmt.Sprintf("the last shards of keyspace %s in the lineage %v cover %d hashes instead of 65536",
+			home, all, taken))
 	}
 }
 
@@ -191,7 +207,7 @@ func firstOf[V any](of []*V, wrong func(*V) bool) *V {
 // checkEnds panics if a shard is about to be sealed a second time.
 func (m *machine) checkEnds(s *shard) {
 	if s.Sealed && m.bug == "" {
-		panic(fmt.Sprintf("%s: a shard ends once: %v has ended at %d", m.Name, s.Shard, s.end()))
+		panic(fmt.Sprintf("%s: shard %v is sealed a second time; it already ends at offset %d", m.Name, s.Shard, s.end()))
 	}
 }
 
@@ -211,22 +227,23 @@ func (m *machine) checkSaved(snapshot []byte) {
 	again.index = m.index
 	pack.Share(snapshot, again.pack)
 	if is, was := again.Sum(), m.Sum(); is != was || !slices.Equal(again.still(), m.still()) {
-		m.broken("a snapshot holds the whole state: it comes to %x, and the state to %x", is, was)
+		m.broken("the snapshot is incomplete: it restores checksum %x, and the state has %x", is, was)
 	}
 }
 
 // checkRuns panics if the send just inserted at index at is out of order with its neighbours.
 func (p *producer) checkRuns(at int) {
 	if n := p.Runs[at].Number; at > 0 && p.Runs[at-1].Number >= n || at+1 < len(p.Runs) && p.Runs[at+1].Number <= n {
-		panic(fmt.Sprintf("sends of a producer are remembered in order, and once: %d of %s is not", n, p.Name))
+		panic(fmt.Sprintf("send %d of producer %s is out of order or duplicated in the deduplication window", n, p.Name))
 	}
 }
 
 // checkAdded panics if the added number n is missing, or if its interval touches a neighbouring one.
 func (a numbers) checkAdded(n uint64) {
 	at, has := a.find(n)
-	if !has || at > 0 && a[at-1].to+1 >= a[at].from || at+1 < len(a) && a[at].to+1 >= a[at+1].from {
-		panic(fmt.Sprintf("numbers are kept once, as intervals with gaps between them: %d in %v is not", n, a))
+	touchesNext := func(i int) bool { return i >= 0 && i+1 < len(a) && a[i].to+1 >= a[i+1].from }
+	if !has || touchesNext(at-1) || touchesNext(at) {
+		panic(fmt.Sprintf("after number %d was added, the intervals %v lack it or touch each other", n, a))
 	}
 }
 
@@ -241,7 +258,8 @@ func (m *machine) checkTouched(s *shard) {
 	}
 	now := shown{sumOf([]uint64{s.First, flag(s.Sealed), uint64(len(s.Births)), added(s.groups, (*cursor).digest)}), r.Generation, m.index}
 	if was := s.shown; was.at > 0 && was.generation == now.generation && was.sum != now.sum && s.touched <= was.at {
-		m.broken("copies are told what has changed of a shard: %v has since entry %d, and counts as touched at %d", s.Shard, was.at, s.touched)
+		m.broken("mirrors would miss a change: shard %v changed after entry %d, but its last recorded change is at "+
+			"entry %d", s.Shard, was.at, s.touched)
 	}
 	s.shown = now
 }
@@ -255,6 +273,7 @@ func (m *machine) checkBirths(s *shard, births []birth) {
 		}
 	}
 	if taken != s.size() && m.bug == "" {
-		panic(fmt.Sprintf("%s: children take each key of their parent once: %v has %d, and %v take %d", m.Name, s.Shard, s.size(), births, taken))
+		panic(fmt.Sprintf("%s: shard %v covers %d hashes, but its children %v cover %d of them",
+			m.Name, s.Shard, s.size(), births, taken))
 	}
 }

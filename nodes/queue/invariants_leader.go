@@ -18,16 +18,19 @@ func (l *leader) checkPolls() {
 		return
 	}
 	if len(l.stirred) > 0 {
-		l.m.broken("polls are looked at once after each entry: those of %v are still to be", l.stirred[0])
+		l.m.broken("the waiting polls of shard %v were not checked after the last entry", l.stirred[0])
 	}
 	for _, w := range l.group.Waiters(forRecords) {
 		p := w.Request.(*poll)
 		s := l.m.shards[p.Shard]
 		if s == nil || l.m.regime(s.home).Region != l.Region {
-			l.m.broken("nobody waits for records of a shard that is not served here: somebody does for %v", p.Shard)
+			l.m.broken("a poll waits for shard %v, which this group does not serve", p.Shard)
 		}
-		if c := s.groups.of(p.Group); c != nil && c.Open && c.Generation == p.Generation && (s.Sealed || p.After < s.end()) {
-			l.m.broken("who waits for records gets them once they are there: %v ends at %d, sealed: %t, and %s waits for what is behind %d", p.Shard, s.end(), s.Sealed, p.Group, p.After)
+		c := s.groups.of(p.Group)
+		mayPoll := c != nil && c.Open && c.Generation == p.Generation
+		if mayPoll && (s.Sealed || p.After < s.end()) {
+			l.m.broken("shard %v ends at offset %d (sealed: %t), but a poll of group %s still waits for records after "+
+				"offset %d", p.Shard, s.end(), s.Sealed, p.Group, p.After)
 		}
 	}
 }
@@ -41,7 +44,8 @@ func (l *leader) checkJoining(c *coordination) {
 	}
 	for _, w := range l.group.Waiters(c.name) {
 		if member := w.Request.(Join).Member; slices.Contains(m.Members, member) {
-			l.m.broken("a member is told what to read once it is known how far the shards are: %s of %s still waits", member, c.name)
+			l.m.broken("the join of consumer %s in group %s still waits, although its assignment is known",
+				member, c.name)
 		}
 	}
 }
@@ -49,7 +53,7 @@ func (l *leader) checkJoining(c *coordination) {
 // checkWaiting panics if a request has waited for more than waitedMost ticks.
 func (l *leader) checkWaiting(env nodes.Env) {
 	l.group.Late(env, waitedMost, func(name string, w *replicated.Waiter) any {
-		l.m.broken("whoever waits is answered: somebody has waited for %d ticks for %q", w.Ticks, name)
+		l.m.broken("a request has had no reply for %d ticks; it waits for %q", w.Ticks, name)
 		return nil
 	})
 }
@@ -71,7 +75,7 @@ func checkCommand(requests []any, entry []byte) {
 		return
 	}
 	if !pack.Same(c, commandOf(commands{}.Decode(entry)[0])) {
-		panic(fmt.Sprintf("a command is written whole: %T is not", c))
+		panic(fmt.Sprintf("a %T command changes when it is encoded and decoded", c))
 	}
 }
 

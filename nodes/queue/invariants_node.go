@@ -13,14 +13,14 @@ import (
 func (r *Regimes) checkWritten(data []byte) {
 	var again Regimes
 	if pack.Read(data, again.pack); !pack.Same(*r, again) {
-		panic(fmt.Sprintf("what a node has learnt is written whole: version %d is not", r.Version))
+		panic(fmt.Sprintf("version %d of the directory changes when it is encoded and decoded", r.Version))
 	}
 }
 
 // checkHolds panics if a gateway knows no shard for a key.
 func (e *entry) checkHolds(hash uint16) {
 	if e.Number == 0 || hash < e.from || hash > e.to {
-		panic(fmt.Sprintf("a gateway knows a shard for each key: for hash %04x it has %v", hash, e.Shard))
+		panic(fmt.Sprintf("the gateway has no valid shard for hash %04x; its lookup returned %v", hash, e.Shard))
 	}
 }
 

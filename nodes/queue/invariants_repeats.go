@@ -46,7 +46,7 @@ func (m *machine) checkRepeats(env nodes.Env, c command) {
 	for _, c := range again {
 		c.apply(replicated.Mute{Env: env}, m)
 		if m.shape() != before {
-			m.broken("a command that comes twice, or too late, changes nothing: a %T does", c)
+			m.broken("a repeated or obsolete %T command changed the state", c)
 		}
 	}
 	m.lead = l

@@ -123,7 +123,7 @@ func (commands) Encode(requests []any) []byte {
 	case replicated.Agreed:
 		return (&command{Do: agree, Agreed: r}).encode()
 	}
-	panic(fmt.Sprintf("settlement: %T is no command", requests[0]))
+	panic(fmt.Sprintf("settlement: %T is not a command", requests[0]))
 }
 
 func (commands) Decode(entry []byte) []any {
