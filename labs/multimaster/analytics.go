@@ -129,7 +129,8 @@ func (j *judge) analytics(h *history.History) history.Result {
 		checker.Func(framed),
 	}.Check(h)
 	if r.Verdict == history.Pass {
-		r.Reason = fmt.Sprintf("%s read consistent snapshots", judging.Count(answeredQueries(h), "query"))
+		r.Reason = fmt.Sprintf("%s read consistent snapshots from the analytics replicas",
+			judging.Count(answeredQueries(h), "query"))
 	}
 	return r
 }
@@ -159,7 +160,7 @@ func bankTotals(h *history.History) history.Result {
 				op.Node, describe(op), a.Sum, judging.Count(a.Count, "account"), q.Spans[0].From, want, judging.Count(len(q.Spans), "account"))
 		}
 	}
-	r := history.Passed("%s were correct", judging.Count(totals, "bank total"))
+	r := history.Passed("analytics queries returned %s, all correct", judging.Count(totals, "bank total"))
 	return judging.Enough(r, totals, 10, "queries returned the total of a bank")
 }
 
@@ -231,7 +232,8 @@ func sameAtWatermark(h *history.History, looks [][]glimpse) history.Result {
 			}
 		}
 	}
-	return history.Passed("%s agreed at the same watermark", judging.Count(twice, "repeated read"))
+	return history.Passed("%s of a list at the same snapshot returned the same values",
+		judging.Count(twice, "repeated read"))
 }
 
 // fresh checks that a query in fault-free time shows every write that was acknowledged long enough before it.
@@ -272,7 +274,8 @@ func (j *judge) fresh(h *history.History, looks [][]glimpse) history.Result {
 			judged++
 		}
 	}
-	return history.Passed("%s were at most %s stale", judging.Count(judged, "list"), judging.Limit(j.stale))
+	return history.Passed("%s in analytics replies lagged by at most %s",
+		judging.Count(judged, "list"), judging.Limit(j.stale))
 }
 
 // emptied reports whether an analytics replica may lack a copy of some range during a cut. A replica keeps nothing on disk,
@@ -323,5 +326,5 @@ func framed(h *history.History) history.Result {
 			}
 		}
 	}
-	return history.Passed("%s were within their spans", judging.Count(seen, "row"))
+	return history.Passed("analytics queries returned %s, all within the requested key spans", judging.Count(seen, "row"))
 }

@@ -29,7 +29,7 @@ func fits(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%s had one result per step", judging.Count(replies, "reply"))
+	r := history.Passed("%s had exactly one result for each step of the transaction", judging.Count(replies, "reply"))
 	return judging.Enough(r, replies, 50, "transactions committed")
 }
 

@@ -23,22 +23,26 @@ func (j *judge) availability() []labs.Guarantee {
 	a1 := standard.OneNodeDown(j.topology, txns("transactions", 200, standard.Matching(isTxn)))
 
 	a2 := standard.RegionCut("A2", "available-outside-cut",
-		"the other regions answer 99% of local single-range transactions on keys not locked by the cut, with no gap over 2 s.",
+		"the other regions answer 99% of their local single-range transactions, with no gap over 2 s. Keys left "+
+			"locked by cross-region transactions are exempt.",
 		txns("local single-range transactions outside the cut", 50, j.local), j.unlocked(standard.Outside))
 	// Clients inside spend most of a cut waiting for transactions across it, so they make few requests.
 	a3 := standard.RegionCut("A3", "available-inside-cut",
-		"it answers 99% of local single-range transactions on keys not locked by the cut, with no gap over 2 s.",
+		"it answers 99% of its local single-range transactions, with no gap over 2 s. Keys left locked by "+
+			"cross-region transactions are exempt.",
 		txns("local single-range transactions inside the cut", 10, j.local), j.unlocked(standard.Inside))
 	a2.Per, a3.Per = j.rangeOf, j.rangeOf
 
-	a4 := standard.RegionCut("A4", "refused-across-cut", "no transaction or fence that must cross the cut succeeds.",
+	a4 := standard.RegionCut("A4", "refused-across-cut", "no transaction or fencing request succeeds if it needs "+
+		"nodes on both sides of the partition.",
 		standard.Requests{Name: "transactions and fences across the cut", AtLeast: 10}, j.acrossCut)
 	a4.Refuse = true
 
 	a5 := standard.RegionCut("A5", "available-survive-region",
-		fmt.Sprintf("the other regions answer 99%% of transactions on unlocked keys of a survive-region range after %s, "+
-			"with no gap over 2 s.", judging.Limit(j.failover)),
-		txns("transactions on a survive-region range outside the cut", 10, j.survives), j.unlocked(standard.Outside))
+		fmt.Sprintf("ranges replicated across regions fail over within %s. Other regions then answer 99%% of "+
+			"transactions on unlocked keys, without gaps over 2 s.", judging.Limit(j.failover)),
+		txns("transactions from connected regions on a range replicated across regions",
+			10, j.survives), j.unlocked(standard.Outside))
 	// During the cut, a transaction crosses the one remaining link between regions up to four times. Reordering delays
 	// each crossing by up to ten times its latency, so no implementation could meet the clients' deadline.
 	onlyCut := a5.Scope

@@ -83,5 +83,6 @@ func balances(h *history.History) history.Result {
 	if compared == 0 {
 		return history.Skipped("no account was read twice")
 	}
-	return history.Passed("the transfers explain %s of balances", judging.Count(compared, "read"))
+	return history.Passed("%s of account balances matched the transfers made since the previous read",
+		judging.Count(compared, "read"))
 }

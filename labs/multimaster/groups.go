@@ -119,8 +119,9 @@ func (j *judge) abreast(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("all replicas applied %s in time", judging.Count(judged, "sampled entry"))
-	return judging.Enough(r, judged, 5, "entries could be compared after recovery")
+	r := history.Passed("all replicas applied %s of the Raft log within the time limit",
+		judging.Count(judged, "sampled entry"))
+	return judging.Enough(r, judged, 5, "log entries could be compared between replicas after recovery")
 }
 
 // seats judges O23.

@@ -53,7 +53,7 @@ func (j *judge) safety() []labs.Guarantee {
 	return []labs.Guarantee{
 		{
 			ID: "O1", Name: "linearizable-partition",
-			Statement: "Operations on one range are linearizable.",
+			Statement: "Operations on one key range are linearizable.",
 			Checker: checker.Linearizable[linear.CellState]{
 				Model: linear.Cell(), View: cellView, Lists: j.lists, Effects: touchesRegister,
 			},
@@ -67,8 +67,8 @@ func (j *judge) safety() []labs.Guarantee {
 			Checker:   checker.Atomic{Of: j.lists},
 		}, {
 			ID: "O5", Name: "durable-ack",
-			Statement: "An acknowledged write survives crashes and power loss on all nodes, " +
-				"and disk loss or corruption on a minority of each group.",
+			Statement: "An acknowledged write survives crashes and power loss on all nodes, and disk loss or " +
+				"corruption on a minority of each Raft group.",
 			Checker: checker.Durable{Of: j.lists},
 		}, {
 			ID: "O6", Name: "outcomes-stick",
@@ -83,12 +83,13 @@ func (j *judge) safety() []labs.Guarantee {
 			// Clients cannot tell which keys a fence covers, because a range may split by itself. The protocol also lets a
 			// node omit the epoch from its results.
 			ID: "O8", Name: "write-fence", Inside: true,
-			Statement: "After a fence of a range is granted, no later transaction on that range is acknowledged under a lower epoch.",
-			Checker:   checker.Func(j.fences),
+			Statement: "Fencing a key range raises its epoch. No transaction that starts after a successful fence is " +
+				"acknowledged under a lower epoch of that range.",
+			Checker: checker.Func(j.fences),
 		}, {
 			ID: "O10", Name: "application-invariants",
-			Statement: "Application invariants hold: each bank's total is constant, no balance is negative, " +
-				"and at least one doctor of each pair is on call.",
+			Statement: "The workload's invariants hold: each bank's total is constant, no balance is negative, and " +
+				"one doctor of each pair stays on call (no write skew).",
 			Checker: checker.All{
 				checker.Bank{
 					View: bankView(j.banks), Totals: j.totals(), Partial: true, Moves: transfers,
@@ -98,13 +99,15 @@ func (j *judge) safety() []labs.Guarantee {
 			},
 		}, {
 			ID: "O11", Name: "analytics-replica",
-			Statement: fmt.Sprintf("An analytics query reads one consistent snapshot of all ranges, which is never older than "+
-				"the session's last snapshot and, without faults, at most %s stale.", judging.Limit(j.stale)),
+			Statement: fmt.Sprintf("An analytics query reads one consistent snapshot of all key ranges. A session's "+
+				"snapshots never go back in time. Without faults, a snapshot is at most %s stale.",
+				judging.Limit(j.stale)),
 			Checker: checker.Func(j.analytics),
 		}, {
 			ID: "O14", Name: "predicate-reads",
-			Statement: "A predicate read is linearizable: its pages hold exactly the matching rows, in order, with no phantoms.",
-			Checker:   checker.Func(j.searches),
+			Statement: "A predicate read (a search of keys by value) is linearizable: it returns exactly the matching " +
+				"rows, in order, with no phantoms.",
+			Checker: checker.Func(j.searches),
 		},
 	}
 }
@@ -122,27 +125,30 @@ func (j *judge) checks() []labs.Guarantee {
 	return []labs.Guarantee{
 		elections, {
 			ID: "O4", Name: "deterministic-apply", Inside: true,
-			Statement: "All replicas of a group have the same state at the same log index, also after a restart.",
+			Statement: "All replicas of a Raft group have the same state at the same log index, even after a restart.",
 			Checker:   checker.Func(j.digests),
 		}, {
 			ID: "O9", Name: "bounded-blocking", Inside: true,
-			Statement: fmt.Sprintf("A participant that can reach its coordinator's group releases a lock within %s, "+
-				"not counting elections. A region that is cut off takes no new locks for cross-region transactions.", limit(j.lock)),
+			Statement: fmt.Sprintf("A two-phase commit participant that can reach its coordinator's Raft group "+
+				"releases each lock within %s, not counting elections. A region that is cut off takes no new locks "+
+				"for cross-region transactions.", limit(j.lock)),
 			Checker: checker.Func(j.locks),
 		}, {
 			ID: "O12", Name: "range-move", Inside: true,
-			Statement: "An epoch of a range has one owner. Once a key was served under an epoch, no later transaction on it " +
-				"is served under a lower epoch, also across moves and splits.",
+			Statement: "In each epoch, one Raft group owns a key range. Once a key has been served under an epoch, no " +
+				"later transaction on that key is served under a lower epoch, even if the range moves or splits.",
 			Checker: checker.Func(j.moves),
 		}, {
 			ID: "O13", Name: "independent-shards", Inside: true,
-			Statement: "A single-range transaction involves only the client's router and the group of that range.",
-			Checker:   checker.Func(j.independent),
+			Statement: "A transaction on one key range involves only the node that routes it and the Raft group of " +
+				"that range.",
+			Checker: checker.Func(j.independent),
 		}, {
 			ID: "O15", Name: "bounded-cost", Since: 1, Timed: true,
-			Statement: fmt.Sprintf("%sthe p90 latency of single-range transactions is at most %s locally and %s remotely. "+
-				"The median of multi-range transactions is at most %s within a region and %s across regions. "+
-				"Nodes exchange at most %d messages per second, plus %d per second for each range and %d per operation.",
+			Statement: fmt.Sprintf("%sthe p90 latency of single-range transactions is at most %s in the client's "+
+				"region and %s in other regions. The median latency of multi-range transactions is at most %s within "+
+				"a region and %s across regions. Nodes exchange at most %d messages per second, plus %d per second "+
+				"for each range and %d per operation.",
 				recovered, limit(homeWithin), limit(farWithin), limit(togetherWithin), limit(acrossWithin),
 				j.heartbeatMessages(), j.rangeMessages(), workMessages),
 			Checker: checker.Func(j.costs),
@@ -152,21 +158,24 @@ func (j *judge) checks() []labs.Guarantee {
 			Checker:   checker.Func(j.caused),
 		}, {
 			ID: "O17", Name: "orders-are-done", Since: 1, Inside: true,
-			Statement: fmt.Sprintf("%san admin request completes within %s. An acknowledged admin request has taken effect. "+
-				"A range that moves within its region has no owner for at most %s. A range that gets %d requests per second "+
-				"is split at the median of its load within %s, and its upper part moves to another group within %s.",
+			Statement: fmt.Sprintf("%san admin request completes within %s. An acknowledged admin request has taken "+
+				"effect. A key range that moves within its region is without an owner for at most %s. A range that "+
+				"gets %d requests per second is split into two equally loaded halves within %s. The upper half then "+
+				"moves to another Raft group within %s.",
 				recovered, limit(j.admin), limit(movedWithin), j.hotRate, limit(j.splitWithin), limit(j.spreadWithin)),
 			Checker: checker.All{checker.Func(j.ordered), checker.Func(j.cooled)},
 		}, {
 			ID: "O18", Name: "repairs-memory", Since: 1, Inside: true,
-			Statement: "A bit flip in a replica's memory is detected within two state comparisons after the key is next written. " +
-				"No client reads the corrupt value after that, and the replica is repaired within two more comparisons.",
+			Statement: "Replicas periodically compare state checksums. A bit flip in a replica's memory is detected " +
+				"within two comparisons after the key is next written. No client reads the corrupt value after that. " +
+				"The replica is repaired within two more comparisons.",
 			Checker: checker.Func(j.memory),
 		}, {
 			ID: "O19", Name: "waits-for-locks-alone", Since: 2, Timed: true, Inside: true,
-			Statement: fmt.Sprintf("From %s after the last fault, every local transaction, fence and move is answered within %s. "+
-				"A single remote range gets %d more round trips, and a range in all regions gets %s. "+
-				"Lock waits are not counted, and the limit applies again for each further change of leader.",
+			Statement: fmt.Sprintf("From %s after the last fault, a transaction, fence or range move in the client's "+
+				"region is answered within %s. A request to one range in another region may take %d more round trips. "+
+				"A request to a range replicated across regions may take %s. Time spent waiting for locks is not "+
+				"counted. Each further leader change allows the same time again.",
 				limit(j.settle), limit(localWithin), remoteHops, limit(globalWithin)),
 			Checker: checker.Func(j.waits),
 		}, {
@@ -175,9 +184,9 @@ func (j *judge) checks() []labs.Guarantee {
 			Checker:   checker.Func(labs.OneLeader),
 		}, {
 			ID: "O21", Name: "members-keep-up", Since: 2, Timed: true, Inside: true,
-			Statement: fmt.Sprintf("%severy replica applies an entry within %s of the first replica, or %s across regions, "+
-				"and leaders change only on request. A replica compacts its log within 1 s once it holds over %d entries "+
-				"and about two thirds of all entries so far.",
+			Statement: fmt.Sprintf("%severy replica applies a log entry within %s of the first replica, or %s across "+
+				"regions. Leaders change only on request. A replica compacts its log within 1 s once the log holds "+
+				"over %d entries and about two thirds of all entries ever written.",
 				recovered, limit(nearBehind+j.heartbeat), limit(farBehind+j.heartbeat), judging.LogLimit(j.snapshotEntries, 0)),
 			Checker: checker.Func(j.abreast),
 		}, {
@@ -192,8 +201,9 @@ func (j *judge) checks() []labs.Guarantee {
 			Checker: checker.Func(j.seats),
 		}, {
 			ID: "O24", Name: "usual-cost", Since: 2, Timed: true,
-			Statement: fmt.Sprintf("%sthe p75 latency of local single-range transactions is at most %s. The median is at most %s "+
-				"for local multi-range transactions, and one round trip plus %s for a range in another region.",
+			Statement: fmt.Sprintf("%sthe p75 latency of local single-range transactions is at most %s. The median "+
+				"latency of local multi-range transactions is at most %s. The median latency for a range in another "+
+				"region is at most one round trip plus %s.",
 				recovered, limit(usualHome), limit(usualTogether), limit(usualFar)),
 			Checker: checker.Func(j.usual),
 		}, {
@@ -202,8 +212,8 @@ func (j *judge) checks() []labs.Guarantee {
 			Checker:   checker.Func(fits),
 		}, {
 			ID: "O27", Name: "all-answered", Since: 4, Timed: true,
-			Statement: recovered + "every request gets a reply within 1 s. " +
-				"Multi-range transactions and transactions with a stale session number are not counted.",
+			Statement: recovered + "every request gets a reply within 1 s. Multi-range transactions are exempt, and " +
+				"so are transactions whose session has already used a higher sequence number.",
 			Checker: checker.Func(j.answers),
 		},
 	}
@@ -212,7 +222,8 @@ func (j *judge) checks() []labs.Guarantee {
 // cleansUp returns R2.
 func (j *judge) cleansUp() labs.Guarantee {
 	return standard.CleansUp(
-		"no lock or finished transaction's record is left, every range has exactly one owner, and every voter has its vote back.",
+		"no locks or records of finished transactions remain. Every key range has exactly one owner, and every Raft "+
+			"voter can vote again.",
 		leftLocked, j.unforgotten, j.ownerless, func(h *history.History) []string { return labs.Vacant(h, j.voters) })
 }
 

@@ -177,7 +177,8 @@ func (j *judge) brief(h *history.History) history.Result {
 				long, all, c.name, judging.Limit(c.within))
 		}
 	}
-	r := history.Passed("%s after recovery met the limits", judging.Count(judged, "locking transaction"))
+	r := history.Passed("the p75 lock duration was within its limit in %s after recovery",
+		judging.Count(judged, "locking transaction"))
 	return judging.Enough(r, judged, 20, "transactions took locks after recovery")
 }
 
@@ -197,7 +198,8 @@ func (j *judge) unforgotten(h *history.History) (left []string) {
 	}
 	for _, g := range slices.Sorted(maps.Keys(least)) {
 		if least[g] > recordsMost {
-			left = append(left, fmt.Sprintf("group %s always kept %d or more transaction records", g, least[g]))
+			left = append(left, fmt.Sprintf("group %s never cleaned up its transaction records: it always kept at "+
+				"least %d", g, least[g]))
 		}
 	}
 	return left

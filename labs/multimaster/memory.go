@@ -109,12 +109,14 @@ func (j *judge) memory(h *history.History) history.Result {
 			return history.Refuted(nil, "the bit flip on %s at %s was still undetected after %d log entries of group %s",
 				f.node, judging.Seconds(f.at), to-from, f.group)
 		case f.found == 0:
-			return history.Skipped("only %d log entries of group %s followed the bit flip on %s; the minimum is %d",
+			return history.Skipped("only %d log entries of group %s followed the bit flip on %s; detecting it may "+
+				"take %d",
 				to-from, f.group, f.node, foundWithin)
 		case !f.repaired && to-from >= foundWithin:
 			return history.Refuted(nil, "the bit flip on %s was detected at %s, but the replica of group %s was not repaired within %d log entries",
 				f.node, judging.Seconds(f.found), f.group, to-from)
 		}
 	}
-	return history.Passed("the bit flip on %s was detected after %s", list[0].node, judging.Seconds(list[0].found-list[0].at))
+	return history.Passed("the bit flip injected into the memory of %s was detected after %s",
+		list[0].node, judging.Seconds(list[0].found-list[0].at))
 }

@@ -14,45 +14,47 @@ import (
 // member of its groups. No member can then be added, and a member can only be removed temporarily.
 var operations = []labs.Operation{
 	{
-		Kind: "ops", Name: "transfer", About: "a group is led by another of its members",
+		Kind: "ops", Name: "transfer", About: "the leadership of a Raft group is transferred to another replica",
 		Aims: aims(each),
 		Do:   func(a nemesis.Aim) any { return mm.Lead{Group: a.Group, Node: a.Nodes[0]} },
 		Ask:  members,
 	}, {
-		Kind: "ops", Name: "move", About: "a range, or what was split off it, is moved to another group, and later back",
+		Kind: "ops", Name: "move", About: "a key range, or a part split off it, moves to another Raft group and later " +
+			"back",
 		Aims: movable,
 		Do:   moveTo,
 		Undo: moveHome,
 		Ask:  anyone,
 	}, {
-		Kind: "ops", Name: "split", About: "a range is split in two, at a key",
+		Kind: "ops", Name: "split", About: "a key range is split in two",
 		Aims: atKeys(func(r *mm.Range) []string { return []string{r.Name + splitAt[0], r.Name + splitAt[1]} }),
 		Do:   func(a nemesis.Aim) any { return mm.Split{At: a.Group} },
 		Ask:  anyone,
 	}, {
-		Kind: "ops", Name: "fence", About: "a range gets a higher epoch, and nothing is done under a lower one any more",
+		Kind: "ops", Name: "fence", About: "the epoch of a key range is raised, so that no transaction runs under an " +
+			"older epoch",
 		Aims: atKeys(func(r *mm.Range) []string { return []string{r.Name, r.Name + "/z"} }),
 		Do:   func(a nemesis.Aim) any { return mm.Fence{Range: a.Group} },
 		Ask:  anyone,
 	}, {
-		Kind: "ops", Name: "snapshot", About: "a member of a group takes a snapshot now, and cuts its log",
+		Kind: "ops", Name: "snapshot", About: "a replica takes a snapshot and truncates its Raft log",
 		Aims: aims(each),
 		Do:   func(a nemesis.Aim) any { return mm.Compact{Group: a.Group} },
 		Ask:  func(_ nodes.Topology, a nemesis.Aim) []nodes.ID { return a.Nodes },
 	}, {
-		Kind: "membership", Name: "add", About: "a node of the region becomes a member of a range",
+		Kind: "membership", Name: "add", About: "a spare node of the region joins the Raft group of a key range",
 		Aims: aims(newcomers),
 		Do:   func(a nemesis.Aim) any { return mm.Members{Group: a.Group, In: a.Nodes, After: 1} },
 		Undo: func(a nemesis.Aim) any { return mm.Members{Group: a.Group, Out: a.Nodes, After: 1} },
 		Ask:  members,
 	}, {
-		Kind: "membership", Name: "remove", About: "a member leaves a group, and later joins it again",
+		Kind: "membership", Name: "remove", About: "a replica leaves its Raft group, and later rejoins it",
 		Aims: aims(each),
 		Do:   func(a nemesis.Aim) any { return mm.Members{Group: a.Group, Out: a.Nodes, After: 1} },
 		Undo: func(a nemesis.Aim) any { return mm.Members{Group: a.Group, In: a.Nodes, After: 1} },
 		Ask:  members,
 	}, {
-		Kind: "membership", Name: "replace", About: "a node of the region takes the place of a member of a range",
+		Kind: "membership", Name: "replace", About: "a spare node of the region replaces a replica of a key range",
 		Aims: aims(exchanges),
 		Do: func(a nemesis.Aim) any {
 			return mm.Members{Group: a.Group, In: a.Nodes[1:], Out: a.Nodes[:1], After: 1}

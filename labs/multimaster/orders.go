@@ -83,7 +83,8 @@ func (j *judge) slowMove(h *history.History) string {
 		if !slices.ContainsFunc(o.list, func(next tenure) bool {
 			return next.group != "" && next.rng == t.rng && next.epoch >= t.epoch && next.at <= t.at+within
 		}) {
-			return fmt.Sprintf("range %s was sealed for a move at %s and had no owner %s later, although no fault was active",
+			return fmt.Sprintf("range %s stopped serving for a move at %s and still had no owner %s later, although "+
+				"no fault was active",
 				t.rng, judging.Seconds(t.at), judging.Seconds(within))
 		}
 	}
@@ -185,7 +186,8 @@ func resubmitted(h *history.History) history.Result {
 		}
 		for k, seen := range results(op) {
 			if s := steps(op)[k]; s.F == mm.Read && kindOf(s.Key) == memoryKind && seen.Int == staleValue {
-				return history.Refuted(append(stale, i), "%s read %d, which only a transaction with an already used session number wrote",
+				return history.Refuted(append(stale, i), "%s read %d, which was written by a transaction that should "+
+					"have been rejected for its outdated sequence number",
 					describe(op), staleValue)
 			}
 		}
@@ -205,5 +207,6 @@ func resubmitted(h *history.History) history.Result {
 			committed[t.Number] = true
 		}
 	}
-	return history.Passed("%s after a split and a move got the original reply", judging.Count(retries, "retry"))
+	return history.Passed("%s of a transaction got the original reply, although the key range had been split and moved",
+		judging.Count(retries, "retry"))
 }

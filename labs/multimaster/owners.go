@@ -262,7 +262,8 @@ func (j *judge) independent(h *history.History) history.Result {
 	if len(crossed) == 0 {
 		return history.Doubted("no node reported a multi-range transaction")
 	}
-	r := history.Passed("none of %s involved another group", judging.Count(alone, "single-range transaction"))
+	r := history.Passed("%s involved no Raft group other than the range's own",
+		judging.Count(alone, "single-range transaction"))
 	r.Evidence = map[string]any{"alone": alone, "crossed": len(crossed)}
 	return judging.Enough(r, alone, 50, "transactions were on one range")
 }

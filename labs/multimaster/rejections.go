@@ -28,7 +28,8 @@ func (j *judge) caused(h *history.History) history.Result {
 			return history.Refuted([]int{i}, "%s was aborted with the reason %q, but %s", describe(op), no.Reason, why)
 		}
 	}
-	return history.Passed("%s had a cause", judging.Count(aborts, "abort"))
+	return history.Passed("%s had a valid cause, such as a failed condition, a conflict or a fault",
+		judging.Count(aborts, "abort"))
 }
 
 // causes holds the facts of a history that can explain an abort.
@@ -79,11 +80,11 @@ func (c causes) baseless(op *history.Op, abort mm.TxnAborted) string {
 		}
 	case mm.CauseTimeout:
 		if !c.disturbed(op) && len(c.homes(c.h).kept(c.lockTimes, op)) == 0 {
-			return "it met no lock, fault, move or split"
+			return "no lock, fault, range move or split affected it"
 		}
 	default:
 		if !c.disturbed(op) && !rivals(c.h, op) {
-			return "it met no other transaction, fault, move or split"
+			return "no other transaction, fault, range move or split affected it"
 		}
 	}
 	return ""

@@ -75,19 +75,20 @@ func (j *judge) cooled(h *history.History) history.Result {
 		}
 	}
 	if len(calls) == 0 || len(h.Stalls) > 0 {
-		return history.Skipped("the workload made no range hot")
+		return history.Skipped("the workload did not overload any key range, so no automatic split was due")
 	}
 	finals := slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.Phase == history.Final })
 	began, o := h.Ops[finals].Call, j.homes(h)
 	if float64(finals) > began.Seconds()*float64(j.hotRate)/2 {
-		return history.Skipped("the ordinary load may have made ranges hot")
+		return history.Skipped("the split threshold is so low that the ordinary load may have triggered splits")
 	}
 	before := o.under(middle, func(t *tenure) bool { return t.at <= calls[0] })
 	if before == nil || before.group == "" || slices.ContainsFunc(h.Events, func(e history.Event) bool {
 		_, leads := e.Event.(raftlog.Leads)
 		return leads && e.At > calls[0]
 	}) {
-		return history.Skipped("a leader changed while a range was hot, which resets its request count")
+		return history.Skipped("the leader of the overloaded range changed, which resets the request count that " +
+			"triggers a split")
 	}
 	first := slices.IndexFunc(o.list, func(t tenure) bool { return t.at > calls[0] && t.from != before.from && before.holds(t.from) })
 	if first < 0 {
@@ -95,7 +96,7 @@ func (j *judge) cooled(h *history.History) history.Result {
 			return history.Refuted(nil, "range %s got over %d requests per second for %s, but it was not split",
 				before.rng, j.hotRate, judging.Seconds(long))
 		}
-		return history.Skipped("range %s got too few requests to become hot", before.rng)
+		return history.Skipped("range %s got too few requests to trigger an automatic split", before.rng)
 	}
 	upper := o.list[first]
 	switch moved := o.at(upper.from, upper.at+j.spreadWithin); {
@@ -108,7 +109,8 @@ func (j *judge) cooled(h *history.History) history.Result {
 		return history.Refuted(nil, "range %s was split off a hot range at %s, but no other group of its region owned it %s later",
 			upper.rng, judging.Seconds(upper.at), judging.Seconds(j.spreadWithin))
 	}
-	return history.Passed("hot range %s was split after %s, and its upper part moved", before.rng, judging.Seconds(upper.at-calls[0]))
+	return history.Passed("overloaded range %s was split after %s, and its upper half moved to another Raft group",
+		before.rng, judging.Seconds(upper.at-calls[0]))
 }
 
 // hottest returns the length of the longest period in which calls exceeded hotRate per second.

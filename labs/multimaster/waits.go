@@ -72,11 +72,13 @@ func (j *judge) waits(h *history.History) history.Result {
 			within *= time.Duration(max(1, elections(h, g.Name, op.Call, op.Return)))
 		}
 		if waited := uncovered(op.Call, op.Return, kept); waited > within {
-			return history.Refuted([]int{i}, "%s took %s although no fault was active. Its keys were free for %s of that time; the limit is %s",
+			return history.Refuted([]int{i}, "%s took %s although no fault was active. Its keys were unlocked for %s "+
+				"of that time; the limit is %s",
 				describe(op), judging.Seconds(op.Return-op.Call), judging.Seconds(waited), judging.Seconds(within))
 		}
 	}
-	r := history.Passed("%s waited only for locks", judging.Count(all, "operation"))
+	r := history.Passed("%s met the latency limit, not counting time spent waiting for locks",
+		judging.Count(all, "operation"))
 	return judging.Enough(r, home, 50, "operations were on local ranges after recovery")
 }
 

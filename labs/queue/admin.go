@@ -79,7 +79,7 @@ func (j *judge) done(h *history.History) history.Result {
 	if done == 0 {
 		return judging.Missing(h, "no admin operation completed after the last fault")
 	}
-	return history.Passed("%s completed", judging.Count(done, "admin operation"))
+	return history.Passed("%s completed in time after the last fault", judging.Count(done, "admin operation"))
 }
 
 // resent judges, for Q20, that a report shows the whole tail as resent once a Resend has succeeded.
@@ -104,7 +104,7 @@ func (j *judge) resent(h *history.History) history.Result {
 			}
 		}
 	}
-	return history.Skipped("no report contradicts a resend")
+	return history.Skipped("no record was still reported as missing after a successful resend")
 }
 
 // united judges, for Q20, that an acknowledged merge has taken effect: no open shard ends at the old boundary.
@@ -133,5 +133,5 @@ func (j *judge) united(h *history.History) history.Result {
 			}
 		}
 	}
-	return history.Passed("%s had taken effect when acknowledged", judging.Count(merged, "merge"))
+	return history.Passed("%s of shards had taken effect when acknowledged", judging.Count(merged, "merge"))
 }

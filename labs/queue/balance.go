@@ -121,10 +121,12 @@ func (j *judge) balanced(h *history.History) history.Result {
 		return history.Refuted(nil, "%s", apart)
 	}
 	if automatic+looked == 0 {
-		return history.Skipped("no shard was split or merged automatically, and no neighbours could have been merged")
+		return history.Skipped("no shard was split or merged automatically, and no adjacent shards could have been " +
+			"merged")
 	}
-	return history.Passed("the load justified %s, and kept %s of neighbours apart",
-		judging.Count(automatic, "automatic seal"), judging.Count(looked, "pair"))
+	return history.Passed("the load justified splitting or merging %s automatically, and leaving %s of adjacent "+
+		"shards unmerged",
+		judging.Count(automatic, "shard"), judging.Count(looked, "pair"))
 }
 
 // wasHot judges a shard that was split automatically at a time. Its leader has counted more than the split rate for the whole
@@ -139,7 +141,7 @@ func (j *judge) wasHot(h *history.History, s q.Shard, at time.Duration) history.
 		return refute(h, nil, "%s was split automatically at %s, but its keys got only %s in the %s before",
 			s, at, judging.Count(n, "record"), span)
 	}
-	return history.Passed("the shard was hot")
+	return history.Passed("the shard's load was high enough for a split")
 }
 
 // wasCold judges a shard that was merged automatically at a time. The first window is not counted, because the shard may have
@@ -148,13 +150,13 @@ func (j *judge) wasCold(h *history.History, s q.Shard, at time.Duration) history
 	decided := j.ShardRetry + 300*time.Millisecond // from the decision to the seal
 	from, to := at-j.MergeAfter+j.LoadWindow, at-j.LoadWindow-decided
 	if from >= to || !(judging.FaultFree{Of: judging.Any}).Between(h, at-j.mergedBy(), at) {
-		return history.Skipped("the time of the decision is not known")
+		return history.Skipped("the time at which the merge was decided is not known")
 	}
 	if n, _ := j.hashed(h, s, from, to); n > atRate(j.MergeRate, j.MergeAfter) {
 		return refute(h, nil, "%s was merged automatically at %s, but its keys got %d records from %s to %s",
 			s, at, n, from, to)
 	}
-	return history.Passed("the shard was cold")
+	return history.Passed("the shard's load was low enough for a merge")
 }
 
 // apart describes two neighbours from one initial shard that stayed cold without being merged, or returns "". looked is the
@@ -201,7 +203,8 @@ func (j *judge) apart(h *history.History) (why string, looked int) {
 			}
 			looked++
 			if j.cold(h, a, from, op.Call) && j.cold(h, b, from, op.Call) {
-				return fmt.Sprintf("%s and %s are parts of one initial shard and were both cold from %s to %s, but were not merged",
+				return fmt.Sprintf("%s and %s were split from one shard and both had low load from %s to %s, but were "+
+					"not merged",
 					a, b, judging.Seconds(from), judging.Seconds(op.Call)), looked
 			}
 		}
@@ -289,7 +292,8 @@ func (j *judge) halved(h *history.History) history.Result {
 	if split == 0 {
 		return judging.Missing(h, "no shard was split while no fault was active")
 	}
-	return history.Passed("the halves were spread over the groups in %s", judging.Count(split, "split"))
+	return history.Passed("in %s of a shard, the halves were spread evenly over the Raft groups",
+		judging.Count(split, "split"))
 }
 
 // share reports whether two groups have the same members. A node knows only the load of its own groups.

@@ -50,7 +50,8 @@ func (j *judge) changes(h *history.History) history.Result {
 	if handed == 0 {
 		return judging.Missing(h, "no shard was split, merged or promoted after recovery")
 	}
-	return history.Passed("service started in time for %s", judging.Count(handed, "new shard"))
+	return history.Passed("%s started serving in time after a split, merge or failover",
+		judging.Count(handed, "new shard"))
 }
 
 // elections returns how long each group, except the directory, had no leader after its leader went down. leads holds each
@@ -125,9 +126,11 @@ func (j *judge) followed(h *history.History) history.Result {
 		}
 	}
 	if len(took) < 5 && read == 0 {
-		return judging.Missing(h, "few leaders failed, and no mirror was read after recovery")
+		return judging.Missing(h, "too few leaders failed to measure election time, and no mirror was read after "+
+			"recovery")
 	}
-	return history.Passed("%s and %s were within their limits", judging.Count(len(took), "election"), judging.Count(read, "reported lag"))
+	return history.Passed("%s and %s of mirrors were within their time limits",
+		judging.Count(len(took), "election"), judging.Count(read, "reported lag"))
 }
 
 // knew returns when the last node of the promoted region learned of a promotion. It ignores nodes that took over 1 s.

@@ -40,12 +40,13 @@ func (j *judge) replyChecks() []labs.Guarantee {
 				"requested offset, in order and without a gap.",
 			Checker: checker.All{
 				checker.Func(j.dense),
-				j.without("", "no poll skipped or repeated one of %s", checker.PollBackIn, checker.PollSkipIn),
+				j.without("", "polls returned %s without skipping or repeating any",
+					checker.PollBackIn, checker.PollSkipIn),
 			},
 		}, {
 			ID: "Q16", Name: "refused-with-cause", Since: 1,
-			Statement: "A send is refused only if its producer has used a higher number. A poll is refused only if its group " +
-				"has a newer generation.",
+			Statement: "A send is rejected only if its producer has already used a higher sequence number. A poll is " +
+				"rejected only if its consumer group has a newer generation.",
 			Exercised: j.outlastsExpiry,
 			Checker:   checker.Func(j.caused),
 		}, {
@@ -55,8 +56,9 @@ func (j *judge) replyChecks() []labs.Guarantee {
 			Checker: checker.Func(j.fits),
 		}, {
 			ID: "Q23", Name: "shared-evenly", Since: 2, Inside: true,
-			Statement: statement("In one generation, each shard has one consumer, and the consumers' numbers of shards differ "+
-				"by at most 1. Without faults or changes of leader, a consumer that leaves is removed within %s.", leftWithin),
+			Statement: statement("In each generation of a consumer group, each shard is assigned to one consumer. The "+
+				"numbers of shards per consumer differ by at most 1. Without faults or leader changes, a consumer "+
+				"that leaves is removed within %s.", leftWithin),
 			Checker: checker.Func(j.shared),
 		}, {
 			ID: "Q25", Name: "remembers-sends", Since: 2,
@@ -68,13 +70,15 @@ func (j *judge) replyChecks() []labs.Guarantee {
 			Checker:   checker.Func(j.undone),
 		}, {
 			ID: "Q41", Name: "cursors-are-current",
-			Statement: statement("Without faults, the cursors that a join returns and that mirrors show are at most %s old.",
+			Statement: statement("Without faults, a consumer group's committed offsets are at most %s stale, both in "+
+				"the reply to a joining consumer and in other regions' mirrors.",
 				j.cursorAge()),
 			Checker: checker.Func(j.resumed),
 		}, {
 			ID: "Q42", Name: "deliveries-are-counted",
-			Statement: "Without faults, the sink counts every record that is delivered for the first time as fresh.",
-			Checker:   checker.Func(j.counted),
+			Statement: "Without faults, the idempotent sink never reports the first delivery of a record as a " +
+				"duplicate.",
+			Checker: checker.Func(j.counted),
 		},
 	}
 }
@@ -84,32 +88,37 @@ func (j *judge) mirrorChecks() []labs.Guarantee {
 	return []labs.Guarantee{
 		{
 			ID: "Q12", Name: "bounded-lag",
-			Statement: statement("From %s after a fault, a mirror trails its shard by at most %s. Unless a clock is skewed, "+
-				"a mirror never trails by more than the lag that it reports.", j.healthy, j.lagBound),
+			Statement: statement("From %s after a fault, a shard's mirror in another region lags by at most %s. "+
+				"Unless a clock is skewed, a mirror never lags by more than it reports.", j.healthy, j.lagBound),
 			Checker: checker.Func(j.lag),
 		}, {
 			ID: "Q13", Name: "fenced-promotion",
-			Statement: "All nodes agree on each promotion. A node that knows of a promotion acknowledges nothing under an older " +
-				"generation. Every record acknowledged beyond the declared offsets is in a report.",
+			Statement: "All nodes agree on each failover of a keyspace to another region. A node that knows of a " +
+				"failover acknowledges no more writes for the old region. The old region reports every acknowledged " +
+				"record that the failover left out of the log.",
 			Checker: checker.Func(j.fenced),
 		}, {
 			ID: "Q26", Name: "planned-promotion", Since: 2, Inside: true,
-			Statement: "Without faults, a planned promotion loses no acknowledged record. A promoted region that has the whole " +
-				"previous lineage continues that lineage.",
+			Statement: "Without faults, a planned failover to another region loses no acknowledged record. If the new " +
+				"region has all records up to the previous failover, it continues the shards which that failover " +
+				"created.",
 			Checker: checker.Func(j.planned),
 		}, {
 			ID: "Q35", Name: "sends-stay-whole", Since: 4,
-			Statement: "No mirror, and no lineage that a promotion declares, ends in the middle of a send.",
-			Checker:   checker.Func(j.torn),
+			Statement: "The records of one send stay together: neither a shard's mirror nor a shard truncated by a " +
+				"failover ends in the middle of a send.",
+			Checker: checker.Func(j.torn),
 		}, {
 			ID: "Q37", Name: "takeover-waits", Since: 4, Timed: true, Inside: true,
-			Statement: statement("A promotion that completes within %s of its request loses no acknowledged record. If the "+
-				"serving region is cut off, a promotion completes within %s.", j.waitsLeast(), j.waitsMost()),
+			Statement: statement("Unless it is forced, a failover waits for the old region's records: if it completes "+
+				"within %s of its request, it loses no acknowledged record. If the old region is cut off, the "+
+				"failover completes within %s.", j.waitsLeast(), j.waitsMost()),
 			Checker: checker.Func(j.patient),
 		}, {
 			ID: "Q40", Name: "repairs-corruption",
-			Statement: "Reconciliation finds the record that the workload has corrupted in a mirror.",
-			Checker:   checker.Func(j.repairs),
+			Statement: "When the workload corrupts a record in a shard's mirror, comparing the mirror with the shard " +
+				"finds that record.",
+			Checker: checker.Func(j.repairs),
 		},
 	}
 }
@@ -119,35 +128,38 @@ func (j *judge) shardChecks() []labs.Guarantee {
 	return []labs.Guarantee{
 		{
 			ID: "Q19", Name: "bounded-retention", Since: 1, Inside: true,
-			Statement: statement("A record is kept for at least %s. If all groups committed it %s ago, it is dropped within %s, "+
-				"plus %s per change of leader. Time under faults is not counted.",
+			Statement: statement("A record is kept for at least %s. If all consumer groups committed the record at "+
+				"least %s ago, it is dropped by the age of %s, plus %s per leader change. Time under faults is not "+
+				"counted.",
 				j.keptLeast(), j.droppedAfter(), j.Retention+j.clockLag(), j.clockLag()),
 			Checker: checker.Func(j.kept),
 		}, {
 			ID: "Q20", Name: "done-in-calm", Since: 1, Inside: true,
-			Statement: statement("After the last fault, an admin operation completes within %s. A merge or resend that is "+
-				"acknowledged has taken effect.", j.doneWithin()),
+			Statement: statement("After the last fault, an admin operation completes within %s. An acknowledged "+
+				"request to merge shards, or to resend records after a failover, has taken effect.", j.doneWithin()),
 			Checker: checker.All{checker.Func(j.done), checker.Func(j.united), checker.Func(j.resent)},
 		}, {
 			ID: "Q21", Name: "split-with-cause", Since: 1, Inside: true,
-			Statement: statement("Only a hot shard is split automatically, and only cold shards are merged automatically. Two "+
-				"parts of one initial shard are merged once both have been cold for %s.", j.mergedBy()),
+			Statement: statement("Shards are split automatically only under high load, and merged automatically only "+
+				"under low load. Two shards that were split from the same initial shard are merged once both have had "+
+				"low load for %s.", j.mergedBy()),
 			Checker: checker.Func(j.balanced),
 		}, {
 			ID: "Q29", Name: "drops-what-is-old", Since: 2, Inside: true,
-			Statement: statement("After recovery, no shard holds a record that all groups committed %s ago and that is %s old by "+
-				"the replicated clock. That clock loses at most %s per leader. A mirror drops a record within %s of its shard.",
+			Statement: statement("After recovery, a shard drops a record once all consumer groups committed it %s ago "+
+				"and it is %s old. Age is measured by a replicated clock, which falls behind by at most %s per "+
+				"leader. A mirror drops the record at most %s after its shard does.",
 				j.droppedAfter(), j.Retention+j.ClockStep, j.clockLag(), j.mirroredBy()),
 			Checker: checker.Func(j.dropped),
 		}, {
 			ID: "Q38", Name: "halves-apart", Since: 4, Inside: true,
-			Statement: "A split is at the middle of the shard or of the requested range. Without " +
-				"faults, the halves go to two groups, unless every other group serves more shards.",
+			Statement: "A shard is split at the middle of its hash range, or of the requested range. Without faults, " +
+				"the halves go to different Raft groups, unless every other group already serves more shards.",
 			Checker: checker.Func(j.halved),
 		}, {
 			ID: "Q39", Name: "seals-agree", Inside: true,
-			Statement: "All replicas seal a shard at the same offset and with the same children. No child is served before " +
-				"its parents are sealed.",
+			Statement: "In a split or merge, all replicas end the old shard at the same offset and agree on the new " +
+				"shards. No new shard is served before the old shards have ended.",
 			Checker: checker.Func(j.sealsAgree),
 		},
 	}
@@ -167,11 +179,12 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 			},
 		}, {
 			ID: "Q17", Name: "prompt-in-calm", Since: 1, Timed: true, Inside: true,
-			Statement: statement("From %s after the last fault, 99%% of sends, 99%% of polls, commits and deliveries, and 96%% of joins "+
-				"complete within three round trips to the serving region plus %s. The first polls of a shard get %s more. "+
-				"Nodes exchange at most %d messages per second, plus %d per request and %d per promotion request. "+
-				"At most 5%% of polls and commits are refused, not counting consumers whose group changed since they last joined. "+
-				"The median mirror lag is at most %s.",
+			Statement: statement("From %s after the last fault, requests complete within three round trips to the "+
+				"serving region plus %s. This holds for 99%% of sends, for 99%% of polls, commits and deliveries, and "+
+				"for 96%% of consumer joins. The first polls of a shard get %s more. Nodes exchange at most %d "+
+				"messages per second, plus %d per request and %d per failover request. At most 5%% of polls and "+
+				"commits are rejected, not counting consumers whose group changed since they last joined. The median "+
+				"replication lag between regions is at most %s.",
 				judging.Recovery, promptWithin, j.ShardRetry, j.perSecond(), perRequest, perPromotion, j.medianLag()),
 			Checker: checker.All{
 				j.prompt("sends", 990, 50, sending),
@@ -188,15 +201,17 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 			Checker: checker.Func(j.waited),
 		}, {
 			ID: "Q27", Name: "each-gateway-serves", Since: 2, Timed: true, Inside: true,
-			Statement: statement("From %s after the last fault, each gateway replies to every request, except to a poll that meets two "+
-				"changes of leader. From %s on, its median latency for each request type is at most three round trips plus %s.",
+			Statement: statement("From %s after the last fault, each gateway node replies to every request, except a "+
+				"poll that spans two leader changes. From %s after the last fault, each gateway's median latency for "+
+				"each request type is at most three round trips plus %s.",
 				j.aloneAfter, judging.Recovery, usually),
 			Checker: checker.All{checker.Func(j.eachKind), checker.Func(j.heard)},
 		}, {
 			ID: "Q28", Name: "changes-hands-at-once", Since: 2, Timed: true, Inside: true,
-			Statement: statement("After recovery, a child is served within %s of its parent's seal. A promotion completes within %s, "+
-				"and its shards are served within %s of its announcement, or one retry later if they continue an empty shard. "+
-				"Leaders change only on request.",
+			Statement: statement("After recovery, a shard created by a split or merge is served within %s after the "+
+				"old shard ends. A failover to another region completes within %s. That region serves the new shards "+
+				"within %s of learning of the failover, or one retry later if the old shard was empty. Leaders change "+
+				"only on request.",
 				handedWithin, j.MirrorLag, servedWithin),
 			Checker: checker.Func(j.changes),
 		}, {
@@ -206,8 +221,9 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 			Checker: checker.Func(j.followed),
 		}, {
 			ID: "Q36", Name: "says-that-it-cannot", Since: 4, Timed: true, Tier: labs.TierAdvisory,
-			Statement: statement("A running gateway replies to a read within %s, even if it reaches no other node. Without faults, it "+
-				"rejects an invalid request within three round trips plus %s, or a poll or commit within %d more round trips.",
+			Statement: statement("A running gateway node replies to a read within %s, even if it can reach no other "+
+				"node. Without faults, it rejects an invalid request within three round trips plus %s. Rejecting an "+
+				"invalid poll or commit may take %d more round trips.",
 				requestDeadline, promptWithin, 2*q.GroupsPerRegion),
 			Checker: checker.Func(j.says),
 		},
@@ -231,8 +247,8 @@ func (j *judge) raftChecks() []labs.Guarantee {
 		Checker:   checker.Func(labs.OneLeader),
 	}, labs.Guarantee{
 		ID: "Q43", Name: "logs-are-compacted", Since: 3, Timed: true, Inside: true,
-		Statement: "A replica compacts its log: it keeps more than two snapshot intervals of entries only briefly, " +
-			"or while the log is smaller than its state.",
+		Statement: "A replica compacts its Raft log. The log exceeds twice the snapshot interval only briefly, or " +
+			"while the log is smaller than the replica's state.",
 		Checker: checker.Func(j.compacted),
 	})
 }

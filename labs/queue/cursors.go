@@ -77,7 +77,8 @@ func (j *judge) cursors(h *history.History) history.Result {
 			shown++
 		}
 	}
-	return judging.Enough(history.Passed("all %d returned cursors had been committed", shown), shown, 50, "cursors were returned")
+	return judging.Enough(history.Passed("all %d consumer offsets in replies had been committed by a consumer",
+		shown), shown, 50, "committed offsets were returned")
 }
 
 // fencing judges that no member polls or commits under a generation after the shard has seen a newer one. A promotion starts a
@@ -173,7 +174,7 @@ func (j *judge) sealsAgree(h *history.History) history.Result {
 	if len(f.seals) == 0 {
 		return judging.Missing(h, "no shard was split or merged")
 	}
-	return history.Passed("all replicas agree on %s", judging.Count(len(f.seals), "seal"))
+	return history.Passed("all replicas agree on the final offsets of %s", judging.Count(len(f.seals), "split or merged shard"))
 }
 
 func shardList(shards []q.Shard) string {
@@ -206,7 +207,7 @@ func (j *judge) sealed(h *history.History) history.Result {
 	if len(f.seals) == 0 {
 		return judging.Missing(h, "no shard was split or merged")
 	}
-	return history.Passed("no record followed any of %s", judging.Count(len(f.seals), "seal"))
+	return history.Passed("no record was appended beyond the final offsets of %s", judging.Count(len(f.seals), "split or merged shard"))
 }
 
 func compareShards(a, b q.Shard) int {
@@ -259,9 +260,10 @@ func (j *judge) opened(h *history.History) history.Result {
 		shown++
 	}
 	if shown == 0 {
-		return judging.Missing(h, "no record was polled from the child of a split or merge")
+		return judging.Missing(h, "no record was polled from a shard that a split or merge created")
 	}
-	r := history.Passed("the parents were fully committed before each of %s of a child", judging.Count(shown, "poll"))
+	r := history.Passed("in %s of a shard created by a split or merge, the consumer group had first committed all "+
+		"records of the old shards", judging.Count(shown, "poll"))
 	r.Evidence = map[string]any{"children": len(parents), "polls": shown}
 	return r
 }

@@ -32,8 +32,9 @@ func (j *judge) safety() []labs.Guarantee {
 	return []labs.Guarantee{
 		{
 			ID: "Q1", Name: "durable-ack",
-			Statement: "Every acknowledged record on the canonical lineage is eventually polled at the offset that its producer was given.",
-			Checker:   j.without("", "all %s were polled at their offsets", checker.LostWrite, checker.Unseen),
+			Statement: "Every acknowledged record is eventually polled at the offset that its producer was given, " +
+				"unless a failover to another region left the record out of the log.",
+			Checker: j.without("", "all %s were polled at their offsets", checker.LostWrite, checker.Unseen),
 		}, {
 			ID: "Q2", Name: "position-agreement",
 			Statement: "An offset of a shard holds the same record for every producer, consumer and region, at all times.",
@@ -44,8 +45,8 @@ func (j *judge) safety() []labs.Guarantee {
 			Checker:   checker.Func(j.fifo),
 		}, {
 			ID: "Q5", Name: "producer-order-and-dedup",
-			Statement: "A producer's sends are appended once, whole, and in the order of their numbers, " +
-				"however often they are retried before the producer expires.",
+			Statement: "A producer's sends are appended once, atomically, and in sequence-number order, however often " +
+				"they are retried before the producer's deduplication state expires.",
 			Exercised: j.outlastsExpiry,
 			Checker: checker.All{
 				checker.Func(j.producerOrder),
@@ -53,7 +54,8 @@ func (j *judge) safety() []labs.Guarantee {
 			},
 		}, {
 			ID: "Q6", Name: "no-phantom",
-			Statement: "Every record in the log was sent by a client before it was polled, and was never refused.",
+			Statement: "Every record in the log was sent by a client before it was polled. A rejected send never " +
+				"appears in the log.",
 			Exercised: j.outlastsExpiry,
 			Checker: checker.NonVacuous{
 				Checker: checker.All{
@@ -66,17 +68,18 @@ func (j *judge) safety() []labs.Guarantee {
 			},
 		}, {
 			ID: "Q7", Name: "at-least-once",
-			Statement: "Every consumer group receives every acknowledged record before the group's cursor moves past that record.",
-			Checker:   checker.All{received(plainGroup), received(sinkGroup), checker.Func(j.cursors)},
+			Statement: "Every consumer group receives every acknowledged record before the group's committed offset " +
+				"moves past that record.",
+			Checker: checker.All{received(plainGroup), received(sinkGroup), checker.Func(j.cursors)},
 		}, {
 			ID: "Q8", Name: "cursor-fencing",
-			Statement: "Between promotions, a group's cursor never moves back, " +
-				"and only one consumer, of the newest generation that a shard has seen, can poll or commit there.",
+			Statement: "Between region failovers, a consumer group's committed offset never decreases. A shard " +
+				"accepts polls and commits from only one consumer per group, of the newest generation it has seen.",
 			Checker: checker.All{checker.Func(j.fencing), checker.Monotonic{View: j.forward, AtLeast: 50}},
 		}, {
 			ID: "Q9", Name: "split-safety",
-			Statement: "A split or merge preserves order: a sealed shard takes no more records, " +
-				"and a group receives a child's records only after it has committed all of the parents.",
+			Statement: "Splitting or merging shards preserves order. The old shards accept no more records. A " +
+				"consumer group reads the new shards only after committing all records of the old ones.",
 			Checker: checker.All{checker.Func(j.opened), checker.Func(j.sealed)},
 		}, {
 			ID: "Q11", Name: "mirror-is-a-prefix",
@@ -85,8 +88,8 @@ func (j *judge) safety() []labs.Guarantee {
 			Checker: checker.All{checker.Func(j.mirrored), checker.Digests{View: prefixView}},
 		}, {
 			ID: "Q14", Name: "reconciliation-conserves",
-			Statement: "After recovery, all regions have the same log, and each acknowledged record is in that log " +
-				"or is reported as left behind by a promotion.",
+			Statement: "After recovery, all regions have the same log. Each acknowledged record is either in that log " +
+				"or reported as left out by a region failover.",
 			Checker: checker.All{checker.Func(j.conserved), checker.Func(j.everywhere), checker.Func(j.alike)},
 		}, {
 			ID: "Q15", Name: "effective-once",

@@ -52,13 +52,13 @@ func (j *judge) heard(h *history.History) history.Result {
 				op.Node, op.Return-op.Call)
 		}
 	}
-	return history.Passed("%s got a reply", judging.Count(asked, "request"))
+	return history.Passed("%s to a single gateway got a reply after the last fault", judging.Count(asked, "request"))
 }
 
 // resumed judges Q41: a consumer that joins starts near its group's cursor, and mirrors have that cursor too.
 func (j *judge) resumed(h *history.History) history.Result {
 	if len(h.Stalls) > 0 {
-		return history.Skipped("the machine was overloaded, which delays cursors")
+		return history.Skipped("the machine was overloaded, which delays the propagation of committed offsets")
 	}
 	f := j.facts(h)
 	read, knownBy := f.dealt(), j.cursorAge()
@@ -101,7 +101,8 @@ func (j *judge) resumed(h *history.History) history.Result {
 			}
 		}
 	}
-	return judging.EnoughFaultFree(h, history.Passed("%s were current", judging.Count(told, "cursor")), told, 2, "cursors were returned")
+	r := history.Passed("replies showed %s, all up to date", judging.Count(told, "committed offset"))
+	return judging.EnoughFaultFree(h, r, told, 2, "committed offsets were returned")
 }
 
 // counted judges Q42. After a change of leader the count may be too low, because the old leader may have applied the delivery.
@@ -129,9 +130,10 @@ func (j *judge) counted(h *history.History) history.Result {
 		}
 		out, ok := op.Out.(q.Delivered)
 		if ok && out.Fresh < fresh && op.Return-op.Call < askedOnce && j.steady.Between(h, op.Call-j.failover, op.Return) && !f.stirred(op, time.Second) {
-			return refute(h, []int{i}, "had %s, but the sink counted %d as fresh",
+			return refute(h, []int{i}, "delivered %s, but the sink counted only %d as new",
 				judging.Count(fresh, "new record"), out.Fresh)
 		}
 	}
-	return history.Passed("the sink counted %s correctly", judging.Count(len(delivered), "record"))
+	return history.Passed("the sink received %s and, while no fault was active, mistook no first delivery for a "+
+		"duplicate", judging.Count(len(delivered), "record"))
 }

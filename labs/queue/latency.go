@@ -108,11 +108,13 @@ func (j *judge) seldomRefused(h *history.History) history.Result {
 			}
 		}
 	}
-	reason := fmt.Sprintf("%d of %d polls and commits in unchanged groups failed after recovery", len(refused), judged)
+	reason := fmt.Sprintf("after recovery, %d of %d polls and commits failed in consumer groups that were not "+
+		"rebalancing", len(refused), judged)
 	if checker.BelowShare(judged-len(refused), judged, 950) {
 		return history.Refuted(refused[:min(5, len(refused))], "%s, first %s; the limit is 5%%", reason, cite(&h.Ops[refused[0]]))
 	}
-	return judging.Enough(history.Passed("%s", reason), judged, 25, "polls and commits were made in unchanged groups")
+	return judging.Enough(history.Passed("%s", reason), judged, 25, "polls and commits were made in consumer groups "+
+		"that were not rebalancing")
 }
 
 // unchanged returns a filter for the polls and commits of members whose group has not changed since they last joined. None of
@@ -214,7 +216,7 @@ func (j *judge) young(h *history.History) history.Result {
 		return refute(h, nil, "the median lag in %d reads of mirrors was %s; the limit is %s", len(lags), median, j.medianLag())
 	}
 	r := history.Passed("the median lag of mirrors was %s", judging.Seconds(median))
-	return judging.Enough(r, len(lags), 20, "reads of mirrors followed the recovery")
+	return judging.Enough(r, len(lags), 20, "reads of mirrors were made after recovery")
 }
 
 // medianAbove returns the median of some samples, and whether they are evidence that the true median is above a limit.
@@ -298,5 +300,6 @@ func (j *judge) eachKind(h *history.History) history.Result {
 	if judged == 0 {
 		return history.Scarce("no gateway got enough requests of one type after recovery")
 	}
-	return history.Passed("the median was within its limit for %s of gateway and request type", judging.Count(judged, "combination"))
+	return history.Passed("the median latency was within its limit for %s of gateway and request type",
+		judging.Count(judged, "combination"))
 }

@@ -97,7 +97,7 @@ func (j *judge) repairs(h *history.History) history.Result {
 		}
 	}
 	if vain := f.comparedNothing(); len(vain) > 2 {
-		return refute(h, vain, "compared no shard, and neither did the %d before it", len(vain)-1)
+		return refute(h, vain, "compared no shard, and neither did the previous %d", len(vain)-1)
 	}
 	if found == 0 {
 		return history.Skipped("no mirror was corrupted and then compared")
@@ -297,7 +297,8 @@ func (j *judge) lag(h *history.History) history.Result {
 				op.Region, out.Shard, must, op.Call-reached(acks[out.Shard], must), j.lagBound), f.ackOf(place{out.Shard, must}))
 		}
 	}
-	r := history.Passed("mirrors were within the limit in %d reads without faults, and reported a true lag in %d reads", bounded, labels)
+	r := history.Passed("mirror lag was within the limit in %d fault-free reads, and mirrors did not understate their "+
+		"lag in %d reads", bounded, labels)
 	r = judging.Enough(r, bounded, 20, "reads of mirrors were made without faults")
 	r.Evidence["labels"] = labels
 	return r

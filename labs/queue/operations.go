@@ -16,13 +16,14 @@ import (
 // absence. Automatic splits therefore do not get in its way, and each of the two undoes the other.
 var operations = []labs.Operation{
 	{
-		Kind: "ops", Name: "split", About: "the shard of a quarter of a keyspace is split, and later merged",
+		Kind: "ops", Name: "split", About: "a shard that covers a quarter of a keyspace is split, and later merged " +
+			"again",
 		Aims: quarters,
 		Do:   func(a nemesis.Aim) any { return q.Split{Range: a.Group} },
 		Undo: func(a nemesis.Aim) any { left, right := halves(a.Group); return q.Merge{Left: left, Right: right} },
 		Ask:  anybody,
 	}, {
-		Kind: "ops", Name: "merge", About: "the shards of two quarters of a keyspace are merged, and later split",
+		Kind: "ops", Name: "merge", About: "two adjacent shards of a keyspace are merged, and later split again",
 		Aims: pairs,
 		Do:   func(a nemesis.Aim) any { left, right := halves(a.Group); return q.Merge{Left: left, Right: right} },
 		Undo: func(a nemesis.Aim) any { return q.Split{Range: a.Group} },
@@ -37,17 +38,17 @@ var operations = []labs.Operation{
 		},
 		Takes: 5 * time.Second, // it waits up to 3 s, by default, for the mirrors
 	}, {
-		Kind: "ops", Name: "transfer", About: "a group is led by another of its members",
+		Kind: "ops", Name: "transfer", About: "the leadership of a Raft group is transferred to another replica",
 		Aims: members,
 		Do:   func(a nemesis.Aim) any { return q.Lead{Group: a.Group, Node: a.Nodes[0]} },
 		Ask:  func(t nodes.Topology, a nemesis.Aim) []nodes.ID { return q.NewLayout(t).Group(a.Group).Voters },
 	}, {
-		Kind: "ops", Name: "reload", About: "a member makes its state of a group anew from what a snapshot would hold",
+		Kind: "ops", Name: "reload", About: "a replica rebuilds its state from a fresh snapshot",
 		Aims: members,
 		Do:   func(a nemesis.Aim) any { return q.Reload{Group: a.Group} },
 		Ask:  func(_ nodes.Topology, a nemesis.Aim) []nodes.ID { return a.Nodes },
 	}, {
-		Kind: "ops", Name: "snapshot", About: "all members of a group snapshot their state",
+		Kind: "ops", Name: "snapshot", About: "all replicas of a Raft group take a snapshot",
 		Aims: members,
 		Do:   func(a nemesis.Aim) any { return q.SnapshotNow{Group: a.Group} },
 		Ask:  func(_ nodes.Topology, a nemesis.Aim) []nodes.ID { return a.Nodes },

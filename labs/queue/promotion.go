@@ -31,7 +31,8 @@ func (j *judge) planned(h *history.History) history.Result {
 			followed++
 			if !slices.ContainsFunc(p.Declared, func(c q.Cursor) bool { return generationOf(c.Shard) == was.Generation }) {
 				return refute(h, nil,
-					"promotion %d of keyspace %s, to region %s at %s, has the whole lineage of promotion %d but none of its successors",
+					"promotion %d of keyspace %s, to region %s at %s, kept all records up to promotion %d, but none "+
+						"of the shards which that promotion created",
 					p.Generation, home, p.Region, p.at, was.Generation)
 			}
 		}
@@ -57,10 +58,11 @@ func (j *judge) planned(h *history.History) history.Result {
 		}
 	}
 	if followed+sent == 0 {
-		return judging.Missing(h, "no keyspace was promoted after recovery, and none was promoted twice")
+		return judging.Missing(h, "no keyspace failed over to another region after recovery, and none failed over "+
+			"twice")
 	}
-	return history.Passed("%s continued the previous lineage, and planned promotions kept %s",
-		judging.Count(followed, "promotion"), judging.Count(sent, "send"))
+	return history.Passed("%s continued the shards of the previous failover, and planned failovers kept %s",
+		judging.Count(followed, "failover"), judging.Count(sent, "send"))
 }
 
 // seized reports whether a promotion may have resulted from a PromoteNow.

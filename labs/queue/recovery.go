@@ -21,7 +21,8 @@ const takenWithin = 3 * time.Second
 
 // recovery returns R1 to R3.
 func (j *judge) recovery() []labs.Guarantee {
-	cleansUp := standard.CleansUp("every node votes in its groups again, and every key belongs to exactly one open shard.",
+	cleansUp := standard.CleansUp("every node votes in its Raft groups again, and every key belongs to exactly one "+
+		"shard that accepts sends.",
 		func(h *history.History) []string { return labs.Vacant(h, standard.Voters(j.groups)) }, j.unowned)
 	cleansUp.ID = "R3"
 	return []labs.Guarantee{
@@ -31,8 +32,8 @@ func (j *judge) recovery() []labs.Guarantee {
 		}.Guarantee(),
 		{
 			ID: "R2", Name: "takes-over", Tier: labs.TierImplementation,
-			Statement: statement("Within %s of a promotion, every region that reaches the promoted region has a send acknowledged, "+
-				"if the only faults are cuts between regions.", takenWithin),
+			Statement: statement("Within %s of a failover, sends succeed again from every region that can reach the "+
+				"new serving region. This applies if the only faults are partitions between regions.", takenWithin),
 			Checker: checker.Func(j.takesOver),
 		},
 		cleansUp,
@@ -170,9 +171,9 @@ func (j *judge) takesOver(h *history.History) history.Result {
 		}
 	}
 	if judged == 0 {
-		return judging.Missing(h, "no undisturbed promotion was followed by enough sends")
+		return judging.Missing(h, "no region failover was both free of other faults and followed by enough sends")
 	}
-	r := history.Passed("sends were acknowledged again at most %s after a promotion, in %s",
+	r := history.Passed("sends were acknowledged again at most %s after a region failover, in %s",
 		judging.Seconds(slowest), judging.Count(judged, "case"))
 	r.Evidence = map[string]any{"regions": judged, "slowest_ms": slowest.Milliseconds()}
 	return r

@@ -22,7 +22,7 @@ func (j *judge) refusedAreAbsent(h *history.History) history.Result {
 				name(in.Producer, in.Number), in.Key, n.at), f.firstShowing(id{in.Producer, in.Number}))
 		}
 	}
-	return history.Passed("none of %s is in the log", judging.Count(refused, "refused send"))
+	return history.Passed("the log has no record from %s", judging.Count(refused, "refused send"))
 }
 
 // caused judges Q16. A refusal is an answer for A1 and R1, so one without a cause would pass for service.
@@ -63,7 +63,8 @@ func (j *judge) caused(h *history.History) history.Result {
 			}
 			asked[in.Producer] = max(asked[in.Producer], last)
 			if is && asked[in.Producer] <= last && !j.askedLater(h, i, last) {
-				return refute(h, []int{i}, "of record %s was refused (%s), but its producer had used no higher number",
+				return refute(h, []int{i}, "of record %s was refused (%s), but its producer had used no higher "+
+					"sequence number",
 					name(in.Producer, in.Number), no.Why)
 			}
 		case q.Poll:
@@ -76,7 +77,8 @@ func (j *judge) caused(h *history.History) history.Result {
 			}
 		}
 	}
-	return history.Passed("each of %s had a cause", judging.Count(refused, "refusal"))
+	return history.Passed("%s of a send or poll had a valid cause: an outdated sequence number or consumer generation",
+		judging.Count(refused, "refusal"))
 }
 
 // askedLater reports whether the producer of operation i sent a number above last while that operation was in flight.
@@ -109,9 +111,10 @@ func (j *judge) undone(h *history.History) history.Result {
 		}
 	}
 	if said == 0 {
-		return history.Skipped("no gateway reported a single-attempt send as not applied")
+		return history.Skipped("no send that was tried only once was reported as not applied")
 	}
-	return history.Passed("none of %s reported as not applied was applied later", judging.Count(said, "send"))
+	return history.Passed("gateways reported %s as not applied, and no such send was applied later",
+		judging.Count(said, "send"))
 }
 
 // says judges Q36, using invalid requests and reads that go to a single gateway.

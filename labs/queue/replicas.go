@@ -50,7 +50,7 @@ func (j *judge) snapshots(h *history.History) history.Result {
 			}
 		}
 	}
-	return history.Passed("requested snapshots were present in %s", judging.Count(taken, "later digest"))
+	return history.Passed("replicas had taken the requested snapshots in %s", judging.Count(taken, "later state report"))
 }
 
 // compacted judges Q43.
@@ -70,5 +70,6 @@ func (j *judge) compacted(h *history.History) history.Result {
 				e.Node, d.Kept, d.Group, e.At, limit, since)
 		}
 	}
-	return judging.Enough(history.Passed("logs were within their limit in all %d digests", digests), digests, 10, "digests were emitted")
+	return judging.Enough(history.Passed("Raft logs were within their length limit in all %d state reports of replicas",
+		digests), digests, 10, "state reports were emitted")
 }

@@ -113,7 +113,7 @@ func (j *judge) fenced(h *history.History) history.Result {
 		promotions += len(list)
 	}
 	if promotions == 0 {
-		return judging.Missing(h, "no keyspace was promoted")
+		return judging.Missing(h, "no keyspace failed over to another region")
 	}
 	tails := map[string]map[id]bool{}
 	beyond := 0
@@ -136,10 +136,12 @@ func (j *judge) fenced(h *history.History) history.Result {
 		if tails[home] == nil {
 			tail, missing := j.reported(f, home)
 			if missing != "" && f.vain(home, missing) {
-				return history.Refuted(nil, "after recovery, region %s answered none of the requests for its report on keyspace %s", missing, home)
+				return history.Refuted(nil, "after recovery, region %s answered no request to list the records of "+
+					"keyspace %s that a failover left out", missing, home)
 			}
 			if missing != "" {
-				return history.Doubted("region %s gave no final report on keyspace %s", missing, home)
+				return history.Doubted("at the end of the run, region %s did not list the records of keyspace %s that "+
+					"a failover left out", missing, home)
 			}
 			tails[home] = tail
 		}
@@ -151,8 +153,8 @@ func (j *judge) fenced(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("nodes agree on %s, and reports list %s left behind",
-		judging.Count(promotions, "promotion"), judging.Count(beyond, "acknowledged record"))
+	r := history.Passed("nodes agree on %s, and the old regions reported %s left out of the log",
+		judging.Count(promotions, "region failover"), judging.Count(beyond, "acknowledged record"))
 	r.Evidence = map[string]any{"promotions": promotions, "tail": beyond}
 	return r
 }
@@ -182,10 +184,12 @@ func (j *judge) conserved(h *history.History) history.Result {
 					home, region)
 			}
 			if last == nil && f.vain(home, region) {
-				return history.Refuted(nil, "after recovery, region %s answered none of the requests for its report on keyspace %s", region, home)
+				return history.Refuted(nil, "after recovery, region %s answered no request to list the records of "+
+					"keyspace %s that a failover left out", region, home)
 			}
 			if other == nil {
-				return history.Doubted("region %s did not give two final reports on keyspace %s", region, home)
+				return history.Doubted("at the end of the run, region %s answered fewer than two requests to list the "+
+					"records of keyspace %s that a failover left out", region, home)
 			}
 		}
 		tail, _ := j.reported(f, home)
@@ -228,7 +232,8 @@ func (j *judge) conserved(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("every acknowledged record is in the log or among %s", judging.Count(listed, "reported record"))
+	r := history.Passed("every acknowledged record is in the log, or among %s reported as left out by a failover",
+		judging.Count(listed, "record"))
 	r.Evidence = map[string]any{"reported": listed}
 	return r
 }

@@ -42,7 +42,7 @@ func (b *bounds) faultTime(h *history.History, from, to time.Duration) (sum time
 // record was dropped early. A run with clock faults is not judged.
 func (j *judge) kept(h *history.History) history.Result {
 	if skewed(h) {
-		return history.Skipped("a clock was skewed, and records age by the clock")
+		return history.Skipped("a clock was skewed, and retention depends on the clock")
 	}
 	f := j.facts(h)
 	acks, read := f.acks(), f.dealt()
@@ -91,7 +91,8 @@ func (j *judge) kept(h *history.History) history.Result {
 			shards++
 		}
 	}
-	r := history.Passed("retention was correct in %s of shards", judging.Count(shards, "description"))
+	r := history.Passed("no record was dropped too early or kept too long in %s of shards",
+		judging.Count(shards, "observation"))
 	r.Evidence = map[string]any{"dropped": dropped}
 	return r
 }
@@ -164,6 +165,6 @@ func (j *judge) dropped(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("old records were gone in all %d descriptions of shards and mirrors", looked)
+	r := history.Passed("expired records had been dropped in all %d observations of shards and mirrors", looked)
 	return judging.Enough(r, looked, 10, "shards were described after recovery")
 }

@@ -98,7 +98,8 @@ func (j *judge) shared(h *history.History) history.Result {
 		}
 		lists++
 	}
-	r := history.Passed("all %d assignments were even and disjoint, %d of them to a single consumer", lists, alone)
+	r := history.Passed("all %d shard assignments were balanced and did not overlap; %d of them were in groups with a "+
+		"single consumer", lists, alone)
 	return judging.Enough(r, lists, 50, "joins were answered")
 }
 
@@ -195,5 +196,6 @@ func (j *judge) recalled(h *history.History) history.Result {
 				name, judging.Count(last[in.Producer]-at, "send"))
 		}
 	}
-	return judging.Enough(history.Passed("all %d repeated sends were remembered", again), again, 10, "sends were repeated")
+	return judging.Enough(history.Passed("none of %d retried sends was rejected as too old within the deduplication "+
+		"window", again), again, 10, "sends were repeated")
 }

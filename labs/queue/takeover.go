@@ -64,7 +64,7 @@ func (r *request) may(home, to string) bool {
 // patient judges Q37.
 func (j *judge) patient(h *history.History) history.Result {
 	if skewed(h) {
-		return history.Skipped("a clock was skewed, and promotions time out by the clock")
+		return history.Skipped("a clock was skewed, and the failover timeout depends on the clock")
 	}
 	f := j.facts(h)
 	all := requests(h)
@@ -128,7 +128,9 @@ func (j *judge) patient(h *history.History) history.Result {
 		}
 	}
 	if waited == 0 {
-		return judging.Missing(h, "no promotion completed early, and none was requested while the serving region was cut off")
+		return judging.Missing(h, "no region failover completed before its timeout, and none was requested while the "+
+			"serving region was cut off")
 	}
-	return history.Passed("%s waited long enough and no longer", judging.Count(waited, "promotion"))
+	return history.Passed("%s waited for the old region's records, but no longer than the timeout allows",
+		judging.Count(waited, "region failover"))
 }

@@ -72,5 +72,6 @@ func (j *judge) torn(h *history.History) history.Result {
 			}
 		}
 	}
-	return history.Passed("no mirror ended inside a send in %s", judging.Count(looked, "observation"))
+	return history.Passed("in %s, no mirror held only part of the records of a send",
+		judging.Count(looked, "observation"))
 }

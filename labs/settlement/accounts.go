@@ -142,7 +142,8 @@ func (j *judge) strictBalances(f *facts) history.Result {
 			}
 		}
 	}
-	return judging.Enough(history.Passed("all %d balances are current and match the log", reads), reads, 50, "balances were read")
+	return judging.Enough(history.Passed("all %d balance reads were current and matched the log",
+		reads), reads, 50, "balances were read")
 }
 
 // honestStatements judges the statements of L9.
@@ -181,7 +182,8 @@ func (j *judge) honestStatements(f *facts) history.Result {
 	if back.Verdict == history.Fail {
 		return back
 	}
-	return judging.Enough(history.Passed("all %d statements match the log", folded), folded, 20, "statements were served")
+	return judging.Enough(history.Passed("all %d account statements match the log",
+		folded), folded, 20, "statements were served")
 }
 
 // firstDifference returns the payment of the first line that only one of two statements has, or "".

@@ -12,8 +12,8 @@ import (
 func saved() labs.Audit {
 	return labs.Audit{
 		ID: "F1", Name: "saved-disks",
-		Statement: "The saved disks are intact: their entries match the signed blocks, the other replicas, the ledger's " +
-			"rules, and the heads and receipts that clients got.",
+		Statement: "The ledger entries on the saved disks are intact. They match the signed blocks, the other " +
+			"replicas, the ledger's rules, and the Merkle roots and receipts that clients got.",
 		Check: audit,
 	}
 }
@@ -74,7 +74,8 @@ func audit(run *labs.Run, disks []labs.Disk) history.Result {
 	for _, n := range a.Entries {
 		total += n
 	}
-	return history.Passed("read %d replicas with %d entries and %d blocks: all %d entries of %d shards are intact and match %d heads that clients got",
+	return history.Passed("read %d replicas with %d entries and %d blocks: all %d entries of %d shards are intact and "+
+		"match %d signed tree heads that clients got",
 		len(a.Nodes), a.Read, a.Blocks, total, len(a.Entries), heads)
 }
 

@@ -20,7 +20,7 @@ import (
 
 // available returns the guarantees and checks of availability and recovery.
 func (j *judge) available() []labs.Guarantee {
-	oneDown := standard.OneNodeDown(j.topology, j.requests("payments and strict reads", strict, 0))
+	oneDown := standard.OneNodeDown(j.topology, j.requests("payments and linearizable reads", strict, 0))
 	oneDown.Exercised, oneDown.Least = downsOne, time.Second
 	oneDown.Statement = strings.Replace(oneDown.Statement, judging.Limit(oneDown.Settle), judging.Limit(j.failover()), 1)
 	oneDown.Settle = j.failover()
@@ -65,10 +65,10 @@ func (j *judge) requests(name string, is func(*history.Op) bool, atLeast int) st
 func (j *judge) withoutCloud() standard.Outage {
 	return standard.Outage{
 		ID: "A2", Name: "available-without-a-cloud",
-		Statement: fmt.Sprintf("From %s after a cloud is cut off, crashed or wiped, 95%% of payments and strict reads from "+
-			"outside it are answered, with no gap over 2 s.", judging.Limit(j.cloudFailover())),
+		Statement: fmt.Sprintf("From %s after a cloud is cut off, crashed or wiped, 95%% of payments and linearizable "+
+			"reads from outside it are answered, with no gap over 2 s.", judging.Limit(j.cloudFailover())),
 		Exercised: needs("no fault of this run takes down a whole cloud", "partition:zone", "wipe:zone", "kill:zone"),
-		Requests:  j.requests("payments and strict reads from outside the lost cloud", strict, 20),
+		Requests:  j.requests("payments and linearizable reads from outside the lost cloud", strict, 20),
 		Scope:     j.lostCloud,
 		Covers: func(_ *history.History, op *history.Op, cloud string, _ checker.Faults) bool {
 			return j.zoneOf(op.Client) != cloud
@@ -95,7 +95,7 @@ func (j *judge) inCutCloud(id, name, claim string, r standard.Requests) standard
 func (j *judge) insideCutCloud() standard.Outage {
 	o := j.inCutCloud("A3", "refused-inside-a-cut-cloud", "no new payment from a client inside it is accepted.",
 		standard.Requests{
-			Name: "new payments from inside the cut cloud", AtLeast: 1,
+			Name: "new payments from inside the isolated cloud", AtLeast: 1,
 			Of: func(h *history.History, op *history.Op) bool {
 				n, _, pays := bodyOf(op.In)
 				return pays && j.facts.In(h).asked[n].ops[0] == op.Index
@@ -106,9 +106,10 @@ func (j *judge) insideCutCloud() standard.Outage {
 }
 
 func (j *judge) readsInsideCutCloud() standard.Outage {
-	o := j.inCutCloud("A4", "statements-inside-a-cut-cloud", "its nodes still serve 99% of their clients' heads and statements.",
+	o := j.inCutCloud("A4", "statements-inside-a-cut-cloud", "its nodes still answer 99% of their clients' requests "+
+		"for account statements and signed Merkle tree heads.",
 		standard.Requests{
-			Name: "heads and statements inside the cut cloud", AtLeast: 1,
+			Name: "reads of tree heads and account statements inside the isolated cloud", AtLeast: 1,
 			Of: standard.Matching(func(op *history.Op) bool {
 				in, statement := op.In.(s.GetStatement)
 				newest, head := op.In.(s.GetHead)
@@ -137,7 +138,8 @@ func (j *judge) withoutService(service, id, name, statement, class string) stand
 
 func (j *judge) withoutFX() standard.Outage {
 	return j.withoutService("fx", "A5", "available-without-fx",
-		"While the FX engine is down or slow, 99% of single-shard, single-currency payments complete, with no gap over 2 s.",
+		"While the currency exchange service is down or slow, 99% of single-shard, single-currency payments complete, "+
+			"with no gap over 2 s.",
 		"single-shard, single-currency payments")
 }
 

@@ -39,7 +39,8 @@ func (j *judge) compacted(f *facts) history.Result {
 	if r, _ := f.rootsMatch(heads); r.Verdict == history.Fail {
 		return r
 	}
-	return history.Passed("the balances and proofs of %s are right", judging.Count(len(compactions), "compacted log"))
+	return history.Passed("balances and Merkle proofs are still correct in %s",
+		judging.Count(len(compactions), "compacted log"))
 }
 
 // wrongOpening finds a balance that compaction left and that is not the sum of the dropped entries.

@@ -39,7 +39,7 @@ func (j *judge) durable(f *facts) history.Result {
 	if !f.readToEnd() {
 		return history.Doubted(unreadLogs)
 	}
-	r := history.Passed("the entries of all %d acknowledgements are in the final logs", verified)
+	r := history.Passed("the final logs contain the entries that all %d payment acknowledgements refer to", verified)
 	return judging.Enough(r, verified, 100, "acknowledgements were compared with the logs")
 }
 
@@ -168,6 +168,6 @@ func (j *judge) durableBeforeAck(f *facts) history.Result {
 			return byClient(op, "got the acknowledgement of payment %s before any leader reported it as durable", paid.Payment)
 		}
 	}
-	r := history.Passed("all %d acknowledgements were durable in two clouds", acked)
+	r := history.Passed("all %d payment acknowledgements were sent only after two clouds had stored the payment", acked)
 	return judging.Enough(r, acked, 100, "payments were acknowledged")
 }

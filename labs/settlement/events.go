@@ -38,7 +38,8 @@ func (j *judge) eventsMatchLog(f *facts) history.Result {
 		return r
 	}
 	n := len(f.book.Order)
-	r := history.Passed("the events agree with %d payments and %s", n, judging.Count(len(f.sealed), "sealed block"))
+	r := history.Passed("the events that nodes reported agree with the log on %d payments and %s",
+		n, judging.Count(len(f.sealed), "sealed block"))
 	return judging.Enough(r, n, 50, "payments were accepted")
 }
 
@@ -86,7 +87,8 @@ func (j *judge) ratesConsistent(f *facts) (r history.Result, bad bool) {
 			continue
 		}
 		if left := float64(there.Rate) * float64(back.Rate) / s.RateUnit / s.RateUnit; left < 0.99 || left > 1.01 {
-			return byNode(e, "issued quote %s; with quote %s of %s, it turns 100 %s into %.0f by way of %s",
+			return byNode(e, "issued quote %s, which contradicts quote %s issued at %s: 100 %s become %.0f when "+
+				"exchanged to %s and back",
 				there.ID, back.ID, judging.Seconds(earlier.At), back.From, 100*left, back.To), true
 		}
 	}

@@ -89,7 +89,7 @@ func (t *seenHead) violation(format string, args ...any) history.Result {
 		return history.Refuted(nil, "at %s, %s sealed a block of %s at size %d that %s",
 			judging.Seconds(t.at), t.Node, t.Shard, t.Size, what)
 	}
-	return byClient(t.op, "got a head of %s at size %d from %s that %s", t.Shard, t.Size, t.Node, what)
+	return byClient(t.op, "got a tree head of %s at size %d from %s that %s", t.Shard, t.Size, t.Node, what)
 }
 
 // A name is an idempotency key, with the client that it belongs to.

@@ -63,7 +63,7 @@ func (f *facts) flipped(node string, by time.Duration) bool {
 
 // flipsFound judges L25.
 func (j *judge) flipsFound(f *facts) history.Result {
-	r := history.Skipped("no replica scrubbed its disk after a change")
+	r := history.Skipped("no replica scrubbed its disk after the workload had tampered with it")
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		in, is := op.In.(s.Flip)
@@ -92,7 +92,8 @@ func (j *judge) flipsFound(f *facts) history.Result {
 			return history.Refuted([]int{i, i + k}, "at %s, %s found a changed entry of %s, and had not repaired it %s later",
 				judging.Seconds(entry), op.Node, in.Shard, judging.Seconds(j.repairTime()))
 		}
-		r = history.Passed("%s found the entry and the block of %s that were changed on its disk", op.Node, in.Shard)
+		r = history.Passed("%s detected the entry and the block of shard %s that were tampered with on its disk",
+			op.Node, in.Shard)
 	}
 	return r
 }

@@ -53,7 +53,8 @@ func (j *judge) goodArePosted(f *facts) history.Result {
 			return history.Scarce("no payments %s were posted after the last heal", kind)
 		}
 	}
-	r := history.Passed("%d payments of all four kinds were posted after the last heal, and none failed without a cause", total)
+	r := history.Passed("%d payments were posted after the last heal, including cross-shard payments, currency "+
+		"exchanges and reversals; no valid payment failed", total)
 	r.Evidence = map[string]any{"posted": total}
 	return r
 }

@@ -34,21 +34,23 @@ func (j *judge) ledgerGuarantees() []labs.Guarantee {
 	return []labs.Guarantee{
 		{
 			ID: "L1", Name: "double-entry",
-			Statement: "The legs of every ledger entry sum to zero in each currency.",
+			Statement: "The debits and credits of every ledger entry sum to zero in each currency.",
 			Checker:   check(j.doubleEntry),
 		}, {
 			ID: "L2", Name: "all-legs-or-none",
-			Statement: "A payment is atomic across shards: either all its legs are posted once, before it expires, or none is.",
-			Checker:   check(j.atomic),
+			Statement: "A payment is atomic across shards: either all its debits and credits are posted exactly once, " +
+				"before the payment expires, or none is.",
+			Checker: check(j.atomic),
 		}, {
 			ID: "L3", Name: "idempotent-write",
-			Statement: fmt.Sprintf("Until %s after a payment ends, its key starts no other payment: a retry returns the "+
-				"same payment, and a different body is a conflict.", judging.Limit(j.tuning.KeyWindow)),
+			Statement: fmt.Sprintf("Until %s after a payment ends, a retry with its idempotency key returns the same "+
+				"payment. A different request with that key is rejected as a conflict.",
+				judging.Limit(j.tuning.KeyWindow)),
 			Checker: check(j.idempotent),
 		}, {
 			ID: "L4", Name: "append-only",
-			Statement: "A shard's log is append-only: all nodes, at all times, serve the same entry at an index, and the " +
-				"same root and chain at a size.",
+			Statement: "A shard's log is append-only. All nodes always serve the same entry at an index, and the same " +
+				"Merkle root and block hash for a given log size.",
 			Checker: formerly(check(j.appendOnly), j.refutedBy(j.sealedAgree)),
 		}, {
 			ID: "L5", Name: "verifiable-receipt",
@@ -57,27 +59,28 @@ func (j *judge) ledgerGuarantees() []labs.Guarantee {
 			Checker: formerly(check(j.verifiable), j.refutedBy(j.sealedRoots)),
 		}, {
 			ID: "L7", Name: "multi-cloud-durability",
-			Statement: "No acknowledged payment or decision is lost or overwritten, even if all disks of one cloud are wiped.",
-			Checker:   formerly(check(j.durable), check(j.durableBeforeAck)),
+			Statement: "No acknowledged payment or payment outcome is lost or overwritten, even if all disks of one " +
+				"cloud are wiped.",
+			Checker: formerly(check(j.durable), check(j.durableBeforeAck)),
 		}, {
 			ID: "L8", Name: "no-overdraft",
-			Statement: "Funds are checked exactly: no customer's available balance is ever negative, and no payment is " +
-				"voided for lacking funds that are available.",
+			Statement: "No customer's available balance is ever negative. No payment fails for insufficient funds " +
+				"when the funds are available.",
 			Checker: check(j.noOverdraft),
 		}, {
 			ID: "L9", Name: "strict-ledger-honest-index",
-			Statement: "Reads match the log: balances are linearizable, and a statement equals the log up to the size that " +
-				"it names.",
+			Statement: "Balance reads are linearizable. An account statement may be stale, but it matches the log " +
+				"exactly up to the position that it reports.",
 			Checker: checker.All{check(j.strictBalances), check(j.linearizable), check(j.honestStatements)},
 		}, {
 			ID: "L10", Name: "fx-conservation",
-			Statement: "Every currency exchange posts exactly the amounts, rounding residue included, of its own signed and " +
-				"unexpired quote.",
+			Statement: "Every currency exchange uses its own signed, unexpired rate quote. The posted amounts, " +
+				"including the rounding remainder, match that quote exactly.",
 			Checker: formerly(check(j.exchanged), j.refutedBy(j.quotesIssued, j.ratesConsistent)),
 		}, {
 			ID: "L11", Name: "window-integrity",
-			Statement: "Every posted payment is settled exactly once per region: it enters one open window, which is settled " +
-				"once, for the sum of its payments.",
+			Statement: "Every posted payment enters exactly one open settlement window in each of its regions. Each " +
+				"window is settled once, for the sum of its payments.",
 			Checker: check(j.windowed),
 		}, {
 			ID: "L12", Name: "compliance-gate",
@@ -89,8 +92,8 @@ func (j *judge) ledgerGuarantees() []labs.Guarantee {
 			Checker:   formerly(check(j.finished), j.refutedBy(j.notifiedOnce)),
 		}, {
 			ID: "L14", Name: "reconciliation",
-			Statement: "Reconciliation corrects every planted break with exactly one compensating entry, and reports no " +
-				"other break.",
+			Statement: "Reconciliation corrects every injected discrepancy between two shards with exactly one " +
+				"compensating entry, and reports no other discrepancy.",
 			Checker: check(j.reconciled),
 		},
 	}
@@ -109,8 +112,8 @@ func (j *judge) implementationChecks() []labs.Guarantee {
 			Checker: check(j.tamperEvident),
 		}, {
 			ID: "L15", Name: "compaction", Inside: true,
-			Statement: "Compaction drops old entries on every replica, keeps their sums as balances, and keeps proofs valid. " +
-				"Replicas have the same state at the same index.",
+			Statement: "Compaction replaces old ledger entries with account balances on every replica, and Merkle " +
+				"proofs stay valid. Replicas have the same state at the same log index.",
 			Checker: checker.All{check(j.compacted), checker.Digests{View: digest}},
 		}, {
 			ID: "L16", Name: "shard-independence", Inside: true,
@@ -128,8 +131,9 @@ func (j *judge) implementationChecks() []labs.Guarantee {
 			Checker: check(j.answersFit),
 		}, {
 			ID: "L19", Name: "prompt-in-calm", Since: 1, Timed: true,
-			Statement: fmt.Sprintf("From %s after the last heal, 99%% of requests meet their latency bounds, and nodes stay "+
-				"within the message budget. 95%% of decisions reach their participants within %s.",
+			Statement: fmt.Sprintf("From %s after the last heal, 99%% of requests meet the latency bound for their "+
+				"type, and nodes stay within their message budget. 95%% of two-phase commit decisions reach the "+
+				"participating shards within %s.",
 				recovery, judging.Limit(resolvedWithin)),
 			Checker: checker.All{j.budgets(), check(j.soonEverywhere)},
 		}, {
@@ -139,25 +143,26 @@ func (j *judge) implementationChecks() []labs.Guarantee {
 			Checker: check(j.operated),
 		}, {
 			ID: "L21", Name: "all-answered", Since: 2, Timed: true, Inside: true,
-			Statement: "After recovery, every request gets a reply. While no fault is active, 95% of each type of request " +
-				"meet its latency bound.",
+			Statement: "After recovery, every request gets a reply. While no fault is active, 95% of the requests of " +
+				"each type meet the latency bound for that type.",
 			Checker: check(j.allAnswered),
 		}, {
 			ID: "L22", Name: "each-step-once", Since: 2, Timed: true, Inside: true,
-			Statement: "While no fault is active, 95% of protocol steps are repeated only as the retry timers require, and " +
-				"leaders do not change. A replica with an intact disk keeps its vote.",
+			Statement: "While no fault is active, 95% of messages between shards are resent no more often than the " +
+				"retry timers require, and leaders do not change. A replica with an intact disk remains a Raft voter.",
 			Checker: check(j.stepsOnce),
 		}, {
 			ID: "L23", Name: "upkeep", Since: 2, Timed: true, Inside: true,
-			Statement: fmt.Sprintf("Replicas scrub their disks and take snapshots automatically. No exchange rate is "+
-				"quoted for more than %s.", judging.Limit(j.tuning.RateLifetime)),
+			Statement: fmt.Sprintf("Replicas scrub their disks and take snapshots automatically. No quote uses an "+
+				"exchange rate that is more than %s old.", judging.Limit(j.tuning.RateLifetime)),
 			Checker: check(j.upkeep),
 		},
 		elections,
 		{
 			ID: "L25", Name: "changes-are-found", Since: 4, Inside: true,
-			Statement: fmt.Sprintf("A replica's next scrub finds entries, hashes and blocks that were changed with valid "+
-				"checksums. It repairs the entries within %s.", judging.Limit(j.repairTime())),
+			Statement: fmt.Sprintf("If entries, hashes or blocks on a replica's disk are tampered with, the next "+
+				"scrub detects it even if the file checksums are valid. The replica repairs the entries within %s.",
+				judging.Limit(j.repairTime())),
 			Checker: check(j.flipsFound),
 		}, {
 			ID: "L26", Name: "durable-before-ack", Since: clientsOnlyEdition, Inside: true,
@@ -166,8 +171,8 @@ func (j *judge) implementationChecks() []labs.Guarantee {
 			Checker: check(j.durableBeforeAck),
 		}, {
 			ID: "L27", Name: "events-match-log", Since: clientsOnlyEdition, Inside: true,
-			Statement: "The blocks, quotes, compliance verdicts and notifications that nodes report agree with the log. " +
-				"A leader notifies once that a payment has ended.",
+			Statement: "The blocks, quotes, compliance verdicts and notifications that nodes report agree with the " +
+				"log. A leader sends at most one notification that a payment has ended.",
 			Checker: check(j.eventsMatchLog),
 		},
 	}

@@ -40,7 +40,8 @@ func (j *judge) idempotent(f *facts) history.Result {
 			return r
 		}
 	}
-	r := history.Passed("%d retries returned the same payment, and %d requests with a different body were conflicts",
+	r := history.Passed("%d retries returned the original payment, and %d requests that reused an idempotency key "+
+		"with a different body were rejected",
 		count.same, count.conflicts)
 	r.Evidence = map[string]any{"late_retries": count.late, "expired_keys": count.expired}
 	r = judging.Enough(r, count.same, 10, "retries were answered")

@@ -22,8 +22,9 @@ var guide string
 // Lab returns the lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
-		Name:     "settlement",
-		About:    "a ledger for payments within and between regions and currencies, immutable, on three clouds",
+		Name: "settlement",
+		About: "an immutable ledger for payments within and between regions and currencies, replicated across " +
+			"three clouds",
 		Guide:    guide,
 		System:   s.System(),
 		Topology: topology,
@@ -65,7 +66,8 @@ var stands = []nodes.Member{
 // nodes are in their region's edge zone, outside the ledger's clouds.
 func topology(n int) (nodes.Topology, error) {
 	if whole := len(stands) + 7; n != 0 && n != whole {
-		return nodes.Topology{}, fmt.Errorf("settlement cannot be built with %d nodes: it has %d, of which six keep the ledger", n, whole)
+		return nodes.Topology{}, fmt.Errorf("settlement cannot run with %d nodes: it always has %d, including 6 "+
+			"ledger replicas; omit --nodes", n, whole)
 	}
 	t := nodes.Topology{Members: append([]nodes.Member(nil), stands...), RoundTrips: []nodes.RoundTrip{
 		{A: "EU", B: "US", Time: 80 * time.Millisecond},

@@ -20,12 +20,12 @@ var operations = []labs.Operation{
 		Do:  func(a nemesis.Aim) any { return s.CloseWindow{Region: a.Group} },
 		Ask: func(t nodes.Topology, _ nemesis.Aim) []nodes.ID { return newLayout(t).ledger },
 	}, {
-		Kind: "ops", Name: "transfer", About: "a shard is led by another of its members",
+		Kind: "ops", Name: "transfer", About: "the leadership of a shard is transferred to another replica",
 		Aims: replicas,
 		Do:   func(a nemesis.Aim) any { return s.Lead{Shard: a.Group, Node: a.Nodes[0]} },
 		Ask:  func(t nodes.Topology, _ nemesis.Aim) []nodes.ID { return newLayout(t).ledger },
 	}, {
-		Kind: "ops", Name: "snapshot", About: "a member snapshots its state of a shard, so that its consensus log is cut",
+		Kind: "ops", Name: "snapshot", About: "a replica of a shard takes a snapshot and truncates its Raft log",
 		Aims: replicas,
 		Do:   func(a nemesis.Aim) any { return s.TakeSnapshot{Shard: a.Group} },
 		Ask:  func(_ nodes.Topology, a nemesis.Aim) []nodes.ID { return a.Nodes },
@@ -40,7 +40,7 @@ var operations = []labs.Operation{
 		Do:  func(a nemesis.Aim) any { return s.Compact{Shard: a.Group} },
 		Ask: func(t nodes.Topology, _ nemesis.Aim) []nodes.ID { return newLayout(t).ledger },
 	}, {
-		Kind: "ops", Name: "scrub", About: "a member reads all its entries back from disk",
+		Kind: "ops", Name: "scrub", About: "a replica reads all its entries back from disk and verifies them",
 		Aims: func(t nodes.Topology) []nemesis.Aim { return each(newLayout(t).ledger) },
 		Do:   func(nemesis.Aim) any { return s.Scrub{} },
 		Ask:  func(_ nodes.Topology, a nemesis.Aim) []nodes.ID { return a.Nodes },

@@ -44,7 +44,8 @@ func (j *judge) operated(f *facts) history.Result {
 			return r
 		}
 	}
-	r := history.Passed("all %d admin requests of the final phase completed, and no window stayed open", len(requests))
+	r := history.Passed("all %d admin requests of the final phase completed, and no settlement window stayed open too "+
+		"long", len(requests))
 	return judging.Enough(r, len(requests), 5, "admin requests were made in the final phase")
 }
 
@@ -54,7 +55,7 @@ func adminRequest(in any) string {
 	case s.CloseWindow:
 		return "to close a window of " + in.Region
 	case s.Plant:
-		return "to plant a break in " + in.Shard
+		return "to inject a discrepancy in " + in.Shard
 	case s.Compact:
 		return "to compact " + in.Shard
 	case s.TakeSnapshot:
@@ -125,14 +126,15 @@ func (f *facts) invisibleAdmin() (r history.Result, bad bool) {
 			}
 			if x == nil || x.Planted == nil {
 				if f.readToEnd() && f.book.Logs[in.Shard].First == 0 {
-					return byClient(op, "planted break %q in %s, but the log does not have it", in.Item, in.Shard), true
+					return byClient(op, "injected discrepancy %q in %s, but the log does not have it",
+						in.Item, in.Shard), true
 				}
 				continue
 			}
 			add(in.Shard, x.Planted)
 			want := ledger.Leg{Account: in.Shard + "/@due." + in.With + "/" + in.Currency, Amount: in.Amount}
 			if x.Planted.Legs[0] != want {
-				return byClient(op, "planted a break of %d on %s, but entry %d has %d on %s",
+				return byClient(op, "injected a discrepancy of %d on %s, but entry %d has %d on %s",
 					want.Amount, want.Account, x.Planted.Index, x.Planted.Legs[0].Amount, x.Planted.Legs[0].Account), true
 			}
 		case s.Reconciled:

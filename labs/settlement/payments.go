@@ -53,7 +53,8 @@ func (j *judge) doubleEntry(f *facts) history.Result {
 		}
 	}
 	n := f.posted(anyPayment)
-	return judging.Enough(history.Passed("all entries balance, including %d posted payments", n), n, 50, "payments were posted")
+	return judging.Enough(history.Passed("debits and credits sum to zero in all ledger entries, including those of %d "+
+		"posted payments", n), n, 50, "payments were posted")
 }
 
 // atomic judges L2.
@@ -79,7 +80,7 @@ func (j *judge) atomic(f *facts) history.Result {
 		}
 	}
 	n := f.posted(func(p *ledger.Payment) bool { return len(p.Shards()) == 2 })
-	r := history.Passed("all %d posted payments between shards have all their legs", n)
+	r := history.Passed("all %d posted payments between shards have all their debits and credits", n)
 	return judging.Enough(r, n, 20, "payments between shards were posted")
 }
 
@@ -145,7 +146,8 @@ func (j *judge) windowed(f *facts) history.Result {
 		}
 	}
 	n := len(f.book.Settled)
-	return judging.Enough(history.Passed("%d windows were each settled once, for the right sums", n), n, 3, "windows were settled")
+	return judging.Enough(history.Passed("%d settlement windows were each settled once, for the correct totals",
+		n), n, 3, "windows were settled")
 }
 
 // gated judges L12. A compliance verdict is a function of the payment's account holders, so a client can tell whether the
@@ -167,9 +169,10 @@ func (j *judge) gated(f *facts) history.Result {
 		}
 	}
 	n := f.posted(anyPayment)
-	r := history.Passed("all %d posted payments were allowed first, and %d others were denied or parked", n, stopped)
+	r := history.Passed("all %d posted payments had compliance approval first, and %d others were denied or held for "+
+		"review", n, stopped)
 	r = judging.Enough(r, n, 50, "payments were posted")
-	return judging.Enough(r, stopped, 3, "payments were denied or parked")
+	return judging.Enough(r, stopped, 3, "payments were denied or held for review")
 }
 
 // finished judges L13.
@@ -189,7 +192,7 @@ func (j *judge) finished(f *facts) history.Result {
 	for _, p := range f.book.Order {
 		states[p.State()]++
 	}
-	r := history.Passed("all %d accepted payments ended: %d posted, %d voided, %d expired, %d parked",
+	r := history.Passed("all %d accepted payments ended: %d posted, %d voided, %d expired, %d held for review",
 		n, states["posted"], states["voided"], states["expired"], states["parked"])
 	return judging.Enough(r, n, 100, "payments were accepted")
 }
@@ -212,7 +215,8 @@ func (j *judge) reconciled(f *facts) history.Result {
 		switch {
 		case op.Phase != history.Final:
 		case done != nil && done.Return < op.Call && len(out.Breaks) > 0:
-			return citing(byClient(op, "reconciled and found break %q, which the reconciliation at %s should have corrected",
+			return citing(byClient(op, "reconciled and found discrepancy %q, which the reconciliation at %s should "+
+				"have corrected",
 				out.Breaks[0].Item, judging.Seconds(done.Return)), done)
 		case done == nil || op.Return < done.Return:
 			done = op
@@ -223,25 +227,27 @@ func (j *judge) reconciled(f *facts) history.Result {
 	}
 	for _, item := range sortedKeys(f.book.Breaks) {
 		if x := f.book.Breaks[item]; x.Planted != nil && x.Corrected == nil && f.readToEnd() {
-			return f.byEntry(x.Planted, "break %q was planted and never corrected", x.Planted.Item)
+			return f.byEntry(x.Planted, "discrepancy %q was injected and never corrected", x.Planted.Item)
 		}
 	}
 	n := len(f.book.Breaks)
-	r := history.Passed("reconciliation corrected %s and reported no other", judging.Count(n, "planted break"))
-	return judging.Enough(r, n, 1, "breaks were planted")
+	r := history.Passed("reconciliation corrected %s between shards and reported no other",
+		judging.Count(n, "injected discrepancy"))
+	return judging.Enough(r, n, 1, "discrepancies were injected")
 }
 
 // falseBreak finds a reported break that was not planted as reported.
 func (f *facts) falseBreak(op *history.Op, breaks []s.Break) (r history.Result, bad bool) {
-	const found = "reconciled and found break %q of %d on %s, "
+	const found = "reconciled and found discrepancy %q of %d on %s, "
 	for _, b := range breaks {
 		x := f.book.Breaks[b.Shard+" "+b.Item]
 		if log := f.book.Logs[b.Shard]; x == nil && log.First == 0 && !log.Open {
-			return byClient(op, found+"which was never planted", b.Item, b.Amount, b.Account), true
+			return byClient(op, found+"which was never injected", b.Item, b.Amount, b.Account), true
 		}
 		if x != nil && x.Planted.Legs[0] != (ledger.Leg{Account: b.Account, Amount: b.Amount}) {
 			leg := x.Planted.Legs[0]
-			return byClient(op, found+"but it was planted as %d on %s", b.Item, b.Amount, b.Account, leg.Amount, leg.Account), true
+			return byClient(op, found+"but it was injected as %d on %s",
+				b.Item, b.Amount, b.Account, leg.Amount, leg.Account), true
 		}
 	}
 	return r, false

@@ -23,8 +23,9 @@ func (j *judge) appendOnly(f *facts) history.Result {
 	if r.Verdict == history.Fail {
 		return r
 	}
-	r = history.Passed("two nodes served the same head for a size %d times, and no entry changed", agreed)
-	return judging.Enough(r, agreed, 20, "heads could be compared between two nodes")
+	r = history.Passed("two nodes served the same Merkle root for the same log size in all %d comparisons, and no "+
+		"entry changed", agreed)
+	return judging.Enough(r, agreed, 20, "tree heads could be compared between two nodes")
 }
 
 // headsAgree checks that a size has one root and one chain, and that the chain is that of the entries. agreed counts the
@@ -154,10 +155,11 @@ func (j *judge) verifiable(f *facts) history.Result {
 	if r, bad := f.wrongLeaf(); bad {
 		return r
 	}
-	r = history.Passed("%d signed heads, %d receipts and %d consistency proofs verify", heads, receipts, consistencies)
+	r = history.Passed("%d signed tree heads, %d receipts and %d consistency proofs are valid",
+		heads, receipts, consistencies)
 	r = judging.Enough(r, receipts, 20, "receipts were served")
 	r = judging.Enough(r, consistencies, 10, "consistency proofs were served")
-	return judging.Enough(r, heads, 20, "heads could be compared with entries")
+	return judging.Enough(r, heads, 20, "tree heads could be compared with entries")
 }
 
 // wrongLeaf finds an acknowledgement whose index is not that of an entry with the hash of the client's request.

@@ -203,4 +203,4 @@ func typeName(message any) string {
 func ledgerSeconds(nanoseconds int64) string { return judging.Seconds(time.Duration(nanoseconds)) }
 
 // unreadLogs is the reason for an unknown verdict on a guarantee that needs the end of every log.
-const unreadLogs = "the auditors did not read all logs to their ends"
+const unreadLogs = "the auditing clients did not read all shard logs to the end"

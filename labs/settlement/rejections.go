@@ -47,7 +47,8 @@ func (j *judge) answersFit(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%d replies match their requests; %d invalid requests were rejected, and %d others with a cause",
+	r := history.Passed("%d replies match their requests; %d invalid requests were rejected, and %d valid ones were "+
+		"rejected for a legitimate cause",
 		replies, invalid, rejected)
 	return judging.Enough(r, invalid, 10, "invalid requests were answered")
 }

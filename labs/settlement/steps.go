@@ -49,11 +49,12 @@ func (j *judge) stepsOnce(f *facts) history.Result {
 	}
 	for _, what := range sortedKeys(repeated) {
 		if n, x := len(repeated[what]), repeated[what][0]; checker.BelowShare(total[what]-n, total[what], mostlyRate) {
-			return history.Refuted(nil, "%d of %d %q messages were repeated while no fault was active; %s sent that of %s %d times",
+			return history.Refuted(nil, "%d of %d %q messages were repeated while no fault was active; %s sent the "+
+				"message for %s %d times",
 				n, total[what], what, x.from, x.payment, times[x])
 		}
 	}
-	r := history.Passed("%d fault-free protocol steps needed no extra retries", len(order))
+	r := history.Passed("retries stayed within their limit for %d messages between shards in fault-free periods", len(order))
 	return judging.Enough(r, len(order), 50, "protocol steps were taken while no fault was active")
 }
 

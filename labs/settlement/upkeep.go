@@ -24,7 +24,8 @@ func (j *judge) upkeep(f *facts) history.Result {
 	case rounds == 0:
 		return history.Skipped("no replica had the time for a full scrub of a shard after the last heal")
 	}
-	return history.Passed("%s completed in time, and snapshots and rates are current", judging.Count(rounds, "scrub"))
+	return history.Passed("%s completed in time, and snapshots and exchange rates are up to date",
+		judging.Count(rounds, "disk scrub"))
 }
 
 // staleRates finds quotes with stale rates. Every update moves all rates, but one rate may return to its old value by chance.
@@ -51,7 +52,8 @@ func (f *facts) staleRates() (r history.Result, bad bool) {
 			continue
 		}
 		if old[of] = true; len(old) > 1 {
-			return byNode(e, "still quoted its rate of %s for %s to %s, and no rate has moved since; a rate is valid for %s",
+			return byNode(e, "still quoted the rate it had at %s for %s to %s, and no rate has changed since; a rate "+
+				"is valid for %s",
 				judging.Seconds(before.At), of.from, of.to, judging.Seconds(f.tuning.RateLifetime)), true
 		}
 	}

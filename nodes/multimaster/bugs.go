@@ -77,8 +77,9 @@ var bugs = []nodes.Bug{
 		About:   "a node that lost its disk rejoins as a voter under its old id, without its votes and acknowledged entries (TigerBeetle's format in place of recover)",
 		Refutes: []string{"A1", "O1", "O2", "O4", "O5", "O9", "O11", "O23", "R1"}, Nemesis: "wipe", Seeds: 4,
 	}, {
-		Name:    serveBeforeMove,
-		About:   "the new owner of a range starts from the range's state when the move was offered, not when it was sealed (Dgraph #4496)",
+		Name: serveBeforeMove,
+		About: "the new owner of a range starts from the state at the start of the move, and misses the old owner's " +
+			"last writes (Dgraph #4496)",
 		Refutes: []string{"O2", "O5"}, Seeds: 2,
 	}, {
 		Name:    serveAfterMove,
@@ -97,8 +98,9 @@ var bugs = []nodes.Bug{
 		About:   "an analytics replica shows the changes of each range as they arrive, not as of one watermark (RDS PostgreSQL 17.4)",
 		Refutes: []string{"O11"}, Seeds: 1,
 	}, {
-		Name:    closesOverPrepared,
-		About:   "a range closes a mark that a prepared transaction may still get, so an analytics replica shows part of that transaction",
+		Name: closesOverPrepared,
+		About: "a range declares a logical timestamp complete although a prepared transaction may still commit at " +
+			"it, so an analytics replica shows part of that transaction",
 		Refutes: []string{"O11"}, Seeds: 2,
 	}, {
 		Name:    forgetsSession,
@@ -109,8 +111,9 @@ var bugs = []nodes.Bug{
 		About:   "a range trims its change feed but still reports it as complete, so an analytics replica that lags misses changes",
 		Refutes: []string{"O11"}, Nemesis: "pause", Set: "feed-retention=32", Seeds: 3,
 	}, {
-		Name:    oneLogForAll,
-		About:   "one status group orders every transaction, even those on a single range (Calvin's global log, which SLOG was made to avoid)",
+		Name: oneLogForAll,
+		About: "one cross-region Raft group orders every transaction, even those on a single range (Calvin's global " +
+			"log, which SLOG was made to avoid)",
 		Refutes: []string{"A3", "O13"}, Nemesis: "partition", Seeds: 1,
 	}, {
 		Name:    indexSkipsPageEnd,

@@ -22,7 +22,7 @@ var (
 	splitThreshold = nodes.IntKnob("split-threshold", 1000, 15, 2000,
 		"requests per second that make a range hot")
 	splitHotSeconds = nodes.IntKnob("split-hot-seconds", 3, 1, 5,
-		"consecutive hot seconds after which a range is split")
+		"consecutive seconds at split-threshold after which a range is split")
 	drainTimeout = nodes.DurationKnob("split-drain-timeout", time.Second, 500*time.Millisecond, 2*time.Second,
 		"time for which a range grants no new locks while it waits to be split")
 

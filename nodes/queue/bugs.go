@@ -81,7 +81,7 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"Q1", "Q2", "Q9"}, Seeds: 1,
 	}, {
 		Name:    adoptAgain,
-		About:   "a repeated handover resets the shard to empty",
+		About:   "when a new shard is handed over to its Raft group a second time, the group resets the shard to empty",
 		Refutes: []string{"Q1", "Q2"}, Seeds: 5,
 	}, {
 		Name:    zombieCommits,
@@ -96,20 +96,23 @@ var bugs = []nodes.Bug{
 		About:   "the old serving region ignores a promotion and keeps acknowledging sends (GitHub 2018)",
 		Refutes: []string{"Q13", "Q14"}, Seeds: 1,
 	}, {
-		Name:    healDiscardsMinority,
-		About:   "a region that rejoins discards the acknowledged records that the new lineage lacks (RabbitMQ autoheal #123)",
+		Name: healDiscardsMinority,
+		About: "a region that rejoins after a failover discards the acknowledged records that the new region lacks " +
+			"(RabbitMQ autoheal #123)",
 		Refutes: []string{"Q13", "Q14"}, Seeds: 6,
 	}, {
-		Name:    keepsBeyondDeclared,
-		About:   "a region that rejoins keeps records beyond the declared end in its mirror",
+		Name: keepsBeyondDeclared,
+		About: "a region that rejoins after a failover keeps records in its mirror that the failover left out of " +
+			"the log",
 		Refutes: []string{"Q11", "Q13", "Q14"}, Seeds: 6,
 	}, {
 		Name:    reportForgets,
-		About:   "a region deletes its tail when it has reported the tail once",
+		About:   "a region deletes the records that a failover left out after reporting them once",
 		Refutes: []string{"Q13", "Q14"}, Seeds: 6,
 	}, {
-		Name:    resendsAsNew,
-		About:   "a tail is resent under new producer names, so the resent records cannot be recognized",
+		Name: resendsAsNew,
+		About: "the records that a failover left out are resent under new producer names, so they cannot be " +
+			"deduplicated",
 		Refutes: []string{"Q6"}, Seeds: 6,
 	}, {
 		Name:    copyGoesOn,

@@ -44,7 +44,7 @@ var (
 	takeoverTimeout = nodes.DurationKnob("takeover-timeout", 1500*time.Millisecond, time.Second, 2500*time.Millisecond,
 		"time that a promotion waits for a serving region that does not reply")
 	resendBatch = nodes.IntKnob("resend-batch", 200, 32, 1000,
-		"tail records that one resend request appends")
+		"records that one resend request appends, of those that a promotion left out")
 
 	replyRecords = nodes.IntKnob("reply-records", 1000, 20, 2000,
 		"records in the reply to a poll or read")

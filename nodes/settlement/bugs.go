@@ -139,7 +139,7 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"L5", "L15"}, Seeds: 2,
 	}, {
 		Name:    reconcileRewrites,
-		About:   "reconciliation removes a break from its list without posting a compensating entry",
+		About:   "reconciliation removes a discrepancy from its list without posting a compensating entry",
 		Refutes: []string{"L14"}, Seeds: 2,
 	}, {
 		Name:    asksEveryShard,
