@@ -1,5 +1,5 @@
 // Package multimaster is the lab of the multi-region multi-master OLTP store in nodes/multimaster: its topology, its
-// workload, and its guarantees and implementation checks (O1 to O27, A1 to A6, R1 and R2). README.md describes them.
+// workload, and its guarantees and implementation checks (O1 to O27, A1 to A6, R1 and R2). REFERENCE.md lists them.
 package multimaster
 
 import (
@@ -16,14 +16,17 @@ import (
 )
 
 //go:embed README.md
-var guide string
+var readme string
+
+//go:embed REFERENCE.md
+var reference string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "multi-master",
 		About:    "a multi-region multi-master OLTP store: consensus per key range, two-phase commit between ranges",
-		Guide:    guide,
+		Guide:    readme + "\n" + reference,
 		System:   mm.System(),
 		Topology: topology,
 		Ground:   ground,

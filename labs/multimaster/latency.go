@@ -8,7 +8,7 @@ import (
 	"faultlab/checker/history"
 )
 
-// The latency budgets of O15; see "Latency" in README.md. Each leaves room for a change of leader, but not for a lost
+// The latency budgets of O15; see "Figures" in README.md. Each leaves room for a change of leader, but not for a lost
 // message that has to be sent again.
 const (
 	homeWithin     = 40 * time.Millisecond  // a local range takes 3 ms, and half a tick more if a redirect waits for one
@@ -116,7 +116,7 @@ func (j *judge) costs(h *history.History) history.Result {
 	}.Check(h)
 }
 
-// The latency budgets of O24. They are close to the medians under "Latency" in README.md.
+// The latency budgets of O24. They are close to the medians under "Figures" in README.md.
 const (
 	usualHome     = 4500 * time.Microsecond // the median is 3.3 ms
 	usualTogether = 10 * time.Millisecond   // the median is 7.5 ms

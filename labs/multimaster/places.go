@@ -9,7 +9,7 @@ import (
 	mm "faultlab/nodes/multimaster"
 )
 
-// places holds the initial ranges and groups that the README specifies for a topology. The lab computes them itself and does
+// places holds the initial ranges and groups that DESIGN.md specifies for a topology. The lab computes them itself and does
 // not ask the system, so a system with a wrong layout is judged by the consequences.
 type places struct {
 	Ranges []*mm.Range // in the order of their keys

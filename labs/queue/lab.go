@@ -1,5 +1,5 @@
 // Package queue is the lab of the cross-region FIFO queue in nodes/queue: its topology, its workload, and its guarantees and
-// implementation checks Q1 to Q43, A1 to A6 and R1 to R3. README.md describes them.
+// implementation checks Q1 to Q43, A1 to A6 and R1 to R3. REFERENCE.md lists them.
 package queue
 
 import (
@@ -15,14 +15,17 @@ import (
 )
 
 //go:embed README.md
-var guide string
+var readme string
+
+//go:embed REFERENCE.md
+var reference string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "queue",
 		About:    "a cross-region, partitioned FIFO queue: a replicated log for each shard, mirrors in the other regions",
-		Guide:    guide,
+		Guide:    readme + "\n" + reference,
 		System:   q.System(),
 		Topology: topology,
 		Ground:   ground,

@@ -1,5 +1,5 @@
 // Package settlement is the lab of the settlement ledger in nodes/settlement: its topology, its workload, and its
-// guarantees and implementation checks L1 to L27, A1 to A7, R1 and R2. README.md describes them.
+// guarantees and implementation checks L1 to L27, A1 to A7, R1 and R2. REFERENCE.md lists them.
 package settlement
 
 import (
@@ -17,7 +17,10 @@ import (
 )
 
 //go:embed README.md
-var guide string
+var readme string
+
+//go:embed REFERENCE.md
+var reference string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
@@ -25,7 +28,7 @@ func Lab() labs.Lab {
 		Name: "settlement",
 		About: "an immutable ledger for payments within and between regions and currencies, replicated across " +
 			"three clouds",
-		Guide:    guide,
+		Guide:    readme + "\n" + reference,
 		System:   s.System(),
 		Topology: topology,
 		Ground:   ground,

@@ -14,7 +14,7 @@ import (
 )
 
 // This file judges latency and traffic while no fault is active (L19, L21). Retries hide many bugs from clients, but they
-// cost time and messages. README.md derives the bounds.
+// cost time and messages. REFERENCE.md derives the bounds.
 
 const (
 	longestRoundTrip = 120 * time.Millisecond
