@@ -17,11 +17,11 @@ import (
 
 var hour = flag.Bool("hour", false, "let BenchmarkLength do a run of an hour too, which takes minutes and gigabytes")
 
-// BenchmarkRun is all that lab run multi-master --nemesis partition does: the default run, judged, with its report and
-// its run folder.
+// BenchmarkRun measures all of lab run multi-master --nemesis partition: the run, the checkers, the report and the run
+// folder.
 func BenchmarkRun(b *testing.B) { benchmarkRun(b, time.Minute) }
 
-// BenchmarkLength shows what a second costs in runs of other lengths: it may not grow.
+// BenchmarkLength measures the cost of a virtual second in runs of several lengths. That cost must not grow.
 func BenchmarkLength(b *testing.B) {
 	lengths := []time.Duration{time.Minute, 10 * time.Minute}
 	if *hour {
@@ -39,8 +39,7 @@ func benchmarkRun(b *testing.B, length time.Duration) {
 	b.ReportMetric(float64(commitMedian(run).Microseconds())/1000, "commit-p50-virtual-ms")
 }
 
-// commitMedian is the median time, while nothing is broken, in which a transaction that writes to one range of its
-// client's own region is acknowledged.
+// commitMedian returns the median fault-free latency of transactions that write to one range in the client's region.
 func commitMedian(run *labs.Run) time.Duration {
 	layout := mm.NewLayout(run.Topology)
 	var took []time.Duration

@@ -52,7 +52,7 @@ func TestMembersDoEntriesAtTheSameTime(t *testing.T) {
 	for _, c := range []struct {
 		late time.Duration // a3, with all entries
 		kept int
-		took string // who takes the leadership
+		took string // the node that takes the leadership
 		ops  []history.Op
 		want history.Verdict
 	}{

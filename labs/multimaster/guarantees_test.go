@@ -17,7 +17,7 @@ const (
 	healed = 60 * second
 )
 
-// judged is what the lab says of a history under one of its promises.
+// judged returns the result of one guarantee for a history.
 func judged(t *testing.T, id string, h *history.History) history.Result {
 	t.Helper()
 	return judgedWith(t, id, nil, h)
@@ -59,7 +59,7 @@ func judgedWith(t *testing.T, id string, knobs map[string]string, h *history.His
 	return history.Result{}
 }
 
-// did is an operation that was called some time after the last heal.
+// did returns an operation that was called at a given time after the last heal.
 func did(at, took time.Duration, in, out any) history.Op {
 	outcome := history.Unknown
 	if out != nil {
@@ -85,8 +85,8 @@ func TestCalmHasItsPrice(t *testing.T) {
 	for _, c := range []struct {
 		name                   string
 		home, both, far, world time.Duration
-		messages               uint64 // in a second
-		why                    string // it fails; "" if it holds
+		messages               uint64 // per second
+		why                    string // part of the failure's reason; "" if the guarantee holds
 	}{
 		{"as it is", 3, 8, 129, 255, 2800, ""},
 		{"each redirection waits for a tick", 50, 8, 129, 255, 2800, "local single-range"},
@@ -110,7 +110,7 @@ func TestCalmHasItsPrice(t *testing.T) {
 		if (r.Verdict == history.Pass) != (c.why == "") || !strings.Contains(r.Reason, c.why) {
 			t.Errorf("%s: %v: %s", c.name, r.Verdict, r.Reason)
 		}
-		if c.messages > 2800 { // that many are right if nodes are told to send more
+		if c.messages > 2800 { // the message budget grows if the knobs make nodes send more
 			for i := range h.Carried {
 				h.Carried[i].Messages = uint64(i) * 4100
 			}
@@ -243,7 +243,7 @@ func TestMemoryThatWentBadIsFoundAndRepaired(t *testing.T) {
 			t.Errorf("%s: %v: %s", c.name, r.Verdict, r.Reason)
 		}
 	}
-	// Until then the others' sums are not held against it, and from then on they are.
+	// A corrupted replica's checksums are exempt from comparison until its repair, but not afterwards.
 	other := history.Event{At: healed + 11*second, Node: "a1", Event: mm.Digest{Group: "A1", Index: 16, Sum: 1}}
 	if r := judged(t, "O4", &history.History{Ops: []history.Op{flip}, Events: append([]history.Event{other}, digests("a2", 16, 16)...)}); r.Verdict == history.Fail {
 		t.Error(r.Reason)

@@ -26,14 +26,14 @@ func TestTheGuideIsTrue(t *testing.T) { trial.Guide(t) }
 func TestTheStoreHolds(t *testing.T) {
 	trial.Holds(t, func(id string, c labstest.Case) bool {
 		switch id {
-		case "O6": // speaks of transactions that failed or are unknown, of which few faults surely leave any
+		case "O6": // needs failed or unknown transactions, which few faults reliably cause
 			return c.Nemesis == "all"
 		}
 		return strings.HasPrefix(id, "O")
 	})
 }
 
-// A range is moved though the members that are asked first cannot take it.
+// A range move completes even if the replicas that are contacted first cannot accept the range.
 func TestARangeThatIsGivenUpIsTaken(t *testing.T) {
 	for _, plan := range []string{"adopt-lost", "taker-dead"} {
 		t.Run(plan, func(t *testing.T) {
@@ -49,7 +49,7 @@ func TestARangeThatIsGivenUpIsTaken(t *testing.T) {
 }
 
 func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
-	// Faults of links, processes, disks and clients, and changes of members, in turn.
+	// The run has network, process, disk and client faults and membership changes, in turn.
 	faults := []string{"partition", "power-loss", "wipe", "disk", "clog", "membership", "ops", "duplicate-submit", "client-crash", "duplicate"}
 	trial.Repeats(t, labs.Options{Seed: 7, Time: 40 * time.Second, Nemesis: faults}, "raft: rejoining without a disk")
 }

@@ -27,7 +27,7 @@ func kept(t *testing.T, o labs.Options) (run *labs.Run, dir string) {
 	return run, dir
 }
 
-// audited is the audit's verdict on what is in a run's folder.
+// audited returns the audit's result for a run folder.
 func audited(t *testing.T, run *labs.Run, dir string) history.Result {
 	t.Helper()
 	var disks []labs.Disk
@@ -58,7 +58,7 @@ func TestWhatReplicasLeftOnTheirDisksIsExecutedAgainToTheSameStates(t *testing.T
 		if err != nil {
 			t.Fatal(err)
 		}
-		for part := range 5 { // of each file other bytes
+		for part := range 5 { // different bytes in each file
 			changed := slices.Clone(text)
 			changed[len(text)*part/5+i%(len(text)/5)] ^= 1 << (i % 8)
 			if err := os.WriteFile(name, changed, 0o666); err != nil {

@@ -21,7 +21,7 @@ import (
 	mm "faultlab/nodes/multimaster"
 )
 
-// TestMain lets the program of the tests be a node too, in a process of its own.
+// TestMain lets the test binary also run as a node process.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-") {
 		os.Exit(cmd.Main(multimaster.Lab()))
@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestTwiceTheRangesCostNoMoreMessages is the other half of O13: what is asked of each range alone costs the same messages,
+// TestTwiceTheRangesCostNoMoreMessages complements O13: a single-range transaction costs the same number of messages,
 // however many ranges there are.
 func TestTwiceTheRangesCostNoMoreMessages(t *testing.T) {
 	messages := func(ranges int) float64 {
@@ -46,16 +46,15 @@ func TestTwiceTheRangesCostNoMoreMessages(t *testing.T) {
 	}
 }
 
-// handling is what the model of BenchmarkScale says that a message costs the node that it comes to, of its processor.
-// Beside it the simulator has fsyncs (0.5 ms, shared by all who wait for it) and links (1 ms there and back in a region,
-// 0.6 ms in a zone).
+// handling is the CPU time that BenchmarkScale charges a node for each message it receives. The simulator also models
+// fsyncs (0.5 ms, shared by all waiting writes) and round trips (1 ms in a region, 0.6 ms in a zone).
 const handling = 20 * time.Microsecond
 
-// BenchmarkScale is how what region A can do grows with its ranges, and its nodes with them: three to a range. Each
-// client writes a key of its own range, and so many of a hundred times with it one of another range of the region. All
-// figures are of virtual time; messages and bytes are all that nodes send for a transaction.
+// BenchmarkScale measures how the throughput of region A grows with its ranges, at three nodes per range. Each client
+// writes a key of its own range. A given percentage of transactions also writes to another range of the region. All
+// figures are in virtual time. Messages and bytes count all traffic of the nodes, per transaction.
 func BenchmarkScale(b *testing.B) {
-	var one float64 // transactions a second of one range
+	var one float64 // transactions per second with one range
 	for _, cross := range []int{0, 1, 10, 50} {
 		for _, ranges := range []int{1, 2, 4, 8, 16} {
 			if cross > 0 && ranges == 1 {
@@ -68,7 +67,7 @@ func BenchmarkScale(b *testing.B) {
 					if err != nil {
 						b.Fatal(err)
 					}
-					// Not long enough for a range to be split for its load.
+					// The run is too short to trigger an automatic split.
 					l := load{ranges: ranges, cross: cross, clients: 64, warm: 500 * time.Millisecond, time: time.Second}
 					rate := l.report(b, l.run(b, c, func() { meter.Messages, meter.Bytes = 0, 0 }))
 					b.ReportMetric(float64(meter.Messages)/rate, "messages/txn")
@@ -85,8 +84,8 @@ func BenchmarkScale(b *testing.B) {
 	}
 }
 
-// BenchmarkScaleOnProcesses is the same with a process for each node, on this machine's processors, network
-// and disk. All that a run has, clients and router included, shares the machine.
+// BenchmarkScaleOnProcesses is like BenchmarkScale, but runs each node as a process with a real network and disk. The
+// nodes, clients and message router share one machine.
 func BenchmarkScaleOnProcesses(b *testing.B) {
 	for _, cross := range []int{0, 10, 50} {
 		for _, ranges := range []int{1, 2} {
@@ -109,14 +108,14 @@ func BenchmarkScaleOnProcesses(b *testing.B) {
 	}
 }
 
-// deaf listens to nobody.
+// deaf ignores everything that the cluster reports.
 type deaf struct{}
 
 func (deaf) Event(time.Duration, nodes.ID, any)  {}
 func (deaf) Reached(nodes.ID, string)            {}
 func (deaf) Log(time.Duration, nodes.ID, string) {}
 
-// scaled is the lab's topology with three nodes in region A for each of so many ranges.
+// scaled returns the lab's topology with three nodes in region A for each range.
 func scaled(t testing.TB, ranges int) nodes.Topology {
 	top, err := multimaster.Lab().Topology(0)
 	if err != nil {
@@ -128,15 +127,15 @@ func scaled(t testing.TB, ranges int) nodes.Topology {
 	return top
 }
 
-// A load is clients that each have one transaction under way.
+// A load is a set of clients that each keep one transaction in flight.
 type load struct {
 	ranges, clients int // clients of each range
-	cross           int // of a hundred transactions, how many write in two ranges
+	cross           int // percentage of transactions that write to two ranges
 	warm, time      time.Duration
 }
 
-// run puts the load on a cluster, from begins on measures it, and closes the cluster. It returns how long transactions took
-// that were committed, by whether they were on one range or two.
+// run applies the load to a cluster, measures from the time begins, and closes the cluster. It returns the latencies of
+// committed transactions, separately for one range and for two.
 func (l load) run(t testing.TB, c labs.Cluster, begins func()) (took map[string][]time.Duration) {
 	defer c.Close()
 	goOn := func(d time.Duration) {
@@ -151,7 +150,7 @@ func (l load) run(t testing.TB, c labs.Cluster, begins func()) (took map[string]
 	for i := range l.ranges * l.clients {
 		own, zone, number := i%l.ranges, i/l.ranges%3, uint64(0)
 		from := nodes.Member{ID: nodes.ID(fmt.Sprint("s", i)), Region: "A", Zone: fmt.Sprint("A", zone+1)}
-		gateway := nodes.ID(fmt.Sprint("a", 3*own+zone+1)) // of the three that carry the range, the one in the client's zone
+		gateway := nodes.ID(fmt.Sprint("a", 3*own+zone+1)) // the range's replica in the client's zone
 		key := func(r int) string { return fmt.Sprintf("A%d/s%d", r+1, i) }
 		var next func()
 		next = func() {
@@ -183,7 +182,7 @@ func (l load) run(t testing.TB, c labs.Cluster, begins func()) (took map[string]
 	return took
 }
 
-// report reports latencies, and returns the transactions committed a second.
+// report reports latencies, and returns the transactions committed per second.
 func (l load) report(b *testing.B, took map[string][]time.Duration) float64 {
 	done := 0
 	for kind, all := range took {

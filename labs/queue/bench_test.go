@@ -14,11 +14,10 @@ import (
 	q "faultlab/nodes/queue"
 )
 
-// BenchmarkRun is all that lab run queue --nemesis partition does: the default run, judged, with its report and its run
-// folder.
+// BenchmarkRun measures all of lab run queue --nemesis partition: the run, the checkers, the report and the run folder.
 func BenchmarkRun(b *testing.B) { benchmarkRun(b, time.Minute) }
 
-// BenchmarkLength shows what a second costs in runs of other lengths: it may not grow.
+// BenchmarkLength measures the cost of a virtual second in runs of several lengths. That cost must not grow.
 func BenchmarkLength(b *testing.B) {
 	for _, length := range []time.Duration{time.Minute, 10 * time.Minute} {
 		b.Run(length.String(), func(b *testing.B) { benchmarkRun(b, length) })
@@ -34,8 +33,7 @@ func benchmarkRun(b *testing.B, length time.Duration) {
 	b.ReportMetric(float64(median.Microseconds())/1000, "send-p50-virtual-ms")
 }
 
-// sends returns the median time, while nothing is broken, in which a send at home is acknowledged, and how many records
-// were in the whole run.
+// sends returns the median fault-free latency of local sends, and the number of records in the whole run.
 func sends(run *labs.Run) (median time.Duration, records int) {
 	var took []time.Duration
 	for _, op := range run.History.Ops {

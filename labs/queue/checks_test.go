@@ -19,7 +19,7 @@ func at(op *history.Op, call time.Duration, phase history.Phase) *history.Op {
 }
 
 func TestWhatIsPromisedInCalm(t *testing.T) {
-	// calm has sends and joins that took so long, and so many messages a second.
+	// calm adds a recovery phase with the given latencies of sends and joins, and the given message rate.
 	calm := func(s *story, sends, joins time.Duration, messages uint64) {
 		for i := range 200 {
 			call := 11*time.Second + time.Duration(i)*20*time.Millisecond
@@ -229,13 +229,13 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 			at(s.op(region, q.Describe{Home: "A"}, out), call, history.Final)
 		}
 	}
-	// stays has a member join and leave, and the group be in that generation from when it leaves until 1.5 s later.
+	// stays makes a consumer join and leave. The group has the given generation until 1.5 s after the leave.
 	stays := func(s *story, generation uint64) {
 		at(join(s, "m", 1, left), 7*time.Second, history.Recovery)
 		at(s.op("A", q.Leave{Home: "A", Group: plainGroup, Member: "m"}, q.Assigned{Generation: generation}), 7500*time.Millisecond, history.Recovery)
 		at(join(s, "n", generation, right), 9*time.Second, history.Recovery)
 	}
-	// unheard is a poll in calm that gets no answer, while these nodes begin to lead.
+	// unheard adds an unanswered poll in the recovery phase, during which the given nodes become leaders.
 	unheard := func(s *story, leaders ...string) {
 		asked(s, "a1", 3*time.Millisecond)
 		at(s.op("A", q.Poll{Home: "A", Shard: first}, nil), 7500*time.Millisecond, history.Recovery).Return += time.Second
@@ -373,19 +373,20 @@ func TestWhatOnlyNewerClientsAsk(t *testing.T) {
 	}
 }
 
-// copied is a description of a copy of the first shard that ends there.
+// copied adds a description of a mirror of the first shard, which ends at the given offset.
 func (s *story) copied(end uint64) {
 	s.op("B", q.Describe{Home: "A"}, q.Described{Region: "B", Served: "A", Shards: []q.State{{Shard: first, First: 1, End: end}}})
 }
 
-// glance is a read for which one gateway is asked while something is wrong.
+// glance adds a read that goes to a single gateway during a fault.
 func glance(s *story, fault string, answer any) {
 	op := s.op("A", q.Read{Shard: first, Max: glimpsed}, answer)
 	op.Return = op.Call + requestDeadline
 	s.h.Windows = append(s.h.Windows, history.Window{Kind: fault, End: time.Second, Took: true, Nodes: []string{"a1"}})
 }
 
-// refusing has a member join and be refused again and again in calm, while another one comes every so often.
+// refusing makes a consumer join and be rejected repeatedly in the recovery phase, while another consumer joins at the
+// given interval.
 func refusing(s *story, every time.Duration) {
 	next := every
 	for i := range 150 {
@@ -400,13 +401,14 @@ func refusing(s *story, every time.Duration) {
 	s.h.End = 15 * time.Second
 }
 
-// nowhereAt is a request for what is not there, and an answer so much later.
+// nowhereAt adds a request for something that does not exist, with a reply after the given delay.
 func nowhereAt(s *story, late time.Duration) {
 	op := at(s.op("A", q.Describe{Home: nowhere}, q.Refused{}), 10*time.Second, history.Safety)
 	op.Return = op.Call + late
 }
 
-// takeover has region B asked to take over a keyspace with nine records, and done so much later with so many of them.
+// takeover promotes region B for a keyspace with nine records. The promotion takes the given time and keeps the given
+// number of records.
 func takeover(s *story, late time.Duration, end uint64) {
 	s.send(first, 1, 1, 9)
 	at(s.op("B", q.Promote{Home: "A", To: "B"}, q.NotYet{}), 5*time.Second, history.Safety)
@@ -432,7 +434,7 @@ func (s *story) isolated() {
 	s.h.Windows = append(s.h.Windows, w)
 }
 
-// halve splits the first shard, whose right half a group serves then.
+// halve splits the first shard, and assigns its upper half to the given group.
 func halve(s *story, group string) {
 	for i, shard := range q.First("A") {
 		s.event("a1", q.Serves{Group: fmt.Sprint("A", i+1), Shard: shard})
@@ -444,7 +446,7 @@ func halve(s *story, group string) {
 	s.event("a2", q.Serves{Group: group, Shard: right})
 }
 
-// flip makes a copy differ, and has it compared.
+// flip corrupts a mirror and reconciles it.
 func flip(s *story, repaired ...q.Cursor) {
 	s.send(first, 1, 1, 60)
 	for i := range uint64(20) {
@@ -457,19 +459,20 @@ func flip(s *story, repaired ...q.Cursor) {
 	s.op("B", q.Reconcile{Home: "A"}, q.Reconciled{Compared: 1, Repaired: repaired})
 }
 
-// apartStill has region A say that two shards are merged, so long after region B began to serve the left one as it was.
+// apartStill makes region A acknowledge a merge, a given time after region B started serving the unmerged left shard.
 func apartStill(s *story, after time.Duration) {
 	s.promoted(0)
 	s.event("b1", q.Serves{Group: "B1", Shard: q.Shard{Range: left.Range, Epoch: 1002}})
 	at(s.op("A", q.Merge{Left: left.Range, Right: right.Range}, q.Done{}), after, history.Recovery)
 }
 
-// handOver has a node begin to lead the first group of its region.
+// handOver makes a node the leader of its region's first group.
 func (s *story) handOver(node string, at time.Duration) {
 	s.h.Events = append(s.h.Events, history.Event{At: at, Node: node, Event: raftlog.Leads{Group: strings.ToUpper(node[:1]) + "1"}})
 }
 
-// early is a poll of keyspace A, under a generation that will never be, which a gateway of a region refuses after 900 ms.
+// early adds a poll of keyspace A under a generation that never exists. A gateway of the given region rejects the poll
+// after 900 ms.
 func early(s *story, region string) {
 	op := at(s.op(region, q.Poll{Home: "A", Generation: unborn, Shard: first}, q.NotNow{}), 10*time.Second, history.Safety)
 	op.Return = op.Call + 900*time.Millisecond

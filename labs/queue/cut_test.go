@@ -11,8 +11,8 @@ import (
 	q "faultlab/nodes/queue"
 )
 
-// What the cut of region A does to sends: none to those inside, none to those of others at home; those across are
-// refused until B takes over, and then taken. Counted from the history, beside what the promises say of it.
+// Cutting off region A does not affect local sends in any region. Sends across the partition fail until B takes over,
+// and then succeed. The test counts sends in the history, independently of the guarantees.
 func TestACutIsFeltWhereItMustBe(t *testing.T) {
 	for seed := uint64(1); seed <= 3; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -34,13 +34,13 @@ func TestACutIsFeltWhereItMustBe(t *testing.T) {
 			if promoted == 0 {
 				t.Fatal("nobody took over")
 			}
-			const settled = 3 * time.Second // T_rto
+			const settled = 3 * time.Second // the recovery time objective
 			inside, others := tally{}, tally{}
 			before, after := tally{}, tally{}
 			for i := range run.History.Ops {
 				op := &run.History.Ops[i]
 				in, ok := op.In.(q.Send)
-				_, late := op.Out.(q.Refused) // a number that its producer had gone past, on purpose
+				_, late := op.Out.(q.Refused) // the producer deliberately sent an outdated sequence number
 				late = late || op.Out == any(q.NotNow{Why: q.TooOld})
 				if !ok || late || len(in.Values) == 0 || in.Values[0] == "keepsake" || op.Call < cut.Start || op.Return > cut.End {
 					continue
@@ -78,7 +78,7 @@ func TestACutIsFeltWhereItMustBe(t *testing.T) {
 	}
 }
 
-// A tally counts what was asked, and what was acknowledged.
+// A tally counts requests and acknowledgements.
 type tally struct{ asked, ok int }
 
 func (n *tally) add(op *history.Op) {

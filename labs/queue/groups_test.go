@@ -22,7 +22,7 @@ func (d *day) unseat(at time.Duration, groups ...string) {
 	}
 }
 
-// digests are of the members of A1, in calm; a3 is late.
+// digests adds state digests of A1's replicas in the recovery phase. Those of a3 are late.
 func (d *day) digests(late time.Duration, kept int) {
 	for i := range uint64(6) {
 		for _, id := range []string{"a1", "a2", "a3"} {
@@ -35,7 +35,7 @@ func (d *day) digests(late time.Duration, kept int) {
 	}
 }
 
-// replaced is twelve times that the leader of A1 dies, and another one is there so much later.
+// replaced kills the leader of A1 twelve times, and elects a new one after the given delay.
 func (d *day) replaced(after time.Duration) {
 	d.leads(0, "a1", 1)
 	for i := range 12 {
@@ -45,7 +45,7 @@ func (d *day) replaced(after time.Duration) {
 	}
 }
 
-// ages says how old the copies are that are read from a time on.
+// ages sets the lag that mirrors report from a given time on.
 func (d *day) ages(from time.Duration, ms int64) {
 	for i := range d.Ops {
 		if out, ok := d.Ops[i].Out.(q.Records); ok && d.Ops[i].Call >= from {
@@ -55,7 +55,7 @@ func (d *day) ages(from time.Duration, ms int64) {
 	}
 }
 
-// alone is a send that one gateway was asked for, and what it said; and then somebody is shown it, or not.
+// alone adds a send to a single gateway with the given reply, and optionally a poll that returns the record.
 func (d *day) alone(value string, out any, shown bool) {
 	in := q.Send{Home: "A", Key: "k", Producer: "c1 " + lonely, Number: 1, Values: []string{value}}
 	say := func(in, out any) {

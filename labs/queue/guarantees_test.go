@@ -12,7 +12,7 @@ import (
 	q "faultlab/nodes/queue"
 )
 
-// A story is a history written by hand: an operation a millisecond long every ten milliseconds, unless it says otherwise.
+// A story is a scripted history. By default, an operation starts every 10 ms and takes 1 ms.
 type story struct{ h history.History }
 
 func (s *story) op(region string, in, out any) *history.Op {
@@ -32,7 +32,7 @@ func (s *story) op(region string, in, out any) *history.Op {
 
 func outcomeOf(in, out any) history.Outcome { return outcome(in, out) }
 
-// event is between the operation before and the one after.
+// event adds an event between the previous operation and the next.
 func (s *story) event(node string, e any) {
 	at := time.Duration(len(s.h.Ops)+1)*10*time.Millisecond - time.Millisecond
 	s.h.Events = append(s.h.Events, history.Event{At: at, Node: node, Event: e})
@@ -53,7 +53,7 @@ func texts(number uint64, n int) []string {
 	return list
 }
 
-// send asks for n values from a number on, and is given the places from seq on; seq 0: it hears nothing.
+// send adds a send of n values, which is acknowledged at offset seq. If seq is 0, the send gets no reply.
 func (s *story) send(shard q.Shard, seq, number uint64, n int) *history.Op {
 	in := q.Send{Home: "A", Key: "k", Producer: "p", Number: number, Values: texts(number, n)}
 	if seq == 0 {
@@ -70,7 +70,7 @@ func listed(seq, number uint64, n int) []q.Record {
 	return list
 }
 
-// poll reads on in a shard and is shown n records.
+// poll adds a poll that returns the next n records of a shard.
 func (s *story) poll(group string, shard q.Shard, after, number uint64, n int) *history.Op {
 	return s.op("A", q.Poll{Home: "A", Group: group, Member: "m", Generation: 1, Shard: shard, After: after},
 		q.Records{Shard: shard, Records: listed(after+1, number, n), End: after + uint64(n)})
@@ -93,12 +93,12 @@ func (s *story) split(at uint64) {
 	s.event("a1", q.Serves{Group: "A1", Shard: left})
 }
 
-// promoted is to region B, which had so many records of the first shard.
+// promoted adds a promotion of region B, which has the given number of records of the first shard.
 func (s *story) promoted(end uint64) {
 	s.event("b1", q.Promoted{Home: "A", Generation: 1, Region: "B", Declared: []q.Cursor{{Shard: first, Seq: end}}})
 }
 
-// finally gives two reports from each region on each keyspace; that of A on its own lists a tail.
+// finally adds two reports from each region on each keyspace. Region A's report on keyspace A lists a tail.
 func (s *story) finally(tail ...q.Tail) {
 	for range 2 {
 		for _, home := range []string{"A", "B", "C"} {
@@ -436,7 +436,8 @@ func resultOf(t *testing.T, id string, h *history.History, knobs map[string]stri
 	return r
 }
 
-// effects delivers 60 records twice, and lists what took effect: the first so often, the others once.
+// effects delivers 60 records twice and lists their effects. The first record took effect the given number of times,
+// and the others once.
 func (s *story) effects(others, first uint64) {
 	var names []string
 	var counts []uint64

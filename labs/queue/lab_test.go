@@ -33,13 +33,13 @@ func TestRunsComeToAllThereIs(t *testing.T) {
 }
 
 func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
-	// Faults of links, processes, disks and clients, and changes of members, in turn.
+	// The run has network, process, disk and client faults and membership changes, in turn.
 	faults := []string{"partition", "power-loss", "wipe", "disk", "clog", "ops", "duplicate-submit", "client-crash", "duplicate"}
 	trial.Repeats(t, labs.Options{Seed: 7, Time: 40 * time.Second, Nemesis: faults}, "raft: rejoining without a disk")
 }
 
-// A region that is cut off goes on serving its own clients, another one takes over what was copied, and what was not is
-// in the report.
+// A region that is cut off keeps serving its own clients. Another region takes over the mirrored records, and the
+// report lists the rest.
 func TestATakeoverLeavesATail(t *testing.T) {
 	for seed := uint64(1); seed <= 3; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -57,7 +57,7 @@ func TestATakeoverLeavesATail(t *testing.T) {
 	}
 }
 
-// A second in the end costs nearly what one under load does.
+// A second of the final phase costs nearly as much as a second under load.
 func TestConsumersDrainWithoutWaitingForWhatCannotCome(t *testing.T) {
 	for seed := uint64(1); seed <= 3; seed++ {
 		run := trial.Do(t, labs.Options{Seed: seed, Time: 10 * time.Second, Nemesis: []string{"none"}})

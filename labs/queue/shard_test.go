@@ -25,9 +25,9 @@ import (
 
 const payload = 256 // bytes
 
-// BenchmarkShard is one shard on three real nodes, each with its own disk and fsync, beside a JetStream stream of three
-// replicas that syncs always. Both run in this process, talk over loopback and keep their files in the same place; a
-// producer has one send of that many values under way, and producers are spread over the three nodes.
+// BenchmarkShard compares one shard on three real nodes, each with its own disk and fsync, with a JetStream stream of
+// three replicas that syncs every write. Both run in this process, use loopback and share one file system. Each
+// producer keeps one batch in flight, and producers are spread over the three nodes.
 func BenchmarkShard(b *testing.B) {
 	for _, peer := range []struct {
 		name  string
@@ -160,7 +160,7 @@ func startQueue(b *testing.B) func(producer int) sender {
 	return connect
 }
 
-// A line is a client's connection, with one request under way.
+// A line is a client's connection, with one request in flight.
 type line struct {
 	conn net.Conn
 	in   *bufio.Reader
@@ -176,7 +176,7 @@ func dial(b *testing.B, address string) *line {
 	return &line{conn: conn, in: bufio.NewReader(conn)}
 }
 
-// call asks, and returns the answer.
+// call sends a request and returns the reply.
 func (l *line) call(from, to nodes.ID, body json.RawMessage) (wire.Message, error) {
 	l.last++
 	out, err := wire.Message{Src: from, Dest: to, ID: l.last, Body: body}.Append(nil)

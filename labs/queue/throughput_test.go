@@ -13,13 +13,13 @@ import (
 	q "faultlab/nodes/queue"
 )
 
-// BenchmarkShards shows what more shards are for: as many producers at each, one record a send, on the simulator. Paced
-// producers send 500 records a second to each shard, and show what one record costs; those that wait for nothing but
-// their acknowledgement show what there is to be had, and how much sends share then: eight shards are two in each group,
-// on the same three disks.
+// BenchmarkShards measures in the simulator how throughput grows with shards. Every shard has the same number of
+// producers, and a send has one record. Paced producers send 500 records per second to each shard, which shows the cost
+// of one record. Unpaced producers wait only for their acknowledgements, which shows peak throughput and the gain from
+// batching. With eight shards, each group has two, and all share the same three disks.
 //
-// Records a second are of virtual time; messages and bytes (of their bodies, as JSON) are all that nodes send but for the
-// heartbeats of groups, which cost the same whatever there is to do; copies to other regions are included.
+// Rates are in virtual time. Messages and bytes (of JSON bodies) count all traffic of the nodes, including mirroring.
+// They exclude Raft heartbeats, whose cost does not depend on the load.
 func BenchmarkShards(b *testing.B) {
 	for _, pace := range []time.Duration{producers * time.Second / 500, 0} {
 		how := "closed"
@@ -113,7 +113,7 @@ func throughput(b *testing.B, shards int, pace time.Duration) {
 	b.ReportMetric(float64(m.Heartbeats)/measured.Seconds(), "heartbeats/virtual-s")
 }
 
-// keyIn returns a key whose hash is in one of so many equal parts of the keyspace.
+// keyIn returns a key whose hash is in the given one of several equal parts of the keyspace.
 func keyIn(part, parts, n int) string {
 	for i := n * 1000; ; i++ {
 		if key := fmt.Sprint("k", i); int(q.HashOf(key))*parts>>16 == part {

@@ -15,8 +15,8 @@ const (
 	over   = 50 * time.Second
 )
 
-// A day is half a minute of load, twenty seconds of calm, and an end, in which all goes well: twenty times a second
-// clients of each region send to each keyspace, to four keys in turn, and read the next region's copy.
+// A day is a healthy history with 30 s of load, 20 s of recovery and a final phase. Twenty times per second, clients of
+// each region send to each keyspace, to four keys in turn, and read their mirror of the next region.
 type day struct{ history.History }
 
 func newDay() *day {
@@ -73,7 +73,7 @@ func keyIn(s q.Shard) string {
 	}
 }
 
-// silence takes the replies away from operations that were called at such a time.
+// silence removes the replies of operations that were called in the given interval.
 func (d *day) silence(from, to time.Duration, which func(op *history.Op) bool) {
 	for i := range d.Ops {
 		if op := &d.Ops[i]; from <= op.Call && op.Call < to && which(op) {
@@ -82,7 +82,7 @@ func (d *day) silence(from, to time.Duration, which func(op *history.Op) bool) {
 	}
 }
 
-// slow lets sends at home that were called at such a time take longer.
+// slow increases the latency of local sends that were called in the given interval.
 func (d *day) slow(from, to, by time.Duration) {
 	for i := range d.Ops {
 		if op := &d.Ops[i]; from <= op.Call && op.Call < to && near(op) {
@@ -98,7 +98,7 @@ func reads(op *history.Op) bool {
 	return ok
 }
 
-// in is those of one region.
+// in selects the operations of one region.
 func in(region string, which func(op *history.Op) bool) func(op *history.Op) bool {
 	return func(op *history.Op) bool { return op.Region == region && which(op) }
 }
@@ -124,13 +124,13 @@ func (d *day) killed(from, to time.Duration, ids ...string) {
 	d.Windows = append(d.Windows, history.Window{Kind: "kill", Form: "one", Start: from, End: to, Nodes: ids, Down: ids, Took: true})
 }
 
-// unserved has nobody's sends to a keyspace answered from 11 s to 12.8 s, long after a node was killed.
+// unserved leaves all sends to a keyspace unanswered from 11 s to 12.8 s, long after a node was killed.
 func (d *day) unserved(home string) {
 	d.killed(5*time.Second, 20*time.Second, "c1")
 	d.silence(11*time.Second, 12800*time.Millisecond, func(op *history.Op) bool { in, ok := op.In.(q.Send); return ok && in.Home == home })
 }
 
-// promoted is keyspace A to region B, at 12 s.
+// promoted adds a promotion of region B for keyspace A at 12 s.
 func (d *day) promoted() {
 	p := q.Promoted{Home: "A", Generation: 1, Region: "B"}
 	for _, s := range q.First("A") {
@@ -139,7 +139,8 @@ func (d *day) promoted() {
 	d.Events = append(d.Events, history.Event{At: 12 * time.Second, Node: "b1", Event: p})
 }
 
-// givenBack is keyspace A to its own region at 10 s, as these nodes say. Nothing is served there while it is cut off.
+// givenBack makes the given nodes report that keyspace A returns to region A at 10 s. That region serves no request
+// while it is cut off.
 func (d *day) givenBack(nodes ...string) {
 	for _, node := range nodes {
 		d.Events = append(d.Events, history.Event{At: 10 * time.Second, Node: node, Event: q.Promoted{Home: "A", Generation: 2, Region: "A"}})
@@ -147,7 +148,7 @@ func (d *day) givenBack(nodes ...string) {
 	d.silence(10*time.Second, 20*time.Second, in("A", near))
 }
 
-// sealed is a shard of keyspace A that is split at 10 s.
+// sealed splits a shard of keyspace A at 10 s.
 func (d *day) sealed() {
 	d.Events = append(d.Events, history.Event{At: 10 * time.Second, Node: "a1", Event: q.Sealed{Shard: first, Seq: 1, Children: []q.Shard{left, right}}})
 	op := &d.Ops[slices.IndexFunc(d.Ops, func(op history.Op) bool { return op.Call >= 10*time.Second && reads(&op) })]

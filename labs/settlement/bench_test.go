@@ -17,23 +17,23 @@ import (
 	s "faultlab/nodes/settlement"
 )
 
-// BenchmarkRun is all that lab run settlement --nemesis partition does: the default run, judged, with its report and its
-// run folder.
+// BenchmarkRun measures all of lab run settlement --nemesis partition: the run, the checkers, the report and the run
+// folder.
 func BenchmarkRun(b *testing.B) { benchmarkRun(b, "partition", time.Minute) }
 
-// BenchmarkLength shows what a second costs in runs of other lengths: it may not grow much.
+// BenchmarkLength measures the cost of a virtual second in runs of several lengths. That cost must not grow much.
 func BenchmarkLength(b *testing.B) {
 	for _, length := range []time.Duration{time.Minute, 5 * time.Minute} {
 		b.Run(length.String(), func(b *testing.B) { benchmarkRun(b, "partition", length) })
 	}
 }
 
-// BenchmarkCalm counts, without faults, what members send each other for a payment: heartbeats, retries, screening,
-// quotes and what shards tell each other are all in it.
+// BenchmarkCalm counts the messages between nodes per payment, without faults. The count includes heartbeats, retries,
+// screening, quotes and messages between shards.
 func BenchmarkCalm(b *testing.B) { benchmarkRun(b, "none", time.Minute) }
 
 func benchmarkRun(b *testing.B, nemesis string, length time.Duration) {
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // as cmd has it
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the same setting as in package cmd
 	lab := settlement.Lab()
 	dir := filepath.Join(b.TempDir(), "run")
 	var virtual time.Duration
@@ -63,7 +63,7 @@ func benchmarkRun(b *testing.B, nemesis string, length time.Duration) {
 	b.ReportMetric(float64(messages)/float64(len(payments)), "messages/payment")
 }
 
-// processorTime is what this process has used so far, on all processors.
+// processorTime returns the CPU time that this process has used so far.
 func processorTime(b *testing.B) time.Duration {
 	b.Helper()
 	var used syscall.Rusage

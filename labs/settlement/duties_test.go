@@ -15,7 +15,7 @@ import (
 
 const sec = int64(time.Second)
 
-// factsOf are those of operations and of what stands in logs, which were read to their ends. Nothing is wrong after 0.
+// factsOf returns the facts for the given operations and completely read logs. No fault is active after time 0.
 func factsOf(t *testing.T, ops []history.Op, entries ...ledger.Entry) (*judge, *facts) {
 	t.Helper()
 	top, err := topology(0)

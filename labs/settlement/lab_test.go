@@ -60,8 +60,8 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	trial.Repeats(t, labs.Options{Seed: 7, Time: 40 * time.Second, Nemesis: faults}, "settlement: a payment was driven on after silence")
 }
 
-// Whoever dies at whatever step of a payment between shards, all legs are posted or none, and nothing stays reserved. So
-// it is with each plan that stands beside the lab.
+// Whichever leader crashes at whichever step of a cross-shard payment, all legs or none are posted, and no funds stay
+// reserved. The test runs every plan in plans/.
 func TestEveryPlanHolds(t *testing.T) {
 	plans, err := filepath.Glob("plans/*.yaml")
 	if err != nil || len(plans) < 10 {
@@ -93,7 +93,8 @@ func TestEveryPlanHolds(t *testing.T) {
 	}
 }
 
-// A cloud's disks are lost, both at once: nothing that was acknowledged is, and clients outside are served meanwhile.
+// Both disks of one cloud are wiped at once. No acknowledged payment is lost, and clients outside the cloud are still
+// served.
 func TestNothingIsLostWithACloud(t *testing.T) {
 	judged := map[string]int{}
 	for seed := uint64(1); seed <= 3; seed++ {
@@ -114,8 +115,8 @@ func TestNothingIsLostWithACloud(t *testing.T) {
 	}
 }
 
-// The audit passes on what a run left, compacted logs among it, and fails wherever one byte of the ledger's files is
-// changed, and says where; also if whoever changed it has made the checksum right again.
+// The audit passes on a run's saved disks, including compacted logs. If any byte of the ledger's files is changed, the
+// audit fails and names the location, even if the file's checksum was recomputed.
 func TestTheAuditFindsEveryChangedByte(t *testing.T) {
 	run := trial.Do(t, labs.Options{Seed: 5, Nemesis: []string{"wipe", "ops:compact"}})
 	dir, err := run.Save(filepath.Join(t.TempDir(), "run"), labs.Origin{}, settlement.Lab().System, nil)
@@ -193,7 +194,7 @@ func TestTheAuditFindsEveryChangedByte(t *testing.T) {
 	}
 }
 
-// rechecked makes the checksum of the frame right that holds a byte of a log as the simulator saves it.
+// rechecked recomputes the checksum of the frame that holds a given byte, in a log file saved by the simulator.
 func rechecked(file []byte, changed int) {
 	for at := 20; at < len(file); {
 		n := int(binary.LittleEndian.Uint32(file[at:]))

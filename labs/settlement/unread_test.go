@@ -11,7 +11,8 @@ import (
 	s "faultlab/nodes/settlement"
 )
 
-// Auditors who are kept from reading a log to its end accuse nobody: a correct run is judged by what was read.
+// If the auditors cannot read a log to its end, a correct run does not fail. It is judged by the entries that were
+// read.
 func TestWhatWasNotReadAccusesNobody(t *testing.T) {
 	run := trial.Do(t, labs.Options{Seed: 3, Nemesis: []string{"ops:close-window"}, Time: 30 * time.Second})
 	guarantees := settlement.Lab().Guarantees(run.Topology)

@@ -10,7 +10,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A reluctant node gives nobody its state while it is told not to.
+// A reluctant node can be set to withhold its state from other replicas.
 type reluctant struct {
 	*replicated.Node
 	all  map[nodes.ID]*node
@@ -28,13 +28,14 @@ func (r reluctant) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// A replica of A1 whose memory has gone bad is found after some entries, whether it leads or follows. It is without state and
-// does not lead until it has that of another, and keeps what it was given. Where all three differ nobody is stopped.
+// A replica of A1 with corrupt memory is detected after some entries, whether it leads or follows. It discards its
+// state and does not lead until it gets another replica's state, which it then keeps. If all three replicas differ,
+// none is stopped.
 func TestAReplicaThatDiffersIsFoundAndStoppedUntilItIsRepaired(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		bad  []nodes.ID
-		dies bool // before it is repaired; its disk is as good as any
+		dies bool // before the repair; its disk is intact
 	}{
 		{"leader", []nodes.ID{"a1"}, false},
 		{"follower", []nodes.ID{"a2"}, false},

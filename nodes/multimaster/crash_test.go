@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes/raftlog"
 )
 
-// A world is a cluster of nine nodes with one client, and what its nodes said.
+// A world is a cluster of nine nodes with one client, and the events of its nodes.
 type world struct {
 	t       *testing.T
 	c       *sim.Cluster
@@ -21,7 +21,7 @@ type world struct {
 	reached map[string]int
 	number  uint64
 	top     nodes.Topology
-	strays  []nodes.ID // who was found to differ
+	strays  []nodes.ID // the replicas that were found to have diverged
 }
 
 func (w *world) Event(_ time.Duration, node nodes.ID, event any) {
@@ -73,7 +73,7 @@ func (w *world) run(d time.Duration) {
 	}
 }
 
-// ask submits a program at a member; the reply, nil after silence, is there when answered is.
+// ask submits a transaction to a node. The reply is valid once answered is true, and is nil after a timeout.
 func (w *world) ask(at nodes.ID, wait time.Duration, ops ...Op) (reply *any, answered *bool) {
 	w.number++
 	reply, answered = new(any), new(bool)
@@ -81,7 +81,7 @@ func (w *world) ask(at nodes.ID, wait time.Duration, ops ...Op) (reply *any, ans
 	return reply, answered
 }
 
-// read asks at each member in turn until one answers.
+// read tries each node in turn until one answers.
 func (w *world) read(keys ...string) []Result {
 	w.t.Helper()
 	var ops []Op
@@ -99,8 +99,8 @@ func (w *world) read(keys ...string) []Result {
 	return nil
 }
 
-// A transaction over two regions whose coordinator or a participant dies, at any moment, is done everywhere or nowhere;
-// what was acknowledged is done; and no lock outlives the crash by more than the resolve timeout and an election.
+// A transaction across two regions is atomic, whenever its coordinator or a participant crashes. An acknowledged
+// transaction is applied. No lock outlives the crash by more than the resolve timeout plus an election.
 func TestWhoeverDiesAtWhateverMomentATransactionIsWhole(t *testing.T) {
 	ops := []Op{{F: Append, Key: "A1/l1", Value: 1}, {F: Append, Key: "C2/l1", Value: 2}}
 	ctx := context.Background()
@@ -163,7 +163,7 @@ func must(t *testing.T, err error) {
 
 func TestWhoLedARangeElsewhereIsNotAskedForIt(t *testing.T) {
 	w := newWorld(t, "")
-	for _, m := range w.top.Members { // as it is heard when the range was there for a moment, and is back
+	for _, m := range w.top.Members { // as if the range had moved there briefly and returned
 		w.c.Call(home, m.ID, NotLeader{Range: "W1", Leader: m.ID}, time.Second, func(any, bool) {})
 	}
 	w.run(time.Second)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// load asks for writes of range A1, so many a second for so long, of sessions in turn.
+// load sends writes to range A1 at the given rate and for the given time, rotating through sessions.
 func (w *world) load(perSecond int, long time.Duration, keys ...string) {
 	gap := time.Second / time.Duration(perSecond)
 	for i := range int(long / gap) {

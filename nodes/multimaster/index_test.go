@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// scan is what a search should find in all that there is.
+// scan returns the expected result of a search, by examining every key.
 func scan(all map[string]int64, op Op) (rows []Row) {
 	for key, v := range all {
 		if key >= op.Key && (op.To == "" || key < op.To) && v >= op.Low && v <= op.High && v != 0 {
@@ -68,7 +68,7 @@ func TestASearchFindsWhatAScanWould(t *testing.T) {
 	}
 }
 
-// An index that is not what the cells are shows in the digest, though the cells are as they should be.
+// An index that does not match the cells changes the digest, even if the cells are correct.
 func TestADigestCoversTheIndex(t *testing.T) {
 	one, other := newStore(), newStore()
 	for _, s := range []*store{one, other} {

@@ -13,7 +13,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// paper is an Env that keeps what is sent, and a disk that keeps nothing.
+// paper is an Env that records sent messages and discards disk writes.
 type paper struct {
 	nodes.Env
 	rand    *rand.Rand
@@ -36,7 +36,7 @@ func (p *paper) Disk() nodes.Disk            { return p }
 func (p *paper) Sync()                       {}
 func (p *paper) Log(string) nodes.Log        { return new(shredder) }
 
-// Send keeps what answers a command. What a leader sends of its own accord, or again as a new leader, does not.
+// Send records replies to commands. It ignores messages that a leader initiates, or resends after an election.
 func (p *paper) Send(to nodes.ID, body any) {
 	switch body.(type) {
 	case Vote, Resolved:
@@ -44,14 +44,14 @@ func (p *paper) Send(to nodes.ID, body any) {
 	}
 }
 
-// A shredder is a log that nobody will read.
+// A shredder is a log that discards all writes.
 type shredder struct{ records uint64 }
 
 func (s *shredder) Append([]byte) uint64                                     { s.records++; return s.records }
 func (*shredder) Snapshot(uint64, []byte)                                    {}
 func (*shredder) Read() (snapshot []byte, first uint64, _ [][]byte, _ error) { return nil, 1, nil, nil }
 
-// newReplica is the machine of A1 at its leader, which is the only member. What it proposes is never applied.
+// newReplica returns the state machine of A1 at its leader, which is the only replica. Its proposals are never applied.
 func newReplica(env *paper) *machine {
 	n := System().New("").(*replicated.Node)
 	n.Start(env)
@@ -63,9 +63,9 @@ func newReplica(env *paper) *machine {
 	return n.State("A1").(*group).ranges["A1"]
 }
 
-// A script draws commands as routers, coordinators and a network would put them in the log of A1: transactions of A1
-// alone; transactions that A1 coordinates; parts of others' transactions, of which each attempt is resolved, and the last
-// committed only after a yes; and anything that was there before once more.
+// A script generates random commands, as routers, coordinators and the network would put them in the log of A1. They
+// are transactions on A1 alone, transactions that A1 coordinates, parts of other coordinators' transactions, and
+// duplicates. Every attempt of a part is resolved, and the last attempt commits only after a yes vote.
 type script struct {
 	chance   *rand.Rand
 	sessions []uint64 // numbers so far
@@ -97,7 +97,7 @@ func (s *script) ops(id ID) []Op {
 
 func (s *script) next(m *machine) *command {
 	if len(s.past) > 0 && s.chance.IntN(4) == 0 {
-		return s.past[len(s.past)-1-s.chance.IntN(min(len(s.past), 1+s.chance.IntN(100)))] // mostly of late
+		return s.past[len(s.past)-1-s.chance.IntN(min(len(s.past), 1+s.chance.IntN(100)))] // usually a recent command
 	}
 	c := s.fresh(m)
 	s.past = append(s.past, c)
@@ -117,7 +117,7 @@ func (s *script) fresh(m *machine) *command {
 			return &command{Kind: resolve, ID: f.ID, Attempt: f.attempt, Commit: commit, Coordinator: "S1"}
 		case f.attempt > 1 && s.chance.IntN(6) == 0: // the end of an earlier attempt is late
 			return &command{Kind: resolve, ID: f.ID, Attempt: f.attempt - 1, Coordinator: "S1"}
-		case f.attempt == 0 || f.resolved || s.chance.IntN(6) == 0: // a new attempt; of the last one's end nothing was heard
+		case f.attempt == 0 || f.resolved || s.chance.IntN(6) == 0: // a new attempt, although the previous one's outcome has not arrived
 			f.attempt++
 			f.resolved = false
 		}
@@ -161,7 +161,7 @@ func (s *script) fresh(m *machine) *command {
 	return &command{Kind: execute, ID: id, Ops: append(ops[s.chance.IntN(2):], Op{F: Find, Key: "A1/", To: "A1/c", Low: -3, High: 2, Limit: 1 + s.chance.Uint32N(3)})}
 }
 
-// apply applies a command as at a leader that was asked for it.
+// apply applies a command as the leader that received the request would.
 func apply(env nodes.Env, m *machine, index uint64, c *command) {
 	if c.Kind == execute || c.Kind == begin {
 		m.group.lead.Wait(m.outcome(c.ID), replicated.Asker{}, c.ID)
@@ -172,7 +172,7 @@ func apply(env nodes.Env, m *machine, index uint64, c *command) {
 	m.group.entry(env, index, c)
 }
 
-// entry does one entry of the log.
+// entry applies one log entry.
 func (g *group) entry(env nodes.Env, index uint64, c *command) {
 	g.At(index)
 	g.Do(env, commands{}.Decode(commands{}.Encode([]any{c}))[0])
@@ -235,7 +235,7 @@ func TestAMachineIsAFunctionOfItsLog(t *testing.T) {
 	}
 }
 
-// clearing ends what is in the way of a split, and then is one.
+// clearing resolves the transactions that block a split, and then splits the range.
 func clearing(m *machine) *command {
 	if parts := m.parts(); len(parts) > 0 {
 		return &command{Kind: resolve, ID: parts[0].ID, Attempt: parts[0].Attempt, Coordinator: "S1"}
@@ -248,8 +248,8 @@ func clearing(m *machine) *command {
 	return &command{Kind: split, Epoch: m.epoch + 1, To: "A1/d"}
 }
 
-// consistent checks what holds after each entry: each lock is of a prepared part, and who waits has something to wait
-// for, namely, if it may hold locks elsewhere, somebody younger.
+// consistent checks the invariants after each entry. Every lock belongs to a prepared part, and every waiting
+// transaction is blocked by a lock. A transaction that may hold locks elsewhere waits only for younger ones.
 func consistent(t *testing.T, m *machine) {
 	t.Helper()
 	held := 0
@@ -328,7 +328,7 @@ func drain(t *testing.T, env nodes.Env, m *machine) {
 	}
 }
 
-// It is the order of the log that decides, and nothing else: a machine that is not at a leader does the same.
+// The state depends only on the order of the log, so a follower computes the same state as the leader.
 func TestAFollowerComesToTheSameState(t *testing.T) {
 	env := newPaper()
 	leader, follower := newReplica(env), newReplica(env)

@@ -13,7 +13,7 @@ func newStore() *store {
 	return &store{cells: map[string]*cell{}, holds: func(key string) bool { return strings.HasPrefix(key, "A1/") }}
 }
 
-// shown is what a store holds, without cells that are empty.
+// shown returns the contents of a store, without empty cells.
 func shown(s *store) map[string]string {
 	m := map[string]string{}
 	for key, c := range s.cells {
@@ -24,7 +24,7 @@ func shown(s *store) map[string]string {
 	return m
 }
 
-// program draws up to five steps over a few keys, one of them of another range.
+// program generates up to five steps on a few keys, one of which belongs to another range.
 func program(chance *rand.Rand) []Op {
 	keys := []string{"A1/a", "A1/b", "A1/c", "B1/d"}
 	key := func() string { return keys[chance.IntN(len(keys))] }
@@ -100,7 +100,7 @@ func TestAConditionThatFailsSaysWhich(t *testing.T) {
 		{Op{F: Transfer, Key: "A1/a", To: "A1/b", Value: 1}, "transfer: A1/a holds too little"},
 		{Op{F: Transfer, Key: "A1/a", To: "B1/b", Value: 1}, "transfer: A1/a holds too little"},
 		{Op{F: "increment", Key: "A1/a"}, "unknown step increment"},
-		{Op{F: CAS, Key: "B1/a", Old: 1}, ""}, // another range's to say
+		{Op{F: CAS, Key: "B1/a", Old: 1}, ""}, // another range produces this result
 		{Op{F: Transfer, Key: "B1/a", To: "A1/b", Value: 1}, ""},
 	} {
 		if _, abort := newStore().run([]Op{{F: Append, Key: "A1/l", Value: 1}, tc.op}, false); abort != tc.want {

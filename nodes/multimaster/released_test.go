@@ -14,8 +14,8 @@ import (
 	"faultlab/nodes/nodestest"
 )
 
-// The store goes on from disks that the first released version has left: each list still begins as clients have read it, and takes
-// more.
+// The store starts from disks written by the first released version. Each list still starts with the values that
+// clients read, and accepts appends.
 func TestTheStoreGoesOnFromDisksOfTheFirstRelease(t *testing.T) {
 	for _, run := range nodestest.Released(t, "multi-master") {
 		w := worldOf(t, nodestest.Heirs(System(), run), "", 1)

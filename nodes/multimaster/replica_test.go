@@ -15,9 +15,9 @@ func (w *world) query(at nodes.ID, body any) *any {
 	return reply
 }
 
-// A transaction over all regions moves one unit between two accounts, again and again, while ranges are moved and split
-// and a replica loses what it had in memory: no replica shows half of one, none shows less of a list than it did as of a lower
-// watermark, and in the end each shows all.
+// A transaction across all regions repeatedly moves one unit between two accounts, while ranges move and split and an
+// analytics replica loses its memory. No replica shows half a transaction, or a shorter list at a higher watermark. In
+// the end, every replica shows all writes.
 func TestAReplicaShowsWholeTransactionsInOneOrder(t *testing.T) {
 	w := newWorld(t, "")
 	ctx := t.Context()
@@ -86,7 +86,8 @@ func TestAReplicaShowsWholeTransactionsInOneOrder(t *testing.T) {
 	}
 }
 
-// What a replica is told may be doubled, late and out of order; a version is never replaced by an older one.
+// Updates to an analytics replica may be duplicated, delayed and reordered. An older version never replaces a newer
+// one.
 func TestAnOlderVersionNeverReplacesANewerOne(t *testing.T) {
 	r := &replica{has: map[string]*row{}, mark: 2}
 	for _, c := range []Change{{Key: "k", Mark: 1, N: 1}, {Key: "k", Mark: 3, N: 3}, {Key: "k", Mark: 3, N: 2}, {Key: "k", Mark: 3, N: 4}, {Key: "k", Mark: 5, N: 5}} {

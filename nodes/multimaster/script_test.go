@@ -12,8 +12,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// The scripts are the store's specification. What they show of a node is what it does about transactions: each message
-// that reaches who can act on it, and what changes at the leader of a group. Raft and the search for leaders go unseen.
+// The scripts are the store's specification. They show each transaction message that reaches a node able to act on it,
+// and each state change at a group's leader. They hide Raft messages and leader discovery.
 //
 // Ranges A1 and A2, led by a1 and a2, and so on by region; status groups S1 to S3, led by a1 to a3.
 func TestScripts(t *testing.T) {
@@ -27,7 +27,7 @@ func TestScripts(t *testing.T) {
 	nodestest.Run(t, s, "testdata")
 }
 
-// Fill is many transactions that append to one key, so that the log of its range is cut.
+// Fill requests many appends to one key, so that the log of its range is compacted.
 type Fill struct {
 	Key string `json:"key"`
 	N   uint64 `json:"n"`
@@ -42,12 +42,12 @@ func many(body any) (list []any) {
 	return list
 }
 
-// told is a node that tells what it does.
+// told wraps a node and prints its actions in the script's output.
 type told struct{ *replicated.Node }
 
 func (n told) store() *node { return n.Beside().(*node) }
 
-// words says what a message asks of who can act on it.
+// words describes a message, if this node can act on it.
 func (n told) words(body any) string {
 	if r, ok := body.(replicated.Relay); ok {
 		if t, ok := n.Request(r).(Txn); ok && n.Leads(r.Group) {
@@ -62,7 +62,7 @@ func (n told) words(body any) string {
 	return text
 }
 
-// state is which locks and records there are at the groups that this node leads.
+// state returns the locks and transaction records of the groups that this node leads.
 func (n told) state() map[string]string {
 	now := map[string]string{}
 	for _, own := range n.store().own {

@@ -11,8 +11,8 @@ import (
 	"faultlab/nodes"
 )
 
-// A deed is a transaction that reads its keys, most of them after it has appended its own number to each, and what its
-// client heard.
+// A deed is a transaction and the reply that its client got. It reads its keys, usually after appending its own number
+// to each.
 type deed struct {
 	keys         []string
 	reads        bool          // only
@@ -21,10 +21,10 @@ type deed struct {
 	heard        map[string][]int64 // what it read
 }
 
-// TestAStormLeavesEveryTransactionWholeOnceAndInOneOrder lets clients append to few keys while messages are lost,
-// doubled and late and nodes die. In the end every transaction must be on all of its keys or on none, once, as its client
-// was told; two transactions must stand in one order on all keys they share, and in the order of time if one was over
-// before the other began; and nothing may be locked.
+// TestAStormLeavesEveryTransactionWholeOnceAndInOneOrder lets clients append to a few keys while messages are lost,
+// duplicated and delayed, and nodes crash. In the end, every transaction must appear once on all of its keys or on
+// none, as its reply said. Two transactions must have the same order on all shared keys, and that order must respect
+// real time. No key may stay locked.
 func TestAStormLeavesEveryTransactionWholeOnceAndInOneOrder(t *testing.T) {
 	for _, seed := range stormSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { storm(t, "", seed, 20*time.Second, false) })
@@ -94,7 +94,7 @@ func storm(t *testing.T, bug string, seed uint64, long time.Duration, moving boo
 				case body != nil:
 					over = true
 					d.answer = w.c.Now()
-					if chance.IntN(8) > 0 { // a straggler: the same once more, unasked for
+					if chance.IntN(8) > 0 { // a delayed duplicate of the request
 						w.c.After(time.Duration(chance.IntN(1000))*time.Millisecond, func() { client(session, number+1) })
 					} else {
 						w.c.After(0, func() { ask(0); client(session, number+1) })
@@ -173,7 +173,7 @@ func storm(t *testing.T, bug string, seed uint64, long time.Duration, moving boo
 func judge(t *testing.T, deeds []*deed, final map[string][]int64) {
 	place := func(key string, i int) int { return slices.Index(final[key], int64(i+1)) }
 	done, unknown := 0, 0
-	next := make([][]int, len(deeds)) // who comes after whom: on a key, or because it began when the other was over
+	next := make([][]int, len(deeds)) // the dependency graph: order on a key, and real-time order
 	for i, d := range deeds {
 		there := 0
 		for key, list := range final {
@@ -226,7 +226,7 @@ func judge(t *testing.T, deeds []*deed, final map[string][]int64) {
 			}
 		}
 	}
-	// They must not come after each other in a circle.
+	// The dependency graph must have no cycle.
 	state := make([]int, len(deeds)) // 1 on the way, 2 done
 	var visit func(i int)
 	visit = func(i int) {

@@ -6,8 +6,8 @@ import (
 	"faultlab/nodes"
 )
 
-// A pull brings no more than so many lines. Of a shard that has more its answer says so at least: a copy that was told nothing
-// would take itself to be whole, and its label would be wrong.
+// A pull returns a limited number of records. The reply must still mention every shard that has more, or the mirror
+// would consider itself complete and report a wrong lag.
 func TestAPullThatIsFullNamesWhatItLeavesOut(t *testing.T) {
 	l := NewLayout(nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}})
 	m := newMachine("", l, l.Group("A1"))

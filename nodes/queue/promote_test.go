@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes"
 )
 
-// What a region was asked to hold still for is what the directory is to declare, however late that answers.
+// The directory must declare the offsets at which the serving region froze, however late the directory replies.
 func TestAPlannedPromotionLeavesNothingBehindThoughTheDirectoryAnswersLate(t *testing.T) {
 	w := newWorld(t, "", 1)
 	for _, group := range []string{"A1", "A4"} { // a1 is about to lose its links to the directory's other voters
@@ -48,7 +48,7 @@ func TestAPlannedPromotionLeavesNothingBehindThoughTheDirectoryAnswersLate(t *te
 	}
 }
 
-// A member that has heard of a promotion can come to a group of the former region that has not.
+// A consumer that knows of a promotion may contact a group in the old region that does not know of it.
 func TestAGroupTakesNothingFromConsumersOfALaterPromotion(t *testing.T) {
 	w := newWorld(t, "", 1)
 	at := until[SendOK](w, "A", 5*time.Second, Send{Home: "A", Key: "k", Producer: "p", Number: 1, Values: []string{"v"}})

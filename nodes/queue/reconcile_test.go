@@ -6,7 +6,7 @@ import (
 	"faultlab/nodes"
 )
 
-// A region may be promoted with the copies that it has at any moment, so one that is being repaired ends between two sends, too.
+// A region may be promoted at any moment, so even a mirror under repair must end at the boundary of a send.
 func TestACopyThatIsRepairedEndsBetweenTwoSends(t *testing.T) {
 	l := NewLayout(nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}})
 	for _, wrong := range []struct {

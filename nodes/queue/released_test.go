@@ -11,7 +11,7 @@ import (
 	"faultlab/nodes/nodestest"
 )
 
-// The queue goes on from disks that the first released version has left: entries and snapshots of its logs are read whole.
+// The queue starts from disks written by the first released version, and reads all their log entries and snapshots.
 func TestTheQueueGoesOnFromDisksOfTheFirstRelease(t *testing.T) {
 	for _, run := range nodestest.Released(t, "queue") {
 		w := worldOf(t, nodestest.Heirs(System(), run), "", 1)
@@ -25,7 +25,8 @@ func TestTheQueueGoesOnFromDisksOfTheFirstRelease(t *testing.T) {
 	}
 }
 
-// inherits checks that what a run had acknowledged stands where it did, and that shards add up to what they did.
+// inherits checks that a saved run's acknowledged records are at the same offsets, and that shards have the same
+// checksums.
 func (w *world) inherits(run string) {
 	t := w.t
 	records := map[Shard]map[uint64]Record{}

@@ -10,8 +10,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// The scripts are the queue's specification. What they show of a node is what it does about shards: each request that
-// reaches the leader of a group, and what changes there. Raft and the search for leaders go unseen.
+// The scripts are the queue's specification. They show each request that reaches a group's leader, and each state
+// change there. They hide Raft messages and leader discovery.
 //
 // Region A has groups A1 to A4, led by a1, a2, a3 and a1. A keyspace has 65536 hashes, and at first a shard for each
 // quarter: A/0000-3fff in A1, and so on. TestWhereTheKeysOfTheScriptsLie says which key
@@ -27,7 +27,7 @@ func TestScripts(t *testing.T) {
 	nodestest.Run(t, s, "testdata")
 }
 
-// Fill is many sends of one key, by producers of their own, so that the log of its shard is cut.
+// Fill requests many sends to one key, each from its own producer, so that the shard's Raft log is compacted.
 type Fill struct {
 	Home string `json:"home"`
 	Key  string `json:"key"`
@@ -43,7 +43,7 @@ func many(body any) (list []any) {
 	return list
 }
 
-// atFirst is the state that every cluster begins in, and no script tells.
+// atFirst is the initial state of every cluster, which scripts do not print.
 func atFirst() map[string]string {
 	seen := map[string]string{}
 	for _, region := range []string{"A", "B", "C"} {
@@ -54,12 +54,12 @@ func atFirst() map[string]string {
 	return seen
 }
 
-// told is a node that tells what it does.
+// told wraps a node and prints its actions in the script's output.
 type told struct{ *replicated.Node }
 
 func (n told) machines() []*machine { return n.Beside().(*node).machines() }
 
-// words says what is asked of a leader.
+// words describes a request to a leader.
 func (n told) words(body any) string {
 	if r, ok := body.(replicated.Relay); ok && n.Leads(r.Group) {
 		if words := wordsOf(n.Request(r)); words != "" {
@@ -69,7 +69,7 @@ func (n told) words(body any) string {
 	return ""
 }
 
-// state is what there is at the groups that this node leads.
+// state returns the state of the groups that this node leads.
 func (n told) state() map[string]string {
 	now := map[string]string{}
 	for _, m := range n.machines() {
@@ -109,7 +109,7 @@ func (n told) follows(body any) bool {
 	return ok && n.State(r.Group) != nil && !n.Leads(r.Group)
 }
 
-// wordsOf returns what is asked of a leader in words, "" if it is better not told.
+// wordsOf describes a request to a leader, or returns "" if scripts should hide the request.
 func wordsOf(body any) string {
 	switch b := body.(type) {
 	case Send:

@@ -13,7 +13,7 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
-// A world is a cluster of nine nodes with clients in every region, and what its nodes said.
+// A world is a cluster of nine nodes with clients in every region, and the events of its nodes.
 type world struct {
 	t        *testing.T
 	c        *sim.Cluster
@@ -21,7 +21,7 @@ type world struct {
 	reached  map[string]int
 	promoted map[string]Promoted // by home and generation
 	learnt   map[string]uint64   // by node and home
-	sums     map[Cursor]uint64   // of what any region had up to a place
+	sums     map[Cursor]uint64   // checksums that any region reported, by offset
 }
 
 func (w *world) Event(_ time.Duration, node nodes.ID, event any) {
@@ -98,7 +98,7 @@ func (w *world) ask(region string, wait time.Duration, body any) (answer any) {
 	return answer
 }
 
-// until asks until the answer is what is wanted.
+// until repeats a request until it gets the wanted reply.
 func until[T any](w *world, region string, wait time.Duration, body any) (answer T) {
 	w.t.Helper()
 	var last any
@@ -112,7 +112,7 @@ func until[T any](w *world, region string, wait time.Duration, body any) (answer
 	return answer
 }
 
-// whole reads a shard to its end. What retention has dropped was shown to consumers.
+// whole reads a shard to its end. Records that retention has dropped are taken from the consumers' polls.
 func (w *world) whole(region string, s State, shown map[uint64]Record) (all []Record) {
 	w.t.Helper()
 	for uint64(len(all)) < s.End {
@@ -164,7 +164,7 @@ func TestAPlannedPromotionLeavesNothingBehind(t *testing.T) {
 	}
 }
 
-// alike waits until all regions have the same of a keyspace, and returns that.
+// alike waits until all regions have the same state of a keyspace, and returns that state.
 func (w *world) alike(home string) (all []State) {
 	w.t.Helper()
 	var says []string
@@ -188,7 +188,7 @@ func (w *world) alike(home string) (all []State) {
 	return nil
 }
 
-// A region that was cut off, and went on, has to account for what it acknowledged.
+// A region that kept serving while it was cut off must account for the records that it acknowledged.
 func TestWhatACutRegionAcknowledgedIsReportedAndCanBeSentAgain(t *testing.T) {
 	ctx := context.Background()
 	w := newWorld(t, "", 1)
@@ -207,7 +207,7 @@ func TestWhatACutRegionAcknowledgedIsReportedAndCanBeSentAgain(t *testing.T) {
 	}
 	until[Done](w, "B", 10*time.Second, Promote{"A", "B"})
 	w.run(time.Second)
-	// The last of them is tried again where the keyspace is served now, as its producer does that heard nothing.
+	// The last send is retried in the new serving region, as its producer would do after a timeout.
 	retried := until[SendOK](w, "B", 3*time.Second, Send{Home: "A", Key: "k9", Producer: "p", Number: number, Values: []string{fmt.Sprint("v", number)}})
 	if retried.Shard.generation() != 1 {
 		t.Errorf("a retry stands at %v", retried)
@@ -253,16 +253,16 @@ func (w *world) cut(region string) (heal func(context.Context) error) {
 	return heal
 }
 
-// A sent is a send, and what its producer heard of it.
+// A sent is a send and the reply that its producer got.
 type sent struct {
 	Send
 	at      SendOK
 	ok      bool
 	refused bool
-	late    bool // it was acknowledged by a node that knew of a later generation, at a place that is on no lineage
+	late    bool // a node that knew of a later promotion acknowledged it at an offset outside the lineage
 }
 
-// A reader is a consumer, and readings what all consumers of its group were shown.
+// A reader is a consumer. readings holds the records that all consumers of its group received.
 type reader struct {
 	w     *world
 	name  string
@@ -276,7 +276,7 @@ type readings struct {
 	shown map[Shard]map[uint64]Record
 }
 
-// work is a consumer's life: it joins, reads what it was assigned, delivers the effects, and commits.
+// work runs a consumer: it joins, polls its shards, delivers to the sink, and commits.
 func (r *reader) work() {
 	w := r.w
 	again := func() { w.c.After(100*time.Millisecond, r.work) }
@@ -428,7 +428,7 @@ func storm(t *testing.T, bug string, seed uint64, long time.Duration) {
 				case over:
 				case s.ok || s.refused:
 					over = true
-					if chance.IntN(8) == 0 { // once more, though it was heard
+					if chance.IntN(8) == 0 { // a retry, although the send was answered
 						w.c.After(0, func() { try(0) })
 					}
 					w.c.After(time.Duration(chance.IntN(300))*time.Millisecond, func() { produce(producer, home, region, next+uint64(chance.IntN(2))) })
@@ -567,8 +567,8 @@ func (w *world) groups() (names []string) {
 	return names
 }
 
-// account checks that every acknowledged record of a keyspace stands on the lineage or in a report, and not in both; that
-// it stands where its producer was told; that producers are in order; and that what is sent again stands once.
+// account checks that every acknowledged record of a keyspace is in the lineage or in a report, but not in both. It
+// also checks the acknowledged offsets, the order of each producer, and that resent records appear once.
 func (w *world) account(home string, all []*sent, shown map[Shard]map[uint64]Record) {
 	t := w.t
 	lineage := w.alike(home)

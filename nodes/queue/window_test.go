@@ -37,7 +37,7 @@ func TestAProducerIsForgottenWhenItHasBeenSilentForTheWindow(t *testing.T) {
 	}
 }
 
-// What a tail holds may be sent again at any time, and must not land twice then.
+// A tail's records may be resent at any time, and must not be appended twice.
 func TestAProducerThatSentSinceAPromotionIsNotForgotten(t *testing.T) {
 	m := groupOf()
 	s := m.list[0]
@@ -61,7 +61,7 @@ func TestNoMoreOfAProducersSendsAreRememberedThanTheWindow(t *testing.T) {
 	}
 }
 
-// What a group has not read is kept, so one that nobody has heard of must not come to be by a commit that is refused.
+// Retention keeps records that a consumer group has not read, so a rejected commit must not create a new group.
 func TestARefusedCommitHoldsNothingBack(t *testing.T) {
 	m := groupOf()
 	s := m.list[0]

@@ -97,7 +97,8 @@ func BenchmarkHead(b *testing.B) {
 	perSecond(b)
 }
 
-// BenchmarkScrub reads entries back from memory and compares them with the tree; a size is a whole round over so many.
+// BenchmarkScrub reads entries back from memory and compares them with the tree. Each size is one full pass over that
+// number of entries.
 func BenchmarkScrub(b *testing.B) {
 	for _, size := range []int{100_000, 1_000_000} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {
@@ -114,7 +115,7 @@ func BenchmarkScrub(b *testing.B) {
 	}
 }
 
-// BenchmarkBoot reads a whole ledger at a boot, and makes its tree and its index anew.
+// BenchmarkBoot reads a whole ledger at boot, and rebuilds its tree and its index.
 func BenchmarkBoot(b *testing.B) {
 	const size = 1_000_000
 	d := newDesk()

@@ -8,7 +8,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A replica whose state is not that of the others is found, stopped, and given theirs; then it has the entries that they have.
+// A replica whose state has diverged is detected, stopped, and given the others' state. It then has the same entries.
 func TestAReplicaThatDiffersIsGivenTheStateOfTheOthers(t *testing.T) {
 	s, all := System(), []*replicated.Node{}
 	begin := s.New

@@ -11,8 +11,8 @@ import (
 	"faultlab/nodes"
 )
 
-// randomLog has a replica apply n commands as leaders propose them, and as they do not: late, twice, about what is over
-// or was never begun. It returns them; before is called before each.
+// randomLog applies n random commands to a replica and returns them. Some are late, duplicated, or about payments that
+// have ended or never started. before is called before each command.
 func randomLog(chance *rand.Rand, n int, r *machine, env nodes.Env, before func(i int)) (log []*command) {
 	shards := []string{"EU1", "EU2", "US1", "AP1"}
 	account := func(shard string) string {
@@ -59,7 +59,7 @@ func randomLog(chance *rand.Rand, n int, r *machine, env nodes.Env, before func(
 			c.Payment, c.Commit = fmt.Sprint(shards[1+chance.IntN(3)], "-", i/3-chance.IntN(9)), chance.IntN(2) == 0
 		case closing, settle:
 			c.Region, c.Window = "EU", 1+chance.Uint64N(uint64(1+i/12))
-			if c.Window >= r.window { // nobody settles a window that is open
+			if c.Window >= r.window { // an open window is never settled
 				c.Do, c.Window = closing, r.window
 			}
 		case plant, correct:
@@ -79,8 +79,8 @@ func randomLog(chance *rand.Rand, n int, r *machine, env nodes.Env, before func(
 // ledgerOf is a replica of EU1 by itself.
 func ledgerOf() *machine { return newMachine("", NewLayout(clouds()).Shard("EU1")) }
 
-// The same log gives the same state, entries and answers, wherever a replica has taken a snapshot and gone on from it:
-// also on a disk of which it has all, some or nothing.
+// The same log gives the same state, entries and replies, wherever a replica restarts from a snapshot. This holds
+// whether its disk has all, some or none of the entries.
 func TestAMachineIsAFunctionOfItsLog(t *testing.T) {
 	for seed := range uint64(30) {
 		chance := rand.New(rand.NewPCG(seed, 3))
@@ -104,7 +104,7 @@ func TestAMachineIsAFunctionOfItsLog(t *testing.T) {
 		}
 		for _, keep := range []bool{true, false} {
 			other := newDesk()
-			if keep { // the disk as the first life left it, at its end
+			if keep { // the disk as it was at the end of the first run
 				other = d
 				d.events = nil
 			}
@@ -127,7 +127,7 @@ func TestAMachineIsAFunctionOfItsLog(t *testing.T) {
 	}
 }
 
-// Whatever is in the log, what must hold does.
+// The invariants hold for any log.
 func TestNoLogMakesMoney(t *testing.T) {
 	kinds := map[Kind]int{}
 	for seed := range uint64(30) {
@@ -178,7 +178,7 @@ func TestNoLogMakesMoney(t *testing.T) {
 	}
 }
 
-// Legs come to zero in each shard and currency, and a reversal takes all of them back.
+// Legs sum to zero in each shard and currency, and a reversal undoes all of them.
 func TestLegsComeToZeroAndAReversalTakesThemBack(t *testing.T) {
 	chance := rand.New(rand.NewPCG(1, 5))
 	shards := []string{"EU1", "EU2", "US1", "AP1"}
@@ -225,7 +225,7 @@ func TestLegsComeToZeroAndAReversalTakesThemBack(t *testing.T) {
 	}
 }
 
-// A tree restored from what a snapshot holds of it goes on to the same roots, at every size.
+// A tree that is restored from a snapshot produces the same root at every later size.
 func TestASavedTreeGoesOnToTheSameRoots(t *testing.T) {
 	whole := tree{}
 	var saved []savedTree

@@ -13,7 +13,7 @@ import (
 	"faultlab/nodes/nodestest"
 )
 
-// The ledger goes on from disks that the first released version has left: entries and snapshots of its logs are read whole.
+// The ledger starts from disks written by the first released version, and reads all their log entries and snapshots.
 func TestTheLedgerGoesOnFromDisksOfTheFirstRelease(t *testing.T) {
 	for _, run := range nodestest.Released(t, "settlement") {
 		w := worldOf(t, nodestest.Heirs(System(), run), "", 1)
@@ -55,7 +55,7 @@ func TestTheLedgerGoesOnFromDisksOfTheFirstRelease(t *testing.T) {
 	}
 }
 
-// digested is what states came to in a run, by shard and command.
+// digested returns the state checksums of a run, by shard and command.
 func digested(t *testing.T, events string) map[string]uint64 {
 	text, err := os.ReadFile(events)
 	must(t, err)

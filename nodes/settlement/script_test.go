@@ -13,9 +13,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// The scripts are the ledger's specification. What they show of a node is what it does about payments: each message
-// that reaches who can act on it, and the entries that the leader of a shard writes. Raft and the search for leaders go
-// unseen.
+// The scripts are the ledger's specification. They show each payment message that reaches a node able to act on it, and
+// the entries that a shard's leader writes. They hide Raft messages and leader discovery.
 //
 // Two regions with two ledger nodes each: shards EU1 and EU2, led by e1 and e2, and US1, led by u1.
 func TestScripts(t *testing.T) {
@@ -27,7 +26,7 @@ func TestScripts(t *testing.T) {
 	nodestest.Run(t, s, "testdata")
 }
 
-// told is a node that tells what it does.
+// told wraps a node and prints its actions in the script's output.
 type told struct {
 	*replicated.Node
 	layout  *Layout
@@ -148,7 +147,7 @@ func line(e *Entry) string {
 	return strings.Join(words, " ")
 }
 
-// discreet is an Env that keeps what is evidence of raft and digests to itself, and tells of what is reached once.
+// discreet is an Env that hides Raft events and digests, and reports each probe only once.
 type discreet struct {
 	nodes.Env
 	n *told

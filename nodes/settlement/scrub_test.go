@@ -77,8 +77,8 @@ func filled(d *desk, n int) *ledger {
 	return l
 }
 
-// Any byte of any entry, changed on disk while the node runs: the changed entry is never served, the next scrub tells,
-// and a replica that has it all repairs it.
+// If any byte of an entry changes on disk while the node runs, the entry is never served. The next scrub reports the
+// damage, and an intact replica repairs it.
 func TestAChangedByteIsNeverServedIsToldAndIsRepaired(t *testing.T) {
 	const size = 3*SegmentSize + 77
 	good := newDesk()
@@ -130,8 +130,7 @@ func TestAChangedByteIsNeverServedIsToldAndIsRepaired(t *testing.T) {
 	}
 }
 
-// At a boot: what cannot be read, what is changed and what is missing is found, and entries that follow are kept until
-// the segment is whole again.
+// A boot detects unreadable, changed and missing entries. Later entries are kept until the segment is repaired.
 func TestABootFindsWhatIsWrongAndGoesOnWriting(t *testing.T) {
 	const size = SegmentSize + 100
 	for _, c := range []struct {
@@ -174,7 +173,7 @@ func TestABootFindsWhatIsWrongAndGoesOnWriting(t *testing.T) {
 	}
 }
 
-// Proofs of a compacted log are those of a whole one, also after a boot.
+// A compacted log gives the same proofs as a complete one, even after a restart.
 func TestACompactedLogProvesWhatAWholeOneDoes(t *testing.T) {
 	const size = 3*SegmentSize + 10
 	good, d := newDesk(), newDesk()
@@ -226,7 +225,7 @@ func TestACompactedSegmentThatWasRolledBackIsReportedAtBoot(t *testing.T) {
 	}
 }
 
-// A base that cannot be read is told of and written anew, by a boot and by a scrub.
+// Both a boot and a scrub report an unreadable base file and rewrite it.
 func TestADamagedBaseIsToldOfAndWrittenAnew(t *testing.T) {
 	d := newDesk()
 	l := filled(d, 2*SegmentSize+10)
@@ -246,8 +245,8 @@ func TestADamagedBaseIsToldOfAndWrittenAnew(t *testing.T) {
 	}
 }
 
-// A replica that boots from before its log was compacted applies the rest again, and then has what others ask for, wherever
-// its snapshot ends.
+// A replica that boots from a snapshot older than the compaction reapplies the later commands. It can then serve other
+// replicas' fetches, wherever its snapshot ends.
 func TestALogThatIsCompactedAgainHelpsOthers(t *testing.T) {
 	const size = 3*SegmentSize + 10
 	good := newDesk()
@@ -283,7 +282,7 @@ func TestALogThatIsCompactedAgainHelpsOthers(t *testing.T) {
 	}
 }
 
-// A replica that no other can help says that it halts, and goes on asking.
+// A replica that no peer can repair reports that it has halted, and keeps requesting the entries.
 func TestAReplicaThatNobodyCanHelpHalts(t *testing.T) {
 	d := newDesk()
 	l := filled(d, 10)
@@ -305,8 +304,8 @@ func TestAReplicaThatNobodyCanHelpHalts(t *testing.T) {
 	}
 }
 
-// A bit flips on a disk while its node is down: whatever the node then serves is what the others have, it tells what
-// was wrong at once, and in the end it has everything again.
+// A bit flips on a disk while its node is down. After the restart, the node serves only correct data and reports the
+// damage immediately. In the end it has all entries again.
 func TestANodeWithAFlippedBitServesNothingElse(t *testing.T) {
 	ctx := context.Background()
 	told := 0

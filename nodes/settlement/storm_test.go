@@ -17,7 +17,7 @@ import (
 	"faultlab/nodes/raftlog"
 )
 
-// A world is a cluster with clients, and what its nodes said.
+// A world is a cluster with clients, and the events of its nodes.
 type world struct {
 	t       *testing.T
 	c       *sim.Cluster
@@ -36,7 +36,7 @@ type world struct {
 	paid    map[string]*paying
 	bases   map[string]uint64 // sizes up to which shards were compacted, as far as logs has seen
 	opened  map[string]int64  // balances that lay below
-	differs nodes.ID          // a node that may say something else than the others
+	differs nodes.ID          // a node that is allowed to diverge
 }
 
 func (w *world) Event(_ time.Duration, node nodes.ID, event any) {
@@ -114,7 +114,7 @@ func (w *world) run(d time.Duration) {
 	must(w.t, w.c.Run(w.c.Now()+d))
 }
 
-// ask asks one node and waits for what it says.
+// ask sends a request to one node and waits for the reply.
 func (w *world) ask(at nodes.ID, body any) (reply any) {
 	w.t.Helper()
 	m, _ := w.top.Member(at)
@@ -135,7 +135,8 @@ type paying struct {
 
 var currencies = map[string]string{"EU1": "EUR", "EU2": "EUR", "US1": "USD", "AP1": "JPY"}
 
-// client pays at random moments until end, sometimes the same thing twice at once, and asks again after silence.
+// client pays at random moments until end. It sometimes sends a payment twice concurrently, and retries after a
+// timeout.
 func (w *world) client(name string, end time.Duration) {
 	shards := []string{"EU1", "EU2", "US1", "AP1"}
 	home := ShardOf(name)
@@ -232,9 +233,9 @@ func (w *world) client(name string, end time.Duration) {
 	next()
 }
 
-// TestAStormLeavesEveryPaymentWholeOnceAndOnEveryReplica lets clients pay while messages are lost, doubled and late,
-// nodes die, lose power or their disks, and bytes flip on disks of those that are down. In the end the logs of all
-// replicas must be the same and everything in them as the design says.
+// TestAStormLeavesEveryPaymentWholeOnceAndOnEveryReplica lets clients pay while messages are lost, duplicated and
+// delayed. Nodes crash, lose power or lose their disks, and bytes flip on the disks of stopped nodes. In the end, all
+// replicas must have the same logs, and the logs must follow the ledger's rules.
 func TestAStormLeavesEveryPaymentWholeOnceAndOnEveryReplica(t *testing.T) {
 	for _, seed := range []uint64{1, 3, 4, 5, 6} {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -386,7 +387,7 @@ func (w *world) logs() map[string][]*Entry {
 	return all
 }
 
-// judge looks at what is left: everything that must be so is, on all replicas.
+// judge checks the invariants of the final state on all replicas.
 func (w *world) judge() {
 	t := w.t
 	t.Helper()
@@ -598,7 +599,7 @@ func (w *world) judge() {
 	}
 }
 
-// statements compares what replicas say of accounts with the fold of the log.
+// statements compares the replicas' account statements with the sums of the log.
 func (w *world) statements(logs map[string][]*Entry) {
 	w.t.Helper()
 	for _, s := range w.layout.Shards {

@@ -1,5 +1,5 @@
-# A range is given up, and the link to who is to take it over is cut for longer than it takes to ask others. They name the
-# one behind the cut again and again, until it heals.
+# A range is sealed for a move, and the link to the target group's leader is cut for longer than the retry timeout. The
+# target's other replicas keep redirecting to that unreachable leader until the link heals.
 format: 1
 faults:
   - kind: ops

@@ -1,4 +1,4 @@
-# A range is to be moved to a group whose first member, of whom everybody thinks first, is dead.
+# A range moves to a group whose first replica is down. Other nodes contact that replica first.
 format: 1
 faults:
   - kind: kill

@@ -1,5 +1,5 @@
-# Region A is cut off. For ten seconds nobody takes over: A serves its own clients, and what others send to A's keyspace is
-# refused. Then region B takes it over, and the others' sends are taken again, while A still serves its own.
+# Region A is cut off. For 10 s, A serves its own clients, and sends from other regions to keyspace A fail. Then region
+# B takes over the keyspace, and those sends succeed again. Region A still serves its own clients.
 format: 1
 faults:
   - kind: partition

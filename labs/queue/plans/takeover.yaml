@@ -1,5 +1,6 @@
-# Region A is cut off and goes on serving its own clients. Region B takes over its keyspace meanwhile, with what had been
-# copied. When the cut heals, what A had acknowledged beyond is its tail; later it gets its keyspace back.
+# Region A is cut off and keeps serving its own clients. Region B takes over keyspace A with the records that it has
+# mirrored. After the partition heals, A reports the acknowledged records that B lacks, and later gets its keyspace
+# back.
 format: 1
 faults:
   - kind: partition

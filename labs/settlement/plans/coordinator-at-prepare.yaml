@@ -1,5 +1,5 @@
-# The coordinator has asked a participant to reserve its part, and dies before it hears the vote. Its successor asks again; the
-# participant, which holds the reserve, answers as before.
+# The coordinator sends a prepare and crashes before it receives the vote. The new leader repeats the prepare. The
+# participant already holds the reservation, and votes as before.
 format: 1
 faults:
   - kind: kill

@@ -1,4 +1,4 @@
-# The decision is in the log, and the coordinator dies while it tells it. Its successor tells it again.
+# The coordinator logs its decision and crashes while sending it. The new leader resends the decision.
 format: 1
 faults:
   - kind: kill

@@ -1,5 +1,5 @@
-# The legs are posted, and the coordinator dies before it has noted that. Its successor tells the decision again, and
-# nothing is posted twice.
+# A participant posts its legs, and the coordinator crashes before it logs the confirmation. The new leader resends the
+# decision, and no leg is posted twice.
 format: 1
 faults:
   - kind: kill

@@ -1,5 +1,5 @@
-# The compliance service has spoken, and the coordinator dies before it has noted that, or just after: the verdict is asked for
-# again by its successor, and is the same.
+# The coordinator crashes just before or after it logs a compliance verdict. If the new leader requests the verdict
+# again, it gets the same one.
 format: 1
 faults:
   - kind: kill

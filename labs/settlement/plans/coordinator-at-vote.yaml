@@ -1,5 +1,5 @@
-# A participant has voted, and the coordinator dies before it has decided. Its successor asks for the votes again, and
-# decides, or lets the payment expire.
+# A participant votes, and the coordinator crashes before it decides. The new leader requests the votes again, and
+# either decides or lets the payment expire.
 format: 1
 faults:
   - kind: kill

@@ -1,4 +1,5 @@
-# A participant is asked to reserve its part, and dies before its vote is heard. Its successor is asked again.
+# A participant receives a prepare and crashes before its vote arrives. The coordinator repeats the prepare at the
+# participant's new leader.
 format: 1
 faults:
   - kind: kill

@@ -1,4 +1,5 @@
-# A participant is told the decision, and dies before it has posted its legs, or just after. Its successor posts them, once.
+# A participant receives the decision, and crashes just before or after it posts its legs. The legs are still posted
+# exactly once.
 format: 1
 faults:
   - kind: kill

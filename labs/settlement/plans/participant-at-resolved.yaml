@@ -1,4 +1,4 @@
-# A participant has posted its legs, and dies as it says so. Its successor says so again.
+# A participant posts its legs and crashes while confirming that. Its new leader sends the confirmation again.
 format: 1
 faults:
   - kind: kill

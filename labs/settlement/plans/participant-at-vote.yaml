@@ -1,4 +1,4 @@
-# A participant has voted, and dies. What it reserved is in its log, so its successor is told the decision.
+# A participant votes and crashes. The reservation is in its log, so its new leader can apply the decision.
 format: 1
 faults:
   - kind: kill

@@ -1,5 +1,5 @@
-# The scheduler of a region's windows, the leader of its first shard, dies 20 ms after it was asked to close one. Its successor closes
-# it again; what was posted in it is settled once.
+# The leader of a region's first shard crashes 20 ms after a request to close a settlement window. The new leader closes
+# the window again, and the window's payments are settled exactly once.
 format: 1
 faults:
   - kind: ops
