@@ -53,8 +53,8 @@ func (j *judge) behind(group string) time.Duration {
 	return nearBehind + j.heartbeat
 }
 
-// abreast judges O21. It compares the times at which members report their digests of the same entry.
-func (j *judge) abreast(h *history.History) history.Result {
+// keepUp judges O21. It compares the times at which members report their digests of the same entry.
+func (j *judge) keepUp(h *history.History) history.Result {
 	type place struct {
 		group string
 		index uint64

@@ -163,7 +163,7 @@ func (j *judge) checks() []labs.Guarantee {
 				"gets %d requests per second is split into two equally loaded halves within %s. The upper half then "+
 				"moves to another Raft group within %s.",
 				recovered, limit(j.admin), limit(movedWithin), j.hotRate, limit(j.splitWithin), limit(j.spreadWithin)),
-			Checker: checker.All{checker.Func(j.ordered), checker.Func(j.cooled)},
+			Checker: checker.All{checker.Func(j.ordered), checker.Func(j.hotRangeSplit)},
 		}, {
 			ID: "O18", Name: "repairs-memory", Since: 1, Inside: true,
 			Statement: "Replicas periodically compare state checksums. A bit flip in a replica's memory is detected " +
@@ -188,7 +188,7 @@ func (j *judge) checks() []labs.Guarantee {
 				"regions. Leaders change only on request. A replica compacts its log within 1 s once the log holds "+
 				"over %d entries and about two thirds of all entries ever written.",
 				recovered, limit(nearBehind+j.heartbeat), limit(farBehind+j.heartbeat), judging.LogLimit(j.snapshotEntries, 0)),
-			Checker: checker.Func(j.abreast),
+			Checker: checker.Func(j.keepUp),
 		}, {
 			ID: "O22", Name: "locks-are-brief", Since: 2, Timed: true, Inside: true,
 			Statement: fmt.Sprintf("%s75%% of multi-range transactions hold each lock for at most %s, or %s across regions.",

@@ -24,7 +24,7 @@ func (j *judge) caused(h *history.History) history.Result {
 			continue
 		}
 		aborts++
-		if why := c.baseless(op, no.WithCause()); why != "" {
+		if why := c.missingCause(op, no.WithCause()); why != "" {
 			return history.Refuted([]int{i}, "%s was aborted with the reason %q, but %s", describe(op), no.Reason, why)
 		}
 	}
@@ -40,8 +40,8 @@ type causes struct {
 	lockTimes lockTimes
 }
 
-// baseless returns a clause that contradicts the cause of an abort, or "" if the history supports the cause.
-func (c causes) baseless(op *history.Op, abort mm.TxnAborted) string {
+// missingCause returns a clause that contradicts the cause of an abort, or "" if the history supports the cause.
+func (c causes) missingCause(op *history.Op, abort mm.TxnAborted) string {
 	switch abort.Cause {
 	case mm.CauseCAS: // O1 judges the key's value
 		if !hasStep(steps(op), mm.CAS, abort.Key) {

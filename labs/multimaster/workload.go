@@ -25,7 +25,7 @@ const (
 	tableKind    = "t" // the journal of a table, a list
 	rowKind      = "u" // a row of a table
 	memoryKind   = "m" // the operator's key; see operator.go
-	rushKind     = "y" // read to make a range hot; see rush.go
+	rushKind     = "y" // read to make a range hot; see hot_range.go
 
 	surviving      = "W1" // the range that survives the loss of a region
 	survivingGroup = "S1" // its initial group

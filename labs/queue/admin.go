@@ -33,7 +33,7 @@ func (j *judge) done(h *history.History) history.Result {
 		default:
 			continue
 		}
-		if op.Phase != history.Recovery || senseless(op.In) {
+		if op.Phase != history.Recovery || isInvalid(op.In) {
 			continue
 		}
 		key := fmt.Sprintf("%s %s %v", op.Region, typeName(op.In), op.In)
@@ -114,7 +114,7 @@ func (j *judge) united(h *history.History) history.Result {
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		in, is := op.In.(q.Merge)
-		if !is || op.Outcome != history.OK || senseless(in) {
+		if !is || op.Outcome != history.OK || isInvalid(in) {
 			continue
 		}
 		if f.changed(homeOf(q.Shard{Range: in.Left}), op.Call-promotionKnown, op.Return) {

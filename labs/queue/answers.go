@@ -43,7 +43,7 @@ func misfit(op *history.Op) string {
 	if !answers(op.In, op.Out) {
 		return "got a reply of type " + typeName(op.Out)
 	}
-	if op.Outcome == history.OK && senseless(op.In) {
+	if op.Outcome == history.OK && isInvalid(op.In) {
 		return "is invalid, but succeeded with " + typeName(op.Out)
 	}
 	switch out := op.Out.(type) {

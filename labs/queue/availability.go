@@ -97,9 +97,9 @@ func isSend(op *history.Op) bool {
 func daily(op *history.Op) bool {
 	switch in := op.In.(type) {
 	case q.Send:
-		return !apart(in) && !senseless(in)
+		return !apart(in) && !isInvalid(in)
 	case q.Join, q.Leave, q.Poll, q.Commit, q.Deliver, q.Read, q.Describe:
-		return !senseless(in) && !glimpse(in)
+		return !isInvalid(in) && !glimpse(in)
 	}
 	return false
 }

@@ -113,7 +113,7 @@ func (j *judge) mirrorChecks() []labs.Guarantee {
 			Statement: statement("Unless it is forced, a failover waits for the old region's records: if it completes "+
 				"within %s of its request, it loses no acknowledged record. If the old region is cut off, the "+
 				"failover completes within %s.", j.waitsLeast(), j.waitsMost()),
-			Checker: checker.Func(j.patient),
+			Checker: checker.Func(j.promotionWaits),
 		}, {
 			ID: "Q40", Name: "repairs-corruption",
 			Statement: "When the workload corrupts a record in a shard's mirror, comparing the mirror with the shard " +
@@ -172,7 +172,7 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 			ID: "Q10", Name: "no-remote-dependency",
 			Statement: statement("While links between regions are cut or slow, or other clients have crashed, 95%% of local sends "+
 				"take at most %s longer than without faults.", localSlack),
-			Exercised: harmsFarLinks,
+			Exercised: affectsFarLinks,
 			Checker: checker.All{
 				j.latency("local sends during faults between regions", onlyFarLinks),
 				j.latency("local sends during crashes of other clients", onlyClients),

@@ -8,15 +8,15 @@ import (
 	q "faultlab/nodes/queue"
 )
 
-// nonsense returns the next invalid request. It names a keyspace, region, group or node that does not exist, or has impossible
-// parameters. See senseless.
-func nonsense(w *workload, c *labs.Client) any {
-	all := mistakes(w, c)
-	w.mistaken++
-	return all[w.mistaken%len(all)]
+// nextInvalid returns the next invalid request. It names a keyspace, region, group or node that does not exist, or has impossible
+// parameters. See isInvalid.
+func nextInvalid(w *workload, c *labs.Client) any {
+	all := invalidRequests(w, c)
+	w.lastInvalid++
+	return all[w.lastInvalid%len(all)]
 }
 
-func mistakes(w *workload, c *labs.Client) []any {
+func invalidRequests(w *workload, c *labs.Client) []any {
 	home := c.Region
 	stranger := w.topology.In(w.other(c))[0]
 	return []any{
@@ -64,8 +64,8 @@ const (
 	clipped   = "/0-3fff"    // a malformed range: hashes have four digits
 )
 
-// senseless reports whether a request is invalid, regardless of the cluster's state.
-func senseless(in any) bool {
+// isInvalid reports whether a request is invalid, regardless of the cluster's state.
+func isInvalid(in any) bool {
 	apart := func(left, right string) bool {
 		_, end, ok := q.Shard{Range: left}.Span()
 		begin, _, ok2 := q.Shard{Range: right}.Span()

@@ -46,7 +46,7 @@ func (j *judge) prompt(class string, perMille, atLeast int, of func(in any) (hom
 			Within: func(op *history.Op) time.Duration {
 				home, wait, ok := of(op.In)
 				region, _ := f.served(home, op.Call)
-				if !ok || senseless(op.In) || f.changed(home, op.Call-promotionKnown, op.Return+j.MirrorInterval) {
+				if !ok || isInvalid(op.In) || f.changed(home, op.Call-promotionKnown, op.Return+j.MirrorInterval) {
 					return 0
 				}
 				return promptWithin + time.Duration(wait)*time.Millisecond + 3*j.way(op.Region, region)
@@ -179,7 +179,7 @@ func (j *judge) unchanged(h *history.History) func(op *history.Op) bool {
 			return false
 		}
 		recent := func(at time.Duration) bool { return joined[op.Index]-slackOf < at && at < op.Return+slackOf }
-		return !senseless(op.In) && !f.changed(g.home, op.Call-promotionKnown, op.Return) && !slices.ContainsFunc(changes[g], recent)
+		return !isInvalid(op.In) && !f.changed(g.home, op.Call-promotionKnown, op.Return) && !slices.ContainsFunc(changes[g], recent)
 	}
 }
 
@@ -257,7 +257,7 @@ func (j *judge) eachKind(h *history.History) history.Result {
 	var kinds []kind
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if op.Phase != history.Recovery || op.Call < h.Healed+judging.Recovery || senseless(op.In) {
+		if op.Phase != history.Recovery || op.Call < h.Healed+judging.Recovery || isInvalid(op.In) {
 			continue
 		}
 		home, wait := op.Region, 0

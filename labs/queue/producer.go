@@ -115,7 +115,7 @@ func (p *producer) repeatRecent(w *workload, r *rand.Rand) *issued {
 	if w.lending(w.seized) && r.IntN(3) > 0 {
 		for range window {
 			p.turn++
-			if s := &window[p.turn%len(window)]; s.Home == w.seized && !w.calmed(s.Key) {
+			if s := &window[p.turn%len(window)]; s.Home == w.seized && !w.isQuietKey(s.Key) {
 				return s
 			}
 		}
@@ -128,7 +128,7 @@ func (p *producer) repeatRecent(w *workload, r *rand.Rand) *issued {
 			return s
 		}
 	}
-	if s := &window[r.IntN(len(window))]; !w.calmed(s.Key) {
+	if s := &window[r.IntN(len(window))]; !w.isQuietKey(s.Key) {
 		return s
 	}
 	return nil
@@ -156,7 +156,7 @@ func (w *workload) unusual(c *labs.Client) any {
 	switch r := c.Rand; {
 	case w.foreign:
 	case r.IntN(100) == 0:
-		return nonsense(w, c)
+		return nextInvalid(w, c)
 	case w.phase == history.Recovery && r.IntN(12) == 0:
 		return w.wakeDormant(c.Region)
 	case w.phase != history.Safety:
@@ -179,7 +179,7 @@ func (w *workload) wakeDormant(region string) any {
 	for len(w.dormant[region]) > 0 {
 		s := w.dormant[region][0]
 		w.dormant[region] = w.dormant[region][1:]
-		if w.now+requestDeadline-s.at < w.remembered*9/10 && !w.calmed(s.Key) {
+		if w.now+requestDeadline-s.at < w.remembered*9/10 && !w.isQuietKey(s.Key) {
 			return s.Send
 		}
 	}
@@ -243,7 +243,7 @@ func (p *producer) shape(w *workload, c *labs.Client, s *q.Send) (values int, re
 		p.crowd--
 		s.Key = p.hot
 		return burstMax/2 + r.IntN(burstMax/2), true
-	case w.calmed(s.Key):
+	case w.isQuietKey(s.Key):
 	case w.huge && w.phase == history.Recovery && w.now > w.healed+w.aloneAfter:
 		w.huge, s.Values = false, []string{strings.Repeat("h", w.ReplyBytes+1024)}
 		return 1, false
@@ -286,8 +286,8 @@ func (p *producer) done(w *workload, s q.Send, op *history.Op) {
 	}
 }
 
-// calmed reports whether a key is in the quiet quarter during the recovery phase.
-func (w *workload) calmed(key string) bool {
+// isQuietKey reports whether a key is in the quiet quarter during the recovery phase.
+func (w *workload) isQuietKey(key string) bool {
 	home, _, _ := strings.Cut(key, "/")
 	_, quiet, _ := w.quarters(home)
 	return w.phase == history.Recovery && quarterOf(key) == quiet
@@ -299,7 +299,7 @@ func (w *workload) thinned(home, at string, r *rand.Rand, own bool) string {
 	w.sent[home]++
 	due := w.sent[home]%quietShare == 0 || own && !w.heard[home] && w.now > w.healed+judging.Recovery/2
 	for range 100 {
-		if w.calmed(at) == due {
+		if w.isQuietKey(at) == due {
 			break
 		}
 		at = key(home, r.IntN(keys))

@@ -13,7 +13,7 @@ func (j *judge) refusedAreAbsent(h *history.History) history.Result {
 	f, refused := j.facts(h), 0
 	for i := range h.Ops {
 		in, send := h.Ops[i].In.(q.Send)
-		if _, is := h.Ops[i].Out.(q.Refused); !is || !send || senseless(in) {
+		if _, is := h.Ops[i].Out.(q.Refused); !is || !send || isInvalid(in) {
 			continue
 		}
 		refused++
@@ -58,7 +58,7 @@ func (j *judge) caused(h *history.History) history.Result {
 		switch in := op.In.(type) {
 		case q.Send:
 			last := in.Number + uint64(len(in.Values)) - 1
-			if senseless(in) {
+			if isInvalid(in) {
 				continue
 			}
 			asked[in.Producer] = max(asked[in.Producer], last)
@@ -68,7 +68,7 @@ func (j *judge) caused(h *history.History) history.Result {
 					name(in.Producer, in.Number), no.Why)
 			}
 		case q.Poll:
-			if senseless(in) {
+			if isInvalid(in) {
 				continue
 			}
 			if g := (group{in.Home, in.Group}); is && newest[g] <= in.Generation && op.Phase != history.Final {
@@ -123,7 +123,7 @@ func (j *judge) says(h *history.History) history.Result {
 	asked, alone := 0, j.aloneFrom(h)
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if senseless(op.In) && op.Call > j.failover && j.steady.Between(h, op.Call-j.failover, op.Return) {
+		if isInvalid(op.In) && op.Call > j.failover && j.steady.Between(h, op.Call-j.failover, op.Return) {
 			within := promptWithin + 3*j.farthest(op.Region)
 			if home := keyspaceOf(op.In); f.changed(home, op.Call-promotionKnown, op.Return) {
 				continue

@@ -44,8 +44,8 @@ func onlyFarLinks(w history.Window) bool {
 // onlyClients reports whether a fault crashes some clients, but not all.
 func onlyClients(w history.Window) bool { return w.Kind == "client-crash" && w.Form != "all" }
 
-// harmsFarLinks explains why a schedule does not exercise Q10, or returns "".
-func harmsFarLinks(s nemesis.Schedule) string {
+// affectsFarLinks explains why a schedule does not exercise Q10, or returns "".
+func affectsFarLinks(s nemesis.Schedule) string {
 	for _, f := range s {
 		w := history.Window{Kind: f.Kind, Form: f.Form}
 		for _, l := range f.Links {

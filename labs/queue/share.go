@@ -172,7 +172,7 @@ func (j *judge) recalled(h *history.History) history.Result {
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		in, ok := op.In.(q.Send)
-		if !ok || senseless(in) {
+		if !ok || isInvalid(in) {
 			continue
 		}
 		name := id{in.Producer, in.Number}

@@ -61,8 +61,8 @@ func (r *request) may(home, to string) bool {
 	return (r.home == "" || r.home == home) && (r.to == to || r.to == "" && to == home)
 }
 
-// patient judges Q37.
-func (j *judge) patient(h *history.History) history.Result {
+// promotionWaits judges Q37.
+func (j *judge) promotionWaits(h *history.History) history.Result {
 	if skewed(h) {
 		return history.Skipped("a clock was skewed, and the failover timeout depends on the clock")
 	}
@@ -103,7 +103,7 @@ func (j *judge) patient(h *history.History) history.Result {
 		}
 	}
 	for i, r := range all {
-		if r.op < 0 || r.now || r.to == r.home || senseless(h.Ops[r.op].In) {
+		if r.op < 0 || r.now || r.to == r.home || isInvalid(h.Ops[r.op].In) {
 			continue
 		}
 		served, _ := f.served(r.home, r.from)

@@ -39,26 +39,26 @@ const (
 // read mirrors, and consumers are members of both groups of their region's keyspace.
 type workload struct {
 	bounds
-	visited  map[view]bool // see unvisited
-	foreign  bool          // the nodes are third-party nodes
-	resends  bool          // this run resends tails
-	watched  bool          // in this run, operators take over the keyspace of a region that is cut off
-	phase    history.Phase
-	healed   time.Duration       // when the last fault ended
-	now      time.Duration       // when the last operation returned
-	raced    string              // a keyspace that both other regions race for in the recovery phase; "" in half of the runs
-	seized   string              // a keyspace that the next region takes by a forced promotion in the recovery phase
-	taken    time.Duration       // when a promotion last succeeded
-	lent     time.Duration       // until when the seized keyspace is kept
-	flooded  int                 // large sends so far to the keyspace that is about to be seized
-	mistaken int                 // index of the last invalid request
-	stalls   string              // a region whose sink group stalls for longer than the retention; "" in two of three runs
-	huge     bool                // a huge value is still to be sent in the recovery phase
-	quiet    int                 // selects the quarter of each keyspace that is cold in the recovery phase; see quarters
-	sent     map[string]int      // by keyspace: sends in the recovery phase
-	heard    map[string]bool     // keyspaces whose quiet quarter has acknowledged a local send in the recovery phase
-	moved    map[string]bool     // keyspaces that operators have taken over and not yet given back
-	dormant  map[string][]issued // by keyspace: the acknowledged sends of dormant producers, oldest first
+	visited     map[view]bool // see unvisited
+	foreign     bool          // the nodes are third-party nodes
+	resends     bool          // this run resends tails
+	watched     bool          // in this run, operators take over the keyspace of a region that is cut off
+	phase       history.Phase
+	healed      time.Duration       // when the last fault ended
+	now         time.Duration       // when the last operation returned
+	raced       string              // a keyspace that both other regions race for in the recovery phase; "" in half of the runs
+	seized      string              // a keyspace that the next region takes by a forced promotion in the recovery phase
+	taken       time.Duration       // when a promotion last succeeded
+	lent        time.Duration       // until when the seized keyspace is kept
+	flooded     int                 // large sends so far to the keyspace that is about to be seized
+	lastInvalid int                 // index of the last invalid request
+	stalls      string              // a region whose sink group stalls for longer than the retention; "" in two of three runs
+	huge        bool                // a huge value is still to be sent in the recovery phase
+	quiet       int                 // selects the quarter of each keyspace that is cold in the recovery phase; see quarters
+	sent        map[string]int      // by keyspace: sends in the recovery phase
+	heard       map[string]bool     // keyspaces whose quiet quarter has acknowledged a local send in the recovery phase
+	moved       map[string]bool     // keyspaces that operators have taken over and not yet given back
+	dormant     map[string][]issued // by keyspace: the acknowledged sends of dormant producers, oldest first
 
 	producers map[nodes.ID]*producer
 	readers   map[nodes.ID]*reader
@@ -100,7 +100,7 @@ func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	if r.IntN(2) == 0 { // the operator that seizes a keyspace then takes no part in the race
 		w.raced = w.after(w.seized)
 	}
-	w.mistaken = r.IntN(100)
+	w.lastInvalid = r.IntN(100)
 	if r.IntN(3) == 0 {
 		w.stalls = regions[r.IntN(len(regions))]
 	}
@@ -185,13 +185,13 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if d, ok := op.Out.(q.Described); ok {
 		w.described(d, op)
 	}
-	if senseless(op.In) || glimpse(op.In) {
+	if isInvalid(op.In) || glimpse(op.In) {
 		return
 	}
 	switch in := op.In.(type) {
 	case q.Send:
 		w.producer(c).done(w, in, op)
-		if op.Phase == history.Recovery && op.Outcome == history.OK && in.Home == c.Region && w.calmed(in.Key) {
+		if op.Phase == history.Recovery && op.Outcome == history.OK && in.Home == c.Region && w.isQuietKey(in.Key) {
 			w.heard[in.Home] = true
 		}
 	case q.Join, q.Leave, q.Poll, q.Commit, q.Deliver:

@@ -79,7 +79,7 @@ func TestAGoodPaymentIsPosted(t *testing.T) {
 				ledger.Entry{Shard: "EU1", Kind: "accepted", Payment: id, Client: "EU1/c1", Key: "k", From: c.from, To: c.to, Amount: 50, Time: 10 * sec, Expires: 10*sec + c.expires},
 				ledger.Entry{Shard: "EU1", Kind: "decided", Payment: id, State: c.state, Time: 11 * sec})
 			j, f := factsOf(t, []history.Op{{In: s.Pay{Client: "EU1/c1", Key: "k"}, Call: time.Second}}, entries...)
-			judged(t, j.goodArePosted(f), c.why)
+			judged(t, j.validArePosted(f), c.why)
 		})
 	}
 }

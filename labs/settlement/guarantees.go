@@ -123,7 +123,7 @@ func (j *judge) implementationChecks() []labs.Guarantee {
 			ID: "L17", Name: "good-payments-posted", Since: 1,
 			Statement: "After the last heal, every valid payment is posted: within a shard, between shards, between " +
 				"currencies, and as a reversal.",
-			Checker: check(j.goodArePosted),
+			Checker: check(j.validArePosted),
 		}, {
 			ID: "L18", Name: "answers-fit", Since: 1,
 			Statement: "Every reply matches its request. Invalid requests are rejected. Valid requests are rejected only for " +

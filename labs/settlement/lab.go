@@ -58,8 +58,8 @@ var faults = []string{
 	"ops:compliance-down", "ops:compliance-slow", "upgrade", "client-crash", "duplicate-submit",
 }
 
-// stands lists the ledger nodes. Each region has two in different clouds, and each cloud has two in different regions.
-var stands = []nodes.Member{
+// ledgerNodes lists the ledger nodes. Each region has two in different clouds, and each cloud has two in different regions.
+var ledgerNodes = []nodes.Member{
 	{ID: "l1", Region: "EU", Zone: "aws"}, {ID: "l2", Region: "US", Zone: "aws"},
 	{ID: "l3", Region: "US", Zone: "azure"}, {ID: "l4", Region: "AP", Zone: "azure"},
 	{ID: "l5", Region: "AP", Zone: "gcp"}, {ID: "l6", Region: "EU", Zone: "gcp"},
@@ -68,11 +68,11 @@ var stands = []nodes.Member{
 // topology returns six ledger nodes, a router and a compliance service in each region, and the FX engine. All but the ledger
 // nodes are in their region's edge zone, outside the ledger's clouds.
 func topology(n int) (nodes.Topology, error) {
-	if whole := len(stands) + 7; n != 0 && n != whole {
+	if whole := len(ledgerNodes) + 7; n != 0 && n != whole {
 		return nodes.Topology{}, fmt.Errorf("settlement cannot run with %d nodes: it always has %d, including 6 "+
 			"ledger replicas; omit --nodes", n, whole)
 	}
-	t := nodes.Topology{Members: append([]nodes.Member(nil), stands...), RoundTrips: []nodes.RoundTrip{
+	t := nodes.Topology{Members: append([]nodes.Member(nil), ledgerNodes...), RoundTrips: []nodes.RoundTrip{
 		{A: "EU", B: "US", Time: 80 * time.Millisecond},
 		{A: "US", B: "AP", Time: 120 * time.Millisecond},
 		{A: "EU", B: "AP", Time: 100 * time.Millisecond},

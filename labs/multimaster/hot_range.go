@@ -63,8 +63,8 @@ func rushed(op *history.Op) bool {
 	return op.Phase == history.Final && len(steps(op)) == 1 && kindOf(steps(op)[0].Key) == rushKind
 }
 
-// cooled judges the part of O17 that is about hot ranges.
-func (j *judge) cooled(h *history.History) history.Result {
+// hotRangeSplit judges the part of O17 that is about hot ranges.
+func (j *judge) hotRangeSplit(h *history.History) history.Result {
 	var calls []time.Duration
 	var middle string
 	for i := range h.Ops {

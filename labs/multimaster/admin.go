@@ -50,7 +50,7 @@ func (j *judge) ordered(h *history.History) history.Result {
 		case ok:
 			delete(pending, name)
 			done++
-			if why := j.belies(h, op); why != "" {
+			if why := j.contradiction(h, op); why != "" {
 				return history.Refuted([]int{i}, "%s was acknowledged, but %s", describe(op), why)
 			}
 		case strings.HasPrefix(no.Why, raftlog.ErrorPrefix):
@@ -91,8 +91,8 @@ func (j *judge) slowMove(h *history.History) string {
 	return ""
 }
 
-// belies returns a clause if the nodes' events contradict an acknowledged admin request, and "" otherwise.
-func (j *judge) belies(h *history.History, op *history.Op) string {
+// contradiction returns a clause if the nodes' events contradict an acknowledged admin request, and "" otherwise.
+func (j *judge) contradiction(h *history.History, op *history.Op) string {
 	o := j.homes(h)
 	switch in := op.In.(type) {
 	case mm.MoveRange:

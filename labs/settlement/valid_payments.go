@@ -29,8 +29,8 @@ func kindOf(p *ledger.Payment) string {
 	return kinds[0]
 }
 
-// goodArePosted judges the payments that were first requested after the last heal.
-func (j *judge) goodArePosted(f *facts) history.Result {
+// validArePosted judges the payments that were first requested after the last heal.
+func (j *judge) validArePosted(f *facts) history.Result {
 	if f.garbled != nil {
 		return *f.garbled
 	}

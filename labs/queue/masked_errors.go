@@ -34,7 +34,7 @@ func (j *judge) heard(h *history.History) history.Result {
 	asked, alone := 0, j.aloneFrom(h)
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if op.Phase != history.Recovery && op.Phase != history.Final || op.Call < alone || senseless(op.In) {
+		if op.Phase != history.Recovery && op.Phase != history.Final || op.Call < alone || isInvalid(op.In) {
 			continue
 		}
 		if op.Out == nil && op.Return == h.End {
