@@ -116,7 +116,7 @@ func TestUpkeepIsDone(t *testing.T) {
 		{"nothing is read", nil, scanned(0), "read 0 entries of 32"},
 		{"nobody reads", nil, nil, "did not scrub all of EU1"},
 		{"a rate is as it was", nil, append(scanned(32), rates(time.Second, 0)...), ""},
-		{"a rate is old", nil, append(scanned(32), rates(3*time.Second, 0)...), "no rate has moved since"},
+		{"a rate is old", nil, append(scanned(32), rates(3*time.Second, 0)...), "no rate has changed since"},
 		{"a rate is as it was again", nil, append(scanned(32), rates(3*time.Second, 1)...), ""},
 		{"one rate comes back to where it was", nil, append(scanned(32), rates(3*time.Second, 0)[:3]...), ""},
 		{"a log is cut", nil, append(scanned(32), sealed(4000), kept(1), done(2000), kept(2001), done(4000)), ""},
@@ -176,7 +176,7 @@ func TestWhatOperatorsAreToldIsThereToBeRead(t *testing.T) {
 		amount int64
 		size   uint64
 		why    string
-	}{{"it is", 7, 1, ""}, {"it is not yet", 7, 0, "from before entry 0"}, {"it is something else", 8, 1, "planted a break of 7"}} {
+	}{{"it is", 7, 1, ""}, {"it is not yet", 7, 0, "from before entry 0"}, {"it is something else", 8, 1, "injected a discrepancy of 7"}} {
 		t.Run(c.name, func(t *testing.T) {
 			ops := []history.Op{{In: plant, Out: s.Done{}, Return: 1}, {In: s.GetBalance{}, Out: s.Balance{Account: "EU1/anna/EUR", Size: c.size}, Call: 2}}
 			_, f := factsOf(t, ops, ledger.Entry{Shard: "EU1", Kind: "planted", Item: "x", Legs: []ledger.Leg{{Account: "EU1/@due.US1/EUR", Amount: c.amount}, {Account: "EU1/@suspense/EUR", Amount: -c.amount}}})
