@@ -25,7 +25,7 @@ func (e *engine) branch() error {
 	}
 	cluster, ok := e.cluster.(interface{ Reseed(seed uint64) })
 	if !ok {
-		return &Unsupported{"this runtime cannot continue a run with other random numbers"}
+		return &Unsupported{"this runtime cannot reseed a run that is in progress"}
 	}
 	e.cluster.After(b.At-e.cluster.Now(), func() {
 		cluster.Reseed(b.Seed)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	"faultlab/nodes/wire"
 )
@@ -25,7 +26,7 @@ func (run *Run) Cited(system nodes.System, r history.Result, most int) (lines []
 			continue
 		}
 		if n == most {
-			return append(lines, fmt.Sprintf("and %d operations more", len(r.Ops)-n))
+			return append(lines, "and "+judging.Count(len(r.Ops)-n, "more operation"))
 		}
 		op := &run.History.Ops[at]
 		line := fmt.Sprintf("operation %d: %s to %s at %s: %s", i, op.Client, op.Node, moment(op.Call), told(codec, op.In))

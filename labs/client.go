@@ -120,7 +120,7 @@ func (c *client) behind() bool { return c.owed > 0 && (c.e.loading || c.scripted
 func (c *client) ask() bool {
 	e := c.e
 	if c.busy {
-		panic(fmt.Sprintf("client %s asks while it waits for a reply", c.ID))
+		panic(fmt.Sprintf("client %s started an operation while another was in progress", c.ID))
 	}
 	c.Number++
 	var r Request
@@ -131,7 +131,7 @@ func (c *client) ask() bool {
 		return false
 	}
 	if len(r.To) == 0 {
-		panic(fmt.Sprintf("lab %s: its workload asks nobody for %+v", e.lab.Name, r.Body))
+		panic(fmt.Sprintf("lab %s: the workload returned the request %+v with an empty To", e.lab.Name, r.Body))
 	}
 	if r.Deadline <= 0 {
 		r.Deadline = patience
@@ -256,7 +256,7 @@ func (c *client) sound(call func()) {
 				panic(what) // no operation has ended yet, so this is a bug in the workload
 			}
 			why := strings.Join(strings.Fields(fmt.Sprint(what)), " ")
-			c.e.run.Broken = append(c.e.run.Broken, &nodes.Broken{Node: c.heard, At: c.e.cluster.Now(), What: "it said what its client cannot go on with: " + why})
+			c.e.run.Broken = append(c.e.run.Broken, &nodes.Broken{Node: c.heard, At: c.e.cluster.Now(), What: "the client cannot process this node's reply: " + why})
 		}
 	}()
 	call()

@@ -14,7 +14,7 @@ import (
 	"faultlab/nodes"
 )
 
-// A fake is a cluster of one event loop whose members do what a function says.
+// A fake is a cluster with one event loop. A function supplies the replies of its nodes.
 type fake struct {
 	now    time.Duration
 	queue  []fakeEvent
@@ -61,7 +61,7 @@ func (f *fake) Run(until time.Duration) error {
 
 func (f *fake) Close() error { return nil }
 
-// asks is a workload that asks the same of the same members each time, once in the final phase.
+// asks is a workload that always sends the same request to the same nodes, and only once in the final phase.
 type asks struct {
 	to     []nodes.ID
 	wait   time.Duration
@@ -84,7 +84,7 @@ func (a *asks) Done(c *Client, op *history.Op) {
 	a.final[c.ID] = op.Phase == history.Final && op.Outcome == history.OK
 }
 
-// done does a short run of such a workload against members that answer so.
+// done performs a short run of the workload against a fake cluster with the given replies.
 func done(t *testing.T, o Options, work *asks, outcome history.Outcome, answer func(now time.Duration, to nodes.ID, body any) (any, time.Duration, bool)) *Run {
 	t.Helper()
 	work.final = map[nodes.ID]bool{}
@@ -245,7 +245,7 @@ func TestNoClientReadsBeforeItsLastRequestIsDone(t *testing.T) {
 	}
 }
 
-// A replay on a slower build asks all that was asked, and waits for no dead node only.
+// A replay on a slower build sends every saved request, and tries other nodes if one is dead.
 func TestAScriptAsksEverythingAndOtherMembersToo(t *testing.T) {
 	o := Options{Seed: 1, Time: 10 * time.Second, Rate: 40, Clients: 4}
 	work := &asks{to: []nodes.ID{"a1", "a2"}, wait: 400 * time.Millisecond}
@@ -304,7 +304,7 @@ func TestAClientCallsAfterItsLastOperationReturned(t *testing.T) {
 	}
 }
 
-// falling is a cluster of which a node breaks every millisecond.
+// falling is a cluster in which a node breaks every millisecond.
 type falling struct{ fake }
 
 func (f *falling) Run(until time.Duration) error {
@@ -332,7 +332,7 @@ func TestAClusterThatBreaksAgainAndAgainFailsItsRun(t *testing.T) {
 	}
 }
 
-// trusting is a workload that believes what it is told.
+// trusting is a workload that does not check the types of replies.
 type trusting struct{ asks }
 
 func (w *trusting) Done(c *Client, op *history.Op) {
@@ -360,7 +360,7 @@ func TestWhatAClientCannotGoOnWithIsAVerdictOnWhoSaidIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if run.Verdict != history.Fail || !strings.Contains(run.Reason, "node a1 broke") || !strings.Contains(run.Reason, "what its client cannot go on with") {
+	if run.Verdict != history.Fail || !strings.Contains(run.Reason, "node a1 broke") || !strings.Contains(run.Reason, "the client cannot process this node's reply") {
 		t.Errorf("%s: %s", run.Verdict, run.Reason)
 	}
 }
@@ -391,7 +391,7 @@ func TestAnInterruptedRunIsJudgedAndNeverPasses(t *testing.T) {
 	}
 }
 
-// settling is a workload that has seen enough after so many answers in the recovery phase.
+// settling is a workload that settles after a given number of replies in the recovery phase.
 type settling struct {
 	asks
 	after, seen int

@@ -27,18 +27,19 @@ func Find(labs []Lab, name string, description json.RawMessage) (Lab, error) {
 			}
 			names = append(names, l.Name)
 		}
-		return Lab{}, fmt.Errorf("it is a run of lab %q; this program has %s", name, strings.Join(names, ", "))
+		return Lab{}, fmt.Errorf("the run is of lab %q, which this program does not include; its labs are %s",
+			name, strings.Join(names, ", "))
 	}
 	i := slices.IndexFunc(labs, func(l Lab) bool { return l.Restore != nil })
 	if i < 0 {
-		return Lab{}, errors.New("it is a run of a compose file, which this program cannot read")
+		return Lab{}, errors.New("the run tested a compose file, and this program does not support compose files")
 	}
 	lab, err := labs[i].Restore(description)
 	if err != nil {
-		return Lab{}, fmt.Errorf("its description is invalid: %w", err)
+		return Lab{}, fmt.Errorf("the saved description of the system is invalid: %w", err)
 	}
 	if lab.Name != name {
-		return Lab{}, fmt.Errorf("it is a run of lab %q, but it describes lab %q", name, lab.Name)
+		return Lab{}, fmt.Errorf("the run is of lab %q, but its saved description is of lab %q", name, lab.Name)
 	}
 	return lab, nil
 }
@@ -75,7 +76,7 @@ func unstartedLine(err error, guarantees int) (line Line, ok bool) {
 	why, _, _ := strings.Cut(run.Error(), "\n")
 	return Line{
 		Seed: run.Seed, Verdict: history.Undetermined, Whole: history.Undetermined,
-		Reason:   "the system did not start, and this seed alone shows its logs: " + why,
+		Reason:   "the system did not start (run this seed alone to see the logs): " + why,
 		verdicts: make([]history.Verdict, guarantees), could: make([]bool, guarantees),
 	}, true
 }

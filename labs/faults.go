@@ -162,9 +162,9 @@ const stepped = "steps"
 func (lab Lab) stepless(cluster any) string {
 	switch _, can := cluster.(nemesis.Watched); {
 	case !can:
-		return stepped + ": this runtime cannot tell when a step is taken"
+		return stepped + ": this runtime cannot observe protocol steps"
 	case lab.System.New == nil:
-		return stepped + ": this lab has no nodes whose steps are known"
+		return stepped + ": this lab has no built-in nodes, so its protocol steps are unknown"
 	}
 	return ""
 }
@@ -201,7 +201,7 @@ func drilled(s nemesis.Schedule) bool {
 func (o Options) asked(specs []string) (some, skipped []string) {
 	for _, spec := range specs {
 		if kind, _, _ := strings.Cut(spec, ":"); o.foreign() && (kind == "ops" || kind == "membership") {
-			skipped = append(skipped, spec+": it is asked of nodes that somebody else made by its name alone, if they know it")
+			skipped = append(skipped, spec+": third-party nodes get this operation only if --nemesis names it")
 		} else {
 			some = append(some, spec)
 		}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/wire"
@@ -406,10 +407,12 @@ func Load(dir string, labs []Lab) (run *Run, lab Lab, o Origin, err error) {
 	regions := run.Topology.Regions()
 	for i, op := range h.Ops {
 		if !slices.Contains(regions, op.Region) {
-			return fail("%s: operation %d is of a client in region %q; there are %s", filepath.Join(dir, historyFile), i, op.Region, strings.Join(regions, ", "))
+			return fail("%s: operation %d has the unknown client region %q; the regions are %s",
+				filepath.Join(dir, historyFile), i, op.Region, strings.Join(regions, ", "))
 		}
 		if _, ok := run.Topology.Member(nodes.ID(op.Node)); !ok {
-			return fail("%s: operation %d was sent to %q, which is no node of this run", filepath.Join(dir, historyFile), i, op.Node)
+			return fail("%s: operation %d was sent to %q, which is not a node of this run",
+				filepath.Join(dir, historyFile), i, op.Node)
 		}
 	}
 	for _, id := range run.Topology.IDs() {
@@ -441,7 +444,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 	path := filepath.Join(dir, runFile)
 	text, err := ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return fail("%s is no run folder: it has no %s", dir, runFile)
+		return fail("%s is not a run folder: it has no %s", dir, runFile)
 	} else if err != nil {
 		return fail("%w", err)
 	}
@@ -495,21 +498,22 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 func fits(lab Lab, t nodes.Topology, settings Settings) error {
 	n := len(t.Members)
 	if n == 0 {
-		return &Invalid{errors.New("its topology has no members")}
+		return &Invalid{errors.New("the saved topology has no nodes")}
 	}
 	built, err := lab.Topology(n)
 	if err != nil {
-		return &Invalid{fmt.Errorf("its topology is none of lab %s: %w", lab.Name, err)}
+		return &Invalid{fmt.Errorf("the saved topology is invalid for lab %s: %w", lab.Name, err)}
 	}
 	if built, err = lab.tuned(built, settings); err != nil {
-		return &Invalid{fmt.Errorf("its settings are invalid: %w", err)}
+		return &Invalid{fmt.Errorf("the saved settings are invalid: %w", err)}
 	}
 	is, err := JSON(t)
 	if err != nil {
 		return err
 	}
 	if want, err := JSON(built); err != nil || !bytes.Equal(is, want) {
-		return errors.Join(err, &Invalid{fmt.Errorf("its topology is not the one that lab %s has for %d nodes", lab.Name, n)})
+		return errors.Join(err, &Invalid{fmt.Errorf("the saved topology differs from the %d-node topology of lab %s",
+			n, lab.Name)})
 	}
 	return nil
 }
@@ -521,7 +525,8 @@ func (run *Run) judgeLoaded(lab Lab) (err error) {
 		if what == nil {
 			return
 		}
-		err = &Invalid{fmt.Errorf("the run does not fit lab %s, which cannot judge it: %s", lab.Name, strings.Join(strings.Fields(fmt.Sprint(what)), " "))}
+		err = &Invalid{fmt.Errorf("lab %s cannot judge the saved history, which may have been edited: %s",
+			lab.Name, strings.Join(strings.Fields(fmt.Sprint(what)), " "))}
 	}()
 	run.Judge(lab)
 	return nil
@@ -538,7 +543,8 @@ func readFile[T any](path string, codec history.Codec, want int, read func(io.Re
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if len(lines) != want {
-		return nil, fmt.Errorf("%s: it has %d lines, and by %s there were %d; a part is missing", path, len(lines), runFile, want)
+		return nil, fmt.Errorf("%s: the file has %s, but %s records %d; it was truncated or edited",
+			path, judging.Count(len(lines), "line"), runFile, want)
 	}
 	return lines, nil
 }

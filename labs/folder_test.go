@@ -171,18 +171,18 @@ func TestADamagedFolderIsRefused(t *testing.T) {
 		damage func(dir string) error
 		want   string
 	}{
-		{"without run.json", func(dir string) error { return os.Remove(filepath.Join(dir, "run.json")) }, "is no run folder: it has no run.json"},
+		{"without run.json", func(dir string) error { return os.Remove(filepath.Join(dir, "run.json")) }, "is not a run folder: it has no run.json"},
 		{"with a run.json that is cut short", cut("run.json", 40), "run.json: line"},
 		{"of another format", replace("run.json", `"format": 1`, `"format": 7`), "format 7; this version reads format 1"},
-		{"of a lab that is not known", replace("run.json", `"lab": "register"`, `"lab": "ledger"`), `of lab "ledger"; this program has register`},
+		{"of a lab that is not known", replace("run.json", `"lab": "register"`, `"lab": "ledger"`), `of lab "ledger", which this program does not include; its labs are register`},
 		{"with a history that is cut in a line", cut("history.jsonl", 1000), "history.jsonl: line 6, column"},
 		{"with a history that is cut between lines", replace("history.jsonl", "\n{\"index\":100,", "\x00"), "history.jsonl: it has 100 lines"},
 		{"with a request that the lab does not know", replace("history.jsonl", `{"type":"get"}`, `{"type":"got"}`), `unknown type`},
-		{"of no nodes", replaceMatch("run.json", `(?s)"members": \[.*?\n    \]`, `"members": []`), "its topology has no members"},
-		{"of a topology that is not the lab's", replace("run.json", `"zone": "B1"`, `"zone": "B7"`), "not the one that lab register has for 3 nodes"},
-		{"with a client in no region", replace("history.jsonl", `"region":"A"`, `"region":"Z"`), `in region "Z"; there are A, B, C`},
+		{"of no nodes", replaceMatch("run.json", `(?s)"members": \[.*?\n    \]`, `"members": []`), "the saved topology has no nodes"},
+		{"of a topology that is not the lab's", replace("run.json", `"zone": "B1"`, `"zone": "B7"`), "differs from the 3-node topology of lab register"},
+		{"with a client in no region", replace("history.jsonl", `"region":"A"`, `"region":"Z"`), `unknown client region "Z"; the regions are A, B, C`},
 		{"with a node that is none", replace("history.jsonl", `"node":"n1"`, `"node":"x1"`), `was sent to "x1"`},
-		{"with a reply to another request", replaceMatch("history.jsonl", `"out":\{"type":"number"[^}]*\}`, `"out":{"type":"stored"}`), "the run does not fit lab register"},
+		{"with a reply to another request", replaceMatch("history.jsonl", `"out":\{"type":"number"[^}]*\}`, `"out":{"type":"stored"}`), "lab register cannot judge the saved history"},
 		{"without events", func(dir string) error { return os.Remove(filepath.Join(dir, "events.jsonl")) }, "events.jsonl"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -205,7 +205,7 @@ func cut(name string, size int64) func(string) error {
 	return func(dir string) error { return os.Truncate(filepath.Join(dir, name), size) }
 }
 
-// replaceMatch replaces all that match.
+// replaceMatch replaces all matches of a regular expression.
 func replaceMatch(name, pattern, new string) func(string) error {
 	return func(dir string) error {
 		path := filepath.Join(dir, name)
@@ -217,7 +217,7 @@ func replaceMatch(name, pattern, new string) func(string) error {
 	}
 }
 
-// replace replaces the first old by new; a new of one zero byte ends the file there.
+// replace replaces the first occurrence of old. If new is a single zero byte, it truncates the file there.
 func replace(name, old, new string) func(string) error {
 	return func(dir string) error {
 		path := filepath.Join(dir, name)
@@ -307,7 +307,7 @@ func BenchmarkRun(b *testing.B) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(ops), "ns/operation")
 }
 
-// A sleepy cluster is one whose lab stood still all the time.
+// A sleepy cluster reports that the machine was stalled for the whole run.
 type sleepy struct{ labs.Cluster }
 
 func (sleepy) Stalls() [][2]time.Duration { return [][2]time.Duration{{time.Second, time.Hour}} }

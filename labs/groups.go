@@ -48,7 +48,8 @@ func Vacant(h *history.History, voters func(group string) []nodes.ID) (vacant []
 			}
 		}
 		if len(gone) > 0 {
-			vacant = append(vacant, fmt.Sprintf("group %s has only %s, without %s", group, judging.Count(len(now), "voter"), judging.List(gone)))
+			vacant = append(vacant, fmt.Sprintf("group %s has only %s and is missing %s",
+				group, judging.Count(len(now), "voter"), judging.List(gone)))
 		}
 	}
 	return vacant
@@ -101,7 +102,7 @@ func OneLeader(h *history.History) history.Result {
 	if len(leaders) == 0 {
 		return history.Doubted("no node reported an election")
 	}
-	return history.Passed("no term had two leaders (%s)", judging.Count(len(leaders), "term"))
+	return history.Passed("no Raft term had two leaders (%s checked)", judging.Count(len(leaders), "term"))
 }
 
 // A run may have ledAtOnce failed elections, plus one per perTerms successful ones.
@@ -136,7 +137,7 @@ func LedTerms(h *history.History) history.Result {
 		return history.Refuted(nil, "%s failed and %d succeeded, although no message was delayed or lost; the limit is %d",
 			judging.Count(lost, "election"), led, ledAtOnce+led/perTerms)
 	}
-	return history.Passed("%s succeeded and %d failed", judging.Count(led, "election"), lost)
+	return history.Passed("%s succeeded and %d failed", judging.Count(led, "leader election"), lost)
 }
 
 // backWithin is how long after its restart a node that lost its disk may remain a voter without its groups noticing.
@@ -178,7 +179,8 @@ func KeepsVotes(h *history.History, groups []string, voters func(group string) [
 			return history.Refuted(nil, "%s lost its vote in group %s at %.3f s without a disk fault or an admin request", id, b.Group, e.At.Seconds())
 		}
 	}
-	return history.Passed("no node lost or kept a vote wrongly (%s)", judging.Count(changes, "membership change"))
+	return history.Passed("no node wrongly lost or kept its Raft vote (%s checked)",
+		judging.Count(changes, "membership change"))
 }
 
 // unnoticed reports whether a node lost its disk but kept its vote in a group, and returns when it lost the disk.
@@ -231,7 +233,8 @@ func Succeeded(h *history.History, within time.Duration) history.Result {
 		}
 	}
 	if judged == 0 {
-		return history.Skipped("no leader crashed while no other fault was active")
+		return history.Skipped("the run had no leader crash that was isolated from other faults")
 	}
-	return history.Passed("a new leader was elected within %s after %s", judging.Limit(within), judging.Count(judged, "leader crash"))
+	return history.Passed("a new leader was elected within %s of each crash (%s checked)",
+		judging.Limit(within), judging.Count(judged, "leader crash"))
 }

@@ -145,7 +145,7 @@ func (h *Helm) Struck(i int) nemesis.Strike { return h.strikes.player.Struck(i) 
 // why the fault cannot be injected.
 func (h *Helm) Strike(f nemesis.Fault) error {
 	if f.Step != nil {
-		return errors.New("a fault by hand is injected at once, so it waits for no step or event")
+		return errors.New("a manual fault is injected immediately, so it cannot wait for a step or an event")
 	}
 	f.At = h.Now()
 	if f.For <= 0 {
@@ -190,7 +190,7 @@ func (h *Helm) Draw(spec string) (nemesis.Fault, error) {
 	}
 	f := k.Draw(r, h.ground, form)
 	if f.Kind == "" {
-		return f, errors.New(spec + ": here is nothing that it could be done to")
+		return f, errors.New(spec + ": this cluster has no suitable target for the fault")
 	}
 	return f, nil
 }

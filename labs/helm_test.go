@@ -13,7 +13,7 @@ import (
 	"faultlab/nodes"
 )
 
-// What was done by hand is a schedule like any other: a run with it as its plan leaves the same bytes.
+// Manual faults form an ordinary schedule: replaying it as a plan gives the same bytes.
 func TestARunByHandIsDoneAgainByItsPlan(t *testing.T) {
 	for _, lab := range []labs.Lab{multimaster.Lab(), queue.Lab()} {
 		var refused []string

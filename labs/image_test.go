@@ -13,7 +13,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// theirs is a lab whose nodes somebody else made, with promises that are judged so.
+// theirs is a lab for third-party nodes, with the given checks.
 func theirs(t *testing.T, start func() (Cluster, error), promises ...Guarantee) *Run {
 	t.Helper()
 	run, err := Do(context.Background(), Lab{
@@ -70,7 +70,7 @@ func TestARefusalIsSureIfItsCodeIs(t *testing.T) {
 	}
 }
 
-// An error that answers is for the lab to say; one that does not says nothing of the tries before it.
+// The lab decides which error replies are valid results. Any other error says nothing about earlier attempts.
 func TestAnErrorMayBeAnAnswer(t *testing.T) {
 	refusal := func(in any, e wire.Error) history.Outcome {
 		if e.Code == wire.KeyNotFound {
@@ -82,7 +82,7 @@ func TestAnErrorMayBeAnAnswer(t *testing.T) {
 		name   string
 		lab    Lab
 		code   wire.Code
-		silent int // members that are asked before and say nothing
+		silent int // nodes that are tried first and time out
 		want   history.Outcome
 	}{
 		{"no lab has a word on it", Lab{}, wire.KeyNotFound, 0, history.Failed},

@@ -112,7 +112,7 @@ func (e *engine) dropOvertaken() {
 	for _, spec := range e.o.Nemesis {
 		k, form, _ := e.ground.Parse(spec)
 		if !slices.ContainsFunc(run.Schedule, func(f nemesis.Fault) bool { return f.Is(faultName(k.Name, form)) }) {
-			run.Skipped = append(run.Skipped, spec+": "+cause+" before this fault had its turn")
+			run.Skipped = append(run.Skipped, spec+": "+cause+" before this fault was injected")
 		}
 	}
 }

@@ -191,10 +191,10 @@ func stuck(h *history.History) string {
 // unseen returns why a guarantee cannot be judged with these nodes or on this runtime, or "" if it can.
 func (o Options) unseen(g Guarantee) string {
 	if g.Inside && o.foreign() {
-		return "it needs internal events, which third-party nodes do not report"
+		return "this check needs internal events, which third-party nodes do not report"
 	}
 	if g.Timed && (o.Real || o.On == "process" || o.On == "docker") {
-		return "its time limits apply only in the simulator, because a busy machine can exceed them"
+		return "the time limits of this check apply only in the simulator, because a busy machine can exceed them"
 	}
 	return ""
 }
@@ -209,7 +209,8 @@ func (g Guarantee) appliesUnder(f nemesis.Fault) bool {
 func (g Guarantee) Unexercised(s nemesis.Schedule) (why string) {
 	for _, f := range s {
 		if !g.appliesUnder(f) {
-			return fmt.Sprintf("it does not apply under %s, which this run has", faultName(f.Kind, f.Form))
+			return fmt.Sprintf("the guarantee does not apply under %s, which is among this run's faults",
+				faultName(f.Kind, f.Form))
 		}
 	}
 	if g.Exercised == nil {

@@ -9,7 +9,7 @@ import (
 	"faultlab/labs/designs"
 )
 
-// A design that is right is not accused because others ask less of it, or more, than by default.
+// A correct design does not fail at a lower or higher load than its default.
 func TestOtherLoadsAccuseNobody(t *testing.T) {
 	for _, lab := range designs.Labs() {
 		for _, o := range []labs.Options{{Rate: 10}, {Clients: 3}, {Clients: 40, Rate: min(2*lab.Defaults.Rate, max(lab.Defaults.Most, 200))}} {

@@ -100,7 +100,7 @@ func TestAChangeOfMembersMayBeFeltUntilItIsUndone(t *testing.T) {
 	fault.Kind, fault.Form = "membership", "remove"
 	for _, c := range []struct {
 		name         string
-		done, undone time.Duration // from when on the system says so
+		done, undone time.Duration // the times from which the system acknowledges the operation and its undo
 		took         bool
 		end, until   time.Duration
 	}{
@@ -133,8 +133,8 @@ func TestAnOperationThatThereIsNotIsRefused(t *testing.T) {
 		want string
 	}{
 		{nemesis.Fault{Kind: "ops", Form: "split", For: 1}, "there is no operation \"split\": use one of [move]"},
-		{nemesis.Fault{Kind: "ops", Form: "move", Group: "H", For: 1}, `move cannot be done to group "H"`},
-		{nemesis.Fault{Kind: "membership", Form: "add", For: 1}, "this system cannot change the members of a group"},
+		{nemesis.Fault{Kind: "ops", Form: "move", Group: "H", For: 1}, `move cannot be applied to group "H"`},
+		{nemesis.Fault{Kind: "membership", Form: "add", For: 1}, "this system does not support membership changes"},
 	} {
 		lab := Lab{
 			Topology:   func(int) (nodes.Topology, error) { return nodes.Topology{Members: []nodes.Member{{ID: "a1"}}}, nil },
@@ -149,7 +149,7 @@ func TestAnOperationThatThereIsNotIsRefused(t *testing.T) {
 
 func TestAClientThatCrashesKnowsNothingOfWhatItAsked(t *testing.T) {
 	plan := nemesis.Schedule{{Kind: "client-crash", Form: "region", At: 2 * time.Second, For: 4 * time.Second, Nodes: []nodes.ID{"a1", "a2"}}}
-	// A reply takes longer than a client has from one request to the next, so that there is always one under way.
+	// A reply takes longer than the gap between requests, so a request is always in flight.
 	run := done(t, Options{Seed: 1, Time: 10 * time.Second, Rate: 40, Clients: 4, Plan: plan}, &asks{to: []nodes.ID{"a1"}}, history.OK, always("yes", 300*time.Millisecond))
 	if w := run.History.Windows[0]; !w.Took || !slices.Equal(w.Nodes, []string{"c1", "c3"}) {
 		t.Fatalf("%+v", w)
@@ -191,7 +191,7 @@ func TestADuplicateIsNoOperationOfItsOwnAndItsReplyCountsIfItIsTheFirst(t *testi
 			doubled++
 		}
 		want, outcome := nodes.ID("a1"), history.Failed
-		if in { // that one of two tries surely did nothing says nothing of the other
+		if in { // a definite failure of one attempt says nothing about the other
 			want, outcome = "b1", history.Unknown
 		}
 		if op.Phase != history.Final && (op.Out != want || op.Node != string(want) || op.Outcome != outcome) {

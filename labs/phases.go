@@ -117,7 +117,7 @@ func (run *Run) Shortened() string {
 		return ""
 	}
 	phase, _ := run.Injected()
-	return fmt.Sprintf("a slow start-up cut the phase with faults from %.1f s to %.1f s; with --calm, each phase gets its full time",
+	return fmt.Sprintf("a slow start-up cut the fault phase from %.1f s to %.1f s; with --calm, each phase gets its full time",
 		(phase + run.cut).Seconds(), phase.Seconds())
 }
 

@@ -21,7 +21,8 @@ func ThreeRegions(lab string, n int) (nodes.Topology, error) {
 		n = 9
 	}
 	if n < 9 || n%3 != 0 {
-		return nodes.Topology{}, fmt.Errorf("%s cannot be built with %d nodes: it has three regions with as many nodes each, three or more: 9, 12 or 15, say", lab, n)
+		return nodes.Topology{}, fmt.Errorf("%s cannot be built with %d nodes: it needs three equal regions of 3 or more nodes; use 9, 12, 15, ...",
+			lab, n)
 	}
 	t := nodes.Topology{RoundTrips: []nodes.RoundTrip{
 		{A: "A", B: "B", Time: 40 * time.Millisecond},

@@ -65,19 +65,23 @@ func Administered(groups func(nodes.Topology) []replicated.Group) []Operation {
 	second := func(a nemesis.Aim) []nodes.ID { return a.Nodes[1:] }
 	return []Operation{
 		{
-			Kind: "ops", Name: "transfer", About: "a group is led by another of its members", Aims: voters, Ask: anyone,
+			Kind: "ops", Name: "transfer", About: "transfer the leadership of a Raft group to another voter",
+			Aims: voters, Ask: anyone,
 			Do: func(a nemesis.Aim) any { return replicated.HandOver{Group: a.Group, Node: a.Nodes[0]} },
 		}, {
-			Kind: "ops", Name: "snapshot", About: "a member of a group takes a snapshot now, and cuts its log", Aims: voters, Ask: itself,
+			Kind: "ops", Name: "snapshot", About: "make a replica take a snapshot and truncate its log",
+			Aims: voters, Ask: itself,
 			Do: func(a nemesis.Aim) any { return replicated.Snapshot{Group: a.Group} },
 		}, {
-			Kind: "membership", Name: "add", About: "a node with a seat in a group becomes a member of it", Aims: spares, Ask: anyone,
+			Kind: "membership", Name: "add", About: "add a spare node to a Raft group", Aims: spares, Ask: anyone,
 			Do: members(all, none), Undo: members(none, all),
 		}, {
-			Kind: "membership", Name: "remove", About: "a member leaves a group, and later joins it again", Aims: voters, Ask: anyone,
+			Kind: "membership", Name: "remove", About: "remove a voter from a Raft group, and add it back later",
+			Aims: voters, Ask: anyone,
 			Do: members(none, all), Undo: members(all, none),
 		}, {
-			Kind: "membership", Name: "replace", About: "another node takes the place of a member of a group", Aims: exchanges, Ask: anyone,
+			Kind: "membership", Name: "replace", About: "replace a voter of a Raft group with a spare node",
+			Aims: exchanges, Ask: anyone,
 			Do: members(second, first), Undo: members(first, second),
 		},
 	}
@@ -109,8 +113,9 @@ func SameStates(id, name string) Guarantee {
 func OneNodeDown(t nodes.Topology, what string, of func(op *history.Op) bool) Guarantee {
 	return Guarantee{
 		ID: "A1", Name: "available-one-node-down",
-		Statement: "From " + judging.Limit(judging.Failover(t)) + " after one node crashes, pauses or is cut off, 99% of " + what + " are answered, with no gap over 2 s.",
-		Under:     SafetyFaults, Exercised: DownsOne,
+		Statement: "Starting " + judging.Limit(judging.Failover(t)) + " after one node crashes, pauses or is cut off, " +
+			"99% of " + what + " are answered, and no outage exceeds 2 s.",
+		Under: SafetyFaults, Exercised: DownsOne,
 		Checker: checker.Availability{
 			Class:  what,
 			When:   func(f checker.Faults) bool { return OneDown(len(t.Members), Harmful(f.All())) },
@@ -135,8 +140,9 @@ func Recovers(what string, groups []replicated.Group, of func(op *history.Op) bo
 	}
 	return Guarantee{
 		ID: "R1", Name: "recovers",
-		Statement: "Within 10 s of the last heal, 99% of " + what + " are answered in every region, and every group has its original members.",
-		Under:     SafetyFaults,
+		Statement: "Within 10 s after the last fault ends, 99% of " + what + " are answered in every region, " +
+			"and every Raft group has its original members.",
+		Under: SafetyFaults,
 		Checker: checker.Recovery{
 			Class: what, Of: of, Served: Answered, NeedsFault: true,
 			Unfinished: func(h *history.History) []string { return Vacant(h, voters) },

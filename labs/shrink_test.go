@@ -37,7 +37,7 @@ func TestWhatIsLeftOfAFailureIsTheFaultThatMattered(t *testing.T) {
 		t.Errorf("the run itself became %v", run.Schedule)
 	}
 
-	run.Options.Bug = "" // as on the build that mends it
+	run.Options.Bug = "" // as on a build with the fix
 	if least, err := labs.Shrink(t.Context(), lab, run, simulated, nil); least != nil || err != nil {
 		t.Errorf("%v, %v, though the mistake is gone", least, err)
 	}
@@ -68,7 +68,7 @@ func TestShrinkingKeepsWhatItFoundAndEnds(t *testing.T) {
 		t.Errorf("%v, %v", least, err)
 	}
 
-	// Each further run holds, and there are more faults to leave out than runs.
+	// Every further run passes, and there are more faults to remove than attempts.
 	slow := run.Schedule[slices.IndexFunc(run.Schedule, func(f nemesis.Fault) bool { return f.Is("slow") })]
 	run = least // which is shorter
 	for i := range 100 {

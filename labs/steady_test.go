@@ -10,7 +10,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// steady judges one of the promises of a group of three.
+// steady judges one of the checks of Steady for a group of three nodes.
 func steady(id string, h *history.History) history.Result {
 	for _, g := range labs.Steady([]replicated.Group{{Name: "A", Voters: []nodes.ID{"a1", "a2", "a3"}}}, [4]string{"leads", "votes", "done", "abreast"}) {
 		if g.ID == id {

@@ -231,11 +231,11 @@ func (s *Sum) Add(other *Sum) error {
 	} else if other.Runs > 0 {
 		ours, theirs := s.withAssertionsOf(other), other.withAssertionsOf(s)
 		if !slices.EqualFunc(ours, theirs, func(a, b Part) bool { return a.ID == b.ID }) {
-			return errors.New("they have different guarantees")
+			return errors.New("the runs have different guarantees")
 		}
 		countsAlike := func(a, b Part) bool { return (a.Tier == TierAdvisory) == (b.Tier == TierAdvisory) }
 		if !slices.EqualFunc(ours, theirs, countsAlike) {
-			return errors.New("they were run with different --check")
+			return errors.New("the runs were done with different --check")
 		}
 		s.Guarantees = ours
 		for i := range ours {

@@ -45,7 +45,7 @@ func TestTheSumOfPartsIsThatOfTheWhole(t *testing.T) {
 	}
 }
 
-// 300 failures of one mistake, which breaks several promises and in each run some of them, are one group.
+// 300 failures from one bug form one group, although each run violates a different subset of the guarantees.
 func TestFailuresAreGroupedByThePromiseThatMostOfThemBroke(t *testing.T) {
 	kind := func(seed uint64, runs int, ids ...string) labs.Kind {
 		k := labs.Kind{Verdict: history.Fail, Runs: runs, Seeds: []uint64{seed}}

@@ -207,7 +207,7 @@ func join(ids []nodes.ID) string {
 // needNodes is the Kind.Check of kinds that target nodes.
 func needNodes(f Fault) error {
 	if len(f.Nodes) == 0 && f.Role == "" {
-		return errors.New(`hits nobody: give it "nodes" or a "role"`)
+		return errors.New(`the fault has no target: set "nodes" or "role"`)
 	}
 	return nil
 }
@@ -215,7 +215,7 @@ func needNodes(f Fault) error {
 // needLinks is the Kind.Check of kinds that degrade links.
 func needLinks(f Fault) error {
 	if len(f.Links) == 0 {
-		return errors.New(`harms no link: give it "links", as a1>b1, or "nodes" and a form that says which links of theirs`)
+		return errors.New(`the fault affects no link: set "links", such as [a1>b1], or "nodes" and a "form" that selects links`)
 	}
 	return nil
 }

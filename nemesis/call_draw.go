@@ -71,7 +71,7 @@ func (d *deck) withAdministrative(s Schedule, specs []string, over time.Duration
 			}
 		}
 		if !placed {
-			unfit = append(unfit, x.spec+": it does not fit beside the other faults; raise --time, or run it alone")
+			unfit = append(unfit, x.spec+": the schedule has no room beside the other faults; raise --time, or run it alone")
 		}
 	}
 	return s, unfit

@@ -79,7 +79,7 @@ func TestWhatCannotBeRepairedIsNamedWithItsLine(t *testing.T) {
 		strings.Replace(cleanPlan, "pause", "\x1b[1mx", 1):  "plan:3: the line has the control character U+001B",
 		"```yaml\n" + cleanPlan + "```\n":                   "plan:1: the line is a Markdown code fence",
 		"format: 1\nfaults:\n- &f {kind: kill}\n- *f\n":     "plan:4:3: a plan cannot use YAML aliases",
-		strings.Replace(cleanPlan, "t: 1\n", "t: one\n", 1): `plan:1:9: "one": format is a whole number`,
+		strings.Replace(cleanPlan, "t: 1\n", "t: one\n", 1): `plan:1:9: "one": format must be an integer`,
 	} {
 		if _, err := ReadPlan(strings.NewReader(text)); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v, not %s", err, want)

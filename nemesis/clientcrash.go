@@ -9,7 +9,7 @@ import (
 var clientCrash = Kind{
 	Name:  "client-crash",
 	Code:  "W1",
-	About: "clients die in the middle of a request and come back later, without knowing what became of it",
+	About: "clients crash during a request and restart later; the outcome of that request is unknown",
 	Works: anywhere,
 	Check: needNodes,
 	Inject: func(_ context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {

@@ -19,28 +19,28 @@ const (
 var clock = Kind{
 	Name:  "clock",
 	Code:  "C1",
-	About: "clocks jump, drift or leap to and fro",
+	About: "clocks jump, drift, or switch back and forth between two offsets",
 	Works: has[Clocks],
 	Check: func(f Fault) error {
 		switch {
 		case f.Offset == 0 && f.DriftPPM == 0:
-			return errors.New(`leaves the clock as it is: give it an "offset" or a "drift_ppm"`)
+			return errors.New(`the fault does not change the clock: set "offset" or "drift_ppm"`)
 		case f.DriftPPM <= slowest:
-			return errors.New(`stops the clock or turns it back: give it a "drift_ppm" above -1000000`)
+			return errors.New(`the drift would stop or reverse the clock: "drift_ppm" must be above -1000000`)
 		case f.DriftPPM > fastest:
-			return errors.New(`is too fast for a clock: give it a "drift_ppm" of at most 1000000000`)
+			return errors.New(`the drift is too large: "drift_ppm" must be at most 1000000000`)
 		case f.Form == "strobe" && f.Every <= 0:
-			return errors.New(`has no rhythm: give it "every", the time from one leap to the next`)
+			return errors.New(`the fault has no period: set "every", the time between two jumps`)
 		}
 		return needNodes(f)
 	},
 	Options: []Option{
-		{"offset", "a duration, as 200ms or -4s", func(f *Fault, text string) bool {
+		{"offset", "a duration, such as 200ms or -4s", func(f *Fault, text string) bool {
 			d, err := time.ParseDuration(text)
 			f.Offset = d
 			return err == nil && d != 0
 		}},
-		{"drift", "parts per million, as 5000 or -5000", func(f *Fault, text string) bool {
+		{"drift", "parts per million, such as 5000 or -5000", func(f *Fault, text string) bool {
 			n, ok := number(text, slowest+1, fastest)
 			f.DriftPPM = n
 			return ok && n != 0
@@ -74,7 +74,8 @@ func (s Schedule) drifts(f Fault) error {
 		}
 	}
 	if slow <= slowest || fast > fastest {
-		return fmt.Errorf("with the drifts that overlap it no clock is left: let all that slow one add up to more than %d ppm, and all that speed it up to at most %d", slowest, fastest)
+		return fmt.Errorf("overlapping drifts of one clock are too large: the negative drifts must add up to more than %d ppm, "+
+			"and the positive drifts to at most %d ppm", slowest, fastest)
 	}
 	return nil
 }

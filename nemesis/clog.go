@@ -10,11 +10,11 @@ import (
 var clog = Kind{
 	Name:  "clog",
 	Code:  "N1",
-	About: "links between members stall, then flood: what was sent meanwhile arrives all at once at the end",
+	About: "links between nodes hold all messages, and deliver them in one burst when the fault ends",
 	Works: has[Links],
 	Check: func(f Fault) error {
 		if f.Quality == nil || !f.Quality.Hold {
-			return errors.New(`holds nothing back: give it a "quality" with "hold"`)
+			return errors.New(`the fault holds no messages: set "hold" in "quality"`)
 		}
 		return needLinks(f)
 	},

@@ -10,11 +10,11 @@ import (
 var corrupt = Kind{
 	Name:  "corrupt",
 	Code:  "N2",
-	About: "bits change on the way between members; the framing of messages detects it, and drops them",
+	About: "bits flip in messages between nodes; the message framing detects this and drops those messages",
 	Works: messages,
 	Check: func(f Fault) error {
 		if f.Quality == nil || f.Quality.CorruptPerMille == 0 {
-			return errors.New(`corrupts nothing: give it a "quality" with a "corrupt_per_mille"`)
+			return errors.New(`the fault corrupts nothing: set "corrupt_per_mille" in "quality"`)
 		}
 		return needLinks(f)
 	},

@@ -15,16 +15,17 @@ import (
 var disk = Kind{
 	Name:  "disk",
 	Code:  "D1-D6",
-	About: "a node's disk loses or changes what had been synced, or is full, slow or fails to sync",
+	About: "a node's disk loses or corrupts synced data, fills up, slows down, or fails an fsync",
 	Works: func(cluster any) bool { return has[Disks](cluster) && has[Processes](cluster) },
 	Check: func(f Fault) error {
 		switch {
 		case f.Damage == nil:
-			return errors.New(`damages nothing: give it a "damage" with a "form"`)
+			return errors.New(`the fault damages nothing: set "form" in "damage"`)
 		case !f.Damage.Form.Stored() && f.Damage.Form != nodes.Full && f.Damage.Form != nodes.FailedFsync && f.Damage.Form != nodes.SlowFsync:
-			return fmt.Errorf("there is no damage %q: use bit-flip, torn, truncate, misdirect, rollback, full, failed-fsync or slow", f.Damage.Form)
+			return fmt.Errorf("unknown damage form %q: use bit-flip, torn, truncate, misdirect, rollback, full, failed-fsync or slow",
+				f.Damage.Form)
 		case f.Damage.Form == nodes.SlowFsync && f.Damage.Delay <= 0:
-			return errors.New(`slows nothing: give its "damage" a "delay"`)
+			return errors.New(`the fault slows nothing: set "delay" in "damage"`)
 		case f.Damage.Delay < 0:
 			return errors.New("a delay may not be negative")
 		}

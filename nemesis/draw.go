@@ -143,9 +143,9 @@ func (d *deck) obstacle(k Kind, form string, f Fault) string {
 	case k.Open && f.Kind == "":
 		return fmt.Sprintf("there is no such operation: use one of [%s]", strings.Join(g.operations(k.Name), ", "))
 	case f.Kind == "":
-		return "this topology has no place for it"
+		return "this topology has no suitable target for the fault"
 	case (form != "" || d.exact) && !g.within(f):
-		return "it takes more from a consensus group than that tolerates, which is allowed by --beyond alone"
+		return "the fault hits more nodes than a consensus group tolerates; --beyond allows it"
 	}
 	return ""
 }

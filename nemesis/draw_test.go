@@ -151,7 +151,7 @@ func TestTheFirstFaultOfALoneSpecLastsAsLongAsTheGroundRequires(t *testing.T) {
 	}
 }
 
-// Another kind in the list leaves the faults that the seed draws of the others as they were, though not their times.
+// Adding a kind to the list changes only the times of the faults that a seed generates for the other kinds.
 func TestAFurtherKindChangesNoFaultOfTheOthers(t *testing.T) {
 	aims := func(s Schedule, kind string) (aims []string) {
 		for _, f := range s {
@@ -180,13 +180,13 @@ func TestWhatCannotBeDoneIsSkippedAndNamed(t *testing.T) {
 	g.Roles, g.Operations = nil, nil
 	s, skipped := Draw(rand.New(rand.NewPCG(1, 1)), g, []string{"kill", "partition:link", "partition:leader", "clock:drift", "meteor", "partition:link", "ops", "membership:add", "disk"}, time.Minute, onlyLinks)
 	want := []string{
-		"kill: this runtime cannot do it",
-		"partition:leader: this topology has no place for it",
-		"clock:drift: this runtime cannot do it",
-		`"meteor" is no fault`,
-		"ops: this system has no operation of its own that could be asked for",
-		"membership:add: this system cannot change the members of a group",
-		"disk: this runtime cannot do it",
+		"kill: this runtime does not support the fault",
+		"partition:leader: this topology has no suitable target for the fault",
+		"clock:drift: this runtime does not support the fault",
+		`"meteor" is not a fault`,
+		"ops: this system has no admin operations",
+		"membership:add: this system does not support membership changes",
+		"disk: this runtime does not support the fault",
 	}
 	if len(skipped) != len(want) {
 		t.Fatalf("skipped %q", skipped)
@@ -229,7 +229,7 @@ func TestASwarmIsASubsetThatOneMoreSpecHardlyChanges(t *testing.T) {
 	}
 }
 
-// A fault that was asked for with options has them, and lasts as long as it was asked to.
+// A generated fault has the options and the duration of its spec.
 func TestOptionsAreKept(t *testing.T) {
 	for spec, holds := range map[string]func(f Fault) bool{
 		"slow:delay=200ms":       func(f Fault) bool { return f.Quality.Delay == 200*time.Millisecond },
@@ -249,7 +249,7 @@ func TestOptionsAreKept(t *testing.T) {
 	}
 }
 
-// A fault that is to last longer than a span has the time of those after it, and others keep their rhythm beside it.
+// A fault that is longer than a span takes the time of the following spans. Other faults keep their usual spacing.
 func TestALongFaultTakesTheTimeOfThoseAfterIt(t *testing.T) {
 	long, others := 0, 0
 	for seed := range uint64(200) {
@@ -273,7 +273,7 @@ func TestALongFaultTakesTheTimeOfThoseAfterIt(t *testing.T) {
 	}
 }
 
-// Whose promises were taken counts until it has been replaced: nothing that may come meanwhile takes more from a group.
+// A node that lost synced data counts as down until it is replaced. No fault in that time may exceed a group's tolerance.
 func TestMembersThatLostTheirPromisesCountUntilTheyAreReplaced(t *testing.T) {
 	g, lost, victims := nine(), 0, map[string]bool{}
 	for seed := range uint64(300) {

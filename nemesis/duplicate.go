@@ -27,9 +27,9 @@ var duplicate = Kind{
 	Check: func(f Fault) error {
 		switch q := f.Quality; {
 		case f.Form == formLate && (q == nil || q.LatePerMille == 0):
-			return errors.New(`duplicates nothing late: give it a "quality" with a "late_per_mille"`)
+			return errors.New(`the fault sends no late duplicates: set "late_per_mille" in "quality"`)
 		case q == nil || q.DuplicatePerMille == 0 && q.LatePerMille == 0:
-			return errors.New(`duplicates nothing: give it a "quality" with a "duplicate_per_mille"`)
+			return errors.New(`the fault duplicates nothing: set "duplicate_per_mille" in "quality"`)
 		}
 		return needLinks(f)
 	},

@@ -9,7 +9,7 @@ import (
 var duplicateSubmit = Kind{
 	Name:  "duplicate-submit",
 	Code:  "W2",
-	About: "clients submit each request to two members at once, and take the first reply",
+	About: "clients send each request to two nodes at once, and use the first reply",
 	Works: anywhere,
 	Check: needNodes,
 	Inject: func(_ context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {

@@ -172,7 +172,7 @@ func (d *deck) noRoom(over time.Duration) error {
 		enough += max(time.Second, (enough / 8).Round(time.Second))
 	}
 	if longest.duration() > over {
-		return fmt.Errorf("%s does not fit into the %s of the phase with faults: shorten it, or use --time %s or more",
+		return fmt.Errorf("%s does not fit into the %s of the fault phase: shorten it, or use --time %s or more",
 			longest.spec, over, enough)
 	}
 	return fmt.Errorf("%s do not fit into %s one after another, and the nodes do not tolerate them together: "+

@@ -11,7 +11,7 @@ import (
 	"faultlab/nodes"
 )
 
-// A fake is a cluster that can do everything and only writes down what is done to it, on an event loop of its own.
+// A fake is a cluster that supports every fault and only records the calls. It has its own event loop.
 type fake struct {
 	droppedLate bool
 
@@ -23,13 +23,13 @@ type fake struct {
 	skews  map[nodes.ID]string
 	harms  int
 	roles  map[string][]nodes.ID
-	refuse string        // calls that begin so fail
-	takes  time.Duration // how long it takes to harm links, and to mend them
+	refuse string        // calls with this prefix fail
+	takes  time.Duration // how long it takes to degrade or heal links
 
-	steps   []func(Taken) bool // who waits for one
+	steps   []func(Taken) bool // the listeners for steps
 	ailing  int                // disks that fail until they are healed
 	done    []string           // operations that were not undone
-	crashed int                // clients that are harmed
+	crashed int                // clients under a fault
 }
 
 type fakeEvent struct {
@@ -61,7 +61,7 @@ func (c *fake) target() Target {
 	}
 }
 
-// Watch makes it a cluster whose steps can be told; take is what it tells.
+// Watch makes the fake implement Watched. Tests report steps with take.
 func (c *fake) Watch(func(from, to nodes.ID, what any)) {}
 
 func (c *fake) take(t Taken) {
@@ -165,7 +165,7 @@ func (c *fake) does(format string, args ...any) error {
 	return nil
 }
 
-// harmless says what harm is left, "" if none.
+// harmless describes the faults that are still active, or returns "" if there are none.
 func (c *fake) harmless() string {
 	if len(c.down)+len(c.frozen)+len(c.skews)+c.harms+c.ailing+len(c.done)+c.crashed == 0 {
 		return ""

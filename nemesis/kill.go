@@ -10,7 +10,7 @@ import (
 var kill = Kind{
 	Name:  "kill",
 	Code:  "P1",
-	About: "processes die and are started again; what they wrote, synced or not, is there when they boot",
+	About: "processes are killed and later restarted; all their writes survive, even unsynced ones",
 	Works: has[Processes],
 	Check: needNodes,
 	Takes: func(Fault) Loss { return Presence },

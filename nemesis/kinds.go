@@ -36,7 +36,7 @@ func Parse(spec string) (Kind, string, error) {
 	name, rest, more := strings.Cut(spec, ":")
 	k, ok := Find(name)
 	if !ok || name == Custom {
-		return Kind{}, "", fmt.Errorf("%q is no fault: use one of %s", name, strings.Join(names(), ", "))
+		return Kind{}, "", fmt.Errorf("%q is not a fault: use one of %s", name, strings.Join(names(), ", "))
 	}
 	form := ""
 	if more {
@@ -86,11 +86,11 @@ func (k Kind) refuses(cluster any, f Fault) string {
 	}
 	switch {
 	case !k.Works(cluster) && k.OnlyGo:
-		return "it needs Go programs in the simulator: use a compose file with --on sim"
+		return "the fault needs Go programs in the simulator: use a compose file with --on sim"
 	case !k.Works(cluster) && has[Opaque](cluster):
-		return "it cannot be done to nodes of somebody else's image"
+		return "the fault is not supported for the nodes of a third-party image"
 	case !k.Works(cluster):
-		return "this runtime cannot do it"
+		return "this runtime does not support the fault"
 	case k.Refuses != nil:
 		return k.Refuses(cluster, f)
 	}
@@ -110,7 +110,7 @@ func (f Fault) Refused(cluster any, g Ground) string {
 	case f.Step != nil && g.Services != nil:
 		return g.eventRefused(cluster, f)
 	case f.Step != nil && !has[Watched](cluster):
-		return "this runtime cannot tell when a step is taken"
+		return "this runtime cannot observe protocol steps"
 	case k.Lacks != nil:
 		return k.Lacks(g)
 	}

@@ -14,19 +14,19 @@ func TestASpecIsAKindOrAKindWithAForm(t *testing.T) {
 	for _, c := range []struct{ spec, kind, form, err string }{
 		{spec: "partition", kind: "partition"},
 		{spec: "power-loss:minority", kind: "power-loss", form: "minority"},
-		{spec: "meteor", err: `"meteor" is no fault: use one of ` + strings.Join(names(), ", ")},
+		{spec: "meteor", err: `"meteor" is not a fault: use one of ` + strings.Join(names(), ", ")},
 		{spec: "pause:all", err: `pause has no form "all": use one of one, minority, leader, role`},
 		{spec: "pause:", err: `pause has no form "": use one of one, minority, leader, role`},
 		{spec: "slow:delay=200ms", kind: "slow"},
 		{spec: "slow:region:delay=200ms:for=4s", kind: "slow", form: "region"},
 		{spec: "ops:split", kind: "ops", form: "split"},
 		{spec: "ops:", err: `ops has no form "": use one of the lab's operations`},
-		{spec: "slow:delay=4", err: `slow:delay=4: delay takes a duration, as 200ms or 4s`},
-		{spec: "slow:for=-4s", err: `slow:for=-4s: for takes a duration, as 200ms or 4s`},
-		{spec: "loss:per-mille=1001", err: `loss:per-mille=1001: per-mille takes a share of a thousand, 1 to 1000`},
+		{spec: "slow:delay=4", err: `slow:delay=4: delay takes a duration, such as 200ms or 4s`},
+		{spec: "slow:for=-4s", err: `slow:for=-4s: for takes a duration, such as 200ms or 4s`},
+		{spec: "loss:per-mille=1001", err: `loss:per-mille=1001: per-mille takes a number of messages per thousand, 1 to 1000`},
 		{spec: "loss:colour=red", err: `loss has no option "colour": use one of per-mille, for, hard`},
-		{spec: "kill:one:hard", err: `kill:hard: after its form a fault takes options, as for=4s: there are for, hard`},
-		{spec: "clock:drift=0", err: `clock:drift=0: drift takes parts per million, as 5000 or -5000`},
+		{spec: "kill:one:hard", err: `kill:hard: only options such as for=4s may follow the form; the options are for, hard`},
+		{spec: "clock:drift=0", err: `clock:drift=0: drift takes parts per million, such as 5000 or -5000`},
 		{spec: "upgrade:bin=", err: `upgrade:bin=: bin takes the path of a program`},
 	} {
 		k, form, err := Parse(c.spec)
@@ -44,7 +44,7 @@ func TestASpecIsAKindOrAKindWithAForm(t *testing.T) {
 	}
 }
 
-// Every form of every kind: it is drawn, it is valid, it strikes, and healing leaves nothing behind, at whatever moment.
+// Every form of every kind can be generated, validated and injected, and can be healed completely at any time.
 func TestEveryFormStrikesAndHealsWithoutTrace(t *testing.T) {
 	g := nine()
 	for _, k := range Kinds {
@@ -58,7 +58,7 @@ func TestEveryFormStrikesAndHealsWithoutTrace(t *testing.T) {
 				f := k.Draw(r, g, form)
 				f.At, f.For = time.Second, 5*time.Second
 				wild := g
-				wild.Beyond = true // some of the forms are
+				wild.Beyond = true // some forms exceed what a group tolerates
 				if err := (Schedule{f}).Validate(wild, time.Minute); err != nil || f.Form != form {
 					t.Fatalf("%s:%s drawn as %v: %v", k.Name, form, f, err)
 				}
@@ -107,7 +107,7 @@ func TestAFormThatTheGroundHasNoPlaceForIsNotDrawn(t *testing.T) {
 	}
 }
 
-// What each form of a partition leaves of the cluster, by what the members see.
+// Each form of partition is checked by the peers that each node can still reach.
 func TestPartitionsCutWhatTheirFormSays(t *testing.T) {
 	g := nine()
 	for form, holds := range map[string]func(f Fault, sees map[nodes.ID][]nodes.ID) bool{
@@ -166,7 +166,7 @@ func TestPartitionsCutWhatTheirFormSays(t *testing.T) {
 	}
 }
 
-// alike says whether all these members see exactly those.
+// alike reports whether each of the nodes reaches exactly the given peers.
 func alike(sees map[nodes.ID][]nodes.ID, these, those []nodes.ID) bool {
 	return !slices.ContainsFunc(these, func(id nodes.ID) bool { return !slices.Equal(sees[id], those) })
 }
@@ -198,7 +198,7 @@ func TestAFaultIsInjectedAloneToo(t *testing.T) {
 	}
 }
 
-// Who is in no group stands outside of all zones that are hit: a gateway at the edge of a cloud.
+// A zone fault spares nodes that are in no group, such as a gateway at the edge of a cloud.
 func TestAZoneIsTheMembersOfGroupsThatStandInIt(t *testing.T) {
 	g := Ground{Topology: nodes.Topology{Members: []nodes.Member{
 		{ID: "l1", Region: "A", Zone: "x"}, {ID: "l2", Region: "B", Zone: "x"}, {ID: "l3", Region: "B", Zone: "y"}, {ID: "l4", Region: "C", Zone: "y"},

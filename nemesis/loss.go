@@ -10,11 +10,11 @@ import (
 var loss = Kind{
 	Name:  "loss",
 	Code:  "N2",
-	About: "requests are dropped, between members and on their way from clients",
+	About: "messages between nodes and requests from clients are dropped at random",
 	Works: has[Links],
 	Check: func(f Fault) error {
 		if f.Quality == nil || f.Quality.LossPerMille == 0 {
-			return errors.New(`loses nothing: give it a "quality" with a "loss_per_mille"`)
+			return errors.New(`the fault drops nothing: set "loss_per_mille" in "quality"`)
 		}
 		return needLinks(f)
 	},

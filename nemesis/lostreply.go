@@ -10,11 +10,11 @@ import (
 var lostReply = Kind{
 	Name:  "lost-reply",
 	Code:  "N3",
-	About: "what was asked is done, and the reply is lost on its way back",
+	About: "a request takes effect, but its reply is dropped",
 	Works: has[Links],
 	Check: func(f Fault) error {
 		if f.Quality != nil && !f.Quality.Cut && f.Quality.LossPerMille == 0 {
-			return errors.New(`loses nothing: give it a "quality" with "cut" or a "loss_per_mille"`)
+			return errors.New(`the fault drops nothing: set "cut" or "loss_per_mille" in "quality"`)
 		}
 		return needLinks(f)
 	},

@@ -6,9 +6,9 @@ import "math/rand/v2"
 var membership = Kind{
 	Name:   "membership",
 	Code:   "OP",
-	About:  "a member is added to a consensus group, removed from it, or replaced by another, by the system's own change of members",
+	About:  "the system's own reconfiguration adds, removes or replaces a node of a consensus group",
 	Works:  anywhere,
-	Lacks:  lacksOperation("membership", "this system cannot change the members of a group"),
+	Lacks:  lacksOperation("membership", "this system does not support membership changes"),
 	Check:  needForm,
 	Takes:  func(Fault) Loss { return Presence },
 	Inject: operate,

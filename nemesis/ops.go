@@ -14,10 +14,10 @@ import (
 var ops = Kind{
 	Name:   "ops",
 	Code:   "OP",
-	About:  "the system is asked for an operation of its own, as an administrator would: ops:NAME for one of them",
+	About:  "an admin operation of the system is requested, such as a leader transfer; ops:NAME selects one",
 	Open:   true,
 	Works:  anywhere,
-	Lacks:  lacksOperation("ops", "this system has no operation of its own that could be asked for"),
+	Lacks:  lacksOperation("ops", "this system has no admin operations"),
 	Check:  needForm,
 	Inject: operate,
 	Draw:   func(r *rand.Rand, g Ground, form string) Fault { return operation(r, g, "ops", form) },
@@ -37,7 +37,7 @@ func lacksOperation(kind, sentence string) func(Ground) string {
 
 func needForm(f Fault) error {
 	if f.Form == "" {
-		return errors.New(`does nothing: give it a "form", the name of an operation`)
+		return errors.New(`the fault names no admin operation: set "form" to the name of one`)
 	}
 	return nil
 }
@@ -96,7 +96,8 @@ func (g Ground) possible(f Fault) error {
 			}
 		}
 	}
-	return fmt.Errorf("%s cannot be done to group %q and [%s]; it can be to %s, for instance", f.Form, f.Group, join(f.Nodes), strings.Join(can, "; "))
+	return fmt.Errorf("%s cannot be applied to group %q and nodes [%s]; valid targets include %s",
+		f.Form, f.Group, join(f.Nodes), strings.Join(can, "; "))
 }
 
 // Requested starts the Why of an operation that was sent to the system and did not complete. Run folders store this

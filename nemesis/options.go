@@ -21,8 +21,8 @@ type Option struct {
 }
 
 const (
-	takesDuration = "a duration, as 200ms or 4s"
-	takesPerMille = "a share of a thousand, 1 to 1000"
+	takesDuration = "a duration, such as 200ms or 4s"
+	takesPerMille = "a number of messages per thousand, 1 to 1000"
 	takesPercent  = "a percentage, 1 to 1000"
 )
 
@@ -66,12 +66,12 @@ var (
 		return err == nil && d >= leastEvery
 	}}
 	// The spread replaces the random jitter.
-	optionSpread = Option{"spread", "how the delay, then a mean, is spread: uniform, normal, exponential or pareto", func(f *Fault, text string) bool {
+	optionSpread = Option{"spread", "a distribution, of which delay is the mean: uniform, normal, exponential or pareto", func(f *Fault, text string) bool {
 		q := f.quality()
 		q.Spread, q.Jitter = nodes.Spread(text), 0
 		return slices.Contains(nodes.Spreads, q.Spread)
 	}}
-	optionJitter = Option{"jitter", "a duration, as 20ms, or 0", func(f *Fault, text string) bool {
+	optionJitter = Option{"jitter", "a duration, such as 20ms, or 0", func(f *Fault, text string) bool {
 		d, err := time.ParseDuration(text)
 		f.quality().Jitter = d
 		return err == nil && d >= 0
@@ -200,7 +200,8 @@ func (k Kind) settings(words []string) (settings, error) {
 		trial := Fault{Damage: &nodes.Damage{Form: nodes.SlowFsync}}
 		switch {
 		case !is:
-			return nil, fmt.Errorf("%s:%s: after its form a fault takes options, as for=4s: there are %s", k.Name, word, strings.Join(known, ", "))
+			return nil, fmt.Errorf("%s:%s: only options such as for=4s may follow the form; the options are %s",
+				k.Name, word, strings.Join(known, ", "))
 		case i < 0:
 			return nil, fmt.Errorf("%s has no option %q: use one of %s", k.Name, name, strings.Join(known, ", "))
 		case !all[i].Set(&trial, text):

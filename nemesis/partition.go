@@ -12,14 +12,14 @@ import (
 var partition = Kind{
 	Name:  "partition",
 	Code:  "N4",
-	About: "members cannot reach each other; clients still reach the members near them",
+	About: "links between nodes are cut; clients can still reach their nearby nodes",
 	Works: has[Links],
 	Check: func(f Fault) error {
 		if f.Form == "flapping" && f.Every <= 0 {
-			return errors.New(`has no rhythm: give it "every", the time from one cut to the next`)
+			return errors.New(`the fault has no period: set "every", the time between two cuts`)
 		}
 		if f.Quality != nil && !f.Quality.Cut {
-			return errors.New(`cuts nothing: leave out its "quality", or use slow, loss or reorder`)
+			return errors.New(`the partition cuts nothing: remove "quality", or use the kind slow, loss or reorder`)
 		}
 		return needLinks(f)
 	},

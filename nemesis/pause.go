@@ -3,7 +3,7 @@ package nemesis
 var pause = Kind{
 	Name:   "pause",
 	Code:   "P3",
-	About:  "processes freeze for longer than an election timeout or a lease, then go on as if nothing had been",
+	About:  "processes are suspended for longer than an election timeout or a lease, and then resume",
 	Works:  has[Pauses],
 	Check:  needNodes,
 	Takes:  func(Fault) Loss { return Presence },

@@ -151,7 +151,7 @@ func ReadPlan(r io.Reader) (Schedule, error) {
 	at := d.InputOffset()
 	if err == nil {
 		if _, more := d.Token(); more != io.EOF {
-			err = errors.New("something follows the plan: a file holds one")
+			err = errors.New("unexpected text after the plan: a file may hold only one plan")
 		}
 	}
 	if err != nil {
@@ -159,17 +159,18 @@ func ReadPlan(r io.Reader) (Schedule, error) {
 			at = wrong.Offset
 		}
 		if wrong := (*json.UnmarshalTypeError)(nil); errors.As(err, &wrong) {
-			at, err = wrong.Offset, fmt.Errorf("%s is a %s, where a %s belongs", wrong.Field, wrong.Value, wrong.Type)
+			at, err = wrong.Offset, fmt.Errorf("the field %s has a JSON %s, but needs the type %s",
+				wrong.Field, wrong.Value, wrong.Type)
 		}
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			at, err = int64(len(data)), errors.New("it ends in the middle of a plan")
+			at, err = int64(len(data)), errors.New("the file ends in the middle of the plan")
 		}
 		before := data[:min(at, int64(len(data)))]
 		line, column := 1+bytes.Count(before, []byte("\n")), max(1, len(before)-bytes.LastIndexByte(before, '\n')-1)
 		return nil, fmt.Errorf("%s:%d:%d: %s", name, line, column, strings.TrimPrefix(err.Error(), "json: "))
 	}
 	if p.Format != 1 {
-		return nil, fmt.Errorf(`%s: "format" is %d: this program reads 1`, name, p.Format)
+		return nil, fmt.Errorf(`%s: "format" is %d, but this version reads only format 1`, name, p.Format)
 	}
 	return p.Faults, nil
 }
@@ -235,7 +236,7 @@ func (s Schedule) Validate(g Ground, over time.Duration) error {
 			return fmt.Errorf("fault %d, %s: %w", i+1, f, errors.New(f.Form+" can happen only once in a run"))
 		}
 		if i > 0 && f.At < s[i-1].At {
-			return fmt.Errorf("fault %d, %s: stands after one that begins later: put them in the order of time", i+1, f)
+			return fmt.Errorf("fault %d, %s: it starts before the previous fault; sort the faults by \"at\"", i+1, f)
 		}
 	}
 	if why := s.Excess(g); why != "" && !g.Beyond {
@@ -257,10 +258,10 @@ func (f Fault) validate(g Ground, over time.Duration) error {
 		return errors.New(`"at", "every" and "wait" may not be negative, and "for" must be more than 0`)
 	}
 	if 0 < f.Every && f.Every < leastEvery {
-		return fmt.Errorf("it comes every %s: use %s or more", f.Every, leastEvery)
+		return fmt.Errorf("the period %s is too short: set \"every\" to %s or more", f.Every, leastEvery)
 	}
 	if f.At > over || f.For > over-f.At {
-		return fmt.Errorf("it lasts %s from %s on, which is beyond the %s of the safety phase: shorten it, or raise --time",
+		return fmt.Errorf("the fault lasts %s from %s on, but the fault phase ends at %s: shorten it, or raise --time",
 			rounded(f.For), rounded(f.At), over)
 	}
 	if err := f.checkLimits(); err != nil {
@@ -272,7 +273,7 @@ func (f Fault) validate(g Ground, over time.Duration) error {
 	if q := f.Quality; q != nil {
 		for _, n := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille, q.LatePerMille} {
 			if n < 0 || n > 1000 {
-				return fmt.Errorf("%d per mille is no share: use 0 to 1000", n)
+				return fmt.Errorf("%d per mille is out of range: use 0 to 1000", n)
 			}
 		}
 		if q.Delay < 0 || q.Jitter < 0 {

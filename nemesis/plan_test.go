@@ -120,25 +120,25 @@ func TestAPlanNeedNotListLinksThatItsMembersMean(t *testing.T) {
 
 func TestAFileThatIsNoPlanIsRefusedByNameAndPlace(t *testing.T) {
 	for text, want := range map[string]string{
-		"": ":1:1: it is empty: a plan begins with format: 1",
-		"format: 1\nfaults:\n- kind: kill\n  when: 3s\n":            ":4:3: \"when\": a fault has no such member: use one of kind, form, at, for, nodes, role, wait, aim, group, links, quality, every, offset, drift_ppm, damage, bin, image, starvation, graceful, step",
-		"format: 1\nfaults:\n- {kind: kill, at: soon}\n":            ":3:20: \"soon\": a duration is written as 200ms or 2.5s",
-		"format: 1\nfaults:\n- {kind: kill, kind: pause}\n":         ":3:16: \"kind\": this member is there twice",
-		"format: 1\nfaults:\n- {kind: slow, links: [a1-b1]}\n":      ":3:24: \"a1-b1\": a link is written as a1>b1",
-		"format: 1\nfaults:\n- {kind: slow, quality: {delay: 1}}\n": ":3:33: \"1\": a duration is written as 200ms or 2.5s",
-		"format: 1\nfaults: kill\n":                                 ":2:9: \"kill\": a list belongs here",
-		"format: 1\nfaults: []\n---\nformat: 1\n":                   ":3:1: something follows the plan: a file holds one",
-		"format: 2\n":                                        `: "format" is 2: this program reads 1`,
-		strings.Repeat("word ", 1000):                        `:1:1: "` + strings.Repeat("word ", 12) + `...": a plan is a mapping`,
-		"- kill\n":                                           ":1:1: a plan is a mapping",
+		"": ":1:1: the file is empty: a plan starts with format: 1",
+		"format: 1\nfaults:\n- kind: kill\n  when: 3s\n":            ":4:3: \"when\": a fault has no such field: use one of kind, form, at, for, nodes, role, wait, aim, group, links, quality, every, offset, drift_ppm, damage, bin, image, starvation, graceful, step",
+		"format: 1\nfaults:\n- {kind: kill, at: soon}\n":            ":3:20: \"soon\": expected a duration, such as 200ms or 2.5s",
+		"format: 1\nfaults:\n- {kind: kill, kind: pause}\n":         ":3:16: \"kind\": this field appears twice",
+		"format: 1\nfaults:\n- {kind: slow, links: [a1-b1]}\n":      ":3:24: \"a1-b1\": expected a link, such as a1>b1",
+		"format: 1\nfaults:\n- {kind: slow, quality: {delay: 1}}\n": ":3:33: \"1\": expected a duration, such as 200ms or 2.5s",
+		"format: 1\nfaults: kill\n":                                 ":2:9: \"kill\": expected a list",
+		"format: 1\nfaults: []\n---\nformat: 1\n":                   ":3:1: unexpected text after the plan: a file may hold only one plan",
+		"format: 2\n":                                        `: "format" is 2, but this version reads only format 1`,
+		strings.Repeat("word ", 1000):                        `:1:1: "` + strings.Repeat("word ", 12) + `...": a plan must be a mapping`,
+		"- kill\n":                                           ":1:1: a plan must be a mapping",
 		"format: 1\nfaults:\n  - kind: [\n":                  ":3:1: did not find expected node content",
-		"{\"format\":1,\n\"faults\":[":                       ":2:10: it ends in the middle of a plan",
+		"{\"format\":1,\n\"faults\":[":                       ":2:10: the file ends in the middle of the plan",
 		"{\"format\":1,\n\"faults\":[}":                      ":2:11: invalid character '}' looking for beginning of value",
-		"{\"format\":1,\n\n\"faults\":[{\"at_ns\":\"3s\"}]}": ":3:23: faults.at_ns is a string, where a time.Duration belongs",
+		"{\"format\":1,\n\n\"faults\":[{\"at_ns\":\"3s\"}]}": ":3:23: the field faults.at_ns has a JSON string, but needs the type time.Duration",
 		"{\"format\":1,\n\"faults\":[{\"when\":3}]}":         `:2:22: unknown field "when"`,
-		`{"format":2,"faults":[]}`:                           `: "format" is 2: this program reads 1`,
-		`{"faults":[]}`:                                      `: "format" is 0: this program reads 1`,
-		"{\"format\":1,\"faults\":[]}\n{}":                   ":1:24: something follows the plan: a file holds one",
+		`{"format":2,"faults":[]}`:                           `: "format" is 2, but this version reads only format 1`,
+		`{"faults":[]}`:                                      `: "format" is 0, but this version reads only format 1`,
+		"{\"format\":1,\"faults\":[]}\n{}":                   ":1:24: unexpected text after the plan: a file may hold only one plan",
 	} {
 		name := filepath.Join(t.TempDir(), "plan.json")
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
@@ -162,29 +162,29 @@ func TestAFaultThatCouldNotBeDoneIsRefusedInASentence(t *testing.T) {
 		f    Fault
 		want string
 	}{
-		{Fault{Kind: "meteor", For: second}, `"meteor" is no fault: use one of partition,`},
+		{Fault{Kind: "meteor", For: second}, `"meteor" is not a fault: use one of partition,`},
 		{Fault{Kind: "kill", Form: "halves", For: second}, `kill has no form "halves": use one of one,`},
-		{Fault{Kind: "kill", For: second}, `hits nobody: give it "nodes" or a "role"`},
+		{Fault{Kind: "kill", For: second}, `has no target: set "nodes" or "role"`},
 		{Fault{Kind: "kill", For: second, Nodes: ids("a1 z9")}, `there is no node "z9": use one of [a1 a2`},
 		{Fault{Kind: "kill", For: second, Nodes: ids("clients")}, `there is no node "clients"`},
 		{Fault{Kind: "kill", For: second, Role: "king"}, `there is no role "king": use one of [leader of A1, leader of B1, coordinator]`},
 		{Fault{Kind: "kill", Nodes: ids("a1")}, `"for" must be more than 0`},
-		{Fault{Kind: "kill", At: 55 * second, For: 10 * second, Nodes: ids("a1")}, `it lasts 10s from 55s on, which is beyond the 1m0s of the safety phase`},
-		{Fault{Kind: "partition", For: second}, `harms no link: give it "links"`},
-		{Fault{Kind: "partition", Form: "flapping", Links: link, For: second}, `has no rhythm`},
+		{Fault{Kind: "kill", At: 55 * second, For: 10 * second, Nodes: ids("a1")}, `the fault lasts 10s from 55s on, but the fault phase ends at 1m0s`},
+		{Fault{Kind: "partition", For: second}, `affects no link: set "links"`},
+		{Fault{Kind: "partition", Form: "flapping", Links: link, For: second}, `has no period`},
 		{Fault{Kind: "partition", Links: link, For: second, Quality: &nodes.Quality{Delay: 1}}, `cuts nothing`},
 		{Fault{Kind: "slow", Links: link, For: second}, `slows nothing`},
-		{Fault{Kind: "loss", Links: link, For: second}, `loses nothing`},
-		{Fault{Kind: "loss", Links: link, For: second, Quality: &nodes.Quality{LossPerMille: 1001}}, `1001 per mille is no share`},
-		{Fault{Kind: "lost-reply", Links: link, For: second, Quality: &nodes.Quality{Delay: 1}}, `loses nothing`},
+		{Fault{Kind: "loss", Links: link, For: second}, `drops nothing`},
+		{Fault{Kind: "loss", Links: link, For: second, Quality: &nodes.Quality{LossPerMille: 1001}}, `1001 per mille is out of range`},
+		{Fault{Kind: "lost-reply", Links: link, For: second, Quality: &nodes.Quality{Delay: 1}}, `drops nothing`},
 		{Fault{Kind: "reorder", Links: link, For: second, Quality: &nodes.Quality{Delay: -1}}, `a delay may not be negative`},
 		{Fault{Kind: "reorder", Links: link, For: second}, `reorders nothing`},
-		{Fault{Kind: "clock", Nodes: ids("a1"), For: second}, `leaves the clock as it is`},
-		{Fault{Kind: "clock", Nodes: ids("a1"), For: second, DriftPPM: -1_000_000}, `stops the clock`},
-		{Fault{Kind: "clock", Form: "strobe", Nodes: ids("a1"), For: second, Offset: 1}, `has no rhythm`},
-		{Fault{Kind: "clock", Form: "strobe", Nodes: ids("a1"), For: second, Offset: 1, Every: 1}, `it comes every 1ns: use 10ms or more`},
-		{Fault{Kind: "partition", Form: "flapping", Links: link, For: second, Every: 9 * time.Millisecond}, `it comes every 9ms: use 10ms or more`},
-		{Fault{Kind: "clock", Nodes: ids("a1"), For: second, DriftPPM: 1_000_000_001}, `is too fast for a clock`},
+		{Fault{Kind: "clock", Nodes: ids("a1"), For: second}, `does not change the clock`},
+		{Fault{Kind: "clock", Nodes: ids("a1"), For: second, DriftPPM: -1_000_000}, `would stop or reverse the clock`},
+		{Fault{Kind: "clock", Form: "strobe", Nodes: ids("a1"), For: second, Offset: 1}, `has no period`},
+		{Fault{Kind: "clock", Form: "strobe", Nodes: ids("a1"), For: second, Offset: 1, Every: 1}, `the period 1ns is too short: set "every" to 10ms or more`},
+		{Fault{Kind: "partition", Form: "flapping", Links: link, For: second, Every: 9 * time.Millisecond}, `the period 9ms is too short: set "every" to 10ms or more`},
+		{Fault{Kind: "clock", Nodes: ids("a1"), For: second, DriftPPM: 1_000_000_001}, `the drift is too large`},
 	} {
 		err := (Schedule{{Kind: "kill", For: second, Nodes: ids("a1")}, c.f}).Validate(nine(), time.Minute)
 		if err == nil || !strings.HasPrefix(err.Error(), "fault 2, ") || !strings.Contains(err.Error(), c.want) {
@@ -192,7 +192,7 @@ func TestAFaultThatCouldNotBeDoneIsRefusedInASentence(t *testing.T) {
 		}
 	}
 	late := Schedule{{Kind: "kill", At: second, For: second, Nodes: ids("a1")}, {Kind: "kill", For: second, Nodes: ids("a1")}}
-	if err := late.Validate(nine(), time.Minute); err == nil || !strings.Contains(err.Error(), "put them in the order of time") {
+	if err := late.Validate(nine(), time.Minute); err == nil || !strings.Contains(err.Error(), `sort the faults by "at"`) {
 		t.Error(err)
 	}
 	reply := Schedule{{Kind: "lost-reply", For: second, Links: between(ids("a1"), ids("clients"))}}
@@ -220,7 +220,7 @@ func TestDriftsOfOneClockMayNotAddUpToMoreThanAClockCanDo(t *testing.T) {
 		{"one follows the other", Schedule{slow(0, "a1", -600_000), slow(6*second, "a1", -600_000)}, true},
 		{"they are of two clocks", Schedule{slow(0, "a1", -600_000), slow(0, "a2", -600_000)}, true},
 	} {
-		if err := c.s.Validate(nine(), time.Minute); (err == nil) != c.ok || !c.ok && !strings.Contains(err.Error(), "with the drifts that overlap it no clock is left") {
+		if err := c.s.Validate(nine(), time.Minute); (err == nil) != c.ok || !c.ok && !strings.Contains(err.Error(), "overlapping drifts of one clock are too large") {
 			t.Errorf("%s: %v", c.name, err)
 		}
 	}

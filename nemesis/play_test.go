@@ -224,7 +224,7 @@ func TestAKindThatTheRuntimeCannotDoIsReportedAndNotDone(t *testing.T) {
 	var got []Window
 	Play(t.Context(), target, Schedule{{Kind: "kill", For: second, Nodes: ids("a1")}, {Kind: "meteor", For: second}}, 0, func(_ int, w Window) { got = append(got, w) })
 	f.run(5 * second)
-	if len(f.lines) != 0 || len(got) != 2 || got[0].Strike.Why != "this runtime cannot do it" || got[1].Strike.Why != `"meteor" is no fault` {
+	if len(f.lines) != 0 || len(got) != 2 || got[0].Strike.Why != "this runtime does not support the fault" || got[1].Strike.Why != `"meteor" is no fault` {
 		t.Errorf("%q %+v", f.lines, got)
 	}
 }
@@ -244,7 +244,7 @@ func TestARestartDoesNotEndAKill(t *testing.T) {
 	}
 }
 
-// A crew is a cluster that does to several nodes at once what takes its time.
+// A crew is a cluster that kills and boots several nodes concurrently.
 type crew struct{ *fake }
 
 func (c crew) KillAll(_ context.Context, ids []nodes.ID) error {
@@ -275,7 +275,7 @@ func TestWhatARuntimeDoesToAllAtOnceIsAskedForOnce(t *testing.T) {
 	}
 }
 
-// A fault that waits strikes as soon as somebody has its role, and if nobody comes to have it, when its time is over.
+// A fault that waits for a role is injected as soon as a node has the role, or else when the wait ends.
 func TestAFaultMayWaitForItsRole(t *testing.T) {
 	for _, held := range []time.Duration{0, 1500 * time.Millisecond, time.Minute} {
 		c := newFake()

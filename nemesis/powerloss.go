@@ -9,7 +9,7 @@ import (
 var powerLoss = Kind{
 	Name:  "power-loss",
 	Code:  "P2",
-	About: "nodes die at one instant, and every byte not covered by a completed sync is lost or torn",
+	About: "nodes lose power at the same instant; writes that were not synced are lost or torn",
 	Works: func(cluster any) bool { return has[Power](cluster) && has[Processes](cluster) },
 	Check: needNodes,
 	Takes: func(Fault) Loss { return Presence },

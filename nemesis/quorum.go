@@ -92,7 +92,8 @@ func (s Schedule) excess(g Ground, reseats bool) string {
 			met = append(met, e)
 		}
 		if lost && !f.passing() && !bearable(g, met...) {
-			return fmt.Sprintf("fault %d, %s: of a consensus group so many members are then down or cut off, or lost and not yet replaced, that what it promised may be gone", i+1, f)
+			return fmt.Sprintf("fault %d, %s: a consensus group may lose committed data, "+
+				"because too many of its nodes are down, cut off or still rebuilding lost data", i+1, f)
 		}
 	}
 	return ""

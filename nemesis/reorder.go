@@ -11,15 +11,15 @@ import (
 var reorder = Kind{
 	Name:  "reorder",
 	Code:  "N1",
-	About: "messages between members overtake each other, and some arrive twice",
+	About: "messages between nodes arrive out of order, and some arrive twice",
 	Works: messages,
 	Check: func(f Fault) error {
 		if f.Quality == nil || f.Quality.ReorderPerMille+f.Quality.DuplicatePerMille == 0 {
-			return errors.New(`reorders nothing: give it a "quality" with a "reorder_per_mille" or a "duplicate_per_mille"`)
+			return errors.New(`the fault reorders nothing: set "reorder_per_mille" or "duplicate_per_mille" in "quality"`)
 		}
 		return needLinks(f)
 	},
-	Options: []Option{perMille("per-mille", func(q *nodes.Quality) *int { return &q.ReorderPerMille }), {"duplicate", "a share of a thousand, 0 to 1000", func(f *Fault, text string) bool {
+	Options: []Option{perMille("per-mille", func(q *nodes.Quality) *int { return &q.ReorderPerMille }), {"duplicate", "a number of messages per thousand, 0 to 1000", func(f *Fault, text string) bool {
 		n, ok := number(text, 0, 1000)
 		f.quality().DuplicatePerMille = n
 		return ok

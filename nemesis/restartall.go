@@ -16,7 +16,7 @@ const restartPause = 50 * time.Millisecond
 var restartAll = Kind{
 	Name:  "restart-all",
 	Code:  "P1",
-	About: "every node is killed and booted again, all at once or one right after another",
+	About: "every node is killed and restarted, all at once or in quick succession",
 	Works: has[Processes],
 	Check: needNodes,
 	Takes: func(Fault) Loss { return Presence },

@@ -153,13 +153,13 @@ func (g Ground) noPlace(k Kind, form string) string {
 	case n == 0:
 		return "x-lab.spare lists every service, so no fault has a target"
 	case len(g.Services.Exempt[k.Name]) > 0 && !slices.Contains(designForms, form):
-		return "too few services are left for it, because " + join(g.Services.Exempt[k.Name]) + " is spared from it; name a target"
+		return "too few targets are left, because " + join(g.Services.Exempt[k.Name]) + " is spared from it; name a target"
 	case slices.Contains(designForms, form):
 		return "this form is only for built-in designs: name a service or a role"
 	case k.Name == upgrade.Name:
 		return noImage
 	case n == 1 && k.Links != nil:
-		return "it needs two services that are not spared, and there is only " + join(g.Topology.IDs())
+		return "the fault needs two services that are not spared, and there is only " + join(g.Topology.IDs())
 	case form == formMinority:
 		return "a minority needs a group of three or more services"
 	}

@@ -75,7 +75,7 @@ func (d *deck) drawSourced(specs []string, over time.Duration) (s Schedule, skip
 	} else {
 		for len(last) > 0 && leastLength(last) > room {
 			spec := last[len(last)-1].fault.from.spec
-			last, skipped = last[:len(last)-1], append(skipped, spec+": the phase with faults is too short; raise --time")
+			last, skipped = last[:len(last)-1], append(skipped, spec+": the fault phase is too short; raise --time")
 		}
 		for _, x := range d.sources {
 			opening := d.slot(x)
@@ -99,7 +99,7 @@ func (d *deck) drawSourced(specs []string, over time.Duration) (s Schedule, skip
 	for _, x := range waiting {
 		more := d.withWaiting(s, x, over)
 		if len(more) == len(s) {
-			why := x.spec + ": it does not fit beside the other faults; raise --time, or run it alone"
+			why := x.spec + ": the schedule has no room beside the other faults; raise --time, or run it alone"
 			if d.exact {
 				return nil, nil, errors.New(why)
 			}
@@ -112,7 +112,7 @@ func (d *deck) drawSourced(specs []string, over time.Duration) (s Schedule, skip
 
 func tooLong(specs []string, least, over time.Duration) error {
 	enough := (least + lead + time.Second - 1).Truncate(time.Second)
-	return fmt.Errorf("the phase with faults lasts %s, which is too short for %s: use --time %s or more",
+	return fmt.Errorf("the fault phase lasts %s, which is too short for %s: use --time %s or more",
 		over, strings.Join(specs, " and "), enough)
 }
 
@@ -231,7 +231,7 @@ func (d *deck) pick(r *rand.Rand, k Kind, form string) (f Fault, why string) {
 		case refused != "":
 			why = cmp.Or(why, refused)
 		case !g.within(f):
-			why = "it destroys the data of more services than a group in x-lab.quorums tolerates; --beyond allows that"
+			why = "the fault destroys the data of more services than a group in x-lab.quorums tolerates; --beyond allows that"
 		case (g.Beyond || bearable(g, f)) && (explicit || g.expendable(f)):
 			return f, ""
 		case explicit:

@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
-// What a node under these faults is asked. What a client sees of each by itself is the matter of package labstest.
+// The requests of the test nodes. Package labstest checks the effect of each single fault on clients.
 type (
 	ask   struct{ Via nodes.ID } // answered with yes, by way of another member if one is named
 	yes   struct{}
@@ -77,7 +77,7 @@ func newWorld(t *testing.T) world {
 	return world{c, t}
 }
 
-// sees is what a client sees: how many of ten requests each of some members answers, alone and by way of another.
+// sees counts how many of ten requests each node answers, directly and via another node.
 func (w world) sees(ways ...string) string {
 	var seen []string
 	for _, way := range ways {

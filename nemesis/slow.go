@@ -11,11 +11,11 @@ import (
 var slow = Kind{
 	Name:  "slow",
 	Code:  "N1",
-	About: "links are slower than they were, by tens to hundreds of milliseconds",
+	About: "links get tens to hundreds of milliseconds of extra latency",
 	Works: has[Links],
 	Check: func(f Fault) error {
 		if f.Quality == nil || f.Quality.Delay <= 0 && f.Quality.Jitter <= 0 {
-			return errors.New(`slows nothing: give it a "quality" with a "delay"`)
+			return errors.New(`the fault slows nothing: set "delay" in "quality"`)
 		}
 		return needLinks(f)
 	},

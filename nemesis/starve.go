@@ -30,7 +30,7 @@ var starve = Kind{
 	Check: func(f Fault) error {
 		switch s := f.Starvation; {
 		case s == nil:
-			return errors.New(`delays nothing: give it a "starvation" with "steps" and a "delay"`)
+			return errors.New(`the fault delays nothing: set "steps" and "delay" in "starvation"`)
 		case s.Steps < 1 || s.Steps > maxStarveSteps:
 			return fmt.Errorf(`"steps" must be 1 to %d`, maxStarveSteps)
 		case s.Delay <= 0 || s.Delay > maxStarveDelay:

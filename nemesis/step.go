@@ -108,7 +108,7 @@ func (s *Step) String() string {
 	what := s.Name
 	switch {
 	case s.Explores():
-		what = fmt.Sprintf("the %s %s sort", ordinal(s.nth()), s.Name)
+		what = fmt.Sprintf("the %s distinct step (%s)", ordinal(s.nth()), s.Name)
 	case s.Nth > 1:
 		what = fmt.Sprintf("the %s %s", ordinal(s.Nth), s.Name)
 	}
@@ -177,15 +177,15 @@ func (f Fault) possibleAt(g Ground) error {
 	case s.Nth < 0 || s.After < 0 || s.Within < 0 || s.Pick < 0:
 		return errors.New(`"nth", "after", "within" and "pick" of a step may not be negative`)
 	case s.On != "" && !slices.Contains(sides, s.On):
-		return fmt.Errorf("a step has no %q: use one of %v", s.On, sides)
+		return fmt.Errorf("invalid value %q for \"on\" of a step: use one of %v", s.On, sides)
 	case s.Disk != "" && !slices.Contains(nodes.Writes, s.Disk):
-		return fmt.Errorf("a disk does no %q: use one of %v", s.Disk, nodes.Writes)
+		return fmt.Errorf("unknown disk operation %q: use one of %v", s.Disk, nodes.Writes)
 	}
 	if names := g.operations(f.Kind); f.aimless() && len(names) > 0 && !slices.Contains(names, f.Form) {
 		return fmt.Errorf("there is no operation %q: use one of [%s]", f.Form, strings.Join(names, ", "))
 	}
 	if k, _ := Find(f.Kind); f.aimless() && k.Links == nil && (f.side() == Between || f.side() == Others) {
-		return fmt.Errorf("%s harms no links: use sender or receiver", f.Kind)
+		return fmt.Errorf("%s does not act on links: set \"on\" to sender or receiver", f.Kind)
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 )
 
 func TestAFaultStrikesAtItsStep(t *testing.T) {
-	// What the system does, from the twelfth second on, a tenth of a second apart.
+	// The steps of the system, 100 ms apart, starting in the twelfth second.
 	steps := []Taken{
 		{"offer", "a1", "b1", true}, {"append", "b1", "b1", false}, {"adopt", "a1", "b1", true}, {"sync", "a1", "a1", false},
 		{"sync", "b1", "b1", false}, {"adopt", "a1", "c1", false}, {"a range was moved", "c1", "c1", true},
@@ -92,16 +92,16 @@ func TestAStepIsSaidAsItIsMeantAndReadAsItIsWritten(t *testing.T) {
 	for text, want := range map[string]string{
 		"{kind: partition, form: link, for: 400ms, step: Adopt}":                                   "0s partition link at adopt for 400ms",
 		"{kind: kill, for: 1s, at: 2s, step: {name: MoveRange, nth: 2, on: receiver, after: 5ms}}": "2s kill at the 2nd move_range of its receiver after 5ms for 1s",
-		"{kind: kill, for: 1s, step: {name: rare, nth: 3, disk: sync}}":                            "0s kill at the 3rd rare sort at the next sync for 1s",
+		"{kind: kill, for: 1s, step: {name: rare, nth: 3, disk: sync}}":                            "0s kill at the 3rd distinct step (rare) at the next sync for 1s",
 		"{kind: kill, for: 1s, step: adpt}":                                                        `there is no step "adpt": use one of any, rare, rare-message, adopt, move_range`,
-		"{kind: kill, for: 1s, step: {name: adopt, on: me}}":                                       `a step has no "me": use one of [sender receiver link others]`,
-		"{kind: kill, for: 1s, step: {name: adopt, disk: fsync}}":                                  `a disk does no "fsync": use one of [append sync synced]`,
-		"{kind: kill, for: 1s, step: {name: adopt, on: link}}":                                     "kill harms no links: use sender or receiver",
+		"{kind: kill, for: 1s, step: {name: adopt, on: me}}":                                       `invalid value "me" for "on" of a step: use one of [sender receiver link others]`,
+		"{kind: kill, for: 1s, step: {name: adopt, disk: fsync}}":                                  `unknown disk operation "fsync": use one of [append sync synced]`,
+		"{kind: kill, for: 1s, step: {name: adopt, on: link}}":                                     `kill does not act on links: set "on" to sender or receiver`,
 		"{kind: kill, for: 1s, step: {name: adopt, nth: -1}}":                                      `"nth", "after", "within" and "pick" of a step may not be negative`,
 		"{kind: ops, form: merge, for: 1s, step: adopt}":                                           `there is no operation "merge"`,
-		"{kind: partition, form: bridge, for: 1s, step: adopt}":                                    "harms no link",
-		"{kind: kill, for: 1s, step: {name: adopt, nth: two}}":                                     `plan:3:52: "two": nth is a whole number`,
-		"{kind: kill, for: 1s, step: {name: adopt, when: 2}}":                                      "a step has no such member: use one of name, nth, on, after, disk, within, pick",
+		"{kind: partition, form: bridge, for: 1s, step: adopt}":                                    "affects no link",
+		"{kind: kill, for: 1s, step: {name: adopt, nth: two}}":                                     `plan:3:52: "two": nth must be an integer`,
+		"{kind: kill, for: 1s, step: {name: adopt, when: 2}}":                                      "a step has no such field: use one of name, nth, on, after, disk, within, pick",
 	} {
 		s, err := ReadPlan(strings.NewReader("format: 1\nfaults:\n  - " + text + "\n"))
 		if err == nil {

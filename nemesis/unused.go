@@ -20,7 +20,7 @@ func (s Schedule) Ignored(g Ground, specs []string) (notes []string) {
 			notes = append(notes, spec+": this seed's schedule has no room for it; raise --time, or run more seeds")
 		}
 		if x.kind.set.has(nameHard) && !x.hardens(g) {
-			notes = append(notes, spec+": hard has no effect, because it scales only random shares, delays and clock errors")
+			notes = append(notes, spec+": hard has no effect, because it scales only random message rates, delays and clock errors")
 		}
 		if x.kind.Name == restartAll.Name && x.kind.set.has(nameFor) {
 			notes = append(notes, fmt.Sprintf("%s: each node is down for only %s; use kill:all to keep nodes down", spec, restartPause))

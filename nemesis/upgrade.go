@@ -11,12 +11,12 @@ import (
 var upgrade = Kind{
 	Name:  "upgrade",
 	Code:  "OP",
-	About: "nodes restart one after another, as another build if one is named (upgrade:bin=PATH)",
+	About: "nodes restart one after another; with upgrade:bin=PATH they restart with that build",
 	Works: has[Processes],
 	Check: needNodes,
 	Refuses: func(cluster any, f Fault) string {
 		if f.Bin+f.Image != "" && !has[Builds](cluster) {
-			return "this runtime has one build alone: leave bin out, and nodes restart as what they are"
+			return "this runtime cannot switch builds: omit bin to restart the nodes with the same build"
 		}
 		return ""
 	},

@@ -9,7 +9,7 @@ import (
 var wipe = Kind{
 	Name:  "wipe",
 	Code:  "P4",
-	About: "nodes lose their disk, and come back as new members under their old names",
+	About: "nodes lose their whole disk, and rejoin empty under their old names",
 	Works: func(cluster any) bool { return has[Wipes](cluster) && has[Processes](cluster) },
 	Check: needNodes,
 	Takes: func(Fault) Loss { return Promises },

@@ -39,7 +39,7 @@ var faultFields = []field[Fault]{
 	{"nodes", func(f *Fault, n *yaml.Node) error {
 		return each(n, func(n *yaml.Node) error {
 			f.Nodes = append(f.Nodes, nodes.ID(n.Value))
-			return scalar(n, "", "the name of a node")
+			return scalar(n, "", "expected the name of a node")
 		})
 	}, func(f *Fault) any { return orNil(f.Nodes) }},
 	text("role", func(f *Fault) *string { return &f.Role }),
@@ -50,7 +50,7 @@ var faultFields = []field[Fault]{
 		return each(n, func(n *yaml.Node) error {
 			from, to, ok := strings.Cut(n.Value, ">")
 			if !ok || from == "" || to == "" {
-				return wrong(n, "a link is written as a1>b1")
+				return wrong(n, "expected a link, such as a1>b1")
 			}
 			f.Links = append(f.Links, nodes.Link{From: nodes.ID(from), To: nodes.ID(to)})
 			return nil
@@ -116,7 +116,7 @@ var damageFields = []field[nodes.Damage]{
 	text("form", func(d *nodes.Damage) *string { return (*string)(&d.Form) }),
 	{"seed", func(d *nodes.Damage, n *yaml.Node) (err error) {
 		if d.Seed, err = strconv.ParseUint(n.Value, 10, 64); err != nil {
-			return wrong(n, "a seed is a whole number, 0 or more")
+			return wrong(n, "seed must be an integer, 0 or more")
 		}
 		return nil
 	}, func(d *nodes.Damage) any {
@@ -137,7 +137,7 @@ var starvationFields = []field[nodes.Starvation]{
 func text[T any](name string, part func(*T) *string) field[T] {
 	return field[T]{name, func(to *T, n *yaml.Node) error {
 		*part(to) = n.Value
-		return scalar(n, "", name+" is a word")
+		return scalar(n, "", name+" must be a string")
 	}, func(of *T) any {
 		if *part(of) == "" {
 			return nil
@@ -158,7 +158,7 @@ func duration[T any](name string, part func(*T) *time.Duration) field[T] {
 func whole[T any](name string, part func(*T) *int) field[T] {
 	return field[T]{name, func(to *T, n *yaml.Node) (err error) {
 		if *part(to), err = strconv.Atoi(n.Value); err != nil {
-			return wrong(n, name+" is a whole number")
+			return wrong(n, name+" must be an integer")
 		}
 		return nil
 	}, func(of *T) any {
@@ -172,7 +172,7 @@ func whole[T any](name string, part func(*T) *int) field[T] {
 func flag[T any](name string, part func(*T) *bool) field[T] {
 	return field[T]{name, func(to *T, n *yaml.Node) error {
 		*part(to) = n.Value == "true"
-		return scalar(n, "!!bool", name+" is true or false")
+		return scalar(n, "!!bool", name+" must be true or false")
 	}, func(of *T) any {
 		if !*part(of) {
 			return nil
@@ -183,7 +183,7 @@ func flag[T any](name string, part func(*T) *bool) field[T] {
 
 func readDuration(to *time.Duration, n *yaml.Node) (err error) {
 	if *to, err = time.ParseDuration(n.Value); err != nil {
-		return wrong(n, "a duration is written as 200ms or 2.5s")
+		return wrong(n, "expected a duration, such as 200ms or 2.5s")
 	}
 	return nil
 }
@@ -223,7 +223,7 @@ func scalar(n *yaml.Node, tag, what string) error {
 
 func each(n *yaml.Node, do func(*yaml.Node) error) error {
 	if n.Kind != yaml.SequenceNode {
-		return wrong(n, "a list belongs here")
+		return wrong(n, "expected a list")
 	}
 	for _, item := range n.Content {
 		if err := do(item); err != nil {
@@ -246,7 +246,7 @@ const briefMax = 60 // bytes
 // readFields reads a mapping. An unknown or repeated key is an error.
 func readFields[T any](to *T, n *yaml.Node, what string, fields []field[T]) error {
 	if n.Kind != yaml.MappingNode {
-		return wrong(n, what+" is a mapping")
+		return wrong(n, what+" must be a mapping")
 	}
 	seen := map[string]bool{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
@@ -257,10 +257,10 @@ func readFields[T any](to *T, n *yaml.Node, what string, fields []field[T]) erro
 			for _, f := range fields {
 				known = append(known, f.name)
 			}
-			return wrong(key, what+" has no such member: use one of "+strings.Join(known, ", "))
+			return wrong(key, what+" has no such field: use one of "+strings.Join(known, ", "))
 		}
 		if seen[key.Value] {
-			return wrong(key, "this member is there twice")
+			return wrong(key, "this field appears twice")
 		}
 		seen[key.Value] = true
 		if err := fields[at].read(to, value); err != nil {
@@ -283,7 +283,7 @@ func writeFields[T any](of *T, fields []field[T]) any {
 		}
 		item := &yaml.Node{}
 		if err := item.Encode(value); err != nil {
-			panic(fmt.Sprintf("nemesis: a plan as YAML: %v", err)) // these are numbers, texts and lists
+			panic(fmt.Sprintf("nemesis: encode a plan as YAML: %v", err)) // these are numbers, texts and lists
 		}
 		if item.Kind == yaml.SequenceNode || slices.Contains([]string{"quality", "damage", "starvation", "step"}, f.name) {
 			item.Style = yaml.FlowStyle
@@ -325,7 +325,7 @@ func WriteYAML(w io.Writer, s Schedule) error {
 	e := yaml.NewEncoder(w)
 	e.SetIndent(2)
 	if err := e.Encode(n); err != nil {
-		return fmt.Errorf("a plan as YAML: %w", err)
+		return fmt.Errorf("write the plan as YAML: %w", err)
 	}
 	return e.Close()
 }
@@ -335,7 +335,7 @@ func readYAML(name string, data []byte) (Schedule, error) {
 	var doc, more yaml.Node
 	switch err := d.Decode(&doc); {
 	case err == io.EOF:
-		return nil, fmt.Errorf("%s:1:1: it is empty: a plan begins with format: 1", name)
+		return nil, fmt.Errorf("%s:1:1: the file is empty: a plan starts with format: 1", name)
 	case err != nil:
 		text := strings.TrimPrefix(err.Error(), "yaml: ")
 		if line, what, ok := strings.Cut(strings.TrimPrefix(text, "line "), ": "); ok && line != text {
@@ -348,7 +348,7 @@ func readYAML(name string, data []byte) (Schedule, error) {
 	var p plan
 	err := readFields(&p, doc.Content[0], "a plan", planFields)
 	if err == nil && d.Decode(&more) != io.EOF {
-		err = &misplaced{max(1, more.Line), max(1, more.Column), "something follows the plan: a file holds one"}
+		err = &misplaced{max(1, more.Line), max(1, more.Column), "unexpected text after the plan: a file may hold only one plan"}
 	}
 	if at, ok := err.(*misplaced); ok {
 		return nil, fmt.Errorf("%s:%d:%d: %s", name, at.line, at.column, at.text)
@@ -357,7 +357,7 @@ func readYAML(name string, data []byte) (Schedule, error) {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	if p.Format != 1 {
-		return nil, fmt.Errorf(`%s: "format" is %d: this program reads 1`, name, p.Format)
+		return nil, fmt.Errorf(`%s: "format" is %d, but this version reads only format 1`, name, p.Format)
 	}
 	return p.Faults, nil
 }

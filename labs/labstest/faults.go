@@ -44,7 +44,7 @@ func Faults(t *testing.T, start func(nodes.Spec) (labs.Cluster, error), kinds []
 		}
 		see := views[k.Name]
 		if see == nil {
-			t.Errorf("nobody looks at what a client sees of %s", k.Name)
+			t.Errorf("the fault %s has no entry in views or misuses", k.Name)
 			continue
 		}
 		for i, form := range k.Forms {
@@ -52,7 +52,7 @@ func Faults(t *testing.T, start func(nodes.Spec) (labs.Cluster, error), kinds []
 				w.t = t
 				f := k.Draw(rand.New(rand.NewPCG(uint64(i), 1)), w.ground, form)
 				if f.Kind == "" {
-					t.Fatal("these five members have no place for it")
+					t.Fatal("the five-node test topology has no target for this fault")
 				}
 				if why := f.Refused(w.c, w.ground); why != "" {
 					if !slices.Contains(cannot, k.Name) && !f.Is(lateCopies) {
@@ -62,14 +62,14 @@ func Faults(t *testing.T, start func(nodes.Spec) (labs.Cluster, error), kinds []
 				}
 				f.For = 2 * time.Second
 				if !w.answered(w.ways()) {
-					t.Fatal("nothing is wrong, and not all is answered")
+					t.Fatal("some requests got no reply although no fault is active")
 				}
 				see(w, k, f)
 			})
 		}
 		w.t = t
 		if k.Name == "power-loss" && w.losses > 0 && w.taken == 0 && !t.Failed() {
-			t.Error("no power loss took anything of what was not synced")
+			t.Error("no power loss discarded any unsynced write")
 		}
 	}
 }
@@ -106,11 +106,11 @@ func cut(w *world, k nemesis.Kind, f nemesis.Fault) {
 		return !slices.ContainsFunc(y.links(), func(l nodes.Link) bool { return slices.Contains(dead, l) })
 	}
 	if !slices.ContainsFunc(w.ways(), func(y way) bool { return !open(y) }) {
-		w.t.Errorf("%v is on no way", dead)
+		w.t.Errorf("no request route uses the links %v", dead)
 	}
 	w.passes(open)
 	if f.Every > 0 && !w.answered(w.ways()) {
-		w.t.Error("a link that flaps never carries anything")
+		w.t.Error("a flapping link never delivered a message")
 	}
 	held := false
 	if k.Name == "clog" {
@@ -120,15 +120,15 @@ func cut(w *world, k nemesis.Kind, f nemesis.Fault) {
 	}
 	if mute != "" {
 		if r := w.hears(mute, note{}, silence); r != nil {
-			w.t.Errorf("%v came from %s", r, mute)
+			w.t.Errorf("got the reply %v from %s, whose replies should be lost", r, mute)
 		}
 	}
 	heal()
 	if k.Name == "clog" && !w.until(func() bool { return held }) {
-		w.t.Error("what was held back never came")
+		w.t.Error("a held message was never delivered")
 	}
 	if mute != "" && w.state(mute).Notes != before+1 {
-		w.t.Errorf("%s had %d notes, was asked for one more, and has %d", mute, before, w.state(mute).Notes)
+		w.t.Errorf("%s had %d notes and was sent one more, but now has %d", mute, before, w.state(mute).Notes)
 	}
 }
 
@@ -148,11 +148,11 @@ func late(w *world, k nemesis.Kind, f nemesis.Fault) {
 		}
 		slowest = max(slowest, least)
 		if took, ok := got[y]; !ok || took < least {
-			w.t.Errorf("on %v it took %s (%v), not at least %s", y, took, ok, least)
+			w.t.Errorf("route %v took %s (answered: %v), want at least %s", y, took, ok, least)
 		}
 	}
 	if slowest == 0 {
-		w.t.Error("no way was slow")
+		w.t.Error("no route was slow")
 	}
 	heal()
 	if f.Form == "link" {
@@ -182,7 +182,7 @@ func spread(w *world, k nemesis.Kind, f nemesis.Fault, mean time.Duration) {
 	for range 10 {
 		for y, took := range w.ask(slow, patience) {
 			if least := harmed(y) * mean / 2; took < least {
-				w.t.Errorf("on %v it took %s, not at least %s", y, took, least)
+				w.t.Errorf("route %v took %s, want at least %s", y, took, least)
 			}
 			if took < harmed(y)*mean {
 				under++
@@ -190,7 +190,7 @@ func spread(w *world, k nemesis.Kind, f nemesis.Fault, mean time.Duration) {
 		}
 	}
 	if under == 0 {
-		w.t.Errorf("a delay of %s on an average never took less", mean)
+		w.t.Errorf("no delay was below the mean of %s", mean)
 	}
 	heal()
 }
@@ -214,7 +214,7 @@ func shuffled(w *world, k nemesis.Kind, f nemesis.Fault) {
 	for _, y := range w.ways() {
 		l := nodes.Link{From: y.to, To: y.via}
 		if y.via != "" && !slices.Contains(s.Hurts, l) {
-			w.orderly(l, "not harmed")
+			w.orderly(l, "without a fault")
 			break
 		}
 	}
@@ -253,7 +253,7 @@ func (w *world) orderly(l nodes.Link, how string) {
 			return
 		}
 	}
-	w.t.Errorf("%s, from %s to %s messages overtake each other time and again", how, l.From, l.To)
+	w.t.Errorf("%s, messages from %s to %s were reordered in every attempt", how, l.From, l.To)
 }
 
 const (
@@ -269,7 +269,7 @@ func (w *world) send(l nodes.Link) (got told) {
 		w.t.Errorf("%s does not answer", l.From)
 	}
 	if !w.until(func() bool { got = w.state(l.To); return got.Batch == w.batch && got.Marks == marks }) {
-		w.t.Errorf("of %d marks from %s to %s %d came", marks, l.From, l.To, got.Marks)
+		w.t.Errorf("sent %d marks from %s to %s, but %d arrived", marks, l.From, l.To, got.Marks)
 	}
 	w.run(100 * time.Millisecond) // wait for duplicates
 	return w.state(l.To)
@@ -290,7 +290,7 @@ func silent(w *world, k nemesis.Kind, f nemesis.Fault) {
 	}
 	s, heal := w.strike(k, f)
 	if !slices.Equal(s.Nodes, ids) {
-		w.t.Errorf("it hit %v, not %v", s.Nodes, ids)
+		w.t.Errorf("the fault hit %v, want %v", s.Nodes, ids)
 	}
 	w.passes(func(y way) bool { return !slices.Contains(ids, y.to) && !slices.Contains(ids, y.via) })
 	heard := false
@@ -313,11 +313,11 @@ func silent(w *world, k nemesis.Kind, f nemesis.Fault) {
 		case "pause":
 			right = now.Born == written[id].Born && now.Notes == written[id].Notes
 			if !w.until(func() bool { return heard }) {
-				w.t.Error("what was asked of a frozen node was never answered")
+				w.t.Error("a request to a paused node was never answered")
 			}
 		}
 		if !right || now.Damaged || (now.Born == written[id].Born) != (k.Name == "pause") {
-			w.t.Errorf("%s had %d notes, %d of them synced, and now is %+v", id, written[id].Notes, synced[id].Notes, now)
+			w.t.Errorf("%s had %d notes, %d of them synced; its state is now %+v", id, written[id].Notes, synced[id].Notes, now)
 		}
 	}
 }
@@ -334,7 +334,7 @@ func reborn(w *world, k nemesis.Kind, f nemesis.Fault) {
 	for _, id := range f.Nodes {
 		var now told
 		if !w.until(func() bool { now = w.state(id); return now.Born != before[id].Born }) || now.Boot != "restart" || now.Notes != before[id].Notes {
-			w.t.Errorf("%s had %d notes, and now is %+v", id, before[id].Notes, now)
+			w.t.Errorf("%s had %d notes; its state is now %+v", id, before[id].Notes, now)
 		}
 	}
 	heal()
@@ -351,7 +351,7 @@ func (w *world) look(at nodes.ID) (r reading) {
 		r.clock, r.to = time.Duration(state.Clock), w.c.Now()
 		return ok
 	}) {
-		w.t.Fatalf("%s does not tell the time", at)
+		w.t.Fatalf("%s did not report its clock", at)
 	}
 	return r
 }
@@ -372,7 +372,7 @@ func wrong(w *world, k nemesis.Kind, f nemesis.Fault) {
 	case "strobe":
 		f.Offset, f.Every = far, 2*time.Second
 	default:
-		w.t.Fatalf("nobody looks at clock:%s", f.Form)
+		w.t.Fatalf("clock:%s has no check", f.Form)
 	}
 	ids := w.hit(f)
 	before := map[nodes.ID]reading{}
@@ -394,13 +394,13 @@ func wrong(w *world, k nemesis.Kind, f nemesis.Fault) {
 			}
 			return off && on
 		}) {
-			w.t.Errorf("the clock of %s is not as %v makes it (%v, %v)", id, f, off, on)
+			w.t.Errorf("the clock of %s does not show the effect of %v (off: %v, on: %v)", id, f, off, on)
 		}
 	}
 	heal()
 	for _, id := range ids {
 		if least, most := gained(before[id], w.look(id)); least > exact || most < -exact {
-			w.t.Errorf("the clock of %s is healed, and %s to %s ahead", id, least, most)
+			w.t.Errorf("the clock of %s is still %s to %s ahead after the heal", id, least, most)
 		}
 	}
 }
@@ -428,7 +428,7 @@ func spoiled(w *world, k nemesis.Kind, f nemesis.Fault) {
 		heal()
 		for _, id := range ids {
 			if now := w.state(id); !now.Damaged || now.Notes >= before[id].Notes || form == nodes.Torn && now.Notes != before[id].Notes-1 {
-				w.t.Errorf("%s had %d synced notes, and now is %+v", id, before[id].Notes, now)
+				w.t.Errorf("%s had %d synced notes; its state is now %+v", id, before[id].Notes, now)
 			}
 		}
 		w.renew(ids)
@@ -436,14 +436,14 @@ func spoiled(w *world, k nemesis.Kind, f nemesis.Fault) {
 		_, heal := w.strike(k, f)
 		for _, id := range ids {
 			if r := w.hears(id, note{Sync: true}, silence); r != nil {
-				w.t.Errorf("%v came from %s, whose disk failed", r, id)
+				w.t.Errorf("got the reply %v from %s, whose disk failed", r, id)
 			}
 		}
 		w.passes(gone)
 		heal()
 		for _, id := range ids {
 			if now := w.state(id); now.Damaged || now.Notes < before[id].Notes || now.Boot != "restart" {
-				w.t.Errorf("%s had %d synced notes, and now is %+v", id, before[id].Notes, now)
+				w.t.Errorf("%s had %d synced notes; its state is now %+v", id, before[id].Notes, now)
 			}
 		}
 	case nodes.SlowFsync:
@@ -452,13 +452,13 @@ func spoiled(w *world, k nemesis.Kind, f nemesis.Fault) {
 		for _, id := range ids {
 			began := w.c.Now()
 			if w.notes(id, 1, note{Sync: true}); w.c.Now()-began < f.Damage.Delay {
-				w.t.Errorf("%s wrote in %s, on a disk that takes %s longer", id, w.c.Now()-began, f.Damage.Delay)
+				w.t.Errorf("a write on %s took only %s, although each fsync is delayed by %s", id, w.c.Now()-began, f.Damage.Delay)
 			}
 		}
 		w.passes(func(way) bool { return true })
 		heal()
 	default:
-		w.t.Fatalf("nobody looks at disk:%s", form)
+		w.t.Fatalf("disk:%s has no check", form)
 	}
 }
 
@@ -481,14 +481,14 @@ func Upgrade(t *testing.T, start func(nodes.Spec) (labs.Cluster, error), bin, ed
 		return slices.Compact(all)
 	}
 	if got := editions(); slices.Contains(got, edition) {
-		t.Fatalf("before it they are %v", got)
+		t.Fatalf("the nodes have the editions %v before the upgrade", got)
 	}
 	_, heal := w.strike(k, f)
 	if !w.until(func() bool { return slices.Equal(editions(), []string{edition}) }) {
-		t.Errorf("they never all become %s", edition)
+		t.Errorf("some nodes never reported the edition %s", edition)
 	}
 	heal()
 	if got := editions(); !slices.Equal(got, []string{edition}) {
-		t.Errorf("what was upgraded is %v in the end", got)
+		t.Errorf("the nodes have the editions %v after the upgrade", got)
 	}
 }

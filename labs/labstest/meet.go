@@ -28,7 +28,7 @@ func Meet(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 	w := newWorld(t, start)
 	c, can := w.c.(harmed)
 	if !can {
-		t.Fatal("it cannot be harmed in every way")
+		t.Fatal("the cluster does not support every fault")
 	}
 	ctx := context.Background()
 	must := func(err error) {
@@ -60,30 +60,30 @@ func Meet(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 			}
 			again()
 		}},
-		{"what passes one way is done though nobody hears of it", func() {
+		{"a request takes effect even if its reply is cut off", func() {
 			heal := harm(nodes.Quality{Cut: true}, nodes.Link{From: "b1", To: "a1"})
 			before := w.state("b1").Life
 			if w.hears("a1", ask{"b1"}, silence) != nil || w.state("b1").Life < before+2 {
-				w.t.Error("an answer came over a cut, or the question did not pass the way that is open")
+				w.t.Error("a reply crossed a cut link, or the request did not cross the open direction")
 			}
 			heal()
 		}},
-		{"what one client is not told waits for it alone", func() {
+		{"holding the replies to one client does not affect other links", func() {
 			heal := harm(nodes.Quality{Hold: true}, nodes.Link{From: "a1", To: client.ID})
 			heard := false
 			w.c.Call(client, "a1", ask{}, patience, func(_ any, ok bool) { heard = ok })
 			if w.run(silence); heard {
-				w.t.Error("a reply came that was held back")
+				w.t.Error("a held reply arrived before the heal")
 			}
 			if !w.answered([]way{{"b1", "a1"}}) {
-				w.t.Error("another link of the same member is clogged too")
+				w.t.Error("another link of the same node is clogged too")
 			}
 			heal()
 			if !w.until(func() bool { return heard }) {
-				w.t.Error("a reply that was held back never came")
+				w.t.Error("a held reply never arrived")
 			}
 		}},
-		{"what is done to a node is not done to a client of that name", func() {
+		{"a fault on a node does not affect a client of the same name", func() {
 			heal := harm(nodes.Quality{Cut: true}, nodes.Link{From: "a1", To: "b1"}, nodes.Link{From: "b1", To: "a1"})
 			namesake, heard := nodes.Member{ID: "b1", Region: "A", Zone: "A1"}, false
 			if !w.until(func() bool {
@@ -95,7 +95,7 @@ func Meet(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 			}
 			heal()
 		}},
-		{"a kill ends a pause, and two boots are one", func() {
+		{"a kill ends a pause, and a second boot does nothing", func() {
 			born := w.state("a1").Born
 			must(c.Pause(ctx, "a1"))
 			must(c.Kill(ctx, "a1"))
@@ -107,26 +107,26 @@ func Meet(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 			must(c.Boot(ctx, "a1"))
 			must(c.Resume(ctx, "a1"))
 			if now := w.state("a1"); now.Born == born || now.Boot != "restart" {
-				w.t.Errorf("born at %d, it now is %+v", born, now)
+				w.t.Errorf("the node had booted at %d; its state is now %+v", born, now)
 			}
 		}},
-		{"a wrong clock outlasts a kill", func() {
+		{"clock skew survives a kill", func() {
 			before := w.look("b1")
 			must(c.Skew(ctx, "b1", time.Hour, 0))
 			must(c.Kill(ctx, "b1"))
 			must(c.Boot(ctx, "b1"))
 			if least, _ := gained(before, w.look("b1")); least < 59*time.Minute {
-				w.t.Errorf("its clock is %s ahead", least)
+				w.t.Errorf("the node's clock is %s ahead", least)
 			}
 			must(c.Skew(ctx, "b1", 0, 0))
 		}},
-		{"what is stored is not harmed under a node that runs", func() {
+		{"stored data cannot be damaged while the node runs", func() {
 			w.notes("b1", 1, note{Sync: true})
 			if _, err := c.Damage(ctx, "b1", nodes.Damage{Form: nodes.Truncate}); err == nil {
-				w.t.Error("it was")
+				w.t.Error("the fault was accepted, want an error")
 			}
 		}},
-		{"a node whose disk failed boots, whether it is missed or not yet", func() {
+		{"a node whose disk failed boots, even before its exit is noticed", func() {
 			w.notes("b1", 1, note{Sync: true})
 			heal, err := c.Damage(ctx, "b1", nodes.Damage{Form: nodes.FailedFsync})
 			must(err)
@@ -136,21 +136,21 @@ func Meet(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 			must(heal(ctx))
 			must(c.Boot(ctx, "b1"))
 			if now := w.state("b1"); now.Notes < 1 || now.Damaged {
-				w.t.Errorf("after a failed fsync it is %+v", now)
+				w.t.Errorf("after a failed fsync, the node's state is %+v", now)
 			}
 		}},
-		{"who does not exist is not harmed", func() {
+		{"a fault on an unknown node is refused", func() {
 			_, links := c.Degrade(ctx, []nodes.Link{{From: "z1", To: "z2"}}, nodes.Quality{Cut: true})
 			if links == nil || c.Kill(ctx, "z1") == nil || c.Pause(ctx, "z1") == nil {
-				w.t.Error("it was")
+				w.t.Error("the fault was accepted, want an error")
 			}
 		}},
-		{"a node that dies unasked is broken, and boots again", func() {
+		{"a node that panics is reported as broken, and boots again", func() {
 			w.c.Call(client, "b1", die{}, time.Second, func(any, bool) {})
 			err := w.c.Run(w.c.Now() + patience)
 			broken := (*nodes.Broken)(nil)
 			if !errors.As(err, &broken) || broken.Node != "b1" || !strings.HasPrefix(broken.What, "panic: as it was told (witness.go:") {
-				w.t.Fatalf("it is said of it: %v", err)
+				w.t.Fatalf("got the error %v, want the panic of b1", err)
 			}
 			must(c.Boot(ctx, "b1"))
 		}},
@@ -158,11 +158,11 @@ func Meet(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 		t.Run(meeting.name, func(t *testing.T) {
 			w.t = t
 			if !w.answered(w.ways()) {
-				t.Fatal("nothing is wrong, and not all is answered")
+				t.Fatal("some requests got no reply although no fault is active")
 			}
 			meeting.do()
 			if !w.answered(w.ways()) {
-				t.Error("all is healed, and not all is answered")
+				t.Error("some requests got no reply after all faults were healed")
 			}
 		})
 	}

@@ -44,7 +44,7 @@ func Misuse(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 		for i, form := range forms {
 			f := k.Draw(rand.New(rand.NewPCG(uint64(i), 2)), ground, form)
 			if f.Kind == "" {
-				t.Fatalf("these five members have no place for %s:%s", k.Name, form)
+				t.Fatalf("the five-node test topology has no target for %s:%s", k.Name, form)
 			}
 			f.At, f.For = time.Duration(len(plan))*every, long
 			plan = append(plan, f)
@@ -55,13 +55,13 @@ func Misuse(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 		t.Fatal(err)
 	}
 	if len(run.History.Windows) != len(plan) {
-		t.Fatalf("%d windows of %d faults", len(run.History.Windows), len(plan))
+		t.Fatalf("got %d windows for %d faults", len(run.History.Windows), len(plan))
 	}
 	doubled := 0
 	for i, w := range run.History.Windows {
 		f := plan[i]
 		if !w.Took || w.Kind != f.Kind || w.Form != f.Form {
-			t.Errorf("%v came to %+v", f, w)
+			t.Errorf("the fault %v has the window %+v", f, w)
 			continue
 		}
 		if see := misuses[f.Kind]; see != nil {
@@ -75,7 +75,7 @@ func Misuse(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 			}
 		}
 		if n == 0 {
-			t.Errorf("nobody asked under %v", f)
+			t.Errorf("no request was sent during %v", f)
 		}
 		doubled += n
 	}
@@ -85,7 +85,7 @@ func Misuse(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 		case told:
 			got[op.Node] = max(got[op.Node], out.Ticks)
 			if op.Phase == history.Final && out.Seat != "home" && op.Node == "a1" {
-				t.Errorf("in the end what was moved is at %q", out.Seat)
+				t.Errorf("an admin operation was not undone: the stored name is %q", out.Seat)
 			}
 		default:
 			if op.In == (tick{}) {
@@ -98,7 +98,7 @@ func Misuse(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 		sum += n
 	}
 	if sum != asked+doubled {
-		t.Errorf("clients ticked %d times, %d of them while they submitted twice, and members counted %d", asked, doubled, sum)
+		t.Errorf("clients sent %d ticks, %d of them during duplicate-submit, but the nodes counted %d", asked, doubled, sum)
 	}
 }
 
@@ -118,7 +118,7 @@ func operated(t *testing.T, run *labs.Run, f nemesis.Fault, w history.Window) {
 			return
 		}
 	}
-	t.Error("nobody saw it done")
+	t.Error("no client saw the effect of the admin operation")
 }
 
 // crashed checks a client crash: the crashed clients send nothing, the others continue, and the crashed ones resume afterwards.
@@ -134,11 +134,12 @@ func crashed(t *testing.T, run *labs.Run, f nemesis.Fault, w history.Window) {
 			after++
 		}
 		if hits(w, op) && op.Call < w.Start && op.Return > w.Start {
-			t.Errorf("operation %d goes on though its client is dead", op.Index)
+			t.Errorf("operation %d continued after its client crashed", op.Index)
 		}
 	}
 	if dead > 0 || (others > 0) == (f.Form == "all") || after == 0 {
-		t.Errorf("%d operations of dead clients, %d of others, and %d when they were back", dead, others, after)
+		t.Errorf("operations: %d by crashed clients, %d by other clients, %d by crashed clients after their restart",
+			dead, others, after)
 	}
 }
 
@@ -146,7 +147,7 @@ func crashed(t *testing.T, run *labs.Run, f nemesis.Fault, w history.Window) {
 func Lab() labs.Lab {
 	operation := func(kind, name string) labs.Operation {
 		return labs.Operation{
-			Kind: kind, Name: name, About: "one member is told a name",
+			Kind: kind, Name: name, About: "store a name on one node",
 			Aims: func(nodes.Topology) []nemesis.Aim { return []nemesis.Aim{{Group: "G", Nodes: []nodes.ID{"a1"}}} },
 			Do:   func(nemesis.Aim) any { return seat{kind + ":" + name} },
 			Undo: func(nemesis.Aim) any { return seat{"home"} },
@@ -154,7 +155,7 @@ func Lab() labs.Lab {
 		}
 	}
 	return labs.Lab{
-		Name: "witness", About: "members that tell what befell them", System: System(),
+		Name: "witness", About: "nodes that report the faults that they observe", System: System(),
 		Topology:   func(int) (nodes.Topology, error) { return topology(), nil },
 		Workload:   func(nodes.Topology, *rand.Rand) labs.Workload { return &load{read: map[nodes.ID]int{}} },
 		Outcome:    func(any, any) history.Outcome { return history.OK },

@@ -13,7 +13,7 @@ import (
 	"faultlab/labs"
 )
 
-var reached = flag.Int("reached", 0, "let Reached do so many seeds of everything, and say which probes and which refusals none of them came to")
+var reached = flag.Int("reached", 0, "run this many seeds, and list the probes and rejections that no run reached")
 
 var refusals = regexp.MustCompile(`(?:Refused|NotNow|NotYet)\{"([^"]+)"`)
 
@@ -23,7 +23,7 @@ var refusals = regexp.MustCompile(`(?:Refused|NotNow|NotYet)\{"([^"]+)"`)
 // Why.
 func (x Trial) Reached(t *testing.T, folder string, guards map[string]string) {
 	if *reached == 0 {
-		t.Skip("it takes a while: -reached 30")
+		t.Skip("this test is slow; run it with -reached 30")
 	}
 	told := map[string]int{}
 	files, err := filepath.Glob(filepath.Join(folder, "*.go"))
@@ -75,7 +75,7 @@ func (x Trial) Reached(t *testing.T, folder string, guards map[string]string) {
 		}
 	}
 	slices.Sort(untold)
-	t.Logf("no client was told:\n\t%s", strings.Join(untold, "\n\t"))
+	t.Logf("rejections that no client received:\n\t%s", strings.Join(untold, "\n\t"))
 }
 
 // reason returns the field Why of a reply, or "" if it has none.

@@ -20,7 +20,7 @@ import (
 	"faultlab/nodes"
 )
 
-var medians = flag.Int("medians", 0, "let Bugs do so many seeds of each bug, and say in how many seeds it is caught")
+var medians = flag.Int("medians", 0, "run this many seeds of each bug, and log the median number that catches it")
 
 // A Trial is a lab under test, with the function that starts its clusters.
 type Trial struct {
@@ -118,10 +118,10 @@ func (x Trial) median(t *testing.T, bug nodes.Bug) {
 		}
 	}
 	if slices.Sort(took); len(took) == 0 {
-		t.Errorf("%s: caught in none of %d seeds", bug.Name, *medians)
+		t.Errorf("%s: not caught in %d seeds", bug.Name, *medians)
 		return
 	}
-	t.Logf("%s: median of seeds to catch it %d, first %d", bug.Name, took[len(took)/2], first)
+	t.Logf("%s: a median of %d seeds catches it; the first failing seed is %d", bug.Name, took[len(took)/2], first)
 }
 
 // A Case describes one run of Holds.
@@ -203,7 +203,7 @@ func (x Trial) Repeats(t *testing.T, o labs.Options, probe string) {
 				t.Fatal(err)
 			}
 			if len(data) < 1000 {
-				t.Errorf("%s is too short to say anything: %d bytes", name, len(data))
+				t.Errorf("%s is too short for a meaningful comparison: %d bytes", name, len(data))
 			}
 			text[name] = string(data)
 		}
@@ -231,12 +231,12 @@ func (x Trial) Guide(t *testing.T) {
 	}
 	for _, g := range x.Lab.Guarantees(top) {
 		if row := fmt.Sprintf("\n| %s | %s | %s ", g.ID, g.Name, g.Statement); !strings.Contains(x.Lab.Guide, row) {
-			t.Errorf("README.md has no row that begins with %s", row)
+			t.Errorf("Lab.Guide has no row that starts with %s", row)
 		}
 	}
 	for _, b := range x.Lab.System.Bugs {
 		if row := fmt.Sprintf("\n| %s | %s | %s |", b.Name, b.About, strings.Join(b.Refutes, ", ")); !strings.Contains(x.Lab.Guide, row) {
-			t.Errorf("README.md has no row %s", row)
+			t.Errorf("Lab.Guide has no row %s", row)
 		}
 	}
 	if len(x.Lab.Protocol) > 0 {
@@ -244,7 +244,7 @@ func (x Trial) Guide(t *testing.T) {
 	}
 	for _, m := range x.Lab.Messages {
 		if text := m.Markdown(); !strings.Contains(x.Lab.Guide, text) {
-			t.Errorf("README.md does not have this:\n%s", text)
+			t.Errorf("Lab.Guide lacks this example:\n%s", text)
 		}
 	}
 }

@@ -90,7 +90,7 @@ func (w *world) state(of nodes.ID) (state told) {
 		state = reply
 		return ok
 	}) {
-		w.t.Fatalf("%s does not say how it is", of)
+		w.t.Fatalf("%s did not report its state", of)
 	}
 	return state
 }
@@ -100,7 +100,7 @@ func (w *world) notes(at nodes.ID, n int, b note) {
 	w.t.Helper()
 	for range n {
 		if w.hears(at, b, patience) != (yes{}) {
-			w.t.Fatalf("%s noted nothing", at)
+			w.t.Fatalf("%s did not acknowledge a note", at)
 		}
 	}
 }
@@ -163,10 +163,10 @@ func (w *world) passes(open func(way) bool) {
 		}
 	}
 	if len(shut) > 0 {
-		w.t.Errorf("answers came on %v", shut)
+		w.t.Errorf("got replies on the blocked routes %v", shut)
 	}
 	if !w.answered(missing) {
-		w.t.Errorf("no answer ever came on some of %v", missing)
+		w.t.Errorf("some of the routes %v never got a reply", missing)
 	}
 }
 
@@ -195,12 +195,12 @@ func (w *world) strike(k nemesis.Kind, f nemesis.Fault) (nemesis.Strike, func())
 			}
 		}
 		if !w.answered(w.ways()) {
-			w.t.Fatalf("healed of %v, and not all is answered", f)
+			w.t.Fatalf("some requests got no reply after %v was healed", f)
 		}
 	}
 	if err != nil || !s.Took {
 		heal()
-		w.t.Fatalf("%v did not strike: %v, %s", f, err, s.Why)
+		w.t.Fatalf("%v was not injected: %v, %s", f, err, s.Why)
 	}
 	return s, heal
 }

@@ -107,12 +107,12 @@ func Read(r io.Reader, operations int) (*Trace, error) { return read(r, operatio
 func read(r io.Reader, operations, budget int) (*Trace, error) {
 	plain, err := gzip.NewReader(r)
 	if err != nil {
-		return nil, fmt.Errorf("it is not a gzip file: %w", err)
+		return nil, fmt.Errorf("the trace is not a gzip file: %w", err)
 	}
 	lines := &lineReader{in: bufio.NewReaderSize(plain, 1<<16), budget: budget}
 	var h header
 	if err := lines.next(&h, budget/16); err == io.EOF {
-		return nil, errors.New("it is empty")
+		return nil, errors.New("the trace is empty")
 	} else if err != nil {
 		return nil, err
 	}
@@ -135,7 +135,8 @@ func read(r io.Reader, operations, budget int) (*Trace, error) {
 		t.Events = append(t.Events, e)
 	}
 	if len(t.Events) < h.Count {
-		return nil, fmt.Errorf("it has %d events, and its first line announces %d; a part is missing", len(t.Events), h.Count)
+		return nil, fmt.Errorf("the trace has %d events, but its first line announces %d; a part is missing",
+			len(t.Events), h.Count)
 	}
 	return t, nil
 }
@@ -156,7 +157,7 @@ func (l *lineReader) next(v any, limit int) error {
 		l.line, l.used = append(l.line, part...), l.used+len(part)
 		switch {
 		case l.used > l.budget:
-			return fmt.Errorf("it is too large: the limit is %d MiB after decompression", l.budget>>20)
+			return fmt.Errorf("the trace is too large: the limit is %d MiB after decompression", l.budget>>20)
 		case len(l.line) > limit:
 			return fmt.Errorf("line %d is too long: the limit is %d KiB", l.number, limit>>10)
 		case err == bufio.ErrBufferFull:
@@ -164,7 +165,7 @@ func (l *lineReader) next(v any, limit int) error {
 		case err == io.EOF && len(l.line) == 0:
 			return io.EOF
 		case err != nil && err != io.EOF:
-			return fmt.Errorf("it is damaged or incomplete at line %d: %w", l.number, err)
+			return fmt.Errorf("the trace is damaged or incomplete at line %d: %w", l.number, err)
 		}
 		if err := json.Unmarshal(l.line, v); err != nil {
 			return fmt.Errorf("line %d: %w", l.number, err)
@@ -181,7 +182,7 @@ func (h *header) validate() (map[string]bool, error) {
 	case !slices.Contains([]Source{Simulator, GoPrograms, Processes, Containers}, h.Source):
 		return nil, fmt.Errorf("unknown source %.40q", h.Source)
 	case h.Count < 0 || h.Count > MaxEvents:
-		return nil, fmt.Errorf("it announces %d events; the limit is %d", h.Count, MaxEvents)
+		return nil, fmt.Errorf("the trace announces %d events; the limit is %d", h.Count, MaxEvents)
 	case h.End < 0 || h.End > maxFileTime:
 		return nil, fmt.Errorf("end_ns %d is not between 0 and %v", h.End, maxFileTime)
 	}

@@ -53,7 +53,7 @@ func TestATraceFileIsReadAsItWasWritten(t *testing.T) {
 func TestAnInvalidTraceFileIsRejected(t *testing.T) {
 	text := plainText(t, forwarded())
 	for _, tc := range []struct{ old, new, want string }{
-		{text, "", "it is empty"},
+		{text, "", "the trace is empty"},
 		{`"format":1`, `"format":2`, "line 1: format 2; this version reads format 1"},
 		{`"processes"`, `"other"`, `unknown source "other"`},
 		{`"events":14`, `"events":15`, "a part is missing"},

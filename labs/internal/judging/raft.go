@@ -59,7 +59,7 @@ type KeepUp struct {
 
 // Statement returns the claim that is checked.
 func (k KeepUp) Statement() string {
-	return fmt.Sprintf("From %s after the last fault, every replica applies an entry within %s of the first replica.",
+	return fmt.Sprintf("Starting %s after the last fault, all replicas apply each Raft log entry within %s of each other.",
 		Limit(Recovery), Limit(k.Within))
 }
 
@@ -115,7 +115,7 @@ func (k KeepUp) Check(h *history.History) history.Result {
 		}
 	}
 	if judged == 0 {
-		return Missing(h, "no replica reported an entry after recovery")
+		return Missing(h, "no replica reported applying a log entry after recovery")
 	}
-	return history.Passed("all replicas applied %s in time", Count(judged, "sampled entry"))
+	return history.Passed("all replicas applied %s within %s of each other", Count(judged, "sampled log entry"), Limit(k.Within))
 }

@@ -104,7 +104,8 @@ func OneNodeDown(t nodes.Topology, r Requests) Outage {
 	failover := judging.Failover(t)
 	return Outage{
 		ID: "A1", Name: "available-one-node-down",
-		Statement: fmt.Sprintf("From %s after one node crashes, pauses or is cut off, 99%% of %s are answered, with no gap over 2 s.",
+		Statement: fmt.Sprintf("Starting %s after one node crashes, pauses or is cut off, "+
+			"99%% of %s are answered, and no outage exceeds 2 s.",
 			judging.Limit(failover), r.Name),
 		Exercised: labs.DownsOne, Requests: r, Settle: failover, during: judging.NodeDown,
 		Scope: func(_ *history.History, f checker.Faults) (string, bool) {

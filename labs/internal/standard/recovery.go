@@ -28,7 +28,8 @@ type Recovery struct {
 func (r Recovery) Guarantee() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "R1", Name: "recovers",
-		Statement: fmt.Sprintf("Within %s of the last heal, all clients are served again: writes succeed, and 99%% of %s are answered.",
+		Statement: fmt.Sprintf("Within %s after the last fault ends, all clients are served again: "+
+			"writes succeed, and 99%% of %s are answered.",
 			judging.Limit(judging.Recovery), r.Requests.Name),
 		Under: labs.SafetyFaults, Checker: r,
 	}
@@ -52,16 +53,18 @@ func CleansUp(claim string, unfinished ...func(h *history.History) []string) lab
 		Tier: labs.TierImplementation, Under: labs.SafetyFaults, Inside: true,
 		Checker: checker.Func(func(h *history.History) history.Result {
 			if h.End < h.Healed+judging.Recovery {
-				return history.Skipped("the run ended less than %s after the last heal", judging.Limit(judging.Recovery))
+				return history.Skipped("the run ended less than %s after the faults were healed", judging.Limit(judging.Recovery))
 			}
 			var left []string
 			for _, find := range unfinished {
 				left = append(left, find(h)...)
 			}
 			if len(left) == 0 {
-				return history.Passed("no work was left %s after the last heal", judging.Seconds(h.End-h.Healed))
+				return history.Passed("no background work was pending %s after the faults were healed",
+					judging.Seconds(h.End-h.Healed))
 			}
-			r := history.Refuted(nil, "work was left %s after the last heal: %s", judging.Seconds(h.End-h.Healed), judging.List(left))
+			r := history.Refuted(nil, "background work was still pending %s after the faults were healed: %s",
+				judging.Seconds(h.End-h.Healed), judging.List(left))
 			if slices.ContainsFunc(h.Stalls, func(s history.Stall) bool { return s.End > h.End-judging.Recovery }) {
 				return history.Doubted("%s; the machine was overloaded, which may be the cause", r.Reason)
 			}

@@ -117,7 +117,7 @@ func Lab() labs.Lab {
 	}
 }
 
-// resolve says who kept the number by the last event.
+// resolve returns the node that emitted the last event, which is the node that stores the number.
 func resolve(h *history.History, _ string) []nodes.ID {
 	if len(h.Events) == 0 {
 		return nil
@@ -155,14 +155,15 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 func guarantees(nodes.Topology) []labs.Guarantee {
 	all := []string{"partition", "kill", "power-loss", "pause", "slow", "loss"}
 	return []labs.Guarantee{
-		{ID: "R1", Name: "keeps", Statement: "The number is never less than one that was acknowledged or read.", Under: all, Checker: checker.Func(keeps)},
+		{ID: "R1", Name: "keeps", Statement: "A read never returns less than a number that was acknowledged or read earlier.",
+			Under: all, Checker: checker.Func(keeps)},
 		{ID: "R2", Name: "answers", Statement: "Without faults every operation succeeds.", Checker: checker.Func(answers)},
 		{ID: "R3", Name: "outlives-power", Statement: "The number survives a loss of power.", Under: all, Checker: checker.Func(keeps),
 			Exercised: func(s nemesis.Schedule) string {
 				if slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Kind == "power-loss" }) {
 					return ""
 				}
-				return "the power stayed on"
+				return "this run has no power loss"
 			}},
 	}
 }
@@ -200,7 +201,8 @@ func keeps(h *history.History) history.Result {
 		}
 		if n, ok := op.Out.(Number); ok && op.Outcome == history.OK {
 			if n.N < most.n {
-				return history.Refuted([]int{most.op, i}, "operation %d read %d, though %d was known", i, n.N, most.n)
+				return history.Refuted([]int{most.op, i}, "operation %d read %d, but %d had already been acknowledged or read",
+					i, n.N, most.n)
 			}
 			if op.Phase == history.Final {
 				final++
