@@ -44,7 +44,7 @@ func (run *Run) Work() time.Duration {
 	perEvent := builtInEvent
 	if run.Description != nil {
 		perEvent = kernelEvent
-	} else if run.Options.foreign() {
+	} else if run.Options.thirdParty() {
 		perEvent = programEvent
 	}
 	work := startWork + time.Duration(len(run.History.Ops))*operationWork

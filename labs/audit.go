@@ -31,7 +31,7 @@ type Disk struct {
 func (run *Run) Audit(lab Lab, disks []Disk) {
 	for _, a := range lab.Audits {
 		r := history.Skipped("the run folder has no copy of the nodes' disks")
-		if run.Options.foreign() {
+		if run.Options.thirdParty() {
 			r = history.Skipped("the file format of third-party nodes is unknown")
 		} else if len(disks) > 0 {
 			r = a.Check(run, disks)
@@ -45,9 +45,9 @@ func (run *Run) Audit(lab Lab, disks []Disk) {
 // Replayed boots one node in isolation from a saved disk, and returns the events that it emits while it recovers from its logs.
 // Its messages are dropped. Replayed returns an error if the node panics.
 func Replayed(system nodes.System, bug string, t nodes.Topology, d Disk) (events []any, err error) {
-	env := &alone{id: d.Node, topology: t, logs: map[string]*still{}, rand: rand.New(nodes.Generator(0, "replay"))}
+	env := &isolatedEnv{id: d.Node, topology: t, logs: map[string]*memoryLog{}, rand: rand.New(nodes.Generator(0, "replay"))}
 	for _, l := range d.Logs {
-		env.logs[l.Name] = &still{l}
+		env.logs[l.Name] = &memoryLog{l}
 	}
 	defer func() {
 		if what := recover(); what != nil {
@@ -58,50 +58,50 @@ func Replayed(system nodes.System, bug string, t nodes.Topology, d Disk) (events
 	return env.events, nil
 }
 
-// alone is the environment of a node that Replayed boots in isolation.
-type alone struct {
+// isolatedEnv is the environment of a node that Replayed boots in isolation.
+type isolatedEnv struct {
 	id       nodes.ID
 	topology nodes.Topology
-	logs     map[string]*still
+	logs     map[string]*memoryLog
 	rand     *rand.Rand
 	events   []any
 }
 
-func (a *alone) ID() nodes.ID                { return a.id }
-func (a *alone) Topology() nodes.Topology    { return a.topology }
-func (a *alone) Now() time.Time              { return time.Unix(0, 0).UTC() }
-func (a *alone) Rand() *rand.Rand            { return a.rand }
-func (a *alone) Send(nodes.ID, any)          {}
-func (a *alone) After(time.Duration, string) {}
-func (a *alone) Disk() nodes.Disk            { return a }
-func (a *alone) Boot() nodes.Boot            { return nodes.Restart }
-func (a *alone) Emit(event any)              { a.events = append(a.events, event) }
-func (a *alone) Reached(string)              {}
-func (a *alone) Logf(string, ...any)         {}
-func (a *alone) Sync()                       {}
+func (a *isolatedEnv) ID() nodes.ID                { return a.id }
+func (a *isolatedEnv) Topology() nodes.Topology    { return a.topology }
+func (a *isolatedEnv) Now() time.Time              { return time.Unix(0, 0).UTC() }
+func (a *isolatedEnv) Rand() *rand.Rand            { return a.rand }
+func (a *isolatedEnv) Send(nodes.ID, any)          {}
+func (a *isolatedEnv) After(time.Duration, string) {}
+func (a *isolatedEnv) Disk() nodes.Disk            { return a }
+func (a *isolatedEnv) Boot() nodes.Boot            { return nodes.Restart }
+func (a *isolatedEnv) Emit(event any)              { a.events = append(a.events, event) }
+func (a *isolatedEnv) Reached(string)              {}
+func (a *isolatedEnv) Logf(string, ...any)         {}
+func (a *isolatedEnv) Sync()                       {}
 
-func (a *alone) Log(name string) nodes.Log {
+func (a *isolatedEnv) Log(name string) nodes.Log {
 	l := a.logs[name]
 	if l == nil {
-		l = &still{nodes.StoredLog{Name: name, First: 1}}
+		l = &memoryLog{nodes.StoredLog{Name: name, First: 1}}
 		a.logs[name] = l
 	}
 	return l
 }
 
-// still is an in-memory log for Replayed. Writes to it do not change the saved disk.
-type still struct{ nodes.StoredLog }
+// memoryLog is an in-memory log for Replayed. Writes to it do not change the saved disk.
+type memoryLog struct{ nodes.StoredLog }
 
-func (l *still) Append(rec []byte) uint64 {
+func (l *memoryLog) Append(rec []byte) uint64 {
 	l.Records = append(l.Records, rec)
 	return l.First + uint64(len(l.Records)) - 1
 }
 
-func (l *still) Snapshot(upTo uint64, data []byte) {
+func (l *memoryLog) Snapshot(upTo uint64, data []byte) {
 	gone := min(upTo+1-l.First, uint64(len(l.Records)))
 	l.StoredLog.Snapshot, l.First, l.Records = data, upTo+1, l.Records[gone:]
 }
 
-func (l *still) Read() (snapshot []byte, first uint64, records [][]byte, err error) {
+func (l *memoryLog) Read() (snapshot []byte, first uint64, records [][]byte, err error) {
 	return l.StoredLog.Snapshot, l.First, l.Records, l.Damage
 }

@@ -28,7 +28,7 @@ func TestWhatChanceLeftOutOfOneRunDoesNoHarmToASetThatJudgedIt(t *testing.T) {
 	broken := missed
 	broken.chance = false
 	struck, idle := passed, missed // at steps
-	struck.drilled, idle.drilled, idle.faults = true, true, map[string]bool{"slow": false}
+	struck.stepTriggered, idle.stepTriggered, idle.faults = true, true, map[string]bool{"slow": false}
 	for _, test := range []struct {
 		name    string
 		passed  int

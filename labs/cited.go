@@ -16,7 +16,7 @@ import (
 // Cited returns one line for each operation that a result names: its client, node, request, times and outcome. After most lines,
 // a last line counts the other operations.
 func (run *Run) Cited(system nodes.System, r history.Result, most int) (lines []string) {
-	codec, err := vocabulary(system)
+	codec, err := historyCodec(system)
 	if err != nil {
 		return nil
 	}
@@ -29,12 +29,12 @@ func (run *Run) Cited(system nodes.System, r history.Result, most int) (lines []
 			return append(lines, "and "+judging.Count(len(r.Ops)-n, "more operation"))
 		}
 		op := &run.History.Ops[at]
-		line := fmt.Sprintf("operation %d: %s to %s at %s: %s", i, op.Client, op.Node, moment(op.Call), told(codec, op.In))
+		line := fmt.Sprintf("operation %d: %s to %s at %s: %s", i, op.Client, op.Node, moment(op.Call), formatBody(codec, op.In))
 		if line += ", " + string(op.Outcome); op.Outcome != history.Unknown {
 			line += " at " + moment(op.Return)
 		}
 		if op.Out != nil {
-			line += ": " + told(codec, op.Out)
+			line += ": " + formatBody(codec, op.Out)
 		}
 		lines = append(lines, line)
 	}
@@ -43,8 +43,8 @@ func (run *Run) Cited(system nodes.System, r history.Result, most int) (lines []
 
 func moment(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
 
-// told returns a message body as truncated JSON, or only its type if it has no other field.
-func told(codec *wire.Codec, body any) string {
+// formatBody returns a message body as truncated JSON, or only its type if it has no other field.
+func formatBody(codec *wire.Codec, body any) string {
 	const most = 120 // runes
 	text, err := codec.Encode(body)
 	if err != nil {

@@ -15,38 +15,38 @@ import (
 // request is queued, so a slow reply does not cause a burst.
 type client struct {
 	Client
-	e     *engine
-	gaps  *rand.Rand // for request times only, so that the workload's use of Rand does not shift them
-	mean  time.Duration
-	names int // number of retired identities
+	e       *engine
+	gaps    *rand.Rand // for request times only, so that the workload's use of Rand does not shift them
+	mean    time.Duration
+	retired int // number of retired identities
 
 	scripted bool            // requests are due at the times of another run
 	script   []time.Duration // the remaining due times, if scripted
 
 	busy    bool // an operation is in progress
-	owed    int  // requests that are due and not yet sent; at most 1 unless scripted
+	overdue int  // requests that are due and not yet sent; at most 1 unless scripted
 	reading bool // the final reads have started and are not finished
 
 	returned time.Duration // when the last operation returned
-	heard    nodes.ID      // the node that the last operation was sent to
+	lastNode nodes.ID      // the node that the last operation was sent to
 
-	crashed  int // number of active client-crash faults
-	doubling int // number of active duplicate-submit faults
+	crashed     int // number of active client-crash faults
+	duplicating int // number of active duplicate-submit faults
 
 	// The operation in progress.
-	index  int // its index in the history
-	asked  Request
-	tries  int
-	giveUp time.Duration
+	index    int // its index in the history
+	request  Request
+	tries    int
+	deadline time.Duration
 
 	epoch        int // incremented to ignore replies that are still in flight
 	arrive, next func()
 	replied      func(reply any, ok bool)
 }
 
-// employ creates the clients and assigns them round-robin to the regions, and to the zones of each region. Clients never move,
+// createClients creates the clients and assigns them round-robin to the regions, and to the zones of each region. Clients never move,
 // and can reach nearby nodes on either side of a partition. Otherwise a partition would mostly just cut off clients.
-func (e *engine) employ() {
+func (e *engine) createClients() {
 	topology := e.run.Topology
 	regions := topology.Regions()
 	mean := time.Duration(e.o.Clients) * time.Second / time.Duration(e.o.Rate)
@@ -90,9 +90,9 @@ func (c *client) due() {
 	case c.crashed > 0:
 		return
 	case c.scripted:
-		c.owed++ // every scripted request is sent, even if late
+		c.overdue++ // every scripted request is sent, even if late
 	default:
-		c.owed = 1
+		c.overdue = 1
 	}
 	c.proceed()
 }
@@ -106,18 +106,18 @@ func (c *client) proceed() {
 	case c.e.cluster.Now() <= c.returned:
 		c.e.cluster.After(c.returned+time.Nanosecond-c.e.cluster.Now(), c.next)
 	case c.reading:
-		c.reading = c.ask()
+		c.reading = c.invoke()
 	default:
-		c.owed--
-		c.ask()
+		c.overdue--
+		c.invoke()
 	}
 }
 
 // behind reports whether the client still has to send a request that is due.
-func (c *client) behind() bool { return c.owed > 0 && (c.e.loading || c.scripted) }
+func (c *client) behind() bool { return c.overdue > 0 && (c.e.loading || c.scripted) }
 
-// ask starts the next operation. It returns false if the workload has none.
-func (c *client) ask() bool {
+// invoke starts the next operation. It returns false if the workload has none.
+func (c *client) invoke() bool {
 	e := c.e
 	if c.busy {
 		panic(fmt.Sprintf("client %s started an operation while another was in progress", c.ID))
@@ -125,7 +125,7 @@ func (c *client) ask() bool {
 	c.Number++
 	var r Request
 	var ok bool
-	c.sound(func() { r, ok = e.work.Next(&c.Client, e.phase) })
+	c.callWorkload(func() { r, ok = e.work.Next(&c.Client, e.phase) })
 	if !ok {
 		c.Number--
 		return false
@@ -134,10 +134,10 @@ func (c *client) ask() bool {
 		panic(fmt.Sprintf("lab %s: the workload returned the request %+v with an empty To", e.lab.Name, r.Body))
 	}
 	if r.Deadline <= 0 {
-		r.Deadline = patience
+		r.Deadline = defaultTimeout
 	}
 	now := e.cluster.Now()
-	c.busy, c.index, c.asked, c.tries, c.giveUp = true, len(e.h.Ops), r, 0, now+r.Deadline
+	c.busy, c.index, c.request, c.tries, c.deadline = true, len(e.h.Ops), r, 0, now+r.Deadline
 	e.h.Ops = append(e.h.Ops, history.Op{
 		Index: c.index, Client: c.Identity, Region: c.Region, In: r.Body, Call: now, Outcome: history.Unknown, Phase: e.phase,
 	})
@@ -150,25 +150,25 @@ func (c *client) ask() bool {
 
 // try sends the request to the next node. All attempts count as one operation.
 func (c *client) try(now time.Duration) {
-	to := c.asked.To[c.tries%len(c.asked.To)]
+	to := c.request.To[c.tries%len(c.request.To)]
 	c.tries++
-	wait := c.giveUp - now
-	if c.asked.Wait > 0 {
-		wait = min(wait, c.asked.Wait)
+	wait := c.deadline - now
+	if c.request.Wait > 0 {
+		wait = min(wait, c.request.Wait)
 	}
 	c.e.h.Ops[c.index].Node = string(to)
-	c.e.cluster.Call(c.Member, to, c.asked.Body, wait, c.replied)
-	if c.doubling > 0 && c.tries == 1 {
-		c.submitAgain(c.giveUp - now)
+	c.e.cluster.Call(c.Member, to, c.request.Body, wait, c.replied)
+	if c.duplicating > 0 && c.tries == 1 {
+		c.submitAgain(c.deadline - now)
 	}
 }
 
 // submitAgain sends a duplicate of the current request to the next node. That node's reply counts if it arrives first, and its
 // timeout is ignored.
 func (c *client) submitAgain(wait time.Duration) {
-	index, to := c.index, c.asked.To[c.tries%len(c.asked.To)]
+	index, to := c.index, c.request.To[c.tries%len(c.request.To)]
 	c.tries++
-	c.e.cluster.Call(c.Member, to, c.asked.Body, wait, func(reply any, ok bool) {
+	c.e.cluster.Call(c.Member, to, c.request.Body, wait, func(reply any, ok bool) {
 		if ok && c.busy && c.index == index {
 			c.e.h.Ops[index].Node = string(to)
 			c.epoch++ // ignore the reply to the original request
@@ -191,7 +191,7 @@ func (c *client) listen() {
 // crash stops the client. An operation in progress ends with an unknown outcome, and its reply is ignored.
 func (c *client) crash() {
 	c.crashed++
-	c.owed = 0
+	c.overdue = 0
 	if c.busy {
 		c.epoch++
 		c.listen()
@@ -205,13 +205,13 @@ func (c *client) answered(reply any, ok bool) {
 		return // abandoned at the end of the run
 	}
 	now := c.e.cluster.Now()
-	if !ok && now < c.giveUp {
+	if !ok && now < c.deadline {
 		c.try(now)
 		return
 	}
 	outcome := history.Unknown
 	if ok {
-		outcome = c.e.lab.means(c.asked.Body, reply)
+		outcome = c.e.lab.classify(c.request.Body, reply)
 		_, refused := reply.(wire.Error)
 		if outcome == history.Failed && c.tries > 1 && (refused || !c.e.lab.FailureIsFinal) {
 			outcome = history.Unknown // this attempt failed, but an earlier one may have taken effect
@@ -219,11 +219,11 @@ func (c *client) answered(reply any, ok bool) {
 	}
 	c.finish(now, reply, outcome)
 	if c.reading && outcome != history.OK {
-		c.e.cluster.After(pause, c.next)
+		c.e.cluster.After(finalReadDelay, c.next)
 		return
 	}
-	if c.reading && c.asked.Rest > 0 {
-		c.e.cluster.After(c.asked.Rest, c.next)
+	if c.reading && c.request.Rest > 0 {
+		c.e.cluster.After(c.request.Rest, c.next)
 		return
 	}
 	c.proceed()
@@ -235,28 +235,28 @@ func (c *client) finish(now time.Duration, reply any, outcome history.Outcome) {
 	c.busy, c.returned = false, now
 	op := &c.e.h.Ops[c.index]
 	op.Return, op.Out, op.Outcome = now, reply, outcome
-	c.heard = nodes.ID(op.Node)
-	c.sound(func() { c.e.work.Done(&c.Client, op) })
+	c.lastNode = nodes.ID(op.Node)
+	c.callWorkload(func() { c.e.work.Done(&c.Client, op) })
 	if c.e.recorder != nil {
 		c.e.recorder.Returned(string(c.ID), op)
 	}
 	if outcome == history.Unknown {
-		c.names++
-		c.Identity = fmt.Sprintf("%s.%d", c.ID, c.names)
+		c.retired++
+		c.Identity = fmt.Sprintf("%s.%d", c.ID, c.retired)
 	}
 	c.e.stagger.freed()
 }
 
-// sound runs a workload callback. A workload may panic on a malformed reply from an external node; the panic is recovered and
+// callWorkload runs a workload callback. A workload may panic on a malformed reply from an external node; the panic is recovered and
 // recorded as a failure of the node that the client used last.
-func (c *client) sound(call func()) {
+func (c *client) callWorkload(call func()) {
 	defer func() {
 		if what := recover(); what != nil {
-			if c.heard == "" {
+			if c.lastNode == "" {
 				panic(what) // no operation has ended yet, so this is a bug in the workload
 			}
 			why := strings.Join(strings.Fields(fmt.Sprint(what)), " ")
-			c.e.run.Broken = append(c.e.run.Broken, &nodes.Broken{Node: c.heard, At: c.e.cluster.Now(), What: "the client cannot process this node's reply: " + why})
+			c.e.run.Broken = append(c.e.run.Broken, &nodes.Broken{Node: c.lastNode, At: c.e.cluster.Now(), What: "the client cannot process this node's reply: " + why})
 		}
 	}()
 	call()
@@ -264,7 +264,7 @@ func (c *client) sound(call func()) {
 
 // abandon stops the client at the end of the run. An operation in progress gets an unknown outcome.
 func (c *client) abandon() {
-	c.reading, c.owed = false, 0
+	c.reading, c.overdue = false, 0
 	if c.busy {
 		c.finish(c.e.cluster.Now(), nil, history.Unknown)
 	}

@@ -215,7 +215,7 @@ func TestFinalReadsAreRepeatedAndBounded(t *testing.T) {
 			final++
 		}
 	}
-	if want := 2 * int(finalMax/pause); final < want*9/10 || final > want*11/10 {
+	if want := 2 * int(finalMax/finalReadDelay); final < want*9/10 || final > want*11/10 {
 		t.Errorf("%d final reads in %s, want about %d", final, finalMax, want)
 	}
 	if run.History.End > 40*time.Second {

@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	slice     = 100 * time.Millisecond // cluster time between checks of whether to stop
-	finalMax  = 30 * time.Second       // time limit of the final reads
-	patience  = time.Second            // default of Request.Deadline
-	pause     = 100 * time.Millisecond // delay after a final read that did not succeed
-	brokenMax = 100                    // the run ends once nodes have broken this many times
-	logsMax   = 4000                   // number of most recent log lines kept per node
+	checkInterval  = 100 * time.Millisecond // cluster time between checks of whether to stop
+	finalMax       = 30 * time.Second       // time limit of the final reads
+	defaultTimeout = time.Second            // default of Request.Deadline
+	finalReadDelay = 100 * time.Millisecond // delay after a final read that did not succeed
+	brokenMax      = 100                    // the run ends once nodes have broken this many times
+	logsMax        = 4000                   // number of most recent log lines kept per node
 )
 
 // Do performs one run. It generates the schedule, starts a cluster and warms it up, injects faults under load, heals them,
@@ -66,7 +66,7 @@ func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
 
 // resolved returns the options with their defaults, and the topology that they select.
 func (o Options) resolved(lab Lab) (Options, nodes.Topology, error) {
-	o = o.filled(lab)
+	o = o.withDefaults(lab)
 	if err := o.Validate(); err != nil {
 		return o, nodes.Topology{}, err
 	}
@@ -84,7 +84,7 @@ func (o Options) resolved(lab Lab) (Options, nodes.Topology, error) {
 
 // newEngine returns an engine with an empty run.
 func newEngine(lab Lab, o Options, topology nodes.Topology) *engine {
-	e := &engine{lab: lab, o: o, h: &history.History{}, logs: map[nodes.ID]nodeLog{}, wishes: map[string]*wish{}, doing: map[string]*wish{}}
+	e := &engine{lab: lab, o: o, h: &history.History{}, logs: map[nodes.ID]nodeLog{}, lastAdminOps: map[string]*adminOp{}, pendingAdminOps: map[string]*adminOp{}}
 	e.run = &Run{Lab: lab.Name, Edition: lab.Edition, Options: o, Topology: topology, History: e.h, Reached: map[string]int{}, Logs: map[nodes.ID][]string{}}
 	e.run.Description, e.run.Variant, e.run.AsCall, e.run.Readable = lab.Description, lab.Variant, lab.AsCall, lab.Readable
 	for _, m := range topology.Members {
@@ -129,9 +129,9 @@ func (e *engine) record(ctx context.Context) (err error) {
 	}
 	if lab.Workload != nil {
 		e.work = lab.Workload(topology, e.generator("workload"))
-		e.employ()
+		e.createClients()
 	}
-	if g, ok := e.work.(Guest); ok && o.foreign() {
+	if g, ok := e.work.(Guest); ok && o.thirdParty() {
 		g.Foreign()
 	}
 	if o.Requests != nil && e.work != nil {
@@ -152,7 +152,7 @@ func (e *engine) record(ctx context.Context) (err error) {
 		spent = 0
 	}
 	o.Plan = e.run.Schedule
-	if err := e.live(ctx, lab.phases(o, spent)); err != nil {
+	if err := e.runPhases(ctx, lab.phases(o, spent)); err != nil {
 		return err
 	}
 	if err := e.close(); err != nil {
@@ -203,8 +203,8 @@ func (e *engine) keptLogs() map[nodes.ID][]string {
 	return all
 }
 
-// filled returns the options with each unset value replaced by the lab's default, or else by the engine's.
-func (o Options) filled(lab Lab) Options {
+// withDefaults returns the options with each unset value replaced by the lab's default, or else by the engine's.
+func (o Options) withDefaults(lab Lab) Options {
 	fill := func(v *int, defaults ...int) {
 		for _, d := range defaults {
 			if *v <= 0 {
@@ -239,27 +239,27 @@ func generator(seed uint64, concern string) *rand.Rand {
 
 // An engine holds the state of a run in progress. Only the cluster's event loop accesses it.
 type engine struct {
-	lab     Lab
-	o       Options
-	cluster Cluster
-	ground  nemesis.Ground
-	work    Workload
-	clients []*client
-	run     *Run
-	h       *history.History
-	logs    map[nodes.ID]nodeLog
-	phase   history.Phase
-	loading bool
-	closed  bool
-	wishes  map[string]*wish // the last requested admin operation, by name and group
-	doing   map[string]*wish // the admin operations that are still pending
-	healing bool             // the fault phase is over
-	sequels []*sequel
-	steps   *steps      // nil unless the schedule has step-triggered faults
-	helm    *Helm       // nil unless the run is steered
-	leaders *leaderPoll // nil unless the leader is polled
-	job     *jobState   // nil unless the lab has a Job
-	strikes *strikes    // nil before the fault phase
+	lab             Lab
+	o               Options
+	cluster         Cluster
+	ground          nemesis.Ground
+	work            Workload
+	clients         []*client
+	run             *Run
+	h               *history.History
+	logs            map[nodes.ID]nodeLog
+	phase           history.Phase
+	loading         bool
+	closed          bool
+	lastAdminOps    map[string]*adminOp // the last requested admin operation, by name and group
+	pendingAdminOps map[string]*adminOp // the admin operations that are still pending
+	healing         bool                // the fault phase is over
+	adminFollowUps  []*adminFollowUp
+	steps           *steps      // nil unless the schedule has step-triggered faults
+	helm            *Helm       // nil unless the run is steered
+	leaders         *leaderPoll // nil unless the leader is polled
+	job             *jobState   // nil unless the lab has a Job
+	injector        *injector   // nil before the fault phase
 
 	violated bool       // a reply has violated the protocol
 	stagger  *stagger   // nil unless the load is staggered
@@ -273,14 +273,14 @@ type engine struct {
 	diagnoser   *diagnoser // nil unless the nodes are a user's program
 }
 
-// live runs the cluster through all phases.
-func (e *engine) live(ctx context.Context, p phases) error {
+// runPhases runs the cluster through all phases.
+func (e *engine) runPhases(ctx context.Context, p phases) error {
 	end := p.calm
 	e.h.Ops = make([]history.Op, 0, min(e.o.Rate*int(p.end/time.Second), 1<<17))
 	e.phase, e.loading = history.WarmUp, true
 	e.startLoad()
 	e.pollLeader()
-	if err := e.until(ctx, p.warm, end); err != nil {
+	if err := e.runUntil(ctx, p.warm, end); err != nil {
 		return err
 	}
 	e.phase = history.Safety
@@ -289,37 +289,37 @@ func (e *engine) live(ctx context.Context, p phases) error {
 	}
 	// Faults must be healed even if the run is interrupted.
 	steady := context.WithoutCancel(ctx)
-	strikes := e.unleash(steady)
-	e.strikes = strikes
+	faults := e.startFaults(steady)
+	e.injector = faults
 	if e.o.Steer != nil {
-		e.steered(steady, strikes, p.safety)
+		e.steered(steady, faults, p.safety)
 	}
-	if err := e.until(ctx, p.safety, end); err != nil {
+	if err := e.runUntil(ctx, p.safety, end); err != nil {
 		return err
 	}
 	lasted := min(e.cluster.Now(), p.safety) - p.warm
 	if e.helm != nil {
-		p = p.less(p.safety - e.helm.release())
+		p = p.shortenedBy(p.safety - e.helm.release())
 	}
 	e.healing = true
 	if ctx.Err() != nil {
 		e.closeJob()
 	}
 	var err error
-	if e.h.Windows, err = strikes.heal(steady); err != nil {
+	if e.h.Windows, err = faults.heal(steady); err != nil {
 		return err
 	}
 	e.unwatch()
-	if err := e.settleCalls(ctx, strikes, end); err != nil {
+	if err := e.settleCalls(ctx, faults, end); err != nil {
 		return err
 	}
-	e.amend()
+	e.amendAdminWindows()
 	e.dropOvertaken()
 	e.h.Healed = e.cluster.Now()
 	e.phase = history.Recovery
 	if job := e.job.staged(); job != nil {
 		err = e.finishJob(ctx, job, end)
-	} else if err = e.calm(ctx, p, end); err == nil {
+	} else if err = e.runRecovery(ctx, p, end); err == nil {
 		err = e.stopJob(ctx, end)
 	}
 	if err != nil {
@@ -328,13 +328,13 @@ func (e *engine) live(ctx context.Context, p phases) error {
 	if err := e.stopLoad(ctx, end); err != nil {
 		return err
 	}
-	if ctx.Err() == nil && !e.wrecked() {
+	if ctx.Err() == nil && !e.tooManyCrashes() {
 		e.phase = history.Final
 		for _, c := range e.clients {
-			c.reading, c.owed = true, 0
+			c.reading, c.overdue = true, 0
 			c.proceed() // a client that is still busy (inexact clock, lagging script) reads when its operation ends
 		}
-		if err := e.quiet(ctx, e.finalTime(p), end); err != nil {
+		if err := e.drain(ctx, e.finalTime(p), end); err != nil {
 			return err
 		}
 	}
@@ -370,20 +370,20 @@ func (e *engine) startLoad() {
 // stopLoad makes the clients stop sending requests, and waits for the operations in progress.
 func (e *engine) stopLoad(ctx context.Context, end time.Duration) error {
 	e.loading = false
-	last := e.cluster.Now() + patience
+	last := e.cluster.Now() + defaultTimeout
 	for _, c := range e.clients {
 		if c.busy {
-			last = max(last, c.giveUp)
+			last = max(last, c.deadline)
 		}
 	}
-	return e.quiet(ctx, last-e.cluster.Now(), end)
+	return e.drain(ctx, last-e.cluster.Now(), end)
 }
 
-// until runs the cluster up to the time to. It returns early if ctx ends, too many nodes broke, or the Helm or the Job has ended
+// runUntil runs the cluster up to the time to. It returns early if ctx ends, too many nodes broke, or the Helm or the Job has ended
 // the fault phase.
-func (e *engine) until(ctx context.Context, to, end time.Duration) error {
-	for now := e.cluster.Now(); now < to && ctx.Err() == nil && !e.wrecked() && !e.helm.left() && !e.job.ended(); now = e.cluster.Now() {
-		if err := e.step(min(now+slice, to), end); err != nil {
+func (e *engine) runUntil(ctx context.Context, to, end time.Duration) error {
+	for now := e.cluster.Now(); now < to && ctx.Err() == nil && !e.tooManyCrashes() && !e.helm.left() && !e.job.ended(); now = e.cluster.Now() {
+		if err := e.step(min(now+checkInterval, to), end); err != nil {
 			return err
 		}
 		if err := e.keepQuiet(ctx); err != nil {
@@ -393,36 +393,36 @@ func (e *engine) until(ctx context.Context, to, end time.Duration) error {
 	return nil
 }
 
-// calm runs the cluster to the end of the recovery phase, or until a workload that is a Settler has settled.
-func (e *engine) calm(ctx context.Context, p phases, end time.Duration) error {
+// runRecovery runs the cluster to the end of the recovery phase, or until a workload that is a Settler has settled.
+func (e *engine) runRecovery(ctx context.Context, p phases, end time.Duration) error {
 	if e.lab.Defaults.Staggered {
-		return e.idle(ctx, p.rest, end)
+		return e.runIdleRecovery(ctx, p.rest, end)
 	}
 	s, tells := e.work.(Settler)
 	loaded := func() bool { return e.work != nil || e.lab.Assertions != nil || e.job != nil && !e.job.Ended() }
-	for ctx.Err() == nil && loaded() && !e.wrecked() && !(tells && (len(e.run.Broken) > 0 || s.Settled())) {
-		now, to := e.cluster.Now(), p.calmed(e.h.Healed, e.lost(e.h.Healed))
+	for ctx.Err() == nil && loaded() && !e.tooManyCrashes() && !(tells && (len(e.run.Broken) > 0 || s.Settled())) {
+		now, to := e.cluster.Now(), p.recoveryEnd(e.h.Healed, e.stalledSince(e.h.Healed))
 		if now >= to {
 			break
 		}
-		e.count(now)
-		if err := e.step(min(now+slice, to), end); err != nil {
+		e.sampleTraffic(now)
+		if err := e.step(min(now+checkInterval, to), end); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// count records, at most once per second, how many messages the nodes have sent each other.
-func (e *engine) count(now time.Duration) {
+// sampleTraffic records, at most once per second, how many messages the nodes have sent each other.
+func (e *engine) sampleTraffic(now time.Duration) {
 	c, counts := e.cluster.(Carrier)
 	if n := len(e.h.Carried); counts && (n == 0 || now-e.h.Carried[n-1].At >= time.Second) {
 		e.h.Carried = append(e.h.Carried, history.Carried{At: now, Messages: c.Carried()})
 	}
 }
 
-// lost returns the total time after since in which the machine was too busy to run the lab or its nodes.
-func (e *engine) lost(since time.Duration) (sum time.Duration) {
+// stalledSince returns the total time after since in which the machine was too busy to run the lab or its nodes.
+func (e *engine) stalledSince(since time.Duration) (sum time.Duration) {
 	for _, s := range e.stalls() {
 		sum += max(0, s.End-max(s.Start, since))
 	}
@@ -439,8 +439,8 @@ func (e *engine) stalls() (all []history.Stall) {
 	return all
 }
 
-// quiet runs the cluster until all clients are idle, or until atMost has passed.
-func (e *engine) quiet(ctx context.Context, atMost, end time.Duration) error {
+// drain runs the cluster until all clients are idle, or until atMost has passed.
+func (e *engine) drain(ctx context.Context, atMost, end time.Duration) error {
 	if ctx.Err() != nil { // an interrupted run gets time for its last replies
 		ctx = context.WithoutCancel(ctx)
 		if !e.o.Real { // but a slow simulation must stop before it is abandoned
@@ -453,8 +453,8 @@ func (e *engine) quiet(ctx context.Context, atMost, end time.Duration) error {
 	idle := func() bool {
 		return !slices.ContainsFunc(e.clients, func(c *client) bool { return c.busy || c.reading || c.scripted && c.behind() })
 	}
-	for now := e.cluster.Now(); now < to && !idle() && ctx.Err() == nil && !e.wrecked(); now = e.cluster.Now() {
-		if err := e.step(min(now+slice, to), end); err != nil {
+	for now := e.cluster.Now(); now < to && !idle() && ctx.Err() == nil && !e.tooManyCrashes(); now = e.cluster.Now() {
+		if err := e.step(min(now+checkInterval, to), end); err != nil {
 			return err
 		}
 	}
@@ -467,7 +467,7 @@ func (e *engine) step(to, end time.Duration) error {
 		err := e.cluster.Run(to)
 		if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
 			e.run.Broken = append(e.run.Broken, broken)
-			if e.wrecked() {
+			if e.tooManyCrashes() {
 				return nil
 			}
 			if e.cluster.Now() < to {
@@ -483,8 +483,10 @@ func (e *engine) step(to, end time.Duration) error {
 	}
 }
 
-// wrecked reports whether the run must end early and be judged, because nodes broke too often or violated the protocol.
-func (e *engine) wrecked() bool { return e.run.wrecked() || e.violated && len(e.run.Broken) > 0 }
+// tooManyCrashes reports whether the run must end early and be judged, because nodes broke too often or violated the protocol.
+func (e *engine) tooManyCrashes() bool {
+	return e.run.tooManyCrashes() || e.violated && len(e.run.Broken) > 0
+}
 
 func (e *engine) close() error {
 	if e.closed {
@@ -505,7 +507,7 @@ func (e *engine) Event(at time.Duration, node nodes.ID, event any) {
 	if e.tracer != nil {
 		e.tracer.Record(nodes.Action{At: at, Kind: trace.Emit, Node: node, Body: event})
 	}
-	e.took(event, node)
+	e.reportStep(event, node)
 }
 
 // Reached counts a probe.
@@ -515,7 +517,7 @@ func (e *engine) Reached(node nodes.ID, probe string) {
 	if e.tracer != nil && e.cluster != nil {
 		e.tracer.Record(nodes.Action{At: e.cluster.Now(), Kind: trace.Probe, Node: node, Body: probe})
 	}
-	e.took(probe, node)
+	e.reportStep(probe, node)
 }
 
 // Log keeps a bounded number of lines of each node.

@@ -17,7 +17,7 @@ type Exchange struct {
 
 // Exchanged returns the Exchange of a request and a reply. It panics if the system's codec cannot encode them.
 func Exchanged(s nodes.System, about string, ask, answer any) Exchange {
-	codec, err := vocabulary(s)
+	codec, err := historyCodec(s)
 	if err != nil {
 		panic(err)
 	}

@@ -28,7 +28,7 @@ func (i *Invalid) Unwrap() error { return i.Err }
 func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
 	if o.Plan != nil {
 		plan := o.Plan.Linked(g)
-		if err := plan.Validate(g, lab.faulty(o)); err != nil {
+		if err := plan.Validate(g, lab.faultPhase(o)); err != nil {
 			return nil, nil, &Invalid{err}
 		}
 		for _, f := range plan {
@@ -36,7 +36,7 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 				return nil, nil, &Unsupported{f.Kind + ": " + why}
 			}
 		}
-		if _, why := doable(plan, cluster); len(why) > 0 {
+		if _, why := supportedFaults(plan, cluster); len(why) > 0 {
 			return nil, nil, &Unsupported{strings.Join(why, "; ")}
 		}
 		return plan, plan.Ignored(g, nil), nil
@@ -45,10 +45,10 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 		return jobSchedule(lab, o, g, cluster)
 	}
 	if o.named() {
-		return named(lab, o, g, cluster)
+		return namedSchedule(lab, o, g, cluster)
 	}
 	if len(o.Vary) > 0 {
-		return varied(lab, o, g, cluster)
+		return variedSchedule(lab, o, g, cluster)
 	}
 	specs := o.Nemesis
 	var unasked []string
@@ -63,14 +63,14 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 			}
 			return s, skipped, nil
 		}
-		if why := lab.stepless(cluster); why != "" {
+		if why := lab.whyNoSteps(cluster); why != "" {
 			return nil, nil, &Unsupported{why}
 		}
 		return lab.drill(o, g, cluster), nil, nil
 	case "all":
-		specs, unasked = o.asked(lab.Faults)
+		specs, unasked = o.automaticFaults(lab.Faults)
 		if g.Simulated() && o.Seed%3 == 0 {
-			if s, skipped = nemesis.Scenarios(generator(o.Seed, "scenarios"), g, lab.Faults, lab.faulty(o), cluster); s != nil {
+			if s, skipped = nemesis.Scenarios(generator(o.Seed, "scenarios"), g, lab.Faults, lab.faultPhase(o), cluster); s != nil {
 				return s, skipped, nil
 			}
 		}
@@ -82,21 +82,21 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 		if g.Services != nil {
 			break
 		}
-		if why := lab.stepless(cluster); why != "" {
+		if why := lab.whyNoSteps(cluster); why != "" {
 			unasked = append(unasked, why)
 		} else if o.Seed%2 == 0 { // so that a set has both timed and step-triggered schedules
 			return lab.drill(o, g, cluster), unasked, nil
 		}
 	case "swarm":
-		specs, unasked = o.asked(nemesis.Swarm(generator(o.Seed, "swarm"), lab.Faults))
+		specs, unasked = o.automaticFaults(nemesis.Swarm(generator(o.Seed, "swarm"), lab.Faults))
 	}
 	for _, spec := range specs {
 		if _, _, err := g.Parse(spec); err != nil {
 			return nil, nil, &Invalid{err}
 		}
 	}
-	s, skipped = nemesis.Draw(generator(o.Seed, "nemesis"), g, specs, lab.faulty(o), cluster)
-	s, why := doable(s, cluster)
+	s, skipped = nemesis.Draw(generator(o.Seed, "nemesis"), g, specs, lab.faultPhase(o), cluster)
+	s, why := supportedFaults(s, cluster)
 	return s, slices.Concat(unasked, skipped, why), nil
 }
 
@@ -105,20 +105,20 @@ func (o Options) named() bool {
 	return !slices.Contains([]string{"none", stepped, "all", "swarm"}, strings.Join(o.Nemesis, ","))
 }
 
-// named generates the faults that the user listed, with exactly their options. It returns an error if one of them cannot be
+// namedSchedule generates the faults that the user listed, with exactly their options. It returns an error if one of them cannot be
 // injected as specified.
-func named(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, ignored []string, err error) {
+func namedSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, ignored []string, err error) {
 	for _, spec := range o.Nemesis {
 		if _, _, err := g.Parse(spec); err != nil {
 			return nil, nil, &Invalid{err}
 		}
 	}
 	seeds := append(slices.Clone(o.Vary), o.Seed)
-	s, skipped, err := nemesis.DrawExact(generator(seeds[0], "nemesis"), g, o.Nemesis, lab.faulty(o), cluster)
-	if err != nil && lab.faulty(o) < o.Time { // like a plan, the faults may use all of the time
+	s, skipped, err := nemesis.DrawExact(generator(seeds[0], "nemesis"), g, o.Nemesis, lab.faultPhase(o), cluster)
+	if err != nil && lab.faultPhase(o) < o.Time { // like a plan, the faults may use all of the time
 		s, skipped, err = nemesis.DrawExact(generator(seeds[0], "nemesis"), g, o.Nemesis, o.Time, cluster)
 	}
-	_, why := doable(s, cluster)
+	_, why := supportedFaults(s, cluster)
 	if skipped = append(skipped, why...); len(skipped) > 0 {
 		return nil, nil, &Unsupported{strings.Join(skipped, "; ")}
 	}
@@ -127,14 +127,14 @@ func named(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedul
 	}
 	o.Plan = s
 	for _, seed := range seeds[1:] {
-		s = nemesis.VaryExact(generator(seed, "vary"), g, o.Nemesis, lab.faulty(o), cluster, s)
+		s = nemesis.VaryExact(generator(seed, "vary"), g, o.Nemesis, lab.faultPhase(o), cluster, s)
 	}
 	return s, s.Ignored(g, o.Nemesis), nil
 }
 
-// varied generates the lab's faults for the first seed of Options.Vary, and mutates them once per further seed and once with
+// variedSchedule generates the lab's faults for the first seed of Options.Vary, and mutates them once per further seed and once with
 // Options.Seed.
-func varied(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
+func variedSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
 	seeds := append(slices.Clone(o.Vary), o.Seed)
 	o.Seed, o.Vary = seeds[0], nil
 	if s, skipped, err = schedule(lab, o, g, cluster); err != nil {
@@ -148,18 +148,18 @@ func varied(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedu
 
 // mutated returns s with the changes of one seed; see Options.Vary.
 func mutated(lab Lab, o Options, g nemesis.Ground, cluster any, s nemesis.Schedule, seed uint64) nemesis.Schedule {
-	specs, _ := o.asked(lab.Faults)
+	specs, _ := o.automaticFaults(lab.Faults)
 	if o.Nemesis[0] == "none" {
 		specs = nil
 	}
-	return nemesis.Vary(generator(seed, "vary"), g, specs, lab.faulty(o), cluster, s)
+	return nemesis.Vary(generator(seed, "vary"), g, specs, lab.faultPhase(o), cluster, s)
 }
 
 // stepped is the value of Options.Nemesis that selects only step-triggered faults.
 const stepped = "steps"
 
-// stepless returns why step-triggered faults are not possible on this cluster, or "" if they are.
-func (lab Lab) stepless(cluster any) string {
+// whyNoSteps returns why step-triggered faults are not possible on this cluster, or "" if they are.
+func (lab Lab) whyNoSteps(cluster any) string {
 	switch _, can := cluster.(nemesis.Watched); {
 	case !can:
 		return stepped + ": this runtime cannot observe protocol steps"
@@ -171,13 +171,13 @@ func (lab Lab) stepless(cluster any) string {
 
 // drill generates a schedule of step-triggered faults.
 func (lab Lab) drill(o Options, g nemesis.Ground, cluster any) nemesis.Schedule {
-	specs, _ := o.asked(lab.Faults)
-	return nemesis.Drill(generator(o.Seed, stepped), g, specs, lab.faulty(o), cluster, o.Seed/2)
+	specs, _ := o.automaticFaults(lab.Faults)
+	return nemesis.Drill(generator(o.Seed, stepped), g, specs, lab.faultPhase(o), cluster, o.Seed/2)
 }
 
 // explore generates faults that are triggered by rare steps of simulated services.
 func (lab Lab) explore(o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string) {
-	return nemesis.Explore(generator(o.Seed, stepped), g, lab.Faults, lab.faulty(o), cluster)
+	return nemesis.Explore(generator(o.Seed, stepped), g, lab.Faults, lab.faultPhase(o), cluster)
 }
 
 // explores reports whether the seed chose rare steps as triggers for the run's faults. Many such steps never occur.
@@ -190,17 +190,17 @@ func exploring(s nemesis.Schedule) bool {
 	return slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Step.Explores() })
 }
 
-// drilled reports whether s has a step-triggered fault. Such schedules seldom leave fault-free periods, so they are not expected
+// stepTriggered reports whether s has a step-triggered fault. Such schedules seldom leave fault-free periods, so they are not expected
 // to exercise the guarantees that need one.
-func drilled(s nemesis.Schedule) bool {
+func stepTriggered(s nemesis.Schedule) bool {
 	return slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Step != nil })
 }
 
-// asked splits a lab's list of faults into those that may be picked automatically, and a note for each of the others. On
+// automaticFaults splits a lab's list of faults into those that may be picked automatically, and a note for each of the others. On
 // third-party nodes, admin operations must be named explicitly, because only the nodes' author knows whether they are supported.
-func (o Options) asked(specs []string) (some, skipped []string) {
+func (o Options) automaticFaults(specs []string) (some, skipped []string) {
 	for _, spec := range specs {
-		if kind, _, _ := strings.Cut(spec, ":"); o.foreign() && (kind == "ops" || kind == "membership") {
+		if kind, _, _ := strings.Cut(spec, ":"); o.thirdParty() && (kind == "ops" || kind == "membership") {
 			skipped = append(skipped, spec+": third-party nodes get this operation only if --nemesis names it")
 		} else {
 			some = append(some, spec)
@@ -209,9 +209,9 @@ func (o Options) asked(specs []string) (some, skipped []string) {
 	return some, skipped
 }
 
-// doable returns s without the network faults that the cluster's machine cannot inject, and the reasons. The remaining faults
+// supportedFaults returns s without the network faults that the cluster's machine cannot inject, and the reasons. The remaining faults
 // are the same as on any other machine.
-func doable(s nemesis.Schedule, cluster any) (left nemesis.Schedule, skipped []string) {
+func supportedFaults(s nemesis.Schedule, cluster any) (left nemesis.Schedule, skipped []string) {
 	c, ok := cluster.(interface {
 		Refuses(links []nodes.Link, q nodes.Quality) string
 	})
@@ -239,7 +239,7 @@ func (lab Lab) ground(t nodes.Topology, o Options) nemesis.Ground {
 	if lab.Ground != nil {
 		g = lab.Ground(t)
 	}
-	if g.Beyond = o.Beyond; o.foreign() {
+	if g.Beyond = o.Beyond; o.thirdParty() {
 		g.Roles = nil
 	}
 	if lab.PollsLeader {
@@ -297,23 +297,23 @@ func (run *Run) Plan(lab Lab) nemesis.Schedule {
 	return run.Schedule.Unlinked(lab.ground(run.Topology, run.Options))
 }
 
-// strikes holds the state of fault injection during a run.
-type strikes struct {
+// An injector holds the state of fault injection during a run.
+type injector struct {
 	cluster Cluster
 	player  *nemesis.Player
 	windows []history.Window
 	calling []nemesis.Window // of the faults that called functions of the client
 }
 
-// unleash starts to inject the schedule, whose times count from now.
-func (e *engine) unleash(ctx context.Context) *strikes {
-	s := &strikes{cluster: e.cluster}
+// startFaults starts to inject the schedule, whose times count from now.
+func (e *engine) startFaults(ctx context.Context) *injector {
+	s := &injector{cluster: e.cluster}
 	e.run.Struck = make([][]nodes.ID, len(e.run.Schedule))
-	if drilled(e.run.Schedule) {
+	if stepTriggered(e.run.Schedule) {
 		e.run.Taken = make([]string, len(e.run.Schedule))
 	}
 	target := nemesis.Target{Cluster: e.cluster, After: e.cluster.After, Now: e.cluster.Now, Resolve: e.resolve}
-	target.Operate, target.Clients, target.Ground = e.operate, crowd{e}, e.ground
+	target.Operate, target.Clients, target.Ground = e.operate, clientFaults{e}, e.ground
 	target.Omits, target.Call = e.omits, e.administer
 	e.watch(&target)
 	s.player = nemesis.Play(ctx, target, e.run.Schedule, e.cluster.Now(), func(i int, w nemesis.Window) {
@@ -331,8 +331,8 @@ func (e *engine) unleash(ctx context.Context) *strikes {
 		s.windows = append(s.windows, history.Window{
 			Kind: w.Fault.Kind, Form: w.Fault.Form, Start: w.Start, End: w.End,
 			Nodes: names(w.Strike.Nodes), Down: names(w.Strike.Down), Cuts: links(w.Strike.Cuts), Hurts: links(w.Strike.Hurts),
-			Role: w.Fault.Role, Step: at(w.Taken), Took: w.Strike.Took, Why: e.leaders.explain(w),
-			Struck: unless(w.Start, w.Struck), Healing: unless(w.End, w.Healing), FsyncDelay: fsyncDelay(w.Fault),
+			Role: w.Fault.Role, Step: describeStep(w.Taken), Took: w.Strike.Took, Why: e.leaders.explain(w),
+			Struck: zeroIfDefault(w.Start, w.Struck), Healing: zeroIfDefault(w.End, w.Healing), FsyncDelay: fsyncDelay(w.Fault),
 			Failed: w.Strike.Failed, Permanent: names(w.Strike.Permanent),
 		})
 	})
@@ -347,16 +347,16 @@ func fsyncDelay(f nemesis.Fault) time.Duration {
 	return f.Damage.Delay
 }
 
-// at describes the step that triggered a fault, or returns "" if there was none.
-func at(t nemesis.Taken) string {
+// describeStep describes the step that triggered a fault, or returns "" if there was none.
+func describeStep(t nemesis.Taken) string {
 	if t.Name == "" {
 		return ""
 	}
 	return t.String()
 }
 
-// unless returns at, or 0 if at equals byDefault.
-func unless(byDefault, at time.Duration) time.Duration {
+// zeroIfDefault returns at, or 0 if at equals byDefault.
+func zeroIfDefault(byDefault, at time.Duration) time.Duration {
 	if at == byDefault {
 		return 0
 	}
@@ -370,7 +370,7 @@ type restarter interface {
 }
 
 // heal heals all active faults, and returns the windows of all faults, sorted by start time.
-func (s *strikes) heal(ctx context.Context) ([]history.Window, error) {
+func (s *injector) heal(ctx context.Context) ([]history.Window, error) {
 	err := s.player.HealAll(ctx)
 	if err == nil {
 		err = s.bootExited(ctx)
@@ -380,7 +380,7 @@ func (s *strikes) heal(ctx context.Context) ([]history.Window, error) {
 }
 
 // bootExited starts the servers again that have exited by themselves.
-func (s *strikes) bootExited(ctx context.Context) error {
+func (s *injector) bootExited(ctx context.Context) error {
 	if c, ok := s.cluster.(restarter); ok {
 		return c.BootAll(ctx, c.Exited())
 	}

@@ -179,7 +179,7 @@ func Place(tmp, path string) (string, error) {
 }
 
 func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Writer) error) error {
-	codec, err := vocabulary(system)
+	codec, err := historyCodec(system)
 	if err != nil {
 		return err
 	}
@@ -276,8 +276,8 @@ func (a *Aborted) Save(path string) (string, error) {
 	})
 }
 
-// vocabulary returns the codec for histories. It knows the system's bodies and wire.Error, which any node may reply with.
-func vocabulary(s nodes.System) (*wire.Codec, error) {
+// historyCodec returns the codec for histories. It knows the system's bodies and wire.Error, which any node may reply with.
+func historyCodec(s nodes.System) (*wire.Codec, error) {
 	return wire.New(append(slices.Clip(s.Bodies), wire.Error{})...)
 }
 
@@ -387,7 +387,7 @@ func Load(dir string, labs []Lab) (run *Run, lab Lab, o Origin, err error) {
 	if err != nil {
 		return fail("%w", err)
 	}
-	codec, err := vocabulary(lab.System)
+	codec, err := historyCodec(lab.System)
 	if err != nil {
 		return fail("%w", err)
 	}
@@ -449,7 +449,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		return fail("%w", err)
 	}
 	if err := json.Unmarshal(text, &j); err != nil {
-		return fail("%s: %s", path, place(text, err))
+		return fail("%s: %s", path, jsonErrorText(text, err))
 	}
 	if j.Format != Format {
 		return fail("%s: format %d; this version reads format %d", path, j.Format, Format)
@@ -480,7 +480,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 	if err := run.validate(); err != nil {
 		return fail("%s: %w", path, err)
 	}
-	if err := fits(lab, j.Topology, run.Options.Settings); err != nil {
+	if err := checkTopology(lab, j.Topology, run.Options.Settings); err != nil {
 		return fail("%s: %w", path, err)
 	}
 	for _, b := range j.Broken {
@@ -494,8 +494,8 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 	return run, lab, j, nil
 }
 
-// fits returns an error if a saved topology is not the one that the lab builds for that number of nodes and those settings.
-func fits(lab Lab, t nodes.Topology, settings Settings) error {
+// checkTopology returns an error if a saved topology is not the one that the lab builds for that number of nodes and those settings.
+func checkTopology(lab Lab, t nodes.Topology, settings Settings) error {
 	n := len(t.Members)
 	if n == 0 {
 		return &Invalid{errors.New("the saved topology has no nodes")}
@@ -549,8 +549,8 @@ func readFile[T any](path string, codec history.Codec, want int, read func(io.Re
 	return lines, nil
 }
 
-// place returns the text of an error from package json, with its line number if that is known.
-func place(text []byte, err error) string {
+// jsonErrorText returns the text of an error from package json, with its line number if that is known.
+func jsonErrorText(text []byte, err error) string {
 	offset := int64(-1)
 	var syntax *json.SyntaxError
 	var kind *json.UnmarshalTypeError

@@ -43,7 +43,7 @@ func abandonable(ctx context.Context, do func() error) error {
 // unjudged gives a run, and each of its guarantees, the verdict unknown. why is the reason for the whole run.
 func (run *Run) unjudged(lab Lab, why string) {
 	run.Verdict, run.Whole, run.Reason = history.Undetermined, history.Undetermined, why
-	for _, g := range run.promises(lab) {
+	for _, g := range run.guarantees(lab) {
 		run.Judged = append(run.Judged, Judged{g, history.Result{Verdict: history.Undetermined, Reason: "interrupted"}})
 	}
 }

@@ -73,8 +73,8 @@ func (e *engine) stopJob(ctx context.Context, end time.Duration) error {
 		return nil
 	}
 	e.job.Stop()
-	for !e.job.Ended() && ctx.Err() == nil && !e.wrecked() {
-		if err := e.step(e.cluster.Now()+slice, end); err != nil {
+	for !e.job.Ended() && ctx.Err() == nil && !e.tooManyCrashes() {
+		if err := e.step(e.cluster.Now()+checkInterval, end); err != nil {
 			return err
 		}
 	}

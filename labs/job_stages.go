@@ -36,9 +36,9 @@ func (e *engine) keepQuiet(ctx context.Context) error {
 	}
 	ctx = context.WithoutCancel(ctx)
 	e.job.quietUntil = max(e.job.quietUntil, e.cluster.Now()+d)
-	err := e.strikes.player.HealInjected(ctx)
+	err := e.injector.player.HealInjected(ctx)
 	if err == nil {
-		err = e.strikes.bootExited(ctx)
+		err = e.injector.bootExited(ctx)
 	}
 	e.job.quietUntil = max(e.job.quietUntil, e.cluster.Now()+d)
 	return err
@@ -55,13 +55,13 @@ func (j *jobState) suppresses(i int, now time.Duration) bool {
 
 // finishJob runs the cluster until the last stage of a staged job has ended.
 func (e *engine) finishJob(ctx context.Context, job StagedJob, end time.Duration) error {
-	for done := job.Finish(); ctx.Err() == nil && !e.wrecked(); {
+	for done := job.Finish(); ctx.Err() == nil && !e.tooManyCrashes(); {
 		select {
 		case <-done:
-			return e.step(e.cluster.Now()+slice, end) // for the job's last events
+			return e.step(e.cluster.Now()+checkInterval, end) // for the job's last events
 		default:
 		}
-		if err := e.step(e.cluster.Now()+slice, end); err != nil {
+		if err := e.step(e.cluster.Now()+checkInterval, end); err != nil {
 			return err
 		}
 	}

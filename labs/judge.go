@@ -25,7 +25,7 @@ func (run *Run) Judge(lab Lab) {
 		excess = "a user-defined fault failed, so the system may not be in the state that the test intended"
 	}
 	h := run.checked()
-	for _, g := range run.promises(lab) {
+	for _, g := range run.guarantees(lab) {
 		if run.Options.focus.skips(g) {
 			continue
 		}
@@ -34,7 +34,7 @@ func (run *Run) Judge(lab Lab) {
 			why = "an earlier version made this run, and its clients did not send the requests that this check needs"
 		}
 		if why == "" {
-			why = run.Options.unseen(g)
+			why = run.Options.whyUnjudgeable(g)
 		}
 		if why == "" {
 			why = g.Unexercised(run.Schedule)
@@ -65,7 +65,7 @@ func (run *Run) Judge(lab Lab) {
 		say(verdict, "%s", text)
 	}
 	switch {
-	case run.wrecked(): // the run ended before all faults were injected
+	case run.tooManyCrashes(): // the run ended before all faults were injected
 	case failed != "":
 		say(history.Undetermined, "%s", failed)
 	case run.Stopped:
@@ -76,7 +76,7 @@ func (run *Run) Judge(lab Lab) {
 		if lab.Description != nil {
 			windows = excused(lab.ground(run.Topology, run.Options), windows, plan)
 		}
-		why := untouched(run.Schedule, windows, plan, lab.Description == nil || run.explores())
+		why := ineffectiveFaults(run.Schedule, windows, plan, lab.Description == nil || run.explores())
 		for _, w := range why {
 			say(history.Undetermined, "%s", w)
 		}
@@ -126,7 +126,7 @@ func (run *Run) complete() {
 // unless the same checker also panicked when the run was made.
 func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why string) {
 	defer func() {
-		if !run.made && !run.Options.foreign() && !slices.Contains(run.Unfit, g.ID) {
+		if !run.made && !run.Options.thirdParty() && !slices.Contains(run.Unfit, g.ID) {
 			return
 		}
 		if what := recover(); what != nil {
@@ -188,9 +188,9 @@ func stuck(h *history.History) string {
 	return "; no operation succeeded after the faults either, so the system may be stuck"
 }
 
-// unseen returns why a guarantee cannot be judged with these nodes or on this runtime, or "" if it can.
-func (o Options) unseen(g Guarantee) string {
-	if g.Inside && o.foreign() {
+// whyUnjudgeable returns why a guarantee cannot be judged with these nodes or on this runtime, or "" if it can.
+func (o Options) whyUnjudgeable(g Guarantee) string {
+	if g.Inside && o.thirdParty() {
 		return "this check needs internal events, which third-party nodes do not report"
 	}
 	if g.Timed && (o.Real || o.On == "process" || o.On == "docker") {
@@ -219,9 +219,9 @@ func (g Guarantee) Unexercised(s nemesis.Schedule) (why string) {
 	return g.Exercised(s)
 }
 
-// wrecked reports whether the run ended early because nodes broke too often or hit a limit of the runtime. For an external
+// tooManyCrashes reports whether the run ended early because nodes broke too often or hit a limit of the runtime. For an external
 // program one break is enough: it would break again, and its author is waiting for the reason.
-func (run *Run) wrecked() bool {
+func (run *Run) tooManyCrashes() bool {
 	limited := slices.ContainsFunc(run.Broken, func(b *nodes.Broken) bool { return b.RuntimeLimit })
 	return limited || len(run.Broken) >= brokenMax || len(run.Broken) > 0 && len(run.Options.Program) > 0
 }
@@ -229,11 +229,11 @@ func (run *Run) wrecked() bool {
 // planned is the value of Options.Nemesis in a run whose faults come from a plan. Each such fault must take effect.
 const planned = "plan"
 
-// untouched describes the scheduled faults that never took effect, so that the run did not test what it was meant to. For a
+// ineffectiveFaults describes the scheduled faults that never took effect, so that the run did not test what it was meant to. For a
 // plan, that is each fault without effect. For generated faults, it is each kind and form that never had an effect. A generated
 // fault that found no node in its role does not count if another fault of its kind took effect. If drills is true,
 // step-triggered faults were generated at random, and it suffices that any fault took effect.
-func untouched(s nemesis.Schedule, windows []history.Window, plan, drills bool) (why []string) {
+func ineffectiveFaults(s nemesis.Schedule, windows []history.Window, plan, drills bool) (why []string) {
 	there := func(w history.Window) bool { return w.Took || shadowed(w, windows) }
 	if plan {
 		for _, w := range windows {
@@ -243,7 +243,7 @@ func untouched(s nemesis.Schedule, windows []history.Window, plan, drills bool) 
 			}
 		}
 	}
-	if !plan && drills && drilled(s) {
+	if !plan && drills && stepTriggered(s) {
 		// A step may never occur, and an admin operation that runs into a fault may never complete.
 		if !slices.ContainsFunc(windows, there) {
 			why = append(why, "none of the step-triggered faults took effect")

@@ -32,7 +32,7 @@ func (o Options) Tuned(lab Lab) Options {
 		return o
 	}
 	values := map[string]string{}
-	if o.filled(lab).picksKnobs(lab) {
+	if o.withDefaults(lab).picksKnobs(lab) {
 		for _, k := range lab.System.Knobs {
 			// Each knob has its own generator, so a new knob does not change the values of the others.
 			if v := randomValue(generator(o.Seed, "knob "+k.Name), k); v != k.Default {
@@ -101,7 +101,7 @@ func (o Options) picksKnobs(lab Lab) bool {
 	}
 	anyFault := slices.Contains(o.Nemesis, "all") || slices.Contains(o.Nemesis, "swarm")
 	scripted := o.Plan != nil || o.Requests != nil || o.Steer != nil
-	if !lab.RandomKnobs || !anyFault || scripted || o.foreign() {
+	if !lab.RandomKnobs || !anyFault || scripted || o.thirdParty() {
 		return false
 	}
 	return generator(o.Seed, "knobs").IntN(knobShare) == 0

@@ -142,8 +142,8 @@ func (lab Lab) Promises(t nodes.Topology, d Demands) []Guarantee {
 	return all
 }
 
-// means returns the outcome that the reply out gives the request in.
-func (lab Lab) means(in, out any) history.Outcome {
+// classify returns the outcome that the reply out gives the request in.
+func (lab Lab) classify(in, out any) history.Outcome {
 	e, refused := out.(wire.Error)
 	switch {
 	case !refused:

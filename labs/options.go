@@ -71,7 +71,7 @@ type SetOptions struct {
 
 // spec returns the specification from which a runtime starts the cluster of a run. The observer may be nil.
 func (o Options) spec(lab Lab, t nodes.Topology, observer nodes.Observer) nodes.Spec {
-	if o.foreign() && len(lab.Protocol) > 0 {
+	if o.thirdParty() && len(lab.Protocol) > 0 {
 		lab.System.CheckReply = lab.replyCheck()
 	}
 	return nodes.Spec{
@@ -81,8 +81,8 @@ func (o Options) spec(lab Lab, t nodes.Topology, observer nodes.Observer) nodes.
 	}
 }
 
-// foreign reports whether the nodes are third-party, so that their internal events and leaders are unknown.
-func (o Options) foreign() bool { return o.Image != "" || len(o.Program) > 0 }
+// thirdParty reports whether the nodes are third-party, so that their internal events and leaders are unknown.
+func (o Options) thirdParty() bool { return o.Image != "" || len(o.Program) > 0 }
 
 // A Run is the record of one run. It holds the content of the run folder, independently of the file formats.
 type Run struct {
@@ -107,7 +107,7 @@ type Run struct {
 	Chance   bool            // Reason says only that generated faults never took effect; see history.Result.Chance
 	Unfit    []string        // ids of the guarantees whose checkers panicked on the nodes' replies or events
 	Impact   *Impact         // from Lab.Impact; nil if the lab has none or the run was not judged
-	trail    trail           // the probes that the run reached
+	trail    probeTrail      // the probes that the run reached
 	Cluster  Cluster         // closed; a runtime may still be able to save its disks; nil in a run that was loaded
 
 	Trace    *trace.Trace // nil unless Options.Trace was set; see also [Run.TraceOrDerived]

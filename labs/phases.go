@@ -25,9 +25,9 @@ type phases struct {
 // bounded, so it gets its whole recovery phase.
 func (lab Lab) bounded(o Options) bool { return lab.Defaults.Over > 0 && o.Real && o.Calm == 0 }
 
-// faulty returns the length of the safety phase. The faults of Options.Plan may use all of Options.Time on every runtime;
+// faultPhase returns the length of the safety phase. The faults of Options.Plan may use all of Options.Time on every runtime;
 // recovery then gets the time that Defaults.Over leaves.
-func (lab Lab) faulty(o Options) time.Duration {
+func (lab Lab) faultPhase(o Options) time.Duration {
 	if !lab.bounded(o) {
 		return o.Time
 	}
@@ -49,7 +49,7 @@ func (lab Lab) warmUp() time.Duration { return cmp.Or(lab.Defaults.WarmUp, 5*tim
 // the time after the last fault, then half of the recovery phase, and only then the time of faults.
 func (lab Lab) phases(o Options, spent time.Duration) (p phases) {
 	p.warm = lab.warmUp()
-	p.safety = p.warm + lab.faulty(o)
+	p.safety = p.warm + lab.faultPhase(o)
 	p.rest = cmp.Or(o.Calm, lab.Defaults.Calm, 20*time.Second)
 	p.calm = p.safety + p.rest
 	p.end = p.calm + finalMax
@@ -64,9 +64,9 @@ func (lab Lab) phases(o Options, spent time.Duration) (p phases) {
 	return p
 }
 
-// calmed returns when the recovery phase ends. In a bounded run, the phase is extended by the time lost to a busy machine, as
+// recoveryEnd returns when the recovery phase ends. In a bounded run, the phase is extended by the time lost to a busy machine, as
 // far as the bound allows.
-func (p phases) calmed(healed, lost time.Duration) time.Duration {
+func (p phases) recoveryEnd(healed, lost time.Duration) time.Duration {
 	if p.bounded {
 		return min(healed+p.rest+lost, p.calm)
 	}
@@ -82,8 +82,8 @@ func (e *engine) finalTime(p phases) time.Duration {
 	return limit
 }
 
-// less returns the phases after the fault phase has been shortened by the given time.
-func (p phases) less(by time.Duration) phases {
+// shortenedBy returns the phases after the fault phase has been shortened by the given time.
+func (p phases) shortenedBy(by time.Duration) phases {
 	p.safety, p.calm, p.end = p.safety-by, p.calm-by, p.end-by
 	return p
 }
@@ -92,10 +92,10 @@ func (p phases) less(by time.Duration) phases {
 func (run *Run) measure(lab Lab, d time.Duration) {
 	o := run.Options
 	o.Plan, o.Real = run.Schedule, o.Real || o.On == "process" || o.On == "docker"
-	planned := lab.faulty(o)
+	planned := lab.faultPhase(o)
 	d = min(max(d, 0), planned)
 	run.unused, run.cut = o.Time-d, 0
-	if lab.bounded(o) && !run.Stopped && !run.wrecked() {
+	if lab.bounded(o) && !run.Stopped && !run.tooManyCrashes() {
 		run.cut = planned - d
 	}
 }

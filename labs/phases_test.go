@@ -32,7 +32,7 @@ func TestPhasesFitInTheTimeThatThereIs(t *testing.T) {
 	} {
 		lab := Lab{Defaults: Defaults{WarmUp: s, Calm: 10 * s, Over: c.over}}
 		p := lab.phases(c.o, c.spent)
-		if got := lab.faulty(c.o); got != c.faulty {
+		if got := lab.faultPhase(c.o); got != c.faulty {
 			t.Errorf("%s: faults for %s", c.name, got)
 		}
 		if p.warm != s || p.safety != c.safety || p.calm != c.calm || p.rest != c.rest {
@@ -47,13 +47,13 @@ func TestPhasesFitInTheTimeThatThereIs(t *testing.T) {
 func TestRecoveryMakesUpForLostTime(t *testing.T) {
 	const s = time.Second
 	p := phases{rest: 10 * s, calm: 30 * s, bounded: true}
-	if got := p.calmed(13*s, 0); got != 23*s {
+	if got := p.recoveryEnd(13*s, 0); got != 23*s {
 		t.Errorf("without a loss it ends at %s", got)
 	}
-	if got := p.calmed(13*s, 4*s); got != 27*s {
+	if got := p.recoveryEnd(13*s, 4*s); got != 27*s {
 		t.Errorf("after 4 s were lost it ends at %s", got)
 	}
-	if got := p.calmed(13*s, 9*s); got != 30*s {
+	if got := p.recoveryEnd(13*s, 9*s); got != 30*s {
 		t.Errorf("it ends at %s, past its bound", got)
 	}
 }

@@ -30,7 +30,7 @@ func ReadCheckpoints(dir string) (c nodes.Checkpoints, err error) {
 		return c, err
 	}
 	if err := json.Unmarshal(text, &c); err != nil {
-		return c, fmt.Errorf("%s: %s", path, place(text, err))
+		return c, fmt.Errorf("%s: %s", path, jsonErrorText(text, err))
 	}
 	if c.Interval <= 0 || c.Interval > maxEnd {
 		return c, fmt.Errorf("%s: interval_ns %d is invalid", path, c.Interval)

@@ -101,13 +101,13 @@ type Line struct {
 	First string    `json:"-"` // the id of the most basic violation; see Run.Violations
 	Notes []Finding `json:"-"` // advisory checks that failed
 
-	Whole    history.Verdict     `json:"-"` // the verdict that belongs to Reason
-	chance   bool                // Reason says only that generated faults never took effect
-	faults   map[string]bool     // by scheduled kind and form: whether such a fault took effect
-	verdicts []history.Verdict   // by guarantee
-	could    []bool              // by guarantee: the run's schedule could exercise it
-	drilled  bool                // the faults were step-triggered, so availability guarantees are left to other runs
-	asserted map[string]asserted // by id, until Set.addAssertions moves them to verdicts
+	Whole         history.Verdict     `json:"-"` // the verdict that belongs to Reason
+	chance        bool                // Reason says only that generated faults never took effect
+	faults        map[string]bool     // by scheduled kind and form: whether such a fault took effect
+	verdicts      []history.Verdict   // by guarantee
+	could         []bool              // by guarantee: the run's schedule could exercise it
+	stepTriggered bool                // the faults were step-triggered, so availability guarantees are left to other runs
+	asserted      map[string]asserted // by id, until Set.addAssertions moves them to verdicts
 }
 
 // A Finding is a guarantee that failed or is unknown in one run.
@@ -136,14 +136,14 @@ func DoFor(ctx context.Context, lab Lab, o Options, d time.Duration, keep func(*
 	return doSet(ctx, begin, lab, o, 0, keep, done)
 }
 
-// A job is a run that is to start, and an outcome is its result. i is the position of the run in the set.
+// A pendingRun is a run that is to start, and a runOutcome is its result. i is the position of the run in the set.
 type (
-	job struct {
+	pendingRun struct {
 		i       int
 		vary    []uint64
 		planned bool // the planner chose vary
 	}
-	outcome struct {
+	runOutcome struct {
 		i       int
 		line    Line
 		reached map[string]int
@@ -158,7 +158,7 @@ type runner struct {
 	o        Options
 	count    int // 0: until the time is over
 	keep     func(*Run) (folder string, err error)
-	scout    *scout
+	search   *guidedSearch
 	finished *progress
 }
 
@@ -166,7 +166,7 @@ type runner struct {
 func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(*Run) (folder string, err error), done func(Line)) (*Set, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	r := &runner{lab: lab, o: o, count: count, keep: keep, scout: newScout(o.Seed), finished: newProgress()}
+	r := &runner{lab: lab, o: o, count: count, keep: keep, search: newGuidedSearch(o.Seed), finished: newProgress()}
 	set := &Set{Format: Format, Lab: lab.Name, On: o.On, Bug: o.Bug, Image: o.Image, Seed: o.Seed, Seeds: count, Runs: []Line{}}
 	shared, err := o.shared(lab)
 	if err != nil {
@@ -181,7 +181,7 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	var failed error
 	var guarantees []Guarantee
 	stopped := false
-	early := map[int]outcome{} // outcomes that wait for those of lower seeds
+	early := map[int]runOutcome{} // outcomes that wait for those of lower seeds
 	for out := range r.start(ctx, begin) {
 		early[out.i] = out
 		for !stopped {
@@ -201,7 +201,7 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 					guarantees = set.describe(lab, shared)
 				}
 				set.Runs = append(set.Runs, next.line)
-				r.scout.reach(next.reached)
+				r.search.reach(next.reached)
 				set.cover(next.covered)
 				if done != nil {
 					done(next.line)
@@ -221,7 +221,7 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	if count == 0 || stopped {
 		set.Seeds = len(set.Runs)
 	}
-	if o.foreign() { // third-party nodes seldom support all faults, so only the schedules decide what should be exercised
+	if o.thirdParty() { // third-party nodes seldom support all faults, so only the schedules decide what should be exercised
 		lab.Faults = nil
 	}
 	set.addAssertions()
@@ -229,8 +229,8 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	if set.profile != nil {
 		set.Coverage = new(set.profile.Count())
 	}
-	if !o.foreign() {
-		set.Reached, set.Unreached = r.scout.ever(lab.System.Probes)
+	if !o.thirdParty() {
+		set.Reached, set.Unreached = r.search.splitProbes(lab.System.Probes)
 		for _, probe := range set.Reached {
 			set.Sum.Reached[probe] = 1
 		}
@@ -241,7 +241,7 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 // describe fills in the fields that all runs of the set share, and returns the guarantees.
 func (s *Set) describe(lab Lab, run *Run) []Guarantee {
 	s.Nodes, s.Nemesis = len(run.Topology.Members), strings.Join(run.Options.Nemesis, ",")
-	guarantees := run.promises(lab)
+	guarantees := run.guarantees(lab)
 	s.optional = map[string]bool{}
 	for _, g := range guarantees {
 		s.Guarantees = append(s.Guarantees, countOf(g))
@@ -251,8 +251,8 @@ func (s *Set) describe(lab Lab, run *Run) []Guarantee {
 }
 
 // start starts the runs and returns their outcomes, in any order. The channel is closed after the last outcome.
-func (r *runner) start(ctx, begin context.Context) <-chan outcome {
-	jobs, outcomes := make(chan job), make(chan outcome)
+func (r *runner) start(ctx, begin context.Context) <-chan runOutcome {
+	jobs, outcomes := make(chan pendingRun), make(chan runOutcome)
 	parallel := runtime.GOMAXPROCS(0)
 	if r.count > 0 {
 		parallel = min(parallel, r.count)
@@ -274,20 +274,20 @@ func (r *runner) start(ctx, begin context.Context) <-chan outcome {
 		defer close(jobs)
 		started, open := 0, true
 		send := func(vary []uint64, planned bool) bool {
-			if open = r.mayStart(begin, started) && r.send(ctx, begin, jobs, job{started, vary, planned}); open {
+			if open = r.mayStart(begin, started) && r.send(ctx, begin, jobs, pendingRun{started, vary, planned}); open {
 				started++
 			}
 			return open
 		}
 		first := func(vary []uint64) bool { return send(vary, vary != nil) }
 		if err := planFirst(r.lab, r.o, r.count, r.finished, first); err != nil {
-			outcomes <- outcome{i: started, err: err}
+			outcomes <- runOutcome{i: started, err: err}
 			return
 		}
 		for open && (r.count == 0 || started < r.count) {
 			vary := r.o.Vary
-			if r.o.scouts(r.lab) {
-				vary = r.scout.vary(ctx, started)
+			if r.o.usesGuidedSearch(r.lab) {
+				vary = r.search.vary(ctx, started)
 			}
 			send(vary, false)
 		}
@@ -306,9 +306,9 @@ func (r *runner) mayStart(begin context.Context, i int) bool {
 	return ok && (i == 0 || begin.Err() == nil)
 }
 
-// send hands a job to a worker. It returns false if ctx ends first or, for any job but the first, begin does.
-func (r *runner) send(ctx, begin context.Context, jobs chan<- job, j job) bool {
-	r.scout.begin(j.vary)
+// send hands a run to a worker. It returns false if ctx ends first or, for any run but the first, begin does.
+func (r *runner) send(ctx, begin context.Context, jobs chan<- pendingRun, j pendingRun) bool {
+	r.search.begin(j.vary)
 	late := begin.Done()
 	if j.i == 0 {
 		late = nil
@@ -322,8 +322,8 @@ func (r *runner) send(ctx, begin context.Context, jobs chan<- job, j job) bool {
 	return false
 }
 
-// do does the run of a job.
-func (r *runner) do(ctx context.Context, j job) outcome {
+// do performs a pending run.
+func (r *runner) do(ctx context.Context, j pendingRun) runOutcome {
 	o, keep := r.o, r.keep
 	o.Seed, o.Vary, o.inSet = o.Seed+uint64(j.i), j.vary, true
 	if o.Set.FailFast && keep != nil {
@@ -336,34 +336,34 @@ func (r *runner) do(ctx context.Context, j job) outcome {
 			return r.keep(run)
 		}
 	}
-	out := outcome{i: j.i}
-	run, err := doKept(ctx, r.lab, o, j.planned, keep, &out.line)
-	r.scout.learn(j.i, run)
+	out := runOutcome{i: j.i}
+	run, err := doAndKeep(ctx, r.lab, o, j.planned, keep, &out.line)
+	r.search.learn(j.i, run)
 	if out.err = err; err == nil {
 		out.reached, out.covered = run.Reached, run.Coverage
 	}
 	return out
 }
 
-// doKept performs one run, passes it to keep, and summarizes it in line. A planned run is expected to judge guarantees, so it
+// doAndKeep performs one run, passes it to keep, and summarizes it in line. A planned run is expected to judge guarantees, so it
 // does not count as step-triggered even if a mutation added such a fault.
-func doKept(ctx context.Context, lab Lab, o Options, planned bool, keep func(*Run) (string, error), line *Line) (run *Run, err error) {
+func doAndKeep(ctx context.Context, lab Lab, o Options, planned bool, keep func(*Run) (string, error), line *Line) (run *Run, err error) {
 	defer Recover(&err)
 	run, err = Do(ctx, lab, o)
 	if err != nil {
 		return nil, err
 	}
-	*line = Line{Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason, Operations: run.operations(), chance: run.Chance, faults: run.struck()}
+	*line = Line{Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason, Operations: run.operations(), chance: run.Chance, faults: run.faultEffects()}
 	line.Knobs, line.Impact, line.asserted = run.Knobs(), run.Impact, map[string]asserted{}
-	line.First, line.drilled = run.broke(), drilled(run.Schedule) && !planned
-	within := !line.drilled && run.beyond(lab) == ""
+	line.First, line.stepTriggered = run.firstViolation(), stepTriggered(run.Schedule) && !planned
+	within := !line.stepTriggered && run.beyond(lab) == ""
 	for _, j := range run.Judged {
 		if j.Asserted {
 			line.asserted[j.ID] = asserted{countOf(j.Guarantee), j.Verdict}
 		} else {
 			scheduled := j.Unexercised(run.Schedule) == "" && j.Evidence["fault_absent"] == nil
 			line.verdicts = append(line.verdicts, j.Verdict)
-			line.could = append(line.could, within && scheduled && o.unseen(j.Guarantee) == "")
+			line.could = append(line.could, within && scheduled && o.whyUnjudgeable(j.Guarantee) == "")
 		}
 		switch f := (Finding{j.ID, j.Name, j.Verdict, j.Reason, j.Chance}); {
 		case j.Tier != TierAdvisory && j.Verdict > history.Pass:
@@ -469,7 +469,7 @@ func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 	}
 	others := len(s.Runs)
 	for _, line := range s.Runs {
-		if line.drilled {
+		if line.stepTriggered {
 			others--
 		}
 	}
@@ -480,7 +480,7 @@ func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 			rare = append(rare, p.ID)
 		}
 	}
-	lacking := lacks(rare, s.Sum.Guarantees)
+	lacking := coverageGaps(rare, s.Sum.Guarantees)
 	if stopped {
 		reasons = append(reasons, "stopped at the first failure")
 	} else {
@@ -522,8 +522,8 @@ func (s *Set) excuses(line *Line) bool {
 			return false
 		}
 	}
-	if line.chance && line.drilled {
-		return s.drillsStruck()
+	if line.chance && line.stepTriggered {
+		return s.stepFaultsTookEffect()
 	}
 	for spec, took := range line.faults {
 		if took || !line.chance {
@@ -545,11 +545,11 @@ func (s *Set) excuses(line *Line) bool {
 	return true
 }
 
-// drillsStruck reports whether some fault took effect in most of the runs with step-triggered faults.
-func (s *Set) drillsStruck() bool {
+// stepFaultsTookEffect reports whether some fault took effect in most of the runs with step-triggered faults.
+func (s *Set) stepFaultsTookEffect() bool {
 	had, struck := 0, 0
 	for i := range s.Runs {
-		if l := &s.Runs[i]; l.drilled {
+		if l := &s.Runs[i]; l.stepTriggered {
 			had++
 			if slices.Contains(slices.Collect(maps.Values(l.faults)), true) {
 				struck++
@@ -559,8 +559,8 @@ func (s *Set) drillsStruck() bool {
 	return 2*struck > had
 }
 
-// struck returns, for each scheduled kind and form of fault, whether such a fault took effect.
-func (run *Run) struck() map[string]bool {
+// faultEffects returns, for each scheduled kind and form of fault, whether such a fault took effect.
+func (run *Run) faultEffects() map[string]bool {
 	took := map[string]bool{}
 	for _, f := range run.Schedule {
 		took[faultName(f.Kind, f.Form)] = false
@@ -616,8 +616,8 @@ func outcomeWord(v history.Verdict) string {
 	return "undecided"
 }
 
-// lacks returns the reasons why a set is unknown although no run is: the rare guarantees, and the unmet ones among parts.
-func lacks(rare []string, parts []Part) (reasons []string) {
+// coverageGaps returns the reasons why a set is unknown although no run is: the rare guarantees, and the unmet ones among parts.
+func coverageGaps(rare []string, parts []Part) (reasons []string) {
 	if len(rare) > 0 {
 		reasons = append(reasons, strings.Join(rare, ", ")+" judged in under 5% of the runs (use more --seeds or a longer --time)")
 	}

@@ -21,7 +21,7 @@ import (
 // tried, if not nil, is called with each attempt and whether it is the smallest so far. If ctx ends or ShrinkRuns attempts were
 // made, Shrink returns the smallest run so far. If an attempt returns an error, Shrink returns that run with the error.
 func Shrink(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Cluster, error), tried func(r *Run, smaller bool)) (*Run, error) {
-	return ShrinkTo(ctx, lab, run, run.broke(), start, tried)
+	return ShrinkTo(ctx, lab, run, run.firstViolation(), start, tried)
 }
 
 // ShrinkTo is like Shrink, but keeps the violation with that id. The id "" stands for a node that broke.
@@ -33,13 +33,13 @@ func ShrinkTo(ctx context.Context, lab Lab, run *Run, id string, start func(node
 		return nil, s.err
 	}
 	for more := true; more; {
-		more = s.untuned()
-		more = s.shorter() || more
-		more = s.without() || more
-		more = s.sooner() || more
-		more = s.fewer() || more
+		more = s.resetKnobs()
+		more = s.shorten() || more
+		more = s.removeFaults() || more
+		more = s.removeIdleTime() || more
+		more = s.reduceClients() || more
 	}
-	if o := s.now(); drilled(o.Plan) { // the result names the steps at which its faults were injected
+	if o := s.current(); stepTriggered(o.Plan) { // the result names the steps at which its faults were injected
 		o.Plan = s.least.Named()
 		s.fails(o)
 	}
@@ -51,8 +51,8 @@ func (run *Run) Broke(id string) bool {
 	return slices.ContainsFunc(run.Judged, func(j Judged) bool { return j.ID == id && j.violated() })
 }
 
-// broke returns the id of the run's most basic violation, or "" if it has none.
-func (run *Run) broke() string {
+// firstViolation returns the id of the run's most basic violation, or "" if it has none.
+func (run *Run) firstViolation() string {
 	if violations := run.Violations(); len(violations) > 0 {
 		return violations[0].ID
 	}
@@ -72,7 +72,7 @@ type shrinker struct {
 	limit  int // of runs
 	least  *Run
 	err    error
-	search func(Options) bool // if not nil, it replaces the search over seeds in fail
+	search func(Options) bool // if not nil, it replaces the search over seeds in failsWithAnySeed
 }
 
 // fails makes one attempt, and reports whether it has the original violation. If so, the attempt becomes the smallest run.
@@ -100,8 +100,8 @@ func (s *shrinker) record(run *Run, err error) bool {
 	return same
 }
 
-// fail is like fails, but tries consecutive seeds: 3, and up to 12 for a short candidate.
-func (s *shrinker) fail(o Options) bool {
+// failsWithAnySeed is like fails, but tries consecutive seeds: 3, and up to 12 for a short candidate.
+func (s *shrinker) failsWithAnySeed(o Options) bool {
 	if s.search != nil {
 		return s.search(o)
 	}
@@ -114,40 +114,40 @@ func (s *shrinker) fail(o Options) bool {
 	return false
 }
 
-// now returns the options that replay the smallest run so far.
-func (s *shrinker) now() Options {
+// current returns the options that replay the smallest run so far.
+func (s *shrinker) current() Options {
 	o := s.least.Again()
 	o.Start = s.least.Options.Start
 	return o
 }
 
-// untuned returns knobs to their defaults: all at once, and if the failure needs some of them, one by one.
-func (s *shrinker) untuned() (done bool) {
+// resetKnobs returns knobs to their defaults: all at once, and if the failure needs some of them, one by one.
+func (s *shrinker) resetKnobs() (done bool) {
 	knobs := s.least.Knobs()
 	if len(knobs) > 1 {
-		o := s.now()
-		if o.Settings = (Settings{}); s.fail(o) {
+		o := s.current()
+		if o.Settings = (Settings{}); s.failsWithAnySeed(o) {
 			return true
 		}
 	}
 	for _, word := range knobs {
 		name, _, _ := strings.Cut(word, "=")
-		o := s.now()
+		o := s.current()
 		values := o.Settings.Map()
 		delete(values, name)
 		o.Settings = knobSettings(values)
-		done = s.fail(o) || done
+		done = s.failsWithAnySeed(o) || done
 	}
 	return done
 }
 
-// without tries to remove faults: halves of the schedule, then quarters and so on, and finally single faults.
-func (s *shrinker) without() (done bool) {
+// removeFaults tries to remove faults: halves of the schedule, then quarters and so on, and finally single faults.
+func (s *shrinker) removeFaults() (done bool) {
 	for size := (len(s.least.Schedule) + 1) / 2; size > 0; size /= 2 {
 		for from := 0; from < len(s.least.Schedule); {
-			o := s.now()
+			o := s.current()
 			o.Plan = slices.Delete(slices.Clone(o.Plan), from, min(from+size, len(o.Plan)))
-			if s.fail(o) {
+			if s.failsWithAnySeed(o) {
 				done = true
 			} else {
 				from += size
@@ -157,11 +157,11 @@ func (s *shrinker) without() (done bool) {
 	return done
 }
 
-// shorter tries to end the fault phase sooner, and drops the faults that are not over by then.
-func (s *shrinker) shorter() (done bool) {
+// shorten tries to end the fault phase sooner, and drops the faults that are not over by then.
+func (s *shrinker) shorten() (done bool) {
 	for _, percent := range []time.Duration{25, 50, 75} {
 		for {
-			o := s.now()
+			o := s.current()
 			o.Time = (o.Time * percent / 100).Round(time.Second)
 			if o.Time < time.Second {
 				break
@@ -170,7 +170,7 @@ func (s *shrinker) shorter() (done bool) {
 				o = cutAt(o, o.Time)
 			}
 			o.Plan = slices.DeleteFunc(slices.Clone(o.Plan), func(f nemesis.Fault) bool { return f.At+f.For > o.Time })
-			if o.Time == s.least.Options.Time || !s.fail(o) {
+			if o.Time == s.least.Options.Time || !s.failsWithAnySeed(o) {
 				break
 			}
 			done = true
@@ -179,11 +179,11 @@ func (s *shrinker) shorter() (done bool) {
 	return done
 }
 
-// sooner tries to remove the fault-free time before each fault.
-func (s *shrinker) sooner() (done bool) {
+// removeIdleTime tries to remove the fault-free time before each fault.
+func (s *shrinker) removeIdleTime() (done bool) {
 	const calm = time.Second
 	for i := range s.least.Schedule {
-		o := s.now()
+		o := s.current()
 		o.Plan = slices.Clone(o.Plan)
 		before := time.Duration(0)
 		for _, f := range o.Plan[:i] {
@@ -197,22 +197,22 @@ func (s *shrinker) sooner() (done bool) {
 			o.Plan[k].At -= idle
 		}
 		o.Time -= idle
-		done = s.fail(o) || done
+		done = s.failsWithAnySeed(o) || done
 	}
 	return done
 }
 
-// fewer halves the number of clients while the violation remains. The rate per client stays the same.
-func (s *shrinker) fewer() (done bool) {
+// reduceClients halves the number of clients while the violation remains. The rate per client stays the same.
+func (s *shrinker) reduceClients() (done bool) {
 	for {
-		o := s.now()
+		o := s.current()
 		regions := len(s.least.Topology.Regions())
 		o.Clients = max(o.Clients/2, regions)
 		if o.Clients == s.least.Options.Clients {
 			return done
 		}
 		o.Rate = max(1, o.Rate*o.Clients/s.least.Options.Clients)
-		if !s.fail(o) {
+		if !s.failsWithAnySeed(o) {
 			return done
 		}
 		done = true

@@ -40,7 +40,7 @@ func ShrinkCostly(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec)
 	}
 	for s.halveClients() {
 	}
-	if o := s.now(); drilled(o.Plan) { // the result names the steps at which its faults were injected
+	if o := s.current(); stepTriggered(o.Plan) { // the result names the steps at which its faults were injected
 		o.Plan = s.least.Named()
 		s.first(o)
 	}
@@ -58,7 +58,7 @@ type costlyShrinker struct {
 
 func newCostlyShrinker(ctx context.Context, lab Lab, run *Run, attempts int, tried func(*Run, bool)) *costlyShrinker {
 	return &costlyShrinker{
-		shrinker: shrinker{ctx: ctx, lab: lab, broken: run.broke(), tried: tried, limit: attempts},
+		shrinker: shrinker{ctx: ctx, lab: lab, broken: run.firstViolation(), tried: tried, limit: attempts},
 		ground:   lab.ground(run.Topology, run.Options), missed: map[string]bool{},
 	}
 }
@@ -149,7 +149,7 @@ func (s *costlyShrinker) cutEnd() (done bool) {
 		if next = next.Truncate(time.Second) + time.Second; next <= tooShort || next >= whole {
 			next = max((tooShort+whole)/2, tooShort+time.Second).Truncate(time.Second)
 		}
-		if s.first(cutAt(s.now(), next)) {
+		if s.first(cutAt(s.current(), next)) {
 			done = true
 		} else {
 			tooShort = next
@@ -193,7 +193,7 @@ func (run *Run) evidenceTime() (last time.Duration) {
 func (s *costlyShrinker) isolate() {
 	var candidates []Options
 	for _, f := range s.least.suspects() {
-		o := s.now()
+		o := s.current()
 		o.Plan = nemesis.Schedule{f}
 		candidates = append(candidates, compacted(o))
 	}
@@ -205,7 +205,7 @@ func (s *costlyShrinker) dropFaults() (done bool) {
 	for size := (len(s.least.Schedule) + 1) / 2; size > 0; {
 		var candidates []Options
 		for from := 0; from < len(s.least.Schedule); from += size {
-			o := s.now()
+			o := s.current()
 			o.Plan = slices.Delete(slices.Clone(o.Plan), from, min(from+size, len(o.Plan)))
 			candidates = append(candidates, o)
 		}
@@ -221,13 +221,13 @@ func (s *costlyShrinker) dropFaults() (done bool) {
 
 // compact removes idle time before, between and after the faults.
 func (s *costlyShrinker) compact() bool {
-	o := compacted(s.now())
+	o := compacted(s.current())
 	return o.Time < s.least.Options.Time && s.withSeeds(o)
 }
 
 // halveClients halves the clients, but keeps two for each node. Each of them sends as many requests as before.
 func (s *costlyShrinker) halveClients() bool {
-	o := s.now()
+	o := s.current()
 	before := o.Clients
 	o.Clients = max(before/2, 2*len(s.least.Topology.Members))
 	o.Rate = max(1, o.Rate*o.Clients/before)

@@ -28,7 +28,7 @@ const (
 func ShrinkReal(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Cluster, error), attempts int,
 	tried func(r *Run, smaller bool)) (*Run, error) {
 	s := realShrinker{
-		shrinker: shrinker{ctx: ctx, lab: lab, broken: run.broke(), tried: tried},
+		shrinker: shrinker{ctx: ctx, lab: lab, broken: run.firstViolation(), tried: tried},
 		ground:   lab.ground(run.Topology, run.Options), best: run.Again(),
 	}
 	s.best.Start, s.best.Real, s.best.Tick = start, true, run.Options.Tick

@@ -25,10 +25,10 @@ func ShrinkWithin(ctx context.Context, lab Lab, run *Run, id string, start func(
 		more = s.dropFaults()
 		more = s.compact() || more
 		more = s.cutEnd() || more
-		more = s.untuned() || more
-		more = s.fewer() || more
+		more = s.resetKnobs() || more
+		more = s.reduceClients() || more
 	}
-	if o := s.now(); drilled(o.Plan) { // the result names the steps at which its faults were injected
+	if o := s.current(); stepTriggered(o.Plan) { // the result names the steps at which its faults were injected
 		o.Plan, s.budget = s.least.Named(), 0
 		s.first(o)
 	}

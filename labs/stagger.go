@@ -27,7 +27,7 @@ func (s *stagger) due() {
 	}
 	var free []*client
 	for _, c := range s.e.clients {
-		if !c.busy && c.owed == 0 {
+		if !c.busy && c.overdue == 0 {
 			free = append(free, c)
 		}
 	}
@@ -35,7 +35,7 @@ func (s *stagger) due() {
 		return
 	}
 	if c := free[s.rand.IntN(len(free))]; c.crashed == 0 {
-		c.owed = 1
+		c.overdue = 1
 		c.proceed()
 	}
 	s.next += time.Duration(s.rand.Int64N(2*int64(time.Second)/int64(s.e.o.Rate) + 1))
@@ -50,9 +50,9 @@ func (s *stagger) freed() {
 	}
 }
 
-// idle is the recovery phase of a staggered run. It lasts for rest after the last operation has returned, unless the workload
+// runIdleRecovery is the recovery phase of a staggered run. It lasts for rest after the last operation has returned, unless the workload
 // has settled. Time that a busy machine lost is made up for, up to twice that length.
-func (e *engine) idle(ctx context.Context, rest, end time.Duration) error {
+func (e *engine) runIdleRecovery(ctx context.Context, rest, end time.Duration) error {
 	if err := e.stopLoad(ctx, end); err != nil {
 		return err
 	}
@@ -60,12 +60,12 @@ func (e *engine) idle(ctx context.Context, rest, end time.Duration) error {
 		return nil
 	}
 	start := e.cluster.Now()
-	for ctx.Err() == nil && !e.wrecked() {
-		now, to := e.cluster.Now(), start+rest+min(e.lost(start), 2*rest)
+	for ctx.Err() == nil && !e.tooManyCrashes() {
+		now, to := e.cluster.Now(), start+rest+min(e.stalledSince(start), 2*rest)
 		if now >= to {
 			break
 		}
-		if err := e.step(min(now+slice, to), end); err != nil {
+		if err := e.step(min(now+checkInterval, to), end); err != nil {
 			return err
 		}
 	}

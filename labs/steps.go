@@ -44,7 +44,7 @@ func (lab Lab) stepNames() (names []string) {
 }
 
 func (lab Lab) codec() *wire.Codec {
-	codec, err := vocabulary(lab.System)
+	codec, err := historyCodec(lab.System)
 	if err != nil {
 		panic(err) // saving a run would fail too
 	}
@@ -79,7 +79,7 @@ type shape struct {
 // watch starts to report steps to the nemesis, if the schedule has step-triggered faults.
 func (e *engine) watch(t *nemesis.Target) {
 	c, able := e.cluster.(nemesis.Watched)
-	if !able || !drilled(e.run.Schedule) || e.ground.Services != nil && !exploring(e.run.Schedule) {
+	if !able || !stepTriggered(e.run.Schedule) || e.ground.Services != nil && !exploring(e.run.Schedule) {
 		return
 	}
 	s := &steps{codec: e.lab.codec(), marks: map[string]*mark{}}
@@ -96,8 +96,8 @@ func (e *engine) unwatch() {
 	}
 }
 
-// took reports an event or a probe as a step.
-func (e *engine) took(what any, node nodes.ID) {
+// reportStep reports an event or a probe as a step.
+func (e *engine) reportStep(what any, node nodes.ID) {
 	if e.steps != nil {
 		e.steps.take(e.cluster.Now(), e.steps.markOf(what), node, node)
 	}

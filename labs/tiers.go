@@ -75,14 +75,14 @@ func (o Options) requires(g Guarantee) bool {
 
 // Tier returns the tier that g has in a run with these options: its own if Options.Check selects it, else TierAdvisory.
 func (o Options) Tier(g Guarantee) Tier {
-	if o.requires(g) || slices.Contains(o.checks(), CheckDefault) && !o.foreign() {
+	if o.requires(g) || slices.Contains(o.checks(), CheckDefault) && !o.thirdParty() {
 		return g.Tier
 	}
 	return TierAdvisory
 }
 
-// promises returns the guarantees and checks of a run, each with the tier that it has in that run.
-func (run *Run) promises(lab Lab) []Guarantee {
+// guarantees returns the guarantees and checks of a run, each with the tier that it has in that run.
+func (run *Run) guarantees(lab Lab) []Guarantee {
 	all := slices.Clone(lab.Promises(run.Topology, run.Options.Demands))
 	if lab.Assertions != nil && run.History != nil {
 		all = append(all, lab.Assertions.In(run.History)...)

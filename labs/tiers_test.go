@@ -82,7 +82,7 @@ func TestViolationsAreOrderedByTierThenSafetyThenTime(t *testing.T) {
 	for _, j := range run.Violations() {
 		ids = append(ids, j.ID)
 	}
-	if want := []string{"X3", "X2", "X1", "A1", "X8"}; !slices.Equal(ids, want) || run.broke() != "X3" {
+	if want := []string{"X3", "X2", "X1", "A1", "X8"}; !slices.Equal(ids, want) || run.firstViolation() != "X3" {
 		t.Errorf("got %v, want %v", ids, want)
 	}
 }

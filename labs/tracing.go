@@ -26,7 +26,7 @@ func (e *engine) startTrace() nodes.Tracer {
 		e.tracer = trace.NewBuffer()
 	case o.Trace != nil:
 		e.recorder = trace.NewRecorder()
-		e.recorder.From, e.recorder.Sites = o.Trace.From, !o.foreign() && e.lab.Description == nil
+		e.recorder.From, e.recorder.Sites = o.Trace.From, !o.thirdParty() && e.lab.Description == nil
 		e.tracer = e.recorder
 	}
 	return e.tracer
@@ -48,7 +48,7 @@ func (e *engine) clusterStarted(err error) {
 
 // finishTrace passes what was recorded to the run.
 func (e *engine) finishTrace() {
-	system, own, h := e.lab.System, !e.o.foreign(), e.h
+	system, own, h := e.lab.System, !e.o.thirdParty(), e.h
 	switch tracer := e.tracer.(type) {
 	case *trace.Recorder:
 		e.run.Trace = tracer.Finish(e.traceSource, system, h)

@@ -109,7 +109,7 @@ func strobe(r *rand.Rand, g Ground) Fault {
 
 // some targets one node, a minority or all nodes.
 func some(r *rand.Rand, g Ground) Fault {
-	ways := []func(*rand.Rand, Ground) Fault{one, minority, everyone}
+	ways := []func(*rand.Rand, Ground) Fault{one, minority, allNodes}
 	for _, i := range r.Perm(len(ways)) {
 		if f := ways[i](r, g); len(f.Nodes) > 0 {
 			return f

@@ -18,11 +18,11 @@ var clog = Kind{
 		}
 		return needLinks(f)
 	},
-	Links:  reach,
+	Links:  defaultLinks,
 	Inject: degrade,
 }.with(
-	form{"one", harmed(one, around, stalled)},
-	form{"region", harmed(region, around, stalled)},
+	form{"one", linkFault(one, around, stalled)},
+	form{"region", linkFault(region, around, stalled)},
 	form{"link", func(r *rand.Rand, g Ground) Fault {
 		f := oneLink(r, g)
 		f.Quality = stalled(r)

@@ -19,12 +19,12 @@ var corrupt = Kind{
 		return needLinks(f)
 	},
 	Options: []Option{perMille("per-mille", func(q *nodes.Quality) *int { return &q.CorruptPerMille })},
-	Links:   reach,
+	Links:   defaultLinks,
 	Inject:  degrade,
 }.with(
-	form{"one", harmed(one, around, garbled(50, 400))},
-	form{"region", harmed(region, around, garbled(50, 200))},
-	form{"all", harmed(everyone, inside, garbled(10, 100))},
+	form{"one", linkFault(one, around, garbled(50, 400))},
+	form{"region", linkFault(region, around, garbled(50, 200))},
+	form{"all", linkFault(allNodes, inside, garbled(10, 100))},
 )
 
 // garbled returns a generator of link qualities that corrupt lo to hi messages per thousand.

@@ -223,9 +223,9 @@ type timedHeal struct {
 }
 
 func injectCustom(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
-	leader, picked, why := t.cast(f)
+	leader, picked, why := t.leaderAndPicked(f)
 	if why != "" {
-		return nothing, Strike{Why: why}, nil
+		return noHeal, Strike{Why: why}, nil
 	}
 	s := &sequence{t: t.holding(), fault: f, r: f.generator(), start: t.Now(), actions: t.Ground.actions(f.Form, picked)}
 	if leader != "" {

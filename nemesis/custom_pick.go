@@ -82,9 +82,9 @@ func (g Ground) actions(fault string, picked nodes.ID) []Action {
 	return actions
 }
 
-// cast returns the leader and the picked service of a user-defined fault; each is "" if no step names it. They come first
+// leaderAndPicked returns the leader and the picked service of a user-defined fault; each is "" if no step names it. They come first
 // in Strike.Nodes, in that order, and a replay passes them back in Fault.Nodes. why is set if there is no leader.
-func (t Target) cast(f Fault) (leader, picked nodes.ID, why string) {
+func (t Target) leaderAndPicked(f Fault) (leader, picked nodes.ID, why string) {
 	g := t.Ground
 	ids, why := t.aim(f)
 	if why != "" {

@@ -61,9 +61,9 @@ var disk = Kind{
 	},
 	Inject: func(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
 		if f.Damage.Form.Stored() {
-			return fell(ctx, t, f, func(ids []nodes.ID) error { return spoil(ctx, t, *f.Damage, ids) })
+			return takeDown(ctx, t, f, func(ids []nodes.ID) error { return corruptDisks(ctx, t, *f.Damage, ids) })
 		}
-		return ail(ctx, t, f)
+		return failDisks(ctx, t, f)
 	},
 }.with(
 	form{"bit-flip", damaged(nodes.BitFlip)},
@@ -79,7 +79,7 @@ var disk = Kind{
 // damaged returns a generator of faults that damage the disk of one group member, or the disks of a minority.
 func damaged(how nodes.DamageForm) func(*rand.Rand, Ground) Fault {
 	return func(r *rand.Rand, g Ground) Fault {
-		f := keeper(r, g)
+		f := storageNode(r, g)
 		if few := minority(r, g); len(few.Nodes) > 0 && r.IntN(4) == 0 {
 			f = few
 		}
@@ -91,8 +91,8 @@ func damaged(how nodes.DamageForm) func(*rand.Rand, Ground) Fault {
 	}
 }
 
-// spoil kills the nodes and corrupts their stored data, with a different seed for each.
-func spoil(ctx context.Context, t Target, d nodes.Damage, ids []nodes.ID) error {
+// corruptDisks kills the nodes and corrupts their stored data, with a different seed for each.
+func corruptDisks(ctx context.Context, t Target, d nodes.Damage, ids []nodes.ID) error {
 	if err := t.kill(ctx, ids); err != nil {
 		return err
 	}
@@ -105,12 +105,12 @@ func spoil(ctx context.Context, t Target, d nodes.Damage, ids []nodes.ID) error 
 	return nil
 }
 
-// ail makes the disks of the targets of f fail or slow down. Healing also boots the nodes that the failure stopped.
-func ail(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
+// failDisks makes the disks of the targets of f fail or slow down. Healing also boots the nodes that the failure stopped.
+func failDisks(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
 	t = t.holding()
 	ids, why := t.aim(f)
 	if why != "" {
-		return nothing, Strike{Why: why}, nil
+		return noHeal, Strike{Why: why}, nil
 	}
 	stops := f.Damage.Form != nodes.SlowFsync
 	var mends []func(context.Context) error

@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	lead        = 2 * time.Second         // fault-free time before the first fault
-	usualSpan   = 9500 * time.Millisecond // from one fault to the next, including the fault-free time
-	longestHarm = 12 * time.Second
+	lead         = 2 * time.Second         // fault-free time before the first fault
+	usualSpan    = 9500 * time.Millisecond // from one fault to the next, including the fault-free time
+	longestFault = 12 * time.Second
 )
 
 // Draw generates a schedule for a safety phase of length over. Faults follow one another with a few fault-free seconds in
@@ -30,7 +30,7 @@ const (
 // leaves no group a majority. DrawExact keeps every option.
 func Draw(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
 	d := deck{seed: seedOf(r), g: g, cluster: cluster}
-	specs, skipped = d.able(specs)
+	specs, skipped = d.supported(specs)
 	if len(specs) == 0 || over <= 0 {
 		return nil, skipped
 	}
@@ -38,28 +38,28 @@ func Draw(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster an
 		s, unfit, _ := d.drawServices(specs, over) // only an exact deck has an error
 		return s, append(skipped, unfit...)
 	}
-	return d.draw(specs, over).anonymous(), skipped
+	return d.draw(specs, over).withoutSources(), skipped
 }
 
 // draw generates faults of the specs for a phase of length over.
 func (d *deck) draw(specs []string, over time.Duration) (s Schedule) {
 	seed := d.seed
 	d.sources = sources(d.g, seed, specs)
-	at, spans := rhythm(seed.stream("rhythm"), over)
+	at, spans := divideIntoSpans(seed.stream("rhythm"), over)
 	paired := pairs(seed.stream("pairs"), len(spans), len(specs))
 	shape := seed.stream("shape")
 	for i := 0; i < len(spans); {
 		percent := time.Duration(within(shape, 55, 75))
 		e := d.episode(at, paired[i])
-		span, least := spans[i], e.asked()
+		span, least := spans[i], e.requestedDuration()
 		if least == 0 && i == 0 && len(specs) == 1 && d.sources[0].firstForm(d.g) != "" {
 			least = d.g.FirstLasts
 		}
 		for i++; i < len(spans) && span*percent/100 < least; i++ {
 			span += spans[i]
 		}
-		harm := min(max(longestHarm, least), span*percent/100)
-		if harm < e.asked() && len(s) > 0 {
+		harm := min(max(longestFault, least), span*percent/100)
+		if harm < e.requestedDuration() && len(s) > 0 {
 			break // the phase has no room for the requested duration, and the fault must not be shortened
 		}
 		for _, f := range d.lay(shape, e, at, harm) {
@@ -69,7 +69,7 @@ func (d *deck) draw(specs []string, over time.Duration) (s Schedule) {
 		at += span
 	}
 	slices.SortStableFunc(s, func(a, b Fault) int { return int(a.At - b.At) })
-	return s.borne(d.g)
+	return s.withoutExcess(d.g)
 }
 
 // sources returns a source for each of the specs, which must be valid.
@@ -98,8 +98,8 @@ func Swarm(r *rand.Rand, specs []string) []string {
 	return chosen
 }
 
-// able splits the specs, without duplicates, into those that can be drawn and sentences about those that cannot.
-func (d *deck) able(specs []string) (can, cannot []string) {
+// supported splits the specs, without duplicates, into those that can be drawn and sentences about those that cannot.
+func (d *deck) supported(specs []string) (can, cannot []string) {
 	for i, spec := range specs {
 		if slices.Contains(specs[:i], spec) {
 			continue
@@ -109,7 +109,7 @@ func (d *deck) able(specs []string) (can, cannot []string) {
 			cannot = append(cannot, err.Error())
 			continue
 		}
-		if why := d.unable(k, form); why == "" {
+		if why := d.whyUnsupported(k, form); why == "" {
 			can = append(can, spec)
 		} else {
 			cannot = append(cannot, spec+": "+why)
@@ -118,8 +118,8 @@ func (d *deck) able(specs []string) (can, cannot []string) {
 	return can, cannot
 }
 
-// unable returns why no fault of a kind and form can be injected; "" if one can.
-func (d *deck) unable(k Kind, form string) (why string) {
+// whyUnsupported returns why no fault of a kind and form can be injected; "" if one can.
+func (d *deck) whyUnsupported(k Kind, form string) (why string) {
 	trial := d.seed.stream("trial")
 	if d.g.Services != nil {
 		_, why = d.pick(trial, k, form)
@@ -150,8 +150,8 @@ func (d *deck) obstacle(k Kind, form string, f Fault) string {
 	return ""
 }
 
-// rhythm divides the phase into spans, and returns the start of the first. Each span starts with a fault and ends fault-free.
-func rhythm(r *rand.Rand, over time.Duration) (first time.Duration, spans []time.Duration) {
+// divideIntoSpans divides the phase into spans, and returns the start of the first. Each span starts with a fault and ends fault-free.
+func divideIntoSpans(r *rand.Rand, over time.Duration) (first time.Duration, spans []time.Duration) {
 	first = min(lead, over/5)
 	room := over - first
 	n := max(1, int(room/usualSpan))
@@ -233,8 +233,8 @@ func (s *source) fault(g Ground) Fault {
 	return f
 }
 
-// anonymous removes the sources from the faults of s, and returns s.
-func (s Schedule) anonymous() Schedule {
+// withoutSources removes the sources from the faults of s, and returns s.
+func (s Schedule) withoutSources() Schedule {
 	for i := range s {
 		s[i].from = nil
 	}
@@ -270,8 +270,8 @@ type episode struct {
 	meet          bool
 }
 
-// asked returns the longer of the durations requested with for=, or 0 if neither fault has one.
-func (e episode) asked() time.Duration { return max(e.first.For, e.second.For) }
+// requestedDuration returns the longer of the durations requested with for=, or 0 if neither fault has one.
+func (e episode) requestedDuration() time.Duration { return max(e.first.For, e.second.For) }
 
 // episode generates the faults of a span that starts at the given time. A long fault gets no second fault beside it, because
 // the user wants to see its own effect.
@@ -307,8 +307,8 @@ func (d *deck) lay(r *rand.Rand, e episode, at, harm time.Duration) []Fault {
 		return nil
 	case e.second.Kind == "":
 		return []Fault{done(e.first, 0, 100)}
-	case !e.meet && e.asked() > part(45): // it leaves no room for the other
-		if e.second.For == e.asked() {
+	case !e.meet && e.requestedDuration() > part(45): // it leaves no room for the other
+		if e.second.For == e.requestedDuration() {
 			return []Fault{done(e.second, 0, 100)}
 		}
 		return []Fault{done(e.first, 0, 100)}
@@ -361,7 +361,7 @@ func (d *deck) deal(at time.Duration, other Fault) (f Fault, ok bool) {
 
 // brief shortens a fault that leaves no group a majority, because a run learns nothing while no group can make progress.
 func (d *deck) brief(r *rand.Rand, f Fault) Fault {
-	if short := uniform(r, 500*time.Millisecond, 3*time.Second); dark(d.g, f) {
+	if short := uniform(r, 500*time.Millisecond, 3*time.Second); leavesNoMajority(d.g, f) {
 		f.For = min(f.For, short)
 	}
 	return f

@@ -261,7 +261,7 @@ func TestALongFaultTakesTheTimeOfThoseAfterIt(t *testing.T) {
 			switch {
 			case f.For == 11*time.Second:
 				long++
-			case f.For > longestHarm:
+			case f.For > longestFault:
 				t.Fatalf("seed %d: %v in %v", seed, f, s)
 			default:
 				others++
@@ -334,7 +334,7 @@ func TestMembersThatLostTheirPromisesCountUntilTheyAreReplaced(t *testing.T) {
 		if !c.ok {
 			want--
 		}
-		if kept := c.s.borne(g); len(kept) != want || kept.Excess(g) != "" {
+		if kept := c.s.withoutExcess(g); len(kept) != want || kept.Excess(g) != "" {
 			t.Errorf("of %v a drawn schedule keeps %v", c.s, kept)
 		}
 	}

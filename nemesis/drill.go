@@ -26,13 +26,13 @@ func Drill(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster a
 		wide = d.operations(true)
 	}
 	at := min(lead, d.over/5)
-	for i, x := range combined(number, len(wide)*troubles, int((d.over-at)/drillSpan)) {
+	for i, x := range combined(number, len(wide)*patterns, int((d.over-at)/drillSpan)) {
 		d.r = d.seed.stream(fmt.Sprint("act ", i))
 		var act Schedule
 		if len(wide) == 0 || d.r.IntN(8) == 0 {
-			act = Schedule{d.at(AnyStep, d.any(), 0, d.pick(blows[:]...))}
+			act = Schedule{d.at(AnyStep, d.any(), 0, d.pick(stepFaults[:]...))}
 		} else {
-			act = d.trouble(x/len(wide), d.operation(wide[x%len(wide)]))
+			act = d.pattern(x/len(wide), d.operation(wide[x%len(wide)]))
 		}
 		s, at = d.add(s, act, at)
 	}

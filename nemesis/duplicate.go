@@ -56,15 +56,15 @@ var duplicate = Kind{
 		if f.Form == formLate && f.Role == "" {
 			return append(inside(g, f.Nodes), around(g, f.Nodes)...)
 		}
-		return reach(g, f)
+		return defaultLinks(g, f)
 	},
 	Inject: degrade,
 }.with(
-	form{"one", harmed(one, around, doubled)},
-	form{"region", harmed(region, around, doubled)},
-	form{"all", harmed(everyone, inside, doubled)},
+	form{"one", linkFault(one, around, doubled)},
+	form{"region", linkFault(region, around, doubled)},
+	form{"all", linkFault(allNodes, inside, doubled)},
 ).named(
-	form{formLate, harmed(everyone, inside, doubledLate)},
+	form{formLate, linkFault(allNodes, inside, doubledLate)},
 )
 
 func doubled(r *rand.Rand) *nodes.Quality {

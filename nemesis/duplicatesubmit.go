@@ -13,6 +13,6 @@ var duplicateSubmit = Kind{
 	Works: anywhere,
 	Check: needNodes,
 	Inject: func(_ context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
-		return spook(t, f, func(c Clients) ([]nodes.ID, func()) { return c.Duplicate(f.Nodes) })
+		return injectClientFault(t, f, func(c Clients) ([]nodes.ID, func()) { return c.Duplicate(f.Nodes) })
 	},
-}.with(form{"near-one", one}, form{"region", region}, form{"all", everyone})
+}.with(form{"near-one", one}, form{"region", region}, form{"all", allNodes})

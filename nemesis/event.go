@@ -137,7 +137,7 @@ func (g Ground) awaited(f Fault) (Event, error) {
 		e.On = f.Nodes
 	case len(e.On) == 0:
 		e.On = g.exposed(f.Kind).Topology.IDs()
-	case f.aimless() && f.Kind != Custom:
+	case f.targetFromStep() && f.Kind != Custom:
 		if e.On = g.exposed(f.Kind).union(e.On, nil); len(e.On) == 0 {
 			return e, fmt.Errorf("the event %s happens only at spared services: give the fault a target", s.Name)
 		}

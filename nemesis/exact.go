@@ -20,7 +20,7 @@ const (
 // where the phase is long enough, and overlapping otherwise. The error says that they fit in neither way.
 func DrawExact(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string, err error) {
 	d := deck{seed: seedOf(r), g: g, cluster: cluster, exact: true}
-	specs, skipped = d.able(specs)
+	specs, skipped = d.supported(specs)
 	if len(specs) == 0 || over <= 0 {
 		return nil, skipped, nil
 	}
@@ -29,14 +29,14 @@ func DrawExact(r *rand.Rand, g Ground, specs []string, over time.Duration, clust
 		return s, skipped, err
 	}
 	if s = d.draw(specs, over); d.honours(s, over) {
-		return s.anonymous(), skipped, nil
+		return s.withoutSources(), skipped, nil
 	}
 	// The second seed is the same for all runs, so that specs that fit with it are refused for no seed of a set.
 	for _, seed := range []seed{d.seed, {}} {
 		all := sources(g, seed, specs)
 		for try := range exactTries {
 			if s = d.pack(all, over, try < exactTries/2); s != nil {
-				return s.anonymous(), skipped, nil
+				return s.withoutSources(), skipped, nil
 			}
 		}
 	}
@@ -88,7 +88,7 @@ func (d *deck) pack(all []*source, over time.Duration, spaced bool) (s Schedule)
 		}
 		faults = append(faults, f)
 	}
-	share := min(max(spare/time.Duration(2*open+1), shortestHarm), longestHarm, over).Truncate(time.Microsecond)
+	share := min(max(spare/time.Duration(2*open+1), shortestHarm), longestFault, over).Truncate(time.Microsecond)
 	spare -= share * time.Duration(open)
 	gap := time.Duration(0)
 	if spaced && spare > 0 {
@@ -143,14 +143,14 @@ func (d *deck) place(s Schedule, f Fault, over, gap time.Duration) Schedule {
 // mayOverlap reports whether f may be active together with the others. Only faults that take nodes down or cut links
 // can be too much for a group.
 func (d *deck) mayOverlap(f Fault, others []Fault) bool {
-	weighs := func(f Fault) bool { return f.fells() || f.cuts() }
+	weighs := func(f Fault) bool { return f.takesNodesDown() || f.cuts() }
 	if others = only(others, weighs); d.g.Beyond || !weighs(f) || len(others) == 0 {
 		return true
 	}
 	if slices.ContainsFunc(others, func(e Fault) bool { return !fits(d.g, e, f) }) {
 		return false
 	}
-	return len(others) == 1 || bearable(d.g, append(others, f)...)
+	return len(others) == 1 || tolerable(d.g, append(others, f)...)
 }
 
 // noRoom returns the error for specs that do not fit into the phase. It names a length that is enough.

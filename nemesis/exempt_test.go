@@ -25,7 +25,7 @@ func TestAServiceIsExemptOnlyFromItsKindsOfFault(t *testing.T) {
 				for _, l := range f.Links {
 					ids = append(ids, l.From, l.To)
 				}
-				if f.aimless() {
+				if f.targetFromStep() {
 					e, _ := g.awaited(f)
 					ids = e.On
 				}

@@ -16,15 +16,15 @@ import (
 // The schedule is nil if none of the specs can strike at a step. skipped is as for Draw.
 func Explore(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
 	d := deck{seed: seedOf(r), g: g, cluster: cluster}
-	specs, skipped = d.able(specs)
-	blows := d.blows(specs)
+	specs, skipped = d.supported(specs)
+	blows := d.stepFaultSources(specs)
 	if len(blows) == 0 {
 		return nil, skipped
 	}
 	d.sources = only(d.repeatable(specs), func(x *source) bool { return !d.mild(x.spec) })
 	r = d.seed.stream("explore")
 	for at := min(lead, over/5); at < over; {
-		blow := d.blow(r, blows[r.IntN(len(blows))])
+		blow := d.stepFault(r, blows[r.IntN(len(blows))])
 		blow.At = at
 		if r.IntN(5) == 0 { // such as a snapshot or a new log segment, which need no fault
 			blow.Step.Nth, blow.Step.Within = min(blow.Step.Nth, 2), 2*blow.Step.Within
@@ -35,7 +35,7 @@ func Explore(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster
 			excluded := g.Administrative(cause) && slices.ContainsFunc(s, g.excludes(cause))
 			if more := s.plus(g, cause, over); more != nil && !excluded {
 				s, at = more, cause.end()
-				if r.IntN(2) == 0 && bearable(g, cause, blow) {
+				if r.IntN(2) == 0 && tolerable(g, cause, blow) {
 					blow.Step.Within = cause.For
 				} else {
 					blow.At = at // the steps of the recovery
@@ -50,7 +50,7 @@ func Explore(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster
 	}
 	s = d.withMild(s, specs, over)
 	s, _ = d.withAdministrative(s, only(specs, d.administrative), over) // one without room may be among the causes
-	return s.anonymous(), skipped
+	return s.withoutSources(), skipped
 }
 
 // repeatable returns the sources of the specs whose faults may happen often and wait for no event.
@@ -61,20 +61,20 @@ func (d *deck) repeatable(specs []string) []*source {
 	})
 }
 
-// blows returns a source of faults at a rare step for each of the specs that suits one.
-func (d *deck) blows(specs []string) []*source {
+// stepFaultSources returns a source of faults at a rare step for each of the specs that suits one.
+func (d *deck) stepFaultSources(specs []string) []*source {
 	var waiting []string
 	for _, x := range d.repeatable(specs) {
 		if slices.Contains([]string{kill.Name, powerLoss.Name, pause.Name, partition.Name, starve.Name}, x.kind.Name) {
 			waiting = append(waiting, x.spec+":at="+RareStep)
 		}
 	}
-	waiting, _ = d.able(waiting)
+	waiting, _ = d.supported(waiting)
 	return sources(d.g, d.seed, waiting)
 }
 
-// blow draws a fault of such a source, without its time. It waits for 2 s, as often for an early step as for a late one.
-func (d *deck) blow(r *rand.Rand, x *source) Fault {
+// stepFault draws a fault of such a source, without its time. It waits for 2 s, as often for an early step as for a late one.
+func (d *deck) stepFault(r *rand.Rand, x *source) Fault {
 	f := d.slot(x).fault
 	f.For = cmp.Or(f.For, uniform(r, 100*time.Millisecond, 1500*time.Millisecond).Truncate(time.Millisecond))
 	f.Step = &Step{Name: RareStep, Nth: 1 + r.IntN(1<<r.IntN(7)), Within: 2 * time.Second}
@@ -105,7 +105,7 @@ func (s Schedule) sort() {
 // that it may not overlap. The result is nil if the new fault does not fit.
 func (d *drill) sequel(s Schedule) Schedule {
 	deck := deck{seed: seedOf(d.r), g: d.g, cluster: d.cluster}
-	specs, _ := deck.able(d.specs)
+	specs, _ := deck.supported(d.specs)
 	all := deck.repeatable(specs)
 	if len(s) == 0 || len(all) == 0 || d.exact != nil {
 		return nil
@@ -114,8 +114,8 @@ func (d *drill) sequel(s Schedule) Schedule {
 	next := deck.slot(all[d.r.IntN(len(all))])
 	f := next.fault
 	f.At, f.For = uniform(d.r, 0, time.Second).Truncate(time.Millisecond), next.lasts
-	if blows := deck.blows(specs); len(blows) > 0 && d.r.IntN(2) == 0 {
-		f = deck.blow(d.r, blows[d.r.IntN(len(blows))])
+	if blows := deck.stepFaultSources(specs); len(blows) > 0 && d.r.IntN(2) == 0 {
+		f = deck.stepFault(d.r, blows[d.r.IntN(len(blows))])
 	}
 	f.from, f.At = nil, f.At+[]time.Duration{s[i].At, s[i].end()}[d.r.IntN(2)]
 	conflicts := func(e Fault) bool { return e.At < f.end() && f.At < e.end() && !fits(d.g, e, f) }

@@ -24,7 +24,7 @@ func checkQuorum(t *testing.T, g Ground, s Schedule) {
 	}
 	for _, f := range s {
 		active := only(s, func(e Fault) bool { return e.At <= f.At && f.At < e.end() })
-		if !bearable(g, active...) || f.end() > time.Minute {
+		if !tolerable(g, active...) || f.end() > time.Minute {
 			t.Fatalf("%v take a majority, or outlast the phase", active)
 		}
 	}

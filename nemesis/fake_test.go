@@ -106,7 +106,7 @@ func (c *fake) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (func(cont
 		if !c.down[id] {
 			return nil, errors.New("it runs")
 		}
-		return nothing, nil
+		return noHeal, nil
 	}
 	c.ailing++
 	if d.Form != nodes.SlowFsync {

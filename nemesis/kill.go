@@ -24,16 +24,16 @@ var kill = Kind{
 		if f.Graceful {
 			return stop(ctx, t, f)
 		}
-		return fell(ctx, t, f, func(ids []nodes.ID) error { return t.kill(ctx, ids) })
+		return takeDown(ctx, t, f, func(ids []nodes.ID) error { return t.kill(ctx, ids) })
 	},
-}.with(form{"one", one}, form{"minority", minority}, form{"all", everyone}, form{"region", region}, form{"leader", leader}, form{"role", role}).named(form{"zone", zone})
+}.with(form{"one", one}, form{"minority", minority}, form{"all", allNodes}, form{"region", region}, form{"leader", leader}, form{"role", role}).named(form{"zone", zone})
 
 // optionGraceful is an option of kill on a ground with Services.
 var optionGraceful = switchOption("graceful", func(f *Fault) *bool { return &f.Graceful })
 
 // stop sends the targets of f their stop signals. A target that still runs when f ends is killed, so that it can boot.
 func stop(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
-	boot, w, err := fell(ctx, t, f, func(ids []nodes.ID) error {
+	boot, w, err := takeDown(ctx, t, f, func(ids []nodes.ID) error {
 		for _, id := range ids {
 			if err := t.Cluster.(Stops).Stop(ctx, id); err != nil {
 				return err

@@ -22,18 +22,18 @@ var loss = Kind{
 	Links: func(g Ground, f Fault) []nodes.Link {
 		switch f.Form {
 		case "requests":
-			return asked(g, f.Nodes)
+			return requestLinks(g, f.Nodes)
 		case "all":
-			return askedInside(g, f.Nodes)
+			return requestAndPeerLinks(g, f.Nodes)
 		}
-		return reach(g, f)
+		return defaultLinks(g, f)
 	},
 	Inject: degrade,
 }.with(
-	form{"one", harmed(one, around, lossy(50, 500))},
-	form{"region", harmed(region, around, lossy(50, 300))},
-	form{"requests", harmed(everyone, asked, lossy(50, 300))},
-	form{"all", harmed(everyone, askedInside, lossy(10, 100))},
+	form{"one", linkFault(one, around, lossy(50, 500))},
+	form{"region", linkFault(region, around, lossy(50, 300))},
+	form{"requests", linkFault(allNodes, requestLinks, lossy(50, 300))},
+	form{"all", linkFault(allNodes, requestAndPeerLinks, lossy(10, 100))},
 )
 
 // lossy returns a generator of link qualities that drop lo to hi messages per thousand.
@@ -41,9 +41,11 @@ func lossy(lo, hi int) func(*rand.Rand) *nodes.Quality {
 	return func(r *rand.Rand) *nodes.Quality { return &nodes.Quality{LossPerMille: within(r, lo, hi)} }
 }
 
-// asked returns the links from the clients to the given nodes.
-func asked(_ Ground, some []nodes.ID) []nodes.Link { return between([]nodes.ID{nodes.Clients}, some) }
+// requestLinks returns the links from the clients to the given nodes.
+func requestLinks(_ Ground, some []nodes.ID) []nodes.Link {
+	return between([]nodes.ID{nodes.Clients}, some)
+}
 
-func askedInside(g Ground, some []nodes.ID) []nodes.Link {
-	return append(inside(g, some), asked(g, some)...)
+func requestAndPeerLinks(g Ground, some []nodes.ID) []nodes.Link {
+	return append(inside(g, some), requestLinks(g, some)...)
 }

@@ -31,9 +31,9 @@ var lostReply = Kind{
 	},
 	Inject: degrade,
 }.with(
-	form{"one", harmed(one, replies, severed)},
-	form{"region", harmed(region, replies, lossy(300, 900))},
-	form{"all", harmed(everyone, replies, lossy(100, 500))},
+	form{"one", linkFault(one, replies, severed)},
+	form{"region", linkFault(region, replies, lossy(300, 900))},
+	form{"all", linkFault(allNodes, replies, lossy(100, 500))},
 	form{"link", func(r *rand.Rand, g Ground) Fault {
 		a, b, ok := pair(r, g)
 		if !ok {

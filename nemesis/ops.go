@@ -107,7 +107,7 @@ const Requested = "it was asked for"
 // operate requests the operation of f. Healing requests its undoing.
 func operate(_ context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
 	if t.Operate == nil {
-		return nothing, Strike{Why: "nobody can ask for it here"}, nil
+		return noHeal, Strike{Why: "nobody can ask for it here"}, nil
 	}
 	took, because := false, Requested+" and not yet done"
 	t.Operate(f, false, func(why string) { took, because = why == "", why })

@@ -24,7 +24,7 @@ var partition = Kind{
 		return needLinks(f)
 	},
 	Options: []Option{optionEvery},
-	Links:   reach,
+	Links:   defaultLinks,
 	Inject:  degrade,
 }.with(
 	form{"halves", halves},

@@ -188,7 +188,7 @@ func (s Schedule) Linked(g Ground) Schedule {
 			s[i].Step = f.Step.known(g)
 		}
 		if len(f.Links) == 0 {
-			s[i].Links = f.meant(g)
+			s[i].Links = f.impliedLinks(g)
 		}
 	}
 	return s
@@ -198,7 +198,7 @@ func (s Schedule) Linked(g Ground) Schedule {
 func (s Schedule) Unlinked(g Ground) Schedule {
 	s = slices.Clone(s)
 	for i, f := range s {
-		if slices.Equal(f.Links, f.meant(g)) {
+		if slices.Equal(f.Links, f.impliedLinks(g)) {
 			s[i].Links = nil
 		}
 		if f.Kind == Custom {
@@ -208,7 +208,7 @@ func (s Schedule) Unlinked(g Ground) Schedule {
 	return s
 }
 
-func (f Fault) meant(g Ground) []nodes.Link {
+func (f Fault) impliedLinks(g Ground) []nodes.Link {
 	switch k, _ := Find(f.Kind); {
 	case k.Links == nil:
 		return nil
@@ -287,13 +287,13 @@ func (f Fault) validate(g Ground, over time.Duration) error {
 		}
 	}
 	if f.Step != nil && g.Services == nil {
-		if err := f.possibleAt(g); err != nil {
+		if err := f.validateStep(g); err != nil {
 			return err
 		}
 	}
-	if f.aimless() {
+	if f.targetFromStep() {
 		var why string
-		if f, why = f.supposed(g); why != "" {
+		if f, why = f.withExampleTargets(g); why != "" {
 			return errors.New(why)
 		}
 	}

@@ -61,7 +61,7 @@ func Play(ctx context.Context, t Target, s Schedule, start time.Duration, done f
 }
 
 func (p *Player) add(i int, f Fault, start time.Duration) *activeFault {
-	a := &activeFault{i: i, fault: f, window: Window{Fault: f, Start: start + f.At, End: start + f.At}, heal: nothing}
+	a := &activeFault{i: i, fault: f, window: Window{Fault: f, Start: start + f.At, End: start + f.At}, heal: noHeal}
 	p.active = append(p.active, a)
 	return a
 }

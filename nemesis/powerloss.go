@@ -14,6 +14,6 @@ var powerLoss = Kind{
 	Check: needNodes,
 	Takes: func(Fault) Loss { return Presence },
 	Inject: func(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
-		return fell(ctx, t, f, func(ids []nodes.ID) error { return t.Cluster.(Power).PowerLoss(ctx, ids) })
+		return takeDown(ctx, t, f, func(ids []nodes.ID) error { return t.Cluster.(Power).PowerLoss(ctx, ids) })
 	},
-}.with(form{"one", one}, form{"minority", minority}, form{"all", everyone}, form{"region", region}, form{"leader", leader}, form{"role", role})
+}.with(form{"one", one}, form{"minority", minority}, form{"all", allNodes}, form{"region", region}, form{"leader", leader}, form{"role", role})

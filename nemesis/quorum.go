@@ -18,25 +18,25 @@ func fits(g Ground, a, b Fault) bool {
 	if g.Simulated() {
 		a, b = a.asOutage(), b.asOutage()
 	}
-	if a.fells() && b.fells() {
+	if a.takesNodesDown() && b.takesNodesDown() {
 		met := slices.ContainsFunc(a.Nodes, func(id nodes.ID) bool { return slices.Contains(b.Nodes, id) })
-		if met || a.Role != "" || b.Role != "" || a.aimless() || b.aimless() { // a role may resolve to the same node
+		if met || a.Role != "" || b.Role != "" || a.targetFromStep() || b.targetFromStep() { // a role may resolve to the same node
 			return false
 		}
 	}
-	if a.takes() != Promises && b.takes() != Promises && (a.passing() || b.passing()) {
+	if a.takes() != Promises && b.takes() != Promises && (a.losslessOutage() || b.losslessOutage()) {
 		return true
 	}
-	return bearable(g, a, b)
+	return tolerable(g, a, b)
 }
 
-// bearable reports whether every group tolerates all these faults together.
-func bearable(g Ground, faults ...Fault) bool {
+// tolerable reports whether every group tolerates all these faults together.
+func tolerable(g Ground, faults ...Fault) bool {
 	return !slices.ContainsFunc(g.quorums(), func(group []nodes.ID) bool { return stranded(group, faults) > tolerated(len(group)) })
 }
 
 // within reports whether f alone destroys the data of no more members than a group tolerates, or g.Beyond allows it to.
-func (g Ground) within(f Fault) bool { return g.Beyond || f.takes() != Promises || bearable(g, f) }
+func (g Ground) within(f Fault) bool { return g.Beyond || f.takes() != Promises || tolerable(g, f) }
 
 // replacedWithin is the fault-free time allowed for replacing a member that lost synced data: it boots, asks to rejoin,
 // receives a snapshot and becomes a voter. Until then it counts as lost, because if two of three voters lose synced data one
@@ -44,8 +44,8 @@ func (g Ground) within(f Fault) bool { return g.Beyond || f.takes() != Promises 
 // schedule is generated before the run starts.
 const replacedWithin = 10 * time.Second
 
-// passing reports whether f takes all nodes down without destroying synced data.
-func (f Fault) passing() bool {
+// losslessOutage reports whether f takes all nodes down without destroying synced data.
+func (f Fault) losslessOutage() bool {
 	return f.takes() == Presence && (f.Form == "all" || f.Kind == restartAll.Name)
 }
 
@@ -58,9 +58,9 @@ func (s Schedule) Excess(g Ground) string { return s.excess(g, false) }
 // removed and that may not be a voter again when another member loses its data. The group might then never regain a majority.
 func (s Schedule) overdrawn(g Ground) bool { return !g.Beyond && s.excess(g, true) != "" }
 
-// borne returns s without the faults that cause an Excess. Each of two overlapping faults is checked separately against a lost
+// withoutExcess returns s without the faults that cause an Excess. Each of two overlapping faults is checked separately against a lost
 // disk, and in about 0.1% of schedules the three together are too much.
-func (s Schedule) borne(g Ground) (kept Schedule) {
+func (s Schedule) withoutExcess(g Ground) (kept Schedule) {
 	if g.Beyond || s.Excess(g) == "" {
 		return s
 	}
@@ -85,13 +85,13 @@ func (s Schedule) excess(g Ground, reseats bool) string {
 				until += replacedWithin
 			}
 			// Two faults with the same start overlap, and are checked only once.
-			if e.passing() || e.At > f.At || e.At == f.At && j > i || until <= f.At {
+			if e.losslessOutage() || e.At > f.At || e.At == f.At && j > i || until <= f.At {
 				continue
 			}
 			lost = lost || e.takes() == Promises
 			met = append(met, e)
 		}
-		if lost && !f.passing() && !bearable(g, met...) {
+		if lost && !f.losslessOutage() && !tolerable(g, met...) {
 			return fmt.Sprintf("fault %d, %s: a consensus group may lose committed data, "+
 				"because too many of its nodes are down, cut off or still rebuilding lost data", i+1, f)
 		}
@@ -117,7 +117,7 @@ func (d debts) allow(g Ground, faults ...Fault) bool {
 				met = append(met, owed.Fault)
 			}
 		}
-		if !g.Beyond && len(met) > 0 && !f.passing() && !bearable(g, append(met, f)...) {
+		if !g.Beyond && len(met) > 0 && !f.losslessOutage() && !tolerable(g, append(met, f)...) {
 			return false
 		}
 	}
@@ -137,8 +137,8 @@ func (d *debts) note(f Fault) {
 	}
 }
 
-// dark reports whether f leaves no group a majority.
-func dark(g Ground, f Fault) bool {
+// leavesNoMajority reports whether f leaves no group a majority.
+func leavesNoMajority(g Ground, f Fault) bool {
 	for _, group := range g.groups() {
 		if len(group)-stranded(group, []Fault{f}) > len(group)/2 {
 			return false
@@ -153,9 +153,9 @@ func stranded(group []nodes.ID, faults []Fault) int {
 	down, cut, unknown := map[nodes.ID]bool{}, map[nodes.Link]bool{}, 0
 	for _, f := range faults {
 		switch {
-		case (f.Role != "" || f.aimless()) && (f.fells() || f.cuts()):
+		case (f.Role != "" || f.targetFromStep()) && (f.takesNodesDown() || f.cuts()):
 			unknown++
-		case f.fells():
+		case f.takesNodesDown():
 			for _, id := range f.Nodes {
 				down[id] = true
 			}
@@ -185,12 +185,12 @@ func (f Fault) takes() Loss {
 	return Nothing
 }
 
-// fells reports whether f takes nodes out of service.
-func (f Fault) fells() bool { return f.takes() != Nothing }
+// takesNodesDown reports whether f takes nodes out of service.
+func (f Fault) takesNodesDown() bool { return f.takes() != Nothing }
 
 // cuts reports whether f cuts links between nodes.
 func (f Fault) cuts() bool {
-	if f.aimless() {
+	if f.targetFromStep() {
 		return f.Kind == partition.Name && f.side() != Between
 	}
 	return (f.Quality == nil || f.Quality.Cut || f.Quality.Hold) &&

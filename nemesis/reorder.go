@@ -24,12 +24,12 @@ var reorder = Kind{
 		f.quality().DuplicatePerMille = n
 		return ok
 	}}, optionJitter},
-	Links:  reach,
+	Links:  defaultLinks,
 	Inject: degrade,
 }.with(
-	form{"one", harmed(one, around, shuffled)},
-	form{"region", harmed(region, around, shuffled)},
-	form{"all", harmed(everyone, inside, shuffled)},
+	form{"one", linkFault(one, around, shuffled)},
+	form{"region", linkFault(region, around, shuffled)},
+	form{"all", linkFault(allNodes, inside, shuffled)},
 )
 
 func shuffled(r *rand.Rand) *nodes.Quality {

@@ -27,7 +27,7 @@ var restartAll = Kind{
 		}
 		return restart(ctx, t, f, gap, func(context.Context, nodes.ID) error { return nil })
 	},
-}.with(form{"at-once", everyone}, form{"in-turn", everyone})
+}.with(form{"at-once", allNodes}, form{"in-turn", allNodes})
 
 // restart kills and boots the targets of f at intervals of gap, and calls change for each before it boots. Healing boots those
 // that are still down.
@@ -35,7 +35,7 @@ func restart(ctx context.Context, t Target, f Fault, gap time.Duration, change f
 	t = t.holding()
 	ids, why := t.aim(f)
 	if why != "" {
-		return nothing, Strike{Why: why}, nil
+		return noHeal, Strike{Why: why}, nil
 	}
 	var errs []error
 	stopped, down := false, map[nodes.ID]bool{}

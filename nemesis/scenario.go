@@ -23,7 +23,7 @@ import (
 // The schedule is nil if the specs allow no scenario. skipped is as for Draw.
 func Scenarios(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
 	d := &deck{seed: seedOf(r), g: g, cluster: cluster}
-	specs, skipped = d.able(specs)
+	specs, skipped = d.supported(specs)
 	specs = d.thinned(specs)
 	d.sources = only(d.repeatable(specs), func(x *source) bool { return !d.mild(x.spec) && !d.administrative(x.spec) })
 	b := &builder{deck: d, r: d.seed.stream("scenarios"), over: over, open: only(d.repeatable(specs), g.open)}
@@ -53,7 +53,7 @@ func Scenarios(r *rand.Rand, g Ground, specs []string, over time.Duration, clust
 		s = d.withMild(s, specs, over)
 	}
 	s, _ = d.withAdministrative(s, only(specs, d.administrative), over)
-	return s.anonymous(), skipped
+	return s.withoutSources(), skipped
 }
 
 // thinned returns a random part of the specs, because some faults hide the effects of others. A restart repairs a node that
@@ -142,7 +142,7 @@ func (b *builder) add(f Fault) bool {
 			together = append(together, e.asOutage())
 		}
 	}
-	if !b.g.Beyond && !bearable(b.g, together...) {
+	if !b.g.Beyond && !tolerable(b.g, together...) {
 		return false
 	}
 	more := b.s.plus(b.g, f, b.over)

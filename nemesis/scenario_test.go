@@ -32,7 +32,7 @@ func TestScenariosAndTheirVariationsKeepTheQuorum(t *testing.T) {
 			checkQuorum(t, g, s)
 			for _, f := range s {
 				active := only(outagesOf(s), func(e Fault) bool { return e.At <= f.At && f.At < e.end() })
-				if !bearable(g, active...) {
+				if !tolerable(g, active...) {
 					t.Fatalf("seed %d: with a stalled disk, %v take a majority", seed, active)
 				}
 			}

@@ -59,7 +59,7 @@ func (g Ground) Parse(spec string) (Kind, string, error) {
 	}
 	f := k.Draw(seed{}.stream(spec), g, form)
 	if f.Kind == "" {
-		return Kind{}, "", fmt.Errorf("%s: %s", spec, g.noPlace(k, form))
+		return Kind{}, "", fmt.Errorf("%s: %s", spec, g.whyNoTarget(k, form))
 	}
 	if err := g.check(f); err != nil {
 		return Kind{}, "", fmt.Errorf("%s: %w", spec, err)
@@ -147,8 +147,8 @@ func splitSpec(spec string) (words []string) {
 	return words
 }
 
-// noPlace returns why no fault of a kind and form can be drawn over these services.
-func (g Ground) noPlace(k Kind, form string) string {
+// whyNoTarget returns why no fault of a kind and form can be drawn over these services.
+func (g Ground) whyNoTarget(k Kind, form string) string {
 	switch n := len(g.Topology.Members); {
 	case n == 0:
 		return "x-lab.spare lists every service, so no fault has a target"
@@ -392,7 +392,7 @@ func (k Kind) drawAt(r *rand.Rand, g Ground, form string, t target) Fault {
 	default:
 		f.Nodes = t.resolve(r, g, nil)
 	}
-	f.Links = f.meant(g)
+	f.Links = f.impliedLinks(g)
 	if rest := others(g, f.Nodes); form == formOneWay {
 		if f.Links, f.Aim = between(f.Nodes, rest), "from "+join(f.Nodes); k.Name == partition.Name && r.IntN(2) == 0 {
 			f.Links, f.Aim = between(rest, f.Nodes), "to "+join(f.Nodes)

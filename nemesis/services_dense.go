@@ -26,7 +26,7 @@ func denseTimes(r *rand.Rand, f Fault) (lasts, gap time.Duration) {
 // mild reports whether f only degrades links, clocks or disks, so that it may overlap any other fault.
 func (f Fault) mild() bool {
 	if f.Kind == disk.Name {
-		return !f.fells()
+		return !f.takesNodesDown()
 	}
 	return slices.Contains([]string{slow.Name, loss.Name, reorder.Name, duplicate.Name, corrupt.Name, clock.Name}, f.Kind)
 }

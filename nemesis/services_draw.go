@@ -38,7 +38,7 @@ type slot struct {
 // starts the schedule, and skipped names the one-time faults that have no room.
 func (d *deck) drawServices(specs []string, over time.Duration) (s Schedule, skipped []string, err error) {
 	s, skipped, err = d.drawSourced(specs, over)
-	return s.anonymous(), skipped, err
+	return s.withoutSources(), skipped, err
 }
 
 // drawSourced is drawServices for faults that still know their sources.
@@ -176,7 +176,7 @@ func (d *deck) withWaiting(s Schedule, x *source, over time.Duration) Schedule {
 	}
 }
 
-// slot draws the next fault of a source, which must be one that deck.able accepts.
+// slot draws the next fault of a source, which must be one that deck.supported accepts.
 func (d *deck) slot(x *source) slot {
 	f, why := d.pick(x.faults, x.kind, x.form)
 	if why != "" {
@@ -206,14 +206,14 @@ func (d *deck) slot(x *source) slot {
 // usualDuration returns a random duration for a fault whose spec has no option for=.
 func (g Ground) usualDuration(r *rand.Rand, f Fault) time.Duration {
 	least := detection
-	crash := f.fells() && f.Kind != pause.Name && (f.Damage == nil || f.Damage.Form.Stored())
+	crash := f.takesNodesDown() && f.Kind != pause.Name && (f.Damage == nil || f.Damage.Form.Stored())
 	switch n := len(g.Topology.Members); {
 	case f.Kind == upgrade.Name:
 		return upgradeGap * time.Duration(max(1, len(f.Nodes)))
 	case crash && (len(f.Nodes) == n || f.Step != nil): // what is tested is the restart, not a failover
 		least = time.Second
 	case f.Kind == Custom:
-	case n == 1 || !f.fells() && !f.cuts():
+	case n == 1 || !f.takesNodesDown() && !f.cuts():
 		least = 4 * time.Second
 	}
 	return uniform(r, least, least+3*time.Second).Truncate(time.Millisecond)
@@ -232,7 +232,7 @@ func (d *deck) pick(r *rand.Rand, k Kind, form string) (f Fault, why string) {
 			why = cmp.Or(why, refused)
 		case !g.within(f):
 			why = "the fault destroys the data of more services than a group in x-lab.quorums tolerates; --beyond allows that"
-		case (g.Beyond || bearable(g, f)) && (explicit || g.expendable(f)):
+		case (g.Beyond || tolerable(g, f)) && (explicit || g.expendable(f)):
 			return f, ""
 		case explicit:
 			fallback = f

@@ -20,17 +20,17 @@ var slow = Kind{
 		return needLinks(f)
 	},
 	Options: []Option{optionDelay, optionJitter, optionSpread},
-	Links:   reach,
+	Links:   defaultLinks,
 	Inject:  degrade,
 }.with(
-	form{"one", harmed(one, around, delayed)},
-	form{"region", harmed(region, around, delayed)},
+	form{"one", linkFault(one, around, delayed)},
+	form{"region", linkFault(region, around, delayed)},
 	form{"link", func(r *rand.Rand, g Ground) Fault {
 		f := oneLink(r, g)
 		f.Quality = delayed(r)
 		return f
 	}},
-	form{"all", harmed(everyone, inside, delayed)},
+	form{"all", linkFault(allNodes, inside, delayed)},
 )
 
 func delayed(r *rand.Rand) *nodes.Quality {
@@ -38,8 +38,8 @@ func delayed(r *rand.Rand) *nodes.Quality {
 	return &nodes.Quality{Delay: d, Jitter: d / 2}
 }
 
-// harmed returns a generator of link faults, built from generators of the nodes, their links and the link quality.
-func harmed(choose func(*rand.Rand, Ground) Fault, links func(Ground, []nodes.ID) []nodes.Link, quality func(*rand.Rand) *nodes.Quality) func(*rand.Rand, Ground) Fault {
+// linkFault returns a generator of link faults, built from generators of the nodes, their links and the link quality.
+func linkFault(choose func(*rand.Rand, Ground) Fault, links func(Ground, []nodes.ID) []nodes.Link, quality func(*rand.Rand) *nodes.Quality) func(*rand.Rand, Ground) Fault {
 	return func(r *rand.Rand, g Ground) Fault {
 		f := choose(r, g)
 		f.Links = links(g, f.Nodes)

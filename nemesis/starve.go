@@ -41,7 +41,7 @@ var starve = Kind{
 }.with(
 	form{"one", starved(one)},
 	form{"minority", starved(minority)},
-	form{"all", starved(everyone)},
+	form{"all", starved(allNodes)},
 	form{"leader", starved(leader)},
 )
 
@@ -92,7 +92,7 @@ func injectStarve(ctx context.Context, t Target, f Fault) (func(context.Context)
 	t = t.holding()
 	ids, why := t.aim(f)
 	if why != "" {
-		return nothing, Strike{Why: why}, nil
+		return noHeal, Strike{Why: why}, nil
 	}
 	w := Strike{Nodes: ids, Took: len(only(ids, func(id nodes.ID) bool { return t.held.down[id] == 0 })) > 0}
 	if !w.Took {
@@ -100,9 +100,9 @@ func injectStarve(ctx context.Context, t Target, f Fault) (func(context.Context)
 	}
 	relieve, err := t.Cluster.(Starves).Starve(ids, *f.Starvation)
 	if err != nil {
-		return nothing, w, err
+		return noHeal, w, err
 	}
-	healed, boot := false, nothing
+	healed, boot := false, noHeal
 	if f.Starvation.Kill {
 		var killed []nodes.ID
 		after := f.For / 3 * 2

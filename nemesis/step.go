@@ -32,12 +32,12 @@ const (
 	RareFile    = "rare-file"    // rare file operations of a simulated service
 )
 
-// sorts returns the names that match many types of step, except RareFile.
-func sorts() []string { return []string{AnyStep, RareStep, RareMessage} }
+// wildcardSteps returns the names that match many types of step, except RareFile.
+func wildcardSteps() []string { return []string{AnyStep, RareStep, RareMessage} }
 
 // Explores reports whether s matches many types of step rather than a single named one.
 func (s *Step) Explores() bool {
-	return s != nil && (s.Name == RareFile || slices.Contains(sorts(), s.Name))
+	return s != nil && (s.Name == RareFile || slices.Contains(wildcardSteps(), s.Name))
 }
 
 // Rarely is how long a type of step must not have occurred for its next occurrence to count as rare.
@@ -69,8 +69,8 @@ func (t Taken) String() string {
 	return fmt.Sprintf("%s from %s to %s", t.Name, t.From, t.To)
 }
 
-// aimless reports whether the target of f is known only once its step has been taken.
-func (f Fault) aimless() bool {
+// targetFromStep reports whether the target of f is known only once its step has been taken.
+func (f Fault) targetFromStep() bool {
 	return f.Step != nil && len(f.Nodes)+len(f.Links) == 0 && f.Role == "" && f.Group == ""
 }
 
@@ -157,7 +157,7 @@ func (s *Step) known(g Ground) *Step {
 	plain := func(name string) string {
 		return strings.ToLower(strings.NewReplacer("_", "", "-", "", " ", "").Replace(name))
 	}
-	for _, name := range append(sorts(), g.Steps...) {
+	for _, name := range append(wildcardSteps(), g.Steps...) {
 		if name != s.Name && plain(name) == plain(s.Name) && !slices.Contains(g.Steps, s.Name) {
 			known := *s
 			known.Name = name
@@ -167,10 +167,10 @@ func (s *Step) known(g Ground) *Step {
 	return s
 }
 
-// possibleAt returns an error if the step of a hand-written fault is invalid.
-func (f Fault) possibleAt(g Ground) error {
+// validateStep returns an error if the step of a hand-written fault is invalid.
+func (f Fault) validateStep(g Ground) error {
 	s := f.Step
-	names := append(sorts(), g.Steps...)
+	names := append(wildcardSteps(), g.Steps...)
 	switch {
 	case !slices.Contains(names, s.Name):
 		return fmt.Errorf("there is no step %q: use one of %s", s.Name, strings.Join(names, ", "))
@@ -181,17 +181,17 @@ func (f Fault) possibleAt(g Ground) error {
 	case s.Disk != "" && !slices.Contains(nodes.Writes, s.Disk):
 		return fmt.Errorf("unknown disk operation %q: use one of %v", s.Disk, nodes.Writes)
 	}
-	if names := g.operations(f.Kind); f.aimless() && len(names) > 0 && !slices.Contains(names, f.Form) {
+	if names := g.operations(f.Kind); f.targetFromStep() && len(names) > 0 && !slices.Contains(names, f.Form) {
 		return fmt.Errorf("there is no operation %q: use one of [%s]", f.Form, strings.Join(names, ", "))
 	}
-	if k, _ := Find(f.Kind); f.aimless() && k.Links == nil && (f.side() == Between || f.side() == Others) {
+	if k, _ := Find(f.Kind); f.targetFromStep() && k.Links == nil && (f.side() == Between || f.side() == Others) {
 		return fmt.Errorf("%s does not act on links: set \"on\" to sender or receiver", f.Kind)
 	}
 	return nil
 }
 
-// supposed returns f with example targets, so that it can be validated before any step has been taken.
-func (f Fault) supposed(g Ground) (aimed Fault, why string) {
+// withExampleTargets returns f with example targets, so that it can be validated before any step has been taken.
+func (f Fault) withExampleTargets(g Ground) (aimed Fault, why string) {
 	why = "there is nobody to hit"
 	links := mesh(g)
 	if ids := g.Topology.IDs(); g.Services != nil && len(ids) > 0 { // an event has one side
@@ -208,7 +208,7 @@ func (f Fault) supposed(g Ground) (aimed Fault, why string) {
 // aimed returns f without its step, and with the targets that t implies. If there is no target, why is the reason.
 func (f Fault) aimed(g Ground, t Taken) (aimed Fault, why string) {
 	s, side := f.Step, f.side()
-	free := f.aimless()
+	free := f.targetFromStep()
 	f.Step = nil
 	if !free {
 		return f, ""
@@ -242,7 +242,7 @@ func (f Fault) aimed(g Ground, t Taken) (aimed Fault, why string) {
 		}
 		f.Nodes = only([]nodes.ID{t.From, t.To}, func(id nodes.ID) bool { return id != nodes.Clients })
 	default:
-		f.Links = f.meant(g)
+		f.Links = f.impliedLinks(g)
 		if side == Others {
 			f.Links = only(f.Links, func(l nodes.Link) bool { return l.From != t.From && l.To != t.From })
 		}
@@ -324,7 +324,7 @@ func (f Fault) counts(t Taken, met map[string]bool) bool {
 		return true
 	}
 	between := t.From != t.To && t.From != nodes.Clients && t.To != nodes.Clients
-	if met[t.Name] || !between && f.aimless() && (f.side() == Between || f.side() == Others) {
+	if met[t.Name] || !between && f.targetFromStep() && (f.side() == Between || f.side() == Others) {
 		return false
 	}
 	return f.Step.Name == AnyStep || t.Rare && (f.Step.Name == RareStep || f.Step.Name == RareMessage && between)

@@ -35,7 +35,7 @@ var upgrade = Kind{
 			return t.Cluster.(Builds).Use(ctx, id, build)
 		})
 	},
-}.with(form{"rolling", everyone}, form{"region", region}, form{"one", one})
+}.with(form{"rolling", allNodes}, form{"region", region}, form{"one", one})
 
 // optionImage replaces the option bin on a ground with Services.
 var optionImage = Option{"image", "the name of an image", func(f *Fault, text string) bool {

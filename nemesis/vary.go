@@ -78,7 +78,7 @@ func (d *drill) otherStep(s Schedule) Schedule {
 			step.On = d.end()
 		}
 	case 3:
-		if k, _ := Find(s[i].Kind); k.Links == nil && s[i].fells() {
+		if k, _ := Find(s[i].Kind); k.Links == nil && s[i].takesNodesDown() {
 			step.Disk = append(nodes.Writes, "")[d.r.IntN(len(nodes.Writes)+1)]
 		}
 	}
@@ -117,7 +117,7 @@ func (d *drill) repeated(s Schedule) Schedule {
 	return d.fitted(s, f)
 }
 
-// further adds an operation with its trouble. Simulated services have no operations, and get a fault instead.
+// further adds an operation with its fault pattern. Simulated services have no operations, and get a fault instead.
 func (d *drill) further(s Schedule) Schedule {
 	if d.g.Simulated() {
 		return d.sequel(s)
@@ -126,7 +126,7 @@ func (d *drill) further(s Schedule) Schedule {
 	if len(wide) == 0 {
 		return nil
 	}
-	act, at := d.trouble(d.r.IntN(troubles), d.operation(wide[d.r.IntN(len(wide))])), uniform(d.r, 0, d.over)
+	act, at := d.pattern(d.r.IntN(patterns), d.operation(wide[d.r.IntN(len(wide))])), uniform(d.r, 0, d.over)
 	next := s
 	for _, f := range act {
 		f.At += at

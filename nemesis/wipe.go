@@ -14,7 +14,7 @@ var wipe = Kind{
 	Check: needNodes,
 	Takes: func(Fault) Loss { return Promises },
 	Inject: func(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
-		return fell(ctx, t, f, func(ids []nodes.ID) error {
+		return takeDown(ctx, t, f, func(ids []nodes.ID) error {
 			for _, id := range ids {
 				if err := t.Cluster.(Wipes).Wipe(ctx, id); err != nil {
 					return err
@@ -23,4 +23,4 @@ var wipe = Kind{
 			return nil
 		})
 	},
-}.with(form{"one", one}, form{"minority", minority}, form{"leader", leader}, form{"region", region}, form{"all", everyone}).named(form{"zone", zone})
+}.with(form{"one", one}, form{"minority", minority}, form{"leader", leader}, form{"region", region}, form{"all", allNodes}).named(form{"zone", zone})

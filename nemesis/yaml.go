@@ -50,7 +50,7 @@ var faultFields = []field[Fault]{
 		return each(n, func(n *yaml.Node) error {
 			from, to, ok := strings.Cut(n.Value, ">")
 			if !ok || from == "" || to == "" {
-				return wrong(n, "expected a link, such as a1>b1")
+				return errorAt(n, "expected a link, such as a1>b1")
 			}
 			f.Links = append(f.Links, nodes.Link{From: nodes.ID(from), To: nodes.ID(to)})
 			return nil
@@ -68,7 +68,7 @@ var faultFields = []field[Fault]{
 	}, func(f *Fault) any { return writeFields(f.Quality, qualityFields) }},
 	duration("every", func(f *Fault) *time.Duration { return &f.Every }),
 	duration("offset", func(f *Fault) *time.Duration { return &f.Offset }),
-	whole("drift_ppm", func(f *Fault) *int { return &f.DriftPPM }),
+	integer("drift_ppm", func(f *Fault) *int { return &f.DriftPPM }),
 	{"damage", func(f *Fault, n *yaml.Node) error {
 		f.Damage = &nodes.Damage{}
 		return readFields(f.Damage, n, "a damage", damageFields)
@@ -90,22 +90,22 @@ var faultFields = []field[Fault]{
 
 var stepFields = []field[Step]{
 	text("name", func(s *Step) *string { return &s.Name }),
-	whole("nth", func(s *Step) *int { return &s.Nth }),
+	integer("nth", func(s *Step) *int { return &s.Nth }),
 	text("on", func(s *Step) *string { return (*string)(&s.On) }),
 	duration("after", func(s *Step) *time.Duration { return &s.After }),
 	text("disk", func(s *Step) *string { return (*string)(&s.Disk) }),
 	duration("within", func(s *Step) *time.Duration { return &s.Within }),
-	whole("pick", func(s *Step) *int { return &s.Pick }),
+	integer("pick", func(s *Step) *int { return &s.Pick }),
 }
 
 var qualityFields = []field[nodes.Quality]{
 	flag("cut", func(q *nodes.Quality) *bool { return &q.Cut }),
 	flag("hold", func(q *nodes.Quality) *bool { return &q.Hold }),
-	whole("loss_per_mille", func(q *nodes.Quality) *int { return &q.LossPerMille }),
-	whole("duplicate_per_mille", func(q *nodes.Quality) *int { return &q.DuplicatePerMille }),
-	whole("reorder_per_mille", func(q *nodes.Quality) *int { return &q.ReorderPerMille }),
-	whole("corrupt_per_mille", func(q *nodes.Quality) *int { return &q.CorruptPerMille }),
-	whole("late_per_mille", func(q *nodes.Quality) *int { return &q.LatePerMille }),
+	integer("loss_per_mille", func(q *nodes.Quality) *int { return &q.LossPerMille }),
+	integer("duplicate_per_mille", func(q *nodes.Quality) *int { return &q.DuplicatePerMille }),
+	integer("reorder_per_mille", func(q *nodes.Quality) *int { return &q.ReorderPerMille }),
+	integer("corrupt_per_mille", func(q *nodes.Quality) *int { return &q.CorruptPerMille }),
+	integer("late_per_mille", func(q *nodes.Quality) *int { return &q.LatePerMille }),
 	duration("late_within", func(q *nodes.Quality) *time.Duration { return &q.LateWithin }),
 	duration("delay", func(q *nodes.Quality) *time.Duration { return &q.Delay }),
 	duration("jitter", func(q *nodes.Quality) *time.Duration { return &q.Jitter }),
@@ -116,7 +116,7 @@ var damageFields = []field[nodes.Damage]{
 	text("form", func(d *nodes.Damage) *string { return (*string)(&d.Form) }),
 	{"seed", func(d *nodes.Damage, n *yaml.Node) (err error) {
 		if d.Seed, err = strconv.ParseUint(n.Value, 10, 64); err != nil {
-			return wrong(n, "seed must be an integer, 0 or more")
+			return errorAt(n, "seed must be an integer, 0 or more")
 		}
 		return nil
 	}, func(d *nodes.Damage) any {
@@ -129,7 +129,7 @@ var damageFields = []field[nodes.Damage]{
 }
 
 var starvationFields = []field[nodes.Starvation]{
-	whole("steps", func(s *nodes.Starvation) *int { return &s.Steps }),
+	integer("steps", func(s *nodes.Starvation) *int { return &s.Steps }),
 	duration("delay", func(s *nodes.Starvation) *time.Duration { return &s.Delay }),
 	flag("kill", func(s *nodes.Starvation) *bool { return &s.Kill }),
 }
@@ -155,10 +155,10 @@ func duration[T any](name string, part func(*T) *time.Duration) field[T] {
 	}}
 }
 
-func whole[T any](name string, part func(*T) *int) field[T] {
+func integer[T any](name string, part func(*T) *int) field[T] {
 	return field[T]{name, func(to *T, n *yaml.Node) (err error) {
 		if *part(to), err = strconv.Atoi(n.Value); err != nil {
-			return wrong(n, name+" must be an integer")
+			return errorAt(n, name+" must be an integer")
 		}
 		return nil
 	}, func(of *T) any {
@@ -183,7 +183,7 @@ func flag[T any](name string, part func(*T) *bool) field[T] {
 
 func readDuration(to *time.Duration, n *yaml.Node) (err error) {
 	if *to, err = time.ParseDuration(n.Value); err != nil {
-		return wrong(n, "expected a duration, such as 200ms or 2.5s")
+		return errorAt(n, "expected a duration, such as 200ms or 2.5s")
 	}
 	return nil
 }
@@ -196,34 +196,34 @@ func orNil[T any](list []T) any {
 	return list
 }
 
-// A misplaced is an error with its position in a file.
-type misplaced struct {
+// A positionError is an error with its position in a file.
+type positionError struct {
 	line, column int
 	text         string
 }
 
-func (m *misplaced) Error() string { return m.text }
+func (m *positionError) Error() string { return m.text }
 
-func wrong(n *yaml.Node, text string) error {
+func errorAt(n *yaml.Node, text string) error {
 	if n.Kind == yaml.AliasNode {
 		text = "a plan cannot use YAML aliases: write the value out"
 	}
 	if n.Kind == yaml.ScalarNode && n.Value != "" {
 		text = fmt.Sprintf("%q: %s", brief(n.Value), text)
 	}
-	return &misplaced{n.Line, n.Column, text}
+	return &positionError{n.Line, n.Column, text}
 }
 
 func scalar(n *yaml.Node, tag, what string) error {
 	if n.Kind != yaml.ScalarNode || tag != "" && n.Tag != tag {
-		return wrong(n, what)
+		return errorAt(n, what)
 	}
 	return nil
 }
 
 func each(n *yaml.Node, do func(*yaml.Node) error) error {
 	if n.Kind != yaml.SequenceNode {
-		return wrong(n, "expected a list")
+		return errorAt(n, "expected a list")
 	}
 	for _, item := range n.Content {
 		if err := do(item); err != nil {
@@ -246,7 +246,7 @@ const briefMax = 60 // bytes
 // readFields reads a mapping. An unknown or repeated key is an error.
 func readFields[T any](to *T, n *yaml.Node, what string, fields []field[T]) error {
 	if n.Kind != yaml.MappingNode {
-		return wrong(n, what+" must be a mapping")
+		return errorAt(n, what+" must be a mapping")
 	}
 	seen := map[string]bool{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
@@ -257,10 +257,10 @@ func readFields[T any](to *T, n *yaml.Node, what string, fields []field[T]) erro
 			for _, f := range fields {
 				known = append(known, f.name)
 			}
-			return wrong(key, what+" has no such field: use one of "+strings.Join(known, ", "))
+			return errorAt(key, what+" has no such field: use one of "+strings.Join(known, ", "))
 		}
 		if seen[key.Value] {
-			return wrong(key, "this field appears twice")
+			return errorAt(key, "this field appears twice")
 		}
 		seen[key.Value] = true
 		if err := fields[at].read(to, value); err != nil {
@@ -295,7 +295,7 @@ func writeFields[T any](of *T, fields []field[T]) any {
 
 // planFields are the top-level fields of a plan.
 var planFields = []field[plan]{
-	whole("format", func(p *plan) *int { return &p.Format }),
+	integer("format", func(p *plan) *int { return &p.Format }),
 	{"faults", func(p *plan, n *yaml.Node) error {
 		return each(n, func(n *yaml.Node) error {
 			var f Fault
@@ -348,9 +348,9 @@ func readYAML(name string, data []byte) (Schedule, error) {
 	var p plan
 	err := readFields(&p, doc.Content[0], "a plan", planFields)
 	if err == nil && d.Decode(&more) != io.EOF {
-		err = &misplaced{max(1, more.Line), max(1, more.Column), "unexpected text after the plan: a file may hold only one plan"}
+		err = &positionError{max(1, more.Line), max(1, more.Column), "unexpected text after the plan: a file may hold only one plan"}
 	}
-	if at, ok := err.(*misplaced); ok {
+	if at, ok := err.(*positionError); ok {
 		return nil, fmt.Errorf("%s:%d:%d: %s", name, at.line, at.column, at.text)
 	}
 	if err != nil {
@@ -377,7 +377,7 @@ func (s Schedule) MarshalYAML() (any, error) {
 func (s *Schedule) UnmarshalYAML(n *yaml.Node) error {
 	p := plan{Faults: Schedule{}}
 	err := planFields[1].read(&p, n)
-	if at, ok := err.(*misplaced); ok {
+	if at, ok := err.(*positionError); ok {
 		return fmt.Errorf("line %d: %s", at.line, at.text)
 	}
 	*s = p.Faults

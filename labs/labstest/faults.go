@@ -28,10 +28,10 @@ var views = map[string]view{
 	"power-loss":  silent,
 	"pause":       silent,
 	"wipe":        silent,
-	"restart-all": reborn,
-	"upgrade":     reborn,
-	"clock":       wrong,
-	"disk":        spoiled,
+	"restart-all": restarted,
+	"upgrade":     restarted,
+	"clock":       skewedClock,
+	"disk":        damagedDisk,
 }
 
 // Faults tests every form of every kind of fault that a runtime supports, on one cluster. It fails if a kind has no view. cannot
@@ -82,7 +82,7 @@ func (w *world) hit(f nemesis.Fault) []nodes.ID {
 	return f.Nodes
 }
 
-// cut is the view of faults that block links. Requests time out on exactly the ways that use those links.
+// cut is the view of faults that block links. Requests time out on exactly the routes that use those links.
 func cut(w *world, k nemesis.Kind, f nemesis.Fault) {
 	switch k.Name {
 	case "loss":
@@ -100,12 +100,12 @@ func cut(w *world, k nemesis.Kind, f nemesis.Fault) {
 		mute = f.Links[i].From
 		before = w.state(mute).Notes
 	}
-	s, heal := w.strike(k, f)
+	s, heal := w.inject(k, f)
 	dead := append(slices.Clone(s.Cuts), s.Hurts...)
-	open := func(y way) bool {
+	open := func(y route) bool {
 		return !slices.ContainsFunc(y.links(), func(l nodes.Link) bool { return slices.Contains(dead, l) })
 	}
-	if !slices.ContainsFunc(w.ways(), func(y way) bool { return !open(y) }) {
+	if !slices.ContainsFunc(w.ways(), func(y route) bool { return !open(y) }) {
 		w.t.Errorf("no request route uses the links %v", dead)
 	}
 	w.passes(open)
@@ -114,12 +114,12 @@ func cut(w *world, k nemesis.Kind, f nemesis.Fault) {
 	}
 	held := false
 	if k.Name == "clog" {
-		y := w.ways()[slices.IndexFunc(w.ways(), func(y way) bool { return !open(y) })]
-		w.c.Call(client, y.to, ask{y.via}, patience, func(_ any, ok bool) { held = ok })
-		w.run(silence)
+		y := w.ways()[slices.IndexFunc(w.ways(), func(y route) bool { return !open(y) })]
+		w.c.Call(client, y.to, ask{y.via}, longTimeout, func(_ any, ok bool) { held = ok })
+		w.run(noReplyTimeout)
 	}
 	if mute != "" {
-		if r := w.hears(mute, note{}, silence); r != nil {
+		if r := w.call(mute, note{}, noReplyTimeout); r != nil {
 			w.t.Errorf("got the reply %v from %s, whose replies should be lost", r, mute)
 		}
 	}
@@ -132,12 +132,12 @@ func cut(w *world, k nemesis.Kind, f nemesis.Fault) {
 	}
 }
 
-// late is the view of slow links. Every request is answered, but delayed once for each slow link on its way.
+// late is the view of slow links. Every request is answered, but delayed once for each slow link on its route.
 func late(w *world, k nemesis.Kind, f nemesis.Fault) {
 	const delay = 300 * time.Millisecond
 	f.Quality = &nodes.Quality{Delay: delay}
-	s, heal := w.strike(k, f)
-	got := w.ask(w.ways(), patience)
+	s, heal := w.inject(k, f)
+	got := w.ask(w.ways(), longTimeout)
 	slowest := time.Duration(0)
 	for _, y := range w.ways() {
 		least := time.Duration(0)
@@ -168,8 +168,8 @@ func spread(w *world, k nemesis.Kind, f nemesis.Fault, mean time.Duration) {
 	}); refuses && c.Refuses(f.Links, *f.Quality) != "" {
 		return
 	}
-	s, heal := w.strike(k, f)
-	harmed := func(y way) (n time.Duration) {
+	s, heal := w.inject(k, f)
+	harmed := func(y route) (n time.Duration) {
 		for _, l := range y.links() {
 			if slices.Contains(s.Hurts, l) {
 				n++
@@ -177,10 +177,10 @@ func spread(w *world, k nemesis.Kind, f nemesis.Fault, mean time.Duration) {
 		}
 		return n
 	}
-	slow := slices.DeleteFunc(w.ways(), func(y way) bool { return harmed(y) == 0 })
+	slow := slices.DeleteFunc(w.ways(), func(y route) bool { return harmed(y) == 0 })
 	under := 0
 	for range 10 {
-		for y, took := range w.ask(slow, patience) {
+		for y, took := range w.ask(slow, longTimeout) {
 			if least := harmed(y) * mean / 2; took < least {
 				w.t.Errorf("route %v took %s, want at least %s", y, took, least)
 			}
@@ -205,7 +205,7 @@ func shuffled(w *world, k nemesis.Kind, f nemesis.Fault) {
 	if k.Name == "reorder" {
 		f.Quality = &nodes.Quality{ReorderPerMille: 500}
 	}
-	s, heal := w.strike(k, f)
+	s, heal := w.inject(k, f)
 	bad := s.Hurts[slices.IndexFunc(s.Hurts, func(l nodes.Link) bool { return l.From[0] != l.To[0] })] // to another region
 	got := w.send(bad)
 	if k.Name == "reorder" && got.Swapped <= byThemselves || k.Name == "duplicate" && got.Twice == 0 {
@@ -228,7 +228,7 @@ const lateCopies = "duplicate:late"
 // repeated checks that every message arrives a second time, even if the fault is healed first.
 func repeated(w *world, k nemesis.Kind, f nemesis.Fault) {
 	f.Quality = &nodes.Quality{LatePerMille: 1000, LateWithin: 2 * time.Second}
-	s, heal := w.strike(k, f)
+	s, heal := w.inject(k, f)
 	bad := s.Hurts[0]
 	w.send(bad)
 	heal()
@@ -265,7 +265,7 @@ const (
 func (w *world) send(l nodes.Link) (got told) {
 	w.t.Helper()
 	w.batch++
-	if w.hears(l.From, mark{l.To, w.batch, marks}, patience) == nil {
+	if w.call(l.From, mark{l.To, w.batch, marks}, longTimeout) == nil {
 		w.t.Errorf("%s does not answer", l.From)
 	}
 	if !w.until(func() bool { got = w.state(l.To); return got.Batch == w.batch && got.Marks == marks }) {
@@ -288,13 +288,13 @@ func silent(w *world, k nemesis.Kind, f nemesis.Fault) {
 		w.notes(id, 5, note{})
 		written[id] = w.state(id)
 	}
-	s, heal := w.strike(k, f)
+	s, heal := w.inject(k, f)
 	if !slices.Equal(s.Nodes, ids) {
 		w.t.Errorf("the fault hit %v, want %v", s.Nodes, ids)
 	}
-	w.passes(func(y way) bool { return !slices.Contains(ids, y.to) && !slices.Contains(ids, y.via) })
+	w.passes(func(y route) bool { return !slices.Contains(ids, y.to) && !slices.Contains(ids, y.via) })
 	heard := false
-	w.c.Call(client, ids[0], ask{}, patience, func(_ any, ok bool) { heard = ok })
+	w.c.Call(client, ids[0], ask{}, longTimeout, func(_ any, ok bool) { heard = ok })
 	w.run(10 * time.Millisecond)
 	heal()
 	for _, id := range ids {
@@ -322,15 +322,15 @@ func silent(w *world, k nemesis.Kind, f nemesis.Fault) {
 	}
 }
 
-// reborn is the view of faults that restart nodes. The nodes are back before the fault is healed, with all their data.
-func reborn(w *world, k nemesis.Kind, f nemesis.Fault) {
+// restarted is the view of faults that restart nodes. The nodes are back before the fault is healed, with all their data.
+func restarted(w *world, k nemesis.Kind, f nemesis.Fault) {
 	w.age()
 	before := map[nodes.ID]told{}
 	for _, id := range f.Nodes {
 		w.notes(id, 2, note{})
 		before[id] = w.state(id)
 	}
-	_, heal := w.strike(k, f)
+	_, heal := w.inject(k, f)
 	for _, id := range f.Nodes {
 		var now told
 		if !w.until(func() bool { now = w.state(id); return now.Born != before[id].Born }) || now.Boot != "restart" || now.Notes != before[id].Notes {
@@ -347,7 +347,7 @@ func (w *world) look(at nodes.ID) (r reading) {
 	w.t.Helper()
 	if !w.until(func() bool {
 		r.from = w.c.Now()
-		state, ok := w.hears(at, read{}, silence).(told)
+		state, ok := w.call(at, read{}, noReplyTimeout).(told)
 		r.clock, r.to = time.Duration(state.Clock), w.c.Now()
 		return ok
 	}) {
@@ -361,8 +361,8 @@ func gained(a, b reading) (least, most time.Duration) {
 	return b.clock - a.clock - (b.to - a.from), b.clock - a.clock - (b.from - a.to)
 }
 
-// wrong is the view of clock faults.
-func wrong(w *world, k nemesis.Kind, f nemesis.Fault) {
+// skewedClock is the view of clock faults.
+func skewedClock(w *world, k nemesis.Kind, f nemesis.Fault) {
 	const far, exact = time.Hour, 50 * time.Millisecond
 	switch f.Form {
 	case "jump":
@@ -379,7 +379,7 @@ func wrong(w *world, k nemesis.Kind, f nemesis.Fault) {
 	for _, id := range ids {
 		before[id] = w.look(id)
 	}
-	_, heal := w.strike(k, f)
+	_, heal := w.inject(k, f)
 	for _, id := range ids {
 		off, on := false, false
 		if !w.until(func() bool {
@@ -405,8 +405,8 @@ func wrong(w *world, k nemesis.Kind, f nemesis.Fault) {
 	}
 }
 
-// spoiled is the view of disk faults.
-func spoiled(w *world, k nemesis.Kind, f nemesis.Fault) {
+// damagedDisk is the view of disk faults.
+func damagedDisk(w *world, k nemesis.Kind, f nemesis.Fault) {
 	w.age()
 	ids := w.hit(f)
 	before := map[nodes.ID]told{}
@@ -420,10 +420,10 @@ func spoiled(w *world, k nemesis.Kind, f nemesis.Fault) {
 		w.notes(id, 2, note{Sync: true})
 		before[id] = w.state(id)
 	}
-	gone := func(y way) bool { return !slices.Contains(ids, y.to) && !slices.Contains(ids, y.via) }
+	gone := func(y route) bool { return !slices.Contains(ids, y.to) && !slices.Contains(ids, y.via) }
 	switch form := f.Damage.Form; form {
 	case nodes.BitFlip, nodes.Torn, nodes.Truncate, nodes.Misdirect, nodes.Rollback:
-		_, heal := w.strike(k, f)
+		_, heal := w.inject(k, f)
 		w.passes(gone)
 		heal()
 		for _, id := range ids {
@@ -433,9 +433,9 @@ func spoiled(w *world, k nemesis.Kind, f nemesis.Fault) {
 		}
 		w.renew(ids)
 	case nodes.Full, nodes.FailedFsync:
-		_, heal := w.strike(k, f)
+		_, heal := w.inject(k, f)
 		for _, id := range ids {
-			if r := w.hears(id, note{Sync: true}, silence); r != nil {
+			if r := w.call(id, note{Sync: true}, noReplyTimeout); r != nil {
 				w.t.Errorf("got the reply %v from %s, whose disk failed", r, id)
 			}
 		}
@@ -448,14 +448,14 @@ func spoiled(w *world, k nemesis.Kind, f nemesis.Fault) {
 		}
 	case nodes.SlowFsync:
 		f.Damage.Delay = 300 * time.Millisecond
-		_, heal := w.strike(k, f)
+		_, heal := w.inject(k, f)
 		for _, id := range ids {
 			began := w.c.Now()
 			if w.notes(id, 1, note{Sync: true}); w.c.Now()-began < f.Damage.Delay {
 				w.t.Errorf("a write on %s took only %s, although each fsync is delayed by %s", id, w.c.Now()-began, f.Damage.Delay)
 			}
 		}
-		w.passes(func(way) bool { return true })
+		w.passes(func(route) bool { return true })
 		heal()
 	default:
 		w.t.Fatalf("disk:%s has no check", form)
@@ -483,7 +483,7 @@ func Upgrade(t *testing.T, start func(nodes.Spec) (labs.Cluster, error), bin, ed
 	if got := editions(); slices.Contains(got, edition) {
 		t.Fatalf("the nodes have the editions %v before the upgrade", got)
 	}
-	_, heal := w.strike(k, f)
+	_, heal := w.inject(k, f)
 	if !w.until(func() bool { return slices.Equal(editions(), []string{edition}) }) {
 		t.Errorf("some nodes never reported the edition %s", edition)
 	}

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	silence  = 500 * time.Millisecond // timeout after which no reply is expected
-	patience = 30 * time.Second       // timeout for something that must happen, even on a busy machine
+	noReplyTimeout = 500 * time.Millisecond // timeout after which no reply is expected
+	longTimeout    = 30 * time.Second       // timeout for something that must happen, even on a busy machine
 )
 
 // A world is a cluster of witnesses, and one client.
@@ -60,10 +60,10 @@ func (w *world) run(d time.Duration) {
 	}
 }
 
-// until runs the cluster until holds returns true. It returns false if that does not happen within patience.
+// until runs the cluster until holds returns true. It returns false if that does not happen within longTimeout.
 func (w *world) until(holds func() bool) bool {
 	w.t.Helper()
-	for end := w.c.Now() + patience; w.c.Now() < end; w.run(50 * time.Millisecond) {
+	for end := w.c.Now() + longTimeout; w.c.Now() < end; w.run(50 * time.Millisecond) {
 		if holds() {
 			return true
 		}
@@ -71,8 +71,8 @@ func (w *world) until(holds func() bool) bool {
 	return false
 }
 
-// hears sends a request to a node, and returns the reply, or nil if none arrives within wait.
-func (w *world) hears(to nodes.ID, body any, wait time.Duration) (reply any) {
+// call sends a request to a node, and returns the reply, or nil if none arrives within wait.
+func (w *world) call(to nodes.ID, body any, wait time.Duration) (reply any) {
 	w.t.Helper()
 	done := false
 	w.c.Call(client, to, body, wait, func(r any, _ bool) { reply, done = r, true })
@@ -86,7 +86,7 @@ func (w *world) hears(to nodes.ID, body any, wait time.Duration) (reply any) {
 func (w *world) state(of nodes.ID) (state told) {
 	w.t.Helper()
 	if !w.until(func() bool {
-		reply, ok := w.hears(of, read{}, silence).(told)
+		reply, ok := w.call(of, read{}, noReplyTimeout).(told)
 		state = reply
 		return ok
 	}) {
@@ -99,17 +99,17 @@ func (w *world) state(of nodes.ID) (state told) {
 func (w *world) notes(at nodes.ID, n int, b note) {
 	w.t.Helper()
 	for range n {
-		if w.hears(at, b, patience) != (yes{}) {
+		if w.call(at, b, longTimeout) != (yes{}) {
 			w.t.Fatalf("%s did not acknowledge a note", at)
 		}
 	}
 }
 
-// A way is the route of a request: the node that the client calls, and the node that this one calls in turn, or "".
-type way struct{ to, via nodes.ID }
+// A route is the path of a request: the node that the client calls, and the node that this one calls in turn, or "".
+type route struct{ to, via nodes.ID }
 
 // links returns the links that a request and its reply use.
-func (y way) links() []nodes.Link {
+func (y route) links() []nodes.Link {
 	l := []nodes.Link{{From: nodes.Clients, To: y.to}, {From: y.to, To: nodes.Clients}}
 	if y.via != "" {
 		l = append(l, nodes.Link{From: y.to, To: y.via}, nodes.Link{From: y.via, To: y.to})
@@ -117,23 +117,23 @@ func (y way) links() []nodes.Link {
 	return l
 }
 
-// ways returns all possible ways.
-func (w *world) ways() (all []way) {
+// ways returns all possible routes.
+func (w *world) ways() (all []route) {
 	for _, to := range w.ground.Topology.IDs() {
-		all = append(all, way{to, ""})
+		all = append(all, route{to, ""})
 		for _, via := range w.ground.Topology.IDs() {
 			if via != to {
-				all = append(all, way{to, via})
+				all = append(all, route{to, via})
 			}
 		}
 	}
 	return all
 }
 
-// ask sends one request on each of the ways concurrently, and returns the latency of each that was answered.
-func (w *world) ask(ways []way, wait time.Duration) map[way]time.Duration {
+// ask sends one request on each of the routes concurrently, and returns the latency of each that was answered.
+func (w *world) ask(ways []route, wait time.Duration) map[route]time.Duration {
 	w.t.Helper()
-	took, open := map[way]time.Duration{}, len(ways)
+	took, open := map[route]time.Duration{}, len(ways)
 	for _, y := range ways {
 		began := w.c.Now()
 		w.c.Call(client, y.to, ask{y.via}, wait, func(_ any, ok bool) {
@@ -148,11 +148,11 @@ func (w *world) ask(ways []way, wait time.Duration) map[way]time.Duration {
 	return took
 }
 
-// passes asserts that requests are eventually answered on the ways for which open returns true, and time out on the others.
-func (w *world) passes(open func(way) bool) {
+// passes asserts that requests are eventually answered on the routes for which open returns true, and time out on the others.
+func (w *world) passes(open func(route) bool) {
 	w.t.Helper()
-	got := w.ask(w.ways(), silence)
-	var shut, missing []way
+	got := w.ask(w.ways(), noReplyTimeout)
+	var shut, missing []route
 	for _, y := range w.ways() {
 		_, answered := got[y]
 		switch {
@@ -170,20 +170,20 @@ func (w *world) passes(open func(way) bool) {
 	}
 }
 
-// answered reports whether a request is eventually answered on each of the ways.
-func (w *world) answered(ways []way) bool {
+// answered reports whether a request is eventually answered on each of the routes.
+func (w *world) answered(ways []route) bool {
 	w.t.Helper()
 	missing := slices.Clone(ways)
 	return w.until(func() bool {
-		got := w.ask(missing, silence)
-		missing = slices.DeleteFunc(missing, func(y way) bool { _, ok := got[y]; return ok })
+		got := w.ask(missing, noReplyTimeout)
+		missing = slices.DeleteFunc(missing, func(y route) bool { _, ok := got[y]; return ok })
 		return len(missing) == 0
 	})
 }
 
-// strike injects a fault, and returns its effect and a function that heals it. That function heals twice, to check that healing
-// is idempotent, and then checks that every way works.
-func (w *world) strike(k nemesis.Kind, f nemesis.Fault) (nemesis.Strike, func()) {
+// inject injects a fault, and returns its effect and a function that heals it. That function heals twice, to check that healing
+// is idempotent, and then checks that every route works.
+func (w *world) inject(k nemesis.Kind, f nemesis.Fault) (nemesis.Strike, func()) {
 	w.t.Helper()
 	target := nemesis.Target{Cluster: w.c, After: w.c.After, Now: w.c.Now, Resolve: w.resolve}
 	undo, s, err := k.Inject(context.Background(), target, f)

@@ -45,13 +45,13 @@ type Part struct {
 	Statement string `json:"statement,omitempty"`
 }
 
-// few is the number of runs below which the random choice among all of a lab's faults may miss a guarantee entirely.
-const few = 40
+// smallSet is the number of runs below which the random choice among all of a lab's faults may miss a guarantee entirely.
+const smallSet = 40
 
 // rare reports whether a guarantee was judged less often than required. runs is the number of all runs, and others is the number
 // without step-triggered faults.
 func (p Part) rare(runs, others int) bool {
-	return p.Should && !p.Enough(others) && (p.Could || runs >= few)
+	return p.Should && !p.Enough(others) && (p.Could || runs >= smallSet)
 }
 
 // Enough is like [Count.Enough].
@@ -135,7 +135,7 @@ func (s *Set) sum(should, could []bool) *Sum {
 		l := &s.Runs[i]
 		sum.Operations.add(l.Operations)
 		sum.Impact = sum.Impact.plus(l.Impact.sum(l.Seed))
-		if l.drilled {
+		if l.stepTriggered {
 			sum.Drilled++
 		}
 		var missed []string
@@ -189,12 +189,12 @@ func (of byKey) all() (all []Kind) {
 	for _, k := range of {
 		all = append(all, *k)
 	}
-	order(all)
+	sortKinds(all)
 	return all
 }
 
-// order sorts kinds by their first seeds.
-func order(kinds []Kind) {
+// sortKinds sorts kinds by their first seeds.
+func sortKinds(kinds []Kind) {
 	slices.SortFunc(kinds, func(a, b Kind) int {
 		return cmp.Or(cmp.Compare(a.Seeds[0], b.Seeds[0]), strings.Compare(a.key(), b.key()))
 	})
@@ -273,7 +273,7 @@ func (s *Sum) Add(other *Sum) error {
 		places[k.key()] = len(s.Kinds)
 		s.Kinds = append(s.Kinds, k)
 	}
-	order(s.Kinds)
+	sortKinds(s.Kinds)
 	return nil
 }
 
@@ -440,7 +440,7 @@ func (s *Sum) Judge(seeds int) (v history.Verdict, reason string) {
 			rare = append(rare, p.ID)
 		}
 	}
-	lacking := lacks(rare, s.Guarantees)
+	lacking := coverageGaps(rare, s.Guarantees)
 	if reasons = append(reasons, lacking...); len(lacking) > 0 || s.Runs < seeds || s.Runs == 0 {
 		v = max(v, history.Undetermined)
 	}

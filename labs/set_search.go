@@ -8,16 +8,16 @@ import (
 	"faultlab/nodes/coverage"
 )
 
-// A scout is the coverage-guided search of a set. It tracks what each run reaches, and makes some later runs mutate the faults
+// A guidedSearch is the coverage-guided search of a set. It tracks what each run reaches, and makes some later runs mutate the faults
 // of runs that reached something new: a probe, a pair of consecutive probes, or a block of instrumented code.
 //
-// Runs are grouped into blocks of scoutBlock. A run depends only on earlier blocks, excluding the one just before its own. A set
+// Runs are grouped into blocks of searchBlock. A run depends only on earlier blocks, excluding the one just before its own. A set
 // is therefore the same at any degree of parallelism, and no run waits long.
-type scout struct {
+type guidedSearch struct {
 	first uint64 // first seed of the set
 
 	mu      sync.Mutex
-	runs    []scouted       // the runs that have started
+	runs    []searchedRun   // the runs that have started
 	done    []chan struct{} // by block: closed when all its runs have ended
 	over    []int           // by block: the number of runs that have ended
 	reached map[string]bool
@@ -30,26 +30,26 @@ type scout struct {
 }
 
 const (
-	scoutBlock = 16
-	varyEvery  = 4 // one run in this many is a mutation; it replaces a run with timed faults
-	parentsMax = 12
-	lineMax    = 6 // maximum number of successive mutations of one schedule
+	searchBlock  = 16
+	varyEvery    = 4 // one run in this many is a mutation; it replaces a run with timed faults
+	parentsMax   = 12
+	mutationsMax = 6 // maximum number of successive mutations of one schedule
 )
 
-// A scouted is a scout's record of one run.
-type scouted struct {
-	trail  trail
+// A searchedRun is the search's record of one run.
+type searchedRun struct {
+	trail  probeTrail
 	blocks coverage.Reached
 	vary   []uint64
 }
 
-// A trail records the pairs of probes that were reached consecutively. Each probe is also recorded alone, paired with "".
-type trail struct {
+// A probeTrail records the pairs of probes that were reached consecutively. Each probe is also recorded alone, paired with "".
+type probeTrail struct {
 	last  string
 	pairs map[[2]string]bool
 }
 
-func (t *trail) add(probe string) {
+func (t *probeTrail) add(probe string) {
 	if probe == t.last {
 		return
 	}
@@ -61,36 +61,36 @@ func (t *trail) add(probe string) {
 	t.last = probe
 }
 
-// scouts reports whether later runs of a set may mutate the faults of earlier ones. That requires a deterministic runtime, and
+// usesGuidedSearch reports whether later runs of a set may mutate the faults of earlier ones. That requires a deterministic runtime, and
 // faults that the lab chooses and the user did not name.
-func (o Options) scouts(lab Lab) bool {
+func (o Options) usesGuidedSearch(lab Lab) bool {
 	all := len(o.Nemesis) == 0 || slices.Equal(o.Nemesis, []string{"all"})
 	explored := lab.Description != nil && slices.Equal(o.Nemesis, []string{stepped})
 	return !o.Real && o.Plan == nil && len(o.Vary) == 0 && (all || explored)
 }
 
-func newScout(first uint64) *scout {
-	return &scout{first: first, reached: map[string]bool{}, met: map[[2]string]bool{}, blocks: coverage.Reached{}}
+func newGuidedSearch(first uint64) *guidedSearch {
+	return &guidedSearch{first: first, reached: map[string]bool{}, met: map[[2]string]bool{}, blocks: coverage.Reached{}}
 }
 
 // begin records the next run and its Options.Vary, before the run starts.
-func (s *scout) begin(vary []uint64) {
+func (s *guidedSearch) begin(vary []uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.runs)%scoutBlock == 0 {
+	if len(s.runs)%searchBlock == 0 {
 		s.done, s.over = append(s.done, make(chan struct{})), append(s.over, 0)
 	}
-	s.runs = append(s.runs, scouted{vary: vary})
+	s.runs = append(s.runs, searchedRun{vary: vary})
 }
 
 // vary returns Options.Vary for run i, or nil if the run generates its own faults. It must be called in run order. It waits for
 // the runs that run i depends on.
-func (s *scout) vary(ctx context.Context, i int) []uint64 {
-	seed, known := s.first+uint64(i), i/scoutBlock-1
+func (s *guidedSearch) vary(ctx context.Context, i int) []uint64 {
+	seed, known := s.first+uint64(i), i/searchBlock-1
 	if seed%varyEvery != varyEvery-1 || known < 1 {
 		return nil
 	}
-	for block := s.absorbed / scoutBlock; block < known; block++ {
+	for block := s.absorbed / searchBlock; block < known; block++ {
 		s.mu.Lock()
 		done := s.done[block]
 		s.mu.Unlock()
@@ -100,7 +100,7 @@ func (s *scout) vary(ctx context.Context, i int) []uint64 {
 			return nil
 		}
 		s.mu.Lock()
-		for range scoutBlock {
+		for range searchBlock {
 			s.absorb()
 		}
 		s.mu.Unlock()
@@ -116,22 +116,22 @@ func (s *scout) vary(ctx context.Context, i int) []uint64 {
 }
 
 // absorb merges the coverage of the next run. If that run reached something new, it becomes a candidate for mutation.
-func (s *scout) absorb() {
+func (s *guidedSearch) absorb() {
 	run := &s.runs[s.absorbed]
 	news := s.blocks.Add(run.blocks)
 	for pair := range run.trail.pairs {
 		news = news || !s.met[pair]
 		s.met[pair] = true
 	}
-	if news && len(run.vary) < lineMax {
+	if news && len(run.vary) < mutationsMax {
 		s.parents = append(s.parents, s.absorbed)
 	}
-	run.trail, run.blocks = trail{}, nil
+	run.trail, run.blocks = probeTrail{}, nil
 	s.absorbed++
 }
 
 // learn records the coverage of run i when it has ended. run is nil after an error.
-func (s *scout) learn(i int, run *Run) {
+func (s *guidedSearch) learn(i int, run *Run) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if run != nil {
@@ -139,14 +139,14 @@ func (s *scout) learn(i int, run *Run) {
 			s.runs[i].blocks = run.Coverage.Reached
 		}
 	}
-	block := i / scoutBlock
-	if s.over[block]++; s.over[block] == scoutBlock {
+	block := i / searchBlock
+	if s.over[block]++; s.over[block] == searchBlock {
 		close(s.done[block])
 	}
 }
 
 // reach records the probes of a run that the set reports.
-func (s *scout) reach(probes map[string]int) {
+func (s *guidedSearch) reach(probes map[string]int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for probe := range probes {
@@ -154,8 +154,8 @@ func (s *scout) reach(probes map[string]int) {
 	}
 }
 
-// ever splits the probes into those that some run reached and those that none did. Both lists are sorted.
-func (s *scout) ever(probes []string) (reached, unreached []string) {
+// splitProbes splits the probes into those that some run reached and those that none did. Both lists are sorted.
+func (s *guidedSearch) splitProbes(probes []string) (reached, unreached []string) {
 	for _, p := range probes {
 		if s.reached[p] {
 			reached = append(reached, p)

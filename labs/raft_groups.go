@@ -67,7 +67,7 @@ func Unseated(h *history.History, voters func(group string) []nodes.ID) []string
 	}
 	for _, group := range slices.Sorted(maps.Keys(led)) {
 		for _, id := range voters(group) {
-			if _, lost := unnoticed(h, group, id); lost {
+			if _, lost := keptVoteAfterWipe(h, group, id); lost {
 				unseated = append(unseated, fmt.Sprintf("%s lost its disk and never rejoined group %s", id, group))
 			}
 		}
@@ -105,8 +105,8 @@ func OneLeader(h *history.History) history.Result {
 	return history.Passed("no Raft term had two leaders (%s checked)", judging.Count(len(leaders), "term"))
 }
 
-// A run may have ledAtOnce failed elections, plus one per perTerms successful ones.
-const ledAtOnce, perTerms = 3, 20
+// A run may have freeFailedElections failed elections, plus one per electionsPerFailure successful ones.
+const freeFailedElections, electionsPerFailure = 3, 20
 
 // LedTerms checks that few terms pass without a leader, using the events that nodes emit when they win an election. Such a term
 // comes from competing candidates, and leaves the group unavailable for one more election. Terms are not counted while messages
@@ -133,9 +133,9 @@ func LedTerms(h *history.History) history.Result {
 	switch {
 	case led == 0:
 		return history.Doubted("no node reported an election")
-	case lost > ledAtOnce+led/perTerms:
+	case lost > freeFailedElections+led/electionsPerFailure:
 		return history.Refuted(nil, "%s failed and %d succeeded, although no message was delayed or lost; the limit is %d",
-			judging.Count(lost, "election"), led, ledAtOnce+led/perTerms)
+			judging.Count(lost, "election"), led, freeFailedElections+led/electionsPerFailure)
 	}
 	return history.Passed("%s succeeded and %d failed", judging.Count(led, "leader election"), lost)
 }
@@ -149,7 +149,7 @@ const backWithin = 10 * time.Second
 func KeepsVotes(h *history.History, groups []string, voters func(group string) []nodes.ID, asked func(op *history.Op, id nodes.ID) bool) history.Result {
 	for _, g := range groups {
 		for _, id := range voters(g) {
-			if at, lost := unnoticed(h, g, id); lost {
+			if at, lost := keptVoteAfterWipe(h, g, id); lost {
 				return history.Refuted(nil, "%s lost its disk at %.3f s, but kept voting in group %s", id, at.Seconds(), g)
 			}
 		}
@@ -183,8 +183,8 @@ func KeepsVotes(h *history.History, groups []string, voters func(group string) [
 		judging.Count(changes, "membership change"))
 }
 
-// unnoticed reports whether a node lost its disk but kept its vote in a group, and returns when it lost the disk.
-func unnoticed(h *history.History, group string, id nodes.ID) (at time.Duration, is bool) {
+// keptVoteAfterWipe reports whether a node lost its disk but kept its vote in a group, and returns when it lost the disk.
+func keptVoteAfterWipe(h *history.History, group string, id nodes.ID) (at time.Duration, is bool) {
 	for _, w := range h.Windows {
 		if w.Kind == "wipe" && w.Took && slices.Contains(w.Nodes, string(id)) && w.End+backWithin < h.End && !slices.ContainsFunc(h.Events, func(e history.Event) bool {
 			b, is := e.Event.(raftlog.Seats)

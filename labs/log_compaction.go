@@ -7,9 +7,9 @@ import (
 	"faultlab/labs/internal/judging"
 )
 
-// uncutWithin is how long a replica may exceed the limit. A healed partition delivers hundreds of entries at once, and the
+// compactionGrace is how long a replica may exceed the limit. A healed partition delivers hundreds of entries at once, and the
 // replica applies them all before it compacts its log.
-const uncutWithin = time.Second
+const compactionGrace = time.Second
 
 // Uncut records, by node and group, the time since which a replica has kept too many log entries.
 type Uncut map[[2]string]time.Duration
@@ -24,7 +24,7 @@ func (u Uncut) Exceeds(e *history.Event, group string, kept, limit int) (since t
 	if _, is := u[me]; !is {
 		u[me] = e.At
 	}
-	return u[me], e.At > u[me]+uncutWithin
+	return u[me], e.At > u[me]+compactionGrace
 }
 
 // Long is [Uncut.Exceeds] for a replica that has applied the entry at index and takes a snapshot every 1,000 entries.

@@ -12,14 +12,14 @@ import (
 )
 
 const (
-	askAgain  = 200 * time.Millisecond // delay before an unfinished admin operation is retried
-	askWait   = 500 * time.Millisecond // timeout of one attempt
-	undoUntil = 30 * time.Second       // time limit for undoing an operation, once all faults have ended
-	lateMost  = time.Second            // grace period after an operation's fault ends; gaps between faults are longer
+	adminRetryDelay = 200 * time.Millisecond // delay before an unfinished admin operation is retried
+	adminTimeout    = 500 * time.Millisecond // timeout of one attempt
+	undoTimeout     = 30 * time.Second       // time limit for undoing an operation, once all faults have ended
+	adminGrace      = time.Second            // grace period after an operation's fault ends; gaps between faults are longer
 )
 
-// A wish is a pending admin operation.
-type wish struct {
+// An adminOp is a pending admin operation.
+type adminOp struct {
 	fault nemesis.Fault
 	until time.Duration
 	over  func(done bool) // called when the operation ends, if its fault ended first
@@ -27,18 +27,18 @@ type wish struct {
 	timedOut bool // an attempt got no reply, so it may still take effect after a later attempt has succeeded
 }
 
-// A sequel records what happened to an admin operation after its fault ended.
-type sequel struct {
+// An adminFollowUp records what happened to an admin operation after its fault ended.
+type adminFollowUp struct {
 	fault  nemesis.Fault
 	healed time.Duration // when the fault ended
 	done   time.Duration // when the operation completed late; 0 if it completed in time, or never
 	undone time.Duration // when the undo ended; 0 if it has not yet
 }
 
-// amend corrects the windows of admin operations. The window of an operation that completed late lasts until its undo started. A
+// amendAdminWindows corrects the windows of admin operations. The window of an operation that completed late lasts until its undo started. A
 // membership change may take effect without an acknowledgement, so its effect lasts until it is known to be undone.
-func (e *engine) amend() {
-	for _, s := range e.sequels {
+func (e *engine) amendAdminWindows() {
+	for _, s := range e.adminFollowUps {
 		for i := range e.h.Windows {
 			w := &e.h.Windows[i]
 			if w.End != s.healed || w.Kind != s.fault.Kind || w.Form != s.fault.Form || !slices.Equal(w.Nodes, names(s.fault.Nodes)) {
@@ -56,8 +56,8 @@ func (e *engine) amend() {
 }
 
 // operate requests an admin operation, or its undo, and retries until it completes or its time is up. An operation that is still
-// pending when its fault ends is retried for up to lateMost, and only then undone. If an attempt may still be in flight, the
-// undo is repeated lateMost later.
+// pending when its fault ends is retried for up to adminGrace, and only then undone. If an attempt may still be in flight, the
+// undo is repeated adminGrace later.
 func (e *engine) operate(f nemesis.Fault, undo bool, done func(why string)) {
 	at := slices.IndexFunc(e.lab.Operations, func(o Operation) bool { return o.Kind == f.Kind && o.Name == f.Form })
 	if at < 0 {
@@ -71,29 +71,29 @@ func (e *engine) operate(f nemesis.Fault, undo bool, done func(why string)) {
 		key += fmt.Sprint(" ", o.Undo(aim))
 	}
 	if !undo {
-		e.ask(o, aim, f, key, false, done)
+		e.requestAdminOp(o, aim, f, key, false, done)
 		return
 	}
-	s := &sequel{fault: f, healed: e.cluster.Now()}
-	e.sequels = append(e.sequels, s)
+	s := &adminFollowUp{fault: f, healed: e.cluster.Now()}
+	e.adminFollowUps = append(e.adminFollowUps, s)
 	var begin func(sure bool)
 	begin = func(sure bool) { // sure: no attempt of the operation is still in flight
-		var w *wish
-		w = e.ask(o, aim, f, key, true, func(why string) {
+		var w *adminOp
+		w = e.requestAdminOp(o, aim, f, key, true, func(why string) {
 			s.undone = e.cluster.Now()
 			done(why)
 			if w != nil && !sure {
-				e.cluster.After(lateMost, func() {
-					if e.wishes[key] == w {
+				e.cluster.After(adminGrace, func() {
+					if e.lastAdminOps[key] == w {
 						begin(true)
 					}
 				})
 			}
 		})
 	}
-	w := e.doing[key]
+	w := e.pendingAdminOps[key]
 	if w != nil && w.fault.At == f.At && !e.healing {
-		w.until, w.over = s.healed+lateMost, func(late bool) {
+		w.until, w.over = s.healed+adminGrace, func(late bool) {
 			if late {
 				s.done = e.cluster.Now()
 			}
@@ -101,13 +101,13 @@ func (e *engine) operate(f nemesis.Fault, undo bool, done func(why string)) {
 		}
 		return
 	}
-	last := e.wishes[key]
+	last := e.lastAdminOps[key]
 	begin(w == nil && (last == nil || !last.timedOut))
 }
 
-// ask requests an operation or its undo, and retries until the system acknowledges it or its time is up. It returns nil if there
+// requestAdminOp requests an operation or its undo, and retries until the system acknowledges it or its time is up. It returns nil if there
 // is nothing to undo.
-func (e *engine) ask(o Operation, aim nemesis.Aim, f nemesis.Fault, key string, undo bool, done func(why string)) *wish {
+func (e *engine) requestAdminOp(o Operation, aim nemesis.Aim, f nemesis.Fault, key string, undo bool, done func(why string)) *adminOp {
 	body, until := any(nil), e.cluster.Now()+f.For
 	switch {
 	case !undo:
@@ -116,18 +116,18 @@ func (e *engine) ask(o Operation, aim nemesis.Aim, f nemesis.Fault, key string, 
 		done("")
 		return nil
 	default:
-		body, until = o.Undo(aim), e.cluster.Now()+undoUntil
+		body, until = o.Undo(aim), e.cluster.Now()+undoTimeout
 	}
-	w := &wish{fault: f, until: until}
-	if e.wishes[key] = w; !undo {
-		e.doing[key] = w
+	w := &adminOp{fault: f, until: until}
+	if e.lastAdminOps[key] = w; !undo {
+		e.pendingAdminOps[key] = w
 	}
 	end := func(why string) {
-		if e.doing[key] == w {
-			delete(e.doing, key)
+		if e.pendingAdminOps[key] == w {
+			delete(e.pendingAdminOps, key)
 		}
 		done(why)
-		if w.over != nil && e.wishes[key] == w {
+		if w.over != nil && e.lastAdminOps[key] == w {
 			w.over(why == "")
 		}
 	}
@@ -135,17 +135,17 @@ func (e *engine) ask(o Operation, aim nemesis.Aim, f nemesis.Fault, key string, 
 	var ask func()
 	ask = func() {
 		if undo && !e.healing { // other faults may still block the undo
-			w.until = e.cluster.Now() + undoUntil
+			w.until = e.cluster.Now() + undoTimeout
 		}
 		// A later operation with the same key supersedes this one. A retry could redo what the later operation undoes.
-		if e.wishes[key] != w || e.cluster.Now() >= w.until || e.closed || w.over != nil && e.healing {
+		if e.lastAdminOps[key] != w || e.cluster.Now() >= w.until || e.closed || w.over != nil && e.healing {
 			end(nemesis.Requested + ", and never done")
 			return
 		}
 		member, _ := e.run.Topology.Member(to[turn%len(to)])
 		turn++
-		e.cluster.Call(nodes.Member{ID: "admin", Region: member.Region, Zone: member.Zone}, member.ID, body, askWait, func(reply any, ok bool) {
-			if ok && e.lab.means(body, reply) == history.OK {
+		e.cluster.Call(nodes.Member{ID: "admin", Region: member.Region, Zone: member.Zone}, member.ID, body, adminTimeout, func(reply any, ok bool) {
+			if ok && e.lab.classify(body, reply) == history.OK {
 				end("")
 				return
 			}
@@ -153,18 +153,18 @@ func (e *engine) ask(o Operation, aim nemesis.Aim, f nemesis.Fault, key string, 
 			if b, learns := body.(interface{ Again(reply any) any }); learns {
 				body = b.Again(reply)
 			}
-			e.cluster.After(askAgain, ask)
+			e.cluster.After(adminRetryDelay, ask)
 		})
 	}
 	ask()
 	return w
 }
 
-// A crowd lets the nemesis inject faults into the clients of a run.
-type crowd struct{ e *engine }
+// clientFaults lets the nemesis inject faults into the clients of a run.
+type clientFaults struct{ e *engine }
 
 // near returns the clients that are in the same region and zone as one of the given nodes, and their ids.
-func (c crowd) near(members []nodes.ID) (list []*client, who []nodes.ID) {
+func (c clientFaults) near(members []nodes.ID) (list []*client, who []nodes.ID) {
 	for _, x := range c.e.clients {
 		if slices.ContainsFunc(members, func(id nodes.ID) bool {
 			m, _ := c.e.run.Topology.Member(id)
@@ -178,7 +178,7 @@ func (c crowd) near(members []nodes.ID) (list []*client, who []nodes.ID) {
 
 // Crash stops the clients near the given nodes until heal is called. A client that had an operation in progress comes back under
 // a new identity.
-func (c crowd) Crash(near []nodes.ID) (who []nodes.ID, heal func()) {
+func (c clientFaults) Crash(near []nodes.ID) (who []nodes.ID, heal func()) {
 	list, who := c.near(near)
 	for _, x := range list {
 		x.crash()
@@ -187,15 +187,15 @@ func (c crowd) Crash(near []nodes.ID) (who []nodes.ID, heal func()) {
 }
 
 // Duplicate makes the clients near the given nodes send each request twice, until heal is called.
-func (c crowd) Duplicate(near []nodes.ID) (who []nodes.ID, heal func()) {
+func (c clientFaults) Duplicate(near []nodes.ID) (who []nodes.ID, heal func()) {
 	list, who := c.near(near)
 	for _, x := range list {
-		x.doubling++
+		x.duplicating++
 	}
-	return who, c.undo(list, func(x *client) { x.doubling-- })
+	return who, c.undo(list, func(x *client) { x.duplicating-- })
 }
 
-func (c crowd) undo(list []*client, undo func(*client)) func() {
+func (c clientFaults) undo(list []*client, undo func(*client)) func() {
 	healed := false
 	return func() {
 		if healed {

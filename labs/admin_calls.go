@@ -75,10 +75,10 @@ func (e *engine) administer(function string, id nodes.ID, timeout time.Duration,
 
 // settleCalls runs the healed cluster until all calls have ended and have been undone, and completes their windows.
 // Recovery is judged from then on. A call that cannot be undone makes its fault a failed one.
-func (e *engine) settleCalls(ctx context.Context, s *strikes, end time.Duration) error {
-	giveUp := e.cluster.Now() + max(undoUntil, e.lab.Defaults.Calm)
-	for !s.player.Settled() && e.cluster.Now() < giveUp && ctx.Err() == nil && !e.wrecked() {
-		if err := e.step(min(e.cluster.Now()+askAgain, giveUp), end); err != nil {
+func (e *engine) settleCalls(ctx context.Context, s *injector, end time.Duration) error {
+	giveUp := e.cluster.Now() + max(undoTimeout, e.lab.Defaults.Calm)
+	for !s.player.Settled() && e.cluster.Now() < giveUp && ctx.Err() == nil && !e.tooManyCrashes() {
+		if err := e.step(min(e.cluster.Now()+adminRetryDelay, giveUp), end); err != nil {
 			return err
 		}
 	}
@@ -103,7 +103,7 @@ func (e *engine) settleCalls(ctx context.Context, s *strikes, end time.Duration)
 // disturbedFor is how long after its end a fault explains that an administrative operation fails.
 const disturbedFor = 15 * time.Second
 
-// excused returns the windows as untouched needs them. An administrative fault counts as effective if its calls succeeded,
+// excused returns the windows as ineffectiveFaults needs them. An administrative fault counts as effective if its calls succeeded,
 // or if another fault explains their failure: an operation that a partition made fail is a test of the system too.
 // Unless it was planned, so does a fault that found no leader after an administrative one, which may have deposed the leader.
 func excused(g nemesis.Ground, windows []history.Window, plan bool) []history.Window {

@@ -104,7 +104,7 @@ func (p *planner) unjudged(known []Line) (indexes []int) {
 		judged := slices.ContainsFunc(known, func(l Line) bool {
 			return i < len(l.verdicts) && (l.verdicts[i] == history.Pass || l.verdicts[i] == history.Fail)
 		})
-		if judged || p.o.unseen(g) != "" || p.o.Tier(g) == TierAdvisory {
+		if judged || p.o.whyUnjudgeable(g) != "" || p.o.Tier(g) == TierAdvisory {
 			continue
 		}
 		if len(known) > 0 || g.Exercised != nil || len(g.Needs) > 0 {

@@ -58,17 +58,17 @@ func (t Target) aim(f Fault) (ids []nodes.ID, why string) {
 	return slices.Clone(ids), ""
 }
 
-// nothing is the heal function of a fault that had no effect.
-func nothing(context.Context) error { return nil }
+// noHeal is the heal function of a fault that had no effect.
+func noHeal(context.Context) error { return nil }
 
-// fell takes the targets of f down by calling strike. Healing boots those that no other fault keeps down, and pauses them again
+// takeDown takes the targets of f down by calling strike. Healing boots those that no other fault keeps down, and pauses them again
 // if a pause is still active. The fault counts as effective even on a node that is already down, because that node stays down
 // longer.
-func fell(ctx context.Context, t Target, f Fault, strike func(ids []nodes.ID) error) (func(context.Context) error, Strike, error) {
+func takeDown(ctx context.Context, t Target, f Fault, strike func(ids []nodes.ID) error) (func(context.Context) error, Strike, error) {
 	t = t.holding()
 	ids, why := t.aim(f)
 	if why != "" {
-		return nothing, Strike{Why: why}, nil
+		return noHeal, Strike{Why: why}, nil
 	}
 	w := Strike{Nodes: ids, Down: ids, Took: len(ids) > 0}
 	ran := false
@@ -142,7 +142,7 @@ func freeze(ctx context.Context, t Target, f Fault) (func(context.Context) error
 	t = t.holding()
 	ids, why := t.aim(f)
 	if why != "" {
-		return nothing, Strike{Why: why}, nil
+		return noHeal, Strike{Why: why}, nil
 	}
 	up := only(ids, func(id nodes.ID) bool { return t.held.down[id] == 0 })
 	w := Strike{Nodes: ids, Down: up, Took: len(up) > 0}
@@ -182,7 +182,7 @@ func degrade(ctx context.Context, t Target, f Fault) (func(context.Context) erro
 	}
 	ids, why := t.aim(f)
 	if why != "" {
-		return nothing, Strike{Why: why}, nil
+		return noHeal, Strike{Why: why}, nil
 	}
 	if f.Role != "" {
 		links = only(links, func(l nodes.Link) bool { return slices.Contains(ids, l.From) != slices.Contains(ids, l.To) })
@@ -191,14 +191,14 @@ func degrade(ctx context.Context, t Target, f Fault) (func(context.Context) erro
 	switch {
 	case !w.Took:
 		w.Why = "it has no links to harm"
-		return nothing, w, nil
+		return noHeal, w, nil
 	case quality.Cut:
 		w.Cuts = links
 	default:
 		w.Hurts = links
 	}
 
-	undo := nothing
+	undo := noHeal
 	on := func(ctx context.Context) (err error) {
 		var heal func(context.Context) error
 		heal, err = t.Cluster.(Links).Degrade(ctx, links, quality)
@@ -246,7 +246,7 @@ func skewed(ctx context.Context, t Target, f Fault) (func(context.Context) error
 	t = t.holding()
 	ids, why := t.aim(f)
 	if why != "" {
-		return nothing, Strike{Why: why}, nil
+		return noHeal, Strike{Why: why}, nil
 	}
 	mine := &skew{}
 	for _, id := range ids {

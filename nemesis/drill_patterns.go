@@ -9,12 +9,12 @@ import (
 
 // This file defines the faults that accompany the operations of a drill.
 
-// A blow generates a fault that is injected at a step. Most blows name no target, and hit a node that takes the step.
-type blow func(d *drill) Fault
+// A stepFault generates a fault that is injected at a step. Most step faults name no target, and hit a node that takes the step.
+type stepFault func(d *drill) Fault
 
-// blows lists all blows. Each is tried at every level of every operation. seesSenderAlone, which leaves a half-finished
+// stepFaults lists all step faults. Each is tried at every level of every operation. seesSenderAlone, which leaves a half-finished
 // handover to another node, is listed twice.
-var blows = [...]blow{
+var stepFaults = [...]stepFault{
 	dies, losesPower, freezes, diesWriting, losesPowerWriting, isCutOff, seesSenderAlone, seesSenderAlone,
 	linkBreaks, isOvertaken, isSlow, losesMessages, repliesLost, leaderHit("partition"), leaderHit("pause"), leaderHit("kill"),
 }
@@ -69,8 +69,8 @@ func repliesLost(d *drill) Fault {
 	}
 }
 
-// leaderHit returns a blow that targets the leader of a group, whether or not the leader takes part in the step.
-func leaderHit(kind string) blow {
+// leaderHit returns a step fault that targets the leader of a group, whether or not the leader takes part in the step.
+func leaderHit(kind string) stepFault {
 	return func(d *drill) Fault {
 		f := leader(d.r, d.g)
 		f.Kind, f.Form, f.Step = kind, "leader", &Step{}
@@ -80,7 +80,7 @@ func leaderHit(kind string) blow {
 				f.Form = "one-node"
 			}
 		}
-		f.Links = f.meant(d.g)
+		f.Links = f.impliedLinks(d.g)
 		return f
 	}
 }
@@ -89,8 +89,8 @@ func (d *drill) end() Side { return []Side{Sender, Receiver}[d.r.IntN(2)] }
 
 func (d *drill) write() nodes.Write { return nodes.Writes[d.r.IntN(len(nodes.Writes))] }
 
-// strike generates the fault of a blow, which lasts at most 2.5 s.
-func (d *drill) strike(b blow) Fault {
+// strike generates the fault of a step fault, which lasts at most 2.5 s.
+func (d *drill) strike(b stepFault) Fault {
 	f := b(d)
 	if f.For == 0 {
 		f.For = uniform(d.r, 500*time.Millisecond, 2500*time.Millisecond)
@@ -98,8 +98,8 @@ func (d *drill) strike(b blow) Fault {
 	return f
 }
 
-// pick generates the fault of one of the blows, chosen at random.
-func (d *drill) pick(some ...blow) Fault { return d.strike(some[d.r.IntN(len(some))]) }
+// pick generates the fault of one of the step faults, chosen at random.
+func (d *drill) pick(some ...stepFault) Fault { return d.strike(some[d.r.IntN(len(some))]) }
 
 // at returns f set to be injected at the nth step of that name, with a delay of after.
 func (d *drill) at(name string, nth int, after time.Duration, f Fault) Fault {
@@ -112,7 +112,7 @@ func (d *drill) at(name string, nth int, after time.Duration, f Fault) Fault {
 	return f
 }
 
-// levels is the number of points in an operation at which each blow is tried: at the first four rare messages between nodes,
+// levels is the number of points in an operation at which each step fault is tried: at the first four rare messages between nodes,
 // and shortly after each of the first two. Sometimes events and probes count too.
 const levels = 6
 
@@ -127,28 +127,28 @@ func (d *drill) atLevel(level int, f Fault) Fault {
 	return d.at(RareMessage, nth, after, f)
 }
 
-// troubles is the number of fault patterns for an operation: each blow at each level, two blows at different steps, and the
+// patterns is the number of fault patterns for an operation: each step fault at each level, two step faults at different steps, and the
 // companions. The last two count three times, because they involve more random choices.
-const troubles = len(blows)*levels + 3*levels + 3*len(companions)
+const patterns = len(stepFaults)*levels + 3*levels + 3*len(companions)
 
-// trouble returns a schedule of op with fault pattern number n.
-func (d *drill) trouble(n int, op Fault) Schedule {
-	if n < len(blows)*levels {
-		first := d.atLevel(n%levels, d.strike(blows[n/levels]))
+// pattern returns a schedule of op with fault pattern number n.
+func (d *drill) pattern(n int, op Fault) Schedule {
+	if n < len(stepFaults)*levels {
+		first := d.atLevel(n%levels, d.strike(stepFaults[n/levels]))
 		others := []Fault{first}
-		if own := d.asked(); own.Kind != "" && d.r.IntN(2) == 0 {
+		if own := d.operationAtStep(); own.Kind != "" && d.r.IntN(2) == 0 {
 			others = append(others, d.at(first.Step.Name, first.Step.Nth, uniform(d.r, 100*time.Microsecond, 500*time.Millisecond>>d.r.IntN(9)), own))
 		}
 		return d.during(op, others...)
 	}
-	if n -= len(blows) * levels; n < 3*levels {
+	if n -= len(stepFaults) * levels; n < 3*levels {
 		return d.during(op, d.twice(n%levels)...)
 	}
 	return companions[(n-3*levels)%len(companions)](d, op)
 }
 
-// asked returns an operation on the node that will take the step, or the zero Fault if there is none.
-func (d *drill) asked() Fault {
+// operationAtStep returns an operation on the node that will take the step, or the zero Fault if there is none.
+func (d *drill) operationAtStep() Fault {
 	able := d.operations(true)
 	if len(able) == 0 {
 		return Fault{}
@@ -156,7 +156,7 @@ func (d *drill) asked() Fault {
 	return Fault{Kind: ops.Name, Form: able[d.r.IntN(len(able))].Name, For: 500 * time.Millisecond, Step: &Step{On: d.end(), Pick: d.r.IntN(1000)}}
 }
 
-// twice returns two blows at different steps, for bugs that need two coincidences. Only the second takes a node out.
+// twice returns two step faults at different steps, for bugs that need two coincidences. Only the second takes a node out.
 func (d *drill) twice(level int) []Fault {
 	first := d.atLevel(level, d.pick(linkBreaks, isOvertaken, isSlow, losesMessages, repliesLost))
 	second := d.atLevel((level+within(d.r, 1, 3))%levels, d.pick(dies, losesPower, freezes, diesWriting, losesPowerWriting, isCutOff, seesSenderAlone, leaderHit("partition")))
@@ -164,7 +164,7 @@ func (d *drill) twice(level int) []Fault {
 }
 
 // companions add faults to an operation that start before it or during it, mostly on the nodes involved.
-var companions = [...]func(d *drill, op Fault) Schedule{memberGone, askedAgain, memberLate, operationsMeet}
+var companions = [...]func(d *drill, op Fault) Schedule{memberGone, clientsRetry, memberLate, operationsMeet}
 
 // memberGone runs an operation on a node that is unavailable, such as the intended new leader.
 func memberGone(d *drill, op Fault) Schedule {
@@ -177,8 +177,8 @@ func memberGone(d *drill, op Fault) Schedule {
 	return d.during(op, gone)
 }
 
-// askedAgain drops replies, so that clients retry after an operation the requests that were applied before it.
-func askedAgain(d *drill, op Fault) Schedule {
+// clientsRetry drops replies, so that clients retry after an operation the requests that were applied before it.
+func clientsRetry(d *drill, op Fault) Schedule {
 	deaf := repliesLost(d)
 	deaf.Step, deaf.Quality, deaf.For = nil, &nodes.Quality{LossPerMille: within(d.r, 300, 1000)}, uniform(d.r, 300*time.Millisecond, 2*time.Second)
 	op.At = uniform(d.r, 0, deaf.For/2)
@@ -222,7 +222,7 @@ func (d *drill) member(op Fault) nodes.ID {
 // hitting returns f without its step, aimed at the node id.
 func (f Fault) hitting(g Ground, id nodes.ID) Fault {
 	f.Step, f.Nodes = nil, []nodes.ID{id}
-	f.Links = f.meant(g)
+	f.Links = f.impliedLinks(g)
 	return f
 }
 

@@ -20,7 +20,7 @@ func (run *Run) breakage() (history.Verdict, string) {
 	if n := len(run.Broken); n > 1 {
 		text += fmt.Sprintf("; nodes broke %d times in total", n)
 	}
-	if run.wrecked() && !b.RuntimeLimit { // "was stopped" says so already
+	if run.tooManyCrashes() && !b.RuntimeLimit { // "was stopped" says so already
 		text += ", so the run ended early"
 	}
 	return verdict, text

@@ -22,8 +22,8 @@ func one(r *rand.Rand, g Ground) Fault {
 	return Fault{Nodes: []nodes.ID{ids[r.IntN(len(ids))]}}
 }
 
-// keeper targets a random member of a consensus group, which is a node that stores data.
-func keeper(r *rand.Rand, g Ground) Fault {
+// storageNode targets a random member of a consensus group, which is a node that stores data.
+func storageNode(r *rand.Rand, g Ground) Fault {
 	ids := only(g.Topology.IDs(), func(id nodes.ID) bool {
 		return slices.ContainsFunc(g.groups(), func(group []nodes.ID) bool { return slices.Contains(group, id) })
 	})
@@ -63,8 +63,8 @@ func minority(r *rand.Rand, g Ground) Fault {
 	return Fault{Nodes: only(ids, func(id nodes.ID) bool { return chosen[id] })}
 }
 
-// everyone targets all nodes.
-func everyone(_ *rand.Rand, g Ground) Fault {
+// allNodes targets all nodes.
+func allNodes(_ *rand.Rand, g Ground) Fault {
 	return Fault{Nodes: g.Topology.IDs(), Aim: "nodes"}
 }
 
@@ -146,8 +146,8 @@ func mesh(g Ground) []nodes.Link { return between(g.Topology.IDs(), g.Topology.I
 // around returns the links between the given nodes and all others, in both directions.
 func around(g Ground, some []nodes.ID) []nodes.Link { return both(some, others(g, some)) }
 
-// reach is the Kind.Links of most kinds. It returns the links that the form of f would generate for its nodes.
-func reach(g Ground, f Fault) []nodes.Link {
+// defaultLinks is the Kind.Links of most kinds. It returns the links that the form of f would generate for its nodes.
+func defaultLinks(g Ground, f Fault) []nodes.Link {
 	switch {
 	case f.Role != "":
 		return mesh(g)

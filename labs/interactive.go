@@ -19,21 +19,21 @@ const Beat = 100 * time.Millisecond
 // because the clock stands still during the call. The injected faults become the run's schedule, so the run can be replayed like
 // any other. A Helm is valid only during a call of Steer.
 type Helm struct {
-	e       *engine
-	ctx     context.Context // for healing faults, even if the run is interrupted
-	strikes *strikes
-	ground  nemesis.Ground
-	began   time.Duration
-	limit   time.Duration // maximum length of the fault phase
-	over    bool
-	thinned int // how often the clients' rate has been halved
+	e        *engine
+	ctx      context.Context // for healing faults, even if the run is interrupted
+	injector *injector
+	ground   nemesis.Ground
+	began    time.Duration
+	limit    time.Duration // maximum length of the fault phase
+	over     bool
+	thinned  int // how often the clients' rate has been halved
 }
 
 // steered calls Steer at each beat from now on. The calls are queued before any later event of the nodes, as the faults of a
 // plan are, so that a replay injects each fault at the same point.
-func (e *engine) steered(ctx context.Context, s *strikes, until time.Duration) {
+func (e *engine) steered(ctx context.Context, s *injector, until time.Duration) {
 	now := e.cluster.Now()
-	e.helm = &Helm{e: e, ctx: ctx, strikes: s, ground: e.ground, began: now, limit: until - now}
+	e.helm = &Helm{e: e, ctx: ctx, injector: s, ground: e.ground, began: now, limit: until - now}
 	if e.o.Real { // such a run may last for hours, so its beats are not scheduled in advance
 		e.cluster.After(Beat, e.helm.beat)
 		return
@@ -133,13 +133,13 @@ func (h *Helm) Leads() map[string][]nodes.ID {
 // Faults returns the faults injected so far, in order, and whether each is still active.
 func (h *Helm) Faults() (all nemesis.Schedule, active []bool) {
 	for i, f := range h.e.run.Schedule {
-		all, active = append(all, f), append(active, h.strikes.player.Active(i))
+		all, active = append(all, f), append(active, h.injector.player.Active(i))
 	}
 	return all, active
 }
 
 // Struck returns the effect of the fault at index i of Faults, if that fault is active.
-func (h *Helm) Struck(i int) nemesis.Strike { return h.strikes.player.Struck(i) }
+func (h *Helm) Struck(i int) nemesis.Strike { return h.injector.player.Struck(i) }
 
 // Strike injects a fault now. The fault lasts for f.For or, if that is 0, until it is healed. The error is a sentence that says
 // why the fault cannot be injected.
@@ -163,18 +163,18 @@ func (h *Helm) Strike(f nemesis.Fault) error {
 	if why := f.Refused(h.e.cluster, g); why != "" {
 		return errors.New(f.Kind + ": " + why)
 	}
-	if _, why := doable(all[len(all)-1:], h.e.cluster); len(why) > 0 {
+	if _, why := supportedFaults(all[len(all)-1:], h.e.cluster); len(why) > 0 {
 		return errors.New(why[0])
 	}
 	h.e.run.Schedule, h.e.run.Struck = all, append(h.e.run.Struck, nil)
 	i := len(all) - 1
-	h.strikes.player.Strike(h.ctx, i, f, h.began)
-	windows := h.strikes.windows
-	if h.strikes.player.Active(i) || windows[len(windows)-1].Took {
+	h.injector.player.Strike(h.ctx, i, f, h.began)
+	windows := h.injector.windows
+	if h.injector.player.Active(i) || windows[len(windows)-1].Took {
 		return nil
 	}
 	// The fault is over and had no effect, so the run forgets it.
-	h.e.run.Schedule, h.e.run.Struck, h.strikes.windows = all[:i], h.e.run.Struck[:i], windows[:len(windows)-1]
+	h.e.run.Schedule, h.e.run.Struck, h.injector.windows = all[:i], h.e.run.Struck[:i], windows[:len(windows)-1]
 	return errors.New(faultName(f.Kind, f.Form) + " had no effect: " + windows[len(windows)-1].Why)
 }
 
@@ -196,7 +196,7 @@ func (h *Helm) Draw(spec string) (nemesis.Fault, error) {
 }
 
 // Heal ends the fault at index i of Faults, if it is active.
-func (h *Helm) Heal(i int) error { return h.strikes.player.Heal(h.ctx, i) }
+func (h *Helm) Heal(i int) error { return h.injector.player.Heal(h.ctx, i) }
 
 // End ends the fault phase. Active faults are healed, and the run continues with its remaining phases.
 func (h *Helm) End() error {

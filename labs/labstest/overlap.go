@@ -12,8 +12,8 @@ import (
 	"faultlab/nodes"
 )
 
-// harmed is a cluster that supports every fault, as every runtime does for built-in nodes.
-type harmed interface {
+// fullCluster is a cluster that supports every fault, as every runtime does for built-in nodes.
+type fullCluster interface {
 	labs.Cluster
 	nemesis.Links
 	nemesis.Processes
@@ -26,7 +26,7 @@ type harmed interface {
 // cases.
 func Meet(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 	w := newWorld(t, start)
-	c, can := w.c.(harmed)
+	c, can := w.c.(fullCluster)
 	if !can {
 		t.Fatal("the cluster does not support every fault")
 	}
@@ -55,7 +55,7 @@ func Meet(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 			there, back := nodes.Link{From: "a1", To: "b1"}, nodes.Link{From: "b1", To: "a1"}
 			heal, again := harm(nodes.Quality{Cut: true}, there, back), harm(nodes.Quality{Cut: true}, there)
 			heal()
-			if w.hears("a1", ask{"b1"}, silence) != nil {
+			if w.call("a1", ask{"b1"}, noReplyTimeout) != nil {
 				w.t.Error("an answer came over a link that is still cut")
 			}
 			again()
@@ -63,7 +63,7 @@ func Meet(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 		{"a request takes effect even if its reply is cut off", func() {
 			heal := harm(nodes.Quality{Cut: true}, nodes.Link{From: "b1", To: "a1"})
 			before := w.state("b1").Life
-			if w.hears("a1", ask{"b1"}, silence) != nil || w.state("b1").Life < before+2 {
+			if w.call("a1", ask{"b1"}, noReplyTimeout) != nil || w.state("b1").Life < before+2 {
 				w.t.Error("a reply crossed a cut link, or the request did not cross the open direction")
 			}
 			heal()
@@ -71,11 +71,11 @@ func Meet(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 		{"holding the replies to one client does not affect other links", func() {
 			heal := harm(nodes.Quality{Hold: true}, nodes.Link{From: "a1", To: client.ID})
 			heard := false
-			w.c.Call(client, "a1", ask{}, patience, func(_ any, ok bool) { heard = ok })
-			if w.run(silence); heard {
+			w.c.Call(client, "a1", ask{}, longTimeout, func(_ any, ok bool) { heard = ok })
+			if w.run(noReplyTimeout); heard {
 				w.t.Error("a held reply arrived before the heal")
 			}
-			if !w.answered([]way{{"b1", "a1"}}) {
+			if !w.answered([]route{{"b1", "a1"}}) {
 				w.t.Error("another link of the same node is clogged too")
 			}
 			heal()
@@ -87,8 +87,8 @@ func Meet(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 			heal := harm(nodes.Quality{Cut: true}, nodes.Link{From: "a1", To: "b1"}, nodes.Link{From: "b1", To: "a1"})
 			namesake, heard := nodes.Member{ID: "b1", Region: "A", Zone: "A1"}, false
 			if !w.until(func() bool {
-				w.c.Call(namesake, "a1", ask{}, silence, func(_ any, ok bool) { heard = heard || ok })
-				w.run(silence)
+				w.c.Call(namesake, "a1", ask{}, noReplyTimeout, func(_ any, ok bool) { heard = heard || ok })
+				w.run(noReplyTimeout)
 				return heard
 			}) {
 				w.t.Error("the client is never answered")
@@ -100,7 +100,7 @@ func Meet(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 			must(c.Pause(ctx, "a1"))
 			must(c.Kill(ctx, "a1"))
 			must(c.Kill(ctx, "a1"))
-			if w.hears("a1", ask{}, silence) != nil {
+			if w.call("a1", ask{}, noReplyTimeout) != nil {
 				w.t.Error("a dead node answers")
 			}
 			must(c.Boot(ctx, "a1"))
@@ -147,7 +147,7 @@ func Meet(t *testing.T, start func(nodes.Spec) (labs.Cluster, error)) {
 		}},
 		{"a node that panics is reported as broken, and boots again", func() {
 			w.c.Call(client, "b1", die{}, time.Second, func(any, bool) {})
-			err := w.c.Run(w.c.Now() + patience)
+			err := w.c.Run(w.c.Now() + longTimeout)
 			broken := (*nodes.Broken)(nil)
 			if !errors.As(err, &broken) || broken.Node != "b1" || !strings.HasPrefix(broken.What, "panic: as it was told (witness.go:") {
 				w.t.Fatalf("got the error %v, want the panic of b1", err)
