@@ -18,6 +18,12 @@ const (
 	adminGrace      = time.Second            // grace period after an operation's fault ends; gaps between faults are longer
 )
 
+// An adaptiveRequest is the request of an [Operation] whose retry depends on the previous reply.
+type adaptiveRequest interface {
+	// Again returns the request to send next. reply is nil after a timeout.
+	Again(reply any) any
+}
+
 // An adminOp is a pending admin operation.
 type adminOp struct {
 	fault nemesis.Fault
@@ -138,7 +144,9 @@ func (e *engine) requestAdminOp(o Operation, aim nemesis.Aim, f nemesis.Fault, k
 			w.until = e.cluster.Now() + undoTimeout
 		}
 		// A later operation with the same key supersedes this one. A retry could redo what the later operation undoes.
-		if e.lastAdminOps[key] != w || e.cluster.Now() >= w.until || e.closed || w.over != nil && e.healing {
+		superseded := e.lastAdminOps[key] != w
+		expired := e.cluster.Now() >= w.until || w.over != nil && e.healing
+		if superseded || expired || e.closed {
 			end(nemesis.Requested + ", and never done")
 			return
 		}
@@ -150,7 +158,7 @@ func (e *engine) requestAdminOp(o Operation, aim nemesis.Aim, f nemesis.Fault, k
 				return
 			}
 			w.timedOut = w.timedOut || !ok
-			if b, learns := body.(interface{ Again(reply any) any }); learns {
+			if b, learns := body.(adaptiveRequest); learns {
 				body = b.Again(reply)
 			}
 			e.cluster.After(adminRetryDelay, ask)

@@ -48,7 +48,7 @@ func (run *Run) Work() time.Duration {
 		perEvent = programEvent
 	}
 	work := startWork + time.Duration(len(run.History.Ops))*operationWork
-	if c, ok := run.Cluster.(interface{ Events() uint64 }); ok {
+	if c, ok := run.Cluster.(eventCounter); ok {
 		work += time.Duration(c.Events()) * perEvent
 	}
 	return work

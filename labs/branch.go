@@ -23,7 +23,7 @@ func (e *engine) branch() error {
 	if b == nil || b.Seed == 0 {
 		return nil
 	}
-	cluster, ok := e.cluster.(interface{ Reseed(seed uint64) })
+	cluster, ok := e.cluster.(reseeder)
 	if !ok {
 		return &Unsupported{"this runtime cannot reseed a run that is in progress"}
 	}

@@ -256,7 +256,9 @@ func (c *client) callWorkload(call func()) {
 				panic(what) // no operation has ended yet, so this is a bug in the workload
 			}
 			why := strings.Join(strings.Fields(fmt.Sprint(what)), " ")
-			c.e.run.Broken = append(c.e.run.Broken, &nodes.Broken{Node: c.lastNode, At: c.e.cluster.Now(), What: "the client cannot process this node's reply: " + why})
+			c.e.run.Broken = append(c.e.run.Broken, &nodes.Broken{
+				Node: c.lastNode, At: c.e.cluster.Now(), What: "the client cannot process this node's reply: " + why,
+			})
 		}
 	}()
 	call()

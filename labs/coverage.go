@@ -12,12 +12,6 @@ const (
 	coverageProfileFile = "coverage.out" // for go tool cover
 )
 
-// An instrumented cluster knows which code of its nodes has run.
-type instrumented interface {
-	// Coverage returns nil if the nodes have no coverage counters. It may be called after Close.
-	Coverage() *coverage.Profile
-}
-
 // saveCoverage writes the table of a profile, and the profile itself if whole is true. It writes nothing for nil.
 func saveCoverage(dir string, p *coverage.Profile, whole bool) error {
 	if p == nil {

@@ -268,6 +268,8 @@ type Client struct {
 //   - Stalls() [][2]time.Duration, on real time, returns the start and end of each period in which the machine was too busy for
 //     the loop or a node, sorted by time.
 //   - SaveDisks(dir string) error saves the nodes' disks. It is called after Close.
+//
+// The file capabilities.go declares these and the other optional methods.
 type Cluster interface {
 	Now() time.Duration // since the start
 	After(d time.Duration, f func())
@@ -277,9 +279,4 @@ type Cluster interface {
 	// something that no node may do; Run can then be called again.
 	Run(until time.Duration) error
 	Close() error
-}
-
-// A Carrier is a Cluster that counts the messages that nodes have sent to other nodes.
-type Carrier interface {
-	Carried() uint64
 }

@@ -134,3 +134,47 @@ type Judged struct {
 	Guarantee
 	history.Result
 }
+
+// resolved returns the options with their defaults, and the topology that they select.
+func (o Options) resolved(lab Lab) (Options, nodes.Topology, error) {
+	o = o.withDefaults(lab)
+	if err := o.Validate(); err != nil {
+		return o, nodes.Topology{}, err
+	}
+	topology, err := lab.Topology(o.Nodes)
+	if err != nil {
+		return o, topology, &Invalid{err}
+	}
+	o = o.Tuned(lab)
+	if topology, err = lab.tuned(topology, o.Settings); err != nil {
+		return o, topology, &Invalid{err}
+	}
+	o.Nodes = len(topology.Members)
+	return o, topology, nil
+}
+
+// withDefaults returns the options with each unset value replaced by the lab's default, or else by the engine's.
+func (o Options) withDefaults(lab Lab) Options {
+	fill := func(v *int, defaults ...int) {
+		for _, d := range defaults {
+			if *v <= 0 {
+				*v = d
+			}
+		}
+	}
+	fill(&o.Rate, lab.Defaults.Rate, 200)
+	fill(&o.Clients, lab.Defaults.Clients, 12)
+	if o.Time <= 0 {
+		o.Time = time.Minute
+	}
+	if o.Steer != nil && o.Plan == nil {
+		o.Plan = nemesis.Schedule{}
+	}
+	if len(o.Nemesis) == 0 {
+		o.Nemesis = []string{"all"}
+		if o.Plan != nil {
+			o.Nemesis = []string{planned}
+		}
+	}
+	return o
+}

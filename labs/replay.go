@@ -42,7 +42,10 @@ type script struct {
 }
 
 func newScript(ops []history.Op, like Request) *script {
-	s := &script{wait: like.Wait, load: map[nodes.ID][]history.Op{}, final: map[nodes.ID][]history.Op{}, asked: map[string][]nodes.ID{}, deadline: max(defaultTimeout, like.Deadline)}
+	s := &script{
+		wait: like.Wait, deadline: max(defaultTimeout, like.Deadline),
+		load: map[nodes.ID][]history.Op{}, final: map[nodes.ID][]history.Op{}, asked: map[string][]nodes.ID{},
+	}
 	for _, op := range ops {
 		name, _, _ := strings.Cut(op.Client, ".")
 		id := nodes.ID(name)

@@ -17,9 +17,6 @@ import (
 
 const checkpointsFile = "checkpoints.json" // holds nodes.Checkpoints
 
-// A checkpointer is a cluster that records its course.
-type checkpointer interface{ Checkpoints() nodes.Checkpoints }
-
 // ReadCheckpoints reads the checkpoints of a run folder. It returns the zero value if the run has none.
 func ReadCheckpoints(dir string) (c nodes.Checkpoints, err error) {
 	path := filepath.Join(dir, checkpointsFile)

@@ -39,7 +39,7 @@ type Part struct {
 	Tier      Tier   `json:"tier,omitempty"`
 	Once      bool   `json:"once,omitempty"` // see Guarantee
 
-	// The lab does not know the words of an assertion, so they are saved.
+	// The name and statement of an assertion come from the system under test, not from the lab, so they are saved here.
 	Asserted  bool   `json:"asserted,omitempty"`
 	Name      string `json:"name,omitempty"`
 	Statement string `json:"statement,omitempty"`

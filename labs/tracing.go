@@ -13,10 +13,7 @@ type TraceOptions struct {
 	From time.Duration // a simulation records only faults, crashes and leader changes before this time
 }
 
-// A traceSourcer is a cluster that names its [trace.Source].
-type traceSourcer interface{ TraceSource() string }
-
-// A recording is the trace of a run on processes. It is described at the first call of trace, which many runs never get.
+// A recording is the trace of a run on processes. The trace is built on first use, because most runs never need it.
 type recording struct{ trace func() *trace.Trace }
 
 // startTrace returns the tracer of the run, or nil. A run on real time always has one, because it cannot be replayed.

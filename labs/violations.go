@@ -21,7 +21,7 @@ func (run *Run) Violations() []Judged {
 	return failed
 }
 
-// vagueness is lower for an assertion, which names a place in the code, than for a guarantee that its violation may break too.
+// vagueness ranks an assertion (0) before a guarantee (1), because a failed assertion points to a line of code.
 func (g Guarantee) vagueness() int {
 	if g.Asserted {
 		return 0

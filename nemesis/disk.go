@@ -32,7 +32,7 @@ var disk = Kind{
 		return needNodes(f)
 	},
 	Refuses: func(cluster any, f Fault) string {
-		if c, some := cluster.(interface{ Spoils(nodes.DamageForm) string }); some && f.Damage != nil {
+		if c, some := cluster.(damageRefuser); some && f.Damage != nil {
 			return c.Spoils(f.Damage.Form)
 		}
 		return ""

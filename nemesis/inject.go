@@ -269,7 +269,7 @@ func skewed(ctx context.Context, t Target, f Fault) (func(context.Context) error
 	}
 	heal, err := toggle(ctx, t, f.Every, set(skew{f.Offset, f.DriftPPM}), set(skew{}))
 	w := Strike{Nodes: ids, Took: len(ids) > 0}
-	if c, verifies := t.Cluster.(interface{ SkewSeen(nodes.ID) bool }); verifies && err == nil {
+	if c, verifies := t.Cluster.(skewVerifier); verifies && err == nil {
 		w.late = func(w *Strike) {
 			if w.Took = len(only(ids, c.SkewSeen)) > 0; !w.Took {
 				w.Why = "no program in " + join(ids) + " read the skewed clock"

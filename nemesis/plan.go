@@ -127,11 +127,14 @@ func WritePlan(w io.Writer, s Schedule) error {
 	return err
 }
 
+// A namedReader is a reader that knows its file name, such as *os.File.
+type namedReader interface{ Name() string }
+
 // ReadPlan reads a plan file: JSON if it starts with a brace, and otherwise YAML. It accepts what CleanYAML accepts. An error
 // gives the position, and the file name if r has a Name method like *os.File. Validate checks the faults themselves.
 func ReadPlan(r io.Reader) (Schedule, error) {
 	name := "plan"
-	if named, ok := r.(interface{ Name() string }); ok {
+	if named, ok := r.(namedReader); ok {
 		name = named.Name()
 	}
 	data, tabLine, err := readClean(name, r)
@@ -208,6 +211,7 @@ func (s Schedule) Unlinked(g Ground) Schedule {
 	return s
 }
 
+// impliedLinks returns the links that the form and targets of f select, or nil if its kind does not act on links.
 func (f Fault) impliedLinks(g Ground) []nodes.Link {
 	switch k, _ := Find(f.Kind); {
 	case k.Links == nil:

@@ -278,9 +278,7 @@ func (g Ground) expendable(f Fault) bool {
 
 // linksRefused returns why the cluster cannot degrade the links of f, or "" if it can.
 func linksRefused(cluster any, f Fault) string {
-	c, ok := cluster.(interface {
-		Refuses(links []nodes.Link, q nodes.Quality) string
-	})
+	c, ok := cluster.(linkRefuser)
 	if !ok || len(f.Links) == 0 {
 		return ""
 	}

@@ -22,6 +22,12 @@ type Links interface {
 	Degrade(ctx context.Context, links []nodes.Link, q nodes.Quality) (heal func(context.Context) error, err error)
 }
 
+// A linkRefuser is a cluster that cannot inject every network fault, for example for lack of a kernel feature.
+type linkRefuser interface {
+	// Refuses returns why q cannot be applied to the links, or "" if it can.
+	Refuses(links []nodes.Link, q nodes.Quality) string
+}
+
 // LateCopies is a cluster whose Links can deliver a message again seconds later; see nodes.Quality.LatePerMille.
 type LateCopies interface {
 	// DropLateCopies discards the copies that have not arrived yet.
@@ -78,6 +84,12 @@ type Clocks interface {
 	Skew(ctx context.Context, id nodes.ID, offset time.Duration, driftPPM int) error
 }
 
+// A skewVerifier is a cluster whose programs may bypass a skewed clock. Such a clock fault has no effect.
+type skewVerifier interface {
+	// SkewSeen reports whether a program of the node read the skewed clock. It is called after the heal.
+	SkewSeen(id nodes.ID) bool
+}
+
 // Disks is a cluster whose disks can fail.
 type Disks interface {
 	// Damage damages the disk of a node. A form that corrupts stored data (nodes.DamageForm.Stored) applies immediately, to a
@@ -85,6 +97,12 @@ type Disks interface {
 	// the data. The other forms last until heal, and may start while the node runs. A node whose Sync fails stops and loses its
 	// unsynced data; Processes.Boot restarts it.
 	Damage(ctx context.Context, id nodes.ID, d nodes.Damage) (heal func(context.Context) error, err error)
+}
+
+// A damageRefuser is a cluster that supports only some forms of disk damage.
+type damageRefuser interface {
+	// Spoils returns why this form of damage cannot be injected, or "" if it can.
+	Spoils(form nodes.DamageForm) string
 }
 
 // Wipes is a cluster that can erase a node's disk, which also kills the node. Processes.Boot restarts it as a new member with

@@ -160,12 +160,16 @@ func late(w *world, k nemesis.Kind, f nemesis.Fault) {
 	}
 }
 
+// A linkRefuser is a cluster that cannot inject every network fault, for example for lack of a kernel feature.
+type linkRefuser interface {
+	// Refuses returns why q cannot be applied to the links, or "" if it can.
+	Refuses(links []nodes.Link, q nodes.Quality) string
+}
+
 // spread checks a Pareto-distributed delay: no delay is under half of the mean, and some are under the mean.
 func spread(w *world, k nemesis.Kind, f nemesis.Fault, mean time.Duration) {
 	f.Quality = &nodes.Quality{Delay: mean, Spread: nodes.Pareto}
-	if c, refuses := w.c.(interface {
-		Refuses([]nodes.Link, nodes.Quality) string
-	}); refuses && c.Refuses(f.Links, *f.Quality) != "" {
+	if c, refuses := w.c.(linkRefuser); refuses && c.Refuses(f.Links, *f.Quality) != "" {
 		return
 	}
 	s, heal := w.inject(k, f)

@@ -1,27 +1,14 @@
 package labs
 
 import (
-	"cmp"
-	"context"
 	"slices"
 	"strings"
-	"time"
 
-	"faultlab/checker/history"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
-// Unsupported is the error for a run that its runtime or this machine cannot perform.
-type Unsupported struct{ Why string }
-
-func (u *Unsupported) Error() string { return u.Why }
-
-// Invalid is the error for options that are invalid on any runtime.
-type Invalid struct{ Err error }
-
-func (i *Invalid) Error() string { return i.Err.Error() }
-func (i *Invalid) Unwrap() error { return i.Err }
+// This file chooses the faults of a run: it validates a plan, or generates a schedule from the seed.
 
 // schedule returns the faults of a run: Options.Plan if it is set, and otherwise generated ones. skipped describes the faults of
 // the lab's list that cannot be injected here.
@@ -51,7 +38,7 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 		return variedSchedule(lab, o, g, cluster)
 	}
 	specs := o.Nemesis
-	var unasked []string
+	var omitted []string
 	switch strings.Join(specs, ",") {
 	case "none":
 		return nil, nil, nil
@@ -68,7 +55,7 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 		}
 		return lab.drill(o, g, cluster), nil, nil
 	case "all":
-		specs, unasked = o.automaticFaults(lab.Faults)
+		specs, omitted = o.automaticFaults(lab.Faults)
 		if g.Simulated() && o.Seed%3 == 0 {
 			if s, skipped = nemesis.Scenarios(generator(o.Seed, "scenarios"), g, lab.Faults, lab.faultPhase(o), cluster); s != nil {
 				return s, skipped, nil
@@ -83,12 +70,12 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 			break
 		}
 		if why := lab.whyNoSteps(cluster); why != "" {
-			unasked = append(unasked, why)
+			omitted = append(omitted, why)
 		} else if o.Seed%2 == 0 { // so that a set has both timed and step-triggered schedules
-			return lab.drill(o, g, cluster), unasked, nil
+			return lab.drill(o, g, cluster), omitted, nil
 		}
 	case "swarm":
-		specs, unasked = o.automaticFaults(nemesis.Swarm(generator(o.Seed, "swarm"), lab.Faults))
+		specs, omitted = o.automaticFaults(nemesis.Swarm(generator(o.Seed, "swarm"), lab.Faults))
 	}
 	for _, spec := range specs {
 		if _, _, err := g.Parse(spec); err != nil {
@@ -97,7 +84,7 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 	}
 	s, skipped = nemesis.Draw(generator(o.Seed, "nemesis"), g, specs, lab.faultPhase(o), cluster)
 	s, why := supportedFaults(s, cluster)
-	return s, slices.Concat(unasked, skipped, why), nil
+	return s, slices.Concat(omitted, skipped, why), nil
 }
 
 // named reports whether Options.Nemesis lists faults, and is not one of the words that stand for a list.
@@ -212,9 +199,7 @@ func (o Options) automaticFaults(specs []string) (some, skipped []string) {
 // supportedFaults returns s without the network faults that the cluster's machine cannot inject, and the reasons. The remaining faults
 // are the same as on any other machine.
 func supportedFaults(s nemesis.Schedule, cluster any) (left nemesis.Schedule, skipped []string) {
-	c, ok := cluster.(interface {
-		Refuses(links []nodes.Link, q nodes.Quality) string
-	})
+	c, ok := cluster.(linkRefuser)
 	if !ok {
 		return s, nil
 	}
@@ -290,157 +275,6 @@ func Plan(lab Lab, o Options) (s nemesis.Schedule, skipped []string, err error) 
 	g := lab.ground(topology, o)
 	s, skipped, err = schedule(lab, o, g, cluster)
 	return s.Unlinked(g), skipped, err
-}
-
-// Plan returns the schedule of a run as a person would write it, without the links that a fault implies.
-func (run *Run) Plan(lab Lab) nemesis.Schedule {
-	return run.Schedule.Unlinked(lab.ground(run.Topology, run.Options))
-}
-
-// An injector holds the state of fault injection during a run.
-type injector struct {
-	cluster Cluster
-	player  *nemesis.Player
-	windows []history.Window
-	calling []nemesis.Window // of the faults that called functions of the client
-}
-
-// startFaults starts to inject the schedule, whose times count from now.
-func (e *engine) startFaults(ctx context.Context) *injector {
-	s := &injector{cluster: e.cluster}
-	e.run.Struck = make([][]nodes.ID, len(e.run.Schedule))
-	if stepTriggered(e.run.Schedule) {
-		e.run.Taken = make([]string, len(e.run.Schedule))
-	}
-	target := nemesis.Target{Cluster: e.cluster, After: e.cluster.After, Now: e.cluster.Now, Resolve: e.resolve}
-	target.Operate, target.Clients, target.Ground = e.operate, clientFaults{e}, e.ground
-	target.Omits, target.Call = e.omits, e.administer
-	e.watch(&target)
-	s.player = nemesis.Play(ctx, target, e.run.Schedule, e.cluster.Now(), func(i int, w nemesis.Window) {
-		if e.job.overtakes(i, w, e.healing) {
-			return
-		}
-		e.run.Struck[i] = w.Strike.Nodes
-		e.helm.lasted(i, w)
-		if len(w.Strike.Calls) > 0 {
-			s.calling = append(s.calling, w)
-		}
-		if w.Fault.Step != nil {
-			e.run.Taken[i] = w.Taken.Name
-		}
-		s.windows = append(s.windows, history.Window{
-			Kind: w.Fault.Kind, Form: w.Fault.Form, Start: w.Start, End: w.End,
-			Nodes: names(w.Strike.Nodes), Down: names(w.Strike.Down), Cuts: links(w.Strike.Cuts), Hurts: links(w.Strike.Hurts),
-			Role: w.Fault.Role, Step: describeStep(w.Taken), Took: w.Strike.Took, Why: e.leaders.explain(w),
-			Struck: zeroIfDefault(w.Start, w.Struck), Healing: zeroIfDefault(w.End, w.Healing), FsyncDelay: fsyncDelay(w.Fault),
-			Failed: w.Strike.Failed, Permanent: names(w.Strike.Permanent),
-		})
-	})
-	return s
-}
-
-// fsyncDelay returns the time that a fault adds to every fsync; 0 unless it is a slow disk.
-func fsyncDelay(f nemesis.Fault) time.Duration {
-	if f.Damage == nil || f.Damage.Form != nodes.SlowFsync {
-		return 0
-	}
-	return f.Damage.Delay
-}
-
-// describeStep describes the step that triggered a fault, or returns "" if there was none.
-func describeStep(t nemesis.Taken) string {
-	if t.Name == "" {
-		return ""
-	}
-	return t.String()
-}
-
-// zeroIfDefault returns at, or 0 if at equals byDefault.
-func zeroIfDefault(byDefault, at time.Duration) time.Duration {
-	if at == byDefault {
-		return 0
-	}
-	return at
-}
-
-// A restarter is a cluster whose servers may exit by themselves. They are started again when the faults end.
-type restarter interface {
-	nemesis.Together
-	Exited() []nodes.ID
-}
-
-// heal heals all active faults, and returns the windows of all faults, sorted by start time.
-func (s *injector) heal(ctx context.Context) ([]history.Window, error) {
-	err := s.player.HealAll(ctx)
-	if err == nil {
-		err = s.bootExited(ctx)
-	}
-	slices.SortStableFunc(s.windows, func(a, b history.Window) int { return cmp.Compare(a.Start, b.Start) })
-	return s.windows, err
-}
-
-// bootExited starts the servers again that have exited by themselves.
-func (s *injector) bootExited(ctx context.Context) error {
-	if c, ok := s.cluster.(restarter); ok {
-		return c.BootAll(ctx, c.Exited())
-	}
-	return nil
-}
-
-// Named returns the schedule with each step-triggered fault bound to the step that triggered it in this run. Faults whose step
-// never occurred are omitted. The result is never nil.
-func (run *Run) Named() nemesis.Schedule {
-	s, _ := run.named()
-	return s
-}
-
-// named is like Named, and also returns the index of each remaining fault in run.Schedule.
-func (run *Run) named() (s nemesis.Schedule, places []int) {
-	s = nemesis.Schedule{}
-	for i, f := range run.Schedule {
-		if f.Step != nil && i < len(run.Taken) {
-			if run.Taken[i] == "" {
-				continue
-			}
-			f.Step = f.Step.Called(run.Taken[i])
-		}
-		s, places = append(s, f), append(places, i)
-	}
-	return s, places
-}
-
-// Resolved is like Named, but replaces each role with the nodes that had it in this run. Faults whose role no node had are
-// omitted.
-func (run *Run) Resolved() nemesis.Schedule {
-	s := nemesis.Schedule{}
-	named, places := run.named()
-	for n, f := range named {
-		i := places[n]
-		if f.Role != "" && len(f.Nodes) == 0 {
-			if i >= len(run.Struck) || len(run.Struck[i]) == 0 {
-				continue
-			}
-			f.Nodes = run.Struck[i]
-		}
-		s = append(s, f)
-	}
-	return s
-}
-
-func names(ids []nodes.ID) []string {
-	var out []string
-	for _, id := range ids {
-		out = append(out, string(id))
-	}
-	return out
-}
-
-func links(ls []nodes.Link) []history.Link {
-	var out []history.Link
-	for _, l := range ls {
-		out = append(out, history.Link{From: string(l.From), To: string(l.To)})
-	}
-	return out
 }
 
 // covers reports whether f matches an entry of list. An entry is a kind, or a kind with a form.

@@ -1,0 +1,66 @@
+package labs
+
+import (
+	"context"
+	"time"
+
+	"faultlab/nemesis"
+	"faultlab/nodes"
+	"faultlab/nodes/coverage"
+)
+
+// This file declares the optional capabilities of a [Cluster]. The engine detects each one with a type assertion.
+// The capabilities for injecting faults are in nemesis/target.go.
+
+// A Carrier is a Cluster that counts the messages that nodes have sent to other nodes.
+type Carrier interface {
+	Carried() uint64
+}
+
+// An eventCounter is a simulated cluster that counts the events that it has processed; see [Run.Work].
+type eventCounter interface{ Events() uint64 }
+
+// A reseeder is a simulated cluster whose random generators can be reseeded during a run; see [Branch].
+type reseeder interface{ Reseed(seed uint64) }
+
+// An interruptible cluster stops waiting for its nodes when the run is interrupted.
+type interruptible interface {
+	// Within gives the cluster the context of the run. It is called once, before the warm-up.
+	Within(ctx context.Context)
+}
+
+// A stallReporter is a real-time cluster that detects when the machine is too busy for its event loop or a node.
+type stallReporter interface {
+	// Stalls returns the start and end of each such period, sorted by time.
+	Stalls() [][2]time.Duration
+}
+
+// A diskSaver is a cluster that can copy the disks of its nodes into the run folder.
+type diskSaver interface {
+	// SaveDisks writes the files of each node to dir/ID/disk. It is called after Close.
+	SaveDisks(dir string) error
+}
+
+// A linkRefuser is a cluster that cannot inject every network fault, for example for lack of a kernel feature.
+type linkRefuser interface {
+	// Refuses returns why q cannot be applied to the links, or "" if it can.
+	Refuses(links []nodes.Link, q nodes.Quality) string
+}
+
+// A restarter is a cluster whose servers may exit by themselves. They are started again when the faults end.
+type restarter interface {
+	nemesis.Together
+	Exited() []nodes.ID
+}
+
+// An instrumented cluster knows which code of its nodes has run.
+type instrumented interface {
+	// Coverage returns nil if the nodes have no coverage counters. It may be called after Close.
+	Coverage() *coverage.Profile
+}
+
+// A checkpointer is a cluster that records periodic hashes of the run, which show where a replay diverges.
+type checkpointer interface{ Checkpoints() nodes.Checkpoints }
+
+// A traceSourcer is a cluster that names its [trace.Source].
+type traceSourcer interface{ TraceSource() string }

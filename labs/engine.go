@@ -1,0 +1,299 @@
+package labs
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/trace"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// This file drives a cluster through the phases of a run: warm-up, faults, recovery and final reads.
+
+// An engine holds the state of a run in progress. Only the cluster's event loop accesses it.
+type engine struct {
+	lab             Lab
+	o               Options
+	cluster         Cluster
+	ground          nemesis.Ground
+	work            Workload
+	clients         []*client
+	run             *Run
+	h               *history.History
+	logs            map[nodes.ID]nodeLog
+	phase           history.Phase
+	loading         bool
+	closed          bool
+	lastAdminOps    map[string]*adminOp // the last requested admin operation, by name and group
+	pendingAdminOps map[string]*adminOp // the admin operations that are still pending
+	healing         bool                // the fault phase is over
+	adminFollowUps  []*adminFollowUp
+	steps           *steps      // nil unless the schedule has step-triggered faults
+	helm            *Helm       // nil unless the run is steered
+	leaders         *leaderPoll // nil unless the leader is polled
+	job             *jobState   // nil unless the lab has a Job
+	injector        *injector   // nil before the fault phase
+
+	violated bool       // a reply has violated the protocol
+	stagger  *stagger   // nil unless the load is staggered
+	tapped   func() any // nil unless the lab has a Tap
+
+	generators map[string]*rand.Rand // of the load, by concern
+
+	tracer      nodes.Tracer    // nil unless the run is traced; the recorder, or a *trace.Buffer on real time
+	recorder    *trace.Recorder // nil unless a simulation is traced
+	traceSource trace.Source
+	diagnoser   *diagnoser // nil unless the nodes are a user's program
+}
+
+// newEngine returns an engine with an empty run.
+func newEngine(lab Lab, o Options, topology nodes.Topology) *engine {
+	e := &engine{
+		lab: lab, o: o, h: &history.History{}, logs: map[nodes.ID]nodeLog{},
+		lastAdminOps: map[string]*adminOp{}, pendingAdminOps: map[string]*adminOp{},
+	}
+	e.run = &Run{
+		Lab: lab.Name, Edition: lab.Edition, Options: o, Topology: topology, History: e.h,
+		Reached: map[string]int{}, Logs: map[nodes.ID][]string{},
+	}
+	e.run.Description, e.run.Variant, e.run.AsCall, e.run.Readable = lab.Description, lab.Variant, lab.AsCall, lab.Readable
+	for _, m := range topology.Members {
+		e.h.Members = append(e.h.Members, history.Member{ID: string(m.ID), Region: m.Region, Zone: m.Zone})
+	}
+	return e
+}
+
+// runPhases runs the cluster through all phases.
+func (e *engine) runPhases(ctx context.Context, p phases) error {
+	end := p.calm
+	e.h.Ops = make([]history.Op, 0, min(e.o.Rate*int(p.end/time.Second), 1<<17))
+	e.phase, e.loading = history.WarmUp, true
+	e.startLoad()
+	e.pollLeader()
+	if err := e.runUntil(ctx, p.warm, end); err != nil {
+		return err
+	}
+	e.phase = history.Safety
+	if err := e.startJob(ctx); err != nil {
+		return err
+	}
+	// Faults must be healed even if the run is interrupted.
+	steady := context.WithoutCancel(ctx)
+	faults := e.startFaults(steady)
+	e.injector = faults
+	if e.o.Steer != nil {
+		e.steered(steady, faults, p.safety)
+	}
+	if err := e.runUntil(ctx, p.safety, end); err != nil {
+		return err
+	}
+	lasted := min(e.cluster.Now(), p.safety) - p.warm
+	if e.helm != nil {
+		p = p.shortenedBy(p.safety - e.helm.release())
+	}
+	e.healing = true
+	if ctx.Err() != nil {
+		e.closeJob()
+	}
+	var err error
+	if e.h.Windows, err = faults.heal(steady); err != nil {
+		return err
+	}
+	e.unwatch()
+	if err := e.settleCalls(ctx, faults, end); err != nil {
+		return err
+	}
+	e.amendAdminWindows()
+	e.dropOvertaken()
+	e.h.Healed = e.cluster.Now()
+	e.phase = history.Recovery
+	if job := e.job.staged(); job != nil {
+		err = e.finishJob(ctx, job, end)
+	} else if err = e.runRecovery(ctx, p, end); err == nil {
+		err = e.stopJob(ctx, end)
+	}
+	if err != nil {
+		return err
+	}
+	if err := e.stopLoad(ctx, end); err != nil {
+		return err
+	}
+	if ctx.Err() == nil && !e.tooManyCrashes() {
+		e.phase = history.Final
+		for _, c := range e.clients {
+			c.reading, c.overdue = true, 0
+			c.proceed() // a client that is still busy (inexact clock, lagging script) reads when its operation ends
+		}
+		if err := e.drain(ctx, e.finalTime(p), end); err != nil {
+			return err
+		}
+	}
+	e.run.Stopped = ctx.Err() != nil
+	e.run.measure(e.lab, lasted)
+	for _, c := range e.clients {
+		c.abandon()
+	}
+	e.h.End = e.cluster.Now()
+	e.warnOfCalls()
+	if c, counts := e.cluster.(Carrier); counts && e.lab.Traffic != nil {
+		e.h.Events = append(e.h.Events, history.Event{At: e.h.End, Event: e.lab.Traffic(c.Carried())})
+	}
+	if e.tapped != nil {
+		e.h.Events = append(e.h.Events, history.Event{At: e.h.End, Event: e.tapped()})
+	}
+	e.h.Stalls = append(e.h.Stalls, e.stalls()...)
+	return nil
+}
+
+// startLoad makes the clients send requests.
+func (e *engine) startLoad() {
+	if e.lab.Defaults.Staggered && e.o.Requests == nil {
+		e.stagger = &stagger{e: e, rand: e.generator("load")}
+		e.stagger.schedule()
+		return
+	}
+	for _, c := range e.clients {
+		c.start()
+	}
+}
+
+// stopLoad makes the clients stop sending requests, and waits for the operations in progress.
+func (e *engine) stopLoad(ctx context.Context, end time.Duration) error {
+	e.loading = false
+	last := e.cluster.Now() + defaultTimeout
+	for _, c := range e.clients {
+		if c.busy {
+			last = max(last, c.deadline)
+		}
+	}
+	return e.drain(ctx, last-e.cluster.Now(), end)
+}
+
+// runUntil runs the cluster up to the time to. It returns early if ctx ends, too many nodes broke, or the Helm or the Job has ended
+// the fault phase.
+func (e *engine) runUntil(ctx context.Context, to, end time.Duration) error {
+	ended := func() bool { return ctx.Err() != nil || e.tooManyCrashes() || e.helm.left() || e.job.ended() }
+	for now := e.cluster.Now(); now < to && !ended(); now = e.cluster.Now() {
+		if err := e.step(min(now+checkInterval, to), end); err != nil {
+			return err
+		}
+		if err := e.keepQuiet(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// runRecovery runs the cluster to the end of the recovery phase, or until a workload that is a Settler has settled.
+func (e *engine) runRecovery(ctx context.Context, p phases, end time.Duration) error {
+	if e.lab.Defaults.Staggered {
+		return e.runIdleRecovery(ctx, p.rest, end)
+	}
+	s, settles := e.work.(Settler)
+	settled := func() bool { return settles && (len(e.run.Broken) > 0 || s.Settled()) }
+	loaded := func() bool { return e.work != nil || e.lab.Assertions != nil || e.job != nil && !e.job.Ended() }
+	for ctx.Err() == nil && loaded() && !e.tooManyCrashes() && !settled() {
+		now, to := e.cluster.Now(), p.recoveryEnd(e.h.Healed, e.stalledSince(e.h.Healed))
+		if now >= to {
+			break
+		}
+		e.sampleTraffic(now)
+		if err := e.step(min(now+checkInterval, to), end); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sampleTraffic records, at most once per second, how many messages the nodes have sent each other.
+func (e *engine) sampleTraffic(now time.Duration) {
+	c, counts := e.cluster.(Carrier)
+	if n := len(e.h.Carried); counts && (n == 0 || now-e.h.Carried[n-1].At >= time.Second) {
+		e.h.Carried = append(e.h.Carried, history.Carried{At: now, Messages: c.Carried()})
+	}
+}
+
+// stalledSince returns the total time after since in which the machine was too busy to run the lab or its nodes.
+func (e *engine) stalledSince(since time.Duration) (sum time.Duration) {
+	for _, s := range e.stalls() {
+		sum += max(0, s.End-max(s.Start, since))
+	}
+	return sum
+}
+
+// stalls returns the periods in which the machine was too busy, or nil if the cluster does not track them.
+func (e *engine) stalls() (all []history.Stall) {
+	if c, ok := e.cluster.(stallReporter); ok {
+		for _, s := range c.Stalls() {
+			all = append(all, history.Stall{Start: s[0], End: s[1]})
+		}
+	}
+	return all
+}
+
+// drain runs the cluster until all clients are idle, or until atMost has passed.
+func (e *engine) drain(ctx context.Context, atMost, end time.Duration) error {
+	if ctx.Err() != nil { // an interrupted run gets time for its last replies
+		ctx = context.WithoutCancel(ctx)
+		if !e.o.Real { // but a slow simulation must stop before it is abandoned
+			var cancel func()
+			ctx, cancel = context.WithTimeout(ctx, gracePeriod/3)
+			defer cancel()
+		}
+	}
+	to := e.cluster.Now() + atMost
+	idle := func() bool {
+		return !slices.ContainsFunc(e.clients, func(c *client) bool { return c.busy || c.reading || c.scripted && c.behind() })
+	}
+	for now := e.cluster.Now(); now < to && !idle() && ctx.Err() == nil && !e.tooManyCrashes(); now = e.cluster.Now() {
+		if err := e.step(min(now+checkInterval, to), end); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// step runs the cluster up to the time to. It records nodes that break, and the other nodes keep running.
+func (e *engine) step(to, end time.Duration) error {
+	for {
+		err := e.cluster.Run(to)
+		if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
+			e.run.Broken = append(e.run.Broken, broken)
+			if e.tooManyCrashes() {
+				return nil
+			}
+			if e.cluster.Now() < to {
+				continue
+			}
+		} else if err != nil {
+			return err
+		}
+		if e.o.Tick != nil {
+			e.o.Tick(e.cluster.Now(), max(end, e.cluster.Now()), len(e.h.Ops))
+		}
+		return nil
+	}
+}
+
+// tooManyCrashes reports whether the run must end early and be judged, because nodes broke too often or violated the protocol.
+func (e *engine) tooManyCrashes() bool {
+	return e.run.tooManyCrashes() || e.violated && len(e.run.Broken) > 0
+}
+
+func (e *engine) close() error {
+	if e.closed {
+		return nil
+	}
+	e.closeJob()
+	e.closed, e.run.Cluster = true, e.cluster
+	err := e.cluster.Close()
+	if c, ok := e.cluster.(instrumented); ok {
+		e.run.Coverage = c.Coverage()
+	}
+	return err
+}

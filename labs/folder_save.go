@@ -1,0 +1,207 @@
+package labs
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// This file writes run folders.
+
+// Save writes the run folder to path or, if that exists, to path-2 and so on, and returns the path that it used. page writes
+// report.html, and may be nil. The folder is created atomically.
+func (run *Run) Save(path string, o Origin, system nodes.System, page func(io.Writer) error) (string, error) {
+	return saveFolder(path, func(dir string) error { return run.write(dir, o, system, page) })
+}
+
+// saveFolder lets write fill a temporary folder, and then moves that to path; see [Place].
+func saveFolder(path string, write func(dir string) error) (string, error) {
+	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
+		return "", err
+	}
+	tmp, err := os.MkdirTemp(filepath.Dir(path), ".unfinished-")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(tmp) // does nothing after a successful rename
+	if err := write(tmp); err != nil {
+		return "", err
+	}
+	if err := os.Chmod(tmp, 0o755); err != nil {
+		return "", err
+	}
+	return Place(tmp, path)
+}
+
+// Place renames a file or folder to path or, if that exists, to path-2 and so on. It returns the path that it used.
+func Place(tmp, path string) (string, error) {
+	for n := 1; ; n++ {
+		to := path
+		if n > 1 {
+			to = fmt.Sprintf("%s-%d", path, n)
+		}
+		if _, err := os.Lstat(to); err == nil {
+			continue
+		}
+		err := os.Rename(tmp, to)
+		if err == nil {
+			return to, nil
+		}
+		if _, taken := os.Lstat(to); taken != nil { // the cause is not that another process took the name first
+			return "", err
+		}
+	}
+}
+
+func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Writer) error) error {
+	codec, err := historyCodec(system)
+	if err != nil {
+		return err
+	}
+	if err := run.Draw(dir); err != nil { // first, so that the page knows which pictures exist
+		return err
+	}
+	h := run.History
+	files := []struct {
+		name  string
+		write func(io.Writer) error
+	}{
+		{runFile, func(w io.Writer) error {
+			a := run.Options
+			var phase *time.Duration
+			if d, _ := run.Injected(); d != a.Time {
+				phase = &d
+			}
+			return writeJSON(w, runJSON{
+				Format: Format, Lab: run.Lab, Edition: run.Edition, Seed: a.Seed,
+				Arguments: arguments{
+					a.On, a.Nemesis, a.Time, a.Rate, a.Clients, a.Nodes, a.Bug, a.Image, a.Beyond,
+					a.Consistency, a.Availability, a.Program, a.Calm, a.Vary, a.Settings.Map(), a.DiskModel, a.checks(),
+				},
+				Build: o.Build, Started: o.Started.UTC().Truncate(time.Second),
+				Topology: run.Topology, Schedule: run.Schedule, Skipped: run.Skipped, Struck: run.Struck, Taken: run.Taken,
+				Windows: h.Windows, Stalls: h.Stalls, Carried: h.Carried, Healed: h.Healed, End: h.End, Stopped: run.Stopped,
+				Phase: phase, Recorded: recorded{len(h.Ops), len(h.Events)}, Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
+				Description: run.Description, Variant: run.Variant, Diagnostics: run.Diagnostics,
+			})
+		}},
+		{historyFile, func(w io.Writer) error { return history.WriteOps(w, h.Ops, codec) }},
+		{eventsFile, func(w io.Writer) error { return history.WriteEvents(w, h.Events, codec) }},
+		{ResultsFile, func(w io.Writer) error { return writeJSON(w, run.Results()) }},
+		{reportFile, page},
+	}
+	for _, f := range files {
+		if f.write == nil {
+			continue
+		}
+		if err := writeFile(filepath.Join(dir, f.name), f.write); err != nil {
+			return err
+		}
+	}
+	if err := writeLogs(dir, run.Topology.IDs(), run.Logs); err != nil {
+		return err
+	}
+	if run.hasMergedLog() {
+		if err := writeFile(filepath.Join(dir, MergedLogFile), run.writeMergedLog); err != nil {
+			return err
+		}
+	}
+	if run.recorded != nil {
+		if err := writeFile(filepath.Join(dir, TraceFile), run.recorded.trace().Write); err != nil {
+			return err
+		}
+	}
+	if c, records := run.Cluster.(checkpointer); records {
+		write := func(w io.Writer) error { return writeJSON(w, c.Checkpoints()) }
+		if err := writeFile(filepath.Join(dir, checkpointsFile), write); err != nil {
+			return err
+		}
+	}
+	if err := saveCoverage(dir, run.Coverage, !o.OmitDisks); err != nil { // a profile may be as large as the disks
+		return err
+	}
+	if run.Output != nil {
+		if err := os.WriteFile(filepath.Join(dir, JobFile), run.Output, 0o666); err != nil {
+			return err
+		}
+	}
+	if disks, ok := run.Cluster.(diskSaver); ok && !o.OmitDisks {
+		return disks.SaveDisks(filepath.Join(dir, nodesFolder))
+	}
+	return nil
+}
+
+// writeLogs writes nodes/ID/log for each of the members, and for each other source that has lines.
+func writeLogs(dir string, members []nodes.ID, logs map[nodes.ID][]string) error {
+	ids := slices.AppendSeq(slices.Clone(members), maps.Keys(logs))
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		home := filepath.Join(dir, nodesFolder, string(id))
+		if err := os.MkdirAll(home, 0o777); err != nil {
+			return err
+		}
+		text := strings.Join(append(logs[id], ""), "\n")
+		if err := os.WriteFile(filepath.Join(home, "log"), []byte(text), 0o666); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Save writes the error and the logs into a new folder, as [Run.Save] does for a run, and returns the folder.
+func (a *Aborted) Save(path string) (string, error) {
+	return saveFolder(path, func(dir string) error {
+		return errors.Join(os.WriteFile(filepath.Join(dir, errorFile), []byte(a.Error()+"\n"), 0o666), writeLogs(dir, nil, a.Logs))
+	})
+}
+
+func writeJSON(w io.Writer, v any) error {
+	text, err := JSON(v)
+	if err == nil {
+		_, err = w.Write(text)
+	}
+	return err
+}
+
+func writeFile(path string, write func(io.Writer) error) error {
+	f, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+	w := bufio.NewWriterSize(f, 1<<16)
+	err = write(w)
+	return errors.Join(err, w.Flush(), f.Close())
+}
+
+// rewrite atomically replaces one file of a run folder.
+func rewrite(path string, write func(io.Writer) error) error {
+	tmp := path + ".unfinished"
+	if err := writeFile(tmp, write); err != nil {
+		os.Remove(tmp)
+		return err
+	}
+	return os.Rename(tmp, path)
+}
+
+// Report regenerates report.html of a saved run, and returns its path.
+func Report(dir string, page func(io.Writer) error) (string, error) {
+	path := filepath.Join(dir, reportFile)
+	return path, rewrite(path, page)
+}
+
+// SavePlan writes the faults of a run into its folder as a plan, and returns its path.
+func SavePlan(dir string, run *Run, lab Lab) (string, error) {
+	path := filepath.Join(dir, planFile)
+	return path, rewrite(path, func(w io.Writer) error { return nemesis.WriteYAML(w, run.Plan(lab)) })
+}

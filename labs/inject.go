@@ -1,0 +1,114 @@
+package labs
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// This file injects and heals the faults of a schedule, and records each fault's window in the history.
+
+// An injector holds the state of fault injection during a run.
+type injector struct {
+	cluster Cluster
+	player  *nemesis.Player
+	windows []history.Window
+	calling []nemesis.Window // of the faults that called functions of the client
+}
+
+// startFaults starts to inject the schedule, whose times count from now.
+func (e *engine) startFaults(ctx context.Context) *injector {
+	s := &injector{cluster: e.cluster}
+	e.run.Struck = make([][]nodes.ID, len(e.run.Schedule))
+	if stepTriggered(e.run.Schedule) {
+		e.run.Taken = make([]string, len(e.run.Schedule))
+	}
+	target := nemesis.Target{Cluster: e.cluster, After: e.cluster.After, Now: e.cluster.Now, Resolve: e.resolve}
+	target.Operate, target.Clients, target.Ground = e.operate, clientFaults{e}, e.ground
+	target.Omits, target.Call = e.omits, e.administer
+	e.watch(&target)
+	s.player = nemesis.Play(ctx, target, e.run.Schedule, e.cluster.Now(), func(i int, w nemesis.Window) {
+		if e.job.overtakes(i, w, e.healing) {
+			return
+		}
+		e.run.Struck[i] = w.Strike.Nodes
+		e.helm.lasted(i, w)
+		if len(w.Strike.Calls) > 0 {
+			s.calling = append(s.calling, w)
+		}
+		if w.Fault.Step != nil {
+			e.run.Taken[i] = w.Taken.Name
+		}
+		s.windows = append(s.windows, history.Window{
+			Kind: w.Fault.Kind, Form: w.Fault.Form, Start: w.Start, End: w.End,
+			Nodes: names(w.Strike.Nodes), Down: names(w.Strike.Down), Cuts: links(w.Strike.Cuts), Hurts: links(w.Strike.Hurts),
+			Role: w.Fault.Role, Step: describeStep(w.Taken), Took: w.Strike.Took, Why: e.leaders.explain(w),
+			Struck: zeroIfDefault(w.Start, w.Struck), Healing: zeroIfDefault(w.End, w.Healing), FsyncDelay: fsyncDelay(w.Fault),
+			Failed: w.Strike.Failed, Permanent: names(w.Strike.Permanent),
+		})
+	})
+	return s
+}
+
+// fsyncDelay returns the time that a fault adds to every fsync; 0 unless it is a slow disk.
+func fsyncDelay(f nemesis.Fault) time.Duration {
+	if f.Damage == nil || f.Damage.Form != nodes.SlowFsync {
+		return 0
+	}
+	return f.Damage.Delay
+}
+
+// describeStep describes the step that triggered a fault, or returns "" if there was none.
+func describeStep(t nemesis.Taken) string {
+	if t.Name == "" {
+		return ""
+	}
+	return t.String()
+}
+
+// zeroIfDefault returns at, or 0 if at equals byDefault.
+func zeroIfDefault(byDefault, at time.Duration) time.Duration {
+	if at == byDefault {
+		return 0
+	}
+	return at
+}
+
+// heal heals all active faults, and returns the windows of all faults, sorted by start time.
+func (s *injector) heal(ctx context.Context) ([]history.Window, error) {
+	err := s.player.HealAll(ctx)
+	if err == nil {
+		err = s.bootExited(ctx)
+	}
+	slices.SortStableFunc(s.windows, func(a, b history.Window) int { return cmp.Compare(a.Start, b.Start) })
+	return s.windows, err
+}
+
+// bootExited starts the servers again that have exited by themselves.
+func (s *injector) bootExited(ctx context.Context) error {
+	if c, ok := s.cluster.(restarter); ok {
+		return c.BootAll(ctx, c.Exited())
+	}
+	return nil
+}
+
+func names(ids []nodes.ID) []string {
+	var out []string
+	for _, id := range ids {
+		out = append(out, string(id))
+	}
+	return out
+}
+
+func links(ls []nodes.Link) []history.Link {
+	var out []history.Link
+	for _, l := range ls {
+		out = append(out, history.Link{From: string(l.From), To: string(l.To)})
+	}
+	return out
+}

@@ -1,0 +1,102 @@
+package labs
+
+import (
+	"fmt"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/logs"
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// This file collects the events, probes and log lines of the nodes.
+
+// Event records an event of a node. Event, Reached and Log make the engine the observer of its cluster.
+func (e *engine) Event(at time.Duration, node nodes.ID, event any) {
+	e.h.Events = append(e.h.Events, history.Event{At: at, Node: string(node), Event: event})
+	if e.tracer != nil {
+		e.tracer.Record(nodes.Action{At: at, Kind: trace.Emit, Node: node, Body: event})
+	}
+	e.reportStep(event, node)
+}
+
+// Reached counts a probe.
+func (e *engine) Reached(node nodes.ID, probe string) {
+	e.run.Reached[probe]++
+	e.run.trail.add(probe)
+	if e.tracer != nil && e.cluster != nil {
+		e.tracer.Record(nodes.Action{At: e.cluster.Now(), Kind: trace.Probe, Node: node, Body: probe})
+	}
+	e.reportStep(probe, node)
+}
+
+// Log keeps a bounded number of lines of each node.
+func (e *engine) Log(at time.Duration, node nodes.ID, line string) {
+	t := e.logs[node]
+	if t == nil {
+		t = &tail{}
+		if e.lab.Description != nil { // a user's server may write far more than a tail holds
+			t = &logs.Log{}
+		}
+		e.logs[node] = t
+	}
+	t.Add(at, line)
+	if e.tracer != nil {
+		e.tracer.Record(nodes.Action{At: at, Kind: trace.Log, Node: node, Body: line})
+	}
+	if e.diagnoser != nil {
+		e.diagnoser.log(at, node, line)
+	}
+}
+
+// keptLogs returns the log of each member. For a lab with a Description it includes other sources, such as the client.
+func (e *engine) keptLogs() map[nodes.ID][]string {
+	all := map[nodes.ID][]string{}
+	for id, log := range e.logs {
+		if _, member := e.run.Topology.Member(id); member || e.lab.Description != nil {
+			all[id] = log.Lines()
+		}
+	}
+	return all
+}
+
+// A nodeLog holds the lines that are kept of one node.
+type nodeLog interface {
+	Add(at time.Duration, line string)
+	Lines() []string
+}
+
+// A tail keeps the last logsMax lines of a log.
+type tail struct {
+	kept []logLine
+	n    int // total number of lines added
+}
+
+type logLine struct {
+	at   time.Duration
+	text string
+}
+
+func (t *tail) Add(at time.Duration, line string) {
+	l := logLine{at, line}
+	if len(t.kept) < logsMax {
+		t.kept = append(t.kept, l)
+	} else {
+		t.kept[t.n%logsMax] = l
+	}
+	t.n++
+}
+
+// Lines returns the kept lines, each with its time in seconds.
+func (t *tail) Lines() []string {
+	var out []string
+	if t.n > logsMax {
+		out = append(out, fmt.Sprintf("... %d earlier lines were not kept", t.n-logsMax))
+	}
+	for i := range t.kept {
+		l := t.kept[(t.n+i)%len(t.kept)]
+		out = append(out, logs.Format(l.at, l.text))
+	}
+	return out
+}

@@ -1,0 +1,277 @@
+package labs
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"strings"
+	"sync"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/nodes/coverage"
+)
+
+// This file performs the runs of a set in parallel, and reports them in seed order.
+
+// DoSet performs count runs with consecutive seeds from o.Seed, up to GOMAXPROCS at a time. keep is called concurrently with
+// each run, and returns the folder in which it saved the run, if any; the set does not retain the run. done is called with each
+// line, sequentially and in seed order. An error in one run ends the set.
+//
+// When ctx ends, the runs in progress are judged by their history so far, and no more runs start.
+func DoSet(ctx context.Context, lab Lab, o Options, count int, keep func(*Run) (folder string, err error), done func(Line)) (*Set, error) {
+	return doSet(ctx, context.Background(), lab, o, count, keep, done)
+}
+
+// DoFor is like DoSet, but starts runs until d has passed, and always at least one. The result is the same as that of DoSet with
+// the same number of runs.
+func DoFor(ctx context.Context, lab Lab, o Options, d time.Duration, keep func(*Run) (folder string, err error), done func(Line)) (*Set, error) {
+	begin, cancel := context.WithTimeout(ctx, d)
+	defer cancel()
+	return doSet(ctx, begin, lab, o, 0, keep, done)
+}
+
+// A pendingRun is a run that is to start, and a runOutcome is its result. i is the position of the run in the set.
+type (
+	pendingRun struct {
+		i       int
+		vary    []uint64
+		planned bool // the planner chose vary
+	}
+	runOutcome struct {
+		i       int
+		line    Line
+		reached map[string]int
+		covered *coverage.Profile
+		err     error
+	}
+)
+
+// A runner does the runs of one set.
+type runner struct {
+	lab      Lab
+	o        Options
+	count    int // 0: until the time is over
+	keep     func(*Run) (folder string, err error)
+	search   *guidedSearch
+	finished *progress
+}
+
+// doSet performs count runs. If count is 0, it starts runs until the context begin ends, and always at least one.
+func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(*Run) (folder string, err error), done func(Line)) (*Set, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	r := &runner{lab: lab, o: o, count: count, keep: keep, search: newGuidedSearch(o.Seed), finished: newProgress()}
+	set := &Set{Format: Format, Lab: lab.Name, On: o.On, Bug: o.Bug, Image: o.Image, Seed: o.Seed, Seeds: count, Runs: []Line{}}
+	shared, err := o.shared(lab)
+	if err != nil {
+		return nil, fmt.Errorf("seed %d: %w", o.Seed, err)
+	}
+	if set.Pinned = shared.Knobs(); o.Knobs != KnobsAuto {
+		set.Knobs = o.Knobs
+	}
+	if set.Description = lab.Description; lab.Description != nil {
+		set.Pinned = o.Settings.Words()
+	}
+	var failed error
+	var guarantees []Guarantee
+	stopped := false
+	early := map[int]runOutcome{} // outcomes that wait for those of lower seeds
+	for out := range r.start(ctx, begin) {
+		early[out.i] = out
+		for !stopped {
+			next, ok := early[len(set.Runs)]
+			if !ok {
+				break
+			}
+			delete(early, next.i)
+			// If an earlier seed of a simulation has started, the cause is a race in the system and not the user's setup.
+			if line, unstarted := unstartedLine(next.err, len(guarantees)); unstarted && next.i > 0 && !o.Real {
+				next.line, next.err = line, nil
+			}
+			if next.err != nil {
+				failed = fmt.Errorf("seed %d: %w", o.Seed+uint64(next.i), next.err)
+			} else {
+				if next.i == 0 {
+					guarantees = set.describe(lab, shared)
+				}
+				set.Runs = append(set.Runs, next.line)
+				r.search.reach(next.reached)
+				set.cover(next.covered)
+				if done != nil {
+					done(next.line)
+				}
+			}
+			stopped = failed != nil || o.Set.FailFast && next.line.Verdict == history.Fail
+			r.finished.update(set.Runs, stopped)
+		}
+		if stopped {
+			cancel()
+		}
+	}
+	if failed != nil {
+		return nil, failed
+	}
+	stopped = stopped && len(set.Runs) != count
+	if count == 0 || stopped {
+		set.Seeds = len(set.Runs)
+	}
+	if o.thirdParty() { // third-party nodes seldom support all faults, so only the schedules decide what should be exercised
+		lab.Faults = nil
+	}
+	set.addAssertions()
+	set.judge(guarantees, lab.Faults, stopped)
+	if set.profile != nil {
+		set.Coverage = new(set.profile.Count())
+	}
+	if !o.thirdParty() {
+		set.Reached, set.Unreached = r.search.splitProbes(lab.System.Probes)
+		for _, probe := range set.Reached {
+			set.Sum.Reached[probe] = 1
+		}
+	}
+	return set, nil
+}
+
+// describe fills in the fields that all runs of the set share, and returns the guarantees.
+func (s *Set) describe(lab Lab, run *Run) []Guarantee {
+	s.Nodes, s.Nemesis = len(run.Topology.Members), strings.Join(run.Options.Nemesis, ",")
+	guarantees := run.guarantees(lab)
+	s.optional = map[string]bool{}
+	for _, g := range guarantees {
+		s.Guarantees = append(s.Guarantees, countOf(g))
+		s.optional[g.ID] = !run.Options.requires(g) || g.Once
+	}
+	return guarantees
+}
+
+// start starts the runs and returns their outcomes, in any order. The channel is closed after the last outcome.
+func (r *runner) start(ctx, begin context.Context) <-chan runOutcome {
+	jobs, outcomes := make(chan pendingRun), make(chan runOutcome)
+	parallel := runtime.GOMAXPROCS(0)
+	if r.count > 0 {
+		parallel = min(parallel, r.count)
+	}
+	if r.o.Real {
+		parallel = 1
+	}
+	var workers sync.WaitGroup
+	for range parallel {
+		workers.Go(func() {
+			for j := range jobs {
+				outcomes <- r.do(ctx, j)
+			}
+		})
+	}
+	go func() {
+		defer close(outcomes)
+		defer workers.Wait()
+		defer close(jobs)
+		started, open := 0, true
+		send := func(vary []uint64, planned bool) bool {
+			if open = r.mayStart(begin, started) && r.send(ctx, begin, jobs, pendingRun{started, vary, planned}); open {
+				started++
+			}
+			return open
+		}
+		first := func(vary []uint64) bool { return send(vary, vary != nil) }
+		if err := planFirst(r.lab, r.o, r.count, r.finished, first); err != nil {
+			outcomes <- runOutcome{i: started, err: err}
+			return
+		}
+		for open && (r.count == 0 || started < r.count) {
+			vary := r.o.Vary
+			if r.o.usesGuidedSearch(r.lab) {
+				vary = r.search.vary(ctx, started)
+			}
+			send(vary, false)
+		}
+	}()
+	return outcomes
+}
+
+// mayStart reports whether run i may still start. On real time it first waits for the earlier runs, so that a set that
+// has stopped starts no more processes or containers.
+func (r *runner) mayStart(begin context.Context, i int) bool {
+	earlier := 0
+	if r.o.Real {
+		earlier = i
+	}
+	_, ok := r.finished.await(earlier)
+	return ok && (i == 0 || begin.Err() == nil)
+}
+
+// send hands a run to a worker. It returns false if ctx ends first or, for any run but the first, begin does.
+func (r *runner) send(ctx, begin context.Context, jobs chan<- pendingRun, j pendingRun) bool {
+	r.search.begin(j.vary)
+	late := begin.Done()
+	if j.i == 0 {
+		late = nil
+	}
+	select {
+	case jobs <- j:
+		return true
+	case <-late:
+	case <-ctx.Done():
+	}
+	return false
+}
+
+// do performs a pending run.
+func (r *runner) do(ctx context.Context, j pendingRun) runOutcome {
+	o, keep := r.o, r.keep
+	o.Seed, o.Vary, o.inSet = o.Seed+uint64(j.i), j.vary, true
+	if o.Set.FailFast && keep != nil {
+		keep = func(run *Run) (string, error) {
+			if run.Verdict != history.Pass || !o.Brief { // the run may leave a folder, so no earlier run may have failed
+				if _, ok := r.finished.await(j.i); !ok {
+					return "", nil
+				}
+			}
+			return r.keep(run)
+		}
+	}
+	out := runOutcome{i: j.i}
+	run, err := doAndKeep(ctx, r.lab, o, j.planned, keep, &out.line)
+	r.search.learn(j.i, run)
+	if out.err = err; err == nil {
+		out.reached, out.covered = run.Reached, run.Coverage
+	}
+	return out
+}
+
+// doAndKeep performs one run, passes it to keep, and summarizes it in line. A planned run is expected to judge guarantees, so it
+// does not count as step-triggered even if a mutation added such a fault.
+func doAndKeep(ctx context.Context, lab Lab, o Options, planned bool, keep func(*Run) (string, error), line *Line) (run *Run, err error) {
+	defer Recover(&err)
+	run, err = Do(ctx, lab, o)
+	if err != nil {
+		return nil, err
+	}
+	*line = Line{
+		Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason,
+		Operations: run.operations(), chance: run.Chance, faults: run.faultEffects(),
+	}
+	line.Knobs, line.Impact, line.asserted = run.Knobs(), run.Impact, map[string]asserted{}
+	line.First, line.stepTriggered = run.firstViolation(), stepTriggered(run.Schedule) && !planned
+	within := !line.stepTriggered && run.beyond(lab) == ""
+	for _, j := range run.Judged {
+		if j.Asserted {
+			line.asserted[j.ID] = asserted{countOf(j.Guarantee), j.Verdict}
+		} else {
+			scheduled := j.Unexercised(run.Schedule) == "" && j.Evidence["fault_absent"] == nil
+			line.verdicts = append(line.verdicts, j.Verdict)
+			line.could = append(line.could, within && scheduled && o.whyUnjudgeable(j.Guarantee) == "")
+		}
+		switch f := (Finding{j.ID, j.Name, j.Verdict, j.Reason, j.Chance}); {
+		case j.Tier != TierAdvisory && j.Verdict > history.Pass:
+			line.Findings = append(line.Findings, f)
+		case j.Verdict == history.Fail:
+			line.Notes = append(line.Notes, f)
+		}
+	}
+	if keep != nil {
+		line.Folder, err = keep(run)
+	}
+	return run, err
+}
