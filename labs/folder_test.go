@@ -176,7 +176,7 @@ func TestADamagedFolderIsRefused(t *testing.T) {
 		{"of another format", replace("run.json", `"format": 1`, `"format": 7`), "format 7; this version reads format 1"},
 		{"of a lab that is not known", replace("run.json", `"lab": "register"`, `"lab": "ledger"`), `of lab "ledger", which this program does not include; its labs are register`},
 		{"with a history that is cut in a line", cut("history.jsonl", 1000), "history.jsonl: line 6, column"},
-		{"with a history that is cut between lines", replace("history.jsonl", "\n{\"index\":100,", "\x00"), "history.jsonl: it has 100 lines"},
+		{"with a history that is cut between lines", replace("history.jsonl", "\n{\"index\":100,", "\x00"), "history.jsonl: the file has 100 lines"},
 		{"with a request that the lab does not know", replace("history.jsonl", `{"type":"get"}`, `{"type":"got"}`), `unknown type`},
 		{"of no nodes", replaceMatch("run.json", `(?s)"members": \[.*?\n    \]`, `"members": []`), "the saved topology has no nodes"},
 		{"of a topology that is not the lab's", replace("run.json", `"zone": "B1"`, `"zone": "B7"`), "differs from the 3-node topology of lab register"},

@@ -29,7 +29,7 @@ func TestAVoteThatIsNotGivenBackIsNamed(t *testing.T) {
 		{"who lost its disk kept its vote", wiped, []history.Event{leads}, "a2 lost its disk and never rejoined group A1"},
 		{"a member came back", wiped, []history.Event{changed(5, "a1", "a3"), changed(9, "a1", "a2", "a3")}, ""},
 		{"an old change is heard of again", nil, []history.Event{changed(9, "a1", "a2", "a3"), changed(5, "a1", "a3")}, ""},
-		{"a member did not come back", wiped, []history.Event{changed(5, "a1", "a3")}, "group A1 has only 2 voters, without a2"},
+		{"a member did not come back", wiped, []history.Event{changed(5, "a1", "a3")}, "group A1 has only 2 voters and is missing a2"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := strings.Join(labs.Unseated(&history.History{Events: c.events, Windows: c.windows, End: time.Minute}, three), "; ")

@@ -9,11 +9,12 @@ import (
 
 // This file defines the faults that accompany the operations of a drill.
 
-// A stepFault generates a fault that is injected at a step. Most step faults name no target, and hit a node that takes the step.
+// A stepFault generates a fault that is injected at a step. Most step faults name no target, and hit a node that takes
+// the step.
 type stepFault func(d *drill) Fault
 
-// stepFaults lists all step faults. Each is tried at every level of every operation. seesSenderAlone, which leaves a half-finished
-// handover to another node, is listed twice.
+// stepFaults lists all step faults. Each is tried at every level of every operation. seesSenderAlone, which leaves a
+// half-finished handover to another node, is listed twice.
 var stepFaults = [...]stepFault{
 	dies, losesPower, freezes, diesWriting, losesPowerWriting, isCutOff, seesSenderAlone, seesSenderAlone,
 	linkBreaks, isOvertaken, isSlow, losesMessages, repliesLost, leaderHit("partition"), leaderHit("pause"), leaderHit("kill"),
@@ -89,7 +90,7 @@ func (d *drill) end() Side { return []Side{Sender, Receiver}[d.r.IntN(2)] }
 
 func (d *drill) write() nodes.Write { return nodes.Writes[d.r.IntN(len(nodes.Writes))] }
 
-// strike generates the fault of a step fault, which lasts at most 2.5 s.
+// strike generates one step-triggered fault, which lasts at most 2.5 s.
 func (d *drill) strike(b stepFault) Fault {
 	f := b(d)
 	if f.For == 0 {
@@ -98,7 +99,7 @@ func (d *drill) strike(b stepFault) Fault {
 	return f
 }
 
-// pick generates the fault of one of the step faults, chosen at random.
+// pick generates a fault from a randomly chosen stepFault.
 func (d *drill) pick(some ...stepFault) Fault { return d.strike(some[d.r.IntN(len(some))]) }
 
 // at returns f set to be injected at the nth step of that name, with a delay of after.
@@ -112,8 +113,8 @@ func (d *drill) at(name string, nth int, after time.Duration, f Fault) Fault {
 	return f
 }
 
-// levels is the number of points in an operation at which each step fault is tried: at the first four rare messages between nodes,
-// and shortly after each of the first two. Sometimes events and probes count too.
+// levels is the number of points in an operation at which each step fault is tried: at the first four rare messages
+// between nodes, and shortly after each of the first two. Sometimes events and probes count too.
 const levels = 6
 
 func (d *drill) atLevel(level int, f Fault) Fault {
@@ -127,8 +128,8 @@ func (d *drill) atLevel(level int, f Fault) Fault {
 	return d.at(RareMessage, nth, after, f)
 }
 
-// patterns is the number of fault patterns for an operation: each step fault at each level, two step faults at different steps, and the
-// companions. The last two count three times, because they involve more random choices.
+// patterns is the number of fault patterns for an operation: each step fault at each level, two step faults at
+// different steps, and the companions. The last two count three times, because they involve more random choices.
 const patterns = len(stepFaults)*levels + 3*levels + 3*len(companions)
 
 // pattern returns a schedule of op with fault pattern number n.
@@ -156,7 +157,8 @@ func (d *drill) operationAtStep() Fault {
 	return Fault{Kind: ops.Name, Form: able[d.r.IntN(len(able))].Name, For: 500 * time.Millisecond, Step: &Step{On: d.end(), Pick: d.r.IntN(1000)}}
 }
 
-// twice returns two step faults at different steps, for bugs that need two coincidences. Only the second takes a node out.
+// twice returns two step faults at different steps, for bugs that need two coincidences. Only the second takes a node
+// out.
 func (d *drill) twice(level int) []Fault {
 	first := d.atLevel(level, d.pick(linkBreaks, isOvertaken, isSlow, losesMessages, repliesLost))
 	second := d.atLevel((level+within(d.r, 1, 3))%levels, d.pick(dies, losesPower, freezes, diesWriting, losesPowerWriting, isCutOff, seesSenderAlone, leaderHit("partition")))
