@@ -86,7 +86,7 @@ func (c Atomic) Check(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("no read saw only part of a transaction (%s compared)", plural(told, "write pair"))
+	r := history.Passed("no read saw a partly applied transaction (%s compared)", plural(told, "write pair"))
 	if least := or(c.AtLeast, 10); told < least {
 		r = history.Scarce("reads compared only %s of one transaction; the minimum is %d", plural(told, "write pair"), least)
 	}

@@ -64,10 +64,10 @@ type Availability struct {
 	stalls []history.Stall // stalls of the lab; each one ends a gap
 }
 
-// Reasons for too little evidence. The fault condition is the state of faults that a guarantee is about.
+// Reasons for too little evidence. A fault scenario is the combination of active faults that a guarantee covers.
 const (
-	conditionTooShort = "the fault condition held for only %s of this run; the minimum is %s"
-	tooFewInCondition = "too few %s under the fault condition (%d; the minimum is %d)"
+	conditionTooShort = "the fault scenario that this guarantee covers lasted only %s of this run; the minimum is %s"
+	tooFewInCondition = "too few %s in the fault scenario that this guarantee covers (%d; the minimum is %d)"
 )
 
 // An interval is a maximal sequence of spans in which the guarantee applies.
@@ -123,7 +123,8 @@ func (a Availability) check(h *history.History) history.Result {
 	}
 	switch {
 	case r.Verdict == history.Undetermined && a.Least <= fitting && fitting < max(2*a.Least, 4*time.Second) && !a.blemished(intervals):
-		return short("the fault condition held for %s, with too few requests in that time; none of them violated the guarantee", seconds(fitting))
+		return short("the fault scenario that this guarantee covers lasted %s, with too few requests in that time; "+
+			"none of them violated the guarantee", seconds(fitting))
 	case fitting >= a.Least:
 		return r
 	}
@@ -230,7 +231,7 @@ func (a Availability) refused(intervals []interval) history.Result {
 	if asked < a.AtLeast {
 		return history.Scarce(tooFewInCondition, a.class(), asked, a.AtLeast)
 	}
-	r := history.Passed("0 of %d %s succeeded", asked, a.class())
+	r := history.Passed("as required, 0 of %d %s succeeded", asked, a.class())
 	r.Evidence = map[string]any{"asked": asked, "intervals": len(intervals)}
 	return r
 }
@@ -280,7 +281,7 @@ func (a Availability) judge(list []span, intervals []interval) history.Result {
 	}
 	r := history.Scarce(tooFewInCondition, a.class(), asked, a.AtLeast)
 	if judged > 0 {
-		r = history.Passed("%d of %d %s were served; the longest gap was %s",
+		r = history.Passed("%d of %d %s were served; the longest gap in service was %s",
 			served, asked, a.class(), seconds(worst.length()))
 	}
 	r.Evidence = evidence

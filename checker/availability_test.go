@@ -81,7 +81,7 @@ func TestAvailability(t *testing.T) {
 		lenient := inB
 		lenient.PerMille = 500
 		expect(t, lenient.Check(h(down("B", 12*time.Second, 14100*ms), cut)), history.Fail, "from 12.010 s to 14.", 1201, 1203, 1205, 1207, 1209)
-		expect(t, lenient.Check(h(down("B", 12*time.Second, 13900*ms), cut)), history.Pass, "the longest gap was 1.905 s")
+		expect(t, lenient.Check(h(down("B", 12*time.Second, 13900*ms), cut)), history.Pass, "the longest gap in service was 1.905 s")
 	})
 	t.Run("a gap of one kind of operation is not hidden by the others", func(t *testing.T) {
 		all := inB
@@ -113,7 +113,7 @@ func TestAvailability(t *testing.T) {
 	t.Run("too few operations say nothing", func(t *testing.T) {
 		many := inB
 		many.AtLeast = 1000
-		expect(t, many.Check(h(fine, cut)), history.Undetermined, "too few requests in B under the fault condition (450;")
+		expect(t, many.Check(h(fine, cut)), history.Undetermined, "too few requests in B in the fault scenario that this guarantee covers (450;")
 	})
 	t.Run("short intervals are judged together", func(t *testing.T) {
 		var flaps []history.Window
@@ -173,7 +173,7 @@ func TestRecovery(t *testing.T) {
 	}
 	r := checker.Recovery{Class: "requests"}
 	run(t, r, []verdictCase{
-		{"everybody is served again in time", h(until(19 * time.Second)), history.Pass, "resumed 9.015 s after the last heal", nil},
+		{"everybody is served again in time", h(until(19 * time.Second)), history.Pass, "resumed 9.015 s after the last fault was healed", nil},
 		{"one region is served again too late", h(until(21 * time.Second)), history.Fail, "clients in B: none of 500 requests was served within 10.000 s", nil},
 		{"one region is never served again", h(until(end)), history.Fail, "none was served later", nil},
 		{"it does not last", h(func(at time.Duration, region string) history.Outcome {

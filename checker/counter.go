@@ -64,7 +64,7 @@ func (c Counter) check(h *history.History, initial amount, view func(*history.Op
 	}
 	called.sum()
 	done.sum()
-	r := history.Passed("%s returned possible values", plural(len(reads), "read"))
+	r := history.Passed("%s of the counter stayed within the range that the adds allow", plural(len(reads), "read"))
 	for _, op := range reads {
 		x, _ := view(op)
 		definite := done.before(op.Call)         // acknowledged before the read started
@@ -86,7 +86,7 @@ func (c Counter) check(h *history.History, initial amount, view func(*history.Op
 		r = roundingDoubt(failure)
 	}
 	if least := or(c.AtLeast, 1); len(reads) < least {
-		r = history.Scarce("only %s; the minimum is %d", plural(len(reads), "read"), least)
+		r = history.Scarce("the history has only %s of the counter; the minimum is %d", plural(len(reads), "read"), least)
 	}
 	r.Evidence = map[string]any{"reads": len(reads), "changes": len(called.list)}
 	return r

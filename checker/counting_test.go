@@ -33,7 +33,7 @@ func TestRetriesDrainsAndOverlapsAreCountedForWhatTheyAre(t *testing.T) {
 		{"what only a failed addition can have shown is nobody's", "set-full", []string{"0 invoke add 1", "0 fail add 1", "1 invoke read", "1 ok read #{1}",
 			"2 invoke add 1", "2 ok add 1"}, history.Fail, "before any client tried"},
 		{"of two reads that overlap either may be the last", "jepsen-set-full", append(added[:2:2], "1 invoke read", "2 invoke read", "2 ok read #{}", "1 ok read #{1}"), history.Pass, ""},
-		{"of two that do not the second is", "set-full", append(added[:2:2], "1 invoke read", "1 ok read #{1}", "2 invoke read", "2 ok read #{}"), history.Fail, "no read has it"},
+		{"of two that do not the second is", "set-full", append(added[:2:2], "1 invoke read", "1 ok read #{1}", "2 invoke read", "2 ok read #{}"), history.Fail, "and every later read"},
 		{"a read from the future", "set", append(added[:2:2], "1 invoke read", "1 ok read #{1 2}", "0 invoke add 2", "0 ok add 2"), history.Fail, "before any client tried"},
 		{"a read of what is being added", "set", append(added[:2:2], "1 invoke read", "0 invoke add 2", "1 ok read #{1 2}", "0 ok add 2"), history.Pass, ""},
 		{"one of two additions was over before the read", "set", []string{"0 invoke add 1", "1 invoke add 1", "1 ok add 1", "2 invoke read", "2 ok read #{}", "0 ok add 1"}, history.Fail, "does not have it"},

@@ -123,7 +123,7 @@ func (c Durable) judge(l *lists, acked, middle, end int, first *loss, unread []s
 	case acked < or(c.AtLeast, 50):
 		return history.Scarce("only %s acknowledged; the minimum is %d", plural(acked, "append"), or(c.AtLeast, 50))
 	}
-	return history.Passed("the last reads contain %s, and none is missing", plural(acked, "acknowledged value"))
+	return history.Passed("no acknowledged write was lost: the last reads contain %s", plural(acked, "acknowledged value"))
 }
 
 // later returns the position of a transaction that appended to k after w was acknowledged, and whose value is in k's longest

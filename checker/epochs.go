@@ -63,7 +63,7 @@ func (c Epochs) Check(h *history.History) history.Result {
 	}
 	r := history.Passed("no request was served in a stale epoch (%s, %s)", plural(done, "operation"), plural(len(epochs), "epoch"))
 	if least := or(c.AtLeast, 2); len(epochs) < least {
-		r = history.Scarce("only %s; the minimum is %d", plural(len(epochs), "epoch"), least)
+		r = history.Scarce("the history has only %s; the minimum is %d", plural(len(epochs), "epoch"), least)
 	}
 	r.Evidence = map[string]any{"operations": done, "epochs": len(epochs)}
 	return r

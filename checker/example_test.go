@@ -8,7 +8,7 @@ import (
 	"faultlab/checker/history"
 )
 
-// A test of somebody else's system records what it asks and hears, and gives that to a checker.
+// A test of an external system records its requests and replies, and passes the history to a checker.
 func Example() {
 	next := 0 // the system: it gives out numbers, and starts again at 3
 	ticket := func() int { next++; return (next-1)%3 + 1 }
@@ -23,7 +23,7 @@ func Example() {
 	// Output: fail
 }
 
-// A promise holds under some faults only: here clients outside a region that is cut off must be served all the same.
+// A guarantee may apply only under some faults. Here, clients outside a partitioned region must still be served.
 func ExampleAvailability() {
 	outside := checker.Availability{
 		Class: "reads by clients outside the cut",
@@ -41,7 +41,7 @@ func ExampleAvailability() {
 	// Output: the fault condition held for only 0.000 s of this run; the minimum is 5.000 s
 }
 
-// A model judges somebody else's history as it stands in a file.
+// A model checks a history file that another tool recorded.
 func ExampleModel_Judge() {
 	file := strings.NewReader(`
 		{"type":"invoke","process":0,"f":"enqueue","value":7}

@@ -12,7 +12,7 @@ import (
 // Feed checks a change feed. Writes and deletes return revisions, and a watch returns the events after a revision.
 // Revisions are positive and need not be consecutive. One revision may have several events.
 //
-// Each watch is judged by the revision that it asked for, so it does not matter whether the client kept a stream open or
+// Each watch is judged by the revision that it requested, so it does not matter whether the client kept a stream open or
 // opened a new one. A watch may be stale and may return nothing, but it must return whole revisions.
 //
 // The Evidence of a failure has the first example of each anomaly under "examples", as a map[string]history.Result.

@@ -255,7 +255,7 @@ func (c Leases) Expire(h *history.History) history.Result {
 					exempt = exempt || e.Call-last.Return > limit
 				} else if since := max(last.Return, undisturbedSince(h, e.Return)); e.Call-since > limit {
 					found.add(last, e, "lease %s did not expire: %s was the last to extend it, at %s, but %s found it alive "+
-						"after %s without a renewal or a fault; the TTL is %s and the grace is %s",
+						"after %s without a renewal or a fault; the TTL is %s and the grace period is %s",
 						e.Lease, last, seconds(last.Return), e, seconds(e.Call-since), l.grant.TTL, l.grant.Grace)
 				}
 			}
@@ -266,12 +266,13 @@ func (c Leases) Expire(h *history.History) history.Result {
 			}
 		}
 		if exempt {
-			return found.or(history.Skipped("a lease outlived its grace after a clock fault or a permanent fault, which may be the cause"))
+			return found.or(history.Skipped(
+				"a lease outlived its grace period after a clock fault or a permanent fault, which may be the cause"))
 		}
 		if expired == 0 {
 			return found.or(history.Scarce("no lease was seen to expire"))
 		}
-		return found.or(history.Passed("%s expired, and none was alive after its grace", plural(expired, "lease")))
+		return found.or(history.Passed("%s expired, and none was alive after its grace period", plural(expired, "lease")))
 	})
 }
 

@@ -149,7 +149,7 @@ func TestTheTTLModelReadsTermsAndNeedsTimes(t *testing.T) {
 		{`3`, `"1s"`, `true`, "pass 1 operation"},
 		{`-3`, `"1s"`, `true`, "grant [lease seconds]"},
 		{`3`, `"1s"`, `null`, "true or false"},
-		{`3`, `"1s"`, `[2,true]`, "the key that was asked for"},
+		{`3`, `"1s"`, `[2,true]`, "the key of the invocation"},
 	} {
 		text := fmt.Sprintf(`{"type":"invoke","process":0,"f":"grant","value":[1,%s],"time":0}
 			{"type":"ok","process":0,"f":"grant","time":1}

@@ -127,7 +127,7 @@ func (c Locks) Check(h *history.History) history.Result {
 	if doubt != nil {
 		return *doubt
 	}
-	r := history.Passed("the longest of %s was held for %s, not counting faults; the limit is %s",
+	r := history.Passed("of %s, the longest was held for %s, not counting time blocked by faults; the limit is %s",
 		plural(len(holdings), "lock"), seconds(longest), seconds(c.Bound))
 	if least := or(c.AtLeast, 20); len(holdings) < least {
 		r = history.Scarce("only %s taken; the minimum is %d", plural(len(holdings), "lock"), least)

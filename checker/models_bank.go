@@ -104,7 +104,7 @@ func statementOf(balances history.Value) (s statement, unreadable string) {
 			if f, _ := v.Float(); v.Kind != history.Nil && (v.Kind != history.Float || !math.IsNaN(f)) {
 				return s, entry
 			}
-			s.invalid = entry + ", which is no balance"
+			s.invalid = entry + ", which is not a valid balance"
 		}
 		s.accounts, s.total = append(s.accounts, accountBalance{account, n}), s.total.plus(n)
 	}
@@ -125,11 +125,11 @@ func bankBegins(initial history.Value) error {
 
 // bankStart returns the initial state of a bank. It has no accounts if initial is only a total.
 func bankStart(initial history.Value) (statement, error) {
-	const want = `a bank begins with a total, 100, or with balances that are no less than 0, {"1":50,"2":50}`
+	const want = `a bank starts with a total such as 100, or with non-negative balances such as {"1":50,"2":50}`
 	if initial.Kind != history.Map {
 		total, ok := amountOf(initial)
 		if !ok || total.sign() < 0 {
-			return statement{}, fmt.Errorf("%s, and not with %s", want, initial)
+			return statement{}, fmt.Errorf("%s, not with %s", want, initial)
 		}
 		return statement{total: total}, nil
 	}
@@ -139,7 +139,7 @@ func bankStart(initial history.Value) (statement, error) {
 		wrong = fmt.Sprintf("%s in account %s", b.amount, b.account)
 	}
 	if wrong != "" || len(s.accounts) == 0 {
-		return statement{}, fmt.Errorf("%s, and not with %s", want, cmp.Or(wrong, "no account"))
+		return statement{}, fmt.Errorf("%s, not with %s", want, cmp.Or(wrong, "no account"))
 	}
 	return s, nil
 }
@@ -223,8 +223,8 @@ func (*bankReader) check(h *history.History, p *premises) history.Result {
 		result = history.Doubted("%s returned the same balances despite %s, so the snapshot may be frozen",
 			plural(len(a.reads), "read"), plural(moves, "acknowledged transfer"))
 	case len(a.reads) == 1 && !p.hasInitial():
-		result = history.Doubted("the only read of all accounts has a total of %s, and nothing says that this is right: "+
-			"a second read is needed, or the total that there was at first", a.start.total)
+		result = history.Doubted("the only read of all accounts has a total of %s, which cannot be verified: "+
+			"record a second read, or give the initial total with --initial", a.start.total)
 	}
 	result.Evidence = map[string]any{"reads": len(a.reads), "transfers": moves}
 	return result
@@ -258,7 +258,7 @@ func (a *bankAudit) balances() history.Result {
 			rounding = total.plus(b.amount).roundsTo(total)
 		}
 		if s.total.compare(total) != 0 && rounding {
-			wrong = fmt.Sprintf("a total of %s where there are %s (%s)", s.total, total, s)
+			wrong = fmt.Sprintf("a total of %s instead of %s (%s)", s.total, total, s)
 			rounding = s.total.roundsTo(total)
 		}
 		if wrong == "" {
@@ -299,7 +299,8 @@ func (a *bankAudit) unexplained(p *premises) (failure history.Result, found bool
 					return history.Refuted(ops, "%s read account %s, which is not in --initial or in any transfer", name(op), account), true
 				}
 			case !s.has(account):
-				return history.Refuted(ops, "%s read no account %s, which holds money and is in no transfer", name(op), account), true
+				return history.Refuted(ops, "%s omits account %s, which holds money and is in no transfer",
+					name(op), account), true
 			}
 		}
 		early := len(a.transfers) == 0 || op.Return < a.transfers[0].Call

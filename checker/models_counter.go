@@ -28,7 +28,7 @@ func counterStart(initial *history.Value) (amount, error) {
 	}
 	n, ok := amountOf(*initial)
 	if !ok {
-		return amount{}, fmt.Errorf("a counter begins with a number, and not with %s", initial)
+		return amount{}, fmt.Errorf("the initial value of a counter must be a number, not %s", initial)
 	}
 	return n, nil
 }

@@ -21,7 +21,7 @@ func (m Model) Begins(initial history.Value) error {
 	switch m.Name {
 	case "linearizable-counter":
 		if _, whole := initial.Int(); !whole {
-			return fmt.Errorf("a counter begins with a whole number, and not with %s", initial)
+			return fmt.Errorf("the initial value of a counter must be an integer, not %s", initial)
 		}
 	case "counter":
 		return counterBegins(initial)

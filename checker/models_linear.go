@@ -46,7 +46,7 @@ func object(name, about, words string, t turn, check func(o *objects) linear.Rep
 func (o *objects) add(c call) error {
 	if c.Outcome == history.Failed && !isRead(c.f) && c.f != "cas" && contradicts(c.asked, c.answered) {
 		c.at, _ = c.Out.(history.Jepsen)
-		return c.wrong("a completion of %s, which was asked for, and not %s", c.told(), c.answered)
+		return c.wrong("a completion that matches the invocation %s, not %s", c.told(), c.answered)
 	}
 	if c.Outcome != history.OK {
 		c.answered = history.Value{}
@@ -111,7 +111,7 @@ func (o *objects) one(c call, in any) error {
 		return nil
 	}
 	if o.named.Kind != history.Nil && shown(o.named) != shown(key) {
-		return c.wrong("a key in each invocation, since there are %s and %s", o.named, key)
+		return c.wrong("a key in each invocation, since the history has the keys %s and %s", o.named, key)
 	}
 	o.named = key
 	return nil
@@ -135,7 +135,8 @@ func (o *objects) answer() (a Judgement) {
 	case len(o.other) > 0:
 		return misanswered(o.other)
 	case len(o.ops) == 0:
-		return Judgement{Result: history.Passed("all of %s failed, so that nothing happened", plural(o.failed, "operation"))}
+		return Judgement{Result: history.Passed("every operation failed, so none took effect (%s)",
+			plural(o.failed, "operation"))}
 	}
 	if o.q.Initial != nil {
 		o.q.Initial = new(spelled(*o.q.Initial, o.ops))
@@ -146,8 +147,8 @@ func (o *objects) answer() (a Judgement) {
 	a.Ops = slices.DeleteFunc(a.Ops, func(index int) bool { return index == prefillIndex })
 	switch {
 	case a.Verdict == history.Pass && o.answers() == 0:
-		a.Result = history.Doubted("nothing could have contradicted %s: there is no read with a value, "+
-			"nor any other reply that tells what the %s held", plural(len(o.ops), "operation"), o.name)
+		a.Result = history.Doubted("%s cannot be checked: no read returned a value, "+
+			"and no other reply shows the state of the %s", plural(len(o.ops), "operation"), o.name)
 	case a.Verdict == history.Fail:
 		a.Picture = report.Picture
 	case a.Verdict == history.Undetermined && o.q.over() == nil:

@@ -39,7 +39,7 @@ func (r *logReader) readSteps(c call, p *premises) (any, error) {
 		completed = nil
 		err = acknowledged(c)
 	} else if !completesSteps(invoked, completed) || c.Outcome == history.OK && len(completed) < len(invoked) {
-		err = c.wrong("an answer to %s, which was asked for, and not %s", steps, c.answered)
+		err = c.wrong("a completion that matches the invocation %s, not %s", steps, c.answered)
 	}
 	if err != nil {
 		return nil, err

@@ -141,7 +141,7 @@ func lease(o *objects, c call) (in, out any, err error) {
 	case "acquire", "take":
 		token, whole := c.answered.Int()
 		if c.Outcome == history.OK && !whole {
-			return nil, nil, c.wrong("a token, which is a whole number, or the type fail, and not %s", c.answered)
+			return nil, nil, c.wrong("an integer token or the type fail, not %s", c.answered)
 		}
 		return linear.Take{Key: c.key}, token, nil
 	case "use", "write":

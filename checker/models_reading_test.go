@@ -35,7 +35,7 @@ func TestACompletionMustMatchItsInvocation(t *testing.T) {
 		"register cas-register": "write", "fifo-queue unordered-queue": "enqueue", "stack": "push", "linearizable-set": "remove", "append-log": "append",
 	} {
 		cases = append(cases,
-			wholeCase{name: "value", models: models, lines: several("0 " + f + " 1 -> 2"), refusedAt: 2, reason: "which was asked for"},
+			wholeCase{name: "value", models: models, lines: several("0 " + f + " 1 -> 2"), refusedAt: 2, reason: "that matches the invocation"},
 			wholeCase{name: "false", models: models, lines: several("0 " + f + " 1 -> false"), refusedAt: 2, reason: "the type fail"},
 			wholeCase{name: "failed", models: models, lines: several("0 invoke "+f+" 1", "0 fail "+f+" 2"), refusedAt: 2},
 			wholeCase{name: "acknowledged", models: models, lines: several("0 "+f+" 1 -> true", "0 "+f+" 2 -> :ok"), want: history.Undetermined})

@@ -155,7 +155,7 @@ func split(v history.Value) (key, rest history.Value, ok bool) {
 func (s *splitter) add(op *history.Op) error {
 	in, ok := op.In.(history.Jepsen)
 	if !ok {
-		return fmt.Errorf("checker: operation %d is not told in Jepsen's words: %T", op.Index, op.In)
+		return fmt.Errorf("checker: operation %d is not in Jepsen's format: its request has the type %T", op.Index, op.In)
 	}
 	if s.instant != nil {
 		late := *op
@@ -226,12 +226,12 @@ func (s *splitter) takeKey(c *call, out history.Jepsen) error {
 	}
 	if !s.paired {
 		if _, _, marked := c.asked.Keyed(); marked && c.asked.Kind == history.List && !s.m.keyed {
-			return c.wrong("no key with its value, since the operations before it have none")
+			return c.wrong("a value without a key, since the earlier operations have no key")
 		}
 		return nil
 	}
 	if !s.pair(c.Op) {
-		return c.wrong("a key with its value, as other operations have one")
+		return c.wrong("a key with its value, since other operations have a key")
 	}
 	c.key, c.asked = key.String(), asked
 	of, answered, isPair := split(c.answered)
@@ -242,7 +242,7 @@ func (s *splitter) takeKey(c *call, out history.Jepsen) error {
 	return nil
 }
 
-const wantSameKey = "%s, the key that was asked for, and not %s"
+const wantSameKey = "the key of the invocation, %s, not %s"
 
 // judgement returns the verdict on the whole history, with all assumptions.
 func (s *splitter) judgement() Judgement {
@@ -312,7 +312,7 @@ func (s *splitter) answer() Judgement {
 		}
 	}
 	if len(s.keys) > 1 && a.Verdict == history.Pass {
-		a.Reason = fmt.Sprintf("each of %d keys by itself; %s: %s", len(s.keys), s.keys[0], a.Reason)
+		a.Reason = fmt.Sprintf("each of %d keys passes separately; for example, key %s: %s", len(s.keys), s.keys[0], a.Reason)
 	}
 	return a
 }

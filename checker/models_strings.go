@@ -34,7 +34,7 @@ func (o *objects) updateText(c call, u textUpdate) (in, out any, err error) {
 	u.key, u.value = c.key, shown(c.asked)
 	switch {
 	case c.asked.Kind != history.Text && u.appends && c.Outcome != history.Failed:
-		return nil, nil, c.wrong("a string to append, and not %s; --model append-log appends to lists", c.asked)
+		return nil, nil, c.wrong("a string to append, not %s; --model append-log appends to lists", c.asked)
 	case c.f == "get-and-append":
 		return u, shown(c.answered), nil
 	case u.appends:

@@ -114,16 +114,16 @@ func TestAHistoryIsReadAsTheQuestionSays(t *testing.T) {
 		want              history.Verdict
 		reason            string
 	}{
-		{"a null read says nothing", "register", nullRead, checker.Question{}, history.Undetermined, "no read with a value"},
+		{"a null read says nothing", "register", nullRead, checker.Question{}, history.Undetermined, "no read returned a value"},
 		{"unless it saw the initial value", "register", nullRead, checker.Question{NullRead: "initial"}, history.Fail, "was 1"},
 		{"0 is the first value where it is read and not written", "register", zeroRead, checker.Question{}, history.Pass, ""},
 		{"1 is not", "register", oneRead, checker.Question{}, history.Fail, ""},
 		{"nor is 0 where another is given", "register", oneRead, checker.Question{Initial: &zero}, history.Fail, ""},
-		{"a failed compare-and-set says nothing", "cas-register", failedCAS, checker.Question{}, history.Undetermined, "no read with a value"},
+		{"a failed compare-and-set says nothing", "cas-register", failedCAS, checker.Question{}, history.Undetermined, "no read returned a value"},
 		{"unless it was refused", "cas-register", failedCAS, checker.Question{Mismatch: true}, history.Fail, "refused"},
 		{"the nemesis alone is nothing to judge", "register", nemesis, checker.Question{}, history.Undetermined, "nothing to judge"},
 		{"nor is an empty file", "list-append", "", checker.Question{}, history.Undetermined, "nothing to judge"},
-		{"where all failed nothing happened", "register", allFailed, checker.Question{}, history.Pass, "nothing happened"},
+		{"where all failed nothing happened", "register", allFailed, checker.Question{}, history.Pass, "none took effect"},
 		{"failed transactions are nothing to judge", "list-append", `{:type :fail, :process 0, :value [[:append :x 1]]}`, checker.Question{}, history.Undetermined, "nothing to judge"},
 		{"the total of a bank is what its reads have", "bank", bank, checker.Question{}, history.Pass, ""},
 		{"unless it is given", "bank", bank, checker.Question{Initial: &total}, history.Fail, "total of 8"},

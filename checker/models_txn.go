@@ -167,13 +167,15 @@ func (t *txns) nullRead(op *txn.Op, c call, m history.Value) {
 
 // elsewhere returns the example for a reply that does not match its request.
 func elsewhere(c call) Example {
-	return Example{Reason: fmt.Sprintf("operation %d asked for %s and was answered %s", c.Index, c.asked, c.answered), Ops: []int{c.Index}}
+	return Example{Reason: fmt.Sprintf("operation %d requested %s, but the reply was %s",
+		c.Index, c.asked, c.answered), Ops: []int{c.Index}}
 }
 
 // misanswered returns the failure for a history with replies that do not match their requests.
 func misanswered(other []Example) Judgement {
 	return Judgement{
-		Result:    history.Refuted(other[0].Ops, "a reply to other steps than were asked for: %s%s", other[0].Reason, others(len(other)-1, "reply")),
+		Result: history.Refuted(other[0].Ops, "a reply does not match its request: %s%s",
+			other[0].Reason, others(len(other)-1, "reply")),
 		Anomalies: map[string][]Example{"wrong-reply": other[:min(len(other), 8)]},
 	}
 }
@@ -329,7 +331,7 @@ func (t *txns) ignoreAmbiguousNulls() {
 		}
 	}
 	if keys := slices.Sorted(maps.Keys(found)); len(keys) > 0 {
-		t.notes.assume(fmt.Sprintf("reads of null from %s say nothing, since null was written to it%s",
+		t.notes.assume(fmt.Sprintf("reads of null from %s are ignored, since null was written to that key%s",
 			keys[0], others(len(keys)-1, "key")))
 	}
 }
@@ -384,8 +386,10 @@ func (t *txns) answer() Judgement {
 // transactionModels returns the models that check transactions for isolation anomalies.
 func transactionModels() []Model {
 	return []Model{
-		transactions("list-append", "transactions that append to lists and read them, by consistency models", "txn [[append key v] [r key [v ...]]]", false),
-		transactions("rw-register", "transactions that write registers and read them, by consistency models", "txn [[w key v] [r key v]]", true),
+		transactions("list-append", "transactions that append to lists and read them satisfy the chosen consistency model",
+			"txn [[append key v] [r key [v ...]]]", false),
+		transactions("rw-register", "transactions that write and read registers satisfy the chosen consistency model",
+			"txn [[w key v] [r key v]]", true),
 		longFork(),
 	}
 }
@@ -393,7 +397,8 @@ func transactionModels() []Model {
 // longFork returns the rw-register model restricted to the long-fork anomaly, unless the question selects models or
 // anomalies.
 func longFork() Model {
-	m := transactions("long-fork", "no two reads disagree which of two writes came first", "txn [[w key v]], txn [[r key v] [r key v]]", true)
+	m := transactions("long-fork", "no two reads disagree about which of two writes came first",
+		"txn [[w key v]], txn [[r key v] [r key v]]", true)
 	open := m.open
 	m.open = func(q Question) piece {
 		if len(q.Txn.Models) == 0 && len(q.Txn.Anomalies) == 0 {

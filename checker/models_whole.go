@@ -144,7 +144,7 @@ func acknowledged(c call) error {
 	case "ok", "done", "success", c.f + "_ok", c.f + "-ok":
 		return nil
 	}
-	return c.wrong("a completion of %s, which was asked for, and not %s", c.told(), c.answered)
+	return c.wrong("a completion that matches the invocation %s, not %s", c.told(), c.answered)
 }
 
 // observed reports whether a read has a result to check. Only an ok read does.
@@ -206,7 +206,7 @@ func wholeModels() []Model {
 		whole("jepsen-set-full", setWords, setReader{full: true, jepsen: true},
 			"Jepsen's set-full: no element is lost permanently; stale reads, duplicates and unexpected elements pass"),
 		whole("total-queue", queueWords, queueReader{},
-			"each acknowledged value is dequeued exactly once, and no value of a failed enqueue is"),
+			"each acknowledged value is dequeued exactly once, and the value of a failed enqueue is never dequeued"),
 		whole("jepsen-total-queue", queueWords, queueReader{duplicates: true, jepsen: true},
 			"Jepsen's total-queue: like total-queue, but duplicates and the values of failed enqueues may appear"),
 		whole("ordered-queue", queueWords, queueReader{ordered: true},
@@ -214,16 +214,16 @@ func wholeModels() []Model {
 		whole("at-least-once-queue", queueWords, queueReader{duplicates: true},
 			"each acknowledged value is dequeued at least once"),
 		whole("counter", "add n, read n", counterReader{},
-			"each read of a counter lies between the least and the most that it can be"),
+			"each read of a counter lies between the lowest and the highest value that the adds allow"),
 		whole("unique-ids", "generate id", idReader{},
-			"no id is given twice"),
+			"no id is issued twice"),
 		whole("bank", "transfer {from a to b amount n}, read {account n ...}", bankReader{},
-			"money moves between accounts and is neither made nor lost, and no account is below 0"),
+			"transfers preserve the total of all accounts, and no balance is negative"),
 		log,
 		whole("causal-reverse", "write v, read [v ...]", reverseReader{},
 			"a read that shows a write also shows every write acknowledged before that one started"),
 		whole("monotonic", "read n", monotonicReader{},
-			"numbers that are read never go back in real time"),
+			"a read never returns a lower number than a read that completed before it started"),
 		feedModel("watch", false, "a change feed delivers every change once, in the order of its revisions"),
 		feedModel("coalescing-watch", true, "like watch, but the feed may omit a change that a later change of the key replaced"),
 		ttlModel(),

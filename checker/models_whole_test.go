@@ -96,7 +96,7 @@ func TestNullIsTheEmptyCollection(t *testing.T) {
 		{name: "of one key", models: setModels, lines: []string{"0 add [:k 4]", "1 read [:k nil] -> [:k [4]]", "1 read [:k nil]"}, want: history.Fail},
 		{name: "default", models: queueModels, lines: drained, want: history.Fail, assumes: "empty collection"},
 		{name: "unobserved", models: queueModels, lines: drained, nullRead: "unobserved", want: history.Undetermined},
-		{name: "default", models: "bank", lines: robbed, want: history.Fail, reason: "a total of 0 where there are 10"},
+		{name: "default", models: "bank", lines: robbed, want: history.Fail, reason: "a total of 0 instead of 10"},
 		{name: "unobserved", models: "bank", lines: robbed, nullRead: "unobserved", want: history.Pass, assumes: "observed nothing"},
 		{name: "always null", models: "bank", lines: []string{"0 read nil", "0 read nil"}, want: history.Undetermined},
 		{name: "default", models: "log", lines: skipped, want: history.Fail, assumes: "empty collection"},
@@ -186,7 +186,7 @@ func TestBankAccountsComeAndGo(t *testing.T) {
 		{name: "an account vanishes with its money", models: "bank", lines: []string{closed[0], transferTwo, "0 read nil -> {1 8}"}, want: history.Fail, reason: "a total of 8"},
 		{name: "money appears in an account without a transfer", models: "bank", lines: []string{opened[0], transferTwo, "0 read nil -> {0 8 9 2}"}, want: history.Fail, reason: "account 9"},
 		{name: "the same with --initial", models: "bank", lines: []string{transferTwo, "0 read nil -> {0 8 9 2}"}, initial: "{0 10}", want: history.Fail, reason: "account 9"},
-		{name: "a null balance", models: "bank", lines: []string{"0 read nil -> {0 10 1 nil}"}, initial: "10", want: history.Fail, reason: "no balance"},
+		{name: "a null balance", models: "bank", lines: []string{"0 read nil -> {0 10 1 nil}"}, initial: "10", want: history.Fail, reason: "not a valid balance"},
 	})
 }
 
@@ -200,7 +200,7 @@ func TestNumbersAreExact(t *testing.T) {
 	}
 	runWhole(t, []wholeCase{
 		{name: "decimals", models: "bank", lines: reads("{0 0.1M 1 0.2M}", "{0 0.30M 1 0}", `{0 "0.15" 1 0.15}`, "{0 1/10 1 1/5}"), want: history.Pass},
-		{name: "a cent is lost", models: "bank", lines: reads("{0 5M 1 5M}", "{0 4.99M 1 5M}"), want: history.Fail, reason: "a total of 9.99 where there are 10"},
+		{name: "a cent is lost", models: "bank", lines: reads("{0 5M 1 5M}", "{0 4.99M 1 5M}"), want: history.Fail, reason: "a total of 9.99 instead of 10"},
 		{name: "a tiny overdraft", models: "bank", lines: reads("{0 1M 1 0M}", "{0 1.000000000000000000001M 1 -1e-21M}"), want: history.Fail, reason: "below its limit"},
 		{name: "a decimal amount", models: "bank", lines: []string{"0 read nil -> {0 5 1 5}", transferTwo + " -> {:from 0 :to 1 :amount 2.00M :id 7}", "0 read nil -> {0 5 1 5}"}, want: history.Undetermined, reason: "frozen"},
 		{name: "128 bits", models: "bank", lines: reads("{0 "+huge+"7N 1 0}", "{0 "+huge+"0N 1 7}"), want: history.Pass},

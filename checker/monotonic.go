@@ -55,9 +55,10 @@ func (c Monotonic) Check(h *history.History) history.Result {
 	}
 	r := history.Passed("no value decreased in %s", plural(readings, "reading"))
 	if least := or(c.AtLeast, 1); readings < least {
-		r = history.Scarce("only %s; the minimum is %d", plural(readings, "reading"), least)
+		r = history.Scarce("the history has only %s; the minimum is %d", plural(readings, "reading"), least)
 	} else if c.Compared && !compared {
-		r = history.Scarce("%s, but none started after another had completed, so none can be compared", plural(readings, "reading"))
+		r = history.Scarce("the history has %s, but none started after another had completed, so none can be compared",
+			plural(readings, "reading"))
 	}
 	r.Evidence = map[string]any{"readings": readings}
 	return r

@@ -60,10 +60,10 @@ func (c Once[E]) Check(h *history.History) history.Result {
 	if c.Again != nil {
 		again = c.Again(h)
 	}
-	r := history.Passed("%s happened exactly once", plural(len(effects), "effect"))
+	r := history.Passed("%s took effect exactly once", plural(len(effects), "request"))
 	switch least := or(c.AtLeast, 1); {
 	case len(effects) < least:
-		r = history.Scarce("only %s; the minimum is %d", plural(len(effects), "effect"), least)
+		r = history.Scarce("only %s took effect; the minimum is %d", plural(len(effects), "request"), least)
 	case c.Again != nil && again == 0:
 		r = history.Scarce("no request was delivered twice, so deduplication was not tested")
 	}

@@ -64,9 +64,9 @@ func TestSetFull(t *testing.T) {
 	})
 	run(t, checker.SetFull[int]{View: as[s], Settled: func(read *history.Op) bool { return read.Client == "last" }}, []verdictCase{
 		{"what is without it may not have heard yet", ops(did("a", 1, 2, add(1)), did("b", 3, 4, read(1)), did("b", 5, 6, read())), history.Undetermined, "only 0 elements", nil},
-		{"at last it must have", ops(did("a", 1, 2, add(1)), did("b", 3, 4, read(1)), did("last", 5, 6, read())), history.Fail, "no read has it", []int{0, 1, 2}},
+		{"at last it must have", ops(did("a", 1, 2, add(1)), did("b", 3, 4, read(1)), did("last", 5, 6, read())), history.Fail, "and every later read", []int{0, 1, 2}},
 	})
-	expect(t, checker.SetFull[int]{View: as[s], Strict: true}.Check(stale), history.Fail, "1 was known from 0.002 s, but operation 1", 0, 1, 2)
+	expect(t, checker.SetFull[int]{View: as[s], Strict: true}.Check(stale), history.Fail, "1 was in the set by 0.002 s, but operation 1", 0, 1, 2)
 }
 
 func TestTotalQueue(t *testing.T) {

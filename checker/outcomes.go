@@ -65,13 +65,14 @@ func (c Outcomes) Check(h *history.History) history.Result {
 	switch {
 	case len(unread) > 0:
 		const few = 3
-		r = history.Doubted("%s cannot be resolved, because no client read these keys afterwards: %s",
-			plural(len(unread), "unknown transaction"), strings.Join(openKeys[:min(few, len(openKeys))], ", "))
+		r = history.Doubted("the outcome of %s stays unknown, because no client read these keys afterwards: %s",
+			plural(len(unread), "transaction"), strings.Join(openKeys[:min(few, len(openKeys))], ", "))
 	case failed+happened+not == 0:
 		r = history.Skipped("no transaction failed or had an unknown outcome")
 	default:
-		r = history.Passed("no failed transaction is visible (%d failed); of %s, %d took full effect and %d had none",
-			failed, plural(happened+not, "unknown transaction"), happened, not)
+		r = history.Passed("no failed transaction is visible (%d failed); "+
+			"of %s with an unknown outcome, %d took full effect and %d had none",
+			failed, plural(happened+not, "transaction"), happened, not)
 	}
 	r.Evidence = map[string]any{"failed": failed, "happened": happened, "did_not": not, "unresolved": len(unread)}
 	return r

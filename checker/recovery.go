@@ -271,6 +271,6 @@ func (c Recovery) judge(h *history.History, silent []string, total, served int, 
 	case total < c.AtLeast:
 		return history.Scarce("too few %s after recovery (%d; the minimum is %d)", c.Class, total, c.AtLeast)
 	}
-	return history.Passed("service resumed %s after the last heal; then %d of %d %s were served",
+	return history.Passed("service resumed %s after the last fault was healed; then %d of %d %s were served",
 		seconds(max(0, whole-h.Healed)), served, total, c.Class)
 }

@@ -27,18 +27,18 @@ func TestAReplyToSomethingElseNeverPasses(t *testing.T) {
 		reason            string
 	}{
 		{"registers, as asked", "multi-register", events("[[:read :cup nil] [:read :jar nil]]", "[[:read :cup 1] [:read :jar 2]]"), history.Pass, ""},
-		{"registers, the other way round", "multi-register", events("[[:read :cup nil] [:read :jar nil]]", "[[:read :jar 1] [:read :cup 2]]"), history.Fail, "a reply to other steps"},
-		{"registers, one of two", "multi-register", events("[[:read :cup nil] [:read :jar nil]]", "[[:read :cup 1]]"), history.Fail, "a reply to other steps"},
-		{"registers, a read for a write", "multi-register", events("[[:write :cup 3]]", "[[:read :cup 1]]"), history.Fail, "a reply to other steps"},
+		{"registers, the other way round", "multi-register", events("[[:read :cup nil] [:read :jar nil]]", "[[:read :jar 1] [:read :cup 2]]"), history.Fail, "a reply does not match its request"},
+		{"registers, one of two", "multi-register", events("[[:read :cup nil] [:read :jar nil]]", "[[:read :cup 1]]"), history.Fail, "a reply does not match its request"},
+		{"registers, a read for a write", "multi-register", events("[[:write :cup 3]]", "[[:read :cup 1]]"), history.Fail, "a reply does not match its request"},
 		{"a key, as asked", "kv", store(`:f :read, :value [:cup nil]`, `:f :read, :value [:cup 1]`), history.Pass, ""},
-		{"another key", "kv", store(`:f :read, :value [:cup nil]`, `:f :read, :value [:jar 1]`), 0, "want cup, the key that was asked for, and not jar"},
-		{"another key to a write", "kv", store(`:f :write, :value [:cup 1]`, `:f :write, :value [:jar 1]`), 0, "want cup, the key that was asked for, and not jar"},
-		{"another key of independent registers", "register", store(`:f :read, :value [:cup nil]`, `:f :read, :value [:jar 1]`), 0, "want cup, the key that was asked for, and not jar"},
+		{"another key", "kv", store(`:f :read, :value [:cup nil]`, `:f :read, :value [:jar 1]`), 0, "want the key of the invocation, cup, not jar"},
+		{"another key to a write", "kv", store(`:f :write, :value [:cup 1]`, `:f :write, :value [:jar 1]`), 0, "want the key of the invocation, cup, not jar"},
+		{"another key of independent registers", "register", store(`:f :read, :value [:cup nil]`, `:f :read, :value [:jar 1]`), 0, "want the key of the invocation, cup, not jar"},
 		{"a list that a key holds", "kv", `{:type :ok, :process 1, :f :write, :value ["cup" [1 2]]} {:type :invoke, :process 0, :f :read, :value "cup"} {:type :ok, :process 0, :f :read, :value [1 2]}`, history.Pass, ""},
 		{"records, as asked", "log", sends("[[:send 1 [0 5]] [:send 1 [1 6]]]"), history.Pass, ""},
 		{"records without their places", "log", sends("[[:send 1 5] [:send 1 6]]"), history.Pass, ""},
-		{"one record of two", "log", sends("[[:send 1 [0 5]]]"), 0, "which was asked for"},
-		{"another record", "log", sends("[[:send 1 [0 5]] [:send 1 [1 7]]]"), 0, "which was asked for"},
+		{"one record of two", "log", sends("[[:send 1 [0 5]]]"), 0, "that matches the invocation"},
+		{"another record", "log", sends("[[:send 1 [0 5]] [:send 1 [1 7]]]"), 0, "that matches the invocation"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			j, err := judge(t, c.model, c.text, checker.Question{})

@@ -32,7 +32,7 @@ func TestATransactionIsAnsweredByItsOwnSteps(t *testing.T) {
 		f := map[string]string{"list-append": ":append", "rw-register": ":w"}[c.model]
 		text := fmt.Sprintf(write+` {:process 1, :type :invoke, :f :txn, :value %s} {:process 1, :type :ok, :f :txn, :value %s}`, f, c.asked, c.answered)
 		j, err := judge(t, c.model, text, checker.Question{})
-		if err != nil || j.Verdict != c.want || c.want == history.Fail && !strings.Contains(j.Reason, "other steps") {
+		if err != nil || j.Verdict != c.want || c.want == history.Fail && !strings.Contains(j.Reason, "does not match its request") {
 			t.Errorf("%s answered %s: %s, %v: %s", c.asked, c.answered, j.Verdict, err, j.Reason)
 		}
 	}

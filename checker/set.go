@@ -92,7 +92,8 @@ func (c Set[E]) Check(h *history.History) history.Result {
 		r = history.Refuted([]int{first.Index, read.Index}, "%s added %v and was acknowledged, but the last read, %s, does not have it%s",
 			name(first), s.Element, name(read), others(lost-1, "element"))
 	case acked < or(c.AtLeast, 1):
-		r = history.Scarce("only %s; the minimum is %d", plural(acked, "acknowledged element"), or(c.AtLeast, 1))
+		r = history.Scarce("the history has only %s; the minimum is %d",
+			plural(acked, "acknowledged element"), or(c.AtLeast, 1))
 	}
 	r.Evidence = map[string]any{"acknowledged": acked, "lost": lost, "unknown": unknown, "recovered": recovered}
 	return r

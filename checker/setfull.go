@@ -153,17 +153,18 @@ func (c SetFull[E]) judge(h *history.History, order []E, members map[E]*member) 
 			if m.add >= 0 {
 				ops = append([]int{h.Ops[m.add].Index}, ops...)
 			}
-			note(3, ops, "%v %s, and from %s on no read has it", e, how, name(&h.Ops[m.absent]))
+			note(3, ops, "element %v %s, but is missing from %s and every later read", e, how, name(&h.Ops[m.absent]))
 		case m.present > m.absent || missed:
 			stable++
 			if missed {
 				stale++
 				if c.Strict && m.add >= 0 { // an element without an add is reported above
-					known := "was already known"
+					known := "was already in the set"
 					if when(m.known) != "" { // the history has times
-						known = "was known from " + seconds(m.known)
+						known = "was in the set by " + seconds(m.known)
 					}
-					note(1, []int{h.Ops[m.add].Index, h.Ops[m.absent].Index, h.Ops[m.present].Index}, "%v %s, but %s, which started later, does not have it, although %s does",
+					note(1, []int{h.Ops[m.add].Index, h.Ops[m.absent].Index, h.Ops[m.present].Index},
+						"element %v %s, but %s, which started later, does not have it, although %s does",
 						e, known, name(&h.Ops[m.absent]), name(&h.Ops[m.present]))
 				}
 			}

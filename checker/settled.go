@@ -61,8 +61,9 @@ func (c SettledCounter) Check(h *history.History) history.Result {
 			return history.Refuted([]int{op.Index}, "%s read %d from %s after the system had settled; the acknowledged changes add up to %d%s", name(op), x.Value, op.Node, sure, possible.beside(len(unsure)))
 		}
 	}
-	r := history.Passed("%s matched the sum of %s (%d) plus a subset of %s", plural(settled, "final read"),
-		plural(changes, "acknowledged change"), sure, plural(len(unsure), "unknown change"))
+	r := history.Passed("%s matched the sum of %s (%d) plus a subset of %s of unknown outcome",
+		plural(settled, "final read"),
+		plural(changes, "acknowledged change"), sure, plural(len(unsure), "change"))
 	if least := or(c.AtLeast, 1); settled < least {
 		r = history.Scarce("only %s after the system had settled; the minimum is %d", plural(settled, "read"), least)
 	}

@@ -178,7 +178,7 @@ func (d *ednReader) sequence(end byte, isMap bool, depth int) (Value, error) {
 			break
 		}
 		if !ok || c == ')' || c == ']' || c == '}' {
-			return Value{}, d.fail(d.place(), string(end)+" for what was opened in line "+strconv.Itoa(open.Line))
+			return Value{}, d.fail(d.place(), string(end)+" to close the collection opened in line "+strconv.Itoa(open.Line))
 		}
 		var v Value
 		if c == '#' {
@@ -382,7 +382,7 @@ func (d *ednReader) quoted(at SyntaxError) (Value, error) {
 	for {
 		c, ok := d.peek()
 		if !ok {
-			return Value{}, d.fail(d.place(), "the end of the string that began in line "+strconv.Itoa(at.Line))
+			return Value{}, d.fail(d.place(), "the end of the string that started in line "+strconv.Itoa(at.Line))
 		}
 		d.take()
 		switch c {
@@ -403,7 +403,7 @@ func (d *ednReader) escape() error {
 	at := d.place()
 	c, ok := d.peek()
 	if !ok {
-		return d.fail(at, "an escape")
+		return d.fail(at, "an escape sequence")
 	}
 	d.take()
 	switch c {
@@ -444,7 +444,7 @@ func (d *ednReader) escape() error {
 		d.token = utf8.AppendRune(d.token, r)
 		return nil
 	default:
-		return d.fail(at, "an escape")
+		return d.fail(at, "an escape sequence")
 	}
 	d.token = append(d.token, c)
 	return nil
@@ -548,7 +548,7 @@ func (d *ednReader) members(at SyntaxError) (e jepsenEvent, err error) {
 		case err != nil:
 			return e, err
 		case !ok || c == ')' || c == ']':
-			return e, d.fail(d.place(), "} for what was opened in line "+strconv.Itoa(at.Line))
+			return e, d.fail(d.place(), "} to close the collection opened in line "+strconv.Itoa(at.Line))
 		case c == '}':
 			d.take()
 			if e.kind = jepsenKind(e.kind); e.kind == "" {
@@ -556,7 +556,7 @@ func (d *ednReader) members(at SyntaxError) (e jepsenEvent, err error) {
 			}
 			return e, nil
 		case c != ':':
-			return e, d.fail(d.place(), "a keyword, the name of a member")
+			return e, d.fail(d.place(), "a keyword as the name of a field")
 		}
 		name, err := d.form(depthMax)
 		if err != nil {

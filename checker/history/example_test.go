@@ -8,7 +8,7 @@ import (
 	"faultlab/checker/linear"
 )
 
-// A test of somebody else's system: record what it is asked and answers, give that to a checker.
+// To test an external system, record the requests and replies, and pass the history to a checker.
 func ExampleRecorder() {
 	var rec history.Recorder // safe for concurrent use
 	rec.Call("ann", linear.Write{Value: "1"}).OK(nil)

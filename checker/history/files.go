@@ -69,13 +69,13 @@ func AppendOp(dst []byte, op *Op, c Codec) ([]byte, error) {
 	if op.In != nil {
 		dst = append(dst, `,"in":`...)
 		if dst, err = c.Append(dst, op.In); err != nil {
-			return dst, fmt.Errorf("history: request of operation %d: %w", op.Index, err)
+			return dst, fmt.Errorf("history: encode the request of operation %d: %w", op.Index, err)
 		}
 	}
 	if op.Out != nil {
 		dst = append(dst, `,"out":`...)
 		if dst, err = c.Append(dst, op.Out); err != nil {
-			return dst, fmt.Errorf("history: reply of operation %d: %w", op.Index, err)
+			return dst, fmt.Errorf("history: encode the reply of operation %d: %w", op.Index, err)
 		}
 	}
 	dst = append(dst, `,"call":`...)
@@ -101,7 +101,7 @@ func AppendEvent(dst []byte, e *Event, first bool, c Codec) ([]byte, error) {
 	dst = append(dst, `,"event":`...)
 	dst, err := c.Append(dst, e.Event)
 	if err != nil {
-		return dst, fmt.Errorf("history: event of %s at %s: %w", e.Node, e.At, err)
+		return dst, fmt.Errorf("history: encode the event of %s at %s: %w", e.Node, e.At, err)
 	}
 	return append(dst, '}', '\n'), nil
 }
@@ -241,7 +241,7 @@ func (p *parser) op(index int, last time.Duration) (op Op, err error) {
 			has |= hasIndex
 			n, ok := s.integer()
 			if ok && n != int64(index) {
-				return s.failAt(from, fmt.Sprintf("%d, the place of this operation in the history", index))
+				return s.failAt(from, fmt.Sprintf("%d, the index of this operation in the history", index))
 			}
 			op.Index = index
 			return ok
@@ -296,7 +296,7 @@ func (p *parser) op(index int, last time.Duration) (op Op, err error) {
 		err = p.missing(has, hasIndex|hasClient|hasCall|hasReturn|hasOutcome)
 	}
 	if err == nil && op.Call < last {
-		s.failAt(callAt, "a call no earlier than that of the line before, since operations stand in the order of call")
+		s.failAt(callAt, "a call no earlier than that of the previous line, since operations are sorted by call time")
 		err = s.err
 	}
 	if err == nil && op.Return < op.Call {
@@ -335,7 +335,7 @@ func (p *parser) event(first bool) (e Event, err error) {
 func (p *parser) missing(has, want int) error {
 	for i, name := range memberNames {
 		if bit := 1 << i; want&bit != 0 && has&bit == 0 {
-			return &SyntaxError{Line: p.at.Line, Column: p.at.Column, Want: strconv.Quote(name) + " among the members"}
+			return &SyntaxError{Line: p.at.Line, Column: p.at.Column, Want: strconv.Quote(name) + " among the fields"}
 		}
 	}
 	return nil
@@ -394,7 +394,7 @@ func (p *parser) body(to *any, what string) bool {
 	}
 	body, err := p.codec.Decode(raw)
 	if err != nil {
-		return p.s.failAt(from+offset(err), fmt.Sprintf("%s that this system knows: %s", what, err))
+		return p.s.failAt(from+offset(err), fmt.Sprintf("%s that this lab can decode: %s", what, err))
 	}
 	*to = body
 	return true

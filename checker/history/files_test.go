@@ -62,18 +62,18 @@ func TestAnErrorNamesLineColumnAndWhatWasExpected(t *testing.T) {
 	const good = `{"index":0,"client":"c1","in":1,"call":1,"return":2,"outcome":"ok"}` + "\n"
 	for _, c := range []struct{ text, want string }{
 		{`{"index":0,"client":"c1","in":[1,2`, "line 1, column 35: want a comma or ]"},
-		{good + good[:40], "line 2, column 10: want 1, the place of this operation in the history"},
-		{good + `{"index":1,"client":"c1","in":1,"call":1,"retu`, "line 2, column 47: want the end of the string that began at column 42"},
+		{good + good[:40], "line 2, column 10: want 1, the index of this operation in the history"},
+		{good + `{"index":1,"client":"c1","in":1,"call":1,"retu`, "line 2, column 47: want the end of the string that started at column 42"},
 		{good + `{"index":1,"client":"c1","in":1,"call":1,"return":2`, "line 2, column 52: want a comma or }"},
 		{`[]`, "line 1, column 1: want an object"},
 		{`{"index":0.5}`, "line 1, column 10: want a whole number"},
 		{`{"format":2,"index":0}`, "line 1, column 11: want format 1, the only one that this version reads"},
 		{strings.Replace(good, `"ok"`, `"fail"`, 1), `line 1, column 63: want "ok", "failed" or "unknown"`},
-		{strings.Replace(good, `"return":2,`, ``, 1), `line 1, column 1: want "return" among the members`},
+		{strings.Replace(good, `"return":2,`, ``, 1), `line 1, column 1: want "return" among the fields`},
 		{strings.Replace(good, `"return":2`, `"return":0`, 1), `line 1, column 40: want a call no later than the return`},
 		{strings.Replace(good, `"in":1`, `"in":tru`, 1), `line 1, column 31: want true`},
 		{good + "\n" + strings.NewReplacer(`"index":0`, `"index":1`, `"call":1`, `"call":0`).Replace(good),
-			`line 3, column 40: want a call no earlier than that of the line before, since operations stand in the order of call`},
+			`line 3, column 40: want a call no earlier than that of the previous line, since operations are sorted by call time`},
 		{strings.TrimSpace(good) + "x\n", "line 1, column 68: want the end of the line"},
 		{`{"index":0,"in":` + strings.Repeat("[", 2000), "line 1, column 1017: want a value that is nested less deeply: the limit is 1,000 levels"},
 	} {
@@ -92,7 +92,7 @@ func (refusing) Decode([]byte) (any, error) { return nil, errors.New("no body is
 
 func TestABodyThatTheSystemDoesNotKnowIsNamedWithItsPlace(t *testing.T) {
 	_, err := history.ReadOps(strings.NewReader(`{"index":0,"client":"c","in": {},"call":1,"return":2,"outcome":"ok"}`), refusing{})
-	if want := "line 1, column 31: want a request that this system knows: no body is called x"; err == nil || err.Error() != want {
+	if want := "line 1, column 31: want a request that this lab can decode: no body is called x"; err == nil || err.Error() != want {
 		t.Errorf("got %v", err)
 	}
 }

@@ -97,13 +97,13 @@ func TestWhatIsEqualInJSONIsEqualAndNothingElse(t *testing.T) {
 func TestWhatReadersDisagreeOnIsRefused(t *testing.T) {
 	for text, want := range map[string]string{
 		`{:type :ok, :process 0, :value {:a 1, :a 2}}`:                                       "line 1, column 33: want a map that has each key once, not a twice",
-		`{:type :ok, :process 0, :value 1, :value 2}`:                                        "want each member once, not :value twice",
+		`{:type :ok, :process 0, :value 1, :value 2}`:                                        "want each field only once, not :value twice",
 		`{:type :ok, :process 0, :value \nonsense}`:                                          "line 1, column 32: want a character",
 		`{:type :ok, :process 0, :value "\8"}`:                                               "want an escape",
 		`{:type :ok, :process 0, :value 1_000.5}`:                                            "line 1, column 32: want a number",
 		`{:type :ok, :process 0, :value 1` + strings.Repeat("0", 20_000) + `}`:               "line 1, column 32: want a number of fewer digits",
 		`{"type":"ok","process":0,"value":{"a":1,"a":2}}`:                                    "line 1, column 34: want an object that has each name once, not a twice",
-		`{"type":"ok","process":0,"value":1,"value":2}`:                                      "line 1, column 44: want each member once",
+		`{"type":"ok","process":0,"value":1,"value":2}`:                                      "line 1, column 44: want each field only once",
 		`{"type":"ok","process":0,"value":1` + strings.Repeat("0", 20_000) + `1}`:            "line 1, column 34: want a number of fewer digits",
 		`{"type":"ok","process":0,"value":{` + many(40) + `,"7":1}}`:                         "each name once, not 7 twice",
 		`{"index":0,"client":"a","in":{"f":"w","f":"r"},"call":1,"return":2,"outcome":"ok"}`: "each name once, not f twice",
@@ -187,7 +187,7 @@ func TestAnErrorInHistoryTxtMayGoOnForLines(t *testing.T) {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
 	for text, want := range map[string]string{
-		"0\t:invoke\t:write\t1\nwhat?\n": "line 2, column 1: want a process, a type, a function and a value, as history.txt has them; history.edn",
+		"0\t:invoke\t:write\t1\nwhat?\n": "line 2, column 1: want a process, a type, a function and a value, as in history.txt (or check history.edn",
 		"0\t:invoke\t:write\n":           "line 1, column 17: want a value",
 		"0\t:invoke\t:write\t[1\n":       "line 1, column 20: want ]",
 	} {
@@ -201,11 +201,11 @@ func TestLinesWithoutAProcessAreOfALogOrOfOneClient(t *testing.T) {
 	for text, want := range map[string]string{
 		`{:type :info, :value "up"} {:type :log, :value "x"} {:type :invoke, :process 0, :f :read} {:type :sleep, :value 1} {:type :info, :f :kill} {:type :ok, :process 0, :f :read, :value 1}`: "0 read nil -> ok 1 [1,2]",
 		`{:type "Invoke", :process 0, :f :read} {:type " OK", :process 0, :f :read, :value 1}`:                                                                                                   "0 read nil -> ok 1 [1,2]",
-		`{"process":0,"f":"read"}`: `line 1, column 1: want "type" among the members`,
+		`{"process":0,"f":"read"}`: `line 1, column 1: want "type" among the fields`,
 		`{:type :invoke, :f :read} {:type :ok, :f :read, :value 1} {:type :invoke, :f :write, :value 2} {:type :info, :f :write}`: "0 read nil -> ok 1 [1,2]\n0 write 2 -> unknown [3,4]",
 		"{:type :invoke, :f :read}\n{:type :invoke, :f :read}":                                                                    "line 2, column 1: want a process, since the operation before this one has not ended",
-		"{:type :invoke, :process 0, :f :read}\n{:type :ok, :f :read}":                                                            "line 2, column 1: want a process, as other lines have one",
-		"{:type :invoke, :f :read}\n{:type :ok, :f :read}\n{:type :ok, :process 0, :f :read}":                                     "line 1, column 1: want a process, as other lines have one",
+		"{:type :invoke, :process 0, :f :read}\n{:type :ok, :f :read}":                                                            "line 2, column 1: want a process, since other lines have one",
+		"{:type :invoke, :f :read}\n{:type :ok, :f :read}\n{:type :ok, :process 0, :f :read}":                                     "line 1, column 1: want a process, since other lines have one",
 	} {
 		h, err := history.Collect(history.ReadAny(strings.NewReader(text)))
 		if got := tell(t, h, err); got != strings.TrimSpace(want) {

@@ -132,7 +132,7 @@ func (e *jepsenEvent) once(name string) bool {
 	return had == 0
 }
 
-const wantOnce = "each member once"
+const wantOnce = "each field only once"
 
 // keep adds a field to Jepsen.More.
 func (e *jepsenEvent) keep(name string, v Value) {
@@ -228,7 +228,7 @@ func (j *jsonEvents) next() (e jepsenEvent, err error) {
 		return e, s.err
 	}
 	if e.kind == "" {
-		return e, &SyntaxError{Line: e.at.Line, Column: e.at.Column, Want: `"type" among the members`}
+		return e, &SyntaxError{Line: e.at.Line, Column: e.at.Column, Want: `"type" among the fields`}
 	}
 	return e, nil
 }

@@ -96,10 +96,10 @@ func (o oneByOne) Read(p []byte) (int, error) { return o.r.Read(p[:1]) }
 
 func TestAnErrorInAJepsenHistoryIsNamedWithItsPlace(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
-		{"{:type :invoke, :f :read,\n :value [1 2}", "line 2, column 13: want ] for what was opened in line 2"},
+		{"{:type :invoke, :f :read,\n :value [1 2}", "line 2, column 13: want ] to close the collection opened in line 2"},
 		{"[{:type :ok}\n", "line 2, column 1: want ] after the last event"},
 		{"{:type :oops}", "line 1, column 1: want an event with invoke, ok, fail or info as the type"},
-		{"{:type :ok, :value \"abc", "line 1, column 24: want the end of the string that began in line 1"},
+		{"{:type :ok, :value \"abc", "line 1, column 24: want the end of the string that started in line 1"},
 		{"{:type :ok, :value 1x}", "line 1, column 20: want a number"},
 		{"{:type :ok, :value 08}", "line 1, column 20: want a number"},
 		{"{:type :ok, :value 1/0}", "line 1, column 20: want a number"},
@@ -129,7 +129,7 @@ func TestAnErrorInAJepsenHistoryIsNamedWithItsPlace(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	_, err = history.Collect(history.JepsenJSON(strings.NewReader(`{"f":"read"}`)))
-	if want := `line 1, column 1: want "type" among the members`; err == nil || err.Error() != want {
+	if want := `line 1, column 1: want "type" among the fields`; err == nil || err.Error() != want {
 		t.Errorf("got %v", err)
 	}
 }

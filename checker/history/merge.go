@@ -90,7 +90,7 @@ func readEvents(inputs []input, order Order, yield func(Op, error) bool) {
 		if isJSON := in.dialect == JepsenLine || in.dialect == JepsenList; i == 0 {
 			firstJSON = isJSON
 		} else if isJSON != firstJSON {
-			in.origin.assume(`a string of JSON equals a keyword of EDN: "a" in one file is :a in another, and not "a"`)
+			in.origin.assume(`a JSON string equals an EDN keyword: "a" in JSON matches :a in EDN, but not "a" in EDN`)
 		}
 		switch in.dialect {
 		case JepsenLine:

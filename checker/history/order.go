@@ -147,12 +147,14 @@ func sortByTime(sources []eventSource) ([]placed, error) {
 			case e.time.form == badStamp:
 				return nil, e.origin.refuse(e.at, wantTime)
 			case !e.time.known():
-				return nil, e.origin.refuse(e.at, "a time, since events are ordered by their times (--order lines does not)")
+				return nil, e.origin.refuse(e.at,
+					"a time, since events are ordered by their times (--order lines needs no times)")
 			case len(all) > 0 && e.time.form != all[0].time.form:
 				return nil, e.origin.refuse(e.at, wantSameForm)
 			case seen && e.time.compare(before.time) < 0 && name != "":
-				return nil, e.origin.refuse(e.at, fmt.Sprintf("a time no earlier than that of line %d, which is of the same "+
-					"process (--order lines ignores times)", before.line))
+				return nil, e.origin.refuse(e.at, fmt.Sprintf(
+					"a time no earlier than that of line %d, which belongs to the same "+
+						"process (--order lines ignores times)", before.line))
 			}
 			latest[name] = mark{e.time, e.at.Line}
 			owners.add(name, e.origin, e.time)

@@ -104,7 +104,7 @@ func TestFilesMergeByTheirTimes(t *testing.T) {
 		"operations":         {files: []string{ours(4, 9), ours(1, 5)}, want: []string{"c of b read nil -> ok nil [1,5]\nc of a"}},
 		"an empty file":      {files: []string{"", timed("0 invoke 1")}, want: []string{"a is empty", "line 1 of b"}},
 		"no times":           {files: []string{timed("0 ok 1"), "\n" + untimed}, want: []string{"b: line 2, column 1: want a time"}},
-		"one after another":  {order: history.ByLines, files: []string{timed("0 ok 1"), untimed}, want: []string{"1 read nil -> ok nil [0,2]", "keyword of EDN"}},
+		"one after another":  {order: history.ByLines, files: []string{timed("0 ok 1"), untimed}, want: []string{"1 read nil -> ok nil [0,2]", "an EDN keyword"}},
 		"two kinds":          {files: []string{timed("0 ok 1"), ours(1, 2)}, want: []string{"b: line 1, column 1: want a format like that of a"}},
 		"two forms of time":  {files: []string{timed("0 ok 1"), timed(`1 ok "2026-03-01T09:00:00Z"`)}, want: []string{"b: line 1, column 1: want a time in the same form"}},
 		"a clock steps back": {order: history.ByTimes, files: []string{timed("0 invoke 5", "0 ok 1")}, want: []string{"line 2, column 1: want a time no earlier"}},

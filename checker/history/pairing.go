@@ -277,7 +277,7 @@ func (p *pairing) process(e *jepsenEvent) (*process, error) {
 		return nil, nil
 	}
 	by := p.named[name]
-	const want = `a process, as other lines have one`
+	const want = `a process, since other lines have one`
 	switch {
 	case name != "" && p.nameless != nil:
 		return nil, p.nameless.origin.refuse(p.nameless.at, want)
@@ -292,7 +292,7 @@ func (p *pairing) process(e *jepsenEvent) (*process, error) {
 		return nil, e.origin.refuse(e.at, "a process, since the operation before this one has not ended")
 	case p.nameless == nil:
 		p.nameless = &jepsenEvent{at: e.at, origin: e.origin}
-		e.origin.assume("all events are of one client, since they have no process")
+		e.origin.assume("all events belong to one client, since they have no process")
 	}
 	if by == nil {
 		by = &process{name: cmp.Or(name, soleProcess)}

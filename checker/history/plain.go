@@ -13,7 +13,7 @@ type Plain struct{ values values }
 func (*Plain) Append(dst []byte, body any) ([]byte, error) {
 	v, ok := body.(Value)
 	if !ok {
-		return dst, fmt.Errorf("history: %T is no Value", body)
+		return dst, fmt.Errorf("history: cannot encode a body of type %T, which is not a Value", body)
 	}
 	return v.append(dst, false), nil
 }

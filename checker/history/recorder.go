@@ -51,7 +51,7 @@ func (r *Recorder) Call(client string, in any) *Call {
 		r.running, r.retired = map[string]bool{}, map[string]int{}
 	}
 	if r.running[client] {
-		panic(fmt.Sprintf("history: client %s calls while an operation of its own is under way", client))
+		panic(fmt.Sprintf("history: client %s starts an operation before its previous operation has ended", client))
 	}
 	r.running[client] = true
 	identity := client

@@ -137,7 +137,7 @@ func (s *scanner) object(member func(name []byte) bool) bool {
 	}
 	for {
 		if s.peek() != '"' {
-			return s.fail("the name of a member")
+			return s.fail("the name of a field")
 		}
 		name, _, ok := s.rawString()
 		if !ok || !s.expect(':', "a colon") || !member(name[1:len(name)-1]) {
@@ -288,17 +288,17 @@ func (s *scanner) rawString() (raw []byte, plain, ok bool) {
 				return nil, false, false
 			}
 		case c < ' ':
-			return nil, false, s.fail("the end of the string that began at column " + strconv.Itoa(from+1))
+			return nil, false, s.fail("the end of the string that started at column " + strconv.Itoa(from+1))
 		}
 	}
-	return nil, false, s.fail("the end of the string that began at column " + strconv.Itoa(from+1))
+	return nil, false, s.fail("the end of the string that started at column " + strconv.Itoa(from+1))
 }
 
 // escape consumes an escape sequence, except for its last byte.
 func (s *scanner) escape() bool {
 	s.i++
 	if s.i >= len(s.b) {
-		return s.fail("an escape")
+		return s.fail("an escape sequence")
 	}
 	switch s.b[s.i] {
 	case '"', '\\', '/', 'b', 'f', 'n', 'r', 't':
@@ -312,7 +312,7 @@ func (s *scanner) escape() bool {
 		}
 		return true
 	}
-	return s.fail("an escape")
+	return s.fail("an escape sequence")
 }
 
 func hex(c byte) bool { return c-'0' <= 9 || (c|0x20)-'a' <= 5 }

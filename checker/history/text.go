@@ -16,7 +16,7 @@ import (
 //	INFO [2026-03-01 09:00:00,120] jepsen worker 3 - jepsen.util 3	:ok	:cas	[1 4]
 func JepsenText(r io.Reader) iter.Seq2[Op, error] { return readAs(JepsenLog, r) }
 
-const wantTextEvent = "a process, a type, a function and a value, as history.txt has them; history.edn has the same and more"
+const wantTextEvent = "a process, a type, a function and a value, as in history.txt (or check history.edn instead)"
 
 type textEvents struct {
 	lines  *lines

@@ -29,7 +29,7 @@ func (v *Verdict) UnmarshalText(text []byte) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("verdict: %q is none of not-judged, pass, unknown, fail", text)
+	return fmt.Errorf("invalid verdict %q: want not-judged, pass, unknown or fail", text)
 }
 
 // A Result is a verdict with its reason and evidence.

@@ -119,10 +119,10 @@ func (w wrongList) Error() string {
 		case i >= len(is):
 			return fmt.Sprintf("%d is not in the list", v)
 		case is[i] != strconv.FormatInt(v, 10):
-			return fmt.Sprintf("value %d of the list is %s, and not %d", i+1, is[i], v)
+			return fmt.Sprintf("element %d of the list is %s, not %d", i+1, is[i], v)
 		}
 	}
-	return fmt.Sprintf("the list has %s too", is[len(w.read)])
+	return fmt.Sprintf("the list also has %s", is[len(w.read)])
 }
 
 // brief formats a list, and omits the beginning of a long one. Lists only grow, so differences are at the end.
@@ -408,6 +408,6 @@ func disorder(ops []Op, one, other int, a, b []int64) Finding {
 		p++
 	}
 	return Finding{Verdict: history.Fail, Ops: []int{one, other}, Reason: fmt.Sprintf(
-		"two reads disagree about order: value %d of the list is %d in one (%s) and %d in the other (%s)",
+		"two reads disagree about order: element %d of the list is %d in one (%s) and %d in the other (%s)",
 		p+1, a[p], who(&ops[one]), b[p], who(&ops[other]))}
 }

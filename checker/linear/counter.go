@@ -80,4 +80,4 @@ func BoundedCounter(least, most int64) Model[int64] {
 // number is the error for an impossible output of a counter. It holds the counter's value.
 type number int64
 
-func (n number) Error() string { return fmt.Sprintf("it is %d", int64(n)) }
+func (n number) Error() string { return fmt.Sprintf("the counter is %d", int64(n)) }

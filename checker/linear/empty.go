@@ -106,9 +106,9 @@ func checkEmpty(ops []Op, q queued, debts []debt) (Finding, bool) {
 		if found {
 			continue
 		}
-		f := bad(nil, "dequeue (%s) cannot have found the queue empty: at every moment of it there was something in it", who(o))
+		f := bad(nil, "dequeue (%s) cannot have found the queue empty: the queue held a value throughout the call", who(o))
 		if served {
-			f.Reason += ", whatever the unknown dequeues took"
+			f.Reason += ", whichever values the dequeues of unknown outcome removed"
 			f.until, f.cut = over, true
 		} else {
 			f.Ops = cover(ops, items, byEnd, e)

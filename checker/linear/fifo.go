@@ -139,7 +139,8 @@ func gather(ops []Op) (q queued, f Finding, ok bool) {
 		}
 		it := &q.items[n]
 		if it.take >= 0 {
-			return q, bad([]int{it.take, i, it.put}, "%s was dequeued twice (%s; %s), enqueued once", v, who(&ops[it.take]), who(&ops[i])), true
+			return q, bad([]int{it.take, i, it.put}, "%s was dequeued twice (%s; %s), but enqueued only once",
+				v, who(&ops[it.take]), who(&ops[i])), true
 		}
 		it.take, it.asked, it.gone = i, ops[i].Call, end(&ops[i])
 		if it.gone < it.called {
@@ -238,7 +239,7 @@ func serve(ops []Op, items []item, debts []debt, takers []int, value func(*item)
 		slices.Sort(f.Ops)
 		f.Ops = slices.Compact(f.Ops)
 		if k > 0 {
-			f.Reason += ", by a dequeue that did not return either"
+			f.Reason += "; the dequeues of unknown outcome cannot explain that"
 		}
 		return f, false
 	}

@@ -96,7 +96,8 @@ func checkEntangled[S comparable](model func(key string) Model[S], ops []Op, b B
 		r := check(func(string) Model[string] { return m }, parts[g], b)
 		if steps += r.Steps; r.Verdict > worst.Verdict {
 			worst, worst.Key = r, keys[0]
-			worst.Reason = "each key alone is linearizable, but clients change keys within one instant: " + r.Reason
+			worst.Reason = "each key alone is linearizable, but not the keys together, which clients used in sequence " +
+				"at the same timestamp: " + r.Reason
 		}
 		if worst.Verdict == history.Fail {
 			break

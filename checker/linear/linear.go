@@ -174,7 +174,7 @@ func (r Report) Result() history.Result {
 // returns an error unless the report is a failure with a picture.
 func (r Report) Picture(w io.Writer) error {
 	if r.draw == nil {
-		return fmt.Errorf("linear: a picture of a history that did not fail")
+		return fmt.Errorf("linear: cannot draw a counterexample, because the history did not fail")
 	}
 	return r.draw(w)
 }
@@ -238,7 +238,12 @@ func check[S comparable](model func(key string) Model[S], ops []Op, b Budget) Re
 	f, m := findings[worst], model(keys[worst])
 	r := Report{Verdict: f.Verdict, Reason: f.Reason, Engine: f.engine, Steps: steps}
 	if f.Verdict == history.Pass {
-		r.Reason = fmt.Sprintf("%d operations on %d %s are linearizable as %s", n, len(parts), plural(len(parts), "object"), m.Name)
+		verb := "are"
+		if n == 1 {
+			verb = "is"
+		}
+		r.Reason = fmt.Sprintf("%d %s on %d %s %s linearizable as %s",
+			n, plural(n, "operation"), len(parts), plural(len(parts), "object"), verb, m.Name)
 		return r
 	}
 	r.Key = keys[worst]

@@ -82,11 +82,11 @@ func after(s Holder, out any, next Holder) Holder {
 func (h Holder) String() string {
 	switch {
 	case !h.Held:
-		return "nobody holds it"
+		return "the lock is free"
 	case h.By == "":
-		return "it is held"
+		return "the lock is held"
 	}
-	return h.By + " holds it"
+	return h.By + " holds the lock"
 }
 
 // Take requests a lease. Its output is a fencing token, an int64 greater than all earlier tokens. Leases expire, so a new one
@@ -124,7 +124,7 @@ func FencedLease() Model[Lease] {
 			case Take:
 				token, ok := out.(int64)
 				if ok && token <= s.Given {
-					return s, fmt.Errorf("token %d has been given", s.Given)
+					return s, fmt.Errorf("token %d has been issued", s.Given)
 				}
 				if ok {
 					s.Given = token
@@ -133,7 +133,7 @@ func FencedLease() Model[Lease] {
 			case Use:
 				accept := in.Token >= s.Used
 				if in.Token > s.Given {
-					return s, fmt.Errorf("no token above %d has been given", s.Given)
+					return s, fmt.Errorf("no token above %d has been issued", s.Given)
 				}
 				if did, ok := out.(bool); ok && did != accept {
 					return s, fmt.Errorf("token %d has been used", s.Used)

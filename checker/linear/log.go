@@ -34,12 +34,12 @@ func AppendLog() Model[string] {
 			switch in := in.(type) {
 			case Append:
 				if offset, ok := out.(int64); ok && offset != int64(strings.Count(s, stop)) {
-					return s, fmt.Errorf("it has %d entries", strings.Count(s, stop))
+					return s, fmt.Errorf("the log has length %d", strings.Count(s, stop))
 				}
 				return s + in.Value + stop, nil
 			case Entries:
 				if got, ok := out.([]string); ok && logText(got) != s {
-					return s, fmt.Errorf("it is %s", showValues(s))
+					return s, fmt.Errorf("the log is %s", showValues(s))
 				}
 				return s, nil
 			}
@@ -121,7 +121,8 @@ func checkLog(ops []Op, _ Budget) (Finding, bool) {
 			at, told := ops[i].known().(int64)
 			switch {
 			case seen && told && at != int64(p):
-				return bad([]int{i, longest}, "%s got an offset other than where %s has it", say(i), say(longest)), true
+				return bad([]int{i, longest}, "%s returned one offset, but %s has the value at another",
+					say(i), say(longest)), true
 			case seen:
 				o.put(i, 2*p+1)
 			case told:

@@ -68,7 +68,7 @@ func taken(s, value, rest string, some bool, out any, where string) (string, err
 	return rest, nil
 }
 
-var errEmpty = fmt.Errorf("there is nothing in it")
+var errEmpty = fmt.Errorf("the collection is empty")
 
 // UnorderedQueue returns the model of a queue that may return its values in any order.
 //
@@ -88,13 +88,13 @@ func UnorderedQueue() Model[string] {
 				switch want := out.(type) {
 				case Empty:
 					if len(values) > 0 {
-						return nil, fmt.Errorf("there is %s in it", strings.TrimSuffix(values[0], stop))
+						return nil, fmt.Errorf("%s is in the queue", strings.TrimSuffix(values[0], stop))
 					}
 					return []string{s}, nil
 				case string:
 					at, ok := slices.BinarySearch(values, want+stop)
 					if !ok {
-						return nil, fmt.Errorf("%s is not in it", want)
+						return nil, fmt.Errorf("%s is not in the queue", want)
 					}
 					return []string{strings.Join(slices.Delete(values, at, at+1), "")}, nil
 				}
@@ -137,7 +137,7 @@ func Stack() Model[string] {
 				return in.Value + stop + s, nil
 			case Pop:
 				top, rest, some := strings.Cut(s, stop)
-				return taken(s, top, rest, some, out, "on top")
+				return taken(s, top, rest, some, out, "on top of the stack")
 			}
 			return s, foreign(in)
 		},

@@ -57,9 +57,9 @@ func Set() Model[string] {
 				_, _, there := find(s, in.Value)
 				if is, ok := out.(bool); ok && is != there {
 					if there {
-						return s, fmt.Errorf("%s is in it", in.Value)
+						return s, fmt.Errorf("%s is in the set", in.Value)
 					}
-					return s, fmt.Errorf("%s is not in it", in.Value)
+					return s, fmt.Errorf("%s is not in the set", in.Value)
 				}
 				return s, nil
 			case Members:
@@ -69,7 +69,7 @@ func Set() Model[string] {
 						text = put(text, v, "")
 					}
 					if text != s {
-						return s, fmt.Errorf("it holds %s", showSet(s))
+						return s, fmt.Errorf("the set holds %s", showSet(s))
 					}
 				}
 				return s, nil

@@ -61,7 +61,8 @@ func who(o *Op) string {
 
 // spent returns the reason for a search that ran out of budget.
 func spent(what string, budget, stage, stages int) string {
-	return fmt.Sprintf("the search gave up after %d %s, with %d of %d returned operations in order: nothing is known", budget, what, stage, stages)
+	return fmt.Sprintf("the search gave up after %d %s; it had linearized %d of %d completed operations",
+		budget, what, stage, stages)
 }
 
 // around returns the positions of the operation that no order accepts, of those that may directly precede it, and of a few

@@ -70,7 +70,7 @@ func TestEachModelHasALeastFailureAndANearMiss(t *testing.T) {
 		{"lost", []Op{at(0, "1", 0, 10, put("a"), nil), at(1, "1", 11, 12, put("b"), nil), at(2, "2", 13, 14, take, "b")}, "no client ever dequeued a", []int{0, 1, 2}},
 		{"lost to an unknown dequeue", []Op{at(0, "1", 0, 10, put("a"), nil), at(1, "3", 5, -1, take, nil), at(2, "1", 11, 12, put("b"), nil), at(3, "2", 13, 14, take, "b")}, "", nil},
 		{"lost, and an unknown dequeue too late", []Op{at(0, "1", 0, 10, put("a"), nil), at(1, "1", 11, 12, put("b"), nil), at(2, "2", 13, 14, take, "b"), at(3, "3", 15, -1, take, nil)}, "no client ever dequeued a", []int{0, 1, 2, 3}},
-		{"empty and not", []Op{at(0, "1", 0, 10, put("a"), nil), at(1, "2", 11, 12, take, Empty{}), at(2, "2", 13, 14, take, "a")}, "at every moment", []int{0, 1, 2}},
+		{"empty and not", []Op{at(0, "1", 0, 10, put("a"), nil), at(1, "2", 11, 12, take, Empty{}), at(2, "2", 13, 14, take, "a")}, "throughout the call", []int{0, 1, 2}},
 		{"empty in between", []Op{at(0, "1", 0, 10, put("a"), nil), at(1, "2", 10, 12, take, Empty{}), at(2, "2", 13, 14, take, "a")}, "", nil},
 	})
 	say(t, UnorderedQueue(), []one{
@@ -89,17 +89,17 @@ func TestEachModelHasALeastFailureAndANearMiss(t *testing.T) {
 		{"removed", []Op{at(0, "1", 0, 90, Add{"", "a"}, nil), at(1, "2", 0, 10, Contains{"", "a"}, true), at(2, "3", 0, -1, Remove{"", "a"}, nil), at(3, "2", 11, 12, Contains{"", "a"}, false)}, "", nil},
 	})
 	say(t, Mutex(), []one{
-		{"held by two", []Op{at(0, "1", 0, 10, Acquire{}, true), at(1, "2", 0, 10, Acquire{}, true)}, "it is held after acquire", []int{0, 1}},
+		{"held by two", []Op{at(0, "1", 0, 10, Acquire{}, true), at(1, "2", 0, 10, Acquire{}, true)}, "the lock is held after acquire", []int{0, 1}},
 		{"handed over by an unknown release", []Op{at(0, "1", 0, 10, Acquire{}, true), at(1, "1", 11, -1, Release{}, nil), at(2, "2", 12, 13, Acquire{}, true)}, "", nil},
 		{"released by another", []Op{at(0, "1", 0, 10, Acquire{"", "p"}, true), at(1, "2", 11, 12, Release{"", "q"}, true)}, "release q", []int{1}},
 	})
 	say(t, FencedLease(), []one{
 		{"a token used after a greater one", []Op{at(0, "1", 0, 10, Take{}, int64(1)), at(1, "2", 11, 12, Take{}, int64(2)), at(2, "2", 13, 14, Use{"", 2}, true), at(3, "1", 15, 16, Use{"", 1}, true)}, "token 2 has been used", []int{0, 1, 2, 3}},
 		{"a token refused after a greater one", []Op{at(0, "1", 0, 10, Take{}, int64(1)), at(1, "2", 11, 12, Take{}, int64(2)), at(2, "2", 13, 14, Use{"", 2}, true), at(3, "1", 15, 16, Use{"", 1}, false)}, "", nil},
-		{"one token twice", []Op{at(0, "1", 0, 10, Take{}, int64(1)), at(1, "2", 0, 10, Take{}, int64(1))}, "token 1 has been given", []int{0, 1}},
+		{"one token twice", []Op{at(0, "1", 0, 10, Take{}, int64(1)), at(1, "2", 0, 10, Take{}, int64(1))}, "token 1 has been issued", []int{0, 1}},
 	})
 	say(t, BoundedCounter(0, 10), []one{
-		{"below its bound", []Op{at(0, "1", 0, 10, Increment{"", 5}, int64(5)), at(1, "1", 11, 12, Increment{"", -7}, true)}, "it is 5", []int{0, 1}},
+		{"below its bound", []Op{at(0, "1", 0, 10, Increment{"", 5}, int64(5)), at(1, "1", 11, 12, Increment{"", -7}, true)}, "the counter is 5", []int{0, 1}},
 		{"at its bound", []Op{at(0, "1", 0, 10, Increment{"", 5}, int64(5)), at(1, "1", 11, 12, Increment{"", -5}, true)}, "", nil},
 		{"refused without need", []Op{at(0, "1", 0, 10, Increment{"", 5}, false)}, "add 5 (refused)", []int{0}},
 	})

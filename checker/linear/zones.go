@@ -161,7 +161,8 @@ func circle(initial string, ops []Op, a, b *zone) Finding {
 			saySimple(r.In, va), who(r), thing(r.In.(Read).Key), vb, clock(f.over()), client(f), how, after)
 	}
 	say := func(x int32) string { return saySimple(ops[x].In, ops[x].Out) + " (" + who(&ops[x]) + ")" }
-	return bad(at, "%s and %s each come before the other: %s completed before %s started, and %s before %s",
+	return bad(at, "the writes of %s and %s have no valid order: "+
+		"%s completed before %s started, and %s completed before %s started",
 		va, vb, say(a.first), say(b.last), say(b.first), say(a.last))
 }
 

@@ -274,7 +274,7 @@ func meant(demands []demand, node func(w int32) int32, h hop) (found demand) {
 			return found
 		}
 	}
-	panic("txn: a cycle has a demand that nobody made")
+	panic("txn: an edge of a cycle matches no ordering constraint")
 }
 
 // demanding reports an anomaly if the demands contradict. flow returns the graph of reads and sessions, which explains how

@@ -168,7 +168,7 @@ func (l *lists) whyWR(u, v int32) reason {
 		}
 		doubt := ""
 		if l.txns[u].Outcome == history.Unknown {
-			doubt = ", so that it did commit, although its outcome was unknown"
+			doubt = " (the writer's outcome was unknown, but this read shows that it committed)"
 		}
 		return reason{l.keyOf(f), fmt.Sprintf("%s read %s, of which %s appended %s%s", l.name(v), l.listAt(v, f), l.name(u), l.value(w), doubt), -1}
 	}
@@ -210,7 +210,8 @@ func (l *lists) whyRW(u, v int32) reason {
 			witness, doubt := int32(-1), ""
 			if l.place[w] >= 0 && l.txns[v].Outcome == history.Unknown {
 				witness = l.owner[k]
-				doubt = fmt.Sprintf(", and which did commit, although its outcome was unknown: %s read %s", l.name(l.owner[k]), l.listAt(l.owner[k], l.longest[k]))
+				doubt = fmt.Sprintf(" (the writer's outcome was unknown, but it committed: %s read %s)",
+					l.name(l.owner[k]), l.listAt(l.owner[k], l.longest[k]))
 			}
 			return reason{l.keyOf(f), fmt.Sprintf("%s read %s without %s, which %s appended%s", l.name(u), l.listAt(u, f), l.value(w), l.name(v), doubt), witness}
 		}

@@ -53,7 +53,7 @@ func (f *findings) add(name string, explain func() Anomaly) {
 func explained(explain func() Anomaly) (a Anomaly) {
 	defer func() {
 		if what := recover(); what != nil {
-			a = Anomaly{Reason: fmt.Sprintf("it was found, and its example cannot be told: %v", what)}
+			a = Anomaly{Reason: fmt.Sprintf("the anomaly was found, but building an example failed: %v", what)}
 		}
 	}()
 	return explain()
@@ -104,7 +104,7 @@ func (f *findings) sum(c *compiled) Report {
 		r.Ops = worst.Ops
 		r.Reason = fmt.Sprintf("%s: %s", worst.Name, worst.Reason)
 		if n := f.counts[bad[0]]; n > 1 {
-			r.Reason += fmt.Sprintf(" (%d of its kind)", n)
+			r.Reason += fmt.Sprintf(" (%d such anomalies)", n)
 		}
 		if len(bad) > 1 {
 			r.Reason += "; also " + strings.Join(bad[1:], ", ")
@@ -120,11 +120,13 @@ func (f *findings) sum(c *compiled) Report {
 		r.Reason = fmt.Sprintf("%s is undecided, because the recorded writes do not explain a read (%s): %s",
 			strings.Join(slices.Concat(f.opts.models(), f.opts.Anomalies), ", "), unexplained.Name, unexplained.Reason)
 	case c.unseen():
-		r.Verdict, r.Reason = history.Undetermined, fmt.Sprintf("%s, but no written key was read, so the writes cannot be checked", count(judged, "committed transaction"))
+		r.Verdict, r.Reason = history.Undetermined, fmt.Sprintf(
+			"the history has %s, but no written key was read, so the writes cannot be checked",
+			count(judged, "committed transaction"))
 		r.Holds, r.Broken, r.Open = nil, nil, nil
 	default:
 		r.Verdict = history.Pass
-		r.Reason = fmt.Sprintf("%s; %s", count(judged, "committed transaction"), f.opts.asked())
+		r.Reason = fmt.Sprintf("checked %s; %s", count(judged, "committed transaction"), f.opts.asked())
 		f.assumeForPass(c)
 	}
 	r.Assumed = f.assumed

@@ -34,7 +34,7 @@ func (r *registers) assumeOrders() {
 			for _, u := range uses[k] {
 				run := r.run[u.txn]
 				if p, ok := last[run]; ok {
-					follow(p, u, "as %s came before %s in their session")
+					follow(p, u, "because %s came before %s in their session")
 				}
 				last[run] = u
 			}
@@ -45,7 +45,7 @@ func (r *registers) assumeOrders() {
 		for _, u := range uses[k] { // within one transaction
 			if u.first != u.last && u.first >= 0 {
 				es.add(u.first, u.last, ww)
-				why[[2]int32{u.first, u.last}] = fmt.Sprintf("as %s used the one and then the other", r.name(u.txn))
+				why[[2]int32{u.first, u.last}] = fmt.Sprintf("because %s used the two versions in that order", r.name(u.txn))
 			}
 		}
 		if !r.sound(&es, why, uses[k]) {
@@ -131,12 +131,12 @@ func (r *registers) inTime(uses []use, follow func(a, b use, how string)) {
 		}
 		before[i] = slices.Clone(front)
 		for _, j := range front {
-			follow(uses[j], u, "as %s had returned before %s started")
+			follow(uses[j], u, "because %s had returned before %s started")
 		}
 		t := &r.txns[u.txn]
 		if j, ok := last[t.Client]; ok && t.Client != "" && end(j) == int64(t.Call) {
 			before[i] = append(before[i], j)
-			follow(uses[j], u, "as %s had returned before the same client started %s")
+			follow(uses[j], u, "because %s had returned before the same client started %s")
 		}
 		last[t.Client] = int32(i)
 	}
@@ -153,7 +153,7 @@ func (r *registers) ranked(uses []use, follow func(a, b use, how string)) {
 		return r.found.opts.Order[r.txns[a.txn].Index] - r.found.opts.Order[r.txns[b.txn].Index]
 	})
 	for i := 1; i < len(writers); i++ {
-		follow(writers[i-1], writers[i], "as %s was ordered before %s")
+		follow(writers[i-1], writers[i], "because %s was ordered before %s")
 	}
 }
 

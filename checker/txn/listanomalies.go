@@ -10,7 +10,7 @@ import (
 // middleRead explains an intermediate read: the writer of the read's last element appended to the key again in the same
 // transaction.
 func (l *lists) middleRead(t, f, w int32) Anomaly {
-	return l.anomaly(fmt.Sprintf("%s read %s, which is the state of %s in the middle of its work: it appended to %s again after %s",
+	return l.anomaly(fmt.Sprintf("%s read %s, an intermediate state of %s, which appended to %s again after %s",
 		l.name(t), l.listAt(t, f), l.name(l.writer[w]), l.keyOf(f), l.value(w)), t, l.writer[w])
 }
 
@@ -39,7 +39,8 @@ func (l *lists) lookBack(t, f int32) bool {
 		})
 	default:
 		l.found.add("internal", func() Anomaly {
-			return l.anomaly(fmt.Sprintf("%s read %s where it must see %s=%s, from what it had read and appended itself", l.name(t), l.listAt(t, f), l.keyOf(f),
+			return l.anomaly(fmt.Sprintf("%s read %s, but its own earlier reads and appends require %s=%s",
+				l.name(t), l.listAt(t, f), l.keyOf(f),
 				l.list(append(slices.Clone(base.List), own...))), t)
 		})
 	}
@@ -135,7 +136,9 @@ func (l *lists) oddElements(k int32) {
 		case dirty >= 0 && l.txns[l.writer[w]].Outcome == history.OK:
 			d := dirty
 			l.found.add("dirty-update", func() Anomaly {
-				return l.anomaly(fmt.Sprintf("%s appended %s to %s on top of %s, which %s appended and which had failed (%s read %s)", l.name(l.writer[w]), l.say(v),
+				return l.anomaly(fmt.Sprintf(
+					"%s appended %s to %s on top of %s, which the failed transaction %s appended (%s read %s)",
+					l.name(l.writer[w]), l.say(v),
 					l.keyOf(f), l.value(d), l.name(l.writer[d]), l.name(t), l.listAt(t, f)), l.writer[d], l.writer[w], t)
 			})
 			dirty = -1
@@ -186,7 +189,10 @@ func (l *lists) lostUpdates() {
 			n := l.places(k, len(op.List))
 			if int(n) < len(vs) && l.writer[vs[n]] != t && (l.place[w] < 0 || l.place[w] > n) {
 				l.found.add("G-cursor", func() Anomaly {
-					return l.anomaly(fmt.Sprintf("%s read %s and then appended %s to %s, after %s, which %s had appended and which it missed", l.name(t), l.listAt(t, p), l.value(int32(w)), l.keyOf(f), l.value(vs[n]), l.name(l.writer[vs[n]])), t, l.writer[vs[n]])
+					return l.anomaly(fmt.Sprintf(
+						"%s read %s and then appended %s to %s, but missed %s, which %s appended in between",
+						l.name(t), l.listAt(t, p), l.value(int32(w)), l.keyOf(f), l.value(vs[n]), l.name(l.writer[vs[n]])),
+						t, l.writer[vs[n]])
 				})
 			}
 			if int(n) == len(vs) {

@@ -63,6 +63,6 @@ func (f *findings) ofOneKey(model, key string) Anomaly {
 	names := slices.DeleteFunc(f.names(), func(name string) bool { return !slices.Contains(brokenBy([]string{name}), model) })
 	worst := slices.MinFunc(names, func(a, b string) int { return cmp.Compare(severity(a), severity(b)) })
 	a := f.anomalies[worst][0]
-	a.Reason = fmt.Sprintf("of %s alone, %s: %s", key, worst, a.Reason)
+	a.Reason = fmt.Sprintf("key %s alone shows %s: %s", key, worst, a.Reason)
 	return a
 }

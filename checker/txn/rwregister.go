@@ -54,7 +54,8 @@ func (r *registers) report() Report {
 	f.assumeOptions()
 	rep := f.sum(c)
 	if len(r.readKey) == 0 && rep.Verdict == history.Pass {
-		rep.Verdict, rep.Reason = history.Undetermined, "no committed transaction read what others may have written: there is nothing to judge"
+		rep.Verdict, rep.Reason = history.Undetermined,
+			"no committed transaction read a value that another may have written: there is nothing to judge"
 		rep.Holds = nil
 	}
 	return rep
@@ -160,12 +161,13 @@ func (r *registers) readAll() {
 			} else if r.txns[r.writer[from]].Outcome == history.Failed {
 				w := from
 				r.found.add("G1a", func() Anomaly {
-					return r.anomaly(fmt.Sprintf("%s read %s; %s, which wrote that, had failed", r.name(t), r.valueAt(t, f), r.name(r.writer[w])), t, r.writer[w])
+					return r.anomaly(fmt.Sprintf("%s read %s; %s, which wrote that value, had failed",
+						r.name(t), r.valueAt(t, f), r.name(r.writer[w])), t, r.writer[w])
 				})
 				from = silent
 			} else if r.writer[from] == t {
 				r.found.add("future-read", func() Anomaly {
-					return r.anomaly(fmt.Sprintf("%s read %s before it wrote that itself", r.name(t), r.valueAt(t, f)), t)
+					return r.anomaly(fmt.Sprintf("%s read %s before it wrote that value itself", r.name(t), r.valueAt(t, f)), t)
 				})
 				from = silent
 			} else if r.middle[from] {
@@ -206,7 +208,8 @@ func (r *registers) lookBack(t, f int32) (first, news bool) {
 			return false, false
 		}
 		r.found.add("internal", func() Anomaly {
-			return r.anomaly(fmt.Sprintf("%s read %s where it must see %s, from what it had read or written itself", r.name(t), r.valueAt(t, f), r.valueAt(t, p)), t)
+			return r.anomaly(fmt.Sprintf("%s read %s, but its own earlier read or write requires %s",
+				r.name(t), r.valueAt(t, f), r.valueAt(t, p)), t)
 		})
 		return false, true
 	}
@@ -235,7 +238,9 @@ func (r *registers) twoVersions(t, f int32) {
 		}
 		r.found.add(gSingle, func() Anomaly {
 			txns := slices.DeleteFunc([]int32{t, u, v}, func(x int32) bool { return x < 0 })
-			return r.anomaly(fmt.Sprintf("%s read %s and then %s: whichever was written first, it saw one and had missed the other", r.name(t), r.valueAt(t, p), r.valueAt(t, f)), txns...)
+			return r.anomaly(fmt.Sprintf(
+				"%s read %s and then %s: in either version order, one of these reads missed a write that the other saw",
+				r.name(t), r.valueAt(t, p), r.valueAt(t, f)), txns...)
 		})
 		return
 	}
@@ -316,7 +321,9 @@ func (r *registers) moved(t, i, w int32) {
 	for j := r.readFirst[t]; j < i; j++ {
 		if from := r.readFrom[j]; r.readKey[j] == r.readKey[i] && from != r.readFrom[i] && from != silent {
 			r.found.add("G-cursor", func() Anomaly {
-				return r.anomaly(fmt.Sprintf("%s read two versions of %s and then wrote %s to it: it had missed the later one when it read the earlier", r.name(t), r.keys.name[r.readKey[i]], r.value(w)), t)
+				return r.anomaly(fmt.Sprintf(
+					"%s read two versions of %s and then wrote %s to it: its read of the earlier version missed the later version",
+					r.name(t), r.keys.name[r.readKey[i]], r.value(w)), t)
 			})
 			return
 		}
@@ -358,7 +365,7 @@ func (r *registers) why(u, v int32, e edge) reason {
 			if w := r.readFrom[i]; w >= 0 && r.writer[w] == u {
 				doubt := ""
 				if r.txns[u].Outcome == history.Unknown {
-					doubt = ", so that it did commit, although its outcome was unknown"
+					doubt = " (the writer's outcome was unknown, but this read shows that it committed)"
 				}
 				return reason{r.keys.name[r.readKey[i]], fmt.Sprintf("%s read %s, which %s wrote%s", r.name(v), r.versionName(w), r.name(u), doubt), -1}
 			}
@@ -425,7 +432,7 @@ func (r *registers) howLater(a, b, v int32) string {
 		return " over it in the same transaction"
 	}
 	if why, ok := r.because[[2]int32{a, b}]; ok {
-		return ", later " + why
+		return ", which is the order of these versions " + why
 	}
 	if slices.Contains(r.seenBy(v), a) {
 		return ", having read " + r.versionName(a)

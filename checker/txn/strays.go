@@ -39,7 +39,8 @@ func (f *findings) disagreed(l *lists) {
 			for _, w := range own[at] {
 				if v := l.vs.value[w]; !slices.Contains(op.List, v) {
 					f.add("read-your-writes-violation", func() Anomaly {
-						return l.anomaly(fmt.Sprintf("%s read %s without %s, which %s, which came before it in its session, had appended", l.name(t), l.listAt(t, o), l.say(v), l.name(l.writer[w])), t, l.writer[w])
+						return l.anomaly(fmt.Sprintf("%s read %s without %s, which %s had appended earlier in the same session",
+							l.name(t), l.listAt(t, o), l.say(v), l.name(l.writer[w])), t, l.writer[w])
 					})
 				}
 			}

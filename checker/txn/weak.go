@@ -18,7 +18,8 @@ func (f *findings) weak(x *facts) {
 	if !f.breaks("causal") || f.sought("causal-violation") {
 		demands, ok := x.causal()
 		if !ok {
-			f.leave("causal", "causal-violation", fmt.Sprintf("%d transactions in %d sessions are too many to follow", len(x.txns), x.runs()))
+			f.leave("causal", "causal-violation",
+				fmt.Sprintf("%d transactions in %d sessions are too many to track their causal order", len(x.txns), x.runs()))
 		}
 		f.demanding(x, "causal-violation", x.wrBase(true), demands, sessions)
 	}
