@@ -84,7 +84,7 @@ func Work(ctx context.Context, c *nats.Conn, name, build string, do func(context
 			}
 			if err != nil {
 				if !warned && c.IsConnected() && ctx.Err() == nil {
-					say("JetStream does not answer yet: " + err.Error())
+					say("waiting for JetStream: " + err.Error())
 					warned = true
 				}
 				pause(ctx, time.Second)
@@ -122,11 +122,11 @@ func pause(ctx context.Context, d time.Duration) {
 func work(ctx context.Context, js jetstream.JetStream, msg jetstream.Msg, every time.Duration, name string, do func(context.Context, Task) (Result, error), say func(string)) error {
 	var t Task
 	if err := json.Unmarshal(msg.Data(), &t); err != nil {
-		say("a task that cannot be read is dropped: " + err.Error())
+		say("dropped a malformed task: " + err.Error())
 		return msg.Term()
 	}
 	if t.Seeds < 1 || t.Campaign == "" || strings.ContainsAny(t.Campaign, " \t\r\n") { // it could never be finished
-		say("a task without seeds or a valid campaign name is dropped")
+		say("dropped a task without seeds or a valid campaign name")
 		return msg.Term()
 	}
 	alive, stop := context.WithCancel(ctx)
@@ -138,7 +138,8 @@ func work(ctx context.Context, js jetstream.JetStream, msg jetstream.Msg, every 
 	}()
 	var r Result
 	if meta, err := msg.Metadata(); err == nil && meta.NumDelivered > deathsMax {
-		r.Error = fmt.Sprintf("seeds %d to %d ended %d workers, one after another: out of memory?", t.Seed, t.Seed+uint64(t.Seeds)-1, deathsMax)
+		r.Error = fmt.Sprintf("seeds %d to %d: %d workers in a row died on this task; they may have run out of memory",
+			t.Seed, t.Seed+uint64(t.Seeds)-1, deathsMax)
 	} else {
 		began := time.Now()
 		r, err = do(ctx, t)
@@ -153,7 +154,7 @@ func work(ctx context.Context, js jetstream.JetStream, msg jetstream.Msg, every 
 		case r.Error != "":
 			say(t.Campaign + ": " + r.Error)
 		case t.Number < 0:
-			say(fmt.Sprintf("%s: made seed %d smaller in %s", t.Campaign, t.Seed, time.Since(began).Round(time.Millisecond)))
+			say(fmt.Sprintf("%s: shrank seed %d in %s", t.Campaign, t.Seed, time.Since(began).Round(time.Millisecond)))
 		default:
 			say(fmt.Sprintf("%s: seeds %d to %d in %s, %d did not pass", t.Campaign, t.Seed, t.Seed+uint64(t.Seeds)-1, time.Since(began).Round(time.Millisecond), r.Sum.Runs-r.Sum.Passed))
 		}

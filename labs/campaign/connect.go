@@ -30,10 +30,10 @@ func Connect(url, name string, say func(string)) (*nats.Conn, error) {
 		nats.Name(name), nats.MaxReconnects(-1), nats.ReconnectWait(time.Second), nats.Timeout(5 * time.Second),
 		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) {
 			if err != nil {
-				say("the server is away: " + err.Error())
+				say("disconnected from the NATS server: " + err.Error())
 			}
 		}),
-		nats.ReconnectHandler(func(*nats.Conn) { say("the server is there again") }),
+		nats.ReconnectHandler(func(*nats.Conn) { say("reconnected to the NATS server") }),
 		nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) {}), // watch reports them; the default prints
 	}
 	c, err := nats.Connect(url, options...)
@@ -46,7 +46,7 @@ func Connect(url, name string, say func(string)) (*nats.Conn, error) {
 	case err != nil:
 		return nil, fmt.Errorf("connect to the server: %w", err)
 	case !c.IsConnected():
-		say("the server does not answer yet")
+		say("waiting for the NATS server")
 	}
 	return c, nil
 }

@@ -215,7 +215,7 @@ func (l *Leader) gather(ctx context.Context) error {
 			}
 			if err != nil {
 				if results = nil; !warned && ctx.Err() == nil {
-					l.say("the server does not answer yet: " + err.Error())
+					l.say("waiting for the NATS server: " + err.Error())
 					warned = true
 				}
 				pause(ctx, time.Second)
@@ -250,7 +250,7 @@ func (l *Leader) gather(ctx context.Context) error {
 		}
 		if time.Since(heard) > silence {
 			if idle := l.heal(ctx); idle && !warned {
-				l.say("no worker of this build is there: start one with lab worker")
+				l.say("no worker of this build is connected: start one with lab worker")
 				warned = true
 			}
 			heard = time.Now()
@@ -314,7 +314,7 @@ func (l *Leader) add(r *Result) error {
 		return nil
 	}
 	if r.Sum == nil {
-		return fmt.Errorf("portion %d has no sum", r.Number)
+		return fmt.Errorf("the result of batch %d has no summary", r.Number)
 	}
 	l.done[r.Number] = true
 	delete(l.out, r.Number)
@@ -333,7 +333,7 @@ func (l *Leader) add(r *Result) error {
 func (l *Leader) count(ctx context.Context, msg jetstream.Msg) error {
 	var r Result
 	if err := json.Unmarshal(msg.Data(), &r); err != nil {
-		return fmt.Errorf("a result cannot be read: %w", err)
+		return fmt.Errorf("decode a worker's result: %w", err)
 	}
 	switch {
 	case r.Error != "":

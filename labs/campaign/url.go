@@ -48,7 +48,8 @@ func checkURLs(urls string) error {
 			return fmt.Errorf("%s: invalid URL: check the host and the port, and percent-encode spaces and / ? # %% , "+
 				"in a token or password", Redact(urls))
 		case !slices.Contains([]string{"nats", "tls", "ws", "wss"}, u.Scheme):
-			return fmt.Errorf("%s: a NATS server is at nats://HOST:4222, or at one of tls, ws and wss", Redact(urls))
+			return fmt.Errorf("%s: a NATS URL has the form nats://HOST:4222; the scheme may also be tls, ws or wss",
+				Redact(urls))
 		}
 	}
 	return nil

@@ -69,7 +69,7 @@ func (r *replayer) measureCertainty() error {
 		moments = moments[:len(moments)-1]
 	}
 	if m.samples = min(usualSamples, r.affordable()/cost()); m.samples < leastSamples {
-		r.x.note("The budget did not suffice to measure when the failure became certain.")
+		r.x.note("The budget was too small to measure when the failure became certain.")
 		return nil
 	}
 	r.begin("continuing", min(r.affordable(), (cost()+bisections/2)*m.samples))
@@ -89,7 +89,7 @@ func (r *replayer) measureCertainty() error {
 		r.x.Certainty = &Certainty{Points: m.points, From: from.At, To: to.At, Summary: r.x.summary(m.points), Runs: m.runs}
 	}
 	if unsupported := (*labs.Unsupported)(nil); errors.As(err, &unsupported) {
-		r.x.note("It was not measured when the failure became certain: %v.", err)
+		r.x.note("Could not measure when the failure became certain: %v.", err)
 		return nil
 	}
 	return err

@@ -173,7 +173,7 @@ func bodyDifference(body, other string) string {
 	if len(extra) == 0 {
 		return ""
 	}
-	return ". Only here its body has " + strings.Join(extra, ", ")
+	return ". Only in this run, its body has " + strings.Join(extra, ", ")
 }
 
 // sequel returns the next steps that have a name in them, after the handling of an input.

@@ -74,7 +74,7 @@ func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Expl
 	}
 	if o.Start == nil {
 		if failed {
-			x.note("A run on real time cannot be replayed, so it was not shrunk and its faults were not tested.")
+			x.note("A real-time run cannot be replayed, so it was not shrunk and its faults were not tested.")
 			x.tellStory()
 		}
 		return x, nil

@@ -115,7 +115,7 @@ func TestRunsThatAreNotExplainedInFull(t *testing.T) {
 	}
 	x := mustExplain(t, run, Options{Budget: 1e-6})
 	wantNeeds(t, x, Untested)
-	wantNote(t, x, "The budget did not suffice to measure")
+	wantNote(t, x, "The budget was too small to measure")
 
 	x, err := Explain(t.Context(), lab, run, Options{})
 	if err != nil {

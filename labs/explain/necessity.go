@@ -89,7 +89,7 @@ func (r *replayer) testFaults() error {
 	}
 	spare := func() int { return r.affordable() - reserve }
 	if spare() < len(kept) {
-		r.x.note("The budget did not suffice to test the faults of the explained run.")
+		r.x.note("The budget was too small to test the faults of the explained run.")
 		return nil
 	}
 	r.begin("testing faults", min(spare(), len(kept)*(1+2*usualSamples)))
@@ -130,7 +130,7 @@ func (r *replayer) omitEach(faults []*Fault) (open []*Fault, err error) {
 	for i, f := range faults {
 		switch f.Runs = 1; {
 		case !failed[i]:
-			f.Need, f.Reason = Unclear, "the one replay without it does not have the violation, which may be chance"
+			f.Need, f.Reason = Unclear, "the one replay without it does not have the violation, which may be a coincidence"
 			open = append(open, f)
 		case f.Window.Took:
 			f.Failed, f.Need, f.Reason = 1, Unnecessary, "the same run fails without it"

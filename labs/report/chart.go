@@ -163,7 +163,8 @@ func newFigure(s *series, h *history.History) figure {
 // bars assigns the faults to lanes, so that no bars or names overlap.
 func (f *figure) bars(s *series, ws []history.Window) {
 	if len(ws) > maxBars {
-		f.Crowded = fmt.Sprintf("%s, too many to draw one by one; the shaded times are theirs.", Plural(len(ws), "fault"))
+		f.Crowded = fmt.Sprintf("%s are too many to draw one by one. Shading shows when a fault was active.",
+			Plural(len(ws), "fault"))
 		return
 	}
 	f.Many = len(ws) > 16

@@ -50,7 +50,7 @@ func faults(schedule nemesis.Schedule, h *history.History) []fault {
 			}
 		}
 		if w.Step != "" {
-			f.Effects = append(f.Effects, "struck at "+w.Step)
+			f.Effects = append(f.Effects, "injected at the step "+w.Step)
 		}
 		if len(w.Down) > 0 {
 			f.Effects = append(f.Effects, "down: "+places.names(w.Down))
@@ -72,8 +72,9 @@ func faults(schedule nemesis.Schedule, h *history.History) []fault {
 			ids = append(ids, string(id))
 		}
 		rows = append(rows, fault{
-			Name: faultName(planned.Kind, planned.Form), When: at(planned.At) + " into the safety phase", Long: short(planned.For),
-			Aim: aim(places, history.Window{Nodes: ids, Role: planned.Role}), Why: "the run has no record of it",
+			Name: faultName(planned.Kind, planned.Form), When: at(planned.At) + " into the fault phase",
+			Long: short(planned.For),
+			Aim:  aim(places, history.Window{Nodes: ids, Role: planned.Role}), Why: "the run has no record of it",
 		})
 	}
 	return rows
@@ -84,9 +85,9 @@ func aim(p places, w history.Window) string {
 	case w.Role == "":
 		return names
 	case names == "":
-		return w.Role + ", who was nobody"
+		return w.Role + " (no node had this role)"
 	default:
-		return w.Role + ", who was " + names
+		return w.Role + " (" + names + ")"
 	}
 }
 

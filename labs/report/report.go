@@ -152,7 +152,7 @@ func newPage(r *labs.Run, o Options) page {
 			p.Facts = s.facts()
 		}
 	})
-	p.draw("the table of shares", func() { p.Shares = newShares(labs.Available(r.History)) })
+	p.draw("the table of success rates", func() { p.Shares = newShares(labs.Available(r.History)) })
 	p.Kicker = []string{r.Lab, fmt.Sprintf("seed %d", r.Options.Seed)}
 	if r.Options.On != "" {
 		p.Kicker = append(p.Kicker, "on "+r.Options.On)
@@ -285,7 +285,7 @@ func failed(r *labs.Run) (string, []cause) {
 	}
 	all := causes(violations)
 	for _, b := range r.Broken[:min(len(r.Broken), 3)] {
-		all = append(all, cause{"broken", "node " + string(b.Node), "broke at " + at(b.At) + ": " + b.What})
+		all = append(all, cause{"broken", "node " + string(b.Node), "failed at " + at(b.At) + ": " + b.What})
 	}
 	if said == nil {
 		return sentence(r.Reason), all

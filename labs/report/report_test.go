@@ -75,7 +75,7 @@ func TestAPageSaysWhatHappened(t *testing.T) {
 		"that nobody answered":                    "no answer by 15.400 s",
 		"the command":                             given.Command,
 		"who a role was":                          "leader of A1, who was a2",
-		"what had no effect, and why":             "leader of C2, who was nobody no effect : nobody led C2 when it was due",
+		"what had no effect, and why":             "leader of C2 (no node had this role) no effect : nobody led C2 when it was due",
 		"what the schedule has and the run lacks": "the run has no record of it",
 		"that the lab stood still":                "Note: the machine was too busy for 0.5 s in all (at 3.0 s)",
 		"the cut":                                 "region B ⇄ region A, region C",

@@ -181,8 +181,8 @@ func (s *series) facts() []fact {
 	fs := []fact{
 		{Name: "operations", Value: Number(s.total.n()), Note: "all phases"},
 		{Name: "ok", Value: percent(s.total.ok, s.total.n()), Note: Number(s.total.ok)},
-		{Name: "unknown", Value: Number(s.total.unknown), Note: "perhaps done"},
-		{Name: "failed", Value: Number(s.total.failed), Note: "surely not done"},
+		{Name: "unknown", Value: Number(s.total.unknown), Note: "may have taken effect"},
+		{Name: "failed", Value: Number(s.total.failed), Note: "had no effect"},
 	}
 	if len(s.load) > 0 {
 		fs = append(fs,

@@ -59,7 +59,7 @@ func parameters(r *labs.Run, o Options) []fact {
 		fs = append(fs, fact{Name: name, Value: settings[name]})
 	}
 	if phase, _ := r.Injected(); phase > 0 {
-		add("safety phase", short(phase))
+		add("fault phase (safety)", short(phase))
 	}
 	if r.History.Healed > 0 {
 		add("last heal", at(r.History.Healed))
@@ -76,7 +76,7 @@ func parameters(r *labs.Run, o Options) []fact {
 	}
 	add("events", Number(len(r.History.Events)))
 	if opt.Recode {
-		add("messages", "encoded and decoded on the way")
+		add("messages", "encoded and decoded in transit")
 	}
 	add("build", o.Build)
 	return fs

@@ -63,11 +63,12 @@ func (s *Server) comparePage(w http.ResponseWriter, r *http.Request) {
 	}
 	switch len(sides) {
 	case 1:
-		s.show(w, "compare", page{Title: "Which run beside it?", Here: "runs", Body: compareBody{A: sides[0], Others: v.beside(sides[0].run)}})
+		s.show(w, "compare", page{Title: "Choose a run to compare", Here: "runs",
+			Body: compareBody{A: sides[0], Others: v.beside(sides[0].run)}})
 	case 2:
 		s.show(w, "compare", page{Title: "Two runs side by side", Here: "runs", Body: compared(sides[0], sides[1])})
 	default:
-		s.refuse(w, http.StatusBadRequest, "Tick two runs in the list, to see them side by side.")
+		s.refuse(w, http.StatusBadRequest, "Select two runs in the list to compare them.")
 	}
 }
 
@@ -110,7 +111,8 @@ func compared(a, b *side) compareBody {
 			strconv.Itoa(o.Rate) + " requests/s", strconv.Itoa(o.Clients), strconv.Itoa(len(s.saved.Topology.Members)), strings.Join(o.Program, " ")}
 	}
 	x, y := of(a), of(b)
-	for i, name := range []string{"lab", "seed", "on", "faults", "bug", "image", "phase with faults", "rate", "clients", "nodes", "program"} {
+	for i, name := range []string{"lab", "seed", "runtime", "faults", "bug", "image", "fault phase", "rate", "clients",
+		"nodes", "program"} {
 		add(&body.Asked, name, x[i], y[i])
 	}
 	body.Asked = slices.DeleteFunc(body.Asked, func(r row) bool {

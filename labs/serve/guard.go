@@ -18,7 +18,8 @@ import (
 func (s *Server) guarded(next http.Handler) http.Handler {
 	same := http.NewCrossOriginProtection()
 	same.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		s.refuse(w, http.StatusForbidden, "This was asked for by a page of another site. Only pages of this server may start or change something.")
+		s.refuse(w, http.StatusForbidden,
+			"This request came from another site. Only this server's own pages may start or change a run.")
 	}))
 	next = same.Handler(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -31,7 +32,8 @@ func (s *Server) guarded(next http.Handler) http.Handler {
 		h.Set("Cross-Origin-Opener-Policy", "same-origin")
 		h.Set("Cache-Control", "private, no-cache")
 		if s.o.Token == "" && !local(r.Host) {
-			s.refuse(w, http.StatusMisdirectedRequest, "This server answers to localhost and 127.0.0.1, and not to "+r.Host+". To use it from another machine, begin it with --listen and its address.")
+			s.refuse(w, http.StatusMisdirectedRequest, "This server accepts requests for localhost and 127.0.0.1, not for "+
+				r.Host+". To use it from another machine, start it with --listen and its address.")
 			return
 		}
 		if s.o.Token != "" && !s.known(w, r) {
@@ -84,7 +86,8 @@ func (s *Server) known(w http.ResponseWriter, r *http.Request) bool {
 	}
 	query := r.URL.Query()
 	if !right(query.Get("token")) {
-		s.refuse(w, http.StatusUnauthorized, "This server wants a token. Open the address that lab printed when it started.")
+		s.refuse(w, http.StatusUnauthorized,
+			"This server requires a token. Open the address that lab printed when it started.")
 		return false
 	}
 	http.SetCookie(w, &http.Cookie{Name: s.cookie(), Value: s.o.Token, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode})

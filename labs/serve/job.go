@@ -104,10 +104,10 @@ func (s *Server) do(args ...string) (*job, error) {
 		}
 	}
 	if busy >= jobsMax {
-		return nil, fmt.Errorf("%d runs are under way already: wait until one has ended, or end one", busy)
+		return nil, fmt.Errorf("%d runs are already in progress: wait for one to finish, or stop one", busy)
 	}
 	if s.ctx.Err() != nil {
-		return nil, errors.New("the server is about to end")
+		return nil, errors.New("the server is shutting down")
 	}
 	ctx, stop := context.WithCancel(s.ctx)
 	j := &job{Number: len(s.jobs) + 1, Command: s.o.Typed(args...), Began: time.Now(), stop: stop}
@@ -244,7 +244,7 @@ func (s *Server) againPage(w http.ResponseWriter, r *http.Request) {
 	at := r.PathValue("lab") + "/" + r.PathValue("name")
 	v, _ := s.index.now()
 	simulated := run.Options.On == "sim" && (lab.System.New != nil || run.Description != nil)
-	s.show(w, "again", page{Title: "Do it again: " + at, Here: "runs", Body: struct {
+	s.show(w, "again", page{Title: "Reproduce " + at, Here: "runs", Body: struct {
 		Path, Command, Replay, Shrink, Explain string
 		Known                                  *runState
 		Simulated, Starts                      bool
@@ -274,7 +274,7 @@ func (s *Server) beginAgain(w http.ResponseWriter, r *http.Request) {
 	}
 	do := r.PostFormValue("do")
 	if do != "replay" && do != "shrink" {
-		s.refuse(w, http.StatusBadRequest, "A run can be replayed, or shrunk.")
+		s.refuse(w, http.StatusBadRequest, "Unknown action: choose replay or shrink.")
 		return
 	}
 	if err := allowList(s.o.Allow).run(run, lab); err != nil {
@@ -303,7 +303,7 @@ func (s *Server) named(r *http.Request) *job {
 func (s *Server) jobPage(w http.ResponseWriter, r *http.Request) {
 	j := s.named(r)
 	if j == nil {
-		s.refuse(w, http.StatusNotFound, "No such run was begun from here since the server began.")
+		s.refuse(w, http.StatusNotFound, "This server has no such job. Jobs are forgotten when the server restarts.")
 		return
 	}
 	s.live(w, r, "job", page{Title: j.Command, Here: "new"}, 300*time.Millisecond, []string{"state", "text"}, func() (any, bool) {

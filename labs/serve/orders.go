@@ -67,7 +67,7 @@ func (s *Server) start(lab, on, seed, bug string, beyond bool) (*hand, error) {
 	}
 	number, err := strconv.ParseUint(strings.TrimSpace(seed), 10, 64)
 	if err != nil {
-		return nil, fmt.Errorf("the seed %q is no whole number", seed)
+		return nil, fmt.Errorf("the seed %q is not a whole number", seed)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -76,15 +76,15 @@ func (s *Server) start(lab, on, seed, bug string, beyond bool) (*hand, error) {
 		if state := h.State(); !state.Ended {
 			busy++
 			if h.Place.Real && s.o.Places[p].Real {
-				return nil, errors.New("one cluster on real time runs already: end it first")
+				return nil, errors.New("only one real-time cluster can run at a time: stop the running cluster first")
 			}
 		}
 	}
 	if s.ctx.Err() != nil {
-		return nil, errors.New("the server is about to end")
+		return nil, errors.New("the server is shutting down")
 	}
 	if busy >= handsMax {
-		return nil, fmt.Errorf("%d clusters run already: end one first", busy)
+		return nil, fmt.Errorf("%d clusters are already running: stop one first", busy)
 	}
 	ctx, stop := context.WithCancel(s.ctx)
 	h := &hand{Number: len(s.hands) + 1, Lab: lab, Seed: number, Place: s.o.Places[p], orders: make(chan order), gone: make(chan struct{}), stop: stop, speed: 100}
@@ -138,7 +138,7 @@ func (h *hand) do(ctx context.Context, lab labs.Lab, o labs.Options) (run *labs.
 // command runs do on the loop of the cluster, waits for it, and returns its error.
 func (h *hand) command(ctx context.Context, do func(*labs.Helm) error) error {
 	if phase := h.State().Phase; phase != "running" {
-		return errors.New("no faults can be done to it now")
+		return errors.New("the cluster is not running, so it cannot accept commands")
 	}
 	o := order{do, make(chan error, 1)}
 	wait := 5 * time.Second
@@ -158,14 +158,14 @@ func (h *hand) command(ctx context.Context, do func(*labs.Helm) error) error {
 		case err := <-o.answer:
 			return err
 		default:
-			return errors.New("the cluster ended before that was done")
+			return errors.New("the cluster ended before the command completed")
 		}
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-h.gone:
-		return errors.New("the cluster ended before that was done")
+		return errors.New("the cluster ended before the command completed")
 	case <-limit.C:
-		return fmt.Errorf("the cluster did not listen for %.0f seconds", wait.Seconds())
+		return fmt.Errorf("the cluster did not accept the command within %.0f s", wait.Seconds())
 	}
 }
 
@@ -189,7 +189,7 @@ type handBody struct {
 func (s *Server) handPage(w http.ResponseWriter, r *http.Request) {
 	h := s.handNamed(r)
 	if h == nil {
-		s.refuse(w, http.StatusNotFound, "No such cluster was begun from here since the server began.")
+		s.refuse(w, http.StatusNotFound, "This server has no such cluster. Clusters end when the server restarts.")
 		return
 	}
 	p := page{Title: fmt.Sprintf("%s by hand, seed %d", h.Lab, h.Seed), Here: "hand"}
@@ -208,7 +208,7 @@ func (s *Server) handPage(w http.ResponseWriter, r *http.Request) {
 func (s *Server) order(w http.ResponseWriter, r *http.Request) {
 	h := s.handNamed(r)
 	if h == nil {
-		s.refuse(w, http.StatusNotFound, "No such cluster was begun from here since the server began.")
+		s.refuse(w, http.StatusNotFound, "This server has no such cluster. Clusters end when the server restarts.")
 		return
 	}
 	words := strings.Fields(r.PostFormValue("do"))
@@ -233,7 +233,7 @@ func (s *Server) order(w http.ResponseWriter, r *http.Request) {
 
 func (h *hand) parse(words []string, spec string, allowed allowList) (func(*labs.Helm) error, error) {
 	if len(words) == 0 {
-		return nil, errors.New("nothing was asked for")
+		return nil, errors.New("the request has no command")
 	}
 	name, args := words[0], words[1:]
 	strike := func(f nemesis.Fault) func(*labs.Helm) error {
@@ -268,11 +268,11 @@ func (h *hand) parse(words []string, spec string, allowed allowList) (func(*labs
 	case name == "fault" && spec != "":
 		return func(helm *labs.Helm) error { return h.inject(helm, spec, allowed) }, nil
 	case name == "fault":
-		return nil, errors.New("which fault? one is written as slow:region:delay=200ms")
+		return nil, errors.New("name a fault, as in slow:region:delay=200ms")
 	case name == "speed" && len(args) == 1:
 		percent, err := strconv.Atoi(args[0])
 		if err != nil || percent < 0 || percent > 5000 || h.Place.Real {
-			return nil, errors.New("only the simulator has another speed than real time, from 0 to 5000 percent of it")
+			return nil, errors.New("only the simulator can change its speed, from 0 to 5000 percent of real time")
 		}
 		return func(*labs.Helm) error { h.speed, h.steps, h.next = percent, 0, time.Now(); return nil }, nil
 	case name == "step" && !h.Place.Real:
@@ -280,5 +280,5 @@ func (h *hand) parse(words []string, spec string, allowed allowList) (func(*labs
 	case name == "end":
 		return h.end, nil
 	}
-	return nil, fmt.Errorf("%q is nothing that can be asked for", strings.Join(words, " "))
+	return nil, fmt.Errorf("unknown command %q", strings.Join(words, " "))
 }

@@ -199,7 +199,7 @@ func (s *Server) showAs(w http.ResponseWriter, status int, name string, p page) 
 	p.Store, p.Starts, p.Steers = s.o.Store, s.o.Begin != nil, s.o.Save != nil
 	var b bytes.Buffer
 	if err := templates()[name].ExecuteTemplate(&b, "base", p); err != nil {
-		http.Error(w, "this page could not be made: "+err.Error(), http.StatusInternalServerError)
+		http.Error(w, "cannot render this page: "+err.Error(), http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")

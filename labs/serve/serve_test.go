@@ -143,11 +143,11 @@ func TestRunsAreListedAndFound(t *testing.T) {
 		{"verdict=pass", passed, failed},
 		{"q=2", failed, passed}, // a seed
 		{"q=Power-Loss+ACK-before", failed, passed},
-		{"q=20260102", "No run is like that", passed},
+		{"q=20260102", "No run matches the search", passed},
 		{"lab=register", passed, "No run"},
-		{"lab=queue", "No run is like that", passed},
+		{"lab=queue", "No run matches the search", passed},
 		{"set=register/20260101T030000Z-1-to-4", failed, passed},
-		{"from=50", "No run is like that", passed},
+		{"from=50", "No run matches the search", passed},
 	} {
 		_, page := get(t, web.URL+"/?"+c.query)
 		has(t, c.query, page, c.has)
@@ -172,7 +172,7 @@ func TestWhatIsNewInAStoreIsSeenAndWhatIsGoneIsNot(t *testing.T) {
 func TestASetSaysWhatBrokeAndWhatRepeatsIt(t *testing.T) {
 	web := served(t, Options{Store: store(t)})
 	_, page := get(t, web.URL+aSet)
-	has(t, "the set", page, "4 of 4 runs failed, for one reason", "R1 ", "lab run register --seed ", "See how it broke")
+	has(t, "the set", page, "4 of 4 runs failed, for one reason", "R1 ", "lab run register --seed ", "Open the report")
 }
 
 func TestARunHasItsPageAndItsFiles(t *testing.T) {
@@ -369,11 +369,11 @@ func TestARunIsBegunShownAndEnded(t *testing.T) {
 	_, page := read(t, answer)
 	has(t, "the page after it", page, "lab run register --nemesis=kill,pause --seed=12 --time=5s --on=sim")
 	waitUntil(t, web.URL+"/job/1", "34 %  20s of 60s")
-	has(t, "the first page", waitUntil(t, web.URL, "Under way"), "/job/1")
+	has(t, "the first page", waitUntil(t, web.URL, "Running"), "/job/1")
 	if _, err := http.Post(web.URL+"/job/1", "", nil); err != nil {
 		t.Fatal(err)
 	}
-	has(t, "its end", waitUntil(t, web.URL+"/job/1", "See its page"), passed, "verdict: unknown")
+	has(t, "its end", waitUntil(t, web.URL+"/job/1", "Open the report"), passed, "verdict: unknown")
 	if want := "--store=" + dir; args[len(args)-1] != want {
 		t.Errorf("it was begun with %q", args)
 	}
@@ -426,7 +426,7 @@ func TestACampaignUnderWayIsToldAsItGoes(t *testing.T) {
 	has(t, "the campaign that is done", page, `href="`+failed+`"`, "200 of 500 runs failed")
 	campaign["state"], campaign["updated"] = "running", time.Now().Add(-time.Hour)
 	write(t, filepath.Join(dir, "register", "20260106T000000Z-1-to-900", "campaign.json"), campaign)
-	has(t, "one that was killed", waitUntil(t, web.URL+"/set/register/20260106T000000Z-1-to-900", "interrupted after"), "Go on with it")
+	has(t, "one that was killed", waitUntil(t, web.URL+"/set/register/20260106T000000Z-1-to-900", "interrupted after"), "Resume with")
 }
 
 func TestFaultsAreDoneByHandAndKept(t *testing.T) {
@@ -445,7 +445,7 @@ func TestFaultsAreDoneByHandAndKept(t *testing.T) {
 		t.Fatalf("status %d", status)
 	}
 	page := web.URL + "/hand/1"
-	waitUntil(t, page, "What clients get")
+	waitUntil(t, page, "Client success rate")
 	order := func(do, fault, want string) {
 		t.Helper()
 		r, _ := http.NewRequest("POST", page, strings.NewReader(url.Values{"do": {do}, "fault": {fault}}.Encode()))
@@ -465,19 +465,19 @@ func TestFaultsAreDoneByHandAndKept(t *testing.T) {
 	order("fault", "slow:delay=90ms:for=2s", "")
 	order("fault", "slwo", "is no fault")
 	order("fault", "", "Which fault?")
-	order("dance", "", "nothing that can be asked for")
-	has(t, "the cluster", waitUntil(t, page, "start it"), "kill one n1", "heal 1")
+	order("dance", "", "Unknown command")
+	has(t, "the cluster", waitUntil(t, page, ">restart<"), "kill one n1", "heal 1")
 	order("step", "", "")
 	time.Sleep(200 * time.Millisecond)
 	order("heal 1", "", "")
 	order("speed 5000", "", "")
 	time.Sleep(200 * time.Millisecond)
 	order("end", "", "")
-	waitUntil(t, page, "See its page")
+	waitUntil(t, page, "Open the report")
 	if len(kept.Schedule) != 2 || kept.Schedule[0].For != time.Second || kept.Schedule[1].Kind != "slow" {
 		t.Errorf("what was done is %v", kept.Schedule)
 	}
-	order("kill n1", "", "No faults can be done to it now")
+	order("kill n1", "", "The cluster is not running")
 }
 
 func TestAnOrderThatEndsTheClusterIsAnswered(t *testing.T) {

@@ -270,7 +270,7 @@ func about(d time.Duration) string {
 	case d < time.Minute:
 		return "less than a minute"
 	case d < 2*time.Hour:
-		return fmt.Sprintf("some %d min", (d+time.Minute/2)/time.Minute)
+		return fmt.Sprintf("about %d min", (d+time.Minute/2)/time.Minute)
 	}
-	return fmt.Sprintf("some %d h", (d+time.Hour/2)/time.Hour)
+	return fmt.Sprintf("about %d h", (d+time.Hour/2)/time.Hour)
 }

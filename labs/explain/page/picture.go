@@ -204,7 +204,7 @@ var bandStyles = map[trace.BandKind]struct {
 	width int
 	name  string
 }{
-	trace.FaultBand: {24, "fault in force"}, trace.DownBand: {10, "node down"}, trace.PausedBand: {10, "node paused"},
+	trace.FaultBand: {24, "fault active"}, trace.DownBand: {10, "node down"}, trace.PausedBand: {10, "node paused"},
 	trace.SkewBand: {16, "wrong clock"}, trace.LeaderBand: {4, ""},
 }
 

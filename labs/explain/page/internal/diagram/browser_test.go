@@ -83,7 +83,7 @@ func checkAllEvents(v viewer) {
 	if got := v.Text(".d-body"); got != body {
 		v.t.Errorf("body:\n%s", got)
 	}
-	v.wantText(".d-state", "cannot send to n3", "cannot hear c1", "client c1 waits for")
+	v.wantText(".d-state", "cannot send to n3", "cannot receive from c1", "client c1 waits for")
 	v.clickText(".d-event .d-link", "c1 receives put")
 	v.wantSelected("request in")
 

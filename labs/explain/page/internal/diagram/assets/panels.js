@@ -115,7 +115,7 @@ function laneState(i, r, bands) {
       state.unsynced.length && fact("d-warn", plural(state.unsynced.length, "unsynced write")),
       cut("cut off from", both),
       cut("cannot send to", state.cutTo.filter(name => !both.includes(name))),
-      cut("cannot hear", state.cutFrom.filter(name => !both.includes(name))),
+      cut("cannot receive from", state.cutFrom.filter(name => !both.includes(name))),
       ...[...here ? state.unsynced.slice(-2) : [], ...upTo(lane.lines, r, here ? 5 : 1)].sort((a, b) => a - b).map(entry),
     ];
   }
