@@ -95,9 +95,9 @@ func (a Availability) Check(h *history.History) history.Result {
 
 func (a Availability) check(h *history.History) history.Result {
 	from, to := safety(h)
-	windows := felt(h.Windows)
+	windows := withAftereffects(h.Windows)
 	if a.Refuse {
-		windows = surely(windows)
+		windows = definitelyActive(windows)
 	}
 	list := spans(windows, from, to, a.Settle, a.Grace, func(w history.Window) bool { return w.Took })
 	intervals := a.intervals(list)
@@ -122,7 +122,7 @@ func (a Availability) check(h *history.History) history.Result {
 		short = history.Scarce
 	}
 	switch {
-	case r.Verdict == history.Undetermined && a.Least <= fitting && fitting < max(2*a.Least, 4*time.Second) && !a.blemished(intervals):
+	case r.Verdict == history.Undetermined && a.Least <= fitting && fitting < max(2*a.Least, 4*time.Second) && !a.anyViolation(intervals):
 		return short("the fault scenario that this guarantee covers lasted %s, with too few requests in that time; "+
 			"none of them violated the guarantee", seconds(fitting))
 	case fitting >= a.Least:
@@ -134,8 +134,8 @@ func (a Availability) check(h *history.History) history.Result {
 	return history.Scarce("the required faults were scheduled, but were active for only %s; the minimum is %s", seconds(fitting), seconds(a.Least))
 }
 
-// blemished reports whether some operation was not served or, with Refuse, whether some operation was served.
-func (a Availability) blemished(intervals []interval) bool {
+// anyViolation reports whether some operation was not served or, with Refuse, whether some operation was served.
+func (a Availability) anyViolation(intervals []interval) bool {
 	return slices.ContainsFunc(intervals, func(in interval) bool {
 		return a.Refuse && in.served > 0 || !a.Refuse && in.served < len(in.asked)
 	})

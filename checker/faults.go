@@ -94,9 +94,9 @@ func spans(windows []history.Window, from, to, settle, grace time.Duration, took
 	return list
 }
 
-// felt returns a copy of the windows, extended to the time in which a finished or abandoned membership change may still have
-// had an effect.
-func felt(windows []history.Window) []history.Window {
+// withAftereffects returns a copy of the windows, extended to the time in which a finished or abandoned membership
+// change may still have had an effect.
+func withAftereffects(windows []history.Window) []history.Window {
 	list := slices.Clone(windows)
 	for i := range list {
 		list[i] = list[i].Felt()
@@ -104,8 +104,8 @@ func felt(windows []history.Window) []history.Window {
 	return list
 }
 
-// surely returns a copy of the windows, without the time that it took to inject and to heal each fault.
-func surely(windows []history.Window) []history.Window {
+// definitelyActive returns a copy of the windows, without the time that it took to inject and to heal each fault.
+func definitelyActive(windows []history.Window) []history.Window {
 	list := make([]history.Window, len(windows))
 	for i, w := range windows {
 		list[i] = w.Surely()

@@ -85,7 +85,7 @@ func (c Latency) check(h *history.History) history.Result {
 // gather returns the operations that succeeded in the intervals of a, the fastest first.
 func (c Latency) gather(h *history.History, a Availability) []*history.Op {
 	from, to := safety(h)
-	list := spans(felt(h.Windows), from, to, 0, a.Grace, func(w history.Window) bool { return w.Took })
+	list := spans(withAftereffects(h.Windows), from, to, 0, a.Grace, func(w history.Window) bool { return w.Took })
 	intervals := a.intervals(list)
 	a.Refuse = true // to count operations to their return, not to a deadline
 	a.collect(h, list, intervals)

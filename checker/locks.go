@@ -99,7 +99,7 @@ func (c Locks) Check(h *history.History) history.Result {
 				return r
 			}
 			if doubt == nil {
-				d := history.Doubted("%s; the machine was overloaded %s, which may be the cause", r.Reason, stood(met))
+				d := history.Doubted("%s; the machine was overloaded %s, which may be the cause", r.Reason, describeStalls(met))
 				d.Evidence, doubt = r.Evidence, &d
 			}
 			continue

@@ -117,8 +117,8 @@ func statementOf(balances history.Value) (s statement, unreadable string) {
 	return s, ""
 }
 
-// bankBegins reports an error unless initial is a bank's total or its balances.
-func bankBegins(initial history.Value) error {
+// validateBankStart reports an error unless initial is a bank's total or its balances.
+func validateBankStart(initial history.Value) error {
 	_, err := bankStart(initial)
 	return err
 }

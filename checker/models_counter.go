@@ -15,8 +15,8 @@ type counterReader struct {
 const assumeAddReturnsValue = "an add returned a number other than its delta, " +
 	"so either every add returns the counter's new value or every add returns the previous one"
 
-// counterBegins reports an error unless initial is a number.
-func counterBegins(initial history.Value) error {
+// validateCounterStart reports an error unless initial is a number.
+func validateCounterStart(initial history.Value) error {
 	_, err := counterStart(&initial)
 	return err
 }

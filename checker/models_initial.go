@@ -24,9 +24,9 @@ func (m Model) Begins(initial history.Value) error {
 			return fmt.Errorf("the initial value of a counter must be an integer, not %s", initial)
 		}
 	case "counter":
-		return counterBegins(initial)
+		return validateCounterStart(initial)
 	case "bank":
-		return bankBegins(initial)
+		return validateBankStart(initial)
 	}
 	return nil
 }

@@ -17,8 +17,9 @@ type turn func(o *objects, c call) (in, out any, err error)
 // nothing is the output of a read that returned no value.
 type nothing struct{}
 
-// astray is the output of an operation whose reply does not match its request. Such a reply is the node's failure.
-type astray struct{}
+// mismatchedReply is the output of an operation whose reply does not match its request. Such a reply is the node's
+// failure.
+type mismatchedReply struct{}
 
 // objects collects the operations that a linear model checks.
 type objects struct {
@@ -58,8 +59,8 @@ func (o *objects) add(c call) error {
 	if err != nil {
 		return err
 	}
-	if _, other := out.(astray); other {
-		o.other = append(o.other, elsewhere(c))
+	if _, other := out.(mismatchedReply); other {
+		o.other = append(o.other, mismatchExample(c))
 		return nil
 	}
 	if err := o.one(c, in); err != nil {
@@ -67,7 +68,7 @@ func (o *objects) add(c call) error {
 	}
 	op := linear.From(c.Op, in, out)
 	if c.Outcome == history.Failed {
-		if !refusable(in) {
+		if !isConditional(in) {
 			o.failed++
 			return nil
 		}
@@ -117,8 +118,8 @@ func (o *objects) one(c call, in any) error {
 	return nil
 }
 
-// refusable reports whether an operation is conditional, so that its failure may be a rejection.
-func refusable(in any) bool {
+// isConditional reports whether an operation is conditional, so that its failure may be a rejection.
+func isConditional(in any) bool {
 	switch in.(type) {
 	case linear.CAS, linear.Use:
 		return true
@@ -133,7 +134,7 @@ func (o *objects) answer() (a Judgement) {
 	defer func() { a.Assumptions = o.notes.sentences() }()
 	switch {
 	case len(o.other) > 0:
-		return misanswered(o.other)
+		return mismatchFailure(o.other)
 	case len(o.ops) == 0:
 		return Judgement{Result: history.Passed("every operation failed, so none took effect (%s)",
 			plural(o.failed, "operation"))}

@@ -191,10 +191,10 @@ func multiRegister(o *objects, c call) (in, out any, err error) {
 	switch {
 	case c.answered.Kind == history.List || c.answered.Kind == history.Map:
 		if !answers(list, c.answered) {
-			return nil, astray{}, nil
+			return nil, mismatchedReply{}, nil
 		}
 	case slices.ContainsFunc(list, reads) && c.answered.Kind != history.Nil:
-		return nil, astray{}, nil
+		return nil, mismatchedReply{}, nil
 	default:
 		if err := acknowledged(c); err != nil {
 			return nil, nil, err

@@ -61,7 +61,7 @@ func (s *splitter) pairs(ops []history.Op) bool {
 	var unkeyed []history.Jepsen // reads of [key nil] that return a collection without a key
 	for i := range ops {
 		in := invocation(&ops[i])
-		if mute(&ops[i]) {
+		if lacksRequest(&ops[i]) {
 			continue
 		}
 		key, rest, isPair := split(in.Value)
@@ -114,9 +114,9 @@ func (s *splitter) pair(op *history.Op) bool {
 	return isPair && function(out) == "cas" && result.Kind == history.Bool
 }
 
-// mute reports whether the history records only that an operation did not succeed, perhaps with a reason, and not its
-// request.
-func mute(op *history.Op) bool {
+// lacksRequest reports whether the history records only that an operation did not succeed, perhaps with a reason, and
+// not its request.
+func lacksRequest(op *history.Op) bool {
 	in := invocation(op)
 	out, answered := op.Out.(history.Jepsen)
 	return op.Outcome != history.OK && in.Value.Kind == history.Text && answered && out.Event == in.Event
@@ -166,7 +166,7 @@ func (s *splitter) add(op *history.Op) error {
 			return err
 		}
 	}
-	if in.Uninvoked && op.Outcome != history.Failed && !(mute(op) && isRead(function(in))) {
+	if in.Uninvoked && op.Outcome != history.Failed && !(lacksRequest(op) && isRead(function(in))) {
 		s.notes.note(in, "a completion without an invocation is an operation that started after the previous one of its process")
 		if s.uninvoked == nil {
 			s.uninvoked = new(in)
@@ -192,7 +192,7 @@ func (s *splitter) add(op *history.Op) error {
 	if op.Outcome == history.OK {
 		c.at = out
 	}
-	if s.paired && mute(op) && isRead(c.f) {
+	if s.paired && lacksRequest(op) && isRead(c.f) {
 		return nil // the result of the read is irrelevant
 	}
 	if err := s.takeKey(&c, out); err != nil {

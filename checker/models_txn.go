@@ -118,7 +118,7 @@ func (t *txns) add(c call) error {
 	case c.answered.Kind == history.Nil && (t.q.NullRead == "unobserved" || !slices.ContainsFunc(asked, reads)):
 		t.notes.note(c.at, "an ok completion without a value made the writes of its invocation and observed nothing")
 	default:
-		t.other = append(t.other, elsewhere(c))
+		t.other = append(t.other, mismatchExample(c))
 	}
 	ops := t.ops.take(len(steps))
 	for i, m := range steps {
@@ -165,14 +165,14 @@ func (t *txns) nullRead(op *txn.Op, c call, m history.Value) {
 	}
 }
 
-// elsewhere returns the example for a reply that does not match its request.
-func elsewhere(c call) Example {
+// mismatchExample returns the example for a reply that does not match its request.
+func mismatchExample(c call) Example {
 	return Example{Reason: fmt.Sprintf("operation %d requested %s, but the reply was %s",
 		c.Index, c.asked, c.answered), Ops: []int{c.Index}}
 }
 
-// misanswered returns the failure for a history with replies that do not match their requests.
-func misanswered(other []Example) Judgement {
+// mismatchFailure returns the failure for a history with replies that do not match their requests.
+func mismatchFailure(other []Example) Judgement {
 	return Judgement{
 		Result: history.Refuted(other[0].Ops, "a reply does not match its request: %s%s",
 			other[0].Reason, others(len(other)-1, "reply")),
@@ -375,7 +375,7 @@ func (t *txns) answer() Judgement {
 		a.Reason += "; raise --budget"
 	}
 	if len(t.other) > 0 {
-		wrong := misanswered(t.other)
+		wrong := mismatchFailure(t.other)
 		a.Result, a.Holds = wrong.Result, nil
 		maps.Copy(a.Anomalies, wrong.Anomalies)
 	}

@@ -31,8 +31,8 @@ type TotalQueue[V comparable] struct {
 	each bool // with Duplicates: a value acknowledged twice must be dequeued twice
 }
 
-// A parcel holds the facts about one value.
-type parcel struct {
+// A queuedValue holds the facts about one value.
+type queuedValue struct {
 	in                 int // position of the first enqueue that did not fail, or of a failed one if all did
 	tried, acked, came int // counts of enqueues that did not fail, acknowledged enqueues, and dequeues
 	out, place         int // position of the first dequeue that returned it, and its index in that result
@@ -41,7 +41,7 @@ type parcel struct {
 
 // Check judges all of h.
 func (c TotalQueue[V]) Check(h *history.History) history.Result {
-	values := map[V]*parcel{}
+	values := map[V]*queuedValue{}
 	var order []V
 	vanished, drained := 0, false
 	for i := range h.Ops {
@@ -52,7 +52,7 @@ func (c TotalQueue[V]) Check(h *history.History) history.Result {
 		}
 		p := values[q.Value]
 		if p == nil {
-			p = &parcel{in: i, out: -1}
+			p = &queuedValue{in: i, out: -1}
 			values[q.Value] = p
 			order = append(order, q.Value)
 		}
@@ -136,15 +136,15 @@ func (c TotalQueue[V]) Check(h *history.History) history.Result {
 
 // disorder looks for a value that was enqueued strictly before another and dequeued strictly after it. order lists the values
 // in the call order of their enqueues.
-func (c TotalQueue[V]) disorder(h *history.History, order []V, values map[V]*parcel, r *history.Result) bool {
-	var acked []*parcel // the dequeued values, in the order of acknowledgement
+func (c TotalQueue[V]) disorder(h *history.History, order []V, values map[V]*queuedValue, r *history.Result) bool {
+	var acked []*queuedValue // the dequeued values, in the order of acknowledgement
 	for _, v := range order {
 		if p := values[v]; p.acked > 0 && p.out >= 0 && p.tried == 1 {
 			acked = append(acked, p)
 		}
 	}
-	sortBy(acked, func(p *parcel) time.Duration { return p.enqueued })
-	report := func(a, b *parcel) bool {
+	sortBy(acked, func(p *queuedValue) time.Duration { return p.enqueued })
+	report := func(a, b *queuedValue) bool {
 		qa, _ := c.View(&h.Ops[a.in])
 		qb, _ := c.View(&h.Ops[b.in])
 		*r = history.Refuted(indices(h, a.in, b.in, b.out, a.out), "%v was acknowledged before %v was enqueued, and %s dequeued %v before %s dequeued %v",
@@ -153,8 +153,8 @@ func (c TotalQueue[V]) disorder(h *history.History, order []V, values map[V]*par
 	}
 	// Of the values acknowledged before b was enqueued, late has the dequeue that started last, and deepest has
 	// the highest position in each drain.
-	var late *parcel
-	deepest := map[int]*parcel{}
+	var late *queuedValue
+	deepest := map[int]*queuedValue{}
 	for _, v := range order {
 		b := values[v]
 		if b.out < 0 || b.tried != 1 {

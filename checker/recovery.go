@@ -73,7 +73,7 @@ func (c Recovery) Check(h *history.History) history.Result {
 	case !c.NeedsFault || r.Verdict != history.Pass:
 	case len(h.Windows) == 0:
 		return faultAbsent(r, "this run has no fault to recover from")
-	case !slices.ContainsFunc(felt(h.Windows), func(w history.Window) bool { return w.Took }):
+	case !slices.ContainsFunc(withAftereffects(h.Windows), func(w history.Window) bool { return w.Took }):
 		return history.Scarce("no fault took effect, so there was nothing to recover from")
 	}
 	return r
@@ -121,7 +121,7 @@ func (c Recovery) check(h *history.History) history.Result {
 			silent = append(silent, p)
 		}
 	}
-	if name, asked, late := c.neverBack(ops, bound); name != "" {
+	if name, asked, late := c.neverRecovered(ops, bound); name != "" {
 		return history.Refuted(asked[:min(5, len(asked))], "%s was never served after the last heal, despite %s, %d of them more than %s after the heal",
 			name, plural(len(asked), "request"), late, seconds(c.Within))
 	}
@@ -208,9 +208,9 @@ func (c Recovery) retries(kinds []*writeKind) map[*history.Op]bool {
 // insist is how many requests after the recovery time must go unserved before that is a failure.
 const insist = 2
 
-// neverBack returns the first item of Each that was never served, the operations that requested it, and how many of them were
-// called after it should have recovered.
-func (c Recovery) neverBack(ops []*history.Op, bound time.Duration) (name string, asked []int, late int) {
+// neverRecovered returns the first item of Each that was never served, the operations that requested it, and how many
+// of them were called after it should have recovered.
+func (c Recovery) neverRecovered(ops []*history.Op, bound time.Duration) (name string, asked []int, late int) {
 	if c.Each == nil {
 		return "", nil, 0
 	}

@@ -38,7 +38,7 @@ func excused(h *history.History, blamed func(op *history.Op) bool, judge func(h 
 	if len(met) > 0 {
 		guilty = slices.DeleteFunc(slices.Clone(guilty), func(s history.Stall) bool { return !met[s] })
 	}
-	doubt := history.Doubted("%s; the machine was overloaded %s, which may be the cause", r.Reason, stood(guilty))
+	doubt := history.Doubted("%s; the machine was overloaded %s, which may be the cause", r.Reason, describeStalls(guilty))
 	doubt.Evidence = r.Evidence
 	return doubt
 }
@@ -46,8 +46,8 @@ func excused(h *history.History, blamed func(op *history.Op) bool, judge func(h 
 // overlaps reports whether an operation was in progress during any part of a stall.
 func overlaps(s history.Stall, op *history.Op) bool { return s.Start <= op.Return && op.Call <= s.End }
 
-// stood describes the longest stall and counts the others.
-func stood(stalls []history.Stall) string {
+// describeStalls describes the longest stall and counts the others.
+func describeStalls(stalls []history.Stall) string {
 	s := stalls[0]
 	for _, other := range stalls {
 		if other.End-other.Start > s.End-s.Start {

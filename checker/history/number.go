@@ -48,9 +48,9 @@ type figure struct {
 	power  int
 }
 
-// figured parses a number that the JSON scanner accepts, or an EDN number without its M. ok is false if the exponent's
-// magnitude exceeds 1e9.
-func figured(text string) (f figure, ok bool) {
+// parseFigure parses a number that the JSON scanner accepts, or an EDN number without its M. ok is false if the
+// exponent's magnitude exceeds 1e9.
+func parseFigure(text string) (f figure, ok bool) {
 	text, f.neg = strings.CutPrefix(text, "-")
 	text = strings.TrimPrefix(text, "+")
 	if at := strings.IndexAny(text, "eE"); at >= 0 {
@@ -83,7 +83,7 @@ func (f figure) whole() (v Value, ok bool) {
 
 // decimal parses a number that EDN marks with M. 1.50M equals 1.5M. A decimal never equals a float or an integer.
 func decimal(text string) (v Value, ok bool) {
-	f, ok := figured(text)
+	f, ok := parseFigure(text)
 	if !ok || len(f.digits) > digitsMax {
 		return Value{}, false
 	}
@@ -124,7 +124,7 @@ func (s *scanner) numeral() (Value, bool) {
 		return Value{}, false
 	}
 	text := string(s.b[from:s.i])
-	f, reasonable := figured(text)
+	f, reasonable := parseFigure(text)
 	if len(f.digits) > digitsMax {
 		return Value{}, s.failAt(from, wantDigits)
 	}
@@ -142,7 +142,7 @@ func (s *scanner) numeral() (Value, bool) {
 // prints reports whether f is x as programs print it: with the fewest digits, or with 17. Otherwise x has lost digits.
 func (f figure) prints(x float64) bool {
 	for _, precision := range [...]int{-1, 16} {
-		if printed, _ := figured(strconv.FormatFloat(x, 'e', precision, 64)); printed == f {
+		if printed, _ := parseFigure(strconv.FormatFloat(x, 'e', precision, 64)); printed == f {
 			return true
 		}
 	}

@@ -95,14 +95,14 @@ func dialect(head []byte) Dialect {
 		return JepsenLog
 	case !isMap || !bytes.HasPrefix(inner, []byte(`"`)) && (inArray || !bytes.HasPrefix(inner, []byte("}"))):
 		return EDN
-	case ofPorcupine(text):
+	case isPorcupineRecord(text):
 		return Porcupine
 	case inArray || spread:
-		if ofJepsen(text) {
+		if isJepsenEvent(text) {
 			return JepsenList
 		}
 		return Array
-	case ofJepsen(firstLine(text)):
+	case isJepsenEvent(firstLine(text)):
 		return JepsenLine
 	}
 	return Lines
@@ -113,9 +113,9 @@ func firstLine(text []byte) []byte {
 	return line
 }
 
-// ofJepsen reports whether a JSON object, which may be truncated or malformed, is a Jepsen event and not one of the lab's
-// operations. The lab's operations have no top-level field "type" or "process".
-func ofJepsen(text []byte) bool {
+// isJepsenEvent reports whether a JSON object, which may be truncated or malformed, is a Jepsen event and not one of
+// the lab's operations. The lab's operations have no top-level field "type" or "process".
+func isJepsenEvent(text []byte) bool {
 	s := scanner{b: text}
 	found := false
 	whole := s.object(func(name []byte) bool {

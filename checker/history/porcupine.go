@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// ofPorcupine reports whether a JSON object, which may be cut off, is a porcupine.Operation or a porcupine.Event.
-func ofPorcupine(text []byte) bool {
+// isPorcupineRecord reports whether a JSON object, which may be cut off, is a porcupine.Operation or a porcupine.Event.
+func isPorcupineRecord(text []byte) bool {
 	s := scanner{b: text}
 	has := map[string]bool{}
 	s.object(func(name []byte) bool {

@@ -299,7 +299,7 @@ func (b *Book) balanced(e *Entry) {
 
 // legs checks that an entry has the legs that its payment should have in this shard.
 func (b *Book) legs(p *Payment, e *Entry) {
-	if p.vague() {
+	if p.amountsUnknown() {
 		return
 	}
 	want := p.Legs(e.Shard)
@@ -343,8 +343,8 @@ func sorted(m map[string]int64) []string {
 	return all
 }
 
-// broken records a break or its correction.
-func (b *Book) broken(e *Entry) {
+// recordBreak records a break or its correction.
+func (b *Book) recordBreak(e *Entry) {
 	name := e.Shard + " " + e.Item
 	x := b.Breaks[name]
 	switch e.Kind {

@@ -2,22 +2,22 @@ package ledger
 
 import "slices"
 
-// A folder replays one shard's log. It tracks balances, reservations and the sums of windows.
-type folder struct {
+// A logReplay replays one shard's log. It tracks balances, reservations and the sums of windows.
+type logReplay struct {
 	*Book
-	log      *Log
-	now      map[string]*Version // by account
-	reserved map[string][]Leg    // positive amounts, by payment
-	touched  []string            // the accounts that the current entry changed
-	nets     map[uint64]net      // by window
-	vague    map[uint64]bool     // windows that have a payment whose amounts are unknown
+	log            *Log
+	now            map[string]*Version // by account
+	reserved       map[string][]Leg    // positive amounts, by payment
+	touched        []string            // the accounts that the current entry changed
+	nets           map[uint64]net      // by window
+	amountsUnknown map[uint64]bool     // windows that have a payment whose amounts are unknown
 }
 
 // fold replays a shard's log, records the versions of its accounts, and checks each entry.
 func (b *Book) fold(l *Log) {
-	f := &folder{
+	f := &logReplay{
 		Book: b, log: l, now: map[string]*Version{}, reserved: map[string][]Leg{},
-		nets: map[uint64]net{}, vague: map[uint64]bool{},
+		nets: map[uint64]net{}, amountsUnknown: map[uint64]bool{},
 	}
 	for _, e := range l.Entries {
 		f.apply(e)
@@ -25,7 +25,7 @@ func (b *Book) fold(l *Log) {
 	}
 }
 
-func (f *folder) apply(e *Entry) {
+func (f *logReplay) apply(e *Entry) {
 	p := f.Payments[e.Payment]
 	if e.Payment != "" && p == nil {
 		f.unknown(e)
@@ -42,7 +42,7 @@ func (f *folder) apply(e *Entry) {
 		f.decided(e, p)
 	case "planted", "corrected":
 		f.post(e)
-		f.broken(e)
+		f.recordBreak(e)
 	case "closed":
 		f.windowClosed(e)
 	case "settled":
@@ -52,7 +52,7 @@ func (f *folder) apply(e *Entry) {
 }
 
 // record saves a version of each account that e changed, and checks that none is overdrawn.
-func (f *folder) record(e *Entry) {
+func (f *logReplay) record(e *Entry) {
 	for _, name := range f.touched {
 		v := f.now[name]
 		if v.Posted-v.Pending < 0 && !Own(name) {
@@ -63,14 +63,14 @@ func (f *folder) record(e *Entry) {
 	f.touched = f.touched[:0]
 }
 
-func (f *folder) account(name string) *Version {
+func (f *logReplay) account(name string) *Version {
 	if f.now[name] == nil {
 		f.now[name] = &Version{Posted: f.log.Opening[name]}
 	}
 	return f.now[name]
 }
 
-func (f *folder) change(name string, posted, pending int64) {
+func (f *logReplay) change(name string, posted, pending int64) {
 	v := f.account(name)
 	v.Posted += posted
 	v.Pending += pending
@@ -79,13 +79,13 @@ func (f *folder) change(name string, posted, pending int64) {
 	}
 }
 
-func (f *folder) post(e *Entry) {
+func (f *logReplay) post(e *Entry) {
 	for _, leg := range e.Legs {
 		f.change(leg.Account, leg.Amount, 0)
 	}
 }
 
-func (f *folder) release(payment string) {
+func (f *logReplay) release(payment string) {
 	for _, r := range f.reserved[payment] {
 		f.change(r.Account, 0, -r.Amount)
 	}
@@ -94,7 +94,7 @@ func (f *folder) release(payment string) {
 
 // In the methods below, p is nil if the entry that accepted the payment was not read.
 
-func (f *folder) prepared(e *Entry, p *Payment) {
+func (f *logReplay) prepared(e *Entry, p *Payment) {
 	for _, leg := range e.Legs {
 		if leg.Amount < 0 && !Own(leg.Account) {
 			f.change(leg.Account, 0, -leg.Amount)
@@ -112,7 +112,7 @@ func (f *folder) prepared(e *Entry, p *Payment) {
 	f.legs(p, e)
 }
 
-func (f *folder) released(e *Entry, p *Payment) {
+func (f *logReplay) released(e *Entry, p *Payment) {
 	f.release(e.Payment)
 	if p == nil {
 		return
@@ -124,11 +124,11 @@ func (f *folder) released(e *Entry, p *Payment) {
 	x.Released = e
 }
 
-func (f *folder) posted(e *Entry, p *Payment) {
+func (f *logReplay) posted(e *Entry, p *Payment) {
 	f.release(e.Payment)
 	f.post(e)
-	if len(e.Windows) > 0 && (p == nil || p.vague()) {
-		f.vague[e.Windows[0].Window] = true
+	if len(e.Windows) > 0 && (p == nil || p.amountsUnknown()) {
+		f.amountsUnknown[e.Windows[0].Window] = true
 	}
 	if p == nil {
 		return
@@ -139,13 +139,13 @@ func (f *folder) posted(e *Entry, p *Payment) {
 	}
 	x.Posted = e
 	f.legs(p, e)
-	f.placed(p, e, f.nets)
+	f.addToWindow(p, e, f.nets)
 }
 
 // decided checks that a payment is voided for insufficient funds only if the account lacks them.
-func (f *folder) decided(e *Entry, p *Payment) {
+func (f *logReplay) decided(e *Entry, p *Payment) {
 	name := e.Short()
-	if Shard(name) != f.log.Shard || f.log.First > 0 || p == nil || p.vague() {
+	if Shard(name) != f.log.Shard || f.log.First > 0 || p == nil || p.amountsUnknown() {
 		return
 	}
 	if v, needed := f.account(name), -p.Legs(f.log.Shard)[name]; v.Posted-v.Pending >= needed {
@@ -154,21 +154,21 @@ func (f *folder) decided(e *Entry, p *Payment) {
 	}
 }
 
-func (f *folder) windowClosed(e *Entry) {
+func (f *logReplay) windowClosed(e *Entry) {
 	last := f.closed[f.log.Shard]
 	if e.Region != Region(f.log.Shard) || last > 0 && e.Size != last+1 {
 		f.breach(Window, e, "window %d of %s is closed out of order, after window %d of %s",
 			e.Size, e.Region, last, Region(f.log.Shard))
 	}
-	if whole := f.log.First == 0 || last > 0; whole && !f.vague[e.Size] {
-		f.come(e, f.nets[e.Size])
+	if whole := f.log.First == 0 || last > 0; whole && !f.amountsUnknown[e.Size] {
+		f.checkWindowTotals(e, f.nets[e.Size])
 	}
 	f.closed[f.log.Shard] = max(last, e.Size)
 	at := Place{e.Region, e.Size}
 	f.parted[at] = append(f.parted[at], e)
 }
 
-func (f *folder) windowSettled(e *Entry) {
+func (f *logReplay) windowSettled(e *Entry) {
 	at := Place{e.Region, e.Size}
 	if first := f.Settled[at]; first != nil {
 		f.breach(Window, e, "window %d of %s is settled a second time, after entry %d", e.Size, e.Region, first.Index)

@@ -84,9 +84,9 @@ func Convert(amount, rate int64) (in, residue int64, ok bool) {
 	return int64(q), int64(r), q < 1<<62
 }
 
-// vague reports whether the payment's amounts are unknown. That is so if it reverses a compacted payment, or if its quote and
-// its decision are in an unread part of the log.
-func (p *Payment) vague() bool {
+// amountsUnknown reports whether the payment's amounts are unknown. That is so if it reverses a compacted payment, or
+// if its quote and its decision are in an unread part of the log.
+func (p *Payment) amountsUnknown() bool {
 	return p.Accepted.Reverses != "" && p.Original == nil || p.Exchanges() && p.Rate == 0 && p.Decided == nil
 }
 

@@ -9,8 +9,8 @@ import (
 
 type net map[string]*Net // by currency
 
-// placed checks the window in which a payment is posted in this shard, and adds the payment to that window's totals.
-func (b *Book) placed(p *Payment, e *Entry, nets map[uint64]net) {
+// addToWindow checks the window in which a payment is posted in this shard, and adds the payment to that window's totals.
+func (b *Book) addToWindow(p *Payment, e *Entry, nets map[uint64]net) {
 	here := Region(e.Shard)
 	regions := p.Regions()
 	from, to := Shard(p.Accepted.From), Shard(p.Accepted.To)
@@ -57,8 +57,8 @@ func (b *Book) placed(p *Payment, e *Entry, nets map[uint64]net) {
 // totals formats a window's sums in one currency.
 func (n Net) totals() string { return fmt.Sprintf("%d out and %d in (count %d)", n.Out, n.In, n.Count) }
 
-// come checks the totals that a shard reports for a window.
-func (b *Book) come(e *Entry, n net) {
+// checkWindowTotals checks the totals that a shard reports for a window.
+func (b *Book) checkWindowTotals(e *Entry, n net) {
 	told := map[string]Net{}
 	for _, x := range e.Nets {
 		told[x.Currency] = x
@@ -121,7 +121,7 @@ func (b *Book) windows() {
 			}
 			continue
 		}
-		b.come(e, sum)
+		b.checkWindowTotals(e, sum)
 		b.moved(e)
 	}
 }

@@ -26,7 +26,7 @@ func BoundedCounter(least, most int64) Model[int64] {
 			case Value:
 				return in.Key
 			}
-			panic(foreign(in))
+			panic(unsupportedOp(in))
 		},
 		Step: func(s int64, in, out any) (int64, error) {
 			switch in := in.(type) {
@@ -54,7 +54,7 @@ func BoundedCounter(least, most int64) Model[int64] {
 				}
 				return s, nil
 			}
-			return s, foreign(in)
+			return s, unsupportedOp(in)
 		},
 		Say: saySimple,
 		Binds: func(in, out any) (gives, needs []string) {

@@ -32,7 +32,7 @@ func Mutex() Model[Holder] {
 			case Release:
 				return in.Key
 			}
-			panic(foreign(in))
+			panic(unsupportedOp(in))
 		},
 		Step: func(s Holder, in, out any) (Holder, error) {
 			done := true
@@ -46,7 +46,7 @@ func Mutex() Model[Holder] {
 					s = after(s, out, Holder{})
 				}
 			default:
-				return s, foreign(in)
+				return s, unsupportedOp(in)
 			}
 			if did, ok := out.(bool); ok && did != done {
 				return s, fmt.Errorf("%s", s)
@@ -117,7 +117,7 @@ func FencedLease() Model[Lease] {
 			case Use:
 				return in.Key
 			}
-			panic(foreign(in))
+			panic(unsupportedOp(in))
 		},
 		Step: func(s Lease, in, out any) (Lease, error) {
 			switch in := in.(type) {
@@ -143,7 +143,7 @@ func FencedLease() Model[Lease] {
 				}
 				return s, nil
 			}
-			return s, foreign(in)
+			return s, unsupportedOp(in)
 		},
 		Say: saySimple,
 		Binds: func(in, out any) (gives, needs []string) {

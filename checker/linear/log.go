@@ -28,7 +28,7 @@ func AppendLog() Model[string] {
 			case Entries:
 				return in.Key
 			}
-			panic(foreign(in))
+			panic(unsupportedOp(in))
 		},
 		Step: func(s string, in, out any) (string, error) {
 			switch in := in.(type) {
@@ -43,7 +43,7 @@ func AppendLog() Model[string] {
 				}
 				return s, nil
 			}
-			return s, foreign(in)
+			return s, unsupportedOp(in)
 		},
 		Say:  saySimple,
 		Show: showValues,

@@ -135,9 +135,9 @@ func operations(ops []Op) []porcupine.Operation {
 // racedBytes limits Porcupine's memory in a race. Porcupine stores one bit per operation with each state.
 const racedBytes = 256 << 20
 
-// A tamed model guards a model for Porcupine. Porcupine runs its own goroutines, where a panic would end the program, and it
-// takes quadratic time to merge a set of states.
-type tamed struct {
+// A guardedModel wraps a model for Porcupine. Porcupine runs its own goroutines, where a panic would end the program,
+// and it takes quadratic time to merge a set of states.
+type guardedModel struct {
 	porcupine.Model
 	broke atomic.Value // the text of the first panic
 	vast  atomic.Bool  // a set of states was too large
@@ -146,8 +146,8 @@ type tamed struct {
 // statesMost is how many states a branching model may be in at once.
 const statesMost = 1000
 
-func tame[S comparable](m *Model[S], pay func() bool) *tamed {
-	t := &tamed{Model: asPorcupine(m, pay)}
+func guardModel[S comparable](m *Model[S], pay func() bool) *guardedModel {
+	t := &guardedModel{Model: asPorcupine(m, pay)}
 	step, seed := t.Step, maphash.MakeSeed() // the seed does not affect results: equal hashes are compared in full
 	t.Step = func(state, in, out any) (ok bool, next any) {
 		if set, many := state.([]any); many && len(set) > statesMost {
@@ -173,7 +173,7 @@ func tame[S comparable](m *Model[S], pay func() bool) *tamed {
 // porcupine decides one object with Porcupine, within the steps and the context of a budget.
 func (m *Model[S]) porcupine(ops []Op, b Budget) history.Verdict {
 	n, most := 0, min(b.Steps, racedBytes/(len(ops)/8+100))
-	model := tame(m, func() bool {
+	model := guardModel(m, func() bool {
 		n++
 		if n%1024 == 0 && b.over() != "" {
 			n = most + 1
@@ -201,7 +201,7 @@ func picture[S comparable](m *Model[S], part, small []Op, w io.Writer) error {
 			continue
 		}
 		n := 0
-		model := tame(m, func() bool { n++; return n <= pictureSteps })
+		model := guardModel(m, func() bool { n++; return n <= pictureSteps })
 		_, info = porcupine.CheckOperationsVerbose(model.Model, operations(shown), 0)
 		if p := model.broke.Load(); p != nil {
 			return fmt.Errorf("linear: picture: %v", p)

@@ -39,7 +39,7 @@ func FIFOQueue() Model[string] {
 				front, rest, some := strings.Cut(s, stop)
 				return taken(s, front, rest, some, out, "next in the queue")
 			}
-			return s, foreign(in)
+			return s, unsupportedOp(in)
 		},
 		Say:   saySimple,
 		Show:  showValues,
@@ -107,7 +107,7 @@ func UnorderedQueue() Model[string] {
 				}
 				return all, nil
 			}
-			return nil, foreign(in)
+			return nil, unsupportedOp(in)
 		},
 		Say:   saySimple,
 		Show:  showValues,
@@ -129,7 +129,7 @@ func Stack() Model[string] {
 			case Pop:
 				return in.Key
 			}
-			panic(foreign(in))
+			panic(unsupportedOp(in))
 		},
 		Step: func(s string, in, out any) (string, error) {
 			switch in := in.(type) {
@@ -139,7 +139,7 @@ func Stack() Model[string] {
 				top, rest, some := strings.Cut(s, stop)
 				return taken(s, top, rest, some, out, "on top of the stack")
 			}
-			return s, foreign(in)
+			return s, unsupportedOp(in)
 		},
 		Say:   saySimple,
 		Show:  showValues,
@@ -155,7 +155,7 @@ func queueKey(in any) string {
 	case Dequeue:
 		return in.Key
 	}
-	panic(foreign(in))
+	panic(unsupportedOp(in))
 }
 
 func showValues(s string) string {

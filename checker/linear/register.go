@@ -61,7 +61,7 @@ func CASRegister(initial string) Model[string] {
 				}
 				return s, nil
 			}
-			return s, foreign(in)
+			return s, unsupportedOp(in)
 		},
 		Say: saySimple,
 		Binds: func(in, out any) (gives, needs []string) {
@@ -100,16 +100,16 @@ func registerKey(in any) string {
 	case Delete:
 		return in.Key
 	}
-	panic(foreign(in))
+	panic(unsupportedOp(in))
 }
 
 // holds is the error for an impossible read. It has the register's actual value.
 type holds struct{ key, value string }
 
-func (h holds) Error() string { return thing(h.key) + " is " + h.value }
+func (h holds) Error() string { return registerName(h.key) + " is " + h.value }
 
-// thing returns the name of a register, for messages.
-func thing(key string) string {
+// registerName returns the name of a register, for messages.
+func registerName(key string) string {
 	if key == "" {
 		return "the value"
 	}
@@ -124,8 +124,8 @@ func valued(key, value string) string {
 	return key + "=" + value
 }
 
-// foreign returns the error for an operation that a model does not know.
-func foreign(in any) error { return fmt.Errorf("linear: the model has no operation %T", in) }
+// unsupportedOp returns the error for an operation that a model does not know.
+func unsupportedOp(in any) error { return fmt.Errorf("linear: the model has no operation %T", in) }
 
 // saySimple describes the operations of the small models.
 func saySimple(in, out any) string {
@@ -221,7 +221,7 @@ func MultiRegister(initial map[string]string, absent string) Model[string] {
 		Step: func(s string, in, out any) (string, error) {
 			steps, ok := in.(RegisterSteps)
 			if !ok {
-				return s, foreign(in)
+				return s, unsupportedOp(in)
 			}
 			reads, _ := out.([]RegisterRead)
 			for i, step := range steps {

@@ -38,7 +38,7 @@ func Set() Model[string] {
 			case Members:
 				return in.Key
 			}
-			panic(foreign(in))
+			panic(unsupportedOp(in))
 		},
 		Step: func(s string, in, out any) (string, error) {
 			switch in := in.(type) {
@@ -74,7 +74,7 @@ func Set() Model[string] {
 				}
 				return s, nil
 			}
-			return s, foreign(in)
+			return s, unsupportedOp(in)
 		},
 		Say:  saySimple,
 		Show: showSet,

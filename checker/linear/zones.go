@@ -107,7 +107,7 @@ func checkZones(initial string, ops []Op) (Finding, bool) {
 	})
 	for i := 1; i < len(forward); i++ {
 		if a, b := forward[i-1], forward[i]; b.ended < a.begun {
-			return circle(initial, ops, a, b), true
+			return zoneCycle(initial, ops, a, b), true
 		}
 	}
 	for n := range all {
@@ -123,14 +123,14 @@ func checkZones(initial string, ops []Op) (Finding, bool) {
 			return 1
 		})
 		if at > 0 && z.ended < forward[at-1].begun {
-			return circle(initial, ops, forward[at-1], z), true
+			return zoneCycle(initial, ops, forward[at-1], z), true
 		}
 	}
 	return Finding{Verdict: history.Pass}, true
 }
 
-// circle returns the failure for two zones that must each precede the other.
-func circle(initial string, ops []Op, a, b *zone) Finding {
+// zoneCycle returns the failure for two zones that must each precede the other.
+func zoneCycle(initial string, ops []Op, a, b *zone) Finding {
 	if stale(ops, b, a) {
 		a, b = b, a
 	}
@@ -158,7 +158,7 @@ func circle(initial string, ops []Op, a, b *zone) Finding {
 			after = "and " + va + " was never written back"
 		}
 		return bad(at, "%s (%s) cannot happen: %s was %s from %s, when %s's %s, %s",
-			saySimple(r.In, va), who(r), thing(r.In.(Read).Key), vb, clock(f.over()), client(f), how, after)
+			saySimple(r.In, va), who(r), registerName(r.In.(Read).Key), vb, clock(f.over()), client(f), how, after)
 	}
 	say := func(x int32) string { return saySimple(ops[x].In, ops[x].Out) + " (" + who(&ops[x]) + ")" }
 	return bad(at, "the writes of %s and %s have no valid order: "+

@@ -183,10 +183,10 @@ type contradiction struct {
 	hops []hop
 }
 
-// holdsUp decides a model whose demands are all known. It looks for an order of each key's versions that meets them or, if
-// base is set, for an order of transactions that also contains base. It returns a contradiction, or nil if there is such an
-// order.
-func (x *facts) holdsUp(demands []demand, base *edges) *contradiction {
+// findContradiction decides a model whose demands are all known. It looks for an order of each key's versions that
+// meets them or, if base is set, for an order of transactions that also contains base. It returns a contradiction, or
+// nil if there is such an order.
+func (x *facts) findContradiction(demands []demand, base *edges) *contradiction {
 	for _, d := range demands {
 		if one := d.one(d.low); x.contradicts(one) {
 			return &contradiction{core: []demand{one}}
@@ -247,7 +247,7 @@ func (x *facts) holdsUp(demands []demand, base *edges) *contradiction {
 		c := &contradiction{}
 		for i, h := range hops {
 			if h.edge == ww {
-				c.core = append(c.core, meant(demands, node, h))
+				c.core = append(c.core, demandOfHop(demands, node, h))
 			}
 			if base == nil {
 				hops[i].from, hops[i].to = x.writer[h.from], x.writer[h.to]
@@ -267,8 +267,8 @@ func into(write bool) edge {
 	return relay
 }
 
-// meant returns the first single demand that a hop stands for.
-func meant(demands []demand, node func(w int32) int32, h hop) (found demand) {
+// demandOfHop returns the first single demand that a hop stands for.
+func demandOfHop(demands []demand, node func(w int32) int32, h hop) (found demand) {
 	for _, d := range demands {
 		if node(d.then) == h.to && !d.each(func(d demand) bool { found = d; return node(d.first) != h.from }) {
 			return found
@@ -280,7 +280,7 @@ func meant(demands []demand, node func(w int32) int32, h hop) (found demand) {
 // demanding reports an anomaly if the demands contradict. flow returns the graph of reads and sessions, which explains how
 // reader depends on first for demands that do not record it.
 func (f *findings) demanding(x *facts, name string, base *edges, demands []demand, flow func() graph) {
-	c := x.holdsUp(demands, base)
+	c := x.findContradiction(demands, base)
 	if c == nil {
 		return
 	}

@@ -48,7 +48,7 @@ func (r *registers) assumeOrders() {
 				why[[2]int32{u.first, u.last}] = fmt.Sprintf("because %s used the two versions in that order", r.name(u.txn))
 			}
 		}
-		if !r.sound(&es, why, uses[k]) {
+		if !r.acyclicVersions(&es, why, uses[k]) {
 			continue
 		}
 		for i, a := range es.from {
@@ -157,8 +157,8 @@ func (r *registers) ranked(uses []use, follow func(a, b use, how string)) {
 	}
 }
 
-// sound reports whether the version order of a key is acyclic. If it is not, sound records the anomaly.
-func (r *registers) sound(es *edges, why map[[2]int32]string, uses []use) bool {
+// acyclicVersions reports whether the version order of a key is acyclic. If it is not, it records the anomaly.
+func (r *registers) acyclicVersions(es *edges, why map[[2]int32]string, uses []use) bool {
 	local, back := map[int32]int32{}, []int32{}
 	number := func(v int32) int32 {
 		n, ok := local[v]

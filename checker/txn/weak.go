@@ -11,9 +11,9 @@ import (
 // the demands contradict neither each other nor the known order.
 func (f *findings) weak(x *facts) {
 	reads, sessions := func() graph { return x.flow(false) }, func() graph { return x.flow(true) }
-	f.demanding(x, "receding-read", x.wrBase(false), x.receding(false), reads)
+	f.demanding(x, "receding-read", x.wrBase(false), x.atomicViewDemands(false), reads)
 	if f.counts["receding-read"] == 0 {
-		f.demanding(x, "fractured-read", x.wrBase(false), x.receding(true), reads)
+		f.demanding(x, "fractured-read", x.wrBase(false), x.atomicViewDemands(true), reads)
 	}
 	if !f.breaks("causal") || f.sought("causal-violation") {
 		demands, ok := x.causal()
@@ -74,9 +74,9 @@ func (x *facts) wrBase(sessions bool) *edges {
 	return &es
 }
 
-// receding demands that, after a transaction has read from another, its later reads see all writes of the other. If any is
-// set, this applies to all its reads.
-func (x *facts) receding(any bool) []demand {
+// atomicViewDemands demands that, after a transaction has read from another, its later reads see all writes of the
+// other. If any is set, this applies to all its reads.
+func (x *facts) atomicViewDemands(any bool) []demand {
 	var demands []demand
 	for t := range int32(len(x.txns)) {
 		if !x.in[t] {

@@ -92,7 +92,7 @@ func (c *Campaign) Fill(sum *labs.Sum, lab labs.Lab, guarantees []labs.Guarantee
 			}
 		}
 		for _, old := range known { // a group's main guarantee may have changed since it was shrunk
-			if old.Shrunk != "" && g.Shrunk == "" && old.Verdict == g.Verdict && broke(g, old.ID) {
+			if old.Shrunk != "" && g.Shrunk == "" && old.Verdict == g.Verdict && violated(g, old.ID) {
 				g.Shrunk, g.Regression = old.Shrunk, old.Regression
 			}
 		}
@@ -106,8 +106,8 @@ func (c *Campaign) Fill(sum *labs.Sum, lab labs.Lab, guarantees []labs.Guarantee
 	slices.Sort(c.Unreached)
 }
 
-// broke reports whether some run of a group violated the guarantee id.
-func broke(g labs.Group, id string) bool { return g.ID == id || slices.Contains(g.Also, id) }
+// violated reports whether some run of a group violated the guarantee id.
+func violated(g labs.Group, id string) bool { return g.ID == id || slices.Contains(g.Also, id) }
 
 // Save writes campaign.json atomically.
 func (c *Campaign) Save(dir string) error {
@@ -180,7 +180,7 @@ func (l *Leader) Lead(ctx context.Context, c *nats.Conn) (err error) {
 	if l.js, err = jetstream.New(c); err != nil {
 		return err
 	}
-	if err = l.recall(); err != nil {
+	if err = l.loadCounted(); err != nil {
 		return err
 	}
 	defer l.file.Close()
@@ -204,7 +204,7 @@ func (l *Leader) gather(ctx context.Context) error {
 	heard, saved := time.Now(), time.Time{}
 	warned := false
 	var results jetstream.Consumer
-	for ctx.Err() == nil && (len(l.done) < l.portions() || l.shrinking() > 0 || slices.ContainsFunc(l.Campaign.Groups, l.large)) {
+	for ctx.Err() == nil && (len(l.done) < l.portions() || l.shrinking() > 0 || slices.ContainsFunc(l.Campaign.Groups, l.needsShrinking)) {
 		if results == nil {
 			_, stream, err := streams(ctx, l.js)
 			if err == nil {
@@ -249,7 +249,7 @@ func (l *Leader) gather(ctx context.Context) error {
 			saved = time.Now()
 		}
 		if time.Since(heard) > silence {
-			if idle := l.heal(ctx); idle && !warned {
+			if idle := l.resendLost(ctx); idle && !warned {
 				l.say("no worker of this build is connected: start one with lab worker")
 				warned = true
 			}
@@ -273,8 +273,8 @@ func (l *Leader) shrinking() (n int) {
 	return n
 }
 
-// recall reads the results that were counted before a restart. It discards a last line that a crash has truncated.
-func (l *Leader) recall() error {
+// loadCounted reads the results that were counted before a restart. It discards a last line that a crash has truncated.
+func (l *Leader) loadCounted() error {
 	l.sum, l.done, l.out, l.asked = &labs.Sum{}, map[int]bool{}, map[int]bool{}, map[string]int{}
 	path := filepath.Join(l.Dir, portionsFile)
 	text, err := os.ReadFile(path)
@@ -375,7 +375,7 @@ func (l *Leader) handOut(ctx context.Context) error {
 		}
 	}
 	for _, g := range l.Campaign.Groups {
-		if !l.large(g) || l.shrinking() > 1 {
+		if !l.needsShrinking(g) || l.shrinking() > 1 {
 			continue
 		}
 		number := -1 - len(l.asked)
@@ -387,10 +387,10 @@ func (l *Leader) handOut(ctx context.Context) error {
 	return nil
 }
 
-// large reports whether a group failed and no shrink task has been sent for it.
-func (l *Leader) large(g labs.Group) bool {
+// needsShrinking reports whether a group failed and no shrink task has been sent for it.
+func (l *Leader) needsShrinking(g labs.Group) bool {
 	for id := range l.asked {
-		if broke(g, id) {
+		if violated(g, id) {
 			return false
 		}
 	}
@@ -429,7 +429,7 @@ func (l *Leader) smallest(ctx context.Context, r *Result) error {
 	delete(l.out, l.asked[r.Promise])
 	for i := range l.Campaign.Groups {
 		g := &l.Campaign.Groups[i]
-		if !broke(*g, r.Promise) || g.Verdict != history.Fail || g.Shrunk != "" || r.Regression == "" {
+		if !violated(*g, r.Promise) || g.Verdict != history.Fail || g.Shrunk != "" || r.Regression == "" {
 			continue
 		}
 		folder, err := l.Smallest(ctx, r.Regression)
@@ -460,9 +460,9 @@ func (l *Leader) forget(ctx context.Context) {
 	}
 }
 
-// heal sends the outstanding tasks again if the server no longer has them, as after the loss of its disk. idle is true if no
-// worker is connected.
-func (l *Leader) heal(ctx context.Context) (idle bool) {
+// resendLost sends the outstanding tasks again if the server no longer has them, as after the loss of its disk. idle is
+// true if no worker is connected.
+func (l *Leader) resendLost(ctx context.Context) (idle bool) {
 	work, _, err := streams(ctx, l.js)
 	if err != nil {
 		return false

@@ -11,7 +11,7 @@ import (
 // A Bug is a known bug and its place in the source code.
 type Bug struct {
 	nodes.Bug
-	Places []Place // the most telling place comes first
+	Places []Place // the most relevant place comes first
 }
 
 // A Place is a piece of code that a known bug switches on.

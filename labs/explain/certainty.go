@@ -121,7 +121,7 @@ func certainFrom(points []Point) int {
 	return i
 }
 
-// moments returns the first moments from which the run is continued, the most telling first.
+// moments returns the first moments from which the run is continued, the most relevant first.
 func (x *Explanation) moments() []time.Duration {
 	ops := x.evidence()
 	first, last := ops[0], ops[len(ops)-1]

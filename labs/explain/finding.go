@@ -23,7 +23,7 @@ type observation struct {
 // maxFindings is the number of findings that a story keeps.
 const maxFindings = 5
 
-// observations returns the unusual facts in a slice, the most telling first.
+// observations returns the unusual facts in a slice, the most relevant first.
 func (s *slice) observations() []observation {
 	all := s.detect(s.lostWrite, s.earlyAcknowledgement, s.changedRequest, s.complaint, s.answerWithoutPeers, s.repeatedRequest, s.undelivered,
 		s.missingCopy, s.unanswered, s.repetition, s.overlap)

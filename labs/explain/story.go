@@ -12,7 +12,7 @@ import (
 // A Story is the causal slice of a violation in words.
 type Story struct {
 	// Findings are facts in the slice that deserve attention, such as a reply that left before its write was synced. The
-	// most telling one comes first.
+	// most relevant one comes first.
 	Findings []Finding
 	Steps    []Step     // in the order of time
 	Slice    []trace.ID // all events of the slice, in order; a step may stand for several

@@ -18,9 +18,9 @@ import (
 //
 //	Txn{Number: 7, Steps: []Step{{Do: "append", Key: "k7", Value: 5}}}  is  txn number=7 [append k7 value=5]
 //
-// Of a long list, only the ends and the elements near a highlighted word (see telling) are shown. Two different bodies may
-// therefore give the same text; full returns the whole body.
-func words(body any, tell telling) string {
+// Of a long list, only the ends and the elements near a highlighted word (see highlights) are shown. Two different
+// bodies may therefore give the same text; full returns the whole body.
+func words(body any, tell highlights) string {
 	if body == nil {
 		return ""
 	}
@@ -107,7 +107,7 @@ func next(dec *json.Decoder, field string) value {
 }
 
 // words returns the text of a value. If top is true, it omits the outer brackets.
-func (v value) words(top bool, tell telling) string {
+func (v value) words(top bool, tell highlights) string {
 	if v.open == 0 || len(v.parts) == 0 {
 		text := v.text
 		switch {
@@ -154,7 +154,7 @@ func (v value) plain() bool {
 
 // shortened returns the parts of v. Of a long list of scalars, it keeps only ends elements at each end, and near elements on
 // each side of a highlighted word.
-func (v value) shortened(ends, near int, tell telling) []value {
+func (v value) shortened(ends, near int, tell highlights) []value {
 	n := len(v.parts)
 	if !v.plain() || n <= 2*ends+4 {
 		return v.parts
@@ -176,7 +176,7 @@ func (v value) shortened(ends, near int, tell telling) []value {
 
 // mostRelevant returns the elements of a list of objects. Of a long list it keeps the first, the last, and the few that
 // the reason of the failure mentions most.
-func (v value) mostRelevant(tell telling) (kept []value) {
+func (v value) mostRelevant(tell highlights) (kept []value) {
 	const long, few = 12, 4
 	if len(v.parts) <= long {
 		return v.parts
@@ -196,15 +196,15 @@ func (v value) mostRelevant(tell telling) (kept []value) {
 	return kept
 }
 
-// A telling is the set of words to highlight: those in the reason of a failure that contain a digit. They are usually keys and
-// values.
-type telling map[string]bool
+// highlights is the set of words to highlight: those in the reason of a failure that contain a digit. They are usually
+// keys and values.
+type highlights map[string]bool
 
 // counts matches "196 of 1409", whose numbers are neither keys nor values.
 var counts = regexp.MustCompile(`\b[0-9]+ of [0-9]+ `)
 
-func newTelling(reason string) telling {
-	tell := telling{}
+func newHighlights(reason string) highlights {
+	tell := highlights{}
 	before := ""
 	for _, w := range pieces(counts.ReplaceAllString(reason, "")) {
 		if isWord(w) {
@@ -227,7 +227,7 @@ type piece struct {
 }
 
 // mark splits text into pieces, so that the words in tell can be highlighted.
-func (tell telling) mark(text string) []piece {
+func (tell highlights) mark(text string) []piece {
 	var out []piece
 	for _, w := range pieces(text) {
 		told := tell[w]

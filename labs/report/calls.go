@@ -13,7 +13,7 @@ import (
 // A notation writes the operations of a run: as function calls if the run has AsCall, and otherwise as bodies.
 type notation struct {
 	run  *labs.Run
-	tell telling
+	tell highlights
 
 	room   int // the most letters for which a bar is widened
 	shapes map[reflect.Type]shape
@@ -21,7 +21,7 @@ type notation struct {
 
 // newNotation returns the notation for a failure with the given reason and number of cited operations.
 func newNotation(run *labs.Run, reason string, cited int) notation {
-	n := notation{run, newTelling(reason), 60, map[reflect.Type]shape{}}
+	n := notation{run, newHighlights(reason), 60, map[reflect.Type]shape{}}
 	if !n.calls() && cited > 2 {
 		n.room = 40
 	}
@@ -113,7 +113,7 @@ func (n notation) call(op *history.Op, ends, near int) (call, result string) {
 }
 
 // literal writes a value in the syntax of JSON. Unlike words and label, it keeps null and false.
-func (v value) literal(ends, near int, tell telling) string {
+func (v value) literal(ends, near int, tell highlights) string {
 	switch {
 	case v.word && v.text != "…" && v.text != `""`:
 		return strconv.Quote(v.text)

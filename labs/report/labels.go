@@ -268,7 +268,7 @@ func trim(ranks []int, sep string, room int, rows ...[]string) []string {
 }
 
 // relevance scores the values in v that the reason of the failure mentions: 3 for each string and 1 for each number.
-func (v value) relevance(tell telling) int {
+func (v value) relevance(tell highlights) int {
 	rank := 0
 	for _, p := range v.parts {
 		rank += p.relevance(tell)
@@ -283,7 +283,7 @@ func (v value) relevance(tell telling) int {
 }
 
 // label writes a value briefly. Numbers keep their field names, except for "value". Empty lists are written as "[]".
-func (v value) label(tell telling) string {
+func (v value) label(tell highlights) string {
 	switch {
 	case v.word:
 		return cut(v.text, maxWord)

@@ -128,7 +128,7 @@ func newFailure(run *labs.Run, j labs.Judged) (failure, bool) {
 
 // choose selects from more than maxNamed cited operations. It returns those whose client and time the reason mentions.
 // If they are fewer than two or still too many, it returns the first and the last operations.
-func choose(h *history.History, cited []int, tell telling) []int {
+func choose(h *history.History, cited []int, tell highlights) []int {
 	mentions := func(t time.Duration) bool { return tell[strings.TrimSuffix(at(t), " s")] }
 	mentioned := slices.DeleteFunc(slices.Clone(cited), func(i int) bool {
 		op := &h.Ops[i]

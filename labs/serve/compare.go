@@ -26,8 +26,8 @@ type row struct {
 	Differ     bool
 }
 
-// A promise holds the results of one guarantee in two runs. A or B is nil if that run lacks the guarantee.
-type promise struct {
+// A guaranteePair holds the results of one guarantee in two runs. A or B is nil if that run lacks the guarantee.
+type guaranteePair struct {
 	ID, Name, Statement string
 	A, B                *labs.GuaranteeResult
 }
@@ -36,8 +36,8 @@ type compareBody struct {
 	A, B    *side
 	Asked   []row // the options that differ
 	Same    int   // the number of options that are equal
-	Changed []promise
-	Alike   []promise
+	Changed []guaranteePair
+	Alike   []guaranteePair
 	Figures []row
 	Faults  []row
 	Others  []*run // if only one run was named: candidates to compare it with
@@ -123,7 +123,7 @@ func compared(a, b *side) compareBody {
 	})
 	for i := range a.results.Guarantees {
 		g := &a.results.Guarantees[i]
-		p := promise{ID: g.ID, Name: g.Name, Statement: g.Statement, A: g}
+		p := guaranteePair{ID: g.ID, Name: g.Name, Statement: g.Statement, A: g}
 		for j := range b.results.Guarantees {
 			if b.results.Guarantees[j].ID == g.ID {
 				p.B = &b.results.Guarantees[j]
@@ -134,7 +134,7 @@ func compared(a, b *side) compareBody {
 	for i := range b.results.Guarantees {
 		g := &b.results.Guarantees[i]
 		if !slices.ContainsFunc(a.results.Guarantees, func(o labs.GuaranteeResult) bool { return o.ID == g.ID }) {
-			body.place(promise{ID: g.ID, Name: g.Name, Statement: g.Statement, B: g})
+			body.place(guaranteePair{ID: g.ID, Name: g.Name, Statement: g.Statement, B: g})
 		}
 	}
 	p, q := a.results.Operations, b.results.Operations
@@ -148,7 +148,7 @@ func compared(a, b *side) compareBody {
 
 // place adds a guarantee to Alike if it has the same verdict in both runs, and otherwise to Changed, where violations come
 // first.
-func (b *compareBody) place(p promise) {
+func (b *compareBody) place(p guaranteePair) {
 	switch {
 	case p.A != nil && p.B != nil && p.A.Verdict == p.B.Verdict:
 		b.Alike = append(b.Alike, p)
@@ -163,7 +163,7 @@ func (b *compareBody) place(p promise) {
 	}
 }
 
-func (p promise) broke() bool {
+func (p guaranteePair) broke() bool {
 	return p.A != nil && p.A.Verdict == history.Fail || p.B != nil && p.B.Verdict == history.Fail
 }
 

@@ -225,7 +225,7 @@ func (x *index) lookAt(lab string) (changed bool) {
 func (x *index) open(at string) *folder {
 	var r results
 	if err := x.decode(at+"/"+labs.ResultsFile, &r, &r.Format); err == nil {
-		return &folder{run: alone(at, r)}
+		return &folder{run: singleRun(at, r)}
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return &folder{fail: err.Error()}
 	}
@@ -295,8 +295,8 @@ type finding struct {
 	Tier labs.Tier `json:"tier"`
 }
 
-// alone returns the entry of a single run from its results.
-func alone(at string, r results) *run {
+// singleRun returns the entry of a single run from its results.
+func singleRun(at string, r results) *run {
 	out := &run{
 		Path: at, Lab: r.Lab, Seed: r.Seed, Began: began(at), On: r.On, Nemesis: r.Nemesis, Bug: r.Bug, Image: r.Image,
 		Verdict: r.Verdict, Reason: r.Reason, Asked: r.Operations.Asked,

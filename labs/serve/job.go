@@ -89,8 +89,8 @@ func (j *job) State() jobState {
 	return s
 }
 
-// leaves matches the line in which a command prints its result folder.
-var leaves = regexp.MustCompile(`(?m)^(?:run folder|summary|campaign):\s+(.+)$`)
+// resultFolderLine matches the line in which a command prints its result folder.
+var resultFolderLine = regexp.MustCompile(`(?m)^(?:run folder|summary|campaign):\s+(.+)$`)
 
 // do starts a lab command in the background, and returns its job. It fails if too many jobs are running or the server is
 // closing.
@@ -124,7 +124,7 @@ func (s *Server) do(args ...string) (*job, error) {
 		if err != nil {
 			j.why = err.Error()
 		}
-		if found := leaves.FindAllSubmatch(j.text, -1); found != nil {
+		if found := resultFolderLine.FindAllSubmatch(j.text, -1); found != nil {
 			dir := filepath.ToSlash(string(found[len(found)-1][1]))
 			j.folder = path.Base(path.Dir(dir)) + "/" + path.Base(dir)
 		}
@@ -132,8 +132,8 @@ func (s *Server) do(args ...string) (*job, error) {
 	return j, nil
 }
 
-// underWay returns the jobs and the interactive runs that have not ended.
-func (s *Server) underWay() (jobs []*job, hands []*hand) {
+// inProgress returns the jobs and the interactive runs that have not ended.
+func (s *Server) inProgress() (jobs []*job, hands []*hand) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, j := range s.jobs {

@@ -84,7 +84,7 @@ func (s *Server) listPage(w http.ResponseWriter, r *http.Request) {
 		const latest = 4
 		b.Sets = v.sets[:min(latest, len(v.sets))]
 		b.More = len(v.sets) - len(b.Sets)
-		b.Jobs, b.Hands = s.underWay()
+		b.Jobs, b.Hands = s.inProgress()
 	}
 	title := "Runs"
 	if q.Words != "" {

@@ -29,7 +29,8 @@ type use struct {
 	others  int        // how many other bugs switch the same code
 }
 
-// places returns the places of a bug of the system in p, the most telling first. The system's own code comes before shared code.
+// places returns the places of a bug of the system in p, the most relevant first. The system's own code comes before
+// shared code.
 func (s *source) places(p *pkg, bug string) (found []Place) {
 	var all []use
 	for _, q := range append([]*pkg{p}, s.imported(p)...) {

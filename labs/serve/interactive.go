@@ -144,7 +144,7 @@ func (h *hand) steer(ctx context.Context, helm *labs.Helm) {
 		h.next = h.next.Add(labs.Beat * 100 / time.Duration(h.speed))
 		h.next = latest(h.next, time.Now().Add(-labs.Beat)) // do not catch up on lost time
 	}
-	h.tell(helm)
+	h.updateState(helm)
 	if h.console != nil {
 		h.console.beat(helm)
 	}
@@ -163,7 +163,7 @@ func (h *hand) steer(ctx context.Context, helm *labs.Helm) {
 		select {
 		case o := <-h.orders:
 			timer.Stop()
-			h.obey(helm, o)
+			h.execute(helm, o)
 			continue
 		case <-ctx.Done():
 			timer.Stop()
@@ -173,7 +173,7 @@ func (h *hand) steer(ctx context.Context, helm *labs.Helm) {
 		// Also execute an order that arrived at the same time as the timer.
 		select {
 		case o := <-h.orders:
-			h.obey(helm, o)
+			h.execute(helm, o)
 		default:
 		}
 		if real || h.speed > 0 {
@@ -182,10 +182,10 @@ func (h *hand) steer(ctx context.Context, helm *labs.Helm) {
 	}
 }
 
-// obey executes an order. It updates the state before it answers, so that the caller's next request sees the effect.
-func (h *hand) obey(helm *labs.Helm, o order) {
+// execute runs an order. It updates the state before it answers, so that the caller's next request sees the effect.
+func (h *hand) execute(helm *labs.Helm, o order) {
 	err := o.do(helm)
-	h.tell(helm)
+	h.updateState(helm)
 	o.answer <- err
 }
 
@@ -247,8 +247,8 @@ func latest(a, b time.Time) time.Time {
 	return b
 }
 
-// tell updates h.state from the cluster, for the pages that show it.
-func (h *hand) tell(helm *labs.Helm) {
+// updateState updates h.state from the cluster, for the pages that show it.
+func (h *hand) updateState(helm *labs.Helm) {
 	s := handState{Now: helm.Now(), Limit: helm.Limit(), Until: helm.Began() + helm.Limit(), Speed: h.speed, Phase: "running", Asked: len(helm.History().Ops)}
 	faults, active := helm.Faults()
 	down, paused, cut, hurt := map[nodes.ID]int{}, map[nodes.ID]int{}, map[nodes.Link]int{}, map[nodes.Link]int{}
@@ -317,15 +317,16 @@ func (h *hand) tell(helm *labs.Helm) {
 		s.Services = h.console.services(helm.Topology(), s.Nodes)
 	}
 	if !h.Up || h.Judged {
-		s.Regions = fares(helm.Topology().Regions(), helm.History(), helm.Began(), helm.Now())
+		s.Regions = regionStats(helm.Topology().Regions(), helm.History(), helm.Began(), helm.Now())
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.state = s
 }
 
-// fares returns the recent statistics of each region's clients. An operation counts for the second in which it was called.
-func fares(regions []string, h *history.History, began, now time.Duration) []regionState {
+// regionStats returns the recent statistics of each region's clients. An operation counts for the second in which it
+// was called.
+func regionStats(regions []string, h *history.History, began, now time.Duration) []regionState {
 	type column struct{ ok, lost int }
 	all := map[string]*[chartSeconds]column{}
 	for _, r := range regions {

@@ -12,26 +12,26 @@ import (
 // and prefix consistency without sessions. A model is checked only if it was requested, no stronger model holds, and no
 // weaker model is violated. l is nil for registers, whose versions have no known order.
 func (f *findings) between(c *compiled, searches []*search, l *lists) {
-	if f.hangs("update-serializable", "G-update", "serializable") {
+	if f.decidesVerdict("update-serializable", "G-update", "serializable") {
 		f.onlyReaders(c, searches, l)
 	}
-	if f.hangs("monotonic-snapshot-read", "G-MSR", "snapshot-isolation") {
+	if f.decidesVerdict("monotonic-snapshot-read", "G-MSR", "snapshot-isolation") {
 		f.snapshots(c, l)
 	}
-	if f.hangs("monotonic-view", "G-monotonic", "consistent-view", "monotonic-snapshot-read") {
+	if f.decidesVerdict("monotonic-view", "G-monotonic", "consistent-view", "monotonic-snapshot-read") {
 		f.views(c, l)
 	}
-	if f.hangs("prefix-cerone", "prefix-cerone-violation", "prefix", "snapshot-isolation") {
+	if f.decidesVerdict("prefix-cerone", "prefix-cerone-violation", "prefix", "snapshot-isolation") {
 		f.alone(c, l, "prefix-cerone", "prefix")
 	}
-	if f.hangs("causal-cerone", "causal-cerone-violation", "causal", "parallel-snapshot-isolation", "prefix-cerone") {
+	if f.decidesVerdict("causal-cerone", "causal-cerone-violation", "causal", "parallel-snapshot-isolation", "prefix-cerone") {
 		f.alone(c, l, "causal-cerone", "causal")
 	}
 }
 
-// hangs reports whether the verdict depends on a model that is still undecided. An undecided model that does not affect the
-// verdict is left open.
-func (f *findings) hangs(model, anomaly string, stronger ...string) bool {
+// decidesVerdict reports whether the verdict depends on a model that is still undecided. An undecided model that does
+// not affect the verdict is left open.
+func (f *findings) decidesVerdict(model, anomaly string, stronger ...string) bool {
 	if f.inner || f.breaks(model) {
 		return false
 	}
