@@ -66,7 +66,7 @@ type Availability struct {
 
 // Reasons for too little evidence. A fault scenario is the combination of active faults that a guarantee covers.
 const (
-	conditionTooShort = "the fault scenario that this guarantee covers lasted only %s of this run; the minimum is %s"
+	conditionTooShort = "the fault scenario that this guarantee covers lasted for only %s of this run; the minimum is %s"
 	tooFewInCondition = "too few %s in the fault scenario that this guarantee covers (%d; the minimum is %d)"
 )
 

@@ -38,7 +38,7 @@ func ExampleAvailability() {
 		Of: func(op *history.Op, f checker.Faults) bool { return op.Region != "A" },
 	}
 	fmt.Println(outside.Check(&history.History{}).Reason)
-	// Output: the fault condition held for only 0.000 s of this run; the minimum is 5.000 s
+	// Output: the fault scenario that this guarantee covers lasted for only 0.000 s of this run; the minimum is 5.000 s
 }
 
 // A model checks a history file that another tool recorded.

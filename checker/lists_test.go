@@ -96,7 +96,7 @@ func TestOutcomes(t *testing.T) {
 	run(t, checker.Outcomes{Of: view()}, []verdictCase{
 		{"a failed transaction stays invisible", lists("a failed 1-2 append x 1\nb ok 3-4 read x []"), history.Pass, "no failed transaction is visible (1 failed)", nil},
 		{"a failed transaction is visible", lists("a failed 1-2 append x 1\nb ok 3-4 read x [1]"), history.Fail, "operation 0 (client a, 0.001 s) failed, but operation 1", []int{0, 1}},
-		{"an unknown transaction happened late", lists("a unknown 1-2 append x 1\nb ok 3-4 read x []\nb ok 5-6 read x [1]"), history.Pass, "of 1 unknown transaction, 1 took full effect", nil},
+		{"an unknown transaction happened late", lists("a unknown 1-2 append x 1\nb ok 3-4 read x []\nb ok 5-6 read x [1]"), history.Pass, "of 1 transaction with an unknown outcome, 1 took full effect", nil},
 		{"an unknown transaction never happened", lists("a unknown 1-2 append x 1\nb ok 3-4 read x []"), history.Pass, "1 had none", nil},
 		{"an unknown transaction was visible and is gone", lists("a unknown 1-2 append x 1\nb ok 3-4 read x [1]\nb ok 5-6 read x []"), history.Fail, "the outcome of operation 0 (client a, 0.001 s) changed", []int{0, 1, 2}},
 		{"readers at the same time may differ", lists("a unknown 1-2 append x 1\nb ok 3-6 read x [1]\nc ok 5-7 read x []"), history.Pass, "", nil},

@@ -90,7 +90,7 @@ func TestTransactionModelsPassNothingOverSilently(t *testing.T) {
 		{"a completion without a value", "rw-register", plain,
 			[]string{"0 invoke txn [[:w :x 1]]", "0 ok txn nil", readX}, history.Pass, "without a value"},
 		{"a completion of false", "rw-register", plain,
-			[]string{"0 invoke txn [[:w :x 1]]", "0 ok txn false", readX}, history.Fail, "answered false"},
+			[]string{"0 invoke txn [[:w :x 1]]", "0 ok txn false", readX}, history.Fail, "the reply was false"},
 		{"an info completion that differs", "rw-register", plain,
 			[]string{"0 invoke txn [[:w :x 1]]", "0 info txn [[:w :x 2]]", readX}, history.Pass, "differs"},
 		{"writes that only an info completion lists", "list-append", plain,

@@ -53,7 +53,7 @@ func TestSetFull(t *testing.T) {
 	stale := ops(did("a", 1, 2, add(1)), did("b", 3, 4, read()), did("b", 5, 6, read(1)))
 	run(t, checker.SetFull[int]{View: as[s]}, []verdictCase{
 		{"what is read stays", ops(did("a", 1, 2, add(1)), did("b", 3, 4, read(1)), did("b", 5, 6, read(1))), history.Pass, "1 element stay", nil},
-		{"an element is gone", ops(did("a", 1, 2, add(1)), did("b", 3, 4, read(1)), did("b", 5, 6, read())), history.Fail, "1 was read by operation 1 (client b, 0.003 s), and from operation 2", []int{0, 1, 2}},
+		{"an element is gone", ops(did("a", 1, 2, add(1)), did("b", 3, 4, read(1)), did("b", 5, 6, read())), history.Fail, "1 was read by operation 1 (client b, 0.003 s), but is missing from operation 2", []int{0, 1, 2}},
 		{"an acknowledged element never appears", ops(did("a", 1, 2, add(1)), did("b", 3, 4, read())), history.Fail, "1 was acknowledged", []int{0, 1}},
 		{"an unknown element is seen and gone", ops(does("a", 1, 2, history.Unknown, add(1)), did("b", 3, 4, read(1)), did("b", 5, 6, read())), history.Fail, "", []int{0, 1, 2}},
 		{"an unknown element never appears", ops(does("a", 1, 2, history.Unknown, add(1)), did("a.1", 1, 2, add(2)), did("b", 3, 4, read(2))), history.Pass, "", nil},
@@ -107,7 +107,7 @@ func TestCounter(t *testing.T) {
 	add := func(n int64) c { return c{Add: n} }
 	read := func(n int64) c { return c{Read: true, Value: n} }
 	run(t, checker.Counter{View: as[c], Initial: 10}, []verdictCase{
-		{"a read is the sum", ops(did("a", 1, 2, add(5)), did("a", 3, 4, add(-3)), did("b", 5, 6, read(12))), history.Pass, "1 read returned", nil},
+		{"a read is the sum", ops(did("a", 1, 2, add(5)), did("a", 3, 4, add(-3)), did("b", 5, 6, read(12))), history.Pass, "1 read of the counter stayed within", nil},
 		{"a read lacks what was acknowledged", ops(did("a", 1, 2, add(5)), did("b", 5, 6, read(10))), history.Fail, "read 10, but the adds until then allow only 15 to 15", []int{1}},
 		{"what runs beside a read may count or not", ops(did("a", 1, 9, add(5)), did("c", 1, 9, add(-2)), did("b", 5, 6, read(8)), did("b", 7, 8, read(15))), history.Pass, "", nil},
 		{"but no more than that", ops(did("a", 1, 9, add(5)), did("c", 1, 9, add(-2)), did("b", 5, 6, read(7))), history.Fail, "only 8 to 15", []int{2}},
@@ -148,7 +148,7 @@ func TestOnce(t *testing.T) {
 		return checker.Once[string]{Asked: as[string], Effects: func(*history.History) ([]string, bool) { return effects, effects != nil }}
 	}
 	h := ops(did("a", 1, 2, "pay1"), does("a", 3, 4, history.Unknown, "pay2"), does("a", 5, 6, history.Failed, "pay3"))
-	expect(t, once("pay1").Check(h), history.Pass, "1 effect happened")
+	expect(t, once("pay1").Check(h), history.Pass, "1 request took effect")
 	expect(t, once("pay1", "pay2").Check(h), history.Pass, "")
 	expect(t, once("pay2").Check(h), history.Fail, "pay1, requested by operation 0 (client a, 0.001 s) and acknowledged, never took effect", 0)
 	expect(t, once("pay1", "pay2", "pay2").Check(h), history.Fail, "took effect 2 times", 1)

@@ -113,6 +113,9 @@ func registerName(key string) string {
 	if key == "" {
 		return "the value"
 	}
+	if c := key[0]; c >= '0' && c <= '9' { // "4 was 5" would read as two values
+		return "key " + key
+	}
 	return key
 }
 

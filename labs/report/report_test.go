@@ -74,7 +74,7 @@ func TestAPageSaysWhatHappened(t *testing.T) {
 		"the request and the reply":               "txn number= 360 [append k7 value= 360 ] → done [append k7 ]",
 		"that nobody answered":                    "no answer by 15.400 s",
 		"the command":                             given.Command,
-		"who a role was":                          "leader of A1, who was a2",
+		"who a role was":                          "leader of A1 (a2)",
 		"what had no effect, and why":             "leader of C2 (no node had this role) no effect : nobody led C2 when it was due",
 		"what the schedule has and the run lacks": "the run has no record of it",
 		"that the lab stood still":                "Note: the machine was too busy for 0.5 s in all (at 3.0 s)",

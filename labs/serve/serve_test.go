@@ -397,7 +397,7 @@ func TestACampaignUnderWayIsToldAsItGoes(t *testing.T) {
 	web := served(t, Options{Store: dir})
 	address := web.URL + "/set/register/20260105T000000Z-1-to-900"
 	_, page := get(t, address)
-	has(t, "the campaign", page, "300 of 900 done, some 2 min left", "lab run register --seeds 900")
+	has(t, "the campaign", page, "300 of 900 done, about 2 min left", "lab run register --seeds 900")
 	answer, err := http.Get(address + "?live=1")
 	if err != nil {
 		t.Fatal(err)
@@ -464,7 +464,7 @@ func TestFaultsAreDoneByHandAndKept(t *testing.T) {
 	order("kill n99", "", `There is no node "n99"`)
 	order("fault", "slow:delay=90ms:for=2s", "")
 	order("fault", "slwo", "is no fault")
-	order("fault", "", "Which fault?")
+	order("fault", "", "Name a fault")
 	order("dance", "", "Unknown command")
 	has(t, "the cluster", waitUntil(t, page, ">restart<"), "kill one n1", "heal 1")
 	order("step", "", "")
