@@ -44,7 +44,8 @@ func oneVersion(f *facts) history.Result {
 		versions[a.out.Version] = true
 		answers++
 	}
-	res := history.Passed("%s from %s were correct", judging.Count(answers, "answer"), judging.Count(len(versions), "version"))
+	res := history.Passed("%s from %s matched the expected output",
+		judging.Count(answers, "answer"), judging.Count(len(versions), "version"))
 	return judging.Enough(judging.Enough(res, len(versions), 3, "versions answered users"), answers, 200, "answers were checked")
 }
 
@@ -64,7 +65,8 @@ func neverBack(h *history.History) history.Result {
 		if !ok {
 			return checker.Reading{}, false
 		}
-		return checker.Reading{Of: fmt.Sprint("the entry of user ", op.In.(r.Ask).User), Number: int64(out.Entry)}, true
+		return checker.Reading{Of: fmt.Sprint("the log entry seen by user ",
+			op.In.(r.Ask).User), Number: int64(out.Entry)}, true
 	}}.Check(h)
 	return judging.Enough(res, len(roamed), 100, "users were answered by two servers")
 }
@@ -83,15 +85,18 @@ func stickyVersion(f *facts) history.Result {
 			first[key] = a
 		case !f.faultFree(f.h.Ops[b.op].Call, f.h.Ops[a.op].Return):
 		case b.out.Version != a.out.Version:
-			res := f.wrongly(a, ", but the user had got version %d at the same entry, %d", b.out.Version, a.out.Entry)
+			res := f.wrongly(a, ", but version %d had answered that user in the same rollout state (log entry %d)",
+				b.out.Version, a.out.Entry)
 			res.Ops = []int{b.op, a.op}
 			return res
 		default:
 			compared++
 		}
 	}
-	res := history.Passed("%s got the same version as the user's first one", judging.Count(compared, "repeated request"))
-	return judging.EnoughFaultFree(f.h, res, compared, 10, "users of a new version sent a second request at one entry")
+	res := history.Passed("%s got the same version as the user's first request in that rollout state",
+		judging.Count(compared, "repeated request"))
+	return judging.EnoughFaultFree(f.h, res, compared, 10,
+		"users of a new version sent a second request in the same rollout state")
 }
 
 func ringBound(f *facts) history.Result {
@@ -99,9 +104,9 @@ func ringBound(f *facts) history.Result {
 		a := &f.asks[i]
 		switch {
 		case a.entry == nil:
-			return f.wrongly(a, " at entry %d, which no controller has logged", a.out.Entry)
+			return f.wrongly(a, " as of log entry %d, which no controller has logged", a.out.Entry)
 		case a.out.Version != a.entry.Proven && (a.out.Version != a.entry.Trial || !a.trial):
-			return f.wrongly(a, ", which had not reached that user at entry %d", a.out.Entry)
+			return f.wrongly(a, ", which had not been rolled out to that user as of log entry %d", a.out.Entry)
 		case a.out.Variant != a.variant:
 			return f.wrongly(a, " in variant %s, but the user's hash selects variant %s", a.out.Variant, a.variant)
 		case a.out.Version == a.entry.Proven && a.entry.Trial != 0 && f.hasTrialFlags(a):
@@ -117,7 +122,7 @@ func ringBound(f *facts) history.Result {
 	if far == 0 {
 		return judging.Missing(f.h, "no version reached a whole region")
 	}
-	return history.Passed("%s respected the rings, and %s reached a whole region",
+	return history.Passed("%s came from a version that had been rolled out to the user, and %s reached a whole region",
 		judging.Count(len(f.asks), "answer"), judging.Count(far, "version"))
 }
 
@@ -165,11 +170,12 @@ func shadowUnseen(f *facts) history.Result {
 			continue
 		}
 		if shadowed++; a.entry.Trial == a.out.Version {
-			return f.wrongly(a, ", which was in the shadow step")
+			return f.wrongly(a, ", which should have received only shadow traffic")
 		}
 	}
-	res := history.Passed("none of %s during a shadow step came from the new version", judging.Count(shadowed, "answer"))
-	return judging.Enough(res, shadowed, r.Enough, "requests were answered during a shadow step")
+	res := history.Passed("users got %s during shadow tests, and none came from the version under test",
+		judging.Count(shadowed, "answer"))
+	return judging.Enough(res, shadowed, r.Enough, "requests were answered during a shadow test")
 }
 
 func differencesAreReal(f *facts) history.Result {
@@ -185,23 +191,26 @@ func differencesAreReal(f *facts) history.Result {
 			continue
 		}
 		version := op.In.(r.Compare).Version
-		about := fmt.Sprintf("the comparison of version %d that %s read at %s", version, op.Client, seconds(op.Call))
+		about := fmt.Sprintf("the shadow test report for version %d that %s read at %s",
+			version, op.Client, seconds(op.Call))
 		t := of[version]
 		if t == nil {
 			return history.Refuted([]int{i}, "%s has results, but that version was never started", about)
 		}
 		for _, d := range out.Differ {
 			if listed++; !f.differs(t.steps[0].Proven, version, d) {
-				return history.Refuted([]int{i}, "%s lists %s instead of %s for input %s, which is no difference of the two versions",
+				return history.Refuted([]int{i}, "%s lists a false difference: output %s instead of %s for input %s",
 					about, d[2], d[1], d[0])
 			}
 		}
 		if d, missing := f.missing(t, op, out.Differ); missing {
-			return history.Refuted([]int{i}, "%s omits that it returned %s instead of %s for input %s", about, d[2], d[1], d[0])
+			return history.Refuted([]int{i}, "%s omits that the version returned %s instead of %s for input %s",
+				about, d[2], d[1], d[0])
 		}
 	}
-	res := history.Passed("%s were listed, and all are real", judging.Count(listed, "difference"))
-	return judging.Enough(res, listed, 5, "differences were listed")
+	res := history.Passed("shadow test reports listed %s between new and stable versions, and all are real",
+		judging.Count(listed, "difference"))
+	return judging.Enough(res, listed, 5, "differences were listed in shadow test reports")
 }
 
 // differs reports whether d, an input and two outputs, is a difference between the proven version and a shadow version.

@@ -74,13 +74,14 @@ func repliesInOrder(h *history.History) history.Result {
 		_, rollsBack := op.In.(r.Rollback) // a rollback that is already in progress makes no entry
 		switch {
 		case reads && seen[n] != nil && seen[n].Out != op.Out:
-			return history.Refuted([]int{seen[n].Index, i}, "%s and %s read different states at entry %d",
+			return history.Refuted([]int{seen[n].Index, i}, "%s and %s read different states at log entry %d",
 				judging.RequestOf(seen[n]), judging.RequestOf(op), n)
 		case reads:
 			seen[n] = op
 		case rollsBack:
 		case made[n] != nil && idOf(made[n].In) != idOf(op.In):
-			return history.Refuted([]int{made[n].Index, i}, "%s and %s both made entry %d", judging.RequestOf(made[n]), judging.RequestOf(op), n)
+			return history.Refuted([]int{made[n].Index, i}, "%s and %s were both acknowledged as log entry %d",
+				judging.RequestOf(made[n]), judging.RequestOf(op), n)
 		default:
 			made[n] = op
 		}
@@ -91,7 +92,7 @@ func repliesInOrder(h *history.History) history.Result {
 	}}.Check(h)
 	if res.Verdict == history.Fail {
 		earlier, later := &h.Ops[res.Ops[0]], &h.Ops[res.Ops[1]]
-		res.Reason = fmt.Sprintf("%s returned entry %d, but %s had already returned entry %d",
+		res.Reason = fmt.Sprintf("%s returned log entry %d, but %s had already returned entry %d",
 			judging.RequestOf(later), entryOf(later.Out), judging.RequestOf(earlier), entryOf(earlier.Out))
 	}
 	return judging.Enough(res, replies, 50, "requests of operators were answered")
@@ -114,12 +115,12 @@ func changedOnce(f *facts) history.Result {
 			return history.Refuted(nil, "entry %d was logged at %s for the request %q, which no client sent",
 				e.Entry, seconds(e.at), e.ID)
 		case made[e.ID] != 0:
-			return history.Refuted([]int{op.Index}, "%s took effect twice, as entries %d and %d",
+			return history.Refuted([]int{op.Index}, "%s took effect twice, as log entries %d and %d",
 				judging.RequestOf(op), made[e.ID], e.Entry)
 		}
 		made[e.ID] = e.Entry
 	}
-	res := history.Passed("%s took effect once each", judging.Count(len(made), "change"))
+	res := history.Passed("%s by operators took effect, each exactly once", judging.Count(len(made), "change"))
 	return judging.Enough(res, len(made), 5, "changes took effect")
 }
 
@@ -131,11 +132,12 @@ func freezeHolds(f *facts) history.Result {
 			freezes++
 		}
 		if before.Frozen && e.Entry == before.Entry+1 && !thaws(e, before) {
-			return history.Refuted(nil, "entry %d (%s) took effect at %s, while the service was frozen",
+			return history.Refuted(nil, "log entry %d (%s) took effect at %s, during a deployment freeze",
 				e.Entry, strings.ToLower(e.What), seconds(e.at))
 		}
 	}
-	res := history.Passed("only rollbacks took effect during %s", judging.Count(freezes, "freeze"))
+	res := history.Passed("no change other than a rollback took effect during %s",
+		judging.Count(freezes, "deployment freeze"))
 	return judging.Enough(res, freezes, 1, "freezes took effect")
 }
 
@@ -171,13 +173,13 @@ func linearizable(f *facts) history.Result {
 			if at, ok := out.(r.At); ok && at.Entry != s {
 				return s, fmt.Errorf("the last entry is %d", s)
 			} else if ok && !f.shows(at) {
-				return s, fmt.Errorf("entry %d has another step, score or freeze", s)
+				return s, fmt.Errorf("entry %d has a different rollout step, score or freeze flag", s)
 			}
 			return s, nil
 		},
 		Say: func(in, out any) string {
 			if c, changes := in.(change); changes {
-				return fmt.Sprint("make entry ", uint64(c))
+				return fmt.Sprint("append entry ", uint64(c))
 			}
 			at, _ := out.(r.At)
 			return fmt.Sprint("read entry ", at.Entry)
@@ -204,7 +206,8 @@ func linearizable(f *facts) history.Result {
 				continue // it was refused, or came to nothing, or was under way already
 			}
 			if told := entryOf(op.Out); told != 0 && told != n {
-				return history.Refuted([]int{i}, "%s was answered with entry %d, but made entry %d", judging.RequestOf(&op), told, n)
+				return history.Refuted([]int{i}, "%s was acknowledged as log entry %d, but was logged as entry %d",
+					judging.RequestOf(&op), told, n)
 			}
 			known[n] = true
 		default:

@@ -24,7 +24,7 @@ var guide string
 func Lab() labs.Lab {
 	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "rollout",
-		About:    "new versions for every region and every user, without a gap: rings, canaries, shadow traffic, rollback",
+		About:    "zero-downtime deployment to three regions, with shadow traffic, canaries and rollback",
 		Guide:    guide,
 		System:   r.System(),
 		Topology: topology,
@@ -54,7 +54,8 @@ func topology(n int) (nodes.Topology, error) {
 		n = 15
 	}
 	if n < 15 || n%6 != 3 {
-		return nodes.Topology{}, fmt.Errorf("rollout cannot be built with %d nodes: each of its three regions has a controller and two pools of as many servers: 15, 21 or 27, say", n)
+		return nodes.Topology{}, fmt.Errorf("rollout cannot be built with %d nodes: each of its 3 regions needs a "+
+			"controller and two equal pools of at least 2 servers; use 15, 21, 27, ...", n)
 	}
 	t := nodes.Topology{RoundTrips: []nodes.RoundTrip{
 		{A: "A", B: "B", Time: 40 * time.Millisecond},

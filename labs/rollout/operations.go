@@ -17,22 +17,24 @@ const drawn = 30 // releases and rollbacks that the nemesis can draw of each sor
 // operations are what an administrator may ask of the service, beside what every group of consensus can be asked for.
 var operations = append(labs.Administered(r.Groups),
 	labs.Operation{
-		Kind: "ops", Name: "release", About: "a version is released that is as it should be, in place of one that is under way",
+		Kind: "ops", Name: "release", About: "a good version is released, replacing any rollout in progress",
 		Aims: numbered("good"), Do: release([]fault{good}), Ask: controllers,
 	}, labs.Operation{
-		Kind: "ops", Name: "bad-release", About: "a version is released that fails, loops, is wrong or brings too many flags",
-		Aims: numbered("bad"), Do: release(bad), Ask: controllers,
+		Kind: "ops", Name: "bad-release",
+		About: "a bad version is released: it fails, loops, is slow, gives wrong output or has too many flags",
+		Aims:  numbered("bad"), Do: release(bad), Ask: controllers,
 	}, labs.Operation{
-		Kind: "ops", Name: "rollback", About: "the version under way is taken back; if none is, the last proven one, for the one before it",
-		Aims: numbered("rollback"), Ask: controllers,
+		Kind: "ops", Name: "rollback",
+		About: "the rollout in progress is rolled back; if there is none, the previous stable version is restored",
+		Aims:  numbered("rollback"), Ask: controllers,
 		Do: func(a nemesis.Aim) any { return r.Rollback{ID: admin + a.Group} },
 	}, labs.Operation{
-		Kind: "ops", Name: "freeze", About: "nothing but rollbacks is taken, for a while",
+		Kind: "ops", Name: "freeze", About: "deployments are frozen for a while; rollbacks are still accepted",
 		Aims: func(nodes.Topology) []nemesis.Aim { return []nemesis.Aim{{Group: r.Controllers}} }, Ask: controllers,
 		Do:   func(nemesis.Aim) any { return r.Freeze{On: true} },
 		Undo: func(nemesis.Aim) any { return r.Freeze{} },
 	}, labs.Operation{
-		Kind: "ops", Name: "flip", About: "the traffic of a region goes to its other pool, and later back",
+		Kind: "ops", Name: "flip", About: "a region's traffic is switched to its blue or its green server pool",
 		Aims: func(t nodes.Topology) (all []nemesis.Aim) {
 			for _, region := range t.Regions() {
 				all = append(all, nemesis.Aim{Group: region + " green"}, nemesis.Aim{Group: region + " blue"})

@@ -22,13 +22,13 @@ type fault string
 
 const (
 	good    fault = ""
-	divides fault = "divides by nothing for one input in three"
-	loops   fault = "loops for one input in four"
+	divides fault = "divides by zero on a third of the inputs"
+	loops   fault = "loops on 25% of the inputs"
 	slow    fault = "takes twice as long"
-	wrong   fault = "is wrong for one input in fifty"
-	fields  fault = "brings more flags than a server takes"
-	flagged fault = "divides by nothing for one input in three, with its flag on"
-	spins   fault = "loops for one input in four, with its flag on"
+	wrong   fault = "returns wrong output on 2% of the inputs"
+	fields  fault = "has more flags than a server accepts"
+	flagged fault = "divides by zero on a third of the inputs, with its flag on"
+	spins   fault = "loops on 25% of the inputs, with its flag on"
 )
 
 // bad are all faults there are. Those that show only with the flag on come twice, for no others are tried on users.

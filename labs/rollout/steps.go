@@ -35,12 +35,13 @@ func evidenceFirst(f *facts) history.Result {
 		}
 		passed++
 		if why := f.unfounded(before, e, reported); why != "" {
-			return history.Refuted(nil, "version %d passed the step %q at %s, but %s",
+			return history.Refuted(nil, "version %d passed the rollout step %q at %s, but %s",
 				before.Trial, r.StepName(before.Step, f.regions), seconds(e.at), why)
 		}
 	}
-	res := history.Passed("%s were passed, each on enough healthy answers", judging.Count(passed, "step"))
-	return judging.Enough(res, passed, 3, "steps were passed")
+	res := history.Passed("rollouts advanced by %s, each time after enough successful answers from the new version",
+		judging.Count(passed, "step"))
+	return judging.Enough(res, passed, 3, "rollout steps were completed")
 }
 
 // unfounded returns a clause that says why the score in entry e does not justify the end of a step, or "" if it does.
@@ -48,7 +49,7 @@ func (f *facts) unfounded(step, e *entry, reported map[string][]r.Tried) string 
 	for k, server := range e.Score.Servers {
 		claim := e.Score.Tried[k]
 		if claim.Since != step.Since || !slices.ContainsFunc(reported[server], func(t r.Tried) bool { return sameTried(t, claim) }) {
-			return "its score has results that " + server + " never reported"
+			return "the decision used results that " + server + " never reported"
 		}
 	}
 	var errors, provenErrors, answers, provenAnswers int
@@ -66,14 +67,15 @@ func (f *facts) unfounded(step, e *entry, reported map[string][]r.Tried) string 
 	case 100*errors*proven > (100*provenErrors+r.ErrorsWithin*proven)*tried:
 		return fmt.Sprintf("%d of its %d requests had failed", errors, tried)
 	case len(times) != answers || len(provenTimes) != provenAnswers || provenAnswers == 0:
-		return "its score does not have one time for each answer"
+		return "the decision did not have a running time for each answer"
 	case 100*median(times) > (100+r.TimeWithin)*median(provenTimes):
-		return fmt.Sprintf("its median was %d Starlark steps, and the proven version's was %d",
+		return fmt.Sprintf("its median running time was %d Starlark steps, against %d for the stable version",
 			median(times), median(provenTimes))
 	}
 	// A request that is retried at a second server may be counted by both.
 	if given := f.given(step, e); answers > given+given/20 && f.faultFree(f.entry(step.Since).at-time.Second, e.at) {
-		return fmt.Sprintf("its score has %d answers, and users had sent at most %s", answers, judging.Count(given, "request"))
+		return fmt.Sprintf("the decision counted %d answers, although users had sent at most %s",
+			answers, judging.Count(given, "request"))
 	}
 	return ""
 }
@@ -151,14 +153,16 @@ func badStaysSmall(f *facts) history.Result {
 		if most = max(most, len(ops)); len(ops) > total/100 {
 			over := ops[total/100]
 			return history.Refuted([]int{over.Index},
-				"version %d fails often, but was tried on %d of %d requests; it passed 1%% "+
-					"with the request of %s at %s", t.version, len(ops), total, over.Client, seconds(over.Call))
+				"version %d fails on many inputs, but received %d of %d user requests; "+
+					"it exceeded the 1%% limit with the request of %s at %s",
+				t.version, len(ops), total, over.Client, seconds(over.Call))
 		}
 	}
 	if len(tries) == 0 {
-		return history.Skipped("no version that fails often got past the shadow step")
+		return history.Skipped("no version with a high error rate got past its shadow test")
 	}
-	return history.Passed("no version that fails often was tried on more than %d of %d requests", most, total)
+	return history.Passed("no version with a high error rate received more than %d of the %d user requests",
+		most, total)
 }
 
 func stopsBadSoon(f *facts) history.Result {
@@ -176,12 +180,13 @@ func stopsBadSoon(f *facts) history.Result {
 		if t.until <= due {
 			judged++
 		} else if due < f.h.End && f.faultFree(t.steps[0].at, due) {
-			return history.Refuted(nil, "version %d fails often and had been tried %d times by %s, but was still in use at %s",
+			return history.Refuted(nil,
+				"version %d fails on many inputs and had received %d requests by %s, but was still in use at %s",
 				t.version, r.Enough, seconds(known), seconds(due))
 		}
 	}
-	res := history.Passed("%s of a failing version came in time", judging.Count(judged, "rollback"))
-	return judging.EnoughInFault(res, judged, 1, "failing versions were tried often enough to be rolled back")
+	res := history.Passed("the controllers rolled back %s in time", judging.Count(judged, "failing version"))
+	return judging.EnoughInFault(res, judged, 1, "failing versions received enough requests to be rolled back")
 }
 
 func waitsForRegions(f *facts) history.Result {
@@ -204,12 +209,14 @@ func waitsForRegions(f *facts) history.Result {
 			case uncontrolled:
 				return history.Refuted(nil, "entry %d was logged at %s, while all controllers were down", e.Entry, seconds(e.at))
 			case e.What == "Advance" && enters && e.at >= w.Start+cutNoticed:
-				return history.Refuted(nil, "version %d advanced into or past region %s at %s, which had been cut off since %s",
+				return history.Refuted(nil,
+					"version %d advanced into or past region %s at %s, although the region had been cut off since %s",
 					before.Trial, region, seconds(e.at), seconds(w.Start))
 			}
 		}
 	}
-	res := history.Passed("rollouts waited during %s", judging.Count(judged, "outage"))
+	res := history.Passed("no rollout advanced into an unreachable region or without controllers (%s checked)",
+		judging.Count(judged, "outage"))
 	return judging.EnoughInFault(res, judged, 1, "faults cut off a region or stopped all controllers")
 }
 
@@ -228,7 +235,7 @@ func (f *facts) behind() (all []string) {
 	}
 	for _, m := range f.h.Members {
 		if !controls(m.ID) && last[m.ID] < due {
-			all = append(all, fmt.Sprintf("server %s is at entry %d of %d", m.ID, last[m.ID], due))
+			all = append(all, fmt.Sprintf("server %s has reached only log entry %d of %d", m.ID, last[m.ID], due))
 		}
 	}
 	return all

@@ -35,12 +35,13 @@ var bugs = []nodes.Bug{
 		About:   "missing metrics count as zero errors (Spinnaker kayenta #377)",
 		Refutes: []string{"V4"}, Nemesis: "partition:region", Seeds: 2,
 	}, {
-		Name:    oneHash,
-		About:   "ring and variant use the same hash, so a small ring gets only one variant (Unleash Go SDK #145)",
+		Name: oneHash,
+		About: "one hash selects both the canary users and the A/B variant, so a small canary gets only one " +
+			"variant (Unleash Go SDK #145)",
 		Refutes: []string{"V3"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    emptiesStable,
-		About:   "a rollback while no rollout is in progress stops the proven version (Argo Rollouts #1292)",
+		About:   "a rollback while no rollout is in progress stops the stable version (Argo Rollouts #1292)",
 		Refutes: []string{"A1"}, Nemesis: "ops:rollback", Seeds: 2,
 	}, {
 		Name:    turnsEarly,
@@ -56,11 +57,11 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"V1"}, Nemesis: "ops:rollback", Seeds: 1,
 	}, {
 		Name:    forgetsSeen,
-		About:   "a lagging server answers a user who has already seen a later entry",
+		About:   "a lagging server answers a user who has already seen a newer rollout state",
 		Refutes: []string{"V2"}, Seeds: 4,
 	}, {
 		Name:    hidesFailures,
-		About:   "a failure counts as a success if the proven version answered instead",
+		About:   "a failure of the new version counts as a success if the stable version answered instead",
 		Refutes: []string{"V5"}, Nemesis: "none", Seeds: 2,
 	}, {
 		Name:    leaseFromMate,
@@ -68,7 +69,7 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"V6"}, Nemesis: "partition:region:for=10s", Seeds: 6,
 	}, {
 		Name:    shadowAnswers,
-		About:   "a version in the shadow step answers some users",
+		About:   "a version that should get only shadow traffic answers some users",
 		Refutes: []string{"V8"}, Nemesis: "none", Seeds: 1,
 	},
 	replicated.Mistake(replicated.AckBeforeSync, "", 2, "V1", "V2", "V3", "V7"),

@@ -16,9 +16,10 @@ func description(v any) (d nodes.Description) {
 	case Report:
 		d.Routine = len(v.Differ) == 0
 	case Picture:
-		d = describe.Text("as of entry %d, version %d is proven, pools %s", v.Entry, v.Proven.Number, describe.Fields(v.Pools))
+		d = describe.Text("as of entry %d, version %d is stable, pools %s",
+			v.Entry, v.Proven.Number, describe.Fields(v.Pools))
 		if v.Trial != nil {
-			d.Text += ", trial of " + describe.Fields(v.Trial)
+			d.Text += ", rolling out " + describe.Fields(v.Trial)
 		}
 		d.Text += describe.If(v.Back, ", rolling back") + describe.If(v.Frozen, ", frozen")
 	case nodes.LogRecord:

@@ -33,7 +33,7 @@ func (s *server) recover(env nodes.Env) {
 		snapshot = records[s.kept-1]
 	}
 	if err != nil { // what lies before the damage is older, and good; the next picture takes the place of all
-		env.Logf("the pictures on disk are damaged: %v", err)
+		env.Logf("the rollout state on disk is damaged: %v", err)
 		s.kept = keepMost
 	}
 	if snapshot == nil {
@@ -41,7 +41,7 @@ func (s *server) recover(env nodes.Env) {
 	}
 	var p Picture
 	if err := json.Unmarshal(snapshot, &p); err != nil {
-		panic("rollout: the disk holds a picture that nobody wrote: " + err.Error()) // checksummed below us
+		panic("rollout: decode the rollout state on disk: " + err.Error()) // checksummed below us
 	}
 	s.adopt(env, p)
 }

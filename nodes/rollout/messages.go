@@ -8,7 +8,7 @@ type (
 	Ask struct {
 		User  uint64 `json:"user" doc:"The user."`
 		Input string `json:"input" doc:"The input."`
-		Seen  uint64 `json:"seen,omitempty" doc:"The highest entry in any reply to this user."`
+		Seen  uint64 `json:"seen,omitempty" doc:"The highest log entry in any earlier reply to this user."`
 	}
 	// Answer answers it.
 	Answer struct {
@@ -48,7 +48,7 @@ type (
 	// whichever of the two it would be.
 	Rollback struct {
 		ID      string `json:"id,omitempty" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
-		Version int    `json:"version,omitempty" doc:"The version to roll back. 0 means whichever version is next in line."`
+		Version int    `json:"version,omitempty" doc:"The version to roll back. 0 means the version being rolled out, or else the stable version."`
 	}
 	// RolledBack answers it.
 	RolledBack struct {
@@ -76,7 +76,7 @@ type (
 	// were good when it last passed a step, and whether all is frozen.
 	At struct {
 		Entry  uint64 `json:"entry" doc:"The last entry of the controllers' log."`
-		Step   string `json:"step,omitempty" doc:"The step that is under way."`
+		Step   string `json:"step,omitempty" doc:"The current step of the rollout."`
 		Score  int    `json:"score" doc:"The percentage of good answers when the new version last passed a step."`
 		Frozen bool   `json:"frozen" doc:"A freeze is active."`
 	}
@@ -87,7 +87,7 @@ type (
 	// Compared answers it: the input, and the answers of the proven version and of the new one.
 	Compared struct {
 		Answers int         `json:"answers" doc:"The number of answers that were compared."`
-		Differ  [][3]string `json:"differ" doc:"Each difference: the input, the proven version's output and the new version's output."`
+		Differ  [][3]string `json:"differ" doc:"Each difference: the input, the stable version's output and the new version's output."`
 	}
 )
 

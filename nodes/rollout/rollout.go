@@ -1,14 +1,14 @@
 // Package rollout deploys new versions of a service to every region and user, without downtime.
 //
-// A version is a program (program.go). Three controllers, one in each region, keep a replicated log of the proven version, the
-// version being rolled out, and its progress (state.go). Servers follow that log (follow.go) and answer users (server.go). A
-// hash of the user's number selects the version that a user gets (rings.go). Half of a region's servers take its regular
-// traffic, and the other half serve the users who try a new version. One log entry switches a region from one half to the
-// other. The leader of the controllers advances or stops a version, based on that version's responses (controller.go,
-// score.go).
+// A version is a program (program.go). Three controllers, one in each region, keep a replicated log of the stable
+// version (Proven in the code), the version being rolled out (Trial), and its progress (state.go). Servers follow that
+// log (follow.go) and answer users (server.go). A hash of the user's number selects the version that a user gets
+// (rings.go). Half of a region's servers take its regular traffic, and the other half serve the users who try a new
+// version. One log entry switches a region from one half to the other. The leader of the controllers advances or stops
+// a version, based on that version's responses (controller.go, score.go).
 //
 // A server uses a version that has not passed its last step for at most [Lease] after its last request to the leader. A
-// rollback therefore takes effect even on servers that do not hear of it. The proven version needs no lease.
+// rollback therefore takes effect even on servers that do not hear of it. The stable version needs no lease.
 package rollout
 
 import (

@@ -271,15 +271,15 @@ func (s *state) Read(request any) (answer any, reads bool) {
 func (s *state) Holds() {
 	switch t := s.Trial; {
 	case s.Proven.Program == "":
-		panic("there is no proven version")
+		panic("there is no stable version")
 	case s.Back != (s.Before != nil), s.Back && len(s.Past) == 0:
-		panic("what is gone back to is not known")
+		panic("the rollback flag disagrees with the stored previous version")
 	case t == nil:
 	case t.Step < shadow || t.Step >= whole+len(s.regions):
-		panic("there is no such step")
+		panic("the rollout step is out of range")
 	case t.Since > s.Entry:
-		panic("a step began after the last entry")
+		panic("the rollout step started after the last log entry")
 	case t.Number == s.Proven.Number:
-		panic("the proven version is under way")
+		panic("the stable version is also being rolled out")
 	}
 }

@@ -1,4 +1,5 @@
-# All controllers die at once, and stay away for long: users are answered by the proven version, and nothing can be released.
+# All controllers go down together, first for 12 s and then for 10 s. Meanwhile the stable version answers all users,
+# and no version can be released.
 format: 1
 faults:
   - kind: kill
