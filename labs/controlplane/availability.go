@@ -63,8 +63,9 @@ func strain(windows []history.Window) (n int) {
 func disturb(windows []history.Window) bool { return len(labs.Harmful(windows))+strain(windows) > 0 }
 
 func availability(t nodes.Topology) []labs.Guarantee {
-	const claim = "99% of local calls are served; only bronze calls may be rejected for lack of room."
-	cut := standard.RegionCut("A3", "available-inside-cut", strings.Replace(claim, "local", "its local", 1), calls,
+	const claim = "99% of service calls within that region are served. Calls to low-priority services may be " +
+		"rejected for lack of capacity."
+	cut := standard.RegionCut("A3", "available-inside-cut", claim, calls,
 		func(_ *history.History, op *history.Op, region string, _ checker.Faults) bool {
 			return local(op, region)
 		})
@@ -77,7 +78,7 @@ func availability(t nodes.Topology) []labs.Guarantee {
 		machineDown(t).Guarantee(),
 		inEachRegion(t, standard.Outage{
 			ID: "A2", Name: "available-without-controllers", Exercised: downsControllers, Least: 3 * time.Second,
-			Statement: "While all controllers of a region are down, " + claim,
+			Statement: "While a region's controllers are all down, " + claim,
 		}, uncontrolled, local),
 		cut.Guarantee(),
 		inEachRegion(t, standard.Outage{
@@ -101,7 +102,8 @@ func availability(t nodes.Topology) []labs.Guarantee {
 // machineDown returns A1. It is also enforced under one operation that strains a region, and wear can take a machine down.
 func machineDown(t nodes.Topology) standard.Outage {
 	gold := standard.Matching(func(op *history.Op) bool { _, gold, _ := call(op); return gold })
-	o := standard.OneNodeDown(t, standard.Requests{Name: "gold calls", Of: gold, Served: succeeded})
+	o := standard.OneNodeDown(t, standard.Requests{Name: "calls to high-priority services",
+		Of: gold, Served: succeeded})
 	oneDown := o.Scope
 	o.Name, o.Exercised = "available-one-machine-down", nil
 	o.Scope = func(h *history.History, f checker.Faults) (string, bool) {
@@ -147,8 +149,8 @@ func inEachRegion(t nodes.Topology, o standard.Outage, when func(region string, 
 func goldFirst(t nodes.Topology) labs.Guarantee {
 	g := inEachRegion(t, standard.Outage{
 		ID: "A5", Name: "gold-first",
-		Statement: "While no fault is active, 99% of calls are served even in a region that lacks room; only bronze " +
-			"calls may be rejected for that.",
+		Statement: "While no fault is active, 99% of service calls are served, even in a full region. " +
+			"Only calls to low-priority services may be rejected for lack of capacity.",
 	}, func(_ string, f checker.Faults) bool { return !disturb(f.All()) },
 		func(op *history.Op, region string) bool { of, _, _ := call(op); return of == region })
 	served := g.Checker
@@ -162,7 +164,8 @@ func goldFirst(t nodes.Topology) labs.Guarantee {
 				displaced++
 			}
 		}
-		return judging.EnoughInFault(served.Check(h), displaced, 20, "bronze calls found no room in their region")
+		return judging.EnoughInFault(served.Check(h), displaced, 20,
+			"calls to low-priority services found their region full")
 	})
 	return g
 }

@@ -25,54 +25,61 @@ func safety(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	return []labs.Guarantee{
 		{
 			ID: "H1", Name: "no-stale-plan",
-			Statement: "A machine's plan for a service never goes back: no older plan replaces it, and it is not deleted while in force.",
-			Checker:   known.Judge(noStalePlan),
+			Statement: "A machine never replaces a service's placement plan with an older plan. " +
+				"Controllers never delete a plan that a machine still uses.",
+			Checker: known.Judge(noStalePlan),
 		}, {
 			ID: "H2", Name: "never-below-min", Inside: true,
-			Statement: "No plan, repair, drain or drill stops a ready replica unless the service's minimum number of " +
-				"other replicas was ready within the preceding " + judging.Limit(readyWithin) + ".",
+			Statement: fmt.Sprintf("The control plane stops a ready replica only if enough other replicas to meet "+
+				"the service's minimum were ready within the preceding %s.", judging.Limit(readyWithin)),
 			Checker: known.InTime(neverBelowMin),
 		}, {
 			ID: "H3", Name: "guardrails", Inside: true, Exercised: hasFault,
-			Statement: "No repair starts while its region repairs another machine, is frozen or has half of its machines " +
-				"silent, or while the machine's circuit breaker is open.",
+			Statement: "No machine repair starts while the machine's circuit breaker is open, " +
+				"or while its region has another repair running, automation frozen, or at least half its machines " +
+				"unresponsive.",
 			Checker: known.InTime(guardrails),
 		}, {
 			ID: "H4", Name: "converges-no-leak", Inside: true,
-			Statement: "After recovery, each machine has exactly the replicas and volumes that the newest plans assign to it.",
-			Checker:   known.InTime(converges),
+			Statement: "After recovery, each machine has exactly the replicas and volumes that the newest placement " +
+				"plans assign to it.",
+			Checker: known.InTime(converges),
 		}, {
 			ID: "H5", Name: "volumes-durable",
-			Statement: "Every acknowledged value appears exactly once in all later reads of its volume, and a volume's " +
-				"epoch never decreases.",
+			Statement: "Every acknowledged write to a storage volume appears exactly once in all later reads of that " +
+				"volume. A volume's epoch never decreases.",
 			Checker: durable(t),
 		}, {
 			ID: "H6", Name: "shadow-is-silent", Inside: true, Exercised: has("ops:shadow"),
-			Statement: "A scaling policy in shadow mode has no effect: plans follow the decisions of the live policy.",
-			Checker:   known.Judge(shadowIsSilent),
+			Statement: "An autoscaling policy in shadow (dry-run) mode has no effect: replica counts follow only the " +
+				"live policy.",
+			Checker: known.Judge(shadowIsSilent),
 		}, {
 			ID: "H7", Name: "foresees", Inside: true, Timed: true, Exercised: has("ops:wear"), Needs: []string{"ops:wear"},
-			Statement: "Wear is predicted correctly: no healthy machine is drained as worn, and a worn machine is empty " +
-				"when it dies, unless its region has another fault.",
+			Statement: "A machine with failing memory is drained before it dies, unless its region has another " +
+				"fault. No healthy machine is drained because of a wrong failure prediction.",
 			Checker: known.Judge(foresees),
 		}, {
 			ID: "H8", Name: "one-cause", Inside: true, Timed: true, Exercised: downsMachine(outageLeast),
-			Statement: fmt.Sprintf("If a region's only fault keeps one machine down for %s, exactly one incident opens, "+
-				"within %s, and it names that machine.", judging.Limit(outageLeast), judging.Limit(p.IncidentOpensWithin)),
+			Statement: fmt.Sprintf("If one machine is down for %s and its region has no other fault, "+
+				"the controllers open exactly one incident. It opens within %s and names that machine.",
+				judging.Limit(outageLeast), judging.Limit(p.IncidentOpensWithin)),
 			Checker: known.Judge(oneCause),
 		}, {
 			ID: "H11", Name: "refuses", Since: 1,
-			Statement: "A request is rejected if and only if it is invalid, or is a conditional want whose service has " +
-				"changed in the meantime.",
+			Statement: "A request is rejected if and only if it is invalid, or is a conditional update of a service " +
+				"that has changed in the meantime.",
 			Checker: known.Judge(refuses),
 		}, {
 			ID: "H17", Name: "summaries-show-age", Exercised: labs.CutsRegion,
-			Statement: "While a region is cut off, other regions never report its summary as newer than the cut.",
-			Checker:   checker.Func(summariesShowAge),
+			Statement: "While a region is cut off, other regions report its status with an age that shows that the " +
+				"data predates the partition.",
+			Checker: checker.Func(summariesShowAge),
 		}, {
 			ID: "H18", Name: "no-blind-scale-in", Inside: true, Exercised: has("ops:mute"),
-			Statement: "While a region's telemetry is lost, none of its services is scaled in for lack of load.",
-			Checker:   known.Judge(noBlindScaleIn),
+			Statement: "While a region's telemetry is lost, the autoscaler does not reduce the replica count of any " +
+				"service there.",
+			Checker: known.Judge(noBlindScaleIn),
 		},
 	}
 }
@@ -82,50 +89,54 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	all := []labs.Guarantee{
 		{
 			ID: "H9", Name: "truthful", Inside: true,
-			Statement: "The machine that is named in a reply had a ready replica during the call. While no fault is " +
-				"active, a region's summary matches its machines, room and load.",
+			Statement: "The machine that answers a service call had a ready replica of that service during the call. " +
+				"While no fault is active, a region's status summary matches its actual machine count, " +
+				"free capacity and load.",
 			Checker: known.InTime(truthful),
 		}, {
 			ID: "H10", Name: "by-policy", Inside: true,
-			Statement: "Plans follow the decisions of the live scaling policy. While no fault is active, the policy's " +
-				"readings match the load that clients sent.",
+			Statement: "Replica counts follow the decisions of the live autoscaling policy. " +
+				"While no fault is active, the policy's load measurements match the load that clients sent.",
 			Checker: known.InTime(byPolicy),
 		}, {
 			ID: "H12", Name: "helps-out", Inside: true, Timed: true,
-			Statement: fmt.Sprintf("While no fault is active, a service that lacks room gets replicas in a region with "+
-				"room within %s. They stop within %s once they are not needed.", judging.Limit(helped), judging.Limit(ended)),
+			Statement: fmt.Sprintf("While no fault is active, a service whose region is full gets replicas in a "+
+				"region with free capacity within %s. Those replicas stop within %s once they are no longer needed.",
+				judging.Limit(helped), judging.Limit(ended)),
 			Checker: known.Judge(helpsOut),
 		}, {
 			ID: "H19", Name: "learns-from-wear", Inside: true, Timed: true, Exercised: has("ops:wear"),
-			Statement: "The wear model learns from a machine's death within " + judging.Limit(learnsWithin) +
-				", unless the region has another fault.",
+			Statement: fmt.Sprintf("When a machine dies of failing memory, the failure prediction model is updated "+
+				"within %s, unless the region has another fault.", judging.Limit(learnsWithin)),
 			Checker: known.Judge(learnsFromWear),
 		}, {
 			ID: "H20", Name: "stops-are-granted", Inside: true,
-			Statement: "A machine stops a ready replica only under a grant that it requested at most " +
-				judging.Limit(grantLongest) + " earlier. A service has one valid grant at a time.",
+			Statement: fmt.Sprintf("A machine stops a ready replica only with the controllers' permission, "+
+				"requested at most %s earlier. For each service, only one such permission is valid at a time.",
+				judging.Limit(grantLongest)),
 			Checker: known.InTime(stopsAreGranted),
 		}, {
 			ID: "H21", Name: "repairs-are-real", Inside: true, Exercised: hasFault,
-			Statement: "A repair is reported as successful only if it was, and fails only under another fault. A drained " +
-				"machine gets no replica until its drain ends.",
+			Statement: "A machine repair is reported as successful only if it succeeded. " +
+				"A repair fails only if another fault interferes. A drained machine gets no replica until its " +
+				"drain ends.",
 			Checker: known.InTime(repairsAreReal),
 		}, {
 			ID: "H22", Name: "volumes-move-whole", Inside: true,
-			Statement: "A pair of machines serves a volume only after both have all of it, and no copy is deleted " +
-				"before another pair has the volume.",
+			Statement: "When a storage volume moves to a new pair of machines, the pair serves it only after both " +
+				"machines have a full copy. No old copy is deleted before then.",
 			Checker: known.InTime(volumesMoveWhole),
 		}, {
 			ID: "H23", Name: "no-false-incidents", Inside: true, Timed: true,
-			Statement: "No incident opens without a fault, no link is blamed for a node that is down, and no healthy " +
-				"machine is drained as worn.",
+			Statement: "The controllers open no incident without a fault. They do not blame a network link when a " +
+				"node is down. They do not drain a healthy machine because of a wrong failure prediction.",
 			Checker: known.Judge(noFalseIncidents),
 		},
 	}
 	raft := standard.Raft(t, p.Groups(t), standard.RaftIDs{Elections: "H13", Votes: "H14", Operations: "H15", KeepUp: "H16"})
 	raft[2] = unlessHeldBack(raft[2], known)
 	raft[2].Tier = labs.TierAdvisory
-	cleansUp := standard.CleansUp("every controller has its vote, and superseded plans are deleted.",
+	cleansUp := standard.CleansUp("every controller is a Raft voter, and superseded placement plans are deleted.",
 		standard.MissingVoters(p.Groups(t)), func(h *history.History) []string { return known.In(h).keptPlans() })
 	return slices.Concat(all[:3], raft, all[3:], latency(t, known), []labs.Guarantee{cleansUp})
 }

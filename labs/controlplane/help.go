@@ -24,14 +24,16 @@ func helpsOut(f *facts) history.Result {
 			why = f.needlessHelp(region)
 		}
 		if why != "" {
-			return history.Refuted(nil, "%s%s %s", region, bronze, why)
+			return history.Refuted(nil, "service %s%s %s", region, bronze, why)
 		}
 		judged += n
 	}
 	if judged == 0 {
-		return history.Skipped("no service lacked room for long enough while no fault was active")
+		return history.Skipped(
+			"while no fault was active, no region was full for long enough to need replicas elsewhere")
 	}
-	return history.Passed("another region helped out in %s", judging.Count(judged, "shortage"))
+	return history.Passed("another region ran the missing replicas during %s",
+		judging.Count(judged, "capacity shortage"))
 }
 
 // quiet reports whether no region had a fault between from and to, or in the time before in which its effects may last.
@@ -66,7 +68,8 @@ func (f *facts) shortages(region string) (relieved int, why string) {
 				}
 			case now >= since+helped:
 				if other := f.roomy(region, start, now, sizes[bronze]); other != "" {
-					return 0, fmt.Sprintf("lacked room from %s to %s and got no help, although region %s had room",
+					return 0, fmt.Sprintf("lacked capacity from %s to %s and got no replica elsewhere, "+
+						"although region %s had free capacity",
 						seconds(start), seconds(now), other)
 				}
 			}
@@ -81,7 +84,7 @@ func (f *facts) needlessHelp(region string) string {
 	plans := f.plans[region+" "+service]
 	for _, x := range plans {
 		if len(x.Replicas) >= x.Target && x.Elsewhere != "" && x.until > x.at+helped && f.quiet(x.at, x.at+helped) {
-			return fmt.Sprintf("had enough room from %s on, but still used region %s at %s",
+			return fmt.Sprintf("had enough capacity in its own region from %s on, but still used region %s at %s",
 				seconds(x.at), x.Elsewhere, seconds(x.at+helped))
 		}
 	}

@@ -90,7 +90,8 @@ func oneCause(f *facts) history.Result {
 	if judged == 0 {
 		return history.Skipped("no machine was down for %s without another fault in its region", judging.Limit(outageLeast))
 	}
-	return history.Passed("exactly one incident named the right machine in %s", judging.Count(judged, "outage"))
+	return history.Passed("the controllers opened exactly one incident per outage, and blamed the right machine (%s)",
+		judging.Count(judged, "machine outage"))
 }
 
 func noFalseIncidents(f *facts) history.Result {
@@ -118,5 +119,5 @@ func noFalseIncidents(f *facts) history.Result {
 	if r := f.onlyWornDrained(); r.Verdict == history.Fail {
 		return r
 	}
-	return history.Passed("the run had %s, and none without a cause", judging.Count(opened, "incident"))
+	return history.Passed("the controllers opened %s and raised no false alarm", judging.Count(opened, "incident"))
 }

@@ -23,7 +23,7 @@ var guide string
 func Lab() labs.Lab {
 	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "control-plane",
-		About:    "a data centre that runs, foresees and heals itself: plans, scaling, repairs, and what keeps them from doing harm",
+		About:    "a data centre control plane: placement, autoscaling, failure prediction and repair, with guardrails",
 		Guide:    guide,
 		System:   p.System(),
 		Topology: topology,
@@ -62,7 +62,8 @@ func topology(n int) (nodes.Topology, error) {
 		n = 21
 	}
 	if n < 21 || n%12 != 9 {
-		return nodes.Topology{}, fmt.Errorf("control-plane cannot be built with %d nodes: each of its three regions has three controllers, and four machines or a multiple: 21, 33 or 45, say", n)
+		return nodes.Topology{}, fmt.Errorf("control-plane cannot be built with %d nodes: "+
+			"each of its 3 regions needs 3 controllers and a multiple of 4 machines; use 21, 33, 45, ...", n)
 	}
 	t := nodes.Topology{RoundTrips: []nodes.RoundTrip{
 		{A: "A", B: "B", Time: 40 * time.Millisecond},

@@ -37,13 +37,15 @@ func latency(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	return []labs.Guarantee{
 		{
 			ID: "A6", Name: "prompt", Inside: true, Timed: true,
-			Statement: fmt.Sprintf("While no fault is active, all machines of a region apply a new plan within %s. Replicas "+
-				"and volumes match it within %s.", judging.Limit(appliedWithin), judging.Limit(doneWithin)),
+			Statement: fmt.Sprintf("While no fault is active, all machines of a region accept a new placement plan "+
+				"within %s. Their replicas and volumes match the plan within %s.",
+				judging.Limit(appliedWithin), judging.Limit(doneWithin)),
 			Checker: known.Judge(prompt),
 		}, {
 			ID: "A8", Name: "quick", Timed: true,
-			Statement: fmt.Sprintf("From %s after the last fault, 99%% of requests complete within %s, or %s plus the round "+
-				"trip to another region. Nodes exchange at most %d messages per second, plus %d per request.",
+			Statement: fmt.Sprintf("From %s after the last fault, 99%% of requests meet their latency bound. "+
+				"The bound is at most %s within a region, and one round trip plus %s across regions. "+
+				"Nodes exchange at most %d messages per second, plus %d per request.",
 				judging.Limit(judging.Recovery), judging.Limit(writeWithin), judging.Limit(farWithin), idle, messagesPerRequest),
 			Checker: checker.Calm{
 				Class: "requests", Within: l.budget, PerSecond: idle, PerOperation: messagesPerRequest,
@@ -51,8 +53,9 @@ func latency(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			},
 		}, {
 			ID: "A9", Name: "moves-on", Timed: true, Exercised: downsMachine(2 * avoidsAfter),
-			Statement: "From " + judging.Limit(avoidsAfter) + " after a region's only fault takes one machine down, at most " +
-				"20% of local gold calls wait for that machine.",
+			Statement: fmt.Sprintf("From %s after a machine goes down, at most 20%% of its region's calls to "+
+				"high-priority services are delayed by waiting for that machine. This applies while the region has "+
+				"no other fault.", judging.Limit(avoidsAfter)),
 			Checker: known.Judge(movesOn),
 		},
 	}
@@ -117,7 +120,8 @@ func movesOn(f *facts) history.Result {
 	}
 	if checker.BelowShare(calls-len(late), calls, 800) {
 		first := &f.h.Ops[late[0]]
-		return history.Refuted(late[:min(5, len(late))], "%d of %s waited for a machine that was down, first that of %s at %s",
+		return history.Refuted(late[:min(5, len(late))],
+			"%d of %s waited for a machine that was down; the first was sent by %s at %s",
 			len(late), judging.Count(calls, "call"), first.Client, seconds(first.Call))
 	}
 	r := history.Passed("%d of %s waited for a machine that was down", len(late), judging.Count(calls, "call"))
@@ -151,13 +155,14 @@ func prompt(f *facts) history.Result {
 			}
 			judged++
 			if what := f.lateWork(x, applied); what != "" {
-				return history.Refuted(nil, "plan %d of %s was made at %s with no fault active, but %s",
+				return history.Refuted(nil,
+					"placement plan %d of service %s was made at %s with no fault active, but %s",
 					x.Generation, x.Service, seconds(x.at), what)
 			}
 		}
 	}
-	r := history.Passed("%s were applied and carried out in time", judging.Count(judged, "plan"))
-	return judging.EnoughFaultFree(f.h, r, judged, plansLeast, "plans were made in fault-free time")
+	r := history.Passed("machines carried out %s in time", judging.Count(judged, "placement plan"))
+	return judging.EnoughFaultFree(f.h, r, judged, plansLeast, "placement plans were made while no fault was active")
 }
 
 // lateWork returns a clause about the first part of a plan that was late, or "" if none was.

@@ -24,7 +24,9 @@ var operations = append(labs.Administered(groups),
 		Do:   func(a nemesis.Aim) any { return p.Drain{Machine: a.Nodes[0]} },
 		Undo: func(a nemesis.Aim) any { return p.Drain{Machine: a.Nodes[0], Off: true} },
 	}, labs.Operation{
-		Kind: "ops", Name: "wear", About: "a machine in each of two regions wears out: errors of its memory rise for 8 s, and then it is dead for 3 s", Takes: 12 * time.Second,
+		Kind: "ops", Name: "wear",
+		About: "one machine in each of two regions has rising memory errors for 8 s, and is then down for 3 s",
+		Takes: 12 * time.Second,
 		Aims: machines(func(l *layout, region string, i int) []nodes.ID {
 			next := l.Regions[(strings.Index("ABC", region)+1)%len(l.Regions)]
 			return []nodes.ID{l.Machines[region][i], l.Machines[next][(i+1)%len(l.Machines[next])]}
@@ -32,13 +34,17 @@ var operations = append(labs.Administered(groups),
 		Ask: func(_ nodes.Topology, a nemesis.Aim) []nodes.ID { return a.Nodes },
 		Do:  func(a nemesis.Aim) any { return p.Wear{Machines: a.Nodes} },
 	}, labs.Operation{
-		Kind: "ops", Name: "replace", About: "a machine that wears out is emptied by an administrator, and used again once it is back", Takes: 15 * time.Second,
-		Aims: machines(func(l *layout, region string, i int) []nodes.ID { return l.Machines[region][i : i+1] }),
-		Ask:  func(_ nodes.Topology, a nemesis.Aim) []nodes.ID { return a.Nodes },
-		Do:   func(a nemesis.Aim) any { return p.Wear{Machines: a.Nodes, Drain: true} },
-		Undo: func(a nemesis.Aim) any { return p.Drain{Machine: a.Nodes[0], Off: true} },
+		Kind: "ops", Name: "replace",
+		About: "an administrator drains a machine with failing memory, and later returns it to service",
+		Takes: 15 * time.Second,
+		Aims:  machines(func(l *layout, region string, i int) []nodes.ID { return l.Machines[region][i : i+1] }),
+		Ask:   func(_ nodes.Topology, a nemesis.Aim) []nodes.ID { return a.Nodes },
+		Do:    func(a nemesis.Aim) any { return p.Wear{Machines: a.Nodes, Drain: true} },
+		Undo:  func(a nemesis.Aim) any { return p.Drain{Machine: a.Nodes[0], Off: true} },
 	}, labs.Operation{
-		Kind: "ops", Name: "drill", About: "a replica is stopped to see whether that does harm, and started again", Takes: 3 * time.Second,
+		Kind: "ops", Name: "drill",
+		About: "a replica is stopped and restarted, to test that its service tolerates the loss",
+		Takes: 3 * time.Second,
 		Aims: func(t nodes.Topology) (all []nemesis.Aim) {
 			for _, region := range t.Regions() {
 				for i := range drawn {
@@ -55,7 +61,7 @@ var operations = append(labs.Administered(groups),
 	},
 	turned("mute", "the telemetry of a region is lost"),
 	turned("freeze", "the automation of a region is stopped"),
-	turned("shadow", "another policy of scaling says what it would do in a region"),
+	turned("shadow", "a second autoscaling policy runs in a region in dry-run mode"),
 )
 
 // machines are aims at one machine after the other.
@@ -94,7 +100,8 @@ func controllers(t nodes.Topology, a nemesis.Aim) []nodes.ID {
 // machine that has died of wear counts as another fault.
 func unlessHeldBack(g labs.Guarantee, known *labs.Facts[*facts]) labs.Guarantee {
 	completes := g.Checker
-	g.Statement += " Drains and drills wait while their region is frozen, lacks telemetry or repairs another machine."
+	g.Statement += " Machine drains and replica restart drills may wait while their region has automation frozen, " +
+		"lacks telemetry or repairs another machine."
 	g.Checker = checker.Func(func(h *history.History) history.Result {
 		due := withWear(h)
 		due.Windows = slices.DeleteFunc(due.Windows, known.In(h).heldBack)

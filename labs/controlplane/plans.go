@@ -47,7 +47,8 @@ func plansInForce(f *facts) history.Result {
 		case p.Enacted:
 			at := where{e.Node, b.Service}
 			if b.Generation < force[at] {
-				return history.Refuted(nil, "%s applied plan %d of %s at %s, after it had applied plan %d",
+				return history.Refuted(nil,
+					"%s applied placement plan %d of service %s at %s, after it had applied plan %d",
 					e.Node, b.Generation, b.Service, seconds(e.At), force[at])
 			}
 			force[at] = b.Generation
@@ -56,16 +57,18 @@ func plansInForce(f *facts) history.Result {
 		case p.Deleted:
 			for _, id := range f.layout.Machines[labs.RegionOf(e.Node)] {
 				if force[where{string(id), b.Service}] == b.Generation {
-					return history.Refuted(nil, "plan %d of %s was deleted at %s, while %s still used it",
+					return history.Refuted(nil,
+						"placement plan %d of service %s was deleted at %s, while %s still used it",
 						b.Generation, b.Service, seconds(e.At), id)
 				}
 			}
 		}
 	}
-	r := history.Passed("%s were made, and machines ignored %s", judging.Count(f.changes(), "plan"),
+	r := history.Passed("the controllers issued %s, and machines correctly ignored %s",
+		judging.Count(f.changes(), "placement plan"),
 		judging.Count(overtaken, "stale plan"))
-	r = judging.Enough(r, overtaken, 1, "plans arrived after a newer one")
-	return judging.Enough(r, f.changes(), plansLeast, "plans were made")
+	r = judging.Enough(r, overtaken, 1, "placement plans reached a machine out of order")
+	return judging.Enough(r, f.changes(), plansLeast, "placement plans were made")
 }
 
 // settledPlans returns the plans of each service whose newest plan had time to take effect before the run ended.
@@ -88,16 +91,18 @@ func converges(f *facts) history.Result {
 			}
 			has := f.hasAt(string(id), f.h.End)
 			if what := deviation(last.Plan, id, has); what != "" {
-				return history.Refuted(nil, "at the end of the run (%s), %s %s, contrary to plan %d of %s",
+				return history.Refuted(nil,
+					"at the end of the run (%s), %s %s, contrary to placement plan %d of service %s",
 					seconds(f.h.End), id, what, last.Generation, last.Service)
 			}
 		}
 	}
 	if len(services) == 0 {
-		return history.Scarce("all plans changed until the end of the run")
+		return history.Scarce("the run ended before the newest placement plan of any service had time to take effect")
 	}
-	r := history.Passed("after %s, all machines matched the newest plans", judging.Count(f.changes(), "plan"))
-	return judging.Enough(r, f.changes(), plansLeast, "plans were made")
+	r := history.Passed("after %s, every machine had exactly its assigned replicas and volumes",
+		judging.Count(f.changes(), "placement change"))
+	return judging.Enough(r, f.changes(), plansLeast, "placement plans were made")
 }
 
 // deviation returns a verb phrase for the first difference between a machine and a plan, or "" if there is none.
@@ -131,7 +136,8 @@ func (f *facts) keptPlans() (left []string) {
 	for _, all := range f.settledPlans() {
 		for _, x := range all[:len(all)-1] {
 			if !f.deleted[plan{x.region + " " + x.Service, x.Generation}] {
-				left = append(left, fmt.Sprintf("plan %d of %s was never deleted", x.Generation, x.Service))
+				left = append(left, fmt.Sprintf("placement plan %d of service %s was never deleted",
+					x.Generation, x.Service))
 			}
 		}
 	}

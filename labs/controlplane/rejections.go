@@ -85,9 +85,12 @@ func refuses(f *facts) history.Result {
 			case !valid:
 				return judging.WrongReply(op, "is invalid, but was accepted")
 			case in.If != 0 && in.If != since:
-				return judging.WrongReply(op, "required generation %d of %s, but was accepted at %d", in.If, in.Service, since)
+				return judging.WrongReply(op, "required generation %d of %s, but was accepted at generation %d",
+					in.If, in.Service, since)
 			case out.Generation <= since:
-				return judging.WrongReply(op, "got generation %d of %s, after %d", out.Generation, in.Service, since)
+				return judging.WrongReply(op,
+					"got generation %d of %s, although an earlier update had got generation %d",
+					out.Generation, in.Service, since)
 			}
 			accepted++
 			last[in.Service] = out.Generation
@@ -100,6 +103,8 @@ func refuses(f *facts) history.Result {
 			unsure[in.Service] = true
 		}
 	}
-	r := history.Passed("%s were accepted and %d rejected, all correctly", judging.Count(accepted, "want"), rejected)
-	return judging.Enough(judging.Enough(r, rejected, 5, "wants were rejected"), accepted, 5, "wants were accepted")
+	r := history.Passed("%s were accepted and %d rejected, all correctly",
+		judging.Count(accepted, "service update"), rejected)
+	r = judging.Enough(r, rejected, 5, "service updates were rejected")
+	return judging.Enough(r, accepted, 5, "service updates were accepted")
 }

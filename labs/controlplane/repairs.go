@@ -32,9 +32,9 @@ func guardrails(f *facts) history.Result {
 			case b.Repair.Symptom != "asked" && breakerOpen(failed[id], e.at):
 				why = "its circuit breaker was open after three failed repairs"
 			case 2*silent >= len(f.layout.Machines[b.Region]):
-				why = judging.Count(silent, "machine") + " of region " + b.Region + " were silent"
+				why = judging.Count(silent, "machine") + " of region " + b.Region + " were unresponsive"
 			case f.isOn("freeze", b.Region, 0, e.at):
-				why = "region " + b.Region + " was frozen"
+				why = "automation in region " + b.Region + " was frozen"
 			default:
 				under[b.Region] = id
 				continue
@@ -47,9 +47,9 @@ func guardrails(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%s obeyed the guardrails", judging.Count(started, "repair"))
+	r := history.Passed("%s started, and none violated a safety limit", judging.Count(started, "machine repair"))
 	r.Evidence = map[string]any{"repairs": started}
-	return judging.EnoughInFault(r, started, repairsLeast, "repairs started")
+	return judging.EnoughInFault(r, started, repairsLeast, "machine repairs started")
 }
 
 // breakerOpen reports whether the circuit breaker forbids an automatic repair of a machine, given when its repairs failed.
@@ -87,8 +87,8 @@ func repairsAreReal(f *facts) history.Result {
 	if r := f.drainsHold(); r.Verdict == history.Fail {
 		return r
 	}
-	r := history.Passed("%s ended with the right outcome", judging.Count(ended, "repair"))
-	return judging.EnoughInFault(r, ended, 1, "repairs ended")
+	r := history.Passed("the controllers correctly reported the outcome of %s", judging.Count(ended, "machine repair"))
+	return judging.EnoughInFault(r, ended, 1, "machine repairs ended")
 }
 
 // wrongOutcome returns a verb phrase that says why the outcome of a repair is wrong, or "" if it is right.

@@ -29,13 +29,13 @@ func (f *facts) plansFollowLive() history.Result {
 			why := ""
 			switch live := known && d.Service == x.Service && d.Policy == p.Live.Name; {
 			case live && x.Target != max(d.Replicas, x.Min):
-				why = fmt.Sprint("the live policy had decided on ", max(d.Replicas, x.Min))
+				why = fmt.Sprint("the live autoscaling policy had decided on ", max(d.Replicas, x.Min))
 			case !live && x.Decision == all[i-1].Decision:
-				why = "the live policy had made no new decision"
+				why = "the live autoscaling policy had made no new decision"
 			default: // an unknown decision is that of a controller that crashed before it reported it
 				continue
 			}
-			return history.Refuted(nil, "plan %d scaled %s to %s at %s, but %s",
+			return history.Refuted(nil, "placement plan %d scaled service %s to %s at %s, but %s",
 				x.Generation, x.Service, judging.Count(x.Target, "replica"), seconds(x.at), why)
 		}
 	}
@@ -52,8 +52,9 @@ func shadowIsSilent(f *facts) history.Result {
 			shadowed++
 		}
 	}
-	r := history.Passed("%s in shadow mode had no effect", judging.Count(shadowed, "decision"))
-	return judging.EnoughInFault(r, shadowed, 2, "decisions were made in shadow mode")
+	r := history.Passed("the dry-run autoscaling policy made %s, and none took effect",
+		judging.Count(shadowed, "decision"))
+	return judging.EnoughInFault(r, shadowed, 2, "autoscaling decisions were made in dry-run mode")
 }
 
 func noBlindScaleIn(f *facts) history.Result {
@@ -62,7 +63,8 @@ func noBlindScaleIn(f *facts) history.Result {
 		for i, x := range all {
 			scalesIn := i > 0 && x.Cause == "load" && x.Target < all[i-1].Target && x.Decision != all[i-1].Decision
 			if scalesIn && f.isOn("mute", x.region, p.SilentAfter+800*time.Millisecond, x.at) {
-				return history.Refuted(nil, "plan %d scaled %s from %d to %s at %s, while region %s had no telemetry",
+				return history.Refuted(nil,
+					"placement plan %d scaled service %s from %d to %s at %s, while region %s had no telemetry",
 					x.Generation, x.Service, all[i-1].Target, judging.Count(x.Target, "replica"), seconds(x.at), x.region)
 			}
 		}
@@ -70,7 +72,7 @@ func noBlindScaleIn(f *facts) history.Result {
 	if !slices.ContainsFunc(f.turned, func(w history.Window) bool { return w.Form == "mute" && w.End-w.Start > noticed }) {
 		return history.Skipped("no region lost its telemetry for more than %s", judging.Limit(noticed))
 	}
-	return history.Passed("no service was scaled in without telemetry")
+	return history.Passed("no service was scaled down while its region's telemetry was lost")
 }
 
 // countedWithin is how much earlier or later than its call a unit of work may appear in the readings.
@@ -83,9 +85,11 @@ func byPolicy(f *facts) history.Result {
 	compared := 0
 	for _, name := range sorted(f.decided) {
 		d := f.decided[name]
-		decision := fmt.Sprintf("the decision of policy %s for %s at %s", d.Policy, d.Service, seconds(d.at))
+		decision := fmt.Sprintf("the decision of autoscaling policy %s for %s at %s",
+			d.Policy, d.Service, seconds(d.at))
 		if len(d.Readings) > 1 && f.isOn("mute", d.Service[:1], noticed, d.at) {
-			return history.Refuted(nil, "%s used the latest readings, although the region had no telemetry", decision)
+			return history.Refuted(nil, "%s relied on recent load measurements, although the region had no telemetry",
+				decision)
 		}
 		faultFree := time.Duration(0) // since when
 		for _, w := range f.h.Windows {
@@ -101,13 +105,15 @@ func byPolicy(f *facts) history.Result {
 		span := time.Duration(n) * p.ReadingEvery
 		least, most := f.requested(d.Service, d.at-span, d.at)
 		if got := int(time.Duration(sum(d.Readings[len(d.Readings)-n:])) * p.ReadingEvery / time.Second); got < least || got > most {
-			return history.Refuted(nil, "%s assumed %d units in the last %s, but clients had requested %d to %d",
+			return history.Refuted(nil,
+				"%s assumed %d units of work in the last %s, but clients had requested %d to %d",
 				decision, got, seconds(span), least, most)
 		}
 	}
-	r := history.Passed("plans followed %s, and the readings of %d matched the clients' load",
+	r := history.Passed("replica counts followed the autoscaler (%s); its load measurements matched the clients' "+
+		"load in the %d checked",
 		judging.Count(len(f.decided), "decision"), compared)
-	return judging.Enough(r, len(f.decided), 5, "decisions were made")
+	return judging.Enough(r, len(f.decided), 5, "autoscaling decisions were made")
 }
 
 // requested returns bounds on the units of work that local clients requested of a service between from and to.

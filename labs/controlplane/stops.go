@@ -58,8 +58,9 @@ func neverBelowMin(f *facts) history.Result {
 				e.Node, b.Service, seconds(e.At), judging.Count(ready, "ready replica"), least)
 		}
 	}
-	r := history.Passed("%s were stopped, each with enough others ready", judging.Count(stopped, "gold replica"))
-	return judging.Enough(r, stopped, stopsLeast, "gold replicas were stopped")
+	r := history.Passed("%s of high-priority services were stopped, each while enough other replicas were ready",
+		judging.Count(stopped, "replica"))
+	return judging.Enough(r, stopped, stopsLeast, "replicas of high-priority services were stopped")
 }
 
 func stopsAreGranted(f *facts) history.Result {
@@ -69,11 +70,12 @@ func stopsAreGranted(f *facts) history.Result {
 		region := labs.RegionOf(string(g.Machine))
 		name := region + " " + g.Service
 		if before := last[name]; before != nil && g.at-before.at < grantShortest {
-			return history.Refuted(nil, "%s got a grant to stop %s at %s, while the grant that %s got at %s was valid",
+			return history.Refuted(nil, "%s got permission to stop its replica of %s at %s, "+
+				"while the permission that %s got at %s was still valid",
 				g.Machine, g.Service, seconds(g.at), before.Machine, seconds(before.at))
 		}
 		if least := f.minimum(region, g.Service, g.at); g.Others < least {
-			return history.Refuted(nil, "%s got a grant to stop %s at %s, with %s; the minimum is %d",
+			return history.Refuted(nil, "%s got permission to stop its replica of %s at %s, with %s; the minimum is %d",
 				g.Machine, g.Service, seconds(g.at), judging.Count(g.Others, "other ready replica"), least)
 		}
 		last[name] = g
@@ -90,16 +92,17 @@ func stopsAreGranted(f *facts) history.Result {
 		why := ""
 		switch g := f.grant(b.Service, e.Node, b.Number); {
 		case g == nil:
-			why = "without a grant"
+			why = "without the controllers' permission"
 		case e.At > g.at+readyWithin:
-			why = "under a grant from " + seconds(g.at)
+			why = "with an expired permission from " + seconds(g.at)
 		case known && e.At > requested+grantLongest && clocks.Between(f.h, requested, e.At):
-			why = "under a grant that it had requested at " + seconds(requested)
+			why = "with an expired permission that it had requested at " + seconds(requested)
 		default:
 			continue
 		}
 		return history.Refuted(nil, "%s stopped its replica of %s at %s %s", e.Node, b.Service, seconds(e.At), why)
 	}
-	r := history.Passed("%s were stopped, each under a valid grant", judging.Count(stopped, "replica"))
+	r := history.Passed("%s were stopped, each with valid permission from the controllers",
+		judging.Count(stopped, "replica"))
 	return judging.Enough(r, stopped, stopsLeast, "replicas were stopped")
 }

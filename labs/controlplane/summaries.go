@@ -43,8 +43,9 @@ func summariesShowAge(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%s of a region that was cut off showed their age", judging.Count(looks, "summary"))
-	return judging.EnoughInFault(r, looks, 2, "summaries of a region that was cut off were read")
+	r := history.Passed("%s of a partitioned region correctly reported how stale they were",
+		judging.Count(looks, "status summary"))
+	return judging.EnoughInFault(r, looks, 2, "status summaries of a partitioned region were read")
 }
 
 // lastArrival returns until when faults may hold back a message that was sent before the time at.
@@ -94,8 +95,8 @@ func truthful(f *facts) history.Result {
 		return history.Refuted(nil, "%d summaries reported a mean load of %d%%, but clients caused %d%% to %d%%",
 			summaries, reported/summaries, low/summaries, high/summaries)
 	}
-	r := history.Passed("%s were served by ready replicas, and %s matched their regions",
-		judging.Count(calls, "call"), judging.Count(summaries, "summary"))
+	r := history.Passed("%s were served by ready replicas, and %s matched the actual state of the region",
+		judging.Count(calls, "call"), judging.Count(summaries, "status summary"))
 	return judging.Enough(r, calls, 50, "calls were served")
 }
 

@@ -88,7 +88,8 @@ func volumesMoveWhole(f *facts) history.Result {
 	if r := f.keptUntilCopied(); r.Verdict == history.Fail {
 		return r
 	}
-	r := history.Passed("%s were served by complete copies", judging.Count(served, "request"))
+	r := history.Passed("%s to storage volumes were served, all by machines with a full copy",
+		judging.Count(served, "request"))
 	return judging.Enough(r, served, 1, "requests were served by volumes")
 }
 
@@ -103,7 +104,8 @@ func (f *facts) keptUntilCopied() history.Result {
 					since, _ := strconv.ParseUint(epoch, 10, 64)
 					deleted := !holds(all[i].Runs, name) && !f.mayLose(string(id), all[i-1].from, all[i].from)
 					if deleted && !f.copied(region, name, since, id, all[i].from) {
-						return history.Refuted(nil, "%s deleted its copy of volume %s at %s, before another pair had the volume",
+						return history.Refuted(nil,
+							"%s deleted its copy of volume %s at %s, before two other machines had a full copy",
 							id, name, seconds(all[i].from))
 					}
 				}

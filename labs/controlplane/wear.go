@@ -97,13 +97,14 @@ func (f *facts) isolatedDeaths() []death {
 	})
 }
 
-const noIsolatedDeath = "no machine died of wear without another fault in its region"
+const noIsolatedDeath = "no machine died of failing memory (ops:wear) while its region had no other fault"
 
 func foresees(f *facts) history.Result {
 	judged := f.isolatedDeaths()
 	for _, d := range judged {
 		if had := contents(d.had); had != "" {
-			return history.Refuted(nil, "%s died of wear at %s and still had %s", d.machine, seconds(d.at), had)
+			return history.Refuted(nil, "%s died of failing memory at %s before it was drained; it still hosted %s",
+				d.machine, seconds(d.at), had)
 		}
 	}
 	if r := f.onlyWornDrained(); r.Verdict == history.Fail {
@@ -112,7 +113,8 @@ func foresees(f *facts) history.Result {
 	if len(judged) == 0 {
 		return history.Skipped(noIsolatedDeath)
 	}
-	return history.Passed("%s died of wear, each after it was emptied", judging.Count(len(judged), "machine"))
+	return history.Passed("%s died of failing memory and had been drained in time",
+		judging.Count(len(judged), "machine"))
 }
 
 // onlyWornDrained checks that every machine that is drained as worn was made to wear out.
@@ -128,7 +130,8 @@ func (f *facts) onlyWornDrained() history.Result {
 			from -= nodes.LateUsual // a copy of the request makes the machine wear out again
 		}
 		if !slices.ContainsFunc(f.faults(from, e.at), cause) {
-			return history.Refuted(nil, "%s was drained as worn at %s, but it was healthy", b.Repair.Machine, seconds(e.at))
+			return history.Refuted(nil, "%s was drained at %s because it was predicted to fail, but it was healthy",
+				b.Repair.Machine, seconds(e.at))
 		}
 	}
 	return history.Passed("no healthy machine was drained")
@@ -147,12 +150,14 @@ func learnsFromWear(f *facts) history.Result {
 			inTime := d.at < e.at && e.at < by
 			return learns && inTime && l.Died && string(l.Machine) == d.machine
 		}) {
-			return history.Refuted(nil, "%s died of wear at %s, but the model had not learned from that by %s",
+			return history.Refuted(nil,
+				"%s died of failing memory at %s, but the failure prediction model had not been updated by %s",
 				d.machine, seconds(d.at), seconds(by))
 		}
 	}
 	if judged == 0 {
 		return history.Skipped(noIsolatedDeath)
 	}
-	return history.Passed("the model learned from %s", judging.Count(judged, "death"))
+	return history.Passed("the failure prediction model was updated in time after %s",
+		judging.Count(judged, "machine failure"))
 }

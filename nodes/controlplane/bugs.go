@@ -23,12 +23,13 @@ const (
 
 var bugs = []nodes.Bug{
 	{
-		Name:    staleEnactor,
-		About:   "a plan's generation is checked when the plan is sent, but not when it is applied (AWS DynamoDB, October 2025)",
+		Name: staleEnactor,
+		About: "a placement plan's generation is checked when the plan is sent, but not when it is applied (AWS " +
+			"DynamoDB, October 2025)",
 		Refutes: []string{"H1"}, Nemesis: "slow", Seeds: 2,
 	}, {
 		Name:    cleanerByAge,
-		About:   "plans are deleted by age, even if they are still in force (the same incident)",
+		About:   "placement plans are deleted by age, even if they are still in use (AWS DynamoDB, October 2025)",
 		Refutes: []string{"H1", "H4"}, Seeds: 2,
 	}, {
 		Name:    silenceIsDeath,
@@ -68,7 +69,7 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"H6"}, Nemesis: "ops:shadow", Seeds: 1,
 	}, {
 		Name:    burstIsWear,
-		About:   "a single reading with many memory errors is treated as wear",
+		About:   "a single reading with many memory errors is taken as a sign that the machine will fail",
 		Refutes: []string{"H7"}, Nemesis: "ops:wear", Seeds: 2,
 	}, {
 		Name:    alarmEach,

@@ -25,7 +25,7 @@ func (s *state) Holds() {
 		}
 		for _, id := range x.plan().Replicas {
 			if used[id] += x.Want.Size; used[id] > Room {
-				panic(fmt.Sprintf("%s has more replicas than room", id))
+				panic(fmt.Sprintf("%s has replicas that exceed its capacity", id))
 			}
 			if x.Want.Class == "gold" {
 				gold[id] += x.Want.Size
@@ -57,7 +57,7 @@ func (s *state) checkPlan(x *Service) {
 	case p.Target != x.Target || p.Min != x.Want.Min || p.Elsewhere != x.Elsewhere:
 		panic(name + " is out of date")
 	case x.Target < x.Want.Min || x.Target > x.Want.Max || len(p.Replicas) > x.number():
-		panic(name + " has a number of replicas that was not wanted")
+		panic(name + " has a replica count outside the desired range")
 	}
 	rack := func(i int) string { return s.layout.Racks[p.Replicas[i]] }
 	for i, id := range p.Replicas {

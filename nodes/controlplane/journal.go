@@ -49,7 +49,7 @@ func (m *machine) recover(env nodes.Env) {
 	for _, data := range records {
 		var r record
 		if err := json.Unmarshal(data, &r); err != nil {
-			panic("controlplane: the disk holds what nobody wrote: " + err.Error()) // checksummed below us
+			panic("controlplane: decode a journal record on disk: " + err.Error()) // checksummed below us
 		}
 		m.redo(r)
 		m.wrote(r, env.ID())

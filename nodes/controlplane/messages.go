@@ -58,7 +58,7 @@ type (
 type Want struct {
 	ID      string   `json:"id,omitempty" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 	Service string   `json:"service" doc:"The service, as REGION/NAME."`
-	Class   string   `json:"class" doc:"The class: gold or bronze."`
+	Class   string   `json:"class" doc:"The priority class: gold (high) or bronze (low)."`
 	Min     int      `json:"min" doc:"The number of replicas that must be ready at any time."`
 	Max     int      `json:"max" doc:"The maximum number of replicas."`
 	Size    int      `json:"size" doc:"The capacity of a machine that one replica uses."`
@@ -121,7 +121,7 @@ type Plan struct {
 	Min        int        `json:"min" doc:"The number of replicas that must be ready at any time."`
 	Target     int        `json:"target" doc:"The desired number of replicas."`
 	Replicas   []nodes.ID `json:"replicas" doc:"The machines that run a replica."`
-	Leaving    []nodes.ID `json:"leaving" doc:"The machines that keep serving until they are released."`
+	Leaving    []nodes.ID `json:"leaving" doc:"The machines that keep serving until they get permission to stop."`
 	Volumes    []Volume   `json:"volumes" doc:"The service's volumes."`
 	Elsewhere  string     `json:"elsewhere" doc:"The region that helps to serve the load, if any."`
 	Cause      string     `json:"cause" doc:"The cause of the plan."`
