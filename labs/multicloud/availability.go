@@ -70,16 +70,17 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 		withoutMajority(gets, least),
 		{
 			ID: "A4", Name: "evacuates", Inside: true, Timed: true,
-			Statement: "Within " + judging.Limit(evacuated) + " of a cloud's evacuation, its movable machines run elsewhere, " +
-				"if the limit and the quotas allow and no other fault is active.",
+			Statement: fmt.Sprintf("Within %s of a request to evacuate a cloud, machines not pinned to it run "+
+				"elsewhere, unless the spending limit, a quota or another fault prevents that.",
+				judging.Limit(evacuated)),
 			Exercised: alone("evacuation", evacuated, func(f nemesis.Fault) bool { return f.Is("ops:evacuate") }),
 			Checker: known.Judge(func(f *facts) history.Result {
 				return f.leave(evacuated, func(w history.Window) (string, bool) { return judging.List(w.Nodes), w.Form == "evacuate" })
 			}),
 		}, {
 			ID: "A6", Name: "fails-over", Inside: true, Timed: true,
-			Statement: "Within " + judging.Limit(moved) + " of a cloud's failure, its movable machines run elsewhere, " +
-				"if the limit and the quotas allow and no other fault is active.",
+			Statement: fmt.Sprintf("Within %s of a cloud's failure, machines not pinned to that cloud run elsewhere, "+
+				"unless the spending limit, a quota or another fault prevents that.", judging.Limit(moved)),
 			Exercised: alone("failure of a cloud", moved, takesCloud),
 			Checker: known.Judge(func(f *facts) history.Result {
 				return f.leave(moved, func(w history.Window) (string, bool) { return lostCloud(f.h.Members, []history.Window{w}) })
@@ -102,8 +103,8 @@ func withoutMajority(gets standard.Requests, least time.Duration) labs.Guarantee
 	}}
 	return standard.Outage{
 		ID: "A3", Name: "available-without-majority", Requests: gets, Least: least, Exercised: losesMajority,
-		Statement: "While two of the three control nodes are down, the third answers 99% of its clients' gets of resources " +
-			"that were created at least " + judging.Limit(inFlight) + " earlier.",
+		Statement: fmt.Sprintf("While two of the three control nodes are down, the third answers 99%% of its "+
+			"clients' reads of resources created at least %s before the outage.", judging.Limit(inFlight)),
 		Scope: func(h *history.History, f checker.Faults) (string, bool) {
 			if faults := labs.Harmful(f.All()); len(faults) == 1 && len(labs.Harmful(f.Active)) == 1 {
 				return lastControl(h.Members, faults[0])
@@ -182,14 +183,16 @@ func (f *facts) leave(within time.Duration, cloudOf func(history.Window) (string
 		}
 		if len(left) > 0 {
 			k := left[slices.Min(slices.Collect(maps.Keys(left)))]
-			return history.Refuted(nil, "%v had to leave %s at %s, but had no replacement by %s",
+			return history.Refuted(nil, "instance %v had to leave %s at %s, but had no replacement by %s",
 				k, cloud, seconds(w.Start), seconds(due))
 		}
 	}
 	if moved == 0 {
 		return history.Skipped("no machine had to leave a cloud while no other fault was active")
 	}
-	return history.Passed("%s moved in time or had no room elsewhere", judging.Count(moved, "machine"))
+	return history.Passed(
+		"%s moved to another cloud in time, or could not move because of a quota or the spending limit",
+		judging.Count(moved, "machine"))
 }
 
 func avoidsSilentAPI(f *facts) history.Result {
@@ -206,7 +209,7 @@ func avoidsSilentAPI(f *facts) history.Result {
 		cloud := w.Nodes[0]
 		for _, e := range f.log {
 			if placed := e.What == p.LogPlaced && e.Where == "any" && e.Cloud == cloud; placed && e.at > w.Start+noticed && e.at < w.End {
-				return history.Refuted(nil, "%v was placed in %s at %s, whose API had been down since %s",
+				return history.Refuted(nil, "instance %v was placed in %s at %s, whose API had been down since %s",
 					e.Key, cloud, seconds(e.at), seconds(w.Start))
 			}
 		}
@@ -217,8 +220,8 @@ func avoidsSilentAPI(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("new resources went elsewhere during %s", judging.Count(judged, "API outage"))
-	return judging.EnoughInFault(r, judged, 1, "API outages had no other fault")
+	r := history.Passed("new resources avoided the affected provider during %s", judging.Count(judged, "API outage"))
+	return judging.EnoughInFault(r, judged, 1, "API outages occurred while no other fault was active")
 }
 
 // A staleRead is a get that was answered while two control nodes were down.
@@ -250,7 +253,7 @@ func staleReads(h *history.History) (all []staleRead) {
 }
 
 func (r staleRead) wrongAge() history.Result {
-	return wrongReply(r.Op, "reported an age of %s, but two control nodes had been down since %s",
+	return wrongReply(r.Op, "reported its data as %s old, but two control nodes had been down since %s",
 		seconds(r.age), seconds(r.loss.Start))
 }
 
@@ -261,8 +264,9 @@ func staleReadsShowAge(h *history.History) history.Result {
 			return r.wrongAge()
 		}
 	}
-	r := history.Passed("%s without a majority reported their age", judging.Count(len(reads), "get"))
-	return judging.EnoughInFault(r, len(reads), 5, "gets were answered without a majority")
+	r := history.Passed("%s served without a Raft majority reported how stale the data was",
+		judging.Count(len(reads), "read"))
+	return judging.EnoughInFault(r, len(reads), 5, "reads were answered without a Raft majority")
 }
 
 func haltsWithoutMajority(f *facts) history.Result {
@@ -276,12 +280,13 @@ func haltsWithoutMajority(f *facts) history.Result {
 	for _, w := range losses {
 		for _, e := range f.log {
 			if len(e.Singles) > 0 && e.at > w.Start+inFlight && e.at < w.Surely().End {
-				return history.Refuted(nil, "%v was given work at %s, while two control nodes were down",
+				return history.Refuted(nil, "instance %v was given work at %s, while two control nodes were down",
 					e.Singles[0], seconds(e.at))
 			}
 		}
 	}
-	r := history.Passed("no single resource got work during %s of the majority", judging.Count(len(losses), "loss"))
+	r := history.Passed("no singleton resource was given work during %s of the Raft majority",
+		judging.Count(len(losses), "loss"))
 	return judging.EnoughInFault(r, len(losses), 1, "faults took down two control nodes")
 }
 

@@ -36,7 +36,8 @@ func createOnce(f *facts) history.Result {
 	var last *life
 	for _, l := range slices.SortedStableFunc(slices.Values(f.lives), func(a, b life) int { return cmp.Compare(a.Tag, b.Tag) }) {
 		if last != nil && last.Tag == l.Tag && l.from < last.to {
-			return history.Refuted(f.creation(l.key), "%s had two live instances in %s at %s: %s and %s",
+			return history.Refuted(f.creation(l.key),
+				"resource generation %s had two live instances in %s at %s: %s and %s",
 				l.Tag, l.cloud, seconds(l.from), last.Name, l.Name)
 		}
 		last = &l
@@ -55,7 +56,7 @@ func createOnce(f *facts) history.Result {
 		Effects: func(*history.History) ([]string, bool) { return ids, true },
 	}.Check(f.h)
 	return judging.EnoughInFault(judging.Enough(r, len(ids), 30, "resources were created"), f.repeated, 5,
-		"create calls were repeated")
+		"create calls to providers were retried")
 }
 
 func noOrphans(f *facts) history.Result {
@@ -79,11 +80,12 @@ func noOrphans(f *facts) history.Result {
 			deleted, want = deleted+1, ""
 		}
 		if got := judging.List(alive[x.key.Resource]); got != want {
-			return history.Refuted(nil, "at the end of the run (%s), the providers have %s for r%d, but the log has %s",
+			return history.Refuted(nil,
+				"at the end of the run (%s), the providers have %s for resource r%d, but the control plane records %s",
 				seconds(f.h.End), cmp.Or(got, "no instance"), x.key.Resource, cmp.Or(want, "no ready instance"))
 		}
 	}
-	r := history.Passed("the providers match the log for %s, of which %d were deleted",
+	r := history.Passed("the providers' instances match the control plane's records for %s (%d deleted)",
 		judging.Count(compared, "resource"), deleted)
 	return judging.Enough(judging.Enough(r, compared, 30, "resources were created"), deleted, 10, "resources were deleted")
 }
@@ -93,7 +95,8 @@ func single(f *facts) history.Result {
 	for _, e := range f.log {
 		for _, k := range e.Singles {
 			if before := last[k.Resource]; k.Generation < before.Generation {
-				return history.Refuted(nil, "%v in %s was given work at %s, after its successor %v",
+				return history.Refuted(nil,
+					"instance %v in %s was given work at %s, after its replacement %v had started working",
 					k, e.Cloud, seconds(e.at), before)
 			}
 			last[k.Resource] = k
@@ -104,9 +107,9 @@ func single(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%s took over the work of a live predecessor, which then got none",
-		judging.Count(len(fenced), "generation"))
-	return judging.Enough(r, len(fenced), 3, "generations worked while a predecessor was alive")
+	r := history.Passed("%s took over while the old instance was still alive, and the old instance got no more work",
+		judging.Count(len(fenced), "replacement instance"))
+	return judging.Enough(r, len(fenced), 3, "replacement instances got work while the old instance was alive")
 }
 
 // gaveWork reports whether machines of a cloud were given work shortly before a time.
@@ -134,7 +137,8 @@ func (f *facts) healthy(e *entry) bool {
 func deletesWithCause(f *facts) history.Result {
 	for i := range f.log {
 		if e := &f.log[i]; e.automatic() && f.healthy(e) {
-			return history.Refuted(nil, "%v in %s was replaced as %q at %s, but it was alive and its cloud was working",
+			return history.Refuted(nil,
+				"instance %v in %s was replaced (cause %q) at %s, but it was alive and its cloud was working",
 				e.from, e.fromCloud, e.Cause, seconds(e.at))
 		}
 	}
@@ -152,21 +156,25 @@ func deletesWithCause(f *facts) history.Result {
 		})
 		switch {
 		case l.why == "term":
-			return history.Refuted(nil, "%s deleted %s at %s, because it was created with a fixed term",
+			return history.Refuted(nil,
+				"%s deleted instance %s at %s, because the instance was created with an expiry time",
 				l.cloud, l.Tag, seconds(l.to))
 		case ready && !superseded:
-			return history.Refuted(nil, "%s in %s was deleted at %s, while it was its resource's newest ready instance",
+			return history.Refuted(nil,
+				"instance %s in %s was deleted at %s, while it was its resource's newest ready instance",
 				l.Tag, l.cloud, seconds(l.to))
 		}
 	}
-	r := history.Passed("%s were deleted, each with a cause", judging.Count(deleted, "instance"))
-	return judging.Enough(judging.Enough(r, deleted, 10, "instances were deleted"), f.paged, 1, "lists had several pages")
+	r := history.Passed("%s were deleted, and none was still needed", judging.Count(deleted, "instance"))
+	r = judging.Enough(r, deleted, 10, "instances were deleted")
+	return judging.Enough(r, f.paged, 1, "instance listings from providers had several pages")
 }
 
 func silenceIsNotDeath(f *facts) history.Result {
 	for i := range f.log {
 		if e := &f.log[i]; e.What == p.LogPlaced && e.Cause == "lost" && f.gaveWork(e.fromCloud, e.at) {
-			return history.Refuted(nil, "%v failed over from %s at %s, although the machines there were still getting work",
+			return history.Refuted(nil,
+				"instance %v failed over from %s at %s, although the machines there were still getting work",
 				e.from, e.fromCloud, seconds(e.at))
 		}
 	}
@@ -195,7 +203,8 @@ func withinLimit(f *facts) history.Result {
 	total, most := 0, 0
 	for _, c := range all {
 		if total += c.add; total > p.Limit {
-			return history.Refuted(nil, "the live instances cost %d at %s; the limit is %d", total, seconds(c.at), p.Limit)
+			return history.Refuted(nil, "the live instances cost %d at %s; the spending limit is %d",
+				total, seconds(c.at), p.Limit)
 		}
 		most = max(most, total)
 	}
@@ -205,10 +214,10 @@ func withinLimit(f *facts) history.Result {
 			refused++
 		}
 	}
-	r := history.Passed("the live instances cost at most %d of %d, with %s for the limit",
-		most, p.Limit, judging.Count(refused, "rejection"))
+	r := history.Passed("the live instances cost at most %d, within the spending limit of %d; the limit caused %s",
+		most, p.Limit, judging.Count(refused, "rejected request"))
 	r.Evidence = map[string]any{"most": most, "refused": refused}
-	return judging.Enough(r, refused, 1, "requests were rejected for the limit")
+	return judging.Enough(r, refused, 1, "requests were rejected because of the spending limit")
 }
 
 func billIsComplete(f *facts) history.Result {
@@ -248,9 +257,10 @@ func logIsSound(f *facts) history.Result {
 		switch e.What {
 		case p.LogPlaced:
 			if e.Where != "any" && e.Where != e.Cloud {
-				why = fmt.Sprintf("was placed in %s at %s, but is bound to %s", e.Cloud, seconds(e.at), e.Where)
+				why = fmt.Sprintf("was placed in %s at %s, but is pinned to %s", e.Cloud, seconds(e.at), e.Where)
 			} else if e.Where == "any" && f.closed(e.Cloud, e.Number) {
-				why = fmt.Sprintf("was placed in %s at %s, during its evacuation", e.Cloud, seconds(e.at))
+				why = fmt.Sprintf("was placed in %s at %s, while that cloud was being evacuated",
+					e.Cloud, seconds(e.at))
 			}
 		case p.LogReady:
 			if ready[e.Key] {
@@ -261,11 +271,13 @@ func logIsSound(f *facts) history.Result {
 			why = f.freedEarly(e)
 		}
 		if why != "" {
-			return history.Refuted(nil, "%v %s", e.Key, why)
+			return history.Refuted(nil, "instance %v %s", e.Key, why)
 		}
 	}
-	r := history.Passed("the log is sound for %s", judging.Count(len(ready), "generation"))
-	return judging.Enough(r, len(ready), 30, "generations became ready")
+	r := history.Passed(
+		"%s were placed in a permitted cloud, became ready once, and counted against the spending limit while alive",
+		judging.Count(len(ready), "instance"))
+	return judging.Enough(r, len(ready), 30, "instances became ready")
 }
 
 // freedEarly returns a verb phrase if e stops counting a generation against the limit while it may be alive, or "".
@@ -274,9 +286,12 @@ func (f *facts) freedEarly(e entry) string {
 		switch {
 		case l.key != e.Key:
 		case l.alive(e.at):
-			return fmt.Sprintf("stopped counting against the limit at %s, while it was alive in %s", seconds(e.at), e.Cloud)
+			return fmt.Sprintf("stopped counting against the spending limit at %s, while it was alive in %s",
+				seconds(e.at), e.Cloud)
 		case l.from+lingers > e.at && f.faultFree(l.from-grace, e.at):
-			return fmt.Sprintf("stopped counting against the limit at %s, when a create call could still arrive", seconds(e.at))
+			return fmt.Sprintf(
+				"stopped counting against the spending limit at %s, when a create call could still arrive",
+				seconds(e.at))
 		}
 	}
 	return ""
@@ -297,9 +312,9 @@ func (f *facts) halfMade() (all []string) {
 		switch {
 		case x.deleted || waitsForQuota || x.asked >= f.h.End-settled:
 		case x.ready != x.key:
-			all = append(all, fmt.Sprintf("%v is not ready in %s", x.key, x.cloud))
+			all = append(all, fmt.Sprintf("instance %v is not ready in %s", x.key, x.cloud))
 		case x.single && x.worked < f.h.End-p.LostAfter:
-			all = append(all, fmt.Sprintf("%v gets no work", x.key))
+			all = append(all, fmt.Sprintf("instance %v gets no work", x.key))
 		}
 	}
 	return all

@@ -23,7 +23,7 @@ var guide string
 func Lab() labs.Lab {
 	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "multi-cloud",
-		About:    "one control plane over AWS, Azure and GCP: resources are made once, moved when a cloud is lost, and never over the limit",
+		About:    "one control plane over AWS, Azure and GCP, with idempotent creates, failover and a spending limit",
 		Guide:    guide,
 		System:   p.System(),
 		Topology: topology,
@@ -57,7 +57,8 @@ func turns(n int, fault string, lasts time.Duration) (specs []string) {
 // topology is a control node and the provider in each cloud. Its regions are the clouds.
 func topology(n int) (t nodes.Topology, err error) {
 	if n != 0 && n != 6 {
-		return t, fmt.Errorf("multi-cloud cannot be built with %d nodes: it has a control node and a provider in each of three clouds, which are 6", n)
+		return t, fmt.Errorf("multi-cloud cannot be built with %d nodes: it needs exactly 6, "+
+			"a control node and a provider in each of 3 clouds", n)
 	}
 	t.RoundTrips = []nodes.RoundTrip{
 		{A: "aws", B: "azure", Time: 10 * time.Millisecond},

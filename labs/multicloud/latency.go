@@ -38,7 +38,8 @@ func prompt(f *facts) history.Result {
 				return history.Refuted(nil, "%s got %d create calls for %v from %s on, although no fault was active",
 					e.Cloud, n+1, e.Key, seconds(e.at))
 			case ready == 0:
-				return history.Refuted(nil, "%v was placed in %s at %s and was not ready by %s, although no fault was active",
+				return history.Refuted(nil,
+					"instance %v was placed in %s at %s and was not ready by %s, although no fault was active",
 					e.Key, e.Cloud, seconds(e.at), seconds(due))
 			}
 			made, repeats = append(made, ready-e.at), repeats+n
@@ -49,13 +50,15 @@ func prompt(f *facts) history.Result {
 				continue
 			}
 			if gone = append(gone, l.to-e.at); l.to > due {
-				return history.Refuted(nil, "%v in %s was not needed from %s on, but was alive at %s, although no fault was active",
+				return history.Refuted(nil,
+					"instance %v in %s was not needed from %s on, but was alive at %s, although no fault was active",
 					l.key, l.cloud, seconds(e.at), seconds(due))
 			}
 		}
 	}
 	if len(made) < samplesLeast || len(gone) < samplesLeast {
-		return judging.Missing(f.h, "only %d instances were created and %d deleted in fault-free time; the minimum is %d of each",
+		return judging.Missing(f.h,
+			"too few instances were created (%d) or deleted (%d) while no fault was active; the minimum is %d of each",
 			len(made), len(gone), samplesLeast)
 	}
 	if checker.BelowShare(len(made), len(made)+repeats, firstCalls) {
@@ -77,7 +80,7 @@ func prompt(f *facts) history.Result {
 				seconds(median(c.times)), c.what)
 		}
 	}
-	return history.Passed("the median of %d instances was ready after %s, and the median of %d was deleted after %s",
+	return history.Passed("%d instances became ready in a median of %s, and %d were deleted in a median of %s",
 		len(made), seconds(median(made)), len(gone), seconds(median(gone)))
 }
 

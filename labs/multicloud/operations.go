@@ -17,11 +17,12 @@ const drawn = 10 // instances of each cloud that the nemesis can have deleted
 // operations are what goes wrong at a provider, and what an administrator may ask, beside what every group of consensus can be asked
 // for.
 var operations = append(labs.Administered(p.Groups),
-	trouble("outage", "the interface of a provider is silent, and its machines run on", 6*time.Second), // it is noticed after three
-	trouble("throttle", "a provider turns most calls away", 0),
+	trouble("outage", "a provider's API is down, but its machines keep running", 6*time.Second), // detected after 3 s
+	trouble("throttle", "a provider throttles most API calls", 0),
 	trouble("quota", "a provider halves its quota", 0),
 	labs.Operation{
-		Kind: "ops", Name: "stray", About: "somebody deletes an instance by hand", Takes: 3 * time.Second,
+		Kind: "ops", Name: "stray",
+		About: "an instance is deleted at its provider, without the control plane's knowledge", Takes: 3 * time.Second,
 		Aims: func(nodes.Topology) (all []nemesis.Aim) {
 			for _, cloud := range p.Clouds {
 				for i := range drawn {
@@ -36,7 +37,8 @@ var operations = append(labs.Administered(p.Groups),
 		},
 		Do: func(a nemesis.Aim) any { return p.Stray{ID: a.Group} },
 	}, labs.Operation{
-		Kind: "ops", Name: "evacuate", About: "the machines that can leave a cloud do, and none comes there", Takes: 9 * time.Second,
+		Kind: "ops", Name: "evacuate",
+		About: "machines that are not pinned to a cloud are moved out of it and kept out", Takes: 9 * time.Second,
 		Aims: func(t nodes.Topology) []nemesis.Aim { // little runs in azure, which costs the most
 			all := clouds(t)
 			return append(all, all[0], all[2], all[0], all[2])

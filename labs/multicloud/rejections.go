@@ -42,11 +42,12 @@ func rejectsInvalid(h *history.History) history.Result {
 		case refused && ok && !forState:
 			return wrongReply(op, "is valid, but was rejected with %q", no.Why)
 		case refused && !ok && forState:
-			return wrongReply(op, "is invalid, but was rejected like a valid one, with %q", no.Why)
+			return wrongReply(op, "is invalid, but was rejected with %q, which applies only to valid requests", no.Why)
 		case refused && !ok:
 			rejected++
 		}
 	}
-	r := history.Passed("%s were rejected, and no valid one without cause", judging.Count(rejected, "invalid request"))
+	r := history.Passed("%s were rejected, and no valid request was wrongly rejected",
+		judging.Count(rejected, "invalid request"))
 	return judging.Enough(r, rejected, 5, "invalid requests were answered")
 }

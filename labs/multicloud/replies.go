@@ -29,12 +29,14 @@ func repliesMatchLog(f *facts) history.Result {
 		switch out := op.Out.(type) {
 		case replicated.Refused:
 			if !f.lackedRoom(op, out.Why) {
-				return wrongReply(op, "was rejected with %q, although there was room for it", out.Why)
+				return wrongReply(op, "was rejected with %q, although it fit within the quotas and the spending limit",
+					out.Why)
 			}
 		case p.Owes:
 			bill := [3]int{out.AWS, out.Azure, out.GCP}
 			if all := f.owedIn(op); out.Limit != p.Limit || !slices.Contains(all, bill) {
-				return wrongReply(op, "showed %d, %d and %d of %d, but the log has %d, %d and %d of %d",
+				return wrongReply(op, "showed costs of %d (aws), %d (azure) and %d (gcp) with a limit of %d, "+
+					"but the log has %d, %d and %d with a limit of %d",
 					bill[0], bill[1], bill[2], out.Limit, all[0][0], all[0][1], all[0][2], p.Limit)
 			}
 		case p.Is:

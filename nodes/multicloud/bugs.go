@@ -39,8 +39,9 @@ var bugs = []nodes.Bug{
 		About:   "instances on the second page of a list count as deleted (Cloudpods #21481)",
 		Refutes: []string{"M5"}, Nemesis: "none", Seeds: 1,
 	}, {
-		Name:    blankTerm,
-		About:   "a blank field gives an instance a fixed term, after which the provider deletes it (UniSuper on Google Cloud, 2024)",
+		Name: blankTerm,
+		About: "a blank field gives an instance an expiry time, after which the provider deletes it (UniSuper on " +
+			"Google Cloud, 2024)",
 		Refutes: []string{"M5"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    oldRunsOn,
@@ -56,7 +57,7 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"R1"}, Nemesis: "ops:quota", Seeds: 2,
 	}, {
 		Name:    ageUnsaid,
-		About:   "a control node without a leader answers from its stale state, and omits the age",
+		About:   "a control node without a leader answers from its stale state, and does not mark the reply as stale",
 		Refutes: []string{"M3"}, Nemesis: "partition:region", Seeds: 2,
 	}, {
 		Name:    unfenced,
@@ -68,7 +69,7 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"M6"}, Nemesis: "ops:outage", Seeds: 2,
 	}, {
 		Name:    leavingIsFree,
-		About:   "an instance stops counting against the limit as soon as it is marked for deletion",
+		About:   "an instance stops counting against the spending limit as soon as it is marked for deletion",
 		Refutes: []string{"M7", "M14"}, Nemesis: "partition:region", Seeds: 2,
 	},
 	replicated.Mistake(replicated.RetryAsNew, "", 3, "M1"),

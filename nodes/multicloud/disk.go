@@ -37,7 +37,8 @@ func (c *cloud) recover(env nodes.Env) {
 	c.log = env.Disk().Log("cloud")
 	_, _, records, err := c.log.Read()
 	if err != nil {
-		panic("multicloud: a provider has lost what it had: " + err.Error()) // no fault takes that from a group of one
+		panic("multicloud: " +
+			"read a provider's state from disk: " + err.Error()) // no fault takes that from a group of one
 	}
 	for _, data := range records {
 		c.redo(data)
@@ -51,7 +52,7 @@ func (c *cloud) recover(env nodes.Env) {
 func (c *cloud) redo(data []byte) {
 	var r record
 	if err := json.Unmarshal(data, &r); err != nil {
-		panic("multicloud: the disk holds what nobody wrote: " + err.Error()) // checksummed below us
+		panic("multicloud: decode a provider's record on disk: " + err.Error()) // checksummed below us
 	}
 	c.names = max(c.names, r.Names)
 	c.instances = slices.DeleteFunc(c.instances, func(i Instance) bool { return i.Name == r.Dropped })

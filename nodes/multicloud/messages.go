@@ -16,7 +16,7 @@ type (
 		Kind   string `json:"kind" doc:"machine, bucket or address."`
 		Size   int    `json:"size" doc:"The size."`
 		Where  string `json:"where" doc:"A cloud, or any."`
-		Single bool   `json:"single" doc:"Two instances of the resource must never run at the same time."`
+		Single bool   `json:"single" doc:"Makes the resource a singleton: once a new instance has been given work, older instances get none."`
 	}
 	// Accepted answers it.
 	Accepted struct {
@@ -78,7 +78,7 @@ type (
 	// Trouble is something wrong at a provider: its interface is silent ("outage") or throttles most calls ("throttle"), or its
 	// quota is half of what it was ("quota").
 	Trouble struct {
-		What string `json:"what" doc:"outage (the API is silent), throttle (most calls are throttled) or quota (the quota is halved)."`
+		What string `json:"what" doc:"outage (the API does not reply), throttle (most calls are throttled) or quota (the quota is halved)."`
 		On   bool   `json:"on" doc:"Whether the problem is to be active."`
 	}
 	// Stray deletes an instance at a provider by hand, once for each ID.
