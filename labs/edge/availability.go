@@ -21,8 +21,8 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 	}
 	patient, local, reads := users, users, users
 	patient.Deadline = patience
-	local.Name, local.Deadline, local.AtLeast = "requests that need nothing across the cut", deadline, 30
-	reads.Name, reads.Deadline, reads.AtLeast = "requests that do not write to the store", deadline, 30
+	local.Name, local.Deadline, local.AtLeast = "requests that need not cross the partition", deadline, 30
+	reads.Name, reads.Deadline, reads.AtLeast = "requests that do not write to the key-value store", deadline, 30
 	reads.Of = func(h *history.History, op *history.Op) bool {
 		object := objectOf(op)
 		return !writes(op) && !administers(op) && (object == "" || known.In(h).region(object, op.Call) != "")
@@ -30,7 +30,8 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 
 	failover := judging.Failover(t)
 	cut := standard.RegionCut("A2", "available-region-cut",
-		fmt.Sprintf("99%% of the %s are answered on both sides, from %s on.", local.Name, judging.Limit(failover)), local,
+		fmt.Sprintf("99%% of the %s are answered on both sides, starting %s into the partition.",
+			local.Name, judging.Limit(failover)), local,
 		func(h *history.History, op *history.Op, away string, _ checker.Faults) bool {
 			return known.In(h).staysOnItsSide(op, away)
 		})
@@ -38,9 +39,10 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 
 	const settle = 3 * time.Second // no election is needed
 	coreless := standard.RoleDown("A3", "available-without-core",
-		fmt.Sprintf("From %s after all of core goes down, 99%% of the %s are answered.", judging.Limit(settle), reads.Name), reads, core)
+		fmt.Sprintf("From %s after all control nodes go down, 99%% of the %s are answered.",
+			judging.Limit(settle), reads.Name), reads, core)
 	coreless.Settle, coreless.Least = settle, 3*time.Second
-	coreless.Exercised = labs.Lacks("no fault of this run stops all of core", func(f nemesis.Fault) bool {
+	coreless.Exercised = labs.Lacks("no fault of this run stops all control nodes", func(f nemesis.Fault) bool {
 		return (judging.Crashes | judging.Pauses).Has(f.Kind) && (f.Role == core.Role || f.Form == "zone")
 	})
 	return []labs.Guarantee{
@@ -62,8 +64,10 @@ func (f *facts) staysOnItsSide(op *history.Op, away string) bool {
 
 // noWritesInCut returns E19.
 func noWritesInCut() labs.Guarantee {
-	requests := standard.Requests{Name: "writes inside the cut", Of: standard.Matching(writes), Deadline: deadline, AtLeast: 5}
-	cut := standard.RegionCut("E19", "no-writes-inside-cut", "its PoPs acknowledge no write to the store and no deployment.", requests,
+	requests := standard.Requests{Name: "writes in the partitioned region",
+		Of: standard.Matching(writes), Deadline: deadline, AtLeast: 5}
+	cut := standard.RegionCut("E19", "no-writes-inside-cut",
+		"its edge servers acknowledge no key-value write and no deployment.", requests,
 		func(_ *history.History, op *history.Op, away string, _ checker.Faults) bool {
 			return op.Region == away && labs.RegionOf(op.Node) == away
 		})

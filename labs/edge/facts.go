@@ -174,17 +174,17 @@ func describe(op *history.Op) string {
 	what := "request"
 	switch in := op.In.(type) {
 	case p.Invoke:
-		what = "request to a guest of " + in.Tenant
+		what = "request to the program of tenant " + in.Tenant
 	case p.Call:
-		what = "call to " + objectOf(op)
+		what = "call to object " + objectOf(op)
 	case p.KVGet:
 		what = "read of " + in.Tenant + "/" + in.Key
 	case p.KVPut:
 		what = "put of " + in.Tenant + "/" + in.Key
 	case p.Deploy:
-		what = "deployment of " + in.Tenant
+		what = "deployment for tenant " + in.Tenant
 	case p.Rollback:
-		what = "rollback of " + in.Tenant
+		what = "rollback for tenant " + in.Tenant
 	case p.Move:
 		what = "move of " + in.Tenant + "/" + in.Object
 	case p.Drain:

@@ -29,41 +29,46 @@ func keepsUpWithin(t nodes.Topology) time.Duration { return judging.Elections(t,
 
 func guarantees(t nodes.Topology) []labs.Guarantee {
 	known := &labs.Facts[*facts]{Of: func(h *history.History) *facts { return factsOf(t, h) }}
-	unaffected := fmt.Sprintf("A PoP unaffected by faults for %s", judging.Limit(settleTime(t)))
+	unaffected := fmt.Sprintf("An edge server unaffected by faults for %s", judging.Limit(settleTime(t)))
 	claims := []labs.Guarantee{
 		{
 			ID: "E1", Name: "fresh-instance", Checker: known.Judge(fresh),
-			Statement: "A guest never finds a byte in its memory that another request left there.",
+			Statement: "A tenant's WebAssembly program never finds data in its memory that another request left there.",
 		}, {
 			ID: "E2", Name: "bounded-guest", Checker: known.Judge(bounded),
-			Statement: fmt.Sprintf("A guest that exceeds %d steps or its memory limit is stopped.", p.StepsMost),
+			Statement: fmt.Sprintf("A tenant's WebAssembly program is stopped if it exceeds its memory limit or %d "+
+				"steps (function calls and loop iterations).", p.StepsMost),
 		}, {
 			ID: "E3", Name: "object-linearizable", Checker: known.Judge(linearizable),
-			Statement: "Calls to one object are linearizable, also while it moves between regions.",
+			Statement: "Calls to one stateful object are linearizable, even while the object moves between regions.",
 		}, {
 			ID: "E4", Name: "call-once", Checker: known.Judge(callOnce),
-			Statement: "A call takes effect once and has one result, however often it is sent with the same id.",
+			Statement: "A call to a stateful object takes effect once and has one result, " +
+				"however often it is retried with the same id.",
 		}, {
 			ID: "E5", Name: "kv-forward", Checker: known.Judge(forward),
-			Statement: "Reads of a key at one PoP are monotonic: the PoP never returns an older value than it returned before.",
+			Statement: "Reads of a key at one edge server are monotonic: the server never returns an older value " +
+				"than it returned before.",
 		}, {
 			ID: "E6", Name: "kv-converges", Checker: known.InTime(converges),
-			Statement: fmt.Sprintf("The store converges. %s returns every put that was acknowledged over %s ago.",
+			Statement: fmt.Sprintf(
+				"The key-value store converges. %s reflects every write that was acknowledged over %s ago.",
 				unaffected, judging.Limit(shownWithin)),
 		}, {
 			ID: "E7", Name: "safe-deploy", Checker: known.InTime(safeDeploy),
-			Statement: fmt.Sprintf("Only the current, tested release is served. %s switches within %s of a deployment.",
-				unaffected, judging.Limit(servedWithin)),
+			Statement: fmt.Sprintf("A release that fails its test request is never served. "+
+				"%s serves a new release within %s of its deployment.", unaffected, judging.Limit(servedWithin)),
 		}, {
 			ID: "E10", Name: "right-answer", Checker: known.Judge(right),
-			Statement: "Every reply fits its request: a guest's own result, a value that was written, or a refusal with the true reason.",
+			Statement: "Every reply is correct: a tenant's program returns its expected output, " +
+				"a read returns a value that was written, and a rejection gives the true reason.",
 		}, {
 			ID: "E11", Name: "withdrawn-is-silent", Checker: known.InTime(withdrawn),
 			Statement: fmt.Sprintf("%s stops answering users within %s of being drained.", unaffected, judging.Limit(shownWithin)),
 		}, {
 			ID: "E12", Name: "kv-keeps-up", Checker: known.InTime(func(f *facts) history.Result { return keepsUp(f, keepsUpWithin(t)) }),
-			Statement: fmt.Sprintf("While only one node or one link is down, every other PoP returns each put that was acknowledged over %s ago.",
-				judging.Limit(keepsUpWithin(t))),
+			Statement: fmt.Sprintf("While only one node or one link is down, reads at every other edge server "+
+				"reflect each write that was acknowledged over %s ago.", judging.Limit(keepsUpWithin(t))),
 			Exercised: labs.Lacks("no fault of this run stops one node or cuts one link", func(f nemesis.Fault) bool {
 				return judging.Cuts.Has(f.Kind) && len(f.Links) <= 2 || labs.DownsOne(nemesis.Schedule{f}) == ""
 			}),
@@ -76,10 +81,12 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Checker: known.Judge(func(f *facts) history.Result { return latency(t, f) }),
 		}, {
 			ID: "E13", Name: "orders-are-done", Inside: true, Checker: known.InTime(ordersDone),
-			Statement: fmt.Sprintf("While no fault is active, every admin request is answered, and an object moves within %s.", judging.Limit(movedIn)),
+			Statement: fmt.Sprintf("While no fault is active, every admin request is answered. "+
+				"Moving a stateful object to another region takes at most %s.", judging.Limit(movedIn)),
 		}, {
 			ID: "E18", Name: "tenants-are-isolated", Checker: known.Judge(isolated),
-			Statement: fmt.Sprintf("While no fault is active, runaway guests add at most %s to the p99 latency of other tenants.",
+			Statement: fmt.Sprintf("While no fault is active, one tenant's runaway programs add at most %s to the "+
+				"p99 latency of other tenants.",
 				judging.Limit(slowerMost)),
 		},
 		noWritesInCut(),
@@ -87,7 +94,8 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	groups := p.Groups(t)
 	checks = append(checks,
 		standard.Raft(t, groups, standard.RaftIDs{Elections: "E14", Votes: "E15", Operations: "E16", KeepUp: "E17"})...)
-	checks = append(checks, standard.CleansUp("every group has its original voters, and no object is still moving.",
+	checks = append(checks, standard.CleansUp("every Raft group has its original voters, "+
+		"and no object is still moving.",
 		standard.MissingVoters(groups), func(h *history.History) []string { return known.In(h).lost() }))
 	return standard.Tiered(append(claims, availability(t, known)...), checks)
 }
@@ -109,8 +117,9 @@ func fresh(f *facts) history.Result {
 		}
 		last[out.Pop] = in.Tenant
 	}
-	return judging.Enough(history.Passed("%d guests ran right after another tenant's, and found clean memory", after),
-		after, 100, "guests ran right after another tenant's")
+	return judging.Enough(history.Passed(
+		"%d programs ran right after another tenant's program on the same server, and all found clean memory", after),
+		after, 100, "programs ran right after another tenant's program")
 }
 
 func bounded(f *facts) history.Result {
@@ -130,7 +139,8 @@ func bounded(f *facts) history.Result {
 	if f.h.Edition == 0 { // its clients ran fewer runaway guests
 		least = 20
 	}
-	return judging.Enough(history.Passed("%d runaway guests were stopped, and none completed", stopped), stopped, least, "runaway guests were stopped")
+	r := history.Passed("%d programs exceeded their step or memory limit, and all were stopped", stopped)
+	return judging.Enough(r, stopped, least, "runaway programs were stopped")
 }
 
 // isStopped reports whether an operation ran a runaway guest that was stopped.
@@ -184,11 +194,11 @@ func callOnce(f *facts) history.Result {
 			results[in.ID] = op
 		}
 	}
-	r := history.Passed("%d calls were sent again, and each had one result", again)
+	r := history.Passed("%d calls were retried, and no retry returned a different result", again)
 	if len(f.h.Events) > 0 {
 		r = effectsOnce(f)
 	}
-	return judging.Enough(r, again, 20, "calls were sent again")
+	return judging.Enough(r, again, 20, "calls were retried")
 }
 
 // effectsOnce checks that the nodes report each acknowledged call once, and no other call more than once.
@@ -388,6 +398,7 @@ func safeDeploy(f *facts) history.Result {
 				describe(op), out.Version, judging.Seconds(c.at))
 		}
 	}
-	r := history.Passed("PoPs served each of %d releases in time, and none that fails its test", n)
+	r := history.Passed(
+		"edge servers switched to each of %d releases in time, and never served a release that failed its test", n)
 	return judging.Enough(judging.Enough(r, n, 5, "releases were deployed"), max(tries, len(f.failed)), 1, "releases failed their test")
 }

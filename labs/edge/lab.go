@@ -23,7 +23,7 @@ var guide string
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "edge",
-		About:    "users' WebAssembly close to users, under limits, with a global store and objects that live in one region each",
+		About:    "an edge computing platform: sandboxed WebAssembly, a global key-value store and stateful objects",
 		Guide:    guide,
 		System:   p.System(),
 		Messages: messages(),
@@ -61,7 +61,8 @@ func topology(n int) (nodes.Topology, error) {
 		n = 12
 	}
 	if n < 12 || n%3 != 0 {
-		return nodes.Topology{}, fmt.Errorf("edge cannot be built with %d nodes: each of its three regions has a control node and three PoPs or more: 12, 15 or 18, say", n)
+		return nodes.Topology{}, fmt.Errorf("edge cannot be built with %d nodes: each of its 3 regions needs a "+
+			"control node and the same number of edge servers, at least 3; use 12, 15, 18, ...", n)
 	}
 	t, err := labs.ThreeRegions("edge", n-3)
 	for _, region := range t.Regions() {
@@ -84,11 +85,15 @@ func looks(in any) bool {
 func messages() []labs.Exchange {
 	s := p.System()
 	return []labs.Exchange{
-		labs.Exchanged(s, "a release of a tenant's module, once for each id, in force once it answers its test request everywhere",
+		labs.Exchanged(s, "deploys a tenant's module, once per id; it goes live after passing its test request",
 			p.Deploy{Tenant: "t1", ID: "c1:4", Wasm: []byte("\x00asm"), Test: "hi"}, p.Deployed{Version: 7}),
-		labs.Exchanged(s, "a request to it", p.Invoke{Tenant: "t1", ID: "c1:5", Body: "hi"}, p.Returned{Pop: "a2", Version: 7, Steps: 812, Body: "HI"}),
-		labs.Exchanged(s, "a value for everywhere", p.KVPut{Tenant: "t1", Key: "k", Value: "v"}, p.Put{Index: 91}),
-		labs.Exchanged(s, "what the PoP has of it; index 0 says that there is no such key", p.KVGet{Tenant: "t1", Key: "k"}, p.Got{Pop: "a2", Value: "v", Index: 91}),
-		labs.Exchanged(s, "an object does something, once for each id", p.Call{Tenant: "t1", Object: "o3", ID: "c1:9", Method: "add", Arg: 1}, p.Answered{Result: 15}),
+		labs.Exchanged(s, "runs a tenant's module",
+			p.Invoke{Tenant: "t1", ID: "c1:5", Body: "hi"}, p.Returned{Pop: "a2", Version: 7, Steps: 812, Body: "HI"}),
+		labs.Exchanged(s, "writes a value to the global store",
+			p.KVPut{Tenant: "t1", Key: "k", Value: "v"}, p.Put{Index: 91}),
+		labs.Exchanged(s, "reads a value from the edge server's replica; index 0 means that the key does not exist",
+			p.KVGet{Tenant: "t1", Key: "k"}, p.Got{Pop: "a2", Value: "v", Index: 91}),
+		labs.Exchanged(s, "calls a method of an object, once per id",
+			p.Call{Tenant: "t1", Object: "o3", ID: "c1:9", Method: "add", Arg: 1}, p.Answered{Result: 15}),
 	}
 }

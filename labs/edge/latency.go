@@ -30,9 +30,11 @@ const (
 )
 
 func latencyStatement() string {
-	return fmt.Sprintf("From %s after the last heal, 98%% of local requests take at most %s, 90%% of calls a round trip plus %s, "+
-		"and 90%% of writes %s. Traffic between nodes stays within a budget. A request to a full PoP takes at most %s, "+
-		"and a deployment without faults %s.", judging.Limit(settled), judging.Limit(atPop), judging.Limit(atObject),
+	return fmt.Sprintf("From %s after the last fault, 98%% of the requests that an edge server can answer locally "+
+		"take at most %s. 90%% of calls to stateful objects take at most one round trip plus %s. "+
+		"90%% of key-value writes take at most %s. Nodes stay within a budget of messages per second. "+
+		"A request to a fully loaded edge server takes at most %s. While no fault is active, "+
+		"a deployment takes at most %s.", judging.Limit(settled), judging.Limit(atPop), judging.Limit(atObject),
 		judging.Limit(atCore), judging.Limit(nextDoor), judging.Limit(releasedIn))
 }
 
@@ -110,14 +112,17 @@ func isolated(f *facts) history.Result {
 		}
 	}
 	if n := min(len(beside), len(alone)); n < 10 {
-		return history.Skipped("only %s ran next to a runaway guest while no fault was active; the minimum is 10", judging.Count(n, "request"))
+		return history.Skipped(
+			"only %s shared a server with a runaway program while no fault was active; the minimum is 10",
+			judging.Count(n, "request"))
 	}
 	a, b := p99(alone), p99(beside)
 	verdict := history.Passed
 	if b > a+slowerMost {
 		verdict = func(format string, args ...any) history.Result { return history.Refuted(nil, format, args...) }
 	}
-	return verdict("the p99 latency was %s next to runaway guests, and %s otherwise", judging.Seconds(b), judging.Seconds(a))
+	return verdict("the p99 latency was %s for requests that shared a server with a runaway program, and %s otherwise",
+		judging.Seconds(b), judging.Seconds(a))
 }
 
 func p99(took []time.Duration) time.Duration {
@@ -146,7 +151,7 @@ func (f *facts) inTime() history.Result {
 				describe(op), judging.Seconds(op.Return-op.Call), judging.Seconds(within))
 		}
 	}
-	return history.Passed("%d deployments and requests to full PoPs met their deadlines", n)
+	return history.Passed("%d deployments and requests to fully loaded edge servers met their deadlines", n)
 }
 
 // ordersDone wants objects to move, and operations to be done, where nothing is in their way.

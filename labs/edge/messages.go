@@ -7,6 +7,7 @@ import (
 )
 
 const protocolIntro = "## Overview\n\n" +
+	"Clients send requests to an edge server, also called a point of presence (PoP).\n" +
 	"The field `why` of `refused` is `invalid`, `steps`, `memory` or `trap`."
 
 // protocol declares the requests that external nodes get.
@@ -24,7 +25,7 @@ func protocol() []labs.Endpoint {
 			p.Call{Tenant: "t1", Object: "o3", ID: "c1:9", Method: "add", Arg: 1}, p.Answered{Result: 15}),
 		standard.Operation("Moves an object to another region (`--nemesis ops:move`).",
 			p.Move{Tenant: "t1", Object: "o3", To: "B"}),
-		standard.Operation("Withdraws a PoP, which then ignores users (`--nemesis ops:drain`).",
+		standard.Operation("Drains a PoP, which then ignores users (`--nemesis ops:drain`).",
 			p.Drain{Pop: "a2", After: 1}),
 		standard.Operation("Activates a tenant's previous release again (`--nemesis ops:rollback`).",
 			p.Rollback{ID: "r1", Tenant: "t1"}),

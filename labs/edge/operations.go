@@ -30,7 +30,7 @@ var operations = append(labs.Administered(p.Groups),
 			return p.Move{Tenant: objectsOf, Object: object, To: region}
 		},
 	}, labs.Operation{
-		Kind: "ops", Name: "drain", About: "a PoP withdraws, and later takes users again", Ask: pops,
+		Kind: "ops", Name: "drain", About: "an edge server stops answering users, and later resumes", Ask: pops,
 		Aims: func(t nodes.Topology) (all []nemesis.Aim) {
 			for _, id := range p.Pops(t) {
 				all = append(all, nemesis.Aim{Group: string(id), Nodes: []nodes.ID{id}})
@@ -40,7 +40,7 @@ var operations = append(labs.Administered(p.Groups),
 		Do:   func(a nemesis.Aim) any { return p.Drain{Pop: a.Nodes[0], After: 1} },
 		Undo: func(a nemesis.Aim) any { return p.Drain{Pop: a.Nodes[0], Off: true, After: 1} },
 	}, labs.Operation{
-		Kind: "ops", Name: "rollback", About: "a tenant's former release is in force again", Ask: pops,
+		Kind: "ops", Name: "rollback", About: "a tenant is rolled back to its previous release", Ask: pops,
 		Aims: func(nodes.Topology) (all []nemesis.Aim) {
 			for _, tenant := range tenants {
 				for i := range rollbacks {

@@ -127,7 +127,9 @@ func right(f *facts) history.Result {
 		}
 		switch {
 		case want != "" && op.Out == nil && op.Phase != history.WarmUp && f.faultFree(op):
-			return history.Refuted([]int{i}, "%s had to be refused with %q, but got no reply although no fault was active", describe(op), want)
+			return history.Refuted([]int{i},
+				"%s should have been refused with %q, but got no reply although no fault was active",
+				describe(op), want)
 		case isNo && want == "" && no.Why != "":
 			return history.Refuted([]int{i}, "%s was valid, but was refused with %q", describe(op), no.Why)
 		case isNo && no.Why != want:
@@ -138,7 +140,7 @@ func right(f *facts) history.Result {
 		case op.Outcome != history.OK:
 			continue
 		case want != "":
-			return history.Refuted([]int{i}, "%s succeeded, but had to be refused with %q", describe(op), want)
+			return history.Refuted([]int{i}, "%s succeeded, but should have been refused with %q", describe(op), want)
 		}
 		n++
 		why := ""
@@ -152,7 +154,7 @@ func right(f *facts) history.Result {
 		case p.Returned:
 			why = wrong(op.In.(p.Invoke), out, written)
 			if labs.RegionOf(out.Pop) != labs.RegionOf(op.Node) {
-				why = "the guest ran in another region, at " + out.Pop
+				why = "the program ran in another region, at " + out.Pop
 			}
 		case p.Deployed:
 			id := op.In.(p.Deploy).ID
@@ -171,7 +173,7 @@ func right(f *facts) history.Result {
 			v := value{in.Tenant + "/" + in.Key, out.Value}
 			switch {
 			case out.Pop != op.Node:
-				why = "it names another PoP, " + out.Pop
+				why = "it names another edge server, " + out.Pop
 			case out.Index == 0 && out.Value == "":
 			case in.Key == spreadTo:
 			case !written[v]:
@@ -184,7 +186,8 @@ func right(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s got a wrong reply: %s", describe(op), why)
 		}
 	}
-	return judging.Enough(history.Passed("%d replies and %d refusals were correct", n, refused), refused, 20, "requests had to be refused")
+	return judging.Enough(history.Passed("%d replies and %d refusals were correct", n, refused), refused, 20,
+		"invalid or failing requests were refused")
 }
 
 // wrong says what is wrong with a guest's answer.
@@ -200,7 +203,7 @@ func wrong(in p.Invoke, out p.Returned, written map[value]bool) string {
 		}
 	case begins(in, keeps):
 		if key := in.Tenant + "/" + strings.Fields(in.Body)[1]; out.Body != "" && !written[value{key, out.Body}] {
-			return fmt.Sprintf("the guest read %q from %s, which no client wrote", out.Body, key)
+			return fmt.Sprintf("the program read %q from %s, which no client wrote", out.Body, key)
 		}
 	}
 	return ""
@@ -263,8 +266,9 @@ func withdrawn(f *facts) history.Result {
 			}
 		}
 	}
-	return judging.EnoughFaultFree(f.h, history.Passed("no drained PoP answered a user (%s)", judging.Count(times, "drain")),
-		times, 1, "drains lasted long enough")
+	return judging.EnoughFaultFree(f.h, history.Passed("no drained edge server answered a user (%s)",
+		judging.Count(times, "drain")),
+		times, 1, "edge servers stayed drained for long enough to check")
 }
 
 // keepsUp wants PoPs to follow core though another node is down.

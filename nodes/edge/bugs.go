@@ -20,20 +20,23 @@ var bugs = []nodes.Bug{
 		About:   "the memory of an instance is reused without being zeroed (Wasmtime CVE-2022-39393)",
 		Refutes: []string{"E1"}, Nemesis: "none", Seeds: 1,
 	}, {
-		Name:    stepsPerImport,
-		About:   "the step count restarts at each import, so a guest can exceed its limit (Cloudflare, 2 July 2019: the protection had been removed)",
+		Name: stepsPerImport,
+		About: "the step count restarts at each host call, so a tenant's program can exceed its limit (Cloudflare, " +
+			"2 July 2019: the protection had been removed)",
 		Refutes: []string{"E2"}, Nemesis: "none", Seeds: 1,
 	}, {
-		Name:    coldReadAsksCore,
-		About:   "a PoP needs core to read a key that it has not read recently (Workers KV, 12 June 2025)",
+		Name: coldReadAsksCore,
+		About: "an edge server needs the control nodes to read a key that it has not read recently (Workers KV, " +
+			"12 June 2025)",
 		Refutes: []string{"A3"}, Nemesis: "kill:role", Seeds: 2,
 	}, {
 		Name:    deployUntested,
 		About:   "a valid release that fails its test replaces the working release (Fastly, 8 June 2021)",
 		Refutes: []string{"E7"}, Nemesis: "none", Seeds: 2,
 	}, {
-		Name:    unreadyIsEmpty,
-		About:   "a wiped PoP reports keys as missing before it has received its copy (Workers KV, 30 October 2023)",
+		Name: unreadyIsEmpty,
+		About: "an edge server that lost its disk reports keys as missing before it has restored its replica " +
+			"(Workers KV, 30 October 2023)",
 		Refutes: []string{"E5"}, Nemesis: "wipe", Seeds: 5,
 	}, {
 		Name:    ownerUnfenced,
@@ -45,7 +48,7 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"E3", "E4"}, Nemesis: "power-loss:all", Seeds: 5,
 	}, {
 		Name:    pageIsAll,
-		About:   "a PoP that catches up treats the first page of changes as complete",
+		About:   "an edge server that is catching up treats the first page of changes as complete",
 		Refutes: []string{"E6"}, Nemesis: "kill", Seeds: 3,
 	},
 }

@@ -39,7 +39,7 @@ func (p *pop) recover(env nodes.Env) {
 	for _, data := range records {
 		var part World
 		if wrong := json.Unmarshal(data, &part); wrong != nil {
-			panic("edge: the copy holds what nobody wrote: " + wrong.Error()) // checksummed below us
+			panic("edge: decode the PoP's replica on disk: " + wrong.Error()) // checksummed below us
 		}
 		if err == nil {
 			p.checkNext(part)

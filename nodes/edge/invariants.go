@@ -21,11 +21,13 @@ func (p *pop) check() {
 		}
 	}
 	if free > 0 && len(p.waiting) > 0 {
-		panic(fmt.Sprintf("edge: nobody waits while a slot is free: %d do, and %d are", len(p.waiting), free))
+		panic(fmt.Sprintf("edge: requests are queued although a slot is free (queued %d, free %d)",
+			len(p.waiting), free))
 	}
 	for tenant, r := range p.world.Releases {
 		if s := p.serves[tenant]; s.version > r.Version || s.version < r.Version && p.prepared[r.Version].module != nil {
-			panic(fmt.Sprintf("edge: the release in force is served where it runs: of %s that is %d, and served is %d", tenant, r.Version, s.version))
+			panic(fmt.Sprintf("edge: the active release of tenant %s is %d, but the PoP serves release %d",
+				tenant, r.Version, s.version))
 		}
 	}
 }
@@ -36,13 +38,14 @@ func (c *core) Holds() {
 	last := uint64(0)
 	note := func(what string, at uint64) {
 		if other := changes[at]; other != "" || at == 0 || at > c.Index {
-			panic(fmt.Sprintf("edge: each change has a number of its own, and %s has %d of %d, as %q", what, at, c.Index, other))
+			panic(fmt.Sprintf("edge: %s has the invalid or duplicate change index %d (last index %d, also used by %q)",
+				what, at, c.Index, other))
 		}
 		changes[at], last = what, max(last, at)
 	}
 	each(&c.World, note)
 	if last != c.Index {
-		panic(fmt.Sprintf("edge: the last change is there: it is %d, and %d is what was counted", last, c.Index))
+		panic(fmt.Sprintf("edge: the newest stored change has index %d, but the index counter is %d", last, c.Index))
 	}
 	c.checkReleases()
 }
@@ -52,27 +55,31 @@ func (c *core) checkReleases() {
 	good := map[uint64]bool{} // versions that were decided
 	for id, d := range c.Decided {
 		if _, twice := good[d.Version]; twice || c.trial(id) >= 0 {
-			panic(fmt.Sprintf("edge: a deployment is decided once, with a version of its own: %s has %d", id, d.Version))
+			panic(fmt.Sprintf("edge: deployment %s is both decided and under test, or reuses version %d",
+				id, d.Version))
 		}
 		good[d.Version] = d.Why == ""
 	}
 	for id, version := range c.Back {
 		if _, twice := good[version]; twice {
-			panic(fmt.Sprintf("edge: a rollback has a version of its own: %s has %d", id, version))
+			panic(fmt.Sprintf("edge: rollback %s reuses version %d", id, version))
 		}
 		good[version] = true
 	}
 	for i, t := range c.Trials {
 		if _, decided := good[t.Version]; decided || c.trial(t.ID) != i || i > 0 && t.Version <= c.Trials[i-1].Version {
-			panic(fmt.Sprintf("edge: releases are tried in their order, each once: %d is not", t.Version))
+			panic(fmt.Sprintf("edge: release %d is tested twice or out of order", t.Version))
 		}
 	}
 	if n := len(c.Decided) + len(c.Back) + len(c.Trials); uint64(n) != c.Versions {
-		panic(fmt.Sprintf("edge: each version is that of one deployment or rollback: there are %d, and %d versions", n, c.Versions))
+		panic(fmt.Sprintf("edge: the number of deployments and rollbacks is %d, but the version counter is %d",
+			n, c.Versions))
 	}
 	for tenant, r := range c.Releases {
 		if former, known := c.Former[tenant]; !good[r.Version] || known && (!good[former.Version] || former.Version >= r.Version) {
-			panic(fmt.Sprintf("edge: what is in force was found good, and so was what had been before: %s has %d after %d", tenant, r.Version, former.Version))
+			panic(fmt.Sprintf(
+				"edge: tenant %s has release %d after release %d: they are out of order, or one did not pass its test",
+				tenant, r.Version, former.Version))
 		}
 	}
 }
@@ -83,7 +90,8 @@ func (d *deployer) checkTrials() {
 		return
 	}
 	if len(d.trials) != len(d.Trials) {
-		panic(fmt.Sprintf("edge: who leads core looks after what is under way: %d deployments are, and %d are looked after", len(d.Trials), len(d.trials)))
+		panic(fmt.Sprintf("edge: the number of deployments under test is %d, but the leader tracks %d",
+			len(d.Trials), len(d.trials)))
 	}
 }
 
@@ -92,16 +100,18 @@ func (s *region) Holds() {
 	for name, o := range s.Objects {
 		switch {
 		case o.To == s.name, o.Left && o.To == "", o.Known && !o.Left:
-			panic(fmt.Sprintf("edge: an object leaves for another region, and core hears of it once it is there: %s of %s is to be in %q", name, s.name, o.To))
+			panic(fmt.Sprintf("edge: object %s in region %s has an inconsistent move state (destination %q)",
+				name, s.name, o.To))
 		case o.Left && len(o.Values)+len(o.Callers) > 0:
-			panic(fmt.Sprintf("edge: %s has left %s, and nothing of it stays", name, s.name))
+			panic(fmt.Sprintf("edge: object %s has left region %s, but its data is still there", name, s.name))
 		case o.Epoch == 0 && s.home(name) != s.name:
-			panic(fmt.Sprintf("edge: %s is in %s, and has never moved", name, s.name))
+			panic(fmt.Sprintf("edge: object %s has never moved, but is in region %s, which is not its home",
+				name, s.name))
 		}
 		done := uint64(0)
 		for caller, c := range o.Callers {
 			if len(c.Calls) == 0 {
-				panic(fmt.Sprintf("edge: %s remembers %s for a call", name, caller))
+				panic(fmt.Sprintf("edge: object %s has a record of caller %s without any call", name, caller))
 			}
 			for _, said := range c.Calls {
 				if said.Why == "" {
@@ -110,7 +120,8 @@ func (s *region) Holds() {
 			}
 		}
 		if done > o.Changes {
-			panic(fmt.Sprintf("edge: %s remembers %d calls that were done, and has done %d", name, done, o.Changes))
+			panic(fmt.Sprintf("edge: object %s records more successful calls (%d) than changes (%d)",
+				name, done, o.Changes))
 		}
 	}
 }
@@ -123,33 +134,41 @@ func (s *region) checkActed(was, is Object, b Act) {
 	n, _ := nameOf(b.ID)
 	before, after := was.Callers[n.caller], is.Callers[n.caller]
 	if old, known := before.Calls[n.which]; known && before.Number == n.number && old.Why == "" {
-		panic(fmt.Sprintf("edge: %s does each call once, and %s again", b.Object, b.ID))
+		panic(fmt.Sprintf("edge: object %s applied call %s twice", b.Object, b.ID))
 	}
-	if after.Number != n.number || before.Number == n.number && len(after.Calls) < len(before.Calls) || before.Number != n.number && len(after.Calls) != 1 || len(is.Callers) < len(was.Callers) {
-		panic(fmt.Sprintf("edge: %s remembers the last request of each caller, with all its calls: after %s %d", b.Object, b.ID, len(after.Calls)))
+	lostCalls := before.Number == n.number && len(after.Calls) < len(before.Calls)
+	notReset := before.Number != n.number && len(after.Calls) != 1
+	if after.Number != n.number || lostCalls || notReset || len(is.Callers) < len(was.Callers) {
+		panic(fmt.Sprintf("edge: object %s has wrong deduplication records after call %s (calls recorded: %d)",
+			b.Object, b.ID, len(after.Calls)))
 	}
 	if done := b.Why == ""; done != (is.Changes == was.Changes+1) || done && reflect.ValueOf(is.Values).Pointer() == reflect.ValueOf(was.Values).Pointer() {
-		panic(fmt.Sprintf("edge: %s changes by a call that was done, and what others hold of it stays: by %s from %d to %d", b.Object, b.ID, was.Changes, is.Changes))
+		panic(fmt.Sprintf(
+			"edge: object %s miscounted call %s, or changed its values in place (change count %d, then %d)",
+			b.Object, b.ID, was.Changes, is.Changes))
 	}
 }
 
 // checkKnown panics if a PoP is to show what it does not know.
 func (p *pop) checkKnown() {
 	if p.bug == "" && p.known != (p.world.Index > 0) {
-		panic(fmt.Sprintf("edge: a PoP shows its copy if it has one: of change %d, %t", p.world.Index, p.known))
+		panic(fmt.Sprintf("edge: the PoP's replica is at change %d, which contradicts known=%t",
+			p.world.Index, p.known))
 	}
 }
 
 // checkNext panics if a copy is to go back, or to go on with pages of a control node that lags behind.
 func (p *pop) checkNext(part World) {
 	if p.bug == "" && (part.Index <= p.world.Index || part.Of < p.world.Of) {
-		panic(fmt.Sprintf("edge: a copy moves on: it has change %d of %d, and is given %d of %d", p.world.Index, p.world.Of, part.Index, part.Of))
+		panic(fmt.Sprintf(
+			"edge: the PoP's replica is at change %d of %d, but is applying a stale page (change %d of %d)",
+			p.world.Index, p.world.Of, part.Index, part.Of))
 	}
 }
 
 // checkCopy panics if a copy lacks something that core has, or has what core does not.
 func (p *pop) checkCopy(said World) {
 	if p.bug == "" && said.Sum != 0 && said.Index == p.world.Index && !p.world.more() && said.Sum != p.world.sum() {
-		panic(fmt.Sprintf("edge: a copy of all up to change %d is what core had then", said.Index))
+		panic(fmt.Sprintf("edge: the PoP's replica differs from the control nodes' state at change %d", said.Index))
 	}
 }

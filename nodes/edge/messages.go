@@ -40,7 +40,7 @@ type (
 	}
 	// Put answers it.
 	Put struct {
-		Index uint64 `json:"index" doc:"The position of the write among all changes at the core."`
+		Index uint64 `json:"index" doc:"The position of the write among all changes in the control nodes' log."`
 	}
 	// KVGet reads what the PoP that is asked has.
 	KVGet struct {
@@ -83,7 +83,7 @@ type (
 	Drain struct {
 		Pop   nodes.ID `json:"pop" doc:"The PoP."`
 		Off   bool     `json:"off,omitempty" doc:"Ends the drain."`
-		After uint64   `json:"after,omitempty" doc:"The last order to this PoP that the sender knows: 1 at first, then the field changed of not_yet. After a later order, the request does nothing. 0 disables this test."`
+		After uint64   `json:"after,omitempty" doc:"Guards against delayed requests: the request does nothing if the PoP's drain state was set after this index. Send 1 at first, then the value of the field changed in the not_yet reply. 0 disables the guard."`
 	}
 	// Rollback puts a tenant's former release in force again, once for each ID.
 	Rollback struct {
