@@ -20,14 +20,15 @@ const (
 
 // availability returns A1 to A3 and R1.
 func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
-	gets := standard.Requests{Name: "gets", Of: standard.Matching(isGet), Deadline: deadline}
+	gets := standard.Requests{Name: "reads", Of: standard.Matching(isGet), Deadline: deadline}
 	outside, withWrites := gets, gets
-	outside.Name = "gets outside the cut"
+	outside.Name = "reads outside the partitioned region"
 	withWrites.Writes = judging.Writes(func(in any) bool { return isWrite(in) && !invalid(in) })
 
 	failover := judging.Failover(t)
 	elsewhere := standard.RegionCut("A2", "available-around-cut",
-		fmt.Sprintf("99%% of gets are answered: elsewhere from %s on, and inside for %s if the edge recently served those bytes.",
+		fmt.Sprintf("other regions answer 99%% of reads after %s. The isolated region answers 99%% of reads of "+
+			"recently served content for %s.",
 			judging.Limit(failover), judging.Limit(cdn.Stale)), outside, standard.Outside)
 	elsewhere.Settle, elsewhere.Least = failover, 2*time.Second
 	elsewhere.Scope = standard.CutOrJustHealed
@@ -43,8 +44,8 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 		cut,
 		{
 			ID: "A3", Name: "available-without-core", Exercised: killsCore, Timed: true,
-			Statement: fmt.Sprintf("For %s after all core nodes go down, an edge answers 99%% of gets for unchanged bytes that it recently served.",
-				judging.Limit(cdn.Stale)),
+			Statement: fmt.Sprintf("For %s after all origin nodes go down, an edge cache answers 99%% of reads of "+
+				"unchanged content that it recently served.", judging.Limit(cdn.Stale)),
 			Checker: known.Judge(func(f *facts) history.Result { return servesCopies(f, false) }),
 		},
 		standard.Recovery{Requests: withWrites}.Guarantee(),
@@ -88,8 +89,8 @@ func publishesAroundCut(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%s outside the cut succeeded in time", judging.Count(n, "publish"))
-	return judging.EnoughInFault(r, n, 1, "publishes came early enough during a cut")
+	r := history.Passed("%s outside the partitioned region succeeded in time", judging.Count(n, "publish"))
+	return judging.EnoughInFault(r, n, 1, "publishes started early enough in a partition to be checked")
 }
 
 // servesCopies judges whether edges answer from their caches while their region is cut off, or else while the core is down.
@@ -108,11 +109,13 @@ func servesCopies(f *facts, cut bool) history.Result {
 	}
 	served := total - len(missed)
 	if checker.BelowShare(served, total, 990) {
-		return history.Refuted(missed[:1], "without the core, edges answered only %d of %s for cached bytes. The first to fail was %s",
-			served, judging.Count(total, "get"), describe(&f.h.Ops[missed[0]]))
+		return history.Refuted(missed[:1], "while the origin was unreachable, edge caches answered only %d of %s of "+
+			"cached content. The first to fail was %s",
+			served, judging.Count(total, "read"), describe(&f.h.Ops[missed[0]]))
 	}
-	r := history.Passed("without the core, edges answered %d of %d gets for cached bytes", served, total)
-	return judging.EnoughInFault(r, total, 20, "gets without the core were for cached bytes")
+	r := history.Passed("while the origin was unreachable, edge caches answered %d of %d reads of cached content",
+		served, total)
+	return judging.EnoughInFault(r, total, 20, "reads requested cached content while the origin was unreachable")
 }
 
 // cachedGets returns the gets during an outage for unchanged parts that their edge had served shortly before the outage.

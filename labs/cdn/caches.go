@@ -22,7 +22,8 @@ func getsAreAnswered(f *facts) history.Result {
 		}
 	}
 	bursts := f.bursts()
-	r := history.Passed("every get was answered while no fault was active, also during bursts")
+	r := history.Passed(
+		"every read was answered while no fault was active, even during bursts of requests for one object")
 	return judging.EnoughFaultFree(f.h, r, bursts, 3, "bursts of 10 clients came while no fault was active")
 }
 
@@ -41,7 +42,8 @@ func oneFetch(f *facts) history.Result {
 			continue
 		}
 		if before, again := last[b]; again && f.faultFree(before, at) {
-			return history.Refuted(nil, "%s fetched part %d of %s from the core at %s and again at %s, although the object had not changed",
+			return history.Refuted(nil, "%s fetched chunk %d of object %s from the origin at %s and again at %s, "+
+				"although the object had not changed",
 				b.By, b.Number, b.Name, judging.Seconds(before), judging.Seconds(at))
 		}
 		last[b] = at
@@ -49,7 +51,7 @@ func oneFetch(f *facts) history.Result {
 	}
 	r := getsAreAnswered(f)
 	if r.Verdict == history.Pass {
-		r.Reason = "no part was fetched twice in " + judging.Count(fetches, "fetch")
+		r.Reason = "no cache fetched the same chunk twice in " + judging.Count(fetches, "origin fetch")
 	}
 	return r
 }
@@ -95,14 +97,15 @@ func noHerd(f *facts) history.Result {
 		b.By = ""
 		recent[b] = append(slices.DeleteFunc(recent[b], func(t time.Duration) bool { return t < at-herdWithin }), at)
 		if len(recent[b]) > clusters {
-			return history.Refuted(nil, "the core served part %d of %s %d times between %s and %s",
+			return history.Refuted(nil, "the origin served chunk %d of object %s %d times between %s and %s",
 				b.Number, b.Name, len(recent[b]), judging.Seconds(recent[b][0]), judging.Seconds(at))
 		}
 	}
 	if fetches == 0 {
-		return history.Skipped("the core served no part after the last heal")
+		return history.Skipped("the origin served no cacheable chunk after the last fault")
 	}
-	return history.Passed("%s after the last heal formed no herd", judging.Count(fetches, "fetch"))
+	return history.Passed("the origin served %s after the last fault, with no thundering herd on any chunk",
+		judging.Count(fetches, "fetch"))
 }
 
 func boundedStore(f *facts) history.Result {
@@ -124,8 +127,9 @@ func boundedStore(f *facts) history.Result {
 		evicted += max(0, b.Evicted-last[e.Node].Evicted)
 		last[e.Node] = b
 	}
-	r := history.Passed("edges stayed within their sizes and evicted %s", judging.Count(evicted, "part"))
-	return judging.Enough(r, evicted, 100, "parts were evicted")
+	r := history.Passed("edge caches stayed within their memory and disk limits, and evicted %s",
+		judging.Count(evicted, "chunk"))
+	return judging.Enough(r, evicted, 100, "cached chunks were evicted")
 }
 
 func isEdge(id string) bool { return id[1:] < "3" }

@@ -91,12 +91,13 @@ func purgesAreFinal(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("no get returned a purged copy (%s)", judging.Count(purges, "purge"))
+	r := history.Passed("no read returned a purged copy (%s)", judging.Count(purges, "purge"))
 	least := 5
 	if f.h.Edition == 0 { // it had no purgers
 		least = 1
 	}
-	return judging.Enough(judging.Enough(r, purges, least, "purges were acknowledged"), later, 50, "gets followed a purge of their object")
+	r = judging.Enough(r, purges, least, "purges were acknowledged")
+	return judging.Enough(r, later, 50, "reads followed a purge of their object")
 }
 
 func staleIsBounded(f *facts) history.Result {
@@ -126,7 +127,8 @@ func staleIsBounded(f *facts) history.Result {
 				op.Node, out.Version, in.Name, op.Client, judging.Seconds(op.Call), judging.Seconds(oldest), judging.Limit(staleFor))
 		}
 	}
-	r := history.Passed("%d replies were stale, by at most %s", stale, judging.Seconds(oldest))
+	r := history.Passed("%d replies were marked as stale, and their content was at most %s out of date",
+		stale, judging.Seconds(oldest))
 	return judging.EnoughInFault(r, stale, 20, "replies were stale")
 }
 
@@ -140,7 +142,7 @@ func (o outage) affects(op *history.Op) bool { return o.region == "" || o.region
 
 func (o outage) cause() string {
 	if o.region == "" {
-		return "all core nodes had been down"
+		return "all origin nodes had been down"
 	}
 	return "region " + o.region + " had been cut off"
 }

@@ -30,34 +30,39 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	claims := []labs.Guarantee{
 		{
 			ID: "N1", Name: "fresh-is-linearizable", Exercised: clocksHold, Checker: known.Judge(linearizable),
-			Statement: "For each object, publishes and the gets that are answered as fresh are linearizable across all edges.",
+			Statement: "For each object, publishes and reads are linearizable across all edge caches, " +
+				"except for replies that are marked as stale.",
 		}, {
 			ID: "N2", Name: "purge-is-final", Exercised: clocksHold, Checker: known.Judge(purgesAreFinal),
-			Statement: "A get that starts after a purge was acknowledged never returns a copy from before the purge, not even as stale.",
+			Statement: "A read that starts after a purge was acknowledged never returns a copy cached before the " +
+				"purge, even in a reply marked as stale.",
 		}, {
 			ID: "N3", Name: "right-bytes", Checker: known.Judge(rightBytes),
 			Statement: "Every reply has the requested bytes of one published version, in the requested language and for the requesting user.",
 		}, {
 			ID: "N6", Name: "stale-is-bounded", Checker: known.Judge(staleIsBounded),
 			Exercised: func(s nemesis.Schedule) string { return cmp.Or(clocksHold(s), keepsFromCore(s)) },
-			Statement: fmt.Sprintf("Staleness is bounded: replies are marked stale after %s without the core, "+
-				"and never show a version that was replaced over %s earlier.", judging.Limit(freshFor), judging.Limit(staleFor)),
+			Statement: fmt.Sprintf("An edge cache marks replies as stale within %s of losing contact with the "+
+				"origin. It never serves a version that was replaced over %s earlier.",
+				judging.Limit(freshFor), judging.Limit(staleFor)),
 		}, {
 			ID: "N9", Name: "refused-with-cause", Checker: known.Judge(rejections),
 			Statement: "A request is refused if and only if it is invalid or reads an object that does not exist.",
 		}, {
 			ID: "N14", Name: "gets-are-answered", Checker: known.Judge(getsAreAnswered),
-			Statement: "While no fault is active, every get is answered, even if another client gives up waiting for the same object.",
+			Statement: "While no fault is active, every read is answered, even if another client gives up waiting " +
+				"for the same object.",
 		},
 	}
 	checks := []labs.Guarantee{
 		{
 			ID: "N4", Name: "one-fetch", Inside: true, Checker: known.Judge(oneFetch),
-			Statement: "While no fault is active, a cluster fetches each part of a version from the core once, " +
-				"and that fetch answers all gets that wait for it.",
+			Statement: "While no fault is active, a regional cache fetches each chunk of an object version from the " +
+				"origin only once. That fetch answers all reads that wait for the chunk.",
 		}, {
 			ID: "N5", Name: "bounded-store", Inside: true, Checker: known.Judge(boundedStore),
-			Statement: fmt.Sprintf("An edge stays within its memory and disk sizes, and prefetches at most %s of the bytes that it fetches.",
+			Statement: fmt.Sprintf("An edge cache stays within its memory and disk limits. "+
+				"Prefetching accounts for at most %s of the bytes that it fetches.",
 				judging.Percent(1000/cdn.PrefetchShare)),
 		},
 		labs.SameStates("N7", "same-states"),
@@ -68,14 +73,16 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 				"Publishes elsewhere succeed within %s, unless messages are delayed.", judging.Limit(publishWithin(t))),
 		}, {
 			ID: "N16", Name: "no-herd", Inside: true, Checker: known.Judge(noHerd),
-			Statement: fmt.Sprintf("After the last heal, the core serves a part of a version no more often within %s than there are clusters.",
-				judging.Limit(herdWithin)),
+			Statement: fmt.Sprintf("Recovery causes no thundering herd. After the last fault, "+
+				"the number of times that the origin serves the same chunk within %s is at most the number of "+
+				"regional caches.", judging.Limit(herdWithin)),
 		},
 	}
 	groups := cdn.Groups(t)
 	checks = append(checks,
 		standard.Raft(t, groups, standard.RaftIDs{Elections: "N10", Votes: "N11", Operations: "N12", KeepUp: "N13"})...)
-	checks = append(checks, standard.CleansUp("every core node is a voter again.", standard.MissingVoters(groups)))
+	checks = append(checks, standard.CleansUp("every origin node is a Raft voter again.",
+		standard.MissingVoters(groups)))
 	return standard.Tiered(append(claims, availability(t, known)...), checks)
 }
 
@@ -86,7 +93,8 @@ func clocksHold(s nemesis.Schedule) string {
 		for _, c := range s {
 			overlap := c.At < p.At+p.For && c.At+c.For > p.At-cdn.Lease-cdn.Stale
 			if overlap && judging.Pauses.Has(p.Kind) && judging.SkewsClocks.Has(c.Kind) {
-				return "a clock may be set back while its node is paused, or shortly before"
+				return "a node's clock may be set back during or shortly before a pause, " +
+					"which can hide the expiry of its lease"
 			}
 		}
 	}
@@ -96,11 +104,11 @@ func clocksHold(s nemesis.Schedule) string {
 // keepsFromCore returns why no edge serves stale copies in this schedule; "" if one may.
 func keepsFromCore(s nemesis.Schedule) string {
 	if labs.CutsRegion(s) != "" && killsCore(s) != "" {
-		return "no fault of this run cuts off a region or stops all core nodes"
+		return "no fault of this run cuts off a region or stops all origin nodes"
 	}
 	return ""
 }
 
-var killsCore = labs.Lacks("no fault of this run stops all core nodes", func(f nemesis.Fault) bool {
+var killsCore = labs.Lacks("no fault of this run stops all origin nodes", func(f nemesis.Fault) bool {
 	return f.Role == core.Role && judging.Crashes.Has(f.Kind)
 })

@@ -21,8 +21,9 @@ var guide string
 // Lab returns the lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
-		Name:     "cdn",
-		About:    "a content network: caches in three tiers whose fresh answers are linearizable, and purges that are final",
+		Name: "cdn",
+		About: "a content delivery network with two cache tiers, linearizable reads under leases, " +
+			"and reliable purges",
 		Guide:    guide,
 		System:   cdn.System(),
 		Topology: topology,
@@ -50,7 +51,8 @@ func Lab() labs.Lab {
 // topology is two edges, a cluster and a core node in each region.
 func topology(n int) (nodes.Topology, error) {
 	if n != 0 && n != 12 {
-		return nodes.Topology{}, errors.New("cdn can be built with 12 nodes alone: two edges, a cluster and a core node in each of three regions")
+		return nodes.Topology{}, errors.New("cdn needs exactly 12 nodes: 2 edge caches, " +
+			"a regional cache and an origin node in each of 3 regions")
 	}
 	return labs.ThreeRegions("cdn", 12)
 }

@@ -32,8 +32,10 @@ const (
 )
 
 func latencyStatement() string {
-	return fmt.Sprintf("From %s after the last heal, edges answer at least %s of gets (99%% within %s), and the core at most %s (95%% within %s). "+
-		"Clusters answer 90%% of gets of small objects within %s. 80%% of writes take at most %s. Traffic between nodes stays within a budget.",
+	return fmt.Sprintf("From %s after the last fault, at least %s of reads hit an edge cache, "+
+		"and 99%% of those take at most %s. At most %s of reads go to the origin, and 95%% of those take at most %s. "+
+		"90%% of regional cache hits for small objects take at most %s. 80%% of writes take at most %s. "+
+		"Nodes stay within a budget of messages per second.",
 		judging.Limit(settled), judging.Percent(edgeLeast), judging.Limit(fromEdge), judging.Percent(coreMost), judging.Limit(fromCore),
 		judging.Limit(fromCluster), judging.Limit(usualWrite))
 }
@@ -82,15 +84,15 @@ func latency(f *facts) history.Result {
 			return within
 		}
 	}
-	edges := of("gets from an edge's cache", settled, 990, from("edge", fromEdge))
+	edges := of("reads from an edge cache", settled, 990, from("edge", fromEdge))
 	edges.PerSecond, edges.PerOperation = perSecond(f.t), perOperation
 	edges.Each = func(op *history.Op) int { return extraMessages(f.t, op) }
 	return checker.All{
 		checker.Func(func(*history.History) history.Result { return deadlines(f) }),
 		checker.Func(hitRates),
 		edges,
-		judging.Supplementary(of("gets from a cluster's cache", nearAgain, 900, from("cluster", fromCluster))),
-		of("gets from the core", settled, 950, from("core", fromCore)),
+		judging.Supplementary(of("reads from a regional cache", nearAgain, 900, from("cluster", fromCluster))),
+		of("reads from the origin", settled, 950, from("core", fromCore)),
 		judging.Supplementary(of("publishes and purges", settled, 800, func(op *history.Op) time.Duration {
 			if !isWrite(op.In) || invalid(op.In) {
 				return 0
@@ -131,14 +133,15 @@ func hitRates(h *history.History) history.Result {
 			all++
 		}
 	}
-	r := history.Passed("of %s after recovery, edges answered %d and the core %d", judging.Count(all, "get"), from["edge"], from["core"])
+	r := history.Passed("of %s after recovery, edge caches answered %d and the origin answered %d",
+		judging.Count(all, "read"), from["edge"], from["core"])
 	emptied := slices.ContainsFunc(h.Windows, func(w history.Window) bool { return w.Form == purgeAll && w.End+refilled > h.Healed })
 	low := checker.BelowShare(from["edge"], all, edgeLeast) || checker.BelowShare(all-from["core"], all, 1000-coreMost)
 	if all >= 500 && low && !emptied {
-		return history.Refuted(nil, "%s; edges must answer at least %s and the core at most %s",
+		return history.Refuted(nil, "%s; edge caches must answer at least %s and the origin at most %s",
 			r.Reason, judging.Percent(edgeLeast), judging.Percent(coreMost))
 	}
-	return judging.Enough(r, all, 300, "gets came after recovery")
+	return judging.Enough(r, all, 300, "reads were answered after recovery")
 }
 
 // farthest returns the longest round trip from a region to another one.

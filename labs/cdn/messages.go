@@ -20,7 +20,7 @@ func protocol() []labs.Endpoint {
 			cdn.Get{Name: "n7", Lang: "de", User: "u1", Range: []int{0, 7}}, cdn.Object{Version: 3, Etag: "9f2c", Body: "n7 v3 de", Fresh: true, From: "edge", Position: 81}),
 		standard.Endpoint("Drops the cached copies of one object, of the objects with a tag, or of all objects.",
 			cdn.Purge{ID: "c1:5", Tag: "film"}, cdn.Purged{Position: 88}),
-		standard.Operation("Makes a cluster reject edges, which then use the next cluster (`--nemesis ops:drain`).",
+		standard.Operation("Makes a regional cache reject fetches, so that edge caches use the next one (`--nemesis ops:drain`).",
 			cdn.Drain{}),
 		standard.Operation("Changes the size of an edge's disk cache (`--nemesis ops:resize`).",
 			cdn.Resize{Size: 1 << 20}),

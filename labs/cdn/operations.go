@@ -20,7 +20,7 @@ const (
 // operations are what an administrator may ask, beside what every group of consensus can be asked for.
 var operations = append(labs.Administered(cdn.Groups),
 	labs.Operation{
-		Kind: "ops", Name: purgeAll, About: "all copies of all objects are dropped", Takes: 4 * time.Second,
+		Kind: "ops", Name: purgeAll, About: "all objects are purged from all caches", Takes: 4 * time.Second,
 		Aims: func(nodes.Topology) (all []nemesis.Aim) {
 			for i := range drawn {
 				all = append(all, nemesis.Aim{Group: fmt.Sprint("purge ", i+1)})
@@ -30,12 +30,12 @@ var operations = append(labs.Administered(cdn.Groups),
 		Ask: func(t nodes.Topology, _ nemesis.Aim) []nodes.ID { return cdn.At(t, 0) },
 		Do:  func(a nemesis.Aim) any { return cdn.Purge{ID: "admin " + a.Group, All: true} },
 	}, labs.Operation{
-		Kind: "ops", Name: "drain", About: "a cluster turns edges away, which use the next one",
+		Kind: "ops", Name: "drain", About: "a regional cache rejects fetches, so edge caches use the next one",
 		Aims: each(2), Ask: itself,
 		Do:   func(nemesis.Aim) any { return cdn.Drain{} },
 		Undo: func(nemesis.Aim) any { return cdn.Drain{Off: true} },
 	}, labs.Operation{
-		Kind: "ops", Name: resize, About: "an edge has an eighth of its disk, and later all of it again",
+		Kind: "ops", Name: resize, About: "an edge's disk cache shrinks to 1/8 of its size, and is later restored",
 		Aims: each(0), Ask: itself,
 		Do:   func(nemesis.Aim) any { return cdn.Resize{Size: smaller} },
 		Undo: func(nemesis.Aim) any { return cdn.Resize{Size: cdn.EdgeDisk} },

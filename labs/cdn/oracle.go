@@ -128,8 +128,10 @@ func rightEtags(f *facts, headers map[version][]cdn.Header) history.Result {
 			ranges++
 		}
 	}
-	r := history.Passed("all %d bodies were correct: %d from an edge's cache, %d private, %d ranges", replies, hits, private, ranges)
+	r := history.Passed(
+		"all %d response bodies were correct, including %d edge cache hits, %d private pages and %d byte ranges",
+		replies, hits, private, ranges)
 	r = judging.Enough(r, hits, 50, "replies came from an edge's cache")
-	r = judging.Enough(r, private, 50, "replies were private")
-	return judging.Enough(r, ranges, 50, "replies were ranges")
+	r = judging.Enough(r, private, 50, "replies were private pages")
+	return judging.Enough(r, ranges, 50, "replies were byte ranges")
 }

@@ -27,9 +27,9 @@ func rejections(f *facts) history.Result {
 		case !due:
 			continue
 		case op.Outcome == history.OK:
-			problem = "succeeded, but had to be refused"
+			problem = "succeeded, but should have been refused"
 		case op.Out == nil && !internal(op.In) && f.faultFree(op.Call, op.Return) && op.Return < f.h.End:
-			problem = "had to be refused, but got no reply although no fault was active"
+			problem = "should have been refused, but got no reply although no fault was active"
 		}
 		if problem != "" {
 			return history.Refuted([]int{i}, "%s %s", describe(op), problem)
@@ -39,14 +39,14 @@ func rejections(f *facts) history.Result {
 	return judging.Enough(history.Passed("no valid request was refused, and none of %d invalid ones succeeded", n), n, 10, "requests were invalid")
 }
 
-// describe names an operation for a reason: "the get of n7 that client c3 sent to a1 at 5.000 s".
+// describe names an operation for a reason: "the read of object n7 that client c3 sent to a1 at 5.000 s".
 func describe(op *history.Op) string {
 	what := "request"
 	switch in := op.In.(type) {
 	case cdn.Get:
-		what = "get of " + in.Name
+		what = "read of object " + in.Name
 	case cdn.Publish:
-		what = "publish of " + in.Name
+		what = "publish of object " + in.Name
 	case cdn.Purge:
 		what = "purge"
 	}

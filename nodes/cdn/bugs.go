@@ -21,11 +21,12 @@ const (
 var bugs = []nodes.Bug{
 	{
 		Name:    lateFill,
-		About:   "a part that was fetched before a change is stored after it (Varnish #1420)",
+		About:   "a chunk that was fetched before its object changed is cached after the change (Varnish #1420)",
 		Refutes: []string{"N1", "N2"}, Nemesis: "reorder", Seeds: 2,
 	}, {
-		Name:    edgesFirst,
-		About:   "edges drop their copies first, and refill from clusters that have not (Fastly's documentation warns of it)",
+		Name: edgesFirst,
+		About: "edge caches are invalidated first, and refill from regional caches that still hold the old copy " +
+			"(Fastly's documentation warns of it)",
 		Refutes: []string{"N1", "N2"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    cachesPrivate,
@@ -41,11 +42,12 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"N14", "N4"}, Nemesis: "none", Seeds: 1,
 	}, {
 		Name:    shortRange,
-		About:   "a range that spans two cached parts is cut off after the first part (nginx #1065)",
+		About:   "a range that spans two cached chunks is truncated after the first chunk (nginx #1065)",
 		Refutes: []string{"N3"}, Nemesis: "none", Seeds: 1,
 	}, {
-		Name:    staleRefills,
-		About:   "a cluster hands out its stale copy, and edges store it as new (as PyPI's warehouse #12214 suspects)",
+		Name: staleRefills,
+		About: "a regional cache serves its stale copy, and edge caches store it as fresh (as PyPI's warehouse " +
+			"#12214 suspects)",
 		Refutes: []string{"N1", "N6"}, Nemesis: "partition:region:for=9s", Seeds: 1,
 	}, {
 		Name:    leaseByDate,
@@ -53,12 +55,12 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"N1", "N6"}, Nemesis: "clock:jump:offset=20s,kill:role:for=9s", Seeds: 5,
 	}, {
 		Name:    fetchesEach,
-		About:   "concurrent gets of one part each start their own fetch from the core",
+		About:   "concurrent reads of one chunk each start their own fetch from the origin",
 		Refutes: []string{"N4"}, Nemesis: "none", Seeds: 1,
-		Unobservable: "every reply is correct; only the core sees the extra fetches",
+		Unobservable: "every reply is correct; only the origin sees the extra fetches",
 	}, {
 		Name:    oneForOne,
-		About:   "a cache evicts one part for each new part, whatever their sizes",
+		About:   "a cache evicts one chunk for each new chunk, whatever their sizes",
 		Refutes: []string{"N5"}, Nemesis: "none", Seeds: 1,
 		Unobservable: "every reply is correct; only the edge knows how many bytes it stores",
 	}, {

@@ -1,10 +1,10 @@
 // Package cdn is a content delivery network. It caches objects near their users, and never serves a stale object as fresh.
 //
-// One consensus group, the core, stores the versions of objects (state.go) and tracks which caches may be serving which
-// objects (lead.go). Each region has a cluster in front of the core, and two edges in front of the cluster. Both tiers are
-// caches. They follow the core's changes and hold a lease (follow.go), store chunks of bodies in memory and on disk (store.go,
-// fifo.go), and coalesce concurrent misses into one fetch (fetch.go). Edges answer users (edge.go), and prefetch objects that
-// are likely to be requested next (predict.go).
+// The origin (core in the code) is one consensus group. It stores the versions of objects (state.go) and tracks which
+// caches may be serving which objects (lead.go). Each region has a regional cache (cluster) in front of the origin, and
+// two edge caches in front of the regional cache. All caches follow the origin's changes and hold a lease (follow.go),
+// store chunks of bodies (parts) in memory and on disk (store.go, fifo.go), and coalesce concurrent misses into one
+// fetch (fetch.go). Edges answer users (edge.go), and prefetch the objects likely to be requested next (predict.go).
 package cdn
 
 import (

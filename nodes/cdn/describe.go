@@ -25,7 +25,7 @@ func description(v any) (d nodes.Description) {
 		v.Body = sizeText(v.Body)
 		d.Text, d.Body = describe.Fields(v), v
 	case Given:
-		if d.Text = "the cluster does not have the part"; v.Part != nil {
+		if d.Text = "the regional cache does not have the chunk"; v.Part != nil {
 			d = description(*v.Part)
 		}
 	case nodes.LogRecord:

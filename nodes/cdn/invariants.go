@@ -9,8 +9,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// What always holds of a node. A breach is a mistake of ours, so it panics, and says what should hold. With a known mistake nobody
-// looks, since that is to be caught by what users see.
+// This file holds the invariants of a node. A violation is a bug in this package, so it panics. Most are switched off
+// under a known bug, which the guarantees must catch.
 
 // Holds panics if the state is none that its log can lead to.
 func (s *state) Holds() {
@@ -20,23 +20,30 @@ func (s *state) Holds() {
 		o := s.object(w.Name)
 		switch {
 		case w.Position == 0 || w.Position > s.Position || w.Name != "" && o.Changed < w.Position:
-			panic(fmt.Sprintf("cdn: caches drop what a change is about: %s is at %d of %d, and %s changed at %d", id, w.Position, s.Position, w.Name, o.Changed))
+			panic(fmt.Sprintf(
+				"cdn: change %s has the invalid position %d (last position %d; object %s last changed at %d)",
+				id, w.Position, s.Position, w.Name, o.Changed))
 		case w.Name == "":
 		case !slices.Contains(s.Begun, id):
 			made[w.Name]++
 			finished++
 		case o.Next != id || w.Version != o.Version+1:
-			panic(fmt.Sprintf("cdn: a publish makes the next version: %s makes %d of %s, which has %d", id, w.Version, w.Name, o.Version))
+			panic(fmt.Sprintf(
+				"cdn: publish %s is out of order: it creates version %d of object %s, which is at version %d",
+				id, w.Version, w.Name, o.Version))
 		default:
 			begun++
 		}
 	}
 	if begun != len(s.Begun) || uint64(len(s.Works)+finished) != s.Position {
-		panic(fmt.Sprintf("cdn: each change has a position: there are %d, and %d ends of a publish, %d are under way, and the last is at %d", len(s.Works), finished, len(s.Begun), s.Position))
+		panic(fmt.Sprintf("cdn: the change counts are inconsistent (changes %d, finished publishes %d, "+
+			"pending publishes %d, last position %d)", len(s.Works), finished, len(s.Begun), s.Position))
 	}
 	for name, o := range s.Objects {
 		if o.Version != Founded(name).Version+made[name] || o.Next != "" && !slices.Contains(s.Begun, o.Next) || o.Changed == 0 {
-			panic(fmt.Sprintf("cdn: an object has a version for each publish: %s has %d after %d, and %q is under way", name, o.Version, made[name], o.Next))
+			panic(fmt.Sprintf(
+				"cdn: object %s contradicts its publishes (version %d, finished publishes %d, pending publish %q)",
+				name, o.Version, made[name], o.Next))
 		}
 	}
 }
@@ -44,7 +51,7 @@ func (s *state) Holds() {
 // checkTold panics if somebody waits for a publish that is final.
 func (d *leader) checkTold(id string) {
 	if w := d.s.Works[id]; d.s.bug == "" && w.Name != "" && !slices.Contains(d.s.Begun, id) && d.l.Release(id, func(*replicated.Waiter) bool { return false }) {
-		panic(fmt.Sprintf("cdn: who asks again for a publish that is final is told so: %s of %s", id, w.Name))
+		panic(fmt.Sprintf("cdn: a client still waits for the finished publish %s of object %s", id, w.Name))
 	}
 }
 
@@ -65,21 +72,25 @@ func (c *cache) check() {
 	for i, f := range c.fetches {
 		waits = waits || len(f.to) > 0
 		if len(f.waiters) == 0 || slices.ContainsFunc(c.fetches[:i], func(o *fetch) bool { return o.key == f.key || o.id == f.id }) {
-			panic(fmt.Sprintf("cdn: a part is fetched once for all who wait: %+v for %d", f.key, len(f.waiters)))
+			panic(fmt.Sprintf("cdn: the fetch of chunk %+v is a duplicate or has no waiters (waiters: %d)",
+				f.key, len(f.waiters)))
 		}
 	}
 	c.checkJobs()
 	if waits && !c.awake {
-		panic("cdn: a cache looks after its fetches while clusters are silent")
+		panic("cdn: a fetch is waiting for a regional cache, but no retry timer is set")
 	}
 	for _, x := range c.changed {
 		if x.Position > c.position {
-			panic(fmt.Sprintf("cdn: a cache knows all changes up to %d, and that of %s at %d", c.position, x.Name, x.Position))
+			panic(fmt.Sprintf(
+				"cdn: the cache is at position %d, but records a change of object %s at the later position %d",
+				c.position, x.Name, x.Position))
 		}
 	}
 	for _, j := range c.leaving {
 		if j.over {
-			panic(fmt.Sprintf("cdn: who has an answer is not waited for: %s asked for %s", j.client, j.Name))
+			panic(fmt.Sprintf("cdn: the request of %s for object %s was answered, but its timeout is still pending",
+				j.client, j.Name))
 		}
 	}
 }
@@ -89,7 +100,8 @@ func (c *cache) checkHanded(w Want, told bool) {
 	if !told && !slices.ContainsFunc(c.fetches, func(f *fetch) bool {
 		return slices.ContainsFunc(f.waiters, func(o waiter) bool { return o.Want == w })
 	}) {
-		panic(fmt.Sprintf("cdn: an edge is answered, even if it is turned away: it asked for part %d of %s", w.Number, w.Name))
+		panic(fmt.Sprintf("cdn: an edge's request for chunk %d of object %s was neither answered nor queued",
+			w.Number, w.Name))
 	}
 }
 
@@ -101,7 +113,8 @@ func (c *cache) checkParts() {
 	for _, tier := range []*fifo{c.store.memory, c.store.disk} {
 		for k, e := range tier.entries {
 			if p := e.part; p.Once || p.Private || p.Want != k || c.changed[p.Name].Position > p.Position {
-				panic(fmt.Sprintf("cdn: a cache holds what is for all, as it was last changed: part %d of %s is from %d, and changed at %d", p.Number, p.Name, p.Position, c.changed[p.Name].Position))
+				panic(fmt.Sprintf("cdn: cached chunk %d of object %s is uncacheable, under the wrong key or outdated "+
+					"(read at position %d, changed at %d)", p.Number, p.Name, p.Position, c.changed[p.Name].Position))
 			}
 		}
 	}
@@ -125,7 +138,7 @@ func labels(snapshot []byte, records [][]byte) (there map[Want]label, written in
 			var p label
 			rest, err := cbor.UnmarshalFirst(data, &p)
 			if err != nil {
-				panic("cdn: the disk holds a part that nobody wrote: " + err.Error())
+				panic("cdn: decode a chunk on disk: " + err.Error())
 			}
 			there[p.Want], data = p, rest
 		}
@@ -145,7 +158,8 @@ func (s *store) checkLog() {
 	}
 	for k, e := range s.disk.entries {
 		if p, has := there[k]; !has || p.Position != e.part.Position {
-			panic(fmt.Sprintf("cdn: what is on disk is in its log: part %d of %s is not", k.Number, k.Name))
+			panic(fmt.Sprintf("cdn: chunk %d of object %s is in the disk cache's index, but not in its log",
+				k.Number, k.Name))
 		}
 	}
 }
@@ -162,7 +176,7 @@ func (s *store) checkRead(snapshot []byte, records [][]byte, damage error) {
 		size += max(0, min(PartSize, p.Size-p.Number*PartSize)) + overhead
 	}
 	if size <= s.disk.limit && len(s.disk.entries) < len(all) {
-		panic(fmt.Sprintf("cdn: a cache begins with what its log has: it has %d parts of %d", len(s.disk.entries), len(all)))
+		panic(fmt.Sprintf("cdn: the cache restored only %d of the %d chunks in its log", len(s.disk.entries), len(all)))
 	}
 }
 
@@ -175,7 +189,7 @@ func (f *fifo) check() {
 				continue
 			}
 			if f.entries[e.key] != e {
-				panic(fmt.Sprintf("cdn: a part stands in one queue: %+v", e.key))
+				panic(fmt.Sprintf("cdn: the queue entry of chunk %+v differs from its index entry", e.key))
 			}
 			n++
 			size += e.size()
@@ -185,17 +199,22 @@ func (f *fifo) check() {
 		}
 	}
 	if n != len(f.entries) || size != f.size || small != f.inSmall || size > f.limit {
-		panic(fmt.Sprintf("cdn: %d parts take %d bytes of %d, and counted are %d and %d", n, size, f.limit, len(f.entries), f.size))
+		panic(fmt.Sprintf(
+			"cdn: the queues hold %d chunks in %d bytes (limit %d); the index counts %d chunks in %d bytes",
+			n, size, f.limit, len(f.entries), f.size))
 	}
 	if len(f.ghost) != len(f.ghosts) {
-		panic(fmt.Sprintf("cdn: the names of %d parts are remembered in an order of %d", len(f.ghost), len(f.ghosts)))
+		panic(fmt.Sprintf("cdn: the ghost set has size %d, but the ghost queue has length %d",
+			len(f.ghost), len(f.ghosts)))
 	}
 }
 
 // watch has a cache remember a user until there is an answer. It panics if there was one.
 func (c *cache) watch(j *job) {
 	if c.bug == "" && (j.over || j.timer != "" && slices.ContainsFunc(c.jobs, func(o *job) bool { return o.timer == j.timer })) {
-		panic(fmt.Sprintf("cdn: a user is answered once, and has a timer of its own: %s asked for %s, until %q", j.client, j.Name, j.timer))
+		panic(fmt.Sprintf(
+			"cdn: the request of %s for object %s is already answered, or shares timer %q with another request",
+			j.client, j.Name, j.timer))
 	}
 	if c.bug == "" {
 		c.jobs = append(c.jobs, j)
@@ -210,7 +229,8 @@ func (c *cache) checkJobs() {
 			return slices.ContainsFunc(f.waiters, func(w waiter) bool { return w.job == j })
 		})
 		if !waits {
-			panic(fmt.Sprintf("cdn: who has no answer waits for a part that is on its way: %s asked for %s", j.client, j.Name))
+			panic(fmt.Sprintf("cdn: the request of %s for object %s is unanswered, but waits for no fetch",
+				j.client, j.Name))
 		}
 	}
 }
@@ -227,10 +247,12 @@ func (c *cache) checkAnswer(j *job, answer any) {
 	size := 0
 	for n, p := range j.parts {
 		if size = p.Size; p.Number != n || p.Name != j.Name || p.Version != o.Version || p.Position < o.Position {
-			panic(fmt.Sprintf("cdn: a body is of one version: part %d of %s has %d, and the first %d", n, j.Name, p.Version, o.Version))
+			panic(fmt.Sprintf("cdn: chunk %d of object %s (version %d) does not belong in this reply (version %d)",
+				n, j.Name, p.Version, o.Version))
 		}
 	}
 	if want := max(0, min(j.to, size)-j.from); len(o.Body) != want {
-		panic(fmt.Sprintf("cdn: a body has all bytes that were asked for: that of %s has %d of %d", j.Name, len(o.Body), want))
+		panic(fmt.Sprintf("cdn: the reply for object %s has a body of length %d instead of %d",
+			j.Name, len(o.Body), want))
 	}
 }

@@ -23,7 +23,7 @@ type (
 		Lang  string `json:"lang,omitempty" doc:"The user's language."`
 		User  string `json:"user,omitempty" doc:"The user."`
 		Range []int  `json:"range,omitempty" doc:"The first and the last byte. Empty means the whole body."`
-		Wait  int    `json:"wait,omitempty" doc:"The time after which the user leaves, in milliseconds. 0 means that the user waits."`
+		Wait  int    `json:"wait,omitempty" doc:"The time after which the user gives up, in milliseconds. 0 means that the user waits."`
 	}
 	// Object answers it.
 	Object struct {
@@ -31,8 +31,8 @@ type (
 		Etag     string `json:"etag" doc:"The entity tag."`
 		Body     string `json:"body" doc:"The requested bytes."`
 		Fresh    bool   `json:"fresh" doc:"The version was current at the time of the request. Otherwise it may be up to 14 s old."`
-		From     string `json:"from" doc:"The tier that had the copy: edge, cluster or core."`
-		Position uint64 `json:"position" doc:"The core's position when it served the copy. The position rises with every change."`
+		From     string `json:"from" doc:"The tier that had the copy: edge, cluster (a regional cache) or core (the origin)."`
+		Position uint64 `json:"position" doc:"The origin's log position when it served the copy. The position rises with every change."`
 	}
 	// Purge has all copies dropped of one object, of those with a tag, or of all. With the same ID it does so once.
 	Purge struct {

@@ -31,7 +31,7 @@ func open(env nodes.Env, bug string, memory, disk int) *store {
 	s.last = first - 1 + uint64(len(records))
 	defer s.checkRead(snapshot, records, err)
 	if err != nil {
-		env.Logf("the parts on disk are damaged, and are fetched again: %v", err)
+		env.Logf("the chunks on disk are damaged and will be fetched again: %v", err)
 		s.log.Snapshot(s.last, nil)
 		return s
 	}
@@ -49,7 +49,7 @@ func (s *store) read(data []byte) {
 		var p Part
 		rest, err := cbor.UnmarshalFirst(data, &p)
 		if err != nil {
-			panic("cdn: the disk holds a part that nobody wrote: " + err.Error()) // checksummed below us
+			panic("cdn: decode a chunk on disk: " + err.Error()) // checksummed below us
 		}
 		s.disk.put(p.Want, &p)
 		data = rest

@@ -1,4 +1,5 @@
-# All core nodes die at once, and stay away for long: users are answered with what edges hold, which is marked once leases are over.
+# All origin nodes crash together and stay down for 14 s. Edge caches keep serving their copies, and mark the replies as
+# stale once their leases have expired.
 format: 1
 faults:
   - kind: kill
