@@ -29,7 +29,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  1, // 1 added the staff
+		Edition:  1, // 1 added the lease testers
 		Outcome:  labs.ToldBut(gets),
 
 		FailureIsFinal: true, // a publish and a purge have an id, under which they are done once; a get changes nothing
@@ -42,7 +42,7 @@ func Lab() labs.Lab {
 			"kill:role:for=8s", "kill:role:for=9s", "kill:role:for=10s", "kill:role:for=11s",
 			"power-loss:role:for=7s", "power-loss:role:for=8s", "power-loss:role:for=9s", "ops:purge-all", "ops:drain", "ops:resize",
 			"duplicate:late"),
-		Defaults: labs.Defaults{Clients: staffEnd, Rate: 283, WarmUp: 4 * time.Second, Calm: 13 * time.Second},
+		Defaults: labs.Defaults{Clients: testersEnd, Rate: 283, WarmUp: 4 * time.Second, Calm: 13 * time.Second},
 
 		RandomKnobs: true,
 	})

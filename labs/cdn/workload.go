@@ -34,7 +34,7 @@ type workload struct {
 
 	thirdParty bool
 
-	staff staff
+	testers leaseTesters
 
 	asked  int
 	burst  string            // the object of the last burst
@@ -46,7 +46,7 @@ type workload struct {
 func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	return &workload{
 		t: t, ranks: map[nodes.ID]*rand.Zipf{}, last: map[nodes.ID]cdn.Get{}, final: map[nodes.ID]int{},
-		in: map[nodes.ID]bool{}, first: map[nodes.ID]bool{}, staff: newStaff(),
+		in: map[nodes.ID]bool{}, first: map[nodes.ID]bool{}, testers: newLeaseTesters(),
 	}
 }
 
@@ -59,7 +59,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		w.final[c.ID]++
 		return w.edge(c, w.some(c, cdn.Name(1+c.Place()))), w.final[c.ID] == 1
 	}
-	if isStaff(c) {
+	if testsLeases(c) {
 		return w.work(c, phase)
 	}
 	w.asked++
@@ -236,8 +236,8 @@ func (w *workload) edge(c *labs.Client, body any) labs.Request {
 	return labs.Request{Body: body, To: []nodes.ID{all[first], all[1-first]}, Wait: 700 * time.Millisecond, Deadline: deadline}
 }
 
-// Done passes an operation to the staff.
-func (w *workload) Done(c *labs.Client, op *history.Op) { w.staff.note(c, op) }
+// Done passes an operation to the lease testers.
+func (w *workload) Done(c *labs.Client, op *history.Op) { w.testers.note(c, op) }
 
 // Foreign limits the workload to the requests that the README documents.
 func (w *workload) Foreign() { w.thirdParty = true }

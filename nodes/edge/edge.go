@@ -1,10 +1,10 @@
-// Package edge is an edge computing platform. It runs WebAssembly code at points of presence (PoPs) close to users, with a
-// global store and with objects that each live in one region.
+// Package edge is an edge computing platform. It runs WebAssembly code at points of presence (PoPs) close to users,
+// with a global store and with objects that each live in one region.
 //
 // Control nodes keep the global state in a replicated log: releases, the store, and the locations of objects (core.go,
-// deploy.go). Each PoP follows that log into a local copy (world.go, copy.go), from which it answers users without contacting
-// other nodes (pop.go). The PoPs of a region form a consensus group, which stores that region's objects (objects.go, keep.go,
-// call.go). PoPs and these groups run guest code under the same limits (guest.go).
+// deploy.go). Each PoP follows that log into a local copy (world.go, copy.go), from which it answers users without
+// contacting other nodes (pop.go). The PoPs of a region form a consensus group, which stores that region's objects
+// (objects.go, leader.go, call.go). PoPs and these groups run guest code under the same limits (guest.go).
 package edge
 
 import (

@@ -1,13 +1,14 @@
 // Package multicloud is one control plane that manages machines, buckets and addresses in three clouds.
 //
-// Each cloud has a control node. The three nodes keep the desired resources and their locations in a replicated log (state.go,
-// place.go, learn.go), and answer clients (gateway.go). The leader calls the cloud providers. It compares their listings with
-// the log, and creates and deletes resources to remove the differences (tend.go, compare.go, calls.go). Each provider has its
-// own adapter (aws.go, azure.go, gcp.go). The providers are simulated (cloud.go, disk.go, interfaces.go): their listings lag,
-// and they lose replies, throttle requests and enforce quotas.
+// Each cloud has a control node. The three nodes keep the desired resources and their locations in a replicated log
+// (state.go, place.go, learn.go), and answer clients (gateway.go). The leader calls the cloud providers. It compares
+// their listings with the log, and creates and deletes resources to remove the differences (reconcile.go, compare.go,
+// calls.go). Each provider has its own adapter (aws.go, azure.go, gcp.go). The providers are simulated (cloud.go,
+// disk.go, interfaces.go): their listings lag, and they lose replies, throttle requests and enforce quotas.
 //
-// A call to a provider may arrive long after it was made, and most calls cannot be fenced. So no resource is changed in place.
-// A changed resource is created again as a new generation, and the old one is then deleted by a name that is never reused.
+// A call to a provider may arrive long after it was made, and most calls cannot be fenced. So no resource is changed in
+// place. A changed resource is created again as a new generation, and the old one is then deleted by a name that is
+// never reused.
 package multicloud
 
 import (

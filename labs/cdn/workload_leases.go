@@ -19,12 +19,12 @@ import (
 // acknowledged change, which also caches the page for the next change. A publish that stalls is usually waiting for the
 // lease of an unreachable cache. A monitor then moves the core's leadership, so the new leader inherits that lease.
 
-// The places of the staff among the clients. Each group is spread evenly over the regions.
+// The indexes of the lease testers among the clients. Each group is spread evenly over the regions.
 const (
 	firstMonitor   = 18
 	firstPublisher = firstMonitor + monitors
 	firstPurger    = firstPublisher + publishers
-	staffEnd       = firstPurger + purgers
+	testersEnd     = firstPurger + purgers
 
 	monitors, publishers, purgers = 6, 3, 3
 )
@@ -39,7 +39,7 @@ const (
 	handOverPause = 2*cdn.Lease + time.Second // longer than the stall that a handover itself causes
 )
 
-// watched are the pages that the staff changes: small public pages that users seldom request.
+// watched are the pages that the lease testers change: small public pages that users seldom request.
 var watched = func() (names []string) {
 	for n := cdn.Founding / 4; len(names) < publishers*pagesEach; n++ {
 		if h := cdn.Founded(cdn.Name(n)); !h.Private && h.Size <= cdn.PartSize {
@@ -49,8 +49,8 @@ var watched = func() (names []string) {
 	return names
 }()
 
-// staff is the state that monitors, publishers and purgers share.
-type staff struct {
+// leaseTesters is the state that monitors, publishers and purgers share.
+type leaseTesters struct {
 	now       time.Duration      // when the last operation of any client returned
 	unread    [monitors][]string // by monitor: the pages that changed since it read them, the latest last
 	published [publishers]int    // by publisher: the number of its publishes
@@ -61,18 +61,18 @@ type staff struct {
 	leader   int                       // the index of the region that gets the next handover
 }
 
-func newStaff() (s staff) {
+func newLeaseTesters() (s leaseTesters) {
 	for i := range s.unread {
 		s.unread[i] = slices.Clone(watched)
 	}
 	return s
 }
 
-func isStaff(c *labs.Client) bool { return firstMonitor <= c.Place() && c.Place() < staffEnd }
+func testsLeases(c *labs.Client) bool { return firstMonitor <= c.Place() && c.Place() < testersEnd }
 
-// work returns the next request of a member of the staff, if it has one.
+// work returns the next request of a lease tester, if it has one.
 func (w *workload) work(c *labs.Client, phase history.Phase) (r labs.Request, ok bool) {
-	s := &w.staff
+	s := &w.testers
 	switch place := c.Place(); {
 	case place < firstPublisher:
 		return w.monitor(c, phase)
@@ -90,7 +90,7 @@ func (w *workload) work(c *labs.Client, phase history.Phase) (r labs.Request, ok
 
 // monitor returns a handover to the monitor's region if one is due, and otherwise a get of the page that changed last.
 func (w *workload) monitor(c *labs.Client, phase history.Phase) (r labs.Request, ok bool) {
-	s := &w.staff
+	s := &w.testers
 	if cores := cdn.Groups(w.t)[0].Voters; s.moving && phase == history.Safety && !w.thirdParty {
 		if to := cores[s.leader%len(cores)]; slices.Contains(w.t.In(c.Region), to) {
 			s.moving = false
@@ -110,12 +110,12 @@ func (w *workload) monitor(c *labs.Client, phase history.Phase) (r labs.Request,
 }
 
 // note records an operation that has returned.
-func (s *staff) note(c *labs.Client, op *history.Op) {
+func (s *leaseTesters) note(c *labs.Client, op *history.Op) {
 	s.now = op.Return
 	changed := ""
 	switch in := op.In.(type) {
 	case cdn.Publish:
-		if changed = in.Name; isStaff(c) {
+		if changed = in.Name; testsLeases(c) {
 			s.pending[c.Place()-firstPublisher] = 0
 		}
 	case cdn.Purge:
