@@ -110,8 +110,8 @@ func byPolicy(f *facts) history.Result {
 				decision, got, seconds(span), least, most)
 		}
 	}
-	r := history.Passed("replica counts followed the autoscaler (%s); its load measurements matched the clients' "+
-		"load in the %d checked",
+	r := history.Passed("replica counts followed the autoscaler's %s; for %d of them the measured load was checked, "+
+		"and it was correct",
 		judging.Count(len(f.decided), "decision"), compared)
 	return judging.Enough(r, len(f.decided), 5, "autoscaling decisions were made")
 }

@@ -94,8 +94,8 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	groups := p.Groups(t)
 	checks = append(checks,
 		standard.Raft(t, groups, standard.RaftIDs{Elections: "E14", Votes: "E15", Operations: "E16", KeepUp: "E17"})...)
-	checks = append(checks, standard.CleansUp("every Raft group has its original voters, "+
-		"and no object is still moving.",
+	checks = append(checks, standard.CleansUp(
+		"every Raft group has its original voters, and no object is still moving.",
 		standard.MissingVoters(groups), func(h *history.History) []string { return known.In(h).lost() }))
 	return standard.Tiered(append(claims, availability(t, known)...), checks)
 }
@@ -117,9 +117,8 @@ func fresh(f *facts) history.Result {
 		}
 		last[out.Pop] = in.Tenant
 	}
-	return judging.Enough(history.Passed(
-		"%d programs ran right after another tenant's program on the same server, and all found clean memory", after),
-		after, 100, "programs ran right after another tenant's program")
+	r := history.Passed("%d programs ran right after another tenant's program, and all found clean memory", after)
+	return judging.Enough(r, after, 100, "programs ran right after another tenant's program")
 }
 
 func bounded(f *facts) history.Result {

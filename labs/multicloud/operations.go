@@ -38,7 +38,7 @@ var operations = append(labs.Administered(p.Groups),
 		Do: func(a nemesis.Aim) any { return p.Stray{ID: a.Group} },
 	}, labs.Operation{
 		Kind: "ops", Name: "evacuate",
-		About: "machines that are not pinned to a cloud are moved out of it and kept out", Takes: 9 * time.Second,
+		About: "all unpinned machines are moved out of one cloud, and no new ones go there", Takes: 9 * time.Second,
 		Aims: func(t nodes.Topology) []nemesis.Aim { // little runs in azure, which costs the most
 			all := clouds(t)
 			return append(all, all[0], all[2], all[0], all[2])
