@@ -1,5 +1,6 @@
 // Package cdn is the lab of the content network in nodes/cdn: its topology, its workload, and its guarantees and
-// implementation checks N1 to N16, A1 to A3, R1 and R2. README.md describes them.
+// implementation checks N1 to N16, A1 to A3, R1 and R2. README.md describes the design, and REFERENCE.md lists the
+// guarantees.
 package cdn
 
 import (
@@ -16,7 +17,10 @@ import (
 )
 
 //go:embed README.md
-var guide string
+var readme string
+
+//go:embed REFERENCE.md
+var reference string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
@@ -24,7 +28,7 @@ func Lab() labs.Lab {
 		Name: "cdn",
 		About: "a content delivery network with two cache tiers, linearizable reads under leases, " +
 			"and reliable purges",
-		Guide:    guide,
+		Guide:    readme + "\n" + reference,
 		System:   cdn.System(),
 		Topology: topology,
 		Ground:   ground,

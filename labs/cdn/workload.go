@@ -155,7 +155,7 @@ func odd(c *labs.Client) any {
 	}[c.Rand.IntN(14)]
 }
 
-// public reports whether a request is one of the three that the README documents.
+// public reports whether a request is a get, a publish or a purge, which protocol.md documents.
 func public(in any) bool { return gets(in) || isWrite(in) }
 
 // internal reports whether a request is a message between nodes, which no client may send.
@@ -239,5 +239,5 @@ func (w *workload) edge(c *labs.Client, body any) labs.Request {
 // Done passes an operation to the lease testers.
 func (w *workload) Done(c *labs.Client, op *history.Op) { w.testers.note(c, op) }
 
-// Foreign limits the workload to the requests that the README documents.
+// Foreign limits the workload to the requests that protocol.md documents.
 func (w *workload) Foreign() { w.thirdParty = true }

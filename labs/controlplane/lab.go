@@ -1,5 +1,6 @@
-// Package controlplane is the lab of the data centre control plane in nodes/controlplane: its topology, its workload, its
-// admin operations, and its guarantees and implementation checks H1 to H23, A1 to A9, R1 and R2. README.md describes them.
+// Package controlplane is the lab of the data centre control plane in nodes/controlplane: its topology, its workload,
+// its admin operations, and its guarantees and implementation checks H1 to H23, A1 to A9, R1 and R2. README.md
+// describes the design, and REFERENCE.md lists the guarantees.
 package controlplane
 
 import (
@@ -17,14 +18,17 @@ import (
 )
 
 //go:embed README.md
-var guide string
+var readme string
+
+//go:embed REFERENCE.md
+var reference string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "control-plane",
 		About:    "a data centre control plane: placement, autoscaling, failure prediction and repair, with guardrails",
-		Guide:    guide,
+		Guide:    readme + "\n" + reference,
 		System:   p.System(),
 		Topology: topology,
 		Ground:   ground,

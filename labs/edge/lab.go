@@ -1,5 +1,6 @@
 // Package edge is the lab of the platform in nodes/edge: its topology, its workload, its admin operations, and its
-// guarantees and implementation checks E1 to E19, A1 to A3, R1 and R2. README.md describes them.
+// guarantees and implementation checks E1 to E19, A1 to A3, R1 and R2. README.md describes the design, and REFERENCE.md
+// lists the guarantees.
 package edge
 
 import (
@@ -17,14 +18,17 @@ import (
 )
 
 //go:embed README.md
-var guide string
+var readme string
+
+//go:embed REFERENCE.md
+var reference string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "edge",
 		About:    "an edge computing platform: sandboxed WebAssembly, a global key-value store and stateful objects",
-		Guide:    guide,
+		Guide:    readme + "\n" + reference,
 		System:   p.System(),
 		Messages: messages(),
 		Topology: topology,

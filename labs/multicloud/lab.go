@@ -1,6 +1,6 @@
-// Package multicloud is the lab of the multi-cloud control plane in nodes/multicloud: its topology, its workload, the actions
-// of administrators and providers, and its guarantees and implementation checks M1 to M19, A1 to A6, R1 and R2. README.md
-// describes them.
+// Package multicloud is the lab of the multi-cloud control plane in nodes/multicloud: its topology, its workload, the
+// actions of administrators and providers, and its guarantees and implementation checks M1 to M19, A1 to A6, R1 and R2.
+// README.md describes the design, and REFERENCE.md lists the guarantees.
 package multicloud
 
 import (
@@ -17,14 +17,17 @@ import (
 )
 
 //go:embed README.md
-var guide string
+var readme string
+
+//go:embed REFERENCE.md
+var reference string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "multi-cloud",
 		About:    "one control plane over AWS, Azure and GCP, with idempotent creates, failover and a spending limit",
-		Guide:    guide,
+		Guide:    readme + "\n" + reference,
 		System:   p.System(),
 		Topology: topology,
 		Ground:   ground,

@@ -14,8 +14,8 @@ import (
 	r "faultlab/nodes/rollout"
 )
 
-// Facts are what the promises need to know of a history: what each entry of the log says, and what each user should have
-// been answered. Who gets what is worked out here by itself, from the README: no node is asked.
+// facts holds what the checks need to know about a history: the content of each log entry, and the answer that each
+// user should have got. Users are assigned to versions by the rules in REFERENCE.md, without the nodes' code.
 type facts struct {
 	h        *history.History
 	regions  []string

@@ -1,5 +1,6 @@
-// Package rollout is the lab of the rollout system in nodes/rollout: its topology, the requests of users and operators, and
-// its guarantees and implementation checks V1 to V17, A1 to A3, R1 and R2. README.md describes them.
+// Package rollout is the lab of the rollout system in nodes/rollout: its topology, the requests of users and operators,
+// and its guarantees and implementation checks V1 to V17, A1 to A3, R1 and R2. README.md describes the design, and
+// REFERENCE.md lists the guarantees.
 package rollout
 
 import (
@@ -18,14 +19,17 @@ import (
 )
 
 //go:embed README.md
-var guide string
+var readme string
+
+//go:embed REFERENCE.md
+var reference string
 
 // Lab returns the lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "rollout",
 		About:    "zero-downtime deployment to three regions, with shadow traffic, canaries and rollback",
-		Guide:    guide,
+		Guide:    readme + "\n" + reference,
 		System:   r.System(),
 		Topology: topology,
 		Ground:   ground,
