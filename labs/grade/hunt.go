@@ -14,107 +14,140 @@ import (
 // Catch grades a hunt. A plan of faults, or a list of requests, earns points for each bug that it exposes, provided that the
 // design without bugs passes under it.
 func (g *Grader) Catch(ctx context.Context, p Program, plan nemesis.Schedule, requests []history.Op) (*Grade, error) {
-	h := g.Hunt
-	asked := 0
-	for _, op := range requests {
-		if op.Phase != history.Final {
-			asked++
-		}
-	}
-	switch {
-	case len(plan) > h.Longest:
-		return g.Nothing(fmt.Sprintf("the plan has %d faults, and may have %d", len(plan), h.Longest)), nil
-	case asked > h.Requests:
-		return g.Nothing(fmt.Sprintf("there are %d requests, and there may be %d", asked, h.Requests)), nil
-	case slices.ContainsFunc(plan, func(f nemesis.Fault) bool { return f.Bin != "" }):
-		return g.Nothing("the plan names a program (bin), and there is none to be had"), nil
+	if why := g.Hunt.rejection(plan, requests); why != "" {
+		return g.Nothing(why), nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, g.Budget)
 	defer cancel()
 	if plan == nil {
 		plan = nemesis.Schedule{}
 	}
-	seeds := g.seeds(g.Seeds, "hunt")
-	options := func(bug string, s seed) labs.Options {
-		o := labs.Options{
-			Seed: s.number, Time: h.Time, Calm: h.Calm, Rate: h.Rate, Clients: h.Clients, Nodes: h.Nodes, Bug: bug,
-			Nemesis: []string{"plan"}, Plan: plan, Requests: requests, On: p.On,
+	h := huntGrader{Grader: g, program: p, faults: plan, requests: requests, runSeeds: g.seeds(g.Seeds, "hunt")}
+	if zero, err := h.checkBaseline(ctx); zero != nil || err != nil {
+		return zero, err
+	}
+	return h.gradeBugs(ctx)
+}
+
+// rejection returns why a submission is outside the limits of the hunt, or "" if it is within them.
+func (h *Hunt) rejection(plan nemesis.Schedule, requests []history.Op) string {
+	counted := 0
+	for _, op := range requests {
+		if op.Phase != history.Final {
+			counted++
 		}
-		o.Start = p.Start(ctx, o)
-		return o
 	}
-	// runs runs the seeds with a bug until enough returns true. It returns the numbers of failed and finished runs, and the
-	// first failed run with its seed.
-	runs := func(bug string, enough func(failed bool) bool) (failed, done int, first *labs.Run, with seed, err error) {
-		done, err = each(ctx, false, seeds, func(_ context.Context, s seed) (*labs.Run, error) { return one(ctx, g.Lab, options(bug, s)) }, func(i int, run *labs.Run) bool {
-			if g.Tick != nil {
-				g.Tick(cmp.Or(bug, "no bug"), i+1, len(seeds))
-			}
-			broke := run.Verdict == history.Fail
-			if broke {
-				if failed++; first == nil {
-					first, with = run, seeds[i]
-				}
-			}
-			return enough(broke)
-		})
-		return failed, done, first, with, err
+	switch {
+	case len(plan) > h.Longest:
+		return fmt.Sprintf("the plan has %d faults, and may have %d", len(plan), h.Longest)
+	case counted > h.Requests:
+		return fmt.Sprintf("there are %d requests, and there may be %d", counted, h.Requests)
+	case slices.ContainsFunc(plan, func(f nemesis.Fault) bool { return f.Bin != "" }):
+		return "the plan names a program (bin), and there is none to be had"
 	}
-	failed, done, first, with, err := runs("", func(failed bool) bool { return failed })
-	if why, theirs := blamed(err); theirs {
-		return g.Nothing("the plan cannot be done: " + why), nil
+	return ""
+}
+
+// A huntGrader grades one submission of a hunt.
+type huntGrader struct {
+	*Grader
+	program  Program
+	faults   nemesis.Schedule
+	requests []history.Op
+	runSeeds []seed
+}
+
+// A bugTally summarizes the runs with one bug.
+type bugTally struct {
+	finished, failed int
+	firstFailure     *labs.Run // nil if no run failed
+	firstSeed        seed      // the seed of firstFailure
+}
+
+// conclusive reports whether further runs cannot change the score under the given value of Hunt.Credit.
+func (t bugTally) conclusive(credit string) bool {
+	switch credit {
+	case AnySeed:
+		return t.failed > 0
+	case AllSeeds:
+		return t.failed < t.finished
+	}
+	return false
+}
+
+// runBug runs the design with a bug, or without one if bug is "". It stops after the last seed, when the tally is
+// conclusive, or when ctx ends.
+func (h huntGrader) runBug(ctx context.Context, bug, credit string) (bugTally, error) {
+	runSeed := func(_ context.Context, s seed) (*labs.Run, error) {
+		c := h.Hunt.Conditions
+		o := labs.Options{
+			Seed: s.number, Time: c.Time, Calm: c.Calm, Rate: c.Rate, Clients: c.Clients, Nodes: c.Nodes, Bug: bug,
+			Nemesis: []string{"plan"}, Plan: h.faults, Requests: h.requests, On: h.program.On,
+		}
+		o.Start = h.program.Start(ctx, o)
+		return one(ctx, h.Lab, o)
+	}
+	var t bugTally
+	_, err := each(ctx, false, h.runSeeds, runSeed, func(i int, run *labs.Run) bool {
+		t.finished++
+		if h.Tick != nil {
+			h.Tick(cmp.Or(bug, "no bug"), t.finished, len(h.runSeeds))
+		}
+		if run.Verdict == history.Fail {
+			t.failed++
+			if t.firstFailure == nil {
+				t.firstFailure, t.firstSeed = run, h.runSeeds[i]
+			}
+		}
+		return t.conclusive(credit)
+	})
+	return t, err
+}
+
+// checkBaseline runs the design without a bug. It returns a nil grade if all runs finish and none fails. Otherwise it
+// returns the submission's final grade, which has no points.
+func (h huntGrader) checkBaseline(ctx context.Context) (*Grade, error) {
+	t, err := h.runBug(ctx, "", AnySeed)
+	if why, invalid := blamed(err); invalid {
+		return h.Nothing("the plan cannot be done: " + why), nil
 	}
 	switch {
 	case err != nil:
 		return nil, err
-	case failed > 0:
+	case t.failed > 0:
 		why := "the design without a bug fails under it too, so it shows nothing"
-		if !with.secret && g.Show.Public == ShowAll {
-			why += ": " + first.Reason
-			if v := first.Violations(); len(v) > 0 {
+		if h.mayShow(t.firstSeed) {
+			why += ": " + t.firstFailure.Reason
+			if v := t.firstFailure.Violations(); len(v) > 0 {
 				why += fmt.Sprintf(" %s %s: %s", v[0].ID, v[0].Name, v[0].Reason)
 			}
 		}
-		return g.Nothing(why), nil
-	case done < len(seeds):
-		grade := g.Nothing("unfinished: the time was over before the design without a bug had been tried")
+		return h.Nothing(why), nil
+	case t.finished < len(h.runSeeds):
+		grade := h.Nothing("unfinished: the time was over before the design without a bug had been tried")
 		grade.Tasks[0].Done = false
 		return grade, nil
 	}
-	grade := g.Blank()
+	return nil, nil
+}
+
+// gradeBugs runs and scores each bug in turn, and reports the partial grade after each.
+func (h huntGrader) gradeBugs(ctx context.Context) (*Grade, error) {
+	grade := h.Blank()
 	r := &grade.Tasks[0]
 	for i := range r.Earned {
 		e := &r.Earned[i]
-		failed, done, first, with, err := runs(e.ID, func(failed bool) bool {
-			return h.Credit == AnySeed && failed || h.Credit == AllSeeds && !failed
-		})
+		t, err := h.runBug(ctx, e.ID, h.Hunt.Credit)
 		if err != nil {
 			return nil, err
 		}
-		decided := done == len(seeds) || h.Credit == AnySeed && failed > 0 || h.Credit == AllSeeds && failed < done
-		caught := failed > 0 && (h.Credit != AllSeeds || failed == len(seeds))
-		switch {
-		case caught && h.Credit == EachSeed:
-			e.Points = share(e.Most, failed, len(seeds))
-		case caught:
-			e.Points = float64(e.Most)
-		}
-		switch {
-		case caught:
-			e.Verdict, e.Why = history.Pass, fmt.Sprintf("caught in %d of %d runs", failed, done)
-			if v := first.Violations(); len(v) > 0 && !with.secret && g.Show.Public == ShowAll {
-				e.Why += fmt.Sprintf(": %s %s broke with seed %d: %s", v[0].ID, v[0].Name, with.number, v[0].Reason)
-			}
-		case !decided:
-			e.Verdict, e.Why, r.Note = history.Undetermined, "unfinished: the time was over", "unfinished: the time was over before all bugs had been tried"
-		case failed > 0:
-			e.Verdict, e.Why = history.Fail, "it was caught in some runs only"
-		default:
-			e.Verdict, e.Why = history.Fail, fmt.Sprintf("not caught in %d runs", done)
+		h.scoreBug(e, t)
+		if e.Verdict == history.Undetermined {
+			r.Note = "unfinished: the time was over before all bugs had been tried"
 		}
 		grade.add()
-		if g.Told != nil {
-			if err := g.Told(grade); err != nil {
+		if h.Told != nil {
+			if err := h.Told(grade); err != nil {
 				return nil, err
 			}
 		}
@@ -122,3 +155,29 @@ func (g *Grader) Catch(ctx context.Context, p Program, plan nemesis.Schedule, re
 	r.Done = r.Note == ""
 	return grade, nil
 }
+
+// scoreBug sets the points, the verdict and the reason of a bug from its tally.
+func (h huntGrader) scoreBug(e *Earned, t bugTally) {
+	credit, total := h.Hunt.Credit, len(h.runSeeds)
+	caught := t.failed > 0 && (credit != AllSeeds || t.failed == total)
+	switch {
+	case caught:
+		e.Points = float64(e.Most)
+		if credit == EachSeed {
+			e.Points = share(e.Most, t.failed, total)
+		}
+		e.Verdict, e.Why = history.Pass, fmt.Sprintf("caught in %d of %d runs", t.failed, t.finished)
+		if v := t.firstFailure.Violations(); len(v) > 0 && h.mayShow(t.firstSeed) {
+			e.Why += fmt.Sprintf(": %s %s broke with seed %d: %s", v[0].ID, v[0].Name, t.firstSeed.number, v[0].Reason)
+		}
+	case t.finished < total && !t.conclusive(credit):
+		e.Verdict, e.Why = history.Undetermined, "unfinished: the time was over"
+	case t.failed > 0:
+		e.Verdict, e.Why = history.Fail, "it was caught in some runs only"
+	default:
+		e.Verdict, e.Why = history.Fail, fmt.Sprintf("not caught in %d runs", t.finished)
+	}
+}
+
+// mayShow reports whether the student may see the details of a run with this seed.
+func (h huntGrader) mayShow(s seed) bool { return !s.secret && h.Show.Public == ShowAll }
