@@ -74,7 +74,7 @@ func (o Options) New(dir string) (err error) {
 			for _, moved := range parts[:i] {
 				os.RemoveAll(filepath.Join(dir, moved.Name()))
 			}
-			return fmt.Errorf("cannot put it in place: %w", err)
+			return fmt.Errorf("move the course's files into the folder: %w", err)
 		}
 	}
 	return nil

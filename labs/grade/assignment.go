@@ -145,7 +145,7 @@ func (p *Points) UnmarshalYAML(n *yaml.Node) error {
 	*p = nil
 	add := func(name *yaml.Node, most int) error {
 		if slices.ContainsFunc(*p, func(x Point) bool { return x.Name == name.Value }) {
-			return at(name, "%s stands here twice", name.Value)
+			return at(name, "%s is listed twice", name.Value)
 		}
 		*p = append(*p, Point{name.Value, most})
 		return nil
@@ -161,14 +161,15 @@ func (p *Points) UnmarshalYAML(n *yaml.Node) error {
 		for i := 0; i+1 < len(n.Content); i += 2 {
 			var most int
 			if err := n.Content[i+1].Decode(&most); err != nil || most < 0 {
-				return at(n.Content[i+1], "%s: %s: a whole number of points is wanted, 0 or more", n.Content[i].Value, n.Content[i+1].Value)
+				return at(n.Content[i+1], "%s: %s: points must be a whole number, 0 or more",
+					n.Content[i].Value, n.Content[i+1].Value)
 			}
 			if err := add(n.Content[i], most); err != nil {
 				return err
 			}
 		}
 	default:
-		return at(n, "points are written as {B1: 5, B2: 5}")
+		return at(n, "expected points, such as {B1: 5, B2: 5}")
 	}
 	return nil
 }
@@ -200,7 +201,7 @@ func words(n *yaml.Node, split func(string) []string) (all []string, err error) 
 		return split(n.Value), nil
 	}
 	if err := n.Decode(&all); err != nil {
-		return nil, at(n, "a list of words is wanted here, as [one, two]")
+		return nil, at(n, "expected a list of words, such as [one, two]")
 	}
 	return all, nil
 }
@@ -261,13 +262,13 @@ func decode(name string, r io.Reader) (*Assignment, error) {
 	d.KnownFields(true)
 	err = d.Decode(a)
 	if err == io.EOF {
-		return nil, fmt.Errorf("%s: it is empty: an assignment begins with format: 1", name)
+		return nil, fmt.Errorf("%s: the file is empty; an assignment starts with format: 1", name)
 	}
 	if err != nil {
 		return nil, unread(name, err)
 	}
 	if d.Decode(&yaml.Node{}) != io.EOF {
-		return nil, fmt.Errorf("%s: something follows the assignment: a file holds one", name)
+		return nil, fmt.Errorf("%s: the file has several YAML documents; use one file per assignment", name)
 	}
 	if err := a.fill(); err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
@@ -322,22 +323,22 @@ var plainName = regexp.MustCompile(`^[\pL\pN][\pL\pN._-]*$`)
 // fill sets the defaults, and validates the assignment.
 func (a *Assignment) fill() error {
 	if a.Format != 1 {
-		return fmt.Errorf("format is %d: this program reads 1", a.Format)
+		return fmt.Errorf("format is %d, but this version of lab reads only format 1", a.Format)
 	}
 	if !plainName.MatchString(a.Name) {
-		return fmt.Errorf("name %q: a word is wanted, of letters, digits, dots and dashes", a.Name)
+		return fmt.Errorf("name %q: use one word of letters, digits, dots, dashes and underscores", a.Name)
 	}
 	if a.Title == "" {
 		a.Title = a.Name
 	}
 	if a.Lab == "" {
-		return errors.New("lab is missing: which one is it for?")
+		return errors.New("lab is missing: name the lab to run, such as lab: echo")
 	}
 	if a.LabVersion != "" && !versionPin.MatchString(a.LabVersion) {
 		return fmt.Errorf("lab-version: %s: use a version such as 1.0 or 1.0.0, or 1.0.0+COMMIT with at least 7 digits of the commit", a.LabVersion)
 	}
 	if a.Services != "" && a.Services != NoServices {
-		return fmt.Errorf("services: %s: it is none, or left out", a.Services)
+		return fmt.Errorf("services: %s: use none, or omit the field", a.Services)
 	}
 	if !slices.Contains([]string{"", "ext4", "strict"}, a.DiskModel) {
 		return fmt.Errorf("disk-model: unknown model %q: use ext4 or strict", a.DiskModel)
@@ -362,17 +363,17 @@ func (a *Assignment) fill() error {
 	}
 	switch {
 	case !slices.Contains([]string{ShowAll, ShowExample, ShowPoints}, a.Show.Public):
-		return fmt.Errorf("show: public: %s: it is all, example or points", a.Show.Public)
+		return fmt.Errorf("show: public: %s: use all, example or points", a.Show.Public)
 	case a.Show.Secret == ShowAll:
-		return errors.New("show: secret: all: that would give the secret seeds away; it is example or points")
+		return errors.New("show: secret: all would reveal the secret seeds; use example or points")
 	case !slices.Contains([]string{ShowExample, ShowPoints}, a.Show.Secret):
-		return fmt.Errorf("show: secret: %s: it is example or points", a.Show.Secret)
+		return fmt.Errorf("show: secret: %s: use example or points", a.Show.Secret)
 	case (len(a.Tasks) > 0) == (a.Hunt != nil):
-		return errors.New("an assignment has tasks, or a hunt: one of the two")
+		return errors.New("an assignment must have either tasks or a hunt, but not both")
 	}
 	if a.Hunt != nil {
 		if len(a.Build) > 0 {
-			return errors.New("build: for a hunt a plan is handed in, and nothing is built")
+			return errors.New("build: a hunt builds nothing, because students submit a fault plan; remove the field")
 		}
 		if a.DiskModel != "" {
 			return errors.New("disk-model: a hunt runs the lab's own nodes, which have no file system")
@@ -380,18 +381,18 @@ func (a *Assignment) fill() error {
 		return a.Hunt.fill(a)
 	}
 	if len(a.Build) == 0 {
-		return errors.New("build is missing: which program is to be run, as build: [{program: [node.wasm]}]")
+		return errors.New("build is missing: name the program to run, such as build: [{program: [node.wasm]}]")
 	}
 	for i := range a.Build {
 		b := &a.Build[i]
 		if len(b.Program) == 0 {
-			return fmt.Errorf("build %d: program is missing: what is each node, as [node.wasm]", i+1)
+			return fmt.Errorf("build %d: program is missing: name the node's command, such as [node.wasm]", i+1)
 		}
 		if b.Time == 0 {
 			b.Time = buildTime
 		}
 		if _, err := filepath.Match(b.When, ""); err != nil {
-			return fmt.Errorf("build %d: when: %s: it is no pattern of names", i+1, b.When)
+			return fmt.Errorf("build %d: when: %s is not a valid file name pattern", i+1, b.When)
 		}
 	}
 	sum := 0
@@ -411,16 +412,16 @@ func (a *Assignment) fill() error {
 func (s Seeds) check() error {
 	for i, seed := range s.Public {
 		if slices.Contains(s.Public[:i], seed) {
-			return fmt.Errorf("seeds: %d is public twice", seed)
+			return fmt.Errorf("seeds: the public seed %d is listed twice", seed)
 		}
 	}
 	switch {
 	case s.Secret < 0:
-		return fmt.Errorf("seeds: secret: %d: how many are there?", s.Secret)
+		return fmt.Errorf("seeds: secret: %d: the number of secret seeds must not be negative", s.Secret)
 	case len(s.Public)+s.Secret == 0:
-		return errors.New("seeds: there is none")
+		return errors.New("seeds: at least one public or secret seed is required")
 	case len(s.Public)+s.Secret > runsMost:
-		return fmt.Errorf("seeds: there are %d; at most %d can be", len(s.Public)+s.Secret, runsMost)
+		return fmt.Errorf("seeds: there are %d seeds, but the limit is %d", len(s.Public)+s.Secret, runsMost)
 	}
 	return nil
 }
@@ -432,7 +433,7 @@ func (c Conditions) or(d Conditions) (Conditions, error) {
 			*v.mine = *v.others
 		}
 		if *v.mine < 0 {
-			return c, errors.New("nodes, clients and rate are 1 or more")
+			return c, errors.New("nodes, clients and rate must be at least 1")
 		}
 	}
 	if c.Time == 0 {
@@ -441,8 +442,9 @@ func (c Conditions) or(d Conditions) (Conditions, error) {
 	if c.Calm == 0 {
 		c.Calm = d.Calm
 	}
-	if c.Time < time.Second || c.Time > time.Hour || c.Calm != 0 && (c.Calm < time.Second || c.Calm > time.Hour) {
-		return c, errors.New("time and calm are 1s to 1h")
+	outOfRange := func(d time.Duration) bool { return d < time.Second || d > time.Hour }
+	if outOfRange(c.Time) || c.Calm != 0 && outOfRange(c.Calm) {
+		return c, errors.New("time and calm must be between 1s and 1h")
 	}
 	return c, labs.Options{Nodes: c.Nodes, Clients: c.Clients, Rate: c.Rate}.Validate()
 }
@@ -455,24 +457,24 @@ func (t *Task) fill(a *Assignment, i int) (err error) {
 		t.Name = fmt.Sprint(i + 1)
 	}
 	if slices.ContainsFunc(a.Tasks[:i], func(u Task) bool { return u.Name == t.Name }) {
-		return errors.New("two tasks have this name, and seeds are drawn from it")
+		return errors.New("two tasks have this name; rename one, because secret seeds are derived from the name")
 	}
 	if t.Conditions, err = t.Conditions.or(a.Conditions); err != nil {
 		return err
 	}
 	switch {
 	case t.Plan != "" && len(t.Nemesis) > 0:
-		return errors.New("plan and nemesis: a plan holds all faults, so give one of the two")
+		return errors.New("plan and nemesis are both set; use only one, because a plan lists all faults")
 	case t.Plan == "" && len(t.Nemesis) == 0:
-		return errors.New("nemesis is missing: which faults does it suffer, as [partition] or [none]")
+		return errors.New("nemesis is missing: list the faults to inject, such as [partition] or [none]")
 	case len(t.Points) == 0:
-		return errors.New("points are missing: which promises count, as {B1: 5}")
+		return errors.New("points are missing: list the guarantees that earn points, such as {B1: 5}")
 	}
 	if t.Credit == "" {
 		t.Credit = AllSeeds
 	}
 	if t.Credit != AllSeeds && t.Credit != EachSeed {
-		return fmt.Errorf("credit: %s: it is all or seeds", t.Credit)
+		return fmt.Errorf("credit: %s: use all or seeds", t.Credit)
 	}
 	if t.Seeds == nil {
 		t.Seeds = &a.Seeds
@@ -487,29 +489,30 @@ func (t *Task) fill(a *Assignment, i int) (err error) {
 		t.Visibility = Visibilities[0]
 	}
 	if !slices.Contains(Visibilities, t.Visibility) {
-		return fmt.Errorf("visibility: %s: it is one of %s", t.Visibility, strings.Join(Visibilities, ", "))
+		return fmt.Errorf("visibility: %s: use one of %s", t.Visibility, strings.Join(Visibilities, ", "))
 	}
 	if t.Availability < 0 || t.Availability > 1 {
-		return errors.New("availability is a share, from 0 to 1")
+		return errors.New("availability must be a fraction from 0 to 1")
 	}
 	return nil
 }
 
 func (h *Hunt) fill(a *Assignment) (err error) {
 	if h.Bugs.Sum() == 0 {
-		return errors.New("hunt: bugs are missing: which are to be found (lab list bugs), as [one, another] or {one: 5}")
+		return errors.New("hunt: bugs are missing: list the bugs to find, such as [one, another] or {one: 5} " +
+			"(see lab list bugs)")
 	}
 	if h.Longest == 0 && h.Requests == 0 {
 		h.Longest = defaultFaults
 	}
 	if h.Longest < 0 || h.Requests < 0 {
-		return errors.New("hunt: longest and requests are how many there may be")
+		return errors.New("hunt: longest and requests must not be negative")
 	}
 	if h.Credit == "" {
 		h.Credit = AnySeed
 	}
 	if !slices.Contains([]string{AnySeed, AllSeeds, EachSeed}, h.Credit) {
-		return fmt.Errorf("hunt: credit: %s: it is any, all or seeds", h.Credit)
+		return fmt.Errorf("hunt: credit: %s: use any, all or seeds", h.Credit)
 	}
 	if h.Conditions, err = h.Conditions.or(a.Conditions); err != nil {
 		return fmt.Errorf("hunt: %w", err)
@@ -548,11 +551,11 @@ func (a *Assignment) Fits(lab labs.Lab) error {
 			return fmt.Errorf("hunt: nodes: %d: %w", h.Nodes, err)
 		}
 		if lab.System.New == nil {
-			return fmt.Errorf("hunt: lab %s has no node of its own in which bugs could be", lab.Name)
+			return fmt.Errorf("hunt: lab %s has no built-in nodes, so it has no known bugs to find", lab.Name)
 		}
 		for _, b := range h.Bugs {
 			if _, known := lab.System.Bug(b.Name); !known {
-				return fmt.Errorf("hunt: lab %s has no bug %s (lab list bugs)", lab.Name, b.Name)
+				return fmt.Errorf("hunt: lab %s has no bug %s (see lab list bugs)", lab.Name, b.Name)
 			}
 		}
 		return nil
@@ -571,10 +574,11 @@ func (t *Task) fits(lab labs.Lab) error {
 		return fmt.Errorf("nodes: %d: %w", t.Nodes, err)
 	}
 	if t.Consistency != "" && !slices.Contains(lab.Models, t.Consistency) {
-		return fmt.Errorf("consistency: lab %s is not judged by %s (it is by one of [%s])", lab.Name, t.Consistency, strings.Join(lab.Models, ", "))
+		return fmt.Errorf("consistency: lab %s does not support the model %s (supported: [%s])",
+			lab.Name, t.Consistency, strings.Join(lab.Models, ", "))
 	}
 	if t.Availability > 0 && lab.Demanded == nil {
-		return fmt.Errorf("availability: lab %s has its own promises of that, and takes no other", lab.Name)
+		return fmt.Errorf("availability: lab %s has fixed availability guarantees; remove the field", lab.Name)
 	}
 	var known []string
 	for _, g := range lab.Promises(topology, t.demands()) {
@@ -582,16 +586,17 @@ func (t *Task) fits(lab labs.Lab) error {
 	}
 	for _, p := range t.Points {
 		if !slices.Contains(known, p.Name) {
-			return fmt.Errorf("points: lab %s has no promise %s (it has %s)", lab.Name, p.Name, strings.Join(known, ", "))
+			return fmt.Errorf("points: lab %s has no guarantee %s (it has %s)",
+				lab.Name, p.Name, strings.Join(known, ", "))
 		}
 	}
 	if t.Needs != "" && !slices.Contains(known, t.Needs) {
-		return fmt.Errorf("needs: lab %s has no promise %s (it has %s)", lab.Name, t.Needs, strings.Join(known, ", "))
+		return fmt.Errorf("needs: lab %s has no guarantee %s (it has %s)", lab.Name, t.Needs, strings.Join(known, ", "))
 	}
 	for _, spec := range t.Nemesis {
 		if slices.Contains([]string{"all", "swarm", "steps", "none"}, spec) {
 			if len(t.Nemesis) > 1 {
-				return fmt.Errorf("nemesis: %s stands alone", spec)
+				return fmt.Errorf("nemesis: %s cannot be combined with other faults", spec)
 			}
 			continue
 		}

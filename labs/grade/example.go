@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes/wire"
 )
@@ -36,7 +37,10 @@ func (g *Grader) teach(ctx context.Context, p Program, e *Earned, of *tally) {
 			o := of.run.Again()
 			o.Plan, o.Seed = rounded(o.Plan), 1
 			e.Repeat = g.Typed(o, seedsMore)
-			e.Example = &Example{Words: []string{"The same faults do it now and then: try more seeds."}, Plan: g.plan(&labs.Run{Schedule: o.Plan, Topology: of.run.Topology})}
+			e.Example = &Example{
+				Words: []string{"These faults cause the violation only with some seeds: try more seeds."},
+				Plan:  g.plan(&labs.Run{Schedule: o.Plan, Topology: of.run.Topology}),
+			}
 			return
 		}
 	}
@@ -159,7 +163,8 @@ func (g *Grader) plan(run *labs.Run) string {
 // words returns the lines that describe a violation: the size of the run, its faults, the reason and the cited operations.
 func (g *Grader) words(run *labs.Run, id string) []string {
 	o := run.Options
-	all := []string{fmt.Sprintf("%d nodes, %d clients, %s of requests", len(run.Topology.Members), o.Clients, o.Time)}
+	all := []string{fmt.Sprintf("%s, %s, %s of requests",
+		judging.Count(len(run.Topology.Members), "node"), judging.Count(o.Clients, "client"), o.Time)}
 	all = append(all, run.CitedFaults(faultsMost)...)
 	all = append(all, g.cleaned(find(run, id).why))
 	codec, err := wire.New(append(slices.Clip(g.Lab.System.Bodies), wire.Error{})...)
@@ -169,7 +174,7 @@ func (g *Grader) words(run *labs.Run, id string) []string {
 	say := func(body any) string {
 		text, err := codec.Encode(body)
 		if err != nil || body == nil {
-			return "no answer"
+			return "no reply"
 		}
 		if r := []rune(string(text)); len(r) > wordsMost {
 			return string(r[:wordsMost]) + "..."
@@ -183,7 +188,8 @@ func (g *Grader) words(run *labs.Run, id string) []string {
 		for _, i := range j.Ops[:min(len(j.Ops), opsMost)] {
 			if i >= 0 && i < len(run.History.Ops) {
 				op := &run.History.Ops[i]
-				all = append(all, fmt.Sprintf("at %.3f s %s asked %s: %s -> %s", op.Call.Seconds(), op.Client, op.Node, say(op.In), say(op.Out)))
+				all = append(all, fmt.Sprintf("at %.3f s %s sent to %s: %s -> %s",
+					op.Call.Seconds(), op.Client, op.Node, say(op.In), say(op.Out)))
 			}
 		}
 	}

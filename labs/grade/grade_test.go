@@ -196,7 +196,7 @@ func TestSecretSeedsStaySecret(t *testing.T) {
 	grade := graded(t, g, program("solutions", "broadcast", "tells-once"))
 	text := told(t, grade)
 	e := grade.Tasks[0].Earned[1]
-	if e.Why != "it broke in a run with a secret seed" || e.Example == nil || !strings.Contains(e.Example.Plan, "kind: partition") || e.Example.Picture == "" {
+	if e.Why != "violated in a run with a secret seed" || e.Example == nil || !strings.Contains(e.Example.Plan, "kind: partition") || e.Example.Picture == "" {
 		t.Errorf("there is no example:\n%s", text)
 	}
 	if !strings.HasPrefix(e.Repeat, "--seed ") || strings.HasSuffix(e.Repeat, " 0 faults") || len(e.Repeat) > 30 {
@@ -232,7 +232,7 @@ func TestWhatWasEarnedStaysWhenTheTimeIsOver(t *testing.T) {
 	if err != nil || grade.Points != 3 || !reflect.DeepEqual(seen, []float64{3, 3}) {
 		t.Fatalf("%v, %v: %v", grade, seen, err)
 	}
-	if r := grade.Tasks[1]; r.Done || r.Earned[0].Why != "unfinished: the time was over after 0 of 2 runs" {
+	if r := grade.Tasks[1]; r.Done || r.Earned[0].Why != "unfinished: the time budget ran out after 0 of 2 runs" {
 		t.Errorf("%+v", r)
 	}
 }
@@ -261,8 +261,8 @@ hunt: {bugs: {read-local-no-quorum: 3, reformat-rejoins-as-voter: 2}, longest: 1
 		note string
 	}{
 		{plan, 3, ""},
-		{append(plan, plan...), 0, "the plan has 2 faults, and may have 1"},
-		{nemesis.Schedule{{Kind: "partition", For: time.Second, Nodes: []nodes.ID{"x9"}}}, 0, `the plan cannot be done: fault 1, 0s partition x9 for 1s: there is no node "x9"`},
+		{append(plan, plan...), 0, "the plan has 2 faults, but the limit is 1"},
+		{nemesis.Schedule{{Kind: "partition", For: time.Second, Nodes: []nodes.ID{"x9"}}}, 0, `the plan cannot be run: fault 1, 0s partition x9 for 1s: there is no node "x9"`},
 		{nemesis.Schedule{{Kind: "upgrade", Form: "rolling", For: time.Second, Bin: "/bin/sh"}}, 0, "the plan names a program"},
 	} {
 		grade, err := g.Catch(context.Background(), p, tc.plan, nil)
@@ -285,18 +285,18 @@ func TestPointsFollowFromWhatRunsSaid(t *testing.T) {
 		want         float64
 		why          string
 	}{
-		{AllSeeds, ShowAll, true, []finding{pass, pass, pass, pass}, 10, "it held in all 4 runs"},
-		{AllSeeds, ShowAll, true, []finding{pass, luck, pass, pass}, 10, "it held in 3 of 4 runs, and the others could not judge it"},
-		{AllSeeds, ShowAll, true, []finding{pass, luck, luck, pass}, 0, "2 of 4 runs could not judge it"},
-		{AllSeeds, ShowAll, true, []finding{pass, fail}, 0, "it broke with seed 2: it lost 7"},
-		{AllSeeds, ShowPoints, true, []finding{pass, fail}, 0, "it broke in a run"},
-		{AllSeeds, ShowAll, true, []finding{pass, pass, fail}, 0, "it broke in a run with a secret seed"},
-		{AllSeeds, ShowAll, true, []finding{pass, unclear}, 0, "it could not be judged with seed 2: it answered nothing"},
+		{AllSeeds, ShowAll, true, []finding{pass, pass, pass, pass}, 10, "held in all 4 runs"},
+		{AllSeeds, ShowAll, true, []finding{pass, luck, pass, pass}, 10, "held in 3 of 4 runs, and could not be judged in the rest"},
+		{AllSeeds, ShowAll, true, []finding{pass, luck, luck, pass}, 0, "could not be judged in 2 of 4 runs"},
+		{AllSeeds, ShowAll, true, []finding{pass, fail}, 0, "violated with seed 2: it lost 7"},
+		{AllSeeds, ShowPoints, true, []finding{pass, fail}, 0, "violated in a run"},
+		{AllSeeds, ShowAll, true, []finding{pass, pass, fail}, 0, "violated in a run with a secret seed"},
+		{AllSeeds, ShowAll, true, []finding{pass, unclear}, 0, "could not be judged with seed 2: it answered nothing"},
 		{AllSeeds, ShowAll, false, []finding{pass, pass}, 0, "late"},
-		{EachSeed, ShowAll, true, []finding{pass, pass, fail, pass}, 7.5, "it held in 3 of 4 runs; it broke in a run with a secret seed"},
-		{EachSeed, ShowAll, true, []finding{pass, luck, fail, pass}, 6.67, "it held in 2 of 3 runs; it broke in a run with a secret seed"},
-		{EachSeed, ShowAll, false, []finding{pass, pass}, 5, "it held in 2 of 4 runs; late"},
-		{EachSeed, ShowAll, true, []finding{pass, pass, pass, pass}, 10, "it held in all 4 runs"},
+		{EachSeed, ShowAll, true, []finding{pass, pass, fail, pass}, 7.5, "held in 3 of 4 runs; violated in a run with a secret seed"},
+		{EachSeed, ShowAll, true, []finding{pass, luck, fail, pass}, 6.67, "held in 2 of 3 runs; violated in a run with a secret seed"},
+		{EachSeed, ShowAll, false, []finding{pass, pass}, 5, "held in 2 of 4 runs; late"},
+		{EachSeed, ShowAll, true, []finding{pass, pass, pass, pass}, 10, "held in all 4 runs"},
 	} {
 		g := &Grader{Assignment: &Assignment{Show: Show{tc.show, ShowExample}}}
 		var of tally
@@ -329,7 +329,7 @@ func TestAPromiseNeedsAnother(t *testing.T) {
 		t.Errorf("by itself it is %v", f)
 	}
 	f := g.find(&Task{Needs: "L1"}, run, "D1")
-	if f.verdict != history.Fail || f.id != "L1" || !strings.Contains(f.why, "L1 broke, without which D1 earns nothing: a read was stale") {
+	if f.verdict != history.Fail || f.id != "L1" || !strings.Contains(f.why, "L1 was violated, and D1 earns no points without it: a read was stale") {
 		t.Errorf("where it needs L1 it is %v", f)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 )
 
@@ -39,11 +40,11 @@ func (h *Hunt) rejection(plan nemesis.Schedule, requests []history.Op) string {
 	}
 	switch {
 	case len(plan) > h.Longest:
-		return fmt.Sprintf("the plan has %d faults, and may have %d", len(plan), h.Longest)
+		return fmt.Sprintf("the plan has %s, but the limit is %d", judging.Count(len(plan), "fault"), h.Longest)
 	case counted > h.Requests:
-		return fmt.Sprintf("there are %d requests, and there may be %d", counted, h.Requests)
+		return fmt.Sprintf("the submission has %s, but the limit is %d", judging.Count(counted, "request"), h.Requests)
 	case slices.ContainsFunc(plan, func(f nemesis.Fault) bool { return f.Bin != "" }):
-		return "the plan names a program (bin), and there is none to be had"
+		return "the plan names a program (bin), which a hunt does not allow"
 	}
 	return ""
 }
@@ -109,13 +110,13 @@ func (h huntGrader) runBug(ctx context.Context, bug, credit string) (bugTally, e
 func (h huntGrader) checkBaseline(ctx context.Context) (*Grade, error) {
 	t, err := h.runBug(ctx, "", AnySeed)
 	if why, invalid := blamed(err); invalid {
-		return h.Nothing("the plan cannot be done: " + why), nil
+		return h.Nothing("the plan cannot be run: " + why), nil
 	}
 	switch {
 	case err != nil:
 		return nil, err
 	case t.failed > 0:
-		why := "the design without a bug fails under it too, so it shows nothing"
+		why := "the plan earns no points, because the design fails under it even without a bug"
 		if h.mayShow(t.firstSeed) {
 			why += ": " + t.firstFailure.Reason
 			if v := t.firstFailure.Violations(); len(v) > 0 {
@@ -124,7 +125,7 @@ func (h huntGrader) checkBaseline(ctx context.Context) (*Grade, error) {
 		}
 		return h.Nothing(why), nil
 	case t.finished < len(h.runSeeds):
-		grade := h.Nothing("unfinished: the time was over before the design without a bug had been tried")
+		grade := h.Nothing("unfinished: the time budget ran out while testing the design without a bug")
 		grade.Tasks[0].Done = false
 		return grade, nil
 	}
@@ -143,7 +144,7 @@ func (h huntGrader) gradeBugs(ctx context.Context) (*Grade, error) {
 		}
 		h.scoreBug(e, t)
 		if e.Verdict == history.Undetermined {
-			r.Note = "unfinished: the time was over before all bugs had been tried"
+			r.Note = "unfinished: the time budget ran out before all bugs were tested"
 		}
 		grade.add()
 		if h.Told != nil {
@@ -166,16 +167,18 @@ func (h huntGrader) scoreBug(e *Earned, t bugTally) {
 		if credit == EachSeed {
 			e.Points = share(e.Most, t.failed, total)
 		}
-		e.Verdict, e.Why = history.Pass, fmt.Sprintf("caught in %d of %d runs", t.failed, t.finished)
+		e.Verdict = history.Pass
+		e.Why = fmt.Sprintf("caught in %d of %s", t.failed, judging.Count(t.finished, "run"))
 		if v := t.firstFailure.Violations(); len(v) > 0 && h.mayShow(t.firstSeed) {
-			e.Why += fmt.Sprintf(": %s %s broke with seed %d: %s", v[0].ID, v[0].Name, t.firstSeed.number, v[0].Reason)
+			e.Why += fmt.Sprintf(": %s %s was violated with seed %d: %s",
+				v[0].ID, v[0].Name, t.firstSeed.number, v[0].Reason)
 		}
 	case t.finished < total && !t.conclusive(credit):
-		e.Verdict, e.Why = history.Undetermined, "unfinished: the time was over"
+		e.Verdict, e.Why = history.Undetermined, "unfinished: the time budget ran out"
 	case t.failed > 0:
-		e.Verdict, e.Why = history.Fail, "it was caught in some runs only"
+		e.Verdict, e.Why = history.Fail, "the bug must be caught in every run, but at least one run missed it"
 	default:
-		e.Verdict, e.Why = history.Fail, fmt.Sprintf("not caught in %d runs", t.finished)
+		e.Verdict, e.Why = history.Fail, "not caught in "+judging.Count(t.finished, "run")
 	}
 }
 

@@ -26,7 +26,7 @@ func (a *Assignment) Choose(root string) (b *Build, why string) {
 			wanted = append(wanted, b.When)
 		}
 	}
-	return nil, fmt.Sprintf("it has no %s, by which the grader knows how to build it", strings.Join(wanted, " and no "))
+	return nil, fmt.Sprintf("cannot choose how to build the submission: it has no %s", strings.Join(wanted, " and no "))
 }
 
 // escaped escapes a path for use in a glob pattern.
@@ -43,7 +43,7 @@ func (b *Build) Make(ctx context.Context, root string, env []string, run Run) (c
 	slices.Sort(env)
 	if len(b.Run) > 0 {
 		if _, err := exec.LookPath(b.Run[0]); err != nil {
-			return nil, "", fmt.Errorf("%s, which builds submissions, is not on this machine", b.Run[0])
+			return nil, "", fmt.Errorf("cannot build submissions: %s is not installed on this machine", b.Run[0])
 		}
 		ctx, cancel := context.WithTimeout(ctx, b.Time)
 		defer cancel()
@@ -52,9 +52,9 @@ func (b *Build) Make(ctx context.Context, root string, env []string, run Run) (c
 		failed := (*exec.ExitError)(nil)
 		switch {
 		case ctx.Err() != nil:
-			return nil, fmt.Sprintf("it was not built within %s%s", b.Time, colon(said)), nil
+			return nil, fmt.Sprintf("the build did not finish within %s%s", b.Time, colon(said)), nil
 		case errors.As(err, &failed):
-			return nil, fmt.Sprintf("it does not build: %s says%s", strings.Join(b.Run, " "), colon(said)), nil
+			return nil, fmt.Sprintf("the build failed: %s%s", strings.Join(b.Run, " "), colon(said)), nil
 		case err != nil:
 			return nil, "", err
 		}
@@ -68,7 +68,7 @@ func (b *Build) Make(ctx context.Context, root string, env []string, run Run) (c
 	for i, word := range command {
 		if filepath.IsAbs(word) { // the assignment names a file of the grader's machine
 			if _, err := os.Stat(word); err != nil {
-				return nil, "", fmt.Errorf("%s, which runs submissions, is not on this machine", word)
+				return nil, "", fmt.Errorf("cannot run submissions: %s is not installed on this machine", word)
 			}
 			continue
 		}
@@ -80,15 +80,15 @@ func (b *Build) Make(ctx context.Context, root string, env []string, run Run) (c
 			}
 		case i > 0:
 		case err == nil || !errors.Is(err, os.ErrNotExist):
-			return nil, fmt.Sprintf("%s is no file of its own", word), nil
+			return nil, fmt.Sprintf("the node program %s is not a regular file inside the submission", word), nil
 		default:
 			if command[0], err = exec.LookPath(word); err == nil {
 				continue
 			}
 			if len(b.Run) == 0 && filepath.Ext(word) == "" {
-				return nil, "", fmt.Errorf("%s, which runs submissions, is not on this machine", word)
+				return nil, "", fmt.Errorf("cannot run submissions: %s is not installed on this machine", word)
 			}
-			return nil, fmt.Sprintf("there is no %s, which is to be each node", word), nil
+			return nil, fmt.Sprintf("the node program %s is missing", word), nil
 		}
 	}
 	return command, "", nil

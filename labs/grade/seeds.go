@@ -24,7 +24,8 @@ func Key(text []byte) ([]byte, error) {
 		return nil, errors.New("the key is empty")
 	}
 	if len(key) < keyLeast {
-		return nil, fmt.Errorf("the key has %d letters, which students could guess: take %d or more at random", len(key), keyLeast)
+		return nil, fmt.Errorf("the key is short enough to guess (length %d): use at least %d random characters",
+			len(key), keyLeast)
 	}
 	return key, nil
 }

@@ -93,7 +93,7 @@ const (
 	bytesMost = 512 << 20
 )
 
-var errLarge = fmt.Errorf("it is larger than %d MiB in %d files", bytesMost>>20, filesMost)
+var errLarge = fmt.Errorf("the submission exceeds the limit of %d MiB or %d files", bytesMost>>20, filesMost)
 
 // A copier copies regular files, and never links.
 type copier struct {
@@ -142,7 +142,7 @@ func (s Submission) Unpack(to string) (root, why string, err error) {
 			return "", "", err
 		}
 		if len(entries) == 0 {
-			return root, "it is empty", nil
+			return root, "the submission is empty", nil
 		}
 		if len(entries) > 1 {
 			break
@@ -315,7 +315,7 @@ func (c *copier) unpack(path string) error {
 func (c *copier) take(name string, mode fs.FileMode, from io.Reader) error {
 	name = filepath.Clean(filepath.FromSlash(strings.TrimLeft(name, "/")))
 	if !filepath.IsLocal(name) {
-		return fmt.Errorf("%s leads out of it", name)
+		return fmt.Errorf("the path %s leads outside the archive", name)
 	}
 	return c.write(name, mode, from)
 }

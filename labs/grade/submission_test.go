@@ -92,10 +92,10 @@ func TestASubmissionIsUnpackedWithoutWhatLeadsOutOfIt(t *testing.T) {
 		path, files, why string
 	}{
 		{zipped(t, filepath.Join(dir, "a.zip"), "hw1/main.go", `hw1\sub\b.go`, "__MACOSX/hw1/._main.go"), "main.go sub/b.go", ""},
-		{filepath.Dir(put(t, filepath.Join(dir, "moodle/.x"), "")), "", "it is empty"},
+		{filepath.Dir(put(t, filepath.Join(dir, "moodle/.x"), "")), "", "the submission is empty"},
 		{filepath.Join(dir, "linked"), "main.go", ""},
 		{tgz, "main.go", ""},
-		{zipped(t, filepath.Join(dir, "out.zip"), "../../out"), "", "out.zip could not be unpacked: ../../out leads out of it"},
+		{zipped(t, filepath.Join(dir, "out.zip"), "../../out"), "", "out.zip could not be unpacked: the path ../../out leads outside the archive"},
 		{put(t, filepath.Join(dir, "cut.zip"), "PK"), "", "cut.zip could not be unpacked: zip: not a valid zip file"},
 		{put(t, filepath.Join(dir, "plan.yaml"), "format: 1"), "plan.yaml", ""},
 	} {
@@ -135,12 +135,12 @@ func TestAProgramIsBuiltOrItIsSaidWhyNot(t *testing.T) {
 	}
 	for _, tc := range []struct{ build, why, err string }{
 		{"{when: '*.py', program: [go, node.py]}", "", ""},
-		{"{when: go.mod, program: [node.wasm]}", "it has no go.mod, by which the grader knows how to build it", ""},
-		{"{run: [go, fails], program: [node.wasm]}", "it does not build: go fails says:\nmain.go:1: no package", ""},
-		{"{run: [go, sleeps], time: 20ms, program: [node.wasm]}", "it was not built within 20ms:\nstill busy", ""},
-		{"{program: [node.wasm]}", "there is no node.wasm, which is to be each node", ""},
-		{"{program: [nosuchinterpreter, node.py]}", "", "nosuchinterpreter, which runs submissions, is not on this machine"},
-		{"{run: [go, links], program: [node.wasm]}", "node.wasm is no file of its own", ""},
+		{"{when: go.mod, program: [node.wasm]}", "cannot choose how to build the submission: it has no go.mod", ""},
+		{"{run: [go, fails], program: [node.wasm]}", "the build failed: go fails:\nmain.go:1: no package", ""},
+		{"{run: [go, sleeps], time: 20ms, program: [node.wasm]}", "the build did not finish within 20ms:\nstill busy", ""},
+		{"{program: [node.wasm]}", "the node program node.wasm is missing", ""},
+		{"{program: [nosuchinterpreter, node.py]}", "", "cannot run submissions: nosuchinterpreter is not installed on this machine"},
+		{"{run: [go, links], program: [node.wasm]}", "the node program node.wasm is not a regular file inside the submission", ""},
 	} {
 		a, err := Parse("a.yaml", []byte("format: 1\nname: a\nlab: echo\nbuild: ["+tc.build+"]\ntasks: [{nemesis: none, points: {E1: 1}}]"))
 		if err != nil {

@@ -109,12 +109,13 @@ func distinguish(all []Submission, marks []string) {
 		paths := namesakes[who(s.Student)]
 		switch {
 		case len(paths) > len(s.Paths):
-			s.Warning = "these have the same name, and are graded separately: " + strings.Join(paths, ", ")
+			s.Warning = "these entries have the same name, and are graded separately: " + strings.Join(paths, ", ")
 			if strings.TrimSpace(marks[i]) != s.Student {
 				s.Student += " (" + marks[i] + ")"
 			}
 		case bundles(s.Paths) > 1:
-			s.Warning = "these have the same name and id, and are graded as one submission: " + strings.Join(paths, ", ")
+			s.Warning = "these entries have the same name and id, and are graded as one submission: " +
+				strings.Join(paths, ", ")
 		}
 		for n, name := 2, s.Student; taken[appearance(s.Student)]; n++ {
 			s.Student = fmt.Sprintf("%s (%d)", name, n)

@@ -14,6 +14,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 )
 
@@ -43,7 +44,7 @@ type Grader struct {
 func (g *Grader) Blank() *Grade {
 	grade := &Grade{Format: 1, Assignment: g.Name, Title: g.Title, Student: g.Student, Most: g.Most(), LabVersion: g.Version}
 	if g.Assignment.Secret() && g.Key == nil {
-		grade.Note = "only public seeds were tried: the grade is made with secret ones too"
+		grade.Note = "only public seeds were run; the final grade also uses secret seeds"
 	}
 	if g.Hunt != nil {
 		grade.Tasks = []Result{{Name: "hunt", Most: g.Most(), Visibility: Visibilities[0]}}
@@ -77,7 +78,7 @@ func (g *Grader) Nothing(why string) *Grade {
 	for i := range grade.Tasks {
 		grade.Tasks[i].Done = true
 		for k := range grade.Tasks[i].Earned {
-			grade.Tasks[i].Earned[k].Why = "nothing could be run"
+			grade.Tasks[i].Earned[k].Why = "the submission was not tested"
 		}
 	}
 	return grade
@@ -174,7 +175,7 @@ func (g *Grader) find(t *Task, run *labs.Run, id string) finding {
 	f := find(run, id)
 	if t.Needs != "" && f.verdict != history.Fail {
 		if n := find(run, t.Needs); n.verdict == history.Fail {
-			f, f.why = n, fmt.Sprintf("%s broke, without which %s earns nothing: %s", t.Needs, id, n.why)
+			f, f.why = n, fmt.Sprintf("%s was violated, and %s earns no points without it: %s", t.Needs, id, n.why)
 		}
 	}
 	f.why = g.cleaned(f.why)
@@ -192,7 +193,7 @@ func (g *Grader) cleaned(why string) string {
 func find(run *labs.Run, id string) finding {
 	i := slices.IndexFunc(run.Judged, func(j labs.Judged) bool { return j.ID == id })
 	if i < 0 {
-		return finding{id, history.Undetermined, "it was not judged", false}
+		return finding{id, history.Undetermined, "the guarantee was not judged", false}
 	}
 	j, served := run.Judged[i], 0
 	for k := range run.History.Ops {
@@ -209,7 +210,9 @@ func find(run *labs.Run, id string) finding {
 	case len(run.Broken) > 0: // the machine was too busy for a node
 		return finding{id, history.Undetermined, run.Reason, true}
 	case served*servedLeast < asked || asked == 0:
-		return finding{id, history.Undetermined, fmt.Sprintf("only %d of %d requests were served, and at least half must be for a promise to count", served, asked), false}
+		why := fmt.Sprintf("only %d of %d requests were served; a run earns points only if at least 50%% are served",
+			served, asked)
+		return finding{id, history.Undetermined, why, false}
 	case run.Whole == history.Undetermined:
 		return finding{id, history.Undetermined, run.Reason, run.Chance}
 	}
@@ -247,7 +250,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result) (lesso
 	defer cancel()
 	seeds := g.seeds(*t.Seeds, t.Name)
 	if len(seeds) == 0 {
-		r.Done, r.Note = true, "it has secret seeds alone, which were left out"
+		r.Done, r.Note = true, "the task was skipped, because it has only secret seeds"
 		for i := range r.Earned {
 			r.Earned[i].Why = r.Note
 		}
@@ -266,7 +269,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result) (lesso
 		return enough
 	})
 	if why, theirs := blamed(err); theirs && p.Real { // a fault that only the simulator supports, such as power-loss
-		r.Done, r.Note = true, why+": programs in WebAssembly can be graded for this task"
+		r.Done, r.Note = true, why+"; compile the program to WebAssembly to earn the points of this task"
 		for i := range r.Earned {
 			r.Earned[i].Verdict, r.Earned[i].Why = history.Undetermined, r.Note
 		}
@@ -277,7 +280,8 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result) (lesso
 	}
 	r.Done = ran == len(seeds) || t.Credit == AllSeeds && !slices.ContainsFunc(tallies, func(t tally) bool { return !t.lost })
 	if !r.Done {
-		r.Note = fmt.Sprintf("unfinished: the time was over after %d of %d runs", ran, len(seeds))
+		r.Note = fmt.Sprintf("unfinished: the time budget ran out after %d of %s",
+			ran, judging.Count(len(seeds), "run"))
 	}
 	for k := range tallies {
 		g.settle(t, &r.Earned[k], &tallies[k], len(seeds), r)
@@ -309,7 +313,9 @@ func (g *Grader) settle(t *Task, e *Earned, of *tally, all int, r *Result) {
 	against := ""
 	if of.lost {
 		e.Verdict = of.first.verdict
-		what := map[history.Verdict]string{history.Fail: "it broke", history.Undetermined: "it could not be judged"}[e.Verdict]
+		what := map[history.Verdict]string{
+			history.Fail: "violated", history.Undetermined: "could not be judged",
+		}[e.Verdict]
 		switch {
 		case of.seed.secret:
 			against = what + " in a run with a secret seed"
@@ -322,19 +328,20 @@ func (g *Grader) settle(t *Task, e *Earned, of *tally, all int, r *Result) {
 	switch {
 	case t.Credit == EachSeed && enough && (of.lost || !r.Done):
 		e.Verdict, e.Points = max(e.Verdict, history.Undetermined), share(e.Most, of.held, judged)
-		why := []string{fmt.Sprintf("it held in %d of %d runs", of.held, judged), against, r.Note}
+		why := []string{fmt.Sprintf("held in %d of %s", of.held, judging.Count(judged, "run")), against, r.Note}
 		e.Why = strings.Join(slices.DeleteFunc(why, func(w string) bool { return w == "" }), "; ")
 	case of.lost:
 		e.Why = against
 	case !r.Done:
 		e.Verdict, e.Why = history.Undetermined, r.Note
 	case !enough:
-		e.Verdict, e.Why = history.Undetermined, fmt.Sprintf("%d of %d runs could not judge it", of.open, all)
+		e.Verdict = history.Undetermined
+		e.Why = fmt.Sprintf("could not be judged in %d of %s", of.open, judging.Count(all, "run"))
 		if g.Show.Public == ShowAll && !of.veiled {
 			e.Why += ": " + of.chance
 		}
 	default:
-		e.Verdict, e.Points, e.Why = history.Pass, float64(e.Most), "it held in "+runs(of.held, all)
+		e.Verdict, e.Points, e.Why = history.Pass, float64(e.Most), "held in "+runs(of.held, all)
 	}
 }
 
@@ -342,11 +349,11 @@ func (g *Grader) settle(t *Task, e *Earned, of *tally, all int, r *Result) {
 func runs(held, all int) string {
 	switch {
 	case all == 1:
-		return "the one run"
+		return "the only run"
 	case held == all:
 		return fmt.Sprintf("all %d runs", all)
 	}
-	return fmt.Sprintf("%d of %d runs, and the others could not judge it", held, all)
+	return fmt.Sprintf("%d of %d runs, and could not be judged in the rest", held, all)
 }
 
 // run performs one run. A run of real processes is retried if the machine was too busy for them.

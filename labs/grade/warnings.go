@@ -130,7 +130,8 @@ func (r rehearsal) warnings() (all []Warning) {
 			continue
 		}
 		if n < total {
-			o.cause = fmt.Sprintf("more than half of the runs must judge it, and %d of %d cannot: %s", n, total, o.cause)
+			o.cause = fmt.Sprintf("more than half of the runs must judge the guarantee, and %d of %d cannot: %s",
+				n, total, o.cause)
 		}
 		all = append(all, Warning{Task: r.task.Name, ID: g.ID, Name: g.Name, Points: points[g.ID], Cause: o.cause, Fix: o.fix})
 	}
@@ -179,7 +180,7 @@ func (r rehearsal) obstacles(topology nodes.Topology, seed uint64, of []labs.Gua
 		c, timed := lenient(g.Checker)
 		if !timed {
 			if len(schedule) == 0 && slices.Contains(needingFaults(), g.ID) {
-				found[g.ID] = obstacle{"it is about faults, and the task has none", r.fixFor(g)}
+				found[g.ID] = obstacle{"the guarantee is about faults, and the task has none", r.fixFor(g)}
 			}
 			continue
 		}

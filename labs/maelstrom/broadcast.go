@@ -13,7 +13,7 @@ import (
 func BroadcastLab() labs.Lab {
 	return plan{
 		name:     "broadcast",
-		about:    "what one node is told, all come to know (Maelstrom's broadcast)",
+		about:    "a message sent to one node reaches all nodes (Maelstrom's broadcast)",
 		protocol: broadcastProtocol(),
 		fits: func(in, out any) string {
 			switch in.(type) {

@@ -46,7 +46,9 @@ func counter(name, about, letter, change string, example int64, draw func(r *ran
 			all := []labs.Guarantee{
 				{
 					ID: letter + "1", Name: "counts",
-					Statement: "Each final read is the sum of all acknowledged adds plus a subset of the adds with unknown outcomes. No read ever returns an impossible value.",
+					Statement: "Each final read of the counter is the sum of all acknowledged adds plus a subset " +
+						"of the adds with unknown outcomes. No read returns a value outside the range that " +
+						"the adds requested so far allow.",
 					Checker: patient(func(h *history.History, ripe time.Duration) history.Result {
 						return checker.SettledCounter{AtLeast: 2, View: counterView,
 							Settled: func(op *history.Op) bool { return op.Phase == history.Final }}.Check(unsure(h, ripe))
@@ -54,7 +56,7 @@ func counter(name, about, letter, change string, example int64, draw func(r *ran
 					Under: under,
 				}, {
 					ID: letter + "2", Name: "agrees",
-					Statement: "The final reads of all nodes are equal.",
+					Statement: "At the end of the run, all nodes return the same value of the counter.",
 					Checker: patient(func(h *history.History, ripe time.Duration) history.Result {
 						if changed(h, ripe) {
 							return history.Doubted("some nodes may not have received a change yet")

@@ -15,7 +15,7 @@ import (
 func EchoLab() labs.Lab {
 	return plan{
 		name:     "echo",
-		about:    "a node sends back what it is sent (Maelstrom's echo)",
+		about:    "a node returns the payload of each request (Maelstrom's echo)",
 		protocol: echoProtocol(),
 		fits:     func(_, out any) string { return is[EchoOK](out) },
 		noWrites: true,
@@ -37,7 +37,9 @@ func EchoLab() labs.Lab {
 					for i := range h.Ops {
 						if op := &h.Ops[i]; op.Outcome == history.OK {
 							all = append(all, checker.Answer{
-								About: fmt.Sprintf("what %s echoed to client %s (operation %d)", op.Node, op.Client, op.Index), Op: op.Index,
+								About: fmt.Sprintf("the payload that %s echoed to client %s (operation %d)",
+									op.Node, op.Client, op.Index),
+								Op:  op.Index,
 								Got: op.Out.(EchoOK).Echo.short(), Want: op.In.(Echo).Echo.short(),
 							})
 						}

@@ -13,7 +13,7 @@ import (
 func GSet() labs.Lab {
 	return plan{
 		name:     "g-set",
-		about:    "a set that only grows, which all nodes come to know (Maelstrom's g-set)",
+		about:    "an eventually consistent, grow-only set (Maelstrom's g-set)",
 		protocol: setProtocol(),
 		fits: func(in, out any) string {
 			if _, add := in.(Add); add {

@@ -17,7 +17,7 @@ import (
 func Kafka() labs.Lab {
 	return plan{
 		name:     "kafka",
-		about:    "append-only logs with offsets, polled from where a client is, and committed offsets (Maelstrom's kafka)",
+		about:    "append-only logs that clients poll by offset, with committed offsets (Maelstrom's kafka)",
 		protocol: kafkaProtocol(),
 		fits:     func(in, out any) string { return fitsKafka(in, out, true) },
 		work: func(t nodes.Topology, _ *rand.Rand) *driver {
@@ -28,14 +28,17 @@ func Kafka() labs.Lab {
 			return []labs.Guarantee{
 				{
 					ID: "K1", Name: "log",
-					Statement: "Every acknowledged message is polled, at one offset that holds no other message. A client's polls and sends move forward and skip no message.",
-					Checker:   checker.Log[int64]{View: logView, Allow: []string{checker.RealTimeSend}, AtLeast: 10},
-					Under:     under,
+					Statement: "Polls return every acknowledged message. Each message has exactly one offset, " +
+						"which no other message in its log has. The offsets of a client's polls and sends increase, " +
+						"and polls skip no message.",
+					Checker: checker.Log[int64]{View: logView, Allow: []string{checker.RealTimeSend}, AtLeast: 10},
+					Under:   under,
 				}, {
 					ID: "K2", Name: "committed",
-					Statement: "A reported committed offset never exceeds the highest offset that a client committed. Nodes may report the next offset instead, if they always do.",
-					Checker:   checker.Func(committed),
-					Under:     under,
+					Statement: "A node never reports a committed offset above the highest offset that a client " +
+						"sent in a commit. Nodes may instead report that offset plus 1, if all of them always do.",
+					Checker: checker.Func(committed),
+					Under:   under,
 				},
 			}
 		},
@@ -68,7 +71,7 @@ func fitsKafka(in, out any, asRequested bool) string {
 					return "it has messages of log " + log + ", which was not requested"
 				}
 				if asRequested && i == 0 && n < from {
-					return fmt.Sprintf("the messages of log %s begin at %d, before the offset that was asked for", log, n)
+					return fmt.Sprintf("the messages of log %s start at offset %d, before the requested offset", log, n)
 				}
 			}
 		}
@@ -312,7 +315,7 @@ func committed(h *history.History) history.Result {
 				if most < 0 {
 					highest = "no client had requested a commit"
 				}
-				return history.Refuted([]int{op.Index}, "%s, and %s", say, highest)
+				return history.Refuted([]int{op.Index}, "%s, but %s", say, highest)
 			case n > max(most, 0) && next == "":
 				next, nextOp = fmt.Sprintf("%s, when the highest offset in a commit request was %d", say, most), op.Index
 			case n > 0 && same && !before && last == "":
@@ -323,9 +326,11 @@ func committed(h *history.History) history.Result {
 	switch {
 	case last != "" && next != "":
 		return history.Refuted([]int{min(lastOp, nextOp), max(lastOp, nextOp)},
-			"%s: that is the next offset. But %s: that is the last offset. All nodes must use the same convention", next, last)
+			"nodes must report either the next offset to process or the last processed one, but did both. "+
+				"Next offset: %s. Last offset: %s", next, last)
 	case told == 0:
 		return history.Doubted("no node reported a committed offset")
 	}
-	return history.Passed("every reported offset was committed by a client, or is the next one (%s)", judging.Count(told, "offset"))
+	return history.Passed("no reported offset was more than 1 above the highest offset in a commit request (%s)",
+		judging.Count(told, "offset"))
 }

@@ -101,7 +101,7 @@ func topology(n int) (nodes.Topology, error) {
 		n = 5
 	}
 	if n < 0 || n > nodesMost {
-		return nodes.Topology{}, fmt.Errorf("%d nodes: there can be 1 to %d", n, nodesMost)
+		return nodes.Topology{}, fmt.Errorf("%d nodes: the number of nodes must be 1 to %d", n, nodesMost)
 	}
 	var t nodes.Topology
 	for i := range n {
@@ -154,7 +154,7 @@ func is[OK any](out any) string {
 		return ""
 	}
 	var want OK
-	return fmt.Sprintf("a reply of type %s is wanted, not %s", nameOf(want), nameOf(out))
+	return fmt.Sprintf("expected a reply of type %s, not %s", nameOf(want), nameOf(out))
 }
 
 // codec names and encodes the message bodies.
@@ -233,8 +233,9 @@ func (p plan) recovers() labs.Guarantee {
 	}
 	return labs.Guarantee{
 		ID: "R1", Name: "recovers",
-		Statement: "Within 9 s of the last heal, each node that gets requests serves them and acknowledges each type of write. From then on, 90% of requests are served.",
-		Under:     under, Checker: c,
+		Statement: "Within 9 s after the last fault heals, each node that gets requests serves them and " +
+			"acknowledges each type of write. From then on, at least 90% of requests are served.",
+		Under: under, Checker: c,
 	}
 }
 
@@ -251,7 +252,8 @@ func available(share float64) []labs.Guarantee {
 			Under:     under,
 		}, {
 			ID: "D2", Name: "availability-in-calm",
-			Statement: fmt.Sprintf("While no fault has been active for 3 s, %.4g%% of operations are served within 1 s, with no gap over 2 s.", share*100),
+			Statement: fmt.Sprintf("Once no fault has been active for 3 s, %.4g%% of operations are served "+
+				"within 1 s, and no outage lasts more than 2 s.", share*100),
 			Checker: checker.Availability{
 				Class: "operations in fault-free periods", When: checker.Faults.None, Of: func(*history.Op, checker.Faults) bool { return true },
 				Served: served, Writes: writeKinds, PerMille: max(1, int(share*1000)), Counted: true, Least: 2 * time.Second,
@@ -304,7 +306,8 @@ func servedOf(h *history.History, share float64, served, counts func(op *history
 		if op.Out != nil {
 			how = "was answered with " + text(op.Out)
 		}
-		return history.Refuted(first, "only %d of %d operations were served (%.2f%%); the first miss, operation %d (client %s, %.3f s), %s by %s",
+		return history.Refuted(first, "only %d of %d operations were served (%.2f%%); "+
+			"the first unserved one, operation %d (client %s, %.3f s), %s by %s",
 			done, asked, 100*float64(done)/float64(asked), op.Index, op.Client, op.Call.Seconds(), how, op.Node)
 	}
 	return history.Passed("%d of %d operations were served (%.2f%%)", done, asked, 100*float64(done)/float64(asked))

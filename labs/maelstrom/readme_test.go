@@ -10,7 +10,7 @@ import (
 	"faultlab/labs"
 )
 
-// With -rewrite the guide is written anew instead.
+// With -rewrite the test regenerates the generated parts of README.md instead.
 func TestTheGuideSaysWhatTheLabsSay(t *testing.T) {
 	text := guide
 	for name, block := range map[string]string{"labs": sayLabs(), "all": sayAll(), "mistakes": sayMistakes()} {
@@ -31,7 +31,7 @@ func TestTheGuideSaysWhatTheLabsSay(t *testing.T) {
 		}
 		return
 	}
-	t.Error("README.md does not say what the labs say: go test ./labs/maelstrom -run Guide -rewrite, and read what changed")
+	t.Error("README.md is stale: run go test ./labs/maelstrom -run Guide -rewrite, and review the changes")
 }
 
 func sayLabs() string {
@@ -51,7 +51,7 @@ func sayPromises(l labs.Lab, of func(id string) bool) string {
 	if err != nil {
 		return err.Error()
 	}
-	text := "\n| id | promise | |\n|---|---|---|\n"
+	text := "\n| id | name | guarantee |\n|---|---|---|\n"
 	for _, g := range l.Promises(t, labs.Demands{}) {
 		if of(g.ID) {
 			text += fmt.Sprintf("| %s | %s | %s |\n", g.ID, g.Name, g.Statement)
@@ -65,7 +65,7 @@ func sayAll() string {
 }
 
 func sayMistakes() string {
-	text := "\n| workload | mistake | what the program does | faults | caught by | with a reason such as |\n|---|---|---|---|---|---|\n"
+	text := "\n| workload | bug | what the program does | faults | caught by | example reason |\n|---|---|---|---|---|---|\n"
 	for _, m := range mistakes {
 		text += fmt.Sprintf("| %s | %s | %s | %s | %s | %s |\n", m.lab, m.name, m.about, m.nemesis, m.caught, m.reason)
 	}

@@ -9,6 +9,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 )
 
@@ -69,7 +70,8 @@ func setPromises(t nodes.Topology, letter, noun string, view view) []labs.Guaran
 	return []labs.Guarantee{
 		{
 			ID: letter + "1", Name: "kept",
-			Statement: fmt.Sprintf("Every %s that was acknowledged or read is kept. No reply holds a duplicate, or a value that no client sent.", noun),
+			Statement: fmt.Sprintf("No %s that was acknowledged or read is lost. "+
+				"No read returns a duplicate, or a value that no client sent.", noun),
 			Checker: patient(func(h *history.History, ripe time.Duration) history.Result {
 				return checker.SetFull[JSON]{View: view.ripened(h, ripe), AtLeast: 10, Settled: func(read *history.Op) bool {
 					return read.Phase == history.Final // before the final reads, a node may not have the element yet
@@ -100,12 +102,13 @@ func setPromises(t nodes.Topology, letter, noun string, view view) []labs.Guaran
 				}
 				if worst.Verdict == history.Pass {
 					how, evidence := delivery(h, view)
-					worst.Reason = fmt.Sprintf("each of %d nodes has all of %v acknowledged; %s", asked, worst.Evidence["acknowledged"], how)
+					worst.Reason = fmt.Sprintf("every node has all %v acknowledged %ss (%s); %s",
+						worst.Evidence["acknowledged"], noun, judging.Count(asked, "node"), how)
 					worst.Evidence["delivered_ms"] = evidence
 					if n := len(h.Events); n > 0 && len(h.Ops) > 0 {
 						if sent, counted := h.Events[n-1].Event.(Traffic); counted {
 							per := float64(sent.Messages) / float64(len(h.Ops))
-							worst.Reason += fmt.Sprintf("; nodes sent each other %.2f messages for each operation", per)
+							worst.Reason += fmt.Sprintf("; nodes exchanged %.2f messages per operation", per)
 							worst.Evidence["messages_per_operation"] = math.Round(per*100) / 100
 						}
 					}
@@ -158,6 +161,6 @@ func delivery(h *history.History, view view) (text string, evidence map[string]i
 	slices.Sort(took)
 	at := func(perMille int) time.Duration { return took[(len(took)-1)*perMille/1000] }
 	evidence = map[string]int64{"median": at(500).Milliseconds(), "per_mille_990": at(990).Milliseconds(), "most": at(1000).Milliseconds()}
-	return fmt.Sprintf("from the acknowledgement until no read was without it passed %.3f s at the median, %.3f s for 99 of 100, %.3f s at most",
+	return fmt.Sprintf("time from acknowledgement to the last stale read: median %.3f s, p99 %.3f s, max %.3f s",
 		at(500).Seconds(), at(990).Seconds(), at(1000).Seconds()), evidence
 }

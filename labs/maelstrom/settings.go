@@ -42,7 +42,7 @@ func (s TestSettings) validate() error {
 		}
 	}
 	if len(s.ConsistencyModels) == 0 {
-		return errors.New("--consistency-models is empty: name a model, as read-committed")
+		return errors.New("--consistency-models is empty: name a model, such as read-committed")
 	}
 	return cmp.Or(
 		checkNames(s.Nodes),
@@ -77,7 +77,7 @@ var (
 // checkNames returns an error unless the names can be those of the nodes of one cluster.
 func checkNames(names []string) error {
 	if len(names) < 1 || len(names) > nodesMost {
-		return fmt.Errorf("%d nodes: there can be 1 to %d", len(names), nodesMost)
+		return fmt.Errorf("%d nodes: the number of nodes must be 1 to %d", len(names), nodesMost)
 	}
 	for i, name := range names {
 		switch {
@@ -95,7 +95,7 @@ func checkNames(names []string) error {
 // topology returns the nodes that the settings name. n is their number, or 0.
 func (s TestSettings) topology(n int) (t nodes.Topology, err error) {
 	if n != 0 && n != len(s.Nodes) {
-		return t, fmt.Errorf("the settings of the test name %d nodes", len(s.Nodes))
+		return t, fmt.Errorf("the settings of lab test fix the number of nodes at %d", len(s.Nodes))
 	}
 	for _, name := range s.Nodes {
 		t.Members = append(t.Members, nodes.Member{ID: nodes.ID(name), Region: "here", Zone: name})

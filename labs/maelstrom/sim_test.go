@@ -278,7 +278,7 @@ func TestEachMistakeFailsWithAReason(t *testing.T) {
 		{"pn-counter", "count twice", "P1", "the acknowledged changes add up to"},
 		{"kafka", "lose a record", "K1", "at offset"},
 		{"kafka", "commit too much", "K2", "is committed, and the highest offset in a commit request was"},
-		{"kafka", "say now and then the next offset", "K2", "must use the same convention"},
+		{"kafka", "say now and then the next offset", "K2", "or the last processed one, but did both"},
 		{"lin-kv", "drop a write", "L1", "cannot happen"},
 		{"lin-kv", "deny a key", "L1", "=null"},
 		{"lin-kv", "refuse for want of a key", "L1", "=null"},

@@ -55,7 +55,7 @@ func transactions(name, about, letter string, write JSON) labs.Lab {
 			}
 			return []labs.Guarantee{{
 				ID: letter + "1", Name: "consistency",
-				Statement: fmt.Sprintf("Committed transactions are %s.", adjective(model)),
+				Statement: fmt.Sprintf("Committed transactions satisfy the consistency model %s.", model),
 				Checker:   checker.Isolation{Of: &checker.Transactions{View: view}, Options: o, AtLeast: 20},
 				Under:     under,
 			}}
@@ -64,8 +64,6 @@ func transactions(name, about, letter string, write JSON) labs.Lab {
 		asTest: func(p *testPlan) { p.asTransactions(letter, write) },
 	}.lab()
 }
-
-func adjective(model string) string { return "as " + model + " has it" }
 
 // orders returns what a consistency model implies about the order of a register's versions. realTime means that the order
 // follows real time. afterRead means that a transaction that reads a version and then writes creates the next version.
@@ -82,12 +80,13 @@ func orders(model string) (realTime, afterRead bool) {
 // fitsTxn compares the steps of a reply with those of the request. It returns the mismatch, or "" if there is none.
 func fitsTxn(asked, done []Step, registers bool) string {
 	if len(done) != len(asked) {
-		return fmt.Sprintf("it has %d steps, and %d were asked for", len(done), len(asked))
+		return fmt.Sprintf("the number of steps is %d in the reply, but %d in the request", len(done), len(asked))
 	}
 	for i, s := range done {
 		want := asked[i]
 		if s[0] != want[0] || s[1] != want[1] || s[0] != doRead && s[2] != want[2] {
-			return fmt.Sprintf("its step %d is [%s,%s,%s], and [%s,%s,%s] was asked for", i+1, s[0].short(), s[1].short(), s[2].short(), want[0], want[1], want[2])
+			return fmt.Sprintf("step %d is [%s,%s,%s] in the reply, but [%s,%s,%s] in the request",
+				i+1, s[0].short(), s[1].short(), s[2].short(), want[0], want[1], want[2])
 		}
 		if s[0] != doRead {
 			continue
@@ -97,7 +96,7 @@ func fitsTxn(asked, done []Step, registers bool) string {
 			values, list = []JSON{s[2]}, true
 		}
 		if !list || slices.ContainsFunc(values, func(v JSON) bool { _, whole := v.whole(); return !whole }) {
-			return fmt.Sprintf("what its step %d read is %s, which cannot be", i+1, s[2].short())
+			return fmt.Sprintf("step %d read %s, which has the wrong type for this workload", i+1, s[2].short())
 		}
 	}
 	return ""

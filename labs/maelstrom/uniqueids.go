@@ -13,7 +13,7 @@ import (
 func UniqueIDs() labs.Lab {
 	return plan{
 		name:     "unique-ids",
-		about:    "nodes make ids of any type, and no two are the same (Maelstrom's unique-ids)",
+		about:    "nodes generate globally unique ids of any type (Maelstrom's unique-ids)",
 		protocol: uniqueIDsProtocol(),
 		fits: func(_, out any) string {
 			if ok, is := out.(GenerateOK); is && (ok.ID == "" || ok.ID == null) {
@@ -32,7 +32,7 @@ func UniqueIDs() labs.Lab {
 		promises: func(nodes.Topology) []labs.Guarantee {
 			return []labs.Guarantee{{
 				ID: "U1", Name: "unique",
-				Statement: "No id is issued twice, by any nodes, even after crashes.",
+				Statement: "No id is issued twice, whether by the same node or by different nodes, even after crashes.",
 				Checker: checker.Unique[JSON]{AtLeast: 10, View: func(op *history.Op) (JSON, bool) {
 					ok, is := op.Out.(GenerateOK)
 					return ok.ID, is

@@ -132,7 +132,9 @@ func (p *testPlan) asCounter(letter string) {
 func (p *testPlan) asLinKV() {
 	p.timeout = max(time.Second, 10*p.latency())
 	p.work = func(t nodes.Topology, _ *rand.Rand) *driver { return newKVWork(t, 1) }
-	p.decide("L2", "linearizable-ok", "Reads, writes and compare-and-sets of each key are linearizable, if those that got a definite error are left out.",
+	p.decide("L2", "linearizable-ok",
+		"Reads, writes and compare-and-sets of each key are linearizable. "+
+			"Operations that got a definite error are ignored.",
 		checker.Linearizable[string]{Model: linear.KeyValue(string(null)), AtLeast: 1, View: func(op *history.Op) []linear.Op {
 			if unmet(op) {
 				return nil
@@ -145,14 +147,18 @@ func (p *testPlan) asKafka() {
 	p.final = finalPolls
 	p.fits = func(in, out any) string { return fitsKafka(in, out, false) }
 	p.work = func(t nodes.Topology, _ *rand.Rand) *driver { return newLogWork(t, p.keys(), testEmptyMost) }
-	p.decide("K3", "log-complete", "Every acknowledged message is polled by the end, at one offset of its own. A client's polls and sends move forward and skip no message.",
+	p.decide("K3", "log-complete",
+		"A poll returns every acknowledged message by the end of the run. Each message has exactly one offset, "+
+			"which no other message in its log has. The offsets of a client's polls and sends increase, "+
+			"and polls skip no message.",
 		checker.Func(completeLog))
 }
 
 func (p *testPlan) asTransactions(letter string, write JSON) {
 	p.work = func(t nodes.Topology, _ *rand.Rand) *driver { return newTxnWork(t, write, p.keys(), p.MaxTxnLength) }
 	registers := write == doWrite
-	p.decide(letter+"1", "consistency", fmt.Sprintf("Committed transactions are %s.", strings.Join(p.ConsistencyModels, " and ")),
+	p.decide(letter+"1", "consistency", fmt.Sprintf("Committed transactions satisfy the consistency model %s.",
+		strings.Join(p.ConsistencyModels, " and ")),
 		checker.Isolation{
 			Of:      &checker.Transactions{View: func(op *history.Op) ([]txn.Op, bool) { return txnView(op, write) }},
 			Options: txn.Options{Models: p.ConsistencyModels, Registers: registers, WFRKeys: registers}, AtLeast: 1,

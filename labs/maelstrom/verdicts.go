@@ -54,7 +54,7 @@ func eachTypeSucceeds() labs.Guarantee {
 			if len(last) == 0 {
 				return history.Doubted("no request was made")
 			}
-			return history.Passed("%s of request succeeded", judging.Count(len(last), "type"))
+			return history.Passed("each type of request succeeded at least once (%s)", judging.Count(len(last), "type"))
 		}),
 	}
 }
@@ -63,7 +63,8 @@ func eachTypeSucceeds() labs.Guarantee {
 func noExtraFields() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "M3", Name: "no-extra-fields", Under: under,
-		Statement: "Of each type of reply, at least one has only the fields of the protocol. Maelstrom discards the others as malformed.",
+		Statement: "For each type of reply, at least one reply has no extra fields beyond those of the protocol. " +
+			"Maelstrom discards replies with extra fields as malformed.",
 		Checker: checker.Func(func(h *history.History) history.Result {
 			counts := countsOf(h)
 			if len(counts.Extra) == 0 {
@@ -116,7 +117,7 @@ func notLost(noun string, v view) checker.Checker {
 		case stable == 0:
 			return history.Doubted("no read returned any %s", noun)
 		}
-		return history.Passed("%s stable, none lost", judging.Count(stable, noun))
+		return history.Passed("%s stayed visible to reads, and none was lost", judging.Count(stable, noun))
 	})
 }
 

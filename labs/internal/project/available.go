@@ -42,7 +42,8 @@ func (s Stage) available() labs.Guarantee {
 	}
 	return labs.Guarantee{
 		ID: "A1", Name: "available",
-		Statement: fmt.Sprintf("From %s after a crash or partition starts, %s of %s are served by nodes that reach a majority of each group needed.",
+		Statement: fmt.Sprintf("Starting %s after a crash or partition begins, %s of %s are served. "+
+			"A request counts only if its node can reach a majority of each replica group that the request needs.",
 			judging.Limit(failover), judging.Percent(servedPerMille), s.Covered),
 		Exercised: labs.Lacks("no crash or steady partition of this run lasts at least "+judging.Limit(shortestOutage),
 			func(f nemesis.Fault) bool { return isSteady(f.Kind, f.Form) && f.For >= shortestOutage }),

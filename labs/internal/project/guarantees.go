@@ -98,7 +98,8 @@ func (s Stage) served(op *history.Op) bool {
 func (s Stage) recovers() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "R1", Name: "recovers",
-		Statement: fmt.Sprintf("Within %s of the last heal, every node serves requests again. From then on, %s of requests are served.",
+		Statement: fmt.Sprintf("Within %s after the last fault heals, every node serves requests again. "+
+			"From then on, %s of requests are served.",
 			judging.Limit(failover), judging.Percent(servedPerMille)),
 		Checker: checker.Recovery{
 			Class:  "requests",

@@ -111,6 +111,7 @@ func (b *book) gate(refusal string, obstacle func(row) string, noObstacle string
 			return b.refutedEntry(j, r.Entry, "has no cause: %s", noObstacle)
 		}
 	}
-	r := history.Passed("all admitted payments were allowed, and %s had a cause", judging.Count(refusals, refusal+" payment"))
+	r := history.Passed("no payment was wrongly admitted, and the journal shows a valid cause for %s",
+		judging.Count(refusals, refusal+" payment"))
 	return judging.Enough(r, refusals, 3, "payments were "+refusal)
 }

@@ -54,7 +54,7 @@ func (b *book) finished() history.Result {
 			return b.refutedEntry(j, r.Entry, "is never followed by a final entry; nodes must finish a payment even if its client does not retry")
 		}
 	}
-	return history.Passed("the journals have %s, and none is left open", judging.Count(reserves, "reserve"))
+	return history.Passed("every reserved entry is followed by a final entry (%s)", judging.Count(reserves, "reserve"))
 }
 
 // rarelyExpires judges L17.

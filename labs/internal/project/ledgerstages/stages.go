@@ -73,16 +73,19 @@ func (s stage) guarantees() []labs.Guarantee {
 		all = append(all, labs.Guarantee{ID: id, Name: name, Statement: statement, Checker: s.onIntactJournals(check)})
 	}
 	add("L1", "double-entry", (*book).doubleEntry,
-		"Every entry records a valid request, unbalanced payments are rejected, and every balance is the sum of the account's posted legs.")
+		"Every journal entry records a valid request. A payment whose legs (debits and credits) do not sum to "+
+			"zero is rejected. Every balance is the sum of the account's posted legs.")
 	if s.crossRegion() {
 		add("L2", "all-legs-or-none", (*book).atomic,
-			"A payment between regions is posted in both groups or in neither.")
+			"A payment between regions is posted in the journals of both regions, or in neither.")
 	}
 	add("L3", "idempotent-write", (*book).idempotent,
-		"A key takes effect at most once: a retry gets the same outcome, other legs get a conflict, and a rejected request has no effect.")
+		"An idempotency key takes effect at most once. A retry gets the same outcome, and a different payment "+
+			"with the same key gets a conflict. A rejected request has no effect.")
 	if s.proofs {
 		add("L4", "append-only", (*book).consistent,
-			"Every head has the root of the journal at its size, and every consistency proof verifies.")
+			"Every tree head has the Merkle root of the journal at the reported size. "+
+				"Every consistency proof verifies.")
 		add("L5", "verifiable-receipt", (*book).receipts,
 			"Every acknowledged payment has a receipt, with its final entry and an inclusion proof that verifies against the journal's root.")
 	}
@@ -96,11 +99,12 @@ func (s stage) guarantees() []labs.Guarantee {
 		"The journal's order agrees with real time: a request sees every entry that was acknowledged or read before the request was sent.")
 	if s.holds {
 		add("L12", "compliance-gate", (*book).compliant,
-			"No group admits a payment while one of the payment's accounts in that group is held. A payment is parked only for a hold.")
+			"No group admits a payment while one of the payment's accounts in that group has a compliance hold. "+
+				"A payment ends in the state parked only if a hold blocks it.")
 	}
 	if s.crossRegion() {
 		add("L13", "no-reserve-left", (*book).finished,
-			"At the end of the run, every reserved entry is followed by a final entry for its payment.")
+			"By the end of the run, every payment that reserved funds in a journal has a final entry in that journal.")
 		add("L17", "rarely-expires", (*book).rarelyExpires, fmt.Sprintf(
 			"At most %s of the payments between regions expire, not counting those sent from %s before a fault to %s after it.",
 			judging.Percent(expiredPerMille), judging.Limit(beforeFault), judging.Limit(afterFault)))

@@ -20,16 +20,18 @@ const (
 
 // cutGuarantee returns A2. Unlike A1, it judges reads and sends separately, and allows no time for an election.
 func (s setup) cutGuarantee() labs.Guarantee {
-	statement := fmt.Sprintf("While the regions are cut apart, they serve %s of the reads of mirrors, and of the sends to their own keyspaces.",
+	statement := fmt.Sprintf("During a partition between the regions, each region serves %s of the reads of "+
+		"its mirrors, and the same share of the sends to its own keyspace.",
 		judging.Percent(servedPerMille))
 	if s.promotion {
-		statement += fmt.Sprintf(" A promoted keyspace counts from %s after the request.", judging.Limit(takeoverMost))
+		statement += fmt.Sprintf(" Sends to a promoted keyspace count from %s after the promotion request.",
+			judging.Limit(takeoverMost))
 	}
 	g := s.guarantee("A2", "survives-cut", statement, (*index).survivesCut)
 	g.Under = []string{"partition:region"}
 	g.Exercised = func(faults nemesis.Schedule) string {
 		if len(faults) == 0 {
-			return "this run has no cut between the regions"
+			return "this run has no partition between the regions"
 		}
 		return ""
 	}

@@ -23,14 +23,20 @@ const (
 func (s setup) groupGuarantees() []labs.Guarantee {
 	return []labs.Guarantee{
 		s.guarantee("G1", "one-owner",
-			"In one generation, a member's shards are fixed and no shard has two owners. The generation never falls, and a leave raises it.",
+			"Within one generation of a consumer group, each consumer's shards are fixed and no shard has two "+
+				"owners. The generation number never decreases, and it increases when a consumer leaves.",
 			(*index).oneOwner),
 		s.guarantee("G2", "fenced",
-			"A poll or commit is refused if and only if its generation is over or its member does not own the shard.",
+			"A poll or commit is refused if and only if its consumer group generation is out of date, "+
+				"or the consumer does not own the shard.",
 			(*index).fenced),
-		s.guarantee("G3", "cursors", "A cursor never moves back, and only an accepted commit moves it.", (*index).cursors),
+		s.guarantee("G3", "cursors",
+			"A consumer group's cursor (its committed position in a shard) never moves back. "+
+				"Only an accepted commit moves it.",
+			(*index).cursors),
 		s.guarantee("G4", "rebalances",
-			fmt.Sprintf("Without faults, a silent member is removed within %s. The remaining members share all shards evenly, in a stable generation.",
+			fmt.Sprintf("Without faults, a consumer that stops sending heartbeats is removed within %s. "+
+				"The remaining consumers share all shards evenly, and the generation stops changing.",
 				judging.Limit(sessionMost)), (*index).rebalances),
 	}
 }
@@ -183,7 +189,7 @@ func (x *index) handovers() history.Result {
 			}
 		}
 	}
-	return history.Passed("no commit followed a handover")
+	return history.Passed("no previous owner moved a cursor after its shard was reassigned")
 }
 
 func (x *index) cursors() history.Result {
@@ -245,7 +251,8 @@ func (x *index) rebalances() history.Result {
 			return r
 		}
 	}
-	return history.Passed("%s settled after a member fell silent", judging.Count(len(joins), "consumer group"))
+	return history.Passed("%s rebalanced after a member stopped sending heartbeats",
+		judging.Count(len(joins), "consumer group"))
 }
 
 // settled judges the final joins of one group.
@@ -291,5 +298,5 @@ func (x *index) settled(group string, joins []assignment) history.Result {
 				a.op, len(a.shards), len(x.shards), a.member, group, judging.Count(len(active), "active member"))
 		}
 	}
-	return history.Passed("the group settled")
+	return history.Passed("the consumer group reached a stable assignment")
 }

@@ -14,9 +14,11 @@ const recordsLeast = 20
 
 // logGuarantees returns the guarantees of every stage.
 func (s setup) logGuarantees() []labs.Guarantee {
-	fresh := "A read includes every record that was acknowledged or read before the read started. A new record goes after all of those."
+	fresh := "A read includes every record that was acknowledged or read before the read started. " +
+		"A new record is appended after all such records."
 	if len(s.cluster) > 1 {
-		fresh = "In the serving region, a read includes every record acknowledged or read before it, and a new record goes after those. A mirror never shrinks."
+		fresh = "In the region that serves a shard, a read includes every record that was acknowledged or read " +
+			"before the read started. A new record is appended after all such records. A mirror never shrinks."
 	}
 	return []labs.Guarantee{
 		s.guarantee("Q1", "one-log",
@@ -24,10 +26,12 @@ func (s setup) logGuarantees() []labs.Guarantee {
 			(*index).oneLog),
 		s.guarantee("Q2", "nothing-lost", fresh, (*index).nothingLost),
 		s.guarantee("Q3", "exactly-once",
-			"A shard stores each producer's number at most once, and a retry gets the original position.",
+			"A shard stores at most one record for each producer and sequence number. "+
+				"A retry gets the original position.",
 			(*index).exactlyOnce),
 		s.guarantee("Q4", "producer-order",
-			"Each producer's numbers rise within a shard. A send is refused only if a higher number has overtaken it.",
+			"Each producer's sequence numbers increase within a shard. "+
+				"A send is refused only if the shard already has a higher number from that producer.",
 			(*index).producerOrder),
 	}
 }

@@ -16,13 +16,17 @@ const notPromoted = "no promote request succeeded"
 func (s setup) promotionGuarantees() []labs.Guarantee {
 	return []labs.Guarantee{
 		s.guarantee("P1", "inherits",
-			"Epoch 2 starts only on request, inherits every record that the mirror has shown, and copies none later. All promote replies agree.",
+			"A mirror is promoted, which starts epoch 2, only on request. The new log inherits every record "+
+				"that was read from the mirror, and copies no record of epoch 1 later. "+
+				"All replies to promote requests agree.",
 			(*index).inherits),
 		s.guarantee("P2", "fenced",
-			fmt.Sprintf("A region that has shown epoch 2 never returns to epoch 1. After %s without faults, the old home learns of a promotion within %s.",
+			fmt.Sprintf("A region that has reported a promotion (epoch 2) never returns to epoch 1. "+
+				"After %s without faults, the keyspace's original region learns of a promotion within %s.",
 				judging.Limit(quietAfter), judging.Limit(lagMost)), (*index).fencesOldHome),
 		s.guarantee("P3", "tail-reported",
-			"Once the old home knows of the promotion, each of its reports lists exactly the records of epoch 1 that epoch 2 did not inherit.",
+			"Once a keyspace's original region knows of the promotion, each of its reports lists exactly "+
+				"the records that it stored and that the promoted region did not inherit.",
 			(*index).tailReported),
 	}
 }
@@ -162,5 +166,6 @@ func (x *index) tailReported() history.Result {
 	if reports == 0 {
 		return history.Doubted("no report returned epoch 2")
 	}
-	return history.Passed("%s listed the whole tail of %s", judging.Count(reports, "report"), judging.Count(listed, "record"))
+	return history.Passed("%s listed all records that epoch 2 did not inherit (%s)",
+		judging.Count(reports, "report"), judging.Count(listed, "record"))
 }

@@ -88,7 +88,7 @@ func (s setup) malformed(in, out any) string {
 	case Promoted:
 		for _, shard := range s.keyspace(in.(Promote).Home) {
 			if end, has := out.Ends[shard]; !has || end < 0 {
-				return fmt.Sprintf("ends must have a number from 0 for %s", shard)
+				return fmt.Sprintf("ends must have a non-negative number for %s", shard)
 			}
 		}
 	case Reported:

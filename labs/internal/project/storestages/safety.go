@@ -30,15 +30,17 @@ func safety() []labs.Guarantee {
 		}),
 	}, {
 		ID: "S4", Name: "exactly-once",
-		Statement: "A resent transaction is applied at most once, and all its answers agree. Error 22 is given only after the session has sent a higher number.",
+		Statement: "A resent transaction is applied at most once, and all its answers agree. " +
+			"A node returns error 22 only after the session has sent a higher transaction number.",
 		Checker: checker.All{
 			onLists(func(t *checker.Transactions) checker.Checker { return checker.Duplicates{Of: t} }),
 			checker.Func(checkResends),
 		},
 	}, {
 		ID: "S5", Name: "expect-decides",
-		Statement: "A transaction commits only if all its expect steps hold. It is answered with txn_aborted only if one of them fails.",
-		Checker:   checker.Func(checkExpectations),
+		Statement: "A transaction commits only if all its preconditions (expect steps) hold. " +
+			"It is answered with txn_aborted only if a precondition fails.",
+		Checker: checker.Func(checkExpectations),
 	}}
 }
 
@@ -178,7 +180,8 @@ func checkExpectations(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%s held in committed transactions, and %s had a cause", judging.Count(held, "expect step"), judging.Count(aborted, "abort"))
+	r := history.Passed("%s held in committed transactions, and a failed expect step can explain %s",
+		judging.Count(held, "expect step"), judging.Count(aborted, "abort"))
 	return judging.Enough(r, held+aborted, 10, "transactions with an expect step were answered")
 }
 
@@ -205,7 +208,8 @@ func mustCommit(h *history.History, op *history.Op) string {
 		if least != step.Length || most != step.Length {
 			return ""
 		}
-		why = fmt.Sprintf("the acknowledged appends and its own gave %s exactly the %s that it expected", step.Key, judging.Count(step.Length, "element"))
+		why = fmt.Sprintf("the acknowledged appends and the transaction's own appends "+
+			"gave %s exactly the %s that it expected", step.Key, judging.Count(step.Length, "element"))
 	}
 	return why
 }

@@ -83,7 +83,8 @@ func (p placement) needs(op *history.Op) []string {
 func noLockLeft(cluster project.Cluster) labs.Guarantee {
 	return labs.Guarantee{
 		ID: "S6", Name: "no-lock-left",
-		Statement: fmt.Sprintf("Without faults, and from %s after a crash that leaves both groups a majority, no key has %d unserved transactions in a row. "+
+		Statement: fmt.Sprintf("No key stays locked. Without faults, and from %s after a crash that leaves "+
+			"both groups a majority, no key has %d unserved transactions in a row. "+
 			"After the recovery phase, every key accepts an append within %d tries.", judging.Limit(faultGrace), stuckAfter, finalTries),
 		Checker: checker.Func(func(h *history.History) history.Result {
 			if r := checkReleased(cluster, h); r.Verdict == history.Fail {

@@ -26,10 +26,11 @@ func Project() project.Project {
 	replicated := stage("Three nodes replicate one range, and a majority serves it.", project.Groups("east"), mix{})
 	replicated.Clients, replicated.Rate = 12, 30
 
-	ranges := stage("Two groups store one range each, and any node routes.", project.Groups("east", "east"), mix{remote: 50})
+	ranges := stage("Two groups store one range each, and any node routes requests to them.",
+		project.Groups("east", "east"), mix{remote: 50})
 	ranges.Clients = 36 // most of them wait for a timeout while a group is unreachable
 
-	across := stage("Transactions across ranges commit atomically, also if their coordinator crashes.",
+	across := stage("Transactions across ranges commit atomically, even if their coordinator crashes.",
 		project.Groups("east", "east"), mix{remote: 20, across: 35, shared: 15, sharedKeys: 4, insist: true})
 	across.Guarantees = append(across.Guarantees, noLockLeft(across.Cluster))
 
