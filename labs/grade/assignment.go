@@ -206,16 +206,16 @@ func words(n *yaml.Node, split func(string) []string) (all []string, err error) 
 	return all, nil
 }
 
-// A misplaced is an error in an assignment file, with its line number.
-type misplaced struct {
+// A lineError is an error in an assignment file, with its line number.
+type lineError struct {
 	line int
 	text string
 }
 
-func (m *misplaced) Error() string { return m.text }
+func (m *lineError) Error() string { return m.text }
 
 func at(n *yaml.Node, format string, args ...any) error {
-	return &misplaced{n.Line, fmt.Sprintf(format, args...)}
+	return &lineError{n.Line, fmt.Sprintf(format, args...)}
 }
 
 // Read reads the assignment in a file, and the plans that it names.
@@ -265,7 +265,7 @@ func decode(name string, r io.Reader) (*Assignment, error) {
 		return nil, fmt.Errorf("%s: the file is empty; an assignment starts with format: 1", name)
 	}
 	if err != nil {
-		return nil, unread(name, err)
+		return nil, yamlError(name, err)
 	}
 	if d.Decode(&yaml.Node{}) != io.EOF {
 		return nil, fmt.Errorf("%s: the file has several YAML documents; use one file per assignment", name)
@@ -281,9 +281,9 @@ var (
 	wrongType    = regexp.MustCompile("cannot unmarshal !!(\\w+)(?: `(.*)`)? into (\\S+)")
 )
 
-// unread rewrites an error of the YAML decoder as a readable message with the file name and line.
-func unread(name string, err error) error {
-	if m := (*misplaced)(nil); errors.As(err, &m) {
+// yamlError rewrites an error of the YAML decoder as a readable message with the file name and line.
+func yamlError(name string, err error) error {
+	if m := (*lineError)(nil); errors.As(err, &m) {
 		return fmt.Errorf("%s:%d: %s", name, m.line, m.text)
 	}
 	text := err.Error()
@@ -315,7 +315,7 @@ const (
 	defaultTime   = 20 * time.Second
 	buildTime     = 2 * time.Minute
 	defaultFaults = 5
-	runsMost      = 1000 // the most seeds of one task
+	maxSeeds      = 1000 // the most seeds of one task
 )
 
 var plainName = regexp.MustCompile(`^[\pL\pN][\pL\pN._-]*$`)
@@ -420,8 +420,8 @@ func (s Seeds) check() error {
 		return fmt.Errorf("seeds: secret: %d: the number of secret seeds must not be negative", s.Secret)
 	case len(s.Public)+s.Secret == 0:
 		return errors.New("seeds: at least one public or secret seed is required")
-	case len(s.Public)+s.Secret > runsMost:
-		return fmt.Errorf("seeds: there are %d seeds, but the limit is %d", len(s.Public)+s.Secret, runsMost)
+	case len(s.Public)+s.Secret > maxSeeds:
+		return fmt.Errorf("seeds: there are %d seeds, but the limit is %d", len(s.Public)+s.Secret, maxSeeds)
 	}
 	return nil
 }

@@ -17,26 +17,26 @@ import (
 
 // Limits on the search for examples. They count runs and simulated time, so that every machine finds the same examples.
 const (
-	examplesMost = 3                // examples per grade
-	seedsMore    = 100              // seeds that a student is told to try if no example is found
-	seedsTried   = 8                // public seeds with which the faults of a secret run are tried
-	shrinkFor    = 4                // the budget for shrinking, in multiples of the original run's length
-	around       = 10 * time.Second // the length of a run in addition to its load
-	opsMost      = 12               // operations that are listed
-	faultsMost   = 12               // faults that are listed
-	wordsMost    = 300              // characters of a request or reply
+	maxExamples     = 3                // examples per grade
+	suggestedSeeds  = 100              // seeds that a student is told to try if no example is found
+	seedsTried      = 8                // public seeds with which the faults of a secret run are tried
+	shrinkBudget    = 4                // the budget for shrinking, in multiples of the original run's length
+	runOverhead     = 10 * time.Second // the length of a run in addition to its load
+	maxListedOps    = 12               // operations that are listed
+	maxListedFaults = 12               // faults that are listed
+	maxBodyChars    = 300              // characters of a request or reply
 )
 
-// teach finds a small example of a violation. Of a run with a secret seed it reveals only the faults, rounded to 0.1 s.
+// findExample finds a small example of a violation. Of a run with a secret seed it reveals only the faults, rounded to 0.1 s.
 // Everything else comes from a run with those faults and a public seed, because a program could print its random inputs, from
 // which the seed might be recovered.
-func (g *Grader) teach(ctx context.Context, p Program, e *Earned, of *tally) {
+func (g *Grader) findExample(ctx context.Context, p Program, e *Earned, of *tally) {
 	run, id := of.run, of.first.id
 	if of.seed.secret {
-		if run = g.unveiled(ctx, p, of.run, id); run == nil {
+		if run = g.withPublicSeed(ctx, p, of.run, id); run == nil {
 			o := of.run.Again()
 			o.Plan, o.Seed = rounded(o.Plan), 1
-			e.Repeat = g.Typed(o, seedsMore)
+			e.Repeat = g.Typed(o, suggestedSeeds)
 			e.Example = &Example{
 				Words: []string{"These faults cause the violation only with some seeds: try more seeds."},
 				Plan:  g.plan(&labs.Run{Schedule: o.Plan, Topology: of.run.Topology}),
@@ -45,7 +45,7 @@ func (g *Grader) teach(ctx context.Context, p Program, e *Earned, of *tally) {
 		}
 	}
 	if !p.Real {
-		run = g.smaller(ctx, p, run, id)
+		run = g.shrink(ctx, p, run, id)
 	}
 	g.show(e, run, id)
 }
@@ -95,22 +95,22 @@ func rounded(s nemesis.Schedule) nemesis.Schedule {
 	return s
 }
 
-// unveiled returns a run with the faults of a secret run and a public seed that violates the same guarantee. It returns nil if
+// withPublicSeed returns a run with the faults of a secret run and a public seed that violates the same guarantee. It returns nil if
 // none of seedsTried seeds does, or if the program runs on real time.
-func (g *Grader) unveiled(ctx context.Context, p Program, run *labs.Run, id string) *labs.Run {
+func (g *Grader) withPublicSeed(ctx context.Context, p Program, run *labs.Run, id string) *labs.Run {
 	if p.Real {
 		return nil
 	}
 	o := run.Again()
 	o.Plan, o.Nemesis, o.Seed = rounded(o.Plan), []string{"plan"}, 1
-	return g.breaking(ctx, p, o, id, seedsTried)
+	return g.firstViolation(ctx, p, o, id, seedsTried)
 }
 
-// breaking tries the given number of seeds from o.Seed on. It returns the first run that violates the guarantee id, or nil.
-func (g *Grader) breaking(ctx context.Context, p Program, o labs.Options, id string, seeds int) *labs.Run {
+// firstViolation tries the given number of seeds from o.Seed on. It returns the first run that violates the guarantee id, or nil.
+func (g *Grader) firstViolation(ctx context.Context, p Program, o labs.Options, id string, seeds int) *labs.Run {
 	for range seeds {
 		o.Start = p.Start(ctx, o)
-		if run, err := one(ctx, g.Lab, o); err == nil && !run.Stopped && find(run, id).verdict == history.Fail {
+		if run, err := runOnce(ctx, g.Lab, o); err == nil && !run.Stopped && find(run, id).verdict == history.Fail {
 			return run
 		}
 		o.Seed++
@@ -118,13 +118,13 @@ func (g *Grader) breaking(ctx context.Context, p Program, o labs.Options, id str
 	return nil
 }
 
-// smaller returns the smallest run that it finds with the same violation. It removes faults first, because the necessary faults
+// shrink returns the smallest run that it finds with the same violation. It removes faults first, because the necessary faults
 // are the most useful hint, and there is no time for full shrinking.
-func (g *Grader) smaller(ctx context.Context, p Program, run *labs.Run, id string) *labs.Run {
+func (g *Grader) shrink(ctx context.Context, p Program, run *labs.Run, id string) *labs.Run {
 	for i := 0; i < len(run.Schedule); {
 		o := run.Again()
 		o.Nemesis, o.Plan = []string{"plan"}, slices.Delete(slices.Clone(o.Plan), i, i+1)
-		if less := g.breaking(ctx, p, o, id, 2); less != nil {
+		if less := g.firstViolation(ctx, p, o, id, 2); less != nil {
 			run = less
 		} else {
 			i++
@@ -137,7 +137,7 @@ func (g *Grader) smaller(ctx context.Context, p Program, run *labs.Run, id strin
 	alone.Options.Nemesis = []string{"plan"}
 	spent := time.Duration(0)
 	small, _ := labs.Shrink(ctx, g.Lab, &alone, p.Start(ctx, run.Options), func(r *labs.Run, _ bool) {
-		if spent += r.Options.Time + around; spent >= shrinkFor*(run.Options.Time+around) {
+		if spent += r.Options.Time + runOverhead; spent >= shrinkBudget*(run.Options.Time+runOverhead) {
 			stop()
 		}
 	})
@@ -165,7 +165,7 @@ func (g *Grader) words(run *labs.Run, id string) []string {
 	o := run.Options
 	all := []string{fmt.Sprintf("%s, %s, %s of requests",
 		judging.Count(len(run.Topology.Members), "node"), judging.Count(o.Clients, "client"), o.Time)}
-	all = append(all, run.CitedFaults(faultsMost)...)
+	all = append(all, run.CitedFaults(maxListedFaults)...)
 	all = append(all, g.cleaned(find(run, id).why))
 	codec, err := wire.New(append(slices.Clip(g.Lab.System.Bodies), wire.Error{})...)
 	if err != nil {
@@ -176,8 +176,8 @@ func (g *Grader) words(run *labs.Run, id string) []string {
 		if err != nil || body == nil {
 			return "no reply"
 		}
-		if r := []rune(string(text)); len(r) > wordsMost {
-			return string(r[:wordsMost]) + "..."
+		if r := []rune(string(text)); len(r) > maxBodyChars {
+			return string(r[:maxBodyChars]) + "..."
 		}
 		return string(text)
 	}
@@ -185,7 +185,7 @@ func (g *Grader) words(run *labs.Run, id string) []string {
 		if j.ID != id || j.Verdict != history.Fail {
 			continue
 		}
-		for _, i := range j.Ops[:min(len(j.Ops), opsMost)] {
+		for _, i := range j.Ops[:min(len(j.Ops), maxListedOps)] {
 			if i >= 0 && i < len(run.History.Ops) {
 				op := &run.History.Ops[i]
 				all = append(all, fmt.Sprintf("at %.3f s %s sent to %s: %s -> %s",

@@ -21,8 +21,8 @@ import (
 
 // Limits of a learning platform's export, once it is unpacked.
 const (
-	exportFilesMost = 200_000
-	exportBytesMost = 4 << 30
+	maxExportFiles = 200_000
+	maxExportBytes = 4 << 30
 )
 
 // byHand is the remedy for an export that Extract refuses.
@@ -107,10 +107,10 @@ func extract(ctx context.Context, export, to string) (string, error) {
 // checkExport returns why the entries must not be unpacked. It can trust their sizes, because package zip reads no more
 // than an entry declares.
 func checkExport(files []*zip.File) error {
-	if len(files) > exportFilesMost {
-		return fmt.Errorf("it has %d entries, and the limit is %d; %s", len(files), exportFilesMost, byHand)
+	if len(files) > maxExportFiles {
+		return fmt.Errorf("it has %d entries, and the limit is %d; %s", len(files), maxExportFiles, byHand)
 	}
-	left := uint64(exportBytesMost)
+	left := uint64(maxExportBytes)
 	for _, f := range files {
 		name := entryName(f)
 		switch {
@@ -119,7 +119,7 @@ func checkExport(files []*zip.File) error {
 		case f.Flags&1 != 0:
 			return fmt.Errorf("%q is encrypted; %s", name, byHand)
 		case f.UncompressedSize64 > left:
-			return fmt.Errorf("it unpacks to more than the limit of %d GiB; %s", exportBytesMost>>30, byHand)
+			return fmt.Errorf("it unpacks to more than the limit of %d GiB; %s", maxExportBytes>>30, byHand)
 		}
 		left -= f.UncompressedSize64
 	}

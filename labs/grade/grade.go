@@ -64,14 +64,16 @@ func (g *Grade) add() {
 		for _, e := range t.Earned {
 			t.Points += e.Points
 		}
-		t.Points = cents(t.Points)
+		t.Points = roundPoints(t.Points)
 		g.Points += t.Points
 	}
-	g.Points = cents(g.Points)
+	g.Points = roundPoints(g.Points)
 }
 
-// cents rounds points to hundredths.
-func cents(x float64) float64 { return math.Round(x*100) / 100 }
+// roundPoints rounds points to hundredths.
+func roundPoints(x float64) float64 { return math.Round(x*100) / 100 }
 
 // share returns the fraction held/runs of most points, rounded to hundredths.
-func share(most, held, runs int) float64 { return cents(float64(most) * float64(held) / float64(runs)) }
+func share(most, held, runs int) float64 {
+	return roundPoints(float64(most) * float64(held) / float64(runs))
+}

@@ -308,7 +308,7 @@ func TestPointsFollowFromWhatRunsSaid(t *testing.T) {
 			r.Note = "late"
 		}
 		e := Earned{Most: 10}
-		g.settle(&Task{Credit: tc.credit}, &e, &of, 4, r)
+		g.score(&Task{Credit: tc.credit}, &e, &of, 4, r)
 		if e.Points != tc.want || e.Why != tc.why || (e.Verdict == history.Pass) != (e.Points == 10) {
 			t.Errorf("%s of %v: %v points, %s, %q\nwant %v, %q", tc.credit, tc.runs, e.Points, e.Verdict, e.Why, tc.want, tc.why)
 		}

@@ -15,8 +15,8 @@ import (
 
 // rosterFile is the file of a Gradescope export that maps each submission's folder to its students.
 const (
-	rosterFile      = "submission_metadata.yml"
-	rosterBytesMost = 256 << 20
+	rosterFile     = "submission_metadata.yml"
+	maxRosterBytes = 256 << 20
 )
 
 // A submitter is a student in rosterFile. The keys are Ruby symbols.
@@ -38,8 +38,8 @@ func readRoster(folder string) (map[string]origin, error) {
 		return nil, nil
 	case err != nil:
 		return nil, err
-	case info.Size() > rosterBytesMost:
-		return nil, fmt.Errorf("%s is larger than the limit of %d MiB", rosterFile, rosterBytesMost>>20)
+	case info.Size() > maxRosterBytes:
+		return nil, fmt.Errorf("%s is larger than the limit of %d MiB", rosterFile, maxRosterBytes>>20)
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -49,7 +49,7 @@ func readRoster(folder string) (map[string]origin, error) {
 		Submitters []submitter `yaml:":submitters"`
 	}
 	if err := yaml.Unmarshal(text, &entries); err != nil {
-		return nil, fmt.Errorf("not a Gradescope export: %w", unread(rosterFile, err))
+		return nil, fmt.Errorf("not a Gradescope export: %w", yamlError(rosterFile, err))
 	}
 	roster := map[string]origin{}
 	for name, e := range entries {

@@ -86,10 +86,10 @@ func (h huntGrader) runBug(ctx context.Context, bug, credit string) (bugTally, e
 			Nemesis: []string{"plan"}, Plan: h.faults, Requests: h.requests, On: h.program.On,
 		}
 		o.Start = h.program.Start(ctx, o)
-		return one(ctx, h.Lab, o)
+		return runOnce(ctx, h.Lab, o)
 	}
 	var t bugTally
-	_, err := each(ctx, false, h.runSeeds, runSeed, func(i int, run *labs.Run) bool {
+	_, err := runEach(ctx, false, h.runSeeds, runSeed, func(i int, run *labs.Run) bool {
 		t.finished++
 		if h.Tick != nil {
 			h.Tick(cmp.Or(bug, "no bug"), t.finished, len(h.runSeeds))
@@ -109,7 +109,7 @@ func (h huntGrader) runBug(ctx context.Context, bug, credit string) (bugTally, e
 // returns the submission's final grade, which has no points.
 func (h huntGrader) checkBaseline(ctx context.Context) (*Grade, error) {
 	t, err := h.runBug(ctx, "", AnySeed)
-	if why, invalid := blamed(err); invalid {
+	if why, invalid := optionsError(err); invalid {
 		return h.Nothing("the plan cannot be run: " + why), nil
 	}
 	switch {

@@ -20,8 +20,8 @@ import (
 // It gives the checker the best possible history: every fault takes effect, and every request counts and succeeds at once.
 
 const (
-	idealRateLeast = 100     // requests per second, so that a low rate alone causes no warning
-	idealOpsMost   = 200_000 // a longer run is not rehearsed
+	minIdealRate = 100     // requests per second, so that a low rate alone causes no warning
+	maxIdealOps  = 200_000 // a longer run is not rehearsed
 )
 
 var alwaysPasses = checker.Func(func(*history.History) history.Result { return history.Passed("not checked") })
@@ -70,8 +70,8 @@ func lenient(c checker.Checker) (_ checker.Checker, timed bool) {
 // returns nil if the windows depend on what nodes do, or if the run is too long.
 func (r rehearsal) idealHistory(o labs.Options, s nemesis.Schedule) *history.History {
 	needsNodes := func(f nemesis.Fault) bool { return f.Step != nil || f.Role != "" || f.Group != "" }
-	rate := max(cmp.Or(o.Rate, r.lab.Defaults.Rate), idealRateLeast)
-	if slices.ContainsFunc(s, needsNodes) || rate*int((o.Time+o.Calm)/time.Second) > idealOpsMost {
+	rate := max(cmp.Or(o.Rate, r.lab.Defaults.Rate), minIdealRate)
+	if slices.ContainsFunc(s, needsNodes) || rate*int((o.Time+o.Calm)/time.Second) > maxIdealOps {
 		return nil
 	}
 	lab := labs.Lab{
@@ -79,7 +79,7 @@ func (r rehearsal) idealHistory(o labs.Options, s nemesis.Schedule) *history.His
 		Workload: func(nodes.Topology, *rand.Rand) labs.Workload { return noRequests{} },
 	}
 	o.Plan, o.Nemesis, o.Start, o.Rate = append(nemesis.Schedule{}, s...), nil, r.startIdle, 1
-	run, err := one(context.Background(), lab, o)
+	run, err := runOnce(context.Background(), lab, o)
 	if err != nil {
 		return nil
 	}
@@ -107,7 +107,7 @@ func (r rehearsal) needingFaults() (ids []string) {
 	o := r.task.options(1)
 	o.Time, o.Calm, o.Rate, o.Clients, o.Nemesis, o.Plan = time.Second, 0, 0, 0, []string{"none"}, nil
 	o.On, o.Start = "sim", r.Simulate
-	run, err := one(context.Background(), r.lab, o)
+	run, err := runOnce(context.Background(), r.lab, o)
 	if err != nil {
 		return nil
 	}

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// keyLeast is the minimum length of a key, in bytes. A shorter key could be guessed.
-const keyLeast = 16
+// minKeyBytes is the minimum length of a key, in bytes. A shorter key could be guessed.
+const minKeyBytes = 16
 
 // Key returns the key in the text of a key file, without a byte order mark and surrounding white space. It rejects a key that is
 // too short.
@@ -23,9 +23,9 @@ func Key(text []byte) ([]byte, error) {
 	if len(key) == 0 {
 		return nil, errors.New("the key is empty")
 	}
-	if len(key) < keyLeast {
+	if len(key) < minKeyBytes {
 		return nil, fmt.Errorf("the key is short enough to guess (length %d): use at least %d random characters",
-			len(key), keyLeast)
+			len(key), minKeyBytes)
 	}
 	return key, nil
 }
@@ -40,7 +40,7 @@ type seed struct {
 // case and spacing of the name.
 func secret(key []byte, student, assignment, task string, number int) uint64 {
 	m := hmac.New(sha256.New, key)
-	for _, part := range []string{who(student), assignment, task, strconv.Itoa(number)} {
+	for _, part := range []string{normalizeName(student), assignment, task, strconv.Itoa(number)} {
 		var size [8]byte
 		binary.BigEndian.PutUint64(size[:], uint64(len(part)))
 		m.Write(size[:])
@@ -49,8 +49,8 @@ func secret(key []byte, student, assignment, task string, number int) uint64 {
 	return binary.BigEndian.Uint64(m.Sum(nil))
 }
 
-// who normalizes the case, spacing and Unicode form of a name.
-func who(name string) string {
+// normalizeName normalizes the case, spacing and Unicode form of a name.
+func normalizeName(name string) string {
 	return strings.ToLower(strings.Join(strings.Fields(norm.NFC.String(name)), " "))
 }
 

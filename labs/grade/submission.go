@@ -89,11 +89,11 @@ func archived(name string) bool {
 
 // Limits on the size of a submission.
 const (
-	filesMost = 20_000
-	bytesMost = 512 << 20
+	maxFiles = 20_000
+	maxBytes = 512 << 20
 )
 
-var errLarge = fmt.Errorf("the submission exceeds the limit of %d MiB or %d files", bytesMost>>20, filesMost)
+var errLarge = fmt.Errorf("the submission exceeds the limit of %d MiB or %d files", maxBytes>>20, maxFiles)
 
 // A copier copies regular files, and never links.
 type copier struct {
@@ -221,7 +221,7 @@ func (c *copier) file(from, name string) error {
 
 // write creates a file and its parent folders.
 func (c *copier) write(name string, mode fs.FileMode, from io.Reader) error {
-	if c.files++; c.files > filesMost {
+	if c.files++; c.files > maxFiles {
 		return errLarge
 	}
 	if err := c.to.MkdirAll(filepath.Dir(name), 0o755); err != nil {
@@ -240,8 +240,8 @@ func (c *copier) write(name string, mode fs.FileMode, from io.Reader) error {
 		return err
 	}
 	c.written[key] = this
-	n, err := io.Copy(f, io.LimitReader(from, bytesMost-c.bytes+1))
-	if c.bytes += n; c.bytes > bytesMost {
+	n, err := io.Copy(f, io.LimitReader(from, maxBytes-c.bytes+1))
+	if c.bytes += n; c.bytes > maxBytes {
 		err = errLarge
 	}
 	return errors.Join(err, f.Close())

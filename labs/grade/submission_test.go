@@ -151,12 +151,12 @@ func TestAProgramIsBuiltOrItIsSaidWhyNot(t *testing.T) {
 		if why == "" {
 			command, why, err = b.Make(context.Background(), dir, nil, run)
 		}
-		said := ""
+		output := ""
 		if err != nil {
-			said = err.Error()
+			output = err.Error()
 		}
-		if why != tc.why || said != tc.err {
-			t.Errorf("%s: %q, %q", tc.build, why, said)
+		if why != tc.why || output != tc.err {
+			t.Errorf("%s: %q, %q", tc.build, why, output)
 		}
 		if why == "" && err == nil && (len(command) != 2 || command[1] != filepath.Join(dir, "node.py")) {
 			t.Errorf("%s: %q", tc.build, command)

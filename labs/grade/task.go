@@ -58,11 +58,11 @@ func (g *Grader) Blank() *Grade {
 		t := &g.Tasks[i]
 		r := Result{Name: t.Name, Most: t.Points.Sum(), Visibility: t.Visibility}
 		topology, _ := g.Lab.Topology(t.Nodes)
-		promises := g.Lab.Promises(topology, t.demands())
+		guarantees := g.Lab.Promises(topology, t.demands())
 		for _, p := range t.Points {
-			for _, promise := range promises {
-				if promise.ID == p.Name {
-					r.Earned = append(r.Earned, Earned{ID: p.Name, Name: promise.Name, About: promise.Statement, Most: p.Most})
+			for _, guarantee := range guarantees {
+				if guarantee.ID == p.Name {
+					r.Earned = append(r.Earned, Earned{ID: p.Name, Name: guarantee.Name, About: guarantee.Statement, Most: p.Most})
 				}
 			}
 		}
@@ -88,30 +88,30 @@ func (g *Grader) Nothing(why string) *Grade {
 // grader, never of the submission.
 func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 	grade := g.Blank()
-	tell := func() error {
+	report := func() error {
 		if grade.add(); g.Told == nil {
 			return nil
 		}
 		return g.Told(grade)
 	}
-	var lessons []func() // searches for examples; they use the remaining time and earn no points
+	var searches []func() // searches for examples; they use the remaining time and earn no points
 	for i := range g.Tasks {
 		t, r := &g.Tasks[i], &grade.Tasks[i]
 		more, err := g.task(ctx, p, t, r)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", t.where(), err)
 		}
-		lessons = append(lessons, more...)
-		if err := tell(); err != nil {
+		searches = append(searches, more...)
+		if err := report(); err != nil {
 			return nil, err
 		}
 	}
-	for _, teach := range lessons[:min(len(lessons), examplesMost)] {
+	for _, findExample := range searches[:min(len(searches), maxExamples)] {
 		if ctx.Err() != nil {
 			break
 		}
-		teach()
-		if err := tell(); err != nil {
+		findExample()
+		if err := report(); err != nil {
 			return nil, err
 		}
 	}
@@ -119,14 +119,14 @@ func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 }
 
 const (
-	// stepsEach is a program's budget of steps per node and second, ten times the use of a busy program.
-	stepsEach   = 20_000_000
-	repliesMost = 128 << 20
+	// stepsPerSecond is a program's budget of steps per node and second, ten times the use of a busy program.
+	stepsPerSecond = 20_000_000
+	maxReplyBytes  = 128 << 20
 	// servedLeast is the inverse of the share of requests that must be served. A program that rarely answers would otherwise
 	// violate few guarantees.
 	servedLeast = 2
-	// late is how long a cancelled run may take to end.
-	late = 15 * time.Second
+	// cancelGrace is how long a cancelled run may take to end.
+	cancelGrace = 15 * time.Second
 	// tries is the number of attempts for a run of real processes, if the machine is too busy for them.
 	tries = 3
 )
@@ -134,7 +134,7 @@ const (
 // Steps returns the budgets of a run: the steps that all nodes may take together, and the bytes of their replies. With them a
 // run ends whatever the program does.
 func Steps(o labs.Options) (steps uint64, replies int) {
-	return stepsEach * uint64(max(o.Nodes, 1)) * uint64((o.Time+o.Calm)/time.Second+30), repliesMost
+	return stepsPerSecond * uint64(max(o.Nodes, 1)) * uint64((o.Time+o.Calm)/time.Second+30), maxReplyBytes
 }
 
 // options returns the options of a run of the task, without those that depend on the program.
@@ -201,7 +201,7 @@ func find(run *labs.Run, id string) finding {
 			served++
 		}
 	}
-	asked := len(run.History.Ops)
+	requests := len(run.History.Ops)
 	switch {
 	case len(run.Broken) > 0 && run.Whole == history.Fail:
 		return finding{id, history.Fail, run.Reason, false}
@@ -209,9 +209,9 @@ func find(run *labs.Run, id string) finding {
 		return finding{id, history.Fail, j.Reason, false}
 	case len(run.Broken) > 0: // the machine was too busy for a node
 		return finding{id, history.Undetermined, run.Reason, true}
-	case served*servedLeast < asked || asked == 0:
+	case served*servedLeast < requests || requests == 0:
 		why := fmt.Sprintf("only %d of %d requests were served; a run earns points only if at least 50%% are served",
-			served, asked)
+			served, requests)
 		return finding{id, history.Undetermined, why, false}
 	case run.Whole == history.Undetermined:
 		return finding{id, history.Undetermined, run.Reason, run.Chance}
@@ -227,7 +227,7 @@ type tally struct {
 	seed       seed    // the seed of that finding
 	run        *labs.Run
 	chance     string // why a run did not judge it
-	veiled     bool   // chance may come from a run with a secret seed
+	fromSecret bool   // chance may come from a run with a secret seed
 }
 
 func (t *tally) add(f finding, s seed, run *labs.Run) {
@@ -236,7 +236,7 @@ func (t *tally) add(f finding, s seed, run *labs.Run) {
 		t.held++
 	case f.chance:
 		t.open++
-		t.chance, t.veiled = f.why, t.veiled || s.secret
+		t.chance, t.fromSecret = f.why, t.fromSecret || s.secret
 	case t.first.verdict < f.verdict: // a violation outranks an unknown result
 		t.first, t.seed, t.run = f, s, run
 	}
@@ -244,7 +244,7 @@ func (t *tally) add(f finding, s seed, run *labs.Run) {
 }
 
 // task runs a task and records its points in r. It returns functions that search for examples of the violations.
-func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result) (lessons []func(), err error) {
+func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result) (searches []func(), err error) {
 	whole := ctx
 	ctx, cancel := context.WithTimeout(ctx, t.Budget)
 	defer cancel()
@@ -257,7 +257,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result) (lesso
 		return nil, nil
 	}
 	tallies := make([]tally, len(r.Earned))
-	ran, err := each(ctx, p.Real, seeds, func(ctx context.Context, s seed) (*labs.Run, error) { return g.run(ctx, p, t, s) }, func(i int, run *labs.Run) (enough bool) {
+	ran, err := runEach(ctx, p.Real, seeds, func(ctx context.Context, s seed) (*labs.Run, error) { return g.run(ctx, p, t, s) }, func(i int, run *labs.Run) (enough bool) {
 		if g.Tick != nil {
 			g.Tick(t.Name, i+1, len(seeds))
 		}
@@ -268,7 +268,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result) (lesso
 		}
 		return enough
 	})
-	if why, theirs := blamed(err); theirs && p.Real { // a fault that only the simulator supports, such as power-loss
+	if why, rejected := optionsError(err); rejected && p.Real { // a fault that only the simulator supports, such as power-loss
 		r.Done, r.Note = true, why+"; compile the program to WebAssembly to earn the points of this task"
 		for i := range r.Earned {
 			r.Earned[i].Verdict, r.Earned[i].Why = history.Undetermined, r.Note
@@ -284,7 +284,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result) (lesso
 			ran, judging.Count(len(seeds), "run"))
 	}
 	for k := range tallies {
-		g.settle(t, &r.Earned[k], &tallies[k], len(seeds), r)
+		g.score(t, &r.Earned[k], &tallies[k], len(seeds), r)
 	}
 	for k := range tallies {
 		e, of := &r.Earned[k], &tallies[k]
@@ -301,14 +301,14 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result) (lesso
 		case show == ShowAll:
 			g.show(e, of.run, of.first.id)
 		case show == ShowExample:
-			lessons = append(lessons, func() { g.teach(whole, p, e, of) })
+			searches = append(searches, func() { g.findExample(whole, p, e, of) })
 		}
 	}
-	return lessons, nil
+	return searches, nil
 }
 
-// settle sets the points, the verdict and the reason of a guarantee from its tally.
-func (g *Grader) settle(t *Task, e *Earned, of *tally, all int, r *Result) {
+// score sets the points, the verdict and the reason of a guarantee from its tally.
+func (g *Grader) score(t *Task, e *Earned, of *tally, all int, r *Result) {
 	judged, enough := all-of.open, of.open*2 < all
 	against := ""
 	if of.lost {
@@ -337,7 +337,7 @@ func (g *Grader) settle(t *Task, e *Earned, of *tally, all int, r *Result) {
 	case !enough:
 		e.Verdict = history.Undetermined
 		e.Why = fmt.Sprintf("could not be judged in %d of %s", of.open, judging.Count(all, "run"))
-		if g.Show.Public == ShowAll && !of.veiled {
+		if g.Show.Public == ShowAll && !of.fromSecret {
 			e.Why += ": " + of.chance
 		}
 	default:
@@ -359,7 +359,7 @@ func runs(held, all int) string {
 // run performs one run. A run of real processes is retried if the machine was too busy for them.
 func (g *Grader) run(ctx context.Context, p Program, t *Task, s seed) (run *labs.Run, err error) {
 	for range tries {
-		run, err = one(ctx, g.Lab, g.options(ctx, p, t, s.number))
+		run, err = runOnce(ctx, g.Lab, g.options(ctx, p, t, s.number))
 		if err != nil || !p.Real || ctx.Err() != nil || !disturbed(run) {
 			break
 		}
@@ -373,30 +373,30 @@ func disturbed(run *labs.Run) bool {
 	return run.Verdict != history.Pass && (starved || len(run.History.Stalls) > 0)
 }
 
-// one is like labs.Do, but converts a panic into an error.
-func one(ctx context.Context, lab labs.Lab, o labs.Options) (run *labs.Run, err error) {
+// runOnce is like labs.Do, but converts a panic into an error.
+func runOnce(ctx context.Context, lab labs.Lab, o labs.Options) (run *labs.Run, err error) {
 	defer labs.Recover(&err)
 	return labs.Do(ctx, lab, o)
 }
 
-// each performs a run for each seed, up to GOMAXPROCS at a time, or one at a time if alone is true. It passes the runs to take
+// runEach performs a run for each seed, up to GOMAXPROCS at a time, or one at a time if alone is true. It passes the runs to take
 // in seed order, until take returns true or ctx ends. It returns the number of runs passed, which is the same on every machine
 // that does not run out of time.
-func each(ctx context.Context, alone bool, seeds []seed, do func(context.Context, seed) (*labs.Run, error), take func(int, *labs.Run) (enough bool)) (int, error) {
+func runEach(ctx context.Context, alone bool, seeds []seed, do func(context.Context, seed) (*labs.Run, error), take func(int, *labs.Run) (enough bool)) (int, error) {
 	type result struct {
 		i   int
 		run *labs.Run
 		err error
 	}
-	abreast := min(runtime.GOMAXPROCS(0), len(seeds))
+	parallel := min(runtime.GOMAXPROCS(0), len(seeds))
 	if alone {
-		abreast = 1
+		parallel = 1
 	}
 	within, stop := context.WithCancel(ctx)
 	var next atomic.Int64
 	var workers sync.WaitGroup
 	results := make(chan result, len(seeds)) // buffered, so that an abandoned run does not block its worker
-	for range abreast {
+	for range parallel {
 		workers.Go(func() {
 			for i := int(next.Add(1)) - 1; i < len(seeds) && within.Err() == nil; i = int(next.Add(1)) - 1 {
 				run, err := do(within, seeds[i])
@@ -410,7 +410,7 @@ func each(ctx context.Context, alone bool, seeds []seed, do func(context.Context
 		stop()
 		select {
 		case <-ended:
-		case <-time.After(late): // abandon the runs that have not ended
+		case <-time.After(cancelGrace): // abandon the runs that have not ended
 		}
 	}()
 	early := map[int]result{}
@@ -440,8 +440,8 @@ func each(ctx context.Context, alone bool, seeds []seed, do func(context.Context
 	return len(seeds), nil
 }
 
-// blamed reports whether the error of a run is due to invalid or unsupported options, and returns its message if so.
-func blamed(err error) (why string, theirs bool) {
+// optionsError reports whether the error of a run is due to invalid or unsupported options, and returns its message if so.
+func optionsError(err error) (why string, rejected bool) {
 	invalid, unsupported := (*labs.Invalid)(nil), (*labs.Unsupported)(nil)
 	if errors.As(err, &invalid) || errors.As(err, &unsupported) {
 		return strings.TrimSpace(err.Error()), true

@@ -2,8 +2,8 @@ package grade
 
 import "slices"
 
-// trialSeedsLeast is the least number of non-public seeds that a trial gives a task.
-const trialSeedsLeast = 3
+// minTrialSeeds is the least number of non-public seeds that a trial gives a task.
+const minTrialSeeds = 3
 
 // Trial returns the assignment with which a teacher tests a solution. Each task runs once on its public seeds, and once
 // on other seeds in place of the secret ones. The other seeds are fixed, so all seeds and failures are shown.
@@ -14,7 +14,7 @@ func (a *Assignment) Trial() *Assignment {
 	for _, t := range a.Tasks {
 		public, other := t, t
 		public.Name, public.Seeds = t.Name+", public seeds", &Seeds{Public: t.Seeds.Public}
-		other.Name, other.Seeds = t.Name+", other seeds", &Seeds{Public: t.Seeds.others(max(t.Seeds.Secret, trialSeedsLeast))}
+		other.Name, other.Seeds = t.Name+", other seeds", &Seeds{Public: t.Seeds.others(max(t.Seeds.Secret, minTrialSeeds))}
 		if len(t.Seeds.Public) > 0 {
 			trial.Tasks = append(trial.Tasks, public)
 		}

@@ -82,7 +82,7 @@ type rehearsal struct {
 // An obstacle keeps a run from judging a guarantee.
 type obstacle struct{ cause, fix string }
 
-// warnings applies the rule of [Grader.settle]: a guarantee earns points only if more than half of the runs judge it.
+// warnings applies the rule of [Grader.score]: a guarantee earns points only if more than half of the runs judge it.
 func (r rehearsal) warnings() (all []Warning) {
 	topology, _ := r.lab.Topology(r.task.Nodes)
 	var scored []labs.Guarantee
@@ -147,7 +147,7 @@ func (r rehearsal) obstacles(topology nodes.Topology, seed uint64, of []labs.Gua
 		o.On, o.Start = "process", func(nodes.Spec) (labs.Cluster, error) { return r.Process, nil }
 	}
 	schedule, _, err := labs.Plan(r.lab, o)
-	if why, ofTask := blamed(err); ofTask {
+	if why, ofTask := optionsError(err); ofTask {
 		refusal := obstacle{"the task's faults cannot be injected: " + why, "change the task's faults or its time"}
 		if errors.As(err, new(*labs.Unsupported)) && r.real {
 			refusal = obstacle{"the task's faults cannot be injected into processes: " + why,

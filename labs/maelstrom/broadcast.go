@@ -32,8 +32,8 @@ func BroadcastLab() labs.Lab {
 		work: func(t nodes.Topology, _ *rand.Rand) *driver {
 			return newSetWork(t, func(e JSON) any { return Broadcast{e} }, broadcastView)
 		},
-		promises: func(t nodes.Topology) []labs.Guarantee { return setPromises(t, "B", "message", broadcastView) },
-		greet:    func(t nodes.Topology, _ nodes.ID) any { return neighbours(t, grid) },
+		ownGuarantees: func(t nodes.Topology) []labs.Guarantee { return setGuarantees(t, "B", "message", broadcastView) },
+		greet:         func(t nodes.Topology, _ nodes.ID) any { return neighbours(t, grid) },
 		asTest: func(p *testPlan) {
 			p.asSet("B", "message", broadcastView)
 			p.greet = func(t nodes.Topology, _ nodes.ID) any { return neighbours(t, layouts()[p.Topology]) }

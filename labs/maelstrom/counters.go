@@ -39,26 +39,26 @@ func counter(name, about, letter, change string, example int64, draw func(r *ran
 				return Add{Delta: number(draw(c.Rand))}
 			}
 			w.driver.last = w.everyNode(Read{})
-			w.learn, w.calm = w.hear, w.spread
+			w.learn, w.converged = w.observe, w.spread
 			return w.driver
 		},
-		promises: func(t nodes.Topology) []labs.Guarantee {
+		ownGuarantees: func(t nodes.Topology) []labs.Guarantee {
 			all := []labs.Guarantee{
 				{
 					ID: letter + "1", Name: "counts",
 					Statement: "Each final read of the counter is the sum of all acknowledged adds plus a subset " +
 						"of the adds with unknown outcomes. No read returns a value outside the range that " +
 						"the adds requested so far allow.",
-					Checker: patient(func(h *history.History, ripe time.Duration) history.Result {
+					Checker: eventually(func(h *history.History, cutoff time.Duration) history.Result {
 						return checker.SettledCounter{AtLeast: 2, View: counterView,
-							Settled: func(op *history.Op) bool { return op.Phase == history.Final }}.Check(unsure(h, ripe))
+							Settled: func(op *history.Op) bool { return op.Phase == history.Final }}.Check(unsure(h, cutoff))
 					}),
 					Under: under,
 				}, {
 					ID: letter + "2", Name: "agrees",
 					Statement: "At the end of the run, all nodes return the same value of the counter.",
-					Checker: patient(func(h *history.History, ripe time.Duration) history.Result {
-						if changed(h, ripe) {
+					Checker: eventually(func(h *history.History, cutoff time.Duration) history.Result {
+						if changed(h, cutoff) {
 							return history.Doubted("some nodes may not have received a change yet")
 						}
 						return checker.Convergence{View: func(op *history.Op) []checker.Copy {
@@ -77,29 +77,29 @@ func counter(name, about, letter, change string, example int64, draw func(r *ran
 	}.lab()
 }
 
-// unsure returns the history with an unknown outcome for each add that returned after ripe and did not fail.
-func unsure(h *history.History, ripe time.Duration) *history.History {
-	if !changed(h, ripe) {
+// unsure returns the history with an unknown outcome for each add that returned after cutoff and did not fail.
+func unsure(h *history.History, cutoff time.Duration) *history.History {
+	if !changed(h, cutoff) {
 		return h
 	}
 	with := *h
 	with.Ops = slices.Clone(h.Ops)
 	for i := range with.Ops {
-		if op := &with.Ops[i]; late(op, ripe) {
+		if op := &with.Ops[i]; late(op, cutoff) {
 			op.Outcome = history.Unknown
 		}
 	}
 	return &with
 }
 
-// changed reports whether an add that did not fail returned after ripe.
-func changed(h *history.History, ripe time.Duration) bool {
-	return slices.ContainsFunc(h.Ops, func(op history.Op) bool { return late(&op, ripe) })
+// changed reports whether an add that did not fail returned after cutoff.
+func changed(h *history.History, cutoff time.Duration) bool {
+	return slices.ContainsFunc(h.Ops, func(op history.Op) bool { return late(&op, cutoff) })
 }
 
-func late(op *history.Op, ripe time.Duration) bool {
+func late(op *history.Op, cutoff time.Duration) bool {
 	_, add := op.In.(Add)
-	return add && op.Outcome != history.Failed && op.Return > ripe
+	return add && op.Outcome != history.Failed && op.Return > cutoff
 }
 
 // A counterWork is the workload of a counter.
@@ -109,7 +109,7 @@ type counterWork struct {
 	last        map[nodes.ID]int64
 }
 
-func (w *counterWork) hear(_ *labs.Client, op *history.Op, phase history.Phase) {
+func (w *counterWork) observe(_ *labs.Client, op *history.Op, phase history.Phase) {
 	c, ok := counterView(op)
 	switch {
 	case !ok || op.Outcome == history.Failed:

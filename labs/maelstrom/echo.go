@@ -28,7 +28,7 @@ func EchoLab() labs.Lab {
 			d.last = d.everyNode(Echo{`"the last"`})
 			return d
 		},
-		promises: func(nodes.Topology) []labs.Guarantee {
+		ownGuarantees: func(nodes.Topology) []labs.Guarantee {
 			return []labs.Guarantee{{
 				ID: "E1", Name: "echoes",
 				Statement: "Each echo_ok returns the payload of its echo request.",

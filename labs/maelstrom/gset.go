@@ -29,8 +29,8 @@ func GSet() labs.Lab {
 		work: func(t nodes.Topology, _ *rand.Rand) *driver {
 			return newSetWork(t, func(e JSON) any { return Add{Element: e} }, gsetView)
 		},
-		promises: func(t nodes.Topology) []labs.Guarantee { return setPromises(t, "S", "element", gsetView) },
-		asTest:   func(p *testPlan) { p.asSet("S", "element", gsetView) },
+		ownGuarantees: func(t nodes.Topology) []labs.Guarantee { return setGuarantees(t, "S", "element", gsetView) },
+		asTest:        func(p *testPlan) { p.asSet("S", "element", gsetView) },
 	}.lab()
 }
 

@@ -24,7 +24,7 @@ func Kafka() labs.Lab {
 			return newLogWork(t, keyPool{logsLive, logLife, (*rand.Rand).IntN}, emptyMost)
 		},
 		asTest: (*testPlan).asKafka,
-		promises: func(nodes.Topology) []labs.Guarantee {
+		ownGuarantees: func(nodes.Topology) []labs.Guarantee {
 			return []labs.Guarantee{
 				{
 					ID: "K1", Name: "log",
@@ -127,7 +127,7 @@ func newLogWork(t nodes.Topology, pool keyPool, maxEmpty int) *driver {
 		w.all++
 		w.logs, w.sent = append(w.logs, w.all), append(w.sent, 0)
 	}
-	w.draw, w.learn, w.last = w.request, w.hear, w.final
+	w.draw, w.learn, w.last = w.request, w.observe, w.final
 	return w.driver
 }
 
@@ -171,8 +171,8 @@ func (w *logWork) request(c *labs.Client, changing bool) any {
 	return Poll{maps.Clone(r.at)}
 }
 
-// hear advances a client's positions, and records acknowledged offsets.
-func (w *logWork) hear(c *labs.Client, op *history.Op, phase history.Phase) {
+// observe advances a client's positions, and records acknowledged offsets.
+func (w *logWork) observe(c *labs.Client, op *history.Op, phase history.Phase) {
 	r := w.reader(c)
 	if op.Outcome != history.OK {
 		return

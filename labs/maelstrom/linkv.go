@@ -28,7 +28,7 @@ func LinKV() labs.Lab {
 		},
 		work:   func(t nodes.Topology, _ *rand.Rand) *driver { return newKVWork(t, kvLive) },
 		asTest: (*testPlan).asLinKV,
-		promises: func(nodes.Topology) []labs.Guarantee {
+		ownGuarantees: func(nodes.Topology) []labs.Guarantee {
 			return []labs.Guarantee{{
 				ID: "L1", Name: "linearizable",
 				Statement: "Reads, writes and compare-and-sets of each key are linearizable. Error 20 counts as reading a missing key, and error 22 as a failed comparison.",
@@ -61,7 +61,7 @@ func newKVWork(t nodes.Topology, live int) *driver {
 	for range live {
 		w.keys, w.uses, w.all = append(w.keys, w.all+1), append(w.uses, 0), w.all+1
 	}
-	w.draw, w.learn, w.uncontended = w.request, w.hear, w.writeOwnKey
+	w.draw, w.learn, w.uncontended = w.request, w.observe, w.writeOwnKey
 	w.last = func(c *labs.Client, done int) (any, nodes.ID, bool) {
 		if w.reads == nil {
 			w.reads = newQueue(1, w.all)
@@ -109,8 +109,8 @@ func (w *kvWork) writeOwnKey(c *labs.Client) any {
 	return Cas{Key: number(k), From: number(w.value[k] - 1), To: number(w.value[k])}
 }
 
-// hear records the last known value of a key, so that some compare-and-sets succeed.
-func (w *kvWork) hear(_ *labs.Client, op *history.Op, _ history.Phase) {
+// observe records the last known value of a key, so that some compare-and-sets succeed.
+func (w *kvWork) observe(_ *labs.Client, op *history.Op, _ history.Phase) {
 	if op.Outcome != history.OK {
 		return
 	}

@@ -29,9 +29,9 @@ func Labs() []labs.Lab {
 	}
 }
 
-// gentle lists the faults of --nemesis all. They leave a program running with all its state, and like Maelstrom's network they
+// defaultFaults lists the faults of --nemesis all. They leave a program running with all its state, and like Maelstrom's network they
 // duplicate no message.
-var gentle = []string{"partition", "slow", "reorder:duplicate=0", "pause"}
+var defaultFaults = []string{"partition", "slow", "reorder:duplicate=0", "pause"}
 
 // under lists the faults under which all guarantees of this package apply. A node that is killed keeps its folder.
 var under = []string{"partition", "slow", "reorder", "pause", "kill", "restart-all", "power-loss", "loss", "lost-reply", "duplicate", "clog", "clock", "client-crash"}
@@ -41,25 +41,25 @@ var under = []string{"partition", "slow", "reorder", "pause", "kill", "restart-a
 var first = map[string]string{"partition": "halves"}
 
 const (
-	nodesMost     = 100
-	recoverWithin = 9 * time.Second
-	enough        = 60 // replies after the last heal that show that the system has recovered
-	mayChange     = 3  // requests of each client after the last heal that may write; more only while its node owes a write
-	missesMost    = 3  // consecutive failed final reads after which a client gives up
+	maxNodes       = 100
+	recoverWithin  = 9 * time.Second
+	enough         = 60 // replies after the last heal that show that the system has recovered
+	recoveryWrites = 3  // requests of each client after the last heal that may write; more only while its node owes a write
+	maxMisses      = 3  // consecutive failed final reads after which a client gives up
 )
 
 // A plan holds the parts in which the workloads differ.
 type plan struct {
-	name, about string
-	protocol    []labs.Endpoint
-	fits        func(in, out any) string // returns what is wrong with a non-error reply, or ""
-	work        func(t nodes.Topology, r *rand.Rand) *driver
-	promises    func(t nodes.Topology) []labs.Guarantee
-	demanded    func(d labs.Demands) []labs.Guarantee // nil if only availability can be demanded
-	models      []string
-	noWrites    bool // no request of this workload changes what another request reads
-	greet       func(t nodes.Topology, id nodes.ID) any
-	asTest      func(*testPlan) // changes what differs under lab test
+	name, about   string
+	protocol      []labs.Endpoint
+	fits          func(in, out any) string // returns what is wrong with a non-error reply, or ""
+	work          func(t nodes.Topology, r *rand.Rand) *driver
+	ownGuarantees func(t nodes.Topology) []labs.Guarantee
+	demanded      func(d labs.Demands) []labs.Guarantee // nil if only availability can be demanded
+	models        []string
+	noWrites      bool // no request of this workload changes what another request reads
+	greet         func(t nodes.Topology, id nodes.ID) any
+	asTest        func(*testPlan) // changes what differs under lab test
 }
 
 // lab returns the lab of a plan.
@@ -77,7 +77,7 @@ func (p plan) lab() labs.Lab {
 		Refusal:  refusal,
 		Traffic:  func(messages uint64) any { return Traffic{messages} },
 		Guarantees: func(t nodes.Topology) []labs.Guarantee {
-			return slices.Concat(p.namingOmissions(p.promises(t)), []labs.Guarantee{p.answers(), p.recovers()})
+			return slices.Concat(p.namingOmissions(p.ownGuarantees(t)), []labs.Guarantee{p.answers(), p.recovers()})
 		},
 		Demanded: func(_ nodes.Topology, d labs.Demands) []labs.Guarantee {
 			var all []labs.Guarantee
@@ -87,7 +87,7 @@ func (p plan) lab() labs.Lab {
 			return append(all, available(d.Availability)...)
 		},
 		Models:   p.models,
-		Faults:   gentle,
+		Faults:   defaultFaults,
 		Defaults: labs.Defaults{Clients: 10, Rate: 100, WarmUp: time.Second, Calm: 11 * time.Second, Over: 15 * time.Second},
 
 		WithVariant: p.withVariant,
@@ -100,8 +100,8 @@ func topology(n int) (nodes.Topology, error) {
 	if n == 0 {
 		n = 5
 	}
-	if n < 0 || n > nodesMost {
-		return nodes.Topology{}, fmt.Errorf("%d nodes: the number of nodes must be 1 to %d", n, nodesMost)
+	if n < 0 || n > maxNodes {
+		return nodes.Topology{}, fmt.Errorf("%d nodes: the number of nodes must be 1 to %d", n, maxNodes)
 	}
 	var t nodes.Topology
 	for i := range n {
@@ -318,10 +318,10 @@ func servedOf(h *history.History, share float64, served, counts func(op *history
 type driver struct {
 	t nodes.Topology
 
-	draw  func(c *labs.Client, changing bool) any                   // returns a request under load; only a read unless changing
-	last  func(c *labs.Client, done int) (any, nodes.ID, bool)      // the next final read and its node; "" means the client's own
-	learn func(c *labs.Client, op *history.Op, phase history.Phase) // called with each outcome; may be nil
-	calm  func() bool                                               // reports whether all nodes have converged; may be nil
+	draw      func(c *labs.Client, changing bool) any                   // returns a request under load; only a read unless changing
+	last      func(c *labs.Client, done int) (any, nodes.ID, bool)      // the next final read and its node; "" means the client's own
+	learn     func(c *labs.Client, op *history.Op, phase history.Phase) // called with each outcome; may be nil
+	converged func() bool                                               // reports whether all nodes have converged; may be nil
 
 	// uncontended returns a write that no other client can cause to be rejected. If it is nil, draw is used.
 	uncontended func(c *labs.Client) any
@@ -329,7 +329,7 @@ type driver struct {
 	writes   writeDebt
 	clients  map[nodes.ID]*progress
 	homes    map[nodes.ID]bool // the nodes that have a client
-	next     int               // index of the next node for stranger to consider
+	next     int               // index of the next node for nextClientless to consider
 	ok, back int               // operations that succeeded; operations served since the last heal
 }
 
@@ -354,9 +354,9 @@ func (d *driver) of(c *labs.Client) *progress {
 	return p
 }
 
-// stranger returns the next node that has no client, so that its convergence is observed too. It returns home if every node has
+// nextClientless returns the next node that has no client, so that its convergence is observed too. It returns home if every node has
 // a client.
-func (d *driver) stranger(home nodes.ID) nodes.ID {
+func (d *driver) nextClientless(home nodes.ID) nodes.ID {
 	for range d.t.Members {
 		id := d.t.Members[d.next%len(d.t.Members)].ID
 		d.next++
@@ -376,7 +376,7 @@ func (d *driver) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) 
 	var body any
 	switch phase {
 	case history.Final:
-		if p.miss >= missesMost || d.ok == 0 {
+		if p.miss >= maxMisses || d.ok == 0 {
 			return labs.Request{}, false
 		}
 		read, node, more := d.last(c, p.finals)
@@ -388,14 +388,14 @@ func (d *driver) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) 
 			to = node
 		}
 	case history.Recovery:
-		changing := p.recovering < mayChange || d.writes.owedBy(to)
-		if changing && p.recovering >= mayChange && d.uncontended != nil {
+		changing := p.recovering < recoveryWrites || d.writes.owedBy(to)
+		if changing && p.recovering >= recoveryWrites && d.uncontended != nil {
 			body = d.uncontended(c)
 		} else {
 			body = d.draw(c, changing)
 		}
-		if p.recovering++; d.calm != nil && !changing && p.recovering%2 == 0 {
-			to = d.stranger(to)
+		if p.recovering++; d.converged != nil && !changing && p.recovering%2 == 0 {
+			to = d.nextClientless(to)
 		}
 	default:
 		body = d.draw(c, true)
@@ -440,7 +440,7 @@ func (d *driver) Settled() bool {
 			return false
 		}
 	}
-	return d.calm == nil || d.calm()
+	return d.converged == nil || d.converged()
 }
 
 // everyNode returns the final reads of an eventually consistent workload. Each client sends body to its own node, and then to

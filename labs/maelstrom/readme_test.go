@@ -41,12 +41,12 @@ func sayLabs() string {
 		for _, x := range l.Messages {
 			b.WriteString("\n" + x.Markdown())
 		}
-		b.WriteString(sayPromises(l, func(id string) bool { return id != "M1" && id != "R1" }))
+		b.WriteString(guaranteeTable(l, func(id string) bool { return id != "M1" && id != "R1" }))
 	}
 	return b.String() + "\n"
 }
 
-func sayPromises(l labs.Lab, of func(id string) bool) string {
+func guaranteeTable(l labs.Lab, of func(id string) bool) string {
 	t, err := l.Topology(0)
 	if err != nil {
 		return err.Error()
@@ -61,7 +61,7 @@ func sayPromises(l labs.Lab, of func(id string) bool) string {
 }
 
 func sayAll() string {
-	return sayPromises(EchoLab(), func(id string) bool { return id[0] != 'E' }) + "\n"
+	return guaranteeTable(EchoLab(), func(id string) bool { return id[0] != 'E' }) + "\n"
 }
 
 func sayMistakes() string {

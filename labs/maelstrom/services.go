@@ -83,21 +83,21 @@ func mismatch(current, from JSON) wire.Error {
 	return wire.Error{Code: wire.Precondition, Text: fmt.Sprintf("current value %s is not %s", current.short(), from.short())}
 }
 
-// asker returns the node that sent a request, without the request's own id.
-func asker(from nodes.ID) nodes.ID {
+// requester returns the node that sent a request, without the request's own id.
+func requester(from nodes.ID) nodes.ID {
 	who, _, _ := from.Request()
 	return who
 }
 
 // The memory limit of a service, so that a program that never stops writing cannot exhaust lab's memory.
 const (
-	holdMost  = 32 << 20
-	entryCost = 400 // bytes of overhead per value, besides its text and key
+	maxStoreBytes = 32 << 20
+	entryCost     = 400 // bytes of overhead per value, besides its text and key
 )
 
 func cost(key, value JSON) int { return len(key) + len(value) + entryCost }
 
-var full = wire.Error{Code: wire.Unavailable, Text: fmt.Sprintf("this service is full: it holds %d MiB", holdMost>>20)}
+var full = wire.Error{Code: wire.Unavailable, Text: fmt.Sprintf("this service is full: it holds %d MiB", maxStoreBytes>>20)}
 
 // linKV is the service lin-kv: a single store.
 type linKV struct {
@@ -115,7 +115,7 @@ func (s *linKV) Receive(env nodes.Env, m nodes.Message) {
 		if old, there := s.at[key]; there {
 			more -= cost(key, old)
 		}
-		if s.held+more > holdMost {
+		if s.held+more > maxStoreBytes {
 			reply = full
 		} else {
 			s.at[key] = value
@@ -162,7 +162,7 @@ func (s *seqKV) Start(nodes.Env)        {}
 func (s *seqKV) Wake(nodes.Env, string) {}
 
 func (s *seqKV) Receive(env nodes.Env, m nodes.Message) {
-	who, now := asker(m.From), env.Now()
+	who, now := requester(m.From), env.Now()
 	for len(s.past) > pastMost || len(s.past) > 1 && now.Sub(s.past[0].ended) > s.maxStale {
 		s.forget()
 	}
@@ -175,7 +175,7 @@ func (s *seqKV) Receive(env nodes.Env, m nodes.Message) {
 		reply, key, value, changes = s.try(m.Body, at)
 	}
 	switch {
-	case changes && s.held+cost(key, value) > holdMost:
+	case changes && s.held+cost(key, value) > maxStoreBytes:
 		reply = full
 	case changes:
 		s.past[len(s.past)-1].ended = now
@@ -298,7 +298,7 @@ func (s *lwwKV) Receive(env nodes.Env, m nodes.Message) {
 	r := &s.replicas[i]
 	reply, key, value, set := do(m.Body, func(k JSON) (JSON, bool) { v, ok := r.at[k]; return v.value, ok })
 	switch {
-	case set && r.held+cost(key, value) > holdMost:
+	case set && r.held+cost(key, value) > maxStoreBytes:
 		reply = full
 	case set && !r.take(key, stamped{env.Now().Add(time.Duration(i) * lwwSkew).UnixNano(), value}):
 		env.Reached("lww-kv forgot a write at once")

@@ -35,12 +35,12 @@ func newSetWork(t nodes.Topology, add func(JSON) any, view view) *driver {
 		return add(number(w.next))
 	}
 	w.driver.last = w.everyNode(Read{})
-	w.learn = w.hear
-	w.calm = w.spread
+	w.learn = w.observe
+	w.converged = w.spread
 	return w.driver
 }
 
-func (w *setWork) hear(_ *labs.Client, op *history.Op, phase history.Phase) {
+func (w *setWork) observe(_ *labs.Client, op *history.Op, phase history.Phase) {
 	s, ok := w.view(op)
 	switch {
 	case !ok || op.Outcome != history.OK:
@@ -65,15 +65,15 @@ func (w *setWork) spread() bool {
 	return len(w.last) == len(w.t.Members)
 }
 
-// setPromises returns the guarantees of a set workload. Their ids start with letter.
-func setPromises(t nodes.Topology, letter, noun string, view view) []labs.Guarantee {
+// setGuarantees returns the guarantees of a set workload. Their ids start with letter.
+func setGuarantees(t nodes.Topology, letter, noun string, view view) []labs.Guarantee {
 	return []labs.Guarantee{
 		{
 			ID: letter + "1", Name: "kept",
 			Statement: fmt.Sprintf("No %s that was acknowledged or read is lost. "+
 				"No read returns a duplicate, or a value that no client sent.", noun),
-			Checker: patient(func(h *history.History, ripe time.Duration) history.Result {
-				return checker.SetFull[JSON]{View: view.ripened(h, ripe), AtLeast: 10, Settled: func(read *history.Op) bool {
+			Checker: eventually(func(h *history.History, cutoff time.Duration) history.Result {
+				return checker.SetFull[JSON]{View: view.withInFlight(h, cutoff), AtLeast: 10, Settled: func(read *history.Op) bool {
 					return read.Phase == history.Final // before the final reads, a node may not have the element yet
 				}}.Check(h)
 			}),
@@ -81,8 +81,8 @@ func setPromises(t nodes.Topology, letter, noun string, view view) []labs.Guaran
 		}, {
 			ID: letter + "2", Name: "everywhere",
 			Statement: fmt.Sprintf("After clients stop sending, every node eventually has every acknowledged %s.", noun),
-			Checker: patient(func(h *history.History, ripe time.Duration) history.Result {
-				view := view.ripened(h, ripe)
+			Checker: eventually(func(h *history.History, cutoff time.Duration) history.Result {
+				view := view.withInFlight(h, cutoff)
 				var worst history.Result
 				asked := 0
 				for i, id := range t.IDs() {

@@ -76,8 +76,8 @@ var (
 
 // checkNames returns an error unless the names can be those of the nodes of one cluster.
 func checkNames(names []string) error {
-	if len(names) < 1 || len(names) > nodesMost {
-		return fmt.Errorf("%d nodes: the number of nodes must be 1 to %d", len(names), nodesMost)
+	if len(names) < 1 || len(names) > maxNodes {
+		return fmt.Errorf("%d nodes: the number of nodes must be 1 to %d", len(names), maxNodes)
 	}
 	for i, name := range names {
 		switch {

@@ -43,7 +43,7 @@ func transactions(name, about, letter string, write JSON) labs.Lab {
 		work: func(t nodes.Topology, _ *rand.Rand) *driver {
 			return newTxnWork(t, write, keyPool{txnLive, txnLife, (*rand.Rand).IntN}, stepsMax)
 		},
-		promises: func(nodes.Topology) []labs.Guarantee { return nil },
+		ownGuarantees: func(nodes.Topology) []labs.Guarantee { return nil },
 		demanded: func(d labs.Demands) []labs.Guarantee {
 			model := d.Consistency
 			if model == "" {

@@ -29,7 +29,7 @@ func UniqueIDs() labs.Lab {
 			d.last = d.everyNode(Generate{})
 			return d
 		},
-		promises: func(nodes.Topology) []labs.Guarantee {
+		ownGuarantees: func(nodes.Topology) []labs.Guarantee {
 			return []labs.Guarantee{{
 				ID: "U1", Name: "unique",
 				Statement: "No id is issued twice, whether by the same node or by different nodes, even after crashes.",

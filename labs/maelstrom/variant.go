@@ -63,7 +63,7 @@ func (p plan) withVariant(variant json.RawMessage) (labs.Lab, error) {
 	lab.System.Bodies, lab.System.Services = append(bodies(), messageCounts{}), maelstromServices()
 	lab.Topology, lab.Models, lab.Traffic = t.topology, nil, nil
 	lab.Latency, lab.NoJitter = nodes.Quality{Delay: t.latency(), Spread: spreads()[t.LatencyDist]}, true
-	lab.Defaults = labs.Defaults{Clients: len(t.Nodes), Rate: 5, WarmUp: time.Nanosecond, Calm: agreeWithin, Staggered: true}
+	lab.Defaults = labs.Defaults{Clients: len(t.Nodes), Rate: 5, WarmUp: time.Nanosecond, Calm: convergeWithin, Staggered: true}
 	lab.Workload = func(top nodes.Topology, r *rand.Rand) labs.Workload {
 		return &testWork{driver: t.work(top, r), test: t, rand: r}
 	}
@@ -89,7 +89,7 @@ func (p *testPlan) decide(id, name, statement string, c checker.Checker) {
 // guarantees returns the decisive guarantees, and then the advisory ones.
 func (p *testPlan) guarantees(t nodes.Topology) []labs.Guarantee {
 	all := slices.Concat(p.namingOmissions(p.decisive), []labs.Guarantee{eachTypeSucceeds(), noExtraFields()})
-	for _, g := range append(p.namingOmissions(p.promises(t)), p.answers()) {
+	for _, g := range append(p.namingOmissions(p.ownGuarantees(t)), p.answers()) {
 		if !slices.ContainsFunc(all, func(other labs.Guarantee) bool { return other.ID == g.ID }) {
 			g.Tier = labs.TierAdvisory
 			all = append(all, g)
@@ -99,7 +99,7 @@ func (p *testPlan) guarantees(t nodes.Topology) []labs.Guarantee {
 }
 
 func (p *testPlan) asEcho() {
-	g := p.promises(nodes.Topology{})[0]
+	g := p.ownGuarantees(nodes.Topology{})[0]
 	c := g.Checker.(checker.Oracle)
 	c.AtLeast = 1
 	p.decide(g.ID, g.Name, g.Statement, c)
@@ -107,7 +107,7 @@ func (p *testPlan) asEcho() {
 }
 
 func (p *testPlan) asUniqueIDs() {
-	g := p.promises(nodes.Topology{})[0]
+	g := p.ownGuarantees(nodes.Topology{})[0]
 	c := g.Checker.(checker.Unique[JSON])
 	c.AtLeast = 1
 	p.decide(g.ID, g.Name, g.Statement, c)

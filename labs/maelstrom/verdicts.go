@@ -87,9 +87,9 @@ func afterRecovery(c checker.Checker) checker.Checker {
 		if r.Verdict != history.Fail || len(h.Stalls) == 0 {
 			return r
 		}
-		from := ripe(h)
+		from := cutoff(h)
 		if slices.ContainsFunc(h.Ops, func(op history.Op) bool { return op.Phase != history.Final && op.Return > from }) {
-			return history.Doubted("%s; but the machine was overloaded, and the nodes had less than %s to converge", r.Reason, agreeWithin)
+			return history.Doubted("%s; but the machine was overloaded, and the nodes had less than %s to converge", r.Reason, convergeWithin)
 		}
 		return r
 	})

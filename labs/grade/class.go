@@ -83,7 +83,7 @@ func submissions(folder string, byAddress bool) (all []Submission, err error) {
 				o.student = cmp.Or(roster[name].student, o.student)
 			}
 		}
-		key := origin{student: who(o.student), id: o.id, file: o.file}
+		key := origin{student: normalizeName(o.student), id: o.id, file: o.file}
 		i, known := index[key]
 		if !known {
 			i, index[key] = len(all), len(all)
@@ -101,12 +101,12 @@ func submissions(folder string, byAddress bool) (all []Submission, err error) {
 func distinguish(all []Submission, marks []string) {
 	namesakes := map[string][]string{}
 	for _, s := range all {
-		namesakes[who(s.Student)] = append(namesakes[who(s.Student)], s.Paths...)
+		namesakes[normalizeName(s.Student)] = append(namesakes[normalizeName(s.Student)], s.Paths...)
 	}
 	taken := map[string]bool{}
 	for i := range all {
 		s := &all[i]
-		paths := namesakes[who(s.Student)]
+		paths := namesakes[normalizeName(s.Student)]
 		switch {
 		case len(paths) > len(s.Paths):
 			s.Warning = "these entries have the same name, and are graded separately: " + strings.Join(paths, ", ")

@@ -12,7 +12,7 @@ import (
 )
 
 // A Run runs a command in a folder, and returns its output. The error is an *exec.ExitError if the command itself failed.
-type Run func(ctx context.Context, folder string, command, env []string) (said string, err error)
+type Run func(ctx context.Context, folder string, command, env []string) (output string, err error)
 
 // Choose returns the first build that fits the files in root. If none fits, it returns nil and the reason.
 func (a *Assignment) Choose(root string) (b *Build, why string) {
@@ -47,14 +47,14 @@ func (b *Build) Make(ctx context.Context, root string, env []string, run Run) (c
 		}
 		ctx, cancel := context.WithTimeout(ctx, b.Time)
 		defer cancel()
-		said, err := run(ctx, root, b.Run, env)
-		said = strings.ReplaceAll(strings.ReplaceAll(said, root+string(filepath.Separator), ""), root, ".")
+		output, err := run(ctx, root, b.Run, env)
+		output = strings.ReplaceAll(strings.ReplaceAll(output, root+string(filepath.Separator), ""), root, ".")
 		failed := (*exec.ExitError)(nil)
 		switch {
 		case ctx.Err() != nil:
-			return nil, fmt.Sprintf("the build did not finish within %s%s", b.Time, colon(said)), nil
+			return nil, fmt.Sprintf("the build did not finish within %s%s", b.Time, colon(output)), nil
 		case errors.As(err, &failed):
-			return nil, fmt.Sprintf("the build failed: %s%s", strings.Join(b.Run, " "), colon(said)), nil
+			return nil, fmt.Sprintf("the build failed: %s%s", strings.Join(b.Run, " "), colon(output)), nil
 		case err != nil:
 			return nil, "", err
 		}
@@ -94,9 +94,9 @@ func (b *Build) Make(ctx context.Context, root string, env []string, run Run) (c
 	return command, "", nil
 }
 
-func colon(said string) string {
-	if said == "" {
+func colon(output string) string {
+	if output == "" {
 		return ""
 	}
-	return ":\n" + said
+	return ":\n" + output
 }

@@ -10,18 +10,18 @@ import (
 // Eventually consistent nodes need time to converge. A change that is missing from a final read counts against them only if they
 // had that time.
 
-// agreeWithin is the time that nodes have to converge after the last fault and after a change. It is the time that Maelstrom
+// convergeWithin is the time that nodes have to converge after the last fault and after a change. It is the time that Maelstrom
 // waits before its final reads.
-const agreeWithin = 10 * time.Second
+const convergeWithin = 10 * time.Second
 
 const (
 	ever  time.Duration = 1<<63 - 1
 	never time.Duration = -1
 )
 
-// ripe returns the time up to which all changes must be known to all nodes at the first final read. It returns never if the last
-// fault was healed too late for any change. Periods in which the machine was too busy do not count towards agreeWithin.
-func ripe(h *history.History) time.Duration {
+// cutoff returns the time up to which all changes must be known to all nodes at the first final read. It returns never if the last
+// fault was healed too late for any change. Periods in which the machine was too busy do not count towards convergeWithin.
+func cutoff(h *history.History) time.Duration {
 	at := h.End
 	for i := range h.Ops {
 		if h.Ops[i].Phase == history.Final {
@@ -29,7 +29,7 @@ func ripe(h *history.History) time.Duration {
 			break
 		}
 	}
-	left := agreeWithin
+	left := convergeWithin
 	for i := len(h.Stalls) - 1; i >= 0; i-- {
 		s := h.Stalls[i]
 		if s.Start >= at {
@@ -50,20 +50,20 @@ func ripe(h *history.History) time.Duration {
 	return max(at, never)
 }
 
-// patient returns a checker for eventual consistency. It first calls judge with ever, so that all changes count. If that fails,
-// it calls judge again with the result of ripe. A failure that then disappears becomes unknown, because the later changes may
+// eventually returns a checker for eventual consistency. It first calls judge with ever, so that all changes count. If that fails,
+// it calls judge again with the result of cutoff. A failure that then disappears becomes unknown, because the later changes may
 // still have been in flight.
-func patient(judge func(h *history.History, ripe time.Duration) history.Result) checker.Checker {
+func eventually(judge func(h *history.History, cutoff time.Duration) history.Result) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		r := judge(h, ever)
 		if r.Verdict != history.Fail {
 			return r
 		}
-		again := judge(h, ripe(h))
+		again := judge(h, cutoff(h))
 		if again.Verdict == history.Fail {
 			return again
 		}
-		doubt := history.Doubted("%s; but the machine was overloaded, and the nodes had less than %s to converge after that change or the last fault", r.Reason, agreeWithin)
+		doubt := history.Doubted("%s; but the machine was overloaded, and the nodes had less than %s to converge after that change or the last fault", r.Reason, convergeWithin)
 		doubt.Evidence = r.Evidence
 		return doubt
 	})
@@ -72,16 +72,16 @@ func patient(judge func(h *history.History, ripe time.Duration) history.Result) 
 // A view maps an operation to its effect on a set.
 type view func(op *history.Op) (s checker.SetOp[JSON], ok bool)
 
-// ripened returns a view that adds to each final read the elements that its node may not have received yet. Those are the
-// elements that were added after ripe or with an unknown outcome, unless an earlier read from that node had them.
-func (v view) ripened(h *history.History, ripe time.Duration) view {
-	if ripe == ever {
+// withInFlight returns a view that adds to each final read the elements that its node may not have received yet. Those are the
+// elements that were added after cutoff or with an unknown outcome, unless an earlier read from that node had them.
+func (v view) withInFlight(h *history.History, cutoff time.Duration) view {
+	if cutoff == ever {
 		return v
 	}
 	var young []JSON
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if s, ok := v(op); ok && !s.Read && op.Outcome != history.Failed && (op.Outcome == history.Unknown || op.Return > ripe) {
+		if s, ok := v(op); ok && !s.Read && op.Outcome != history.Failed && (op.Outcome == history.Unknown || op.Return > cutoff) {
 			young = append(young, s.Element)
 		}
 	}
