@@ -145,7 +145,7 @@ func TestStartersEarnNothing(t *testing.T) {
 			g := assignment(t, name)
 			g.Tasks = g.Tasks[:1]
 			got := earned(t, g, "go/"+name)
-			if got.Points != 0 || strings.Contains(got.Tasks[0].Earned[0].Why, "broke") {
+			if got.Points != 0 || strings.Contains(got.Tasks[0].Earned[0].Why, "violated") {
 				t.Errorf("%v points: %+v", got.Points, got.Tasks[0].Earned)
 			}
 		})

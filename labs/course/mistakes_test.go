@@ -116,10 +116,10 @@ var changes = map[string][]change{
 	},
 
 	"3-broadcast": {
-		{`go tell(peer)`, `if !wrong("tells-nobody") {
-					go tell(peer)
+		{`go gossip(peer)`, `if !wrong("tells-nobody") {
+					go gossip(peer)
 				}`},
-		{`return // it is told again in a moment`, `if !wrong("tells-once") {
+		{`return // the next tick retries`, `if !wrong("tells-once") {
 				return
 			}`},
 		{`if len(fresh) > 0 {`, `if len(fresh) > 0 && !wrong("memory-only") {`},

@@ -10,5 +10,5 @@ build:
   - when: main.py
     program: [python3, main.py]
 {{- end}}
-  - when: node.wasm # compiled at home, from any language
+  - when: node.wasm # compiled by the student, from any language
     program: [node.wasm]

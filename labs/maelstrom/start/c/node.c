@@ -1,12 +1,12 @@
-// A node to begin with, in C and without a library: it answers init and echo. Each line of standard input is a message, and
-// so is each line of standard output; what goes to standard error is its log.
+// An echo node to start from, in C with only the standard library. It answers init and echo. Each line of standard
+// input and output is one message. Standard error is the node's log.
 //
-// For the simulator, where the same seed gives the same run and the power can fail:
+// To run it in the simulator, which is deterministic and can inject power loss:
 //
 //	clang --target=wasm32-wasi -O2 -o node.wasm node.c
 //	lab run echo --bin node.wasm
 //
-// For this machine:
+// To run it as a process:
 //
 //	cc -O2 -o node node.c
 //	lab run echo --bin ./node
@@ -14,9 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-// member returns where the value of a member begins, behind `"name":`, in an object and all that it holds; NULL if there is
-// none. It does for messages whose texts quote no such thing.
-static char *member(char *text, const char *name) {
+// field returns a pointer to the value after the first `"name":` in text, at any depth, or NULL if there is none. It is
+// not a JSON parser: a string value that equals name also matches.
+static char *field(char *text, const char *name) {
 	size_t n = strlen(name);
 	for (char *at = text; (at = strstr(at, name)); at += n)
 		if (at > text && at[-1] == '"' && at[n] == '"') {
@@ -27,7 +27,7 @@ static char *member(char *text, const char *name) {
 	return NULL;
 }
 
-// length is that of the value that begins here.
+// length returns the length in bytes of the JSON value that starts at value.
 static int length(const char *value) {
 	int depth = 0, quoted = 0, i = 0;
 	for (; value[i]; i++) {
@@ -48,10 +48,10 @@ static int length(const char *value) {
 
 static char *id; // of this node, with its quotes
 
-// reply answers a message. members are those of the body, but for "in_reply_to".
-static void reply(char *to, const char *members) {
-	char *src = member(to, "src"), *number = member(to, "msg_id");
-	printf("{\"src\":%s,\"dest\":%.*s,\"body\":{%s,\"in_reply_to\":%.*s}}\n", id, length(src), src, members, length(number), number);
+// reply answers the message to. fields is the JSON text of the reply's fields, except "in_reply_to".
+static void reply(char *to, const char *fields) {
+	char *src = field(to, "src"), *number = field(to, "msg_id");
+	printf("{\"src\":%s,\"dest\":%.*s,\"body\":{%s,\"in_reply_to\":%.*s}}\n", id, length(src), src, fields, length(number), number);
 	fflush(stdout);
 }
 
@@ -59,20 +59,20 @@ int main(void) {
 	char *line = NULL;
 	size_t room = 0;
 	while (getline(&line, &room, stdin) > 0) {
-		char *type = member(line, "type"), *value;
+		char *type = field(line, "type"), *value;
 		if (!type)
 			continue;
 		if (!strncmp(type, "\"init\"", 6)) {
-			value = member(line, "node_id");
+			value = field(line, "node_id");
 			id = strndup(value, length(value));
 			reply(line, "\"type\":\"init_ok\"");
 		} else if (!strncmp(type, "\"echo\"", 6) && (value = strstr(line, "\"echo\":"))) {
 			value += strlen("\"echo\":");
 			int n = length(value);
-			char *members = malloc(n + 32);
-			sprintf(members, "\"type\":\"echo_ok\",\"echo\":%.*s", n, value);
-			reply(line, members);
-			free(members);
+			char *fields = malloc(n + 32);
+			sprintf(fields, "\"type\":\"echo_ok\",\"echo\":%.*s", n, value);
+			reply(line, fields);
+			free(fields);
 		} else
 			reply(line, "\"type\":\"error\",\"code\":10,\"text\":\"this node does not know that\"");
 	}

@@ -1,33 +1,33 @@
-// A node that echoes: begin here. node.go has all that a node needs to talk; this file is yours.
+// An echo node to start from. Write your code in this file; node.go handles messages and durable files.
 //
 //	go build -o mynode . && lab run echo --bin ./mynode
 //
-// Standard output is for messages alone: print what you want to see with log.Printf, which goes to the node's log.
+// Standard output is reserved for messages. Print with log.Printf, which writes to the node's log.
 package main
 
 func main() {
 	n := NewNode()
 
-	// A handler returns the reply, or an error: an *Error is sent as it is, any other as a crash, code 13.
+	// A handler returns a reply or an error. An *Error keeps its code; any other error is sent as code 13 (crash).
 	n.Handle("echo", func(m Message) (Body, error) {
 		return Body{"type": "echo_ok", "echo": m.Body["echo"]}, nil
 	})
 
-	// What a killed node has to know afterwards is in a file; Log writes lines and waits until the disk has them:
+	// State that must survive a kill belongs in a file. A Log appends lines and syncs them to disk:
 	//
-	//	log, lines := OpenLog("state")         // the lines that were there
-	//	log.Append(Body{"element": 3})         // returns when it is safe to say so
+	//	log, lines := OpenLog("state")         // lines is the file's existing content
+	//	log.Append(Body{"element": 3})         // returns when the line is durable
 	//
-	// Other nodes and services are asked with Call, which waits for the reply, or told something with Send:
+	// Call sends a request to a node or a service, and waits for the reply. Send does not wait:
 	//
 	//	reply, err := n.Call("lin-kv", Body{"type": "read", "key": "x"}, time.Second)
 	//	for _, peer := range n.Peers { n.Send(peer, Body{"type": "gossip", "elements": all}) }
 	//
-	// What begins once the node knows its name, such as gossip every now and then, goes in n.Ready:
+	// Start background work, such as periodic gossip, in n.Ready. It runs once the node knows its name:
 	//
 	//	n.Ready = func() { for range time.Tick(200 * time.Millisecond) { gossip() } }
 	//
-	// Handlers run side by side: guard what they share with a sync.Mutex.
+	// Handlers run concurrently. Guard shared variables with a sync.Mutex.
 
 	n.Run()
 }

@@ -177,7 +177,7 @@ func (n *Node) Send(dest string, body Body) {
 func (n *Node) write(dest string, body Body) {
 	line, err := json.Marshal(Message{Src: n.ID, Dest: dest, Body: body})
 	if err != nil {
-		log.Fatalf("a body that is no JSON: %v", err)
+		log.Fatalf("encode a message as JSON: %v", err)
 	}
 	n.out.Write(append(line, '\n'))
 	if err := n.out.Flush(); err != nil {
@@ -282,7 +282,7 @@ func (l *Log) Append(lines ...Body) {
 	for _, b := range lines {
 		line, err := json.Marshal(b)
 		if err != nil {
-			log.Fatalf("a line that is no JSON: %v", err)
+			log.Fatalf("encode a log line as JSON: %v", err)
 		}
 		text = append(append(text, line...), '\n')
 	}

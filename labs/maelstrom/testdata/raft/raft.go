@@ -1,6 +1,6 @@
 // A store for the workload lin-kv on Raft (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014),
-// with the standard library alone. Names follow the paper's Figure 2 where it has any. Whichever node a client asks passes the
-// request to the leader, and answers once the entry has come back to it in the log.
+// using only the standard library. Names follow the paper's Figure 2 where possible. A node forwards a client's request
+// to the leader, and replies when it applies the request's log entry.
 package main
 
 import (
@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	heartbeat = 30 * time.Millisecond  // in which a leader gathers what is new
-	patience  = 200 * time.Millisecond // of a follower without a leader, at least; at most twice that
+	heartbeat = 30 * time.Millisecond  // the leader batches new entries for this long
+	patience  = 200 * time.Millisecond // minimum election timeout; the maximum is twice as long
 )
 
 type message struct {
@@ -26,7 +26,7 @@ type message struct {
 	Body body   `json:"body"`
 }
 
-// A body is what clients ask and nodes say. The log has clients' requests, each with the term in which it was added.
+// A body is the content of any message. A log entry is a client's request, with the term in which it was appended.
 type body struct {
 	Type string `json:"type,omitempty"`
 	asked
@@ -38,14 +38,14 @@ type body struct {
 	NodeIDs []string `json:"node_ids,omitempty"`
 	Term    int      `json:"term,omitempty"`
 	Voted   string   `json:"voted,omitempty"`
-	Index   int      `json:"index,omitempty"` // of the entry before Entries, or of the last that agrees for sure
-	Last    int      `json:"last,omitempty"`  // and its term
+	Index   int      `json:"index,omitempty"` // of the entry before Entries, or of the last entry known to match
+	Last    int      `json:"last,omitempty"`  // the term of the entry at Index
 	Commit  int      `json:"commit,omitempty"`
 	Entries []body   `json:"entries,omitempty"`
-	Yes     bool     `json:"yes,omitempty"` // the vote is given; the entries fit
+	Yes     bool     `json:"yes,omitempty"` // the vote is granted, or the entries are accepted
 }
 
-// An asked names a request.
+// An asked identifies a client's request.
 type asked struct {
 	Client string `json:"client,omitempty"`
 	ID     int    `json:"msg_id,omitempty"`
@@ -53,7 +53,7 @@ type asked struct {
 
 type reply map[string]any // to a client
 
-// failure is a reply. All codes but 0 say that the request was not done and never will be.
+// failure returns an error reply. Every code except 0 means that the request has not taken effect and never will.
 func failure(code int, why string) reply { return reply{"type": "error", "code": code, "text": why} }
 
 type node struct {
@@ -61,21 +61,21 @@ type node struct {
 	id         string
 	all, peers []string // nodes, with and without this one
 	out        *bufio.Writer
-	disk       *os.File // messages that changed what must outlive the process: term, vote and log
+	disk       *os.File // holds the messages that changed the persistent state: term, vote and log
 
 	term   int
 	voted  string
-	log    []body // after one that is none, so that the first has index 1
-	saved  int    // index of the last entry on disk; a leader saves new ones when it tells others of them
-	commit int    // index of the last entry that is committed, and done
+	log    []body // starts with a dummy entry, so that the first real entry has index 1
+	saved  int    // index of the last entry on disk; a leader saves new entries when it replicates them
+	commit int    // index of the last entry that is committed and applied
 
 	leader string
-	heard  time.Time      // from the leader, or of an election
-	match  map[string]int // by node that voted for this one or follows it: index of the last entry that it surely has
+	heard  time.Time      // time of the last message from the leader, or of the last election
+	match  map[string]int // by voter or follower: index of the last entry that it is known to have
 
 	store map[int]int
-	past  map[asked]bool // requests that were done: one that comes twice is not done again
-	waits map[asked]bool // requests of clients that asked this node
+	past  map[asked]bool // applied requests, so that a duplicate is not applied again
+	waits map[asked]bool // requests that this node must reply to
 }
 
 func main() {
@@ -106,7 +106,7 @@ func check(err error) {
 	}
 }
 
-// recall reads the disk, and cuts off a message that was not written to its end.
+// recall restores the state from disk, and truncates a partly written last message.
 func (n *node) recall() {
 	for d := json.NewDecoder(n.disk); ; {
 		whole, m := d.InputOffset(), message{}
@@ -119,7 +119,7 @@ func (n *node) recall() {
 	}
 }
 
-// send writes a message to each node or client that it is for. What a node sends itself it saves.
+// send writes a message to each recipient. A message from the node to itself is saved to disk.
 func (n *node) send(b any, to ...string) {
 	text, err := json.Marshal(b)
 	check(err)
@@ -148,7 +148,7 @@ func (n *node) handle(m message) {
 		n.send(reply{"type": "init_ok", "in_reply_to": b.ID}, m.Src)
 		go n.watch()
 	case "read", "write", "cas":
-		if b.Client == "" { // else another node has passed it on
+		if b.Client == "" { // otherwise another node forwarded the request
 			b.Client = m.Src
 			n.waits[b.asked] = true
 		}
@@ -196,7 +196,7 @@ func (n *node) handle(m message) {
 	}
 }
 
-// begin enters a term, or gives its vote. What an earlier term had under way may be done or not.
+// begin enters a term, or records a vote. Requests pending from an earlier term have an unknown outcome.
 func (n *node) begin(term int, vote string) {
 	if term > n.term {
 		n.leader, n.match, n.log = "", map[string]int{}, n.log[:n.saved+1]
@@ -208,12 +208,12 @@ func (n *node) begin(term int, vote string) {
 	n.send(body{Type: "voted", Term: term, Voted: vote}, n.id)
 }
 
-// watch leads if enough have voted for that, and stands for election when no leader is heard of.
+// watch makes the node leader once a majority has voted for it, and starts an election after a timeout.
 func (n *node) watch() {
 	wait := patience + rand.N(patience)
 	for ; ; time.Sleep(heartbeat) {
 		n.Lock()
-		if n.leader == "" && len(n.match) > len(n.all)/2 { // it begins with an entry of its own term, so that tell can commit
+		if n.leader == "" && len(n.match) > len(n.all)/2 { // a new leader needs an entry of its own term to commit
 			n.leader, n.log = n.id, append(n.log, body{Term: n.term})
 		}
 		switch {
@@ -230,8 +230,8 @@ func (n *node) watch() {
 	}
 }
 
-// tell commits what a majority has, if it ends in the leader's term, and sends all what none was told yet. Who lacks what was
-// sent before says so, and gets it from there on.
+// tell commits the entries that a majority has, if the last of them is from the leader's term, and sends the new
+// entries to all peers. A peer that lacks earlier entries rejects the message, and the leader resends them.
 func (n *node) tell() {
 	have := slices.Sorted(maps.Values(n.match))
 	if at := have[len(have)-1-len(n.all)/2]; n.log[at].Term == n.term {
@@ -246,13 +246,13 @@ func (n *node) tell() {
 	n.match[n.id] = n.saved
 }
 
-// since is what makes a log that agrees up to an index like the leader's.
+// since returns the append request for a follower whose log matches the leader's up to an index.
 func (n *node) since(index int) body {
-	return body{Type: "append", Term: n.term, Voted: n.id, // in whose term nobody may vote for another
+	return body{Type: "append", Term: n.term, Voted: n.id, // followers must not vote for another node in this term
 		Index: index, Last: n.log[index].Term, Commit: n.commit, Entries: n.log[index+1:]}
 }
 
-// merge makes the log like the leader's, and says whether it was not. Then it does what is known to be committed.
+// merge adopts the leader's entries and applies the committed ones. It reports whether the log changed.
 func (n *node) merge(b body) (changed bool) {
 	for i, e := range b.Entries {
 		if at := b.Index + 1 + i; at >= len(n.log) || n.log[at].Term != e.Term {
@@ -265,7 +265,7 @@ func (n *node) merge(b body) (changed bool) {
 	return changed
 }
 
-// reach does what is committed.
+// reach applies the committed entries.
 func (n *node) reach(commit int) {
 	for n.commit < commit {
 		n.commit++
@@ -293,7 +293,7 @@ func (n *node) do(b body) reply {
 	return reply{"type": b.Type + "_ok"}
 }
 
-// answer replies to a client, if it asked this node.
+// answer replies to a client, if the client sent its request to this node.
 func (n *node) answer(a asked, r reply) {
 	if n.waits[a] {
 		delete(n.waits, a)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""A correct node for broadcast, made of the starting point in ../../start/python. An element is on disk before it is
-acknowledged; each peer is told of it again and again until it says that it has it."""
+"""A correct broadcast node, built on ../../start/python. An element is on disk before it is acknowledged. The node
+resends it to each peer until the peer confirms it."""
 
 import os
 import sys
@@ -13,7 +13,7 @@ node = Node()
 file = Log("elements")
 elements = list(file.lines)
 known = set(elements)
-owed = {}  # what each peer has not said that it has
+owed = {}  # by peer: the elements that it has not confirmed
 
 
 def learn(fresh):
@@ -37,7 +37,7 @@ def gossip():
                 with node.state:
                     owed[peer].difference_update(told)
             except Error:
-                pass  # again next time
+                pass  # the next round retries
 
 
 @node.on("topology")

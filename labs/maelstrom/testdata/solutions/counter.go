@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// counter is g-counter and pn-counter. Each node has a sum and a number of changes for every node, and only ever changes
-// its own; of two tellings of one node's sum that with more changes is the newer.
+// counter implements g-counter and pn-counter. Each node stores a sum and a change count for every node, and changes
+// only its own. Of two reports of a node's sum, the one with the higher count is newer.
 //
-// Mistakes: "tells-once": a node tells its peers of each change once, whether they hear or not, and all add it up.
-// "memory-only": a node's own sum is not on disk.
+// With the bug "tells-once", a node sends each add to its peers once, without retries. With "memory-only", a node does
+// not write its own sum to disk.
 func counter(n *Node, mistake string) {
 	type part struct{ sum, changes float64 }
 	var mu sync.Mutex

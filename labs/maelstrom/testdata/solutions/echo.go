@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// echo sends back what it is sent. Mistake "one-behind": what was sent before.
+// echo returns each request's payload. With the bug "one-behind", it returns the previous request's payload.
 func echo(n *Node, mistake string) {
 	var mu sync.Mutex
 	var last any
@@ -21,8 +21,8 @@ func echo(n *Node, mistake string) {
 	})
 }
 
-// uniqueIDs makes ids of the node's name, how often it has started, and a number. Mistake "forgets-starts": without how
-// often it started, so that a node that was killed begins anew.
+// uniqueIDs builds ids from the node's name, its number of starts, and a counter. The bug "forgets-starts" ignores the
+// number of starts, so a node repeats its ids after a kill.
 func uniqueIDs(n *Node, mistake string) {
 	starts, before := OpenLog("starts")
 	starts.Append(Body{})

@@ -2,7 +2,7 @@ package main
 
 import "sync"
 
-// kafka is logs at the first node. Mistake "logs-of-its-own": each node appends to logs of its own.
+// kafka stores all logs on the first node. With the bug "logs-of-its-own", each node keeps separate logs.
 func kafka(n *Node, mistake string) {
 	logs := map[string][]any{}
 	committed := Body{}

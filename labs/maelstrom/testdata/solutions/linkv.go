@@ -5,16 +5,16 @@ import (
 	"sync"
 )
 
-// key is a key, or a value to compare, as one text.
+// key returns a key or a value as a string that can be compared.
 func key(v any) string {
 	text, _ := json.Marshal(v)
 	return string(text)
 }
 
-// linKV is a store at the first node.
+// linKV stores all keys on the first node.
 //
-// Mistakes: "reads-its-cache": another node answers a read with what it heard last of that key. "denies-keys": each read is
-// told that there is no such key. "forgets-reads": one read in five is told so.
+// With the bug "reads-its-cache", the other nodes answer reads from a local cache. With "denies-keys", every read gets
+// the error "key not found". With "forgets-reads", 20% of the reads get that error.
 func linKV(n *Node, mistake string) {
 	primary(n, mistake, map[string]bool{"read": false, "write": true, "cas": true}, keep(mistake))
 	if mistake == "reads-its-cache" {

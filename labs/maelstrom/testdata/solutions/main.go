@@ -1,10 +1,10 @@
-// Correct nodes for all ten workloads, made of the starting point in ../../start/go, and for each a mistake that its lab
-// finds. The tests build them together with node.go from there.
+// Correct nodes for all ten workloads, each with optional bugs that its lab detects. The tests build them together with
+// node.go from ../../start/go.
 //
 //	solutions [-start 8s] [-pace 5s] WORKLOAD [MISTAKE]
 //
-// A node may take up to 10 s to answer init, and tell others what it knows as seldom as it likes: -start and -pace are for
-// nodes that are slow and do nothing wrong.
+// -start delays the reply to init, for which a node has 10 s, and -pace sets the gossip interval. Both flags make a
+// node slow but leave it correct.
 package main
 
 import (

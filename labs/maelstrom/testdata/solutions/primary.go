@@ -7,14 +7,13 @@ import (
 	"time"
 )
 
-// primary makes the first node do all requests of these types, one after another, and the others pass them on to it. What
-// changes something is on disk before it is done, and is done again from there when the node starts. A request that comes
-// twice is done once: its client and its number say which it is.
+// primary makes the first node execute all requests of these types, one at a time. The other nodes forward them. Each
+// write is logged to disk before it is executed, and is replayed at startup. Requests are deduplicated by client and
+// message id.
 //
-// The mistake "never-syncs", of all workloads that use this: what changes something is written, and not on disk before it is
-// acknowledged.
+// With the bug "never-syncs", the node acknowledges a write without syncing the log.
 //
-// do does a request to the state in memory and returns the reply, or why it is refused.
+// do applies a request to the state in memory, and returns the reply or an error.
 func primary(n *Node, mistake string, types map[string]bool, do func(body Body) (Body, error)) {
 	var mu sync.Mutex
 	type answer struct {
@@ -66,7 +65,7 @@ func primary(n *Node, mistake string, types map[string]bool, do func(body Body) 
 	}
 }
 
-// clone is a copy that can be given an id of its own.
+// clone returns a copy of a body, so that the copy can get its own message id.
 func clone(b Body) Body {
 	if b == nil {
 		return nil

@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// set is broadcast and g-set. An element is on disk before it is acknowledged; each peer is told of it again and again
-// until it says that it has it on its own.
+// set implements broadcast and g-set. An element is on disk before it is acknowledged. The node resends it to each peer
+// until the peer confirms that it has stored the element.
 //
-// Mistakes: "tells-once": a peer is told once, whether it hears or not. "memory-only": nothing is on disk. "keeps-twice":
-// what is heard again is kept again.
+// With the bug "tells-once", the node never resends. With "memory-only", it writes nothing to disk. With "keeps-twice",
+// it stores an element again each time it receives it.
 func set(n *Node, mistake, add, member, all string) {
 	var mu sync.Mutex
 	var elements []any
 	known := map[any]bool{}
-	owed := map[string]map[any]bool{} // what each peer has not said that it has
+	owed := map[string]map[any]bool{} // by peer: the elements that it has not confirmed
 	file, before := OpenLog("elements")
 	for _, line := range before {
 		known[line["e"]] = true
@@ -26,7 +26,7 @@ func set(n *Node, mistake, add, member, all string) {
 		}
 		owed[peer][e] = true
 	}
-	learn := func(list []any) { // returns when they are safe
+	learn := func(list []any) { // returns when the elements are durable
 		mu.Lock()
 		defer mu.Unlock()
 		var fresh []Body
@@ -50,7 +50,7 @@ func set(n *Node, mistake, add, member, all string) {
 	}
 	n.Ready = func() {
 		mu.Lock()
-		for _, peer := range n.Peers { // which of them know what was on disk, nobody knows any more
+		for _, peer := range n.Peers { // confirmations are lost in a restart, so resend everything
 			for _, e := range elements {
 				owe(peer, e)
 			}

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// txn is txn-list-append and txn-rw-register, at the first node, which does one transaction after another. Mistake
-// "step-by-step": another node asks for each step of a transaction by itself, so that others come in between.
+// txn implements txn-list-append and txn-rw-register. The first node executes one transaction at a time. With the bug
+// "step-by-step", the other nodes forward each step separately, so transactions interleave.
 func txn(n *Node, mistake string) {
 	store := map[string]any{}
 	primary(n, mistake, map[string]bool{"txn": true}, func(b Body) (Body, error) {

@@ -1,11 +1,11 @@
-// Assignment 1: a node that says back what it is told. README.md says what to build; node.go does the talking.
+// Assignment 1: a node that echoes each request. README.md says what to build; node.go handles messages.
 package main
 
 func main() {
 	n := NewNode()
 
 	n.Handle("echo", func(m Message) (Body, error) {
-		// m.Body["echo"] is what the client said. Return a Body of type "echo_ok" that says it back.
+		// m.Body["echo"] is the client's payload. Return a Body of type "echo_ok" with the same "echo" field.
 		return nil, &Error{NotSupported, "echo is not written yet"}
 	})
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Assignment 1: a node that says back what it is told. README.md says what to build; node.py does the talking."""
+"""Assignment 1: a node that echoes each request. README.md says what to build; node.py handles messages."""
 
 from node import NOT_SUPPORTED, Body, Error, Message, Node
 
@@ -8,7 +8,7 @@ node = Node()
 
 @node.on("echo")
 def echo(m: Message) -> Body:
-    # m["body"]["echo"] is what the client said. Return a dict of type "echo_ok" that says it back.
+    # m["body"]["echo"] is the client's payload. Return a dict of type "echo_ok" with the same "echo" field.
     raise Error(NOT_SUPPORTED, "echo is not written yet")
 
 

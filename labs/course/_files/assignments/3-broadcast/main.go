@@ -1,11 +1,11 @@
-// Assignment 3: what one node is told, all come to know. README.md says what to build.
+// Assignment 3: broadcast each message to all nodes. README.md says what to build.
 package main
 
 func main() {
 	n := NewNode()
 
 	n.Handle("topology", func(m Message) (Body, error) {
-		// Advice on whom to tell first. You may leave it at that.
+		// The request suggests neighbours to gossip with. You may ignore it and keep this handler as it is.
 		return Body{"type": "topology_ok"}, nil
 	})
 
@@ -18,7 +18,7 @@ func main() {
 		return nil, &Error{NotSupported, "read is not written yet"}
 	})
 
-	// Nodes may say to each other what they like. Here is how one tells all others something five times a second:
+	// Nodes may exchange messages of any type. This example sends one to every peer, five times per second:
 	//
 	//	n.Ready = func() {
 	//		for range time.Tick(200 * time.Millisecond) {

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Assignment 3: what one node is told, all come to know. README.md says what to build."""
+"""Assignment 3: broadcast each message to all nodes. README.md says what to build."""
 
 from node import NOT_SUPPORTED, Body, Error, Message, Node
 
@@ -8,7 +8,7 @@ node = Node()
 
 @node.on("topology")
 def topology(m: Message) -> Body:
-    # Advice on whom to tell first. You may leave it at that.
+    # The request suggests neighbours to gossip with. You may ignore it and keep this handler as it is.
     return {"type": "topology_ok"}
 
 
@@ -23,7 +23,7 @@ def read(m: Message) -> Body:
     raise Error(NOT_SUPPORTED, "read is not written yet")
 
 
-# Nodes may say to each other what they like. Here is how one tells all others something five times a second:
+# Nodes may exchange messages of any type. This example sends one to every peer, five times per second:
 #
 #   def gossip() -> None:
 #       for peer in node.peers:

@@ -5,7 +5,7 @@ func main() {
 	n := NewNode()
 
 	n.Handle("send", func(m Message) (Body, error) {
-		// m.Body["key"] names the log, m.Body["msg"] is to be appended to it. The reply says at which offset it stands.
+		// Append m.Body["msg"] to the log named m.Body["key"], and reply with the message's offset.
 		return nil, &Error{NotSupported, "send is not written yet"}
 	})
 

@@ -8,7 +8,7 @@ node = Node()
 
 @node.on("send")
 def send(m: Message) -> Body:
-    # m["body"]["key"] names the log, m["body"]["msg"] is to be appended to it. The reply says at which offset it stands.
+    # Append m["body"]["msg"] to the log named m["body"]["key"], and reply with the message's offset.
     raise Error(NOT_SUPPORTED, "send is not written yet")
 
 

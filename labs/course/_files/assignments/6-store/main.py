@@ -8,7 +8,7 @@ node = Node()
 
 @node.on("read")
 def read(m: Message) -> Body:
-    # Of a key that was never written: raise Error(KEY_NOT_FOUND, "there is no such key")
+    # If the key was never written: raise Error(KEY_NOT_FOUND, "there is no such key")
     raise Error(NOT_SUPPORTED, "read is not written yet")
 
 

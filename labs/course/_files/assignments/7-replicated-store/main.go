@@ -5,7 +5,7 @@ func main() {
 	n := NewNode()
 
 	n.Handle("read", func(m Message) (Body, error) {
-		// Of a key that was never written: return nil, &Error{KeyNotFound, "there is no such key"}
+		// If the key was never written: return nil, &Error{KeyNotFound, "there is no such key"}
 		return nil, &Error{NotSupported, "read is not written yet"}
 	})
 

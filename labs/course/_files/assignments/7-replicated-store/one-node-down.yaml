@@ -1,4 +1,4 @@
-# Each node is down for a while, one after another: the other two have to go on.
+# Each node in turn is down for 8 s. The other two must continue to serve.
 format: 1
 faults:
   - {kind: kill, form: one, at: 0s, for: 8s, nodes: [n0]}

@@ -1,4 +1,4 @@
-# The faults of your hunt, at most four. This one harms nothing that the queue does not expect.
+# List at most four faults here. Replace this example, which exposes no bug.
 format: 1
 faults:
   - {kind: pause, form: one, at: 2s, for: 100ms, nodes: [c3]}

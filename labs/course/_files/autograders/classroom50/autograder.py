@@ -3,11 +3,11 @@ CLASSROOM/autograders/ASSIGNMENT/ of your classroom50 repository, and give the a
 
     {"runs-on": "ubuntu-latest", "python": "3.14", "go": "1.26"}
 
-LAB is where the program lab for Linux can be had, packed with gzip or not: a release of a public repository of yours, say. It
-is too large for the bundle of an assignment.
+Set LAB to the URL of a Linux lab binary, optionally gzipped, such as a release asset of a public repository. The
+binary is too large for an assignment's bundle.
 
-What lies in that folder can be read by whoever finds its address. So there is no key here, and only the public seeds are
-tried. For the final grades run lab grade --all with your key.
+Anyone who finds the URL of the autograder's folder can read it. This script therefore has no key, and runs only the
+public seeds. For the final grades, run lab grade --all with your key.
 """
 
 import gzip
@@ -20,19 +20,19 @@ import tempfile
 import urllib.request
 
 LAB = ""  # https://github.com/YOU/REPOSITORY/releases/download/v1/lab.gz
-SHA256 = ""  # of that file, as sha256sum prints it; "" if you do not mind which it is
+SHA256 = ""  # checksum of that file, as sha256sum prints it; "" skips the check
 
 here = pathlib.Path(__file__).resolve().parent
 
 
 def lab() -> pathlib.Path:
-    """The path of the program."""
+    """Downloads lab, and returns its path."""
     if not LAB:
-        sys.exit("autograder.py: LAB is empty: say at its top where the program lab can be had")
+        sys.exit("autograder.py: LAB is empty: set it to the URL of the lab binary, at the top of this file")
     with urllib.request.urlopen(LAB, timeout=120) as reply:
         data = reply.read()
     if SHA256 and hashlib.sha256(data).hexdigest() != SHA256:
-        sys.exit("autograder.py: what is at %s is not the file that SHA256 names" % LAB)
+        sys.exit("autograder.py: the checksum of %s does not match SHA256" % LAB)
     if data[:2] == b"\x1f\x8b":
         data = gzip.decompress(data)
     path = pathlib.Path(tempfile.mkdtemp()) / "lab"
@@ -41,8 +41,8 @@ def lab() -> pathlib.Path:
     return path
 
 
-# The machine is there for this one submission and thrown away after it, so that --trust does no harm. A status other than 0
-# is a failure of the grader's, for which nobody loses points.
+# --trust is safe here, because the runner is discarded after this submission. A non-zero exit status means that the
+# grader failed, and costs the student no points.
 sys.exit(
     subprocess.run(
         [str(lab()), "grade", str(here / "assignment.yaml"), "--public", "--trust", "--submission", os.getcwd()]

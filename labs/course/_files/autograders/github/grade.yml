@@ -1,7 +1,7 @@
 # Grades each push to a student's repository with the public seeds. Put it into .github/workflows of the repository that
 # students start from, which is a folder such as go/3-broadcast.
 #
-# LAB is where the program lab for Linux can be had, packed with gzip: a release of a public repository of yours, say.
+# Set LAB to the URL of a gzipped Linux lab binary, such as a release asset of a public repository.
 name: grade
 on: [push, workflow_dispatch]
 permissions:

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Gradescope runs this once, when it builds the image in which submissions are graded.
 set -euo pipefail
-go=1.26.8 # any from 1.24 on will do
+go=1.26.8 # 1.24 or later
 here=$(cd "$(dirname "$0")" && pwd)
 
 if grep -q 'when: go.mod' "$here/assignment/assignment.yaml"; then
@@ -10,4 +10,4 @@ if grep -q 'when: go.mod' "$here/assignment/assignment.yaml"; then
 	export PATH=$PATH:/usr/local/go/bin
 fi
 chmod +x "$here/lab"
-"$here/lab" grade "$here/assignment/assignment.yaml" --warm # or every submission would compile Go's library anew
+"$here/lab" grade "$here/assignment/assignment.yaml" --warm # compiles Go's standard library once for all submissions

@@ -1,4 +1,4 @@
-// Assignment 1: a node that says back what it is told.
+// Assignment 1: a node that echoes each request.
 package main
 
 func main() {

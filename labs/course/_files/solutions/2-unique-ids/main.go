@@ -1,5 +1,5 @@
-// Assignment 2: ids that nobody else has. An id is the node's name, how often the node has started, and a number that is
-// counted from 1 after each start. Nobody has to be asked, and a restart repeats nothing.
+// Assignment 2: globally unique ids. An id consists of the node's name, the number of times that the node has started,
+// and a counter that restarts at 1. Nodes need no coordination, and no id repeats after a restart.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Assignment 3: what one node is told, all come to know. A message is on disk before it is acknowledged. Each node tells
-// each other one what that has not yet confirmed, again and again, so that a lost message is only a delay.
+// Assignment 3: broadcast. A message is on disk before it is acknowledged. Each node keeps sending each peer the
+// messages that the peer has not confirmed, so message loss only delays delivery.
 package main
 
 import (
@@ -12,14 +12,14 @@ func main() {
 	var mu sync.Mutex
 	var messages []int
 	known := map[int]bool{}
-	confirmed := map[string]map[int]bool{} // by node, what it has said that it has
+	confirmed := map[string]map[int]bool{} // by peer: the messages that it has confirmed
 	file, lines := OpenLog("messages")
 	for _, line := range lines {
 		m := number(line["message"])
 		messages, known[m] = append(messages, m), true
 	}
 
-	// learn returns when the disk has the messages.
+	// learn stores the new messages, and returns when they are durable.
 	learn := func(heard ...any) {
 		mu.Lock()
 		defer mu.Unlock()
@@ -35,7 +35,7 @@ func main() {
 		}
 	}
 
-	tell := func(peer string) {
+	gossip := func(peer string) {
 		mu.Lock()
 		if confirmed[peer] == nil {
 			confirmed[peer] = map[int]bool{}
@@ -51,7 +51,7 @@ func main() {
 			return
 		}
 		if _, err := n.Call(peer, Body{"type": "gossip", "messages": news}, time.Second); err != nil {
-			return // it is told again in a moment
+			return // the next tick retries
 		}
 		mu.Lock()
 		defer mu.Unlock()
@@ -63,7 +63,7 @@ func main() {
 	n.Ready = func() {
 		for range time.Tick(200 * time.Millisecond) {
 			for _, peer := range n.Peers {
-				go tell(peer)
+				go gossip(peer)
 			}
 		}
 	}

@@ -1,6 +1,6 @@
-// Assignment 4: a counter that all nodes share. Each node counts its own additions and its own subtractions, two sums that
-// only grow. Nodes tell each other all sums that they know; of two reports of one sum the larger is the newer. So it does
-// no harm when a report is lost, comes late or comes twice.
+// Assignment 4: a counter that all nodes share (a PN-counter). Each node keeps one total of its own increments and one
+// of its own decrements. Nodes gossip all the totals that they know. A total only grows, so the larger of two values is
+// the newer one, and lost, late or duplicated messages are harmless.
 package main
 
 import (
@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// A share is what one node has counted.
+// A share holds one node's totals of increments and decrements.
 type share struct{ plus, minus int }
 
 func main() {
@@ -25,21 +25,21 @@ func main() {
 	n.Ready = func() {
 		for range time.Tick(200 * time.Millisecond) {
 			mu.Lock()
-			told := Body{n.ID: []int{mine.plus, mine.minus}}
+			totals := Body{n.ID: []int{mine.plus, mine.minus}}
 			for id, s := range shares {
-				told[id] = []int{s.plus, s.minus}
+				totals[id] = []int{s.plus, s.minus}
 			}
 			mu.Unlock()
 			for _, peer := range n.Peers {
-				n.Send(peer, Body{"type": "gossip", "shares": told})
+				n.Send(peer, Body{"type": "gossip", "shares": totals})
 			}
 		}
 	}
 	n.Handle("gossip", func(m Message) (Body, error) {
 		mu.Lock()
 		defer mu.Unlock()
-		told, _ := m.Body["shares"].(Body)
-		for id, v := range told {
+		totals, _ := m.Body["shares"].(Body)
+		for id, v := range totals {
 			if pair, _ := v.([]any); len(pair) == 2 && id != n.ID {
 				s := shares[id]
 				shares[id] = share{max(s.plus, number(pair[0])), max(s.minus, number(pair[1]))}

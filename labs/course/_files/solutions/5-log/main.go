@@ -1,5 +1,5 @@
-// Assignment 5: logs with offsets. The first node keeps all logs and the others pass requests on to it, so there is one
-// place where the order of messages is decided. What changes something is on disk before it is acknowledged.
+// Assignment 5: logs with offsets. The first node stores all logs and the other nodes forward requests to it, so a
+// single node decides the order of messages. Every change is on disk before it is acknowledged.
 package main
 
 import (
@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-const most = 50 // messages of one log in one reply
+const maxPoll = 50 // messages of one log in one reply
 
 func main() {
 	n := NewNode()
@@ -52,7 +52,7 @@ func main() {
 		offsets, _ := b["offsets"].(Body)
 		for key, from := range offsets {
 			pairs := [][]any{}
-			for i := number(from); i < len(logs[key]) && len(pairs) < most; i++ {
+			for i := number(from); i < len(logs[key]) && len(pairs) < maxPoll; i++ {
 				pairs = append(pairs, []any{i, logs[key][i]})
 			}
 			found[key] = pairs

@@ -1,5 +1,5 @@
-// Assignment 6: a store on one node that loses power. Each change is a line of a file, and the file is on disk before the
-// change is made and acknowledged. After a start the lines are done again, in their order.
+// Assignment 6: a store on one node that loses power. The node appends each change to a write-ahead log, and syncs the
+// log before it applies and acknowledges the change. At startup it replays the log in order.
 package main
 
 import (

@@ -1,11 +1,11 @@
-// Assignment 7: a store on several nodes that serves as long as a majority of them can talk. There is no leader and no log:
-// each request is a ballot among all nodes about the one key that it is for, as Paxos has it (Rystsov, "CASPaxos:
-// Replicated State Machines without logs", 2018). Whichever node a client asks calls the ballot:
+// Assignment 7: a replicated store that is available while a majority of its nodes is connected. It has no leader and
+// no log. Each request runs a Paxos ballot on its key (Rystsov, "CASPaxos: Replicated State Machines without logs",
+// 2018). The node that receives the request is the proposer:
 //
-//  1. It has a majority promise to take part in no older ballot, and hears from them what the key is by now.
-//  2. It does the request to that, and has a majority accept what comes out.
+//  1. Prepare: a majority promises to reject older ballots, and returns the key's last accepted records.
+//  2. Accept: the proposer applies the request to the newest record, and a majority accepts the result.
 //
-// Two majorities have a node in common, so each ballot sees what the one before it did.
+// Any two majorities share a node, so each ballot sees the result of the last successful one.
 package main
 
 import (
@@ -18,19 +18,19 @@ import (
 )
 
 const (
-	answerTime  = 200 * time.Millisecond // for what nodes say to each other
+	answerTime  = 200 * time.Millisecond // timeout of a call to another node
 	requestTime = 900 * time.Millisecond
-	doneMost    = 50
+	maxDone     = 50
 )
 
-// A slot is what a node knows of a key. It is on disk before the node tells anybody.
+// A slot is a node's acceptor state for one key. It is on disk before the node reveals it in a reply.
 type slot struct {
-	promised int    // it takes part in no ballot below this one
+	promised int    // the node rejects ballots below this one
 	accepted int    // the ballot that the record is from; 0 if there is none
 	record   string // as JSON
 }
 
-// A record is what a key is, and which requests have made it so, lately: one that is tried again is not done again.
+// A record holds a key's value and the ids of its latest writes. The ids keep a retry from being applied twice.
 type record struct {
 	There bool
 	Value any
@@ -42,7 +42,7 @@ type store struct {
 	mu     sync.Mutex
 	slots  map[string]slot
 	file   *Log
-	ballot int // the highest that it has heard of
+	ballot int // the highest ballot that this node has seen
 }
 
 func main() {
@@ -78,8 +78,8 @@ func slotOf(b Body) slot {
 	return slot{number(b["promised"]), number(b["accepted"]), text}
 }
 
-// vote is this node's part in a ballot. Without a record it promises to take part in none that is older; with one it
-// accepts the record. It does neither if it has promised so to a later ballot.
+// vote handles a prepare if text is empty, and otherwise an accept of the record in text. It returns the key's slot,
+// and whether the node agreed. The node refuses if it has promised a later ballot.
 func (s *store) vote(key string, ballot int, text string) (slot, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -97,7 +97,7 @@ func (s *store) vote(key string, ballot int, text string) (slot, bool) {
 	return x, true
 }
 
-// poll asks all nodes for their vote, and returns what those know that agreed; ok says that they are a majority.
+// poll requests a vote from all nodes. If a majority agrees, it returns the slots of that majority and true.
 func (s *store) poll(key string, ballot int, text string) (agreed []slot, ok bool) {
 	type answer struct {
 		slot
@@ -132,7 +132,7 @@ func (s *store) poll(key string, ballot int, text string) (agreed []slot, ok boo
 	return agreed, true
 }
 
-// next is a ballot above all that this node has heard of, and never another node's.
+// next returns a ballot number that is unique to this node, and higher than any that the node has seen.
 func (s *store) next() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -140,10 +140,10 @@ func (s *store) next() int {
 	return s.ballot
 }
 
-// serve does a request, once, however many ballots it takes.
+// serve runs ballots until the request succeeds or times out. The request takes effect at most once.
 func (s *store) serve(id string, b Body) (Body, error) {
 	key := fmt.Sprint(b["key"])
-	failure := &Error{Unavailable, "there is no majority"} // nothing has been done
+	failure := &Error{Unavailable, "there is no majority"} // definite, because no accept has been sent yet
 	for began := time.Now(); time.Since(began) < requestTime; time.Sleep(time.Duration(rand.Intn(20)) * time.Millisecond) {
 		ballot := s.next()
 		known, ok := s.poll(key, ballot, "")
@@ -170,7 +170,7 @@ func (s *store) serve(id string, b Body) (Body, error) {
 	return nil, failure
 }
 
-// do does a request to a record, unless that has been done.
+// do applies a request to the record, unless the request was already applied, and returns the reply.
 func (r *record) do(id string, b Body) (Body, error) {
 	kind := b["type"].(string)
 	done := Body{"type": kind + "_ok"}
@@ -189,6 +189,6 @@ func (r *record) do(id string, b Body) (Body, error) {
 		value = b["to"]
 	}
 	r.There, r.Value, r.Done = true, value, append(r.Done, id)
-	r.Done = r.Done[max(0, len(r.Done)-doneMost):]
+	r.Done = r.Done[max(0, len(r.Done)-maxDone):]
 	return done, nil
 }

@@ -1,6 +1,8 @@
-# All nodes of region A lose power at once: what was acknowledged and not synced is gone, and so is what a leader had only
-# begun to store, though a copy may have it. Who asked just then hears nothing. Messages to and from c1 come twice: a copy
-# that takes in whatever it is brought has holes or doubles. Then region A is cut off, and B takes over its keyspace.
+# 1. All nodes of region A lose power at once. They lose unsynced records, including uncommitted records that a mirror
+#    may already have. Requests in progress time out.
+# 2. Messages to and from c1 are duplicated. A mirror that appends every batch gets gaps or duplicates.
+# 3. Region A is partitioned from the other regions.
+# 4. Region B takes over A's keyspace.
 format: 1
 faults:
   - {kind: power-loss, form: region, at: 3s, for: 1s, nodes: [a1, a2, a3]}
