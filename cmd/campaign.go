@@ -27,11 +27,11 @@ func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFl
 	p, _ := where(f.on, f.image, f.system(lab))
 	switch {
 	case p.real:
-		return badly("--workers: a campaign is for the simulator, and not for --on %s", p.name)
+		return badly("--workers cannot be used with --on %s: campaigns run only in the simulator", p.name)
 	case len(o.Program) > 0:
-		return badly("--workers: workers have the labs' own nodes alone; for a program of yours give each machine a part of the seeds (--part 1/40)")
+		return badly("--workers cannot be used with --bin: workers run only built-in nodes; give each machine a part of the seeds instead, as in --part 1/40")
 	case f.during > 0 || f.keep == "all":
-		return badly("--workers: it takes a number of --seeds, and keeps the smallest run of each failure; leave --for and --keep out")
+		return badly("--workers cannot be used with --for or --keep all: a campaign runs a fixed number of --seeds, and keeps the smallest run of each failure")
 	case f.failFast:
 		return badly("--fail-fast cannot be used with --workers, because workers finish seeds in any order; " +
 			"leave one out, or split the seeds with --part")
@@ -65,7 +65,7 @@ func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFl
 	defer lock.Close()
 	before := now.Runs
 	if now.State != "" {
-		f.output.say(fmt.Sprintf("going on with %s, of which %d runs were done", dir, before))
+		f.output.say(fmt.Sprintf("resuming the campaign %s after %s", dir, count(before, "run")))
 	}
 	bar := a.bar(f.output.quiet)
 	l := &campaign.Leader{
@@ -155,7 +155,7 @@ func (s store) campaign(c *campaign.Campaign) (dir string, lock io.Closer, err e
 		dir = at
 		file, err := host.Lock(dir)
 		if err != nil {
-			return "", nil, badly("%s is under way already, by another process", dir)
+			return "", nil, badly("another process is already running the campaign %s", dir)
 		}
 		old.Workers = nil // workers are counted again
 		*c = *old
@@ -266,7 +266,7 @@ func textCampaign(w io.Writer, s screen, r shownCampaign) error {
 		p.text(fmt.Sprintf("%s never reached: %s", count(n, "probe"), strings.Join(r.Unreached, "; ")))
 	}
 	for _, by := range r.Workers {
-		p.text(fmt.Sprintf("worker %s did %s", by.Name, count(by.Runs, "run")))
+		p.text(fmt.Sprintf("worker %s completed %s", by.Name, count(by.Runs, "run")))
 	}
 	p.verdict(r.Verdict, r.Reason)
 	p.line("campaign:   " + r.folder)

@@ -63,14 +63,14 @@ func TestWorkersStartNothingButTheLabsOwnNodes(t *testing.T) {
 		_, task := a.task(t.Context(), campaign.Task{Run: text, Seed: 1, Seeds: 1})
 		_, result := a.smallest(t.Context(), text, store{dir: t.TempDir()})
 		for _, err := range []error{task, result} {
-			if err == nil || !strings.Contains(err.Error(), "the labs' own nodes alone") {
+			if err == nil || !strings.Contains(err.Error(), "only built-in nodes in the simulator") {
 				t.Errorf("%s: %v", run, err)
 			}
 		}
 	}
 }
 
-// What the containers of docs/guides/campaigns.md are told to do are commands that this program has, with flags that they have.
+// The Kubernetes manifests in the manual must use commands and flags that exist.
 func TestManifestsCallCommandsThatExist(t *testing.T) {
 	text, err := os.ReadFile("../docs/guides/campaigns.md")
 	if err != nil {

@@ -21,7 +21,7 @@ func (a *app) checkCommand() *cobra.Command {
 	st := store{}
 	c := &cobra.Command{
 		Use:   "check [RUN] | check --model M FILE...",
-		Short: "Judge a saved run again, or anybody's history",
+		Short: "Check a saved run again, or check history files from any system",
 		Long: `check reads a run folder, judges it again and prints the verdicts, with the exit status
 of lab run. RUN is a run folder; the default is the last run. check changes no file. If the
 lab can audit the disks of its nodes, those verdicts are printed too, as F1 and so on.
@@ -33,11 +33,13 @@ Porcupine's operations or events as JSON, or a run folder or its history.jsonl. 
 UTF-8 or UTF-16, plain or gzipped; - is standard input. Each file is a separate history,
 unless --merge is given. The exit status is that of the worst verdict.
 
-Every event is either understood or refused with its line. Each assumption behind a verdict
-is printed below it, and is in the field "assumptions" of --format json.
+An event that check cannot interpret is an error, reported with its line number. Each
+assumption is printed below its verdict, and is in the field "assumptions" of --format json.
 
-Events are in the order of their lines. If their times contradict that order, as in
-concatenated logs, the times decide; --order chooses. A field "key", or a value of the form
+Events are ordered by line. If their timestamps contradict that order, as in concatenated
+logs, they are ordered by timestamp; --order overrides this choice.
+
+A field "key", or a value of the form
 [key value], makes each key a separate object. A register starts empty, unless --initial is
 given, or 0 or "" is read and never written. A bank starts with the total that most reads
 have, unless --initial gives a total or each account's balance.
@@ -46,7 +48,8 @@ Some models are stricter than Jepsen's models of the same name, which are availa
 jepsen-set, jepsen-set-full and jepsen-total-queue. The consistency models causal and prefix
 include the order of each process; causal-cerone and prefix-cerone do not.
 
---budget, --time-limit and --memory-limit can only make a verdict unknown. --pictures draws
+--budget, --time-limit and --memory-limit bound the search. If a limit is reached first, the
+verdict is unknown. --pictures draws
 each cycle of transactions as FILE-ANOMALY-N.dot and .svg, and each object that is not
 linearizable as FILE.html, which is Porcupine's view of it.`,
 		Example: `  lab check
@@ -61,17 +64,17 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if c.Flags().Changed("model") {
 				if check != nil {
-					return badly("--check selects among the guarantees of a lab's run; a history is judged by its --model alone")
+					return badly("--check cannot be used with --model: it selects among the guarantees of a saved run")
 				}
 				return a.judgeFiles(c.Context(), &ask, out.wanted, out.quiet, args)
 			}
 			for _, name := range questionFlags {
 				if c.Flags().Changed(name) {
-					return badly("--%s says how to judge a history, by a --model; a run is judged by its lab", name)
+					return badly("--%s applies only to history files, so it needs --model", name)
 				}
 			}
 			if slices.Contains(args, standardInput) {
-				return badly("standard input is a history, and judged by a --model")
+				return badly("a history on standard input needs --model")
 			}
 			if err := atMost(1, "one run folder")(c, args); err != nil {
 				return err
@@ -117,7 +120,7 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 			return status(run.Verdict)
 		},
 	}
-	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` whose last run is meant where none is named")
+	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` in which to look for the last run")
 	out.tableFlags(c)
 	checkFlag(c, &check, "as in the saved run")
 	ask.flags(c)

@@ -44,10 +44,10 @@ var statuses = []struct {
 }{
 	{Held, "every judged guarantee and check held"},
 	{Failed, "a guarantee or check failed, or a node under test broke"},
-	{Unknown, "something is unknown, nothing was judged, or the run was interrupted"},
-	{Cannot, "this machine, or this runtime, cannot do it"},
+	{Unknown, "a result is unknown, nothing was judged, or the run was interrupted"},
+	{Cannot, "this machine or runtime does not support the command"},
 	{Usage, "bad arguments or input"},
-	{Internal, "an error of the lab itself"},
+	{Internal, "an internal error in lab"},
 }
 
 // Main runs the command line of this process with these labs, and returns its exit status.
@@ -135,7 +135,7 @@ func (a *app) run(ctx context.Context, args []string) int {
 		if a.debug {
 			text += "\n" + string(crash.Stack)
 		} else {
-			text += " (LAB_DEBUG=1 shows where)"
+			text += " (set LAB_DEBUG=1 to print the stack)"
 		}
 	}
 	fmt.Fprintf(stderr, "lab: %s\n", text)
@@ -147,7 +147,7 @@ func (a *app) guarded(ctx context.Context, args []string) (err error) {
 	defer labs.Recover(&err)
 	for i, name := range a.labNames() {
 		if slices.Contains(a.labNames()[:i], name) {
-			return fmt.Errorf("two labs are named %s, and a lab, and a node of its, is found by its name", name)
+			return fmt.Errorf("two labs are named %s; each lab needs a unique name", name)
 		}
 	}
 	defer func() {
@@ -199,7 +199,7 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 	}
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		if wrong := (*pflag.InvalidValueError)(nil); errors.As(err, &wrong) {
-			return badly("--%s %s: %s is wanted", wrong.GetFlag().Name, wrong.GetValue(), wantedOf(wrong.GetFlag().Value.Type()))
+			return badly("--%s %s: expected %s", wrong.GetFlag().Name, wrong.GetValue(), wantedOf(wrong.GetFlag().Value.Type()))
 		}
 		if unset := (*pflag.NotExistError)(nil); errors.As(err, &unset) {
 			var names []string
@@ -228,17 +228,17 @@ func (a *app) verbatim(c *cobra.Command) *cobra.Command {
 func wantedOf(kind string) string {
 	switch kind {
 	case "uint64":
-		return "a whole number, 0 or more,"
+		return "a whole number, 0 or more"
 	case "int":
 		return "a whole number"
 	case "float64":
 		return "a number"
 	case "duration":
-		return "a duration, as 90s or 2m,"
+		return "a duration such as 90s or 2m"
 	case "bool":
 		return "true or false"
 	case "size":
-		return "a size, as 512MiB or 2GiB,"
+		return "a size such as 512MiB or 2GiB"
 	}
 	return "a " + kind
 }
@@ -253,7 +253,7 @@ func atMost(n int, what string) cobra.PositionalArgs {
 		if c.Name() == "worker" || c.Flags().Changed("workers") { // it may be the rest of a list of URLs
 			extra = campaign.Redact(extra)
 		}
-		return badly("lab %s takes %s, and %q is one argument too many%s", c.Name(), what, extra, spaced(c))
+		return badly("lab %s takes %s: %q is one argument too many%s", c.Name(), what, extra, spaced(c))
 	}
 }
 
@@ -301,16 +301,12 @@ func unknown(what, name string, names []string) string {
 		return fmt.Sprintf("unknown %s %q: did you mean %s?", what, name, near)
 	}
 	if near != "" {
-		return fmt.Sprintf("unknown %s %q: did you mean %s? (there are %s)", what, name, near, strings.Join(names, ", "))
+		return fmt.Sprintf("unknown %s %q: did you mean %s? (choices: %s)", what, name, near, strings.Join(names, ", "))
 	}
 	if len(names) == 0 {
-		return fmt.Sprintf("unknown %s %q: there is none", what, name)
+		return fmt.Sprintf("unknown %s %q: there are none to choose from", what, name)
 	}
-	is := "are"
-	if len(names) == 1 {
-		is = "is"
-	}
-	return fmt.Sprintf("unknown %s %q: there %s %s", what, name, is, strings.Join(names, ", "))
+	return fmt.Sprintf("unknown %s %q (choices: %s)", what, name, strings.Join(names, ", "))
 }
 
 // nearest returns the name that is closest to a mistyped one, or "" if no name is within a few typos.

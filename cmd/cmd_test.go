@@ -21,7 +21,7 @@ import (
 	"faultlab/labs/testdata/register"
 )
 
-// lab types a command in a new folder or, after cd, in that one.
+// lab runs a command line with the register lab, and returns its exit status and output.
 func lab(t *testing.T, args ...string) (status int, out, err string) {
 	t.Helper()
 	return labOf(t, context.Background(), register.Lab(), screen{width: 80}, args...)
@@ -35,21 +35,21 @@ func labOf(t *testing.T, ctx context.Context, l labs.Lab, s screen, args ...stri
 	return status, o.String(), e.String()
 }
 
-// able is a lab whose system can be asked for an operation.
+// able returns a lab that has an admin operation.
 func able() labs.Lab {
 	l := register.Lab()
 	l.Operations = []labs.Operation{{Kind: "ops", Name: "split"}}
 	return l
 }
 
-// broken is the lab with a mistake of its own.
+// broken returns a lab whose own code panics.
 func broken() labs.Lab {
 	l := register.Lab()
 	l.Outcome = func(any, any) history.Outcome { panic("out of cheese") }
 	return l
 }
 
-// nodeless is a lab whose nodes are programs of others.
+// nodeless returns a lab without a built-in node.
 func nodeless() labs.Lab {
 	l := register.Lab()
 	l.System.New = nil
@@ -110,34 +110,34 @@ func TestExitStatuses(t *testing.T) {
 
 		{name: "an unknown command", args: "rnu", want: Usage, err: `unknown command "rnu": did you mean run?`},
 		{name: "an unknown lab", args: "run registr", want: Usage, err: `unknown lab "registr": did you mean register?`},
-		{name: "no lab", args: "run", want: Usage, err: "which lab?"},
+		{name: "no lab", args: "run", want: Usage, err: "no lab given"},
 		{name: "two labs", args: "run register register", want: Usage, err: "one argument too many"},
 		{name: "a list with a space", args: "run register --nemesis partition, kill", want: Usage, err: "no space may follow --nemesis partition,"},
 		{name: "an unknown fault", args: "run register --nemesis partitoin", want: Usage, err: `unknown fault "partitoin": did you mean partition?`},
 		{name: "an unknown form", args: "run register --nemesis kill:al", want: Usage, err: `unknown form of kill "al": did you mean all?`},
 		{name: "an unknown operation", args: "run register --nemesis kill,ops:spilt", want: Usage, err: `unknown form of ops "spilt": did you mean split?`, lab: able()},
-		{name: "all and more", args: "run register --nemesis all,kill", want: Usage, err: "all stands alone"},
+		{name: "all and more", args: "run register --nemesis all,kill", want: Usage, err: "all cannot be combined with other faults"},
 		{name: "an unknown bug", args: "run register --bug ack-before-sink", want: Usage, err: `unknown bug "ack-before-sink": did you mean ack-before-sync?`},
 		{name: "a program that is not there", args: "run register --bin nope", want: Usage, err: "nope: no such file or directory"},
 		{name: "a program that is none", args: "run register --bin file", want: Usage, err: "it is not executable (chmod +x"},
 		{name: "a program that is a folder", args: "run register --bin empty.d", want: Usage, err: "it is a folder; a program is wanted"},
 		{name: "a program that the system does not know how to run", args: "run register --bin junk", want: Usage, err: "junk: exec format error: it is no program of this system; a script begins with a line such as #!"},
 		{name: "a program in the simulator", args: "run register --bin junk --on sim", want: Usage, err: "it is not compiled to WebAssembly, as the simulator needs it; --on process runs any program"},
-		{name: "a program with a known mistake", args: "run register --bin junk --bug ack-before-sync", want: Usage, err: "known mistakes are those of the lab's own node"},
+		{name: "a program with a known mistake", args: "run register --bin junk --bug ack-before-sync", want: Usage, err: "only built-in nodes have known bugs"},
 		{name: "a fault that only our own nodes suffer", args: "run register --bin junk --print-plan --nemesis clock", want: Cannot, err: "clock: this runtime cannot do it"},
-		{name: "a program's arguments without it", args: "run register -- x", want: Usage, err: "arguments after -- are those of the program that --bin names"},
-		{name: "no lab before a program's arguments", args: "run -- register", want: Usage, err: "the lab stands before --"},
-		{name: "no program for a lab without a node", args: "run register", want: Usage, err: "has no node of its own: give the program", lab: nodeless()},
-		{name: "a node of a lab without one", args: "node register", want: Usage, err: "has no node of its own", lab: nodeless()},
-		{name: "a model where none can be chosen", args: "run register --consistency serializable", want: Usage, err: "lab register is judged by no model that can be chosen"},
-		{name: "availability where none is promised", args: "run register --availability total", want: Usage, err: "lab register has its own promises of availability"},
+		{name: "a program's arguments without it", args: "run register -- x", want: Usage, err: "arguments after -- go to the node program, so they need --bin"},
+		{name: "no lab before a program's arguments", args: "run -- register", want: Usage, err: "name the lab before --"},
+		{name: "no program for a lab without a node", args: "run register", want: Usage, err: "has no built-in node: name your own", lab: nodeless()},
+		{name: "a node of a lab without one", args: "node register", want: Usage, err: "has no built-in node", lab: nodeless()},
+		{name: "a model where none can be chosen", args: "run register --consistency serializable", want: Usage, err: "lab register has no choice of consistency models"},
+		{name: "availability where none is promised", args: "run register --availability total", want: Usage, err: "lab register has fixed availability guarantees"},
 		{name: "an unknown runtime", args: "run register --on dokcer", want: Usage, err: `unknown runtime "dokcer"`},
 		{name: "an unknown format", args: "run register --format jsno", want: Usage, err: `unknown format "jsno": did you mean json?`},
-		{name: "a format without its file", args: "run register --format json=", want: Usage, err: "the name of a file is missing"},
+		{name: "a format without its file", args: "run register --format json=", want: Usage, err: "the file name is missing"},
 		{name: "a format to a file that cannot be", args: "run register --format json=no/such/x", want: Usage, err: "cannot write no/such/x"},
-		{name: "two formats for programs at once", args: "run register --format json --format junit", want: Usage, err: "nothing else can be on standard output"},
+		{name: "two formats for programs at once", args: "run register --format json --format junit", want: Usage, err: "cannot share standard output"},
 		{name: "an unknown flag", args: "run register --sed 7", want: Usage, err: `unknown flag "sed": did you mean seed?`},
-		{name: "a seed that is no number", args: "run register --seed x", want: Usage, err: "--seed x: a whole number, 0 or more, is wanted"},
+		{name: "a seed that is no number", args: "run register --seed x", want: Usage, err: "--seed x: expected a whole number, 0 or more"},
 		{name: "no seeds", args: "run register --seeds 0", want: Usage, err: "--seeds 0: it must be at least 1"},
 		{name: "no time", args: "run register --time 0s", want: Usage, err: "--time 0s: it must be at least 1s"},
 		{name: "no clients", args: "run register --clients 0", want: Usage, err: "--clients 0: it must be at least 1"},
@@ -160,8 +160,8 @@ func TestExitStatuses(t *testing.T) {
 		{name: "beyond it nothing is judged", args: "run register --plan beyond.yaml --beyond --time 5s", want: Unknown},
 		{name: "a plan is printed", args: "run register --print-plan", want: Held},
 		{name: "also for processes", args: "run register --on process --print-plan", want: Held, err: "steps: this runtime cannot tell when a step is taken"},
-		{name: "a plan of many seeds is not", args: "run register --print-plan --seeds 2", want: Usage, err: "each seed has a plan of its own"},
-		{name: "a plan and faults", args: "run register --plan plan.json --nemesis kill", want: Usage, err: "give one of the two"},
+		{name: "a plan of many seeds is not", args: "run register --print-plan --seeds 2", want: Usage, err: "each seed has its own plan"},
+		{name: "a plan and faults", args: "run register --plan plan.json --nemesis kill", want: Usage, err: "--plan cannot be used with --nemesis"},
 		{name: "a store that is a file", args: "run register --store file", want: Usage, err: "cannot write to the store file: not a directory"},
 		{name: "a run that is not there", args: "check no/such", want: Usage, err: "there is no run folder no/such"},
 		{name: "a run that is a file", args: "check file", want: Usage, err: "file is a file"},
@@ -172,10 +172,10 @@ func TestExitStatuses(t *testing.T) {
 		{name: "an unknown runtime to look at", args: "doctor --on dokcer", want: Usage, err: "did you mean docker?"},
 		{name: "an unknown list", args: "list bug", want: Usage, err: `unknown list "bug": did you mean bugs?`},
 
-		{name: "no system for a node", args: "node", want: Usage, err: "which system? there is register"},
+		{name: "no system for a node", args: "node", want: Usage, err: "no system given (choices: register)"},
 		{name: "an unknown system", args: "node registr", want: Usage, err: `unknown system "registr": did you mean register?`},
 		{name: "two systems", args: "node register register", want: Usage, err: "one argument too many"},
-		{name: "a node's address without a port", args: "node register --listen here", want: Usage, err: "--listen here: an address with its port is wanted"},
+		{name: "a node's address without a port", args: "node register --listen here", want: Usage, err: "--listen here: expected an address with a port"},
 		{name: "a node's address that is not this machine's", args: "node register --data d --listen 192.0.2.1:7000", want: Cannot, err: "listen tcp 192.0.2.1:7000"},
 		{name: "a node's folder that is a file", args: "node register --data file --listen 127.0.0.1:0", want: Cannot, err: "mkdir file: not a directory"},
 		{name: "a node that is told to end", args: "node register --data d --listen 127.0.0.1:0", want: Held, ctx: done},
@@ -356,7 +356,7 @@ func TestASavedRunIsCheckedReplayedAndReported(t *testing.T) {
 		}
 		os.WriteFile("other/events.jsonl", nil, 0o666)
 		os.WriteFile(path, []byte(regexp.MustCompile(`"events": \d+`).ReplaceAllString(text, `"events": 0`)), 0o666)
-		if status, _, err := lab(t, "replay", "other", "--exact"); status != Failed || !strings.Contains(err, "other bytes in events.jsonl") {
+		if status, _, err := lab(t, "replay", "other", "--exact"); status != Failed || !strings.Contains(err, "the replay differs in events.jsonl") {
 			t.Errorf("status %d: %s", status, err)
 		}
 	})
@@ -419,7 +419,7 @@ func TestASetNamesItsFailingSeeds(t *testing.T) {
 	if len(found) != 1 || contents(t, found[0]) != contents(t, "set.json") {
 		t.Errorf("summaries: %v", found)
 	}
-	if status, _, err := lab(t, "check", filepath.Dir(found[0])); status != Usage || !strings.Contains(err, "is a set of runs") {
+	if status, _, err := lab(t, "check", filepath.Dir(found[0])); status != Usage || !strings.Contains(err, "is a multi-seed run") {
 		t.Errorf("check of a set: status %d, %s", status, err)
 	}
 }

@@ -16,9 +16,9 @@ func (a *app) courseCommand() *cobra.Command {
 	var o course.Options
 	c := &cobra.Command{
 		Use:   "course new DIR",
-		Short: "Write a course: assignments and projects with handouts, starters, solutions and autograders",
+		Short: "Create a course with handouts, starter code, solutions and autograders",
 		Long: `course new writes a course into a new or empty folder. It has eight assignments, from an echo
-to a replicated store, and three projects of five stages each: the multi-master store, the queue
+server to a replicated store, and three projects of five stages each: the multi-master store, the queue
 and the settlement ledger. Each assignment and stage has a handout, starters in Go and Python,
 a solution, and the file for lab grade. Autograders for Gradescope, Classroom 50 and GitHub
 Actions are included. You may change all of it.`,
@@ -29,9 +29,9 @@ Actions are included. You may change all of it.`,
 			case len(args) > 0 && args[0] != "new":
 				return badly("lab course: %s", unknown("command", args[0], []string{"new"}))
 			case len(args) < 2:
-				return badly("lab course new DIR: which folder is the course to be in?")
+				return badly("no folder given: use lab course new DIR")
 			case len(args) > 2:
-				return badly("lab course new takes one folder, and %q is one argument too many", args[2])
+				return badly("lab course new takes one folder: %q is one argument too many", args[2])
 			}
 			dir := args[1]
 			if o.Consensus = strings.ToLower(strings.TrimSpace(o.Consensus)); !slices.Contains(consensusModes, o.Consensus) {
@@ -43,9 +43,9 @@ Actions are included. You may change all of it.`,
 				return badly("cannot write a course to %s: %w", dir, cause(err))
 			}
 			in := func(name string) string { return quoted(filepath.Join(dir, filepath.FromSlash(name))) }
-			_, err := fmt.Fprintf(a.out, "Read %s: it says what is there and how to hand it out.\n"+
-				"Try one as it is graded: %s grade %s --submission %s --public --trust\n"+
-				"Keep %s and %s to yourself.\n",
+			_, err := fmt.Fprintf(a.out, "Read %s for the contents and how to hand them out.\n"+
+				"Try grading a solution: %s grade %s --submission %s --public --trust\n"+
+				"Do not give %s or %s to students.\n",
 				in("README.md"), a.name, in("go/1-echo/assignment.yaml"), in("solutions/1-echo"), in("solutions"), in("autograders"))
 			return err
 		},

@@ -22,8 +22,8 @@ func TestACourseIsWrittenOnceAndSaysWhatIsNext(t *testing.T) {
 	}
 	for _, c := range []struct{ args, err string }{
 		{"course new my_course", "my course: the folder is not empty"},
-		{"course", "which folder is the course to be in?"},
-		{"course new", "which folder is the course to be in?"},
+		{"course", "no folder given"},
+		{"course new", "no folder given"},
 		{"course nwe x", `unknown command "nwe": did you mean new?`},
 		{"course new x y", `"y" is one argument too many`},
 	} {

@@ -40,7 +40,7 @@ func (s store) covered(lab string) (c covered, err error) {
 		err = fmt.Errorf("format %d; this version reads format %d", c.Format, labs.Format)
 	}
 	if err != nil {
-		return c, badly("%s: %w (without it, seeds begin with 1)", path, cause(err))
+		return c, badly("cannot read %s: %w (delete the file to start again from seed 1)", path, cause(err))
 	}
 	return c, nil
 }
@@ -82,7 +82,7 @@ func coverage(set *labs.Set, took time.Duration, news []string) []string {
 			judged++
 		}
 	}
-	notes := []string{fmt.Sprintf("covered: %s in %s, from %d on; %d of %s judged; %s injected",
+	notes := []string{fmt.Sprintf("covered: %s in %s, starting at seed %d; %d of %s judged; %s injected",
 		count(len(set.Runs), "seed"), short(took.Round(time.Second)), set.Seed,
 		judged, count(len(set.Guarantees), "check"), count(len(set.Struck), "form")+" of fault")}
 	if len(news) > 0 {

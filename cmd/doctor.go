@@ -46,14 +46,16 @@ func (a *app) doctorCommand() *cobra.Command {
 	var clean bool
 	c := &cobra.Command{
 		Use:   "doctor",
-		Short: "Say what this machine can do: each runtime and each fault, and the fix for what is missing",
-		Long: `doctor tries each runtime on this machine. It prints what can be done, why not, and the
-command that would fix it. --clean ends the processes and removes the folders, containers,
-networks, volumes and images that labs left behind, but for those of a lab that still runs.
+		Short: "Check which runtimes and faults work on this machine",
+		Long: `doctor tries each runtime on this machine, and lists the faults that it supports. For each
+problem it prints the cause and, if there is one, the fix.
+
+--clean removes the processes, folders, containers, networks, volumes and images that earlier
+runs left behind. It does not touch runs that are still in progress.
 
 The exit status is 0 if the simulator works, which is all that most runs need, and 253 if it
-does not; with --on it is that of the runtime named.`,
-		Args: atMost(0, "no argument"),
+does not. With --on, the status refers to that runtime.`,
+		Args: atMost(0, "no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if format != "text" && format != "json" {
 				return badly("%s", unknown("format", format, []string{"text", "json"}))
@@ -92,9 +94,9 @@ does not; with --on it is that of the runtime named.`,
 			return nil
 		},
 	}
-	c.Flags().StringVar(&format, "format", "text", "how it is printed: text, json")
-	c.Flags().StringVar(&on, "on", "", "look at this `runtime` alone: "+strings.Join(placeNames(), ", "))
-	c.Flags().BoolVar(&clean, "clean", false, "first remove what labs left behind")
+	c.Flags().StringVar(&format, "format", "text", "the output `format`: text or json")
+	c.Flags().StringVar(&on, "on", "", "check only this `runtime`: "+strings.Join(placeNames(), ", "))
+	c.Flags().BoolVar(&clean, "clean", false, "first remove the leftovers of earlier runs")
 	return c
 }
 
@@ -126,10 +128,10 @@ func (a *app) examine(ctx context.Context, p place) findings {
 		case k.OnlyGo && f.GoPrograms == nil:
 			continue
 		case k.OnlyGo:
-			f.Faults = append(f.Faults, finding{Name: k.Name, Can: f.GoPrograms.Can, Why: "only to Go programs from lab build"})
+			f.Faults = append(f.Faults, finding{Name: k.Name, Can: f.GoPrograms.Can, Why: "only for Go programs from lab build"})
 			continue
 		case !k.Works(p.kind):
-			one = finding{Name: k.Name, Why: "this runtime cannot do it"}
+			one = finding{Name: k.Name, Why: "this runtime does not support it"}
 		case !f.Can:
 			one.Why = "the runtime does not work here"
 		default:
@@ -139,11 +141,11 @@ func (a *app) examine(ctx context.Context, p place) findings {
 		}
 		if one.Can && p.image != nil {
 			if theirs := p.image("").kind; !k.Works(theirs) {
-				one.Why = "not to nodes of an image (--image)"
+				one.Why = "except with --image"
 			}
 		}
 		if one.Can && p.foreign != nil && !k.Works(p.foreign) {
-			one.Why = "not to a program of others (--bin)"
+			one.Why = "except with --bin"
 		}
 		f.Faults = append(f.Faults, one)
 	}
@@ -186,9 +188,9 @@ func no(name string, err error) finding {
 
 // checkProcess checks whether nodes can run as processes on this machine.
 func checkProcess(context.Context) (about string, refuses func(nodes.Quality) error, err error) {
-	about = "a process for each node, ours or with --bin anybody's"
+	about = "one process per node, for built-in nodes and for --bin"
 	if left := process.Left(); left > 0 {
-		about += fmt.Sprintf("; %d folders that labs left behind (lab doctor --clean)", left)
+		about += "; earlier runs left " + count(left, "folder") + " behind (lab doctor --clean)"
 	}
 	return about, nil, process.Check()
 }
@@ -203,17 +205,17 @@ func checkDocker(ctx context.Context) (about string, refuses func(nodes.Quality)
 		return about, nil, err
 	}
 	if m.Kernel.Delay != "" {
-		about += "; delay by " + m.Kernel.Delay
+		about += "; network delay uses " + m.Kernel.Delay
 	}
-	about += fmt.Sprintf("; a container in %.1f s", m.Took.Seconds())
+	about += fmt.Sprintf("; a test container took %.1f s", m.Took.Seconds())
 	if m.Kernel.NoSyncfs {
-		about += "; syncfs and sync make nothing durable on the disks of images and databases here, which needs loop devices and a recent Linux (6.18 works)"
+		about += "; syncfs and sync do not make data durable for images and databases here: that needs loop devices and a recent Linux (6.18 works)"
 	}
 	if !m.Kernel.Power {
-		about += "; the disks of images and databases can neither lose power nor fail here: " + docker.PowerFix + " (" + m.Kernel.NoPower + ")"
+		about += "; power loss and disk faults are unavailable for images and databases: " + docker.PowerFix + " (" + m.Kernel.NoPower + ")"
 	}
 	if m.Left > 0 {
-		about += fmt.Sprintf("; %d things that labs left behind (lab doctor --clean)", m.Left)
+		about += "; earlier runs left " + count(m.Left, "Docker object") + " behind (lab doctor --clean)"
 	}
 	return about, func(q nodes.Quality) error {
 		if no := m.Refuses(q); no != nil {

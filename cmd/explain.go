@@ -34,10 +34,10 @@ func (a *app) explainCommand() *cobra.Command {
 		Long: `explain shrinks a failed run, replays it with tracing, and prints the messages, disk writes and
 faults that led to the violation. Further replays show which faults are necessary, and when the
 failure became certain. It writes explain.html, which adds a space-time diagram and works offline.
-RUN is a run folder; the default is the last run. For a set of runs, explain takes the first run
+RUN is a run folder; the default is the last run. For a multi-seed run, explain takes the first run
 that failed.
 
-The shrunk run gets a new run folder. A run on real time is not replayed: its explanation comes
+The shrunk run gets a new run folder. A real-time run is not replayed: its explanation comes
 from what it recorded, and is written into RUN. A run that did not fail gets only the diagram.
 Ctrl-C keeps what was found so far.
 
@@ -65,12 +65,12 @@ build in which the bug is fixed.`,
 	flags := c.Flags()
 	flags.StringVar(&f.Check, "check", "", "explain the violation with this `id` (default: the most basic one)")
 	flags.Float64Var(&f.Budget, "budget", 1, "scale the number of replays by this `factor`; more replays give a finer plot")
-	flags.BoolVar(&f.NoShrink, "no-shrink", false, "explain the run as it is")
+	flags.BoolVar(&f.NoShrink, "no-shrink", false, "explain the run without shrinking it")
 	flags.BoolVar(&f.NoCertainty, "no-certainty", false, "do not measure when the failure became certain")
 	flags.BoolVar(&out.verbose, "verbose", false, "print all steps, findings and faults, and the code of a known bug")
 	flags.BoolVar(&out.quiet, "quiet", false, "print no progress, and the result in one line")
 	flags.BoolVar(&f.json, "json", false, "print the explanation as one JSON object")
-	flags.StringVar(&st.dir, "store", defaultStore, "the `folder` that keeps run folders, and whose last run is the default")
+	flags.StringVar(&st.dir, "store", defaultStore, "the `folder` for saved runs; its last run is the default RUN")
 	hostAccess(c, &f.hostAccess)
 	return c
 }
@@ -130,7 +130,7 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output, st store, 
 		}
 		folder, err = a.saveExplained(st, x, runner)
 	case ctx.Err() != nil && hasExplanation(dir):
-		x.Notes = append(x.Notes, "The page is that of an earlier explanation, which was not replaced.")
+		x.Notes = append(x.Notes, "The page of an earlier explanation was kept.")
 	default:
 		err = a.addExplanation(dir, x, saved, lab, origin.Build)
 	}

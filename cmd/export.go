@@ -23,11 +23,13 @@ func (a *app) exportCommand() *cobra.Command {
 	var format string
 	c := &cobra.Command{
 		Use:   "export [RUN]",
-		Short: "Print a run's history as Jepsen's tools read it",
+		Short: "Print a run's history in Jepsen's format",
 		Long: `export prints the history of a run as events for Jepsen's tools: an invocation and a
 completion for each operation. RUN is a run folder, or a history file in any format that
-lab check reads; without it, the last run. Transactions are told as [f key value]; where they
-append to lists, only lists are told of.`,
+lab check reads; the default is the last run.
+
+Each step of a transaction is printed as [f key value]. If the transactions append to lists,
+only their list operations are exported.`,
 		Example: `  lab export --format edn > history.edn
   lab export store/LAB/20260102T150405Z-7 --format jsonl`,
 		Args:              atMost(1, "one run folder"),
@@ -52,8 +54,8 @@ append to lists, only lists are told of.`,
 			return a.export(args[0], dialect)
 		},
 	}
-	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` whose last run is meant where none is named")
-	c.Flags().StringVar(&format, "format", "edn", "edn or jsonl")
+	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` in which to look for the last run")
+	c.Flags().StringVar(&format, "format", "edn", "the output `format`: edn or jsonl")
 	c.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }

@@ -14,7 +14,7 @@ import (
 // githubFormat prints workflow commands, which GitHub shows as annotations: an error for a failure, and a warning for an unknown
 // result. GitHub shows only ten of each per step, so a set has one annotation per guarantee and not per seed. Passes are
 // summarized in one log line.
-var githubFormat = format{name: "github", about: "annotations of a workflow on GitHub: one for each guarantee or check that failed or is unknown", run: githubRun, set: githubSet, regress: githubRegress, campaign: githubCampaign}
+var githubFormat = format{name: "github", about: "GitHub Actions annotations, one for each guarantee or check that failed or is unknown", run: githubRun, set: githubSet, regress: githubRegress, campaign: githubCampaign}
 
 func githubRun(w io.Writer, _ screen, r shown) error {
 	where := fmt.Sprintf("%s seed %d", r.run.Lab, r.run.Options.Seed)
@@ -81,7 +81,7 @@ func (p *printer) first(r shownSet, v history.Verdict, what string, why func(lab
 		return
 	}
 	if more := len(seeds) - 1; more > 0 {
-		reason += "\nand " + count(more, "seed") + " more: " + labs.Seeds(seeds[1:])
+		reason += "\nand " + count(more, "more seed") + ": " + labs.Seeds(seeds[1:])
 	}
 	p.annotate(v, fmt.Sprintf("%s seed %d%s", r.set.Lab, seeds[0], what), reason+"\nrepeat it: "+r.command(seeds[0]))
 }

@@ -71,7 +71,7 @@ a point.`,
   lab grade broadcast.yaml --all submissions.zip --jobs 2 --key key`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return badly("which assignment? name its file, as in lab grade broadcast.yaml")
+				return badly("no assignment given: name its file, as in lab grade broadcast.yaml")
 			}
 			return atMost(1, "one assignment")(c, args)
 		},
@@ -89,7 +89,7 @@ a point.`,
 	flags.BoolVar(&f.check, "check", false, "check that all points can be earned and, with --submission, that this solution earns them")
 	flags.BoolVar(&f.anyVersion, "any-version", false, "grade even if the assignment's lab-version names another version of lab")
 	flags.BoolVar(&f.warm, "warm", false, "only fill the build caches, as for the image of a grading platform")
-	flags.BoolVar(&f.quiet, "quiet", false, "print no progress, and one line of text")
+	flags.BoolVar(&f.quiet, "quiet", false, "print no progress, and the grade in one line")
 	flags.BoolVar(&f.inClass, "in-class", false, "skip the checks of the assignment, which --all has done")
 	flags.MarkHidden("in-class")
 	var names []string
@@ -104,10 +104,10 @@ a point.`,
 // confinedCommand returns the hidden command that executes an untrusted program in a sandbox; see process.Cell.
 func (a *app) confinedCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use: process.Confined + " CELL PROGRAM...", Short: "Become a program that is kept from this machine", Hidden: true,
+		Use: process.Confined + " CELL PROGRAM...", Short: "Run a program in a sandbox", Hidden: true,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) < 2 {
-				return badly("lab %s is for the lab itself: a cell and a program are missing", process.Confined)
+				return badly("lab %s is an internal command: it needs a sandbox and a program", process.Confined)
 			}
 			return &failure{Cannot, process.Enter(args[0], args[1:])}
 		},
@@ -178,12 +178,12 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 	}
 	if f.all != "" {
 		if c.Flags().Changed("submission") || f.student != "" || len(f.formats) > 0 {
-			return badly("--all finds submissions and names by itself, and writes a gradebook: leave --submission, --student and --format out")
+			return badly("--all cannot be used with --submission, --student or --format: it finds the submissions and names, and writes a gradebook")
 		}
 		return m.class(c.Context())
 	}
 	if m.secret != nil && m.student == "" {
-		return badly("--student is missing: secret seeds are drawn from the name too")
+		return badly("--student is missing: secret seeds are derived from the key and the student's name")
 	}
 	out, err := m.openGrade(f.formats)
 	if err != nil {
@@ -208,7 +208,7 @@ func (f gradeFlags) readKey(a *grade.Assignment) ([]byte, error) {
 	text, from := []byte(os.Getenv(keyName)), keyName
 	os.Unsetenv(keyName)
 	if f.public && f.key != "" {
-		return nil, badly("--public --key: public seeds need no key, so give one of the two")
+		return nil, badly("--public cannot be used with --key: public seeds need no key")
 	}
 	if f.public || !a.Secret() {
 		return nil, nil
@@ -221,7 +221,7 @@ func (f gradeFlags) readKey(a *grade.Assignment) ([]byte, error) {
 		from = "--key " + f.key
 	}
 	if len(text) == 0 {
-		return nil, badly("this assignment has secret seeds, which are drawn from a key: name its file with --key, or put it into %s; students try the public seeds with --public", keyName)
+		return nil, badly("this assignment has secret seeds, which need a key: name the key's file with --key, or set %s; to run only the public seeds, as students do, use --public", keyName)
 	}
 	key, err := grade.Key(text)
 	if err != nil {
@@ -262,7 +262,7 @@ func studentOf(name string) (string, error) {
 		} `json:"users"`
 	}
 	if err := json.Unmarshal(text, &said); err != nil {
-		return "", badly("--student %s: it is no submission_metadata.json: %w", name, err)
+		return "", badly("--student %s: invalid submission_metadata.json: %w", name, err)
 	}
 	var all []string
 	for _, u := range said.Users {
@@ -270,7 +270,7 @@ func studentOf(name string) (string, error) {
 	}
 	slices.Sort(all)
 	if len(all) == 0 || all[0] == "" {
-		return "", badly("--student %s: it names no users", name)
+		return "", badly("--student %s: the file names no users", name)
 	}
 	return strings.Join(all, ", "), nil
 }
@@ -348,7 +348,7 @@ func (m *marker) build(ctx context.Context, b *grade.Build, box, root string) (p
 			hidden = append(hidden, m.key)
 		}
 		if cell, err = process.NewCell(hidden...); err != nil {
-			return p, "", fmt.Errorf("%w; run lab as root in a container of its own, or say --trust to build and run submissions as you", err)
+			return p, "", fmt.Errorf("%w; run lab as root in a dedicated container, or pass --trust to build and run submissions with your own permissions", err)
 		}
 		os.Setenv("PATH", cell.Path())
 		warm, err := m.warmed(ctx, b)

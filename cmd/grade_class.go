@@ -295,12 +295,12 @@ func (m *marker) apart(ctx context.Context, s grade.Submission, blank *record) (
 			r.Error = strings.ReplaceAll(r.Error, filepath.Dir(s.Paths[0]), m.all)
 		}
 		if within.Err() != nil {
-			r.Error = fmt.Sprintf("the grader had to be ended after %s, before anything was earned", limit)
+			r.Error = fmt.Sprintf("the grader timed out after %s, before any points were earned", limit)
 		}
 	case g.LabVersion != versionID():
 		r.Error = fmt.Sprintf("lab %s was replaced by lab %s while the class was graded", versionID(), g.LabVersion)
 	case ended:
-		g.Note = strings.TrimSpace(g.Note + "\nunfinished: the grader had to be ended, and what was earned by then counts")
+		g.Note = strings.TrimSpace(g.Note + "\nunfinished: the grader was stopped early; the points earned until then count")
 		fallthrough
 	default:
 		g.Student, g.StudentID, r.Grade = s.Student, s.ID, g

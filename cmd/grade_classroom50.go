@@ -50,7 +50,7 @@ func inClassroom50() error {
 		missing = append(missing, "OWNER")
 	}
 	if len(missing) > 0 {
-		return badly("--format classroom50 is for the runner of Classroom 50, which sets %s", strings.Join(missing, ", "))
+		return badly("--format classroom50 works only in Classroom 50's runner: these environment variables are missing: %s", strings.Join(missing, ", "))
 	}
 	return nil
 }

@@ -69,7 +69,7 @@ func (m *marker) openGrade(wanted []string) (*gradeOutput, error) {
 		case f.name == "":
 			return nil, badly("%s", unknown("format", name, names))
 		case toFile && path == "":
-			return nil, badly("--format %s: the name of a file is missing", want)
+			return nil, badly("--format %s: the file name is missing", want)
 		case !toFile:
 			toOut++
 		default:
@@ -88,7 +88,7 @@ func (m *marker) openGrade(wanted []string) (*gradeOutput, error) {
 		o.sinks = append(o.sinks, gradeSink{gradeFormat: gradeFormats[0]})
 	}
 	if toOut > 1 {
-		return nil, badly("--format: one format can be on standard output; write the others to files, as FORMAT=FILE")
+		return nil, badly("--format: only one format can go to standard output; write the others to files with FORMAT=FILE")
 	}
 	return o, nil
 }

@@ -53,7 +53,7 @@ func gradescope(w io.Writer, _ screen, g *grade.Grade) error {
 				x.Output = "not reached yet"
 			}
 			if e.Example != nil && e.Example.Picture != "" {
-				x.Output = fmt.Sprintf("<pre>%s</pre>\n<img alt=\"the operations that show it\" src=\"%s\">", html.EscapeString(x.Output), dataURI(e.Example.Picture))
+				x.Output = fmt.Sprintf("<pre>%s</pre>\n<img alt=\"the operations that show the violation\" src=\"%s\">", html.EscapeString(x.Output), dataURI(e.Example.Picture))
 				x.OutputFormat = "html"
 			}
 			r.Tests = append(r.Tests, x)

@@ -181,7 +181,7 @@ func TestResultsOfAGraderThatFailsAreTakenBack(t *testing.T) {
 	if _, err := os.Stat(path); err == nil {
 		t.Error("a grade is left that nobody gave")
 	}
-	for _, tc := range [][2]string{{"gradscope=x", `did you mean gradescope?`}, {"json=", "the name of a file is missing"}, {"json=/nowhere/x", "there is no folder /nowhere"}} {
+	for _, tc := range [][2]string{{"gradscope=x", `did you mean gradescope?`}, {"json=", "the file name is missing"}, {"json=/nowhere/x", "there is no folder /nowhere"}} {
 		if _, err := m.openGrade([]string{tc[0]}); err == nil || !strings.Contains(err.Error(), tc[1]) {
 			t.Errorf("%s: %v", tc[0], err)
 		}

@@ -26,7 +26,7 @@ func (m *marker) warmed(ctx context.Context, b *grade.Build) (string, error) {
 	}
 	tool, err := exec.LookPath(b.Warm[0])
 	if err != nil {
-		return "", &failure{Cannot, fmt.Errorf("%s, which prepares builds, is not on this machine", b.Warm[0])}
+		return "", &failure{Cannot, fmt.Errorf("cannot fill the build cache: %s is not installed", b.Warm[0])}
 	}
 	info, err := os.Stat(tool)
 	if err != nil {
@@ -58,7 +58,7 @@ func (m *marker) warmed(ctx context.Context, b *grade.Build) (string, error) {
 		env = append(env, name+"="+value)
 	}
 	if said, err := (*process.Cell)(nil).Run(ctx, empty, b.Warm, env); err != nil {
-		return "", &failure{Usage, fmt.Errorf("warm: %v: %w\n%s", b.Warm, err, said)}
+		return "", &failure{Usage, fmt.Errorf("the assignment's warm command %v failed: %w\n%s", b.Warm, err, said)}
 	}
 	if err := os.Rename(tmp, dir); err != nil && !errors.Is(err, os.ErrExist) {
 		if _, there := os.Stat(dir); there != nil { // and no other process created it first

@@ -77,7 +77,7 @@ func (a *app) help(c *cobra.Command) {
 	}
 	if c.HasAvailableSubCommands() {
 		p.line("")
-		p.text(fmt.Sprintf("%s COMMAND --help says more about one.", c.CommandPath()))
+		p.text(fmt.Sprintf("Use %s COMMAND --help for details of a command.", c.CommandPath()))
 	}
 }
 

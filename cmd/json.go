@@ -8,7 +8,7 @@ import (
 
 // jsonFormat prints only the JSON object of results.json or summary.json.
 var jsonFormat = format{
-	name: "json", about: "one object with the verdict, each guarantee and check with its reason, and figures, as in results.json", alone: true,
+	name: "json", about: "one JSON object with the verdict, each guarantee and check with its reason, and statistics, as in results.json", alone: true,
 	run:      func(w io.Writer, _ screen, r shown) error { return writeJSON(w, r.run.Results()) },
 	set:      func(w io.Writer, _ screen, r shownSet) error { return writeJSON(w, r.set) },
 	regress:  func(w io.Writer, _ screen, r shownRegressions) error { return writeJSON(w, r) },

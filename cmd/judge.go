@@ -40,19 +40,19 @@ func (q *question) flags(c *cobra.Command) {
 	f.StringVar(&q.model, "model", "", "judge history files by this `model` (lab list checkers), or by your own in a .star file")
 	f.StringVar(&q.initial, "initial", "", "the initial `value` of a register, counter, bank, linearizable collection or mutex; "+
 		"{\"x\":0,\"y\":0} for several registers or accounts")
-	f.StringVar(&q.nullRead, "null-read", "", "what a read of null observed, `initial|unobserved`: the initial state, or nothing "+
+	f.StringVar(&q.nullRead, "null-read", "", "the meaning of a read of null, `initial|unobserved`: it saw the initial state, or its result was not recorded "+
 		"(default: unobserved for registers and counters; initial for kv, collections and transactions)")
 	f.BoolVar(&q.merge, "merge", false, "read all files as one history, such as the logs of several clients")
-	f.StringVar(&q.order, "order", "", "what gives the real-time order of Jepsen's events, `lines|times` "+
+	f.StringVar(&q.order, "order", "", "the source of the real-time order of Jepsen's events, `lines|times` "+
 		"(default: lines, unless the times contradict them or --merge is given)")
-	f.StringVar(&q.failedCAS, "failed-cas", "nothing", "what a failed compare-and-set says, `nothing|mismatch`: mismatch is that it was refused")
-	f.StringSliceVar(&q.consistency, "consistency", nil, "the consistency `models` that transactions must keep, by the names of Elle or of Adya (PL-3); strict-serializable if neither this nor --anomalies is given")
-	f.StringSliceVar(&q.anomalies, "anomalies", nil, "look for these `anomalies` alone, and what implies them")
-	f.BoolVar(&q.linearizable, "linearizable-keys", false, "the versions of each register follow real time")
-	f.BoolVar(&q.sequential, "sequential-keys", false, "the versions of each register follow each process")
-	f.BoolVar(&q.wfr, "wfr-keys", false, "a transaction that reads a register and writes it read the version before")
-	f.IntVar(&q.budget, "budget", 0, "search `steps`, of each object or history; 0: 20 million")
-	f.StringVar(&q.pictures, "pictures", "", "write into this `folder` a .dot and an .svg for each example that is a cycle, and a page for each failure that has one")
+	f.StringVar(&q.failedCAS, "failed-cas", "nothing", "what a failed compare-and-set proves, `nothing|mismatch`; mismatch means that the value differed from the expected one")
+	f.StringSliceVar(&q.consistency, "consistency", nil, "the consistency `models` that transactions must satisfy, by Elle's or Adya's names, such as PL-3 (default: strict-serializable, unless --anomalies is given)")
+	f.StringSliceVar(&q.anomalies, "anomalies", nil, "look only for these `anomalies`, and for those that imply them")
+	f.BoolVar(&q.linearizable, "linearizable-keys", false, "assume that each key is linearizable, to infer the order of its versions")
+	f.BoolVar(&q.sequential, "sequential-keys", false, "assume that each key is sequentially consistent, to infer the order of its versions")
+	f.BoolVar(&q.wfr, "wfr-keys", false, "assume that writes follow reads within a transaction, to infer the order of versions")
+	f.IntVar(&q.budget, "budget", 0, "the maximum number of search `steps` per object or history (default: 20 million)")
+	f.StringVar(&q.pictures, "pictures", "", "write pictures of failures into this `folder`: .dot and .svg for cycles, HTML for linearizability")
 	q.limits.flags(c)
 	words := func(list []string) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return cobra.FixedCompletions(list, cobra.ShellCompDirectiveNoFileComp)
@@ -98,7 +98,7 @@ func (q *question) ask() (m checker.Model, asked checker.Question, err error) {
 		ok = true
 	}
 	if !ok && txn.KnownModel(q.model) {
-		return m, asked, badly("%s is a consistency model, which transactions keep: --model list-append --consistency %s, or --model rw-register", q.model, txn.Plain(q.model))
+		return m, asked, badly("%s is a consistency model for transactions: use --model list-append --consistency %s, or the same with --model rw-register", q.model, txn.Plain(q.model))
 	}
 	if !ok {
 		return m, asked, badly("%s", unknown("model", q.model, modelNames()))
@@ -106,7 +106,7 @@ func (q *question) ask() (m checker.Model, asked checker.Question, err error) {
 	if q.initial != "" {
 		v, err := history.Parse(q.initial)
 		if err != nil {
-			return m, asked, badly("--initial %s: a number, a word, null, or {\"x\":0,\"y\":0}, is wanted", q.initial)
+			return m, asked, badly("--initial %s: expected a number, a word, null, or an object such as {\"x\":0,\"y\":0}", q.initial)
 		}
 		if err := m.Begins(v); err != nil {
 			return m, asked, badly("--initial %s: %w", q.initial, err)
@@ -126,7 +126,7 @@ func (q *question) ask() (m checker.Model, asked checker.Question, err error) {
 		return m, asked, badly("--consistency, --linearizable-keys, --sequential-keys and --wfr-keys are for transactions: list-append or rw-register, not %s", m.Name)
 	}
 	if len(q.anomalies) > 0 && m.Anomalies == nil {
-		return m, asked, badly("--anomalies: %s has none by name; list-append, rw-register and log have", m.Name)
+		return m, asked, badly("--anomalies: the model %s has no named anomalies; only list-append, rw-register and log do", m.Name)
 	}
 	for _, name := range q.consistency {
 		if !txn.KnownModel(name) {
@@ -177,13 +177,13 @@ func (a *app) judgeFiles(ctx context.Context, q *question, formats []string, qui
 		return err
 	}
 	if len(formats) > 1 || len(formats) == 1 && formats[0] != "text" && formats[0] != "json" {
-		return badly("--format %s: histories are judged in text or json", strings.Join(formats, " --format "))
+		return badly("--format %s: with --model, give one format, text or json", strings.Join(formats, " --format "))
 	}
 	if len(files) == 0 {
-		return badly("which history? name one file or more, or - for standard input")
+		return badly("no history given: name one or more files, or - for standard input")
 	}
 	if i := slices.Index(files, standardInput); i >= 0 && slices.Contains(files[i+1:], standardInput) {
-		return badly("standard input can be read once, and - stands twice")
+		return badly("- is given twice, but standard input can be read only once")
 	}
 	drawn, err := openPictures(q.pictures)
 	if err != nil {
@@ -351,7 +351,7 @@ func (a *app) printJudged(j judged, asJSON bool) error {
 	}
 	line := fmt.Sprintf("%-7s %s: %s", j.Verdict, escape.Line(j.File), strings.ReplaceAll(j.Reason, "\n", " "))
 	if len(j.Broken) > 0 {
-		line += "; broken: " + strings.Join(j.Broken, ", ")
+		line += "; violated: " + strings.Join(j.Broken, ", ")
 		if len(j.Holds) > 0 {
 			line += "; still holds: " + strings.Join(j.Holds, ", ")
 		}

@@ -330,23 +330,23 @@ func TestJudgingFilesEndsWithTheStatusOfTheWorst(t *testing.T) {
 		{"register cut.edn.gz", Usage, "", "lab: cannot read cut.edn.gz: "},
 		{"register no.jsonl", Usage, "", "lab: cannot read no.jsonl: no such file"},
 		{"register .", Usage, "", "lab: cannot read history.jsonl: no such file"},
-		{"register", Usage, "", "which history?"},
+		{"register", Usage, "", "no history given"},
 		{"registr x", Usage, "", `unknown model "registr": did you mean register?`},
 		{"register --null-read never x", Usage, "", `unknown --null-read "never"`},
 		{"register --failed-cas x x", Usage, "", `unknown --failed-cas "x"`},
-		{"register --initial [1 x", Usage, "", "--initial [1: a number"},
+		{"register --initial [1 x", Usage, "", "--initial [1: expected a number"},
 		{"bank --initial abc register-pass.jsonl", Usage, "", "--initial abc: a bank begins with a total, 100, or with balances"},
 		{"list-append --initial 5 list-append-fail.jsonl", Failed, "assumed: --initial 5 is ignored", ""},
 		{"register --order index x", Usage, "", `unknown --order "index"`},
-		{"register - -", Usage, "", "- stands twice"},
+		{"register - -", Usage, "", "- is given twice"},
 		{"register --budget -1 x", Usage, "", "--budget -1"},
-		{"register --format junit x", Usage, "", "in text or json"},
+		{"register --format junit x", Usage, "", "one format, text or json"},
 		{"register --consistency serializable x", Usage, "", "for transactions"},
-		{"register --anomalies G0 x", Usage, "", "register has none by name"},
+		{"register --anomalies G0 x", Usage, "", "register has no named anomalies"},
 		{"list-append --consistency serialisable x", Usage, "", `unknown consistency model "serialisable": did you mean serializable?`},
 		{"LIST_APPEND --consistency PL_1 --anomalies g0 list-append-fail.jsonl", Held, "PL_1 holds; no G0", ""},
-		{"snapshot_isolation x", Usage, "", "is a consistency model, which transactions keep: --model list-append --consistency snapshot-isolation"},
-		{"list-append --anomalies G9 x", Usage, "", `unknown anomaly of list-append "G9": there are G-MSR, G-cursor, G-monotonic`},
+		{"snapshot_isolation x", Usage, "", "is a consistency model for transactions: use --model list-append --consistency snapshot-isolation"},
+		{"list-append --anomalies G9 x", Usage, "", `unknown anomaly of list-append "G9" (choices: G-MSR, G-cursor, G-monotonic`},
 	} {
 		t.Run(c.args, func(t *testing.T) {
 			status, out, err := lab(t, append([]string{"check", "--model"}, strings.Fields(c.args)...)...)
@@ -355,7 +355,7 @@ func TestJudgingFilesEndsWithTheStatusOfTheWorst(t *testing.T) {
 			}
 		})
 	}
-	if status, _, err := lab(t, "check", "--initial", "0"); status != Usage || !strings.Contains(err, "--initial says how to judge a history") {
+	if status, _, err := lab(t, "check", "--initial", "0"); status != Usage || !strings.Contains(err, "--initial applies only to history files") {
 		t.Errorf("%d %s", status, err)
 	}
 }
@@ -375,7 +375,7 @@ func TestAHistoryMayComeFromStandardInput(t *testing.T) {
 		}
 		file.Close()
 	}
-	if status, _, err := lab(t, "check", "-"); status != Usage || !strings.Contains(err, "by a --model") {
+	if status, _, err := lab(t, "check", "-"); status != Usage || !strings.Contains(err, "needs --model") {
 		t.Errorf("%d %s", status, err)
 	}
 }
@@ -435,10 +435,10 @@ func TestWhatIsFoundIsDrawnIntoAFolder(t *testing.T) {
 	if status, _, err := lab(t, "check", "--model", "register", "--pictures", "c", "register-fail.jsonl", "register-pass.jsonl"); status != Failed || err != "" || !slices.Equal(files("c"), []string{"register-fail.jsonl.html"}) {
 		t.Errorf("%d %s %v", status, err, files("c"))
 	}
-	if status, _, err := lab(t, "check", "--model", "register", "--pictures", "taken", "register-fail.jsonl"); status != Usage || !strings.Contains(err, "--pictures taken: cannot make the folder") {
+	if status, _, err := lab(t, "check", "--model", "register", "--pictures", "taken", "register-fail.jsonl"); status != Usage || !strings.Contains(err, "--pictures taken: cannot create the folder") {
 		t.Errorf("%d %s", status, err)
 	}
-	if status, _, err := lab(t, "check", "--pictures", "d"); status != Usage || !strings.Contains(err, "--pictures says how to judge a history") {
+	if status, _, err := lab(t, "check", "--pictures", "d"); status != Usage || !strings.Contains(err, "--pictures applies only to history files") {
 		t.Errorf("%d %s", status, err)
 	}
 }

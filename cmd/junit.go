@@ -15,7 +15,7 @@ import (
 
 // junitFormat prints JUnit XML, with one test case per guarantee. An unknown result is an error. A guarantee that was not judged
 // is skipped, and so is an excused run of a set.
-var junitFormat = format{name: "junit", about: "XML with a test case for each guarantee and check", alone: true, run: junitRun, set: junitSet, regress: junitRegress, campaign: junitCampaign}
+var junitFormat = format{name: "junit", about: "JUnit XML with a test case for each guarantee and check", alone: true, run: junitRun, set: junitSet, regress: junitRegress, campaign: junitCampaign}
 
 type junitSuite struct {
 	XMLName    xml.Name         `xml:"testsuite"`

@@ -20,8 +20,8 @@ type limits struct {
 }
 
 func (l *limits) flags(c *cobra.Command) {
-	c.Flags().DurationVar(&l.time, "time-limit", 0, "the longest `time` for a file, as 30s; what is not decided by then is unknown; 0: no limit")
-	c.Flags().Var(&l.memory, "memory-limit", "the most memory (`size`), as 2GiB; what needs more is unknown; 0: no limit")
+	c.Flags().DurationVar(&l.time, "time-limit", 0, "give the verdict unknown after this `time` per history, such as 30s; 0 means no limit")
+	c.Flags().Var(&l.memory, "memory-limit", "give the verdict unknown if memory use exceeds this `size`, such as 2GiB; 0 means no limit")
 }
 
 // check returns an error if a limit is invalid.
@@ -41,7 +41,7 @@ func (s *size) Type() string   { return "size" }
 func (s *size) Set(text string) error {
 	n, err := units.RAMInBytes(text)
 	if err == nil && n < 0 {
-		err = errors.New("it is below 0")
+		err = errors.New("the size is negative")
 	}
 	*s = size(n)
 	return err
@@ -58,7 +58,7 @@ const patience = 20 * time.Millisecond
 func (l *limits) within(parent context.Context, do func(ctx context.Context)) error {
 	ctx, stop := context.WithCancelCause(context.WithoutCancel(parent))
 	defer stop(nil)
-	defer context.AfterFunc(parent, func() { stop(errors.New("interrupted before it was decided")) })()
+	defer context.AfterFunc(parent, func() { stop(errors.New("interrupted before a verdict was reached")) })()
 	if l.time > 0 {
 		timer := time.AfterFunc(l.time, func() { stop(fmt.Errorf("not decided within the time limit of %s", l.time)) })
 		defer timer.Stop()

@@ -73,7 +73,7 @@ func TestAnInterruptedCommandSaysSo(t *testing.T) {
 		<-ctx.Done()
 		cause = context.Cause(ctx).Error()
 	})
-	if cause != "interrupted before it was decided" {
+	if cause != "interrupted before a verdict was reached" {
 		t.Errorf("the cause is %q", cause)
 	}
 }

@@ -17,35 +17,35 @@ import (
 
 // checkers describes the checkers of guarantees, for lab list.
 var checkers = []entry{
-	{"linearizable", "objects by a sequential model: some order of the operations explains every reply and respects real time"},
-	{"isolation", "transactions by dependency cycles: G0, G1, G-single, G2, with and without real time"},
-	{"atomic", "all appends of a transaction are visible, or none"},
-	{"durable", "what was acknowledged is still there in the final reads"},
-	{"outcomes", "a failed transaction is never visible, and an unknown one has one outcome for good"},
+	{"linearizable", "some sequential order of the operations on each object explains every reply and respects real time"},
+	{"isolation", "transactions have no forbidden dependency cycles (G0, G1, G-single, G2), with or without real-time order"},
+	{"atomic", "either all appends of a transaction are visible, or none are"},
+	{"durable", "every acknowledged write appears in the final reads"},
+	{"outcomes", "a failed transaction is never visible; one with an unknown outcome is consistently either applied or not"},
 	{"duplicates", "a transaction is applied at most once"},
-	{"bank", "money moves and is neither made nor lost; no account below its limit"},
+	{"bank", "transfers neither create nor destroy money, and no account falls below its limit"},
 	{"invariant", "a predicate over several registers holds whenever they are read together"},
 	{"digests", "replicas that applied the same log index are in the same state"},
-	{"convergence", "in the end all replicas hold the same"},
-	{"oracle", "what the system answers is what a second, simple computation of the same gives"},
-	{"epochs", "an epoch has one owner, and after a fence nothing is done under a lower epoch"},
-	{"monotonic", "numbers that are read, as cursors and watermarks, never go back"},
-	{"locks", "a prepared transaction blocks others no longer than its bound"},
-	{"once", "what was acknowledged took effect exactly once, what is unknown at most once, and what failed never"},
-	{"unique", "no id is given twice"},
-	{"set", "what was added is in the last read, and nothing else"},
-	{"set-full", "what was added stays in all reads, once it was known"},
-	{"counter", "each read of a counter lies between the least and the most that it can be"},
-	{"settled-counter", "a counter comes to the sum of all that was acknowledged, once changes have spread"},
-	{"total-queue", "what was enqueued comes out of a queue that is drained in the end"},
+	{"convergence", "all replicas end with the same data"},
+	{"oracle", "the system's replies match those of a simple reference implementation"},
+	{"epochs", "each epoch has one owner, and no action under a lower epoch follows a fence"},
+	{"monotonic", "observed numbers, such as cursors and watermarks, never decrease"},
+	{"locks", "a prepared transaction blocks other transactions only for a bounded time"},
+	{"once", "acknowledged operations take effect exactly once, unknown ones at most once, and failed ones never"},
+	{"unique", "no id is issued twice"},
+	{"set", "the final read has every acknowledged element, and no element that was never added"},
+	{"set-full", "once an element is known to be in the set, every later read includes it"},
+	{"counter", "each read of a counter lies between its lowest and highest possible value"},
+	{"settled-counter", "after updates have propagated, a counter includes every acknowledged update"},
+	{"total-queue", "every enqueued item has been dequeued once the queue is drained"},
 	{"feed", "a change feed is ordered and has no gaps, duplicates or invented events"},
-	{"log", "what is sent to a partitioned log is polled, at one place and in order"},
-	{"reverse", "no read shows an element without one that was acknowledged before it"},
-	{"limit", "a running number keeps its bound: how often a version that fails is tried"},
-	{"availability", "the share of operations served, and the longest gap, while tolerated faults are active"},
-	{"latency", "under the faults that a promise names, operations take no longer than its bound"},
-	{"calm", "while nothing is wrong, operations take no longer, and members send no more messages, than the work needs"},
-	{"recovery", "progress everywhere within a bound after the last fault is healed"},
+	{"log", "each record sent to a partitioned log has one offset, and is polled in order"},
+	{"reverse", "a read that shows an element also shows every element that was acknowledged before it"},
+	{"limit", "a running count, such as the attempts to deploy a failing version, stays within its limit"},
+	{"availability", "under tolerated faults, enough operations succeed, and the longest outage is bounded"},
+	{"latency", "under the faults that a guarantee names, latency stays within its bound"},
+	{"calm", "while no fault is active, latency and the number of messages between nodes stay within their bounds"},
+	{"recovery", "operations succeed everywhere within a bounded time after the last fault is healed"},
 }
 
 // An entry is a name and its description.
@@ -62,7 +62,7 @@ var lists = []struct {
 			if question := l.Question(); question != "" && len(l.System.Bugs) > 0 {
 				about := question
 				if g, any := l.Weakest(); any {
-					about += " Most known bugs break " + g.ID + " " + g.Name + "."
+					about += " The guarantee that its known bugs violate most often is " + g.ID + " " + g.Name + "."
 				}
 				rows = append(rows, entry{l.Name, about})
 			}
@@ -83,14 +83,14 @@ var lists = []struct {
 		for _, k := range nemesis.Kinds {
 			about := k.About
 			if len(k.Forms) > 0 {
-				about += "; as " + k.Name + ":FORM with " + strings.Join(k.Forms, ", ")
+				about += "; forms (" + k.Name + ":FORM): " + strings.Join(k.Forms, ", ")
 			}
 			var options []string
 			for _, o := range k.Options {
 				options = append(options, o.Name+"=")
 			}
 			if len(options) > 0 {
-				about += "; options " + strings.Join(options, ", ")
+				about += "; options: " + strings.Join(options, ", ")
 			}
 			rows = append(rows, entry{k.Name, about})
 		}
@@ -101,26 +101,20 @@ var lists = []struct {
 			rows = append(rows, entry{o.Kind + ":" + o.Name, o.About})
 		}
 		p.entries(rows)
-		for _, l := range wrap("all take for=, how long a fault lasts, and hard=, how hard it strikes, in hundredths of what is drawn: pause:one:for=4s", p.s.width) {
-			p.line(l)
-		}
+		p.paragraph("Every fault also takes for=, its duration, and hard=, its intensity as a percentage of the randomly chosen one. Example: pause:one:for=4s")
 	}},
 	{"checkers", func(_ *app, p *printer) {
 		p.entries(checkers)
 		p.line("")
-		for _, l := range wrap("for lab check --model, with the operations that each knows:", p.s.width) {
-			p.line(l)
-		}
+		p.paragraph("Models for lab check --model, with their operations:")
 		var rows []entry
 		for _, m := range checker.Models {
 			rows = append(rows, entry{m.Name, m.About + ": " + m.Words})
 		}
 		p.entries(rows)
 		p.line("")
-		for _, l := range wrap("for lab check --consistency, the stronger ones first: "+strings.Join(txn.Models(), ", ")+
-			". Elle's and Adya's other names for them are known too, as PL-3. Here causal and prefix include the order of each process, which causal-cerone and prefix-cerone do not.", p.s.width) {
-			p.line(l)
-		}
+		p.paragraph("Models for lab check --consistency, strongest first: " + strings.Join(txn.Models(), ", ") +
+			". Elle's and Adya's other names, such as PL-3, also work. The models causal and prefix include the order of each process; causal-cerone and prefix-cerone do not.")
 	}},
 	{"bugs", (*app).listBugs},
 }
@@ -146,7 +140,7 @@ func (a *app) listLabs(p *printer) {
 			}
 		}
 		for _, audit := range l.Audits {
-			rows = append(rows, entry{"  " + audit.ID + " " + audit.Name, audit.Statement + " (By lab check RUN, from the disks.)"})
+			rows = append(rows, entry{"  " + audit.ID + " " + audit.Name, audit.Statement + " (lab check RUN checks this on the saved disks.)"})
 		}
 		p.entries(rows)
 		a.listChecks(p, l, checks)
@@ -193,7 +187,7 @@ func (a *app) listBugs(p *printer) {
 			if b.Set != "" {
 				how += "; the bug sets " + strings.ReplaceAll(b.Set, ",", ", ")
 			}
-			rows = append(rows, entry{b.Name, fmt.Sprintf("%s; breaks %s (%s)", strings.TrimSuffix(b.About, "."), strings.Join(b.Refutes, ", "), how)})
+			rows = append(rows, entry{b.Name, fmt.Sprintf("%s; violates %s (%s)", strings.TrimSuffix(b.About, "."), strings.Join(b.Refutes, ", "), how)})
 		}
 		p.entries(rows)
 	}

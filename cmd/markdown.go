@@ -12,7 +12,7 @@ import (
 
 // markdownFormat prints a summary for a CI job's page or a comment: the failures, their reasons, and the command that reproduces
 // them.
-var markdownFormat = format{name: "markdown", about: "a short page in Markdown, as for a job's summary on GitHub", alone: true, run: markdownRun, set: markdownSet, regress: markdownRegress, campaign: markdownCampaign}
+var markdownFormat = format{name: "markdown", about: "a short Markdown page, for example for a GitHub job summary", alone: true, run: markdownRun, set: markdownSet, regress: markdownRegress, campaign: markdownCampaign}
 
 func markdownRun(w io.Writer, _ screen, r shown) error {
 	p := &markdownPage{printer{w: w}}

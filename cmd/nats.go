@@ -16,13 +16,13 @@ func (a *app) natsCommand() *cobra.Command {
 	listen, dir, token := "", "", ""
 	c := &cobra.Command{
 		Use:   "nats",
-		Short: "Run a NATS server for campaigns, where there is none",
-		Long: `nats runs a NATS server with JetStream, by which lab run --workers and lab worker find each other.
-A server of your own does as well, if it has JetStream. It ends when it is told to, and goes on
-where it was when it is started again.`,
+		Short: "Run a NATS server for campaigns",
+		Long: `nats runs a NATS server with JetStream, which connects lab run --workers to lab worker. Any
+other NATS server with JetStream also works. The server runs until it is interrupted, and keeps
+its state across restarts.`,
 		Example: `  lab nats
   lab nats --listen 0.0.0.0:4222 --token SECRET`,
-		Args: atMost(0, "no argument"),
+		Args: atMost(0, "no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
 			host, port, err := net.SplitHostPort(listen)
 			free, wrong := strconv.ParseUint(port, 10, 16)
@@ -31,7 +31,7 @@ where it was when it is started again.`,
 				number = server.RANDOM_PORT
 			}
 			if err != nil || wrong != nil {
-				return badly("--listen %s: an address is wanted, as 127.0.0.1:4222", listen)
+				return badly("--listen %s: expected an address such as 127.0.0.1:4222", listen)
 			}
 			if err := os.MkdirAll(dir, 0o777); err != nil {
 				return badly("--dir %s: %w", dir, cause(err))
@@ -39,7 +39,7 @@ where it was when it is started again.`,
 			o := &server.Options{ServerName: "lab", Host: host, Port: number, JetStream: true, StoreDir: dir, Authorization: token, NoSigs: true, DisableJetStreamBanner: true}
 			s, err := server.NewServer(o)
 			if err != nil {
-				return badly("the server cannot be made: %w", err)
+				return badly("cannot create the NATS server: %w", err)
 			}
 			go s.Start()
 			defer func() {
@@ -47,19 +47,19 @@ where it was when it is started again.`,
 				s.WaitForShutdown()
 			}()
 			if !s.ReadyForConnections(10*time.Second) || !s.JetStreamEnabled() {
-				return &failure{Cannot, fmt.Errorf("no server can listen on %s and keep its files in %s: is there one already?", listen, dir)}
+				return &failure{Cannot, fmt.Errorf("cannot start a NATS server on %s with its files in %s: is another one already running?", listen, dir)}
 			}
 			if warning := openWarning(s.Addr(), token); warning != "" {
 				fmt.Fprintf(a.err, "lab: warning: %s\n", warning)
 			}
-			fmt.Fprintf(a.out, "a NATS server is at nats://%s\n", s.Addr())
+			fmt.Fprintf(a.out, "NATS server listening at nats://%s\n", s.Addr())
 			<-c.Context().Done()
 			return nil
 		},
 	}
 	c.Flags().StringVar(&listen, "listen", "127.0.0.1:4222", "the `address` to listen on")
-	c.Flags().StringVar(&dir, "dir", filepath.Join(defaultStore, ".nats"), "the `folder` that it keeps its files in")
-	c.Flags().StringVar(&token, "token", "", "what clients must give, as nats://`TOKEN`@HOST:4222; without it, anybody who reaches the address may use it")
+	c.Flags().StringVar(&dir, "dir", filepath.Join(defaultStore, ".nats"), "the `folder` for the server's files")
+	c.Flags().StringVar(&token, "token", "", "require clients to connect as nats://`TOKEN`@HOST:4222; without a token, anyone who can reach the address can use the server")
 	return c
 }
 

@@ -30,24 +30,24 @@ func (a *app) nodeCommand() *cobra.Command {
 	var o nodeOptions
 	c := &cobra.Command{
 		Use:   "node SYSTEM",
-		Short: "Be one node of a system, in this process, until it is told to end",
-		Long: `lab node is one node of a system: a lab's name, or the system's. It waits for the
-message init, which says who it is and where the others are, and then serves: other nodes,
-and whoever sends it lines of the message protocol, as
+		Short: "Run one node of a built-in system in this process",
+		Long: `node runs one node of a system. SYSTEM is the name of a lab or of its system. The node waits
+for an init message with its id and the addresses of its peers. It then serves its peers and any
+client that sends lines of the message protocol, such as
 
   {"src":"c1","dest":"a1","body":{"type":"txn","msg_id":1}}
 
-On SIGTERM it finishes what is under way and exits with 0. Killed, it has all that it said
-it had, and goes on from there when it is started again.
+On SIGTERM the node finishes the work in progress and exits. If it is killed, it recovers all
+acknowledged data when it restarts.
 
-Exit status: 0 it was told to end; 2 the node panicked or flooded; 3 its disk failed;
-253 this machine cannot do it (an address in use, a folder that cannot be written);
-254 bad arguments.`,
+Exit status: 0 normal shutdown; 2 the node panicked or sent a flood of messages; 3 its disk failed;
+253 it cannot start on this machine (for example, the address is in use or the folder is not
+writable); 254 bad arguments.`,
 		Example: `  lab node LAB --listen 127.0.0.1:7000 --data a1
   lab node LAB --stdio`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return badly("lab node: which system? %s", there(a.systemNames()))
+				return badly("no system given (%s)", there(a.systemNames()))
 			}
 			return atMost(1, "one system")(c, args)
 		},
@@ -55,22 +55,18 @@ Exit status: 0 it was told to end; 2 the node panicked or flooded; 3 its disk fa
 		RunE:      func(c *cobra.Command, args []string) error { return a.node(c.Context(), args[0], o) },
 	}
 	f := c.Flags()
-	f.StringVar(&o.listen, "listen", os.Getenv("LAB_LISTEN"), "address to listen on, HOST:PORT (LAB_LISTEN; 127.0.0.1:7000 if neither is there); gossip is on the next port")
-	f.StringVar(&o.data, "data", os.Getenv("LAB_DATA"), "folder for the node's disk (LAB_DATA; if neither is there, one that is gone when the node ends)")
-	f.BoolVar(&o.stdio, "stdio", false, "read lines from standard input and write them to standard output, also those between nodes, and listen nowhere")
+	f.StringVar(&o.listen, "listen", os.Getenv("LAB_LISTEN"), "the `HOST:PORT` to listen on; gossip uses the next port (default: $LAB_LISTEN, or 127.0.0.1:7000)")
+	f.StringVar(&o.data, "data", os.Getenv("LAB_DATA"), "the `folder` for the node's disk (default: $LAB_DATA, or a temporary folder)")
+	f.BoolVar(&o.stdio, "stdio", false, "exchange all messages, including those between nodes, over standard input and output instead of TCP")
 	return c
 }
 
 // there returns a clause that lists the valid names.
 func there(names []string) string {
 	if len(names) == 0 {
-		return "there is none"
+		return "there are none to choose from"
 	}
-	text := "there is " + names[0]
-	for _, n := range names[1:] {
-		text += ", " + n
-	}
-	return text
+	return "choices: " + strings.Join(names, ", ")
 }
 
 // systemNames returns the names that lab node accepts.
@@ -92,7 +88,7 @@ func (a *app) system(name string) (nodes.System, error) {
 			continue
 		}
 		if l.System.New == nil {
-			return nodes.System{}, badly("system %s has no node of its own (lab run %s --bin takes one)", name, l.Name)
+			return nodes.System{}, badly("system %s has no built-in node; test your own with lab run %s --bin PROGRAM", name, l.Name)
 		}
 		return l.System, nil
 	}
@@ -109,11 +105,11 @@ func (a *app) node(ctx context.Context, name string, o nodeOptions) error {
 		o.listen = "127.0.0.1:7000"
 	}
 	if _, _, err := net.SplitHostPort(o.listen); err != nil && !o.stdio {
-		return badly("--listen %s: an address with its port is wanted, as 127.0.0.1:7000", o.listen)
+		return badly("--listen %s: expected an address with a port, such as 127.0.0.1:7000", o.listen)
 	}
 	if o.data == "" {
 		if o.data, err = os.MkdirTemp("", "lab-node-"); err != nil {
-			return &failure{Cannot, fmt.Errorf("make a folder for the node's disk: %w", err)}
+			return &failure{Cannot, fmt.Errorf("create a folder for the node's disk: %w", err)}
 		}
 		defer os.RemoveAll(o.data)
 	}

@@ -19,7 +19,7 @@ import (
 func (a *app) nodeInitCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:    "node-init LAB ID=HOST:PORT...",
-		Short:  "Tell waiting nodes of a lab who they are and where the others are",
+		Short:  "Send init to nodes that were started with lab node",
 		Hidden: true,
 		Args:   cobra.MinimumNArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -31,7 +31,7 @@ func (a *app) nodeInitCommand() *cobra.Command {
 			for _, arg := range args[1:] {
 				id, address, ok := strings.Cut(arg, "=")
 				if _, _, err := net.SplitHostPort(address); !ok || err != nil {
-					return badly("%q: a node and its address are wanted, as a1=10.0.0.1:7000", arg)
+					return badly("%q: expected a node and its address, such as a1=10.0.0.1:7000", arg)
 				}
 				addresses[nodes.ID(id)] = address
 			}
@@ -43,7 +43,7 @@ func (a *app) nodeInitCommand() *cobra.Command {
 			defer cancel()
 			for _, id := range topology.IDs() {
 				if addresses[id] == "" {
-					return badly("no address of %s is given: %d nodes of %s are %v", id, len(addresses), lab.Name, topology.IDs())
+					return badly("no address given for %s: a %d-node cluster of %s has the nodes %v", id, len(addresses), lab.Name, topology.IDs())
 				}
 				init := host.Init{NodeID: id, NodeIDs: topology.IDs(), Topology: &topology, Addresses: addresses, Seed: 1}
 				for {
@@ -58,7 +58,7 @@ func (a *app) nodeInitCommand() *cobra.Command {
 					return &failure{Cannot, fmt.Errorf("node %s at %s: %w", id, addresses[id], err)}
 				}
 			}
-			fmt.Fprintf(a.out, "%d nodes know who they are\n", len(addresses))
+			fmt.Fprintf(a.out, "initialized %s\n", count(len(addresses), "node"))
 			return nil
 		},
 	}
@@ -92,7 +92,7 @@ func sayInit(ctx context.Context, address string, init host.Init) error {
 	}
 	m, err := wire.ReadMessage(line)
 	if err == nil && m.Type != "init_ok" {
-		err = fmt.Errorf("it answers %s", m.Body)
+		err = fmt.Errorf("unexpected reply to init: %s", m.Body)
 	}
 	return err
 }

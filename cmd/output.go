@@ -125,7 +125,7 @@ func (o *output) open(a *app) error {
 		case f.name == "":
 			return badly("%s", unknown("format", name, names))
 		case toFile && path == "":
-			return badly("--format %s: the name of a file is missing", want)
+			return badly("--format %s: the file name is missing", want)
 		case toFile:
 			file, err := os.CreateTemp(filepath.Dir(path), ".unfinished-")
 			if err == nil {
@@ -152,7 +152,7 @@ func (o *output) open(a *app) error {
 		o.chatty = o.chatty && !f.alone
 		if f.alone && len(toOut) > 1 {
 			o.discard()
-			return badly("--format %s: nothing else can be on standard output with it; write one of them to a file, as %s=FILE", f.name, f.name)
+			return badly("--format %s cannot share standard output with another format; write it to a file with %s=FILE", f.name, f.name)
 		}
 	}
 	return nil

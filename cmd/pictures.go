@@ -27,7 +27,7 @@ func openPictures(dir string) (*pictures, error) {
 		return nil, nil
 	}
 	if err := os.MkdirAll(dir, 0o777); err != nil {
-		return nil, badly("--pictures %s: cannot make the folder: %w", dir, cause(err))
+		return nil, badly("--pictures %s: cannot create the folder: %w", dir, cause(err))
 	}
 	return &pictures{dir: dir, taken: map[string]bool{}}, nil
 }

@@ -37,15 +37,17 @@ func (a *app) regressCommand() *cobra.Command {
 	var f regressFlags
 	c := &cobra.Command{
 		Use:   "regress PATH...",
-		Short: "Do runs again that once broke a promise, on this build",
-		Long: `regress does each run that lab shrink --save wrote, with this build, and fails if one breaks a
-promise. PATH is a file, or a folder of them. Since another build may draw differently, each is
-done with several seeds. The regression of a compose file runs on fresh containers, or in the
-simulator if it says "on: sim".
+		Short: "Run saved regressions on this build",
+		Long: `regress runs the regression files that lab shrink --save wrote, and fails if a run violates a
+guarantee. PATH is a file or a folder of files. Each regression runs with several seeds, because
+another build may make different random choices. The regression of a compose file runs on fresh
+containers, or in the simulator if it says "on: sim".
 
-It also says which of them no longer test anything: a fault never took effect, or the promise was
-not judged. The exit status is that of lab run: 1 if one breaks, 2 if one tests nothing. One that is known to
-break still, as its file says with "open: WHY", does not count.`,
+regress also reports regressions that no longer test anything, because a fault never took effect
+or the guarantee was not judged.
+
+The exit status is 1 if a regression fails, and 2 if one tests nothing. A file with the field
+"open: REASON" is expected to fail, so its failure does not count.`,
 		Example: `  lab shrink --save regress/lost-ack
   lab regress regress/
   lab regress regress/ --set sync=yes
@@ -53,19 +55,19 @@ break still, as its file says with "open: WHY", does not count.`,
   git bisect run lab regress --bisect regress/lost-ack.yaml`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return badly("which regressions? name a folder or files, as lab shrink --save writes them")
+				return badly("no regressions given: name files that lab shrink --save wrote, or their folder")
 			}
 			return nil
 		},
 		RunE: func(c *cobra.Command, args []string) error { return a.doRegress(c.Context(), args, &f) },
 	}
 	flags := c.Flags()
-	flags.StringVar(&f.bug, "bug", "", "switch a known mistake on, by its `name`, to see that one of them shows it")
-	flags.StringVar(&f.bin, "bin", "", "the `path` of the program that is each node, in place of the one that a file names")
-	checkFlag(c, &f.check, "as each file says; all if it says nothing")
-	flags.BoolVar(&f.note, "note", false, "write today's date into each file that holds and does not say yet since when")
-	flags.BoolVar(&f.bisect, "bisect", false, "for git bisect run: end with 125, which skips the commit, where the status would be 2")
-	flags.StringVar(&f.store.dir, "store", defaultStore, "the `folder` that run folders are kept in")
+	flags.StringVar(&f.bug, "bug", "", "enable the known bug with this `name`, to check that a regression catches it")
+	flags.StringVar(&f.bin, "bin", "", "the `path` of the node program; overrides bin in the files")
+	checkFlag(c, &f.check, "the selection in each file, or all")
+	flags.BoolVar(&f.note, "note", false, "record today's date in the holds field of each passing file that has none")
+	flags.BoolVar(&f.bisect, "bisect", false, "for git bisect run: exit with 125 (skip this commit) instead of 2")
+	flags.StringVar(&f.store.dir, "store", defaultStore, "the `folder` for saved runs")
 	setAgain(c, &f.set)
 	hostAccess(c, &f.hostAccess)
 	f.output.flags(c)
@@ -343,7 +345,7 @@ func noteHolds(name string) error {
 	lines := bytes.SplitAfter(text, []byte("\n"))
 	at := slices.IndexFunc(lines, func(l []byte) bool { return bytes.HasPrefix(l, []byte("lab:")) })
 	if at < 0 || !bytes.HasSuffix(lines[at], []byte("\n")) {
-		return badly("%s: there is no line \"lab: NAME\" to write below since when it holds", name)
+		return badly("cannot add the holds field to %s: it goes below the line \"lab: NAME\", which was not found", name)
 	}
 	lines = slices.Insert(lines, at+1, []byte("holds: "+today()+"\n"))
 	if err := replaceFile(name, bytes.Join(lines, nil)); err != nil {
@@ -381,7 +383,7 @@ func textRegress(w io.Writer, s screen, r shownRegressions) error {
 func (p *printer) broken(t tested) {
 	since := ""
 	if t.Since != "" {
-		since = " (it held: " + t.Since + ")"
+		since = " (it had passed since " + t.Since + ")"
 	}
 	p.text(fmt.Sprintf("%s %s with seed %d: %s%s", t.File, t.Became, t.Seed, t.Promise, since))
 	p.text("  " + t.Reason)

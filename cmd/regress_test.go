@@ -28,7 +28,7 @@ func TestARunThatFailedIsSavedInAFewLinesAndTriedAgain(t *testing.T) {
 		!strings.Contains(file, " is "+start[1]+" in the run") {
 		t.Errorf("the comment does not have the fault on the clock of the operations:\n%s", file)
 	}
-	if status, _, err := lab(t, "shrink", "--save", "regress/lost-ack"); status != Usage || !strings.Contains(err, "it is there already") {
+	if status, _, err := lab(t, "shrink", "--save", "regress/lost-ack"); status != Usage || !strings.Contains(err, "the file already exists") {
 		t.Errorf("saved over another: %d: %s", status, err)
 	}
 
@@ -73,7 +73,7 @@ func TestARunThatFailedIsSavedInAFewLinesAndTriedAgain(t *testing.T) {
 	}
 }
 
-// What was set about a server stands in the command that does a run again, and in a regression.
+// The settings of a server are read from a regression, and appear in the command that repeats the run.
 func TestSettingsAreNotForgotten(t *testing.T) {
 	l := register.Lab()
 	l.System.Server = &nodes.Server{Settings: []nodes.Setting{{Name: "sync", Values: []string{"always", "never"}}}}
@@ -94,18 +94,18 @@ func TestSettingsAreNotForgotten(t *testing.T) {
 func TestAFileThatIsNoRegressionIsToldWithItsLine(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, test := range []struct{ text, err string }{
-		{"", "it is empty"},
+		{"", "the file is empty"},
 		{"format: 2\nlab: register\n", "format is 2"},
-		{"format: 1\n", "names no lab"},
+		{"format: 1\n", "the field lab is missing"},
 		{"format: 1\nlab: registre\n", "did you mean register?"},
-		{"format: 1\nlab: register\nlap: 1\n", "line 3: lap is no member"},
+		{"format: 1\nlab: register\nlap: 1\n", "line 3: lap is not a field"},
 		{"format: 1\nlab: register\nrun: {sead: 1}\n", "did you mean seed?"},
 		{"format: 1\nlab: register\nrun: {store: /tmp}\n", `unknown flag "store"`},
-		{"format: 1\nlab: register\nrun: {time: x}\n", "time: a duration"},
-		{"format: 1\nlab: register\nrun: [seed]\n", "run is a mapping"},
+		{"format: 1\nlab: register\nrun: {time: x}\n", "time: expected a duration"},
+		{"format: 1\nlab: register\nrun: [seed]\n", "run must be a mapping"},
 		{"format: 1\nlab: register\nfaults:\n  - {kind: kill, at: soon}\n", "line 4: \"soon\": a duration"},
-		{"format: 1\nlab: register\nrun: {nemesis: kill}\nfaults: []\n", "leave one of them out"},
-		{"format: 1\nlab: register\n---\nformat: 1\n", "something follows"},
+		{"format: 1\nlab: register\nrun: {nemesis: kill}\nfaults: []\n", "faults cannot be combined with the flags"},
+		{"format: 1\nlab: register\n---\nformat: 1\n", "a second YAML document"},
 		{"\tformat", "x.yaml:1: the line is indented with a tab"},
 	} {
 		if err := os.WriteFile("x.yaml", []byte(test.text), 0o666); err != nil {
@@ -155,7 +155,7 @@ func TestASetOnGitHubHasOneAnnotationAPromise(t *testing.T) {
 			titles[promise] = true
 		}
 	}
-	if status != Failed || len(titles) == 0 || !strings.Contains(out, "more: ") {
+	if status != Failed || len(titles) == 0 || !strings.Contains(out, " more seed") {
 		t.Errorf("%d: %s%s", status, out, err)
 	}
 	var s junitSuite

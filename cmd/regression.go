@@ -55,16 +55,16 @@ var regressionFlags = []string{"seed", "seeds", "time", "calm", "rate", "clients
 
 // regressionMembers describes the fields of a regression file, for the documentation.
 var regressionMembers = []nemesis.Member{
-	{Name: "lab", About: "the lab"},
-	{Name: "promise", About: "the id of the promise that broke, and its name; without it, any"},
-	{Name: "broke", About: "when it broke, for people"},
-	{Name: "holds", About: "since when it holds, for people; `lab regress --note` writes it"},
-	{Name: "open", About: "why it breaks still; it may, then, without effect on the exit status"},
-	{Name: "compose", About: "the compose file and its overrides, relative to the regression file, as is a `workload` that is a file"},
-	{Name: "test", About: "the settings of [`lab test`](maelstrom.md), if that command made the run"},
-	{Name: "run", About: "flags of `lab run`, by name; paths are relative to the folder in which `lab regress` is typed"},
+	{Name: "lab", About: "the name of the lab"},
+	{Name: "promise", About: "the id and name of the violated guarantee; if it is absent, any guarantee counts"},
+	{Name: "broke", About: "when the run failed, as free text"},
+	{Name: "holds", About: "when the regression started to pass, as free text; `lab regress --note` writes it"},
+	{Name: "open", About: "why the regression is still expected to fail; its failure then does not affect the exit status"},
+	{Name: "compose", About: "the compose file and its overrides; these paths and that of a `workload` file are relative to the regression file"},
+	{Name: "test", About: "the settings of `lab test`, if that command made the run"},
+	{Name: "run", About: "flags of `lab run`, by name; paths are relative to the working directory of `lab regress`"},
 	{Name: "args", About: "arguments for the program that `bin` names; with `compose`, the command after `--`, which needs `--allow-host-access`"},
-	{Name: "faults", About: "those of a [plan](running.md#plans); without them, what the flag `nemesis` draws"},
+	{Name: "faults", About: "the faults to inject, written as in a plan; if it is absent, the `nemesis` flag generates them"},
 }
 
 // id returns the id of the guarantee, or "" if the file names none.
@@ -104,23 +104,23 @@ func decodeRegression(name string, from io.Reader) (*regression, error) {
 	err = d.Decode(r)
 	switch {
 	case err == io.EOF:
-		return nil, badly("%s: it is empty: a regression begins with format: 1", name)
+		return nil, badly("%s: the file is empty; a regression starts with format: 1", name)
 	case err != nil:
 		what := err.Error()
 		if wrong := (*yaml.TypeError)(nil); errors.As(err, &wrong) {
 			what = wrong.Errors[0]
 		}
-		what = unknownMember.ReplaceAllString(strings.TrimPrefix(what, "yaml: "), "$1 is no member of a regression")
-		what = misfit.ReplaceAllString(what, "$1 does not belong here")
+		what = unknownMember.ReplaceAllString(strings.TrimPrefix(what, "yaml: "), "$1 is not a field of a regression")
+		what = misfit.ReplaceAllString(what, "the value $1 has the wrong type")
 		return nil, badly("%s: %s", name, what)
 	case d.Decode(&yaml.Node{}) != io.EOF:
-		return nil, badly("%s: something follows the regression: a file holds one", name)
+		return nil, badly("%s: the file has a second YAML document; use one file per regression", name)
 	case r.Format != labs.Format:
-		return nil, badly("%s: format is %d: this program reads %d", name, r.Format, labs.Format)
+		return nil, badly("%s: format is %d, but this version reads format %d", name, r.Format, labs.Format)
 	case r.Lab == "":
-		return nil, badly("%s: it names no lab", name)
+		return nil, badly("%s: the field lab is missing", name)
 	case r.Run.Kind != 0 && r.Run.Kind != yaml.MappingNode:
-		return nil, badly("%s: line %d: run is a mapping of flags, as {seed: 7, time: 10s}", name, r.Run.Line)
+		return nil, badly("%s: line %d: run must be a mapping of flags, such as {seed: 7, time: 10s}", name, r.Run.Line)
 	}
 	return r, nil
 }
@@ -137,7 +137,7 @@ func (r *regression) flags(a *app, some map[string]string) (*cobra.Command, *run
 			return badly("run: %s", unknown("flag", flag, regressionFlags))
 		}
 		if err := c.Flags().Set(flag, value); err != nil {
-			return badly("run: %s: %s is wanted, and not %q", flag, wantedOf(c.Flags().Lookup(flag).Value.Type()), value)
+			return badly("run: %s: expected %s, not %q", flag, wantedOf(c.Flags().Lookup(flag).Value.Type()), value)
 		}
 		return nil
 	}
@@ -204,7 +204,7 @@ func (r *regression) options(a *app, name string, some map[string]string) (lab l
 	}
 	if r.Faults != nil {
 		if c.Flags().Changed("nemesis") || c.Flags().Changed("vary") {
-			return fail(badly("it has faults and draws some (nemesis, vary): leave one of them out"))
+			return fail(badly("faults cannot be combined with the flags nemesis and vary, which generate faults"))
 		}
 		o.Nemesis, o.Plan = []string{"plan"}, *r.Faults
 	}
@@ -306,7 +306,7 @@ func (r *regression) text(why []string) ([]byte, error) {
 	e := yaml.NewEncoder(&b)
 	e.SetIndent(2)
 	if err := errors.Join(e.Encode(r), e.Close()); err != nil {
-		return nil, fmt.Errorf("a regression as YAML: %w", err)
+		return nil, fmt.Errorf("encode the regression as YAML: %w", err)
 	}
 	return b.Bytes(), nil
 }
@@ -340,7 +340,7 @@ func regressionFiles(paths []string) (files []string, err error) {
 	for _, path := range paths {
 		info, err := os.Stat(path)
 		if err != nil {
-			return nil, badly("there is no regression %s: %w", path, cause(err))
+			return nil, badly("cannot read the regression %s: %w", path, cause(err))
 		}
 		if !info.IsDir() {
 			files = append(files, path)
@@ -358,7 +358,7 @@ func regressionFiles(paths []string) (files []string, err error) {
 			return nil, badly("cannot read %s: %w", path, cause(err))
 		}
 		if len(files) == before {
-			return nil, badly("%s has no regressions, which are files that end in .yaml: lab shrink --save %s writes one", path, filepath.Join(path, "NAME"))
+			return nil, badly("%s has no regression files (*.yaml); create one with lab shrink --save %s", path, filepath.Join(path, "NAME"))
 		}
 	}
 	return files, nil

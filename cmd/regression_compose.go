@@ -18,7 +18,7 @@ import (
 
 // loadCompose loads the compose files that the regression in the file name refers to.
 func (r *regression) loadCompose(ctx context.Context, a *app, name string, some map[string]string, f *regressFlags) error {
-	if err := permitCommand("it", r.Args, f.hostAccess); err != nil {
+	if err := permitCommand("the regression", r.Args, f.hostAccess); err != nil {
 		return err
 	}
 	c, flags, err := r.flags(a, some)

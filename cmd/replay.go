@@ -31,11 +31,13 @@ func (a *app) replayCommand() *cobra.Command {
 	st := store{}
 	c := &cobra.Command{
 		Use:   "replay [RUN]",
-		Short: "Do a saved run again",
-		Long: `replay does a saved run again and judges it. On the build that made the run it gives the same
-bytes, and says so. Another build may draw differently: there the saved faults hit whom they
-hit, clients ask what they asked, and the verdicts may differ, as in a regression test.
-RUN is a run folder; without it, the last one. The replay leaves a run folder of its own.
+		Short: "Repeat a saved run",
+		Long: `replay repeats a saved run, judges it, and saves the result in a new run folder. RUN is a run
+folder; the default is the last run.
+
+The build that made a simulated run reproduces it byte for byte. Another build may make different
+random choices, so it injects the saved faults into the same nodes and sends the saved requests.
+Its verdicts may differ, as in a regression test.
 
 For a compose file, replay reads the file and its client as they are now, starts fresh services,
 and injects the same faults at the same times. --set changes or adds values, to try a fix.
@@ -66,8 +68,8 @@ The exit status is that of lab run; with --exact it is 1 unless the bytes are th
 		},
 	}
 	f.debug.flags(c)
-	c.Flags().BoolVar(&f.exact, "exact", false, "demand the same bytes")
-	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` that run folders are kept in, and whose last run is meant where none is named")
+	c.Flags().BoolVar(&f.exact, "exact", false, "fail unless the replay matches the saved run byte for byte")
+	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` for saved runs; its last run is the default RUN")
 	setAgain(c, &f.set)
 	hostAccess(c, &f.hostAccess)
 	out.tableFlags(c)
@@ -152,7 +154,7 @@ func (a *app) prepareReplay(ctx context.Context, dir, build string, f replayFlag
 	program := r.options.Program
 	if len(program) > 0 {
 		if r.where.program == nil {
-			return nil, badly("%s: it is a run of a program of others on %s, which knows none", dir, r.where.name)
+			return nil, badly("cannot replay %s: it used --bin, which the runtime %s does not support", dir, r.where.name)
 		}
 		if err := r.where.runnable(program[0]); err != nil {
 			return nil, badly("%s: its program can no longer be run: %w", dir, err)
@@ -247,7 +249,7 @@ func (r *replay) compare(run *labs.Run, folder string, width int) (notes []strin
 	case run.Stopped:
 		note = "the replay was interrupted, so it cannot be compared with the saved run"
 	case r.where.real:
-		note = "the replay had the same faults; on real time, the histories always differ"
+		note = "the replay had the same faults; the histories of real-time runs always differ"
 	case same && !r.changes.labBuild:
 		note = "the replay has the same bytes as the saved run"
 	case same:
@@ -255,11 +257,11 @@ func (r *replay) compare(run *labs.Run, folder string, width int) (notes []strin
 	case d.found():
 		return d.notes(width), false, nil
 	case len(d.causes) > 0:
-		note = "the replay has other bytes in " + strings.Join(differ, ", ") + "; likely cause: " + strings.Join(d.causes, "; ")
+		note = "the replay differs in " + strings.Join(differ, ", ") + "; likely cause: " + strings.Join(d.causes, "; ")
 	case !r.changes.labBuild:
-		note = "the run is NOT deterministic: the same build gave other bytes in " + strings.Join(differ, ", ")
+		note = "the run is NOT deterministic: on the same build, the replay differs in " + strings.Join(differ, ", ")
 	default:
-		note = "another build made the saved run, and the replay has other bytes in " + strings.Join(differ, ", ")
+		note = "another build made the saved run, and the replay differs in " + strings.Join(differ, ", ")
 	}
 	return []string{note}, same, nil
 }

@@ -15,9 +15,9 @@ func (a *app) reportCommand() *cobra.Command {
 	st := store{}
 	c := &cobra.Command{
 		Use:   "report [RUN]",
-		Short: "Write the page of a saved run anew, and say where it is",
-		Long: `report judges a saved run from its files, writes its report.html anew and prints the path
-of that page. RUN is a run folder; without it, the last one.`,
+		Short: "Regenerate the HTML report of a saved run",
+		Long: `report judges a saved run from its files, regenerates its report.html, and prints the path of
+that file. RUN is a run folder; the default is the last run.`,
 		Example: `  lab report
   lab report store/LAB/20260102T150405Z-7`,
 		Args:              atMost(1, "one run folder"),
@@ -39,7 +39,7 @@ of that page. RUN is a run folder; without it, the last one.`,
 			return err
 		},
 	}
-	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` whose last run is meant where none is named")
+	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` in which to look for the last run")
 	return c
 }
 
@@ -53,7 +53,7 @@ func (a *app) rewriteReport(dir string, run *labs.Run, lab labs.Lab, build strin
 	}
 	path, err := labs.Report(dir, st.page(run))
 	if err != nil {
-		return "", badly("cannot write the page of %s: %w", dir, cause(err))
+		return "", badly("cannot write the report of %s: %w", dir, cause(err))
 	}
 	return path, nil
 }

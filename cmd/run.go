@@ -30,7 +30,7 @@ func (a *app) runCommand() *cobra.Command {
 and checks the recorded history against the lab's guarantees.
 
 To test your own system, name its compose file and any override files, or a folder that has one.
-The file's x-lab section names the workload and your client; lab init writes a start. --time
+The file's x-lab section names the workload and your client; lab init writes a template. --time
 counts from when all services are ready. A command after -- runs in place of the client.
 With --on sim, the services are Go programs that x-lab-go names, and no Docker is needed.
 
@@ -58,7 +58,7 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
   lab run compose.yaml --nemesis kill,pause -- pytest`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return badly("which lab? name a compose file, or one of %s", strings.Join(a.labNames(), ", "))
+				return badly("no lab given: name a compose file, or one of %s", strings.Join(a.labNames(), ", "))
 			}
 			if a.isCompose(args[0]) {
 				return nil
@@ -80,7 +80,7 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 		},
 		RunE: func(c *cobra.Command, args []string) error {
 			if c.ArgsLenAtDash() == 0 {
-				return badly("lab run -- %s: the lab stands before --, and what follows are arguments of the program that --bin names", strings.Join(args, " "))
+				return badly("lab run -- %s: name the lab before --; the words after -- are arguments for the --bin program", strings.Join(args, " "))
 			}
 			lab, err := a.labToRun(c, args, &f)
 			if err != nil {
@@ -92,14 +92,14 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 	f.flags(a, c)
 	flags := c.Flags()
 	stageFlag(c, &f.stage)
-	flags.StringVar(&f.plan, "plan", "", "do the faults of this `file` (YAML or JSON) and draw none")
+	flags.StringVar(&f.plan, "plan", "", "inject the faults in this `file` (YAML or JSON) instead of random ones")
 	flags.BoolVar(&f.print, "print-plan", false, "print the faults as a plan in YAML, and run nothing")
-	flags.DurationVar(&f.during, "for", 0, "do as many seeds as fit into this `time`, each run to its end; without --seed, those after the last that the store knows of")
+	flags.DurationVar(&f.during, "for", 0, "run seeds for this `time`, and let each run finish; without --seed, continue as with --seed next")
 	flags.BoolVar(&f.failFast, "fail-fast", false, "with --seeds or --for, stop at the first seed that fails")
-	flags.StringVar(&f.part, "part", "", "do one `part` of the seeds, as 3/40 for the third of 40; lab summary adds them up")
-	flags.StringVar(&f.workers, "workers", "", "have the seeds done by all lab worker processes that are at the NATS server of this `URL`")
-	flags.StringVar(&f.store, "store", defaultStore, "the `folder` that run folders are kept in")
-	flags.StringVar(&f.keep, "keep", "failed", "with --seeds or --for, which runs leave a folder: failed, first (that broke a promise), all")
+	flags.StringVar(&f.part, "part", "", "run one `part` of the seeds, such as 3/40 for the third of 40; lab summary combines the parts")
+	flags.StringVar(&f.workers, "workers", "", "distribute the seeds to the lab worker processes on the NATS server at this `URL`")
+	flags.StringVar(&f.store, "store", defaultStore, "the `folder` for saved runs")
+	flags.StringVar(&f.keep, "keep", "failed", "with --seeds or --for, the `runs` to save: failed (all that did not pass), first (the first for each violated or unknown guarantee), or all")
 	f.output.tableFlags(c)
 	c.RegisterFlagCompletionFunc("keep", cobra.FixedCompletions(keeps, cobra.ShellCompDirectiveNoFileComp))
 	return c
@@ -217,7 +217,7 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 // printPlan prints the faults that a run would have.
 func (a *app) printPlan(ctx context.Context, lab labs.Lab, o labs.Options, seeds int) error {
 	if seeds > 1 {
-		return badly("--print-plan --seeds %d: each seed has a plan of its own, so name one with --seed", seeds)
+		return badly("--print-plan cannot be used with --seeds %d: each seed has its own plan, so choose one with --seed", seeds)
 	}
 	var s nemesis.Schedule
 	var skipped []string

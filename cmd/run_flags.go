@@ -77,27 +77,27 @@ var keeps = []string{"failed", "first", "all"}
 // flags adds the flags that define a run. A regression file can set them too.
 func (f *runFlags) flags(a *app, c *cobra.Command) {
 	flags := c.Flags()
-	flags.StringSliceVar(&f.nemesis, "nemesis", []string{"all"}, "the `faults` to draw, as kill,partition:region,slow:delay=200ms; or all, swarm (some of all, each as hard as the seed says), steps (at steps of the system's own operations), none")
-	flags.BoolVar(&f.beyond, "beyond", false, "faults may take more from a consensus group than it tolerates; then nothing that depends on it is judged")
-	flags.StringVar(&f.on, "on", places[0].name, "where the nodes run: "+strings.Join(placeNames(), ", "))
-	flags.StringVar(&f.bin, "bin", "", "the `path` of a program that is each node, in any language, as a process, or on the simulator if it is WebAssembly or from lab build; its arguments follow --")
+	flags.StringSliceVar(&f.nemesis, "nemesis", []string{"all"}, "the `faults` to inject, such as kill,partition:region,slow:delay=200ms; or one of: all, swarm (a random subset with random intensities), steps (faults timed at steps of the system's own operations), none")
+	flags.BoolVar(&f.beyond, "beyond", false, "permit more damage than a consensus group tolerates; guarantees that depend on that limit are then not judged")
+	flags.StringVar(&f.on, "on", places[0].name, "the `runtime` for the nodes: "+strings.Join(placeNames(), ", "))
+	flags.StringVar(&f.bin, "bin", "", "run the program at this `path` as each node, with the arguments after --; WebAssembly and output of lab build run in the simulator, and other programs run as processes")
 	f.seed = 1
-	flags.Var(seedFlag{f}, "seed", "what all chance is drawn from: a number, a commit's hash, or next, which follows those that the store knows of")
-	flags.IntVar(&f.seeds, "seeds", 1, "do so many runs, of this seed and those after it")
+	flags.Var(seedFlag{f}, "seed", "the `seed` of all random choices: a number, a commit hash, or next (continue after the seeds recorded in the store)")
+	flags.IntVar(&f.seeds, "seeds", 1, "run `N` consecutive seeds, starting at --seed")
 	flags.StringSliceVar(&f.vary, "vary", nil, "start from the fault schedule of the first of these `seeds`, then mutate it once per further seed and once with --seed (reproduces a mutated run of --seeds)")
-	flags.DurationVar(&f.time, "time", time.Minute, "length of the phase with faults; of a workload for nodes of others, of the run, which ends 15s later at most (the start of containers is not counted)")
-	flags.DurationVar(&f.calm, "calm", 0, "length of the recovery phase at most, however long the run then is (default: the lab's)")
-	flags.IntVar(&f.rate, "rate", 0, "requests a second, over all clients (default: the lab's)")
-	flags.IntVar(&f.clients, "clients", 0, "clients, over all regions (default: the lab's)")
-	flags.IntVar(&f.nodes, "nodes", 0, "nodes, over all regions (default: the lab's)")
-	flags.StringVar(&f.bug, "bug", "", "switch a known mistake on, by its `name` (lab list bugs)")
-	flags.StringVar(&f.image, "image", "", "run nodes of this `image` and not the lab's own (--on docker is implied; it must be on the engine)")
+	flags.DurationVar(&f.time, "time", time.Minute, "length of the fault phase; a run of a workload for your own node ends at most 15s later, not counting container start-up")
+	flags.DurationVar(&f.calm, "calm", 0, "maximum length of the recovery phase, even if that makes the run longer (default: set by the lab)")
+	flags.IntVar(&f.rate, "rate", 0, "requests per second, over all clients (default: set by the lab)")
+	flags.IntVar(&f.clients, "clients", 0, "number of clients, over all regions (default: set by the lab)")
+	flags.IntVar(&f.nodes, "nodes", 0, "number of nodes, over all regions (default: set by the lab)")
+	flags.StringVar(&f.bug, "bug", "", "enable the known bug with this `name` (see lab list bugs)")
+	flags.StringVar(&f.image, "image", "", "run each node from this local Docker `image`; implies --on docker")
 	f.knobFlags(a, c)
 	f.compose.flags(c)
-	flags.StringVar(&f.consistency, "consistency", "", "the `model` that a lab of transactions is judged by, as read-committed or strict-serializable (default: the lab's)")
-	flags.StringVar(&f.availability, "availability", "", "the `share` of operations that must succeed: total, or a fraction as 0.95")
+	flags.StringVar(&f.consistency, "consistency", "", "the consistency `model` to check, such as read-committed or strict-serializable (default: set by the lab)")
+	flags.StringVar(&f.availability, "availability", "", "the `share` of operations that must succeed: total, or a fraction such as 0.95")
 	flags.StringVar(&f.diskModel, "disk-model", "", "the `model` of what survives a power loss, for simulated programs, images, servers and compose files: ext4 (default), or strict (anything that POSIX allows)")
-	checkFlag(c, &f.check, "guarantees, and the implementation checks of a lab's own nodes")
+	checkFlag(c, &f.check, "guarantees, plus implementation checks for built-in nodes")
 	c.RegisterFlagCompletionFunc("disk-model", cobra.FixedCompletions(diskModels, cobra.ShellCompDirectiveNoFileComp))
 	c.RegisterFlagCompletionFunc("nemesis", completeFaults)
 	c.RegisterFlagCompletionFunc("on", cobra.FixedCompletions(placeNames(), cobra.ShellCompDirectiveNoFileComp))
@@ -183,7 +183,7 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 		return o, badly("--calm %s: it must be at least 1s", f.calm)
 	}
 	if f.time > 24*time.Hour {
-		return o, badly("--time %s: at most 24h in one run; --seeds gives more of them", f.time)
+		return o, badly("--time %s: the limit is 24h per run; use --seeds for more runs", f.time)
 	}
 	if err := o.Validate(); err != nil {
 		return o, badly("--%w", err)
@@ -195,7 +195,7 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 		return o, badly("--vary has %d seeds: the limit is %d", len(f.vary), maxVary)
 	}
 	if most := lab.Defaults.Most; most > 0 && f.rate > most {
-		return o, badly("--rate %d: %s is built for %d requests a second at most", f.rate, lab.Name, most)
+		return o, badly("--rate %d: %s supports at most %d requests per second", f.rate, lab.Name, most)
 	}
 	topology, err := lab.Topology(f.nodes)
 	if err != nil {
@@ -211,7 +211,7 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 		return o, badly("--for %s: it must be at least 1s", f.during)
 	}
 	if f.during > 0 && (c.Flags().Changed("seeds") || f.part != "") {
-		return o, badly("--for %s: it says how many seeds there are, so leave --seeds and --part out", f.during)
+		return o, badly("--for %s cannot be used with --seeds or --part: the time determines the number of seeds", f.during)
 	}
 	if o.Knobs, err = f.knobMode(lab); err != nil {
 		return o, err
@@ -237,16 +237,16 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 	for _, text := range f.vary {
 		seed, err := strconv.ParseUint(strings.TrimSpace(text), 10, 64)
 		if err != nil {
-			return o, badly("--vary %s: seeds are wanted, as 5,12", text)
+			return o, badly("--vary %s: expected seeds, such as 5,12", text)
 		}
 		o.Vary = append(o.Vary, seed)
 	}
 	if len(o.Vary) > 0 && (f.plan != "" || slices.Equal(f.nemesis, []string{"none"})) {
-		return o, badly("--vary %s: faults are varied that a seed draws, and here none are drawn", strings.Join(f.vary, ","))
+		return o, badly("--vary %s mutates random faults, so it cannot be used with --plan or --nemesis none", strings.Join(f.vary, ","))
 	}
 	if f.plan != "" {
 		if c.Flags().Changed("nemesis") {
-			return o, badly("--plan and --nemesis: a plan holds all faults, so give one of the two")
+			return o, badly("--plan cannot be used with --nemesis: a plan lists all faults of the run")
 		}
 		o.Nemesis = []string{"plan"}
 		o.Plan, err = readPlan(f.plan)
@@ -282,7 +282,7 @@ func (f runFlags) runtime(c *cobra.Command, lab labs.Lab, o *labs.Options) (plac
 			return p, badly("--image: %w", err)
 		}
 		if f.bug != "" {
-			return p, badly("--bug %s --image %s: a bug is switched on in the lab's own nodes, so give one of the two", f.bug, f.image)
+			return p, badly("--bug %s cannot be used with --image %s: only built-in nodes have known bugs", f.bug, f.image)
 		}
 	}
 	if o.Program, err = f.command(lab, p); err != nil {
@@ -316,15 +316,15 @@ func (f runFlags) checkDiskModel(lab labs.Lab, p place) error {
 func (f runFlags) command(lab labs.Lab, p place) ([]string, error) {
 	switch {
 	case f.bin == "" && len(f.args) > 0:
-		return nil, badly("arguments after -- are those of the program that --bin names")
+		return nil, badly("arguments after -- go to the node program, so they need --bin")
 	case f.bin == "" && lab.System.New == nil && lab.System.Server == nil && f.image == "":
-		return nil, badly("lab %s has no node of its own: give the program that is to be one, as --bin ./mynode, or an image", lab.Name)
+		return nil, badly("lab %s has no built-in node: name your own with --bin ./mynode or --image", lab.Name)
 	case f.bin == "":
 		return nil, nil
 	case p.program == nil:
-		return nil, badly("--bin %s --on %s: a program is run as processes, or on the simulator, so leave --on out", f.bin, p.name)
+		return nil, badly("--bin %s cannot be used with --on %s: a program runs as processes or in the simulator; omit --on", f.bin, p.name)
 	case f.bug != "":
-		return nil, badly("--bin %s --bug %s: known mistakes are those of the lab's own node", f.bin, f.bug)
+		return nil, badly("--bin %s cannot be used with --bug %s: only built-in nodes have known bugs", f.bin, f.bug)
 	}
 	program := append([]string{found(f.bin)}, f.args...)
 	for i, word := range program {
@@ -391,7 +391,7 @@ func (f runFlags) demands(lab labs.Lab) (d labs.Demands, err error) {
 	}
 	if d.Consistency = f.consistency; f.consistency != "" {
 		if len(lab.Models) == 0 {
-			return d, badly("--consistency %s: lab %s is judged by no model that can be chosen", f.consistency, lab.Name)
+			return d, badly("--consistency %s: lab %s has no choice of consistency models", f.consistency, lab.Name)
 		}
 		if !slices.Contains(lab.Models, f.consistency) {
 			return d, badly("--consistency: %s", unknown("model", f.consistency, lab.Models))
@@ -401,12 +401,12 @@ func (f runFlags) demands(lab labs.Lab) (d labs.Demands, err error) {
 		return d, nil
 	}
 	if lab.Demanded == nil {
-		return d, badly("--availability %s: lab %s has its own promises of availability (lab list labs), and takes no other", f.availability, lab.Name)
+		return d, badly("--availability %s: lab %s has fixed availability guarantees (see lab list %[2]s)", f.availability, lab.Name)
 	}
 	if d.Availability = 1; f.availability != "total" {
 		d.Availability, err = strconv.ParseFloat(f.availability, 64)
 		if err != nil || !(d.Availability > 0 && d.Availability <= 1) {
-			return d, badly("--availability %s: total is wanted, or a fraction above 0 and up to 1, as 0.95", f.availability)
+			return d, badly("--availability %s: expected total, or a fraction above 0 and at most 1, such as 0.95", f.availability)
 		}
 	}
 	return d, nil
@@ -423,13 +423,13 @@ func checkFaults(lab labs.Lab, specs []string) error {
 	for _, spec := range specs {
 		for _, word := range whole {
 			if spec == word && len(specs) > 1 {
-				return badly("--nemesis %s: %s stands alone", strings.Join(specs, ","), word)
+				return badly("--nemesis %s: %s cannot be combined with other faults", strings.Join(specs, ","), word)
 			}
 			if spec == word {
 				return nil
 			}
 			if strings.HasPrefix(spec, word+":") {
-				return badly("--nemesis %s: %s takes no options; name the faults, as kill:for=8s,partition:for=8s", spec, word)
+				return badly("--nemesis %s: %s takes no options; name the faults, as in kill:for=8s,partition:for=8s", spec, word)
 			}
 		}
 		kind, form, _ := strings.Cut(spec, ":")

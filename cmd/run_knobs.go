@@ -16,8 +16,8 @@ var knobModes = []string{labs.KnobsAuto, labs.KnobsDefault, labs.KnobsRandom}
 
 // knobFlags adds --set and --knobs.
 func (f *runFlags) knobFlags(a *app, c *cobra.Command) {
-	c.Flags().Var(settingsFlag{&f.set}, "set", "`settings`: a design's knobs, as raft-heartbeat=50ms (lab list LAB shows them), "+
-		"a database's, as sync_interval=always (its README lists them), or variables of a compose file and its client")
+	c.Flags().Var(settingsFlag{&f.set}, "set", "`NAME=VALUE` pairs: knobs of a design, such as raft-heartbeat=50ms (see lab list LAB); "+
+		"settings of a database, such as sync_interval=always; or variables of a compose file and its client")
 	c.Flags().StringVar(&f.knobs, "knobs", labs.KnobsAuto, "the `mode` for knobs that --set does not name: "+
 		"auto (random in a third of the seeds under all and swarm), default, or random (in every seed)")
 	c.RegisterFlagCompletionFunc("knobs", cobra.FixedCompletions(knobModes, cobra.ShellCompDirectiveNoFileComp))

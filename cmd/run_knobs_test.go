@@ -80,7 +80,7 @@ func TestInvalidKnobsAreRefusedWithAHint(t *testing.T) {
 		{`unknown knob "bacth-size": did you mean batch-size=VALUE?`, "--set", "bacth-size=3"},
 		{`unknown knob "timeout": did you mean retry-timeout=VALUE?`, "--set", "timeout=3s"},
 		{`unknown knob "batch-size 3": did you mean batch-size=VALUE?`, "--set", "batch-size 3"},
-		{`unknown knob "colour": there are disk-sync, retry-timeout, batch-size`, "--set", "colour=red"},
+		{`unknown knob "colour" (choices: disk-sync, retry-timeout, batch-size`, "--set", "colour=red"},
 		{"batch-size has no value: write batch-size=64, or another value from 1 to 5000", "--set", "batch-size"},
 		{`batch-size must be a whole number from 1 to 5000, not "0"`, "--set", "batch-size=0"},
 		{`retry-timeout must be a duration from 10ms to 1m0s, not "50"`, "--set", "retry-timeout=50"},
@@ -122,7 +122,7 @@ func TestABugSetsItsKnobAndShrinkingKeepsOnlyThatOne(t *testing.T) {
 	run := []string{"run", "register", "--nemesis", "power-loss:all", "--bug", "unsynced"}
 	withKnobs(t, Held, append(run, "--set", "disk-sync=1")...)
 	withKnobs(t, Failed, append(run, "--set", "batch-size=2")...)
-	if out := withKnobs(t, Failed, "shrink", "--save", "lost"); !strings.Contains(out, "it did not fail without --set disk-sync=0\n") {
+	if out := withKnobs(t, Failed, "shrink", "--save", "lost"); !strings.Contains(out, "the run did not fail without --set disk-sync=0\n") {
 		t.Errorf("shrink printed:\n%s", out)
 	}
 	if file := contents(t, "lost.yaml"); !strings.Contains(file, "set: disk-sync=0,") {

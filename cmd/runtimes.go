@@ -51,7 +51,7 @@ var places = []place{
 		disk:     sim.ReadDisk,
 	},
 	{
-		name: "process", about: "real processes (one for each node, on real time; the lab carries their messages)",
+		name: "process", about: "real processes (one per node, in real time; lab routes their messages)",
 		start: func(s nodes.Spec) (labs.Cluster, error) {
 			c, err := process.StartOwn(s)
 			if err != nil {
@@ -68,10 +68,10 @@ var places = []place{
 		},
 		runnable: func(path string) error {
 			if guest.IsProgram(path) {
-				return fmt.Errorf("%s: it is compiled to WebAssembly, which the simulator runs, so leave --on out", path)
+				return fmt.Errorf("%s is WebAssembly, which runs only in the simulator; omit --on", path)
 			}
 			if gosim.IsProgram(path) {
-				return fmt.Errorf("%s: lab build made it for the simulator, so leave --on out, or build it with go build", path)
+				return fmt.Errorf("%s: lab build made it for the simulator; omit --on, or build it with go build", path)
 			}
 			return process.Runnable(path)
 		},
@@ -82,7 +82,7 @@ var places = []place{
 		disk:    host.ReadDisk,
 	},
 	{
-		name: "docker", about: "real containers (a process for each node, on real time, with a real network and disk)",
+		name: "docker", about: "real containers (one per node, in real time, with a real network and disk)",
 		start: func(s nodes.Spec) (labs.Cluster, error) {
 			c, err := docker.Start(s)
 			if err != nil {
@@ -120,7 +120,7 @@ func simulatable(path string) error {
 }
 
 // composePlace is the runtime of compose files. Its clusters are started by a composeSystem.
-var composePlace = place{name: "docker", about: "real containers of a compose file, on real time", real: true, kind: compose.Unstarted()}
+var composePlace = place{name: "docker", about: "real containers of a compose file, in real time", real: true, kind: compose.Unstarted()}
 
 // simulatedComposePlace is the runtime of compose files whose services are Go programs.
 var simulatedComposePlace = place{
@@ -151,7 +151,7 @@ func placeOf(lab labs.Lab, o labs.Options) (place, error) {
 // imageOnDocker returns the container runtime for nodes from an image.
 func imageOnDocker(ref string) place {
 	return place{
-		name: "docker", about: "real containers of the image " + ref + " (on real time, with a real network and disk)",
+		name: "docker", about: "real containers of the image " + ref + " (in real time, with a real network and disk)",
 		start: func(s nodes.Spec) (labs.Cluster, error) { return withDisks(docker.StartImage(s, ref)) },
 		real:  true,
 		kind:  &docker.Powered{},
@@ -161,7 +161,7 @@ func imageOnDocker(ref string) place {
 // serverOnDocker returns the container runtime for a server that is installed on this machine.
 func serverOnDocker(s nodes.System) place {
 	return place{
-		name: "docker", about: fmt.Sprintf("real containers with %s as it is installed here (on real time, with a real network and disk)", s.Name),
+		name: "docker", about: fmt.Sprintf("real containers with the locally installed %s (in real time, with a real network and disk)", s.Name),
 		start: func(s nodes.Spec) (labs.Cluster, error) { return withDisks(docker.StartServer(s)) },
 		real:  true,
 		kind:  &docker.Powered{},
@@ -187,13 +187,13 @@ func where(name, image string, s nodes.System) (place, error) {
 		return p, err
 	}
 	if image == "" && p.server == nil {
-		return p, badly("--on %s: %s runs in containers alone, so leave --on out", name, s.Name)
+		return p, badly("--on %s: %s runs only in containers; omit --on", name, s.Name)
 	}
 	if image == "" {
 		return p.server(s), nil
 	}
 	if p.image == nil {
-		return p, badly("--image %s --on %s: an image runs in containers alone, so give --on docker or leave it out", image, name)
+		return p, badly("--image %s cannot be used with --on %s: an image runs only in containers; omit --on", image, name)
 	}
 	return p.image(image), nil
 }

@@ -29,7 +29,7 @@ func (s seedFlag) Set(text string) (err error) {
 	}
 	const short = 7 // digits of the shortest hash that git prints
 	if len(text) < short || len(text) > 64 || strings.Trim(text, "0123456789abcdef") != "" {
-		return errors.New("no seed")
+		return errors.New("invalid seed")
 	}
 	s.f.seed, err = strconv.ParseUint(text[:short], 16, 64)
 	return err

@@ -36,26 +36,26 @@ func (a *app) serveCommand() *cobra.Command {
 	var f served
 	c := &cobra.Command{
 		Use:   "serve",
-		Short: "Show the runs of a store in a browser, and begin some from there",
-		Long: `serve shows the runs of a store in a browser: which there are, what broke in a set or a campaign
-and the command that does it again, two runs side by side. From its pages runs are begun, and
-faults done by hand to a cluster that clients use.
+		Short: "Browse saved runs and start new ones in a web browser",
+		Long: `serve starts a web server for the runs in a store. It lists the runs, shows the failures of
+multi-seed runs and campaigns with the commands that reproduce them, and compares two runs side
+by side. You can also start runs, and inject faults by hand into a cluster under load.
 
-It listens on this machine alone. With another address to listen on, as --listen :7077, it prints
-an address with a token, without which it answers nobody; the environment variable LAB_TOKEN sets
-the token. Whoever has it can begin runs here, unless --read-only is given.
+By default the server accepts only local connections. On another address, such as --listen :7077,
+every request needs the token in the printed URL. The environment variable LAB_TOKEN sets the
+token. Anyone who has it can start runs on this machine, unless --read-only is given.
 
-A request can start the labs' own nodes and servers. Any other program, program argument or image
-must be named with --allow, also for the replay of a stored run.`,
+A request can start built-in nodes and databases. Any other program, program argument or image
+must be named with --allow, even to replay a saved run.`,
 		Example: `  lab serve
   lab serve --store /var/lib/lab --read-only --listen :7077
   lab serve --allow ./mynode --allow my-store:1`,
-		Args: atMost(0, "no argument"),
+		Args: atMost(0, "no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error { return a.doServe(c.Context(), f, c.Flags().Changed("store")) },
 	}
 	c.Flags().StringVar(&f.store, "store", defaultStore, "the `folder` whose runs are shown")
-	c.Flags().StringVar(&f.listen, "listen", "127.0.0.1:7077", "the `address` to listen on; with port 0 a free one is taken")
-	c.Flags().BoolVar(&f.readOnly, "read-only", false, "runs can be looked at, and none begun")
+	c.Flags().StringVar(&f.listen, "listen", "127.0.0.1:7077", "the `address` to listen on; port 0 picks a free port")
+	c.Flags().BoolVar(&f.readOnly, "read-only", false, "show runs, but do not allow starting any")
 	c.Flags().StringArrayVar(&f.allow, "allow", nil, "let requests use the program, argument, image or setting of this `name`; may be given more than once")
 	return c
 }
@@ -64,7 +64,7 @@ func (a *app) doServe(ctx context.Context, f served, named bool) error {
 	if _, err := os.Stat(f.store); err != nil && !named && !f.readOnly {
 		err = os.MkdirAll(f.store, 0o777) // a new user has no runs yet
 		if err != nil {
-			return badly("cannot make the store %s: %w", f.store, cause(err))
+			return badly("cannot create the store %s: %w", f.store, cause(err))
 		}
 	}
 	build, err := build()
@@ -96,7 +96,7 @@ func (a *app) doServe(ctx context.Context, f served, named bool) error {
 		return badly("--store %s: %w", f.store, cause(err))
 	}
 	defer s.Close()
-	fmt.Fprintf(a.out, "the runs of %s: http://%s/%s\n", f.store, publicAddress(address), query)
+	fmt.Fprintf(a.out, "serving the runs in %s: http://%s/%s\n", f.store, publicAddress(address), query)
 	server := newHTTPServer(s)
 	ended := context.AfterFunc(ctx, func() { server.Close() })
 	defer ended()

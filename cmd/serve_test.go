@@ -16,7 +16,7 @@ import (
 	"faultlab/labs/testdata/register"
 )
 
-// serving begins lab serve, and returns the address that it prints and what ends it.
+// serving starts lab serve, and returns its address and a function that stops it.
 func serving(t *testing.T, args ...string) (address string, end func() int) {
 	t.Helper()
 	out, in := io.Pipe()
@@ -37,7 +37,7 @@ func serving(t *testing.T, args ...string) (address string, end func() int) {
 	return strings.TrimSuffix(address, "/"), func() int { stop(); return <-status }
 }
 
-// page loads a page until it has something.
+// servedPage reloads a page until it contains part.
 func servedPage(t *testing.T, address, part string) string {
 	t.Helper()
 	text := ""
@@ -80,7 +80,7 @@ func TestARunIsBegunFromAPage(t *testing.T) {
 	}
 	servedPage(t, address, "seed 3")
 	post(t, address+"/new", url.Values{"lab": {"register"}, "time": {"no time"}})
-	servedPage(t, address+"/job/2", "a duration, as 90s or 2m, is wanted")
+	servedPage(t, address+"/job/2", "expected a duration such as 90s or 2m")
 	if status := end(); status != Held {
 		t.Errorf("it ended with status %d", status)
 	}
@@ -131,7 +131,7 @@ func TestServeSaysWhatIsWrong(t *testing.T) {
 		{"serve --listen 127.0.0.1:0 --store nowhere/at/all", "lab: --store nowhere/at/all: no such file or directory\n"},
 		{"serve --listen " + strings.TrimPrefix(address, "http://") + " --store .", "address already in use"},
 		{"serve --listen here --store .", "missing port in address"},
-		{"serve more", `lab serve takes no argument, and "more" is one argument too many`},
+		{"serve more", `lab serve takes no arguments: "more" is one argument too many`},
 	} {
 		status, _, err := lab(t, strings.Fields(c.args)...)
 		if status != Usage || !strings.Contains(err, c.want) {

@@ -20,7 +20,7 @@ func (a *app) nodeServerCommand() *cobra.Command {
 	var prepare bool
 	c := &cobra.Command{
 		Use:    "node-server SYSTEM",
-		Short:  "Start a server that is installed here as one node, and put to it what clients ask",
+		Short:  "Run an installed server as one node, and forward client requests to it",
 		Hidden: true,
 		Args:   atMost(1, "one system"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -45,7 +45,7 @@ func (a *app) nodeServerCommand() *cobra.Command {
 			return err
 		},
 	}
-	c.Flags().StringArrayVar(&words, "set", nil, "a `setting`, as sync_interval=always")
+	c.Flags().StringArrayVar(&words, "set", nil, "a `setting`, such as sync_interval=always")
 	c.Flags().BoolVar(&prepare, "prepare", false, "prepare the image that is being built, and exit")
 	return c
 }
@@ -63,7 +63,7 @@ func (a *app) served(args []string) (labs.Lab, error) {
 		names = append(names, l.Name)
 	}
 	if len(args) == 0 {
-		return labs.Lab{}, badly("which server? %s", there(names))
+		return labs.Lab{}, badly("no server given (%s)", there(names))
 	}
 	return labs.Lab{}, badly("%s", unknown("server", args[0], names))
 }
@@ -72,15 +72,16 @@ func (a *app) imageCommand() *cobra.Command {
 	var r docker.Recipe
 	c := &cobra.Command{
 		Use:   "image SERVER|PROGRAM|--package NAME",
-		Short: "Make an image of a server or program that is installed here, without a registry",
-		Long: `image puts a program that is installed on this machine, with the shared libraries that it asks
-for, into an image on the Docker engine, and prints the image's name. lab run --image takes it.
+		Short: "Build a Docker image of an installed server or program, without a registry",
+		Long: `image builds a local Docker image from an installed program and its shared libraries. It prints
+the name of the image, for use with lab run --image.
 
-A server that has a lab (etcd) comes with what makes it a node, so that other labs take it too, if
-they ask for what it can do. lab run makes its image by itself. With --from the server is that of an
-image on the engine, such as an official one. The image's entry point is not used.
+A SERVER is a database that has a lab, such as etcd. Its image includes an adapter for the node
+protocol, so it also works with other labs whose requests it supports. lab run builds this image
+automatically. --from takes the server from a local image, such as an official one. That
+image's entry point is not used.
 
-Any other PROGRAM, a path, has to be a node by itself.
+A PROGRAM is the path of an executable that implements the node protocol itself.
 
 With --package the image is an ordinary one, for a compose file or a Dockerfile. It has installed
 Debian packages with their dependencies, a shell and the core utilities. It has the packages' system
@@ -117,9 +118,9 @@ accounts and configuration, but none of this machine's data, login accounts or p
 			return nil
 		},
 	}
-	c.Flags().StringVar(&r.Tag, "tag", "", "the image's `name` (default: faultlab/ and that of the server or program)")
-	c.Flags().StringVar(&r.From, "from", "", "an `image` on the engine that has the server, in place of what is installed here")
-	c.Flags().StringVar(&r.User, "user", "", "with --from, the `user` that the server is run by, if not that of the image")
+	c.Flags().StringVar(&r.Tag, "tag", "", "the `name` of the image (default: faultlab/SERVER or faultlab/PROGRAM)")
+	c.Flags().StringVar(&r.From, "from", "", "take the server from this local `image` instead of this machine")
+	c.Flags().StringVar(&r.User, "user", "", "with --from, the `user` that runs the server (default: the image's user)")
 	c.Flags().StringSliceVar(&r.Packages, "package", nil, "make an ordinary image of these installed Debian `packages`")
 	return c
 }
@@ -135,7 +136,7 @@ func (a *app) imageSource(r *docker.Recipe, args []string) error {
 		r.Program = args[0]
 	}
 	if r.System = l.System; r.Program != "" && (r.From != "" || r.User != "") {
-		return badly("--from and --user are for a server that has a lab, which %s has not", r.Program)
+		return badly("--from and --user apply only to a server that has a lab, not to the program %s", r.Program)
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ func (a *app) shrinkCommand() *cobra.Command {
 	var f shrinkFlags
 	c := &cobra.Command{
 		Use:   "shrink [RUN]",
-		Short: "Find the smallest run that fails as a saved one did",
+		Short: "Reduce a failed run to the smallest run that still fails",
 		Long: `shrink repeats a failed run with default knobs, fewer faults, fewer clients and less time, for as
 long as its most basic violation remains; --check ID picks another violation. The result is a new
 run folder, from which no single fault can be removed. This takes some tens of runs, and stops
@@ -42,8 +42,8 @@ and shortens the run within --attempts, so the result need not be minimal.
 For Go programs in the simulator each attempt takes seconds of CPU time. shrink first cuts off the
 end of the run, tries candidates on all processors, and stops after --attempts runs.
 
---save also writes the smallest run as a regression file for lab regress. A built-in lab's run on
-real time, or a run that no longer fails, is saved without shrinking.
+--save also writes the smallest run as a regression file for lab regress. A real-time run of a
+built-in lab, or a run that no longer fails, is saved without shrinking.
 
 The exit status is 1, that of the smallest run. It is 0 if the run no longer fails, as on a build
 in which the bug is fixed.`,
@@ -57,9 +57,9 @@ in which the bug is fixed.`,
 		}),
 		PreRun: func(c *cobra.Command, _ []string) { f.limited = c.Flags().Changed("attempts") },
 	}
-	c.Flags().StringVar(&f.save, "save", "", "write the smallest run into this `file` too, for lab regress")
-	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` that run folders are kept in, and whose last run is meant where none is named")
-	c.Flags().IntVar(&f.attempts, "attempts", defaultAttempts, fmt.Sprintf("for a compose file or Go programs: the most `runs` "+
+	c.Flags().StringVar(&f.save, "save", "", "also save the smallest run in this `file`, for lab regress")
+	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` for saved runs; its last run is the default RUN")
+	c.Flags().IntVar(&f.attempts, "attempts", defaultAttempts, fmt.Sprintf("for a compose file or Go programs: the maximum number of `runs` "+
 		"to try; with 0, --save saves the run as it is (default: %d on containers, %d in the simulator)",
 		defaultAttempts, simulatedAttempts))
 	c.Flags().Lookup("attempts").DefValue = "0" // the usage has both defaults
@@ -75,7 +75,7 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, f
 			f.save += ".yaml"
 		}
 		if _, err := os.Stat(f.save); err == nil {
-			return badly("--save %s: it is there already; name another file", f.save)
+			return badly("--save %s: the file already exists; choose another name", f.save)
 		}
 	}
 	save := f.save
@@ -107,7 +107,7 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, f
 		out.say("the run used real time, so it is saved without shrinking")
 		return a.saveRegression(ctx, f, saved, lab, out, false)
 	case where.real:
-		return badly("%s was made on %s, where no two runs are the same: shrink one of the simulator", dir, where.name)
+		return badly("cannot shrink %s: runs with --on %s are not deterministic; use --save to keep it as a regression, or shrink a simulated run", dir, where.name)
 	}
 	if err := st.open(lab.Name); err != nil {
 		return err
@@ -121,7 +121,7 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output, st store, f
 		if runs++; smaller {
 			faults = len(r.Schedule)
 		}
-		bar.show(func() string { return fmt.Sprintf("%d runs, %d faults left", runs, faults) })
+		bar.show(func() string { return count(runs, "run") + ", " + count(faults, "fault") + " left" })
 	})
 	bar.clear()
 	switch {
@@ -168,9 +168,9 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 	notes := []string{note}
 	switch left := run.Knobs(); {
 	case len(left) > 0:
-		notes = append(notes, "it did not fail without --set "+strings.Join(left, ","))
+		notes = append(notes, "the run did not fail without --set "+strings.Join(left, ","))
 	case len(saved.Knobs()) > 0:
-		notes = append(notes, "it also fails with every knob at its default")
+		notes = append(notes, "the run also fails with every knob at its default")
 	}
 	switch {
 	case ended != nil:
@@ -178,7 +178,7 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 	case ctx.Err() != nil:
 		notes = append(notes, "this is the smallest run so far; shrinking was interrupted")
 	case runs == s.limit:
-		notes = append(notes, fmt.Sprintf("this is the smallest run found within the limit of %d runs", runs))
+		notes = append(notes, "this is the smallest run found within the limit of "+count(runs, "run"))
 	}
 	result := shown{run: run, lab: lab, folder: folder, command: again, notes: notes}
 	if save == "" {
@@ -207,7 +207,7 @@ func (s store) saveAgain(run *labs.Run, lab labs.Lab, program string) (string, e
 	}
 	s.command = func(uint64, ...uint64) string { return program + " replay " + quoted(folder) + hostArgument(lab) }
 	if _, err := labs.Report(folder, s.page(run)); err != nil {
-		return "", badly("cannot write the page of %s: %w", folder, cause(err))
+		return "", badly("cannot write the report of %s: %w", folder, cause(err))
 	}
 	return folder, nil
 }
@@ -248,7 +248,7 @@ func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run *labs.Run, 
 	if err != nil {
 		return badly("--save %s: %w", path, cause(err))
 	}
-	out.say("saved: " + path + note + "; " + a.name + " regress " + quoted(path) + hostArgument(lab) + " runs it")
+	out.say("saved: " + path + note + "; run it with " + a.name + " regress " + quoted(path) + hostArgument(lab))
 	return nil
 }
 

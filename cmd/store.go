@@ -45,7 +45,7 @@ func (s store) open(lab string) error {
 		}
 	}
 	if err != nil {
-		return badly("cannot write to the store %s: %w (--store names another folder)", s.dir, cause(err))
+		return badly("cannot write to the store %s: %w (choose another folder with --store)", s.dir, cause(err))
 	}
 	return nil
 }
@@ -115,14 +115,14 @@ func (s store) find(args []string) (string, error) {
 		case err != nil:
 			return "", badly("there is no run folder %s: %w", dir, cause(err))
 		case !info.IsDir():
-			return "", badly("%s is a file; a run folder is wanted, as store/LAB/TIME-SEED; to judge a history give its --model", dir)
+			return "", badly("%s is a file, not a run folder such as store/LAB/TIME-SEED; to check a history file, use lab check --model", dir)
 		}
 		return dir, nil
 	}
 	link := filepath.Join(s.dir, latest)
 	dir, err := filepath.EvalSymlinks(link)
 	if err != nil {
-		return "", badly("there is no last run in %s: name a run folder, or do a run first", s.dir)
+		return "", badly("there is no last run in %s: name a run folder, or use lab run first", s.dir)
 	}
 	if text, err := labs.ReadFile(dir); err == nil {
 		dir = filepath.Join(s.dir, strings.TrimSpace(string(text)))
@@ -133,7 +133,7 @@ func (s store) find(args []string) (string, error) {
 // load reads a run folder and judges it.
 func (a *app) load(dir string) (*labs.Run, labs.Lab, labs.Origin, error) {
 	if _, err := os.Stat(filepath.Join(dir, summaryFile)); err == nil {
-		return nil, labs.Lab{}, labs.Origin{}, badly("%s is a set of runs: name the folder of one of them (%s says which were kept)", dir, summaryFile)
+		return nil, labs.Lab{}, labs.Origin{}, badly("%s is a multi-seed run: name the folder of a single run (%s lists the saved ones)", dir, summaryFile)
 	}
 	run, lab, origin, err := labs.Load(dir, a.readers())
 	if err != nil && !errors.As(err, new(*labs.Crash)) {

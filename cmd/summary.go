@@ -27,7 +27,7 @@ func (f *runFlags) share() error {
 	which, all, ok := strings.Cut(f.part, "/")
 	of, err := strconv.Atoi(strings.TrimSpace(all))
 	wrong := func() error {
-		return badly("--part %s: the third of 40 parts is 3/40; index/40 takes its number from JOB_COMPLETION_INDEX, as Kubernetes' indexed jobs have it", f.part)
+		return badly("--part %s: expected a part such as 3/40, the third of 40; in an indexed Kubernetes job, index/40 takes the number from JOB_COMPLETION_INDEX", f.part)
 	}
 	if !ok || err != nil || of < 1 {
 		return wrong()
@@ -43,7 +43,7 @@ func (f *runFlags) share() error {
 		return wrong()
 	}
 	if f.seeds < of {
-		return badly("--part %s: %d seeds have no %d parts", f.part, f.seeds, of)
+		return badly("--part %s: cannot split %s into %d parts", f.part, count(f.seeds, "seed"), of)
 	}
 	f.parsedPart = &labs.Share{Number: n, Of: of, Seed: f.seed, Seeds: f.seeds}
 	from, to := portion(f.seeds, n-1, of), portion(f.seeds, n, of)
@@ -65,25 +65,27 @@ func (a *app) summaryCommand() *cobra.Command {
 	st := store{}
 	c := &cobra.Command{
 		Use:   "summary DIR...",
-		Short: "Add up sets of runs that several machines did",
-		Long: `summary adds up the sets that lab run --part left on several machines, and gives the verdict on the
-whole. DIR is the folder of a set, or one with such folders in it, at any depth. Seeds that are there
-twice are an error. If a part is missing or incomplete, summary names it, and the verdict is unknown
-at best. It leaves a folder with campaign.json.
+		Short: "Combine the results of seeds that ran on several machines",
+		Long: `summary combines the results of lab run --part from several machines, prints the overall
+verdict, and saves it in a new folder as campaign.json. It searches each DIR recursively for the
+summary.json files of the parts.
 
-Sets from older versions, or run without --part, do not record the whole range of seeds. For those,
-give the range with --seed and --seeds.`,
+A seed that occurs in two parts is an error. If a part is missing or incomplete, summary names
+it, and the verdict cannot be pass.
+
+Results from older versions, or from runs without --part, do not record the whole range of seeds.
+For those, give the range with --seed and --seeds.`,
 		Example: `  lab run LAB --seeds 4000 --part 3/40
   lab summary parts/`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return badly("which sets? name folders that have a %s in them", summaryFile)
+				return badly("no folders given: name folders that contain a %s", summaryFile)
 			}
 			return nil
 		},
 		RunE: func(c *cobra.Command, args []string) error {
 			if (c.Flags().Changed("seed") || c.Flags().Changed("seeds")) && whole.Seeds < 1 {
-				return badly("--seeds must be at least 1, and --seed needs it: give the values that lab run had")
+				return badly("--seeds must be at least 1, and is required with --seed: use the same values as for lab run")
 			}
 			if err := out.open(a); err != nil {
 				return err
@@ -93,9 +95,9 @@ give the range with --seed and --seeds.`,
 			return a.doSummary(args, whole, &out, st)
 		},
 	}
-	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` that run folders are kept in")
-	c.Flags().Uint64Var(&whole.Seed, "seed", 1, "with --seeds, the first seed that must be there")
-	c.Flags().IntVar(&whole.Seeds, "seeds", 0, "how many seeds must be there (default: what the parts record)")
+	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` for saved runs")
+	c.Flags().Uint64Var(&whole.Seed, "seed", 1, "with --seeds, the first expected `seed`")
+	c.Flags().IntVar(&whole.Seeds, "seeds", 0, "the expected `number` of seeds (default: as recorded in the parts)")
 	out.tableFlags(c)
 	return c
 }
@@ -128,7 +130,7 @@ func findSets(dirs []string) (sets []savedSet, err error) {
 		}
 	}
 	if len(sets) == 0 {
-		return nil, badly("%s: no %s is there", strings.Join(dirs, ", "), summaryFile)
+		return nil, badly("%s: no %s was found", strings.Join(dirs, ", "), summaryFile)
 	}
 	slices.SortStableFunc(sets, func(a, b savedSet) int { return cmp.Compare(a.Seed, b.Seed) })
 	return sets, nil
@@ -148,16 +150,16 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output, st store) 
 	sum := &labs.Sum{}
 	for i, s := range sets {
 		if s.Lab != first.Lab || s.On != first.On || s.Nemesis != first.Nemesis || s.Nodes != first.Nodes || s.Bug != first.Bug {
-			return badly("%s and %s are of different campaigns: lab, nodes, faults or bug differ", first.path, s.path)
+			return badly("cannot combine %s and %s: their lab, runtime, nodes, faults or bug differ", first.path, s.path)
 		}
 		if !slices.Equal(s.Pinned, first.Pinned) || s.Knobs != first.Knobs {
-			return badly("%s and %s are of different campaigns: --set or --knobs differ", first.path, s.path)
+			return badly("cannot combine %s and %s: their --set or --knobs differ", first.path, s.path)
 		}
 		if i > 0 && s.Seed < sets[i-1].seeds().end {
 			return badly("%s and %s both have seed %d", sets[i-1].path, s.path, s.Seed)
 		}
 		if err := sum.Add(s.Sum); err != nil {
-			return badly("%s and %s cannot be added up: %w", first.path, s.path, err)
+			return badly("cannot combine %s and %s: %w", first.path, s.path, err)
 		}
 	}
 	all, known := expectedSeeds(sets, whole)
@@ -169,8 +171,8 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output, st store) 
 	missing := missingSeeds(sets, all)
 	if !known {
 		missing = append(missing, storesWithoutSets(dirs, sets)...)
-		out.say(fmt.Sprintf("note: these sets do not record their --part, so a part outside %s would not be missed; "+
-			"--seed and --seeds state the whole range", all))
+		out.say(fmt.Sprintf("note: these results do not record their --part, so a missing part outside %s would go unnoticed; "+
+			"give the whole range with --seed and --seeds", all))
 	}
 	topology, err := lab.Topology(first.Nodes)
 	if err == nil && lab.Description == nil {
@@ -229,12 +231,12 @@ func readSet(path string) (*labs.Set, error) {
 		return nil, badly("%s: %w", path, err)
 	}
 	if set.Format != labs.Format || set.Sum == nil {
-		return nil, badly("%s: it was written by a version whose sets cannot be added up", path)
+		return nil, badly("cannot combine %s with other results: an incompatible version of lab wrote it", path)
 	}
 	share := cmp.Or(set.Share, &labs.Share{Of: 1, Seeds: 1})
 	seedless := func(k labs.Kind) bool { return len(k.Seeds) == 0 }
 	if set.Seeds < 1 || set.Seeds > maxSeeds || share.Of < 1 || share.Seeds < share.Of || slices.ContainsFunc(set.Sum.Kinds, seedless) {
-		return nil, badly("%s: it is damaged: its seeds or its part are invalid", path)
+		return nil, badly("%s is damaged: its seeds or its part are invalid", path)
 	}
 	return set, nil
 }

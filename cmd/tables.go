@@ -255,13 +255,13 @@ func (a *app) tablesCommand() *cobra.Command {
 	}
 	c := &cobra.Command{
 		Use:   "tables FILE...",
-		Short: "Write the tables of Markdown pages: promises, known bugs, faults, flags",
+		Short: "Regenerate the tables of guarantees, bugs, faults and flags in Markdown files",
 		Long:  about,
 		Example: `  lab tables README.md docs/*.md
   lab tables --check README.md`,
 		RunE: func(_ *cobra.Command, files []string) error {
 			if len(files) == 0 {
-				return badly("which pages? name files of Markdown")
+				return badly("no files given: name one or more Markdown files")
 			}
 			var old []string
 			for _, path := range files {
@@ -285,7 +285,7 @@ func (a *app) tablesCommand() *cobra.Command {
 				}
 			}
 			if len(old) > 0 {
-				fmt.Fprintf(a.err, "lab: the tables of %s are not what the program says: %s tables %s\n", strings.Join(old, ", "), a.name, strings.Join(old, " "))
+				fmt.Fprintf(a.err, "lab: the tables in %s are out of date; run: %s tables %s\n", strings.Join(old, ", "), a.name, strings.Join(old, " "))
 				return verdict{Failed}
 			}
 			return nil

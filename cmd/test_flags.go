@@ -81,9 +81,9 @@ func (t *testFlags) flags(a *app, c *cobra.Command) {
 	flags, s := c.Flags(), &t.settings
 	flags.SortFlags = false
 	flags.StringVarP(&t.workload, "workload", "w", "lin-kv", "the workload's `name`: "+strings.Join(a.workloads(), ", "))
-	flags.StringVar(&t.run.bin, "bin", "", "the `path` of the program that is each node")
-	flags.IntVar(&t.nodeCount, "node-count", 0, "run `N` nodes, named from n0 on (default: five, n1 to n5)")
-	flags.StringSliceVar(&t.nodes, "nodes", nil, "the `names` of the nodes, with commas")
+	flags.StringVar(&t.run.bin, "bin", "", "the `path` of the program to run as each node")
+	flags.IntVar(&t.nodeCount, "node-count", 0, "run `N` nodes, named n0, n1 and so on (default: five, n1 to n5)")
+	flags.StringSliceVar(&t.nodes, "nodes", nil, "the `names` of the nodes, separated by commas")
 	flags.StringArrayVarP(&t.node, "node", "n", nil, "the `name` of one node; may be repeated")
 	flags.StringVar(&t.nodesFile, "nodes-file", "", "a `file` with the name of one node on each line")
 	flags.StringVar(&t.concurrency, "concurrency", "1n", "the `number` of clients; 2n means two for each node")
@@ -92,19 +92,19 @@ func (t *testFlags) flags(a *app, c *cobra.Command) {
 	flags.IntVar(&s.Latency, "latency", 0, "mean latency in `ms` of messages that involve no client")
 	flags.StringVar(&s.LatencyDist, "latency-dist", "constant", "the `distribution` of that latency: constant, uniform or exponential")
 	flags.StringVar(&s.Topology, "topology", "grid", "the `topology` that broadcast proposes: grid, line, total, tree, tree2, tree3 or tree4")
-	flags.StringSliceVar(&t.nemesis, "nemesis", nil, "the `faults` to inject, with commas: partition, kill, pause (default: none)")
+	flags.StringSliceVar(&t.nemesis, "nemesis", nil, "the `faults` to inject, separated by commas: partition, kill, pause (default: none)")
 	flags.Float64Var(&t.interval, "nemesis-interval", 10, "the mean length in `seconds` of a fault, and of the time until the next")
 	flags.StringVar(&t.availability, "availability", "", "the `share` of operations that must succeed: total, or 0 to 1")
-	flags.StringSliceVar(&s.ConsistencyModels, "consistency-models", []string{"strict-serializable"}, "the `models` that transactions must satisfy, with commas")
+	flags.StringSliceVar(&s.ConsistencyModels, "consistency-models", []string{"strict-serializable"}, "the `models` that transactions must satisfy, separated by commas")
 	flags.IntVar(&s.KeyCount, "key-count", 10, "the `number` of keys in use at one time, in transactions and kafka")
-	flags.IntVar(&s.MaxTxnLength, "max-txn-length", 4, "the most `operations` in a transaction")
-	flags.IntVar(&s.MaxWritesPerKey, "max-writes-per-key", 16, "the most `writes` to one key, in transactions and kafka")
+	flags.IntVar(&s.MaxTxnLength, "max-txn-length", 4, "the maximum number of `operations` in a transaction")
+	flags.IntVar(&s.MaxWritesPerKey, "max-writes-per-key", 16, "the maximum number of `writes` to one key, in transactions and kafka")
 	flags.BoolVar(&t.log.stderr, "log-stderr", false, "print what nodes write to standard error")
 	flags.BoolVar(&t.log.send, "log-net-send", false, "print each message when it is sent")
 	flags.BoolVar(&t.log.recv, "log-net-recv", false, "print each message when it is received")
 	flags.IntVar(&t.count, "test-count", 1, "run up to `N` tests with successive seeds, and stop at the first that is not valid")
 	flags.Uint64Var(&t.run.seed, "seed", 1, "the `number` from which requests, latencies and faults are generated")
-	flags.StringVar(&t.run.store, "store", defaultStore, "the `folder` that run folders are kept in")
+	flags.StringVar(&t.run.store, "store", defaultStore, "the `folder` for saved runs")
 	t.run.output.tableFlags(c)
 	for _, f := range idleFlags {
 		if f.valued {
@@ -128,7 +128,7 @@ func (t *testFlags) parse(a *app, c *cobra.Command, args []string) (lab labs.Lab
 	case !slices.Contains(a.workloads(), t.workload):
 		return lab, f, badly("%s", unknown("workload", t.workload, a.workloads()))
 	case f.bin == "":
-		return lab, f, badly("--bin is missing: name the program to test, as --bin ./node")
+		return lab, f, badly("--bin is missing: name the program to test, as in --bin ./node")
 	}
 	err = cmp.Or(
 		between("time-limit", t.timeLimit, 1, maxTestSeconds), between("rate", t.rate, 0, maxTestRate),
@@ -251,7 +251,7 @@ func (t *testFlags) clients() (int, error) {
 		n *= int64(len(t.settings.Nodes))
 	}
 	if err != nil || n < 1 || n > maxTestClients {
-		return 0, badly("--concurrency %s: give 1 to %d clients, as 10, or as 2n for two per node", t.concurrency, maxTestClients)
+		return 0, badly("--concurrency %s: expected 1 to %d clients, such as 10, or 2n for two per node", t.concurrency, maxTestClients)
 	}
 	return int(n), nil
 }

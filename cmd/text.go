@@ -14,7 +14,7 @@ import (
 	"faultlab/labs"
 )
 
-var textFormat = format{name: "text", about: "a summary for people, as wide as the terminal", run: textRun, set: textSet, regress: textRegress, campaign: textCampaign}
+var textFormat = format{name: "text", about: "a human-readable summary, wrapped to the terminal's width", run: textRun, set: textSet, regress: textRegress, campaign: textCampaign}
 
 // narrow is the screen width below which each row of a table takes two lines.
 const narrow = 72

@@ -196,7 +196,7 @@ func counted(c labs.Count) string {
 	return strings.Join(words, ", ")
 }
 
-// byChance says how many of the unknown runs only lacked samples.
+// byChance says how many of the unknown runs only lacked samples or an effective fault.
 func byChance(n int) string {
 	if n == 0 {
 		return ""
@@ -207,7 +207,7 @@ func byChance(n int) string {
 // excuse follows the verdict of runs that do not affect the verdict of their set.
 func excuse(excused bool) string {
 	if excused {
-		return " by chance, and judged in other runs"
+		return " by chance, but judged in other runs"
 	}
 	return ""
 }

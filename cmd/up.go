@@ -50,11 +50,11 @@ func (a *app) upCommand() *cobra.Command {
 until Ctrl-C, quit or lab down, for 24 hours at most. It takes faults at its prompt or on
 standard input, from lab fault and lab heal in another terminal, and from a page in the browser.
 
-If x-lab names a workload, its clients run all the time, and the run is judged at the end, with
+If x-lab names a workload, its clients run continuously, and the run is judged at the end, with
 the exit status of lab run. Otherwise, or with --workload none, up only injects faults.
 
-An invalid line on a standard input that is not a terminal ends the cluster with status 254.
-The end of such an input does not end the cluster.`,
+If standard input is a file or a pipe, an invalid line stops the cluster with status 254.
+The cluster keeps running after the end of that input.`,
 		Example: `  lab up compose.yaml
   lab up compose.yaml --workload none
   lab up compose.yaml < faults.txt`,
@@ -76,9 +76,9 @@ The end of such an input does not end the cluster.`,
 	flags.IntVar(&f.rate, "rate", 0, "requests per second, over all clients (default: x-lab.rate, or 100)")
 	flags.BoolVar(&f.beyond, "beyond", false,
 		"permit faults that destroy more data than a quorum tolerates; the run is then not judged")
-	flags.StringVar(&f.store, "store", defaultStore, "the `folder` that run folders are kept in")
-	flags.StringVar(&f.listen, "listen", "127.0.0.1:0", "the `address` of the page; with port 0 a free one is taken")
-	flags.StringArrayVar(&f.allow, "allow", nil, "let upgrade:image= name this `image`; may be given more than once")
+	flags.StringVar(&f.store, "store", defaultStore, "the `folder` for saved runs")
+	flags.StringVar(&f.listen, "listen", "127.0.0.1:0", "the `address` of the web page; port 0 picks a free port")
+	flags.StringArrayVar(&f.allow, "allow", nil, "allow this `image` in upgrade:image=; may be given more than once")
 	f.output.tableFlags(c)
 	return c
 }

@@ -49,15 +49,15 @@ it heals all faults and restarts the services that have exited.`,
 running. The exit status is 0 if the cluster is ready, 2 while it starts or ends, and 254 if there is none.`,
 		Example: `  lab status
   lab status --wait 2m`,
-		Args: atMost(0, "no argument"),
+		Args: atMost(0, "no arguments"),
 	})
 	state.Flags().Duration("wait", 0, "wait at most this `time` until a cluster is ready")
 	down := a.controlCommand(&cobra.Command{
 		Use:   "down",
-		Short: "End the cluster of lab up",
+		Short: "Stop and remove the cluster of lab up",
 		Long: `down heals all faults, and waits until lab up has removed its cluster. If a workload ran, down
 prints the verdict. Its exit status is that of lab up.`,
-		Args: atMost(0, "no argument"),
+		Args: atMost(0, "no arguments"),
 	})
 	return []*cobra.Command{fault, heal, state, down}
 }
@@ -98,7 +98,7 @@ func sendCommand(ctx context.Context, selector, line string) (text string, statu
 	form := strings.NewReader(url.Values{"line": {line}}.Encode())
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+r.Address+"/command", form)
 	if err != nil {
-		return "", 0, badly("the address of lab up: %w", err)
+		return "", 0, badly("invalid address of lab up: %w", err)
 	}
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	request.Header.Set("Authorization", "Bearer "+r.Token)

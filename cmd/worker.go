@@ -22,11 +22,13 @@ func (a *app) workerCommand() *cobra.Command {
 	name, quiet := "", false
 	c := &cobra.Command{
 		Use:   "worker [URL]",
-		Short: "Do runs of campaigns that lab run --workers hands out",
-		Long: `worker takes seeds from the NATS server at URL, does their runs, and gives back what they came to,
-until it is told to end. There may be any number, on any machines; each uses all processors that it
-may. A worker takes work of its own build alone, since only that gives the same runs. What it had
-when it ends, or dies, goes to another.`,
+		Short: "Run the seeds that lab run --workers distributes",
+		Long: `worker fetches seeds from the NATS server at URL, runs them, and returns the results, until it
+is interrupted. You can start any number of workers on any machines. Each uses all available
+processors.
+
+A worker accepts work only from the same build of lab, because another build would produce
+different runs. If a worker stops or crashes, its unfinished seeds go to another worker.`,
 		Example: `  lab worker
   lab worker nats://TOKEN@campaigns:4222`,
 		Args: atMost(1, "one URL"),
@@ -49,12 +51,12 @@ when it ends, or dies, goes to another.`,
 				return badly("%w", err)
 			}
 			defer conn.Close()
-			say("worker " + name + " waits for work")
+			say("worker " + name + " is waiting for work")
 			return serverError(campaign.Work(c.Context(), conn, name, version, a.task, say))
 		},
 	}
 	host, _ := os.Hostname()
-	c.Flags().StringVar(&name, "name", host+"-"+strconv.Itoa(os.Getpid()), "the `name` that results give it")
+	c.Flags().StringVar(&name, "name", host+"-"+strconv.Itoa(os.Getpid()), "the `name` of this worker in the results (default: HOST-PID)")
 	c.Flags().Lookup("name").DefValue = "" // the default differs for each process
 	c.Flags().BoolVar(&quiet, "quiet", false, "print nothing")
 	return c
@@ -108,7 +110,7 @@ func (a *app) sent(name, text string) (lab labs.Lab, o labs.Options, f runFlags,
 	if err != nil {
 		return lab, o, f, err
 	}
-	refused := badly("%s: it is for the simulator and the labs' own nodes alone", name)
+	refused := badly("%s was refused: campaigns run only built-in nodes in the simulator", name)
 	if namesFile(r) { // before options, which opens the program
 		return lab, o, f, refused
 	}
