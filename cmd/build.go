@@ -37,11 +37,11 @@ Building needs Go 1.26 or 1.27 and a program without cgo. Running needs Linux on
 				return nil
 			case c.Context().Err() != nil:
 				fmt.Fprintln(a.err, "lab: the build was interrupted")
-				return verdict{Unknown}
+				return silentExit{Unknown}
 			case errors.As(err, &refused) && !refused.Machine:
-				return &failure{Usage, err}
+				return &statusError{Usage, err}
 			}
-			return &failure{Cannot, err}
+			return &statusError{Cannot, err}
 		},
 	}
 }

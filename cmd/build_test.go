@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs/maelstrom"
 	"faultlab/nodes/cluster/process"
 )
@@ -22,7 +23,7 @@ func TestABinaryFromLabBuildIsANodeOfTheSimulator(t *testing.T) {
 	t.Chdir(dir)
 	typed := func(want int, text, command string) string {
 		t.Helper()
-		status, out, errs := labOf(t, t.Context(), maelstrom.EchoLab(), screen{width: 200}, strings.Fields(command)...)
+		status, out, errs := labOf(t, t.Context(), maelstrom.EchoLab(), terminal.Screen{Width: 200}, strings.Fields(command)...)
 		if status != want || !strings.Contains(out+errs, text) {
 			t.Fatalf("lab %s: status %d, want %d and %q\n%s%s", command, status, want, text, out, errs)
 		}
@@ -40,10 +41,10 @@ func TestABinaryFromLabBuildIsANodeOfTheSimulator(t *testing.T) {
 	typed(Usage, "lab build made it for the simulator", run+"--on process")
 	typed(Usage, "is an ordinary Go binary", run+"--nemesis upgrade:bin="+os.Args[0])
 
-	if p, why, err := hosted([]string{node}, nil); err != nil || why != "" || p.On != "sim" {
+	if p, why, err := chooseRuntime([]string{node}, nil); err != nil || why != "" || p.On != "sim" {
 		t.Errorf("grading with --trust: on %q, %q, %v", p.On, why, err)
 	}
-	p, why, _ := hosted([]string{node}, &process.Cell{})
+	p, why, _ := chooseRuntime([]string{node}, &process.Cell{})
 	if p.Start != nil || !strings.Contains(why, "only with --trust") {
 		t.Errorf("grading without --trust: %q", why)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"faultlab/cmd/internal/store"
 	"faultlab/labs"
 	"faultlab/labs/campaign"
 	"faultlab/labs/testdata/register"
@@ -61,7 +62,7 @@ func TestWorkersStartNothingButTheLabsOwnNodes(t *testing.T) {
 	} {
 		text := "format: 1\nlab: register\nrun: " + run + "\n"
 		_, task := a.task(t.Context(), campaign.Task{Run: text, Seed: 1, Seeds: 1})
-		_, result := a.smallest(t.Context(), text, store{dir: t.TempDir()})
+		_, result := a.saveShrunk(t.Context(), text, store.Store{Dir: t.TempDir()})
 		for _, err := range []error{task, result} {
 			if err == nil || !strings.Contains(err.Error(), "only built-in nodes in the simulator") {
 				t.Errorf("%s: %v", run, err)

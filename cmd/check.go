@@ -11,14 +11,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 )
 
 func (a *app) checkCommand() *cobra.Command {
-	var out output
-	var ask question
+	var out output.Writer
+	var ask historyFlags
 	var check []string
-	st := store{}
+	st := store.Store{}
 	c := &cobra.Command{
 		Use:   "check [RUN] | check --model M FILE...",
 		Short: "Check a saved run again, or check history files from any system",
@@ -64,29 +67,29 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if c.Flags().Changed("model") {
 				if check != nil {
-					return badly("--check cannot be used with --model: it selects among the guarantees of a saved run")
+					return usage.Errorf("--check cannot be used with --model: it selects among the guarantees of a saved run")
 				}
-				return a.judgeFiles(c.Context(), &ask, out.wanted, out.quiet, args)
+				return a.judgeFiles(c.Context(), &ask, out.Formats, out.Quiet, args)
 			}
-			for _, name := range questionFlags {
+			for _, name := range historyFlagNames {
 				if c.Flags().Changed(name) {
-					return badly("--%s applies only to history files, so it needs --model", name)
+					return usage.Errorf("--%s applies only to history files, so it needs --model", name)
 				}
 			}
 			if slices.Contains(args, standardInput) {
-				return badly("a history on standard input needs --model")
+				return usage.Errorf("a history on standard input needs --model")
 			}
 			if err := atMost(1, "one run folder")(c, args); err != nil {
 				return err
 			}
-			dir, err := st.find(args)
+			dir, err := st.Find(args)
 			if err != nil {
 				return err
 			}
-			if err := out.open(a); err != nil {
+			if err := out.Open(a.out, a.screen); err != nil {
 				return err
 			}
-			defer out.discard()
+			defer out.Discard()
 			run, lab, _, err := a.load(dir)
 			if err != nil {
 				return err
@@ -107,21 +110,20 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 			}
 			shrinkable := run.Verdict == history.Fail // shrinking does not audit disks
 			run.Audit(lab, disks)
-			out.say("judged from the files of " + dir)
-			result := shown{run: run, lab: lab, folder: dir, notes: []string{note}}
-			result.command = a.replayLine(lab, dir) + checkArgument(check)
-			if p, err := placeNamed(run.Options.On); err == nil && shrinkable {
-				result.next = a.afterFailure(lab, labs.Options{Real: p.real}, dir)
-				result.next.next += checkArgument(check)
+			out.Say("judged from the files of " + dir)
+			result := runResult(run, lab, dir, a.replayLine(lab, dir)+checkArgument(check), note)
+			if p, err := runtimeNamed(run.Options.On); err == nil && shrinkable {
+				result.Next = a.afterFailure(lab, labs.Options{Real: p.real}, dir)
+				result.Next.Next += checkArgument(check)
 			}
-			if err := out.print(result); err != nil {
+			if err := out.PrintRun(result); err != nil {
 				return err
 			}
-			return status(run.Verdict)
+			return verdictError(run.Verdict)
 		},
 	}
-	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` in which to look for the last run")
-	out.tableFlags(c)
+	c.Flags().StringVar(&st.Dir, "store", defaultStore, "the `folder` in which to look for the last run")
+	verboseOutputFlags(c, &out)
 	checkFlag(c, &check, "as in the saved run")
 	ask.flags(c)
 	return c
@@ -129,8 +131,9 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 
 // disksOf reads the saved disks of a run's nodes, in topology order. It returns nil if no disks were saved.
 func disksOf(run *labs.Run, dir string) ([]labs.Disk, error) {
-	p, err := placeNamed(run.Options.On)
-	if err != nil || p.disk == nil || run.Options.Image != "" || len(run.Options.Program) > 0 || run.Description != nil {
+	p, err := runtimeNamed(run.Options.On)
+	external := run.Options.Image != "" || len(run.Options.Program) > 0 || run.Description != nil
+	if err != nil || p.disk == nil || external {
 		return nil, err
 	}
 	var all []labs.Disk
@@ -141,7 +144,7 @@ func disksOf(run *labs.Run, dir string) ([]labs.Disk, error) {
 			continue
 		}
 		if err != nil {
-			return nil, badly("%s: %w", dir, err)
+			return nil, usage.Errorf("%s: %w", dir, err)
 		}
 		all = append(all, labs.Disk{Node: id, Files: os.DirFS(folder), Logs: logs})
 	}
@@ -157,7 +160,7 @@ func sameResults(run *labs.Run, dir string) (string, error) {
 	then, err := labs.ReadFile(filepath.Join(dir, labs.ResultsFile))
 	switch {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return "", badly("%w", err)
+		return "", usage.Errorf("%w", err)
 	case err != nil:
 		return "there is no " + labs.ResultsFile + " to compare with", nil
 	case bytes.Equal(now, then):

@@ -20,8 +20,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"faultlab/checker/history"
 	"faultlab/cmd/internal/escape"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/campaign"
 	"faultlab/nodes"
@@ -60,8 +61,8 @@ func Main(labs ...labs.Lab) int {
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process at once
 	a := &app{
-		labs: labs, name: os.Args[0], out: os.Stdout, err: os.Stderr, screen: newScreen(os.Stdout), debug: os.Getenv("LAB_DEBUG") != "",
-		progress: isTerminal(os.Stderr) || os.Getenv(progressive) != "",
+		labs: labs, name: os.Args[0], out: os.Stdout, err: os.Stderr, screen: terminal.ScreenOf(os.Stdout), debug: os.Getenv("LAB_DEBUG") != "",
+		progress: terminal.Is(os.Stderr) || os.Getenv(progressEnv) != "",
 	}
 	return a.run(ctx, os.Args[1:])
 }
@@ -71,7 +72,7 @@ type app struct {
 	labs     []labs.Lab
 	name     string // as it was typed: "./lab"
 	out, err io.Writer
-	screen   screen
+	screen   terminal.Screen
 	progress bool // err is a terminal
 	debug    bool // print the stack of an internal error
 
@@ -82,34 +83,6 @@ type app struct {
 	verboseList bool // lab list --verbose
 }
 
-// A failure is an error with its exit status. The cause may be the user's input, the machine, or a bug in lab.
-type failure struct {
-	status int
-	err    error
-}
-
-func (f *failure) Error() string { return f.err.Error() }
-func (f *failure) Unwrap() error { return f.err }
-
-// badly returns an error with the exit status Usage, for bad arguments or input.
-func badly(format string, args ...any) error { return &failure{Usage, fmt.Errorf(format, args...)} }
-
-// verdict is an error that only sets the exit status. The command has already printed its output.
-type verdict struct{ status int }
-
-func (verdict) Error() string { return "" }
-
-// status returns the error that gives the exit status of a verdict; nil for a pass.
-func status(v history.Verdict) error {
-	switch v {
-	case history.Pass:
-		return nil
-	case history.Fail:
-		return verdict{Failed}
-	}
-	return verdict{Unknown}
-}
-
 // credentials matches the token or password of a server URL that an error quotes, as when it was typed in the wrong place.
 var credentials = regexp.MustCompile(`\b((?i:nats|tls|wss?)://)[^\s,]+@`)
 
@@ -118,16 +91,12 @@ func (a *app) run(ctx context.Context, args []string) int {
 	// Output quotes nodes, files and students, so all of it is escaped here.
 	stderr := escape.NewWriter(a.err)
 	a.out, a.err = escape.NewWriter(a.out), stderr
-	err := a.guarded(ctx, args)
+	err := a.execute(ctx, args)
 	if err == nil {
 		return Held
 	}
-	if v := (verdict{}); errors.As(err, &v) {
+	if v := (silentExit{}); errors.As(err, &v) {
 		return v.status
-	}
-	code := Internal
-	if f := (*failure)(nil); errors.As(err, &f) {
-		code = f.status
 	}
 	text := credentials.ReplaceAllString(strings.TrimSpace(err.Error()), "$1")
 	if crash := (*labs.Crash)(nil); errors.As(err, &crash) {
@@ -139,11 +108,11 @@ func (a *app) run(ctx context.Context, args []string) int {
 		}
 	}
 	fmt.Fprintf(stderr, "lab: %s\n", text)
-	return code
+	return exitStatus(err)
 }
 
-// guarded executes the command line, and converts a panic into a *labs.Crash.
-func (a *app) guarded(ctx context.Context, args []string) (err error) {
+// execute executes the command line, and converts a panic into a *labs.Crash.
+func (a *app) execute(ctx context.Context, args []string) (err error) {
 	defer labs.Recover(&err)
 	for i, name := range a.labNames() {
 		if slices.Contains(a.labNames()[:i], name) {
@@ -194,25 +163,32 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 					names = append(names, sub.Name())
 				}
 			}
-			return badly("%s", unknown("command", args[0], names))
+			return usage.Errorf("%s", usage.Unknown("command", args[0], names))
 		},
 	}
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		if wrong := (*pflag.InvalidValueError)(nil); errors.As(err, &wrong) {
-			return badly("--%s %s: expected %s", wrong.GetFlag().Name, wrong.GetValue(), wantedOf(wrong.GetFlag().Value.Type()))
+			return usage.Errorf("--%s %s: expected %s", wrong.GetFlag().Name, wrong.GetValue(), describeType(wrong.GetFlag().Value.Type()))
 		}
 		if unset := (*pflag.NotExistError)(nil); errors.As(err, &unset) {
 			var names []string
 			c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
-			return badly("lab %s: %s", c.Name(), unknown("flag", unset.GetSpecifiedName(), names))
+			return usage.Errorf("lab %s: %s", c.Name(), usage.Unknown("flag", unset.GetSpecifiedName(), names))
 		}
-		return badly("%s (lab %s --help lists the flags)", err, c.Name())
+		return usage.Errorf("%s (lab %s --help lists the flags)", err, c.Name())
 	})
 	root.SetHelpFunc(func(c *cobra.Command, _ []string) { a.help(c) })
 	root.CompletionOptions.HiddenDefaultCmd = false
 	root.Version = versionText()
 	root.SetVersionTemplate("{{.Version}}\n")
-	root.AddCommand(a.initCommand(), a.buildCommand(), a.runCommand(), a.testCommand(), a.listCommand(), a.checkCommand(), a.verbatim(a.exportCommand()), a.replayCommand(), a.shrinkCommand(), a.regressCommand(), a.workerCommand(), a.summaryCommand(), a.natsCommand(), a.reportCommand(), a.gradeCommand(), a.courseCommand(), a.confinedCommand(), a.imageCommand(), a.doctorCommand(), a.tablesCommand(), a.versionCommand(), a.serveCommand(), a.verbatim(a.nodeCommand()), a.verbatim(a.nodeServerCommand()), a.nodeInitCommand(), a.upCommand())
+	root.AddCommand(
+		a.initCommand(), a.buildCommand(), a.runCommand(), a.testCommand(), a.listCommand(), a.checkCommand(),
+		a.verbatim(a.exportCommand()), a.replayCommand(), a.shrinkCommand(), a.regressCommand(), a.workerCommand(),
+		a.summaryCommand(), a.natsCommand(), a.reportCommand(), a.gradeCommand(), a.courseCommand(),
+		a.confinedCommand(), a.imageCommand(), a.doctorCommand(), a.tablesCommand(), a.versionCommand(),
+		a.serveCommand(), a.verbatim(a.nodeCommand()), a.verbatim(a.nodeServerCommand()), a.nodeInitCommand(),
+		a.upCommand(),
+	)
 	root.AddCommand(a.controlCommands()...)
 	root.AddCommand(a.explainCommand(), a.protocolCommand())
 	return root
@@ -224,8 +200,8 @@ func (a *app) verbatim(c *cobra.Command) *cobra.Command {
 	return c
 }
 
-// wantedOf describes the values that a flag of the given type accepts.
-func wantedOf(kind string) string {
+// describeType describes the values that a flag of the given type accepts.
+func describeType(kind string) string {
 	switch kind {
 	case "uint64":
 		return "a whole number, 0 or more"
@@ -253,12 +229,12 @@ func atMost(n int, what string) cobra.PositionalArgs {
 		if c.Name() == "worker" || c.Flags().Changed("workers") { // it may be the rest of a list of URLs
 			extra = campaign.Redact(extra)
 		}
-		return badly("lab %s takes %s: %q is one argument too many%s", c.Name(), what, extra, spaced(c))
+		return usage.Errorf("lab %s takes %s: %q is one argument too many%s", c.Name(), what, extra, splitListHint(c))
 	}
 }
 
-// spaced returns a hint if a space has split the list of a flag, as in --nemesis kill, pause. Otherwise it returns "".
-func spaced(c *cobra.Command) (why string) {
+// splitListHint returns a hint if a space has split the list of a flag, as in --nemesis kill, pause. Otherwise it returns "".
+func splitListHint(c *cobra.Command) (why string) {
 	c.Flags().Visit(func(f *pflag.Flag) {
 		if value := strings.Trim(f.Value.String(), "[]"); strings.HasSuffix(value, ",") {
 			if f.Name == "workers" {
@@ -280,7 +256,7 @@ func (a *app) lab(name string) (labs.Lab, error) {
 	if design, n := a.stageNamed(name); n > 0 {
 		return design.Stage(n)
 	}
-	return labs.Lab{}, badly("%s", unknown("lab", name, a.labNames()))
+	return labs.Lab{}, usage.Errorf("%s", usage.Unknown("lab", name, a.labNames()))
 }
 
 func (a *app) labNames() []string {
@@ -289,56 +265,4 @@ func (a *app) labNames() []string {
 		names = append(names, l.Name)
 	}
 	return names
-}
-
-// namesBesideGuess is the most names that a message lists after it has suggested one.
-const namesBesideGuess = 12
-
-// unknown returns the message for a name that does not exist. It suggests a similar name, lists all names, or both.
-func unknown(what, name string, names []string) string {
-	near := nearest(name, names)
-	if near != "" && (len(names) == 1 || len(names) > namesBesideGuess) {
-		return fmt.Sprintf("unknown %s %q: did you mean %s?", what, name, near)
-	}
-	if near != "" {
-		return fmt.Sprintf("unknown %s %q: did you mean %s? (choices: %s)", what, name, near, strings.Join(names, ", "))
-	}
-	if len(names) == 0 {
-		return fmt.Sprintf("unknown %s %q: there are none to choose from", what, name)
-	}
-	return fmt.Sprintf("unknown %s %q (choices: %s)", what, name, strings.Join(names, ", "))
-}
-
-// nearest returns the name that is closest to a mistyped one, or "" if no name is within a few typos.
-func nearest(name string, names []string) string {
-	best, least := "", 1+len(name)/3
-	for _, n := range names {
-		if d := distance(strings.ToLower(name), n); d <= least {
-			best, least = n, d-1
-		}
-	}
-	return best
-}
-
-// distance returns the edit distance from a to b, counting insertions, deletions, replacements and swaps of neighbours.
-func distance(a, b string) int {
-	rows := [3][]int{make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)}
-	for j := range rows[1] {
-		rows[1][j] = j
-	}
-	for i := range len(a) {
-		before, last, row := rows[i%3], rows[(i+1)%3], rows[(i+2)%3]
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := 1
-			if a[i] == b[j] {
-				cost = 0
-			}
-			row[j+1] = min(last[j]+cost, last[j+1]+1, row[j]+1)
-			if i > 0 && j > 0 && a[i] == b[j-1] && a[i-1] == b[j] {
-				row[j+1] = min(row[j+1], before[j-1]+1)
-			}
-		}
-	}
-	return rows[(len(a)+1)%3][len(b)]
 }

@@ -17,6 +17,8 @@ import (
 	"unicode/utf8"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/junit"
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 )
@@ -24,10 +26,10 @@ import (
 // lab runs a command line with the register lab, and returns its exit status and output.
 func lab(t *testing.T, args ...string) (status int, out, err string) {
 	t.Helper()
-	return labOf(t, context.Background(), register.Lab(), screen{width: 80}, args...)
+	return labOf(t, context.Background(), register.Lab(), terminal.Screen{Width: 80}, args...)
 }
 
-func labOf(t *testing.T, ctx context.Context, l labs.Lab, s screen, args ...string) (status int, out, err string) {
+func labOf(t *testing.T, ctx context.Context, l labs.Lab, s terminal.Screen, args ...string) (status int, out, err string) {
 	t.Helper()
 	var o, e bytes.Buffer
 	a := &app{labs: []labs.Lab{l}, name: "./lab", out: &o, err: &e, screen: s}
@@ -35,8 +37,8 @@ func labOf(t *testing.T, ctx context.Context, l labs.Lab, s screen, args ...stri
 	return status, o.String(), e.String()
 }
 
-// able returns a lab that has an admin operation.
-func able() labs.Lab {
+// withOperation returns a lab that has an admin operation.
+func withOperation() labs.Lab {
 	l := register.Lab()
 	l.Operations = []labs.Operation{{Kind: "ops", Name: "split"}}
 	return l
@@ -115,7 +117,7 @@ func TestExitStatuses(t *testing.T) {
 		{name: "a list with a space", args: "run register --nemesis partition, kill", want: Usage, err: "no space may follow --nemesis partition,"},
 		{name: "an unknown fault", args: "run register --nemesis partitoin", want: Usage, err: `unknown fault "partitoin": did you mean partition?`},
 		{name: "an unknown form", args: "run register --nemesis kill:al", want: Usage, err: `unknown form of kill "al": did you mean all?`},
-		{name: "an unknown operation", args: "run register --nemesis kill,ops:spilt", want: Usage, err: `unknown form of ops "spilt": did you mean split?`, lab: able()},
+		{name: "an unknown operation", args: "run register --nemesis kill,ops:spilt", want: Usage, err: `unknown form of ops "spilt": did you mean split?`, lab: withOperation()},
 		{name: "all and more", args: "run register --nemesis all,kill", want: Usage, err: "all cannot be combined with other faults"},
 		{name: "an unknown bug", args: "run register --bug ack-before-sink", want: Usage, err: `unknown bug "ack-before-sink": did you mean ack-before-sync?`},
 		{name: "a program that is not there", args: "run register --bin nope", want: Usage, err: "nope: no such file or directory"},
@@ -197,7 +199,7 @@ func TestExitStatuses(t *testing.T) {
 			for i, word := range args {
 				args[i] = strings.ReplaceAll(word, "_", " ")
 			}
-			status, out, err := labOf(t, ctx, l, screen{width: 80}, args...)
+			status, out, err := labOf(t, ctx, l, terminal.Screen{Width: 80}, args...)
 			if status != test.want || !strings.Contains(err, test.err) || (err == "") != (test.err == "") {
 				t.Errorf("status %d, %q; want %d, %q\n%s", status, err, test.want, test.err, out)
 			}
@@ -310,7 +312,7 @@ func TestASavedRunIsCheckedReplayedAndReported(t *testing.T) {
 			}
 			return history.Refuted(nil, "there is dust on the disk of %s", disks[0].Node)
 		}}}
-		status, out, _ := labOf(t, t.Context(), l, screen{width: 80}, "check", dir)
+		status, out, _ := labOf(t, t.Context(), l, terminal.Screen{Width: 80}, "check", dir)
 		if status != Failed || !strings.Contains(out, "F1 ") || !strings.Contains(out, "there is dust on the disk of ") {
 			t.Errorf("status %d:\n%s", status, out)
 		}
@@ -428,7 +430,7 @@ func TestTextFitsItsScreen(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, width := range []int{40, 80, 120} {
 		for _, args := range []string{"run register --time 20s", "run register --seeds 3 --time 20s", "list"} {
-			_, out, _ := labOf(t, context.Background(), register.Lab(), screen{width: width}, strings.Fields(args)...)
+			_, out, _ := labOf(t, context.Background(), register.Lab(), terminal.Screen{Width: width}, strings.Fields(args)...)
 			for _, line := range strings.Split(out, "\n") {
 				if utf8.RuneCountInString(line) > width && !strings.Contains(line, "store/") {
 					t.Errorf("lab %s: a line of %d columns on a screen of %d: %s", args, utf8.RuneCountInString(line), width, line)
@@ -447,7 +449,7 @@ func TestTextFitsItsScreen(t *testing.T) {
 func TestColoursAreOnlyForScreensThatWantThem(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, colour := range []bool{false, true} {
-		_, out, _ := labOf(t, context.Background(), register.Lab(), screen{width: 80, colour: colour}, "run", "register", "--time", "2s")
+		_, out, _ := labOf(t, context.Background(), register.Lab(), terminal.Screen{Width: 80, Colour: colour}, "run", "register", "--time", "2s")
 		if strings.Contains(out, "\x1b[") != colour {
 			t.Errorf("with colour %v:\n%q", colour, out)
 		}
@@ -477,7 +479,7 @@ func TestFormats(t *testing.T) {
 		}
 	})
 	t.Run("junit is XML with a case for each guarantee", func(t *testing.T) {
-		var s junitSuite
+		var s junit.Suite
 		if err := xml.Unmarshal([]byte(with("junit")), &s); err != nil || s.Tests != 3 || s.Failures != 2 || s.Skipped != 1 || len(s.Cases) != 3 {
 			t.Errorf("%v: %+v", err, s)
 		}
@@ -565,30 +567,5 @@ func main() { os.Exit(cmd.Main(register.Lab())) }
 	out, err = exec.Command("./course", "run", "registre").CombinedOutput()
 	if status, ok := err.(*exec.ExitError); !ok || status.ExitCode() != Usage {
 		t.Errorf("an unknown lab: %v\n%s", err, out)
-	}
-}
-
-func TestAFailedGuaranteeMakesNoFailureOfWhatIsUnknown(t *testing.T) {
-	run := &labs.Run{Lab: "x", Verdict: history.Fail, Whole: history.Undetermined, Reason: "kill never took effect", Judged: []labs.Judged{
-		{Guarantee: labs.Guarantee{ID: "X1"}, Result: history.Result{Verdict: history.Fail, Reason: "lost"}},
-	}}
-	set := &labs.Set{Lab: "x", Verdict: history.Fail, Runs: []labs.Line{{Seed: 1, Verdict: history.Fail, Whole: run.Whole, Reason: run.Reason}}}
-	var junit, junits, github, githubs bytes.Buffer
-	all := shownSet{set: set, command: func(uint64) string { return "" }}
-	for _, err := range []error{
-		junitRun(&junit, screen{}, shown{run: run}), junitSet(&junits, screen{}, all),
-		githubRun(&github, screen{}, shown{run: run}), githubSet(&githubs, screen{}, all),
-	} {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, test := range []struct{ text, want string }{
-		{junit.String(), `failures="1" errors="1"`}, {junits.String(), `failures="0" errors="1"`},
-		{github.String(), "::warning title=x seed 0::kill never"}, {githubs.String(), "::warning title=x seed 1::kill never"},
-	} {
-		if !strings.Contains(test.text, test.want) {
-			t.Errorf("there is no %s in\n%s", test.want, test.text)
-		}
 	}
 }

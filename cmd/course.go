@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs/course"
 )
 
@@ -27,22 +28,22 @@ Actions are included. You may change all of it.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			switch {
 			case len(args) > 0 && args[0] != "new":
-				return badly("lab course: %s", unknown("command", args[0], []string{"new"}))
+				return usage.Errorf("lab course: %s", usage.Unknown("command", args[0], []string{"new"}))
 			case len(args) < 2:
-				return badly("no folder given: use lab course new DIR")
+				return usage.Errorf("no folder given: use lab course new DIR")
 			case len(args) > 2:
-				return badly("lab course new takes one folder: %q is one argument too many", args[2])
+				return usage.Errorf("lab course new takes one folder: %q is one argument too many", args[2])
 			}
 			dir := args[1]
 			if o.Consensus = strings.ToLower(strings.TrimSpace(o.Consensus)); !slices.Contains(consensusModes, o.Consensus) {
-				return badly("--consensus: %s", unknown("value", o.Consensus, consensusModes))
+				return usage.Errorf("--consensus: %s", usage.Unknown("value", o.Consensus, consensusModes))
 			}
 			if err := o.New(dir); errors.Is(err, course.ErrNotEmpty) {
-				return badly("%s: %w", dir, err)
+				return usage.Errorf("%s: %w", dir, err)
 			} else if err != nil {
-				return badly("cannot write a course to %s: %w", dir, cause(err))
+				return usage.Errorf("cannot write a course to %s: %w", dir, usage.Cause(err))
 			}
-			in := func(name string) string { return quoted(filepath.Join(dir, filepath.FromSlash(name))) }
+			in := func(name string) string { return shellQuote(filepath.Join(dir, filepath.FromSlash(name))) }
 			_, err := fmt.Fprintf(a.out, "Read %s for the contents and how to hand them out.\n"+
 				"Try grading a solution: %s grade %s --submission %s --public --trust\n"+
 				"Do not give %s or %s to students.\n",

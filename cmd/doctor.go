@@ -10,6 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/cmd/internal/usage"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
@@ -19,22 +22,22 @@ import (
 
 // A diagnosis is the result of lab doctor.
 type diagnosis struct {
-	Format   int        `json:"format"`
-	Runtimes []findings `json:"runtimes"`
-	Removed  []string   `json:"removed,omitempty"` // by --clean
+	Format   int              `json:"format"`
+	Runtimes []runtimeSupport `json:"runtimes"`
+	Removed  []string         `json:"removed,omitempty"` // by --clean
 }
 
-// A findings lists the capabilities of one runtime on this machine.
-type findings struct {
-	finding
+// A runtimeSupport lists the capabilities of one runtime on this machine.
+type runtimeSupport struct {
+	support
 	About  string    `json:"about,omitempty"`
-	Faults []finding `json:"faults"`
+	Faults []support `json:"faults"`
 	// GoPrograms says whether programs from lab build can run. Only the simulator has it.
-	GoPrograms *finding `json:"go_programs,omitempty"`
+	GoPrograms *support `json:"go_programs,omitempty"`
 }
 
-// A finding says whether one feature works on this machine.
-type finding struct {
+// A support value says whether one feature works on this machine.
+type support struct {
 	Name string `json:"name"`
 	Can  bool   `json:"can"`
 	Why  string `json:"why,omitempty"` // why it does not work
@@ -58,10 +61,10 @@ does not. With --on, the status refers to that runtime.`,
 		Args: atMost(0, "no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if format != "text" && format != "json" {
-				return badly("%s", unknown("format", format, []string{"text", "json"}))
+				return usage.Errorf("%s", usage.Unknown("format", format, []string{"text", "json"}))
 			}
 			if on != "" {
-				if _, err := placeNamed(on); err != nil {
+				if _, err := runtimeNamed(on); err != nil {
 					return err
 				}
 			}
@@ -70,12 +73,12 @@ does not. With --on, the status refers to that runtime.`,
 				d.Removed = process.Clean()
 				contained, err := docker.Clean(c.Context())
 				if cannot := (*docker.Cannot)(nil); err != nil && !errors.As(err, &cannot) { // a missing engine is reported below
-					return classed(err)
+					return withStatus(err)
 				}
 				d.Removed = append(d.Removed, contained...)
 			}
-			needed := places[0].name
-			for _, p := range places {
+			needed := runtimes[0].name
+			for _, p := range runtimes {
 				if on == "" || on == p.name {
 					d.Runtimes = append(d.Runtimes, a.examine(c.Context(), p))
 				}
@@ -83,26 +86,26 @@ does not. With --on, the status refers to that runtime.`,
 			if on != "" {
 				needed = on
 			}
-			if err := a.prescribe(d, format, clean); err != nil {
+			if err := a.printDiagnosis(d, format, clean); err != nil {
 				return err
 			}
 			for _, r := range d.Runtimes {
 				if !r.Can && r.Name == needed {
-					return verdict{Cannot}
+					return silentExit{Cannot}
 				}
 			}
 			return nil
 		},
 	}
 	c.Flags().StringVar(&format, "format", "text", "the output `format`: text or json")
-	c.Flags().StringVar(&on, "on", "", "check only this `runtime`: "+strings.Join(placeNames(), ", "))
+	c.Flags().StringVar(&on, "on", "", "check only this `runtime`: "+strings.Join(runtimeNames(), ", "))
 	c.Flags().BoolVar(&clean, "clean", false, "first remove the leftovers of earlier runs")
 	return c
 }
 
 // examine returns the capabilities of a runtime on this machine.
-func (a *app) examine(ctx context.Context, p place) findings {
-	f := findings{finding: finding{Name: p.name, Can: true}, About: p.about}
+func (a *app) examine(ctx context.Context, p nodeRuntime) runtimeSupport {
+	f := runtimeSupport{support: support{Name: p.name, Can: true}, About: p.about}
 	refuses := func(nodes.Quality) error { return nil }
 	if p.check != nil {
 		about, some, err := p.check(ctx)
@@ -113,30 +116,30 @@ func (a *app) examine(ctx context.Context, p place) findings {
 			refuses = some
 		}
 		if err != nil {
-			f.finding = no(p.name, err)
+			f.support = unsupported(p.name, err)
 		}
 	}
 	if !p.real {
-		f.GoPrograms = &finding{Name: "Go programs", Can: true}
+		f.GoPrograms = &support{Name: "Go programs", Can: true}
 		if e, ok := errors.AsType[*gosim.UnavailableError](gosim.Available()); ok {
-			f.GoPrograms = &finding{Name: "Go programs", Why: e.Why, Fix: e.Fix}
+			f.GoPrograms = &support{Name: "Go programs", Why: e.Why, Fix: e.Fix}
 		}
 	}
 	for _, k := range nemesis.Kinds {
-		one := finding{Name: k.Name, Can: f.Can}
+		one := support{Name: k.Name, Can: f.Can}
 		switch {
 		case k.OnlyGo && f.GoPrograms == nil:
 			continue
 		case k.OnlyGo:
-			f.Faults = append(f.Faults, finding{Name: k.Name, Can: f.GoPrograms.Can, Why: "only for Go programs from lab build"})
+			f.Faults = append(f.Faults, support{Name: k.Name, Can: f.GoPrograms.Can, Why: "only for Go programs from lab build"})
 			continue
 		case !k.Works(p.kind):
-			one = finding{Name: k.Name, Why: "this runtime does not support it"}
+			one = support{Name: k.Name, Why: "this runtime does not support it"}
 		case !f.Can:
 			one.Why = "the runtime does not work here"
 		default:
-			if err := refuses(a.quality(k)); err != nil {
-				one = no(k.Name, err)
+			if err := refuses(a.linkEffect(k)); err != nil {
+				one = unsupported(k.Name, err)
 			}
 		}
 		if one.Can && p.image != nil {
@@ -144,7 +147,7 @@ func (a *app) examine(ctx context.Context, p place) findings {
 				one.Why = "except with --image"
 			}
 		}
-		if one.Can && p.foreign != nil && !k.Works(p.foreign) {
+		if one.Can && p.programKind != nil && !k.Works(p.programKind) {
 			one.Why = "except with --bin"
 		}
 		f.Faults = append(f.Faults, one)
@@ -152,8 +155,8 @@ func (a *app) examine(ctx context.Context, p place) findings {
 	return f
 }
 
-// quality returns the effect of a kind of fault on links between nodes. It uses the first form that affects such a link.
-func (a *app) quality(k nemesis.Kind) (q nodes.Quality) {
+// linkEffect returns the effect of a kind of fault on links between nodes. It uses the first form that affects such a link.
+func (a *app) linkEffect(k nemesis.Kind) (q nodes.Quality) {
 	if len(a.labs) == 0 {
 		return q
 	}
@@ -177,9 +180,9 @@ func (a *app) quality(k nemesis.Kind) (q nodes.Quality) {
 	return q
 }
 
-// no returns the finding that a feature does not work because of err.
-func no(name string, err error) finding {
-	f := finding{Name: name, Why: err.Error()}
+// unsupported returns the result that a feature does not work because of err.
+func unsupported(name string, err error) support {
+	f := support{Name: name, Why: err.Error()}
 	if cannot := (*docker.Cannot)(nil); errors.As(err, &cannot) {
 		f.Why, f.Fix = cannot.Why, cannot.Fix
 	}
@@ -190,7 +193,7 @@ func no(name string, err error) finding {
 func checkProcess(context.Context) (about string, refuses func(nodes.Quality) error, err error) {
 	about = "one process per node, for built-in nodes and for --bin"
 	if left := process.Left(); left > 0 {
-		about += "; earlier runs left " + count(left, "folder") + " behind (lab doctor --clean)"
+		about += "; earlier runs left " + phrase.Count(left, "folder") + " behind (lab doctor --clean)"
 	}
 	return about, nil, process.Check()
 }
@@ -215,7 +218,7 @@ func checkDocker(ctx context.Context) (about string, refuses func(nodes.Quality)
 		about += "; power loss and disk faults are unavailable for images and databases: " + docker.PowerFix + " (" + m.Kernel.NoPower + ")"
 	}
 	if m.Left > 0 {
-		about += "; earlier runs left " + count(m.Left, "Docker object") + " behind (lab doctor --clean)"
+		about += "; earlier runs left " + phrase.Count(m.Left, "Docker object") + " behind (lab doctor --clean)"
 	}
 	return about, func(q nodes.Quality) error {
 		if no := m.Refuses(q); no != nil {
@@ -225,8 +228,8 @@ func checkDocker(ctx context.Context) (about string, refuses func(nodes.Quality)
 	}, nil
 }
 
-// prescribe prints a diagnosis.
-func (a *app) prescribe(d diagnosis, format string, clean bool) error {
+// printDiagnosis prints a diagnosis.
+func (a *app) printDiagnosis(d diagnosis, format string, clean bool) error {
 	if format == "json" {
 		text, err := json.MarshalIndent(d, "", "  ")
 		if err == nil {
@@ -234,42 +237,42 @@ func (a *app) prescribe(d diagnosis, format string, clean bool) error {
 		}
 		return err
 	}
-	p := &printer{w: a.out, s: a.screen}
+	p := terminal.NewPrinter(a.out, a.screen)
 	for _, thing := range d.Removed {
-		p.line("removed " + thing)
+		p.Line("removed " + thing)
 	}
 	if clean && len(d.Removed) == 0 {
-		p.line("nothing was left behind")
+		p.Line("nothing was left behind")
 	}
 	for _, r := range d.Runtimes {
-		p.line("")
-		p.entries([]entry{{r.Name + ": " + yes(r.Can), r.About}})
+		p.Line("")
+		p.Entries([]terminal.Entry{{Name: r.Name + ": " + yesOrNo(r.Can), About: r.About}})
 		if !r.Can {
-			p.entries([]entry{{"  why", r.Why}})
+			p.Entries([]terminal.Entry{{Name: "  why", About: r.Why}})
 		}
 		if r.Fix != "" {
-			p.entries([]entry{{"  fix", r.Fix}})
+			p.Entries([]terminal.Entry{{Name: "  fix", About: r.Fix}})
 		}
-		var rows []entry
+		var rows []terminal.Entry
 		listed := r.Faults
 		if r.GoPrograms != nil {
-			listed = append([]finding{*r.GoPrograms}, listed...)
+			listed = append([]support{*r.GoPrograms}, listed...)
 		}
 		for _, f := range listed {
 			text := f.Why
 			if f.Fix != "" {
 				text += "; fix: " + f.Fix
 			}
-			rows = append(rows, entry{"  " + f.Name + ": " + yes(f.Can), text})
+			rows = append(rows, terminal.Entry{Name: "  " + f.Name + ": " + yesOrNo(f.Can), About: text})
 		}
 		if r.Can {
-			p.entries(rows)
+			p.Entries(rows)
 		}
 	}
-	return p.err
+	return p.Err
 }
 
-func yes(can bool) string {
+func yesOrNo(can bool) string {
 	if can {
 		return "yes"
 	}

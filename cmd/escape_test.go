@@ -1,7 +1,6 @@
 package cmd
 
 import (
-	"bytes"
 	"encoding/json"
 	"encoding/xml"
 	"os"
@@ -12,6 +11,9 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/junit"
+	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 	"faultlab/nodes"
@@ -47,40 +49,40 @@ func crashing() labs.Lab {
 
 func TestTextOfANodeStaysTextInEveryFormat(t *testing.T) {
 	t.Chdir(t.TempDir())
-	typed := func(s screen, args ...string) string {
+	typed := func(s terminal.Screen, args ...string) string {
 		_, out, err := labOf(t, t.Context(), crashing(), s, args...)
 		return out + err
 	}
 	run := []string{"run", "register", "--nemesis", "none", "--time", "1s", "--calm", "1s"}
-	typed(screen{width: 80}, append(run, "--seeds", "2", "--store", "set")...)
+	typed(terminal.Screen{Width: 80}, append(run, "--seeds", "2", "--store", "set")...)
 	for _, args := range [][]string{run, append(run, "--seeds", "2"), {"summary", "set"}} {
-		for _, f := range formats {
-			out := typed(screen{width: 80}, append(args, "--format", f.name, "--format", f.name+"=file")...)
+		for _, f := range output.Formats() {
+			out := typed(terminal.Screen{Width: 80}, append(args, "--format", f.Name, "--format", f.Name+"=file")...)
 			file, _ := os.ReadFile("file")
 			for _, text := range []string{out, string(file)} {
-				staysText(t, args[0]+" as "+f.name, text)
+				staysText(t, args[0]+" as "+f.Name, text)
 				ok := true
-				switch f.name {
+				switch f.Name {
 				case "json":
 					ok = json.Valid([]byte(text))
 				case "junit":
-					ok = xml.Unmarshal([]byte(text), new(junitSuite)) == nil
+					ok = xml.Unmarshal([]byte(text), new(junit.Suite)) == nil
 				case "github":
 					ok = strings.Contains("\n"+text, "\n::error title=")
 				case "markdown":
 					ok = !strings.Contains(text, "<img") && !strings.Contains(text, "```")
 				}
 				if !ok {
-					t.Errorf("%s as %s:\n%s", args[0], f.name, text)
+					t.Errorf("%s as %s:\n%s", args[0], f.Name, text)
 				}
 			}
 		}
 	}
-	if out := typed(screen{width: 80, colour: true}, run...); !strings.Contains(out, "\x1b[1;31mfail\x1b[0m") || strings.Contains(out, "\x1b[32mpass\\") {
+	if out := typed(terminal.Screen{Width: 80, Colour: true}, run...); !strings.Contains(out, "\x1b[1;31mfail\x1b[0m") || strings.Contains(out, "\x1b[32mpass\\") {
 		t.Errorf("only our own colours must pass:\n%q", out)
 	}
-	typed(screen{width: 80}, "shrink", "--save", "saved")
-	staysText(t, "a saved regression", typed(screen{width: 80}, "regress", "saved.yaml"))
+	typed(terminal.Screen{Width: 80}, "shrink", "--save", "saved")
+	staysText(t, "a saved regression", typed(terminal.Screen{Width: 80}, "regress", "saved.yaml"))
 }
 
 func TestNamesAndValuesOfFilesStayText(t *testing.T) {
@@ -97,27 +99,5 @@ func TestNamesAndValuesOfFilesStayText(t *testing.T) {
 	staysText(t, "lab check", out)
 	if _, out, _ := lab(t, "export", "h.jsonl"); !strings.Contains(out, "##[error]") {
 		t.Errorf("lab export changed a value: %q", out)
-	}
-}
-
-func TestTextOfASubmissionStaysTextInEveryFormat(t *testing.T) {
-	g := sample()
-	g.Student, g.Note, g.Tasks[0].Earned[1].Why = hostile, hostile+"\xff", hostile
-	for _, f := range gradeFormats {
-		var out bytes.Buffer
-		path := t.TempDir() + "/file"
-		o := gradeOutput{app: &app{out: &out}, sinks: []gradeSink{{gradeFormat: f, path: path}}}
-		if err := o.update(g); err != nil {
-			t.Fatal(err)
-		}
-		text, _ := os.ReadFile(path)
-		staysText(t, f.name, string(text))
-		var back struct{ Student, Output string }
-		if json.Unmarshal(text, &back); f.name == "json" && back.Student != hostile {
-			t.Errorf("JSON changed the name to %q", back.Student)
-		}
-		if f.name == "gradescope" && strings.ContainsAny(back.Output, "\x00\x1b\u202e") {
-			t.Errorf("Gradescope would show %q", back.Output)
-		}
 	}
 }

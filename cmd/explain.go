@@ -11,6 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/explain"
 	"faultlab/labs/explain/page"
@@ -25,9 +29,9 @@ type explainFlags struct {
 }
 
 func (a *app) explainCommand() *cobra.Command {
-	var out output
+	var out output.Writer
 	var f explainFlags
-	st := store{}
+	st := store.Store{}
 	c := &cobra.Command{
 		Use:   "explain [RUN]",
 		Short: "Show why a saved run failed",
@@ -51,14 +55,14 @@ build in which the bug is fixed.`,
 		ValidArgsFunction: completeFolders,
 		PreRunE: func(*cobra.Command, []string) error {
 			if !(f.Budget > 0 && f.Budget <= maxBudget) {
-				return badly("--budget %v: it must be above 0 and at most %d", f.Budget, maxBudget)
+				return usage.Errorf("--budget %v: it must be above 0 and at most %d", f.Budget, maxBudget)
 			}
 			if f.json {
-				out.wanted = []string{jsonFormat.name}
+				out.Formats = []string{"json"}
 			}
 			return nil
 		},
-		RunE: a.again("explain", &out, &st, func(ctx context.Context, dir string) error {
+		RunE: a.withSavedRun("explain", &out, &st, func(ctx context.Context, dir string) error {
 			return a.doExplain(ctx, dir, &out, st, f)
 		}),
 	}
@@ -67,15 +71,15 @@ build in which the bug is fixed.`,
 	flags.Float64Var(&f.Budget, "budget", 1, "scale the number of replays by this `factor`; more replays give a finer plot")
 	flags.BoolVar(&f.NoShrink, "no-shrink", false, "explain the run without shrinking it")
 	flags.BoolVar(&f.NoCertainty, "no-certainty", false, "do not measure when the failure became certain")
-	flags.BoolVar(&out.verbose, "verbose", false, "print all steps, findings and faults, and the code of a known bug")
-	flags.BoolVar(&out.quiet, "quiet", false, "print no progress, and the result in one line")
+	flags.BoolVar(&out.Verbose, "verbose", false, "print all steps, findings and faults, and the code of a known bug")
+	flags.BoolVar(&out.Quiet, "quiet", false, "print no progress, and the result in one line")
 	flags.BoolVar(&f.json, "json", false, "print the explanation as one JSON object")
-	flags.StringVar(&st.dir, "store", defaultStore, "the `folder` for saved runs; its last run is the default RUN")
-	hostAccess(c, &f.hostAccess)
+	flags.StringVar(&st.Dir, "store", defaultStore, "the `folder` for saved runs; its last run is the default RUN")
+	addHostAccessFlag(c, &f.hostAccess)
 	return c
 }
 
-func (a *app) doExplain(ctx context.Context, dir string, out *output, st store, f explainFlags) error {
+func (a *app) doExplain(ctx context.Context, dir string, out *output.Writer, st store.Store, f explainFlags) error {
 	if target, err := filepath.EvalSymlinks(dir); err == nil { // the page names the folder, and store/latest will move
 		dir = target
 	}
@@ -83,7 +87,7 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output, st store, 
 	if err != nil {
 		return err
 	}
-	saved, lab, origin, err := a.loadPromptly(ctx, dir)
+	saved, lab, origin, err := a.loadInterruptibly(ctx, dir)
 	if err != nil {
 		return err
 	}
@@ -93,34 +97,34 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output, st store, 
 			return err
 		}
 	}
-	where, err := placeOf(lab, run.Options)
+	where, err := runtimeOf(lab, run.Options)
 	if err != nil {
 		return err
 	}
 	from, runner := &run, lab
 	if where.real {
 		if run.Trace, err = labs.LoadTrace(dir, &run, lab); err != nil {
-			return badly("%w", err)
+			return usage.Errorf("%w", err)
 		}
 	} else {
-		if from, runner, err = a.restartable(ctx, dir, &run, lab, f.hostAccess, out.quiet); err != nil {
+		if from, runner, err = a.restartable(ctx, dir, &run, lab, f.hostAccess, out.Quiet); err != nil {
 			return err
 		}
-		if err := st.open(lab.Name); err != nil {
+		if err := st.Open(lab.Name); err != nil {
 			return err
 		}
 		f.Start = from.Options.Start
 	}
-	out.say("explaining " + dir)
-	bar := a.bar(out.quiet)
-	f.Progress = func(p explain.Progress) { bar.show(func() string { return progressLine(p) }) }
+	out.Say("explaining " + dir)
+	bar := a.bar(out.Quiet)
+	f.Progress = func(p explain.Progress) { bar.Show(func() string { return progressLine(p) }) }
 	x, err := explain.Explain(ctx, runner, from, f.Options)
-	bar.clear()
+	bar.Clear()
 	switch {
 	case errors.Is(err, explain.ErrNotReproduced):
-		return printNotReproduced(out, dir, a.replayLine(lab, dir))
+		return out.PrintNotReproduced(dir, a.replayLine(lab, dir))
 	case err != nil:
-		return st.aborted(runner, err)
+		return abortedError(st, runner, err)
 	}
 	folder := dir
 	switch {
@@ -135,15 +139,15 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output, st store, 
 		err = a.addExplanation(dir, x, saved, lab, origin.Build)
 	}
 	if err != nil {
-		if out.chatty && !out.quiet {
-			printExplanation(out, x, "") // the replays may have taken minutes
+		if out.HumanReadable() && !out.Quiet {
+			out.PrintExplanation(x, "") // the replays may have taken minutes
 		}
 		return err
 	}
-	if err := printExplanation(out, x, folder); err != nil {
+	if err := out.PrintExplanation(x, folder); err != nil {
 		return err
 	}
-	return status(run.Verdict)
+	return verdictError(run.Verdict)
 }
 
 // chooseViolation returns the id of the violation that --check names by id or name. If that failure does not count
@@ -153,16 +157,20 @@ func chooseViolation(run *labs.Run, lab labs.Lab, word string) (string, error) {
 		return strings.EqualFold(j.ID, word) || strings.EqualFold(j.Name, word)
 	})
 	violated := "nothing was violated in this run"
-	if all := ids(run.Violations()); len(all) > 0 {
+	var all []string
+	for _, j := range run.Violations() {
+		all = append(all, j.ID)
+	}
+	if len(all) > 0 {
 		violated = "this run violated " + strings.Join(all, ", ")
 	}
 	if i < 0 {
-		return "", badly("--check %s: %s has no such guarantee or check; %s", word, lab.Name, violated)
+		return "", usage.Errorf("--check %s: %s has no such guarantee or check; %s", word, lab.Name, violated)
 	}
 	j := run.Judged[i]
 	switch {
 	case j.Verdict != history.Fail:
-		return "", badly("--check %s: %s %s did not fail; %s", word, j.ID, j.Name, violated)
+		return "", usage.Errorf("--check %s: %s %s did not fail; %s", word, j.ID, j.Name, violated)
 	case j.Tier == labs.TierAdvisory:
 		return j.ID, reselect(run, lab, []string{j.ID})
 	}
@@ -175,5 +183,5 @@ func progressLine(p explain.Progress) string {
 	total := max(p.Total, p.Done, 1)
 	full := cells * p.Done / total
 	return fmt.Sprintf("[%s%s] %s, %d of about %s",
-		strings.Repeat("#", full), strings.Repeat("-", cells-full), p.Stage, p.Done, count(total, "run"))
+		strings.Repeat("#", full), strings.Repeat("-", cells-full), p.Stage, p.Done, phrase.Count(total, "run"))
 }

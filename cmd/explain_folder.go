@@ -10,6 +10,9 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/atomicfile"
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/explain"
 	"faultlab/labs/explain/page"
@@ -20,7 +23,7 @@ import (
 
 // failedRunOfSet returns the folder of the first failed run if dir is the folder of a set of runs, and otherwise dir.
 func failedRunOfSet(dir string) (string, error) {
-	path := filepath.Join(dir, summaryFile)
+	path := filepath.Join(dir, store.SummaryFile)
 	text, err := labs.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return dir, nil
@@ -30,11 +33,11 @@ func failedRunOfSet(dir string) (string, error) {
 		err = json.Unmarshal(text, &set)
 	}
 	if err != nil {
-		return "", badly("%s: %w", path, cause(err))
+		return "", usage.Errorf("%s: %w", path, usage.Cause(err))
 	}
 	failed := slices.DeleteFunc(set.Runs, func(l labs.Line) bool { return l.Verdict != history.Fail })
 	if len(failed) == 0 {
-		return "", badly("no run of the set %s failed; name the folder of one run to get its diagram", dir)
+		return "", usage.Errorf("no run of the set %s failed; name the folder of one run to get its diagram", dir)
 	}
 	for _, l := range failed {
 		// Runs are kept beside their set. The recorded path is relative to where lab ran, and the store may have moved.
@@ -43,7 +46,7 @@ func failedRunOfSet(dir string) (string, error) {
 			return folder, nil
 		}
 	}
-	return "", badly("no failed run of the set %s has a run folder beside it; run seed %d again", dir, failed[0].Seed)
+	return "", usage.Errorf("no failed run of the set %s has a run folder beside it; run seed %d again", dir, failed[0].Seed)
 }
 
 // sameHistory reports whether two runs have the same faults and operations, so that a story of one is true of the other.
@@ -60,17 +63,17 @@ func hasExplanation(dir string) bool {
 }
 
 // saveExplained keeps the explained run in a new run folder, which becomes the last run, and returns that folder.
-func (a *app) saveExplained(st store, x *explain.Explanation, lab labs.Lab) (folder string, err error) {
-	if st.build, err = build(); err != nil {
+func (a *app) saveExplained(st store.Store, x *explain.Explanation, lab labs.Lab) (folder string, err error) {
+	if st.Build, err = buildID(); err != nil {
 		return "", err
 	}
-	if folder, err = st.save(x.Run, lab); err != nil {
+	if folder, err = st.Save(x.Run, lab); err != nil {
 		return "", err
 	}
-	if err := a.addExplanation(folder, x, x.Run, lab, st.build); err != nil {
+	if err := a.addExplanation(folder, x, x.Run, lab, st.Build); err != nil {
 		return "", err
 	}
-	return folder, st.point(folder)
+	return folder, st.SetLatest(folder)
 }
 
 // addExplanation writes the page and the picture of x into the folder of a saved run, and links them from its report.
@@ -80,15 +83,15 @@ func (a *app) addExplanation(dir string, x *explain.Explanation, saved *labs.Run
 	if err := page.Write(&html, x, page.Options{Command: a.replayLine(lab, dir)}); err != nil {
 		return err
 	}
-	err := replaceFile(filepath.Join(dir, report.ExplanationFile), html.Bytes())
+	err := atomicfile.Replace(filepath.Join(dir, report.ExplanationFile), html.Bytes())
 	if picture, path := page.Picture(x), filepath.Join(dir, report.SliceFile); err == nil && picture != nil {
-		err = replaceFile(path, picture)
+		err = atomicfile.Replace(path, picture)
 	} else if err == nil {
 		os.Remove(path) // an earlier explanation may have left one
 	}
 	if err != nil {
-		return badly("cannot write the explanation into %s: %w; explain a copy of the folder", dir, cause(err))
+		return usage.Errorf("cannot write the explanation into %s: %w; explain a copy of the folder", dir, usage.Cause(err))
 	}
-	_, err = a.rewriteReport(dir, saved, lab, build)
+	_, err = store.RegenerateReport(dir, saved, build, a.replayLine(lab, dir))
 	return err
 }

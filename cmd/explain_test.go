@@ -10,12 +10,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
-	"unicode/utf8"
 
-	"faultlab/checker/history"
+	"faultlab/cmd/internal/store"
 	"faultlab/labs"
-	"faultlab/labs/explain"
 	"faultlab/labs/testdata/register"
 )
 
@@ -31,7 +28,15 @@ func explainTyped(t *testing.T, want int, line string) string {
 	return out + err
 }
 
-func explainedAsJSON(t *testing.T, want int, flags string) (j explanationJSON) {
+// explanation has the fields of lab explain --json that the tests read.
+type explanation struct {
+	Folder, Page  string
+	Violation     *struct{ ID, Name string }
+	Steps, Faults []any
+	Bug, Contrast any
+}
+
+func explainedAsJSON(t *testing.T, want int, flags string) (j explanation) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(explainTyped(t, want, "explain --json --budget 0.1 "+flags)), &j); err != nil {
 		t.Fatal(err)
@@ -50,7 +55,7 @@ func fileText(t *testing.T, path ...string) string {
 
 func lastRun(t *testing.T) string {
 	t.Helper()
-	dir, err := store{dir: defaultStore}.find(nil)
+	dir, err := store.Store{Dir: defaultStore}.Find(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +130,7 @@ func TestExplainInterrupted(t *testing.T) {
 		defer cancel()
 		var out bytes.Buffer
 		a := &app{labs: []labs.Lab{register.Lab()}, name: "lab", out: &out, err: cancelOnWrite(cancel), progress: true}
-		a.screen.width = 80
+		a.screen.Width = 80
 		if status := a.run(ctx, []string{"explain"}); status != Failed {
 			t.Fatalf("status %d\n%s", status, &out)
 		}
@@ -146,38 +151,5 @@ func TestExplainInterrupted(t *testing.T) {
 	inFolders, _ := filepath.Glob("store/register/*/*.unfinished*")
 	if left := slices.Concat(inStore, inFolders); len(left) > 0 {
 		t.Errorf("left behind: %v", left)
-	}
-}
-
-func TestExplanationFitsTheScreen(t *testing.T) {
-	long := strings.Repeat("a node says \x1b[2J and\nmore ", 6)
-	run := &labs.Run{Verdict: history.Fail, Reason: "a node broke"}
-	x := &explain.Explanation{Original: run, Run: run, Certainty: &explain.Certainty{
-		Points: []explain.Point{
-			{Planned: explain.Share{Failed: 1, Runs: 2}, Calm: explain.Share{Runs: 2}},
-			{At: time.Second, Planned: explain.Share{Failed: 2, Runs: 2}, Calm: explain.Share{Failed: 2, Runs: 2}},
-		},
-	}}
-	for i := range 40 {
-		x.Story.Steps = append(x.Story.Steps, explain.Step{At: time.Duration(i) * time.Second, Text: long, Key: i%3 == 0})
-		x.Story.Steps[i].Label = long[:20]
-		x.Story.Findings = append(x.Story.Findings, explain.Finding{Text: long, Steps: []int{i}})
-		x.Faults = append(x.Faults, explain.Fault{Need: explain.Unnecessary})
-	}
-	for _, verbose := range []bool{false, true} {
-		var text bytes.Buffer
-		if err := printExplanation(&output{stdout: &text, screen: screen{width: 80}, chatty: true, verbose: verbose}, x, "run"); err != nil {
-			t.Fatal(err)
-		}
-		lines := strings.Split(text.String(), "\n")
-		if !verbose && len(lines) > explanationLines || verbose && len(lines) < 3*len(x.Faults) {
-			t.Errorf("verbose %t: %d lines\n%s", verbose, len(lines), &text)
-		}
-		for _, line := range lines {
-			if utf8.RuneCountInString(line) > 80 || strings.Contains(line, "\x1b") {
-				t.Errorf("verbose %t: %q", verbose, line)
-			}
-		}
-		wantAll(t, text.String(), "▅█ 1.0000 s", "_█ 1.0000 s")
 	}
 }

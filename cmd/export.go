@@ -6,6 +6,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/usage"
 )
 
 // dialects lists the formats of lab export, by their names in --format.
@@ -15,7 +17,7 @@ var dialects = []struct {
 }{{"edn", history.EDN}, {"jsonl", history.JepsenLine}}
 
 func (a *app) exportCommand() *cobra.Command {
-	st := store{}
+	st := store.Store{}
 	var names []string
 	for _, d := range dialects {
 		names = append(names, d.name)
@@ -42,10 +44,10 @@ only their list operations are exported.`,
 				}
 			}
 			if dialect == "" {
-				return badly("%s", unknown("format", format, names))
+				return usage.Errorf("%s", usage.Unknown("format", format, names))
 			}
 			if len(args) == 0 {
-				dir, err := st.find(nil)
+				dir, err := st.Find(nil)
 				if err != nil {
 					return err
 				}
@@ -54,7 +56,7 @@ only their list operations are exported.`,
 			return a.export(args[0], dialect)
 		},
 	}
-	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` in which to look for the last run")
+	c.Flags().StringVar(&st.Dir, "store", defaultStore, "the `folder` in which to look for the last run")
 	c.Flags().StringVar(&format, "format", "edn", "the output `format`: edn or jsonl")
 	c.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
 	return c
@@ -68,7 +70,7 @@ func (a *app) export(name string, d history.Dialect) error {
 	defer file.Close()
 	h, err := history.Collect(history.ReadAny(file))
 	if err != nil {
-		return misread(name, err)
+		return historyError(name, err)
 	}
 	out := bufio.NewWriterSize(a.out, 1<<16)
 	err = history.WriteJepsen(out, h.Ops, d, func(op *history.Op) (f string, in, answer history.Value, ok bool) {
@@ -80,7 +82,7 @@ func (a *app) export(name string, d history.Dialect) error {
 		err = out.Flush()
 	}
 	if err != nil {
-		return badly("cannot write to standard output: %w", cause(err))
+		return usage.Errorf("cannot write to standard output: %w", usage.Cause(err))
 	}
 	return nil
 }

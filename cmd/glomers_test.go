@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/maelstrom"
 )
@@ -206,7 +207,7 @@ func (c challenge) run(t *testing.T, program, node string, flags ...string) (sta
 		t.Fatal(err)
 	}
 	var text bytes.Buffer
-	a := &app{labs: maelstrom.Labs(), name: "lab", out: &text, err: &text, screen: screen{width: 80}}
+	a := &app{labs: maelstrom.Labs(), name: "lab", out: &text, err: &text, screen: terminal.Screen{Width: 80}}
 	status = a.run(t.Context(), args)
 	saved, _ := filepath.Glob(filepath.Join(home, "store", "*", "[0-9]*", "results.json"))
 	if len(saved) != 1 {

@@ -14,9 +14,19 @@ import (
 	"faultlab/nodes/cluster/process"
 )
 
-// warmed returns a home directory for builds, with tool caches that the assignment's warm command has filled. The directory is
-// created once, and reused until the tool or the command changes. warmed returns "" if there is no warm command.
-func (m *marker) warmed(ctx context.Context, b *grade.Build) (string, error) {
+// warmCaches fills the tool caches for every build of the assignment.
+func (m *grader) warmCaches(ctx context.Context) error {
+	for i := range m.assignment.Build {
+		if _, err := m.warmCache(ctx, &m.assignment.Build[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// warmCache returns a home directory for builds, with tool caches that the assignment's warm command has filled. The directory is
+// created once, and reused until the tool or the command changes. warmCache returns "" if there is no warm command.
+func (m *grader) warmCache(ctx context.Context, b *grade.Build) (string, error) {
 	if len(b.Warm) == 0 {
 		return "", nil
 	}
@@ -26,7 +36,7 @@ func (m *marker) warmed(ctx context.Context, b *grade.Build) (string, error) {
 	}
 	tool, err := exec.LookPath(b.Warm[0])
 	if err != nil {
-		return "", &failure{Cannot, fmt.Errorf("cannot fill the build cache: %s is not installed", b.Warm[0])}
+		return "", &statusError{Cannot, fmt.Errorf("cannot fill the build cache: %s is not installed", b.Warm[0])}
 	}
 	info, err := os.Stat(tool)
 	if err != nil {
@@ -58,7 +68,7 @@ func (m *marker) warmed(ctx context.Context, b *grade.Build) (string, error) {
 		env = append(env, name+"="+value)
 	}
 	if said, err := (*process.Cell)(nil).Run(ctx, empty, b.Warm, env); err != nil {
-		return "", &failure{Usage, fmt.Errorf("the assignment's warm command %v failed: %w\n%s", b.Warm, err, said)}
+		return "", &statusError{Usage, fmt.Errorf("the assignment's warm command %v failed: %w\n%s", b.Warm, err, said)}
 	}
 	if err := os.Rename(tmp, dir); err != nil && !errors.Is(err, os.ErrExist) {
 		if _, there := os.Stat(dir); there != nil { // and no other process created it first

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 )
 
@@ -24,36 +24,36 @@ func (a *app) program() string {
 
 // help prints the help of a command, wrapped to the screen: description, usage, examples, subcommands and flags.
 func (a *app) help(c *cobra.Command) {
-	p := &printer{w: c.OutOrStdout(), s: a.screen}
+	p := terminal.NewPrinter(c.OutOrStdout(), a.screen)
 	about := c.Long
 	if about == "" {
 		about = c.Short
 	}
-	p.prose(about)
-	p.line("")
-	p.line("Usage:")
+	p.Prose(about)
+	p.Line("")
+	p.Line("Usage:")
 	use := c.UseLine()
 	if c.HasAvailableSubCommands() && !c.Runnable() || c == c.Root() {
 		use = c.CommandPath() + " COMMAND [flags]"
 	}
-	p.pasted(use)
+	p.Command(use)
 	if examples := a.examples(c.Example); len(examples) > 0 {
-		p.line("")
-		p.line("Examples:")
+		p.Line("")
+		p.Line("Examples:")
 		for _, line := range examples {
-			p.pasted(line)
+			p.Command(line)
 		}
 	}
-	var rows []entry
+	var rows []terminal.Entry
 	for _, sub := range c.Commands() {
 		if sub.IsAvailableCommand() {
-			rows = append(rows, entry{"  " + sub.Name(), sub.Short})
+			rows = append(rows, terminal.Entry{Name: "  " + sub.Name(), About: sub.Short})
 		}
 	}
 	if len(rows) > 0 {
-		p.line("")
-		p.line("Commands:")
-		p.entries(rows)
+		p.Line("")
+		p.Line("Commands:")
+		p.Entries(rows)
 	}
 	rows = nil
 	c.Flags().VisitAll(func(f *pflag.Flag) {
@@ -65,24 +65,24 @@ func (a *app) help(c *cobra.Command) {
 		if f.Shorthand != "" {
 			name = "  -" + f.Shorthand + ", --" + f.Name
 		}
-		if standard := standardOf(f); standard != "" {
+		if standard := defaultOf(f); standard != "" {
 			about += " (default " + standard + ")"
 		}
-		rows = append(rows, entry{strings.TrimRight(name+" "+takes, " "), about})
+		rows = append(rows, terminal.Entry{Name: strings.TrimRight(name+" "+takes, " "), About: about})
 	})
 	if len(rows) > 0 {
-		p.line("")
-		p.line("Flags:")
-		p.entries(rows)
+		p.Line("")
+		p.Line("Flags:")
+		p.Entries(rows)
 	}
 	if c.HasAvailableSubCommands() {
-		p.line("")
-		p.text(fmt.Sprintf("Use %s COMMAND --help for details of a command.", c.CommandPath()))
+		p.Line("")
+		p.Text(fmt.Sprintf("Use %s COMMAND --help for details of a command.", c.CommandPath()))
 	}
 }
 
-// standardOf returns the default of a flag for help texts, or "" if the default is a zero value.
-func standardOf(f *pflag.Flag) string {
+// defaultOf returns the default of a flag for help texts, or "" if the default is a zero value.
+func defaultOf(f *pflag.Flag) string {
 	switch text := strings.Trim(f.DefValue, "[]"); text {
 	case "false", "0", "0s":
 		return ""
@@ -91,54 +91,6 @@ func standardOf(f *pflag.Flag) string {
 	default:
 		return text
 	}
-}
-
-// prose prints wrapped paragraphs. An indented line is not joined with its neighbours.
-func (p *printer) prose(text string) {
-	paragraph := ""
-	end := func() {
-		if paragraph != "" {
-			for _, l := range wrap(paragraph, p.s.width) {
-				p.line(l)
-			}
-		}
-		paragraph = ""
-	}
-	for _, line := range strings.Split(strings.TrimSpace(text), "\n") {
-		inner := strings.TrimLeft(line, " \t")
-		switch {
-		case inner == "":
-			end()
-			p.line("")
-		case inner != line:
-			end()
-			for i, l := range wrap(inner, p.s.width-4) {
-				if i > 0 {
-					l = "  " + l
-				}
-				p.line("  " + l)
-			}
-		default:
-			paragraph += line + " "
-		}
-	}
-	end()
-}
-
-// pasted prints a command that can be pasted into a shell, however narrow the screen is.
-func (p *printer) pasted(text string) {
-	line, room := "  ", p.s.width
-	for _, word := range strings.Fields(text) {
-		if len(line) > 4 && utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > room-2 {
-			p.line(line + ` \`)
-			line = "    "
-		}
-		if strings.TrimSpace(line) != "" {
-			line += " "
-		}
-		line += word
-	}
-	p.line(line)
 }
 
 // examples returns a command's examples with the names of this program's labs filled in. LAB is the first lab with built-in

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 )
@@ -19,7 +20,7 @@ func TestHelpIsNoWiderThanItsScreen(t *testing.T) {
 	}
 	for _, width := range []int{60, 80, 120} {
 		for _, name := range names {
-			_, out, _ := labOf(t, context.Background(), register.Lab(), screen{width: width}, append(strings.Fields(name), "--help")...)
+			_, out, _ := labOf(t, context.Background(), register.Lab(), terminal.Screen{Width: width}, append(strings.Fields(name), "--help")...)
 			if !strings.Contains(out, "Usage:\n  lab") {
 				t.Errorf("lab %s --help:\n%s", name, out)
 			}
@@ -35,7 +36,7 @@ func TestHelpIsNoWiderThanItsScreen(t *testing.T) {
 // A module with labs of its own is another program, and shows its own labs.
 func TestExamplesAreOfTheLabsThereAre(t *testing.T) {
 	var out bytes.Buffer
-	a := &app{labs: []labs.Lab{register.Lab()}, name: "./course", out: &out, err: &out, screen: screen{width: 80}}
+	a := &app{labs: []labs.Lab{register.Lab()}, name: "./course", out: &out, err: &out, screen: terminal.Screen{Width: 80}}
 	a.run(context.Background(), []string{"run", "--help"})
 	if text := out.String(); !strings.Contains(text, "\n  course run register --nemesis partition\n") || strings.Contains(text, "multi-master") || strings.Contains(text, "--bin ./mynode") {
 		t.Errorf("%s", text)
@@ -45,14 +46,5 @@ func TestExamplesAreOfTheLabsThereAre(t *testing.T) {
 func TestAnExampleMayBeginWithAnotherProgram(t *testing.T) {
 	if _, out, _ := lab(t, "regress", "--help"); !strings.Contains(out, "\n  git bisect run lab regress --bisect ") {
 		t.Errorf("%s", out)
-	}
-}
-
-func TestACommandIsBrokenSoThatAShellTakesIt(t *testing.T) {
-	var out bytes.Buffer
-	p := &printer{w: &out, s: screen{width: 24}}
-	p.pasted("lab run register --seed 7 --time 2m")
-	if want := "  lab run register \\\n    --seed 7 --time 2m\n"; out.String() != want {
-		t.Errorf("%q", out.String())
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs/compose"
 	"faultlab/labs/examples"
 )
@@ -28,11 +29,11 @@ settings go into an override file, or are printed for you to add.`,
 				dir = args[0]
 			}
 			if c.Flags().Changed("example") && strings.TrimSpace(o.Example) == "" {
-				return badly("--example is empty: use one of %s", strings.Join(examples.Names(), ", "))
+				return usage.Errorf("--example is empty: use one of %s", strings.Join(examples.Names(), ", "))
 			}
 			result, err := compose.Init(dir, o)
 			if err != nil {
-				return badly("%w", err)
+				return usage.Errorf("%w", err)
 			}
 			_, err = fmt.Fprint(a.out, a.initText(dir, result))
 			return err
@@ -47,7 +48,7 @@ settings go into an override file, or are printed for you to add.`,
 
 // initText says what lab init has written and what to do next.
 func (a *app) initText(dir string, result compose.InitResult) string {
-	in := func(name string) string { return quoted(filepath.Join(dir, filepath.FromSlash(name))) }
+	in := func(name string) string { return shellQuote(filepath.Join(dir, filepath.FromSlash(name))) }
 	var b strings.Builder
 	for _, name := range result.Written {
 		fmt.Fprintf(&b, "wrote %s\n", in(name))

@@ -3,12 +3,13 @@ package cmd
 import (
 	"strings"
 
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 )
 
 // overview prints the short form of lab list: every lab, and the commands that print the details.
-func (a *app) overview(p *printer) {
-	var designs []entry
+func (a *app) overview(p *terminal.Printer) {
+	var designs []terminal.Entry
 	var workloads, servers []string
 	for _, l := range a.labs {
 		switch {
@@ -18,56 +19,56 @@ func (a *app) overview(p *printer) {
 			workloads = append(workloads, l.Name)
 		default:
 			headline, _, _ := strings.Cut(l.About, ": ")
-			designs = append(designs, entry{"  " + l.Name, headline})
+			designs = append(designs, terminal.Entry{Name: "  " + l.Name, About: headline})
 		}
 	}
 	if len(designs) > 0 {
-		p.text("Designs (" + a.program() + " run LAB):")
-		p.entries(designs)
-		p.line("")
+		p.Text("Designs (" + a.program() + " run LAB):")
+		p.Entries(designs)
+		p.Line("")
 	}
-	p.names("Workloads for your own node ("+a.program()+" run LAB --bin PROGRAM):", workloads)
-	p.names("Installed databases ("+a.program()+" run LAB; needs Docker):", servers)
-	p.line("Details:")
+	printNames(p, "Workloads for your own node ("+a.program()+" run LAB --bin PROGRAM):", workloads)
+	printNames(p, "Installed databases ("+a.program()+" run LAB; needs Docker):", servers)
+	p.Line("Details:")
 	command := "  " + a.program() + " list "
-	p.entries([]entry{
-		{command + "LAB", "the guarantees, messages and known bugs of one lab"},
-		{command + "designs", "the question that each design answers"},
-		{command + "labs", "the guarantees and messages of all labs"},
-		{command + "stages", "the stages of the course projects, for --stage"},
-		{command + "workloads", "the workloads for a compose file, and their functions"},
-		{command + "faults", "the faults for --nemesis, with forms and options"},
-		{command + "checkers", "the checkers, and the models for checking a history"},
-		{command + "bugs", "the known bugs for --bug, and how to catch each"},
-		{command + "all", "all of the above"},
+	p.Entries([]terminal.Entry{
+		{Name: command + "LAB", About: "the guarantees, messages and known bugs of one lab"},
+		{Name: command + "designs", About: "the question that each design answers"},
+		{Name: command + "labs", About: "the guarantees and messages of all labs"},
+		{Name: command + "stages", About: "the stages of the course projects, for --stage"},
+		{Name: command + "workloads", About: "the workloads for a compose file, and their functions"},
+		{Name: command + "faults", About: "the faults for --nemesis, with forms and options"},
+		{Name: command + "checkers", About: "the checkers, and the models for checking a history"},
+		{Name: command + "bugs", About: "the known bugs for --bug, and how to catch each"},
+		{Name: command + "all", About: "all of the above"},
 	})
 }
 
-// names prints a heading, a wrapped list of names and an empty line. It prints nothing if there are no names.
-func (p *printer) names(heading string, names []string) {
+// printNames prints a heading, a wrapped list of names and an empty line. It prints nothing if there are no names.
+func printNames(p *terminal.Printer, heading string, names []string) {
 	if len(names) == 0 {
 		return
 	}
-	p.text(heading)
-	for _, l := range wrap(strings.Join(names, ", "), p.s.width-2) {
-		p.line("  " + l)
+	p.Text(heading)
+	for _, l := range terminal.Wrap(strings.Join(names, ", "), p.Screen.Width-2) {
+		p.Line("  " + l)
 	}
-	p.line("")
+	p.Line("")
 }
 
 // details prints the guarantees, messages and known bugs of one lab.
-func (a *app) details(p *printer, l labs.Lab) {
+func (a *app) details(p *terminal.Printer, l labs.Lab) {
 	one := *a
 	one.labs = []labs.Lab{l}
 	one.listLabs(p)
 	if len(l.System.Knobs) > 0 {
-		p.line("")
-		p.line("Knobs for --set, with their defaults and ranges:")
+		p.Line("")
+		p.Line("Knobs for --set, with their defaults and ranges:")
 		listKnobs(p, l)
 	}
 	if len(l.System.Bugs) > 0 {
-		p.line("")
-		p.line("Known bugs:")
+		p.Line("")
+		p.Line("Known bugs:")
 		one.listBugs(p)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 )
@@ -37,7 +38,7 @@ func TestAListMayBeOfOneLab(t *testing.T) {
 		{[]string{"list", "other", "bugs"}, Usage, "lab list bugs other", "R1 keeps"},
 	} {
 		var out bytes.Buffer
-		a := &app{labs: []labs.Lab{register.Lab(), other}, name: "lab", out: &out, err: &out, screen: screen{width: 200}}
+		a := &app{labs: []labs.Lab{register.Lab(), other}, name: "lab", out: &out, err: &out, screen: terminal.Screen{Width: 200}}
 		if status := a.run(context.Background(), c.args); status != c.status || !strings.Contains(out.String(), c.want) || strings.Contains(out.String(), c.not) {
 			t.Errorf("%v: status %d: %s", c.args, status, &out)
 		}
@@ -59,7 +60,7 @@ func TestEveryCheckerIsListed(t *testing.T) {
 			}
 			found++
 			name := strings.ToLower(regexp.MustCompile(`([a-z])([A-Z])`).ReplaceAllString(m[1], "$1-$2"))
-			if !slices.ContainsFunc(checkers, func(e entry) bool { return e.name == name }) {
+			if !slices.ContainsFunc(checkers, func(e terminal.Entry) bool { return e.Name == name }) {
 				t.Errorf("lab list checkers has no %s", name)
 			}
 		}

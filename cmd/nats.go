@@ -10,6 +10,8 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/spf13/cobra"
+
+	"faultlab/cmd/internal/usage"
 )
 
 func (a *app) natsCommand() *cobra.Command {
@@ -31,15 +33,15 @@ its state across restarts.`,
 				number = server.RANDOM_PORT
 			}
 			if err != nil || wrong != nil {
-				return badly("--listen %s: expected an address such as 127.0.0.1:4222", listen)
+				return usage.Errorf("--listen %s: expected an address such as 127.0.0.1:4222", listen)
 			}
 			if err := os.MkdirAll(dir, 0o777); err != nil {
-				return badly("--dir %s: %w", dir, cause(err))
+				return usage.Errorf("--dir %s: %w", dir, usage.Cause(err))
 			}
 			o := &server.Options{ServerName: "lab", Host: host, Port: number, JetStream: true, StoreDir: dir, Authorization: token, NoSigs: true, DisableJetStreamBanner: true}
 			s, err := server.NewServer(o)
 			if err != nil {
-				return badly("cannot create the NATS server: %w", err)
+				return usage.Errorf("cannot create the NATS server: %w", err)
 			}
 			go s.Start()
 			defer func() {
@@ -47,7 +49,7 @@ its state across restarts.`,
 				s.WaitForShutdown()
 			}()
 			if !s.ReadyForConnections(10*time.Second) || !s.JetStreamEnabled() {
-				return &failure{Cannot, fmt.Errorf("cannot start a NATS server on %s with its files in %s: is another one already running?", listen, dir)}
+				return &statusError{Cannot, fmt.Errorf("cannot start a NATS server on %s with its files in %s: is another one already running?", listen, dir)}
 			}
 			if warning := openWarning(s.Addr(), token); warning != "" {
 				fmt.Fprintf(a.err, "lab: warning: %s\n", warning)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs/testdata/register"
 )
 
@@ -54,7 +55,7 @@ func TestATokenIsNeitherSavedNorPrinted(t *testing.T) {
 		"run nats://SECRET@HOST":                      Usage,
 	} {
 		words := strings.Fields(strings.ReplaceAll(args, "HOST", address))
-		status, out, err := labOf(t, interrupted, register.Lab(), screen{width: 80}, words...)
+		status, out, err := labOf(t, interrupted, register.Lab(), terminal.Screen{Width: 80}, words...)
 		if status != want || strings.Contains(out+err, "SECRET") {
 			t.Errorf("%s: status %d\n%s%s", args, status, out, err)
 		}

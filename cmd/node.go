@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/usage"
 	"faultlab/nodes"
 	"faultlab/nodes/host"
 )
@@ -47,7 +48,7 @@ writable); 254 bad arguments.`,
   lab node LAB --stdio`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return badly("no system given (%s)", there(a.systemNames()))
+				return usage.Errorf("no system given (%s)", usage.Choices(a.systemNames()))
 			}
 			return atMost(1, "one system")(c, args)
 		},
@@ -59,14 +60,6 @@ writable); 254 bad arguments.`,
 	f.StringVar(&o.data, "data", os.Getenv("LAB_DATA"), "the `folder` for the node's disk (default: $LAB_DATA, or a temporary folder)")
 	f.BoolVar(&o.stdio, "stdio", false, "exchange all messages, including those between nodes, over standard input and output instead of TCP")
 	return c
-}
-
-// there returns a clause that lists the valid names.
-func there(names []string) string {
-	if len(names) == 0 {
-		return "there are none to choose from"
-	}
-	return "choices: " + strings.Join(names, ", ")
 }
 
 // systemNames returns the names that lab node accepts.
@@ -88,11 +81,11 @@ func (a *app) system(name string) (nodes.System, error) {
 			continue
 		}
 		if l.System.New == nil {
-			return nodes.System{}, badly("system %s has no built-in node; test your own with lab run %s --bin PROGRAM", name, l.Name)
+			return nodes.System{}, usage.Errorf("system %s has no built-in node; test your own with lab run %s --bin PROGRAM", name, l.Name)
 		}
 		return l.System, nil
 	}
-	return nodes.System{}, badly("%s", unknown("system", name, a.systemNames()))
+	return nodes.System{}, usage.Errorf("%s", usage.Unknown("system", name, a.systemNames()))
 }
 
 // node runs one node until ctx ends.
@@ -105,24 +98,24 @@ func (a *app) node(ctx context.Context, name string, o nodeOptions) error {
 		o.listen = "127.0.0.1:7000"
 	}
 	if _, _, err := net.SplitHostPort(o.listen); err != nil && !o.stdio {
-		return badly("--listen %s: expected an address with a port, such as 127.0.0.1:7000", o.listen)
+		return usage.Errorf("--listen %s: expected an address with a port, such as 127.0.0.1:7000", o.listen)
 	}
 	if o.data == "" {
 		if o.data, err = os.MkdirTemp("", "lab-node-"); err != nil {
-			return &failure{Cannot, fmt.Errorf("create a folder for the node's disk: %w", err)}
+			return &statusError{Cannot, fmt.Errorf("create a folder for the node's disk: %w", err)}
 		}
 		defer os.RemoveAll(o.data)
 	}
 	t := host.NewStdio(os.Stdin, os.Stdout)
 	if !o.stdio {
 		if t, err = host.ListenTCP(o.listen); err != nil {
-			return &failure{Cannot, err}
+			return &statusError{Cannot, err}
 		}
 	}
 	h, err := host.New(host.Config{System: system, Dir: o.data, Out: a.err})
 	if err != nil {
 		t.Close(ctx)
-		return &failure{Cannot, err}
+		return &statusError{Cannot, err}
 	}
 	err = h.Run(ctx, t)
 	crash, disk := (*host.Crash)(nil), (*host.DiskError)(nil)
@@ -131,9 +124,9 @@ func (a *app) node(ctx context.Context, name string, o nodeOptions) error {
 		return nil
 	case errors.As(err, &crash):
 		fmt.Fprintf(a.err, "lab: %s\n%s", crash.What, crash.Stack)
-		return verdict{nodeCrashed}
+		return silentExit{nodeCrashed}
 	case errors.As(err, &disk):
-		return &failure{diskFailed, err}
+		return &statusError{diskFailed, err}
 	}
-	return &failure{Cannot, err}
+	return &statusError{Cannot, err}
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/usage"
 	"faultlab/nodes"
 	"faultlab/nodes/host"
 	"faultlab/nodes/wire"
@@ -31,23 +33,23 @@ func (a *app) nodeInitCommand() *cobra.Command {
 			for _, arg := range args[1:] {
 				id, address, ok := strings.Cut(arg, "=")
 				if _, _, err := net.SplitHostPort(address); !ok || err != nil {
-					return badly("%q: expected a node and its address, such as a1=10.0.0.1:7000", arg)
+					return usage.Errorf("%q: expected a node and its address, such as a1=10.0.0.1:7000", arg)
 				}
 				addresses[nodes.ID(id)] = address
 			}
 			topology, err := lab.Topology(len(addresses))
 			if err != nil {
-				return badly("%w", err)
+				return usage.Errorf("%w", err)
 			}
 			ctx, cancel := context.WithTimeout(c.Context(), 30*time.Second)
 			defer cancel()
 			for _, id := range topology.IDs() {
 				if addresses[id] == "" {
-					return badly("no address given for %s: a %d-node cluster of %s has the nodes %v", id, len(addresses), lab.Name, topology.IDs())
+					return usage.Errorf("no address given for %s: a %d-node cluster of %s has the nodes %v", id, len(addresses), lab.Name, topology.IDs())
 				}
 				init := host.Init{NodeID: id, NodeIDs: topology.IDs(), Topology: &topology, Addresses: addresses, Seed: 1}
 				for {
-					if err = sayInit(ctx, addresses[id], init); err == nil {
+					if err = sendInit(ctx, addresses[id], init); err == nil {
 						break
 					}
 					select {
@@ -55,18 +57,18 @@ func (a *app) nodeInitCommand() *cobra.Command {
 						continue
 					case <-ctx.Done():
 					}
-					return &failure{Cannot, fmt.Errorf("node %s at %s: %w", id, addresses[id], err)}
+					return &statusError{Cannot, fmt.Errorf("node %s at %s: %w", id, addresses[id], err)}
 				}
 			}
-			fmt.Fprintf(a.out, "initialized %s\n", count(len(addresses), "node"))
+			fmt.Fprintf(a.out, "initialized %s\n", phrase.Count(len(addresses), "node"))
 			return nil
 		},
 	}
 	return c
 }
 
-// sayInit sends init to one node, and waits for the reply.
-func sayInit(ctx context.Context, address string, init host.Init) error {
+// sendInit sends init to one node, and waits for the reply.
+func sendInit(ctx context.Context, address string, init host.Init) error {
 	var d net.Dialer
 	conn, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 )
@@ -21,7 +22,7 @@ func TestMain(m *testing.M) {
 		if args == "typed" {
 			args = strings.Join(os.Args[1:], " ")
 		}
-		a := &app{labs: []labs.Lab{register.Lab()}, name: "./lab", out: os.Stdout, err: os.Stderr, screen: screen{width: 80}}
+		a := &app{labs: []labs.Lab{register.Lab()}, name: "./lab", out: os.Stdout, err: os.Stderr, screen: terminal.Screen{Width: 80}}
 		os.Exit(a.run(context.Background(), strings.Fields(args)))
 	}
 	os.Exit(m.Run())

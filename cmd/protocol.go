@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
+
+	"faultlab/cmd/internal/usage"
 )
 
 func (a *app) protocolCommand() *cobra.Command {
@@ -19,7 +21,7 @@ are generated from the types by which lab checks the replies of your nodes.`,
 		ValidArgsFunction: cobra.FixedCompletions(a.labNames(), cobra.ShellCompDirectiveNoFileComp),
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return badly("lab protocol takes the name of one lab (lab list names them)")
+				return usage.Errorf("lab protocol takes the name of one lab (lab list names them)")
 			}
 			lab, err := a.lab(args[0])
 			if err != nil {
@@ -30,7 +32,7 @@ are generated from the types by which lab checks the replies of your nodes.`,
 			}
 			switch {
 			case len(lab.Protocol) == 0:
-				return badly("lab %s declares no protocol for external nodes (lab list %[1]s describes the lab)", lab.Name)
+				return usage.Errorf("lab %s declares no protocol for external nodes (lab list %[1]s describes the lab)", lab.Name)
 			case schema:
 				_, err = a.out.Write(lab.ProtocolSchema())
 			default:

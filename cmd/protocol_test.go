@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 )
@@ -24,7 +25,7 @@ func TestProtocolPrintsTheReferenceOrTheSchemaOfALabOrStage(t *testing.T) {
 		{l.Name, Usage, "declares no protocol"},
 		{"", Usage, "takes the name of one lab"},
 	} {
-		status, out, err := labOf(t, t.Context(), l, screen{width: 80}, strings.Fields("protocol "+c.args)...)
+		status, out, err := labOf(t, t.Context(), l, terminal.Screen{Width: 80}, strings.Fields("protocol "+c.args)...)
 		if status != c.status || !strings.Contains(out+err, c.want) {
 			t.Errorf("lab protocol %s: status %d, want %d and %q:\n%s%s", c.args, status, c.status, c.want, out, err)
 		}

@@ -1,10 +1,8 @@
 package cmd
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -14,8 +12,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/regression"
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
-	"faultlab/nemesis"
 )
 
 // skipCommit is the exit status that makes git bisect skip a commit.
@@ -27,8 +29,8 @@ type regressFlags struct {
 	set      []string
 	note     bool
 	bisect   bool
-	store    store
-	output   output
+	store    store.Store
+	output   output.Writer
 
 	hostAccess bool
 }
@@ -55,7 +57,7 @@ The exit status is 1 if a regression fails, and 2 if one tests nothing. A file w
   git bisect run lab regress --bisect regress/lost-ack.yaml`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return badly("no regressions given: name files that lab shrink --save wrote, or their folder")
+				return usage.Errorf("no regressions given: name files that lab shrink --save wrote, or their folder")
 			}
 			return nil
 		},
@@ -67,149 +69,110 @@ The exit status is 1 if a regression fails, and 2 if one tests nothing. A file w
 	checkFlag(c, &f.check, "the selection in each file, or all")
 	flags.BoolVar(&f.note, "note", false, "record today's date in the holds field of each passing file that has none")
 	flags.BoolVar(&f.bisect, "bisect", false, "for git bisect run: exit with 125 (skip this commit) instead of 2")
-	flags.StringVar(&f.store.dir, "store", defaultStore, "the `folder` for saved runs")
-	setAgain(c, &f.set)
-	hostAccess(c, &f.hostAccess)
-	f.output.flags(c)
+	flags.StringVar(&f.store.Dir, "store", defaultStore, "the `folder` for saved runs")
+	overrideSettingsFlag(c, &f.set)
+	addHostAccessFlag(c, &f.hostAccess)
+	outputFlags(c, &f.output)
 	return c
 }
 
-// The outcomes of a regression.
-const (
-	holding  = "holds"
-	anew     = "breaks anew"   // it fails, and was known to pass
-	breaking = "breaks"        // it fails, and was not known to pass
-	expected = "breaks still"  // it fails, as its file says
-	mended   = "holds now"     // it passes, although its file says that it fails
-	useless  = "tests nothing" // a fault never took effect, or the guarantee was not judged
-)
-
-// A tested is the result of one regression, as --format json prints it.
-type tested struct {
-	File       string          `json:"file"`
-	Lab        string          `json:"lab"`
-	Promise    string          `json:"promise,omitempty"`
-	Verdict    history.Verdict `json:"verdict"`
-	Became     string          `json:"became"`
-	Since      string          `json:"holds_since,omitempty"`
-	Runs       int             `json:"runs"`
-	Seed       uint64          `json:"seed,omitempty"` // the seed that failed
-	Reason     string          `json:"reason,omitempty"`
-	Operations []string        `json:"operations,omitempty"`
-	Folder     string          `json:"folder,omitempty"`
-	Command    string          `json:"command,omitempty"`
-
-	took time.Duration
-}
-
-// shownRegressions holds the results of all regressions.
-type shownRegressions struct {
-	Format      int             `json:"format"`
-	Verdict     history.Verdict `json:"verdict"`
-	Regressions []tested        `json:"regressions"`
-
-	took  time.Duration
-	quiet bool
-}
-
 func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) error {
-	files, err := regressionFiles(paths)
+	files, err := regression.Find(paths)
 	if err != nil {
 		return err
 	}
-	some := map[string]string{}
+	overrides := map[string]string{}
 	if f.bug != "" {
-		some["bug"] = f.bug
+		overrides["bug"] = f.bug
 	}
 	if f.bin != "" {
-		some["bin"] = f.bin
+		overrides["bin"] = f.bin
 	}
 	if f.check != nil {
-		some["check"] = strings.Join(f.check, ",")
+		overrides["check"] = strings.Join(f.check, ",")
 	}
 	if _, err := variables(f.set); err != nil {
 		return err
 	}
 	if f.note && len(f.set) > 0 {
-		return badly("--note cannot be combined with --set; write the values into the compose file first")
+		return usage.Errorf("--note cannot be combined with --set; write the values into the compose file first")
 	}
 	// Read all files first, so that an error in the last one is reported before anything runs.
-	all := make([]*regression, len(files))
+	all := make([]*regressionRun, len(files))
 	for i, name := range files {
-		if all[i], err = a.checkedRegression(ctx, name, some, f); err != nil {
+		if all[i], err = a.checkedRegression(ctx, name, overrides, f); err != nil {
 			return err
 		}
 	}
-	if len(f.set) > 0 && !slices.ContainsFunc(all, func(r *regression) bool { return r.system != nil }) {
-		return badly("--set applies only to the regressions of compose files")
+	if len(f.set) > 0 && !slices.ContainsFunc(all, func(r *regressionRun) bool { return r.system != nil }) {
+		return usage.Errorf("--set applies only to the regressions of compose files")
 	}
-	if err := f.output.open(a); err != nil {
+	if err := f.output.Open(a.out, a.screen); err != nil {
 		return err
 	}
-	defer f.output.discard()
-	f.store.started = time.Now()
-	if f.store.build, err = build(); err != nil {
+	defer f.output.Discard()
+	f.store.Started = time.Now()
+	if f.store.Build, err = buildID(); err != nil {
 		return err
 	}
-	shown := shownRegressions{Format: labs.Format, Verdict: history.Pass, Regressions: []tested{}, quiet: f.output.quiet}
-	bar := a.bar(f.output.quiet)
+	verdict, results := history.Pass, []regression.Result{}
+	bar := a.bar(f.output.Quiet)
 	for i, r := range all {
-		bar.show(func() string { return fmt.Sprintf("%d of %d, %s", i, len(all), files[i]) })
+		bar.Show(func() string { return fmt.Sprintf("%d of %d, %s", i, len(all), files[i]) })
 		if r.onContainers() { // it has a progress line of its own
-			bar.clear()
+			bar.Clear()
 		}
-		found, err := a.test(ctx, files[i], r, f.overrides(r, some), f.store, &f.output)
+		found, err := a.runRegression(ctx, files[i], r, f.overridesFor(r, overrides), f.store, &f.output)
 		if err != nil {
-			bar.clear()
+			bar.Clear()
 			return err
 		}
-		if f.note && r.Holds == "" && (found.Became == holding || found.Became == mended) {
-			if err := noteHolds(files[i]); err != nil {
+		if f.note && r.Holds == "" && (found.Outcome == regression.Holds || found.Outcome == regression.HoldsNow) {
+			if err := regression.NoteHolds(files[i], dateAndVersion()); err != nil {
 				return err
 			}
 		}
-		shown.Verdict = max(shown.Verdict, found.Verdict)
-		shown.Regressions = append(shown.Regressions, found)
+		verdict = max(verdict, found.Verdict)
+		results = append(results, found)
 		if ctx.Err() != nil {
-			shown.Verdict = max(shown.Verdict, history.Undetermined)
+			verdict = max(verdict, history.Undetermined)
 			break
 		}
 	}
-	bar.clear()
-	shown.took = time.Since(f.store.started)
-	if err := f.output.each(func(f format, w io.Writer, s screen) error { return f.regress(w, s, shown) }); err != nil {
+	bar.Clear()
+	if err := f.output.PrintRegressions(results, verdict, time.Since(f.store.Started)); err != nil {
 		return err
 	}
-	if f.bisect && shown.Verdict == history.Undetermined {
-		return verdict{skipCommit}
+	if f.bisect && verdict == history.Undetermined {
+		return silentExit{skipCommit}
 	}
-	return status(shown.Verdict)
+	return verdictError(verdict)
 }
 
-// overrides returns the flags that override those of a regression: some, and for a compose file also --set.
-func (f *regressFlags) overrides(r *regression, some map[string]string) map[string]string {
+// overridesFor returns the common overrides, and for a compose file also --set.
+func (f *regressFlags) overridesFor(r *regressionRun, overrides map[string]string) map[string]string {
 	if len(r.Compose) > 0 && len(f.set) > 0 {
-		some = maps.Clone(some)
-		some["set"] = joinSettings(f.set)
+		overrides = maps.Clone(overrides)
+		overrides["set"] = joinSettings(f.set)
 	}
-	return some
+	return overrides
 }
 
 // checkedRegression reads a regression file, and refuses it if its flags or its faults cannot work.
-func (a *app) checkedRegression(ctx context.Context, name string, some map[string]string, f *regressFlags) (*regression, error) {
-	named := func(err error) error { return &failure{classOf(err), fmt.Errorf("%s: %w", name, err)} }
-	var r *regression
-	if err := interruptible(ctx, func() (err error) { r, err = readRegression(name); return err }); err != nil {
+func (a *app) checkedRegression(ctx context.Context, name string, overrides map[string]string, f *regressFlags) (*regressionRun, error) {
+	named := func(err error) error { return &statusError{exitStatus(err), fmt.Errorf("%s: %w", name, err)} }
+	r := &regressionRun{}
+	if err := interruptible(ctx, func() (err error) { r.File, err = regression.Read(name); return err }); err != nil {
 		return nil, err
 	}
-	some = f.overrides(r, some)
+	overrides = f.overridesFor(r, overrides)
 	if len(r.Compose) > 0 {
-		if err := r.loadCompose(ctx, a, name, some, f); err != nil {
+		if err := r.loadCompose(ctx, a, name, overrides, f); err != nil {
 			return nil, named(err)
 		}
 	}
 	return r, interruptible(ctx, func() error {
-		lab, o, _, err := r.options(a, name, some)
+		lab, o, _, err := r.options(a, name, overrides)
 		if err != nil {
 			return err
 		}
@@ -220,21 +183,21 @@ func (a *app) checkedRegression(ctx context.Context, name string, some map[strin
 	})
 }
 
-// test runs a regression with each of its seeds.
-func (a *app) test(ctx context.Context, name string, r *regression, some map[string]string, st store,
-	out *output) (t tested, err error) {
-	began := time.Now()
-	lab, o, f, err := r.options(a, name, some)
+// runRegression runs a regression with each of its seeds.
+func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, overrides map[string]string, st store.Store,
+	out *output.Writer) (t regression.Result, err error) {
+	started := time.Now()
+	lab, o, f, err := r.options(a, name, overrides)
 	if err != nil {
 		return t, err
 	}
-	if err := st.open(lab.Name); err != nil {
+	if err := st.Open(lab.Name); err != nil {
 		return t, err
 	}
-	again := a.name + " regress " + quoted(name)
+	again := a.name + " regress " + shellQuote(name)
 	for _, flag := range []string{"bug", "bin", "check", "set"} {
-		if some[flag] != "" {
-			again += " --" + flag + " " + quoted(some[flag])
+		if overrides[flag] != "" {
+			again += " --" + flag + " " + shellQuote(overrides[flag])
 		}
 	}
 	if r.system != nil {
@@ -245,80 +208,80 @@ func (a *app) test(ctx context.Context, name string, r *regression, some map[str
 		r.system.progress.label(name)
 		defer r.system.progress.clear()
 		r.system.progress.above(func() {
-			out.say(fmt.Sprintf("%s: at most %s on real containers", name, count(f.seeds, "run")))
+			out.Say(fmt.Sprintf("%s: at most %s on real containers", name, phrase.Count(f.seeds, "run")))
 		})
 	}
-	st.omitDisks = simulatesGo(lab, o)
-	st.command = func(uint64, ...uint64) string { return again }
-	t = tested{File: name, Lab: lab.Name, Promise: r.Promise, Since: r.Holds, Command: again}
+	st.OmitDisks = simulatesGo(lab, o)
+	st.Command = func(uint64, ...uint64) string { return again }
+	t = regression.Result{File: name, Lab: lab.Name, Guarantee: r.Guarantee, Since: r.Holds, Command: again}
 	var mu sync.Mutex
-	var first firsts
+	var first store.KeepFirst
 	cited, unjudged := map[uint64][]string{}, ""
 	keep := func(run *labs.Run) (string, error) {
 		mu.Lock()
 		for _, j := range run.Judged {
-			_, told := cited[run.Options.Seed]
-			if !told && run.Broke(j.ID) && (j.ID == r.id() || !run.Broke(r.id())) {
+			_, done := cited[run.Options.Seed]
+			if !done && run.Broke(j.ID) && (j.ID == r.ID() || !run.Broke(r.ID())) {
 				cited[run.Options.Seed] = run.Cited(lab.System, j.Result, 5)
 			}
-			if j.ID == r.id() && j.Verdict != history.Pass {
+			if j.ID == r.ID() && j.Verdict != history.Pass {
 				unjudged = j.Reason
 			}
 		}
 		mu.Unlock()
 		if r.onContainers() && !run.Stopped {
-			r.system.progress.above(func() { out.say(fmt.Sprintf("%s: seed %d: %s", name, run.Options.Seed, run.Verdict)) })
+			r.system.progress.above(func() { out.Say(fmt.Sprintf("%s: seed %d: %s", name, run.Options.Seed, run.Verdict)) })
 		}
-		if run.Verdict != history.Fail || !first.may(run) {
+		if run.Verdict != history.Fail || !first.Wants(run) {
 			return "", nil
 		}
-		return st.save(run, lab)
+		return st.Save(run, lab)
 	}
 	o.Brief = true
-	set, err := labs.DoSet(ctx, lab, o, f.seeds, keep, first.see)
+	set, err := labs.DoSet(ctx, lab, o, f.seeds, keep, first.Prune)
 	if err != nil {
-		return t, st.aborted(lab, fmt.Errorf("%s: %w", name, err))
+		return t, abortedError(st, lab, fmt.Errorf("%s: %w", name, err))
 	}
-	t.Runs, t.took = len(set.Runs), time.Since(began)
+	t.Runs, t.Took = len(set.Runs), time.Since(started)
 	if broke := set.With(history.Fail); len(broke) > 0 {
-		at := slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Verdict == history.Fail && l.Of(r.id(), history.Fail) != "" })
+		at := slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Verdict == history.Fail && l.Of(r.ID(), history.Fail) != "" })
 		at = max(at, slices.IndexFunc(set.Runs, func(l labs.Line) bool { return at < 0 && l.Verdict == history.Fail }))
 		l := set.Runs[at]
-		t.Verdict, t.Became, t.Seed, t.Operations = history.Fail, breaking, l.Seed, cited[l.Seed]
-		if !first.dropped[l.Seed] {
+		t.Verdict, t.Outcome, t.Seed, t.Operations = history.Fail, regression.Breaks, l.Seed, cited[l.Seed]
+		if !first.Removed(l.Seed) {
 			t.Folder = l.Folder
 		}
-		if t.Reason = l.Of(r.id(), history.Fail); t.Reason == "" { // another guarantee failed, or a node broke
+		if t.Reason = l.Of(r.ID(), history.Fail); t.Reason == "" { // another guarantee failed, or a node broke
 			t.Reason = l.Why()
 		}
 		switch {
 		case r.Open != "":
-			t.Verdict, t.Became = history.Pass, expected
+			t.Verdict, t.Outcome = history.Pass, regression.BreaksStill
 		case r.Holds != "":
-			t.Became = anew
+			t.Outcome = regression.BreaksAnew
 		}
 		return t, nil
 	}
-	upheld := set.Upheld(r.id())
-	if g, ok := lab.Assertion(r.id()); ok && !g.Once { // a program does not report an assertion that it never reaches
+	upheld := set.Upheld(r.ID())
+	if g, ok := lab.Assertion(r.ID()); ok && !g.Once { // a program does not report an assertion that it never reaches
 		upheld = len(set.With(history.Pass))
 	}
 	if upheld > 0 {
-		t.Verdict, t.Became = history.Pass, holding
+		t.Verdict, t.Outcome = history.Pass, regression.Holds
 		if r.Open != "" {
-			t.Became = mended
+			t.Outcome = regression.HoldsNow
 		}
 		return t, nil
 	}
-	t.Verdict, t.Became = history.Undetermined, useless
-	known := r.id() == "" || slices.ContainsFunc(set.Guarantees, func(c labs.Count) bool { return c.ID == r.id() })
+	t.Verdict, t.Outcome = history.Undetermined, regression.TestsNothing
+	known := r.ID() == "" || slices.ContainsFunc(set.Guarantees, func(c labs.Count) bool { return c.ID == r.ID() })
 	switch {
 	case ctx.Err() != nil:
 		t.Reason = "the run was interrupted"
 	case !known && lab.Assertions != nil:
-		t.Reason = fmt.Sprintf("no run reached %s; an assertion gets another id when its message changes", r.id())
+		t.Reason = fmt.Sprintf("no run reached %s; an assertion gets another id when its message changes", r.ID())
 	case !known:
-		t.Reason = fmt.Sprintf("lab %s has no guarantee or check %s", lab.Name, r.id())
+		t.Reason = fmt.Sprintf("lab %s has no guarantee or check %s", lab.Name, r.ID())
 	case unjudged != "":
 		t.Reason = unjudged
 	default:
@@ -329,131 +292,4 @@ func (a *app) test(ctx context.Context, name string, r *regression, some map[str
 		}
 	}
 	return t, nil
-}
-
-// noteHolds adds a "holds" line with today's date to a regression file, and leaves the rest unchanged.
-func noteHolds(name string) error {
-	text, err := labs.ReadFile(name)
-	if err != nil {
-		return badly("cannot read %s: %w", name, cause(err))
-	}
-	if !bytes.Contains(text, []byte("\nlab:")) { // another encoding, or other line ends
-		if text, err = nemesis.CleanYAML(name, bytes.NewReader(text)); err != nil {
-			return badly("%w", err)
-		}
-	}
-	lines := bytes.SplitAfter(text, []byte("\n"))
-	at := slices.IndexFunc(lines, func(l []byte) bool { return bytes.HasPrefix(l, []byte("lab:")) })
-	if at < 0 || !bytes.HasSuffix(lines[at], []byte("\n")) {
-		return badly("cannot add the holds field to %s: it goes below the line \"lab: NAME\", which was not found", name)
-	}
-	lines = slices.Insert(lines, at+1, []byte("holds: "+today()+"\n"))
-	if err := replaceFile(name, bytes.Join(lines, nil)); err != nil {
-		return badly("cannot write %s: %w", name, cause(err))
-	}
-	return nil
-}
-
-func textRegress(w io.Writer, s screen, r shownRegressions) error {
-	p := &printer{w: w, s: s}
-	counts := map[string]int{}
-	var rows []row
-	for _, t := range r.Regressions {
-		counts[t.Became]++
-		about := t.Promise
-		if t.Verdict == history.Undetermined {
-			about = t.Reason
-		}
-		rows = append(rows, row{id: t.File, name: t.Lab, verdict: t.Verdict, word: t.Became, reason: about})
-	}
-	if !r.quiet {
-		p.rows(rows, false)
-		p.line("")
-		for _, t := range r.Regressions {
-			if t.Verdict == history.Fail {
-				p.broken(t)
-			}
-		}
-	}
-	p.verdict(r.Verdict, tally(counts, len(r.Regressions)))
-	return p.err
-}
-
-// broken prints the details of a regression that failed.
-func (p *printer) broken(t tested) {
-	since := ""
-	if t.Since != "" {
-		since = " (it had passed since " + t.Since + ")"
-	}
-	p.text(fmt.Sprintf("%s %s with seed %d: %s%s", t.File, t.Became, t.Seed, t.Promise, since))
-	p.text("  " + t.Reason)
-	for _, op := range t.Operations {
-		p.text("  " + op)
-	}
-	if t.Folder != "" {
-		p.line("run folder: " + t.Folder)
-	}
-	p.line("repeat it:  " + t.Command)
-	p.line("")
-}
-
-// tally counts the outcomes, as in "3 regressions: 1 breaks anew, 2 holds".
-func tally(counts map[string]int, all int) string {
-	var words []string
-	for _, became := range []string{anew, breaking, useless, expected, mended, holding} {
-		if counts[became] > 0 {
-			words = append(words, fmt.Sprintf("%d %s", counts[became], became))
-		}
-	}
-	return count(all, "regression") + ": " + strings.Join(words, ", ")
-}
-
-func junitRegress(w io.Writer, _ screen, r shownRegressions) error {
-	s := &junitSuite{Name: "regressions", Time: seconds(r.took)}
-	for _, t := range r.Regressions {
-		text := strings.Join(append(t.Operations, "repeat it: "+t.Command), "\n")
-		s.add(t.Lab, t.File+": "+t.Promise, t.Verdict, t.Became+colon(t.Reason), text)
-		s.Cases[len(s.Cases)-1].Time = seconds(t.took)
-	}
-	return s.write(w)
-}
-
-func githubRegress(w io.Writer, _ screen, r shownRegressions) error {
-	p := &printer{w: w}
-	held := 0
-	for _, v := range []history.Verdict{history.Fail, history.Undetermined} {
-		for _, t := range r.Regressions {
-			if t.Verdict == v {
-				text := append([]string{t.Reason}, t.Operations...)
-				p.annotate(v, t.File+" "+t.Became+colon(t.Promise), strings.Join(append(text, "repeat it: "+t.Command), "\n"))
-			}
-		}
-	}
-	for _, t := range r.Regressions {
-		if t.Verdict == history.Pass {
-			held++
-		}
-	}
-	p.line(fmt.Sprintf("regressions: %d of %d hold", held, len(r.Regressions)))
-	return p.err
-}
-
-func markdownRegress(w io.Writer, _ screen, r shownRegressions) error {
-	p := &markdownPage{printer{w: w}}
-	p.head(r.Verdict, "Regressions")
-	held := 0
-	for _, t := range r.Regressions {
-		if t.Became == holding {
-			held++
-			continue
-		}
-		p.line("- **" + plain(t.File) + "** " + t.Became + ": " + plain(t.Promise+colon(t.Reason)))
-		for _, op := range t.Operations {
-			p.line("  - " + plain(op))
-		}
-	}
-	p.line("")
-	p.line(fmt.Sprintf("%d of %d hold.", held, len(r.Regressions)))
-	p.line("")
-	return p.err
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/cmd/internal/junit"
+	"faultlab/cmd/internal/regression"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 	"faultlab/nodes"
@@ -78,15 +80,15 @@ func TestSettingsAreNotForgotten(t *testing.T) {
 	l := register.Lab()
 	l.System.Server = &nodes.Server{Settings: []nodes.Setting{{Name: "sync", Values: []string{"always", "never"}}}}
 	a := &app{labs: []labs.Lab{l}, name: "lab"}
-	r, err := parseRegression("x.yaml", []byte("format: 1\nlab: register\nrun: {on: docker, set: sync=never}\n"))
+	r, err := regression.Parse("x.yaml", []byte("format: 1\nlab: register\nrun: {on: docker, set: sync=never}\n"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, o, _, err := r.options(a, "x.yaml", nil)
+	_, o, _, err := (&regressionRun{File: r}).options(a, "x.yaml", nil)
 	if err != nil || o.Settings.Map()["sync"] != "never" {
 		t.Fatalf("%v: %v", o.Settings, err)
 	}
-	if again := a.commandAgain(&labs.Run{Lab: l.Name, Options: o}, "store"); !strings.Contains(again, " --set sync=never") {
+	if again := a.commandOfSaved(&labs.Run{Lab: l.Name, Options: o}, "store"); !strings.Contains(again, " --set sync=never") {
 		t.Errorf("%s", again)
 	}
 }
@@ -158,7 +160,7 @@ func TestASetOnGitHubHasOneAnnotationAPromise(t *testing.T) {
 	if status != Failed || len(titles) == 0 || !strings.Contains(out, " more seed") {
 		t.Errorf("%d: %s%s", status, out, err)
 	}
-	var s junitSuite
+	var s junit.Suite
 	if err := xml.Unmarshal([]byte(contents(t, "lab.xml")), &s); err != nil || s.Time == "" || s.Cases[0].Time == "" {
 		t.Errorf("%v: %+v", err, s)
 	}

@@ -11,10 +11,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nodes"
 )
@@ -26,9 +29,9 @@ type replayFlags struct {
 }
 
 func (a *app) replayCommand() *cobra.Command {
-	var out output
+	var out output.Writer
 	var f replayFlags
-	st := store{}
+	st := store.Store{}
 	c := &cobra.Command{
 		Use:   "replay [RUN]",
 		Short: "Repeat a saved run",
@@ -54,14 +57,14 @@ The exit status is that of lab run; with --exact it is 1 unless the bytes are th
   lab replay --trace`,
 		Args:              atMost(1, "one run folder"),
 		ValidArgsFunction: completeFolders,
-		RunE: a.again("replay", &out, &st, func(ctx context.Context, dir string) error {
+		RunE: a.withSavedRun("replay", &out, &st, func(ctx context.Context, dir string) error {
 			return a.doReplay(ctx, dir, &out, st, f)
 		}),
 		PreRunE: func(c *cobra.Command, _ []string) error {
 			f.debug.stops = c.Flags().Changed("stop-at")
 			for _, name := range []string{"exact", "format", "check"} {
 				if f.debug.stops && c.Flags().Changed(name) {
-					return badly("--%s does not apply with --stop-at, which gives no verdict", name)
+					return usage.Errorf("--%s does not apply with --stop-at, which gives no verdict", name)
 				}
 			}
 			return nil
@@ -69,37 +72,12 @@ The exit status is that of lab run; with --exact it is 1 unless the bytes are th
 	}
 	f.debug.flags(c)
 	c.Flags().BoolVar(&f.exact, "exact", false, "fail unless the replay matches the saved run byte for byte")
-	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` for saved runs; its last run is the default RUN")
-	setAgain(c, &f.set)
-	hostAccess(c, &f.hostAccess)
-	out.tableFlags(c)
+	c.Flags().StringVar(&st.Dir, "store", defaultStore, "the `folder` for saved runs; its last run is the default RUN")
+	overrideSettingsFlag(c, &f.set)
+	addHostAccessFlag(c, &f.hostAccess)
+	verboseOutputFlags(c, &out)
 	checkFlag(c, &f.check, "as in the saved run")
 	return c
-}
-
-// again returns the RunE of a command that takes a saved run, runs it again, and saves a new run folder.
-func (a *app) again(name string, out *output, st *store, do func(ctx context.Context, dir string) error) func(*cobra.Command, []string) error {
-	return func(c *cobra.Command, args []string) error {
-		dir, err := st.find(args)
-		if err != nil {
-			return err
-		}
-		if err := out.open(a); err != nil {
-			return err
-		}
-		defer out.discard()
-		st.started = time.Now()
-		check, _ := c.Flags().GetStringSlice("check")
-		command := a.name + " " + name + " " + quoted(dir) + checkArgument(check)
-		if set := c.Flags().Lookup("set"); set != nil && set.Changed {
-			command += " --set " + quoted(joinSettings(*set.Value.(settingsFlag).words))
-		}
-		if allowed, _ := c.Flags().GetBool(hostAccessFlag); allowed {
-			command += " --" + hostAccessFlag
-		}
-		st.command = func(uint64, ...uint64) string { return command }
-		return do(c.Context(), dir)
-	}
 }
 
 // A replay is a saved run that is ready to run again.
@@ -112,13 +90,13 @@ type replay struct {
 
 	lab     labs.Lab
 	options labs.Options
-	where   place
+	runtime nodeRuntime
 	changes changes
 }
 
 // prepareReplay loads the run that is saved in dir, and the programs that it needs. build identifies this executable.
 func (a *app) prepareReplay(ctx context.Context, dir, build string, f replayFlags, quiet bool) (*replay, error) {
-	saved, lab, origin, err := a.loadPromptly(ctx, dir)
+	saved, lab, origin, err := a.loadInterruptibly(ctx, dir)
 	if err == nil {
 		err = reselect(saved, lab, f.check)
 	}
@@ -130,11 +108,11 @@ func (a *app) prepareReplay(ctx context.Context, dir, build string, f replayFlag
 	}
 	r := &replay{replayFlags: f, dir: dir, saved: saved, lab: lab, options: saved.Again()}
 	r.changes = changes{labBuild: origin.Build != build, set: len(f.set) > 0, compose: lab.Description != nil}
-	if r.where, err = placeOf(lab, saved.Options); err != nil {
+	if r.runtime, err = runtimeOf(lab, saved.Options); err != nil {
 		return nil, err
 	}
 	if r.checkpoints, err = labs.ReadCheckpoints(dir); err != nil {
-		return nil, badly("%w", err)
+		return nil, usage.Errorf("%w", err)
 	}
 	if r.debugger, err = f.debug.debugger(dir, saved, lab, slices.Sorted(maps.Keys(r.checkpoints.Digests))); err != nil {
 		return nil, err
@@ -153,77 +131,77 @@ func (a *app) prepareReplay(ctx context.Context, dir, build string, f replayFlag
 	}
 	program := r.options.Program
 	if len(program) > 0 {
-		if r.where.program == nil {
-			return nil, badly("cannot replay %s: it used --bin, which the runtime %s does not support", dir, r.where.name)
+		if r.runtime.program == nil {
+			return nil, usage.Errorf("cannot replay %s: it used --bin, which the runtime %s does not support", dir, r.runtime.name)
 		}
-		if err := r.where.runnable(program[0]); err != nil {
-			return nil, badly("%s: its program can no longer be run: %w", dir, err)
+		if err := r.runtime.runnable(program[0]); err != nil {
+			return nil, usage.Errorf("%s: its program can no longer be run: %w", dir, err)
 		}
 	}
-	r.options.Start, r.options.Real = r.where.begin(program), r.where.real
+	r.options.Start, r.options.Real = r.runtime.starter(program), r.runtime.real
 	return r, nil
 }
 
-func (a *app) doReplay(ctx context.Context, dir string, out *output, st store, f replayFlags) (err error) {
-	if st.build, err = build(); err != nil {
+func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st store.Store, f replayFlags) (err error) {
+	if st.Build, err = buildID(); err != nil {
 		return err
 	}
-	r, err := a.prepareReplay(ctx, dir, st.build, f, out.quiet)
+	r, err := a.prepareReplay(ctx, dir, st.Build, f, out.Quiet)
 	if err != nil {
 		return err
 	}
 	lab, o := r.lab, r.options
-	if err := st.open(lab.Name); err != nil {
+	if err := st.Open(lab.Name); err != nil {
 		return err
 	}
 	if err := interruptible(ctx, func() error { _, err := preflight(lab, o); return err }); err != nil {
 		return err
 	}
-	out.say(r.where.about + "; a replay of " + dir)
+	out.Say(r.runtime.about + "; a replay of " + dir)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if err := r.debugger.attach(&o, cancel); err != nil {
 		return err
 	}
-	run, err := a.do(ctx, lab, o, out.quiet, st)
+	run, err := a.do(ctx, lab, o, out.Quiet, st)
 	trace, unwritten := r.debugger.closeTrace()
 	stop := r.debugger.reached()
 	switch {
 	case unwritten != nil:
 		return unwritten
 	case stop != nil:
-		return r.showStop(stop, trace, out)
+		return r.showStop(stop, trace, out, terminal.NewPrinter(a.out, a.screen))
 	case err != nil:
 		return err
 	case f.debug.stops && run.Stopped:
 		return errInterrupted()
 	case f.debug.stops:
-		return &failure{Unknown, fmt.Errorf("--stop-at %s: the replay diverged and ended at %s", f.debug.stopAt, run.History.End)}
+		return &statusError{Unknown, fmt.Errorf("--stop-at %s: the replay diverged and ended at %s", f.debug.stopAt, run.History.End)}
 	}
-	folder, err := st.save(run, lab)
+	folder, err := st.Save(run, lab)
 	if err != nil {
 		return err
 	}
-	if err := st.point(folder); err != nil {
+	if err := st.SetLatest(folder); err != nil {
 		return err
 	}
-	notes, same, err := r.compare(run, folder, out.screen.width)
+	notes, same, err := r.compare(run, folder, a.screen.Width)
 	if err != nil {
 		return err
 	}
-	result := shown{run: run, lab: lab, folder: folder, command: st.command(o.Seed), notes: notes}
-	result.next = a.afterFailure(lab, o, folder)
+	result := runResult(run, lab, folder, st.Command(o.Seed), notes...)
+	result.Next = a.afterFailure(lab, o, folder)
 	if trace != "" {
-		result.notes = append(result.notes, "system calls: "+trace)
+		result.Notes = append(result.Notes, "system calls: "+trace)
 	}
-	if err := out.print(result); err != nil {
+	if err := out.PrintRun(result); err != nil {
 		return err
 	}
 	if f.exact && (!same || run.Stopped) {
 		fmt.Fprintf(a.err, "lab: --exact: %s\n", notes[0])
-		return verdict{Failed}
+		return silentExit{Failed}
 	}
-	return status(run.Verdict)
+	return verdictError(run.Verdict)
 }
 
 // compare compares the run that is saved in folder with the original. It returns at least one note.
@@ -248,7 +226,7 @@ func (r *replay) compare(run *labs.Run, folder string, width int) (notes []strin
 		note = "the saved run was interrupted, so the replay cannot be compared with it"
 	case run.Stopped:
 		note = "the replay was interrupted, so it cannot be compared with the saved run"
-	case r.where.real:
+	case r.runtime.real:
 		note = "the replay had the same faults; the histories of real-time runs always differ"
 	case same && !r.changes.labBuild:
 		note = "the replay has the same bytes as the saved run"
@@ -267,7 +245,7 @@ func (r *replay) compare(run *labs.Run, folder string, width int) (notes []strin
 }
 
 // showStop saves and prints the goroutines at the time of --stop-at. trace is the path of the system calls, or "".
-func (r *replay) showStop(s *stop, trace string, out *output) error {
+func (r *replay) showStop(s *stop, trace string, out *output.Writer, p *terminal.Printer) error {
 	if s.err != nil {
 		return s.err
 	}
@@ -275,31 +253,26 @@ func (r *replay) showStop(s *stop, trace string, out *output) error {
 	if err != nil {
 		return err
 	}
-	p := &printer{w: out.stdout, s: out.screen}
-	if !out.quiet {
-		for _, dump := range dumps {
-			p.line("")
-			p.goroutines(dump, out.verbose)
-		}
-		p.line("")
+	if err := out.PrintGoroutines(dumps); err != nil {
+		return err
 	}
 	switch d := diverged(r.checkpoints, s.checkpoints, r.changes); {
 	case d.found():
-		for _, note := range d.notes(p.s.width) {
-			p.text(note)
+		for _, note := range d.notes(p.Screen.Width) {
+			p.Text(note)
 		}
-	case !out.quiet && r.checkpoints.Interval > 0:
-		p.text(fmt.Sprintf("stopped at %s; up to then, the replay matches the saved run", r.debug.stopAt))
+	case !out.Quiet && r.checkpoints.Interval > 0:
+		p.Text(fmt.Sprintf("stopped at %s; up to then, the replay matches the saved run", r.debug.stopAt))
 	}
-	p.line("goroutines:   " + path)
+	p.Line("goroutines:   " + path)
 	if trace != "" {
-		p.line("system calls: " + trace)
+		p.Line("system calls: " + trace)
 	}
-	return p.err
+	return p.Err
 }
 
-// setAgain adds --set to a command that runs a saved run or a regression again.
-func setAgain(c *cobra.Command, words *[]string) {
+// overrideSettingsFlag adds --set to a command that runs a saved run or a regression again.
+func overrideSettingsFlag(c *cobra.Command, words *[]string) {
 	c.Flags().Var(settingsFlag{words}, "set", "for a compose file: `NAME=VALUE`, which changes or adds to the saved values")
 }
 
@@ -310,7 +283,7 @@ func changeSettings(saved *labs.Run, words []string) error {
 		return err
 	}
 	if saved.Description == nil {
-		return badly("--set applies only to the run of a compose file")
+		return usage.Errorf("--set applies only to the run of a compose file")
 	}
 	all := map[string]string{}
 	maps.Copy(all, saved.Options.Settings.Map())
@@ -324,7 +297,7 @@ func compare(dir, with string) (differ []string, err error) {
 	for _, name := range labs.Repeated() {
 		saved, err := digest(filepath.Join(dir, name))
 		if err != nil && !os.IsNotExist(err) {
-			return nil, badly("%w", err)
+			return nil, usage.Errorf("%w", err)
 		}
 		again, err := digest(filepath.Join(with, name))
 		if err != nil {
@@ -350,15 +323,4 @@ func digest(path string) ([]byte, error) {
 	h := sha256.New()
 	_, err = io.Copy(h, file)
 	return h.Sum(nil), err
-}
-
-// loadPromptly is like load, but returns soon after ctx ends.
-func (a *app) loadPromptly(ctx context.Context, dir string) (*labs.Run, labs.Lab, labs.Origin, error) {
-	var run *labs.Run
-	var lab labs.Lab
-	var origin labs.Origin
-	if err := interruptible(ctx, func() (err error) { run, lab, origin, err = a.load(dir); return err }); err != nil {
-		return nil, labs.Lab{}, labs.Origin{}, err
-	}
-	return run, lab, origin, nil
 }

@@ -14,6 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/atomicfile"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim"
@@ -41,9 +43,9 @@ func (f *debugFlags) flags(c *cobra.Command) {
 // simulatesGo reports whether the nodes of a run are Go programs in the simulator.
 func simulatesGo(lab labs.Lab, o labs.Options) bool {
 	if lab.Description != nil {
-		return !placeOfCompose(lab).real
+		return !runtimeOfCompose(lab).real
 	}
-	return o.On == places[0].name && len(o.Program) > 0 && gosim.IsProgram(o.Program[0])
+	return o.On == runtimes[0].name && len(o.Program) > 0 && gosim.IsProgram(o.Program[0])
 }
 
 // An inspectable is a cluster of simulated Go programs.
@@ -75,13 +77,13 @@ type stop struct {
 func (f debugFlags) debugger(dir string, saved *labs.Run, lab labs.Lab, machines []nodes.ID) (*debugger, error) {
 	switch {
 	case !f.stops && !f.trace && f.nodes != nil:
-		return nil, badly("--node needs --stop-at or --trace")
+		return nil, usage.Errorf("--node needs --stop-at or --trace")
 	case !f.stops && !f.trace:
 		return &debugger{}, nil
 	case !simulatesGo(lab, saved.Options):
-		return nil, badly("--stop-at and --trace apply only to Go programs in the simulator")
+		return nil, usage.Errorf("--stop-at and --trace apply only to Go programs in the simulator")
 	case f.stopAt < 0 || f.stopAt > saved.History.End:
-		return nil, badly("--stop-at %s: the run lasted from 0s to %s", f.stopAt, saved.History.End)
+		return nil, usage.Errorf("--stop-at %s: the run lasted from 0s to %s", f.stopAt, saved.History.End)
 	}
 	var members, known []string
 	for _, id := range saved.Topology.IDs() {
@@ -92,7 +94,7 @@ func (f debugFlags) debugger(dir string, saved *labs.Run, lab labs.Lab, machines
 	}
 	for _, name := range f.nodes {
 		if !slices.Contains(members, name) && !slices.Contains(known, name) {
-			return nil, badly("--node: %s", unknown("node", name, known))
+			return nil, usage.Errorf("--node: %s", usage.Unknown("node", name, known))
 		}
 	}
 	if len(f.nodes) == 0 {
@@ -105,7 +107,7 @@ func (f debugFlags) debugger(dir string, saved *labs.Run, lab labs.Lab, machines
 func (d *debugger) attach(o *labs.Options, cancel context.CancelFunc) (err error) {
 	if d.trace {
 		if d.file, err = os.CreateTemp(d.dir, ".unfinished-"); err != nil {
-			return badly("--trace: cannot write to %s: %w", d.dir, cause(err))
+			return usage.Errorf("--trace: cannot write to %s: %w", d.dir, usage.Cause(err))
 		}
 		d.calls = bufio.NewWriterSize(d.file, 1<<16)
 	}
@@ -159,7 +161,7 @@ func (d *debugger) closeTrace() (path string, err error) {
 		}
 		if d.calls = nil; err != nil {
 			os.Remove(d.file.Name())
-			err = badly("cannot write %s: %w", path, cause(err))
+			err = usage.Errorf("cannot write %s: %w", path, usage.Cause(err))
 		}
 	})
 	return path, err
@@ -181,8 +183,8 @@ func (d *debugger) saveDumps(s *stop) (dumps []gosim.Dump, path string, err erro
 		}
 	}
 	path = filepath.Join(d.dir, "goroutines-"+d.stopAt.String()+".txt")
-	if err := replaceFile(path, []byte(text.String())); err != nil {
-		return nil, "", badly("cannot write %s: %w", path, cause(err))
+	if err := atomicfile.Replace(path, []byte(text.String())); err != nil {
+		return nil, "", usage.Errorf("cannot write %s: %w", path, usage.Cause(err))
 	}
 	return dumps, path, nil
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nodes"
 )
@@ -69,7 +71,7 @@ func compareSimulations(dir string, saved nodes.Checkpoints, folder string, c ch
 	}
 	d := diverged(saved, replay, c)
 	if d.lines, err = labs.FirstDifferences(dir, folder); err != nil {
-		return d, badly("%w", err)
+		return d, usage.Errorf("%w", err)
 	}
 	return d, nil
 }
@@ -102,7 +104,7 @@ func (d divergence) notes(width int) []string {
 // contrast shortens two lines to a width. It keeps their start, and the place where they first differ.
 func contrast(a, b string, width int) (string, string) {
 	const ellipsis = "..."
-	x, y := []rune(oneLine(a)), []rune(oneLine(b))
+	x, y := []rune(phrase.OneLine(a)), []rune(phrase.OneLine(b))
 	common := 0
 	for common < min(len(x), len(y)) && x[common] == y[common] {
 		common++

@@ -2,17 +2,14 @@ package cmd
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 
 	"github.com/spf13/cobra"
 
-	"faultlab/labs"
-	"faultlab/labs/report"
+	"faultlab/cmd/internal/store"
 )
 
 func (a *app) reportCommand() *cobra.Command {
-	st := store{}
+	st := store.Store{}
 	c := &cobra.Command{
 		Use:   "report [RUN]",
 		Short: "Regenerate the HTML report of a saved run",
@@ -23,15 +20,15 @@ that file. RUN is a run folder; the default is the last run.`,
 		Args:              atMost(1, "one run folder"),
 		ValidArgsFunction: completeFolders,
 		RunE: func(c *cobra.Command, args []string) error {
-			dir, err := st.find(args)
+			dir, err := st.Find(args)
 			if err != nil {
 				return err
 			}
-			run, lab, origin, err := a.loadPromptly(c.Context(), dir)
+			run, lab, origin, err := a.loadInterruptibly(c.Context(), dir)
 			if err != nil {
 				return err
 			}
-			path, err := a.rewriteReport(dir, run, lab, origin.Build)
+			path, err := store.RegenerateReport(dir, run, origin.Build, a.replayLine(lab, dir))
 			if err != nil {
 				return err
 			}
@@ -39,21 +36,6 @@ that file. RUN is a run folder; the default is the last run.`,
 			return err
 		},
 	}
-	c.Flags().StringVar(&st.dir, "store", defaultStore, "the `folder` in which to look for the last run")
+	c.Flags().StringVar(&st.Dir, "store", defaultStore, "the `folder` in which to look for the last run")
 	return c
-}
-
-// rewriteReport writes report.html of the run that is saved in dir again, and returns its path. build made the run.
-func (a *app) rewriteReport(dir string, run *labs.Run, lab labs.Lab, build string) (string, error) {
-	_, missing := os.Stat(filepath.Join(dir, labs.MergedLogFile))
-	st := store{build: build, omitMergedLog: missing != nil, explanation: report.ExplanationIn(dir)}
-	st.command = func(uint64, ...uint64) string { return a.replayLine(lab, dir) }
-	if err := run.Draw(dir); err != nil {
-		return "", badly("cannot write the pictures of %s: %w", dir, cause(err))
-	}
-	path, err := labs.Report(dir, st.page(run))
-	if err != nil {
-		return "", badly("cannot write the report of %s: %w", dir, cause(err))
-	}
-	return path, nil
 }

@@ -12,14 +12,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nemesis"
 )
 
-const (
-	summaryFile  = "summary.json"
-	defaultStore = "store"
-)
+// defaultStore is the default of --store.
+const defaultStore = "store"
 
 func (a *app) runCommand() *cobra.Command {
 	var f runFlags
@@ -58,7 +59,7 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
   lab run compose.yaml --nemesis kill,pause -- pytest`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return badly("no lab given: name a compose file, or one of %s", strings.Join(a.labNames(), ", "))
+				return usage.Errorf("no lab given: name a compose file, or one of %s", strings.Join(a.labNames(), ", "))
 			}
 			if a.isCompose(args[0]) {
 				return nil
@@ -80,7 +81,7 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 		},
 		RunE: func(c *cobra.Command, args []string) error {
 			if c.ArgsLenAtDash() == 0 {
-				return badly("lab run -- %s: name the lab before --; the words after -- are arguments for the --bin program", strings.Join(args, " "))
+				return usage.Errorf("lab run -- %s: name the lab before --; the words after -- are arguments for the --bin program", strings.Join(args, " "))
 			}
 			lab, err := a.labToRun(c, args, &f)
 			if err != nil {
@@ -100,8 +101,8 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 	flags.StringVar(&f.workers, "workers", "", "distribute the seeds to the lab worker processes on the NATS server at this `URL`")
 	flags.StringVar(&f.store, "store", defaultStore, "the `folder` for saved runs")
 	flags.StringVar(&f.keep, "keep", "failed", "with --seeds or --for, the `runs` to save: failed (all that did not pass), first (the first for each violated or unknown guarantee), or all")
-	f.output.tableFlags(c)
-	c.RegisterFlagCompletionFunc("keep", cobra.FixedCompletions(keeps, cobra.ShellCompDirectiveNoFileComp))
+	verboseOutputFlags(c, &f.output)
+	c.RegisterFlagCompletionFunc("keep", cobra.FixedCompletions(keepModes, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }
 
@@ -109,16 +110,16 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 func (a *app) labToRun(c *cobra.Command, args []string, f *runFlags) (labs.Lab, error) {
 	if a.isCompose(args[0]) {
 		if c.Flags().Changed("stage") {
-			return labs.Lab{}, badly("--stage is for the course projects; a compose file has no stages")
+			return labs.Lab{}, usage.Errorf("--stage is for the course projects; a compose file has no stages")
 		}
 		f.compose.files = args
 		if dash := c.ArgsLenAtDash(); dash == len(args) {
-			return labs.Lab{}, badly("no command follows --")
+			return labs.Lab{}, usage.Errorf("no command follows --")
 		} else if dash > 0 {
 			f.compose.files, f.args = args[:dash], args[dash:]
 		}
-		if why := spaced(c); why != "" && len(f.compose.files) > 1 {
-			return labs.Lab{}, badly("%q is one argument too many%s", f.compose.files[1], why)
+		if why := splitListHint(c); why != "" && len(f.compose.files) > 1 {
+			return labs.Lab{}, usage.Errorf("%q is one argument too many%s", f.compose.files[1], why)
 		}
 		return a.composeLab(c.Context(), c, f)
 	}
@@ -139,7 +140,7 @@ func (a *app) labToRun(c *cobra.Command, args []string, f *runFlags) (labs.Lab, 
 	if lab.System.Server != nil && !c.Flags().Changed("on") {
 		f.on = "docker"
 	}
-	f.settle(c)
+	f.chooseRuntime(c)
 	return lab, nil
 }
 
@@ -156,11 +157,11 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 	if f.print {
 		return a.printPlan(c.Context(), lab, o, f.seeds)
 	}
-	if err := f.output.open(a); err != nil {
+	if err := f.output.Open(a.out, a.screen); err != nil {
 		return err
 	}
-	defer f.output.discard()
-	st := store{dir: f.store, started: time.Now(), command: func(seed uint64, vary ...uint64) string {
+	defer f.output.Discard()
+	st := store.Store{Dir: f.store, Started: time.Now(), Command: func(seed uint64, vary ...uint64) string {
 		f := f
 		f.seed, f.seeds, f.during, f.vary = seed, 1, 0, nil
 		for _, v := range vary {
@@ -168,21 +169,21 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 		}
 		return a.commandOf(lab, f)
 	}}
-	if err := st.open(lab.Name); err != nil {
+	if err := st.Open(lab.Name); err != nil {
 		return err
 	}
-	if st.build, err = build(); err != nil {
+	if st.Build, err = buildID(); err != nil {
 		return err
 	}
-	var known covered
+	var known store.Covered
 	if f.next || f.during > 0 {
-		if known, err = st.covered(lab.Name); err != nil {
+		if known, err = st.Covered(lab.Name); err != nil {
 			return err
 		}
 	}
-	f.seed = f.first(known, c.Flags().Changed("seed"))
+	f.seed = f.firstSeed(known, c.Flags().Changed("seed"))
 	if f.part != "" {
-		if err := f.share(); err != nil {
+		if err := f.selectPart(); err != nil {
 			return err
 		}
 	}
@@ -200,14 +201,14 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 	if f.workers != "" {
 		return a.doCampaign(c, lab, o, f, st)
 	}
-	p, _ := placeOf(lab, o)
+	p, _ := runtimeOf(lab, o)
 	if len(o.Program) > 0 {
 		// The output of third-party nodes may be large, so collect garbage sooner than Main configures: when the heap has grown
 		// by its live size plus 32 MiB. The 32 MiB are a ballast that is never touched, so they take no physical memory.
 		defer debug.SetGCPercent(debug.SetGCPercent(100))
 		defer runtime.KeepAlive(make([]byte, 32<<20))
 	}
-	f.output.say(p.about)
+	f.output.Say(p.about)
 	if many {
 		return a.doSet(c.Context(), lab, o, f, st, known)
 	}
@@ -217,7 +218,7 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 // printPlan prints the faults that a run would have.
 func (a *app) printPlan(ctx context.Context, lab labs.Lab, o labs.Options, seeds int) error {
 	if seeds > 1 {
-		return badly("--print-plan cannot be used with --seeds %d: each seed has its own plan, so choose one with --seed", seeds)
+		return usage.Errorf("--print-plan cannot be used with --seeds %d: each seed has its own plan, so choose one with --seed", seeds)
 	}
 	var s nemesis.Schedule
 	var skipped []string
@@ -235,25 +236,25 @@ func (a *app) printPlan(ctx context.Context, lab labs.Lab, o labs.Options, seeds
 
 // afterFailure returns the commands to type after the run in a folder has failed. A built-in lab's run on real time
 // cannot be shrunk, so it is saved as a regression.
-func (a *app) afterFailure(lab labs.Lab, o labs.Options, folder string) followUp {
-	f := followUp{explain: a.name + " explain " + quoted(folder), next: a.name + " shrink " + quoted(folder) + hostArgument(lab)}
+func (a *app) afterFailure(lab labs.Lab, o labs.Options, folder string) output.FollowUp {
+	f := output.FollowUp{Explain: a.name + " explain " + shellQuote(folder), Next: a.name + " shrink " + shellQuote(folder) + hostArgument(lab)}
 	switch {
 	case !o.Real: // only then does explain start the system again
-		f.explain += hostArgument(lab)
+		f.Explain += hostArgument(lab)
 	case lab.Description == nil:
-		f.next = a.saveCommand(lab, folder)
+		f.Next = a.saveCommand(lab, folder)
 	}
 	return f
 }
 
 // replayLine returns the command that replays the run in a folder.
 func (a *app) replayLine(lab labs.Lab, folder string) string {
-	return a.name + " replay " + quoted(folder) + hostArgument(lab)
+	return a.name + " replay " + shellQuote(folder) + hostArgument(lab)
 }
 
 // saveCommand returns the command that saves the run in a folder as a regression.
 func (a *app) saveCommand(lab labs.Lab, folder string) string {
-	command := a.name + " shrink " + quoted(folder) + " --save regress/NAME"
+	command := a.name + " shrink " + shellQuote(folder) + " --save regress/NAME"
 	if lab.Description != nil {
 		command += " --attempts 0"
 	}
@@ -261,18 +262,18 @@ func (a *app) saveCommand(lab labs.Lab, folder string) string {
 }
 
 // do does one run with a progress line. An error has its exit status.
-func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, quiet bool, st store) (*labs.Run, error) {
+func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, quiet bool, st store.Store) (*labs.Run, error) {
 	bar := a.bar(quiet)
 	if lab.Description == nil {
-		o.Tick = bar.tick
+		o.Tick = percentTick(bar)
 	} else if !runsCommand(lab) {
-		o.Tick = phaseTick(lab, o, bar.show)
+		o.Tick = phaseTick(lab, o, bar.Show)
 	}
 	run, err := labs.Do(ctx, lab, o)
-	bar.clear()
+	bar.Clear()
 	switch {
 	case err != nil:
-		return nil, st.aborted(lab, err)
+		return nil, abortedError(st, lab, err)
 	case neverStarted(run):
 		return nil, errInterrupted()
 	}
@@ -280,20 +281,28 @@ func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, quiet bool, 
 }
 
 // doOne performs one run, saves it and prints it.
-func (a *app) doOne(ctx context.Context, lab labs.Lab, o labs.Options, out *output, st store) error {
-	run, err := a.do(ctx, lab, o, out.quiet, st)
+func (a *app) doOne(ctx context.Context, lab labs.Lab, o labs.Options, out *output.Writer, st store.Store) error {
+	run, err := a.do(ctx, lab, o, out.Quiet, st)
 	if err != nil {
 		return err
 	}
-	dir, err := st.save(run, lab)
+	dir, err := st.Save(run, lab)
 	if err != nil {
 		return err
 	}
-	if err := st.point(dir); err != nil {
+	if err := st.SetLatest(dir); err != nil {
 		return err
 	}
-	if err := out.print(shown{run: run, lab: lab, folder: dir, command: st.command(o.Seed, o.Vary...), next: a.afterFailure(lab, o, dir)}); err != nil {
+	result := runResult(run, lab, dir, st.Command(o.Seed, o.Vary...))
+	result.Next = a.afterFailure(lab, o, dir)
+	if err := out.PrintRun(result); err != nil {
 		return err
 	}
-	return status(run.Verdict)
+	return verdictError(run.Verdict)
+}
+
+// runResult returns the printable result of the run that is saved in a folder. command reproduces the run.
+func runResult(run *labs.Run, lab labs.Lab, folder, command string, notes ...string) output.Run {
+	on, err := runtimeOf(lab, run.Options)
+	return output.Run{Run: run, Lab: lab, Folder: folder, Command: command, Notes: notes, RealTime: err == nil && on.real}
 }

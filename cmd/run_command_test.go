@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs/testdata/register"
 )
 
@@ -29,7 +30,7 @@ func TestComposeCommandThatRetriesPassesAndOneThatDoesNotFails(t *testing.T) {
 	expectOutput(t, Failed, underKill(`while fetch web:8080; do sleep 0.1; done; echo lost the "server"; exit 3`,
 		"--format", "junit=j.xml"),
 		"exited with status 3", "the last fault was kill web", "| lost the server")
-	for _, name := range []string{filepath.Join("store", latest, "command.log"), "j.xml"} {
+	for _, name := range []string{filepath.Join("store", "latest", "command.log"), "j.xml"} {
 		if text := contents(t, name); !strings.Contains(text, "lost the server") {
 			t.Errorf("%s: %s", name, text)
 		}
@@ -67,7 +68,7 @@ func TestComposeCommandThatFailsBecauseOfAnInterruptIsUnknown(t *testing.T) {
 		}
 	}()
 	script := `trap 'exit 1' TERM; while fetch web:8080; do sleep 0.1; done; touch down; sleep 1000 & wait`
-	status, out, errs := labOf(t, ctx, register.Lab(), screen{width: 80}, underKill(script, "--nemesis", "kill:for=1m")...)
+	status, out, errs := labOf(t, ctx, register.Lab(), terminal.Screen{Width: 80}, underKill(script, "--nemesis", "kill:for=1m")...)
 	if status != Unknown || !strings.Contains(out, "did not finish") {
 		t.Errorf("status %d\n%s%s", status, out, errs)
 	}

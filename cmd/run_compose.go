@@ -3,16 +3,17 @@ package cmd
 import (
 	"context"
 	"encoding/csv"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/compose"
 	"faultlab/nodes"
@@ -52,7 +53,7 @@ func (f *composeFlags) flags(c *cobra.Command) {
 func (composeFlags) refuse(c *cobra.Command, lab labs.Lab) error {
 	for _, name := range []string{"workload", "timeout", "profile", hostAccessFlag} {
 		if c.Flags().Changed(name) {
-			return badly("--%s applies only to a compose file, and %s is a built-in lab", name, lab.Name)
+			return usage.Errorf("--%s applies only to a compose file, and %s is a built-in lab", name, lab.Name)
 		}
 	}
 	return nil
@@ -79,7 +80,7 @@ func (a *app) isCompose(word string) bool {
 	if strings.ContainsAny(word, "./"+string(filepath.Separator)) {
 		return true
 	}
-	return nearest(word, a.labNames()) == "" && nearest(word, append(composeFolders(), "compose", "docker-compose")) != ""
+	return usage.Nearest(word, a.labNames()) == "" && usage.Nearest(word, append(composeFolders(), "compose", "docker-compose")) != ""
 }
 
 // composeFolders returns the folders in the current directory that have a compose file.
@@ -95,11 +96,11 @@ func composeFolders() (folders []string) {
 func (a *app) composeLab(ctx context.Context, c *cobra.Command, f *runFlags) (labs.Lab, error) {
 	for _, not := range notForCompose {
 		if c.Flags().Changed(not.flag) {
-			return labs.Lab{}, badly("--%s does not apply to a compose file: %s", not.flag, not.why)
+			return labs.Lab{}, usage.Errorf("--%s does not apply to a compose file: %s", not.flag, not.why)
 		}
 	}
-	if c.Flags().Changed("on") && f.on != composePlace.name && f.on != simulatedComposePlace.name {
-		return labs.Lab{}, badly("--on %s: a compose file runs on docker or on sim", f.on)
+	if c.Flags().Changed("on") && f.on != composeRuntime.name && f.on != simulatedComposeRuntime.name {
+		return labs.Lab{}, usage.Errorf("--on %s: a compose file runs on docker or on sim", f.on)
 	}
 	o, err := f.compose.options(c, f.set)
 	if err != nil {
@@ -110,19 +111,19 @@ func (a *app) composeLab(ctx context.Context, c *cobra.Command, f *runFlags) (la
 	}
 	o.Clients, o.Command = max(f.clients, 0), f.args
 	o.Automatic = !c.Flags().Changed("on")
-	o.Simulated = !o.Automatic && f.on == simulatedComposePlace.name
+	o.Simulated = !o.Automatic && f.on == simulatedComposeRuntime.name
 	f.compose.namesRuntime = !o.Automatic
-	if f.compose.system, err = a.loadCompose(ctx, f.compose.files, o, f.output.quiet); err != nil {
+	if f.compose.system, err = a.loadCompose(ctx, f.compose.files, o, f.output.Quiet); err != nil {
 		return labs.Lab{}, err
 	}
-	f.on = f.compose.system.place().name
+	f.on = f.compose.system.runtime().name
 	return f.compose.system.Lab(), nil
 }
 
 // options checks the flags, and returns them with the words of --set as the options of a compose file.
 func (f composeFlags) options(c *cobra.Command, set []string) (o compose.Options, err error) {
 	if t := f.timeout; c.Flags().Changed("timeout") && (t < time.Millisecond || t > maxTimeout) {
-		return o, badly("--timeout %s: it must be between 1ms and %s", t, short(maxTimeout))
+		return o, usage.Errorf("--timeout %s: it must be between 1ms and %s", t, phrase.Duration(maxTimeout))
 	}
 	o = compose.Options{Workload: f.workload, Timeout: f.timeout, Profiles: f.profiles, AllowHostAccess: f.hostAccess}
 	o.Set, err = variables(set)
@@ -137,7 +138,7 @@ func (f *runFlags) forCommand(c *cobra.Command) error {
 	}
 	for _, name := range []string{"workload", "timeout", "clients", "rate"} {
 		if c.Flags().Changed(name) {
-			return badly("--%s does not apply with a command after --, which runs in place of the workload", name)
+			return usage.Errorf("--%s does not apply with a command after --, which runs in place of the workload", name)
 		}
 	}
 	if !c.Flags().Changed("time") && !f.print {
@@ -170,7 +171,7 @@ func variables(words []string) (map[string]string, error) {
 		case !ok && last != "":
 			set[last] += "," + word
 		case !ok || name == "":
-			return nil, badly("--set %s: write NAME=VALUE", word)
+			return nil, usage.Errorf("--set %s: write NAME=VALUE", word)
 		default:
 			if set == nil {
 				set = map[string]string{}
@@ -217,16 +218,16 @@ func (a *app) loadCompose(ctx context.Context, paths []string, o compose.Options
 		o.Output = a.err // standard output may have a format for programs
 	}
 	o.Note = func(text string) {
-		progress.above(func() { fmt.Fprintln(a.err, strings.Join(wrap("lab: "+text, a.screen.width), "\n")) })
+		progress.above(func() { fmt.Fprintln(a.err, strings.Join(terminal.Wrap("lab: "+text, a.screen.Width), "\n")) })
 	}
-	done := progress.begin("reading " + near(paths[0]))
+	done := progress.begin("reading " + relativePath(paths[0]))
 	s, err := compose.Load(ctx, paths, o)
 	done()
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return nil, errInterrupted()
 	case err != nil:
-		return nil, classed(err)
+		return nil, withStatus(err)
 	}
 	a.closers = append(a.closers, s)
 	start := func(spec nodes.Spec) (labs.Cluster, error) { return s.Start(ctx, spec) }
@@ -236,8 +237,8 @@ func (a *app) loadCompose(ctx context.Context, paths []string, o compose.Options
 	return &composeSystem{s, start, progress}, nil
 }
 
-// place returns the runtime of the system.
-func (s *composeSystem) place() place { return placeOfCompose(s.Lab()) }
+// runtime returns the runtime of the system.
+func (s *composeSystem) runtime() nodeRuntime { return runtimeOfCompose(s.Lab()) }
 
 // use makes the runs with these options start the system. Runs on containers also show their progress. Simulated runs
 // do not, because several of them may run at once.
@@ -245,7 +246,7 @@ func (s *composeSystem) use(o *labs.Options) {
 	if o.Real = !s.Simulated(); !o.Real {
 		o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
 			if spec.Observer == nil { // a set plans its faults, and runs nothing on this cluster
-				return simulatedComposePlace.kind, nil
+				return simulatedComposeRuntime.kind, nil
 			}
 			return s.start(spec)
 		}
@@ -260,8 +261,8 @@ func (s *composeSystem) use(o *labs.Options) {
 	}
 }
 
-// hostAccess adds --allow-host-access to a command that runs a saved run or a regression again.
-func hostAccess(c *cobra.Command, allowed *bool) {
+// addHostAccessFlag adds --allow-host-access to a command that runs a saved run or a regression again.
+func addHostAccessFlag(c *cobra.Command, allowed *bool) {
 	c.Flags().BoolVar(allowed, hostAccessFlag, false, "for a compose file: permit privileged containers, host networking, "+
 		"the Docker socket, and the command that was saved after --")
 }
@@ -274,9 +275,9 @@ func permitCommand(from string, command []string, allowed bool) error {
 	}
 	var words []string
 	for _, word := range command {
-		words = append(words, quoted(word))
+		words = append(words, shellQuote(word))
 	}
-	return badly("%s runs this command on your machine: %s\ngive --%s to permit it",
+	return usage.Errorf("%s runs this command on your machine: %s\ngive --%s to permit it",
 		from, strings.Join(words, " "), hostAccessFlag)
 }
 
@@ -292,7 +293,7 @@ func (a *app) reloadCompose(ctx context.Context, dir string, saved *labs.Run, la
 	with.Set, with.Clients, with.AllowHostAccess = o.Settings.Map(), o.Clients, allowed
 	s, err := a.loadCompose(ctx, paths, with, quiet)
 	if err != nil {
-		return nil, o, &failure{classOf(err), fmt.Errorf("%s: %w", dir, err)}
+		return nil, o, &statusError{exitStatus(err), fmt.Errorf("%s: %w", dir, err)}
 	}
 	o.Nodes = 0 // the file may have other services now
 	s.use(&o)
@@ -307,24 +308,7 @@ func hostArgument(lab labs.Lab) string {
 	return ""
 }
 
-// readers returns the labs with which saved runs are read.
-func (a *app) readers() []labs.Lab { return append(slices.Clip(a.labs), compose.Saved()) }
-
 // neverStarted reports whether a run of a compose file was interrupted during start-up, so that it has nothing to save.
 func neverStarted(run *labs.Run) bool {
 	return run.Description != nil && run.Stopped && run.Cluster == nil
-}
-
-// aborted gives the error of a run its exit status. If the run left logs, it saves them and names their folder.
-func (s store) aborted(lab labs.Lab, err error) error {
-	run := (*labs.Aborted)(nil)
-	if !errors.As(err, &run) || len(run.Logs) == 0 {
-		return classed(err)
-	}
-	err = classed(err)
-	dir, unsaved := run.Save(s.path(lab.Name, fmt.Sprint(run.Seed, "-error")))
-	if unsaved != nil {
-		return fmt.Errorf("%w\nthe logs could not be saved in %s: %v", err, s.dir, cause(unsaved))
-	}
-	return fmt.Errorf("%w\nlogs: %s", err, dir)
 }

@@ -18,6 +18,9 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"faultlab/cmd/internal/junit"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 	"faultlab/nodes"
@@ -107,7 +110,7 @@ func startShop(spec nodes.Spec) (labs.Cluster, error) {
 func typeWith(t *testing.T, ctx context.Context, start func(nodes.Spec) (labs.Cluster, error), want int, line string) string {
 	t.Helper()
 	var out bytes.Buffer
-	a := &app{labs: []labs.Lab{register.Lab()}, name: "lab", out: &out, err: &out, screen: screen{width: 80}, fakeCompose: start}
+	a := &app{labs: []labs.Lab{register.Lab()}, name: "lab", out: &out, err: &out, screen: terminal.Screen{Width: 80}, fakeCompose: start}
 	if got := a.run(ctx, strings.Fields(line)[1:]); got != want {
 		t.Fatalf("%s: status %d, want %d\n%s", line, got, want, &out)
 	}
@@ -132,7 +135,7 @@ func lineAfter(t *testing.T, out, prefix string) string {
 func wantAll(t *testing.T, text string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
-		if !strings.Contains(oneLine(text), part) {
+		if !strings.Contains(phrase.OneLine(text), part) {
 			t.Errorf("%q is missing in:\n%s", part, text)
 		}
 	}
@@ -235,7 +238,7 @@ func TestASavedComposeRunNeedsOnlyItsFolder(t *testing.T) {
 	wantAll(t, offline(Held, "lab summary parts"), "compose-shop", "no-lost-writes")
 	wantAll(t, offline(Failed, "lab check --format markdown"), "compose-shop", "no-lost-writes")
 	wantAll(t, offline(Failed, "lab check --format github"), "::error title=compose-shop seed 1")
-	var suite junitSuite
+	var suite junit.Suite
 	if err := xml.Unmarshal([]byte(offline(Failed, "lab check --format junit")), &suite); err != nil || suite.Failures == 0 {
 		t.Errorf("JUnit: %+v, %v", suite, err)
 	}
@@ -298,13 +301,6 @@ func TestManyUnknownOutcomesAreExplained(t *testing.T) {
 	}
 	if out := typeShop(t, Held, "lab run app --nemesis none --time 5s"); strings.Contains(out, "most common") {
 		t.Errorf("a run without errors lists some:\n%s", out)
-	}
-}
-
-func TestALongExceptionIsShortenedBetweenWords(t *testing.T) {
-	const text = `OperationalError: connection to server at "primary", port 5432 failed: Connection refused`
-	if got, want := elided(text, 60), "OperationalError: connection to ... Connection refused"; got != want {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -45,7 +47,7 @@ type runFlags struct {
 	knobs   string   // see labs.Options.Knobs
 	store   string
 	keep    string
-	output  output
+	output  output.Writer
 
 	bin  string
 	args []string // after --: those of bin, or a command to run against a compose file
@@ -71,15 +73,15 @@ const (
 	maxVary  = 1000
 )
 
-// keeps lists the values of --keep.
-var keeps = []string{"failed", "first", "all"}
+// keepModes lists the values of --keep.
+var keepModes = []string{"failed", "first", "all"}
 
 // flags adds the flags that define a run. A regression file can set them too.
 func (f *runFlags) flags(a *app, c *cobra.Command) {
 	flags := c.Flags()
 	flags.StringSliceVar(&f.nemesis, "nemesis", []string{"all"}, "the `faults` to inject, such as kill,partition:region,slow:delay=200ms; or one of: all, swarm (a random subset with random intensities), steps (faults timed at steps of the system's own operations), none")
 	flags.BoolVar(&f.beyond, "beyond", false, "permit more damage than a consensus group tolerates; guarantees that depend on that limit are then not judged")
-	flags.StringVar(&f.on, "on", places[0].name, "the `runtime` for the nodes: "+strings.Join(placeNames(), ", "))
+	flags.StringVar(&f.on, "on", runtimes[0].name, "the `runtime` for the nodes: "+strings.Join(runtimeNames(), ", "))
 	flags.StringVar(&f.bin, "bin", "", "run the program at this `path` as each node, with the arguments after --; WebAssembly and output of lab build run in the simulator, and other programs run as processes")
 	f.seed = 1
 	flags.Var(seedFlag{f}, "seed", "the `seed` of all random choices: a number, a commit hash, or next (continue after the seeds recorded in the store)")
@@ -100,7 +102,7 @@ func (f *runFlags) flags(a *app, c *cobra.Command) {
 	checkFlag(c, &f.check, "guarantees, plus implementation checks for built-in nodes")
 	c.RegisterFlagCompletionFunc("disk-model", cobra.FixedCompletions(diskModels, cobra.ShellCompDirectiveNoFileComp))
 	c.RegisterFlagCompletionFunc("nemesis", completeFaults)
-	c.RegisterFlagCompletionFunc("on", cobra.FixedCompletions(placeNames(), cobra.ShellCompDirectiveNoFileComp))
+	c.RegisterFlagCompletionFunc("on", cobra.FixedCompletions(runtimeNames(), cobra.ShellCompDirectiveNoFileComp))
 	c.RegisterFlagCompletionFunc("bug", func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		var bugs []string
 		for _, l := range a.labs {
@@ -112,14 +114,6 @@ func (f *runFlags) flags(a *app, c *cobra.Command) {
 	})
 }
 
-func placeNames() []string {
-	var names []string
-	for _, p := range places {
-		names = append(names, p.name)
-	}
-	return names
-}
-
 func bugNames(l labs.Lab) []string {
 	var names []string
 	for _, b := range l.System.Bugs {
@@ -128,15 +122,15 @@ func bugNames(l labs.Lab) []string {
 	return names
 }
 
-// whole lists the values of --nemesis that stand for a list of faults.
-var whole = []string{"all", "swarm", "steps", "none"}
+// faultPresets lists the values of --nemesis that stand for a list of faults.
+var faultPresets = []string{"all", "swarm", "steps", "none"}
 
 // completeFaults is the shell completion for the last fault of a list.
 func completeFaults(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 	head := typed[:strings.LastIndex(typed, ",")+1]
 	var out []string
 	if head == "" {
-		out = append(out, whole...)
+		out = append(out, faultPresets...)
 	}
 	for _, k := range nemesis.Kinds {
 		out = append(out, head+k.Name)
@@ -150,16 +144,16 @@ func completeFaults(_ *cobra.Command, _ []string, typed string) ([]string, cobra
 	return out, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 }
 
-// settle chooses the runtime if --on is not given: containers for an image, the simulator for WebAssembly and for output of lab
+// chooseRuntime chooses the runtime if --on is not given: containers for an image, the simulator for WebAssembly and for output of lab
 // build, and processes for any other program.
-func (f *runFlags) settle(c *cobra.Command) {
+func (f *runFlags) chooseRuntime(c *cobra.Command) {
 	switch {
 	case c.Flags().Changed("on"):
 	case c.Flags().Changed("image"):
 		f.on = "docker"
 	case f.bin != "":
 		f.on = "process"
-		if path := found(f.bin); guest.IsProgram(path) || gosim.IsProgram(path) {
+		if path := lookPath(f.bin); guest.IsProgram(path) || gosim.IsProgram(path) {
 			f.on = "sim"
 		}
 	}
@@ -173,45 +167,45 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 		value int
 	}{{"rate", f.rate}, {"clients", f.clients}, {"nodes", f.nodes}, {"seeds", f.seeds}} {
 		if c.Flags().Changed(n.flag) && n.value < 1 {
-			return o, badly("--%s %d: it must be at least 1", n.flag, n.value)
+			return o, usage.Errorf("--%s %d: it must be at least 1", n.flag, n.value)
 		}
 	}
 	if f.time < time.Second {
-		return o, badly("--time %s: it must be at least 1s", f.time)
+		return o, usage.Errorf("--time %s: it must be at least 1s", f.time)
 	}
 	if c.Flags().Changed("calm") && f.calm < time.Second {
-		return o, badly("--calm %s: it must be at least 1s", f.calm)
+		return o, usage.Errorf("--calm %s: it must be at least 1s", f.calm)
 	}
 	if f.time > 24*time.Hour {
-		return o, badly("--time %s: the limit is 24h per run; use --seeds for more runs", f.time)
+		return o, usage.Errorf("--time %s: the limit is 24h per run; use --seeds for more runs", f.time)
 	}
 	if err := o.Validate(); err != nil {
-		return o, badly("--%w", err)
+		return o, usage.Errorf("--%w", err)
 	}
 	if f.seeds > maxSeeds {
-		return o, badly("--seeds %d: the limit is %d", f.seeds, maxSeeds)
+		return o, usage.Errorf("--seeds %d: the limit is %d", f.seeds, maxSeeds)
 	}
 	if len(f.vary) > maxVary {
-		return o, badly("--vary has %d seeds: the limit is %d", len(f.vary), maxVary)
+		return o, usage.Errorf("--vary has %d seeds: the limit is %d", len(f.vary), maxVary)
 	}
 	if most := lab.Defaults.Most; most > 0 && f.rate > most {
-		return o, badly("--rate %d: %s supports at most %d requests per second", f.rate, lab.Name, most)
+		return o, usage.Errorf("--rate %d: %s supports at most %d requests per second", f.rate, lab.Name, most)
 	}
 	topology, err := lab.Topology(f.nodes)
 	if err != nil {
-		return o, badly("--nodes %d: %w", f.nodes, err)
+		return o, usage.Errorf("--nodes %d: %w", f.nodes, err)
 	}
 	if _, known := lab.System.Bug(f.bug); !known && f.bug != "" {
-		return o, badly("lab %s: %s", lab.Name, unknown("bug", f.bug, bugNames(lab)))
+		return o, usage.Errorf("lab %s: %s", lab.Name, usage.Unknown("bug", f.bug, bugNames(lab)))
 	}
-	if f.keep != "" && !slices.Contains(keeps, f.keep) {
-		return o, badly("%s", unknown("--keep", f.keep, keeps))
+	if f.keep != "" && !slices.Contains(keepModes, f.keep) {
+		return o, usage.Errorf("%s", usage.Unknown("--keep", f.keep, keepModes))
 	}
 	if c.Flags().Changed("for") && f.during < time.Second {
-		return o, badly("--for %s: it must be at least 1s", f.during)
+		return o, usage.Errorf("--for %s: it must be at least 1s", f.during)
 	}
 	if f.during > 0 && (c.Flags().Changed("seeds") || f.part != "") {
-		return o, badly("--for %s cannot be used with --seeds or --part: the time determines the number of seeds", f.during)
+		return o, usage.Errorf("--for %s cannot be used with --seeds or --part: the time determines the number of seeds", f.during)
 	}
 	if o.Knobs, err = f.knobMode(lab); err != nil {
 		return o, err
@@ -237,16 +231,16 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 	for _, text := range f.vary {
 		seed, err := strconv.ParseUint(strings.TrimSpace(text), 10, 64)
 		if err != nil {
-			return o, badly("--vary %s: expected seeds, such as 5,12", text)
+			return o, usage.Errorf("--vary %s: expected seeds, such as 5,12", text)
 		}
 		o.Vary = append(o.Vary, seed)
 	}
 	if len(o.Vary) > 0 && (f.plan != "" || slices.Equal(f.nemesis, []string{"none"})) {
-		return o, badly("--vary %s mutates random faults, so it cannot be used with --plan or --nemesis none", strings.Join(f.vary, ","))
+		return o, usage.Errorf("--vary %s mutates random faults, so it cannot be used with --plan or --nemesis none", strings.Join(f.vary, ","))
 	}
 	if f.plan != "" {
 		if c.Flags().Changed("nemesis") {
-			return o, badly("--plan cannot be used with --nemesis: a plan lists all faults of the run")
+			return o, usage.Errorf("--plan cannot be used with --nemesis: a plan lists all faults of the run")
 		}
 		o.Nemesis = []string{"plan"}
 		o.Plan, err = readPlan(f.plan)
@@ -257,7 +251,7 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 	}
 	if system := f.compose.system; system != nil {
 		if o.Nemesis, err = system.Faults(f.nemesis); err != nil {
-			return o, badly("%w", err)
+			return o, usage.Errorf("%w", err)
 		}
 		return o, nil
 	}
@@ -265,30 +259,30 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 }
 
 // runtime returns where the nodes run, and sets the options that start them.
-func (f runFlags) runtime(c *cobra.Command, lab labs.Lab, o *labs.Options) (place, error) {
+func (f runFlags) runtime(c *cobra.Command, lab labs.Lab, o *labs.Options) (nodeRuntime, error) {
 	if f.compose.system != nil {
 		f.compose.system.use(o)
-		return f.compose.system.place(), nil
+		return f.compose.system.runtime(), nil
 	}
 	if err := f.compose.refuse(c, lab); err != nil {
-		return place{}, err
+		return nodeRuntime{}, err
 	}
-	p, err := where(f.on, f.image, f.system(lab))
+	p, err := resolveRuntime(f.on, f.image, f.system(lab))
 	if err != nil {
 		return p, err
 	}
 	if c.Flags().Changed("image") {
 		if err := docker.CheckReference(f.image); err != nil {
-			return p, badly("--image: %w", err)
+			return p, usage.Errorf("--image: %w", err)
 		}
 		if f.bug != "" {
-			return p, badly("--bug %s cannot be used with --image %s: only built-in nodes have known bugs", f.bug, f.image)
+			return p, usage.Errorf("--bug %s cannot be used with --image %s: only built-in nodes have known bugs", f.bug, f.image)
 		}
 	}
 	if o.Program, err = f.command(lab, p); err != nil {
 		return p, err
 	}
-	o.Start, o.Real = p.begin(o.Program), p.real
+	o.Start, o.Real = p.starter(o.Program), p.real
 	return p, nil
 }
 
@@ -296,16 +290,16 @@ func (f runFlags) runtime(c *cobra.Command, lab labs.Lab, o *labs.Options) (plac
 var diskModels = []string{"ext4", "strict"}
 
 // checkDiskModel refuses an unknown model, and any model for nodes that do not run on a modelled file system.
-func (f runFlags) checkDiskModel(lab labs.Lab, p place) error {
+func (f runFlags) checkDiskModel(lab labs.Lab, p nodeRuntime) error {
 	switch {
 	case !slices.Contains(diskModels, f.diskModel):
-		return badly("--disk-model: %s", unknown("model", f.diskModel, diskModels))
+		return usage.Errorf("--disk-model: %s", usage.Unknown("model", f.diskModel, diskModels))
 	case lab.Description != nil:
 	case f.bin != "" && p.real:
-		return badly("--disk-model %s has no effect on a program that runs as a process, which uses the real file system: "+
+		return usage.Errorf("--disk-model %s has no effect on a program that runs as a process, which uses the real file system: "+
 			"compile it to WebAssembly or with lab build, or give it as an --image", f.diskModel)
 	case f.bin == "" && f.image == "" && lab.System.Server == nil:
-		return badly("--disk-model %s has no effect on the built-in nodes of lab %s, which use logs and no file system: "+
+		return usage.Errorf("--disk-model %s has no effect on the built-in nodes of lab %s, which use logs and no file system: "+
 			"it applies to a simulated program (--bin), an --image or a database", f.diskModel, lab.Name)
 	}
 	return nil
@@ -313,20 +307,20 @@ func (f runFlags) checkDiskModel(lab labs.Lab, p place) error {
 
 // command returns the program of --bin with its arguments, or nil for the lab's own nodes. Paths are made absolute, because each
 // node has its own working directory.
-func (f runFlags) command(lab labs.Lab, p place) ([]string, error) {
+func (f runFlags) command(lab labs.Lab, p nodeRuntime) ([]string, error) {
 	switch {
 	case f.bin == "" && len(f.args) > 0:
-		return nil, badly("arguments after -- go to the node program, so they need --bin")
+		return nil, usage.Errorf("arguments after -- go to the node program, so they need --bin")
 	case f.bin == "" && lab.System.New == nil && lab.System.Server == nil && f.image == "":
-		return nil, badly("lab %s has no built-in node: name your own with --bin ./mynode or --image", lab.Name)
+		return nil, usage.Errorf("lab %s has no built-in node: name your own with --bin ./mynode or --image", lab.Name)
 	case f.bin == "":
 		return nil, nil
 	case p.program == nil:
-		return nil, badly("--bin %s cannot be used with --on %s: a program runs as processes or in the simulator; omit --on", f.bin, p.name)
+		return nil, usage.Errorf("--bin %s cannot be used with --on %s: a program runs as processes or in the simulator; omit --on", f.bin, p.name)
 	case f.bug != "":
-		return nil, badly("--bin %s cannot be used with --bug %s: only built-in nodes have known bugs", f.bin, f.bug)
+		return nil, usage.Errorf("--bin %s cannot be used with --bug %s: only built-in nodes have known bugs", f.bin, f.bug)
 	}
-	program := append([]string{found(f.bin)}, f.args...)
+	program := append([]string{lookPath(f.bin)}, f.args...)
 	for i, word := range program {
 		if i > 0 && !p.real { // a simulated program sees no files of this machine
 			break
@@ -336,18 +330,18 @@ func (f runFlags) command(lab labs.Lab, p place) ([]string, error) {
 		}
 		abs, err := filepath.Abs(word)
 		if err != nil {
-			return nil, badly("--bin %s: %w", f.bin, err)
+			return nil, usage.Errorf("--bin %s: %w", f.bin, err)
 		}
 		program[i] = abs
 	}
 	if err := p.runnable(program[0]); err != nil {
-		return nil, badly("--bin %w", err)
+		return nil, usage.Errorf("--bin %w", err)
 	}
 	return program, nil
 }
 
-// found returns the path of a program. A bare name that is not a file in the working directory is looked up in PATH.
-func found(name string) string {
+// lookPath returns the path of a program. A bare name that is not a file in the working directory is looked up in PATH.
+func lookPath(name string) string {
 	if strings.ContainsRune(name, filepath.Separator) {
 		return name
 	}
@@ -381,32 +375,32 @@ func (f runFlags) demands(lab labs.Lab) (d labs.Demands, err error) {
 			return d, err
 		}
 	case server == nil && len(f.set) > 0:
-		return d, badly("--set %s: lab %s has no settings", strings.Join(f.set, ","), lab.Name)
+		return d, usage.Errorf("--set %s: lab %s has no settings", strings.Join(f.set, ","), lab.Name)
 	case server != nil:
 		set, err := server.Set(f.set)
 		if err != nil {
-			return d, badly("--set: %w", err)
+			return d, usage.Errorf("--set: %w", err)
 		}
 		d.Settings = labs.NewSettings(set)
 	}
 	if d.Consistency = f.consistency; f.consistency != "" {
 		if len(lab.Models) == 0 {
-			return d, badly("--consistency %s: lab %s has no choice of consistency models", f.consistency, lab.Name)
+			return d, usage.Errorf("--consistency %s: lab %s has no choice of consistency models", f.consistency, lab.Name)
 		}
 		if !slices.Contains(lab.Models, f.consistency) {
-			return d, badly("--consistency: %s", unknown("model", f.consistency, lab.Models))
+			return d, usage.Errorf("--consistency: %s", usage.Unknown("model", f.consistency, lab.Models))
 		}
 	}
 	if f.availability == "" {
 		return d, nil
 	}
 	if lab.Demanded == nil {
-		return d, badly("--availability %s: lab %s has fixed availability guarantees (see lab list %[2]s)", f.availability, lab.Name)
+		return d, usage.Errorf("--availability %s: lab %s has fixed availability guarantees (see lab list %[2]s)", f.availability, lab.Name)
 	}
 	if d.Availability = 1; f.availability != "total" {
 		d.Availability, err = strconv.ParseFloat(f.availability, 64)
 		if err != nil || !(d.Availability > 0 && d.Availability <= 1) {
-			return d, badly("--availability %s: expected total, or a fraction above 0 and at most 1, such as 0.95", f.availability)
+			return d, usage.Errorf("--availability %s: expected total, or a fraction above 0 and at most 1, such as 0.95", f.availability)
 		}
 	}
 	return d, nil
@@ -414,39 +408,39 @@ func (f runFlags) demands(lab labs.Lab) (d labs.Demands, err error) {
 
 func checkFaults(lab labs.Lab, specs []string) error {
 	if len(specs) == 0 {
-		return badly("--nemesis is empty; to run without faults, use --nemesis none")
+		return usage.Errorf("--nemesis is empty; to run without faults, use --nemesis none")
 	}
 	var known []string
 	for _, k := range nemesis.Kinds {
 		known = append(known, k.Name)
 	}
 	for _, spec := range specs {
-		for _, word := range whole {
+		for _, word := range faultPresets {
 			if spec == word && len(specs) > 1 {
-				return badly("--nemesis %s: %s cannot be combined with other faults", strings.Join(specs, ","), word)
+				return usage.Errorf("--nemesis %s: %s cannot be combined with other faults", strings.Join(specs, ","), word)
 			}
 			if spec == word {
 				return nil
 			}
 			if strings.HasPrefix(spec, word+":") {
-				return badly("--nemesis %s: %s takes no options; name the faults, as in kill:for=8s,partition:for=8s", spec, word)
+				return usage.Errorf("--nemesis %s: %s takes no options; name the faults, as in kill:for=8s,partition:for=8s", spec, word)
 			}
 		}
 		kind, form, _ := strings.Cut(spec, ":")
 		form, _, _ = strings.Cut(form, ":")
 		k, ok := nemesis.Find(kind)
 		if !ok {
-			return badly("%s", unknown("fault", kind, append(known, whole...)))
+			return usage.Errorf("%s", usage.Unknown("fault", kind, append(known, faultPresets...)))
 		}
 		forms := k.Forms
 		if k.Open {
 			forms = operations(lab, kind)
 		}
 		if form != "" && !strings.Contains(form, "=") && !slices.Contains(forms, form) && !(k.Open && len(forms) == 0) {
-			return badly("%s", unknown("form of "+kind, form, forms))
+			return usage.Errorf("%s", usage.Unknown("form of "+kind, form, forms))
 		}
 		if _, _, err := nemesis.Parse(spec); err != nil {
-			return badly("%w", err)
+			return usage.Errorf("%w", err)
 		}
 	}
 	return nil
@@ -465,12 +459,12 @@ func operations(lab labs.Lab, kind string) (names []string) {
 func readPlan(path string) (nemesis.Schedule, error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return nil, badly("--plan %s: %w", path, cause(err))
+		return nil, usage.Errorf("--plan %s: %w", path, usage.Cause(err))
 	}
 	defer file.Close()
 	s, err := nemesis.ReadPlan(file)
 	if err != nil {
-		return nil, badly("%w", err)
+		return nil, usage.Errorf("%w", err)
 	}
 	if s == nil {
 		s = nemesis.Schedule{} // an empty plan; nil would generate faults

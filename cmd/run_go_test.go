@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/cmd/internal/junit"
 	"faultlab/labs"
 	"faultlab/nodes/cluster/gosim"
 )
@@ -204,7 +205,7 @@ func testGoPanic(t *testing.T) {
 	out := typeGo(t, Failed, run+" --format text --format junit=lab.xml")
 	wantAll(t, out, "node other broke", "panic: planted", "main.tick (main.go:")
 	wantAll(t, contentOf(t, lineAfter(t, out, "report:")), "<pre>main.tick")
-	var suite junitSuite
+	var suite junit.Suite
 	if err := xml.Unmarshal([]byte(contentOf(t, "lab.xml")), &suite); err != nil || suite.Failures != 1 {
 		t.Errorf("JUnit has %d failures: %v", suite.Failures, err)
 	}

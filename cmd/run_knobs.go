@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/terminal"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nodes"
 )
@@ -49,11 +51,11 @@ func (f runFlags) knobMode(lab labs.Lab) (string, error) {
 	mode := strings.ToLower(strings.TrimSpace(f.knobs))
 	switch {
 	case !slices.Contains(knobModes, mode):
-		return "", badly("--knobs: %s", unknown("mode", f.knobs, knobModes))
+		return "", usage.Errorf("--knobs: %s", usage.Unknown("mode", f.knobs, knobModes))
 	case mode == labs.KnobsRandom && len(lab.System.Knobs) == 0:
-		return "", badly("--knobs random: lab %s has no knobs", lab.Name)
+		return "", usage.Errorf("--knobs random: lab %s has no knobs", lab.Name)
 	case mode == labs.KnobsRandom && f.bin != "":
-		return "", badly("--knobs random: %s", noKnobsForPrograms)
+		return "", usage.Errorf("--knobs random: %s", noKnobsForPrograms)
 	}
 	return mode, nil
 }
@@ -66,26 +68,26 @@ func (f runFlags) knobValues(lab labs.Lab) (labs.Settings, error) {
 			continue
 		}
 		if f.bin != "" {
-			return labs.Settings{}, badly("--set %s: %s", word, noKnobsForPrograms)
+			return labs.Settings{}, usage.Errorf("--set %s: %s", word, noKnobsForPrograms)
 		}
 		typed, text, _ := strings.Cut(word, "=")
 		typed, text = strings.TrimSpace(typed), strings.TrimSpace(text)
 		name := strings.ToLower(strings.NewReplacer("_", "-", " ", "-").Replace(typed))
 		i := slices.Index(names, name)
 		if i < 0 {
-			return labs.Settings{}, badly("--set: %s", unknownKnob(lab, typed, name))
+			return labs.Settings{}, usage.Errorf("--set: %s", unknownKnob(lab, typed, name))
 		}
 		k := lab.System.Knobs[i]
 		if text == "" {
-			return labs.Settings{}, badly("--set: %s has no value: write %s=%s, or another value from %s",
+			return labs.Settings{}, usage.Errorf("--set: %s has no value: write %s=%s, or another value from %s",
 				name, name, k.Format(k.Default), knobRange(k))
 		}
 		v, err := k.Parse(text)
 		if err != nil {
-			return labs.Settings{}, badly("--set: %w", err)
+			return labs.Settings{}, usage.Errorf("--set: %w", err)
 		}
 		if earlier, repeated := values[name]; repeated && earlier != k.Format(v) {
-			return labs.Settings{}, badly("--set: %s is given twice, as %s and as %s", name, earlier, k.Format(v))
+			return labs.Settings{}, usage.Errorf("--set: %s is given twice, as %s and as %s", name, earlier, k.Format(v))
 		}
 		values[name] = k.Format(v)
 	}
@@ -102,11 +104,11 @@ func unknownKnob(lab labs.Lab, typed, name string) string {
 	similar := slices.DeleteFunc(slices.Clone(names), func(n string) bool {
 		return name == "" || !strings.Contains(n, name) && !strings.Contains(name, n)
 	})
-	if near := nearest(name, names); near != "" {
+	if near := usage.Nearest(name, names); near != "" {
 		similar = []string{near}
 	}
 	if len(similar) == 0 {
-		return unknown("knob", typed, names)
+		return usage.Unknown("knob", typed, names)
 	}
 	return "unknown knob " + strconv.Quote(typed) + ": did you mean " + strings.Join(similar, "=VALUE or ") + "=VALUE?"
 }
@@ -129,10 +131,10 @@ func (f *runFlags) keepKnobs(run *labs.Run, lab labs.Lab) {
 }
 
 // listKnobs prints the knobs of a lab.
-func listKnobs(p *printer, lab labs.Lab) {
-	var rows []entry
+func listKnobs(p *terminal.Printer, lab labs.Lab) {
+	var rows []terminal.Entry
 	for _, k := range lab.System.Knobs {
-		rows = append(rows, entry{k.Name + "=" + k.Format(k.Default), k.About + " (" + knobRange(k) + ")"})
+		rows = append(rows, terminal.Entry{Name: k.Name + "=" + k.Format(k.Default), About: k.About + " (" + knobRange(k) + ")"})
 	}
-	p.entries(rows)
+	p.Entries(rows)
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/regression"
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 	"faultlab/nodes"
@@ -47,7 +49,7 @@ func tunable() labs.Lab {
 // withKnobs types a command for that lab, and fails the test unless it ends with the status. It returns all output.
 func withKnobs(t *testing.T, status int, args ...string) string {
 	t.Helper()
-	got, out, err := labOf(t, t.Context(), tunable(), screen{width: 200}, args...)
+	got, out, err := labOf(t, t.Context(), tunable(), terminal.Screen{Width: 200}, args...)
 	if got != status {
 		t.Fatalf("%v: status %d, want %d:\n%s%s", args, got, status, out, err)
 	}
@@ -135,11 +137,11 @@ func TestARegressionGetsRandomKnobsOnlyIfItSaysSo(t *testing.T) {
 	seed, knobs := tunedSeed()
 	a := &app{labs: []labs.Lab{tunable()}}
 	for flags, want := range map[string][]string{"": nil, ", knobs: auto": knobs} {
-		r, err := parseRegression("file", []byte("format: 1\nlab: register\nrun: {nemesis: all, seed: "+seed+flags+"}\n"))
+		r, err := regression.Parse("file", []byte("format: 1\nlab: register\nrun: {nemesis: all, seed: "+seed+flags+"}\n"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		l, o, _, err := r.options(a, "file", nil)
+		l, o, _, err := (&regressionRun{File: r}).options(a, "file", nil)
 		if got := o.Tuned(l).Settings.Words(); err != nil || !slices.Equal(got, want) {
 			t.Errorf("%q: knobs %v, want %v; error %v", flags, got, want, err)
 		}
@@ -149,11 +151,11 @@ func TestARegressionGetsRandomKnobsOnlyIfItSaysSo(t *testing.T) {
 func TestWorkersPickTheKnobsThatALocalSetWould(t *testing.T) {
 	a, c, f := &app{labs: []labs.Lab{tunable()}}, &cobra.Command{}, runFlags{}
 	f.flags(a, c)
-	text, err := f.common(c, tunable(), labs.Options{}).text(nil)
+	text, err := f.sharedOptions(c, tunable(), labs.Options{}).Encode(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, o, _, err := a.sent("the campaign", string(text)); err != nil || o.Knobs != labs.KnobsAuto {
+	if _, o, _, err := a.parseRemoteRun("the campaign", string(text)); err != nil || o.Knobs != labs.KnobsAuto {
 		t.Errorf("a worker has the mode %q; error %v", o.Knobs, err)
 	}
 }
@@ -164,14 +166,14 @@ func TestTheCommandForASavedRunGivesItsKnobs(t *testing.T) {
 	a := &app{labs: []labs.Lab{tunable()}, name: "lab"}
 	for _, flags := range []string{"", "--knobs default", "--set batch-size=2", "--set batch-size=2 --knobs default"} {
 		args := strings.Fields("run register --time 5s --seed " + seed + " " + flags)
-		labOf(t, t.Context(), tunable(), screen{width: 80}, args...)
+		labOf(t, t.Context(), tunable(), terminal.Screen{Width: 80}, args...)
 		want := lastKnobs(t)
 		run, _, _, err := a.load("store/latest")
 		if err != nil {
 			t.Fatal(err)
 		}
-		command := a.commandAgain(run, "store/latest")
-		labOf(t, t.Context(), tunable(), screen{width: 80}, strings.Fields(command)[1:]...)
+		command := a.commandOfSaved(run, "store/latest")
+		labOf(t, t.Context(), tunable(), terminal.Screen{Width: 80}, strings.Fields(command)[1:]...)
 		if got := lastKnobs(t); !slices.Equal(got, want) || flags == "" && strings.Contains(command, "--set") {
 			t.Errorf("%q: %s gives %v, want %v", flags, command, got, want)
 		}

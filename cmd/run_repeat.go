@@ -1,10 +1,12 @@
 package cmd
 
 import (
+	"fmt"
+	"slices"
 	"strconv"
 	"strings"
-	"time"
 
+	"faultlab/cmd/internal/phrase"
 	"faultlab/labs"
 )
 
@@ -20,7 +22,7 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 	if f.compose.files != nil {
 		words = words[:2]
 		for _, path := range f.compose.files {
-			words = append(words, quoted(path))
+			words = append(words, shellQuote(path))
 		}
 	}
 	add := func(flag, value string, given bool) {
@@ -28,27 +30,28 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 		case given && value == "":
 			words = append(words, "--"+flag)
 		case given:
-			words = append(words, "--"+flag, quoted(value))
+			words = append(words, "--"+flag, shellQuote(value))
 		}
 	}
 	add("plan", f.plan, f.plan != "")
 	add("nemesis", strings.Join(f.nemesis, ","), f.plan == "")
 	add("beyond", "", f.beyond)
-	add("on", f.on, f.on != places[0].name && f.system(lab).Server == nil && f.bin == "" && f.compose.files == nil)
-	add("on", f.on, f.compose.namesRuntime && f.on != composePlace.name)
+	builtIn := f.system(lab).Server == nil && f.bin == "" && f.compose.files == nil
+	add("on", f.on, builtIn && f.on != runtimes[0].name)
+	add("on", f.on, f.compose.namesRuntime && f.on != composeRuntime.name)
 	add("bin", f.bin, f.bin != "")
 	add("seed", strconv.FormatUint(f.seed, 10), true)
 	add("vary", strings.Join(f.vary, ","), len(f.vary) > 0)
 	add("seeds", strconv.Itoa(f.seeds), f.seeds > 1 && f.during == 0)
-	add("time", short(f.time), f.time != defaultTime(lab))
-	add("calm", short(f.calm), f.calm > 0)
+	add("time", phrase.Duration(f.time), f.time != defaultTime(lab))
+	add("calm", phrase.Duration(f.calm), f.calm > 0)
 	add("rate", strconv.Itoa(f.rate), f.rate > 0)
 	add("clients", strconv.Itoa(f.clients), f.clients > 0)
 	add("nodes", strconv.Itoa(f.nodes), f.nodes > 0)
 	add("bug", f.bug, f.bug != "")
 	add("image", f.image, f.image != "")
 	add("workload", f.compose.workload, f.compose.workload != "")
-	add("timeout", short(f.compose.timeout), f.compose.timeout > 0)
+	add("timeout", phrase.Duration(f.compose.timeout), f.compose.timeout > 0)
 	add("profile", strings.Join(f.compose.profiles, ","), len(f.compose.profiles) > 0)
 	add(hostAccessFlag, "", f.compose.hostAccess)
 	add("set", joinSettings(f.set), len(f.set) > 0)
@@ -60,26 +63,14 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 	if len(f.args) > 0 {
 		words = append(words, "--")
 		for _, arg := range f.args {
-			words = append(words, quoted(arg))
+			words = append(words, shellQuote(arg))
 		}
 	}
 	return strings.Join(words, " ")
 }
 
-// short formats a duration without trailing zero units: 2m, not 2m0s.
-func short(d time.Duration) string {
-	text := d.String()
-	if strings.HasSuffix(text, "m0s") {
-		text = strings.TrimSuffix(text, "0s")
-	}
-	if strings.HasSuffix(text, "h0m") {
-		text = strings.TrimSuffix(text, "0m")
-	}
-	return text
-}
-
-// quoted returns text as one shell word, quoted if necessary.
-func quoted(text string) string {
+// shellQuote returns text as one shell word, quoted if necessary.
+func shellQuote(text string) string {
 	plain := func(r rune) bool {
 		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_./:,+@=", r)
 	}
@@ -87,4 +78,58 @@ func quoted(text string) string {
 		return text
 	}
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
+
+// commandLine returns the command line with these arguments, quoted for a shell.
+func (a *app) commandLine(args ...string) string {
+	words := []string{a.name}
+	for _, arg := range args {
+		words = append(words, shellQuote(arg))
+	}
+	return strings.Join(words, " ")
+}
+
+// commandOfSaved returns the command that reproduces a saved run: lab run if flags can describe the run, and otherwise lab replay.
+func (a *app) commandOfSaved(run *labs.Run, dir string) string {
+	if lab, err := labs.Find(a.readers(), run.Lab, run.Description); err == nil && run.Description != nil {
+		return a.replayLine(lab, dir)
+	}
+	lab, err := a.lab(run.Lab)
+	o := run.Options
+	if plan := labs.PlanFile(dir); err == nil && plan != "" {
+		return a.commandOf(lab, interactiveFlags(run, plan))
+	}
+	if err != nil || slices.Equal(o.Nemesis, []string{"plan"}) || len(o.Program) > 0 {
+		return a.commandLine("replay", dir)
+	}
+	f := runFlags{
+		nemesis: o.Nemesis, beyond: o.Beyond, on: o.On, seed: o.Seed, seeds: 1, time: o.Time, calm: o.Calm, bug: o.Bug, image: o.Image, consistency: o.Consistency,
+		diskModel: o.DiskModel, check: o.Check,
+	}
+	if server := lab.System.Server; server != nil {
+		f.set = server.Words(o.Settings.Map())
+	}
+	f.keepKnobs(run, lab)
+	for _, seed := range o.Vary {
+		f.vary = append(f.vary, fmt.Sprint(seed))
+	}
+	if o.Availability > 0 {
+		f.availability = fmt.Sprint(o.Availability)
+	}
+	if o.Rate != lab.Defaults.Rate {
+		f.rate = o.Rate
+	}
+	if o.Clients != lab.Defaults.Clients {
+		f.clients = o.Clients
+	}
+	if usual, err := lab.Topology(0); err != nil || len(run.Topology.Members) != len(usual.Members) {
+		f.nodes = len(run.Topology.Members)
+	}
+	return a.commandOf(lab, f)
+}
+
+// interactiveFlags returns the flags that reproduce a steered run from its saved plan.
+func interactiveFlags(run *labs.Run, plan string) runFlags {
+	o := run.Options
+	return runFlags{plan: plan, beyond: o.Beyond, on: o.On, seed: o.Seed, seeds: 1, time: o.Time, bug: o.Bug}
 }

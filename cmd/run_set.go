@@ -2,39 +2,38 @@ package cmd
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
+	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/store"
 	"faultlab/labs"
-	"faultlab/labs/compose"
-	"faultlab/nodes/cluster/docker"
-	"faultlab/nodes/cluster/gosim"
-	"faultlab/nodes/cluster/process"
 )
 
 // doSet performs a multi-seed run, saves the runs that --keep selects, and prints the results.
-func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlags, st store, known covered) error {
+func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlags, st store.Store, known store.Covered) error {
 	ended := func() {}
 	if len(o.Program) == 0 && lab.Description == nil {
 		var stop func()
-		ended, stop = pace()
+		ended, stop = paceGC()
 		defer stop()
 	}
-	bar := a.bar(f.output.quiet)
-	var first firsts
-	var found goFindings
-	st.omitDisks = simulatesGo(lab, o) // they may be large, and lab replay recreates them
+	bar := a.bar(f.output.Quiet)
+	var first store.KeepFirst
+	var details output.SetDetails
+	st.OmitDisks = simulatesGo(lab, o) // they may be large, and lab replay recreates them
 	keep := func(run *labs.Run) (string, error) {
-		found.add(run)
-		if f.keep != "all" && run.Verdict == history.Pass || f.keep == "first" && !first.may(run) || neverStarted(run) {
+		details.Add(run)
+		unwantedPass := f.keep != "all" && run.Verdict == history.Pass
+		if unwantedPass || f.keep == "first" && !first.Wants(run) || neverStarted(run) {
 			return "", nil
 		}
-		return st.save(run, lab)
+		return st.Save(run, lab)
 	}
 	o.Brief = f.keep != "all"
 	o.Set = labs.SetOptions{Cover: true, FailFast: f.failFast}
@@ -46,11 +45,11 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	progress := func() string {
 		of := fmt.Sprintf("%d of %d seeds", lines, f.seeds)
 		if f.during > 0 {
-			of = fmt.Sprintf("%d seeds, %s of %s", lines, time.Since(st.started).Truncate(time.Second), f.during)
+			of = fmt.Sprintf("%d seeds, %s of %s", lines, time.Since(st.Started).Truncate(time.Second), f.during)
 		}
 		return fmt.Sprintf("%s, %d failed, %d unknown", of, counts[history.Fail], counts[history.Undetermined])
 	}
-	show, hide := func() { bar.show(progress) }, bar.clear
+	show, hide := func() { bar.Show(progress) }, bar.Clear
 	if system := f.compose.system; system != nil && o.Real { // each run takes long, so its own progress is shown too
 		show, hide = func() { system.progress.label(progress()) }, system.progress.clear
 	}
@@ -62,7 +61,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		lines++
 		counts[l.Verdict]++
 		if f.keep == "first" {
-			first.see(l)
+			first.Prune(l)
 		}
 		show()
 	}
@@ -75,25 +74,25 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	}
 	hide()
 	if err != nil {
-		return st.aborted(lab, err)
+		return abortedError(st, lab, err)
 	}
 	for i := range set.Runs {
-		if first.dropped[set.Runs[i].Seed] {
+		if first.Removed(set.Runs[i].Seed) {
 			set.Runs[i].Folder = ""
 		}
 	}
-	took := time.Since(st.started)
+	took := time.Since(st.Started)
 	var notes []string
 	if f.during > 0 || f.next {
-		news, err := st.cover(known, set)
+		newProbes, err := st.AddCovered(known, set)
 		if err != nil {
 			return err
 		}
-		notes = coverage(set, took, news)
+		notes = coverageNotes(set, took, newProbes)
 	}
 	set.Share = f.parsedPart
-	a.repeatable(lab, f, set.Sum)
-	dir, err := st.saveSet(set)
+	a.addRepeatCommands(lab, f, set.Sum)
+	dir, err := st.SaveSet(set)
 	if err != nil {
 		return err
 	}
@@ -105,63 +104,43 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 			}
 		}
 	}
-	if err := st.point(last); err != nil {
+	if err := st.SetLatest(last); err != nil {
 		return err
 	}
 	command := func(seed uint64) string {
 		i := slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Seed == seed })
-		return st.command(seed, set.Runs[i].Vary...)
+		return st.Command(seed, set.Runs[i].Vary...)
 	}
-	next := func(folder string) followUp { return a.afterFailure(lab, o, folder) }
-	result := shownSet{set: set, lab: lab, options: o, folder: dir, command: command, next: next, notes: notes, took: took}
-	result.unsupported, result.stack, result.diagnostics = found.unsupported, found.stack, found.diagnostics
-	if err := f.output.printSet(result); err != nil {
+	next := func(folder string) output.FollowUp { return a.afterFailure(lab, o, folder) }
+	result := output.Set{Set: set, Lab: lab, Options: o, Folder: dir, Command: command, Next: next, Notes: notes, Took: took}
+	result.Details = &details
+	if err := f.output.PrintSet(result); err != nil {
 		return err
 	}
-	return status(set.Verdict)
+	return verdictError(set.Verdict)
 }
 
-// classed gives an error of package labs its exit status.
-func classed(err error) error {
-	if client, ok := errors.AsType[*compose.ClientError](err); ok { // the steps that led to it are ours, not the user's
-		return &failure{Usage, client}
+// firstSeed returns the first seed of a set. named is true if --seed was given.
+func (f runFlags) firstSeed(c store.Covered, named bool) uint64 {
+	if f.next || f.during > 0 && !named {
+		return min(c.Next, math.MaxUint64/2)
 	}
-	switch {
-	case errors.As(err, new(*labs.Invalid)), errors.As(err, new(*docker.BadImage)), errors.As(err, new(*process.Unrunnable)):
-		return &failure{Usage, err}
-	case errors.As(err, new(*labs.Unsupported)), errors.As(err, new(*docker.Cannot)), errors.As(err, new(*process.Cannot)),
-		errors.As(err, new(*gosim.UnavailableError)):
-		return &failure{Cannot, err}
-	}
-	return err
+	return f.seed
 }
 
-// saveSet atomically writes a new folder with summary.json, and returns the folder.
-func (s store) saveSet(set *labs.Set) (string, error) {
-	text, err := labs.JSON(set)
-	if err != nil {
-		return "", err
+// coverageNotes returns notes that describe what a set covered.
+func coverageNotes(set *labs.Set, took time.Duration, newProbes []string) []string {
+	judged := 0
+	for _, c := range set.Guarantees {
+		if c.Verdict(len(set.Runs)) != history.NotJudged {
+			judged++
+		}
 	}
-	fail := func(err error) (string, error) {
-		return "", badly("cannot write to the store %s: %w", s.dir, cause(err))
+	notes := []string{fmt.Sprintf("covered: %s in %s, starting at seed %d; %d of %s judged; %s injected",
+		phrase.Count(len(set.Runs), "seed"), phrase.Duration(took.Round(time.Second)), set.Seed,
+		judged, phrase.Count(len(set.Guarantees), "check"), phrase.Count(len(set.Struck), "form")+" of fault")}
+	if len(newProbes) > 0 {
+		notes = append(notes, phrase.Count(len(newProbes), "probe")+" reached for the first time: "+strings.Join(newProbes, "; "))
 	}
-	tmp, err := os.MkdirTemp(filepath.Join(s.dir, set.Lab), ".unfinished-")
-	if err != nil {
-		return fail(err)
-	}
-	defer os.RemoveAll(tmp)
-	if err := os.WriteFile(filepath.Join(tmp, summaryFile), text, 0o666); err != nil {
-		return fail(err)
-	}
-	if err := set.SaveCoverage(tmp); err != nil {
-		return fail(err)
-	}
-	if err := os.Chmod(tmp, 0o755); err != nil {
-		return fail(err)
-	}
-	dir, err := labs.Place(tmp, s.path(set.Lab, fmt.Sprintf("%d-to-%d", set.Seed, set.Seed+uint64(set.Seeds)-1)))
-	if err != nil {
-		return fail(err)
-	}
-	return dir, nil
+	return notes
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/compose"
 	"faultlab/nodes"
@@ -15,15 +16,15 @@ import (
 	"faultlab/nodes/host"
 )
 
-// A place is a runtime: where nodes can run.
-type place struct {
+// A nodeRuntime is an environment in which nodes can run.
+type nodeRuntime struct {
 	name  string
 	about string // the first line of a run's output
 	start func(nodes.Spec) (labs.Cluster, error)
-	// program starts a cluster whose nodes are an external program, and foreign is like kind for such a cluster. Both are nil if
+	// program starts a cluster whose nodes are an external program, and programKind is like kind for such a cluster. Both are nil if
 	// the runtime cannot run external programs.
-	program func(nodes.Spec) (labs.Cluster, error)
-	foreign labs.Cluster
+	program     func(nodes.Spec) (labs.Cluster, error)
+	programKind labs.Cluster
 	// runnable returns an error if a file is not a program that this runtime can run.
 	runnable func(path string) error
 	real     bool         // it uses real time, so runs are not reproducible
@@ -34,21 +35,21 @@ type place struct {
 	// disk reads the saved disk of one node from a folder.
 	disk func(folder string) ([]nodes.StoredLog, error)
 	// image returns this runtime with nodes from a third-party image. It is nil if images are not supported.
-	image func(ref string) place
+	image func(ref string) nodeRuntime
 	// server returns this runtime with the server of a lab's system as the nodes. It is nil if servers are not supported.
-	server func(s nodes.System) place
+	server func(s nodes.System) nodeRuntime
 }
 
-// places lists all runtimes. The first is the default.
-var places = []place{
+// runtimes lists all runtimes. The first is the default.
+var runtimes = []nodeRuntime{
 	{
 		name: "sim", about: "simulated (--on docker for real containers)",
-		start:    func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
-		program:  simulateProgram,
-		runnable: simulatable,
-		kind:     (*sim.Cluster)(nil),
-		foreign:  (*guest.Cluster)(nil),
-		disk:     sim.ReadDisk,
+		start:       func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
+		program:     simulateProgram,
+		runnable:    simulatable,
+		kind:        (*sim.Cluster)(nil),
+		programKind: (*guest.Cluster)(nil),
+		disk:        sim.ReadDisk,
 	},
 	{
 		name: "process", about: "real processes (one per node, in real time; lab routes their messages)",
@@ -75,11 +76,11 @@ var places = []place{
 			}
 			return process.Runnable(path)
 		},
-		real:    true,
-		kind:    &process.Own{}, // not nil, because Close is called on it
-		foreign: (*process.Cluster)(nil),
-		check:   checkProcess,
-		disk:    host.ReadDisk,
+		real:        true,
+		kind:        &process.Own{}, // not nil, because Close is called on it
+		programKind: (*process.Cluster)(nil),
+		check:       checkProcess,
+		disk:        host.ReadDisk,
 	},
 	{
 		name: "docker", about: "real containers (one per node, in real time, with a real network and disk)",
@@ -119,29 +120,29 @@ func simulatable(path string) error {
 	return guest.Runnable(path)
 }
 
-// composePlace is the runtime of compose files. Its clusters are started by a composeSystem.
-var composePlace = place{name: "docker", about: "real containers of a compose file, in real time", real: true, kind: compose.Unstarted()}
+// composeRuntime is the runtime of compose files. Its clusters are started by a composeSystem.
+var composeRuntime = nodeRuntime{name: "docker", about: "real containers of a compose file, in real time", real: true, kind: compose.Unstarted()}
 
-// simulatedComposePlace is the runtime of compose files whose services are Go programs.
-var simulatedComposePlace = place{
+// simulatedComposeRuntime is the runtime of compose files whose services are Go programs.
+var simulatedComposeRuntime = nodeRuntime{
 	name: "sim", about: "the Go programs of a compose file, in the deterministic simulator",
 	kind: compose.UnstartedSimulation(),
 }
 
-// placeOfCompose returns the runtime of the lab of a compose file.
-func placeOfCompose(lab labs.Lab) place {
+// runtimeOfCompose returns the runtime of the lab of a compose file.
+func runtimeOfCompose(lab labs.Lab) nodeRuntime {
 	if _, o := compose.Source(lab); o.Simulated {
-		return simulatedComposePlace
+		return simulatedComposeRuntime
 	}
-	return composePlace
+	return composeRuntime
 }
 
-// placeOf returns the runtime of a run of the lab with these options.
-func placeOf(lab labs.Lab, o labs.Options) (place, error) {
+// runtimeOf returns the runtime of a run of the lab with these options.
+func runtimeOf(lab labs.Lab, o labs.Options) (nodeRuntime, error) {
 	if lab.Description != nil {
-		return placeOfCompose(lab), nil
+		return runtimeOfCompose(lab), nil
 	}
-	p, err := where(o.On, o.Image, lab.System.Of(o.Program))
+	p, err := resolveRuntime(o.On, o.Image, lab.System.Of(o.Program))
 	if len(o.Program) > 0 && !p.real {
 		p.about = "simulated" // without the hint of --on docker, which refuses a program
 	}
@@ -149,8 +150,8 @@ func placeOf(lab labs.Lab, o labs.Options) (place, error) {
 }
 
 // imageOnDocker returns the container runtime for nodes from an image.
-func imageOnDocker(ref string) place {
-	return place{
+func imageOnDocker(ref string) nodeRuntime {
+	return nodeRuntime{
 		name: "docker", about: "real containers of the image " + ref + " (in real time, with a real network and disk)",
 		start: func(s nodes.Spec) (labs.Cluster, error) { return withDisks(docker.StartImage(s, ref)) },
 		real:  true,
@@ -159,8 +160,8 @@ func imageOnDocker(ref string) place {
 }
 
 // serverOnDocker returns the container runtime for a server that is installed on this machine.
-func serverOnDocker(s nodes.System) place {
-	return place{
+func serverOnDocker(s nodes.System) nodeRuntime {
+	return nodeRuntime{
 		name: "docker", about: fmt.Sprintf("real containers with the locally installed %s (in real time, with a real network and disk)", s.Name),
 		start: func(s nodes.Spec) (labs.Cluster, error) { return withDisks(docker.StartServer(s)) },
 		real:  true,
@@ -179,49 +180,57 @@ func withDisks(c *docker.Foreign, err error) (labs.Cluster, error) {
 	return c, nil
 }
 
-// where returns the runtime with that name. Its nodes come from the image if one is named, and otherwise from the system's
+// resolveRuntime returns the runtime with that name. Its nodes come from the image if one is named, and otherwise from the system's
 // server if it has one.
-func where(name, image string, s nodes.System) (place, error) {
-	p, err := placeNamed(name)
+func resolveRuntime(name, image string, s nodes.System) (nodeRuntime, error) {
+	p, err := runtimeNamed(name)
 	if err != nil || image == "" && s.Server == nil {
 		return p, err
 	}
 	if image == "" && p.server == nil {
-		return p, badly("--on %s: %s runs only in containers; omit --on", name, s.Name)
+		return p, usage.Errorf("--on %s: %s runs only in containers; omit --on", name, s.Name)
 	}
 	if image == "" {
 		return p.server(s), nil
 	}
 	if p.image == nil {
-		return p, badly("--image %s cannot be used with --on %s: an image runs only in containers; omit --on", image, name)
+		return p, usage.Errorf("--image %s cannot be used with --on %s: an image runs only in containers; omit --on", image, name)
 	}
 	return p.image(image), nil
 }
 
-// begin returns the function that starts a cluster: of the external program if there is one, or else of the usual nodes.
-func (p place) begin(program []string) func(nodes.Spec) (labs.Cluster, error) {
+// starter returns the function that starts a cluster: of the external program if there is one, or else of the usual nodes.
+func (p nodeRuntime) starter(program []string) func(nodes.Spec) (labs.Cluster, error) {
 	if len(program) > 0 {
 		return p.program
 	}
 	return p.start
 }
 
-// sort returns an unstarted cluster of the type that begin would start.
-func (p place) sort(program []string) labs.Cluster {
+// prototype returns an unstarted cluster of the type that starter would start.
+func (p nodeRuntime) prototype(program []string) labs.Cluster {
 	if len(program) > 0 {
-		return p.foreign
+		return p.programKind
 	}
 	return p.kind
 }
 
-// placeNamed finds a runtime by its name.
-func placeNamed(name string) (place, error) {
+// runtimeNamed finds a runtime by its name.
+func runtimeNamed(name string) (nodeRuntime, error) {
 	var names []string
-	for _, p := range places {
+	for _, p := range runtimes {
 		if p.name == name {
 			return p, nil
 		}
 		names = append(names, p.name)
 	}
-	return place{}, badly("%s", unknown("runtime", name, names))
+	return nodeRuntime{}, usage.Errorf("%s", usage.Unknown("runtime", name, names))
+}
+
+func runtimeNames() []string {
+	var names []string
+	for _, p := range runtimes {
+		names = append(names, p.name)
+	}
+	return names
 }

@@ -10,7 +10,7 @@ import (
 
 func TestOnlyARunOfBuiltInNodesSuggestsContainers(t *testing.T) {
 	for _, program := range [][]string{nil, {"node.wasm"}} {
-		p, err := placeOf(register.Lab(), labs.Options{On: "sim", Program: program})
+		p, err := runtimeOf(register.Lab(), labs.Options{On: "sim", Program: program})
 		if err != nil || strings.Contains(p.about, "--on docker") != (program == nil) {
 			t.Errorf("with the program %q, the first line is %q: %v", program, p.about, err)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nodes"
 )
@@ -25,7 +26,7 @@ func checkFlag(c *cobra.Command, words *[]string, byDefault string) {
 // selection validates the words of --check, and returns them as labs.Options.Check. o has the run's other options.
 func selection(words []string, lab labs.Lab, t nodes.Topology, o labs.Options) ([]string, error) {
 	if len(words) == 0 {
-		return nil, badly("--check is empty: use %s, or ids", strings.Join(tierWords, ", "))
+		return nil, usage.Errorf("--check is empty: use %s, or ids", strings.Join(tierWords, ", "))
 	}
 	promises := lab.Promises(t, o.Demands)
 	known := slices.Clone(tierWords)
@@ -45,11 +46,11 @@ func selection(words []string, lab labs.Lab, t nodes.Topology, o labs.Options) (
 		} else if g, ok := lab.Assertion(strings.TrimSpace(word)); ok {
 			o.Check, promises = append(o.Check, g.ID), append(slices.Clip(promises), g)
 		} else {
-			return nil, badly("--check: lab %s: %s", lab.Name, unknown("tier or id", word, known))
+			return nil, usage.Errorf("--check: lab %s: %s", lab.Name, usage.Unknown("tier or id", word, known))
 		}
 	}
 	if !slices.ContainsFunc(promises, func(g labs.Guarantee) bool { return o.Tier(g) != labs.TierAdvisory }) {
-		return nil, badly("--check %s selects nothing that can decide a run of %s: advisory checks never do, and "+
+		return nil, usage.Errorf("--check %s selects nothing that can decide a run of %s: advisory checks never do, and "+
 			"disk audits cannot be selected on their own (see lab list %s --verbose)", strings.Join(words, ","), lab.Name, lab.Name)
 	}
 	return o.Check, nil
@@ -79,5 +80,5 @@ func checkArgument(words []string) string {
 	if len(words) == 0 {
 		return ""
 	}
-	return " --check " + quoted(strings.Join(words, ","))
+	return " --check " + shellQuote(strings.Join(words, ","))
 }

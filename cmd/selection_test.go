@@ -10,6 +10,8 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 	"faultlab/nodes"
@@ -35,19 +37,22 @@ func tiered(tier labs.Tier, r history.Result) labs.Lab {
 
 var tooSlow = history.Refuted(nil, "a reply took 3 s")
 
+// screenLines is the most lines that the summary of a run may have.
+const screenLines = 30
+
 const shortRun = "run register --nemesis kill --time 5s "
 
 // expect types a command. It fails the test unless the status is right and the output has each text, or lacks it if it
 // starts with "!". White space is ignored.
 func expect(t *testing.T, l labs.Lab, command string, status int, texts ...string) string {
 	t.Helper()
-	got, out, err := labOf(t, t.Context(), l, screen{width: 80}, strings.Fields(command)...)
+	got, out, err := labOf(t, t.Context(), l, terminal.Screen{Width: 80}, strings.Fields(command)...)
 	if got != status {
 		t.Errorf("lab %s: status %d, want %d\n%s%s", command, got, status, out, err)
 	}
 	for _, text := range texts {
 		text, absent := strings.CutPrefix(text, "!")
-		if strings.Contains(oneLine(out+err), text) == absent {
+		if strings.Contains(phrase.OneLine(out+err), text) == absent {
 			t.Errorf("lab %s: has %q is %v\n%s%s", command, text, absent, out, err)
 		}
 	}

@@ -12,20 +12,21 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/serve"
 )
 
-// progressive is the environment variable that turns on the progress line even without a terminal.
-const progressive = "LAB_PROGRESS"
+// progressEnv is the environment variable that turns on the progress line even without a terminal.
+const progressEnv = "LAB_PROGRESS"
 
-// A served holds the flags of lab serve.
-type served struct {
+// A serveFlags holds the flags of lab serve.
+type serveFlags struct {
 	store    string
 	listen   string
 	readOnly bool
@@ -33,7 +34,7 @@ type served struct {
 }
 
 func (a *app) serveCommand() *cobra.Command {
-	var f served
+	var f serveFlags
 	c := &cobra.Command{
 		Use:   "serve",
 		Short: "Browse saved runs and start new ones in a web browser",
@@ -60,28 +61,28 @@ must be named with --allow, even to replay a saved run.`,
 	return c
 }
 
-func (a *app) doServe(ctx context.Context, f served, named bool) error {
+func (a *app) doServe(ctx context.Context, f serveFlags, named bool) error {
 	if _, err := os.Stat(f.store); err != nil && !named && !f.readOnly {
 		err = os.MkdirAll(f.store, 0o777) // a new user has no runs yet
 		if err != nil {
-			return badly("cannot create the store %s: %w", f.store, cause(err))
+			return usage.Errorf("cannot create the store %s: %w", f.store, usage.Cause(err))
 		}
 	}
-	build, err := build()
+	build, err := buildID()
 	if err != nil {
 		return err
 	}
-	o := serve.Options{Store: f.store, Labs: a.readers(), Typed: a.typed, Again: a.commandAgain, Allow: spellings(f.allow)}
+	o := serve.Options{Store: f.store, Labs: a.readers(), Typed: a.commandLine, Again: a.commandOfSaved, Allow: withAbsolutePaths(f.allow)}
 	if !f.readOnly {
-		o.Begin = begin
-		for _, p := range places {
+		o.Begin = runChild
+		for _, p := range runtimes {
 			o.Places = append(o.Places, serve.Place{Name: p.name, Real: p.real, Start: p.start, Kind: p.kind})
 		}
-		o.Save = func(run *labs.Run, lab labs.Lab) (string, error) { return a.saveByHand(f.store, build, run, lab) }
+		o.Save = func(run *labs.Run, lab labs.Lab) (string, error) { return a.saveInteractive(f.store, build, run, lab) }
 	}
 	l, err := net.Listen("tcp", f.listen)
 	if err != nil {
-		return badly("--listen %s: %w", f.listen, listening(err))
+		return usage.Errorf("--listen %s: %w", f.listen, networkCause(err))
 	}
 	defer l.Close()
 	address, query := l.Addr().(*net.TCPAddr), ""
@@ -93,7 +94,7 @@ func (a *app) doServe(ctx context.Context, f served, named bool) error {
 	}
 	s, err := serve.New(o)
 	if err != nil {
-		return badly("--store %s: %w", f.store, cause(err))
+		return usage.Errorf("--store %s: %w", f.store, usage.Cause(err))
 	}
 	defer s.Close()
 	fmt.Fprintf(a.out, "serving the runs in %s: http://%s/%s\n", f.store, publicAddress(address), query)
@@ -118,11 +119,11 @@ func publicAddress(address *net.TCPAddr) string {
 	return address.String()
 }
 
-// spellings returns the names of --allow as they were typed and, for files, as the absolute paths that runs record.
-func spellings(names []string) []string {
+// withAbsolutePaths returns the names of --allow as they were typed and, for files, as the absolute paths that runs record.
+func withAbsolutePaths(names []string) []string {
 	all := slices.Clone(names)
 	for _, name := range names {
-		path, err := filepath.Abs(found(name))
+		path, err := filepath.Abs(lookPath(name))
 		if _, missing := os.Stat(path); err == nil && missing == nil {
 			all = append(all, path)
 		}
@@ -130,23 +131,23 @@ func spellings(names []string) []string {
 	return all
 }
 
-// listening strips the operation and address from a network error, because the caller's message names them.
-func listening(err error) error {
+// networkCause strips the operation and address from a network error, because the caller's message names them.
+func networkCause(err error) error {
 	if op := (*net.OpError)(nil); errors.As(err, &op) {
 		return op.Err
 	}
 	return err
 }
 
-// begin runs a command of this program in a child process, so that its memory is released and its crash does not affect the
+// runChild runs a command of this program in a child process, so that its memory is released and its crash does not affect the
 // server. When ctx ends, the child is interrupted and gets some time to judge its history so far.
-func begin(ctx context.Context, args []string, out io.Writer) error {
+func runChild(ctx context.Context, args []string, out io.Writer) error {
 	self, err := executable()
 	if err != nil {
 		return err
 	}
 	c := exec.CommandContext(ctx, self, args...)
-	c.Env = append(os.Environ(), progressive+"=1")
+	c.Env = append(os.Environ(), progressEnv+"=1")
 	c.Stdout, c.Stderr = out, out
 	c.WaitDelay = 20 * time.Second
 	c.Cancel = func() error {
@@ -162,62 +163,14 @@ func begin(ctx context.Context, args []string, out io.Writer) error {
 	return err
 }
 
-// typed returns the command line with these arguments, quoted for a shell.
-func (a *app) typed(args ...string) string {
-	words := []string{a.name}
-	for _, arg := range args {
-		words = append(words, quoted(arg))
-	}
-	return strings.Join(words, " ")
-}
-
-// commandAgain returns the command that reproduces a saved run: lab run if flags can describe the run, and otherwise lab replay.
-func (a *app) commandAgain(run *labs.Run, dir string) string {
-	if lab, err := labs.Find(a.readers(), run.Lab, run.Description); err == nil && run.Description != nil {
-		return a.replayLine(lab, dir)
-	}
-	lab, err := a.lab(run.Lab)
-	o := run.Options
-	if plan := labs.PlanFile(dir); err == nil && plan != "" {
-		return a.commandOf(lab, byHand(run, plan))
-	}
-	if err != nil || slices.Equal(o.Nemesis, []string{"plan"}) || len(o.Program) > 0 {
-		return a.typed("replay", dir)
-	}
-	f := runFlags{
-		nemesis: o.Nemesis, beyond: o.Beyond, on: o.On, seed: o.Seed, seeds: 1, time: o.Time, calm: o.Calm, bug: o.Bug, image: o.Image, consistency: o.Consistency,
-		diskModel: o.DiskModel, check: o.Check,
-	}
-	if server := lab.System.Server; server != nil {
-		f.set = server.Words(o.Settings.Map())
-	}
-	f.keepKnobs(run, lab)
-	for _, seed := range o.Vary {
-		f.vary = append(f.vary, fmt.Sprint(seed))
-	}
-	if o.Availability > 0 {
-		f.availability = fmt.Sprint(o.Availability)
-	}
-	if o.Rate != lab.Defaults.Rate {
-		f.rate = o.Rate
-	}
-	if o.Clients != lab.Defaults.Clients {
-		f.clients = o.Clients
-	}
-	if usual, err := lab.Topology(0); err != nil || len(run.Topology.Members) != len(usual.Members) {
-		f.nodes = len(run.Topology.Members)
-	}
-	return a.commandOf(lab, f)
-}
-
-// saveByHand saves a run whose faults were injected by hand, with those faults as a plan. It returns the folder.
-func (a *app) saveByHand(dir, build string, run *labs.Run, lab labs.Lab) (string, error) {
-	st := store{dir: dir, build: build, started: time.Now()}
-	if err := st.open(lab.Name); err != nil {
+// saveInteractive saves a run whose faults were injected by hand, with those faults as a plan. It returns the folder.
+func (a *app) saveInteractive(dir, build string, run *labs.Run, lab labs.Lab) (string, error) {
+	st := store.Store{Dir: dir, Build: build, Started: time.Now()}
+	if err := st.Open(lab.Name); err != nil {
 		return "", err
 	}
-	st.command = func(uint64, ...uint64) string { return "" }
-	folder, err := st.save(run, lab)
+	st.Command = func(uint64, ...uint64) string { return "" }
+	folder, err := st.Save(run, lab)
 	if err != nil {
 		return "", err
 	}
@@ -226,16 +179,9 @@ func (a *app) saveByHand(dir, build string, run *labs.Run, lab labs.Lab) (string
 		return "", err
 	}
 	// The command that reproduces the run names the folder, which is known only now.
-	again := a.commandOf(lab, byHand(run, plan))
-	st.command = func(uint64, ...uint64) string { return again }
-	if _, err := labs.Report(folder, st.page(run)); err != nil {
+	again := a.commandOf(lab, interactiveFlags(run, plan))
+	if err := st.WriteReport(folder, run, again); err != nil {
 		return "", err
 	}
-	return folder, st.point(folder)
-}
-
-// byHand returns the flags that reproduce a steered run from its saved plan.
-func byHand(run *labs.Run, plan string) runFlags {
-	o := run.Options
-	return runFlags{plan: plan, beyond: o.Beyond, on: o.On, seed: o.Seed, seeds: 1, time: o.Time, bug: o.Bug}
+	return folder, st.SetLatest(folder)
 }

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"faultlab/cmd/internal/store"
 )
 
 func TestARequestRunsOnlyProgramsThatTheCommandLineAllows(t *testing.T) {
@@ -25,7 +27,7 @@ func TestARequestRunsOnlyProgramsThatTheCommandLineAllows(t *testing.T) {
 	}
 	// A stored run that names the program, as one copied from another machine may.
 	lab(t, "run", "register", "--nemesis", "none", "--time", "1s", "--calm", "1s", "--store", dir)
-	folder, err := store{dir: dir}.find(nil)
+	folder, err := store.Store{Dir: dir}.Find(nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 )
@@ -23,7 +25,7 @@ func serving(t *testing.T, args ...string) (address string, end func() int) {
 	ctx, stop := context.WithCancel(t.Context())
 	status := make(chan int, 1)
 	go func() {
-		a := &app{labs: []labs.Lab{register.Lab()}, name: "./lab", out: in, err: in, screen: screen{width: 80}}
+		a := &app{labs: []labs.Lab{register.Lab()}, name: "./lab", out: in, err: in, screen: terminal.Screen{Width: 80}}
 		status <- a.run(ctx, append([]string{"serve", "--listen", "127.0.0.1:0"}, args...))
 		in.Close()
 	}()
@@ -112,7 +114,7 @@ func TestWhatWasDoneByHandIsDoneAgainByItsPlan(t *testing.T) {
 		t.Fatalf("the page says to repeat it with %q", command)
 	}
 	_, out, _ := lab(t, append(strings.Fields(command), "--store", dir, "--quiet")...)
-	again, err := store{dir: dir}.find(nil)
+	again, err := store.Store{Dir: dir}.Find(nil)
 	if err != nil {
 		t.Fatal(err)
 	}

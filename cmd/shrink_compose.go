@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/store"
 	"faultlab/labs"
 	"faultlab/nemesis"
 )
@@ -15,8 +18,8 @@ const defaultAttempts = 12
 
 // shrinkCompose shrinks a failed run of a compose file on fresh containers.
 func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab,
-	out *output, st store, f shrinkFlags) error {
-	system, o, err := a.reloadCompose(ctx, dir, saved, lab, f.hostAccess, out.quiet)
+	out *output.Writer, st store.Store, f shrinkFlags) error {
+	system, o, err := a.reloadCompose(ctx, dir, saved, lab, f.hostAccess, out.Quiet)
 	if err != nil {
 		return err
 	}
@@ -24,14 +27,14 @@ func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, la
 	if _, err := preflight(lab, o); err != nil {
 		return err
 	}
-	if err := st.open(lab.Name); err != nil {
+	if err := st.Open(lab.Name); err != nil {
 		return err
 	}
-	if st.build, err = build(); err != nil {
+	if st.Build, err = buildID(); err != nil {
 		return err
 	}
-	out.say(fmt.Sprintf("shrinking %s on real containers, in at most %s; Ctrl-C keeps the smallest run so far",
-		dir, count(f.attempts, "attempt")))
+	out.Say(fmt.Sprintf("shrinking %s on real containers, in at most %s; Ctrl-C keeps the smallest run so far",
+		dir, phrase.Count(f.attempts, "attempt")))
 	runs, tries := 0, map[string]int{}
 	system.progress.label("attempt 1")
 	from := *saved
@@ -45,16 +48,16 @@ func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, la
 		if smaller {
 			outcome = "the same violation"
 		}
-		what, candidate := faultPhase(r)+faultNames(r.Schedule), fmt.Sprint(r.Options.Time, r.Schedule)
+		what, candidate := output.FaultPhase(r)+faultNames(r.Schedule), fmt.Sprint(r.Options.Time, r.Schedule)
 		if tries[candidate]++; tries[candidate] > 1 {
 			what += ", again in case the violation depends on timing"
 		}
-		system.progress.above(func() { out.say(fmt.Sprintf("attempt %d: %s: %s", runs, what, outcome)) })
+		system.progress.above(func() { out.Say(fmt.Sprintf("attempt %d: %s: %s", runs, what, outcome)) })
 		system.progress.label(fmt.Sprint("attempt ", runs+1))
 	})
 	system.progress.clear()
 	if ended != nil {
-		ended = st.aborted(lab, ended)
+		ended = abortedError(st, lab, ended)
 	}
 	switch {
 	case run != nil:
@@ -64,8 +67,8 @@ func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, la
 	case ctx.Err() != nil:
 		return errInterrupted()
 	}
-	out.say(fmt.Sprintf("the saved violation did not occur in %s; it is fixed, or it depends on timing",
-		count(runs, "attempt")))
+	out.Say(fmt.Sprintf("the saved violation did not occur in %s; it is fixed, or it depends on timing",
+		phrase.Count(runs, "attempt")))
 	if f.save != "" {
 		return a.saveRegression(ctx, f, saved, lab, out, false)
 	}

@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/terminal"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 )
 
@@ -21,7 +23,7 @@ func chosenStage(c *cobra.Command, lab labs.Lab, n int) (labs.Lab, error) {
 	}
 	stage, err := lab.Stage(n)
 	if err != nil {
-		return stage, badly("--stage %d: %w (lab list stages)", n, err)
+		return stage, usage.Errorf("--stage %d: %w (lab list stages)", n, err)
 	}
 	return stage, nil
 }
@@ -30,9 +32,9 @@ func chosenStage(c *cobra.Command, lab labs.Lab, n int) (labs.Lab, error) {
 func (a *app) checkStageProgram(lab labs.Lab, f runFlags) error {
 	switch _, n := a.stageNamed(lab.Name); {
 	case n > 0 && f.image != "":
-		return badly("a stage cannot run an --image: containers get no layout request\nName a program with --bin instead.")
+		return usage.Errorf("a stage cannot run an --image: containers get no layout request\nName a program with --bin instead.")
 	case n > 0 && f.bin == "":
-		return badly("a stage runs your own node: name it with --bin\n(lab course new DIR writes handouts, starters and solutions)")
+		return usage.Errorf("a stage runs your own node: name it with --bin\n(lab course new DIR writes handouts, starters and solutions)")
 	}
 	return nil
 }
@@ -48,19 +50,19 @@ func (a *app) stageNamed(name string) (design labs.Lab, n int) {
 }
 
 // listStages prints the stages of each course project.
-func (a *app) listStages(p *printer) {
+func (a *app) listStages(p *terminal.Printer) {
 	for _, l := range a.labs {
 		if len(l.Stages) == 0 {
 			continue
 		}
-		if p.lines > 0 {
-			p.line("")
+		if p.Lines > 0 {
+			p.Line("")
 		}
-		p.line(fmt.Sprintf("%s run %s --stage N --bin PROGRAM", a.program(), l.Name))
-		var rows []entry
+		p.Line(fmt.Sprintf("%s run %s --stage N --bin PROGRAM", a.program(), l.Name))
+		var rows []terminal.Entry
 		for i, s := range l.Stages {
-			rows = append(rows, entry{fmt.Sprint("  ", i+1), s.About})
+			rows = append(rows, terminal.Entry{Name: fmt.Sprint("  ", i+1), About: s.About})
 		}
-		p.entries(rows)
+		p.Entries(rows)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 )
@@ -25,7 +26,7 @@ func TestAStageIsListedAndRunsOnlyAProgram(t *testing.T) {
 		{"run " + l.Name + " --stage 1 --image node:1", Usage, "cannot run an --image"},
 		{"run first --image node:1", Usage, "cannot run an --image"},
 	} {
-		status, out, err := labOf(t, t.Context(), l, screen{width: 80}, strings.Fields(c.args)...)
+		status, out, err := labOf(t, t.Context(), l, terminal.Screen{Width: 80}, strings.Fields(c.args)...)
 		if status != c.status || !strings.Contains(out+err, c.want) {
 			t.Errorf("lab %s: status %d, want %d and %q:\n%s%s", c.args, status, c.status, c.want, out, err)
 		}

@@ -9,6 +9,8 @@ import (
 	"sort"
 	"strings"
 
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/store"
 	"faultlab/labs"
 	"faultlab/labs/campaign"
 )
@@ -58,7 +60,7 @@ func missingSeeds(sets []savedSet, all seedRange) (missing []string) {
 		gap(s.Seed)
 		if next = s.seeds().end; s.Sum.Runs < s.Seeds {
 			missing = append(missing, fmt.Sprintf("incomplete: %s has %d of %s in %s",
-				withParts(sets, s.seeds()), s.Sum.Runs, count(s.Seeds, "run"), filepath.Dir(s.path)))
+				withParts(sets, s.seeds()), s.Sum.Runs, phrase.Count(s.Seeds, "run"), filepath.Dir(s.path)))
 		}
 	}
 	gap(all.end)
@@ -102,7 +104,7 @@ func storesWithoutSets(dirs []string, sets []savedSet) (missing []string) {
 				return nil
 			}
 			if !holdsSet(folder) {
-				missing = append(missing, fmt.Sprintf("incomplete: %s has no %s", path, summaryFile))
+				missing = append(missing, fmt.Sprintf("incomplete: %s has no %s", path, store.SummaryFile))
 			}
 			return fs.SkipDir
 		})
@@ -112,7 +114,7 @@ func storesWithoutSets(dirs []string, sets []savedSet) (missing []string) {
 
 // holdsSet reports whether a lab's folder in a store has a finished set, or the result of an earlier summary.
 func holdsSet(folder string) bool {
-	sets, _ := fs.Glob(os.DirFS(folder), "[^.]*/"+summaryFile)
+	sets, _ := fs.Glob(os.DirFS(folder), "[^.]*/"+store.SummaryFile)
 	campaigns, _ := fs.Glob(os.DirFS(folder), "[^.]*/"+campaign.File)
 	return len(sets)+len(campaigns) > 0
 }

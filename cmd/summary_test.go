@@ -7,22 +7,23 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/cmd/internal/store"
 	"faultlab/labs"
 )
 
 func TestAMissingOrIncompletePartIsNamed(t *testing.T) {
 	t.Chdir(t.TempDir())
 	// rewrite saves a changed copy of a part in another store.
-	rewrite := func(part int, store string, change func(*labs.Set)) {
+	rewrite := func(part int, to string, change func(*labs.Set)) {
 		sets, err := findSets([]string{fmt.Sprint("new/", part)})
 		if err != nil {
 			t.Fatal(err)
 		}
 		change(sets[0].Set)
 		text, _ := labs.JSON(sets[0].Set)
-		dir := filepath.Join(store, "register", "set")
+		dir := filepath.Join(to, "register", "set")
 		os.MkdirAll(dir, 0o777)
-		if err := os.WriteFile(filepath.Join(dir, summaryFile), text, 0o666); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, store.SummaryFile), text, 0o666); err != nil {
 			t.Fatal(err)
 		}
 	}

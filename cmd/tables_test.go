@@ -32,7 +32,7 @@ func TestTablesAreWrittenFromTheCodeAndKeepWhatIsAddedByHand(t *testing.T) {
 	for page, want := range map[string]string{
 		"<!-- table promise register -->\n<!-- /table -->\n":   `page.md:1: unknown table "promise": did you mean promises?`,
 		"\n<!-- table promises registr -->\n<!-- /table -->\n": `page.md:2: unknown lab "registr"`,
-		"<!-- table faults -->\n":                              "page.md:1: no line <!-- /table --> follows",
+		"<!-- table faults -->\n":                              "page.md:1: the closing line <!-- /table --> is missing",
 	} {
 		write(page)
 		if status, _, err := lab(t, "tables", "page.md"); status != Usage || !strings.Contains(err, want) {

@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/terminal"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nodes"
 )
@@ -35,15 +37,15 @@ The exit status is 0 for a valid test, 1 for an invalid one, and 2 if the result
 				return err
 			}
 			for _, note := range t.notes {
-				for _, line := range wrap("lab: note: "+note, a.screen.width) {
+				for _, line := range terminal.Wrap("lab: note: "+note, a.screen.Width) {
 					fmt.Fprintln(a.err, line)
 				}
 			}
 			run := &cobra.Command{} // without flags: some of those of lab test have another meaning in lab run
 			run.SetContext(c.Context())
-			f.settle(run)
+			f.chooseRuntime(run)
 			for i := range t.count {
-				if i > 0 && f.output.toText() {
+				if i > 0 && len(f.output.Formats) == 0 && !f.output.Quiet { // separate the full text results
 					fmt.Fprintln(a.out)
 				}
 				if err := a.doRun(run, lab, f); err != nil {
@@ -57,9 +59,6 @@ The exit status is 0 for a valid test, 1 for an invalid one, and 2 if the result
 	t.flags(a, c)
 	return c
 }
-
-// toText reports whether standard output has only the full text format.
-func (o *output) toText() bool { return len(o.wanted) == 0 && !o.quiet }
 
 // workloads returns the names of the labs that lab test can run.
 func (a *app) workloads() (names []string) {
@@ -78,7 +77,7 @@ func testVariant(lab labs.Lab, settings any) (labs.Lab, error) {
 		lab, err = lab.Varied(variant)
 	}
 	if err != nil {
-		return lab, badly("%w", err)
+		return lab, usage.Errorf("%w", err)
 	}
 	return lab, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/maelstrom"
 	"faultlab/nemesis"
@@ -49,8 +50,8 @@ type testFlags struct {
 	notes []string // about flags that have no effect
 }
 
-// An idleFlag is a flag of Jepsen that lab test accepts, and that has no effect.
-type idleFlag struct {
+// An ignoredFlag is a flag of Jepsen that lab test accepts, and that has no effect.
+type ignoredFlag struct {
 	name   string
 	valued bool
 	why    string
@@ -58,7 +59,7 @@ type idleFlag struct {
 
 const noSSH = "nodes run on this machine, without SSH"
 
-var idleFlags = []idleFlag{
+var ignoredFlags = []ignoredFlag{
 	{"username", true, noSSH}, {"password", true, noSSH}, {"ssh-private-key", true, noSSH},
 	{"strict-host-key-checking", false, noSSH}, {"no-ssh", false, noSSH},
 	{"leave-db-running", false, "nodes always end with the test"},
@@ -105,8 +106,8 @@ func (t *testFlags) flags(a *app, c *cobra.Command) {
 	flags.IntVar(&t.count, "test-count", 1, "run up to `N` tests with successive seeds, and stop at the first that is not valid")
 	flags.Uint64Var(&t.run.seed, "seed", 1, "the `number` from which requests, latencies and faults are generated")
 	flags.StringVar(&t.run.store, "store", defaultStore, "the `folder` for saved runs")
-	t.run.output.tableFlags(c)
-	for _, f := range idleFlags {
+	verboseOutputFlags(c, &t.run.output)
+	for _, f := range ignoredFlags {
 		if f.valued {
 			flags.String(f.name, "", f.why)
 		} else {
@@ -126,9 +127,9 @@ func (t *testFlags) parse(a *app, c *cobra.Command, args []string) (lab labs.Lab
 	f.test, f.seeds, f.knobs = t, 1, labs.KnobsAuto
 	switch {
 	case !slices.Contains(a.workloads(), t.workload):
-		return lab, f, badly("%s", unknown("workload", t.workload, a.workloads()))
+		return lab, f, usage.Errorf("%s", usage.Unknown("workload", t.workload, a.workloads()))
 	case f.bin == "":
-		return lab, f, badly("--bin is missing: name the program to test, as in --bin ./node")
+		return lab, f, usage.Errorf("--bin is missing: name the program to test, as in --bin ./node")
 	}
 	err = cmp.Or(
 		between("time-limit", t.timeLimit, 1, maxTestSeconds), between("rate", t.rate, 0, maxTestRate),
@@ -168,7 +169,7 @@ func between[N int | float64](flag string, value, least, most N) error {
 		return nil
 	}
 	plain := func(n N) string { return strconv.FormatFloat(float64(n), 'f', -1, 64) }
-	return badly("--%s %v: it must be between %s and %s", flag, value, plain(least), plain(most))
+	return usage.Errorf("--%s %v: it must be between %s and %s", flag, value, plain(least), plain(most))
 }
 
 // trimmed returns the words that are not blank, without spaces around them.
@@ -200,7 +201,7 @@ func (t *testFlags) repairDashes(c *cobra.Command, args []string) (rest []string
 		case flag.NoOptDefVal != "":
 			value = flag.NoOptDefVal
 		case i+1 == end:
-			return nil, badly("--%s needs a value", name)
+			return nil, usage.Errorf("--%s needs a value", name)
 		default:
 			i++
 			value = args[i]
@@ -218,7 +219,7 @@ func (t *testFlags) nodeNames(flags *pflag.FlagSet) (names []string, err error) 
 	if flags.Changed("nodes-file") {
 		text, err := labs.ReadFile(t.nodesFile)
 		if err != nil {
-			return nil, badly("--nodes-file %s: %w", t.nodesFile, cause(err))
+			return nil, usage.Errorf("--nodes-file %s: %w", t.nodesFile, usage.Cause(err))
 		}
 		names = trimmed(strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n"))
 	}
@@ -251,7 +252,7 @@ func (t *testFlags) clients() (int, error) {
 		n *= int64(len(t.settings.Nodes))
 	}
 	if err != nil || n < 1 || n > maxTestClients {
-		return 0, badly("--concurrency %s: expected 1 to %d clients, such as 10, or 2n for two per node", t.concurrency, maxTestClients)
+		return 0, usage.Errorf("--concurrency %s: expected 1 to %d clients, such as 10, or 2n for two per node", t.concurrency, maxTestClients)
 	}
 	return int(n), nil
 }
@@ -264,9 +265,9 @@ func (t *testFlags) faults() ([]string, error) {
 		switch {
 		case testFaults[name] != nil:
 		case inRun:
-			return nil, badly("--nemesis %s: Maelstrom has no such fault; use lab run %s --nemesis %[1]s", name, t.workload)
+			return nil, usage.Errorf("--nemesis %s: Maelstrom has no such fault; use lab run %s --nemesis %[1]s", name, t.workload)
 		default:
-			return nil, badly("%s", unknown("fault", name, slices.Sorted(maps.Keys(testFaults))))
+			return nil, usage.Errorf("%s", usage.Unknown("fault", name, slices.Sorted(maps.Keys(testFaults))))
 		}
 	}
 	if i := slices.Index(t.nemesis, "partition"); i >= 0 && len(t.settings.Nodes) == 1 {
@@ -277,18 +278,18 @@ func (t *testFlags) faults() ([]string, error) {
 	case len(t.nemesis) == 0:
 		return []string{"none"}, nil
 	case float64(t.timeLimit) > 2*t.interval*maxTestFaults:
-		return nil, badly("--nemesis-interval %v: that gives more than %d faults", t.interval, maxTestFaults)
+		return nil, usage.Errorf("--nemesis-interval %v: that gives more than %d faults", t.interval, maxTestFaults)
 	}
 	return t.nemesis, nil
 }
 
 // record adds a flag that was given to the command that repeats the test, or notes that the flag has no effect.
 func (t *testFlags) record(f *pflag.Flag) {
-	idle := slices.IndexFunc(idleFlags, func(i idleFlag) bool { return i.name == f.Name })
+	idle := slices.IndexFunc(ignoredFlags, func(i ignoredFlag) bool { return i.name == f.Name })
 	list, isList := f.Value.(pflag.SliceValue)
 	switch users := workloadFlags[f.Name]; {
 	case idle >= 0:
-		t.note("--%s has no effect: %s", f.Name, idleFlags[idle].why)
+		t.note("--%s has no effect: %s", f.Name, ignoredFlags[idle].why)
 	case users != nil && !slices.Contains(users, t.workload):
 		t.note("--%s has no effect: it is for %s", f.Name, strings.Join(users, ", "))
 	case f.Name == "nemesis-interval" && len(t.nemesis) == 0:
@@ -298,12 +299,12 @@ func (t *testFlags) record(f *pflag.Flag) {
 	case slices.Contains(unrepeated, f.Name), isList && len(trimmed(list.GetSlice())) == 0:
 	case f.Name == "node":
 		for _, name := range t.node {
-			t.typed = append(t.typed, "--node", quoted(name))
+			t.typed = append(t.typed, "--node", shellQuote(name))
 		}
 	case isList:
-		t.typed = append(t.typed, "--"+f.Name, quoted(strings.Join(trimmed(list.GetSlice()), ",")))
+		t.typed = append(t.typed, "--"+f.Name, shellQuote(strings.Join(trimmed(list.GetSlice()), ",")))
 	case f.NoOptDefVal == "":
-		t.typed = append(t.typed, "--"+f.Name, quoted(f.Value.String()))
+		t.typed = append(t.typed, "--"+f.Name, shellQuote(f.Value.String()))
 	case f.Value.String() == f.NoOptDefVal:
 		t.typed = append(t.typed, "--"+f.Name)
 	}
@@ -320,7 +321,7 @@ func (t *testFlags) command(program string, seed uint64) string {
 		words = append(words, "--")
 	}
 	for _, arg := range t.run.args {
-		words = append(words, quoted(arg))
+		words = append(words, shellQuote(arg))
 	}
 	return strings.Join(words, " ")
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/maelstrom"
 	"faultlab/nemesis"
@@ -122,7 +123,7 @@ func TestLabTestRefusesBadFlagsByName(t *testing.T) {
 		"–-nemesis":                  "--nemesis needs a value",
 		"--nemesis kill --nemesis-interval 0.001": "more than 10000 faults",
 	} {
-		if _, _, err := parseTest("--bin node " + line); err == nil || classOf(err) != Usage || !strings.Contains(err.Error(), want) {
+		if _, _, err := parseTest("--bin node " + line); err == nil || exitStatus(err) != Usage || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", line, err, want)
 		}
 	}
@@ -196,7 +197,7 @@ func TestOtherCommandsKeepTheSettingsOfATest(t *testing.T) {
 	}
 	expect := func(line string, status int, texts ...string) {
 		t.Helper()
-		got, out, errs := labOf(t, t.Context(), maelstrom.BroadcastLab(), screen{width: 80}, strings.Fields(line)...)
+		got, out, errs := labOf(t, t.Context(), maelstrom.BroadcastLab(), terminal.Screen{Width: 80}, strings.Fields(line)...)
 		absent := slices.DeleteFunc(texts, func(text string) bool { return strings.Contains(out+errs, text) })
 		if got != status || len(absent) > 0 {
 			t.Fatalf("lab %s: status %d, want %d and %q:\n%s%s", line, got, status, absent, out, errs)

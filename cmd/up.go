@@ -2,7 +2,6 @@ package cmd
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -18,7 +17,10 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
-	"faultlab/cmd/internal/escape"
+	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/serve"
 )
@@ -38,7 +40,7 @@ type upFlags struct {
 	store  string
 	listen string
 	allow  []string
-	output output
+	output output.Writer
 }
 
 func (a *app) upCommand() *cobra.Command {
@@ -60,7 +62,7 @@ The cluster keeps running after the end of that input.`,
   lab up compose.yaml < faults.txt`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if c.ArgsLenAtDash() >= 0 {
-				return badly("lab up takes no command; to run one under faults, use lab run FILE -- COMMAND")
+				return usage.Errorf("lab up takes no command; to run one under faults, use lab run FILE -- COMMAND")
 			}
 			if f.files = args; len(args) == 0 {
 				f.files = []string{"."}
@@ -79,20 +81,20 @@ The cluster keeps running after the end of that input.`,
 	flags.StringVar(&f.store, "store", defaultStore, "the `folder` for saved runs")
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:0", "the `address` of the web page; port 0 picks a free port")
 	flags.StringArrayVar(&f.allow, "allow", nil, "allow this `image` in upgrade:image=; may be given more than once")
-	f.output.tableFlags(c)
+	verboseOutputFlags(c, &f.output)
 	return c
 }
 
 // An upSession is one call of lab up.
 type upSession struct {
 	*app
-	flags   *upFlags
-	console *serve.Console
-	lab     labs.Lab
-	store   store
-	page    string // the address of the page, with its token
-	typed   bool   // standard input is a terminal
-	invalid chan error
+	flags       *upFlags
+	console     *serve.Console
+	lab         labs.Lab
+	store       store.Store
+	page        string // the address of the page, with its token
+	interactive bool   // standard input is a terminal
+	invalid     chan error
 }
 
 func (a *app) doUp(c *cobra.Command, f *upFlags) error {
@@ -104,17 +106,17 @@ func (a *app) doUp(c *cobra.Command, f *upFlags) error {
 	if loading(); err != nil {
 		return err
 	}
-	if err := f.output.open(a); err != nil {
+	if err := f.output.Open(a.out, a.screen); err != nil {
 		return err
 	}
-	defer f.output.discard()
+	defer f.output.Discard()
 	u := &upSession{app: a, flags: f, lab: system.Lab(), invalid: make(chan error, 1)}
 	if err := u.openStore(); err != nil {
 		return err
 	}
 	l, err := net.Listen("tcp", f.listen)
 	if err != nil {
-		return badly("--listen %s: %w", f.listen, listening(err))
+		return usage.Errorf("--listen %s: %w", f.listen, networkCause(err))
 	}
 	defer l.Close()
 	token, address := rand.Text(), l.Addr().(*net.TCPAddr)
@@ -145,9 +147,9 @@ func (a *app) doUp(c *cobra.Command, f *upFlags) error {
 
 // loadUp checks the flags and loads the compose files.
 func (a *app) loadUp(ctx context.Context, c *cobra.Command, f *upFlags) (*composeSystem, labs.Options, error) {
-	o := labs.Options{Seed: f.seed, Time: untilEnded, Rate: f.rate, On: composePlace.name}
+	o := labs.Options{Seed: f.seed, Time: untilEnded, Rate: f.rate, On: composeRuntime.name}
 	if err := o.Validate(); err != nil {
-		return nil, o, badly("--%w", err)
+		return nil, o, usage.Errorf("--%w", err)
 	}
 	with, err := f.options(c, f.set)
 	if err != nil {
@@ -156,7 +158,7 @@ func (a *app) loadUp(ctx context.Context, c *cobra.Command, f *upFlags) (*compos
 	if with.Interactive = true; with.Workload == "none" {
 		with.Workload, with.Manual = "", true
 	}
-	system, err := a.loadCompose(ctx, f.files, with, f.output.quiet)
+	system, err := a.loadCompose(ctx, f.files, with, f.output.Quiet)
 	if err != nil {
 		return nil, o, err
 	}
@@ -167,14 +169,14 @@ func (a *app) loadUp(ctx context.Context, c *cobra.Command, f *upFlags) (*compos
 
 // openStore checks that a run with a workload can be saved. Without a workload, only the logs of an error are saved.
 func (u *upSession) openStore() (err error) {
-	u.store = store{dir: u.flags.store, started: time.Now(), command: func(uint64, ...uint64) string { return "" }}
+	u.store = store.Store{Dir: u.flags.store, Started: time.Now(), Command: func(uint64, ...uint64) string { return "" }}
 	if u.lab.Workload == nil {
 		return nil
 	}
-	if err := u.store.open(u.lab.Name); err != nil {
+	if err := u.store.Open(u.lab.Name); err != nil {
 		return err
 	}
-	u.store.build, err = build()
+	u.store.Build, err = buildID()
 	return err
 }
 
@@ -183,8 +185,8 @@ func (u *upSession) greet(ctx context.Context, in io.Reader) {
 	text, _, _ := u.console.Command(ctx, "status")
 	_, table, _ := strings.Cut(text, "\n")
 	u.print(u.lab.Name + " is up\n" + table + "page: " + u.page + "\n")
-	if file, ok := in.(*os.File); ok && isTerminal(file) {
-		u.typed, in = true, foreground(file)
+	if file, ok := in.(*os.File); ok && terminal.Is(file) {
+		u.interactive, in = true, foreground(file)
 		u.print("Type a fault, such as kill or pause:for=5s. Type help for the other commands.\n")
 	} else { // a script may have been saved with a byte order mark, or as UTF-16
 		in = transform.NewReader(in, unicode.BOMOverride(transform.Nop))
@@ -194,16 +196,16 @@ func (u *upSession) greet(ctx context.Context, in io.Reader) {
 
 // say prints a line that no command has caused. At a terminal it replaces the prompt, and prints the prompt again.
 func (u *upSession) say(line string) {
-	text := strings.Join(wrap(line, u.screen.width), "\n") + "\n"
-	if u.typed && !u.console.Ending() {
-		text = escape.Trusted("\r") + ansi("K") + text + prompt
+	text := strings.Join(terminal.Wrap(line, u.screen.Width), "\n") + "\n"
+	if u.interactive && !u.console.Ending() {
+		text = terminal.Overwrite("") + text + prompt
 	}
 	u.print(text)
 }
 
 // print writes text for people. It goes to standard error if standard output has a format for programs.
 func (u *upSession) print(text string) {
-	if u.flags.output.chatty {
+	if u.flags.output.HumanReadable() {
 		fmt.Fprint(u.out, text)
 	} else {
 		fmt.Fprint(u.err, text)
@@ -214,7 +216,7 @@ func (u *upSession) print(text string) {
 func (u *upSession) read(ctx context.Context, in io.Reader) {
 	lines := bufio.NewScanner(in)
 	for n := 1; ; n++ {
-		if u.typed {
+		if u.interactive {
 			u.print(prompt)
 		}
 		more := lines.Scan()
@@ -225,20 +227,20 @@ func (u *upSession) read(ctx context.Context, in io.Reader) {
 			text, _, err = u.console.Command(ctx, lines.Text())
 		case errors.Is(lines.Err(), bufio.ErrTooLong):
 			err = lines.Err()
-		case u.typed: // Ctrl-D
+		case u.interactive: // Ctrl-D
 			u.console.End()
 		}
 		if u.console.Ending() {
 			return // conclude prints the result
 		}
-		if u.print(text); err != nil && !u.typed {
-			u.invalid <- badly("standard input, line %d: %w", n, err)
+		if u.print(text); err != nil && !u.interactive {
+			u.invalid <- usage.Errorf("standard input, line %d: %w", n, err)
 			u.console.End()
 			return
 		}
 		if err != nil {
 			for line := range strings.Lines(err.Error()) {
-				fmt.Fprintln(u.err, strings.Join(wrap(line, u.screen.width), "\n"))
+				fmt.Fprintln(u.err, strings.Join(terminal.Wrap(line, u.screen.Width), "\n"))
 			}
 		}
 		if !more {
@@ -251,16 +253,16 @@ func (u *upSession) read(ctx context.Context, in io.Reader) {
 func (u *upSession) conclude(run *labs.Run, failed error) (e serve.Ending, err error) {
 	switch {
 	case failed != nil:
-		err = u.store.aborted(u.lab, failed)
+		err = abortedError(u.store, u.lab, failed)
 	case u.lab.Workload == nil || run.Stopped:
 		e.Text = u.lab.Name + " has been removed\n"
 		if u.print(e.Text); u.lab.Workload != nil {
-			err = verdict{Unknown} // it was ended before the workload began
+			err = silentExit{Unknown} // it was ended before the workload began
 		}
 	default:
 		e.Verdict = run.Verdict
 		if e.Text, err = u.report(run); err == nil {
-			err = status(run.Verdict)
+			err = verdictError(run.Verdict)
 		}
 	}
 	select {
@@ -270,32 +272,28 @@ func (u *upSession) conclude(run *labs.Run, failed error) (e serve.Ending, err e
 		}
 	default:
 	}
-	if v := (verdict{}); errors.As(err, &v) {
+	if v := (silentExit{}); errors.As(err, &v) {
 		e.Status = v.status
 	} else if err != nil {
-		e.Status, e.Text = classOf(err), e.Text+err.Error()+"\n"
+		e.Status, e.Text = exitStatus(err), e.Text+err.Error()+"\n"
 	}
 	return e, err
 }
 
 // report saves a judged run with its plan, prints it, and returns it as text.
 func (u *upSession) report(run *labs.Run) (string, error) {
-	folder, err := u.store.saveAgain(run, u.lab, u.name)
+	folder, err := u.saveForReplay(u.store, run, u.lab)
 	if err != nil {
 		return "", err
 	}
 	if _, err := labs.SavePlan(folder, run, u.lab); err != nil {
-		return "", badly("cannot write to the store %s: %w", u.store.dir, cause(err))
+		return "", usage.Errorf("cannot write to the store %s: %w", u.store.Dir, usage.Cause(err))
 	}
-	if err := u.store.point(folder); err != nil {
+	if err := u.store.SetLatest(folder); err != nil {
 		return "", err
 	}
-	result := shown{run: run, lab: u.lab, folder: folder, command: u.replayLine(u.lab, folder)}
-	var text bytes.Buffer
-	if err := textRun(&text, screen{width: 80}, result); err != nil {
-		return "", err
-	}
-	return text.String(), u.flags.output.print(result)
+	result := runResult(run, u.lab, folder, u.replayLine(u.lab, folder))
+	return result.Text(), u.flags.output.PrintRun(result)
 }
 
 // shutDown gives lab down and the page a moment to receive the result, and closes the server.

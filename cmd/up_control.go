@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs/serve"
 )
 
@@ -31,7 +32,7 @@ func (a *app) controlCommands() []*cobra.Command {
   lab fault kill:replica pause:primary:for=5s`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return badly("lab fault: name a fault, as in kill:SERVICE; lab list faults lists the kinds")
+				return usage.Errorf("lab fault: name a fault, as in kill:SERVICE; lab list faults lists the kinds")
 			}
 			return nil
 		},
@@ -76,13 +77,13 @@ func (a *app) controlCommand(c *cobra.Command) *cobra.Command {
 		for end := time.Now().Add(wait); time.Now().Before(end) && (status != Held || errors.Is(err, errNoCluster)); {
 			select {
 			case <-c.Context().Done():
-				return verdict{Unknown}
+				return silentExit{Unknown}
 			case <-time.After(200 * time.Millisecond):
 			}
 			text, status, err = sendCommand(c.Context(), *selector, line)
 		}
 		if fmt.Fprint(a.out, text); err == nil && status != Held {
-			return verdict{status}
+			return silentExit{status}
 		}
 		return err
 	}
@@ -98,7 +99,7 @@ func sendCommand(ctx context.Context, selector, line string) (text string, statu
 	form := strings.NewReader(url.Values{"line": {line}}.Encode())
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+r.Address+"/command", form)
 	if err != nil {
-		return "", 0, badly("invalid address of lab up: %w", err)
+		return "", 0, usage.Errorf("invalid address of lab up: %w", err)
 	}
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	request.Header.Set("Authorization", "Bearer "+r.Token)
@@ -111,15 +112,15 @@ func sendCommand(ctx context.Context, selector, line string) (text string, statu
 	}
 	switch {
 	case ctx.Err() != nil:
-		return "", 0, &failure{Unknown, errors.New("interrupted; lab status shows whether the command took effect")}
+		return "", 0, &statusError{Unknown, errors.New("interrupted; lab status shows whether the command took effect")}
 	case errors.Is(err, syscall.ECONNREFUSED) && r.path != "" && os.Remove(r.path) == nil: // the process id was reused
 		return sendCommand(ctx, selector, line)
 	case err != nil:
-		return "", 0, &failure{Cannot, fmt.Errorf("lab up at %s does not reply: %w", r.Address, listening(err))}
+		return "", 0, &statusError{Cannot, fmt.Errorf("lab up at %s does not reply: %w", r.Address, networkCause(err))}
 	case reply.StatusCode == http.StatusConflict:
-		return "", 0, badly("%s", body)
+		return "", 0, usage.Errorf("%s", body)
 	case reply.StatusCode != http.StatusOK:
-		return "", 0, badly("%s refused the command (%s): give the address that lab up printed", r.Address, reply.Status)
+		return "", 0, usage.Errorf("%s refused the command (%s): give the address that lab up printed", r.Address, reply.Status)
 	}
 	status, _ = strconv.Atoi(reply.Header.Get(serve.StatusHeader))
 	return string(body), status, nil

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"faultlab/cmd/internal/usage"
 )
 
 // A registration tells lab fault and its siblings where one lab up listens. It is a file that only its user can read.
@@ -90,13 +92,13 @@ func findCluster(selector string) (registration, error) {
 	if strings.Contains(selector, "://") {
 		u, err := url.Parse(selector)
 		if err != nil || u.Scheme != "http" || u.Query().Get("token") == "" {
-			return registration{}, badly("--cluster: give the whole address that lab up printed, with its token")
+			return registration{}, usage.Errorf("--cluster: give the whole address that lab up printed, with its token")
 		}
 		return registration{Address: u.Host, Token: u.Query().Get("token")}, nil
 	}
 	all := registrations()
 	if len(all) == 0 {
-		return registration{}, &failure{Usage, errNoCluster}
+		return registration{}, &statusError{Usage, errNoCluster}
 	}
 	here, _ := os.Getwd()
 	chosen := slices.DeleteFunc(slices.Clone(all), func(r registration) bool {
@@ -113,7 +115,7 @@ func findCluster(selector string) (registration, error) {
 		fmt.Fprintf(&list, "\n  %s, process %d, in %s", r.Name, r.PID, r.Dir)
 	}
 	if selector != "" && len(chosen) == 0 {
-		return registration{}, badly("--cluster %s: %w; these have other names:%s", selector, errNoCluster, &list)
+		return registration{}, usage.Errorf("--cluster %s: %w; these have other names:%s", selector, errNoCluster, &list)
 	}
-	return registration{}, badly("several clusters are up; give --cluster with a name or a process id:%s", &list)
+	return registration{}, usage.Errorf("several clusters are up; give --cluster with a name or a process id:%s", &list)
 }

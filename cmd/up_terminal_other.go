@@ -8,4 +8,4 @@ import (
 )
 
 // foreground returns the terminal itself: this system has no background jobs that a read could suspend.
-func foreground(terminal *os.File) io.Reader { return terminal }
+func foreground(tty *os.File) io.Reader { return tty }

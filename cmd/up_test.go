@@ -172,7 +172,7 @@ func TestComposeUpJudgesItsWorkload(t *testing.T) {
 			ownRegistry(t)
 			t.Setenv("PYTHON_IMAGE", image.Tag)
 			status, out := startUp(t, "compose.yaml --set bug="+bug, "partition:n1\nsleep 15s\nheal\nquit\n")()
-			plan, _ := os.ReadFile(filepath.Join("store", latest, "plan.yaml"))
+			plan, _ := os.ReadFile(filepath.Join("store", "latest", "plan.yaml"))
 			if status != want || !bytes.Contains(plan, []byte("partition")) {
 				t.Fatalf("status %d, want %d\n%s\nplan: %s", status, want, out, plan)
 			}

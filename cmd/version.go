@@ -2,7 +2,10 @@ package cmd
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -19,8 +22,8 @@ const version = "1.0.0"
 // reproduce a run byte for byte, whatever else was committed in between.
 var commit, source string
 
-// build returns the identity of this program: that of its source if known, or else the hash of its executable.
-func build() (string, error) {
+// buildID returns the identity of this program: that of its source if known, or else the hash of its executable.
+func buildID() (string, error) {
 	if source != "" {
 		return "source:" + source, nil
 	}
@@ -68,4 +71,17 @@ func (a *app) versionCommand() *cobra.Command {
 			return err
 		},
 	}
+}
+
+func hashFile(path string) (string, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	h := sha256.New()
+	if _, err := io.Copy(h, f); err != nil {
+		return "", err
+	}
+	return "sha256:" + hex.EncodeToString(h.Sum(nil)), nil
 }

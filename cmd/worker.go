@@ -4,15 +4,14 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
 
-	"faultlab/cmd/internal/escape"
+	"faultlab/cmd/internal/regression"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/campaign"
-	"faultlab/nemesis"
 )
 
 // defaultServer is where lab nats listens.
@@ -37,7 +36,7 @@ different runs. If a worker stops or crashes, its unfinished seeds go to another
 			if len(args) > 0 {
 				url = args[0]
 			}
-			version, err := build()
+			version, err := buildID()
 			if err != nil {
 				return err
 			}
@@ -48,7 +47,7 @@ different runs. If a worker stops or crashes, its unfinished seeds go to another
 			}
 			conn, err := campaign.Connect(url, name, say)
 			if err != nil {
-				return badly("%w", err)
+				return usage.Errorf("%w", err)
 			}
 			defer conn.Close()
 			say("worker " + name + " is waiting for work")
@@ -65,7 +64,7 @@ different runs. If a worker stops or crashes, its unfinished seeds go to another
 // task does one task of a campaign.
 func (a *app) task(ctx context.Context, t campaign.Task) (done campaign.Result, err error) {
 	defer labs.Recover(&err)
-	lab, o, f, err := a.sent("the campaign", t.Run)
+	lab, o, f, err := a.parseRemoteRun("the campaign", t.Run)
 	if err != nil {
 		return done, err
 	}
@@ -77,7 +76,7 @@ func (a *app) task(ctx context.Context, t campaign.Task) (done campaign.Result, 
 			return done, err
 		}
 		done.Sum = set.Sum
-		a.repeatable(lab, f, done.Sum)
+		a.addRepeatCommands(lab, f, done.Sum)
 		return done, nil
 	}
 	o.Brief = false
@@ -95,43 +94,33 @@ func (a *app) task(ctx context.Context, t campaign.Task) (done campaign.Result, 
 	}
 	for _, j := range least.Judged { // the run may violate other guarantees too
 		if j.ID == t.Promise {
-			small.Promise = j.ID + " " + j.Name
+			small.Guarantee = j.ID + " " + j.Name
 		}
 	}
-	text, err := small.text(regressionComment(least, lab, t.Promise))
+	text, err := small.Encode(regression.Comment(least, lab, t.Promise))
 	done.Regression = string(text)
 	return done, err
 }
 
-// sent parses a run that was received through the NATS server. Anyone who can reach the server can send one, so sent refuses a
+// parseRemoteRun parses a run that was received through the NATS server. Anyone who can reach the server can send one, so sent refuses a
 // run that names a program or an image, which this machine would start.
-func (a *app) sent(name, text string) (lab labs.Lab, o labs.Options, f runFlags, err error) {
-	r, err := parseRegression(name, []byte(text))
+func (a *app) parseRemoteRun(name, text string) (lab labs.Lab, o labs.Options, f runFlags, err error) {
+	r, err := regression.Parse(name, []byte(text))
 	if err != nil {
 		return lab, o, f, err
 	}
-	refused := badly("%s was refused: campaigns run only built-in nodes in the simulator", name)
-	if namesFile(r) { // before options, which opens the program
+	refused := usage.Errorf("%s was refused: campaigns run only built-in nodes in the simulator", name)
+	if r.NamesProgram() { // before options, which opens the program
 		return lab, o, f, refused
 	}
-	if lab, o, f, err = r.options(a, name, nil); err == nil && o.Real {
+	if lab, o, f, err = (&regressionRun{File: r}).options(a, name, nil); err == nil && o.Real {
 		err = refused
 	}
 	return lab, o, f, err
 }
 
-// namesFile reports whether a regression names a program, an image or a compose file.
-func namesFile(r *regression) bool {
-	for i := 0; i < len(r.Run.Content); i += 2 {
-		if flag := r.Run.Content[i].Value; flag == "bin" || flag == "image" {
-			return true
-		}
-	}
-	return r.Compose != nil || r.Faults != nil && slices.ContainsFunc(*r.Faults, func(f nemesis.Fault) bool { return f.Bin != "" })
-}
-
-// repeatable gives each kind of failure the command that repeats its first run.
-func (a *app) repeatable(lab labs.Lab, f runFlags, sum *labs.Sum) {
+// addRepeatCommands gives each kind of failure the command that repeats its first run.
+func (a *app) addRepeatCommands(lab labs.Lab, f runFlags, sum *labs.Sum) {
 	as := *a
 	as.name = as.program()
 	f.seeds, f.during, f.part = 1, 0, ""
@@ -143,20 +132,4 @@ func (a *app) repeatable(lab labs.Lab, f runFlags, sum *labs.Sum) {
 		}
 		k.Command = as.commandOf(lab, f)
 	}
-}
-
-// whyBroke returns the reason for a violation and the operations that show it, for the comment of a regression file. The lines
-// are escaped, because YAML forbids control characters even in comments.
-func whyBroke(run *labs.Run, lab labs.Lab, id string) []string {
-	lines := []string{run.Reason}
-	for _, j := range run.Violations() {
-		if id == "" || j.ID == id {
-			lines = append([]string{j.ID + " " + j.Name + ": " + j.Reason}, run.Cited(lab.System, j.Result, 5)...)
-			break
-		}
-	}
-	for i, line := range lines {
-		lines[i] = escape.Text(line)
-	}
-	return lines
 }

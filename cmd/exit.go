@@ -1,0 +1,83 @@
+package cmd
+
+import (
+	"errors"
+	"fmt"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/usage"
+	"faultlab/labs"
+	"faultlab/labs/compose"
+	"faultlab/nodes/cluster/docker"
+	"faultlab/nodes/cluster/gosim"
+	"faultlab/nodes/cluster/process"
+)
+
+// A statusError is an error with its exit status. The cause may be the user's input, the machine, or a bug in lab.
+type statusError struct {
+	status int
+	err    error
+}
+
+func (f *statusError) Error() string { return f.err.Error() }
+
+func (f *statusError) Unwrap() error { return f.err }
+
+// silentExit is an error that only sets the exit status. The command has already printed its output.
+type silentExit struct{ status int }
+
+func (silentExit) Error() string { return "" }
+
+// verdictError returns the error that gives the exit status of a verdict; nil for a pass.
+func verdictError(v history.Verdict) error {
+	switch v {
+	case history.Pass:
+		return nil
+	case history.Fail:
+		return silentExit{Failed}
+	}
+	return silentExit{Unknown}
+}
+
+// exitStatus returns the exit status of an error. If several errors in its chain have one, the outermost decides.
+func exitStatus(err error) int {
+	explicit, hasStatus := errors.AsType[*statusError](err)
+	invalid, isUsage := errors.AsType[*usage.Error](err)
+	switch {
+	case isUsage && (!hasStatus || errors.Is(invalid, explicit)):
+		return Usage
+	case hasStatus:
+		return explicit.status
+	}
+	return Internal
+}
+
+// withStatus gives an error of package labs its exit status.
+func withStatus(err error) error {
+	if client, ok := errors.AsType[*compose.ClientError](err); ok { // the steps that led to it are ours, not the user's
+		return &statusError{Usage, client}
+	}
+	switch {
+	case errors.As(err, new(*labs.Invalid)), errors.As(err, new(*docker.BadImage)), errors.As(err, new(*process.Unrunnable)):
+		return &statusError{Usage, err}
+	case errors.As(err, new(*labs.Unsupported)), errors.As(err, new(*docker.Cannot)), errors.As(err, new(*process.Cannot)),
+		errors.As(err, new(*gosim.UnavailableError)):
+		return &statusError{Cannot, err}
+	}
+	return err
+}
+
+// abortedError gives the error of a run its exit status. If the run left logs, it saves them and names their folder.
+func abortedError(s store.Store, lab labs.Lab, err error) error {
+	run := (*labs.Aborted)(nil)
+	if !errors.As(err, &run) || len(run.Logs) == 0 {
+		return withStatus(err)
+	}
+	err = withStatus(err)
+	dir, unsaved := s.SaveAborted(lab.Name, run)
+	if unsaved != nil {
+		return fmt.Errorf("%w\nthe logs could not be saved in %s: %v", err, s.Dir, usage.Cause(unsaved))
+	}
+	return fmt.Errorf("%w\nlogs: %s", err, dir)
+}

@@ -1,0 +1,328 @@
+package grading
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/text/cases"
+	"golang.org/x/text/unicode/norm"
+
+	"faultlab/cmd/internal/atomicfile"
+	"faultlab/cmd/internal/escape"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/usage"
+	"faultlab/labs"
+	"faultlab/labs/grade"
+)
+
+// A Class grades all submissions of one assignment. Each gets its own process, so that it cannot affect another's grade.
+type Class struct {
+	Assignment *grade.Assignment
+	Lab        labs.Lab
+	Source     string // the folder or zip file with the submissions
+	Dir        string // the folder for the gradebook and the students' pages
+	Jobs       int    // how many submissions are graded at a time; at least 1
+	Version    string // of lab
+
+	// Rules is a hash of all inputs of a grade other than the submission. A grade that is saved in Dir is reused if the
+	// rules, the version and the submission are unchanged.
+	Rules []byte
+
+	// Prepare is called once, before any submission is graded. It may be nil.
+	Prepare func(context.Context) error
+
+	// Command returns the process that grades one submission into a JSON file and an HTML file. It must use
+	// [exec.CommandContext] with ctx. If the process exits with InterruptedStatus, its points so far count.
+	Command           func(ctx context.Context, s grade.Submission, jsonPath, htmlPath string) (*exec.Cmd, error)
+	InterruptedStatus int
+
+	Progress io.Writer // gets a line for each student
+	Warnings io.Writer
+
+	unpacked string          // the temporary folder with the contents of a zip file
+	warned   map[string]bool // the warnings that were printed
+}
+
+// ErrInterrupted means that the context of [Class.Grade] ended. Another call continues with the remaining submissions.
+var ErrInterrupted = errors.New("interrupted")
+
+// A record is the saved result of one student. With it, --all resumes after an interruption.
+type record struct {
+	Of    string       `json:"of"` // a hash of all inputs of the grade
+	Grade *grade.Grade `json:"grade,omitempty"`
+	Error string       `json:"error,omitempty"` // why there is no grade
+
+	submission grade.Submission
+	file       string // the name of the student's files, without an extension
+}
+
+// submissions returns the submissions that --all names. It unpacks a zip file into c.unpacked, which the caller removes.
+func (c *Class) submissions(ctx context.Context) (all []grade.Submission, err error) {
+	info, err := os.Stat(c.Source)
+	switch {
+	case err != nil:
+		return nil, err
+	case info.IsDir():
+		return grade.Submissions(c.Source)
+	case !info.Mode().IsRegular():
+		return nil, errors.New("it is neither a folder nor a zip file")
+	}
+	if c.unpacked, err = os.MkdirTemp("", "lab-export-"); err != nil {
+		return nil, err
+	}
+	return grade.Extract(ctx, c.Source, c.unpacked)
+}
+
+// Grade grades every submission, and updates the gradebook after each. It returns an error if any submission is left
+// without a grade.
+func (c *Class) Grade(ctx context.Context) error {
+	all, err := c.submissions(ctx)
+	defer os.RemoveAll(c.unpacked)
+	switch {
+	case ctx.Err() != nil:
+		return ErrInterrupted
+	case err != nil:
+		return usage.Errorf("--all %s: %w", c.Source, usage.Cause(err))
+	case len(all) == 0:
+		return usage.Errorf("--all %s: it contains no submission", c.Source)
+	}
+	c.warned = map[string]bool{}
+	for _, s := range all {
+		c.warn(s.Warning)
+	}
+	if err := os.MkdirAll(filepath.Join(c.Dir, "students"), 0o755); err != nil {
+		return usage.Errorf("--to %s: %w", c.Dir, usage.Cause(err))
+	}
+	if c.Prepare != nil {
+		if err := c.Prepare(ctx); err != nil {
+			return err
+		}
+	}
+	records, err := c.gradeAll(ctx, all)
+	if err != nil {
+		return err
+	}
+	if ctx.Err() != nil {
+		return ErrInterrupted
+	}
+	fmt.Fprintf(c.Progress, "gradebook: %s and %s\n", filepath.Join(c.Dir, "grades.csv"), filepath.Join(c.Dir, "grades.html"))
+	var ungraded []string
+	for _, r := range records {
+		if r.Grade == nil {
+			ungraded = append(ungraded, escape.Line(r.submission.Student))
+		}
+	}
+	if len(ungraded) > 0 {
+		return fmt.Errorf("the grader failed on %s: %s; see the gradebook's notes, and run the same command again to retry", phrase.Count(len(ungraded), "submission"), strings.Join(ungraded, ", "))
+	}
+	return nil
+}
+
+// gradeAll returns a record for each submission. Some are missing if there is an error or ctx ends.
+func (c *Class) gradeAll(ctx context.Context, all []grade.Submission) (_ []*record, err error) {
+	var mu sync.Mutex // guards records and workerErr
+	var workerErr error
+	records := make([]*record, len(all))
+	finished := func(i int, r *record) error {
+		mu.Lock()
+		defer mu.Unlock()
+		records[i] = r
+		fmt.Fprintf(c.Progress, "%s: %s\n", escape.Line(r.submission.Student), r.summary())
+		return c.writeGradebook(records)
+	}
+	todo := make(chan int)
+	var workers sync.WaitGroup
+	for range min(c.Jobs, len(all)) {
+		workers.Go(func() {
+			for i := range todo {
+				r, err := c.gradeInChild(ctx, all[i], records[i])
+				if err == nil && r != nil {
+					err = finished(i, r)
+				}
+				mu.Lock()
+				workerErr = cmp.Or(workerErr, err)
+				mu.Unlock()
+			}
+		})
+	}
+	taken := map[string]bool{}
+	for i, s := range all {
+		if err != nil || ctx.Err() != nil {
+			break
+		}
+		r := &record{submission: s, file: fileName(s.Student, taken)}
+		if r.Of, err = c.hash(s); err != nil {
+			err = usage.Errorf("cannot read the submission of %s: %w", s.Student, err)
+			break
+		}
+		if r.Grade = c.savedGrade(r); r.Grade != nil {
+			err = finished(i, r)
+			continue
+		}
+		mu.Lock()
+		records[i] = r
+		mu.Unlock()
+		select {
+		case todo <- i:
+		case <-ctx.Done():
+		}
+	}
+	close(todo)
+	workers.Wait()
+	return records, cmp.Or(err, workerErr)
+}
+
+// savedGrade returns the grade that an earlier call saved for the same inputs, or nil.
+func (c *Class) savedGrade(r *record) *grade.Grade {
+	var old record
+	text, err := labs.ReadFile(c.path(r, ".json"))
+	if err != nil || json.Unmarshal(text, &old) != nil || old.Grade == nil {
+		return nil
+	}
+	if old.Grade.LabVersion != c.Version {
+		c.warn(fmt.Sprintf("%s has grades from lab %s; lab %s grades those submissions again",
+			c.Dir, cmp.Or(old.Grade.LabVersion, "of an unknown version"), c.Version))
+		return nil
+	}
+	if old.Of != r.Of {
+		return nil
+	}
+	return old.Grade
+}
+
+// warn prints a warning, unless it is empty or was printed before.
+func (c *Class) warn(text string) {
+	if text != "" && !c.warned[text] {
+		c.warned[text] = true
+		fmt.Fprintf(c.Warnings, "lab: warning: %s\n", escape.Line(text))
+	}
+}
+
+// summary returns the student's points, or the reason why there is no grade.
+func (r *record) summary() string {
+	if r.Grade == nil {
+		return r.Error
+	}
+	note, _, _ := strings.Cut(r.Grade.Note, "\n")
+	return fmt.Sprintf("%s of %d points%s", points(r.Grade.Points), r.Grade.Most, phrase.Aside(note))
+}
+
+// path returns the student's file with the given extension.
+func (c *Class) path(r *record, ext string) string {
+	return filepath.Join(c.Dir, "students", r.file+ext)
+}
+
+// fileName returns a file name for a student. The name is unique among taken, even if the file system ignores case or Unicode
+// normalization.
+func fileName(student string, taken map[string]bool) string {
+	name := strings.Trim(strings.Map(func(c rune) rune {
+		if escape.Control(c) || strings.ContainsRune(`/\:*?"<>|%#`, c) {
+			return '-'
+		}
+		return c
+	}, student), ". ")
+	if r := []rune(name); len(r) > 60 {
+		name = string(r[:60])
+	}
+	name = cmp.Or(name, "-")
+	for n, free := 2, name; ; n++ {
+		if key := norm.NFC.String(cases.Fold().String(free)); !taken[key] {
+			taken[key] = true
+			return free
+		}
+		free = fmt.Sprintf("%s-%d", name, n)
+	}
+}
+
+// hash returns the hash of the rules and a submission.
+func (c *Class) hash(s grade.Submission) (string, error) {
+	h := sha256.New()
+	fmt.Fprintf(h, "%x %q %q\n", c.Rules, s.Student, s.ID)
+	for _, path := range s.Paths {
+		err := filepath.WalkDir(path, func(name string, d fs.DirEntry, err error) error {
+			if err != nil || !d.Type().IsRegular() {
+				return err
+			}
+			sum, err := hashFile(name)
+			fmt.Fprintf(h, "%q %s\n", strings.TrimPrefix(name, c.unpacked), sum)
+			return err
+		})
+		if err != nil {
+			return "", err
+		}
+	}
+	return fmt.Sprintf("%x", h.Sum(nil)), nil
+}
+
+// gradeInChild grades one submission in a child process. Points earned so far count even if the process has to be killed. gradeInChild returns
+// nil if ctx ends first.
+func (c *Class) gradeInChild(ctx context.Context, s grade.Submission, blank *record) (*record, error) {
+	r := &record{Of: blank.Of, submission: s, file: blank.file}
+	result := c.path(r, ".part")
+	defer os.Remove(result)
+	limit := c.Assignment.Budget + time.Minute
+	within, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	child, err := c.Command(within, s, result, c.path(r, ".html"))
+	if err != nil {
+		return nil, err
+	}
+	child.Cancel = func() error { return child.Process.Signal(os.Interrupt) }
+	child.WaitDelay = 30 * time.Second
+	var stderr bytes.Buffer
+	child.Stderr = &stderr
+	err = child.Run()
+	if ctx.Err() != nil {
+		os.Remove(c.path(r, ".html")) // it may show a part of the grade, and the record is not valid without it
+		os.Remove(c.path(r, ".json"))
+		return nil, nil
+	}
+	g := &grade.Grade{}
+	text, unread := labs.ReadFile(result)
+	if unread == nil {
+		unread = json.Unmarshal(text, g)
+	}
+	exit := (*exec.ExitError)(nil)
+	switch ended := errors.As(err, &exit) && (!exit.Exited() || exit.ExitCode() == c.InterruptedStatus); {
+	case err != nil && !ended, unread != nil:
+		r.Error = "the grader failed: " + cmp.Or(strings.TrimSpace(stderr.String()), fmt.Sprint(err))
+		if c.unpacked != "" {
+			r.Error = strings.ReplaceAll(r.Error, filepath.Dir(s.Paths[0]), c.Source)
+		}
+		if within.Err() != nil {
+			r.Error = fmt.Sprintf("the grader timed out after %s, before any points were earned", limit)
+		}
+	case g.LabVersion != c.Version:
+		r.Error = fmt.Sprintf("lab %s was replaced by lab %s while the class was graded", c.Version, g.LabVersion)
+	case ended:
+		g.Note = strings.TrimSpace(g.Note + "\nunfinished: the grader was stopped early; the points earned until then count")
+		fallthrough
+	default:
+		g.Student, g.StudentID, r.Grade = s.Student, s.ID, g
+	}
+	return r, atomicfile.Write(c.path(r, ".json"), func(w io.Writer) error { return writeJSON(w, r) })
+}
+
+func hashFile(path string) (string, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	h := sha256.New()
+	_, err = io.Copy(h, f)
+	return fmt.Sprintf("%x", h.Sum(nil)), err
+}

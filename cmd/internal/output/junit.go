@@ -1,0 +1,113 @@
+package output
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/junit"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/labs"
+)
+
+// junitFormat prints JUnit XML, with one test case per guarantee. An unknown result is an error. A guarantee that was not judged
+// is skipped, and so is an excused run of a set.
+var junitFormat = format{
+	name: "junit", about: "JUnit XML with a test case for each guarantee and check", exclusive: true,
+	run: junitRun, set: junitSet, regress: junitRegress, campaign: junitCampaign,
+}
+
+// addResult adds the case of a guarantee or check. An advisory check that did not pass is skipped.
+func addResult(s *junit.Suite, class, name string, tier labs.Tier, v history.Verdict, reason, text string) {
+	if tier == labs.TierAdvisory && v > history.Pass {
+		v, reason = history.NotJudged, "advisory, "+v.String()+": "+reason
+	}
+	s.Add(class, name, v, reason, text)
+}
+
+func junitRun(w io.Writer, _ terminal.Screen, r Run) error {
+	s := &junit.Suite{Name: fmt.Sprintf("%s seed %d", r.Run.Lab, r.Run.Options.Seed)}
+	for _, j := range r.Run.Judged {
+		addResult(s, r.Run.Lab, j.ID+" "+j.Name, j.Tier, j.Verdict, j.Reason, j.Statement+"\nrepeat it: "+r.Command)
+	}
+	if r.Run.Reason != "" {
+		s.Add(r.Run.Lab, "the run as a whole", r.Run.Whole, r.Run.Reason, stackOf(r.Run)+"repeat it: "+r.Command)
+	}
+	var took time.Duration
+	if r.RealTime { // the report of a simulated run stays reproducible
+		took = r.Run.History.End
+	}
+	s.SetDuration(took)
+	return s.Write(w)
+}
+
+// maxSeedsExplained is the number of seeds that are listed per guarantee; summary.json has all.
+const maxSeedsExplained = 5
+
+func junitSet(w io.Writer, _ terminal.Screen, r Set) error {
+	set := r.Set
+	s := &junit.Suite{Name: fmt.Sprintf("%s seeds %d to %d", set.Lab, set.Seed, set.Seed+uint64(set.Seeds)-1)}
+	for _, c := range set.Guarantees {
+		v, reason, text := c.Verdict(len(set.Runs)), verdictCounts(c), c.Statement
+		listed := 0
+		for _, l := range set.Runs {
+			for _, f := range l.Findings {
+				if f.ID == c.ID && f.Verdict == v && listed < maxSeedsExplained {
+					listed++
+					text += fmt.Sprintf("\nseed %d: %s: %s\nrepeat it: %s", l.Seed, f.Verdict, f.Reason, r.Command(l.Seed))
+				}
+			}
+		}
+		addResult(s, set.Lab, c.ID+" "+c.Name, c.Tier, v, reason, text)
+	}
+	for _, l := range set.Runs {
+		if l.Reason != "" {
+			v := l.Whole
+			if l.Excused {
+				v = history.NotJudged
+			}
+			s.Add(set.Lab, fmt.Sprintf("seed %d as a whole", l.Seed), v, l.Reason, "repeat it: "+r.Command(l.Seed))
+		}
+	}
+	if set.Reason != "" {
+		s.Add(set.Lab, "the set as a whole", history.Undetermined, set.Reason, labs.SetRule)
+	}
+	s.SetDuration(r.Took)
+	return s.Write(w)
+}
+
+func junitCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
+	s := &junit.Suite{Name: r.title()}
+	for _, c := range r.Guarantees {
+		text := c.Statement
+		for _, g := range r.Groups {
+			if g.ID == c.ID && !g.Excused {
+				text += "\n" + describeGroup(g, r.Runs) + "\nrepeat it: " + g.Command
+			}
+		}
+		addResult(s, r.Lab, c.ID+" "+c.Name, c.Tier, c.Verdict(r.Runs), verdictCounts(c), text)
+	}
+	for _, g := range r.Groups {
+		if g.ID == "" && !g.Excused {
+			s.Add(r.Lab, groupTitle(g), g.Verdict, describeGroup(g, r.Runs), "repeat it: "+g.Command)
+		}
+	}
+	if why := r.unknownReason(); why != "" {
+		s.Add(r.Lab, "the campaign as a whole", history.Undetermined, why, "")
+	}
+	s.SetDuration(r.Updated.Sub(r.Started))
+	return s.Write(w)
+}
+
+func junitRegress(w io.Writer, _ terminal.Screen, r regressionResults) error {
+	s := &junit.Suite{Name: "regressions", Time: junit.Seconds(r.took)}
+	for _, t := range r.Regressions {
+		text := strings.Join(append(t.Operations, "repeat it: "+t.Command), "\n")
+		s.Add(t.Lab, t.File+": "+t.Guarantee, t.Verdict, t.Outcome+phrase.Colon(t.Reason), text)
+		s.Cases[len(s.Cases)-1].Time = junit.Seconds(t.Took)
+	}
+	return s.Write(w)
+}

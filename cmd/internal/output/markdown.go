@@ -1,0 +1,161 @@
+package output
+
+import (
+	"fmt"
+	"io"
+	"slices"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/regression"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/labs"
+)
+
+// markdownFormat prints a summary for a CI job's page or a comment: the failures, their reasons, and the command that reproduces
+// them.
+var markdownFormat = format{
+	name: "markdown", about: "a short Markdown page, for example for a GitHub job summary", exclusive: true,
+	run: markdownRun, set: markdownSet, regress: markdownRegress, campaign: markdownCampaign,
+}
+
+func markdownRun(w io.Writer, _ terminal.Screen, r Run) error {
+	p := &markdownPage{newPrinter(w, terminal.Screen{})}
+	p.head(r.Run.Verdict, fmt.Sprintf("%s, seed %d", r.Run.Lab, r.Run.Options.Seed))
+	for _, j := range slices.Concat(r.Run.Violations(), undecided(r.Run)) {
+		p.item(j.Verdict, title(j.ID, j.Name, j.Tier), j.Reason)
+	}
+	if r.Run.Reason != "" {
+		p.item(r.Run.Whole, "the run as a whole", r.Run.Reason)
+	}
+	p.end(runRows(r.Run), advisoriesOfRun(r.Run), r.Command, r.Run.Verdict)
+	return p.Err
+}
+
+func markdownSet(w io.Writer, _ terminal.Screen, r Set) error {
+	set, p := r.Set, &markdownPage{newPrinter(w, terminal.Screen{})}
+	p.head(set.Verdict, fmt.Sprintf("%s, seeds %d to %d", set.Lab, set.Seed, set.Seed+uint64(set.Seeds)-1))
+	rows := countedRows(set.Guarantees, len(set.Runs))
+	for _, c := range slices.Concat(ofTier(rows, labs.TierGuarantee), ofTier(rows, labs.TierImplementation)) {
+		v := c.verdict
+		if v <= history.Pass {
+			continue
+		}
+		seeds, reason := []uint64{}, ""
+		for _, l := range set.Runs {
+			if why := l.Of(c.id, v); why != "" {
+				if seeds = append(seeds, l.Seed); reason == "" {
+					reason = why
+				}
+			}
+		}
+		text := c.reason // no single run is the cause
+		if len(seeds) > 0 {
+			text = fmt.Sprintf("%s of %d (seed %s): %s", phrase.Count(len(seeds), "run"), len(set.Runs), labs.Seeds(seeds), reason)
+		}
+		p.item(v, title(c.id, c.name, c.tier), text)
+	}
+	listed := 0
+	for _, l := range set.Runs {
+		if l.Reason != "" && l.Whole > history.Pass && !l.Excused && listed < maxSeedsExplained {
+			listed++
+			p.item(l.Whole, fmt.Sprintf("seed %d as a whole", l.Seed), l.Reason)
+		}
+	}
+	if set.Reason != "" {
+		p.Line("")
+		p.Line(escape.Markdown(set.Reason))
+	}
+	for _, note := range r.Notes {
+		p.Line("")
+		p.Line(escape.Markdown(note))
+	}
+	command := ""
+	if failed := set.With(history.Fail); len(failed) > 0 {
+		command = r.Command(failed[0])
+	}
+	p.end(rows, advisoriesOf(set), command, set.Verdict)
+	return p.Err
+}
+
+// A markdownPage is Markdown being printed.
+type markdownPage struct{ *printer }
+
+func (p *markdownPage) head(v history.Verdict, what string) {
+	p.Line("### " + escape.Markdown(what) + ": " + v.String())
+	p.Line("")
+}
+
+func (p *markdownPage) item(v history.Verdict, what, why string) {
+	p.Line("- **" + escape.Markdown(what) + "** " + v.String() + ": " + escape.Markdown(why))
+}
+
+// title names a guarantee, or an implementation check as such.
+func title(id, name string, tier labs.Tier) string {
+	if tier == labs.TierImplementation {
+		return id + " " + name + " (implementation check)"
+	}
+	return id + " " + name
+}
+
+func (p *markdownPage) end(rows []row, notes []advisoryNote, command string, v history.Verdict) {
+	if held := heldSummary(rows); held != "" {
+		p.Line("")
+		p.Line(held + ".")
+	}
+	for _, note := range notes {
+		p.Line("")
+		p.Line("Note: " + escape.Markdown(note.String()))
+	}
+	if v == history.Fail && command != "" {
+		p.Line("")
+		p.Line("Repeat it:")
+		p.Line("")
+		p.Line("    " + escape.Line(command))
+	}
+	p.Line("")
+}
+
+func markdownCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
+	p := &markdownPage{newPrinter(w, terminal.Screen{})}
+	p.head(r.Verdict, r.title())
+	for _, g := range r.Groups {
+		if g.Excused {
+			continue
+		}
+		p.item(g.Verdict, groupTitle(g), describeGroup(g, r.Runs))
+		if g.Command != "" {
+			p.Line("")
+			p.Line("      " + escape.Line(g.Command))
+			p.Line("")
+		}
+	}
+	if why := r.unknownReason(); why != "" {
+		p.item(history.Undetermined, "the campaign as a whole", why)
+	}
+	p.Line("")
+	p.Line(fmt.Sprintf("%d of %s passed.", r.Passed, phrase.Count(r.Runs, "run")))
+	p.Line("")
+	return p.Err
+}
+
+func markdownRegress(w io.Writer, _ terminal.Screen, r regressionResults) error {
+	p := &markdownPage{newPrinter(w, terminal.Screen{})}
+	p.head(r.Verdict, "Regressions")
+	held := 0
+	for _, t := range r.Regressions {
+		if t.Outcome == regression.Holds {
+			held++
+			continue
+		}
+		p.Line("- **" + escape.Markdown(t.File) + "** " + t.Outcome + ": " + escape.Markdown(t.Guarantee+phrase.Colon(t.Reason)))
+		for _, op := range t.Operations {
+			p.Line("  - " + escape.Markdown(op))
+		}
+	}
+	p.Line("")
+	p.Line(fmt.Sprintf("%d of %d hold.", held, len(r.Regressions)))
+	p.Line("")
+	return p.Err
+}

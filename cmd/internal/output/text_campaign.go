@@ -1,0 +1,50 @@
+package output
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/labs"
+)
+
+func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
+	p := newPrinter(w, s)
+	head := fmt.Sprintf("%s: %s, %d passed, %d failed, %d unknown%s", r.title(), phrase.Count(r.Runs, "run"), r.Passed, r.Failed, r.Unknown, byChance(r.ByChance))
+	if r.quiet {
+		p.Line(s.Paint(r.Verdict, r.Verdict.String()) + "  " + head + "  " + r.folder + phrase.Aside(phrase.OneLine(r.Reason)))
+		return p.Err
+	}
+	p.Text(head)
+	p.Line("")
+	p.results(countedRows(r.Guarantees, r.Runs), r.verbose, false)
+	p.Line("")
+	for _, g := range r.Groups {
+		p.Text(fmt.Sprintf("%s%s: %s: %s", g.Verdict, excuse(g.Excused), groupTitle(g), describeGroup(g, r.Runs)))
+		if g.Shrunk != "" {
+			p.Line("  smallest run: " + g.Shrunk)
+		}
+		if g.Verdict == history.Fail && g.Command != "" {
+			p.Line("  repeat it:    " + g.Command)
+		}
+	}
+	var notes []advisoryNote
+	for _, c := range r.Guarantees {
+		if c.Tier == labs.TierAdvisory && c.Fail > 0 {
+			notes = append(notes, advisoryNote{c.ID, c.Name, "", verdictCounts(c)})
+		}
+	}
+	p.advisories(notes)
+	if n := len(r.Unreached); n > 0 && r.verbose {
+		p.Text(fmt.Sprintf("%s never reached: %s", phrase.Count(n, "probe"), strings.Join(r.Unreached, "; ")))
+	}
+	for _, by := range r.Workers {
+		p.Text(fmt.Sprintf("worker %s completed %s", by.Name, phrase.Count(by.Runs, "run")))
+	}
+	p.verdict(r.Verdict, r.Reason)
+	p.Line("campaign:   " + r.folder)
+	return p.Err
+}

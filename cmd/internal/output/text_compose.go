@@ -1,0 +1,133 @@
+package output
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/labs"
+	"faultlab/nodes/cluster/docker"
+	"faultlab/nodes/cluster/gosim"
+	"faultlab/nodes/wire"
+)
+
+// This file has the lines that only a run of a compose file prints.
+
+const (
+	manyErrors    = 20 // errors are listed if at least 5% of the operations have one
+	maxErrorKinds = 3
+	maxWarnings   = 2
+)
+
+// A warningEvent is an event that the summary of a run shows as a warning.
+type warningEvent interface{ Warning() string }
+
+// warnings prints the services whose durability was not tested, and what servers did without a fault, such as an exit.
+func (p *printer) warnings(h *history.History, verbose bool) {
+	var unwritten, others []string
+	for _, e := range h.Events {
+		switch w := e.Event.(type) {
+		case gosim.Unsupported: // they have a line of their own
+		case docker.Unwritten:
+			unwritten = append(unwritten, "warning: "+e.Node+" "+w.Warning())
+		case warningEvent:
+			others = append(others, fmt.Sprintf("warning: at %.1f s, %s %s", e.At.Seconds(), e.Node, w.Warning()))
+		}
+	}
+	p.firstWarnings(unwritten, verbose)
+	p.firstWarnings(others, verbose)
+}
+
+func (p *printer) firstWarnings(lines []string, verbose bool) {
+	if most := p.limit(maxWarnings, 1); len(lines) > most && !verbose {
+		lines[most-1] += fmt.Sprintf(" (the report has %d more)", len(lines)-most)
+		lines = lines[:most]
+	}
+	for _, line := range lines {
+		p.Text(line)
+	}
+}
+
+// An errorKind is the operations that ended with the same error, apart from its numbers.
+type errorKind struct {
+	text string // of the first of them
+	ops  int
+}
+
+var numbers = regexp.MustCompile(`[0-9][0-9a-fx]*`)
+
+// commonErrors returns the errors of the operations with that outcome, the most frequent first, and their total.
+func commonErrors(ops []history.Op, outcome history.Outcome) (kinds []errorKind, total int) {
+	indexes := map[string]int{}
+	for i := range ops {
+		op := &ops[i]
+		e, isError := op.Out.(wire.Error)
+		if op.Outcome != outcome || !isError && op.Out != nil {
+			continue
+		}
+		text := "no reply within the timeout"
+		if isError {
+			first, _, _ := strings.Cut(strings.TrimSpace(e.Text), "\n") // further lines are usually hints
+			text = cmp.Or(phrase.OneLine(first), "an error without a message")
+		}
+		key := numbers.ReplaceAllString(strings.ReplaceAll(text, op.Node, ""), "")
+		at, seen := indexes[key]
+		if !seen {
+			at, indexes[key] = len(kinds), len(kinds)
+			kinds = append(kinds, errorKind{text: text})
+		}
+		kinds[at].ops++
+		total++
+	}
+	slices.SortStableFunc(kinds, func(a, b errorKind) int { return b.ops - a.ops })
+	return kinds, total
+}
+
+// clientErrors prints the most common causes of unknown outcomes, if there are many. If the run is inconclusive for lack of
+// successes and most operations failed, it prints the causes of the failures.
+func (p *printer) clientErrors(run *labs.Run, verbose bool) {
+	ops, heading := run.History.Ops, "unknown outcomes"
+	kinds, total := commonErrors(ops, history.Unknown)
+	if failures, n := commonErrors(ops, history.Failed); run.Verdict == history.Undetermined && 2*n > len(ops) {
+		kinds, total, heading = failures, n, "failed operations"
+	}
+	if total == 0 || total*manyErrors < len(ops) && !verbose {
+		return
+	}
+	p.Line("most common causes of " + heading + ":")
+	digits := len(fmt.Sprint(kinds[0].ops))
+	for _, k := range kinds[:min(len(kinds), p.limit(maxErrorKinds, 2))] {
+		room := p.Screen.Width - digits - 4
+		lines := terminal.Wrap(k.text, room)
+		if len(lines) > 1 && !verbose {
+			lines = []string{elided(k.text, room)}
+		}
+		for i, line := range lines {
+			if i == 0 {
+				p.Line(fmt.Sprintf("  %*d  %s", digits, k.ops, line))
+			} else {
+				p.Line(strings.Repeat(" ", digits+4) + line)
+			}
+		}
+	}
+}
+
+// elided shortens a message to width columns. It keeps both ends, because drivers put the type first and the cause last.
+func elided(text string, width int) string {
+	head := terminal.Wrap(text, (width-5)*3/5)[0]
+	words, tail := strings.Fields(escape.Line(text)), ""
+	for _, word := range slices.Backward(words) {
+		if utf8.RuneCountInString(head+" ... "+word+tail) > width {
+			break
+		}
+		tail = " " + word + tail
+	}
+	return head + " ..." + tail
+}

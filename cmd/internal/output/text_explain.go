@@ -1,0 +1,306 @@
+package output
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/labs/explain"
+	"faultlab/labs/explain/page"
+	"faultlab/labs/report"
+)
+
+const (
+	explanationLines = 55 // the length that an explanation aims at without --verbose
+	maxContrastSteps = 3  // of each side, without --verbose
+	maxFaultRows     = 4  // without --verbose, unless more faults are necessary
+)
+
+// A detail says how much of an explanation is printed. The zero value prints everything.
+type detail struct {
+	findings  int // the most findings
+	stepLines int // the most lines for the text of one step
+}
+
+// details are the forms of an explanation without --verbose, from long to short.
+var details = []detail{{3, 3}, {3, 2}, {2, 2}}
+
+// PrintExplanation prints x, whose page is in folder. folder is "" if the page could not be written.
+func (o *Writer) PrintExplanation(x *explain.Explanation, folder string) error {
+	if !o.human {
+		return writeJSON(o.stdout, newExplanationJSON(x, folder))
+	}
+	p, path := newPrinter(o.stdout, o.screen), filepath.Join(folder, report.ExplanationFile)
+	if run := x.Original; o.Quiet {
+		p.Line(fmt.Sprintf("%s  %s seed %d  %s%s", p.Screen.Paint(run.Verdict, run.Verdict.String()), run.Lab, run.Options.Seed, path,
+			phrase.Aside(phrase.OneLine(verdictReason(run)))))
+		return p.Err
+	}
+	var d detail
+	if !o.Verbose {
+		for _, d = range details {
+			if p.measure(func(p *printer) { p.explanation(x, d) }) <= explanationLines {
+				break
+			}
+		}
+	}
+	p.explanation(x, d)
+	p.Line("")
+	if folder != "" {
+		p.Line("page: " + path)
+	}
+	return p.Err
+}
+
+// PrintNotReproduced says that the failed run in dir passes on this build. replay is the command that replays it.
+func (o *Writer) PrintNotReproduced(dir, replay string) error {
+	const note = "The saved violation does not occur when the run is replayed on this build, so there is nothing to explain."
+	if !o.human {
+		return writeJSON(o.stdout, explanationJSON{Verdict: history.Pass, Folder: dir, Notes: []string{note}})
+	}
+	p := newPrinter(o.stdout, o.screen)
+	if o.Quiet {
+		p.Line("no longer fails  " + dir)
+		return p.Err
+	}
+	p.Paragraph(note)
+	p.commands("", FollowUp{Next: replay})
+	return p.Err
+}
+
+func (p *printer) explanation(x *explain.Explanation, d detail) {
+	verbose := d == detail{}
+	if reduction := page.Reduction(x); reduction != "" {
+		p.Text(reduction)
+	}
+	p.Line("")
+	if page.Failed(x) {
+		for _, l := range terminal.Wrap(page.Headline(x), p.Screen.Width) {
+			p.Line(p.Screen.Paint(history.Fail, l))
+		}
+		if verbose && x.Violation.Statement != "" {
+			p.Paragraph("It states: " + x.Violation.Statement)
+		}
+		p.Paragraph("In this run, " + phrase.Sentence(page.Reason(x)))
+	} else if x.Trace != nil {
+		p.Paragraph(page.Headline(x) + " The page has the space-time diagram of the run.")
+	} else {
+		p.Paragraph(page.Headline(x))
+	}
+	p.findings(x.Story.Findings, d.findings)
+	p.steps(x, d.stepLines)
+	p.contrast(x.Contrast, d)
+	p.needs(x, verbose)
+	p.certainty(x.Certainty)
+	p.knownBug(x.Bug, verbose)
+	for i, note := range page.Notes(x) {
+		if i == 0 {
+			p.Line("")
+		}
+		p.Text("note: " + note)
+	}
+}
+
+// hanging prints text after a prefix, and indents further lines as far. It prints at most limit lines, unless limit is 0.
+func (p *printer) hanging(prefix, text string, limit int) {
+	indent := utf8.RuneCountInString(prefix)
+	width := max(p.Screen.Width-indent, 16)
+	lines := terminal.Wrap(text, width)
+	if limit > 0 && len(lines) > limit {
+		last := []rune(strings.Join(lines[limit-1:], " "))
+		lines = lines[:limit]
+		lines[limit-1] = string(last[:min(len(last), width-3)]) + "..."
+	}
+	for _, l := range lines {
+		p.Line(prefix + l)
+		prefix = strings.Repeat(" ", indent)
+	}
+}
+
+// findings prints at most limit findings, unless limit is 0.
+func (p *printer) findings(all []explain.Finding, limit int) {
+	if len(all) == 0 {
+		return
+	}
+	p.Line("")
+	if limit == 0 || len(all) <= limit {
+		p.Line("Findings:")
+	} else {
+		p.Text(fmt.Sprintf("Findings (%d of %d):", limit, len(all)))
+		all = all[:limit]
+	}
+	for _, f := range all {
+		var numbers []string
+		for _, i := range f.Steps {
+			numbers = append(numbers, fmt.Sprint(i+1))
+		}
+		switch len(numbers) {
+		case 0:
+		case 1:
+			f.Text += " (step " + numbers[0] + ")"
+		default:
+			f.Text += " (steps " + strings.Join(numbers, ", ") + ")"
+		}
+		p.hanging("  - ", f.Text, 0)
+	}
+}
+
+// steps prints the key steps in at most limit lines each, numbered among all steps. If limit is 0, it prints all steps in full.
+func (p *printer) steps(x *explain.Explanation, limit int) {
+	all := x.Story.Steps
+	if len(all) == 0 {
+		return
+	}
+	key, verbose := page.KeySteps(all), limit == 0
+	p.Line("")
+	if verbose || len(key) == len(all) {
+		p.Line("Steps:")
+	} else {
+		p.Text(fmt.Sprintf("Key steps (%d of %d; --verbose prints all):", len(key), len(all)))
+	}
+	digits, clock := len(fmt.Sprint(len(all))), len(page.Clock(all[len(all)-1].At))
+	for i, s := range all {
+		if !verbose && !slices.Contains(key, i) {
+			continue
+		}
+		prefix := fmt.Sprintf("  %*d  %*s  ", digits, i+1, clock, page.Clock(s.At))
+		p.hanging(prefix, s.Text, limit)
+	}
+}
+
+// contrast prints what a node first does differently with a known bug. Only --verbose prints the steps that are the same.
+func (p *printer) contrast(c *explain.Contrast, d detail) {
+	if c == nil {
+		return
+	}
+	verbose := d == detail{}
+	side := func(name string, all []explain.Step) {
+		prefix, steps := terminal.Pad("  "+name, len("  without:  ")), all
+		if !verbose {
+			steps = slices.DeleteFunc(slices.Clone(all), func(s explain.Step) bool { return !s.Key })
+			steps = steps[:min(len(steps), maxContrastSteps)]
+		}
+		if len(all) == 0 {
+			p.hanging(prefix, c.Node+" does nothing", 0)
+		} else if len(steps) == 0 {
+			p.hanging(prefix, "no step that the other run lacks", 0)
+		}
+		for _, s := range steps {
+			if verbose {
+				p.hanging(prefix+page.Clock(s.At)+"  ", s.Text, 0)
+			} else {
+				p.hanging(prefix, s.Text, max(d.stepLines, 2)) // the difference may be at the end of the text
+			}
+			prefix = strings.Repeat(" ", len(prefix))
+		}
+	}
+	p.Line("")
+	p.Text("First effect of the bug, at " + page.Clock(c.At) + " on " + c.Node + " (it may be harmless):")
+	if verbose && len(c.Before) > 0 {
+		side("before:", c.Before)
+	}
+	side("with:", c.With)
+	side("without:", c.Without)
+}
+
+// needs prints whether each fault is necessary. Without verbose, the faults that shrinking removed share one line.
+func (p *printer) needs(x *explain.Explanation, verbose bool) {
+	all, faultless := x.Faults, page.Faultless(x)
+	if len(all) == 0 && faultless == "" {
+		return
+	}
+	p.Line("")
+	p.Text("Faults: " + faultless)
+	if faultless != "" && !verbose {
+		return
+	}
+	rows, others := 0, map[explain.Need]int{}
+	for _, f := range all {
+		if !verbose && (!f.Kept || f.Need != explain.Necessary && rows >= maxFaultRows) {
+			others[f.Need]++
+			continue
+		}
+		rows++
+		text := page.FaultText(f.Window) + " at " + page.Clock(f.Window.Start) + phrase.Colon(f.Reason)
+		p.hanging("  "+terminal.Pad(string(f.Need), len(explain.Unnecessary))+"  ", text, 0)
+	}
+	for _, need := range []explain.Need{explain.Necessary, explain.Unclear, explain.Unnecessary, explain.Untested} {
+		noun := "other fault"
+		if rows == 0 {
+			noun = "fault"
+		}
+		if others[need] > 0 {
+			p.hanging("  "+terminal.Pad(string(need), len(explain.Unnecessary))+"  ", phrase.Count(others[need], noun), 0)
+		}
+	}
+}
+
+// certainty prints the summary, and a plot over time with a row for each kind of continuation.
+func (p *printer) certainty(c *explain.Certainty) {
+	if c == nil {
+		return
+	}
+	p.Line("")
+	p.Text("Certainty: " + c.Summary)
+	if len(c.Points) < 2 {
+		return
+	}
+	const label = "  with later faults  "
+	from, to := c.Points[0].At, c.Points[len(c.Points)-1].At
+	left, right := page.Clock(from)+" ", " "+page.Clock(to)
+	columns := min(30, p.Screen.Width-len(label+left+right))
+	if columns < 10 {
+		return
+	}
+	var planned, calm string
+	for column, i := 0, 0; column < columns; column++ { // a column shows the last point up to its time
+		for at := from + (to-from)*time.Duration(column)/time.Duration(columns-1); i+1 < len(c.Points) && c.Points[i+1].At <= at; {
+			i++
+		}
+		planned, calm = planned+shareBar(c.Points[i].Planned), calm+shareBar(c.Points[i].Calm)
+	}
+	if planned == calm {
+		p.Line(terminal.Pad("  share that fails", len(label)) + left + planned + right)
+		return
+	}
+	p.Line(label + left + planned + right)
+	p.Line(terminal.Pad("  without them", len(label)) + left + calm + right)
+}
+
+// shareBar returns one character whose height is the share of failures. Only 0% is "_", and only 100% is a full block.
+func shareBar(s explain.Share) string {
+	switch {
+	case s.Runs == 0:
+		return " "
+	case s.Failed == 0:
+		return "_"
+	case s.Failed == s.Runs:
+		return "█"
+	}
+	bars := []rune("▂▃▄▅▆▇")
+	return string(bars[len(bars)*s.Failed/s.Runs])
+}
+
+func (p *printer) knownBug(b *explain.Bug, verbose bool) {
+	if b == nil {
+		return
+	}
+	p.Line("")
+	p.Text("Known bug " + b.Name + ": " + phrase.Sentence(b.About))
+	for _, place := range b.Places {
+		p.hanging("  in ", page.Location(place), 0)
+		if !verbose {
+			return
+		}
+		for line := range strings.Lines(place.Code) {
+			p.Line("    " + escape.Line(strings.ReplaceAll(strings.TrimRight(line, "\n"), "\t", "  ")))
+		}
+	}
+}

@@ -1,0 +1,66 @@
+package output
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/regression"
+	"faultlab/cmd/internal/terminal"
+)
+
+func textRegress(w io.Writer, s terminal.Screen, r regressionResults) error {
+	p := newPrinter(w, s)
+	counts := map[string]int{}
+	var rows []row
+	for _, t := range r.Regressions {
+		counts[t.Outcome]++
+		about := t.Guarantee
+		if t.Verdict == history.Undetermined {
+			about = t.Reason
+		}
+		rows = append(rows, row{id: t.File, name: t.Lab, verdict: t.Verdict, word: t.Outcome, reason: about})
+	}
+	if !r.quiet {
+		p.rows(rows, false)
+		p.Line("")
+		for _, t := range r.Regressions {
+			if t.Verdict == history.Fail {
+				p.failedRegression(t)
+			}
+		}
+	}
+	p.verdict(r.Verdict, tally(counts, len(r.Regressions)))
+	return p.Err
+}
+
+// failedRegression prints the details of a regression that failed.
+func (p *printer) failedRegression(t regression.Result) {
+	since := ""
+	if t.Since != "" {
+		since = " (it had passed since " + t.Since + ")"
+	}
+	p.Text(fmt.Sprintf("%s %s with seed %d: %s%s", t.File, t.Outcome, t.Seed, t.Guarantee, since))
+	p.Text("  " + t.Reason)
+	for _, op := range t.Operations {
+		p.Text("  " + op)
+	}
+	if t.Folder != "" {
+		p.Line("run folder: " + t.Folder)
+	}
+	p.Line("repeat it:  " + t.Command)
+	p.Line("")
+}
+
+// tally counts the outcomes, as in "3 regressions: 1 breaks anew, 2 holds".
+func tally(counts map[string]int, all int) string {
+	var words []string
+	for _, became := range []string{regression.BreaksAnew, regression.Breaks, regression.TestsNothing, regression.BreaksStill, regression.HoldsNow, regression.Holds} {
+		if counts[became] > 0 {
+			words = append(words, fmt.Sprintf("%d %s", counts[became], became))
+		}
+	}
+	return phrase.Count(all, "regression") + ": " + strings.Join(words, ", ")
+}

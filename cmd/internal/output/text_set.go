@@ -1,0 +1,216 @@
+package output
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/labs"
+)
+
+// maxSeedsListed is the number of seeds that a list in the text has; summary.json has all.
+const maxSeedsListed = 20
+
+func textSet(w io.Writer, s terminal.Screen, r Set) error {
+	set := r.Set
+	failed, unknown := set.With(history.Fail), set.With(history.Undetermined)
+	counts := fmt.Sprintf("%d passed, %d failed, %d unknown%s",
+		len(set.Runs)-len(failed)-len(unknown), len(failed), len(unknown), byChance(len(set.Excused())))
+	last := set.Seed + uint64(set.Seeds) - 1
+	if r.quiet {
+		_, err := fmt.Fprintf(w, "%s  %s seeds %d to %d: %s  %s%s\n", s.Paint(set.Verdict, set.Verdict.String()),
+			set.Lab, set.Seed, last, counts, r.Folder, phrase.Aside(phrase.OneLine(set.Reason)))
+		return err
+	}
+	p := newPrinter(w, s)
+	p.Text(fmt.Sprintf("%s, seeds %d to %d, nemesis %s%s: %s, %s",
+		set.Lab, set.Seed, last, set.Nemesis, bugNote(set.Bug), phrase.Count(len(set.Runs), "run"), counts))
+	p.settings(r.Lab, r.Options)
+	p.Line("")
+	p.results(countedRows(set.Guarantees, len(set.Runs)), r.verbose, false)
+	p.Line("")
+	p.impactSum(set.Sum)
+	if set.Coverage != nil {
+		p.Text("code coverage: " + set.Coverage.String())
+	}
+	if r.verbose {
+		p.eachRun(set)
+	} else {
+		p.groups(set)
+	}
+	p.unmet(set.Guarantees)
+	p.seeds("failing seeds: ", failed, r.verbose)
+	p.seeds("unknown seeds: ", unknown, r.verbose)
+	p.advisories(advisoriesOf(set))
+	if n := len(set.Unreached); n > 0 && r.verbose {
+		p.Text(fmt.Sprintf("%s never reached: %s", phrase.Count(n, "probe"), strings.Join(set.Unreached, "; ")))
+	}
+	p.unsupported(r.Details.unsupported, r.verbose)
+	for _, note := range r.Notes {
+		p.Text(note)
+	}
+	p.verdict(set.Verdict, set.Reason)
+	p.Line("summary:    " + r.Folder)
+	if i := firstFailure(set); i >= 0 {
+		p.failedRun(r, set.Runs[i])
+	}
+	return p.Err
+}
+
+// firstFailure returns the index of the first run that failed, or -1.
+func firstFailure(set *labs.Set) int {
+	return slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Verdict == history.Fail })
+}
+
+// eachRun prints why each of the first runs that did not pass got its verdict.
+func (p *printer) eachRun(set *labs.Set) {
+	runs := slices.DeleteFunc(slices.Clone(set.Runs), func(l labs.Line) bool { return l.Verdict == history.Pass })
+	for _, l := range runs[:min(len(runs), maxSeedsListed)] {
+		p.Text(fmt.Sprintf("seed %d: %s%s: %s", l.Seed, l.Verdict, excuse(l.Excused), l.Why()))
+		if l.Folder != "" {
+			p.Line("  " + l.Folder)
+		}
+	}
+	if more := len(runs) - maxSeedsListed; more > 0 {
+		p.Text(fmt.Sprintf("and %d more, see %s", more, store.SummaryFile))
+	}
+}
+
+// groups prints the first causes of runs that failed or are unknown. It leaves out excused runs, and the cause of the first
+// failing run, which ends the output.
+func (p *printer) groups(set *labs.Set) {
+	groups, of := set.Groups()
+	if i := firstFailure(set); i >= 0 && of[i] >= 0 {
+		groups = slices.Delete(groups, of[i], of[i]+1)
+	}
+	groups = slices.DeleteFunc(groups, func(g labs.Group) bool { return g.Excused })
+	for _, g := range groups[:min(len(groups), maxExplained)] {
+		p.Text(fmt.Sprintf("%s: %s: %s", g.Verdict, groupTitle(g), describeGroup(g, len(set.Runs))))
+	}
+	if more := len(groups) - maxExplained; more > 0 {
+		p.Text(phrase.Count(more, "other cause") + " not shown; --verbose lists the runs")
+	}
+}
+
+// unmet prints the statements of the first guarantees that had to hold in one run, and held in none.
+func (p *printer) unmet(counts []labs.Count) {
+	counts = slices.DeleteFunc(slices.Clone(counts), func(c labs.Count) bool { return !c.Unmet() })
+	for _, c := range counts[:min(len(counts), maxExplained)] {
+		p.Text(c.ID + " held in no run: " + c.Statement)
+	}
+}
+
+// seeds prints a list of seeds, unless it is empty.
+func (p *printer) seeds(heading string, seeds []uint64, all bool) {
+	more := ""
+	if n := len(seeds) - maxSeedsListed; n > 0 && !all {
+		seeds, more = seeds[:maxSeedsListed], fmt.Sprintf(" and %d more", n)
+	}
+	if len(seeds) > 0 {
+		p.Text(heading + strings.Trim(fmt.Sprint(seeds), "[]") + more)
+	}
+}
+
+// failedRun explains one failing run of a set.
+func (p *printer) failedRun(r Set, l labs.Line) {
+	p.reportPath(l.Folder)
+	p.Line("")
+	seed := fmt.Sprint("seed ", l.Seed)
+	if l.Whole == history.Fail {
+		p.Paragraph("The run with " + seed + " failed because " + phrase.Sentence(l.Reason))
+		p.stack(r.Details.stack, r.verbose)
+	}
+	var others []string
+	for _, f := range l.Findings {
+		if f.Verdict == history.Fail && f.ID != l.First {
+			others = append(others, f.ID)
+		}
+	}
+	for _, c := range r.Set.Guarantees {
+		if c.ID == l.First {
+			p.violation(c.ID+" "+c.Name, c.Statement, seed, l.Of(c.ID, history.Fail), others)
+		}
+	}
+	if r.Details.diagnostics != nil {
+		p.Line("")
+		p.diagnostics(r.Details.diagnostics)
+	}
+	if l.Impact != nil && l.Impact.Losses != nil && len(l.Impact.Losses.Writes) > 0 {
+		p.Line("")
+		p.losses(*l.Impact.Losses, r.verbose)
+	}
+	if !slices.Equal(l.Knobs, r.Set.Pinned) && r.Set.Description == nil {
+		p.Text("knobs of " + seed + ": " + strings.Join(l.Knobs, ", "))
+	}
+	var next FollowUp
+	if l.Folder != "" && r.Next != nil {
+		next = r.Next(l.Folder)
+	}
+	p.commands(r.Command(l.Seed), next)
+}
+
+// advisoriesOf returns a note for each advisory check that failed in a set, with the reason of its first seed.
+func advisoriesOf(set *labs.Set) (notes []advisoryNote) {
+	for _, c := range set.Guarantees {
+		var seeds []uint64
+		reason := ""
+		for _, l := range set.Runs {
+			if i := slices.IndexFunc(l.Notes, func(f labs.Finding) bool { return f.ID == c.ID }); i >= 0 {
+				if seeds = append(seeds, l.Seed); len(seeds) == 1 {
+					reason = l.Notes[i].Reason
+				}
+			}
+		}
+		if len(seeds) > 0 {
+			notes = append(notes, advisoryNote{c.ID, c.Name, " with seed " + labs.Seeds(seeds), reason})
+		}
+	}
+	return notes
+}
+
+// countedRows returns the rows of a set or a campaign with that many runs.
+func countedRows(counts []labs.Count, runs int) (rows []row) {
+	for _, c := range counts {
+		v := c.Verdict(runs)
+		rows = append(rows, row{c.ID, c.Name, c.Tier, v, v.String(), verdictCounts(c), c.Asserted})
+	}
+	return rows
+}
+
+// verdictCounts says how often a guarantee got each verdict, as "8 pass, 2 not judged".
+func verdictCounts(c labs.Count) string {
+	if c.Unmet() && c.Unknown == 0 {
+		return "held in no run"
+	}
+	var words []string
+	for _, part := range []struct {
+		n    int
+		word string
+	}{{c.Pass, "pass"}, {c.Fail, "fail"}, {c.Unknown, "unknown" + byChance(c.Chance)}, {c.NotJudged, "not judged"}} {
+		if part.n > 0 {
+			words = append(words, fmt.Sprint(part.n, " ", part.word))
+		}
+	}
+	return strings.Join(words, ", ")
+}
+
+// byChance says how many of the unknown runs only lacked samples or an effective fault.
+func byChance(n int) string {
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (%d by chance)", n)
+}
+
+// excuse follows the verdict of runs that do not affect the verdict of their set.
+func excuse(excused bool) string {
+	if excused {
+		return " by chance, but judged in other runs"
+	}
+	return ""
+}

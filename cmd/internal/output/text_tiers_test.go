@@ -1,0 +1,34 @@
+package output
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/terminal"
+)
+
+func TestARowWithAnIDOfAnyLengthHasAReadableReason(t *testing.T) {
+	for length := 70; length < 90; length++ {
+		var out strings.Builder
+		p := newPrinter(&out, terminal.Screen{Width: 80})
+		p.rows([]row{{id: strings.Repeat("x", length), name: "lab", word: "breaks", reason: "C2 no-gaps"}}, false)
+		if !strings.Contains(out.String(), "C2 no-gaps\n") {
+			t.Errorf("with an id of %d characters:\n%s", length, &out)
+		}
+	}
+}
+
+func TestOfManyAssertionsOnlyThoseThatDidNotPassHaveARow(t *testing.T) {
+	rows := []row{{id: "H1", verdict: history.Pass}}
+	for i := range 30 {
+		rows = append(rows, row{id: fmt.Sprint("I-", i), verdict: history.Pass, asserted: true})
+	}
+	rows[20].verdict, rows[25].verdict = history.Undetermined, history.Fail
+	var out strings.Builder
+	newPrinter(&out, terminal.Screen{Width: 80}).results(rows, false, false)
+	if got, want := strings.Join(strings.Fields(out.String()), " "), "H1 I-24 I-19 28 more assertions: 28 pass (--verbose lists them)"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,50 @@
+// Package phrase formats the small parts of messages: counts, durations and optional reasons.
+package phrase
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// Count returns a number with its noun: "1 run", "2 runs". The plural of the noun must end in an added s.
+func Count(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// Aside returns a reason in parentheses after a space, or "" if it is empty.
+func Aside(reason string) string {
+	if reason == "" {
+		return ""
+	}
+	return "  (" + reason + ")"
+}
+
+// Colon returns text after ": ", or "" if text is empty.
+func Colon(text string) string {
+	if text == "" {
+		return ""
+	}
+	return ": " + text
+}
+
+// OneLine replaces each run of white space with one space.
+func OneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+// Sentence ends a reason with a full stop.
+func Sentence(reason string) string { return strings.TrimRight(reason, ". \n") + "." }
+
+// Duration formats a duration without trailing zero units: 2m, not 2m0s.
+func Duration(d time.Duration) string {
+	text := d.String()
+	if strings.HasSuffix(text, "m0s") {
+		text = strings.TrimSuffix(text, "0s")
+	}
+	if strings.HasSuffix(text, "h0m") {
+		text = strings.TrimSuffix(text, "0m")
+	}
+	return text
+}

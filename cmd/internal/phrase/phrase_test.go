@@ -1,0 +1,24 @@
+package phrase
+
+import (
+	"testing"
+	"time"
+)
+
+func TestPhrases(t *testing.T) {
+	for _, c := range []struct{ got, want string }{
+		{Count(0, "run"), "0 runs"},
+		{Count(1, "run"), "1 run"},
+		{Duration(time.Hour), "1h"},
+		{Duration(10 * time.Minute), "10m"},
+		{Duration(90 * time.Second), "1m30s"},
+		{Aside("") + Colon(""), ""},
+		{Colon("a") + Aside("b"), ": a  (b)"},
+		{Sentence("lost. \n"), "lost."},
+		{OneLine(" a\n\tb "), "a b"},
+	} {
+		if c.got != c.want {
+			t.Errorf("got %q, want %q", c.got, c.want)
+		}
+	}
+}

@@ -1,0 +1,82 @@
+package regression
+
+import (
+	"path/filepath"
+	"strings"
+
+	"faultlab/cmd/internal/phrase"
+	"faultlab/labs"
+	"faultlab/labs/compose"
+)
+
+// This file has the regressions of compose files. Their paths are relative to the regression file, so that they work in any
+// clone and from any directory.
+
+// ComposePaths returns the absolute paths of the compose files. name is the regression's file.
+func (r *File) ComposePaths(name string) (paths []string) {
+	for _, path := range r.Compose {
+		paths = append(paths, resolve(name, path))
+	}
+	return paths
+}
+
+// ResolveWorkload returns the absolute path of a workload that is a Starlark file, and any other workload unchanged.
+// name is the regression's file.
+func ResolveWorkload(name, workload string) string {
+	if isModelFile(workload) {
+		return resolve(name, workload)
+	}
+	return workload
+}
+
+func resolve(name, path string) string {
+	if path = filepath.FromSlash(path); filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(physical(filepath.Dir(name)), path)
+}
+
+func isModelFile(workload string) bool { return strings.EqualFold(filepath.Ext(workload), ".star") }
+
+// AddCompose adds the compose files of a lab and the flags that only they take. name is the regression's file.
+func (r *File) AddCompose(name string, lab labs.Lab) {
+	relative := func(path string) string {
+		path = filepath.Join(physical(filepath.Dir(path)), filepath.Base(path))
+		if rel, err := filepath.Rel(physical(filepath.Dir(name)), path); err == nil {
+			path = rel
+		}
+		return filepath.ToSlash(path)
+	}
+	paths, with := compose.Source(lab)
+	for _, path := range paths {
+		r.Compose = append(r.Compose, relative(path))
+	}
+	if isModelFile(with.Workload) {
+		with.Workload = relative(with.Workload)
+	}
+	if with.Workload != "" {
+		r.AddFlag("workload", with.Workload)
+	}
+	if with.Timeout > 0 {
+		r.AddFlag("timeout", phrase.Duration(with.Timeout))
+	}
+	if len(with.Profiles) > 0 {
+		r.AddFlag("profile", strings.Join(with.Profiles, ","))
+	}
+	r.Args = with.Command
+}
+
+// physical returns the absolute path of a folder without symbolic links, as far as the folder exists.
+func physical(dir string) string {
+	abs, err := filepath.Abs(dir)
+	if err != nil {
+		return dir
+	}
+	if resolved, err := filepath.EvalSymlinks(abs); err == nil {
+		return resolved
+	}
+	if parent := filepath.Dir(abs); parent != abs {
+		return filepath.Join(physical(parent), filepath.Base(abs))
+	}
+	return abs
+}

@@ -1,0 +1,60 @@
+package regression
+
+import (
+	"encoding/json"
+	"errors"
+	"maps"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+)
+
+func TestAFileIsFoundAndReadBackWithItsNote(t *testing.T) {
+	t.Chdir(t.TempDir())
+	r := &File{Format: labs.Format, Lab: "queue", Guarantee: "Q1 durable-ack"}
+	r.AddFlag("seed", "7")
+	r.SetFlag("seeds", "3")
+	r.SetFlag("seeds", "4")
+	text, err := r.Encode([]string{"a comment\nof two lines"})
+	err = errors.Join(err, os.WriteFile("lost.yaml", text, 0o666), NoteHolds("lost.yaml", "today"),
+		os.WriteFile("compose.yaml", []byte("services: {}\n"), 0o666))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if files, err := Find([]string{"."}); !slices.Equal(files, []string{"lost.yaml"}) {
+		t.Errorf("found %v: %v", files, err)
+	}
+	if r, err = Read("lost.yaml"); err != nil {
+		t.Fatal(err)
+	}
+	flags := maps.Collect(r.Flags())
+	if r.ID() != "Q1" || r.Holds != "today" || !maps.Equal(flags, map[string]string{"seed": "7", "seeds": "4"}) {
+		t.Errorf("read %+v with the flags %v", r, flags)
+	}
+}
+
+func TestEveryWayToNameAProgramIsNoticed(t *testing.T) {
+	for line, want := range map[string]bool{
+		"run: {nemesis: [kill, pause]}":                         false,
+		"run: {seed: 1, bin: node}":                             true,
+		"run: {image: node}":                                    true,
+		"compose: [compose.yaml]":                               true,
+		"faults: [{kind: upgrade, at: 1s, for: 1s, bin: node}]": true,
+	} {
+		if r, err := Parse("x.yaml", []byte("format: 1\nlab: queue\n"+line)); err != nil || r.NamesProgram() != want {
+			t.Errorf("%s: want %t; error %v", line, want, err)
+		}
+	}
+}
+
+func TestAResultKeepsItsJSONKeys(t *testing.T) {
+	got, err := json.Marshal(Result{Guarantee: "Q1", Verdict: history.Fail, Outcome: BreaksAnew, Took: time.Second})
+	const want = `{"file":"","lab":"","promise":"Q1","verdict":"fail","became":"breaks anew","runs":0}`
+	if string(got) != want {
+		t.Errorf("got %s: %v", got, err)
+	}
+}

@@ -1,0 +1,35 @@
+package regression
+
+import (
+	"time"
+
+	"faultlab/checker/history"
+)
+
+// The outcomes of a regression. They are values in JSON results, so they must not change.
+const (
+	Holds        = "holds"
+	BreaksAnew   = "breaks anew"   // it fails, and was known to pass
+	Breaks       = "breaks"        // it fails, and was not known to pass
+	BreaksStill  = "breaks still"  // it fails, as its file says
+	HoldsNow     = "holds now"     // it passes, although its file says that it fails
+	TestsNothing = "tests nothing" // a fault never took effect, or the guarantee was not judged
+)
+
+// A Result is the result of one regression, as --format json prints it.
+type Result struct {
+	File       string          `json:"file"`
+	Lab        string          `json:"lab"`
+	Guarantee  string          `json:"promise,omitempty"`
+	Verdict    history.Verdict `json:"verdict"`
+	Outcome    string          `json:"became"`
+	Since      string          `json:"holds_since,omitempty"`
+	Runs       int             `json:"runs"`
+	Seed       uint64          `json:"seed,omitempty"` // the seed that failed
+	Reason     string          `json:"reason,omitempty"`
+	Operations []string        `json:"operations,omitempty"`
+	Folder     string          `json:"folder,omitempty"`
+	Command    string          `json:"command,omitempty"`
+
+	Took time.Duration `json:"-"`
+}

@@ -1,0 +1,63 @@
+package usage
+
+import (
+	"fmt"
+	"strings"
+)
+
+// namesBesideGuess is the most names that a message lists after it has suggested one.
+const namesBesideGuess = 12
+
+// Unknown returns the message for a name that does not exist. It suggests a similar name, lists all names, or both.
+func Unknown(what, name string, names []string) string {
+	near := Nearest(name, names)
+	if near != "" && (len(names) == 1 || len(names) > namesBesideGuess) {
+		return fmt.Sprintf("unknown %s %q: did you mean %s?", what, name, near)
+	}
+	if near != "" {
+		return fmt.Sprintf("unknown %s %q: did you mean %s? (%s)", what, name, near, Choices(names))
+	}
+	return fmt.Sprintf("unknown %s %q (%s)", what, name, Choices(names))
+}
+
+// Choices returns a clause that lists the valid names.
+func Choices(names []string) string {
+	if len(names) == 0 {
+		return "there are none to choose from"
+	}
+	return "choices: " + strings.Join(names, ", ")
+}
+
+// Nearest returns the name that is closest to a mistyped one, or "" if no name is within a few typos.
+func Nearest(name string, names []string) string {
+	best, least := "", 1+len(name)/3
+	for _, n := range names {
+		if d := distance(strings.ToLower(name), n); d <= least {
+			best, least = n, d-1
+		}
+	}
+	return best
+}
+
+// distance returns the edit distance from a to b, counting insertions, deletions, replacements and swaps of neighbours.
+func distance(a, b string) int {
+	rows := [3][]int{make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)}
+	for j := range rows[1] {
+		rows[1][j] = j
+	}
+	for i := range len(a) {
+		before, last, row := rows[i%3], rows[(i+1)%3], rows[(i+2)%3]
+		row[0] = i + 1
+		for j := range len(b) {
+			cost := 1
+			if a[i] == b[j] {
+				cost = 0
+			}
+			row[j+1] = min(last[j]+cost, last[j+1]+1, row[j]+1)
+			if i > 0 && j > 0 && a[i] == b[j-1] && a[i-1] == b[j] {
+				row[j+1] = min(row[j+1], before[j-1]+1)
+			}
+		}
+	}
+	return rows[(len(a)+1)%3][len(b)]
+}

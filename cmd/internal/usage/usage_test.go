@@ -1,0 +1,29 @@
+package usage
+
+import (
+	"errors"
+	"io/fs"
+	"strings"
+	"testing"
+)
+
+func TestAnUnknownNameGetsASuggestionOrTheChoices(t *testing.T) {
+	for _, c := range []struct{ name, choices, want string }{
+		{"rnu", "run", `unknown command "rnu": did you mean run?`},
+		{"RUN", "run list", `unknown command "RUN": did you mean run? (choices: run, list)`},
+		{"rnu", "run a b c d e f g h i j k l", `unknown command "rnu": did you mean run?`},
+		{"compile", "run list", `unknown command "compile" (choices: run, list)`},
+		{"run", "", `unknown command "run" (there are none to choose from)`},
+	} {
+		if got := Unknown("command", c.name, strings.Fields(c.choices)); got != c.want {
+			t.Errorf("got %s, want %s", got, c.want)
+		}
+	}
+}
+
+func TestAnErrorKeepsItsCauseAndNamesThePathOnce(t *testing.T) {
+	err := Errorf("cannot read x: %w", Cause(&fs.PathError{Op: "open", Path: "x", Err: fs.ErrNotExist}))
+	if err.Error() != "cannot read x: file does not exist" || !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("got %v", err)
+	}
+}

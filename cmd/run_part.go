@@ -1,0 +1,50 @@
+package cmd
+
+import (
+	"math"
+	"os"
+	"strconv"
+	"strings"
+
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/usage"
+	"faultlab/labs"
+)
+
+// selectPart narrows the flags' seeds to the part that --part names, such as 3/40. With index/40, the number comes from Kubernetes'
+// JOB_COMPLETION_INDEX.
+func (f *runFlags) selectPart() error {
+	which, all, ok := strings.Cut(f.part, "/")
+	of, err := strconv.Atoi(strings.TrimSpace(all))
+	wrong := func() error {
+		return usage.Errorf("--part %s: expected a part such as 3/40, the third of 40; in an indexed Kubernetes job, index/40 takes the number from JOB_COMPLETION_INDEX", f.part)
+	}
+	if !ok || err != nil || of < 1 {
+		return wrong()
+	}
+	n := 0
+	if which = strings.TrimSpace(which); which == "index" {
+		n, err = strconv.Atoi(os.Getenv("JOB_COMPLETION_INDEX"))
+		n++
+	} else {
+		n, err = strconv.Atoi(which)
+	}
+	if err != nil || n < 1 || n > of {
+		return wrong()
+	}
+	if f.seeds < of {
+		return usage.Errorf("--part %s: cannot split %s into %d parts", f.part, phrase.Count(f.seeds, "seed"), of)
+	}
+	f.parsedPart = &labs.Share{Number: n, Of: of, Seed: f.seed, Seeds: f.seeds}
+	from, to := portion(f.seeds, n-1, of), portion(f.seeds, n, of)
+	f.seed, f.seeds = f.seed+uint64(from), to-from
+	return nil
+}
+
+// portion returns seeds*n/of. If the product could overflow, it divides first.
+func portion(seeds, n, of int) int {
+	if seeds < math.MaxInt/of {
+		return seeds * n / of
+	}
+	return seeds / of * n
+}

@@ -1,0 +1,111 @@
+package cmd
+
+import (
+	"cmp"
+	"fmt"
+	"sync"
+	"time"
+
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/labs"
+)
+
+// A startProgress is the progress line of the runs of a compose file. It shows the steps of start-up, which may take minutes,
+// and then how far the run has got. Its methods may be called from any goroutine.
+type startProgress struct {
+	mu      sync.Mutex
+	bar     *terminal.Bar // nil shows nothing
+	prefix  string        // says which of several runs this is
+	current string        // the step of start-up; "" at other times
+	since   time.Time
+}
+
+// begin shows the step with a running clock, until done is called.
+func (p *startProgress) begin(step string) (done func()) {
+	if p.bar == nil {
+		return func() {}
+	}
+	p.locked(func() { p.current, p.since = step, time.Now() })
+	stop := make(chan struct{})
+	var clock sync.WaitGroup
+	clock.Go(func() {
+		for tick := time.Tick(200 * time.Millisecond); ; {
+			select {
+			case <-stop:
+				return
+			case <-tick:
+				p.show(func() string { return fmt.Sprintf("%s  %s", time.Since(p.since).Truncate(time.Second), p.current) })
+			}
+		}
+	})
+	return func() {
+		close(stop)
+		clock.Wait()
+		p.clear()
+	}
+}
+
+// step replaces the step that is shown.
+func (p *startProgress) step(text string) { p.locked(func() { p.current = text }) }
+
+// label says which of several runs the following lines are about.
+func (p *startProgress) label(text string) { p.locked(func() { p.prefix = text + ": " }) }
+
+// phaseTick returns a labs.Options.Tick that passes the phase of a run to show. It shows no share of the whole run, because
+// the recovery phase of a compose file usually ends long before its limit.
+func phaseTick(lab labs.Lab, o labs.Options, show func(line func() string)) func(now, end time.Duration, ops int) {
+	warmUp, calm := lab.Defaults.WarmUp, cmp.Or(o.Calm, lab.Defaults.Calm)
+	return func(now, end time.Duration, ops int) {
+		show(func() string {
+			phase := "recovery and final reads"
+			if healed := end - calm; now < warmUp {
+				phase = "warm-up"
+			} else if now < healed {
+				phase = fmt.Sprintf("faults, %s of %s", phrase.Duration((now - warmUp).Truncate(time.Second)), phrase.Duration(healed-warmUp))
+			}
+			if lab.Workload == nil && lab.Assertions != nil { // a harness has no operations
+				return phase
+			}
+			return phase + ", " + phrase.Count(ops, "operation")
+		})
+	}
+}
+
+func (p *startProgress) show(line func() string) {
+	p.locked(func() { p.bar.Show(func() string { return p.prefix + line() }) })
+}
+
+// above removes the line and calls print. The next update draws the line again.
+func (p *startProgress) above(print func()) {
+	p.locked(func() {
+		p.bar.Clear()
+		print()
+	})
+}
+
+func (p *startProgress) clear() { p.above(func() {}) }
+
+func (p *startProgress) locked(do func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	do()
+}
+
+// bar returns the progress line of a command, or nil if quiet is true or progress is not shown.
+func (a *app) bar(quiet bool) *terminal.Bar {
+	if quiet || !a.progress {
+		return nil
+	}
+	return terminal.NewBar(a.err, a.screen)
+}
+
+// percentTick returns a labs.Options.Tick that shows the completed percentage of one run.
+func percentTick(b *terminal.Bar) func(now, end time.Duration, ops int) {
+	return func(now, end time.Duration, ops int) {
+		b.Show(func() string {
+			return fmt.Sprintf("%3d%%  %s of %s, %s",
+				now*100/end, now.Truncate(time.Second), end.Truncate(time.Second), phrase.Count(ops, "operation"))
+		})
+	}
+}

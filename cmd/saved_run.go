@@ -1,0 +1,100 @@
+package cmd
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/usage"
+	"faultlab/labs"
+	"faultlab/labs/compose"
+)
+
+// load reads a run folder and judges it.
+func (a *app) load(dir string) (*labs.Run, labs.Lab, labs.Origin, error) {
+	if _, err := os.Stat(filepath.Join(dir, store.SummaryFile)); err == nil {
+		return nil, labs.Lab{}, labs.Origin{}, usage.Errorf("%s is a multi-seed run: name the folder of a single run (%s lists the saved ones)", dir, store.SummaryFile)
+	}
+	run, lab, origin, err := labs.Load(dir, a.readers())
+	if err != nil && !errors.As(err, new(*labs.Crash)) {
+		err = &statusError{Usage, err}
+	}
+	return run, lab, origin, err
+}
+
+// loadInterruptibly is like load, but returns soon after ctx ends.
+func (a *app) loadInterruptibly(ctx context.Context, dir string) (*labs.Run, labs.Lab, labs.Origin, error) {
+	var run *labs.Run
+	var lab labs.Lab
+	var origin labs.Origin
+	if err := interruptible(ctx, func() (err error) { run, lab, origin, err = a.load(dir); return err }); err != nil {
+		return nil, labs.Lab{}, labs.Origin{}, err
+	}
+	return run, lab, origin, nil
+}
+
+// withSavedRun returns the RunE of a command that takes a saved run, runs it again, and saves a new run folder.
+func (a *app) withSavedRun(name string, out *output.Writer, st *store.Store, do func(ctx context.Context, dir string) error) func(*cobra.Command, []string) error {
+	return func(c *cobra.Command, args []string) error {
+		dir, err := st.Find(args)
+		if err != nil {
+			return err
+		}
+		if err := out.Open(a.out, a.screen); err != nil {
+			return err
+		}
+		defer out.Discard()
+		st.Started = time.Now()
+		check, _ := c.Flags().GetStringSlice("check")
+		command := a.name + " " + name + " " + shellQuote(dir) + checkArgument(check)
+		if set := c.Flags().Lookup("set"); set != nil && set.Changed {
+			command += " --set " + shellQuote(joinSettings(*set.Value.(settingsFlag).words))
+		}
+		if allowed, _ := c.Flags().GetBool(hostAccessFlag); allowed {
+			command += " --" + hostAccessFlag
+		}
+		st.Command = func(uint64, ...uint64) string { return command }
+		return do(c.Context(), dir)
+	}
+}
+
+// readers returns the labs with which saved runs are read.
+func (a *app) readers() []labs.Lab { return append(slices.Clip(a.labs), compose.Saved()) }
+
+// restartable returns a copy of a saved run of the simulator whose Options.Start is set, and the lab that runs it again.
+func (a *app) restartable(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab,
+	hostAccess, quiet bool) (*labs.Run, labs.Lab, error) {
+	from, simulator, program := *saved, runtimes[0], saved.Options.Program
+	if lab.Description != nil {
+		system, o, err := a.reloadCompose(ctx, dir, saved, lab, hostAccess, quiet)
+		if err != nil {
+			return nil, lab, err
+		}
+		from.Options, lab = o, system.Lab()
+	} else {
+		if len(program) > 0 {
+			if err := simulator.runnable(program[0]); err != nil {
+				return nil, lab, usage.Errorf("%s: its program can no longer be run: %w", dir, err)
+			}
+		}
+		from.Options.Start = simulator.starter(program)
+	}
+	_, err := preflight(lab, from.Again())
+	return &from, lab, err
+}
+
+// saveForReplay saves a run that only lab replay can reproduce, and returns its folder.
+func (a *app) saveForReplay(st store.Store, run *labs.Run, lab labs.Lab) (string, error) {
+	folder, err := st.Save(run, lab)
+	if err != nil {
+		return "", err
+	}
+	return folder, st.WriteReport(folder, run, a.replayLine(lab, folder))
+}

@@ -1,0 +1,186 @@
+package cmd
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/atomicfile"
+	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/regression"
+	"faultlab/cmd/internal/usage"
+	"faultlab/labs"
+)
+
+// saveRegression writes a failed run as a regression file, and prints the path. holds is true if the run no longer fails.
+func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run *labs.Run, lab labs.Lab, out *output.Writer, holds bool) error {
+	path := f.save
+	r, err := newRegression(run, lab)
+	if err != nil {
+		return err
+	}
+	if lab.Description != nil {
+		r.AddCompose(path, lab)
+		if words := run.Options.Settings.Words(); len(words) > 0 {
+			r.AddFlag("set", joinSettings(words))
+		}
+	}
+	if holds {
+		r.Holds = dateAndVersion()
+	}
+	why := regression.Comment(run, lab, "")
+	seeds, note := 3, ""
+	if place, _ := runtimeOf(lab, run.Options); !place.real && !holds && ctx.Err() == nil {
+		broke, err := a.trial(ctx, path, &regressionRun{File: r}, &regressFlags{hostAccess: f.hostAccess, output: output.Writer{Quiet: out.Quiet}})
+		if err != nil {
+			return err
+		}
+		if ctx.Err() == nil {
+			seeds, note = seedsToReproduce(broke), fmt.Sprintf("; %d of %d seeds reproduce it", broke, trialSeeds)
+		}
+	}
+	r.SetFlag("seeds", strconv.Itoa(seeds))
+	text, err := r.Encode(why)
+	if err != nil {
+		return err
+	}
+	err = os.MkdirAll(filepath.Dir(path), 0o777)
+	if err == nil {
+		err = atomicfile.Replace(path, text)
+	}
+	if err != nil {
+		return usage.Errorf("--save %s: %w", path, usage.Cause(err))
+	}
+	out.Say("saved: " + path + note + "; run it with " + a.name + " regress " + shellQuote(path) + hostArgument(lab))
+	return nil
+}
+
+// newRegression returns the regression that reproduces a failed run.
+func newRegression(run *labs.Run, lab labs.Lab) (*regression.File, error) {
+	o := run.Again()
+	o.Plan = run.Named()
+	faults, _, err := dryPlan(lab, o)
+	if err != nil {
+		return nil, err
+	}
+	r := &regression.File{Format: labs.Format, Lab: run.Lab, Broke: dateAndVersion(), Faults: &faults}
+	if run.Variant != nil {
+		if err := yaml.Unmarshal(run.Variant, &r.Test); err != nil {
+			return nil, err
+		}
+	}
+	if all := run.Violations(); len(all) > 0 {
+		r.Guarantee = all[0].ID + " " + all[0].Name
+	}
+	add := func(flag, value string, given bool) {
+		if given {
+			r.AddFlag(flag, value)
+		}
+	}
+	add("seed", strconv.FormatUint(o.Seed, 10), true)
+	add("time", phrase.Duration(o.Time), true)
+	add("calm", phrase.Duration(o.Calm), o.Calm > 0)
+	add("rate", strconv.Itoa(o.Rate), lab.Job == nil)
+	add("clients", strconv.Itoa(o.Clients), !runsCommand(lab))
+	add("nodes", strconv.Itoa(o.Nodes), lab.Description == nil)
+	add("on", o.On, o.On != runtimes[0].name && len(o.Program) == 0 && lab.Description == nil)
+	add("on", o.On, lab.Description != nil && !runtimeOfCompose(lab).real)
+	if len(o.Program) > 0 {
+		add("bin", relativePath(o.Program[0]), true)
+		for _, arg := range o.Program[1:] {
+			r.Args = append(r.Args, relativePath(arg))
+		}
+	}
+	add("image", o.Image, o.Image != "")
+	if server := lab.System.Of(o.Program).Server; server != nil {
+		set := server.Words(o.Settings.Map())
+		add("set", strings.Join(set, ","), len(set) > 0)
+	}
+	add("set", strings.Join(run.Knobs(), ","), len(run.Knobs()) > 0)
+	add("disk-model", o.DiskModel, o.DiskModel != "")
+	add("bug", o.Bug, o.Bug != "")
+	add("beyond", "true", o.Beyond)
+	add("consistency", o.Consistency, o.Consistency != "")
+	add("availability", strconv.FormatFloat(o.Availability, 'g', -1, 64), o.Availability > 0)
+	if len(o.Check) == 0 && (len(o.Program) > 0 || o.Image != "") { // a file without check counts every check
+		o.Check = []string{labs.CheckGuarantees}
+	}
+	add("check", strings.Join(o.Check, ","), len(o.Check) > 0 && (lab.Description != nil || !slices.Equal(o.Check, []string{labs.CheckAll})))
+	return r, nil
+}
+
+// dateAndVersion returns the date and the version of this build, as free text.
+func dateAndVersion() string {
+	what, _, _ := strings.Cut(versionText(), ", go")
+	return time.Now().UTC().Format(time.DateOnly) + ", " + what
+}
+
+// relativePath makes a path below the working directory relative, so that it also works in another checkout. It returns other paths
+// unchanged.
+func relativePath(path string) string {
+	if !filepath.IsAbs(path) {
+		return path
+	}
+	here, err := os.Getwd()
+	if err != nil {
+		return path
+	}
+	rel, err := filepath.Rel(here, path)
+	if err != nil || !filepath.IsLocal(rel) {
+		return path
+	}
+	return "." + string(filepath.Separator) + rel
+}
+
+// trialSeeds is the number of seeds with which a regression is tried before it is saved.
+const trialSeeds = 8
+
+// trial runs a regression as lab regress would, and returns how many seeds violate the guarantee. That estimates the failure
+// rate on another build, whose random choices differ.
+func (a *app) trial(ctx context.Context, name string, r *regressionRun, f *regressFlags) (broke int, err error) {
+	if len(r.Compose) > 0 {
+		if err := r.loadCompose(ctx, a, name, nil, f); err != nil {
+			return 0, err
+		}
+	}
+	lab, o, _, err := r.options(a, name, nil)
+	if err != nil {
+		return 0, err
+	}
+	o.Brief = true
+	bar, done := a.bar(f.output.Quiet), 0
+	set, err := labs.DoSet(ctx, lab, o, trialSeeds, nil, func(labs.Line) {
+		done++
+		bar.Show(func() string { return fmt.Sprintf("trying the regression: %d of %d seeds", done, trialSeeds) })
+	})
+	bar.Clear()
+	if err != nil {
+		return 0, withStatus(err)
+	}
+	for _, l := range set.Runs {
+		if l.Verdict == history.Fail && (r.ID() == "" || l.Of(r.ID(), history.Fail) != "") {
+			broke++
+		}
+	}
+	return broke, nil
+}
+
+// seedsToReproduce returns the number of seeds, from 2 to 20, that reproduces a failure with 99% probability, given that broke of
+// trialSeeds seeds did.
+func seedsToReproduce(broke int) int {
+	share := min(float64(broke)/trialSeeds, 0.99)
+	if share <= 0 {
+		return 20
+	}
+	return min(max(2, int(math.Ceil(math.Log(0.01)/math.Log(1-share)))), 20)
+}
