@@ -27,9 +27,11 @@ func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFl
 	case p.real:
 		return usage.Errorf("--workers cannot be used with --on %s: campaigns run only in the simulator", p.name)
 	case len(o.Program) > 0:
-		return usage.Errorf("--workers cannot be used with --bin: workers run only built-in nodes; give each machine a part of the seeds instead, as in --part 1/40")
+		return usage.Errorf("--workers cannot be used with --bin: workers run only built-in nodes; " +
+			"give each machine a part of the seeds instead, as in --part 1/40")
 	case f.during > 0 || f.keep == "all":
-		return usage.Errorf("--workers cannot be used with --for or --keep all: a campaign runs a fixed number of --seeds, and keeps the smallest run of each failure")
+		return usage.Errorf("--workers cannot be used with --for or --keep all: " +
+			"a campaign runs a fixed number of --seeds, and keeps the smallest run of each failure")
 	case f.failFast:
 		return usage.Errorf("--fail-fast cannot be used with --workers, because workers finish seeds in any order; " +
 			"leave one out, or split the seeds with --part")
@@ -48,8 +50,10 @@ func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFl
 	}
 	command := a.commandOf(lab, f)
 	now := &campaign.Campaign{
-		Format: labs.Format, ID: lab.Name + "-" + strings.ToLower(rand.Text()[:12]), Lab: lab.Name, On: f.on, Nemesis: strings.Join(o.Nemesis, ","), Nodes: len(topology.Members), Bug: o.Bug, Seed: f.seed, Seeds: f.seeds,
-		Portion: min(max(1, f.seeds/32), 64), Command: command + " --workers " + shellQuote(campaign.Redact(f.workers)), Build: st.Build, Started: st.Started.UTC().Truncate(time.Second), Groups: []labs.Group{},
+		Format: labs.Format, ID: lab.Name + "-" + strings.ToLower(rand.Text()[:12]), Lab: lab.Name, On: f.on,
+		Nemesis: strings.Join(o.Nemesis, ","), Nodes: len(topology.Members), Bug: o.Bug, Seed: f.seed, Seeds: f.seeds,
+		Portion: min(max(1, f.seeds/32), 64), Command: command + " --workers " + shellQuote(campaign.Redact(f.workers)),
+		Build: st.Build, Started: st.Started.UTC().Truncate(time.Second), Groups: []labs.Group{},
 	}
 	conn, err := campaign.Connect(f.workers, "lab run "+lab.Name, nil)
 	if err != nil {
@@ -73,9 +77,11 @@ func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFl
 			bar.Show(func() string {
 				left := ""
 				if done := c.Runs - before; done > 0 && c.Runs < c.Seeds {
-					left = ", " + phrase.Duration((time.Since(st.Started) / time.Duration(done) * time.Duration(c.Seeds-c.Runs)).Round(time.Second)) + " to go"
+					remaining := time.Since(st.Started) / time.Duration(done) * time.Duration(c.Seeds-c.Runs)
+					left = ", " + phrase.Duration(remaining.Round(time.Second)) + " to go"
 				}
-				return fmt.Sprintf("%d of %d seeds, %s, %d failed, %d unknown%s", c.Runs, c.Seeds, phrase.Count(len(c.Workers), "worker"), c.Failed, c.Unknown, left)
+				return fmt.Sprintf("%d of %d seeds, %s, %d failed, %d unknown%s",
+					c.Runs, c.Seeds, phrase.Count(len(c.Workers), "worker"), c.Failed, c.Unknown, left)
 			})
 		},
 		Say: func(text string) {
@@ -129,8 +135,8 @@ func (f runFlags) sharedOptions(c *cobra.Command, lab labs.Lab, o labs.Options) 
 	return r
 }
 
-// saveShrunk replays a group's shrunk run, as a worker sent it, and saves it. It returns the folder, relative to the results
-// directory.
+// saveShrunk replays a group's shrunk run, as a worker sent it, and saves it. It returns the folder, relative to the
+// results directory.
 func (a *app) saveShrunk(ctx context.Context, text string, st store.Store) (string, error) {
 	lab, o, _, err := a.parseRemoteRun("a worker's smallest run", text)
 	if err != nil {

@@ -67,7 +67,8 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if c.Flags().Changed("model") {
 				if check != nil {
-					return usage.Errorf("--check cannot be used with --model: it selects among the guarantees of a saved run")
+					return usage.Errorf("--check cannot be used with --model: " +
+						"it selects among the guarantees of a saved run")
 				}
 				return a.judgeFiles(c.Context(), &ask, out.Formats, out.Quiet, args)
 			}

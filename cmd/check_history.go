@@ -34,26 +34,38 @@ type historyFlags struct {
 }
 
 // historyFlagNames lists the flags that require --model.
-var historyFlagNames = []string{"initial", "null-read", "failed-cas", "consistency", "anomalies", "linearizable-keys", "sequential-keys", "wfr-keys", "budget", "pictures", "merge", "order", "time-limit", "memory-limit"}
+var historyFlagNames = []string{
+	"initial", "null-read", "failed-cas", "consistency", "anomalies", "linearizable-keys", "sequential-keys",
+	"wfr-keys", "budget", "pictures", "merge", "order", "time-limit", "memory-limit",
+}
 
 func (q *historyFlags) flags(c *cobra.Command) {
 	f := c.Flags()
-	f.StringVar(&q.model, "model", "", "judge history files by this `model` (lab list checkers), or by your own in a .star file")
-	f.StringVar(&q.initial, "initial", "", "the initial `value` of a register, counter, bank, linearizable collection or mutex; "+
-		"{\"x\":0,\"y\":0} for several registers or accounts")
-	f.StringVar(&q.nullRead, "null-read", "", "the meaning of a read of null, `initial|unobserved`: it saw the initial state, or its result was not recorded "+
+	f.StringVar(&q.model, "model", "",
+		"judge history files by this `model` (lab list checkers), or by your own in a .star file")
+	f.StringVar(&q.initial, "initial", "",
+		"the initial `value` of a register, counter, bank, linearizable collection or mutex; "+
+			"{\"x\":0,\"y\":0} for several registers or accounts")
+	f.StringVar(&q.nullRead, "null-read", "", "the meaning of a read of null, `initial|unobserved`: "+
+		"it saw the initial state, or its result was not recorded "+
 		"(default: unobserved for registers and counters; initial for kv, collections and transactions)")
 	f.BoolVar(&q.merge, "merge", false, "read all files as one history, such as the logs of several clients")
 	f.StringVar(&q.order, "order", "", "the source of the real-time order of Jepsen's events, `lines|times` "+
 		"(default: lines, unless the times contradict them or --merge is given)")
-	f.StringVar(&q.failedCAS, "failed-cas", "nothing", "what a failed compare-and-set proves, `nothing|mismatch`; mismatch means that the value differed from the expected one")
-	f.StringSliceVar(&q.consistency, "consistency", nil, "the consistency `models` that transactions must satisfy, by Elle's or Adya's names, such as PL-3 (default: strict-serializable, unless --anomalies is given)")
+	f.StringVar(&q.failedCAS, "failed-cas", "nothing", "what a failed compare-and-set proves, `nothing|mismatch`; "+
+		"mismatch means that the value differed from the expected one")
+	f.StringSliceVar(&q.consistency, "consistency", nil, "the consistency `models` that transactions must satisfy, "+
+		"by Elle's or Adya's names, such as PL-3 (default: strict-serializable, unless --anomalies is given)")
 	f.StringSliceVar(&q.anomalies, "anomalies", nil, "look only for these `anomalies`, and for those that imply them")
-	f.BoolVar(&q.linearizable, "linearizable-keys", false, "assume that each key is linearizable, to infer the order of its versions")
-	f.BoolVar(&q.sequential, "sequential-keys", false, "assume that each key is sequentially consistent, to infer the order of its versions")
-	f.BoolVar(&q.wfr, "wfr-keys", false, "assume that writes follow reads within a transaction, to infer the order of versions")
+	f.BoolVar(&q.linearizable, "linearizable-keys", false,
+		"assume that each key is linearizable, to infer the order of its versions")
+	f.BoolVar(&q.sequential, "sequential-keys", false,
+		"assume that each key is sequentially consistent, to infer the order of its versions")
+	f.BoolVar(&q.wfr, "wfr-keys", false,
+		"assume that writes follow reads within a transaction, to infer the order of versions")
 	f.IntVar(&q.budget, "budget", 0, "the maximum number of search `steps` per object or history (default: 20 million)")
-	f.StringVar(&q.pictures, "pictures", "", "write pictures of failures into this `folder`: .dot and .svg for cycles, HTML for linearizability")
+	f.StringVar(&q.pictures, "pictures", "",
+		"write pictures of failures into this `folder`: .dot and .svg for cycles, HTML for linearizability")
 	q.limits.flags(c)
 	words := func(list []string) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return cobra.FixedCompletions(list, cobra.ShellCompDirectiveNoFileComp)
@@ -76,7 +88,8 @@ func modelNames() []string {
 // starlarkModel loads the user's model from the file that --model names.
 func (q *historyFlags) starlarkModel() (checker.Model, error) {
 	if q.initial != "" || q.nullRead != "" || q.failedCAS != "nothing" {
-		return checker.Model{}, usage.Errorf("--initial, --null-read and --failed-cas do not apply to a Starlark model; its init and step decide")
+		return checker.Model{}, usage.Errorf("--initial, --null-read and --failed-cas do not apply to a Starlark model; " +
+			"its init and step decide")
 	}
 	source, err := labs.ReadFile(q.model)
 	if err != nil {
@@ -99,7 +112,8 @@ func (q *historyFlags) validate() (m checker.Model, question checker.Question, e
 		ok = true
 	}
 	if !ok && txn.KnownModel(q.model) {
-		return m, question, usage.Errorf("%s is a consistency model for transactions: use --model list-append --consistency %s, or the same with --model rw-register", q.model, txn.Plain(q.model))
+		return m, question, usage.Errorf("%s is a consistency model for transactions: use --model list-append "+
+			"--consistency %s, or the same with --model rw-register", q.model, txn.Plain(q.model))
 	}
 	if !ok {
 		return m, question, usage.Errorf("%s", usage.Unknown("model", q.model, modelNames()))
@@ -107,7 +121,8 @@ func (q *historyFlags) validate() (m checker.Model, question checker.Question, e
 	if q.initial != "" {
 		v, err := history.Parse(q.initial)
 		if err != nil {
-			return m, question, usage.Errorf("--initial %s: expected a number, a word, null, or an object such as {\"x\":0,\"y\":0}", q.initial)
+			return m, question, usage.Errorf("--initial %s: expected a number, a word, null, "+
+				"or an object such as {\"x\":0,\"y\":0}", q.initial)
 		}
 		if err := m.Begins(v); err != nil {
 			return m, question, usage.Errorf("--initial %s: %w", q.initial, err)
@@ -125,10 +140,12 @@ func (q *historyFlags) validate() (m checker.Model, question checker.Question, e
 	}
 	transactional := len(q.consistency) > 0 || q.linearizable || q.sequential || q.wfr
 	if transactional && !m.Transactions {
-		return m, question, usage.Errorf("--consistency, --linearizable-keys, --sequential-keys and --wfr-keys are for transactions: list-append or rw-register, not %s", m.Name)
+		return m, question, usage.Errorf("--consistency, --linearizable-keys, "+
+			"--sequential-keys and --wfr-keys are for transactions: list-append or rw-register, not %s", m.Name)
 	}
 	if len(q.anomalies) > 0 && m.Anomalies == nil {
-		return m, question, usage.Errorf("--anomalies: the model %s has no named anomalies; only list-append, rw-register and log do", m.Name)
+		return m, question, usage.Errorf("--anomalies: the model %s has no named anomalies; only list-append, "+
+			"rw-register and log do", m.Name)
 	}
 	for _, name := range q.consistency {
 		if !txn.KnownModel(name) {
@@ -151,7 +168,10 @@ func (q *historyFlags) validate() (m checker.Model, question checker.Question, e
 	}
 	question.Race = true
 	question.NullRead, question.Mismatch, question.Steps = q.nullRead, q.failedCAS == "mismatch", q.budget
-	question.Txn = txn.Options{Models: q.consistency, Anomalies: anomalies, LinearizableKeys: q.linearizable, SequentialKeys: q.sequential, WFRKeys: q.wfr}
+	question.Txn = txn.Options{
+		Models: q.consistency, Anomalies: anomalies, LinearizableKeys: q.linearizable, SequentialKeys: q.sequential,
+		WFRKeys: q.wfr,
+	}
 	return m, question, nil
 }
 
@@ -170,8 +190,8 @@ type historyResult struct {
 	picture func(io.Writer) error // writes the model's own page; nil if it has none
 }
 
-// judgeFiles judges each file, and prints its result as soon as it is known. A file that cannot be read is reported on standard
-// error, and the other files are still judged.
+// judgeFiles judges each file, and prints its result as soon as it is known. A file that cannot be read is reported on
+// standard error, and the other files are still judged.
 func (a *app) judgeFiles(ctx context.Context, q *historyFlags, formats []string, quiet bool, files []string) error {
 	defer debug.SetGCPercent(debug.SetGCPercent(100)) // a history may be large
 	m, question, err := q.validate()
@@ -218,7 +238,8 @@ func (a *app) judgeFiles(ctx context.Context, q *historyFlags, formats []string,
 		}
 	}
 	if len(histories) > 1 && !asJSON && !quiet {
-		line := fmt.Sprintf("%d files: %d pass, %d fail, %d unknown", len(files), count[history.Pass], count[history.Fail], count[history.Undetermined])
+		line := fmt.Sprintf("%d files: %d pass, %d fail, %d unknown",
+			len(files), count[history.Pass], count[history.Fail], count[history.Undetermined])
 		if unreadable > 0 {
 			line += fmt.Sprintf(", %d could not be read", unreadable)
 		}
@@ -235,9 +256,10 @@ func (a *app) judgeFiles(ctx context.Context, q *historyFlags, formats []string,
 	return nil
 }
 
-// judgeHistory judges the history in one or more files or run folders, within the limits. An unreadable or malformed file gives
-// a *usage.Error.
-func (q *historyFlags) judgeHistory(ctx context.Context, m checker.Model, question checker.Question, names []string) (historyResult, error) {
+// judgeHistory judges the history in one or more files or run folders, within the limits. An unreadable or malformed
+// file gives a *usage.Error.
+func (q *historyFlags) judgeHistory(ctx context.Context, m checker.Model, question checker.Question,
+	names []string) (historyResult, error) {
 	var files []*historyInput
 	for _, name := range names {
 		file, err := openHistory(name)
@@ -284,7 +306,8 @@ func (q *historyFlags) judgeHistory(ctx context.Context, m checker.Model, questi
 }
 
 // judge reads and judges a history. If the times of a file contradict its lines, it reads the file again by its times.
-func (q *historyFlags) judge(m checker.Model, question checker.Question, inputs []*historyInput) (r checker.Judgement, err error) {
+func (q *historyFlags) judge(m checker.Model, question checker.Question,
+	inputs []*historyInput) (r checker.Judgement, err error) {
 	defer labs.Recover(&err)
 	files := make([]history.File, len(inputs))
 	for i, in := range inputs {
@@ -327,7 +350,8 @@ func openHistory(name string) (io.ReadCloser, error) {
 	return file, nil
 }
 
-// historyError returns the error for an unreadable file. For a syntax error it gives the file, line, column and expected text.
+// historyError returns the error for an unreadable file. For a syntax error it gives the file, line, column and
+// expected text.
 func historyError(name string, err error) error {
 	if in := (*history.FileError)(nil); errors.As(err, &in) {
 		name, err = in.Name, in.Err

@@ -39,7 +39,8 @@ func (in *historyInput) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// reread returns a reader of the whole file, or nil if the file cannot be read again. The file has been read to its end.
+// reread returns a reader of the whole file, or nil if the file cannot be read again. The file has been read to its
+// end.
 func (in *historyInput) reread() io.Reader {
 	switch {
 	case in.lost:

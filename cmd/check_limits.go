@@ -14,16 +14,18 @@ import (
 	"faultlab/cmd/internal/usage"
 )
 
-// limits bound the time and memory for judging a history file. With them, a verdict that is definite on one machine may be
-// unknown on another. They never apply to the judging of a run.
+// limits bound the time and memory for judging a history file. With them, a verdict that is definite on one machine may
+// be unknown on another. They never apply to the judging of a run.
 type limits struct {
 	time   time.Duration
 	memory size
 }
 
 func (l *limits) flags(c *cobra.Command) {
-	c.Flags().DurationVar(&l.time, "time-limit", 0, "give the verdict unknown after this `time` per history, such as 30s; 0 means no limit")
-	c.Flags().Var(&l.memory, "memory-limit", "give the verdict unknown if memory use exceeds this `size`, such as 2GiB; 0 means no limit")
+	c.Flags().DurationVar(&l.time, "time-limit", 0,
+		"give the verdict unknown after this `time` per history, such as 30s; 0 means no limit")
+	c.Flags().Var(&l.memory, "memory-limit",
+		"give the verdict unknown if memory use exceeds this `size`, such as 2GiB; 0 means no limit")
 }
 
 // check returns an error if a limit is invalid.
@@ -55,8 +57,8 @@ const grace = time.Second
 // memoryPollInterval is the interval at which memory use is checked.
 const memoryPollInterval = 20 * time.Millisecond
 
-// within calls do with a context that ends when a limit is reached or parent ends. If do has not returned within grace after
-// that, within abandons it and returns the context's cause.
+// within calls do with a context that ends when a limit is reached or parent ends. If do has not returned within grace
+// after that, within abandons it and returns the context's cause.
 func (l *limits) within(parent context.Context, do func(ctx context.Context)) error {
 	ctx, stop := context.WithCancelCause(context.WithoutCancel(parent))
 	defer stop(nil)

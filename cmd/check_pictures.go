@@ -15,15 +15,15 @@ import (
 	"faultlab/labs"
 )
 
-// pictures writes the files of lab check --pictures: FILE-ANOMALY-N.dot and FILE-ANOMALY-N.svg for each example that is a cycle,
-// and FILE.html if the model has its own page for a failure.
+// pictures writes the files of lab check --pictures: FILE-ANOMALY-N.dot and FILE-ANOMALY-N.svg for each example that is
+// a cycle, and FILE.html if the model has its own page for a failure.
 type pictures struct {
 	dir   string
 	taken map[string]bool // file name prefixes that are in use
 }
 
-// openPictures creates the folder, so that an error is reported before anything is judged. It returns nil, which draws nothing,
-// if dir is "".
+// openPictures creates the folder, so that an error is reported before anything is judged. It returns nil, which draws
+// nothing, if dir is "".
 func openPictures(dir string) (*pictures, error) {
 	if dir == "" {
 		return nil, nil
@@ -34,7 +34,8 @@ func openPictures(dir string) (*pictures, error) {
 	return &pictures{dir: dir, taken: map[string]bool{}}, nil
 }
 
-// draw writes the pictures of one history. A picture that cannot be rendered is reported on w, and does not affect the verdict.
+// draw writes the pictures of one history. A picture that cannot be rendered is reported on w, and does not affect the
+// verdict.
 func (p *pictures) draw(j historyResult, w io.Writer) error {
 	if p == nil {
 		return nil
@@ -54,7 +55,8 @@ func (p *pictures) draw(j historyResult, w io.Writer) error {
 				continue
 			}
 			base := fmt.Sprintf("%s-%s-%d", name, anomaly, i+1)
-			if err := errors.Join(write(base+".dot", pictureWriter(e.DOT, anomaly)), write(base+".svg", pictureWriter(e.SVG, anomaly))); err != nil {
+			dot, svg := pictureWriter(e.DOT, anomaly), pictureWriter(e.SVG, anomaly)
+			if err := errors.Join(write(base+".dot", dot), write(base+".svg", svg)); err != nil {
 				return err
 			}
 		}
@@ -65,7 +67,8 @@ func (p *pictures) draw(j historyResult, w io.Writer) error {
 	return nil
 }
 
-// name returns the prefix for the pictures of a history file: its base name, with a number if an earlier file had the same name.
+// name returns the prefix for the pictures of a history file: its base name, with a number if an earlier file had the
+// same name.
 func (p *pictures) name(file string) string {
 	if whole, err := filepath.Abs(file); err == nil {
 		file = whole

@@ -1,5 +1,5 @@
-// Package cmd implements the command line: arguments, output and exit statuses. It is the only package that knows every runtime.
-// It makes no decisions about a run; labs, nemesis and the checkers do.
+// Package cmd implements the command line: arguments, output and exit statuses. It is the only package that knows every
+// runtime. It makes no decisions about a run; labs, nemesis and the checkers do.
 //
 // A module with its own labs needs only a one-line main function that calls [Main].
 package cmd
@@ -53,15 +53,16 @@ var statuses = []struct {
 
 // Main runs the command line of this process with these labs, and returns its exit status.
 func Main(labs ...labs.Lab) int {
-	// A run allocates a lot and retains little, so less frequent garbage collection is worth some memory. Above this value,
-	// getting the memory from the OS costs as much time as it saves. There is no memory limit: a long run retains its whole
-	// history, and above a limit the collector would take most of the time.
+	// A run allocates a lot and retains little, so less frequent garbage collection is worth some memory. Above this
+	// value, getting the memory from the OS costs as much time as it saves. There is no memory limit: a long run
+	// retains its whole history, and above a limit the collector would take most of the time.
 	debug.SetGCPercent(250)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process at once
 	a := &app{
-		labs: labs, name: os.Args[0], out: os.Stdout, err: os.Stderr, screen: terminal.ScreenOf(os.Stdout), debug: os.Getenv("LAB_DEBUG") != "",
+		labs: labs, name: os.Args[0], out: os.Stdout, err: os.Stderr, screen: terminal.ScreenOf(os.Stdout),
+		debug:    os.Getenv("LAB_DEBUG") != "",
 		progress: terminal.Is(os.Stderr) || os.Getenv(progressEnv) != "",
 	}
 	return a.run(ctx, os.Args[1:])
@@ -83,7 +84,8 @@ type app struct {
 	verboseList bool // lab list --verbose
 }
 
-// credentials matches the token or password of a server URL that an error quotes, as when it was typed in the wrong place.
+// credentials matches the token or password of a server URL that an error quotes, as when it was typed in the wrong
+// place.
 var credentials = regexp.MustCompile(`\b((?i:nats|tls|wss?)://)[^\s,]+@`)
 
 // run executes the command line, and returns the exit status.
@@ -168,7 +170,8 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 	}
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		if wrong := (*pflag.InvalidValueError)(nil); errors.As(err, &wrong) {
-			return usage.Errorf("--%s %s: expected %s", wrong.GetFlag().Name, wrong.GetValue(), describeType(wrong.GetFlag().Value.Type()))
+			return usage.Errorf("--%s %s: expected %s",
+				wrong.GetFlag().Name, wrong.GetValue(), describeType(wrong.GetFlag().Value.Type()))
 		}
 		if unset := (*pflag.NotExistError)(nil); errors.As(err, &unset) {
 			var names []string
@@ -233,7 +236,8 @@ func atMost(n int, what string) cobra.PositionalArgs {
 	}
 }
 
-// splitListHint returns a hint if a space has split the list of a flag, as in --nemesis kill, pause. Otherwise it returns "".
+// splitListHint returns a hint if a space has split the list of a flag, as in --nemesis kill, pause. Otherwise it
+// returns "".
 func splitListHint(c *cobra.Command) (why string) {
 	c.Flags().Visit(func(f *pflag.Flag) {
 		if value := strings.Trim(f.Value.String(), "[]"); strings.HasSuffix(value, ",") {

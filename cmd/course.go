@@ -47,12 +47,14 @@ Actions are included. You may change all of it.`,
 			_, err := fmt.Fprintf(a.out, "Read %s for the contents and how to hand them out.\n"+
 				"Try grading a solution: %s grade %s --submission %s --public --trust\n"+
 				"Do not give %s or %s to students.\n",
-				in("README.md"), a.name, in("go/1-echo/assignment.yaml"), in("solutions/1-echo"), in("solutions"), in("autograders"))
+				in("README.md"), a.name, in("go/1-echo/assignment.yaml"), in("solutions/1-echo"), in("solutions"),
+				in("autograders"))
 			return err
 		},
 	}
 	c.Flags().StringVar(&o.Consensus, "consensus", course.ConsensusLibrary,
-		"`how` students get consensus in the projects: library (Raft in the starter), service (a log that lab runs) or none")
+		"`how` students get consensus in the projects: library (Raft in the starter), "+
+			"service (a log that lab runs) or none")
 	c.RegisterFlagCompletionFunc("consensus", cobra.FixedCompletions(consensusModes, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }

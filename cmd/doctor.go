@@ -131,7 +131,8 @@ func (a *app) examine(ctx context.Context, p nodeRuntime) runtimeSupport {
 		case k.OnlyGo && f.GoPrograms == nil:
 			continue
 		case k.OnlyGo:
-			f.Faults = append(f.Faults, support{Name: k.Name, Can: f.GoPrograms.Can, Why: "only for Go programs from lab build"})
+			f.Faults = append(f.Faults,
+				support{Name: k.Name, Can: f.GoPrograms.Can, Why: "only for Go programs from lab build"})
 			continue
 		case !k.Works(p.kind):
 			one = support{Name: k.Name, Why: "this runtime does not support it"}
@@ -155,7 +156,8 @@ func (a *app) examine(ctx context.Context, p nodeRuntime) runtimeSupport {
 	return f
 }
 
-// linkEffect returns the effect of a kind of fault on links between nodes. It uses the first form that affects such a link.
+// linkEffect returns the effect of a kind of fault on links between nodes. It uses the first form that affects such a
+// link.
 func (a *app) linkEffect(k nemesis.Kind) (q nodes.Quality) {
 	if len(a.labs) == 0 {
 		return q
@@ -212,7 +214,8 @@ func checkDocker(ctx context.Context) (about string, refuses func(nodes.Quality)
 	}
 	about += fmt.Sprintf("; a test container took %.1f s", m.Took.Seconds())
 	if m.Kernel.NoSyncfs {
-		about += "; syncfs and sync do not make data durable for images and databases here: that needs loop devices and a recent Linux (6.18 works)"
+		about += "; syncfs and sync do not make data durable for images and databases here: " +
+			"that needs loop devices and a recent Linux (6.18 works)"
 	}
 	if !m.Kernel.Power {
 		about += "; power loss and disk faults are unavailable for images and databases: " + docker.PowerFix + " (" + m.Kernel.NoPower + ")"

@@ -59,7 +59,8 @@ func withStatus(err error) error {
 		return &statusError{Usage, client}
 	}
 	switch {
-	case errors.As(err, new(*labs.Invalid)), errors.As(err, new(*docker.BadImage)), errors.As(err, new(*process.Unrunnable)):
+	case errors.As(err, new(*labs.Invalid)), errors.As(err, new(*docker.BadImage)),
+		errors.As(err, new(*process.Unrunnable)):
 		return &statusError{Usage, err}
 	case errors.As(err, new(*labs.Unsupported)), errors.As(err, new(*docker.Cannot)), errors.As(err, new(*process.Cannot)),
 		errors.As(err, new(*gosim.UnavailableError)):

@@ -37,7 +37,7 @@ func failedRunOfSet(dir string) (string, error) {
 	}
 	failed := slices.DeleteFunc(set.Runs, func(l labs.Line) bool { return l.Verdict != history.Fail })
 	if len(failed) == 0 {
-		return "", usage.Errorf("no run of the set %s failed; name the folder of one run to get its diagram", dir)
+		return "", usage.Errorf("no run in %s failed; name the folder of one run to get its diagram", dir)
 	}
 	for _, l := range failed {
 		// Runs are kept beside their set. The recorded path is relative to where lab ran, and the store may have moved.
@@ -46,10 +46,12 @@ func failedRunOfSet(dir string) (string, error) {
 			return folder, nil
 		}
 	}
-	return "", usage.Errorf("no failed run of the set %s has a run folder beside it; run seed %d again", dir, failed[0].Seed)
+	return "",
+		usage.Errorf("the folders of the failed runs in %s are missing; run seed %d again", dir, failed[0].Seed)
 }
 
-// sameHistory reports whether two runs have the same faults and operations, so that a story of one is true of the other.
+// sameHistory reports whether two runs have the same faults and operations, so that a story of one is true of the
+// other.
 func sameHistory(a, b *labs.Run) bool {
 	return len(a.Schedule) == len(b.Schedule) && slices.EqualFunc(a.History.Ops, b.History.Ops, func(a, b history.Op) bool {
 		return a.Client == b.Client && a.Node == b.Node && a.Call == b.Call && a.Return == b.Return && a.Outcome == b.Outcome

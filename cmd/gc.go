@@ -10,13 +10,13 @@ import (
 // headroom is how far the heap of a set of runs may grow beyond the peak live heap, in percent.
 const headroom = 260
 
-// paceGC tunes the garbage collector for a set of runs, until stop is called. It bases the heap goal on the peak live heap of
-// earlier runs. The live heap grows from nearly zero in each run, so the default pacing would collect often early in a run,
-// return memory to the OS, and request it again a moment later.
+// paceGC tunes the garbage collector for a set of runs, until stop is called. It bases the heap goal on the peak live
+// heap of earlier runs. The live heap grows from nearly zero in each run, so the default pacing would collect often
+// early in a run, return memory to the OS, and request it again a moment later.
 //
-// The caller calls ended after each run. On one processor almost nothing is live at that point and a collection is cheap, so
-// pace starts one if it would be due during the next run. On several processors another run is always in progress, and this
-// would cost more than it saves.
+// The caller calls ended after each run. On one processor almost nothing is live at that point and a collection is
+// cheap, so pace starts one if it would be due during the next run. On several processors another run is always in
+// progress, and this would cost more than it saves.
 func paceGC() (ended, stop func()) {
 	ends, done, over := make(chan struct{}, 1), make(chan struct{}), make(chan struct{})
 	before := debug.SetGCPercent(headroom)

@@ -68,23 +68,30 @@ a point.`,
 		RunE: func(c *cobra.Command, args []string) error { return a.doGrade(c, args[0], f) },
 	}
 	flags := c.Flags()
-	flags.StringArrayVar(&f.submission, "submission", []string{"."}, "the `folder`, archive or file to grade; repeat the flag for several files")
-	flags.StringVar(&f.all, "all", "", "grade every submission in this `folder`, or in a zip file from Moodle, Canvas or Gradescope")
+	flags.StringArrayVar(&f.submission, "submission", []string{"."},
+		"the `folder`, archive or file to grade; repeat the flag for several files")
+	flags.StringVar(&f.all, "all", "",
+		"grade every submission in this `folder`, or in a zip file from Moodle, Canvas or Gradescope")
 	flags.StringVar(&f.to, "to", "grades", "with --all, the `folder` for the gradebook and a page for each student")
 	flags.IntVar(&f.jobs, "jobs", max(1, runtime.NumCPU()), "with --all, how many submissions are graded at a time")
-	flags.StringVar(&f.student, "student", "", "the `name` from which secret seeds are derived, or Gradescope's submission_metadata.json")
+	flags.StringVar(&f.student, "student", "",
+		"the `name` from which secret seeds are derived, or Gradescope's submission_metadata.json")
 	flags.StringVar(&f.key, "key", "", "the `file` with the key of secret seeds")
 	flags.BoolVar(&f.public, "public", false, "run only the public seeds, as students do")
 	flags.BoolVar(&f.trust, "trust", false, "build and run submissions with your own permissions, without isolation")
-	flags.BoolVar(&f.check, "check", false, "check that all points can be earned and, with --submission, that this solution earns them")
-	flags.BoolVar(&f.anyVersion, "any-version", false, "grade even if the assignment's lab-version names another version of lab")
+	flags.BoolVar(&f.check, "check", false,
+		"check that all points can be earned and, with --submission, that this solution earns them")
+	flags.BoolVar(&f.anyVersion, "any-version", false,
+		"grade even if the assignment's lab-version names another version of lab")
 	flags.BoolVar(&f.warm, "warm", false, "only fill the build caches, as for the image of a grading platform")
 	flags.BoolVar(&f.quiet, "quiet", false, "print no progress, and the grade in one line")
 	flags.BoolVar(&f.inClass, "in-class", false, "skip the checks of the assignment, which --all has done")
 	flags.MarkHidden("in-class")
 	names := grading.Formats()
-	flags.StringArrayVar(&f.formats, "format", nil, "how a grade is printed: "+strings.Join(names, ", ")+"; `FORMAT=FILE` rewrites a file after each task; may be repeated")
-	c.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace))
+	flags.StringArrayVar(&f.formats, "format", nil, "how a grade is printed: "+strings.Join(names, ", ")+
+		"; `FORMAT=FILE` rewrites a file after each task; may be repeated")
+	c.RegisterFlagCompletionFunc("format",
+		cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace))
 	return c
 }
 
@@ -140,7 +147,8 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 	if f.check {
 		for _, name := range []string{"all", "format", "key", "public", "student", "warm"} {
 			if c.Flags().Changed(name) {
-				return usage.Errorf("--check cannot be combined with --%s: it gives no grade, and picks its own seeds", name)
+				return usage.Errorf("--check cannot be combined with --%s: it gives no grade, and picks its own seeds",
+					name)
 			}
 		}
 		return m.checkAssignment(c.Context(), c.Flags().Changed("submission"))
@@ -159,7 +167,8 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 	}
 	if f.all != "" {
 		if c.Flags().Changed("submission") || f.student != "" || len(f.formats) > 0 {
-			return usage.Errorf("--all cannot be used with --submission, --student or --format: it finds the submissions and names, and writes a gradebook")
+			return usage.Errorf("--all cannot be used with --submission, --student or --format: " +
+				"it finds the submissions and names, and writes a gradebook")
 		}
 		return m.gradeClass(c.Context())
 	}
@@ -202,7 +211,8 @@ func (f gradeFlags) readKey(a *grade.Assignment) ([]byte, error) {
 		from = "--key " + f.key
 	}
 	if len(text) == 0 {
-		return nil, usage.Errorf("this assignment has secret seeds, which need a key: name the key's file with --key, or set %s; to run only the public seeds, as students do, use --public", gradeKeyEnv)
+		return nil, usage.Errorf("this assignment has secret seeds, which need a key: name the key's file with "+
+			"--key, or set %s; to run only the public seeds, as students do, use --public", gradeKeyEnv)
 	}
 	key, err := grade.Key(text)
 	if err != nil {
@@ -226,8 +236,8 @@ func readSmall(path string) ([]byte, error) {
 	return text, err
 }
 
-// studentOf returns the student's name for the value of --student. For Gradescope's submission_metadata.json, it returns all
-// users in the file, joined by commas.
+// studentOf returns the student's name for the value of --student. For Gradescope's submission_metadata.json, it
+// returns all users in the file, joined by commas.
 func studentOf(name string) (string, error) {
 	if !strings.HasSuffix(strings.ToLower(name), ".json") {
 		return name, nil

@@ -22,7 +22,8 @@ func (m *grader) checkVersion() error {
 	}
 	mismatch := fmt.Sprintf("%s requires lab %s, and this is lab %s", m.path, m.assignment.LabVersion, versionID())
 	if !m.anyVersion {
-		return usage.Errorf("%s\nUse that version, or pass --any-version to grade with this one; the points may differ.", mismatch)
+		return usage.Errorf("%s\nUse that version, or pass --any-version to grade with this one; "+
+			"the points may differ.", mismatch)
 	}
 	fmt.Fprintf(m.err, "lab: warning: %s; the points may differ\n", mismatch)
 	return nil

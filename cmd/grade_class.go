@@ -58,7 +58,9 @@ func (m *grader) childCommand(ctx context.Context, s grade.Submission, jsonPath,
 	if err != nil {
 		return nil, err
 	}
-	args := []string{"grade", m.path, "--in-class", "--quiet", "--format", "json=" + jsonPath, "--format", "html=" + htmlPath}
+	args := []string{
+		"grade", m.path, "--in-class", "--quiet", "--format", "json=" + jsonPath, "--format", "html=" + htmlPath,
+	}
 	for _, p := range s.Paths {
 		args = append(args, "--submission", p)
 	}

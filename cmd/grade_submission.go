@@ -97,7 +97,8 @@ func (m *grader) build(ctx context.Context, b *grade.Build, box, root string) (p
 			hidden = append(hidden, m.key)
 		}
 		if cell, err = process.NewCell(hidden...); err != nil {
-			return p, "", fmt.Errorf("%w; run lab as root in a dedicated container, or pass --trust to build and run submissions with your own permissions", err)
+			return p, "", fmt.Errorf("%w; run lab as root in a dedicated container, "+
+				"or pass --trust to build and run submissions with your own permissions", err)
 		}
 		os.Setenv("PATH", cell.Path())
 		warm, err := m.warmCache(ctx, b)
@@ -118,12 +119,12 @@ func (m *grader) build(ctx context.Context, b *grade.Build, box, root string) (p
 	return chooseRuntime(command, cell)
 }
 
-// buildEnv is the environment of builds, in addition to the assignment's own. There is no network, and GOPROXY=off makes Go fail
-// sooner.
+// buildEnv is the environment of builds, in addition to the assignment's own. There is no network, and GOPROXY=off
+// makes Go fail sooner.
 var buildEnv = []string{"LANG=C.UTF-8", "GOPROXY=off", "GOTOOLCHAIN=local", "GOFLAGS=-buildvcs=false"}
 
-// chooseRuntime chooses the runtime of a built program: the simulator for WebAssembly and for output of lab build, and otherwise
-// sandboxed processes. If the program cannot run, why has the reason.
+// chooseRuntime chooses the runtime of a built program: the simulator for WebAssembly and for output of lab build, and
+// otherwise sandboxed processes. If the program cannot run, why has the reason.
 func chooseRuntime(command []string, cell *process.Cell) (p grade.Program, why string, err error) {
 	p.Command = command
 	if guest.IsProgram(command[0]) {
@@ -145,7 +146,8 @@ func chooseRuntime(command []string, cell *process.Cell) (p grade.Program, why s
 	}
 	if gosim.IsProgram(command[0]) {
 		if cell != nil { // such a program confines itself, and a forged one would not
-			return p, "a program from lab build is graded only with --trust; build it with go build, or for WebAssembly", nil
+			return p,
+				"a program from lab build is graded only with --trust; build it with go build, or for WebAssembly", nil
 		}
 		if err := gosim.Check(command[0]); err != nil {
 			return p, strings.ReplaceAll(err.Error(), command[0], filepath.Base(command[0])), nil
@@ -175,7 +177,8 @@ func (m *grader) repeatCommand(b *grade.Build, o labs.Options, seeds int) string
 	a := *m.app
 	a.name = a.program()
 	f := runFlags{
-		nemesis: o.Nemesis, on: o.On, bin: b.Program[0], args: b.Program[1:], seed: o.Seed, seeds: seeds, time: o.Time, calm: o.Calm, rate: o.Rate,
+		nemesis: o.Nemesis, on: o.On, bin: b.Program[0], args: b.Program[1:], seed: o.Seed, seeds: seeds, time: o.Time,
+		calm: o.Calm, rate: o.Rate,
 		clients: o.Clients, nodes: o.Nodes, consistency: o.Consistency, diskModel: o.DiskModel,
 	}
 	if o.Availability > 0 {
@@ -205,7 +208,8 @@ func (m *grader) hunt(ctx context.Context, g *grade.Grader, root string) (*grade
 		plan, err = nemesis.ReadPlan(file)
 		file.Close()
 		if err != nil {
-			return g.Nothing("nothing was graded: " + strings.ReplaceAll(err.Error(), root+string(filepath.Separator), "")), nil
+			why := strings.ReplaceAll(err.Error(), root+string(filepath.Separator), "")
+			return g.Nothing("nothing was graded: " + why), nil
 		}
 		found = true
 		break

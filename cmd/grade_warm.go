@@ -24,8 +24,9 @@ func (m *grader) warmCaches(ctx context.Context) error {
 	return nil
 }
 
-// warmCache returns a home directory for builds, with tool caches that the assignment's warm command has filled. The directory is
-// created once, and reused until the tool or the command changes. warmCache returns "" if there is no warm command.
+// warmCache returns a home directory for builds, with tool caches that the assignment's warm command has filled. The
+// directory is created once, and reused until the tool or the command changes. warmCache returns "" if there is no warm
+// command.
 func (m *grader) warmCache(ctx context.Context, b *grade.Build) (string, error) {
 	if len(b.Warm) == 0 {
 		return "", nil
@@ -63,7 +64,10 @@ func (m *grader) warmCache(ctx context.Context, b *grade.Build) (string, error) 
 		return "", err
 	}
 	defer os.RemoveAll(empty)
-	env := []string{"HOME=" + tmp, "TMPDIR=" + empty, "XDG_CACHE_HOME=", "GOCACHE=", "GOMODCACHE=", "GOPATH=", "GOFLAGS=-buildvcs=false"}
+	env := []string{
+		"HOME=" + tmp, "TMPDIR=" + empty, "XDG_CACHE_HOME=", "GOCACHE=", "GOMODCACHE=", "GOPATH=",
+		"GOFLAGS=-buildvcs=false",
+	}
 	for name, value := range b.Env {
 		env = append(env, name+"="+value)
 	}

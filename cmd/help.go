@@ -93,9 +93,9 @@ func defaultOf(f *pflag.Flag) string {
 	}
 }
 
-// examples returns a command's examples with the names of this program's labs filled in. LAB is the first lab with built-in
-// nodes, BUG is one of its known bugs, PROGRAMS is a lab for external programs, and SERVER is a lab of an installed server. An
-// example is omitted if the program has no value for one of its placeholders.
+// examples returns a command's examples with the names of this program's labs filled in. LAB is the first lab with
+// built-in nodes, BUG is one of its known bugs, PROGRAMS is a lab for external programs, and SERVER is a lab of an
+// installed server. An example is omitted if the program has no value for one of its placeholders.
 func (a *app) examples(text string) (lines []string) {
 	names := map[string]string{"LAB": "", "BUG": "", "PROGRAMS": "", "SERVER": ""}
 	for _, l := range a.labs {

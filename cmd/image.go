@@ -38,7 +38,8 @@ accounts and configuration, but none of this machine's data, login accounts or p
 		RunE: func(c *cobra.Command, args []string) error {
 			if c.Flags().Changed("package") {
 				if len(args) > 0 || r.From != "" || r.User != "" {
-					return usage.Errorf("--package takes no server, program, --from or --user; separate packages with commas")
+					return usage.Errorf("--package takes no server, program, --from or --user; " +
+						"separate packages with commas")
 				}
 				r.Packages = strings.Fields(strings.ToLower(strings.Join(r.Packages, " ")))
 				if len(r.Packages) == 0 {

@@ -41,7 +41,8 @@ settings go into an override file, or are printed for you to add.`,
 	}
 	c.Flags().StringVar(&o.Workload, "workload", "",
 		"the operations of the client: a `NAME` such as set, bank or queue, or a .star file (default lin-kv)")
-	c.Flags().StringVar(&o.Client, "client", "", "the `LANGUAGE` of the client: python or go (default python; go in a Go module)")
+	c.Flags().StringVar(&o.Client, "client", "",
+		"the `LANGUAGE` of the client: python or go (default python; go in a Go module)")
 	c.Flags().StringVar(&o.Example, "example", "", "copy the example `NAME`: "+strings.Join(examples.Names(), ", "))
 	return c
 }

@@ -19,11 +19,14 @@ import (
 
 // checkers describes the checkers of guarantees, for lab list.
 var checkers = []terminal.Entry{
-	{Name: "linearizable", About: "some sequential order of the operations on each object explains every reply and respects real time"},
-	{Name: "isolation", About: "transactions have no forbidden dependency cycles (G0, G1, G-single, G2), with or without real-time order"},
+	{Name: "linearizable",
+		About: "some sequential order of the operations on each object explains every reply and respects real time"},
+	{Name: "isolation", About: "transactions have no forbidden dependency cycles (G0, G1, G-single, G2), " +
+		"with or without real-time order"},
 	{Name: "atomic", About: "either all appends of a transaction are visible, or none are"},
 	{Name: "durable", About: "every acknowledged write appears in the final reads"},
-	{Name: "outcomes", About: "a failed transaction is never visible; one with an unknown outcome is consistently either applied or not"},
+	{Name: "outcomes", About: "a failed transaction is never visible; " +
+		"one with an unknown outcome is consistently either applied or not"},
 	{Name: "duplicates", About: "a transaction is applied at most once"},
 	{Name: "bank", About: "transfers neither create nor destroy money, and no account falls below its limit"},
 	{Name: "invariant", About: "a predicate over several registers holds whenever they are read together"},
@@ -33,7 +36,8 @@ var checkers = []terminal.Entry{
 	{Name: "epochs", About: "each epoch has one owner, and no action under a lower epoch follows a fence"},
 	{Name: "monotonic", About: "observed numbers, such as cursors and watermarks, never decrease"},
 	{Name: "locks", About: "a prepared transaction blocks other transactions only for a bounded time"},
-	{Name: "once", About: "acknowledged operations take effect exactly once, unknown ones at most once, and failed ones never"},
+	{Name: "once",
+		About: "acknowledged operations take effect exactly once, unknown ones at most once, and failed ones never"},
 	{Name: "unique", About: "no id is issued twice"},
 	{Name: "set", About: "the final read has every acknowledged element, and no element that was never added"},
 	{Name: "set-full", About: "once an element is known to be in the set, every later read includes it"},
@@ -46,7 +50,8 @@ var checkers = []terminal.Entry{
 	{Name: "limit", About: "a running count, such as the attempts to deploy a failing version, stays within its limit"},
 	{Name: "availability", About: "under tolerated faults, enough operations succeed, and the longest outage is bounded"},
 	{Name: "latency", About: "under the faults that a guarantee names, latency stays within its bound"},
-	{Name: "calm", About: "while no fault is active, latency and the number of messages between nodes stay within their bounds"},
+	{Name: "calm",
+		About: "while no fault is active, latency and the number of messages between nodes stay within their bounds"},
 	{Name: "recovery", About: "operations succeed everywhere within a bounded time after the last fault is healed"},
 }
 
@@ -100,7 +105,8 @@ var lists = []struct {
 			rows = append(rows, terminal.Entry{Name: o.Kind + ":" + o.Name, About: o.About})
 		}
 		p.Entries(rows)
-		p.Paragraph("Every fault also takes for=, its duration, and hard=, its intensity as a percentage of the randomly chosen one. Example: pause:one:for=4s")
+		p.Paragraph("Every fault also takes for=, its duration, and hard=, " +
+			"its intensity as a percentage of the randomly chosen one. Example: pause:one:for=4s")
 	}},
 	{"checkers", func(_ *app, p *terminal.Printer) {
 		p.Entries(checkers)
@@ -113,7 +119,8 @@ var lists = []struct {
 		p.Entries(rows)
 		p.Line("")
 		p.Paragraph("Models for lab check --consistency, strongest first: " + strings.Join(txn.Models(), ", ") +
-			". Elle's and Adya's other names, such as PL-3, also work. The models causal and prefix include the order of each process; causal-cerone and prefix-cerone do not.")
+			". Elle's and Adya's other names, such as PL-3, also work. The models causal and prefix include the " +
+			"order of each process; causal-cerone and prefix-cerone do not.")
 	}},
 	{"bugs", (*app).listBugs},
 }
@@ -139,7 +146,8 @@ func (a *app) listLabs(p *terminal.Printer) {
 			}
 		}
 		for _, audit := range l.Audits {
-			rows = append(rows, terminal.Entry{Name: "  " + audit.ID + " " + audit.Name, About: audit.Statement + " (lab check RUN checks this on the saved disks.)"})
+			rows = append(rows, terminal.Entry{Name: "  " + audit.ID + " " + audit.Name,
+				About: audit.Statement + " (lab check RUN checks this on the saved disks.)"})
 		}
 		p.Entries(rows)
 		a.listChecks(p, l, checks)
@@ -186,7 +194,8 @@ func (a *app) listBugs(p *terminal.Printer) {
 			if b.Set != "" {
 				how += "; the bug sets " + strings.ReplaceAll(b.Set, ",", ", ")
 			}
-			rows = append(rows, terminal.Entry{Name: b.Name, About: fmt.Sprintf("%s; violates %s (%s)", strings.TrimSuffix(b.About, "."), strings.Join(b.Refutes, ", "), how)})
+			rows = append(rows, terminal.Entry{Name: b.Name, About: fmt.Sprintf("%s; violates %s (%s)",
+				strings.TrimSuffix(b.About, "."), strings.Join(b.Refutes, ", "), how)})
 		}
 		p.Entries(rows)
 	}

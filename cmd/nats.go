@@ -38,7 +38,10 @@ its state across restarts.`,
 			if err := os.MkdirAll(dir, 0o777); err != nil {
 				return usage.Errorf("--dir %s: %w", dir, usage.Cause(err))
 			}
-			o := &server.Options{ServerName: "lab", Host: host, Port: number, JetStream: true, StoreDir: dir, Authorization: token, NoSigs: true, DisableJetStreamBanner: true}
+			o := &server.Options{
+				ServerName: "lab", Host: host, Port: number, JetStream: true, StoreDir: dir, Authorization: token,
+				NoSigs: true, DisableJetStreamBanner: true,
+			}
 			s, err := server.NewServer(o)
 			if err != nil {
 				return usage.Errorf("cannot create the NATS server: %w", err)
@@ -49,7 +52,10 @@ its state across restarts.`,
 				s.WaitForShutdown()
 			}()
 			if !s.ReadyForConnections(10*time.Second) || !s.JetStreamEnabled() {
-				return &statusError{Cannot, fmt.Errorf("cannot start a NATS server on %s with its files in %s: is another one already running?", listen, dir)}
+				return &statusError{
+					Cannot, fmt.Errorf("cannot start a NATS server on %s with its files in %s: "+
+						"is another one already running?", listen, dir),
+				}
 			}
 			if warning := openWarning(s.Addr(), token); warning != "" {
 				fmt.Fprintf(a.err, "lab: warning: %s\n", warning)
@@ -61,7 +67,8 @@ its state across restarts.`,
 	}
 	c.Flags().StringVar(&listen, "listen", "127.0.0.1:4222", "the `address` to listen on")
 	c.Flags().StringVar(&dir, "dir", filepath.Join(defaultStore, ".nats"), "the `folder` for the server's files")
-	c.Flags().StringVar(&token, "token", "", "require clients to connect as nats://`TOKEN`@HOST:4222; without a token, anyone who can reach the address can use the server")
+	c.Flags().StringVar(&token, "token", "", "require clients to connect as nats://`TOKEN`@HOST:4222; "+
+		"without a token, anyone who can reach the address can use the server")
 	return c
 }
 

@@ -56,9 +56,12 @@ writable); 254 bad arguments.`,
 		RunE:      func(c *cobra.Command, args []string) error { return a.node(c.Context(), args[0], o) },
 	}
 	f := c.Flags()
-	f.StringVar(&o.listen, "listen", os.Getenv("LAB_LISTEN"), "the `HOST:PORT` to listen on; gossip uses the next port (default: $LAB_LISTEN, or 127.0.0.1:7000)")
-	f.StringVar(&o.data, "data", os.Getenv("LAB_DATA"), "the `folder` for the node's disk (default: $LAB_DATA, or a temporary folder)")
-	f.BoolVar(&o.stdio, "stdio", false, "exchange all messages, including those between nodes, over standard input and output instead of TCP")
+	f.StringVar(&o.listen, "listen", os.Getenv("LAB_LISTEN"),
+		"the `HOST:PORT` to listen on; gossip uses the next port (default: $LAB_LISTEN, or 127.0.0.1:7000)")
+	f.StringVar(&o.data, "data", os.Getenv("LAB_DATA"),
+		"the `folder` for the node's disk (default: $LAB_DATA, or a temporary folder)")
+	f.BoolVar(&o.stdio, "stdio", false,
+		"exchange all messages, including those between nodes, over standard input and output instead of TCP")
 	return c
 }
 
@@ -81,7 +84,8 @@ func (a *app) system(name string) (nodes.System, error) {
 			continue
 		}
 		if l.System.New == nil {
-			return nodes.System{}, usage.Errorf("system %s has no built-in node; test your own with lab run %s --bin PROGRAM", name, l.Name)
+			return nodes.System{}, usage.Errorf("system %s has no built-in node; "+
+				"test your own with lab run %s --bin PROGRAM", name, l.Name)
 		}
 		return l.System, nil
 	}

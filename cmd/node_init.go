@@ -17,7 +17,8 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// nodeInitCommand returns the command that sends init to nodes that lab did not start, such as those of docker/compose.yaml.
+// nodeInitCommand returns the command that sends init to nodes that lab did not start, such as those of
+// docker/compose.yaml.
 func (a *app) nodeInitCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:    "node-init LAB ID=HOST:PORT...",
@@ -45,7 +46,8 @@ func (a *app) nodeInitCommand() *cobra.Command {
 			defer cancel()
 			for _, id := range topology.IDs() {
 				if addresses[id] == "" {
-					return usage.Errorf("no address given for %s: a %d-node cluster of %s has the nodes %v", id, len(addresses), lab.Name, topology.IDs())
+					return usage.Errorf("no address given for %s: a %d-node cluster of %s has the nodes %v",
+						id, len(addresses), lab.Name, topology.IDs())
 				}
 				init := host.Init{NodeID: id, NodeIDs: topology.IDs(), Topology: &topology, Addresses: addresses, Seed: 1}
 				for {

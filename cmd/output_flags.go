@@ -11,9 +11,11 @@ import (
 // outputFlags adds --format and --quiet to a command.
 func outputFlags(c *cobra.Command, o *output.Writer) {
 	names := output.Names()
-	c.Flags().StringArrayVar(&o.Formats, "format", nil, "how results are printed: "+strings.Join(names, ", ")+"; `FORMAT=FILE` writes a file; may be given more than once")
+	c.Flags().StringArrayVar(&o.Formats, "format", nil, "how results are printed: "+strings.Join(names, ", ")+
+		"; `FORMAT=FILE` writes a file; may be given more than once")
 	c.Flags().BoolVar(&o.Quiet, "quiet", false, "print no progress, and the result in one line")
-	c.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace))
+	c.RegisterFlagCompletionFunc("format",
+		cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace))
 }
 
 // verboseOutputFlags is like outputFlags, and also adds --verbose.

@@ -32,7 +32,8 @@ are generated from the types by which lab checks the replies of your nodes.`,
 			}
 			switch {
 			case len(lab.Protocol) == 0:
-				return usage.Errorf("lab %s declares no protocol for external nodes (lab list %[1]s describes the lab)", lab.Name)
+				return usage.Errorf("lab %s declares no protocol for external nodes (lab list %[1]s describes the lab)",
+					lab.Name)
 			case schema:
 				_, err = a.out.Write(lab.ProtocolSchema())
 			default:

@@ -159,7 +159,8 @@ func (f *regressFlags) overridesFor(r *regressionRun, overrides map[string]strin
 }
 
 // checkedRegression reads a regression file, and refuses it if its flags or its faults cannot work.
-func (a *app) checkedRegression(ctx context.Context, name string, overrides map[string]string, f *regressFlags) (*regressionRun, error) {
+func (a *app) checkedRegression(ctx context.Context, name string, overrides map[string]string,
+	f *regressFlags) (*regressionRun, error) {
 	named := func(err error) error { return &statusError{exitStatus(err), fmt.Errorf("%s: %w", name, err)} }
 	r := &regressionRun{}
 	if err := interruptible(ctx, func() (err error) { r.File, err = regression.Read(name); return err }); err != nil {

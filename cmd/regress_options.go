@@ -19,7 +19,10 @@ type regressionRun struct {
 }
 
 // regressionFlags are the flags of lab run that a regression may have, in the order in which they are written.
-var regressionFlags = []string{"seed", "seeds", "time", "calm", "rate", "clients", "nodes", "on", "bin", "image", "set", "knobs", "bug", "nemesis", "vary", "beyond", "consistency", "availability", "disk-model", "check", "workload", "timeout", "profile"}
+var regressionFlags = []string{
+	"seed", "seeds", "time", "calm", "rate", "clients", "nodes", "on", "bin", "image", "set", "knobs", "bug", "nemesis",
+	"vary", "beyond", "consistency", "availability", "disk-model", "check", "workload", "timeout", "profile",
+}
 
 // flags returns the flags of lab run that the file gives. The flags in overrides take precedence.
 func (r *regressionRun) flags(a *app, overrides map[string]string) (*cobra.Command, *runFlags, error) {
@@ -33,7 +36,8 @@ func (r *regressionRun) flags(a *app, overrides map[string]string) (*cobra.Comma
 			return usage.Errorf("run: %s", usage.Unknown("flag", flag, regressionFlags))
 		}
 		if err := c.Flags().Set(flag, value); err != nil {
-			return usage.Errorf("run: %s: expected %s, not %q", flag, describeType(c.Flags().Lookup(flag).Value.Type()), value)
+			return usage.Errorf("run: %s: expected %s, not %q",
+				flag, describeType(c.Flags().Lookup(flag).Value.Type()), value)
 		}
 		return nil
 	}
@@ -53,9 +57,10 @@ func (r *regressionRun) flags(a *app, overrides map[string]string) (*cobra.Comma
 	return c, f, nil
 }
 
-// options returns the lab and options that lab run would derive from the file, with the overrides applied. A compose file
-// must have been loaded.
-func (r *regressionRun) options(a *app, name string, overrides map[string]string) (lab labs.Lab, o labs.Options, f runFlags, err error) {
+// options returns the lab and options that lab run would derive from the file, with the overrides applied. A compose
+// file must have been loaded.
+func (r *regressionRun) options(a *app, name string,
+	overrides map[string]string) (lab labs.Lab, o labs.Options, f runFlags, err error) {
 	fail := func(err error) (labs.Lab, labs.Options, runFlags, error) {
 		return lab, o, f, &statusError{exitStatus(err), fmt.Errorf("%s: %w", name, err)}
 	}
@@ -100,7 +105,8 @@ func (r *regressionRun) options(a *app, name string, overrides map[string]string
 }
 
 // loadCompose loads the compose files that the regression in the file name refers to.
-func (r *regressionRun) loadCompose(ctx context.Context, a *app, name string, overrides map[string]string, f *regressFlags) error {
+func (r *regressionRun) loadCompose(ctx context.Context, a *app, name string, overrides map[string]string,
+	f *regressFlags) error {
 	if err := permitCommand("the regression", r.Args, f.hostAccess); err != nil {
 		return err
 	}

@@ -132,7 +132,8 @@ func (a *app) prepareReplay(ctx context.Context, dir, build string, f replayFlag
 	program := r.options.Program
 	if len(program) > 0 {
 		if r.runtime.program == nil {
-			return nil, usage.Errorf("cannot replay %s: it used --bin, which the runtime %s does not support", dir, r.runtime.name)
+			return nil, usage.Errorf("cannot replay %s: it used --bin, which the runtime %s does not support",
+				dir, r.runtime.name)
 		}
 		if err := r.runtime.runnable(program[0]); err != nil {
 			return nil, usage.Errorf("%s: its program can no longer be run: %w", dir, err)
@@ -176,7 +177,9 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 	case f.debug.stops && run.Stopped:
 		return errInterrupted()
 	case f.debug.stops:
-		return &statusError{Unknown, fmt.Errorf("--stop-at %s: the replay diverged and ended at %s", f.debug.stopAt, run.History.End)}
+		return &statusError{
+			Unknown, fmt.Errorf("--stop-at %s: the replay diverged and ended at %s", f.debug.stopAt, run.History.End),
+		}
 	}
 	folder, err := st.Save(run, lab)
 	if err != nil {

@@ -81,7 +81,8 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 		},
 		RunE: func(c *cobra.Command, args []string) error {
 			if c.ArgsLenAtDash() == 0 {
-				return usage.Errorf("lab run -- %s: name the lab before --; the words after -- are arguments for the --bin program", strings.Join(args, " "))
+				return usage.Errorf("lab run -- %s: name the lab before --; "+
+					"the words after -- are arguments for the --bin program", strings.Join(args, " "))
 			}
 			lab, err := a.labToRun(c, args, &f)
 			if err != nil {
@@ -95,12 +96,16 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 	stageFlag(c, &f.stage)
 	flags.StringVar(&f.plan, "plan", "", "inject the faults in this `file` (YAML or JSON) instead of random ones")
 	flags.BoolVar(&f.print, "print-plan", false, "print the faults as a plan in YAML, and run nothing")
-	flags.DurationVar(&f.during, "for", 0, "run seeds for this `time`, and let each run finish; without --seed, continue as with --seed next")
+	flags.DurationVar(&f.during, "for", 0,
+		"run seeds for this `time`, and let each run finish; without --seed, continue as with --seed next")
 	flags.BoolVar(&f.failFast, "fail-fast", false, "with --seeds or --for, stop at the first seed that fails")
-	flags.StringVar(&f.part, "part", "", "run one `part` of the seeds, such as 3/40 for the third of 40; lab summary combines the parts")
-	flags.StringVar(&f.workers, "workers", "", "distribute the seeds to the lab worker processes on the NATS server at this `URL`")
+	flags.StringVar(&f.part, "part", "",
+		"run one `part` of the seeds, such as 3/40 for the third of 40; lab summary combines the parts")
+	flags.StringVar(&f.workers, "workers", "",
+		"distribute the seeds to the lab worker processes on the NATS server at this `URL`")
 	flags.StringVar(&f.store, "store", defaultStore, "the `folder` for saved runs")
-	flags.StringVar(&f.keep, "keep", "failed", "with --seeds or --for, the `runs` to save: failed (all that did not pass), first (the first for each violated or unknown guarantee), or all")
+	flags.StringVar(&f.keep, "keep", "failed", "with --seeds or --for, the `runs` to save: "+
+		"failed (all that did not pass), first (the first for each violated or unknown guarantee), or all")
 	verboseOutputFlags(c, &f.output)
 	c.RegisterFlagCompletionFunc("keep", cobra.FixedCompletions(keepModes, cobra.ShellCompDirectiveNoFileComp))
 	return c
@@ -203,8 +208,9 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 	}
 	p, _ := runtimeOf(lab, o)
 	if len(o.Program) > 0 {
-		// The output of third-party nodes may be large, so collect garbage sooner than Main configures: when the heap has grown
-		// by its live size plus 32 MiB. The 32 MiB are a ballast that is never touched, so they take no physical memory.
+		// The output of third-party nodes may be large, so collect garbage sooner than Main configures: when the heap
+		// has grown by its live size plus 32 MiB. The 32 MiB are a ballast that is never touched, so they take no
+		// physical memory.
 		defer debug.SetGCPercent(debug.SetGCPercent(100))
 		defer runtime.KeepAlive(make([]byte, 32<<20))
 	}
@@ -218,7 +224,8 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 // printPlan prints the faults that a run would have.
 func (a *app) printPlan(ctx context.Context, lab labs.Lab, o labs.Options, seeds int) error {
 	if seeds > 1 {
-		return usage.Errorf("--print-plan cannot be used with --seeds %d: each seed has its own plan, so choose one with --seed", seeds)
+		return usage.Errorf("--print-plan cannot be used with --seeds %d: each seed has its own plan, "+
+			"so choose one with --seed", seeds)
 	}
 	var s nemesis.Schedule
 	var skipped []string
@@ -237,7 +244,8 @@ func (a *app) printPlan(ctx context.Context, lab labs.Lab, o labs.Options, seeds
 // afterFailure returns the commands to type after the run in a folder has failed. A built-in lab's run on real time
 // cannot be shrunk, so it is saved as a regression.
 func (a *app) afterFailure(lab labs.Lab, o labs.Options, folder string) output.FollowUp {
-	f := output.FollowUp{Explain: a.name + " explain " + shellQuote(folder), Next: a.name + " shrink " + shellQuote(folder) + hostArgument(lab)}
+	f := output.FollowUp{Explain: a.name + " explain " + shellQuote(folder),
+		Next: a.name + " shrink " + shellQuote(folder) + hostArgument(lab)}
 	switch {
 	case !o.Real: // only then does explain start the system again
 		f.Explain += hostArgument(lab)

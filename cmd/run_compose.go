@@ -80,7 +80,8 @@ func (a *app) isCompose(word string) bool {
 	if strings.ContainsAny(word, "./"+string(filepath.Separator)) {
 		return true
 	}
-	return usage.Nearest(word, a.labNames()) == "" && usage.Nearest(word, append(composeFolders(), "compose", "docker-compose")) != ""
+	return usage.Nearest(word, a.labNames()) == "" &&
+		usage.Nearest(word, append(composeFolders(), "compose", "docker-compose")) != ""
 }
 
 // composeFolders returns the folders in the current directory that have a compose file.
@@ -130,8 +131,8 @@ func (f composeFlags) options(c *cobra.Command, set []string) (o compose.Options
 	return o, err
 }
 
-// forCommand checks and completes the flags of a run with a command after --. Without --time, faults are injected until the
-// command ends.
+// forCommand checks and completes the flags of a run with a command after --. Without --time, faults are injected until
+// the command ends.
 func (f *runFlags) forCommand(c *cobra.Command) error {
 	if len(f.args) == 0 {
 		return nil
@@ -161,7 +162,8 @@ func defaultTime(lab labs.Lab) time.Duration {
 	return time.Minute
 }
 
-// variables reads the words of --set for a compose file. A word without "=" continues the value before it, which had a comma.
+// variables reads the words of --set for a compose file. A word without "=" continues the value before it, which had a
+// comma.
 func variables(words []string) (map[string]string, error) {
 	var set map[string]string
 	last := ""
@@ -267,8 +269,8 @@ func addHostAccessFlag(c *cobra.Command, allowed *bool) {
 		"the Docker socket, and the command that was saved after --")
 }
 
-// permitCommand returns an error if a saved command would run without the user's consent. from is the file or folder that
-// holds the command.
+// permitCommand returns an error if a saved command would run without the user's consent. from is the file or folder
+// that holds the command.
 func permitCommand(from string, command []string, allowed bool) error {
 	if len(command) == 0 || allowed {
 		return nil
@@ -281,8 +283,8 @@ func permitCommand(from string, command []string, allowed bool) error {
 		from, strings.Join(words, " "), hostAccessFlag)
 }
 
-// reloadCompose loads the compose files of the run that is saved in dir. It returns the system, and the options that repeat
-// the run's faults on it.
+// reloadCompose loads the compose files of the run that is saved in dir. It returns the system, and the options that
+// repeat the run's faults on it.
 func (a *app) reloadCompose(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab,
 	allowed, quiet bool) (*composeSystem, labs.Options, error) {
 	paths, with := compose.Source(lab)
@@ -300,7 +302,8 @@ func (a *app) reloadCompose(ctx context.Context, dir string, saved *labs.Run, la
 	return s, o, nil
 }
 
-// hostArgument returns the flag that a command needs to run a saved run of the lab again, with a space before it, or "".
+// hostArgument returns the flag that a command needs to run a saved run of the lab again, with a space before it, or
+// "".
 func hostArgument(lab labs.Lab) string {
 	if _, o := compose.Source(lab); o.AllowHostAccess || len(o.Command) > 0 {
 		return " --" + hostAccessFlag

@@ -79,16 +79,24 @@ var keepModes = []string{"failed", "first", "all"}
 // flags adds the flags that define a run. A regression file can set them too.
 func (f *runFlags) flags(a *app, c *cobra.Command) {
 	flags := c.Flags()
-	flags.StringSliceVar(&f.nemesis, "nemesis", []string{"all"}, "the `faults` to inject, such as kill,partition:region,slow:delay=200ms; or one of: all, swarm (a random subset with random intensities), steps (faults timed at steps of the system's own operations), none")
-	flags.BoolVar(&f.beyond, "beyond", false, "permit more damage than a consensus group tolerates; guarantees that depend on that limit are then not judged")
+	flags.StringSliceVar(&f.nemesis, "nemesis", []string{"all"}, "the `faults` to inject, such as "+
+		"kill,partition:region,slow:delay=200ms; or one of: all, swarm (a random subset with random intensities), "+
+		"steps (faults timed at steps of the system's own operations), none")
+	flags.BoolVar(&f.beyond, "beyond", false,
+		"permit more damage than a consensus group tolerates; guarantees that depend on that limit are then not judged")
 	flags.StringVar(&f.on, "on", runtimes[0].name, "the `runtime` for the nodes: "+strings.Join(runtimeNames(), ", "))
-	flags.StringVar(&f.bin, "bin", "", "run the program at this `path` as each node, with the arguments after --; WebAssembly and output of lab build run in the simulator, and other programs run as processes")
+	flags.StringVar(&f.bin, "bin", "", "run the program at this `path` as each node, with the arguments after --; "+
+		"WebAssembly and output of lab build run in the simulator, and other programs run as processes")
 	f.seed = 1
-	flags.Var(seedFlag{f}, "seed", "the `seed` of all random choices: a number, a commit hash, or next (continue after the seeds recorded in the store)")
+	flags.Var(seedFlag{f}, "seed", "the `seed` of all random choices: a number, a commit hash, "+
+		"or next (continue after the seeds recorded in the store)")
 	flags.IntVar(&f.seeds, "seeds", 1, "run `N` consecutive seeds, starting at --seed")
-	flags.StringSliceVar(&f.vary, "vary", nil, "start from the fault schedule of the first of these `seeds`, then mutate it once per further seed and once with --seed (reproduces a mutated run of --seeds)")
-	flags.DurationVar(&f.time, "time", time.Minute, "length of the fault phase; a run of a workload for your own node ends at most 15s later, not counting container start-up")
-	flags.DurationVar(&f.calm, "calm", 0, "maximum length of the recovery phase, even if that makes the run longer (default: set by the lab)")
+	flags.StringSliceVar(&f.vary, "vary", nil, "start from the fault schedule of the first of these `seeds`, "+
+		"then mutate it once per further seed and once with --seed (reproduces a mutated run of --seeds)")
+	flags.DurationVar(&f.time, "time", time.Minute, "length of the fault phase; "+
+		"with a Maelstrom workload, the run ends at most 15s after that, not counting container start-up")
+	flags.DurationVar(&f.calm, "calm", 0,
+		"maximum length of the recovery phase, even if that makes the run longer (default: set by the lab)")
 	flags.IntVar(&f.rate, "rate", 0, "requests per second, over all clients (default: set by the lab)")
 	flags.IntVar(&f.clients, "clients", 0, "number of clients, over all regions (default: set by the lab)")
 	flags.IntVar(&f.nodes, "nodes", 0, "number of nodes, over all regions (default: set by the lab)")
@@ -96,9 +104,12 @@ func (f *runFlags) flags(a *app, c *cobra.Command) {
 	flags.StringVar(&f.image, "image", "", "run each node from this local Docker `image`; implies --on docker")
 	f.knobFlags(a, c)
 	f.compose.flags(c)
-	flags.StringVar(&f.consistency, "consistency", "", "the consistency `model` to check, such as read-committed or strict-serializable (default: set by the lab)")
-	flags.StringVar(&f.availability, "availability", "", "the `share` of operations that must succeed: total, or a fraction such as 0.95")
-	flags.StringVar(&f.diskModel, "disk-model", "", "the `model` of what survives a power loss, for simulated programs, images, servers and compose files: ext4 (default), or strict (anything that POSIX allows)")
+	flags.StringVar(&f.consistency, "consistency", "",
+		"the consistency `model` to check, such as read-committed or strict-serializable (default: set by the lab)")
+	flags.StringVar(&f.availability, "availability", "",
+		"the `share` of operations that must succeed: total, or a fraction such as 0.95")
+	flags.StringVar(&f.diskModel, "disk-model", "", "the `model` of what survives a power loss, for simulated "+
+		"programs, images, servers and compose files: ext4 (default), or strict (anything that POSIX allows)")
 	checkFlag(c, &f.check, "guarantees, plus implementation checks for built-in nodes")
 	c.RegisterFlagCompletionFunc("disk-model", cobra.FixedCompletions(diskModels, cobra.ShellCompDirectiveNoFileComp))
 	c.RegisterFlagCompletionFunc("nemesis", completeFaults)
@@ -144,8 +155,8 @@ func completeFaults(_ *cobra.Command, _ []string, typed string) ([]string, cobra
 	return out, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 }
 
-// chooseRuntime chooses the runtime if --on is not given: containers for an image, the simulator for WebAssembly and for output of lab
-// build, and processes for any other program.
+// chooseRuntime chooses the runtime if --on is not given: containers for an image, the simulator for WebAssembly and
+// for output of lab build, and processes for any other program.
 func (f *runFlags) chooseRuntime(c *cobra.Command) {
 	switch {
 	case c.Flags().Changed("on"):
@@ -161,7 +172,10 @@ func (f *runFlags) chooseRuntime(c *cobra.Command) {
 
 // options validates the flags, and returns the options of the run.
 func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) {
-	o := labs.Options{Seed: f.seed, Time: f.time, Calm: f.calm, Rate: f.rate, Clients: f.clients, Nodes: f.nodes, Bug: f.bug, Image: f.image, Beyond: f.beyond, On: f.on, Nemesis: f.nemesis}
+	o := labs.Options{
+		Seed: f.seed, Time: f.time, Calm: f.calm, Rate: f.rate, Clients: f.clients, Nodes: f.nodes, Bug: f.bug,
+		Image: f.image, Beyond: f.beyond, On: f.on, Nemesis: f.nemesis,
+	}
 	for _, n := range []struct {
 		flag  string
 		value int
@@ -205,7 +219,8 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 		return o, usage.Errorf("--for %s: it must be at least 1s", f.during)
 	}
 	if f.during > 0 && (c.Flags().Changed("seeds") || f.part != "") {
-		return o, usage.Errorf("--for %s cannot be used with --seeds or --part: the time determines the number of seeds", f.during)
+		return o, usage.Errorf("--for %s cannot be used with --seeds or --part: "+
+			"the time determines the number of seeds", f.during)
 	}
 	if o.Knobs, err = f.knobMode(lab); err != nil {
 		return o, err
@@ -236,7 +251,8 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 		o.Vary = append(o.Vary, seed)
 	}
 	if len(o.Vary) > 0 && (f.plan != "" || slices.Equal(f.nemesis, []string{"none"})) {
-		return o, usage.Errorf("--vary %s mutates random faults, so it cannot be used with --plan or --nemesis none", strings.Join(f.vary, ","))
+		return o, usage.Errorf("--vary %s mutates random faults, so it cannot be used with --plan or --nemesis none",
+			strings.Join(f.vary, ","))
 	}
 	if f.plan != "" {
 		if c.Flags().Changed("nemesis") {
@@ -276,7 +292,8 @@ func (f runFlags) runtime(c *cobra.Command, lab labs.Lab, o *labs.Options) (node
 			return p, usage.Errorf("--image: %w", err)
 		}
 		if f.bug != "" {
-			return p, usage.Errorf("--bug %s cannot be used with --image %s: only built-in nodes have known bugs", f.bug, f.image)
+			return p, usage.Errorf("--bug %s cannot be used with --image %s: only built-in nodes have known bugs",
+				f.bug, f.image)
 		}
 	}
 	if o.Program, err = f.command(lab, p); err != nil {
@@ -296,17 +313,19 @@ func (f runFlags) checkDiskModel(lab labs.Lab, p nodeRuntime) error {
 		return usage.Errorf("--disk-model: %s", usage.Unknown("model", f.diskModel, diskModels))
 	case lab.Description != nil:
 	case f.bin != "" && p.real:
-		return usage.Errorf("--disk-model %s has no effect on a program that runs as a process, which uses the real file system: "+
+		return usage.Errorf("--disk-model %s has no effect on a program that runs as a process, "+
+			"which uses the real file system: "+
 			"compile it to WebAssembly or with lab build, or give it as an --image", f.diskModel)
 	case f.bin == "" && f.image == "" && lab.System.Server == nil:
-		return usage.Errorf("--disk-model %s has no effect on the built-in nodes of lab %s, which use logs and no file system: "+
+		return usage.Errorf("--disk-model %s has no effect on the built-in nodes of lab %s, "+
+			"which use logs and no file system: "+
 			"it applies to a simulated program (--bin), an --image or a database", f.diskModel, lab.Name)
 	}
 	return nil
 }
 
-// command returns the program of --bin with its arguments, or nil for the lab's own nodes. Paths are made absolute, because each
-// node has its own working directory.
+// command returns the program of --bin with its arguments, or nil for the lab's own nodes. Paths are made absolute,
+// because each node has its own working directory.
 func (f runFlags) command(lab labs.Lab, p nodeRuntime) ([]string, error) {
 	switch {
 	case f.bin == "" && len(f.args) > 0:
@@ -316,7 +335,8 @@ func (f runFlags) command(lab labs.Lab, p nodeRuntime) ([]string, error) {
 	case f.bin == "":
 		return nil, nil
 	case p.program == nil:
-		return nil, usage.Errorf("--bin %s cannot be used with --on %s: a program runs as processes or in the simulator; omit --on", f.bin, p.name)
+		return nil, usage.Errorf("--bin %s cannot be used with --on %s: "+
+			"a program runs as processes or in the simulator; omit --on", f.bin, p.name)
 	case f.bug != "":
 		return nil, usage.Errorf("--bin %s cannot be used with --bug %s: only built-in nodes have known bugs", f.bin, f.bug)
 	}
@@ -395,12 +415,14 @@ func (f runFlags) demands(lab labs.Lab) (d labs.Demands, err error) {
 		return d, nil
 	}
 	if lab.Demanded == nil {
-		return d, usage.Errorf("--availability %s: lab %s has fixed availability guarantees (see lab list %[2]s)", f.availability, lab.Name)
+		return d, usage.Errorf("--availability %s: lab %s has fixed availability guarantees (see lab list %[2]s)",
+			f.availability, lab.Name)
 	}
 	if d.Availability = 1; f.availability != "total" {
 		d.Availability, err = strconv.ParseFloat(f.availability, 64)
 		if err != nil || !(d.Availability > 0 && d.Availability <= 1) {
-			return d, usage.Errorf("--availability %s: expected total, or a fraction above 0 and at most 1, such as 0.95", f.availability)
+			return d, usage.Errorf("--availability %s: expected total, or a fraction above 0 and at most 1, "+
+				"such as 0.95", f.availability)
 		}
 	}
 	return d, nil
@@ -423,7 +445,8 @@ func checkFaults(lab labs.Lab, specs []string) error {
 				return nil
 			}
 			if strings.HasPrefix(spec, word+":") {
-				return usage.Errorf("--nemesis %s: %s takes no options; name the faults, as in kill:for=8s,partition:for=8s", spec, word)
+				return usage.Errorf("--nemesis %s: %s takes no options; name the faults, "+
+					"as in kill:for=8s,partition:for=8s", spec, word)
 			}
 		}
 		kind, form, _ := strings.Cut(spec, ":")

@@ -18,8 +18,9 @@ var knobModes = []string{labs.KnobsAuto, labs.KnobsDefault, labs.KnobsRandom}
 
 // knobFlags adds --set and --knobs.
 func (f *runFlags) knobFlags(a *app, c *cobra.Command) {
-	c.Flags().Var(settingsFlag{&f.set}, "set", "`NAME=VALUE` pairs: knobs of a design, such as raft-heartbeat=50ms (see lab list LAB); "+
-		"settings of a database, such as sync_interval=always; or variables of a compose file and its client")
+	c.Flags().Var(settingsFlag{&f.set}, "set",
+		"`NAME=VALUE` pairs: knobs of a design, such as raft-heartbeat=50ms (see lab list LAB); "+
+			"settings of a database, such as sync_interval=always; or variables of a compose file and its client")
 	c.Flags().StringVar(&f.knobs, "knobs", labs.KnobsAuto, "the `mode` for knobs that --set does not name: "+
 		"auto (random in a third of the seeds under all and swarm), default, or random (in every seed)")
 	c.RegisterFlagCompletionFunc("knobs", cobra.FixedCompletions(knobModes, cobra.ShellCompDirectiveNoFileComp))
@@ -97,8 +98,8 @@ func (f runFlags) knobValues(lab labs.Lab) (labs.Settings, error) {
 	return labs.NewSettings(values), nil
 }
 
-// unknownKnob returns the message for a name that is no knob. It suggests a knob with a similar name, or else those whose
-// names contain this one or are contained in it.
+// unknownKnob returns the message for a name that is no knob. It suggests a knob with a similar name, or else those
+// whose names contain this one or are contained in it.
 func unknownKnob(lab labs.Lab, typed, name string) string {
 	names := knobNames(lab)
 	similar := slices.DeleteFunc(slices.Clone(names), func(n string) bool {
@@ -134,7 +135,8 @@ func (f *runFlags) keepKnobs(run *labs.Run, lab labs.Lab) {
 func listKnobs(p *terminal.Printer, lab labs.Lab) {
 	var rows []terminal.Entry
 	for _, k := range lab.System.Knobs {
-		rows = append(rows, terminal.Entry{Name: k.Name + "=" + k.Format(k.Default), About: k.About + " (" + knobRange(k) + ")"})
+		rows = append(rows,
+			terminal.Entry{Name: k.Name + "=" + k.Format(k.Default), About: k.About + " (" + knobRange(k) + ")"})
 	}
 	p.Entries(rows)
 }

@@ -11,13 +11,14 @@ import (
 	"faultlab/labs"
 )
 
-// selectPart narrows the flags' seeds to the part that --part names, such as 3/40. With index/40, the number comes from Kubernetes'
-// JOB_COMPLETION_INDEX.
+// selectPart narrows the flags' seeds to the part that --part names, such as 3/40. With index/40, the number comes from
+// Kubernetes' JOB_COMPLETION_INDEX.
 func (f *runFlags) selectPart() error {
 	which, all, ok := strings.Cut(f.part, "/")
 	of, err := strconv.Atoi(strings.TrimSpace(all))
 	wrong := func() error {
-		return usage.Errorf("--part %s: expected a part such as 3/40, the third of 40; in an indexed Kubernetes job, index/40 takes the number from JOB_COMPLETION_INDEX", f.part)
+		return usage.Errorf("--part %s: expected a part such as 3/40, the third of 40; "+
+			"in an indexed Kubernetes job, index/40 takes the number from JOB_COMPLETION_INDEX", f.part)
 	}
 	if !ok || err != nil || of < 1 {
 		return wrong()

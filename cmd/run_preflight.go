@@ -16,8 +16,9 @@ import (
 
 // This file has the checks of a run that need no running nodes.
 
-// preflight returns an error if the faults that the user named or planned cannot work with this lab, topology and runtime.
-// It builds and starts nothing. ignored has a sentence for each thing that the user wrote and that has no effect.
+// preflight returns an error if the faults that the user named or planned cannot work with this lab, topology and
+// runtime. It builds and starts nothing. ignored has a sentence for each thing that the user wrote and that has no
+// effect.
 func preflight(lab labs.Lab, o labs.Options) (ignored []string, err error) {
 	if o.Plan == nil && slices.Contains([]string{"all", "swarm", "none"}, strings.Join(o.Nemesis, ",")) {
 		return nil, nil // the lab's own faults are skipped where they cannot work

@@ -11,8 +11,8 @@ import (
 	"faultlab/labs"
 )
 
-// A startProgress is the progress line of the runs of a compose file. It shows the steps of start-up, which may take minutes,
-// and then how far the run has got. Its methods may be called from any goroutine.
+// A startProgress is the progress line of the runs of a compose file. It shows the steps of start-up, which may take
+// minutes, and then how far the run has got. Its methods may be called from any goroutine.
 type startProgress struct {
 	mu      sync.Mutex
 	bar     *terminal.Bar // nil shows nothing
@@ -52,8 +52,8 @@ func (p *startProgress) step(text string) { p.locked(func() { p.current = text }
 // label says which of several runs the following lines are about.
 func (p *startProgress) label(text string) { p.locked(func() { p.prefix = text + ": " }) }
 
-// phaseTick returns a labs.Options.Tick that passes the phase of a run to show. It shows no share of the whole run, because
-// the recovery phase of a compose file usually ends long before its limit.
+// phaseTick returns a labs.Options.Tick that passes the phase of a run to show. It shows no share of the whole run,
+// because the recovery phase of a compose file usually ends long before its limit.
 func phaseTick(lab labs.Lab, o labs.Options, show func(line func() string)) func(now, end time.Duration, ops int) {
 	warmUp, calm := lab.Defaults.WarmUp, cmp.Or(o.Calm, lab.Defaults.Calm)
 	return func(now, end time.Duration, ops int) {
@@ -62,7 +62,8 @@ func phaseTick(lab labs.Lab, o labs.Options, show func(line func() string)) func
 			if healed := end - calm; now < warmUp {
 				phase = "warm-up"
 			} else if now < healed {
-				phase = fmt.Sprintf("faults, %s of %s", phrase.Duration((now - warmUp).Truncate(time.Second)), phrase.Duration(healed-warmUp))
+				phase = fmt.Sprintf("faults, %s of %s",
+					phrase.Duration((now - warmUp).Truncate(time.Second)), phrase.Duration(healed-warmUp))
 			}
 			if lab.Workload == nil && lab.Assertions != nil { // a harness has no operations
 				return phase

@@ -89,7 +89,8 @@ func (a *app) commandLine(args ...string) string {
 	return strings.Join(words, " ")
 }
 
-// commandOfSaved returns the command that reproduces a saved run: lab run if flags can describe the run, and otherwise lab replay.
+// commandOfSaved returns the command that reproduces a saved run: lab run if flags can describe the run, and otherwise
+// lab replay.
 func (a *app) commandOfSaved(run *labs.Run, dir string) string {
 	if lab, err := labs.Find(a.readers(), run.Lab, run.Description); err == nil && run.Description != nil {
 		return a.replayLine(lab, dir)
@@ -103,7 +104,8 @@ func (a *app) commandOfSaved(run *labs.Run, dir string) string {
 		return a.commandLine("replay", dir)
 	}
 	f := runFlags{
-		nemesis: o.Nemesis, beyond: o.Beyond, on: o.On, seed: o.Seed, seeds: 1, time: o.Time, calm: o.Calm, bug: o.Bug, image: o.Image, consistency: o.Consistency,
+		nemesis: o.Nemesis, beyond: o.Beyond, on: o.On, seed: o.Seed, seeds: 1, time: o.Time, calm: o.Calm, bug: o.Bug,
+		image: o.Image, consistency: o.Consistency,
 		diskModel: o.DiskModel, check: o.Check,
 	}
 	if server := lab.System.Server; server != nil {

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// seedFlag is the value of --seed: a number, "next", or a commit hash, which gives each build of a project different seeds.
+// seedFlag is the value of --seed: a number, "next", or a commit hash, which gives each build of a project different
+// seeds.
 type seedFlag struct{ f *runFlags }
 
 func (s seedFlag) String() string {

@@ -16,7 +16,8 @@ import (
 )
 
 // doSet performs a multi-seed run, saves the runs that --keep selects, and prints the results.
-func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlags, st store.Store, known store.Covered) error {
+func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlags, st store.Store,
+	known store.Covered) error {
 	ended := func() {}
 	if len(o.Program) == 0 && lab.Description == nil {
 		var stop func()
@@ -112,7 +113,9 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		return st.Command(seed, set.Runs[i].Vary...)
 	}
 	next := func(folder string) output.FollowUp { return a.afterFailure(lab, o, folder) }
-	result := output.Set{Set: set, Lab: lab, Options: o, Folder: dir, Command: command, Next: next, Notes: notes, Took: took}
+	result := output.Set{
+		Set: set, Lab: lab, Options: o, Folder: dir, Command: command, Next: next, Notes: notes, Took: took,
+	}
 	result.Details = &details
 	if err := f.output.PrintSet(result); err != nil {
 		return err
@@ -140,7 +143,8 @@ func coverageNotes(set *labs.Set, took time.Duration, newProbes []string) []stri
 		phrase.Count(len(set.Runs), "seed"), phrase.Duration(took.Round(time.Second)), set.Seed,
 		judged, phrase.Count(len(set.Guarantees), "check"), phrase.Count(len(set.Struck), "form")+" of fault")}
 	if len(newProbes) > 0 {
-		notes = append(notes, phrase.Count(len(newProbes), "probe")+" reached for the first time: "+strings.Join(newProbes, "; "))
+		notes = append(notes,
+			phrase.Count(len(newProbes), "probe")+" reached for the first time: "+strings.Join(newProbes, "; "))
 	}
 	return notes
 }

@@ -21,22 +21,23 @@ type nodeRuntime struct {
 	name  string
 	about string // the first line of a run's output
 	start func(nodes.Spec) (labs.Cluster, error)
-	// program starts a cluster whose nodes are an external program, and programKind is like kind for such a cluster. Both are nil if
-	// the runtime cannot run external programs.
+	// program starts a cluster whose nodes are an external program, and programKind is like kind for such a cluster.
+	// Both are nil if the runtime cannot run external programs.
 	program     func(nodes.Spec) (labs.Cluster, error)
 	programKind labs.Cluster
 	// runnable returns an error if a file is not a program that this runtime can run.
 	runnable func(path string) error
 	real     bool         // it uses real time, so runs are not reproducible
 	kind     labs.Cluster // an unstarted cluster, whose type shows which faults are supported
-	// check returns an error if the runtime does not work on this machine. Its result refuses returns an error for a network
-	// fault that is not supported here. check is nil if the runtime works everywhere.
+	// check returns an error if the runtime does not work on this machine. Its result refuses returns an error for a
+	// network fault that is not supported here. check is nil if the runtime works everywhere.
 	check func(context.Context) (about string, refuses func(nodes.Quality) error, err error)
 	// disk reads the saved disk of one node from a folder.
 	disk func(folder string) ([]nodes.StoredLog, error)
 	// image returns this runtime with nodes from a third-party image. It is nil if images are not supported.
 	image func(ref string) nodeRuntime
-	// server returns this runtime with the server of a lab's system as the nodes. It is nil if servers are not supported.
+	// server returns this runtime with the server of a lab's system as the nodes. It is nil if servers are not
+	// supported.
 	server func(s nodes.System) nodeRuntime
 }
 
@@ -121,7 +122,9 @@ func simulatable(path string) error {
 }
 
 // composeRuntime is the runtime of compose files. Its clusters are started by a composeSystem.
-var composeRuntime = nodeRuntime{name: "docker", about: "real containers of a compose file, in real time", real: true, kind: compose.Unstarted()}
+var composeRuntime = nodeRuntime{
+	name: "docker", about: "real containers of a compose file, in real time", real: true, kind: compose.Unstarted(),
+}
 
 // simulatedComposeRuntime is the runtime of compose files whose services are Go programs.
 var simulatedComposeRuntime = nodeRuntime{
@@ -162,7 +165,8 @@ func imageOnDocker(ref string) nodeRuntime {
 // serverOnDocker returns the container runtime for a server that is installed on this machine.
 func serverOnDocker(s nodes.System) nodeRuntime {
 	return nodeRuntime{
-		name: "docker", about: fmt.Sprintf("real containers with the locally installed %s (in real time, with a real network and disk)", s.Name),
+		name: "docker", about: fmt.Sprintf("real containers with the locally installed %s (in real time, "+
+			"with a real network and disk)", s.Name),
 		start: func(s nodes.Spec) (labs.Cluster, error) { return withDisks(docker.StartServer(s)) },
 		real:  true,
 		kind:  &docker.Powered{},
@@ -180,8 +184,8 @@ func withDisks(c *docker.Foreign, err error) (labs.Cluster, error) {
 	return c, nil
 }
 
-// resolveRuntime returns the runtime with that name. Its nodes come from the image if one is named, and otherwise from the system's
-// server if it has one.
+// resolveRuntime returns the runtime with that name. Its nodes come from the image if one is named, and otherwise from
+// the system's server if it has one.
 func resolveRuntime(name, image string, s nodes.System) (nodeRuntime, error) {
 	p, err := runtimeNamed(name)
 	if err != nil || image == "" && s.Server == nil {
@@ -194,12 +198,14 @@ func resolveRuntime(name, image string, s nodes.System) (nodeRuntime, error) {
 		return p.server(s), nil
 	}
 	if p.image == nil {
-		return p, usage.Errorf("--image %s cannot be used with --on %s: an image runs only in containers; omit --on", image, name)
+		return p, usage.Errorf("--image %s cannot be used with --on %s: an image runs only in containers; omit --on",
+			image, name)
 	}
 	return p.image(image), nil
 }
 
-// starter returns the function that starts a cluster: of the external program if there is one, or else of the usual nodes.
+// starter returns the function that starts a cluster: of the external program if there is one, or else of the usual
+// nodes.
 func (p nodeRuntime) starter(program []string) func(nodes.Spec) (labs.Cluster, error) {
 	if len(program) > 0 {
 		return p.program

@@ -20,7 +20,8 @@ import (
 // load reads a run folder and judges it.
 func (a *app) load(dir string) (*labs.Run, labs.Lab, labs.Origin, error) {
 	if _, err := os.Stat(filepath.Join(dir, store.SummaryFile)); err == nil {
-		return nil, labs.Lab{}, labs.Origin{}, usage.Errorf("%s is a multi-seed run: name the folder of a single run (%s lists the saved ones)", dir, store.SummaryFile)
+		return nil, labs.Lab{}, labs.Origin{}, usage.Errorf("%s is a multi-seed run: "+
+			"name the folder of a single run (%s lists the saved ones)", dir, store.SummaryFile)
 	}
 	run, lab, origin, err := labs.Load(dir, a.readers())
 	if err != nil && !errors.As(err, new(*labs.Crash)) {
@@ -41,7 +42,8 @@ func (a *app) loadInterruptibly(ctx context.Context, dir string) (*labs.Run, lab
 }
 
 // withSavedRun returns the RunE of a command that takes a saved run, runs it again, and saves a new run folder.
-func (a *app) withSavedRun(name string, out *output.Writer, st *store.Store, do func(ctx context.Context, dir string) error) func(*cobra.Command, []string) error {
+func (a *app) withSavedRun(name string, out *output.Writer, st *store.Store,
+	do func(ctx context.Context, dir string) error) func(*cobra.Command, []string) error {
 	return func(c *cobra.Command, args []string) error {
 		dir, err := st.Find(args)
 		if err != nil {
@@ -68,7 +70,8 @@ func (a *app) withSavedRun(name string, out *output.Writer, st *store.Store, do 
 // readers returns the labs with which saved runs are read.
 func (a *app) readers() []labs.Lab { return append(slices.Clip(a.labs), compose.Saved()) }
 
-// restartable returns a copy of a saved run of the simulator whose Options.Start is set, and the lab that runs it again.
+// restartable returns a copy of a saved run of the simulator whose Options.Start is set, and the lab that runs it
+// again.
 func (a *app) restartable(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab,
 	hostAccess, quiet bool) (*labs.Run, labs.Lab, error) {
 	from, simulator, program := *saved, runtimes[0], saved.Options.Program

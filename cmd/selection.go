@@ -51,7 +51,8 @@ func selection(words []string, lab labs.Lab, t nodes.Topology, o labs.Options) (
 	}
 	if !slices.ContainsFunc(promises, func(g labs.Guarantee) bool { return o.Tier(g) != labs.TierAdvisory }) {
 		return nil, usage.Errorf("--check %s selects nothing that can decide a run of %s: advisory checks never do, and "+
-			"disk audits cannot be selected on their own (see lab list %s --verbose)", strings.Join(words, ","), lab.Name, lab.Name)
+			"disk audits cannot be selected on their own (see lab list %s --verbose)",
+			strings.Join(words, ","), lab.Name, lab.Name)
 	}
 	return o.Check, nil
 }

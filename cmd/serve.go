@@ -57,7 +57,8 @@ must be named with --allow, even to replay a saved run.`,
 	c.Flags().StringVar(&f.store, "store", defaultStore, "the `folder` whose runs are shown")
 	c.Flags().StringVar(&f.listen, "listen", "127.0.0.1:7077", "the `address` to listen on; port 0 picks a free port")
 	c.Flags().BoolVar(&f.readOnly, "read-only", false, "show runs, but do not allow starting any")
-	c.Flags().StringArrayVar(&f.allow, "allow", nil, "let requests use the program, argument, image or setting of this `name`; may be given more than once")
+	c.Flags().StringArrayVar(&f.allow, "allow", nil,
+		"let requests use the program, argument, image or setting of this `name`; may be given more than once")
 	return c
 }
 
@@ -72,7 +73,9 @@ func (a *app) doServe(ctx context.Context, f serveFlags, named bool) error {
 	if err != nil {
 		return err
 	}
-	o := serve.Options{Store: f.store, Labs: a.readers(), Typed: a.commandLine, Again: a.commandOfSaved, Allow: withAbsolutePaths(f.allow)}
+	o := serve.Options{
+		Store: f.store, Labs: a.readers(), Typed: a.commandLine, Again: a.commandOfSaved, Allow: withAbsolutePaths(f.allow),
+	}
 	if !f.readOnly {
 		o.Begin = runChild
 		for _, p := range runtimes {
@@ -108,7 +111,9 @@ func (a *app) doServe(ctx context.Context, f serveFlags, named bool) error {
 }
 
 func newHTTPServer(h http.Handler) *http.Server {
-	return &http.Server{Handler: h, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 1 << 16}
+	return &http.Server{
+		Handler: h, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 1 << 16,
+	}
 }
 
 // publicAddress returns the HOST:PORT at which a browser reaches a listener.
@@ -119,7 +124,8 @@ func publicAddress(address *net.TCPAddr) string {
 	return address.String()
 }
 
-// withAbsolutePaths returns the names of --allow as they were typed and, for files, as the absolute paths that runs record.
+// withAbsolutePaths returns the names of --allow as they were typed and, for files, as the absolute paths that runs
+// record.
 func withAbsolutePaths(names []string) []string {
 	all := slices.Clone(names)
 	for _, name := range names {
@@ -139,8 +145,8 @@ func networkCause(err error) error {
 	return err
 }
 
-// runChild runs a command of this program in a child process, so that its memory is released and its crash does not affect the
-// server. When ctx ends, the child is interrupted and gets some time to judge its history so far.
+// runChild runs a command of this program in a child process, so that its memory is released and its crash does not
+// affect the server. When ctx ends, the child is interrupted and gets some time to judge its history so far.
 func runChild(ctx context.Context, args []string, out io.Writer) error {
 	self, err := executable()
 	if err != nil {

@@ -62,9 +62,10 @@ in which the bug is fixed.`,
 	}
 	c.Flags().StringVar(&f.save, "save", "", "also save the smallest run in this `file`, for lab regress")
 	c.Flags().StringVar(&st.Dir, "store", defaultStore, "the `folder` for saved runs; its last run is the default RUN")
-	c.Flags().IntVar(&f.attempts, "attempts", defaultAttempts, fmt.Sprintf("for a compose file or Go programs: the maximum number of `runs` "+
-		"to try; with 0, --save saves the run as it is (default: %d on containers, %d in the simulator)",
-		defaultAttempts, simulatedAttempts))
+	c.Flags().IntVar(&f.attempts, "attempts", defaultAttempts,
+		fmt.Sprintf("for a compose file or Go programs: the maximum number of `runs` "+
+			"to try; with 0, --save saves the run as it is (default: %d on containers, %d in the simulator)",
+			defaultAttempts, simulatedAttempts))
 	c.Flags().Lookup("attempts").DefValue = "0" // the usage has both defaults
 	addHostAccessFlag(c, &f.hostAccess)
 	verboseOutputFlags(c, &out)
@@ -110,7 +111,8 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		out.Say("the run used real time, so it is saved without shrinking")
 		return a.saveRegression(ctx, f, saved, lab, out, false)
 	case where.real:
-		return usage.Errorf("cannot shrink %s: runs with --on %s are not deterministic; use --save to keep it as a regression, or shrink a simulated run", dir, where.name)
+		return usage.Errorf("cannot shrink %s: runs with --on %s are not deterministic; "+
+			"use --save to keep it as a regression, or shrink a simulated run", dir, where.name)
 	}
 	if err := st.Open(lab.Name); err != nil {
 		return err
@@ -150,7 +152,8 @@ type shrunk struct {
 }
 
 // showShrunk keeps and prints the smallest run. It also writes that run as a regression, if --save was given.
-func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *output.Writer, st store.Store, f shrinkFlags) error {
+func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *output.Writer, st store.Store,
+	f shrinkFlags) error {
 	saved, run, runs, ended, save := s.saved, s.least, s.runs, s.ended, f.save
 	folder, err := a.saveForReplay(st, run, lab)
 	if err != nil {
@@ -161,7 +164,8 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 		return err
 	}
 	was, is := saved.Options, run.Options
-	note := fmt.Sprintf("shrunk in %s: faults from %d to %d", phrase.Count(runs, "run"), len(saved.Schedule), len(run.Schedule))
+	note := fmt.Sprintf("shrunk in %s: faults from %d to %d",
+		phrase.Count(runs, "run"), len(saved.Schedule), len(run.Schedule))
 	if lab.Description == nil || was.Clients != is.Clients {
 		note += fmt.Sprintf(", clients from %d to %d", was.Clients, is.Clients)
 	}

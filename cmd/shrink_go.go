@@ -37,7 +37,8 @@ func (a *app) shrinkGo(ctx context.Context, dir string, saved *labs.Run, lab lab
 	run, ended := labs.ShrinkCostly(ctx, lab, from, from.Options.Start, f.attempts, func(r *labs.Run, smaller bool) {
 		if runs++; smaller {
 			bar.Clear()
-			out.Say(fmt.Sprintf("attempt %d fails: %s, %s", runs, output.FaultPhase(r), phrase.Count(r.Options.Clients, "client")))
+			out.Say(fmt.Sprintf("attempt %d fails: %s, %s",
+				runs, output.FaultPhase(r), phrase.Count(r.Options.Clients, "client")))
 		}
 		bar.Show(progress)
 	})

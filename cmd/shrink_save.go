@@ -22,8 +22,10 @@ import (
 	"faultlab/labs"
 )
 
-// saveRegression writes a failed run as a regression file, and prints the path. holds is true if the run no longer fails.
-func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run *labs.Run, lab labs.Lab, out *output.Writer, holds bool) error {
+// saveRegression writes a failed run as a regression file, and prints the path. holds is true if the run no longer
+// fails.
+func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run *labs.Run, lab labs.Lab, out *output.Writer,
+	holds bool) error {
 	path := f.save
 	r, err := newRegression(run, lab)
 	if err != nil {
@@ -41,7 +43,8 @@ func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run *labs.Run, 
 	why := regression.Comment(run, lab, "")
 	seeds, note := 3, ""
 	if place, _ := runtimeOf(lab, run.Options); !place.real && !holds && ctx.Err() == nil {
-		broke, err := a.trial(ctx, path, &regressionRun{File: r}, &regressFlags{hostAccess: f.hostAccess, output: output.Writer{Quiet: out.Quiet}})
+		broke, err := a.trial(ctx, path, &regressionRun{File: r},
+			&regressFlags{hostAccess: f.hostAccess, output: output.Writer{Quiet: out.Quiet}})
 		if err != nil {
 			return err
 		}
@@ -115,7 +118,8 @@ func newRegression(run *labs.Run, lab labs.Lab) (*regression.File, error) {
 	if len(o.Check) == 0 && (len(o.Program) > 0 || o.Image != "") { // a file without check counts every check
 		o.Check = []string{labs.CheckGuarantees}
 	}
-	add("check", strings.Join(o.Check, ","), len(o.Check) > 0 && (lab.Description != nil || !slices.Equal(o.Check, []string{labs.CheckAll})))
+	add("check", strings.Join(o.Check, ","),
+		len(o.Check) > 0 && (lab.Description != nil || !slices.Equal(o.Check, []string{labs.CheckAll})))
 	return r, nil
 }
 
@@ -125,8 +129,8 @@ func dateAndVersion() string {
 	return time.Now().UTC().Format(time.DateOnly) + ", " + what
 }
 
-// relativePath makes a path below the working directory relative, so that it also works in another checkout. It returns other paths
-// unchanged.
+// relativePath makes a path below the working directory relative, so that it also works in another checkout. It returns
+// other paths unchanged.
 func relativePath(path string) string {
 	if !filepath.IsAbs(path) {
 		return path
@@ -145,8 +149,8 @@ func relativePath(path string) string {
 // trialSeeds is the number of seeds with which a regression is tried before it is saved.
 const trialSeeds = 8
 
-// trial runs a regression as lab regress would, and returns how many seeds violate the guarantee. That estimates the failure
-// rate on another build, whose random choices differ.
+// trial runs a regression as lab regress would, and returns how many seeds violate the guarantee. That estimates the
+// failure rate on another build, whose random choices differ.
 func (a *app) trial(ctx context.Context, name string, r *regressionRun, f *regressFlags) (broke int, err error) {
 	if len(r.Compose) > 0 {
 		if err := r.loadCompose(ctx, a, name, nil, f); err != nil {
@@ -175,8 +179,8 @@ func (a *app) trial(ctx context.Context, name string, r *regressionRun, f *regre
 	return broke, nil
 }
 
-// seedsToReproduce returns the number of seeds, from 2 to 20, that reproduces a failure with 99% probability, given that broke of
-// trialSeeds seeds did.
+// seedsToReproduce returns the number of seeds, from 2 to 20, that reproduces a failure with 99% probability, given
+// that broke of trialSeeds seeds did.
 func seedsToReproduce(broke int) int {
 	share := min(float64(broke)/trialSeeds, 0.99)
 	if share <= 0 {

@@ -32,9 +32,11 @@ func chosenStage(c *cobra.Command, lab labs.Lab, n int) (labs.Lab, error) {
 func (a *app) checkStageProgram(lab labs.Lab, f runFlags) error {
 	switch _, n := a.stageNamed(lab.Name); {
 	case n > 0 && f.image != "":
-		return usage.Errorf("a stage cannot run an --image: containers get no layout request\nName a program with --bin instead.")
+		return usage.Errorf("a stage cannot run an --image: " +
+			"containers get no layout request\nName a program with --bin instead.")
 	case n > 0 && f.bin == "":
-		return usage.Errorf("a stage runs your own node: name it with --bin\n(lab course new DIR writes handouts, starters and solutions)")
+		return usage.Errorf("a stage runs your own node: name it with --bin\n" +
+			"(lab course new DIR writes handouts, starters and solutions)")
 	}
 	return nil
 }

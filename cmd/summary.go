@@ -48,7 +48,8 @@ For those, give the range with --seed and --seeds.`,
 		},
 		RunE: func(c *cobra.Command, args []string) error {
 			if (c.Flags().Changed("seed") || c.Flags().Changed("seeds")) && whole.Seeds < 1 {
-				return usage.Errorf("--seeds must be at least 1, and is required with --seed: use the same values as for lab run")
+				return usage.Errorf("--seeds must be at least 1, and is required with --seed: " +
+					"use the same values as for lab run")
 			}
 			if err := out.Open(a.out, a.screen); err != nil {
 				return err
@@ -114,7 +115,8 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output.Writer, st 
 	for i, s := range sets {
 		sameSystem := s.Lab == first.Lab && s.Nodes == first.Nodes && s.Bug == first.Bug
 		if !sameSystem || s.On != first.On || s.Nemesis != first.Nemesis {
-			return usage.Errorf("cannot combine %s and %s: their lab, runtime, nodes, faults or bug differ", first.path, s.path)
+			return usage.Errorf("cannot combine %s and %s: their lab, runtime, nodes, faults or bug differ",
+				first.path, s.path)
 		}
 		if !slices.Equal(s.Pinned, first.Pinned) || s.Knobs != first.Knobs {
 			return usage.Errorf("cannot combine %s and %s: their --set or --knobs differ", first.path, s.path)
@@ -135,7 +137,8 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output.Writer, st 
 	missing := missingSeeds(sets, all)
 	if !known {
 		missing = append(missing, storesWithoutSets(dirs, sets)...)
-		out.Say(fmt.Sprintf("note: these results do not record their --part, so a missing part outside %s would go unnoticed; "+
+		out.Say(fmt.Sprintf("note: these results do not record their --part, "+
+			"so a missing part outside %s would go unnoticed; "+
 			"give the whole range with --seed and --seeds", all))
 	}
 	topology, err := lab.Topology(first.Nodes)

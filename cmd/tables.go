@@ -65,8 +65,12 @@ func (a *app) generateTable(name, arg string) (mdtable.Table, error) {
 
 func (a *app) tablesCommand() *cobra.Command {
 	check := false
-	about := `tables regenerates each table between a line <!-- table NAME --> and a line <!-- /table --> in
-Markdown files. It keeps all other text, and any extra columns that were added by hand. If a
+	about := `tables regenerates each table that stands between these two lines in a Markdown file:
+
+  <!-- table NAME -->
+  <!-- /table -->
+
+It keeps all other text, and any extra columns that were added by hand. If a
 table is about a LAB or a COMMAND, write that after NAME. The names are:
 `
 	for _, t := range tables() {
@@ -104,7 +108,8 @@ table is about a LAB or a COMMAND, write that after NAME. The names are:
 				}
 			}
 			if len(old) > 0 {
-				fmt.Fprintf(a.err, "lab: the tables in %s are out of date; run: %s tables %s\n", strings.Join(old, ", "), a.name, strings.Join(old, " "))
+				fmt.Fprintf(a.err, "lab: the tables in %s are out of date; run: %s tables %s\n",
+					strings.Join(old, ", "), a.name, strings.Join(old, " "))
 				return silentExit{Failed}
 			}
 			return nil

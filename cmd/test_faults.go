@@ -17,8 +17,9 @@ var testFaults = map[string][]string{
 	"pause":     {"one", "minority"},
 }
 
-// flipFlop returns a schedule like that of Jepsen's combined nemesis. Each kind of fault starts at once, and then alternates
-// with healthy periods. Every period lasts between 0 and twice the interval. A partition needs at least two nodes.
+// flipFlop returns a schedule like that of Jepsen's combined nemesis. Each kind of fault starts at once, and then
+// alternates with healthy periods. Every period lasts between 0 and twice the interval. A partition needs at least two
+// nodes.
 func flipFlop(g nemesis.Ground, kinds []string, seed uint64, interval, limit time.Duration) (s nemesis.Schedule) {
 	for _, name := range kinds {
 		r := rand.New(nodes.Generator(seed, "nemesis "+name))

@@ -91,19 +91,26 @@ func (t *testFlags) flags(a *app, c *cobra.Command) {
 	flags.IntVar(&t.timeLimit, "time-limit", 60, "`seconds` of load, without recovery and final reads")
 	flags.Float64Var(&t.rate, "rate", 5, "`requests` per second, over all clients")
 	flags.IntVar(&s.Latency, "latency", 0, "mean latency in `ms` of messages that involve no client")
-	flags.StringVar(&s.LatencyDist, "latency-dist", "constant", "the `distribution` of that latency: constant, uniform or exponential")
-	flags.StringVar(&s.Topology, "topology", "grid", "the `topology` that broadcast proposes: grid, line, total, tree, tree2, tree3 or tree4")
-	flags.StringSliceVar(&t.nemesis, "nemesis", nil, "the `faults` to inject, separated by commas: partition, kill, pause (default: none)")
-	flags.Float64Var(&t.interval, "nemesis-interval", 10, "the mean length in `seconds` of a fault, and of the time until the next")
+	flags.StringVar(&s.LatencyDist, "latency-dist", "constant",
+		"the `distribution` of that latency: constant, uniform or exponential")
+	flags.StringVar(&s.Topology, "topology", "grid",
+		"the `topology` that broadcast proposes: grid, line, total, tree, tree2, tree3 or tree4")
+	flags.StringSliceVar(&t.nemesis, "nemesis", nil,
+		"the `faults` to inject, separated by commas: partition, kill, pause (default: none)")
+	flags.Float64Var(&t.interval, "nemesis-interval", 10,
+		"the mean length in `seconds` of a fault, and of the time until the next")
 	flags.StringVar(&t.availability, "availability", "", "the `share` of operations that must succeed: total, or 0 to 1")
-	flags.StringSliceVar(&s.ConsistencyModels, "consistency-models", []string{"strict-serializable"}, "the `models` that transactions must satisfy, separated by commas")
+	flags.StringSliceVar(&s.ConsistencyModels, "consistency-models", []string{"strict-serializable"},
+		"the `models` that transactions must satisfy, separated by commas")
 	flags.IntVar(&s.KeyCount, "key-count", 10, "the `number` of keys in use at one time, in transactions and kafka")
 	flags.IntVar(&s.MaxTxnLength, "max-txn-length", 4, "the maximum number of `operations` in a transaction")
-	flags.IntVar(&s.MaxWritesPerKey, "max-writes-per-key", 16, "the maximum number of `writes` to one key, in transactions and kafka")
+	flags.IntVar(&s.MaxWritesPerKey, "max-writes-per-key", 16,
+		"the maximum number of `writes` to one key, in transactions and kafka")
 	flags.BoolVar(&t.log.stderr, "log-stderr", false, "print what nodes write to standard error")
 	flags.BoolVar(&t.log.send, "log-net-send", false, "print each message when it is sent")
 	flags.BoolVar(&t.log.recv, "log-net-recv", false, "print each message when it is received")
-	flags.IntVar(&t.count, "test-count", 1, "run up to `N` tests with successive seeds, and stop at the first that is not valid")
+	flags.IntVar(&t.count, "test-count", 1,
+		"run up to `N` tests with successive seeds, and stop at the first that is not valid")
 	flags.Uint64Var(&t.run.seed, "seed", 1, "the `number` from which requests, latencies and faults are generated")
 	flags.StringVar(&t.run.store, "store", defaultStore, "the `folder` for saved runs")
 	verboseOutputFlags(c, &t.run.output)
@@ -252,7 +259,8 @@ func (t *testFlags) clients() (int, error) {
 		n *= int64(len(t.settings.Nodes))
 	}
 	if err != nil || n < 1 || n > maxTestClients {
-		return 0, usage.Errorf("--concurrency %s: expected 1 to %d clients, such as 10, or 2n for two per node", t.concurrency, maxTestClients)
+		return 0, usage.Errorf("--concurrency %s: expected 1 to %d clients, such as 10, or 2n for two per node",
+			t.concurrency, maxTestClients)
 	}
 	return int(n), nil
 }
@@ -265,7 +273,8 @@ func (t *testFlags) faults() ([]string, error) {
 		switch {
 		case testFaults[name] != nil:
 		case inRun:
-			return nil, usage.Errorf("--nemesis %s: Maelstrom has no such fault; use lab run %s --nemesis %[1]s", name, t.workload)
+			return nil, usage.Errorf("--nemesis %s: Maelstrom has no such fault; use lab run %s --nemesis %[1]s",
+				name, t.workload)
 		default:
 			return nil, usage.Errorf("%s", usage.Unknown("fault", name, slices.Sorted(maps.Keys(testFaults))))
 		}
@@ -316,7 +325,8 @@ func (t *testFlags) note(format string, args ...any) {
 
 // command returns the command line that repeats the test with one seed.
 func (t *testFlags) command(program string, seed uint64) string {
-	words := slices.Concat([]string{program, "test", "-w", t.workload}, t.typed, []string{"--seed", strconv.FormatUint(seed, 10)})
+	words := slices.Concat([]string{program, "test", "-w", t.workload}, t.typed,
+		[]string{"--seed", strconv.FormatUint(seed, 10)})
 	if len(t.run.args) > 0 {
 		words = append(words, "--")
 	}

@@ -120,7 +120,8 @@ func sendCommand(ctx context.Context, selector, line string) (text string, statu
 	case reply.StatusCode == http.StatusConflict:
 		return "", 0, usage.Errorf("%s", body)
 	case reply.StatusCode != http.StatusOK:
-		return "", 0, usage.Errorf("%s refused the command (%s): give the address that lab up printed", r.Address, reply.Status)
+		return "", 0,
+			usage.Errorf("%s refused the command (%s): give the address that lab up printed", r.Address, reply.Status)
 	}
 	status, _ = strconv.Atoi(reply.Header.Get(serve.StatusHeader))
 	return string(body), status, nil

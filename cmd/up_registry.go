@@ -86,8 +86,8 @@ func registrations() (all []registration) {
 // errNoCluster is the error of a command that needs a running lab up.
 var errNoCluster = errors.New("no cluster is up: start one with lab up compose.yaml")
 
-// findCluster returns the cluster that the value of --cluster selects. Without a value, that is the only cluster, or the
-// only one that was started in the working directory.
+// findCluster returns the cluster that the value of --cluster selects. Without a value, that is the only cluster, or
+// the only one that was started in the working directory.
 func findCluster(selector string) (registration, error) {
 	if strings.Contains(selector, "://") {
 		u, err := url.Parse(selector)

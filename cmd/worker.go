@@ -55,7 +55,8 @@ different runs. If a worker stops or crashes, its unfinished seeds go to another
 		},
 	}
 	host, _ := os.Hostname()
-	c.Flags().StringVar(&name, "name", host+"-"+strconv.Itoa(os.Getpid()), "the `name` of this worker in the results (default: HOST-PID)")
+	c.Flags().StringVar(&name, "name", host+"-"+strconv.Itoa(os.Getpid()),
+		"the `name` of this worker in the results (default: HOST-PID)")
 	c.Flags().Lookup("name").DefValue = "" // the default differs for each process
 	c.Flags().BoolVar(&quiet, "quiet", false, "print nothing")
 	return c
@@ -102,8 +103,8 @@ func (a *app) task(ctx context.Context, t campaign.Task) (done campaign.Result, 
 	return done, err
 }
 
-// parseRemoteRun parses a run that was received through the NATS server. Anyone who can reach the server can send one, so sent refuses a
-// run that names a program or an image, which this machine would start.
+// parseRemoteRun parses a run that was received through the NATS server. Anyone who can reach the server can send one,
+// so sent refuses a run that names a program or an image, which this machine would start.
 func (a *app) parseRemoteRun(name, text string) (lab labs.Lab, o labs.Options, f runFlags, err error) {
 	r, err := regression.Parse(name, []byte(text))
 	if err != nil {

@@ -28,7 +28,8 @@ import (
 	"faultlab/labs/grade"
 )
 
-// A Class grades all submissions of one assignment. Each gets its own process, so that it cannot affect another's grade.
+// A Class grades all submissions of one assignment. Each gets its own process, so that it cannot affect another's
+// grade.
 type Class struct {
 	Assignment *grade.Assignment
 	Lab        labs.Lab
@@ -69,7 +70,8 @@ type record struct {
 	file       string // the name of the student's files, without an extension
 }
 
-// submissions returns the submissions that --all names. It unpacks a zip file into c.unpacked, which the caller removes.
+// submissions returns the submissions that --all names. It unpacks a zip file into c.unpacked, which the caller
+// removes.
 func (c *Class) submissions(ctx context.Context) (all []grade.Submission, err error) {
 	info, err := os.Stat(c.Source)
 	switch {
@@ -118,7 +120,8 @@ func (c *Class) Grade(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return ErrInterrupted
 	}
-	fmt.Fprintf(c.Progress, "gradebook: %s and %s\n", filepath.Join(c.Dir, "grades.csv"), filepath.Join(c.Dir, "grades.html"))
+	fmt.Fprintf(c.Progress, "gradebook: %s and %s\n",
+		filepath.Join(c.Dir, "grades.csv"), filepath.Join(c.Dir, "grades.html"))
 	var ungraded []string
 	for _, r := range records {
 		if r.Grade == nil {
@@ -126,7 +129,8 @@ func (c *Class) Grade(ctx context.Context) error {
 		}
 	}
 	if len(ungraded) > 0 {
-		return fmt.Errorf("the grader failed on %s: %s; see the gradebook's notes, and run the same command again to retry", phrase.Count(len(ungraded), "submission"), strings.Join(ungraded, ", "))
+		return fmt.Errorf("the grader failed on %s: %s; see the gradebook's notes, and run the same command "+
+			"again to retry", phrase.Count(len(ungraded), "submission"), strings.Join(ungraded, ", "))
 	}
 	return nil
 }
@@ -225,8 +229,8 @@ func (c *Class) path(r *record, ext string) string {
 	return filepath.Join(c.Dir, "students", r.file+ext)
 }
 
-// fileName returns a file name for a student. The name is unique among taken, even if the file system ignores case or Unicode
-// normalization.
+// fileName returns a file name for a student. The name is unique among taken, even if the file system ignores case or
+// Unicode normalization.
 func fileName(student string, taken map[string]bool) string {
 	name := strings.Trim(strings.Map(func(c rune) rune {
 		if escape.Control(c) || strings.ContainsRune(`/\:*?"<>|%#`, c) {
@@ -267,8 +271,8 @@ func (c *Class) hash(s grade.Submission) (string, error) {
 	return fmt.Sprintf("%x", h.Sum(nil)), nil
 }
 
-// gradeInChild grades one submission in a child process. Points earned so far count even if the process has to be killed. gradeInChild returns
-// nil if ctx ends first.
+// gradeInChild grades one submission in a child process. Points earned so far count even if the process has to be
+// killed. gradeInChild returns nil if ctx ends first.
 func (c *Class) gradeInChild(ctx context.Context, s grade.Submission, blank *record) (*record, error) {
 	r := &record{Of: blank.Of, submission: s, file: blank.file}
 	result := c.path(r, ".part")
@@ -308,7 +312,8 @@ func (c *Class) gradeInChild(ctx context.Context, s grade.Submission, blank *rec
 	case g.LabVersion != c.Version:
 		r.Error = fmt.Sprintf("lab %s was replaced by lab %s while the class was graded", c.Version, g.LabVersion)
 	case ended:
-		g.Note = strings.TrimSpace(g.Note + "\nunfinished: the grader was stopped early; the points earned until then count")
+		g.Note = strings.TrimSpace(g.Note + "\nunfinished: the grader was stopped early; " +
+			"the points earned until then count")
 		fallthrough
 	default:
 		g.Student, g.StudentID, r.Grade = s.Student, s.ID, g

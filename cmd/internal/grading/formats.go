@@ -95,7 +95,8 @@ func Open(wanted []string, stdout io.Writer, s terminal.Screen, quiet bool) (*Wr
 		o.sinks = append(o.sinks, sink{format: formats[0]})
 	}
 	if toOut > 1 {
-		return nil, usage.Errorf("--format: only one format can go to standard output; write the others to files with FORMAT=FILE")
+		return nil, usage.Errorf("--format: only one format can go to standard output; " +
+			"write the others to files with FORMAT=FILE")
 	}
 	return o, nil
 }

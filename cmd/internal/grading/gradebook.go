@@ -78,7 +78,10 @@ func (c *Class) writeGradebook(records []*record) error {
 		}
 		s := r.submission
 		entry := gradebookEntry{Student: s.Student, ID: s.ID, Late: s.Late}
-		row := classRow{Student: escape.Line(s.Student), ID: escape.Line(s.ID), Late: s.Late, Note: r.Error, Cells: make([]string, len(p.Columns))}
+		row := classRow{
+			Student: escape.Line(s.Student), ID: escape.Line(s.ID), Late: s.Late, Note: r.Error,
+			Cells: make([]string, len(p.Columns)),
+		}
 		if g := r.Grade; g != nil {
 			row.Points, row.Note, entry.Points = points(g.Points), g.Note, &g.Points
 			row.Page = "students/" + url.PathEscape(r.file) + ".html"
@@ -130,20 +133,22 @@ func (p *classPage) addLoss(task string, e grade.Earned, who string) {
 	p.Lost[i].Count++
 }
 
-// csv writes the table for spreadsheets, with a byte order mark and without formulas. New columns go at the end, because
-// readers may count columns.
+// csv writes the table for spreadsheets, with a byte order mark and without formulas. New columns go at the end,
+// because readers may count columns.
 func (p *classPage) csv(w io.Writer) error {
 	if _, err := io.WriteString(w, "\ufeff"); err != nil {
 		return err
 	}
 	c := csv.NewWriter(w)
-	c.Write(escapeCells(slices.Concat([]string{"student", "points", "of"}, p.Columns, []string{"note", "id", "late", "lab version"})))
+	c.Write(escapeCells(slices.Concat([]string{"student", "points", "of"}, p.Columns,
+		[]string{"note", "id", "late", "lab version"})))
 	for _, r := range p.Rows {
 		late := ""
 		if r.Late {
 			late = "yes"
 		}
-		c.Write(escapeCells(slices.Concat([]string{r.Student, r.Points, fmt.Sprint(p.Most)}, r.Cells, []string{r.Note, r.ID, late, p.Version})))
+		c.Write(escapeCells(slices.Concat([]string{r.Student, r.Points, fmt.Sprint(p.Most)}, r.Cells,
+			[]string{r.Note, r.ID, late, p.Version})))
 	}
 	c.Flush()
 	return c.Error()

@@ -11,8 +11,8 @@ import (
 	"faultlab/labs/grade"
 )
 
-// gradescopeResults is results.json as defined by Gradescope's "Autograder Specifications". There is no leaderboard, and
-// students do not see the grader's standard output.
+// gradescopeResults is results.json as defined by Gradescope's "Autograder Specifications". There is no leaderboard,
+// and students do not see the grader's standard output.
 type gradescopeResults struct {
 	Output           string            `json:"output,omitempty"`
 	OutputFormat     string            `json:"output_format"`
@@ -33,15 +33,17 @@ type gradescopeTest struct {
 	Visibility   string  `json:"visibility"`
 }
 
-// writeGradescope writes one test for each guarantee of each task. A picture needs HTML, which Gradescope sanitizes; the text remains
-// if the picture is removed.
+// writeGradescope writes one test for each guarantee of each task. A picture needs HTML, which Gradescope sanitizes;
+// the text remains if the picture is removed.
 func writeGradescope(w io.Writer, _ terminal.Screen, g *grade.Grade) error {
-	r := gradescopeResults{Output: escape.Text(g.Note), OutputFormat: "text", StdoutVisibility: "hidden", Tests: []gradescopeTest{}}
+	r := gradescopeResults{Output: escape.Text(g.Note), OutputFormat: "text", StdoutVisibility: "hidden",
+		Tests: []gradescopeTest{}}
 	r.ExtraData = map[string]string{"lab_version": g.LabVersion}
 	for i, t := range g.Tasks {
 		for k, e := range t.Earned {
 			x := gradescopeTest{
-				Score: e.Points, MaxScore: float64(e.Most), Status: "failed", Name: t.Name + ": " + e.ID, NameFormat: "text", Number: fmt.Sprintf("%d.%d", i+1, k+1),
+				Score: e.Points, MaxScore: float64(e.Most), Status: "failed",
+				Name: t.Name + ": " + e.ID, NameFormat: "text", Number: fmt.Sprintf("%d.%d", i+1, k+1),
 				Output: feedback(e), OutputFormat: "text", Visibility: t.Visibility,
 			}
 			if e.Name != e.ID {
@@ -54,7 +56,8 @@ func writeGradescope(w io.Writer, _ terminal.Screen, g *grade.Grade) error {
 				x.Output = "not reached yet"
 			}
 			if e.Example != nil && e.Example.Picture != "" {
-				x.Output = fmt.Sprintf("<pre>%s</pre>\n<img alt=\"the operations that show the violation\" src=\"%s\">", html.EscapeString(x.Output), dataURI(e.Example.Picture))
+				x.Output = fmt.Sprintf("<pre>%s</pre>\n<img alt=\"the operations that show the violation\" src=\"%s\">",
+					html.EscapeString(x.Output), dataURI(e.Example.Picture))
 				x.OutputFormat = "html"
 			}
 			r.Tests = append(r.Tests, x)

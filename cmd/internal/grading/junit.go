@@ -21,7 +21,8 @@ func writeJUnit(w io.Writer, _ terminal.Screen, g *grade.Grade) error {
 			if v == history.NotJudged && t.Done {
 				v = history.Fail
 			}
-			s.Add(t.Name, strings.TrimSpace(e.ID+" "+e.Name), v, fmt.Sprintf("%s of %d points: %s", points(e.Points), e.Most, e.Why), feedback(e))
+			s.Add(t.Name, strings.TrimSpace(e.ID+" "+e.Name), v,
+				fmt.Sprintf("%s of %d points: %s", points(e.Points), e.Most, e.Why), feedback(e))
 		}
 	}
 	if g.Note != "" {

@@ -49,7 +49,8 @@ func printEarned(p *terminal.Printer, all []grade.Earned) {
 		if e.Name != e.ID {
 			what += " " + e.Name
 		}
-		p.Text(fmt.Sprintf("  %s  %s of %d  %s", what, points(e.Points), e.Most, p.Screen.Paint(e.Verdict, e.Verdict.String())))
+		p.Text(fmt.Sprintf("  %s  %s of %d  %s",
+			what, points(e.Points), e.Most, p.Screen.Paint(e.Verdict, e.Verdict.String())))
 		p.Prefixed("    ", e.Why)
 		if e.Example != nil {
 			for _, l := range e.Example.Words {

@@ -75,7 +75,8 @@ func (s *Suite) Add(class, name string, v history.Verdict, reason, text string) 
 	s.Cases = append(s.Cases, c)
 }
 
-// SetDuration sets the time of the suite. One run judges all guarantees, so each case gets an equal share; readers add up the cases.
+// SetDuration sets the time of the suite. One run judges all guarantees, so each case gets an equal share; readers add
+// up the cases.
 func (s *Suite) SetDuration(took time.Duration) {
 	s.Time = Seconds(took)
 	for i := range s.Cases {

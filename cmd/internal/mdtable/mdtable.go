@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// A Table is a Markdown table. If the existing table in a page has more columns, they were written by hand and are kept. Rows
-// are matched by their first cell.
+// A Table is a Markdown table. If the existing table in a page has more columns, they were written by hand and are
+// kept. Rows are matched by their first cell.
 type Table struct {
 	Head []string
 	Rows [][]string

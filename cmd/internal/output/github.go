@@ -13,9 +13,9 @@ import (
 	"faultlab/labs"
 )
 
-// githubFormat prints workflow commands, which GitHub shows as annotations: an error for a failure, and a warning for an unknown
-// result. GitHub shows only ten of each per step, so a set has one annotation per guarantee and not per seed. Passes are
-// summarized in one log line.
+// githubFormat prints workflow commands, which GitHub shows as annotations: an error for a failure, and a warning for
+// an unknown result. GitHub shows only ten of each per step, so a set has one annotation per guarantee and not per
+// seed. Passes are summarized in one log line.
 var githubFormat = format{
 	name: "github", about: "GitHub Actions annotations, one for each guarantee or check that failed or is unknown",
 	run: githubRun, set: githubSet, regress: githubRegress, campaign: githubCampaign,
@@ -69,8 +69,8 @@ func githubSet(w io.Writer, _ terminal.Screen, r Set) error {
 	return p.Err
 }
 
-// annotateSeeds prints one annotation for all runs of a set for which why returns a reason. It has the first run's reason and the number
-// of further runs.
+// annotateSeeds prints one annotation for all runs of a set for which why returns a reason. It has the first run's
+// reason and the number of further runs.
 func (p *printer) annotateSeeds(r Set, v history.Verdict, what string, why func(labs.Line) string) {
 	var seeds []uint64
 	reason := ""
@@ -123,7 +123,8 @@ func githubRegress(w io.Writer, _ terminal.Screen, r regressionResults) error {
 		for _, t := range r.Regressions {
 			if t.Verdict == v {
 				text := append([]string{t.Reason}, t.Operations...)
-				p.annotate(v, t.File+" "+t.Outcome+phrase.Colon(t.Guarantee), strings.Join(append(text, "repeat it: "+t.Command), "\n"))
+				p.annotate(v, t.File+" "+t.Outcome+phrase.Colon(t.Guarantee),
+					strings.Join(append(text, "repeat it: "+t.Command), "\n"))
 			}
 		}
 	}

@@ -9,7 +9,8 @@ import (
 
 // jsonFormat prints only the JSON object of results.json or summary.json.
 var jsonFormat = format{
-	name: "json", about: "one JSON object with the verdict, each guarantee and check with its reason, and statistics, as in results.json", exclusive: true,
+	name: "json", about: "one JSON object with the verdict, each guarantee and check with its reason, " +
+		"and statistics, as in results.json", exclusive: true,
 	run:      func(w io.Writer, _ terminal.Screen, r Run) error { return writeJSON(w, r.Run.Results()) },
 	set:      func(w io.Writer, _ terminal.Screen, r Set) error { return writeJSON(w, r.Set) },
 	regress:  func(w io.Writer, _ terminal.Screen, r regressionResults) error { return writeJSON(w, r) },

@@ -13,8 +13,8 @@ import (
 	"faultlab/labs"
 )
 
-// junitFormat prints JUnit XML, with one test case per guarantee. An unknown result is an error. A guarantee that was not judged
-// is skipped, and so is an excused run of a set.
+// junitFormat prints JUnit XML, with one test case per guarantee. An unknown result is an error. A guarantee that was
+// not judged is skipped, and so is an excused run of a set.
 var junitFormat = format{
 	name: "junit", about: "JUnit XML with a test case for each guarantee and check", exclusive: true,
 	run: junitRun, set: junitSet, regress: junitRegress, campaign: junitCampaign,

@@ -13,8 +13,8 @@ import (
 	"faultlab/labs"
 )
 
-// markdownFormat prints a summary for a CI job's page or a comment: the failures, their reasons, and the command that reproduces
-// them.
+// markdownFormat prints a summary for a CI job's page or a comment: the failures, their reasons, and the command that
+// reproduces them.
 var markdownFormat = format{
 	name: "markdown", about: "a short Markdown page, for example for a GitHub job summary", exclusive: true,
 	run: markdownRun, set: markdownSet, regress: markdownRegress, campaign: markdownCampaign,
@@ -52,7 +52,8 @@ func markdownSet(w io.Writer, _ terminal.Screen, r Set) error {
 		}
 		text := c.reason // no single run is the cause
 		if len(seeds) > 0 {
-			text = fmt.Sprintf("%s of %d (seed %s): %s", phrase.Count(len(seeds), "run"), len(set.Runs), labs.Seeds(seeds), reason)
+			text = fmt.Sprintf("%s of %d (seed %s): %s",
+				phrase.Count(len(seeds), "run"), len(set.Runs), labs.Seeds(seeds), reason)
 		}
 		p.item(v, title(c.id, c.name, c.tier), text)
 	}

@@ -121,7 +121,8 @@ func (o *Writer) Open(stdout io.Writer, s terminal.Screen) error {
 		o.human = o.human && !f.exclusive
 		if f.exclusive && len(toOut) > 1 {
 			o.Discard()
-			return usage.Errorf("--format %s cannot share standard output with another format; write it to a file with %s=FILE", f.name, f.name)
+			return usage.Errorf("--format %s cannot share standard output with another format; "+
+				"write it to a file with %s=FILE", f.name, f.name)
 		}
 	}
 	return nil

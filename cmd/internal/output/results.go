@@ -68,7 +68,8 @@ func (r campaignResult) title() string {
 	return fmt.Sprintf("%s, seeds %d to %d", r.Lab, r.Seed, r.Seed+uint64(r.Seeds)-1)
 }
 
-// unknownReason returns the reason if the campaign is incomplete or unknown, which its groups need not show; otherwise "".
+// unknownReason returns the reason if the campaign is incomplete or unknown, which its groups need not show; otherwise
+// "".
 func (r campaignResult) unknownReason() string {
 	if r.Runs < r.Seeds || r.Verdict == history.Undetermined {
 		return r.Reason
@@ -90,7 +91,8 @@ func describeGroup(g labs.Group, runs int) string {
 	if len(g.Also) > 0 {
 		also = " (some also " + strings.Join(g.Also, ", ") + ")"
 	}
-	return fmt.Sprintf("%d of %s, with seed %s%s: %s", g.Runs, phrase.Count(runs, "run"), labs.Seeds(g.Seeds), also, g.Reason)
+	return fmt.Sprintf("%d of %s, with seed %s%s: %s",
+		g.Runs, phrase.Count(runs, "run"), labs.Seeds(g.Seeds), also, g.Reason)
 }
 
 // regressionResults holds the results of all regressions.

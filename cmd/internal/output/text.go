@@ -80,7 +80,8 @@ func (p *printer) verdict(v history.Verdict, reason string) {
 	}
 }
 
-// availability prints the percentage of operations that succeeded, with a row for each fault and a column for each region.
+// availability prints the percentage of operations that succeeded, with a row for each fault and a column for each
+// region.
 func (p *printer) availability(cells []labs.Availability) {
 	cells = mergeForms(cells)
 	var faults, regions []string
@@ -137,7 +138,8 @@ func (p *printer) availability(cells []labs.Availability) {
 		for i := 0; i < len(calm); i += 2 {
 			p50s, p99s = append(p50s, millis(calm[i])), append(p99s, millis(calm[i+1]))
 		}
-		p.Text(fmt.Sprintf("latency with no fault, by region: median %s ms, 99th percentile %s ms", strings.Join(p50s, ", "), strings.Join(p99s, ", ")))
+		p.Text(fmt.Sprintf("latency with no fault, by region: median %s ms, 99th percentile %s ms",
+			strings.Join(p50s, ", "), strings.Join(p99s, ", ")))
 	}
 }
 

@@ -13,9 +13,11 @@ import (
 
 func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 	p := newPrinter(w, s)
-	head := fmt.Sprintf("%s: %s, %d passed, %d failed, %d unknown%s", r.title(), phrase.Count(r.Runs, "run"), r.Passed, r.Failed, r.Unknown, byChance(r.ByChance))
+	head := fmt.Sprintf("%s: %s, %d passed, %d failed, %d unknown%s",
+		r.title(), phrase.Count(r.Runs, "run"), r.Passed, r.Failed, r.Unknown, byChance(r.ByChance))
 	if r.quiet {
-		p.Line(s.Paint(r.Verdict, r.Verdict.String()) + "  " + head + "  " + r.folder + phrase.Aside(phrase.OneLine(r.Reason)))
+		p.Line(s.Paint(r.Verdict, r.Verdict.String()) + "  " + head + "  " + r.folder +
+			phrase.Aside(phrase.OneLine(r.Reason)))
 		return p.Err
 	}
 	p.Text(head)

@@ -90,8 +90,8 @@ func commonErrors(ops []history.Op, outcome history.Outcome) (kinds []errorKind,
 	return kinds, total
 }
 
-// clientErrors prints the most common causes of unknown outcomes, if there are many. If the run is inconclusive for lack of
-// successes and most operations failed, it prints the causes of the failures.
+// clientErrors prints the most common causes of unknown outcomes, if there are many. If the run is inconclusive for
+// lack of successes and most operations failed, it prints the causes of the failures.
 func (p *printer) clientErrors(run *labs.Run, verbose bool) {
 	ops, heading := run.History.Ops, "unknown outcomes"
 	kinds, total := commonErrors(ops, history.Unknown)
@@ -119,7 +119,8 @@ func (p *printer) clientErrors(run *labs.Run, verbose bool) {
 	}
 }
 
-// elided shortens a message to width columns. It keeps both ends, because drivers put the type first and the cause last.
+// elided shortens a message to width columns. It keeps both ends, because drivers put the type first and the cause
+// last.
 func elided(text string, width int) string {
 	head := terminal.Wrap(text, (width-5)*3/5)[0]
 	words, tail := strings.Fields(escape.Line(text)), ""

@@ -39,7 +39,8 @@ func (o *Writer) PrintExplanation(x *explain.Explanation, folder string) error {
 	}
 	p, path := newPrinter(o.stdout, o.screen), filepath.Join(folder, report.ExplanationFile)
 	if run := x.Original; o.Quiet {
-		p.Line(fmt.Sprintf("%s  %s seed %d  %s%s", p.Screen.Paint(run.Verdict, run.Verdict.String()), run.Lab, run.Options.Seed, path,
+		p.Line(fmt.Sprintf("%s  %s seed %d  %s%s",
+			p.Screen.Paint(run.Verdict, run.Verdict.String()), run.Lab, run.Options.Seed, path,
 			phrase.Aside(phrase.OneLine(verdictReason(run)))))
 		return p.Err
 	}
@@ -61,7 +62,8 @@ func (o *Writer) PrintExplanation(x *explain.Explanation, folder string) error {
 
 // PrintNotReproduced says that the failed run in dir passes on this build. replay is the command that replays it.
 func (o *Writer) PrintNotReproduced(dir, replay string) error {
-	const note = "The saved violation does not occur when the run is replayed on this build, so there is nothing to explain."
+	const note = "The saved violation does not occur when the run is replayed on this build, " +
+		"so there is nothing to explain."
 	if !o.human {
 		return writeJSON(o.stdout, explanationJSON{Verdict: history.Pass, Folder: dir, Notes: []string{note}})
 	}
@@ -108,7 +110,8 @@ func (p *printer) explanation(x *explain.Explanation, d detail) {
 	}
 }
 
-// hanging prints text after a prefix, and indents further lines as far. It prints at most limit lines, unless limit is 0.
+// hanging prints text after a prefix, and indents further lines as far. It prints at most limit lines, unless limit is
+// 0.
 func (p *printer) hanging(prefix, text string, limit int) {
 	indent := utf8.RuneCountInString(prefix)
 	width := max(p.Screen.Width-indent, 16)
@@ -152,7 +155,8 @@ func (p *printer) findings(all []explain.Finding, limit int) {
 	}
 }
 
-// steps prints the key steps in at most limit lines each, numbered among all steps. If limit is 0, it prints all steps in full.
+// steps prints the key steps in at most limit lines each, numbered among all steps. If limit is 0, it prints all steps
+// in full.
 func (p *printer) steps(x *explain.Explanation, limit int) {
 	all := x.Story.Steps
 	if len(all) == 0 {
@@ -175,7 +179,8 @@ func (p *printer) steps(x *explain.Explanation, limit int) {
 	}
 }
 
-// contrast prints what a node first does differently with a known bug. Only --verbose prints the steps that are the same.
+// contrast prints what a node first does differently with a known bug. Only --verbose prints the steps that are the
+// same.
 func (p *printer) contrast(c *explain.Contrast, d detail) {
 	if c == nil {
 		return

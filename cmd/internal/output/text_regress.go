@@ -57,9 +57,13 @@ func (p *printer) failedRegression(t regression.Result) {
 // tally counts the outcomes, as in "3 regressions: 1 breaks anew, 2 holds".
 func tally(counts map[string]int, all int) string {
 	var words []string
-	for _, became := range []string{regression.BreaksAnew, regression.Breaks, regression.TestsNothing, regression.BreaksStill, regression.HoldsNow, regression.Holds} {
-		if counts[became] > 0 {
-			words = append(words, fmt.Sprintf("%d %s", counts[became], became))
+	worstFirst := []string{
+		regression.BreaksAnew, regression.Breaks, regression.TestsNothing,
+		regression.BreaksStill, regression.HoldsNow, regression.Holds,
+	}
+	for _, outcome := range worstFirst {
+		if counts[outcome] > 0 {
+			words = append(words, fmt.Sprintf("%d %s", counts[outcome], outcome))
 		}
 	}
 	return phrase.Count(all, "regression") + ": " + strings.Join(words, ", ")

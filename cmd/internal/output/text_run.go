@@ -26,18 +26,21 @@ const (
 func textRun(w io.Writer, s terminal.Screen, r Run) error {
 	run := r.Run
 	if r.quiet {
-		_, err := fmt.Fprintf(w, "%s  %s seed %d  %s%s\n", s.Paint(run.Verdict, run.Verdict.String()), run.Lab, run.Options.Seed,
+		_, err := fmt.Fprintf(w, "%s  %s seed %d  %s%s\n",
+			s.Paint(run.Verdict, run.Verdict.String()), run.Lab, run.Options.Seed,
 			r.Folder, phrase.Aside(phrase.OneLine(verdictReason(run))))
 		return err
 	}
 	p, results := newPrinter(w, s), run.Results()
 	ops := results.Operations
-	load := fmt.Sprintf("; %s: %d ok, %d failed, %d unknown", phrase.Count(ops.Asked, "operation"), ops.OK, ops.Failed, ops.Unknown)
+	load := fmt.Sprintf("; %s: %d ok, %d failed, %d unknown",
+		phrase.Count(ops.Asked, "operation"), ops.OK, ops.Failed, ops.Unknown)
 	if r.Lab.Workload == nil { // a command's operations are not recorded
 		load = ""
 	}
 	p.Text(fmt.Sprintf("%s, seed %d, nemesis %s%s: %s, %s%s",
-		run.Lab, run.Options.Seed, results.Nemesis, bugNote(results.Bug), phrase.Count(results.Nodes, "node"), FaultPhase(run), load))
+		run.Lab, run.Options.Seed, results.Nemesis, bugNote(results.Bug), phrase.Count(results.Nodes, "node"),
+		FaultPhase(run), load))
 	p.faults(run.History.Windows, r.verbose)
 	p.settings(r.Lab, run.Options)
 	p.Line("")
@@ -95,7 +98,8 @@ func (p *printer) ending(r Run) {
 	}
 }
 
-// diagnostics prints the message counts, the unhandled message types and the exceptions of a user's nodes. d may be nil.
+// diagnostics prints the message counts, the unhandled message types and the exceptions of a user's nodes. d may be
+// nil.
 func (p *printer) diagnostics(d *labs.Diagnostics) {
 	if sent := d.Sent(); sent != "" {
 		p.Text(sent)

@@ -81,8 +81,8 @@ func (p *printer) eachRun(set *labs.Set) {
 	}
 }
 
-// groups prints the first causes of runs that failed or are unknown. It leaves out excused runs, and the cause of the first
-// failing run, which ends the output.
+// groups prints the first causes of runs that failed or are unknown. It leaves out excused runs, and the cause of the
+// first failing run, which ends the output.
 func (p *printer) groups(set *labs.Set) {
 	groups, of := set.Groups()
 	if i := firstFailure(set); i >= 0 && of[i] >= 0 {

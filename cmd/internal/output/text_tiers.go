@@ -41,7 +41,8 @@ func (p *printer) results(rows []row, verbose, clip bool) {
 	main, omitted := withoutAssertions(main, verbose)
 	p.rows(main, clip)
 	if len(omitted) > 0 {
-		p.Text(fmt.Sprintf("%s: %s (--verbose lists them)", phrase.Count(len(omitted), "more assertion"), rowCounts(omitted)))
+		p.Text(fmt.Sprintf("%s: %s (--verbose lists them)",
+			phrase.Count(len(omitted), "more assertion"), rowCounts(omitted)))
 	}
 	if verbose {
 		for i, heading := range []string{"Implementation checks:", "Advisory checks, which do not affect the verdict:"} {
@@ -84,7 +85,8 @@ func withoutAssertions(rows []row, verbose bool) (kept, omitted []row) {
 func otherChecks(checks, advisory []row) string {
 	switch {
 	case len(checks) > 0 && len(advisory) > 0:
-		return phrase.Count(len(checks), "implementation check") + ": " + rowCounts(checks) + "; " + phrase.Count(len(advisory), "advisory check")
+		return phrase.Count(len(checks), "implementation check") + ": " + rowCounts(checks) + "; " +
+			phrase.Count(len(advisory), "advisory check")
 	case len(checks) > 0:
 		return phrase.Count(len(checks), "implementation check") + ": " + rowCounts(checks)
 	case len(advisory) > 0:
@@ -120,13 +122,14 @@ func rowCounts(rows []row) string {
 	})
 }
 
-// rows prints rows in columns. On a narrow screen each reason stands below its row. With clip, a row takes one line, and only
-// a row that was not judged has a reason, because the reasons for the run's verdict follow the table.
+// rows prints rows in columns. On a narrow screen each reason stands below its row. With clip, a row takes one line,
+// and only a row that was not judged has a reason, because the reasons for the run's verdict follow the table.
 func (p *printer) rows(rows []row, clip bool) {
 	id, name, word, reason := 0, 0, 0, 0
 	for _, r := range rows {
 		reason = max(reason, utf8.RuneCountInString(r.reason))
-		id, name, word = max(id, utf8.RuneCountInString(r.id)), max(name, utf8.RuneCountInString(r.name)), max(word, len(r.word))
+		id, name, word = max(id, utf8.RuneCountInString(r.id)), max(name, utf8.RuneCountInString(r.name)),
+			max(word, len(r.word))
 	}
 	gap := "  "
 	if clip {
@@ -150,7 +153,8 @@ func (p *printer) rows(rows []row, clip bool) {
 		} else if clip && len(lines) > 1 {
 			lines = []string{clipped(r.reason, p.Screen.Width-left)}
 		}
-		head := terminal.Pad(r.id, id) + gap + terminal.Pad(r.name, name) + "  " + p.Screen.Paint(r.verdict, r.word) + strings.Repeat(" ", word-len(r.word)+2)
+		head := terminal.Pad(r.id, id) + gap + terminal.Pad(r.name, name) + "  " +
+			p.Screen.Paint(r.verdict, r.word) + strings.Repeat(" ", word-len(r.word)+2)
 		for _, l := range lines {
 			p.Line(strings.TrimRight(head+l, " "))
 			head = strings.Repeat(" ", left)

@@ -18,8 +18,8 @@ func Comment(run *labs.Run, lab labs.Lab, id string) []string {
 	return lines
 }
 
-// violationLines returns the reason for a violation and the operations that show it, for the comment of a regression file. The lines
-// are escaped, because YAML forbids control characters even in comments.
+// violationLines returns the reason for a violation and the operations that show it, for the comment of a regression
+// file. The lines are escaped, because YAML forbids control characters even in comments.
 func violationLines(run *labs.Run, lab labs.Lab, id string) []string {
 	lines := []string{run.Reason}
 	for _, j := range run.Violations() {

@@ -9,8 +9,8 @@ import (
 	"faultlab/labs/compose"
 )
 
-// This file has the regressions of compose files. Their paths are relative to the regression file, so that they work in any
-// clone and from any directory.
+// This file has the regressions of compose files. Their paths are relative to the regression file, so that they work in
+// any clone and from any directory.
 
 // ComposePaths returns the absolute paths of the compose files. name is the regression's file.
 func (r *File) ComposePaths(name string) (paths []string) {

@@ -54,12 +54,16 @@ func Fields() []nemesis.Member {
 		{Name: "promise", About: "the id and name of the violated guarantee; if it is absent, any guarantee counts"},
 		{Name: "broke", About: "when the run failed, as free text"},
 		{Name: "holds", About: "when the regression started to pass, as free text; `lab regress --note` writes it"},
-		{Name: "open", About: "why the regression is still expected to fail; its failure then does not affect the exit status"},
-		{Name: "compose", About: "the compose file and its overrides; these paths and that of a `workload` file are relative to the regression file"},
+		{Name: "open",
+			About: "why the regression is still expected to fail; its failure then does not affect the exit status"},
+		{Name: "compose", About: "the compose file and its overrides; " +
+			"these paths and that of a `workload` file are relative to the regression file"},
 		{Name: "test", About: "the settings of `lab test`, if that command made the run"},
 		{Name: "run", About: "flags of `lab run`, by name; paths are relative to the working directory of `lab regress`"},
-		{Name: "args", About: "arguments for the program that `bin` names; with `compose`, the command after `--`, which needs `--allow-host-access`"},
-		{Name: "faults", About: "the faults to inject, written as in a plan; if it is absent, the `nemesis` flag generates them"},
+		{Name: "args", About: "arguments for the program that `bin` names; with `compose`, the command after `--`, " +
+			"which needs `--allow-host-access`"},
+		{Name: "faults",
+			About: "the faults to inject, written as in a plan; if it is absent, the `nemesis` flag generates them"},
 	}
 }
 
@@ -116,7 +120,8 @@ func decode(name string, from io.Reader) (*File, error) {
 	case r.Lab == "":
 		return nil, usage.Errorf("%s: the field lab is missing", name)
 	case r.Run.Kind != 0 && r.Run.Kind != yaml.MappingNode:
-		return nil, usage.Errorf("%s: line %d: run must be a mapping of flags, such as {seed: 7, time: 10s}", name, r.Run.Line)
+		return nil,
+			usage.Errorf("%s: line %d: run must be a mapping of flags, such as {seed: 7, time: 10s}", name, r.Run.Line)
 	}
 	return r, nil
 }
@@ -199,7 +204,8 @@ func NoteHolds(name, since string) error {
 	lines := bytes.SplitAfter(text, []byte("\n"))
 	at := slices.IndexFunc(lines, func(l []byte) bool { return bytes.HasPrefix(l, []byte("lab:")) })
 	if at < 0 || !bytes.HasSuffix(lines[at], []byte("\n")) {
-		return usage.Errorf("cannot add the holds field to %s: it goes below the line \"lab: NAME\", which was not found", name)
+		return usage.Errorf("cannot add the holds field to %s: it goes below the line \"lab: NAME\", "+
+			"which was not found", name)
 	}
 	lines = slices.Insert(lines, at+1, []byte("holds: "+since+"\n"))
 	if err := atomicfile.Replace(name, bytes.Join(lines, nil)); err != nil {

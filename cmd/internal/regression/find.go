@@ -37,7 +37,8 @@ func Find(paths []string) (files []string, err error) {
 			return nil, usage.Errorf("cannot read %s: %w", path, usage.Cause(err))
 		}
 		if len(files) == before {
-			return nil, usage.Errorf("%s has no regression files (*.yaml); create one with lab shrink --save %s", path, filepath.Join(path, "NAME"))
+			return nil, usage.Errorf("%s has no regression files (*.yaml); create one with lab shrink --save %s",
+				path, filepath.Join(path, "NAME"))
 		}
 	}
 	return files, nil

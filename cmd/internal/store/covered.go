@@ -13,7 +13,8 @@ import (
 	"faultlab/labs"
 )
 
-// coveredFile is in a lab's folder in the results directory. A CI job that keeps the file continues where the last job stopped.
+// coveredFile is in a lab's folder in the results directory. A CI job that keeps the file continues where the last job
+// stopped.
 const coveredFile = "covered.json"
 
 // Covered records what the successive sets of a lab have covered.

@@ -24,8 +24,8 @@ type outcome struct {
 	id      string
 }
 
-// Wants records a finished run, and reports whether it can be one of the first. If not, the caller can skip its folder and report,
-// which cost more than the run itself. Wants is safe for concurrent use.
+// Wants records a finished run, and reports whether it can be one of the first. If not, the caller can skip its folder
+// and report, which cost more than the run itself. Wants is safe for concurrent use.
 func (f *KeepFirst) Wants(run *labs.Run) bool {
 	var found []outcome
 	for _, j := range run.Judged {
@@ -50,8 +50,8 @@ func (f *KeepFirst) Wants(run *labs.Run) bool {
 	return first
 }
 
-// Prune is called with each run in seed order. It removes the run's folder if a run with a lower seed ended later and displaced
-// it.
+// Prune is called with each run in seed order. It removes the run's folder if a run with a lower seed ended later and
+// displaced it.
 func (f *KeepFirst) Prune(l labs.Line) {
 	f.mu.Lock()
 	first := slices.Contains(slices.Collect(maps.Values(f.lowest)), l.Seed)

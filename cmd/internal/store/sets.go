@@ -60,8 +60,8 @@ func (s Store) createFolder(path string, fill func(dir string) error) (string, e
 	return path, nil
 }
 
-// OpenCampaign finds the folder of an interrupted campaign and reads it into c, or else creates a new folder. This process has
-// exclusive use of the folder until the lock is closed.
+// OpenCampaign finds the folder of an interrupted campaign and reads it into c, or else creates a new folder. This
+// process has exclusive use of the folder until the lock is closed.
 func (s Store) OpenCampaign(c *campaign.Campaign) (dir string, lock io.Closer, err error) {
 	found, err := fs.Glob(os.DirFS(filepath.Join(s.Dir, c.Lab)), "*/"+campaign.File)
 	if err != nil {

@@ -43,7 +43,8 @@ func (s Store) Open(lab string) error {
 		}
 	}
 	if err != nil {
-		return usage.Errorf("cannot write to the store %s: %w (choose another folder with --store)", s.Dir, usage.Cause(err))
+		return usage.Errorf("cannot write to the store %s: %w (choose another folder with --store)",
+			s.Dir, usage.Cause(err))
 	}
 	return nil
 }
@@ -97,7 +98,8 @@ func (s Store) Find(args []string) (string, error) {
 		case err != nil:
 			return "", usage.Errorf("there is no run folder %s: %w", dir, usage.Cause(err))
 		case !info.IsDir():
-			return "", usage.Errorf("%s is a file, not a run folder such as store/LAB/TIME-SEED; to check a history file, use lab check --model", dir)
+			return "", usage.Errorf("%s is a file, not a run folder such as store/LAB/TIME-SEED; "+
+				"to check a history file, use lab check --model", dir)
 		}
 		return dir, nil
 	}

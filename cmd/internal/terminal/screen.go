@@ -37,7 +37,8 @@ func (s Screen) Paint(v history.Verdict, text string) string {
 	if !s.Colour {
 		return text
 	}
-	code := map[history.Verdict]string{history.Pass: "32", history.Fail: "1;31", history.Undetermined: "33", history.NotJudged: "2"}[v]
+	code := map[history.Verdict]string{history.Pass: "32", history.Fail: "1;31", history.Undetermined: "33",
+		history.NotJudged: "2"}[v]
 	return ansi(code+"m") + text + ansi("0m")
 }
 
