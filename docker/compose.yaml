@@ -1,9 +1,10 @@
-# The nine nodes of multi-master, as lab starts them, but by hand: for looking around. From the root of the repository:
+# Starts the nine nodes of multi-master without lab run, so that you can explore them. From the repository root:
 #
 #   make && docker-compose -f docker/compose.yaml up --build --detach
 #
-# Node a1 listens on 127.0.0.1:7001, the next ones on the ports after it; what holds a node's network is on 7101 and on.
-# "down --volumes" in place of "up ..." removes all of it.
+# Node a1 listens on 127.0.0.1:7001, and the other nodes on ports 7002 to 7009. Each node has a sidecar container that
+# owns its network. The sidecars listen on ports 7101 to 7109.
+# To remove the cluster and its data, run the same command with "down --volumes" in place of "up ...".
 version: "2.4"
 
 x-holder: &holder
@@ -105,7 +106,7 @@ services:
     network_mode: "service:c3-net"
     volumes: ["c3:/data"]
 
-  # Tells the nodes who they are, and ends.
+  # Sends each node its init message, with its id and the addresses of its peers, and exits.
   init:
     image: faultlab/node
     command: [node-init, multi-master, "a1=a1:7000", "a2=a2:7000", "a3=a3:7000", "b1=b1:7000", "b2=b2:7000", "b3=b3:7000", "c1=c1:7000", "c2=c2:7000", "c3=c3:7000"]

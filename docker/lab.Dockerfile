@@ -1,5 +1,5 @@
-# The lab itself, to be run: docker run faultlab/lab run multi-master. Runs are kept in /work.
-# make package builds it, after it has written the notices.
+# The image of the lab command: docker run faultlab/lab run multi-master. Run folders are saved in /work.
+# "make package" writes dist/THIRD_PARTY_NOTICES and then builds this image.
 FROM scratch
 COPY lab /lab
 COPY LICENSE dist/THIRD_PARTY_NOTICES /usr/share/doc/lab/

@@ -42,7 +42,8 @@ const (
 // All returns the server's own settings, followed by the settings that every server has.
 func (s *Server) All() []Setting {
 	return append(slices.Clip(s.Settings), Setting{
-		Name: Fsync, About: "whether the disk does what an fsync asks for, or answers and forgets it, as one does whose cache has no battery",
+		Name: Fsync, About: "whether the disk honours fsync, or acknowledges it without persisting the data, " +
+			"like a volatile write cache",
 		Values: []string{"kept", Ignored},
 	})
 }
@@ -62,11 +63,11 @@ func (s *Server) Set(words []string) (map[string]string, error) {
 		i := slices.Index(names, name)
 		switch {
 		case i < 0:
-			return nil, fmt.Errorf("there is no setting %q, but %s", name, strings.Join(names, ", "))
+			return nil, fmt.Errorf("unknown setting %q; the settings are %s", name, strings.Join(names, ", "))
 		case !given || value == "":
 			return nil, fmt.Errorf("%s has no value: write %s=%s", name, name, strings.Join(all[i].Values, " or "))
 		case !all[i].Open && !slices.Contains(all[i].Values, value):
-			return nil, fmt.Errorf("%s is %s, not %q", name, strings.Join(all[i].Values, " or "), value)
+			return nil, fmt.Errorf("%s must be %s, not %q", name, strings.Join(all[i].Values, " or "), value)
 		}
 		set[name] = value
 	}

@@ -57,7 +57,7 @@ func (s Spread) draw(g *rand.PCG, mean time.Duration) time.Duration {
 		u := max(g.Uint64()>>32, 1)
 		return time.Duration(min(scaled(m/2, one*one/root(u)), 50*m))
 	}
-	panic("nodes: there is no spread " + string(s))
+	panic("nodes: unknown delay distribution " + string(s))
 }
 
 // scaled returns m times a fixed-point number.

@@ -28,7 +28,8 @@ type insertion struct {
 // markers returns the insertions that record in mutant.Reached which statements run.
 func (c *code) markers() (all []insertion, err error) {
 	if len(c.statements) > len(mutant.Reached) {
-		return nil, fmt.Errorf("there are %d statements, and at most %d can be watched", len(c.statements), len(mutant.Reached))
+		return nil, fmt.Errorf("the code has %d statements, but coverage can track at most %d",
+			len(c.statements), len(mutant.Reached))
 	}
 	for i, s := range c.statements {
 		all = append(all, insertion{s.file, c.set.Position(s.from).Offset, fmt.Sprintf("mutant_.Reached[%d] = true; ", i)})
@@ -113,7 +114,7 @@ func (c *code) build(ctx context.Context, root, path, scratch, name string, all 
 		return "", ctx.Err()
 	}
 	if err != nil {
-		return "", fmt.Errorf("build %s with mutants in it: %w\n%s", path, err, said)
+		return "", fmt.Errorf("build %s with the mutants: %w\n%s", path, err, said)
 	}
 	return program, nil
 }
@@ -141,7 +142,7 @@ func try(ctx context.Context, program string, processors int, t mutant.Trial) ([
 	for d := json.NewDecoder(&out); d.More(); {
 		var r mutant.Result
 		if err := d.Decode(&r); err != nil {
-			return nil, fmt.Errorf("a trial's answer: %w", err)
+			return nil, fmt.Errorf("read the result of a trial: %w", err)
 		}
 		results = append(results, r)
 	}

@@ -44,13 +44,14 @@ func readMarks(root, pattern string) ([]*mark, error) {
 		}
 		for _, m := range its {
 			if m.reason == "" {
-				return nil, fmt.Errorf("%s: no reason says why this is harmless; it stands in the next line, indented", m.at)
+				return nil, fmt.Errorf("%s: this entry has no reason; say why the mutant is harmless on the next line, indented",
+					m.at)
 			}
 			if own := "nodes/" + strings.TrimSuffix(filepath.Base(path), ".txt"); own != beneath && strings.HasPrefix(m.place, beneath+"/") {
 				m.only = own
 			}
 			if other := known[m.only+m.place]; other != "" {
-				return nil, fmt.Errorf("%s: this stands in %s too", m.at, other)
+				return nil, fmt.Errorf("%s: this entry duplicates the one at %s", m.at, other)
 			}
 			known[m.only+m.place] = m.at
 		}
@@ -68,7 +69,7 @@ func parseMarks(text, path string) (marks []*mark, err error) {
 		case said == "" || strings.HasPrefix(said, "#"):
 		case line[0] == ' ' || line[0] == '\t':
 			if len(marks) == 0 {
-				return nil, fmt.Errorf("%s:%d: a reason stands under a survivor, and there is none", path, n)
+				return nil, fmt.Errorf("%s:%d: this indented reason does not follow a mutant", path, n)
 			}
 			m := marks[len(marks)-1]
 			m.reason = strings.TrimSpace(m.reason + " " + said)

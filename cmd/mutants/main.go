@@ -75,15 +75,17 @@ func run(ctx context.Context, args []string) int {
 	flags := pflag.NewFlagSet("mutants", pflag.ContinueOnError)
 	flags.SortFlags = false
 	flags.StringSliceVar(&chosen, "lab", chosen, "the labs to measure")
-	flags.IntVar(&m.number, "number", 40, "mutants for each lab")
-	flags.Uint64Var(&m.trial.Seed, "seed", 1, "draws the mutants, and is the first seed that they are run with")
-	flags.IntVar(&m.trial.Seeds, "seeds", 10, "seeds that may catch a mutant")
-	flags.StringSliceVar(&m.trial.Nemesis, "nemesis", []string{"all"}, "the faults, as lab run takes them")
+	flags.IntVar(&m.number, "number", 40, "the number of mutants per lab")
+	flags.Uint64Var(&m.trial.Seed, "seed", 1,
+		"the seed that selects the mutants, and the first seed that each mutant runs with")
+	flags.IntVar(&m.trial.Seeds, "seeds", 10, "the maximum number of seeds to run per mutant")
+	flags.StringSliceVar(&m.trial.Nemesis, "nemesis", []string{"all"}, "the faults to inject, as in lab run")
 	flags.DurationVar(&m.trial.Time, "time", time.Minute, "simulated time with faults in each run")
-	flags.StringArrayVar(&m.at, "at", nil, "only mistakes at places that begin so: nodes/queue/mirror.go, or nodes/queue/mirror.go:120, or the line that was printed of a survivor; may be given more than once")
-	flags.BoolVar(&m.list, "unreached", false, "list the places that no run reached")
+	flags.StringArrayVar(&m.at, "at", nil, "mutate only at locations with this prefix: nodes/queue/mirror.go, "+
+		"nodes/queue/mirror.go:120, or a line from the list of survivors (repeatable)")
+	flags.BoolVar(&m.list, "unreached", false, "list the mutation sites that no run reached")
 	flags.BoolVar(&m.assertions, "assertions", false, "keep the nodes' own assertions on; the default is off, unless --least is given")
-	least := flags.Float64("least", 0, "the score, in percent, below which the exit status is 1")
+	least := flags.Float64("least", 0, "exit with status 1 if the score is below this percentage")
 	fail := func(status int, err error) int {
 		fmt.Fprintf(os.Stderr, "mutants: %v\n", err)
 		return status
@@ -94,7 +96,7 @@ func run(ctx context.Context, args []string) int {
 		return fail(usage, err)
 	}
 	if flags.NArg() > 0 {
-		return fail(usage, fmt.Errorf("%q is no flag; --help lists them", flags.Arg(0)))
+		return fail(usage, fmt.Errorf("unexpected argument %q; --help lists the flags", flags.Arg(0)))
 	}
 	if m.number < 1 || m.trial.Seeds < 1 || m.trial.Time < time.Second || m.trial.Seed < 1 {
 		return fail(usage, errors.New("--number, --seed and --seeds must be at least 1, and --time at least 1s"))
@@ -106,7 +108,7 @@ func run(ctx context.Context, args []string) int {
 	for _, name := range chosen {
 		i := slices.IndexFunc(known, func(s subject) bool { return s.lab == name })
 		if i < 0 {
-			return fail(usage, fmt.Errorf("no lab %q is measured; there are %s", name, flags.Lookup("lab").DefValue))
+			return fail(usage, fmt.Errorf("unknown lab %q; choose from %s", name, flags.Lookup("lab").DefValue))
 		}
 		subjects = append(subjects, known[i])
 	}
@@ -123,7 +125,8 @@ func run(ctx context.Context, args []string) int {
 	if term.IsTerminal(int(os.Stderr.Fd())) {
 		m.progress = func(text string) { fmt.Fprintf(os.Stderr, "\r\x1b[K%s", text) }
 	}
-	fmt.Printf("%d mutants for each lab, drawn by seed %d; each is run with up to %d seeds from %d on, %s of --nemesis %s, simulated\n",
+	fmt.Printf("mutants per lab: %d, selected by seed %d\nseeds per mutant: up to %d, from seed %d; "+
+		"each simulates %s of --nemesis %s\n",
 		m.number, m.trial.Seed, m.trial.Seeds, m.trial.Seed, m.trial.Time, strings.Join(m.trial.Nemesis, ","))
 	fmt.Println("assertions in the nodes:", map[bool]string{true: "on", false: "off"}[m.assertions])
 	scores, err := m.run(ctx, subjects)

@@ -80,7 +80,7 @@ func (m *measure) run(ctx context.Context, subjects []subject) ([]score, error) 
 	marked, stale := fit(marks, c.places)
 	for _, s := range stale {
 		if folder, _, _ := strings.Cut(s.place, " "); slices.Contains(folders, path.Dir(folder)) {
-			fmt.Fprintf(m.out, "%s: this mark fits no place any more: %s\n", s.at, s.place)
+			fmt.Fprintf(m.out, "%s: this entry no longer matches any mutation site: %s\n", s.at, s.place)
 		}
 	}
 	m.progress("building")
@@ -95,7 +95,7 @@ func (m *measure) run(ctx context.Context, subjects []subject) ([]score, error) 
 	samples, scores := make([]sample, len(subjects)), make([]score, len(subjects))
 	var all []*place
 	for i, s := range subjects {
-		m.progress(s.lab + ": runs without a mistake")
+		m.progress(s.lab + ": baseline runs without a mutant")
 		samples[i], err = m.draw(ctx, c, program, s)
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
@@ -152,7 +152,7 @@ func (m *measure) draw(ctx context.Context, c *code, program string, s subject) 
 		case r.Lab != "":
 			return out, errors.New(r.Lab)
 		case r.Caught():
-			return out, fmt.Errorf("seed %d fails without any mistake (%s), so nothing can be told from it", r.Seed, why(r))
+			return out, fmt.Errorf("seed %d fails without a mutant (%s), so it cannot detect mutants", r.Seed, why(r))
 		case r.Seed > 0:
 			out.usual[r.Seed] = r
 		}
@@ -186,10 +186,10 @@ func (m *measure) draw(ctx context.Context, c *code, program string, s subject) 
 		}
 	}
 	if out.places == 0 {
-		return out, fmt.Errorf("no place for a mistake begins with %s", strings.Join(m.at, " or "))
+		return out, fmt.Errorf("no mutation site starts with %s", strings.Join(m.at, " or "))
 	}
 	if len(out.drawn) == 0 {
-		return out, errors.New("no run reached a place for a mistake")
+		return out, errors.New("no run reached a mutation site")
 	}
 	return out, nil
 }

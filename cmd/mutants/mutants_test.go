@@ -89,10 +89,10 @@ func TestMutantsOfATinyPackage(t *testing.T) {
 func TestAMarkHasAReason(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"a.go f: x -> y\n\tIt is never read.\n", ""},
-		{"\ufeffa.go:3 f: x  -> y  # unknown with it: R1\r\n\r\n    It is never read.\r\n", ""},
-		{"a.go f: x -> y\n", "marks:1: no reason says why this is harmless; it stands in the next line, indented"},
-		{"# marks\n\tIt is never read.\n", "marks:2: a reason stands under a survivor, and there is none"},
-		{"a.go f: x -> y\n\tOne.\na.go:7 f: x -> y\n\tTwo.\n", "marks:3: this stands in marks:1 too"},
+		{"\ufeffa.go:3 f: x  -> y  # unknown verdicts: R1\r\n\r\n    It is never read.\r\n", ""},
+		{"a.go f: x -> y\n", "marks:1: this entry has no reason; say why the mutant is harmless on the next line, indented"},
+		{"# marks\n\tIt is never read.\n", "marks:2: this indented reason does not follow a mutant"},
+		{"a.go f: x -> y\n\tOne.\na.go:7 f: x -> y\n\tTwo.\n", "marks:3: this entry duplicates the one at marks:1"},
 	} {
 		dir := t.TempDir()
 		if err := os.WriteFile(filepath.Join(dir, "marks"), []byte(c.text), 0o600); err != nil {

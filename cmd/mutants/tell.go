@@ -34,7 +34,7 @@ func (m *measure) tell(s subject, from sample, tried []*trialled) score {
 			harmless++
 			continue
 		case t.mark != nil:
-			wrong = append(wrong, fmt.Sprintf("%s: marked as harmless, and caught: %s: %s", t.mark.at, t.place, why(t.last)))
+			wrong = append(wrong, fmt.Sprintf("%s: marked as harmless, but caught: %s: %s", t.mark.at, t.place, why(t.last)))
 		}
 		out.drawn++
 		switch {
@@ -57,20 +57,20 @@ func (m *measure) tell(s subject, from sample, tried []*trialled) score {
 				third++
 			}
 		case t.last.Lab != "":
-			changed = append(changed, t.at()+note+"the lab itself broke: "+oneLine(t.last.Lab))
+			changed = append(changed, t.at()+note+"the lab itself crashed: "+oneLine(t.last.Lab))
 		case t.same == t.runs:
 			same = append(same, t.at())
 		default:
 			line := t.at()
 			if len(t.unknown) > 0 {
-				line += note + "unknown with it: " + strings.Join(t.unknown, ", ")
+				line += note + "unknown verdicts: " + strings.Join(t.unknown, ", ")
 			}
 			changed = append(changed, line)
 		}
 	}
 	fmt.Fprintf(m.out, "\n%s: %d of %d caught, %.0f %%", s.lab, out.caught, out.drawn, out.percent())
 	if harmless > 0 {
-		fmt.Fprintf(m.out, ", without %d marked as harmless", harmless)
+		fmt.Fprintf(m.out, ", excluding %d marked as harmless", harmless)
 	}
 	if left > 0 {
 		fmt.Fprintf(m.out, "; interrupted, with %d not tried", left)
@@ -78,10 +78,11 @@ func (m *measure) tell(s subject, from sample, tried []*trialled) score {
 	fmt.Fprintf(m.out, "\ncaught by a guarantee %d, by an implementation check %d, by a node's panic %d, by a time or memory limit %d\n",
 		guarantees, checks, broken, limits)
 	fmt.Fprintf(m.out, "caught by the first seed %d, within three seeds %d\n", first, third)
-	fmt.Fprintf(m.out, "no run reached %d of %d places in %s, %.0f %%\n", len(from.unheard), from.places, strings.Join(s.folders, ", "), 100*float64(len(from.unheard))/float64(from.places))
-	m.lines("marks that are wrong", wrong)
+	fmt.Fprintf(m.out, "no run reached %d of %d mutation sites in %s, %.0f %%\n",
+		len(from.unheard), from.places, strings.Join(s.folders, ", "), 100*float64(len(from.unheard))/float64(from.places))
+	m.lines("wrongly marked as harmless", wrong)
 	m.lines("survived", changed)
-	m.lines("survived, and in no run changed anything that is recorded", same)
+	m.lines("survived without changing any recorded history", same)
 	if m.list {
 		var lines []string
 		for _, p := range from.unheard {

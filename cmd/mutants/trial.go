@@ -80,7 +80,7 @@ func where(stack []byte) string {
 	if m := frame.FindSubmatch(stack); m != nil {
 		return string(m[1])
 	}
-	return "a place outside this module"
+	return "a location outside this module"
 }
 
 // sum returns the result of one run.

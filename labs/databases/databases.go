@@ -51,7 +51,7 @@ func (d database) lab() labs.Lab {
 			n = d.nodes
 		}
 		if d.most > 0 && n > d.most {
-			return nodes.Topology{}, fmt.Errorf("%d nodes: %s has %d at most here", n, d.server.Program, d.most)
+			return nodes.Topology{}, fmt.Errorf("cannot run %d nodes: the maximum for %s is %d", n, d.server.Program, d.most)
 		}
 		return topology(n)
 	}

@@ -70,7 +70,7 @@ func TestSettingsAreThoseOfTheServer(t *testing.T) {
 		t.Errorf("%v %v", set, err)
 	}
 	for word, want := range map[string]string{
-		"sync=always": `there is no setting "sync", but appendfsync, fsync`, "appendfsync": "appendfsync has no value", "appendfsync=often": `everysec or always or no, not "often"`,
+		"sync=always": `unknown setting "sync"; the settings are appendfsync, fsync`, "appendfsync": "appendfsync has no value", "appendfsync=often": `everysec or always or no, not "often"`,
 	} {
 		if _, err := s.Set([]string{word}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", word, err)

@@ -28,15 +28,23 @@ import (
 func Etcd() labs.Lab {
 	return database{
 		name:     "etcd",
-		about:    "etcd as it is installed: a linearizable store of keys and values",
+		about:    "the installed etcd: a linearizable key-value store",
 		workload: maelstrom.LinKV(), nodes: 5, leader: true,
 		server: nodes.Server{
 			Program: "etcd", Package: "etcd-server",
 			Settings: []nodes.Setting{
-				{Name: "reads", About: "what a read asks for: the newest value, or what the member that is asked has", Values: []string{"linearizable", "serializable"}},
+				{
+					Name:   "reads",
+					About:  "whether a read returns the latest committed value or the local value of the node that receives it",
+					Values: []string{"linearizable", "serializable"},
+				},
 				{Name: "heartbeat-interval", About: "milliseconds between a leader's heartbeats", Values: []string{"100"}, Open: true},
-				{Name: "election-timeout", About: "milliseconds without one until a member wants to lead", Values: []string{"1000"}, Open: true},
-				{Name: "snapshot-count", About: "changes between two snapshots of a member's log", Values: []string{"100000"}, Open: true},
+				{
+					Name:   "election-timeout",
+					About:  "milliseconds without a heartbeat before a follower starts an election",
+					Values: []string{"1000"}, Open: true,
+				},
+				{Name: "snapshot-count", About: "committed entries between snapshots", Values: []string{"100000"}, Open: true},
 			},
 			New: func(set map[string]string) nodes.Adapter { return newEtcd(set, etcdAddress) },
 		},
@@ -44,7 +52,8 @@ func Etcd() labs.Lab {
 		promises: func(of map[string]labs.Guarantee, _ map[string]string) []labs.Guarantee {
 			faults := []string{"partition", "slow", "loss", "reorder", "pause", "kill", "restart-all", "power-loss", "lost-reply", "clog", "client-crash", "disk:slow"}
 			return []labs.Guarantee{
-				under(of["L1"], "Reads, writes and transactions of each key are linearizable, and what was acknowledged is durable.", faults...),
+				under(of["L1"], "The reads, writes and transactions on each key are linearizable. "+
+					"Every acknowledged write is durable.", faults...),
 				under(of["R1"], "", faults...),
 			}
 		},

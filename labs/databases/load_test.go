@@ -51,7 +51,7 @@ func TestALogThatNobodyCouldReadIsCalledThat(t *testing.T) {
 	doubts := checker.Func(func(*history.History) history.Result { return history.Doubted("the readers were slow") })
 	last := history.Op{In: maelstrom.Poll{}, Phase: history.Final, Outcome: history.Failed}
 	h := &history.History{Ops: []history.Op{last}}
-	if r := readable(doubts).Check(h); !strings.Contains(r.Reason, "none of 1 last reads was answered") {
+	if r := readable(doubts).Check(h); !strings.Contains(r.Reason, "no final read got a reply (1 sent)") {
 		t.Error(r.Reason)
 	}
 	last.Outcome = history.OK

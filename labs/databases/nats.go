@@ -27,13 +27,17 @@ import (
 func Nats() labs.Lab {
 	return database{
 		name:     "nats",
-		about:    "NATS JetStream as it is installed: append-only logs, each a subject of one stream with three replicas",
+		about:    "the installed NATS JetStream: append-only logs, stored as subjects of one stream with three replicas",
 		workload: maelstrom.Kafka(), nodes: 3, leader: true,
 		server: nodes.Server{
 			Program: "nats-server", Package: "nats-server",
 			Settings: []nodes.Setting{
-				{Name: "sync_interval", About: "how often files are synced; always: before a message is acknowledged", Values: []string{syncUsual, "always"}, Open: true},
-				{Name: "replicas", About: "of the stream", Values: []string{"3", "1", "5"}},
+				{
+					Name:   "sync_interval",
+					About:  "interval between fsyncs; with always, each message is synced before it is acknowledged",
+					Values: []string{syncUsual, "always"}, Open: true,
+				},
+				{Name: "replicas", About: "number of replicas of the stream", Values: []string{"3", "1", "5"}},
 			},
 			New: func(set map[string]string) nodes.Adapter { return &stream{set: set, address: "127.0.0.1:4222"} },
 		},
@@ -75,7 +79,8 @@ func readable(c checker.Checker) checker.Checker {
 			}
 		}
 		if asked > 0 {
-			r.Reason = fmt.Sprintf("none of %d last reads was answered, so what was acknowledged may be there or gone", asked)
+			r.Reason = fmt.Sprintf("no final read got a reply (%d sent), "+
+				"so it is unknown whether the acknowledged messages survived", asked)
 		}
 		return r
 	})

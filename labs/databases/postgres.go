@@ -41,14 +41,18 @@ const postgresLess = "UPDATE pg_database SET datistemplate = false;\nDROP DATABA
 func Postgres() labs.Lab {
 	return database{
 		name:     "postgres",
-		about:    "PostgreSQL as it is installed: transactions on lists at one server, which their clients read and write as a whole",
+		about:    "the installed PostgreSQL: read-modify-write transactions on lists, on one server",
 		workload: maelstrom.TxnListAppend(), nodes: 1, most: 1,
 		server: nodes.Server{
 			Program: postgresBin + "/postgres", Package: "postgresql",
 			Needs:        []string{postgresBin + "/initdb", postgresLib + "/plpgsql.so", postgresLib + "/dict_snowball.so", postgresShare, "/bin/sh", "/usr/share/zoneinfo/UTC"},
 			Unprivileged: true,
 			Settings: []nodes.Setting{
-				{Name: "isolation", About: "the level of all transactions", Values: []string{"serializable", "repeatable-read", "read-committed"}},
+				{
+					Name:   "isolation",
+					About:  "isolation level of all transactions",
+					Values: []string{"serializable", "repeatable-read", "read-committed"},
+				},
 				{Name: "synchronous_commit", About: "whether a commit waits for the disk", Values: []string{"on", "off"}},
 			},
 			New: func(set map[string]string) nodes.Adapter { return newPostgres(set, postgresPort) },

@@ -33,7 +33,7 @@ const (
 func Rabbitmq() labs.Lab {
 	return database{
 		name:     "rabbitmq",
-		about:    "RabbitMQ as it is installed: a set that only grows, kept as a stream with three replicas",
+		about:    "the installed RabbitMQ: a grow-only set, stored as a stream with three replicas",
 		workload: maelstrom.GSet(), nodes: 3,
 		server: nodes.Server{
 			Program: erlang + "/erts-*/bin/erlexec", Package: "rabbitmq-server", Needs: []string{erlang, rabbit, "/bin/sh"},

@@ -24,7 +24,7 @@ import (
 func Redis() labs.Lab {
 	return database{
 		name:     "redis",
-		about:    "Redis as it is installed: transactions on lists at one server, with an append-only file",
+		about:    "the installed Redis: transactions on lists, on one server with an append-only file",
 		workload: maelstrom.TxnListAppend(), nodes: 1, most: 1,
 		server: nodes.Server{
 			Program: "redis-server", Package: "redis-server",

@@ -31,16 +31,17 @@ func (n *node) afford() {
 	a := n.w.allowance
 	switch {
 	case a.Context != nil && a.Context.Err() != nil:
-		n.broke("was ended, since the time for the run was over")
+		n.broke("was stopped because the run reached its time limit")
 	case a.Steps > 0 && n.w.spent > a.Steps:
-		n.broke(fmt.Sprintf("computed too much: the nodes of this run took more than %d steps, which are calls and rounds of loops%s", a.Steps, n.talker.LastWords()))
+		n.broke(fmt.Sprintf("computed too much: the nodes of this run took more than %d steps (function calls and loop "+
+			"iterations)%s", a.Steps, n.talker.LastWords()))
 	}
 }
 
 // say counts a reply to a client, and returns an error if the replies exceed the allowance.
 func (w *world) say(text []byte) error {
 	if w.said += len(text); w.allowance.Replies > 0 && w.said > w.allowance.Replies {
-		return fmt.Errorf("flooded: replies to clients come to more than %d MiB in this run", w.allowance.Replies>>20)
+		return fmt.Errorf("flooded: replies to clients add up to more than %d MiB in this run", w.allowance.Replies>>20)
 	}
 	return nil
 }

@@ -55,9 +55,9 @@ func Runnable(path string) error {
 	case err != nil:
 		return err
 	case info.IsDir():
-		return fmt.Errorf("%s: it is a folder; a program is wanted", path)
+		return fmt.Errorf("%s: it is a folder, not a program", path)
 	case !IsProgram(path):
-		return fmt.Errorf("%s: it is not compiled to WebAssembly, as the simulator needs it; "+
+		return fmt.Errorf("%s: it is not compiled to WebAssembly, which the simulator needs; "+
 			"--on process runs any program, and lab build compiles Go for the simulator", path)
 	}
 	_, err = load(path)

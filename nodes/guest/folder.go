@@ -97,7 +97,7 @@ func openFolder(env nodes.Env, mode crashfs.Mode, seed uint64, t *tracer) *folde
 	disk.CutOnlyBefore(logName, func(record []byte) bool { return record[0] == fsync })
 	snapshot, first, records, err := disk.Log(logName).Read()
 	if err != nil {
-		env.Logf("its files are as they were before some of their last changes, which the disk has lost: %v", err)
+		env.Logf("the disk lost some recent changes, so the node's files are in an earlier state: %v", err)
 	}
 	f := replay(mode, snapshot, records)
 	f.env, f.disk, f.trace = env, disk, t.open(env, f.Memory)

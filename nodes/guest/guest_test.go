@@ -39,17 +39,17 @@ func (l *logs) Log(_ time.Duration, _ nodes.ID, line string) { l.lines = append(
 func TestWhatNoNodeMayDoIsSaidInASentence(t *testing.T) {
 	program := built(t, "testdata/odd")
 	for _, tc := range []struct{ does, want string }{
-		{"silent", `did not answer init within 10s; expected is {"src":"n1","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}; it wrote nothing to standard error`},
-		{"loops", "computed without end: it took 1073741824 steps, which are calls and rounds of loops, and waited for nothing; it wrote nothing to standard error"},
-		{"grows", "ended by itself with status 2, after it had asked for more memory than there is (128 MiB for a program, 768 MiB for all of a run); a node is expected to run until it is killed; the last it wrote to standard error: "},
+		{"silent", `did not answer init within 10s; expected {"src":"n1","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}; it wrote nothing to standard error`},
+		{"loops", "appears to loop forever: it took 1073741824 steps (function calls and loop iterations) without waiting for input or a timer; it wrote nothing to standard error"},
+		{"grows", "exited unexpectedly with status 2, after it exceeded the memory limit (128 MiB per program, 768 MiB per run); a node is expected to run until it is killed; its last lines on standard error: "},
 		{"floods", "flooded: it wrote 50001 lines"},
 		{"forwards", `flooded: it wrote 50001 lines, 2908 KiB, within a second; it wrote "{\"id\":25001,\"src\":\"n1\",\"dest\":\"n1\",\"body\":{\"type\":\"rumour\"}}"; expected: at most 50000 lines and 48 MiB`},
 		{"writes one line", "flooded: it wrote a line of more than 16 MiB"},
-		{"writes garbage", `broke the protocol: it wrote a line that is no message; it wrote "hello"; expected: one JSON object on each line`},
-		{"exits", "ended by itself with status 3; a node is expected to run until it is killed; the last it wrote to standard error: I have had enough"},
-		{"panics", "ended by itself with status 2; a node is expected to run until it is killed; the last it wrote to standard error: panic: assignment to entry in nil map"},
-		{"reads no more", "stopped reading: for 5s it has not read all lines that wait for it on standard input; expected is that it reads each line soon"},
-		{"looks around", "the last it wrote to standard error: passwd: open /etc/passwd: No such file or directory environment: 0"},
+		{"writes garbage", `broke the protocol: it wrote a line that is not a message; it wrote "hello"; expected: one JSON object on each line`},
+		{"exits", "exited unexpectedly with status 3; a node is expected to run until it is killed; its last lines on standard error: I have had enough"},
+		{"panics", "exited unexpectedly with status 2; a node is expected to run until it is killed; its last lines on standard error: panic: assignment to entry in nil map"},
+		{"reads no more", "stopped reading: for 5s it has left lines unread on standard input; a node must read its input promptly"},
+		{"looks around", "its last lines on standard error: passwd: open /etc/passwd: No such file or directory environment: 0"},
 	} {
 		t.Run(tc.does, func(t *testing.T) {
 			t.Parallel()
@@ -98,7 +98,7 @@ func TestProgramsOfARunShareABoundedMemory(t *testing.T) {
 	if err := hoards(6); err != nil {
 		t.Errorf("six with 100 MiB each: %v", err)
 	}
-	if err := hoards(9); err == nil || !strings.Contains(err.Error(), "asked for more memory than there is") {
+	if err := hoards(9); err == nil || !strings.Contains(err.Error(), "exceeded the memory limit") {
 		t.Errorf("nine with 100 MiB each: %v", err)
 	}
 }
@@ -234,10 +234,10 @@ func TestWhatIsNoProgramIsRefused(t *testing.T) {
 		text []byte
 		want string
 	}{
-		{"script.sh", []byte("#!/bin/sh\n"), "it is not compiled to WebAssembly, as the simulator needs it; --on process runs any program"},
-		{"empty.wasm", empty, "it is no program of WASI preview 1 that could be run: it exports no function _start"},
-		{"cut.wasm", append(empty[:8:8], 1, 200), "it is no program of WASI preview 1 that could be run: it ends in the middle"},
-		{"odd.wasm", append(empty[:8:8], 10, 6, 1, 4, 0, 0xff, 0x0b, 0x0b), "it is no program of WASI preview 1 that could be run: function 0: it has the unknown instruction ff"},
+		{"script.sh", []byte("#!/bin/sh\n"), "it is not compiled to WebAssembly, which the simulator needs; --on process runs any program"},
+		{"empty.wasm", empty, "not a runnable WASI preview 1 program: the module does not export the entry point _start"},
+		{"cut.wasm", append(empty[:8:8], 1, 200), "not a runnable WASI preview 1 program: it ends in the middle"},
+		{"odd.wasm", append(empty[:8:8], 10, 6, 1, 4, 0, 0xff, 0x0b, 0x0b), "not a runnable WASI preview 1 program: function 0: it has the unknown instruction ff"},
 	} {
 		path := filepath.Join(dir, tc.name)
 		if err := os.WriteFile(path, tc.text, 0o666); err != nil {

@@ -29,7 +29,7 @@ func (m *memory) with(ctx context.Context, denied *bool) context.Context {
 func (m *memory) fits(p *program) error {
 	for _, own := range p.code.ExportedMemories() {
 		if m.used+uint64(own.Min())<<16 > togetherMost {
-			return fmt.Errorf("found no memory to begin with: all programs of a run have %d MiB together", togetherMost>>20)
+			return fmt.Errorf("could not get its initial memory: all programs of a run share %d MiB", togetherMost>>20)
 		}
 	}
 	return nil

@@ -115,11 +115,12 @@ func (n *node) end() string {
 	case n.odd != nil:
 		return n.odd.Error()
 	case n.err == nil:
-		return n.ended("ended by itself with status 0")
+		return n.ended("exited unexpectedly with status 0")
 	case errors.As(n.err, &exit):
-		return n.ended(fmt.Sprintf("ended by itself with status %d", exit.ExitCode()))
+		return n.ended(fmt.Sprintf("exited unexpectedly with status %d", exit.ExitCode()))
 	case n.module != nil && n.module.ExportedGlobal(wasm.StepsName).Get() == 0:
-		return fmt.Sprintf("computed without end: it took %d steps, which are calls and rounds of loops, and waited for nothing%s", wasm.StepsMost, n.talker.LastWords())
+		return fmt.Sprintf("appears to loop forever: it took %d steps (function calls and loop iterations) without "+
+			"waiting for input or a timer%s", wasm.StepsMost, n.talker.LastWords())
 	}
 	text, trace, _ := strings.Cut(n.err.Error(), "\n")
 	if said, ours := strings.CutSuffix(text, " (recovered by wazero)"); ours {
@@ -135,7 +136,8 @@ func (n *node) end() string {
 func (n *node) ended(how string) string {
 	detail := ""
 	if n.denied {
-		detail = fmt.Sprintf(", after it had asked for more memory than there is (%d MiB for a program, %d MiB for all of a run)", memoryMost>>4, togetherMost>>20)
+		detail = fmt.Sprintf(", after it exceeded the memory limit (%d MiB per program, %d MiB per run)",
+			memoryMost>>4, togetherMost>>20)
 	}
 	return n.talker.Ended(how, detail)
 }

@@ -60,7 +60,7 @@ func load(path string) (*program, error) {
 	}
 	p, err := compile(text)
 	if err != nil {
-		return nil, fmt.Errorf("%s: it is no program of WASI preview 1 that could be run: %w", path, err)
+		return nil, fmt.Errorf("%s: not a runnable WASI preview 1 program: %w", path, err)
 	}
 	if loaded.programs == nil {
 		loaded.programs = map[[sha256.Size]byte]*program{}
@@ -90,11 +90,11 @@ func compile(text []byte) (*program, error) {
 		return nil, err
 	}
 	if _, starts := p.code.ExportedFunctions()["_start"]; !starts {
-		return nil, errors.New("it exports no function _start, which is where a program begins")
+		return nil, errors.New("the module does not export the entry point _start")
 	}
 	for _, own := range p.code.ExportedMemories() {
 		if own.Min() > memoryMost {
-			return nil, fmt.Errorf("it begins with more than %d MiB of memory", memoryMost>>4)
+			return nil, fmt.Errorf("the module's initial memory exceeds %d MiB", memoryMost>>4)
 		}
 	}
 	return p, nil

@@ -98,7 +98,7 @@ func (h *Host) prepare(b Init) (boots uint64, err error) {
 		h.members[m.ID] = true
 	}
 	if !h.members[b.NodeID] {
-		return 0, fmt.Errorf("host: %q is none of the nodes", b.NodeID)
+		return 0, fmt.Errorf("host: %q is not in the list of nodes", b.NodeID)
 	}
 	if _, known := h.cfg.System.Bug(b.Bug); b.Bug != "" && !known {
 		return 0, fmt.Errorf("host: system %s has no bug %q", h.cfg.System.Name, b.Bug)
@@ -137,13 +137,13 @@ func topologyOf(b Init) nodes.Topology {
 // harm changes the faults of this node. If it returns an error, nothing has changed.
 func (h *Host) harm(c Ctl) error {
 	if c.Skew != nil && (c.Skew.DriftPPM <= -million || c.Skew.DriftPPM > fastest) {
-		return fmt.Errorf("host: a clock cannot drift by %d parts in a million", c.Skew.DriftPPM)
+		return fmt.Errorf("host: a clock drift of %d ppm is out of range", c.Skew.DriftPPM)
 	}
 	states := make([]nodes.MemberState, len(c.Members))
 	for i, m := range c.Members {
 		state, ok := map[string]nodes.MemberState{"alive": nodes.Alive, "suspect": nodes.Suspect, "gone": nodes.Gone}[m.State]
 		if !ok {
-			return fmt.Errorf("host: member %s: state %q: alive, suspect or gone is wanted", m.ID, m.State)
+			return fmt.Errorf("host: member %s: invalid state %q: use alive, suspect or gone", m.ID, m.State)
 		}
 		states[i] = state
 	}

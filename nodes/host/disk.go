@@ -16,7 +16,7 @@ import (
 )
 
 // ErrDamaged is wrapped by errors about a log whose synced data cannot be read.
-var ErrDamaged = errors.New("damaged where it had been synced")
+var ErrDamaged = errors.New("synced data is corrupt")
 
 // A disk holds a node's logs, as files in a folder, and its fsyncs, each of which covers all logs. One fsync runs at a time,
 // in a goroutine, and Syncs requested in the meantime share the next one. Fsyncs are numbered. A message sent after a Sync
@@ -385,7 +385,7 @@ func (l *log) Append(rec []byte) uint64 {
 	number := l.first + uint64(len(l.frames))
 	l.frames = append(l.frames, l.size)
 	if len(rec) > dataSizeMax {
-		l.d.fail("append", fmt.Errorf("a record of %d bytes", len(rec)))
+		l.d.fail("append", fmt.Errorf("a record of %d bytes is too large", len(rec)))
 		return number
 	}
 	before := len(l.buf)
@@ -399,7 +399,8 @@ func (l *log) Snapshot(upTo uint64, data []byte) {
 	d := l.d
 	d.limit()
 	if upTo+1 < l.first {
-		panic(fmt.Sprintf("snapshot of %s up to %d, and there is one up to %d", l.stem, upTo, l.first-1))
+		panic(fmt.Sprintf("cannot snapshot log %s up to record %d: an earlier snapshot already covers record %d",
+			l.stem, upTo, l.first-1))
 	}
 	l.soil()
 	d.flush() // all logs, so that a kill keeps the earlier writes
@@ -411,7 +412,7 @@ func (l *log) Snapshot(upTo uint64, data []byte) {
 
 func (l *log) replace(upTo uint64, data []byte) error {
 	if len(data) > dataSizeMax {
-		return fmt.Errorf("one of %d bytes", len(data))
+		return fmt.Errorf("a snapshot of %d bytes is too large", len(data))
 	}
 	if l.d.faults.Full {
 		return syscall.ENOSPC

@@ -468,10 +468,10 @@ func TestDamageIsFoundWhateverTheSeed(t *testing.T) {
 			b.kill()
 		}
 	}
-	if _, err := Damage(t.TempDir(), "bit-flip", 1); err == nil || !strings.Contains(err.Error(), "nothing was ever synced") {
+	if _, err := Damage(t.TempDir(), "bit-flip", 1); err == nil || !strings.Contains(err.Error(), "no synced data to corrupt") {
 		t.Error(err)
 	}
-	if _, err := Damage(t.TempDir(), "rust", 1); err == nil || err.Error() != `host: damage "rust": there are [bit-flip torn truncate misdirect]` {
+	if _, err := Damage(t.TempDir(), "rust", 1); err == nil || err.Error() != `host: unknown disk fault "rust": choose from [bit-flip torn truncate misdirect]` {
 		t.Error(err)
 	}
 }

@@ -17,11 +17,12 @@ func (t *tcp) Harm(list []Harm) error {
 		q := x.Quality
 		for _, perMille := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille} {
 			if perMille < 0 || perMille > 1000 {
-				return fmt.Errorf("host: frames to %s: %d of a thousand", x.To, perMille)
+				return fmt.Errorf("host: frames to %s: the probability %d per mille is not between 0 and 1000", x.To, perMille)
 			}
 		}
 		if q.Delay < 0 || q.Jitter < 0 {
-			return fmt.Errorf("host: frames to %s: a negative delay (%s, jitter %s)", x.To, q.Delay, q.Jitter)
+			return fmt.Errorf("host: frames to %s: the delay (%s) and the jitter (%s) must not be negative",
+				x.To, q.Delay, q.Jitter)
 		}
 		harms[x.To] = append(harms[x.To], q)
 	}

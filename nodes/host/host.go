@@ -395,6 +395,6 @@ func (h *Host) limit() {
 		panic("flooded: " + strconv.Itoa(actsMax) + " actions in one call" + h.sent.Most(h.codec))
 	}
 	if len(h.outbox)+len(h.timers.queue)+len(h.mine) > underWayMax {
-		panic("flooded: " + strconv.Itoa(underWayMax) + " events under way")
+		panic("flooded: " + strconv.Itoa(underWayMax) + " events are pending")
 	}
 }

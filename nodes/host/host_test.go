@@ -324,10 +324,10 @@ func TestARestartedNodeHasItsDiskAndNoTimers(t *testing.T) {
 	}
 	r.end()
 	for body, want := range map[string]string{
-		`{"type":"init","node_id":"a1","node_ids":["a1"],"boot":"new"}`:       "a1 is to boot as new, but the folder " + dir + " has been used",
-		`{"type":"init","node_id":"a1","node_ids":["a1"],"boot":"sometimes"}`: `boot \"sometimes\": new, restart or replaced is wanted`,
+		`{"type":"init","node_id":"a1","node_ids":["a1"],"boot":"new"}`:       "cannot boot a1 as a new node: the folder " + dir + " has been used before",
+		`{"type":"init","node_id":"a1","node_ids":["a1"],"boot":"sometimes"}`: `invalid boot \"sometimes\": use new, restart or replaced`,
 		`{"type":"init","node_id":"b1","node_ids":["b1"]}`:                    "belongs to a1, not to b1",
-		`{"type":"init","node_id":"c1","node_ids":["b1"]}`:                    `\"c1\" is none of the nodes`,
+		`{"type":"init","node_id":"c1","node_ids":["b1"]}`:                    `\"c1\" is not in the list of nodes`,
 		`{"type":"init","node_id":"a1","node_ids":["a1"],"bug":"none"}`:       `has no bug \"none\"`,
 	} {
 		r = pipe(t, system(plain), dir)
@@ -373,7 +373,7 @@ func TestAClockThatJumpsAndTimersThatDoNot(t *testing.T) {
 	if d := (clock() - 5*time.Hour).Abs(); d > time.Minute { // it gains while it is told, and loses on the way back
 		t.Errorf("a clock that ran twice as fast for five hours is not 5h ahead, but %s off that", d)
 	}
-	for ppm, want := range map[int]string{-1_000_000: "cannot drift", 1_000_000_001: "cannot drift", 1_000_000_000: "ctl_ok"} { // as plans have it
+	for ppm, want := range map[int]string{-1_000_000: "out of range", 1_000_000_001: "out of range", 1_000_000_000: "ctl_ok"} { // as plans have it
 		if got := r.lab(fmt.Sprintf(`{"type":"ctl","skew":{"drift_ppm":%d}}`, ppm)); !strings.Contains(got, want) {
 			t.Errorf("%d ppm: %s", ppm, got)
 		}
@@ -418,7 +418,7 @@ func TestTimersFireInOrderAndFollowDrift(t *testing.T) {
 func TestANodeThatBreaksItsWordEndsTheHost(t *testing.T) {
 	for words, want := range map[string]string{
 		"<ok %": "panic: index out of range [0] with length 0",
-		"&":     "flooded: 262144 actions in one call; the message that it sent most is say",
+		"&":     "flooded: 262144 actions in one call; its most frequent message is say",
 	} {
 		r := pipe(t, system(plain), t.TempDir())
 		r.init("")
@@ -653,7 +653,7 @@ func TestAStrangerIsNotListenedTo(t *testing.T) {
 			t.Fatal(err)
 		}
 		conn.Write(appendPacket(h.append(nil), []byte(`{"type":"say","Text":"x"}`)))
-		if _, said := r.next(); !strings.HasPrefix(said, "log a call from 127.0.0.1") {
+		if _, said := r.next(); !strings.HasPrefix(said, "log rejected a connection from 127.0.0.1") {
 			t.Errorf("%+v: it says %q", h, said)
 		}
 		if n, err := conn.Read(make([]byte, 1)); err == nil {
@@ -672,7 +672,7 @@ func TestGossipTellsAWatcherOfMembers(t *testing.T) {
 	b.end()
 	a.until(func(m wire.Message) bool { return strings.Contains(string(m.Body), "a2 is gone") })
 	a.lab(`{"type":"ctl","members":[{"id":"a2","state":"suspect"}]}`)
-	if got := a.lab(`{"type":"ctl","members":[{"id":"a2","state":"odd"}]}`); !strings.Contains(got, "alive, suspect or gone is wanted") {
+	if got := a.lab(`{"type":"ctl","members":[{"id":"a2","state":"odd"}]}`); !strings.Contains(got, "use alive, suspect or gone") {
 		t.Error(got)
 	}
 	a.end()

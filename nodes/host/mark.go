@@ -92,7 +92,7 @@ func decodeMarks(slot []byte) (m marks, number uint64, ok bool) {
 	return m, binary.LittleEndian.Uint64(slot), true
 }
 
-var errMarks = errors.New("no part of the file is whole")
+var errMarks = errors.New("every slot of the file is corrupt")
 
 // readMarks returns the marks of a folder and their number. A folder without the file has no marks. The error errMarks means
 // that the marks are unreadable.

@@ -28,7 +28,7 @@ func enter(dir string, id nodes.ID, word string) (boot nodes.Boot, boots uint64,
 	switch {
 	case used:
 		if err := json.Unmarshal(text, &m); err != nil || m.Format != 1 {
-			return 0, 0, fmt.Errorf("host: %s: not a file of a node's folder", filepath.Join(dir, memberName))
+			return 0, 0, fmt.Errorf("host: %s is corrupt or has an unknown format", filepath.Join(dir, memberName))
 		}
 	case !errors.Is(err, fs.ErrNotExist):
 		return 0, 0, fmt.Errorf("host: %w", err)
@@ -43,14 +43,14 @@ func enter(dir string, id nodes.ID, word string) (boot nodes.Boot, boots uint64,
 		}
 	case nodes.New.String():
 		if used {
-			return 0, 0, fmt.Errorf("host: %s is to boot as new, but the folder %s has been used", id, dir)
+			return 0, 0, fmt.Errorf("host: cannot boot %s as a new node: the folder %s has been used before", id, dir)
 		}
 	case nodes.Restart.String():
 		boot = nodes.Restart
 	case nodes.Replaced.String():
 		boot = nodes.Replaced
 	default:
-		return 0, 0, fmt.Errorf("host: boot %q: new, restart or replaced is wanted", word)
+		return 0, 0, fmt.Errorf("host: invalid boot %q: use new, restart or replaced", word)
 	}
 	m.Boots++
 	text, err = json.Marshal(m)

@@ -48,7 +48,7 @@ func appendPacket(dst, data []byte) []byte {
 }
 
 // errCorrupt means that a packet was corrupt, and that the next packet can still be read.
-var errCorrupt = errors.New("a corrupt packet")
+var errCorrupt = errors.New("corrupt packet")
 
 func readPacket(r io.Reader) ([]byte, error) {
 	var head [packetHead]byte
@@ -57,7 +57,7 @@ func readPacket(r io.Reader) ([]byte, error) {
 	}
 	n := binary.LittleEndian.Uint32(head[:])
 	if crc32.Checksum(head[:4], castagnoli) != binary.LittleEndian.Uint32(head[4:]) || n > packetMax {
-		return nil, fmt.Errorf("host: a corrupt length: the stream cannot be read on")
+		return nil, fmt.Errorf("host: a packet length is corrupt, so the rest of the stream is unreadable")
 	}
 	data := make([]byte, n)
 	if _, err := io.ReadFull(r, data); err != nil {

@@ -100,7 +100,7 @@ func Damages() []string {
 func Damage(dir, kind string, seed uint64) (did string, err error) {
 	k := slices.IndexFunc(damages, func(d damage) bool { return d.name == kind })
 	if k < 0 {
-		return "", fmt.Errorf("host: damage %q: there are %v", kind, Damages())
+		return "", fmt.Errorf("host: unknown disk fault %q: choose from %v", kind, Damages())
 	}
 	err = stopped(dir, "damage", func() error {
 		known, _, err := readMarks(dir)
@@ -116,7 +116,7 @@ func Damage(dir, kind string, seed uint64) (did string, err error) {
 			}
 		}
 		if len(all) == 0 {
-			return fmt.Errorf("nothing was ever synced")
+			return fmt.Errorf("the disk has no synced data to corrupt")
 		}
 		draw := nodes.Generator(seed, kind)
 		did, err = damages[k].do(draw, all[below(draw, int64(len(all)))], all)
@@ -192,7 +192,7 @@ func misdirect(draw *rand.PCG, x area, all []area) (string, error) {
 			return fmt.Sprintf("wrote %d bytes of %s over those at %d of %s", n, filepath.Base(from.name), to, filepath.Base(x.name)), x.write(new, to)
 		}
 	}
-	return "", fmt.Errorf("all that was synced is the same")
+	return "", fmt.Errorf("found no misdirected write that would change the synced data")
 }
 
 func (x area) read(at, n int64) ([]byte, error) {

@@ -52,7 +52,8 @@ func (t *stdio) Send(to nodes.ID, body []byte) {
 
 func (t *stdio) Harm(list []Harm) error {
 	if len(list) > 0 {
-		return errors.New("host: on stdio there are no frames: whoever carries the lines can harm them")
+		return errors.New("host: a node on stdio cannot inject message faults; " +
+			"the program that routes its lines must inject them")
 	}
 	return nil
 }

@@ -36,7 +36,8 @@ func ReadDisk(dir string) ([]nodes.StoredLog, error) {
 		}
 		gens, m := found[stem], known[stem]
 		if len(gens) == 0 {
-			all = append(all, nodes.StoredLog{Name: name, File: stem, First: 1, Damage: fmt.Errorf("there is no file of it, and %d bytes had been synced", m.size)})
+			all = append(all, nodes.StoredLog{Name: name, File: stem, First: 1,
+				Damage: fmt.Errorf("the log's file is missing, although %d bytes had been synced", m.size)})
 			continue
 		}
 		gen := gens[len(gens)-1]
@@ -49,9 +50,9 @@ func ReadDisk(dir string) ([]nodes.StoredLog, error) {
 		l := nodes.StoredLog{Name: name, File: filepath.Base(file), Snapshot: c.snapshot, First: c.first, Records: c.records}
 		switch {
 		case m.bad >= 0 && m.gen == gen:
-			l.Damage = fmt.Errorf("damaged at byte %d, as its node had found", m.bad)
+			l.Damage = fmt.Errorf("damaged at byte %d, which the node had already detected", m.bad)
 		case m.gen > gen:
-			l.Damage = fmt.Errorf("generation %d is gone, of which %d bytes had been synced", m.gen, m.size)
+			l.Damage = fmt.Errorf("generation %d is missing, although %d bytes of it had been synced", m.gen, m.size)
 		case m.gen == gen && c.end < m.size:
 			l.Damage = fmt.Errorf("damaged at byte %d of %d that had been synced", c.end, m.size)
 		}

@@ -103,7 +103,7 @@ func (t *tcp) serve(conn net.Conn) {
 	t.mu.Unlock()
 	lab, err := readLines(r, t.in, w)
 	if errors.Is(err, bufio.ErrTooLong) {
-		t.in.Logf("a line of more than %d bytes from %s", lineMax, conn.RemoteAddr())
+		t.in.Logf("received a line of more than %d bytes from %s", lineMax, conn.RemoteAddr())
 	}
 	if err == nil && !lab { // a client may have finished sending but still be reading
 		select {
@@ -152,7 +152,7 @@ func (t *tcp) hearPeer(conn net.Conn, r io.Reader) {
 		return
 	}
 	if why := t.meet(h, conn); why != "" {
-		t.in.Logf("a call from %s of %q: %s", conn.RemoteAddr(), h.Src, why)
+		t.in.Logf("rejected a connection from %s (node %q): %s", conn.RemoteAddr(), h.Src, why)
 		return
 	}
 	for {
@@ -174,9 +174,9 @@ func (t *tcp) meet(h hello, conn net.Conn) string {
 	defer t.mu.Unlock()
 	switch _, known := t.group.Addresses[h.Src]; {
 	case h.Dest != t.group.Self || h.System != t.group.System:
-		return fmt.Sprintf("it takes this for %s of %s", h.Dest, h.System)
+		return fmt.Sprintf("the peer expected node %s of system %s", h.Dest, h.System)
 	case !known || h.Src == t.group.Self:
-		return "it is none of the other members"
+		return "the peer is not another member of this cluster"
 	}
 	if old := t.from[h.Src]; old != nil {
 		old.Close()
@@ -198,7 +198,7 @@ func (t *tcp) corrupt(from nodes.ID) {
 func (t *tcp) Join(g Group) error {
 	for _, id := range g.Members {
 		if id != g.Self && g.Addresses[id] == "" {
-			return fmt.Errorf("host: there is no address of %s", id)
+			return fmt.Errorf("host: the address of %s is unknown", id)
 		}
 	}
 	t.mu.Lock()

@@ -181,7 +181,8 @@ func (l *log) Append(rec []byte) uint64 {
 func (l *log) Snapshot(upTo uint64, data []byte) {
 	w := l.written
 	if upTo+1 < w.first {
-		panic(fmt.Sprintf("snapshot of %s up to %d, and there is one up to %d", l.name, upTo, w.first-1))
+		panic(fmt.Sprintf("cannot snapshot log %s up to record %d: an earlier snapshot already covers record %d",
+			l.name, upTo, w.first-1))
 	}
 	gone := min(upTo+1-w.first, uint64(len(w.records)))
 	l.written = version{data, upTo + 1, w.records[gone:]}

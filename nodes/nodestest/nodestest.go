@@ -161,7 +161,7 @@ func (s *stage) settle() (int, error) {
 			return n, nil
 		}
 		if n == settleMax {
-			return n, fmt.Errorf("the system is not quiet after %d messages", n)
+			return n, fmt.Errorf("the nodes are still sending after %d messages", n)
 		}
 		l := s.letters[i]
 		s.letters = slices.Delete(s.letters, i, i+1)

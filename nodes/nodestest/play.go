@@ -16,7 +16,7 @@ func (s *stage) play(c command) error {
 	words := c.words()
 	s.trace = slices.Contains(words, "trace")
 	if s.actors == nil && c.Cmd != "cluster" {
-		return fmt.Errorf("a script begins with the command cluster")
+		return fmt.Errorf("a script must start with the command cluster")
 	}
 	switch c.Cmd {
 	case "cluster":
@@ -38,7 +38,7 @@ func (s *stage) play(c command) error {
 		return err
 	case "cut", "hold":
 		if len(words) != 2 {
-			return fmt.Errorf("%s: from where, and to where?", c.Cmd)
+			return fmt.Errorf("%s needs two arguments: the source and the destination", c.Cmd)
 		}
 		l := nodes.Link{From: nodes.ID(words[0]), To: nodes.ID(words[1])}
 		if c.Cmd == "cut" {
@@ -163,7 +163,7 @@ func (s *stage) chosen(c command, words []string) error {
 		for _, word := range words {
 			i := slices.IndexFunc(s.letters, func(l letter) bool { return strconv.Itoa(l.number) == word })
 			if i < 0 {
-				return fmt.Errorf("no message %s lies", word)
+				return fmt.Errorf("message %s is not pending", word)
 			}
 			chosen = append(chosen, s.letters[i])
 		}
@@ -191,7 +191,7 @@ func (s *stage) chosen(c command, words []string) error {
 // pass runs the commands advance and run.
 func (s *stage) pass(c command, words []string) error {
 	if len(words) == 0 {
-		return fmt.Errorf("%s: how long?", c.Cmd)
+		return fmt.Errorf("%s needs a duration", c.Cmd)
 	}
 	d, err := time.ParseDuration(words[0])
 	if err != nil {
@@ -213,7 +213,7 @@ func (s *stage) pass(c command, words []string) error {
 // tell runs the commands clock, wake and member, which take a node and an argument.
 func (s *stage) tell(c command, words []string) error {
 	if len(words) < 2 {
-		return fmt.Errorf("%s: which node, and what?", c.Cmd)
+		return fmt.Errorf("%s needs a node and an argument", c.Cmd)
 	}
 	a, err := s.actor(nodes.ID(words[0]))
 	if err != nil {
@@ -235,7 +235,7 @@ func (s *stage) tell(c command, words []string) error {
 	}
 	state := slices.Index([]string{"alive", "suspect", "gone"}, words[len(words)-1])
 	if state < 0 || len(words) != 3 {
-		return fmt.Errorf("a member is alive, suspect or gone")
+		return fmt.Errorf("the member's state must be alive, suspect or gone")
 	}
 	w.Member(a, nodes.ID(words[1]), nodes.MemberState(state))
 	return nil
@@ -244,7 +244,7 @@ func (s *stage) tell(c command, words []string) error {
 // each calls do for every named node.
 func (s *stage) each(ids []string, do func(*actor) error) error {
 	if len(ids) == 0 {
-		return fmt.Errorf("which node?")
+		return fmt.Errorf("the command needs a node")
 	}
 	for _, id := range ids {
 		a, err := s.actor(nodes.ID(id))

@@ -60,7 +60,7 @@ func read(data []byte, text string, fill func(*Pack)) {
 	*p = Pack{data: data, text: text, reading: true}
 	fill(p)
 	if p.Left() {
-		panic("pack: bytes are left over")
+		panic("pack: unread bytes remain after decoding")
 	}
 	*p = before
 	spare.Put(p)
@@ -183,7 +183,7 @@ func Count[T any](p *Pack, list *[]T) {
 	p.Number(&n)
 	if p.reading {
 		if n > uint64(len(p.data)) { // an allocation that fails cannot be recovered from
-			panic("pack: a list is longer than its bytes")
+			panic("pack: a list's length exceeds the remaining bytes")
 		}
 		*list = nil
 		if n > 0 {

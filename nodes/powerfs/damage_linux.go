@@ -19,7 +19,7 @@ const places = 64 // offsets to try, because a file may have unused preallocated
 func damage(dir, kind string, seed uint64, since time.Time) (did string, err error) {
 	corruption := crashfs.CorruptionNamed(kind)
 	if corruption == nil {
-		return "", fmt.Errorf("powerfs: files of others cannot suffer %q", kind)
+		return "", fmt.Errorf("powerfs: the disk fault %q is not supported", kind)
 	}
 	type found struct {
 		path string

@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 )
 
-var errSystem = errors.New("powerfs: only Linux can mount it")
+var errSystem = errors.New("powerfs: mounting needs Linux")
 
 // A FS is a mounted file system. Only Linux supports it.
 type FS struct{}

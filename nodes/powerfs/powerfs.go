@@ -10,7 +10,7 @@ import (
 )
 
 // ErrNothingStored is the error of Damage on a disk without data that it could corrupt.
-var ErrNothingStored = errors.New("powerfs: there is nothing on this disk to spoil")
+var ErrNothingStored = errors.New("powerfs: the disk has no data to corrupt")
 
 // Faults are the active faults of a disk. The zero value is a healthy disk.
 type Faults struct {

@@ -110,8 +110,8 @@ func appendHard(rec []byte, h raftpb.HardState) []byte {
 }
 
 var (
-	errFresh   = errors.New("nothing was ever written")
-	errDamaged = errors.New("what was written is damaged")
+	errFresh   = errors.New("the log is empty")
+	errDamaged = errors.New("the log is corrupt")
 )
 
 // recover reads the log. It returns errFresh if the log holds no vote or acknowledged entry, and errDamaged if it may have

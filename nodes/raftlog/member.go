@@ -135,7 +135,8 @@ func (g *Group) change(changes ...raftpb.ConfChangeSingle) error {
 func (g *Group) reconfigure(env nodes.Env, e *raftpb.Entry) {
 	var change raftpb.ConfChangeV2
 	if e.Type == raftpb.EntryConfChange {
-		panic(fmt.Sprintf("raftlog: group %s: entry %d is a change of the old kind", g.cfg.Name, e.Index))
+		panic(fmt.Sprintf("raftlog: group %s: entry %d is a ConfChange, but only ConfChangeV2 is supported",
+			g.cfg.Name, e.Index))
 	}
 	if err := change.Unmarshal(e.Data); err != nil {
 		panic(fmt.Sprintf("raftlog: group %s: entry %d: %v", g.cfg.Name, e.Index, err))

@@ -124,7 +124,7 @@ func (l *Logs) Add(cfg Config, m Machine) *Group {
 	cfg.AppendsInFlight = cmp.Or(max(cfg.AppendsInFlight, 0), 256)
 	cfg.CatchUpEntries = cmp.Or(max(cfg.CatchUpEntries, 0), 64)
 	if l.named[cfg.Name] != nil || cfg.Tick <= 0 || cfg.Election <= 0 || len(cfg.Voters) == 0 {
-		panic("raftlog: group " + cfg.Name + " is there already, or lacks a tick, an election time or voters")
+		panic("raftlog: group " + cfg.Name + " already exists, or its Config lacks Tick, Election or Voters")
 	}
 	g := &Group{cfg: cfg, machine: m, logs: l, timer: timerPrefix + cfg.Name}
 	l.groups = append(l.groups, g)

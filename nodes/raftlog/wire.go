@@ -57,7 +57,7 @@ func (r Raft) MarshalJSON() ([]byte, error) {
 	if r.Message != nil {
 		var err error
 		if j.Message, err = r.Message.Marshal(); err != nil {
-			return nil, fmt.Errorf("raftlog: a message of group %s: %w", r.Group, err)
+			return nil, fmt.Errorf("raftlog: encode a message of group %s: %w", r.Group, err)
 		}
 	}
 	return json.Marshal(j)
@@ -67,11 +67,11 @@ func (r Raft) MarshalJSON() ([]byte, error) {
 func (r *Raft) UnmarshalJSON(data []byte) error {
 	var j raftJSON
 	if err := json.Unmarshal(data, &j); err != nil {
-		return fmt.Errorf("raftlog: a message: %w", err)
+		return fmt.Errorf("raftlog: decode a message: %w", err)
 	}
 	m := new(raftpb.Message)
 	if err := m.Unmarshal(j.Message); err != nil {
-		return fmt.Errorf("raftlog: a message of group %s: %w", j.Group, err)
+		return fmt.Errorf("raftlog: decode a message of group %s: %w", j.Group, err)
 	}
 	*r = Raft{Group: j.Group, Message: m, Seq: j.Seq}
 	return nil

@@ -20,13 +20,34 @@ const (
 
 // mistakes describes each shared bug, and the faults that expose it quickly.
 var mistakes = []nodes.Bug{
-	{Name: AckBeforeSync, About: "what is written to a log is not synced before it is acknowledged", Nemesis: "power-loss:all"},
-	{Name: DedupInMemory, About: "only the leader that did a request knows its name, so a retry at its successor is done again (Midaz #1974)"},
-	{Name: RetryAsNew, About: "a gateway that hears nothing sends the request again under a new name (MongoDB SERVER-48307, TiDB #26359)"},
-	{Name: RefuseUnknown, About: "a gateway that hears nothing says that the request was refused, though it may have been done"},
-	{Name: ReadLocal, About: "a gateway reads from the replica beside it without asking a quorum (VoltDB 6.3)"},
-	{Name: ReadUnapplied, About: "a member has a read confirmed by the leader, and answers before it has applied as much itself"},
-	{Name: LoseSessions, About: "a snapshot has the state and not the sessions, so that whoever boots from it does a retry again", Nemesis: "restart-all,kill,lost-reply"},
+	{
+		Name:    AckBeforeSync,
+		About:   "a replica acknowledges log entries before it syncs them to disk",
+		Nemesis: "power-loss:all",
+	},
+	{
+		Name: DedupInMemory,
+		About: "only the leader that executed a request remembers its id, " +
+			"so the next leader executes a retry again (Midaz #1974)",
+	},
+	{
+		Name:  RetryAsNew,
+		About: "after a timeout, a gateway retries the request under a new id (MongoDB SERVER-48307, TiDB #26359)",
+	},
+	{
+		Name:  RefuseUnknown,
+		About: "after a timeout, a gateway reports the request as rejected, although it may have taken effect",
+	},
+	{Name: ReadLocal, About: "a gateway reads from its local replica without confirmation from a quorum (VoltDB 6.3)"},
+	{
+		Name:  ReadUnapplied,
+		About: "a replica gets a read index from the leader, but replies before it has applied the log up to that index",
+	},
+	{
+		Name:    LoseSessions,
+		About:   "snapshots omit the client sessions, so a replica that restores a snapshot executes a retry again",
+		Nemesis: "restart-all,kill,lost-reply",
+	},
 }
 
 // Mistake returns a shared bug for a design's list. refutes names the guarantees that it violates in that design, and seeds

@@ -106,7 +106,8 @@ func (m *member) agreed(env nodes.Env, a Agreed) {
 	if then.index != a.Index || !known || own == a.Sum {
 		return
 	}
-	env.Logf("%s: after entry %d the state of this replica is not that of the others: it stops until it has theirs", m.Name, a.Index)
+	env.Logf("%s: this replica diverged from the others after entry %d, and stops until it has copied their state",
+		m.Name, a.Index)
 	env.Reached("replicated: a replica that differed was stopped")
 	env.Emit(Diverged{Group: m.Name, Index: a.Index, Sum: own, Others: a.Sum})
 	m.Leading(env, false, 0)
@@ -162,7 +163,7 @@ func (m *member) resume(env nodes.Env) {
 		}
 	}
 	m.log.SnapshotSoon() // replace the snapshot of the diverged state
-	env.Logf("%s: this replica has the state of the others", m.Name)
+	env.Logf("%s: this replica has copied the state of the others", m.Name)
 	env.Reached("replicated: a replica was given the state of the others")
 	if m.log.Leading() {
 		m.Leading(env, true, m.log.Term())

@@ -23,7 +23,8 @@ func (n *Node) serve(env nodes.Env, l Leader, a Asker, request any) {
 	if i := slices.Index(n.asking, a); i >= 0 {
 		n.asking = slices.Delete(n.asking, i, i+1)
 		if n.bug == "" {
-			panic(fmt.Sprintf("who asks a leader is answered, waits, or has a request in the log: %s is not told what became of %T", a.from, request))
+			panic(fmt.Sprintf("replicated: Leader.Asked did not reply to, keep or propose the request from %s (%T)",
+				a.from, request))
 		}
 	}
 }

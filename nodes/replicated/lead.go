@@ -208,7 +208,7 @@ func (l *Lead) landed(requests int) []proposal {
 	batch := l.flying[0]
 	l.flying = l.flying[1:]
 	if len(batch) != requests {
-		panic("replicated: a leader's entries were applied in another order than it proposed them")
+		panic("replicated: a leader's entries were not applied in the order in which it proposed them")
 	}
 	return batch
 }

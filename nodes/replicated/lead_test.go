@@ -163,7 +163,7 @@ func TestALeaderThatForgetsWhoAsksIsBroken(t *testing.T) {
 	w := begin(t, shelves(), "")
 	w.c.Call(client, "a3", Send{"left", "right", forgotten}, time.Second, func(any, bool) {})
 	var broken *nodes.Broken
-	if err := w.c.Run(w.c.Now() + time.Second); !errors.As(err, &broken) || !strings.Contains(err.Error(), "a3 is not told what became of replicated_test.Send") {
+	if err := w.c.Run(w.c.Now() + time.Second); !errors.As(err, &broken) || !strings.Contains(err.Error(), "did not reply to, keep or propose the request from a3 (replicated_test.Send)") {
 		t.Error(err)
 	}
 }

@@ -94,7 +94,7 @@ func (m *member) read(env nodes.Env, a Asker, body any) {
 // Apply implements raftlog.Machine.
 func (m *member) Apply(env nodes.Env, index uint64, data []byte) {
 	if index <= m.index {
-		panic("replicated: an entry was applied before")
+		panic("replicated: an entry was applied twice")
 	}
 	m.index = index
 	if m.stopped != nil {

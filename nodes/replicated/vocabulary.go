@@ -31,7 +31,7 @@ func newVocabulary(bodies []any) *vocabulary {
 	for _, b := range bodies {
 		t := reflect.TypeOf(b)
 		if other := v.types[t.Name()]; other != nil && other != t {
-			panic(fmt.Sprintf("replicated: %s and %s have one name", other, t))
+			panic(fmt.Sprintf("replicated: the types %s and %s have the same name", other, t))
 		}
 		v.types[t.Name()], v.names[t], v.sorts[t] = t, t.Name(), sortOf(t.Name())
 	}
@@ -51,7 +51,7 @@ func (v *vocabulary) encode(body any) []byte {
 func (v *vocabulary) name(body any) string {
 	name, known := v.names[reflect.TypeOf(body)]
 	if !known {
-		panic(fmt.Sprintf("replicated: %T is not among the bodies of the design", body))
+		panic(fmt.Sprintf("replicated: %T is not listed in Design.Bodies", body))
 	}
 	return name
 }
@@ -66,11 +66,11 @@ func (v *vocabulary) next(data []byte) (body any, rest []byte) {
 	var n named
 	rest, err := cbor.UnmarshalFirst(data, &n)
 	if err != nil {
-		panic(fmt.Sprintf("replicated: a body that nobody wrote: %v", err)) // lower layers verify checksums
+		panic(fmt.Sprintf("replicated: decode a body: %v", err)) // lower layers verify checksums
 	}
 	t := v.types[n.Name]
 	if t == nil {
-		panic("replicated: " + n.Name + " is not among the bodies of the design")
+		panic("replicated: " + n.Name + " is not listed in Design.Bodies")
 	}
 	p := reflect.New(t)
 	unmarshal(n.Body, p.Interface())
@@ -162,13 +162,13 @@ var canonical = func() cbor.EncMode {
 func marshal(v any) []byte {
 	data, err := canonical.Marshal(v)
 	if err != nil {
-		panic(fmt.Sprintf("replicated: %T cannot be kept: %v", v, err)) // only plain values can be encoded
+		panic(fmt.Sprintf("replicated: encode %T: %v", v, err)) // only plain values can be encoded
 	}
 	return data
 }
 
 func unmarshal(data []byte, v any) {
 	if err := cbor.Unmarshal(data, v); err != nil {
-		panic(fmt.Sprintf("replicated: what should be %T is not: %v", v, err)) // lower layers verify checksums
+		panic(fmt.Sprintf("replicated: decode %T: %v", v, err)) // lower layers verify checksums
 	}
 }

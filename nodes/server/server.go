@@ -31,7 +31,7 @@ const (
 // Ended is the error for a program that exited unexpectedly.
 type Ended struct{ How string }
 
-func (e *Ended) Error() string { return "the server ended unasked: " + e.How }
+func (e *Ended) Error() string { return "the server exited unexpectedly: " + e.How }
 
 // A node is a running program with its adapter.
 type node struct {
@@ -151,12 +151,12 @@ func (n *node) do(ctx context.Context, body []byte) any {
 // start starts the program. Except on a restart, it waits up to readyWithin for the program to be ready.
 func (n *node) start(ctx context.Context, body []byte) error {
 	if n.began.Load() {
-		return errors.New("init came twice")
+		return errors.New("received a second init")
 	}
 	word, err := host.Protocol().Decode(body)
 	init, ok := word.(host.Init)
 	if err != nil || !ok {
-		return fmt.Errorf("not an init: %w", err)
+		return fmt.Errorf("invalid init: %w", err)
 	}
 	at := nodes.Place{ID: init.NodeID, Members: init.NodeIDs, Hosts: map[nodes.ID]string{}, Data: n.data}
 	for id, address := range init.Addresses {

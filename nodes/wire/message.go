@@ -75,7 +75,7 @@ func (m Message) Append(dst []byte) ([]byte, error) {
 		return dst, fmt.Errorf("wire: message: body: %w", ErrNotObject)
 	}
 	if bytes.IndexByte(body, '\n') >= 0 {
-		return dst, fmt.Errorf("wire: message: body: it is on more than one line")
+		return dst, fmt.Errorf("wire: message: the body spans more than one line")
 	}
 	dst = append(dst, `{"src":`...)
 	dst = appendName(dst, m.Src)

@@ -12,7 +12,7 @@ import (
 
 // An Odd is a protocol violation in a program's output.
 type Odd struct {
-	What string // "wrote a line that is no message"
+	What string // "wrote a line that is not a message"
 	Want string // the expected output
 }
 
@@ -35,13 +35,14 @@ func Short(line []byte) string {
 	return string(line)
 }
 
-const wantLine = `one JSON object on each line of standard output, {"src":"n1","dest":"c1","body":{"type":"..."}}, and all else on standard error`
+const wantLine = `one JSON object on each line of standard output, {"src":"n1","dest":"c1","body":{"type":"..."}}, ` +
+	`and all other output on standard error`
 
 // Hear parses the envelope of a line that a program wrote. It returns an Odd if the line is not a valid message.
 func Hear(line []byte) (Envelope, *Odd) {
 	e, err := ReadEnvelope(line)
 	if err != nil || e.Body[0] != '{' || e.Dest == "" {
-		return e, &Odd{"wrote a line that is no message", wantLine}
+		return e, &Odd{"wrote a line that is not a message", wantLine}
 	}
 	return e, nil
 }
@@ -50,7 +51,10 @@ func Hear(line []byte) (Envelope, *Odd) {
 func (e Envelope) Said() (Message, *Odd) {
 	m, err := e.Message()
 	if err != nil {
-		return m, &Odd{"wrote a message whose body is none", `a body with a "type", and "msg_id" and "in_reply_to" that are whole numbers where it has them`}
+		return m, &Odd{
+			"wrote a message with an invalid body",
+			`a body with a "type"; "msg_id" and "in_reply_to" must be integers if present`,
+		}
 	}
 	return m, nil
 }
@@ -73,15 +77,27 @@ func (a Answer) Odd(requests uint64, known bool, services []string) *Odd {
 		if len(services) > 0 {
 			also = " (" + strings.Join(services, ", ") + ")"
 		}
-		return &Odd{fmt.Sprintf("wrote to %q, whom nobody knows", a.To), "a node, a service" + also + " or a client that asked something"}
+		return &Odd{
+			fmt.Sprintf("wrote to the unknown destination %q", a.To),
+			"a node, a service" + also + " or a client that has sent a request",
+		}
 	case a.Number == 0:
-		return &Odd{"wrote to a client what answers nothing", `an "in_reply_to" that is the "msg_id" of a request of its`}
+		return &Odd{
+			"sent a client a message that is not a reply",
+			`an "in_reply_to" with the "msg_id" of one of the client's requests`,
+		}
 	case a.Number > requests:
-		return &Odd{fmt.Sprintf("answered request %d of %s, which has made %d", a.Number, a.To, requests), `an "in_reply_to" that is the "msg_id" of the request`}
+		return &Odd{
+			fmt.Sprintf("answered request %d of %s, which has sent only %d", a.Number, a.To, requests),
+			`an "in_reply_to" that is the "msg_id" of the request`,
+		}
 	case a.Err != nil && a.Asked != "":
-		return &Odd{fmt.Sprintf("answered with what is no reply (%v)", a.Err), fmt.Sprintf("a reply to %s, as %s_ok, or an error", a.Asked, a.Asked)}
+		return &Odd{
+			fmt.Sprintf("sent an invalid reply (%v)", a.Err),
+			fmt.Sprintf("a reply to %s of type %s_ok, or an error", a.Asked, a.Asked),
+		}
 	case a.Err != nil:
-		return &Odd{fmt.Sprintf("answered with what is no reply (%v)", a.Err), "a reply to what it was asked, or an error"}
+		return &Odd{fmt.Sprintf("sent an invalid reply (%v)", a.Err), "a reply that matches the request, or an error"}
 	}
 	return nil
 }

@@ -34,5 +34,5 @@ func (s Sent) Most(c *Codec) string {
 	if n == 0 {
 		return ""
 	}
-	return "; the message that it sent most is " + most
+	return "; its most frequent message is " + most
 }

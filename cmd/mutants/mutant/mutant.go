@@ -69,7 +69,7 @@ func Tick() { ticks.Add(1) }
 func Serve(argument string, run func(t Trial, say func(Result)) error) int {
 	var t Trial
 	if err := json.Unmarshal([]byte(argument), &t); err != nil {
-		fmt.Fprintf(os.Stderr, "mutants: a trial: %v\n", err)
+		fmt.Fprintf(os.Stderr, "mutants: run a trial: %v\n", err)
 		return 254
 	}
 	signal.Ignore(os.Interrupt) // from the terminal: whoever started this has it too, and decides
@@ -131,11 +131,11 @@ func (l Limits) watch(seeds *atomic.Uint64, end func(limit string)) {
 		metrics.Read(sizes)
 		switch {
 		case now-last > l.Still:
-			end(fmt.Sprintf("stood still for %s of the processor", l.Still))
+			end(fmt.Sprintf("made no progress for %s of CPU time", l.Still))
 		case now-began > l.Run:
-			end(fmt.Sprintf("took more than %s of the processor for one seed", l.Run))
+			end(fmt.Sprintf("used more than %s of CPU time for one seed", l.Run))
 		case sizes[0].Value.Uint64()-sizes[1].Value.Uint64() > l.Memory:
-			end(fmt.Sprintf("took more than %d MiB of memory", l.Memory>>20))
+			end(fmt.Sprintf("used more than %d MiB of memory", l.Memory>>20))
 		}
 	}
 }

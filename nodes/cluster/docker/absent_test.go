@@ -46,7 +46,7 @@ func TestWhatThisMachineLacksIsNamedWithAFix(t *testing.T) {
 		{"another old engine", "1.40", map[string]http.HandlerFunc{"/version": version("1.40", "linux")}, []string{"too old", "1.41", "20.10"}},
 		{"windows containers", "1.41", map[string]http.HandlerFunc{"/version": version("1.41", "windows")}, []string{"windows containers", "Linux containers"}},
 		{"an image that does not build", "1.41", map[string]http.HandlerFunc{"/build": says(`{"error":"no space left on device","errorDetail":{"message":"no space left on device"}}`)},
-			[]string{"does not build", "no space left on device", "docker system df"}},
+			[]string{"cannot build the image", "no space left on device", "docker system df"}},
 		{"no subnet", "1.41", map[string]http.HandlerFunc{"/images/": image, "/networks/create": fails(404, "could not find an available, non-overlapping IPv4 address pool among the defaults to assign to the network")},
 			[]string{"no subnet left", "docker network prune"}},
 		{"a port in use", "1.41", map[string]http.HandlerFunc{"/images/": image, "/start": fails(500, "driver failed programming external connectivity: listen tcp4 127.0.0.1:32768: bind: address already in use")},
@@ -129,7 +129,7 @@ func TestWhatThisMachineLacksIsNamedWithAFix(t *testing.T) {
 		env        []string
 	}{
 		{"no engine", "no Docker engine answers at unix:///nowhere/docker.sock", []string{"DOCKER_HOST=unix:///nowhere/docker.sock"}},
-		{"a name of no engine", "DOCKER_HOST=nonsense names no Docker engine; set it to unix:///var/run/docker.sock", []string{"DOCKER_HOST=nonsense"}},
+		{"a name of no engine", "DOCKER_HOST=nonsense is not a valid Docker address; set it to unix:///var/run/docker.sock", []string{"DOCKER_HOST=nonsense"}},
 		{"no certificate", "/nowhere/ca.pem: no such file or directory; set DOCKER_CERT_PATH", []string{"DOCKER_HOST=tcp://127.0.0.1:1", "DOCKER_TLS_VERIFY=1", "DOCKER_CERT_PATH=/nowhere"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

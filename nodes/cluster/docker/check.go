@@ -55,7 +55,10 @@ func Check(ctx context.Context) (m Machine, err error) {
 		err = e.addresses(ctx, run, &p)
 	}
 	if err != nil {
-		return m, &Cannot{"no container starts: " + oneLine(err.Error()), "look at the engine's log (journalctl -u docker)"}
+		return m, &Cannot{
+			"cannot start a container: " + oneLine(err.Error()),
+			"check the Docker engine's log (journalctl -u docker)",
+		}
 	}
 	client := holder.Dial(p.control)
 	defer client.Close()
@@ -63,7 +66,10 @@ func Check(ctx context.Context) (m Machine, err error) {
 	defer cancel()
 	a, err := client.Patiently(ctx, holder.Request{Can: true})
 	if err != nil {
-		return m, &Cannot{fmt.Sprintf("a container does not answer on %s: %v", p.control, err), "let connections to 127.0.0.1 pass (sudo iptables -L), and see docker logs"}
+		return m, &Cannot{
+			fmt.Sprintf("a container does not answer on %s: %v", p.control, err),
+			"allow connections to 127.0.0.1 (sudo iptables -L), and check docker logs",
+		}
 	}
 	m.Kernel = *a.Can
 	m.Kernel.NoPower = cmp.Or(m.Kernel.NoPower, p.noPower)
@@ -79,7 +85,7 @@ func refuses(can holder.Abilities, q nodes.Quality) *Cannot {
 	case (q.Cut || q.Hold) && !can.Cut:
 		what = "cut links"
 	case q.LossPerMille > 0 && !can.Loss:
-		what = "lose packets"
+		what = "drop packets"
 	case (q.Delay > 0 || q.Jitter > 0) && can.Delay == "":
 		what = "delay packets"
 	default:

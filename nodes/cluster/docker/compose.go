@@ -213,7 +213,7 @@ func (c *Compose) startProject(ctx context.Context) error {
 	}
 	c.can = c.services[0].sidecar.can
 	if c.forgets() && c.NoPower() != "" {
-		return &Cannot{Why: "a disk cannot be made to ignore an fsync: " + c.NoPower()}
+		return &Cannot{Why: "this machine cannot provide a disk that ignores fsync: " + c.NoPower()}
 	}
 	if err := c.startServices(ctx); err != nil {
 		return err

@@ -245,7 +245,7 @@ func (c *Compose) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal f
 	if d.Form.Stored() {
 		return nothing, c.operate(doing, []nodes.ID{id}, func(ctx context.Context, s *service) error {
 			if c.Running(id) {
-				return errors.New("the service runs, and would not notice")
+				return errors.New("the service is running; kill it first")
 			}
 			_, err := s.sidecar.Do(ctx, holder.Request{Damage: &holder.Damage{Kind: string(d.Form), Seed: d.Seed}})
 			return err
@@ -291,7 +291,7 @@ func (c *Compose) Refuses(links []nodes.Link, q nodes.Quality) string {
 	for _, l := range links {
 		for _, id := range []nodes.ID{l.From, l.To} {
 			if why := c.index[id].place.noFaults; why != "" {
-				return fmt.Sprintf("service %s %s, so its links cannot be harmed", id, why)
+				return fmt.Sprintf("service %s %s, so network faults cannot be injected on its links", id, why)
 			}
 		}
 	}
@@ -310,7 +310,7 @@ func (c *Compose) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality
 	}
 	for _, l := range links {
 		if c.index[l.From] == nil && c.index[l.To] == nil {
-			return nil, fmt.Errorf("docker: degrade: no service is at either end of %s to %s", l.From, l.To)
+			return nil, fmt.Errorf("docker: degrade: neither end of the link from %s to %s is a service", l.From, l.To)
 		}
 	}
 	if why := c.Refuses(links, q); why != "" {

@@ -33,7 +33,10 @@ func (e *engine) derive(ctx context.Context, r Recipe) (string, error) {
 		return "", err
 	}
 	if len(lab) > 1 {
-		return "", &Cannot{"this program is linked dynamically, and the image may have other libraries", "build it with CGO_ENABLED=0"}
+		return "", &Cannot{
+			"this program is linked dynamically, and the image may lack its libraries",
+			"build it with CGO_ENABLED=0",
+		}
 	}
 	var user string
 	var command []string

@@ -20,7 +20,7 @@ func (c *Cluster) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal f
 	nothing := func(context.Context) error { return nil }
 	if d.Form.Stored() {
 		if m.up {
-			return nil, fmt.Errorf("docker: damage the disk of %s: it runs, and would not notice", id)
+			return nil, fmt.Errorf("docker: damage the disk of %s: the node is running; kill it first", id)
 		}
 		busy := m.busy
 		return nothing, c.slowly("damage the disk of "+string(id), func(ctx context.Context) error {
@@ -31,7 +31,7 @@ func (c *Cluster) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal f
 			return err
 		})
 	}
-	tell := func() error { return c.tell("harm the disk of "+string(id), m, host.Ctl{Disk: ptr(m.disk)}) }
+	tell := func() error { return c.tell("set the disk faults of "+string(id), m, host.Ctl{Disk: ptr(m.disk)}) }
 	set := func(on bool) error {
 		if err := m.suffer(d, on); err != nil {
 			return err

@@ -139,7 +139,7 @@ func begin(spec nodes.Spec, find func(context.Context, *engine) (*image, error))
 	c.clients = newClientLinks(c.Loop, spec.Seed)
 	for _, who := range spec.Topology.Members {
 		if c.index[who.ID] != nil || who.ID == "" || who.ID == nodes.Clients || strings.ContainsAny(string(who.ID), ":/ ") {
-			return nil, fmt.Errorf("docker: a node needs a name of its own, not %q", who.ID)
+			return nil, fmt.Errorf("docker: the node name %q is invalid or already in use", who.ID)
 		}
 		m := &member{c: c, id: who.ID, image: image}
 		c.members = append(c.members, m)
@@ -154,7 +154,7 @@ func begin(spec nodes.Spec, find func(context.Context, *engine) (*image, error))
 			err = explainTestBinary(err)
 		}
 		if left := c.Close(); left != nil {
-			err = fmt.Errorf("%w (and not all of it could be removed: %v)", err, left)
+			err = fmt.Errorf("%w (the cleanup also failed: %v)", err, left)
 		}
 		return nil, err
 	}
@@ -185,7 +185,10 @@ func (c *Cluster) bringUp(ctx context.Context, image string) error {
 		ctx := starting
 		pair, err := c.pair(ctx, m.id)
 		if err != nil && ctx.Err() != nil {
-			return &Cannot{fmt.Sprintf("the Docker engine did not start %d containers within %s", 2*len(c.members), startPatience), "let it do less else, or give fewer --nodes"}
+			return &Cannot{
+				fmt.Sprintf("the Docker engine did not start %d containers within %s", 2*len(c.members), startPatience),
+				"reduce the engine's load, or lower --nodes",
+			}
 		}
 		if err != nil {
 			return fmt.Errorf("docker: start %s: %w", m.id, err)
@@ -196,7 +199,7 @@ func (c *Cluster) bringUp(ctx context.Context, image string) error {
 		defer cancel()
 		a, err := m.holder.Patiently(ctx, holder.Request{Can: true})
 		if err != nil {
-			return fmt.Errorf("docker: the holder of %s: %w", m.id, err)
+			return fmt.Errorf("docker: the sidecar of %s: %w", m.id, err)
 		}
 		m.can = *a.Can
 		return nil
@@ -211,7 +214,7 @@ func (c *Cluster) bringUp(ctx context.Context, image string) error {
 		}
 	}
 	if c.forgets && !c.can.Power {
-		return &Cannot{"a disk of this machine cannot be made to ignore an fsync: " + c.can.NoPower, PowerFix}
+		return &Cannot{"this machine cannot provide a disk that ignores fsync: " + c.can.NoPower, PowerFix}
 	}
 	addresses := map[nodes.ID]string{}
 	for _, m := range c.members {

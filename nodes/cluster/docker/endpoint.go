@@ -69,7 +69,7 @@ func ofContext(folder, name string) (endpoint, error) {
 	}
 	at := context.Endpoints["docker"]
 	if err == nil && at.Host == "" {
-		err = errors.New("it names no Docker engine")
+		err = errors.New("it has no Docker endpoint")
 	}
 	if err != nil {
 		return endpoint{}, &Cannot{fmt.Sprintf("the Docker context %q cannot be used: %v", name, err), "choose another: docker context use default"}
@@ -93,5 +93,8 @@ func ofContext(folder, name string) (endpoint, error) {
 
 // elsewhere returns the error for an engine on another machine.
 func elsewhere(host string) *Cannot {
-	return &Cannot{"the Docker engine at " + host + " is on another machine, and nodes are reached on 127.0.0.1", "run lab there, or choose the engine of this machine (DOCKER_HOST, docker context use default)"}
+	return &Cannot{
+		"the Docker engine at " + host + " is on another machine, but lab connects to nodes on 127.0.0.1",
+		"run lab on that machine, or select the local engine (DOCKER_HOST, docker context use default)",
+	}
 }

@@ -86,15 +86,24 @@ func connect(ctx context.Context) (*engine, error) {
 func noEngine(at endpoint, err error) *Cannot {
 	text, socket := err.Error(), at.host
 	if at.from != "" && at.from != "DOCKER_HOST" {
-		socket += ", that of " + at.from
+		socket += " (from " + at.from + ")"
 	}
 	switch {
 	case strings.Contains(text, "permission denied"):
-		return &Cannot{"you may not use the Docker engine at " + socket, "run: sudo usermod -aG docker $USER, and log in again"}
+		return &Cannot{
+			"you have no permission to use the Docker engine at " + socket,
+			"run: sudo usermod -aG docker $USER, and log in again",
+		}
 	case strings.Contains(text, "unable to parse docker host"):
-		return &Cannot{at.from + "=" + at.host + " names no Docker engine", "set it to unix:///var/run/docker.sock or tcp://HOST:PORT, or unset it"}
+		return &Cannot{
+			at.from + "=" + at.host + " is not a valid Docker address",
+			"set it to unix:///var/run/docker.sock or tcp://HOST:PORT, or unset it",
+		}
 	case strings.Contains(text, "TLS") || strings.Contains(text, "x509:") || strings.Contains(text, "tls:"):
-		return &Cannot{"the Docker engine at " + socket + " cannot be spoken to: " + oneLine(text), "set DOCKER_CERT_PATH to the folder of its ca.pem, cert.pem and key.pem, or unset DOCKER_TLS_VERIFY"}
+		return &Cannot{
+			"the TLS connection to the Docker engine at " + socket + " failed: " + oneLine(text),
+			"set DOCKER_CERT_PATH to the folder of its ca.pem, cert.pem and key.pem, or unset DOCKER_TLS_VERIFY",
+		}
 	case strings.Contains(text, "supported API version"):
 		return &Cannot{"the Docker engine at " + socket + " is too old: " + oneLine(text), "install engine 20.10 or later"}
 	}
@@ -139,7 +148,7 @@ func networkError(err error) error {
 		return &Cannot{"the Docker engine has no subnet left for a network (" + oneLine(err.Error()) + ")", "run: docker network prune"}
 	}
 	if err != nil {
-		return fmt.Errorf("docker: make a network: %w", err)
+		return fmt.Errorf("docker: create a network: %w", err)
 	}
 	return nil
 }
@@ -239,7 +248,7 @@ func (e *engine) addresses(ctx context.Context, run string, p *pair) error {
 	}
 	p.address, p.control = published(nodePort), published(holder.Port)
 	if !p.ip.IsValid() || p.address == "" || p.control == "" {
-		return errors.New("the engine gave it no address or no port")
+		return errors.New("the Docker engine did not assign the container an address and a port")
 	}
 	return nil
 }
@@ -376,7 +385,7 @@ func (e *engine) exited(ctx context.Context, id string) (exit, bool) {
 		return exit{}, false
 	}
 	x := exit{status: c.Container.State.ExitCode}
-	x.text = fmt.Sprintf("ended unasked with status %d", x.status)
+	x.text = fmt.Sprintf("exited unexpectedly with status %d", x.status)
 	if c.Container.State.OOMKilled {
 		x.text += " (out of memory)"
 	}

@@ -122,9 +122,10 @@ func (c *Cluster) settle(m *member) error {
 	}
 	for tries := 0; broken(); tries++ {
 		if tries*int(settleEvery) > int(bootPatience) {
-			return fmt.Errorf("docker: boot %s: it is not known whether it runs", m.id)
+			return fmt.Errorf("docker: boot %s: cannot determine whether the node is running", m.id)
 		}
-		if err := c.slowly("look whether "+string(m.id)+" runs", func(context.Context) error { time.Sleep(settleEvery); return nil }); err != nil {
+		if err := c.slowly("check whether "+string(m.id)+" runs",
+			func(context.Context) error { time.Sleep(settleEvery); return nil }); err != nil {
 			return err
 		}
 	}
@@ -249,7 +250,7 @@ func (c *Cluster) PowerLoss(_ context.Context, ids []nodes.ID) error {
 	var errs []error
 	if c.can.Cut {
 		c.harms = append(c.harms, cut)
-		errs = append(errs, c.harm("cut what loses power", nil))
+		errs = append(errs, c.harm("disconnect the nodes that lose power", nil))
 	}
 	seeds := map[*member]uint64{}
 	for _, m := range all {

@@ -63,7 +63,7 @@ func (f *fault) Error() string { return f.what }
 // CheckReference returns an error if ref is not a valid image reference.
 func CheckReference(ref string) error {
 	if _, err := reference.ParseAnyReference(ref); err != nil {
-		return fmt.Errorf("%q names no image: NAME, NAME:TAG, NAME@DIGEST or the image's id is wanted", ref)
+		return fmt.Errorf("%q is not a valid image reference: use NAME, NAME:TAG, NAME@DIGEST or an image id", ref)
 	}
 	return nil
 }
@@ -97,13 +97,19 @@ func StartImage(spec nodes.Spec, ref string) (*Foreign, error) {
 func (e *engine) inspect(ctx context.Context, ref string) (*client.ImageInspectResult, error) {
 	seen, err := e.api.ImageInspect(ctx, ref)
 	if errdefs.IsNotFound(err) {
-		return nil, &Cannot{"there is no image " + ref + " on the Docker engine, and lab pulls none", "run: docker pull " + ref + ", or docker load, or docker build -t " + ref + " FOLDER"}
+		return nil, &Cannot{
+			"there is no image " + ref + " on the Docker engine, and lab does not pull it",
+			"run: docker pull " + ref + ", or docker load, or docker build -t " + ref + " FOLDER",
+		}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("docker: look for the image %s: %w", ref, err)
 	}
 	if seen.Os != "linux" || seen.Architecture != e.arch {
-		return nil, &Cannot{fmt.Sprintf("the image %s is for %s/%s, and the Docker engine is linux/%s", ref, seen.Os, seen.Architecture, e.arch), "build it for that (docker build --platform linux/" + e.arch + ")"}
+		return nil, &Cannot{
+			fmt.Sprintf("the image %s is for %s/%s, but the Docker engine is linux/%s", ref, seen.Os, seen.Architecture, e.arch),
+			"rebuild the image (docker build --platform linux/" + e.arch + ")",
+		}
 	}
 	return &seen, nil
 }
@@ -115,7 +121,7 @@ func (e *engine) foreign(ctx context.Context, ref string) (*image, error) {
 		return nil, err
 	}
 	if seen.Config == nil || len(seen.Config.Entrypoint)+len(seen.Config.Cmd) == 0 {
-		return nil, &BadImage{ref, "says no program to run: give it an ENTRYPOINT"}
+		return nil, &BadImage{ref, "has no command to run: give it an ENTRYPOINT"}
 	}
 	return &image{ref: ref, id: seen.ID, server: slices.Contains(seen.Config.Entrypoint, serverCommand)}, nil
 }
@@ -186,13 +192,13 @@ func (m *member) greet(ctx context.Context, boot nodes.Boot) (*line, error) {
 			if had := meter.Had(); had < patience*4/5 {
 				return nil, &fault{what: starve.Reason(patience, had), starved: true}
 			}
-			return nil, &fault{what: fmt.Sprintf("did not answer init within %s: %s; %s was expected", patience, heard, m.initOK())}
+			return nil, &fault{what: fmt.Sprintf("did not answer init within %s: %s; expected %s", patience, heard, m.initOK())}
 		}
 		// The proxy of a published port accepts connections even if the node is dead or does not listen yet.
 		if x, gone := m.c.engine.exited(ctx, m.pair.node); gone {
 			text := m.lastWords(x)
 			if strings.Contains(text, "exec format error") {
-				return nil, &BadImage{m.c.theirs.ref, "holds a program for another machine (exec format error)"}
+				return nil, &BadImage{m.c.theirs.ref, "contains a program for another architecture (exec format error)"}
 			}
 			return nil, &fault{what: "did not answer init: it " + text}
 		}
@@ -237,13 +243,13 @@ func (m *member) tryGreet(ctx context.Context, boot nodes.Boot) (l *line, why st
 	in := bufio.NewReaderSize(conn, 1<<16)
 	text, err = in.ReadSlice('\n')
 	wrong := func() error {
-		return &fault{what: fmt.Sprintf("answered init with %q, where %s was expected", short(text), m.initOK())}
+		return &fault{what: fmt.Sprintf("answered init with %q; expected %s", short(text), m.initOK())}
 	}
 	switch {
 	case errors.Is(err, bufio.ErrBufferFull):
 		return nil, "", wrong()
 	case err != nil && ctx.Err() != nil:
-		return nil, "it took the connection and said nothing", nil
+		return nil, "it accepted the connection but sent nothing", nil
 	case err != nil && len(text) > 0:
 		return nil, "", wrong()
 	case err != nil:
@@ -309,7 +315,7 @@ func (l *line) readForeign(in *bufio.Reader) {
 				m.broke(err.Error())
 			}
 		}) {
-			broke(fmt.Sprintf("flooded: more than %d MiB of replies wait to be handled", backlogMax>>20))
+			broke(fmt.Sprintf("flooded: more than %d MiB of replies are waiting to be handled", backlogMax>>20))
 			return
 		}
 	}
@@ -339,16 +345,18 @@ func (l *line) hearForeign(text []byte) (r foreignReply, err error) {
 	msg, err := wire.ReadMessage(text)
 	switch {
 	case err != nil:
-		return r, fmt.Errorf(`%w; a message on a line of its own was expected, {"src":%q,"dest":CLIENT,"body":{"type":...,"in_reply_to":NUMBER,...}}`, err, l.m.id)
+		return r, fmt.Errorf(`%w; expected one message per line: `+
+			`{"src":%q,"dest":CLIENT,"body":{"type":...,"in_reply_to":NUMBER,...}}`, err, l.m.id)
 	case msg.InReplyTo == 0 && c.index[msg.Dest] != nil: // a client may have the name of a node
-		return r, fmt.Errorf("a message to %s went to the lab, and nodes reach each other at the addresses in init", msg.Dest)
+		return r, fmt.Errorf("a message for %s was sent to lab; nodes must contact each other directly, "+
+			"at the addresses in init", msg.Dest)
 	case msg.InReplyTo == 0 || msg.Dest == host.Lab:
 		return r, nil
 	case msg.Type == "error":
 		r.body, err = host.Protocol().Decode(msg.Body)
 	default:
 		if r.body, err = c.codec.Decode(msg.Body); errors.Is(err, wire.ErrUnknown) {
-			err = fmt.Errorf("%w; one of %s, or error, was expected", err, strings.Join(c.codec.Names(), ", "))
+			err = fmt.Errorf("%w; expected one of %s, or error", err, strings.Join(c.codec.Names(), ", "))
 		}
 	}
 	r.request, r.text = nodes.Request(msg.Dest, msg.InReplyTo), msg.Body
@@ -364,7 +372,7 @@ func (m *member) lostForeign(l *line) {
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), bootPatience)
 		defer cancel()
-		what := "closed the lab's connection, which is to last as long as its process"
+		what := "closed the connection to lab, which must stay open while the node runs"
 		if x, gone := m.c.engine.ended(ctx, m.pair.node); gone {
 			what = m.lastWords(x)
 		}
@@ -373,7 +381,7 @@ func (m *member) lostForeign(l *line) {
 			case !m.up || m.line != nil:
 			case m.failing():
 				m.fall()
-				m.c.spec.Observer.Log(m.c.Now(), m.id, "it ended while its disk failed it: "+what)
+				m.c.spec.Observer.Log(m.c.Now(), m.id, "the node stopped during a disk fault: "+what)
 			default:
 				m.broke(what)
 			}
@@ -385,7 +393,7 @@ func (m *member) lostForeign(l *line) {
 func (m *member) lastWords(x exit) string {
 	ctx, cancel := context.WithTimeout(context.Background(), callPatience)
 	defer cancel()
-	text := fmt.Sprintf("ended unasked with status %d", x.status)
+	text := fmt.Sprintf("exited unexpectedly with status %d", x.status)
 	said := m.c.output(ctx, m)
 	var last []string
 	for _, s := range said[max(0, len(said)-lastLines):] {
@@ -394,7 +402,7 @@ func (m *member) lastWords(x exit) string {
 	if len(last) == 0 {
 		return text + ", and wrote nothing"
 	}
-	return text + "; the last that it wrote: " + strings.Join(last, " / ")
+	return text + "; its last output: " + strings.Join(last, " / ")
 }
 
 // output returns the last lines that a node's container wrote to standard output and error. The engine keeps only a limited
@@ -489,7 +497,7 @@ func (f *Foreign) Opaque() {}
 // Refuses returns why q cannot be applied to these links, or "" if it can.
 func (f *Foreign) Refuses(links []nodes.Link, q nodes.Quality) string {
 	if q.DuplicatePerMille+q.ReorderPerMille+q.CorruptPerMille > 0 && (f == nil || slices.ContainsFunc(links, f.c.between)) {
-		return "nodes of somebody else's image speak TCP to each other, which hides what becomes of a single message"
+		return "the nodes of a third-party image use TCP, which hides duplicated, reordered and corrupted packets"
 	}
 	if f == nil {
 		return (*Cluster)(nil).Refuses(links, q)

@@ -182,13 +182,13 @@ func TestAnImageThatBreaksTheProtocolIsTold(t *testing.T) {
 	for _, c := range []struct {
 		how, broken, log string
 	}{
-		{"exits", "ended unasked with status 7; the last that it wrote: I would rather not / is this what you want?", "I would rather not"},
-		{"says-no", `answered init with "no", where {"src":"n1","dest":"lab","body":{"type":"init_ok","in_reply_to":1}} was expected`, ""},
+		{"exits", "exited unexpectedly with status 7; its last output: I would rather not / is this what you want?", "I would rather not"},
+		{"says-no", `answered init with "no"; expected {"src":"n1","dest":"lab","body":{"type":"init_ok","in_reply_to":1}}`, ""},
 		{"garbage", `"{{{ not a message"`, ""},
-		{"unknown", `"riddle": unknown type; one of `, ""},
-		{"misdirects", "a message to n1 went to the lab, and nodes reach each other at the addresses in init", ""},
-		{"hangs-up", "closed the lab's connection, which is to last as long as its process", ""},
-		{"dies", "ended unasked with status 9; the last that it wrote: enough of this", "enough of this"},
+		{"unknown", `"riddle": unknown type; expected one of `, ""},
+		{"misdirects", "a message for n1 was sent to lab; nodes must contact each other directly, at the addresses in init", ""},
+		{"hangs-up", "closed the connection to lab, which must stay open while the node runs", ""},
+		{"dies", "exited unexpectedly with status 9; its last output: enough of this", "enough of this"},
 		{"endless", "a line of more than 16 MiB", ""},
 		{"floods", "", "... earlier lines were not kept"},
 	} {
@@ -224,7 +224,7 @@ func TestAnImageThatBreaksTheProtocolIsTold(t *testing.T) {
 	})
 	t.Run("silent", func(t *testing.T) {
 		run := runOf(t, alone(), 1, build(t, "wrong", `ENTRYPOINT ["/program", "silent"]`), "none")
-		if want := "did not answer init within 30s: it took the connection and said nothing"; run.Verdict != history.Fail || !strings.Contains(run.Reason, want) {
+		if want := "did not answer init within 30s: it accepted the connection but sent nothing"; run.Verdict != history.Fail || !strings.Contains(run.Reason, want) {
 			t.Errorf("%s: %s", run.Verdict, run.Reason)
 		}
 	})
@@ -275,15 +275,15 @@ func TestAnImageThatCannotBeRunIsTold(t *testing.T) {
 		want   string
 		image  func(t *testing.T) string
 	}{
-		{name: "no name of an image", args: []string{"--image", "No Such"}, status: 254, want: `"No Such" names no image`},
-		{name: "an empty one", args: []string{"--image", ""}, status: 254, want: `"" names no image`},
+		{name: "no name of an image", args: []string{"--image", "No Such"}, status: 254, want: `"No Such" is not a valid image reference`},
+		{name: "an empty one", args: []string{"--image", ""}, status: 254, want: `"" is not a valid image reference`},
 		{name: "on the simulator", args: []string{"--image", "x", "--on", "sim"}, status: 254, want: "an image runs in containers alone"},
 		{name: "with a bug", args: []string{"--image", "x", "--bug", "read-past-locks"}, status: 254, want: "give one of the two"},
-		{name: "no such image", args: []string{"--image", "lab-test-nowhere:1"}, status: 253, want: "there is no image lab-test-nowhere:1 on the Docker engine, and lab pulls none; run: docker pull lab-test-nowhere:1",
+		{name: "no such image", args: []string{"--image", "lab-test-nowhere:1"}, status: 253, want: "there is no image lab-test-nowhere:1 on the Docker engine, and lab does not pull it; run: docker pull lab-test-nowhere:1",
 			image: func(*testing.T) string { return "" }},
-		{name: "no program", status: 254, want: "says no program to run: give it an ENTRYPOINT", image: func(t *testing.T) string { return build(t, "keeper") }},
+		{name: "no program", status: 254, want: "has no command to run: give it an ENTRYPOINT", image: func(t *testing.T) string { return build(t, "keeper") }},
 		{name: "a program that is not there", status: 254, want: "does not start", image: func(t *testing.T) string { return build(t, "keeper", `ENTRYPOINT ["/nowhere"]`) }},
-		{name: "no program of linux", status: 254, want: "holds a program for another machine", image: func(t *testing.T) string {
+		{name: "no program of linux", status: 254, want: "contains a program for another architecture", image: func(t *testing.T) string {
 			path := filepath.Join(t.TempDir(), "x")
 			if err := os.WriteFile(path, []byte("MZ\x00\x01 nothing for here"), 0o755); err != nil {
 				t.Fatal(err)

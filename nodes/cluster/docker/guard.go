@@ -63,7 +63,7 @@ func Guard(run string, in io.Reader) error {
 	defer cancel()
 	e, err := connect(ctx)
 	if err != nil {
-		return fmt.Errorf("remove what %s left: %w", run, err)
+		return fmt.Errorf("remove the leftovers of %s: %w", run, err)
 	}
 	// The engine may still be creating something that the killed process requested, so look twice.
 	if err := e.remove(ctx, run); err != nil {

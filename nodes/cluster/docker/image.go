@@ -88,7 +88,10 @@ func (e *engine) build(ctx context.Context, repository, tag string, files []pack
 		if step := failedStep(log.String()); step != nil {
 			return step
 		}
-		return &Cannot{"the image does not build: " + oneLine(err.Error()), "look at the engine's disk (docker system df) and log"}
+		return &Cannot{
+			"cannot build the image: " + oneLine(err.Error()),
+			"check the Docker engine's disk space (docker system df) and its log",
+		}
 	}
 	return nil
 }
@@ -112,8 +115,9 @@ func program(self, arch string) (string, error) {
 		why = err
 	}
 	return "", &Cannot{
-		fmt.Sprintf("no program for the containers: %v", why),
-		fmt.Sprintf("build one, in a clone of the sources: CGO_ENABLED=0 GOOS=linux GOARCH=%s go build -trimpath -buildvcs=false -o %s ./cmd/lab", arch, quoted(sibling)),
+		fmt.Sprintf("no lab binary can run in the containers: %v", why),
+		fmt.Sprintf("build one in a clone of the repository: CGO_ENABLED=0 GOOS=linux GOARCH=%s go build -trimpath "+
+			"-buildvcs=false -o %s ./cmd/lab", arch, quoted(sibling)),
 	}
 }
 
@@ -134,14 +138,15 @@ func fits(path, arch string) error {
 		return err
 	}
 	if err != nil {
-		return fmt.Errorf("%s is no program for linux", path)
+		return fmt.Errorf("%s is not a Linux executable", path)
 	}
 	defer f.Close()
 	machine := map[string]elf.Machine{
 		"amd64": elf.EM_X86_64, "arm64": elf.EM_AARCH64, "386": elf.EM_386, "arm": elf.EM_ARM, "ppc64le": elf.EM_PPC64, "s390x": elf.EM_S390, "riscv64": elf.EM_RISCV,
 	}[arch]
 	if f.Machine != machine {
-		return fmt.Errorf("%s is for %s, and the engine is %s", path, strings.ToLower(strings.TrimPrefix(f.Machine.String(), "EM_")), arch)
+		return fmt.Errorf("%s is for %s, but the Docker engine is %s",
+			path, strings.ToLower(strings.TrimPrefix(f.Machine.String(), "EM_")), arch)
 	}
 	for _, p := range f.Progs {
 		if p.Type == elf.PT_INTERP {

@@ -35,7 +35,7 @@ func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality
 	}
 	for _, l := range links {
 		if c.index[l.From] == nil && c.index[l.To] == nil {
-			return nil, fmt.Errorf("docker: degrade: no member is at either end of %s to %s", l.From, l.To)
+			return nil, fmt.Errorf("docker: degrade: neither end of the link from %s to %s is a node", l.From, l.To)
 		}
 	}
 	if why := c.Refuses(links, q); why != "" {
@@ -53,11 +53,11 @@ func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality
 func checkQuality(q nodes.Quality) error {
 	for _, perMille := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille} {
 		if perMille < 0 || perMille > thousand {
-			return fmt.Errorf("docker: degrade: %d of a thousand", perMille)
+			return fmt.Errorf("docker: degrade: the probability %d per mille is not between 0 and 1000", perMille)
 		}
 	}
 	if q.Delay < 0 || q.Jitter < 0 {
-		return fmt.Errorf("docker: degrade: a negative delay (%s, jitter %s)", q.Delay, q.Jitter)
+		return fmt.Errorf("docker: degrade: the delay (%s) and the jitter (%s) must not be negative", q.Delay, q.Jitter)
 	}
 	return nil
 }
@@ -76,7 +76,8 @@ func (c *Cluster) Refuses(links []nodes.Link, q nodes.Quality) string {
 // neverInContainers returns the reason why no container can suffer a link fault, or "".
 func neverInContainers(q nodes.Quality) string {
 	if q.Spread != nodes.Constant {
-		return "containers are slowed by a constant and by jitter alone: spreads of a delay are for the simulator and for processes"
+		return "containers support only a constant delay with jitter: for a delay distribution, " +
+			"use the simulator or the process runtime"
 	}
 	if q.LatePerMille > 0 {
 		return "containers cannot deliver late duplicates: use the simulator or the process runtime"
@@ -151,7 +152,7 @@ func (c *Cluster) harm(what string, healed []nodes.Link) error {
 			t := tasks[i]
 			if t.ask != nil {
 				if _, err := t.m.holder.Do(ctx, *t.ask); err != nil {
-					return fmt.Errorf("the holder of %s: %w", t.m.id, err)
+					return fmt.Errorf("the sidecar of %s: %w", t.m.id, err)
 				}
 			}
 			if t.ctl != nil {

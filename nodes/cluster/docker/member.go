@@ -120,7 +120,7 @@ func (m *member) join(ctx context.Context, boot nodes.Boot, ctl host.Ctl) (*line
 		}
 		// The proxy of a published port accepts connections even for a dead node, so check the container.
 		if exit, gone := m.c.engine.exited(ctx, m.pair.node); gone {
-			return nil, fmt.Errorf("node %s ended at its boot: %s", m.id, exit.text)
+			return nil, fmt.Errorf("node %s exited while booting: %s", m.id, exit.text)
 		}
 	}
 	return nil, fmt.Errorf("node %s did not answer init: %w", m.id, last)
@@ -179,7 +179,7 @@ func (m *member) tryJoin(ctx context.Context, boot nodes.Boot, ctl host.Ctl) (*l
 		}
 		if msg.Type != "ctl_ok" {
 			conn.Close()
-			return nil, &refusal{fmt.Sprintf("it spoke before its init_ok: %s", short(text))}
+			return nil, &refusal{fmt.Sprintf("it sent a message before init_ok: %s", short(text))}
 		}
 	}
 	l := &line{m: m, conn: conn, out: make(chan []byte, lineQueue), dead: make(chan struct{}), n: 2, waits: map[uint64]chan wire.Message{}}
@@ -238,7 +238,7 @@ func (l *line) read(in *bufio.Reader) {
 			f = func() { m.broke(what) }
 		}
 		if f != nil && !c.Arrive(f) {
-			c.Post(c.Elapsed(), func() { m.broke(fmt.Sprintf("flooded: %d messages wait to be handled", live.InboxMax)) })
+			c.Post(c.Elapsed(), func() { m.broke(fmt.Sprintf("flooded: %d messages are waiting to be handled", live.InboxMax)) })
 			l.close()
 			return
 		}
@@ -295,7 +295,7 @@ func (l *line) hear(text []byte) (func(), error) {
 	case host.Log:
 		return func() { c.Tell(w.At, func(at time.Duration) { c.spec.Observer.Log(at, m.id, w.Line) }) }, nil
 	}
-	return nil, fmt.Errorf("a node says no %q to the lab", msg.Type)
+	return nil, fmt.Errorf("a node must not send %q to lab", msg.Type)
 }
 
 // ask sends a control message to the node. If wait is true, it waits for the reply.
@@ -319,7 +319,7 @@ func (l *line) ask(ctx context.Context, word any, wait bool) error {
 	case <-l.dead:
 		return errGone
 	case <-ctx.Done():
-		return fmt.Errorf("node %s takes no messages", l.m.id)
+		return fmt.Errorf("node %s does not accept messages", l.m.id)
 	}
 	if !wait {
 		return nil
@@ -416,7 +416,7 @@ func (m *member) ended(e exit) {
 		m.fall()
 		m.tears++
 		seed := tearSeed(m.c.spec.Seed, m.id, m.tears)
-		m.c.spec.Observer.Log(m.c.Now(), m.id, "it stopped, since its disk failed it")
+		m.c.spec.Observer.Log(m.c.Now(), m.id, "the node stopped because of a disk fault")
 		h, busy := m.holder, make(chan struct{})
 		m.busy = busy
 		go func() {
@@ -424,7 +424,10 @@ func (m *member) ended(e exit) {
 			ctx, cancel := context.WithTimeout(context.Background(), callPatience)
 			defer cancel()
 			if _, err := h.Do(ctx, holder.Request{Tear: &seed}); err != nil {
-				m.c.Arrive(func() { m.c.spec.Observer.Log(m.c.Now(), m.id, fmt.Sprintf("its disk was not torn: %v", err)) })
+				m.c.Arrive(func() {
+					m.c.spec.Observer.Log(m.c.Now(), m.id,
+						fmt.Sprintf("cannot drop the node's unsynced writes: %v", err))
+				})
 			}
 		}()
 		return

@@ -113,7 +113,7 @@ func prove(ctx context.Context, peers map[nodes.ID]peer, links []nodes.Link, num
 			expect := holder.Expect{From: hear[id], Number: number, Wait: timeout}
 			a, err := peers[id].sidecar.Do(ctx, holder.Request{Heard: &expect})
 			if err == nil && len(a.Missing) > 0 {
-				return fmt.Errorf("nothing passes from %s to %s, though the link is healed", owners[a.Missing[0]], id)
+				return fmt.Errorf("no packets get from %s to %s, although the link is healed", owners[a.Missing[0]], id)
 			}
 			return err
 		})

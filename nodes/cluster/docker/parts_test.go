@@ -56,9 +56,9 @@ func TestTheProgramForTheContainersIsThisOneOrItsSibling(t *testing.T) {
 	}
 	bad := copyTo("bad", foreign)
 	for _, c := range []struct{ self, arch, want string }{
-		{bad, runtime.GOARCH, "is for s390, and the engine is " + runtime.GOARCH},
-		{good, other, "and the engine is " + other},
-		{"parts_test.go", runtime.GOARCH, "is no program for linux"},
+		{bad, runtime.GOARCH, "is for s390, but the Docker engine is " + runtime.GOARCH},
+		{good, other, "but the Docker engine is " + other},
+		{"parts_test.go", runtime.GOARCH, "is not a Linux executable"},
 	} {
 		_, err := program(c.self, c.arch)
 		cannot := (*Cannot)(nil)

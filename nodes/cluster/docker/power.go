@@ -82,7 +82,8 @@ func allowMounting(c *container.HostConfig) {
 }
 
 // PowerFix tells the user how to make a machine support Powered.
-const PowerFix = "load the module (sudo modprobe fuse), and let the engine keep its volumes on a shared mount (sudo mount --make-rshared /)"
+const PowerFix = "load the FUSE module (sudo modprobe fuse), " +
+	"and put Docker's volumes on a shared mount (sudo mount --make-rshared /)"
 
 // settled makes the files that nodes wrote at startup durable, as if they had been set up long ago. Under the strict model it
 // does so only for server images. It then applies the cluster's fsync setting to the disks.
@@ -149,7 +150,7 @@ func (p *Powered) PowerLoss(ctx context.Context, ids []nodes.ID) error {
 // Spoils returns why this form of damage cannot be injected, or "" if it can.
 func (*Powered) Spoils(form nodes.DamageForm) string {
 	if form == nodes.Rollback {
-		return "no former state is kept of the files of somebody else's node"
+		return "lab keeps no earlier state of a third-party node's files"
 	}
 	return ""
 }
@@ -166,7 +167,7 @@ func (p *Powered) Damage(ctx context.Context, id nodes.ID, d nodes.Damage) (heal
 	}
 	tell := func() error {
 		how := ails(m.disk, c.forgets)
-		return c.slowly("harm the disk of "+string(id), func(ctx context.Context) error {
+		return c.slowly("set the disk faults of "+string(id), func(ctx context.Context) error {
 			_, err := m.holder.Do(ctx, holder.Request{Ail: &how})
 			return err
 		})
@@ -211,7 +212,7 @@ func setDiskFault(disk *host.DiskFaults, d nodes.Damage, on bool) error {
 			disk.Slow -= int64(d.Delay)
 		}
 	default:
-		return fmt.Errorf("no form %q", d.Form)
+		return fmt.Errorf("unknown disk fault %q", d.Form)
 	}
 	return nil
 }

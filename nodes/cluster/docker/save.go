@@ -45,7 +45,7 @@ func (c *Cluster) keepDisks() {
 	})
 	for _, m := range c.members {
 		if m.unkept != nil {
-			c.spec.Observer.Log(c.Now(), m.id, fmt.Sprintf("not all of its disk could be saved: %v", m.unkept))
+			c.spec.Observer.Log(c.Now(), m.id, fmt.Sprintf("the node's disk was saved only in part: %v", m.unkept))
 		}
 	}
 }
@@ -72,7 +72,7 @@ func (e *engine) files(ctx context.Context, holder string) ([]stored, error) {
 			continue
 		}
 		if left -= h.Size; left < 0 {
-			return all, fmt.Errorf("it holds more than %d MiB", diskMost>>20)
+			return all, fmt.Errorf("the disk holds more than %d MiB", diskMost>>20)
 		}
 		var text bytes.Buffer
 		if _, err := io.Copy(&text, t); err != nil {

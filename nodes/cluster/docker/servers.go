@@ -108,7 +108,7 @@ func Build(ctx context.Context, r Recipe) (ref string, err error) {
 		}
 	}
 	if _, err := e.api.ImageTag(ctx, client.ImageTagOptions{Source: made, Target: ref}); err != nil {
-		return "", fmt.Errorf("docker: name the image %s: %w", ref, err)
+		return "", fmt.Errorf("docker: tag the image %s: %w", ref, err)
 	}
 	return ref, nil
 }
@@ -137,7 +137,8 @@ func (e *engine) server(ctx context.Context, s nodes.System) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	files, err := e.gather(append([]string{s.Server.Program}, s.Server.Needs...), "install it (sudo apt-get install "+s.Server.Package+"), or make an image from one on the engine (lab image "+s.Name+" --from IMAGE)")
+	files, err := e.gather(append([]string{s.Server.Program}, s.Server.Needs...), "install it (sudo "+
+		"apt-get install "+s.Server.Package+"), or derive an image from a local one (lab image "+s.Name+" --from IMAGE)")
 	if err != nil {
 		return "", err
 	}
@@ -216,7 +217,7 @@ func (e *engine) gather(wanted []string, fix string) ([]packed, error) {
 			return nil, cannot
 		}
 		if err != nil {
-			return nil, fmt.Errorf("docker: read what %s needs: %w", name, err)
+			return nil, fmt.Errorf("docker: read the dependencies of %s: %w", name, err)
 		}
 	}
 	return all, nil
@@ -256,7 +257,7 @@ func (e *engine) libraries(path string, text []byte) (all []string, err error) {
 		return nil, nil
 	}
 	if err := fits(path, e.arch); err != nil && !errors.Is(err, errDynamic) {
-		return nil, &Cannot{err.Error(), "give an image for that (--image)"}
+		return nil, &Cannot{err.Error(), "use --image with an image for the engine's architecture"}
 	}
 	f, err := elf.Open(path)
 	if err != nil {
@@ -288,7 +289,10 @@ func (e *engine) libraries(path string, text []byte) (all []string, err error) {
 			return found.Machine == f.Machine && found.Class == f.Class
 		})
 		if i < 0 {
-			return nil, &Cannot{fmt.Sprintf("%s asks for the library %s, which is nowhere to be found", path, name), "install it, or set its folder in /etc/ld.so.conf"}
+			return nil, &Cannot{
+				fmt.Sprintf("%s needs the library %s, which was not found", path, name),
+				"install the library, or add its folder to /etc/ld.so.conf",
+			}
 		}
 		all = append(all, filepath.Join(dirs[i], name))
 	}

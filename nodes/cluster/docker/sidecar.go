@@ -21,11 +21,11 @@ import (
 func sidecar(ctx context.Context, args []string, out io.Writer) error {
 	flags := pflag.NewFlagSet(sidecarCommand, pflag.ContinueOnError)
 	listen := flags.String("listen", fmt.Sprintf(":%d", holder.Port), "the address to listen on")
-	data := flags.String("data", "/data", "the node's data")
+	data := flags.String("data", "/data", "the node's data folder")
 	open := flags.Bool("open", false, "let the node write its data as any user")
-	power := flags.Bool("power", false, "the same, and mount a disk there that can lose power under any program")
+	power := flags.Bool("power", false, "like -open, and mount a disk that can lose power on the data folder")
 	model := flags.String("disk-model", "", "the crash-consistency model of that disk: ext4 or strict")
-	unmount := flags.Bool("unmount", false, "unmount the disk that a killed holder left, and exit")
+	unmount := flags.Bool("unmount", false, "unmount the disk that a killed sidecar left behind, and exit")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}

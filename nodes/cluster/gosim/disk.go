@@ -39,12 +39,12 @@ func (c *Cluster) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal f
 	case err != nil:
 		return nil, err
 	case d.Form.Stored() && m.process != nil:
-		return nil, fmt.Errorf("gosim: %s %s: the service runs; kill it first", doing, id)
+		return nil, fmt.Errorf("gosim: %s %s: the service is running; kill it first", doing, id)
 	case d.Form.Stored():
 		m.disk.corrupt(d)
 		return func(context.Context) error { return nil }, nil
 	case d.Form != nodes.Full && d.Form != nodes.FailedFsync && (d.Form != nodes.SlowFsync || d.Delay <= 0):
-		return nil, fmt.Errorf("gosim: %s %s: no fault %q with a delay of %s", doing, id, d.Form, d.Delay)
+		return nil, fmt.Errorf("gosim: %s %s: invalid fault %q with a delay of %s", doing, id, d.Form, d.Delay)
 	}
 	m.disk.impair(d, 1)
 	healed := false
@@ -79,7 +79,7 @@ func (c *Cluster) CopyTree(from nodes.ID, fromPath string, to nodes.ID, toPath s
 		return err
 	}
 	if target.process != nil {
-		return fmt.Errorf("gosim: copy to %s: the service runs; kill it first", to)
+		return fmt.Errorf("gosim: copy to %s: the service is running; kill it first", to)
 	}
 	if err := target.disk.copyFrom(source.disk, fromPath, toPath); err != nil {
 		return fmt.Errorf("copy %s:%s to %s:%s: %w", from, fromPath, to, toPath, err)

@@ -108,7 +108,7 @@ func (c *NodeCluster) watchCall(t Trigger, step nodes.Write) {
 // exitedByItself fails a node that exits, unless a fault of its disk explains that. The cluster reports crashes itself.
 func (c *NodeCluster) exitedByItself(id nodes.ID, exit Exit) {
 	if !exit.Crashed && !c.services[id].diskFaulted {
-		what := c.nodes[id].talker.Ended(fmt.Sprintf("ended by itself with status %d", exit.Status), "")
+		what := c.nodes[id].talker.Ended(fmt.Sprintf("exited unexpectedly with status %d", exit.Status), "")
 		c.errors = append(c.errors, &nodes.Broken{Node: id, At: c.Now(), What: what})
 	}
 }

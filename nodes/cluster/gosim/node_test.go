@@ -67,10 +67,10 @@ func (c *testNode) request(seconds int) error {
 func TestANodeThatCrashesOrViolatesTheProtocolIsBroken(t *testing.T) {
 	for scenario, want := range map[string]string{
 		"silent":         "did not answer init within 10s",
-		"writes garbage": `broke the protocol: it wrote a line that is no message; it wrote "hello"`,
+		"writes garbage": `broke the protocol: it wrote a line that is not a message; it wrote "hello"`,
 		"floods":         "flooded: it wrote 50001 lines",
 		"exits": "status 3; a node is expected to run until it is killed; " +
-			"the last it wrote to standard error: I have had enough",
+			"its last lines on standard error: I have had enough",
 		"panics":        "assignment to entry in nil map",
 		"reads no more": "stopped reading: for 5s",
 	} {

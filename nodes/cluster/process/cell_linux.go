@@ -43,10 +43,10 @@ var devices = []string{"/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/d
 // error is a *Cannot that says what is missing.
 func NewCell(hidden ...string) (*Cell, error) {
 	if os.Geteuid() != 0 {
-		return nil, &Cannot{"programs that nobody trusts run as users of their own, which only root can arrange"}
+		return nil, &Cannot{"the sandbox needs root, because it runs each untrusted program as a separate user"}
 	}
 	if _, err := os.Stat("/proc/sys/kernel/seccomp"); err != nil {
-		return nil, &Cannot{"this kernel has no seccomp, by which programs are kept from the network"}
+		return nil, &Cannot{"this kernel lacks seccomp, which the sandbox needs to block network access"}
 	}
 	abi, _ := ll.LandlockGetABIVersion()
 	for _, path := range hidden {
@@ -58,7 +58,8 @@ func NewCell(hidden ...string) (*Cell, error) {
 			path = real
 		}
 		if (abi < 1 || slices.ContainsFunc(tools, func(t string) bool { return within(path, t) })) && public(path) {
-			return nil, &Cannot{fmt.Sprintf("a program could read %s, which all users of this machine can: take that from them (chmod -R o= %s)", path, path)}
+			return nil, &Cannot{fmt.Sprintf("an untrusted program could read %s, which is world-readable: run chmod -R o= %s",
+				path, path)}
 		}
 	}
 	c := &Cell{first: highUsers + os.Getpid()%(1<<21)*usersMost}
@@ -66,7 +67,7 @@ func NewCell(hidden ...string) (*Cell, error) {
 		c.first = lowUsers + os.Getpid()%256*usersMost
 	}
 	if !known(c.first + usersMost) {
-		return nil, &Cannot{"this container has no users but its own, and programs that nobody trusts need some"}
+		return nil, &Cannot{"this container has too few user ids to run each untrusted program as a separate user"}
 	}
 	return c, nil
 }
@@ -204,7 +205,7 @@ func (c *Cell) confine(cmd *exec.Cmd) error {
 	}
 	user := owner(cmd.Dir)
 	if user < c.first || user >= c.first+usersMost {
-		return fmt.Errorf("process: %s is no folder of the cell", cmd.Dir)
+		return fmt.Errorf("process: the folder %s is not in the sandbox", cmd.Dir)
 	}
 	self, err := executable()
 	if err != nil {
@@ -291,17 +292,17 @@ func Enter(told string, command []string) error {
 	unix.Unshare(unix.CLONE_NEWNET | unix.CLONE_NEWIPC)
 	for _, l := range most {
 		if err := syscall.Setrlimit(l.what, &syscall.Rlimit{Cur: l.most, Max: l.most}); err != nil {
-			return fmt.Errorf("limit a program: %w", err)
+			return fmt.Errorf("set the resource limits of a program: %w", err)
 		}
 	}
 	if s.User != s.Group { // the build user's id equals the group id
 		if err := syscall.Setrlimit(unix.RLIMIT_NPROC, &syscall.Rlimit{Cur: nodeProcesses, Max: nodeProcesses}); err != nil {
-			return fmt.Errorf("limit a node: %w", err)
+			return fmt.Errorf("set the resource limits of a node: %w", err)
 		}
 	}
 	unix.Umask(0o022)
 	if err := errors.Join(syscall.Setgroups([]int{}), syscall.Setresgid(s.Group, s.Group, s.Group), syscall.Setresuid(s.User, s.User, s.User)); err != nil {
-		return fmt.Errorf("become another user: %w", err)
+		return fmt.Errorf("switch to the sandbox user: %w", err)
 	}
 	if abi, _ := ll.LandlockGetABIVersion(); abi > 0 {
 		own := landlock.RWDirs(".")
@@ -329,10 +330,10 @@ func Enter(told string, command []string) error {
 	}
 	code := filter()
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
-		return fmt.Errorf("keep a program from becoming another user: %w", err)
+		return fmt.Errorf("prevent the program from gaining privileges: %w", err)
 	}
 	if err := unix.Prctl(unix.PR_SET_SECCOMP, unix.SECCOMP_MODE_FILTER, uintptr(unsafe.Pointer(&unix.SockFprog{Len: uint16(len(code)), Filter: &code[0]})), 0, 0); err != nil {
-		return fmt.Errorf("close the network: %w", err)
+		return fmt.Errorf("block network access: %w", err)
 	}
 	return unstarted(cause(syscall.Exec(command[0], command, os.Environ())))
 }

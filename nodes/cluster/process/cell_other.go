@@ -12,7 +12,7 @@ const Confined = "confined"
 
 // NewCell returns a *Cannot, because cells need Linux.
 func NewCell(...string) (*Cell, error) {
-	return nil, &Cannot{"only on Linux can programs that nobody trusts be kept from the files and the network of this machine"}
+	return nil, &Cannot{"the sandbox that isolates untrusted programs from this machine's files and network needs Linux"}
 }
 
 // Give does nothing.

@@ -147,9 +147,10 @@ func cause(err error) error {
 func unstarted(err error) error {
 	switch {
 	case errors.Is(err, syscall.ENOEXEC):
-		return fmt.Errorf("%w: it is no program of this system; a script begins with a line such as #!/usr/bin/env python3", err)
+		return fmt.Errorf("%w: the file is not an executable for this system; "+
+			"a script must start with a line such as #!/usr/bin/env python3", err)
 	case errors.Is(err, syscall.ENOENT):
-		return fmt.Errorf("%w: the program that its first line names after #! is not there", err)
+		return fmt.Errorf("%w: the interpreter in the script's #! line does not exist", err)
 	}
 	return err
 }
@@ -214,7 +215,8 @@ func (k *child) send(line []byte) (lost string) {
 	}
 	if len(k.queue) >= queueLines || k.bytes+len(line) > queueBytes && len(k.queue) > 0 {
 		if k.lost++; k.lost == 1 {
-			k.c.spec.Observer.Log(k.c.Now(), k.m.id, fmt.Sprintf("the lab drops lines for it, since %d wait for it to read them", len(k.queue)))
+			k.c.spec.Observer.Log(k.c.Now(), k.m.id,
+				fmt.Sprintf("lab is dropping input for this node, because %d lines are still unread", len(k.queue)))
 		}
 		return inputFull
 	}
@@ -380,11 +382,12 @@ func (k *child) line(in *bufio.Reader) (text []byte, weight int, err error) {
 				return nil, weight, err
 			default:
 			}
-			return all, weight, odd(fmt.Sprintf("began a line of more than %d MiB and did not go on with it for %s", longLine>>20, lineTime), "a line that ends")
+			return all, weight, odd(fmt.Sprintf("stalled in a line of more than %d MiB for %s",
+				longLine>>20, lineTime), "a complete line")
 		case !errors.Is(err, bufio.ErrBufferFull):
 			return nil, weight, err
 		case len(all) > lineMost:
-			return all, weight, odd(fmt.Sprintf("flooded: it wrote a line of more than %d MiB", lineMost>>20), "a shorter one")
+			return all, weight, odd(fmt.Sprintf("flooded: it wrote a line of more than %d MiB", lineMost>>20), "a shorter line")
 		case len(all)/longLine > before && weight > 0:
 			k.out.SetReadDeadline(time.Now().Add(lineTime))
 		case len(all) > longLine && weight == 0:

@@ -100,7 +100,7 @@ func await(ctx context.Context, k *child, busy <-chan struct{}) error {
 		select {
 		case <-k.dead:
 		case <-ctx.Done():
-			return fmt.Errorf("it does not die")
+			return fmt.Errorf("the process did not exit after it was killed")
 		}
 	}
 	if busy != nil {
@@ -148,7 +148,7 @@ func Runnable(path string) error {
 	case err != nil:
 		return &Unrunnable{path, cause(err)}
 	case info.IsDir():
-		return &Unrunnable{path, fmt.Errorf("it is a folder; a program is wanted")}
+		return &Unrunnable{path, fmt.Errorf("it is a folder, not a program")}
 	case info.Mode()&0o111 == 0:
 		return &Unrunnable{path, fmt.Errorf("it is not executable (chmod +x %s)", path)}
 	}

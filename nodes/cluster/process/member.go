@@ -120,7 +120,7 @@ func (m *member) overdue(life uint64) {
 	now, last := m.c.Now(), m.booted+startPatience
 	switch left := bootPatience - had; {
 	case left <= bootPatience/100:
-		m.broke(fmt.Sprintf("did not answer init within %s; expected is %s%s", bootPatience, m.wantInit(), m.lastWords()))
+		m.broke(fmt.Sprintf("did not answer init within %s; expected %s%s", bootPatience, m.wantInit(), m.lastWords()))
 	case now < last:
 		m.c.Post(min(now+left, last), func() { m.overdue(life) })
 	default:
@@ -246,13 +246,13 @@ func (m *member) ended(k *child) {
 	if m.c.own && m.stoppedByItsDisk(k) {
 		return
 	}
-	what := fmt.Sprintf("ended by itself with %s", k.exit)
+	what := fmt.Sprintf("exited unexpectedly with %s", k.exit)
 	if crash, _ := host.LastWords(k.stderrText()); m.c.own && crash != "" {
 		m.broke(crash)
 		return
 	}
 	if !m.ready {
-		what += " before it had answered init"
+		what += " before it answered init"
 		if k.shell {
 			what += " (it has no #! line, so " + shell + " ran it)"
 		}
@@ -269,7 +269,7 @@ func (m *member) lastWords() string {
 	if text == "" {
 		return "; it wrote nothing to standard error"
 	}
-	return "; the last it wrote to standard error: " + strings.Join(strings.Split(text, "\n"), " | ")
+	return "; its last lines on standard error: " + strings.Join(strings.Split(text, "\n"), " | ")
 }
 
 // watch checks once per second that each node still reads its input. Nodes that a fault has stopped are exempt.
@@ -290,7 +290,8 @@ func (c *Cluster) watch() {
 			continue
 		}
 		if m.slow++; m.slow >= slowMost {
-			m.broke(fmt.Sprintf("stopped reading: for %d s it has taken none of the %d lines that wait for it on standard input; expected is that it reads each line soon%s", slowMost, waiting, m.lastWords()))
+			m.broke(fmt.Sprintf("stopped reading: for %d s it has read none of the %d lines waiting on standard input; "+
+				"a node must read its input promptly%s", slowMost, waiting, m.lastWords()))
 		}
 	}
 }
@@ -318,7 +319,7 @@ func (k *child) hear(text []byte) (func(), error) {
 		if e.Src == "" {
 			var err error
 			if line, err = (wire.Message{Src: src, Dest: e.Dest, Body: e.Body}).Append(nil); err != nil {
-				return nil, odd("wrote a message that is none", err.Error())
+				return nil, odd("wrote an invalid message", err.Error())
 			}
 		}
 		return func() {
@@ -346,7 +347,8 @@ func (k *child) hear(text []byte) (func(), error) {
 	}
 	if len(text) > longReply {
 		if k.long += len(text); k.long > longMost {
-			return nil, odd(fmt.Sprintf("flooded: its replies of more than %d MiB come to more than %d MiB in all", longReply>>20, longMost>>20), "shorter ones")
+			return nil, odd(fmt.Sprintf("flooded: its replies of more than %d MiB add up to more than %d MiB",
+				longReply>>20, longMost>>20), "shorter replies")
 		}
 	}
 	reply, err := c.decode(msg)
@@ -373,7 +375,7 @@ func (k *child) hearGreeted(msg wire.Message) (func(), error) {
 			}
 		}, nil
 	case msg.InReplyTo != 1 || msg.Type != "init_ok":
-		return nil, odd("did not answer init as it should", k.m.wantInit())
+		return nil, odd("sent an invalid reply to init", k.m.wantInit())
 	}
 	heard := k.inited
 	k.inited = true

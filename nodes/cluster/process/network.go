@@ -158,18 +158,18 @@ func below(g *rand.PCG, n int64) int64 {
 func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality) (heal func(context.Context) error, err error) {
 	for _, perMille := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille, q.LatePerMille} {
 		if perMille < 0 || perMille > 1000 {
-			return nil, fmt.Errorf("process: degrade: %d of a thousand", perMille)
+			return nil, fmt.Errorf("process: degrade: the probability %d per mille is not between 0 and 1000", perMille)
 		}
 	}
 	if !q.Spread.Known() {
-		return nil, fmt.Errorf("process: degrade: there is no spread %q", q.Spread)
+		return nil, fmt.Errorf("process: degrade: unknown delay distribution %q", q.Spread)
 	}
 	if q.Delay < 0 || q.Jitter < 0 {
-		return nil, fmt.Errorf("process: degrade: a negative delay (%s, jitter %s)", q.Delay, q.Jitter)
+		return nil, fmt.Errorf("process: degrade: the delay (%s) and the jitter (%s) must not be negative", q.Delay, q.Jitter)
 	}
 	for _, l := range links {
 		if c.index[l.From] == nil && c.index[l.To] == nil {
-			return nil, fmt.Errorf("process: degrade: no member is at either end of %s to %s", l.From, l.To)
+			return nil, fmt.Errorf("process: degrade: neither end of the link from %s to %s is a node", l.From, l.To)
 		}
 	}
 	n, h := &c.network, &harm{Quality: q}

@@ -73,7 +73,7 @@ func (k *child) hearOwn(msg wire.Message) (func(), error) {
 	c, m := k.c, k.m
 	word, err := host.Protocol().Decode(msg.Body)
 	if err != nil {
-		return nil, odd(err.Error(), "a word of package host")
+		return nil, odd(err.Error(), "a control message of package host")
 	}
 	switch w := word.(type) {
 	case host.InitOK:
@@ -85,7 +85,7 @@ func (k *child) hearOwn(msg wire.Message) (func(), error) {
 	case host.CtlOK:
 		return nil, nil
 	case wire.Error:
-		return nil, odd("refused what the lab told it: "+w.Text, "that it takes it")
+		return nil, odd("rejected a control message from lab: "+w.Text, "an acknowledgement")
 	case host.Event:
 		event, err := c.codec.Decode(w.Event)
 		if err != nil {
@@ -97,7 +97,7 @@ func (k *child) hearOwn(msg wire.Message) (func(), error) {
 	case host.Log:
 		return func() { c.Tell(w.At, func(at time.Duration) { c.spec.Observer.Log(at, m.id, w.Line) }) }, nil
 	}
-	return nil, odd(fmt.Sprintf("said %q to the lab", msg.Type), "an event, a probe or a line of its log")
+	return nil, odd(fmt.Sprintf("sent %q to lab", msg.Type), "an event, a probe or a log line")
 }
 
 // tell sends a node its faults. A node that is down receives them when it boots, and a paused node when it resumes.
@@ -123,7 +123,10 @@ func (m *member) stoppedByItsDisk(k *child) bool {
 	go func() {
 		defer close(busy)
 		if err := host.Tear(m.dir, seed); err != nil {
-			m.c.Arrive(func() { m.c.spec.Observer.Log(m.c.Now(), m.id, fmt.Sprintf("its disk was not torn: %v", err)) })
+			m.c.Arrive(func() {
+				m.c.spec.Observer.Log(m.c.Now(), m.id,
+					fmt.Sprintf("cannot drop the node's unsynced writes: %v", err))
+			})
 		}
 	}()
 	return true
@@ -203,7 +206,7 @@ func (o *Own) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal func(
 	}
 	if d.Form.Stored() {
 		if m.up {
-			return nil, fmt.Errorf("process: damage the disk of %s: it runs, and would not notice", id)
+			return nil, fmt.Errorf("process: damage the disk of %s: the node is running; kill it first", id)
 		}
 		last, busy := m.last, m.busy
 		err := o.Slowly(callPatience, func(ctx context.Context) error {
@@ -227,7 +230,7 @@ func (o *Own) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal func(
 				m.own.disk.Slow -= int64(d.Delay)
 			}
 		default:
-			return fmt.Errorf("process: damage the disk of %s: no form %q", id, d.Form)
+			return fmt.Errorf("process: damage the disk of %s: unknown disk fault %q", id, d.Form)
 		}
 		disk := m.own.disk
 		m.tell(host.Ctl{Disk: &disk})

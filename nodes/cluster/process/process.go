@@ -41,7 +41,8 @@ func (c *Cannot) Error() string { return c.Why }
 // Check returns a *Cannot if nodes cannot run as processes on this machine, and nil otherwise.
 func Check() error {
 	if !supported {
-		return &Cannot{"nodes cannot be processes on this operating system, which has no process groups that could be killed and stopped as a whole"}
+		return &Cannot{"nodes cannot run as processes on this operating system, " +
+			"because it has no process groups to kill or pause"}
 	}
 	return nil
 }
@@ -145,7 +146,7 @@ func start(spec nodes.Spec, program []string, own bool, cell *Cell) (c *Cluster,
 	for _, who := range spec.Topology.Members {
 		_, service := spec.System.Services[string(who.ID)]
 		if c.index[who.ID] != nil || service || !plain(who.ID) {
-			return c, fmt.Errorf("process: a node needs a name of its own, not %q", who.ID)
+			return c, fmt.Errorf("process: the node name %q is invalid or already in use", who.ID)
 		}
 		m := &member{c: c, id: who.ID, at: who, dir: filepath.Join(c.dir, string(who.ID)), program: program}
 		c.members = append(c.members, m)
@@ -231,7 +232,8 @@ func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 		panic(err)
 	}
 	if len(line) > askMost && !c.own {
-		panic(fmt.Sprintf("process: a request of %d bytes: many programs read no line over %d", len(line), askMost))
+		panic(fmt.Sprintf("process: a request has %d bytes, but many programs cannot read a line of more than %d",
+			len(line), askMost))
 	}
 	if m := c.index[to]; m != nil {
 		traced := c.traceSend(tracedRequest(name, n), to, body, "")
@@ -315,7 +317,7 @@ func (c *Cluster) Close() error {
 			select {
 			case <-k.dead:
 			case <-time.After(time.Until(deadline)):
-				errs = append(errs, fmt.Errorf("process: %s does not die", m.id))
+				errs = append(errs, fmt.Errorf("process: %s did not exit after it was killed", m.id))
 			}
 		}
 		if m.busy != nil {

@@ -32,7 +32,7 @@ func (c *Cluster) keepDisks() {
 		}
 		var err error
 		if m.kept, err = keep(m.dir, c.own); err != nil {
-			c.spec.Observer.Log(c.Now(), m.id, fmt.Sprintf("not all of its folder could be saved: %v", err))
+			c.spec.Observer.Log(c.Now(), m.id, fmt.Sprintf("the node's folder was saved only in part: %v", err))
 		}
 	}
 }
@@ -58,7 +58,7 @@ func keep(dir string, own bool) (all []stored, err error) {
 			return err
 		}
 		if left -= info.Size(); left < 0 || len(all) == filesMost {
-			return fmt.Errorf("it holds more than is kept, which is %d MiB in %d files", most>>20, filesMost)
+			return fmt.Errorf("the folder exceeds the limit of %d MiB or %d files", most>>20, filesMost)
 		}
 		text, err := os.ReadFile(path)
 		if err == nil {

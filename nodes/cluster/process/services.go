@@ -46,7 +46,7 @@ func (c *Cluster) serviceNames() (names []string) {
 func (s *service) hear(k *child, e wire.Envelope) (func(), error) {
 	msg, err := e.Message()
 	if err != nil {
-		return nil, odd(fmt.Sprintf("asked %s something that is no request", s.id), `a body with a "type" and, as a whole number, a "msg_id"`)
+		return nil, odd(fmt.Sprintf("sent an invalid request to %s", s.id), `a body with a "type" and an integer "msg_id"`)
 	}
 	body, err := s.c.codec.Decode(e.Body)
 	from, n := e.Src, msg.ID

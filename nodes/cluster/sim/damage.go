@@ -27,7 +27,7 @@ func (c *Cluster) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal f
 	switch {
 	case d.Form.Stored():
 		if m.node != nil {
-			return nil, fmt.Errorf("sim: damage the disk of %s: it is running, and would not notice", id)
+			return nil, fmt.Errorf("sim: damage the disk of %s: the node is running; kill it first", id)
 		}
 		disk.settle()
 		return mended, disk.spoil(d)
@@ -36,7 +36,7 @@ func (c *Cluster) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal f
 	case d.Form == nodes.SlowFsync && d.Delay > 0:
 		disk.slow += d.Delay
 	default:
-		return nil, fmt.Errorf("sim: damage the disk of %s: there is no damage %q with a delay of %s", id, d.Form, d.Delay)
+		return nil, fmt.Errorf("sim: damage the disk of %s: invalid fault %q with a delay of %s", id, d.Form, d.Delay)
 	}
 	healed := false
 	return func(context.Context) error {
@@ -136,7 +136,7 @@ func (d *disk) spoil(how nodes.Damage) error {
 		able = grown
 	}
 	if len(able) == 0 {
-		return fmt.Errorf("sim: damage the disk of %s: nothing on it can be harmed by %s", d.m.id, how.Form)
+		return fmt.Errorf("sim: damage the disk of %s: the disk has no data that %s could corrupt", d.m.id, how.Form)
 	}
 	l := able[draw.IntN(len(able))]
 	n := l.synced.frames()

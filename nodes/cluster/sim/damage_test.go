@@ -180,9 +180,9 @@ func TestAReplacementThatIsNotDurableReplacesNothing(t *testing.T) {
 func TestADamageThatCannotBeDoneIsAnError(t *testing.T) {
 	c := open(t, 1)
 	for what, d := range map[string]nodes.Damage{
-		"sim: damage the disk of n1: it is running, and would not notice":          {Form: nodes.BitFlip},
-		`sim: damage the disk of n1: there is no damage "rust" with a delay of 0s`: {Form: "rust"},
-		`sim: damage the disk of n1: there is no damage "slow" with a delay of 0s`: {Form: nodes.SlowFsync},
+		"sim: damage the disk of n1: the node is running; kill it first":      {Form: nodes.BitFlip},
+		`sim: damage the disk of n1: invalid fault "rust" with a delay of 0s`: {Form: "rust"},
+		`sim: damage the disk of n1: invalid fault "slow" with a delay of 0s`: {Form: nodes.SlowFsync},
 	} {
 		c.ask(show{})
 		if _, err := c.Damage(t.Context(), "n1", d); err == nil || err.Error() != what {

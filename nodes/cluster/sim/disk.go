@@ -190,7 +190,8 @@ func (l *log) Snapshot(upTo uint64, data []byte) {
 	l.d.m.limit()
 	w := &l.written
 	if upTo+1 < w.first {
-		panic(fmt.Sprintf("snapshot of %s up to %d, and there is one up to %d", l.name, upTo, w.first-1))
+		panic(fmt.Sprintf("cannot snapshot log %s up to record %d: an earlier snapshot already covers record %d",
+			l.name, upTo, w.first-1))
 	}
 	l.soil()
 	end := w.end()

@@ -78,7 +78,7 @@ func (c *Cluster) Skew(_ context.Context, id nodes.ID, offset time.Duration, dri
 		return err
 	}
 	if driftPPM <= -million || driftPPM > 1000*million {
-		return fmt.Errorf("sim: skew %s: a drift of %d ppm is not one of a clock", id, driftPPM)
+		return fmt.Errorf("sim: skew %s: a clock drift of %d ppm is out of range", id, driftPPM)
 	}
 	c.trace(nodes.Action{Kind: nodes.ActionSkew, Node: id, Detail: skewText(offset, driftPPM)})
 	m.timers.drift(m, clock{offset: int64(offset), since: c.now, ppm: int64(driftPPM), gained: m.clock.elapsed(c.now) - c.now})

@@ -31,7 +31,7 @@ const (
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // ErrDamaged is wrapped by errors about a log whose synced data cannot be read.
-var ErrDamaged = errors.New("damaged where it had been synced")
+var ErrDamaged = errors.New("synced data is corrupt")
 
 // A LogFile is the content of a log's file.
 type LogFile struct {

@@ -190,7 +190,7 @@ func (m *member) limit() {
 		panic("flooded: " + strconv.Itoa(actsMax) + " actions in one call" + m.most())
 	}
 	if m.c.queue.len() > underWayMax {
-		panic("flooded: " + strconv.Itoa(underWayMax) + " events under way")
+		panic("flooded: " + strconv.Itoa(underWayMax) + " events are pending")
 	}
 }
 

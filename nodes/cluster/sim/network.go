@@ -251,19 +251,19 @@ func (n *network) and(harms []*harm, link nodes.Link) []*harm {
 func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality) (heal func(context.Context) error, err error) {
 	for _, perMille := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille, q.LatePerMille} {
 		if perMille < 0 || perMille > 1000 {
-			return nil, fmt.Errorf("sim: degrade: %d of a thousand", perMille)
+			return nil, fmt.Errorf("sim: degrade: the probability %d per mille is not between 0 and 1000", perMille)
 		}
 	}
 	if !q.Spread.Known() {
-		return nil, fmt.Errorf("sim: degrade: there is no spread %q", q.Spread)
+		return nil, fmt.Errorf("sim: degrade: unknown delay distribution %q", q.Spread)
 	}
 	if q.Delay < 0 || q.Jitter < 0 {
-		return nil, fmt.Errorf("sim: degrade: a negative delay (%s, jitter %s)", q.Delay, q.Jitter)
+		return nil, fmt.Errorf("sim: degrade: the delay (%s) and the jitter (%s) must not be negative", q.Delay, q.Jitter)
 	}
 	n := &c.network
 	for _, l := range links {
 		if n.end(c, l.From) >= n.ends-1 && n.end(c, l.To) >= n.ends-1 {
-			return nil, fmt.Errorf("sim: degrade: no member is at either end of %s to %s", l.From, l.To)
+			return nil, fmt.Errorf("sim: degrade: neither end of the link from %s to %s is a node", l.From, l.To)
 		}
 	}
 	h := &harm{Quality: q}

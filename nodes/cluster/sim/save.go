@@ -59,7 +59,7 @@ func ReadDisk(dir string) ([]nodes.StoredLog, error) {
 		}
 		name, err := url.PathUnescape(f.Name())
 		if err != nil {
-			return nil, fmt.Errorf("sim: read disk: %s is no name of a log: %w", f.Name(), err)
+			return nil, fmt.Errorf("sim: read disk: %s is not a valid log name: %w", f.Name(), err)
 		}
 		l, err := ReadLog(text)
 		if err == nil && l.Torn > 0 { // SaveDisks writes whole frames

@@ -100,7 +100,7 @@ func Start(spec nodes.Spec) (*Cluster, error) {
 	c.network.noJitter = spec.NoJitter
 	for i, who := range spec.Topology.Members {
 		if _, twice := c.index[who.ID]; twice || who.ID == "" || who.ID == nodes.Clients || strings.Contains(string(who.ID), ":") {
-			return nil, fmt.Errorf("sim: member %d: a name of its own is needed, not %q", i+1, who.ID)
+			return nil, fmt.Errorf("sim: member %d: the node name %q is invalid or already in use", i+1, who.ID)
 		}
 		c.index[who.ID] = int32(i)
 		m := &member{c: c, id: who.ID, index: int32(i), place: c.network.place(who)}
@@ -112,7 +112,7 @@ func Start(spec nodes.Spec) (*Cluster, error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(spec.System.Services)) {
 		if _, member := c.index[nodes.ID(name)]; member {
-			return nil, fmt.Errorf("sim: %q is the name of a service, and so cannot be that of a node", name)
+			return nil, fmt.Errorf("sim: the node name %q is already the name of a service", name)
 		}
 		c.serve(nodes.ID(name), spec.System.Services[name]())
 	}

@@ -305,16 +305,16 @@ func TestAPanicOfTheDriverIsNotANodes(t *testing.T) {
 func TestANodeThatFloodsIsBroken(t *testing.T) {
 	for name, f := range map[string]funcs{
 		"events in one instant": {start: func(env nodes.Env) { env.After(0, "x") }, wake: func(env nodes.Env, _ string) { env.After(0, "x") }},
-		"actions in one call; the message that it sent most is say": {start: func(env nodes.Env) {
+		"actions in one call; its most frequent message is say": {start: func(env nodes.Env) {
 			for {
 				env.Send("nobody", Say{})
 			}
 		}},
-		"events in one instant; the message that it sent most is say": {start: func(env nodes.Env) { env.After(0, "x") }, wake: func(env nodes.Env, _ string) {
+		"events in one instant; its most frequent message is say": {start: func(env nodes.Env) { env.After(0, "x") }, wake: func(env nodes.Env, _ string) {
 			env.After(0, "x")
 			env.Send("nobody", Say{})
 		}},
-		"events under way": {start: func(env nodes.Env) { env.Send("a1", Say{}) }, receive: func(env nodes.Env, m nodes.Message) {
+		"events are pending": {start: func(env nodes.Env) { env.Send("a1", Say{}) }, receive: func(env nodes.Env, m nodes.Message) {
 			env.Send("a1", m.Body)
 			env.Send("a1", m.Body)
 		}},
@@ -373,8 +373,8 @@ func TestASpecThatCannotRunIsAnError(t *testing.T) {
 	}{
 		{nodes.Spec{System: system}, "sim: the topology has no members"},
 		{nodes.Spec{System: nodes.System{Name: "s"}, Topology: topology("a1")}, `sim: system "s" has no New`},
-		{nodes.Spec{System: system, Topology: topology("a1", "a1")}, `sim: member 2: a name of its own is needed, not "a1"`},
-		{nodes.Spec{System: system, Topology: topology("clients")}, `sim: member 1: a name of its own is needed, not "clients"`},
+		{nodes.Spec{System: system, Topology: topology("a1", "a1")}, `sim: member 2: the node name "a1" is invalid or already in use`},
+		{nodes.Spec{System: system, Topology: topology("clients")}, `sim: member 1: the node name "clients" is invalid or already in use`},
 		{nodes.Spec{System: nodes.System{Name: "s", New: system.New, Bodies: []any{7}}, Topology: topology("a1"), Recode: true}, "sim: system s: wire: int: a body must be a named struct, not a pointer to one"},
 	} {
 		if _, err := sim.Start(tc.spec); err == nil || err.Error() != tc.want {

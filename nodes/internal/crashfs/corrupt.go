@@ -51,11 +51,11 @@ func flipBit(f Contents, at, _ int64, random *rand.Rand) (string, error) {
 func zeroRestOfPage(f Contents, at, size int64, _ *rand.Rand) (string, error) {
 	from, to := at/SectorSize*SectorSize, min(size, (at/PageSize+1)*PageSize)
 	_, err := f.WriteAt(make([]byte, to-from), from)
-	return fmt.Sprintf("bytes %d to %d are zeros, as of a write that was cut short", from, to), err
+	return fmt.Sprintf("bytes %d to %d were zeroed, as by a torn write", from, to), err
 }
 
 func cutOff(f Contents, at, size int64, _ *rand.Rand) (string, error) {
-	return fmt.Sprintf("it ends at %d and not at %d", at, size), f.Truncate(at)
+	return fmt.Sprintf("truncated to %d bytes from %d", at, size), f.Truncate(at)
 }
 
 // misdirect overwrites the page at the offset with another page of the file.
@@ -73,5 +73,5 @@ func misdirect(f Contents, at, size int64, random *rand.Rand) (string, error) {
 		return "", err
 	}
 	_, err := f.WriteAt(data, to)
-	return fmt.Sprintf("what was meant for byte %d was written at %d", from, to), err
+	return fmt.Sprintf("the data for offset %d was written at offset %d", from, to), err
 }

@@ -218,7 +218,7 @@ func (t *Talker) hear(text []byte) error {
 		if e.Src == "" {
 			whole, err := wire.Message{Src: t.env.ID(), Dest: e.Dest, Body: e.Body}.Append(nil)
 			if err != nil {
-				return breach(&wire.Odd{What: "wrote a message that is none", Want: err.Error()}, text)
+				return breach(&wire.Odd{What: "wrote an invalid message", Want: err.Error()}, text)
 			}
 			t.env.Send(e.Dest, ProgramLine{Text: whole})
 			return nil
@@ -281,7 +281,7 @@ func (t *Talker) greeted(m wire.Message, text []byte) error {
 			}
 		}
 	case m.InReplyTo != 2:
-		return breach(&wire.Odd{What: "did not answer init as it should", Want: t.wantInit()}, text)
+		return breach(&wire.Odd{What: "sent an invalid reply to init", Want: t.wantInit()}, text)
 	}
 	t.Ready = true
 	t.env.After(-1, InitTimer)
@@ -307,24 +307,24 @@ func (t *Talker) LastWords() string {
 	if len(t.last) == 0 {
 		return "; it wrote nothing to standard error"
 	}
-	return "; the last it wrote to standard error: " + strings.Join(t.last, " | ")
+	return "; its last lines on standard error: " + strings.Join(t.last, " | ")
 }
 
 // Ended returns the verdict on a process that has ended. how says in which way, and detail may continue that sentence.
 func (t *Talker) Ended(how, detail string) string {
 	if !t.Ready {
-		how += " before it had answered init"
+		how += " before it answered init"
 	}
 	return how + detail + "; a node is expected to run until it is killed" + t.LastWords()
 }
 
 // NoInit returns the verdict on a program that has exceeded InitTimeout.
 func (t *Talker) NoInit() string {
-	return fmt.Sprintf("did not answer init within %s; expected is %s%s", InitTimeout, t.wantInit(), t.LastWords())
+	return fmt.Sprintf("did not answer init within %s; expected %s%s", InitTimeout, t.wantInit(), t.LastWords())
 }
 
 // NotReading returns the verdict on a program that has exceeded ReadTimeout.
 func (t *Talker) NotReading() string {
-	return fmt.Sprintf("stopped reading: for %s it has not read all lines that wait for it on standard input; "+
-		"expected is that it reads each line soon%s", ReadTimeout, t.LastWords())
+	return fmt.Sprintf("stopped reading: for %s it has left lines unread on standard input; "+
+		"a node must read its input promptly%s", ReadTimeout, t.LastWords())
 }

@@ -91,7 +91,7 @@ func (c *Client) once(ctx context.Context, r Request) (a Answer, err error) {
 	for c.in.Scan() {
 		a = Answer{}
 		if err := json.Unmarshal(c.in.Bytes(), &a); err != nil {
-			return a, fmt.Errorf("holder: %w", err)
+			return a, fmt.Errorf("sidecar: %w", err)
 		}
 		if a.ID != r.ID {
 			continue // the answer to an abandoned request
@@ -104,7 +104,7 @@ func (c *Client) once(ctx context.Context, r Request) (a Answer, err error) {
 	if err := c.in.Err(); err != nil {
 		return a, err
 	}
-	return a, errors.New("holder: it hung up")
+	return a, errors.New("sidecar: the connection was closed")
 }
 
 // Close closes the connection. It first waits for a call of Do that is using the connection.

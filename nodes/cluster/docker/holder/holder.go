@@ -128,7 +128,7 @@ type kernel interface {
 func Serve(ctx context.Context, listen, dir string, disk Disk) error {
 	lab, err := net.Listen("tcp", listen)
 	if err != nil {
-		return fmt.Errorf("holder: %w", err)
+		return fmt.Errorf("sidecar: %w", err)
 	}
 	defer lab.Close()
 	h, err := newServer(listen, dir, disk)
@@ -144,7 +144,7 @@ func Serve(ctx context.Context, listen, dir string, disk Disk) error {
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("holder: %w", err)
+			return fmt.Errorf("sidecar: %w", err)
 		}
 		go func() {
 			defer conn.Close()
@@ -179,7 +179,7 @@ func ServeStream(ctx context.Context, in io.Reader, out io.Writer, probes, dir s
 func newServer(listen, dir string, disk Disk) (*server, error) {
 	probes, err := net.ListenPacket("udp4", listen)
 	if err != nil {
-		return nil, fmt.Errorf("holder: %w", err)
+		return nil, fmt.Errorf("sidecar: %w", err)
 	}
 	h := &server{dir: dir, disk: disk, kernel: newKernel(), probes: probes, heard: map[seen]bool{}, news: make(chan struct{})}
 	go h.listen()
@@ -219,7 +219,7 @@ func (h *server) serve(ctx context.Context, requests io.Reader, answers io.Write
 		var r Request
 		a := Answer{}
 		if err := json.Unmarshal(lines.Bytes(), &r); err != nil {
-			a.Error = fmt.Sprintf("not a request: %v", err)
+			a.Error = fmt.Sprintf("invalid request: %v", err)
 		} else if a.ID = r.ID; r.Heard != nil { // waits, so it holds no lock
 			a.Missing = h.wait(ctx, *r.Heard)
 			a.OK = true
@@ -234,7 +234,7 @@ func (h *server) serve(ctx context.Context, requests io.Reader, answers io.Write
 	}
 }
 
-var errDisk = errors.New("this holder cannot do that to a disk")
+var errDisk = errors.New("this sidecar does not support the disk operation")
 
 // do carries out the parts of a request in order, and stops at the first error.
 func (h *server) do(ctx context.Context, r Request, a *Answer) error {

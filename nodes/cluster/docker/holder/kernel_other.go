@@ -9,7 +9,7 @@ func newKernel() kernel { return none{} }
 // none is the kernel of a system without netfilter. A holder works only on Linux.
 type none struct{}
 
-var errLinux = errors.New("only Linux can do that to packets")
+var errLinux = errors.New("packet faults need Linux")
 
 func (none) can() Abilities  { return Abilities{Why: errLinux.Error()} }
 func (none) in([]Link) error { return errLinux }

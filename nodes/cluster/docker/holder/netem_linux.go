@@ -31,7 +31,7 @@ func (f *filter) out(outs []Out) error {
 	}
 	links = slices.DeleteFunc(links, func(l netlink.Link) bool { return l.Type() != "veth" })
 	if len(links) == 0 && len(outs) > 0 {
-		return errors.New("this network has no interface to the outside")
+		return errors.New("the container has no external network interface")
 	}
 	for _, link := range links { // one for each network that the node is in
 		if err := setNetem(link, outs); err != nil {
