@@ -56,6 +56,9 @@ type Sorted interface {
 //
 // Effects happen in the order of the calls. A message or event that follows a Sync is held until all records appended before
 // that Sync are durable. Sync itself returns immediately, and the node keeps working.
+//
+// An Env may also have the method Elapsed() time.Duration, a monotonic clock that follows the drift of Now but not its
+// jumps. The simulator's Env has this method, and WebAssembly programs get their monotonic time from it.
 type Env interface {
 	ID() ID
 	Topology() Topology
@@ -86,7 +89,8 @@ const (
 
 func (b Boot) String() string { return [...]string{"new", "restart", "replaced"}[b] }
 
-// A Disk holds named logs. One Sync covers all of them.
+// A Disk holds named logs. One Sync covers all of them. A Disk may also have the method Unsynced(log string) bool,
+// which the function [Unsynced] calls.
 type Disk interface {
 	Log(name string) Log // returns the same log for the same name; a new log is empty
 
@@ -94,10 +98,13 @@ type Disk interface {
 	Sync()
 }
 
+// A syncTracker is a Disk that knows which logs have been written since the last Sync.
+type syncTracker interface{ Unsynced(log string) bool }
+
 // Unsynced reports whether a log has been written since the last Sync, so that a message sent now could outlive the data that
 // it depends on. It is meant for a node's assertions. Only the simulator's disk tracks this; on other disks it returns false.
 func Unsynced(d Disk, log string) bool {
-	t, tracks := d.(interface{ Unsynced(log string) bool })
+	t, tracks := d.(syncTracker)
 	return tracks && t.Unsynced(log)
 }
 

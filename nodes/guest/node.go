@@ -197,9 +197,12 @@ func (n *node) give(text []byte) {
 	n.run()
 }
 
+// A monotonicClock is a [nodes.Env] that reports the time since the cluster started, unaffected by clock jumps.
+type monotonicClock interface{ Elapsed() time.Duration }
+
 // elapsed returns the node's monotonic time.
 func (n *node) elapsed() time.Duration {
-	if e, ok := n.env.(interface{ Elapsed() time.Duration }); ok {
+	if e, ok := n.env.(monotonicClock); ok {
 		return max(e.Elapsed()+time.Second, n.reached) // never 0, which Go's runtime takes for a broken clock
 	}
 	return max(time.Duration(n.env.Now().UnixNano()), n.reached)

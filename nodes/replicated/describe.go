@@ -57,7 +57,7 @@ func (x describer) decode(v any) (d nodes.Description, ok bool) {
 // body describes a value that is not a relay and not one of package raftlog.
 func (x describer) body(v any) (d nodes.Description) {
 	switch v := v.(type) {
-	case interface{ Told() StateDigest }:
+	case digestEvent:
 		t := v.Told()
 		d.Text, d.Group, d.Routine = fmt.Sprintf("state checksum %s after entry %d", describe.Sum(t.Sum), t.Index), t.Group, true
 	case Agreed:

@@ -218,7 +218,7 @@ func (l *Lead) look(env nodes.Env) {
 	if l == nil {
 		return
 	}
-	if o, told := l.own.(interface{ Applied(nodes.Env) }); told {
+	if o, ok := l.own.(applyObserver); ok {
 		o.Applied(env)
 	}
 	if len(l.polls) == 0 {

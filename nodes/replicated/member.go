@@ -28,7 +28,7 @@ func (m *member) clear() {
 
 // count passes an entry's index to the state, if the state has the method At.
 func (m *member) count(index uint64) {
-	if s, counts := m.state.(interface{ At(index uint64) }); counts {
+	if s, ok := m.state.(indexedState); ok {
 		s.At(index)
 	}
 }
@@ -126,7 +126,7 @@ func (m *member) Apply(env nodes.Env, index uint64, data []byte) {
 	if m.stopped != nil {
 		return
 	}
-	if s, asserts := m.state.(interface{ Holds() }); asserts && m.n.bug == "" {
+	if s, ok := m.state.(checkedState); ok && m.n.bug == "" {
 		s.Holds()
 	}
 	m.lead.look(env)
@@ -149,9 +149,7 @@ func (m *member) Leading(env nodes.Env, leading bool, term uint64) {
 		m.firstLed = term
 	}
 	m.lead = &Lead{Node: m.n, m: m, waiting: map[string][]*Waiter{}, memory: Sessions[[]byte]{}}
-	if s, more := m.state.(interface {
-		Lead(nodes.Env, *Lead) Leader
-	}); more {
+	if s, ok := m.state.(leadingState); ok {
 		m.lead.own = s.Lead(env, m.lead)
 	}
 }

@@ -94,7 +94,7 @@ func (n *Node) Start(env nodes.Env) {
 			n.members = append(n.members, n.join(env.Topology(), p))
 		}
 	}
-	if b, ok := n.beside.(interface{ Boot(nodes.Env) }); ok {
+	if b, ok := n.beside.(booter); ok {
 		b.Boot(env)
 	}
 	n.logs.Start(env)

@@ -13,6 +13,7 @@
 //   - snapshot.go: snapshots
 //   - compare.go: detecting, stopping and repairing a diverged replica
 //   - admin.go: admin requests
+//   - optional.go: the optional methods of a design's types
 //   - bugs.go: bugs that any design can have
 //   - describe.go: messages and disk records in a trace
 //
@@ -69,6 +70,7 @@ type Design struct {
 	// DigestEvery is the number of entries between the events in which members report their state's checksum, 16 if it is 0.
 	DigestEvery int
 	// Digest converts that event to the design's own type. If it is nil, the event is the [StateDigest].
+	// If the type has the method Told() StateDigest, traces show the event as a state checksum.
 	Digest func(StateDigest, State) any
 	// Kept returns the event to emit when a member takes a snapshot after the entry index. If it is nil, no event is emitted.
 	Kept func(group string, index uint64) any
@@ -97,6 +99,7 @@ type Group struct {
 //   - Sum() uint64 returns the state's checksum. It is for states that are too large to serialize every 16 entries.
 //   - At(index uint64) receives the index of each entry before the entry is applied, and the last index of a snapshot before
 //     the snapshot is loaded.
+//   - Lead(env nodes.Env, l *Lead) Leader creates the leader-only logic when the member starts to lead: see [Leader].
 type State interface {
 	// Do executes a request, in log order, and returns the reply. Its effect must depend only on the state and the request.
 	// env is for events and probes.

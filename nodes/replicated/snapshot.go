@@ -94,7 +94,7 @@ func refill(s State, data []byte) {
 
 // sum returns the checksum of the state.
 func (m *member) sum() uint64 {
-	if s, own := m.state.(interface{ Sum() uint64 }); own {
+	if s, ok := m.state.(checksummedState); ok {
 		return s.Sum()
 	}
 	return pack.Hash(string(m.save(m.sessions)))

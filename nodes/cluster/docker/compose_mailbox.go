@@ -63,8 +63,8 @@ func (c *Compose) MailboxIsPolled() bool {
 	return false
 }
 
-// FlushMailbox returns when Mailbox.Receive has got the lines that a service has written so far.
-func (c *Compose) FlushMailbox(ctx context.Context, id nodes.ID) error {
+// flushMailbox returns when Mailbox.Receive has received the lines that a service has written so far.
+func (c *Compose) flushMailbox(ctx context.Context, id nodes.ID) error {
 	s, err := c.service("read the mailbox of", id)
 	if err != nil || c.options.Mailbox == nil {
 		return err

@@ -133,7 +133,7 @@ func (c *Compose) launch(ctx context.Context, s *service) error {
 		}
 	}
 	if s.polled { // the new process may truncate the files of the last one
-		if err := c.FlushMailbox(ctx, s.id); err != nil {
+		if err := c.flushMailbox(ctx, s.id); err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,8 @@ import (
 )
 
 // A File is what a descriptor refers to. It may also implement the other interfaces of this file.
+//
+// The files of package vfs also have the method opened, which returns their inode.
 type File interface {
 	// Close is called when no descriptor and no call refers to the file any more.
 	Close()

@@ -38,9 +38,12 @@ func (n *inode) hold() handle {
 	return handle{n}
 }
 
+// An inodeFile is a [kernel.File] that was opened from this file system, and so has an inode.
+type inodeFile interface{ opened() *inode }
+
 // inodeOf returns the inode of any open file. For a pipe, a socket or an anonymous file it makes one up.
 func (fs *FS) inodeOf(f kernel.File) *inode {
-	if f, ok := f.(interface{ opened() *inode }); ok {
+	if f, ok := f.(inodeFile); ok {
 		return f.opened()
 	}
 	now := fs.now()
