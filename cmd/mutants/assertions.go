@@ -41,7 +41,7 @@ func (f *file) assertions(fn *ast.FuncDecl) (calls []*ast.CallExpr) {
 			return true
 		}
 		guard, guarded := stack[len(stack)-2].(*ast.IfStmt)
-		if (watches(f.name) || guarded && !f.testsError(guard.Cond)) && !endsFunction(statement, stack) {
+		if (holdsInvariants(f.name) || guarded && !f.testsError(guard.Cond)) && !endsFunction(statement, stack) {
 			calls = append(calls, call)
 		}
 		return true

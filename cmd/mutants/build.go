@@ -147,16 +147,16 @@ func try(ctx context.Context, program string, processors int, t mutant.Trial) ([
 		results = append(results, r)
 	}
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
-		results = append(results, died(exit, said.String()))
+		results = append(results, crashResult(exit, said.String()))
 	} else if err != nil {
 		return nil, err
 	}
 	return results, nil
 }
 
-// died returns the result for a child process that crashed. The Go runtime ends a process at once on stack overflow or when
+// crashResult returns the result for a child process that crashed. The Go runtime ends a process at once on stack overflow or when
 // memory runs out, so no lab can judge those cases.
-func died(exit *exec.ExitError, said string) mutant.Result {
+func crashResult(exit *exec.ExitError, said string) mutant.Result {
 	what := exit.Error()
 	for line := range strings.Lines(said) {
 		if line = strings.TrimSpace(line); strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") {

@@ -47,7 +47,7 @@ func readMarks(root, pattern string) ([]*mark, error) {
 				return nil, fmt.Errorf("%s: this entry has no reason; say why the mutant is harmless on the next line, indented",
 					m.at)
 			}
-			if own := "nodes/" + strings.TrimSuffix(filepath.Base(path), ".txt"); own != beneath && strings.HasPrefix(m.place, beneath+"/") {
+			if own := "nodes/" + strings.TrimSuffix(filepath.Base(path), ".txt"); own != sharedFolder && strings.HasPrefix(m.place, sharedFolder+"/") {
 				m.only = own
 			}
 			if other := known[m.only+m.place]; other != "" {
@@ -98,8 +98,8 @@ func fit(marks []*mark, places []*place) (of map[*place][]*mark, stale []*mark) 
 	return of, stale
 }
 
-// holding returns the first of the marks that applies to a subject, or nil.
-func holding(marks []*mark, s subject) *mark {
+// applicableMark returns the first of the marks that applies to a subject, or nil.
+func applicableMark(marks []*mark, s subject) *mark {
 	for _, m := range marks {
 		if m.only == "" || slices.Contains(s.folders, m.only) {
 			return m

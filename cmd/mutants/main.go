@@ -43,8 +43,8 @@ func nodesOf(lab labs.Lab) string {
 	return "nodes/" + strings.ReplaceAll(lab.Name, "-", "")
 }
 
-// beneath is the folder of the consensus code that all designs use.
-const beneath = "nodes/raftlog"
+// sharedFolder is the folder of the consensus code that all designs use.
+const sharedFolder = "nodes/raftlog"
 
 func main() {
 	if len(os.Args) == 3 && os.Args[1] == trialWord {
@@ -69,7 +69,7 @@ func run(ctx context.Context, args []string) int {
 	var chosen []string
 	var known []subject
 	for _, lab := range designs.Labs() {
-		known = append(known, subject{lab.Name, []string{nodesOf(lab), beneath}})
+		known = append(known, subject{lab.Name, []string{nodesOf(lab), sharedFolder}})
 		chosen = append(chosen, known[len(known)-1].lab)
 	}
 	flags := pflag.NewFlagSet("mutants", pflag.ContinueOnError)

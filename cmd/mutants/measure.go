@@ -38,8 +38,8 @@ type measure struct {
 	out        io.Writer
 }
 
-// A trialled is a mutant and its results.
-type trialled struct {
+// A mutantResult is a mutant and its results.
+type mutantResult struct {
 	*place
 	mark *mark
 	done bool
@@ -119,7 +119,7 @@ func (m *measure) run(ctx context.Context, subjects []subject) ([]score, error) 
 		if err != nil && ctx.Err() == nil {
 			return nil, err
 		}
-		scores[i] = m.tell(s, samples[i], tried)
+		scores[i] = m.report(s, samples[i], tried)
 		if ctx.Err() != nil {
 			return scores, ctx.Err()
 		}
@@ -129,11 +129,11 @@ func (m *measure) run(ctx context.Context, subjects []subject) ([]score, error) 
 
 // A sample holds the mutants that were picked for a subject, and the results of its runs without a mutation.
 type sample struct {
-	drawn   []*place
-	first   int // the number of the first mutant
-	usual   map[uint64]mutant.Result
-	places  int
-	unheard []*place // places that no run reached
+	drawn     []*place
+	first     int // the number of the first mutant
+	usual     map[uint64]mutant.Result
+	places    int
+	unreached []*place // places that no run reached
 }
 
 // draw runs the lab without a mutation, and picks mutants at random from the places that were reached. Each place is ranked by a
@@ -173,7 +173,7 @@ func (m *measure) draw(ctx context.Context, c *code, program string, s subject) 
 		if reached[p.statement] {
 			able = append(able, ranked{p, sha256.Sum256(fmt.Append(nil, m.trial.Seed, " ", s.lab, " ", p))})
 		} else {
-			out.unheard = append(out.unheard, p)
+			out.unreached = append(out.unreached, p)
 		}
 	}
 	slices.SortFunc(able, func(a, b ranked) int { return slices.Compare(a.rank[:], b.rank[:]) })
@@ -211,12 +211,12 @@ func begins(text, start string) bool {
 
 // tryAll runs each mutant with successive seeds until one catches it, with one mutant per processor at a time. A mutant that is
 // marked as harmless gets one seed, to check the mark.
-func (m *measure) tryAll(ctx context.Context, program string, s subject, from sample, marked map[*place][]*mark) ([]*trialled, error) {
+func (m *measure) tryAll(ctx context.Context, program string, s subject, from sample, marked map[*place][]*mark) ([]*mutantResult, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	tried := make([]*trialled, len(from.drawn))
+	tried := make([]*mutantResult, len(from.drawn))
 	for i, p := range from.drawn {
-		tried[i] = &trialled{place: p, mark: holding(marked[p], s)}
+		tried[i] = &mutantResult{place: p, mark: applicableMark(marked[p], s)}
 	}
 	next := make(chan int)
 	var workers sync.WaitGroup
@@ -254,14 +254,14 @@ func (m *measure) tryAll(ctx context.Context, program string, s subject, from sa
 	}
 	close(next)
 	workers.Wait()
-	slices.SortStableFunc(tried, func(a, b *trialled) int {
+	slices.SortStableFunc(tried, func(a, b *mutantResult) int {
 		return cmp.Or(strings.Compare(a.file.name, b.file.name), a.line-b.line)
 	})
 	return tried, context.Cause(ctx)
 }
 
 // sum records the results of the mutant's seeds.
-func (t *trialled) sum(results []mutant.Result, usual map[uint64]mutant.Result) {
+func (t *mutantResult) sum(results []mutant.Result, usual map[uint64]mutant.Result) {
 	t.done = true
 	for _, r := range results {
 		t.last = r

@@ -166,7 +166,7 @@ func (b *breaks) Receive(env nodes.Env, m nodes.Message) {
 func TestADesignMarksWhatIsBeneathItForItselfAlone(t *testing.T) {
 	dir := t.TempDir()
 	for name, place := range map[string]string{"queue.txt": "x", "cdn.txt": "x", "raftlog.txt": "y"} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(beneath+"/a.go f: "+place+" -> z\n\tIt is never read.\n"), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(sharedFolder+"/a.go f: "+place+" -> z\n\tIt is never read.\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -175,9 +175,9 @@ func TestADesignMarksWhatIsBeneathItForItselfAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	x, y := marks[:2], marks[2:]
-	queue, edge := subject{folders: []string{"nodes/queue", beneath}}, subject{folders: []string{"nodes/edge", beneath}}
-	if m := holding(x, queue); m == nil || m.at != "queue.txt:1" || holding(x, edge) != nil || holding(y, edge) == nil {
-		t.Errorf("for the queue x has %v; for the edge x has %v, and y %v", m, holding(x, edge), holding(y, edge))
+	queue, edge := subject{folders: []string{"nodes/queue", sharedFolder}}, subject{folders: []string{"nodes/edge", sharedFolder}}
+	if m := applicableMark(x, queue); m == nil || m.at != "queue.txt:1" || applicableMark(x, edge) != nil || applicableMark(y, edge) == nil {
+		t.Errorf("for the queue x has %v; for the edge x has %v, and y %v", m, applicableMark(x, edge), applicableMark(y, edge))
 	}
 }
 
@@ -190,7 +190,7 @@ func TestEachMarkFitsAPlace(t *testing.T) {
 	if err != nil || len(marks) == 0 {
 		t.Fatalf("%d marks, %v", len(marks), err)
 	}
-	folders := []string{beneath}
+	folders := []string{sharedFolder}
 	for _, lab := range designs.Labs() {
 		folders = append(folders, nodesOf(lab))
 	}

@@ -100,7 +100,7 @@ func load(ctx context.Context, root string, folders []string) (*code, error) {
 	}
 	slices.SortFunc(c.files, func(a, b *file) int { return strings.Compare(a.name, b.name) })
 	for _, f := range c.files {
-		if watches(f.name) || path.Base(f.name) == "describe.go" { // only a trace uses describe.go
+		if holdsInvariants(f.name) || path.Base(f.name) == "describe.go" { // only a trace uses describe.go
 			continue
 		}
 		for _, d := range f.tree.Decls {
@@ -194,7 +194,7 @@ func (f *finder) list(all []ast.Stmt) {
 // visit finds the places for typical slips: a negated condition, a bound that is off by one or ten times too large, a missing
 // statement or early return, and two swapped arguments of the same type.
 func (f *finder) visit(n ast.Node) bool {
-	if s, ok := n.(ast.Stmt); ok && f.tells(s) {
+	if s, ok := n.(ast.Stmt); ok && f.onlyReports(s) {
 		if s, ok := s.(*ast.IfStmt); ok && s.Init != nil {
 			ast.Inspect(s.Init, f.visit)
 		}
@@ -361,15 +361,15 @@ func mentionsBug(n ast.Node) (yes bool) {
 	return yes
 }
 
-// watches reports whether a file holds a node's own invariant checks, such as invariants.go or invariants_topic.go. Neither
+// holdsInvariants reports whether a file holds a node's own invariant checks, such as invariants.go or invariants_topic.go. Neither
 // those files nor calls into them are mutated: a wrong check breaks the node at once, and a missing check is harmless.
-func watches(file string) bool {
+func holdsInvariants(file string) bool {
 	is, _ := path.Match("invariants*.go", path.Base(file))
 	return is
 }
 
-// tells reports whether a statement only logs, emits an event or probe, checks an invariant, or panics.
-func (f *finder) tells(s ast.Stmt) bool {
+// onlyReports reports whether a statement only logs, emits an event or probe, checks an invariant, or panics.
+func (f *finder) onlyReports(s ast.Stmt) bool {
 	switch s := s.(type) {
 	case *ast.ExprStmt:
 		call, ok := s.X.(*ast.CallExpr)
@@ -385,9 +385,9 @@ func (f *finder) tells(s ast.Stmt) bool {
 		}
 		used := f.file.pkg.TypesInfo.Uses[name]
 		return slices.Contains([]string{"Reached", "Emit", "Logf", "panic"}, name.Name) ||
-			used != nil && watches(filepath.ToSlash(f.set.Position(used.Pos()).Filename))
+			used != nil && holdsInvariants(filepath.ToSlash(f.set.Position(used.Pos()).Filename))
 	case *ast.IfStmt:
-		return s.Else == nil && len(s.Body.List) > 0 && !slices.ContainsFunc(s.Body.List, func(s ast.Stmt) bool { return !f.tells(s) })
+		return s.Else == nil && len(s.Body.List) > 0 && !slices.ContainsFunc(s.Body.List, func(s ast.Stmt) bool { return !f.onlyReports(s) })
 	}
 	return false
 }

@@ -39,7 +39,7 @@ func do(all []labs.Lab, t mutant.Trial, say func(mutant.Result)) error {
 			if t.Mutant == 0 {
 				return c, err
 			}
-			return brittle{c, func(b *nodes.Broken) { say(mutant.Result{Seed: s.Seed, Node: true, Reason: b.Error()}) }}, err
+			return failFast{c, func(b *nodes.Broken) { say(mutant.Result{Seed: s.Seed, Node: true, Reason: b.Error()}) }}, err
 		},
 		Tick: func(time.Duration, time.Duration, int) { mutant.Tick() },
 	}
@@ -56,13 +56,13 @@ func do(all []labs.Lab, t mutant.Trial, say func(mutant.Result)) error {
 	return err
 }
 
-// A brittle cluster reports a broken node immediately. The run fails in any case, so there is no need to wait for its end.
-type brittle struct {
+// A failFast cluster reports a broken node immediately. The run fails in any case, so there is no need to wait for its end.
+type failFast struct {
 	*sim.Cluster
 	broke func(*nodes.Broken)
 }
 
-func (c brittle) Run(until time.Duration) error {
+func (c failFast) Run(until time.Duration) error {
 	err := c.Cluster.Run(until)
 	if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
 		c.broke(broken)

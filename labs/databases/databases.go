@@ -76,7 +76,7 @@ func (d database) lab() labs.Lab {
 				g.Statement = fmt.Sprintf("Within %s of the last heal, each node that gets requests serves its clients and "+
 					"acknowledges each type of write. From then on, most requests are served.", recoverWithin)
 				c.Served, c.Within, c.PerMille, c.AtLeast, c.Deadline = served, recoverWithin, 500, 1, answerWithin
-				g.Checker = patient(c)
+				g.Checker = failureAsUnknown(c)
 			}
 			of[g.ID] = g
 			if strings.HasPrefix(g.ID, "D") { // demanded on the command line
@@ -96,9 +96,9 @@ func (d database) lab() labs.Lab {
 // recoverWithin is how long a server may need to come back: it reads its log, and the machine may be busy.
 const recoverWithin = 40 * time.Second
 
-// patient turns a failure of c into unknown. No database guarantees a recovery time, and a busy machine cannot be told apart
+// failureAsUnknown turns a failure of c into unknown. No database guarantees a recovery time, and a busy machine cannot be told apart
 // from a bug.
-func patient(c checker.Checker) checker.Checker {
+func failureAsUnknown(c checker.Checker) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		r := c.Check(h)
 		if r.Verdict == history.Fail {

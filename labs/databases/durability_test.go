@@ -22,7 +22,7 @@ func lostAt(acked time.Duration) *history.History {
 	var list maelstrom.JSON
 	for n := range uint64(20) {
 		add(time.Duration(n+1)*time.Millisecond, maelstrom.Step{`"append"`, "1", number(n + 1)})
-		list = longer(list, number(n+1))
+		list = withElement(list, number(n+1))
 	}
 	add(acked, maelstrom.Step{`"append"`, "1", "99"})
 	add(time.Minute, maelstrom.Step{reads, "1", list})

@@ -32,7 +32,7 @@ func (l *lists) do(steps []maelstrom.Step) (done []maelstrom.Step, written []mae
 				s[2] = "null"
 			}
 		} else {
-			l.held[key] = longer(l.held[key], s[2])
+			l.held[key] = withElement(l.held[key], s[2])
 			if !slices.Contains(written, key) {
 				written = append(written, key)
 			}
@@ -45,8 +45,8 @@ func (l *lists) do(steps []maelstrom.Step) (done []maelstrom.Step, written []mae
 // reads is the operation of a read step.
 const reads maelstrom.JSON = `"r"`
 
-// longer returns list with element appended.
-func longer(list, element maelstrom.JSON) maelstrom.JSON {
+// withElement returns list with element appended.
+func withElement(list, element maelstrom.JSON) maelstrom.JSON {
 	if len(list) <= len("[]") {
 		return "[" + element + "]"
 	}

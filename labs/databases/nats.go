@@ -229,7 +229,7 @@ func (s *stream) Do(ctx context.Context, request any) (any, error) {
 	return reply, nil
 }
 
-const pollMost = 10 // messages of one log
+const pollMax = 10 // messages of one log
 
 func read(ctx context.Context, js jetstream.JetStream, request any) (any, error) {
 	s, err := js.Stream(ctx, logs)
@@ -244,7 +244,7 @@ func read(ctx context.Context, js jetstream.JetStream, request any) (any, error)
 		found := maelstrom.PollOK{Msgs: map[string][]maelstrom.Entry{}}
 		for log, from := range in.Offsets {
 			entries := []maelstrom.Entry{}
-			for range pollMost {
+			for range pollMax {
 				m, err := s.GetMsg(ctx, uint64(max(from, 1)), jetstream.WithGetMsgSubject("log."+log))
 				if errors.Is(err, jetstream.ErrMsgNotFound) {
 					break

@@ -33,9 +33,9 @@ const (
 // postgresFolders are the folders in which Debian, Red Hat and Alpine keep PostgreSQL's programs.
 var postgresFolders = []string{postgresBin, "/usr/pgsql-*/bin", "/usr/libexec/postgresql*"}
 
-// postgresLess drops two of the three initial databases. After a crash PostgreSQL opens and syncs every file, and each database
+// dropTemplates drops two of the three initial databases. After a crash PostgreSQL opens and syncs every file, and each database
 // has 300.
-const postgresLess = "UPDATE pg_database SET datistemplate = false;\nDROP DATABASE template0;\nDROP DATABASE template1;\n"
+const dropTemplates = "UPDATE pg_database SET datistemplate = false;\nDROP DATABASE template0;\nDROP DATABASE template1;\n"
 
 // Postgres returns the lab of PostgreSQL: one server with transactions.
 func Postgres() labs.Lab {
@@ -111,7 +111,7 @@ func (p *postgres) Prepare(ctx context.Context) error {
 		return err
 	}
 	shrink := exec.CommandContext(ctx, program, "--single", "-F", "-D", postgresNew, "postgres")
-	shrink.Stdin = strings.NewReader(postgresLess)
+	shrink.Stdin = strings.NewReader(dropTemplates)
 	return runQuietly(shrink)
 }
 
@@ -226,7 +226,7 @@ func (c pgConn) txn(ctx context.Context, steps []maelstrom.Step) ([]maelstrom.St
 			continue
 		}
 		const upsert = "INSERT INTO lists VALUES ($1, $2) ON CONFLICT (key) DO UPDATE SET list = EXCLUDED.list"
-		if err := c.query(ctx, upsert, key, []byte(longer(list, s[2]))).Err; err != nil {
+		if err := c.query(ctx, upsert, key, []byte(withElement(list, s[2]))).Err; err != nil {
 			return nil, err
 		}
 	}

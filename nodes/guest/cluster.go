@@ -80,7 +80,7 @@ func (c *Cluster) SaveDisks(dir string) error {
 			switch {
 			case n.Dir:
 				err = os.MkdirAll(to, 0o777)
-			case saved[n.Inode] != "": // copies of hard links would not be bounded by folderMost
+			case saved[n.Inode] != "": // copies of hard links would not be bounded by folderMax
 				os.Link(saved[n.Inode], to) // where that fails, the first name has the data
 			default:
 				saved[n.Inode], err = to, os.WriteFile(to, n.Data, 0o666)

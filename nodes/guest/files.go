@@ -13,8 +13,8 @@ import (
 	"faultlab/nodes/internal/crashfs"
 )
 
-// folderMost is the limit on the total size of a node's files, in bytes.
-const folderMost = 64 << 20
+// folderMax is the limit on the total size of a node's files, in bytes.
+const folderMax = 64 << 20
 
 // A mount presents a folder to wazero. It validates each call, and turns it into changes.
 type mount struct {
@@ -284,7 +284,7 @@ func (h *handle) resizable(offset int64, length int) sys.Errno {
 		return sys.EISDIR
 	case offset < 0:
 		return sys.EINVAL
-	case offset > folderMost-int64(length), growth > 0 && h.in.Used()+growth > folderMost:
+	case offset > folderMax-int64(length), growth > 0 && h.in.Used()+growth > folderMax:
 		return sys.EIO
 	}
 	return 0

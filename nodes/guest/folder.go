@@ -13,10 +13,10 @@ import (
 
 const (
 	logName = "files"
-	// snapshotLeast is the least number of bytes written to the log before a snapshot replaces it.
-	snapshotLeast = 1 << 20
-	// lossesMost is the number of losses that a node's log lists after a power loss.
-	lossesMost = 8
+	// snapshotMin is the least number of bytes written to the log before a snapshot replaces it.
+	snapshotMin = 1 << 20
+	// lossesMax is the number of losses that a node's log lists after a power loss.
+	lossesMax = 8
 )
 
 // A folder is a program's file system, which follows the crash-consistency model of package crashfs.
@@ -141,12 +141,12 @@ func (f *folder) losePower(seed uint64) {
 		if !exists {
 			continue
 		}
-		if listed++; listed <= lossesMost {
+		if listed++; listed <= lossesMax {
 			f.env.Logf("power loss: %s: %s", path.Join(name, l.Name), l.What)
 		}
 	}
-	if listed > lossesMost {
-		f.env.Logf("power loss: %d more not listed", listed-lossesMost)
+	if listed > lossesMax {
+		f.env.Logf("power loss: %d more not listed", listed-lossesMax)
 	}
 }
 
@@ -158,7 +158,7 @@ func (f *folder) do(c change) []crashfs.Loss {
 	number := f.disk.Log(logName).Append(record)
 	losses := f.apply(&c)
 	f.trace.applied(&c)
-	if f.since += len(record); f.since > max(snapshotLeast, 2*f.snapshot, 2*int(f.Used())) {
+	if f.since += len(record); f.since > max(snapshotMin, 2*f.snapshot, 2*int(f.Used())) {
 		encoded, err := f.Snapshot()
 		must(err)
 		image := string(encoded)

@@ -8,10 +8,10 @@ import (
 )
 
 const (
-	// memoryMost is the memory limit of one program, in pages of 64 KiB.
-	memoryMost = 2 << 10
-	// togetherMost is the memory limit of all programs of a run, in bytes. With lab's own memory, the total stays below 1 GB.
-	togetherMost = 768 << 20
+	// memoryMax is the memory limit of one program, in pages of 64 KiB.
+	memoryMax = 2 << 10
+	// maxTotalMemory is the memory limit of all programs of a run, in bytes. With lab's own memory, the total stays below 1 GB.
+	maxTotalMemory = 768 << 20
 )
 
 // memory counts the bytes that the programs of a run use. A request beyond the limit is denied.
@@ -21,15 +21,15 @@ type memory struct{ used uint64 }
 // range is reserved at once, and the system provides each page on first use. On Go's heap, each growth would copy everything.
 func (m *memory) with(ctx context.Context, denied *bool) context.Context {
 	return experimental.WithMemoryAllocator(ctx, experimental.MemoryAllocatorFunc(func(_, _ uint64) experimental.LinearMemory {
-		return &linear{of: m, all: reserve(memoryMost << 16), denied: denied}
+		return &linear{of: m, all: reserve(memoryMax << 16), denied: denied}
 	}))
 }
 
 // fits returns an error if too little memory is left to start the program.
 func (m *memory) fits(p *program) error {
 	for _, own := range p.code.ExportedMemories() {
-		if m.used+uint64(own.Min())<<16 > togetherMost {
-			return fmt.Errorf("could not get its initial memory: all programs of a run share %d MiB", togetherMost>>20)
+		if m.used+uint64(own.Min())<<16 > maxTotalMemory {
+			return fmt.Errorf("could not get its initial memory: all programs of a run share %d MiB", maxTotalMemory>>20)
 		}
 	}
 	return nil
@@ -45,7 +45,7 @@ type linear struct {
 
 // Reallocate resizes the memory to size bytes. It returns nil if that exceeds a limit.
 func (l *linear) Reallocate(size uint64) []byte {
-	if used := l.of.used - l.size + size; size > uint64(len(l.all)) || used > togetherMost {
+	if used := l.of.used - l.size + size; size > uint64(len(l.all)) || used > maxTotalMemory {
 		*l.denied = true
 		return nil
 	}

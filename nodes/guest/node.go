@@ -70,8 +70,8 @@ func (n *node) process(yield func(struct{}) bool) {
 	}
 	ctx := n.w.memory.with(context.WithValue(context.Background(), nodeKey{}, n), &n.denied)
 	config := wazero.NewModuleConfig().WithName("").WithStartFunctions().WithArgs(n.w.args...).
-		WithStdin(input{n}).WithStdout(output{n.write}).WithStderr(output{n.complain}).
-		WithRandSource(chance{n}).
+		WithStdin(input{n}).WithStdout(output{n.write}).WithStderr(output{n.logStderr}).
+		WithRandSource(randomSource{n}).
 		WithNanotime(func() int64 { return int64(n.elapsed()) }, 1).
 		WithWalltime(func() (int64, int32) { now := n.env.Now(); return now.Unix(), int32(now.Nanosecond()) }, 1).
 		WithFSConfig(wazero.NewFSConfig().(sysfs.FSConfig).WithSysFSMount(mount{folder: n.files}, "/"))
@@ -86,7 +86,7 @@ func (n *node) run() {
 	if n.over {
 		return
 	}
-	n.afford()
+	n.enforceLimits()
 	if n.module != nil {
 		n.module.ExportedGlobal(wasm.StepsName).(api.MutableGlobal).Set(wasm.StepsMost)
 	}
@@ -137,7 +137,7 @@ func (n *node) ended(how string) string {
 	detail := ""
 	if n.denied {
 		detail = fmt.Sprintf(", after it exceeded the memory limit (%d MiB per program, %d MiB per run)",
-			memoryMost>>4, togetherMost>>20)
+			memoryMax>>4, maxTotalMemory>>20)
 	}
 	return n.talker.Ended(how, detail)
 }
@@ -242,8 +242,8 @@ func (n *node) write(text []byte) {
 	}
 }
 
-// complain logs each line that the program writes to standard error.
-func (n *node) complain(text []byte) {
+// logStderr logs each line that the program writes to standard error.
+func (n *node) logStderr(text []byte) {
 	n.errors = append(n.errors, text...)
 	for {
 		line, rest, whole := bytes.Cut(n.errors, []byte{'\n'})
@@ -258,10 +258,10 @@ func (n *node) complain(text []byte) {
 	}
 }
 
-// chance is the source of the program's random_get.
-type chance struct{ n *node }
+// randomSource is the source of the program's random_get.
+type randomSource struct{ n *node }
 
-func (c chance) Read(buf []byte) (int, error) {
+func (c randomSource) Read(buf []byte) (int, error) {
 	fill(buf, c.n.env.Rand())
 	return len(buf), nil
 }

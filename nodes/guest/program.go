@@ -93,8 +93,8 @@ func compile(text []byte) (*program, error) {
 		return nil, errors.New("the module does not export the entry point _start")
 	}
 	for _, own := range p.code.ExportedMemories() {
-		if own.Min() > memoryMost {
-			return nil, fmt.Errorf("the module's initial memory exceeds %d MiB", memoryMost>>4)
+		if own.Min() > memoryMax {
+			return nil, fmt.Errorf("the module's initial memory exceeds %d MiB", memoryMax>>4)
 		}
 	}
 	return p, nil

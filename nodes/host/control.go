@@ -9,9 +9,9 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// obey handles a control message from the lab.
-func (h *Host) obey(a arrival) {
-	h.hear(a.back)
+// handleControl handles a control message from the lab.
+func (h *Host) handleControl(a arrival) {
+	h.attachLab(a.back)
 	body, err := protocol.Decode(a.m.Body)
 	if err != nil {
 		h.answer(a, wire.Error{Code: wire.NotSupported, Text: err.Error()})
@@ -42,8 +42,8 @@ func (h *Host) beginFor(a arrival) {
 	h.answer(a, wire.Error{Code: wire.Malformed, Text: fmt.Sprintf("no init could be read: %v", err)})
 }
 
-// hear makes back the connection to the lab, and sends it the lines that were queued while there was none.
-func (h *Host) hear(back Line) {
+// attachLab makes back the connection to the lab, and sends it the lines that were queued while there was none.
+func (h *Host) attachLab(back Line) {
 	h.lab = back
 	for len(h.untold) > 0 && back.Write(h.untold[0]) {
 		h.untold = h.untold[1:]
@@ -103,7 +103,7 @@ func (h *Host) prepare(b Init) (boots uint64, err error) {
 	if _, known := h.cfg.System.Bug(b.Bug); b.Bug != "" && !known {
 		return 0, fmt.Errorf("host: system %s has no bug %q", h.cfg.System.Name, b.Bug)
 	}
-	if h.boot, boots, err = enter(h.cfg.Dir, b.NodeID, b.Boot); err != nil {
+	if h.boot, boots, err = recordBoot(h.cfg.Dir, b.NodeID, b.Boot); err != nil {
 		return 0, err
 	}
 	if h.disk, err = openDisk(h.cfg.Dir, h.faults); err != nil {

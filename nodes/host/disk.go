@@ -112,7 +112,7 @@ func openDisk(dir string, faults DiskFaults) (*disk, error) {
 			d.synced[stem] = mark{l.gen, l.size, l.bad}
 		}
 		if l.fresh || l.size > d.synced[stem].size {
-			l.soil()
+			l.markDirty()
 		}
 	}
 	if d.marker, err = openMarker(dir, d.synced, number); err != nil {
@@ -381,7 +381,7 @@ func (d *disk) close() {
 // Append implements nodes.Log.
 func (l *log) Append(rec []byte) uint64 {
 	l.d.limit()
-	l.soil()
+	l.markDirty()
 	number := l.first + uint64(len(l.frames))
 	l.frames = append(l.frames, l.size)
 	if len(rec) > dataSizeMax {
@@ -402,7 +402,7 @@ func (l *log) Snapshot(upTo uint64, data []byte) {
 		panic(fmt.Sprintf("cannot snapshot log %s up to record %d: an earlier snapshot already covers record %d",
 			l.stem, upTo, l.first-1))
 	}
-	l.soil()
+	l.markDirty()
 	d.flush() // all logs, so that a kill keeps the earlier writes
 	if d.err != nil {
 		return
@@ -507,7 +507,7 @@ func (l *log) Read() (snapshot []byte, first uint64, records [][]byte, err error
 	return c.snapshot, c.first, c.records, err
 }
 
-func (l *log) soil() {
+func (l *log) markDirty() {
 	if !l.dirty {
 		l.dirty = true
 		l.d.dirty = append(l.d.dirty, l)

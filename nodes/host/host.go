@@ -325,7 +325,7 @@ func (h *Host) handle(a arrival) {
 	case a.member != "":
 		h.watch(a.member, a.state)
 	case a.m.Src == Lab && a.back != nil:
-		h.obey(a)
+		h.handleControl(a)
 	case h.node == nil && a.m.Type == "init" && a.back != nil:
 		h.beginFor(a)
 	case h.node == nil:

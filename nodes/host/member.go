@@ -20,8 +20,8 @@ type member struct {
 	Boots  uint64   `json:"boots"`
 }
 
-// enter records a boot of a node in its folder, and returns the kind of boot and the number of boots.
-func enter(dir string, id nodes.ID, word string) (boot nodes.Boot, boots uint64, err error) {
+// recordBoot records a boot of a node in its folder, and returns the kind of boot and the number of boots.
+func recordBoot(dir string, id nodes.ID, word string) (boot nodes.Boot, boots uint64, err error) {
 	m := member{Format: 1, ID: id}
 	text, err := os.ReadFile(filepath.Join(dir, memberName))
 	used := err == nil

@@ -13,8 +13,8 @@ const (
 	queueBytesMax = 16 << 20    // bytes of those packets
 	staleTime     = time.Second // a packet that is queued for longer is dropped
 	dialTime      = 500 * time.Millisecond
-	backOffLeast  = 100 * time.Millisecond
-	backOffMost   = 500 * time.Millisecond
+	backOffMin    = 100 * time.Millisecond
+	backOffMax    = 500 * time.Millisecond
 	unackedTime   = 2 * time.Second // a connection without acknowledgements for this long is closed
 	writeSize     = 64 << 10
 )
@@ -156,7 +156,7 @@ func watchEnd(conn net.Conn, gone chan struct{}) {
 
 // dial retries until it connects. It returns nil if the peer is stopped first.
 func (p *peer) dial() net.Conn {
-	for wait := backOffLeast; ; wait = min(2*wait, backOffMost) {
+	for wait := backOffMin; ; wait = min(2*wait, backOffMax) {
 		p.mu.Lock()
 		address, last := p.address, p.last
 		p.mu.Unlock()

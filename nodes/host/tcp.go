@@ -69,7 +69,7 @@ func (t *tcp) Open(in Inbox, fail func(error)) {
 				select {
 				case <-t.stop.Done():
 					return
-				case <-time.After(backOffLeast):
+				case <-time.After(backOffMin):
 				}
 				continue
 			}
@@ -94,7 +94,7 @@ func (t *tcp) serve(conn net.Conn) {
 		return
 	}
 	if first[0] == greeting[0] {
-		t.hearPeer(conn, r)
+		t.readPeer(conn, r)
 		return
 	}
 	w := newWriter(conn)
@@ -132,8 +132,8 @@ func (t *tcp) forget(conn net.Conn) {
 	delete(t.conns, conn)
 }
 
-// hearPeer reads the packets of another member. Its newest connection replaces earlier ones.
-func (t *tcp) hearPeer(conn net.Conn, r io.Reader) {
+// readPeer reads the packets of another member. Its newest connection replaces earlier ones.
+func (t *tcp) readPeer(conn net.Conn, r io.Reader) {
 	start := make([]byte, len(greeting))
 	if _, err := io.ReadFull(r, start); err != nil || string(start) != greeting {
 		return
@@ -151,7 +151,7 @@ func (t *tcp) hearPeer(conn net.Conn, r io.Reader) {
 	case <-t.stop.Done():
 		return
 	}
-	if why := t.meet(h, conn); why != "" {
+	if why := t.acceptPeer(h, conn); why != "" {
 		t.in.Logf("rejected a connection from %s (node %q): %s", conn.RemoteAddr(), h.Src, why)
 		return
 	}
@@ -168,8 +168,8 @@ func (t *tcp) hearPeer(conn net.Conn, r io.Reader) {
 	}
 }
 
-// meet accepts a peer's connection and returns "", or returns the reason for rejecting it.
-func (t *tcp) meet(h hello, conn net.Conn) string {
+// acceptPeer accepts a peer's connection and returns "", or returns the reason for rejecting it.
+func (t *tcp) acceptPeer(h hello, conn net.Conn) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch _, known := t.group.Addresses[h.Src]; {

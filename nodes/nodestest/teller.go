@@ -28,7 +28,7 @@ func (n *Teller) Start(env nodes.Env) {
 	if n.reached == nil {
 		n.reached = map[string]bool{}
 	}
-	n.Node.Start(discreet{env, n, false})
+	n.Node.Start(quietEnv{env, n, false})
 }
 
 // Receive implements nodes.Node.
@@ -36,7 +36,7 @@ func (n *Teller) Receive(env nodes.Env, m nodes.Message) {
 	if words := n.Words(m.Body); words != "" {
 		env.Logf("< %s: %s", m.From, words)
 	}
-	env = discreet{env, n, n.Follows(m.Body)}
+	env = quietEnv{env, n, n.Follows(m.Body)}
 	if many := n.Many(m.Body); many != nil {
 		for _, body := range many {
 			n.Node.Receive(env, nodes.Message{From: "nobody", To: m.To, Body: body})
@@ -49,7 +49,7 @@ func (n *Teller) Receive(env nodes.Env, m nodes.Message) {
 
 // Wake implements nodes.Node.
 func (n *Teller) Wake(env nodes.Env, timer string) {
-	n.Node.Wake(discreet{env, n, false}, timer)
+	n.Node.Wake(quietEnv{env, n, false}, timer)
 	n.tell(env)
 }
 
@@ -75,16 +75,16 @@ func (n *Teller) tell(env nodes.Env) {
 	maps.Copy(n.Seen, now)
 }
 
-// discreet is an Env that drops emitted events. It reports each probe once, and only on the node that made the decision.
-type discreet struct {
+// quietEnv is an Env that drops emitted events. It reports each probe once, and only on the node that made the decision.
+type quietEnv struct {
 	nodes.Env
 	n      *Teller
 	follow bool
 }
 
-func (discreet) Emit(any) {}
+func (quietEnv) Emit(any) {}
 
-func (d discreet) Reached(probe string) {
+func (d quietEnv) Reached(probe string) {
 	if !d.follow && !d.n.reached[probe] && !strings.HasPrefix(probe, "raft:") {
 		d.n.reached[probe] = true
 		d.Env.Reached(strings.TrimPrefix(probe, d.n.Prefix))

@@ -21,7 +21,7 @@ import (
 const (
 	maxTransfer = 1 << 20 // the largest read or write, in bytes
 	bufferSize  = maxTransfer + 4096
-	idleMost    = 16 // goroutines that wait for a request
+	idleMax     = 16 // goroutines that wait for a request
 
 	opSyncfs = 50 // FUSE_SYNCFS
 
@@ -164,7 +164,7 @@ func (c *connection) work() {
 		if reply := c.serve(in[:n], out); len(reply) > 0 {
 			unix.Write(c.fd, reply) // fails only if nothing waits for the reply
 		}
-		if c.idle.Add(1) > idleMost {
+		if c.idle.Add(1) > idleMax {
 			if c.idle.Add(-1) == 0 {
 				c.addWorker()
 			}

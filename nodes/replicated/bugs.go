@@ -18,8 +18,8 @@ const (
 	LoseSessions  = "session-not-in-snapshot"
 )
 
-// mistakes describes each shared bug, and the faults that expose it quickly.
-var mistakes = []nodes.Bug{
+// sharedBugs describes each shared bug, and the faults that expose it quickly.
+var sharedBugs = []nodes.Bug{
 	{
 		Name:    AckBeforeSync,
 		About:   "a replica acknowledges log entries before it syncs them to disk",
@@ -53,7 +53,7 @@ var mistakes = []nodes.Bug{
 // Mistake returns a shared bug for a design's list. refutes names the guarantees that it violates in that design, and seeds
 // is the number of seeds within which it is caught. nemesis names the faults that expose it; "" means the bug's default.
 func Mistake(name, nemesis string, seeds int, refutes ...string) nodes.Bug {
-	b := mistakes[slices.IndexFunc(mistakes, func(b nodes.Bug) bool { return b.Name == name })]
+	b := sharedBugs[slices.IndexFunc(sharedBugs, func(b nodes.Bug) bool { return b.Name == name })]
 	if nemesis != "" {
 		b.Nemesis = nemesis
 	}

@@ -39,7 +39,7 @@ func leaderTerm(log *raftlog.Group) uint64 {
 // its older half when it is full.
 type relaysSeen struct{ recent, older map[Asker]uint64 }
 
-const relayKeysMost = 1 << 16
+const relayKeysMax = 1 << 16
 
 // add adds a try, and reports whether it is new.
 func (s *relaysSeen) add(a Asker) bool {
@@ -47,7 +47,7 @@ func (s *relaysSeen) add(a Asker) bool {
 	if (s.recent[key]|s.older[key])&bit != 0 {
 		return false
 	}
-	if s.recent == nil || len(s.recent) >= relayKeysMost {
+	if s.recent == nil || len(s.recent) >= relayKeysMax {
 		s.recent, s.older = map[Asker]uint64{}, s.recent
 	}
 	s.recent[key] |= bit

@@ -12,8 +12,8 @@ import (
 
 const (
 	giveUpTicks = 18 // ticks after which the gateway gives up, and reports the outcome if it is known
-	hopsMost    = 2  // redirections between two ticks, to stop redirection loops
-	routeMost   = 4  // the same limit for a request with a Route
+	hopsMax     = 2  // redirections between two ticks, to stop redirection loops
+	routeMax    = 4  // the same limit for a request with a Route
 )
 
 // A gateway drives requests to completion: it finds the leader, retries after a timeout, and forwards the reply. It sends no
@@ -156,7 +156,7 @@ func (n *Node) answered(env nodes.Env, a Relayed) {
 		n.seeker.Heard(r.Group, a.Leader)
 		r.place.term = max(r.place.term, a.Term)
 	}
-	if a.Leader == "" || a.Leader == env.ID() && !n.Leads(r.Group) || r.circling() {
+	if a.Leader == "" || a.Leader == env.ID() && !n.Leads(r.Group) || r.mayBeLooping() {
 		r.quiet = r.patience // retry at the next tick
 		return
 	}
@@ -218,12 +218,12 @@ func (n *Node) read(r *request, answer any) any {
 	return answer
 }
 
-// circling reports whether a request has been redirected so often that it may be in a loop.
-func (r *request) circling() bool {
+// mayBeLooping reports whether a request has been redirected so often that it may be in a loop.
+func (r *request) mayBeLooping() bool {
 	if r.route != nil {
-		return r.hops >= routeMost
+		return r.hops >= routeMax
 	}
-	return r.hops >= hopsMost
+	return r.hops >= hopsMax
 }
 
 // nothing records that a try had no effect.

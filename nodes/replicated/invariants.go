@@ -9,8 +9,8 @@ import (
 
 // This file detects bugs in a design that clients would hardly notice, because they retry.
 
-// heed records that a request has been answered, is waiting, or has been proposed.
-func (n *Node) heed(a Asker) {
+// markHandled records that a request has been answered, is waiting, or has been proposed.
+func (n *Node) markHandled(a Asker) {
 	if i := slices.Index(n.asking, a); i >= 0 {
 		n.asking = slices.Delete(n.asking, i, i+1)
 	}

@@ -63,7 +63,7 @@ type proposal struct {
 
 // Propose puts a request in the log. Once it is applied, a receives the result of State.Do.
 func (l *Lead) Propose(env nodes.Env, a Asker, request any) {
-	l.Node.heed(a)
+	l.Node.markHandled(a)
 	l.enqueue(proposal{a, request})
 	l.propose(env)
 }
@@ -79,7 +79,7 @@ func (l *Lead) Answer(env nodes.Env, a Asker, answer any) {
 // Wait makes a request wait under a name, and reports whether it is the only waiter so far. A retry of a waiting request does
 // not add a waiter.
 func (l *Lead) Wait(name string, a Asker, request any) (first bool) {
-	l.Node.heed(a)
+	l.Node.markHandled(a)
 	all := l.waiting[name]
 	if i := slices.IndexFunc(all, func(w *Waiter) bool { return w.from == a.from && w.number == a.number }); i >= 0 {
 		all[i].try = a.try
@@ -91,7 +91,7 @@ func (l *Lead) Wait(name string, a Asker, request any) (first bool) {
 
 // Keep declares that the design itself holds a request and will reply later. A request that is neither held nor answered is a
 // bug.
-func (l *Lead) Keep(a Asker) { l.Node.heed(a) }
+func (l *Lead) Keep(a Asker) { l.Node.markHandled(a) }
 
 // Reply sends each waiter under a name the result of answer. A waiter for which answer returns nil keeps waiting. Reply
 // reports whether there were any waiters.
@@ -145,7 +145,7 @@ func (l *Lead) Read(env nodes.Env, done func(env nodes.Env, ok bool)) { l.m.log.
 // Confirm replies to a request with the result of answer, once the state includes every entry that was committed when Confirm
 // was called. If answer returns nil, no reply is sent yet.
 func (l *Lead) Confirm(env nodes.Env, a Asker, answer func(nodes.Env) any) {
-	l.Node.heed(a)
+	l.Node.markHandled(a)
 	l.m.log.Read(env, func(env nodes.Env, ok bool) {
 		if !ok || l.m.lead != l {
 			l.Node.tell(env, a, Relayed{Leader: l.m.log.Leader()})
@@ -162,7 +162,7 @@ func (l *Lead) Holders(index uint64) []nodes.ID { return l.m.log.Holders(index) 
 // group thus replies immediately under low load, and writes and sends less under high load.
 func (l *Lead) propose(env nodes.Env) {
 	for l != nil && len(l.queue) > 0 && (len(l.flying) < l.Node.inFlight || l.Node.batch == 1) {
-		batch := l.queue[:l.together()]
+		batch := l.queue[:l.batchSize()]
 		if err := l.m.log.Propose(env, l.entry(batch)); err != nil {
 			return // this member no longer leads, and Leading will report that
 		}
@@ -174,9 +174,9 @@ func (l *Lead) propose(env nodes.Env) {
 	}
 }
 
-// together returns how many queued requests go into the next entry. An [Agreed] gets an entry of its own, because it may make
+// batchSize returns how many queued requests go into the next entry. An [Agreed] gets an entry of its own, because it may make
 // a replica drop its state.
-func (l *Lead) together() int {
+func (l *Lead) batchSize() int {
 	most := min(len(l.queue), l.Node.batch)
 	for i, p := range l.queue[:most] {
 		if _, alone := p.body.(Agreed); alone {
@@ -200,8 +200,8 @@ func (l *Lead) entry(batch []proposal) (data []byte) {
 	return data
 }
 
-// landed returns the proposals in the entry that is being applied, or nil if this leader has no entry in flight.
-func (l *Lead) landed(requests int) []proposal {
+// appliedProposals returns the proposals in the entry that is being applied, or nil if this leader has no entry in flight.
+func (l *Lead) appliedProposals(requests int) []proposal {
 	if l == nil || len(l.flying) == 0 {
 		return nil
 	}

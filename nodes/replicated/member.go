@@ -65,7 +65,7 @@ func (n *Node) Request(r Relay) any { return n.words.open(r.Body) }
 
 // tell replies to a gateway, which may be this node.
 func (n *Node) tell(env nodes.Env, to Asker, a Relayed) {
-	n.heed(to)
+	n.markHandled(to)
 	if to.from == "" {
 		return
 	}
@@ -109,7 +109,7 @@ func (m *member) Apply(env nodes.Env, index uint64, data []byte) {
 		bodies = m.n.words.entry(data)
 	}
 	m.count(index)
-	waiting := m.lead.landed(len(bodies))
+	waiting := m.lead.appliedProposals(len(bodies))
 	for i, body := range bodies {
 		if a, agrees := body.(Agreed); agrees {
 			m.agreed(env, a) // it is alone in its entry

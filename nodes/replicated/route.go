@@ -47,7 +47,7 @@ func (n *Node) heard(env nodes.Env, r *request, try uint64, answer any) {
 	if try != r.Try {
 		return // a later try is in progress
 	}
-	if r.held = false; next == Again || r.circling() || r.route.Group() == r.Group {
+	if r.held = false; next == Again || r.mayBeLooping() || r.route.Group() == r.Group {
 		r.again = true
 		return
 	}

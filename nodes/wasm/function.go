@@ -33,8 +33,8 @@ type Host struct {
 	modules map[[sha256.Size]byte]*Module
 }
 
-// keptMost is how many compiled modules a host caches. When the cache is full, the host clears it.
-const keptMost = 1000
+// keptMax is how many compiled modules a host caches. When the cache is full, the host clears it.
+const keptMax = 1000
 
 // A Module is a compiled WebAssembly module.
 type Module struct {
@@ -51,7 +51,7 @@ func (h *Host) Compile(text []byte) (*Module, error) {
 	if m := h.modules[key]; m != nil {
 		return m, nil
 	}
-	if h.runtime == nil || len(h.modules) >= keptMost {
+	if h.runtime == nil || len(h.modules) >= keptMax {
 		if err := h.begin(); err != nil {
 			return nil, err
 		}
@@ -144,10 +144,10 @@ type Run struct {
 
 type runKey struct{}
 
-// noChance is an empty source of randomness, which functions cannot access. Without it, wazero creates one for each instance.
-type noChance struct{}
+// noRandomness is an empty source of randomness, which functions cannot access. Without it, wazero creates one for each instance.
+type noRandomness struct{}
 
-func (noChance) Read([]byte) (int, error) { return 0, io.EOF }
+func (noRandomness) Read([]byte) (int, error) { return 0, io.EOF }
 
 // Errors of a run that ended without a result.
 var (
@@ -223,7 +223,7 @@ func (r *Run) in(m *Module, call func(context.Context, api.Module) error) error 
 	ctx = experimental.WithMemoryAllocator(ctx, experimental.MemoryAllocatorFunc(func(_, _ uint64) experimental.LinearMemory {
 		return &linear{of: r.Memory, run: r, most: uint64(m.host.Pages) * pageSize}
 	}))
-	i, err := m.in.InstantiateModule(ctx, m.code, wazero.NewModuleConfig().WithName("").WithStartFunctions().WithRandSource(noChance{}))
+	i, err := m.in.InstantiateModule(ctx, m.code, wazero.NewModuleConfig().WithName("").WithStartFunctions().WithRandSource(noRandomness{}))
 	if err != nil {
 		return ErrTrap
 	}

@@ -8,7 +8,7 @@ type Memory struct {
 
 const (
 	pooledBytes = 4 * pageSize // the size of a pooled buffer
-	pooledMost  = 8            // the most buffers in the pool
+	pooledMax   = 8            // the most buffers in the pool
 )
 
 // linear is the memory of one instance.
@@ -43,7 +43,7 @@ func (l *linear) Reallocate(size uint64) []byte {
 
 // Free returns the buffer to the pool, if it has the pooled size and the pool has room.
 func (l *linear) Free() {
-	if len(l.all) == pooledBytes && len(l.of.free) < pooledMost {
+	if len(l.all) == pooledBytes && len(l.of.free) < pooledMax {
 		if !l.of.Unwiped {
 			clear(l.all[:l.size])
 		}

@@ -40,7 +40,7 @@ func Check(ctx context.Context) (m Machine, err error) {
 	began := time.Now()
 	run := newRun()
 	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closePatience)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 		defer cancel()
 		if gone := e.remove(ctx, run); err == nil {
 			err = gone
@@ -50,7 +50,7 @@ func Check(ctx context.Context) (m Machine, err error) {
 	if err := e.network(ctx, run); err != nil {
 		return m, err
 	}
-	p, err := e.theirHolder(ctx, run, m.Image, "probe")
+	p, err := e.foreignSidecar(ctx, run, m.Image, "probe")
 	if err == nil {
 		err = e.addresses(ctx, run, &p)
 	}
@@ -62,7 +62,7 @@ func Check(ctx context.Context) (m Machine, err error) {
 	}
 	client := holder.Dial(p.control)
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(ctx, bootPatience)
+	ctx, cancel := context.WithTimeout(ctx, bootTimeout)
 	defer cancel()
 	a, err := client.Patiently(ctx, holder.Request{Can: true})
 	if err != nil {

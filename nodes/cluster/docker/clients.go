@@ -24,7 +24,7 @@ func newClientLinks(loop *live.Loop, seed uint64) *clientLinks {
 // set replaces the active faults.
 func (c *clientLinks) set(harms map[nodes.Link][]nodes.Quality) {
 	c.harms = harms
-	c.letGo()
+	c.releaseHeld()
 }
 
 // way decides at random how many copies of a message arrive, and with what delay. It applies the faults of both names of the
@@ -88,8 +88,8 @@ func (c *clientLinks) carry(all, one nodes.Link, do func()) {
 	}
 }
 
-// letGo delivers the stuck messages whose links no longer have a Hold fault.
-func (c *clientLinks) letGo() {
+// releaseHeld delivers the stuck messages whose links no longer have a Hold fault.
+func (c *clientLinks) releaseHeld() {
 	var still []stuck
 	for _, s := range c.stuck {
 		if c.holds(s.links) {

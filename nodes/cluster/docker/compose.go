@@ -274,11 +274,11 @@ func (c *Compose) Begin() error {
 	ctx, cancel := context.WithTimeout(c.lifetime, engineTimeout)
 	defer cancel()
 	mode, _ := crashfs.ParseMode(c.spec.DiskModel) // checked at the start
-	err := together(c.services, func(s *service) error {
+	err := inParallel(c.services, func(s *service) error {
 		if !s.powered() {
 			return nil
 		}
-		_, err := s.sidecar.Do(ctx, holder.Request{Save: mode == crashfs.Ext4, Ail: ptr(ails(s.disk, c.forgets()))})
+		_, err := s.sidecar.Do(ctx, holder.Request{Save: mode == crashfs.Ext4, Ail: ptr(powerfsFaults(s.disk, c.forgets()))})
 		return err
 	})
 	c.Loop.Begin()
@@ -326,7 +326,7 @@ func (c *Compose) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*engineTimeout)
 	defer cancel()
 	c.reportUnwritten(ctx)
-	err := together(c.services, func(s *service) error {
+	err := inParallel(c.services, func(s *service) error {
 		s.operation.Lock()
 		defer s.operation.Unlock()
 		if c.project == nil {
@@ -339,7 +339,7 @@ func (c *Compose) Close() error {
 		}
 		return nil
 	})
-	together(c.services, func(s *service) error { return c.dismiss(ctx, s.sidecar) })
+	inParallel(c.services, func(s *service) error { return c.dismiss(ctx, s.sidecar) })
 	c.end()
 	c.background.Wait()
 	left := c.engine.remove(ctx, c.run)

@@ -31,7 +31,7 @@ func (c *Compose) operate(doing string, ids []nodes.ID, f func(context.Context, 
 		return err
 	}
 	return c.Slowly(engineTimeout, func(ctx context.Context) error {
-		return together(all, func(s *service) error {
+		return inParallel(all, func(s *service) error {
 			s.operation.Lock()
 			defer s.operation.Unlock()
 			if err := f(ctx, s); err != nil {
@@ -106,7 +106,7 @@ func (c *Compose) setPaused(ctx context.Context, s *service, paused bool) error 
 		defer c.openGate(ctx, s, gatePasses)()
 	}
 	if err := change(ctx, s.container); err != nil {
-		soon, cancel := context.WithTimeout(ctx, answerPatience)
+		soon, cancel := context.WithTimeout(ctx, answerTimeout)
 		defer cancel()
 		if await(soon, p.over); p.running() { // otherwise the process exited just now
 			return err
@@ -259,7 +259,7 @@ func (c *Compose) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal f
 			}
 			active = on
 		}
-		how := ails(s.disk, c.forgets())
+		how := powerfsFaults(s.disk, c.forgets())
 		return c.slowly(doing+" "+string(id), func(ctx context.Context) error {
 			_, err := s.sidecar.Do(ctx, holder.Request{Ail: &how})
 			return err
@@ -369,7 +369,7 @@ func (c *Compose) applyHarms(ctx context.Context, healed []nodes.Link) error {
 	}
 	c.mu.Unlock()
 	rules := packetRules(sum, peers, c.can)
-	err := together(reachable, func(id nodes.ID) error {
+	err := inParallel(reachable, func(id nodes.ID) error {
 		conn := sidecars[id]
 		text, _ := json.Marshal(rules[id])
 		if string(text) == conn.rules {

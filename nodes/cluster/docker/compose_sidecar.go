@@ -271,7 +271,7 @@ func (c *Compose) dismiss(ctx context.Context, conn *sidecarConn) error {
 	}
 	defer conn.stream.Close()
 	if conn.stream.CloseWrite() == nil {
-		soon, cancel := context.WithTimeout(ctx, answerPatience)
+		soon, cancel := context.WithTimeout(ctx, answerTimeout)
 		defer cancel()
 		await(soon, conn.gone)
 	}

@@ -33,7 +33,7 @@ func (c *Cluster) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal f
 	}
 	tell := func() error { return c.tell("set the disk faults of "+string(id), m, host.Ctl{Disk: ptr(m.disk)}) }
 	set := func(on bool) error {
-		if err := m.suffer(d, on); err != nil {
+		if err := m.updateDiskFaults(d, on); err != nil {
 			return err
 		}
 		return tell()
@@ -60,7 +60,7 @@ func (m *member) save() {
 		return
 	}
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), callPatience)
+		ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 		defer cancel()
 		m.holder.Do(ctx, holder.Request{Save: true}) // if this fails, a rollback reports the missing copy
 	}()
@@ -72,7 +72,7 @@ func (c *Cluster) Wipe(_ context.Context, id nodes.ID) error {
 	if err != nil {
 		return err
 	}
-	m.fall()
+	m.markDown()
 	m.boot = nodes.Replaced
 	busy := m.busy
 	return c.slowly("wipe "+string(id), func(ctx context.Context) error {

@@ -24,11 +24,11 @@ import (
 const nodePort = 7000
 
 const (
-	bootPatience  = 15 * time.Second // for a node to answer init
-	bootEach      = 2 * time.Second  // added for each node that boots at the same time
-	callPatience  = 15 * time.Second // for one call to the engine
-	startPatience = 2 * time.Minute  // for the engine to start all of a cluster's containers
-	closePatience = time.Minute
+	bootTimeout  = 15 * time.Second // for a node to answer init
+	bootEach     = 2 * time.Second  // added for each node that boots at the same time
+	callTimeout  = 15 * time.Second // for one call to the engine
+	startTimeout = 2 * time.Minute  // for the engine to start all of a cluster's containers
+	closeTimeout = time.Minute
 )
 
 // Cannot is the error for a feature that this machine does not support.
@@ -179,14 +179,14 @@ func (c *Cluster) bringUp(ctx context.Context, image string) error {
 	if err := c.engine.network(ctx, c.run); err != nil {
 		return err
 	}
-	starting, cancel := context.WithTimeout(ctx, startPatience)
+	starting, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	err := together(c.members, func(m *member) error {
+	err := inParallel(c.members, func(m *member) error {
 		ctx := starting
 		pair, err := c.pair(ctx, m.id)
 		if err != nil && ctx.Err() != nil {
 			return &Cannot{
-				fmt.Sprintf("the Docker engine did not start %d containers within %s", 2*len(c.members), startPatience),
+				fmt.Sprintf("the Docker engine did not start %d containers within %s", 2*len(c.members), startTimeout),
 				"reduce the engine's load, or lower --nodes",
 			}
 		}
@@ -195,7 +195,7 @@ func (c *Cluster) bringUp(ctx context.Context, image string) error {
 		}
 		m.pair, m.started = pair, image
 		m.holder = holder.Dial(pair.control)
-		ctx, cancel := context.WithTimeout(ctx, bootPatience)
+		ctx, cancel := context.WithTimeout(ctx, bootTimeout)
 		defer cancel()
 		a, err := m.holder.Patiently(ctx, holder.Request{Can: true})
 		if err != nil {
@@ -220,9 +220,9 @@ func (c *Cluster) bringUp(ctx context.Context, image string) error {
 	for _, m := range c.members {
 		addresses[m.id] = netip.AddrPortFrom(m.pair.ip, nodePort).String()
 	}
-	return together(c.members, func(m *member) error {
+	return inParallel(c.members, func(m *member) error {
 		m.addresses = addresses
-		ctx, cancel := context.WithTimeout(ctx, bootPatience)
+		ctx, cancel := context.WithTimeout(ctx, bootTimeout)
 		defer cancel()
 		var l *line
 		var err error
@@ -244,9 +244,9 @@ func (c *Cluster) bringUp(ctx context.Context, image string) error {
 // command returns the arguments of a node's container.
 func (c *Cluster) command() []string { return []string{"node", c.spec.System.Name} }
 
-// together calls f concurrently for all elements. It returns the first *Cannot if there is one, and otherwise the joined
+// inParallel calls f concurrently for all elements. It returns the first *Cannot if there is one, and otherwise the joined
 // errors.
-func together[T any](all []T, f func(T) error) error {
+func inParallel[T any](all []T, f func(T) error) error {
 	errs := make([]error, len(all))
 	done := make(chan struct{})
 	for i, one := range all {
@@ -326,16 +326,16 @@ func (c *Cluster) Run(until time.Duration) error {
 
 // slowly is Slowly for one call to the engine, a sidecar or a node.
 func (c *Cluster) slowly(what string, f func(context.Context) error) error {
-	return c.within(callPatience, what, f)
+	return c.within(callTimeout, what, f)
 }
 
 // boots is like slowly for booting these nodes. They share the machine, so the timeout grows with their number.
 func (c *Cluster) boots(all []*member, f func(context.Context) error) error {
-	return c.within(bootPatience+time.Duration(len(all))*bootEach, "boot "+names(all), f)
+	return c.within(bootTimeout+time.Duration(len(all))*bootEach, "boot "+names(all), f)
 }
 
-func (c *Cluster) within(patience time.Duration, what string, f func(context.Context) error) error {
-	if err := c.Slowly(patience, f); err != nil {
+func (c *Cluster) within(timeout time.Duration, what string, f func(context.Context) error) error {
+	if err := c.Slowly(timeout, f); err != nil {
 		return fmt.Errorf("docker: %s: %w", what, err)
 	}
 	return nil
@@ -356,10 +356,10 @@ func (c *Cluster) Close() error {
 			m.holder.Close()
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), closePatience)
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	if c.theirs != nil {
-		c.hush(ctx)
+		c.stopForeign(ctx)
 	}
 	err := c.engine.remove(ctx, c.run)
 	c.guard.dismiss(err == nil)

@@ -75,7 +75,7 @@ func ofContext(folder, name string) (endpoint, error) {
 		return endpoint{}, &Cannot{fmt.Sprintf("the Docker context %q cannot be used: %v", name, err), "choose another: docker context use default"}
 	}
 	if strings.HasPrefix(at.Host, "ssh://") {
-		return endpoint{}, elsewhere(at.Host)
+		return endpoint{}, remoteEngineError(at.Host)
 	}
 	e := endpoint{host: at.Host, from: fmt.Sprintf("the context %q", name)}
 	files := map[string]string{}
@@ -91,8 +91,8 @@ func ofContext(folder, name string) (endpoint, error) {
 	return e, nil
 }
 
-// elsewhere returns the error for an engine on another machine.
-func elsewhere(host string) *Cannot {
+// remoteEngineError returns the error for an engine on another machine.
+func remoteEngineError(host string) *Cannot {
 	return &Cannot{
 		"the Docker engine at " + host + " is on another machine, but lab connects to nodes on 127.0.0.1",
 		"run lab on that machine, or select the local engine (DOCKER_HOST, docker context use default)",

@@ -44,8 +44,8 @@ const (
 )
 
 const (
-	apiLeast       = "1.41"          // of engine 20.10
-	answerPatience = 5 * time.Second // for the engine to report its version
+	apiMin        = "1.41"          // of engine 20.10
+	answerTimeout = 5 * time.Second // for the engine to report its version
 )
 
 // connect connects to the engine. The error is a *Cannot if there is no usable engine.
@@ -59,7 +59,7 @@ func connect(ctx context.Context) (*engine, error) {
 		return nil, noEngine(at, err)
 	}
 	e := &engine{api: api}
-	soon, cancel := context.WithTimeout(ctx, answerPatience)
+	soon, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	v, err := api.ServerVersion(soon, client.ServerVersionOptions{})
 	if err != nil {
@@ -69,13 +69,13 @@ func connect(ctx context.Context) (*engine, error) {
 	switch {
 	case v.Os != "linux":
 		return nil, &Cannot{"the Docker engine runs " + v.Os + " containers", "switch it to Linux containers"}
-	case older(v.APIVersion, apiLeast):
-		return nil, &Cannot{fmt.Sprintf("the Docker engine %s is too old (its API is %s, and at least %s is needed)", v.Version, v.APIVersion, apiLeast), "install engine 20.10 or later"}
+	case older(v.APIVersion, apiMin):
+		return nil, &Cannot{fmt.Sprintf("the Docker engine %s is too old (its API is %s, and at least %s is needed)", v.Version, v.APIVersion, apiMin), "install engine 20.10 or later"}
 	}
 	if host := e.api.DaemonHost(); strings.HasPrefix(host, "tcp://") {
 		name, _, _ := net.SplitHostPort(strings.TrimPrefix(host, "tcp://"))
 		if ip := net.ParseIP(name); name != "localhost" && (ip == nil || !ip.IsLoopback()) {
-			return nil, elsewhere(host)
+			return nil, remoteEngineError(host)
 		}
 	}
 	e.provider = sync.OnceValues(func() (*testcontainers.DockerProvider, error) { return provide(at, api) })
@@ -186,18 +186,18 @@ func disk(run string, id nodes.ID) mount.Mount {
 
 // holder starts the container that holds a node's network and disk.
 func (e *engine) holder(ctx context.Context, run, image string, id nodes.ID) (pair, error) {
-	return e.holding(ctx, run, image, labels(run, id), disk(run, id), []string{sidecarCommand}, func(*container.HostConfig) {})
+	return e.launchSidecar(ctx, run, image, labels(run, id), disk(run, id), []string{sidecarCommand}, func(*container.HostConfig) {})
 }
 
-// openHolder is like holder for a node that may run as any user.
-func (e *engine) openHolder(ctx context.Context, run, image string, id nodes.ID) (pair, error) {
-	return e.holding(ctx, run, image, labels(run, id), disk(run, id), []string{sidecarCommand, "--open"}, func(c *container.HostConfig) {
+// writableSidecar is like holder for a node that may run as any user.
+func (e *engine) writableSidecar(ctx context.Context, run, image string, id nodes.ID) (pair, error) {
+	return e.launchSidecar(ctx, run, image, labels(run, id), disk(run, id), []string{sidecarCommand, "--open"}, func(c *container.HostConfig) {
 		c.CapAdd = append(c.CapAdd, "DAC_OVERRIDE", "FOWNER")
 	})
 }
 
-// holding starts a sidecar with these labels, disk and command. more may adjust its host configuration.
-func (e *engine) holding(ctx context.Context, run, image string, labels map[string]string, data mount.Mount, command []string, more func(*container.HostConfig)) (p pair, err error) {
+// launchSidecar starts a sidecar with these labels, disk and command. more may adjust its host configuration.
+func (e *engine) launchSidecar(ctx context.Context, run, image string, labels map[string]string, data mount.Mount, command []string, more func(*container.HostConfig)) (p pair, err error) {
 	p.data = data
 	p.holder, err = e.start(ctx, testcontainers.ContainerRequest{
 		Image: image, Name: run + "-" + labels[labelNode] + "-net", Labels: labels, Networks: []string{run},
@@ -314,11 +314,11 @@ func (e *engine) kill(ctx context.Context, id string) error {
 	return err
 }
 
-// stop sends SIGTERM to a node's process, kills it after stopPatience seconds, and returns when it has exited.
+// stop sends SIGTERM to a node's process, kills it after stopTimeout seconds, and returns when it has exited.
 func (e *engine) stop(ctx context.Context, id string) error {
-	patience := stopPatience
+	timeout := stopTimeout
 	e.unpause(ctx, id)
-	_, err := e.api.ContainerStop(ctx, id, client.ContainerStopOptions{Timeout: &patience})
+	_, err := e.api.ContainerStop(ctx, id, client.ContainerStopOptions{Timeout: &timeout})
 	return err
 }
 
@@ -462,8 +462,8 @@ func (e *engine) sweep(ctx context.Context, which client.Filters, ours func(labe
 			gone = append(gone, "container "+strings.TrimPrefix(strings.Join(c.Names, " "), "/"))
 		}
 	}
-	together(mounting, func(id string) error { return e.stop(ctx, id) }) // so that they unmount; what they leave is looked for below
-	err = together(containers, func(id string) error {
+	inParallel(mounting, func(id string) error { return e.stop(ctx, id) }) // so that they unmount; what they leave is looked for below
+	err = inParallel(containers, func(id string) error {
 		_, err := e.api.ContainerRemove(ctx, id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
 		if err != nil && strings.Contains(err.Error(), "already in progress") {
 			for range 100 { // another lab process is removing it; wait until it is gone
@@ -500,11 +500,11 @@ func (e *engine) sweep(ctx context.Context, which client.Filters, ours func(labe
 		}
 	}
 	return gone, errors.Join(
-		together(networks, func(id string) error {
+		inParallel(networks, func(id string) error {
 			_, err := e.api.NetworkRemove(ctx, id, client.NetworkRemoveOptions{})
 			return absent(err)
 		}),
-		together(volumes, func(id string) error {
+		inParallel(volumes, func(id string) error {
 			if mounted[id] {
 				return e.removeMounted(ctx, id)
 			}

@@ -17,7 +17,7 @@ func exists(pid int) bool {
 	return true
 }
 
-// apart does nothing, because this platform has no sessions.
-func apart(*exec.Cmd) {}
+// detach does nothing, because this platform has no sessions.
+func detach(*exec.Cmd) {}
 
 func clearUmask() {}

@@ -14,8 +14,8 @@ func exists(pid int) bool {
 	return err == nil || errors.Is(err, syscall.EPERM)
 }
 
-// apart makes c start in a new session, so that it outlives the current one.
-func apart(c *exec.Cmd) { c.SysProcAttr = &syscall.SysProcAttr{Setsid: true} }
+// detach makes c start in a new session, so that it outlives the current one.
+func detach(c *exec.Cmd) { c.SysProcAttr = &syscall.SysProcAttr{Setsid: true} }
 
 // clearUmask lets this process create files with any mode. powerfs needs that: the kernel has already applied the umask
 // of the program that creates a file.

@@ -21,8 +21,8 @@ func (c *Cluster) member(doing string, id nodes.ID) (*member, error) {
 	return nil, fmt.Errorf("docker: %s %s: no such node", doing, id)
 }
 
-// fall marks a node that is about to die as down. Messages that it has already sent are still handled.
-func (m *member) fall() {
+// markDown marks a node that is about to die as down. Messages that it has already sent are still handled.
+func (m *member) markDown() {
 	if m.up && m.c.Now()-m.booted > settled {
 		m.boot = nodes.Restart
 	}
@@ -47,7 +47,7 @@ func (c *Cluster) KillAll(_ context.Context, ids []nodes.ID) error {
 			return err
 		}
 		if m.up {
-			m.fall()
+			m.markDown()
 			all = append(all, m)
 		}
 	}
@@ -55,7 +55,7 @@ func (c *Cluster) KillAll(_ context.Context, ids []nodes.ID) error {
 		return nil
 	}
 	return c.slowly("kill "+names(all), func(ctx context.Context) error {
-		return together(all, func(m *member) error { return c.engine.kill(ctx, m.pair.node) })
+		return inParallel(all, func(m *member) error { return c.engine.kill(ctx, m.pair.node) })
 	})
 }
 
@@ -86,10 +86,10 @@ func (c *Cluster) BootAll(_ context.Context, ids []nodes.ID) error {
 	lines := map[*member]**line{}
 	for _, m := range all {
 		l := new(*line)
-		lines[m], rises[m] = l, c.rise(m, l)
+		lines[m], rises[m] = l, c.prepareBoot(m, l)
 	}
 	err := c.boots(all, func(ctx context.Context) error {
-		return together(all, func(m *member) error { return rises[m](ctx) })
+		return inParallel(all, func(m *member) error { return rises[m](ctx) })
 	})
 	for _, m := range all {
 		l := *lines[m]
@@ -121,7 +121,7 @@ func (c *Cluster) settle(m *member) error {
 		}
 	}
 	for tries := 0; broken(); tries++ {
-		if tries*int(settleEvery) > int(bootPatience) {
+		if tries*int(settleEvery) > int(bootTimeout) {
 			return fmt.Errorf("docker: boot %s: cannot determine whether the node is running", m.id)
 		}
 		if err := c.slowly("check whether "+string(m.id)+" runs",
@@ -134,9 +134,9 @@ func (c *Cluster) settle(m *member) error {
 
 const settleEvery = 20 * time.Millisecond
 
-// rise returns the part of a node's boot that runs outside the event loop, using the node's current settings. On success, that
+// prepareBoot returns the part of a node's boot that runs outside the event loop, using the node's current settings. On success, that
 // function stores the connection to the node in *line.
-func (c *Cluster) rise(m *member, line **line) func(context.Context) error {
+func (c *Cluster) prepareBoot(m *member, line **line) func(context.Context) error {
 	boot, ctl, image, busy, ending := m.boot, m.wanted(), m.image, m.busy, m.ending
 	return func(ctx context.Context) (err error) {
 		await(ctx, busy, ending)
@@ -254,12 +254,12 @@ func (c *Cluster) PowerLoss(_ context.Context, ids []nodes.ID) error {
 	}
 	seeds := map[*member]uint64{}
 	for _, m := range all {
-		m.fall()
+		m.markDown()
 		m.tears++
 		seeds[m] = tearSeed(c.spec.Seed, m.id, m.tears)
 	}
 	errs = append(errs, c.slowly("power loss", func(ctx context.Context) error {
-		return together(all, func(m *member) error {
+		return inParallel(all, func(m *member) error {
 			if err := c.engine.kill(ctx, m.pair.node); err != nil {
 				return fmt.Errorf("kill %s: %w", m.id, err)
 			}
@@ -271,7 +271,7 @@ func (c *Cluster) PowerLoss(_ context.Context, ids []nodes.ID) error {
 		})
 	}))
 	if c.can.Cut {
-		errs = append(errs, c.mend(cut))
+		errs = append(errs, c.healLinks(cut))
 	}
 	return errors.Join(errs...)
 }

@@ -34,15 +34,15 @@ import (
 type Foreign struct{ c *Cluster }
 
 const (
-	greetPatience = 30 * time.Second      // for a node of an image to answer init
-	serverWithin  = 90 * time.Second      // the same for a server image, whose server must be ready first
-	greetAgain    = 20 * time.Millisecond // between connection attempts
-	stopPatience  = 3                     // seconds, from SIGTERM to SIGKILL
-	backlogMax    = 64 << 20              // bytes of lines from one node that wait to be handled
-	linesMax      = 4000                  // how many of a node's last output lines are kept
-	lineLength    = 1000                  // bytes kept of each line
-	lastLines     = 3                     // output lines reported for a node that exited
-	processesMax  = 4096                  // processes and threads of one node
+	greetTimeout = 30 * time.Second      // for a node of an image to answer init
+	serverWithin = 90 * time.Second      // the same for a server image, whose server must be ready first
+	greetAgain   = 20 * time.Millisecond // between connection attempts
+	stopTimeout  = 3                     // seconds, from SIGTERM to SIGKILL
+	backlogMax   = 64 << 20              // bytes of lines from one node that wait to be handled
+	linesMax     = 4000                  // how many of a node's last output lines are kept
+	lineLength   = 1000                  // bytes kept of each line
+	lastLines    = 3                     // output lines reported for a node that exited
+	processesMax = 4096                  // processes and threads of one node
 )
 
 // A BadImage is the error of an image that cannot be run at all.
@@ -76,8 +76,8 @@ type image struct {
 	server  bool     // lab is process 1 in it, and answers init once the server is ready
 }
 
-// A saying is a line that a node wrote to its output.
-type saying struct {
+// An outputLine is a line that a node wrote to its output.
+type outputLine struct {
 	at   time.Time
 	node nodes.ID
 	text string
@@ -131,7 +131,7 @@ func (c *Cluster) pair(ctx context.Context, id nodes.ID) (pair, error) {
 	if c.theirs == nil {
 		return c.engine.pair(ctx, c.run, c.image, id, c.command())
 	}
-	p, err := c.modelledHolder(ctx, id)
+	p, err := c.modelledSidecar(ctx, id)
 	if err == nil {
 		err = c.engine.addresses(ctx, c.run, &p)
 	}
@@ -171,11 +171,11 @@ func (c *Cluster) foreignNode(ctx context.Context, id nodes.ID, beside pair) (st
 
 // greet sends init to a third-party node until the node answers. The error is a *fault if the node is to blame.
 func (m *member) greet(ctx context.Context, boot nodes.Boot) (*line, error) {
-	patience := greetPatience
+	timeout := greetTimeout
 	if m.c.theirs.server {
-		patience = serverWithin
+		timeout = serverWithin
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
 	meter := starve.Watch(m.c.engine.localPid(ctx, m.pair.node))
 	defer meter.Stop()
@@ -189,10 +189,10 @@ func (m *member) greet(ctx context.Context, boot nodes.Boot) (*line, error) {
 			heard = why
 		}
 		if ctx.Err() != nil {
-			if had := meter.Had(); had < patience*4/5 {
-				return nil, &fault{what: starve.Reason(patience, had), starved: true}
+			if had := meter.Had(); had < timeout*4/5 {
+				return nil, &fault{what: starve.Reason(timeout, had), starved: true}
 			}
-			return nil, &fault{what: fmt.Sprintf("did not answer init within %s: %s; expected %s", patience, heard, m.initOK())}
+			return nil, &fault{what: fmt.Sprintf("did not answer init within %s: %s; expected %s", timeout, heard, m.initOK())}
 		}
 		// The proxy of a published port accepts connections even if the node is dead or does not listen yet.
 		if x, gone := m.c.engine.exited(ctx, m.pair.node); gone {
@@ -295,7 +295,7 @@ func (l *line) readForeign(in *bufio.Reader) {
 			text = append(long, text...)
 			long = nil
 		}
-		r, err := l.hearForeign(text)
+		r, err := l.parseForeignLine(text)
 		if err != nil {
 			err = fmt.Errorf("broke the protocol: %w: %q", err, short(text))
 		}
@@ -339,8 +339,8 @@ func (c *Cluster) checkReply(r foreignReply) error {
 	return check(request, r.body, r.text)
 }
 
-// hearForeign parses one line from a third-party node.
-func (l *line) hearForeign(text []byte) (r foreignReply, err error) {
+// parseForeignLine parses one line from a third-party node.
+func (l *line) parseForeignLine(text []byte) (r foreignReply, err error) {
 	c := l.m.c
 	msg, err := wire.ReadMessage(text)
 	switch {
@@ -370,7 +370,7 @@ func (m *member) lostForeign(l *line) {
 	}
 	m.line = nil
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), bootPatience)
+		ctx, cancel := context.WithTimeout(context.Background(), bootTimeout)
 		defer cancel()
 		what := "closed the connection to lab, which must stay open while the node runs"
 		if x, gone := m.c.engine.ended(ctx, m.pair.node); gone {
@@ -380,7 +380,7 @@ func (m *member) lostForeign(l *line) {
 			switch {
 			case !m.up || m.line != nil:
 			case m.failing():
-				m.fall()
+				m.markDown()
 				m.c.spec.Observer.Log(m.c.Now(), m.id, "the node stopped during a disk fault: "+what)
 			default:
 				m.broke(what)
@@ -391,7 +391,7 @@ func (m *member) lostForeign(l *line) {
 
 // lastWords describes how a process exited, with its last lines of output.
 func (m *member) lastWords(x exit) string {
-	ctx, cancel := context.WithTimeout(context.Background(), callPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 	defer cancel()
 	text := fmt.Sprintf("exited unexpectedly with status %d", x.status)
 	said := m.c.output(ctx, m)
@@ -407,11 +407,11 @@ func (m *member) lastWords(x exit) string {
 
 // output returns the last lines that a node's container wrote to standard output and error. The engine keeps only a limited
 // amount.
-func (c *Cluster) output(ctx context.Context, m *member) (said []saying) {
+func (c *Cluster) output(ctx context.Context, m *member) (said []outputLine) {
 	return c.outputOf(ctx, m, m.pair.node)
 }
 
-func (c *Cluster) outputOf(ctx context.Context, m *member, id string) (said []saying) {
+func (c *Cluster) outputOf(ctx context.Context, m *member, id string) (said []outputLine) {
 	if id == "" {
 		return nil
 	}
@@ -433,7 +433,7 @@ func (c *Cluster) outputOf(ctx context.Context, m *member, id string) (said []sa
 		if len(rest) > lineLength {
 			rest = rest[:lineLength] + "..."
 		}
-		said = append(said, saying{at, m.id, strings.ToValidUTF8(rest, "?")})
+		said = append(said, outputLine{at, m.id, strings.ToValidUTF8(rest, "?")})
 	}
 	if len(said) == linesMax {
 		said[0].text = "... earlier lines were not kept"
@@ -441,14 +441,14 @@ func (c *Cluster) outputOf(ctx context.Context, m *member, id string) (said []sa
 	return said
 }
 
-// hush stops the third-party nodes gracefully, and passes their output to the observer.
-func (c *Cluster) hush(ctx context.Context) {
-	all := make([][]saying, len(c.members))
+// stopForeign stops the third-party nodes gracefully, and passes their output to the observer.
+func (c *Cluster) stopForeign(ctx context.Context) {
+	all := make([][]outputLine, len(c.members))
 	places := make([]int, len(c.members))
 	for i := range places {
 		places[i] = i
 	}
-	together(places, func(i int) error { // a container that does not stop is removed anyway
+	inParallel(places, func(i int) error { // a container that does not stop is removed anyway
 		m := c.members[i]
 		if m.up {
 			c.engine.stop(ctx, m.pair.node)
@@ -456,11 +456,11 @@ func (c *Cluster) hush(ctx context.Context) {
 		all[i] = append(c.output(ctx, m), c.outputOf(ctx, m, m.pair.holder)...) // the sidecar logs disk faults
 		return nil
 	})
-	var said []saying
+	var said []outputLine
 	for i, m := range c.members {
 		said = append(append(said, m.said...), all[i]...)
 	}
-	slices.SortStableFunc(said, func(a, b saying) int { return cmp.Compare(a.at.UnixNano(), b.at.UnixNano()) })
+	slices.SortStableFunc(said, func(a, b outputLine) int { return cmp.Compare(a.at.UnixNano(), b.at.UnixNano()) })
 	for _, s := range said {
 		c.spec.Observer.Log(c.Told(s.at.UnixNano()), s.node, s.text)
 	}
@@ -583,9 +583,9 @@ func (f *Foreign) BootAll(_ context.Context, ids []nodes.ID) error {
 		which = append(which, r.m)
 	}
 	err := c.boots(which, func(ctx context.Context) error {
-		return together(all, func(r *rising) (err error) {
+		return inParallel(all, func(r *rising) (err error) {
 			await(ctx, r.ending)
-			if r.line, err = c.foreignRise(ctx, r.m, r.boot); errors.As(err, &r.own) {
+			if r.line, err = c.bootForeign(ctx, r.m, r.boot); errors.As(err, &r.own) {
 				return nil
 			}
 			return err
@@ -610,14 +610,14 @@ func (f *Foreign) BootAll(_ context.Context, ids []nodes.ID) error {
 	return err
 }
 
-// foreignRise starts a node's process and sends init to it.
-func (c *Cluster) foreignRise(ctx context.Context, m *member, boot nodes.Boot) (*line, error) {
+// bootForeign starts a node's process and sends init to it.
+func (c *Cluster) bootForeign(ctx context.Context, m *member, boot nodes.Boot) (*line, error) {
 	if err := c.engine.kill(ctx, m.pair.node); err != nil { // a broken node may still be running
 		return nil, err
 	}
 	start := func() error { return c.engine.boot(ctx, m.pair.node) }
 	if boot == nodes.Replaced {
-		start = func() error { return c.foreignAgain(ctx, m) }
+		start = func() error { return c.replaceForeign(ctx, m) }
 	}
 	if err := start(); err != nil {
 		return nil, err
@@ -625,8 +625,8 @@ func (c *Cluster) foreignRise(ctx context.Context, m *member, boot nodes.Boot) (
 	return m.greet(ctx, boot)
 }
 
-// foreignAgain replaces a node's container with a new one that has an empty disk.
-func (c *Cluster) foreignAgain(ctx context.Context, m *member) error {
+// replaceForeign replaces a node's container with a new one that has an empty disk.
+func (c *Cluster) replaceForeign(ctx context.Context, m *member) error {
 	said := c.output(ctx, m)
 	if _, err := c.engine.api.ContainerRemove(ctx, m.pair.node, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true}); absent(err) != nil {
 		return err

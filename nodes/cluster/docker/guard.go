@@ -17,9 +17,9 @@ type guard struct {
 }
 
 const (
-	allGone       = "gone\n"
-	guardAgain    = 3 * time.Second
-	guardPatience = 5 * time.Minute
+	allGone      = "gone\n"
+	guardAgain   = 3 * time.Second
+	guardTimeout = 5 * time.Minute
 )
 
 // watch starts the guard of a cluster, or returns nil if it cannot. The cluster works without a guard; the next lab process
@@ -30,7 +30,7 @@ func watch(run string) *guard {
 		return nil
 	}
 	g := &guard{process: exec.Command(self, sweepCommand, run)}
-	apart(g.process)
+	detach(g.process)
 	if g.in, err = g.process.StdinPipe(); err == nil {
 		err = g.process.Start()
 	}
@@ -59,7 +59,7 @@ func Guard(run string, in io.Reader) error {
 	if text, _ := io.ReadAll(in); string(text) == allGone {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), guardPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), guardTimeout)
 	defer cancel()
 	e, err := connect(ctx)
 	if err != nil {

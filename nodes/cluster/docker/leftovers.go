@@ -19,8 +19,8 @@ func owner() string {
 	return strings.Join([]string{name, space(), strconv.Itoa(os.Getpid()), began(os.Getpid())}, "/")
 }
 
-// lives reports whether the process in an owner label may be alive. known is false if the process is not visible from here.
-func lives(label string) (alive, known bool) {
+// ownerAlive reports whether the process in an owner label may be alive. known is false if the process is not visible from here.
+func ownerAlive(label string) (alive, known bool) {
 	part := strings.Split(label, "/")
 	mine := strings.Split(owner(), "/")
 	if len(part) != 4 || part[0] != mine[0] || part[1] != mine[1] {
@@ -64,7 +64,7 @@ func began(pid int) string {
 // resources of owners whose state is unknown and, unless a cluster is running, lab's unused images.
 func (e *engine) clean(ctx context.Context, all bool) ([]string, error) {
 	gone, err := e.sweep(ctx, client.Filters{}.Add("label", labelRun), func(l map[string]string) bool {
-		alive, known := lives(l[labelOwner])
+		alive, known := ownerAlive(l[labelOwner])
 		return !alive || all && !known
 	})
 	if err != nil || !all {
@@ -99,7 +99,7 @@ func (e *engine) clean(ctx context.Context, all bool) ([]string, error) {
 func (e *engine) left(ctx context.Context) (n int, err error) {
 	which := client.Filters{}.Add("label", labelRun)
 	count := func(l map[string]string) {
-		if alive, _ := lives(l[labelOwner]); !alive {
+		if alive, _ := ownerAlive(l[labelOwner]); !alive {
 			n++
 		}
 	}

@@ -21,8 +21,8 @@ type harm struct {
 }
 
 const (
-	proofPatience = 5 * time.Second // for a probe to come over a healed link
-	thousand      = 1000
+	proofTimeout = 5 * time.Second // for a probe to come over a healed link
+	thousand     = 1000
 )
 
 // Degrade degrades the links until heal is called. Faults on one link add up. Cuts, loss and delay between nodes apply to
@@ -44,9 +44,9 @@ func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality
 	h := &harm{slices.Clone(links), q}
 	c.harms = append(c.harms, h)
 	if err := c.harm("degrade links", nil); err != nil {
-		return nil, errors.Join(err, c.mend(h))
+		return nil, errors.Join(err, c.healLinks(h))
 	}
-	return func(context.Context) error { return c.mend(h) }, nil
+	return func(context.Context) error { return c.healLinks(h) }, nil
 }
 
 // checkQuality returns an error if a probability or a delay is out of range.
@@ -88,8 +88,8 @@ func neverInContainers(q nodes.Quality) string {
 // between reports whether both ends of a link are nodes.
 func (c *Cluster) between(l nodes.Link) bool { return c.index[l.From] != nil && c.index[l.To] != nil }
 
-// mend removes a link fault, and verifies that traffic passes again.
-func (c *Cluster) mend(h *harm) error {
+// healLinks removes a link fault, and verifies that traffic passes again.
+func (c *Cluster) healLinks(h *harm) error {
 	i := slices.Index(c.harms, h)
 	if i >= 0 {
 		c.harms = slices.Delete(c.harms, i, i+1)
@@ -148,7 +148,7 @@ func (c *Cluster) harm(what string, healed []nodes.Link) error {
 		for i := range indices {
 			indices[i] = i
 		}
-		err := together(indices, func(i int) error {
+		err := inParallel(indices, func(i int) error {
 			t := tasks[i]
 			if t.ask != nil {
 				if _, err := t.m.holder.Do(ctx, *t.ask); err != nil {
@@ -185,17 +185,17 @@ func add(a, b nodes.Quality) nodes.Quality {
 	return nodes.Quality{
 		Cut:               a.Cut || b.Cut,
 		Hold:              a.Hold || b.Hold,
-		LossPerMille:      either(a.LossPerMille, b.LossPerMille),
-		DuplicatePerMille: either(a.DuplicatePerMille, b.DuplicatePerMille),
-		ReorderPerMille:   either(a.ReorderPerMille, b.ReorderPerMille),
-		CorruptPerMille:   either(a.CorruptPerMille, b.CorruptPerMille),
+		LossPerMille:      eitherPerMille(a.LossPerMille, b.LossPerMille),
+		DuplicatePerMille: eitherPerMille(a.DuplicatePerMille, b.DuplicatePerMille),
+		ReorderPerMille:   eitherPerMille(a.ReorderPerMille, b.ReorderPerMille),
+		CorruptPerMille:   eitherPerMille(a.CorruptPerMille, b.CorruptPerMille),
 		Delay:             a.Delay + b.Delay,
 		Jitter:            a.Jitter + b.Jitter,
 	}
 }
 
-// either returns the probability of at least one of two independent events, per mille and rounded.
-func either(a, b int) int { return a + b - (a*b+thousand/2)/thousand }
+// eitherPerMille returns the probability of at least one of two independent events, per mille and rounded.
+func eitherPerMille(a, b int) int { return a + b - (a*b+thousand/2)/thousand }
 
 // frames returns the part of q that the sending node applies to its frames.
 func frames(q nodes.Quality) host.Quality {

@@ -45,7 +45,7 @@ type member struct {
 	unkept error         // why kept is incomplete
 	busy   chan struct{} // closed when the sidecar has finished work on its disk; may be nil
 	ending chan struct{} // closed when the kill by broke is done, which must precede a boot; may be nil
-	said   []saying      // the output of its removed containers
+	said   []outputLine  // the output of its removed containers
 }
 
 // sent records the link faults that were last sent to the sidecar (as JSON) and to the node.
@@ -67,7 +67,7 @@ const (
 	lineMax    = 16 << 20 // bytes of one line from a node
 	lineQueue  = 1 << 13  // lines that wait to be sent to one node
 	redial     = 5 * time.Millisecond
-	redialMost = 200 * time.Millisecond // limits the backoff, which delays nodes that boot together
+	redialMax  = 200 * time.Millisecond // limits the backoff, which delays nodes that boot together
 	quoteBytes = 200
 )
 
@@ -105,7 +105,7 @@ func (m *member) send(text []byte) {
 // join connects to the node and sends init until the node answers. The node applies the faults in ctl before it boots.
 func (m *member) join(ctx context.Context, boot nodes.Boot, ctl host.Ctl) (*line, error) {
 	var last error
-	for wait := redial; ctx.Err() == nil; wait = min(2*wait, redialMost) {
+	for wait := redial; ctx.Err() == nil; wait = min(2*wait, redialMax) {
 		l, err := m.tryJoin(ctx, boot, ctl)
 		if err == nil {
 			return l, nil
@@ -232,7 +232,7 @@ func (l *line) read(in *bufio.Reader) {
 			text = append(long, text...)
 			long = nil
 		}
-		f, err := l.hear(text)
+		f, err := l.parseLine(text)
 		if err != nil {
 			what := fmt.Sprintf("broke the protocol: %v: %q", err, short(text))
 			f = func() { m.broke(what) }
@@ -245,8 +245,8 @@ func (l *line) read(in *bufio.Reader) {
 	}
 }
 
-// hear parses one line from the node, and returns the function to run on the event loop, if any.
-func (l *line) hear(text []byte) (func(), error) {
+// parseLine parses one line from the node, and returns the function to run on the event loop, if any.
+func (l *line) parseLine(text []byte) (func(), error) {
 	c, m := l.m.c, l.m
 	msg, err := wire.ReadMessage(text)
 	if err != nil {
@@ -357,7 +357,7 @@ func (m *member) broke(what string) {
 	if m.line != nil {
 		m.line.close()
 	}
-	m.fall()
+	m.markDown()
 	before, killed := m.ending, make(chan struct{})
 	m.ending = killed
 	go func() {
@@ -380,7 +380,7 @@ func (m *member) lost(l *line) {
 	}
 	paused, ctl := m.paused, m.wanted()
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), bootPatience)
+		ctx, cancel := context.WithTimeout(context.Background(), bootTimeout)
 		defer cancel()
 		if paused {
 			return
@@ -413,7 +413,7 @@ func (m *member) ended(e exit) {
 		return // it was killed meanwhile, or is up again
 	}
 	if e.status == stopped && m.failing() {
-		m.fall()
+		m.markDown()
 		m.tears++
 		seed := tearSeed(m.c.spec.Seed, m.id, m.tears)
 		m.c.spec.Observer.Log(m.c.Now(), m.id, "the node stopped because of a disk fault")
@@ -421,7 +421,7 @@ func (m *member) ended(e exit) {
 		m.busy = busy
 		go func() {
 			defer close(busy)
-			ctx, cancel := context.WithTimeout(context.Background(), callPatience)
+			ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 			defer cancel()
 			if _, err := h.Do(ctx, holder.Request{Tear: &seed}); err != nil {
 				m.c.Arrive(func() {

@@ -90,27 +90,27 @@ func packetRules(sum map[nodes.Link]nodes.Quality, peers map[nodes.ID]peer,
 // prove sends probes over links and returns an error if a probe does not arrive. It skips peers without a common network.
 func prove(ctx context.Context, peers map[nodes.ID]peer, links []nodes.Link, number uint64,
 	sum map[nodes.Link]nodes.Quality) error {
-	send, hear := map[nodes.ID][]netip.Addr{}, map[nodes.ID][]netip.Addr{}
+	send, receive := map[nodes.ID][]netip.Addr{}, map[nodes.ID][]netip.Addr{}
 	owners := map[netip.Addr]nodes.ID{}
-	timeout := proofPatience
+	timeout := proofTimeout
 	for _, l := range links {
 		source, destination, ok := route(peers[l.From], peers[l.To])
 		if !ok {
 			continue
 		}
-		send[l.From], hear[l.To] = append(send[l.From], destination), append(hear[l.To], source)
+		send[l.From], receive[l.To] = append(send[l.From], destination), append(receive[l.To], source)
 		owners[source] = l.From
-		timeout = max(timeout, proofPatience+sum[l].Delay+sum[l].Jitter)
+		timeout = max(timeout, proofTimeout+sum[l].Delay+sum[l].Jitter)
 	}
 	senders := slices.Sorted(maps.Keys(send))
-	err := together(senders, func(id nodes.ID) error {
+	err := inParallel(senders, func(id nodes.ID) error {
 		probe := holder.Probe{To: send[id], Number: number, For: timeout}
 		_, err := peers[id].sidecar.Do(ctx, holder.Request{Probe: &probe})
 		return err
 	})
 	if err == nil {
-		err = together(slices.Sorted(maps.Keys(hear)), func(id nodes.ID) error {
-			expect := holder.Expect{From: hear[id], Number: number, Wait: timeout}
+		err = inParallel(slices.Sorted(maps.Keys(receive)), func(id nodes.ID) error {
+			expect := holder.Expect{From: receive[id], Number: number, Wait: timeout}
 			a, err := peers[id].sidecar.Do(ctx, holder.Request{Heard: &expect})
 			if err == nil && len(a.Missing) > 0 {
 				return fmt.Errorf("no packets get from %s to %s, although the link is healed", owners[a.Missing[0]], id)
@@ -118,7 +118,7 @@ func prove(ctx context.Context, peers map[nodes.ID]peer, links []nodes.Link, num
 			return err
 		})
 	}
-	return errors.Join(err, together(senders, func(id nodes.ID) error {
+	return errors.Join(err, inParallel(senders, func(id nodes.ID) error {
 		_, err := peers[id].sidecar.Do(ctx, holder.Request{Probe: &holder.Probe{}})
 		return err
 	}))

@@ -78,7 +78,7 @@ func TestTheProgramForTheContainersIsThisOneOrItsSibling(t *testing.T) {
 }
 
 func TestAnOwnerLivesUntilItsProcessEnds(t *testing.T) {
-	if alive, known := lives(owner()); !alive || !known {
+	if alive, known := ownerAlive(owner()); !alive || !known {
 		t.Error("this process is said to be no more")
 	}
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
@@ -91,15 +91,15 @@ func TestAnOwnerLivesUntilItsProcessEnds(t *testing.T) {
 	parts := strings.Split(owner(), "/")
 	label := strings.Join([]string{parts[0], parts[1], strconv.Itoa(child.Process.Pid), began(child.Process.Pid)}, "/")
 	child.Wait()
-	if alive, known := lives(label); alive || !known {
+	if alive, known := ownerAlive(label); alive || !known {
 		t.Error("a process that ended is said to live")
 	}
 	parts[3] = "1"
-	if alive, _ := lives(strings.Join(parts, "/")); alive {
+	if alive, _ := ownerAlive(strings.Join(parts, "/")); alive {
 		t.Error("a number that came again is taken for its former process")
 	}
 	parts[0] = "elsewhere"
-	if alive, known := lives(strings.Join(parts, "/")); !alive || known {
+	if alive, known := ownerAlive(strings.Join(parts, "/")); !alive || known {
 		t.Error("it is said to be known of another machine's process whether it lives")
 	}
 }
@@ -109,8 +109,8 @@ func TestHarmsAddUp(t *testing.T) {
 	if q != (nodes.Quality{LossPerMille: 750, Delay: 2 * time.Second, Cut: true}) {
 		t.Errorf("they come to %+v", q)
 	}
-	if either(1000, 300) != 1000 || either(0, 300) != 300 {
-		t.Error("a certain loss and a chance of one come to ", either(1000, 300), either(0, 300))
+	if eitherPerMille(1000, 300) != 1000 || eitherPerMille(0, 300) != 300 {
+		t.Error("a certain loss and a chance of one come to ", eitherPerMille(1000, 300), eitherPerMille(0, 300))
 	}
 }
 

@@ -34,21 +34,21 @@ func (f *Foreign) Powered() *Powered {
 // NoPower returns why the disks of this cluster can neither lose power nor fail, or "" if they can.
 func (f *Foreign) NoPower() string { return f.c.can.NoPower }
 
-// modelledHolder is theirHolder with the cluster's disk model.
-func (c *Cluster) modelledHolder(ctx context.Context, id nodes.ID) (pair, error) {
+// modelledSidecar is foreignSidecar with the cluster's disk model.
+func (c *Cluster) modelledSidecar(ctx context.Context, id nodes.ID) (pair, error) {
 	mode, err := crashfs.ParseMode(c.spec.DiskModel)
 	if err != nil {
 		return pair{}, fmt.Errorf("docker: %w", err)
 	}
 	if mode == crashfs.Ext4 { // the default, also of a holder from a build without the flag
-		return c.engine.theirHolder(ctx, c.run, c.image, id)
+		return c.engine.foreignSidecar(ctx, c.run, c.image, id)
 	}
-	return c.engine.theirHolder(ctx, c.run, c.image, id, "--disk-model", c.spec.DiskModel)
+	return c.engine.foreignSidecar(ctx, c.run, c.image, id, "--disk-model", c.spec.DiskModel)
 }
 
-// theirHolder starts a sidecar for a node that may run as any user. Its disk can lose power if this machine supports that,
+// foreignSidecar starts a sidecar for a node that may run as any user. Its disk can lose power if this machine supports that,
 // which the sidecar reports in its Abilities.
-func (e *engine) theirHolder(ctx context.Context, run, image string, id nodes.ID, flags ...string) (pair, error) {
+func (e *engine) foreignSidecar(ctx context.Context, run, image string, id nodes.ID, flags ...string) (pair, error) {
 	mine := labels(run, id)
 	mine[labelDisk] = "powerfs"
 	made, err := e.api.VolumeCreate(ctx, client.VolumeCreateOptions{Name: run + "-" + string(id), Labels: mine})
@@ -56,7 +56,7 @@ func (e *engine) theirHolder(ctx context.Context, run, image string, id nodes.ID
 		return pair{}, err
 	}
 	command := append([]string{"node-net", "--power", "--data", "/disk/data"}, flags...)
-	p, err := e.holding(ctx, run, image, mine, volume(made.Volume.Mountpoint), command, allowMounting)
+	p, err := e.launchSidecar(ctx, run, image, mine, volume(made.Volume.Mountpoint), command, allowMounting)
 	if cannot := (*Cannot)(nil); errors.As(err, &cannot) {
 		return p, err
 	}
@@ -68,7 +68,7 @@ func (e *engine) theirHolder(ctx context.Context, run, image string, id nodes.ID
 	if _, gone := e.api.ContainerRemove(ctx, run+"-"+string(id)+"-net", client.ContainerRemoveOptions{Force: true}); absent(gone) != nil {
 		return p, errors.Join(err, gone)
 	}
-	p, plain := e.openHolder(ctx, run, image, id)
+	p, plain := e.writableSidecar(ctx, run, image, id)
 	p.noPower = oneLine(err.Error())
 	return p, plain
 }
@@ -91,11 +91,11 @@ func (c *Cluster) settled(ctx context.Context) error {
 	if !c.can.Power {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, callPatience)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	mode, _ := crashfs.ParseMode(c.spec.DiskModel) // checked by modelledHolder
-	return together(c.members, func(m *member) error {
-		how := ails(m.disk, c.forgets)
+	mode, _ := crashfs.ParseMode(c.spec.DiskModel) // checked by modelledSidecar
+	return inParallel(c.members, func(m *member) error {
+		how := powerfsFaults(m.disk, c.forgets)
 		_, err := m.holder.Do(ctx, holder.Request{Save: mode == crashfs.Ext4 || c.theirs.server, Ail: &how})
 		return err
 	})
@@ -166,32 +166,32 @@ func (p *Powered) Damage(ctx context.Context, id nodes.ID, d nodes.Damage) (heal
 		return nil, err
 	}
 	tell := func() error {
-		how := ails(m.disk, c.forgets)
+		how := powerfsFaults(m.disk, c.forgets)
 		return c.slowly("set the disk faults of "+string(id), func(ctx context.Context) error {
 			_, err := m.holder.Do(ctx, holder.Request{Ail: &how})
 			return err
 		})
 	}
-	if err := m.suffer(d, true); err != nil {
+	if err := m.updateDiskFaults(d, true); err != nil {
 		return nil, err
 	}
 	healed := false
 	return func(context.Context) error {
 		if !healed {
 			healed, m.mended = true, max(c.Now(), 1)
-			m.suffer(d, false)
+			m.updateDiskFaults(d, false)
 		}
 		return tell()
 	}, tell()
 }
 
-// ails converts the faults of a disk for powerfs.
-func ails(disk host.DiskFaults, forgets bool) powerfs.Faults {
+// powerfsFaults converts the faults of a disk for powerfs.
+func powerfsFaults(disk host.DiskFaults, forgets bool) powerfs.Faults {
 	return powerfs.Faults{Slow: time.Duration(disk.Slow), Full: disk.Full, FailSync: disk.FailSync, Forgets: forgets}
 }
 
-// suffer adds a fault to the node's disk state, or removes it.
-func (m *member) suffer(d nodes.Damage, on bool) error {
+// updateDiskFaults adds a fault to the node's disk state, or removes it.
+func (m *member) updateDiskFaults(d nodes.Damage, on bool) error {
 	if err := setDiskFault(&m.disk, d, on); err != nil {
 		return fmt.Errorf("docker: damage the disk of %s: %w", m.id, err)
 	}
@@ -219,5 +219,5 @@ func setDiskFault(disk *host.DiskFaults, d nodes.Damage, on bool) error {
 
 // failing reports whether an active or recently healed disk fault may explain the node's exit.
 func (m *member) failing() bool {
-	return m.disk != (host.DiskFaults{Slow: m.disk.Slow}) || m.mended > 0 && m.c.Now()-m.mended < callPatience
+	return m.disk != (host.DiskFaults{Slow: m.disk.Slow}) || m.mended > 0 && m.c.Now()-m.mended < callTimeout
 }

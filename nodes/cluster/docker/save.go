@@ -17,8 +17,8 @@ import (
 	"faultlab/nodes/host"
 )
 
-// diskMost is the most bytes of one node's disk that are kept in memory between Close and SaveDisks.
-const diskMost = 256 << 20
+// diskMax is the most bytes of one node's disk that are kept in memory between Close and SaveDisks.
+const diskMax = 256 << 20
 
 // A stored is a file of a disk: its name below the node's data folder, and its contents.
 type stored struct {
@@ -32,9 +32,9 @@ func (c *Cluster) keepDisks() {
 	if !c.served || c.theirs != nil { // the files of a third-party node are unknown
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), closePatience)
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
-	_ = together(c.members, func(m *member) error {
+	_ = inParallel(c.members, func(m *member) error {
 		if m.unkept = c.engine.stop(ctx, m.pair.node); m.unkept == nil {
 			if m.busy != nil {
 				<-m.busy
@@ -58,7 +58,7 @@ func (e *engine) files(ctx context.Context, holder string) ([]stored, error) {
 	}
 	defer r.Content.Close()
 	var all []stored
-	left := int64(diskMost)
+	left := int64(diskMax)
 	for t := tar.NewReader(r.Content); ; {
 		h, err := t.Next()
 		if err == io.EOF {
@@ -72,7 +72,7 @@ func (e *engine) files(ctx context.Context, holder string) ([]stored, error) {
 			continue
 		}
 		if left -= h.Size; left < 0 {
-			return all, fmt.Errorf("the disk holds more than %d MiB", diskMost>>20)
+			return all, fmt.Errorf("the disk holds more than %d MiB", diskMax>>20)
 		}
 		var text bytes.Buffer
 		if _, err := io.Copy(&text, t); err != nil {

@@ -169,14 +169,14 @@ func (l *Loop) late(due, now time.Duration) {
 // does not count, because the loop still handles replies then.
 func (l *Loop) Stalls() [][2]time.Duration { return l.stalls }
 
-// hearsay is how long reports from nodes are held back, so that they can be delivered in the order in which they happened. A
+// reorderWindow is how long reports from nodes are held back, so that they can be delivered in the order in which they happened. A
 // node's report can arrive after another node's report that depends on it.
-const hearsay = 100 * time.Millisecond
+const reorderWindow = 100 * time.Millisecond
 
 // Tell schedules f for a node's report with the timestamp unix, in nanoseconds, and passes it the cluster time. Calls are in
 // timestamp order, except for reports that arrive more than hearsay late.
 func (l *Loop) Tell(unix int64, f func(at time.Duration)) {
-	l.Post(time.Duration(unix-l.began.UnixNano())+hearsay, func() { f(l.Told(unix)) })
+	l.Post(time.Duration(unix-l.began.UnixNano())+reorderWindow, func() { f(l.Told(unix)) })
 }
 
 // Told converts a Unix time in nanoseconds to cluster time. Its results never decrease and are never after Now.

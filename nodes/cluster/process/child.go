@@ -21,18 +21,18 @@ import (
 
 // Limits on the input and output of one process.
 const (
-	lineMost   = 16 << 20         // bytes of one line
+	lineMax    = 16 << 20         // bytes of one line
 	lineTime   = 10 * time.Second // timeout for the next MiB of a long line
 	longLine   = 1 << 20          // bytes from which a line counts as long
 	longReply  = 4 << 20          // bytes from which a reply counts as long
-	longMost   = 24 << 20         // total bytes of its long replies, which the history keeps
+	longMax    = 24 << 20         // total bytes of its long replies, which the history keeps
 	queueLines = 1 << 13          // lines queued for its input; further lines are dropped
 	queueBytes = 8 << 20
 	floodLines = 50_000 // lines that it may write per second
 	floodBytes = 48 << 20
 	unhandled  = 1 << 12 // lines read but not yet handled; reading pauses at this limit
 
-	readMost = 24 << 20 // bytes of long lines being read or handled, over all processes
+	readMax = 24 << 20 // bytes of long lines being read or handled, over all processes
 
 	errLine = 2 << 10 // bytes kept of each line of standard error
 	errRate = 500     // lines of standard error kept per second
@@ -112,10 +112,10 @@ func (c *Cluster) spawn(m *member, program []string, mark string) (*child, error
 	if stderr, theirs[2], err = os.Pipe(); err != nil {
 		return fail(err)
 	}
-	narrow(k.in)
+	shrinkPipe(k.in)
 	k.cmd.Stdin, k.cmd.Stdout, k.cmd.Stderr = theirs[0], theirs[1], theirs[2]
 	if err := k.cmd.Start(); err != nil {
-		return fail(unstarted(cause(err)))
+		return fail(explainStartError(cause(err)))
 	}
 	for _, f := range theirs {
 		f.Close()
@@ -128,7 +128,7 @@ func (c *Cluster) spawn(m *member, program []string, mark string) (*child, error
 	}()
 	go func() {
 		defer close(heard)
-		k.complain(stderr)
+		k.readStderr(stderr)
 	}()
 	go k.reap(stderr, read, heard)
 	return k, nil
@@ -142,9 +142,9 @@ func cause(err error) error {
 	return err
 }
 
-// unstarted explains why an existing executable file did not start. For a script, the system's error refers to the #! line
+// explainStartError explains why an existing executable file did not start. For a script, the system's error refers to the #! line
 // without saying so.
-func unstarted(err error) error {
+func explainStartError(err error) error {
 	switch {
 	case errors.Is(err, syscall.ENOEXEC):
 		return fmt.Errorf("%w: the file is not an executable for this system; "+
@@ -314,13 +314,13 @@ func (k *child) read() {
 		}
 		var f func()
 		if err == nil {
-			f, err = k.hear(text)
+			f, err = k.parseLine(text)
 			f = k.tapped(text, f)
 		}
 		k.behind.Store(false)
 		if why := (*wire.Odd)(nil); errors.As(err, &why) {
 			quote := wire.Short(text)
-			k.c.Arrive(func() { k.m.oddly(k, quote, why) })
+			k.c.Arrive(func() { k.m.failProtocol(k, quote, why) })
 		}
 		if f == nil {
 			k.c.budget.give(weight)
@@ -386,13 +386,13 @@ func (k *child) line(in *bufio.Reader) (text []byte, weight int, err error) {
 				longLine>>20, lineTime), "a complete line")
 		case !errors.Is(err, bufio.ErrBufferFull):
 			return nil, weight, err
-		case len(all) > lineMost:
-			return all, weight, odd(fmt.Sprintf("flooded: it wrote a line of more than %d MiB", lineMost>>20), "a shorter line")
+		case len(all) > lineMax:
+			return all, weight, odd(fmt.Sprintf("flooded: it wrote a line of more than %d MiB", lineMax>>20), "a shorter line")
 		case len(all)/longLine > before && weight > 0:
 			k.out.SetReadDeadline(time.Now().Add(lineTime))
 		case len(all) > longLine && weight == 0:
 			k.behind.Store(true)
-			weight = lineMost
+			weight = lineMax
 			if !k.c.budget.take(weight) {
 				return nil, 0, io.EOF
 			}
@@ -402,8 +402,8 @@ func (k *child) line(in *bufio.Reader) (text []byte, weight int, err error) {
 	}
 }
 
-// complain reads the process's standard error, and keeps it up to the limits on line length and rate.
-func (k *child) complain(from io.Reader) {
+// readStderr reads the process's standard error, and keeps it up to the limits on line length and rate.
+func (k *child) readStderr(from io.Reader) {
 	in := bufio.NewReaderSize(from, errLine)
 	n, left, second, inside := 0, 0, time.Now(), false
 	for {
@@ -456,8 +456,8 @@ func (k *child) stderrText() string {
 	}
 	out := make([]string, len(lines))
 	for i, l := range lines {
-		if out[i] = l; len(l) > 2*quoteMost {
-			out[i] = l[:2*quoteMost] + "..."
+		if out[i] = l; len(l) > 2*quoteMax {
+			out[i] = l[:2*quoteMax] + "..."
 		}
 	}
 	return strings.Join(out, "\n")

@@ -21,7 +21,7 @@ func (c *Cluster) member(doing string, id nodes.ID) (*member, error) {
 func (c *Cluster) Kill(_ context.Context, id nodes.ID) error {
 	m, err := c.member("kill", id)
 	if err == nil && m.up {
-		m.fall(killed, nil)
+		m.goDown(killed, nil)
 	}
 	return err
 }
@@ -46,13 +46,13 @@ func (c *Cluster) Pause(_ context.Context, id nodes.ID) error {
 	m.paused = true
 	c.trace(nodes.Action{Kind: nodes.ActionPause, Node: id})
 	m.child.signal(stop)
-	for began := time.Now(); !halted(m.child.cmd.Process.Pid) && time.Since(began) < stopPatience; {
+	for began := time.Now(); !halted(m.child.cmd.Process.Pid) && time.Since(began) < stopTimeout; {
 		time.Sleep(time.Millisecond) // a process on another processor could still reply before it stops
 	}
 	return nil
 }
 
-const stopPatience = time.Second // timeout for a process to stop
+const stopTimeout = time.Second // timeout for a process to stop
 
 // Resume continues a paused node.
 func (c *Cluster) Resume(_ context.Context, id nodes.ID) error {
@@ -79,10 +79,10 @@ func (c *Cluster) Wipe(_ context.Context, id nodes.ID) error {
 	if err != nil {
 		return err
 	}
-	m.fall("wiped", nil)
+	m.goDown("wiped", nil)
 	m.own.wiped()
 	last, busy := m.last, m.busy
-	err = c.Slowly(callPatience, func(ctx context.Context) error {
+	err = c.Slowly(callTimeout, func(ctx context.Context) error {
 		if err := await(ctx, last, busy); err != nil {
 			return err
 		}

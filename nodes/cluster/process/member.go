@@ -61,10 +61,10 @@ const (
 )
 
 const (
-	earlyMost  = 1024 // lines kept for a node that boots
+	earlyMax   = 1024 // lines kept for a node that boots
 	watchEvery = time.Second
-	slowMost   = 5 // seconds without reading
-	quoteMost  = 200
+	slowMax    = 5 // seconds without reading
+	quoteMax   = 200
 )
 
 // start boots the node. Its process starts outside the loop, and then receives init.
@@ -85,13 +85,13 @@ func (m *member) start() {
 		}
 		if wipe {
 			if err := empty(m.dir); err != nil {
-				c.Arrive(func() { m.unborn(life, err) })
+				c.Arrive(func() { m.startFailed(life, err) })
 				return
 			}
 		}
 		k, err := c.spawn(m, program, mark)
 		if err != nil {
-			c.Arrive(func() { m.unborn(life, &Unrunnable{program[0], err}) })
+			c.Arrive(func() { m.startFailed(life, &Unrunnable{program[0], err}) })
 			return
 		}
 		c.Arrive(func() {
@@ -101,14 +101,14 @@ func (m *member) start() {
 				return
 			}
 			m.child = k
-			m.introduce(k)
+			m.sendInit(k)
 		})
 	}()
-	c.Post(c.Now()+bootPatience, func() { m.overdue(life) })
+	c.Post(c.Now()+bootTimeout, func() { m.overdue(life) })
 }
 
 // overdue is called when a node's reply to init is due. Time that the node lost to a busy machine does not count. A node that
-// has not had its full time after startPatience is stopped as starved.
+// has not had its full time after startTimeout is stopped as starved.
 func (m *member) overdue(life uint64) {
 	if m.life != life || !m.up || m.ready || m.paused {
 		return
@@ -117,27 +117,27 @@ func (m *member) overdue(life uint64) {
 	if m.meter != nil {
 		had = m.meter.Had()
 	}
-	now, last := m.c.Now(), m.booted+startPatience
-	switch left := bootPatience - had; {
-	case left <= bootPatience/100:
-		m.broke(fmt.Sprintf("did not answer init within %s; expected %s%s", bootPatience, m.wantInit(), m.lastWords()))
+	now, last := m.c.Now(), m.booted+startTimeout
+	switch left := bootTimeout - had; {
+	case left <= bootTimeout/100:
+		m.broke(fmt.Sprintf("did not answer init within %s; expected %s%s", bootTimeout, m.wantInit(), m.lastWords()))
 	case now < last:
 		m.c.Post(min(now+left, last), func() { m.overdue(life) })
 	default:
-		m.stop(nodes.Broken{What: starve.Reason(startPatience, had), Starved: true})
+		m.stop(nodes.Broken{What: starve.Reason(startTimeout, had), Starved: true})
 	}
 }
 
-// unborn handles a process that could not be started.
-func (m *member) unborn(life uint64, err error) {
+// startFailed handles a process that could not be started.
+func (m *member) startFailed(life uint64, err error) {
 	if m.life == life && m.up {
 		m.failed = err
 		m.broke("could not be started: " + err.Error())
 	}
 }
 
-// introduce sends init. A built-in node first receives its active faults.
-func (m *member) introduce(k *child) {
+// sendInit sends init. A built-in node first receives its active faults.
+func (m *member) sendInit(k *child) {
 	topology := m.c.spec.Topology
 	m.meter = starve.Watch(k.cmd.Process.Pid)
 	if m.c.own {
@@ -193,7 +193,7 @@ func (m *member) take(line []byte, traced *tracedMessage, delay string) {
 		traced.drop(receiverDown)
 	case m.ready:
 		m.give(line, traced, delay)
-	case len(m.early) < earlyMost:
+	case len(m.early) < earlyMax:
 		m.early = append(m.early, earlyLine{line, traced})
 	default:
 		traced.drop(inputFull)
@@ -212,11 +212,11 @@ func (m *member) give(line []byte, traced *tracedMessage, delay string) {
 	}
 }
 
-// fall kills the node's process and all its descendants. Lines that it has already written are still handled. how and why are
+// goDown kills the node's process and all its descendants. Lines that it has already written are still handled. how and why are
 // for the trace.
-func (m *member) fall(how string, why any) {
+func (m *member) goDown(how string, why any) {
 	m.traceCrash(how, why)
-	m.own.fall(m)
+	m.own.goDown(m)
 	m.meter.Stop()
 	m.up, m.ready, m.paused, m.early = false, false, false, nil
 	if m.child != nil {
@@ -232,7 +232,7 @@ func (m *member) broke(what string) { m.stop(nodes.Broken{What: what}) }
 func (m *member) stop(b nodes.Broken) {
 	b.Node, b.At = m.id, m.c.Now()
 	m.c.broken = append(m.c.broken, &b)
-	m.fall("crashed", b.What)
+	m.goDown("crashed", b.What)
 	if m.settled != nil {
 		m.settled()
 	}
@@ -289,9 +289,9 @@ func (c *Cluster) watch() {
 			m.slow, m.taken = 0, taken
 			continue
 		}
-		if m.slow++; m.slow >= slowMost {
+		if m.slow++; m.slow >= slowMax {
 			m.broke(fmt.Sprintf("stopped reading: for %d s it has read none of the %d lines waiting on standard input; "+
-				"a node must read its input promptly%s", slowMost, waiting, m.lastWords()))
+				"a node must read its input promptly%s", slowMax, waiting, m.lastWords()))
 		}
 	}
 }
@@ -299,8 +299,8 @@ func (c *Cluster) watch() {
 // odd returns the error for a protocol violation in a node's output.
 func odd(what, want string) error { return &wire.Odd{What: what, Want: want} }
 
-// hear parses one line from the node, in the reading goroutine. It returns the function that handles the line in the loop.
-func (k *child) hear(text []byte) (func(), error) {
+// parseLine parses one line from the node, in the reading goroutine. It returns the function that handles the line in the loop.
+func (k *child) parseLine(text []byte) (func(), error) {
 	c, m := k.c, k.m
 	text = bytes.TrimSpace(text)
 	if len(text) == 0 {
@@ -333,7 +333,7 @@ func (k *child) hear(text []byte) (func(), error) {
 		}, nil
 	}
 	if s := c.services[e.Dest]; s != nil {
-		return s.hear(k, e)
+		return s.parseLine(k, e)
 	}
 	msg, why := e.Said()
 	if why != nil {
@@ -341,14 +341,14 @@ func (k *child) hear(text []byte) (func(), error) {
 	}
 	switch {
 	case c.own && e.Dest == labName:
-		return k.hearOwn(msg)
+		return k.parseControl(msg)
 	case !c.own && e.Dest == greeter:
-		return k.hearGreeted(msg)
+		return k.parseHandshake(msg)
 	}
 	if len(text) > longReply {
-		if k.long += len(text); k.long > longMost {
+		if k.long += len(text); k.long > longMax {
 			return nil, odd(fmt.Sprintf("flooded: its replies of more than %d MiB add up to more than %d MiB",
-				longReply>>20, longMost>>20), "shorter replies")
+				longReply>>20, longMax>>20), "shorter replies")
 		}
 	}
 	reply, err := c.decode(msg)
@@ -365,8 +365,8 @@ func (c *Cluster) decode(msg wire.Message) (any, error) {
 	return reply, err
 }
 
-// hearGreeted parses an external program's reply to init or to the greeting.
-func (k *child) hearGreeted(msg wire.Message) (func(), error) {
+// parseHandshake parses an external program's reply to init or to the greeting.
+func (k *child) parseHandshake(msg wire.Message) (func(), error) {
 	switch {
 	case msg.InReplyTo == 2:
 		return func() {
@@ -422,7 +422,7 @@ func (m *member) replied(k *child, a answer) {
 	}
 	if why := said.Odd(asked, known, c.serviceNames()); why != nil {
 		traced.drop(badReply)
-		m.oddly(k, a.quote, why)
+		m.failProtocol(k, a.quote, why)
 		return
 	}
 	if call == nil {
@@ -442,8 +442,8 @@ func (m *member) replied(k *child, a answer) {
 		nodes.Link{From: m.id, To: nodes.Clients}, nodes.Link{From: m.id, To: call.from.ID})
 }
 
-// oddly kills a node for a protocol violation.
-func (m *member) oddly(k *child, quote string, why *wire.Odd) {
+// failProtocol kills a node for a protocol violation.
+func (m *member) failProtocol(k *child, quote string, why *wire.Odd) {
 	if m.child == k {
 		m.broke(why.Breach(quote))
 	}

@@ -15,13 +15,13 @@ import (
 const (
 	selfLatency   = 10 * time.Microsecond // of a node's message to itself
 	jitterPercent = 10                    // the maximum jitter, as a share of the one-way latency
-	jitterLeast   = 20 * time.Microsecond // added to that maximum
+	jitterMin     = 20 * time.Microsecond // added to that maximum
 )
 
 // Limits of the network's buffers. Further lines are dropped.
 const (
-	underWayMost = 64 << 20 // bytes of all lines
-	heldMost     = 1 << 16  // lines held on a clogged link
+	underWayMax = 64 << 20 // bytes of all lines
+	heldMax     = 1 << 16  // lines held on a clogged link
 )
 
 // A network carries lines. Jitter may reorder them, unless Spec.NoJitter is set. A fault affects only the lines sent while it
@@ -75,7 +75,7 @@ func (n *network) carry(from, to nodes.Member, size int, traced *tracedMessage, 
 		}
 	}
 	for range copies {
-		if n.underWay+size > underWayMost {
+		if n.underWay+size > underWayMax {
 			traced.drop("the network was full")
 			return
 		}
@@ -87,10 +87,10 @@ func (n *network) carry(from, to nodes.Member, size int, traced *tracedMessage, 
 		}
 		late := int64(latency) + least
 		if !n.c.spec.NoJitter {
-			late += below(n.draw, least*jitterPercent/100+int64(jitterLeast))
+			late += below(n.draw, least*jitterPercent/100+int64(jitterMin))
 		}
 		if i := slices.IndexFunc(harms, func(h *harm) bool { return h.Hold }); i >= 0 {
-			if h := harms[i]; len(h.held) < heldMost {
+			if h := harms[i]; len(h.held) < heldMax {
 				delay = "delayed"
 				h.held = append(h.held, func() { n.c.Post(n.c.Now()+latency+time.Duration(least), done) })
 			} else {
@@ -123,7 +123,7 @@ func (n *network) copyLate(link nodes.Link, size int, arrive func(delay string))
 	blocked := func() bool { return slices.ContainsFunc(n.harms[link], func(h *harm) bool { return h.Cut || h.Hold }) }
 	for _, h := range n.harms[link] {
 		after, copied := h.LateCopy(n.draw)
-		if !copied || blocked() || n.underWay+size > underWayMost/2 { // copies must not crowd out other lines
+		if !copied || blocked() || n.underWay+size > underWayMax/2 { // copies must not crowd out other lines
 			continue
 		}
 		n.underWay += size

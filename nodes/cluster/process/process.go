@@ -26,11 +26,11 @@ import (
 )
 
 const (
-	bootPatience  = 10 * time.Second // timeout for a node's reply to init
-	startPatience = 30 * time.Second // timeout for all nodes' replies, on an overloaded machine
-	callPatience  = 10 * time.Second // timeout for one operating system operation
-	closePatience = 10 * time.Second // timeout for killed processes and their descendants to disappear
-	endPatience   = time.Second      // timeout for built-in nodes to exit on their own
+	bootTimeout  = 10 * time.Second // timeout for a node's reply to init
+	startTimeout = 30 * time.Second // timeout for all nodes' replies, on an overloaded machine
+	callTimeout  = 10 * time.Second // timeout for one operating system operation
+	closeTimeout = 10 * time.Second // timeout for killed processes and their descendants to disappear
+	endTimeout   = time.Second      // timeout for built-in nodes to exit on their own
 )
 
 // Cannot is the error for a machine that lacks a feature needed to run nodes as processes.
@@ -132,7 +132,7 @@ func start(spec nodes.Spec, program []string, own bool, cell *Cell) (c *Cluster,
 		index: map[nodes.ID]*member{}, services: map[nodes.ID]*service{}, numbers: map[nodes.ID]uint64{}, calls: map[nodes.ID]*call{},
 		gone: make(chan struct{}),
 	}
-	c.budget.init(readMost)
+	c.budget.init(readMax)
 	c.network.init(c)
 	if c.dir, c.claim, err = newFolder(); err != nil {
 		return nil, fmt.Errorf("process: %w", err)
@@ -151,7 +151,7 @@ func start(spec nodes.Spec, program []string, own bool, cell *Cell) (c *Cluster,
 		m := &member{c: c, id: who.ID, at: who, dir: filepath.Join(c.dir, string(who.ID)), program: program}
 		c.members = append(c.members, m)
 		c.index[who.ID] = m
-		if err := errors.Join(os.Mkdir(m.dir, 0o777), cell.house(m.dir, len(c.members))); err != nil {
+		if err := errors.Join(os.Mkdir(m.dir, 0o777), cell.makePrivate(m.dir, len(c.members))); err != nil {
 			return c, fmt.Errorf("process: %w", err)
 		}
 	}
@@ -181,7 +181,7 @@ func (c *Cluster) bringUp() error {
 		}
 		m.start()
 	}
-	err := c.Slowly(startPatience+callPatience, func(ctx context.Context) error {
+	err := c.Slowly(startTimeout+callTimeout, func(ctx context.Context) error {
 		select {
 		case <-up:
 			return nil
@@ -192,7 +192,7 @@ func (c *Cluster) bringUp() error {
 	if err != nil {
 		for _, m := range c.members {
 			if m.settled != nil { // the lab was suspended for so long that overdue has not been called
-				m.stop(nodes.Broken{What: starve.Reason(startPatience, 0), Starved: true})
+				m.stop(nodes.Broken{What: starve.Reason(startTimeout, 0), Starved: true})
 			}
 		}
 	}
@@ -231,9 +231,9 @@ func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 	if err != nil {
 		panic(err)
 	}
-	if len(line) > askMost && !c.own {
+	if len(line) > maxRequestBytes && !c.own {
 		panic(fmt.Sprintf("process: a request has %d bytes, but many programs cannot read a line of more than %d",
-			len(line), askMost))
+			len(line), maxRequestBytes))
 	}
 	if m := c.index[to]; m != nil {
 		traced := c.traceSend(tracedRequest(name, n), to, body, "")
@@ -245,8 +245,8 @@ func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 // clientPrefix starts the name of a client that has the name of a node.
 const clientPrefix = "client."
 
-// askMost is the longest line that a client sends.
-const askMost = 64 << 10
+// maxRequestBytes is the longest line that a client sends.
+const maxRequestBytes = 64 << 10
 
 // answer ends a call, unless it has already ended.
 func (c *Cluster) answer(id nodes.ID, reply any, ok bool) {
@@ -274,9 +274,9 @@ func (c *Cluster) Run(until time.Duration) error {
 	}
 }
 
-// end sends SIGTERM to all nodes, and waits up to endPatience for them to exit.
+// end sends SIGTERM to all nodes, and waits up to endTimeout for them to exit.
 func (c *Cluster) end() {
-	late := time.After(endPatience)
+	late := time.After(endTimeout)
 	for _, m := range c.members {
 		if m.child != nil {
 			signalGroup(m.child.cmd.Process.Pid, end)
@@ -305,12 +305,12 @@ func (c *Cluster) Close() error {
 	}
 	close(c.gone)
 	for _, m := range c.members {
-		m.fall(killed, nil)
+		m.goDown(killed, nil)
 	}
 	c.budget.close()
 	c.booting.Wait()
 	var errs []error
-	deadline := time.Now().Add(closePatience)
+	deadline := time.Now().Add(closeTimeout)
 	for _, m := range c.members {
 		if k := m.last; k != nil {
 			k.kill() // it may have been starting when the member was killed

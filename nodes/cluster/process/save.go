@@ -12,9 +12,9 @@ import (
 
 // Limits on how much of a node's folder is kept in memory between the end of a run and SaveDisks.
 const (
-	ownMost    = 256 << 20 // bytes for a built-in node
-	theirsMost = 2 << 20   // bytes for an external program, which may have written anything
-	filesMost  = 1000
+	maxOwnBytes     = 256 << 20 // bytes for a built-in node
+	maxForeignBytes = 2 << 20   // bytes for an external program, which may have written anything
+	filesMax        = 1000
 )
 
 // A stored is a file, with its name relative to the node's folder and its content.
@@ -38,9 +38,9 @@ func (c *Cluster) keepDisks() {
 }
 
 func keep(dir string, own bool) (all []stored, err error) {
-	most := int64(theirsMost)
+	most := int64(maxForeignBytes)
 	if own {
-		most = ownMost
+		most = maxOwnBytes
 	}
 	left := most
 	err = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
@@ -57,8 +57,8 @@ func keep(dir string, own bool) (all []stored, err error) {
 		if err != nil {
 			return err
 		}
-		if left -= info.Size(); left < 0 || len(all) == filesMost {
-			return fmt.Errorf("the folder exceeds the limit of %d MiB or %d files", most>>20, filesMost)
+		if left -= info.Size(); left < 0 || len(all) == filesMax {
+			return fmt.Errorf("the folder exceeds the limit of %d MiB or %d files", most>>20, filesMax)
 		}
 		text, err := os.ReadFile(path)
 		if err == nil {

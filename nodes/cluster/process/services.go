@@ -42,8 +42,8 @@ func (c *Cluster) serviceNames() (names []string) {
 	return names
 }
 
-// hear parses a line from a node to the service. An unknown request is rejected with the protocol's error.
-func (s *service) hear(k *child, e wire.Envelope) (func(), error) {
+// parseLine parses a line from a node to the service. An unknown request is rejected with the protocol's error.
+func (s *service) parseLine(k *child, e wire.Envelope) (func(), error) {
 	msg, err := e.Message()
 	if err != nil {
 		return nil, odd(fmt.Sprintf("sent an invalid request to %s", s.id), `a body with a "type" and an integer "msg_id"`)

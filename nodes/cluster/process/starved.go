@@ -11,9 +11,9 @@ import (
 // A runnable node that waits for a busy processor is late through no fault of its own. Linux counts that time for each
 // thread. On other systems, only the lab's own lateness reveals a busy machine.
 
-// starvedMost sets the threshold for an overloaded machine: a node waited for a processor for more than 1/starvedMost of a
+// starvedMax sets the threshold for an overloaded machine: a node waited for a processor for more than 1/starvedMax of a
 // second. The stall is recorded at the end of that second, and is as long as the wait.
-const starvedMost = 5 // 20%
+const starvedMax = 5 // 20%
 
 // A wait is the total time that a process's threads had waited for a processor at the last measurement.
 type wait struct {
@@ -57,7 +57,7 @@ func (c *Cluster) waits(pids []int, sums []time.Duration) {
 		}
 		m.waited = wait{pids[i], sums[i]}
 		lost := min(sums[i]-before.sum, now-from)
-		m.starved = lost*starvedMost > now-from
+		m.starved = lost*starvedMax > now-from
 		if m.starved {
 			longest = max(longest, lost)
 		}

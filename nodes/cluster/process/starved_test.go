@@ -57,8 +57,8 @@ func TestUnreadLinesCountAgainstANodeOnlyWhileTheLoopIsOnTime(t *testing.T) {
 
 func TestANodeThatMissedInitOnABusyMachineIsStarved(t *testing.T) {
 	c := &Cluster{Loop: live.New()}
-	// The node was started startPatience ago, and the machine has only now run its process.
-	m := &member{c: c, id: "n0", up: true, booted: -startPatience, meter: starve.Watch(0)}
+	// The node was started startTimeout ago, and the machine has only now run its process.
+	m := &member{c: c, id: "n0", up: true, booted: -startTimeout, meter: starve.Watch(0)}
 	m.overdue(0)
 	if len(c.broken) != 1 || !c.broken[0].Starved || m.up {
 		t.Errorf("broken: %v; up: %t", c.broken, m.up)

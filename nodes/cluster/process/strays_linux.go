@@ -32,8 +32,8 @@ func newRun() string {
 // inherit makes this process the parent of its orphaned descendants.
 func inherit() { unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) }
 
-// narrow shrinks a pipe's buffer, so that a process that stops reading is noticed soon.
-func narrow(pipe *os.File) {
+// shrinkPipe shrinks a pipe's buffer, so that a process that stops reading is noticed soon.
+func shrinkPipe(pipe *os.File) {
 	if raw, err := pipe.SyscallConn(); err == nil {
 		raw.Control(func(fd uintptr) { unix.FcntlInt(fd, unix.F_SETPIPE_SZ, os.Getpagesize()) })
 	}
@@ -96,7 +96,7 @@ func orphans() (pids []int) {
 		p, ok := look(pid)
 		switch {
 		case !ok || p.parent != self || p.group == mine:
-		case p.state != 'Z' && markOf(pid) == "" && !veiled(pid):
+		case p.state != 'Z' && markOf(pid) == "" && !environUnreadable(pid):
 			pids = append(pids, pid)
 		case p.state == 'Z' && p.group != pid:
 			syscall.Wait4(pid, nil, syscall.WNOHANG, nil)
@@ -121,9 +121,9 @@ func markOf(pid int) string {
 	return ""
 }
 
-// veiled reports whether this process may not read the environment of pid, as for another user's process in a container. Such
+// environUnreadable reports whether this process may not read the environment of pid, as for another user's process in a container. Such
 // a process is killed by its cell.
-func veiled(pid int) bool {
+func environUnreadable(pid int) bool {
 	_, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
 	return errors.Is(err, fs.ErrPermission)
 }

@@ -13,7 +13,7 @@ const markName = "LAB_RUN"
 
 func newRun() string { return fmt.Sprintf("%d", os.Getpid()) }
 
-func narrow(*os.File)                  {}
+func shrinkPipe(*os.File)              {}
 func inherit()                         {}
 func sweep(string)                     {}
 func sweepAbandoned() []string         { return nil }

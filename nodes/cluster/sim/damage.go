@@ -30,7 +30,7 @@ func (c *Cluster) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal f
 			return nil, fmt.Errorf("sim: damage the disk of %s: the node is running; kill it first", id)
 		}
 		disk.settle()
-		return mended, disk.spoil(d)
+		return noHeal, disk.corruptStored(d)
 	case d.Form == nodes.Full || d.Form == nodes.FailedFsync:
 		disk.failing = append(disk.failing, d.Form)
 	case d.Form == nodes.SlowFsync && d.Delay > 0:
@@ -52,8 +52,8 @@ func (c *Cluster) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal f
 	}, nil
 }
 
-// mended is the heal function for damage that cannot be undone.
-func mended(context.Context) error { return nil }
+// noHeal is the heal function for damage that cannot be undone.
+func noHeal(context.Context) error { return nil }
 
 // Wipe kills a node and erases its disk. The node boots as nodes.Replaced until it has synced something.
 func (c *Cluster) Wipe(_ context.Context, id nodes.ID) error {
@@ -120,8 +120,8 @@ func (v version) cut(n int) version {
 	return version{snapshot: v.snapshot, first: v.first, records: slices.Clip(v.records[:n-1]), damaged: true}
 }
 
-// spoil corrupts the stored data.
-func (d *disk) spoil(how nodes.Damage) error {
+// corruptStored corrupts the stored data.
+func (d *disk) corruptStored(how nodes.Damage) error {
 	draw := rand.New(nodes.Generator(how.Seed, "damage to "+string(d.m.id)))
 	var able, grown []*log
 	for _, l := range d.logs {

@@ -173,7 +173,7 @@ func (l *log) Append(rec []byte) uint64 {
 		return l.written.end()
 	}
 	l.d.m.limit()
-	l.soil()
+	l.markDirty()
 	l.written.records = append(l.written.records, rec)
 	at := l.written.end() - 1
 	if l.d.m.c.tracer != nil {
@@ -193,7 +193,7 @@ func (l *log) Snapshot(upTo uint64, data []byte) {
 		panic(fmt.Sprintf("cannot snapshot log %s up to record %d: an earlier snapshot already covers record %d",
 			l.name, upTo, w.first-1))
 	}
-	l.soil()
+	l.markDirty()
 	end := w.end()
 	gone := min(upTo+1-w.first, uint64(len(w.records)))
 	rest := w.records[gone:]
@@ -215,7 +215,7 @@ func (l *log) Read() (snapshot []byte, first uint64, records [][]byte, err error
 	return w.snapshot, w.first, slices.Clip(w.records), err
 }
 
-func (l *log) soil() {
+func (l *log) markDirty() {
 	l.after = l.d.syncs
 	if !l.dirty {
 		l.dirty = true

@@ -14,7 +14,7 @@ import (
 const (
 	selfLatency   = 10 * time.Microsecond // of a node's message to itself
 	jitterPercent = 10                    // the maximum jitter, as a share of the one-way latency
-	jitterLeast   = 20 * time.Microsecond // added to that maximum
+	jitterMin     = 20 * time.Microsecond // added to that maximum
 )
 
 // A network carries messages between places. A place is a region and a zone. Jitter may reorder messages. A fault affects
@@ -36,11 +36,11 @@ type way struct{ least, jitter int64 }
 
 type harm struct {
 	nodes.Quality
-	held []entrusted // the messages that a clog holds, in the order of sending
+	held []heldMessage // the messages that a clog holds, in the order of sending
 }
 
-// entrusted is a message that waits for a link to be healed.
-type entrusted struct {
+// heldMessage is a message that waits for a link to be healed.
+type heldMessage struct {
 	way way
 	e   event
 }
@@ -72,7 +72,7 @@ func (n *network) place(m nodes.Member) int32 {
 	for i, a := range n.places {
 		for _, b := range n.places {
 			least := int64(n.topology.RoundTrip(a, b)) / 2
-			w := way{least, least*jitterPercent/100 + int64(jitterLeast)}
+			w := way{least, least*jitterPercent/100 + int64(jitterMin)}
 			if n.noJitter {
 				w.jitter = 0
 			}
@@ -191,7 +191,7 @@ func (c *Cluster) carry(w way, harms []*harm, e event) {
 		}
 		if i := slices.IndexFunc(harms, func(h *harm) bool { return h.Hold }); i >= 0 {
 			if h := harms[i]; len(h.held) < heldMax {
-				h.held = append(h.held, entrusted{w, e})
+				h.held = append(h.held, heldMessage{w, e})
 			} else {
 				c.traceDrop(e.sent, "the clogged link was full")
 			}

@@ -29,9 +29,9 @@ const (
 const InitTimer = "boot"
 
 const (
-	earlyMost  = 1024     // lines kept for a program that boots
-	lineMost   = 16 << 20 // bytes of one line that it writes
-	lastMost   = 8        // lines of standard error that a verdict shows
+	earlyMax   = 1024     // lines kept for a program that boots
+	lineMax    = 16 << 20 // bytes of one line that it writes
+	lastMax    = 8        // lines of standard error that a verdict shows
 	floodLines = 50_000   // per second of its time, as in package process
 	floodBytes = 48 << 20
 
@@ -157,7 +157,7 @@ func (t *Talker) Receive(m nodes.Message) []byte {
 	if t.Ready {
 		return t.deliver(text.Text)
 	}
-	if len(t.early) < earlyMost {
+	if len(t.early) < earlyMax {
 		t.early = append(t.early, text.Text)
 	}
 	return nil
@@ -175,13 +175,13 @@ func (t *Talker) Write(text []byte, now time.Duration) error {
 		if err := t.floods(line, now); err != nil {
 			return err
 		}
-		if err := t.hear(line); err != nil {
+		if err := t.handleLine(line); err != nil {
 			return err
 		}
 		t.out = rest
 	}
-	if len(t.out) > lineMost {
-		return fmt.Errorf("flooded: it wrote a line of more than %d MiB", lineMost>>20)
+	if len(t.out) > lineMax {
+		return fmt.Errorf("flooded: it wrote a line of more than %d MiB", lineMax>>20)
 	}
 	t.out = append([]byte(nil), t.out...)
 	return nil
@@ -201,8 +201,8 @@ func (t *Talker) floods(line []byte, now time.Duration) error {
 	}, line)
 }
 
-// hear acts on a line that the program wrote, and says what is wrong with it.
-func (t *Talker) hear(text []byte) error {
+// handleLine acts on a line that the program wrote, and says what is wrong with it.
+func (t *Talker) handleLine(text []byte) error {
 	text = bytes.TrimSpace(text)
 	if len(text) == 0 {
 		return nil
@@ -295,7 +295,7 @@ func (t *Talker) greeted(m wire.Message, text []byte) error {
 // Remember keeps a line of standard error for verdicts. It returns the part that it keeps, which may be empty.
 func (t *Talker) Remember(line []byte) []byte {
 	if line = bytes.TrimSpace(line[:min(len(line), MaxLogLine)]); len(line) > 0 {
-		if t.last = append(t.last, string(line)); len(t.last) > lastMost {
+		if t.last = append(t.last, string(line)); len(t.last) > lastMax {
 			t.last = t.last[1:]
 		}
 	}

@@ -30,6 +30,6 @@ func Enter(string, []string) error {
 	return err
 }
 
-func (c *Cell) house(string, int) error { return nil }
-func (c *Cell) confine(*exec.Cmd) error { return nil }
-func (c *Cell) clear(string)            {}
+func (c *Cell) makePrivate(string, int) error { return nil }
+func (c *Cell) confine(*exec.Cmd) error       { return nil }
+func (c *Cell) clear(string)                  {}

@@ -27,21 +27,21 @@ func Released(t *testing.T, lab string) (runs []string) {
 // Heirs returns s with nodes that load their disks from the saved run when they start, and then boot as after a restart.
 func Heirs(s nodes.System, run string) nodes.System {
 	begin := s.New
-	s.New = func(bug string) nodes.Node { return heir{begin(bug), run} }
+	s.New = func(bug string) nodes.Node { return restoredNode{begin(bug), run} }
 	return s
 }
 
-type heir struct {
+type restoredNode struct {
 	nodes.Node
 	run string
 }
 
-// inherited is an Env that reports every boot as a restart.
-type inherited struct{ nodes.Env }
+// restartEnv is an Env that reports every boot as a restart.
+type restartEnv struct{ nodes.Env }
 
-func (inherited) Boot() nodes.Boot { return nodes.Restart }
+func (restartEnv) Boot() nodes.Boot { return nodes.Restart }
 
-func (h heir) Start(env nodes.Env) {
+func (h restoredNode) Start(env nodes.Env) {
 	logs, _ := sim.ReadDisk(filepath.Join(h.run, "nodes", string(env.ID()), "disk")) // a service has none
 	for _, l := range logs {
 		to := env.Disk().Log(l.Name)
@@ -56,5 +56,5 @@ func (h heir) Start(env nodes.Env) {
 		}
 	}
 	env.Disk().Sync()
-	h.Node.Start(inherited{env})
+	h.Node.Start(restartEnv{env})
 }

@@ -29,8 +29,8 @@ type own struct {
 // again, so that it does not matter whether it had synced.
 const settled = 2 * time.Second
 
-// fall notes that the node is about to die.
-func (o *own) fall(m *member) {
+// goDown notes that the node is about to die.
+func (o *own) goDown(m *member) {
 	if m.ready && m.c.Now()-m.booted > settled {
 		o.gone = false
 	}
@@ -68,8 +68,8 @@ func StartOwn(spec nodes.Spec) (*Own, error) {
 	return o, nil
 }
 
-// hearOwn parses a built-in node's control message to the lab.
-func (k *child) hearOwn(msg wire.Message) (func(), error) {
+// parseControl parses a built-in node's control message to the lab.
+func (k *child) parseControl(msg wire.Message) (func(), error) {
 	c, m := k.c, k.m
 	word, err := host.Protocol().Decode(msg.Body)
 	if err != nil {
@@ -116,7 +116,7 @@ func (m *member) stoppedByItsDisk(k *child) bool {
 	if k.code != stopped || !m.own.disk.FailSync && !m.own.disk.Full && !m.own.disk.IOError {
 		return false
 	}
-	m.fall("stopped by its disk", nil)
+	m.goDown("stopped by its disk", nil)
 	m.own.tears++
 	seed, busy := tearSeed(m.c.spec.Seed, m.id, m.own.tears), make(chan struct{})
 	m.busy = busy
@@ -164,11 +164,11 @@ func (o *Own) PowerLoss(_ context.Context, ids []nodes.ID) error {
 		if m.last != nil {
 			m.last.mute = true
 		}
-		m.fall(powerLoss, nil)
+		m.goDown(powerLoss, nil)
 		m.own.tears++
 		victims = append(victims, victim{m, m.last, m.busy, tearSeed(o.spec.Seed, m.id, m.own.tears)})
 	}
-	return o.Slowly(callPatience, func(ctx context.Context) error {
+	return o.Slowly(callTimeout, func(ctx context.Context) error {
 		var errs []error
 		for _, v := range victims {
 			err := await(ctx, v.last, v.busy)
@@ -209,7 +209,7 @@ func (o *Own) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal func(
 			return nil, fmt.Errorf("process: damage the disk of %s: the node is running; kill it first", id)
 		}
 		last, busy := m.last, m.busy
-		err := o.Slowly(callPatience, func(ctx context.Context) error {
+		err := o.Slowly(callTimeout, func(ctx context.Context) error {
 			if err := await(ctx, last, busy); err != nil {
 				return err
 			}

@@ -18,8 +18,8 @@ func why(r mutant.Result) string {
 	return strings.TrimSpace(strings.Join(r.Failed, ", ") + " " + r.Reason)
 }
 
-// tell prints and returns the score of a subject. It lists each survivor, and lists separately those that changed no history.
-func (m *measure) tell(s subject, from sample, tried []*trialled) score {
+// report prints and returns the score of a subject. It lists each survivor, and lists separately those that changed no history.
+func (m *measure) report(s subject, from sample, tried []*mutantResult) score {
 	m.progress("")
 	out := score{lab: s.lab}
 	var changed, same, wrong []string
@@ -79,13 +79,13 @@ func (m *measure) tell(s subject, from sample, tried []*trialled) score {
 		guarantees, checks, broken, limits)
 	fmt.Fprintf(m.out, "caught by the first seed %d, within three seeds %d\n", first, third)
 	fmt.Fprintf(m.out, "no run reached %d of %d mutation sites in %s, %.0f %%\n",
-		len(from.unheard), from.places, strings.Join(s.folders, ", "), 100*float64(len(from.unheard))/float64(from.places))
+		len(from.unreached), from.places, strings.Join(s.folders, ", "), 100*float64(len(from.unreached))/float64(from.places))
 	m.lines("wrongly marked as harmless", wrong)
 	m.lines("survived", changed)
 	m.lines("survived without changing any recorded history", same)
 	if m.list {
 		var lines []string
-		for _, p := range from.unheard {
+		for _, p := range from.unreached {
 			line := fmt.Sprintf("%s:%d %s", p.file.name, p.line, p.name)
 			if len(lines) == 0 || lines[len(lines)-1] != line {
 				lines = append(lines, line)

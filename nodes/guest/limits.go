@@ -26,8 +26,8 @@ func (n *node) spend() {
 	}
 }
 
-// afford ends the process if the run has used up its time or its steps.
-func (n *node) afford() {
+// enforceLimits ends the process if the run has used up its time or its steps.
+func (n *node) enforceLimits() {
 	a := n.w.allowance
 	switch {
 	case a.Context != nil && a.Context.Err() != nil:

@@ -16,12 +16,12 @@ import (
 // machine's tools, the folders lent to them, and a folder of their own. Each node runs as a separate user, and all processes
 // of that user end with the node. With a nil Cell, programs run with the lab's own privileges.
 type Cell struct {
-	first int      // the first of usersMost otherwise unused user ids
+	first int      // the first of usersMax otherwise unused user ids
 	lent  []string // folders that all programs in the cell may read
 }
 
-// usersMost is the number of users in a cell. The first runs builds, and the others run nodes.
-const usersMost = 128
+// usersMax is the number of users in a cell. The first runs builds, and the others run nodes.
+const usersMax = 128
 
 // StartIn is like Start, but runs the nodes in a cell.
 func StartIn(spec nodes.Spec, cell *Cell) (*Cluster, error) {
@@ -43,28 +43,28 @@ func (c *Cell) env(folder string) []string {
 	return []string{"PATH=" + os.Getenv("PATH"), "HOME=" + folder, "TMPDIR=" + folder, "LANG=C.UTF-8"}
 }
 
-// saidMost is how many bytes of a command's output are kept, half from its start and half from its end.
-const saidMost = 16 << 10
+// maxOutput is how many bytes of a command's output are kept, half from its start and half from its end.
+const maxOutput = 16 << 10
 
-// A mouthful keeps the start and the end of a text.
-type mouthful struct{ first, last []byte }
+// A headAndTail keeps the start and the end of a text.
+type headAndTail struct{ first, last []byte }
 
-func (m *mouthful) Write(text []byte) (int, error) {
+func (m *headAndTail) Write(text []byte) (int, error) {
 	n := len(text)
-	k := min(saidMost/2-len(m.first), n)
+	k := min(maxOutput/2-len(m.first), n)
 	m.first = append(m.first, text[:k]...)
-	if m.last = append(m.last, text[k:]...); len(m.last) > saidMost {
-		m.last = append(m.last[:0], m.last[len(m.last)-saidMost/2:]...)
+	if m.last = append(m.last, text[k:]...); len(m.last) > maxOutput {
+		m.last = append(m.last[:0], m.last[len(m.last)-maxOutput/2:]...)
 	}
 	return n, nil
 }
 
-func (m *mouthful) String() string {
+func (m *headAndTail) String() string {
 	last := m.last
-	if len(last) > saidMost/2 {
-		last = last[len(last)-saidMost/2:]
+	if len(last) > maxOutput/2 {
+		last = last[len(last)-maxOutput/2:]
 	}
-	if len(last) < len(m.last) || len(m.last) == saidMost/2 {
+	if len(last) < len(m.last) || len(m.last) == maxOutput/2 {
 		return string(m.first) + "\n...\n" + string(last)
 	}
 	return string(bytes.Join([][]byte{m.first, last}, nil))
@@ -83,12 +83,12 @@ func (c *Cell) Run(ctx context.Context, folder string, command, env []string) (s
 			return "", err
 		}
 	}
-	out := &mouthful{}
+	out := &headAndTail{}
 	cmd.Stdout, cmd.Stderr = out, out
 	cmd.Cancel = func() error { signalGroup(cmd.Process.Pid, kill); return nil }
 	cmd.WaitDelay = time.Second
 	if err := cmd.Start(); err != nil {
-		return "", &Unrunnable{command[0], unstarted(cause(err))}
+		return "", &Unrunnable{command[0], explainStartError(cause(err))}
 	}
 	err = cmd.Wait()
 	signalGroup(cmd.Process.Pid, kill)

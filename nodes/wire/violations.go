@@ -23,14 +23,14 @@ func (o *Odd) Breach(short string) string {
 	return fmt.Sprintf("broke the protocol: it %s; it wrote %q; expected: %s", o.What, short, o.Want)
 }
 
-// shortMost is the maximum number of bytes that a verdict quotes from a line.
-const shortMost = 200
+// shortMax is the maximum number of bytes that a verdict quotes from a line.
+const shortMax = 200
 
 // Short returns a line, truncated for quoting in a verdict.
 func Short(line []byte) string {
 	line = bytes.TrimSpace(line)
-	if len(line) > shortMost {
-		return fmt.Sprintf("%s... (%d bytes)", line[:shortMost], len(line))
+	if len(line) > shortMax {
+		return fmt.Sprintf("%s... (%d bytes)", line[:shortMax], len(line))
 	}
 	return string(line)
 }

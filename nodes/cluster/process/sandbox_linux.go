@@ -62,11 +62,11 @@ func NewCell(hidden ...string) (*Cell, error) {
 				path, path)}
 		}
 	}
-	c := &Cell{first: highUsers + os.Getpid()%(1<<21)*usersMost}
-	if !known(c.first + usersMost) {
-		c.first = lowUsers + os.Getpid()%256*usersMost
+	c := &Cell{first: highUsers + os.Getpid()%(1<<21)*usersMax}
+	if !known(c.first + usersMax) {
+		c.first = lowUsers + os.Getpid()%256*usersMax
 	}
-	if !known(c.first + usersMost) {
+	if !known(c.first + usersMax) {
 		return nil, &Cannot{"this container has too few user ids to run each untrusted program as a separate user"}
 	}
 	return c, nil
@@ -158,15 +158,15 @@ func (c *Cell) Share(from, to string) error {
 	})
 }
 
-// house makes a folder private to the nth node.
-func (c *Cell) house(folder string, n int) error {
+// makePrivate makes a folder private to the nth node.
+func (c *Cell) makePrivate(folder string, n int) error {
 	if c == nil {
 		return nil
 	}
 	if err := os.Chmod(filepath.Dir(folder), 0o711); err != nil { // the node can traverse the parent, but not list it
 		return err
 	}
-	return c.give(folder, c.first+1+n%(usersMost-1), 0o700)
+	return c.give(folder, c.first+1+n%(usersMax-1), 0o700)
 }
 
 func (c *Cell) give(folder string, user int, mode fs.FileMode) error {
@@ -188,8 +188,8 @@ func owner(folder string) int {
 	return int(s.Uid)
 }
 
-// A sentence holds the parameters of Enter.
-type sentence struct {
+// A confinement holds the parameters of Enter.
+type confinement struct {
 	User  int      `json:"user"`
 	Group int      `json:"group"`
 	Reads []string `json:"reads"`
@@ -204,14 +204,14 @@ func (c *Cell) confine(cmd *exec.Cmd) error {
 		return &Unrunnable{cmd.Path, cmd.Err}
 	}
 	user := owner(cmd.Dir)
-	if user < c.first || user >= c.first+usersMost {
+	if user < c.first || user >= c.first+usersMax {
 		return fmt.Errorf("process: the folder %s is not in the sandbox", cmd.Dir)
 	}
 	self, err := executable()
 	if err != nil {
 		return err
 	}
-	text, err := json.Marshal(sentence{user, c.first, c.lent})
+	text, err := json.Marshal(confinement{user, c.first, c.lent})
 	if err != nil {
 		return err
 	}
@@ -226,7 +226,7 @@ func (c *Cell) clear(folder string) {
 		return
 	}
 	user := owner(folder)
-	if user < c.first || user >= c.first+usersMost {
+	if user < c.first || user >= c.first+usersMax {
 		return
 	}
 	done := make(chan struct{})
@@ -281,7 +281,7 @@ const nodeProcesses = 256
 // Enter moves this process into a cell, with the parameters that confine encoded in told, and then executes command. It
 // returns only on failure.
 func Enter(told string, command []string) error {
-	var s sentence
+	var s confinement
 	if err := json.Unmarshal([]byte(told), &s); err != nil {
 		return err
 	}
@@ -335,5 +335,5 @@ func Enter(told string, command []string) error {
 	if err := unix.Prctl(unix.PR_SET_SECCOMP, unix.SECCOMP_MODE_FILTER, uintptr(unsafe.Pointer(&unix.SockFprog{Len: uint16(len(code)), Filter: &code[0]})), 0, 0); err != nil {
 		return fmt.Errorf("block network access: %w", err)
 	}
-	return unstarted(cause(syscall.Exec(command[0], command, os.Environ())))
+	return explainStartError(cause(syscall.Exec(command[0], command, os.Environ())))
 }
