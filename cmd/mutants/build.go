@@ -154,8 +154,8 @@ func try(ctx context.Context, program string, processors int, t mutant.Trial) ([
 	return results, nil
 }
 
-// crashResult returns the result for a child process that crashed. The Go runtime ends a process at once on stack overflow or when
-// memory runs out, so no lab can judge those cases.
+// crashResult returns the result for a child process that crashed. The Go runtime ends a process at once on stack
+// overflow or when memory runs out, so no lab can judge those cases.
 func crashResult(exit *exec.ExitError, said string) mutant.Result {
 	what := exit.Error()
 	for line := range strings.Lines(said) {

@@ -361,8 +361,9 @@ func mentionsBug(n ast.Node) (yes bool) {
 	return yes
 }
 
-// holdsInvariants reports whether a file holds a node's own invariant checks, such as invariants.go or invariants_topic.go. Neither
-// those files nor calls into them are mutated: a wrong check breaks the node at once, and a missing check is harmless.
+// holdsInvariants reports whether a file holds a node's own invariant checks, such as invariants.go or
+// invariants_topic.go. Neither those files nor calls into them are mutated: a wrong check breaks the node at once, and
+// a missing check is harmless.
 func holdsInvariants(file string) bool {
 	is, _ := path.Match("invariants*.go", path.Base(file))
 	return is

@@ -18,7 +18,8 @@ func why(r mutant.Result) string {
 	return strings.TrimSpace(strings.Join(r.Failed, ", ") + " " + r.Reason)
 }
 
-// report prints and returns the score of a subject. It lists each survivor, and lists separately those that changed no history.
+// report prints and returns the score of a subject. It lists each survivor, and lists separately those that changed no
+// history.
 func (m *measure) report(s subject, from sample, tried []*mutantResult) score {
 	m.progress("")
 	out := score{lab: s.lab}

@@ -96,8 +96,8 @@ func (d database) lab() labs.Lab {
 // recoverWithin is how long a server may need to come back: it reads its log, and the machine may be busy.
 const recoverWithin = 40 * time.Second
 
-// failureAsUnknown turns a failure of c into unknown. No database guarantees a recovery time, and a busy machine cannot be told apart
-// from a bug.
+// failureAsUnknown turns a failure of c into unknown. No database guarantees a recovery time, and a busy machine cannot
+// be told apart from a bug.
 func failureAsUnknown(c checker.Checker) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		r := c.Check(h)

@@ -144,7 +144,8 @@ type Run struct {
 
 type runKey struct{}
 
-// noRandomness is an empty source of randomness, which functions cannot access. Without it, wazero creates one for each instance.
+// noRandomness is an empty source of randomness, which functions cannot access. Without it, wazero creates one for each
+// instance.
 type noRandomness struct{}
 
 func (noRandomness) Read([]byte) (int, error) { return 0, io.EOF }
@@ -223,7 +224,8 @@ func (r *Run) in(m *Module, call func(context.Context, api.Module) error) error 
 	ctx = experimental.WithMemoryAllocator(ctx, experimental.MemoryAllocatorFunc(func(_, _ uint64) experimental.LinearMemory {
 		return &linear{of: r.Memory, run: r, most: uint64(m.host.Pages) * pageSize}
 	}))
-	i, err := m.in.InstantiateModule(ctx, m.code, wazero.NewModuleConfig().WithName("").WithStartFunctions().WithRandSource(noRandomness{}))
+	i, err := m.in.InstantiateModule(ctx, m.code,
+		wazero.NewModuleConfig().WithName("").WithStartFunctions().WithRandSource(noRandomness{}))
 	if err != nil {
 		return ErrTrap
 	}

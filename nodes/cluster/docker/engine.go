@@ -70,7 +70,11 @@ func connect(ctx context.Context) (*engine, error) {
 	case v.Os != "linux":
 		return nil, &Cannot{"the Docker engine runs " + v.Os + " containers", "switch it to Linux containers"}
 	case older(v.APIVersion, apiMin):
-		return nil, &Cannot{fmt.Sprintf("the Docker engine %s is too old (its API is %s, and at least %s is needed)", v.Version, v.APIVersion, apiMin), "install engine 20.10 or later"}
+		return nil, &Cannot{
+			fmt.Sprintf("the Docker engine %s is too old (its API is %s, and at least %s is needed)",
+				v.Version, v.APIVersion, apiMin),
+			"install engine 20.10 or later",
+		}
 	}
 	if host := e.api.DaemonHost(); strings.HasPrefix(host, "tcp://") {
 		name, _, _ := net.SplitHostPort(strings.TrimPrefix(host, "tcp://"))

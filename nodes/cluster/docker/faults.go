@@ -134,8 +134,8 @@ func (c *Cluster) settle(m *member) error {
 
 const settleEvery = 20 * time.Millisecond
 
-// prepareBoot returns the part of a node's boot that runs outside the event loop, using the node's current settings. On success, that
-// function stores the connection to the node in *line.
+// prepareBoot returns the part of a node's boot that runs outside the event loop, using the node's current settings. On
+// success, that function stores the connection to the node in *line.
 func (c *Cluster) prepareBoot(m *member, line **line) func(context.Context) error {
 	boot, ctl, image, busy, ending := m.boot, m.wanted(), m.image, m.busy, m.ending
 	return func(ctx context.Context) (err error) {

@@ -19,7 +19,8 @@ func owner() string {
 	return strings.Join([]string{name, space(), strconv.Itoa(os.Getpid()), began(os.Getpid())}, "/")
 }
 
-// ownerAlive reports whether the process in an owner label may be alive. known is false if the process is not visible from here.
+// ownerAlive reports whether the process in an owner label may be alive. known is false if the process is not visible
+// from here.
 func ownerAlive(label string) (alive, known bool) {
 	part := strings.Split(label, "/")
 	mine := strings.Split(owner(), "/")

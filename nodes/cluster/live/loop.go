@@ -169,8 +169,8 @@ func (l *Loop) late(due, now time.Duration) {
 // does not count, because the loop still handles replies then.
 func (l *Loop) Stalls() [][2]time.Duration { return l.stalls }
 
-// reorderWindow is how long reports from nodes are held back, so that they can be delivered in the order in which they happened. A
-// node's report can arrive after another node's report that depends on it.
+// reorderWindow is how long reports from nodes are held back, so that they can be delivered in the order in which they
+// happened. A node's report can arrive after another node's report that depends on it.
 const reorderWindow = 100 * time.Millisecond
 
 // Tell schedules f for a node's report with the timestamp unix, in nanoseconds, and passes it the cluster time. Calls are in

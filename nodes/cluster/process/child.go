@@ -142,8 +142,8 @@ func cause(err error) error {
 	return err
 }
 
-// explainStartError explains why an existing executable file did not start. For a script, the system's error refers to the #! line
-// without saying so.
+// explainStartError explains why an existing executable file did not start. For a script, the system's error refers to
+// the #! line without saying so.
 func explainStartError(err error) error {
 	switch {
 	case errors.Is(err, syscall.ENOEXEC):

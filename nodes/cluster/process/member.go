@@ -212,8 +212,8 @@ func (m *member) give(line []byte, traced *tracedMessage, delay string) {
 	}
 }
 
-// goDown kills the node's process and all its descendants. Lines that it has already written are still handled. how and why are
-// for the trace.
+// goDown kills the node's process and all its descendants. Lines that it has already written are still handled. how and
+// why are for the trace.
 func (m *member) goDown(how string, why any) {
 	m.traceCrash(how, why)
 	m.own.goDown(m)
@@ -299,7 +299,8 @@ func (c *Cluster) watch() {
 // odd returns the error for a protocol violation in a node's output.
 func odd(what, want string) error { return &wire.Odd{What: what, Want: want} }
 
-// parseLine parses one line from the node, in the reading goroutine. It returns the function that handles the line in the loop.
+// parseLine parses one line from the node, in the reading goroutine. It returns the function that handles the line in
+// the loop.
 func (k *child) parseLine(text []byte) (func(), error) {
 	c, m := k.c, k.m
 	text = bytes.TrimSpace(text)

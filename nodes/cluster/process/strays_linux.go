@@ -121,8 +121,8 @@ func markOf(pid int) string {
 	return ""
 }
 
-// environUnreadable reports whether this process may not read the environment of pid, as for another user's process in a container. Such
-// a process is killed by its cell.
+// environUnreadable reports whether this process may not read the environment of pid, as for another user's process in
+// a container. Such a process is killed by its cell.
 func environUnreadable(pid int) bool {
 	_, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
 	return errors.Is(err, fs.ErrPermission)
