@@ -17,6 +17,7 @@ require (
 	github.com/florianl/go-nfqueue/v2 v2.0.2 // delays packets one by one where the kernel has no netem
 	github.com/fxamacker/cbor/v2 v2.9.6 // snapshots of the store: compact, and the same value gives the same bytes
 	github.com/go-jose/go-jose/v4 v4.1.9 // identity's tokens: signed JSON, with keys of Ed25519
+	github.com/gomodule/redigo v1.9.3 // the Redis adapter's client: it never retries, and compiles much faster than go-redis
 	github.com/google/nftables v0.3.0 // cuts and loses packets in a node's network namespace
 	github.com/hanwen/go-fuse/v2 v2.12.1 // nodes/powerfs, a disk that can lose power under any program
 	github.com/hashicorp/golang-lru/v2 v2.0.7 // the baseline cache in cdn's figures
@@ -33,7 +34,6 @@ require (
 	github.com/opencontainers/image-spec v1.1.1 // names the platform of a pull or a build
 	github.com/parquet-go/parquet-go v0.32.1 // the files in which the lakehouse keeps rows
 	github.com/rabbitmq/amqp091-go v1.17.0 // the RabbitMQ adapter's client
-	github.com/redis/go-redis/v9 v9.24.0 // the Redis adapter's client, with retries off
 	github.com/russellhaering/goxmldsig v1.6.1 // signatures in XML, with a clock that can be set
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.1 // tests validate the generated schemas of protocols
 	github.com/sirupsen/logrus v1.10.1 // the logger of compose-go, which is silenced while a compose file is read
@@ -137,7 +137,6 @@ require (
 	go.opentelemetry.io/otel v1.44.0 // indirect
 	go.opentelemetry.io/otel/metric v1.44.0 // indirect
 	go.opentelemetry.io/otel/trace v1.44.0 // indirect
-	go.uber.org/atomic v1.12.0 // indirect
 	go.uber.org/multierr v1.11.0 // indirect
 	go.uber.org/zap v1.27.0 // indirect
 	golang.org/x/crypto v0.59.0 // indirect

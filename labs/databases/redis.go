@@ -3,15 +3,12 @@ package databases
 import (
 	"context"
 	"fmt"
-	"net"
 	"os/exec"
 	"slices"
 	"strings"
 	"time"
 
-	goredis "github.com/redis/go-redis/v9"
-	"github.com/redis/go-redis/v9/logging"
-	"github.com/redis/go-redis/v9/maintnotifications"
+	redigo "github.com/gomodule/redigo/redis"
 
 	"faultlab/labs"
 	"faultlab/labs/maelstrom"
@@ -57,32 +54,20 @@ func everysecBound(fsyncDelay time.Duration) time.Duration {
 
 // A redis is the adapter of Redis.
 type redis struct {
-	set    map[string]string
-	client *goredis.Client
+	set     map[string]string
+	address string
+	idle    pool[redigo.Conn]
 }
 
 func newRedis(set map[string]string, address string) *redis {
-	logging.Disable() // go-redis logs each failed dial, which would push the server's lines out of the node's log
-	return &redis{set, goredis.NewClient(&goredis.Options{
-		Addr: address,
-		Dialer: func(ctx context.Context, network, address string) (net.Conn, error) {
-			conn, err := new(net.Dialer).DialContext(ctx, network, address)
-			if err != nil {
-				return nil, noEffect{err}
-			}
-			return conn, nil
-		},
-		MaxRetries:    -1, // a retry would run a transaction twice
-		DialerRetries: 1,  // the number of attempts
-		DialTimeout:   time.Second,
+	return &redis{set: set, address: address}
+}
 
-		// One pool, in which no request waits for another.
-		PoolSize: 1000, PipelinePoolSize: -1, ContextTimeoutEnabled: true,
-
-		// The handshake is HELLO alone, which old servers may reject.
-		Protocol: 2, DisableIdentity: true,
-		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
-	})}
+// connect returns an idle or new connection. redigo never retries a command, which would run a transaction twice.
+func (r *redis) connect(ctx context.Context) (redigo.Conn, error) {
+	return r.idle.take(func() (redigo.Conn, error) {
+		return redigo.DialContext(ctx, "tcp", r.address, redigo.DialConnectTimeout(time.Second))
+	})
 }
 
 // Prepare checks that the image has Redis.
@@ -97,30 +82,65 @@ func (r *redis) Start(at nodes.Place) (*exec.Cmd, error) {
 		"--appendfsync", r.set["appendfsync"], "--save", "")
 }
 
-func (r *redis) Ready(ctx context.Context) error { return r.client.Ping(ctx).Err() }
+func (r *redis) Ready(ctx context.Context) error {
+	conn, err := r.connect(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = redigo.DoContext(conn, ctx, "PING")
+	r.idle.give(conn, err == nil)
+	return err
+}
 
 func (r *redis) Do(ctx context.Context, request any) (any, error) {
 	in, is := request.(maelstrom.Txn)
 	if !is {
 		return wire.Error{Code: wire.NotSupported, Text: fmt.Sprintf("%T is not asked of Redis here", request)}, nil
 	}
-	multi, lists := r.client.TxPipeline(), map[int]*goredis.StringSliceCmd{}
-	for i, s := range in.Txn {
+	conn, err := r.connect(ctx)
+	if err != nil {
+		return outcome(nil, noEffect{err})
+	}
+	reply, err := redisTransaction(ctx, conn, in)
+	r.idle.give(conn, err == nil)
+	return outcome(reply, err)
+}
+
+// redisTransaction sends a transaction as one pipeline from MULTI to EXEC.
+func redisTransaction(ctx context.Context, conn redigo.Conn, in maelstrom.Txn) (any, error) {
+	// An error of Send closes the connection, so DoContext fails too.
+	conn.Send("MULTI")
+	for _, s := range in.Txn {
 		if s[0] == reads {
-			lists[i] = multi.LRange(ctx, string(s[1]), 0, -1)
+			conn.Send("LRANGE", string(s[1]), 0, -1)
 		} else {
-			multi.RPush(ctx, string(s[1]), string(s[2]))
+			conn.Send("RPUSH", string(s[1]), string(s[2]))
 		}
 	}
+	reply, err := redigo.DoContext(conn, ctx, "EXEC")
 	// Redis has no rollback: only EXECABORT says that no command ran. After any other error some commands may have run.
-	if _, err := multi.Exec(ctx); goredis.IsExecAbortError(err) {
-		return outcome(nil, noEffect{err})
-	} else if err != nil {
-		return outcome(nil, err)
+	if rejected, is := reply.(redigo.Error); is && strings.HasPrefix(rejected.Error(), "EXECABORT ") {
+		return nil, noEffect{rejected}
+	}
+	results, err := redigo.Values(reply, err)
+	if err != nil {
+		return nil, err
+	}
+	if len(results) != len(in.Txn) {
+		return nil, fmt.Errorf("EXEC returned %d results instead of %d", len(results), len(in.Txn))
 	}
 	done := slices.Clone(in.Txn)
-	for i, list := range lists {
-		done[i][2] = maelstrom.JSON("[" + strings.Join(list.Val(), ",") + "]")
+	for i, result := range results {
+		if done[i][0] == reads {
+			var list []string
+			list, err = redigo.Strings(result, nil)
+			done[i][2] = maelstrom.JSON("[" + strings.Join(list, ",") + "]")
+		} else {
+			_, err = redigo.Int(result, nil)
+		}
+		if err != nil {
+			return nil, err
+		}
 	}
 	return maelstrom.TxnOK{Txn: done}, nil
 }

@@ -36,8 +36,6 @@ func TestRedisOutcomesAndTheTransactionAfterThem(t *testing.T) {
 			r := newRedis(nil, mock(t, func(conn net.Conn) {
 				for lines := bufio.NewScanner(conn); lines.Scan(); {
 					switch word := strings.ToUpper(lines.Text()); {
-					case word == "HELLO":
-						io.WriteString(conn, "-ERR unknown command\r\n")
 					case word != "EXEC":
 					case execs.Add(1) > 1:
 						io.WriteString(conn, done)
@@ -48,7 +46,6 @@ func TestRedisOutcomesAndTheTransactionAfterThem(t *testing.T) {
 					}
 				}
 			}))
-			defer r.client.Close()
 			expect(t, r, readAndAppend(), c.want)
 			next, _ := expect(t, r, readAndAppend(), history.OK).(maelstrom.TxnOK)
 			if got := fmt.Sprint(next.Txn); got != `[["r" 1 [5]] ["append" 1 7]]` || execs.Load() != 2 {
