@@ -76,7 +76,12 @@ type sink struct {
 
 // Open validates the requested formats, and checks that every file can be written. stdout must be an [escape.Writer].
 // The caller must call [Writer.Discard] when it is done.
-func (o *Writer) Open(stdout io.Writer, s terminal.Screen) error {
+func (o *Writer) Open(stdout io.Writer, s terminal.Screen) (err error) {
+	defer func() {
+		if err != nil {
+			o.Discard()
+		}
+	}()
 	if o.Quiet && o.Verbose {
 		return usage.Errorf("--quiet and --verbose contradict each other: give one of the two")
 	}
@@ -103,7 +108,6 @@ func (o *Writer) Open(stdout io.Writer, s terminal.Screen) error {
 				}
 			}
 			if err != nil {
-				o.Discard()
 				return usage.Errorf("--format %s: cannot write %s: %w", want, path, usage.Cause(err))
 			}
 			o.sinks = append(o.sinks, sink{f, path, file})
@@ -120,7 +124,6 @@ func (o *Writer) Open(stdout io.Writer, s terminal.Screen) error {
 	for _, f := range toOut {
 		o.human = o.human && !f.exclusive
 		if f.exclusive && len(toOut) > 1 {
-			o.Discard()
 			return usage.Errorf("--format %s cannot share standard output with another format; "+
 				"write it to a file with %s=FILE", f.name, f.name)
 		}

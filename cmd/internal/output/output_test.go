@@ -61,3 +61,12 @@ func TestAFileAppearsOnlyIfItsResultIsPrinted(t *testing.T) {
 		}
 	}
 }
+
+func TestARejectedFormatLeavesNoTemporaryFile(t *testing.T) {
+	t.Chdir(t.TempDir())
+	o := Writer{Formats: []string{"json=lab.json", "bogus"}}
+	err := o.Open(new(bytes.Buffer), terminal.Screen{})
+	if files, _ := os.ReadDir("."); err == nil || len(files) > 0 {
+		t.Errorf("got the error %v and the files %v; want an error and no file", err, files)
+	}
+}
