@@ -175,6 +175,9 @@ func flagTable(a *app, name string) (mdtable.Table, error) {
 			continue
 		}
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
+			if f.Hidden {
+				return
+			}
 			takes, about := pflag.UnquoteUsage(f)
 			t.Add(strings.TrimSpace("--"+f.Name+" "+takes), about, defaultOf(f))
 		})

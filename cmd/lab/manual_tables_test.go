@@ -88,7 +88,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
-	"database | fault and settings | what came of it | elsewhere": func(t *testing.T, rows [][]string) { // found in runs, which its head names
+	"database | fault and settings | result | upstream reference": func(t *testing.T, rows [][]string) { // found in runs, which its head names
 		for _, row := range rows {
 			if len(row) < 3 || row[2] == "" {
 				t.Errorf("%q says nothing", row)
