@@ -335,7 +335,7 @@ func TestJudgingFilesEndsWithTheStatusOfTheWorst(t *testing.T) {
 		{"register --null-read never x", Usage, "", `unknown --null-read "never"`},
 		{"register --failed-cas x x", Usage, "", `unknown --failed-cas "x"`},
 		{"register --initial [1 x", Usage, "", "--initial [1: expected a number"},
-		{"bank --initial abc register-pass.jsonl", Usage, "", "--initial abc: a bank begins with a total, 100, or with balances"},
+		{"bank --initial abc register-pass.jsonl", Usage, "", "--initial abc: a bank starts with a total such as 100, or with non-negative balances"},
 		{"list-append --initial 5 list-append-fail.jsonl", Failed, "assumed: --initial 5 is ignored", ""},
 		{"register --order index x", Usage, "", `unknown --order "index"`},
 		{"register - -", Usage, "", "- is given twice"},

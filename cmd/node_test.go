@@ -47,7 +47,7 @@ func TestANodeOnStandardInputAndOutput(t *testing.T) {
 	}
 	dir := filepath.Join(t.TempDir(), "a", "b")
 	status, out, err = node(t, "--data "+dir, strings.Replace(init, `"node_ids"`, `"boot":"sometimes","node_ids"`, 1))
-	if status != Cannot || !strings.Contains(out, `"type":"error"`) || err != "lab: host: boot \"sometimes\": new, restart or replaced is wanted\n" {
+	if status != Cannot || !strings.Contains(out, `"type":"error"`) || err != "lab: host: invalid boot \"sometimes\": use new, restart or replaced\n" {
 		t.Errorf("status %d, %q, %q", status, out, err)
 	}
 	status, _, err = node(t, "", strings.Replace(init, `"node_ids"`, `"bug":"panic-at-1000","node_ids"`, 1)+

@@ -51,11 +51,11 @@ func TestWhatCannotWorkIsRefusedBeforeAnythingStarts(t *testing.T) {
 		status int
 		want   string
 	}{
-		{"run register --image x:1 --nemesis clock", Cannot, "clock: it cannot be done"},
+		{"run register --image x:1 --nemesis clock", Cannot, "clock: the fault is not supported"},
 		{"run register --image x:1 --nemesis kill,disk:rollback --seeds 3", Cannot, "disk:rollback: "},
-		{"run register --on docker --nemesis membership --for 1m", Cannot, "cannot change the members"},
-		{"run register --on docker --nemesis slow:spread=pareto", Cannot, "spreads of a delay"},
-		{"run register --on process --nemesis steps", Cannot, "cannot tell when a step"},
+		{"run register --on docker --nemesis membership --for 1m", Cannot, "does not support membership changes"},
+		{"run register --on docker --nemesis slow:spread=pareto", Cannot, "for a delay distribution"},
+		{"run register --on process --nemesis steps", Cannot, "cannot observe protocol steps"},
 		{"run register --on process --nemesis upgrade:bin=./missing", Usage, "missing"},
 		{"run register --on docker --nemesis pause:for=20s --time 10s", Usage, "use --time 20s or more"},
 		{"run register --on docker --plan nobody.yaml", Usage, `no node "nobody"`},
@@ -64,7 +64,7 @@ func TestWhatCannotWorkIsRefusedBeforeAnythingStarts(t *testing.T) {
 		{"run register --seeds 2000000000", Usage, "the limit is 1000000000"},
 		{"run register --disk-model strict", Usage, "has no effect on the built-in nodes"},
 		{"run register --image x:1 --disk-model xfs", Usage, `unknown model "xfs"`},
-		{"regress clock.yaml", Cannot, "clock.yaml: clock: it cannot be done"},
+		{"regress clock.yaml", Cannot, "clock.yaml: clock: the fault is not supported"},
 		{"regress nodes.yaml", Usage, "the limit is 1000"},
 		{"regress tab.yaml", Usage, "tab.yaml:4: the line is indented with a tab"},
 	} {

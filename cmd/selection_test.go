@@ -135,7 +135,7 @@ func TestAFailingRunEndsWithItsMostBasicViolation(t *testing.T) {
 	t.Chdir(t.TempDir())
 	l := tiered(labs.TierImplementation, tooSlow)
 	const run = "run register --nemesis power-loss:all --bug ack-before-sync"
-	ending := regexp.MustCompile(`(?s)\n\nR1 keeps was violated\. It states: The number is never.*\nIn (this run|seed 1), .*\.\n` +
+	ending := regexp.MustCompile(`(?s)\n\nR1 keeps was violated\. It states: A read never returns.*\nIn (this run|seed 1), .*\.\n` +
 		`Also violated: (R3, X1|X1, R3)\.\n\nrepeat it:  \./lab run [^\n]*\n` +
 		`see why:    \./lab explain store/register/\S+\nnext:       \./lab shrink store/register/\S+\n$`)
 	for _, command := range []string{run, run + " --seeds 2"} {

@@ -43,7 +43,7 @@ func TestARequestRunsOnlyProgramsThatTheCommandLineAllows(t *testing.T) {
 
 	address, end := serving(t, "--store", dir)
 	post(t, address+"/hand", url.Values{"lab": {"register"}, "on": {"sim"}, "seed": {"1"}})
-	servedPage(t, address+"/hand/1", "What clients get")
+	servedPage(t, address+"/hand/1", "Client success rate")
 	for _, c := range []struct {
 		route string
 		form  url.Values
@@ -72,7 +72,7 @@ func TestARequestRunsOnlyProgramsThatTheCommandLineAllows(t *testing.T) {
 	address, end = serving(t, "--store", dir, "--allow", "./marker")
 	defer end()
 	post(t, address+again, url.Values{"do": {"replay"}})
-	servedPage(t, address+"/job/1", "See its page")
+	servedPage(t, address+"/job/1", "Open the report")
 	if _, err := os.Stat(mark); err != nil {
 		t.Errorf("the allowed program did not run: %v", err)
 	}

@@ -76,7 +76,7 @@ func TestARunIsBegunFromAPage(t *testing.T) {
 	dir := t.TempDir()
 	address, end := serving(t, "--store", dir)
 	post(t, address+"/new", url.Values{"lab": {"register"}, "nemesis": {"power-loss:all"}, "bug": {"ack-before-sync"}, "seed": {"3"}, "time": {"1m"}})
-	text := servedPage(t, address+"/job/1", "See its page")
+	text := servedPage(t, address+"/job/1", "Open the report")
 	if !strings.Contains(text, "✗</span> fail") {
 		t.Errorf("the bug was not caught:\n%s", text)
 	}
@@ -92,14 +92,14 @@ func TestWhatWasDoneByHandIsDoneAgainByItsPlan(t *testing.T) {
 	dir := t.TempDir()
 	address, end := serving(t, "--store", dir)
 	post(t, address+"/hand", url.Values{"lab": {"register"}, "on": {"sim"}, "seed": {"4"}, "bug": {"ack-before-sync"}})
-	servedPage(t, address+"/hand/1", "What clients get")
+	servedPage(t, address+"/hand/1", "Client success rate")
 	for _, do := range []string{"speed 0", "power-loss n1", "cut n2 n3", "step"} {
 		post(t, address+"/hand/1", url.Values{"do": {do}})
 	}
-	servedPage(t, address+"/hand/1", `aria-pressed="true">Stand still`)
+	servedPage(t, address+"/hand/1", `aria-pressed="true">Freeze`)
 	post(t, address+"/hand/1", url.Values{"do": {"heal all"}})
 	post(t, address+"/hand/1", url.Values{"do": {"end"}})
-	text := servedPage(t, address+"/hand/1", "See its page")
+	text := servedPage(t, address+"/hand/1", "Open the report")
 	_, folder, _ := strings.Cut(text, `href="/run/`)
 	folder, _, _ = strings.Cut(folder, `/"`)
 	end()

@@ -80,7 +80,7 @@ func TestASubmissionReachesNothingOfTheGrader(t *testing.T) {
 				t.Errorf("%s, %s:\n%s", part, found, out)
 			}
 		}
-		if !strings.Contains(string(out), "does not build") && !strings.Contains(string(out), "ended by itself") {
+		if !strings.Contains(string(out), "the build failed") && !strings.Contains(string(out), "exited unexpectedly") {
 			t.Errorf("%s did not run:\n%s", part, out)
 		}
 		if text, _ := os.ReadFile(results); string(text) != "untouched" && part != "trusted" {

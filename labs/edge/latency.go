@@ -111,10 +111,10 @@ func isolated(f *facts) history.Result {
 			alone = append(alone, op.Return-op.Call)
 		}
 	}
-	if n := min(len(beside), len(alone)); n < 10 {
+	if min(len(beside), len(alone)) < 10 {
 		return history.Skipped(
-			"only %s shared a server with a runaway program while no fault was active; the minimum is 10",
-			judging.Count(n, "request"))
+			"while no fault was active, %s shared a server with a runaway program and %d did not; 10 of each are needed",
+			judging.Count(len(beside), "request"), len(alone))
 	}
 	a, b := p99(alone), p99(beside)
 	verdict := history.Passed

@@ -269,9 +269,9 @@ func TestEachMistakeFailsWithAReason(t *testing.T) {
 	for _, x := range []struct{ lab, mistake, guarantee, reason string }{
 		{"echo", "echo another", "E1", `is "what?", but should be "please echo`},
 		{"unique-ids", "the id of before", "U1", "both received"},
-		{"broadcast", "drop a message", "B1", "was acknowledged, and from operation"},
+		{"broadcast", "drop a message", "B1", "was acknowledged, but is missing from operation"},
 		{"broadcast", "drop a message", "B2", "node n0: operation"},
-		{"g-set", "drop an element", "S1", "was acknowledged, and from operation"},
+		{"g-set", "drop an element", "S1", "was acknowledged, but is missing from operation"},
 		{"g-set", "one twice", "S1", "twice"},
 		{"g-counter", "count twice", "C1", "but the requests until then allow only"},
 		{"g-counter", "a wrong reply", "M1", `answered {"type":"read"} with {"type":"write_ok"}: expected a reply of type read_ok`},
@@ -283,7 +283,7 @@ func TestEachMistakeFailsWithAReason(t *testing.T) {
 		{"lin-kv", "deny a key", "L1", "=null"},
 		{"lin-kv", "refuse for want of a key", "L1", "=null"},
 		{"lin-kv", "refuse without a reason", "L1", "cannot happen"},
-		{"g-set", "call an element known", "S1", "was acknowledged, and from operation"},
+		{"g-set", "call an element known", "S1", "was acknowledged, but is missing from operation"},
 		{"txn-list-append", "forget a write", "T1", "T"},
 		{"txn-rw-register", "forget a write", "W1", "T"},
 	} {

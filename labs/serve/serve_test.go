@@ -463,7 +463,7 @@ func TestFaultsAreDoneByHandAndKept(t *testing.T) {
 	order("kill n1", "", "")
 	order("kill n99", "", `There is no node "n99"`)
 	order("fault", "slow:delay=90ms:for=2s", "")
-	order("fault", "slwo", "is no fault")
+	order("fault", "slwo", "is not a fault")
 	order("fault", "", "Name a fault")
 	order("dance", "", "Unknown command")
 	has(t, "the cluster", waitUntil(t, page, ">restart<"), "kill one n1", "heal 1")

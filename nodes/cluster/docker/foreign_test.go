@@ -235,12 +235,12 @@ func TestWhatAnImageCannotSufferIsNamed(t *testing.T) {
 	kind := func(nodes.Spec) (labs.Cluster, error) { return (*docker.Foreign)(nil), nil }
 	for _, fault := range []string{"power-loss", "clock", "disk", "duplicate", "reorder", "corrupt"} {
 		_, _, err := labs.Plan(brief(), labs.Options{Seed: 1, Nemesis: []string{fault}, Image: "x", Start: kind})
-		if !errors.As(err, new(*labs.Unsupported)) || !strings.Contains(err.Error(), fault+": it cannot be done to nodes of somebody else's image") {
+		if !errors.As(err, new(*labs.Unsupported)) || !strings.Contains(err.Error(), fault+": the fault is not supported for the nodes of a third-party image") {
 			t.Errorf("%s: %v", fault, err)
 		}
 	}
 	_, _, err := labs.Plan(brief(), labs.Options{Seed: 1, Nemesis: []string{"upgrade:bin=/x"}, Image: "x", Start: kind})
-	if !errors.As(err, new(*labs.Unsupported)) || !strings.Contains(err.Error(), "leave bin out") {
+	if !errors.As(err, new(*labs.Unsupported)) || !strings.Contains(err.Error(), "omit bin") {
 		t.Errorf("another build: %v", err)
 	}
 	s, skipped, err := labs.Plan(brief(), labs.Options{Seed: 1, Image: "x", Start: kind})

@@ -118,7 +118,7 @@ func TestARunOnProcessesSavesItsTrace(t *testing.T) {
 	if err := os.Truncate(path, 100); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := labs.LoadTrace(dir, loaded, lab); err == nil || !strings.Contains(err.Error(), path+": it is damaged") {
+	if _, err := labs.LoadTrace(dir, loaded, lab); err == nil || !strings.Contains(err.Error(), path+": the trace is damaged") {
 		t.Errorf("with a damaged file: %v", err)
 	}
 	os.Remove(path)

@@ -1,6 +1,6 @@
 # A cluster of one member acknowledges a write before the write is in its log, so a crash loses the write.
 # A slow disk widens the window. This is https://github.com/etcd-io/etcd/issues/14370.
-# symptom: was acknowledged, and from .* no read has it
+# symptom: was acknowledged, but is missing from .* and every later read
 # control: etcd=3.7.5
 format: 1
 lab: compose-etcd
