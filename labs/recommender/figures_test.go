@@ -2,6 +2,8 @@ package recommender
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -25,7 +27,7 @@ func TestFigures(t *testing.T) {
 		switch {
 		case x.What == "begun" && x.Job.Offered == "":
 			begun = x.at
-		case x.What == "promoted":
+		case x.What == "model" && x.Job.Offered == "": // a training job ended, and its model passed the test
 			took["job"] = append(took["job"], x.at-begun)
 			for i := range f.h.Ops {
 				if _, out, ok := got(&f.h.Ops[i]); ok && out.Model == x.Model {
@@ -64,8 +66,8 @@ func TestFigures(t *testing.T) {
 			best += tastes.chance(person, item)
 		}
 	}
-	for what, all := range took {
-		figures.Log(t, what, all)
+	for _, what := range slices.Sorted(maps.Keys(took)) {
+		figures.Log(t, what, took[what])
 	}
 	t.Logf("after a minute, of %.0f exposures: %.2f clicks for each; %.2f for popular items, %.2f for the best there are; popular for want of a model: %d of %d", n, ours/n, popular/n, best/n, fallbacks, len(took["recommend"]))
 	t.Logf("a job moves %d kB", (r.Rounds*6+3*2)*8*(r.Items*r.Width+r.Items+r.Steps)/1000)
