@@ -14,7 +14,7 @@ const (
 	homeWithin     = 40 * time.Millisecond  // a local range takes 3 ms, and half a tick more if a redirect waits for one
 	togetherWithin = 60 * time.Millisecond  // several ranges of a region take 8 ms
 	farWithin      = 250 * time.Millisecond // the farthest regions are 120 ms apart
-	acrossWithin   = 450 * time.Millisecond // a transaction across regions takes 255 ms
+	acrossWithin   = 450 * time.Millisecond // a transaction across regions takes about 250 ms
 )
 
 // The message budgets of O15.
@@ -118,8 +118,8 @@ func (j *judge) costs(h *history.History) history.Result {
 
 // The latency budgets of O24. They are close to the medians under "Figures" in README.md.
 const (
-	usualHome     = 4500 * time.Microsecond // the median is 3.3 ms
-	usualTogether = 10 * time.Millisecond   // the median is 7.5 ms
+	usualHome     = 4500 * time.Microsecond // the median is about 3 ms
+	usualTogether = 10 * time.Millisecond   // the median is about 8 ms
 	usualFar      = 10 * time.Millisecond   // beyond the round trip
 )
 
