@@ -62,7 +62,7 @@ func misfit(op *history.Op) string {
 		}
 	case q.Committed:
 		if in := op.In.(q.Commit); out.Seq < in.Seq {
-			return fmt.Sprintf("was for offset %d, but returned cursor %d", in.Seq, out.Seq)
+			return fmt.Sprintf("was for offset %d, but returned committed offset %d", in.Seq, out.Seq)
 		}
 	case q.Described:
 		return misdescribed(op, out)
@@ -105,7 +105,7 @@ func misdescribed(op *history.Op, out q.Described) string {
 		case s.First > s.End+1:
 			return fmt.Sprintf("shows that %s starts at offset %d and ends at %d", s.Shard, s.First, s.End)
 		case slices.ContainsFunc(s.Cursors, func(c q.Reading) bool { return c.Seq > s.End }):
-			return fmt.Sprintf("shows a cursor beyond offset %d, the end of %s", s.End, s.Shard)
+			return fmt.Sprintf("shows a committed offset beyond %d, the end of %s", s.End, s.Shard)
 		}
 	}
 	if out.Region != op.Region {

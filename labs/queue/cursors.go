@@ -71,7 +71,8 @@ func (j *judge) cursors(h *history.History) history.Result {
 		case c.asked:
 			asked[p] = max(asked[p], c.Seq)
 		case c.Seq > asked[p]:
-			return refute(h, []int{c.op}, "shows cursor %d for group %s in %s, but no consumer had committed beyond offset %d",
+			return refute(h, []int{c.op},
+				"shows committed offset %d for group %s in %s, but no consumer had committed beyond offset %d",
 				c.Seq, strings.TrimPrefix(c.group, homeOf(c.Shard)+" "), c.Shard, asked[p])
 		case c.Seq > 0:
 			shown++
@@ -119,9 +120,9 @@ func (j *judge) fencing(h *history.History) history.Result {
 
 // cursorName names a group's cursor in a shard. A promotion starts a new cursor, which may be behind the old one.
 func cursorName(group string, s q.Shard, generation uint64) string {
-	name := "the cursor of group " + group + " in " + s.String()
+	name := "the committed offset of group " + group + " in " + s.String()
 	if n := regime(generation); n > 0 {
-		name += " after promotion " + strconv.FormatUint(n, 10)
+		name += " after failover " + strconv.FormatUint(n, 10)
 	}
 	return name
 }

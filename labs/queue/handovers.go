@@ -48,7 +48,7 @@ func (j *judge) changes(h *history.History) history.Result {
 		return history.Refuted(nil, "%s", why)
 	}
 	if handed == 0 {
-		return judging.Missing(h, "no shard was split, merged or promoted after recovery")
+		return judging.Missing(h, "no shard split, shard merge or region failover happened after recovery")
 	}
 	return history.Passed("%s started serving in time after a split, merge or failover",
 		judging.Count(handed, "new shard"))
@@ -190,7 +190,7 @@ func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n i
 					within += j.ShardRetry + j.Tick
 				}
 				if n++; begun[s] > known+within {
-					return n, fmt.Sprintf("region %s knew of its promotion at %s, but did not serve %s within %s",
+					return n, fmt.Sprintf("region %s learned of the failover at %s, but did not serve %s within %s",
 						p.Region, judging.Seconds(known), s, judging.Seconds(within))
 				}
 			}

@@ -81,7 +81,8 @@ func (j *judge) resumed(h *history.History) history.Result {
 			out, _ := op.Out.(q.Assigned)
 			for _, c := range out.Shards {
 				if !at(in.Group, c.Shard, c.Seq) {
-					return refute(h, []int{i}, "returned cursor %d for %s, but group %s had committed more over %s earlier",
+					return refute(h, []int{i},
+						"returned committed offset %d for %s, but group %s had committed more over %s earlier",
 						c.Seq, c.Shard, in.Group, knownBy)
 				}
 			}
@@ -94,7 +95,8 @@ func (j *judge) resumed(h *history.History) history.Result {
 				for _, c := range s.Cursors {
 					if !at(c.Group, s.Shard, c.Seq) {
 						return refute(h, []int{i},
-							"shows cursor %d for %s in region %s, but group %s had committed more over %s earlier",
+							"shows committed offset %d for %s in region %s, but group %s had "+
+								"committed more over %s earlier",
 							c.Seq, s.Shard, out.Region, c.Group, knownBy)
 					}
 				}

@@ -45,8 +45,8 @@ func protocol() []labs.Endpoint {
 			Request: q.Poll{Home: "A", Group: "plain", Member: "c4", Generation: 2, Shard: shard, After: 17, Max: 50, WaitMs: 200},
 			Replies: []any{q.Records{Shard: shard, Records: records, End: 18}, gone, refused, notNow},
 		}, {
-			About: "Advances a group's cursor in a shard.\n\n" +
-				"A cursor never moves back. A commit is refused if the group has a newer generation.",
+			About: "Advances a group's committed offset (its cursor) in a shard.\n\n" +
+				"A committed offset never decreases. A commit is refused if the group has a newer generation.",
 			Request: q.Commit{Home: "A", Group: "plain", Member: "c4", Generation: 2, Shard: shard, Seq: 18},
 			Replies: []any{q.Committed{Seq: 18}, refused, notNow},
 		}, {
@@ -69,8 +69,8 @@ func protocol() []labs.Endpoint {
 			Replies: []any{q.Effected{Names: []string{"p1/7", "p1/8"}, Counts: []uint64{1, 1}, More: true}, refused, notNow},
 			Check:   checkEffects,
 		},
-		standard.Endpoint("Returns the region's tail: the records that it acknowledged and that a promotion left out.\n\n"+
-			"Without a promotion the tail is empty. A report changes nothing.", q.Report{Home: "A"},
+		standard.Endpoint("Returns the region's tail: the records that it acknowledged and that a failover left out.\n\n"+
+			"Without a failover the tail is empty. A report changes nothing.", q.Report{Home: "A"},
 			q.Reported{Generation: 1, Tail: []q.Tail{{Shard: shard, Records: records}}}),
 		standard.Operation("Sends the region's tail again, with the original producers and numbers.", q.Resend{Home: "A"}),
 		standard.Endpoint("Compares the region's mirrors of a keyspace with the serving region, and repairs them.",

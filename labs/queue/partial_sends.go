@@ -44,7 +44,8 @@ func (j *judge) torn(h *history.History) history.Result {
 		for _, p := range f.promotions[home] {
 			for _, end := range p.Declared {
 				if b, torn := within(end); torn {
-					return refute(h, []int{b.op}, "got offsets %d to %d of %s, but promotion %d ended that shard at offset %d",
+					return refute(h, []int{b.op},
+						"got offsets %d to %d of %s, but failover %d ended that shard at offset %d",
 						b.first, b.last, end.Shard, p.Generation, end.Seq)
 				}
 			}

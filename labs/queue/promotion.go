@@ -31,8 +31,8 @@ func (j *judge) planned(h *history.History) history.Result {
 			followed++
 			if !slices.ContainsFunc(p.Declared, func(c q.Cursor) bool { return generationOf(c.Shard) == was.Generation }) {
 				return refute(h, nil,
-					"promotion %d of keyspace %s, to region %s at %s, kept all records up to promotion %d, but none "+
-						"of the shards which that promotion created",
+					"failover %d of keyspace %s, to region %s at %s, kept all records up to failover %d, but none "+
+						"of the shards which that failover created",
 					p.Generation, home, p.Region, p.at, was.Generation)
 			}
 		}
@@ -52,7 +52,8 @@ func (j *judge) planned(h *history.History) history.Result {
 			sent++
 			if last := out.Seq + uint64(len(in.Values)) - 1; p.ends[out.Shard] < last {
 				return refute(h, []int{i},
-					"got offset %d of %s, but the planned promotion of region %s at %s left that record behind, %s after the last fault",
+					"got offset %d of %s, but the planned failover to region %s at %s left that record out, "+
+						"%s after the last fault",
 					last, out.Shard, p.Region, p.at, p.at-h.Healed)
 			}
 		}

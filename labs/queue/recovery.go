@@ -162,7 +162,8 @@ func (j *judge) takesOver(h *history.History) history.Result {
 					continue
 				case taken[region] == 0:
 					return history.Refuted(asked[region][:min(5, n)],
-						"keyspace %s was promoted to region %s at %s, but none of %d sends from region %s was acknowledged within %s",
+						"keyspace %s failed over to region %s at %s, but none of %d sends from region %s "+
+							"was acknowledged within %s",
 						home, p.Region, judging.Seconds(p.at), n, region, judging.Limit(takenWithin))
 				}
 				judged++

@@ -93,7 +93,8 @@ func (j *judge) fenced(h *history.History) history.Result {
 			for _, p := range f.promotions[b.Home] {
 				if p.Generation == b.Generation && (p.Region != b.Region || !reflect.DeepEqual(p.Declared, b.Declared)) {
 					return refute(h, nil,
-						"nodes disagree on promotion %d of keyspace %s: at %s, %s has region %s with ends %s, but others have region %s with ends %s",
+						"nodes disagree on failover %d of keyspace %s: at %s, %s has region %s with ends %s, "+
+							"but others have region %s with ends %s",
 						b.Generation, b.Home, e.At, e.Node, b.Region, endsNotIn(b.Declared, p.Declared), p.Region, endsNotIn(p.Declared, b.Declared))
 				}
 			}
@@ -103,7 +104,7 @@ func (j *judge) fenced(h *history.History) history.Result {
 			}
 			if slices.ContainsFunc(learnt[e.Node][b.Home], func(p promotion) bool { return p.Generation >= b.Generation }) && len(judging.LosesData.Windows(h.Windows)) == 0 {
 				return refute(h, nil,
-					"%s learned of promotion %d of keyspace %s a second time at %s, so it had forgotten the promotion",
+					"%s learned of failover %d of keyspace %s a second time at %s, so it had forgotten the failover",
 					e.Node, b.Generation, b.Home, e.At)
 			}
 			learnt[e.Node][b.Home] = append(learnt[e.Node][b.Home], promotion{Promoted: q.Promoted{Generation: b.Generation}, at: e.At})
@@ -129,7 +130,7 @@ func (j *judge) fenced(h *history.History) history.Result {
 		for _, l := range learnt[op.Node][home] {
 			if l.Generation > generationOf(out.Shard) && l.at < op.Call {
 				return refute(h, []int{i},
-					"got offset %d of %s from %s, which had known since %s that promotion %d excludes that offset",
+					"got offset %d of %s from %s, which had known since %s that failover %d excludes that offset",
 					out.Seq, out.Shard, op.Node, l.at, l.Generation)
 			}
 		}
@@ -148,7 +149,7 @@ func (j *judge) fenced(h *history.History) history.Result {
 		for k := range in.Values {
 			if _, listed := tails[home][id{in.Producer, in.Number + uint64(k)}]; !listed && !f.canonical(out.Shard, out.Seq+uint64(k)) {
 				return citing(refute(h, []int{i},
-					"got offset %d of %s, which a promotion left behind, but no report lists that record",
+					"got offset %d of %s, which a failover left out, but no report lists that record",
 					out.Seq+uint64(k), out.Shard), f.finalReport(out.Shard))
 			}
 		}

@@ -96,7 +96,8 @@ func (j *judge) promotionWaits(h *history.History) history.Result {
 				}
 				if last := out.Seq + uint64(len(op.In.(q.Send).Values)) - 1; p.ends[out.Shard] < last {
 					return refute(h, []int{k},
-						"got offset %d of %s, but region %s was promoted without that record only %s after the request",
+						"got offset %d of %s, but the failover to region %s completed without that record "+
+							"only %s after the request",
 						last, out.Shard, p.Region, p.at-asked)
 				}
 			}

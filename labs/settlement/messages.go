@@ -92,10 +92,12 @@ func protocol() []labs.Endpoint {
 			"closes by itself after 15 s (the knob `window-length`). A later window than the open one gets `not_yet`.",
 			s.CloseWindow{Region: "EU", Window: 3},
 			s.WindowClosed{Region: "EU", Window: 3, Nets: []s.Net{{Currency: "EUR", Count: 1, Out: 250, In: 250}}, Order: 31}),
-		standard.Operation("Plants a break: posts an amount to `SHARD/@due.WITH/CURRENCY` against `@suspense`, and nothing in the other shard.",
+		standard.Operation("Injects a discrepancy (a break): posts an amount to `SHARD/@due.WITH/CURRENCY` "+
+			"against `@suspense`, and nothing in the other shard.",
 			s.Plant{Shard: "EU1", With: "US1", Currency: "EUR", Item: "b1", Amount: 5}),
-		standard.Endpoint("Compares the shards' accounts with each other, and corrects each break by one `corrected` entry.\n\n"+
-			"A payment that is under way is not a break. The reply is `not_yet` if a shard is unreachable.",
+		standard.Endpoint("Compares the shards' accounts with each other, and corrects each discrepancy by one "+
+			"`corrected` entry.\n\n"+
+			"A payment that is under way is not a discrepancy. The reply is `not_yet` if a shard is unreachable.",
 			s.Reconcile{}, s.Reconciled{Breaks: []s.Break{{Shard: "EU1", Account: "EU1/@due.US1/EUR", Item: "b1", Amount: 5}}}),
 		standard.Endpoint("Makes one replica read its entries from disk and compare them with their hashes.",
 			s.Scrub{}, s.Scrubbed{Node: "l1", Entries: 4096}),

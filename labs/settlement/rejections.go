@@ -115,7 +115,7 @@ func (j *judge) invalid(in any) string {
 		}
 	case s.Plant:
 		if in.With == in.Shard || in.Item == "" || in.Amount == 0 {
-			return "a break needs another shard, a name and an amount"
+			return "an injected discrepancy needs another shard, a name and an amount"
 		}
 		return cmp.Or(shard(in.Shard), shard(in.With))
 	}
