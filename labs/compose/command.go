@@ -100,7 +100,7 @@ func judgeCommand(h *history.History) history.Result {
 	})
 	switch {
 	case exit.Stopped && (exit.Signal != "" || exit.Status == statusTerminated):
-		return history.Doubted("the command was still running when the time was over, and SIGTERM ended it without a " +
+		return history.Doubted("the command was still running when --time ran out, and SIGTERM ended it without a " +
 			"result; leave --time out, or make the command exit with status 0 on SIGTERM")
 	case len(faults) == 0 && len(h.Windows) > 0 && exit.Status == 0:
 		return history.Doubted("%s, before any fault took effect; use a command that runs longer", text)

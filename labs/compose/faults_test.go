@@ -57,7 +57,7 @@ func TestInvalidFaultsAreRefusedBeforeAnythingStarts(t *testing.T) {
 		{"", "steps", "wait for an event"},
 		{"", "kill:at=rare", `there is no event "rare"`},
 		{"", "kill:call=unlink:[", "not a valid glob"},
-		{"  events: {e: {log: x, path: y}}", "none", `"path" belongs to "call"`},
+		{"  events: {e: {log: x, path: y}}", "none", `"path" applies only to an event with "call"`},
 		{"  preemption: 0", "none", "must be off, random, or a number"},
 		{"  nemesis: [kill, 'pause:leader']", "all", "compose.yaml:7: x-lab.nemesis"},
 		{"  faults:\n    depose: [{fault: kill, on: leader}]", "all", "defines leader(node)"},

@@ -57,7 +57,7 @@ func (s *System) findHarness(ctx context.Context) (h *harnessSetup, hint string,
 		return nil, "", err
 	}
 	if s.file.Simulated {
-		o.Note("the simulator runs no test commands, so the services must make their own load")
+		o.Note("the simulator runs no test commands, so the services must generate their own load")
 		return h, "", nil
 	}
 	files, unseen, err := docker.ListFiles(ctx, s.file.Project, harness.Root, named, o.Progress)
@@ -76,7 +76,7 @@ func (s *System) findHarness(ctx context.Context) (h *harnessSetup, hint string,
 	case err != nil:
 		return nil, "; lab could not look for the test commands of an Antithesis harness: " + err.Error(), nil
 	case len(commands) == 0 && !named && len(unseen) > 0:
-		return nil, "; for an Antithesis harness whose images are not here yet, give --workload " + harnessWorkload, nil
+		return nil, "; for an Antithesis harness whose images are not pulled yet, give --workload " + harnessWorkload, nil
 	case len(commands) == 0 && !named:
 		return nil, "; no image has test commands in " + harness.Root + ", so an Antithesis harness needs --workload " + harnessWorkload, nil
 	}
@@ -129,9 +129,9 @@ func (s *System) spareClients(commands []harness.Command) {
 	names := strings.Join(clients, ", ")
 	switch servers := len(services) - len(clients) - len(common(settings.Spare, services)); {
 	case shared || servers == 0: // they may be the servers
-		s.options.Note("faults may interrupt the test commands in " + names + "; name the client in x-lab.spare")
+		s.options.Note("faults may interrupt the test commands in " + names + "; to prevent this, list the client in x-lab.spare")
 	case servers == 1: // the only link is that to the clients
-		s.options.Note("only network faults hit " + names + ", because of the test commands there; x-lab.spare changes that")
+		s.options.Note("only network faults hit " + names + ", where the test commands run; set x-lab.spare to change this")
 		if settings.Exempt == nil {
 			settings.Exempt = map[string][]string{}
 		}
@@ -139,7 +139,7 @@ func (s *System) spareClients(commands []harness.Command) {
 			settings.Exempt[kind] = slices.Concat(settings.Exempt[kind], clients)
 		}
 	default:
-		s.options.Note("no fault hits " + names + ", because of the test commands there; x-lab.spare changes that")
+		s.options.Note("no fault hits " + names + ", where the test commands run; set x-lab.spare to change this")
 		settings.Spare = slices.Sorted(slices.Values(slices.Concat(settings.Spare, clients)))
 	}
 }

@@ -60,7 +60,7 @@ func (c *cluster) commands(ctx context.Context) ([]harness.Command, error) {
 	}
 	commands, notes := harness.Find(files)
 	if commands = s.placeCommands(commands); len(commands) == 0 {
-		notes = append(notes, "no running service has test commands in "+harness.Root+", so the services must make their own load")
+		notes = append(notes, "no running service has test commands in "+harness.Root+", so the services must generate their own load")
 	}
 	for _, command := range commands {
 		if !slices.ContainsFunc(s.about.Harness.Commands, func(known harness.Command) bool { return known.Name == command.Name }) {

@@ -31,7 +31,7 @@ func (s *System) Lab() labs.Lab { return s.about.lab(s.workload) }
 // lab builds the lab of a description. w is the zero value if the description has no workload.
 func (d description) lab(w workload.Workload) labs.Lab {
 	lab := labs.Lab{
-		Name: d.Name, About: "The system of a compose file.", Description: d.saved(),
+		Name: d.Name, About: "A system that a compose file describes.", Description: d.saved(),
 		System:   nodes.System{Name: d.Name, Bodies: slices.Clone(w.Bodies)},
 		Topology: d.topology,
 		Defaults: labs.Defaults{
@@ -100,7 +100,7 @@ func (d description) checkNames() error {
 		return fmt.Errorf("%q is not the name of a compose lab", d.Name)
 	}
 	if len(d.Services) == 0 {
-		return errors.New("there is no service that keeps running")
+		return errors.New("the compose file has no long-running service")
 	}
 	for _, name := range d.Services {
 		if !serviceName.MatchString(name) {

@@ -139,7 +139,8 @@ func (s *System) describe(h *harnessSetup, hint string) error {
 		return nil
 	}
 	if len(receivers) == 0 {
-		return s.file.Errorf("x-lab.spare", "every service is spared; name the services that receive operations in x-lab.nodes")
+		return s.file.Errorf("x-lab.spare", "every service is exempt from faults; "+
+			"name the services that receive operations in x-lab.nodes")
 	}
 	return s.chooseWorkload(hint)
 }

@@ -47,7 +47,7 @@ func checkSimulatedOptions(o Options) error {
 	case len(o.Command) > 0:
 		return &labs.Invalid{Err: errors.New("a command after -- needs containers" + instead)}
 	case o.Interactive || o.Manual:
-		return &labs.Invalid{Err: errors.New("a cluster for your own use needs containers" + instead)}
+		return &labs.Invalid{Err: errors.New("an interactive cluster needs containers" + instead)}
 	case runtime.GOOS != "linux" || runtime.GOARCH != "amd64":
 		return &labs.Unsupported{Why: "Go programs are simulated only on Linux on amd64; " +
 			"docs/guides/go-simulator.md shows how to run lab in a container"}
@@ -170,7 +170,7 @@ func (s *System) findProgram(name string, words []string) (source goprogram.Sour
 		packages = s.mainPackages(service.Build.Context, command)
 	}
 	if len(packages) == 1 {
-		s.noteOnce("the simulator runs " + packages[0] + " without its Dockerfile; x-lab-go names another program")
+		s.noteOnce("the simulator runs " + packages[0] + " without its Dockerfile; set x-lab-go to run another program")
 		return find("build", dir, packages[0])
 	}
 	if binary := path.Join("bin", command); command != "" && gosim.IsProgram(filepath.Join(dir, binary)) {

@@ -158,7 +158,7 @@ func (r *readiness) notReady(request client.Request, reply client.Reply, n int) 
 	}
 	if request.Function == client.Setup && n < len(r.system.about.Config.Nodes) {
 		advice += "\nsetup has returned for other nodes. It must return for every node in x-lab.nodes,\n" +
-			"also for a replica, and also if its tables exist already."
+			"including replicas, and even if its tables already exist."
 	}
 	return &ClientError{
 		Problem: fmt.Sprintf("the system was not ready within %s: the client's %s still fails", r.within, request),

@@ -47,7 +47,7 @@ func (d description) untestedDurability(run *labs.Run) string {
 		services = append(services, name+" ("+cmp.Or(strings.Join(u.Volumes, ", "), "no volume")+")")
 	}
 	return fmt.Sprintf("%s tested nothing about durability, because %s never wrote to a volume: "+
-		"mount a volume at the folder of the data, or use kill for a system without a disk",
+		"mount a volume at the data directory, or use kill for a system without a disk",
 		strings.Join(slices.Compact(kinds), " and "), strings.Join(services, ", "))
 }
 

@@ -182,7 +182,7 @@ func (c *Cluster) do(f func(*labs.Helm) error) error {
 	if len(result) > 0 {
 		return <-result
 	}
-	return cmp.Or(c.err, errors.New("the cluster has ended; Check must be its last use"))
+	return cmp.Or(c.err, errors.New("the cluster has ended and cannot be used after Check"))
 }
 
 // Addr returns the address, as HOST:PORT, at which this machine reaches a TCP port of a service. That is the published

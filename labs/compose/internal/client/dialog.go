@@ -48,7 +48,7 @@ func (d *dialog) receive(line []byte) (*Reply, error) {
 	switch {
 	case err != nil:
 	case request == nil:
-		err = errors.New("every request has been answered already")
+		err = errors.New("no request is waiting for a reply")
 	case reply.id != id:
 		err = fmt.Errorf("the id of the request is %d", id)
 	case reply.Outcome != bug:

@@ -266,7 +266,7 @@ func TestASecondReplyIsAnError(t *testing.T) {
 	pool := mustStart(t, "client.sh", shell(`echo '{"id":1,"ok":1}'; echo '{"id":1,"ok":1}'`))
 	_, _ = pool.Call(t.Context(), "c1", read(1, long))
 	eventually(t, "the pool fails", func() bool { return pool.Err() != nil })
-	expectError(t, pool.Err(), "answered already")
+	expectError(t, pool.Err(), "no request is waiting for a reply")
 }
 
 func TestAClientThatHangsAtStartShowsItsStack(t *testing.T) {

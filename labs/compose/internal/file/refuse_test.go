@@ -126,7 +126,7 @@ func TestAMistakeIsReportedWithItsLine(t *testing.T) {
 		{lab + "nodes:\n    - a\n    - b\n", `7: x-lab.nodes: unknown service or role "b"`},
 		{lab + "roles: {a: a}\n", "5: x-lab.roles.a: a service has this name"},
 		{lab + "roles: {'r:1': a}\n", "5: x-lab.roles.r:1: a name starts with a letter"},
-		{lab + "spare: a\n", "5: x-lab.spare: every service is spared"},
+		{lab + "spare: a\n", "5: x-lab.spare: every service is exempt from faults"},
 		{lab + "client: {service: a}\n", `5: x-lab.client: the client needs "command"`},
 		{lab + "client: ''\n", "5: x-lab.client: the command is empty"},
 		{lab + "upgrade: {a: 'A B'}\n", `5: x-lab.upgrade.a: "A B" is not a valid image name`},

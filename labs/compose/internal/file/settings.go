@@ -163,7 +163,7 @@ func (r *settingsReader) readRoles(v value) {
 		case isService || r.roles[e.key] != nil:
 			e.rejectf("a service has this name: rename the role")
 		case e.key == leader:
-			e.rejectf("the client's leader function finds the leader: rename the role")
+			e.rejectf("this name is reserved for the node that the client reports as leader: rename the role")
 		case len(members) == 0 && len(r.problems) == before:
 			e.rejectf("the role has no services")
 		default:
@@ -185,7 +185,7 @@ func (r *settingsReader) readClient(v value) Client {
 		}
 		switch services := v.get("service").services(); {
 		case len(services) > 1:
-			v.get("service").rejectf("the client runs in one container, but this names %d", len(services))
+			v.get("service").rejectf("the client runs in one container, but this field names %d services", len(services))
 		case len(services) == 1:
 			c.Service = services[0]
 		}
@@ -213,7 +213,7 @@ func (r *settingsReader) readSpare(v value, s Settings) []string {
 	}
 	slices.Sort(spare)
 	if spare = slices.Compact(spare); len(spare) == len(r.project.Services) {
-		r.reject(extension+".spare", "", "every service is spared, so no fault has a target")
+		r.reject(extension+".spare", "", "every service is exempt from faults, so no fault has a target")
 	}
 	return spare
 }
@@ -297,7 +297,7 @@ func (r *settingsReader) readFault(v value) (steps []Step) {
 	}
 	items := v.list()
 	if len(items) == 0 || len(items) > maxSteps {
-		v.rejectf("a fault has from 1 to %d steps", maxSteps)
+		v.rejectf("a fault must have from 1 to %d steps", maxSteps)
 		return nil
 	}
 	for _, item := range items {
@@ -400,7 +400,7 @@ func readEvent(v value) Event {
 		v.rejectf(`an event needs exactly one of "log", "fsync", "rename" and "call"`)
 	}
 	if e.Path != "" && e.Call == "" && len(v.reader.problems) == before {
-		v.get("path").rejectf(`"path" belongs to "call"`)
+		v.get("path").rejectf(`"path" applies only to an event with "call"`)
 	}
 	return e
 }

@@ -62,7 +62,8 @@ func Events() []any { return []any{CommandEnd{}, CommandSkipped{}, CommandFound{
 func Guarantees(commands []Command) []labs.Guarantee {
 	all := []labs.Guarantee{{
 		ID: "H2", Name: "no-crashes", Under: sdk.AllFaults(), Checker: checker.Func(judgeCrashes),
-		Statement: "No service panics, or exits with an error and stays down, unless a fault has damaged its disk.",
+		Statement: "No service panics, and no service stays down after it exits with an error. " +
+			"A service is exempt if a fault damaged its disk.",
 	}}
 	for _, c := range commands {
 		all = append(all, c.guarantee(len(Templates(commands)) > 1))
@@ -77,7 +78,7 @@ func (c Command) guarantee(withTemplate bool) labs.Guarantee {
 	}
 	return labs.Guarantee{
 		ID: sdk.HashedID("C", c.Name), Name: strings.Join(strings.Fields(docker.PlainText([]byte(name))), "-"),
-		Statement: fmt.Sprintf("The command %q succeeds, and never exits with an error.", c.Name),
+		Statement: fmt.Sprintf("The command %q succeeds at least once, and never exits with an error.", c.Name),
 		Under:     sdk.AllFaults(), Once: true, Checker: checker.Func(c.judge),
 	}
 }
@@ -99,10 +100,10 @@ func (a Assertions) In(h *history.History) []labs.Guarantee {
 }
 
 func (c Command) judge(h *history.History) history.Result {
-	successes, result := 0, history.Skipped("not in this run")
+	successes, result := 0, history.Skipped("this run did not use the command")
 	for _, e := range h.Events {
 		if skipped, is := e.Event.(CommandSkipped); is && skipped.Command == c.Name {
-			result = history.Doubted("it could not run, because %s", skipped.Why)
+			result = history.Doubted("the command could not run, because %s", skipped.Why)
 			result.Chance = skipped.Chance
 		}
 		switch end, is := e.Event.(CommandEnd); {
@@ -110,9 +111,9 @@ func (c Command) judge(h *history.History) history.Result {
 		case end.succeeded():
 			successes++
 		case end.Late: // the system may be stuck
-			return history.Doubted("it was stopped: %s", end.Stopped)
+			return history.Doubted("the command was stopped: %s", end.Stopped)
 		case end.Stopped != "":
-			result = history.Scarce("it was stopped: %s", end.Stopped)
+			result = history.Scarce("the command was stopped: %s", end.Stopped)
 		default:
 			output := "it printed nothing"
 			if len(end.Tail) > 0 {
@@ -122,9 +123,9 @@ func (c Command) judge(h *history.History) history.Result {
 		}
 	}
 	if successes == 1 {
-		return history.Passed("1 success")
+		return history.Passed("the command succeeded once")
 	} else if successes > 1 {
-		return history.Passed("%d successes", successes)
+		return history.Passed("the command succeeded %d times", successes)
 	}
 	return result
 }

@@ -13,6 +13,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 )
 
@@ -143,13 +144,13 @@ func (r *record) judge(*history.History) history.Result {
 		result.Evidence = map[string]any{"message": a.Message, "location": a.Location, "details": a.Details}
 		return result
 	case r.satisfied != nil:
-		return history.Passed("first in %s", When(*r.satisfied))
+		return history.Passed("the assertion first held in %s", When(*r.satisfied))
 	case r.Kind == Sometimes && r.hit != nil:
 		return history.Scarce("%s was never true", at(r.Location))
 	case r.hit != nil:
-		return history.Passed("never false")
+		return history.Passed("the assertion was never false")
 	case r.Kind == Unreachable || r.Kind == AlwaysOrUnreachable:
-		return history.Passed("never reached")
+		return history.Passed("the assertion was never reached")
 	}
 	return history.Scarce("%s was never reached", at(r.Location))
 }
@@ -166,7 +167,7 @@ func When(e history.Event) string {
 func Reported() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "H1", Name: "assertions-reported", Under: AllFaults(), Checker: checker.Func(judgeReported),
-		Statement: "At least one assertion is evaluated, and all output of the SDK is readable.",
+		Statement: "The programs evaluate at least one assertion, and lab can parse all output of the Antithesis SDK.",
 	}
 }
 
@@ -186,5 +187,5 @@ func judgeReported(h *history.History) history.Result {
 		return history.Scarce("no program evaluated an assertion; the SDK may be compiled out, as by the build tag " +
 			"no_antithesis_sdk, or by a version that ends in -default-no-op")
 	}
-	return history.Passed("%d evaluated", len(evaluated))
+	return history.Passed("the programs evaluated %s", judging.Count(len(evaluated), "distinct assertion"))
 }

@@ -171,7 +171,7 @@ func staleNote(all []*replica, unread []string) string {
 	var stale, notes []string
 	for _, r := range all {
 		if r.lacks > 0 {
-			stale = append(stale, fmt.Sprintf("%s lacks %d", r.node, r.lacks))
+			stale = append(stale, fmt.Sprintf("%s lacks %s", r.node, judging.Count(r.lacks, "write")))
 		}
 	}
 	if len(stale) > 0 {
@@ -223,7 +223,8 @@ func (a audit) intact(note, format string, args ...any) audit {
 		a.result.Reason += "; " + note
 	}
 	if n := a.losses.Acknowledged; n < minimumSamples {
-		a.result = history.Scarce("only %s; the minimum is %d", judging.Count(n, "acknowledged write"), minimumSamples)
+		a.result = history.Scarce("the run had only %s; a verdict needs at least %d",
+			judging.Count(n, "acknowledged write"), minimumSamples)
 	}
 	return a
 }

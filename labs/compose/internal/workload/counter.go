@@ -68,12 +68,13 @@ func counterView(op *history.Op) (checker.CounterOp, bool) {
 func counterGuarantees(s settings) []labs.Guarantee {
 	if s.Consistency == strong {
 		return []labs.Guarantee{guarantee("C1", "valid-reads",
-			"A read counts every increment that was acknowledged earlier, and no more than were sent.",
+			"A read of the counter includes every increment that was acknowledged before the read started. "+
+				"It never exceeds the number of increments sent.",
 			checker.Counter{View: counterView})}
 	}
 	c := checker.SettledCounter{View: counterView, Settled: func(*history.Op) bool { return false }} // W1 judges losses
 	return []labs.Guarantee{guarantee("C1", "valid-reads",
-		"A read counts no more increments than were sent. It may be stale.",
+		"A read of the counter never exceeds the number of increments sent. Stale reads are allowed.",
 		checker.Func(func(h *history.History) history.Result {
 			if r := c.Check(h); r.Verdict == history.Fail {
 				return r

@@ -124,9 +124,9 @@ func (s *surveyor) nextFinal(c *labs.Client) (labs.Request, bool) {
 	return r, true
 }
 
-// patience is the longest time for the rounds of the final phase. A node that makes progress gets more time than one
+// roundsTimeout is the longest time for the rounds of the final phase. A node that makes progress gets more time than one
 // that is stuck.
-func (s *surveyor) patience() time.Duration { return 2 * giveUpAfter(s.settings.RecoverWithin) }
+func (s *surveyor) roundsTimeout() time.Duration { return 2 * giveUpAfter(s.settings.RecoverWithin) }
 
 // undecided reports whether another round can change a verdict.
 func (s *surveyor) undecided() bool {
@@ -134,7 +134,7 @@ func (s *surveyor) undecided() bool {
 	switch {
 	case s.rounds == 0:
 		return true
-	case !v.writing || s.clock.elapsed >= s.patience():
+	case !v.writing || s.clock.elapsed >= s.roundsTimeout():
 		return false
 	}
 	for _, n := range v.nodes {
@@ -199,7 +199,9 @@ func (s *surveyor) Settled() bool {
 }
 
 // FinalTime implements labs.SlowReader. The margin is for the last round.
-func (s *surveyor) FinalTime() time.Duration { return s.readingTime() + s.patience() + 30*time.Second }
+func (s *surveyor) FinalTime() time.Duration {
+	return s.readingTime() + s.roundsTimeout() + 30*time.Second
+}
 
 // readingTime returns the time limit of the workload's own final reads.
 func (s *surveyor) readingTime() time.Duration {

@@ -15,7 +15,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// A replicaSet applies one log of writes on three nodes. Its fields plant mistakes.
+// A replicaSet applies one log of writes on three nodes. Its fields plant bugs.
 type replicaSet struct {
 	leaderReads bool                // only n1 serves reads
 	ticking     bool                // positions grow without load
@@ -188,17 +188,17 @@ func TestEveryNodeExcuses(t *testing.T) {
 		{fault(history.Window{Kind: "kill"}), history.Fail, "connection refused"},
 		{fault(history.Window{Kind: "disk", Form: "full"}), history.Fail, "n3 answered no"},
 		{fault(history.Window{Kind: "custom", Form: "failover"}), history.Fail, "n3 answered no"},
-		{fault(history.Window{Kind: "custom", Form: "failover", Permanent: []string{"n3"}}), history.Pass, "n3 is excused"},
+		{fault(history.Window{Kind: "custom", Form: "failover", Permanent: []string{"n3"}}), history.Pass, "n3 is exempt"},
 		{fault(history.Window{Kind: "custom", Form: "reimage"}), history.Pass, "excused after reimage of n3"},
-		{fault(history.Window{Kind: "wipe"}), history.Pass, "n3 is excused"},
-		{fault(history.Window{Kind: "disk", Form: "bit-flip"}), history.Pass, "n3 is excused"},
+		{fault(history.Window{Kind: "wipe"}), history.Pass, "n3 is exempt"},
+		{fault(history.Window{Kind: "disk", Form: "bit-flip"}), history.Pass, "n3 is exempt"},
 		{exits(5, true), history.Fail, "5 exits since its last answer, and last exited by itself with status 2; its last line: snap"},
 		{exits(2, false), history.Fail, "2 exits"},
 		{exits(1, false), history.Undetermined, "restart policy"},
 		{func(h *history.History) {
 			h.Stalls = []history.Stall{{Start: h.End - 5*time.Second, End: h.End - 4*time.Second}}
 		}, history.Undetermined, "overloaded"},
-		{func(h *history.History) { h.Ops = h.Ops[:len(h.Ops)-20] }, history.Undetermined, "a failure needs"},
+		{func(h *history.History) { h.Ops = h.Ops[:len(h.Ops)-20] }, history.Undetermined, "the check fails only after"},
 	} {
 		h := *down
 		c.change(&h)

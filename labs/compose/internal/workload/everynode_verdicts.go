@@ -32,7 +32,7 @@ func newVerdicts(d definition, s settings, h *history.History) *verdicts {
 		if i < 0 {
 			names = append(names, name)
 		} else {
-			v.excused += fmt.Sprintf("; %s is excused after %s", name, describe(h.Windows[i]))
+			v.excused += fmt.Sprintf("; %s is exempt after %s", name, describe(h.Windows[i]))
 		}
 	}
 	v.survey = newSurvey(d, s, names, h.Ops)
@@ -104,9 +104,9 @@ func (v *verdicts) livenessOf(n *surveyed) history.Result {
 	case v.byDesign(t) && v.ledger != nil:
 		return history.Doubted("%s; not every node served reads before the faults, so define state(node) in the client", reason)
 	case v.byDesign(t):
-		return history.Doubted("%s; state never worked on this node", reason)
+		return history.Doubted("%s; the client's state function never worked on this node", reason)
 	case len(exits) == 1 && !exits[0].Restarts:
-		return history.Doubted("%s; nothing started it again, so give the service a restart policy", reason)
+		return history.Doubted("%s; the node was not restarted, so give the service a restart policy", reason)
 	case !v.writing || !v.othersServe(t):
 		return history.Doubted("%s, but the other nodes did not serve either", reason)
 	}
@@ -117,7 +117,7 @@ func (v *verdicts) livenessOf(n *surveyed) history.Result {
 func (v *verdicts) lasting(from, to time.Duration, evidence []int, reason string) history.Result {
 	switch limit := giveUpAfter(v.settings.RecoverWithin); {
 	case to-from < limit:
-		return history.Doubted("%s; a failure needs %s without progress", reason, judging.Limit(limit))
+		return history.Doubted("%s; the check fails only after %s without progress", reason, judging.Limit(limit))
 	case running(v.h, from, to) < to-from:
 		return history.Doubted("%s, but the machine was overloaded", reason)
 	}
@@ -278,7 +278,7 @@ func (v *verdicts) agreementOfStates() history.Result {
 		var positions []string
 		for _, n := range v.nodes {
 			if a := n.answers[0]; a != nil {
-				positions = append(positions, fmt.Sprintf("%s at %d", n.name, a.last.Out.(stateAt).Position))
+				positions = append(positions, fmt.Sprintf("%s at position %d", n.name, a.last.Out.(stateAt).Position))
 			} else {
 				positions = append(positions, n.name+" without an answer")
 			}

@@ -249,5 +249,5 @@ func checkExclusion(s settings, h *history.History) history.Result {
 				first.op.In.(acquire).Owner, judging.Seconds(first.op.Return), judging.Seconds(first.until))
 		}
 	}
-	return history.Passed("%s of the lock did not overlap", judging.Count(len(all), "hold"))
+	return history.Passed("the lock was held %d times, and never by two clients at once", len(all))
 }

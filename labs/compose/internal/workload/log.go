@@ -57,7 +57,8 @@ func appendLog() definition {
 
 func logGuarantees(s settings) []labs.Guarantee {
 	c := checker.Log[int64]{View: logView, Allow: []string{checker.LostWrite, checker.Unseen}} // W1 judges losses
-	statement := "Every read returns a prefix of one sequence of appended values, in the real-time order of the appends."
+	statement := "All reads of the log return prefixes of the same sequence of appended values. " +
+		"That sequence respects the real-time order of the appends."
 	if s.Consistency == atLeastOnce {
 		c.Allow = append(c.Allow, checker.DuplicateValue)
 	} else {

@@ -122,7 +122,7 @@ const noticeableGap = time.Second
 // an outage.
 func (d definition) available(share float64) labs.Guarantee {
 	statement := fmt.Sprintf("Writes are available %.4g%% of the time. "+
-		"A time of %s or more without an acknowledged write counts as unavailable.",
+		"A period of %s or more without an acknowledged write counts as unavailable.",
 		share*100, judging.Limit(noticeableGap))
 	return guarantee("D1", "availability", statement, checker.Func(func(h *history.History) history.Result {
 		gaps := d.gaps(h)

@@ -15,7 +15,7 @@ import (
 // recovers returns the guarantee that the system serves requests after the last heal. One node that serves them
 // suffices, because replicas may reject writes, and a deposed primary may stay down.
 func (d definition) recovers(s settings) labs.Guarantee {
-	statement := fmt.Sprintf("Within %s of the last heal, the system serves reads and writes again.",
+	statement := fmt.Sprintf("The system serves reads and writes again within %s after the last fault is healed.",
 		judging.Limit(s.RecoverWithin))
 	return guarantee("R1", "recovers", statement, checker.Func(func(h *history.History) history.Result {
 		var all checker.All
@@ -91,7 +91,8 @@ func (r recovery) Check(h *history.History) history.Result {
 	case !worked:
 		return history.Doubted("no %s succeeded in the whole run%s", r.noun, cause)
 	case lastAttempt < h.Healed+giveUpAfter(r.within) || len(failures) < downAfter:
-		return history.Doubted("%s; a failure needs %s of attempts%s", reason, judging.Limit(giveUpAfter(r.within)), cause)
+		return history.Doubted("%s; the check fails only after %s of attempts%s",
+			reason, judging.Limit(giveUpAfter(r.within)), cause)
 	case running(h, h.Healed, lastAttempt) < lastAttempt-h.Healed:
 		return history.Doubted("%s, but the machine was overloaded%s", reason, cause)
 	}

@@ -104,9 +104,10 @@ func setGuarantees(s settings) []labs.Guarantee {
 		out, _ := op.Out.(elements)
 		return checker.SetOp[int64]{Read: true, All: out.Values}, true
 	}}
-	statement := "A read returns only values that a client added, and every value that was acknowledged or read earlier."
+	statement := "A read returns only values that a client added to the set. " +
+		"It includes every value that was acknowledged or read before it started."
 	if s.Consistency == eventual {
-		statement = "A read returns only values that a client added. It may be stale."
+		statement = "A read returns only values that a client added to the set. Stale reads are allowed."
 		c.Strict, c.Settled = false, func(*history.Op) bool { return false } // W1 judges losses
 	}
 	check := func(h *history.History) history.Result {
@@ -137,5 +138,5 @@ func validReads(h *history.History) history.Result {
 	if n == 0 {
 		return history.Doubted("no read succeeded")
 	}
-	return history.Passed("%s returned possible values", judging.Count(n, "read"))
+	return history.Passed("%s returned only values that the writes can explain", judging.Count(n, "read"))
 }

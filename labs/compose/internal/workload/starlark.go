@@ -132,7 +132,7 @@ func starRequest(call modelCall, params map[string][]string) (string, json.RawMe
 func starReply(_ any, raw json.RawMessage) (any, error) {
 	const maxResult = 256 << 10 // bytes; the model's limit for a value is four times as much
 	if len(raw) > maxResult {
-		return nil, fmt.Errorf("the limit of a result is %d KiB", maxResult>>10)
+		return nil, fmt.Errorf("a result must not exceed %d KiB", maxResult>>10)
 	}
 	if _, err := new(history.Plain).Decode(raw); err != nil {
 		return nil, fmt.Errorf("it must be a JSON value: %w", err)

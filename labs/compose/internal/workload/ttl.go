@@ -163,12 +163,12 @@ func ttlGuarantees(s settings) []labs.Guarantee {
 			return r
 		})
 	}
-	except := " Clock faults are exempt."
+	except := " This is not checked during a clock fault or shortly after one."
 	if s.Consistency == bestEffort {
-		except = " The time during a fault and shortly after it is exempt."
+		except = " This is not checked during a fault or shortly after one."
 	}
 	if s.Consistency != strong {
-		except += " alive may be stale."
+		except += " The client's alive function may return stale results."
 	}
 	return []labs.Guarantee{
 		guarantee("C1", "leases-last",
@@ -177,7 +177,8 @@ func ttlGuarantees(s settings) []labs.Guarantee {
 		guarantee("C2", "leases-stay-gone", "A lease that expired or was revoked does not come back."+except,
 			check(checker.Leases.StayGone)),
 		guarantee("C3", "leases-expire",
-			fmt.Sprintf("An abandoned lease is gone after its TTL and another %s without a fault.", judging.Limit(s.seconds("grace"))),
+			fmt.Sprintf("A lease that is not renewed expires within its TTL plus %s, if no fault occurs in that time.",
+				judging.Limit(s.seconds("grace"))),
 			checker.Func(func(h *history.History) history.Result {
 				return checker.Leases{View: s.leaseView}.Expire(withOutages(s.withUserFaults(h)))
 			})),

@@ -27,8 +27,8 @@ func (m *memoryStore) applyToLease(in invocation) any {
 	return exists
 }
 
-// leaseMistakes are stores with one mistake each. A function returns nil to leave the request to the correct store.
-var leaseMistakes = []struct {
+// leaseBugs are stores with one bug each. A function returns nil to leave the request to the correct store.
+var leaseBugs = []struct {
 	name, consistency, guarantee, reason string
 	behave                               func(m *memoryStore, c testCall) any
 }{
@@ -75,7 +75,7 @@ func withLeaseMistake(behave func(*memoryStore, testCall) any) behavior {
 }
 
 func TestTTLFindsEachMistake(t *testing.T) {
-	for _, tc := range leaseMistakes {
+	for _, tc := range leaseBugs {
 		t.Run(tc.name, func(t *testing.T) {
 			for seed := range uint64(3) {
 				tr := trial{workload: "ttl", behavior: flaky(withLeaseMistake(tc.behave), seed)}
@@ -87,11 +87,11 @@ func TestTTLFindsEachMistake(t *testing.T) {
 }
 
 func TestTTLAllowsWhatItsConsistencyAllows(t *testing.T) {
-	expectPass(t, trial{workload: "ttl", behavior: withLeaseMistake(leaseMistakes[3].behave)}.run(t))
+	expectPass(t, trial{workload: "ttl", behavior: withLeaseMistake(leaseBugs[3].behave)}.run(t))
 
-	tr := trial{workload: "ttl", behavior: withLeaseMistake(leaseMistakes[0].behave), config: Config{Consistency: bestEffort}}
+	tr := trial{workload: "ttl", behavior: withLeaseMistake(leaseBugs[0].behave), config: Config{Consistency: bestEffort}}
 	expect(t, tr.run(t), "C1", history.Fail, "expired early")
-	tr.behavior, tr.options.Plan = withLeaseMistake(leaseMistakes[0].behave), marker()
+	tr.behavior, tr.options.Plan = withLeaseMistake(leaseBugs[0].behave), marker()
 	expectPass(t, tr.run(t))
 }
 
@@ -167,7 +167,7 @@ func TestTTLPassesAnIDBackUnchanged(t *testing.T) {
 }
 
 func TestAnExportedTTLHistoryGetsTheSameVerdict(t *testing.T) {
-	for _, b := range []behavior{correct(), withLeaseMistake(leaseMistakes[0].behave), withLeaseMistake(leaseMistakes[3].behave)} {
+	for _, b := range []behavior{correct(), withLeaseMistake(leaseBugs[0].behave), withLeaseMistake(leaseBugs[3].behave)} {
 		tr := trial{workload: "ttl", behavior: flaky(b, 1), config: Config{Consistency: strong}}
 		run := tr.run(t)
 		var file bytes.Buffer

@@ -59,7 +59,7 @@ func (s *step) UnmarshalJSON(data []byte) error {
 func listAppend() definition {
 	d := transactions(stepAppend)
 	d.name, d.aliases = "txn-list-append", []string{"list-append", "append"}
-	d.about = "Transactions that read and append to lists keep an isolation level."
+	d.about = "Transactions that read and append to lists satisfy an isolation level."
 	d.functions[0].About = `Run the steps ["r", key, null] and ["append", key, value] in one transaction, ` +
 		"and return them with each null replaced by the list that was read."
 	return d
@@ -68,7 +68,7 @@ func listAppend() definition {
 func rwRegister() definition {
 	d := transactions(stepWrite)
 	d.name, d.aliases = "txn-rw-register", []string{"rw-register", "wr"}
-	d.about = "Transactions that read and write registers keep an isolation level."
+	d.about = "Transactions that read and write registers satisfy an isolation level."
 	d.functions[0].About = `Run the steps ["r", key, null] and ["w", key, value] in one transaction, ` +
 		"and return them with each null replaced by the value that was read."
 	return d

@@ -192,7 +192,7 @@ func feedGuarantees(s settings) []labs.Guarantee {
 	}
 	results := &labs.Facts[history.Result]{Of: func(h *history.History) history.Result { return feed.Check(h) }}
 	var all []labs.Guarantee
-	promise := func(id, name, statement string, anomalies ...string) {
+	addGuarantee := func(id, name, statement string, anomalies ...string) {
 		feed.Anomalies = append(feed.Anomalies, anomalies...)
 		all = append(all, guarantee(id, name, statement, results.Judge(func(r history.Result) history.Result {
 			examples, _ := r.Evidence["examples"].(map[string]history.Result)
@@ -211,16 +211,16 @@ func feedGuarantees(s settings) []labs.Guarantee {
 	if s.values["retries"] == 0 {
 		ordered = append(ordered, checker.FeedReapplied)
 	}
-	promise("C1", "ordered-events", "Events arrive in the order of their revisions, never go back, and are not repeated.", ordered...)
-	promise("C2", "no-gaps", "A watch skips no event after the revision from which it resumes, unless it reports a compaction.",
+	addGuarantee("C1", "ordered-events", "A watch delivers events in revision order, and never repeats an event.", ordered...)
+	addGuarantee("C2", "no-gaps", "A watch skips no event after the revision from which it resumes, unless it reports a compaction.",
 		checker.FeedGap)
-	promise("C3", "real-events", "Every event is a change that a client made.", checker.FeedInvented)
-	promise("C4", "same-events", "All watchers and writers agree on the events of a revision.", checker.FeedDisagreement)
-	promise("C5", "ordered-revisions", "The revisions of acknowledged changes never decrease in real time.", checker.FeedRevision)
+	addGuarantee("C3", "real-events", "Every event that a watch delivers is a change that a client made.", checker.FeedInvented)
+	addGuarantee("C4", "same-events", "All watchers and writers agree on the events of a revision.", checker.FeedDisagreement)
+	addGuarantee("C5", "ordered-revisions", "The revisions of acknowledged changes never decrease in real time.", checker.FeedRevision)
 	if !feed.SelfCompacting {
-		promise("C6", "real-compactions", "A watch reports a compaction only for a compacted revision.", checker.FeedCompaction)
+		addGuarantee("C6", "real-compactions", "A watch reports a compaction only for a compacted revision.", checker.FeedCompaction)
 	}
 	return append(all, guarantee("W1", "all-delivered",
-		"After the last heal, the feed delivers every acknowledged change that was not compacted.",
+		"After the last fault is healed, the change feed delivers every acknowledged change that was not compacted.",
 		checker.Func(func(h *history.History) history.Result { return checkDelivery(feed, s.settle(), h) })))
 }

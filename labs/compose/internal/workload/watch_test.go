@@ -52,11 +52,11 @@ func (f *memoryFeed) apply(in invocation) any {
 	return revision
 }
 
-// A feedMistake returns the reply of a feed with a mistake, given the correct reply.
-type feedMistake func(f *memoryFeed, c testCall, reply any) any
+// A feedBug returns the reply of a feed with a bug, given the correct reply.
+type feedBug func(f *memoryFeed, c testCall, reply any) any
 
-// inEvents makes a mistake in the watches of n2 that have several revisions.
-func inEvents(edit func(f *memoryFeed, events [][3]int64) [][3]int64) feedMistake {
+// inEvents plants a bug in the watches of n2 that have several revisions.
+func inEvents(edit func(f *memoryFeed, events [][3]int64) [][3]int64) feedBug {
 	return func(f *memoryFeed, c testCall, reply any) any {
 		if events, _ := reply.([][3]int64); c.node == "n2" && len(events) > 2 && events[0][0] < events[1][0] &&
 			events[1][0] < events[2][0] {
@@ -66,7 +66,7 @@ func inEvents(edit func(f *memoryFeed, events [][3]int64) [][3]int64) feedMistak
 	}
 }
 
-func feedTrial(seed uint64, mistake feedMistake) trial {
+func feedTrial(seed uint64, mistake feedBug) trial {
 	f := &memoryFeed{}
 	tr := trial{workload: "watch", behavior: flaky(func(c testCall) any { return mistake(f, c, f.apply(c.invocation)) }, seed)}
 	tr.options = labs.Options{Seed: seed, Rate: 40, Nemesis: []string{[]string{"kill", "pause", "lost-reply"}[seed%3]}}
@@ -76,7 +76,7 @@ func feedTrial(seed uint64, mistake feedMistake) trial {
 func TestEachMistakeOfAFeedViolatesItsGuarantee(t *testing.T) {
 	for _, tc := range []struct {
 		id, reason string
-		mistake    feedMistake
+		mistake    feedBug
 	}{
 		{"C1", "went back", inEvents(func(f *memoryFeed, _ [][3]int64) [][3]int64 { return f.events })},
 		{"C1", "went back", inEvents(func(_ *memoryFeed, e [][3]int64) [][3]int64 { return [][3]int64{e[1], e[0]} })},
