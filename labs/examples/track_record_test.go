@@ -94,11 +94,11 @@ func TestThePageOfTheTrackRecordLinksEveryEntry(t *testing.T) {
 	}
 	all := entries(t)
 	for _, e := range all {
-		if !strings.Contains(string(page), "(../labs/examples/"+filepath.ToSlash(e.path)+")") {
+		if !strings.Contains(string(page), "(../../labs/examples/"+filepath.ToSlash(e.path)+")") {
 			t.Errorf("docs/reference/track-record.md has no link to %s", e.path)
 		}
 	}
-	if links := regexp.MustCompile(`(?m)^\|.*\]\(\.\./labs/examples/[^/]+/regress/`).FindAll(page, -1); len(links) != len(all) {
+	if links := regexp.MustCompile(`(?m)^\|.*\]\(\.\./\.\./labs/examples/[^/]+/regress/`).FindAll(page, -1); len(links) != len(all) {
 		t.Errorf("docs/reference/track-record.md has %d rows for %d regression files", len(links), len(all))
 	}
 }
