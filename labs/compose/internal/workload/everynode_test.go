@@ -189,7 +189,7 @@ func TestEveryNodeExcuses(t *testing.T) {
 		{fault(history.Window{Kind: "disk", Form: "full"}), history.Fail, "n3 answered no"},
 		{fault(history.Window{Kind: "custom", Form: "failover"}), history.Fail, "n3 answered no"},
 		{fault(history.Window{Kind: "custom", Form: "failover", Permanent: []string{"n3"}}), history.Pass, "n3 is exempt"},
-		{fault(history.Window{Kind: "custom", Form: "reimage"}), history.Pass, "excused after reimage of n3"},
+		{fault(history.Window{Kind: "custom", Form: "reimage"}), history.Pass, "exempt after reimage of n3"},
 		{fault(history.Window{Kind: "wipe"}), history.Pass, "n3 is exempt"},
 		{fault(history.Window{Kind: "disk", Form: "bit-flip"}), history.Pass, "n3 is exempt"},
 		{exits(5, true), history.Fail, "5 exits since its last answer, and last exited by itself with status 2; its last line: snap"},
