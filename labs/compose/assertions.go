@@ -14,8 +14,8 @@ import (
 	"faultlab/nodes/cluster/gosim"
 )
 
-// This file makes the assertions of the Antithesis SDKs guarantees, and collects them in the simulator. harness_mailbox.go
-// collects them on containers.
+// This file turns the assertions of the Antithesis SDKs into guarantees, and collects them in the simulator.
+// harness_mailbox.go collects them on containers.
 
 const sdkModule = "github.com/antithesishq/antithesis-sdk-go"
 
@@ -90,8 +90,8 @@ func (s *System) directAssertions() {
 	}
 }
 
-// receiver returns the function that records the assertions of a simulated cluster, or nil if it has none. An assertion that
-// is reached is also a probe, so it guides the search of a set.
+// receiver returns the function that records the assertions of a simulated cluster, or nil if it has none. An assertion
+// that is reached is also a probe, so it guides the search of a multi-seed run.
 func (c *simulated) receiver() gosim.Receiver {
 	if d := c.system.about; !d.expectsAssertions() && !d.LinksSDK {
 		return nil

@@ -49,7 +49,7 @@ func (s *System) wrap(containers *docker.Compose) *cluster {
 	return &cluster{Compose: containers, system: s}
 }
 
-// Within tells the cluster the context of the run.
+// Within sets the context of the run.
 func (c *cluster) Within(ctx context.Context) { c.run = ctx }
 
 // Call calls a function in the process of a client. The caller has taken the time of the call before the request is
@@ -68,7 +68,7 @@ func (c *cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 			done(reply, ok)
 		}
 	}
-	// The pool's timeout starts when a process is ready, so it decides while the request is there.
+	// Once the pool has the request, the pool's own timeout applies. That timeout starts when a process is ready.
 	c.Post(deadline, func() {
 		if !inClient {
 			finish(nil, false)

@@ -16,9 +16,9 @@ import (
 	"faultlab/nodes"
 )
 
-// This file makes the exit status of the user's command a guarantee. command_job.go runs the command.
+// This file turns the exit status of the user's command into a guarantee. command_job.go runs the command.
 
-// commandCalm is how long a command that outlasts the fault phase runs on without faults before it is stopped.
+// commandCalm is how long a command may keep running after the fault phase before lab stops it.
 const commandCalm = 5 * time.Second
 
 // commandExit is the event of the command's end.

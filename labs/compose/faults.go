@@ -16,7 +16,7 @@ import (
 	"faultlab/nodes/cluster/gosim"
 )
 
-// Faults checks the words of --nemesis, and returns them without surrounding spaces. It needs no containers, so it
+// Faults validates the entries of --nemesis, and returns them without surrounding spaces. It needs no containers, so it
 // cannot tell whether this machine can inject the faults.
 func (s *System) Faults(specs []string) ([]string, error) {
 	g := s.about.ground()
@@ -80,7 +80,7 @@ func (s *System) checkListed(g nemesis.Ground, specs []string) error {
 	return nil
 }
 
-// addFaults sets the fields of a lab that select and aim faults.
+// addFaults sets the fields of a lab that select faults and their targets.
 func (d description) addFaults(lab *labs.Lab) {
 	lab.Ground = func(nodes.Topology) nemesis.Ground { return d.ground() }
 	lab.Faults = d.defaultFaults()
@@ -143,8 +143,9 @@ func (d description) ground() nemesis.Ground {
 	return g
 }
 
-// defaultFaults returns the list that --nemesis all draws from. Its first fault starts every run. Unless x-lab.nemesis
-// says otherwise, it has the user-defined faults, and no built-in fault that destroys synced data or skews a clock.
+// defaultFaults returns the list that --nemesis all picks from. Every run starts with the first fault of the list.
+// Unless x-lab.nemesis says otherwise, it has the user-defined faults, and no built-in fault that destroys synced data
+// or skews a clock.
 func (d description) defaultFaults() []string {
 	if len(d.Settings.Nemesis) > 0 {
 		return d.Settings.Nemesis

@@ -18,7 +18,7 @@ import (
 
 // This file recognizes a harness in the layout of Antithesis, in which the services bring their own load and their own checks.
 
-// harnessWorkload is the word of x-lab.workload for a harness.
+// harnessWorkload is the value of x-lab.workload for a harness.
 const harnessWorkload = "antithesis"
 
 const (
@@ -28,7 +28,7 @@ const (
 	harnessCalm     = 5 * time.Second // how long simulated services run on after the faults
 )
 
-// A harnessSetup describes a harness. Commands has those that are known before the services start.
+// A harnessSetup describes a harness. Commands lists the test commands that are known before the services start.
 type harnessSetup struct {
 	Commands       []harness.Command `json:"commands,omitempty"`
 	CommandTimeout time.Duration     `json:"command_timeout_ns,omitempty"` // 0: the defaults
@@ -38,8 +38,9 @@ func isHarness(workload string) bool {
 	return strings.EqualFold(strings.TrimSpace(workload), harnessWorkload)
 }
 
-// findHarness returns the harness of the project, or nil if the run is not one. Without any workload, it looks for test commands
-// in the images that it need not pull. hint then completes the error that no workload is named.
+// findHarness returns the harness of the project, or nil if the run does not use a harness. If no workload is named, it
+// looks for test commands in the images that need no pull. If it finds none, hint is advice to append to the error
+// about the missing workload.
 func (s *System) findHarness(ctx context.Context) (h *harnessSetup, hint string, err error) {
 	o, settings := s.options, s.file.Settings
 	workload := cmp.Or(o.Workload, settings.Workload)
@@ -115,7 +116,7 @@ func (s *System) commandTimeout() (time.Duration, error) {
 	return 0, &labs.Invalid{Err: s.file.Errorf("x-lab.options."+option, "it must be a duration of at least 1s, such as 5m")}
 }
 
-// spareClients spares the services that run the drivers, unless x-lab.spare is empty or names one of them.
+// spareClients exempts the services that run the drivers from faults, unless x-lab.spare is empty or names one of them.
 func (s *System) spareClients(commands []harness.Command) {
 	settings, services := &s.file.Settings, longRunning(s.file.Project)
 	clients := common(harness.Clients(commands), services)
@@ -144,8 +145,8 @@ func (s *System) spareClients(commands []harness.Command) {
 	}
 }
 
-// placeCommands returns the commands with the services that are to run them. A command that several services have runs in
-// those that no fault crashes. One-shot services run none.
+// placeCommands returns the commands with the services that are to run them. If several services have a command, those
+// that no fault can crash are preferred. One-shot services run no commands.
 func (s *System) placeCommands(commands []harness.Command) (placed []harness.Command) {
 	settings := s.file.Settings
 	safe := slices.Concat(settings.Spare, common(settings.Exempt["kill"], settings.Exempt["power-loss"]))

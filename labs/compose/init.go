@@ -39,8 +39,8 @@ type InitResult struct {
 	Settings string
 }
 
-// Init writes a project into a folder, which it creates if necessary. It never changes an existing file: if one is in
-// the way, it writes nothing. A file that already has the right content is not in the way.
+// Init writes a project into a folder, which it creates if necessary. It never changes an existing file: if a file that
+// it would write exists with different content, it writes nothing.
 func Init(dir string, o InitOptions) (InitResult, error) {
 	var files map[string][]byte
 	var result InitResult

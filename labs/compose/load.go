@@ -175,7 +175,8 @@ func longRunning(p *types.Project) []string {
 	})
 }
 
-// chooseWorkload finds the workload that the options or the file name. hint completes the error that they name none.
+// chooseWorkload finds the workload that the options or the file name. If neither names one, hint is appended to the
+// error.
 func (s *System) chooseWorkload(hint string) (err error) {
 	d := &s.about
 	if isModel(d.Flags.Workload) {

@@ -32,7 +32,7 @@ func UnstartedSimulation() labs.Cluster { return &simulated{Cluster: &gosim.Clus
 // Simulated reports whether the services run in the simulator, and not in containers.
 func (s *System) Simulated() bool { return s.about.Simulated }
 
-// Within tells the cluster the context of the run.
+// Within sets the context of the run.
 func (c *simulated) Within(ctx context.Context) {
 	c.run = ctx
 	c.Cluster.Within(ctx)

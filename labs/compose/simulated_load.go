@@ -212,7 +212,7 @@ func (s *System) mainPackages(context, command string) (packages []string) {
 	return packages
 }
 
-// noteOnce passes a notice on, unless Load has done so before.
+// noteOnce reports a notice, unless the same notice was already reported.
 func (s *System) noteOnce(text string) {
 	if !slices.Contains(s.noted, text) {
 		s.noted = append(s.noted, text)

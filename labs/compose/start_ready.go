@@ -110,8 +110,8 @@ func (s *System) awaitReady(ctx context.Context, calls startCalls) error {
 	})
 }
 
-// await sends a request to each node in turn, and again to the nodes where it failed, until enough reports true for
-// those. If body is not nil, it is the request's, and the shape of the reply is checked.
+// await sends a request to each node, and retries on the nodes where it failed, until enough reports true for the nodes
+// that still fail. If body is not nil, it is the body of the request, and await also validates the reply.
 func (r *readiness) await(ctx context.Context, request client.Request, body any, enough func([]nodes.ID) bool) error {
 	left := slices.Clone(r.system.about.Config.Nodes)
 	var failed client.Request

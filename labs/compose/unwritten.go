@@ -51,7 +51,7 @@ func (d description) untestedDurability(run *labs.Run) string {
 		strings.Join(slices.Compact(kinds), " and "), strings.Join(services, ", "))
 }
 
-// aimsAtDisk reports whether a word of --nemesis may choose the services that a power loss or disk fault hits.
+// aimsAtDisk reports whether an entry of --nemesis may choose the services that a power loss or disk fault hits.
 func (d description) aimsAtDisk(spec string) bool {
 	parts := strings.FieldsFunc(spec, func(r rune) bool { return r == ':' || r == '+' })
 	if len(parts) == 0 || parts[0] != "power-loss" && parts[0] != "disk" {

@@ -42,8 +42,8 @@ import (
 
 // Options are the optional arguments of [Start] and [Adopt]. A nil pointer is the same as the zero value.
 type Options struct {
-	// Seed decides the order, targets and durations of faults that leave them open. 0 means 1. The environment variable
-	// LAB_SEED overrides it.
+	// Seed decides the order, targets and durations of faults, where the test does not specify them. 0 means 1. The
+	// environment variable LAB_SEED overrides it.
 	Seed uint64
 	// Store is the folder in which a failed test saves its run folder. The default is a new temporary folder, which is kept.
 	Store string
@@ -86,7 +86,7 @@ type containers interface {
 
 // Start starts the services of a compose file, and returns when they are ready. Ports are published on free loopback
 // ports, so tests may run in parallel. The containers are removed when the test ends. The file's x-lab section may name
-// roles, spared services and faults; its workload and its client are not used.
+// roles, faults, and services that are exempt from faults; its workload and its client are not used.
 func Start(t testing.TB, path string, o *Options) *Cluster {
 	t.Helper()
 	o = cmp.Or(o, &Options{})
@@ -111,7 +111,7 @@ func Adopt(t testing.TB, containers map[string]string, o *Options) *Cluster {
 	return start(t, system, *cmp.Or(o, &Options{}))
 }
 
-// start begins a run that the test steers, and returns when the run accepts faults.
+// start launches a run that the test controls, and returns when the run accepts faults.
 func start(t testing.TB, system *compose.System, o Options) *Cluster {
 	t.Helper()
 	t.Cleanup(func() { system.Close() })
@@ -158,7 +158,7 @@ func chooseSeed(t testing.TB, given uint64) (seed uint64, overridden bool) {
 	return seed, true
 }
 
-// steer executes the order that is waiting, if there is one.
+// steer executes the test's pending request, if there is one.
 func (c *Cluster) steer(helm *labs.Helm) {
 	select {
 	case order := <-c.orders:

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// A function that has never worked is the client's problem after these many calls.
+// A function that has never worked is reported as a client error after these numbers of calls.
 const (
 	minCallsAtEnd = 3
 	minCallsEarly = 10
@@ -21,7 +21,7 @@ const (
 	maxKinds      = 50              // of exceptions whose traceback is logged
 )
 
-// health tells a function that never works from one that fails because of faults.
+// health distinguishes a function that never works from one that fails because of faults.
 type health struct {
 	mu        sync.Mutex
 	began     bool

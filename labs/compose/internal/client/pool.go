@@ -72,8 +72,8 @@ func (p *Pool) Defined() []string {
 	return slices.Clone(p.defined)
 }
 
-// Begin waits until the processes that were ordered have started, and marks the start of the run. Exceptions before it
-// are those of a system that is not ready. The run starts with a period without faults.
+// Begin waits until the processes that were requested have started, and marks the start of the run. Earlier exceptions
+// are attributed to the system not being ready. The run starts with a period without faults.
 func (p *Pool) Begin(ctx context.Context, faultFree time.Duration) error {
 	p.mu.Lock()
 	all := make([]*process, p.surplus)

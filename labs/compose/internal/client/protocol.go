@@ -39,7 +39,7 @@ type Request struct {
 	Args     json.RawMessage // an object; nil: no arguments
 	Timeout  time.Duration
 
-	// Administrative marks the call of a fault. Other faults may make every such call fail.
+	// Administrative marks a call that a user-defined fault makes. Other faults may make every such call fail.
 	Administrative bool
 }
 

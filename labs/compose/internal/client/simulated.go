@@ -10,8 +10,8 @@ import (
 	"faultlab/nodes/cluster/gosim"
 )
 
-// A SimulatedPool is the twin of [Pool] in the simulator. It has one process for each session, which it starts at the
-// session's first call. Everything happens on the cluster's event loop, in virtual time.
+// A SimulatedPool is the equivalent of [Pool] in the simulator. It has one process for each session, which it starts at
+// the session's first call. Everything happens on the cluster's event loop, in virtual time.
 type SimulatedPool struct {
 	caller
 	cluster  *gosim.Cluster
@@ -184,7 +184,8 @@ func (p *SimulatedPool) send(c *simulatedProcess, r Request, then func(*Reply)) 
 	return err
 }
 
-// expect calls then once, in an event of its own: with the next reply of a process, or with nil after a time.
+// expect calls the callback then exactly once, in a separate event. It passes the next reply of the process, or nil
+// after a timeout.
 func (p *SimulatedPool) expect(c *simulatedProcess, within time.Duration, then func(*Reply)) {
 	waiting := true
 	c.await = func(reply *Reply) {

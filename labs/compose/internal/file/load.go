@@ -197,7 +197,8 @@ func (l *loading) loadProject(
 	return project, l.err()
 }
 
-// compile calls compose-go. This package does the steps that compile skips, because their errors need lines.
+// compile calls compose-go. This package does the steps that compile skips, because their errors must have line
+// numbers.
 func compile(
 	ctx context.Context, details types.ConfigDetails, set func(*loader.Options),
 ) (p *types.Project, err error) {

@@ -223,7 +223,7 @@ func (r *settingsReader) sparesNone() bool {
 	return !v.isNull() && v.kind == yaml.SequenceNode && len(v.children) == 0
 }
 
-// readExempt reads the services that are spared from some kinds of fault only. It returns them by kind.
+// readExempt reads the services that are exempt from some kinds of fault only. It returns them by kind.
 func readExempt(v value) map[string][]string {
 	exempt := map[string][]string{}
 	for _, e := range v.entries() {
@@ -261,7 +261,7 @@ func readQuorums(v value) (groups [][]string) {
 	return groups
 }
 
-// readUpgrade reads images by service or role. A single image is for all services that are not spared.
+// readUpgrade reads images by service or role. A single image is for all services that are not exempt from faults.
 func (r *settingsReader) readUpgrade(v value, spare []string) map[string]string {
 	if v.isNull() {
 		return nil

@@ -21,8 +21,8 @@ type Binary struct {
 	Hash string // SHA-256, in hexadecimal
 }
 
-// A Builder makes the binaries of one project. They are private copies, so that a set of runs is not affected when the
-// user or another lab process builds the programs again. The copies are removed by Close, or when the process ends.
+// A Builder makes the binaries of one project. They are private copies, so that a multi-seed run is not affected when
+// the user or another lab process builds the programs again. The copies are removed by Close, or when the process ends.
 type Builder struct {
 	guard    *launch.Guard
 	cache    cache

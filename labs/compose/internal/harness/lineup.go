@@ -8,7 +8,7 @@ type Lineup struct {
 	Drivers []Command // one singleton driver, or all parallel and serial drivers
 	Anytime []Command
 	Last    *Command // a finally or eventually command; may be nil
-	// Instead is an eventually command that takes the place of a finally command which may not run. It may be nil.
+	// Instead is an eventually command that runs if the finally command cannot run. It may be nil.
 	Instead *Command
 }
 
@@ -32,7 +32,7 @@ func choicesOf(commands []Command) choices {
 	return c
 }
 
-// width is the number of runs in which each choice is taken once.
+// width is the number of runs that are needed to use every choice at least once.
 func (c choices) width() uint64 { return uint64(max(1, len(c.first), len(c.last), len(c.drivers))) }
 
 // SeedsForAll returns how many consecutive seeds, from seed 1 on, give each command a run.
@@ -44,8 +44,9 @@ func SeedsForAll(commands []Command) int {
 	return len(templates) * int(widest)
 }
 
-// LineupOf returns the commands of the run with that seed. Runs on containers are few, so the seeds do not pick at random.
-// They take the templates and their commands in turn, and combine them differently in each further round.
+// LineupOf returns the commands of the run with that seed. Runs on containers are few, so the seeds do not pick at
+// random. Consecutive seeds cycle through the templates and their commands, and combine them differently in each
+// further round.
 func LineupOf(commands []Command, seed uint64) (l Lineup) {
 	templates := Templates(commands)
 	if len(templates) == 0 {

@@ -23,7 +23,7 @@ type System interface {
 	Run(ctx context.Context, service, path string, number int) (status int, tail []string, err error)
 	// Kill kills the commands with these numbers in a service.
 	Kill(ctx context.Context, service string, numbers []int) error
-	// AwaitRecovery returns when the services are ready again after the faults, or have had their time for that.
+	// AwaitRecovery returns when the services are ready again after the faults, or when the wait for them times out.
 	AwaitRecovery(ctx context.Context)
 	// Report records an event of a service.
 	Report(service string, event any)
@@ -39,8 +39,8 @@ type Options struct {
 
 const (
 	retryAfter = 200 * time.Millisecond // if a command could not start
-	// serialWait is how long a serial driver waits for the parallel ones to end. It then loses its turn, and the next one
-	// waits twice as long.
+	// serialWait is how long a serial driver waits for the parallel ones to end. After that the driver is skipped, and the
+	// next serial driver waits twice as long.
 	serialWait = 10 * time.Second
 	// anytimeGrace is how long an anytime command may outlast the drivers.
 	anytimeGrace = 10 * time.Second
@@ -166,7 +166,7 @@ func (s *Session) repeatDrivers() {
 	}
 }
 
-// take takes n slots, and returns how many it has when it gives up.
+// take tries to acquire n slots. It returns the number acquired, which is less than n if it gave up.
 func (s *Session) take(slots chan<- struct{}, n int, giveUp <-chan time.Time) (taken int) {
 	for ; taken < n; taken++ {
 		select {

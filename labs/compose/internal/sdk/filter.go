@@ -2,7 +2,8 @@ package sdk
 
 import "fmt"
 
-// maxAssertions is the number of distinct assertions that a run records. Violated ones have the same room again.
+// maxAssertions is the number of distinct assertions that a run records. Violated assertions are still recorded until
+// the total is twice that number.
 const maxAssertions = 5000
 
 // A Filter keeps the history of a run small. Every process reports the first results of its assertions, and a harness may

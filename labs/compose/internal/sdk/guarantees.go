@@ -50,7 +50,7 @@ func Name(text string) string {
 	return string(name[1:min(len(name), width+1)])
 }
 
-// AllFaults returns the value of labs.Guarantee.Under for a guarantee that no fault excuses.
+// AllFaults returns the value of labs.Guarantee.Under for a guarantee that must hold under every fault.
 func AllFaults() []string {
 	kinds := []string{nemesis.Custom}
 	for _, k := range nemesis.Kinds {
@@ -83,7 +83,7 @@ func (s Assertions) In(h *history.History) (all []labs.Guarantee) {
 			records[id] = &record{Assertion: a}
 			g, _ := s.Named(id)
 			g.Name, g.Statement, g.Under = Name(a.Message), fmt.Sprintf("%s(%q).", a.Kind, a.Message), AllFaults()
-			if (a.Kind == Sometimes || a.Kind == Reachable || !a.Hit) && a.Location != "" { // no violation may ever name the place
+			if (a.Kind == Sometimes || a.Kind == Reachable || !a.Hit) && a.Location != "" { // the reason may lack the location
 				g.Statement = strings.TrimSuffix(g.Statement, ".") + " at " + a.Location + "."
 			}
 			g.Checker = checker.Func(records[id].judge)
@@ -163,7 +163,8 @@ func When(e history.Event) string {
 	return fmt.Sprintf("%s at %.3f s", e.Node, e.At.Seconds())
 }
 
-// Reported returns the guarantee that keeps silence from passing. An SDK can be compiled out, and then reports nothing.
+// Reported returns the guarantee that prevents a pass when no assertion was reported. An SDK can be compiled out, and
+// then reports nothing.
 func Reported() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "H1", Name: "assertions-reported", Under: AllFaults(), Checker: checker.Func(judgeReported),

@@ -13,7 +13,7 @@ import (
 type generator struct {
 	// readShare returns the share of requests that should read, from 0 to 1.
 	readShare func() float64
-	// next returns a request that reads or writes, or nil if the client should skip its turn.
+	// next returns a request that reads or writes, or nil if the client should send nothing now.
 	next func(c *labs.Client, of class) any
 	// followUp returns a request that the client must send to the node of its last request, or nil.
 	followUp func(c *labs.Client) any
@@ -101,8 +101,8 @@ func (d *driver) nextUnderLoad(c *labs.Client, state *clientState, phase history
 	return body
 }
 
-// route returns the class and the node of a client's next request. The node is nil if the client should skip its turn.
-// If no node can take one class, route picks the class again, so that a client reads while writes are blocked.
+// route returns the class and the node of a client's next request. The node is nil if the client should send nothing
+// now. If no node can take one class, route picks the class again, so that a client reads while writes are blocked.
 func (d *driver) route(c *labs.Client, state *clientState, phase history.Phase) (class, *target) {
 	const tries = 6
 	for try := 1; ; try++ {

@@ -9,8 +9,8 @@ import (
 	"faultlab/nodes"
 )
 
-// A surveyor is the labs.Workload of a run with Config.EveryNode. Under load, it uses some turns to ask each node for
-// its state. After the workload's final reads, one client asks all nodes in rounds until they agree.
+// A surveyor is the labs.Workload of a run with Config.EveryNode. Under load, it replaces some requests with queries
+// for each node's state. After the workload's final reads, one client polls all nodes in rounds until they agree.
 type surveyor struct {
 	labs.Workload
 	definition definition
@@ -36,7 +36,7 @@ type question struct {
 	body any
 }
 
-// turnsPerQuestion makes the questions under load about a tenth of all requests.
+// turnsPerQuestion is chosen so that state queries are about 10% of all requests under load.
 const turnsPerQuestion = 9
 
 func newSurveyor(w labs.Workload, d definition, s settings) *surveyor {
@@ -70,8 +70,8 @@ func (s *surveyor) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	return s.ask(c), true
 }
 
-// planUnderLoad asks the nodes right after one another, so that they are often at the same position. In the warm-up it
-// also finds out whether every node serves reads.
+// planUnderLoad queries the nodes right after one another, so that they are often at the same position. In the warm-up
+// it also finds out whether every node serves reads.
 func (s *surveyor) planUnderLoad(phase history.Phase) {
 	for _, node := range s.settings.names() {
 		if phase == history.WarmUp && !s.read[node] {
@@ -153,8 +153,8 @@ func (s *surveyor) undecided() bool {
 	return false
 }
 
-// planFinal asks each node what it has not answered yet, and what is in dispute. Every node gets a question, because a
-// node can only be blamed while the others answer.
+// planFinal plans the requests that a node has not answered yet, and those on which the nodes disagree. Every node gets
+// at least one request, because a node can only be blamed while the others answer.
 func (s *surveyor) planFinal() {
 	v := s.survey
 	s.rounds++

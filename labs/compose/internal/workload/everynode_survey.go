@@ -21,7 +21,7 @@ type survey struct {
 	writing bool // a write was acknowledged after the last heal
 }
 
-// A surveyed is what is known of one node.
+// A surveyed holds the survey's observations of one node.
 type surveyed struct {
 	name    string
 	answers []*answer // by request; nil until the node has answered it
@@ -132,7 +132,7 @@ type trouble struct {
 	request int
 }
 
-// trouble returns the trouble of a node, or nil if its answers show none.
+// trouble returns why a node has not recovered, or nil if its answers show no problem.
 func (v *survey) trouble(n *surveyed) *trouble {
 	failed := n.states.failed
 	if len(failed) == 0 && (v.allRead || v.ledger != nil) {

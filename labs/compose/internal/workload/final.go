@@ -26,8 +26,8 @@ type lane struct {
 	next     int  // index in requests
 	rounds   int  // completed
 	lacking  bool // a read of this round lacked a write
-	// owed is the number of rounds that must yet find every write. A round that lacks a write is followed by two, because
-	// a node may replace its state in the middle of a round.
+	// owed is the number of rounds that must still find every write. After a round that misses a write, two complete
+	// rounds are required, because a node may replace its state in the middle of a round.
 	owed   int
 	failed bool // its last read did not succeed
 }

@@ -103,7 +103,7 @@ func lockReply(body any, raw json.RawMessage) (any, error) {
 }
 
 // lockGenerator lets a holder use the resource and release the lock. A client that is refused the lock sometimes uses
-// its previous token, as a holder does that was paused beyond its lease.
+// its previous token, like a holder that was paused until after its lease expired.
 func lockGenerator(s settings) generator {
 	pending, previous, attempts := map[nodes.ID][]any{}, map[nodes.ID]use{}, 0
 	return generator{
@@ -191,7 +191,7 @@ func ascending(noun, verb string, strict bool, token func(*history.Op) (int64, b
 	})
 }
 
-// A hold is a time in which an owner definitely held the lock. It starts when op returned.
+// A hold is an interval in which an owner definitely held the lock. It starts when op returned.
 type hold struct {
 	op    *history.Op
 	until time.Duration

@@ -14,7 +14,7 @@ import (
 	"faultlab/nemesis"
 )
 
-// A gap is a time in which clients tried to write and no node acknowledged a write.
+// A gap is an interval in which clients tried to write and no node acknowledged a write.
 type gap struct {
 	from, to time.Duration
 	open     bool // no acknowledgement ended it

@@ -99,7 +99,7 @@ func (t *tenants) done(c *labs.Client, op *history.Op) {
 	case grant:
 		t.granting--
 		if out, ok := op.Out.(leased); ok {
-			// The keys cycle through the fates, so that even a short run has each of them.
+			// Consecutive keys cycle through the ways in which a lease can end, so that even a short run covers all of them.
 			l := &tenancy{key: in.Key, id: out.ID, renewed: op.Call, until: t.now}
 			longest := []time.Duration{8, 0, 1, 4, 8}[in.Key%5] * t.seconds("ttl")
 			l.until += time.Duration(c.Rand.Int64N(int64(longest) + 1))

@@ -1,8 +1,8 @@
 // Package launch starts client processes on this machine. It gives them their own /etc/hosts, and ends them when the
 // current process ends, even by SIGKILL.
 //
-// Both jobs are done by copies of the current program, which this package's init function serves. The package imports
-// little, so that its init function runs before those of large libraries.
+// For both jobs the current program re-executes itself, and this package's init function takes over the new process.
+// The package imports little, so that its init function runs before those of large libraries.
 package launch
 
 import (
@@ -16,7 +16,7 @@ import (
 	"strings"
 )
 
-// The first arguments of the copies.
+// The first argument of a re-executed process selects its job.
 const (
 	guardCommand = "client-guard"
 	enterCommand = "client-enter"

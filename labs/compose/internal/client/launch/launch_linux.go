@@ -36,7 +36,7 @@ func (g *Guard) OverlayEtc() error {
 	return err
 }
 
-// try keeps a way to enter a mount namespace if it works.
+// try tests one method of entering a mount namespace. If the method works, later commands use it.
 func (g *Guard) try(overlay func(*exec.Cmd)) error {
 	g.overlay = overlay
 	trial := &exec.Cmd{}
