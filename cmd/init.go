@@ -35,7 +35,7 @@ settings go into an override file, or are printed for you to add.`,
 			if err != nil {
 				return usage.Errorf("%w", err)
 			}
-			_, err = fmt.Fprint(a.out, a.initText(dir, result))
+			_, err = fmt.Fprint(a.out, a.initText(dir, o.Example, result))
 			return err
 		},
 	}
@@ -48,7 +48,7 @@ settings go into an override file, or are printed for you to add.`,
 }
 
 // initText says what lab init has written and what to do next.
-func (a *app) initText(dir string, result compose.InitResult) string {
+func (a *app) initText(dir, example string, result compose.InitResult) string {
 	in := func(name string) string { return shellQuote(filepath.Join(dir, filepath.FromSlash(name))) }
 	var b strings.Builder
 	for _, name := range result.Written {
@@ -68,6 +68,9 @@ func (a *app) initText(dir string, result compose.InitResult) string {
 		fmt.Fprintf(&b, "\nComplete %s. Then run:\n", strings.Join(edit, " and "))
 	} else {
 		b.WriteString("\nRun:\n")
+	}
+	if examples.Files(strings.ToLower(strings.TrimSpace(example)))["build.sh"] != nil {
+		fmt.Fprintf(&b, "  sh %s\n", in("build.sh"))
 	}
 	fmt.Fprintf(&b, "  %s run %s\n", a.name, in(result.Compose))
 	return b.String()
