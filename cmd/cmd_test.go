@@ -165,7 +165,7 @@ func TestExitStatuses(t *testing.T) {
 		{name: "a plan of many seeds is not", args: "run register --print-plan --seeds 2", want: Usage, err: "each seed has its own plan"},
 		{name: "a plan and faults", args: "run register --plan plan.json --nemesis kill", want: Usage, err: "--plan cannot be used with --nemesis"},
 		{name: "a store that is a file", args: "run register --store file", want: Usage, err: "cannot write to the store file: not a directory"},
-		{name: "a run that is not there", args: "check no/such", want: Usage, err: "there is not a run folder no/such"},
+		{name: "a run that is not there", args: "check no/such", want: Usage, err: "there is no run folder no/such"},
 		{name: "a run that is a file", args: "check file", want: Usage, err: "file is a file"},
 		{name: "a run that is none to shrink", args: "shrink .", want: Usage, err: ". is not a run folder: it has no run.json"},
 		{name: "a run that is none", args: "replay .", want: Usage, err: ". is not a run folder: it has no run.json"},

@@ -86,7 +86,7 @@ func TestExplainFailedRun(t *testing.T) {
 
 	wantAll(t, explainTyped(t, Usage, "explain --check Z9"), "no such guarantee or check", j.Violation.ID)
 	wantAll(t, explainTyped(t, Usage, "explain --budget 0"), "must be above 0")
-	wantAll(t, explainTyped(t, Usage, "explain store"), "no run folder")
+	wantAll(t, explainTyped(t, Usage, "explain store"), "not a run folder")
 
 	// Without the bug, the same run passes.
 	path := filepath.Join(original, "run.json")

@@ -105,7 +105,7 @@ func TestAFileThatIsNoRegressionIsToldWithItsLine(t *testing.T) {
 		{"format: 1\nlab: register\nrun: {store: /tmp}\n", `unknown flag "store"`},
 		{"format: 1\nlab: register\nrun: {time: x}\n", "time: expected a duration"},
 		{"format: 1\nlab: register\nrun: [seed]\n", "run must be a mapping"},
-		{"format: 1\nlab: register\nfaults:\n  - {kind: kill, at: soon}\n", "line 4: \"soon\": a duration"},
+		{"format: 1\nlab: register\nfaults:\n  - {kind: kill, at: soon}\n", "line 4: \"soon\": expected a duration"},
 		{"format: 1\nlab: register\nrun: {nemesis: kill}\nfaults: []\n", "faults cannot be combined with the flags"},
 		{"format: 1\nlab: register\n---\nformat: 1\n", "a second YAML document"},
 		{"\tformat", "x.yaml:1: the line is indented with a tab"},

@@ -350,16 +350,16 @@ func (b *Book) recordBreak(e *Entry) {
 	switch e.Kind {
 	case "planted":
 		if x != nil && x.Planted != nil {
-			b.breach(Reconciled, e, "break %q is planted a second time", e.Item)
+			b.breach(Reconciled, e, "discrepancy %q is injected a second time", e.Item)
 		}
 		b.Breaks[name] = &Break{Planted: e}
 	case "corrected":
 		switch {
 		case x == nil && b.Logs[e.Shard].First > 0:
 		case x == nil:
-			b.breach(Reconciled, e, "it corrects break %q, which was never planted", e.Item)
+			b.breach(Reconciled, e, "it corrects discrepancy %q, which was never injected", e.Item)
 		case x.Corrected != nil:
-			b.breach(Reconciled, e, "it corrects break %q a second time, after entry %d", e.Item, x.Corrected.Index)
+			b.breach(Reconciled, e, "it corrects discrepancy %q a second time, after entry %d", e.Item, x.Corrected.Index)
 		default:
 			x.Corrected = e
 			sums := map[string]int64{}
@@ -368,7 +368,7 @@ func (b *Book) recordBreak(e *Entry) {
 			}
 			for _, account := range sorted(sums) {
 				if sums[account] != 0 {
-					b.breach(Reconciled, e, "it corrects the break of entry %d, but leaves %d on %s", x.Planted.Index, sums[account], account)
+					b.breach(Reconciled, e, "it corrects the discrepancy of entry %d, but leaves %d on %s", x.Planted.Index, sums[account], account)
 				}
 			}
 		}

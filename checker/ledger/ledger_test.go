@@ -145,7 +145,7 @@ func TestWhatIsWrongBreaksItsRule(t *testing.T) {
 		{"settled for something else", Window, change("EU1", "settled", func(e *Entry) { e.Nets[0].Out++ }), "were posted"},
 		{"settled, and too much is moved", Window, change("EU1", "settled", func(e *Entry) { e.Legs[0].Amount++; e.Legs[1].Amount-- }), "differs from its net sum"},
 		{"settled twice", Window, twice("EU1", "settled"), "a second time"},
-		{"a correction of nothing", Reconciled, without("EU1", "planted"), "never planted"},
+		{"a correction of nothing", Reconciled, without("EU1", "planted"), "never injected"},
 		{"a correction of another amount", Reconciled, change("EU1", "corrected", func(e *Entry) { e.Legs[0].Amount, e.Legs[1].Amount = -6, 6 }), "leaves 1"},
 		{"corrected twice", Reconciled, twice("EU1", "corrected"), "a second time"},
 	} {

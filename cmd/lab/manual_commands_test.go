@@ -159,7 +159,7 @@ func TestManualsCommandsDoWhatItSays(t *testing.T) {
 }
 
 // manualsImage matches the images that the manual's commands build.
-var manualsImage = regexp.MustCompile(`^(keeper:|[a-z-]+-local:|faultlab/lab:|faultlab/node:latest$)`)
+var manualsImage = regexp.MustCompile(`^(keeper:|[a-z-]+-(local|standin):|faultlab/compose:|faultlab/lab:|faultlab/node:latest$)`)
 
 // images returns the names of all images on the engine.
 func images(t *testing.T) []string {

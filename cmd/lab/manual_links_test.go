@@ -69,11 +69,25 @@ func TestManualsPicturesAreMadeByTheMakefile(t *testing.T) {
 // inlineCommand matches a command in a sentence or a table. Such commands are not run, but they and their flags must exist.
 var inlineCommand = regexp.MustCompile("`((?:\\./)?lab [^`]+|make [^`]+|go test [^`]+)`")
 
+// shownCommand matches a command in a text block, such as a server that runs until it is interrupted.
+var shownCommand = regexp.MustCompile(`(?m)^(?:\$ )?((?:\./)?lab [a-z].*)$`)
+
+// mentionedCommands returns the matches of the commands that a page shows outside its runnable blocks.
+func mentionedCommands(page string) [][]string {
+	all := inlineCommand.FindAllStringSubmatch(page, -1)
+	for _, b := range blocks(page) {
+		if b.kind == "text" {
+			all = append(all, shownCommand.FindAllStringSubmatch(b.text, -1)...)
+		}
+	}
+	return all
+}
+
 func TestManualNamesNoCommandThatIsNotThere(t *testing.T) {
 	help := map[string]string{}
 	targets := read(t, "Makefile")
 	for _, page := range allPages(t) {
-		for _, found := range inlineCommand.FindAllStringSubmatch(read(t, page), -1) {
+		for _, found := range mentionedCommands(read(t, page)) {
 			command := strings.Fields(strings.TrimPrefix(found[1], "./"))
 			switch command[0] {
 			case "make":

@@ -25,8 +25,8 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	reachable := standard.Requests{Name: "event uploads and queries that do not cross the partition",
 		Writes: writeKinds, Deadline: deadline, AtLeast: 30}
 	cut := standard.RegionCut("A2", "available-around-cut",
-		"99% of event uploads, and of queries that do not involve that region, are answered, starting "+failover+
-			" after the partition begins. No query is answered inside that region.", reachable, reaches)
+		"99% of uploads, and of queries not involving that region, are answered after the first "+failover+
+			". The isolated region answers no query.", reachable, reaches)
 	cut.Scope, cut.Settle, cut.Least = standard.CutOrJustHealed, judging.Failover(t), 2*time.Second
 	questions := standard.Requests{Name: "queries inside the region that is cut off", Deadline: deadline}
 	questions.Of = standard.Matching(func(op *history.Op) bool { _, is := op.In.(a.Ask); return is })

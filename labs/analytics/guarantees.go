@@ -48,16 +48,16 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	dashboards.Tier = labs.TierImplementation
 	groups := a.Groups(t)
 	return slices.Concat([]labs.Guarantee{
-		claim("P1", "budget-holds", fmt.Sprintf("No data consumer spends more than its privacy budget of ε = %d, "+
-			"summed over all regions. Both answered queries and queries that are rejected for covering too few "+
-			"people are charged. Each answer states the remaining budget correctly.", a.Budget), budgetHolds),
+		claim("P1", "budget-holds", fmt.Sprintf("No data consumer exceeds its privacy budget (ε = %d) "+
+			"across all regions. Queries rejected for covering too few people are charged too. "+
+			"Answers state the remaining budget correctly.", a.Budget), budgetHolds),
 		claim("P2", "one-answer", "A valid query has exactly one result, "+
 			"which every retry and every dashboard returns. The query is not rejected without cause.", oneAnswer),
-		claim("P3", "people-plus-noise", "A query returns the true number of people in each histogram bucket, "+
+		claim("P3", "people-plus-noise", "A query returns the true number of people per histogram bucket, "+
 			"plus random noise of the scale that its ε requires. Each person counts once, "+
 			"despite retries and invalid reports.", peoplePlusNoise),
 		claim("P4", "small-cohorts", fmt.Sprintf("A query is rejected as too_few if it covers fewer than %d people "+
-			"in one of its regions. It is never rejected as too_few if it covers at least %d people in each.",
+			"in one of its regions. This never happens with at least %d people per region.",
 			few, many), smallCohorts),
 		onDisks(claim("P5", "stays-home", "No event is stored outside its region, and no user name is stored anywhere.", staysHome)),
 		onDisks(claim("P6", "no-node-alone",

@@ -24,10 +24,9 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		claim("B1", "local-linearizable", "Adding edges, removing edges and reading the neighbours of one vertex are "+
 			"linearizable, even while the vertex moves between shards. "+
 			"Vertices with a deleted neighbour are not checked.", linearizable),
-		claim("B2", "exact-snapshot", "A job runs on a consistent snapshot of the graph. "+
-			"The snapshot has every write that was acknowledged before the job was requested, "+
-			"and no write that started after the job was acknowledged. If it has a write, "+
-			"it also has all writes that causally precede it.", exact),
+		claim("B2", "exact-snapshot", "A batch job reads a causally consistent snapshot. "+
+			"The snapshot has every write acknowledged before the job was requested, "+
+			"and no write started after the job was acknowledged.", exact),
 		claim("B3", "right-answer", "Every job's result equals that of a sequential program on the job's snapshot, "+
 			"even if nodes fail during the job.", right),
 		claim("B6", "both-ends", "After recovery, every edge is visible from both of its ends or from neither, "+

@@ -21,8 +21,8 @@ func available(t nodes.Topology) []labs.Guarantee {
 	failover := judging.Limit(judging.Failover(t))
 
 	cut := standard.RegionCut("A2", "available-around-cut",
-		"99% of the requests that do not cross the partition are answered, starting "+failover+
-			" after the partition begins. No request from outside into that region succeeds.",
+		"99% of requests that do not cross the partition are answered after the first "+failover+
+			". No outside request into that region succeeds.",
 		some("requests that do not cross the partition"),
 		func(_ *history.History, op *history.Op, cut string, _ checker.Faults) bool {
 			return (op.Region == cut) == (askedOf(op) == cut)

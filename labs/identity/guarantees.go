@@ -37,14 +37,13 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		"has exactly the value that follows from the request.", tokenContents)
 	format.Tier = labs.TierImplementation
 	return slices.Concat([]labs.Guarantee{
-		claim("I1", "spent-once", "An authorization code or SAML assertion can be redeemed for tokens only once. "+
-			"A retry of the same request gets the same tokens. Any other request that presents it gets no tokens and "+
-			"ends the session.", spentOnce),
+		claim("I1", "spent-once", "An authorization code or SAML assertion is redeemed only once. "+
+			"Retrying that request returns the same tokens. Any other reuse gets no tokens and ends the session.", spentOnce),
 		claim("I2", "one-live-refresh", "A session has one valid refresh token, which each refresh replaces. "+
 			"Reusing a spent token ends the session, but retrying a refresh does not.", oneLiveRefresh),
-		claim("I3", "no-forgery", "Forged credentials are rejected. Access requires an unexpired token that was "+
-			"issued for that user, organisation and scope. An authorization code can be redeemed only by the client "+
-			"that it was issued to, within "+judging.Limit(codeLives)+".", noForgery),
+		claim("I3", "no-forgery", "Forged credentials are rejected. Access requires an unexpired token "+
+			"for that user, organisation and scope. Only the intended client can redeem an authorization code, "+
+			"within "+judging.Limit(codeLives)+".", noForgery),
 		byDates(claim("I4", "silent-rotation", "An unexpired token of a live session is never rejected, even while keys are rotated.", silentRotation)),
 		byDates(claim("I5", "revoked-means-out", fmt.Sprintf("After a session's revocation is acknowledged, "+
 			"the session gets no new tokens. Servers reject its existing tokens within %s, or within %s during a fault.",

@@ -24,7 +24,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	outside := standard.Requests{Name: "requests from regions that are not cut off",
 		Writes: writeKinds, Deadline: deadline, AtLeast: 20}
 	cut := standard.RegionCut("A2", "available-around-cut",
-		"99% of the requests from other regions are answered, starting "+
+		"99% of requests from other regions are answered, starting "+
 			judging.Limit(judging.Failover(t))+" after the partition begins. "+
 			"The query engine in the isolated region commits nothing.", outside, standard.Outside)
 	cut.Scope, cut.Settle, cut.Least = standard.CutOrJustHealed, judging.Failover(t), 2*time.Second
@@ -43,9 +43,8 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 		around,
 		{
 			ID: "A3", Name: "available-without-catalog",
-			Statement: fmt.Sprintf("A query engine that cannot reach the catalog still answers 95%% of queries on "+
-				"cached snapshots within %s. A snapshot counts as cached if it has not expired and the engine served "+
-				"it in the last %s.", judging.Limit(queryWait), judging.Limit(cachedFor)),
+			Statement: fmt.Sprintf("Without the catalog, a query engine still answers 95%% of queries within %s, "+
+				"if they read an unexpired snapshot that the engine served in the last %s.", judging.Limit(queryWait), judging.Limit(cachedFor)),
 			Under: labs.SafetyFaults, Timed: true, Exercised: losesCatalog, Checker: known.Judge(servesCached),
 		},
 		standard.Recovery{Requests: requests, Pairs: func(op *history.Op) []string {

@@ -30,19 +30,19 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		return checker.Oracle{AtLeast: least, Answers: func(h *history.History) ([]checker.Answer, error) { return view(known.In(h)), nil }}
 	}
 	return slices.Concat([]labs.Guarantee{
-		claim("T1", "row-once", "Every acknowledged row is in every later snapshot exactly once, "+
-			"until it is deleted. A rejected row never appears. A row whose append has an unknown outcome either "+
-			"appears and stays, or never appears.",
+		claim("T1", "row-once", "Every later snapshot has each acknowledged row exactly once, "+
+			"until it is deleted. Rejected rows never appear. An unacknowledged row either appears and stays, "+
+			"or never appears.",
 			checker.All{checker.SetFull[int64]{View: rows, Strict: true, AtLeast: 40}, right(50, listings), known.Judge(enoughChanges)}),
 		claim("T2", "all-tables-or-none",
 			"An append to several tables is atomic: its rows are visible in all of those tables or in none.",
 			checker.Atomic{Of: &checker.Transactions{View: appends}, AtLeast: 50}),
 		claim("T3", "newest-is-newest", "A query that does not specify a snapshot never reads stale data. "+
-			"Its snapshot is at least as new as every snapshot that was committed or read before the query started.",
+			"Its snapshot is at least as new as every snapshot committed or read before the query started.",
 			checker.Monotonic{View: newest, AtLeast: 200, Compared: true}),
 		claim("T4", "snapshot-stays", fmt.Sprintf("A snapshot stays readable for %s after a newer one is committed, "+
-			"unless an administrator expires it. Its rows are the same on every query engine, "+
-			"and compaction does not change them.", judging.Limit(l.Kept)), known.Judge(stays)),
+			"unless an administrator expires it. Its rows are identical on every query engine, "+
+			"even after compaction.", judging.Limit(l.Kept)), known.Judge(stays)),
 		claim("T5", "answer-is-right", "Every query returns the rows that SQLite returns on plain tables with the snapshot's contents. Floats are compared to nine digits.",
 			checker.All{right(200, queries), known.Judge(enoughSkips)}),
 		claim("T6", "model-is-reproducible", "On every query engine, a linear model that is trained on a snapshot is "+

@@ -39,7 +39,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		}, {
 			ID: "S4", Name: "same-model", Inside: true, Checker: known.Judge(whole(sameModel)),
 			Statement: "A training job's model and validation result depend only on the job's recorded parameters " +
-				"and the event logs. They do not depend on which nodes ran the job, or on crashes.",
+				"and event logs. They do not depend on which nodes ran the job, or on crashes.",
 		}, {
 			ID: "S5", Name: "one-variant", Checker: known.Judge(oneVariant),
 			Statement: "While an A/B experiment runs, every node gives a user the same variant: " +

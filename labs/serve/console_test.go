@@ -74,7 +74,7 @@ func TestAConsoleInjectsListsAndHealsFaults(t *testing.T) {
 		{"status", "127.0.0.1:8080->80/tcp"},
 		{"heal 2", "healed fault 2: "},
 		{"heal 2", "nothing to heal"},
-		{"heal 9", `error: there is not a fault "9"`},
+		{"heal 9", `error: there is no fault "9"`},
 		{"pause, kil", `error: "kil" is not a fault`},
 		{"upgrade:bin=/bin/true", "error: the program \"/bin/true\" is not allowed"},
 		{"down n1", "error: down takes no argument"},

@@ -277,8 +277,8 @@ func TestAnImageThatCannotBeRunIsTold(t *testing.T) {
 	}{
 		{name: "no name of an image", args: []string{"--image", "No Such"}, status: 254, want: `"No Such" is not a valid image reference`},
 		{name: "an empty one", args: []string{"--image", ""}, status: 254, want: `"" is not a valid image reference`},
-		{name: "on the simulator", args: []string{"--image", "x", "--on", "sim"}, status: 254, want: "an image runs in containers alone"},
-		{name: "with a bug", args: []string{"--image", "x", "--bug", "read-past-locks"}, status: 254, want: "give one of the two"},
+		{name: "on the simulator", args: []string{"--image", "x", "--on", "sim"}, status: 254, want: "an image runs only in containers"},
+		{name: "with a bug", args: []string{"--image", "x", "--bug", "read-past-locks"}, status: 254, want: "only built-in nodes have known bugs"},
 		{name: "no such image", args: []string{"--image", "lab-test-nowhere:1"}, status: 253, want: "there is no image lab-test-nowhere:1 on the Docker engine, and lab does not pull it; run: docker pull lab-test-nowhere:1",
 			image: func(*testing.T) string { return "" }},
 		{name: "no program", status: 254, want: "has no command to run: give it an ENTRYPOINT", image: func(t *testing.T) string { return build(t, "keeper") }},
