@@ -55,6 +55,7 @@ judged() { "$@" || [ $? = 2 ]; }
 
 var (
 	labCommand = regexp.MustCompile(`(?m)^((?:\./)?lab |docker run )`)
+	timestamp  = regexp.MustCompile(`\d{8}T\d{6}Z`) // in the name of a run folder
 	endsWith   = regexp.MustCompile(`(?m)^(.*?) +# exit status (\d+)$`)
 )
 
@@ -112,7 +113,9 @@ func TestManualsCommandsDoWhatItSays(t *testing.T) {
 	for _, page := range allPages(t) {
 		text := read(t, page)
 		all := blocks(text)
-		if !slices.ContainsFunc(all, func(b block) bool { return b.kind == "sh" || b.kind == "sh docker" || b.kind == "console" }) {
+		if !slices.ContainsFunc(all, func(b block) bool {
+			return b.kind == "console" || !*rewrite && (b.kind == "sh" || b.kind == "sh docker") // -rewrite only updates outputs
+		}) {
 			continue
 		}
 		t.Run(page, func(t *testing.T) {
@@ -140,7 +143,9 @@ func TestManualsCommandsDoWhatItSays(t *testing.T) {
 					out := runBlock(t, dir, home, command)
 					switch {
 					case *rewrite:
-						shown[b.at] = line + "\n" + newExcerpt(excerpt, out)
+						if now := newExcerpt(excerpt, out); timestamp.ReplaceAllString(now, "") != timestamp.ReplaceAllString(excerpt, "") {
+							shown[b.at] = line + "\n" + now
+						}
 					case !matchesExcerpt(excerpt, out):
 						t.Errorf("%s does not print what the page shows (make docs updates the page):\n%s", command, out)
 					}

@@ -142,8 +142,8 @@ func untestable(command []string) string {
 		found := false
 		for _, path := range tests {
 			text, _ := os.ReadFile(path)
-			for _, f := range regexp.MustCompile(`(?m)^func (?:Test|Benchmark)(\w*)\(`).FindAllStringSubmatch(string(text), -1) {
-				found = found || pattern.MatchString("Benchmark"+f[1])
+			for _, f := range regexp.MustCompile(`(?m)^func (Test|Benchmark|Example)(\w*)\(`).FindAllStringSubmatch(string(text), -1) {
+				found = found || pattern.MatchString(f[1]+f[2])
 			}
 		}
 		if !found {

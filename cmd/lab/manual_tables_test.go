@@ -75,7 +75,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 		for _, row := range rows {
 			folder, tests, _ := strings.Cut(strings.TrimPrefix(row[0], "`"), "`: ")
 			for _, name := range strings.Split(tests, ", ") {
-				if why := untestable([]string{"go", "test", "./" + folder, "-run", "^Benchmark" + strings.TrimPrefix(name, "Test") + "$"}); why != "" {
+				if why := untestable([]string{"go", "test", "./" + folder, "-run", "^" + name + "$"}); why != "" {
 					t.Error(why)
 				}
 			}
