@@ -16,7 +16,8 @@ type amount struct {
 	n   int64    // the value if rat is nil
 	rat *big.Rat // the value if it is not an int64; never modified
 
-	// rounded is set if the number, or a term of the sum, has as many digits as the result of float64 arithmetic.
+	// rounded is set if the number, or a number that was added into it, has so many digits that it may be the rounded
+	// result of float64 arithmetic.
 	rounded bool
 }
 

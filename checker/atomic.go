@@ -107,11 +107,11 @@ type part struct {
 	value int64
 }
 
-// A sharing is a value in a read whose transaction also appended other values. place is the value's index in the read, and by
-// is the transaction's position.
+// A sharing locates a value that a read returned and whose writer also appended other values. The field place is the
+// value's index in the read, and the field by is the writer's index in lists.txns.
 type sharing struct{ place, by int }
 
-// shared appends to dst the sharings of a read of k.
+// shared appends to dst a [sharing] for each value in a read of k whose writer also appended other values.
 func (k *list) shared(values []int64, parts [][]part, dst []sharing) []sharing {
 	for place, v := range values {
 		if w, known := k.byValue[v]; known && len(parts[k.writes[w].by]) >= 2 {

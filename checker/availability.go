@@ -26,7 +26,7 @@ import (
 //   - not judged, if there are too few operations, none violated the guarantee, and the qualifying time is under twice Least
 //     or under 4 s. In so short a time, the number of requests is a matter of chance.
 //
-// A failure becomes undetermined if it disappears without the operations that overlap a stall of the lab.
+// A failure becomes undetermined if it disappears without the operations that overlap a stall of the host.
 type Availability struct {
 	Class string // a plural noun phrase, for the reason: "single-range transactions outside the cut region"
 
@@ -38,8 +38,9 @@ type Availability struct {
 	Of func(op *history.Op, f Faults) bool
 	// Served reports whether an operation succeeded or got a reply that the lab counts as success. nil: its outcome is OK.
 	Served func(op *history.Op) bool
-	// Writes names the kinds of write that an operation belongs to; it returns nil for a read. Each kind that is requested
-	// often enough in an interval must be acknowledged in it at least once, whatever Served says of rejections. nil: none.
+	// Writes names the kinds of write that an operation belongs to; it returns nil for a read. Each kind that is
+	// requested often enough in an interval must be acknowledged at least once in that interval, even if Served accepts
+	// rejections. If Writes is nil, this check is skipped.
 	Writes func(op *history.Op) []string
 	// During reports whether the fault that the guarantee is about is active. Set it if When also accepts fault-free time.
 	// A violation in that time still fails, but a pass needs operations that were called during the fault.
@@ -70,7 +71,7 @@ const (
 	tooFewInCondition = "too few %s in the fault scenario that this guarantee covers (%d; the minimum is %d)"
 )
 
-// An interval is a maximal sequence of spans in which the guarantee applies.
+// An interval is a maximal period in which the guarantee applies. It consists of consecutive [span] values.
 type interval struct {
 	from, to time.Duration
 	first    int // index of its first span
@@ -78,7 +79,7 @@ type interval struct {
 	served   int
 }
 
-// Check judges the safety phase.
+// Check judges the safety phase, the part of the run in which faults are injected.
 func (a Availability) Check(h *history.History) history.Result {
 	a.PerMille, a.AtLeast = or(a.PerMille, 990), or(a.AtLeast, 50)
 	a.Gap, a.Grace, a.Deadline = or(a.Gap, 2*time.Second), or(a.Grace, 3*time.Second), or(a.Deadline, time.Second)
@@ -116,7 +117,7 @@ func (a Availability) check(h *history.History) history.Result {
 		return instead
 	}
 	fitting := a.time(intervals)
-	// Without faults, nothing but the length of the run and its load limit the samples.
+	// In a run without faults, only a short run or a low load can cause a lack of samples.
 	short := history.Skipped
 	if len(windows) == 0 && fitting > 0 {
 		short = history.Scarce
@@ -141,7 +142,8 @@ func (a Availability) anyViolation(intervals []interval) bool {
 	})
 }
 
-// time returns the total time in which an operation can be called and still count.
+// time returns the total time in the intervals during which an operation can start and have its deadline in the same
+// interval.
 func (a Availability) time(intervals []interval) time.Duration {
 	var sum time.Duration
 	for _, in := range intervals {
@@ -179,7 +181,7 @@ func (a Availability) intervals(list []span) []interval {
 	return found
 }
 
-// collect adds to each interval the operations that count in it.
+// collect assigns to each interval the operations that the interval is judged by.
 func (a Availability) collect(h *history.History, list []span, intervals []interval) {
 	at := 0 // the span in which the current operation was called; operations are in call order
 	for i := range h.Ops {
@@ -288,7 +290,8 @@ func (a Availability) judge(list []span, intervals []interval) history.Result {
 	return r
 }
 
-// written fails if no write of some kind was acknowledged in an interval, or in the part of it in which During holds.
+// written returns a failure if no write of some kind was acknowledged in an interval, or in the part of an interval in
+// which a.During is true.
 func (a Availability) written(list []span, intervals []interval) history.Result {
 	for _, in := range intervals {
 		for _, ops := range [][]*history.Op{in.asked, a.calledDuring(list, in)} {
@@ -303,7 +306,7 @@ func (a Availability) written(list []span, intervals []interval) history.Result 
 	return history.Passed("writes were acknowledged")
 }
 
-// short reports whether an interval violates the share.
+// short reports whether the share of served operations in an interval is too low for a.PerMille.
 func (a Availability) short(in *interval) bool {
 	if a.Counted {
 		return (in.served+1)*1000 < a.PerMille*len(in.asked)

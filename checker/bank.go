@@ -28,7 +28,7 @@ type Bank struct {
 	AtLeast int // reads that a pass needs; 0: 20
 }
 
-// A Balance is what an account holds, in the smallest unit of its currency.
+// A Balance is the amount of money in an account, in the smallest unit of the account's currency.
 type Balance struct {
 	Account, Currency string
 	Amount            int64

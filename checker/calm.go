@@ -30,7 +30,7 @@ type Calm struct {
 	After time.Duration // the check starts this long after the last heal; 0: 10 s
 }
 
-// Check judges the end of the recovery phase.
+// Check judges the last part of the recovery phase, which follows the healing of all faults.
 func (c Calm) Check(h *history.History) history.Result {
 	c.PerMille, c.AtLeast, c.After, c.Class = or(c.PerMille, 990), or(c.AtLeast, 50), or(c.After, 10*time.Second), or(c.Class, "operations")
 	if c.Served == nil {

@@ -1,5 +1,6 @@
-// Package checker checks histories. It does not depend on how a history was produced: it knows no nodes or clocks, and knows
-// faults only by their windows. Each file holds one checker. A checker's View function translates a lab's own types for it.
+// Package checker checks histories. It does not depend on how a history was produced: it has no access to nodes or
+// clocks, and sees a fault only as a [history.Window]. Each file holds one checker. A checker's View function
+// translates the requests and replies of the system under test into the checker's own types.
 package checker
 
 import "faultlab/checker/history"

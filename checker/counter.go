@@ -8,7 +8,7 @@ import (
 	"faultlab/checker/history"
 )
 
-// A CounterOp changes a counter by Add, or reads Value.
+// A CounterOp is an operation that either adds the amount Add to a counter, or reads the counter and returns Value.
 type CounterOp struct {
 	Read  bool
 	Add   int64 // may be negative
@@ -128,7 +128,7 @@ func (s *sums) sum() {
 	}
 }
 
-// before returns the sums of all changes before at.
+// before returns the sum of the increments and the sum of the decrements before the given time.
 func (s *sums) before(at time.Duration) change {
 	if i := sort.Search(len(s.list), func(i int) bool { return s.list[i].at >= at }); i > 0 {
 		return s.list[i-1]

@@ -16,14 +16,14 @@ type Digests struct {
 	AtLeast int // indices that two nodes must have reported for a pass; 0: 20
 }
 
-// A Digest is the state of a group after it applied a log index.
+// A Digest summarizes the state of a replication group's state machine at one log index.
 type Digest struct {
 	Group string
 	Index uint64
 	Sum   string // equal only if the states are equal
 }
 
-// Check judges all events, and names the first index of a group at which they differ.
+// Check judges all events, and reports the first log index at which the digests of a group differ.
 func (c Digests) Check(h *history.History) history.Result {
 	type report struct {
 		Digest

@@ -13,8 +13,8 @@ const (
 	duringEnough = 2 * time.Second // with this much of that fault, the workload should reach duringLeast
 )
 
-// faultAbsent returns not-judged in place of r, because the run lacked the fault that the guarantee is about. The evidence
-// "fault_absent" tells a multi-seed run that this schedule could not exercise the guarantee.
+// faultAbsent replaces r with the verdict "not judged", because the run lacked the fault that the guarantee is about.
+// The evidence "fault_absent" tells a multi-seed run that this schedule could not exercise the guarantee.
 func faultAbsent(r history.Result, format string, args ...any) history.Result {
 	absent := history.Skipped(format, args...)
 	absent.Evidence = map[string]any{"fault_absent": true}
@@ -22,8 +22,8 @@ func faultAbsent(r history.Result, format string, args ...any) history.Result {
 	return absent
 }
 
-// unexercised returns the verdict that replaces r if too few operations were called while a.During held. list has the spans
-// of the faults that took effect, and scheduled those of all faults.
+// unexercised returns the verdict that replaces r if too few operations started while a.During was true. The parameter
+// list has the spans of the faults that took effect, and the parameter scheduled has the spans of all faults.
 func (a Availability) unexercised(r history.Result, list, scheduled []span, intervals []interval) (instead history.Result, ok bool) {
 	if a.During == nil {
 		return r, false

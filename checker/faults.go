@@ -10,7 +10,7 @@ import (
 	"faultlab/checker/history"
 )
 
-// Faults are the faults at one moment of a run.
+// Faults lists the faults that are active or recently healed at one moment of a run.
 type Faults struct {
 	Active []history.Window // currently injected
 	Recent []history.Window // healed within the grace period
@@ -39,7 +39,7 @@ func (f Faults) String() string {
 	return strings.Join(names, " and ") + " were active"
 }
 
-// fault names a window: "partition:region on c1, c2, c3".
+// fault describes the fault of a window, for example "partition:region on c1, c2, c3".
 func fault(w history.Window) string {
 	name := w.Kind
 	if w.Form != "" {
@@ -58,8 +58,8 @@ type span struct {
 	settling bool // a fault started so recently that the system may still be electing leaders
 }
 
-// spans splits the time between from and to at each window's start, start plus settle, end, and end plus grace. It ignores
-// windows for which took returns false.
+// spans divides the time range from..to into spans. Each fault window adds four boundaries: start, start+settle, end
+// and end+grace. A window w is ignored if took(w) is false.
 func spans(windows []history.Window, from, to, settle, grace time.Duration, took func(history.Window) bool) []span {
 	if from >= to {
 		return nil
@@ -113,7 +113,7 @@ func definitelyActive(windows []history.Window) []history.Window {
 	return list
 }
 
-// or returns v, or otherwise if v is the zero value.
+// or returns v, unless v is the zero value, in which case it returns the second argument.
 func or[T comparable](v, otherwise T) T {
 	var zero T
 	if v == zero {
@@ -158,7 +158,7 @@ func sortBy[T any, K cmp.Ordered](list []T, key func(T) K) {
 	slices.SortStableFunc(list, func(a, b T) int { return cmp.Compare(key(a), key(b)) })
 }
 
-// indices returns the sorted, distinct history indices of the operations at these positions.
+// indices maps positions in h.Ops to the Index fields of those operations, sorted and without duplicates.
 func indices(h *history.History, positions ...int) []int {
 	var list []int
 	for _, i := range positions {

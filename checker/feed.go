@@ -74,7 +74,7 @@ type FeedOp struct {
 	Compacted bool // the watch reported that some of those events were discarded
 }
 
-// A feedOp is an operation with its view.
+// A feedOp pairs an operation of the history with its translation by Feed.View.
 type feedOp struct {
 	*history.Op
 	FeedOp
@@ -92,7 +92,8 @@ func (o *feedOp) String() string {
 	return fmt.Sprintf("watch #%d (%s, after revision %d)", o.Index, by, o.After)
 }
 
-// A sighting is an event with the operation that proves it: the acknowledged change, or else the first watch to return it.
+// A sighting pairs an event with the operation that proves that the event happened: the acknowledged write or delete,
+// or else the first watch that returned the event.
 type sighting struct {
 	FeedEvent
 	by *feedOp
@@ -156,7 +157,8 @@ func (f Feed) index(h *history.History) *feedState {
 	return s
 }
 
-// Check implements Checker. The reason of a failure is that of the anomaly that was visible first.
+// Check implements Checker. If there are several anomalies, the failure's reason describes the earliest visible
+// anomaly.
 func (f Feed) Check(h *history.History) history.Result {
 	s := f.index(h)
 	events := 0
@@ -261,7 +263,8 @@ func (s *feedState) caused(e FeedEvent, w *feedOp) bool {
 	return false
 }
 
-// checkOrder reports whether the events of a watch are in order. earlier has the watches that returned before it.
+// checkOrder reports whether the events of the watch w are in order. The parameter earlier lists the watches that
+// returned before w.
 func (s *feedState) checkOrder(w *feedOp, earlier []*feedOp) bool {
 	times := map[FeedEvent]int{}
 	for i, e := range w.Events {
@@ -293,7 +296,8 @@ func (s *feedState) possibleTimes(e FeedEvent) (n int) {
 	return n
 }
 
-// reportRewind reports an event that is not after the start of its watch, with the watch that had reached that start.
+// reportRewind reports that the watch w returned an event e at or before w's start revision. The report also names the
+// earlier watch that had reached that revision.
 func (s *feedState) reportRewind(w *feedOp, e FeedEvent, earlier []*feedOp) {
 	ops, reached := []*feedOp{w}, ""
 	for _, p := range slices.Backward(earlier) {
@@ -305,7 +309,8 @@ func (s *feedState) reportRewind(w *feedOp, e FeedEvent, earlier []*feedOp) {
 	s.report(FeedBackwards, ops, "the feed went back: %s returned %s%s", w, e, reached)
 }
 
-// checkGaps looks for a known event between the start of an ordered watch and its last event that the watch lacks.
+// checkGaps looks for a known event that the watch w skipped between its start revision and its last event. The events
+// of w must be in order.
 func (s *feedState) checkGaps(w *feedOp) {
 	rest := w.Events // from the revision of k on
 	for _, k := range s.knownAfter(w.After) {
@@ -383,7 +388,8 @@ func (s *feedState) checkRevisions() {
 	}
 }
 
-// checkReapplied looks for a change that has more revisions than there are operations that made it.
+// checkReapplied looks for a change that was applied too often: the change appears at more revisions than there are
+// operations that requested it.
 func (s *feedState) checkReapplied() {
 	if !s.wants(FeedReapplied) {
 		return

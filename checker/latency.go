@@ -13,7 +13,7 @@ import (
 // 1,000 must take at most Bound. If Slack is set, that percentile may also exceed the same percentile of fault-free time by
 // at most Slack.
 //
-// Slow operations that overlap a stall of the lab prove nothing. The intervals are those of Availability, and an operation
+// Slow operations that overlap a stall of the host prove nothing. The intervals are those of Availability, and an operation
 // counts if it lies entirely in one. The share is tested with [BelowShare].
 type Latency struct {
 	Class string // for the reason: "sends inside a region"
@@ -30,7 +30,7 @@ type Latency struct {
 	Least    time.Duration // qualifying time that a verdict needs; 0: 5 s
 }
 
-// Check judges the safety phase.
+// Check judges the safety phase, the part of the run in which faults are injected.
 func (c Latency) Check(h *history.History) history.Result {
 	c.PerMille, c.AtLeast = or(c.PerMille, 990), or(c.AtLeast, 50)
 	if c.Took == nil {
@@ -82,7 +82,7 @@ func (c Latency) check(h *history.History) history.Result {
 	return result(history.Passed("the %s latency of %d %s was %s", rank, len(slow), class, millis(c.Took(worst))))
 }
 
-// gather returns the operations that succeeded in the intervals of a, the fastest first.
+// gather returns the operations that succeeded in the intervals that the given Availability selects, the fastest first.
 func (c Latency) gather(h *history.History, a Availability) []*history.Op {
 	from, to := safety(h)
 	list := spans(withAftereffects(h.Windows), from, to, 0, a.Grace, func(w history.Window) bool { return w.Took })

@@ -25,7 +25,7 @@ type LeaseOp struct {
 	Lease  string // the name, which only one grant may use
 	Gone   bool   // the reply says that the lease does not exist
 
-	// The terms of a grant.
+	// The parameters with which a lease is granted.
 	TTL       time.Duration
 	Tolerance time.Duration // how much earlier the lease may expire, because servers round times
 	Grace     time.Duration // how much later the lease may expire; 0: no limit
@@ -53,7 +53,8 @@ func (e leaseEvent) showsAlive() bool {
 	return e.Outcome == history.OK && e.Action != LeaseRevoke && !e.Gone
 }
 
-// showsGone is false for a revocation that did not find the lease, because a node may not know of the lease yet.
+// showsGone reports whether the event proves that the lease no longer exists. A revocation that did not find the lease
+// is no proof, because the node may not know of the lease yet.
 func (e leaseEvent) showsGone() bool {
 	return e.Outcome == history.OK && e.Gone != (e.Action == LeaseRevoke)
 }
@@ -74,13 +75,14 @@ func (e leaseEvent) String() string {
 type leaseLife struct {
 	grant  leaseEvent
 	events []leaseEvent // that started after the grant had returned and did not fail, in the order of their start
-	// revoked is when the first revocation started that may have taken effect.
+	// revoked is the start time of the first revocation that may have taken effect.
 	revoked time.Duration
 	// openRenewal is when the first renewal with an unknown outcome started.
 	openRenewal time.Duration
 }
 
-// judge calls check with the leases in the order of their grants, unless two grants have the same name.
+// judge passes the leases, in the order of their grants, to the function check. It does not call that function if two
+// grants have the same lease name.
 func (c Leases) judge(h *history.History, queries bool, check func([]leaseLife) history.Result) history.Result {
 	byName := map[string][]leaseEvent{}
 	grants := map[string]leaseEvent{}
@@ -281,8 +283,8 @@ func lastingFault(h *history.History, at time.Duration) bool {
 	return clockFault(h, 0, at) || slices.ContainsFunc(h.Windows, func(w history.Window) bool { return w.Start <= at && len(w.Permanent) > 0 })
 }
 
-// undisturbedSince returns the end of the last fault or stall that started up to a time. A slow fsync may outlast
-// its fault.
+// undisturbedSince returns the end of the last fault or machine stall that started at or before the given time. It
+// allows for a slow fsync that ends later than the fault that slowed it.
 func undisturbedSince(h *history.History, at time.Duration) (since time.Duration) {
 	for _, w := range h.Windows {
 		if w.Start <= at {

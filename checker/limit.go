@@ -5,7 +5,8 @@ import "faultlab/checker/history"
 // Limit checks that a running total stays within its bound, such as the number of requests sent to a failing version, or the
 // amount spent from a budget.
 type Limit struct {
-	// View returns the total that an operation adds to, and the amount. ok is false if it adds to no total.
+	// View returns the name of the total that an operation adds to, and the amount added. ok is false if the operation
+	// adds to no total.
 	View func(op *history.Op) (of string, add int64, ok bool)
 	// Most returns the upper bound of a total.
 	Most    func(h *history.History, of string) int64

@@ -14,8 +14,8 @@ type Linearizable[S comparable] struct {
 	// View translates an operation for the model, using linear.From. It returns one linear.Op for each object that the
 	// operation acts on.
 	View func(op *history.Op) []linear.Op
-	// Lists, if set, uses reads to resolve unknown outcomes. It applies to unknown operations that append, according to their
-	// view in Lists. Such an operation is dropped if none of its values was ever read. Otherwise it ends no later than the
+	// Lists, if set, gives a list-append view of the history, which resolves appending operations with unknown
+	// outcomes. Such an operation is dropped if none of its values was ever read. Otherwise it ends no later than the
 	// first read of one of its values.
 	Lists *Transactions
 	// Effects reports whether an operation has effects that its view in Lists does not show. Such an operation is kept even

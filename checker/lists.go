@@ -19,7 +19,7 @@ type lists struct {
 	seen   []moment // for each transaction, when a committed read first returned one of its appends
 }
 
-// A moment is the completion of a read.
+// A moment records when a read completed.
 type moment struct {
 	at time.Duration
 	by int // position of the reader; -1: never
@@ -103,8 +103,8 @@ func (l *lists) observe(k *list) {
 			k.place[v] = i
 		}
 	}
-	// Process the reads in completion order. A value's first moment is that of the first read that contains it, so a prefix
-	// read needs to be scanned only beyond the part that earlier reads covered.
+	// Process the reads in completion order. Only the first read that contains a value matters. So if a read is a
+	// prefix of the longest read, only the part that earlier reads did not cover needs to be scanned.
 	byEnd := make([]int, len(k.reads))
 	for i := range k.reads {
 		byEnd[i] = i
@@ -119,8 +119,8 @@ func (l *lists) observe(k *list) {
 		r := &k.reads[i]
 		fresh := r.list
 		if r.prefix {
-			// A transaction's read of its own append proves nothing, so done stops before such values and they are scanned
-			// again.
+			// A transaction's read of its own append proves nothing. The index done therefore stops before such values,
+			// and later reads scan them again.
 			fresh = r.list[min(done, len(r.list)):]
 		}
 		sure := len(r.list)
@@ -168,7 +168,7 @@ func (k *list) has(r read, value int64) bool {
 	return slices.Contains(r.list, value)
 }
 
-// missing returns a read of k that was called after since and does not contain value.
+// missing returns a read of k that started after the given time and does not contain the value.
 func (k *list) missing(txns []txn.Txn, value int64, since time.Duration) (r read, found bool) {
 	from := sort.Search(len(k.reads), func(i int) bool { return txns[k.reads[i].by].Call > since })
 	if i := k.shortest[from]; i < len(k.reads) && !k.has(k.reads[i], value) {
@@ -190,7 +190,7 @@ func (k *list) last() (r read, ok bool) {
 	return k.reads[len(k.reads)-1], true
 }
 
-// name describes a transaction for a reason: "operation 12 (client c3, 1.200 s)".
+// name describes transaction i for a verdict's reason: "operation 12 (client c3, 1.200 s)".
 func (l *lists) name(i int) string {
 	t := &l.txns[i]
 	return fmt.Sprintf("operation %d (client %s%s)", t.Index, t.Client, when(t.Call))

@@ -27,12 +27,13 @@ type Locks struct {
 	Bound  time.Duration
 	Grace  time.Duration // 0: 3 s
 	Margin time.Duration // allowance after a cut for messages in flight; 0: 1 s
-	// Steady reports whether a window's cuts last for the whole window. nil: true unless its form is "flapping".
+	// Steady reports whether the links that a fault cuts stay cut for the fault's whole window. If Steady is nil, every
+	// fault is steady unless its form is "flapping".
 	Steady  func(w history.Window) bool
 	AtLeast int // locks that a pass needs; 0: 20
 }
 
-// A Group holds locks, or decides on their release.
+// A Group is a replication group that holds locks or decides on their release.
 type Group struct {
 	Members []string
 	Needs   []string // groups to consult before releasing a lock without its coordinator
@@ -46,7 +47,7 @@ type Lock struct {
 	Released   bool
 }
 
-// A holding is the locks of one transaction in one group.
+// A holding records that one transaction held locks in one replication group.
 type holding struct {
 	Lock
 	from, to time.Duration
@@ -165,7 +166,7 @@ func (c Locks) holdings(h *history.History) []*holding {
 // A stretch is a time interval.
 type stretch struct{ from, to time.Duration }
 
-// since returns the stretches that end after at. times must be sorted.
+// since returns the intervals that end after the given time. The intervals must be sorted.
 func since(times []stretch, at time.Duration) []stretch {
 	return times[sort.Search(len(times), func(i int) bool { return times[i].to > at }):]
 }
@@ -252,7 +253,7 @@ func reach(windows []history.Window) network {
 	return n
 }
 
-// may reports whether two members can possibly communicate. talk reports whether they definitely can.
+// may reports whether nodes a and b can possibly communicate. [network.talk] reports whether they definitely can.
 func (n network) may(a, b string) bool {
 	return a == b || !n.cut[history.Link{From: a, To: b}] && !n.cut[history.Link{From: b, To: a}]
 }

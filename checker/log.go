@@ -119,7 +119,7 @@ type place[V comparable] struct {
 	op    int // position of the first operation that reported the value at this offset
 }
 
-// sent holds the facts about one value.
+// A sent holds the known facts about one value that was sent to a log.
 type sent struct {
 	op      int // position of its send with the most definite outcome; -1: none
 	called  int // position of the first send that may have taken effect; -1: none
@@ -179,7 +179,8 @@ func (s *logState[V]) note(kind string, ops []int, format string, args ...any) {
 	}
 }
 
-// repeats counts an anomaly and returns true if its kind already has an example, so that no other needs to be built.
+// repeats reports whether this kind of anomaly already has an example, so that the caller need not build another. If
+// so, it counts the new occurrence.
 func (s *logState[V]) repeats(kind string) bool {
 	if s.counts[kind] == 0 {
 		return false
@@ -422,8 +423,9 @@ func (s *logState[V]) losses(ops []*LogOp[V]) (acked, seen int) {
 	return acked, seen
 }
 
-// pollPast returns the position of the successful poll that best shows the loss of v, and the record that it returned at
-// v's offset or nearest after it. It prefers a poll that started after the send completed. Some poll must have passed v.
+// pollPast returns the position of the successful poll that best shows the loss of v, and the first record that the
+// poll returned at or after v's offset. It prefers a poll that started after v's send completed. The caller must ensure
+// that some poll returned such a record.
 func (s *logState[V]) pollPast(ops []*LogOp[V], v *sent) (poll int, got Record[V]) {
 	poll = -1
 	follows := func(i int) bool { return s.h.Ops[v.op].Before(&s.h.Ops[i]) }

@@ -74,7 +74,8 @@ func (g *pollGraph[V]) chain(i int) []int {
 	return chain
 }
 
-// report counts one cycle. It describes only the first, in which each transaction polled a value of the next.
+// report counts one cycle, in which each transaction polled a value sent by the next. Only the first cycle found gets a
+// description.
 func (g *pollGraph[V]) report(transactions func() []int, conclusion string) {
 	if g.counts[CircularRead] > 0 {
 		g.counts[CircularRead]++

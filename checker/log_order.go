@@ -7,8 +7,8 @@ import (
 	"faultlab/checker/history"
 )
 
-// hole returns an offset strictly between after and before that is known to hold a record. In a dense log, any offset in that
-// range qualifies.
+// hole returns an offset that lies strictly between the two given offsets and is known to hold a record. In a dense
+// log, whose offsets have no gaps, any offset in that range qualifies.
 func (s *logState[V]) hole(l *oneLog[V], after, before int64) (offset int64, found bool) {
 	if s.Dense && after+1 < before {
 		return after + 1, true

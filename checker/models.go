@@ -61,7 +61,7 @@ func (q Question) budget() linear.Budget {
 	return b
 }
 
-// defaultSearchSteps is the number of steps in the zero linear.Budget.
+// defaultSearchSteps is the search's step limit when linear.Budget has its zero value.
 const defaultSearchSteps = 20_000_000
 
 // over returns an unknown judgement with the cause if the context is done, and nil otherwise.
@@ -119,7 +119,7 @@ func ModelNamed(name string) (Model, bool) {
 	return Models[i], true
 }
 
-// A piece judges the operations of one object, or of the whole history.
+// A piece collects and judges one independent part of a history: the operations on one object, or else all operations.
 type piece interface {
 	add(c call) error
 	answer() Judgement
@@ -135,8 +135,8 @@ type call struct {
 	at       history.Jepsen
 }
 
-// more returns an extra field, which few models need. It comes from the completion, or from the invocation if the completion
-// has no extra fields.
+// more returns the named field of history.Jepsen.More, which few models need. The field comes from the completion, or
+// from the invocation if the completion has no extra fields.
 func (c call) more(name string) history.Value {
 	for _, body := range [...]any{c.Out, c.In} {
 		if event, told := body.(history.Jepsen); told && event.More != nil {
@@ -146,7 +146,7 @@ func (c call) more(name string) history.Value {
 	return history.Value{}
 }
 
-// told describes the request, for the error about an operation that the model does not know.
+// told formats the request for the error message about an operation that the model does not know.
 func (c call) told() string {
 	if c.f == "" {
 		return "one without a function"
@@ -224,6 +224,7 @@ func named(v history.Value) string {
 	return shown(v)
 }
 
-// shown returns the canonical text of a value, which models store. Two values have the same text only if they are equal. The
-// text has no bytes below ' ', which states use as separators.
+// shown returns the canonical text of a value, which is the form in which models store values. Two values have the same
+// text only if they are equal. The text has no bytes below ' ', because encoded model states use those bytes as
+// separators.
 func shown(v history.Value) string { return v.String() }

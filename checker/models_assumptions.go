@@ -7,7 +7,8 @@ import (
 	"faultlab/checker/history"
 )
 
-// eventNotes collects assumptions. One that is about single events is reported with their number and the first line.
+// eventNotes collects the assumptions made while interpreting a history. An assumption about individual events is
+// reported with the count of those events and the line of the first.
 type eventNotes struct{ list []eventNote }
 
 type eventNote struct {
@@ -30,7 +31,7 @@ func (a *eventNotes) assume(sentence string) { a.find(sentence) }
 // note records an assumption about one event.
 func (a *eventNotes) note(at history.Jepsen, sentence string) { a.noteMany(at, 1, sentence) }
 
-// noteMany records an assumption about n events, of which at is the first.
+// noteMany records an assumption about n events. The parameter at is the first of those events.
 func (a *eventNotes) noteMany(at history.Jepsen, n int, sentence string) {
 	note := a.find(sentence)
 	if note.n == 0 {

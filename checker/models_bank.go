@@ -12,7 +12,8 @@ import (
 	"faultlab/checker/history"
 )
 
-// bankReader reads Jepsen's bank workload with exact arithmetic. Its views are transfers and statements.
+// bankReader reads Jepsen's bank workload with exact arithmetic. It translates each operation into a transfer or a
+// [statement].
 type bankReader struct{}
 
 type bankTransfer struct {
@@ -20,7 +21,7 @@ type bankTransfer struct {
 	amount   amount
 }
 
-// A statement is one read of all accounts. An account that it omits has the balance 0.
+// A statement is the result of one read of all accounts. An account that the read omits has the balance 0.
 type statement struct {
 	accounts []accountBalance // sorted by account
 	total    amount
@@ -91,8 +92,8 @@ func repeatsTransfer(invoked, completed history.Value) (repeats bool) {
 	return repeats
 }
 
-// statementOf parses a map of balances. A null or NaN balance is the system's error and makes the statement invalid.
-// Any other balance that is not a number is described in unreadable.
+// statementOf parses a map of balances. A null or NaN balance is an error of the system under test and makes the
+// statement invalid. The second result describes any other balance that is not a number.
 func statementOf(balances history.Value) (s statement, unreadable string) {
 	list := balances.List()
 	s.accounts = make([]accountBalance, 0, len(list)/2)
@@ -123,7 +124,7 @@ func validateBankStart(initial history.Value) error {
 	return err
 }
 
-// bankStart returns the initial state of a bank. It has no accounts if initial is only a total.
+// bankStart returns the initial state of a bank. The state lists no accounts if the argument gives only a total.
 func bankStart(initial history.Value) (statement, error) {
 	const want = `a bank starts with a total such as 100, or with non-negative balances such as {"1":50,"2":50}`
 	if initial.Kind != history.Map {
@@ -273,8 +274,8 @@ func (a *bankAudit) balances() history.Result {
 	return result
 }
 
-// unexplained finds a change that needs a transfer and has none: an account with money appears or disappears, or a read
-// differs from the initial balances before the first transfer.
+// unexplained finds a change of balances that no transfer explains: an account with money appears or disappears, or a
+// read differs from the initial balances before the first transfer.
 func (a *bankAudit) unexplained(p *premises) (failure history.Result, found bool) {
 	all, idle := map[string]bool{}, map[string]bool{} // idle accounts hold money and are in no transfer
 	collect := func(s statement) {

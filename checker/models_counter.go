@@ -119,7 +119,8 @@ func (r *counterReader) check(h *history.History, p *premises) history.Result {
 	return result
 }
 
-// monotonicReader reads a number that never decreases. Its view is an *amount, which is nil for the initial value.
+// monotonicReader reads the history of a number that never decreases. It translates each read into an *amount, which is
+// nil for the initial value.
 type monotonicReader struct{}
 
 func (*monotonicReader) read(c call, p *premises) (any, error) {
@@ -137,7 +138,8 @@ func (*monotonicReader) read(c call, p *premises) (any, error) {
 	return nil, errUnknownOperation
 }
 
-// check replaces each number by its rank, which fits a Reading. The initial value has rank -1.
+// check runs [Monotonic] on the ranks of the numbers in sorted order, because a rank always fits in a [Reading]. The
+// initial value has rank -1.
 func (*monotonicReader) check(h *history.History, _ *premises) history.Result {
 	var sorted []amount
 	for i := range h.Ops {

@@ -15,7 +15,7 @@ func feedModel(name string, coalescing bool, about string) Model {
 	return m
 }
 
-// feedReader reads the operations of a change feed. Its view is a FeedOp.
+// feedReader translates each operation of a change feed into a [FeedOp].
 type feedReader struct {
 	coalescing bool
 	compacts   bool  // the history has a compact operation

@@ -31,7 +31,7 @@ func (m Model) Begins(initial history.Value) error {
 	return nil
 }
 
-// ignoresInitial reports whether the model starts in another state than initial describes.
+// ignoresInitial reports whether the model disregards the given initial value and starts in a different state.
 func (m Model) ignoresInitial(initial *history.Value) bool {
 	if initial == nil || initial.Kind == history.Nil {
 		return false
@@ -48,7 +48,7 @@ func (m Model) ignoresInitial(initial *history.Value) bool {
 	return !empty && len(prefill(m.Name, initial, "")) == 0
 }
 
-// prefill returns the inputs that take a new object of a model to the state that initial describes.
+// prefill returns the inputs of the operations that bring a new object of the named model to the given initial state.
 func prefill(model string, initial *history.Value, key string) (inputs []any) {
 	if initial == nil {
 		return nil
@@ -74,10 +74,11 @@ func prefill(model string, initial *history.Value, key string) (inputs []any) {
 	return inputs
 }
 
-// prefillIndex is the Index of the operations that fill adds. They are in no file.
+// prefillIndex is the Index of the synthetic operations that [objects.fill] adds. Those operations appear in no history
+// file.
 const prefillIndex = -1
 
-// fill puts operations in front of the history that give each object its initial state.
+// fill prepends to the history synthetic operations that give each object its initial state.
 func (o *objects) fill() {
 	if len(prefill(o.name, o.q.Initial, "")) == 0 {
 		return
@@ -128,7 +129,7 @@ func spelled(first history.Value, ops []linear.Op) history.Value {
 	return history.Members(members...)
 }
 
-// mentioned calls say with each value that an operation writes, reads or compares with.
+// mentioned invokes the callback with each value that an operation writes, reads or compares with.
 func mentioned(op linear.Op, say func(value string)) {
 	switch out := op.Out.(type) {
 	case string:
@@ -170,7 +171,7 @@ func (o *objects) initial(ops []linear.Op) string {
 	if seen, written := uses(ops, "0"); seen && !written {
 		first = "0"
 	}
-	// A store that reads a missing key as "" may also be sent "".
+	// If a store returns "" for a missing key, clients may still write "" to that store.
 	nulls := func(op linear.Op) bool { _, null := op.Out.(nothing); return null }
 	if seen, written := uses(ops, emptyText); seen && first == nilValue && (!written || !slices.ContainsFunc(ops, nulls)) {
 		first = emptyText
@@ -181,7 +182,7 @@ func (o *objects) initial(ops []linear.Op) string {
 	return first
 }
 
-// How models hold nil and the empty string.
+// The representations of nil and of the empty string in the models.
 const (
 	nilValue  = "nil"
 	emptyText = `""`
@@ -210,8 +211,8 @@ func uses(ops []linear.Op, value string) (seen, written bool) {
 	return seen, written
 }
 
-// own returns the initial value of the register that has these operations. If registers have keys, first may be a map with a
-// value for each key.
+// own returns the initial value of the register that ops act on. If registers have keys, the parameter first may be a
+// map with an initial value for each key.
 func own(first history.Value, ops []linear.Op) history.Value {
 	key := ""
 	if len(ops) > 0 {

@@ -10,11 +10,11 @@ import (
 	"faultlab/checker/linear"
 )
 
-// A turn translates an operation into the input and output of a linear model. The output counts only if the operation
-// is OK. The error is errUnknownOperation or comes from call.wrong.
+// A turn is a function that translates an operation into the input and output of a checker/linear model. The output is
+// used only if the operation is OK. The error is errUnknownOperation or comes from [call.wrong].
 type turn func(o *objects, c call) (in, out any, err error)
 
-// nothing is the output of a read that returned no value.
+// The type nothing is the output of a read that returned no value.
 type nothing struct{}
 
 // mismatchedReply is the output of an operation whose reply does not match its request. Such a reply is the node's
@@ -86,8 +86,8 @@ func (o *objects) add(c call) error {
 	return nil
 }
 
-// contradicts reports whether two values have different numbers in the same place. Other differences may be the error
-// that a failed operation reports.
+// contradicts reports whether two values have different numbers at the same position. It ignores other differences,
+// because a failed operation may report an error in place of its value.
 func contradicts(a, b history.Value) bool {
 	if a.Kind == history.Int && b.Kind == history.Int {
 		return !alike(a, b)
@@ -99,8 +99,9 @@ func contradicts(a, b history.Value) bool {
 	return len(x) == len(y) && !slices.EqualFunc(x, y, func(a, b history.Value) bool { return !contradicts(a, b) })
 }
 
-// one rejects values that contain different keys, such as {"key":"x","value":1}, when the history was not split by key. Those
-// keys would be merged into one object. Queues and sets may contain such values.
+// one checks that the operations act on a single object when the history was not split by key. It rejects values such
+// as {"key":"x","value":1} that name different keys, because those keys would be merged into one object. Queues and
+// sets may contain such values.
 func (o *objects) one(c call, in any) error {
 	switch in.(type) {
 	case linear.Read, linear.Write, linear.CAS, linear.Acquire, linear.Release, linear.Take, linear.Use:
@@ -158,8 +159,8 @@ func (o *objects) answer() (a Judgement) {
 	return a
 }
 
-// answers counts the replies that could have been wrong: reads, rejections, and lock operations unless a lock has only one.
-// Call it after check, which decides what reads of null observed.
+// answers counts the replies that could have been wrong: reads, rejections, and operations on a lock that has more than
+// one operation. Call it after o.check, which decides how reads of null are interpreted.
 func (o *objects) answers() (n int) {
 	locks := map[string]int{}
 	for _, op := range o.ops {

@@ -7,7 +7,7 @@ import (
 	"faultlab/checker/history"
 )
 
-// logReader reads Jepsen's Kafka workload. Its view is a LogOp[logMessage].
+// logReader translates each operation of Jepsen's Kafka workload into a LogOp[logMessage].
 type logReader struct {
 	pairs        map[logMessage]sentPair // sends that are either [offset message] or a message with two elements
 	pairMessages bool                    // some message is known to have two elements

@@ -23,7 +23,8 @@ func logStepKind(step history.Value) string {
 	return ""
 }
 
-// readSteps translates a transaction. The completion of a failed or unknown one may stop after any step.
+// readSteps translates a transaction of sends and polls. If the transaction failed or its outcome is unknown, its
+// completion may list only the first few of them.
 func (r *logReader) readSteps(c call, p *premises) (any, error) {
 	steps, err := operand(c)
 	switch {
@@ -104,7 +105,8 @@ func offsetAndMessage(v history.Value) (offset int64, message history.Value, ok 
 	return -1, pair[1], pair[0].Kind == history.Nil
 }
 
-// A sentPair is an ambiguous send, read as [offset message].
+// A sentPair records a send whose value could be either [offset message] or a two-element message. It holds the first
+// interpretation.
 type sentPair struct {
 	record  Record[logMessage]
 	nested  bool // its second element is a list

@@ -8,7 +8,7 @@ import (
 	"faultlab/checker/linear"
 )
 
-// This file has the turns of all linear models except registers.
+// This file has the functions that translate operations (see [turn]) for all linearizability models except registers.
 
 func queue(o *objects, c call) (in, out any, err error) {
 	switch c.f {
@@ -30,7 +30,7 @@ func stack(o *objects, c call) (in, out any, err error) {
 	return nil, nil, errUnknownOperation
 }
 
-// stored checks an operation that puts an element into a collection, or removes a given one.
+// stored validates an operation that adds an element to a collection or removes a given element.
 func stored(c call) error {
 	if _, err := operand(c); err != nil {
 		return err

@@ -2,7 +2,8 @@ package checker
 
 import "faultlab/checker/history"
 
-// queueReader reads a queue that is drained at the end. With jepsen, the value of a failed enqueue may be dequeued.
+// queueReader reads the history of a queue that is drained at the end. If the jepsen field is set, the value of a
+// failed enqueue may be dequeued.
 type queueReader struct{ ordered, duplicates, jepsen bool }
 
 // A dequeueNote is the text that completes a dequeue of unknown outcome: a value, or an error such as :timed-out.

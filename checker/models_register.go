@@ -7,7 +7,8 @@ import (
 	"faultlab/checker/linear"
 )
 
-// registerFacts is what the turns of registers learn about a history, for the check.
+// registerFacts holds the facts that are gathered while register operations are translated, and that the check needs
+// later.
 type registerFacts struct {
 	nulls     int            // reads of null
 	firstNull history.Jepsen // the first of them
@@ -23,13 +24,14 @@ func (f *registerFacts) readNull(c call) {
 	}
 }
 
-// keyValue is register with the key in the value: [key v], {"key":key,"value":v}, or the key alone where there is no v.
+// keyValue is like [register], but for operations whose value includes the key: [key v], {"key":key,"value":v}, or just
+// the key if there is no v.
 func keyValue(o *objects, c call) (in, out any, err error) {
 	key, asked, keyed := split(c.asked)
 	of, answered, pair := split(c.answered)
 	_, _, marked := c.asked.Keyed()
 	told := invocation(c.Op)
-	// A read may ask for a composite key alone: [users 1].
+	// The value of a read's invocation may be just a composite key, such as [users 1].
 	alone := keyed && !marked && asked.Kind != history.Nil && !told.Uninvoked && told.Value.Kind != history.Nil
 	switch {
 	case alone && isRead(c.f) && c.Outcome == history.OK && (!pair || alike(of, c.asked)):
@@ -122,12 +124,14 @@ func register(o *objects, c call) (in, out any, err error) {
 	return nil, nil, errUnknownOperation
 }
 
-// checkRegisters returns the check by a model of registers. Each key has its own initial value.
+// checkRegisters returns a function that checks operations against the given register model. Each key has its own
+// initial value.
 func checkRegisters(model func(initial string) linear.Model[string]) func(o *objects) linear.Report {
 	return func(o *objects) linear.Report {
 		byKey := o.groupRegisters()
 		facts := &o.registers
-		// In a store, and wherever a register can be deleted, null is an answer: the key does not exist.
+		// In a key-value store, and wherever a register can be deleted, a read of null means that the key does not
+		// exist.
 		store := o.name == "kv" || facts.deletes || facts.texts
 		observed := o.q.NullRead == "initial" || o.q.NullRead == "" && store
 		switch {
@@ -143,7 +147,8 @@ func checkRegisters(model func(initial string) linear.Model[string]) func(o *obj
 			if _, known := firsts[key]; !known {
 				firsts[key] = o.initial(byKey[key])
 			}
-			// A single initial value is what a missing key reads as. A map lists keys that exist.
+			// If the initial state is a single value, reads of a missing key return that value. If it is a map, it
+			// lists the keys that exist.
 			missing := firsts[key]
 			if key != "" && o.q.Initial != nil && o.q.Initial.Kind == history.Map && (facts.deletes || o.q.NullRead == "") {
 				missing = nilValue
@@ -180,7 +185,8 @@ func (o *objects) groupRegisters() map[string][]linear.Op {
 	return byKey
 }
 
-// multiRegister takes micro-operations, whatever the function is called. Unknown operations have no answers.
+// multiRegister translates a list of micro-operations, regardless of the operation's function name. An operation with
+// an unknown outcome has no read results.
 func multiRegister(o *objects, c call) (in, out any, err error) {
 	if c.asked.Kind != history.List {
 		return nil, nil, errUnknownOperation

@@ -6,7 +6,8 @@ import (
 	"faultlab/checker/history"
 )
 
-// setReader reads a grow-only set. With full, every read is checked. With jepsen, Jepsen's weaker rules apply.
+// setReader reads the history of a grow-only set. If the field full is set, every read is checked. If the field jepsen
+// is set, Jepsen's weaker rules apply.
 type setReader struct{ full, jepsen bool }
 
 func (*setReader) read(c call, p *premises) (any, error) {

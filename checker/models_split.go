@@ -8,7 +8,7 @@ import (
 	"faultlab/checker/history"
 )
 
-// A splitter hands operations to the pieces that they belong to.
+// A splitter routes each operation to the [piece] that checks the operation's object.
 type splitter struct {
 	m      Model
 	q      Question
@@ -21,9 +21,9 @@ type splitter struct {
 	origin *history.Origin
 	notes  eventNotes
 
-	// An operation without an invocation may have started at any time since the previous one of its process. A failure
-	// under that reading is certain. A pass is certain only if the opposite reading passes too, in which the operation
-	// happens at its completion.
+	// An operation without an invocation may have started at any time since the previous operation of its process. A
+	// failure with the earliest start is certain. A pass is certain only if the history also passes with the latest
+	// start, which is the operation's completion.
 	uninvoked *history.Jepsen // the first such completion that did not fail
 	instant   *splitter       // judges the opposite reading; nil if the first operations all have invocations
 }
@@ -32,7 +32,7 @@ func newSplitter(m Model, q Question) *splitter {
 	return &splitter{m: m, q: q, pieces: map[string]piece{}}
 }
 
-// begin decides from the first operations how to read the history, and adds them.
+// begin uses the first operations of a history to decide how to interpret the history, and then adds those operations.
 func (s *splitter) begin(ops []history.Op) error {
 	s.begun = true
 	s.paired = len(ops) > 0 && !s.m.keyed && s.pairs(ops)
@@ -53,9 +53,10 @@ func invocation(op *history.Op) history.Jepsen {
 	return in
 }
 
-// pairs reports whether operations are on several objects and name their keys: because one says so, because a read asks
-// for [key nil], or because all values look like pairs. A map with a field "key", and a pair that starts with a
-// collection, may also be plain values. They count only if an invocation has a key without a value.
+// pairs reports whether the operations act on several objects and include keys in their values. That is so if a value
+// is marked as keyed, if a read requests [key nil], or if all values look like pairs. A map with a field "key", and a
+// pair that starts with a collection, may also be plain values. They count as keyed only if an invocation has a key
+// without a value.
 func (s *splitter) pairs(ops []history.Op) bool {
 	all, doubtful, asks, some := true, false, false, false
 	var unkeyed []history.Jepsen // reads of [key nil] that return a collection without a key
@@ -100,8 +101,9 @@ func (s *splitter) takesSteps() bool {
 	return s.m.Transactions || s.m.Name == "multi-register" || s.m.Name == "log"
 }
 
-// pair reports whether an operation may be on one key of several. A completion may omit the key if its value is no
-// collection. The value of a completion that is not ok does not count, since it may be an error: :timed-out.
+// pair reports whether an operation's value can be interpreted as [key value]. A completion may omit the key if its
+// value is not a collection. The value of a completion that is not ok is ignored, since it may be an error such as
+// :timed-out.
 func (s *splitter) pair(op *history.Op) bool {
 	out, _ := op.Out.(history.Jepsen)
 	if !s.splits(invocation(op)) {
@@ -114,8 +116,8 @@ func (s *splitter) pair(op *history.Op) bool {
 	return isPair && function(out) == "cas" && result.Kind == history.Bool
 }
 
-// lacksRequest reports whether the history records only that an operation did not succeed, perhaps with a reason, and
-// not its request.
+// lacksRequest reports whether an operation's request is missing from the history, which records only that the
+// operation did not succeed and perhaps why.
 func lacksRequest(op *history.Op) bool {
 	in := invocation(op)
 	out, answered := op.Out.(history.Jepsen)
@@ -277,7 +279,8 @@ func (s *splitter) dependsOnStart() (why string, depends bool) {
 	return "; the history fails if operations happen in the order of their completions: " + late.Reason, !unwritten
 }
 
-// answer returns the worst judgement of the pieces, with the anomalies and assumptions of all of them.
+// answer returns the worst judgement among the separately checked parts of the history, with the anomalies and
+// assumptions of all parts.
 func (s *splitter) answer() Judgement {
 	a := Judgement{Anomalies: map[string][]Example{}}
 	if len(s.keys) == 0 {
@@ -317,5 +320,5 @@ func (s *splitter) answer() Judgement {
 	return a
 }
 
-// function returns the function of an event in lower case, so that Put is put.
+// function returns an event's function name in lower case, so that "Put" and "put" are the same function.
 func function(event history.Jepsen) string { return strings.ToLower(event.F) }

@@ -16,18 +16,19 @@ import (
 // with the file and the line. The error says nothing about the system under test.
 var ErrModelBug = star.ErrBug
 
-// Starlark is a user's operations and sequential model, as docs/reference/starlark.md describes them. It is safe for concurrent
-// use.
+// Starlark holds a user's Starlark file, which defines operations and a sequential model: see
+// docs/reference/starlark.md. It is safe for concurrent use.
 type Starlark struct{ program *star.Program }
 
-// LoadStarlark runs the top level of a Starlark file. name is for messages.
+// LoadStarlark runs the top level of a Starlark file. The file name is used in error messages.
 func LoadStarlark(name string, source []byte) (Starlark, error) {
 	program, err := star.Load(name, source)
 	return Starlark{program}, err
 }
 
-// Functions returns the parameters of each function that the file generates, and the functions that change the state.
-// It tries generate, final and step on a fixed sample of operations, so it finds most bugs of the file.
+// Functions returns the parameter names of each operation type that the file generates, and the types that change the
+// state. It runs the file's generate(), final() and step() on a fixed sample of operations, so it finds most bugs in
+// the file.
 func (s Starlark) Functions() (params map[string][]string, writing []string, err error) {
 	functions, err := s.program.Rehearse()
 	params = map[string][]string{}
@@ -61,7 +62,8 @@ func (s Starlark) Generator(r *rand.Rand) (
 
 // Model returns the model that checks histories for linearizability.
 func (s Starlark) Model() Model {
-	// Judging does not need generate. If generate works, it names the parameters of values that have no names.
+	// Checking a history does not need the file's generate(). If generate() works, it supplies names for positional
+	// arguments.
 	functions, _ := s.program.Functions()
 	return Model{
 		Name: s.program.Name, About: "a model in Starlark", keyed: true, whole: true,
@@ -99,7 +101,7 @@ func (p *starlarkPiece) add(c call) error {
 	return err
 }
 
-// read returns a call as the model's operation, with its result and with the key that the history gives it.
+// read translates c into an operation of the Starlark model. It also returns c's key in the history and c's result.
 func (p *starlarkPiece) read(c call) (op star.Op, key, result history.Value) {
 	in := invocation(c.Op)
 	out, _ := c.Out.(history.Jepsen)
@@ -120,7 +122,7 @@ func (p *starlarkPiece) read(c call) (op star.Op, key, result history.Value) {
 		}
 		return star.Op{F: f.Name, Args: value}, key, result
 	}
-	// A key is marked as such, or is the first of a pair if generate puts a key first.
+	// The value has a key if it is marked as keyed, or if it is a pair and the file's generate() puts a key first.
 	_, _, marked := value.Keyed()
 	keyFirst := marked || slices.Index(f.Params, "key") == 0
 	if pair := value.List(); value.Kind == history.List && len(pair) == 2 && keyFirst {
@@ -135,7 +137,7 @@ func (p *starlarkPiece) read(c call) (op star.Op, key, result history.Value) {
 	return star.Op{F: f.Name, Args: history.Members(p.bind(c, f, value)...)}, key, result
 }
 
-// bind returns the value of an invocation as names and arguments.
+// bind pairs the arguments in an invocation's value with their parameter names.
 func (p *starlarkPiece) bind(c call, f star.Function, value history.Value) (args []history.Value) {
 	named := func(name string) bool { return hasField(value, name) }
 	switch list := value.List(); {

@@ -14,8 +14,8 @@ import (
 // This file checks the key-value stores of Porcupine's examples and of MIT 6.5840. Their values are strings, a missing key
 // reads as "", append extends a value, and a put may require a version.
 
-// A textUpdate is an append, or a put that succeeds only if the key has been written version times. The output of an
-// append is nil or the previous value; that of a put is whether it succeeded.
+// A textUpdate is an append, or a conditional put that succeeds only if the version field equals the number of writes
+// to the key so far. An append outputs nil or the previous value. A put outputs whether it succeeded.
 type textUpdate struct {
 	key, value         string
 	appends, versioned bool
@@ -28,7 +28,7 @@ type versionedRead struct {
 	version int64
 }
 
-// updateText is the turn of a textUpdate.
+// updateText translates an append or a conditional put into the model's input and output.
 func (o *objects) updateText(c call, u textUpdate) (in, out any, err error) {
 	o.registers.texts = true
 	u.key, u.value = c.key, shown(c.asked)
@@ -45,8 +45,8 @@ func (o *objects) updateText(c call, u textUpdate) (in, out any, err error) {
 	return u, true, acknowledged(c)
 }
 
-// rawText returns the string that a value stands for, given as shown prints it. Nil is the empty string. Other values
-// get a prefix, so that they differ from strings.
+// rawText converts a value that [shown] formatted back to the string that the value stands for. Nil becomes the empty
+// string. Other non-string values get a prefix, so that they differ from strings.
 func rawText(value string) string {
 	if text, err := strconv.Unquote(value); err == nil && value[0] == '"' {
 		return text
@@ -62,9 +62,9 @@ func rawText(value string) string {
 
 const notText = "\x00\xff"
 
-// A textState is the value of a key: the first length bytes of an observed value. All values that no observed value
-// starts with are one state, because no operation can tell them apart. That keeps concurrent appends from multiplying
-// the states of the search.
+// A textState represents a key's value as a prefix, of the stored length, of a value that a client observed. All values
+// that are not such a prefix share one state, because no operation can tell them apart. That keeps concurrent appends
+// from multiplying the states of the search.
 type textState struct {
 	observed int // index into textKey.observed, or unobservable
 	length   int
@@ -73,7 +73,7 @@ type textState struct {
 
 const unobservable = -1
 
-// A textKey holds what the model of one key needs to know about its operations.
+// A textKey holds the facts about one key's operations that the model of that key needs.
 type textKey struct {
 	first     string
 	observed  []string        // values that were read or compared with, sorted
@@ -82,7 +82,8 @@ type textKey struct {
 	versioned bool
 }
 
-// checkTexts judges registers of which some have a textUpdate. firsts has the initial value of each key.
+// checkTexts judges a history of registers that includes appends or conditional puts. The map firsts has the initial
+// value of each key.
 func (o *objects) checkTexts(firsts map[string]string) linear.Report {
 	if o.q.Initial == nil {
 		o.notes.assume(`a missing key reads as "", and an append to it creates it`)
@@ -189,7 +190,7 @@ func (k *textKey) step(s textState, in, out any) (textState, error) {
 	return next, nil
 }
 
-// A textMismatch is why a step is refused. Its text is made only when it is printed.
+// A textMismatch explains why the model rejected an operation. Its message is formatted only when it is printed.
 type textMismatch struct {
 	key   *textKey
 	state textState
@@ -208,7 +209,8 @@ func (k *textKey) show(s textState) string {
 	return text
 }
 
-// binds says that a read depends on the writes whose values it can be composed of.
+// binds implements linear.Model.Binds. A read depends on every write whose value can be a part of the string that was
+// read.
 func (k *textKey) binds(in, out any) (gives, needs []string) {
 	const prefix = "=" // so that no value is linear.Everything
 	if value, read := out.(string); read {
@@ -243,7 +245,7 @@ func (k *textKey) binds(in, out any) (gives, needs []string) {
 	return gives, needs
 }
 
-// quoteText prints a value. Of a long one it keeps the end, where appends make a difference.
+// quoteText formats a value. If the value is long, only its end is kept, because appends change the end.
 func quoteText(text string) string {
 	const most = 120
 	if other, is := strings.CutPrefix(text, notText); is {

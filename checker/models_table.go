@@ -8,7 +8,7 @@ import (
 	"faultlab/checker/linear"
 )
 
-// Models lists every model that lab check supports.
+// Models lists every model that the "lab check" command supports.
 var Models = slices.Concat(objectModels(), transactionModels(), wholeModels())
 
 // objectModels returns the models that check one object for linearizability.
@@ -53,7 +53,7 @@ func fails(m Model) Model {
 	return m
 }
 
-// plain returns the check by a model that has no options.
+// plain returns a function that checks operations against a model that has no options.
 func plain[S comparable](model func() linear.Model[S]) func(o *objects) linear.Report {
 	return func(o *objects) linear.Report { return linear.Check(model(), o.ops, o.q.budget()) }
 }

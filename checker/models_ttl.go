@@ -66,7 +66,7 @@ func (*ttlReader) read(c call, p *premises) (any, error) {
 	return op, nil
 }
 
-// leaseAndValue splits [lease value]. Any other value is a lease.
+// leaseAndValue splits a pair [lease value]. If v is not such a pair, all of v names the lease.
 func leaseAndValue(v history.Value) (lease, value history.Value) {
 	if lease, value, isPair := split(v); isPair {
 		return lease, value
@@ -74,7 +74,8 @@ func leaseAndValue(v history.Value) (lease, value history.Value) {
 	return v, history.Value{}
 }
 
-// readLeaseTerms reads a TTL, or a map with a TTL and optional terms. It reports whether they are valid.
+// readLeaseTerms parses a grant's parameters into op, and reports whether they are valid. v is a TTL, or a map with a
+// TTL and optional further parameters.
 func readLeaseTerms(v history.Value, op *LeaseOp) bool {
 	read := func(v history.Value, into *time.Duration) bool {
 		const longest = 1e9 // seconds; the sum of two terms must fit a time.Duration

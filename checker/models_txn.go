@@ -42,14 +42,14 @@ type word struct {
 	text string
 }
 
-// firstWord is the number of the first word. Integers from there up to lastWord are reserved, so they are treated as words
-// too.
+// firstWord is the number that [words] assigns to the first non-numeric value. The range up to lastWord is reserved, so
+// integers in that range are renumbered like non-numeric values.
 const (
 	firstWord = math.MinInt64
 	lastWord  = math.MinInt64 + 1<<32
 )
 
-// of returns the number of a value.
+// of returns the number that represents v in checker/txn.
 func (w *words) of(v history.Value) int64 {
 	n, whole := v.Int()
 	if whole && n >= lastWord {
@@ -212,7 +212,7 @@ func alike(a, b history.Value) bool {
 	return a.Kind == b.Kind && a.String() == b.String()
 }
 
-// step makes an operation of a micro-operation; it returns false if m is not a micro-operation.
+// step parses the Jepsen micro-operation m into op. It returns false if m is not a micro-operation.
 func (t *txns) step(op *txn.Op, c call, m history.Value) bool {
 	parts := m.List()
 	if m.Kind != history.List || len(parts) < 2 || len(parts) > 3 {
@@ -271,7 +271,8 @@ type txnKey struct {
 	list []int64
 }
 
-// extend reports whether one of text and the longest list is a prefix of the other. If text is longer, it extends the list.
+// extend reports whether the list written in text is a prefix or an extension of the key's longest list. If it is an
+// extension, the new elements are added to the longest list.
 func (k *txnKey) extend(text string) bool {
 	had := len(k.text)
 	short := min(had, len(text))
@@ -394,8 +395,8 @@ func transactionModels() []Model {
 	}
 }
 
-// longFork returns the rw-register model restricted to the long-fork anomaly, unless the question selects models or
-// anomalies.
+// longFork returns the rw-register model restricted to the long-fork anomaly. The restriction does not apply if the
+// [Question] selects consistency models or anomalies.
 func longFork() Model {
 	m := transactions("long-fork", "no two reads disagree about which of two writes came first",
 		"txn [[w key v]], txn [[r key v] [r key v]]", true)

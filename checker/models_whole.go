@@ -11,16 +11,17 @@ import (
 
 // A reader translates the operations of one object for a checker that needs the whole history.
 type reader interface {
-	// read returns the value that check will find in Op.In, or nil if the operation constrains nothing.
-	// The error is errUnknownOperation or comes from call.wrong.
+	// read returns the translated operation, which the check method later finds in Op.In, or nil if the operation
+	// constrains nothing. The error is errUnknownOperation or comes from [call.wrong].
 	read(c call, p *premises) (view any, err error)
-	// check must not modify h. It is called several times if timestamps are tied.
+	// check judges the translated history. It must not modify h, because it is called several times if timestamps are
+	// tied.
 	check(h *history.History, p *premises) history.Result
 }
 
 var errUnknownOperation = errors.New("unknown operation")
 
-// premises holds what a verdict depends on besides the history: the user's options and the assumptions made so far.
+// premises holds the inputs of a verdict other than the history: the user's options and the assumptions made so far.
 type premises struct {
 	Question
 	assumptions []string
@@ -35,7 +36,7 @@ func (p *premises) assume(sentence string) {
 
 func (p *premises) hasInitial() bool { return p.Initial != nil && p.Initial.Kind != history.Nil }
 
-// calls collects the history of one object for a reader.
+// The type calls collects the operations on one object, for a [reader] to check.
 type calls struct {
 	name, words string
 	reader      reader
@@ -92,7 +93,7 @@ func (w *calls) answer() Judgement {
 	return a
 }
 
-// viewed is the View of a checker whose history a reader produced.
+// viewed returns the translated operation that a [reader] stored in op.In. It serves as a checker's View function.
 func viewed[T any](op *history.Op) (T, bool) {
 	v, ok := op.In.(T)
 	return v, ok

@@ -18,7 +18,8 @@ type Monotonic struct {
 	View    func(op *history.Op) (r Reading, ok bool)
 	Strict  bool
 	AtLeast int // readings that a pass needs; 0: 1
-	// Compared means that a pass also needs a reading that was called after another had returned.
+	// Compared, if true, makes a pass require at least one comparison: a read that started after another read had
+	// returned.
 	Compared bool
 
 	label func(number int64) string // prints a number that is only the rank of the value read; nil: the number itself

@@ -13,14 +13,14 @@ import (
 //   - Once every pair has had a success, PerMille per 1,000 operations are served, as tested with [BelowShare].
 //   - No accepted work is unfinished when the stated time is over.
 //
-// If the lab stalled, the time is counted again from the end of the stall before a failure is reported.
+// If the host stalled, the time is counted again from the end of the stall before a failure is reported.
 type Recovery struct {
 	Class string // a plural noun phrase, for the reason: "transactions"
 
 	// Of reports whether an operation is in the class. nil: all operations are.
 	Of func(op *history.Op) bool
-	// Pairs returns the pairs whose recovery an operation's success proves: "A1 from C". nil: the client's region, "clients
-	// in C".
+	// Pairs names the (shard, client region) or similar pairs that have recovered if op succeeds, for example "A1 from
+	// C". If Pairs is nil, only the client's region is used: "clients in C".
 	Pairs func(op *history.Op) []string
 	// Expect lists the pairs that must recover. nil: the pairs that were requested after the heal.
 	Expect []string
@@ -29,9 +29,10 @@ type Recovery struct {
 	Each func(op *history.Op) []string
 	// Served reports whether an operation succeeded or got a reply that the lab counts as success. nil: its outcome is OK.
 	Served func(op *history.Op) bool
-	// Writes names the kinds of write that an operation belongs to, such as "cas on n1"; it returns nil for a read. Each kind
-	// that is requested often enough must be acknowledged after the heal, and a pass needs an acknowledged write. A rejection
-	// is no acknowledgement, whatever Served says. Of does not limit the writes. nil: the workload has no writes.
+	// Writes names the kinds of write that an operation belongs to, such as "cas on n1"; it returns nil for a read.
+	// Each kind that is requested often enough must be acknowledged after the heal, and a pass needs an acknowledged
+	// write. A rejection does not count as an acknowledgement, even if Served accepts it. The filter [Recovery.Of] does
+	// not apply to these writes. Leave Writes nil if the workload has no writes.
 	Writes func(op *history.Op) []string
 	// Unfinished returns the accepted work that is unfinished at the end. nil: the system has no such work.
 	Unfinished func(h *history.History) []string
@@ -184,7 +185,8 @@ func (c Recovery) written(h *history.History, kinds []*writeKind) history.Result
 	return r
 }
 
-// unserved reports whether an operation got no answer that counts. Served applies only to the operations of the class.
+// unserved reports whether an operation got no reply that counts as a success. c.Served is consulted only for the
+// operations that c.Of selects.
 func (c Recovery) unserved(op *history.Op) bool {
 	if c.Of != nil && !c.Of(op) {
 		return op.Outcome == history.Unknown
@@ -205,11 +207,11 @@ func (c Recovery) retries(kinds []*writeKind) map[*history.Op]bool {
 	return retries
 }
 
-// insist is how many requests after the recovery time must go unserved before that is a failure.
+// insist is the number of requests that must go unserved after the recovery deadline for the check to fail.
 const insist = 2
 
-// neverRecovered returns the first item of Each that was never served, the operations that requested it, and how many
-// of them were called after it should have recovered.
+// neverRecovered returns the first item named by c.Each that was never served. It also returns the operations that
+// requested the item, and how many of them started after the recovery deadline.
 func (c Recovery) neverRecovered(ops []*history.Op, bound time.Duration) (name string, asked []int, late int) {
 	if c.Each == nil {
 		return "", nil, 0
@@ -244,7 +246,8 @@ func (c Recovery) neverRecovered(ops []*history.Op, bound time.Duration) (name s
 	return "", nil, 0
 }
 
-// after returns the operations that were called after the last heal, final reads included. of filters them unless it is nil.
+// after returns the operations that started after the last heal, final reads included. A non-nil predicate filters the
+// operations.
 func after(h *history.History, of func(*history.Op) bool) []*history.Op {
 	var ops []*history.Op
 	for i := range h.Ops {

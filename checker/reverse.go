@@ -2,9 +2,9 @@ package checker
 
 import "faultlab/checker/history"
 
-// Reverse checks that a read which contains an element also contains every element that was acknowledged before the first
-// attempt to add it. This is Jepsen's causal-reverse anomaly, which strict serializability forbids and serializability
-// allows.
+// Reverse checks that a read which contains an element x also contains every element that was acknowledged before the
+// first attempt to add x. A violation is Jepsen's causal-reverse anomaly, which strict serializability forbids and
+// serializability allows.
 type Reverse[E comparable] struct {
 	View    func(op *history.Op) (s SetOp[E], ok bool)
 	AtLeast int // elements that a pass needs to be read with a required predecessor; 0: 1

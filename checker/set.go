@@ -6,7 +6,7 @@ import (
 	"faultlab/checker/history"
 )
 
-// A SetOp adds one element, or reads all of them.
+// A SetOp is an operation that adds one element to a set, or reads the whole set.
 type SetOp[E comparable] struct {
 	Read    bool
 	Element E   // what was added
@@ -110,7 +110,7 @@ func rank(o history.Outcome) int {
 	return 0
 }
 
-// name describes an operation for a reason.
+// name formats an operation for use in a verdict's reason.
 func name(op *history.Op) string {
 	return fmt.Sprintf("operation %d (client %s%s)", op.Index, op.Client, when(op.Call))
 }

@@ -20,7 +20,7 @@ type SetFull[E comparable] struct {
 	AtLeast int                         // stable elements that a pass needs; 0: 1
 }
 
-// A member holds the facts about one element.
+// A member holds the known facts about one element of the set.
 type member struct {
 	add                int // position of its add: the first attempt with the most definite outcome
 	tried              int // position of its first attempt that did not fail; -1: none

@@ -77,7 +77,7 @@ type sumSet struct {
 	each        map[int64]bool // nil: every value from least to most
 }
 
-// possibleSums returns the values of sure plus any subset of unsure.
+// possibleSums returns every sum of the first argument and a subset of the second.
 func possibleSums(sure int64, unsure []int64) sumSet {
 	s := sumSet{sure, sure, map[int64]bool{sure: true}}
 	for _, by := range unsure {
@@ -106,7 +106,7 @@ func (s sumSet) has(v int64) bool {
 	return s.each[v]
 }
 
-// beside describes, for a reason, the sums that the unknown changes make possible.
+// beside describes the sums that changes with unknown outcomes make possible. The text is part of a verdict's reason.
 func (s sumSet) beside(unknown int) string {
 	if unknown == 0 {
 		return ""

@@ -2,12 +2,12 @@ package checker
 
 import "math/big"
 
-// significance is the inverse of the level at which [BelowShare] rejects a share: 0.1%.
+// significance is the reciprocal of the significance level (0.1%) of the binomial test in [BelowShare].
 const significance = 1000
 
-// BelowShare reports whether good successes in total trials are evidence that the success rate is below perMille/1000.
-// It is the exact one-sided binomial test at the 0.1% level: it returns true if a system with exactly that rate would
-// miss at least as often with a probability below 0.001. With perMille 1000, one miss is enough.
+// BelowShare reports whether an observed success ratio of good/total is evidence that the true success rate is below
+// perMille/1000. It is the exact one-sided binomial test at the 0.1% level: it returns true if a system with exactly
+// that rate would fail at least as often with a probability below 0.001. If perMille is 1000, one failure is enough.
 func BelowShare(good, total, perMille int) bool {
 	n, misses := int64(total), int64(total-good)
 	hit, miss := int64(perMille), int64(1000-perMille)

@@ -7,9 +7,10 @@ import (
 	"faultlab/checker/history"
 )
 
-// excused runs judge on a history in which the machine may have stalled. If the history fails, it is judged again without the
-// operations that overlap a stall and for which blamed returns true. If it then passes, the stall may be the cause, and the
-// verdict is undetermined. judge receives the stalls to allow for, which are nil the first time.
+// excused checks a history with the function judge, allowing for stalls of the host machine. If the history fails, it
+// is judged again without the operations that overlap a stall and for which blamed(op) is true. If the history then
+// passes, the stall may be the cause, and the verdict is undetermined. The function judge receives the stalls to allow
+// for, which are nil in the first call.
 func excused(h *history.History, blamed func(op *history.Op) bool, judge func(h *history.History, stalls []history.Stall) history.Result) history.Result {
 	r := judge(h, nil)
 	if r.Verdict != history.Fail || len(h.Stalls) == 0 {
@@ -61,7 +62,7 @@ func describeStalls(stalls []history.Stall) string {
 	return text
 }
 
-// calm returns the earliest time, at or after from, that is followed by a stall-free period of length long.
+// calm returns the start of the first stall-free period of the given length, searching from the given time.
 func calm(from, long time.Duration, stalls []history.Stall) time.Duration {
 	for _, s := range stalls {
 		if s.Start < from+long && from < s.End {

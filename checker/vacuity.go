@@ -14,14 +14,14 @@ type NonVacuous struct {
 	Needs   []Need
 }
 
-// A Need is a minimum number of occurrences that a pass requires.
+// A Need states how often something must occur in a history for a pass to be meaningful.
 type Need struct {
 	What    string // "unknown transactions"
 	Count   func(h *history.History) int
 	AtLeast int
 }
 
-// Ops returns a Need for atLeast operations for which of returns true.
+// Ops returns a Need that requires at least atLeast operations to satisfy the given predicate.
 func Ops(what string, of func(op *history.Op) bool, atLeast int) Need {
 	return Need{What: what, AtLeast: atLeast, Count: func(h *history.History) int {
 		n := 0

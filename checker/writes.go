@@ -10,10 +10,11 @@ import (
 // reject fewer in a row, for example compare-and-sets that lose a race.
 const writesLeast = 10
 
-// intervalWritesLeast is writesLeast for an interval of availability. It is higher because a run has many intervals.
+// intervalWritesLeast replaces writesLeast when [Availability] checks a single interval. It is higher because a run has
+// many intervals.
 const intervalWritesLeast = 2 * writesLeast
 
-// A writeKind holds the writes that were requested under one name.
+// A writeKind holds all requested writes of one kind, such as "cas on n1".
 type writeKind struct {
 	name  string
 	ops   []*history.Op
@@ -21,7 +22,8 @@ type writeKind struct {
 	first time.Duration // of the first acknowledgement
 }
 
-// writeKinds groups the writes among ops by their names, in the order of their first requests. names may be nil.
+// writeKinds groups the writes among ops by the kinds that the function names returns. The groups are in the order of
+// their first requests. The function may be nil.
 func writeKinds(ops []*history.Op, names func(*history.Op) []string) (kinds []*writeKind) {
 	if names == nil {
 		return nil
@@ -43,7 +45,7 @@ func writeKinds(ops []*history.Op, names func(*history.Op) []string) (kinds []*w
 	return kinds
 }
 
-// count returns the number of writes for which is returns true.
+// count returns the number of writes that satisfy the predicate.
 func (k *writeKind) count(is func(*history.Op) bool) (n int) {
 	for _, op := range k.ops {
 		if is(op) {

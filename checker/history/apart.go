@@ -24,7 +24,7 @@ type Span struct {
 // operation that is called at the instant when its predecessor returned then comes after it. Other relations do not change:
 // operations of different clients that meet at an instant still overlap, and an operation that preceded another still does.
 //
-// at returns the client, the call time, and the return time (or Endless) of each of the n operations, which are in call
+// at(i) returns the client, the call time, and the return time (or Endless) of each of the n operations, which are in call
 // order. Each operation with an empty client name has a client of its own. spans is nil if no client has operations that
 // meet.
 //
@@ -90,7 +90,7 @@ func meet(n int, at func(i int) (client string, call, end time.Duration)) bool {
 	return false
 }
 
-// A moment is a call or a return.
+// A moment is one end of an operation: its call or its return.
 type moment struct {
 	at   time.Duration
 	op   int
@@ -98,15 +98,16 @@ type moment struct {
 	turn int // how often its client has already returned and called again at this instant
 }
 
-// turns describes one client's events at one instant.
+// A turns value describes the calls and returns of one client that share a timestamp.
 type turns struct {
 	n    int // how often it returns and calls again
 	over bool
 	from time.Duration // when it does so for the first time
 }
 
-// instant assigns times, starting at now, to the events of one instant, and returns the last time. Calls of clients that have
-// not returned at this instant come first. Returns of clients that do not call again come last.
+// instant assigns new times to events that share a timestamp, starting at the parameter now, and returns the last time
+// assigned. Calls of clients that have not returned at this instant come first. Returns of clients that do not call
+// again come last.
 func instant(events []moment, clients []int, spans []Span, now time.Duration, whole bool) (last time.Duration, tangled bool) {
 	if len(events) == 1 {
 		if e := events[0]; e.over {
@@ -184,8 +185,9 @@ func (h *History) Apart() (first *History, more iter.Seq[*History]) {
 	}
 }
 
-// meeting returns the clients whose operations still meet or overlap. It groups them so that no two clients in a group return
-// and call again at the same instant. was is the history before its times were shifted.
+// meeting returns the clients whose consecutive operations still share a timestamp or overlap. It groups the clients so
+// that no two in a group return and call again at the same instant. The argument is the history before its times were
+// shifted.
 func (h *History) meeting(was *History) (groups []map[string]bool) {
 	returned, before := map[string]time.Duration{}, map[string]time.Duration{}
 	meet := map[string][]time.Duration{} // when each client returned and called again
@@ -219,8 +221,8 @@ func (h *History) meeting(was *History) (groups []map[string]bool) {
 	return groups
 }
 
-// apart shifts the times of the given clients' operations. If some is nil, it shifts those of all clients, as far as times
-// can express their order.
+// apart shifts the times of the given clients' operations. If the map is nil, it shifts the operations of all clients,
+// as far as times can express their order.
 func (h *History) apart(some map[string]bool) *History {
 	spans, _ := Apart(len(h.Ops), func(i int) (string, time.Duration, time.Duration) {
 		op := &h.Ops[i]

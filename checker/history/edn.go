@@ -530,8 +530,8 @@ func (d *ednReader) event() (e jepsenEvent, err error) {
 	}
 }
 
-// wanted reports whether a value is used: it is outside any event field, or in a field that the reader uses. In other fields,
-// an invalid number is not an error.
+// wanted reports whether the reader uses the values in the named field of an event. Values outside any field are used
+// too. In an unused field, an invalid number is not an error.
 func wanted(member string) bool {
 	switch member {
 	case "", "type", "f", "key", "value", "process", "time", "index", "rebalance-log", "seek-to-beginning?":

@@ -31,7 +31,7 @@ func (e *elements) read() (byte, error) {
 	return c, err
 }
 
-// next returns the next element, valid until it is called again, and io.EOF after the last.
+// next returns the next element, or io.EOF after the last. The bytes are valid until the next call.
 func (e *elements) next() ([]byte, error) {
 	for {
 		c, err := e.read()

@@ -50,7 +50,7 @@ func (JSON) Decode(data []byte) (any, error) {
 	return v, err
 }
 
-// AppendOp appends the line of op, with its line break.
+// AppendOp appends op to dst as one line of JSON, including the line break.
 func AppendOp(dst []byte, op *Op, c Codec) ([]byte, error) {
 	dst = openLine(dst, op.Index == 0)
 	dst = append(dst, `"index":`...)
@@ -91,7 +91,8 @@ func AppendOp(dst []byte, op *Op, c Codec) ([]byte, error) {
 	return append(dst, '}', '\n'), nil
 }
 
-// AppendEvent appends the line of e, with its line break. first means that it is the first line of a file.
+// AppendEvent appends e to dst as one line of JSON, including the line break. Set the parameter first for the first
+// line of a file.
 func AppendEvent(dst []byte, e *Event, first bool, c Codec) ([]byte, error) {
 	dst = openLine(dst, first)
 	dst = append(dst, `"at":`...)
@@ -201,7 +202,8 @@ type parser struct {
 	s     scanner
 }
 
-// object reads the next line as an object, and calls member for each field. member must consume the value.
+// object reads the next line as a JSON object, and invokes the callback for each field. The callback must consume the
+// field's value.
 func (p *parser) object(member func(name []byte) bool) error {
 	line, err := p.lines.next()
 	if err != nil {

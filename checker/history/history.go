@@ -4,7 +4,7 @@ package history
 
 import "time"
 
-// An Outcome is what is known of an operation's effect.
+// An Outcome says whether an operation took effect, as far as its client knows.
 type Outcome string
 
 const (
@@ -52,7 +52,7 @@ func (a *Op) Before(b *Op) bool {
 	return a.Return < b.Call
 }
 
-// An Event is evidence that a node emitted.
+// An Event is a record that a node emitted as evidence for the checkers.
 type Event struct {
 	At    time.Duration
 	Node  string
@@ -106,8 +106,9 @@ func (w Window) Felt() Window {
 	return w
 }
 
-// Surely returns the window without the time that it took to inject and to heal the fault. Use it for things that must not
-// happen during a fault. For things that must continue despite a fault, use the whole window.
+// Surely returns the part of the window in which the fault was definitely active: it excludes the time spent injecting
+// and healing the fault. Use it to check behaviour that is forbidden during a fault. To check behaviour that must
+// continue despite a fault, use the whole window.
 func (w Window) Surely() Window {
 	if w.Struck > 0 {
 		w.Start = w.Struck
@@ -149,10 +150,11 @@ type History struct {
 	Healed  time.Duration // when the last fault was healed and the recovery phase started
 	End     time.Duration // when the run ended
 
-	// Edition is the edition of the workload that made the history. A checker may require more samples of a later one.
+	// Edition is the version of the workload that produced the history. A checker may require more samples from a later
+	// version.
 	Edition int
 
-	// Brief means that the caller needs only the verdict of a guarantee that holds. A checker may then omit Evidence that is
+	// Brief means that the caller needs only the verdict if a guarantee holds. A checker may then omit Evidence that is
 	// expensive to compute, and sets Result.Brief if it does.
 	Brief bool
 }

@@ -9,11 +9,11 @@ import (
 // therefore stored as its text in the file.
 
 const (
-	// formNumbers and higher forms denote such lists. The list's length is its form minus formNumbers, and its text is "1 2
-	// 3" or "1,2,3".
+	// A List whose form (Value.n) is formNumbers or higher is a list of integers stored as text, such as "1 2 3" or
+	// "1,2,3". The list's length is its form minus formNumbers.
 	formNumbers = 3
 
-	// few is the minimum length for this form. Shorter lists are stored as usual.
+	// few is the minimum length of an integer list that is stored as text. Shorter lists are stored element by element.
 	few = 4
 )
 
@@ -55,8 +55,8 @@ func (v Value) Digits() (text string, n int, ok bool) {
 	return v.text, int(v.n - formNumbers), true
 }
 
-// numbers parses a list of integers at the start of b. The integers must be separated by comma and followed by end, and there
-// must be at least few of them. size is the number of bytes used, without end. It is 0 if b needs the general parser.
+// numbers parses a list of at least [few] integers at the start of b. The parameters comma and end are the separator
+// and the closing byte. size is the number of bytes used, without the closing byte, or 0 if b needs the general parser.
 func (v *values) numbers(b []byte, comma, end byte) (list Value, size int) {
 	const longest = 18 // digits that always fit in 64 bits
 	n := int64(0)

@@ -30,8 +30,9 @@ type Jepsen struct {
 	body *Value // see Body
 }
 
-// Body returns the whole request or reply, if the file has operations and not events. The fields of Porcupine's structs
-// are in lower case. After the call, Origin.Assumptions no longer lists the fields that Value omits.
+// Body returns the whole request or reply, if the file stores whole operations and not Jepsen events. The field names
+// of Porcupine's structs are in lower case. Once Body has been called, Origin.Assumptions no longer lists the fields
+// that j.Value omits.
 func (j Jepsen) Body() (body Value, ok bool) {
 	if j.body == nil {
 		return Value{}, false
@@ -160,7 +161,7 @@ const wantKind = "invoke, ok, fail or info as the type"
 type source interface {
 	// next returns the next piece, which is valid until the next call, or io.EOF after the last.
 	next() ([]byte, error)
-	// place returns the position at which the last piece starts.
+	// place returns the position in the file of the line or element that was returned last.
 	place() (line, column int)
 }
 

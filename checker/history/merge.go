@@ -196,7 +196,7 @@ func mergeOperations(ops []Op) {
 	slices.SortStableFunc(ops, func(a, b Op) int { return cmp.Compare(a.Call, b.Call) })
 }
 
-// ranges holds the time in which each process is active in each file.
+// ranges holds the time range in which each Jepsen process is active in each file.
 type ranges struct {
 	names  []string // in the order of appearance
 	active map[string][]activity
@@ -208,7 +208,7 @@ type activity struct {
 	first, last stamp
 }
 
-// add takes the events file by file.
+// add records that the named process has an event at time t in the file o. Events must be added one file after another.
 func (r *ranges) add(name string, o *Origin, t stamp) {
 	if r.active == nil {
 		r.active, r.named = map[string][]activity{}, map[*Origin]bool{}

@@ -139,7 +139,8 @@ func (s *scanner) numeral() (Value, bool) {
 	return v, ok || s.failAt(from, "a number below 1.8e308")
 }
 
-// prints reports whether f is x as programs print it: with the fewest digits, or with 17. Otherwise x has lost digits.
+// prints reports whether f equals x printed in a usual way: with the fewest digits that identify x, or with 17 digits.
+// If not, converting f to x lost digits.
 func (f figure) prints(x float64) bool {
 	for _, precision := range [...]int{-1, 16} {
 		if printed, _ := parseFigure(strconv.FormatFloat(x, 'e', precision, 64)); printed == f {

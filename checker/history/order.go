@@ -8,16 +8,17 @@ import (
 	"time"
 )
 
-// An Order says what gives the real-time order of Jepsen's events. Files of operations are always ordered by their times.
+// An Order selects whether line order or timestamps give the real-time order of Jepsen events. Files that store whole
+// operations are always ordered by their timestamps.
 type Order int
 
 const (
-	// Checked is the order of the lines. Reading ends with [ErrOrder] if the times contradict that order.
-	// Several files are merged by their times.
+	// Checked orders events by line, and ends the reading with [ErrOrder] if their timestamps contradict that order.
+	// Several files are merged by timestamp.
 	Checked Order = iota
-	// ByLines is the order of the lines, whatever the times say. Several files follow one another.
+	// ByLines orders events by line, regardless of their timestamps. Several files follow one another.
 	ByLines
-	// ByTimes is the order of the times. The reader holds all events in memory.
+	// ByTimes orders events by timestamp. The reader then holds all events in memory.
 	ByTimes
 )
 
@@ -51,7 +52,7 @@ type clockCheck struct {
 	earlyInvocation    inversion // the largest; line order would order concurrent operations
 }
 
-// add takes the next event. A completion without an invocation counts as both.
+// add processes the next event. A completion without an invocation counts as both an invocation and a completion.
 func (c *clockCheck) add(e *jepsenEvent, uninvoked bool) {
 	t := e.time
 	if !c.timed || t.compare(c.first) < 0 {
@@ -78,8 +79,9 @@ func (c *clockCheck) add(e *jepsenEvent, uninvoked bool) {
 	}
 }
 
-// tolerance returns the largest inversion that threads cause when they race to append to one log: 1% of the length of
-// the history, and at most 100 ms. Whole numbers count as nanoseconds, and numbers with fractions as seconds.
+// tolerance returns the largest backward jump in timestamps that is attributed to threads racing to append to one log:
+// 1% of the history's duration, and at most 100 ms. Integer timestamps count as nanoseconds, and fractional timestamps
+// as seconds.
 func (c *clockCheck) tolerance() float64 {
 	most := float64(100 * time.Millisecond)
 	if c.fractional {
@@ -111,14 +113,14 @@ func (c *clockCheck) verdict(o *Origin, interleaved bool) error {
 	return nil
 }
 
-// A placed event knows its position in its history.
+// A placed value pairs an event with the event's position in its history.
 type placed struct {
 	jepsenEvent
 	n int
 }
 
-// sortByTime returns the events of all sources in the order of their times, without those that are not of a client.
-// Events with equal times keep their order.
+// sortByTime returns the client events of all sources, sorted by timestamp. Events with equal timestamps keep their
+// order.
 func sortByTime(sources []eventSource) ([]placed, error) {
 	var all []placed
 	var owners ranges

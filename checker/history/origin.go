@@ -58,7 +58,7 @@ type FileError struct {
 func (e *FileError) Error() string { return e.Name + ": " + e.Err.Error() }
 func (e *FileError) Unwrap() error { return e.Err }
 
-// notes collects what the reader of one history assumed.
+// notes collects the assumptions that were made while reading one history.
 type notes struct {
 	sentences  []string
 	ignored    []string // the sentences about fields that only Jepsen.Body has

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// A running operation has no completion yet.
+// A running value records an operation whose completion has not been read yet.
 type running struct {
 	Op
 	beside bool // its key was a separate field, which its completion may omit
@@ -130,8 +130,8 @@ func (p *pairing) feedSorted(sources []eventSource) error {
 	return nil
 }
 
-// tick advances now to an event. In line order each event is later than the one before. In time order events with equal
-// times are simultaneous.
+// tick advances p.now to the time of e. If events are ordered by line, each event is later than the previous event. If
+// they are ordered by timestamp, events with equal timestamps are simultaneous.
 func (p *pairing) tick(e *jepsenEvent) error {
 	t := e.time
 	switch {
@@ -244,8 +244,8 @@ func (p *pairing) event(e *jepsenEvent, n int) error {
 	return nil
 }
 
-// client returns the name of an event's process, "" if it has none. is is false, and the event is noted as skipped, if the
-// event is of the nemesis or of a log.
+// client returns the name of an event's process, or "" if the event names no process. For a nemesis event or a log
+// line, it returns false and notes that the event was skipped.
 func (e *jepsenEvent) client() (name string, is bool) {
 	switch {
 	case e.kind == "log" || e.kind == "sleep":

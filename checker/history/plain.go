@@ -52,7 +52,7 @@ func InJepsen(ops []Op) []Op { return inJepsen(ops, nil, nil) }
 // A place is the position of an operation in its file.
 type place struct{ line, column int32 }
 
-// inJepsen implements InJepsen. at and from are nil unless the operations were read from a file.
+// inJepsen implements [InJepsen]. The positions and the origin are nil unless the operations were read from a file.
 func inJepsen(ops []Op, at []place, from *Origin) []Op {
 	lists := map[string]bool{}
 	for i := range ops {
@@ -136,7 +136,8 @@ func declines(out Value) bool {
 	return false
 }
 
-// repliesTo returns the function that the type of a reply names, if that is not the function of the request.
+// repliesTo returns the function that a reply claims to answer, according to its "type" field, if that differs from the
+// request's function.
 func repliesTo(in, out Value) (f string, other bool) {
 	f, named := strings.CutSuffix(out.Get("type").Text(), "_ok")
 	return f, (named || f == "error") && f != in.Get("type").Text() && f != in.Get("f").Text()

@@ -23,7 +23,8 @@ func isPorcupineRecord(text []byte) bool {
 	return !has["type"] && !has["in"] && (has["input"] || has["kind"] && has["value"])
 }
 
-// fields are the fields of a Go struct in JSON, by their names in lower case and without underscores.
+// fields holds the fields of a JSON-encoded Go struct. Its keys are the field names in lower case and without
+// underscores.
 type fields map[string]Value
 
 func fieldsOf(v Value) fields {
@@ -272,8 +273,8 @@ func (f fields) ignore(of string, o *Origin) {
 	}
 }
 
-// arrangePorcupine sorts operations by Call and makes their times count from the first. ClientId is optional in
-// Porcupine, so an id whose operations overlap names no client.
+// arrangePorcupine sorts operations by Call and makes their times relative to the first call. ClientId is optional in
+// Porcupine, so an id whose operations overlap is not treated as a client.
 func arrangePorcupine(ops []Op) {
 	if len(ops) == 0 {
 		return

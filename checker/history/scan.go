@@ -31,7 +31,8 @@ type lines struct {
 
 func newLines(r io.Reader) *lines { return &lines{r: bufio.NewReaderSize(r, 1<<16)} }
 
-// next returns the next line that is not blank, without its end, valid until it is called again, and io.EOF after the last.
+// next returns the next non-blank line without its line break, or io.EOF after the last. The bytes are valid until the
+// next call.
 func (l *lines) next() ([]byte, error) {
 	for {
 		line, err := l.r.ReadSlice('\n')
@@ -126,7 +127,8 @@ func (s *scanner) expect(c byte, want string) bool {
 	return true
 }
 
-// object consumes an object, and calls member with the name of each field. member must consume the value.
+// object consumes an object, and invokes the callback with the name of each field. The callback must consume the
+// field's value.
 func (s *scanner) object(member func(name []byte) bool) bool {
 	if !s.expect('{', "an object") {
 		return false
@@ -155,7 +157,8 @@ func (s *scanner) object(member func(name []byte) bool) bool {
 	}
 }
 
-// array consumes an array, and calls element with the index of each element. element must consume the value.
+// array consumes an array, and invokes the callback with the index of each element. The callback must consume the
+// element.
 func (s *scanner) array(element func(i int) bool) bool {
 	if !s.expect('[', "an array") {
 		return false

@@ -110,7 +110,8 @@ var (
 	logger = regexp.MustCompile(`\bj(?:epsen)?\.([\w.-]*\w)\]?(?::| +-)?[ \t]+`)
 	// tabbedEvent matches an event behind a prefix that names no logger.
 	tabbedEvent = regexp.MustCompile(`[ \t](\d+|:nemesis) *\t:\w+`)
-	// secondEvent matches the rest of a line to which another file was appended.
+	// secondEvent matches the start of a second event on the same line, which occurs where another file was appended to
+	// the line.
 	secondEvent = regexp.MustCompile(`\t:(invoke|ok|fail|info)\t:`)
 	// damagedEvent matches a line that starts like an event of a client.
 	damagedEvent = regexp.MustCompile(`^\d+[ \t]+:\w*([ \t]+:|[ \t]*$)`)

@@ -35,7 +35,7 @@ type Value struct {
 	list []Value // the elements (use items for a List), or the tag of a text
 }
 
-// The forms of a Text and of a List, stored in Value.n. The forms of a Text differ only in EDN.
+// A form is a subtype of the kinds Text and List, stored in Value.n. Only EDN distinguishes the forms of a Text.
 const (
 	formPlain = iota // a JSON string, or a text that is not from a file
 	formKeyword
@@ -77,9 +77,9 @@ func (v Value) List() []Value {
 	return v.items()
 }
 
-// Keyed splits a value that names its object into the key and the rest. The value is either a pair that is marked as in
-// jepsen.independent (as the value of an event with a field "key" is), or a map with the field "key", such as
-// {"key":"x","value":1}.
+// Keyed splits a value that includes a key into the key and the rest. The value is either a pair that is marked as in
+// jepsen.independent, or a map with the field "key", such as {"key":"x","value":1}. An event with a field "key" also
+// has a marked pair as its value.
 func (v Value) Keyed() (key, rest Value, ok bool) {
 	if v.Kind == List && v.n == formTuple {
 		return v.list[0], v.list[1], true
@@ -164,8 +164,8 @@ func (v Value) float() string {
 	return s
 }
 
-// word formats a text so that its forms can be distinguished. A JSON file has only the plain form, and an EDN file has only
-// the others.
+// word formats a Text so that its forms, such as keyword and string, print differently. A JSON file has only the plain
+// form, and an EDN file has only the other forms.
 func (v Value) word() string {
 	switch {
 	case len(v.list) > 0:
@@ -182,8 +182,8 @@ func (v Value) word() string {
 	return v.text
 }
 
-// Spellings returns v, followed by the other forms that it may have in an EDN file. A user who types a or 1 may mean the
-// keyword, the string or 1.0.
+// Spellings returns v, followed by the other forms that v may have in an EDN file. For example, a user who types x may
+// mean :x or "x", and a user who types 1 may mean 1.0.
 func (v Value) Spellings() []Value {
 	list := []Value{v}
 	switch f, number := v.Float(); {
@@ -231,7 +231,8 @@ func Vector(list ...Value) Value { return Value{Kind: List, list: list} }
 // Members returns the Value of a map, given as key, value, key, value.
 func Members(list ...Value) Value { return Value{Kind: Map, list: list} }
 
-// values builds Values. It allocates lists from slabs, because a history has millions of short ones, and it interns texts.
+// The type values is an allocator for [Value]. It cuts lists from large arrays, because a history has millions of short
+// lists, and it interns texts.
 type values struct {
 	stack  []Value
 	slab   []Value
@@ -239,7 +240,7 @@ type values struct {
 	digits *strings.Builder // the texts of lists of numbers, one after another
 }
 
-// take pops the stack down to the height from, and returns the popped values as a list.
+// take pops the stack down to the given height, and returns the popped values as a list.
 func (v *values) take(from int) []Value {
 	n := len(v.stack) - from
 	if n == 0 {

@@ -18,7 +18,7 @@ const (
 
 func (v Verdict) String() string { return [...]string{"not-judged", "pass", "unknown", "fail"}[v] }
 
-// MarshalText writes the verdict as its word.
+// MarshalText encodes the verdict as the word that [Verdict.String] returns.
 func (v Verdict) MarshalText() ([]byte, error) { return []byte(v.String()), nil }
 
 // UnmarshalText reads what MarshalText wrote.

@@ -159,7 +159,7 @@ func (a *Audit) replica(node, shard string, files []*Stored) *replica {
 	return r
 }
 
-// base reads the opening balances that compacted entries left.
+// base reads the opening balances, which replace the entries that compaction removed.
 func (a *Audit) base(r *replica, f *Stored) {
 	if f.Damage != nil {
 		a.fault(r, 0, f, "%v", f.Damage)
@@ -296,7 +296,8 @@ func (a *Audit) shard(shard string, list []*replica) *Log {
 	return log
 }
 
-// chain checks a replica's blocks: they must be signed by its node, be chained, and have the roots of its entries.
+// chain checks a replica's blocks. Each block must be signed by the replica's node, link to the previous block, and
+// have the Merkle root of the replica's entries.
 func (a *Audit) chain(r *replica) {
 	if r.blocks == nil {
 		if uint64(len(r.leaves)) >= a.config.BlockSize {
@@ -358,7 +359,8 @@ func (a *Audit) chain(r *replica) {
 	}
 }
 
-// Root returns the root of a shard's tree at a size. ok is false if the disks have no root for that size.
+// Root returns the root of a shard's Merkle tree when it had the given number of leaves. ok is false if the disks have
+// no root for that size.
 func (a *Audit) Root(shard string, size uint64) (root Hash, ok bool) {
 	root, ok = a.roots[shard][size]
 	return root, ok

@@ -56,7 +56,7 @@ type Breach struct {
 
 func (b Breach) String() string { return fmt.Sprintf("entry %d of %s: %s", b.Index, b.Shard, b.What) }
 
-// A Version is the balance of an account from an entry on.
+// A Version records the balance that an account has after a given log entry.
 type Version struct {
 	Index           uint64 // the entry that produced this balance
 	Posted, Pending int64
@@ -130,7 +130,7 @@ func (b *Book) Against(rules ...Rule) *Breach {
 	return nil
 }
 
-// gather collects a shard's entries about the payments whose home it is.
+// gather collects a shard's entries about the payments that this shard accepted, as their home shard.
 func (b *Book) gather(l *Log) {
 	keys := map[[2]string]*Payment{}
 	time := int64(-1 << 62)
@@ -193,7 +193,8 @@ func (b *Book) gather(l *Log) {
 	}
 }
 
-// reused checks that e accepts the key of an earlier payment only after the idempotency window of that payment.
+// reused checks that the entry e reuses an earlier payment's idempotency key only after that payment's idempotency
+// window has ended.
 func (b *Book) reused(earlier *Payment, e *Entry) {
 	const again = "key %q of %s is accepted as payment %s, "
 	if earlier.Decided == nil || b.config.KeyWindow == 0 {
@@ -343,7 +344,7 @@ func sorted(m map[string]int64) []string {
 	return all
 }
 
-// recordBreak records a break or its correction.
+// recordBreak records an erroneous booking (a [Break]) or its correction.
 func (b *Book) recordBreak(e *Entry) {
 	name := e.Shard + " " + e.Item
 	x := b.Breaks[name]

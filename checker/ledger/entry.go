@@ -54,7 +54,7 @@ type Quote struct {
 	Sig                  string
 }
 
-// A Place is the window of a region in which a payment is posted.
+// A Place identifies the region and the settlement window in which a payment is posted.
 type Place struct {
 	Region string
 	Window uint64
@@ -66,7 +66,7 @@ type Leg struct {
 	Amount  int64
 }
 
-// A Net holds the totals that a region's accounts paid and received in one currency in a window.
+// A Net holds the totals that a region's accounts paid and received in one currency during one settlement window.
 type Net struct {
 	Currency string
 	Count    uint64
@@ -241,7 +241,7 @@ func (q *Quote) Signed(engine ed25519.PublicKey) bool {
 	return len(q.Sig) == ed25519.SignatureSize && ed25519.Verify(engine, data, []byte(q.Sig))
 }
 
-// A Head is a node's signed statement of a shard's tree.
+// A Head is a signed tree head: one node's signed description of a shard's Merkle tree.
 type Head struct {
 	Shard       string
 	Size        uint64

@@ -2,7 +2,7 @@ package ledger
 
 import "slices"
 
-// A logReplay replays one shard's log. It tracks balances, reservations and the sums of windows.
+// A logReplay replays one shard's log. It tracks balances, reservations and the totals of settlement windows.
 type logReplay struct {
 	*Book
 	log            *Log
@@ -51,7 +51,7 @@ func (f *logReplay) apply(e *Entry) {
 	}
 }
 
-// record saves a version of each account that e changed, and checks that none is overdrawn.
+// record saves the new balance of each account that e changed, and checks that no such account is overdrawn.
 func (f *logReplay) record(e *Entry) {
 	for _, name := range f.touched {
 		v := f.now[name]

@@ -9,7 +9,8 @@ import (
 
 type net map[string]*Net // by currency
 
-// addToWindow checks the window in which a payment is posted in this shard, and adds the payment to that window's totals.
+// addToWindow checks the settlement window in which a payment is posted in this shard, and adds the payment to that
+// window's totals.
 func (b *Book) addToWindow(p *Payment, e *Entry, nets map[uint64]net) {
 	here := Region(e.Shard)
 	regions := p.Regions()
@@ -86,7 +87,8 @@ func (b *Book) checkWindowTotals(e *Entry, n net) {
 	}
 }
 
-// windows checks that each window is settled with the totals that its shards reported, after all of them have closed it.
+// windows checks that each settlement window is settled with the totals that its shards reported, and only after all
+// those shards have closed the window.
 func (b *Book) windows() {
 	perRegion := map[string]int{}
 	for _, s := range b.Shards {

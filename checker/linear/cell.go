@@ -23,7 +23,7 @@ const (
 	AddInt                   // of Value; its result is Int, the new number
 )
 
-// A CellStep is one step of a program.
+// A CellStep is one step of an atomic operation on a cell: see [CellIn] and [Cell].
 type CellStep struct {
 	Do         CellDo
 	Value, Old int64
@@ -238,7 +238,7 @@ type shortCell struct {
 	n      int64
 }
 
-// shortStep is a step with the list in terms of lengths.
+// A shortStep is a [CellStep] in which lists are represented by their lengths.
 type shortStep struct {
 	CellStep
 	result CellResult // without List
@@ -246,7 +246,8 @@ type shortStep struct {
 	length int        // for a read: the length of the list; -1 if unknown
 }
 
-// checkCell orders the lists and searches what remains. It declines a history in which a value is appended twice.
+// checkCell infers the order of the list from the reads, and then searches over only the list's length and the integer.
+// It returns false, without a verdict, if a value is appended twice.
 func checkCell(ops []Op, b Budget) (Finding, bool) {
 	var longest []int64
 	longestBy := -1
@@ -323,9 +324,9 @@ func checkCell(ops []Op, b Budget) (Finding, bool) {
 	return m.search(short, b).Finding, true
 }
 
-// listOrder checks the order of the list against real time: reads of each length must lie between the appends before and
-// after them. all reports whether this decides the history, which holds if each operation only reads the list or appends
-// once.
+// listOrder checks the order of the list against real time: a read of n elements must lie between append n and append
+// n+1. The second result reports whether this decides the history, which is so if each operation only reads the list or
+// appends once.
 func listOrder(ops, short []Op, longest []int64) (f Finding, all bool) {
 	var o order
 	all = true
@@ -366,7 +367,7 @@ func listOrder(ops, short []Op, longest []int64) (f Finding, all bool) {
 	}), all
 }
 
-// errNot rejects a step in a search that needs no reason.
+// errNot is the error for a rejected step in a search whose failures need no explanation.
 var errNot = errors.New("not possible")
 
 func shortCellStep(s shortCell, steps []shortStep, longest int) (shortCell, error) {

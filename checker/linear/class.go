@@ -24,7 +24,8 @@ func idle[S comparable](m *Model[S], ops []Op) []bool {
 	if len(wanted) == 0 {
 		return nil
 	}
-	// The needs of unknown operations count too, because one may have to take effect before another can.
+	// The dependencies of operations with unknown outcomes count too, because one such operation may have to take
+	// effect before another can.
 	for i := range ops {
 		_, needs := m.Binds(ops[i].In, ops[i].known())
 		for _, t := range needs {

@@ -11,9 +11,9 @@ import (
 // A stretch is an open interval throughout which a queue was definitely not empty.
 type stretch struct{ from, to time.Duration }
 
-// stretches merges the intervals in which the items were definitely in the queue. byEnd orders the items by the end of their
-// enqueues. An orphan is an item with no known dequeue. Orphans count only if orphans is set, since unknown dequeues may have
-// removed them.
+// stretches merges the intervals in which the items were definitely in the queue. byEnd orders the items by the end of
+// their enqueues. Items with no known dequeue count only if the parameter orphans is true, since dequeues with unknown
+// outcomes may have removed them.
 func stretches(items []item, byEnd []int32, orphans bool) []stretch {
 	var all []stretch
 	for _, x := range byEnd {
@@ -30,7 +30,7 @@ func stretches(items []item, byEnd []int32, orphans bool) []stretch {
 	return all
 }
 
-// emptyWork is how many comparisons checkEmpty makes before it declines.
+// emptyWork is the number of comparisons after which checkEmpty gives up without a verdict.
 const emptyWork = 100_000_000
 
 // checkEmpty checks the dequeues that found the queue empty. Each needs an instant at which no value was definitely in the

@@ -36,7 +36,8 @@ func checkFIFO(ops []Op, _ Budget) (Finding, bool) {
 	items, takers, served := q.items, q.takers, q.served
 	value := func(it *item) string { return ops[it.put].In.(Enqueue).Value }
 
-	// Look for a definitely enqueued before b, and b dequeued before the dequeue of a was called. Items are in call order.
+	// Look for items a and b such that a was definitely enqueued before b, but b was dequeued before a's dequeue was
+	// called. Items are in call order.
 	latest, next := int32(-1), 0
 	for b := range items {
 		for ; next < len(q.byEnd) && items[q.byEnd[next]].ended < items[b].called; next++ {
@@ -86,8 +87,9 @@ type queued struct {
 	served  bool    // unknown dequeues may have removed orphans
 }
 
-// gather indexes the history of a queue. It fails if a dequeued value was never enqueued, was dequeued before it was
-// enqueued, or was dequeued twice. It declines if a value is enqueued twice, or if a dequeue returned without a known output.
+// gather indexes the history of a queue. It reports a violation if a dequeued value was never enqueued, was dequeued
+// before it was enqueued, or was dequeued twice. It declines to judge if a value is enqueued twice, or if a dequeue
+// returned without a known output.
 func gather(ops []Op) (q queued, f Finding, ok bool) {
 	puts := 0
 	for i := range ops {
@@ -148,7 +150,8 @@ func gather(ops []Op) (q queued, f Finding, ok bool) {
 				v, who(&ops[i]), v, clock(ops[it.put].called()), client(&ops[it.put])), true
 		}
 	}
-	// Count the orphans, which stay in the queue forever unless an unknown dequeue removes them.
+	// Count the orphans: items with no known dequeue. They stay in the queue unless a dequeue with an unknown outcome
+	// removes them.
 	kept := q.items[:0]
 	for _, it := range q.items {
 		if it.take < 0 {
@@ -186,13 +189,14 @@ func disordered(ops []Op, a, b *item, value func(*item) string) Finding {
 		value(b), who(&ops[b.take]), value(a), who(&ops[a.put]), value(b), how)
 }
 
-// A debt is a value a without a known dequeue, and the first dequeued value b that was behind a. Some unknown dequeue must
-// have removed a before b.
+// A debt records that some dequeue with an unknown outcome must have removed item a before item b. Item a has no known
+// dequeue, and item b is the first dequeued item that was behind it in the queue.
 type debt struct{ a, b int32 }
 
-// owed returns the debts, sorted by their deadline, which is the end of b's dequeue.
+// owed returns a [debt] for each item that a dequeue with an unknown outcome must have removed. The debts are sorted by
+// deadline, which is the end of the dequeue of debt.b.
 func owed(items []item) []debt {
-	// soonest[i] is the item from i on whose dequeue ended first.
+	// soonest[i] is the item in items[i:] whose dequeue ended first.
 	soonest := make([]int32, len(items)+1)
 	soonest[len(items)] = -1
 	for i := len(items) - 1; i >= 0; i-- {
@@ -220,8 +224,8 @@ func owed(items []item) []debt {
 	return debts
 }
 
-// serve matches each debt with an unknown dequeue that was called by its deadline. It returns a failure and false if it
-// cannot.
+// serve matches each [debt] with a dequeue of unknown outcome that was called by the debt's deadline. If there is no
+// such matching, it returns a failure and false.
 func serve(ops []Op, items []item, debts []debt, takers []int, value func(*item) string) (Finding, bool) {
 	for k, d := range debts {
 		if k < len(takers) && ops[takers[k]].Call <= items[d.b].gone {

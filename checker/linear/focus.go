@@ -38,7 +38,7 @@ func newFocus(part func(in any) int, ops []Op) *focus {
 	return f
 }
 
-// unseen reports whether the search is in this node for the first time.
+// unseen reports whether the search is visiting its current state for the first time.
 func (s *searcher[S]) unseen() bool {
 	f := s.focus
 	if f == nil {
@@ -52,7 +52,8 @@ func (s *searcher[S]) unseen() bool {
 	return f.blamed == nil
 }
 
-// refocus enters a new node. hopeless says that no choice on its own object makes the due operation possible.
+// refocus updates the focus when the search enters a new search node. The parameter due is the next operation to
+// return. The parameter hopeless means that no choice on that operation's own object makes the operation possible.
 func (s *searcher[S]) refocus(due int32, hopeless bool) {
 	f := s.focus
 	if f == nil {
@@ -78,7 +79,7 @@ func withObject(objects []int, object int) []int {
 	return append(objects, object)
 }
 
-// excludes reports whether the current node leaves an operation for later.
+// excludes reports whether the current search node postpones operation x.
 func (f *focus) excludes(x int32) bool {
 	return f != nil && !slices.Contains(f.nodes[len(f.nodes)-1].objects, f.part[x])
 }
@@ -86,7 +87,8 @@ func (f *focus) excludes(x int32) bool {
 // together reports whether two operations are on one object.
 func (f *focus) together(x, y int32) bool { return f == nil || f.part[x] == f.part[y] }
 
-// skips reports whether the other choices of the latest node cannot avoid the dead end that the search returns from.
+// skips reports whether backtracking can skip the latest search node, because none of that node's other choices can
+// avoid the current dead end.
 func (f *focus) skips() bool {
 	if f == nil || f.blamed == nil {
 		return false
@@ -103,7 +105,7 @@ func (f *focus) skips() bool {
 	return false
 }
 
-// leave records that the latest node is a dead end.
+// leave records that the latest search node is a dead end.
 func (f *focus) leave() {
 	if f == nil {
 		return
@@ -112,7 +114,7 @@ func (f *focus) leave() {
 	f.nodes, f.blamed, f.failed[node.key] = f.nodes[:len(f.nodes)-1], node.blamed, node.blamed
 }
 
-// stored returns the number of nodes in memory.
+// stored returns the number of search nodes in memory.
 func (f *focus) stored() int {
 	if f == nil {
 		return 0

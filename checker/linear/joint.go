@@ -10,12 +10,14 @@ import (
 	"faultlab/checker/history"
 )
 
-// Linearizability is local only if the order between operations is an order of intervals. Ties break that condition: two
-// clients that each return from one object and call the other at the same instant can form a cycle that neither object
-// shows alone. The objects on such a cycle are checked as one object.
+// Objects can be checked for linearizability one at a time only if time intervals determine the order between
+// operations. A tie, in which a client returns and calls again at the same instant, breaks that condition. Two clients
+// that each return from one object and call the other at the same instant can form a cycle that neither object shows
+// alone. The objects on such a cycle are checked as one object.
 
-// entangled returns the groups of keys that ties connect in a cycle at some instant, in the order of their first
-// operations. The operations of each client are in order.
+// entangled returns the groups of keys that ties connect in a cycle at some instant. A tie is a client returning and
+// calling again at the same instant. The groups are in the order of their first operations. Each client's operations
+// must be in order in ops.
 func entangled(key func(in any) string, ops []Op) [][]string {
 	type edge struct{ from, to string }
 	edges := map[time.Duration][]edge{}
@@ -71,7 +73,8 @@ func entangled(key func(in any) string, ops []Op) [][]string {
 	return groups
 }
 
-// checkEntangled judges each group of entangled keys as one object. passed is the report of the objects one by one.
+// checkEntangled judges each group of keys from [entangled] as one object. The parameter passed is the report from
+// checking each object separately.
 func checkEntangled[S comparable](model func(key string) Model[S], ops []Op, b Budget, passed Report) Report {
 	key := model("").Key
 	if key == nil {
@@ -107,7 +110,8 @@ func checkEntangled[S comparable](model func(key string) Model[S], ops []Op, b B
 	return worst
 }
 
-// A product is the state of several objects in one string: four bytes for each, which number its state.
+// A product encodes the states of several objects in one string. Each object takes four bytes, which hold the number of
+// its state.
 type product[S comparable] struct {
 	mu     sync.Mutex
 	states []S

@@ -60,26 +60,28 @@ type Model[S comparable] struct {
 	// any operation may be left out of a counterexample.
 	Binds func(in, out any) (gives, needs []string)
 
-	// Overwrites means that an operation which gives something, and whose output is known, leads to a state that is
-	// independent of the previous state, as a register write does. An output then depends only on the operations that may
-	// have come last before it, which makes counterexamples much smaller.
+	// Overwrites means that an operation with an effect (see Binds) and a known output leads to a state that is
+	// independent of the previous state, as a register write does. An output then depends only on the operations that
+	// may have directly preceded it, which makes counterexamples much smaller.
 	Overwrites bool
 
 	// Opaque means that any operation may depend on any other, so that no operation can be left out of a counterexample. A
 	// failure is then explained by the first operation that no order accepts, and has no picture.
 	Opaque bool
 
-	// Exact are checks that decide in polynomial time, tried in order before the search. Each may decline.
+	// Exact lists polynomial-time checks, which are tried in order before the search. Each check may decline a history
+	// that it cannot decide.
 	Exact []Exact
 
 	named    bool // Say and Step name the key
 	distinct bool // no two operations are equal
 
-	// part numbers the object that an operation acts on, if the model is a joint one of several objects.
+	// part returns the index of the object that an operation acts on. It is set only if the model combines several
+	// objects: see [joint].
 	part func(in any) int
 }
 
-// Everything is a need that depends on all effects of all operations.
+// Everything, as one of the needs that Model.Binds returns, makes an operation depend on all effects of all operations.
 const Everything = "*"
 
 // An Exact check decides some histories of one object without a search.
@@ -114,8 +116,8 @@ type Op struct {
 	told *told  // the original times; nil if Call and Return were not shifted
 }
 
-// From returns the Op for a history's operation, with the given model input and output. It drops out unless the operation is
-// OK.
+// From returns the Op for a history's operation, with the given model input and output. The output is discarded unless
+// the operation is OK.
 func From(o *history.Op, in, out any) Op {
 	if o.Outcome != history.OK {
 		out = nil
@@ -196,8 +198,9 @@ func CheckEach[S comparable](model func(key string) Model[S], ops []Op, b Budget
 	case len(all) == 0:
 		return Report{Verdict: history.Pass, Reason: fmt.Sprintf("all %d operations failed, so none took effect", len(ops))}
 	}
-	// Letting tied clients take turns at an instant picks one of many orders. If that order does not pass, all orders are
-	// searched: first object by object, and then across the objects that ties connect.
+	// If several clients return and call again at the same instant (a tie), first try just one order of those clients.
+	// If that order does not pass, search all orders: first object by object, and then across the objects that ties
+	// connect.
 	turns, tangled := apart(all, true)
 	r := check(model, turns, b)
 	if tangled && r.Verdict != history.Pass {
@@ -209,7 +212,8 @@ func CheckEach[S comparable](model func(key string) Model[S], ops []Op, b Budget
 	return r
 }
 
-// check checks operations whose times or ties already order each client's operations.
+// check checks operations for which each client's order is already expressed, by timestamps or by the marks that
+// [apart] sets.
 func check[S comparable](model func(key string) Model[S], ops []Op, b Budget) Report {
 	keys, parts := partition(model("").Key, ops)
 	findings := make([]verdict, len(parts))

@@ -89,8 +89,9 @@ func (h Holder) String() string {
 	return h.By + " holds the lock"
 }
 
-// Take requests a lease. Its output is a fencing token, an int64 greater than all earlier tokens. Leases expire, so a new one
-// may be granted while a client still believes that it holds the old one. The tokens keep the holders apart.
+// Take requests a lease. Its output is a fencing token, an int64 greater than all earlier tokens. Leases expire, so a
+// new lease may be granted while a client still believes that it holds the old lease. The tokens distinguish the two
+// clients.
 type Take struct{ Key string }
 
 // Use acts under a lease, with its token. Its output is a bool, which is false if a greater token has been used.

@@ -51,10 +51,10 @@ func (m *Model[S]) explain(part []Op, f Finding, b Budget) ([]Op, string) {
 	return w.tell(w.shrink(set), f)
 }
 
-// refute looks for a small counterexample near the operation at which a search was stuck when it gave up. A candidate has
-// that operation or one that overlaps it, the last few operations called before its end, and all their dependencies. By the
-// contract of Binds, any such counterexample is valid: if a closed subset of a history is not linearizable, neither is the
-// whole.
+// refute looks for a small counterexample near the operation at which a search was stuck when it gave up. A candidate
+// consists of that operation or an overlapping one, the last few operations called before its end, and all their
+// dependencies. By the contract of Model.Binds, any such counterexample is valid: if a subset that includes all its
+// dependencies is not linearizable, neither is the whole history.
 func (m *Model[S]) refute(ops []Op, stuck int, b Budget) (Finding, bool) {
 	if m.Binds == nil {
 		return Finding{}, false
@@ -93,10 +93,10 @@ func (m *Model[S]) refute(ops []Op, stuck int, b Budget) (Finding, bool) {
 	return Finding{}, false
 }
 
-// refuted is the maximum number of operations in which, or around which, refute looks for a counterexample.
+// refuted limits the number of operations among or around which [Model.refute] looks for a counterexample.
 const refuted = 256
 
-// tell returns the operations of a set, and the reason why they are not linearizable.
+// tell returns the operations at the given positions, and the reason why they are not linearizable.
 func (w *world[S]) tell(set []int, f Finding) ([]Op, string) {
 	ops := w.pick(set)
 	if v := judge(w.m, ops, w.budget); v.Verdict == history.Fail && v.Reason != "" {
@@ -111,7 +111,8 @@ func (w *world[S]) tell(set []int, f Finding) ([]Op, string) {
 	return ops, "these operations have no order that respects real time"
 }
 
-// related returns the operations at the given positions and all that they may depend on, without building a world.
+// related returns the operations at the given positions and all operations that they may depend on. It does not build
+// the full dependency index, a [world].
 func (m *Model[S]) related(ops []Op, places []int) []Op {
 	in := make([]bool, len(ops))
 	for _, x := range places {
@@ -208,8 +209,8 @@ func newWorld[S comparable](m *Model[S], ops []Op, b Budget) *world[S] {
 	return w
 }
 
-// reach marks the operations that are transitively reachable from those in from. things maps an operation to effects, and ops
-// maps an effect to operations.
+// reach marks the operations that are transitively reachable from the given starting operations. The table things maps
+// an operation to its effects, and the table ops maps an effect to operations.
 func (w *world[S]) reach(from []int, things, ops [][]int32) []bool {
 	in, known := make([]bool, len(w.ops)), make([]bool, len(ops))
 	queue := slices.Clone(from)
@@ -252,7 +253,7 @@ func (w *world[S]) closure(set []int) []int {
 	return all
 }
 
-// without returns the set minus piece and minus all operations that depend on piece.
+// without returns the first set of operations minus the second, and minus all operations that depend on the second.
 func (w *world[S]) without(set, piece []int) []int {
 	var out func(x int) bool
 	if w.recent != nil {
@@ -287,7 +288,7 @@ func (w *world[S]) pick(set []int) []Op {
 	return ops
 }
 
-// fails reports whether a set is not linearizable. It returns false once the steps have run out.
+// fails reports whether a set of operations is not linearizable. It returns false once the step budget is exhausted.
 func (w *world[S]) fails(set []int) bool {
 	if w.left <= 0 {
 		return false

@@ -1,7 +1,7 @@
 package linear
 
-// names numbers strings from 0 in insertion order. Most values are short, and a short string is packed into the key itself,
-// which avoids a string comparison.
+// A names table assigns numbers to strings, from 0 in insertion order. Most strings are short, and a short string is
+// packed into the table's key, which avoids a string comparison.
 type names struct {
 	slots []slot // open addressing: a power of two, at most half full
 	long  map[string]int32

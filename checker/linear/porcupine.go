@@ -15,7 +15,8 @@ import (
 	"faultlab/checker/history"
 )
 
-// Limits on the cost of a picture. They are counts and not times, so that the same failure gives the same page.
+// Limits on the cost of Porcupine's visualization. They are counts and not durations, so that the same failure always
+// gives the same HTML page.
 const (
 	pictured     = 600     // up to this many operations, the whole object is drawn and not only its counterexample
 	picturedMost = 5_000   // a counterexample with more operations is not drawn
@@ -30,8 +31,9 @@ type porcupineInput struct {
 	open bool
 }
 
-// asPorcupine converts a model for Porcupine, which must linearize every operation. An unknown operation that never takes
-// effect is therefore linearized as a no-op. Once pay returns false, every step is rejected.
+// asPorcupine converts a model for Porcupine, which must linearize every operation. An unknown operation that never
+// takes effect is therefore linearized as a no-op. The callback pay enforces the budget: once it returns false, every
+// step is rejected.
 func asPorcupine[S comparable](m *Model[S], pay func() bool) porcupine.Model {
 	describe := func(in, out any) string { return m.say(in.(porcupineInput).in, out) }
 	show := func(s any) string { return m.show(s.(S)) }
@@ -132,7 +134,8 @@ func operations(ops []Op) []porcupine.Operation {
 	return all
 }
 
-// racedBytes limits Porcupine's memory in a race. Porcupine stores one bit per operation with each state.
+// racedBytes limits Porcupine's memory when it runs concurrently with this package's search (Budget.Race). Porcupine
+// stores one bit per operation with each state.
 const racedBytes = 256 << 20
 
 // A guardedModel wraps a model for Porcupine. Porcupine runs its own goroutines, where a panic would end the program,
@@ -229,7 +232,8 @@ func picture[S comparable](m *Model[S], part, small []Op, w io.Writer) error {
 	return nil
 }
 
-// fewer returns the longest orders that fit on a page. It sorts them first, because Porcupine returns them in random order.
+// fewer returns the longest partial linearizations that fit on a page. It sorts them first, because Porcupine returns
+// them in random order.
 func fewer(orders [][]int) [][]int {
 	slices.SortFunc(orders, func(a, b []int) int { return cmp.Or(len(b)-len(a), slices.Compare(a, b)) })
 	room := pictureShown

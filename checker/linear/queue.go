@@ -21,7 +21,8 @@ type Pop struct{ Key string }
 // Empty is the output of a Dequeue or a Pop that found no value.
 type Empty struct{}
 
-// stop terminates each value in a state of these models. Values must not contain it.
+// stop terminates each value in the string that encodes the state of a queue or a stack. Values must not contain this
+// byte.
 const stop = "\x00"
 
 // FIFOQueue returns the model of one first-in first-out queue per key.
@@ -48,8 +49,8 @@ func FIFOQueue() Model[string] {
 	}
 }
 
-// taken returns the state after a dequeue or a pop. value is the next value, if some is true, and rest is the state without
-// it.
+// taken returns the state after a dequeue or a pop from the state s. The flag some means that s is not empty; the
+// parameters value and rest are then the next value and the state without that value.
 func taken(s, value, rest string, some bool, out any, where string) (string, error) {
 	switch want := out.(type) {
 	case Empty:

@@ -65,8 +65,8 @@ func spent(what string, budget, stage, stages int) string {
 		budget, what, stage, stages)
 }
 
-// around returns the positions of the operation that no order accepts, of those that may directly precede it, and of a few
-// that overlap it.
+// around returns the positions of the operation that could not be linearized, of the operations that may directly
+// precede it, and of a few that overlap it.
 func around[S comparable](ops []Op, f found[S]) []int {
 	const most = 8
 	near, stuck := []int{f.stuck}, &ops[f.stuck]

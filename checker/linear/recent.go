@@ -8,10 +8,10 @@ import (
 	"faultlab/checker/history"
 )
 
-// recent computes dependencies for a model that overwrites. An operation depends only on the givers that may have come last
-// before it. If w ended before m started, m ended before r started, and m overwrites the state, then r cannot depend on w. If
-// this leaves no giver of an effect, the last giver called before r is used, or else the first one after it. That keeps the
-// explanation true for a value that was written earlier or later.
+// The type recent computes dependencies for a model with Overwrites set. An operation r depends only on the writers of
+// an effect that may have directly preceded r. If w ended before m started, m ended before r started, and m overwrites
+// the state, then r cannot depend on w. If this leaves no writer of an effect, the last writer called before r is used,
+// or else the first writer after r. That keeps the explanation true for a value that was written earlier or later.
 type recent struct {
 	ops      []Op
 	needs    [][]int32
@@ -23,7 +23,7 @@ type recent struct {
 	within   []int           // that set
 }
 
-// givers are operations in the order of Call.
+// givers lists, in call order, the operations that produce an effect: see Model.Binds.
 type givers struct {
 	ops   []int32
 	until []time.Duration // the latest end among ops up to this index
@@ -119,7 +119,7 @@ func (r *recent) closure(set []int) []bool {
 	return in
 }
 
-// without returns the operations of piece, and the operations of set that depend on them.
+// without returns the operations to remove: those in the second list, and those in the first list that depend on them.
 func (r *recent) without(set, piece []int) map[int]bool {
 	if !subset(set, r.within) {
 		r.within, r.feeds = slices.Clone(set), map[int][]int{}

@@ -27,7 +27,8 @@ func Register(initial string) Model[string] {
 	return m
 }
 
-// KeyValue returns the model of a store with [Read], [Write], [CAS] and [Delete]. A missing key reads as absent.
+// KeyValue returns the model of a store with [Read], [Write], [CAS] and [Delete]. The argument is the value that a read
+// of a missing key returns.
 func KeyValue(absent string) Model[string] {
 	m := CASRegister(absent)
 	m.Name = "key-value"
@@ -209,8 +210,8 @@ type RegisterRead struct {
 	Value string
 }
 
-// MultiRegister returns the model of several registers that are read and written atomically by [RegisterSteps]. initial has
-// their initial values. A register that is not in initial starts with the value absent.
+// MultiRegister returns the model of several registers that are read and written atomically by [RegisterSteps]. The map
+// gives their initial values. A register that is not in the map starts with the second argument as its value.
 func MultiRegister(initial map[string]string, absent string) Model[string] {
 	var pairs []string
 	for k, v := range initial {
@@ -273,7 +274,8 @@ func MultiRegister(initial map[string]string, absent string) Model[string] {
 	}
 }
 
-// find returns the bounds of a key's pair in a sorted text of pairs, or the position at which it would be inserted.
+// find returns the bounds of a key's entry in s, which encodes sorted key-value pairs. If the key is missing, find
+// returns the position at which it would be inserted.
 func find(s, key string) (from, to int, there bool) {
 	for from < len(s) {
 		pair := s[from:]

@@ -26,14 +26,14 @@ import (
 //   - The due operation is tried first, then operations that make it possible, then the others by deadline, and then the
 //     unknown ones.
 
-// found is the finding of a search, with details about where it stopped.
+// The type found holds the result of a search, with details about where the search stopped.
 type found[S comparable] struct {
 	Finding
 	stuck int          // unless it passed: position in ops of the operation that the longest orders could not place
 	ways  []deadEnd[S] // unless it passed: some of the states in which that operation was rejected
 }
 
-// deadEnd is a state of the object in which the due operation was rejected.
+// A deadEnd is a state of the object in which the model rejected the next operation to return.
 type deadEnd[S comparable] struct {
 	state S
 	last  int // position in ops of the operation that last changed the object, or -1
@@ -99,7 +99,7 @@ type choice struct{ op, state int32 }
 
 const left = -1
 
-// stateBytes is the length of a string state that counts as one more stored state.
+// stateBytes charges long string states to the budget: every stateBytes bytes count as one more stored state.
 const stateBytes = 256
 
 // search decides one object. ops holds no failed operation and is in the order of Call.
@@ -219,8 +219,8 @@ func (s *searcher[S]) intern(state S) int32 {
 	return n
 }
 
-// after returns the state that an operation of class c leads to from state. It returns refused if the operation is
-// impossible, and a value <= branches if there are several successors.
+// after returns the state that an operation of equivalence class c leads to from the given state. It returns [refused]
+// if the operation is impossible, and a value <= [branches] if there are several successors.
 func (s *searcher[S]) after(state, c int32) int32 {
 	s.steps++
 	row := s.rows[state]
@@ -280,7 +280,8 @@ func (s *searcher[S]) flip(op int32) {
 	s.done[l>>6] ^= 1 << (l & 63)
 }
 
-// enter admits the operations that were called before the due operation returned.
+// enter starts a stage of the search: it makes available the operations that were called before the next return in the
+// history.
 func (s *searcher[S]) enter() {
 	for ; s.entered < s.called[s.stage]; s.entered++ {
 		x := s.entered
@@ -299,7 +300,7 @@ func (s *searcher[S]) enter() {
 	}
 }
 
-// pass advances to the next stage. The due operation must be placed.
+// pass advances the search past the next return in the history. The returning operation must already be linearized.
 func (s *searcher[S]) pass() {
 	s.flip(s.pending[0])
 	s.pending = s.pending[:copy(s.pending, s.pending[1:])]
@@ -310,7 +311,7 @@ func (s *searcher[S]) pass() {
 	}
 }
 
-// unpass is the inverse of pass.
+// unpass undoes [searcher.pass] when the search backtracks.
 func (s *searcher[S]) unpass() {
 	s.stage--
 	for s.entered > s.called[s.stage] {
@@ -343,8 +344,8 @@ func (s *searcher[S]) undo(trail int32) {
 	}
 }
 
-// settle places all possible read-only operations, and passes every stage that can then be passed. It reports whether the
-// search is complete, with all returned operations placed.
+// settle linearizes all read-only operations that are possible, and advances the search past the returns of linearized
+// operations. It reports whether the search is complete, with all returned operations linearized.
 func (s *searcher[S]) settle() bool {
 	fresh := int32(0) // operations before this one have been tried in this state
 	for {
@@ -367,7 +368,7 @@ func (s *searcher[S]) settle() bool {
 	}
 }
 
-// expand lists the choices in this node, the best last.
+// expand lists the choices at the current search node, with the most promising choice last.
 func (s *searcher[S]) expand() {
 	s.node++
 	due := s.pending[0]
@@ -412,8 +413,9 @@ func (s *searcher[S]) expand() {
 	s.frames = append(s.frames, frame{state: s.state, trail: int32(len(s.trail)), first: int32(from), next: int32(len(s.choices))})
 }
 
-// within reports whether the due operation may become possible in this stage: whether the available operations, each repeated
-// any number of times, can reach a state that accepts it. It returns true if there are too many states to examine.
+// within reports whether the next operation to return may still become possible: whether the available operations, each
+// repeated any number of times, can reach a state that accepts it. The result is true if there are too many states to
+// examine.
 func (s *searcher[S]) within(due int32) bool {
 	reached := append(s.scratch[:0], s.state)
 	defer func() { s.scratch = reached }()
@@ -445,7 +447,7 @@ func (s *searcher[S]) within(due int32) bool {
 
 const statesAhead = 16
 
-// remark records the dead ends of the furthest stage, for the explanation of a failure.
+// remark records the dead ends at the furthest point that the search has reached, for the explanation of a failure.
 func (s *searcher[S]) remark() {
 	if s.stage > s.far {
 		s.far, s.ways = s.stage, s.ways[:0]

@@ -2,7 +2,8 @@ package linear
 
 import "math/bits"
 
-// A seenSet stores complete search states. Each takes width words: one for the stage and the object's state, then the lanes.
+// A seenSet stores visited search states in full. Each state takes seenSet.width words: one for the search's progress
+// and the object's state, and then a bitmap of the pending operations that are linearized.
 type seenSet struct {
 	width int
 	n     int

@@ -6,7 +6,7 @@ import (
 	"faultlab/checker/history"
 )
 
-// stackWork is how many values checkStack examines before it declines.
+// stackWork is the number of values that checkStack examines before it gives up without a verdict.
 const stackWork = 200_000_000
 
 // checkStack checks a stack with unique values. It repeatedly removes a value whose presence does not affect whether the

@@ -18,7 +18,7 @@ type sweep[S comparable] struct {
 	grouped int           // how many of searcher.open are in unknown
 }
 
-// A configuration is the end of one order of operations.
+// A configuration is the search state that one partial linearization leads to.
 type configuration struct {
 	situation
 	used []int32 // how many of each group of unknown operations are placed; missing counts are 0
@@ -34,7 +34,8 @@ type situation struct {
 // maxPending is the number of overlapping operations that situation.placed can hold.
 const maxPending = 64
 
-// sweep decides one object, as search does. ok is false if the operations have ties or overlap too much.
+// sweep checks one object, as [Model.search] does. ok is false if too many operations overlap, or if some are tied: see
+// [Op.tied].
 func (m *Model[S]) sweep(ops []Op, b Budget) (f found[S], ok bool) {
 	s := sweep[S]{searcher: newSearcher(m, ops), group: map[int32]int{}}
 	if s.ties != nil {
@@ -62,7 +63,8 @@ func (m *Model[S]) sweep(ops []Op, b Budget) (f found[S], ok bool) {
 	return f, true
 }
 
-// admit takes in the operations that enter has added. before is the list of pending operations without them.
+// admit registers the operations that [searcher.enter] has just added. The parameter before lists the operations that
+// were already pending.
 func (s *sweep[S]) admit(front []configuration, before []int32) {
 	for i := range front {
 		old := front[i].placed
@@ -81,8 +83,8 @@ func (s *sweep[S]) admit(front []configuration, before []int32) {
 	s.grouped = len(s.open)
 }
 
-// advance returns the configurations in which the due operation is placed, without its bit. why is set if the budget
-// ends.
+// advance returns the configurations in which the next operation to return is linearized, with that operation's bit
+// removed. The result why is set if the budget runs out.
 func (s *sweep[S]) advance(front []configuration, b Budget) (next []configuration, why string) {
 	// Configurations are visited by rising cost, so a later one never dominates an earlier one.
 	var byCost [][]configuration
@@ -122,7 +124,7 @@ func (s *sweep[S]) advance(front []configuration, b Budget) (next []configuratio
 	return next, ""
 }
 
-// usesAll reports whether c has placed at least as many unknown operations of each group as used has.
+// usesAll reports whether c has linearized at least used[g] operations with unknown outcomes from each group g.
 func (c configuration) usesAll(used []int32) bool {
 	for g, n := range used {
 		if n > 0 && (g >= len(c.used) || n > c.used[g]) {
@@ -132,7 +134,7 @@ func (c configuration) usesAll(used []int32) bool {
 	return true
 }
 
-// extend passes to push each configuration that follows from c by one more operation.
+// extend invokes the callback with each configuration that follows from c by linearizing one more operation.
 func (s *sweep[S]) extend(c configuration, push func(configuration)) {
 	for i, x := range s.pending {
 		if c.placed>>i&1 == 0 {

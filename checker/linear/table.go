@@ -21,7 +21,7 @@ const (
 	FindRows                // its result is a page of the rows in [Row, To) with values from Low to High
 )
 
-// A TableStep is one step of a program.
+// A TableStep is one step of an atomic operation on a table: see [TableIn].
 type TableStep struct {
 	Do    TableDo
 	Row   int

@@ -31,10 +31,10 @@ func (o *Op) over() time.Duration {
 // tied reports whether the operation follows an operation of the same client that ended at the instant of its call.
 func (o *Op) tied() bool { return o.told != nil && o.told.tied }
 
-// apart shifts the times of operations, which are in call order, so that they order each client's operations: see
-// [history.Apart]. Where times cannot do that, operations are tied. If whole is set, one order is picked and there are no
-// ties. A pass then proves linearizability, but a failure does not disprove it, because another order of simultaneous events
-// may pass.
+// apart shifts the times of operations, which are in call order, so that the times order each client's operations: see
+// [history.Apart]. Where times cannot do that, operations are marked as tied. If the parameter whole is true, apart
+// instead picks one order of the simultaneous events. A pass then proves linearizability, but a failure does not
+// disprove it, because another order may pass.
 func apart(ops []Op, whole bool) (moved []Op, tangled bool) {
 	spans, tangled := history.Apart(len(ops), func(i int) (string, time.Duration, time.Duration) {
 		o := &ops[i]
@@ -57,14 +57,15 @@ func apart(ops []Op, whole bool) (moved []Op, tangled bool) {
 	return moved, tangled
 }
 
-// untied returns the operations with their ties resolved in one possible order. Pictures need this, as they show only
-// intervals.
+// untied returns the operations with times that put simultaneous events in one possible order. Visualizations need
+// this, because they show only intervals.
 func untied(ops []Op) []Op {
 	ops, _ = apart(ops, true)
 	return ops
 }
 
-// ties maps the position of each tied operation to that of its predecessor (after), and back (before).
+// ties links operations of one client that return and start at the same instant. The map after leads from the later
+// operation's position to the earlier operation's, and the map before is its inverse.
 type ties struct{ after, before map[int32]int32 }
 
 func newTies(ops []Op) *ties {
@@ -93,7 +94,8 @@ func newTies(ops []Op) *ties {
 	return t
 }
 
-// leads reports whether a tied operation follows x, so that x is not interchangeable with equal operations.
+// leads reports whether x's client starts another operation, tied to x, at the instant when x returns. If so, x is not
+// interchangeable with equal operations.
 func (t *ties) leads(x int32) bool {
 	if t == nil {
 		return false
@@ -102,7 +104,8 @@ func (t *ties) leads(x int32) bool {
 	return leads
 }
 
-// free reports whether a pending operation may be placed: it is not tied to an operation that is still unplaced.
+// free reports whether the pending operation x may be linearized now. If x is tied to its client's previous operation,
+// that operation must be linearized first.
 func (s *searcher[S]) free(x int32) bool {
 	if s.ties == nil {
 		return true

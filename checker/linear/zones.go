@@ -89,7 +89,7 @@ func checkZones(initial string, ops []Op) (Finding, bool) {
 		}
 	}
 
-	// Sort the forward zones by ended. They must not overlap.
+	// Sort the forward zones, those with z.ended < z.begun, by z.ended. They must not overlap.
 	forward := make([]*zone, 0, len(all))
 	for n := range all {
 		if z := &all[n]; z.ended < z.begun {
@@ -115,7 +115,7 @@ func checkZones(initial string, ops []Op) (Finding, bool) {
 		if z.ended < z.begun {
 			continue
 		}
-		// The last forward zone that ended before this one began is the only one that can enclose it.
+		// Only one forward zone f can enclose z: the last with f.ended before z.begun.
 		at, _ := slices.BinarySearchFunc(forward, z.begun, func(f *zone, t time.Duration) int {
 			if f.ended < t {
 				return -1

@@ -13,7 +13,7 @@ func (f *findings) assume(format string, args ...any) {
 	f.assumed = append(f.assumed, fmt.Sprintf(format, args...))
 }
 
-// assumeForPass records the assumptions that matter only when nothing that was requested is violated.
+// assumeForPass records the assumptions that matter only if the history passes all requested checks.
 func (f *findings) assumeForPass(c *compiled) {
 	if w, found := c.readRetry(); found {
 		f.assume("%s was written to %s by %s and also by a failed transaction; reads of it are attributed to %[3]s",

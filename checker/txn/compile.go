@@ -96,7 +96,7 @@ func (c *compiled) add(k, t, f int32, value int64) {
 
 func (c *compiled) op(f int32, t int32) *Op { return &c.txns[t].Ops[f-c.start[t]] }
 
-// known reports whether a read's result is evidence, provided that its transaction committed.
+// known reports whether the checker can rely on a read's result, provided that the read's transaction committed.
 func (c *compiled) known(t int32, op *Op) bool {
 	if op.Unread {
 		return false
@@ -104,9 +104,9 @@ func (c *compiled) known(t int32, op *Op) bool {
 	return c.txns[t].Outcome == history.OK || len(op.List) > 0
 }
 
-// sessions numbers the session runs. A run is a sequence of committed transactions of one client, in call order, in which
-// none starts before its predecessor has returned. Real time orders a run too, except for transactions that meet at an
-// instant, so sessions adds edges for those.
+// sessions divides each client's committed transactions into numbered runs. A run is a sequence, in call order, in
+// which no transaction starts before its predecessor has returned. Real time orders a run too, except where a return
+// and the next call share an instant, so this method adds edges for those pairs.
 func (c *compiled) sessions(es *edges) {
 	ids := newNames()
 	var last []int32

@@ -12,8 +12,8 @@ import (
 // shrinkSteps is the budget for making an example small. It does not affect a verdict.
 const shrinkSteps = 4_000_000
 
-// shrink returns a small set of transactions for which a goal is impossible. It starts from core, the transactions in
-// the proof, and falls back to all if core needs other transactions to connect it.
+// shrink returns a small set of transactions that have no order satisfying g. It starts from the parameter core, the
+// transactions in the solver's proof. It falls back to the full list if those need other transactions to connect them.
 func (p *puzzle) shrink(g goal, core, all []int32) []int32 {
 	steps := shrinkSteps
 	impossible := func(txns []int32) bool {
@@ -35,7 +35,7 @@ func (p *puzzle) shrink(g goal, core, all []int32) []int32 {
 	return core
 }
 
-// noOrder explains that some transactions fit no order.
+// noOrder returns an anomaly that explains that no order of the given transactions satisfies g.
 func (p *puzzle) noOrder(g goal, core []int32) Anomaly {
 	var did []string
 	const most = 12 // transactions to describe; Ops has all of them

@@ -37,8 +37,9 @@ func (f *findings) cursor(c *compiled, g *graph, registers bool) {
 	}
 }
 
-// updates returns the reduced history for cursor. No single read of the original may be anomalous. An order between two
-// transactions is encoded as a read of a key that only the earlier one writes.
+// updates returns the reduced history that [findings.cursor] checks. The original history must have no read that is
+// anomalous by itself. An order between two transactions is encoded as a read of a key that only the earlier
+// transaction writes.
 func (c *compiled) updates(g *graph, registers bool) []Txn {
 	after := make([][]int32, len(c.txns)) // the predecessors of each transaction
 	leads := make([]bool, len(c.txns))

@@ -1,6 +1,7 @@
 package txn
 
-// A walker looks for shortest cycles in a part. Its steps are shared by all searches of one Check.
+// A walker looks for shortest cycles in a subgraph (a [part]) of the dependency graph. All searches of one Check share
+// the walker's step budget.
 type walker struct {
 	p     *part
 	steps *int
@@ -18,14 +19,15 @@ func newWalker(p *part, steps *int) *walker {
 	return &walker{p: p, steps: steps, seen: make([]int32, n), from: make([]int32, n), by: make([]edge, n), depth: make([]int32, n)}
 }
 
-// A hop is one edge of a cycle, between nodes of a part.
+// A hop is one edge of a cycle. Its ends are nodes of a subgraph: see [part].
 type hop struct {
 	from, to int32
 	edge     edge
 }
 
-// cycle returns a shortest cycle that leaves node u along an edge of type first and returns to u along l, or nil if there is
-// none. If limit is not 0, the cycle must be shorter than limit. If of is not nil, the walk stays in component comp.
+// cycle returns a shortest cycle that leaves node u along an edge of the given type and returns to u along edges that l
+// allows, or nil if there is none. If limit is not 0, the cycle must be shorter than limit. If the component table "of"
+// is not nil, the walk stays in component comp.
 func (w *walker) cycle(l *level, u int32, first edge, limit int32, of []int32, comp int32) []hop {
 	w.now++
 	w.queue = w.queue[:0]
@@ -88,7 +90,8 @@ func (w *walker) cycle(l *level, u int32, first edge, limit int32, of []int32, c
 	if found < 0 {
 		return nil
 	}
-	// Trace the path backwards. An edge through helpers has the type of the edge into the first helper.
+	// Trace the path backwards. An edge that passes through helper nodes, which are not transactions, has the type of
+	// the edge into the first helper node.
 	var hops []hop
 	end := u
 	if found != target { // u was reached in its other state, which the path may have passed through before
@@ -113,8 +116,9 @@ func (w *walker) cycle(l *level, u int32, first edge, limit int32, of []int32, c
 	return hops
 }
 
-// shortest returns a shortest cycle in a component that starts with an edge of type first. Once the steps are used up, it
-// returns the best cycle found so far. If patient is set, it continues until it has found one.
+// shortest returns a shortest cycle within a component, among the cycles that start with an edge of the given type.
+// Once the step budget is exhausted, it returns the best cycle found so far. If the parameter patient is true, it
+// continues until it has found a cycle.
 func (w *walker) shortest(l *level, first edge, comp []int32, of []int32, patient bool) (best []hop, complete bool) {
 	for _, s := range comp {
 		if s&1 == 1 || int(s/2) >= w.p.real {
@@ -144,8 +148,9 @@ func (w *walker) shortest(l *level, first edge, comp []int32, of []int32, patien
 	return best, true
 }
 
-// lone decides exactly whether a walk along l, which has no rw edges, closes some rw edge into a cycle. It returns the source
-// node of that edge, or -1. It propagates 64 such edges at a time through the components in topological order.
+// lone looks for a cycle with exactly one rw edge, whose other edges are those of l, which has no rw edges. It returns
+// the source node of the rw edge, or -1 if no such cycle exists. It propagates 64 rw edges at a time through the
+// components in topological order.
 func lone(l *level, steps *int) int32 {
 	p := l.p
 	rank, nodes := l.topological()
@@ -216,8 +221,8 @@ func lone(l *level, steps *int) int32 {
 	return -1
 }
 
-// topological numbers the components of a level so that edges never lead to a smaller number, and returns the nodes
-// in that order.
+// topological numbers the strongly connected components of l so that no edge leads to a smaller number, and returns the
+// nodes in that order.
 func (l *level) topological() (rank []int32, nodes []int32) {
 	comps, of := l.components()
 	n := l.p.nodes()

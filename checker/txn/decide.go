@@ -8,8 +8,8 @@ import (
 	"faultlab/checker/txn/internal/polygraph"
 )
 
-// judge decides the models that the known dependencies leave open, from the strongest to the weakest. It skips models that
-// are implied by one that holds.
+// judge decides the consistency models that the known dependencies leave undecided, from the strongest to the weakest.
+// It skips any model that is implied by a model that holds.
 func (r *registers) judge(searches []*search) {
 	f := r.found
 	tl := r.timeline()
@@ -18,7 +18,7 @@ func (r *registers) judge(searches []*search) {
 		if weak && !f.breaks("strict-serializable") && r.witness(&r.graph, maskOf(so, rt), tl, r.zones(tl)) {
 			return // fast path: all models hold
 		}
-		// Models that were not requested are left open if they cost more to check than the requested ones.
+		// Models that were not requested stay undecided if they cost more to check than the requested models.
 		f.open = append(f.open, "prefix", "parallel-snapshot-isolation", "consistent-view", "repeatable-read", "per-key-sequential")
 		if weak {
 			f.weak(r.facts)
@@ -33,7 +33,7 @@ func (r *registers) judge(searches []*search) {
 	if f.inner {
 		all = goals[:2] // the models that eachKey looks at
 	}
-	// Proofs come first, because a model that holds spares the work on all that it implies.
+	// Try to prove models first: once a model holds, the models that it implies need no check.
 	for _, g := range all {
 		if s.proven[g.model] || f.decided(g) {
 			continue
@@ -71,7 +71,8 @@ func (r *registers) judge(searches []*search) {
 	}
 }
 
-// A searcher solves each goal of a register history at most once.
+// A searcher searches a register history for an order that satisfies a consistency model (a [goal]). It solves each
+// goal at most once.
 type searcher struct {
 	*registers
 	tl      *timeline
@@ -92,7 +93,7 @@ func (s *searcher) answer(g goal) outcome {
 		s.puzzle = s.newPuzzle(s.tl)
 	}
 	steps := s.found.opts.Steps
-	// The transactions that violate one model often violate the next one too, and they are few.
+	// Try the few transactions that violated an earlier model first, because they often violate this model too.
 	if found = s.puzzle.solve(g, s.core, &steps); found.Answer != polygraph.Impossible {
 		found = s.puzzle.solve(g, s.tl.byCall, &steps)
 	}
@@ -104,7 +105,8 @@ func (s *searcher) answer(g goal) outcome {
 	return found
 }
 
-// unproven records that a goal is impossible for some transactions, or that its search used up its steps.
+// unproven records that no order of the given transactions satisfies g, or that the search for one exhausted its step
+// budget.
 func (f *findings) unproven(p *puzzle, g goal, found outcome, txns []int32) {
 	if found.Answer == polygraph.Impossible {
 		f.add(g.anomaly, func() Anomaly { return p.noOrder(g, p.shrink(g, found.core, txns)) })
@@ -115,8 +117,8 @@ func (f *findings) unproven(p *puzzle, g goal, found outcome, txns []int32) {
 	}
 }
 
-// decided reports whether a goal needs no search. That is so if its model is violated, and its anomaly was not requested, is
-// already found, or is hidden by a cycle in the known order.
+// decided reports whether g needs no search. That is so if g's consistency model is already violated, and g's anomaly
+// was not requested, is already found, or is hidden by a cycle in the known order.
 func (f *findings) decided(g goal) bool {
 	return f.breaks(g.model) && (!f.sought(g.anomaly) ||
 		slices.ContainsFunc(f.names(), func(name string) bool { return strings.HasPrefix(name, "G0") || strings.HasPrefix(name, "G1c") }))
@@ -209,7 +211,7 @@ func (r *registers) inferCycles(g goal, tl *timeline) {
 	}
 }
 
-// newPuzzle returns the puzzle for registers, in which the order of all writes of each key is open.
+// newPuzzle returns the ordering problem for a register history, in which the order of each key's writes is unknown.
 func (r *registers) newPuzzle(tl *timeline) *puzzle {
 	p := &puzzle{compiled: r.compiled, graph: &r.graph, open: map[int32]bool{}, readers: map[int32][]int32{}, guess: r.guessTimes(tl)}
 	for _, w := range r.writes {

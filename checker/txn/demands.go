@@ -16,12 +16,13 @@ type demand struct {
 	low, high int32
 }
 
-// wants returns the demand that first precedes then.
+// wants returns the constraint that the version in the first argument precedes the version in the second.
 func wants(first, then, reader int32) demand {
 	return demand{first: first, then: then, reader: reader, via: -1, by: -1}
 }
 
-// each calls do for each single demand, until it returns false.
+// each splits d into constraints between two versions, and invokes the callback for each until the callback returns
+// false.
 func (d demand) each(do func(d demand) bool) bool {
 	if d.row == nil {
 		return do(d)
@@ -34,7 +35,7 @@ func (d demand) each(do func(d demand) bool) bool {
 	return true
 }
 
-// one returns the single demand for write i of the row.
+// one returns the part of the constraint d that concerns only write i of d's [row].
 func (d demand) one(i int32) demand {
 	if d.row == nil {
 		return d
@@ -59,14 +60,14 @@ type row struct {
 	peak []int32 // by write: the highest rank up to it; filled on demand
 }
 
-// upTo returns how many of the writes the session knows up to and including its transaction number n.
+// upTo returns how many of the row's writes the session has made or observed, up to and including its n-th transaction.
 func (r *row) upTo(n int32) int32 {
 	end, _ := slices.BinarySearch(r.at, n+1)
 	return int32(end)
 }
 
-// demands collects the demands of a model. If the version order is known, it alone decides, and only the first demand that
-// contradicts it is kept.
+// demands collects the ordering constraints of a consistency model. If the version order is known, each constraint is
+// only compared with that order, and only the first violated constraint is kept.
 type demands struct {
 	*facts
 	kept []demand
@@ -75,14 +76,15 @@ type demands struct {
 // settled reports whether further demands cannot change the result.
 func (ds *demands) settled() bool { return ds.rank != nil && len(ds.kept) > 0 }
 
-// add adds a demand of one version before another.
+// add adds a constraint that one version precedes another.
 func (ds *demands) add(d demand) {
 	if ds.rank == nil || !ds.settled() && ds.contradicts(d) {
 		ds.kept = append(ds.kept, d)
 	}
 }
 
-// addAll adds demand d for each of the first end writes of a row, except for the writes of the transactions in but.
+// addAll adds the constraint d for each write of r at an index in [0, end). It skips the writes of the transactions
+// listed in the last argument.
 func (ds *demands) addAll(r *row, end int32, d demand, but ...int32) {
 	if ds.settled() || ds.rank != nil && !ds.late(r, end, d.then) {
 		return
@@ -115,7 +117,7 @@ func (x *facts) contradicts(d demand) bool {
 	return d.then < 0 || x.rank != nil && x.rank(d.then) >= 0 && x.rank(d.then) < x.rank(d.first)
 }
 
-// late reports whether one of the first end writes of a row follows version in the known order.
+// late reports whether some write of r at an index in [0, end) follows the given version in the known version order.
 func (x *facts) late(r *row, end, version int32) bool {
 	if end <= 0 {
 		return false
@@ -160,8 +162,8 @@ func (r *row) latest(rank func(w int32) int32, low, high int32) int32 {
 	return best
 }
 
-// cover calls do for the tree nodes that together cover the writes in [low, high). Node n+i is write i of n, and the parent
-// of node i is i/2.
+// cover invokes the callback for the tree nodes that together cover the writes in [low, high). In a row of n writes,
+// node n+i is write i. The parent of node i is i/2.
 func (r *row) cover(low, high int32, do func(node int32)) {
 	n := int32(len(r.writes))
 	for low, high = low+n, high+n; low < high; low, high = low/2, high/2 {
@@ -183,9 +185,9 @@ type contradiction struct {
 	hops []hop
 }
 
-// findContradiction decides a model whose demands are all known. It looks for an order of each key's versions that
-// meets them or, if base is set, for an order of transactions that also contains base. It returns a contradiction, or
-// nil if there is such an order.
+// findContradiction decides a model whose ordering constraints are all known. It looks for an order of each key's
+// versions that meets the constraints. If base is not nil, it looks for an order of transactions that also respects the
+// edges in base. It returns a contradiction, or nil if there is such an order.
 func (x *facts) findContradiction(demands []demand, base *edges) *contradiction {
 	for _, d := range demands {
 		if one := d.one(d.low); x.contradicts(one) {
@@ -259,7 +261,7 @@ func (x *facts) findContradiction(demands []demand, base *edges) *contradiction 
 	return nil // a cycle within base, which the demands did not cause
 }
 
-// into returns the type of an edge that leaves a write, or a helper that stands for many writes.
+// into returns the type of an edge, given whether its source is a write or a helper node that stands for many writes.
 func into(write bool) edge {
 	if write {
 		return ww
@@ -267,7 +269,7 @@ func into(write bool) edge {
 	return relay
 }
 
-// demandOfHop returns the first single demand that a hop stands for.
+// demandOfHop returns the first constraint between two versions that the cycle edge h stands for.
 func demandOfHop(demands []demand, node func(w int32) int32, h hop) (found demand) {
 	for _, d := range demands {
 		if node(d.then) == h.to && !d.each(func(d demand) bool { found = d; return node(d.first) != h.from }) {
@@ -277,8 +279,9 @@ func demandOfHop(demands []demand, node func(w int32) int32, h hop) (found deman
 	panic("txn: an edge of a cycle matches no ordering constraint")
 }
 
-// demanding reports an anomaly if the demands contradict. flow returns the graph of reads and sessions, which explains how
-// reader depends on first for demands that do not record it.
+// demanding reports an anomaly if the ordering constraints cannot all be met. The function flow returns the graph of
+// reads and sessions. That graph explains how demand.reader depends on demand.first if a constraint does not record the
+// path itself.
 func (f *findings) demanding(x *facts, name string, base *edges, demands []demand, flow func() graph) {
 	c := x.findContradiction(demands, base)
 	if c == nil {

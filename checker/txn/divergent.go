@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// disagreed checks the session guarantees when the reads of a list fit no single version order. It decides the part that a
-// session's own reads show: each read must start with the result of the previous read, and must contain the session's
-// appends. The rest depends on a version order that does not exist, and is left open.
+// disagreed checks the session guarantees when the reads of a list fit no single version order. It uses only each
+// session's own reads: a read must start with the result of the previous read, and must contain the session's appends.
+// The rest of the guarantees need a version order, and so stay undecided.
 func (f *findings) disagreed(l *lists) {
 	if f.counts["incompatible-order"] == 0 {
 		return

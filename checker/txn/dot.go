@@ -104,7 +104,7 @@ func (a *Anomaly) SVG() string {
 	return b.String()
 }
 
-// toward returns the point at a distance of units from (x, y) in the direction of (tx, ty).
+// toward returns the point at the given distance from (x, y) in the direction of (tx, ty).
 func toward(x, y, tx, ty, units int) (int, int) {
 	length := max(1, int(math.Round(math.Hypot(float64(tx-x), float64(ty-y)))))
 	return x + units*(tx-x)/length, y + units*(ty-y)/length

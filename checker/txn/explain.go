@@ -175,7 +175,7 @@ func (l *lists) whyWR(u, v int32) reason {
 	panic("txn: no reason for a wr edge")
 }
 
-// lastRead returns the write that a read depends on, -1 if there is none: see read and stray.
+// lastRead returns the write that a read depends on, or -1 if there is none: see [lists.read] and [lists.stray].
 func (l *lists) lastRead(t, f int32, op *Op) int32 {
 	k := l.key[f]
 	if l.longest[k] >= 0 && !isPrefix(op.List, l.op(l.longest[k], l.owner[k]).List) {

@@ -27,7 +27,7 @@ type facts struct {
 	rank func(w int32) int32
 }
 
-// gather fills in the writes.
+// gather records in x the last write of each key by each committed transaction.
 func (x *facts) gather() {
 	x.writeFirst = make([]int32, len(x.txns)+1)
 	for t := range int32(len(x.txns)) {
@@ -54,7 +54,7 @@ func (x *facts) wrote(t, k int32) int32 {
 	return -1
 }
 
-// reads calls do for each read of a transaction that is not silent.
+// reads invokes the callback for each read of transaction t, except for reads whose source is [silent].
 func (x *facts) reads(t int32, do func(i, k, from int32)) {
 	for i := x.readFirst[t]; i < x.readFirst[t+1]; i++ {
 		if x.readFrom[i] != silent {
@@ -113,8 +113,8 @@ func (l *lists) facts(searches []*search) *facts {
 		case l.place[w] >= 0:
 			return l.place[w]
 		}
-		// No read contains the write, so it follows all writes that reads contain. If reads contain an earlier write of its
-		// transaction, the whole transaction precedes the transactions of which they contain nothing.
+		// No read observed this write, so it follows all observed writes. If a read observed an earlier write of the
+		// same transaction, the whole transaction precedes the transactions that have no observed write.
 		for p := l.prev[l.wop[w]]; p >= 0; p = l.prev[p] {
 			if v := l.write[p]; v >= 0 && l.place[v] >= 0 {
 				return math.MaxInt32 - 1
@@ -155,7 +155,7 @@ func (x *facts) flow(sessions bool) graph {
 	return es.graph(len(x.txns), len(x.txns))
 }
 
-// eachSession calls do for each transaction and its successor in its run.
+// eachSession invokes the callback for each pair of consecutive transactions in a session: see [compiled.sessions].
 func (x *facts) eachSession(do func(u, v int32)) {
 	var last []int32
 	for _, t := range x.byCall() {

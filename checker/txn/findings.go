@@ -38,7 +38,7 @@ func newFindings(opts Options) *findings {
 
 func (f *findings) reset() { f.anomalies, f.counts = map[string][]Anomaly{}, map[string]int{} }
 
-// add counts an anomaly, and keeps its example unless the name already has Options.Examples of them.
+// add counts an anomaly, and keeps its example unless Options.Examples examples of that anomaly are already stored.
 func (f *findings) add(name string, explain func() Anomaly) {
 	f.counts[name]++
 	if len(f.anomalies[name]) < f.opts.Examples {
@@ -48,8 +48,8 @@ func (f *findings) add(name string, explain func() Anomaly) {
 	}
 }
 
-// explained returns the result of explain. An anomaly counts even without an example, so a panic is reported in the example's
-// place.
+// explained calls the given function to build an anomaly's example. If the function panics, the panic is reported in
+// place of the example, because the anomaly counts even without one.
 func explained(explain func() Anomaly) (a Anomaly) {
 	defer func() {
 		if what := recover(); what != nil {

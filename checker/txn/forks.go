@@ -16,23 +16,23 @@ func (f *findings) mayFork() bool {
 	return f.sought(longFork) && (f.breaks("snapshot-isolation") || slices.Contains(f.open, "snapshot-isolation"))
 }
 
-// A view is how far two keys had advanced in the reads of one transaction.
+// A view records how recent the states of two keys were when one transaction read them.
 type view struct {
 	keys     [2]int32
 	progress [2]int
 }
 
-// A viewer is the first transaction that had a view, with its two reads.
+// A viewer records the first transaction that observed a given [view], and the two reads that observed it.
 type viewer struct {
 	view
 	txn   int32
 	reads [2]int32
 }
 
-// forkedReads looks for a long fork in the read-only transactions alone: one saw a later state of a key than another
-// did, and an earlier state of a second key. Unlike a search for cycles, it does not need the writers, which may be
-// missing from the history or recorded as failed. progress orders the states of a key; it is negative for a read
-// that says nothing.
+// forkedReads looks for a long fork among the read-only transactions: T1 saw a later state of one key than T2 did, but
+// an earlier state of a second key. Unlike a search for cycles, it does not need the writers, which may be missing from
+// the history or recorded as failed. The function progress ranks the state that a read saw, and returns a negative
+// number if the read gives no information.
 func (f *findings) forkedReads(c *compiled, progress func(t, op int32) int, say func(t, op int32) string) {
 	if !f.mayFork() {
 		return
@@ -58,7 +58,8 @@ func (f *findings) forkedReads(c *compiled, progress func(t, op int32) int, say 
 	}
 }
 
-// viewers returns the distinct views of the read-only transactions. complete is false if that needs more than steps.
+// viewers returns one [viewer] for each distinct [view] of the read-only transactions. The second result is false if
+// the step budget ran out.
 func (c *compiled) viewers(progress func(t, op int32) int, steps int) (all []viewer, complete bool) {
 	const storeCost = 8 // steps per distinct view, which bounds the memory
 	known := map[view]bool{}

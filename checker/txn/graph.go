@@ -38,8 +38,9 @@ func (e *edges) add(from, node int32, kind edge) {
 	e.arcs = append(e.arcs, to(node, kind))
 }
 
-// A graph holds the arcs out of node n in arcs[first[n]:first[n+1]]. Nodes from real on are helpers and not transactions. An
-// edge into a helper continues, through relay edges, to every node that the helper leads to.
+// A graph holds the arcs out of node n in arcs[first[n]:first[n+1]]. Nodes numbered graph.real or higher are helper
+// nodes and not transactions. An edge into a helper node continues, through relay edges, to every node that the helper
+// node leads to.
 type graph struct {
 	first []int32
 	arcs  []arc
@@ -134,7 +135,8 @@ func (g *graph) nodes() int        { return len(g.first) - 1 }
 // endless is the end of a transaction whose outcome is unknown.
 const endless = math.MaxInt64
 
-// timeline is real time over the transactions of a graph: a comes before b if end[a] < call[b].
+// A timeline holds the real-time order of a graph's transactions: transaction a precedes transaction b if end[a] <
+// call[b].
 type timeline struct {
 	call, end     []int64
 	byCall, byEnd []int32 // all transactions in the graph; byEnd without those that never end
@@ -164,10 +166,10 @@ func (c *compiled) taken(all []int32) []int32 {
 	return taken
 }
 
-// inOrder traverses a graph in an order that respects both its edges and real time, as far as that is possible. It calls
-// called for each transaction, in call order, once all transactions that ended before it have been visited. It calls visit
-// for each node once all its predecessors have been visited. It returns false if nodes remain, which means that there is a
-// cycle.
+// inOrder traverses a graph in an order that respects both its edges and real time, as far as that is possible. It
+// invokes called(t) for each transaction t, in call order, once all transactions that ended before t have been visited.
+// It invokes visit(t) for each node t once all predecessors of t have been visited. It returns false if nodes remain,
+// which means that there is a cycle.
 func inOrder(g *graph, tl *timeline, called, visit func(t int32)) bool {
 	_, all := peel(g, tl, called, visit)
 	return all

@@ -2,8 +2,8 @@ package txn
 
 import "slices"
 
-// guessTimes returns when each transaction probably ran. That is the recorded time, unless the reads contradict it or it
-// orders nothing, as in a history without times or one that joins the logs of several clients.
+// guessTimes estimates when each transaction ran. It uses the recorded times, unless the reads contradict them or they
+// order no transactions, as in a history that has no times or that joins the logs of several clients.
 func (r *registers) guessTimes(recorded *timeline) *timeline {
 	if r.plausible(recorded) {
 		return recorded

@@ -8,9 +8,9 @@ import (
 	"faultlab/checker/history"
 )
 
-// between decides the models that neither cycles nor demands decide: update serializability, the monotonic views, and causal
-// and prefix consistency without sessions. A model is checked only if it was requested, no stronger model holds, and no
-// weaker model is violated. l is nil for registers, whose versions have no known order.
+// between decides the models that neither cycle searches nor ordering constraints decide: update serializability, the
+// monotonic views, and causal and prefix consistency without sessions. A model is checked only if it was requested, no
+// stronger model holds, and no weaker model is violated. l is nil for registers, whose versions have no known order.
 func (f *findings) between(c *compiled, searches []*search, l *lists) {
 	if f.decidesVerdict("update-serializable", "G-update", "serializable") {
 		f.onlyReaders(c, searches, l)
@@ -101,8 +101,8 @@ func (c *compiled) changes(t int32) bool {
 	return slices.ContainsFunc(c.write[c.start[t]:c.start[t+1]], func(w int32) bool { return w >= 0 })
 }
 
-// unordered leaves a model open if the known version order does not violate it but the unknown part might. The order is
-// partly unknown for registers, and for appends that no read observed.
+// unordered marks a model as undecided if the known part of the version order does not violate the model but the
+// unknown part might. The order is partly unknown for registers, and for appends that no read observed.
 func (f *findings) unordered(c *compiled, model, anomaly string, l *lists) {
 	if l == nil {
 		if !c.rivals() {

@@ -25,8 +25,8 @@ func (v *versions) slot(key int32, value int64) uint64 {
 	return (h<<4 | uint64(value)&15) & v.mask
 }
 
-// add records the next write. If its version already has a write, add returns that write and false, and the new write gets
-// only its entry in the arrays.
+// add records the next write. If an earlier write has the same key and value, add returns that write and false. The new
+// write is then stored in the arrays but not in the hash table.
 func (v *versions) add(key int32, value int64) (earlier int32, ok bool) {
 	w := int32(len(v.key))
 	v.key = append(v.key, key)
@@ -42,7 +42,7 @@ func (v *versions) add(key int32, value int64) (earlier int32, ok bool) {
 	}
 }
 
-// replace makes w the write that find returns for its version.
+// replace makes w the write that [versions.find] returns for w's key and value.
 func (v *versions) replace(w int32) {
 	for s := v.slot(v.key[w], v.value[w]); ; s = (s + 1) & v.mask {
 		if e := v.slots[s]; v.key[e-1] == v.key[w] && v.value[e-1] == v.value[w] {
@@ -64,7 +64,7 @@ func (v *versions) find(key int32, value int64) int32 {
 	}
 }
 
-// names gives strings small numbers, in the order in which they are first seen.
+// A names table assigns small numbers to strings, in the order in which the strings are first seen.
 type names struct {
 	number map[string]int32
 	name   []string

@@ -71,7 +71,7 @@ type use struct {
 	txn, first, last int32
 }
 
-// uses returns each key's uses in the order of Call.
+// uses returns the transactions' accesses to each key, in call order.
 func (r *registers) uses() [][]use {
 	uses := make([][]use, len(r.keys.name))
 	for _, t := range r.byCall() {
@@ -98,7 +98,8 @@ func (r *registers) uses() [][]use {
 	return uses
 }
 
-// inTime orders two uses if one returned before the other started. It omits pairs that follow by transitivity.
+// inTime orders two accesses to a key if one transaction returned before the other started. It omits pairs that follow
+// by transitivity.
 func (r *registers) inTime(uses []use, follow func(a, b use, how string)) {
 	ends := make([]int32, len(uses))
 	for i := range ends {

@@ -44,8 +44,8 @@ func (f *findings) cycles(c *compiled, g *graph, why func(u, v int32, e edge) re
 	return searches
 }
 
-// prefix checks prefix consistency, unless a stronger model holds, or it is already violated and its anomaly was not
-// requested.
+// prefix checks prefix consistency. It skips the check if a stronger model holds, or if prefix consistency is already
+// violated and its anomaly was not requested.
 func (f *findings) prefix(searches []*search) {
 	if f.breaks("strong-session-snapshot-isolation") && (!f.breaks("prefix") || f.sought("prefix-violation")) {
 		for _, s := range searches {
@@ -75,7 +75,7 @@ func (s *search) prefix() {
 	}
 }
 
-// A form is a kind of order that cycles may use in addition to data dependencies.
+// A form is an additional order, such as process order or real time, that cycles may use besides data dependencies.
 type form struct {
 	suffix string
 	mask   mask
@@ -94,8 +94,8 @@ const (
 	lostUpdate   = "lost-update"
 )
 
-// useful returns the cycle anomalies of a form that are worth a search. For the plain form, that is all of them. For the
-// other forms, it is those that were requested by name or that violate a model which no cycle has violated yet.
+// useful returns the cycle anomalies with the given name suffix (see [form]) that are worth a search. Without a suffix,
+// all are. With a suffix, an anomaly must be requested by name, or violate a model that no cycle has violated yet.
 func (f *findings) useful(suffix string) map[string]bool {
 	broken := map[string]bool{}
 	cycles := slices.DeleteFunc(f.names(), func(name string) bool {
@@ -166,9 +166,10 @@ func (s *search) run(form form, allowed map[string]bool) {
 	}
 }
 
-// sure marks the nodes that are not transactions with an unknown outcome. It returns nil if that is all nodes. An unknown
-// transaction is in the graph because it was read from, so either it committed or the read saw an aborted write. A write
-// cycle through it is G1 in both cases, but it is not G0 for a model that allows aborted reads.
+// sure marks all nodes except transactions with an unknown outcome. It returns nil if there are no such transactions.
+// An unknown transaction is in the graph because it was read from, so either it committed or the read saw an aborted
+// write. A write cycle through that transaction is G1 in both cases, but is not G0 for a model that allows aborted
+// reads.
 func (s *search) sure() []bool {
 	var sure []bool
 	for i, n := range s.p.node {
@@ -183,7 +184,8 @@ func (s *search) sure() []bool {
 	return sure
 }
 
-// plain reports one cycle for each component of a level. It tries the edge types in order for the cycle's first edge.
+// plain reports one cycle for each strongly connected component of l. It tries the given edge types in order for the
+// cycle's first edge.
 func (s *search) plain(name string, allowed map[string]bool, l *level, types ...edge) {
 	if !allowed[name] {
 		return
@@ -201,7 +203,8 @@ func (s *search) plain(name string, allowed map[string]bool, l *level, types ...
 	}
 }
 
-// take records a shortest cycle of a component through an edge of the type first, and returns whether there is one.
+// take records a shortest cycle of a component through an edge of the given type, and reports whether there is such a
+// cycle.
 func (s *search) take(name string, l *level, first edge, comp, of []int32) bool {
 	c, _ := s.shortest(l, first, comp, of, true)
 	if c != nil {
@@ -210,8 +213,8 @@ func (s *search) take(name string, l *level, first edge, comp, of []int32) bool 
 	return c != nil
 }
 
-// singles reports cycles without adjacent rw edges, one for each component of such walks. It prefers a cycle with a single rw
-// edge. within gives each state's component under unrestricted walks.
+// singles reports cycles without adjacent rw edges, one for each component that such walks form. It prefers a cycle
+// with a single rw edge. The parameter within maps each state of a walk to its component when walks are unrestricted.
 func (s *search) singles(single, apart string, order *level, within []int32) {
 	l := &level{p: s.p, mask: order.mask | maskOf(rw), apart: true}
 	comps, of := l.components()

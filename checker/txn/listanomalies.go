@@ -117,8 +117,8 @@ func (l *lists) aborted(t, f, w int32) {
 	})
 }
 
-// oddElements reports the elements of a key's longest read that have no place in its order, and failed appends that committed
-// appends were built on.
+// oddElements reports the elements of a key's longest read that are excluded from the key's version order. It also
+// reports failed appends that committed appends were built on.
 func (l *lists) oddElements(k int32) {
 	t, f := l.owner[k], l.longest[k]
 	seen := map[int64]bool{}

@@ -6,9 +6,9 @@ import (
 	"faultlab/checker/history"
 )
 
-// lists holds the version order of each list, as inferred from reads. Each append creates a version, whose place is its index
-// in the key's order. An element has no place if no transaction appended it, if a failed transaction did, or if it repeats an
-// earlier element. Such elements are reported and skipped.
+// The type lists holds the version order of each list, as inferred from reads. Each append creates a version, and a
+// version's "place" is its index in the key's order. An element is left out of the order, and reported, if no
+// transaction appended it, if a failed transaction did, or if it repeats an earlier element.
 type lists struct {
 	*compiled
 	longest []int32           // by key: the longest committed read (the first of them), or -1
@@ -248,7 +248,7 @@ func (l *lists) findOrders() {
 // versions returns the writes of a key in order.
 func (l *lists) versions(k int32) []int32 { return l.order[l.first[k]:l.first[k+1]] }
 
-// places returns the number of placed elements among the first n elements of the key's longest read.
+// places returns how many of the first n elements of the key's longest read are part of the key's version order.
 func (l *lists) places(k int32, n int) int32 {
 	if odd, ok := l.odd[k]; ok {
 		return odd[n]
@@ -308,8 +308,8 @@ func isPrefix(a, b []int64) bool {
 	return slices.Equal(a, b[:len(a)])
 }
 
-// follows reports whether a read comes after appends of its own transaction to the key and contains them, so that they
-// determine its result.
+// follows reports whether the read f comes after its own transaction's appends to the key and contains them, so that
+// those appends determine the read's result.
 func (l *lists) follows(f int32) bool { return l.ownBefore(f) && !l.unfit[f] }
 
 // ownBefore reports whether the transaction appended to the same key before operation f.

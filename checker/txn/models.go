@@ -7,7 +7,8 @@ import (
 	"sync"
 )
 
-// A model is a consistency model, with the models that it implies and the anomalies that it forbids in addition to theirs.
+// A model describes a consistency model: the weaker models that it implies, and the anomalies that it forbids beyond
+// those that the weaker models forbid.
 type model struct {
 	name    string
 	implies []string
@@ -126,7 +127,7 @@ var implied = map[string][]string{
 	"per-key-sequential-violation": {"per-key-linearizable-violation"},
 }
 
-// severities orders anomalies, the worst first, for the one sentence of a report.
+// severities lists anomalies, the worst first. The order selects the anomaly for a report's one-sentence reason.
 var severities = []string{"garbage-read", "duplicate-elements", "cyclic-versions", "atomicity", "internal", "future-read", "incompatible-order", "G0", "G1a",
 	"dirty-update", "G1b", "G1c", "lost-update", "update-atomic-violation", "fractured-read", "receding-read", "long-fork", "G-single-item", "G-nonadjacent-item", "G2-item"}
 
@@ -176,7 +177,7 @@ func Anomalies() []string {
 	return slices.Sorted(maps.Keys(known))
 }
 
-// canonical returns the name that models uses for a model, or name itself if it is unknown.
+// canonical returns a model's name as spelled in the [models] table. An unknown name is returned unchanged.
 func canonical(name string) string {
 	if c, ok := spellings()[Plain(name)]; ok {
 		return c
@@ -195,7 +196,7 @@ var spellings = sync.OnceValue(func() map[string]string {
 	return all
 })
 
-// spread returns the given names and all names that are reachable from them through next.
+// spread returns the given names and all names that are reachable from them by repeatedly applying the function next.
 func spread(names []string, next func(string) []string) map[string]bool {
 	reached := map[string]bool{}
 	for len(names) > 0 {
@@ -248,7 +249,7 @@ var implications = sync.OnceValue(func() map[string]map[string]bool {
 	return all
 })
 
-// brokenBy returns the models that some anomalies rule out, in the order of models.
+// brokenBy returns the models that the given anomalies rule out, in the order of the [models] table.
 func brokenBy(anomalies []string) []string {
 	shown := spread(anomalies, func(n string) []string { return implied[n] })
 	broken := map[string]bool{}
@@ -270,8 +271,9 @@ func brokenBy(anomalies []string) []string {
 	return names
 }
 
-// judge returns the strongest models that hold, the weakest violated models, all violated models, and the undecided models. A
-// model is undecided if the anomalies do not violate it, and it is in open or implies an unviolated model in open.
+// judge returns the strongest models that hold, the weakest violated models, all violated models, and the undecided
+// models. A model is undecided if the anomalies do not violate it, and it is or implies an unviolated model listed in
+// the parameter open.
 func judge(anomalies, open []string) (holds, weakest, broken, undecided []string) {
 	broken = brokenBy(anomalies)
 	state := map[string]int{} // 0 holds, 1 open, 2 broken

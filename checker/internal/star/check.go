@@ -22,7 +22,7 @@ type Input struct {
 	key string // encoded; "" if there is one object
 }
 
-// An output is an encoded result.
+// An output is an operation's result, encoded as a string.
 type output string
 
 var unknownResult, _ = encode(unknown)
@@ -46,7 +46,8 @@ func (p *Program) keyOf(op Op) (string, error) {
 	return key, nil
 }
 
-// Input converts an operation. The error is a bug of the model, unless the operation exceeds a limit.
+// Input converts an operation to the form that Check takes. An error indicates a bug in the model, unless the operation
+// exceeds a limit.
 func (p *Program) Input(op Op) (in Input, err error) {
 	in.f = op.F
 	if in.op, err = encode(op.dict()); err == nil {
@@ -55,7 +56,7 @@ func (p *Program) Input(op Op) (in Input, err error) {
 	return in, err
 }
 
-// WithKey returns the operation as one on the object that key names.
+// WithKey returns a copy of the operation that acts on the object with the given key.
 func (in Input) WithKey(key history.Value) (_ Input, err error) {
 	in.key, err = encode(fromHistory(key, false))
 	return in, err
@@ -67,7 +68,8 @@ func Output(result history.Value) (any, error) {
 	return output(text), err
 }
 
-// initial returns the encoded first state of the object with an encoded key.
+// initial returns the initial state of the object with the given key. Both the key and the state are encoded as by
+// [encode].
 func (p *Program) initial(key string) (state string, err error) {
 	v, line := p.init, 1
 	if f, ok := v.(*starlark.Function); ok {
@@ -85,7 +87,8 @@ func (p *Program) initial(key string) (state string, err error) {
 	return state, nil
 }
 
-// apply calls step with encoded values. The error is a rejection or a bug. cost is in steps of the interpreter.
+// apply calls the model's step() with encoded values. An error means that the model rejected the operation or has a
+// bug. cost is the number of interpreter steps used.
 func (p *Program) apply(state, op, result string) (next []string, cost int, err error) {
 	args := func() starlark.Tuple { return starlark.Tuple{decode(state), decode(op), decode(result)} }
 	thread := newThread()
@@ -192,7 +195,8 @@ const (
 	defaultSearchSteps = 20_000_000
 )
 
-// Check judges operations, which are sorted by their calls and have not failed. The error is a bug of the model.
+// Check checks operations for linearizability. They must be sorted by call time and must not have failed. An error
+// indicates a bug in the model.
 func (p *Program) Check(ops []linear.Op, b linear.Budget) (history.Result, error) {
 	b.Race = false // the model would see other calls each time, so a bug could appear at random
 	c := checking{program: p, budget: b, objects: map[string]*object{}, names: map[string]string{}}
@@ -222,8 +226,8 @@ func (p *Program) Check(ops []linear.Op, b linear.Budget) (history.Result, error
 	return worst, nil
 }
 
-// tied reports whether a client called an operation at the instant at which its last one returned. Only then can keys
-// that are linearizable one by one fail together.
+// tied reports whether a client called an operation at the instant at which its previous operation returned. Only then
+// can a history fail although each key by itself is linearizable.
 func tied(ops []linear.Op) bool {
 	last := map[string]time.Duration{}
 	for _, op := range ops {

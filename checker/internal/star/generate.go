@@ -13,7 +13,8 @@ import (
 	"faultlab/checker/history"
 )
 
-// An Op is a call of a function of the client. Args is a map from the names of the parameters, in the model's order.
+// An Op is a call of one of the client's functions. Args maps parameter names to arguments, in the order that the model
+// gave them.
 type Op struct {
 	F    string
 	Args history.Value
@@ -92,7 +93,7 @@ func (g *Generator) key() starlark.Value {
 	return starlark.MakeInt(slot.key)
 }
 
-// Next calls generate.
+// Next returns the next operation from the Starlark file's generate().
 func (g *Generator) Next() (Op, error) {
 	p := g.program
 	if p.generate == nil {
@@ -113,7 +114,8 @@ func (g *Generator) Next() (Op, error) {
 	return op, err
 }
 
-// Final calls final, for each key that Next has used if final takes a key. It returns nothing if the file has no final.
+// Final returns the operations from the Starlark file's final(), or none if the file does not define it. If final()
+// takes a key, it is called for each key that Next has used.
 func (g *Generator) Final() (ops []Op, err error) {
 	p := g.program
 	if p.final == nil {
@@ -148,7 +150,7 @@ func (g *Generator) Final() (ops []Op, err error) {
 
 var identifier = regexp.MustCompile(`^[A-Za-z_][\w-]*$`)
 
-// operation converts the value that the function from returned.
+// operation converts v, the return value of the given Starlark function, to an Op.
 func (p *Program) operation(from *starlark.Function, v starlark.Value) (Op, error) {
 	invalid := func(why string) (Op, error) {
 		return Op{}, p.bugIn(from, "%s returned %s, which is not an operation: %s", from.Name(), brief(v.String()), why)
@@ -176,14 +178,14 @@ func (p *Program) operation(from *starlark.Function, v starlark.Value) (Op, erro
 	return Op{F: f, Args: history.Members(args...)}, nil
 }
 
-// A Function describes the operations that have one name.
+// A Function describes one type of operation: all generated operations with the same function name.
 type Function struct {
 	Name    string
 	Params  []string
 	Writing bool // some operation of it changed the state
 }
 
-// samples is the number of operations from which Functions learns.
+// samples is the number of operations that [Program.Functions] generates to discover the operation types.
 const samples = 2000
 
 // Functions generates operations with a fixed seed, and returns their functions in the order of first use.
@@ -217,8 +219,8 @@ func (p *Program) sample() (functions []Function, ops []Op, err error) {
 	return functions, ops, err
 }
 
-// Rehearse is like Functions, but also applies operations with unknown results. That finds most bugs of a model before
-// a run starts, and shows which functions are Writing.
+// Rehearse is like Functions, but also applies operations with unknown results to the model. That finds most bugs in a
+// model before a run starts, and shows which functions change the state (Function.Writing).
 func (p *Program) Rehearse() ([]Function, error) {
 	functions, ops, err := p.sample()
 	if err != nil {

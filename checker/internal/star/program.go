@@ -34,7 +34,8 @@ func (b bug) Unwrap() error { return ErrBug }
 // A Program is a loaded file. Its globals are frozen, so it is safe for concurrent use.
 type Program struct {
 	Name string
-	// MentionsKey reports whether the source has the string "key", so that step may handle several keys itself.
+	// MentionsKey reports whether the source contains the string "key", in which case the model's step() may handle
+	// several keys itself.
 	MentionsKey bool
 
 	init                       starlark.Value
@@ -55,12 +56,12 @@ func (m marker) Freeze()               {}
 func (m marker) Truth() starlark.Bool  { return true }
 func (m marker) Hash() (uint32, error) { return starlark.String(m).Hash() }
 
-// alternatives are the states of which the object may have any one.
+// An alternatives value lists the possible states of an object, which may be in any one of them.
 type alternatives struct{ starlark.Tuple }
 
 func (alternatives) Type() string { return "either" }
 
-// A rejection is the error of a call of fail.
+// A rejection is the error that results when the Starlark model calls fail().
 type rejection string
 
 func (r rejection) Error() string { return string(r) }
@@ -150,8 +151,8 @@ func (p *Program) decode(source []byte) (string, error) {
 	return text, nil
 }
 
-// prepare makes step return noReturn where it would return None implicitly, because None is also a valid state. It
-// reports whether the file refers to fail.
+// prepare rewrites the model's step() to return noReturn where it would return None implicitly, because None is also a
+// valid state. It reports whether the file refers to fail().
 func (p *Program) prepare(file *syntax.File) (rejects bool) {
 	syntax.Walk(file, func(n syntax.Node) bool {
 		switch n := n.(type) {
@@ -230,7 +231,7 @@ func newThread() *starlark.Thread {
 	return thread
 }
 
-// call calls a function of the file. It returns the error as a bug.
+// call calls a function of the Starlark file. Any error is reported as a bug in the model.
 func (p *Program) call(f *starlark.Function, args ...starlark.Value) (starlark.Value, error) {
 	thread := newThread()
 	v, err := starlark.Call(thread, f, args, nil)
@@ -248,7 +249,8 @@ func arguments(args starlark.Tuple) string {
 	return "(" + strings.Join(texts, ", ") + ")"
 }
 
-// explain returns an error of the interpreter as a bug at its innermost line, or else at the given line.
+// explain reports an interpreter error as a bug in the model, located at the error's innermost line or else at the
+// given line.
 func (p *Program) explain(err error, thread *starlark.Thread, line int, context string) error {
 	message := brief(err.Error())
 	if thread.ExecutionSteps() >= maxCallSteps {

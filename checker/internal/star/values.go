@@ -131,7 +131,7 @@ func readValue(b *bytes.Buffer) starlark.Value {
 	for i := range items {
 		items[i] = readValue(b)
 	}
-	// Insertion cannot fail, because the keys were keys before.
+	// Insertion cannot fail, because these keys came from a dict or a set and so are hashable.
 	switch tag {
 	case '[':
 		return starlark.NewList(items)
@@ -151,7 +151,8 @@ func readValue(b *bytes.Buffer) starlark.Value {
 	return starlark.Tuple(items)
 }
 
-// fromHistory converts a value of a history. Lists in the keys of a map become tuples; isKey says that v is such a key.
+// fromHistory converts a history.Value to a Starlark value. Lists in the keys of a map become tuples; isKey says that v
+// is such a key.
 func fromHistory(v history.Value, isKey bool) starlark.Value {
 	switch v.Kind {
 	case history.Nil:
@@ -188,7 +189,7 @@ func fromHistory(v history.Value, isKey bool) starlark.Value {
 	return starlark.NewList(items)
 }
 
-// toHistory converts a value that JSON can hold.
+// toHistory converts a Starlark value to a history.Value. The value must be representable in JSON.
 func toHistory(v starlark.Value, depth int) (history.Value, error) {
 	if depth == 0 {
 		return history.Value{}, errTooDeep
