@@ -18,7 +18,8 @@ import (
 
 // This file runs and judges the steps of user-defined faults that call a function of the client.
 
-// Administer is the request that calls such a function for a node. The reply is AdministerOK or a wire.Error.
+// Administer is the request that calls a user-defined admin function of the client for one node. The reply is
+// AdministerOK or a wire.Error.
 type Administer struct {
 	Function string `json:"function"`
 }
@@ -26,7 +27,7 @@ type Administer struct {
 // AdministerOK is the reply to Administer.
 type AdministerOK struct{}
 
-// An AdminCall is the event that a function has returned or timed out.
+// An AdminCall is the event that is recorded when a user-defined admin function returns or times out.
 type AdminCall struct {
 	Function string        `json:"function"`
 	Called   time.Duration `json:"called_ns"`
@@ -45,7 +46,7 @@ func (a AdminCall) Notice() string {
 	return "was the target of " + a.Function + ", whose outcome is unknown: " + a.Error
 }
 
-// administer calls a function of the client, and records the result; see nemesis.Target.Call.
+// administer calls a user-defined admin function of the client, and records the result; see nemesis.Target.Call.
 func (e *engine) administer(function string, id nodes.ID, timeout time.Duration, done func(nemesis.CallResult)) {
 	if e.closed || e.phase != history.Safety { // the run has given up on an undo
 		return
@@ -73,8 +74,8 @@ func (e *engine) administer(function string, id nodes.ID, timeout time.Duration,
 	})
 }
 
-// settleCalls runs the healed cluster until all calls have ended and have been undone, and completes their windows.
-// Recovery is judged from then on. A call that cannot be undone makes its fault a failed one.
+// settleCalls runs the healed cluster until all admin calls have ended and have been undone, and completes their fault
+// windows. Recovery is judged from then on. If a call cannot be undone, its fault is marked as failed.
 func (e *engine) settleCalls(ctx context.Context, s *injector, end time.Duration) error {
 	giveUp := e.cluster.Now() + max(undoTimeout, e.lab.Defaults.Calm)
 	for !s.player.Settled() && e.cluster.Now() < giveUp && ctx.Err() == nil && !e.tooManyCrashes() {
@@ -100,12 +101,13 @@ func (e *engine) settleCalls(ctx context.Context, s *injector, end time.Duration
 	return nil
 }
 
-// disturbedFor is how long after its end a fault explains that an administrative operation fails.
+// disturbedFor is how long after its end a fault is still accepted as the cause of a failed admin operation.
 const disturbedFor = 15 * time.Second
 
-// excused returns the windows as ineffectiveFaults needs them. An administrative fault counts as effective if its calls succeeded,
-// or if another fault explains their failure: an operation that a partition made fail is a test of the system too.
-// Unless it was planned, so does a fault that found no leader after an administrative one, which may have deposed the leader.
+// excused returns the fault windows, adjusted for [ineffectiveFaults]. An admin fault counts as effective if its calls
+// succeeded, or if another fault explains their failure: an operation that a partition made fail also tests the system.
+// Unless the faults come from a plan, a fault that found no leader also counts as effective if it follows an admin
+// fault, which may have deposed the leader.
 func excused(g nemesis.Ground, windows []history.Window, plan bool) []history.Window {
 	administrative := func(w history.Window) bool { return g.Administrative(nemesis.Fault{Kind: w.Kind, Form: w.Form}) }
 	all := slices.Clone(windows)
@@ -126,7 +128,7 @@ func excused(g nemesis.Ground, windows []history.Window, plan bool) []history.Wi
 	return all
 }
 
-// AdminNeverWorked is the event, at the end of a run, that no call of a function has succeeded.
+// AdminNeverWorked is the event that is recorded at the end of a run if no call of an admin function succeeded.
 type AdminNeverWorked struct {
 	Function string `json:"function"`
 	Calls    int    `json:"calls"`

@@ -41,8 +41,9 @@ type adminFollowUp struct {
 	undone time.Duration // when the undo ended; 0 if it has not yet
 }
 
-// amendAdminWindows corrects the windows of admin operations. The window of an operation that completed late lasts until its undo started. A
-// membership change may take effect without an acknowledgement, so its effect lasts until it is known to be undone.
+// amendAdminWindows corrects the fault windows of admin operations. If an operation completed late, its window lasts
+// until its undo started. A membership change may take effect without an acknowledgement, so it counts as active until
+// it is known to be undone.
 func (e *engine) amendAdminWindows() {
 	for _, s := range e.adminFollowUps {
 		for i := range e.h.Windows {

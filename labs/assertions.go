@@ -8,14 +8,15 @@ import (
 	"faultlab/checker/history"
 )
 
-// This file has the guarantees that a system states in its own code. They are not known before a run, and the runs of one
-// set may have different ones.
+// This file handles assertions: guarantees that the system under test states in its own code. They are not known before
+// a run, and may differ from seed to seed.
 
 // Assertions turns the assertions that a system reports as events into guarantees.
 type Assertions interface {
 	// In returns a guarantee for each assertion of a history. Each has Asserted set, and has the same id in every run.
 	In(*history.History) []Guarantee
-	// Named reports whether an assertion may have that id. The guarantee has only the fields ID, Asserted and Once.
+	// Named reports whether id is a possible id of an assertion. In the returned guarantee, only the fields ID,
+	// Asserted and Once are set.
 	Named(id string) (Guarantee, bool)
 }
 
@@ -27,19 +28,19 @@ func (lab Lab) Assertion(id string) (Guarantee, bool) {
 	return lab.Assertions.Named(id)
 }
 
-// An asserted is the verdict of one run on an assertion.
+// An asserted value records the verdict that one run gave an assertion.
 type asserted struct {
 	Count   // without counts
 	verdict history.Verdict
 }
 
-// countOf returns the count of a guarantee before the first run.
+// countOf returns the initial [Count] of a guarantee, with no verdicts counted yet.
 func countOf(g Guarantee) Count {
 	return Count{ID: g.ID, Name: g.Name, Statement: g.Statement, Tier: g.Tier, Asserted: g.Asserted, Once: g.Once}
 }
 
-// addAssertions appends the assertions of all runs to the set's guarantees, and their verdicts to those of each run. A run
-// that did not report an assertion has not judged it.
+// addAssertions appends the assertions that any run reported to the guarantees of s, and extends each run's verdicts to
+// match. An assertion counts as not judged in a run that did not report it.
 func (s *Set) addAssertions() {
 	known := map[string]bool{}
 	var all []Count
@@ -61,7 +62,7 @@ func (s *Set) addAssertions() {
 	}
 }
 
-// withAssertionsOf returns the parts of s, extended by the assertions that only other has.
+// withAssertionsOf returns the per-guarantee totals of s, extended by the assertions that occur only in the other Sum.
 func (s *Sum) withAssertionsOf(other *Sum) []Part {
 	parts := slices.Clone(s.Guarantees)
 	for _, p := range other.Guarantees {
@@ -76,10 +77,12 @@ func (s *Sum) withAssertionsOf(other *Sum) []Part {
 	return parts
 }
 
-// Unmet reports whether the guarantee must hold in one run of a set, and no run has decided it.
+// Unmet reports whether the guarantee must hold for at least one seed of a multi-seed run, but has neither passed nor
+// failed for any seed.
 func (c Count) Unmet() bool { return c.Once && c.Tier != TierAdvisory && c.Pass+c.Fail == 0 }
 
-// unmet returns the reason why a set is unknown because of unmet guarantees, or "" if there are none.
+// unmet returns the reason why a multi-seed run is unknown because of unmet guarantees (see [Count.Unmet]), or "" if
+// there are none.
 func unmet(parts []Part) string {
 	const listed = 5
 	var ids []string

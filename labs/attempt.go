@@ -8,7 +8,7 @@ import (
 	"faultlab/nodes"
 )
 
-// This file is for searches that do many runs and ask one question of each: does it have a certain violation?
+// This file supports searches that perform many runs and check each run only for one particular violation.
 
 // A focus limits the judgement of a run to one guarantee.
 type focus struct {
@@ -16,18 +16,18 @@ type focus struct {
 	verdictOnly bool   // the evidence of a failure is not needed
 }
 
-// skips reports whether a guarantee is left out. f may be nil.
+// skips reports whether the focus excludes guarantee g from judging. A nil focus excludes nothing.
 func (f *focus) skips(g Guarantee) bool { return f != nil && g.ID != f.id }
 
-// Has reports whether the run is complete and violated the guarantee or check with that id. For "" it reports whether a
-// node crashed.
+// Has reports whether the run is complete and violated the guarantee or check with the given id. If id is "", it
+// reports whether a node crashed.
 func (run *Run) Has(id string) bool {
 	crashed := slices.ContainsFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() })
 	return !run.Stopped && (id == "" && crashed || run.Broke(id))
 }
 
-// Attempt does a run and reports whether it has a violation; see [Run.Has]. It is cheaper than Do, because it judges
-// nothing else. If ctx ends, the error is that of ctx.
+// Attempt performs a run and reports whether it violates the guarantee with the given id; see [Run.Has]. It is cheaper
+// than [Do], because it judges no other guarantee. If ctx ends, Attempt returns the context's error.
 func Attempt(ctx context.Context, lab Lab, o Options, id string) (has bool, err error) {
 	defer Recover(&err)
 	o.Brief, o.focus = true, &focus{id: id, verdictOnly: true}
@@ -54,7 +54,7 @@ func (run *Run) Work() time.Duration {
 	return work
 }
 
-// The weights of Run.Work.
+// The weights with which [Run.Work] estimates CPU time.
 const (
 	startWork     = time.Millisecond
 	operationWork = 15 * time.Microsecond

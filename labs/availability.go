@@ -29,8 +29,9 @@ const (
 	Healed = "after heal" // the recovery phase
 )
 
-// Available summarizes a history by region and fault. Regions are in the order of the nodes. Calm comes first, then the faults
-// in the order of their first window, and then Healed. An operation under several faults counts for each.
+// Available counts the outcomes of a history's operations by region and fault. Regions are in the order of the nodes.
+// In each region, [Calm] comes first, then the faults in the order in which they first occurred, and then [Healed]. An
+// operation that overlaps several faults is counted for each of them.
 func Available(h *history.History) []Availability {
 	faults := []string{Calm}
 	for _, w := range h.Windows {

@@ -9,11 +9,11 @@ import (
 // A Branch makes a run diverge at a given time. Until then the run is the same as without the Branch.
 type Branch struct {
 	At time.Duration // since the start of the cluster
-	// Seed, if not 0, reseeds all generators at that time: those of the cluster, the clients and the workload. The schedule and
-	// the knobs do not change.
+	// Seed, if not 0, reseeds the random generators of the cluster, the clients and the workload when the run branches.
+	// The fault schedule and the knobs (tunable parameters) do not change.
 	Seed uint64
-	// Omit lists faults, by index in the schedule, that do not start at or after that time. A fault that has started lasts as
-	// planned.
+	// Omit lists faults, by index in the schedule, that must not start at or after the time of the branch. A fault that
+	// has already started lasts as planned.
 	Omit []int
 }
 

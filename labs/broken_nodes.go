@@ -9,8 +9,8 @@ import (
 	"faultlab/nodes"
 )
 
-// breakage returns the verdict and the reason for a run in which nodes broke. The verdict is unknown if all of them are
-// excused.
+// breakage returns the verdict and the reason for a run with node failures (see nodes.Broken). The verdict is unknown
+// if all those failures are excused.
 func (run *Run) breakage() (history.Verdict, string) {
 	verdict, b, how := history.Undetermined, run.Broken[0], "was stopped"
 	if i := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() }); i >= 0 {

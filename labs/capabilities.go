@@ -31,7 +31,7 @@ type interruptible interface {
 
 // A stallReporter is a real-time cluster that detects when the machine is too busy for its event loop or a node.
 type stallReporter interface {
-	// Stalls returns the start and end of each such period, sorted by time.
+	// Stalls returns the start and end of each period in which the machine was too busy, sorted by time.
 	Stalls() [][2]time.Duration
 }
 
@@ -53,7 +53,7 @@ type restarter interface {
 	Exited() []nodes.ID
 }
 
-// An instrumented cluster knows which code of its nodes has run.
+// An instrumented cluster reports the code coverage of its nodes.
 type instrumented interface {
 	// Coverage returns nil if the nodes have no coverage counters. It may be called after Close.
 	Coverage() *coverage.Profile

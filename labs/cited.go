@@ -13,8 +13,8 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// Cited returns one line for each operation that a result names: its client, node, request, times and outcome. After most lines,
-// a last line counts the other operations.
+// Cited returns one line for each operation that a result names: its client, node, request, times and outcome. The
+// parameter most limits the number of such lines; a last line counts the omitted operations.
 func (run *Run) Cited(system nodes.System, r history.Result, most int) (lines []string) {
 	codec, err := historyCodec(system)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"faultlab/nemesis"
 )
 
-// maxLinksCited is the number of links up to which the line of a fault names each link.
+// maxLinksCited is the maximum number of network links that the description of a fault lists individually.
 const maxLinksCited = 8
 
 // CitedFaults returns one line for each of the first n faults that took effect, and a line that counts the others. The

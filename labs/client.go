@@ -178,7 +178,8 @@ func (c *client) submitAgain(wait time.Duration) {
 	})
 }
 
-// listen replaces c.replied with a callback for the current epoch. Callbacks of earlier epochs ignore their replies.
+// listen replaces c.replied with a callback that is tied to the current value of c.epoch. Callbacks that were created
+// for earlier values ignore their replies.
 func (c *client) listen() {
 	epoch := c.epoch
 	c.replied = func(reply any, ok bool) {

@@ -6,13 +6,14 @@ import (
 	"faultlab/nodes/coverage"
 )
 
-// The files with the code coverage of a run or a set.
+// Names of the files that hold the code coverage of a single run or a multi-seed run.
 const (
 	coverageTableFile   = "coverage.txt" // by package
 	coverageProfileFile = "coverage.out" // for go tool cover
 )
 
-// saveCoverage writes the table of a profile, and the profile itself if whole is true. It writes nothing for nil.
+// saveCoverage writes a table that summarizes the coverage profile p to dir. If whole is true, it also writes the
+// profile itself. It writes nothing if p is nil.
 func saveCoverage(dir string, p *coverage.Profile, whole bool) error {
 	if p == nil {
 		return nil
@@ -23,10 +24,10 @@ func saveCoverage(dir string, p *coverage.Profile, whole bool) error {
 	return writeFile(filepath.Join(dir, coverageProfileFile), p.WriteProfile)
 }
 
-// SaveCoverage writes the code coverage of all runs to the folder of the set, if the nodes have coverage counters.
+// SaveCoverage writes the combined code coverage of all runs to dir, if the nodes have coverage counters.
 func (s *Set) SaveCoverage(dir string) error { return saveCoverage(dir, s.profile, true) }
 
-// cover adds the coverage of a run, which may be nil.
+// cover merges p, the code coverage of one run, into the total of all runs. p may be nil.
 func (s *Set) cover(p *coverage.Profile) {
 	if p == nil {
 		return

@@ -12,7 +12,8 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// Diagnostics are what a run observed of a user's node program, to help with debugging it. They never change a verdict.
+// Diagnostics holds the message counts and exceptions of a user's node program in one run, as a debugging aid.
+// Diagnostics never change a verdict.
 type Diagnostics struct {
 	Messages   []MessageCount `json:"messages,omitempty"`   // by type, most sent first
 	Exceptions []Exception    `json:"exceptions,omitempty"` // the first distinct ones
@@ -34,7 +35,7 @@ type Exception struct {
 	Lines []string      `json:"lines"` // the innermost frames, and then the exception
 }
 
-// Limits of Diagnostics. They hold whatever a program writes.
+// Size limits of [Diagnostics]. They apply no matter how much a node program writes.
 const (
 	maxTypes          = 64 // further types are counted as otherTypes
 	maxTypeLength     = 60
@@ -80,7 +81,8 @@ func (d *Diagnostics) Problems() (all []string) {
 	return all
 }
 
-// Sent returns a line that counts the types that the nodes sent most, or "" if they sent nothing. d may be nil.
+// Sent returns a line with the counts of the message types that the nodes sent most often, or "" if they sent nothing.
+// d may be nil.
 func (d *Diagnostics) Sent() string {
 	if d == nil {
 		return ""
@@ -130,7 +132,8 @@ func newDiagnoser() *diagnoser {
 	}
 }
 
-// tapping returns a tap that counts each message and then calls next, which may be nil.
+// tapping returns a message observer that counts each message and then passes it to the observer next, which may be
+// nil.
 func (d *diagnoser) tapping(next nodes.Tap) nodes.Tap {
 	return func(node nodes.ID, written bool, line []byte) {
 		d.message(node, written, readHeader(line))
@@ -234,7 +237,7 @@ func (d *diagnoser) raised(node nodes.ID, t *traceback) {
 	}
 }
 
-// diagnostics returns what was collected, or nil if that is nothing. d may be nil.
+// diagnostics returns the collected [Diagnostics], or nil if they are empty. d may be nil.
 func (d *diagnoser) diagnostics() *Diagnostics {
 	if d == nil || len(d.types)+len(d.exceptions) == 0 {
 		return nil

@@ -5,7 +5,8 @@ import (
 	"encoding/json"
 )
 
-// A header has the fields of a message that Diagnostics need. All but kind are JSON text, and nil if they are absent.
+// A header holds the fields of a message that [Diagnostics] needs. Except for the field kind, each is raw JSON, or nil
+// if the message lacks it.
 type header struct {
 	kind                           string
 	src, dest, id, inReplyTo, code []byte

@@ -133,7 +133,8 @@ func (e *engine) judged(ctx context.Context) (*Run, error) {
 	run := e.run
 	run.made, run.Diagnostics = true, e.diagnoser.diagnostics()
 	e.finishTrace()
-	// The checkers get copies, because they may still be at work after they have been abandoned.
+	// The checkers get copies of the run and the history, because a checker that is abandoned after an interrupt may
+	// keep running.
 	judged, h := *run, *run.History
 	judged.History, h.Brief = &h, e.o.Brief
 	err := abandonable(ctx, func() error {
@@ -159,8 +160,8 @@ func (e *engine) judged(ctx context.Context) (*Run, error) {
 	return run, nil
 }
 
-// generator returns the random generator for one part of a run, named by concern. The generators are independent, so using one
-// does not affect another.
+// generator returns the random generator for the component of a run that the parameter concern names. The generators
+// are independent, so using one does not affect another.
 func generator(seed uint64, concern string) *rand.Rand {
 	h := fnv.New64a()
 	h.Write([]byte(concern))

@@ -174,8 +174,8 @@ func (e *engine) stopLoad(ctx context.Context, end time.Duration) error {
 	return e.drain(ctx, last-e.cluster.Now(), end)
 }
 
-// runUntil runs the cluster up to the time to. It returns early if ctx ends, too many nodes broke, or the Helm or the Job has ended
-// the fault phase.
+// runUntil runs the cluster until its clock reaches the parameter to. It returns early if ctx ends, if too many nodes
+// crashed, or if interactive control ([Helm]) or the [Job] has ended the fault phase.
 func (e *engine) runUntil(ctx context.Context, to, end time.Duration) error {
 	ended := func() bool { return ctx.Err() != nil || e.tooManyCrashes() || e.helm.left() || e.job.ended() }
 	for now := e.cluster.Now(); now < to && !ended(); now = e.cluster.Now() {
@@ -189,7 +189,8 @@ func (e *engine) runUntil(ctx context.Context, to, end time.Duration) error {
 	return nil
 }
 
-// runRecovery runs the cluster to the end of the recovery phase, or until a workload that is a Settler has settled.
+// runRecovery runs the cluster to the end of the recovery phase, or until the workload reports that the phase has
+// lasted long enough; see [Settler].
 func (e *engine) runRecovery(ctx context.Context, p phases, end time.Duration) error {
 	if e.lab.Defaults.Staggered {
 		return e.runIdleRecovery(ctx, p.rest, end)
@@ -218,7 +219,7 @@ func (e *engine) sampleTraffic(now time.Duration) {
 	}
 }
 
-// stalledSince returns the total time after since in which the machine was too busy to run the lab or its nodes.
+// stalledSince returns for how long, since the given time, the machine was too busy to run the lab or its nodes.
 func (e *engine) stalledSince(since time.Duration) (sum time.Duration) {
 	for _, s := range e.stalls() {
 		sum += max(0, s.End-max(s.Start, since))
@@ -258,7 +259,8 @@ func (e *engine) drain(ctx context.Context, atMost, end time.Duration) error {
 	return nil
 }
 
-// step runs the cluster up to the time to. It records nodes that break, and the other nodes keep running.
+// step runs the cluster until its clock reaches the parameter to. It records each node failure (nodes.Broken), and
+// keeps the other nodes running.
 func (e *engine) step(to, end time.Duration) error {
 	for {
 		err := e.cluster.Run(to)

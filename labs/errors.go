@@ -24,7 +24,7 @@ type Crash struct {
 
 func (c *Crash) Error() string { return fmt.Sprint(c.What) }
 
-// Recover, deferred, turns a panic into a *Crash.
+// Recover converts a panic into a *Crash and stores it in *err. It must be called with defer.
 func Recover(err *error) {
 	if what := recover(); what != nil {
 		*err = &Crash{what, debug.Stack()}

@@ -17,7 +17,7 @@ type Facts[T any] struct {
 	facts T
 }
 
-// In returns the facts of h.
+// In returns the data derived from h, and computes it only if it is not cached.
 func (f *Facts[T]) In(h *history.History) T {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -27,13 +27,13 @@ func (f *Facts[T]) In(h *history.History) T {
 	return f.facts
 }
 
-// Judge returns a checker that calls judge with the facts of the history.
+// Judge returns a checker that passes the data derived from the history to the given function.
 func (f *Facts[T]) Judge(judge func(T) history.Result) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result { return judge(f.In(h)) })
 }
 
-// InTime is like [Facts.Judge], for time limits. If the machine was too busy for the nodes during the run, a failure becomes
-// unknown.
+// InTime is like [Facts.Judge], but is meant for checks of time limits. If the machine was too busy for the nodes
+// during the run, a failing verdict becomes unknown.
 func (f *Facts[T]) InTime(judge func(T) history.Result) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		r := judge(f.In(h))

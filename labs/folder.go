@@ -28,7 +28,7 @@ const (
 // Files returns the names of the files that every run folder has, apart from those of its nodes.
 func Files() []string { return []string{runFile, historyFile, eventsFile, ResultsFile, reportFile} }
 
-// OptionalFiles returns the files for people that Save writes for this run in addition to [Files].
+// OptionalFiles returns the names of the human-readable files that Save writes for this run in addition to [Files].
 func (run *Run) OptionalFiles() (names []string) {
 	if run.Output != nil {
 		names = append(names, JobFile)
@@ -58,7 +58,7 @@ type Origin struct {
 	Started time.Time
 	Build   string // hash of the executable; another build may generate a different run
 
-	// OmitDisks makes Save leave out the disks of the nodes. It is not saved.
+	// OmitDisks makes Save leave out the disks of the nodes. The field itself is not saved.
 	OmitDisks bool
 }
 
@@ -118,13 +118,15 @@ type arguments struct {
 	Check []string `json:"check,omitempty"` // absent in the runs of versions without tiers, in which every check counted
 }
 
-// recorded holds the line counts of the other files, so that a file that was truncated at a line boundary is detected.
+// recorded holds the line counts that run.json stores for other files of the run folder. They reveal a file that was
+// truncated at a line boundary.
 type recorded struct {
 	Operations int `json:"operations"`
 	Events     int `json:"events"`
 }
 
-// historyCodec returns the codec for histories. It knows the system's bodies and wire.Error, which any node may reply with.
+// historyCodec returns the codec for histories. It handles the system's message types, and wire.Error, which any node
+// may reply with.
 func historyCodec(s nodes.System) (*wire.Codec, error) {
 	return wire.New(append(slices.Clip(s.Bodies), wire.Error{})...)
 }

@@ -19,13 +19,13 @@ import (
 
 // This file writes run folders.
 
-// Save writes the run folder to path or, if that exists, to path-2 and so on, and returns the path that it used. page writes
-// report.html, and may be nil. The folder is created atomically.
+// Save atomically creates the run folder at path or, if path exists, at path-2 and so on. It returns the path that it
+// used. The function page writes report.html, and may be nil.
 func (run *Run) Save(path string, o Origin, system nodes.System, page func(io.Writer) error) (string, error) {
 	return saveFolder(path, func(dir string) error { return run.write(dir, o, system, page) })
 }
 
-// saveFolder lets write fill a temporary folder, and then moves that to path; see [Place].
+// saveFolder calls the function write to fill a temporary folder, and then moves the folder to path; see [Place].
 func saveFolder(path string, write func(dir string) error) (string, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 		return "", err
@@ -142,7 +142,7 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 	return nil
 }
 
-// writeLogs writes nodes/ID/log for each of the members, and for each other source that has lines.
+// writeLogs writes the file nodes/ID/log for each node in members, and for each other log source that produced output.
 func writeLogs(dir string, members []nodes.ID, logs map[nodes.ID][]string) error {
 	ids := slices.AppendSeq(slices.Clone(members), maps.Keys(logs))
 	slices.Sort(ids)

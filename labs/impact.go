@@ -7,7 +7,8 @@ import (
 	"faultlab/labs/internal/judging"
 )
 
-// An Impact summarizes what the faults of a run cost the clients. It is for people to read, and decides no verdict.
+// An Impact summarizes the lost writes and outages that clients saw in a run. It is informational, and does not affect
+// any verdict.
 type Impact struct {
 	Losses  *Losses  `json:"losses,omitempty"`  // nil if the workload stores nothing
 	Outages []Outage `json:"outages,omitempty"` // one for each fault that took effect, in the order of time
@@ -91,7 +92,8 @@ func (s *ImpactSum) Lines() (lines []string) {
 	return lines
 }
 
-// sum returns the impact of one run in the form that adds up. It returns nil for nil.
+// sum converts the impact of one run to an [ImpactSum], which can be added to those of other runs. It returns nil if i
+// is nil.
 func (i *Impact) sum(seed uint64) *ImpactSum {
 	if i == nil {
 		return nil

@@ -63,7 +63,7 @@ func fsyncDelay(f nemesis.Fault) time.Duration {
 	return f.Damage.Delay
 }
 
-// describeStep describes the step that triggered a fault, or returns "" if there was none.
+// describeStep describes the step (an action of a node) that triggered a fault, or returns "" if no step did.
 func describeStep(t nemesis.Taken) string {
 	if t.Name == "" {
 		return ""
@@ -71,7 +71,7 @@ func describeStep(t nemesis.Taken) string {
 	return t.String()
 }
 
-// zeroIfDefault returns at, or 0 if at equals byDefault.
+// zeroIfDefault returns 0 if its two arguments are equal, and otherwise the second argument.
 func zeroIfDefault(byDefault, at time.Duration) time.Duration {
 	if at == byDefault {
 		return 0
@@ -89,7 +89,7 @@ func (s *injector) heal(ctx context.Context) ([]history.Window, error) {
 	return s.windows, err
 }
 
-// bootExited starts the servers again that have exited by themselves.
+// bootExited restarts the servers that have exited by themselves.
 func (s *injector) bootExited(ctx context.Context) error {
 	if c, ok := s.cluster.(restarter); ok {
 		return c.BootAll(ctx, c.Exited())

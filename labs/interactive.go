@@ -11,13 +11,13 @@ import (
 	"faultlab/nodes"
 )
 
-// Beat is the interval, in cluster time, at which a steered run calls Options.Steer.
+// Beat is the interval, in cluster time, at which an interactive run calls Options.Steer.
 const Beat = 100 * time.Millisecond
 
-// A Helm gives interactive control of a run, so that faults can be injected by hand. Options.Steer is called with it at each
-// Beat of the fault phase, which lasts until End is called, and at most for Options.Time. On the simulator Steer may block,
-// because the clock stands still during the call. The injected faults become the run's schedule, so the run can be replayed like
-// any other. A Helm is valid only during a call of Steer.
+// A Helm gives interactive control of a run, so that faults can be injected by hand. It is passed to Options.Steer once
+// per [Beat] of the fault phase, and is valid only during that call. The fault phase lasts until [Helm.End] is called,
+// and at most for Options.Time. On the simulator Steer may block, because the clock stands still during the call. The
+// injected faults become the run's schedule, so the run can be replayed like any other.
 type Helm struct {
 	e        *engine
 	ctx      context.Context // for healing faults, even if the run is interrupted
@@ -29,8 +29,8 @@ type Helm struct {
 	thinned  int // how often the clients' rate has been halved
 }
 
-// steered calls Steer at each beat from now on. The calls are queued before any later event of the nodes, as the faults of a
-// plan are, so that a replay injects each fault at the same point.
+// steered schedules a call of Options.Steer once per [Beat] from now on. Like the faults of a plan, the calls are
+// queued before any later event of the nodes, so that a replay injects each fault at the same point.
 func (e *engine) steered(ctx context.Context, s *injector, until time.Duration) {
 	now := e.cluster.Now()
 	e.helm = &Helm{e: e, ctx: ctx, injector: s, ground: e.ground, began: now, limit: until - now}
@@ -47,7 +47,7 @@ func (e *engine) steered(ctx context.Context, s *injector, until time.Duration) 
 	}
 }
 
-// beat calls Steer in a run on real time, and schedules the next call.
+// beat calls Options.Steer in a real-time run, and schedules the next call.
 func (h *Helm) beat() {
 	if h.over || h.e.healing {
 		return
@@ -62,8 +62,8 @@ func (h *Helm) beat() {
 	h.e.cluster.After(Beat, h.beat)
 }
 
-// thinEvery is the number of operations after which the clients of a steered run on real time halve their rate, until
-// the fault phase ends. The history then grows only with the logarithm of the time.
+// thinEvery is the number of operations after which the clients of an interactive real-time run halve their request
+// rate. The halving repeats until the fault phase ends, so the history grows only logarithmically with time.
 const thinEvery = 100_000
 
 // left reports whether End has cut the fault phase short and healing has not started yet. h may be nil.
@@ -113,7 +113,7 @@ func (h *Helm) Targets() nodes.Topology { return h.ground.Topology }
 // History returns the history so far. An operation in progress has no Return.
 func (h *Helm) History() *history.History { return h.e.h }
 
-// Broken returns the nodes that have broken so far.
+// Broken returns the node failures, such as panics, that have been recorded so far.
 func (h *Helm) Broken() []*nodes.Broken { return h.e.run.Broken }
 
 // Roles returns the roles that faults can be aimed at.
@@ -138,7 +138,7 @@ func (h *Helm) Faults() (all nemesis.Schedule, active []bool) {
 	return all, active
 }
 
-// Struck returns the effect of the fault at index i of Faults, if that fault is active.
+// Struck returns the effect of the fault at index i of [Helm.Faults], if that fault is active.
 func (h *Helm) Struck(i int) nemesis.Strike { return h.injector.player.Struck(i) }
 
 // Strike injects a fault now. The fault lasts for f.For or, if that is 0, until it is healed. The error is a sentence that says
@@ -173,7 +173,7 @@ func (h *Helm) Strike(f nemesis.Fault) error {
 	if h.injector.player.Active(i) || windows[len(windows)-1].Took {
 		return nil
 	}
-	// The fault is over and had no effect, so the run forgets it.
+	// The fault has already ended without any effect, so remove it from the record of the run.
 	h.e.run.Schedule, h.e.run.Struck, h.injector.windows = all[:i], h.e.run.Struck[:i], windows[:len(windows)-1]
 	return errors.New(faultName(f.Kind, f.Form) + " had no effect: " + windows[len(windows)-1].Why)
 }

@@ -13,9 +13,9 @@ const gracePeriod = 2 * time.Second
 
 var errAbandoned = errors.New("abandoned after an interrupt")
 
-// abandonable calls do and returns its error, or a panic as a *Crash. If ctx has ended and do does not return within the
-// grace period, abandonable returns errAbandoned. do then goes on in the background, so the caller may no longer use the
-// data that do changes.
+// abandonable calls the function do and returns its error; a panic is returned as a *Crash. If ctx has ended and the
+// function does not return within [gracePeriod], abandonable returns errAbandoned. The function then keeps running in
+// the background, so the caller must not use any data that it modifies.
 func abandonable(ctx context.Context, do func() error) error {
 	if ctx.Done() == nil {
 		return do()
@@ -40,7 +40,8 @@ func abandonable(ctx context.Context, do func() error) error {
 	}
 }
 
-// unjudged gives a run, and each of its guarantees, the verdict unknown. why is the reason for the whole run.
+// unjudged sets the verdict of a run, and of each of its guarantees, to unknown. The parameter why becomes the reason
+// of the whole run.
 func (run *Run) unjudged(lab Lab, why string) {
 	run.Verdict, run.Whole, run.Reason = history.Undetermined, history.Undetermined, why
 	for _, g := range run.guarantees(lab) {

@@ -26,7 +26,8 @@ type Job interface {
 // JobFile is the file of a run folder that holds Run.Output.
 const JobFile = "command.log"
 
-// A jobState is the engine's record of its Job. The methods accept a nil one, which is that of a run without a job.
+// A jobState holds the engine's state for a [Job]. It is nil in a run without a job, and its methods accept a nil
+// receiver.
 type jobState struct {
 	Job
 	closed    bool
@@ -38,7 +39,7 @@ type jobState struct {
 
 func (j *jobState) ended() bool { return j != nil && (j.closed || j.Ended()) }
 
-// overtakes reports whether the end of the job kept the i-th fault from taking effect, and notes it if so.
+// overtakes reports whether the job ended before the i-th fault could take effect. If so, it records that fault.
 func (j *jobState) overtakes(i int, w nemesis.Window, healing bool) bool {
 	suppressed := j != nil && slices.Contains(j.suppressed, i)
 	if !suppressed && (!healing || !j.ended() || w.Strike.Took) {
@@ -81,8 +82,8 @@ func (e *engine) stopJob(ctx context.Context, end time.Duration) error {
 	return nil
 }
 
-// dropOvertaken removes the faults from the run that the end of its job overtook. If that is every fault, the first one
-// stays, so that the saved run shows that faults were requested and never took effect.
+// dropOvertaken removes from the run the faults that had no effect because the job ended first. If this applies to all
+// faults, the first one is kept, so that the saved run shows that faults were requested and never took effect.
 func (e *engine) dropOvertaken() {
 	if e.job == nil || len(e.job.overtaken) == 0 {
 		return
@@ -137,8 +138,9 @@ const (
 	rebuildGap   = 10 * time.Second       // added after a round in which a node lost data, as package nemesis requires
 )
 
-// jobSchedule generates the faults of a run whose length is not known in advance. It joins the schedules of rounds that
-// double in length, so a job of a few seconds meets short faults at once, and a long job meets faults of the usual length.
+// jobSchedule generates the faults of a run whose length is not known in advance. It concatenates schedules, called
+// rounds, that double in length. A job of a few seconds thus gets short faults at once, and a long job gets faults of
+// the usual length.
 func jobSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
 	lab.Job = nil
 	if slices.Equal(o.Nemesis, []string{"swarm"}) { // every round has the same subset
@@ -187,7 +189,8 @@ func jobSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.S
 	return s, skipped, nil
 }
 
-// rotated returns the lab with another of its faults in the first position. A short round may have room only for that one.
+// rotated returns a copy of the lab in which the seed decides which fault comes first in the fault list. A short round
+// of [jobSchedule] may have time only for the first fault.
 func (lab Lab) rotated(seed uint64) Lab {
 	if len(lab.Faults) > 0 {
 		first := seed % uint64(len(lab.Faults))

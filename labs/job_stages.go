@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// A StagedJob is a Job that has a last stage without faults, and that may request times without faults before that. Its Ended
-// method ends the fault phase only.
+// A StagedJob is a [Job] whose last stage runs without faults, and that may request fault-free periods before that
+// stage. For such a job, Ended signals only the end of the fault phase.
 type StagedJob interface {
 	Job
-	// Quiet returns the longest time without faults that was requested since the last call, or 0.
+	// Quiet returns the longest fault-free period that the job has requested since the previous call, or 0.
 	Quiet() time.Duration
 	// Finish starts the last stage, after the faults have been healed. The channel must be closed within a bounded time.
 	Finish() <-chan struct{}
@@ -24,7 +24,7 @@ func (j *jobState) staged() StagedJob {
 	return staged
 }
 
-// keepQuiet serves a job's request for a time without faults. It heals the active faults, and then lets that time start.
+// keepQuiet handles a job's request for a fault-free period. It heals the active faults, and then starts the period.
 func (e *engine) keepQuiet(ctx context.Context) error {
 	job := e.job.staged()
 	if job == nil {
@@ -44,7 +44,8 @@ func (e *engine) keepQuiet(ctx context.Context) error {
 	return err
 }
 
-// suppresses reports whether the i-th fault, which is due, falls into a time without faults. It then notes that.
+// suppresses reports whether the i-th fault, which is due now, falls into a fault-free period that the job requested.
+// If so, it records that fault.
 func (j *jobState) suppresses(i int, now time.Duration) bool {
 	if j == nil || now >= j.quietUntil {
 		return false

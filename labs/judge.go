@@ -11,8 +11,8 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// Judge judges a run by its schedule and history alone, so that a loaded run gets the verdicts it got when it was made.
-// It sets Judged, Verdict, Whole, Reason and Chance. Advisory results do not affect the last four.
+// Judge judges a run by its schedule and history alone, so that a run loaded from disk gets its original verdicts. It
+// sets the fields Judged, Verdict, Whole, Reason and Chance. Of these, advisory results affect only Judged.
 func (run *Run) Judge(lab Lab) {
 	run.Judged, run.Verdict, run.Whole, run.Chance = nil, history.NotJudged, history.NotJudged, false
 	var reasons, unfit []string
@@ -105,7 +105,7 @@ func (run *Run) Judge(lab Lab) {
 	run.Reason = strings.Join(reasons, "; ")
 }
 
-// complete runs the checkers of brief results again, to add the evidence that they left out.
+// complete reruns the checkers that returned abbreviated results, to add the evidence that they omitted.
 func (run *Run) complete() {
 	run.History.Brief = false
 	var h *history.History
@@ -121,9 +121,9 @@ func (run *Run) complete() {
 	}
 }
 
-// check runs the checker of a guarantee on h. A checker may panic on a malformed reply or event. That is a failure of the
-// nodes, and why is the text of the panic. The files of a loaded run may have been edited, so there the panic is passed on,
-// unless the same checker also panicked when the run was made.
+// check runs the checker of a guarantee on h. A checker may panic on a malformed reply or event. Such a panic counts as
+// a failure of the nodes, and the second result is its text. For a run loaded from disk, whose files may have been
+// edited, the panic propagates, unless the same checker also panicked in the original run.
 func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why string) {
 	defer func() {
 		if !run.made && !run.Options.thirdParty() && !slices.Contains(run.Unfit, g.ID) {
@@ -158,8 +158,8 @@ func (run *Run) refusal() string {
 	return ""
 }
 
-// beyond returns how the schedule exceeds the faults that the system tolerates, or "" if it does not. If it does, no guarantee
-// applies.
+// beyond describes how the schedule exceeds the system's fault tolerance, in which case no guarantee applies. It
+// returns "" if the schedule is within the tolerance.
 func (run *Run) beyond(lab Lab) string {
 	if why := run.Schedule.Excess(lab.ground(run.Topology, Options{})); why != "" {
 		return "no guarantee applies, because the faults exceed what a consensus group tolerates: " + why
@@ -167,7 +167,7 @@ func (run *Run) beyond(lab Lab) string {
 	return ""
 }
 
-// failedFault describes the first user-defined fault of which a step failed, or returns "" if there is none.
+// failedFault describes the first user-defined fault that had a failing step, or returns "" if there is none.
 func (run *Run) failedFault() string {
 	for _, w := range run.History.Windows {
 		if w.Failed {
@@ -177,8 +177,8 @@ func (run *Run) failedFault() string {
 	return ""
 }
 
-// stuck returns a further clause if clients have sent requests since the faults were healed, and none has succeeded. A
-// system that has stopped is then the likely reason why a user-defined fault could not be undone.
+// stuck returns a clause to append to a reason if clients have sent requests since the faults were healed, and no
+// request has succeeded. An unresponsive system is then the likely reason why a user-defined fault could not be undone.
 func stuck(h *history.History) string {
 	late := func(op history.Op) bool { return op.Call >= h.Healed }
 	served := func(op history.Op) bool { return late(op) && op.Outcome == history.OK }
@@ -199,8 +199,8 @@ func (o Options) whyUnjudgeable(g Guarantee) string {
 	return ""
 }
 
-// appliesUnder reports whether the guarantee applies under a fault. Starvation only delays and kills a program, so it is
-// included wherever all forms of pause and kill are.
+// appliesUnder reports whether the guarantee must hold under fault f. Resource starvation only delays or kills a
+// program, so a guarantee that applies under all forms of the "pause" and "kill" faults also applies under starvation.
 func (g Guarantee) appliesUnder(f nemesis.Fault) bool {
 	return covers(g.Under, f) || f.Starvation != nil && slices.Contains(g.Under, "pause") && slices.Contains(g.Under, "kill")
 }
@@ -219,8 +219,8 @@ func (g Guarantee) Unexercised(s nemesis.Schedule) (why string) {
 	return g.Exercised(s)
 }
 
-// tooManyCrashes reports whether the run ended early because nodes broke too often or hit a limit of the runtime. For an external
-// program one break is enough: it would break again, and its author is waiting for the reason.
+// tooManyCrashes reports whether the run ended early because nodes failed too often or hit a limit of the runtime. For
+// an external program one failure is enough: the program would fail again, and its author is waiting to see the cause.
 func (run *Run) tooManyCrashes() bool {
 	limited := slices.ContainsFunc(run.Broken, func(b *nodes.Broken) bool { return b.RuntimeLimit })
 	return limited || len(run.Broken) >= brokenMax || len(run.Broken) > 0 && len(run.Options.Program) > 0

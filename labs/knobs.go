@@ -11,22 +11,23 @@ import (
 	"faultlab/nodes"
 )
 
-// The values of [Options.Knobs]. They say what happens to the knobs that Options.Settings does not name.
+// The values of [Options.Knobs]. They decide how knobs (tunable parameters of the system) are set if Options.Settings
+// does not name them.
 const (
-	// KnobsAuto sets the knobs that the run's known bug needs. Under "all" and "swarm", a third of the seeds also pick the
-	// other knobs at random, if the lab has RandomKnobs and runs its own nodes.
+	// KnobsAuto sets the knobs that the run's known bug needs. With --nemesis "all" or "swarm", a third of the seeds
+	// also pick the other knobs at random, if Lab.RandomKnobs is set and the nodes are the built-in ones.
 	KnobsAuto = "auto"
-	// KnobsDefault leaves them at their defaults.
+	// KnobsDefault leaves the knobs at their default values.
 	KnobsDefault = "default"
-	// KnobsRandom is KnobsAuto, except that every seed picks knobs, under any faults.
+	// KnobsRandom is like KnobsAuto, except that every seed picks random knob values, whichever faults are selected.
 	KnobsRandom = "random"
 )
 
-// knobShare is the inverse of the share of seeds that pick knobs at random.
+// knobShare sets how often KnobsAuto picks random knob values: for one in knobShare seeds.
 const knobShare = 3
 
-// Tuned returns the options with all the knob values of their run in Settings, and with Knobs set to KnobsDefault, so
-// that another seed or other faults get the same values.
+// Tuned returns a copy of o with the run's knob values fixed: Settings lists them all, and Knobs is KnobsDefault. The
+// values then stay the same if the seed or the faults change.
 func (o Options) Tuned(lab Lab) Options {
 	if o.Knobs == KnobsDefault || len(lab.System.Knobs) == 0 {
 		return o
@@ -75,7 +76,8 @@ func (o Options) checkKnobs() error {
 	return &Invalid{fmt.Errorf("knobs %q: use %s, %s or %s", o.Knobs, KnobsAuto, KnobsDefault, KnobsRandom)}
 }
 
-// tuned returns t with the knobs that the settings name. The settings of a server are not knobs, and leave t unchanged.
+// tuned returns topology t with the knob values in s applied. The settings of a third-party server are not knobs, and
+// leave t unchanged.
 func (lab Lab) tuned(t nodes.Topology, s Settings) (nodes.Topology, error) {
 	if len(lab.System.Knobs) == 0 {
 		return t, nil
@@ -83,8 +85,9 @@ func (lab Lab) tuned(t nodes.Topology, s Settings) (nodes.Topology, error) {
 	return lab.System.Tuned(t, s.Map())
 }
 
-// shared returns a run without history that has what all seeds of these options share: no random knobs. The statements of
-// a set's guarantees come from it, so that they do not show the bounds of one seed.
+// shared returns a Run that holds only the configuration common to all seeds, with no history and no random knob
+// values. A multi-seed run takes its guarantee statements from this Run, so that they do not show bounds specific to
+// one seed.
 func (o Options) shared(lab Lab) (*Run, error) {
 	lab.RandomKnobs = false
 	if o.Knobs == KnobsRandom {
@@ -94,7 +97,8 @@ func (o Options) shared(lab Lab) (*Run, error) {
 	return &Run{Options: o, Topology: topology}, err
 }
 
-// picksKnobs reports whether the seed picks knob values. Under KnobsAuto it may only if it also picks the kinds of fault.
+// picksKnobs reports whether this run picks random knob values. Under KnobsAuto, that is possible only if the kinds of
+// fault are also picked at random.
 func (o Options) picksKnobs(lab Lab) bool {
 	if o.Knobs == KnobsRandom {
 		return true
@@ -107,8 +111,8 @@ func (o Options) picksKnobs(lab Lab) bool {
 	return generator(o.Seed, "knobs").IntN(knobShare) == 0
 }
 
-// randomValue returns the default with probability 1/3, each end of the range with 1/6, and otherwise a value with two
-// significant digits whose order of magnitude is uniform.
+// randomValue picks a value for knob k: the default with probability 1/3, and the minimum and the maximum with
+// probability 1/6 each. Otherwise it picks a log-uniform value with two significant digits.
 func randomValue(r *rand.Rand, k nodes.Knob) int64 {
 	switch r.IntN(6) {
 	case 0, 1:

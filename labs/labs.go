@@ -14,7 +14,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// A Lab describes one design completely, as data.
+// A Lab describes one distributed-system design under test: its nodes, topology, workload and guarantees.
 type Lab struct {
 	Name  string // as on the command line: "multi-master"
 	About string // one sentence
@@ -26,21 +26,21 @@ type Lab struct {
 	Ground   func(nodes.Topology) nemesis.Ground     // groups and roles, for the nemesis
 
 	// Protocol declares every request that clients send to external nodes, with its replies and errors. A reply that
-	// violates it breaks the node, and does not enter the history.
+	// violates the protocol counts as a failure of the node, and is not recorded in the history.
 	Protocol []Endpoint
-	// ProtocolIntro is Markdown that opens the reference of Protocol. It has what no single request explains, such as the
-	// names of the nodes. Its top headings have level 2.
+	// ProtocolIntro is the Markdown introduction of the protocol reference. It covers topics that belong to no single
+	// request, such as the names of the nodes. Its top headings have level 2.
 	ProtocolIntro string
 	// ZeroIsOptional lets a reply omit a required field whose value is zero, unless the field has the tag required:"true".
 	ZeroIsOptional bool
-	// JudgesReplies means that a guarantee of the lab judges the types and fields of replies. A violation of Protocol then
-	// breaks a node only if the reply cannot be decoded.
+	// JudgesReplies means that a guarantee of the lab judges the types and fields of replies. A violation of Protocol
+	// then counts as a node failure only if the reply cannot be decoded.
 	JudgesReplies bool
 	// Stages are the steps of the design's course project, from one node to the whole design. Each stage is a lab for
 	// external nodes. See [Lab.Stage].
 	Stages []Lab
 
-	// Workload returns the requests of one run. If it is nil, a run has no clients.
+	// Workload returns the generator of client requests for one run. If the field is nil, runs have no clients.
 	Workload func(nodes.Topology, *rand.Rand) Workload
 	// Job, if not nil, starts the external program that loads the cluster. The program reports its result to the observer.
 	Job func(Cluster, nodes.Observer) (Job, error)
@@ -63,20 +63,20 @@ type Lab struct {
 	Traffic func(messages uint64) any
 	// Resolve returns the nodes that have a role now, according to the events so far, or nil if they are unknown.
 	Resolve func(h *history.History, role string) []nodes.ID
-	// PollsLeader means that nodes reply to IsLeader, by which the engine resolves the role nemesis.Leader. System.Bodies
-	// must include IsLeader, IsLeaderOK and LeaderChange.
+	// PollsLeader means that the engine finds the node with the role nemesis.Leader by sending [IsLeader] requests to
+	// the nodes. System.Bodies must include IsLeader, IsLeaderOK and LeaderChange.
 	PollsLeader bool
 
 	Guarantees func(nodes.Topology) []Guarantee
 	// Assertions, if not nil, adds the guarantees that the system states in its own code.
 	Assertions Assertions
-	// Demanded returns the guarantees that depend on the Demands, which may be empty. They are listed after the other
-	// guarantees. Demanded is nil if the lab accepts no demands.
+	// Demanded returns the guarantees that depend on the user's extra requirements ([Demands]), which may be empty.
+	// These guarantees are listed after the others. Demanded is nil if the lab accepts no such requirements.
 	Demanded func(nodes.Topology, Demands) []Guarantee
 	// Models lists the valid values of Demands.Consistency, the default first. It is empty if the lab offers no choice.
 	Models []string
 
-	// Impact summarizes lost writes and outages for people. nil: the lab has no such summary.
+	// Impact summarizes lost writes and outages for display. It is nil if the lab has no such summary.
 	Impact func(*history.History) Impact
 
 	// AsCall returns an operation as a function call, for reports. args is a JSON object with the arguments in their
@@ -93,16 +93,16 @@ type Lab struct {
 	Faults   []string // the faults of --nemesis all: kinds, or kinds with a form such as "power-loss:all"
 	Defaults Defaults
 
-	// RandomKnobs lets a third of the seeds under "all" and "swarm" pick values for System.Knobs. Set it once the lab's
-	// checks derive their bounds from the knobs.
+	// RandomKnobs lets a third of the seeds pick random values for the tunable parameters in System.Knobs, if --nemesis
+	// is "all" or "swarm". Set it once the lab's checks derive their bounds from those parameters.
 	RandomKnobs bool
 
-	// Untested, if not nil, returns why a complete run did not test what its faults were meant to test, or "". A reason
-	// makes the run unknown.
+	// Untested, if not nil, returns the reason why a completed run missed the behavior that its faults were meant to
+	// test, or "". A non-empty reason makes the run's verdict unknown.
 	Untested func(*Run) string
 
-	// Description is set in a lab that is built from a user's files. It is saved with each run and set, so that they can be
-	// judged without those files.
+	// Description is set in a lab that is built from a user's files. It is saved with each run and multi-seed run, so
+	// that they can be judged without those files.
 	Description json.RawMessage
 	// Restore rebuilds a lab from a saved Description. A lab with Restore only serves [Load] and [Find]; it cannot be run.
 	Restore func(description json.RawMessage) (Lab, error)
@@ -116,7 +116,8 @@ type Lab struct {
 	// Latency and NoJitter describe the network; see [nodes.Spec].
 	Latency  nodes.Quality
 	NoJitter bool
-	// Tap, if not nil, returns an observer for the lines of one run's programs. The result of summary is the run's last event.
+	// Tap, if not nil, returns an observer for the message lines that the node programs exchange in one run. The value
+	// that the function summary returns is recorded as the run's last event.
 	Tap func(nodes.Topology) (tap nodes.Tap, summary func() any)
 	// Statistics, if not nil, computes figures that are printed and saved with the results.
 	Statistics func(*history.History) Statistics
@@ -142,7 +143,7 @@ func (lab Lab) Promises(t nodes.Topology, d Demands) []Guarantee {
 	return all
 }
 
-// classify returns the outcome that the reply out gives the request in.
+// classify returns the outcome of an operation, given its request (in) and its reply (out).
 func (lab Lab) classify(in, out any) history.Outcome {
 	e, refused := out.(wire.Error)
 	switch {
@@ -177,10 +178,10 @@ type Defaults struct {
 	Most    int           // the highest rate that the design supports and lab run accepts; 0 if no limit is known
 	WarmUp  time.Duration // time before the safety phase, in which the cluster elects its leaders
 	Calm    time.Duration // length of the recovery phase
-	// Over is how long a run on real time may take beyond Options.Time, whatever its nodes do. The start of an image's
-	// containers is not counted. Time that start-up, warm-up and recovery need beyond Over is taken from the phase with
-	// faults; see Run.Shortened. The recovery phase ends early when a Settler has settled, and is extended by the time that
-	// a busy machine lost, while time is left. 0: each phase has its full time.
+	// Over is how long a real-time run may take beyond Options.Time, whatever its nodes do. Starting an image's
+	// containers is not counted. If start-up, warm-up and recovery need more than Over, the fault phase is shortened;
+	// see Run.Shortened. The recovery phase ends early when a [Settler] says so, and is extended, within the limit, by
+	// the time lost to a busy machine. If Over is 0, each phase gets its full time.
 	Over time.Duration
 
 	// Staggered makes the load that of a Jepsen test. All clients share one sequence of requests, and each request goes to
@@ -200,8 +201,9 @@ type Guarantee struct {
 	Under []string
 	// Exercised returns why a schedule cannot exercise the guarantee, or "" if it can. If Exercised is nil, any schedule can.
 	Exercised func(nemesis.Schedule) (why string)
-	// Needs lists the faults that are most likely to get it judged: kinds, or kinds with a form. The first runs of a set
-	// prefer them. Set it if Exercised accepts many faults that rarely suffice. It never changes the verdict of a run.
+	// Needs lists the faults that are most likely to exercise the guarantee: kinds, or kinds with a form. The first
+	// seeds of a multi-seed run prefer these faults. Set Needs if Exercised accepts many faults that rarely suffice. It
+	// never changes the verdict of a run.
 	Needs []string
 
 	// Inside means that the checker reads the nodes' internal events. The guarantee is not judged for third-party nodes, which
@@ -210,13 +212,13 @@ type Guarantee struct {
 	// Since is the first edition of the workload that sends the requests that the checker needs. The guarantee is not judged in
 	// a saved run of an earlier edition, so that run keeps its original verdict.
 	Since int
-	// Timed means that the guarantee has time limits of its own. It is not judged on real time, where a busy machine cannot be
-	// told apart from a bug.
+	// Timed means that the guarantee has time limits of its own. It is not judged in real-time runs, where a busy
+	// machine cannot be told apart from a bug.
 	Timed bool
-	// Asserted means that it is an assertion of the system; see [Assertions].
+	// Asserted means that the guarantee is an assertion in the code of the system under test; see [Assertions].
 	Asserted bool
-	// Once means that a set needs it to hold in one run only, and is unknown if it holds in none. In a set, a run in which
-	// it is undetermined by chance has not judged it.
+	// Once means that the guarantee needs to hold for only one seed of a multi-seed run. If it holds for none, the
+	// overall verdict is unknown. A seed that leaves it undetermined by chance counts as not having judged it.
 	Once bool
 
 	Checker checker.Checker // returns Undetermined if there are too few samples for a meaningful pass
@@ -244,7 +246,8 @@ type SlowReader interface {
 	FinalTime() time.Duration
 }
 
-// A Guest is a Workload that demands less of third-party nodes. For such nodes, Foreign is called before the first request.
+// A Guest is a Workload that relaxes its requirements for third-party nodes. For such nodes, Foreign is called before
+// the first request.
 type Guest interface{ Foreign() }
 
 // A Request describes one operation for a client to perform.
@@ -273,10 +276,11 @@ type Client struct {
 type Cluster interface {
 	Now() time.Duration // since the start
 	After(d time.Duration, f func())
-	// Call sends a client's request and calls done exactly once: with the first reply, or with ok false after wait.
+	// Call sends a client's request and calls the function done exactly once: with the first reply, or with ok set to
+	// false when the timeout wait expires.
 	Call(from nodes.Member, to nodes.ID, body any, wait time.Duration, done func(reply any, ok bool))
-	// Run processes all events up to and including the time until. The error is a *nodes.Broken if a node under test did
-	// something that no node may do; Run can then be called again.
+	// Run processes all events up to and including the given time. It returns a *nodes.Broken if a node under test
+	// misbehaved, for example by panicking; Run can then be called again.
 	Run(until time.Duration) error
 	Close() error
 }

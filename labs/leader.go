@@ -12,7 +12,8 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// IsLeader is the request with which a lab that has PollsLeader polls each node. The reply is IsLeaderOK or a wire.Error.
+// IsLeader is the request that polls a node for leadership if Lab.PollsLeader is set. The reply is IsLeaderOK or a
+// wire.Error.
 type IsLeader struct{}
 
 // IsLeaderOK is the reply to IsLeader.
@@ -20,7 +21,7 @@ type IsLeaderOK struct {
 	Leader bool `json:"leader"`
 }
 
-// A LeaderChange is the event that the nodes that claim leadership have changed.
+// A LeaderChange is the event that is recorded when the set of nodes that claim leadership changes.
 type LeaderChange struct {
 	// Leader is the node of Claims whose claim is the most recent, or "" if Claims is empty. A deposed leader may keep its
 	// claim for a long time, but it made the claim before its successor did.
@@ -47,8 +48,8 @@ const (
 // A leaderPoll tracks which nodes claim leadership.
 type leaderPoll struct {
 	e *engine
-	// claimed lists the nodes whose last reply was a claim, the oldest claim first. A node keeps its position while it is
-	// silent, so that a deposed leader does not become the newest claimant when its pause ends.
+	// claimed lists the nodes whose last reply claimed leadership, the oldest claim first. A node keeps its position
+	// while it does not reply, so that a paused, deposed leader does not become the newest claimant when it resumes.
 	claimed []nodes.ID
 	failure map[nodes.ID]string // by node, why its last poll failed; absent if it succeeded
 	last    LeaderChange
@@ -147,8 +148,9 @@ func (e *engine) resolve(role string) []nodes.ID {
 	return nil
 }
 
-// withLeader returns the fault targets of a lab that has PollsLeader. A database has the role Leader only in runs whose options
-// name it, so that its other seeds generate the same faults as they would without the role.
+// withLeader returns the fault targets of a lab that sets PollsLeader. For a database, the targets include the role
+// Leader only if the run's options name that role. Its other runs thus generate the same faults as they would without
+// the role.
 func (o Options) withLeader(g nemesis.Ground) nemesis.Ground {
 	named := func(spec string) bool { return slices.Contains(strings.Split(spec, ":"), nemesis.Leader) }
 	switch {
@@ -161,7 +163,8 @@ func (o Options) withLeader(g nemesis.Ground) nemesis.Ground {
 	return g
 }
 
-// awaitLeader lets each fault that targets the leader wait for one, for up to half of its duration.
+// awaitLeader makes each fault that targets the leader wait until a leader exists, for up to half of the fault's
+// duration.
 func awaitLeader(s nemesis.Schedule) {
 	for i, f := range s {
 		if f.Role != "" && f.Wait == 0 {

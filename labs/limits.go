@@ -23,8 +23,8 @@ const (
 	maxFileSize = 512 << 20   // bytes of a file that ReadFile reads
 )
 
-// Validate returns an *Invalid if a number of the options is negative or above its limit. The message starts with the
-// name of the option, as in "nodes 5000: the limit is 1000".
+// Validate returns an *Invalid if a numeric option is negative or above its limit. The message starts with the name of
+// the option, as in "nodes 5000: the limit is 1000".
 func (o Options) Validate() error {
 	return cmp.Or(
 		within("nodes", o.Nodes, maxNodes), within("clients", o.Clients, maxClients), within("rate", o.Rate, maxRate),
@@ -43,7 +43,7 @@ func within[T int | time.Duration](name string, value, limit T) error {
 	return nil
 }
 
-// validate returns an error if a number of a saved run is outside its limits.
+// validate returns an error if a numeric field of a saved run is outside its limits.
 func (run *Run) validate() error {
 	h := run.History
 	err := cmp.Or(run.Options.Validate(), within("nodes", len(run.Topology.Members), maxNodes),
@@ -60,8 +60,8 @@ func (run *Run) validate() error {
 	return err
 }
 
-// validateTimes returns an error if an operation or an event of the run saved in dir is later than any run lasts. Tables
-// and charts have a row for each interval of time, so such a time would take them hours.
+// validateTimes returns an error if an operation or event of the run saved in dir has a timestamp beyond the maximum
+// length of a run. Tables and charts have a row for each interval of time, so rendering them would take hours.
 func (run *Run) validateTimes(dir string) error {
 	for i := range run.History.Ops {
 		op := &run.History.Ops[i]

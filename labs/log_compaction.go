@@ -7,14 +7,15 @@ import (
 	"faultlab/labs/internal/judging"
 )
 
-// compactionGrace is how long a replica may exceed the limit. A healed partition delivers hundreds of entries at once, and the
-// replica applies them all before it compacts its log.
+// compactionGrace is how long a replica's log may exceed its length limit. A healed partition delivers hundreds of
+// entries at once, and the replica applies them all before it compacts its log.
 const compactionGrace = time.Second
 
 // Uncut records, by node and group, the time since which a replica has kept too many log entries.
 type Uncut map[[2]string]time.Duration
 
-// Exceeds notes how many entries a replica reports that it keeps. long is true if it has been over the limit for too long.
+// Exceeds records the number of log entries that a replica reports keeping. The second result is true if that number
+// has been over the limit for longer than [compactionGrace].
 func (u Uncut) Exceeds(e *history.Event, group string, kept, limit int) (since time.Duration, long bool) {
 	me := [2]string{e.Node, group}
 	if kept <= limit {

@@ -21,7 +21,7 @@ func (e *engine) Event(at time.Duration, node nodes.ID, event any) {
 	e.reportStep(event, node)
 }
 
-// Reached counts a probe.
+// Reached counts one hit of a probe, a named point in a node's code.
 func (e *engine) Reached(node nodes.ID, probe string) {
 	e.run.Reached[probe]++
 	e.run.trail.add(probe)
@@ -31,7 +31,7 @@ func (e *engine) Reached(node nodes.ID, probe string) {
 	e.reportStep(probe, node)
 }
 
-// Log keeps a bounded number of lines of each node.
+// Log records a log line of a node. Only a bounded number of lines is kept per node.
 func (e *engine) Log(at time.Duration, node nodes.ID, line string) {
 	t := e.logs[node]
 	if t == nil {
@@ -50,7 +50,8 @@ func (e *engine) Log(at time.Duration, node nodes.ID, line string) {
 	}
 }
 
-// keptLogs returns the log of each member. For a lab with a Description it includes other sources, such as the client.
+// keptLogs returns the retained log lines of each node. For a lab that is built from a user's files (Lab.Description),
+// it includes other log sources, such as the client.
 func (e *engine) keptLogs() map[nodes.ID][]string {
 	all := map[nodes.ID][]string{}
 	for id, log := range e.logs {
@@ -61,7 +62,7 @@ func (e *engine) keptLogs() map[nodes.ID][]string {
 	return all
 }
 
-// A nodeLog holds the lines that are kept of one node.
+// A nodeLog holds the retained log lines of one node.
 type nodeLog interface {
 	Add(at time.Duration, line string)
 	Lines() []string

@@ -38,7 +38,8 @@ type Options struct {
 
 	DiskModel string // crash-consistency model, "ext4" or "strict"; "" means "ext4"; see nodes.Spec
 
-	// Knobs says how the knobs that Settings does not name get their values: KnobsAuto (also ""), KnobsDefault or KnobsRandom.
+	// Knobs decides how the system's tunable parameters are set if Settings does not name them: KnobsAuto (also ""),
+	// KnobsDefault or KnobsRandom.
 	Knobs string
 
 	// Check selects the results that count towards the verdict: ids, and words such as CheckAll. All others are advisory.
@@ -59,13 +60,13 @@ type Options struct {
 
 // SetOptions are the options of a multi-seed run.
 type SetOptions struct {
-	// Cover lets the first runs under "all" or "swarm" replace their seeds' faults with faults that unjudged guarantees
-	// need. Line.Vary reproduces such a run.
+	// Cover lets the first runs replace their random faults with faults that exercise the guarantees not yet judged. It
+	// applies if --nemesis is "all" or "swarm". Line.Vary reproduces such a run.
 	Cover bool
-	// Offset is the number of earlier seeds, if the set is one part of a larger range.
+	// Offset is the number of preceding seeds, if this multi-seed run is one part of a larger range of seeds.
 	Offset int
-	// FailFast ends the set with the first failing run in seed order. Later runs are cancelled and not reported. They
-	// are not passed to keep, unless they passed under Options.Brief.
+	// FailFast ends the multi-seed run at the first failing run in seed order. Later runs are cancelled and not
+	// reported. The keep callback of [DoSet] does not receive them, unless they passed with Options.Brief set.
 	FailFast bool
 }
 
@@ -129,7 +130,7 @@ type Run struct {
 	cut     time.Duration     // part of unused that a slow start-up took
 }
 
-// A Judged is one guarantee's result.
+// A Judged pairs a guarantee with its result in one run.
 type Judged struct {
 	Guarantee
 	history.Result

@@ -25,8 +25,8 @@ type phases struct {
 // bounded, so it gets its whole recovery phase.
 func (lab Lab) bounded(o Options) bool { return lab.Defaults.Over > 0 && o.Real && o.Calm == 0 }
 
-// faultPhase returns the length of the safety phase. The faults of Options.Plan may use all of Options.Time on every runtime;
-// recovery then gets the time that Defaults.Over leaves.
+// faultPhase returns the length of the phase in which faults are injected (the safety phase). The faults of
+// Options.Plan may use all of Options.Time on every runtime; recovery then gets the remainder of Defaults.Over.
 func (lab Lab) faultPhase(o Options) time.Duration {
 	if !lab.bounded(o) {
 		return o.Time
@@ -34,7 +34,7 @@ func (lab Lab) faultPhase(o Options) time.Duration {
 	return max(o.Time-lastPart, o.Time*3/5, o.lastHeal())
 }
 
-// lastHeal returns when the last fault of the plan ends, counted from the start of the safety phase.
+// lastHeal returns when the last fault of the plan ends, counted from the start of the fault phase.
 func (o Options) lastHeal() (end time.Duration) {
 	for _, f := range o.Plan {
 		end = max(end, min(f.At+f.For, o.Time))
@@ -45,8 +45,9 @@ func (o Options) lastHeal() (end time.Duration) {
 // warmUp returns the length of the phase before the first fault.
 func (lab Lab) warmUp() time.Duration { return cmp.Or(lab.Defaults.WarmUp, 5*time.Second) }
 
-// phases plans a run whose cluster took spent to start. In a bounded run, a slow start first uses up the spare time, then
-// the time after the last fault, then half of the recovery phase, and only then the time of faults.
+// phases computes when each phase of a run ends. The parameter spent is the time that the cluster took to start. If the
+// run's total time is limited (see [Lab.bounded]), a slow start first uses up the spare time, then the time after the
+// last fault, then half of the recovery phase, and only then the time of faults.
 func (lab Lab) phases(o Options, spent time.Duration) (p phases) {
 	p.warm = lab.warmUp()
 	p.safety = p.warm + lab.faultPhase(o)
@@ -64,8 +65,8 @@ func (lab Lab) phases(o Options, spent time.Duration) (p phases) {
 	return p
 }
 
-// recoveryEnd returns when the recovery phase ends. In a bounded run, the phase is extended by the time lost to a busy machine, as
-// far as the bound allows.
+// recoveryEnd returns when the recovery phase ends. If the run's total time is limited, the phase is extended by the
+// time lost to a busy machine, as far as that limit allows.
 func (p phases) recoveryEnd(healed, lost time.Duration) time.Duration {
 	if p.bounded {
 		return min(healed+p.rest+lost, p.calm)
@@ -88,7 +89,7 @@ func (p phases) shortenedBy(by time.Duration) phases {
 	return p
 }
 
-// measure records that the safety phase of a run lasted for d, or for its planned length if that is shorter.
+// measure records that the fault phase of a run lasted for d, or for its planned length if that is shorter.
 func (run *Run) measure(lab Lab, d time.Duration) {
 	o := run.Options
 	o.Plan, o.Real = run.Schedule, o.Real || o.On == "process" || o.On == "docker"

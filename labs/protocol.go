@@ -23,7 +23,8 @@ type Endpoint struct {
 	Replies []any        // an example of each reply type other than error, the usual one first
 	Errors  []ErrorReply // the error codes that have a meaning of their own for this request
 
-	// Check, if not nil, returns the rule that a well-typed reply violates, such as one result per step, or nil.
+	// Check, if not nil, validates a well-typed reply against further rules, such as "one result per step". It returns
+	// the violated rule as an error, or nil.
 	Check func(request, reply any) error
 }
 
@@ -78,8 +79,8 @@ func (lab Lab) replyCheck() func(request, reply any, text []byte) error {
 	}
 }
 
-// notingViolations returns a spec under which a violation of the protocol ends the run on every runtime. Otherwise the data
-// of the stopped node would seem lost.
+// notingViolations returns a copy of s in which a protocol violation ends the run, on every runtime. The offending node
+// is stopped, so its data would seem lost if the run continued.
 func (e *engine) notingViolations(s nodes.Spec) nodes.Spec {
 	if check := s.System.CheckReply; check != nil {
 		s.System.CheckReply = func(request, reply any, text []byte) error {

@@ -14,7 +14,7 @@ import (
 
 // This file has code for labs that use the consensus groups of nodes/raftlog. It tracks and checks their leaders and voters.
 
-// LeaderOf returns the name of the role of a group's leader.
+// LeaderOf returns the role name by which faults target the leader of a Raft group.
 func LeaderOf(group string) string { return "leader of " + group }
 
 // Leader returns the node that was last elected to the role, or nil if none was. A paused node may report its election late, so

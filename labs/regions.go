@@ -39,12 +39,12 @@ func ThreeRegions(lab string, n int) (nodes.Topology, error) {
 	return t, nil
 }
 
-// RegionOf returns the region of a member of ThreeRegions, by its name: a1 is in A.
+// RegionOf returns the region of a node in a [ThreeRegions] topology, derived from the node's name: a1 is in A.
 func RegionOf(id string) string { return string(id[0] - 'a' + 'A') }
 
-// OneDown reports whether the only effect of the windows is that at most one node is down, paused or cut off from all others.
-// members is the number of nodes. OneDown looks at the cut links, because a handwritten plan may label a partition with any
-// form.
+// OneDown reports whether the only effect of the given faults is that at most one node is down, paused or cut off from
+// all others. The parameter members is the number of nodes. OneDown examines the links that were cut, because a
+// handwritten plan may label a partition with any form.
 func OneDown(members int, windows []history.Window) bool {
 	lame := map[string]bool{}
 	cut := map[history.Link]bool{}
@@ -122,7 +122,8 @@ func DownsOne(s nemesis.Schedule) (why string) {
 	})(s)
 }
 
-// Lacks returns a function for [Guarantee.Exercised]. The function returns why, unless a fault of the schedule satisfies is.
+// Lacks returns a function for [Guarantee.Exercised]. That function returns "" if a fault of the schedule satisfies the
+// given predicate, and otherwise the given reason.
 func Lacks(why string, is func(nemesis.Fault) bool) func(nemesis.Schedule) string {
 	return func(s nemesis.Schedule) string {
 		if slices.ContainsFunc(s, is) {

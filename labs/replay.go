@@ -62,7 +62,7 @@ func newScript(ops []history.Op, like Request) *script {
 	return s
 }
 
-// due returns the times of a client's requests under load.
+// due returns the times at which a client sent its requests in the original run, excluding the final reads.
 func (s *script) due(id nodes.ID) []time.Duration {
 	var times []time.Duration
 	for _, op := range s.load[id] {
@@ -71,7 +71,7 @@ func (s *script) due(id nodes.ID) []time.Duration {
 	return times
 }
 
-// Next returns the next request that c sent in the other run.
+// Next returns the next request that c sent in the original run.
 func (s *script) Next(c *Client, phase history.Phase) (Request, bool) {
 	list := s.load
 	if phase == history.Final {
@@ -93,7 +93,7 @@ func (s *script) Next(c *Client, phase history.Phase) (Request, bool) {
 	return Request{Body: ops[0].In, To: to, Wait: s.wait, Deadline: s.deadline}, true
 }
 
-// Done takes a final read that succeeded off the list.
+// Done removes a successful final read from the requests that remain to be replayed.
 func (s *script) Done(c *Client, op *history.Op) {
 	if op.Phase == history.Final && op.Outcome == history.OK && len(s.final[c.ID]) > 0 {
 		s.final[c.ID] = s.final[c.ID][1:]

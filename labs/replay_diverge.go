@@ -17,7 +17,8 @@ import (
 
 const checkpointsFile = "checkpoints.json" // holds nodes.Checkpoints
 
-// ReadCheckpoints reads the checkpoints of a run folder. It returns the zero value if the run has none.
+// ReadCheckpoints reads the checkpoints (periodic hashes of the simulation) from a run folder. It returns the zero
+// value if the run has none.
 func ReadCheckpoints(dir string) (c nodes.Checkpoints, err error) {
 	path := filepath.Join(dir, checkpointsFile)
 	text, err := ReadFile(path)
@@ -57,7 +58,8 @@ func FirstDifferences(saved, replay string) (all []Difference, err error) {
 	return all, nil
 }
 
-// firstDifference returns the zero value if the files are equal.
+// firstDifference returns the first line at which the named file differs between two run folders, or the zero value if
+// the files are equal.
 func firstDifference(saved, replay, name string) (Difference, error) {
 	var readers [2]*bufio.Reader
 	for i, dir := range []string{saved, replay} {

@@ -24,8 +24,9 @@ func Grouped(t nodes.Topology, groups []replicated.Group) nemesis.Ground {
 	return g
 }
 
-// Administered returns the admin operations that every such design has: transferring leadership, taking a snapshot, and adding,
-// removing and replacing members. Membership changes are undone, so each group ends with its original members.
+// Administered returns the admin operations of every design that is built on nodes/replicated: transferring leadership,
+// taking a snapshot, and adding, removing and replacing members. Membership changes are undone, so each Raft group ends
+// with its original members.
 func Administered(groups func(nodes.Topology) []replicated.Group) []Operation {
 	aims := func(each func(g replicated.Group) [][]nodes.ID) func(nodes.Topology) []nemesis.Aim {
 		return func(t nodes.Topology) (list []nemesis.Aim) {
@@ -108,8 +109,8 @@ func SameStates(id, name string) Guarantee {
 	}
 }
 
-// OneNodeDown returns A1, the guarantee that clients are served while one node is down. what names the requests in the
-// statement, such as "orders". of selects those operations; nil selects all.
+// OneNodeDown returns A1, the guarantee that clients are served while one node is down. The parameter "what" is the
+// statement's noun for the requests, such as "orders". The predicate "of" selects those operations; nil selects all.
 func OneNodeDown(t nodes.Topology, what string, of func(op *history.Op) bool) Guarantee {
 	return Guarantee{
 		ID: "A1", Name: "available-one-node-down",
@@ -126,9 +127,9 @@ func OneNodeDown(t nodes.Topology, what string, of func(op *history.Op) bool) Gu
 	}
 }
 
-// Recovers returns R1, the guarantee that service and membership are restored soon after the last fault. groups are the lab's
-// groups; what and of are as for [OneNodeDown]. The checker is a [checker.Recovery] that counts rejections as answers; set its
-// Writes field to require acknowledged writes too.
+// Recovers returns R1, the guarantee that service and the membership of the given Raft groups are restored soon after
+// the last fault. The parameters "what" and "of" are as for [OneNodeDown]. The checker is a [checker.Recovery] that
+// counts rejections as answers; set its Writes field to require acknowledged writes too.
 func Recovers(what string, groups []replicated.Group, of func(op *history.Op) bool) Guarantee {
 	voters := func(name string) []nodes.ID {
 		for _, g := range groups {
@@ -168,8 +169,8 @@ func Told(_, out any) history.Outcome {
 	return history.OK
 }
 
-// ToldBut is like [Told], but maps NotNow to Failed for read-only requests, which looks identifies. For a write, NotNow stays
-// Unknown, because an earlier attempt may have been applied.
+// ToldBut is like [Told], but maps NotNow to Failed for read-only requests, which the given predicate identifies. For a
+// write, NotNow stays Unknown, because an earlier attempt may have been applied.
 func ToldBut(looks func(in any) bool) func(in, out any) history.Outcome {
 	return func(in, out any) history.Outcome {
 		if _, no := out.(replicated.NotNow); no && looks(in) {

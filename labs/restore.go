@@ -11,7 +11,8 @@ import (
 	"faultlab/nodes"
 )
 
-// Find returns the lab of a saved run or set. If that has a description, the first lab with Restore rebuilds the lab from it.
+// Find returns the lab of a saved run or multi-seed run. If a description was saved, the lab is rebuilt from it by the
+// first of the labs that has a Restore function.
 func Find(labs []Lab, name string, description json.RawMessage) (Lab, error) {
 	if description == nil {
 		var names []string
@@ -67,7 +68,8 @@ type Aborted struct {
 	unstarted bool // the system never became ready
 }
 
-// unstartedLine returns the line of a run in a set whose system did not start. ok is false for any other error.
+// unstartedLine returns the summary of one seed of a multi-seed run, if err means that the system did not start. ok is
+// false for any other error.
 func unstartedLine(err error, guarantees int) (line Line, ok bool) {
 	run, is := errors.AsType[*Aborted](err)
 	if !is || !run.unstarted {

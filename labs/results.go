@@ -125,7 +125,7 @@ func (run *Run) breaks() []Break {
 	return out
 }
 
-// broken is the inverse of Run.breaks.
+// broken converts b back to a nodes.Broken. It is the inverse of [Run.breaks].
 func (b Break) broken() *nodes.Broken {
 	return &nodes.Broken{
 		Node: nodes.ID(b.Node), At: b.At, What: b.What, Starved: b.Starved, RuntimeLimit: b.RuntimeLimit, Stack: b.Stack,

@@ -13,8 +13,9 @@ type Crew struct {
 	Has  func(id nodes.ID) bool
 }
 
-// Ground returns the fault targets of [Grouped], with the crew's role added many times. A higher value makes the crew a likelier
-// target of faults that are aimed at a role. The first partition cuts off a region, and the first kill targets a role.
+// Ground returns the fault targets of [Grouped], plus the role of c. The parameter many is how often that role is
+// listed: a higher value makes it a likelier target of faults that are aimed at a role. The first partition cuts off a
+// region, and the first kill targets a role.
 func (c Crew) Ground(t nodes.Topology, groups []replicated.Group, many int) nemesis.Ground {
 	g := Grouped(t, groups)
 	for range many {

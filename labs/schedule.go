@@ -87,7 +87,7 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 	return s, slices.Concat(omitted, skipped, why), nil
 }
 
-// named reports whether Options.Nemesis lists faults, and is not one of the words that stand for a list.
+// named reports whether Options.Nemesis lists individual faults, rather than a preset such as "all".
 func (o Options) named() bool {
 	return !slices.Contains([]string{"none", stepped, "all", "swarm"}, strings.Join(o.Nemesis, ","))
 }
@@ -133,7 +133,7 @@ func variedSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesi
 	return s, skipped, nil
 }
 
-// mutated returns s with the changes of one seed; see Options.Vary.
+// mutated returns schedule s after the random mutations that the seed selects; see Options.Vary.
 func mutated(lab Lab, o Options, g nemesis.Ground, cluster any, s nemesis.Schedule, seed uint64) nemesis.Schedule {
 	specs, _ := o.automaticFaults(lab.Faults)
 	if o.Nemesis[0] == "none" {
@@ -142,7 +142,8 @@ func mutated(lab Lab, o Options, g nemesis.Ground, cluster any, s nemesis.Schedu
 	return nemesis.Vary(generator(seed, "vary"), g, specs, lab.faultPhase(o), cluster, s)
 }
 
-// stepped is the value of Options.Nemesis that selects only step-triggered faults.
+// stepped is the value of Options.Nemesis that selects only step-triggered faults, which start when a node performs a
+// certain action instead of at a fixed time.
 const stepped = "steps"
 
 // whyNoSteps returns why step-triggered faults are not possible on this cluster, or "" if they are.
@@ -156,23 +157,24 @@ func (lab Lab) whyNoSteps(cluster any) string {
 	return ""
 }
 
-// drill generates a schedule of step-triggered faults.
+// drill generates a schedule of step-triggered faults, which start when a node performs a certain action.
 func (lab Lab) drill(o Options, g nemesis.Ground, cluster any) nemesis.Schedule {
 	specs, _ := o.automaticFaults(lab.Faults)
 	return nemesis.Drill(generator(o.Seed, stepped), g, specs, lab.faultPhase(o), cluster, o.Seed/2)
 }
 
-// explore generates faults that are triggered by rare steps of simulated services.
+// explore generates faults that are triggered by steps (actions) that simulated services rarely perform.
 func (lab Lab) explore(o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string) {
 	return nemesis.Explore(generator(o.Seed, stepped), g, lab.Faults, lab.faultPhase(o), cluster)
 }
 
-// explores reports whether the seed chose rare steps as triggers for the run's faults. Many such steps never occur.
+// explores reports whether the run's faults are triggered by rare actions of the nodes, chosen by the seed; see
+// [Lab.explore]. Many of these actions never occur.
 func (run *Run) explores() bool {
 	return !run.Options.named() && exploring(run.Schedule)
 }
 
-// exploring reports whether a fault of s can be triggered by steps of many types.
+// exploring reports whether s has a fault whose trigger matches many types of step (node action).
 func exploring(s nemesis.Schedule) bool {
 	return slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Step.Explores() })
 }
@@ -237,8 +239,8 @@ func (lab Lab) ground(t nodes.Topology, o Options) nemesis.Ground {
 	return g
 }
 
-// skewsClocks reports whether a run of a compose system may have a clock fault. A run that is steered may have one if
-// the lab's own list does.
+// skewsClocks reports whether a run of a compose file may have a clock fault. For an interactive run, that is the case
+// if the lab's own fault list has a clock fault.
 func (lab Lab) skewsClocks(t nodes.Topology, o Options) bool {
 	if lab.Description == nil {
 		return false

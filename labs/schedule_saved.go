@@ -11,8 +11,8 @@ func (run *Run) Plan(lab Lab) nemesis.Schedule {
 	return run.Schedule.Unlinked(lab.ground(run.Topology, run.Options))
 }
 
-// Named returns the schedule with each step-triggered fault bound to the step that triggered it in this run. Faults whose step
-// never occurred are omitted. The result is never nil.
+// Named returns the schedule with each step-triggered fault bound to the exact step (node action) that triggered it in
+// this run. Faults that were never triggered are omitted. The result is never nil.
 func (run *Run) Named() nemesis.Schedule {
 	s, _ := run.named()
 	return s

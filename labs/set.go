@@ -57,11 +57,11 @@ type Count struct {
 // Judged returns the number of runs that judged the guarantee.
 func (c Count) Judged() int { return c.Pass + c.Fail + c.Unknown }
 
-// Enough reports whether at least 5% of the runs judged the guarantee. Runs that were unknown for lack of samples do not count
-// as judged; if Enough is true, they are excused.
+// Enough reports whether at least 5% of the runs judged the guarantee. Runs that were unknown for lack of samples do
+// not count as having judged it. If Enough is true, those runs do not affect the overall verdict.
 func (c Count) Enough(runs int) bool { return (c.Judged()-c.Chance)*20 >= runs }
 
-// Verdict returns the guarantee's verdict in a set with that number of runs.
+// Verdict returns the guarantee's overall verdict, given the total number of runs.
 func (c Count) Verdict(runs int) history.Verdict {
 	switch {
 	case c.Fail > 0:
@@ -74,7 +74,7 @@ func (c Count) Verdict(runs int) history.Verdict {
 	return history.NotJudged
 }
 
-// A Line summarizes one run of a set.
+// A Line summarizes the run of one seed in a multi-seed run.
 type Line struct {
 	Seed       uint64          `json:"seed"`
 	Verdict    history.Verdict `json:"verdict"`
@@ -82,8 +82,8 @@ type Line struct {
 	Findings   []Finding       `json:"findings,omitempty"` // guarantees that failed or are unknown, except advisory ones
 	Operations Operations      `json:"operations"`
 	Folder     string          `json:"folder,omitempty"` // the run folder, if the run was saved
-	// Excused means that the run is unknown only by chance, such as for lack of samples, and that other runs judged what it did
-	// not. The set can still pass.
+	// Excused means that the run's verdict is unknown only by chance, such as for lack of samples, and that other seeds
+	// judged the guarantees concerned. The multi-seed run can still pass.
 	Excused bool     `json:"excused,omitempty"`
 	Vary    []uint64 `json:"vary,omitempty"`  // see Options
 	Knobs   []string `json:"knobs,omitempty"` // see Run.Knobs

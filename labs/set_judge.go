@@ -9,9 +9,11 @@ import (
 	"faultlab/checker/history"
 )
 
-// This file derives the verdict of a set, and its reason, from the verdicts of the runs.
+// This file derives the verdict of a multi-seed run (a [Set]), and its reason, from the verdicts of the individual
+// runs.
 
-// SetRule states what a set needs in order to pass, in addition to every run having passed or being excused.
+// SetRule states the condition that a multi-seed run must meet to pass. In addition, each run must pass or be excused;
+// see Line.Excused.
 const SetRule = "each guarantee that the faults should exercise must be judged in at least 5% of the runs, " +
 	"not counting runs with step-triggered faults"
 
@@ -169,7 +171,7 @@ func (s *Set) stepFaultsTookEffect() bool {
 	return 2*struck > had
 }
 
-// faultEffects returns, for each scheduled kind and form of fault, whether such a fault took effect.
+// faultEffects reports, for each kind and form of fault in the schedule, whether such a fault took effect.
 func (run *Run) faultEffects() map[string]bool {
 	took := map[string]bool{}
 	for _, f := range run.Schedule {
@@ -183,7 +185,7 @@ func (run *Run) faultEffects() map[string]bool {
 	return took
 }
 
-// causes returns clauses that name the guarantees and the seeds that give the set the verdict v.
+// causes returns clauses that name the guarantees and seeds because of which the multi-seed run has verdict v.
 func (s *Set) causes(v history.Verdict) (clauses []string) {
 	var ids []string
 	var named, whole []uint64 // seeds in which a guarantee has the verdict, and in which only the run as a whole has it
@@ -226,7 +228,8 @@ func outcomeWord(v history.Verdict) string {
 	return "undecided"
 }
 
-// coverageGaps returns the reasons why a set is unknown although no run is: the rare guarantees, and the unmet ones among parts.
+// coverageGaps returns the reasons why a multi-seed run is unknown although no individual run is. They name the
+// guarantees that were judged too rarely, and those that had to hold at least once but never did.
 func coverageGaps(rare []string, parts []Part) (reasons []string) {
 	if len(rare) > 0 {
 		reasons = append(reasons, strings.Join(rare, ", ")+" judged in under 5% of the runs (use more --seeds or a longer --time)")

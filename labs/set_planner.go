@@ -32,7 +32,7 @@ const (
 	leastFit    = 100              // the fit of a schedule that exercises a guarantee without an isolated fault
 )
 
-// A planner chooses the faults of the first runs of one set. One goroutine uses it.
+// A planner chooses the faults for the first seeds of a multi-seed run. It is not safe for concurrent use.
 type planner struct {
 	lab        Lab
 	o          Options // resolved; Seed is the first seed of the whole set
@@ -46,16 +46,16 @@ type planner struct {
 	tried map[string]int // isolated faults so far, by name and by target
 }
 
-// covers reports whether the first runs of a set are planned. A set with a known bug is not, because the number of
-// seeds that catches the bug is stated for the seeds' own faults.
+// covers reports whether a [planner] chooses the faults for the first seeds of a multi-seed run. It is false if a known
+// bug is enabled, because the stated number of seeds that catches the bug assumes each seed's own random faults.
 func (o Options) covers() bool {
 	random := slices.Contains([]string{"", "all", "swarm"}, strings.Join(o.Nemesis, ","))
 	repeatable := !o.Real && o.Plan == nil && len(o.Vary) == 0
 	return o.Set.Cover && o.Set.Offset < coverRuns && o.Bug == "" && random && repeatable
 }
 
-// newPlanner returns the planner of a set, which the caller must close. It returns nil if the set is not planned, or
-// if no cluster starts; the first run then reports the error.
+// newPlanner returns the planner of a multi-seed run; the caller must close it. It returns nil if planning does not
+// apply. It also returns nil if no cluster starts, in which case the first run reports the error.
 func newPlanner(lab Lab, o Options) *planner {
 	if !o.covers() {
 		return nil
@@ -75,8 +75,9 @@ func newPlanner(lab Lab, o Options) *planner {
 	return p
 }
 
-// planFirst plans the first runs of a set of count runs, or of an open-ended set if count is 0. It calls start with
-// Options.Vary for each run in turn, until start returns false or the set stops.
+// planFirst chooses the faults for the first seeds of a multi-seed run. The parameter count is the total number of
+// runs, or 0 if that is open-ended. planFirst passes each run's Options.Vary to the function start, until that function
+// returns false or the multi-seed run stops.
 func planFirst(lab Lab, o Options, count int, finished *progress, start func(vary []uint64) bool) (err error) {
 	defer Recover(&err)
 	p := newPlanner(lab, o)
@@ -97,8 +98,8 @@ func planFirst(lab Lab, o Options, count int, finished *progress, start func(var
 	return nil
 }
 
-// unjudged returns the indexes of the guarantees and checks that count and that none of the known runs judged. Before any
-// verdict is known, it returns those that need particular faults.
+// unjudged returns the indexes of the guarantees and checks that count towards the verdict and that none of the given
+// finished runs has judged. Before any run has finished, it returns the guarantees that need particular faults.
 func (p *planner) unjudged(known []Line) (indexes []int) {
 	for i, g := range p.guarantees {
 		judged := slices.ContainsFunc(known, func(l Line) bool {
@@ -114,8 +115,8 @@ func (p *planner) unjudged(known []Line) (indexes []int) {
 	return indexes
 }
 
-// next returns Options.Vary for the next run, or nil if the run keeps the faults of its seed. known are the first runs
-// of this part of the set.
+// next returns Options.Vary for the next run, or nil if that run keeps the faults of its seed. The parameter known
+// holds the results of the first runs in this part of the seed range.
 func (p *planner) next(known []Line) []uint64 {
 	position := len(p.fits)
 	seed := p.o.Seed + uint64(position)
@@ -136,8 +137,8 @@ func (p *planner) next(known []Line) []uint64 {
 	return best.vary
 }
 
-// search returns the best schedule that it finds for a seed, or own if none is better. It picks the best schedule of
-// many other seeds, and then improves that schedule with one mutation per round.
+// search returns the best schedule that it finds for a seed, or the seed's own schedule if none is better. It picks the
+// best among the schedules of many other seeds, and then improves it with one mutation per round.
 func (p *planner) search(seed uint64, own candidate, wanted []int, known int) candidate {
 	r := generator(seed, "cover")
 	mutate := func(s nemesis.Schedule, seed uint64) nemesis.Schedule {
@@ -191,8 +192,9 @@ func (p *planner) candidate(vary []uint64, base, s nemesis.Schedule) candidate {
 	return c
 }
 
-// weight returns how much s[i] adds to a fit: the square of its length in tenths of a second, or 0 unless it is isolated.
-// A fault counts less if earlier runs had it, because Guarantee.Exercised may accept more faults than the checker does.
+// weight returns the contribution of fault s[i] to [planner.fit]: the square of its duration in tenths of a second, or
+// 0 if the fault is not [isolated]. A fault counts less if earlier runs had it, because Guarantee.Exercised may accept
+// more faults than the checker does.
 func (p *planner) weight(s nemesis.Schedule, i int) int {
 	if !isolated(s, i) {
 		return 0
@@ -229,8 +231,8 @@ func downsOneNode(f nemesis.Fault) bool {
 	return slices.Contains([]string{"one", "one-node", "leader"}, f.Form) && DownsOne(nemesis.Schedule{f}) == ""
 }
 
-// distinctNeeds keeps one of each group of guarantees that all candidates fit equally, so that a fault does not count
-// more because several guarantees need it.
+// distinctNeeds removes duplicates from guarantees. Two guarantees are duplicates if every candidate schedule fits both
+// equally well. This keeps a fault from scoring higher just because several guarantees need it.
 func distinctNeeds(candidates []candidate, guarantees []int) (distinct []int) {
 	for _, g := range guarantees {
 		same := func(other int) bool {
@@ -243,8 +245,9 @@ func distinctNeeds(candidates []candidate, guarantees []int) (distinct []int) {
 	return distinct
 }
 
-// best returns the first candidate with the highest score. Each wanted guarantee adds points, with diminishing
-// returns. Earlier runs with unknown verdicts count towards a guarantee, so consecutive runs aim at different ones.
+// best returns the first candidate with the highest score. Each wanted guarantee adds points, with diminishing returns.
+// Earlier runs whose results are not yet known count towards a guarantee, so consecutive runs aim at different
+// guarantees.
 func (p *planner) best(candidates []candidate, wanted []int, known int) candidate {
 	scores := make([]int, len(candidates))
 	for _, g := range wanted {

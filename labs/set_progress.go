@@ -2,8 +2,8 @@ package labs
 
 import "sync"
 
-// A progress holds the finished runs of a set in seed order. Goroutines wait on it for the first n runs, so that their
-// decisions do not depend on the order in which runs finish.
+// A progress holds the results so far of a multi-seed run, in seed order. Goroutines wait on it for the first n runs,
+// so that their decisions do not depend on the order in which runs finish.
 type progress struct {
 	mu      sync.Mutex
 	changed sync.Cond
@@ -17,7 +17,7 @@ func newProgress() *progress {
 	return p
 }
 
-// update publishes the lines so far. If stopped is true, no more lines follow.
+// update publishes the summaries of the runs that have finished so far. If stopped is true, no more will follow.
 func (p *progress) update(lines []Line, stopped bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -25,7 +25,8 @@ func (p *progress) update(lines []Line, stopped bool) {
 	p.changed.Broadcast()
 }
 
-// await blocks until the first n runs have finished, and returns their lines. It returns false if the set has stopped.
+// await blocks until the first n runs have finished, and returns their summaries. It returns false if the multi-seed
+// run has stopped.
 func (p *progress) await(n int) (lines []Line, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

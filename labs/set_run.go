@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes/coverage"
 )
 
-// This file performs the runs of a set in parallel, and reports them in seed order.
+// This file runs the seeds of a multi-seed run in parallel, and reports their results in seed order.
 
 // DoSet performs count runs with consecutive seeds from o.Seed, up to GOMAXPROCS at a time. keep is called concurrently with
 // each run, and returns the folder in which it saved the run, if any; the set does not retain the run. done is called with each
@@ -31,7 +31,8 @@ func DoFor(ctx context.Context, lab Lab, o Options, d time.Duration, keep func(*
 	return doSet(ctx, begin, lab, o, 0, keep, done)
 }
 
-// A pendingRun is a run that is to start, and a runOutcome is its result. i is the position of the run in the set.
+// A pendingRun is a run that has yet to start, and a runOutcome is its result. In both, the field i is the run's index
+// in the multi-seed run.
 type (
 	pendingRun struct {
 		i       int
@@ -47,7 +48,7 @@ type (
 	}
 )
 
-// A runner does the runs of one set.
+// A runner executes the individual runs of a multi-seed run.
 type runner struct {
 	lab      Lab
 	o        Options
@@ -57,7 +58,8 @@ type runner struct {
 	finished *progress
 }
 
-// doSet performs count runs. If count is 0, it starts runs until the context begin ends, and always at least one.
+// doSet performs the number of runs given by count. If count is 0, it keeps starting runs until the second context
+// (begin) ends, and always starts at least one.
 func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(*Run) (folder string, err error), done func(Line)) (*Set, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -85,7 +87,8 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 				break
 			}
 			delete(early, next.i)
-			// If an earlier seed of a simulation has started, the cause is a race in the system and not the user's setup.
+			// If the simulated system started with an earlier seed, a failure to start now is due to a race in the
+			// system, and not to the user's setup.
 			if line, unstarted := unstartedLine(next.err, len(guarantees)); unstarted && next.i > 0 && !o.Real {
 				next.line, next.err = line, nil
 			}
@@ -133,7 +136,7 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	return set, nil
 }
 
-// describe fills in the fields that all runs of the set share, and returns the guarantees.
+// describe fills in the fields of s that are the same for all seeds, and returns the guarantees.
 func (s *Set) describe(lab Lab, run *Run) []Guarantee {
 	s.Nodes, s.Nemesis = len(run.Topology.Members), strings.Join(run.Options.Nemesis, ",")
 	guarantees := run.guarantees(lab)
@@ -190,8 +193,8 @@ func (r *runner) start(ctx, begin context.Context) <-chan runOutcome {
 	return outcomes
 }
 
-// mayStart reports whether run i may still start. On real time it first waits for the earlier runs, so that a set that
-// has stopped starts no more processes or containers.
+// mayStart reports whether run i may still start. On a real-time runtime it first waits for the earlier runs, so that
+// no more processes or containers start once the multi-seed run has stopped.
 func (r *runner) mayStart(begin context.Context, i int) bool {
 	earlier := 0
 	if r.o.Real {
@@ -201,7 +204,8 @@ func (r *runner) mayStart(begin context.Context, i int) bool {
 	return ok && (i == 0 || begin.Err() == nil)
 }
 
-// send hands a run to a worker. It returns false if ctx ends first or, for any run but the first, begin does.
+// send hands a run to a worker. It returns false if ctx ends first. Except for the first run, it also returns false if
+// the second context (begin) ends first.
 func (r *runner) send(ctx, begin context.Context, jobs chan<- pendingRun, j pendingRun) bool {
 	r.search.begin(j.vary)
 	late := begin.Done()
@@ -240,8 +244,9 @@ func (r *runner) do(ctx context.Context, j pendingRun) runOutcome {
 	return out
 }
 
-// doAndKeep performs one run, passes it to keep, and summarizes it in line. A planned run is expected to judge guarantees, so it
-// does not count as step-triggered even if a mutation added such a fault.
+// doAndKeep performs one run, passes it to the keep callback, and summarizes it as a [Line]. A run whose faults the
+// [planner] chose is expected to judge guarantees, so it does not count as step-triggered even if a mutation added such
+// a fault.
 func doAndKeep(ctx context.Context, lab Lab, o Options, planned bool, keep func(*Run) (string, error), line *Line) (run *Run, err error) {
 	defer Recover(&err)
 	run, err = Do(ctx, lab, o)

@@ -22,7 +22,7 @@ type guidedSearch struct {
 	over    []int           // by block: the number of runs that have ended
 	reached map[string]bool
 
-	// The state of the search, which vary updates in run order.
+	// The state of the search, which [guidedSearch.vary] updates in run order.
 	absorbed int
 	met      map[[2]string]bool
 	blocks   coverage.Reached
@@ -61,8 +61,8 @@ func (t *probeTrail) add(probe string) {
 	t.last = probe
 }
 
-// usesGuidedSearch reports whether later runs of a set may mutate the faults of earlier ones. That requires a deterministic runtime, and
-// faults that the lab chooses and the user did not name.
+// usesGuidedSearch reports whether later seeds of a multi-seed run may mutate the fault schedules of earlier seeds.
+// That requires a deterministic runtime, and faults that the lab chooses rather than the user.
 func (o Options) usesGuidedSearch(lab Lab) bool {
 	all := len(o.Nemesis) == 0 || slices.Equal(o.Nemesis, []string{"all"})
 	explored := lab.Description != nil && slices.Equal(o.Nemesis, []string{stepped})
@@ -145,7 +145,7 @@ func (s *guidedSearch) learn(i int, run *Run) {
 	}
 }
 
-// reach records the probes of a run that the set reports.
+// reach records the probes that one run reached, for a run that is included in the reported results.
 func (s *guidedSearch) reach(probes map[string]int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
