@@ -12,7 +12,7 @@ type Settings struct {
 	text string // JSON, with sorted keys
 }
 
-// NewSettings returns the settings in a map. A nil map means the defaults.
+// NewSettings converts a map from names to values into Settings. A nil map means the defaults.
 func NewSettings(set map[string]string) Settings {
 	if set == nil {
 		return Settings{}

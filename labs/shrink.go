@@ -24,7 +24,8 @@ func Shrink(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Clus
 	return ShrinkTo(ctx, lab, run, run.firstViolation(), start, tried)
 }
 
-// ShrinkTo is like Shrink, but keeps the violation with that id. The id "" stands for a node that broke.
+// ShrinkTo is like [Shrink], but the smaller run must violate the guarantee with the given id. If id is "", the failure
+// to preserve is a broken node; see [nodes.Broken].
 func ShrinkTo(ctx context.Context, lab Lab, run *Run, id string, start func(nodes.Spec) (Cluster, error), tried func(r *Run, smaller bool)) (*Run, error) {
 	s := shrinker{ctx: ctx, lab: lab, whole: run.Options.Time, broken: id, tried: tried, limit: ShrinkRuns}
 	o := run.Again()
@@ -51,7 +52,7 @@ func (run *Run) Broke(id string) bool {
 	return slices.ContainsFunc(run.Judged, func(j Judged) bool { return j.ID == id && j.violated() })
 }
 
-// firstViolation returns the id of the run's most basic violation, or "" if it has none.
+// firstViolation returns the id of the first entry of [Run.Violations], or "" if the run has no violation.
 func (run *Run) firstViolation() string {
 	if violations := run.Violations(); len(violations) > 0 {
 		return violations[0].ID
@@ -84,7 +85,8 @@ func (s *shrinker) fails(o Options) bool {
 	return s.record(Do(s.ctx, s.lab, o))
 }
 
-// record reports whether an attempt failed as the first run did. If so, the attempt is the smallest run.
+// record reports whether an attempt has the same violation as the original run. If so, it stores the attempt as the
+// smallest run so far.
 func (s *shrinker) record(run *Run, err error) bool {
 	if err != nil {
 		s.err = err
@@ -100,7 +102,7 @@ func (s *shrinker) record(run *Run, err error) bool {
 	return same
 }
 
-// failsWithAnySeed is like fails, but tries consecutive seeds: 3, and up to 12 for a short candidate.
+// failsWithAnySeed is like [shrinker.fails], but tries 3 consecutive seeds, or up to 12 if the candidate run is short.
 func (s *shrinker) failsWithAnySeed(o Options) bool {
 	if s.search != nil {
 		return s.search(o)

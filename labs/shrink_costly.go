@@ -71,8 +71,8 @@ func (*costlyShrinker) key(o Options) string {
 	return fmt.Sprint(o.Seed, o.Time, o.Clients, o.Settings.Map(), string(plan))
 }
 
-// first makes the run of the first candidate that has the violation the smallest run, and reports whether there is such a
-// candidate. Later candidates may start early; they are cancelled, and do not count as attempts.
+// first runs the candidates, and reports whether any of them has the violation. The first such candidate becomes the
+// smallest run so far. Later candidates may have started in parallel; they are cancelled, and do not count as attempts.
 func (s *costlyShrinker) first(candidates ...Options) bool {
 	var open []int
 	for i, o := range candidates {
@@ -138,7 +138,8 @@ func (s *costlyShrinker) withSeeds(candidates ...Options) bool {
 	return s.first(all...)
 }
 
-// cutEnd searches for the shortest fault phase that has the violation. It starts just after the evidence, and then bisects.
+// cutEnd searches for the shortest fault phase that still has the violation. It first ends the phase just after the
+// violation became visible, and then bisects.
 func (s *costlyShrinker) cutEnd() (done bool) {
 	tooShort, next := time.Duration(0), s.least.evidenceTime()-s.lab.warmUp()
 	for {
@@ -189,7 +190,7 @@ func (run *Run) evidenceTime() (last time.Duration) {
 	return last
 }
 
-// isolate tries the faults that are closest to the violation alone, each in a short run.
+// isolate tries each of the faults closest in time to the violation as the only fault of a short run.
 func (s *costlyShrinker) isolate() {
 	var candidates []Options
 	for _, f := range s.least.suspects() {
@@ -225,7 +226,8 @@ func (s *costlyShrinker) compact() bool {
 	return o.Time < s.least.Options.Time && s.withSeeds(o)
 }
 
-// halveClients halves the clients, but keeps two for each node. Each of them sends as many requests as before.
+// halveClients halves the number of clients, but keeps two per node. Each remaining client sends as many requests as
+// before.
 func (s *costlyShrinker) halveClients() bool {
 	o := s.current()
 	before := o.Clients

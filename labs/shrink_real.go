@@ -89,8 +89,8 @@ func (s *realShrinker) valid(o Options) bool {
 	return o.Plan.Linked(s.ground).Validate(s.ground, o.Time) == nil
 }
 
-// with returns the best options with these faults, and if possible without the idle time around them. The faults of a job
-// keep their times, because each must meet the same part of the job.
+// with returns the options of the smallest run so far, with the given faults and, if possible, without the idle time
+// around them. If the load is a [Job], the faults keep their times, because each must hit the same part of the job.
 func (s *realShrinker) with(faults nemesis.Schedule) Options {
 	o := s.best
 	o.Plan = append(nemesis.Schedule{}, faults...)
@@ -134,7 +134,8 @@ func (s *realShrinker) dropFaults() {
 	}
 }
 
-// halve halves a run without faults, or else the faults that last long. It reports whether the violation remained.
+// halve halves the duration of the long faults, or of the run itself if it has no faults. It reports whether the
+// violation remained.
 func (s *realShrinker) halve() bool {
 	o := s.best
 	if len(o.Plan) == 0 {

@@ -7,9 +7,10 @@ import (
 	"faultlab/nodes"
 )
 
-// ShrinkWithin combines the steps of [ShrinkCostly] and [ShrinkTo]. It keeps the violation with that id, and starts no
-// further attempt once the attempts have used the budget; see [Run.Work]. The runs that tried gets are judged by that one
-// guarantee. The result does not depend on the number of processors. start must be safe for concurrent use.
+// ShrinkWithin combines the strategies of [ShrinkCostly] and [ShrinkTo]. It preserves the violation with the given id,
+// and starts no further attempt once the budget is used up; see [Run.Work]. The runs passed to the "tried" callback are
+// judged only by the guarantee with that id. The result does not depend on the number of processors. The start function
+// must be safe for concurrent use.
 func ShrinkWithin(ctx context.Context, lab Lab, run *Run, id string, start func(nodes.Spec) (Cluster, error),
 	budget time.Duration, tried func(r *Run, smaller bool)) (*Run, error) {
 	s := newCostlyShrinker(ctx, lab, run, ShrinkRuns, tried)

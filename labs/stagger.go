@@ -20,7 +20,7 @@ func (s *stagger) schedule() {
 	s.e.cluster.After(max(0, s.next-s.e.cluster.Now()), s.due)
 }
 
-// due gives a request to a random client that is free.
+// due assigns the next request to a random idle client.
 func (s *stagger) due() {
 	if !s.e.loading {
 		return
@@ -42,7 +42,8 @@ func (s *stagger) due() {
 	s.schedule()
 }
 
-// freed is called when an operation has returned. s may be nil.
+// freed is called when an operation has returned. It resumes the requests if they were waiting for an idle client. s
+// may be nil.
 func (s *stagger) freed() {
 	if s != nil && s.blocked {
 		s.blocked, s.next = false, s.e.cluster.Now()+time.Nanosecond
@@ -50,8 +51,9 @@ func (s *stagger) freed() {
 	}
 }
 
-// runIdleRecovery is the recovery phase of a staggered run. It lasts for rest after the last operation has returned, unless the workload
-// has settled. Time that a busy machine lost is made up for, up to twice that length.
+// runIdleRecovery runs the recovery phase of a run with Defaults.Staggered. After the last operation has returned, it
+// waits for the duration "rest", unless the workload reports that it has settled. Stalls of a busy machine extend the
+// wait by at most 2*rest.
 func (e *engine) runIdleRecovery(ctx context.Context, rest, end time.Duration) error {
 	if err := e.stopLoad(ctx, end); err != nil {
 		return err

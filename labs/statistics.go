@@ -12,7 +12,7 @@ type Statistics struct {
 	// Messages counts the messages that were sent, in three classes: "clients" are to or from a client, "servers" are the
 	// others, and "all" is the sum.
 	Messages map[string]uint64 `json:"messages,omitempty"`
-	// MessagesPerOperation divides each class by the number of operations.
+	// MessagesPerOperation holds each count in Messages divided by the number of operations.
 	MessagesPerOperation map[string]float64 `json:"messages_per_operation,omitempty"`
 	// StableLatencies are the milliseconds from the acknowledgement of an element until every later read has it, by
 	// quantile: "0", "0.5", "0.95", "0.99" and "1".

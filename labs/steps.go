@@ -16,7 +16,8 @@ import (
 // several others, each in its own field, has one step type per field, such as "ask.adopt". A message that implements
 // nodes.Sorted names its own subtype.
 
-// stepNames returns the sorted names of the steps that a lab's system can take, or nil if the lab has no nodes of its own.
+// stepNames returns the sorted names of the steps (messages, events, probes and disk writes) that can trigger a fault.
+// It returns nil if the lab has no built-in nodes.
 func (lab Lab) stepNames() (names []string) {
 	if lab.System.New == nil {
 		return nil
@@ -51,7 +52,7 @@ func (lab Lab) codec() *wire.Codec {
 	return codec
 }
 
-// steps reports each step of the system to the nemesis.
+// steps reports each message, event, probe and disk write to the nemesis, so that they can trigger faults.
 type steps struct {
 	codec     *wire.Codec
 	shapes    map[reflect.Type]*shape
@@ -61,14 +62,14 @@ type steps struct {
 	listeners []func(nemesis.Taken) bool
 }
 
-// A mark records when a type of step last occurred.
+// A mark records when one type of step (a message, event, probe or disk write) last occurred.
 type mark struct {
 	name string
 	seen bool
 	last time.Duration
 }
 
-// A shape holds the information that maps a body of one Go type to its step type.
+// A shape describes how to derive the step name, which fault triggers match, from a message body of one Go type.
 type shape struct {
 	whole *mark
 	parts []*mark // one for each field that is a pointer to a struct
@@ -96,7 +97,7 @@ func (e *engine) unwatch() {
 	}
 }
 
-// reportStep reports an event or a probe as a step.
+// reportStep reports an event or a probe to the nemesis, where it may trigger a fault.
 func (e *engine) reportStep(what any, node nodes.ID) {
 	if e.steps != nil {
 		e.steps.take(e.cluster.Now(), e.steps.markOf(what), node, node)

@@ -26,7 +26,8 @@ type Sum struct {
 	Impact     *ImpactSum     `json:"impact,omitempty"`
 }
 
-// A Part is a Count without name and statement. It also records whether the runs should have exercised the guarantee.
+// A Part holds the verdict counts of one guarantee in a [Sum], like a [Count] without the name and statement. It also
+// records whether the runs should have exercised the guarantee.
 type Part struct {
 	ID        string `json:"id"`
 	Pass      int    `json:"pass,omitempty"`
@@ -48,13 +49,13 @@ type Part struct {
 // smallSet is the number of runs below which the random choice among all of a lab's faults may miss a guarantee entirely.
 const smallSet = 40
 
-// rare reports whether a guarantee was judged less often than required. runs is the number of all runs, and others is the number
-// without step-triggered faults.
+// rare reports whether a guarantee was judged less often than required. The parameter "runs" counts all runs, and
+// "others" counts the runs without step-triggered faults.
 func (p Part) rare(runs, others int) bool {
 	return p.Should && !p.Enough(others) && (p.Could || runs >= smallSet)
 }
 
-// Enough is like [Count.Enough].
+// Enough reports whether at least 5% of the runs judged the guarantee; see [Count.Enough].
 func (p Part) Enough(runs int) bool { return p.counted(Guarantee{}).Enough(runs) }
 
 func (c Count) part(should, could bool) Part {
@@ -95,7 +96,7 @@ type Hit struct {
 	Took int `json:"took"`
 }
 
-// A Kind aggregates the runs that did not pass for the same reasons.
+// A Kind aggregates the non-passing runs that have the same reasons for their verdict.
 type Kind struct {
 	Verdict history.Verdict `json:"verdict"`
 	Found   []Finding       `json:"found,omitempty"`  // the guarantees that have this verdict, with the reasons of the first run
@@ -123,8 +124,8 @@ func (k *Kind) key() string {
 	return strings.Join(words, "\x00")
 }
 
-// sum adds up the lines of a judged set. should and could are indexed by guarantee: whether the set should have exercised it,
-// and whether one of the set's schedules could.
+// sum aggregates the per-run results of a judged multi-seed run. should[i] says whether the runs should have exercised
+// guarantee i, and could[i] whether the fault schedule of some run could exercise it.
 func (s *Set) sum(should, could []bool) *Sum {
 	sum := &Sum{Runs: len(s.Runs), Faults: map[string]Hit{}, Reached: map[string]int{}}
 	for i, c := range s.Guarantees {
@@ -301,7 +302,7 @@ func (s *Sum) Groups() []Group {
 	return groups
 }
 
-// A trait is what the runs of a group have in common.
+// A trait is the property that all runs of a [Group] share.
 type trait struct {
 	verdict history.Verdict
 	excused bool
@@ -361,8 +362,8 @@ func (s *Sum) groups() (groups []Group, by []trait) {
 	return groups, by
 }
 
-// Groups is like [Sum.Groups] for a set. It also returns the index of each run's group, or -1 for a run that passed. It uses
-// only the lines of summary.json, because older versions wrote no Sum.
+// Groups is like [Sum.Groups] for a multi-seed run. It also returns the index of each run's group, or -1 for a run that
+// passed. It uses only the per-run entries of summary.json, because older versions wrote no Sum.
 func (s *Set) Groups() (groups []Group, of []int) {
 	sum, kinds, own := &Sum{Runs: len(s.Runs)}, byKey{}, make([]*Kind, len(s.Runs))
 	for _, c := range s.Guarantees {
@@ -398,7 +399,8 @@ func (s *Set) Groups() (groups []Group, of []int) {
 	return groups, of
 }
 
-// excuses is Set.excuses for runs of one kind.
+// excuses reports whether the runs in k were unknown only by chance, and other runs make up for them; see
+// [Set.excuses].
 func (s *Sum) excuses(k *Kind) bool {
 	if !k.Chance {
 		return false
@@ -411,7 +413,8 @@ func (s *Sum) excuses(k *Kind) bool {
 	return !slices.ContainsFunc(k.Missed, func(spec string) bool { return 2*s.Faults[spec].Took <= s.Faults[spec].Had })
 }
 
-// Judge returns the verdict on the runs, by the rules of a set. seeds is the number of planned runs.
+// Judge returns the overall verdict, by the same rules as for a multi-seed run. The parameter seeds is the number of
+// planned runs.
 func (s *Sum) Judge(seeds int) (v history.Verdict, reason string) {
 	if s.Passed > 0 {
 		v = history.Pass

@@ -8,7 +8,7 @@ import (
 	"faultlab/checker/history"
 )
 
-// A Tier says what a [Guarantee] describes, and so how it is shown and when it counts.
+// A Tier classifies a [Guarantee]. It decides how the result is shown, and whether it counts towards the run's verdict.
 type Tier int
 
 const (
@@ -32,7 +32,7 @@ func (t Tier) MarshalText() ([]byte, error) {
 	return []byte(tierNames[t]), nil
 }
 
-// UnmarshalText reads the words of MarshalText.
+// UnmarshalText parses the names that MarshalText returns.
 func (t *Tier) UnmarshalText(text []byte) error {
 	i := slices.Index(tierNames, string(text))
 	if i < 0 {
@@ -42,10 +42,10 @@ func (t *Tier) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// These words of Options.Check select whole tiers.
+// These values of Options.Check each select whole tiers of checks; see [Tier].
 const (
-	// CheckDefault selects the guarantees. For a lab's own nodes it adds the implementation checks, except that a check
-	// with too few samples is not judged, where it would otherwise be unknown.
+	// CheckDefault selects the guarantees and, for a lab's built-in nodes, the implementation checks. An implementation
+	// check with too few samples is then reported as not judged instead of unknown.
 	CheckDefault        = "default"
 	CheckGuarantees     = "guarantees"
 	CheckImplementation = "implementation"

@@ -29,8 +29,8 @@ func (e *engine) startTrace() nodes.Tracer {
 	return e.tracer
 }
 
-// clusterStarted finds the source of the trace, given the error of Options.Start. On real time it begins the time of the
-// trace, or ends the trace if the cluster does not record its messages.
+// clusterStarted determines which runtime produces the trace; err is the error from Options.Start. In a real-time run
+// it starts the trace's clock, or turns tracing off if the cluster does not record its messages.
 func (e *engine) clusterStarted(err error) {
 	e.traceSource = trace.Simulator
 	if c, ok := e.cluster.(traceSourcer); ok && err == nil { // after an error, the cluster may be a nil pointer
@@ -43,7 +43,7 @@ func (e *engine) clusterStarted(err error) {
 	}
 }
 
-// finishTrace passes what was recorded to the run.
+// finishTrace stores the recorded trace in the run.
 func (e *engine) finishTrace() {
 	system, own, h := e.lab.System, !e.o.thirdParty(), e.h
 	switch tracer := e.tracer.(type) {

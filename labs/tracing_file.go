@@ -60,7 +60,7 @@ func (run *Run) TraceOrDerived(lab Lab) *trace.Trace {
 	return trace.FromLogs(source, lab.System, run.History, lines)
 }
 
-// Describe presents the change in a trace.
+// Describe returns the description of the leader change for a trace.
 func (c LeaderChange) Describe() nodes.Description {
 	return nodes.Description{Type: "leader", Text: c.Notice(), Leader: nodes.ID(c.Leader)}
 }

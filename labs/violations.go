@@ -31,7 +31,8 @@ func (g Guarantee) vagueness() int {
 
 func (j Judged) violated() bool { return j.Verdict == history.Fail && j.Tier != TierAdvisory }
 
-// rank is lower for a more basic claim. In every lab, ids that start with A, D or R are about availability or recovery.
+// rank returns the sort key of a violated guarantee: safety sorts before availability and recovery. In every lab, ids
+// that start with A, D or R are about availability or recovery.
 func (g Guarantee) rank() int {
 	if g.Timed || strings.IndexAny(g.ID, "ADR") == 0 {
 		return 2*int(g.Tier) + 1

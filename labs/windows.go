@@ -8,8 +8,8 @@ import (
 	"faultlab/nemesis"
 )
 
-// Windows returns the window of each fault of the schedule. A fault that has none, because the run ended before the
-// faults began, gets a window without effect at its planned time.
+// Windows returns the time window of each scheduled fault. If the run ended before the fault phase, each fault gets a
+// window at its planned time that is marked as having had no effect.
 func (run *Run) Windows(lab Lab) []history.Window {
 	windows, found := make([]history.Window, len(run.Schedule)), make([]bool, len(run.Schedule))
 	left := slices.Clone(run.History.Windows)

@@ -54,8 +54,8 @@ const (
 	deathsMax = 9                   // a task that has killed this many workers is not tried again
 )
 
-// buildToken returns the token for a build in a subject. Only workers of the same build get its tasks, because only they produce
-// the same runs.
+// buildToken returns the NATS subject token that identifies a build of lab. A task goes only to workers with the same
+// build, because other builds would produce different runs.
 func buildToken(build string) string {
 	sum := sha256.Sum256([]byte(build))
 	return hex.EncodeToString(sum[:8])
@@ -118,7 +118,8 @@ func pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// work executes one task, and acknowledges it once the server has the result. It sends a heartbeat at the interval every.
+// work executes one task, and acknowledges it once the server has the result. The parameter "every" is the heartbeat
+// interval.
 func work(ctx context.Context, js jetstream.JetStream, msg jetstream.Msg, every time.Duration, name string, do func(context.Context, Task) (Result, error), say func(string)) error {
 	var t Task
 	if err := json.Unmarshal(msg.Data(), &t); err != nil {

@@ -17,8 +17,9 @@ import (
 // configuration does not allow a request.
 var ErrRefused = errors.New("the NATS server refused")
 
-// Connect connects to the server. If the server is down, now or later, the connection waits for it and reports that to
-// say, which may be nil. Wrong credentials are an error of Connect, or of Work and Lead if the server comes up later.
+// Connect connects to the NATS server. Whenever the server is down, the connection waits for it and reports the wait to
+// the "say" callback, which may be nil. Wrong credentials make Connect fail, or Work and Lead if the server comes up
+// later.
 func Connect(url, name string, say func(string)) (*nats.Conn, error) {
 	if say == nil {
 		say = func(string) {}

@@ -158,7 +158,8 @@ type Leader struct {
 	Run        string // see Task
 	Lab        labs.Lab
 	Guarantees []labs.Guarantee
-	// Smallest is called with the shrunk run of a group, as a worker sent it. It saves the run and returns its folder.
+	// Smallest is called when a worker sends the shrunk run for a group of similar failures. It saves the run and
+	// returns the run's folder.
 	Smallest func(ctx context.Context, regression string) (folder string, err error)
 	Changed  func(*Campaign) // called on progress, about once per second; may be nil
 	Say      func(string)    // called with warnings for the user; may be nil
@@ -174,8 +175,8 @@ type Leader struct {
 	file    *os.File
 }
 
-// Lead runs the campaign to its end, or until ctx ends. It skips the portions that its folder records as done. Lead waits for a
-// server that is down, and returns an [ErrRefused] if waiting cannot help.
+// Lead runs the campaign to its end, or until ctx ends. It skips the batches of seeds that the campaign's folder
+// records as done. Lead waits for a server that is down, and returns an [ErrRefused] if waiting cannot help.
 func (l *Leader) Lead(ctx context.Context, c *nats.Conn) (err error) {
 	if l.js, err = jetstream.New(c); err != nil {
 		return err
@@ -424,7 +425,7 @@ func (l *Leader) send(ctx context.Context, number int) error {
 	return publish(ctx, l.js, l.subject, fmt.Sprintf("%s/%d/%d", t.Campaign, number, l.epoch), t)
 }
 
-// smallest saves the shrunk run in a result, and links it from its groups.
+// smallest saves the shrunk run that r contains, and links the matching groups of failed runs to it.
 func (l *Leader) smallest(ctx context.Context, r *Result) error {
 	delete(l.out, l.asked[r.Promise])
 	for i := range l.Campaign.Groups {

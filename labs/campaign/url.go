@@ -34,8 +34,8 @@ func Redact(urls string) string {
 	return strings.Join(kept, ",")
 }
 
-// checkURLs rejects URLs that the client would misread. Its error has no secret, whereas the client's errors quote the
-// URL, or a part of the token that was taken for the host.
+// checkURLs rejects URLs that the NATS client would misread. The returned error contains no credentials. The client's
+// own errors would quote the URL, or a part of the token that it took for the host.
 func checkURLs(urls string) error {
 	for entry := range strings.SplitSeq(urls, ",") {
 		entry = strings.TrimSpace(entry)

@@ -9,7 +9,8 @@ import (
 	"faultlab/labs/compose/internal/workload"
 )
 
-// calledFunctions calls visit for each function of the client that a step in x-lab.faults names, with the step's field.
+// calledFunctions calls visit for each client function that a user-defined fault in x-lab.faults calls. It passes the
+// YAML field of the fault's step and the function's name.
 func (d description) calledFunctions(visit func(field, function string)) {
 	for _, name := range slices.Sorted(maps.Keys(d.Settings.Faults)) {
 		for i, step := range d.Settings.Faults[name] {
@@ -36,8 +37,8 @@ func (s *System) checkCalledNames() (err error) {
 	return err
 }
 
-// checkCalledFunctions returns an error if a fault calls a function that the client lacks. Without a workload the client
-// is optional, and such a fault is refused only in runs that have it.
+// checkCalledFunctions returns an error if a fault calls a function that the client lacks. Without a workload the
+// client is optional, so such a fault is rejected only in runs that use the fault.
 func (s *System) checkCalledFunctions() (err error) {
 	s.about.calledFunctions(func(field, function string) {
 		if err == nil && !s.about.FaultsOnly && !slices.Contains(s.about.Config.Defined, function) {

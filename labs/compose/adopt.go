@@ -9,8 +9,8 @@ import (
 	"faultlab/nodes"
 )
 
-// Adopt returns a System whose services are running containers that the caller created. containers has the id of each,
-// by the name of its service. The System has no client. Its clusters leave the containers running when they are closed.
+// Adopt returns a System whose services are running containers that the caller created. The map gives the container id
+// for each service name. The System has no client. Closing one of its clusters leaves the containers running.
 func Adopt(name string, containers map[string]string) (*System, error) {
 	s := &System{
 		file: &file.File{}, adopted: map[nodes.ID]string{},

@@ -24,7 +24,8 @@ func (d description) expectsAssertions() bool {
 	return d.Harness != nil || d.Settings.Assertions != nil && *d.Settings.Assertions
 }
 
-// addAssertions adds the assertions, and the guarantees of a harness, to those of the lab.
+// addAssertions extends the lab's guarantees with the SDK assertions and with the guarantees of an Antithesis test
+// harness.
 func (d description) addAssertions(lab *labs.Lab) {
 	if !d.expectsAssertions() && !d.LinksSDK {
 		return
@@ -47,7 +48,7 @@ func (d description) addAssertions(lab *labs.Lab) {
 	}
 }
 
-// linksSDK reports whether a Go program has the SDK, and the SDK is not compiled out.
+// linksSDK reports whether a Go program links the Antithesis SDK, and the SDK is not compiled out.
 func linksSDK(program string) bool {
 	info, err := buildinfo.ReadFile(program)
 	if err != nil {
@@ -68,7 +69,8 @@ func linksSDK(program string) bool {
 	return !hasTag("no_antithesis_sdk")
 }
 
-// directAssertions points the SDK of the simulated programs at lab, if any program has assertions.
+// directAssertions makes the Antithesis SDK in the simulated programs send its output to lab, if any program has
+// assertions.
 func (s *System) directAssertions() {
 	d, simulation := &s.about, s.simulation
 	programs := []*gosim.Program{&simulation.client}

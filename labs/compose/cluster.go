@@ -25,7 +25,8 @@ const clientLog = "client.log"
 // verdict on the system.
 type ClientError = client.Error
 
-// A cluster is a running System: its containers, with all their faults, and the processes of its client.
+// A cluster is a running System. It holds the containers, which provide the fault-injection methods, and the client
+// processes.
 type cluster struct {
 	*docker.Compose
 	system   *System
@@ -103,7 +104,8 @@ func (c *cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 	})
 }
 
-// request returns the call of a client's function for a request body, and the session that makes it.
+// request converts a workload's request body into a call of a client function. It also returns the name of the client
+// session that makes the call.
 func (s *System) request(from, to nodes.ID, body any, wait time.Duration) (session string, r client.Request) {
 	r = client.Request{Node: string(to), Timeout: wait}
 	if _, poll := body.(labs.IsLeader); poll { // a blocked poll must not delay those of other nodes
@@ -118,7 +120,8 @@ func (s *System) request(from, to nodes.ID, body any, wait time.Duration) (sessi
 	return string(from), r
 }
 
-// replyBody returns the body that the history records for a reply. The error is about a value of the wrong shape.
+// replyBody returns the body that the history records for a reply. It returns an error if the client's value has the
+// wrong shape.
 func (s *System) replyBody(body any, request client.Request, reply client.Reply) (out any, err error) {
 	switch reply.Outcome {
 	case client.Failed:
@@ -134,7 +137,8 @@ func (s *System) replyBody(body any, request client.Request, reply client.Reply)
 		parse = leaderReply
 	}
 	wrong := &ClientError{Problem: fmt.Sprintf("the client's %s returned an invalid value", request)}
-	// A Starlark model may expect no value; in the other cases null must not be taken for a missing value.
+	// A Starlark model may expect no return value. For other workloads, the null from a function that returns nothing
+	// must not be read as "no value found".
 	switch void := reply.Void && s.about.Model == ""; {
 	case reply.Unencodable != "" && needsValue(parse, body):
 		wrong.Detail = reply.Unencodable + ", but it must be a number, a string, a boolean, null, a list or a map"

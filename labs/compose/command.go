@@ -21,7 +21,7 @@ import (
 // commandCalm is how long a command may keep running after the fault phase before lab stops it.
 const commandCalm = 5 * time.Second
 
-// commandExit is the event of the command's end.
+// commandExit is the event recorded when the user's command exits.
 type commandExit struct {
 	At      time.Duration `json:"at_ns"`             // the event follows later, when all output has been read
 	Status  int           `json:"status"`            // -1 if a signal ended the command
@@ -33,7 +33,7 @@ type commandExit struct {
 // statusTerminated is the status with which shells and other wrappers report that SIGTERM ended their child.
 const statusTerminated = 128 + 15
 
-// String says how the command ended, without a subject.
+// String describes how the command ended, as a phrase that completes "the command ...".
 func (e commandExit) String() string {
 	if e.Signal != "" {
 		return fmt.Sprintf("was ended by a signal (%s)", e.Signal)
@@ -65,7 +65,8 @@ func checkCommand(words []string) error {
 	return fmt.Errorf("cannot start the command %q: %v%s", words[0], cause, hint)
 }
 
-// addCommand makes the description's command, if it has one, the load and the only guarantee of the lab.
+// addCommand configures the lab for the user's command, if there is one. The command generates the load, and its exit
+// status decides the only guarantee.
 func (d description) addCommand(lab *labs.Lab) {
 	if len(d.Command) == 0 {
 		return

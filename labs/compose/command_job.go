@@ -40,7 +40,8 @@ type commandJob struct {
 // startCommand starts the command of a system. The cluster comes from [System.Start].
 func startCommand(running labs.Cluster, observer nodes.Observer) (job labs.Job, err error) {
 	c := running.(*cluster)
-	// The loop's clock advances meanwhile, so the times of the faults count from when the command runs.
+	// The event loop's clock advances while the command starts, so fault times count from the moment at which the
+	// command is running.
 	err = c.Slowly(time.Minute, func(context.Context) (err error) {
 		job, err = c.startJob(observer)
 		return err

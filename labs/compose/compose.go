@@ -78,11 +78,12 @@ type description struct {
 	Flags flags `json:"flags,omitzero"`
 }
 
-// flags are the Options that a replay needs and that labs.Options does not hold.
+// flags holds the fields of [Options] that a replay needs and that labs.Options lacks.
 type flags struct {
 	Workload string        `json:"workload,omitempty"`
 	Timeout  time.Duration `json:"timeout_ns,omitempty"`
 	Profiles []string      `json:"profiles,omitempty"`
-	// HostAccess only completes printed commands. A saved run never grants access.
+	// HostAccess is used only to add the flag to command lines that lab prints. A saved run never grants access to the
+	// host.
 	HostAccess bool `json:"allow_host_access,omitempty"`
 }

@@ -22,7 +22,7 @@ func (c *cluster) CannotAwait(e nemesis.Event) string {
 	return ""
 }
 
-// Await calls found each time an event happens; see nemesis.Events.
+// Await calls the "found" callback each time the event e happens; see nemesis.Events.
 func (c *cluster) Await(e nemesis.Event, found func(nodes.ID) bool) (cancel func(), err error) {
 	trigger := docker.Trigger{On: e.On, Fsync: e.Fsync, Rename: e.Rename}
 	if e.Log != "" {

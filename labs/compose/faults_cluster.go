@@ -13,7 +13,7 @@ import (
 	"faultlab/nodes/cluster/docker"
 )
 
-// This file has the capabilities that a cluster adds to those of its containers.
+// This file has the fault-injection methods that a cluster provides beyond those of docker.Compose.
 
 const (
 	commandTimeout = time.Minute
@@ -59,8 +59,8 @@ func hitsOnlyClients(f nemesis.Fault) bool {
 	return len(f.Links) > 0 && !slices.ContainsFunc(f.Links, betweenServices) || f.Kind == "client-crash" || f.Kind == "duplicate-submit"
 }
 
-// noDisk returns why lab cannot see or change the disk writes of the services, or "" if it can. Unless all is true, one
-// service with a volume suffices.
+// noDisk returns why lab cannot see or change the disk writes of the services, or "" if it can. If the parameter "all"
+// is false, one service with a volume suffices.
 func (c *cluster) noDisk(services []nodes.ID, all bool) string {
 	if why := c.NoPower(); why != "" {
 		return why
@@ -76,7 +76,8 @@ func (c *cluster) noDisk(services []nodes.ID, all bool) string {
 	})
 }
 
-// firstReason returns the first reason that is not empty. Unless all is true, it returns "" if any reason is empty.
+// firstReason calls reason for each service, and returns the first non-empty result. If the parameter "all" is false,
+// it returns "" when any service has an empty result.
 func firstReason(services []nodes.ID, all bool, reason func(nodes.ID) string) (first string) {
 	for _, id := range services {
 		why := reason(id)

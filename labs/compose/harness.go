@@ -18,7 +18,7 @@ import (
 
 // This file recognizes a harness in the layout of Antithesis, in which the services bring their own load and their own checks.
 
-// harnessWorkload is the value of x-lab.workload for a harness.
+// harnessWorkload is the value of x-lab.workload that selects an Antithesis test harness.
 const harnessWorkload = "antithesis"
 
 const (
@@ -28,7 +28,8 @@ const (
 	harnessCalm     = 5 * time.Second // how long simulated services run on after the faults
 )
 
-// A harnessSetup describes a harness. Commands lists the test commands that are known before the services start.
+// A harnessSetup describes an Antithesis test harness. Commands lists the test commands that are known before the
+// services start.
 type harnessSetup struct {
 	Commands       []harness.Command `json:"commands,omitempty"`
 	CommandTimeout time.Duration     `json:"command_timeout_ns,omitempty"` // 0: the defaults
@@ -92,7 +93,8 @@ func (s *System) findHarness(ctx context.Context) (h *harnessSetup, hint string,
 	return h, "", nil
 }
 
-// commandTimeout reads x-lab.options, unless they are those of another workload.
+// commandTimeout returns the timeout of test commands from x-lab.options. It ignores options that belong to another
+// workload.
 func (s *System) commandTimeout() (time.Duration, error) {
 	const option = "command_timeout"
 	settings := s.file.Settings
@@ -116,7 +118,8 @@ func (s *System) commandTimeout() (time.Duration, error) {
 	return 0, &labs.Invalid{Err: s.file.Errorf("x-lab.options."+option, "it must be a duration of at least 1s, such as 5m")}
 }
 
-// spareClients exempts the services that run the drivers from faults, unless x-lab.spare is empty or names one of them.
+// spareClients exempts from faults the services that run the harness's driver commands. It does nothing if x-lab.spare
+// is an empty list or names one of those services.
 func (s *System) spareClients(commands []harness.Command) {
 	settings, services := &s.file.Settings, longRunning(s.file.Project)
 	clients := common(harness.Clients(commands), services)
@@ -167,7 +170,7 @@ func common(a, b []string) []string {
 	return slices.DeleteFunc(slices.Clone(a), func(name string) bool { return !slices.Contains(b, name) })
 }
 
-// addHarness makes the test commands the load of the lab.
+// addHarness configures the lab to generate its load by running the harness's test commands.
 func (d description) addHarness(lab *labs.Lab) {
 	if d.Harness == nil {
 		return

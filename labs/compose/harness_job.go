@@ -18,9 +18,9 @@ import (
 	"faultlab/nodes/cluster/docker"
 )
 
-// This file runs the test commands of a harness in the containers. Package harness decides when.
+// This file runs the commands of an Antithesis test harness in the containers. Package harness schedules the commands.
 
-// A harnessJob is the test commands of one run. It implements labs.StagedJob and harness.System.
+// A harnessJob executes the test commands of one run. It implements labs.StagedJob and harness.System.
 type harnessJob struct {
 	cluster *cluster
 	session *harness.Session
@@ -29,7 +29,7 @@ type harnessJob struct {
 	output jobOutput // of all commands; guarded by mu
 }
 
-// prepareHarness waits for the setup, and runs the first command.
+// prepareHarness waits until the services signal that setup is complete, and then runs the harness's "first" command.
 func (c *cluster) prepareHarness(ctx context.Context, seed uint64) error {
 	s := c.system
 	if err := c.awaitSetup(ctx); err != nil {
@@ -73,7 +73,7 @@ func (c *cluster) commands(ctx context.Context) ([]harness.Command, error) {
 	return commands, nil
 }
 
-// startHarness starts the drivers. The cluster comes from [System.Start].
+// startHarness starts the harness's driver commands, which generate the load. The cluster comes from [System.Start].
 func startHarness(running labs.Cluster, _ nodes.Observer) (labs.Job, error) {
 	j := running.(*cluster).harness
 	j.session.Drive()
@@ -84,7 +84,7 @@ func (j *harnessJob) Ended() bool             { return j.session.Driven() }
 func (j *harnessJob) Quiet() time.Duration    { return j.cluster.mailbox.takeQuiet() }
 func (j *harnessJob) Finish() <-chan struct{} { return j.session.Finish() }
 
-// Stop is not called for a staged job.
+// Stop does nothing, because it is never called for a labs.StagedJob.
 func (j *harnessJob) Stop() {}
 
 func (j *harnessJob) Close() []byte {
@@ -95,7 +95,7 @@ func (j *harnessJob) Close() []byte {
 	return j.output.text()
 }
 
-// Run gives each command a file of its own for the SDK's output.
+// Run runs a test command in a service. Each command gets its own file for the output of the Antithesis SDK.
 func (j *harnessJob) Run(ctx context.Context, service, program string, number int) (status int, tail []string, err error) {
 	var output jobOutput
 	status, err = j.cluster.RunTask(ctx, nodes.ID(service), number, docker.Command{
@@ -122,7 +122,8 @@ func (j *harnessJob) Kill(ctx context.Context, service string, numbers []int) er
 	return j.cluster.KillTasks(ctx, nodes.ID(service), numbers)
 }
 
-// AwaitRecovery ignores a service that does not become ready, because the last command is there to judge that.
+// AwaitRecovery waits until the services are ready again. It ignores a service that does not become ready, because the
+// harness's last command judges recovery.
 func (j *harnessJob) AwaitRecovery(ctx context.Context) {
 	about := j.cluster.system.about
 	ctx, cancel := context.WithTimeout(ctx, about.Config.RecoverWithin)

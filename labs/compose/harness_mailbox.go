@@ -17,7 +17,7 @@ import (
 	"faultlab/nodes/cluster/docker"
 )
 
-// This file receives what the programs in containers send through an SDK of Antithesis.
+// This file receives the messages that programs in containers send through an Antithesis SDK.
 
 // The files of the SDK in a container.
 const (
@@ -27,7 +27,8 @@ const (
 	scriptOutput   = docker.SinkDir + "/scripts" // behind sdk.jsonl
 )
 
-// A mailbox has the state that the messages of one run's services change. Its methods may be called from any goroutine.
+// A mailbox receives the Antithesis SDK messages of one run's services, and holds the resulting state. Its methods may
+// be called from any goroutine.
 type mailbox struct {
 	setUp     chan struct{} // closed at the first signal that the setup is complete
 	signalled sync.Once
@@ -40,7 +41,8 @@ type mailbox struct {
 
 func newMailbox() *mailbox { return &mailbox{setUp: make(chan struct{})} }
 
-// install returns a copy of the project whose services send to the mailbox, and the description of their folder.
+// install returns a copy of the project in which the services send their SDK output to m. It also returns the
+// description of the folder that they write to.
 func (m *mailbox) install(project *types.Project) (*types.Project, *docker.Mailbox) {
 	changed := *project
 	changed.Services = maps.Clone(project.Services)
@@ -85,7 +87,7 @@ func (m *mailbox) receive(c *docker.Compose, from nodes.ID, line []byte) {
 	}
 }
 
-// takeQuiet returns the longest time without faults that was requested since the last call.
+// takeQuiet returns the longest fault-free period that a program has requested since the last call.
 func (m *mailbox) takeQuiet() (d time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -127,7 +129,8 @@ func (m *mailbox) notSetUp(why string) error {
 	return m.withViolation(&labs.Invalid{Err: &docker.StartError{Why: why}})
 }
 
-// withViolation adds the first violated assertion, which may be the cause, to the error of a start. m may be nil.
+// withViolation adds the first violated assertion to a start-up error, because the violation may be the cause. m may be
+// nil.
 func (m *mailbox) withViolation(err error) error {
 	if m == nil {
 		return err

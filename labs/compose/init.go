@@ -192,7 +192,7 @@ func goServers(dir string) (packages []string) {
 	return append(packages, others...)
 }
 
-// goCompose is newCompose for the main packages of a Go module.
+// goCompose is like [newCompose], but generates the compose file for the main packages of a Go module.
 func goCompose(packages []string) string {
 	alternatives := ""
 	if len(packages) > 1 {
@@ -213,7 +213,8 @@ const optionalSettings = `  # nodes: [n1, n2]  # the services that receive opera
   # set: {k: v}      # values for the client; --set overrides them
 `
 
-// overrideFile returns the start of an override file. docker-compose 1.x needs the base's version and a service.
+// overrideFile returns the first lines of a compose override file. docker-compose 1.x requires it to have the version
+// of the base file and at least one service.
 func overrideFile(base, version string, services map[string]yaml.Node) string {
 	text := "# lab's settings for " + base + ". docker compose ignores them.\n"
 	if version != "" {
@@ -280,7 +281,7 @@ func createFolders(dir string, created *[]string) error {
 	return nil
 }
 
-// createFile makes a file appear with its whole content.
+// createFile creates a file atomically, so that it never appears with partial content.
 func createFile(path string, text []byte) error {
 	unfinished := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".lab-init")
 	defer os.Remove(unfinished)

@@ -21,7 +21,7 @@ func aboutSetup(w workload.Workload) string {
 	return "Optional. Called for each node until it returns: create tables here, if they are missing."
 }
 
-// pythonKeywords are those that can be the names of functions and parameters in a Starlark model.
+// pythonKeywords lists the Python keywords that a Starlark model could use as names of functions or parameters.
 var pythonKeywords = strings.Fields("and as assert async await break class continue def del elif else except finally " +
 	"for from global if import in is lambda nonlocal not or pass raise return try while with yield")
 
@@ -109,7 +109,8 @@ func main() {
 	return text
 }
 
-// parameterType picks the type of a parameter. Those of the built-in workloads are integers, except for steps and ids.
+// parameterType returns the type of a parameter in the generated client. Parameters of the built-in workloads are
+// integers, except for transaction steps and ids.
 func parameterType(w workload.Workload, name, integer, steps, unknown string) string {
 	switch _, builtIn := workload.Named(w.Name); {
 	case !builtIn || isModel(w.Name) || name == "id":

@@ -25,7 +25,7 @@ const (
 	warmUp        = 2 * time.Second
 )
 
-// Lab returns the lab that loads and judges the system. Its clusters come from [System.Start].
+// Lab returns the lab that generates load for the system and judges the history. Its clusters come from [System.Start].
 func (s *System) Lab() labs.Lab { return s.about.lab(s.workload) }
 
 // lab builds the lab of a description. w is the zero value if the description has no workload.
@@ -61,8 +61,8 @@ func (d description) rate() int {
 	return cmp.Or(d.Settings.Rate, defaultRate)
 }
 
-// clients returns the default number of clients: three for each node, but at least 6 and at most 15. A workload
-// reserves one for the reads of each node and one for its writes.
+// clients returns the default number of clients: three per node, but at least 6 and at most 15. For each node, a
+// workload reserves one client for reads and one for writes.
 func (d description) clients() int {
 	if d.Harness != nil {
 		return cmp.Or(d.Settings.Concurrency, defaultParallel)

@@ -7,7 +7,7 @@ import (
 	"faultlab/labs"
 )
 
-// ChangedSettings reports whether the System has other services, or other settings in x-lab, than a saved run. It cannot
+// ChangedSettings reports whether the System's services or x-lab settings differ from those of a saved run. It cannot
 // compare the values that a saved run omits, such as the commands of user-defined faults.
 func (s *System) ChangedSettings(saved labs.Lab) bool {
 	settings := func(text json.RawMessage) []byte {

@@ -13,7 +13,8 @@ import (
 	"faultlab/nodes/cluster/gosim"
 )
 
-// A simulated is a System that runs in the simulator: its machines, with all their faults, and its client processes.
+// The type simulated is a System running in the simulator. It holds the simulated machines, which provide the
+// fault-injection methods, and the client processes.
 type simulated struct {
 	*gosim.Cluster
 	system *System // nil if the cluster is not started

@@ -80,7 +80,8 @@ func (line commandLine) arguments(source goprogram.Source, image string, mounts 
 }
 
 // namesProgram reports whether the first word of a command is the program, and not an argument for the image's entry
-// point. It is if the package, the binary or the image has that name, or if it looks like the path of an executable.
+// point. The word is the program if it is the name of the package, the binary or the image, or if it looks like the
+// path of an executable.
 func namesProgram(word string, source goprogram.Source, image string, mounts []gosim.Mount) bool {
 	name := path.Base(word)
 	mounted := func(m gosim.Mount) bool { return strings.HasPrefix(word+"/", m.Target+"/") }

@@ -15,7 +15,7 @@ import (
 	"faultlab/nodes/cluster/gosim"
 )
 
-// This file has the capabilities that a simulated system adds to those of its machines.
+// This file has the fault-injection methods that a simulated system provides beyond those of gosim.Cluster.
 
 // usualGrace is the default of stop_grace_period.
 const usualGrace = 10 * time.Second
@@ -77,7 +77,7 @@ func (c *simulated) CannotAwait(e nemesis.Event) string {
 	return ""
 }
 
-// Await calls found each time an event happens; see nemesis.Events.
+// Await calls the "found" callback each time the event e happens; see nemesis.Events.
 func (c *simulated) Await(e nemesis.Event, found func(nodes.ID) bool) (cancel func(), err error) {
 	t := gosim.Trigger{On: e.On, Call: e.Call, Path: e.Path}
 	switch {
@@ -93,7 +93,8 @@ func (c *simulated) Await(e nemesis.Event, found func(nodes.ID) bool) (cancel fu
 	return c.Cluster.Await(t, found)
 }
 
-// Watch reports the steps that may be rare; see nemesis.Watched. Each is the name with which a fault can wait for it.
+// Watch calls f for the actions of the services that may be rare; see nemesis.Watched. Each action is reported under
+// the name that a fault can use as its trigger.
 func (c *simulated) Watch(f func(from, to nodes.ID, what any)) {
 	if f == nil {
 		c.WatchKinds(nil)

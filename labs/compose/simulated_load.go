@@ -19,7 +19,7 @@ import (
 
 // This file finds and builds the Go programs of a simulated System.
 
-// A simulation has what all runs of a simulated System share. It does not change after Load.
+// A simulation holds the data that all runs of a simulated System share. It does not change after Load.
 type simulation struct {
 	builder  *goprogram.Builder
 	services []gosim.Service // sorted by name, with the one-shot services
@@ -28,10 +28,10 @@ type simulation struct {
 	upgrades map[string]string // the path of the binary for each value of x-lab.upgrade
 }
 
-// hasClient is false only for a harness.
+// hasClient reports whether the simulation has a client program. Only an Antithesis test harness has no client.
 func (s *simulation) hasClient() bool { return s.client.Path != "" }
 
-// A need is a program to build.
+// A need describes one Go program that must be built for the simulation.
 type need struct {
 	name   string // in description.Programs
 	field  string // of the compose file
@@ -124,7 +124,7 @@ func (s *System) planClient() ([]need, error) {
 	return []need{{name: "x-lab.client", field: field, source: source, helper: GoHelper(), use: use}}, nil
 }
 
-// planUpgrades also removes the images from x-lab.upgrade.
+// planUpgrades returns the programs to build for x-lab.upgrade. It also removes the container images from that setting.
 func (s *System) planUpgrades() (needs []need, err error) {
 	const field = "x-lab.upgrade"
 	upgrades := s.about.Settings.Upgrade

@@ -10,8 +10,8 @@ import (
 
 const lastLogLines = 20 // of a service's output, for errors and for the event docker.Exited
 
-// An output is the observer of a simulated cluster. It passes everything on to the observer of the run, for which the
-// whole start-up happens at time zero, as on containers.
+// An output is the nodes.Observer of a simulated cluster. It forwards everything to the run's observer. Anything that
+// happens during start-up is reported at time zero, as it is with containers.
 type output struct {
 	observer nodes.Observer // may be nil
 	begun    bool
@@ -48,7 +48,7 @@ func (o *output) Log(at time.Duration, id nodes.ID, line string) {
 	o.note(at, id, line)
 }
 
-// note adds a line to a log, but not to the last lines.
+// note adds a line to a machine's log. Unlike [output.Log], it does not keep the line among the machine's last lines.
 func (o *output) note(at time.Duration, id nodes.ID, line string) {
 	if o.observer != nil {
 		o.observer.Log(o.time(at), id, line)

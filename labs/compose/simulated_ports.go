@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// withPorts adds to a *ClientError where the nodes listen, because a wrong address is a frequent cause. Unless always is
-// true, it names only the nodes that run and cannot be reached.
+// withPorts adds the listening addresses of the nodes to a *ClientError, because a wrong address is a frequent cause.
+// If the parameter "always" is false, it lists only the nodes that are running but unreachable.
 func (c *simulated) withPorts(err error, always bool) error {
 	problem := (*ClientError)(nil)
 	if !errors.As(err, &problem) {

@@ -36,7 +36,7 @@ type simulatedService struct {
 	start serviceStart
 }
 
-// service returns nil if there is no such service.
+// service returns the state of the service with the given id, or nil if there is no such service.
 func (c *simulated) service(id nodes.ID) *simulatedService {
 	if i := slices.IndexFunc(c.services, func(s *simulatedService) bool { return s.id == id }); i >= 0 {
 		return c.services[i]
@@ -51,7 +51,7 @@ func (c *simulated) crashed() bool {
 	return slices.ContainsFunc(c.services, func(s *simulatedService) bool { return s.crashed })
 }
 
-// launch starts the process of a service, unless it runs.
+// launch starts the process of a service, unless the process is already running.
 func (c *simulated) launch(s *simulatedService) error {
 	if s.wanted = true; c.Running(s.id) {
 		return nil
@@ -158,8 +158,8 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 	}
 }
 
-// exitAtStart returns the error of a service that exited before the cluster was ready, or nil if it gets another chance.
-// The error has the command line, because lab may have misread the first word of the command.
+// exitAtStart returns the error for a service that exited before the cluster was ready, or nil if the service will be
+// restarted. The error includes the command line, because lab may have misread the first word of the command.
 func (s *simulatedService) exitAtStart(exit docker.Exited, e gosim.Exit) error {
 	err, ends := errors.AsType[*docker.StartError](s.exits.AtStart(s.id, exit))
 	if !ends {

@@ -18,7 +18,8 @@ import (
 	"faultlab/nodes/cluster/gosim"
 )
 
-// This file describes the machine of each service to the simulator. Nothing in a description depends on this machine.
+// This file translates each compose service into the description of a simulated machine. No description depends on the
+// host.
 
 // The variables that Docker gives every process.
 const (
@@ -127,7 +128,8 @@ func addressOf(service types.ServiceConfig) (address netip.Addr, err error) {
 	return address, nil
 }
 
-// extraHostsOf returns the first address of each name in extra_hosts. It omits this machine, which no service can reach.
+// extraHostsOf returns the first address of each name in extra_hosts. It omits entries for the host, which no simulated
+// service can reach.
 func extraHostsOf(service types.ServiceConfig) (hosts map[string]netip.Addr, err error) {
 	hosts = map[string]netip.Addr{}
 	for _, name := range slices.Sorted(maps.Keys(service.ExtraHosts)) {
@@ -197,8 +199,8 @@ type volumeUse struct {
 	volume  types.ServiceVolumeConfig
 }
 
-// planSharedVolumes checks the volumes that several services mount. Each simulated machine has its own disk, so a service
-// sees only what a one-shot service wrote before it started.
+// planSharedVolumes checks the volumes that several services mount. Each simulated machine has its own disk, so the
+// only shared data that a service sees is the data that a one-shot service wrote beforehand.
 func (s *System) planSharedVolumes() error {
 	project := s.file.Project
 	var uses []volumeUse

@@ -61,7 +61,8 @@ func (s *System) startSimulation(ctx context.Context, spec nodes.Spec) (labs.Clu
 	return c, nil
 }
 
-// newSimulated makes the machines of the services. Those that the topology lacks are one-shot services.
+// newSimulated creates a simulated machine for each service. Services that are not in the topology are one-shot
+// services, which run to completion during start-up.
 func (s *System) newSimulated(ctx context.Context, spec nodes.Spec, services []gosim.Service) (_ *simulated, err error) {
 	c := &simulated{system: s, output: &output{observer: spec.Observer, tails: map[nodes.ID][]string{}}}
 	spec.Observer, spec.Topology.Members = c.output, slices.Clone(spec.Topology.Members)
@@ -86,7 +87,7 @@ func (s *System) newSimulated(ctx context.Context, spec nodes.Spec, services []g
 	return c, nil
 }
 
-// runUntil advances the start-up until done reports true. done is called between the steps.
+// runUntil advances virtual time in steps during start-up, until the "done" callback returns true between two steps.
 func (c *simulated) runUntil(ctx context.Context, done func() bool) error {
 	for !done() {
 		err := c.Cluster.Run(c.Now() + startStep)
@@ -193,7 +194,8 @@ func (c *simulated) hasHealthCheck(s *simulatedService) bool {
 	})
 }
 
-// hello returns the first request to a client. A published port has the address of its service.
+// hello returns the handshake request for a client process. In it, each published port maps to the address of the
+// service itself.
 func (c *simulated) hello() client.Hello {
 	hello, hosts := c.system.hello(), c.Addresses()
 	hello.Addresses, hello.Ports = map[string]string{}, map[string]map[string]string{}
@@ -230,7 +232,8 @@ func (s *System) trySimulatedClient(ctx context.Context) error {
 	return errors.Join(err, c.Close())
 }
 
-// simulatedCalls are the startCalls of a simulated cluster. They report no progress, because many runs start at one time.
+// simulatedCalls implements [startCalls] for a simulated cluster. It reports no progress, because many runs start
+// concurrently.
 type simulatedCalls struct {
 	*simulated
 	machine nodes.Member

@@ -22,9 +22,10 @@ import (
 // reachWithin is how long a container may take to accept or refuse a connection from this machine.
 const reachWithin = 10 * time.Second
 
-// Start starts the services and the client, and waits until the system is ready. That is time zero of the cluster. An
-// error leaves nothing running. It is a *ClientError or a *labs.Invalid if the cause is in the user's files, and a
-// *docker.Cannot if it is this machine. A simulated System may have several clusters at one time.
+// Start starts the services and the client, and waits until the system is ready. That moment is time zero of the
+// cluster. After an error, nothing is left running. The error is a *ClientError or a *labs.Invalid if the cause is in
+// the user's files, and a *docker.Cannot if the cause is this machine. A simulated System may run several clusters
+// concurrently.
 func (s *System) Start(ctx context.Context, spec nodes.Spec) (labs.Cluster, error) {
 	if s.Simulated() {
 		return s.startSimulation(ctx, spec)

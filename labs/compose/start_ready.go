@@ -19,10 +19,12 @@ const (
 	stragglersWithin   = 10 * time.Second // for the other nodes, once one node has served a request
 )
 
-// readySession is the client whose process makes the calls before the run. The run's first client continues with it.
+// readySession names the client session that makes the readiness calls before the run. The run's first client then
+// reuses the session's process.
 const readySession = "c1"
 
-// startCalls are the calls of readySession, with the clock of their runtime.
+// startCalls makes the client calls that check readiness before a run, and provides the runtime's clock; see
+// [readySession].
 type startCalls interface {
 	call(context.Context, client.Request) (client.Reply, error)
 	lastFailure(function string) client.Reply
@@ -32,7 +34,7 @@ type startCalls interface {
 	note(text string)
 }
 
-// realCalls are the startCalls of containers.
+// realCalls implements [startCalls] for containers.
 type realCalls struct {
 	*cluster
 	began time.Time
@@ -60,7 +62,7 @@ func (c realCalls) elapsed() time.Duration { return time.Since(c.began) }
 func (c realCalls) progress(step string)   { c.system.options.Progress(step) }
 func (c realCalls) note(text string)       { c.system.options.Note(text) }
 
-// A readiness is the wait for a system that has just started.
+// A readiness holds the state of waiting for a newly started system to become ready.
 type readiness struct {
 	startCalls
 	system   *System
@@ -69,7 +71,8 @@ type readiness struct {
 	noteAt   time.Duration // zero after the note
 }
 
-// awaitReady returns when setup has returned for every node, and a harmless operation has succeeded.
+// awaitReady waits until the client's setup function has returned for every node, and a harmless operation has
+// succeeded.
 func (s *System) awaitReady(ctx context.Context, calls startCalls) error {
 	r := &readiness{startCalls: calls, system: s, within: cmp.Or(s.file.Settings.StartWithin, defaultReadyWithin)}
 	r.deadline, r.noteAt = r.elapsed()+r.within, r.elapsed()+noteAfter
@@ -110,8 +113,9 @@ func (s *System) awaitReady(ctx context.Context, calls startCalls) error {
 	})
 }
 
-// await sends a request to each node, and retries on the nodes where it failed, until enough reports true for the nodes
-// that still fail. If body is not nil, it is the body of the request, and await also validates the reply.
+// await sends a request to each node, and retries on the nodes where it failed. It stops when the "enough" callback,
+// given the nodes that still fail, returns true. If body is not nil, it is the body of the request, and await also
+// validates the reply.
 func (r *readiness) await(ctx context.Context, request client.Request, body any, enough func([]nodes.ID) bool) error {
 	left := slices.Clone(r.system.about.Config.Nodes)
 	var failed client.Request

@@ -92,7 +92,7 @@ func findModel(name string) (checker.Model, error) {
 	return checker.Model{}, fmt.Errorf("unknown model %q: use a .star file, or one of %s", name, strings.Join(names, ", "))
 }
 
-// judged returns the lab with the one guarantee of a test, which Check fills in.
+// judged returns the lab with a single guarantee, which [Cluster.Check] fills in later.
 func (c *Cluster) judged(lab labs.Lab) labs.Lab {
 	g := labs.Guarantee{
 		ID: "M1", Name: "model", Statement: "The operations that the test recorded satisfy its model.",

@@ -73,7 +73,7 @@ type Cluster struct {
 	background *background                           // nil unless Nemesis is active
 }
 
-// containers are the methods of a running compose.System that this package uses beyond labs.Cluster.
+// containers lists the methods of a running compose.System that this package needs beyond labs.Cluster.
 type containers interface {
 	Elapsed() time.Duration
 	Hosts() map[string]netip.Addr
@@ -167,7 +167,7 @@ func (c *Cluster) steer(helm *labs.Helm) {
 	}
 }
 
-// do calls f on the loop of the run, and returns its error.
+// do calls f on the run's event loop, and returns the error from f.
 func (c *Cluster) do(f func(*labs.Helm) error) error {
 	result := make(chan error, 1)
 	select {

@@ -44,8 +44,8 @@ func (c *Cluster) specs(faults ...string) []string {
 	return specs
 }
 
-// inject injects a fault, and returns its index in the schedule and its duration. usual is the duration of a fault
-// without for=; 0 means until it is healed.
+// inject injects a fault, and returns its index in the schedule and its duration. The parameter "usual" is the duration
+// if spec has no "for=" option; 0 means until the fault is healed.
 func (c *Cluster) inject(spec string, usual time.Duration) (index int, lasts time.Duration, err error) {
 	err = c.do(func(helm *labs.Helm) error {
 		f, err := helm.Draw(spec)
@@ -97,7 +97,7 @@ const (
 	mostGap     = 3 * time.Second
 )
 
-// A background is the goroutine of Nemesis.
+// A background holds the state of the goroutine that [Cluster.Nemesis] starts.
 type background struct {
 	stop    context.CancelFunc
 	done    chan struct{}

@@ -7,8 +7,8 @@ import (
 	"faultlab/checker/history"
 )
 
-// An Op is a request, described with the function names of a model. lab list checkers shows the functions and values of
-// each model.
+// An Op is a request, described with the function names of a checker model. The command "lab list checkers" shows the
+// functions and values of each model.
 type Op struct {
 	F     string         // the function: "read", "write", "cas", "add", "txn"
 	Key   any            // the object, if there are several; nil otherwise

@@ -12,7 +12,8 @@ const (
 	lateWait           = 5 * time.Second // for the reply of a process that enforces timeouts itself
 )
 
-// A caller is the part that a [Pool] and a [SimulatedPool] have in common: the first request, and the record of the calls.
+// A caller holds the state that [Pool] and [SimulatedPool] both need: the handshake request, and the results of past
+// calls.
 type caller struct {
 	hello       Hello
 	helloWithin time.Duration
@@ -48,7 +49,8 @@ func (c *caller) noHello(stderr string) error {
 	}
 }
 
-// note records the result of a call. The error says that the function has failed for so long that the run should end.
+// note records the result of a call. It returns an error if the client function has failed for so long that the run
+// should end.
 func (c *caller) note(now time.Time, session string, r Request, reply Reply) error {
 	isNew, err := c.health.record(now, r, reply)
 	if isNew {

@@ -72,7 +72,8 @@ func (d *dialog) receive(line []byte) (*Reply, error) {
 	return &reply, nil
 }
 
-// outcome returns the reply to a call, as a timeout if the process reports that it has ended the call.
+// outcome returns the reply to a call. It converts the reply to a timeout if the client process reports that it aborted
+// the call itself.
 func (d *dialog) outcome(r Request, reply Reply) Reply {
 	if d.timeouts && reply.Outcome == Unknown && reply.Text == string(TimedOut) {
 		reply.Outcome, reply.Text = TimedOut, timedOut(r).Text
@@ -99,7 +100,7 @@ func (d *dialog) advice(r Reply, atStart bool) string {
 	return ""
 }
 
-// when describes the state of the process, to complete a sentence.
+// when returns a phrase for error messages that describes the current state of the client process.
 func (d *dialog) when() string {
 	d.mu.Lock()
 	defer d.mu.Unlock()

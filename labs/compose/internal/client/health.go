@@ -21,7 +21,7 @@ const (
 	maxKinds      = 50              // of exceptions whose traceback is logged
 )
 
-// health distinguishes a function that never works from one that fails because of faults.
+// health tracks call results, to distinguish a client function that never works from one that fails because of faults.
 type health struct {
 	mu        sync.Mutex
 	began     bool
@@ -31,7 +31,7 @@ type health struct {
 	kinds     map[string]bool
 }
 
-// A record has the results of one function.
+// A record holds the results of the calls to one client function.
 type record struct {
 	worked   bool // it has returned, or reported a definite failure during the run
 	failures int  // exceptions and timeouts during the run
@@ -188,9 +188,9 @@ func (h *health) blame(f *record) error {
 	}
 }
 
-// blameStreak returns an error for a function that worked at first, as a read does while there is no data to convert,
-// and then failed until the end of the run. Either its exceptions look like programming errors, or they started before
-// the faults while other functions kept working.
+// blameStreak returns an error for a client function that worked at first and then failed until the end of the run. An
+// example is a read that works only while there is no data to convert. The function is blamed if its exceptions look
+// like programming errors, or if they started before the faults while other functions kept working.
 func (h *health) blameStreak(s streak) error {
 	if s.suspects < minCallsAtEnd && (s.beforeFaults < minCallsAtEnd || !h.served.After(h.faults)) {
 		return nil

@@ -113,7 +113,8 @@ func (s *stream) rename(name string) {
 	s.name = name
 }
 
-// tail returns the end of the stream. Of the stacks that a Go program prints at SIGQUIT it returns the main goroutine.
+// tail returns the last part of the standard error. If that is the stack dump of a Go program after SIGQUIT, tail
+// returns the stack of the main goroutine.
 func (s *stream) tail() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

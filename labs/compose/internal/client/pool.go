@@ -50,8 +50,8 @@ func NewPool(runner Runner, hello Hello, helloWithin time.Duration) *Pool {
 	return p
 }
 
-// Start starts n processes, and returns when the first has answered hello. More are started on demand. The caller
-// calls Close, also after an error.
+// Start starts n client processes, and returns when the first has answered the handshake. More are started on demand.
+// The caller must call Close, even after an error.
 func (p *Pool) Start(ctx context.Context, n int) error {
 	first, err := p.take(ctx)
 	if err != nil {
@@ -116,7 +116,7 @@ func (p *Pool) LastFailure(session, function string) Reply {
 }
 
 // Call calls a function in the process of a session, after the session's earlier calls. The timeout starts when the
-// request is written. An error is that of ctx, or Err.
+// request is written. Any error comes from ctx or from [Pool.Err].
 func (p *Pool) Call(ctx context.Context, session string, r Request) (Reply, error) {
 	slot := p.slot(session)
 	var c *process
@@ -179,7 +179,8 @@ func (p *Pool) record(session string, r Request, reply Reply) {
 	}
 }
 
-// recycle returns a process with an abandoned call once it is usable again, or stops it and returns nil.
+// recycle handles a process whose call was abandoned. It returns the process once it is usable again, or stops the
+// process and returns nil.
 func (p *Pool) recycle(c *process, r Request) *process {
 	if c.timeouts {
 		select {
@@ -203,7 +204,7 @@ func (p *Pool) recycle(c *process, r Request) *process {
 	return nil
 }
 
-// take returns a process without a session.
+// take returns a spare client process, which no session uses yet.
 func (p *Pool) take(ctx context.Context) (*process, error) {
 	p.mu.Lock()
 	p.surplus--
@@ -222,7 +223,7 @@ func (p *Pool) take(ctx context.Context) (*process, error) {
 	}
 }
 
-// order starts processes until the surplus is n. The caller holds p.mu.
+// order starts client processes until there are n spare ones. The caller holds p.mu.
 func (p *Pool) order(n int) {
 	for ; p.surplus < n && p.ctx.Err() == nil; p.surplus++ {
 		p.work.Go(func() {
@@ -236,7 +237,7 @@ func (p *Pool) order(n int) {
 	}
 }
 
-// offer hands a process to the next call of take.
+// offer makes a spare process available to the next call of [Pool.take].
 func (p *Pool) offer(c *process) {
 	go func() {
 		select {
@@ -246,7 +247,7 @@ func (p *Pool) offer(c *process) {
 	}()
 }
 
-// greet starts a process and waits for its reply to hello.
+// greet starts a client process and waits for its reply to the "hello" handshake.
 func (p *Pool) greet() (*process, error) {
 	select {
 	case p.starting <- struct{}{}:

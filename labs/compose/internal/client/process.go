@@ -14,7 +14,7 @@ const (
 	quitWait = time.Second     // for the stack of a process that hangs
 )
 
-// A process is one client that runs in real time.
+// A process is one operating-system process that runs the user's client program.
 type process struct {
 	dialog
 	child   child
@@ -26,7 +26,7 @@ type process struct {
 	stopped atomic.Bool // by lab, so that neither its exit nor its output is an error
 }
 
-// startProcess starts a process. The caller sends hello.
+// startProcess starts a client process. The caller must send the "hello" handshake.
 func (p *Pool) startProcess(name string) (*process, error) {
 	stdin, in, err := os.Pipe()
 	if err != nil {
@@ -57,7 +57,8 @@ func (p *Pool) startProcess(name string) (*process, error) {
 	return c, nil
 }
 
-// send writes a request. A failed write is reported by read, or ends in a timeout.
+// send writes a request to the process. If the write fails, either [process.read] reports the failure or the call times
+// out.
 func (c *process) send(r Request) error {
 	line, err := c.request(r)
 	if err != nil {
@@ -68,7 +69,8 @@ func (c *process) send(r Request) error {
 	return nil
 }
 
-// read delivers the replies of the process. It returns the reason why there are no more, or nil after stop.
+// read delivers the replies of the process until its output ends. It returns the reason for the end, or nil if
+// [process.stop] was called.
 func (c *process) read() error {
 	defer c.out.Close()
 	err := c.readLines()
@@ -101,7 +103,8 @@ func (c *process) readLines() error {
 	return c.exitError(cmp.Or(c.status, errors.New("exit status 0")).Error())
 }
 
-// stack stops a process that hangs, and returns its standard error, which then ends with its stack if it can print one.
+// stack stops a hung process and returns its standard error. That output ends with a stack trace if the process can
+// print one.
 func (c *process) stack() string {
 	c.stopped.Store(true)
 	c.child.quit()

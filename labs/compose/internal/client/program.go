@@ -19,7 +19,7 @@ import (
 	"faultlab/labs/compose/internal/client/launch"
 )
 
-// The helper files, and their names beside a client.
+// The helper libraries for Python and Go clients, and the file names that they have in a client's folder.
 var (
 	//go:embed _helpers/lab.py
 	pythonHelper string

@@ -144,7 +144,7 @@ func decode(line []byte) (Reply, error) {
 	return r, nil
 }
 
-// defined returns the wanted functions that a reply to hello lists, sorted.
+// defined returns the functions of h.Functions that the client lists in its handshake reply r, sorted.
 func (h Hello) defined(r Reply) ([]string, error) {
 	var names []string
 	if r.Outcome != OK || json.Unmarshal(r.Value, &names) != nil {

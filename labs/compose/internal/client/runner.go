@@ -56,8 +56,9 @@ func (p *Program) Runner(h *Host) Runner {
 // is 0.
 type Exec func(ctx context.Context, command, env []string, stdin io.Reader, stdout, stderr io.Writer) error
 
-// InContainer returns a runner that starts a command with run. A Python script gets the helper as an argument, so the
-// container needs no copy of it. getenv returns the variables of the container.
+// InContainer returns a Runner that starts the command in a container through the given [Exec]. A Python script gets
+// the helper library as an argument, so the container needs no copy of the library. getenv looks up the container's
+// environment variables.
 func InContainer(run Exec, command []string, addresses map[string]string, getenv func(string) string) Runner {
 	if strings.EqualFold(filepath.Ext(command[0]), ".py") {
 		command = append([]string{"python3"}, command...)

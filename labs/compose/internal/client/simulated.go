@@ -21,7 +21,7 @@ type SimulatedPool struct {
 	err      error
 }
 
-// A session makes one call at a time.
+// A session holds the state of one logical client, which makes one call at a time.
 type session struct {
 	name    string
 	member  nodes.Member
@@ -92,7 +92,8 @@ func (p *SimulatedPool) session(name string, machine nodes.Member) *session {
 	return p.sessions[name]
 }
 
-// proceed starts the next step of a session that is not busy. Unless eager is true, only a call starts a process.
+// proceed starts the next action of an idle session. If the parameter "eager" is false, it starts a process only when a
+// call is waiting.
 func (p *SimulatedPool) proceed(s *session, eager bool) {
 	switch {
 	case s.busy || p.err != nil:
@@ -111,7 +112,7 @@ func (p *SimulatedPool) release(s *session) {
 	p.proceed(s, false)
 }
 
-// greet starts a process and sends hello.
+// greet starts a client process and sends it the "hello" handshake.
 func (p *SimulatedPool) greet(s *session) error {
 	hello, err := p.greeting()
 	if err != nil {
@@ -184,8 +185,8 @@ func (p *SimulatedPool) send(c *simulatedProcess, r Request, then func(*Reply)) 
 	return err
 }
 
-// expect calls the callback then exactly once, in a separate event. It passes the next reply of the process, or nil
-// after a timeout.
+// expect waits for the next reply of the process, and passes it to the callback, or nil after a timeout. The callback
+// runs exactly once, in a separate simulator event.
 func (p *SimulatedPool) expect(c *simulatedProcess, within time.Duration, then func(*Reply)) {
 	waiting := true
 	c.await = func(reply *Reply) {

@@ -10,11 +10,12 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 )
 
-// confined are the capabilities that give no control of the host: Docker's defaults, and those that databases add.
+// confined lists the Linux capabilities that give no control of the host: Docker's defaults, and those that databases
+// add.
 var confined = strings.Fields(`AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW SETFCAP
 	SETGID SETPCAP SETUID SYS_CHROOT IPC_LOCK NET_ADMIN NET_BROADCAST SYS_NICE SYS_RESOURCE`)
 
-// checkHostAccess records everything that lets a container act on the host.
+// checkHostAccess records a problem for each setting that lets a container act on the host.
 func (l *loading) checkHostAccess(p *types.Project) {
 	refuse := func(field, hint, what string) {
 		l.reject(field, hint,

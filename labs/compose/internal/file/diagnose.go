@@ -13,8 +13,8 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// diagnose records an error of compose-go as problems with lines. It does not depend on the wording of the error: it
-// loads ever smaller parts of the documents, and blames the smallest part that fails in the same way.
+// diagnose converts an error from compose-go into problems with line numbers. It does not depend on the wording of the
+// error: it loads ever smaller parts of the documents, and blames the smallest part that fails in the same way.
 func (l *loading) diagnose(ctx context.Context, err error) {
 	for _, d := range l.documents {
 		l.rejectUnknownKeys(d.root, tree.NewPath(), "")
@@ -31,7 +31,8 @@ func (l *loading) diagnose(ctx context.Context, err error) {
 			return
 		}
 	}
-	// The error arises only when several parts are merged. The longest field that the error names has the best line.
+	// The error arises only when several parts are merged. Use the line of the longest field path that the error
+	// mentions.
 	field := ""
 	for _, word := range strings.Fields(b.want) {
 		if word = strings.Trim(word, `:'"`); strings.HasPrefix(word, "services.") && len(word) > len(field) {
@@ -120,7 +121,7 @@ func (l *loading) rejectInvalidExtends() {
 	}
 }
 
-// A blame searches for the part of a document that causes an error.
+// A blame holds the state of the search for the part of a YAML document that causes an error.
 type blame struct {
 	ctx       context.Context
 	dir       string
@@ -138,7 +139,8 @@ func (b *blame) search(path []*node) ([]*node, string) {
 		part := append(slices.Clip(path), c)
 		message := b.load(part)
 		same := message != "" && strings.Contains(b.want, message)
-		// A part with several errors may report another one first, so the search also enters such a part.
+		// A part with several errors may report a different error first, so the search descends into any part that
+		// fails.
 		if message != "" {
 			if smaller, message := b.search(part); smaller != nil {
 				return smaller, message
@@ -185,7 +187,7 @@ var noise = regexp.MustCompile(`^validating .*?: |^decoding failed .*:\n|\[\d+\]
 // goField matches the name of a field as the decoder of compose-go spells it.
 var goField = regexp.MustCompile(`^'\w+\[[^']*' `)
 
-// cause returns the text of an error of compose-go on one line, without noise.
+// cause returns the text of a compose-go error on one line, without the parts that [noise] matches.
 func cause(err error) string {
 	return strings.Join(strings.Fields(noise.ReplaceAllString(err.Error(), "$1")), " ")
 }

@@ -17,7 +17,8 @@ import (
 // maxFiles is the limit of files that one project reads, with include and extends.
 const maxFiles = 100
 
-// A document is one YAML document of the project. compose-go keeps no positions, so errors find their lines here.
+// A document is one YAML document of the project. It provides the line numbers for errors, because compose-go keeps no
+// positions.
 type document struct {
 	root      *node
 	variables types.Mapping
@@ -119,8 +120,8 @@ func containing(n *node, hint string) (found *node) {
 // remote matches the references that docker compose would download.
 var remote = regexp.MustCompile(`^([a-zA-Z][a-zA-Z0-9+.-]+://|git@|github\.com/)`)
 
-// follow adds a document after the files that it names under include and extends. dir is the base of relative paths.
-// chain has the files that led to the document.
+// follow adds the files that d names under "include" and "extends", and then d itself. Relative paths are resolved
+// against dir. The parameter chain lists the files that led to d.
 func (l *loading) follow(d document, dir string, chain []string) error {
 	chain = append(slices.Clip(chain), d.root.at.path)
 	for _, service := range d.root.child("services").fields() {
@@ -202,7 +203,7 @@ func (l *loading) includedVariables(parent document, include *node, dir, project
 	return variables, nil
 }
 
-// add reads a file that another file names, and follows its documents.
+// add reads an included or extended file, and calls [loading.follow] for each of its documents.
 func (l *loading) add(path string, d document, dir string, chain []string) error {
 	_, roots, err := l.read(path)
 	for _, d.root = range roots {

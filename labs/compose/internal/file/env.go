@@ -14,7 +14,8 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 )
 
-// readEnv adds the variables of an env file to into. A value may refer to outer, or else to into.
+// readEnv adds the variables of an env file to the mapping "into". Variable references in values are looked up first in
+// the mapping "outer", and then in "into".
 func (l *loading) readEnv(path string, into, outer types.Mapping) error {
 	text, err := ReadText(path)
 	if err != nil {

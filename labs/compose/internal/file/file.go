@@ -17,14 +17,14 @@ type File struct {
 	// have moved to the keys of the service.
 	Project  *types.Project
 	Settings Settings
-	// SparesNone is true if x-lab.spare is an empty list.
+	// SparesNone is true if x-lab.spare, which lists the services that are exempt from faults, is an empty list.
 	SparesNone bool
 	// Warnings are for the user, one line each: an unset variable, an override file that was found automatically.
 	Warnings []string
 
 	// Simulated is true if the services run in the simulator; see Options.
 	Simulated bool
-	// Programs has the key x-lab-go of each service that has one.
+	// Programs holds the value of the "x-lab-go" key for each service that has the key.
 	Programs map[string]Program
 
 	documents documents
@@ -80,7 +80,8 @@ type Settings struct {
 	Events  map[string]Event  `json:"events,omitempty"`  // events that a fault can wait for, by name
 	Upgrade map[string]string `json:"upgrade,omitempty"` // by service, the image or Go program to upgrade to
 
-	// Preemption is gosim.Options.Preemption: a mean number of steps, -1 for off, or 0 for the seed's choice.
+	// Preemption sets gosim.Options.Preemption: the mean number of steps between preemptions, -1 for none, or 0 to let
+	// the seed decide.
 	Preemption int `json:"preemption,omitempty"`
 	// DurableStart is gosim.Options.DurableStart.
 	DurableStart bool `json:"durable_start,omitempty"`

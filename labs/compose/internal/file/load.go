@@ -197,13 +197,13 @@ func (l *loading) loadProject(
 	return project, l.err()
 }
 
-// compile calls compose-go. This package does the steps that compile skips, because their errors must have line
-// numbers.
+// compile loads the project with compose-go. It skips some steps of compose-go, which this package does itself so that
+// their errors have line numbers.
 func compile(
 	ctx context.Context, details types.ConfigDetails, set func(*loader.Options),
 ) (p *types.Project, err error) {
 	defer func() {
-		// compose-go asserts the types of some values before it validates them.
+		// compose-go can panic, because it type-asserts some values before it validates them.
 		if recover() != nil {
 			p, err = nil, errors.New("the value has the wrong form")
 		}

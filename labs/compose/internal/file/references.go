@@ -17,7 +17,7 @@ const maxContainers = 64
 
 var restartPolicy = regexp.MustCompile(`^(|no|always|unless-stopped|on-failure(:\d+)?)$`)
 
-// checkReferences records the names that the enabled services use and the project lacks, and keys that conflict.
+// checkReferences records a problem for each undefined name that an enabled service uses, and for keys that conflict.
 func (l *loading) checkReferences(p *types.Project) {
 	containers := 0
 	for _, name := range p.ServiceNames() {
@@ -106,7 +106,8 @@ func isImage(name string) bool {
 	return err == nil
 }
 
-// checkDependencies also removes the optional dependencies on disabled services.
+// checkDependencies validates the dependencies of a service, and removes its optional dependencies on disabled
+// services.
 func (l *loading) checkDependencies(p *types.Project, s types.ServiceConfig, field string) {
 	for _, name := range slices.Sorted(maps.Keys(s.DependsOn)) {
 		if _, ok := p.Services[name]; ok {
@@ -156,7 +157,7 @@ func (l *loading) checkCycles(p *types.Project) {
 	}
 }
 
-// checkBuild records a build context or a Dockerfile that is not on this machine.
+// checkBuild records a problem if a build context or a Dockerfile does not exist on this machine.
 func (l *loading) checkBuild(b *types.BuildConfig, field string) {
 	info, err := os.Stat(b.Context)
 	switch {
@@ -169,7 +170,7 @@ func (l *loading) checkBuild(b *types.BuildConfig, field string) {
 	}
 }
 
-// checkSource records a config or a secret whose file or variable does not exist.
+// checkSource records a problem if the file or variable of a config or secret does not exist.
 func (l *loading) checkSource(source types.FileObjectConfig, field string, variables types.Mapping) {
 	if _, err := os.Stat(source.File); source.File != "" && err != nil {
 		l.reject(field+".file", "", "there is no file %q", shortPath(source.File))

@@ -25,7 +25,8 @@ const (
 	maxSteps       = 32
 )
 
-// A settingsReader parses x-lab. It reads the YAML nodes and not the result of compose-go, to keep the lines.
+// A settingsReader parses the x-lab section. It reads the YAML nodes instead of the result of compose-go, to keep the
+// line numbers.
 type settingsReader struct {
 	*loading
 	root      value
@@ -198,7 +199,8 @@ func (r *settingsReader) readClient(v value) Client {
 	return c
 }
 
-// readSpare returns the listed services, the client's service and the services that others expect to exit.
+// readSpare returns the services that are exempt from faults: those in x-lab.spare, the client's service, and those
+// that other services expect to exit.
 func (r *settingsReader) readSpare(v value, s Settings) []string {
 	spare := v.services()
 	if s.Client.Service != "" {
@@ -242,7 +244,8 @@ func readExempt(v value) map[string][]string {
 	return exempt
 }
 
-// readQuorums reads a list of groups. A group is a role or a list; a flat list of single services is one group.
+// readQuorums reads a list of quorum groups. Each group is a role or a list of services. A flat list of services counts
+// as one group.
 func readQuorums(v value) (groups [][]string) {
 	var flat []string
 	for _, item := range v.list() {

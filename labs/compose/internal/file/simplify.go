@@ -140,8 +140,9 @@ func (l *loading) expandReplicas(p *types.Project) map[string][]string {
 	return replicas
 }
 
-// containerNames returns the names that versions 2 and 1 of Docker Compose give to a replica. They may contain the name of
-// the folder, on which a simulation must not depend, so it gets only those that the files use.
+// containerNames returns the names that versions 2 and 1 of Docker Compose give to a replica. The names may contain the
+// project's folder name, on which a simulation must not depend. A simulation therefore gets only the names that the
+// compose files use.
 func (l *loading) containerNames(p *types.Project, service string, replica int) []string {
 	names := []string{fmt.Sprintf("%s-%s-%d", p.Name, service, replica), fmt.Sprintf("%s_%s_%d", p.Name, service, replica)}
 	return slices.DeleteFunc(names, func(name string) bool {

@@ -11,7 +11,8 @@ import (
 	"faultlab/nodes/cluster/gosim"
 )
 
-// This file reads what only the simulator needs, and rejects what it cannot do.
+// This file reads the settings that only the simulator needs, and rejects the settings that the simulator does not
+// support.
 
 // programKey is the key of a service that names its Go program.
 const programKey = "x-lab-go"

@@ -39,7 +39,7 @@ var accepted = map[string]string{
 	"secrets.*":                "name file environment labels",
 }
 
-// alternatives say what to write instead of an unsupported key.
+// alternatives maps an unsupported key to advice on how to replace it.
 var alternatives = map[string]string{
 	"volumes_from":   "mount a named volume in both services",
 	"external_links": "add the other container as a service, or use extra_hosts",
@@ -49,7 +49,7 @@ var alternatives = map[string]string{
 	"subpath":        "use a separate volume",
 }
 
-// checkSupport records every key and value that the runtime would not apply.
+// checkSupport records a problem for every key and value that the runtime would not apply.
 func (l *loading) checkSupport(p *types.Project) {
 	for _, d := range l.documents {
 		if !d.base && len(d.root.child("jobs").fields()) > 0 {
@@ -83,7 +83,7 @@ func (l *loading) checkSupport(p *types.Project) {
 	}
 }
 
-// checkKeys checks a struct of compose-go.
+// checkKeys records a problem for each unsupported key that is set in a compose-go struct.
 func (l *loading) checkKeys(config any, pattern, field string) {
 	l.checkTree(l.plain(config, field), pattern, field)
 }
@@ -159,7 +159,7 @@ func (l *loading) checkValues(s types.ServiceConfig, field string) {
 	}
 }
 
-// checkChoice records a value that is set and is not one of the supported values.
+// checkChoice records a problem if value is set and is not one of the supported values.
 func (l *loading) checkChoice(field, value string, supported ...string) {
 	if value != "" && !slices.Contains(supported, value) {
 		l.reject(field, "", "lab does not support %q: remove the key, or use %s", value,

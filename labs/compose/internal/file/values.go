@@ -66,14 +66,14 @@ func (v value) entries() (entries []value) {
 	return entries
 }
 
-// synonyms are the fields that people write in place of the right ones, by the right field.
+// synonyms maps each valid field name to the wrong names that users tend to write for it.
 var synonyms = map[string]string{
 	"concurrency": "clients workers", "fault": "type nemesis", "on": "node service services target targets",
 	"for": "duration", "after": "at delay wait", "exec": "command run cmd", "command": "run exec cmd",
 	"spare": "exclude skip", "workload": "model", "set": "env environment variables",
 }
 
-// only records the keys of a mapping that are not among the known fields.
+// only records a problem for each key of a mapping that is not among the known fields.
 func (v value) only(known ...string) {
 	for _, e := range v.entries() {
 		if slices.Contains(known, e.key) || strings.HasPrefix(e.key, "x-") {
@@ -142,7 +142,7 @@ func (v value) count(limit int) int {
 	return n
 }
 
-// duration returns a duration of at least least.
+// duration parses the value as a duration. The parameter is the minimum allowed.
 func (v value) duration(least time.Duration) time.Duration {
 	text := v.string()
 	d, err := time.ParseDuration(strings.Join(strings.Fields(strings.ToLower(text)), ""))

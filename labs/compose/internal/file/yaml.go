@@ -113,7 +113,7 @@ func parseYAML(path, text string) ([]*node, error) {
 	}
 }
 
-// An expander converts the nodes of the YAML parser.
+// An expander converts the YAML parser's nodes to the [node] type, and expands aliases and merge keys.
 type expander struct {
 	path   string
 	values int

@@ -67,7 +67,8 @@ func (b *Builder) Build(ctx context.Context, s Source, helper []byte) (Binary, e
 	return made, nil
 }
 
-// compile builds a package over its binary from the cache, which go build keeps if it is up to date.
+// compile builds a package. It first copies the cached binary to the output path, so that "go build" can keep the
+// binary if it is up to date.
 func (b *Builder) compile(ctx context.Context, s Source, helper []byte, to string) error {
 	b.progress("building " + s.Label + " for the simulator")
 	key := filepath.Base(to)

@@ -19,7 +19,7 @@ import (
 	"faultlab/nodes/cluster/gosim"
 )
 
-// A Source is a main package, or a binary that lab build made.
+// A Source identifies a Go program: either a main package, or a binary produced by "lab build".
 type Source struct {
 	Label string // for messages: the text that names it
 	// Name is the file name that go build would give the program. It does not depend on where the project is.
@@ -61,7 +61,7 @@ func Find(dir, text string) (Source, error) {
 	return Source{Label: text, Name: commandName(name), ImportPath: name, dir: dir, packages: []string{text}}, nil
 }
 
-// Exists reports whether a text that may also be the name of an image names a Go program.
+// Exists reports whether text names a Go program, as opposed to a container image.
 func Exists(dir, text string) bool {
 	at := absolute(dir, text)
 	if file.IsPath(text) || strings.Contains(text, "@v") {

@@ -100,7 +100,7 @@ func with(commands []Command, prefixes ...Prefix) []Command {
 	return slices.DeleteFunc(slices.Clone(commands), func(c Command) bool { return !slices.Contains(prefixes, c.Prefix()) })
 }
 
-// Clients returns the sorted services that have a command other than an anytime command.
+// Clients returns the sorted names of the services that have a test command whose prefix is not "anytime".
 func Clients(commands []Command) (services []string) {
 	for _, c := range commands {
 		if c.Prefix() != Anytime {

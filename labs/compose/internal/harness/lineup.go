@@ -2,13 +2,13 @@ package harness
 
 import "slices"
 
-// A Lineup is the commands of one run. They are all of one template.
+// A Lineup holds the test commands chosen for one run. All of them come from the same test template.
 type Lineup struct {
 	First   *Command  // may be nil
 	Drivers []Command // one singleton driver, or all parallel and serial drivers
 	Anytime []Command
 	Last    *Command // a finally or eventually command; may be nil
-	// Instead is an eventually command that runs if the finally command cannot run. It may be nil.
+	// Instead is the "eventually" command to run if the "finally" command cannot run. It may be nil.
 	Instead *Command
 }
 
@@ -35,7 +35,7 @@ func choicesOf(commands []Command) choices {
 // width is the number of runs that are needed to use every choice at least once.
 func (c choices) width() uint64 { return uint64(max(1, len(c.first), len(c.last), len(c.drivers))) }
 
-// SeedsForAll returns how many consecutive seeds, from seed 1 on, give each command a run.
+// SeedsForAll returns how many consecutive seeds, starting at 1, are needed to run every command at least once.
 func SeedsForAll(commands []Command) int {
 	templates, widest := Templates(commands), uint64(0)
 	for _, template := range templates {

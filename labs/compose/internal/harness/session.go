@@ -16,7 +16,7 @@ var (
 	ErrInterrupted = errors.New("its service was killed or has exited")
 )
 
-// A System is the running services, as a Session needs them. Its methods are called concurrently.
+// A System is the interface through which a Session uses the running services. Its methods are called concurrently.
 type System interface {
 	// Run runs a command in a service, and returns its exit status and its last lines of output. number is unique in the run.
 	// Any error but ErrNotStarted and ErrInterrupted ends the run.
@@ -42,7 +42,7 @@ const (
 	// serialWait is how long a serial driver waits for the parallel ones to end. After that the driver is skipped, and the
 	// next serial driver waits twice as long.
 	serialWait = 10 * time.Second
-	// anytimeGrace is how long an anytime command may outlast the drivers.
+	// anytimeGrace is how long an "anytime" command may keep running after the driver commands have ended.
 	anytimeGrace = 10 * time.Second
 	// maxKills is how often lab tries to kill a command. A command that clears its environment cannot be found.
 	maxKills = 3
@@ -89,7 +89,7 @@ func NewSession(ctx context.Context, lineup Lineup, system System, o Options) *S
 	return s
 }
 
-// Prepare runs the first command to its end.
+// Prepare runs the command with the prefix "first", and waits for it to end.
 func (s *Session) Prepare() {
 	if s.lineup.First != nil && !s.runAlone(*s.lineup.First) {
 		s.unprepared = true
@@ -97,7 +97,7 @@ func (s *Session) Prepare() {
 	}
 }
 
-// Drive starts the drivers and the anytime commands, and returns at once.
+// Drive starts the driver commands and the "anytime" commands, and returns immediately.
 func (s *Session) Drive() {
 	for _, c := range s.lineup.Anytime {
 		s.checkers.Go(func() {
@@ -118,7 +118,8 @@ func (s *Session) Drive() {
 	}
 }
 
-// Driven reports whether the session has no further use for faults: its singleton driver has ended, or it cannot go on.
+// Driven reports whether the fault phase can end, because the singleton driver command has ended or the session cannot
+// continue.
 func (s *Session) Driven() bool { return s.driving.Err() != nil }
 
 // Err returns the error that ended the session early, or nil.
@@ -197,8 +198,8 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// run runs a command once, and returns its end. While its service is down, it tries again until starting ends, and then
-// returns nil.
+// run runs a command once, and returns the event that describes how it ended. While the command's service is down, run
+// retries. It returns nil if the context ends before the command has started.
 func (s *Session) run(starting context.Context, c Command) *CommandEnd {
 	for starting.Err() == nil {
 		ctx, abandon := context.WithCancel(s.ctx)

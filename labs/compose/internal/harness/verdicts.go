@@ -25,7 +25,8 @@ type CommandEnd struct {
 	Tail    []string      `json:"tail,omitempty"`    // the last lines of output, unless Status is 0
 }
 
-// killedAtTheEnd is the CommandEnd.Stopped of a command that need not end by itself.
+// killedAtTheEnd is the value of CommandEnd.Stopped for a command that lab killed after the faults, and that was not
+// required to exit by itself.
 const killedAtTheEnd = "it still ran after the faults; a longer --time may let it finish"
 
 func (e CommandEnd) succeeded() bool { return e.Status == 0 && e.Stopped == "" }
@@ -43,14 +44,14 @@ func (e CommandEnd) Describe() nodes.Description {
 	return nodes.Description{Type: "command", Text: e.Notice(), Routine: e.succeeded()}
 }
 
-// CommandSkipped is the event that a first, finally or eventually command could not run.
+// CommandSkipped is the event recorded when a command with the prefix "first", "finally" or "eventually" could not run.
 type CommandSkipped struct {
 	Command string `json:"command"`
 	Why     string `json:"why"`
 	Chance  bool   `json:"by_chance,omitempty"` // another seed may run it
 }
 
-// CommandFound is the event of a command that a service has created while it started.
+// CommandFound is the event recorded for a test command that a service created during its start-up.
 type CommandFound struct {
 	Command string `json:"command"`
 }
@@ -83,7 +84,7 @@ func (c Command) guarantee(withTemplate bool) labs.Guarantee {
 	}
 }
 
-// Assertions adds the commands that are found only during a run to the assertions of the SDK.
+// Assertions extends sdk.Assertions with guarantees for the test commands that are discovered only during a run.
 type Assertions struct{ sdk.Assertions }
 
 // In implements labs.Assertions.

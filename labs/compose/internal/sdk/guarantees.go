@@ -30,7 +30,8 @@ func HashedID(letter, text string) string {
 	return letter + "-" + strings.ToLower(base32.StdEncoding.EncodeToString(sum[:5])[:6])
 }
 
-// assertionID also matches the id of a test command, which may be found only during a run.
+// assertionID matches the guarantee id of an assertion. It also matches the id of a test command, which may be
+// discovered only during a run.
 var assertionID = regexp.MustCompile(`^[CISU]-[a-z2-7]{6}$`)
 
 // Name returns the first words of a text as the name of a guarantee, such as "total-is-constant".

@@ -56,7 +56,7 @@ func (a Assertion) Violated() bool {
 	return a.Hit && (a.Kind == Unreachable || !a.Condition && (a.Kind == Always || a.Kind == AlwaysOrUnreachable))
 }
 
-// Satisfied reports whether the event is one that a Sometimes or Reachable waits for.
+// Satisfied reports whether the event satisfies an assertion of the kind Sometimes or Reachable.
 func (a Assertion) Satisfied() bool {
 	return a.Hit && (a.Kind == Reachable || a.Kind == Sometimes && a.Condition)
 }
@@ -86,12 +86,13 @@ func (a Assertion) Describe() nodes.Description {
 	return nodes.Description{Type: "assertion", Text: fmt.Sprintf("%q %s", a.Message, result), Routine: !a.Violated()}
 }
 
-// Unreadable is the event of output that may have been a violated assertion.
+// Unreadable is the event recorded for SDK output that lab could not read and that may have reported a violated
+// assertion.
 type Unreadable struct {
 	Why string `json:"why"`
 }
 
-// Warning describes the event, with the service as its subject.
+// Warning describes the event as a phrase that follows the name of the service.
 func (u Unreadable) Warning() string { return u.Why }
 
 // Events returns a value of each type of event.
@@ -188,7 +189,8 @@ func unreadable(line []byte, why string) Unreadable {
 	return Unreadable{fmt.Sprintf("wrote a line of SDK output that %s: %q", why, cut(string(line), 120))}
 }
 
-// assertion converts r. If it cannot, why completes the sentence "the line ...".
+// assertion converts r to an Assertion. On failure, the second result is a reason that completes the sentence "the line
+// ...".
 func (r *rawAssertion) assertion() (a Assertion, why string) {
 	display := Kind(r.DisplayType)
 	mustHit := display != AlwaysOrUnreachable && display != Unreachable

@@ -19,7 +19,7 @@ func Kill(pid int) {
 	}
 }
 
-// Terminate kills a process: there is no signal that requests its exit.
+// Terminate kills a process, because this platform has no signal that requests a graceful exit.
 func Terminate(pid int) { Kill(pid) }
 
 // Quit does nothing: there is no signal that makes a process print its stack.

@@ -85,7 +85,8 @@ func (g *Guard) Start(c *exec.Cmd) error {
 	if g.overlay == nil || c.Err != nil {
 		return g.start(c)
 	}
-	// The copy writes the reason why it cannot execute the command to this pipe. Executing the command closes the pipe.
+	// If the re-executed copy of this program cannot execute the command, it writes the reason to this pipe. A
+	// successful exec closes the pipe.
 	status, writer, err := os.Pipe()
 	if err != nil {
 		return err
@@ -127,13 +128,14 @@ func (g *Guard) Release(c *exec.Cmd) {
 	fmt.Fprintln(g.in, -c.Process.Pid)
 }
 
-// Close kills all groups and removes the folder.
+// Close kills all guarded process groups and removes the temporary folder.
 func (g *Guard) Close() {
 	g.in.Close()
 	_ = g.process.Wait()
 }
 
-// guard creates the folder and reads process ids, one per line. A negative id removes a process from the list.
+// guard is the main function of the [Guard] process. It creates the temporary folder and reads the ids of the processes
+// to kill, one per line. A negative id removes a process from the list.
 func guard(in io.Reader, out io.Writer) {
 	ignoreSignals()
 	dir, err := os.MkdirTemp("", "lab-client-")
