@@ -158,8 +158,8 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 	}
 }
 
-// exitAtStart returns the error for a service that exited before the cluster was ready, or nil if the service will be
-// restarted. The error includes the command line, because lab may have misread the first word of the command.
+// exitAtStart returns the error for a service that exited before the cluster was ready, or nil if start-up can
+// continue. The error includes the command line, because lab may have misread the first word of the command.
 func (s *simulatedService) exitAtStart(exit docker.Exited, e gosim.Exit) error {
 	err, ends := errors.AsType[*docker.StartError](s.exits.AtStart(s.id, exit))
 	if !ends {

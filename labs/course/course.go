@@ -44,7 +44,7 @@ func goHelpers() map[string][]byte {
 	return map[string][]byte{"node.go": text("node.go"), "go.mod": []byte(goMod)}
 }
 
-// builds is the data of build.yaml.
+// builds holds the data for the build.yaml template.
 type builds struct {
 	Python bool // the assignment accepts a submission in Python
 }

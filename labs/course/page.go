@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// A page is the data of a stage's templates.
+// A page holds the data for the templates of one stage of a course project.
 type page struct {
 	language
 	Consensus  string
@@ -81,7 +81,7 @@ func (p page) Commands() string {
 	return "    " + strings.Join(lines, "\n    ")
 }
 
-// A handler describes one request type for a starter.
+// A handler describes one request type for the students' starter code.
 type handler struct {
 	Type           string
 	Request, Reply string // examples, as JSON

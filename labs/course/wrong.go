@@ -12,7 +12,7 @@ import (
 	"faultlab/labs/grade"
 )
 
-// A mistake turns a reference solution into a typical wrong solution.
+// A mistake describes an edit that turns a reference solution into a typical wrong solution.
 type mistake struct {
 	About string
 	Edits []struct{ File, From, To string } // From occurs exactly once in File
@@ -20,7 +20,7 @@ type mistake struct {
 }
 
 // wrongSolutions returns one folder for each mistake of the stage. The wrong solutions always use the Raft library,
-// because the points that they lose were established with it.
+// because their expected scores were measured with that library.
 func (s stage) wrongSolutions(l language, a *grade.Assignment) folder {
 	all := folder{}
 	for _, name := range glob(s.dir() + "/wrong/*.yaml") {

@@ -35,7 +35,8 @@ type database struct {
 	faults      []string // the faults of --nemesis all
 	leader      bool     // the adapter replies to labs.IsLeader
 	model       string   // the default of --consistency; "" for the workload's
-	// promises returns the guarantees that the database documents for these settings. of holds the workload's guarantees by id.
+	// promises returns the guarantees that the database documents for these settings. The first parameter holds the
+	// workload's guarantees by id.
 	promises func(of map[string]labs.Guarantee, set map[string]string) []labs.Guarantee
 }
 
@@ -115,7 +116,7 @@ func served(op *history.Op) bool {
 	return op.Outcome == history.OK || refused && (e.Code == wire.KeyNotFound || e.Code == wire.Precondition || e.Code == wire.Conflict)
 }
 
-// under returns g restricted to the given faults, with a new statement unless that is "".
+// under returns g restricted to the given faults. A non-empty statement replaces the statement of g.
 func under(g labs.Guarantee, statement string, faults ...string) labs.Guarantee {
 	g.Under = faults
 	if statement != "" {

@@ -27,7 +27,8 @@ func crashed(s nemesis.Schedule) string {
 	return "no server crashes in this schedule"
 }
 
-// durable returns a checker that lets an acknowledged append be lost only if it was acknowledged within spares of a crash.
+// durable returns a checker that allows the loss of an acknowledged append only if it was acknowledged within the given
+// duration of a crash.
 func durable(spares time.Duration) checker.Durable {
 	return checker.Durable{Of: &checker.Transactions{View: maelstrom.ListAppends}, Spares: spares, AtLeast: 20}
 }
@@ -41,10 +42,10 @@ func survives(faults ...string) labs.Guarantee {
 }
 
 // A flushBound returns how long a server that flushes in the background may take to make an acknowledged write durable,
-// if each fsync takes that much longer than usual.
+// if each fsync takes fsyncDelay longer than usual.
 type flushBound func(fsyncDelay time.Duration) time.Duration
 
-// guarantee is survives for a server that flushes in the background.
+// guarantee is like [survives], but for a server that flushes in the background and so may lose its most recent writes.
 func (b flushBound) guarantee(faults ...string) labs.Guarantee {
 	g := survives(faults...)
 	g.Statement = fmt.Sprintf("A crash loses only writes that were acknowledged in the last %s. "+
@@ -53,7 +54,7 @@ func (b flushBound) guarantee(faults ...string) labs.Guarantee {
 	return g
 }
 
-// check judges each crash by its own limit.
+// check checks durability, with a separate limit for each crash on the age of the writes that may be lost.
 func (b flushBound) check(h *history.History) history.Result {
 	limits, longest := map[int]time.Duration{}, b(0)
 	for i, w := range h.Windows {
@@ -94,7 +95,8 @@ func (b flushBound) limit(h *history.History, crash time.Duration) time.Duration
 	}
 }
 
-// rewind returns the time since which the server has run for d before now. frozen is sorted by End, latest first.
+// rewind returns the time that lies d before now, not counting the periods in which the server was frozen. Those
+// periods must be sorted by End, latest first.
 func rewind(now, d time.Duration, frozen []history.Stall) time.Duration {
 	for _, f := range frozen {
 		ran := max(0, now-f.End)

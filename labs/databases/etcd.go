@@ -105,7 +105,8 @@ func (e *etcd) Start(at nodes.Place) (*exec.Cmd, error) {
 		"--initial-cluster", strings.Join(all, ","), "--initial-cluster-state", "new",
 		"--heartbeat-interval", e.set["heartbeat-interval"], "--election-timeout", e.set["election-timeout"],
 		"--snapshot-count", e.set["snapshot-count"]}
-	// etcd exits if a variable of the image sets one of these flags too, and it would reach its peers through a proxy.
+	// Remove environment variables that interfere: etcd exits if a variable and a flag set the same option, and proxy
+	// variables would route its peer traffic through a proxy.
 	unsetEnv(func(name string) bool {
 		name = strings.ReplaceAll(strings.ToLower(name), "_", "-")
 		flag, ours := strings.CutPrefix(name, "etcd-")
@@ -141,7 +142,8 @@ func (e *etcd) Do(ctx context.Context, request any) (any, error) {
 		return outcome(nil, err)
 	}
 	reply, err := e.do(ctx, request)
-	// etcd returns these errors before it proposes a request. It may have applied one that got any other, even ErrNoSpace.
+	// etcd returns these errors before it proposes a request. After any other error, even ErrNoSpace, the request may
+	// have been applied.
 	if errors.Is(err, rpctypes.ErrNoLeader) || errors.Is(err, rpctypes.ErrTooManyRequests) {
 		err = noEffect{err}
 	}

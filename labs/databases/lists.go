@@ -42,7 +42,7 @@ func (l *lists) do(steps []maelstrom.Step) (done []maelstrom.Step, written []mae
 	return done, written
 }
 
-// reads is the operation of a read step.
+// reads is the operation name that marks a step of a transaction as a read.
 const reads maelstrom.JSON = `"r"`
 
 // withElement returns list with element appended.

@@ -62,7 +62,8 @@ func Nats() labs.Lab {
 	}.lab()
 }
 
-// readable wraps c. If c's result is undecided and no final poll succeeded, it gives that as the reason.
+// readable wraps the checker c. If c reaches no verdict and no final poll succeeded, the wrapper reports the failed
+// polls as the reason.
 func readable(c checker.Checker) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		r := c.Check(h)

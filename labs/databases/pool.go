@@ -40,7 +40,7 @@ func (p *pool[C]) take(dial func() (C, error)) (c C, err error) {
 	return c, err
 }
 
-// give returns a connection to the pool, or closes it if sound is false.
+// give returns a connection to the pool. If the parameter "sound" is false, it closes the connection instead.
 func (p *pool[C]) give(c C, sound bool) {
 	if !sound {
 		c.Close()

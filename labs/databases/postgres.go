@@ -33,8 +33,8 @@ const (
 // postgresFolders are the folders in which Debian, Red Hat and Alpine keep PostgreSQL's programs.
 var postgresFolders = []string{postgresBin, "/usr/pgsql-*/bin", "/usr/libexec/postgresql*"}
 
-// dropTemplates drops two of the three initial databases. After a crash PostgreSQL opens and syncs every file, and each
-// database has 300.
+// dropTemplates drops two of the three initial databases, to speed up recovery. After a crash PostgreSQL opens and
+// syncs every file, and each database has 300 files.
 const dropTemplates = "UPDATE pg_database SET datistemplate = false;\nDROP DATABASE template0;\nDROP DATABASE template1;\n"
 
 // Postgres returns the lab of PostgreSQL: one server with transactions.

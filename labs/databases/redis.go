@@ -63,7 +63,8 @@ func newRedis(set map[string]string, address string) *redis {
 	return &redis{set: set, address: address}
 }
 
-// connect returns an idle or new connection. redigo never retries a command, which would run a transaction twice.
+// connect returns an idle or new connection. The redigo client never retries a command; a retry could run a transaction
+// twice.
 func (r *redis) connect(ctx context.Context) (redigo.Conn, error) {
 	return r.idle.take(func() (redigo.Conn, error) {
 		return redigo.DialContext(ctx, "tcp", r.address, redigo.DialConnectTimeout(time.Second))

@@ -23,7 +23,7 @@ type Place struct {
 	Code     string // a few lines
 }
 
-// knownBug returns the lab's known bug of that name with its places, or nil if the lab has no such bug.
+// knownBug returns the lab's known bug of that name with its source locations, or nil if the lab has no such bug.
 func knownBug(lab labs.Lab, name string) *Bug {
 	bug, ok := lab.System.Bug(name)
 	if !ok {

@@ -9,26 +9,27 @@ import (
 	"faultlab/labs"
 )
 
-// Certainty shows when the failure became certain. The run is replayed up to several moments, and continued from each with
-// fresh randomness.
+// Certainty shows when the failure became certain. The run is replayed up to several moments, and continued from each
+// with fresh randomness. Each such replay is called a continuation.
 type Certainty struct {
 	Points []Point // in the order of time
-	// From and To are the moments between which the share of failures rises most. They are equal if no rise is clear.
-	// The share is that of the planned continuations, or of the calm ones if most planned ones fail from the start.
+	// From and To are the moments between which the failure rate of the continuations rises most. They are equal if
+	// there is no clear rise. The rate is that of Point.Planned, or that of Point.Calm if most planned continuations
+	// fail from the start.
 	From, To time.Duration
 	Summary  string // what the points show, in one or two sentences
 	Runs     int    // in all
 }
 
-// A Point is the outcome of the continuations from one moment.
+// A Point holds the outcomes of the replays that branch off the run at one moment, with fresh randomness.
 type Point struct {
 	At time.Duration
-	// Planned continuations inject the rest of the run's faults. Calm ones inject no fault that starts at or after At. The two are
-	// the same once the last fault has started.
+	// Planned counts the replays that inject the rest of the run's faults. Calm counts the replays that omit every
+	// fault that starts at or after At. The two are the same once the last fault has started.
 	Planned, Calm Share
 }
 
-// A Share counts the continuations that had the violation.
+// A Share counts the replays that branched off the run, and how many of them had the violation.
 type Share struct{ Failed, Runs int }
 
 func (s Share) with(failed bool) Share {
@@ -63,7 +64,7 @@ func (r *replayer) measureCertainty() error {
 		}
 	}
 	moments := r.x.moments()
-	// A small budget gets fewer continuations of each moment first, and then fewer moments.
+	// If the budget is small, first reduce the number of replays per moment, and then the number of moments.
 	cost := func() int { return len(m.forks(moments...)) + bisections/2 }
 	for len(moments) > 2 && cost()*leastSamples > r.affordable() {
 		moments = moments[:len(moments)-1]
@@ -95,7 +96,7 @@ func (r *replayer) measureCertainty() error {
 	return err
 }
 
-// nextMoment returns the moment that would add most to the points of a run, if there is one.
+// nextMoment returns the most informative moment at which to measure the failure rate next, if there is one.
 func nextMoment(points []Point, end time.Duration) (at time.Duration, ok bool) {
 	if last := points[len(points)-1]; !last.Calm.all() && last.At < end { // the cited operations were not the whole violation
 		return end, true
@@ -112,7 +113,8 @@ func nextMoment(points []Point, end time.Duration) (at time.Duration, ok bool) {
 	return ((from.At + to.At) / 2).Truncate(time.Millisecond), to.At-from.At > shortest
 }
 
-// certainFrom returns the index of the point from which on every planned continuation fails, or len(points).
+// certainFrom returns the first index from which all replays with the planned faults fail at every point, or
+// len(points) if there is no such index.
 func certainFrom(points []Point) int {
 	i := len(points)
 	for i > 0 && points[i-1].Planned.all() {
@@ -121,11 +123,12 @@ func certainFrom(points []Point) int {
 	return i
 }
 
-// moments returns the first moments from which the run is continued, the most relevant first.
+// moments returns the initial list of times at which replays branch off the run, the most relevant first.
 func (x *Explanation) moments() []time.Duration {
 	ops := x.evidence()
 	first, last := ops[0], ops[len(ops)-1]
-	// A continuation repeats what happened before its moment, so the moment just after an event includes the event.
+	// A replay repeats only the events before its branch time, so it must branch just after an event to include that
+	// event.
 	all := []time.Duration{0, min(last.Return+1, x.Run.History.End)}
 	var ends []time.Duration
 	for _, need := range []Need{Necessary, Unclear, Untested} {
@@ -145,7 +148,7 @@ func (x *Explanation) moments() []time.Duration {
 	return moments
 }
 
-// A curve is the points that have been measured.
+// A curve holds the failure rates measured so far, as one [Point] per moment.
 type curve struct {
 	*replayer
 	lastFault time.Duration // when the last fault starts; negative if there is none
@@ -154,7 +157,7 @@ type curve struct {
 	runs      int
 }
 
-// forks returns the planned continuation of each moment, and then the calm one if it differs.
+// forks returns, for each moment, a [fork] with the remaining faults, followed by a fork without them if that differs.
 func (c *curve) forks(moments ...time.Duration) (all []fork) {
 	for _, at := range moments {
 		if all = append(all, fork{at, omitNone}); at > c.lastFault {
@@ -169,7 +172,8 @@ func (c *curve) forks(moments ...time.Duration) (all []fork) {
 	return all
 }
 
-// add measures more points. A fork with mixed outcomes gets twice the continuations, if that leaves enough for the bisection.
+// add measures the failure rate at more moments. A [fork] with mixed outcomes gets twice as many replays, if that
+// leaves enough budget for the bisection.
 func (c *curve) add(moments ...time.Duration) error {
 	if err := c.sample(c.samples, c.forks(moments...)...); err != nil {
 		return err
@@ -191,7 +195,8 @@ func (c *curve) add(moments ...time.Duration) error {
 	return nil
 }
 
-// series returns the share that shows the jump; see Certainty.From.
+// series returns a function that selects Point.Planned or Point.Calm, whichever shows the rise in the failure rate; see
+// Certainty.From.
 func series(points []Point) (share func(Point) Share, calm bool) {
 	if first := points[0]; first.Planned.rate() >= 0.5 && first.Calm.rate() < first.Planned.rate() {
 		return func(p Point) Share { return p.Calm }, true
@@ -199,8 +204,8 @@ func series(points []Point) (share func(Point) Share, calm bool) {
 	return func(p Point) Share { return p.Planned }, false
 }
 
-// jump returns the neighbouring points between which the share rises most, the later ones of equals. If it never rises,
-// both are the first point.
+// jump returns the neighbouring points between which the failure rate rises most. In a tie it returns the later pair.
+// If the rate never rises, both results are the first point.
 func jump(points []Point) (from, to Point, rise float64) {
 	share, _ := series(points)
 	from, to = points[0], points[0]

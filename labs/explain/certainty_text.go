@@ -11,7 +11,7 @@ import (
 
 func (s Share) text() string { return fmt.Sprintf("%d of %d", s.Failed, s.Runs) }
 
-// summary says what the points show.
+// summary describes in words how the measured failure rate changes during the run.
 func (x *Explanation) summary(points []Point) string {
 	share, calm := series(points)
 	first := points[0]
@@ -66,7 +66,7 @@ func (x *Explanation) summary(points []Point) string {
 	return fmt.Sprintf("%s %s rises from %s to %s %s.", lead, subject, share(from).text(), share(to).text(), when)
 }
 
-// happenings returns clauses on what happened from one moment until just before another: at most two, faults first.
+// happenings returns at most two clauses that describe events in the interval [from, to), faults first.
 func (x *Explanation) happenings(from, to time.Duration) (clauses []string) {
 	add := func(at time.Duration, format string, args ...any) {
 		if clause := fmt.Sprintf(format, args...); from <= at && at < to && !slices.Contains(clauses, clause) {

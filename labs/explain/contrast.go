@@ -92,7 +92,8 @@ func contrast(with, without *trace.Trace) *Contrast {
 	}
 	sides := [2]*slice{emptySlice(with), emptySlice(without)}
 	differing := [2]*trace.Event{with.Event(a), without.Event(b)}
-	// One run may go on with the next input, while the other still handles the last one.
+	// At the first difference, one run may have moved on to the next input while the other is still handling the
+	// previous input.
 	first := slices.MinFunc(differing[:], func(a, b *trace.Event) int {
 		return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(inputRank(a), inputRank(b)))
 	})
@@ -158,7 +159,8 @@ func timerStep(e *trace.Event) Step {
 	return Step{At: e.At, Kind: NodeStep, Lanes: []string{e.Node}, Label: "timer", Text: "The timer " + e.Name + " of " + e.Node + " fires"}
 }
 
-// bodyDifference returns the first fields that a body has and another lacks, as the end of a step's text.
+// bodyDifference returns the first fields that are in the first body but not in the second, as a suffix for a [Step]'s
+// text.
 func bodyDifference(body, other string) string {
 	const most = 3
 	var extra []string
@@ -176,7 +178,7 @@ func bodyDifference(body, other string) string {
 	return ". Only in this run, its body has " + strings.Join(extra, ", ")
 }
 
-// sequel returns the next steps that have a name in them, after the handling of an input.
+// sequel returns story steps for the next events that mention the given name after a node has handled the input event.
 func (s *slice) sequel(name string, input *trace.Event) []Step {
 	later := slices.DeleteFunc(s.mentioning(name, input.ID, trace.ID(len(s.Events))), func(e *trace.Event) bool {
 		return slices.ContainsFunc(s.effects(input), func(own *trace.Event) bool { return sameText(own, e) })
@@ -191,13 +193,14 @@ func (s *slice) sequel(name string, input *trace.Event) []Step {
 	return steps
 }
 
-// maxSequel is the number of later events with different texts that a contrast shows of one side.
+// maxSequel is the maximum number of later events with distinct texts that a [Contrast] shows for each of its two runs.
 const maxSequel = 4
 
-// maxHandling is the number of steps that a contrast shows of one side.
+// maxHandling is the maximum number of steps that a [Contrast] shows for each of its two runs.
 const maxHandling = 8
 
-// handling returns the steps of what a node did with an input. A step is Key if the other run does not have it.
+// handling returns the story steps that show how a node handled an input event. It sets Step.Key on the steps that the
+// other run lacks.
 func (s *slice) handling(input *trace.Event, other *slice, otherInput *trace.Event) (steps []Step) {
 	if input == nil {
 		return nil

@@ -26,7 +26,7 @@ type Options struct {
 	Budget float64
 	// NoShrink explains the run as it is.
 	NoShrink bool
-	// NoCertainty leaves out the continuations that show when the failure became certain.
+	// NoCertainty skips the extra replays that show when the failure became certain; see [Certainty].
 	NoCertainty bool
 	// Progress is called as the work proceeds, from one goroutine at a time. It may be nil.
 	Progress func(Progress)

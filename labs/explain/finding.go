@@ -11,8 +11,9 @@ import (
 	"faultlab/nodes"
 )
 
-// This file notices facts in a slice that often explain a failure. Each finding states what the trace shows. None of them
-// knows a system or a bug, and none claims to be the cause.
+// This file detects patterns that often explain a failure in the causal slice, the part of the trace that led to the
+// violation. Each finding states only facts from the trace. No detector is specific to a system or a bug, and no
+// finding claims to be the cause.
 
 // An observation is a finding with the events that show it.
 type observation struct {
@@ -23,7 +24,7 @@ type observation struct {
 // maxFindings is the number of findings that a story keeps.
 const maxFindings = 5
 
-// observations returns the unusual facts in a slice, the most relevant first.
+// observations returns the unusual facts among the events that led to the violation, the most relevant first.
 func (s *slice) observations() []observation {
 	all := s.detect(s.lostWrite, s.earlyAcknowledgement, s.changedRequest, s.complaint, s.answerWithoutPeers, s.repeatedRequest, s.undelivered,
 		s.missingCopy, s.unanswered, s.repetition, s.overlap)
@@ -33,7 +34,7 @@ func (s *slice) observations() []observation {
 // circumstances returns facts that are common in any run with faults. They help if there are few observations.
 func (s *slice) circumstances() []observation { return s.detect(s.restartBetween, s.leaderChange) }
 
-// detect returns, for each detector, what it notices in the first operation in which it notices anything.
+// detect runs each detector on the operations, and returns the first observation from each detector.
 func (s *slice) detect(detectors ...func(*operation) *observation) (all []observation) {
 	for _, detector := range detectors {
 		for _, op := range s.ops {
@@ -46,7 +47,7 @@ func (s *slice) detect(detectors ...func(*operation) *observation) (all []observ
 	return all
 }
 
-// ofKind returns the carriers of that kind before an event.
+// ofKind returns the events of the given kind that contain the operation's request and precede the given event.
 func (op *operation) ofKind(kind trace.Kind, before trace.ID) []*trace.Event {
 	return slices.DeleteFunc(slices.Clone(op.carriers), func(e *trace.Event) bool { return e.Kind != kind || e.ID >= before })
 }
@@ -86,8 +87,8 @@ func writeOfOthers(file string, except []string) func(*trace.Event) bool {
 	}
 }
 
-// earlyAcknowledgement notices that a client was told of success before its write was durable on a majority of the
-// nodes that it was sent to.
+// earlyAcknowledgement detects that a client got a success reply before the write was durable on a majority of the
+// nodes to which the write was sent.
 func (s *slice) earlyAcknowledgement(op *operation) *observation {
 	reply := s.reply(op)
 	if reply == nil || !op.ok() || !writes(op) {
@@ -152,7 +153,8 @@ func (s *slice) writersOf(name string) (lanes []string) {
 	return lanes
 }
 
-// changedRequest notices that a node passed on a request with another value in a field that it had first left as it was.
+// changedRequest detects that a node forwarded a request with a changed field, after it had first forwarded that field
+// unchanged.
 func (s *slice) changedRequest(op *operation) *observation {
 	if s.matcher.raw {
 		return nil
@@ -172,7 +174,8 @@ func (s *slice) changedRequest(op *operation) *observation {
 			if !f.quoted || !slices.Contains(before, f) || slices.Contains(after, f) {
 				continue
 			}
-			// The new value must be one that no client sent: others belong to other requests in the same batch.
+			// The new value must be one that no client sent. A value that a client did send belongs to another request
+			// in the same batch.
 			i := slices.IndexFunc(after, func(g field) bool { return g.name == f.name && g.value != "" && s.matcher.requests[g] == nil })
 			if i >= 0 {
 				return &observation{fmt.Sprintf("At %s, %s appeared again on %s with a different %s: %q instead of %q.",
@@ -204,7 +207,8 @@ func (s *slice) complaint(op *operation) *observation {
 	return nil
 }
 
-// answerWithoutPeers notices that a node of a cluster answered from its own state, and says what that state lacked.
+// answerWithoutPeers detects that a node answered from its local state without contacting its peers, and describes the
+// data missing from that state.
 func (s *slice) answerWithoutPeers(op *operation) *observation {
 	if !s.alone(op) || !op.ok() || len(s.Nodes) < 2 || op.related || len(op.carriers) > 0 && op != s.ops[len(s.ops)-1] {
 		return nil
@@ -245,7 +249,8 @@ func (s *slice) answerWithoutPeers(op *operation) *observation {
 	return o
 }
 
-// followsWrite reports whether the operation started so soon after a cited write that a replica may not have applied it.
+// followsWrite reports whether op started so soon after a write cited by the checker that a replica may not have
+// applied the write yet.
 func (s *slice) followsWrite(op *operation) bool {
 	const lag = 100 * time.Millisecond
 	return slices.ContainsFunc(s.ops, func(w *operation) bool {
@@ -270,7 +275,7 @@ func (s *slice) lacked(op *operation, node string, at *trace.Event) bool {
 		group := s.Content(e).Group
 		return e.Kind == nodes.ActionReceive && e.Node == node && !isClient(e.Peer) && (group == "" || slices.Contains(groups, group))
 	}
-	// A message of another type about the same key may have the effect of the request, as a feed of changes does.
+	// A message of another type about the same key, such as a change-feed event, may deliver the effect of the request.
 	events := s.between(op.invoke.ID, at.ID)
 	for i := range events {
 		sent := s.Content(&events[i])
@@ -281,7 +286,7 @@ func (s *slice) lacked(op *operation, node string, at *trace.Event) bool {
 	return !s.mayHide(op, at, received)
 }
 
-// repeatedRequest notices that a request was written to the same log again after it had been sent again.
+// repeatedRequest detects that a request was resent and then written to the same log a second time.
 func (s *slice) repeatedRequest(op *operation) *observation {
 	var all []*trace.Event // of all attempts
 	for _, attempt := range s.ops {
@@ -407,7 +412,7 @@ func (s *slice) repetition(op *operation) *observation {
 	return o
 }
 
-// overlap notices that a node wrote a request while an earlier one in the same log was not yet answered.
+// overlap detects that a node wrote a request to a log while an earlier request in that log was still unanswered.
 func (s *slice) overlap(op *operation) *observation {
 	for _, other := range s.ops {
 		if other == op || !writes(op) || !writes(other) || other.invoke.Body == op.invoke.Body {
@@ -422,7 +427,8 @@ func (s *slice) overlap(op *operation) *observation {
 	return nil
 }
 
-// restartBetween notices that the node which answered the last operation had restarted since an earlier one started.
+// restartBetween detects that the node which answered the last operation had restarted since an earlier operation
+// started.
 func (s *slice) restartBetween(op *operation) *observation {
 	last := s.ops[len(s.ops)-1]
 	if op == last || last.end == nil {
@@ -445,7 +451,8 @@ func (s *slice) restartBetween(op *operation) *observation {
 	return &observation{text, []*trace.Event{crash, boot}}
 }
 
-// leaderChange notices that a group which wrote a request changed its leader before the violation was visible.
+// leaderChange detects that a consensus group which wrote a request changed its leader before the violation was
+// visible.
 func (s *slice) leaderChange(op *operation) *observation {
 	events, written := s.sorted(), op.ofKind(nodes.ActionWrite, s.horizon)
 	for _, w := range written[:min(len(written), maxScanned)] {

@@ -15,8 +15,8 @@ import (
 // maxBatch is the number of writes that a finding shows of one batch.
 const maxBatch = 4
 
-// missingCopy notices that other nodes wrote a request to a file, and the node that gave the last reply did not. It shows
-// what that node wrote to the file instead: last before it crashed, and first after it restarted.
+// missingCopy detects that other nodes wrote a request to a file, but the node that gave the last reply did not. The
+// finding shows that node's last writes to the file before it crashed, and its first writes after it restarted.
 func (s *slice) missingCopy(op *operation) *observation {
 	last := s.ops[len(s.ops)-1].last()
 	if last.Op == op.invoke.Op || !op.ok() || op.inferred || s.hasGap(op.invoke.At, last.At) {
@@ -62,7 +62,8 @@ func (s *slice) missingCopy(op *operation) *observation {
 	return o
 }
 
-// readableWrites returns a node's writes to a file between two events, without those that have only a size.
+// readableWrites returns a node's writes to a file between two events. It omits writes for which the trace has only the
+// size and no content.
 func (s *slice) readableWrites(node, file string, from, to trace.ID) (all []*trace.Event) {
 	events := s.between(from, to)
 	for i := range events {
@@ -99,8 +100,8 @@ func (s *slice) firstBatch(node, file string, from, to trace.ID) []*trace.Event 
 
 var namedNumber = regexp.MustCompile(`\b[A-Za-z][\w.-]*=(\d{2,})\b`)
 
-// sharedNumber returns a name=number of the writes whose number also occurs in the records, but not in the request itself.
-// Such a number is often the position of the request in a log.
+// sharedNumber searches the writes for a "name=number" pair whose number also occurs in the records, but not in the
+// request itself. Such a number is often the position of the request in a log.
 func sharedNumber(writes, records []*trace.Event, op *operation) (setting, number string) {
 	for _, w := range writes {
 		for _, m := range namedNumber.FindAllStringSubmatch(w.Text, -1) {

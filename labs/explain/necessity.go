@@ -41,11 +41,11 @@ const (
 	leastSamples = 3  // continuations of one fork; fewer can show nothing
 	usualSamples = 12 // if the budget allows
 	mostSamples  = 48 // for a violation that is rare
-	// significance is the highest probability with which chance may make a fault look necessary.
+	// significance is the largest p-value at which a fault is judged necessary for the failure.
 	significance = 0.051
 )
 
-// untested returns the faults of a run without a judgement.
+// untested returns the faults of a run, without judging whether the failure depends on them.
 func untested(lab labs.Lab, run *labs.Run) (faults []Fault) {
 	for i, w := range run.Windows(lab) {
 		faults = append(faults, Fault{Window: w, Kept: true, Need: Untested, place: i})
@@ -57,7 +57,8 @@ func untested(lab labs.Lab, run *labs.Run) (faults []Fault) {
 	return faults
 }
 
-// keptFaults returns the faults of the original run, given a run with tagged faults that has the same violation.
+// keptFaults returns the faults of the original run, and marks which of them shrinking kept. The shrunk run has the
+// same violation, and its faults are tagged with their original positions.
 func keptFaults(lab labs.Lab, original, shrunk *labs.Run) []Fault {
 	faults, windows := untested(lab, original), shrunk.Windows(lab)
 	for i := range faults {
@@ -72,7 +73,8 @@ func keptFaults(lab labs.Lab, original, shrunk *labs.Run) []Fault {
 	return faults
 }
 
-// testFaults judges the faults that shrinking left. It leaves two thirds of the remaining budget for measureCertainty.
+// testFaults tests whether each fault that remains after shrinking is necessary for the failure. It leaves two thirds
+// of the remaining budget for measureCertainty.
 func (r *replayer) testFaults() error {
 	var kept []*Fault
 	for i := range r.x.Faults {
@@ -141,9 +143,9 @@ func (r *replayer) omitEach(faults []*Fault) (open []*Fault, err error) {
 	return open, nil
 }
 
-// compare continues the run from the start of each fault, n times with the fault and n times without it. Fresh seeds for
-// the whole run would say less, because they seldom reach the state that the fault met. It returns the faults that remain
-// unclear.
+// compare branches the run at the start of each fault, n times with the fault and n times without it. Fresh seeds for
+// the whole run would be less informative, because they seldom reach the state in which the fault was injected. It
+// returns the faults whose necessity is still unclear.
 func (r *replayer) compare(faults []*Fault, n int) (open []*Fault, err error) {
 	var forks []fork
 	for _, f := range faults {
@@ -164,7 +166,8 @@ func (r *replayer) compare(faults []*Fault, n int) (open []*Fault, err error) {
 	return open, nil
 }
 
-// need judges a fault by the continuations with it and without it, using Fisher's exact test.
+// need judges whether a fault is necessary. It compares the failure rates of replays with and without the fault, using
+// Fisher's exact test.
 func need(with, without Share) Need {
 	if without.Failed > 0 {
 		return Unnecessary

@@ -19,8 +19,8 @@ const (
 	tracings      = 3  // at most, to get the violation into a trace of limited size
 )
 
-// shrink replaces the explained run with a smaller one that has the same violation. The faults of its schedule are tagged
-// with their place in the original schedule.
+// shrink replaces the run being explained with a smaller run that has the same violation. Each fault of the smaller run
+// is tagged with its position in the original schedule.
 func (r *replayer) shrink() error {
 	x := r.x
 	tagged := *x.Original
@@ -70,7 +70,7 @@ func (r *replayer) notReproduced() error {
 	return ErrNotReproduced
 }
 
-// adopt makes a replay the explained run.
+// adopt replaces the run being explained with the given replay.
 func (r *replayer) adopt(run *labs.Run) error {
 	x := r.x
 	if !run.Has(x.Violation.ID) {
@@ -110,8 +110,8 @@ func (r *replayer) traceOnly() error {
 	return nil
 }
 
-// trace replays the failed run with tracing, and tells its story. If the trace is full before the violation, the run is
-// replayed with a trace that starts later.
+// trace replays the failed run with tracing, and builds its [Story]. If the trace buffer fills up before the violation,
+// the run is replayed with a trace that starts later.
 func (r *replayer) trace() error {
 	r.begin("tracing", 1)
 	defer r.x.tellStory()
@@ -157,9 +157,10 @@ func (x *Explanation) evidence() (ops []history.Op) {
 	return ops
 }
 
-// traceStart returns when a trace should start, given one that started at from and was full at full. The new trace has
-// the last operation of the evidence after two thirds of its length. Final reads are left out if they come too long after
-// the other operations, because the cause is near those.
+// traceStart returns a new start time for a trace whose buffer filled up. The parameters "from" and "full" are the
+// times at which the previous trace started and filled up. The last operation of the evidence falls two thirds of the
+// way into the new trace. Final reads are ignored if they come too long after the other operations, because the cause
+// is near those other operations.
 func traceStart(evidence []history.Op, from, full time.Duration) time.Duration {
 	before := (full - from) * 2 / 3
 	last := evidence[len(evidence)-1].Return

@@ -68,7 +68,8 @@ func (r *replayer) again(run *labs.Run) labs.Options {
 	return o
 }
 
-// attempt does runs on all processors, and reports which of them have the violation. Each run costs work.
+// attempt executes the runs in parallel, and reports which of them have the violation. The parameter "work" is the cost
+// of each run to the budget.
 func (r *replayer) attempt(work time.Duration, runs ...labs.Options) ([]bool, error) {
 	r.left -= work * time.Duration(len(runs))
 	failed, errs := make([]bool, len(runs)), make([]error, len(runs))
@@ -100,7 +101,7 @@ const (
 	omitAll  = -2
 )
 
-// sample does continuations until each fork has n of them in r.outcomes.
+// sample replays each [fork] with fresh seeds until r.outcomes has n results for that fork.
 func (r *replayer) sample(n int, forks ...fork) error {
 	var runs []labs.Options
 	var of []fork
@@ -114,7 +115,7 @@ func (r *replayer) sample(n int, forks ...fork) error {
 		}
 		for k := r.outcomes[f].Runs; k < n && !queued[f]; k++ {
 			o := r.again(r.x.Run)
-			// No seed is 0 or the run's own, which would repeat the run from its start.
+			// The branch seed must not be 0 or the run's own seed, which would repeat the original run.
 			o.Branch = &labs.Branch{At: f.at, Seed: ^o.Seed<<16 | uint64(k+1), Omit: omit}
 			runs, of = append(runs, o), append(of, f)
 		}

@@ -36,7 +36,7 @@ const (
 	maxScanned  = 40 // operations or writes that one search examines
 )
 
-// An incident is what a slice explains.
+// An incident describes the violation or node crash to explain.
 type incident struct {
 	reason string
 	cited  []int         // operations, by their index in the history
@@ -52,7 +52,8 @@ func emptySliceOf(x *index, m *matcher) *slice {
 	return &slice{index: x, matcher: m, events: map[trace.ID]bool{}, repeats: map[trace.ID]int{}, introduces: map[trace.ID]bool{}}
 }
 
-// newSlice returns the slice of an incident, without its context.
+// newSlice returns the causal slice of an incident: the trace events that led to it. Faults, crashes and leader changes
+// are added later; see slice_context.go.
 func newSlice(t *trace.Trace, in incident) *slice {
 	s := emptySlice(t)
 	s.ops = s.focus(in.reason, in.cited)
@@ -87,7 +88,7 @@ func newSlice(t *trace.Trace, in incident) *slice {
 	return s
 }
 
-// findHorizon sets the moment at which the violation was visible.
+// findHorizon sets s.horizon to the event at which the violation became visible. Later events cannot matter.
 func (s *slice) findHorizon(in incident) {
 	for _, op := range s.ops {
 		s.horizon = max(s.horizon, op.last().ID)
@@ -104,7 +105,8 @@ func (s *slice) findHorizon(in incident) {
 
 func byID(a, b *trace.Event) int { return int(a.ID) - int(b.ID) }
 
-// followClient adds what the client of an operation sent and received, and how nodes reacted to its requests.
+// followClient adds to the causal slice the messages that an operation's client sent and received, and the nodes'
+// reactions to its requests.
 func (s *slice) followClient(op *operation) {
 	s.add(op.invoke, op.end, s.reply(op))
 	for _, e := range op.own {
@@ -117,8 +119,8 @@ func (s *slice) followClient(op *operation) {
 	}
 }
 
-// followReplies adds the chain of direct causes of each reply, back to an event that the slice has. A chain that leads to
-// none belongs to other requests, and only its end is added.
+// followReplies adds the chain of direct causes of each reply, back to an event that is already in the causal slice. A
+// chain that reaches no such event belongs to other requests, so only its last events are added.
 func (s *slice) followReplies(op *operation) {
 	for _, reply := range op.own {
 		if reply.Kind != nodes.ActionSend || isClient(reply.Node) || reply.ID > s.horizon {
@@ -133,7 +135,8 @@ func (s *slice) followReplies(op *operation) {
 	}
 }
 
-// addSources adds the last messages about its keys that a node received before it answered a request from its own state.
+// addSources handles an operation that a node answered from its local state. It adds the last messages about the
+// operation's keys that the node had received.
 func (s *slice) addSources(op *operation) {
 	if !s.alone(op) {
 		return
@@ -154,8 +157,8 @@ func (s *slice) addSources(op *operation) {
 	}
 }
 
-// causes returns the chain of direct causes of an event, the nearest first. It ends at a timer, at the request of a client,
-// or at the event since.
+// causes returns the chain of direct causes of an event, the nearest first. The chain ends at a timer, at a client
+// request, or at the event given by the parameter "since".
 func (s *slice) causes(e *trace.Event, since trace.ID) (chain []*trace.Event) {
 	if s.Source == trace.GoPrograms { // the last input of a process with many goroutines is rarely the cause
 		return nil
@@ -169,7 +172,7 @@ func (s *slice) causes(e *trace.Event, since trace.ID) (chain []*trace.Event) {
 	return chain
 }
 
-// addReactions adds what a node sends and writes when it receives a request.
+// addReactions adds to the causal slice the messages and disk writes with which a node reacts to a request.
 func (s *slice) addReactions(receive *trace.Event) {
 	for _, e := range s.effects(receive, nodes.ActionSend, nodes.ActionWrite, nodes.ActionFile) {
 		if !e.Routine && !isClient(e.Peer) {
@@ -178,7 +181,8 @@ func (s *slice) addReactions(receive *trace.Event) {
 	}
 }
 
-// addMentions adds the events that name a rare clue.
+// addMentions adds the events that mention a clue, which is an id or key from the violation's reason. It skips clues
+// that occur in many events.
 func (s *slice) addMentions(clues []string) {
 	for _, name := range clues {
 		if slices.ContainsFunc(s.ops, func(op *operation) bool { return op.names(name) }) {

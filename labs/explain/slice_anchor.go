@@ -9,8 +9,8 @@ import (
 	"faultlab/nodes"
 )
 
-// This file looks for the origin of a node's state, where no request leads to it: by the names that the node's messages
-// contain, and by what the node last wrote.
+// This file finds the origin of a node's state when no client request explains that state. It follows the ids in the
+// node's messages, and the node's last disk writes.
 
 const (
 	maxCandidates = 16 // names whose mentions are counted
@@ -20,7 +20,8 @@ const (
 	maxMoments    = 6  // times in a reason whose events are added
 )
 
-// addAnchor adds an input of a node with the events that led to it, and the origins of the names in it and in its results.
+// addAnchor adds to the causal slice an input event of a node, and the events that led to it. It also adds the earlier
+// events that mention the same ids as the input or its results.
 func (s *slice) addAnchor(input *trace.Event, results []*trace.Event) {
 	chain := append([]*trace.Event{input}, s.causes(input, s.lastAt(input.At-time.Second))...)
 	chain = chain[:min(len(chain), maxDetour+1)]
@@ -54,7 +55,7 @@ func (s *slice) rareNames(events []*trace.Event, limit int) (names []string) {
 	return names
 }
 
-// addOrigins adds earlier events that have the rare names in these events, such as the write and the deletion of an
+// addOrigins adds earlier events that share a rare id with the given events, such as the write and the deletion of an
 // object. It reports whether it found any.
 func (s *slice) addOrigins(events []*trace.Event, before trace.ID) bool {
 	followed := 0
@@ -72,7 +73,8 @@ func (s *slice) addOrigins(events []*trace.Event, before trace.ID) bool {
 	return followed > 0
 }
 
-// addCopies adds the chosen events, and those of all that say the same at about the same time.
+// addCopies adds the chosen events, and each event in the second list that has the same text as a chosen event at about
+// the same time.
 func (s *slice) addCopies(chosen, all []*trace.Event) {
 	for _, e := range all {
 		if slices.ContainsFunc(chosen, func(c *trace.Event) bool { return sameText(c, e) && e.At >= c.At && e.At-c.At <= foldWithin }) {
@@ -82,7 +84,8 @@ func (s *slice) addCopies(chosen, all []*trace.Event) {
 	}
 }
 
-// mentioning returns the messages between nodes, the writes and the reports between two events that have a name in them.
+// mentioning returns the inter-node messages, writes and reported events that mention the given name and lie between
+// two events.
 func (s *slice) mentioning(name string, from, to trace.ID) (found []*trace.Event) {
 	events := s.between(from, to)
 	for i := range events {
@@ -97,8 +100,8 @@ func sameText(a, b *trace.Event) bool {
 	return a.Kind == b.Kind && a.Type == b.Type && a.Text == b.Text
 }
 
-// distinctTexts returns the first event with each text. It leaves out a message that only brings a node what the node then
-// writes.
+// distinctTexts returns the first event with each text. It omits a message that only delivers data which the receiver
+// then writes.
 func distinctTexts(events []*trace.Event) (distinct []*trace.Event) {
 	type text struct{ kind, typ, text string }
 	seen, replicated := map[text]bool{}, map[trace.ID]bool{}
@@ -117,7 +120,8 @@ func distinctTexts(events []*trace.Event) (distinct []*trace.Event) {
 	return distinct
 }
 
-// addLastWrites adds what a node last wrote before an event, in these groups if there are any.
+// addLastWrites adds a node's last disk writes before an event. If groups is not empty, only writes in those consensus
+// groups count.
 func (s *slice) addLastWrites(node string, groups []string, before trace.ID) {
 	write := func(e *trace.Event) bool {
 		return e.Kind == nodes.ActionWrite && e.Node == node && !e.Routine && (len(groups) == 0 || slices.Contains(groups, e.Group))
@@ -157,8 +161,8 @@ func (s *slice) citesWrite() bool {
 	return slices.ContainsFunc(s.ops, func(op *operation) bool { return !op.related && writes(op) })
 }
 
-// addMoments adds what the nodes that a reason names did at the times that it names. It is for violations that cite no
-// operation.
+// addMoments finds the nodes and times that a violation's reason mentions, and adds the events of those nodes at those
+// times. It is for violations that cite no operation.
 func (s *slice) addMoments(reason string) {
 	moments := times(reason)
 	for _, at := range moments[:min(len(moments), maxMoments)] {

@@ -7,10 +7,11 @@ import (
 	"faultlab/nodes"
 )
 
-// This file chooses, of the events that contain a request, those that a reader needs.
+// This file selects the carriers that an explanation shows. A carrier is a message, write or other event that contains
+// a client's request.
 
-// dropSideEffects forgets the copies of a request that were made after its reply, in groups and on nodes that no operation
-// of the slice used, such as a mirror in another region.
+// dropSideEffects discards copies of a request that were made after its reply, such as on a mirror in another region.
+// It applies only to groups and nodes that none of the operations being explained used.
 func (s *slice) dropSideEffects() {
 	var used []*trace.Event
 	during := func(op *operation, e *trace.Event) bool { return !op.ok() || e.ID < op.end.ID }
@@ -46,7 +47,8 @@ func (s *slice) answersClient(send *trace.Event) bool {
 	})
 }
 
-// addCarriers adds events that contain a request or a clue. Of many that are alike it adds the first ones and the last.
+// addCarriers adds events that contain a request, or an id or key from the violation's reason. If many events are
+// similar, it adds only the first few and the last.
 func (s *slice) addCarriers(carriers []*trace.Event) {
 	type likeness struct{ kind, typ, node, peer, name string }
 	carriers = s.withoutCatchUp(carriers)
@@ -77,8 +79,8 @@ func (s *slice) addCarriers(carriers []*trace.Event) {
 	}
 }
 
-// withoutCatchUp leaves out the messages with which a node later brings a slow replica what it wrote and sent before, and
-// that replica's writes. It keeps them if the replica talks to a client of the slice.
+// withoutCatchUp omits the messages with which a node later resends data to a lagging replica, and that replica's
+// writes. It keeps them if the replica talks to the client of an operation that is being explained.
 func (s *slice) withoutCatchUp(carriers []*trace.Event) []*trace.Event {
 	if !s.exactCauses() {
 		return carriers
@@ -107,8 +109,8 @@ func (s *slice) addTrigger(e *trace.Event) {
 	}
 }
 
-// fruitless reports whether a message was sent alone, and its receiver neither wrote its content nor passed it on. caused
-// has the number of carriers with each cause.
+// fruitless reports whether a message was sent alone, and its receiver neither wrote nor forwarded its content. The map
+// counts, for each event, the events that it caused and that contain the request.
 func (s *slice) fruitless(send *trace.Event, caused map[trace.ID]int) bool {
 	receives := s.effects(send, nodes.ActionReceive)
 	return s.exactCauses() && len(receives) > 0 && caused[receives[0].ID] == 0 && caused[send.Cause] == 1

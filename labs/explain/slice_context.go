@@ -12,19 +12,22 @@ import (
 	"faultlab/nodes"
 )
 
-// This file adds to a slice what happened to the nodes and groups that its messages and writes touch.
+// This file adds context to a causal slice: the faults, crashes, leader changes and log lines of the nodes and groups
+// involved.
 
 const (
-	// aftermath is how long after its end a fault may still have caused what a slice starts with.
+	// aftermath is how long after its end a fault still counts as a possible cause of the first events in a causal
+	// slice.
 	aftermath = 5 * time.Second
 	maxFaults = 4
-	// A log line is rare if the run has at most maxRare like it on one node.
+	// A log line counts as rare if one node logs at most maxRare similar lines in the run.
 	maxRare = 6
-	// maxRemarks is the number of rare log lines that a slice takes from outside its own events.
+	// maxRemarks is the maximum number of rare log lines that are added to a causal slice although its own events did
+	// not produce them.
 	maxRemarks = 10
 )
 
-// A scope is the nodes, groups and time that a slice touches.
+// A scope holds the nodes, consensus groups and time range that the events of a causal slice involve.
 type scope struct {
 	nodes, groups []string
 	first         trace.ID
@@ -82,8 +85,8 @@ func (s *slice) addContext() {
 	s.addLeaders(sc)
 }
 
-// addFaults adds the last faults that started before the violation. If the run has many, it adds only those that hit a
-// node of the slice, during the slice or shortly before it.
+// addFaults adds the last faults that started before the violation. If the run has many faults, it adds only those that
+// hit a node in sc, during or shortly before the time range of sc.
 func (s *slice) addFaults(sc scope) {
 	start, end := s.Event(sc.first).At, s.Event(s.horizon).At
 	s.faults = slices.DeleteFunc(slices.Clone(s.Faults), func(w history.Window) bool { return w.Start > end })
@@ -103,7 +106,8 @@ func hits(w history.Window, names []string) bool {
 	return len(targets) == 0 || slices.ContainsFunc(targets, func(n string) bool { return slices.Contains(names, n) })
 }
 
-// addLifecycle adds the crashes, restarts, pauses, clock changes and disk damage of the slice's nodes.
+// addLifecycle adds to the causal slice the crashes, restarts, pauses, clock changes and disk damage of the nodes in
+// sc.
 func (s *slice) addLifecycle(sc scope, since trace.ID) {
 	events := s.between(since-1, s.horizon)
 	for i := range events {
@@ -155,8 +159,8 @@ func (s *slice) addRecovery(sc scope) {
 
 func (s *slice) isDown(e *trace.Event) bool { return s.band(trace.DownBand, e.Node, e.At) != nil }
 
-// addLeaders adds, for each group of the slice, the leader at each of the slice's events in that group, and the last
-// leadership of each node that replied to a client.
+// addLeaders adds the leader changes that show which node led each consensus group at each event of the causal slice.
+// It also adds the last leadership of each node that replied to a client.
 func (s *slice) addLeaders(sc scope) {
 	changes := map[string][]*trace.Event{} // by group
 	for i := range s.between(0, s.horizon) {
@@ -185,7 +189,7 @@ func (s *slice) addLeaders(sc scope) {
 		}
 	}
 	for _, e := range found {
-		// The first leader of a group is worth a step only beside a later one.
+		// Show the first leader of a group only if a later leader is shown too.
 		other := func(o *trace.Event) bool { return o.Group == e.Group && o != e }
 		if e != changes[e.Group][0] || slices.ContainsFunc(found, other) {
 			s.add(e)
@@ -203,14 +207,15 @@ func (s *slice) alone(op *operation) bool {
 	if request == nil || request.Kind != nodes.ActionReceive || request.Op != op.invoke.Op {
 		return false
 	}
-	// In a trace of processes, the cause of a reply is always its request, whatever the node waited for in between.
+	// In a trace of real processes, the recorded cause of a reply is always its request, even if the node waited for
+	// other messages in between.
 	return s.exactCauses() || !s.hasGap(request.At, reply.At) && !slices.ContainsFunc(s.between(request.ID, reply.ID), func(e trace.Event) bool {
 		return e.Kind == nodes.ActionReceive && e.Node == reply.Node && !isClient(e.Peer)
 	})
 }
 
-// addRemarksOfHandlers adds what the nodes said while they handled the slice's events: log lines, probes that are not
-// commonplace, and clock reads that could matter.
+// addRemarksOfHandlers adds the log lines, uncommon probes and relevant clock reads that occurred while nodes handled
+// the events of the causal slice.
 func (s *slice) addRemarksOfHandlers() {
 	if s.Source == trace.GoPrograms {
 		return
@@ -236,7 +241,8 @@ func (s *slice) addRemarksOfHandlers() {
 	}
 }
 
-// addRareLogLines adds the rarest log lines of the slice's nodes. If there are many, it takes only warnings and errors.
+// addRareLogLines adds the rarest log lines of the nodes involved in the violation. If there are many, it adds only
+// warnings and errors.
 func (s *slice) addRareLogLines() {
 	sc := s.scope()
 	counts, seen := s.remarkCounts(), map[remark]bool{}

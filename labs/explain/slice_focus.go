@@ -12,7 +12,7 @@ import (
 	"faultlab/labs/trace"
 )
 
-// This file chooses the operations and names that a slice starts from.
+// This file chooses the operations, ids and keys from which the search for a violation's causes starts.
 
 const (
 	maxFocus   = 4  // cited operations that a story follows
@@ -20,8 +20,8 @@ const (
 	maxClues   = 16 // names in a reason that it looks for; each costs a pass over the trace
 )
 
-// focus returns the cited operations that the story follows. A checker may cite many that only support its argument, so
-// the operations whose times the reason mentions come first, and then the latest.
+// focus selects the operations to explain from those that the checker cited. A checker may cite many operations that
+// only support its argument. So focus prefers the operations whose times the reason mentions, and then the latest ones.
 func (x *index) focus(reason string, cited []int) []*operation {
 	var named, others []*operation
 	mentioned, seen := times(reason), map[int]bool{}
@@ -77,8 +77,9 @@ func (op *operation) names(name string) bool {
 	return mentions(op.invoke.Body, name) || mentions(op.invoke.Text, name) || slices.Contains(op.invoke.Keys, name)
 }
 
-// sharingData returns the operations that started before the end of op and name the same data, the latest first. The data
-// is the first of these that any of them names: the rarest clue, a key of op, or a word in its request.
+// sharingData returns the operations that started before op ended and refer to the same data, the latest first. To
+// identify the data it tries the rarest of the clues, then a key of op, then a word in op's request, and uses the first
+// that matches any operation.
 func (x *index) sharingData(op *operation, clues []string) (best []*operation) {
 	naming := func(name string) (ops []*operation) {
 		for _, other := range slices.Backward(x.ops) {
@@ -112,7 +113,7 @@ func (x *index) sharingData(op *operation, clues []string) (best []*operation) {
 
 var secondsText = regexp.MustCompile(`\b(\d+\.\d{3}) s\b`)
 
-// times returns the times that a reason mentions.
+// times returns the timestamps that occur in the text of a violation's reason.
 func times(reason string) (all []time.Duration) {
 	for _, m := range secondsText.FindAllStringSubmatch(reason, -1) {
 		if at, err := time.ParseDuration(m[1] + "s"); err == nil {

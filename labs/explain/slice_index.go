@@ -11,7 +11,7 @@ import (
 	"faultlab/nodes"
 )
 
-// An index answers questions about a trace.
+// An index wraps a trace with lookup tables for its events and operations.
 type index struct {
 	*trace.Trace
 	firstEffect, nextEffect []trace.ID // by id: lists of the events that have the same cause
@@ -28,7 +28,7 @@ type operation struct {
 	end    *trace.Event   // its Return; nil if the trace ends before it
 	own    []*trace.Event // the messages between the client and nodes
 
-	// The slice sets these for the operations that it follows.
+	// These fields are set only for the operations that are being explained.
 	carriers []*trace.Event // messages between nodes, writes and events that contain the request
 	inferred bool           // its writes were found by cause and not by content, so some copies may be missing
 	related  bool           // the violation does not cite it
@@ -86,7 +86,7 @@ func (x *index) indexDisks() {
 	}
 }
 
-// within returns the part of a sorted list of events after from, up to and including to.
+// within returns the events of a sorted list whose ids are in the range (from, to].
 func within(events []*trace.Event, from, to trace.ID) []*trace.Event {
 	after := func(id trace.ID) int { return sort.Search(len(events), func(i int) bool { return events[i].ID > id }) }
 	return events[after(min(from, to)):after(to)]
@@ -113,7 +113,7 @@ func (x *index) effects(e *trace.Event, kinds ...trace.Kind) (all []*trace.Event
 	return all
 }
 
-// between returns the events after from, up to and including to.
+// between returns the events whose ids are in the range (from, to].
 func (x *index) between(from, to trace.ID) []trace.Event {
 	return x.Events[min(from, to):to]
 }
@@ -154,8 +154,9 @@ func (x *index) hasGap(from, to time.Duration) bool {
 	return slices.ContainsFunc(x.Gaps, func(g trace.Gap) bool { return g.From <= to && from <= g.To })
 }
 
-// mayHide reports whether a request could be in a matching event without the trace showing it, between the start of the
-// operation and the event until. That is so if the trace has a gap there, or has only a part of such an event's body.
+// mayHide reports whether a matching event could contain op's request although the trace does not show it. It looks
+// from the start of op to the event "until". The result is true if the trace has a gap there, or has only part of a
+// matching event's body.
 func (x *index) mayHide(op *operation, until *trace.Event, match func(*trace.Event) bool) bool {
 	events := x.between(op.invoke.ID, until.ID)
 	for i := range events {
@@ -188,7 +189,8 @@ func (x *index) fate(write *trace.Event) *trace.Event {
 	return x.syncedBy[write.ID]
 }
 
-// band returns the band of that kind which covers the node at that time, or nil.
+// band returns the [trace.Band] (an interval such as a pause) of the given kind that covers the node at the given time,
+// or nil.
 func (x *index) band(kind trace.BandKind, node string, at time.Duration) *trace.Band {
 	for i := range x.bands {
 		if b := &x.bands[i]; b.Kind == kind && b.From <= at && at <= b.To && slices.Contains(b.Nodes, node) {

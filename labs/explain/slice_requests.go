@@ -7,9 +7,11 @@ import (
 	"faultlab/nodes"
 )
 
-// This file finds the operations that a slice follows beside the cited ones, and the events that contain their requests.
+// This file finds related operations to explain in addition to those that the checker cited, and the events that
+// contain their requests.
 
-// addAttempts adds the earlier operations that sent the same request as a followed one, if the client got no answer to them.
+// addAttempts adds the earlier, unanswered operations that sent the same request as an operation that is being
+// explained.
 func (s *slice) addAttempts() {
 	for _, op := range slices.Clone(s.ops) {
 		for _, other := range s.matcher.attempts(s.matcher.fields(op)) {
@@ -22,8 +24,8 @@ func (s *slice) addAttempts() {
 	}
 }
 
-// addRelated adds the last operations that wrote the same data, and one that ran at the same time as one of those. It adds
-// none if the story already has a write and its observer.
+// addRelated adds the last operations that wrote the same data, and one operation concurrent with one of those writes.
+// It adds nothing if the explanation already has a write and an operation that observes it.
 func (s *slice) addRelated(clues []string) {
 	if len(s.ops) == 0 || len(s.ops) > 1 && slices.ContainsFunc(s.ops, writes) {
 		return
@@ -63,7 +65,8 @@ func (op *operation) firstWrite() *trace.Event {
 // writes reports whether the request of the operation reached a disk.
 func writes(op *operation) bool { return op.firstWrite() != nil }
 
-// findCarriers finds the events that contain the request of an operation. The attempts of one request share them by time.
+// findCarriers finds the events that contain the request of an operation. If the request was retried, the events are
+// divided among the attempts by time.
 func (s *slice) findCarriers(op *operation) {
 	signature, until := s.matcher.signature(op), s.horizon
 	for _, other := range s.matcher.attempts(signature.fields) {

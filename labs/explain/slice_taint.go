@@ -64,7 +64,7 @@ func (m *matcher) attempts(fields []field) (ops []*operation) {
 	return ops
 }
 
-// A signature recognizes one request.
+// A signature holds the data by which one request is recognized in trace events.
 type signature struct {
 	fields   []field
 	attempts int // operations that have all the fields; 0 if the request is too common to be recognized

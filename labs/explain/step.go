@@ -9,9 +9,9 @@ import (
 	"faultlab/nodes"
 )
 
-// This file folds the events of a slice into the steps of a story.
+// This file groups the trace events that led to a violation into steps, the lines of a [Story].
 
-// A draft is a step before it has its words.
+// A draft holds the events of one [Step] before the step's text is generated.
 type draft struct {
 	heads  []*trace.Event // events of one kind that say the same: a message to several nodes, a write on several replicas
 	others []*trace.Event // their deliveries and fsyncs, and the messages of a client
@@ -22,7 +22,7 @@ func (d *draft) head() *trace.Event { return d.heads[0] }
 // foldWithin is the time within which events that say the same become one step.
 const foldWithin = 250 * time.Millisecond
 
-// drafts returns the steps of a slice in the order of time, without its faults.
+// drafts groups the events of the causal slice into story steps, in time order. Faults are not included.
 func (s *slice) drafts() []*draft {
 	var all []*draft
 	of := map[trace.ID]*draft{}
@@ -54,7 +54,7 @@ func (s *slice) drafts() []*draft {
 	return all
 }
 
-// parent returns the event whose step also stands for e, or 0.
+// parent returns the id of the event into whose story step e is merged, or 0 if there is none.
 func (s *slice) parent(e *trace.Event) trace.ID {
 	switch e.Kind {
 	case nodes.ActionReceive, nodes.ActionDrop, trace.Return:
@@ -73,7 +73,7 @@ func (s *slice) endsOperation(e *trace.Event) bool {
 	return op != nil && s.reply(op) == e
 }
 
-// folds reports whether an event says the same as a step, on another node or to another node.
+// folds reports whether e can be merged into the step d, because it differs only in its node or its receiver.
 func (s *slice) folds(d *draft, e *trace.Event) bool {
 	h := d.head()
 	if h.Kind != e.Kind || e.Op != trace.NoOp || h.Op != trace.NoOp || e.Kind == trace.Leader || h.Detail != e.Detail {

@@ -14,7 +14,7 @@ import (
 // maxLabel is the length of Step.Label, in characters.
 const maxLabel = 48
 
-// step puts a draft into words.
+// step generates the text for a [draft], and returns the finished [Step].
 func (s *slice) step(d *draft) Step {
 	h := d.head()
 	st := Step{At: h.At, Kind: NodeStep, Lanes: lanesOf(d.heads, nodeOf), Site: h.Site}
@@ -89,7 +89,7 @@ func (s *slice) step(d *draft) Step {
 	return st
 }
 
-// inFunction returns the innermost function of an event's site as " in machine.leased", or "".
+// inFunction returns the innermost function of an event's call stack, in the form " in machine.leased", or "".
 func inFunction(e *trace.Event) string {
 	if len(e.Site) == 0 {
 		return ""
@@ -159,7 +159,7 @@ func (s *slice) trigger(e *trace.Event) string {
 	return ""
 }
 
-// deliveries returns what went wrong with the messages of a step, as the end of its text.
+// deliveries describes the delivery problems of a story step's messages, as a suffix for the step's text.
 func deliveries(d *draft) string {
 	var notes []string
 	add := func(note string) {
@@ -215,7 +215,8 @@ func lossReason(loss *trace.Event) string {
 	return loss.Detail
 }
 
-// excerpt returns the text of a message or a write. Of a batch it returns the parts that the story is about.
+// excerpt returns the text of a message or a write. For a batch, it returns only the parts that are relevant to the
+// violation.
 func (s *slice) excerpt(e *trace.Event) string {
 	parts := strings.Split(e.Text, "; ")
 	kept := slices.DeleteFunc(slices.Clone(parts), func(part string) bool {
@@ -228,7 +229,8 @@ func (s *slice) excerpt(e *trace.Event) string {
 	return clip(strings.Join(kept, "; "), maxContent) + " (in a batch)"
 }
 
-// faultSteps returns the start of a fault, and its end if that is before the horizon.
+// faultSteps returns a story step for the start of a fault, and another for its end if the fault ended before the
+// violation became visible.
 func (s *slice) faultSteps(w history.Window) []Step {
 	kind := trace.FaultName(w)
 	start := Step{At: w.Start, Kind: FaultStep, Lanes: w.Nodes, Label: clip(kind, maxLabel), Text: "The fault " + kind + " starts", Key: true}
@@ -248,7 +250,8 @@ func (s *slice) faultSteps(w history.Window) []Step {
 	return []Step{start, end}
 }
 
-// cutText describes the links of a partition by the smallest set of nodes that cannot reach the same others.
+// cutText describes a partition as "X cannot reach Y". X is the node with the most cut links, together with the nodes
+// that cannot reach the same peers.
 func cutText(cuts []history.Link) string {
 	var senders []string
 	lost := map[string][]string{}

@@ -9,7 +9,7 @@ import (
 	"faultlab/labs/trace"
 )
 
-// name returns a lane as a sentence names it.
+// name formats the name of a node or client for use in a sentence.
 func name(lane string) string {
 	if client, ok := trace.Client(lane); ok {
 		return "client " + client
@@ -29,7 +29,7 @@ func list(lanes []string) string {
 	return strings.Join(names, "")
 }
 
-// list is like the function of that name, but says "all 9 nodes" for a long list that has every node.
+// list is like the function [list], but returns a text such as "all 9 nodes" for a long list that contains every node.
 func (x *index) list(lanes []string) string {
 	if len(lanes) > 3 && len(lanes) == len(x.Nodes) && !slices.ContainsFunc(lanes, isClient) {
 		return fmt.Sprintf("all %d nodes", len(lanes))
@@ -45,7 +45,7 @@ func verb(subjects []string, singular, plural string) string {
 	return plural
 }
 
-// lanesOf returns the distinct lanes that pick returns for the events.
+// lanesOf calls pick for each event, and returns the distinct node or client names that result.
 func lanesOf(events []*trace.Event, pick func(*trace.Event) string) (lanes []string) {
 	for _, e := range events {
 		if lane := pick(e); lane != "" && !slices.Contains(lanes, lane) {
@@ -59,10 +59,10 @@ func lanesOf(events []*trace.Event, pick func(*trace.Event) string) (lanes []str
 func nodeOf(e *trace.Event) string { return e.Node }
 func peerOf(e *trace.Event) string { return e.Peer }
 
-// moment returns a time since the start of the cluster.
+// moment formats a time since the start of the cluster, in seconds.
 func moment(at time.Duration) string { return fmt.Sprintf("%.3f s", at.Seconds()) }
 
-// span returns the length of an interval.
+// span formats the length of an interval.
 func span(d time.Duration) string {
 	if d < 100*time.Millisecond {
 		return fmt.Sprintf("%.1f ms", d.Seconds()*1000)

@@ -9,17 +9,17 @@ import (
 	"faultlab/nodes"
 )
 
-// A Story is the causal slice of a violation in words.
+// A Story describes in words the causal slice of a violation: the trace events that led to it.
 type Story struct {
-	// Findings are facts in the slice that deserve attention, such as a reply that left before its write was synced. The
-	// most relevant one comes first.
+	// Findings are notable facts about the events, such as a reply that was sent before its write was synced. The most
+	// relevant finding comes first.
 	Findings []Finding
 	Steps    []Step     // in the order of time
 	Slice    []trace.ID // all events of the slice, in order; a step may stand for several
 	Lanes    []string   // the lanes that the slice touches, in the order for a picture
 }
 
-// A Finding is one observation about the slice.
+// A Finding is one notable fact about the events that led to a violation.
 type Finding struct {
 	Text  string // one to three sentences
 	Steps []int  // the steps that show it, as indexes in Story.Steps
@@ -92,7 +92,8 @@ func tellIncident(t *trace.Trace, in incident) Story {
 	return story
 }
 
-// maxWithOrigins is the number of events in a slice above which it is too long to add the origins of a node's state.
+// maxWithOrigins is a limit on the number of events in a causal slice. A larger slice is not extended with the events
+// that explain a node's state.
 const maxWithOrigins = 150
 
 // steps returns the events and faults of the slice in words.
@@ -119,7 +120,7 @@ func (s *slice) steps() (steps []Step) {
 	return steps
 }
 
-// addFinding adds an observation, and makes its steps key steps.
+// addFinding adds an observation to the story's findings, and sets Step.Key on the steps that show it.
 func (story *Story) addFinding(o observation) {
 	f := Finding{Text: o.text}
 	for i := range story.Steps {
@@ -149,7 +150,7 @@ func (s *slice) isKey(d *draft) bool {
 	return len(s.ops) == 0
 }
 
-// lanes returns the lanes of the events: the clients, and then the nodes.
+// lanes returns the names of the participants in the events: first the clients, and then the nodes.
 func (s *slice) lanes(events []*trace.Event) (lanes []string) {
 	used := slices.Concat(lanesOf(events, nodeOf), lanesOf(events, peerOf))
 	for _, client := range s.Clients {

@@ -49,7 +49,7 @@ type Build struct {
 	Run     Command           `yaml:"run"`  // the build command; empty if nothing needs building
 	Env     map[string]string `yaml:"env"`  // environment of Run and Warm, besides tool and cache paths
 	Program Command           `yaml:"program"`
-	// Warm runs once, in an empty folder, before any submission is built. Every build starts with the caches that it fills.
+	// Warm is a command that fills the build caches. It runs once, in an empty folder, before any submission is built.
 	// Without it, every Go build compiles the standard library again.
 	Warm Command       `yaml:"warm"`
 	Time time.Duration `yaml:"time"` // time limit of Run; default 2m
@@ -177,7 +177,7 @@ func (p *Points) UnmarshalYAML(n *yaml.Node) error {
 // A Command is a program and its arguments. In YAML it is a list, as [go, build, .], or a string that is split at spaces.
 type Command []string
 
-// UnmarshalYAML reads both forms.
+// UnmarshalYAML accepts a list of words or a space-separated string.
 func (c *Command) UnmarshalYAML(n *yaml.Node) error {
 	words, err := words(n, strings.Fields)
 	*c = words
@@ -187,7 +187,7 @@ func (c *Command) UnmarshalYAML(n *yaml.Node) error {
 // A List is a list of words. In YAML it is [partition, kill], or the string partition,kill.
 type List []string
 
-// UnmarshalYAML reads both forms.
+// UnmarshalYAML accepts a list of words or a comma-separated string.
 func (l *List) UnmarshalYAML(n *yaml.Node) error {
 	words, err := words(n, func(text string) []string {
 		return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })

@@ -34,8 +34,8 @@ func escaped(path string) string {
 	return strings.NewReplacer("[", `\[`, "*", `\*`, "?", `\?`).Replace(path)
 }
 
-// Make builds the program in root, and returns the command that starts a node. If the submission is at fault, why has the
-// reason. An error is a failure of the grader.
+// Make builds the program in root, and returns the command that starts a node. If the submission causes the build to
+// fail, the result "why" has the reason. An error means that the grader itself failed.
 func (b *Build) Make(ctx context.Context, root string, env []string, run Run) (command []string, why string, err error) {
 	for name, value := range b.Env {
 		env = append(env, name+"="+value)

@@ -18,7 +18,7 @@ var (
 	blackboard = regexp.MustCompile(`_attempt_\d{4}-\d\d-\d\d-`)                   // it can look like a name of Canvas
 )
 
-// An origin is what the name of a file or folder says about its submission.
+// An origin holds the details of a submission that are encoded in its file or folder name.
 type origin struct {
 	student string
 	id      string // the platform's id of the student; "" if no platform named the file
@@ -46,8 +46,9 @@ func fromPlatform(name string) bool { return name == rosterFile || originOf(name
 // the same Student.
 func Submissions(folder string) (all []Submission, err error) { return submissions(folder, false) }
 
-// submissions implements Submissions. If byAddress is true, it names Gradescope's submissions by their students'
-// addresses. Submissions must not: secret seeds depend on the name, and earlier releases used the entry's name.
+// submissions implements [Submissions]. If byAddress is true, it names Gradescope submissions by their students' email
+// addresses. [Submissions] must not do so, because secret seeds depend on the name, and earlier releases used the name
+// of the file or folder.
 func submissions(folder string, byAddress bool) (all []Submission, err error) {
 	entries, err := visible(folder)
 	if err != nil {
@@ -97,7 +98,8 @@ func submissions(folder string, byAddress bool) (all []Submission, err error) {
 }
 
 // distinguish renames submissions whose names differ at most in case, spacing or Unicode normalization, by adding
-// their marks. It sets Warning for those, and for a submission that may be the work of several students.
+// marks[i] to the name of submission i. It sets Warning for those, and for a submission that may be the work of several
+// students.
 func distinguish(all []Submission, marks []string) {
 	namesakes := map[string][]string{}
 	for _, s := range all {
@@ -124,7 +126,7 @@ func distinguish(all []Submission, marks []string) {
 	}
 }
 
-// appearance is equal for names that look the same when they are printed.
+// appearance returns a key that is equal for names that look the same when printed.
 func appearance(name string) string {
 	return strings.Join(strings.Fields(norm.NFC.String(string([]rune(name)))), " ")
 }

@@ -95,8 +95,8 @@ func rounded(s nemesis.Schedule) nemesis.Schedule {
 	return s
 }
 
-// withPublicSeed returns a run with the faults of a secret run and a public seed that violates the same guarantee. It returns nil if
-// none of seedsTried seeds does, or if the program runs on real time.
+// withPublicSeed reruns the faults of a secret-seed run with public seeds, and returns a run that violates the same
+// guarantee. It returns nil if [seedsTried] seeds produce no such run, or if the program runs in real time.
 func (g *Grader) withPublicSeed(ctx context.Context, p Program, run *labs.Run, id string) *labs.Run {
 	if p.Real {
 		return nil

@@ -14,7 +14,7 @@ import (
 	"faultlab/labs/report"
 )
 
-// Options hold what an explanation does not say of itself.
+// Options hold the information for the page that is not part of the explanation.
 type Options struct {
 	Command string // repeats the explained run; may be empty
 }
@@ -33,7 +33,7 @@ var parsed = sync.OnceValue(func() *template.Template {
 	}).Parse(html))
 })
 
-// A view is what the template shows.
+// A view holds the data for the page's HTML template.
 type view struct {
 	*explain.Explanation
 	Options

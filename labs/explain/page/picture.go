@@ -29,7 +29,8 @@ const (
 	headerEvery  = 24 // rows
 )
 
-// Picture returns the causal slice as an SVG file, or nil if x has no story. Of a long story it shows the key steps.
+// Picture returns an SVG sequence diagram of the events that led to the violation, or nil if x has no story. For a long
+// story it shows only the key steps.
 func Picture(x *explain.Explanation) []byte {
 	if len(x.Story.Steps) == 0 {
 		return nil
@@ -37,7 +38,7 @@ func Picture(x *explain.Explanation) []byte {
 	return []byte(newPicture(x, true).svg(report.CSS + pictureCSS)) // the report's style has the colours
 }
 
-// A picture is a sequence with its layout.
+// A picture is a sequence diagram with its computed layout.
 type picture struct {
 	*sequence
 	gutter, pitch int // the width of numbers and times, and of each lane
@@ -139,10 +140,10 @@ func (p *picture) x(lane string) int {
 	return p.gutter + margin + slices.Index(p.lanes, lane)*p.pitch + p.pitch/2
 }
 
-// line returns the height at which row i has its marks.
+// line returns the y coordinate of the symbols in row i.
 func (p *picture) line(i int) int { return p.tops[i] + min(labelHeight+6, p.rows[i].height()) }
 
-// y returns the height of a time. Among rows of the same time, a fault's row is preferred.
+// y returns the y coordinate of a time. If several rows have that time, a fault's row is preferred.
 func (p *picture) y(at time.Duration) int {
 	if i := slices.IndexFunc(p.rows, func(r row) bool { return r.at == at && r.kind == explain.FaultStep }); i >= 0 {
 		return p.line(i)
@@ -199,7 +200,8 @@ func flag(on bool, class string) string {
 	return ""
 }
 
-// bandStyles have the width of each kind of band on a lane, and its name in the legend.
+// bandStyles gives the width and the legend text for each kind of band. A band marks an interval on a node's lane in
+// the diagram.
 var bandStyles = map[trace.BandKind]struct {
 	width int
 	name  string

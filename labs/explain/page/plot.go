@@ -11,8 +11,8 @@ import (
 	"faultlab/labs/trace"
 )
 
-// This file plots the share of continuations that fail over time. Horizontal positions are percentages, so the plot fits
-// any width while its text keeps its size.
+// This file plots the failure rate of replays against the time at which they branch off the run. Horizontal positions
+// are percentages, so the plot fits any width while its text keeps its size.
 
 const (
 	plotHeight    = 140 // pixels from 0% to 100%
@@ -21,7 +21,7 @@ const (
 	maxTicks      = 5
 )
 
-// A plot shows the points between two times.
+// A plot draws the measured failure rates within one time range.
 type plot struct {
 	canvas
 	x        *explain.Explanation
@@ -29,8 +29,8 @@ type plot struct {
 	top      int // the height of 100%
 }
 
-// plots returns the plot of the whole run, and a magnified plot if the points near the jump are too close to tell apart in
-// the first. Either may be "".
+// plots returns the failure-rate plot of the whole run. It also returns a magnified plot if the points near the largest
+// rise are too close to tell apart. Either result may be "".
 func plots(x *explain.Explanation) (whole, near template.HTML) {
 	c := x.Certainty
 	if c == nil || len(c.Points) == 0 {

@@ -14,7 +14,7 @@ import (
 
 // This file decides what the sequence diagram of a story shows. picture.go draws it.
 
-// A sequence is a story as lanes and rows.
+// A sequence is the sequence diagram of a story, with a lane for each node or client and a row for each step.
 type sequence struct {
 	lanes []string
 	rows  []row
@@ -22,7 +22,7 @@ type sequence struct {
 	left  int // the number of steps that have no row
 }
 
-// A row is a step, or the caption of a fault that has no step.
+// A row is one row of the sequence diagram. It shows a story step, or the caption of a fault that has no step.
 type row struct {
 	at     time.Duration
 	step   int // index in Story.Steps, or caption
@@ -46,7 +46,8 @@ type arrow struct {
 	took     time.Duration // from the send to the receive
 }
 
-// A fate is what became of a message. If one arrow stands for several messages, the highest fate is shown.
+// A fate is the delivery outcome of a message. If one arrow stands for several messages, the fate with the highest
+// value is shown.
 type fate int
 
 const (
@@ -56,7 +57,8 @@ const (
 	delivered
 )
 
-// A mark is a symbol on a lane. If a step has several for one lane, the highest is shown.
+// A mark is a symbol on a lane of the sequence diagram. If a step has several marks for one lane, the mark with the
+// highest value is shown.
 type mark int
 
 const (
@@ -96,8 +98,9 @@ func newSequence(story explain.Story, t *trace.Trace, brief bool) *sequence {
 	return s
 }
 
-// reduce drops the steps that are neither key steps nor cited, and the lanes that the other steps do not need. A step that
-// hits many nodes alike, such as a power loss, needs its lanes only if none of them is shown anyway.
+// reduce drops the steps that are neither key steps nor cited by a finding, and the lanes that the remaining steps do
+// not need. A step that affects many nodes alike, such as a power loss, keeps its lanes only if none of them would
+// otherwise be shown.
 func (s *sequence) reduce(findings []explain.Finding) {
 	all := len(s.rows)
 	s.rows = slices.DeleteFunc(s.rows, func(r row) bool {
@@ -147,8 +150,8 @@ func (s *sequence) fill(r *row, step explain.Step, t *trace.Trace) {
 	}
 }
 
-// admit reports whether a lane is drawn, and adds it if the story lacks it. A fault adds no lane, because it may hit many
-// nodes that have no other part in the story.
+// admit reports whether the diagram has a lane for a node or client, after adding the lane if it is missing. A fault
+// adds no lane, because it may hit many nodes that have no other part in the story.
 func (s *sequence) admit(lane string, step explain.Step) bool {
 	if slices.Contains(s.lanes, lane) {
 		return true
@@ -202,8 +205,8 @@ func (r *row) addArrow(a arrow) {
 	}
 }
 
-// mainGroup returns the consensus group that most events of the steps belong to. A node may lead many groups, and its lane
-// has room for one.
+// mainGroup returns the consensus group to which most of the story's events belong. A node may lead many groups, but
+// its lane in the diagram can show only one.
 func mainGroup(story explain.Story, t *trace.Trace) (main string) {
 	counts := map[string]int{}
 	for _, step := range story.Steps {
@@ -218,8 +221,8 @@ func mainGroup(story explain.Story, t *trace.Trace) (main string) {
 	return main
 }
 
-// addBands keeps the bands that overlap the story and touch its lanes. A fault that no step names is kept only if a step
-// happens during it, and gets a caption.
+// addBands adds the trace's bands (intervals, such as faults) that overlap the story in time and affect its nodes. A
+// fault that no step mentions is added, with a caption, only if a step happens during the fault.
 func (s *sequence) addBands(t *trace.Trace, group string) {
 	steps := slices.Clone(s.rows)
 	first, last := steps[0].at, steps[len(steps)-1].at

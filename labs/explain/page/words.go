@@ -71,7 +71,7 @@ func asFlag(d time.Duration) string {
 	return strings.Replace(d.Round(time.Millisecond).String(), "m0s", "m", 1)
 }
 
-// Notes returns what the explanation and its trace leave out, a sentence each.
+// Notes returns one sentence for each omission in the explanation or its trace.
 func Notes(x *explain.Explanation) []string {
 	notes := slices.Clone(x.Notes)
 	if x.Trace != nil {
@@ -95,7 +95,7 @@ func KeySteps(steps []explain.Step) (indexes []int) {
 	return indexes
 }
 
-// laneNames lists lanes without repeats, or counts them if they are many.
+// laneNames lists the distinct names of nodes and clients, or gives their number if there are many.
 func laneNames(lanes []string) string {
 	const most = 5
 	names := slices.Compact(slices.Sorted(slices.Values(lanes)))
@@ -118,7 +118,8 @@ func Faultless(x *explain.Explanation) string {
 	return "No fault is needed: the run fails without any."
 }
 
-// FaultText names a fault and its targets: "kill:one on a2", but "kill:a2".
+// FaultText names a fault and its targets, as in "kill:one on a2". It does not repeat targets that the fault's name
+// contains, as in "kill:a2".
 func FaultText(w history.Window) string {
 	if len(w.Nodes) == 0 || len(w.Nodes) == 1 && w.Nodes[0] == w.Form {
 		return trace.FaultName(w)

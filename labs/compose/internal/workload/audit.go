@@ -87,7 +87,7 @@ func running(h *history.History, from, to time.Duration) time.Duration {
 	return d
 }
 
-// replicas returns the nodes that returned every object in the final phase, the most authoritative first.
+// replicas returns the nodes whose final reads covered every object, the most authoritative node first.
 func replicas(l ledger, h *history.History) []*replica {
 	byNode := map[string]*replica{}
 	for i := range h.Ops {
@@ -124,8 +124,9 @@ func replicas(l ledger, h *history.History) []*replica {
 	return all
 }
 
-// staleness is 0 for a node whose state counts, and 1 for a node that may be stale. A frozen node may seem to lack
-// nothing only because writes with an unknown outcome make up the difference.
+// staleness returns 0 for a node whose state can decide the verdict, and 1 for a node that may be stale. A frozen node,
+// which has applied no write since the last heal, may seem complete only because writes with an unknown outcome make up
+// for the missing ones.
 func (r *replica) staleness() int {
 	if r.current || r.lacks == 0 && !r.frozen {
 		return 0
@@ -153,7 +154,7 @@ func (r *replica) missing() (all []change, evidence []int) {
 	return all, evidence
 }
 
-// silent returns the nodes that are not among the replicas, except those that a fault removed permanently.
+// silent returns the nodes that did not answer all final reads, except those that a fault removed permanently.
 func silent(s settings, h *history.History, all []*replica) (names []string) {
 	for _, id := range s.Nodes {
 		removed := slices.ContainsFunc(h.Windows, func(w history.Window) bool {
@@ -183,7 +184,7 @@ func staleNote(all []*replica, unread []string) string {
 	return strings.Join(notes, "; ")
 }
 
-// survivorNote names the nodes that still have a write that best lacks.
+// survivorNote names the nodes that still have a write that is missing from the given replica "best".
 func survivorNote(best *replica, all []*replica) string {
 	var names []string
 	for _, r := range all[1:] {

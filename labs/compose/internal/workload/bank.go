@@ -127,7 +127,8 @@ func showsSetup(s settings, op *history.Op) bool {
 	return ok && b.complete(s) && b.untouched(s)
 }
 
-// bankGenerator sends no transfer until a read has confirmed the initial balances.
+// bankGenerator returns the request generator of the bank workload. It sends no transfer until a read has confirmed the
+// initial balances.
 func bankGenerator(s settings) generator {
 	accounts, ready := s.values["accounts"], false
 	return generator{
@@ -182,7 +183,8 @@ func bankGuarantees(s settings) []labs.Guarantee {
 	return []labs.Guarantee{guarantee("C1", "constant-total", statement, checker.Func(check))}
 }
 
-// bankLedger bounds each final balance by the acknowledged transfers, with or without those of unknown outcome.
+// bankLedger returns a [ledger] that checks each final balance against a range. The range counts every acknowledged
+// transfer, and allows each transfer of unknown outcome to be applied or not.
 func bankLedger(s settings, ops []history.Op) ledger {
 	accounts := s.values["accounts"]
 	l := ledger{objects: 1, requests: []any{read{Accounts: accounts}},

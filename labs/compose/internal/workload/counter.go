@@ -10,7 +10,8 @@ import (
 	"faultlab/labs"
 )
 
-// counter always adds 1, so that its shortfall is a number of lost writes.
+// counter returns the counter workload. Every write adds 1, so a shortfall in the final value is a number of lost
+// writes.
 func counter() definition {
 	return definition{
 		name:    "counter",

@@ -16,8 +16,8 @@ import (
 	"faultlab/nodes"
 )
 
-// A definition is the part of a workload that differs from other workloads. Its method workload adds the rest:
-// routing, final reads, the guarantees of durability and recovery, and the summary.
+// A definition holds the parts that are specific to one workload. [definition.workload] adds the shared parts: routing,
+// final reads, the guarantees of durability and recovery, and the summary.
 type definition struct {
 	name, about string
 	aliases     []string
@@ -32,7 +32,8 @@ type definition struct {
 	reply func(body any, value json.RawMessage) (any, error)
 	// class says whether a request reads or writes.
 	class func(body any) class
-	// refusalFails is true if a refused write counts as failed, because no checker uses it as an observation.
+	// refusalFails is true if a write whose condition did not hold is recorded as failed, because no checker uses such
+	// a write as an observation.
 	refusalFails bool
 	// probe returns the request of Workload.Probe. It is nil if there is none.
 	probe func(settings) any
@@ -44,7 +45,8 @@ type definition struct {
 	ledger func(s settings, ops []history.Op) ledger
 	// drains is true for a queue, whose reads remove values. The final phase then drains the queue.
 	drains bool
-	// finisher returns the final phase of a workload that has neither a ledger nor a drain. It may be nil.
+	// finisher returns the generator of final-phase requests for a workload that sets neither the field ledger nor the
+	// field drains. It may be nil.
 	finisher func(s settings, ops []history.Op, clients int) finisher
 }
 
@@ -164,7 +166,8 @@ func (d definition) parse(body any, value json.RawMessage) (any, error) {
 	return reply, nil
 }
 
-// returned is the inverse of parse. It returns nil if the function of an operation returned no value.
+// returned converts the reply of an operation back to the JSON value that the client function returned. It returns nil
+// if the function returned no value.
 func returned(op *history.Op) json.RawMessage {
 	var value any
 	switch out := op.Out.(type) {

@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes"
 )
 
-// A generator makes the requests of one run. Only next and readShare are required.
+// A generator generates the requests of one run. Only the fields next and readShare are required.
 type generator struct {
 	// readShare returns the share of requests that should read, from 0 to 1.
 	readShare func() float64
@@ -21,7 +21,7 @@ type generator struct {
 	done func(c *labs.Client, op *history.Op)
 	// interrupted is called when a node stops acknowledging writes.
 	interrupted func()
-	// finalTime is how long the final phase may wait, in addition to the option settle.
+	// finalTime is how long the final phase may wait, in addition to the time in the "settle" option.
 	finalTime time.Duration
 }
 

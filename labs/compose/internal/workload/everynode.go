@@ -18,7 +18,7 @@ import (
 
 // This file adds the guarantees of Config.EveryNode to a workload.
 
-// localState asks one node for its own state.
+// localState is a request for one node's own state.
 type localState struct{}
 
 // stateAt is the reply to localState.
@@ -31,7 +31,8 @@ const stateFunction = "state"
 
 func isState(op *history.Op) bool { return op.In == localState{} }
 
-// OnEveryNode returns the workload with the optional function state, and with the guarantees R2 and A1.
+// OnEveryNode extends the workload with the optional client function "state", and with the guarantees R2 (all-recover)
+// and A1 (replicas-agree).
 func (w Workload) OnEveryNode() Workload {
 	inner, d := w, w.definition
 	w.Functions = append(slices.Clip(w.Functions), Function{Name: stateFunction, Optional: true,
@@ -131,8 +132,9 @@ func (d definition) completeEveryNode(lab *labs.Lab, s settings) {
 // maskedReply is the reply of an operation that maskStates has replaced.
 var maskedReply = wire.Error{Code: wire.Abort, Text: "not an operation of the workload"}
 
-// maskStates returns the history for the workload's own checkers, which do not know localState. Each such operation
-// becomes a failed read of the warm-up, which no checker uses. The other operations keep their indexes.
+// maskStates returns the history for the workload's own checkers, which do not know [localState] requests. Each such
+// request is replaced by a failed read in the warm-up phase, which no checker uses. The other operations keep their
+// indexes.
 func maskStates(h *history.History, read any) *history.History {
 	masked := *h
 	masked.Ops = slices.Clone(h.Ops)

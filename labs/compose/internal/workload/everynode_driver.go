@@ -70,8 +70,8 @@ func (s *surveyor) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	return s.ask(c), true
 }
 
-// planUnderLoad queries the nodes right after one another, so that they are often at the same position. In the warm-up
-// it also finds out whether every node serves reads.
+// planUnderLoad schedules state queries to all nodes back to back, so that the nodes often report the same position,
+// such as an applied index. During the warm-up it also tests whether every node serves reads.
 func (s *surveyor) planUnderLoad(phase history.Phase) {
 	for _, node := range s.settings.names() {
 		if phase == history.WarmUp && !s.read[node] {
@@ -124,11 +124,11 @@ func (s *surveyor) nextFinal(c *labs.Client) (labs.Request, bool) {
 	return r, true
 }
 
-// roundsTimeout is the longest time for the rounds of the final phase. A node that makes progress gets more time than one
-// that is stuck.
+// roundsTimeout returns the time limit for polling the nodes in the final phase. A node that makes progress gets more
+// time than a node that is stuck.
 func (s *surveyor) roundsTimeout() time.Duration { return 2 * giveUpAfter(s.settings.RecoverWithin) }
 
-// undecided reports whether another round can change a verdict.
+// undecided reports whether another round of polling the nodes could change a verdict.
 func (s *surveyor) undecided() bool {
 	v, limit := s.survey, giveUpAfter(s.settings.RecoverWithin)
 	switch {
@@ -144,7 +144,8 @@ func (s *surveyor) undecided() bool {
 		}
 	}
 	for i := range v.requests {
-		// Two nodes that have caught up may differ in their positions, if these grow without load.
+		// Two nodes that have caught up may still report different positions, if positions advance even without client
+		// requests.
 		if d := v.dispute(i); d != nil && (v.ledger == nil && s.clock.elapsed < rejoinWithin ||
 			v.ledger != nil && d.to-d.from < limit && !v.anyByDesign()) {
 			return true
@@ -198,7 +199,7 @@ func (s *surveyor) Settled() bool {
 	return ok && w.Settled()
 }
 
-// FinalTime implements labs.SlowReader. The margin is for the last round.
+// FinalTime implements labs.SlowReader. The result includes a margin for the last round of polling the nodes.
 func (s *surveyor) FinalTime() time.Duration {
 	return s.readingTime() + s.roundsTimeout() + 30*time.Second
 }

@@ -7,12 +7,13 @@ import (
 	"faultlab/checker/history"
 )
 
-// A survey follows each node through the final phase. The surveyor uses it to decide which nodes to ask again, and the
-// checkers use it to judge the same operations.
+// A survey tracks the replies of each node in the final phase. The [surveyor] uses it to decide which nodes to query
+// again, and the checkers use it to judge the same operations.
 type survey struct {
 	class func(body any) class
 	nodes []*surveyed
-	// requests together return the state of a node: one localState, or the final reads of the workload.
+	// requests lists the requests that together read a node's whole state: one [localState], or the workload's final
+	// reads.
 	requests []any
 	index    map[string]int // in requests, by their JSON
 	ledger   *ledger        // nil if the client defines state
@@ -21,14 +22,15 @@ type survey struct {
 	writing bool // a write was acknowledged after the last heal
 }
 
-// A surveyed holds the survey's observations of one node.
+// The type surveyed holds a [survey]'s observations of one node.
 type surveyed struct {
 	name    string
 	answers []*answer // by request; nil until the node has answered it
 	reads   attempts
 	states  attempts
 	stated  bool // it answered localState before the final phase
-	// progress is when the node last gave a first answer, reached a new highest position, or changed a read.
+	// progress is the last time at which the node answered a request for the first time, reached a new highest
+	// position, or returned a changed read result.
 	progress        time.Duration
 	lowest, highest int64         // of its positions
 	appeared        time.Duration // when it first showed a position
@@ -40,7 +42,7 @@ type attempts struct {
 	failed []*history.Op // those after it
 }
 
-// An answer is the latest reply to one request, with the first of the consecutive replies that equal it.
+// An answer holds a node's latest reply to one request, and the first reply in the unbroken series of equal replies.
 type answer struct {
 	first, last *history.Op
 	text        string
@@ -148,7 +150,8 @@ func (v *survey) trouble(n *surveyed) *trouble {
 			case own == nil || other == nil:
 			case v.ledger != nil && own.lacks > other.lacks:
 				return &trouble{node: n, from: max(n.progress, other.first.Return), to: own.last.Call, ahead: peer, request: i}
-			// Positions may keep growing without load, so a node only has to reach the lowest position of each peer.
+			// Positions may advance even without client requests, so a node only has to reach the lowest position that
+			// each peer reported.
 			case v.ledger == nil && n.highest < peer.lowest:
 				return &trouble{node: n, from: max(n.progress, peer.appeared), to: own.last.Call, ahead: peer}
 			}
@@ -168,7 +171,7 @@ type dispute struct {
 	from, to time.Duration // the time in which neither answer changed; it may be empty
 }
 
-// dispute returns the longest dispute about a request, or nil if the nodes agree.
+// dispute returns the longest-lasting disagreement between two nodes about a request, or nil if the nodes agree.
 func (v *survey) dispute(request int) (longest *dispute) {
 	for i, n := range v.nodes {
 		for _, peer := range v.nodes[i+1:] {
@@ -185,8 +188,8 @@ func (v *survey) dispute(request int) (longest *dispute) {
 	return longest
 }
 
-// byDesign reports whether a trouble may be the normal behavior of the node, because the node does not answer a kind of
-// request that it need not answer.
+// byDesign reports whether a node's apparent failure to recover may be normal behavior, because the node is not
+// required to answer that kind of request.
 func (v *survey) byDesign(t *trouble) bool {
 	if len(t.failed) == 0 {
 		return false
@@ -197,7 +200,7 @@ func (v *survey) byDesign(t *trouble) bool {
 	return !v.allRead
 }
 
-// anyByDesign reports whether some node has a trouble that may be its normal behavior.
+// anyByDesign reports whether some node's apparent failure to recover may be normal behavior; see [survey.byDesign].
 func (v *survey) anyByDesign() bool {
 	return slices.ContainsFunc(v.nodes, func(n *surveyed) bool {
 		t := v.trouble(n)

@@ -13,7 +13,7 @@ import (
 	"faultlab/nodes/cluster/docker"
 )
 
-// verdicts judges R2 and A1 from the survey of a history.
+// verdicts judges the guarantees R2 (all-recover) and A1 (replicas-agree) from each node's replies in a history.
 type verdicts struct {
 	*survey
 	definition definition
@@ -60,7 +60,7 @@ func (s settings) destroysData(w history.Window) bool {
 	return w.Kind == "wipe" || w.Kind == nemesis.Custom && slices.Contains(s.Destructive, w.Form)
 }
 
-// liveness judges R2.
+// liveness judges guarantee R2: after the last fault is healed, every node serves requests again.
 func (v *verdicts) liveness() history.Result {
 	var doubt *history.Result
 	for _, n := range v.nodes {
@@ -113,7 +113,8 @@ func (v *verdicts) livenessOf(n *surveyed) history.Result {
 	return v.lasting(t.from, t.to, evidence, reason)
 }
 
-// lasting returns a failure if a problem lasted for the time that R1 allows, on a machine that was not overloaded.
+// lasting returns a failure if a problem lasted for the whole recovery time that guarantee R1 allows, on a machine that
+// was not overloaded.
 func (v *verdicts) lasting(from, to time.Duration, evidence []int, reason string) history.Result {
 	switch limit := giveUpAfter(v.settings.RecoverWithin); {
 	case to-from < limit:
@@ -149,7 +150,8 @@ func (v *verdicts) lastTrouble(n *surveyed) (at time.Duration) {
 	return at
 }
 
-// othersServe reports whether another node answered the same kind of request in the second half of a trouble.
+// othersServe reports whether another node answered the same kind of request during the second half of the problem that
+// t describes.
 func (v *verdicts) othersServe(t *trouble) bool {
 	return slices.ContainsFunc(v.nodes, func(peer *surveyed) bool {
 		last := peer.states.served
@@ -160,7 +162,7 @@ func (v *verdicts) othersServe(t *trouble) bool {
 	})
 }
 
-// explain says what a node did, and returns the operations that show it.
+// explain describes how a node failed to recover, and returns the operations that show the failure.
 func (v *verdicts) explain(t *trouble) (reason string, evidence []int) {
 	name, span := t.node.name, judging.Seconds(max(t.to-t.from, 0))
 	if n := len(t.failed); n > 0 {
@@ -207,7 +209,7 @@ func (v *verdicts) exits(n *surveyed) (all []docker.Exited) {
 	return all
 }
 
-// agreement judges A1.
+// agreement judges guarantee A1: the replicas agree on their state.
 func (v *verdicts) agreement() history.Result {
 	if len(v.nodes) < 2 {
 		return history.Doubted("fewer than two nodes are left to compare%s", v.excused)
@@ -240,7 +242,8 @@ func (v *verdicts) agreement() history.Result {
 		judging.Count(len(v.requests), "final read"), v.excused)
 }
 
-// agreementOfStates compares the digests of the whole run. It leaves a node that stays behind to R2.
+// agreementOfStates compares the state digests that the nodes reported during the whole run. It ignores a node that
+// merely stays behind, because guarantee R2 (all-recover) covers that.
 func (v *verdicts) agreementOfStates() history.Result {
 	first := map[int64]*history.Op{}     // by position
 	final := map[int64]map[string]bool{} // the nodes that showed a position in the final phase

@@ -15,7 +15,7 @@ import (
 
 // This file chooses and describes the evidence of a violation. It changes no verdict.
 
-// attributed adds to the reason of a violation the node that answered, and the fault at that time.
+// attributed wraps c so that the reason for a violation also names the node that answered and the fault at that time.
 func (d definition) attributed(c checker.Checker) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		r := c.Check(h)
@@ -130,7 +130,8 @@ func checkKV(h *history.History) history.Result {
 	return r
 }
 
-// firstStaleRead returns the first read to return that missed an acknowledged write, and the last write that it missed.
+// firstStaleRead finds the reads that missed an acknowledged write. It returns the one that completed first, and the
+// last write that this read missed.
 func firstStaleRead(h *history.History) (stale, missed *history.Op) {
 	l := kvLedger(settings{}, h.Ops)
 	for i := range h.Ops {

@@ -19,7 +19,7 @@ type finalReads struct {
 	clock    phaseClock
 }
 
-// A lane is the share of one node's reads that one client sends.
+// A lane is the portion of one node's final reads that is assigned to one client.
 type lane struct {
 	node     nodes.ID
 	requests []any
@@ -45,7 +45,7 @@ func (c *phaseClock) observe(op *history.Op) {
 const (
 	firstRest = 250 * time.Millisecond // after the first round; each further round adds as much
 	maxRest   = 2 * time.Second
-	// catchUpWithin is how long a stale node is read again after another node has shown every write.
+	// catchUpWithin is how long lab keeps re-reading a stale node after another node has returned every write.
 	catchUpWithin = 2 * time.Second
 )
 
@@ -94,7 +94,7 @@ func (f *finalReads) finished(l *lane) bool {
 	return f.clock.elapsed >= f.settle && f.anyNode(func(l *lane) bool { return l.rounds > 0 })
 }
 
-// anyNode reports whether all lanes of some node satisfy a condition.
+// anyNode reports whether, for some node, every [lane] of its final reads satisfies the condition.
 func (f *finalReads) anyNode(satisfies func(*lane) bool) bool {
 	return slices.ContainsFunc(f.byNode, func(lanes []*lane) bool {
 		return !slices.ContainsFunc(lanes, func(l *lane) bool { return !satisfies(l) })

@@ -20,7 +20,8 @@ type liveKey struct {
 	value  int64 // the last value that a client saw or wrote; 0: none
 }
 
-// maxOpenWrites limits liveKey.open. Each open write can double the work of the linearizability search.
+// maxOpenWrites limits the writes per key that are in flight or have an unknown outcome. Each such write can double the
+// work of the linearizability search.
 const maxOpenWrites = 8
 
 func newKeyspace(s settings) *keyspace {

@@ -126,7 +126,8 @@ func (k *keyHistory) inspect(read *history.Op, a access, overwrites bool) findin
 			continue
 		}
 		if overwrites && len(a.result) == 1 {
-			// The register's value replaced c, unless that value was written before c started.
+			// The write c counts as overwritten by the value that was read, unless that value was written before c
+			// started.
 			if at, known := k.appliedBy[a.result[0]]; !known || at >= c.op.Call {
 				continue
 			}

@@ -12,7 +12,7 @@ import (
 	"faultlab/labs"
 )
 
-// read reads one key, or the whole state of a workload that has no keys.
+// read is a request to read one key, or the whole state if the workload has no keys.
 type read struct {
 	Key      int64 `json:"key,omitempty"`
 	Accounts int64 `json:"accounts,omitempty"` // the number of accounts of a bank
@@ -34,7 +34,7 @@ type cas struct {
 	New int64 `json:"new"`
 }
 
-// readOrWrite is definition.class for the workloads whose only read request is read.
+// readOrWrite classifies a request as a read or a write, for workloads whose only read request is the type [read].
 func readOrWrite(body any) class {
 	if _, ok := body.(read); ok {
 		return reads

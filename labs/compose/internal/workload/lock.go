@@ -17,7 +17,7 @@ import (
 	"faultlab/nodes"
 )
 
-// acquire has a new owner for each attempt.
+// acquire is a request to take the lock. Each attempt uses a new owner id.
 type acquire struct {
 	Owner      string `json:"owner"`
 	TTLSeconds int64  `json:"ttl"`
@@ -32,7 +32,7 @@ type release struct {
 	Owner string `json:"owner"`
 }
 
-// use accesses the resource that the lock protects.
+// use is a request to access the resource that the lock protects.
 type use struct {
 	Owner string `json:"owner"`
 	Token int64  `json:"value"`
@@ -200,8 +200,9 @@ type hold struct {
 // faultAftermath is how long after its end a fault may still end a session or cause a failover.
 const faultAftermath = 10 * time.Second
 
-// holds returns the holds that must be exclusive, in the order of their start. A hold counts for half of its ttl,
-// because servers round expiry times. It ends when its owner sends a release, or a request that fails.
+// holds returns the intervals in which an owner must have held the lock exclusively, sorted by start. An interval lasts
+// at most half of the lock's TTL, because servers round expiry times. It ends earlier if the owner sends a release, or
+// a request that fails.
 func holds(s settings, h *history.History) []*hold {
 	var all []*hold
 	byOwner := map[string]*hold{}

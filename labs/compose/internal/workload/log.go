@@ -80,7 +80,7 @@ func logGuarantees(s settings) []labs.Guarantee {
 	return []labs.Guarantee{guarantee("C1", "one-order", statement, checker.Func(check))}
 }
 
-// logView uses the position of a value in a read as its offset.
+// logView converts an operation for the log checker. A value's offset is its index in the result of a read.
 func logView(op *history.Op) (checker.LogOp[int64], bool) {
 	const name = "the log"
 	if in, ok := op.In.(Append); ok {

@@ -28,10 +28,10 @@ const (
 	boolean // 0 or 1
 )
 
-// settleOption is how long the final reads wait for a missing write.
+// settleOption returns the "settle" option: how many seconds the final reads wait for a missing write.
 func settleOption() option { return option{"settle", wholeSeconds, 15, 1, 600} }
 
-// keysOption is the number of keys that are in use at one time.
+// keysOption returns the "keys" option: how many keys are in use at one time.
 func keysOption() option { return option{"keys", number, 5, 1, 1000} }
 
 // settings are a Config with all defaults applied.

@@ -20,7 +20,8 @@ type gap struct {
 	open     bool // no acknowledgement ended it
 }
 
-// gaps returns the gaps of a run in the order of time. In a healthy system, each gap is the latency of one write.
+// gaps returns the intervals in which clients tried to write and no write was acknowledged, in time order. In a healthy
+// system, each interval is the latency of one write.
 func (d definition) gaps(h *history.History) (all []gap) {
 	var attempts []*history.Op
 	for i := range h.Ops {
@@ -56,8 +57,8 @@ func faults(h *history.History) []history.Window {
 	return slices.DeleteFunc(slices.Clone(h.Windows), func(w history.Window) bool { return !w.Took })
 }
 
-// outages returns the longest gap for each fault. A gap counts if it overlaps the fault, or as far as it lies between
-// the end of the fault and the start of the next one.
+// outages returns, for each fault, the longest interval without an acknowledged write, counted from the start of the
+// fault at the earliest. An interval that starts after the fault has ended counts only until the next fault starts.
 func (d definition) outages(h *history.History) (all []labs.Outage) {
 	gaps, windows := d.gaps(h), faults(h)
 	for _, w := range windows {
@@ -115,11 +116,11 @@ func nearestFault(h *history.History, at time.Duration) (text string) {
 	return text
 }
 
-// noticeableGap is the length from which a gap counts against --availability.
+// noticeableGap is the shortest time without an acknowledged write that counts as downtime for --availability.
 const noticeableGap = time.Second
 
-// available returns the guarantee for --availability. It measures time, because the router sends few requests during
-// an outage.
+// available returns the guarantee for --availability. It measures the share of time instead of the share of requests,
+// because the [router] sends few requests during an outage.
 func (d definition) available(share float64) labs.Guarantee {
 	statement := fmt.Sprintf("Writes are available %.4g%% of the time. "+
 		"A period of %s or more without an acknowledged write counts as unavailable.",

@@ -156,7 +156,8 @@ func queueGuarantees(s settings) []labs.Guarantee {
 	return []labs.Guarantee{guarantee("C1", "valid-deliveries", statement, checker.Func(check))}
 }
 
-// A drain dequeues until no acknowledged value is missing, or until the queue is empty after the settle time.
+// A drain is the final phase of the queue workload. It dequeues until no acknowledged value is missing, or until the
+// queue is empty and the time in the "settle" option has passed.
 type drain struct {
 	tally    *tally
 	nodes    []nodes.ID

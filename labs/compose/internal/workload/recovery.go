@@ -32,13 +32,13 @@ func (d definition) recovers(s settings) labs.Guarantee {
 	}))
 }
 
-// giveUpAfter returns how long after the last heal a system that serves no request has failed. The margin is for a busy
-// machine, which slows the containers even when lab itself notices no stall.
+// giveUpAfter returns how long a system may serve no request after the last heal before it counts as failed. The result
+// includes a margin for a busy machine, which slows the containers even when lab itself notices no stall.
 func giveUpAfter(recoverWithin time.Duration) time.Duration {
 	return recoverWithin + min(2*recoverWithin, time.Minute)
 }
 
-// A recovery checks that one class of request is served in time.
+// A recovery checks that one class of request, such as reads or writes, is served again in time after the last heal.
 type recovery struct {
 	noun    string
 	matches func(*history.Op) bool

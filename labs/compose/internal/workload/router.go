@@ -46,7 +46,8 @@ type health struct {
 const (
 	downAfter = 3 // consecutive failures; fewer may be transaction conflicts
 
-	// The turns between two probes of a node. The interval grows only while other nodes serve requests.
+	// The interval between two probes of a failing node, in turns (opportunities for a client to send a request). The
+	// interval grows only while other nodes serve requests.
 	minProbeTurns = 5
 	maxProbeTurns = 50
 	stalledTurns  = 20 // turns without a success, after which no node counts as serving
@@ -82,7 +83,8 @@ func (r *router) choose(random *rand.Rand, of class, client, clients int) *targe
 		}
 	}
 	home := r.targets[client%len(r.targets)]
-	// The clients whose home is a node may all wait for it. Other clients must then use its reservation.
+	// All clients that prefer a node may be blocked on requests to it. Other clients must then send the reads or writes
+	// for which that node has a reservation.
 	neglected := slices.DeleteFunc(slices.Clone(up), func(t *target) bool {
 		return !r.reserves(of) || t.busy() == 0 || t.inFlight[of] > 0 || r.turn-t.health[of].sentAt <= len(r.targets)
 	})
@@ -105,8 +107,8 @@ func (t *target) busy() int { return t.inFlight[reads] + t.inFlight[writes] + t.
 // reserves reports whether each node has a client reserved for that class.
 func (r *router) reserves(of class) bool { return of == writes || r.reading && !r.readsConsume }
 
-// usage returns the number of clients that are neither busy nor reserved, and the number that wait for a write. A node
-// that is down for a class has no reservation for it.
+// usage returns the number of clients that are neither busy nor reserved, and the number that are waiting for a write.
+// No client is reserved for a class of request that a node currently does not serve.
 func (r *router) usage(clients int) (spare, writing int) {
 	spare = clients
 	for _, t := range r.targets {

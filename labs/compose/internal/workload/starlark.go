@@ -32,7 +32,8 @@ type starModel struct {
 	name    string
 	program checker.Starlark
 	writing []string
-	// bug is the first error of generate or final in a run. Such an error is rare, because Starlark has tried them.
+	// bug is the first error from the model's "generate" or "final" function in a run. Such an error is rare, because
+	// [Starlark] tries both functions when it loads the model.
 	bug atomic.Pointer[error]
 }
 
@@ -83,7 +84,8 @@ func Starlark(name, source string) (Workload, error) {
 	return w, nil
 }
 
-// validate requires a function that writes, or any function if the model has none that writes.
+// validate requires the client to define one of the model's write functions. If the model has no write function, any
+// function suffices.
 func (m *starModel) validate(d definition, c Config) error {
 	var missing []string
 	for _, f := range d.functions {
@@ -186,8 +188,9 @@ func (m *starModel) judge(h *history.History) (j checker.Judgement, succeeded in
 	return j, succeeded, err
 }
 
-// excuseRejections makes a failure of R1 unknown if it rests on definite failures. The client of a user's model may
-// report a correct answer that way, such as "sold out".
+// excuseRejections turns a failure of the recovery guarantee R1 into unknown if its evidence is operations that
+// definitely failed. The client of a user's model may report a correct answer, such as "sold out", as a definite
+// failure.
 func excuseRejections(all []labs.Guarantee) []labs.Guarantee {
 	for i, g := range all {
 		if g.ID != "R1" {

@@ -8,7 +8,7 @@ import (
 	"faultlab/nodes"
 )
 
-// A starDriver is a driver whose final reads come from the model's final function.
+// A starDriver is a [driver] whose final reads come from the "final" function of a Starlark model.
 type starDriver struct {
 	*driver
 	model *starModel
@@ -17,7 +17,8 @@ type starDriver struct {
 
 func (m *starModel) newDriver(d definition, s settings, r *rand.Rand) *starDriver {
 	next, final := m.program.Generator(r)
-	// The model decides the mix of operations. So readShare generates the operation, and announces its class.
+	// The model decides the mix of operations. So readShare generates the next operation in advance, and its result
+	// says whether that operation is a read.
 	var pending any
 	d.generator = func(settings) generator {
 		return generator{

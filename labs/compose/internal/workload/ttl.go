@@ -15,7 +15,7 @@ import (
 	"faultlab/nemesis"
 )
 
-// grant has a new key for each attempt.
+// grant is a request for a new lease. Each attempt uses a new key.
 type grant struct {
 	Key        int64 `json:"key"`
 	TTLSeconds int64 `json:"value"`
@@ -42,7 +42,7 @@ type alive struct {
 	ID  string `json:"id"`
 }
 
-// leaseState is the reply to alive.
+// leaseState is the reply to an "alive" request, which queries whether a lease still exists.
 type leaseState struct {
 	Alive bool `json:"value"`
 }
@@ -122,7 +122,7 @@ func (s settings) seconds(option string) time.Duration {
 	return time.Duration(s.values[option]) * time.Second
 }
 
-// leaseView names each lease by its id, which is the name that the logs of the servers use.
+// leaseView converts an operation for the lease checker. It names each lease by its id, as the servers' logs do.
 func (s settings) leaseView(op *history.Op) (view checker.LeaseOp, ok bool) {
 	var id string
 	switch in := op.In.(type) {
@@ -185,8 +185,8 @@ func ttlGuarantees(s settings) []labs.Guarantee {
 	}
 }
 
-// withUserFaults returns a history in which a user-defined fault that skews a clock is a clock fault, and one with a
-// permanent step lasts until the end.
+// withUserFaults returns the history with its user-defined faults adjusted. A fault that skews a clock becomes a clock
+// fault, and a fault with a permanent step lasts until the end of the run.
 func (s settings) withUserFaults(h *history.History) *history.History {
 	c := *h
 	c.Windows = slices.Clone(h.Windows)
@@ -201,8 +201,8 @@ func (s settings) withUserFaults(h *history.History) *history.History {
 	return &c
 }
 
-// withOutages returns a history that has a fault for each time in which the system acknowledged no write. Such a time may
-// be an election, after which many systems restart every TTL.
+// withOutages returns the history with an added fault for each period in which the system acknowledged no write. Such a
+// period may be an election, after which many systems restart every TTL.
 func withOutages(h *history.History) *history.History {
 	c := *h
 	c.Windows = slices.Clone(h.Windows)

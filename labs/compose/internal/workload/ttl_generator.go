@@ -20,7 +20,8 @@ type tenancy struct {
 	revoke  bool          // the clients then revoke the lease; otherwise they abandon it
 }
 
-// tenants generates the requests of the workload ttl. Any client may use any lease, so each lease is used at all nodes.
+// tenants generates the requests of the "ttl" workload. Any client may use any lease, so each lease is used at all
+// nodes.
 type tenants struct {
 	settings
 	now      time.Duration // when the last operation ended
@@ -138,7 +139,8 @@ func takeLease(list *[]*tenancy, key int64) *tenancy {
 	return l
 }
 
-// expiries is the final phase. It asks every node about some leases until they are gone, or until they are overdue.
+// expiries is the final phase of the "ttl" workload. It polls every node for some of the leases until they have expired
+// or their expiry is overdue.
 type expiries struct {
 	within   time.Duration
 	byClient [][]expiry // a client works on its first expiry
@@ -151,7 +153,8 @@ type expiry struct {
 	failures int
 }
 
-// newExpiries follows the oldest and the newest of the leases that have not been seen gone.
+// newExpiries returns the final phase. Among the leases that no client has seen end, it polls the oldest and the
+// newest.
 func newExpiries(s settings, ops []history.Op, clients int) finisher {
 	var leases []*tenancy
 	for i := range ops {

@@ -142,7 +142,7 @@ func parseSteps(sent []step, v any, registers bool) (committed, error) {
 	return committed{done}, nil
 }
 
-// listValue is like integers, but also accepts a row whose only column is the list.
+// listValue is like [integers], but also accepts a database row whose only column is the list.
 func listValue(v any) ([]int64, error) {
 	if row, ok := v.([]any); ok && len(row) == 1 {
 		if _, isNumber := row[0].(json.Number); !isNumber {

@@ -11,7 +11,7 @@ import (
 
 type generate struct{}
 
-// generated is the reply to generate.
+// generated is the reply to a "generate" request for a unique id.
 type generated struct {
 	ID string `json:"id"` // the JSON text of an id that is not a string
 }

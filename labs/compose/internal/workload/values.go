@@ -11,7 +11,8 @@ import (
 	"unicode"
 )
 
-// Drivers return the same value in many forms. The functions in this file accept every form that is not ambiguous.
+// Database drivers return the same value in many forms. The functions in this file accept every form that is not
+// ambiguous.
 
 // decode returns a JSON value with its numbers as json.Number. Invalid JSON is returned as a string.
 func decode(raw json.RawMessage) any {
@@ -96,8 +97,8 @@ func truth(v any) (yes, ok bool) {
 	return n == 1, ok && (n == 0 || n == 1)
 }
 
-// acknowledge returns the reply to an unconditional write. It rejects false, with which a client means that the write
-// did not succeed.
+// acknowledge returns the reply to an unconditional write. It returns an error if the client returned false, which
+// would mean that the write did not succeed.
 func acknowledge(raw json.RawMessage) (any, error) {
 	if decode(raw) == any(false) {
 		return nil, errors.New("a write that returns counts as acknowledged; raise an error if it did not succeed")

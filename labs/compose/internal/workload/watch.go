@@ -34,7 +34,7 @@ type watch struct {
 	Follower int `json:"follower,omitempty"`
 }
 
-// delivered is the reply to a watch that returned events, or none.
+// delivered is the reply to a successful watch. Its list of events may be empty.
 type delivered struct {
 	Events []feedEvent `json:"value"`
 }
@@ -49,7 +49,7 @@ const compactedWord = "compacted"
 // A feedEvent is a revision, a key and a value. The value of a delete is nil.
 type feedEvent [3]*int64
 
-// reached returns the highest revision of the events, or after if that is higher.
+// reached returns the highest revision among the events, but at least the revision passed in.
 func (d delivered) reached(after int64) int64 {
 	for _, e := range d.Events {
 		after = max(after, *e[0])

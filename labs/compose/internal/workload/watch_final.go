@@ -13,8 +13,9 @@ import (
 	"faultlab/nodes"
 )
 
-// finalWatches reads the feed of every node, from the last compaction to the highest acknowledged revision. Each
-// follower first continues its stream to that revision, because its node may catch up only in the final phase.
+// finalWatches reads the change feed of every node, from the last compaction to the highest acknowledged revision. Each
+// watch-only client first continues its own stream to that revision, because its node may catch up only in the final
+// phase.
 type finalWatches struct {
 	settings
 	floor, top int64
@@ -27,7 +28,8 @@ type finalWatch struct {
 	node     nodes.ID
 	after    int64
 	follower int // as in watch
-	// moved is when the feed last advanced, or when its first watch returned. asked is when its last watch started.
+	// The field moved is the time at which the feed last advanced, or at which its first watch returned. The field
+	// asked is the start time of its last watch.
 	moved, asked time.Duration
 }
 
@@ -161,7 +163,7 @@ func checkDelivery(feed checker.Feed, settle time.Duration, h *history.History) 
 	return history.Refuted([]int{first.Index, f.last.Index}, "%s; the feed of %s ended at revision %d", reason, current[0], f.reached)
 }
 
-// extended adds a watch to a summary, which is nil before the first watch.
+// extended returns the summary f with one more watch operation added. f is nil before the first watch.
 func (f *finalFeed) extended(op *history.Op, after int64) *finalFeed {
 	if f == nil || after > f.reached { // a compaction moved the watcher
 		f = &finalFeed{start: after, reached: after}

@@ -15,9 +15,9 @@ const (
 	recentDepth  = 50               // rewinds and compactions go back at most this many acknowledged changes
 )
 
-// feedLoad generates the requests of the workload watch. It has two kinds of watchers. A follower only watches, at one
-// node, so that its client can keep a stream open through a fault. The other clients watch between their writes, and
-// resume at the node that the router picks.
+// feedLoad generates the requests of the "watch" workload, which has two kinds of clients. A "follower" only watches,
+// always at the same node, so that it can keep a stream open through a fault. The other clients watch between their
+// writes, and resume at the node that the router picks.
 type feedLoad struct {
 	settings
 	numbers   map[nodes.ID]int      // the clients in the order of their first turns, from 1
@@ -122,8 +122,9 @@ func (l *feedLoad) followed(node string) bool {
 	return false
 }
 
-// pastCompaction returns the revision after which a watcher resumes when its events were compacted. It tries both sides
-// of floor, the last compaction. A system that compacts on its own needs more, so it then halves the distance to top.
+// pastCompaction returns the revision after which a watcher resumes when its events were compacted. It first tries both
+// sides of floor, the revision of the last compaction. A system that compacts on its own may be further ahead, so later
+// attempts halve the distance to the revision top.
 func pastCompaction(after, floor, top int64) int64 {
 	switch {
 	case after < floor:

@@ -51,7 +51,7 @@ type Function struct {
 	Optional bool     // a verdict is possible without it
 }
 
-// A Config is what a workload knows of the system under test. It is saved with each run.
+// A Config describes the system under test to a workload. It is saved with each run.
 type Config struct {
 	Nodes         []nodes.ID                 `json:"nodes"`   // the services that receive operations
 	Defined       []string                   `json:"defined"` // the functions that the client defines

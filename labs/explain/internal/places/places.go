@@ -20,10 +20,10 @@ type Place struct {
 	Code     []string `json:"code"`
 }
 
-// A table has the places of bugs, by the name of the system and the name of the bug.
+// A table holds the source locations of known bugs, by the name of the system and the name of the bug.
 type table map[string]map[string][]Place
 
-// Of returns the places of a bug, the most relevant first. It returns nil for a system that is not built in.
+// Of returns the source locations of a bug, the most relevant first. It returns nil for a system that is not built in.
 func Of(system, bug string) []Place {
 	var t table
 	if err := json.Unmarshal(embedded, &t); err != nil {

@@ -15,7 +15,7 @@ type limits struct {
 	unpacked int // in the browser's memory
 }
 
-// pageLimits keep the data within 16 MiB of the page.
+// pageLimits ensure that the diagram's data takes up at most 16 MiB of the page.
 var pageLimits = limits{packed: 12 << 20, unpacked: 96 << 20}
 
 // A span is a range of indexes in Trace.Events.
@@ -31,8 +31,9 @@ type extent struct {
 	bodies span
 }
 
-// packWithin returns the compressed data of a diagram. If the whole trace exceeds the limits, it drops the bodies that are
-// farthest from the end of the slice, and then the events that are. It never drops a pinned event.
+// packWithin returns the compressed data of a diagram. If the whole trace exceeds the limits, it drops message bodies
+// and then whole events, starting with those farthest from the end of the causal slice. It never drops an event that
+// [pin] has marked.
 func packWithin(t *trace.Trace, o Options, l limits) ([]byte, error) {
 	all := span{0, len(t.Events)}
 	x := extent{pinned: pin(t, o), events: all, bodies: all}
@@ -75,7 +76,8 @@ func compress(raw []byte) []byte {
 	return b.Bytes()
 }
 
-// sliceOf returns the events of the slice and of the steps that exist in the trace. It may repeat an event.
+// sliceOf returns the ids of the events that o lists in its causal slice or its steps, if they exist in the trace. The
+// result may have duplicates.
 func sliceOf(t *trace.Trace, o Options) []trace.ID {
 	ids := existing(t, o.Slice)
 	for _, s := range o.Steps {
@@ -94,7 +96,8 @@ func existing(t *trace.Trace, ids []trace.ID) []trace.ID {
 	return found
 }
 
-// pin marks the slice, the other ends of its messages, writes and operations, and the events that start or end a band.
+// pin marks the events that must stay on the page: the causal slice, the other ends of its messages, writes and
+// operations, and the events that start or end a [trace.Band].
 func pin(t *trace.Trace, o Options) []bool {
 	pinned := make([]bool, len(t.Events))
 	origin := func(e *trace.Event) trace.ID {
@@ -113,7 +116,7 @@ func pin(t *trace.Trace, o Options) []bool {
 	return pinned
 }
 
-// changesState reports whether events of this kind are what a fault or its healing does to a node.
+// changesState reports whether events of this kind record the effect on a node of injecting or healing a fault.
 func changesState(k trace.Kind) bool {
 	switch k {
 	case nodes.ActionBoot, nodes.ActionCrash, nodes.ActionPause, nodes.ActionResume, nodes.ActionSkew:

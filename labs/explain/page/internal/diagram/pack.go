@@ -184,7 +184,7 @@ func (p *packer) lane(name string) int {
 	return i
 }
 
-// known returns the indexes of the names that are lanes.
+// known returns the lane index of each name, and skips names that have no lane in the diagram.
 func (p *packer) known(names []string) []int {
 	indexes := []int{}
 	for _, name := range names {

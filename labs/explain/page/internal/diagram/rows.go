@@ -11,21 +11,21 @@ import (
 	"faultlab/nodes"
 )
 
-// The kinds of moments. A moment is a row that is not an event of the trace, so that the reader can step to it. It has
-// no id and no lane.
+// The kinds of moments. A moment is an extra row that lets the reader navigate to a point that is not a trace event. It
+// has no id and no lane.
 const (
 	faultKind  trace.Kind = "fault"
 	healedKind trace.Kind = "healed"
 	stepKind   trace.Kind = "step" // a step that has neither an event nor the time of a fault
 )
 
-// A row is an event or a moment on the page.
+// A row is one entry of the diagram: a trace event, or a marker for a moment such as the start of a fault.
 type row struct {
 	*trace.Event
 	bodyDropped bool
 }
 
-// rowsOf returns the events of the extent and the moments, in the order of time.
+// rowsOf returns the rows for the events that x includes and for the extra markers (moments), in time order.
 func rowsOf(t *trace.Trace, o Options, x extent) []row {
 	moments := momentsOf(t, o)
 	rows := make([]row, 0, x.events.len()+len(moments))
