@@ -25,7 +25,8 @@ type CallResult struct {
 	Definite bool   // the call failed, and will never have an effect
 }
 
-// A Call is the call of one step for one service, and its undoing. It may outlast its fault; see Player.Settled.
+// A Call records one call of a client function, which a step of a user-defined fault makes for one service, and the
+// state of the matching undo function. A Call may outlast its fault; see [Player.Settled].
 type Call struct {
 	t      Target
 	owner  *sequence
@@ -56,8 +57,8 @@ func (s *sequence) call(a Action) {
 	}
 }
 
-// start calls the function. It refuses a change while that of another fault is in force, because two changes of members
-// together may leave a system without a quorum.
+// start calls the client function. It refuses to make a change while another fault's change has not been undone,
+// because two concurrent membership changes may leave a system without a quorum.
 func (c *Call) start() {
 	inForce := func(other *Call) bool { return other.owner != c.owner && other.inForce() }
 	switch i := slices.IndexFunc(c.t.held.calls, inForce); {
@@ -127,9 +128,9 @@ func (p *Player) Settled() bool {
 	return settled
 }
 
-// Conclude adds the results of its calls to the Strike of a user-defined fault, when the Player has settled or the caller
-// has given up. It returns the time until which the calls may have been felt, or 0 if none can have had an effect.
-// A call with an unknown outcome counts as an effect. Why has the first error.
+// Conclude adds the results of a user-defined fault's client calls to w. Call it when [Player.Settled] is true, or
+// after giving up on waiting for that. It returns the time until which the calls may have affected the system, or 0 if
+// none can have had an effect. A call with an unknown outcome counts as an effect. w.Why holds the first error.
 func (w *Strike) Conclude(now time.Duration) (felt time.Duration) {
 	for _, c := range w.Calls {
 		r := cmp.Or(c.result, &CallResult{Error: "the run ended first"})

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// This file draws administrative faults. Most bugs in administrative operations need another fault at the same time, so
-// these faults are placed around the others, and take no turn of their own.
+// This file generates administrative faults. Most bugs in administrative operations need another fault at the same
+// time, so these faults are scheduled around the other faults, and get no time slot of their own.
 
 // Administrative reports whether f is a user-defined fault that only calls functions of the client.
 func (g Ground) Administrative(f Fault) bool {
@@ -23,7 +23,8 @@ func (d *deck) administrative(spec string) bool {
 	return d.g.Administrative(f) && f.Step == nil && !d.g.once(f)
 }
 
-// drawAdministered draws the faults of the other specs, and then the administrative ones around them.
+// drawAdministered generates a schedule from the non-administrative specs in others, and then adds the administrative
+// faults of specs around the scheduled faults.
 func (d *deck) drawAdministered(others, specs []string, over time.Duration) (s Schedule, skipped []string, err error) {
 	if s, skipped, err = d.drawSourced(others, over); err != nil {
 		return nil, nil, err
@@ -35,8 +36,9 @@ func (d *deck) drawAdministered(others, specs []string, over time.Duration) (s S
 	return s, append(skipped, unfit...), nil
 }
 
-// withAdministrative returns s with at least one fault of each spec. unfit has a sentence for each spec that has no room.
-// A fault of s meets two of the new faults on average, or fewer if there are fewer specs.
+// withAdministrative returns s with at least one administrative fault added for each spec. The result unfit has a
+// message for each spec that does not fit into the schedule. On average, two new faults are placed near each fault of
+// s, or fewer if there are fewer specs.
 func (d *deck) withAdministrative(s Schedule, specs []string, over time.Duration) (_ Schedule, unfit []string) {
 	anchors := only(s, func(f Fault) bool { return f.Step == nil && !f.asOutage().mild() && !d.g.Administrative(f) })
 	if len(anchors) == 0 {
@@ -91,8 +93,9 @@ func timeNear(r *rand.Rand, f Fault) time.Duration {
 	return uniform(r, f.At, f.At+f.For)
 }
 
-// excludes returns a test for the faults that an administrative fault must not be drawn beside. A fault with an undo may
-// change the members, so it stays away from other such faults, and from the loss of a member's data.
+// excludes returns a predicate for the faults that must not be scheduled close to the administrative fault f. A fault
+// with an undo function may change the membership, so it is kept apart from other such faults, and from faults that
+// destroy a node's data.
 func (g Ground) excludes(f Fault) func(Fault) bool {
 	changes := func(f Fault) bool {
 		return f.Kind == Custom && slices.ContainsFunc(g.Services.Faults[f.Form], func(a Action) bool { return a.UndoCall != "" })

@@ -17,7 +17,7 @@ var clientCrash = Kind{
 	},
 }.with(form{"near-one", one}, form{"region", region}, form{"all", allNodes})
 
-// injectClientFault applies harm to the clients near the targets of f.
+// injectClientFault injects a fault into the clients near the targets of f, by calling the function harm.
 func injectClientFault(t Target, f Fault, harm func(Clients) (who []nodes.ID, heal func())) (func(context.Context) error, Strike, error) {
 	if t.Clients == nil {
 		return noHeal, Strike{Why: "no client can be harmed here"}, nil

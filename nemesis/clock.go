@@ -10,7 +10,8 @@ import (
 	"faultlab/nodes"
 )
 
-// Limits of a clock's drift, in parts per million. It must be above slowest, at which the clock stops, and at most fastest.
+// Limits of a clock's drift, in parts per million. The drift must be greater than [slowest], at which the clock stops,
+// and at most [fastest].
 const (
 	slowest = -1_000_000
 	fastest = 1_000_000_000
@@ -61,8 +62,9 @@ var clock = Kind{
 	Inject: skewed,
 }.with(form{"jump", jump}, form{"drift", drift}, form{"strobe", strobe})
 
-// drifts returns an error if the drift of f, which starts last, exceeds the limits together with the drifts that overlap it.
-// Any of them may end first or be a strobe that is off, so positive and negative drifts do not cancel out.
+// drifts returns an error if the sum of the clock drifts of f and of the earlier faults that overlap f exceeds the
+// limits. Positive and negative drifts do not cancel out, because any of the faults may end first, or may be an
+// intermittent fault (a strobe) that is currently off.
 func (s Schedule) drifts(f Fault) error {
 	slow, fast := 0, 0
 	for _, other := range append(s[:len(s):len(s)], f) {
@@ -80,7 +82,8 @@ func (s Schedule) drifts(f Fault) error {
 	return nil
 }
 
-// jump sets some clocks ahead or back by 50 ms to about 51 s. Each doubling of the offset is equally likely.
+// jump generates a fault that sets some clocks ahead or back by 50 ms to about 51 s. Each doubling of the offset is
+// equally likely.
 func jump(r *rand.Rand, g Ground) Fault {
 	f := some(r, g)
 	f.Offset = uniform(r, 50*time.Millisecond, 100*time.Millisecond) << r.IntN(10)
@@ -100,14 +103,14 @@ func drift(r *rand.Rand, g Ground) Fault {
 	return f
 }
 
-// strobe is a jump that is applied and undone with a period of 100 ms to 1 s.
+// strobe generates a clock jump that is repeatedly applied and undone, with a period of 100 ms to 1 s.
 func strobe(r *rand.Rand, g Ground) Fault {
 	f := jump(r, g)
 	f.Every = uniform(r, 100*time.Millisecond, time.Second)
 	return f
 }
 
-// some targets one node, a minority or all nodes.
+// some returns a fault that targets one node, a minority or all nodes.
 func some(r *rand.Rand, g Ground) Fault {
 	ways := []func(*rand.Rand, Ground) Fault{one, minority, allNodes}
 	for _, i := range r.Perm(len(ways)) {

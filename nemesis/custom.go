@@ -13,8 +13,8 @@ import (
 	"faultlab/nodes"
 )
 
-// Custom is the kind of all user-defined faults. The form of such a fault is its name in Services.Faults. Find knows this
-// kind, but Kinds omits it, because only a ground with Services has such faults.
+// Custom is the kind of all user-defined faults. The form of such a fault is its name in Services.Faults. [Find] knows
+// this kind, but [Kinds] omits it, because only systems defined by a compose file have such faults.
 const Custom = "custom"
 
 // An Action is one step of a user-defined fault: a built-in fault, a command, or a call of a function of the client. An
@@ -38,7 +38,7 @@ type Action struct {
 	Once bool // a run has the whole fault at most once
 }
 
-// Commands is a cluster that can run programs in its members.
+// Commands is implemented by a cluster that can run commands on its nodes.
 type Commands interface {
 	// Command starts a program and returns immediately. The error of a program that fails includes its output.
 	// If block is false, result reports done only if the program has exited. If block is true, result waits for the exit.
@@ -60,8 +60,9 @@ func custom() Kind {
 	}
 }
 
-// drawCustom returns the user-defined fault of that name. It has the role Leader or Follower if an action needs the leader.
-// Otherwise it has the service that r picks for Any, followed by the services that its actions name.
+// drawCustom generates the user-defined fault with the given name. If an action needs the leader, the fault's role is
+// [Leader] or [Follower]. Otherwise the fault's nodes are the service picked at random for [Any], followed by the
+// services that the actions name.
 func drawCustom(r *rand.Rand, g Ground, name string) Fault {
 	f := Fault{Kind: Custom, Form: name}
 	switch {
@@ -86,7 +87,8 @@ func drawCustom(r *rand.Rand, g Ground, name string) Fault {
 	return f
 }
 
-// usualLength returns the duration of a user-defined fault, if an action without its own duration lasts open.
+// usualLength returns the default duration of a user-defined fault. The parameter open is the duration to assume for an
+// action that specifies none.
 func usualLength(actions []Action, open time.Duration) (length time.Duration) {
 	start := time.Duration(0)
 	for _, a := range actions {
@@ -186,7 +188,8 @@ func (g Ground) customRefused(cluster any, f Fault) string {
 	return ""
 }
 
-// drawAction draws the built-in fault of an action. The user wrote the steps, so they may take a quorum's majority.
+// drawAction generates the built-in fault of an action. The fault may leave a consensus group without a majority,
+// because the user wrote the action explicitly.
 func (g Ground) drawAction(r *rand.Rand, cluster any, a Action) (f Fault, why string) {
 	k, form, err := g.Parse(a.spec())
 	if err != nil {
@@ -196,7 +199,7 @@ func (g Ground) drawAction(r *rand.Rand, cluster any, a Action) (f Fault, why st
 	return (&deck{g: g, cluster: cluster}).pick(r, k, form)
 }
 
-// A sequence is a user-defined fault that is being injected.
+// A sequence holds the state of a user-defined fault while its actions are being executed.
 type sequence struct {
 	t       Target
 	fault   Fault

@@ -8,7 +8,8 @@ import (
 	"faultlab/nodes"
 )
 
-// Words in Action.On for a service that is picked once for the whole fault. A service or role of that name takes precedence.
+// Keywords in Action.On that stand for a service that is picked once for the whole fault. A service or role with the
+// same name takes precedence over the keyword.
 const (
 	Any      = "any"      // one of Services.Receivers
 	Follower = "follower" // one of them that is not the leader
@@ -33,7 +34,7 @@ func (g Ground) needsLeader(fault string) bool {
 	return false
 }
 
-// pickable returns the services that Any may stand for.
+// pickable returns the services that the keyword [Any] may stand for.
 func (g Ground) pickable() []nodes.ID {
 	if ids := g.union(g.Services.Receivers, nil); len(ids) > 0 {
 		return ids
@@ -41,7 +42,8 @@ func (g Ground) pickable() []nodes.ID {
 	return g.Topology.IDs()
 }
 
-// pickService returns a service for Any or Follower that is not the leader, which may be "".
+// pickService picks a service other than the leader for the keyword [Any] or [Follower]. The parameter leader may be
+// "".
 func (g Ground) pickService(r *rand.Rand, leader nodes.ID) nodes.ID {
 	ids := only(g.pickable(), func(id nodes.ID) bool { return id != leader })
 	if len(ids) == 0 {
@@ -50,7 +52,7 @@ func (g Ground) pickService(r *rand.Rand, leader nodes.ID) nodes.ID {
 	return ids[r.IntN(len(ids))]
 }
 
-// checkPick returns an error if a user-defined fault cannot have the service that it asks lab to pick.
+// checkPick returns an error if a user-defined fault needs an automatically picked service and none can be picked.
 func (g Ground) checkPick(fault string) error {
 	switch follower := g.names(fault, Follower); {
 	case g.names(fault, Any) && (follower || g.needsLeader(fault)):

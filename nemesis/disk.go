@@ -10,8 +10,9 @@ import (
 	"faultlab/nodes"
 )
 
-// disk corrupts stored data only after killing the node, because a running node would not notice. The node finds the damage
-// when it boots. A disk that is full or fails its syncs stops the node at its next sync.
+// disk is the kind of disk faults. It corrupts stored data only after killing the node, because a running node would
+// not notice. The node finds the damage when it boots. A disk that is full or fails its syncs stops the node at its
+// next sync.
 var disk = Kind{
 	Name:  "disk",
 	Code:  "D1-D6",

@@ -41,7 +41,7 @@ func Draw(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster an
 	return d.draw(specs, over).withoutSources(), skipped
 }
 
-// draw generates faults of the specs for a phase of length over.
+// draw generates a schedule from the specs. The parameter over is the length of the fault phase.
 func (d *deck) draw(specs []string, over time.Duration) (s Schedule) {
 	seed := d.seed
 	d.sources = sources(d.g, seed, specs)
@@ -72,7 +72,7 @@ func (d *deck) draw(specs []string, over time.Duration) (s Schedule) {
 	return s.withoutExcess(d.g)
 }
 
-// sources returns a source for each of the specs, which must be valid.
+// sources returns a [source], which generates the faults of one spec, for each of the specs. The specs must be valid.
 func sources(g Ground, seed seed, specs []string) (all []*source) {
 	for _, spec := range specs {
 		k, form, _ := g.Parse(spec)
@@ -84,8 +84,9 @@ func sources(g Ground, seed seed, specs []string) (all []*source) {
 	return all
 }
 
-// Swarm returns a random subset of specs, each with a random intensity (the option hard). The subset is empty only if specs is.
-// A run with few kinds exposes bugs that other kinds would hide. Adding a spec does not change the choices for the others.
+// Swarm returns a random subset of specs, each with a random intensity (the "hard" option). The subset is empty only if
+// specs is empty. A run with few kinds of fault exposes bugs that other kinds would hide. Adding a spec does not change
+// the choices for the other specs.
 func Swarm(r *rand.Rand, specs []string) []string {
 	seed := seedOf(r)
 	chosen := only(specs, func(spec string) bool { return seed.stream(spec).IntN(2) == 0 })
@@ -98,7 +99,7 @@ func Swarm(r *rand.Rand, specs []string) []string {
 	return chosen
 }
 
-// supported splits the specs, without duplicates, into those that can be drawn and sentences about those that cannot.
+// supported returns the distinct specs whose faults can be generated, and an explanation for each of the other specs.
 func (d *deck) supported(specs []string) (can, cannot []string) {
 	for i, spec := range specs {
 		if slices.Contains(specs[:i], spec) {
@@ -150,7 +151,8 @@ func (d *deck) obstacle(k Kind, form string, f Fault) string {
 	return ""
 }
 
-// divideIntoSpans divides the phase into spans, and returns the start of the first. Each span starts with a fault and ends fault-free.
+// divideIntoSpans divides the fault phase into consecutive intervals (spans), and returns the start of the first span
+// and the length of each. Each span starts with a fault and ends fault-free.
 func divideIntoSpans(r *rand.Rand, over time.Duration) (first time.Duration, spans []time.Duration) {
 	first = min(lead, over/5)
 	room := over - first
@@ -166,8 +168,8 @@ func divideIntoSpans(r *rand.Rand, over time.Duration) (first time.Duration, spa
 	return first, spans
 }
 
-// pairs chooses the spans in which two faults overlap. It picks about a third of them, and more (up to two thirds) if that is
-// needed to give each spec a turn.
+// pairs chooses the spans (intervals of the fault phase) in which two faults overlap. It picks about a third of the
+// spans, and up to two thirds if that is needed to use every spec.
 func pairs(r *rand.Rand, spans, specs int) []bool {
 	paired := make([]bool, spans)
 	if specs < 2 {
@@ -189,7 +191,7 @@ func pairs(r *rand.Rand, spans, specs int) []bool {
 	return paired
 }
 
-// A deck generates faults in rounds. Each round uses every source once, in a new random order.
+// A deck generates faults in rounds. Each round uses every fault spec once, in a new random order.
 type deck struct {
 	seed    seed
 	g       Ground
@@ -201,7 +203,7 @@ type deck struct {
 	debts   debts
 }
 
-// A source is one spec with its own random generators.
+// A source generates the faults of one spec, with its own random number generators.
 type source struct {
 	spec   string
 	kind   Kind
@@ -233,7 +235,7 @@ func (s *source) fault(g Ground) Fault {
 	return f
 }
 
-// withoutSources removes the sources from the faults of s, and returns s.
+// withoutSources clears each fault's reference to the [source] that generated it, and returns s.
 func (s Schedule) withoutSources() Schedule {
 	for i := range s {
 		s[i].from = nil
@@ -241,7 +243,8 @@ func (s Schedule) withoutSources() Schedule {
 	return s
 }
 
-// next returns the source whose turn it is. It returns the same source twice in a row only if there is no other.
+// next returns the [source] that generates the next fault. It returns the same source twice in a row only if there is
+// no other.
 func (d *deck) next() *source {
 	if len(d.round) == 0 {
 		for _, s := range d.sources {
@@ -264,7 +267,8 @@ func (d *deck) next() *source {
 // tries is the number of attempts to generate a fault that may overlap the other active faults.
 const tries = 8
 
-// An episode is the faults of one span: first, and second unless its Kind is "". They overlap if meet is true.
+// An episode holds the one or two faults of one span (an interval of the fault phase). If there is only one fault,
+// second.Kind is "". The field meet says whether the two faults overlap.
 type episode struct {
 	first, second Fault
 	meet          bool
@@ -273,8 +277,8 @@ type episode struct {
 // requestedDuration returns the longer of the durations requested with for=, or 0 if neither fault has one.
 func (e episode) requestedDuration() time.Duration { return max(e.first.For, e.second.For) }
 
-// episode generates the faults of a span that starts at the given time. A long fault gets no second fault beside it, because
-// the user wants to see its own effect.
+// episode generates the one or two faults of the interval that starts at the given time. A long fault is not paired
+// with a second fault, because the user wants to see its effect in isolation.
 func (d *deck) episode(at time.Duration, two bool) (e episode) {
 	var ok bool
 	if e.first, ok = d.deal(at, Fault{}); ok && two && e.first.For < usualSpan/2 {
@@ -283,8 +287,8 @@ func (d *deck) episode(at time.Duration, two bool) (e episode) {
 	return e
 }
 
-// lay assigns times to the faults of an episode, within a period of length harm. That period is at least the requested
-// duration, unless the whole phase is too short.
+// lay assigns start times and durations to the faults of e, within a period whose length is the parameter harm. That
+// period is at least as long as the duration requested with for=, unless the whole phase is too short.
 func (d *deck) lay(r *rand.Rand, e episode, at, harm time.Duration) []Fault {
 	late, early := within(r, 20, 45), within(r, 55, 85) // when the second starts and the first ends, in % of harm
 	part := func(hundredths int) time.Duration {
@@ -324,9 +328,9 @@ func (d *deck) lay(r *rand.Rand, e episode, at, harm time.Duration) []Fault {
 	return []Fault{done(e.first, 0, early), done(e.second, late, 100)}
 }
 
-// deal generates the next fault, which must be tolerable together with the outstanding debts. ok is false if the fault may not
-// overlap other, which is ignored if its Kind is "". Sources without a suitable fault are skipped; if all are, the Kind of f is
-// "".
+// deal generates the next fault, which the consensus groups must tolerate in addition to the members that they have
+// already lost (see [debts]). ok is false if f must not overlap the fault in the parameter other, which is ignored if
+// its Kind is "". Specs that yield no suitable fault are skipped; if all are skipped, f.Kind is "".
 func (d *deck) deal(at time.Duration, other Fault) (f Fault, ok bool) {
 	other.At = at
 	owing := d.debts
@@ -342,7 +346,7 @@ func (d *deck) deal(at time.Duration, other Fault) (f Fault, ok bool) {
 			if from.kind.refuses(d.cluster, f) != "" || !d.g.within(f) || !owing.allow(d.g, f) {
 				continue
 			}
-			// Data lost to f must also be tolerable together with other.
+			// The groups must also tolerate the data loss caused by f while the other fault is active.
 			if f.takes() == Promises && other.Kind != "" && !(debts{{f, at + time.Hour}}).allow(d.g, other) {
 				continue
 			}
@@ -367,7 +371,8 @@ func (d *deck) brief(r *rand.Rand, f Fault) Fault {
 	return f
 }
 
-// A seed derives a separate generator for each concern, so that an extra random choice in one does not affect the others.
+// A seed derives a separate random number generator for each purpose, so that an extra random choice for one purpose
+// does not affect the others.
 type seed [2]uint64
 
 func seedOf(r *rand.Rand) seed { return seed{r.Uint64(), r.Uint64()} }

@@ -39,7 +39,8 @@ func Drill(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster a
 	return s
 }
 
-// combined returns the indexes, out of all combinations, that the drill of that number tries. It returns max(1, some) of them.
+// combined returns the indexes of the combinations of operation and fault that the [Drill] schedule with the given
+// number tries. It returns max(1, some) indexes. The parameter all is the total number of combinations.
 func combined(number uint64, all, some int) []int {
 	some = max(1, some)
 	if all == 0 {
@@ -60,7 +61,8 @@ const (
 	stepWait  = 700 * time.Millisecond  // an operation has taken its first steps by then
 )
 
-// A drill holds the state for generating a Drill schedule. r is the generator of the current part.
+// A drill holds the state for generating a step-triggered fault schedule; see [Drill]. r is the random number generator
+// for the part of the schedule that is being built.
 type drill struct {
 	seed    seed
 	r       *rand.Rand
@@ -80,7 +82,8 @@ func (d *drill) may(f Fault) bool {
 	})
 }
 
-// operations returns the allowed operations for which Operation.single equals single.
+// operations returns the allowed admin operations: the quick, single-node operations if single is true, and the others
+// if it is false.
 func (d *drill) operations(single bool) []Operation {
 	return only(d.g.Operations, func(o Operation) bool {
 		return len(o.Aims) > 0 && o.single() == single && d.may(Fault{Kind: o.Kind, Form: o.Name})
@@ -92,8 +95,8 @@ func (o Operation) single() bool {
 	return o.Kind == ops.Name && o.Takes == 0 && !slices.ContainsFunc(o.Aims, func(a Aim) bool { return len(a.Nodes) != 1 || a.Group == "" })
 }
 
-// any returns a random Nth for a fault that waits for AnyStep. It is small, because a system takes only a few of its step types
-// at a time.
+// any returns a random Step.Nth for a fault that waits for [AnyStep]. The number is small, because only a few of a
+// system's types of step (message, event or probe) occur in any short period.
 func (d *drill) any() int { return within(d.r, 1, min(30, 1+len(d.g.Steps)/5)) }
 
 func (d *drill) operation(o Operation) Fault {
@@ -101,7 +104,8 @@ func (d *drill) operation(o Operation) Fault {
 	return Fault{Kind: o.Kind, Form: o.Name, Group: aim.Group, Nodes: aim.Nodes, For: time.Second}
 }
 
-// add adds the faults of act, whose times are relative to at. It also returns when the next act may start.
+// add returns s with the faults in act added, their times shifted by the parameter at. It also returns the time at
+// which the next group of faults may start.
 func (d *drill) add(s, act Schedule, at time.Duration) (Schedule, time.Duration) {
 	end := at
 	for _, f := range act {
@@ -116,8 +120,9 @@ func (d *drill) add(s, act Schedule, at time.Duration) (Schedule, time.Duration)
 	return s, end
 }
 
-// during extends op until the accompanying faults end, and returns them all. op comes after faults with the same start, because
-// a fault that waits for a step of the operation must already be waiting when the operation starts.
+// during extends the admin operation op until the other faults end, and returns a schedule of op and those faults. op
+// is sorted after faults with the same start time, because a fault that the operation triggers must already be waiting
+// when the operation starts.
 func (d *drill) during(op Fault, others ...Fault) Schedule {
 	end := op.At + max(op.For, d.g.takes(op))
 	for _, f := range others {

@@ -7,14 +7,14 @@ import (
 	"faultlab/nodes"
 )
 
-// This file defines the faults that accompany the operations of a drill.
+// This file defines the faults that accompany admin operations in a step-triggered fault schedule; see [Drill].
 
-// A stepFault generates a fault that is injected at a step. Most step faults name no target, and hit a node that takes
-// the step.
+// A stepFault generates a fault that is triggered by a step: a message, an event or a probe. Most such faults name no
+// target, and hit a node that is involved in the step.
 type stepFault func(d *drill) Fault
 
-// stepFaults lists all step faults. Each is tried at every level of every operation. seesSenderAlone, which leaves a
-// half-finished handover to another node, is listed twice.
+// stepFaults lists all generators of step-triggered faults. Each is tried at every trigger point (see [levels]) of
+// every admin operation. [seesSenderAlone], which leaves a half-finished handover to another node, is listed twice.
 var stepFaults = [...]stepFault{
 	dies, losesPower, freezes, diesWriting, losesPowerWriting, isCutOff, seesSenderAlone, seesSenderAlone,
 	linkBreaks, isOvertaken, isSlow, losesMessages, repliesLost, leaderHit("partition"), leaderHit("pause"), leaderHit("kill"),
@@ -70,7 +70,8 @@ func repliesLost(d *drill) Fault {
 	}
 }
 
-// leaderHit returns a step fault that targets the leader of a group, whether or not the leader takes part in the step.
+// leaderHit returns a generator of faults that target the leader of a group, whether or not the leader is involved in
+// the step that triggers the fault.
 func leaderHit(kind string) stepFault {
 	return func(d *drill) Fault {
 		f := leader(d.r, d.g)
@@ -102,7 +103,8 @@ func (d *drill) strike(b stepFault) Fault {
 // pick generates a fault from a randomly chosen stepFault.
 func (d *drill) pick(some ...stepFault) Fault { return d.strike(some[d.r.IntN(len(some))]) }
 
-// at returns f set to be injected at the nth step of that name, with a delay of after.
+// at returns f with a trigger: the nth message, event or probe with the given name. The parameter after is the delay
+// from the trigger to the injection.
 func (d *drill) at(name string, nth int, after time.Duration, f Fault) Fault {
 	step := Step{}
 	if f.Step != nil {
@@ -113,8 +115,9 @@ func (d *drill) at(name string, nth int, after time.Duration, f Fault) Fault {
 	return f
 }
 
-// levels is the number of points in an operation at which each step fault is tried: at the first four rare messages
-// between nodes, and shortly after each of the first two. Sometimes events and probes count too.
+// levels is the number of trigger points in an admin operation at which each [stepFault] is tried: at each of the first
+// four rare messages between nodes, and shortly after each of the first two. Sometimes events and probes count as well
+// as messages.
 const levels = 6
 
 func (d *drill) atLevel(level int, f Fault) Fault {
@@ -128,8 +131,9 @@ func (d *drill) atLevel(level int, f Fault) Fault {
 	return d.at(RareMessage, nth, after, f)
 }
 
-// patterns is the number of fault patterns for an operation: each step fault at each level, two step faults at
-// different steps, and the companions. The last two count three times, because they involve more random choices.
+// patterns is the number of fault patterns for an admin operation. There are three families: each [stepFault] at each
+// trigger point, two faults at different trigger points, and [companions]. The last two families count three times,
+// because they involve more random choices.
 const patterns = len(stepFaults)*levels + 3*levels + 3*len(companions)
 
 // pattern returns a schedule of op with fault pattern number n.
@@ -148,7 +152,8 @@ func (d *drill) pattern(n int, op Fault) Schedule {
 	return companions[(n-3*levels)%len(companions)](d, op)
 }
 
-// operationAtStep returns an operation on the node that will take the step, or the zero Fault if there is none.
+// operationAtStep returns an admin operation that targets the node at which the triggering step occurs, or the zero
+// Fault if there is no such operation.
 func (d *drill) operationAtStep() Fault {
 	able := d.operations(true)
 	if len(able) == 0 {
@@ -157,15 +162,16 @@ func (d *drill) operationAtStep() Fault {
 	return Fault{Kind: ops.Name, Form: able[d.r.IntN(len(able))].Name, For: 500 * time.Millisecond, Step: &Step{On: d.end(), Pick: d.r.IntN(1000)}}
 }
 
-// twice returns two step faults at different steps, for bugs that need two coincidences. Only the second takes a node
-// out.
+// twice returns two faults that are triggered by different steps, for bugs that need two coincidences. Only the second
+// fault makes a node unavailable.
 func (d *drill) twice(level int) []Fault {
 	first := d.atLevel(level, d.pick(linkBreaks, isOvertaken, isSlow, losesMessages, repliesLost))
 	second := d.atLevel((level+within(d.r, 1, 3))%levels, d.pick(dies, losesPower, freezes, diesWriting, losesPowerWriting, isCutOff, seesSenderAlone, leaderHit("partition")))
 	return []Fault{first, second}
 }
 
-// companions add faults to an operation that start before it or during it, mostly on the nodes involved.
+// companions lists the functions that combine an admin operation with faults that start before or during the operation,
+// mostly on the nodes involved.
 var companions = [...]func(d *drill, op Fault) Schedule{memberGone, clientsRetry, memberLate, operationsMeet}
 
 // memberGone runs an operation on a node that is unavailable, such as the intended new leader.
@@ -179,7 +185,8 @@ func memberGone(d *drill, op Fault) Schedule {
 	return d.during(op, gone)
 }
 
-// clientsRetry drops replies, so that clients retry after an operation the requests that were applied before it.
+// clientsRetry drops replies, so that requests that were applied before an admin operation are retried after the
+// operation.
 func clientsRetry(d *drill, op Fault) Schedule {
 	deaf := repliesLost(d)
 	deaf.Step, deaf.Quality, deaf.For = nil, &nodes.Quality{LossPerMille: within(d.r, 300, 1000)}, uniform(d.r, 300*time.Millisecond, 2*time.Second)
@@ -221,16 +228,16 @@ func (d *drill) member(op Fault) nodes.ID {
 	return ids[d.r.IntN(len(ids))]
 }
 
-// hitting returns f without its step, aimed at the node id.
+// hitting returns a copy of f that targets the given node and has no trigger (Fault.Step).
 func (f Fault) hitting(g Ground, id nodes.ID) Fault {
 	f.Step, f.Nodes = nil, []nodes.ID{id}
 	f.Links = f.impliedLinks(g)
 	return f
 }
 
-// lasting generates faults that outlast an operation, and operations on their targets. The faults are either a partition that
-// outlasts the system's short-lived state, or a series of disk losses in one group, each as soon as the previous one is
-// repaired.
+// lasting generates long faults, which outlast an admin operation, and admin operations on the affected nodes. The
+// faults are either a partition that outlasts the system's short-lived state, or a series of disk losses in one group,
+// each as soon as the previous loss is repaired.
 func (d *drill) lasting() (s Schedule) {
 	d.r = d.seed.stream("lasting")
 	at := min(lead, d.over/5)

@@ -43,18 +43,19 @@ func (e Event) String() string {
 	return "call=" + e.Call
 }
 
-// AssertionReached starts the log line with which lab announces an assertion that has held. Its message follows.
+// AssertionReached is the prefix of the log line with which lab reports that an assertion has held. The assertion's
+// message follows the prefix.
 const AssertionReached = "lab: assertion reached: "
 
-// logPrefix starts the name of a step that is a log line.
+// logPrefix is the prefix of Step.Name for a fault that is triggered by a log line.
 const logPrefix = "log="
 
 // Events is a cluster that can report the events of its members.
 type Events interface {
 	// CannotAwait returns why the cluster cannot observe e, or "" if it can.
 	CannotAwait(e Event) string
-	// Await calls f on the event loop each time e happens, until f returns true or cancel is called. An fsync or a rename
-	// does not return to the server before the functions have run that f scheduled without a delay.
+	// Await calls f on the event loop each time e happens, until f returns true or cancel is called. If e is an fsync
+	// or a rename, the server stays blocked in that call until all functions that f scheduled with zero delay have run.
 	Await(e Event, f func(node nodes.ID) (enough bool)) (cancel func(), err error)
 }
 
@@ -79,14 +80,14 @@ func eventOption(name, takes string) Option {
 	return Option{name, takes, func(f *Fault, text string) bool { f.step().Name = name + "=" + text; return text != "" }}
 }
 
-// step replaces the step of f with a copy that is safe to modify, and returns the copy.
+// step replaces f.Step with a copy that is safe to modify, and returns the copy.
 func (f *Fault) step() *Step {
 	s := *cmp.Or(f.Step, &Step{})
 	f.Step = &s
 	return f.Step
 }
 
-// event returns the event that a step name stands for.
+// event returns the [Event] that a Step.Name, such as "rename=*.snap", refers to.
 func (g Ground) event(name string) (e Event, err error) {
 	if e, named := g.Services.Events[name]; named {
 		return e, nil
@@ -123,7 +124,7 @@ func (g Ground) event(name string) (e Event, err error) {
 	return e, nil
 }
 
-// awaited returns the event that f waits for, with the services at which it counts.
+// awaited returns the event that triggers f, including the services that are watched for the event.
 func (g Ground) awaited(f Fault) (Event, error) {
 	e, err := g.event(f.Step.Name)
 	switch s := f.Step; {
@@ -160,7 +161,8 @@ func (g Ground) eventRefused(cluster any, f Fault) string {
 	return c.CannotAwait(e)
 }
 
-// eventGap is the least time between the end of a fault and the moment at which the next one of its sort starts to wait.
+// eventGap is the minimum time between the end of an event-triggered fault and the moment at which the next such fault
+// starts to wait for the event.
 const eventGap = 3 * time.Second
 
 // awaitEvent injects a fault when its event happens. If an earlier fault of the same kind waits for the same
@@ -224,11 +226,13 @@ func (p *Player) awaitEvent(ctx context.Context, a *activeFault, start time.Dura
 	}
 }
 
-// learning is the first part of the phase with faults. No step is rare in it, because the common ones are not known yet.
+// learning is the length of the initial part of the fault phase in which no [Step] counts as rare, because the common
+// steps are not known yet.
 const learning = 500 * time.Millisecond
 
-// listen is like Events.Await, and also knows rare steps. For these, found gets the name of the step. Only the first step
-// of each name counts, so that a fault that waits for that name strikes at the same moment.
+// listen is like [Events.Await], but can also wait for any rare [Step], whose name it then passes to the callback
+// found. Only the first occurrence of each name counts, so that a fault that waits for that name explicitly is injected
+// at the same moment.
 func (p *Player) listen(e Event, start time.Duration, found func(name string, id nodes.ID) bool) (func(), error) {
 	if e.rare == "" {
 		return p.t.Cluster.(Events).Await(e, func(id nodes.ID) bool { return found("", id) })

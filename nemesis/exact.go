@@ -15,9 +15,10 @@ const (
 	shortestHarm = 500 * time.Millisecond // of a fault without for= in a packed schedule
 )
 
-// DrawExact is like Draw for specs that a user wrote. Every spec with options gets at least one fault, and every such
-// fault has exactly those options. If the usual rhythm has no room for that, each spec gets one fault: one after another
-// where the phase is long enough, and overlapping otherwise. The error says that they fit in neither way.
+// DrawExact is like [Draw], for specs that a user wrote. Every spec with options gets at least one fault, and every
+// such fault has exactly those options. If the usual spacing of faults leaves no room for that, each spec gets one
+// fault. These faults run one after another if the phase is long enough, and overlap otherwise. DrawExact returns an
+// error if they still do not fit.
 func DrawExact(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string, err error) {
 	d := deck{seed: seedOf(r), g: g, cluster: cluster, exact: true}
 	specs, skipped = d.supported(specs)
@@ -31,7 +32,8 @@ func DrawExact(r *rand.Rand, g Ground, specs []string, over time.Duration, clust
 	if s = d.draw(specs, over); d.honours(s, over) {
 		return s.withoutSources(), skipped, nil
 	}
-	// The second seed is the same for all runs, so that specs that fit with it are refused for no seed of a set.
+	// The fallback seed is the same for all runs. Specs that fit with it are therefore accepted for every seed of a
+	// multi-seed run.
 	for _, seed := range []seed{d.seed, {}} {
 		all := sources(g, seed, specs)
 		for try := range exactTries {
@@ -59,7 +61,8 @@ func (s *source) describes(f Fault) bool {
 	return s.names(f) && reflect.DeepEqual(f, s.kind.set.absolute().apply(f))
 }
 
-// honours reports whether a drawn schedule has a fault for each spec with options, and no fault that was shortened.
+// honours reports whether the generated schedule s has a fault for each spec with options, and no fault that was
+// shortened.
 func (d *deck) honours(s Schedule, over time.Duration) bool {
 	optioned := only(d.sources, (*source).optioned)
 	for _, x := range optioned {
@@ -71,8 +74,8 @@ func (d *deck) honours(s Schedule, over time.Duration) bool {
 	return len(optioned) == 0 || s.Validate(d.g, over) == nil
 }
 
-// pack returns a schedule with one fault for each source, or nil if a source with options finds no room. If spaced is
-// true, the spare time is spread before, between and after the faults.
+// pack returns a schedule with one fault for each spec, or nil if the fault of a spec with options does not fit. If
+// spaced is true, the spare time is spread before, between and after the faults.
 func (d *deck) pack(all []*source, over time.Duration, spaced bool) (s Schedule) {
 	var faults []Fault
 	spare, open := over, 0
@@ -153,7 +156,7 @@ func (d *deck) mayOverlap(f Fault, others []Fault) bool {
 	return len(others) == 1 || tolerable(d.g, append(others, f)...)
 }
 
-// noRoom returns the error for specs that do not fit into the phase. It names a length that is enough.
+// noRoom returns the error for specs that do not fit into the fault phase. The message suggests a sufficient length.
 func (d *deck) noRoom(over time.Duration) error {
 	var specs []string
 	var longest *source

@@ -24,8 +24,9 @@ func KindsOf(word string) (kinds []string) {
 	return kinds
 }
 
-// exposed returns the ground over which a fault without a target is drawn. It lacks the services that are exempt from the
-// kind. It then also lacks the leader, which may be one of them.
+// exposed returns the targets available to a fault of this kind whose spec names no target: g without the services that
+// are exempt from the kind. If any service is exempt, the leader role is removed too, because that service may be the
+// leader.
 func (g Ground) exposed(kind string) Ground {
 	exempt := g.Services.Exempt[kind]
 	if len(exempt) == 0 {

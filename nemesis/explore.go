@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// This file draws faults at rare steps of simulated services.
+// This file generates faults that are triggered by rare steps of simulated services, such as an unusual log line or
+// file operation.
 
 // Explore draws a schedule for simulated services in which kills, power losses, pauses, partitions and starvations strike
 // at rare steps. Most rare steps are reactions to a fault, so most of these faults wait during or after an ordinary one.
@@ -53,7 +54,7 @@ func Explore(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster
 	return s.withoutSources(), skipped
 }
 
-// repeatable returns the sources of the specs whose faults may happen often and wait for no event.
+// repeatable returns a [source] for each spec whose faults may happen more than once and are not triggered by an event.
 func (d *deck) repeatable(specs []string) []*source {
 	return only(sources(d.g, d.seed, specs), func(x *source) bool {
 		sample := x.kind.Draw(d.seed.stream("trial"), d.g, x.form)
@@ -61,7 +62,7 @@ func (d *deck) repeatable(specs []string) []*source {
 	})
 }
 
-// stepFaultSources returns a source of faults at a rare step for each of the specs that suits one.
+// stepFaultSources returns a [source] for each spec whose faults can be triggered by a rare [Step].
 func (d *deck) stepFaultSources(specs []string) []*source {
 	var waiting []string
 	for _, x := range d.repeatable(specs) {
@@ -73,7 +74,8 @@ func (d *deck) stepFaultSources(specs []string) []*source {
 	return sources(d.g, d.seed, waiting)
 }
 
-// stepFault draws a fault of such a source, without its time. It waits for 2 s, as often for an early step as for a late one.
+// stepFault generates a fault from x that is triggered by a rare [Step], and leaves its start time unset. The fault
+// waits up to 2 s for the nth such step, where n is picked on a roughly logarithmic scale.
 func (d *deck) stepFault(r *rand.Rand, x *source) Fault {
 	f := d.slot(x).fault
 	f.For = cmp.Or(f.For, uniform(r, 100*time.Millisecond, 1500*time.Millisecond).Truncate(time.Millisecond))
@@ -101,8 +103,8 @@ func (s Schedule) sort() {
 	slices.SortStableFunc(s, func(a, b Fault) int { return cmp.Compare(a.At, b.At) })
 }
 
-// sequel returns s with a new fault that starts soon after the start or the end of another. The new fault replaces those
-// that it may not overlap. The result is nil if the new fault does not fit.
+// sequel returns s with a new fault that starts soon after an existing fault starts or ends. Existing faults that must
+// not overlap the new fault are removed. The result is nil if the new fault does not fit.
 func (d *drill) sequel(s Schedule) Schedule {
 	deck := deck{seed: seedOf(d.r), g: d.g, cluster: d.cluster}
 	specs, _ := deck.supported(d.specs)

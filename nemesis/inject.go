@@ -9,10 +9,11 @@ import (
 	"faultlab/nodes"
 )
 
-// This file injects the faults of the kinds. Faults may overlap on a node, and healing one must not undo another. So the faults
-// that hold a node are counted, and the node is booted or resumed when the last of them is healed.
+// This file has the injection code that the kinds of fault share. Faults may overlap on a node, and healing one must
+// not undo another. So the faults that keep a node down or paused are counted, and the node is booted or resumed when
+// the last of them is healed.
 
-// holds is the state that the faults of one Schedule share.
+// holds is the state shared by the faults of one [Schedule], such as how many faults keep each node down or paused.
 type holds struct {
 	down   map[nodes.ID]int
 	paused map[nodes.ID]int
@@ -34,7 +35,8 @@ func (t Target) holding() Target {
 	return t
 }
 
-// aim returns the targets of f: its Nodes, or the nodes that have its Role now. If no node has the role, why says so.
+// aim returns the targets of f: f.Nodes, or the nodes that currently have f.Role. If no node has the role, the result
+// why explains that.
 func (t Target) aim(f Fault) (ids []nodes.ID, why string) {
 	if len(f.Nodes) > 0 || f.Role == "" {
 		return f.Nodes, ""
@@ -212,8 +214,9 @@ func degrade(ctx context.Context, t Target, f Fault) (func(context.Context) erro
 	return heal, w, err
 }
 
-// toggle calls on and off alternately, each after half of every, and returns a heal function that stops this and calls off. If
-// every is zero, it calls on once. Every call of the heal function returns the errors that occurred in between.
+// toggle calls the functions on and off alternately, at intervals of every/2. If the parameter every is zero, it only
+// calls on, once. The returned heal function stops the alternation and calls off. Each call of the heal function
+// returns the errors that occurred in the meantime.
 func toggle(ctx context.Context, t Target, every time.Duration, on, off func(context.Context) error) (func(context.Context) error, error) {
 	var errs []error
 	stopped := false

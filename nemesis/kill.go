@@ -28,7 +28,7 @@ var kill = Kind{
 	},
 }.with(form{"one", one}, form{"minority", minority}, form{"all", allNodes}, form{"region", region}, form{"leader", leader}, form{"role", role}).named(form{"zone", zone})
 
-// optionGraceful is an option of kill on a ground with Services.
+// optionGraceful is the "graceful" option of kill faults. It applies only to systems defined by a compose file.
 var optionGraceful = switchOption("graceful", func(f *Fault) *bool { return &f.Graceful })
 
 // stop sends the targets of f their stop signals. A target that still runs when f ends is killed, so that it can boot.

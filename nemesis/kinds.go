@@ -55,7 +55,8 @@ func Parse(spec string) (Kind, string, error) {
 	return k, form, nil
 }
 
-// withOptions returns the kind with a Draw that applies the options of a spec, each "name=value".
+// withOptions returns a copy of k whose Draw function applies the options of a spec. Each element of words has the form
+// "name=value".
 func (k Kind) withOptions(spec, form string, words []string) (Kind, error) {
 	set, err := k.settings(words)
 	if err != nil {
@@ -97,7 +98,8 @@ func (k Kind) refuses(cluster any, f Fault) string {
 	return ""
 }
 
-// Refused returns why f cannot be injected on this cluster and ground, as the end of a sentence, or "" if it can.
+// Refused returns why f cannot be injected into this cluster with the targets in g, or "" if it can. The reason is
+// worded as the end of a sentence.
 func (f Fault) Refused(cluster any, g Ground) string {
 	k, ok := Find(f.Kind)
 	switch {
@@ -128,13 +130,14 @@ func names() []string {
 // Is reports whether f matches a kind ("kill") or a kind and form ("kill:all").
 func (f Fault) Is(spec string) bool { return spec == f.Kind || spec == f.Kind+":"+f.Form }
 
-// A form is one variant of a kind. Its draw returns a fault without a target if the ground has no suitable one.
+// A form is one variant of a kind of fault. Its draw function returns a fault without a target if the system has no
+// suitable target.
 type form struct {
 	name string
 	draw func(r *rand.Rand, g Ground) Fault
 }
 
-// with returns the kind with these forms and a Draw that chooses among them.
+// with returns a copy of k that has the given forms (variants), and a Draw function that chooses among them.
 func (k Kind) with(forms ...form) Kind {
 	for _, f := range forms {
 		k.Forms = append(k.Forms, f.name)
@@ -156,8 +159,8 @@ func (k Kind) with(forms ...form) Kind {
 	return k
 }
 
-// named returns the kind with further forms that are used only when requested by name. Existing seeds therefore generate the
-// same faults for a spec without a form.
+// named returns a copy of k with additional forms that are used only when a spec names them. Existing seeds therefore
+// generate the same faults for a spec without a form.
 func (k Kind) named(forms ...form) Kind {
 	usual, others := k.Draw, Kind{Name: k.Name}.with(forms...)
 	k.Forms = append(k.Forms, others.Forms...)
@@ -176,7 +179,7 @@ func has[T any](cluster any) bool {
 	return ok
 }
 
-// messages is the Kind.Works of kinds that act on individual messages between nodes.
+// messages reports whether faults can act on individual messages between the cluster's nodes. It is used as Kind.Works.
 func messages(cluster any) bool { return has[Links](cluster) && !has[Opaque](cluster) }
 
 // groups returns the consensus groups. If the lab names none, all nodes form one group.
@@ -187,7 +190,8 @@ func (g Ground) groups() [][]nodes.ID {
 	return g.Groups
 }
 
-// quorums are the groups whose majority faults must respect. Services have only the groups that they declare.
+// quorums returns the groups in which faults must leave a majority intact. A system defined by a compose file has only
+// the groups that it declares.
 func (g Ground) quorums() [][]nodes.ID {
 	if g.Services != nil {
 		return g.Groups

@@ -11,7 +11,7 @@ import (
 	"faultlab/nodes"
 )
 
-// A Fault is injected at one time and healed at another.
+// A Fault describes one fault of a schedule, including when it is injected and when it is healed.
 type Fault struct {
 	Kind string        `json:"kind"`           // the name of one of Kinds
 	Form string        `json:"form,omitempty"` // its variant, one of the Kind's Forms
@@ -55,11 +55,11 @@ type Ground struct {
 
 	Moments []string // short-lived roles: a plan may name them, but generated faults never do
 
-	// First maps a kind to the form of its first generated fault, if the spec names no form. A short run has no other fault of
-	// the kind. First does not apply if another spec of the run names that form.
+	// First maps a kind of fault to the form (variant) of its first generated fault, if the spec names no form. In a
+	// short run, that is the only fault of the kind. First does not apply if another spec of the run names that form.
 	First map[string]string
-	// FirstLasts is how long the first fault of a run lasts at least, if the run has only one spec, First chose the form
-	// and the phase has room.
+	// FirstLasts is the minimum duration of a run's first fault. It applies only if the run has a single spec,
+	// [Ground.First] chose the fault's form, and the fault phase is long enough.
 	FirstLasts time.Duration
 
 	Operations []Operation // the admin operations of the lab's system
@@ -69,7 +69,7 @@ type Ground struct {
 	Services *Services // nil unless the members are the services of a compose file
 }
 
-// An Operation is an admin operation of a system. The kinds ops and membership request it.
+// An Operation is an admin operation of a system. Faults of the kinds "ops" and "membership" request such operations.
 type Operation struct {
 	Kind string // "ops" or "membership"
 	Name string // the Form of a fault that requests it
@@ -97,15 +97,18 @@ type Target struct {
 	Operate func(f Fault, undo bool, done func(why string))
 	Clients Clients // of the workload; nil if the run has no clients that faults can target
 
-	// Call calls a function of the user's client for a service, and later done from the event loop. It may be nil.
+	// Call calls a function of the user's client for a service, and later passes the result to the callback done on the
+	// event loop. Call may be nil.
 	Call func(function string, id nodes.ID, timeout time.Duration, done func(CallResult))
 
-	// Steps calls f for each step from now on, before the step takes effect, until f returns true. It is nil if steps cannot be
-	// observed. A fault that is injected at a step finds its targets in Ground.
+	// Steps calls f for each future step (message, event or probe) before the step takes effect, until f returns true.
+	// Steps is nil if steps cannot be observed. A fault that is triggered by a step finds its targets in the field
+	// Ground.
 	Steps  func(f func(Taken) (enough bool))
 	Ground Ground
 
-	// Omits reports whether the fault at that place of the schedule, which is about to start, is left out. It may be nil.
+	// Omits reports whether to skip the fault at the given index of the schedule, which is about to start. Omits may be
+	// nil.
 	Omits func(place int) bool
 
 	held *holds // state shared by overlapping faults; set by Play
@@ -118,19 +121,22 @@ type Kind struct {
 	About string   // one sentence
 	Forms []string // its variants; the first is not a default
 	Open  bool     // it takes any form: the lab's operations
-	// OnlyGo says that it works only on Go programs in the simulator. Lists of what other runtimes can do omit it.
+	// OnlyGo means that the kind works only on Go programs in the simulator. Such a kind is left out of the lists of
+	// faults for other runtimes.
 	OnlyGo bool
 	Works  func(cluster any) bool
 	// Lacks returns a sentence that says what the system lacks for this kind, or "". It is nil if the kind has no requirements.
 	Lacks func(g Ground) string
 	// Refuses returns why the cluster cannot inject f although it supports the kind, or "" if it can. It may be nil.
 	Refuses func(cluster any, f Fault) string
-	// Takes returns what f takes from the groups of its targets. It is nil if the kind takes nothing or only affects links.
+	// Takes returns the [Loss] that f causes to the consensus groups of its targets. It is nil if the kind causes no
+	// loss or only affects links.
 	Takes func(f Fault) Loss
 	// Options are the kind's command-line options, in addition to those that all kinds have.
 	Options []Option
-	// Draw generates one fault of a form ("" for any), without At and For. The fault's Kind is "" if the ground has no suitable
-	// target. That outcome is not random: for example, a topology with one region never has a region to cut off.
+	// Draw generates one fault of a form ("" for any), and leaves Fault.At and Fault.For unset. The fault's Kind is ""
+	// if g has no suitable target. That outcome is not random: for example, a topology with one region never has a
+	// region to cut off.
 	Draw func(r *rand.Rand, g Ground, form string) Fault
 	// Links returns the links implied by a fault that names nodes or a role but no links, or none if that is ambiguous. It is
 	// nil if the kind does not act on links.
@@ -148,7 +154,8 @@ type Kind struct {
 	targeted bool // the spec that Ground.Parse read names a target
 }
 
-// A Loss is what a fault takes from a consensus group through the members that it hits.
+// A Loss says how a fault affects the members of a consensus group that it hits: not at all, by making them
+// unavailable, or by destroying their synced data.
 type Loss int
 
 const (

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// ops requests an admin operation. Its forms are the operations that the lab declares.
+// ops is the kind of fault that requests an admin operation. Its forms are the operations that the lab declares.
 var ops = Kind{
 	Name:   "ops",
 	Code:   "OP",
@@ -23,7 +23,7 @@ var ops = Kind{
 	Draw:   func(r *rand.Rand, g Ground, form string) Fault { return operation(r, g, "ops", form) },
 }
 
-// anywhere is the Kind.Works of kinds that require nothing of a runtime.
+// anywhere always returns true. It is used as Kind.Works by the kinds of fault that every runtime supports.
 func anywhere(any) bool { return true }
 
 func lacksOperation(kind, sentence string) func(Ground) string {
@@ -100,11 +100,11 @@ func (g Ground) possible(f Fault) error {
 		f.Form, f.Group, join(f.Nodes), strings.Join(can, "; "))
 }
 
-// Requested starts the Why of an operation that was sent to the system and did not complete. Run folders store this
-// text and checkers match it, so it must not change.
+// Requested is the prefix of Strike.Why for an admin operation that was sent to the system and did not complete. Run
+// folders store this text and checkers match it, so it must not change.
 const Requested = "it was asked for"
 
-// operate requests the operation of f. Healing requests its undoing.
+// operate requests the admin operation of f. Healing the fault requests that the operation be undone.
 func operate(_ context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
 	if t.Operate == nil {
 		return noHeal, Strike{Why: "nobody can ask for it here"}, nil

@@ -38,7 +38,7 @@ const (
 	nameHard = "hard"
 )
 
-// common are the options of all kinds.
+// common lists the options that every kind of fault accepts.
 var common = []Option{
 	{nameFor, takesDuration, durationOf(func(f *Fault) *time.Duration { return &f.For })},
 	{nameHard, takesPercent, func(f *Fault, text string) bool {
@@ -65,7 +65,7 @@ var (
 		f.Every = d
 		return err == nil && d >= leastEvery
 	}}
-	// The spread replaces the random jitter.
+	// The "spread" option selects a delay distribution, which replaces the random jitter.
 	optionSpread = Option{"spread", "a distribution, of which delay is the mean: uniform, normal, exponential or pareto", func(f *Fault, text string) bool {
 		q := f.quality()
 		q.Spread, q.Jitter = nodes.Spread(text), 0
@@ -110,7 +110,8 @@ func (f *Fault) quality() *nodes.Quality {
 	return f.Quality
 }
 
-// harden scales the intensity of f by a percentage: its shares of messages, its delays and its clock errors.
+// harden scales the intensity of f by a percentage. The intensity covers the fractions of messages affected, the delays
+// and the clock errors.
 func (f *Fault) harden(percent int) {
 	part := func(n, most int) int { return min(n*percent/100, most) }
 	long := func(d time.Duration) time.Duration {
@@ -172,7 +173,8 @@ func (s settings) has(name string) bool {
 	return slices.ContainsFunc(s, func(x setting) bool { return x.Name == name })
 }
 
-// absolute returns the settings that give a value: all except hard, which scales a random one.
+// absolute returns the settings that specify a fixed value. These are all except the "hard" option, which scales a
+// random value.
 func (s settings) absolute() settings {
 	return only(s, func(x setting) bool { return x.Name != nameHard })
 }
@@ -185,8 +187,9 @@ func (s settings) apply(f Fault) Fault {
 	return f
 }
 
-// settings parses the options of a spec, each "name=value". The result does not depend on their order: hard comes first,
-// so that it scales random values only, and jitter comes last, because delay and spread remove the random jitter.
+// settings parses the options of a spec, each of the form "name=value". The result does not depend on their order.
+// "hard" comes first, so that it scales random values only. "jitter" comes last, because "delay" and "spread" remove
+// the random jitter.
 func (k Kind) settings(words []string) (settings, error) {
 	var set settings
 	all := slices.Concat(k.Options, common)
@@ -219,7 +222,7 @@ func (k Kind) settings(words []string) (settings, error) {
 	return set, nil
 }
 
-// optioned returns the kind with a Draw that applies the settings.
+// optioned returns a copy of k whose Draw function applies the settings to each generated fault.
 func (k Kind) optioned(set settings) Kind {
 	if len(set) == 0 {
 		return k

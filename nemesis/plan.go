@@ -178,9 +178,9 @@ func ReadPlan(r io.Reader) (Schedule, error) {
 	return p.Faults, nil
 }
 
-// Linked returns a copy of s in which each fault without links has those that its form implies for its nodes or role. Step
-// names get the ground's spelling. On a ground with Services, it expands roles and user-defined faults instead of respelling
-// steps.
+// Linked returns a copy of s in which each fault that names no links gets the links implied by its form and its nodes
+// or role. Step names are normalized to their spelling in g. For a system defined by a compose file, Linked expands
+// roles and user-defined faults, and leaves step names unchanged.
 func (s Schedule) Linked(g Ground) Schedule {
 	s = slices.Clone(s)
 	for i, f := range s {
@@ -223,8 +223,8 @@ func (f Fault) impliedLinks(g Ground) []nodes.Link {
 	}
 }
 
-// Validate returns an error if s is invalid for this ground and a safety phase of length over. The error is one sentence that
-// names the first invalid fault and the reason.
+// Validate returns an error if s is invalid for the targets in g, or for a fault phase whose length is the parameter
+// over. The error is one sentence that names the first invalid fault and the reason.
 func (s Schedule) Validate(g Ground, over time.Duration) error {
 	for i, f := range s {
 		if err := f.validate(g, over); err != nil {
@@ -309,7 +309,7 @@ func (f Fault) validate(g Ground, over time.Duration) error {
 	return k.Check(f)
 }
 
-// checkNames returns an error if f names a role or a member that the ground does not have.
+// checkNames returns an error if f names a role or a node that does not exist in g.
 func (f Fault) checkNames(g Ground) error {
 	if g.Services != nil {
 		return g.check(f)

@@ -2,7 +2,7 @@ package nemesis
 
 import "strings"
 
-// A Member is a field that a plan can set in a fault, or in the step that a fault waits for.
+// A Member documents one field of a [Fault] or a [Step] that a plan file can set.
 type Member struct{ Name, About string }
 
 // FaultMembers returns the fields of a fault, in the order in which plans are written.

@@ -38,9 +38,10 @@ type activeFault struct {
 	unmet  string // why it has not been injected, while it waits for an Event
 }
 
-// Play schedules the injection and healing of all faults of s. Their At counts from start. done is called once for each fault,
-// with its index in s, when the fault has been healed or could not be injected. Errors of the runtime are reported in
-// Strike.Why. A fault that could not be healed stays active until HealAll.
+// Play schedules the injection and healing of all faults of s. Fault.At is relative to the parameter start. The
+// callback done is called once for each fault, with the fault's index in s, when the fault has been healed or could not
+// be injected. Errors of the runtime are reported in Strike.Why. A fault that could not be healed stays active until
+// [Player.HealAll].
 func Play(ctx context.Context, t Target, s Schedule, start time.Duration, done func(i int, w Window)) *Player {
 	p := &Player{t: t.holding(), done: done}
 	for i, f := range s {
@@ -66,7 +67,8 @@ func (p *Player) add(i int, f Fault, start time.Duration) *activeFault {
 	return a
 }
 
-// Strike injects an additional fault now. The fault is reported with index i, and lasts for its For or until Heal.
+// Strike injects an additional fault now. The fault is reported with index i, and lasts for f.For or until
+// [Player.Heal] is called.
 func (p *Player) Strike(ctx context.Context, i int, f Fault, start time.Duration) {
 	p.strike(ctx, p.add(i, f, start), start)
 }
@@ -118,7 +120,7 @@ func (p *Player) HealInjected(ctx context.Context) (err error) {
 	return err
 }
 
-// waitStep is how often a waiting fault checks whether a node has its role.
+// waitStep is the polling interval of a fault that waits for some node to have the targeted role.
 const waitStep = time.Millisecond
 
 func (p *Player) strike(ctx context.Context, a *activeFault, start time.Duration) {
@@ -156,7 +158,7 @@ func (p *Player) strike(ctx context.Context, a *activeFault, start time.Duration
 	p.finish(ctx, a)
 }
 
-// finish heals a and reports it; if it cannot be healed, it stays active.
+// finish heals an active fault and reports it. A fault that cannot be healed stays active.
 func (p *Player) finish(ctx context.Context, a *activeFault) {
 	if p.closed || a.gone {
 		return

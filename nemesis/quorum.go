@@ -35,7 +35,8 @@ func tolerable(g Ground, faults ...Fault) bool {
 	return !slices.ContainsFunc(g.quorums(), func(group []nodes.ID) bool { return stranded(group, faults) > tolerated(len(group)) })
 }
 
-// within reports whether f alone destroys the data of no more members than a group tolerates, or g.Beyond allows it to.
+// within reports whether every consensus group tolerates the data loss that f alone causes. It always returns true if
+// g.Beyond is set.
 func (g Ground) within(f Fault) bool { return g.Beyond || f.takes() != Promises || tolerable(g, f) }
 
 // replacedWithin is the fault-free time allowed for replacing a member that lost synced data: it boots, asks to rejoin,
@@ -54,12 +55,14 @@ func (f Fault) losslessOutage() bool {
 // meanwhile. While no data is lost, any number of members may be down.
 func (s Schedule) Excess(g Ground) string { return s.excess(g, false) }
 
-// overdrawn is a stricter Excess for a schedule that is being generated. It also counts a member that a membership change
-// removed and that may not be a voter again when another member loses its data. The group might then never regain a majority.
+// overdrawn is a stricter form of [Schedule.Excess], for a schedule that is being generated. It also counts a node as
+// lost if a membership change removed it, and it may not yet have rejoined as a voter when another node loses its data.
+// The group might then never regain a majority.
 func (s Schedule) overdrawn(g Ground) bool { return !g.Beyond && s.excess(g, true) != "" }
 
-// withoutExcess returns s without the faults that cause an Excess. Each of two overlapping faults is checked separately against a lost
-// disk, and in about 0.1% of schedules the three together are too much.
+// withoutExcess returns s without the faults that cost a group more members than it tolerates; see [Schedule.Excess].
+// The generator checks each of two overlapping faults separately against a lost disk, and in about 0.1% of schedules
+// the three faults together exceed the limit.
 func (s Schedule) withoutExcess(g Ground) (kept Schedule) {
 	if g.Beyond || s.Excess(g) == "" {
 		return s
@@ -99,8 +102,9 @@ func (s Schedule) excess(g Ground, reseats bool) string {
 	return ""
 }
 
-// debts are the faults that a schedule under construction must still allow for: losses of data on members that have not been
-// replaced yet, and membership changes (see overdrawn). Excess is the equivalent for a finished schedule.
+// debts lists the earlier faults from which a consensus group may not have recovered yet, while a schedule is being
+// generated. These are data losses on nodes that have not been replaced, and membership changes (see
+// [Schedule.overdrawn]). [Schedule.Excess] makes the equivalent check on a finished schedule.
 type debts []debt
 
 type debt struct {
@@ -108,7 +112,8 @@ type debt struct {
 	until time.Duration
 }
 
-// allow reports whether each of the faults may be injected, given the debts that are outstanding at its start.
+// allow reports whether each of the faults may be injected, given the earlier faults in d from which the groups have
+// not recovered when it starts.
 func (d debts) allow(g Ground, faults ...Fault) bool {
 	for _, f := range faults {
 		var met []Fault
@@ -124,7 +129,8 @@ func (d debts) allow(g Ground, faults ...Fault) bool {
 	return true
 }
 
-// note records the debt of f, if any, and extends the outstanding debts, because f may delay the replacement of a lost member.
+// note adds f to d if a group needs time to recover from f. It also extends the pending recovery times in d, because f
+// may delay the replacement of a lost node.
 func (d *debts) note(f Fault) {
 	end := f.end()
 	for i := range *d {
@@ -177,7 +183,7 @@ func stranded(group []nodes.ID, faults []Fault) int {
 	return min(n, len(group))
 }
 
-// takes returns what f takes from groups.
+// takes returns the [Loss] that f causes to consensus groups: none, unavailable nodes, or lost data.
 func (f Fault) takes() Loss {
 	if k, ok := Find(f.Kind); ok && k.Takes != nil {
 		return k.Takes(f)

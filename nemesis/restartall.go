@@ -29,8 +29,8 @@ var restartAll = Kind{
 	},
 }.with(form{"at-once", allNodes}, form{"in-turn", allNodes})
 
-// restart kills and boots the targets of f at intervals of gap, and calls change for each before it boots. Healing boots those
-// that are still down.
+// restart kills and boots the targets of f, spaced apart by the duration gap. It calls the function change for each
+// node before that node boots. Healing boots the nodes that are still down.
 func restart(ctx context.Context, t Target, f Fault, gap time.Duration, change func(context.Context, nodes.ID) error) (func(context.Context) error, Strike, error) {
 	t = t.holding()
 	ids, why := t.aim(f)

@@ -56,9 +56,9 @@ func Scenarios(r *rand.Rand, g Ground, specs []string, over time.Duration, clust
 	return s.withoutSources(), skipped
 }
 
-// thinned returns a random part of the specs, because some faults hide the effects of others. A restart repairs a node that
-// is stuck, so a third of the runs have no crashes. An administrative operation may repair one too, so each is in half of
-// the runs.
+// thinned returns a random subset of the specs, because some faults hide the effects of others. A restart repairs a
+// stuck node, so a third of the runs have no crashes. An administrative operation may also repair a stuck node, so each
+// operation is used in only half of the runs.
 func (d *deck) thinned(specs []string) []string {
 	r := d.seed.stream("thinned")
 	crashless := r.IntN(3) == 0
@@ -75,7 +75,7 @@ func (d *deck) thinned(specs []string) []string {
 	return kept
 }
 
-// open reports whether a scenario may choose the target and the duration of a source's faults.
+// open reports whether the spec of x lets a scenario choose the target and the duration of its faults.
 func (g Ground) open(x *source) bool {
 	if x.kind.targeted || x.kind.set.has(nameFor) || len(g.Services.Exempt[x.kind.Name]) > 0 {
 		return false
@@ -99,7 +99,7 @@ type builder struct {
 	end time.Duration // of the last fault in s
 }
 
-// ofKinds returns the open sources of these kinds.
+// ofKinds returns the fault sources of these kinds whose specs let a scenario choose the target and the duration.
 func (b *builder) ofKinds(kinds []string) []*source {
 	return only(b.open, func(x *source) bool { return slices.Contains(kinds, x.kind.Name) })
 }
@@ -130,8 +130,8 @@ func (b *builder) fault(kinds []string, target string, at, lasts time.Duration) 
 	return f
 }
 
-// add adds f to the schedule, and reports whether it did. It does not if f is invalid, ends too late, or would take the
-// majority of a quorum together with the faults that it overlaps.
+// add adds f to the schedule, and reports whether it did. It rejects f if f is invalid, ends too late, or together with
+// overlapping faults would leave a consensus group without a majority.
 func (b *builder) add(f Fault) bool {
 	if f.Kind == "" || f.For <= 0 || f.end() > b.over {
 		return false
@@ -157,15 +157,16 @@ func (b *builder) inject(kinds []string, target string, at, lasts time.Duration)
 	return b.add(b.fault(kinds, target, at, lasts))
 }
 
-// ordinary adds a fault of the spec whose turn it is.
+// ordinary adds a fault that is not part of a scenario, from the next spec in the rotation.
 func (b *builder) ordinary(at time.Duration) {
 	next := b.slot(b.next())
 	next.fault.At, next.fault.For = at, next.lasts
 	b.add(next.fault)
 }
 
-// retry adds one administrative operation several times, as an operator does whose request fails. It aims the operation at
-// a service if it may. It returns the time of the last call, or at if there is none.
+// retry schedules one administrative operation several times, like an operator who retries a failed request. The
+// operation targets the given service if its spec allows that. retry returns the time of the last call, or the
+// parameter at if it scheduled no call.
 func (b *builder) retry(id nodes.ID, at time.Duration) (last time.Duration) {
 	if last = at; len(b.calls) == 0 {
 		return last
@@ -193,7 +194,8 @@ func (b *builder) duration(lo, hi time.Duration) time.Duration {
 	return uniform(b.r, from, min(hi, 2*from)).Truncate(time.Millisecond)
 }
 
-// victim returns the target of a fault on one service. It is the leader half of the time, if the client can name it.
+// victim picks the target for a fault on one service. It picks the leader half of the time, if the user's client can
+// identify the leader.
 func (b *builder) victim() string {
 	if slices.Contains(b.g.Roles, Leader) && b.r.IntN(2) == 0 {
 		return Leader
@@ -206,10 +208,10 @@ func targetOf(ids []nodes.ID) string { return strings.ReplaceAll(join(ids), " ",
 
 func oneOf[T any](r *rand.Rand, all []T) T { return all[r.IntN(len(all))] }
 
-// stallDelay is the delay of an fsync from which a slow disk counts as an outage of its service.
+// stallDelay is the minimum fsync delay at which a slow disk counts as an outage of its service.
 const stallDelay = time.Second
 
-// asOutage returns a pause in place of a disk that stalls, and any other fault unchanged.
+// asOutage returns a pause fault if f stalls a disk (see [stallDelay]), and otherwise f unchanged.
 func (f Fault) asOutage() Fault {
 	if f.Damage != nil && f.Damage.Form == nodes.SlowFsync && f.Damage.Delay >= stallDelay {
 		f.Kind, f.Damage = pause.Name, nil

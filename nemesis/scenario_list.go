@@ -43,7 +43,7 @@ func (b *builder) long() time.Duration { return b.duration(2*time.Second, 12*tim
 func (b *builder) stall(at time.Duration) {
 	victim, lasts := b.victim(), b.long()
 	if b.inject(stalls, victim, at, lasts) && b.r.IntN(2) == 0 {
-		// Both start together, so that they hit the same leader.
+		// The stall and the CPU starvation start together, so that they hit the same leader.
 		b.inject([]string{starve.Name}, victim, at, lasts+time.Second+b.short())
 	}
 }
@@ -77,8 +77,9 @@ func (b *builder) crashLoop(at time.Duration) {
 	}
 }
 
-// laggard keeps one service out until it is far behind. Meanwhile an operator may retry an operation on it, and the leader
-// may fail. When the service returns, the leader may fail, or the service may crash at a step of catching up.
+// laggard keeps one service unavailable until it is far behind. Meanwhile an operator may retry an operation on that
+// service, and the leader may fail. When the service returns, the leader may fail, or the service may crash while it
+// catches up.
 func (b *builder) laggard(at time.Duration) {
 	id := oneOf(b.r, b.group)
 	lasts := min(b.long()+2*time.Second, (b.over-at)*2/3).Truncate(time.Millisecond)
@@ -106,7 +107,8 @@ func (b *builder) laggard(at time.Duration) {
 	}
 }
 
-// otherThan returns the leader as a target if the client can name it, and otherwise a service other than id.
+// otherThan returns the leader as a target if the user's client can identify the leader, and otherwise a service other
+// than id.
 func (b *builder) otherThan(id nodes.ID) string {
 	if slices.Contains(b.g.Roles, Leader) {
 		return Leader

@@ -13,7 +13,7 @@ import (
 // This file chooses the nodes and links for the forms of each kind. The choices keep the order of the topology, so that a fault
 // prints the same however its nodes were chosen.
 
-// one targets a random node.
+// one returns a fault that targets one random node.
 func one(r *rand.Rand, g Ground) Fault {
 	ids := g.Topology.IDs()
 	if len(ids) == 0 {
@@ -103,7 +103,8 @@ func leader(r *rand.Rand, g Ground) Fault {
 	return roleOf(r, only(g.Roles, func(role string) bool { return strings.HasPrefix(role, "leader") }))
 }
 
-// role targets the nodes that have a randomly chosen role when the fault is injected.
+// role returns a fault that targets a randomly chosen role. The nodes with that role are determined when the fault is
+// injected.
 func role(r *rand.Rand, g Ground) Fault { return roleOf(r, g.Roles) }
 
 func roleOf(r *rand.Rand, roles []string) Fault {
@@ -124,7 +125,7 @@ func pair(r *rand.Rand, g Ground) (a, b nodes.ID, ok bool) {
 	return group[two[0]], group[two[1]], true
 }
 
-// between returns the links from each node in from to each node in to. No node has a link to itself.
+// between returns a link from each node of the first list to each node of the second. No node has a link to itself.
 func between(from, to []nodes.ID) []nodes.Link {
 	var links []nodes.Link
 	for _, a := range from {
@@ -204,7 +205,7 @@ func join(ids []nodes.ID) string {
 	return b.String()
 }
 
-// needNodes is the Kind.Check of kinds that target nodes.
+// needNodes validates a fault that must target nodes. It is used as Kind.Check.
 func needNodes(f Fault) error {
 	if len(f.Nodes) == 0 && f.Role == "" {
 		return errors.New(`the fault has no target: set "nodes" or "role"`)
@@ -212,7 +213,7 @@ func needNodes(f Fault) error {
 	return nil
 }
 
-// needLinks is the Kind.Check of kinds that degrade links.
+// needLinks validates a fault that degrades links. It is used as Kind.Check.
 func needLinks(f Fault) error {
 	if len(f.Links) == 0 {
 		return errors.New(`the fault affects no link: set "links", such as [a1>b1], or "nodes" and a "form" that selects links`)

@@ -40,7 +40,7 @@ func (g Ground) Simulated() bool { return g.Services != nil && g.Services.Simula
 // Leader is the role of the member that reports itself as the leader.
 const Leader = "leader"
 
-// Forms that code refers to.
+// Names of the fault forms (variants of a kind) that other code refers to.
 const (
 	formOne      = "one"
 	formOneNode  = "one-node"
@@ -49,9 +49,10 @@ const (
 	formOneWay   = "one-way"
 )
 
-// Parse is like the function [Parse], and returns the same results on a ground without Services. With Services, a spec
-// is KIND[:FORM][:TARGET][:OPTION=VALUE...], and KIND may be a user-defined fault. A target is a service, a role or
-// "leader", or several of them joined by "+". The error also reports a fault that these services have no place for.
+// Parse is like the function [Parse], and returns the same results if g.Services is nil. Otherwise a spec is
+// KIND[:FORM][:TARGET][:OPTION=VALUE...], and KIND may be a user-defined fault. A target is a service, a role or
+// "leader", or several of them joined by "+". Parse also returns an error if the fault has no valid target among the
+// services.
 func (g Ground) Parse(spec string) (Kind, string, error) {
 	k, form, err := g.parse(spec)
 	if err != nil || g.Services == nil {
@@ -67,7 +68,7 @@ func (g Ground) Parse(spec string) (Kind, string, error) {
 	return k, form, nil
 }
 
-// parse is Ground.Parse without the check that the fault has a place.
+// parse is like [Ground.Parse], but does not check that the fault has a valid target.
 func (g Ground) parse(spec string) (Kind, string, error) {
 	if g.Services == nil {
 		return Parse(spec)
@@ -147,7 +148,7 @@ func splitSpec(spec string) (words []string) {
 	return words
 }
 
-// whyNoTarget returns why no fault of a kind and form can be drawn over these services.
+// whyNoTarget explains why the services in g offer no target for a fault of this kind and form.
 func (g Ground) whyNoTarget(k Kind, form string) string {
 	switch n := len(g.Topology.Members); {
 	case n == 0:
@@ -221,7 +222,8 @@ func (g Ground) isName(word string) bool {
 	return member || g.Services.Roles[word] != nil || slices.Contains(g.Services.Spared, nodes.ID(word))
 }
 
-// target parses a target. A role stands for those of its services that are not spared.
+// target parses the target part of a spec. A role stands for its services, except for those that are excluded from
+// faults.
 func (g Ground) target(word string) (target, error) {
 	t := target{word: word}
 	for name := range strings.SplitSeq(word, "+") {
@@ -286,21 +288,22 @@ func (t target) resolve(r *rand.Rand, g Ground, leaders []nodes.ID) []nodes.ID {
 // replay makes the same choices.
 func (f Fault) generator() *rand.Rand { return seed{uint64(f.At)}.stream(f.Kind + f.Form) }
 
-// among returns the ground with only these members, and without groups and roles.
+// among returns a copy of g that has only the given nodes, and no groups or roles.
 func (g Ground) among(ids []nodes.ID) Ground {
 	g.Topology.Members = only(g.Topology.Members, func(m nodes.Member) bool { return slices.Contains(ids, m.ID) })
 	g.Groups, g.Roles = nil, nil
 	return g
 }
 
-// Forms that pick some services of a target, and forms that affect only the links among them.
+// These lists hold the fault forms that pick a subset of the targeted services, and the forms that affect only the
+// links among the targeted services.
 var (
 	pickingForms = []string{formOne, formOneNode, "near-one", formMinority}
 	innerForms   = []string{"halves", "majorities-ring", "bridge", "link"}
 )
 
-// plainForm returns the form in which a kind hits exactly the members that a fault names. It returns "" for a kind whose
-// forms are not extents.
+// plainForm returns the form of k that hits exactly the nodes that a fault names. It returns "" if the forms of k do
+// not describe which nodes are hit.
 func (k Kind) plainForm() string {
 	for _, form := range []string{formOne, formOneNode, "near-one", "at-once"} {
 		if slices.Contains(k.Forms, form) {
@@ -310,7 +313,8 @@ func (k Kind) plainForm() string {
 	return ""
 }
 
-// aimedAt returns the kind with a Draw that aims at t. If t is the zero target, Draw picks the services.
+// aimedAt returns a copy of k whose Draw function generates faults that target t. If t is the zero target, Draw picks
+// the services.
 func (k Kind) aimedAt(t target, form string) (Kind, error) {
 	picks := slices.Contains(pickingForms, form) || slices.Contains(innerForms, form)
 	switch {
@@ -332,7 +336,7 @@ func (k Kind) aimedAt(t target, form string) (Kind, error) {
 	return k, nil
 }
 
-// drawAny draws a fault whose spec has no target.
+// drawAny generates a fault for a spec that names no target.
 func (k Kind) drawAny(r *rand.Rand, g Ground, form string) Fault {
 	ids := g.Topology.IDs()
 	atEvent := k.set.apply(Fault{}).Step != nil && k.Name != restartAll.Name && k.Name != upgrade.Name
@@ -358,7 +362,7 @@ func (k Kind) drawAny(r *rand.Rand, g Ground, form string) Fault {
 	return f
 }
 
-// drawAt draws a fault that hits a target.
+// drawAt generates a fault that hits the target t.
 func (k Kind) drawAt(r *rand.Rand, g Ground, form string, t target) Fault {
 	everything := len(t.ids) == len(g.Topology.Members)
 	if slices.Contains(innerForms, form) || form == "" && k.Name == partition.Name && everything {
@@ -404,7 +408,7 @@ func (k Kind) drawAt(r *rand.Rand, g Ground, form string, t target) Fault {
 	return f
 }
 
-// serviceLinks returns the links that a fault of kind k means on a ground with Services.
+// serviceLinks returns the links that the fault f, of kind k, affects in a system defined by a compose file.
 func (g Ground) serviceLinks(k Kind, f Fault) []nodes.Link {
 	ids := g.Topology.IDs()
 	if f.Role != "" {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// This file has the schedule of simulated services. A virtual second costs CPU time whether a fault is active or not, and a
-// restart costs no waiting, so faults are short and close together.
+// This file generates the fault schedule for simulated services. A simulated second costs CPU time whether or not a
+// fault is active, and a restart needs no real waiting, so faults are short and close together.
 
 // denseTimes returns the duration of a fault, and the time until the next fault of its sequence. Of the faults that take a
 // service out, 20% last five times as long, so that slow failure detectors act too.
@@ -31,14 +31,15 @@ func (f Fault) mild() bool {
 	return slices.Contains([]string{slow.Name, loss.Name, reorder.Name, duplicate.Name, corrupt.Name, clock.Name}, f.Kind)
 }
 
-// mild reports whether all faults of a valid spec are mild, and wait for no event.
+// mild reports whether all faults of a valid spec only degrade links, clocks or disks, and are not triggered by an
+// event.
 func (d *deck) mild(spec string) bool {
 	k, form, _ := d.g.Parse(spec)
 	f := k.Draw(d.seed.stream("trial"), d.g, form)
 	return f.mild() && f.Step == nil && (f.Kind != disk.Name || form != "" || k.set.has(optionDelay.Name))
 }
 
-// withMild returns s with a sequence of faults for those of the specs that are mild.
+// withMild returns s with an added sequence of faults from the specs that only degrade links, clocks or disks.
 func (d *deck) withMild(s Schedule, specs []string, over time.Duration) Schedule {
 	if mild := only(specs, d.mild); len(mild) > 0 {
 		own := deck{seed: d.seed, g: d.g, cluster: d.cluster}
@@ -49,7 +50,7 @@ func (d *deck) withMild(s Schedule, specs []string, over time.Duration) Schedule
 	return s
 }
 
-// drawSideBySide draws a sequence of faults for each of two lists of specs, and merges the sequences.
+// drawSideBySide generates a sequence of faults for each of two lists of specs, and merges the sequences.
 func (d *deck) drawSideBySide(first, second []string, over time.Duration) (s Schedule, skipped []string, err error) {
 	for _, specs := range [][]string{first, second} {
 		own := deck{seed: d.seed, g: d.g, cluster: d.cluster, exact: d.exact}

@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes"
 )
 
-// This file draws the schedule of a ground with Services.
+// This file generates the fault schedule for a system defined by a compose file; see [Services].
 
 const (
 	// detection is the shortest default duration of a fault that should cause a failover. It exceeds the usual timeouts of
@@ -24,7 +24,8 @@ const (
 	upgradeGap = 5 * time.Second
 )
 
-// A slot is a fault and the fault-free time after it. Each has a usual length, and a least one for short phases.
+// A slot holds a fault and the fault-free gap after it. Both have a default duration, and a minimum duration that is
+// used if the fault phase is short.
 type slot struct {
 	fault         Fault
 	lasts, least  time.Duration
@@ -41,7 +42,7 @@ func (d *deck) drawServices(specs []string, over time.Duration) (s Schedule, ski
 	return s.withoutSources(), skipped, err
 }
 
-// drawSourced is drawServices for faults that still know their sources.
+// drawSourced is like [deck.drawServices], but each fault keeps its reference to the [source] that generated it.
 func (d *deck) drawSourced(specs []string, over time.Duration) (s Schedule, skipped []string, err error) {
 	if some := only(specs, d.administrative); 0 < len(some) && len(some) < len(specs) {
 		return d.drawAdministered(only(specs, func(spec string) bool { return !d.administrative(spec) }), some, over)
@@ -121,7 +122,7 @@ func usualSpanOf(slots []slot) time.Duration {
 	return span(slots, func(s slot) (time.Duration, time.Duration) { return s.lasts, s.gap })
 }
 
-// leastLength is like usualSpanOf for the least lengths.
+// leastLength is like [usualSpanOf], but uses the minimum durations of the faults and gaps.
 func leastLength(slots []slot) time.Duration {
 	return span(slots, func(s slot) (time.Duration, time.Duration) { return s.least, s.leastGap })
 }
@@ -157,8 +158,8 @@ func layOut(slots []slot, at, room time.Duration) (s Schedule) {
 	return s
 }
 
-// withWaiting returns s with as many faults of x as could happen one after another. Each waits for its event until the
-// phase ends; see Player.awaitEvent.
+// withWaiting adds to s as many event-triggered faults from x as could happen one after another, and returns the
+// result. Each fault waits for its event until the phase ends; see [Player.awaitEvent].
 func (d *deck) withWaiting(s Schedule, x *source, over time.Duration) Schedule {
 	for at := time.Duration(0); ; {
 		next := d.slot(x)
@@ -176,7 +177,7 @@ func (d *deck) withWaiting(s Schedule, x *source, over time.Duration) Schedule {
 	}
 }
 
-// slot draws the next fault of a source, which must be one that deck.supported accepts.
+// slot generates the next fault from x. The spec of x must have been accepted by [deck.supported].
 func (d *deck) slot(x *source) slot {
 	f, why := d.pick(x.faults, x.kind, x.form)
 	if why != "" {
@@ -219,8 +220,9 @@ func (g Ground) usualDuration(r *rand.Rand, f Fault) time.Duration {
 	return uniform(r, least, least+3*time.Second).Truncate(time.Millisecond)
 }
 
-// pick draws a fault that this cluster can inject, and prefers one that leaves every quorum a majority. Only a spec that
-// names a form or a target may take a majority. If there is no such fault, why is the reason.
+// pick generates a fault that this cluster can inject, and prefers a fault that leaves every consensus group a
+// majority. Only a spec that names a form or a target may break a majority. If there is no suitable fault, the result
+// why gives the reason.
 func (d *deck) pick(r *rand.Rand, k Kind, form string) (f Fault, why string) {
 	g, explicit := d.g, form != "" || k.targeted || k.Name == restartAll.Name
 	var fallback Fault
@@ -246,8 +248,8 @@ func (d *deck) pick(r *rand.Rand, k Kind, form string) (f Fault, why string) {
 	return f, why
 }
 
-// DrawOne draws one fault of a spec over a ground with Services, by the rules of DrawExact. The fault has no time, and
-// has a duration only if the spec has one or it is an upgrade.
+// DrawOne generates one fault from a spec, for a system defined by a compose file, by the rules of [DrawExact]. The
+// fault has no start time. It has a duration only if the spec gives one or the fault is an upgrade.
 func DrawOne(r *rand.Rand, g Ground, spec string, cluster any) (Fault, error) {
 	k, form, err := g.Parse(spec)
 	if err != nil {

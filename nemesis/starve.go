@@ -73,7 +73,8 @@ func (f *Fault) starvation() *nodes.Starvation {
 	return f.Starvation
 }
 
-// starved adds a random intensity to a choice of members: a delay of up to 4 to 64 ms, every 32 to 1024 steps.
+// starved returns a generator of CPU starvation faults on the nodes that the function choose selects. The intensity is
+// random: the maximum delay is 4 to 64 ms, and a delay occurs every 32 to 1024 execution steps.
 func starved(choose func(*rand.Rand, Ground) Fault) func(*rand.Rand, Ground) Fault {
 	return func(r *rand.Rand, g Ground) Fault {
 		f := choose(r, g)

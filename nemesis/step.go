@@ -11,8 +11,9 @@ import (
 	"faultlab/nodes"
 )
 
-// A Step makes a fault wait, from its At on, for a given type of message, event or probe. The fault is injected then or shortly
-// after, and lasts for its For. It targets the nodes that took the step, unless it names others.
+// A Step is the trigger of a fault: a type of message, event or probe that the fault waits for, starting at Fault.At.
+// The fault is injected when the step occurs or shortly after, and lasts for Fault.For. It targets the nodes involved
+// in the step, unless it names other nodes.
 type Step struct {
 	Name   string        `json:"name"`                // one of Ground.Steps, AnyStep or RareStep
 	Nth    int           `json:"nth,omitempty"`       // which occurrence it waits for; 0: the first
@@ -43,7 +44,8 @@ func (s *Step) Explores() bool {
 // Rarely is how long a type of step must not have occurred for its next occurrence to count as rare.
 const Rarely = 2 * time.Second
 
-// A Side selects the target of a fault relative to its step. An event or a probe has only one side, its node.
+// A Side selects which of the nodes involved in a triggering [Step] the fault targets. An event or a probe involves
+// only one node.
 type Side string
 
 const (
@@ -55,7 +57,7 @@ const (
 
 var sides = []Side{Sender, Receiver, Between, Others}
 
-// A Taken is one occurrence of a step.
+// A Taken records one occurrence of a step: a message, event or probe that can trigger a fault.
 type Taken struct {
 	Name     string
 	From, To nodes.ID // the same member for an event, a probe or a write; either may be nodes.Clients
@@ -69,7 +71,7 @@ func (t Taken) String() string {
 	return fmt.Sprintf("%s from %s to %s", t.Name, t.From, t.To)
 }
 
-// targetFromStep reports whether the target of f is known only once its step has been taken.
+// targetFromStep reports whether the target of f is known only once the step that triggers f has occurred.
 func (f Fault) targetFromStep() bool {
 	return f.Step != nil && len(f.Nodes)+len(f.Links) == 0 && f.Role == "" && f.Group == ""
 }
@@ -92,7 +94,7 @@ func (f Fault) end() time.Duration {
 
 func (s *Step) nth() int { return max(1, s.Nth) }
 
-// side returns the side of its step that f targets.
+// side returns which of the nodes involved in the triggering step f targets.
 func (f Fault) side() Side {
 	switch {
 	case f.Step.On != "":
@@ -138,8 +140,9 @@ func ordinal(n int) string {
 	return fmt.Sprint(n, "th")
 }
 
-// Called returns a copy of s that waits for the first step of that name, because only the first step of each type was counted.
-// It returns s itself unless s.Explores.
+// Called resolves a wildcard step (see [Step.Explores]) to the name that it matched. It returns a copy of s that waits
+// for the first step with that name, because a wildcard counts only the first step of each type. If s is not a
+// wildcard, Called returns s itself.
 func (s *Step) Called(name string) *Step {
 	if !s.Explores() {
 		return s
@@ -149,7 +152,8 @@ func (s *Step) Called(name string) *Step {
 	return &called
 }
 
-// known returns s with the ground's spelling of its name. It ignores case, hyphens, underscores and spaces.
+// known returns s with its name spelled as in g. Names are matched without regard to case, hyphens, underscores and
+// spaces.
 func (s *Step) known(g Ground) *Step {
 	if s == nil {
 		return nil
@@ -205,7 +209,8 @@ func (f Fault) withExampleTargets(g Ground) (aimed Fault, why string) {
 	return f, why
 }
 
-// aimed returns f without its step, and with the targets that t implies. If there is no target, why is the reason.
+// aimed returns a copy of f that has no trigger and has the targets implied by the observed step t. If there is no
+// target, the result why gives the reason.
 func (f Fault) aimed(g Ground, t Taken) (aimed Fault, why string) {
 	s, side := f.Step, f.side()
 	free := f.targetFromStep()
@@ -253,7 +258,7 @@ func (f Fault) aimed(g Ground, t Taken) (aimed Fault, why string) {
 // writeWait is how long a fault waits for the disk operation in Step.Disk.
 const writeWait = time.Second
 
-// await injects the fault a when its step has been taken.
+// await waits for the step that triggers a fault, and then injects the fault.
 func (p *Player) await(ctx context.Context, a *activeFault, start time.Duration) {
 	f := a.window.Fault
 	miss := func(why string) {

@@ -10,7 +10,8 @@ import (
 // This file defines the capabilities of a runtime, one small interface each. A Kind requires those it needs, and a runtime
 // implements those it supports. Faults may be injected and healed at any time, for nodes in any state. Healing is idempotent.
 
-// Limited is a cluster that has the methods for faults that it cannot always inject, for example without FUSE.
+// Limited is implemented by a cluster that cannot always inject the faults that it has methods for, for example on a
+// machine without FUSE.
 type Limited interface {
 	// Obstacle returns why f cannot be injected and what the user can do about it, or "" if it can be injected.
 	Obstacle(f Fault) string
@@ -60,13 +61,13 @@ type Pauses interface {
 	Resume(ctx context.Context, id nodes.ID) error // no-op if it is not paused
 }
 
-// Starves is a cluster whose programs can be short of CPU.
+// Starves is implemented by a cluster that can starve its programs of CPU time.
 type Starves interface {
 	// Starve holds back goroutines of these nodes until relieve is called. It kills nothing.
 	Starve(ids []nodes.ID, s nodes.Starvation) (relieve func(), err error)
 }
 
-// Stops is a cluster whose programs can be asked to end.
+// Stops is implemented by a cluster that can shut its programs down gracefully.
 type Stops interface {
 	// Stop sends a node its stop signal and returns. The node is killed if it still runs after its grace period.
 	Stop(ctx context.Context, id nodes.ID) error
@@ -117,8 +118,8 @@ type Builds interface {
 	Use(ctx context.Context, id nodes.ID, path string) error
 }
 
-// Clients injects faults into the workload's clients. near selects the clients in the same zone and region as those nodes, and
-// who lists the affected clients. Healing is idempotent.
+// Clients injects faults into the workload's clients. In each method, the parameter near selects the clients in the
+// same zone and region as the given nodes, and the result who lists the affected clients. Healing is idempotent.
 type Clients interface {
 	// Crash aborts the clients' current requests, with unknown outcome, and stops them from sending more.
 	Crash(near []nodes.ID) (who []nodes.ID, heal func())
@@ -126,9 +127,10 @@ type Clients interface {
 	Duplicate(near []nodes.ID) (who []nodes.ID, heal func())
 }
 
-// Watched is a cluster whose steps can be observed. It calls f before each message and each write takes effect. what is the
-// body of a message, or a nodes.Write, for which from and to are the same node. Clients appear as nodes.Clients. f may inject
-// faults, even into the acting node. Watch(nil) stops the calls.
+// Watched is implemented by a cluster whose messages and disk writes can be observed. The cluster calls f before each
+// message or write takes effect. The argument named what is the body of a message, or a nodes.Write, in which case the
+// sender and the receiver are the same node. Clients appear as nodes.Clients. f may inject faults, even into the acting
+// node. Watch(nil) stops the calls.
 type Watched interface {
 	Watch(f func(from, to nodes.ID, what any))
 }

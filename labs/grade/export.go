@@ -25,7 +25,7 @@ const (
 	maxExportBytes = 4 << 30
 )
 
-// byHand is the remedy for an export that Extract refuses.
+// byHand is the advice shown to the user when [Extract] refuses an export.
 const byHand = "unpack the export yourself and give --all the folder"
 
 // Extract unpacks the zip file that a learning platform exported into an empty folder, and returns its submissions as
@@ -54,7 +54,7 @@ func Extract(ctx context.Context, export, to string) ([]Submission, error) {
 	return all, err
 }
 
-// isExport reports whether a file is a zip file with names that a learning platform gives.
+// isExport reports whether a file is a zip file whose entries are named as in the export of a learning platform.
 func isExport(file string) bool {
 	z, err := zip.OpenReader(file)
 	if err != nil {
@@ -165,7 +165,8 @@ func entryName(f *zip.File) string {
 	return strings.ReplaceAll(name, `\`, "/")
 }
 
-// unwrapped descends into a folder that is alone in root, if that folder holds a class and not one student's files.
+// unwrapped returns the folder that holds the submissions. It descends into the only subfolder of root if that
+// subfolder holds the submissions of a whole class, and not one student's files.
 func unwrapped(root string) (string, error) {
 	entries, err := visible(root)
 	if err != nil || len(entries) != 1 || !entries[0].IsDir() || fromPlatform(entries[0].Name()) {

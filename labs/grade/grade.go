@@ -35,7 +35,7 @@ type Result struct {
 	Earned     []Earned `json:"earned"`
 }
 
-// An Earned is the score of one guarantee in a task, or of one bug in a hunt.
+// An Earned is the score for one guarantee in a task, or for one bug in a bug-hunting assignment ([Hunt]).
 type Earned struct {
 	ID      string          `json:"id"`
 	Name    string          `json:"name"`
@@ -73,7 +73,7 @@ func (g *Grade) add() {
 // roundPoints rounds points to hundredths.
 func roundPoints(x float64) float64 { return math.Round(x*100) / 100 }
 
-// share returns the fraction held/runs of most points, rounded to hundredths.
+// share returns most*held/runs, rounded to hundredths. The parameter most is the maximum number of points.
 func share(most, held, runs int) float64 {
 	return roundPoints(float64(most) * float64(held) / float64(runs))
 }

@@ -28,8 +28,9 @@ type submitter struct {
 
 func (s submitter) address() string { return cmp.Or(s.Email, s.Name) }
 
-// readRoster returns the origins of the entries of a Gradescope export, by entry name. It returns nil for a folder
-// that is not such an export. The student of a group lists all addresses in sorted order, and the id lists their ids.
+// readRoster returns the author of each submission in a Gradescope export, by entry name. It returns nil if the folder
+// is not such an export. For a group submission, origin.student lists all email addresses in sorted order, and
+// origin.id lists the students' ids.
 func readRoster(folder string) (map[string]origin, error) {
 	path := filepath.Join(folder, rosterFile)
 	info, err := os.Stat(path)

@@ -12,8 +12,8 @@ import (
 	"faultlab/nemesis"
 )
 
-// Catch grades a hunt. A plan of faults, or a list of requests, earns points for each bug that it exposes, provided that the
-// design without bugs passes under it.
+// Catch grades a bug-hunting assignment ([Hunt]). The submitted fault plan or list of requests earns points for each
+// bug that it exposes, provided that the design without bugs passes under the same submission.
 func (g *Grader) Catch(ctx context.Context, p Program, plan nemesis.Schedule, requests []history.Op) (*Grade, error) {
 	if why := g.Hunt.rejection(plan, requests); why != "" {
 		return g.Nothing(why), nil
@@ -49,7 +49,7 @@ func (h *Hunt) rejection(plan nemesis.Schedule, requests []history.Op) string {
 	return ""
 }
 
-// A huntGrader grades one submission of a hunt.
+// A huntGrader grades one submission to a bug-hunting assignment.
 type huntGrader struct {
 	*Grader
 	program  Program

@@ -16,8 +16,9 @@ import (
 	"faultlab/nodes"
 )
 
-// Some checkers need a fault, or a certain time, before they can pass. This file finds out whether a schedule has them.
-// It gives the checker the best possible history: every fault takes effect, and every request counts and succeeds at once.
+// Some checkers can pass only if the run has a certain fault or lasts long enough. This file finds out whether a fault
+// schedule meets those conditions. It gives the checker the best possible history: every fault takes effect, and every
+// request is relevant and succeeds at once.
 
 const (
 	minIdealRate = 100     // requests per second, so that a low rate alone causes no warning
@@ -98,8 +99,9 @@ func (r rehearsal) idealHistory(o labs.Options, s nemesis.Schedule) *history.His
 	return h
 }
 
-// needingFaults returns the ids of the guarantees that cannot pass without a fault. It covers the checkers that lenient
-// cannot look into, by a short run of the lab's own nodes. It returns nil if the lab has no such nodes.
+// needingFaults returns the ids of the guarantees that cannot pass without a fault. It finds them with a short run of
+// the lab's built-in nodes, and so covers the checkers that [lenient] cannot inspect. It returns nil if the lab has no
+// built-in nodes.
 func (r rehearsal) needingFaults() (ids []string) {
 	if r.lab.System.New == nil {
 		return nil

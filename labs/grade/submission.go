@@ -30,8 +30,9 @@ type Submission struct {
 	expected []string // file names that the assignment mentions
 }
 
-// Unpack is like [Submission.Unpack], but uses the assignment's builds. It keeps file names that a build mentions. If
-// no build fits and the submission has one archive, such as code.zip beside report.pdf, it unpacks that archive.
+// Unpack is like [Submission.Unpack], but uses the assignment's build rules. It does not rename files that a rule
+// mentions. If no rule matches and the submission has one archive, such as code.zip beside report.pdf, it unpacks that
+// archive.
 func (a *Assignment) Unpack(s Submission, to string) (root, why string, err error) {
 	for _, b := range a.Build {
 		for _, word := range slices.Concat([]string{b.When}, b.Run, b.Program) {
@@ -105,12 +106,13 @@ type copier struct {
 	written map[string]copied // by the folded name of each file in to
 }
 
-// A copied file has a name in its submission, and came from a source.
+// A copied records one copied file: its name in the submission, and where it was copied from.
 type copied struct{ name, source string }
 
-// Unpack copies a submission into the empty folder to, and returns the folder that holds its files. It unpacks a lone archive
-// and descends into a lone subfolder. Links are left out. If the submission is at fault, why has the reason. It is an error if
-// two of the paths have different files of the same name.
+// Unpack copies a submission into an empty destination folder, and returns the folder that holds its files. It unpacks
+// a lone archive and descends into a lone subfolder. Links are left out. If the submission itself is invalid, the
+// result why gives the reason. It is an error if two of the submission's paths contain different files with the same
+// name.
 func (s Submission) Unpack(to string) (root, why string, err error) {
 	r, err := os.OpenRoot(to)
 	if err != nil {

@@ -71,7 +71,8 @@ func (g *Grader) Blank() *Grade {
 	return grade
 }
 
-// Nothing returns the grade of a submission that could not be run: no points, with why as its note.
+// Nothing returns the zero-point grade of a submission that could not be run. The parameter why becomes the grade's
+// note.
 func (g *Grader) Nothing(why string) *Grade {
 	grade := g.Blank()
 	grade.Note = why
@@ -119,11 +120,12 @@ func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 }
 
 const (
-	// stepsPerSecond is a program's budget of steps per node and second, ten times the use of a busy program.
+	// stepsPerSecond is a program's budget of execution steps per node per second. It is ten times as much as a busy
+	// program uses.
 	stepsPerSecond = 20_000_000
 	maxReplyBytes  = 128 << 20
-	// servedLeast is the inverse of the share of requests that must be served. A program that rarely answers would otherwise
-	// violate few guarantees.
+	// servedLeast sets the minimum fraction of requests that must be served, which is 1/servedLeast. Without a minimum,
+	// a program that rarely answers would violate few guarantees.
 	servedLeast = 2
 	// cancelGrace is how long a cancelled run may take to end.
 	cancelGrace = 15 * time.Second
@@ -131,8 +133,8 @@ const (
 	tries = 3
 )
 
-// Steps returns the budgets of a run: the steps that all nodes may take together, and the bytes of their replies. With them a
-// run ends whatever the program does.
+// Steps returns the budgets of a run: the total number of execution steps of all nodes, and the total size of their
+// replies in bytes. These limits ensure that a run ends whatever the program does.
 func Steps(o labs.Options) (steps uint64, replies int) {
 	return stepsPerSecond * uint64(max(o.Nodes, 1)) * uint64((o.Time+o.Calm)/time.Second+30), maxReplyBytes
 }
@@ -379,9 +381,9 @@ func runOnce(ctx context.Context, lab labs.Lab, o labs.Options) (run *labs.Run, 
 	return labs.Do(ctx, lab, o)
 }
 
-// runEach performs a run for each seed, up to GOMAXPROCS at a time, or one at a time if alone is true. It passes the runs to take
-// in seed order, until take returns true or ctx ends. It returns the number of runs passed, which is the same on every machine
-// that does not run out of time.
+// runEach performs a run for each seed, up to GOMAXPROCS at a time, or one at a time if alone is true. It hands the
+// runs to the callback take in seed order, until the callback returns true or ctx ends. It returns the number of runs
+// handed over, which is the same on every machine that does not run out of time.
 func runEach(ctx context.Context, alone bool, seeds []seed, do func(context.Context, seed) (*labs.Run, error), take func(int, *labs.Run) (enough bool)) (int, error) {
 	type result struct {
 		i   int

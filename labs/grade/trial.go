@@ -2,7 +2,7 @@ package grade
 
 import "slices"
 
-// minTrialSeeds is the least number of non-public seeds that a trial gives a task.
+// minTrialSeeds is the minimum number of non-public seeds that [Assignment.Trial] gives each task.
 const minTrialSeeds = 3
 
 // Trial returns the assignment with which a teacher tests a solution. Each task runs once on its public seeds, and once

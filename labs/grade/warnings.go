@@ -79,10 +79,11 @@ type rehearsal struct {
 	real bool // the runtime is processes, not the simulator
 }
 
-// An obstacle keeps a run from judging a guarantee.
+// An obstacle describes why a run cannot judge a guarantee, and how to fix that.
 type obstacle struct{ cause, fix string }
 
-// warnings applies the rule of [Grader.score]: a guarantee earns points only if more than half of the runs judge it.
+// warnings returns the warnings for the task. It applies the rule of [Grader.score]: a guarantee earns points only if
+// more than half of the runs judge it.
 func (r rehearsal) warnings() (all []Warning) {
 	topology, _ := r.lab.Topology(r.task.Nodes)
 	var scored []labs.Guarantee
@@ -197,7 +198,7 @@ func (r rehearsal) obstacles(topology nodes.Topology, seed uint64, of []labs.Gua
 	return found
 }
 
-// fixFor returns what to change if the engine skips the guarantee.
+// fixFor returns advice on how to change the assignment so that the guarantee is no longer skipped.
 func (r rehearsal) fixFor(g labs.Guarantee) string {
 	switch {
 	case g.Inside:

@@ -109,7 +109,8 @@ func (b *Browser) For(t testing.TB) *Browser { return &Browser{t, b.connection} 
 // Params are the parameters of a method of the DevTools protocol.
 type Params map[string]any
 
-// navigated has the errors of an expression whose page was replaced by another during its evaluation.
+// navigated lists the error messages that the browser returns if the page navigates away while an expression is being
+// evaluated.
 var navigated = []string{"Inspected target navigated or closed", "Execution context was destroyed."}
 
 // Call calls a method of the DevTools protocol, and decodes its result into result unless that is nil. An evaluation that a

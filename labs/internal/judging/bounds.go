@@ -8,8 +8,9 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// Elections stretches a bound that is made of Raft elections by the run's election timeout. usual is the bound at the
-// default timeout. A shorter timeout does not tighten the bound, because round trips and client retries stay the same.
+// Elections scales a time bound that depends on Raft elections to the run's election timeout. The parameter usual is
+// the bound at the default timeout. A shorter timeout does not tighten the bound, because round trips and client
+// retries stay the same.
 func Elections(t nodes.Topology, usual time.Duration) time.Duration {
 	knob := replicated.ElectionTimeout
 	permille := max(1000, knob.Duration(t)*1000/time.Duration(knob.Default))
@@ -19,8 +20,8 @@ func Elections(t nodes.Topology, usual time.Duration) time.Duration {
 // Failover returns the time in which every group that a fault touched has a leader again: 3 s by default.
 func Failover(t nodes.Topology) time.Duration { return Elections(t, 3*time.Second) }
 
-// Heartbeats returns the number of heartbeats and heartbeat replies per second in idle groups. It takes the interval
-// from the system's own knob, whose default a design may change.
+// Heartbeats returns the number of heartbeats and heartbeat replies per second in idle Raft groups. It reads the
+// heartbeat interval from the system's own setting, because a design may change the default.
 func Heartbeats(system nodes.System, t nodes.Topology, groups []replicated.Group) int {
 	i := slices.IndexFunc(system.Knobs, func(k nodes.Knob) bool { return k.Name == replicated.Heartbeat.Name })
 	interval, followers := system.Knobs[i].Duration(t), 0

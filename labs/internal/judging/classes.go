@@ -30,7 +30,8 @@ const (
 
 // Classes that several labs use.
 const (
-	// Harmful faults may keep a request or its reply from arriving in time. A system must absorb the others without a gap.
+	// Harmful is the class of faults that may keep a request or its reply from arriving in time. A system must tolerate
+	// all other faults without an interruption of service.
 	Harmful = Any &^ (Reorders | Repeats | SkewsClocks | Administers)
 	// Degrades are the faults that make a link slow or lossy without cutting it.
 	Degrades = Drops | Delays

@@ -10,8 +10,9 @@ import (
 // CopiesLate reports whether w is the fault duplicate:late.
 func CopiesLate(w history.Window) bool { return w.Kind == "duplicate" && w.Form == "late" }
 
-// UntilLastCopy returns a copy of h in which each window of duplicate:late lasts until its last copy may have arrived. A
-// check that assumes that no message arrives twice in fault-free time judges this history.
+// UntilLastCopy returns a copy of h in which the window of each duplicate:late fault is extended until the last
+// duplicated message may have arrived. Use the result for checks that assume that no message arrives twice in
+// fault-free periods.
 func UntilLastCopy(h *history.History) *history.History {
 	c := *h
 	c.Windows = slices.Clone(h.Windows)

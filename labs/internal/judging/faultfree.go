@@ -15,7 +15,7 @@ type FaultFree struct {
 	Rejoin time.Duration             // replaces Grace, if it is longer, for the faults in [Unseats]
 }
 
-// Between reports whether the time from from to to, both included, is fault-free.
+// Between reports whether the closed interval [from, to] is fault-free.
 func (f FaultFree) Between(h *history.History, from, to time.Duration) bool {
 	for _, w := range h.Windows {
 		// An admin request that timed out may still take effect.

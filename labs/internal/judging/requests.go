@@ -8,7 +8,8 @@ import (
 	"faultlab/checker/history"
 )
 
-// RequestOf names an operation in a reason, by the type of its request: "the bill request of c8 at 1.228 s".
+// RequestOf describes an operation for a verdict's reason, by its request type, client and time: "the bill request of
+// c8 at 1.228 s".
 func RequestOf(op *history.Op) string {
 	return fmt.Sprintf("the %s request of %s at %s", strings.ToLower(reflect.TypeOf(op.In).Name()), op.Client, Seconds(op.Call))
 }

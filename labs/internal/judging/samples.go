@@ -11,9 +11,10 @@ import (
 
 const tooFew = "too few %s (%d; the minimum is %d)"
 
-// Enough returns r if the run had at least the required number of samples, and otherwise unknown by chance: a longer run or
-// another seed may have them. A failure or an unknown verdict is never replaced. what follows "too few" in the reason, as
-// in "writes were acknowledged". The first count is added to the evidence as "seen".
+// Enough returns r if the run had at least the required number of samples. Otherwise it returns an unknown verdict,
+// which a longer run or another seed may resolve. It never replaces a failure or an unknown verdict. The parameter
+// what, such as "writes were acknowledged", follows "too few" in the reason. n is added to the evidence as "seen",
+// unless that key is already set.
 func Enough(r history.Result, n, required int, what string) history.Result {
 	if r.Verdict > history.Pass {
 		return r
@@ -44,8 +45,8 @@ func EnoughFaultFree(h *history.History, r history.Result, n, required int, what
 	return Enough(r, n, required, what)
 }
 
-// Missing returns the verdict on a guarantee that lacks samples which the workload produces unless faults prevent or
-// disqualify them. It is not judged if a fault took effect, and unknown by chance otherwise.
+// Missing returns the verdict for a guarantee that has too few samples, where faults can prevent or disqualify samples.
+// The verdict is "not judged" if a fault took effect. Otherwise it is unknown for lack of samples.
 func Missing(h *history.History, format string, args ...any) history.Result {
 	if slices.ContainsFunc(h.Windows, func(w history.Window) bool { return w.Took }) {
 		return history.Skipped("under the faults of this run, "+format, args...)

@@ -6,8 +6,9 @@ import (
 	"faultlab/checker/history"
 )
 
-// Writes returns the kinds of write that an operation belongs to, for the Writes field of a checker: all writes, those from
-// its client's region, and those of its request type. is selects the requests that a correct system normally applies.
+// Writes returns a function for the Writes field of a checker. The function puts a write into three categories: all
+// writes, the writes from its client's region, and the writes of its request type. The predicate parameter selects the
+// requests that a correct system normally applies.
 func Writes(is func(request any) bool) func(*history.Op) []string {
 	return func(op *history.Op) []string {
 		if !is(op.In) {

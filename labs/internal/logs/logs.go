@@ -38,7 +38,7 @@ type line struct {
 	rank int // lines with a higher rank are dropped first
 }
 
-// A tally counts the lines of one shape in one second.
+// A tally counts the similar log lines (those with the same [Shape]) within one second.
 type tally struct{ rank, lines int }
 
 // Add appends a line. at is the time since the start of the cluster.
@@ -97,7 +97,8 @@ func (l *Log) thin() {
 	l.kept, l.earlier = slices.Delete(l.kept, 0, n), l.earlier+n
 }
 
-// Lines returns the kept lines, each with its time in seconds. A line at the end of each thinned second counts its gaps.
+// Lines returns the kept lines, each with its time in seconds. After each second from which lines were dropped, an
+// extra line says how many were dropped.
 func (l *Log) Lines() (lines []string) {
 	if l.earlier > 0 {
 		lines = append(lines, fmt.Sprintf("... at least %d earlier lines were not kept", l.earlier))

@@ -19,8 +19,8 @@ const (
 	shortestOutage = failover + observed + time.Second // how long a fault must last for that, with one client timeout
 )
 
-// faults returns what --nemesis all picks from. Most random faults end before A1 applies, so a stage with A1 gets longer
-// crashes and partitions.
+// faults returns the fault specs that --nemesis all picks from. Most random faults end before the availability
+// guarantee A1 applies, so a stage with A1 gets longer crashes and partitions.
 func (s Stage) faults() []string {
 	all := slices.Clone(s.Faults)
 	for i, kind := range all {
@@ -48,8 +48,8 @@ func (s Stage) available() labs.Guarantee {
 		Exercised: labs.Lacks("no crash or steady partition of this run lasts at least "+judging.Limit(shortestOutage),
 			func(f nemesis.Fault) bool { return isSteady(f.Kind, f.Form) && f.For >= shortestOutage }),
 		Checker: derived.Checker{From: a, Func: func(h *history.History) history.Result {
-			// Clients that wait for timeouts make few requests, so a short outage must be able to fail on fewer samples
-			// than a pass needs.
+			// Clients that wait for timeouts make few requests. To catch a short outage, the check must be able to fail
+			// with fewer samples than it needs to pass.
 			few := a
 			few.AtLeast = 6
 			if r := few.Check(h); r.Verdict == history.Fail {
@@ -60,7 +60,7 @@ func (s Stage) available() labs.Guarantee {
 	}
 }
 
-// availableIn returns A1 for a stage with AvailableIn.
+// availableIn returns the availability guarantee A1 for a stage that sets [Stage.AvailableIn].
 func (s Stage) availableIn() labs.Guarantee {
 	g := s.available()
 	g.Checker = derived.Checker{From: g.Checker, Func: func(h *history.History) history.Result {

@@ -13,7 +13,8 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// Bounds of A1 and R1. They leave room for several elections with the timeouts of the Raft paper.
+// Bounds of the guarantees A1 (availability) and R1 (recovery). They leave room for several elections with the timeouts
+// of the Raft paper.
 const (
 	failover       = 4 * time.Second
 	servedPerMille = 900

@@ -41,14 +41,16 @@ type Stage struct {
 	// Deduplicated means that requests carry an id under which nodes apply them at most once. See labs.Lab.FailureIsFinal.
 	Deduplicated bool
 
-	// Guarantees are those of this stage, without M1 and R1. If Under is nil, a guarantee holds under all of Tolerated.
+	// Guarantees lists the stage's own guarantees, without the shared M1 (valid replies) and R1 (recovery). A guarantee
+	// whose Under field is nil must hold under all faults in [Tolerated].
 	Guarantees []labs.Guarantee
 	// Available, if not nil, adds the guarantee A1. It returns the groups that an operation needs, or nil if A1 does not
 	// cover the operation.
 	Available func(*history.Op) []string
 	// AvailableIn replaces Available if the groups that an operation needs depend on the other operations of the history.
 	AvailableIn func(*history.History) func(*history.Op) []string
-	// Covered completes the statement of A1: "requests", or "transactions on one range".
+	// Covered names the operations that the availability guarantee A1 covers, for use in its statement: "requests", or
+	// "transactions on one range".
 	Covered string
 
 	Faults  []string // what --nemesis all picks from
@@ -113,7 +115,7 @@ func (s Stage) lab(name string) labs.Lab {
 	}
 }
 
-// outcome returns what a reply says about its request.
+// outcome returns the outcome of a request, given its reply.
 func (s Stage) outcome(in, out any) history.Outcome {
 	e, isError := out.(wire.Error)
 	switch {

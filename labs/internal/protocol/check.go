@@ -43,13 +43,13 @@ func (p *Protocol) Check(body any, reply []byte) error {
 	return nil
 }
 
-// A violation is a value that does not have its shape.
+// A violation describes a JSON value that does not match its declared type.
 type violation struct {
 	path    string // ".records[2].seq"
 	problem string // completes "the field ..."
 }
 
-// within puts a step before the path of a violation.
+// within returns a copy of v with one more element at the front of its JSON path.
 func (v *violation) within(step string) *violation { return &violation{step + v.path, v.problem} }
 
 func lookup(object map[string]any, name string) (value any, present bool) {
@@ -161,7 +161,7 @@ func (s *shape) parse(text string) error {
 	return nil
 }
 
-// expected says what should stand in the place of a value that the shape has rejected.
+// expected describes the value that s requires, for the error message about a rejected value.
 func (s *shape) expected(value any) string {
 	text, isString := value.(string)
 	switch {

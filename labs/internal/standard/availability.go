@@ -47,12 +47,14 @@ type Outage struct {
 	Exercised           func(nemesis.Schedule) (why string)
 	Requests            Requests
 
-	// Scope returns what the active faults have taken away, such as a region's name. ok is false if the faults are not
-	// those that the guarantee is about.
+	// Scope returns the part of the system that the active faults make unavailable, such as a region's name. ok is
+	// false if the guarantee does not apply to these faults.
 	Scope func(h *history.History, f checker.Faults) (scope string, ok bool)
-	// Covers narrows Requests, given the scope and the faults; nil: all of them are covered.
+	// Covers selects the requests that the guarantee covers, given the scope and the active faults. If it is nil, all
+	// of Requests are covered.
 	Covers func(h *history.History, op *history.Op, scope string, f checker.Faults) bool
-	// Per separates the requests whose gaps are measured apart; see [checker.Availability.Per].
+	// Per assigns each request to a category. Gaps in service are measured separately for each category; see
+	// [checker.Availability.Per].
 	Per func(op *history.Op) string
 
 	Refuse   bool          // no covered request may succeed
@@ -138,8 +140,8 @@ func Outside(_ *history.History, op *history.Op, region string, _ checker.Faults
 	return op.Region != region
 }
 
-// RoleDown returns an outage in which the only harmful faults are those that take down all nodes of one role, and no other
-// node. The statement is complete.
+// RoleDown returns an [Outage] in which the only harmful faults are those that take down all nodes of one role, and no
+// other node. Unlike [RegionCut], it adds no prefix to the statement.
 func RoleDown(id, name, statement string, r Requests, role labs.Crew) Outage {
 	return Outage{
 		ID: id, Name: name, Statement: statement, Requests: r, Least: 2 * time.Second,

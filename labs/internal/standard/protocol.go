@@ -15,14 +15,15 @@ func WithProtocol(intro string, endpoints []labs.Endpoint, lab labs.Lab) labs.La
 	return lab
 }
 
-// Endpoint declares a request. In addition to the given replies, it may get refused, not_now and not_yet.
+// Endpoint declares a request. In addition to the given replies, a node may answer it with "refused", "not_now" or
+// "not_yet".
 func Endpoint(about string, request any, replies ...any) labs.Endpoint {
 	return labs.Endpoint{About: about, Request: request, Replies: slices.Concat(replies, []any{
 		replicated.Refused{Why: "the request is invalid"}, replicated.NotNow{Why: "there is no leader"}, replicated.NotYet{Why: "it is under way"},
 	})}
 }
 
-// Operation declares a request that an administrator repeats until the reply is done.
+// Operation declares a request that an administrator repeats until it gets the reply "done".
 func Operation(about string, request any) labs.Endpoint {
 	return Endpoint(about, request, replicated.Done{})
 }

@@ -17,7 +17,7 @@ type RaftIDs struct {
 	KeepUp     string // members-keep-up
 }
 
-// Raft returns the checks of [labs.Steady] with bounds that follow the knobs in t.
+// Raft returns the Raft implementation checks of [labs.Steady], with bounds derived from the settings in t.
 func Raft(t nodes.Topology, groups []replicated.Group, ids RaftIDs) []labs.Guarantee {
 	var checks []labs.Guarantee
 	for _, g := range labs.Steady(groups, [4]string{ids.Elections, ids.Votes, ids.Operations, ids.KeepUp}) {

@@ -45,8 +45,9 @@ func (r Recovery) Check(h *history.History) history.Result {
 	}.Check(h)
 }
 
-// CleansUp returns R2, the implementation check that no work is left at the end of the recovery phase. Each function in
-// unfinished returns one clause for each piece of work that is left. claim completes "After recovery, ".
+// CleansUp returns R2, the implementation check that no work is left at the end of the recovery phase. Each of the
+// given functions returns a description of every piece of unfinished work. The check's statement is "After recovery, "
+// followed by the parameter claim.
 func CleansUp(claim string, unfinished ...func(h *history.History) []string) labs.Guarantee {
 	return labs.Guarantee{
 		ID: "R2", Name: "cleans-up", Statement: "After recovery, " + claim,

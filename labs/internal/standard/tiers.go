@@ -6,8 +6,8 @@ import (
 	"faultlab/labs"
 )
 
-// Tiered returns a lab's guarantees, followed by its implementation checks. Entries without Under hold under
-// [labs.SafetyFaults], and checks without a tier get [labs.TierImplementation].
+// Tiered returns a lab's guarantees, followed by its implementation checks. The Under field of each entry defaults to
+// [labs.SafetyFaults], and the tier of each check defaults to [labs.TierImplementation].
 func Tiered(guarantees, checks []labs.Guarantee) []labs.Guarantee {
 	all := slices.Concat(guarantees, checks)
 	for i := range all {

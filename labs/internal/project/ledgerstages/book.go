@@ -11,7 +11,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// leastPosted is the number of posted entries without which no guarantee passes.
+// leastPosted is the minimum number of posted journal entries that a run needs for any guarantee to pass.
 const leastPosted = 20
 
 // A book is a history with the final journal of each group.
@@ -23,8 +23,8 @@ type book struct {
 	writes   map[string][]*history.Op // all operations that may write an entry, by key
 }
 
-// read collects the final journals, and checks that they contain everything that clients saw. The result is that of L7. The
-// book is nil unless the result is a pass.
+// read collects the final journals, and checks that they contain everything that clients saw. It returns the result of
+// guarantee L7 (durable-journal). The returned book is nil unless that result is a pass.
 func (s stage) read(h *history.History) (*book, history.Result) {
 	b := &book{h: h, cluster: s.cluster, writes: map[string][]*history.Op{}}
 	for i := range h.Ops {
@@ -96,7 +96,7 @@ func (b *book) lost(op *history.Op) string {
 	return ""
 }
 
-// acknowledged returns the entry that the reply to a write promises.
+// acknowledged returns the journal entry that must exist according to the reply to a write.
 func acknowledged(op *history.Op) (Entry, bool) {
 	switch out := op.Out.(type) {
 	case Paid:
@@ -116,7 +116,7 @@ func (b *book) journalAt(op *history.Op) *journal {
 	return b.journals[slices.IndexFunc(b.journals, func(j *journal) bool { return j.group == name })]
 }
 
-// journalsOf returns the journals of the groups that have one of the legs.
+// journalsOf returns the journals of the groups that own an account in one of the legs (debits and credits).
 func (b *book) journalsOf(legs []Leg) []*journal {
 	groups := groupsOf(legs)
 	return slices.DeleteFunc(slices.Clone(b.journals), func(j *journal) bool { return !slices.Contains(groups, j.group) })

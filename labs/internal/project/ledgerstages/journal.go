@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A journal is the final journal of one group, with the state that each entry found.
+// A journal is the final journal of one group, with the state of the accounts before each entry.
 type journal struct {
 	group    string
 	rows     []row
@@ -26,7 +26,7 @@ type row struct {
 // admits reports whether the group commits itself to the payment with this entry.
 func (r row) admits() bool { return !r.admitted && (r.State == reserved || r.State == posted) }
 
-// A change is the balance of an account from one size of the journal on.
+// A change records a new balance of an account, and the journal size from which that balance applies.
 type change struct{ size, balance int }
 
 // replay applies the entries of a group in order. The entries need not be valid.
@@ -91,7 +91,7 @@ func (j *journal) name(e Entry) string {
 
 func describe(e Entry) string { return fmt.Sprintf("%.120s", e.Key+" "+e.State+legsText(e.Legs)) }
 
-// legsText returns the legs as in a leaf, each after a space.
+// legsText formats the legs of a payment as in a leaf of the Merkle tree, with a space before each leg.
 func legsText(legs []Leg) string {
 	var text strings.Builder
 	for _, leg := range legs {

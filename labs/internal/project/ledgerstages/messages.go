@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// States of a journal entry. They depend on the stage, so malformed checks them and no field has an enum tag.
+// States of a journal entry. The valid states depend on the stage, so [stage.malformed] checks them and no field has an
+// enum tag.
 const (
 	posted   = "posted"
 	voided   = "voided"
@@ -34,7 +35,7 @@ type Paid struct {
 	Index int    `json:"index" doc:"The index of the entry with this state, in the journal of the node's group."`
 }
 
-// Conflict reports that the key belongs to a payment with other legs.
+// Conflict reports that the idempotency key was already used for a payment with different legs.
 type Conflict struct{}
 
 // GetBalance requests the balance of an account.

@@ -16,7 +16,7 @@ type sighting struct {
 	size int
 }
 
-// sightings are ordered by the time of the reply, and by size.
+// sightings lists replies that reveal a journal's size, in increasing order of both reply time and size.
 type sightings []sighting
 
 // before returns the largest size that a reply showed before a time. It returns the zero sighting if there is none.
@@ -52,7 +52,8 @@ func (b *book) sightingsOf(j *journal) sightings {
 	return all
 }
 
-// linearizable judges L9. The journal is the only possible order of the writes, and each read names its place in it.
+// linearizable checks guarantee L9: the journal's order agrees with real time. The journal is the only possible order
+// of the writes, and each read reports its position in the journal.
 func (b *book) linearizable() history.Result {
 	reads := 0
 	for _, j := range b.journals {

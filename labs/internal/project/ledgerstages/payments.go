@@ -7,7 +7,8 @@ import (
 	"faultlab/labs/internal/judging"
 )
 
-// doubleEntry judges L1.
+// doubleEntry checks guarantee L1: every entry records a valid request, and every balance is the sum of the account's
+// posted debits and credits.
 func (b *book) doubleEntry() history.Result {
 	for j, r := range b.rows {
 		if sum(r.Legs) != 0 {
@@ -46,7 +47,7 @@ func (b *book) doubleEntry() history.Result {
 	return judging.Enough(judging.Enough(r, balances, 10, "balances were read"), unbalanced, 1, "unbalanced payments got error 12")
 }
 
-// idempotent judges L3.
+// idempotent checks guarantee L3: an idempotency key takes effect at most once.
 func (b *book) idempotent() history.Result {
 	for j, r := range b.rows {
 		first, final := j.first[r.Key], j.final[r.Key]
@@ -83,18 +84,19 @@ func (b *book) idempotent() history.Result {
 	return judging.Enough(judging.Enough(r, retries, 5, "retries were answered"), conflicts, 1, "conflicts were reported")
 }
 
-// funded judges L8.
+// funded checks guarantee L8: no payment overdraws a customer account.
 func (b *book) funded() history.Result {
 	return b.gate(voided, func(r row) string { return r.short }, "no group lacked the funds where it wrote its voided entry")
 }
 
-// compliant judges L12.
+// compliant checks guarantee L12: no group admits a payment on an account that has a compliance hold.
 func (b *book) compliant() history.Result {
 	return b.gate(parked, func(r row) string { return r.hold }, "no group had a hold on its accounts where it wrote its parked entry")
 }
 
-// gate checks one rule for admitting payments. obstacle returns why the rule forbids a payment at an entry, or "". No
-// payment may be admitted despite an obstacle, and a payment may end in the state refusal only for an obstacle.
+// gate checks one rule for admitting payments. The function obstacle returns why the rule forbids the payment of an
+// entry, or "". A forbidden payment must not be admitted, and only a forbidden payment may end in the state given by
+// the parameter refusal.
 func (b *book) gate(refusal string, obstacle func(row) string, noObstacle string) history.Result {
 	refusals := 0
 	for j, r := range b.rows {

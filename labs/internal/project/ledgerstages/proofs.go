@@ -41,7 +41,7 @@ func (b *book) roots() map[*journal][]merkle.Hash {
 	return roots
 }
 
-// wrongRoot returns why a head is not that of the journal, or "".
+// wrongRoot returns why a Merkle tree head does not match the journal's root hashes, or "" if it matches.
 func wrongRoot(head Head, roots []merkle.Hash) string {
 	if want := fmt.Sprintf("%x", roots[head.Size]); head.Root != want {
 		return fmt.Sprintf("has the root %.8s... at size %d, but the journal's root at that size is %.8s...; check the handout's test vectors",
@@ -50,7 +50,7 @@ func wrongRoot(head Head, roots []merkle.Hash) string {
 	return ""
 }
 
-// consistent judges L4.
+// consistent checks guarantee L4: every Merkle tree head matches the journal, and every consistency proof verifies.
 func (b *book) consistent() history.Result {
 	all := b.roots()
 	heads, proofs := 0, 0
@@ -75,7 +75,7 @@ func (b *book) consistent() history.Result {
 	return judging.Enough(judging.Enough(r, heads, 3, "heads were served"), proofs, 5, "consistency proofs were served")
 }
 
-// receipts judges L5.
+// receipts checks guarantee L5: every acknowledged payment has a receipt with a valid inclusion proof.
 func (b *book) receipts() history.Result {
 	all := b.roots()
 	receipts := 0

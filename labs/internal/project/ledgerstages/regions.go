@@ -8,14 +8,14 @@ import (
 	"faultlab/labs/internal/judging"
 )
 
-// Bounds of L17.
+// Bounds of guarantee L17, which limits how many payments between regions may expire.
 const (
 	expiredPerMille = 100
 	beforeFault     = 2 * time.Second
 	afterFault      = 4 * time.Second
 )
 
-// atomic judges L2.
+// atomic checks guarantee L2: a payment between regions is posted in both journals or in neither.
 func (b *book) atomic() history.Result {
 	payments := 0
 	for j, r := range b.rows {
@@ -42,7 +42,7 @@ func (b *book) atomic() history.Result {
 	return judging.Enough(r, payments, 5, "payments between regions were posted")
 }
 
-// finished judges L13.
+// finished checks guarantee L13: every payment that reserved funds has a final entry by the end of the run.
 func (b *book) finished() history.Result {
 	reserves := 0
 	for j, r := range b.rows {
@@ -57,7 +57,7 @@ func (b *book) finished() history.Result {
 	return history.Passed("every reserved entry is followed by a final entry (%s)", judging.Count(reserves, "reserve"))
 }
 
-// rarelyExpires judges L17.
+// rarelyExpires checks guarantee L17: few payments between regions expire in fault-free periods.
 func (b *book) rarelyExpires() history.Result {
 	payments := 0
 	var expiries []int

@@ -112,8 +112,9 @@ func (s stage) guarantees() []labs.Guarantee {
 	return all
 }
 
-// onIntactJournals returns a checker that runs check only if L7 holds. Once a journal has lost or changed an entry, a
-// comparison of replies with the final journal would report the same bug under a misleading name.
+// onIntactJournals returns a checker that calls the function check only if guarantee L7 (durable-journal) holds. Once a
+// journal has lost or changed an entry, a comparison of replies with the final journal would report the same bug under
+// a misleading name.
 func (s stage) onIntactJournals(check func(*book) history.Result) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		b, r := s.read(h)

@@ -93,7 +93,8 @@ func (m *consumer) restart() {
 	m.assigned = msg.Assigned{}
 }
 
-// final makes one member of each group join once and fall silent, while the others keep joining. G4 judges the replies.
+// final returns the consumer's next request in the final phase. One consumer of each group joins once and then stops
+// sending, while the others keep joining. Guarantee G4 (rebalances) checks the replies.
 func (m *consumer) final(c *labs.Client) (labs.Request, bool) {
 	if m.joinsLeft < 0 {
 		if m.joinsLeft = finalJoins; !m.w.silenced[m.group] {

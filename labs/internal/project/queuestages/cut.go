@@ -18,7 +18,8 @@ const (
 	servedPerMille = 900
 )
 
-// cutGuarantee returns A2. Unlike A1, it judges reads and sends separately, and allows no time for an election.
+// cutGuarantee returns guarantee A2, which covers availability during a partition between regions. Unlike the general
+// availability guarantee A1, it judges reads and sends separately, and allows no time for an election.
 func (s setup) cutGuarantee() labs.Guarantee {
 	statement := fmt.Sprintf("During a partition between the regions, each region serves %s of the reads of "+
 		"its mirrors, and the same share of the sends to its own keyspace.",

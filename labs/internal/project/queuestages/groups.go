@@ -47,7 +47,7 @@ type membership struct {
 	generation    int
 }
 
-// A claim is the membership under which a poll or commit uses a shard.
+// A claim records the shard that a poll or commit uses, and the consumer and generation that it is sent for.
 type claim struct {
 	membership
 	shard string
@@ -182,7 +182,7 @@ func (x *index) handovers() history.Result {
 	}
 	for _, a := range x.assignments() {
 		for _, cursor := range a.op.Out.(msg.Assigned).Shards {
-			// G3 reports a commit that ended before the join started.
+			// A commit that ended before the join started is reported by guarantee G3 (cursors) instead.
 			if m := highest[owner{cursorID{a.group, cursor.Shard}, a.generation - 1}]; m.op != nil && m.value > cursor.Seq && !m.op.Before(a.op) {
 				return violated("%s moved the cursor of %s in %s to %d in generation %d, after %s had given the cursor %d to generation %d",
 					m.op, a.group, cursor.Shard, m.value, a.generation-1, a.op, cursor.Seq, a.generation)

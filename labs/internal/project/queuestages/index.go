@@ -122,7 +122,8 @@ func (x *index) add(op *history.Op) {
 	}
 }
 
-// see adds sightings. An inherited record counts for both epochs.
+// see notes that the reply to op showed these records in a log. A record that epoch 2 inherited from epoch 1 counts for
+// both epochs.
 func (x *index) see(op *history.Op, log logID, records ...msg.Record) {
 	for _, r := range records {
 		x.sightings = append(x.sightings, sighting{r, log, op})

@@ -9,7 +9,7 @@ import (
 	"faultlab/labs/internal/project/queuestages/msg"
 )
 
-// recordsLeast is the number of records that a pass needs.
+// recordsLeast is the minimum number of records that a run needs for a check to pass.
 const recordsLeast = 20
 
 // logGuarantees returns the guarantees of every stage.
@@ -89,7 +89,8 @@ func (x *index) nothingLost() history.Result {
 	return x.readBack()
 }
 
-// readBack passes if the final reads reached every acknowledged position. A tail is left to P3.
+// readBack passes if the final reads reached every acknowledged position. Records that a promotion left behind are
+// checked by guarantee P3 (tail-reported) instead.
 func (x *index) readBack() history.Result {
 	reached := map[logID]int{}
 	for _, s := range x.sightings {
@@ -186,7 +187,8 @@ func (x *index) producerOrder() history.Result {
 	return enough(records, recordsLeast, "record", "kept the order of their producers")
 }
 
-// overtaken reports whether a higher number of the same producer may have reached the shard before op returned.
+// overtaken reports whether a send with a higher sequence number from the same producer may have reached the shard
+// before op returned.
 func (x *index) overtaken(send msg.Send, op *history.Op) bool {
 	for i := range x.h.Ops {
 		other := &x.h.Ops[i]

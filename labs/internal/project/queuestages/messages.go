@@ -38,7 +38,7 @@ type Reported struct {
 	Tail  []Tail `json:"tail,omitempty" doc:"The tail of each shard, in any order. A shard without a tail may be omitted. The list is empty in epoch 1."`
 }
 
-// A Tail is the part of a shard that epoch 2 did not inherit.
+// A Tail holds the last records of a shard, which the promoted region (epoch 2) did not inherit.
 type Tail struct {
 	Shard   string       `json:"shard" doc:"The name of the shard."`
 	Records []msg.Record `json:"records,omitempty" doc:"All records of epoch 1 after the inherited ones, in order, with their positions in epoch 1."`

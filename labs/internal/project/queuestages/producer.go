@@ -66,7 +66,7 @@ func (p *producer) shard(c *labs.Client) string {
 	return pick(c.Rand, p.w.keyspace(group))
 }
 
-// number returns a send with the producer's next number.
+// number creates and records a send request with the producer's next sequence number.
 func (p *producer) number(c *labs.Client, shard string) msg.Send {
 	value := fmt.Sprintf("v%04x", c.Rand.IntN(1<<16))
 	if percent(c.Rand, 5) {

@@ -82,8 +82,9 @@ func (x *index) inherits() history.Result {
 	return history.Passed("epoch 2 inherited every record that the mirror had shown")
 }
 
-// sentOnlyToEpoch1 reports whether a record was sent, and all its sends until a sighting were acknowledged in the old home
-// before the promotion. Any other send, or a forwarded copy of it, may be executed in epoch 2.
+// sentOnlyToEpoch1 reports whether the record in s was sent, and the keyspace's original region acknowledged, before
+// the promotion, every send of the record up to the reply in s. Any other send, or a forwarded copy of such a send, may
+// be executed in epoch 2.
 func (x *index) sentOnlyToEpoch1(s sighting) bool {
 	attempts := x.attempts[s.id()]
 	return len(attempts) > 0 && !slices.ContainsFunc(attempts, func(op *history.Op) bool {

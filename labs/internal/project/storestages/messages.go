@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// The kinds of step.
+// The kinds of step in a transaction.
 const (
 	stepRead   = "r"
 	stepAppend = "append"
@@ -41,7 +41,8 @@ type Result struct {
 	List []int64 `json:"list,omitempty" doc:"The list that an r step read, with the transaction's own earlier appends. It may be omitted if it is empty."`
 }
 
-// TxnAborted reports that an expect step failed. The transaction has no effect, and never will.
+// TxnAborted reports that the condition of an "expect" step did not hold. The transaction has no effect, and never
+// will.
 type TxnAborted struct {
 	Reason string `json:"reason,omitempty" doc:"Free text for debugging. It is not checked."`
 }
@@ -128,7 +129,7 @@ func rejected(in, out any) bool {
 	return isTxn && (aborted || isStale(out))
 }
 
-// isStale reports whether a reply refuses a number because the session has moved on.
+// isStale reports whether a reply rejects a transaction because its session has already used a higher sequence number.
 func isStale(out any) bool {
 	e, isError := out.(wire.Error)
 	return isError && e.Code == wire.Precondition

@@ -81,7 +81,8 @@ func merged(h *history.History) *history.History {
 	return &m
 }
 
-// onLists runs a checker of list-append transactions on the merged history.
+// onLists returns a checker that runs a list-append checker on a history with one operation per transaction; see
+// [merged].
 func onLists(build func(*checker.Transactions) checker.Checker) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		return build(&checker.Transactions{View: view}).Check(merged(h))
@@ -185,7 +186,8 @@ func checkExpectations(h *history.History) history.Result {
 	return judging.Enough(r, held+aborted, 10, "transactions with an expect step were answered")
 }
 
-// mustCommit returns why no expect step of an operation can have failed, or "" if one can have. h is a merged history.
+// mustCommit returns why none of the "expect" steps of op can have failed, or "" if one may have failed. h must be a
+// result of [merged].
 func mustCommit(h *history.History, op *history.Op) string {
 	why := "it has no expect step"
 	steps := op.In.(Txn).Ops

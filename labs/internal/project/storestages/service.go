@@ -122,8 +122,9 @@ func checkReleased(cluster project.Cluster, h *history.History) history.Result {
 	return history.Passed("no key stayed locked")
 }
 
-// mustServe reports whether the only faults near an operation are crashes that the groups have had time to get over, and
-// that leave its node a majority of each group.
+// mustServe reports whether op must be served despite the faults near it. That is the case if all those faults are
+// crashes from which the groups have had time to recover, and the operation's node still reaches a majority of each
+// group.
 func mustServe(cluster project.Cluster, h *history.History, op *history.Op, groups []string) bool {
 	near := faultsNear(h, op)
 	excused := slices.ContainsFunc(near, func(w history.Window) bool { return w.Kind != "kill" || op.Call < w.Start+faultGrace })

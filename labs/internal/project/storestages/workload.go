@@ -40,8 +40,8 @@ const (
 
 	moveEvery = 3 * time.Second
 	moveRetry = 500 * time.Millisecond
-	// moveQuiet is how long all requests must have been served before a move starts. A move that starts during a cut
-	// cannot finish, and would leave no owner whose availability could be judged.
+	// moveQuiet is how long all requests must have been served before a range is moved. A move that starts during a
+	// partition cannot finish, and would leave the range without an owner whose availability could be judged.
 	moveQuiet = 1500 * time.Millisecond
 )
 
